@@ -73,7 +73,7 @@ func (v *view) announced(node string, m app.Member, hash uint64) {
 	}
 	joined := !e.listed
 	e.listed, e.hash = true, hash
-	if e.Self || e.secret != nil { // ignore news about this node and members that left
+	if e.Self || e.State == app.Left { // ignore news about this node and members that left
 		return
 	}
 	e.RPCAddr, e.Apps, e.JoinedAt = m.RPCAddr, m.Apps, m.JoinedAt
@@ -119,7 +119,7 @@ func (v *view) answered(node string, rtt time.Duration) {
 func (v *view) rumour(r rumour) {
 	v.changed = time.Now()
 	e := v.entries[r.Node]
-	if e == nil || e.Self || !e.listed || e.secret != nil {
+	if e == nil || e.Self || !e.listed || e.State == app.Left {
 		return
 	}
 	switch {
@@ -137,14 +137,11 @@ func (v *view) rumour(r rumour) {
 	}
 }
 
-// goodbye handles the goodbye of a member. It does nothing if the secret does not prove the ID.
-func (v *view) goodbye(id string, secret []byte) {
-	e := v.find(id)
-	if e == nil || e.Self || e.secret != nil || idOf(secret) != id {
-		return
+// goodbye handles the goodbye of a member, which never comes back.
+func (v *view) goodbye(id string) {
+	if e := v.find(id); e != nil && !e.Self && e.State != app.Left {
+		v.set(e, app.Left)
 	}
-	e.secret = secret
-	v.set(e, app.Left)
 }
 
 // crashed handles an older incarnation that does not answer. by is the ID of the newer one.

@@ -68,21 +68,20 @@ func (n *Node) sendEntry(k dataKey, e app.Entry) error {
 	return nil
 }
 
-// state returns our part of a full sync.
-func (n *Node) state() []byte {
+// state returns our part of a full sync, with at most that many goodbyes.
+func (n *Node) state(goodbyes int) []byte {
 	// Marshal cannot fail, because all texts are valid UTF-8.
-	b, _ := proto.Marshal(&membershipv1.Sync{Entries: n.store.all(), Goodbyes: n.view.goodbyes()})
+	b, _ := proto.Marshal(&membershipv1.Sync{Entries: n.store.all(), Goodbyes: n.goodbyes.latest(goodbyes)})
 	return b
 }
 
-// receivedState handles the part of a full sync that another member added.
+// receivedState handles the entries in a full sync. The guard has handled its goodbyes.
 func (n *Node) receivedState(b []byte) {
 	var all membershipv1.Sync
 	if err := proto.Unmarshal(b, &all); err != nil {
 		n.refuse("a member's data that cannot be read", err)
 		return
 	}
-	n.queue.put(func() { n.hearLeft(all.GetGoodbyes()) })
 	relays := relayMost
 	if n.claiming.Load() || n.outbox.size() > broadcastsWaiting/2 {
 		relays = 0 // only this newcomer lacks the entries, or the outbox is half full

@@ -351,10 +351,10 @@ func FuzzRemoteState(f *testing.F) {
 		n.store.send = func(dataKey, app.Entry) error { return nil }
 		n.received(b)
 		n.receivedState(b)
-		first := n.state()
+		first := n.state(0)
 		n.receivedState(b)
 		n.store.checkSums(t)
-		if len(first) != len(n.state()) {
+		if len(first) != len(n.state(0)) {
 			t.Error("merging a state twice changes the store")
 		}
 		for k, d := range n.store.data {

@@ -21,7 +21,11 @@ func (d delegate) NotifyJoin(n *memberlist.Node) {
 	d.listed.Add(1)
 	m := d.announced(n)
 	d.queue.put(func() {
-		d.deliverParked(m.ID)
+		d.deliverParked(m)
+		if d.goodbyes.recall(m.ID) { // the goodbye came after NotifyAlive
+			d.markLeft(m.ID)
+			return
+		}
 		d.checkName(m)
 	})
 }
@@ -51,13 +55,17 @@ var versions = [6]uint8{memberlist.ProtocolVersionMin, memberlist.ProtocolVersio
 // Each costs memory and probes, and all must fit into a full sync (see messageMost).
 const membersMost = 5000
 
-// NotifyAlive refuses invalid announcements and foreign versions. memberlist would refuse every full
-// sync that has a node with foreign versions.
+// NotifyAlive refuses invalid announcements, foreign versions and members that have left.
+// memberlist would refuse every full sync that has a node with foreign versions.
 func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	d.retune()
-	_, err := decodeMeta(n)
+	m, err := decodeMeta(n)
 	if v := [6]uint8{n.PMin, n.PMax, n.PCur, n.DMin, n.DMax, n.DCur}; v != versions {
 		err = fmt.Errorf("it uses versions %v of the protocol; the group uses %v", v, versions)
+	}
+	if err == nil && d.goodbyes.recall(m.ID) {
+		d.queue.put(func() { d.overtaken(m) })
+		return errLeft
 	}
 	if err == nil && d.listed.Load() >= membersMost && !d.view.entry(n.Name).listed {
 		err = fmt.Errorf("the group has %d members already", membersMost)
@@ -103,7 +111,12 @@ func (d delegate) NotifyMsg(b []byte) {
 
 func (d delegate) GetBroadcasts(overhead, limit int) [][]byte { return d.outbox.take(overhead, limit) }
 
-func (d delegate) LocalState(bool) []byte { return d.state() }
+func (d delegate) LocalState(join bool) []byte {
+	if join {
+		return d.state(goodbyesAtJoin)
+	}
+	return d.state(goodbyesInSync)
+}
 
 // MergeRemoteState may block, because memberlist holds no lock meanwhile.
 func (d delegate) MergeRemoteState(b []byte, _ bool) { d.receivedState(b) }

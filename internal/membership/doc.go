@@ -34,6 +34,11 @@
 // profile lan, and 20 of 20 with the profile local. With these syncs, 0 of 100 took that long
 // (TestMassJoinTail).
 //
+// # Goodbyes
+//
+// A node remembers the latest goodbyes, and refuses all later news of their members (goodbyes.go).
+// Full syncs carry goodbyes to newcomers, and to members that still list a member that has left.
+//
 // # Data
 //
 // For each key, the last writer wins, by the stamp of a hybrid logical clock (clock.go). So members

@@ -67,6 +67,7 @@ func FuzzGossip(f *testing.F) {
 	f.Cleanup(func() { _ = n.Close() })
 	f.Fuzz(func(_ *testing.T, b []byte) {
 		n.received(b)
+		n.receivedGoodbyes(b)
 		n.receivedState(b)
 		_ = n.queue.take()
 	})

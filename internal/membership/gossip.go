@@ -66,15 +66,13 @@ func (n *Node) received(b []byte) {
 		return
 	}
 	l := g.GetLeave()
-	if l != nil && idOf(l.GetSecret()) != l.GetId() {
-		n.refuse("a goodbye", fmt.Errorf("it is not from the member %q", l.GetId()))
+	if l != nil && !n.receivedGoodbye(l) {
 		return
 	}
 	if !relay || !n.outbox.put(b, dataKey{}) {
 		n.dropped.Add(1)
 	}
 	if l != nil {
-		n.whenKnown(l.GetId(), func(app.Member) { n.hearGoodbye(l) })
 		return
 	}
 	n.whenKnown(g.GetOrigin(), func(from app.Member) {
@@ -101,12 +99,11 @@ func (n *Node) whenKnown(id string, deliver func(app.Member)) {
 	n.parked = append(n.parked, parked{id, deliver})
 }
 
-func (n *Node) deliverParked(id string) {
-	m, _ := n.view.byID(id)
+func (n *Node) deliverParked(m app.Member) {
 	n.parked = slices.DeleteFunc(n.parked, func(p parked) bool {
-		if p.id == id {
+		if p.id == m.ID {
 			p.deliver(m)
 		}
-		return p.id == id
+		return p.id == m.ID
 	})
 }

@@ -79,7 +79,7 @@ func (g *guard) admits(m []byte) bool {
 		g.told.Add(fingerprint(m), nil)
 		g.learn(func() { g.view.rumour(r) })
 	case r.kind == msgDead && r.From == r.Node:
-		return g.view.entry(r.Node).secret != nil // a goodbye counts only with its proof
+		return false // a goodbye counts only with its proof: see goodbyes.go
 	case r.kind == msgDead && !g.silent(r.Node):
 		m[0] = msgSuspect
 	}

@@ -67,6 +67,7 @@ func (g *guard) sync(b []byte) ([]byte, error) {
 	if len(data) != h.UserStateLen {
 		return nil, errors.New("a full sync with data of another length")
 	}
+	g.receivedGoodbyes(data)
 	var header []byte
 	if err := codec.NewEncoderBytes(&header, &msgpack).Encode(&h); err != nil {
 		return nil, err
@@ -95,5 +96,10 @@ func (g *guard) admitsNode(b []byte) bool {
 		g.refuse("a member in a full sync", err)
 		return false
 	}
-	return n.State != int(memberlist.StateLeft) || g.view.entry(n.Name).secret != nil
+	if n.State == int(memberlist.StateLeft) {
+		return false // a goodbye counts only with its proof
+	}
+	_, id := splitNodeName(n.Name)
+	g.goodbyes.recall(id) // the answer to this sync carries the goodbye, if there is one
+	return true
 }

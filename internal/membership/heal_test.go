@@ -151,7 +151,7 @@ func TestGoodbyeIsRelayed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p[1].receivedState(state)
+		p[1].receivedGoodbyes(state)
 		for _, x := range p[1:] {
 			l.eventually(3*time.Second, func() error { return x.sees(app.Left, "a") })
 			l.eventually(0, func() error { return x.sees(app.Alive, "x", "y", "z") })

@@ -24,8 +24,6 @@ const (
 	spreadRounds = 5
 	// tellMost is how many members get a goodbye directly. In larger groups, gossip is enough.
 	tellMost = 8
-	// leftMost is how many goodbyes a full sync carries.
-	leftMost = 64
 )
 
 // SetMeta announces the applications. It does not wait for other members. Before Start, it prepares
@@ -116,24 +114,6 @@ func (n *Node) sayGoodbye(ml *memberlist.Memberlist) {
 	for _, i := range rand.Perm(len(others))[:min(tellMost, len(others))] {
 		m := others[i]
 		_ = ml.SendToAddress(memberlist.Address{Addr: m.Addr, Name: nodeName(m.Name, m.ID)}, b)
-	}
-}
-
-// hearGoodbye handles a goodbye, and reports whether it changes anything.
-func (n *Node) hearGoodbye(l *membershipv1.Leave) bool {
-	events := n.view.update(func() { n.view.goodbye(l.GetId(), l.GetSecret()) })
-	n.emit(events)
-	return len(events) > 0
-}
-
-// hearLeft handles the goodbyes in a full sync. It gossips new ones, because others on this side of
-// a split do not know them either.
-func (n *Node) hearLeft(goodbyes []*membershipv1.Leave) {
-	for _, l := range goodbyes[:min(leftMost, len(goodbyes))] {
-		if n.hearGoodbye(l) && n.outbox.size() < broadcastsWaiting/2 {
-			// If send fails, the next full sync still carries the goodbye.
-			_ = n.send(&membershipv1.Gossip{What: &membershipv1.Gossip_Leave{Leave: l}})
-		}
 	}
 }
 

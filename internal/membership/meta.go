@@ -23,6 +23,12 @@ const idInName = 8
 // known name at another address.
 func nodeName(name, id string) string { return name + "~" + id }
 
+// splitNodeName is the reverse of nodeName.
+func splitNodeName(node string) (name, id string) {
+	end := max(0, strings.LastIndexByte(node, '~'))
+	return node[:end], strings.TrimPrefix(node[end:], "~")
+}
+
 // encodeMeta checks and encodes what a node announces about itself. memberlist would panic if it
 // were too large.
 func encodeMeta(m app.Member, secret []byte) ([]byte, error) {
@@ -44,9 +50,9 @@ func decodeMeta(n *memberlist.Node) (app.Member, error) {
 	if err := proto.Unmarshal(n.Meta, &meta); err != nil {
 		return app.Member{}, err
 	}
-	end := max(0, strings.LastIndexByte(n.Name, '~'))
+	name, id := splitNodeName(n.Name)
 	m := app.Member{
-		ID: strings.TrimPrefix(n.Name[end:], "~"), Name: n.Name[:end], Addr: n.Address(), RPCAddr: meta.GetRpcAddr(),
+		ID: id, Name: name, Addr: n.Address(), RPCAddr: meta.GetRpcAddr(),
 		State: app.Alive, JoinedAt: time.Unix(0, meta.GetJoinedAt()), Apps: meta.GetApps(),
 	}
 	if idAt(m.Addr, m.RPCAddr, meta.GetProof()) != m.ID {

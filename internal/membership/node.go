@@ -34,6 +34,8 @@ type Node struct {
 	view   *view
 	store  *store
 
+	goodbyes goodbyes
+
 	// Broadcasts: see gossip.go.
 	outbox *outbox
 	seq    atomic.Uint64 // of our last broadcast
@@ -107,7 +109,7 @@ func Listen(ctx context.Context, cfg Config, on network.Network, log zerolog.Log
 		queue:  newQueue(),
 		asking: make(chan struct{}, askedMost),
 	}
-	n.refused.log = n.log
+	n.refused.log, n.goodbyes = n.log, newGoodbyes()
 	n.heard, _ = lru.New(heardMost) // fails only for sizes below 1
 	n.tuning.Store(&cfg.Tuning)
 	n.outbox = &outbox{members: func() int { return int(n.listed.Load()) }}
@@ -202,6 +204,9 @@ func (n *Node) run() {
 			}
 		case <-tick.C:
 			n.emit(n.view.update(n.view.tick))
+			for _, node := range n.view.lingering() { // memberlist drops messages when it is busy
+				n.unlist(node)
+			}
 		case <-n.ctx.Done():
 			return
 		}

@@ -118,7 +118,7 @@ func talk(t *testing.T, message []byte) (sent [][]byte, heard []byte) {
 
 // testGuard returns the guard of a node without a network.
 func testGuard() *guard {
-	n := &Node{view: newView(memberNamed("me0"), lanTuning), queue: newQueue()}
+	n := &Node{goodbyes: newGoodbyes(), view: newView(memberNamed("me0"), lanTuning), queue: newQueue()}
 	t := lanTuning()
 	n.tuning.Store(&t)
 	return newGuard(n)

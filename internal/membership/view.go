@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
 // settled is the age at which a member counts as established. When two peers with the same name
@@ -21,7 +20,6 @@ type entry struct {
 	app.Member               // Apps is replaced as a whole, never changed in place
 	hash           uint64    // of the announcement
 	listed         bool      // memberlist lists it as alive or suspect
-	secret         []byte    // proves its goodbye; if set, the member never comes back
 	alive, suspect uint32    // SWIM incarnations of the newest alive and suspect rumours
 	since          time.Time // of the latest change of State
 	cleared        time.Time // by then, memberlist has ended the latest suspicion
@@ -182,14 +180,14 @@ func (v *view) missing(seeds []string) (addrs []string, live int) {
 	return slices.Compact(addrs), live
 }
 
-// goodbyes returns the goodbyes of at most leftMost members, chosen at random.
-func (v *view) goodbyes() (out []*membershipv1.Leave) {
+// lingering returns the nodes that have left, but that memberlist still lists.
+func (v *view) lingering() (nodes []string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	for _, e := range v.entries { // in random order
-		if len(out) < leftMost && e.secret != nil {
-			out = append(out, &membershipv1.Leave{Id: e.ID, Secret: e.secret})
+	for node, e := range v.entries {
+		if e.listed && e.State == app.Left {
+			nodes = append(nodes, node)
 		}
 	}
-	return out
+	return nodes
 }

@@ -78,9 +78,7 @@ func (s *story) change(v *view, w []string, m app.Member, node string) {
 	case "alive":
 		hear(msgAlive, w[2][0])
 	case "goodbye":
-		v.goodbye(m.ID, []byte(w[1]))
-	case "lie": // a goodbye without the secret
-		v.goodbye(m.ID, []byte("x"))
+		v.goodbye(m.ID)
 	case "replaces": // w[2] does not answer, so w[1] gets its name
 		v.crashed(memberNamed(w[2]).ID, m.ID)
 	case "wait-long":
@@ -109,7 +107,6 @@ func testView(t *testing.T) {
 		{"an old refutation", "joins bob1; suspect bob1 2; alive bob1 2", "joined bob1; suspected bob1", "me0 alive, bob1 suspect"},
 		{"a rumour about an unknown member", "suspect bob1 1; alive bob1 1; drops bob1; goodbye bob1", "", "me0 alive"},
 		{"dropped", "joins bob1; drops bob1", "joined bob1; lost bob1", "me0 alive, bob1 lost"},
-		{"a goodbye with a wrong secret", "joins bob1; lie bob1; suspect bob1 1; lie bob1; drops bob1; lie bob1", "joined bob1; suspected bob1; lost bob1", "me0 alive, bob1 lost"},
 		{"a late goodbye", "joins bob1; drops bob1; goodbye bob1; goodbye bob1", "joined bob1; lost bob1; left bob1", "me0 alive, bob1 left"},
 		{"suspected while leaving", "joins bob1; goodbye bob1; suspect bob1 1; drops bob1", "joined bob1; left bob1", "me0 alive, bob1 left"},
 		{"a goodbye from a suspect", "joins bob1; suspect bob1 1; goodbye bob1; drops bob1", "joined bob1; suspected bob1; left bob1", "me0 alive, bob1 left"},

@@ -667,7 +667,7 @@ type Sync struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// All entries and deletions that the member knows.
 	Entries []*Entry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
-	// At most 64 goodbyes, different ones each time. Members that missed one, such as behind a partition,
+	// At most 1024 goodbyes, the latest first. Members that missed one, such as behind a partition,
 	// count the leaver as lost.
 	Goodbyes      []*Leave `protobuf:"bytes,3,rep,name=goodbyes,proto3" json:"goodbyes,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -1,0 +1,168 @@
+package membership
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
+)
+
+// quit says goodbye and closes the node.
+func (p *peer) quit() {
+	_ = p.Leave(p.lab.t.Context()) // members that leave together may miss each other's goodbye
+	_ = p.Close()
+}
+
+// shortLives runs waves of six jobs that join and soon leave. No job may hear of an earlier wave.
+func (l *lab) shortLives(at *peer, waves int) (names []string) {
+	l.t.Helper()
+	for range waves {
+		earlier := names
+		var jobs []*peer
+		for range 6 {
+			names = append(names, fmt.Sprint("job", len(names)))
+			jobs = append(jobs, l.start(names[len(names)-1]))
+		}
+		var wg sync.WaitGroup
+		for _, job := range jobs {
+			job.join(at)
+			wg.Go(func() {
+				<-time.After(200 * time.Millisecond)
+				job.quit()
+			})
+		}
+		wg.Wait()
+		for _, job := range jobs {
+			for _, name := range earlier {
+				l.eventually(0, func() error { return job.reported(name, "") })
+			}
+		}
+	}
+	return names
+}
+
+// invent makes the peer remember that many further goodbyes.
+func (p *peer) invent(goodbyes int) {
+	for range goodbyes {
+		secret := newSecret("10.9.9.9:1", "10.9.9.9:2")
+		if _, err := p.goodbyes.add(&membershipv1.Leave{Id: idOf(secret), Secret: secret}); err != nil {
+			p.lab.t.Fatal(err)
+		}
+	}
+}
+
+func TestShortLives(t *testing.T) {
+	t.Parallel()
+	for _, profile := range []string{"lan", "local"} {
+		t.Run(profile, func(t *testing.T) {
+			t.Parallel()
+			inLab(t, profile, func(t *testing.T, l *lab) {
+				stays := l.start("stays")
+				for _, name := range l.shortLives(stays, 25) {
+					l.eventually(0, func() error { return stays.reported(name, "joined left") })
+				}
+				if got := stays.Memberlist().NumMembers(); got != 1 {
+					t.Errorf("memberlist lists %d members, want 1", got)
+				}
+			})
+		})
+	}
+}
+
+// TestOldNews checks that a member that missed a goodbye does not bring the leaver back, and gets
+// the goodbye in its next full sync.
+func TestOldNews(t *testing.T) {
+	t.Parallel()
+	for what, meanwhile := range map[string]func(l *lab, alice *peer) (asked *peer){
+		"at a newcomer": func(l *lab, alice *peer) *peer {
+			alice.invent(goodbyesAtJoin - 1)
+			newcomer := l.start("newcomer")
+			newcomer.join(alice)
+			return newcomer
+		},
+		"after many other goodbyes": func(_ *lab, alice *peer) *peer {
+			alice.invent(2 * goodbyesAtJoin)
+			return alice
+		},
+		"after the name was used again": func(l *lab, alice *peer) *peer {
+			again := l.start("job")
+			again.join(alice)
+			again.quit()
+			return alice
+		},
+		"after the view forgot the member": func(l *lab, alice *peer) *peer {
+			tuning := alice.Tuning()
+			tuning.KeepGone = time.Second
+			_, _ = alice.Retune(tuning)
+			l.eventually(time.Minute, func() error { return alice.sees(app.Left) })
+			return alice
+		},
+	} {
+		t.Run(what, func(t *testing.T) {
+			t.Parallel()
+			inLab(t, "lan", func(t *testing.T, l *lab) {
+				p := l.group("alice", "job")
+				alice, job := p[0], p[1]
+				// This member does not probe, so it believes for an hour what it has heard.
+				sleepy := l.start("sleepy", func(c *Config) { c.Tuning.ProbeInterval = time.Hour })
+				sleepy.join(alice)
+				l.net.Partition([]string{sleepy.ip})
+				l.eventually(time.Minute, func() error { return alice.sees(app.Lost, "sleepy") })
+				job.quit()
+				<-time.After(time.Minute) // memberlist forgets the job
+				asked := meanwhile(l, alice)
+				<-time.After(10 * time.Second) // gossip ends
+				before := asked.events("job")
+
+				l.net.Heal()
+				sleepy.join(asked)
+				l.eventually(0, func() error { return sleepy.reported("job", "joined left") })
+				<-time.After(time.Minute)
+				l.eventually(0, func() error { return asked.reported("job", before) })
+			})
+		})
+	}
+}
+
+// TestBroadcastOfAShortLife checks that a broadcast is delivered even if it and the goodbye overtake
+// the news that their member has joined.
+func TestBroadcastOfAShortLife(t *testing.T) {
+	t.Parallel()
+	inLab(t, "lan", func(t *testing.T, l *lab) {
+		alice, job := l.start("alice"), l.start("job")
+		for _, g := range []*membershipv1.Gossip{
+			{What: &membershipv1.Gossip_Data{Data: &membershipv1.Data{App: "chat", Payload: []byte("done")}}},
+			{What: &membershipv1.Gossip_Leave{Leave: &membershipv1.Leave{Id: job.id, Secret: job.secret}}},
+		} {
+			b, _ := job.encode(g)
+			delegate{alice.Node}.NotifyMsg(b)
+		}
+		alice.barrier(t.Context())
+		job.join(alice)
+		l.eventually(0, func() error { return alice.reported("job", "joined left") })
+		alice.mu.Lock()
+		defer alice.mu.Unlock()
+		if got, want := strings.Join(alice.heard, "; "), "chat job done"; got != want {
+			t.Errorf("alice heard %q, want %q", got, want)
+		}
+	})
+}
+
+func TestGoodbyesAreBounded(t *testing.T) {
+	t.Parallel()
+	inLab(t, "lan", func(t *testing.T, l *lab) {
+		p := l.start("alice")
+		p.invent(goodbyesMost + 1)
+		if got := len(p.goodbyes.latest(2 * goodbyesMost)); got != goodbyesMost {
+			t.Errorf("the node remembers %d goodbyes, want %d", got, goodbyesMost)
+		}
+		long := make([]byte, maxSecret+1)
+		if _, err := p.goodbyes.add(&membershipv1.Leave{Id: idOf(long), Secret: long}); err == nil {
+			t.Errorf("the node remembers a secret of %d bytes", len(long))
+		}
+	})
+}
