@@ -73,14 +73,12 @@ func TestShippedSuites(t *testing.T) {
 	if files = append(files, fallacies...); err != nil || err2 != nil || len(files) < 15 {
 		t.Fatalf("found the suites %v (errors: %v, %v), want at least 15", files, err, err2)
 	}
+	// integration/suites runs these at their full size.
+	smaller := map[string]map[string]string{"churn.lab": {"n": "14"}, "short-lives.lab": {"waves": "3"}}
 	for _, file := range files {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			t.Parallel()
-			var params map[string]string
-			if filepath.Base(file) == "churn.lab" {
-				params = map[string]string{"n": "14"} // the default of 50 is for real processes
-			}
-			passes(t, specOf(t, file, params))
+			passes(t, specOf(t, file, smaller[filepath.Base(file)]))
 		})
 	}
 }
