@@ -99,6 +99,24 @@ func TestLayers(t *testing.T) {
 	}
 }
 
+// An empty value is called empty, for each kind of field. Kinds of text accept an empty text in quotes.
+func TestEmptyValues(t *testing.T) {
+	t.Parallel()
+	table := testTable(t)
+	for _, f := range table.Fields() {
+		values := []string{"", "# later", "~", "null"}
+		if f.Kind == app.Bool || f.Kind == app.Int || f.Kind == app.Duration || f.Kind == app.Enum {
+			values = append(values, `""`, `' '`)
+		}
+		for _, value := range values {
+			_, err := table.Parse("f", []byte("version: 1\n"+f.Key+": "+value+"\n"))
+			if !errors.Is(err, errEmpty) {
+				t.Errorf("%s: %s: got %v, want %v", f.Key, value, err, errEmpty)
+			}
+		}
+	}
+}
+
 // TestBadFiles checks the error for each kind of mistake in a file.
 func TestBadFiles(t *testing.T) {
 	t.Parallel()
@@ -113,7 +131,7 @@ func TestBadFiles(t *testing.T) {
 		"not UTF-8":         {"version: 1\nname: \xff\xfe", "f: not YAML: invalid leading UTF-8 octet"},
 		"not YAML":          {"version: 1\nname: a: b\n", "f: not YAML: line 2: mapping values are not allowed in this context"},
 		"newer version":     {"version: 2\nnew: 1\n", `f:1:10: this program reads version 1, not "2"; try a newer peerlab`},
-		"empty version":     {"version:\n", `f:1:9: this program reads version 1, not ""; try a newer peerlab`},
+		"empty version":     {"version:\n", `f:1:9: the version is empty; write "version: 1"`},
 		"misspelt key":      {"version: 1\n\nlog-levl: info\n", `f:3:1: there is no field "log-levl"; did you mean "log-level"?`},
 		"key twice":         {"version: 1\nname: a\nname: a\n", "f:3:1: name is already in line 2"},
 		"misspelt value":    {"version: 1\nlog-level: inof\n", `f:2:12: log-level: "inof" is not one of debug, info, warn; did you mean "info"?`},
@@ -121,9 +139,10 @@ func TestBadFiles(t *testing.T) {
 		"int":               {"version: 1\ncount: 1.5\n", `f:2:8: count: "1.5" is not a whole number`},
 		"int out of range":  {"version: 1\ncount: 100\n", `f:2:8: count: more than 99`},
 		"bool":              {"version: 1\ninsecure: maybe\n", `f:2:11: insecure: "maybe" is not true or false`},
-		"no value":          {"version: 1\nname:\n", `f:2:6: name: write one value, not a list; commas separate several addresses`},
+		"no value":          {"version: 1\nname:\n", `f:2:6: name: the value is empty; write one, or remove the line to use the default`},
 		"list":              {"version: 1\nwait: [1s]\n", `f:2:7: wait: write one value, not a list; commas separate several addresses`},
-		"YAML alias":        {"version: 1\nname: &a alice\nfile: *a\n", "f:3:7: file: write one value, not a list; commas separate several addresses"},
+		"mapping":           {"version: 1\nwait: {a: 1s}\n", `f:2:7: wait: write one value, not a mapping`},
+		"YAML alias":        {"version: 1\nname: &a alice\nfile: *a\n", "f:3:7: file: write the value itself, not an alias"},
 		"curly quotes":      {"version: 1\nname: “bob”\n", `f:2:7: name: “bob” begins with a typographic quote; write ", or no quote`},
 		"control character": {"version: 1\nname: \"a\\eb\"\n", `f:2:7: name: "a\x1bb" contains a control character`},
 		"long text":         {"version: 1\nname: " + strings.Repeat("x", 5000) + "\n", `f:2:7: name: the text has 5000 bytes; the limit is 4096`},
@@ -131,10 +150,11 @@ func TestBadFiles(t *testing.T) {
 			"version: 1\nlog-components: {chta: debug}\n",
 			`f:2:17: log-components: "chta" is not one of chat, peer; did you mean "chat"?; write NAME=LEVEL, such as chat=debug`,
 		},
-		"component twice": {"version: 1\nlog-components: {peer: info, peer: info}\n", `f:2:17: log-components: write one value, not a list; commas separate several addresses`},
-		"level missing":   {"version: 1\nlog-components: peer\n", `f:2:17: log-components: "" is not one of debug, info, warn; write NAME=LEVEL, such as chat=debug`},
+		"component twice": {"version: 1\nlog-components: {peer: info, peer: info}\n", `f:2:17: log-components: write each name once, with one level`},
+		"level missing":   {"version: 1\nlog-components: peer\n", `f:2:17: log-components: the level of peer is empty; write NAME=LEVEL, such as chat=debug`},
+		"level empty":     {"version: 1\nlog-components:\n  peer:\n", `f:3:3: log-components: the level of peer is empty; write NAME=LEVEL, such as chat=debug`},
 		"component missing": {
-			"version: 1\nlog-components: =info\n", `f:2:17: log-components: "" is not one of chat, peer; write NAME=LEVEL, such as chat=debug`,
+			"version: 1\nlog-components: =info\n", `f:2:17: log-components: a name is empty; write NAME=LEVEL, such as chat=debug`,
 		},
 		"several problems": {"version: 1\nnamme: x\ncount: x\n", "f:2:1: there is no field \"namme\"; did you mean \"name\"?\nf:3:8: count: \"x\" is not a whole number"},
 	}

@@ -1,7 +1,7 @@
 package config
 
 import (
-	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -143,12 +143,25 @@ func (f Field) canonical(text string) (string, error) {
 // levels checks and sorts NAME=VALUE,….
 func (f Field) levels(text string) (string, error) {
 	levels := ParseLevels(text)
-	for name, level := range levels {
-		if err := cmp.Or(command.OneOf(name, f.Names), command.OneOf(level, f.Values)); err != nil {
+	for _, name := range slices.Sorted(maps.Keys(levels)) {
+		if err := f.checkLevel(name, levels[name]); err != nil {
 			return text, fmt.Errorf("%w; write NAME=LEVEL, such as %s=%s", err, f.Names[0], f.Values[0])
 		}
 	}
 	return FormatLevels(levels), nil
+}
+
+func (f Field) checkLevel(name, level string) error {
+	if name == "" {
+		return errors.New("a name is empty")
+	}
+	if err := command.OneOf(name, f.Names); err != nil {
+		return err
+	}
+	if level == "" {
+		return fmt.Errorf("the level of %s is empty", name)
+	}
+	return command.OneOf(level, f.Values)
 }
 
 // ParseLevels turns the value of a Levels field into a map.

@@ -58,6 +58,9 @@ func (t *Table) Parse(name string, data []byte) (Settings, error) {
 		return nil, fmt.Errorf("%s: the file has more than one YAML document", name)
 	}
 	place := func(n *yaml.Node) string { return fmt.Sprintf("%s:%d:%d", name, n.Line, n.Column) }
+	if isEmpty(nodes[1]) {
+		return nil, fmt.Errorf("%s: the version is empty; write \"%s: %s\"", place(nodes[1]), versionKey, version)
+	}
 	if nodes[1].Value != version {
 		return nil, fmt.Errorf("%s: this program reads version %s, not %q; try a newer peerlab", place(nodes[1]), version, nodes[1].Value)
 	}
@@ -79,6 +82,9 @@ func (t *Table) Parse(name string, data []byte) (Settings, error) {
 		if err == nil {
 			err = settings.set(f, text, File, place(key))
 		}
+		if err != nil && isEmpty(value) {
+			err = errEmpty
+		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %s: %w", place(value), f.Key, err))
 		}
@@ -89,16 +95,39 @@ func (t *Table) Parse(name string, data []byte) (Settings, error) {
 	return settings, nil
 }
 
+const nullTag = "!!null"
+
+var errEmpty = errors.New("the value is empty; write one, or remove the line to use the default")
+
+// isEmpty reports whether a value is missing, null or blank.
+func isEmpty(value *yaml.Node) bool {
+	return value.Kind == yaml.ScalarNode && (value.Tag == nullTag || strings.TrimSpace(value.Value) == "")
+}
+
 // fromYAML returns the text of a value. Levels can also be a mapping.
 func (f Field) fromYAML(value *yaml.Node) (string, error) {
-	levels := map[string]string{}
 	switch {
-	case f.Kind == Levels && value.Kind == yaml.MappingNode && value.Decode(levels) == nil:
-		return FormatLevels(levels), nil
-	case value.Kind != yaml.ScalarNode || value.Tag == "!!null":
+	case value.Kind == yaml.MappingNode && f.Kind == Levels:
+		return levelsFromYAML(value)
+	case value.Kind == yaml.MappingNode:
+		return "", errors.New("write one value, not a mapping")
+	case value.Kind == yaml.SequenceNode:
 		return "", errors.New("write one value, not a list; commas separate several addresses")
+	case value.Kind == yaml.AliasNode:
+		return "", errors.New("write the value itself, not an alias")
+	case value.Tag == nullTag:
+		return "", errEmpty
 	}
 	return value.Value, nil
+}
+
+// levelsFromYAML returns the text of a mapping from names to levels.
+func levelsFromYAML(mapping *yaml.Node) (string, error) {
+	levels := map[string]string{}
+	if mapping.Decode(levels) != nil {
+		return "", errors.New("write each name once, with one level")
+	}
+	return FormatLevels(levels), nil
 }
 
 // marshal returns a configuration file with all fields that differ from their defaults.

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"unicode"
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
@@ -85,19 +87,41 @@ func TestSaveAndLoad(t *testing.T) {
 	})
 }
 
-// Any file content leads to values or to an error.
-func TestAnyFile(t *testing.T) {
-	t.Parallel()
-	table := testTable(t)
-	parts := append(table.Keys(), "version: 1\n", ": ", "\n", "- ", "  ", "[", "]", "{", "}", "&a ", "*a", "!!binary ", "!!str ", "?", "|\n", ">", "'", `"`, "<<", "true", "1", "~", "\x00", "\xff", "---\n", "debug", "...")
-	rapid.Check(t, func(t *rapid.T) {
-		data := []byte("version: 1\n")
-		for _, part := range rapid.SliceOfN(rapid.OneOf(rapid.SampledFrom(parts), rapid.String()), 0, 20).Draw(t, "parts") {
-			data = append(data, part...)
+// FuzzParse checks that a file is either refused with its name, or has values that survive saving.
+func FuzzParse(f *testing.F) {
+	for _, text := range []string{
+		"", "name: alice\nmode: fast\nwait: 90s\ncount: 07\ninsecure: T\nlisten: '[::1]:0'\n", "name:\n", "name: ''\n",
+		"log-components: {peer: debug, <<: {chat: info}}\n", "log-components:\n\tpeer: debug\n", "log-components: peer=info,\n",
+		"name: &a x\nfile: *a\n", "name: !!binary YQ==\n", "name: >-\n  a\n  b\n", "? [a]\n: b\n", "---\nname: \xff\n",
+		"name: \"\\u2028 \\e\"\n", "wait: 1e9\n",
+	} {
+		f.Add([]byte("version: 1\n" + text))
+	}
+	table := testTable(f)
+	table.check = nil
+	f.Fuzz(func(t *testing.T, data []byte) {
+		settings, err := table.Parse("peer.yaml", data)
+		if err != nil {
+			for line := range strings.SplitSeq(err.Error(), "\n") {
+				if !strings.HasPrefix(line, "peer.yaml:") || strings.ContainsFunc(line, unicode.IsControl) {
+					t.Fatalf("the error lacks the name of the file, or has control characters: %q", err)
+				}
+			}
+			return
 		}
-		settings, err := table.Parse("f", data)
-		if (settings == nil) == (err == nil) {
-			t.Errorf("settings %v, error %v", settings, err)
+		first := Values{table: table, settings: settings}
+		saved, err := first.marshal()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if settings, err = table.Parse("saved.yaml", saved); err != nil {
+			t.Fatalf("%v\n%s", err, saved)
+		}
+		second := Values{table: table, settings: settings}
+		for _, key := range table.Keys() {
+			if got, want := second.Get(key), first.Get(key); got != want {
+				t.Errorf("%s after saving: got %q, want %q\n%s", key, got, want, saved)
+			}
 		}
 	})
 }
