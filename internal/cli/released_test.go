@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"peerlab.example/peerlab/internal/bootstrap/store/bolt"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/peer"
@@ -16,50 +18,75 @@ import (
 // so every later version must read them. Never change the files in testdata/released.
 func TestReleasedFiles(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS(filepath.Join("testdata", "released"))); err != nil {
-		t.Fatal(err)
+	for release, want := range map[string]struct {
+		revision   uint64 // of the group lab
+		remembered peer.Remembered
+		pages      map[string]string // a text in the page of each saved run, by its folder
+	}{
+		"7df4f3b9": {4, peer.Remembered{ID: "d8f5e5b7-4ee9-88d9-a098-d1a99f010e8c"}, map[string]string{".": "everyone finds everyone"}},
+		"4cb83130": {
+			1,
+			peer.Remembered{ID: "5a720105-6b94-8b0e-8364-6eecb7a640f1", Members: []peer.Acquaintance{{Name: "bob", Addr: "127.0.0.1:20946"}}},
+			map[string]string{".": "all init", "maelstrom": "none lost"},
+		},
+	} {
+		t.Run(release, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			if err := os.CopyFS(dir, os.DirFS(filepath.Join("testdata", "released", release))); err != nil {
+				t.Fatal(err)
+			}
+			checkReleasedRoster(t, dir, want.revision)
+			checkReleasedSettings(t, dir)
+			memory, err := newFileMemory(dir, peer.Config{Group: "demo", Name: "alice"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got, err := memory.Load(); err != nil || !cmp.Equal(got, want.remembered) {
+				t.Errorf("remembered members: got %+v, %v; want %+v", got, err, want.remembered)
+			}
+			for folder, text := range want.pages {
+				succeeds(t, "coordinator", "report", filepath.Join(dir, folder))
+				if page, err := os.ReadFile(filepath.Join(dir, folder, "report.html")); err != nil || !bytes.Contains(page, []byte(text)) {
+					t.Errorf("the page of the run in %q has %d bytes (%v), and not %q", folder, len(page), err, text)
+				}
+			}
+		})
 	}
-	in := func(name string) string { return filepath.Join(dir, name) }
-	run := func(args ...string) string {
-		t.Helper()
-		var out bytes.Buffer
-		if code := Run(t.Context(), args, cmdline.Stdio{In: os.Stdin, Out: &out, Err: &out}, nil); code != 0 {
-			t.Errorf("%q: exit code %d\n%s", args, code, &out)
-		}
-		return out.String()
-	}
+}
 
-	store, err := bolt.Open(in("roster.bolt"), 0)
+func checkReleasedRoster(t *testing.T, dir string, revision uint64) {
+	t.Helper()
+	store, err := bolt.Open(filepath.Join(dir, "roster.bolt"), 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r, err := store.Load(t.Context(), "lab")
-	if err != nil || r.GetConfig().GetMaxPeers() != 5 || r.GetRevision() < 4 {
-		t.Errorf("group lab: got %v, %v; want 5 peers at most and revision 4 or later", r, err)
+	if err != nil || r.GetConfig().GetMaxPeers() != 5 || r.GetRevision() < revision {
+		t.Errorf("group lab: got %v, %v; want 5 peers at most and revision %d or later", r, err, revision)
 	}
 	if err := store.Close(); err != nil {
 		t.Error(err)
 	}
+}
 
-	memory, err := newFileMemory(dir, peer.Config{Group: "demo", Name: "alice"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, err := memory.Load(); err != nil || got.ID != "d8f5e5b7-4ee9-88d9-a098-d1a99f010e8c" {
-		t.Errorf("remembered members: got %+v, %v", got, err)
-	}
-
-	out := run("peer", "--config", in("config.yaml"), "-e",
-		"config show name; config show group; member load "+in("member.yaml")+"; member show probe-interval")
+func checkReleasedSettings(t *testing.T, dir string) {
+	t.Helper()
+	out := succeeds(t, "peer", "--config", filepath.Join(dir, "config.yaml"), "-e",
+		"config show name; config show group; member load "+filepath.Join(dir, "member.yaml")+"; member show probe-interval")
 	for _, want := range []string{`value +alice\n`, `value +demo\n`, `value +2s\n`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("configurations: %q is missing in\n%s", want, out)
 		}
 	}
+}
 
-	run("coordinator", "report", dir)
-	if page, err := os.ReadFile(in("report.html")); err != nil || !bytes.Contains(page, []byte("everyone finds everyone")) {
-		t.Errorf("the page of the saved run has %d bytes (%v), and not its first section", len(page), err)
+// succeeds runs peerlab and returns its output.
+func succeeds(t *testing.T, args ...string) string {
+	t.Helper()
+	var out bytes.Buffer
+	if code := Run(t.Context(), args, cmdline.Stdio{In: os.Stdin, Out: &out, Err: &out}, nil); code != 0 {
+		t.Errorf("%q: exit code %d\n%s", args, code, &out)
 	}
+	return out.String()
 }
