@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/signal"
+	"syscall"
 
 	"peerlab.example/peerlab/internal/chat"
 	"peerlab.example/peerlab/peer"
@@ -113,6 +115,30 @@ func ExamplePeer_Err() {
 	_ = p.Close()
 	fmt.Println(p.Err())
 	// Output: <nil>
+}
+
+// A service calls Reload when its token or certificates have changed: after a signal as here, or
+// every minute if Kubernetes updates the files.
+func ExamplePeer_Reload() {
+	p, err := peer.Start(context.Background(), peer.Config{
+		Name: "alice", TokenFile: "token", TLSCert: "certs/alice.crt", TLSKey: "certs/alice.key", TLSCA: "certs/ca.crt",
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer p.Close()
+	hangup := make(chan os.Signal, 1)
+	signal.Notify(hangup, syscall.SIGHUP)
+	for {
+		select {
+		case <-hangup:
+			if err := p.Reload(); err != nil {
+				log.Print(err) // the peer continues with what it had
+			}
+		case <-p.Done():
+			return
+		}
+	}
 }
 
 // Close says goodbye to the group. A second call does nothing.

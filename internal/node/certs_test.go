@@ -287,7 +287,8 @@ func TestExpiredCertificate(t *testing.T) {
 		t.Errorf("expired certificate of this node: got %v, want an error that names old.crt", err)
 	}
 	// This server does not check its own certificate.
-	server := &Security{server: &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{*ended}}}
+	server := load(t, SecurityConfig{})
+	server.now.certificates.Store(&certificates{server: &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{*ended}}})
 	srv, _ := startServer(t, server)
 	_, err = version(t, srv.Addr(), load(t, SecurityConfig{CAFile: filepath.Join(dir, "ca.crt")}))
 	if err == nil || !strings.Contains(err.Error(), "certificate has expired") {

@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -164,21 +165,20 @@ func HTTPClient(n network.Network, s *Security, base *url.URL) (*http.Client, er
 	transport := &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
 		DialContext:         func(ctx context.Context, _, addr string) (net.Conn, error) { return dial(ctx, addr) },
-		TLSClientConfig:     s.publicTLS(),
 		MaxIdleConnsPerHost: 8,
 		IdleConnTimeout:     time.Minute,
 		TLSHandshakeTimeout: 5 * time.Second,
 	}
 	return &http.Client{
-		Transport:     clientTransport{Transport: transport, security: s},
+		Transport:     &clientTransport{transport: transport, security: s},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}, nil
 }
 
 // publicTLS returns the client configuration for https. A bootstrap service may have a certificate
 // from the lab's own CA or, like a Cloud Function, from a public one.
-func (s *Security) publicTLS() *tls.Config {
-	c := s.ClientTLS()
+func (certs *certificates) publicTLS() *tls.Config {
+	c := certs.client.Clone()
 	if c == nil {
 		c = &tls.Config{}
 	}
@@ -188,24 +188,42 @@ func (s *Security) publicTLS() *tls.Config {
 		if err != nil {
 			pool = x509.NewCertPool() // this machine has no certificates
 		}
-		pool.AppendCertsFromPEM(s.cfg.CA)
+		pool.AppendCertsFromPEM(certs.ca)
 		c.RootCAs = pool
 	}
 	return c
 }
 
-// clientTransport sends the token with each request.
+// clientTransport sends the current token with each request, and uses the current certificates.
 type clientTransport struct {
-	*http.Transport
 	security *Security
+
+	mu        sync.Mutex
+	transport *http.Transport // guarded by mu
+	uses      *certificates   // guarded by mu; those of transport
 }
 
-func (t clientTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+// current returns the transport. It makes a new one if the certificates have changed.
+func (t *clientTransport) current() *http.Transport {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if certs := t.security.certificates(); certs != t.uses {
+		t.transport.CloseIdleConnections()
+		t.transport, t.uses = t.transport.Clone(), certs
+		t.transport.TLSClientConfig = certs.publicTLS()
+	}
+	return t.transport
+}
+
+// CloseIdleConnections is called by http.Client.
+func (t *clientTransport) CloseIdleConnections() { t.current().CloseIdleConnections() }
+
+func (t *clientTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if token := t.security.sends(); token != "" {
 		req = req.Clone(req.Context())
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
-	return t.Transport.RoundTrip(req)
+	return t.current().RoundTrip(req)
 }
 
 // dialer connects through the network, for gRPC and HTTP.
@@ -215,7 +233,7 @@ func (s *Security) dialer(n network.Network) func(ctx context.Context, addr stri
 		if err != nil {
 			return nil, err
 		}
-		if s == nil || s.client == nil {
+		if s.certificates().client == nil {
 			return struct{ net.Conn }{conn}, nil // hides the socket, for which gRPC would lower TCP_USER_TIMEOUT to 5 s
 		}
 		return lastWords{conn}, nil

@@ -45,9 +45,7 @@ func StartHTTP(ctx context.Context, n network.Network, s *Security, flag, addr s
 	}
 	served, scheme := listener, "http"
 	if s.ServesTLS() {
-		cfg := s.server.Clone()
-		cfg.NextProtos = []string{"h2", "http/1.1"}
-		served, scheme = tls.NewListener(listener, cfg), "https"
+		served, scheme = tls.NewListener(listener, s.httpsConfig()), "https"
 	} else if isLoopback(addr) {
 		h = GuardHost(LoopbackHost, h)
 	}

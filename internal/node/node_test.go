@@ -199,8 +199,8 @@ func TestEditedSecurityFiles(t *testing.T) {
 		CertFile: edited(cert), KeyFile: edited(key), CAFile: edited(cert),
 		TokenFile: edited(file(t, "token", "a secret of this lab\n")),
 	})
-	if got.Token() != "a secret of this lab" || got.server == nil || got.client == nil {
-		t.Errorf("got token %q, server %v, client %v; want the token from the file, and TLS for both", got.Token(), got.server, got.client)
+	if got.Token() != "a secret of this lab" || !got.ServesTLS() || got.ClientTLS() == nil {
+		t.Errorf("got token %q, server %v, client %v; want the token from the file, and TLS for both", got.Token(), got.ServesTLS(), got.ClientTLS())
 	}
 }
 

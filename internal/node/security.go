@@ -2,20 +2,15 @@ package node
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
-	"net"
 	"strings"
+	"sync"
 	"sync/atomic"
 
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/credentials/insecure"
+	"github.com/rs/zerolog"
 
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/textfile"
 )
 
 // SecurityConfig names the files that protect connections to other machines. The zero value
@@ -34,8 +29,7 @@ type SecurityConfig struct {
 	// CA and CAKey are the contents of CAFile and CAKeyFile, for callers that have them in memory.
 	CA, CAKey []byte
 	// TokenFile has the secret that all nodes of a lab share, at least 16 bytes. Calls carry it,
-	// and it encrypts gossip. Each further line is another token that this node accepts. Reload
-	// reads the file again.
+	// and it encrypts gossip. Each further line is another token that this node accepts.
 	TokenFile string
 	// Token is the secret itself, for platforms that do not provide secrets as files.
 	Token string
@@ -50,10 +44,15 @@ type SecurityConfig struct {
 // Security is a loaded SecurityConfig.
 type Security struct {
 	cfg      SecurityConfig
-	now      *atomic.Pointer[tokens] // shared with the copies that Operator returns
-	operates bool                    // calls carry the token of operators, if there is one
-	server   *tls.Config             // nil without a certificate
-	client   *tls.Config             // nil without a CA
+	now      *secrets // shared with the copies that Operator returns
+	operates bool     // calls carry the token of operators, if there is one
+}
+
+// secrets has the contents of the files. Reload replaces them.
+type secrets struct {
+	reloading    sync.Mutex // keeps a slow Reload from storing older contents than a later one
+	tokens       atomic.Pointer[tokens]
+	certificates atomic.Pointer[certificates]
 }
 
 // LoadSecurity reads the files of a configuration.
@@ -62,16 +61,33 @@ func LoadSecurity(c SecurityConfig) (*Security, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Security{cfg: c, now: new(atomic.Pointer[tokens])}
-	s.now.Store(t)
-	return s, s.loadTLS()
+	certs, err := readCertificates(c)
+	if err != nil {
+		return nil, err
+	}
+	s := &Security{cfg: c, now: &secrets{}}
+	s.now.tokens.Store(t)
+	s.now.certificates.Store(certs)
+	return s, nil
+}
+
+// Reload reads the files again. Calls, servers and gossip use the new tokens at once, and new
+// connections use the new certificates. After an error in the tokens or in the certificates, the
+// old ones of that kind stay in use.
+func (s *Security) Reload(log zerolog.Logger) error {
+	if s == nil || s.now == nil {
+		return nil
+	}
+	s.now.reloading.Lock()
+	defer s.now.reloading.Unlock()
+	return errors.Join(s.reloadTokens(log), s.reloadCertificates(log))
 }
 
 func (s *Security) tokens() *tokens {
 	if s == nil || s.now == nil {
 		return &tokens{}
 	}
-	return s.now.Load()
+	return s.now.tokens.Load()
 }
 
 // sends returns the token that calls carry; empty for none.
@@ -84,86 +100,6 @@ func (s *Security) sends() string {
 		return t.lab[0]
 	}
 	return ""
-}
-
-func (s *Security) loadTLS() error {
-	c := &s.cfg
-	if (c.CertFile == "") != (c.KeyFile == "") {
-		return errors.New("a TLS certificate needs its key, and a key its certificate: give both or neither")
-	}
-	var certPEM, keyPEM []byte
-	for _, f := range []struct {
-		what, path string
-		to         *[]byte
-	}{
-		{"CA file", c.CAFile, &c.CA}, {"TLS certificate", c.CertFile, &certPEM}, {"TLS key", c.KeyFile, &keyPEM}, {"CA key file", c.CAKeyFile, &c.CAKey},
-	} {
-		if f.path == "" {
-			continue
-		}
-		var err error
-		if *f.to, err = textfile.Read(f.path); err != nil {
-			return fmt.Errorf("%s: %w", f.what, err)
-		}
-		if block, _ := pem.Decode(*f.to); block == nil {
-			return fmt.Errorf("%s %s: there is no PEM certificate or key in this file; it needs a line that starts with -----BEGIN", f.what, f.path)
-		}
-	}
-	var pool *x509.CertPool // nil without a CA file: then TLS trusts the CAs of the system
-	if c.CA != nil {
-		pool = x509.NewCertPool()
-		if !pool.AppendCertsFromPEM(c.CA) {
-			return fmt.Errorf("CA file %s: there is no PEM certificate in this file", c.CAFile)
-		}
-	}
-	if pool != nil || certPEM != nil {
-		s.client = &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: pool}
-	}
-	var cert *tls.Certificate
-	var err error
-	switch {
-	case certPEM != nil:
-		cert, err = parsePair("TLS certificate "+c.CertFile, certPEM, "TLS key "+c.KeyFile, keyPEM)
-	case c.CAKey == nil:
-		return nil
-	case c.CA == nil:
-		return fmt.Errorf("CA key file %s: this needs the CA file as well", c.CAKeyFile)
-	default:
-		var ca *tls.Certificate
-		if ca, err = parseCA("CA file "+c.CAFile, c.CA, "CA key file "+c.CAKeyFile, c.CAKey); err == nil {
-			cert, err = sign(ca, "peerlab", hostsOf(c.Hosts), ownDays)
-		}
-	}
-	if err != nil {
-		return err
-	}
-	s.server = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{*cert}}
-	if pool != nil {
-		s.server.ClientCAs, s.server.ClientAuth = pool, tls.RequireAndVerifyClientCert
-		s.client.Certificates = s.server.Certificates
-	}
-	return nil
-}
-
-// ownDays is the validity of the certificate that a node makes for itself when it starts.
-const ownDays = 365
-
-// hostsOf returns the hosts for the certificate of this node.
-func hostsOf(hosts []string) []string {
-	var out []string
-	for _, host := range hosts {
-		if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
-			addrs, _ := net.InterfaceAddrs() // none if the system does not know them
-			for _, a := range addrs {
-				if n, ok := a.(*net.IPNet); ok {
-					out = append(out, n.IP.String())
-				}
-			}
-		} else if host != "" {
-			out = append(out, host)
-		}
-	}
-	return out
 }
 
 // CheckBind refuses addresses that other machines can reach, unless TLS and a token protect them.
@@ -188,7 +124,7 @@ func isLoopback(addr string) bool { return LoopbackHost(network.HostOf(addr)) }
 
 // checkToken refuses to send the token unencrypted to another machine.
 func (s *Security) checkToken(addr string) error {
-	if s.sends() == "" || s.client != nil || s.cfg.Insecure || isLoopback(addr) {
+	if s.sends() == "" || s.certificates().client != nil || s.cfg.Insecure || isLoopback(addr) {
 		return nil
 	}
 	return fmt.Errorf("the token would be sent to %s unencrypted; use TLS with --tls-ca, or allow it with --insecure", addr)
@@ -197,23 +133,6 @@ func (s *Security) checkToken(addr string) error {
 // Token returns the tokens of the lab, one per line, as in a token file. It returns "" if there are
 // none.
 func (s *Security) Token() string { return strings.Join(s.tokens().lab, "\n") }
-
-// ServesTLS reports whether servers with this security encrypt.
-func (s *Security) ServesTLS() bool { return s != nil && s.server != nil }
-
-func (s *Security) serverCredentials() credentials.TransportCredentials {
-	if !s.ServesTLS() {
-		return insecure.NewCredentials()
-	}
-	return exceptLocal{credentials.NewTLS(s.server)}
-}
-
-func (s *Security) clientCredentials() credentials.TransportCredentials {
-	if c := s.ClientTLS(); c != nil {
-		return credentials.NewTLS(c)
-	}
-	return insecure.NewCredentials()
-}
 
 // bearer sends the current token with each call.
 type bearer struct{ *Security }
@@ -224,11 +143,3 @@ func (b bearer) GetRequestMetadata(context.Context, ...string) (map[string]strin
 
 // RequireTransportSecurity returns false: on loopback and with --insecure, tokens work without TLS.
 func (bearer) RequireTransportSecurity() bool { return false }
-
-// ClientTLS returns the TLS configuration for clients; nil means no encryption.
-func (s *Security) ClientTLS() *tls.Config {
-	if s == nil || s.client == nil {
-		return nil
-	}
-	return s.client.Clone()
-}

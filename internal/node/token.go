@@ -91,23 +91,21 @@ func tokenError(token string) error {
 	return nil
 }
 
-// Reload reads the files with tokens again. Calls, servers and gossip use the new tokens at once.
-// Failures are logged, and the old tokens stay in use.
-func (s *Security) Reload(log zerolog.Logger) {
-	if s == nil || s.cfg.TokenFile == "" && s.cfg.OperatorTokenFile == "" {
-		return
+func (s *Security) reloadTokens(log zerolog.Logger) error {
+	if s.cfg.TokenFile == "" && s.cfg.OperatorTokenFile == "" {
+		return nil
 	}
 	t, err := readTokens(&s.cfg)
 	if err != nil {
-		log.Error().Err(err).Msg("cannot read the tokens again; the old ones stay in use")
-		return
+		return fmt.Errorf("cannot read the tokens again; the old ones stay in use: %w", err)
 	}
 	s.tokens().keys.Range(func(group, _ any) bool {
 		t.gossipKeys(group.(string)) // now, because gossip must not wait for it
 		return true
 	})
-	s.now.Store(t)
+	s.now.tokens.Store(t)
 	log.Info().Int("tokens", len(t.lab)).Int("operator_tokens", len(t.operator)).Msg("tokens reloaded")
+	return nil
 }
 
 // GossipKeys returns a function that returns the current keys for the gossip of a group. Without a

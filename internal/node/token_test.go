@@ -1,7 +1,6 @@
 package node
 
 import (
-	"bytes"
 	"crypto/cipher"
 	"os"
 	"strings"
@@ -31,19 +30,18 @@ func understands(a, b *Security) bool {
 func TestReload(t *testing.T) {
 	t.Parallel()
 	const before, after = "the token of last year", "the token of this year"
-	var log bytes.Buffer
 	var paths [2]string
 	var nodes [2]*Security
 	for i := range nodes {
 		paths[i] = file(t, "token", before+"\n")
 		nodes[i] = load(t, SecurityConfig{TokenFile: paths[i]})
 	}
-	change := func(i int, text string) {
+	change := func(i int, text string) error {
 		t.Helper()
 		if err := os.WriteFile(paths[i], []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		nodes[i].Reload(zerolog.New(&log))
+		return nodes[i].Reload(zerolog.Nop())
 	}
 	srv, _ := startServer(t, nodes[0])
 	conn := dial(t, srv, nodes[1]) // stays open
@@ -53,19 +51,16 @@ func TestReload(t *testing.T) {
 	}
 	for _, step := range []string{before + "\n" + after, after + "\n" + before, after} {
 		for i := range nodes {
-			change(i, step)
-			if !works() {
-				t.Errorf("node %d cannot talk to the other after %q", i, step)
+			if err := change(i, step); err != nil || !works() {
+				t.Errorf("node %d cannot talk to the other after %q (%v)", i, step, err)
 			}
 		}
 	}
 	if _, err := version(t, srv.Addr(), load(t, SecurityConfig{Token: before})); status.Code(err) != codes.Unauthenticated {
 		t.Errorf("the removed token is not refused: %v", err)
 	}
-	log.Reset()
-	change(0, "short")
-	if !works() || !strings.Contains(log.String(), "the old ones stay in use") {
-		t.Errorf("after a reload of an invalid token file: works() is %v, want true; the log is %s", works(), log.String())
+	if err := change(0, "short"); !works() || err == nil || !strings.Contains(err.Error(), "the old ones stay in use") {
+		t.Errorf("after a reload of an invalid token file: works() is %v, want true; the error is %v", works(), err)
 	}
 }
 
