@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"context"
 	"io"
 	"log"
 	"strings"
@@ -60,17 +61,19 @@ func (r *refusals) add(kind string) *zerolog.Event {
 }
 
 // newLogger returns a logger for memberlist. It turns lines such as "[WARN] memberlist: text" into
-// events of that level.
-func newLogger(to zerolog.Logger) *log.Logger {
+// events of that level. After ctx has ended, all lines have the level debug, because memberlist
+// reports each exchange that the shutdown interrupts.
+func newLogger(ctx context.Context, to zerolog.Logger) *log.Logger {
 	if to.GetLevel() == zerolog.Disabled {
 		return log.New(io.Discard, "", 0) // formats nothing
 	}
-	return log.New(&logWriter{log: to}, "", 0)
+	return log.New(&logWriter{ctx: ctx, log: to}, "", 0)
 }
 
 // logWriter shows each kind of warning once in a while, because memberlist repeats some with every
 // packet. log.Logger calls Write from one goroutine at a time.
 type logWriter struct {
+	ctx       context.Context
 	log       zerolog.Logger
 	warnings  repeats
 	udpFailed int // probes that failed over UDP, but not over TCP
@@ -80,6 +83,8 @@ type logWriter struct {
 func (w *logWriter) Write(line []byte) (int, error) {
 	level, text := parseLine(line)
 	switch {
+	case w.ctx.Err() != nil:
+		level = zerolog.DebugLevel
 	case level < zerolog.WarnLevel:
 	case strings.HasPrefix(text, "Refuting a suspect message"):
 		level = zerolog.InfoLevel // normal: this node answers a suspicion

@@ -52,11 +52,12 @@ var _ memberlist.NodeAwareTransport = (*transport)(nil)
 // listen takes one port for packets and streams.
 func listen(ctx context.Context, on network.Network, addr string, l zerolog.Logger, tuning func() Tuning) (*transport, error) {
 	t := &transport{
-		net: on, logger: newLogger(l), strangers: refusals{log: l}, tuning: tuning,
+		net: on, strangers: refusals{log: l}, tuning: tuning,
 		packet: make(chan *memberlist.Packet, messageBacklog),
 		stream: make(chan net.Conn),
 	}
 	t.ctx, t.stop = context.WithCancel(context.Background())
+	t.logger = newLogger(t.ctx, l)
 	var err error
 	for range bindAttempts {
 		if t.pc, err = on.ListenPacket(ctx, addr); err != nil {

@@ -198,7 +198,7 @@ func TestLogOfMemberlist(t *testing.T) {
 		{"", "warn", ""},
 	} {
 		var out bytes.Buffer
-		newLogger(zerolog.New(&out)).Printf("%s", tt.line)
+		newLogger(t.Context(), zerolog.New(&out)).Printf("%s", tt.line)
 		var got struct{ Level, Message string }
 		if err := json.Unmarshal(out.Bytes(), &got); err != nil {
 			t.Fatal(err)
@@ -208,12 +208,12 @@ func TestLogOfMemberlist(t *testing.T) {
 		}
 	}
 	var out bytes.Buffer
-	l := newLogger(zerolog.New(&out).Level(zerolog.WarnLevel))
+	l := newLogger(t.Context(), zerolog.New(&out).Level(zerolog.WarnLevel))
 	l.Print("[INFO] memberlist: not shown")
 	if out.Len() > 0 {
 		t.Errorf("a line below the level of the logger was logged: %s", out.String())
 	}
-	if l := newLogger(zerolog.Nop()); l.Writer() == (&log.Logger{}).Writer() {
+	if l := newLogger(t.Context(), zerolog.Nop()); l.Writer() == (&log.Logger{}).Writer() {
 		t.Error("the logger has no writer")
 	}
 }
@@ -224,7 +224,7 @@ func TestRepeatedWarnings(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
-		l := newLogger(zerolog.New(&out).Level(zerolog.InfoLevel))
+		l := newLogger(t.Context(), zerolog.New(&out).Level(zerolog.InfoLevel))
 		for i := range 1200 { // 20 minutes
 			l.Printf("[ERR] memberlist: Failed to send gossip to 10.0.0.%d:7946: no route", i%200)
 			time.Sleep(time.Second) //nolint:forbidigo // virtual time
@@ -240,11 +240,29 @@ func TestRepeatedWarnings(t *testing.T) {
 	})
 }
 
+// TestQuietShutdown checks that an exchange that the shutdown interrupts causes no warning.
+func TestQuietShutdown(t *testing.T) {
+	t.Parallel()
+	var out bytes.Buffer
+	log := zerolog.New(&out).Level(zerolog.WarnLevel)
+	tr, err := listen(t.Context(), network.NewMemory().Host("10.0.0.1"), "10.0.0.1:0", log, func() Tuning { return Tuning{} })
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := tr.Shutdown(); err != nil {
+		t.Fatal(err)
+	}
+	tr.logger.Print("[ERR] memberlist: Push/Pull with bob~1 failed: context canceled")
+	if out.Len() > 0 {
+		t.Errorf("the log warns after the shutdown: %s", &out)
+	}
+}
+
 // TestWarningAboutUDP checks that the log warns about blocked UDP, but not when partitions heal.
 func TestWarningAboutUDP(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
-	l := newLogger(zerolog.New(&out).Level(zerolog.InfoLevel))
+	l := newLogger(t.Context(), zerolog.New(&out).Level(zerolog.InfoLevel))
 	fail := func(probes int) {
 		for range probes {
 			l.Print("[WARN] memberlist: Was able to connect to bob~1 over TCP but UDP probes failed, network may be misconfigured")

@@ -3,6 +3,7 @@ package peer
 import (
 	"cmp"
 	"context"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -58,12 +59,13 @@ func (k *keeper) leave(ctx context.Context) {
 	k.close()
 	p := k.peer
 	resp, err := p.deps.Bootstrap.Leave(ctx, &bootstrapv1.LeaveRequest{Group: p.cfg.Group, Id: k.self.GetId()})
-	if err != nil {
+	switch {
+	case err == nil:
+		p.sawRoster(resp.GetRoster())
+	case !errors.Is(ctx.Err(), context.Canceled):
 		// This is no failure, because the entry ends with its lease.
 		p.log.Warn().Str("error", node.Reason(err)).Msg("the bootstrap service did not answer, so it lists this peer until the lease ends")
-		return
 	}
-	p.sawRoster(resp.GetRoster())
 }
 
 func (k *keeper) gone(m app.Member) {
@@ -100,6 +102,9 @@ func (k *keeper) run(ctx context.Context) {
 			}
 		}
 		err := k.call(ctx)
+		if ctx.Err() != nil {
+			return
+		}
 		if err != nil && answered {
 			k.peer.log.Warn().Str("error", node.Reason(err)).Msg("the bootstrap service does not answer; trying again until it does")
 		}

@@ -2,6 +2,7 @@ package peer
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -25,7 +26,7 @@ func (p *Peer) lookUp(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	found, err := p.deps.Lookup(ctx)
-	if err != nil && p.ctx.Err() == nil {
+	if err != nil && !errors.Is(ctx.Err(), context.Canceled) {
 		p.log.Warn().Err(err).Msg("cannot look up members; trying again later")
 	}
 	own := p.self().Addr
