@@ -16,7 +16,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // newTestBackend returns a console with a few test commands and all builtins.
-func newTestBackend(t *testing.T) (*Session, *command.Executor) {
+func newTestBackend(t testing.TB) (*Session, *command.Executor) {
 	t.Helper()
 	b := &Builtins{}
 	table, err := command.New(append(testSpecs(), b.Specs()...)...)
@@ -29,7 +29,7 @@ func newTestBackend(t *testing.T) (*Session, *command.Executor) {
 }
 
 // newTestSession returns a console that uses e and discards its output.
-func newTestSession(t *testing.T, e Engine) *Session {
+func newTestSession(t testing.TB, e Engine) *Session {
 	t.Helper()
 	s := NewSession(SessionConfig{Engine: e, Output: NewOutput(io.Discard, io.Discard)})
 	t.Cleanup(s.Close)
