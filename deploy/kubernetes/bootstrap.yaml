@@ -1,13 +1,19 @@
 # A bootstrap service for peers that run in the cluster without a suite, at peerlab-bootstrap:7700, with TLS and a
-# token. Runs of the coordinator start their own service, and do not need this one.
+# token. Runs of the coordinator start their own service, and do not need this one. Set the image below, and run
+# this in the folder of this file:
 #
 #   peerlab certs --host peerlab-bootstrap,peerlab-bootstrap.NAMESPACE.svc bootstrap
 #   (umask 077; head -c 32 /dev/urandom | base64 > token)
 #   kubectl -n NAMESPACE create secret generic peerlab-bootstrap --from-file=token \
 #       --from-file=tls.crt=certs/bootstrap.crt --from-file=tls.key=certs/bootstrap.key
 #   kubectl -n NAMESPACE apply -f bootstrap.yaml
+#   kubectl -n NAMESPACE rollout status deployment/peerlab-bootstrap
 #
-# Start peers with --tls-ca certs/ca.crt --token-file token.
+# Each peer needs a certificate for its own address. A pod gets its address when it starts, so the peer makes the
+# certificate with the key of the CA. Give the pods of peers the three files and POD_IP (as below), and start them with:
+#
+#   peerlab peer --bootstrap peerlab-bootstrap:7700 --listen "[$POD_IP]:0" --gossip "[$POD_IP]:0" \
+#       --token-file token --tls-ca certs/ca.crt --tls-ca-key certs/ca.key
 apiVersion: v1
 kind: Service
 metadata:

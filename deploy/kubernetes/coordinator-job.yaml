@@ -1,11 +1,12 @@
 # A coordinator in the cluster, where pods always reach it. It needs coordinator-rbac.yaml, and an image with kubectl:
 # the target "coordinator" of the Dockerfile. Set that image and the image of the peers below. The Job fails if the
-# suite does.
+# suite does. Run this in the top folder of the repository:
 #
 #   docker build -t registry.example/peerlab-coordinator:1 --target coordinator .
 #   docker push registry.example/peerlab-coordinator:1
 #   kubectl -n NAMESPACE create configmap peerlab-suite --from-file=suite.lab=examples/first.lab
-#   kubectl -n NAMESPACE apply -f coordinator-rbac.yaml -f coordinator-job.yaml
+#   kubectl -n NAMESPACE apply -f deploy/kubernetes/coordinator-rbac.yaml -f deploy/kubernetes/coordinator-job.yaml
+#   until kubectl -n NAMESPACE logs job/peerlab-coordinator | grep -q .; do sleep 1; done # waits for the pod
 #   kubectl -n NAMESPACE logs -f job/peerlab-coordinator
 apiVersion: batch/v1
 kind: Job

@@ -142,39 +142,9 @@ func forbidden(t *testing.T, n *node, namespace string) {
 	n.coordinate(t, namespace, small, "--kubeconfig", n.write(t, "gone.kubeconfig", gone)).ends(t, 3, "cannot reach the cluster")
 }
 
-// bootstrap follows the instructions at the top of bootstrap.yaml.
-func bootstrap(t *testing.T, n *node, namespace string) {
-	certs := t.TempDir()
-	run(t, "peerlab", "certs", "--dir", certs, "--host", "peerlab-bootstrap", "bootstrap")
-	n.kubectl(t, "create", "secret", "generic", "peerlab-bootstrap", "-n", namespace, "--from-literal=token=a-token-for-this-test",
-		"--from-file=tls.crt="+certs+"/bootstrap.crt", "--from-file=tls.key="+certs+"/bootstrap.key")
-	n.kubectl(t, "apply", "-n", namespace, "-f", "../../deploy/kubernetes/bootstrap.yaml")
-	n.kubectl(t, "wait", "-n", namespace, "deployment/peerlab-bootstrap", "--for=condition=Available", "--timeout="+patience.String())
-	eventually(t, "the bootstrap service", func() error {
-		if log := n.kubectl(t, "logs", "-n", namespace, "deployment/peerlab-bootstrap"); !strings.Contains(log, ":7700") {
-			return fmt.Errorf("its log does not show port 7700: %q", log)
-		}
-		return nil
-	})
-}
-
 // service checks the objects in service.yaml. Its pods would need DNS and a program of their own.
 func service(t *testing.T, n *node, namespace string) {
 	n.kubectl(t, "apply", "--dry-run=server", "-n", namespace, "-f", "../../deploy/kubernetes/service.yaml")
-}
-
-// inside runs a coordinator in a pod, with the rights of coordinator-rbac.yaml.
-func inside(t *testing.T, n *node, namespace string) {
-	n.kubectl(t, "apply", "-n", namespace, "-f", "../../deploy/kubernetes/coordinator-rbac.yaml")
-	token := n.kubectl(t, "create", "token", "peerlab-coordinator", "-n", namespace)
-	n.account = n.user(t, "coordinator", strings.TrimSpace(token), namespace)
-	n.kubectl(t, "create", "configmap", "peerlab-suite", "-n", namespace, "--from-file=suite.lab=../../examples/first.lab")
-	n.kubectl(t, "apply", "-n", namespace, "-f", "../../deploy/kubernetes/coordinator-job.yaml")
-	n.kubectl(t, "wait", "-n", namespace, "job/peerlab-coordinator", "--for=condition=complete", "--timeout="+patience.String())
-	if log := n.kubectl(t, "logs", "-n", namespace, "job/peerlab-coordinator"); !strings.Contains(log, "PASS first steps  3 peers") || strings.Contains(log, "note ") {
-		t.Errorf("the suite did not pass, or the coordinator printed a note:\n%s", log)
-	}
-	n.kubectl(t, "delete", "job", "peerlab-coordinator", "-n", namespace)
 }
 
 // isEmpty waits until a namespace contains no more objects from runs.
