@@ -67,9 +67,9 @@ type Observer interface {
 // again before that call returns.
 //
 // A slow Receive delays only messages to its own application. Messages of Post and Send wait at
-// their senders. Up to 1024 broadcasts wait at the receiving peer, which drops further broadcasts
-// and logs an event for each. If Receive panics, the stack goes to the log, the sender gets an
-// error, and the next message is received as usual. The App may keep payload.
+// their senders, which take turns. Up to 1024 broadcasts wait at the receiving peer, which drops
+// further broadcasts and logs an event for each. If Receive panics, the stack goes to the log, the
+// sender gets an error, and the next message is received as usual. The App may keep payload.
 type Receiver interface {
 	Receive(from Member, payload []byte)
 }

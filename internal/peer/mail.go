@@ -155,9 +155,14 @@ func (r receivedMail) Recv() (*appv1.DeliverRequest, error) {
 // serveMail receives the messages on a plain connection until it ends.
 func (h *host) serveMail(ctx context.Context, c net.Conn, claim *appv1.ConfirmRequest) {
 	defer func() { _ = c.Close() }()
-	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
 	mail := receivedMail{newFrames(c)}
-	if s := status.Convert(h.receiveMail(ctx, mail, &appv1.DeliverRequest{}, claim)); s.Code() != codes.OK {
+	in, err := h.openInbox(ctx, mail, claim)
+	if err == nil {
+		defer in.hangUp()
+		defer context.AfterFunc(in.connected, func() { _ = c.Close() })()
+		err = in.receiveMail(&appv1.DeliverRequest{})
+	}
+	if s := status.Convert(err); s.Code() != codes.OK {
 		_ = mail.Send(&appv1.DeliverResponse{Code: uint32(s.Code()), Reason: s.Message()}) // fails if the sender is gone
 	}
 }

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"runtime/debug"
-	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -14,7 +12,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"peerlab.example/peerlab/app"
-	appv1 "peerlab.example/peerlab/proto/peerlab/app/v1"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -27,7 +24,6 @@ const (
 
 var (
 	errStopped  = status.Error(codes.FailedPrecondition, "the application is not started")
-	errNewEpoch = status.Error(codes.Unavailable, "the sender has begun a new epoch")
 	errPanicked = errors.New("the application panicked while it received the message")
 	errBusy     = errors.New("a call of Receive from before the last stop is still running")
 )
@@ -37,14 +33,6 @@ type life struct {
 	context.Context
 	end    context.CancelFunc // prevents further calls of Receive
 	missed []app.MemberEvent  // changes during Start; only membership's goroutine uses it
-}
-
-// heard records what an application has received from one member. It is kept when a stream ends or
-// the application stops, so that a message that is sent again is not received twice.
-type heard struct {
-	epoch  uint64   // the latest epoch that the member confirmed
-	last   uint64   // guarded by turn; the number of the latest message
-	failed []uint64 // guarded by turn; messages for which Receive panicked; the sender may send them again
 }
 
 // startReceiving takes the turn and accepts messages. They wait until the caller calls yield.
@@ -76,72 +64,31 @@ func (h *host) stopReceiving(ctx context.Context) bool {
 
 func (h *host) yield() { <-h.turn }
 
-// take waits for the turn. It fails when the application is stopped, or ctx ends.
-func (h *host) take(ctx context.Context) error {
-	running := h.life.Load()
+// take waits until it can put a value into lock, which is the turn or heard.busy. Callers succeed in
+// the order of their calls. take fails when the application is stopped, or ctx ends.
+func (h *host) take(ctx context.Context, lock chan struct{}) error {
+	running, taken := h.life.Load(), true
 	select {
-	case h.turn <- struct{}{}:
-		if running.Err() == nil {
-			return nil
+	case lock <- struct{}{}: // much cheaper than the select below
+	default:
+		select {
+		case lock <- struct{}{}:
+		case <-running.Done():
+			taken = false
+		case <-ctx.Done():
+			taken = false
 		}
-		h.yield()
-		return errStopped
-	case <-running.Done():
-		return errStopped
-	case <-ctx.Done():
-		return status.FromContextError(ctx.Err()).Err()
 	}
-}
-
-// accept passes messages to the application, except those that it already has. It adds to the answer
-// which messages the application has received, even if it returns an error.
-func (h *host) accept(ctx context.Context, from app.Member, epoch uint64, batch []*appv1.Message, answer *appv1.DeliverResponse) error {
-	for _, m := range batch {
-		if len(m.GetPayload()) > app.MaxSend {
-			return status.Errorf(codes.InvalidArgument, "the message has %d bytes; the limit is %d", len(m.GetPayload()), app.MaxSend)
-		}
-		if err := h.take(ctx); err != nil {
-			return err
-		}
-		past := h.heardFrom(from.ID, epoch)
-		if past == nil {
-			h.yield()
-			return errNewEpoch
-		}
-		if m.GetSeq() > past.last {
-			past.last = m.GetSeq()
-			if !h.receive(from, m.GetPayload()) {
-				past.failed = append(past.failed[max(0, len(past.failed)-maxQueued):], past.last)
-			}
-		}
-		if slices.Contains(past.failed, m.GetSeq()) {
-			answer.Failed = append(answer.Failed, m.GetSeq())
-		}
-		answer.Received = m.GetSeq()
-		h.yield()
+	var err error
+	if running.Err() != nil {
+		err = errStopped
+	} else if ctx.Err() != nil {
+		err = errHungUp
 	}
-	return nil
-}
-
-// heardFrom returns what was received from a member. It returns nil if the member has not confirmed
-// the epoch, or has begun a newer one.
-func (h *host) heardFrom(id string, epoch uint64) *heard {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if past := h.heard[id]; past != nil && past.epoch == epoch {
-		return past
+	if err != nil && taken {
+		<-lock
 	}
-	return nil
-}
-
-// beginEpoch starts an epoch that the member has confirmed. Several streams may begin the same one.
-func (h *host) beginEpoch(id string, epoch uint64) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if past := h.heard[id]; past == nil || past.epoch != epoch {
-		maps.DeleteFunc(h.heard, func(old string, _ *heard) bool { _, known := h.peer.membership().Member(old); return !known })
-		h.heard[id] = &heard{epoch: epoch}
-	}
+	return err
 }
 
 // receive returns false if Receive panicked.
@@ -166,7 +113,7 @@ func (h *host) broadcast(from app.Member, payload []byte) {
 	}
 	go func() { // this goroutine ends when the application stops, unless Receive never returns
 		defer h.broadcasts.Add(-1)
-		if h.take(life) == nil {
+		if h.take(life, h.turn) == nil {
 			defer h.yield()
 			h.receive(from, payload)
 		}

@@ -127,11 +127,12 @@ func (h *host) flush(ctx context.Context) {
 	h.couriers.Wait()
 }
 
-// gone gives up the messages for a member that has left or was lost. If it comes back, it gets a
-// new outbox.
+// gone gives up the messages for and from a member that has left or was lost. If it comes back, it
+// gets a new outbox and a new inbox.
 func (h *host) gone(m app.Member) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.heard[m.ID].dismiss()
 	if o := h.outboxes[m.ID]; o != nil {
 		delete(h.outboxes, m.ID)
 		o.giveUp(fmt.Errorf("%w: %s", app.ErrGone, m.State))

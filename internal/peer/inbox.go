@@ -1,0 +1,196 @@
+package peer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/app"
+	appv1 "peerlab.example/peerlab/proto/peerlab/app/v1"
+)
+
+// A busy receiver reads nothing, so a sender's connection may time out again and again. The sender
+// then connects anew, and repeats all messages without a response. Three rules keep it moving:
+//
+//   - A new connection closes the previous one.
+//   - A message that waits for the turn keeps its place, even if its connection is closed.
+//   - Repeated messages do not wait for the turn.
+//
+// So a sender has one connection, and at most one more handler, which finishes a single message.
+
+// respondAfter is how long a receiver works through messages before it responds unasked.
+const respondAfter = 3 * askEvery
+
+var (
+	errNewEpoch = status.Error(codes.Unavailable, "the sender has begun a new epoch")
+	errHungUp   = status.Error(codes.Unavailable, "the sender has a newer connection, or seems gone")
+)
+
+// heard records what an application has received from one member. It is kept when a connection ends
+// or the application stops, so that a message that is sent again is not received twice.
+type heard struct {
+	epoch  uint64        // the latest epoch that the member confirmed
+	busy   chan struct{} // holds a value while an inbox passes a request to the application
+	last   uint64        // guarded by busy; the number of the latest message
+	failed []uint64      // guarded by busy; messages for which Receive panicked; the sender may send them again
+	inbox  *inbox        // guarded by host.mu; the latest one; nil if the member has not connected since it was gone
+}
+
+// dismiss closes the member's connection, and gives up the message that waits for the turn. The
+// caller holds host.mu. past may be nil.
+func (past *heard) dismiss() {
+	if past != nil && past.inbox != nil {
+		past.inbox.hangUp()
+		past.inbox.giveUp()
+		past.inbox = nil
+	}
+}
+
+// heardFrom returns what was received from a member. It returns nil if the member has not confirmed
+// the epoch, or has begun a newer one.
+func (h *host) heardFrom(id string, epoch uint64) *heard {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if past := h.heard[id]; past != nil && past.epoch == epoch {
+		return past
+	}
+	return nil
+}
+
+// beginEpoch starts an epoch that the member has confirmed. Several streams may begin the same one.
+func (h *host) beginEpoch(id string, epoch uint64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if past := h.heard[id]; past != nil && past.epoch == epoch {
+		return
+	}
+	for old, past := range h.heard {
+		if _, known := h.peer.membership().Member(old); !known || old == id {
+			past.dismiss()
+			delete(h.heard, old)
+		}
+	}
+	h.heard[id] = &heard{epoch: epoch, busy: make(chan struct{}, 1)}
+}
+
+// inbox passes the messages of one connection or gRPC stream to the application.
+type inbox struct {
+	host  *host
+	mail  receiving
+	claim *appv1.ConfirmRequest
+	past  *heard
+
+	connected context.Context // ends when the connection must be closed
+	hangUp    context.CancelFunc
+	present   context.Context // ends when the sender is gone; its inboxes share it
+	giveUp    context.CancelFunc
+
+	next  *appv1.DeliverResponse // not sent yet
+	since time.Time              // when the work on the messages in next began; zero if next is urgent
+}
+
+// openInbox replaces the inbox of a sender that has confirmed its claim. The caller must call hangUp.
+func (h *host) openInbox(ctx context.Context, mail receiving, claim *appv1.ConfirmRequest) (*inbox, error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	past := h.heard[claim.GetFrom()]
+	if past == nil || past.epoch != claim.GetEpoch() {
+		return nil, errNewEpoch
+	}
+	in := &inbox{host: h, mail: mail, claim: claim, past: past, next: &appv1.DeliverResponse{}}
+	in.connected, in.hangUp = context.WithCancel(ctx)
+	if old := past.inbox; old != nil {
+		old.hangUp()
+		in.present, in.giveUp = old.present, old.giveUp
+	} else {
+		in.present, in.giveUp = context.WithCancel(context.Background())
+	}
+	past.inbox = in
+	return in, nil
+}
+
+// receiveMail passes a request and all further ones to the application. It responds when the sender
+// asks for it, and at the end.
+func (in *inbox) receiveMail(req *appv1.DeliverRequest) error {
+	for {
+		from, err := in.host.peer.source(in.claim)
+		if err == nil && len(req.GetMessages()) > 0 {
+			err = in.accept(from, req.GetMessages())
+		}
+		if err != nil || req.GetNow() {
+			err = cmp.Or(err, in.respond())
+		}
+		if err != nil {
+			return err
+		}
+		if req, err = in.mail.Recv(); errors.Is(err, io.EOF) {
+			return in.respond()
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+// accept passes messages to the application, except those that it already has. It notes in the next
+// response which messages the application has received, even if it returns an error.
+func (in *inbox) accept(from app.Member, batch []*appv1.Message) error {
+	if err := in.host.take(in.connected, in.past.busy); err != nil {
+		return err
+	}
+	defer func() { <-in.past.busy }()
+	for _, m := range batch {
+		if len(m.GetPayload()) > app.MaxSend {
+			return status.Errorf(codes.InvalidArgument, "the message has %d bytes; the limit is %d", len(m.GetPayload()), app.MaxSend)
+		}
+		if m.GetSeq() <= in.past.last {
+			in.since = time.Time{} // the sender has missed a response
+		} else if err := in.pass(from, m); err != nil {
+			return err
+		}
+		if slices.Contains(in.past.failed, m.GetSeq()) {
+			in.next.Failed = append(in.next.Failed, m.GetSeq())
+		}
+		in.next.Received = m.GetSeq()
+	}
+	return nil
+}
+
+// pass gives a new message to the application. That may take long, so it first sends a response
+// that is overdue.
+func (in *inbox) pass(from app.Member, m *appv1.Message) error {
+	if in.connected.Err() != nil {
+		return errHungUp
+	}
+	if in.next.GetReceived() == 0 || time.Since(in.since) >= respondAfter {
+		if err := in.respond(); err != nil {
+			return err
+		}
+		in.since = time.Now()
+	}
+	h, past := in.host, in.past
+	if err := h.take(in.present, h.turn); err != nil {
+		return err
+	}
+	defer h.yield()
+	past.last = m.GetSeq()
+	if !h.receive(from, m.GetPayload()) {
+		past.failed = append(past.failed[max(0, len(past.failed)-maxQueued):], past.last)
+	}
+	return nil
+}
+
+// respond sends the next response, unless it is empty.
+func (in *inbox) respond() error {
+	if in.next.GetReceived() == 0 {
+		return nil
+	}
+	answer := in.next
+	in.next = &appv1.DeliverResponse{}
+	return in.mail.Send(answer)
+}
