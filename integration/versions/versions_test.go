@@ -22,8 +22,11 @@ import (
 // lastOfProtocol1 is the last commit whose peers use version 1 of the gossip protocol.
 const lastOfProtocol1 = "4de023d"
 
-// release is a released commit. Its peers work together with those of this version.
-const release = "7df4f3b9"
+// releases are the released commits. Their peers work together with those of this version.
+var releases = []string{
+	"7df4f3b9", // sends messages by gRPC
+	"4cb83130", // sends messages as frames
+}
 
 // buildEarlier builds peerlab at an earlier commit.
 func buildEarlier(t *testing.T, commit string) string {
@@ -152,7 +155,19 @@ func TestEarlierVersion(t *testing.T) {
 // the program. See testdata/update.lab.
 func TestRollingUpdate(t *testing.T) {
 	t.Parallel()
-	now, earlier, dir := program.Peerlab(t), buildEarlier(t, release), t.TempDir()
+	now := program.Peerlab(t)
+	for _, release := range releases {
+		t.Run(release, func(t *testing.T) {
+			t.Parallel()
+			update(t, buildEarlier(t, release), now)
+		})
+	}
+}
+
+// update runs the suite with two programs.
+func update(t *testing.T, earlier, now string) {
+	t.Helper()
+	dir := t.TempDir()
 	suite, err := os.ReadFile("testdata/update.lab")
 	if err != nil {
 		t.Fatal(err)
