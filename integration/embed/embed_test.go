@@ -30,12 +30,12 @@ func goEnv(t *testing.T, name string) string {
 }
 
 // TestProgramWithPubsub builds a program that embeds peerlab and uses go-libp2p-pubsub. Both pubsub
-// and etcd's client have a protobuf file named rpc.proto, so the program would panic at the start if
-// peerlab linked that client.
+// and etcd's client have a protobuf file named rpc.proto, so the program would panic at the start
+// without package protonames.
 func TestProgramWithPubsub(t *testing.T) {
 	t.Parallel()
 	for pkg := range strings.FieldsSeq(run(t, "go", "list", "-deps", "./gossip")) {
-		for _, unwanted := range []string{"go.etcd.io/etcd/", "cloud.google.com/", "google.golang.org/api/", "k8s.io/"} {
+		for _, unwanted := range []string{"cloud.google.com/", "google.golang.org/api/", "k8s.io/"} {
 			if strings.HasPrefix(pkg, unwanted) {
 				t.Errorf("the program links %s", pkg)
 			}

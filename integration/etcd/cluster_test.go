@@ -1,9 +1,13 @@
 package etcd
 
 import (
+	"cmp"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"go.etcd.io/etcd/server/v3/embed"
 
 	"peerlab.example/peerlab/internal/bootstrap"
 	"peerlab.example/peerlab/internal/bootstrap/store/etcd"
@@ -94,6 +98,38 @@ func TestMemberWithoutLeader(t *testing.T) {
 	for i := range 10 {
 		if _, err := svc.Join(t.Context(), &bootstrapv1.JoinRequest{Group: "a", Peer: storetest.Peer(i)}); err != nil {
 			t.Errorf("join %d: %v", i, err)
+		}
+	}
+}
+
+// TestLearner checks that no call fails although one endpoint is a learner, which refuses them all.
+func TestLearner(t *testing.T) {
+	t.Parallel()
+	voter := startServer(t)
+	m := newMembers(t, 1)[0]
+	added, err := dialEtcd(t, voter).MemberAddAsLearner(t.Context(), []string{"http://" + m.Peer})
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.Name = "learner"
+	var all []string
+	for _, other := range added.Members {
+		all = append(all, cmp.Or(other.Name, m.Name)+"="+other.PeerURLs[0])
+	}
+	m.Cluster = strings.Join(all, ",")
+	cfg := m.config()
+	cfg.ClusterState = embed.ClusterStateFlagExisting
+	learner, err := serve(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(learner.Close)
+
+	wantRefused(t, etcd.Config{Endpoints: []string{m.Client}}, "rpc not supported for learner")
+	s := open(t, etcd.Config{Endpoints: []string{m.Client, voter}})
+	for range 20 {
+		if err := s.Healthy(t.Context()); err != nil {
+			t.Fatal(err)
 		}
 	}
 }

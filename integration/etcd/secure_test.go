@@ -60,7 +60,7 @@ func TestTLS(t *testing.T) {
 // must still work after an administrator changes other users, which invalidates all logins.
 func TestAuthentication(t *testing.T) {
 	t.Parallel()
-	addr := startServer(t, func(cfg *embed.Config) { cfg.BcryptCost = 4 }) // the minimum, because logins are slow
+	addr := startServer(t, cheapPasswords)
 	cfg := etcd.Config{Endpoints: []string{addr}, Username: "lab", Password: "secret"}
 	before := service(t, cfg) // etcd does not know the user yet
 	protect(t, dialEtcd(t, addr))
@@ -68,14 +68,7 @@ func TestAuthentication(t *testing.T) {
 	svc := service(t, cfg)
 	resize(t, svc, "a", 10)
 
-	root, err := clientv3.New(clientv3.Config{
-		Endpoints: []string{addr}, Username: "root", Password: "secret", Logger: zap.NewNop(), Context: context.WithoutCancel(t.Context()),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = root.Close() }()
-	if _, err := root.UserAdd(t.Context(), "another", "secret"); err != nil {
+	if _, err := dialRoot(t, addr).UserAdd(t.Context(), "another", "secret"); err != nil {
 		t.Fatal(err)
 	}
 	if err := svc.Healthy(t.Context()); err != nil {

@@ -6,20 +6,27 @@ import (
 	"testing"
 )
 
-// TestEmbeddedLabIsLight checks that programs that call peerlab.Main do not link libraries of etcd,
-// clouds or Kubernetes. These libraries take long to compile, and their protobuf files could
-// conflict with those of other libraries.
+// TestEmbeddedLabIsLight checks that programs that call peerlab.Main do not link etcd's server, or
+// libraries of clouds or Kubernetes. These take long to compile.
 func TestEmbeddedLabIsLight(t *testing.T) {
 	t.Parallel()
-	linksNone(t, modulePath, "go.etcd.io/etcd/", "cloud.google.com/", "google.golang.org/api/", "k8s.io/")
+	linksNone(t, modulePath, "go.etcd.io/etcd/server/", "cloud.google.com/", "google.golang.org/api/", "k8s.io/")
 }
 
-// TestPeerIsLight checks that a service with a peer inside links no coordinator, simulation, prompt or
-// command line.
+// TestPeerIsLight checks that a service with a peer inside links no coordinator, simulation, prompt,
+// command line or etcd client.
 func TestPeerIsLight(t *testing.T) {
 	t.Parallel()
 	linksNone(t, modulePath+"/peer", modulePath+"/internal/testcoord/crew", modulePath+"/internal/sim",
-		"github.com/c-bata/go-prompt", "github.com/spf13/")
+		"github.com/c-bata/go-prompt", "github.com/spf13/", "go.etcd.io/etcd/")
+}
+
+// TestGuestIsLight checks that the machines of a simulation, which have no store, link no etcd client.
+func TestGuestIsLight(t *testing.T) {
+	packages(t) // caches the packages of this platform for other tests
+	t.Setenv("GOOS", "wasip1")
+	t.Setenv("GOARCH", "wasm")
+	linksNone(t, modulePath+"/cmd/peerlab", "go.etcd.io/", "go.uber.org/zap")
 }
 
 // linksNone checks that a package needs no package whose path begins with one of the prefixes.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"go.uber.org/goleak"
 
 	"peerlab.example/peerlab/internal/bootstrap/store/etcd"
 )
@@ -60,3 +61,5 @@ func TestParseErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -7,11 +7,12 @@ import (
 	"fmt"
 	"slices"
 
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/protobuf/proto"
 
 	"peerlab.example/peerlab/internal/bootstrap"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
-	etcdv1 "peerlab.example/peerlab/proto/peerlab/etcd/v1"
 )
 
 // format is the number of the layout that the package comment describes. The store also reads the
@@ -30,7 +31,7 @@ type meta struct {
 	modified int64 // the etcd revision of the last change; 0 if there is no key
 }
 
-func decodeMeta(kvs []*etcdv1.KeyValue) (meta, error) {
+func decodeMeta(kvs []*mvccpb.KeyValue) (meta, error) {
 	var m meta
 	if len(kvs) > 0 {
 		if err := json.Unmarshal(kvs[0].GetValue(), &m); err != nil {
@@ -47,9 +48,7 @@ func decodeMeta(kvs []*etcdv1.KeyValue) (meta, error) {
 
 // readMeta returns the meta key, and how many more groups there may be.
 func (s *Store) readMeta(ctx context.Context) (m meta, places int, err error) {
-	count := s.allGroups()
-	count.CountOnly = true
-	got, err := s.get(ctx, oneKey(s.metaKey()), count)
+	got, err := s.get(ctx, clientv3.OpGet(s.metaKey()), s.allGroups(clientv3.WithCountOnly()))
 	if err != nil {
 		return meta{}, 0, err
 	}
@@ -82,8 +81,8 @@ func (s *Store) create(ctx context.Context, group string, revision uint64, value
 	if m.Floor != revision {
 		return bootstrap.ErrConflict
 	}
-	conditions := []*etcdv1.Compare{changedAt(s.groupKey(group), 0), changedAt(s.metaKey(), m.modified)}
-	changes := []*etcdv1.RequestOp{put(s.groupKey(group), value)}
+	conditions := []clientv3.Cmp{changedAt(s.groupKey(group), 0), changedAt(s.metaKey(), m.modified)}
+	changes := []clientv3.Op{clientv3.OpPut(s.groupKey(group), string(value))}
 	if places <= 0 {
 		oldest, revision, err := s.oldestEmpty(ctx)
 		if err != nil {
@@ -91,23 +90,23 @@ func (s *Store) create(ctx context.Context, group string, revision uint64, value
 		}
 		m.Floor = max(m.Floor, revision)
 		conditions = append(conditions, changedAt(string(oldest.GetKey()), oldest.GetModRevision()))
-		changes = append(changes, &etcdv1.RequestOp{RequestDeleteRange: &etcdv1.DeleteRangeRequest{Key: oldest.GetKey()}})
+		changes = append(changes, clientv3.OpDelete(string(oldest.GetKey())))
 	}
 	if places <= plenty {
 		text, _ := json.Marshal(m) // cannot fail: numbers only
-		changes = append(changes, put(s.metaKey(), text))
+		changes = append(changes, clientv3.OpPut(s.metaKey(), string(text)))
 	}
 	return s.swap(ctx, conditions, changes...)
 }
 
 // oldestEmpty returns the group that has been without peers for longest, and its revision.
-func (s *Store) oldestEmpty(ctx context.Context) (*etcdv1.KeyValue, uint64, error) {
+func (s *Store) oldestEmpty(ctx context.Context) (*mvccpb.KeyValue, uint64, error) {
 	got, err := s.get(ctx, s.allGroups())
 	if err != nil {
 		return nil, 0, err
 	}
 	kvs := got[0].GetResponseRange().GetKvs()
-	slices.SortFunc(kvs, func(a, b *etcdv1.KeyValue) int { return cmp.Compare(a.GetModRevision(), b.GetModRevision()) })
+	slices.SortFunc(kvs, func(a, b *mvccpb.KeyValue) int { return cmp.Compare(a.GetModRevision(), b.GetModRevision()) })
 	for _, kv := range kvs {
 		r := &bootstrapv1.Roster{}
 		if err := proto.Unmarshal(kv.GetValue(), r); err == nil && len(r.GetPeers()) == 0 {
