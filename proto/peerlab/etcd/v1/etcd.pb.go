@@ -2,10 +2,11 @@
 // versions:
 // 	protoc-gen-go v1.36.12-devel
 // 	protoc        (unknown)
-// source: peerlab/etcd/v1/etcd.proto
+// peerlab/etcd/v1/etcd.proto is a deprecated file.
 
-// The part of etcd's API that the bootstrap service's store needs. Messages and fields have the same
-// names and numbers as in etcd's rpc.proto, which documents them.
+// A part of etcd's API, with the names and numbers of etcd's rpc.proto.
+//
+// Deprecated: peerlab does not use this package. Use go.etcd.io/etcd/client/v3.
 
 package etcdv1
 
@@ -24,11 +25,14 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 type Compare_CompareTarget int32
 
 const (
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 	Compare_COMPARE_TARGET_UNSPECIFIED Compare_CompareTarget = 0
-	Compare_COMPARE_TARGET_MOD         Compare_CompareTarget = 2
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	Compare_COMPARE_TARGET_MOD Compare_CompareTarget = 2
 )
 
 // Enum value maps for Compare_CompareTarget.
@@ -70,10 +74,14 @@ func (Compare_CompareTarget) EnumDescriptor() ([]byte, []int) {
 	return file_peerlab_etcd_v1_etcd_proto_rawDescGZIP(), []int{1, 0}
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 type TxnRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Compare []*Compare             `protobuf:"bytes,1,rep,name=compare,proto3" json:"compare,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	Compare []*Compare `protobuf:"bytes,1,rep,name=compare,proto3" json:"compare,omitempty"`
 	// Runs if all comparisons are true.
+	//
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 	Success       []*RequestOp `protobuf:"bytes,2,rep,name=success,proto3" json:"success,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -109,6 +117,7 @@ func (*TxnRequest) Descriptor() ([]byte, []int) {
 	return file_peerlab_etcd_v1_etcd_proto_rawDescGZIP(), []int{0}
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *TxnRequest) GetCompare() []*Compare {
 	if x != nil {
 		return x.Compare
@@ -116,6 +125,7 @@ func (x *TxnRequest) GetCompare() []*Compare {
 	return nil
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *TxnRequest) GetSuccess() []*RequestOp {
 	if x != nil {
 		return x.Success
@@ -124,11 +134,16 @@ func (x *TxnRequest) GetSuccess() []*RequestOp {
 }
 
 // Compare is true if mod_revision is the revision of the key's last change, or 0 for a missing key.
+//
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 type Compare struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Target        Compare_CompareTarget  `protobuf:"varint,2,opt,name=target,proto3,enum=peerlab.etcd.v1.Compare_CompareTarget" json:"target,omitempty"`
-	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
-	ModRevision   int64                  `protobuf:"varint,6,opt,name=mod_revision,json=modRevision,proto3" json:"mod_revision,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	Target Compare_CompareTarget `protobuf:"varint,2,opt,name=target,proto3,enum=peerlab.etcd.v1.Compare_CompareTarget" json:"target,omitempty"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	Key []byte `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	ModRevision   int64 `protobuf:"varint,6,opt,name=mod_revision,json=modRevision,proto3" json:"mod_revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -163,6 +178,7 @@ func (*Compare) Descriptor() ([]byte, []int) {
 	return file_peerlab_etcd_v1_etcd_proto_rawDescGZIP(), []int{1}
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *Compare) GetTarget() Compare_CompareTarget {
 	if x != nil {
 		return x.Target
@@ -170,6 +186,7 @@ func (x *Compare) GetTarget() Compare_CompareTarget {
 	return Compare_COMPARE_TARGET_UNSPECIFIED
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *Compare) GetKey() []byte {
 	if x != nil {
 		return x.Key
@@ -177,6 +194,7 @@ func (x *Compare) GetKey() []byte {
 	return nil
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *Compare) GetModRevision() int64 {
 	if x != nil {
 		return x.ModRevision
@@ -185,11 +203,16 @@ func (x *Compare) GetModRevision() int64 {
 }
 
 // RequestOp has exactly one field.
+//
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 type RequestOp struct {
-	state              protoimpl.MessageState `protogen:"open.v1"`
-	RequestRange       *RangeRequest          `protobuf:"bytes,1,opt,name=request_range,json=requestRange,proto3" json:"request_range,omitempty"`
-	RequestPut         *PutRequest            `protobuf:"bytes,2,opt,name=request_put,json=requestPut,proto3" json:"request_put,omitempty"`
-	RequestDeleteRange *DeleteRangeRequest    `protobuf:"bytes,3,opt,name=request_delete_range,json=requestDeleteRange,proto3" json:"request_delete_range,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	RequestRange *RangeRequest `protobuf:"bytes,1,opt,name=request_range,json=requestRange,proto3" json:"request_range,omitempty"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	RequestPut *PutRequest `protobuf:"bytes,2,opt,name=request_put,json=requestPut,proto3" json:"request_put,omitempty"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	RequestDeleteRange *DeleteRangeRequest `protobuf:"bytes,3,opt,name=request_delete_range,json=requestDeleteRange,proto3" json:"request_delete_range,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -224,6 +247,7 @@ func (*RequestOp) Descriptor() ([]byte, []int) {
 	return file_peerlab_etcd_v1_etcd_proto_rawDescGZIP(), []int{2}
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *RequestOp) GetRequestRange() *RangeRequest {
 	if x != nil {
 		return x.RequestRange
@@ -231,6 +255,7 @@ func (x *RequestOp) GetRequestRange() *RangeRequest {
 	return nil
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *RequestOp) GetRequestPut() *PutRequest {
 	if x != nil {
 		return x.RequestPut
@@ -238,6 +263,7 @@ func (x *RequestOp) GetRequestPut() *PutRequest {
 	return nil
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *RequestOp) GetRequestDeleteRange() *DeleteRangeRequest {
 	if x != nil {
 		return x.RequestDeleteRange
@@ -246,13 +272,20 @@ func (x *RequestOp) GetRequestDeleteRange() *DeleteRangeRequest {
 }
 
 // RangeRequest reads one key, or the keys from key up to range_end.
+//
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 type RangeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Key   []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	Key []byte `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	// Not part of the range.
-	RangeEnd      []byte `protobuf:"bytes,2,opt,name=range_end,json=rangeEnd,proto3" json:"range_end,omitempty"`
-	KeysOnly      bool   `protobuf:"varint,8,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
-	CountOnly     bool   `protobuf:"varint,9,opt,name=count_only,json=countOnly,proto3" json:"count_only,omitempty"`
+	//
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	RangeEnd []byte `protobuf:"bytes,2,opt,name=range_end,json=rangeEnd,proto3" json:"range_end,omitempty"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	KeysOnly bool `protobuf:"varint,8,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	CountOnly     bool `protobuf:"varint,9,opt,name=count_only,json=countOnly,proto3" json:"count_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -287,6 +320,7 @@ func (*RangeRequest) Descriptor() ([]byte, []int) {
 	return file_peerlab_etcd_v1_etcd_proto_rawDescGZIP(), []int{3}
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *RangeRequest) GetKey() []byte {
 	if x != nil {
 		return x.Key
@@ -294,6 +328,7 @@ func (x *RangeRequest) GetKey() []byte {
 	return nil
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *RangeRequest) GetRangeEnd() []byte {
 	if x != nil {
 		return x.RangeEnd
@@ -301,6 +336,7 @@ func (x *RangeRequest) GetRangeEnd() []byte {
 	return nil
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *RangeRequest) GetKeysOnly() bool {
 	if x != nil {
 		return x.KeysOnly
@@ -308,6 +344,7 @@ func (x *RangeRequest) GetKeysOnly() bool {
 	return false
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *RangeRequest) GetCountOnly() bool {
 	if x != nil {
 		return x.CountOnly
@@ -315,10 +352,13 @@ func (x *RangeRequest) GetCountOnly() bool {
 	return false
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 type PutRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Key           []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
-	Value         []byte                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	Key []byte `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	Value         []byte `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -353,6 +393,7 @@ func (*PutRequest) Descriptor() ([]byte, []int) {
 	return file_peerlab_etcd_v1_etcd_proto_rawDescGZIP(), []int{4}
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *PutRequest) GetKey() []byte {
 	if x != nil {
 		return x.Key
@@ -360,6 +401,7 @@ func (x *PutRequest) GetKey() []byte {
 	return nil
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *PutRequest) GetValue() []byte {
 	if x != nil {
 		return x.Value
@@ -368,9 +410,12 @@ func (x *PutRequest) GetValue() []byte {
 }
 
 // DeleteRangeRequest deletes one key.
+//
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 type DeleteRangeRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Key           []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	Key           []byte `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -405,6 +450,7 @@ func (*DeleteRangeRequest) Descriptor() ([]byte, []int) {
 	return file_peerlab_etcd_v1_etcd_proto_rawDescGZIP(), []int{5}
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *DeleteRangeRequest) GetKey() []byte {
 	if x != nil {
 		return x.Key
@@ -412,11 +458,16 @@ func (x *DeleteRangeRequest) GetKey() []byte {
 	return nil
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 type TxnResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Whether all comparisons were true.
+	//
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 	Succeeded bool `protobuf:"varint,2,opt,name=succeeded,proto3" json:"succeeded,omitempty"`
 	// One for each RequestOp.
+	//
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 	Responses     []*ResponseOp `protobuf:"bytes,3,rep,name=responses,proto3" json:"responses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -452,6 +503,7 @@ func (*TxnResponse) Descriptor() ([]byte, []int) {
 	return file_peerlab_etcd_v1_etcd_proto_rawDescGZIP(), []int{6}
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *TxnResponse) GetSucceeded() bool {
 	if x != nil {
 		return x.Succeeded
@@ -459,6 +511,7 @@ func (x *TxnResponse) GetSucceeded() bool {
 	return false
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *TxnResponse) GetResponses() []*ResponseOp {
 	if x != nil {
 		return x.Responses
@@ -466,9 +519,11 @@ func (x *TxnResponse) GetResponses() []*ResponseOp {
 	return nil
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 type ResponseOp struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ResponseRange *RangeResponse         `protobuf:"bytes,1,opt,name=response_range,json=responseRange,proto3" json:"response_range,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	ResponseRange *RangeResponse `protobuf:"bytes,1,opt,name=response_range,json=responseRange,proto3" json:"response_range,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -503,6 +558,7 @@ func (*ResponseOp) Descriptor() ([]byte, []int) {
 	return file_peerlab_etcd_v1_etcd_proto_rawDescGZIP(), []int{7}
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *ResponseOp) GetResponseRange() *RangeResponse {
 	if x != nil {
 		return x.ResponseRange
@@ -510,10 +566,13 @@ func (x *ResponseOp) GetResponseRange() *RangeResponse {
 	return nil
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 type RangeResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kvs           []*KeyValue            `protobuf:"bytes,2,rep,name=kvs,proto3" json:"kvs,omitempty"`
-	Count         int64                  `protobuf:"varint,4,opt,name=count,proto3" json:"count,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	Kvs []*KeyValue `protobuf:"bytes,2,rep,name=kvs,proto3" json:"kvs,omitempty"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	Count         int64 `protobuf:"varint,4,opt,name=count,proto3" json:"count,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -548,6 +607,7 @@ func (*RangeResponse) Descriptor() ([]byte, []int) {
 	return file_peerlab_etcd_v1_etcd_proto_rawDescGZIP(), []int{8}
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *RangeResponse) GetKvs() []*KeyValue {
 	if x != nil {
 		return x.Kvs
@@ -555,6 +615,7 @@ func (x *RangeResponse) GetKvs() []*KeyValue {
 	return nil
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *RangeResponse) GetCount() int64 {
 	if x != nil {
 		return x.Count
@@ -562,11 +623,16 @@ func (x *RangeResponse) GetCount() int64 {
 	return 0
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 type KeyValue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Key   []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	Key []byte `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	// The revision of the last change.
-	ModRevision   int64  `protobuf:"varint,3,opt,name=mod_revision,json=modRevision,proto3" json:"mod_revision,omitempty"`
+	//
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	ModRevision int64 `protobuf:"varint,3,opt,name=mod_revision,json=modRevision,proto3" json:"mod_revision,omitempty"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 	Value         []byte `protobuf:"bytes,5,opt,name=value,proto3" json:"value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -602,6 +668,7 @@ func (*KeyValue) Descriptor() ([]byte, []int) {
 	return file_peerlab_etcd_v1_etcd_proto_rawDescGZIP(), []int{9}
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *KeyValue) GetKey() []byte {
 	if x != nil {
 		return x.Key
@@ -609,6 +676,7 @@ func (x *KeyValue) GetKey() []byte {
 	return nil
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *KeyValue) GetModRevision() int64 {
 	if x != nil {
 		return x.ModRevision
@@ -616,6 +684,7 @@ func (x *KeyValue) GetModRevision() int64 {
 	return 0
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *KeyValue) GetValue() []byte {
 	if x != nil {
 		return x.Value
@@ -623,10 +692,13 @@ func (x *KeyValue) GetValue() []byte {
 	return nil
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 type AuthenticateRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Password      string                 `protobuf:"bytes,2,opt,name=password,proto3" json:"password,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	Password      string `protobuf:"bytes,2,opt,name=password,proto3" json:"password,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -661,6 +733,7 @@ func (*AuthenticateRequest) Descriptor() ([]byte, []int) {
 	return file_peerlab_etcd_v1_etcd_proto_rawDescGZIP(), []int{10}
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *AuthenticateRequest) GetName() string {
 	if x != nil {
 		return x.Name
@@ -668,6 +741,7 @@ func (x *AuthenticateRequest) GetName() string {
 	return ""
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *AuthenticateRequest) GetPassword() string {
 	if x != nil {
 		return x.Password
@@ -675,9 +749,11 @@ func (x *AuthenticateRequest) GetPassword() string {
 	return ""
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 type AuthenticateResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Token         string                 `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
+	Token         string `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -712,6 +788,7 @@ func (*AuthenticateResponse) Descriptor() ([]byte, []int) {
 	return file_peerlab_etcd_v1_etcd_proto_rawDescGZIP(), []int{11}
 }
 
+// Deprecated: The entire proto file peerlab/etcd/v1/etcd.proto is marked as deprecated.
 func (x *AuthenticateResponse) GetToken() string {
 	if x != nil {
 		return x.Token
@@ -769,7 +846,7 @@ const file_peerlab_etcd_v1_etcd_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bpassword\x18\x02 \x01(\tR\bpassword\",\n" +
 	"\x14AuthenticateResponse\x12\x14\n" +
-	"\x05token\x18\x02 \x01(\tR\x05tokenB6Z4peerlab.example/peerlab/proto/peerlab/etcd/v1;etcdv1b\x06proto3"
+	"\x05token\x18\x02 \x01(\tR\x05tokenB9Z4peerlab.example/peerlab/proto/peerlab/etcd/v1;etcdv1\xb8\x01\x01b\x06proto3"
 
 var (
 	file_peerlab_etcd_v1_etcd_proto_rawDescOnce sync.Once
