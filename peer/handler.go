@@ -1,26 +1,36 @@
 package peer
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 )
 
-// Handler answers /metrics, in the text format of Prometheus, and /healthz, which fails if the peer is
-// not in its group. Mount it in your own server.
+// Handler answers three paths. Mount it in your own server.
+//
+//	/metrics   in the text format of Prometheus
+//	/healthz   fails if the peer is not in its group
+//	/readyz    also fails until the peer has found a member, or knows that it is the first one
 func (p *Peer) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 		_ = p.inner.WriteMetrics(w) // the client may be gone
 	})
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
-		if err := p.health(); err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
-			return
-		}
-		_, _ = fmt.Fprintf(w, "ok: %d members\n", p.inner.Alive())
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { p.answer(w, p.health()) })
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
+		p.answer(w, cmp.Or(p.health(), p.inner.Ready()))
 	})
 	return mux
+}
+
+// answer writes the result of a check.
+func (p *Peer) answer(w http.ResponseWriter, err error) {
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	_, _ = fmt.Fprintf(w, "ok: %d members\n", p.inner.Alive())
 }
 
 // health returns why the peer does not work, or nil.

@@ -131,6 +131,9 @@ func TestHandlerAndLog(t *testing.T) {
 	if code, text := get("/healthz"); code != 200 || text != "ok: 1 members\n" {
 		t.Errorf("/healthz: got %d %q", code, text)
 	}
+	if code, text := get("/readyz"); code != 200 {
+		t.Errorf("/readyz without seeds: got %d %q, want 200", code, text)
+	}
 	if _, text := get("/metrics"); !strings.Contains(text, `peerlab_members{node="a",group="default",state="alive"} 1`) {
 		t.Errorf("/metrics has no number of live members:\n%s", text)
 	}
@@ -140,8 +143,10 @@ func TestHandlerAndLog(t *testing.T) {
 	if err := p.Close(); err != nil {
 		t.Error("the second Close:", err)
 	}
-	if code, text := get("/healthz"); code != 503 {
-		t.Errorf("/healthz after Close: got %d %q, want 503", code, text)
+	for _, path := range []string{"/healthz", "/readyz"} {
+		if code, text := get(path); code != 503 {
+			t.Errorf("%s after Close: got %d %q, want 503", path, code, text)
+		}
 	}
 	if !strings.Contains(log.String(), "level=DEBUG") {
 		t.Errorf("the log has no line of this peer: %s", &log)

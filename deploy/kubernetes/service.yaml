@@ -29,11 +29,20 @@ spec:
       labels:
         app.kubernetes.io/name: orders
     spec:
+      automountServiceAccountToken: false
+      securityContext: # with that of the container, this meets the Pod Security Standard "restricted"
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
       containers:
         - name: orders
           image: registry.example/orders:1
           args:
             - --name=$(POD)
+            # Pods get the former addresses of other pods. A group of its own keeps each deployment apart.
+            - --group=orders.$(NAMESPACE) # at most 64 characters
             - --bootstrap=dns:orders-peers:7946
             - --listen=0.0.0.0:7800
             - --gossip=0.0.0.0:7946
@@ -43,10 +52,21 @@ spec:
           env:
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
           ports:
             - {name: http, containerPort: 8080}
             - {name: gossip, containerPort: 7946}
           readinessProbe:
-            httpGet: {path: /peer/healthz, port: http}
+            httpGet: {path: /peer/readyz, port: http}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          workingDir: /data
+          volumeMounts:
+            - {name: data, mountPath: /data}
+      volumes:
+        - {name: data, emptyDir: {}}

@@ -143,8 +143,9 @@ func forbidden(t *testing.T, n *node, namespace string) {
 }
 
 // service checks the objects in service.yaml. Its pods would need DNS and a program of their own.
+// The server only warns if the template of a pod breaks the Pod Security Standard.
 func service(t *testing.T, n *node, namespace string) {
-	n.kubectl(t, "apply", "--dry-run=server", "-n", namespace, "-f", "../../deploy/kubernetes/service.yaml")
+	n.kubectl(t, "apply", "--dry-run=server", "--warnings-as-errors", "-n", namespace, "-f", "../../deploy/kubernetes/service.yaml")
 }
 
 // isEmpty waits until a namespace contains no more objects from runs.

@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"context"
 	"crypto/cipher"
 	"fmt"
 	"strings"
@@ -38,6 +39,12 @@ type Config struct {
 	// Seeds returns gossip addresses of possible members, such as those in the roster. The node
 	// tries them repeatedly while they are not in the view. Seeds must not block.
 	Seeds func() []string
+	// MayCall reports whether the node may look for a seed or a lost member at an address. Another
+	// group may have the address by now. MayCall must not block.
+	MayCall func(addr string) bool
+	// BeforeCalls runs before the node looks for seeds and lost members. It may take a moment to
+	// bring MayCall up to date.
+	BeforeCalls func(context.Context)
 	// OnNameTaken is called when an older live member with the same name appears after Join. This
 	// node should then leave. err is an ErrNameTaken. OnNameTaken must not call Close, which waits
 	// for it. It may be nil.
@@ -62,6 +69,8 @@ func DefaultConfig(rpcAddr string) Config {
 	return Config{
 		rpcAddr: rpcAddr, Group: "default", BindAddr: "127.0.0.1:0", JoinedAt: time.Now(), Tuning: t, Clock: NewClock(),
 		Seeds:       func() []string { return nil },
+		MayCall:     func(string) bool { return true },
+		BeforeCalls: func(context.Context) {},
 		OnEvent:     func(app.MemberEvent) {},
 		OnBroadcast: func(string, app.Member, []byte) {},
 		OnData:      func(string, app.Entry) {},

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/network"
 )
 
 const (
@@ -89,7 +90,27 @@ func (n *Node) contactOne(ctx context.Context, addr string) error {
 	}
 	n.barrier(ctx)
 	if n.listed.Load() <= 1 {
-		return fmt.Errorf("join %s: a peer answered, but it is not a member", addr)
+		return fmt.Errorf("join %s: %w", addr, errNoMember)
+	}
+	return nil
+}
+
+var errNoMember = errors.New("a peer answered, but it is not a member")
+
+// Obstacle tries to join the member at an address, and returns what prevents it, such as another
+// token or a firewall. It returns nil if it joined, or if no member is there: the port is closed, or
+// the address is another one of this node.
+func (n *Node) Obstacle(ctx context.Context, addr string) error {
+	conn, err := n.transport.dial(ctx, addr)
+	if network.Refused(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	_ = conn.Close()
+	if _, errs := n.contact(ctx, []string{addr}); len(errs) > 0 && !errors.Is(errs[0], errNoMember) {
+		return errs[0]
 	}
 	return nil
 }

@@ -61,7 +61,9 @@ func (p *Peer) awaitMembers(ctx context.Context, want int, limit time.Duration) 
 			continue
 		}
 		hint := ""
-		if p.deps.Bootstrap == nil {
+		if p.dns != nil {
+			hint = "; " + p.dns.now().describe(p.dns.name)
+		} else if p.deps.Bootstrap == nil {
 			hint = "; this peer has no bootstrap service, so start it with --bootstrap HOST:PORT"
 		}
 		return fmt.Errorf("init: %d of %d members are alive after %s%s", p.count(isAlive), want, time.Since(start).Round(awaitTick), hint)

@@ -17,10 +17,12 @@ import (
 func (p *Peer) bootstrapCommands() []app.Spec {
 	specs := append(p.rosterPlace(), p.rosterViews()...)
 	if p.deps.Bootstrap == nil {
+		err := errors.New("this peer has no bootstrap service; start it with --bootstrap HOST:PORT")
+		if p.dns != nil {
+			err = fmt.Errorf("this peer finds members in DNS (%s), so it has no bootstrap service and no roster", p.dns.name)
+		}
 		for i := range specs {
-			specs[i].Run = func(context.Context, *app.Env, app.Args) (any, error) {
-				return nil, errors.New("this peer has no bootstrap service; start it with --bootstrap HOST:PORT")
-			}
+			specs[i].Run = func(context.Context, *app.Env, app.Args) (any, error) { return nil, err }
 		}
 	}
 	return specs

@@ -99,6 +99,9 @@ func (p *Peer) memberJoin(ctx context.Context, env *app.Env, args app.Args) (any
 	}
 	var err error
 	if addrs := args.All("addr"); len(addrs) > 0 {
+		if p.dns != nil {
+			p.dns.addByHand(addrs)
+		}
 		err = p.join(ctx, sayTo(env), addrs)
 	} else {
 		err = p.joinRoster(ctx, sayTo(env))

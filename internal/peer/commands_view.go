@@ -168,6 +168,9 @@ func (p *Peer) membersStatus() string {
 
 // bootstrapStatus asks the bootstrap service, because an older answer may no longer be true.
 func (p *Peer) bootstrapStatus(ctx context.Context) string {
+	if p.dns != nil {
+		return p.dns.now().describe(p.dns.name)
+	}
 	if p.deps.Bootstrap == nil {
 		return "none; to find other peers, start this one with --bootstrap HOST:PORT"
 	}

@@ -2,8 +2,8 @@ package peer
 
 import (
 	"context"
-	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"peerlab.example/peerlab/internal/sleep"
@@ -12,52 +12,83 @@ import (
 const (
 	// lookupTimeout is how long one lookup may take.
 	lookupTimeout = 5 * time.Second
+	// lookupHurried is how long a peer waits for DNS when it has addresses to call already.
+	lookupHurried = 500 * time.Millisecond
 	// A peer that is alone looks again after lookupFirst, and then waits twice as long each time, up
-	// to lookupMost. A peer with company looks again after lookupMost.
+	// to lookupAlone. A peer with company looks again after lookupMost.
 	lookupFirst = time.Second
+	lookupAlone = 4 * time.Second
 	lookupMost  = 30 * time.Second
+	// warnAgain is the time between two warnings about the same trouble.
+	warnAgain = 5 * time.Minute
 )
 
-// lookUp asks Deps.Lookup for addresses. If it fails, the addresses of the last time stay in use.
-func (p *Peer) lookUp(ctx context.Context) []string {
-	if p.deps.Lookup == nil {
-		return nil
-	}
+// askDNS returns the addresses that arrive before ctx ends, sorted. It calls arrived for each one.
+func (p *Peer) askDNS(ctx context.Context, arrived func(addr string)) (addrs []string, err error) {
+	var mu sync.Mutex
+	err = p.deps.Lookup(ctx, func(addr string) {
+		mu.Lock()
+		defer mu.Unlock()
+		addrs = append(addrs, addr)
+		arrived(addr)
+	})
+	slices.Sort(addrs)
+	return slices.Compact(addrs), err
+}
+
+// lookUp brings the listing up to date. In a hurry, it ends soon after the first address of another
+// peer has arrived.
+func (p *Peer) lookUp(ctx context.Context, hurry bool) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	found, err := p.deps.Lookup(ctx)
-	if err != nil && !errors.Is(ctx.Err(), context.Canceled) {
-		p.log.Warn().Err(err).Msg("cannot look up members; trying again later")
-	}
 	own := p.self().Addr
-	found = slices.DeleteFunc(found, func(a string) bool { return a == own })
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if err == nil || len(found) > 0 {
-		p.found = found
+	var enough *time.Timer
+	addrs, err := p.askDNS(ctx, func(addr string) {
+		if hurry && enough == nil && addr != own {
+			enough = time.AfterFunc(lookupHurried, cancel)
+		}
+	})
+	if enough != nil {
+		enough.Stop()
 	}
-	return slices.Clone(p.found)
+	p.dns.update(addrs, err, p.Members())
+}
+
+// refresh runs before membership calls missing addresses, because DNS may have dropped them since
+// the last lookup. It ignores a slow or partial answer.
+func (p *Peer) refresh(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, lookupHurried)
+	defer cancel()
+	if addrs, err := p.askDNS(ctx, func(string) {}); err == nil && ctx.Err() == nil {
+		p.dns.update(addrs, nil, p.Members())
+	}
 }
 
 // keepLooking repeats the lookup until the peer closes, because members may get new addresses.
 // Membership tries the addresses that it does not know.
 func (p *Peer) keepLooking() {
-	for wait := lookupFirst; sleep.For(p.ctx, wait) == nil; {
-		if p.membership().Number(isAlive) <= 1 {
-			wait = min(2*wait, lookupMost)
-		} else {
-			wait = lookupMost
-		}
-		if p.now().joined {
-			p.lookUp(p.ctx)
+	var due time.Time // of the next lookup with company
+	warned := make(map[string]time.Time)
+	warn := func(err error, text string) {
+		if time.Since(warned[text]) >= warnAgain && p.ctx.Err() == nil {
+			warned[text] = time.Now()
+			p.log.Warn().Err(err).Str("bootstrap", p.dns.name).Msg(text)
 		}
 	}
-}
-
-// seeds returns the addresses that membership tries while it does not know them.
-func (p *Peer) seeds() []string {
-	known := p.remembered()
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.Concat(known, p.found)
+	for wait := lookupFirst; sleep.For(p.ctx, wait) == nil; wait = min(2*wait, lookupAlone) {
+		if !p.now().joined || p.count(isAlive) > 1 && time.Now().Before(due) {
+			continue
+		}
+		due = time.Now().Add(lookupMost)
+		p.lookUp(p.ctx, false)
+		switch a := p.dns.now(); {
+		case a.err != nil:
+			warn(a.err, "a question to DNS got no answer; trying again later")
+		case len(a.addrs) == 0 && p.Alive() <= 1:
+			warn(nil, "this peer is alone, and "+a.describe(p.dns.name))
+		}
+		if err := p.considerFirst(p.ctx); err != nil {
+			warn(err, "this peer is alone, and cannot join an address that DNS lists")
+		}
+	}
 }

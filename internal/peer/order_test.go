@@ -140,9 +140,9 @@ type walker struct {
 	path []string
 }
 
-func (l *testLab) walker(name string) *walker {
+func (l *testLab) walker(name string, change ...func(*Config, *Deps)) *walker {
 	l.t.Helper()
-	p := l.peer(name)
+	p := l.peer(name, change...)
 	table, err := command.New(p.Commands()...)
 	if err != nil {
 		l.t.Fatal(err)

@@ -1,13 +1,16 @@
 package dial
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
-	"slices"
+	"net/netip"
+	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // prefix begins a value of --bootstrap that names members in DNS.
@@ -31,46 +34,75 @@ func parseDNS(spec string, dns *net.Resolver) (*records, error) {
 		dns = net.DefaultResolver
 	}
 	if strings.HasPrefix(rest, "_") {
-		if labels := strings.SplitN(rest, ".", 3); len(labels) < 3 || !strings.HasPrefix(labels[1], "_") || strings.Contains(rest, ":") {
+		if labels := strings.SplitN(rest, ".", 3); len(labels) < 3 || labels[2] == "" || !strings.HasPrefix(labels[1], "_") || strings.Contains(rest, ":") {
 			return nil, fmt.Errorf("%q: SRV records have names such as dns:_gossip._tcp.shop.example, without a port", spec)
 		}
-		return &records{name: rest, dns: dns}, nil
+		return &records{name: rest, dns: dns}, checkName(spec, rest)
 	}
 	name, port, err := net.SplitHostPort(rest)
 	if n, bad := strconv.ParseUint(port, 10, 16); err != nil || name == "" || bad != nil || n == 0 {
 		return nil, fmt.Errorf("%q: name the host and the gossip port of its members, such as dns:shop.example:7946", spec)
 	}
-	return &records{name: name, port: port, dns: dns}, nil
+	// Members compare addresses as text, so the port must have no leading zeros.
+	return &records{name: name, port: strings.TrimLeft(port, "0"), dns: dns}, checkName(spec, name)
 }
 
-// lookup returns the gossip addresses that DNS has now, sorted. A name without records is no error,
-// because the first peer of a group may start before DNS lists it.
-func (r *records) lookup(ctx context.Context) ([]string, error) {
-	var out []string
-	add := func(host, port string) error {
-		ips, err := r.dns.LookupNetIP(ctx, "ip", host)
-		for _, ip := range ips {
-			out = append(out, net.JoinHostPort(ip.Unmap().String(), port))
-		}
-		return unlessMissing(err)
+var validName = regexp.MustCompile(`^([\w-]{1,63}\.)*[\w-]{1,63}\.?$`)
+
+// checkName refuses a name that DNS cannot have. The resolver would only report that it has no
+// records, and the peer would stay alone.
+func checkName(spec, name string) error {
+	const longest = 253
+	if _, err := netip.ParseAddr(name); err == nil || validName.MatchString(name) && len(strings.TrimSuffix(name, ".")) <= longest {
+		return nil
 	}
-	var err error
+	return fmt.Errorf("%q: a name in DNS has at most %d characters, with 1 to 63 letters, digits, dashes or underscores between dots",
+		spec, longest)
+}
+
+// lookup calls found for each gossip address that DNS has now, as soon as it arrives. It asks all
+// questions side by side, so one without an answer does not use up the time of the others. A name
+// without records is no error, because the first peer of a group may start before DNS lists it.
+func (r *records) lookup(ctx context.Context, found func(addr string)) error {
 	if r.port != "" {
-		err = add(r.name, r.port)
-	} else {
-		var found []*net.SRV
-		_, found, err = r.dns.LookupSRV(ctx, "", "", r.name)
-		err = unlessMissing(err)
-		for _, one := range found {
-			err = errors.Join(err, add(one.Target, strconv.Itoa(int(one.Port))))
-		}
+		return r.lookupHost(ctx, r.name, r.port, found)
 	}
-	slices.Sort(out)
-	return slices.Compact(out), err
+	_, targets, err := r.dns.LookupSRV(ctx, "", "", r.name)
+	errs := make([]error, len(targets))
+	var asking sync.WaitGroup
+	for i, t := range targets {
+		asking.Go(func() { errs[i] = r.lookupHost(ctx, t.Target, strconv.Itoa(int(t.Port)), found) })
+	}
+	asking.Wait()
+	return cmp.Or(unlessMissing(err), cmp.Or(errs...))
 }
 
+// lookupHost asks for A and AAAA records separately. Asked for both, the resolver returns neither
+// until both have arrived.
+func (r *records) lookupHost(ctx context.Context, host, port string, found func(addr string)) error {
+	ask := func(family string) error {
+		ips, err := r.dns.LookupNetIP(ctx, family, host)
+		for _, ip := range ips {
+			found(net.JoinHostPort(ip.Unmap().String(), port))
+		}
+		return err
+	}
+	v6 := make(chan error)
+	go func() { v6 <- ask("ip6") }()
+	err4, err6 := ask("ip4"), <-v6
+	if err4 != nil {
+		return unlessMissing(err4) // some servers never answer for AAAA, even if the name does not exist
+	}
+	return unlessMissing(err6)
+}
+
+// unlessMissing returns nil if err only says that there are no such records. The resolver returns
+// an AddrError for an IP address, or a name in the hosts file, of the other family.
 func unlessMissing(err error) error {
 	if e, ok := errors.AsType[*net.DNSError](err); ok && e.IsNotFound {
+		return nil
+	}
+	if _, ok := errors.AsType[*net.AddrError](err); ok {
 		return nil
 	}
 	return err

@@ -1,0 +1,109 @@
+package peer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"peerlab.example/peerlab/app"
+)
+
+// listing is what a peer knows from DNS.
+type listing struct {
+	name string // such as dns:shop.example:7946
+
+	mu     sync.Mutex
+	last   answer          // guarded by mu
+	once   map[string]bool // guarded by mu; addresses of members that DNS lists or has listed
+	byHand []string        // guarded by mu; the addresses of the latest "member join"
+}
+
+// answer is the result of the lookups so far.
+type answer struct {
+	known bool     // DNS has answered at least once
+	addrs []string // of the latest lookup that DNS answered, sorted
+	err   error    // of the latest lookup
+}
+
+func (l *listing) now() answer {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.last
+}
+
+// update stores the result of a lookup. If it failed and found nothing, the earlier addresses stay
+// in use, so that splits heal while DNS is down.
+func (l *listing) update(addrs []string, err error, members []app.Member) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.last.err = err
+	if err != nil && len(addrs) == 0 {
+		return
+	}
+	once := make(map[string]bool)
+	for _, m := range members {
+		once[m.Addr] = l.once[m.Addr]
+	}
+	for _, a := range addrs {
+		once[a] = true
+	}
+	l.last.known, l.last.addrs, l.once = true, addrs, once
+}
+
+func (l *listing) addByHand(addrs []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.byHand = addrs
+}
+
+// others returns the listed addresses except own.
+func (a answer) others(own string) []string {
+	return slices.DeleteFunc(slices.Clone(a.addrs), func(addr string) bool { return addr == own })
+}
+
+// describe says what DNS has answered for a name.
+func (a answer) describe(name string) string {
+	switch {
+	case len(a.addrs) > 0:
+		return fmt.Sprintf("DNS lists %s for %s", someOf(a.addrs), name)
+	case !a.known && a.err == nil:
+		return "DNS has not been asked for " + name + " yet"
+	case a.err != nil:
+		return fmt.Sprintf("DNS does not answer for %s: %v", name, a.err)
+	}
+	return fmt.Sprintf("DNS has no records for %s; check the name, unless this is the first peer", name)
+}
+
+// someOf lists the first addresses, and counts the rest.
+func someOf(addrs []string) string {
+	const most = 3
+	if len(addrs) <= most {
+		return strings.Join(addrs, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(addrs[:most], ", "), len(addrs)-most)
+}
+
+// seedsInDNS returns the addresses that membership tries while it does not know them. Remembered
+// addresses count only until DNS answers, because another deployment may have them by now.
+func (p *Peer) seedsInDNS() []string {
+	own, l := p.self().Addr, p.dns
+	if !l.now().known {
+		return p.remembered()
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return append(l.last.others(own), l.byHand...)
+}
+
+// mayCall reports whether membership may look for a member at an address. An address that DNS does
+// not list may belong to another deployment. Splits still heal, because the side without a listed
+// member calls the other side. DNS may also list only a few seeds, and all of them may be gone. So
+// members that it has never listed keep calling each other.
+func (p *Peer) mayCall(addr string) bool {
+	own, l := p.self().Addr, p.dns
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	_, listed := slices.BinarySearch(l.last.addrs, addr)
+	return listed || slices.Contains(l.byHand, addr) || !l.once[addr] && !l.once[own]
+}
