@@ -26,10 +26,18 @@ func TestQuietEnd(t *testing.T) {
 			_ = p.Leave(cancelledAfter(time.Millisecond))
 		},
 		"lookup": func(l *testLab, logged func(*Config, *Deps)) {
-			p := l.peer("alice", logged, func(_ *Config, d *Deps) {
-				d.Lookup = func(ctx context.Context) ([]string, error) { <-ctx.Done(); return nil, ctx.Err() }
-			})
+			p := l.peer("alice", logged, l.inZone(&zone{mute: true}, addrA))
 			_ = p.Init(cancelledAfter(time.Second), l.t.Logf)
+			if err := p.dns.now().err; err != nil {
+				l.t.Errorf("the peer blames DNS: %v", err)
+			}
+		},
+		"later lookup": func(l *testLab, logged func(*Config, *Deps)) {
+			z := &zone{addrs: []string{addrA}}
+			p := l.joined("alice", logged, l.inZone(z, addrA))
+			z.set(true)
+			<-time.After(lookupFirst + lookupTimeout/2)
+			p.crash()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -37,13 +37,13 @@ func (p *Peer) askDNS(ctx context.Context, arrived func(addr string)) (addrs []s
 }
 
 // lookUp brings the listing up to date. In a hurry, it ends soon after the first address of another
-// peer has arrived.
+// peer has arrived. A lookup that the caller cancels says nothing about DNS, so it changes nothing.
 func (p *Peer) lookUp(ctx context.Context, hurry bool) {
-	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	limited, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	own := p.self().Addr
 	var enough *time.Timer
-	addrs, err := p.askDNS(ctx, func(addr string) {
+	addrs, err := p.askDNS(limited, func(addr string) {
 		if hurry && enough == nil && addr != own {
 			enough = time.AfterFunc(lookupHurried, cancel)
 		}
@@ -51,7 +51,9 @@ func (p *Peer) lookUp(ctx context.Context, hurry bool) {
 	if enough != nil {
 		enough.Stop()
 	}
-	p.dns.update(addrs, err, p.Members())
+	if ctx.Err() == nil {
+		p.dns.update(addrs, err, p.Members())
+	}
 }
 
 // refresh runs before membership calls missing addresses, because DNS may have dropped them since
