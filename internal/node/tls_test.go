@@ -27,7 +27,7 @@ func TestReloadCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer web.Close(t.Context())
+	defer func() { _ = web.Close(t.Context()) }()
 	base := &url.URL{Scheme: "https", Host: web.listener.Addr().String()}
 	browser, err := HTTPClient(network.System(), client, base)
 	if err != nil {
