@@ -145,7 +145,17 @@ func forbidden(t *testing.T, n *node, namespace string) {
 // service checks the objects in service.yaml. Its pods would need DNS and a program of their own.
 // The server only warns if the template of a pod breaks the Pod Security Standard.
 func service(t *testing.T, n *node, namespace string) {
-	n.kubectl(t, "apply", "--dry-run=server", "--warnings-as-errors", "-n", namespace, "-f", "../../deploy/kubernetes/service.yaml")
+	apply := func(text string) error {
+		return n.try(text, "apply", "--dry-run=server", "--warnings-as-errors", "-n", namespace, "-f", "-")
+	}
+	text := read(t, "../../deploy/kubernetes/service.yaml")
+	if err := apply(text); err != nil {
+		t.Error(err)
+	}
+	err := apply(strings.Replace(text, "runAsNonRoot: true", "runAsNonRoot: false", 1))
+	if err == nil || !strings.Contains(err.Error(), `PodSecurity "restricted`) {
+		t.Errorf("a pod that may run as root: got %v, want a warning of the standard", err)
+	}
 }
 
 // isEmpty waits until a namespace contains no more objects from runs.
