@@ -1,7 +1,10 @@
 package peer
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
+	"net"
 	"os"
 
 	"peerlab.example/peerlab/internal/network"
@@ -9,6 +12,30 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/agent"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
+
+// onMachine adapts the configuration to the machine that a suite's runner has supplied. Settings of the
+// service stay, except for addresses on loopback, which other machines cannot reach.
+func (cfg *Config) onMachine() error {
+	text := os.Getenv(agent.MachineEnv)
+	if cfg.Coordinator == "" || text == "" {
+		return nil
+	}
+	var m agent.Machine
+	if err := json.Unmarshal([]byte(text), &m); err != nil {
+		return fmt.Errorf("the variable %s: %w", agent.MachineEnv, err)
+	}
+	for own, given := range map[*string]string{&cfg.Listen: m.Listen, &cfg.Gossip: m.Gossip} {
+		if host := network.HostOf(*own); given != "" && (*own == "" || host == "localhost" || net.ParseIP(host).IsLoopback()) {
+			*own = given
+		}
+	}
+	cfg.Data, cfg.Profile, cfg.Insecure = cmp.Or(cfg.Data, m.Data), cmp.Or(m.Profile, cfg.Profile), cfg.Insecure || m.Insecure
+	cfg.TokenFile = cmp.Or(cfg.TokenFile, m.TokenFile)
+	if cfg.TLSCert == "" && cfg.TLSCA == "" {
+		cfg.TLSCert, cfg.TLSKey, cfg.TLSCA, cfg.TLSCAKey = m.TLSCert, m.TLSKey, m.TLSCA, m.TLSCAKey
+	}
+	return nil
+}
 
 // takePart runs the commands of a suite's coordinator until the run is over.
 func (p *Peer) takePart(coordinator string) error {

@@ -12,8 +12,8 @@ import (
 // the memory and the network of a peer. A list of 1,000 members has about 100 KB.
 const MaxOutput = 8 << 20
 
-// cutNotice returns the line that replaces all output beyond a limit in bytes.
-func cutNotice(limit int) string {
+// CutNotice returns the line that replaces all output beyond a limit in bytes.
+func CutNotice(limit int) string {
 	return fmt.Sprintf("\n… the rest of the output is not shown: it is more than %d MiB\n", limit>>20)
 }
 
@@ -50,7 +50,7 @@ func (b *Bounded) take(p []byte) []byte {
 	}
 	if n := b.left; len(p) > n {
 		b.left = -1
-		return append(bytes.Clone(p[:n]), cutNotice(b.limit)...)
+		return append(bytes.Clone(p[:n]), CutNotice(b.limit)...)
 	}
 	b.left -= len(p)
 	return p

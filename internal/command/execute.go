@@ -166,7 +166,7 @@ func render(result any, r Rendering) (out rendered, err error) {
 		if r.Format != FormatTable && r.Format != "" {
 			return out, fmt.Errorf("the result is larger than %d MiB", MaxOutput>>20)
 		}
-		out.text = out.text[:MaxOutput] + cutNotice(MaxOutput)
+		out.text = out.text[:MaxOutput] + CutNotice(MaxOutput)
 	}
 	out.json, err = JSON(result)
 	return out, err

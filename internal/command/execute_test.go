@@ -94,7 +94,7 @@ func TestMisbehavingCommands(t *testing.T) {
 			o := x.ExecuteAs(ctx, line, &app.Env{Out: w}, Rendering{Format: f, To: &out})
 			return o, time.Since(start)
 		}
-		if o, _ := do("flood", ""); !errors.Is(o.Err, context.Canceled) || out.Len() > MaxOutput+200 || !strings.HasSuffix(out.String(), cutNotice(MaxOutput)) {
+		if o, _ := do("flood", ""); !errors.Is(o.Err, context.Canceled) || out.Len() > MaxOutput+200 || !strings.HasSuffix(out.String(), CutNotice(MaxOutput)) {
 			t.Errorf("flood: got error %v and %d bytes, want context canceled and output cut at the limit", o.Err, out.Len())
 		}
 		o, took := do("hang", "")
@@ -110,7 +110,7 @@ func TestMisbehavingCommands(t *testing.T) {
 			t.Errorf("slow: got error %v after %v, want \"ended late\" after 2s", o.Err, took)
 		}
 		for _, line := range []string{"huge", "wide"} {
-			if o, _ := do(line, FormatTable); o.Err != nil || out.Len() > MaxOutput+200 || !strings.HasSuffix(out.String(), cutNotice(MaxOutput)) {
+			if o, _ := do(line, FormatTable); o.Err != nil || out.Len() > MaxOutput+200 || !strings.HasSuffix(out.String(), CutNotice(MaxOutput)) {
 				t.Errorf("%s: got error %v and %d bytes, want no error and output cut at the limit", line, o.Err, out.Len())
 			}
 		}

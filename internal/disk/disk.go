@@ -5,8 +5,8 @@
 //	dir := disks.Dir("alice", "/tmp/alice")
 //	err := disks.Set("alice", "full")
 //
-// A disk is a file system in memory that is mounted nowhere: only a file descriptor leads to it. So
-// nothing is left when this process ends, even if it is killed.
+// A disk is a file system in memory. Without Mount, only a file descriptor leads to it, so nothing is
+// left when this process ends, even if it is killed.
 package disk
 
 import (
@@ -48,6 +48,18 @@ func (d *Disks) Dir(name, other string) string {
 		return other
 	}
 	return filepath.Join(one.path(), "files")
+}
+
+// Mount is like Dir, but mounts the disk at other, because a working folder needs a real path. If this
+// process is killed, the disk stays until Sweep.
+func (d *Disks) Mount(name, other string) (string, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	one, err := d.of(name)
+	if err != nil {
+		return other, nil //nolint:nilerr // Set reports it
+	}
+	return filepath.Join(other, "files"), one.mount(other)
 }
 
 // Set makes the disk of a peer full, readonly or ok.

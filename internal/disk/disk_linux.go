@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -13,7 +14,10 @@ import (
 const size = "1g" // of a disk that is not full
 
 // disk is a tmpfs.
-type disk struct{ root int } // a file descriptor
+type disk struct {
+	root int    // a file descriptor
+	at   string // where it is mounted, or ""
+}
 
 func create() (*disk, error) {
 	fs, err := unix.Fsopen("tmpfs", unix.FSOPEN_CLOEXEC)
@@ -28,7 +32,7 @@ func create() (*disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &disk{root}
+	d := &disk{root: root}
 	// With this file, a disk is never empty. So the size of a full one is never 0, which means
 	// unlimited.
 	if err := os.WriteFile(filepath.Join(d.path(), "used"), []byte("used"), 0o600); err != nil {
@@ -40,7 +44,30 @@ func create() (*disk, error) {
 // path works in other processes, too.
 func (d *disk) path() string { return fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), d.root) }
 
-func (d *disk) close() error { return unix.Close(d.root) }
+func (d *disk) mount(dir string) error {
+	err := cmp.Or(os.MkdirAll(dir, 0o700), unix.MoveMount(d.root, "", unix.AT_FDCWD, dir, unix.MOVE_MOUNT_F_EMPTY_PATH))
+	if err == nil {
+		d.at = dir
+	}
+	return err
+}
+
+func (d *disk) close() (err error) {
+	if d.at != "" {
+		err = unix.Unmount(d.at, unix.MNT_DETACH|unix.UMOUNT_NOFOLLOW)
+	}
+	return errors.Join(err, unix.Close(d.root))
+}
+
+// Sweep unmounts the disks that a killed process has left below a folder.
+func Sweep(dir string) {
+	mounts, _ := os.ReadFile("/proc/self/mounts") // without it, the disks stay
+	for line := range strings.Lines(string(mounts)) {
+		if fields := strings.Fields(line); len(fields) > 2 && fields[2] == "tmpfs" && strings.HasPrefix(fields[1], dir+"/") {
+			_ = unix.Unmount(fields[1], unix.MNT_DETACH|unix.UMOUNT_NOFOLLOW)
+		}
+	}
+}
 
 func (d *disk) set(state string) error {
 	var err error

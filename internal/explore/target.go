@@ -51,10 +51,10 @@ func NewTarget(s *suite.Suite, src []byte) *Target {
 		t.last = sections[len(sections)-1]
 	}
 	var begun []string
-	if t.nodes = s.Program != nil; t.nodes {
+	if t.nodes = !s.NeedsInit(); t.nodes {
 		begun = s.Peers
 	}
-	t.bootstrap = !t.nodes && !slices.Contains(s.Needs, suite.CanBootstrap)
+	t.bootstrap = s.Can(suite.CanBootstrap) && !slices.Contains(s.Needs, suite.CanBootstrap)
 	keeps := keeps(s)
 	for i, step := range s.Steps {
 		// A test filter runs at the end, and not at its line.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,12 +15,14 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lab"
+	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 	"peerlab.example/peerlab/internal/textfile"
 )
 
 func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	var opt suite.Options
+	runners := newRunners()
 	cmd := &cobra.Command{
 		Use:   "check SUITE|FOLDER…",
 		Short: "check suites without running them",
@@ -28,22 +31,33 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		Example: "  peerlab coordinator check examples\n" +
 			"  peerlab coordinator check --runner netns --set n=50 my.lab",
 		Args: cmdline.Operands(1, cmdline.Many),
-		RunE: func(_ *cobra.Command, paths []string) error {
+		RunE: func(cmd *cobra.Command, paths []string) error {
 			if err := cmdline.OneOf("runner", opt.Runner, runnerNames()); err != nil {
 				return err
+			}
+			if cmd.Flags().Changed("fast") && opt.Runner != sim.RunnerName {
+				return cmdline.Wrong(errors.New("--fast only works with --runner sim"))
 			}
 			files, err := suiteFiles(paths)
 			if err != nil {
 				return err
 			}
-			suites, err := parseSuites(std, apps, files, &opt)
+			r := runners[slices.Index(runnerNames(), opt.Runner)]
+			suites, err := parseSuites(std, apps, r, files, &opt)
 			for _, s := range suites {
+				if missing := findPrograms(std, r, []*suite.Suite{s}); missing != nil {
+					err = missing
+					continue
+				}
 				_, _ = fmt.Fprintf(std.Out, "%s: %s, %s\n", s.File, command.Counted(len(s.Peers), "peer"), command.Counted(s.Lines, "step"))
 			}
 			return err
 		},
 	}
 	cmd.Flags().StringVar(&opt.Runner, "runner", "process", "also check that the suites work with this runner: "+strings.Join(runnerNames(), ", "))
+	simulated := pflag.NewFlagSet("", pflag.ContinueOnError)
+	runners[slices.Index(runnerNames(), sim.RunnerName)].Flags(simulated)
+	cmd.Flags().AddFlag(simulated.Lookup("fast"))
 	opt.Params = addSet(cmd.Flags())
 	return cmd
 }
@@ -77,13 +91,33 @@ func readOnce() func(path string) ([]byte, error) {
 	}
 }
 
-// parseSuites parses all files, and prints their errors.
-func parseSuites(std cmdline.Stdio, apps []func() app.App, files []string, opt *suite.Options) ([]*suite.Suite, error) {
+// able is the part of a runner that decides which suites it can run. See runner.Runner.
+type able interface {
+	About() suite.Runner
+	Lacks(a suite.Ability) error
+	Find(path string) error
+}
+
+// findPrograms prints the programs of the suites that a runner cannot find.
+func findPrograms(std cmdline.Stdio, r able, suites []*suite.Suite) (err error) {
+	for _, s := range suites {
+		if missing := s.FindPrograms(r.Find); missing != nil {
+			_, _ = fmt.Fprintln(std.Err, missing)
+			err = cmdline.Exit{Code: cmdline.Usage}
+		}
+	}
+	return err
+}
+
+// parseSuites parses all files for a runner, and prints their errors.
+func parseSuites(std cmdline.Stdio, apps []func() app.App, r able, files []string, opt *suite.Options) ([]*suite.Suite, error) {
 	table, err := lab.Table(apps)
 	if err != nil {
 		return nil, err
 	}
-	opt.Table, opt.Runners = table, Runners()
+	about := r.About()
+	opt.Table, opt.Runners, opt.Runner, opt.Lacks, opt.Facts = table, Runners(), about.Name, r.Lacks, facts(about.Name)
+	opt.Runners[slices.Index(runnerNames(), about.Name)] = about // with its flags
 	if opt.Read == nil {
 		opt.Read = readOnce()
 	}

@@ -104,18 +104,20 @@ func labSuite(args []string) (file string, src []byte, err error) {
 // lab runs a suite, and then the lines of the prompt.
 func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src []byte) error {
 	f := s.flags
-	f.Suites.Runner, f.Suites.Params, f.Suites.Read = f.name, f.set, func(path string) ([]byte, error) {
+	f.Suites.Prompt, f.Suites.Params, f.Suites.Read = true, f.set, func(path string) ([]byte, error) {
 		if src != nil && path == file {
 			return src, nil
 		}
 		return readOnce()(path)
 	}
-	suites, err := parseSuites(s.std, s.apps, []string{file}, &f.Suites)
+	suites, err := parseSuites(s.std, s.apps, f.runner, []string{file}, &f.Suites)
+	if err == nil {
+		err = findPrograms(s.std, f.runner, suites)
+	}
 	if err != nil {
 		return err
 	}
 	of := suites[0]
-	of.Needs = append(of.Needs, suite.CanDisk) // a later line may break a disk
 	job := &runner.Job{Setup: &f.Setup, Suite: of, Seed: f.seedOf(of, 1), Out: s.std.Out}
 	if f.name == sim.RunnerName {
 		return s.look(ctx, job)

@@ -12,6 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/console"
 	"peerlab.example/peerlab/internal/console/term"
+	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -153,7 +154,7 @@ func consoles(job *runner.Job, c *suite.Coordinator) string {
 	for _, name := range job.Suite.Peers {
 		addr, status := c.Where(name)
 		open := []string{cmdline.Program(), "console", command.Clean(addr)}
-		state := command.ShellWords(append(open, runner.SecurityArgs(job.Secrets)...)...)
+		state := command.ShellWords(append(open, program.SecurityArgs(job.Secrets)...)...)
 		switch {
 		case !status.Up:
 			state = command.Clean(status.Why)

@@ -129,15 +129,18 @@ func (s *session) once(ctx context.Context, paths []string) error {
 	}
 	read := readOnce()
 	s.seen = map[string]string{}
-	f.Suites.Runner, f.Suites.Params, f.Suites.Read = f.name, f.set, func(file string) ([]byte, error) {
+	f.Suites.Params, f.Suites.Read = f.set, func(file string) ([]byte, error) {
 		s.seen[file] = cmp.Or(s.seen[file], stamp(file))
 		return read(file)
 	}
-	suites, err := parseSuites(s.std, s.apps, files, &f.Suites)
+	suites, err := parseSuites(s.std, s.apps, f.runner, files, &f.Suites)
 	if err != nil {
 		return err
 	}
 	if suites, err = f.pick(suites); err != nil {
+		return err
+	}
+	if err := findPrograms(s.std, f.runner, suites); err != nil {
 		return err
 	}
 	if err := f.reports.check(); err != nil {
@@ -333,7 +336,7 @@ func (s *session) head(job *runner.Job) record.Run {
 }
 
 func gossipOf(s *suite.Suite) record.Gossip {
-	g := record.Gossip{Profile: cmp.Or(s.Profile, runner.DefaultProfile)}
+	g := record.Gossip{Profile: s.Profile()}
 	if t, err := membership.Profile(g.Profile); err == nil {
 		g.Interval, g.Fanout = t.GossipInterval, t.GossipNodes
 	}

@@ -44,6 +44,7 @@ func TestFilesOfApplications(t *testing.T) {
 func TestBreakDisk(t *testing.T) {
 	t.Parallel()
 	s := &simulation{root: t.TempDir(), places: map[string]*place{"alice": {}}, suite: &suite.Suite{Needs: []suite.Ability{suite.CanDisk}}}
+	s.places["alice"].sim, s.places["alice"].name = s, "alice"
 	defer func() {
 		if err := s.disks.Close(); err != nil {
 			t.Error(err)
@@ -56,14 +57,14 @@ func TestBreakDisk(t *testing.T) {
 	if err := write(); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.BreakDisk("alice", "full"); disk.Check() != nil {
+	if err := s.Machine("alice").SetDisk("full"); disk.Check() != nil {
 		if err == nil || !strings.Contains(err.Error(), "needs root on Linux, or --runner sim without --fast") {
 			t.Errorf("got %v, want an error that says what is needed", err)
 		}
 	} else if err := errors.Join(err, os.WriteFile(filepath.Join(s.dir("alice"), "y"), make([]byte, 10_000), 0o600)); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("write to a full disk: got %v, want %v", err, syscall.ENOSPC)
 	}
-	if err := errors.Join(s.Forget("alice"), write()); err != nil {
+	if err := errors.Join(s.Machine("alice").Wipe(), write()); err != nil {
 		t.Errorf("the disk is still broken for a new peer: %v", err)
 	}
 }

@@ -146,15 +146,32 @@ func (a *agent) run(r *testcoordv1.Run) {
 		if a.work.Err() != nil && o.Err != nil {
 			return // the peer is ending, so this is not a failure of the command
 		}
-		done := &testcoordv1.Done{Step: step, ResultJson: o.JSON, Usage: o.Usage(), Quit: o.Quit, EventSeq: a.log.Last(), NoEffect: command.NoEffect(o.Err)}
-		if o.Err != nil {
-			done.Error = cmp.Or(o.Err.Error(), "the command failed")
-		}
+		done := doneOf(o)
+		done.Step, done.EventSeq = step, a.log.Last()
 		a.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Done{Done: done}})
 		if o.Quit {
 			a.stop(command.ErrQuit)
 		}
 	})
+}
+
+// maxResult limits the result of a command. A message above gRPC's limit of 4 MiB would end the stream.
+const maxResult = 4<<20 - 2*chunk
+
+// doneOf returns the message for an outcome. Its texts are valid UTF-8 and small enough for gRPC.
+func doneOf(o command.Outcome) *testcoordv1.Done {
+	if len(o.JSON) > maxResult {
+		o.JSON, o.Err = "", fmt.Errorf("its result has %d bytes, and a suite takes at most %d", len(o.JSON), maxResult)
+	}
+	done := &testcoordv1.Done{ResultJson: strings.ToValidUTF8(o.JSON, "?"), Usage: o.Usage(), Quit: o.Quit, NoEffect: command.NoEffect(o.Err)}
+	if o.Err != nil {
+		text := cmp.Or(o.Err.Error(), "the command failed")
+		if len(text) > chunk {
+			text = text[:chunk] + "…"
+		}
+		done.Error = strings.ToValidUTF8(text, "\ufffd")
+	}
+	return done
 }
 
 func (a *agent) execute(ctx context.Context, r *testcoordv1.Run) command.Outcome {

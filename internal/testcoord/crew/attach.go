@@ -88,19 +88,14 @@ func (c *Crew) attach(ctx context.Context, hello *testcoordv1.Hello) (*instance,
 	switch {
 	case c.closed:
 		return nil, status.Error(codes.Unavailable, "the run is over")
-	case i == nil || isClosed(i.ended) || i.endedBy != "":
+	case i == nil || isClosed(i.ended) || i.endedBy != "" || !c.opt.Program.Attaches():
 		return nil, status.Errorf(codes.FailedPrecondition, "peer %q is not expected now", name)
-	case i.session != nil:
+	case isClosed(i.up):
 		return nil, status.Errorf(codes.AlreadyExists, "peer %q is already attached", name)
 	}
-	i.session = newSession(ctx)
-	i.addr, i.State = hello.GetAddr(), record.Up
+	i.session, i.addr = newSession(ctx), hello.GetAddr()
 	c.group.Add(1)
-	close(i.attached)
-	c.changed(i)
-	for _, rule := range p.faults {
-		c.addFault(i, rule, true)
-	}
+	c.instanceUp(i)
 	c.tellArrived()
 	return i, nil
 }
@@ -110,7 +105,7 @@ func (c *Crew) disconnected(i *instance) {
 	defer c.mu.Unlock()
 	i.session.end()
 	close(i.disconnected)
-	if c.opt.Runner == nil {
+	if c.opt.Machine == nil {
 		c.instanceEnded(i)
 	}
 }
@@ -133,8 +128,8 @@ func (c *Crew) receive(i *instance, m *testcoordv1.AttachRequest) {
 			c.take(i, e)
 		}
 	case m.GetOutput() != nil:
-		if k := i.calls[m.GetOutput().GetStep()]; k != nil && k.output.Len() < maxOutput {
-			k.output.WriteString(m.GetOutput().GetText())
+		if k := i.calls[m.GetOutput().GetStep()]; k != nil {
+			k.addOutput(m.GetOutput().GetText())
 		}
 		return
 	case m.GetDone() != nil:
@@ -176,7 +171,7 @@ func (c *Crew) notAttached(names []string) string {
 
 // Gather waits until people have started all peers. Until then, peers may leave and return.
 func (c *Crew) Gather(ctx context.Context) error {
-	if c.opt.Runner != nil {
+	if c.opt.Machine != nil {
 		return nil
 	}
 	late := time.NewTimer(c.opt.StartTimeout)

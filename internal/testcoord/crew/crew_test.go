@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
@@ -25,7 +26,7 @@ func TestEventsComeBeforeOutcomes(t *testing.T) {
 		c.mu.Lock()
 		current := c.newInstance(p)
 		current.session = newSession(t.Context())
-		c.changed(current)
+		c.instanceUp(current)
 		c.mu.Unlock()
 		k := c.send(t.Context(), "alice", &testcoordv1.Run{Line: "noop"}, false)
 		c.receive(current, &testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Done{Done: &testcoordv1.Done{Step: k.id, EventSeq: 5}}})
@@ -44,24 +45,27 @@ func TestEventsComeBeforeOutcomes(t *testing.T) {
 	})
 }
 
-// crashing is a Runner whose only process ends when the test closes the channel.
+// crashing is a Program whose only process ends when the test closes the channel.
 type crashing struct {
 	Process
 	done chan struct{}
 }
 
-func (c crashing) Start(context.Context, string) (Process, error) { return c, nil }
-func (c crashing) Done() <-chan struct{}                          { return c.done }
-func (crashing) Status() string                                   { return "exit status 2" }
-func (crashing) Terminate()                                       {}
-func (crashing) Tail(int) []string                                { return nil }
+func (crashing) Attaches() bool                                            { return true }
+func (crashing) Ready(context.Context, string, Machine) error              { return nil }
+func (crashing) Commands(string, Machine) *command.Table                   { return nil }
+func (c crashing) Start(context.Context, string, Machine) (Process, error) { return c, nil }
+func (c crashing) Done() <-chan struct{}                                   { return c.done }
+func (crashing) Status() string                                            { return "exit status 2" }
+func (crashing) Signal(Signal) error                                       { return nil }
+func (crashing) Tail(int) []string                                         { return nil }
 
 // TestCrashBeforeClose checks that a peer that dies just before the end of the run makes it fail.
 func TestCrashBeforeClose(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		peer, book := crashing{done: make(chan struct{})}, record.New(record.Run{})
-		c := New([]string{"alice"}, Options{Book: book, Runner: peer})
+		c := New([]string{"alice"}, Options{Book: book, Program: peer, Machine: func(string) Machine { return Bare{} }})
 		go func() { _ = c.Start(t.Context(), []string{"alice"}) }()
 		synctest.Wait()
 		i, err := c.attach(t.Context(), &testcoordv1.Hello{Name: "alice"})

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
@@ -94,5 +95,20 @@ func tail(p Process) []string {
 		}
 	}
 	// Call Tail again instead of cutting lines: its first line may say where the process runs.
-	return p.Tail(tailShown)
+	if slices.ContainsFunc(lines[max(0, len(lines)-tailShown):], stackFrame.MatchString) {
+		return command.Each(p.Tail(panicShown), cutLine)
+	}
+	return command.Each(p.Tail(tailShown), cutLine)
+}
+
+// stackFrame matches a line of a stack trace of JavaScript or Java, which follows its error.
+var stackFrame = regexp.MustCompile(`^\s+at `)
+
+// cutLine shortens a line that nobody would read to its end.
+func cutLine(line string) string {
+	const limit = 2000 // bytes
+	if len(line) <= limit {
+		return line
+	}
+	return fmt.Sprintf("%s… (%d more bytes)", strings.ToValidUTF8(line[:limit], ""), len(line)-limit)
 }

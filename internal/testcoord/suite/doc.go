@@ -1,7 +1,7 @@
 // Package suite reads and runs suites: text files that describe a test run, with one step per line.
 //
 //	s, err := suite.Parse("first.lab", src, suite.Options{Table: table})
-//	c := suite.New(s, suite.RunOptions{Options: crew.Options{Runner: runner, Book: book}})
+//	c := suite.New(s, suite.RunOptions{Options: crew.Options{Program: program, Machine: machine, Book: book}})
 //	testcoordv1.RegisterCoordinatorServiceServer(server, c) // the peers attach here
 //	err = c.Run(ctx)
 //

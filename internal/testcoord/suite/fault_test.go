@@ -2,12 +2,9 @@ package suite
 
 import (
 	"errors"
-	"fmt"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
-	"peerlab.example/peerlab/internal/network"
 )
 
 // TestRunnerCannotMakeAFault checks the errors for a runner that can only make partitions.
@@ -27,11 +24,8 @@ end
 [!netns] parallel
   lab     loss 1%
 end
-`), Options{Table: table(), Runners: runners, Runner: "netns", Fault: func(kind network.FaultKind) error {
-		if kind == network.Partition {
-			return nil
-		}
-		return fmt.Errorf("%s: the kernel lacks it", kind)
+`), Options{Table: table(), Runners: runners, Runner: "netns", Lacks: func(a Ability) error {
+		return map[Ability]error{CanDelay: errors.New("latency: the kernel lacks it"), CanLose: errors.New("loss: the kernel lacks it")}[a]
 	}})
 	var errs Errors
 	if !errors.As(err, &errs) {
@@ -41,7 +35,7 @@ end
 	for _, e := range errs {
 		got = append(got, e.Error())
 	}
-	const why = ": the kernel lacks it; write [!netns] before the line to skip it here"
+	const why = ": the kernel lacks it; write [!netns] before the line to skip it there"
 	want := []string{"x.lab:5:9: latency" + why, "x.lab:7:13: loss" + why, "x.lab:8:9: latency" + why, "x.lab:10:11: loss" + why}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("-want +got:\n%s", d)

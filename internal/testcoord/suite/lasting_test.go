@@ -19,8 +19,8 @@ func (r *fakeRunner) note(what string) error {
 	return nil
 }
 
-func (r *fakeRunner) BreakDisk(name, state string) error { return r.note(name + " " + state) }
-func (l *fakeLife) Skew(d time.Duration) error           { return l.runner.note(l.name + " " + d.String()) }
+func (m fakeMachine) SetDisk(state string) error     { return m.runner.note(m.name + " " + state) }
+func (m fakeMachine) SetClock(d time.Duration) error { return m.runner.note(m.name + " " + d.String()) }
 
 // TestLasting checks that disks and clocks recover after their time. A later step replaces an earlier
 // one, unless it fails.

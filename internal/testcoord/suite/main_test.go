@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"io/fs"
+	"slices"
 	"testing"
 	"testing/fstest"
 
@@ -48,12 +49,14 @@ func table() *command.Table {
 
 // runners have the same abilities as the real ones.
 var runners = []Runner{
-	{Name: "process", Can: []Ability{CanKill, CanRestart, CanFreeze, CanBootstrap, CanExecute, CanLog, CanDisk}},
-	{Name: "netns", Can: []Ability{CanKill, CanRestart, CanFreeze, CanBootstrap, CanExecute, CanLog, CanDisk, CanNetwork}},
-	{Name: "attach", Can: []Ability{CanBootstrap}, Why: "because the coordinator does not start its peers"},
-	{Name: "kubernetes", Can: []Ability{CanBootstrap}, Why: "because its peers run in pods"},
-	{Name: "sim", Can: []Ability{CanKill, CanRestart, CanFreeze, CanClock, CanDisk, CanBootstrap, CanExecute}, Why: "because its files are in memory"},
+	{Name: "process", Can: local},
+	{Name: "netns", Can: slices.Concat(local, NetworkFaults, []Ability{CanOwnPorts})},
+	{Name: "attach", Can: []Ability{CanBootstrap}, Why: map[Ability]string{"": "because the coordinator does not start its peers"}},
+	{Name: "kubernetes", Can: []Ability{CanBootstrap}, Why: map[Ability]string{"": "because its peers run in pods"}},
+	{Name: "sim", Can: []Ability{CanKill, CanRestart, CanFreeze, CanClock, CanDisk, CanBootstrap, CanExecute, CanNode, CanEnv}},
 }
+
+var local = []Ability{CanService, CanNode, CanServer, CanKill, CanRestart, CanFreeze, CanDisk, CanBootstrap, CanExecute, CanLog, CanCommand, CanEnv, CanFiles}
 
 // parse parses a suite that includes no files.
 func parse(file, src string) (*Suite, error) {

@@ -1,28 +1,75 @@
 package suite
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/internal/testcoord/program"
 )
 
-// TestProgramLines checks the words with which the program of a peer and its commands run.
+func TestKindOfProgram(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		runner, src string
+		want        program.Kind
+	}{
+		{"process", "env A = b\ncommand get = a\nn0 get\nn0 noop", program.Own},
+		{"process", "program ./a --to $COORDINATOR\nn0 price set 5", program.Service},
+		{"process", "program ./a\nenv TO = $COORDINATOR\ncommand noop key = b\nn0 noop x", program.Service},
+		{"process", "program ./a\nlab kill n0", program.Node},
+		{"netns", "program ./a\nn0 call read", program.Node},
+		{"netns", "program ./a\nlab kill n0", program.Server},
+		{"process", "program ./a $PORT\nready ./b\nlab kill n0", program.Server},
+	} {
+		s, err := Parse("x.lab", []byte(tt.src), Options{Table: table(), Runners: runners, Runner: tt.runner})
+		if err != nil {
+			t.Errorf("%q: %v", tt.src, err)
+		} else if s.Program.Kind != tt.want {
+			t.Errorf("%q with %s: got %s, want %s", tt.src, tt.runner, s.Program.Kind, tt.want)
+		}
+	}
+}
+
+// TestProgramLines checks which words of a line are files next to the suite.
 func TestProgramLines(t *testing.T) {
 	t.Parallel()
-	s, err := parse("dir/x.lab", "program ./server --name $SELF --id $I\ncommand get key = client GET\npeers alice bob\nbob get colour\n")
+	dir := t.TempDir()
+	for _, name := range []string{"main.py", "ping", "alice.conf"} {
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s, err := parse(filepath.Join(dir, "x.lab"), "program python3 main.py ./ping --in=main.py ./$SELF.conf ping . ./new\ncommand a = ./client\npeers alice\n")
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := s.For("bob", s.Program.Start, nil)
+	want := "python3 DIR/main.py DIR/ping --in=DIR/main.py DIR/$SELF.conf ping . ./new"
+	if got := filepath.ToSlash(strings.ReplaceAll(s.Program.Start.String(), dir, "DIR")); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	if d := cmp.Diff([]string{"python3", filepath.Join(dir, "client")}, s.Programs()); d != "" {
+		t.Errorf("programs (-want +got):\n%s", d)
+	}
+	err = s.FindPrograms(func(string) error { return errors.New("missing") })
+	if err == nil || !strings.Contains(err.Error(), "x.lab:2:13: missing") {
+		t.Errorf("got %v, want the place of the client", err)
+	}
+}
+
+// TestVariablesKeepTheirMeaning checks that parameters and the variables of programs hide no others.
+func TestVariablesKeepTheirMeaning(t *testing.T) {
+	t.Parallel()
+	s, err := parse("x.lab", "param key = k\nparam PORT = 1\nprogram a $PORT $HOST\ncommand get key HOST = b $key $HOST\nGROUP = left\nn0 get $GROUP x\n")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := cmp.Diff([]string{"dir/server", "--name", "bob", "--id", "2"}, got); d != "" {
-		t.Errorf("the program of bob (-want +got):\n%s", d)
-	}
-	if got, err = s.For("bob", s.Program.Tools[0].Line, nil); err != nil || !cmp.Equal([]string{"client", "GET"}, got) {
-		t.Errorf("got %q and error %v for the command get, want the client from PATH", got, err)
+	if got := s.Program.Start.String() + "; " + s.Program.Commands[0].Line.String(); got != "a 1 $HOST; b k $:HOST" {
+		t.Errorf("got %s", got)
 	}
 }
 
@@ -31,35 +78,24 @@ func TestWrongPrograms(t *testing.T) {
 	for src, want := range map[string]string{
 		"program":                                      "the line is not complete",
 		"program a\nprogram b\nn0 call x":              "program is already set in line 1",
+		"program a $SEED\nn0 call x":                   "$SEED has no value in the header",
 		"workload echo":                                "a workload needs a program",
 		"program a\npeers n0\nworkload ech":            `"ech" is not a workload: use one of broadcast, echo`,
 		"program a\npeers n0\nworkload echo rat 5":     `a workload has no setting "rat"`,
 		"program a\npeers n0\nworkload echo rate":      "the value of rate is missing",
 		"program a\npeers n0\nworkload echo rate much": "it must be a number above 0",
 		"program a\nn0 msg hello":                      `unknown command "msg"`,
-		"ready a":                                      "a program is missing",
+		"ready within 1m":                              "the line is not complete",
+		"ready GET localhost":                          "GET needs a URL",
+		"env A=b c d":                                  "a blank on each side",
+		"env A = b c":                                  "needs quotes",
 		"program a\ncommand get key redis-cli":         "define a command in this way",
 		"program a\ncommand get = b\ncommand get = c":  "get",
+		"program a\ncommand get key = b $kye":          "unknown variable $kye",
 		"program a\ncommand get key = b\nn0 get":       "KEY is missing",
 	} {
 		if _, err := parse("x.lab", src); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got error %v, want %q", src, err, want)
 		}
-	}
-}
-
-// TestAttachingProgram checks a program with a peer inside. Only the peer knows its own commands.
-func TestAttachingProgram(t *testing.T) {
-	t.Parallel()
-	s, err := parse("x.lab", "program ./shop --name $SELF --to $COORDINATOR\npeers alice\nalice price set 5\nexpect alice members alive = 1\n")
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := s.For("alice", s.Program.Start, map[string]string{VarCoordinator: "127.0.0.1:1"})
-	if _, err := parse("x.lab", "GROUP = left\nalice echo $GROUP\n"); err != nil {
-		t.Errorf("other suites cannot use the names of these variables: %v", err)
-	}
-	if err != nil || !s.Program.Attaches() || strings.Join(got, " ") != "./shop --name alice --to 127.0.0.1:1" {
-		t.Errorf("got the program %q and error %v", got, err)
 	}
 }

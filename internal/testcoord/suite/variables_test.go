@@ -89,7 +89,7 @@ func TestInclude(t *testing.T) {
 
 func TestRunWithoutAnAbility(t *testing.T) {
 	t.Parallel()
-	opt := Options{Table: table(), Runners: runners, Runner: "attach", Without: []Ability{CanBootstrap}}
+	opt := Options{Table: table(), Runners: runners, Runner: "attach", Lacks: func(a Ability) error { return errors.New("this run cannot " + string(a)) }}
 	_, err := Parse("x.lab", []byte("alice noop\nlab bootstrap stop\nlab freeze alice\n[process] lab bootstrap stop\n"), opt)
 	for _, want := range []string{"x.lab:2:5: this run cannot control the bootstrap service", `x.lab:3:5: the runner "attach" cannot freeze a peer`} {
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -108,15 +108,18 @@ func TestRunnerCannot(t *testing.T) {
 		"[process] lab clock alice +5s":                 "cannot set",
 		"[sim] lab clock alice +5s":                     "",
 		"[!process] repeat 1\nlab clock alice +5s\nend": "",
+		"[linux] lab clock alice +5s":                   "cannot set",
+		"[!linux] lab clock alice +5s":                  "",
+		"[root] lab clock alice +5s":                    "",
 		"lab kill alice":                                "",
 	} {
-		_, err := Parse("x.lab", []byte("peers alice\n"+src+"\nalice noop"), Options{Table: table(), Runners: runners, Runner: "process"})
+		_, err := Parse("x.lab", []byte("peers alice\n"+src+"\nalice noop"), Options{Table: table(), Runners: runners, Runner: "process", Facts: []string{"linux"}})
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got error %v, want %q", src, err, want)
 		}
 	}
 	_, err := Parse("x.lab", []byte("program ./server\ncommand hello = ./hello\nalice hello"), Options{Table: table(), Runners: runners, Runner: "process"})
-	const want = `x.lab:2:1: the runner "process" cannot run a program with its own sockets; use --runner netns`
+	const want = `x.lab:1:1: the runner "process" cannot run a server with fixed ports; use --runner netns`
 	if errs := (Errors)(nil); !errors.As(err, &errs) || len(errs) != 1 || errs[0].Error() != want {
 		t.Errorf("got %v, want only %s", err, want)
 	}

@@ -87,11 +87,8 @@ func (l Line) Bind(vars Vars) (Line, error) {
 	l.Words = slices.Clone(l.Words)
 	for i, w := range l.Words {
 		l.Words[i].Open = false
-		l.Words[i].Text = placeholder.ReplaceAllStringFunc(w.Text, func(found string) string {
-			value, wrong := vars(strings.Trim(found, openVar+closeVar))
-			err = cmp.Or(err, wrong)
-			return value
-		})
+		text, wrong := Expand(w.Text, vars)
+		l.Words[i].Text, err = text, cmp.Or(err, wrong)
 	}
 	return l, err
 }

@@ -1,9 +1,11 @@
 package words
 
 import (
+	"cmp"
 	"reflect"
 	"regexp"
 	"strconv"
+	"strings"
 )
 
 // Vars returns the value of a variable during the run.
@@ -106,3 +108,18 @@ const openVar, closeVar = "\x01", "\x02"
 func Variable(name string) string { return openVar + name + closeVar }
 
 var placeholder = regexp.MustCompile(openVar + "[^" + closeVar + "]*" + closeVar)
+
+// Expand replaces the placeholders in a text with the values of their variables.
+func Expand(text string, vars Vars) (_ string, err error) {
+	text = placeholder.ReplaceAllStringFunc(text, func(found string) string {
+		value, wrong := vars(strings.Trim(found, openVar+closeVar))
+		err = cmp.Or(err, wrong)
+		return value
+	})
+	return text, err
+}
+
+// Plain returns a text with its placeholders as people write them, such as $SELF.
+func Plain(text string) string {
+	return strings.NewReplacer(openVar, "$", closeVar, "").Replace(text)
+}

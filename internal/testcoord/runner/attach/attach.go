@@ -13,6 +13,8 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -22,12 +24,15 @@ type Runner struct {
 	*runner.Remote
 	// bound has the addresses and the group of the first run. Later runs use them again, so that
 	// people can use the same commands.
-	bound runner.Addresses
+	bound lab.Plan
 }
 
 // About describes the runner.
 func (*Runner) About() suite.Runner {
-	return suite.Runner{Name: "attach", Can: []suite.Ability{suite.CanBootstrap}, Why: "because the coordinator does not start its peers"}
+	return suite.Runner{
+		Name: "attach", Can: []suite.Ability{suite.CanBootstrap},
+		Why: map[suite.Ability]string{"": "because the coordinator does not start its peers"},
+	}
 }
 
 // Check returns an error if the flags contradict each other.
@@ -50,36 +55,30 @@ func (r *Runner) Check(s *runner.Setup) error {
 
 // Run runs a suite.
 func (r *Runner) Run(ctx context.Context, j *runner.Job) error {
-	p := &peers{job: j, runner: r}
-	return runner.Lab{
-		Name: "attach", Peers: p, Invite: p.invite, Group: r.bound.Group, Service: r.Bootstrap, Reach: r.Reach, StartTimeout: r.Timeout,
-		Coordinator: runner.Place{Listen: r.bound.Bound},
-		Bootstrap:   runner.Place{Listen: cmp.Or(r.bound.Own, net.JoinHostPort(network.HostOf(j.Listen), "0"))},
+	invite := func(args []string) string { return command.ShellWords(append([]string{os.Args[0]}, args...)...) }
+	return lab.Lab{
+		Runner: "attach", Machines: machines{j, r}, Invite: invite, Group: r.bound.Group, Service: r.Bootstrap, Reach: r.Reach, StartTimeout: r.Timeout,
+		Coordinator: lab.Place{Listen: r.bound.Bound},
+		Bootstrap:   lab.Place{Listen: cmp.Or(r.bound.Own, net.JoinHostPort(network.HostOf(j.Listen), "0"))},
 	}.Run(ctx, j)
 }
 
-type peers struct {
+// machines are those of people. The coordinator can do nothing with them.
+type machines struct {
 	job    *runner.Job
 	runner *Runner
-	at     runner.Addresses
 }
 
-func (p *peers) Open(_ context.Context, a runner.Addresses) error {
-	p.at, p.runner.bound = a, a
+func (machines) Machine(string) crew.Machine { return crew.Bare{} }
+
+func (m machines) Open(_ context.Context, a lab.Plan) error {
+	m.runner.bound = a
 	text := fmt.Sprintf("coordinator on %s, bootstrap service %s\n", a.Coordinator, a.Bootstrap)
 	if !net.ParseIP(network.HostOf(a.Coordinator)).IsLoopback() {
 		text += "each peer needs an address that the others can reach: add --listen ADDRESS:0 --gossip ADDRESS:0\n"
 	}
-	_, err := io.WriteString(p.job.Out, text)
+	_, err := io.WriteString(m.job.Out, text)
 	return err
 }
 
-func (p *peers) invite(name string) string {
-	words := append([]string{os.Args[0]}, runner.PeerArgs(p.job, name, p.at)...)
-	if p.job.Secrets.Insecure {
-		words = append(words, "--insecure")
-	}
-	return command.ShellWords(words...)
-}
-
-func (*peers) Close(context.Context, bool) error { return nil }
+func (machines) Close(context.Context, bool) error { return nil }

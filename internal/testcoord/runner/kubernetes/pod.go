@@ -3,8 +3,11 @@ package kubernetes
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
+
+	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
 // container is the name of the container that runs a peer.
@@ -147,8 +150,12 @@ func (p *process) Done() <-chan struct{} { return p.running.Done() }
 // Status returns why the pod failed, or "".
 func (p *process) Status() string { return p.lastSeen().situation().text }
 
-// Terminate does nothing, because the pods end when the job is deleted.
-func (*process) Terminate() {}
-
-// Kill marks the pod as ended, without waiting for it.
-func (p *process) Kill() { p.end() }
+// Signal sends nothing, because the pods end when the job is deleted. Kill marks the pod as ended,
+// without waiting for it.
+func (p *process) Signal(s crew.Signal) error {
+	if s != crew.Kill {
+		return errors.ErrUnsupported
+	}
+	p.end()
+	return nil
+}

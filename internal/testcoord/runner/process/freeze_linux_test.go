@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
 func TestFreeze(t *testing.T) {
@@ -17,17 +19,17 @@ func TestFreeze(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if err := p.Freeze(); err != nil {
+	if err := p.Signal(crew.Freeze); err != nil {
 		t.Fatal(err)
 	}
 	becomes(unix.WSTOPPED)
-	if err := p.Thaw(); err != nil {
+	if err := p.Signal(crew.Thaw); err != nil {
 		t.Fatal(err)
 	}
 	becomes(unix.WCONTINUED)
-	p.Terminate()
+	_ = p.Signal(crew.Terminate)
 	<-p.Done()
-	if err := p.Freeze(); !errors.Is(err, os.ErrProcessDone) || p.Status() != "signal: terminated" {
+	if err := p.Signal(crew.Freeze); !errors.Is(err, os.ErrProcessDone) || p.Status() != "signal: terminated" {
 		t.Errorf("after the end: got status %q and error %v from Freeze, want \"signal: terminated\" and %v", p.Status(), err, os.ErrProcessDone)
 	}
 }

@@ -25,8 +25,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// lab runs a suite whose peers are processes of the test binary.
-type lab struct {
+// bench runs a suite whose peers are processes of the test binary.
+type bench struct {
 	t     *testing.T
 	modes map[string]string // by peer; the default is good
 	logs  string
@@ -35,7 +35,7 @@ type lab struct {
 	cmds []*exec.Cmd // guarded by mu
 }
 
-func (l *lab) itself(args ...string) (*exec.Cmd, error) {
+func (l *bench) itself(args ...string) (*exec.Cmd, error) {
 	cmd := exec.Command(os.Args[0], args...)
 	cmd.Env = append(os.Environ(), peerMode+"="+cmp.Or(l.modes[flagOf(args, "--name")], "good"))
 	l.mu.Lock()
@@ -44,7 +44,7 @@ func (l *lab) itself(args ...string) (*exec.Cmd, error) {
 	return cmd, nil
 }
 
-func (l *lab) run(ctx context.Context, src string, follow func(record.Change)) (*record.Run, error) {
+func (l *bench) run(ctx context.Context, src string, follow func(record.Change)) (*record.Run, error) {
 	l.t.Helper()
 	s, err := suite.Parse("test.lab", []byte(src), suite.Options{Table: table(nil), Runners: []suite.Runner{Runner{}.About()}})
 	if err != nil {
@@ -72,7 +72,7 @@ func ignore(record.Change) {}
 
 func TestPeersAreProcesses(t *testing.T) {
 	t.Parallel()
-	l := &lab{t: t}
+	l := &bench{t: t}
 	r, err := l.run(t.Context(), `peers alice bob
 alice greet
 expect alice output = hello
@@ -98,7 +98,7 @@ func TestBreakDisk(t *testing.T) {
 	if err := disk.Check(); err != nil {
 		t.Skip(err)
 	}
-	r, err := (&lab{t: t}).run(t.Context(), `peers alice bob
+	r, err := (&bench{t: t}).run(t.Context(), `peers alice bob
 all store
 lab disk alice full
 ! alice store
@@ -124,7 +124,7 @@ func TestDeaths(t *testing.T) {
 	} {
 		t.Run(src, func(t *testing.T) {
 			t.Parallel()
-			r, err := (&lab{t: t}).run(t.Context(), "peers alice\n"+src+"\n", ignore)
+			r, err := (&bench{t: t}).run(t.Context(), "peers alice\n"+src+"\n", ignore)
 			if err != nil || len(r.Problems) != 1 {
 				t.Fatalf("got error %v and record %+v, want one problem", err, r)
 			}
@@ -138,7 +138,7 @@ func TestDeaths(t *testing.T) {
 
 func TestPeerFailsAtTheStart(t *testing.T) {
 	t.Parallel()
-	l := &lab{t: t, modes: map[string]string{"alice": "mute", "bob": "fails"}}
+	l := &bench{t: t, modes: map[string]string{"alice": "mute", "bob": "fails"}}
 	r, err := l.run(t.Context(), "peers alice bob\nall greet\n", ignore)
 	if err == nil || r.Count() != (record.Counts{Skipped: 1, Problems: 1}) {
 		t.Fatalf("got error %v and record %+v, want an error, one skipped step and one problem", err, r)
@@ -152,7 +152,7 @@ func TestInterruptLeavesNoProcess(t *testing.T) {
 	t.Parallel()
 	ctx, interrupt := context.WithCancelCause(t.Context())
 	why := errors.New("signal: interrupt")
-	r, err := (&lab{t: t}).run(ctx, "peers alice bob\nall wait\n", func(c record.Change) {
+	r, err := (&bench{t: t}).run(ctx, "peers alice bob\nall wait\n", func(c record.Change) {
 		if c.Step != nil {
 			interrupt(why)
 		}

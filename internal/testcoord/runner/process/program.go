@@ -1,65 +1,77 @@
 package process
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
+	"runtime"
 	"strings"
 	"syscall"
 
-	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/runner"
-	"peerlab.example/peerlab/internal/testcoord/runner/nodes"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// startProgram starts the program that a suite names.
-func startProgram(j *runner.Job) nodes.Launcher {
-	return func(name string, connect func(io.WriteCloser) io.Writer) (crew.Process, error) {
-		in, out, err := os.Pipe()
-		if err != nil {
-			return nil, err
-		}
-		defer func() { _ = in.Close() }()
-		cmd, err := Program(j, name, j.Suite.Program.Start, nil)
-		if err != nil {
-			return nil, err
-		}
-		cmd.Stdin, cmd.Stdout = in, connect(stdin{out})
-		if j.Echo != nil {
-			cmd.Stderr = named{name, j.Echo}
-		}
-		p, err := Start(j, name, cmd)
-		if err != nil {
-			return nil, explain(cmd.Path, err)
-		}
-		return p, nil
+// Find returns an error if this system has no such program, or cannot build it.
+func (Runner) Find(path string) error {
+	if !isSource(path) {
+		_, err := locate(path)
+		return err
 	}
+	if _, err := exec.LookPath("go"); err != nil {
+		return fmt.Errorf("%s is Go source, and building it needs the command go: %w", path, err)
+	}
+	return nil
 }
 
-// Program returns the command for a line of a suite's header at a peer. vars has the values of further
-// variables.
-func Program(j *runner.Job, name string, line suite.ProgramLine, vars map[string]string, args ...string) (*exec.Cmd, error) {
-	words, err := j.Suite.For(name, line, vars)
+// isSource reports whether a program must be built. A name without a folder is in PATH.
+func isSource(path string) bool {
+	return strings.ContainsRune(path, filepath.Separator) && suite.IsSource(path)
+}
+
+// locate returns the whole path of a program, which works in any folder.
+func locate(path string) (string, error) {
+	if info, err := os.Stat(path); err == nil && info.IsDir() && strings.ContainsRune(path, filepath.Separator) {
+		return "", fmt.Errorf("%s is a folder without Go files; name a program, or a folder with a Go main package", path)
+	}
+	file, err := exec.LookPath(path)
 	if err != nil {
-		return nil, err
+		return "", explain(path, err)
 	}
-	file, err := exec.LookPath(words[0])
-	if err == nil {
-		file, err = filepath.Abs(file) // the program runs in another folder
+	return filepath.Abs(file)
+}
+
+// build builds the programs that are Go source.
+func (all *Machines) build(ctx context.Context, programs []string) error {
+	for _, path := range programs {
+		if !isSource(path) || all.built[path] != "" {
+			continue
+		}
+		source, err := filepath.Abs(path)
+		if err != nil {
+			return err
+		}
+		name := strings.TrimSuffix(filepath.Base(source), ".go")
+		if runtime.GOOS == "windows" {
+			name += ".exe"
+		}
+		file := all.folder.of(fmt.Sprint(",built", len(all.built)), name)                 // no peer has this name
+		cmd := exec.CommandContext(ctx, "go", "build", "-buildmode=exe", "-o", file, ".") //nolint:gosec // the user's program
+		if cmd.Dir = source; filepath.Ext(source) == ".go" {
+			cmd.Dir, cmd.Args[len(cmd.Args)-1] = filepath.Split(source)
+		}
+		if out, err := cmd.CombinedOutput(); ctx.Err() != nil {
+			return context.Cause(ctx)
+		} else if err != nil {
+			return &runner.UsageError{Err: fmt.Errorf("build %s: %w\n%s", path, err, strings.TrimSpace(string(out)))}
+		}
+		all.built[path] = file
 	}
-	if err != nil {
-		return nil, explain(words[0], err)
-	}
-	cmd := exec.Command(file, slices.Concat(words[1:], args)...) //nolint:gosec // the user's program
-	cmd.Dir = os.TempDir()
-	return cmd, nil
+	return nil
 }
 
 // explain says what to do if a program does not start.
@@ -76,20 +88,4 @@ func explain(file string, err error) error {
 		return fmt.Errorf("%s is no program for this machine; a script needs a first line such as #!/usr/bin/env python3", file)
 	}
 	return err
-}
-
-// stdin is the standard input of a program.
-type stdin struct{ *os.File }
-
-// named writes lines with the name of a program before them.
-type named struct {
-	name string
-	out  io.Writer
-}
-
-func (n named) Write(b []byte) (int, error) {
-	for line := range strings.Lines(string(b)) {
-		_, _ = fmt.Fprintf(n.out, "%s | %s\n", n.name, command.Clean(strings.TrimRight(line, "\n"))) // the program goes on without a reader
-	}
-	return len(b), nil
 }

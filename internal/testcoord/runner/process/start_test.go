@@ -10,6 +10,8 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+
+	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
 // shell starts a script. r is a pipe with the data that the script writes to file descriptor 3. The
@@ -45,7 +47,7 @@ func TestChildrenEndWithTheirParent(t *testing.T) {
 			t.Error(err)
 		}
 		if tt.kill {
-			p.Kill()
+			_ = p.Signal(crew.Kill)
 		}
 		if _, err := io.Copy(io.Discard, r); err != nil { // until the last process has ended
 			t.Error(err)
@@ -53,7 +55,7 @@ func TestChildrenEndWithTheirParent(t *testing.T) {
 		if <-p.Done(); p.Status() != tt.status {
 			t.Errorf("%s: status %q, want %q", tt.script, p.Status(), tt.status)
 		}
-		p.Kill() // must do nothing
+		_ = p.Signal(crew.Kill) // must do nothing
 	}
 }
 

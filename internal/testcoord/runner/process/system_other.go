@@ -2,11 +2,19 @@
 
 package process
 
-import "os/exec"
+import (
+	"errors"
+	"os/exec"
+
+	"peerlab.example/peerlab/internal/testcoord/crew"
+)
 
 func ownGroup(*exec.Cmd) {}
 
-// terminate kills the process, because not every system has a gentler way.
-func terminate(cmd *exec.Cmd) { _ = cmd.Process.Kill() }
-
-func killGroup(cmd *exec.Cmd) { _ = cmd.Process.Kill() }
+// signalGroup can only kill the process, because not every system has a gentler way.
+func signalGroup(cmd *exec.Cmd, s crew.Signal) error {
+	if s != crew.Terminate && s != crew.Kill {
+		return errors.ErrUnsupported
+	}
+	return cmd.Process.Kill()
+}

@@ -3,7 +3,6 @@
 package process
 
 import (
-	"os"
 	"os/exec"
 	"syscall"
 	"time"
@@ -13,27 +12,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-func terminate(cmd *exec.Cmd) { _ = cmd.Process.Signal(syscall.SIGTERM) }
+var signals = map[crew.Signal]syscall.Signal{
+	crew.Terminate: syscall.SIGTERM, crew.Kill: syscall.SIGKILL, crew.Freeze: syscall.SIGSTOP, crew.Thaw: syscall.SIGCONT,
+}
 
-// killGroup kills a command and all processes that it has started, unless they have ended.
-func killGroup(cmd *exec.Cmd) { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-
-var _ crew.Freezer = (*process)(nil)
-
-// Freeze pauses a peer and all processes that it has started.
-func (p *process) Freeze() error { return p.signalGroup(syscall.SIGSTOP) }
-
-func (p *process) Thaw() error { return p.signalGroup(syscall.SIGCONT) }
-
-// signalGroup sends a signal to the process group. If the process has ended, signalGroup returns
-// os.ErrProcessDone, because another process may have the same ID by now.
-func (p *process) signalGroup(s syscall.Signal) error {
-	select {
-	case <-p.done:
-		return os.ErrProcessDone
-	default:
-		return syscall.Kill(-p.cmd.Process.Pid, s)
-	}
+// signalGroup sends a signal to a command and all processes that it has started.
+func signalGroup(cmd *exec.Cmd, s crew.Signal) error {
+	return syscall.Kill(-cmd.Process.Pid, signals[s])
 }
 
 // Drained waits until the program has read everything.

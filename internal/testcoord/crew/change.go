@@ -16,18 +16,6 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// Forgetter is a Runner whose peers keep known members and application files when they restart.
-type Forgetter interface {
-	// Forget deletes everything that a peer has stored. The peer must have ended.
-	Forget(name string) error
-}
-
-// Freezer is a Process that can be paused. Its connections stay open.
-type Freezer interface {
-	Freeze() error
-	Thaw() error
-}
-
 // Each calls a function for several peers at the same time, and returns all errors.
 func Each(names []string, do func(name string) error) error {
 	errs := make([]error, len(names))
@@ -52,22 +40,34 @@ func (c *Crew) eachRunning(names []string, do func(i *instance) error) error {
 	})
 }
 
-// Processes calls a function for the processes of several peers at the same time, and returns all
-// errors. It fails for peers that are not running.
-func (c *Crew) Processes(names []string, do func(Process) error) error {
-	return c.eachRunning(names, func(i *instance) error { return do(i.process) })
+// SetDisk sets the state of a peer's disk: full, readonly or ok. The peer need not run.
+func (c *Crew) SetDisk(name, state string) error {
+	if c.opt.Machine == nil {
+		return errors.ErrUnsupported
+	}
+	return c.peers[name].machine.SetDisk(state)
+}
+
+// SetClock makes the clock of a running peer wrong.
+func (c *Crew) SetClock(name string, ahead time.Duration) error {
+	if c.opt.Machine == nil {
+		return errors.ErrUnsupported
+	}
+	return c.eachRunning([]string{name}, func(i *instance) error { return i.peer.machine.SetClock(ahead) })
 }
 
 // Kill ends peers without warning.
 func (c *Crew) Kill(_ context.Context, names []string) error {
-	if c.opt.Runner == nil {
+	if c.opt.Machine == nil {
 		return errors.New("the coordinator cannot kill a peer it did not start")
 	}
 	return c.eachRunning(names, func(i *instance) error {
 		c.mu.Lock()
 		i.askToEnd("kill")
 		c.mu.Unlock()
-		i.process.Kill()
+		if err := i.process.Signal(Kill); err != nil && !isClosed(i.process.Done()) {
+			return fmt.Errorf("%s: %w", i.peer.Name, err)
+		}
 		<-i.ended
 		return nil
 	})
@@ -87,21 +87,19 @@ func (c *Crew) Restart(ctx context.Context, names []string) error {
 func (c *Crew) Renew(ctx context.Context, names []string) error { return c.restart(ctx, names, true) }
 
 func (c *Crew) restart(ctx context.Context, names []string, anew bool) error {
-	if c.opt.Runner == nil {
+	if c.opt.Machine == nil {
 		return errors.New("the coordinator cannot restart a peer it did not start")
 	}
 	err := Each(names, func(name string) error {
-		c.mu.Lock()
-		i := c.peers[name].instance
-		c.mu.Unlock()
+		i := c.instanceOf(name)
 		if !isClosed(i.ended) {
 			if err := c.end(i, "stop"); err != nil {
 				return err
 			}
 		}
-		if forgetter, ok := c.opt.Runner.(Forgetter); ok && anew {
+		if anew {
 			c.forgetFaults(name)
-			return forgetter.Forget(name)
+			return i.peer.machine.Wipe()
 		}
 		return nil
 	})
@@ -135,18 +133,17 @@ func (c *Crew) setFrozen(i *instance, frozen bool) error {
 
 // freeze pauses the process of a peer, or resumes it. The caller holds the lock.
 func (c *Crew) freeze(i *instance, frozen bool) error {
-	f, ok := i.process.(Freezer)
-	if !ok {
-		return errors.New("this runner cannot freeze a peer")
+	if i.process == nil {
+		return errors.New("the coordinator cannot freeze a peer it did not start")
 	}
-	do, state, already := f.Freeze, record.Frozen, "already"
+	signal, state, already := Freeze, record.Frozen, "already"
 	if !frozen {
-		do, state, already = f.Thaw, record.Up, "not"
+		signal, state, already = Thaw, record.Up, "not"
 	}
 	if i.State == state {
 		return fmt.Errorf("%s is %s frozen", i.peer.Name, already)
 	}
-	if err := do(); err != nil {
+	if err := i.process.Signal(signal); err != nil {
 		return fmt.Errorf("%s: %w", i.peer.Name, err)
 	}
 	i.State = state
@@ -180,7 +177,7 @@ func (c *Crew) NoteFault(names []string, rule string, active bool) {
 		default:
 			p.faults = slices.Delete(p.faults, at, at+1)
 		}
-		if i := p.instance; i != nil && i.session != nil && !isClosed(i.ended) && !c.closed {
+		if i := p.instance; i != nil && isClosed(i.up) && !isClosed(i.ended) && !c.closed {
 			c.addFault(i, rule, active)
 		}
 	}

@@ -6,18 +6,18 @@ import (
 	"testing"
 )
 
-// TestAbandonedMemories checks that a run removes the folders of killed runs, but no others.
-func TestAbandonedMemories(t *testing.T) {
+// TestAbandonedFolders checks that a run removes the folders of killed runs, but no others.
+func TestAbandonedFolders(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
 	t.Setenv("TMP", dir) // for Windows
-	begin := func() *memories {
+	begin := func() *runFolder {
 		t.Helper()
-		m, err := newMemories()
+		m, err := newRunFolder(false)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := os.MkdirAll(filepath.Join(m.of("alice"), "state"), 0o700); err != nil {
+		if err := os.MkdirAll(m.of("alice", "state"), 0o700); err != nil {
 			t.Fatal(err)
 		}
 		return m
@@ -34,7 +34,7 @@ func TestAbandonedMemories(t *testing.T) {
 	}
 	next := begin()
 	left(2)
-	for _, m := range []*memories{running, next} {
+	for _, m := range []*runFolder{running, next} {
 		if err := m.close(); err != nil {
 			t.Error(err)
 		}

@@ -1,0 +1,163 @@
+package crew
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/record"
+	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
+)
+
+const (
+	// endTimeout is how long a peer may take to leave its group and end.
+	endTimeout = 10 * time.Second
+	// killGrace is how long a process may run after SIGTERM. A cancelled command gets the same time.
+	killGrace = 2 * time.Second
+)
+
+// askToEnd records why a peer is about to end. The caller holds the lock.
+func (i *instance) askToEnd(why string) {
+	if i.endedBy == "" && !isClosed(i.ended) {
+		i.endedBy = why
+		i.peer.Status = i.peer.status()
+	}
+}
+
+// end asks a peer to leave and end. It returns an error if the peer failed or had to be killed.
+func (c *Crew) end(i *instance, why string) error {
+	c.mu.Lock()
+	i.askToEnd(why)
+	if i.State == record.Frozen {
+		_ = c.freeze(i, false) // if this fails, the peer is killed below
+	}
+	session := i.session
+	c.mu.Unlock()
+	switch {
+	case session != nil:
+		return c.endAttached(i, session)
+	case i.process == nil:
+		c.giveUp(i)
+		return nil
+	}
+	limit := killGrace // nothing depends on a peer at the end of the run
+	if why == "stop" {
+		limit = max(endTimeout, c.opt.StepTimeout)
+	}
+	killed := endProcess(i.process, limit)
+	<-i.ended
+	if killed && why == "stop" {
+		return fmt.Errorf("%s did not end within %s after SIGTERM, and was killed; --step-timeout gives it more time", i.peer.Name, limit)
+	}
+	return nil
+}
+
+// endAttached tells an attached peer to end.
+func (c *Crew) endAttached(i *instance, s *session) error {
+	s.send(&testcoordv1.AttachResponse{What: &testcoordv1.AttachResponse_End{End: &testcoordv1.End{}}})
+	switch {
+	case within(i.ended, endTimeout):
+		if c.opt.EndsLate {
+			_ = i.process.Signal(Kill)
+		}
+		return i.failedAtEnd()
+	case i.process == nil:
+		c.giveUp(i)
+		return fmt.Errorf("%s did not end within %s", i.peer.Name, endTimeout)
+	}
+	endProcess(i.process, killGrace)
+	<-i.ended
+	return fmt.Errorf("%s did not end within %s, and was terminated", i.peer.Name, endTimeout)
+}
+
+// giveUp records the end of a peer whose process belongs to a person.
+func (c *Crew) giveUp(i *instance) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.instanceEnded(i)
+}
+
+// endProcess asks a process to end, and kills it after a time. The process may have ended already.
+func endProcess(p Process, limit time.Duration) (killed bool) {
+	_ = p.Signal(Terminate)
+	if within(p.Done(), limit) {
+		return false
+	}
+	_ = p.Signal(Kill)
+	<-p.Done()
+	return true
+}
+
+// failedAtEnd returns an error if a peer has left as requested but its process failed. ReportDeaths
+// reports a peer that died before the request.
+func (i *instance) failedAtEnd() error {
+	if status := i.exitStatus(); status != "" && i.endedBy != "" {
+		return fmt.Errorf("%s failed while it was leaving (%s): %s", i.peer.Name, i.endedBy, status)
+	}
+	return nil
+}
+
+// Close ends all peers in parallel, and waits for all goroutines.
+func (c *Crew) Close() {
+	c.mu.Lock()
+	c.closed = true
+	instances := slices.Clone(c.instances)
+	c.mu.Unlock()
+	errs := make([]error, len(instances))
+	var ending sync.WaitGroup
+	for n, i := range instances {
+		switch {
+		case !isClosed(i.ended):
+			ending.Go(func() { errs[n] = c.end(i, "end") })
+		case i.process == nil:
+		case i.endedBy == "quit": // the exit status was not checked yet
+			errs[n] = i.failedAtEnd()
+		default: // the stream was lost, but the process may still run
+			ending.Go(func() { endProcess(i.process, killGrace) })
+		}
+	}
+	ending.Wait()
+	c.group.Wait() // from here on, nothing changes the instances
+	for n, err := range errs {
+		if err != nil {
+			c.problem(err.Error(), tail(instances[n].process), instances[n].To)
+		}
+	}
+	c.ReportDeaths() // of peers that died just before they were asked to end
+	for _, name := range c.names {
+		if p := c.peers[name]; p.dropped > 0 {
+			c.note("%s logged %d more events than the %d that are kept", p.Name, p.dropped, len(p.Events))
+		}
+	}
+}
+
+// ReportStart records why the peers did not start.
+func (c *Crew) ReportStart(err error) {
+	c.ReportDeaths()
+	if slices.ContainsFunc(c.opt.Book.Run().Problems, func(p record.Problem) bool { return p.Text == err.Error() }) {
+		return
+	}
+	f := &Failure{Msg: err.Error()}
+	errors.As(err, &f)
+	c.problem(f.Msg, f.Details, c.Now())
+}
+
+// ReportDeaths records the peers that ended unexpectedly since the last call. It reports whether
+// there were any.
+func (c *Crew) ReportDeaths() bool {
+	c.mu.Lock()
+	deaths := c.deaths
+	c.deaths = nil
+	c.mu.Unlock()
+	for _, i := range deaths {
+		c.problem(i.peer.Name+" "+i.outcome, tail(i.process), i.To)
+	}
+	return len(deaths) > 0
+}
+
+// problem records a failure that does not belong to a step.
+func (c *Crew) problem(text string, details []string, at time.Duration) {
+	c.opt.Book.Write(record.Change{Problem: &record.Problem{Text: text, Details: details, At: at}})
+}

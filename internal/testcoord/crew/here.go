@@ -1,0 +1,46 @@
+package crew
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
+)
+
+// hasCommand reports whether the coordinator runs this line for the peer.
+func (p *peer) hasCommand(line string) bool {
+	if p.commands == nil {
+		return false
+	}
+	words, _ := command.Split(line) // the peer reports mistakes
+	spec, _ := p.commands.Find(words)
+	return spec != nil
+}
+
+// runHere starts one of the commands that the coordinator runs for a peer. The caller holds the lock.
+func (c *Crew) runHere(k *call, line string) {
+	ctx, cancel := context.WithCancel(context.Background())
+	k.cancel = cancel
+	c.group.Go(func() {
+		defer cancel()
+		var out strings.Builder
+		o := (&command.Executor{Table: k.peer.commands}).Execute(ctx, line, &app.Env{Out: &out, Remote: true})
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if isClosed(k.ended) {
+			return
+		}
+		k.addOutput(strings.ToValidUTF8(out.String(), "\ufffd"))
+		k.end, k.done = c.tick(), &testcoordv1.Done{ResultJson: o.JSON, Usage: o.Usage(), NoEffect: command.NoEffect(o.Err)}
+		if o.Err != nil {
+			k.done.Error = strings.ToValidUTF8(o.Err.Error(), "\ufffd")
+		}
+		if errors.Is(o.Err, ErrNotRun) {
+			k.err = o.Err
+		}
+		c.settle(k.instance)
+	})
+}

@@ -1,0 +1,135 @@
+package crew
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"golang.org/x/sync/errgroup"
+
+	"peerlab.example/peerlab/internal/command"
+)
+
+// Start starts peers and waits until all take commands. The first failure ends the wait.
+func (c *Crew) Start(ctx context.Context, names []string) error {
+	limited, stop := context.WithTimeout(ctx, c.opt.StartTimeout)
+	defer stop()
+	starting, each := errgroup.WithContext(limited)
+	errs := make([]error, len(names))
+	for n, name := range names {
+		starting.Go(func() error {
+			errs[n] = c.startPeer(each, name)
+			return errs[n]
+		})
+	}
+	err := starting.Wait()
+	if err == nil || ctx.Err() != nil || limited.Err() == nil {
+		return err
+	}
+	return c.late(names, errs)
+}
+
+// late returns the error for the peers that did not start in time. errs has the result of each name.
+func (c *Crew) late(names []string, errs []error) error {
+	var missing, details []string
+	attached := true // whether all have attached, as far as they do that
+	for n, name := range names {
+		if errs[n] == nil {
+			continue
+		}
+		i := c.instanceOf(name)
+		attached = attached && (isClosed(i.up) || !c.opt.Program.Attaches())
+		if missing = append(missing, name); len(missing) > namesShown {
+			continue
+		}
+		for _, line := range tail(i.process) {
+			details = append(details, name+" | "+line)
+		}
+		if f, ok := errors.AsType[*Failure](errs[n]); ok {
+			details = append(details, name+": "+f.Msg)
+		}
+	}
+	if !attached {
+		return &Failure{Msg: c.notAttached(missing), Details: details}
+	}
+	return &Failure{
+		Msg:     fmt.Sprintf("not ready within %s: %s", command.Duration(c.opt.StartTimeout), some(missing)),
+		Details: append(details, "help: to give a program more time, write: ready within 2m …"),
+	}
+}
+
+func (c *Crew) instanceOf(name string) *instance {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.peers[name].instance
+}
+
+func (c *Crew) startPeer(ctx context.Context, name string) error {
+	i, err := c.launch(ctx, name)
+	if err != nil {
+		return fmt.Errorf("start %s: %w", name, err)
+	}
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	c.group.Go(func() {
+		select {
+		case <-i.ended:
+			stop()
+		case <-ctx.Done():
+		}
+	})
+	err = c.awaitReady(ctx, i)
+	if err != nil && isClosed(i.ended) {
+		return errors.New(name + " " + i.outcome)
+	}
+	return err
+}
+
+// awaitReady waits until an instance takes commands.
+func (c *Crew) awaitReady(ctx context.Context, i *instance) error {
+	attaches := c.opt.Program.Attaches()
+	if attaches {
+		select {
+		case <-i.up:
+		case <-ctx.Done():
+			if !isClosed(i.up) {
+				return context.Cause(ctx)
+			}
+		}
+	}
+	if err := c.opt.Program.Ready(ctx, i.peer.Name, i.peer.machine); err != nil {
+		if ctx.Err() != nil {
+			return err
+		}
+		return &Failure{Msg: i.peer.Name + " is not ready: " + err.Error(), Details: tail(i.process)}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !attaches && !isClosed(i.ended) {
+		c.instanceUp(i)
+	}
+	return nil
+}
+
+// launch starts the process of a peer, unless people start the peers.
+func (c *Crew) launch(ctx context.Context, name string) (*instance, error) {
+	c.mu.Lock()
+	p := c.peers[name]
+	if c.opt.Machine == nil {
+		defer c.mu.Unlock()
+		return p.instance, nil
+	}
+	i := c.newInstance(p) // before Start, because the peer may attach before Start returns
+	c.mu.Unlock()
+	process, err := c.opt.Program.Start(ctx, name, p.machine)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err != nil {
+		i.endedBy = "not started"
+		c.instanceEnded(i)
+		return nil, err
+	}
+	i.process = process
+	c.group.Go(func() { c.watchEnd(i) })
+	return i, nil
+}

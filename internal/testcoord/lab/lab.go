@@ -1,0 +1,197 @@
+// Package lab joins the two choices of a run: the program that its suite names, and the machines that
+// its runner supplies. It adds a coordinator and a bootstrap service.
+//
+//	err := lab.Lab{Runner: "process", Machines: machines}.Run(ctx, job)
+package lab
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	dialer "peerlab.example/peerlab/internal/bootstrap/dial"
+	"peerlab.example/peerlab/internal/event"
+	workbench "peerlab.example/peerlab/internal/lab"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/runner"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
+	faultv1 "peerlab.example/peerlab/proto/peerlab/fault/v1"
+	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
+)
+
+// Lab has all machines of a run, with their network.
+type Lab struct {
+	// Runner is the name of the runner.
+	Runner   string
+	Machines Machines
+	// Faults breaks the network between the machines. It may be nil.
+	Faults crew.Faults
+	// Invite is set if people start the peers. It returns their command for these arguments.
+	Invite func(args []string) string
+	// Coordinator and Bootstrap are the addresses of the two servers. By default, the coordinator
+	// listens on Job.Listen, and the bootstrap service on the loopback address.
+	Coordinator, Bootstrap Place
+	// Group is the group of the peers (default a new one, see Plan).
+	Group string
+	// Service is the address of an existing bootstrap service, or "" to start one.
+	Service string
+	// Reach returns the address at which peers can reach a server that is bound to addr. It may be
+	// nil. If Near is set, this process does not use that address itself.
+	Reach func(addr string, coordinator bool) string
+	Near  bool
+	// For StartTimeout and EndsLate, see crew.Options.
+	StartTimeout time.Duration
+	EndsLate     bool
+}
+
+// Place is the network and the address on which a server listens.
+type Place struct {
+	// Network is the system's network by default.
+	Network network.Network
+	Listen  string
+	// Flag is the name of the flag that sets Listen, for error messages (default --listen).
+	Flag string
+}
+
+// Machines supplies the machines of one run.
+type Machines interface {
+	// Machine returns the machine of a peer. It can be used after Open.
+	Machine(name string) crew.Machine
+	// Open prepares the machines.
+	Open(ctx context.Context, p Plan) error
+	// Close is called after the run, unless Open has failed.
+	Close(ctx context.Context, failed bool) error
+}
+
+// Plan tells machines about their run.
+type Plan struct {
+	// Bootstrap and Coordinator are the addresses at which peers reach these servers.
+	Bootstrap, Coordinator string
+	// Group is a unique group name for this run. It is necessary because peers look for lost
+	// members at their old addresses, which may by then belong to a peer of another run.
+	Group string
+	// Bound is the address to which the coordinator is bound. Own is the address of the run's own
+	// bootstrap service, or "" if the run uses another one.
+	Bound, Own string
+	// SharedArgs is for machines that start by themselves. See program.SharedArgs.
+	SharedArgs func(secrets node.SecurityConfig, wait time.Duration) []string
+}
+
+// Run runs the suite of a job.
+func (l Lab) Run(ctx context.Context, j *runner.Job) (err error) {
+	l.setDefaults(j)
+	run := &program.Run{
+		Peers: j.Suite.Peers, Machine: l.Machines.Machine, Bootstrap: l.Service, Group: l.Group, Seed: j.Seed, Secrets: j.Secrets,
+		Book: j.Book, Echo: j.Echo, Messages: j.Messages,
+	}
+	peers := program.New(j.Suite.Program, run)
+	defer peers.Close()
+	opt, dial, own := l.options(j, peers, run), l.Service, ""
+	if l.Service == "" {
+		service, err := workbench.StartBootstrap(ctx, l.Bootstrap.Listen, node.ServerConfig{
+			ListenFlag: l.Bootstrap.Flag, Network: l.Bootstrap.Network, Security: j.Security, Log: j.Log,
+		})
+		if err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, service.Close()) }()
+		own, run.Bootstrap, opt.Control = service.Addr(), l.Reach(service.Addr(), false), service
+		if dial = run.Bootstrap; l.Near {
+			dial = nearby(own)
+		}
+	}
+	conn, closeAll, err := dialer.Dial(l.Coordinator.Network, j.Security, dial)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, closeAll()) }()
+	opt.Bootstrap = bootstrapv1.NewBootstrapServiceClient(conn)
+	c := suite.New(j.Suite, opt)
+	run.Now, run.Emit = c.Now, c.Emit
+	if j.Join != nil {
+		j.Join(c, run.Bootstrap)
+	}
+	server := l.server(j, c)
+	defer func() { err = errors.Join(err, server.Close()) }()
+	if err := server.Start(ctx, l.Coordinator.Listen); err != nil {
+		return fmt.Errorf("coordinator: %w", err)
+	}
+	server.SetServing(true)
+	run.Coordinator = l.Reach(server.Addr(), true)
+	err = l.Machines.Open(ctx, Plan{
+		Bootstrap: run.Bootstrap, Coordinator: run.Coordinator, Group: run.Group, Bound: server.Addr(), Own: own,
+		SharedArgs: func(secrets node.SecurityConfig, wait time.Duration) []string {
+			return program.SharedArgs(j.Suite.Program, run, secrets, wait)
+		},
+	})
+	if err != nil {
+		return err
+	}
+	err = c.Run(ctx)
+	return errors.Join(err, l.Machines.Close(context.WithoutCancel(ctx), err == nil && !j.Book.Run().OK()))
+}
+
+func (l *Lab) setDefaults(j *runner.Job) {
+	l.Group = cmp.Or(l.Group, "run-"+strings.ToLower(rand.Text()))
+	if l.Reach == nil {
+		l.Reach = func(addr string, _ bool) string { return addr }
+	}
+	l.Coordinator.Listen, l.Bootstrap.Listen = cmp.Or(l.Coordinator.Listen, j.Listen), cmp.Or(l.Bootstrap.Listen, "127.0.0.1:0")
+	for _, p := range []*Place{&l.Coordinator, &l.Bootstrap} {
+		p.Network = cmp.Or(p.Network, network.System())
+	}
+}
+
+// options returns the options of the coordinator, without those for the bootstrap service.
+func (l *Lab) options(j *runner.Job, peers program.Program, run *program.Run) suite.RunOptions {
+	opt := suite.RunOptions{
+		Options: crew.Options{
+			Book: j.Book, Program: peers, Machine: l.Machines.Machine, Group: l.Group, Faults: peers.Faults(l.Faults), EndsLate: l.EndsLate,
+			KeepEvents: j.KeepEvents, StepTimeout: j.StepTimeout, StartTimeout: cmp.Or(j.Suite.Program.Within, l.StartTimeout), Log: j.Log,
+		},
+		RunnerName: l.Runner, Facts: j.Suites.Facts, Seed: j.Seed, KeepGoing: j.KeepGoing, Timeout: j.Timeout,
+		Load: peers.Load, Keep: j.Keep, Before: j.Before,
+	}
+	if l.Invite != nil {
+		opt.Machine = nil
+		opt.Invite = func(name string) string { return l.Invite(program.PeerArgs(j.Suite.Program, run, name)) }
+	}
+	if j.Late != nil {
+		opt.Late = func() (*suite.Suite, error) {
+			s, err := j.Late()
+			if err == nil {
+				peers.SetSeed(s.Seed)
+			}
+			return s, err
+		}
+	}
+	return opt
+}
+
+// server returns the gRPC server to which peers attach.
+func (l *Lab) server(j *runner.Job, c *suite.Coordinator) *node.Server {
+	server := node.NewServer(node.ServerConfig{
+		Role: "coordinator", Name: "coordinator", Network: l.Coordinator.Network, Security: j.Security, Events: event.New("coordinator", event.Keep), Log: j.Log,
+	})
+	testcoordv1.RegisterCoordinatorServiceServer(server, c)
+	faultv1.RegisterFaultServiceServer(server, crew.FaultService{Crew: c.Crew})
+	return server
+}
+
+// nearby returns the address at which this machine can reach its own server that is bound to addr.
+func nearby(addr string) string {
+	host, port, err := net.SplitHostPort(addr)
+	if ip := net.ParseIP(host); err == nil && ip != nil && ip.IsUnspecified() {
+		return net.JoinHostPort("localhost", port)
+	}
+	return addr
+}

@@ -1,0 +1,138 @@
+package program
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/maelstrom"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+const (
+	// maxOutput limits what is kept of a command's output. It is below the limit of the crew, so that
+	// the note about the rest stays.
+	maxOutput = 1<<20 - 1<<10
+	// maxError limits the output in the error of a failed command.
+	maxError = 4 << 10
+)
+
+// Specs returns the commands that the coordinator runs for peers. They can be parsed, but not run.
+func (s *Spec) Specs() []app.Spec {
+	if s.Kind == Node {
+		return maelstrom.Commands(nil)
+	}
+	return s.specs(nil)
+}
+
+func (s *Spec) specs(run func(ctx context.Context, c Command, args []string) (any, error)) []app.Spec {
+	return command.Each(s.Commands, func(c Command) app.Spec {
+		spec := app.Spec{Name: c.Name, Summary: "run " + c.Line.String(), Example: c.Name + strings.Repeat(" x", len(c.Params))}
+		spec.Params = command.Each(c.Params, func(name string) app.Param { return app.Param{Name: name, Kind: app.Word} })
+		if len(c.Params) == 0 {
+			spec.Params = []app.Param{{Name: "argument", Kind: app.Text, Repeated: true, Optional: true}}
+		}
+		spec.Run = func(ctx context.Context, _ *app.Env, args app.Args) (any, error) {
+			var given []string
+			for _, param := range spec.Params {
+				given = append(given, args.All(param.Name)...)
+			}
+			return run(ctx, c, given)
+		}
+		return spec
+	})
+}
+
+// Commands returns the commands that the suite defines.
+func (b *base) Commands(name string, m crew.Machine) *command.Table {
+	return table(b.spec.specs(func(ctx context.Context, c Command, args []string) (any, error) {
+		return b.call(ctx, name, m, c, args)
+	}))
+}
+
+// call runs a command on the machine of a peer. Arguments stand where the line names their parameters.
+// The others follow at its end.
+func (b *base) call(ctx context.Context, name string, m crew.Machine, c Command, args []string) (any, error) {
+	named, rest := map[string]string{}, []string(nil)
+	for i, arg := range args {
+		if i < len(c.Params) && c.Line.Has(Parameter(c.Params[i])) {
+			named[Parameter(c.Params[i])] = arg
+		} else {
+			rest = append(rest, arg)
+		}
+	}
+	vars := func(escape func(string) string) words.Vars {
+		return func(variable string) (string, error) {
+			if arg, ok := named[variable]; ok {
+				return escape(arg), nil
+			}
+			return b.vars(name, m)(variable)
+		}
+	}
+	if c.Line.IsRequest() {
+		return request(ctx, m, c.Line, vars, rest)
+	}
+	return b.client(ctx, m, c.Line, vars(verbatim), rest)
+}
+
+func verbatim(text string) string { return text }
+
+// notRun has the statuses with which shells and wrappers such as timeout say that they found no program,
+// or could not start it.
+var notRun = []string{"exit status 126", "exit status 127"}
+
+// client runs a program beside a peer, and returns its output.
+func (b *base) client(ctx context.Context, m crew.Machine, l Line, vars words.Vars, args []string) (string, error) {
+	out, wrong := &limited{most: maxOutput}, &limited{most: maxError}
+	p, err := b.exec(ctx, m, l, vars, crew.Command{Args: args, Role: crew.Client, Stdout: out, Stderr: wrong})
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", crew.ErrNotRun, err)
+	}
+	select {
+	case <-p.Done():
+	case <-ctx.Done():
+		_ = p.Signal(crew.Kill) // fails if it has just ended
+		<-p.Done()
+		return "", context.Cause(ctx)
+	}
+	if p.Status() == "" {
+		return out.String(), nil
+	}
+	err = fmt.Errorf("%s: %s", p.Status(), strings.TrimSpace(out.shortened()+" "+wrong.String()))
+	if slices.Contains(notRun, p.Status()) {
+		err = fmt.Errorf("%w: %w", crew.ErrNotRun, err)
+	}
+	return "", err
+}
+
+// limited keeps the start of an output, and counts the rest.
+type limited struct {
+	most, left int // bytes to keep, and bytes left out
+	kept       []byte
+}
+
+func (l *limited) Write(b []byte) (int, error) {
+	n := min(len(b), l.most-len(l.kept))
+	l.kept, l.left = append(l.kept, b[:n]...), l.left+len(b)-n
+	return len(b), nil
+}
+
+// String returns the output as valid UTF-8, without line ends at its end.
+func (l *limited) String() string {
+	text := strings.TrimRight(strings.ToValidUTF8(string(l.kept), "\ufffd"), "\n")
+	if l.left > 0 {
+		text += fmt.Sprintf("\n… %d more bytes are left out", l.left)
+	}
+	return text
+}
+
+// shortened returns the output for an error.
+func (l *limited) shortened() string {
+	short := limited{most: maxError, left: l.left}
+	_, _ = short.Write(l.kept)
+	return short.String()
+}

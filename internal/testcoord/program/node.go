@@ -1,0 +1,139 @@
+package program
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/maelstrom"
+	"peerlab.example/peerlab/internal/maelstrom/workload"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// nodes are programs that speak Maelstrom's protocol. All their messages pass through this process, so
+// it makes the network faults on any machine.
+type nodes struct {
+	*base
+	wire    *maelstrom.Wire
+	running sync.WaitGroup
+}
+
+func newNodes(b *base) *nodes {
+	n := &nodes{base: b}
+	n.wire = maelstrom.New(maelstrom.Config{
+		Nodes: b.run.Peers, Seed: b.run.Seed, Carried: n.carried,
+		Note: func(text string) { b.run.Book.Write(record.Change{Note: text}) },
+	})
+	n.wire.Now = func() time.Duration { return b.run.Now() }
+	return n
+}
+
+func (*nodes) Attaches() bool                   { return false }
+func (n *nodes) Faults(crew.Faults) crew.Faults { return n }
+func (n *nodes) SetSeed(seed uint64)            { n.wire.SetSeed(seed) }
+
+// Close must be called after all nodes have ended.
+func (n *nodes) Close() {
+	n.running.Wait()
+	n.wire.Close()
+}
+
+// Start starts a node and connects it to the others.
+func (n *nodes) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
+	var connection *maelstrom.Node
+	c := crew.Command{Connect: func(stdin io.WriteCloser) io.Writer {
+		connection = n.wire.Connect(name, stdin)
+		return connection
+	}}
+	if n.run.Echo != nil {
+		c.Stderr = named{name, n.run.Echo}
+	}
+	process, err := n.start(ctx, name, m, c)
+	if connection != nil {
+		n.running.Go(func() {
+			if err == nil {
+				<-process.Done()
+			}
+			connection.Close()
+		})
+	}
+	return process, err
+}
+
+// Ready sends the request "init".
+func (n *nodes) Ready(ctx context.Context, name string, _ crew.Machine) error {
+	const patience = 10 * time.Second
+	ctx, stop := context.WithTimeout(ctx, patience)
+	defer stop()
+	if _, err := n.caller(name)(ctx, maelstrom.Body{"type": "init", "node_id": name, "node_ids": n.run.Peers}); err != nil {
+		return fmt.Errorf(`the request "init" failed: %w. Within %s, write a line such as `+
+			`{"src": %q, "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1}} to stdout, and flush it`, err, patience, name)
+	}
+	return nil
+}
+
+// Commands returns the command "call".
+func (n *nodes) Commands(name string, _ crew.Machine) *command.Table {
+	return table(maelstrom.Commands(n.caller(name)))
+}
+
+// caller returns a function that sends requests to a node.
+func (n *nodes) caller(name string) func(context.Context, maelstrom.Body) (maelstrom.Answer, error) {
+	return func(ctx context.Context, request maelstrom.Body) (maelstrom.Answer, error) {
+		c := n.wire.Client() // a new one, because requests may run at the same time
+		defer c.Close()
+		return c.Call(ctx, name, request)
+	}
+}
+
+// Set replaces the faults between nodes.
+func (n *nodes) Set(_ context.Context, rules []network.Rule) error {
+	n.wire.SetRules(rules)
+	return nil
+}
+
+// Load records the requests of the workload like commands of the suite.
+func (n *nodes) Load(ctx context.Context, s workload.Settings) (*workload.Result, error) {
+	return workload.Run(ctx, n.wire, s, func(o record.Operation) { n.run.Book.Write(record.Change{Operation: &o}) })
+}
+
+// carried records a message between nodes as an event of the receiver, or of the sender if it was lost.
+func (n *nodes) carried(m maelstrom.Message, lost string) {
+	if n.run.Messages != nil {
+		text := command.Clean(string(m.Body))
+		if lost != "" {
+			text += "  lost: " + lost
+		}
+		_, _ = fmt.Fprintf(n.run.Messages, "%s → %s  %s\n", m.Src, m.Dest, text)
+	}
+	if !slices.Contains(n.run.Peers, m.Src) || !slices.Contains(n.run.Peers, m.Dest) {
+		return
+	}
+	e := &eventv1.Message{App: "node", Id: fmt.Sprint(m.ID), From: m.Src, To: m.Dest, Text: strings.ToValidUTF8(string(m.Body), "\ufffd"), Reason: lost}
+	if lost != "" {
+		n.run.Emit(m.Src, &eventv1.Event{What: &eventv1.Event_Dropped{Dropped: e}})
+	} else {
+		n.run.Emit(m.Dest, &eventv1.Event{What: &eventv1.Event_Message{Message: e}})
+	}
+}
+
+// named writes lines with the name of a node before them.
+type named struct {
+	name string
+	out  io.Writer
+}
+
+func (n named) Write(b []byte) (int, error) {
+	for line := range strings.Lines(string(b)) {
+		_, _ = fmt.Fprintf(n.out, "%s | %s\n", n.name, command.Clean(strings.TrimRight(line, "\n"))) // the node goes on without a reader
+	}
+	return len(b), nil
+}

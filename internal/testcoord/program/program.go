@@ -1,0 +1,148 @@
+// Package program has what the peers of a run are: peerlab's own program, a service, a node or a
+// server. A program runs on any machine, and knows nothing of runners.
+//
+//	p := program.New(spec, run)
+//	defer p.Close()
+//	c := crew.New(run.Peers, crew.Options{Program: p, Machine: machine, Faults: p.Faults(network)})
+package program
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/maelstrom/workload"
+	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/words"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// Run is what a program knows of its run. All fields must be set before the first peer starts.
+type Run struct {
+	Peers   []string
+	Machine func(name string) crew.Machine
+	// Bootstrap and Coordinator are the addresses of these servers.
+	Bootstrap, Coordinator, Group string
+	Seed                          uint64
+	Secrets                       node.SecurityConfig
+
+	Book *record.Book
+	// Now returns the time of the run. Emit records an event of a peer.
+	Now  func() time.Duration
+	Emit func(name string, e *eventv1.Event)
+	// Echo receives what nodes write to standard error, and Messages what they send. Both may be nil.
+	Echo, Messages io.Writer
+}
+
+// Program is the program of all peers of a run.
+type Program interface {
+	crew.Program
+	// Faults returns what makes the network faults, given the network of the machines. If the result
+	// is nil, the peers make them.
+	Faults(network crew.Faults) crew.Faults
+	// Load runs a workload. The error is only about a workload that did not end.
+	Load(ctx context.Context, s workload.Settings) (*workload.Result, error)
+	// SetSeed replaces Run.Seed after the peers have started.
+	SetSeed(seed uint64)
+	Close()
+}
+
+// New returns the program for a spec.
+func New(s *Spec, r *Run) Program {
+	b := &base{s, r}
+	switch s.Kind {
+	case Service:
+		return service{b}
+	case Node:
+		return newNodes(b)
+	case Server:
+		return server{b}
+	default:
+		return own{b}
+	}
+}
+
+// base has what all kinds of program have in common.
+type base struct {
+	spec *Spec
+	run  *Run
+}
+
+func (*base) Faults(network crew.Faults) crew.Faults { return network }
+func (*base) SetSeed(uint64)                         {}
+func (*base) Close()                                 {}
+
+func (*base) Load(context.Context, workload.Settings) (*workload.Result, error) {
+	return nil, errors.ErrUnsupported
+}
+
+// vars returns the variables of a peer.
+func (b *base) vars(name string, m crew.Machine) words.Vars {
+	return words.AtPeer(name, slices.Index(b.run.Peers, name)+1, func(variable string) (string, error) {
+		switch at := m.Addresses(); variable {
+		case VarDir:
+			return at.Folder, nil
+		case VarHost:
+			return at.Host, nil
+		case VarPort:
+			return strconv.Itoa(at.Port), nil
+		case VarPeers:
+			return strings.Join(command.Each(b.run.Peers, b.address), ","), nil
+		case VarBootstrap:
+			return b.run.Bootstrap, nil
+		case VarGroup:
+			return b.run.Group, nil
+		case VarCoordinator:
+			return b.run.Coordinator, nil
+		}
+		return "", fmt.Errorf("$%s has no value in the header", variable)
+	})
+}
+
+// address returns $HOST:$PORT of a peer.
+func (b *base) address(name string) string {
+	at := b.run.Machine(name).Addresses()
+	return net.JoinHostPort(at.Host, strconv.Itoa(at.Port))
+}
+
+// exec starts a line on a machine. c has all other settings, and arguments that follow those of the
+// line. The suite's variables for the environment win over those in c.
+func (b *base) exec(ctx context.Context, m crew.Machine, l Line, vars words.Vars, c crew.Command) (crew.Process, error) {
+	args, err := l.bind(vars)
+	if err != nil {
+		return nil, err
+	}
+	env, err := b.spec.Env.bind(vars)
+	if err != nil {
+		return nil, err
+	}
+	if len(args) > 0 {
+		c.File, c.Args = args[0], slices.Concat(args[1:], c.Args)
+	}
+	c.Env = append(c.Env, env...)
+	return m.Exec(ctx, c)
+}
+
+// start starts the program of a peer.
+func (b *base) start(ctx context.Context, name string, m crew.Machine, c crew.Command) (crew.Process, error) {
+	return b.exec(ctx, m, b.spec.Start, b.vars(name, m), c)
+}
+
+// table returns a table of commands that the parser has accepted, or nil if there are none.
+func table(specs []app.Spec) *command.Table {
+	if len(specs) == 0 {
+		return nil
+	}
+	t, _ := command.New(specs...)
+	return t
+}

@@ -1,0 +1,111 @@
+package program
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// Kind is one of the four kinds of program.
+type Kind int
+
+// The kinds of program.
+const (
+	Own     Kind = iota // made with peerlab.Main, like the coordinator
+	Service             // has package peer inside, and attaches itself
+	Node                // speaks Maelstrom's protocol
+	Server              // knows nothing of peerlab
+)
+
+func (k Kind) String() string {
+	return [...]string{"peerlab's own program", "a service", "a node", "a server"}[k]
+}
+
+// Spec is what the header of a suite says about its peers. The zero value is peerlab's own program.
+type Spec struct {
+	Kind Kind
+	// Start is the program with its arguments. It is empty for Own.
+	Start Line `json:",omitempty"`
+	// Env has variables for the environment of the program and its clients, as NAME=VALUE.
+	Env Line `json:",omitempty"`
+	// Ready passes when the program takes commands. It may be empty. Within limits the start, and is
+	// 0 for the default.
+	Ready  Line          `json:",omitempty"`
+	Within time.Duration `json:",omitempty"`
+	// Commands are those that the suite defines.
+	Commands []Command `json:",omitempty"`
+	// Profile is the gossip profile, or "" if the suite sets none.
+	Profile string `json:",omitempty"`
+}
+
+// Line is a program with its arguments, or an HTTP request. Its words may have placeholders: see
+// words.Variable.
+type Line []string
+
+// Command is a command that a suite defines.
+type Command struct {
+	Name string
+	// Params are the names of its parameters. Without any, it takes any number of arguments.
+	Params []string
+	Line   Line
+}
+
+// Parameter returns the name of the variable for a parameter of a Command. No other variable can
+// have it.
+func Parameter(name string) string { return ":" + name }
+
+// Variables of a Line, in addition to words.Self and words.Index.
+const (
+	VarDir         = "DIR"
+	VarHost        = "HOST"
+	VarPort        = "PORT"
+	VarPeers       = "PEERS"
+	VarBootstrap   = "BOOTSTRAP"
+	VarGroup       = "GROUP"
+	VarCoordinator = "COORDINATOR"
+)
+
+// Variable is a variable of a Line.
+type Variable struct{ Name, Meaning string }
+
+// Variables describes all variables of a Line, for the manual.
+var Variables = []Variable{
+	{words.Self, "the name of the peer"},
+	{words.Index, "its number in the suite, from 1"},
+	{VarDir, "its folder, which is also the working folder"},
+	{VarHost, "its IP address"},
+	{VarPort, "a free port there, the same after a restart"},
+	{VarPeers, "`$HOST:$PORT` of all peers, with commas between them"},
+	{VarBootstrap, "the address of the bootstrap service"},
+	{VarGroup, "the name of the run's group"},
+	{VarCoordinator, "the address of the coordinator; a program that gets it is a service"},
+}
+
+// IsVariable reports whether Variables has a name.
+func IsVariable(name string) bool {
+	return slices.ContainsFunc(Variables, func(v Variable) bool { return v.Name == name })
+}
+
+// Has reports whether the line has a variable.
+func (l Line) Has(variable string) bool {
+	return slices.ContainsFunc(l, func(w string) bool { return strings.Contains(w, words.Variable(variable)) })
+}
+
+// Gets reports whether the program gets a variable, in an argument or in its environment.
+func (s *Spec) Gets(variable string) bool { return s.Start.Has(variable) || s.Env.Has(variable) }
+
+// bind returns the words of the line with the values of their variables.
+func (l Line) bind(vars words.Vars) ([]string, error) {
+	out := make([]string, len(l))
+	for i, w := range l {
+		var err error
+		if out[i], err = words.Expand(w, vars); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+func (l Line) String() string { return words.Plain(strings.Join(l, " ")) }

@@ -1,0 +1,43 @@
+package sim
+
+import (
+	"slices"
+
+	"peerlab.example/peerlab/internal/disk"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/guest"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// About describes the simulation that the flags choose.
+func (s *Simulator) About() suite.Runner { return About(s.fast) }
+
+// About describes the repeatable simulation, or the fast one.
+func About(fast bool) suite.Runner {
+	r := suite.Runner{
+		Name: sim.RunnerName,
+		Can:  []suite.Ability{suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanClock, suite.CanDisk, suite.CanBootstrap, suite.CanExecute},
+		Why:  map[suite.Ability]string{suite.CanLog: "because its files are in memory", suite.CanFiles: "because its files are in memory"},
+	}
+	if fast {
+		const why = "because with --fast all peers are in one program"
+		r.Why[suite.CanNode], r.Why[suite.CanEnv] = why, why
+	} else {
+		r.Can = slices.Concat(r.Can, suite.NetworkFaults, []suite.Ability{suite.CanNode, suite.CanEnv})
+	}
+	return r
+}
+
+// Lacks returns an error if a fast simulation cannot have the real disks that it needs.
+func (s *Simulator) Lacks(a suite.Ability) error {
+	if s.fast && a == suite.CanDisk {
+		return disk.Check()
+	}
+	return nil
+}
+
+// Find returns an error if the source of a program is missing.
+func (*Simulator) Find(path string) error {
+	_, _, err := guest.SourceNear(path)
+	return err
+}

@@ -1,0 +1,182 @@
+package suite
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// Ability is something that a suite may ask for, and that only some pairs of a program and a runner
+// can do.
+type Ability string
+
+// The abilities that steps and header lines need.
+const (
+	CanKill      Ability = "kill a peer"
+	CanRestart   Ability = "restart a peer"
+	CanFreeze    Ability = "freeze a peer"
+	CanDisk      Ability = "break a peer's disk"
+	CanClock     Ability = "set a peer's clock"
+	CanPartition Ability = "partition or limit the network"
+	CanLose      Ability = "lose packets"
+	CanDelay     Ability = "delay, duplicate or reorder packets"
+	CanBootstrap Ability = "control the bootstrap service"
+	CanExecute   Ability = "execute a script"
+	CanLog       Ability = "write a peer's log to a file"
+	CanLoad      Ability = "run a workload"
+	CanCommand   Ability = "run the suite's own commands"
+	CanEnv       Ability = "set variables of the environment"
+	CanFiles     Ability = "read files next to the suite"
+)
+
+// AllAbilities lists these abilities.
+var AllAbilities = []Ability{
+	CanKill, CanRestart, CanFreeze, CanDisk, CanClock, CanPartition, CanLose, CanDelay, CanBootstrap, CanExecute, CanLog, CanLoad,
+	CanCommand, CanEnv, CanFiles,
+}
+
+// NetworkFaults are the abilities of a runner whose machines have a network that it can break.
+var NetworkFaults = []Ability{CanPartition, CanLose, CanDelay}
+
+// The abilities of a runner to run programs. Every runner can run peerlab's own.
+const (
+	CanService Ability = "run a service"
+	CanNode    Ability = "run a node"
+	CanServer  Ability = "run a server"
+	// CanOwnPorts means that each machine has its own network addresses.
+	CanOwnPorts Ability = "run a server with fixed ports"
+)
+
+// Runner describes what the machines of a runner can do.
+type Runner struct {
+	Name string
+	Can  []Ability
+	// Why explains why it lacks an ability, such as "because its peers run in pods". The entry for ""
+	// is the default.
+	Why map[Ability]string `json:",omitempty"`
+}
+
+// Abilities returns what a suite may ask for if its program runs on the machines of a runner, or why
+// the two do not fit. It is the only source for checks, runs, the prompt and the manual.
+func Abilities(p *program.Spec, r Runner) ([]Ability, error) {
+	var needs, brings []Ability
+	lacks := []Ability{CanLog}
+	switch p.Kind {
+	case program.Own:
+		brings, lacks = NetworkFaults, nil // at its own sockets, unless the network does it
+	case program.Service:
+		needs, brings = []Ability{CanService}, NetworkFaults
+	case program.Node:
+		needs, brings = []Ability{CanNode}, append([]Ability{CanLoad}, NetworkFaults...) // the coordinator carries all messages
+		lacks = append(lacks, CanBootstrap, CanCommand)
+	case program.Server:
+		if needs = []Ability{CanServer}; !p.Gets(program.VarPort) {
+			needs = append(needs, CanOwnPorts)
+		}
+		if !p.Gets(program.VarBootstrap) {
+			lacks = append(lacks, CanBootstrap)
+		}
+	}
+	for _, a := range needs {
+		if !slices.Contains(r.Can, a) {
+			return nil, r.cannot(a)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(AllAbilities), func(a Ability) bool {
+		return slices.Contains(lacks, a) || !slices.Contains(r.Can, a) && !slices.Contains(brings, a)
+	}), nil
+}
+
+// cannot returns the error for an ability that the runner lacks.
+func (r Runner) cannot(a Ability) error {
+	why, ok := r.Why[a]
+	if !ok {
+		why = r.Why[""]
+	}
+	if why != "" {
+		why = ", " + why
+	}
+	return fmt.Errorf("the runner %q cannot %s%s", r.Name, a, why)
+}
+
+// Can reports whether the steps of the suite may use an ability, with its runner on this machine.
+func (s *Suite) Can(a Ability) bool { return s.parser.lacks(a) == nil }
+
+// able returns the names of the runners that have an ability with the suite's program. For "", it
+// returns all that can run the program.
+func (p *parser) able(a Ability) (names []string) {
+	for _, r := range p.Runners {
+		if can, err := Abilities(p.suite.Program, r); err == nil && (a == "" || slices.Contains(can, a)) {
+			names = append(names, r.Name)
+		}
+	}
+	return names
+}
+
+// runner returns the runner of this run. ok is false if the suite is read for no runner.
+func (p *parser) runner() (r Runner, ok bool) {
+	if at := slices.IndexFunc(p.Runners, func(r Runner) bool { return r.Name == p.Runner }); at >= 0 {
+		return p.Runners[at], true
+	}
+	return r, false
+}
+
+// lacks returns why this run does not have an ability. It returns nil if the runner cannot run the
+// program at all, because checkFit reports that.
+func (p *parser) lacks(a Ability) error {
+	r, ok := p.runner()
+	can, err := Abilities(p.suite.Program, r)
+	kind := p.suite.Program.Kind
+	switch {
+	case !ok || err != nil:
+		return nil
+	case slices.Contains(can, a) && (p.Lacks == nil || kind == program.Node && slices.Contains(NetworkFaults, a)):
+		return nil
+	case slices.Contains(can, a):
+		return p.Lacks(a)
+	case slices.Contains(r.Can, a) || a == CanLoad:
+		return fmt.Errorf("a suite for %s cannot %s", kind, a)
+	}
+	return r.cannot(a)
+}
+
+// need returns an error if the run does not have an ability, unless a condition skips the line. Only
+// steps can have conditions.
+func (p *parser) need(col int, a Ability, step bool) error {
+	if a == "" {
+		return nil
+	}
+	if !slices.Contains(p.suite.Needs, a) {
+		p.suite.Needs = append(p.suite.Needs, a)
+	}
+	if step && p.skipped() {
+		return nil
+	}
+	err := p.lacks(a)
+	if err == nil {
+		return nil
+	}
+	able := slices.DeleteFunc(p.able(a), func(name string) bool { return name == p.Runner })
+	switch {
+	case len(able) == 0:
+		return words.Wrong(col, "", "%s", err)
+	case !step:
+		return words.Wrong(col, "", "%s; use --runner %s", err, strings.Join(able, " or "))
+	case len(able) == 1 && !slices.Contains(p.able(a), p.Runner):
+		return words.Wrong(col, "", "%s; write [%s] before the line to skip it there", err, able[0])
+	}
+	return words.Wrong(col, "", "%s; write [!%s] before the line to skip it there", err, p.Runner)
+}
+
+// checkFit returns an error if the runner cannot run the program.
+func (p *parser) checkFit(col int) error {
+	r, ok := p.runner()
+	if _, err := Abilities(p.suite.Program, r); ok && err != nil {
+		able := slices.DeleteFunc(p.able(""), func(name string) bool { return name == p.Runner })
+		return words.Wrong(col, "", "%s; use --runner %s", err, strings.Join(able, " or "))
+	}
+	return nil
+}
