@@ -22,7 +22,7 @@ func (m *moments) find(text string) ([]record.Event, error) {
 	}
 	match := func(e record.Event) bool { return e.GetCommand() == nil }
 	if text != "" {
-		names := words.NewNames(func(string) bool { return false })
+		names := words.NewNames()
 		names.Peers = run.Peers
 		l := words.Line{No: 1, Src: "event " + text}
 		if err := l.Split(nil); err != nil {

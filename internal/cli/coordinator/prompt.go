@@ -139,7 +139,7 @@ func (p *prompt) lead() (text string, alarm bool) {
 }
 
 // Unfinished implements console.Language.
-func (p *prompt) Unfinished(text string) bool { return suite.Unfinished(text) }
+func (p *prompt) Unfinished(text string) bool { return p.suite.Unfinished(text) }
 
 // Lacks implements console.Language.
 func (p *prompt) Lacks(text string) bool {

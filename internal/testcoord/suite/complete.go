@@ -63,7 +63,8 @@ func (s *Suite) next(form, typed []string) (part string, before int) {
 		case part == "COMMAND", part == "LINKS", i == len(typed):
 			return part, i
 		case literal().MatchString(part) && !slices.Contains(strings.Split(part, "|"), typed[i]),
-			part == "WHO" && beginsLine(typed[i]):
+			part == "WHO" && beginsLine(typed[i]) && !s.parser.declares(typed[i]),
+			i == 0 && part != "WHO" && s.parser.declares(typed[i]):
 			return "", 0
 		}
 	}

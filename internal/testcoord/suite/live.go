@@ -73,7 +73,7 @@ func (s *Suite) parse(text string) (forget func(), err error) {
 }
 
 // Unfinished reports whether a block in the text has no end.
-func Unfinished(text string) bool {
+func (s *Suite) Unfinished(text string) bool {
 	open := 0
 	for line := range strings.Lines(text) {
 		typed := slices.DeleteFunc(strings.Fields(line), func(word string) bool { return strings.HasPrefix(word, "[") }) // conditions
@@ -81,7 +81,7 @@ func Unfinished(text string) bool {
 		case len(typed) == 0:
 		case typed[0] == "end":
 			open--
-		case isBlock(typed[0]):
+		case s.parser.opensBlock(typed):
 			open++
 		}
 	}

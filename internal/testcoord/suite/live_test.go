@@ -63,10 +63,14 @@ func TestLive(t *testing.T) {
 
 func TestUnfinished(t *testing.T) {
 	t.Parallel()
+	s, err := parse("a.lab", "peers alice\n")
+	if err != nil {
+		t.Fatal(err)
+	}
 	for text, want := range map[string]bool{
 		"alice init": false, "repeat 2": true, "[linux] repeat 2\n  alice init": true, "repeat 2\nparallel\nend": true, "repeat 2\nalice init\nend": false, "end": false,
 	} {
-		if Unfinished(text) != want {
+		if s.Unfinished(text) != want {
 			t.Errorf("%q: got %t", text, !want)
 		}
 	}

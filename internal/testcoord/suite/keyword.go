@@ -1,0 +1,136 @@
+package suite
+
+import (
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// This file decides whether the first word of a line is a keyword or a name. Only words.Reserved are
+// always keywords. A suite may have used any other word as a name before the language gained it.
+
+// asOldAsProgram has the keywords that came together with the line "program". In a suite with that line,
+// their first use is never a peer, so "ready echo ok" is a header line. Like words.Reserved, the list
+// never grows.
+var asOldAsProgram = []string{"program", "ready", "command", "workload", "sometimes"}
+
+// keyword returns the kind of a line without conditions, or nil if its first word is a name.
+func (p *parser) keyword(l words.Line) *kind {
+	k := kinds[l.First()]
+	switch {
+	case k == nil || l.Words[0].Quoted:
+		return nil
+	case words.IsReserved(l.First()):
+		return k
+	case l.Is(1, "="), p.declares(l.First()), p.isFirstUse(k, l):
+		return nil
+	}
+	return k
+}
+
+// declares reports whether the suite has a peer or a group with this name.
+func (p *parser) declares(name string) bool { return p.Names.Peer(name) || p.Names.Group(name) }
+
+// opensBlock reports whether a line with these fields begins a block. They need not be valid words.
+func (p *parser) opensBlock(typed []string) bool {
+	assigns := len(typed) > 1 && typed[1] == "=" && !words.IsReserved(typed[0])
+	return isBlock(typed[0]) && !assigns && !p.declares(typed[0])
+}
+
+// isFirstUse reports whether a line that begins with a keyword declares a peer, as "ready init" does.
+func (p *parser) isFirstUse(k *kind, l words.Line) bool {
+	if p.Names.Closed || p.cameWithProgram(l.First()) {
+		return false
+	}
+	if rest := commandOf(l); k.header && p.hasSteps && p.isUnchecked(rest) {
+		return !rest.Is(1, "=") // "env A = b" is in the wrong place
+	}
+	return p.isCommand(l) && !p.headerFollows()
+}
+
+// cameWithProgram reports whether the suite has the line "program", and a keyword is as old as that.
+func (p *parser) cameWithProgram(word string) bool {
+	return len(p.suite.Program.Start) > 0 && slices.Contains(asOldAsProgram, word)
+}
+
+// commandOf returns the command in "WHO [within D] COMMAND … [&]".
+func commandOf(l words.Line) words.Line {
+	_, rest := words.Who(l)
+	if rest.Is(0, "within") {
+		rest = rest.After(2)
+	}
+	if n := len(rest.Words) - 1; n > 0 && rest.Is(n, "&") {
+		rest = rest.Part(0, n)
+	}
+	return rest
+}
+
+// isCommand reports whether a line is a valid command if its first word is a peer.
+func (p *parser) isCommand(l words.Line) bool {
+	rest := commandOf(l)
+	if p.nameOf(rest) == "" {
+		return isFilter(rest)
+	}
+	_, err := p.Table.ParseWords(rest.Words)
+	return err == nil
+}
+
+// isUnchecked reports whether only the run can tell if the words are a command.
+func (p *parser) isUnchecked(rest words.Line) bool {
+	return len(rest.Words) > 0 && (rest.Words[0].Open || p.suite.Program.Kind == program.Service)
+}
+
+// headerFollows reports whether the next line can only be a header line. The current line is then no
+// step, even if it looks like one, as "program sleep 1h" does.
+func (p *parser) headerFollows() bool {
+	if p.hasSteps {
+		return false
+	}
+	for _, l := range p.lines {
+		if l = p.peek(l); len(l.Words) > 0 {
+			k := kinds[l.First()]
+			return k != nil && k.header && !l.Is(1, "=") && !p.isCommand(l)
+		}
+	}
+	return false
+}
+
+// peek splits a line before its variables are known. A line with mistakes may have no words.
+func (p *parser) peek(l words.Line) words.Line {
+	_ = l.Split(func(name string) (string, error) { // readLine reports the mistakes
+		if v := p.vars[name]; v != nil && v.fixed {
+			return v.value, nil
+		}
+		return words.Variable(name), nil
+	})
+	return l
+}
+
+// misspelled returns the keywords that the unknown first word of a line may be meant as. If the line
+// may be right as it is, newer keywords are left out, so that they do not take similar names away.
+func (p *parser) misspelled(l words.Line) []string {
+	if p.Names.Closed || !p.isUnchecked(commandOf(l)) {
+		return firstWords()
+	}
+	return slices.DeleteFunc(firstWords(), func(word string) bool {
+		return !words.IsReserved(word) && !p.cameWithProgram(word)
+	})
+}
+
+// namesIn returns the words that a text declares as peers or groups, or that run init. It is for
+// Format, which knows neither the commands nor the included files.
+func namesIn(src string) map[string]bool {
+	names := map[string]bool{}
+	for _, l := range words.Lines([]byte(src)) {
+		switch {
+		case l.Split(nil) != nil:
+		case l.Is(0, "peers"), l.Is(0, "group"), commandOf(l).Text() == "init":
+			for name := range strings.FieldsFuncSeq(l.Text(), func(r rune) bool { return r == ' ' || r == ',' }) {
+				names[name] = !words.IsReserved(name)
+			}
+		}
+	}
+	return names
+}

@@ -1,0 +1,157 @@
+package suite
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+func TestReservedWordsNeverGrow(t *testing.T) {
+	t.Parallel()
+	const want = "all any always as barrier branch cleanup end except expect for group include invariant lab measure never on " +
+		"others parallel param peers profile repeat retry section seed suite tags timeout wait within"
+	if d := cmp.Diff(slices.Sorted(strings.FieldsSeq(want)), slices.Sorted(slices.Values(words.Reserved))); d != "" {
+		t.Errorf("a new word must leave its name to suites (-want +got):\n%s", d)
+	}
+}
+
+// freeWords returns all words in the forms of lines and predicates that can also be names.
+func freeWords() []string {
+	all := slices.Concat(firstWords(), labVerbs())
+	tables := predicatesTable()
+	for _, table := range lineTables() {
+		tables += table
+	}
+	for _, form := range regexp.MustCompile("(?m)^\\| `.*?` \\|").FindAllString(tables, -1) {
+		all = append(all, regexp.MustCompile(`\b[a-z]{2,}\b`).FindAllString(form, -1)...)
+	}
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(word string) bool { return words.NewNames().Taken(word) != "" })
+}
+
+// shape returns the peers of a suite, and the kinds of its steps.
+func shape(s *Suite) string {
+	var kindsOf func(steps []*Step) string
+	kindsOf = func(steps []*Step) string {
+		return strings.Join(command.Each(steps, func(s *Step) string { return s.Kind + "(" + kindsOf(s.Body) + ")" }), " ")
+	}
+	return strings.Join(s.Peers, ",") + ": " + kindsOf(s.Steps)
+}
+
+// TestWordsTakeNoNames checks that a suite means the same with any word of the language as with a
+// plain name.
+func TestWordsTakeNoNames(t *testing.T) {
+	t.Parallel()
+	const uses = "NAME init\n! NAME fail\n? NAME within 1s noop\n[linux] NAME noop &\nwait\nretry NAME noop\n" +
+		"x = NAME member count\nNAME echo $x\nNAME $x\nexpect NAME members alive = 1\nlab partition NAME | zoe\n" +
+		"lab stop NAME\nlab restart NAME\nrepeat 2\nNAME noop\nend\n"
+	commands := table()
+	for _, src := range []string{
+		"peers NAME zoe\n" + uses,
+		"group NAME = yan\n" + uses,
+		"include peers.lab\n" + uses,
+		"peers NAME zoe\ninclude steps.lab\n",
+		"include steps.lab\n",
+		"zoe,NAME init\n" + uses,
+		"lab kill NAME\n" + uses,
+		uses,
+		"NAME within 5s init\n",
+		"NAME !zoe init\n",
+		"d = 1s\nNAME sleep $d &\n",
+		"param c = init\nNAME $c\n",
+		"NAME = 1\nNAME = zoe member count\nexpect $NAME = 1\n",
+		"param NAME = 1\nzoe echo $NAME\n",
+		"repeat 3 as NAME\nzoe echo $NAME\nend\n",
+		"c = init\nNAME $c\n",
+		"c = init\nNAMEx $c\n",
+	} {
+		read := func(name string) (string, error) {
+			named := strings.NewReplacer("NAME", name).Replace
+			files := reader(map[string]string{"peers.lab": named("peers NAME zoe\n"), "steps.lab": named(uses)})
+			s, err := Parse("a.lab", []byte(named(src)), Options{Table: commands, Runners: runners, Read: files})
+			if err != nil {
+				return "", err
+			}
+			return shape(s), nil
+		}
+		plain, err := read("xavier")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, word := range freeWords() {
+			if k := kinds[word]; strings.HasPrefix(src, "c = ") && (k == nil || !k.header || command.Nearest(word, words.Reserved) != "") {
+				continue // without a known command, the line may be a step's keyword, or a reserved word with a typo
+			}
+			if got, err := read(word); err != nil || got != strings.ReplaceAll(plain, "xavier", word) {
+				t.Errorf("%s in %q: got %q, %v; want it like %q", word, src, got, err, plain)
+			}
+		}
+	}
+}
+
+func TestKeywordOrName(t *testing.T) {
+	t.Parallel()
+	const service = "program ./service $COORDINATOR\n"
+	for src, want := range map[string]string{
+		"program init\n":                                   "program: command()",
+		"program ./init\npeers a\n":                        "a: ",
+		"program redis-server\nready true\na = 1\n":        ": command()",
+		"program sleep 1h\n\n# the peers\npeers a\n":       "a: ",
+		"program ./a\nready redis-cli ping\nready = 1\n":   ": command()",
+		"program ./a\ncommand get = b\nenv get\n":          "env: command()",
+		"env A = b\nenv init\n":                            "env: command()",
+		"a init\nsometimes a event lost\n":                 "a: command() sometimes()",
+		"w = a\na init\nsometimes $w event lost\n":         "a: command() command() sometimes()",
+		service + "ready echo ok\ncommand echo = b\na b\n": "a: command()",
+	} {
+		if s, err := parse("a.lab", src); err != nil {
+			t.Errorf("%q: %v", src, err)
+		} else if got := shape(s); got != want {
+			t.Errorf("%q: got %q, want %q", src, got, want)
+		}
+	}
+	for src, want := range map[string]string{
+		"a init\nready redis-cli ping\n":      "belongs before the first step",
+		service + "a init\nenv A = b\n":       "belongs before the first step",
+		"peers ready\nready redis-cli ping\n": `"ready" is a name in this suite`,
+	} {
+		if _, err := parse("a.lab", src); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", src, err, want)
+		}
+	}
+}
+
+// TestToolsKeepNames checks the prompt, completion and Format with peers that are named like keywords.
+func TestToolsKeepNames(t *testing.T) {
+	t.Parallel()
+	for _, word := range slices.DeleteFunc(firstWords(), words.IsReserved) {
+		s, err := parse("a.lab", "peers zoe "+word+"\n")
+		if err != nil {
+			t.Fatal(err)
+		}
+		offers := func(line string) []string {
+			found, _ := s.Complete(line)
+			return command.Each(found, func(o app.Suggestion) string { return o.Text })
+		}
+		if d := cmp.Diff(offers("zoe "), offers(word+" ")); d != "" {
+			t.Errorf("offers after %s (-want +got):\n%s", word, d)
+		}
+		if _, err := s.read(word + " init"); err != nil || s.Unfinished(word+" init") || s.Unfinished(word+" = 1") {
+			t.Errorf("the prompt does not take %s as a name: %v", word, err)
+		}
+		plain := strings.Repeat("x", len(word))
+		for _, src := range []string{"peers zoe NAME\nNAME noop\n", "zoe init\nNAME init\n"} {
+			want := strings.ReplaceAll(string(Format([]byte(strings.ReplaceAll(src, "NAME", plain)))), plain, word)
+			if got := string(Format([]byte(strings.ReplaceAll(src, "NAME", word)))); got != want {
+				t.Errorf("formatted %q, want %q", got, want)
+			}
+		}
+	}
+}
