@@ -69,7 +69,7 @@ func (g kernelGround) heal(t *testing.T) {
 }
 
 func (g kernelGround) full(t *testing.T) bool {
-	err := netns.CheckNetem(t.Context())
+	err := netns.Probe(t.Context()).Delay
 	if err != nil {
 		t.Logf("not compared: %v", err)
 	}

@@ -1,4 +1,4 @@
-// Package netns runs suites with a network namespace for each peer, which needs root.
+// Package netns runs suites with a network namespace for each peer.
 package netns
 
 import (
@@ -20,11 +20,6 @@ import (
 func TestNamespaces(t *testing.T) {
 	peerlab := program.Peerlab(t)
 	dir := filepath.Dir(peerlab)
-	for _, d := range []string{dir, filepath.Dir(dir)} { // notRoot runs the program as another user
-		if err := os.Chmod(d, 0o755); err != nil {
-			t.Fatal(err)
-		}
-	}
 	suite := filepath.Join(dir, "waits.lab")
 	if err := os.WriteFile(suite, []byte("peers alice bob\nall init\nlab sleep 30s\n"), 0o644); err != nil {
 		t.Fatal(err)
@@ -38,9 +33,8 @@ func TestNamespaces(t *testing.T) {
 			t.Errorf("%v\n%s", err, out)
 		}
 	})
-	t.Run("not root", func(t *testing.T) { notRoot(t, run(suite)) })
 	needLab(t)
-	if netns.CheckNetem(t.Context()) != nil {
+	if netns.Probe(t.Context()).Delay != nil {
 		t.Run("unsupported fault", func(t *testing.T) { unsupportedFault(t, dir, run) })
 	}
 	t.Run("interrupted", func(t *testing.T) { interruptedRun(t, run(suite)) })
@@ -56,7 +50,7 @@ func TestNamespaces(t *testing.T) {
 // the line of the fault, and no step may run.
 func unsupportedFault(t *testing.T, dir string, run func(...string) *exec.Cmd) {
 	suite := filepath.Join(dir, "rule.lab")
-	if err := os.WriteFile(suite, []byte("peers alice bob\nall init\nlab partition alice | bob\nlab loss 5%\n"), 0o600); err != nil {
+	if err := os.WriteFile(suite, []byte("peers alice bob\nall init\nlab partition alice | bob\nlab latency 5ms\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	out, err := run(suite).CombinedOutput()
@@ -64,7 +58,7 @@ func unsupportedFault(t *testing.T, dir string, run func(...string) *exec.Cmd) {
 	if !errors.As(err, &exited) || exited.ExitCode() != 2 {
 		t.Errorf("got error %v, want exit code 2:\n%s", err, out)
 	}
-	if !bytes.HasPrefix(out, []byte(suite+":4:5: queues of bootstrap: tc ")) || bytes.Contains(out, []byte("init")) {
+	if !bytes.HasPrefix(out, []byte(suite+":4:")) || !bytes.Contains(out, []byte("sch_netem")) || bytes.Contains(out, []byte("init")) {
 		t.Errorf("want an error about line 4, and no steps; got:\n%s", out)
 	}
 }
@@ -98,20 +92,4 @@ func interruptedRun(t *testing.T, cmd *exec.Cmd) {
 	if n := namespaces(); n != 0 {
 		t.Errorf("%d namespaces are left:\n%s", n, out.String())
 	}
-}
-
-// notRoot checks that the program asks for root when an ordinary user runs it.
-func notRoot(t *testing.T, cmd *exec.Cmd) {
-	cmd.Env = append(os.Environ(), "HOME=/nonexistent")
-	if os.Geteuid() == 0 {
-		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
-	}
-	out, err := cmd.CombinedOutput()
-	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.EACCES) {
-		t.Skipf("skipped: this test cannot become another user: %v", err)
-	}
-	if err == nil || !strings.Contains(string(out), "network namespaces need root") || strings.Contains(string(out), "ok  ") {
-		t.Errorf("want an error that asks for root, and no steps; got error %v:\n%s", err, out)
-	}
-	t.Logf("%s", out)
 }

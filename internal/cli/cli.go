@@ -58,10 +58,14 @@ func run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() ap
 	cmdline.IgnoreQuit()
 	parsed := false
 	root := newRoot(std, apps)
-	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		parsed = true
+		if err := enterNamespace(cmd, args); err != nil {
+			return err
+		}
 		_, own, _ := root.Find(args)
 		noteReplaced(cmd, own, cmdline.Say(std.Err))
+		return nil
 	}
 	root.SetArgs(args)
 	root.SetIn(std.In)

@@ -24,7 +24,14 @@ func (l *Lab) Set(ctx context.Context, rules []network.Rule) error {
 	if l.closed || l.hub == "" {
 		return fmt.Errorf("the lab is not running: %w", net.ErrClosed)
 	}
+	rules, losses, err := l.splitLosses(ctx, rules)
+	if err != nil {
+		return err
+	}
 	for _, p := range l.order {
+		if err := l.setLosses(ctx, p, losses); err != nil {
+			return err
+		}
 		sent, received := l.shapes(p, rules)
 		if err := checkDuplicates(received); err != nil {
 			return fmt.Errorf("packets to %s: %w", p.name, err)
@@ -42,7 +49,7 @@ func (l *Lab) Set(ctx context.Context, rules []network.Rule) error {
 			}
 			*q.was = []shape{{peer: -1}} // if batch fails, the next call tries again
 			if err := batch(ctx, "tc", q.ns, queues(q.dev, q.end, q.want)); err != nil {
-				return fmt.Errorf("queues of %s: %w; the kernel needs the modules sch_htb, cls_u32 and, for all but partition and bandwidth, sch_netem", p.name, err)
+				return fmt.Errorf("queues of %s: %w; the kernel needs the modules sch_htb, cls_u32 and, to delay, duplicate or reorder, sch_netem", p.name, err)
 			}
 			*q.was = q.want
 		}
@@ -50,15 +57,25 @@ func (l *Lab) Set(ctx context.Context, rules []network.Rule) error {
 	return nil
 }
 
-// CheckNetem returns an error if this kernel supports only partitions and limits of bandwidth. It
-// returns nil if this machine cannot run a lab at all, because Start reports that.
-func CheckNetem(ctx context.Context) (err error) {
+// Lacks says why this machine cannot make some faults. A field is nil if it can.
+type Lacks struct {
+	Loss  error
+	Delay error // latency, duplicates and reordering
+}
+
+// Probe tries faults in a small lab. It reports nothing if this machine cannot run a lab at all,
+// because Start reports that.
+func Probe(ctx context.Context) (lacks Lacks) {
 	l, err := New([]string{"alice"}, zerolog.Nop())
 	if err != nil || l.Start(ctx) != nil {
-		return err
+		return lacks
 	}
-	defer func() { err = errors.Join(err, l.Close()) }()
-	return l.Set(ctx, []network.Rule{{Kind: network.Loss, Percent: 1}})
+	defer func() { _ = l.Close() }() // the next Sweep removes what is left
+	lacks.Loss = l.Set(ctx, []network.Rule{{Kind: network.Loss, Percent: 1}})
+	if l.netem != nil && !*l.netem {
+		lacks.Delay = errors.New("this kernel lacks the module sch_netem, which delays, duplicates and reorders packets")
+	}
+	return lacks
 }
 
 // checkDuplicates returns an error if the rules give a peer different percentages of duplicates
@@ -77,16 +94,27 @@ func checkDuplicates(received []shape) error {
 // shapes returns the effects of the active faults on a peer's link: sent has all effects except
 // duplication, and received has only duplication. The kernel duplicates packets at the receiver's
 // port on the bridge, because since Linux 6.16, only one netem queue of a link may duplicate.
+//
+// A broadcast has no single receiver until the bridge has copied it, so received also has its faults.
 func (l *Lab) shapes(p *peer, rules []network.Rule) (sent, received []shape) {
+	var toMany []shape
 	for _, other := range l.order {
 		to, from := flows(rules, p, other), flows(rules, other, p)
+		if from[packets] != (flow{}) {
+			toMany = append(toMany, shape{other.index, broadcasts, from[packets]})
+		}
 		for i := range to {
 			to[i].duplicate, from[i] = 0, flow{duplicate: from[i].duplicate}
 		}
 		sent = append(sent, shapesOf(other, to)...)
 		received = append(received, shapesOf(other, from)...)
 	}
-	return sent, received
+	if slices.ContainsFunc(received, func(s shape) bool { return s.duplicate > 0 }) {
+		for i, s := range toMany { // a netem queue that duplicates allows no other one on its link
+			toMany[i].flow = flow{drop: s.drop, duplicate: s.duplicate}
+		}
+	}
+	return sent, append(toMany, received...)
 }
 
 // flows returns the effects of rules on packets from one peer to another, by lane.

@@ -227,8 +227,12 @@ func TestShapesOfSeveralFaults(t *testing.T) {
 	}
 	twice := flow{duplicate: 0.25}
 	copies := map[string][]shape{
-		"alice": {{bob, packets, twice}, {bob, streams, flow{}}, {bob, rpc, flow{}}},
-		"bob":   {{bootstrap, everything, twice}, {alice, packets, twice}, {alice, streams, flow{}}, {alice, rpc, flow{}}},
+		"bootstrap": {{bob, broadcasts, flow{bandwidth: 1000}}},
+		"alice":     {{bob, broadcasts, twice}, {bob, packets, twice}, {bob, streams, flow{}}, {bob, rpc, flow{}}},
+		"bob": {
+			{bootstrap, broadcasts, flow{drop: true, duplicate: 0.25}}, {alice, broadcasts, twice},
+			{bootstrap, everything, twice}, {alice, packets, twice}, {alice, streams, flow{}}, {alice, rpc, flow{}},
+		},
 	}
 	for name, want := range want {
 		sent, received := l.shapes(l.peers[name], rules)

@@ -48,6 +48,9 @@ func remove(ctx context.Context, names []string) error {
 		if err != nil && !strings.Contains(err.Error(), "No such file or directory") {
 			errs = append(errs, err)
 		}
+		if err := os.Remove(hostsFile(ns)); !errors.Is(err, fs.ErrNotExist) { // only a hub has one
+			errs = append(errs, err)
+		}
 	}
 	return errors.Join(errs...)
 }

@@ -41,12 +41,14 @@ func (f *flow) add(r network.Rule) {
 // lane is a class of packets that a filter matches. The filters of earlier lanes have priority.
 type lane int
 
-// The lanes. A link uses either the lane everything or the other three.
+// The lanes. A link uses either the lane everything or the three before it. The lane broadcasts
+// has the packets to many receivers, including multicast.
 const (
 	packets lane = iota
 	streams
 	rpc
 	everything
+	broadcasts
 )
 
 // shape describes the faults for one lane of packets to a peer, or from it.
@@ -157,6 +159,7 @@ var matches = [][]string{
 	},
 	rpc:        {tcp}, // the filters for streams have priority; see lane
 	everything: {""},
+	broadcasts: {" match ip dst 10.213.255.255/32", " match ip dst 224.0.0.0/3"},
 }
 
 // filters returns the tc commands that send the packets of a shape to a class. A lower priority

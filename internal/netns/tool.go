@@ -23,6 +23,23 @@ func (e *MissingError) Error() string {
 
 func (e *MissingError) Unwrap() error { return e.Err }
 
+// packages names the package of each tool.
+var packages = map[string]string{
+	"ip": "iproute2", "tc": "iproute2 (on Fedora, iproute-tc)", "nft": "nftables",
+	"unshare": "util-linux", "mount": "mount or util-linux",
+}
+
+// find returns the path of a tool. It also looks in the folders that the PATH of ordinary users
+// often lacks.
+func find(tool string) (string, error) {
+	for _, dir := range []string{"", "/usr/sbin/", "/sbin/", "/usr/bin/", "/bin/"} {
+		if path, err := exec.LookPath(dir + tool); err == nil {
+			return path, nil
+		}
+	}
+	return "", &MissingError{What: "the command " + tool, Err: exec.ErrNotFound, Helps: "install " + packages[tool]}
+}
+
 // toolTimeout limits one call of ip or tc. Calls usually take milliseconds, but the kernel may need
 // a second to delete a namespace.
 const toolTimeout = 30 * time.Second
@@ -45,12 +62,16 @@ func batch(ctx context.Context, tool, ns string, lines []string) error {
 func run(ctx context.Context, input, tool string, args ...string) (string, error) {
 	ctx, stop := context.WithTimeout(ctx, toolTimeout)
 	defer stop()
-	cmd := exec.CommandContext(ctx, tool, args...) //nolint:gosec // ip or tc, with arguments of this package
+	path, err := find(tool)
+	if err != nil {
+		return "", err
+	}
+	cmd := exec.CommandContext(ctx, path, args...) //nolint:gosec // ip or tc, with arguments of this package
 	cmd.Stdin = strings.NewReader(input)
 	var out, said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &said
-	ownGroup(cmd)
-	err := cmd.Run()
+	isolate(cmd)
+	err = cmd.Run()
 	if err == nil {
 		return out.String(), nil
 	}

@@ -5,26 +5,33 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/containernetworking/plugins/pkg/ns"
 )
 
-// ownGroup starts a tool in its own process group, so that Ctrl-C does not interrupt it. Otherwise
-// a partly built lab could not be removed.
-func ownGroup(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }
+// isolate starts a tool in its own process group, so that Ctrl-C does not interrupt it. Otherwise
+// a partly built lab could not be removed. Without root, the tool also gets an empty network:
+// "ip netns add" returns to the network in which it began, and only root may enter the machine's.
+func isolate(cmd *exec.Cmd) {
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	if os.Geteuid() != 0 && privileged() && slices.Equal(cmd.Args[1:], []string{"-batch", "-"}) {
+		cmd.SysProcAttr.Cloneflags = syscall.CLONE_NEWNET
+	}
+}
 
-// permitted returns an error if this process is not root or if a tool is missing.
+// permitted returns an error if this process lacks the rights for a lab, or if a tool is missing.
 func permitted() error {
-	if os.Geteuid() != 0 {
+	if !privileged() {
 		return &MissingError{
-			What: "root", Err: fmt.Errorf("this process runs as user %d", os.Geteuid()),
-			Helps: "run it with sudo, or in a container as root with --privileged",
+			What: "root or a user namespace", Err: fmt.Errorf("this process runs as user %d", os.Geteuid()),
+			Helps: "run it with sudo, or use the command peerlab, which enters a user namespace",
 		}
 	}
-	for _, tool := range []string{"ip", "tc"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			return &MissingError{What: "the command " + tool, Err: err, Helps: "install iproute2 (apt install iproute2, dnf install iproute-tc)"}
+	for _, tool := range []string{"ip", "tc", "unshare", "mount"} {
+		if _, err := find(tool); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -35,6 +42,9 @@ const namesDir = "/var/run/netns"
 
 // inside runs f in a network namespace, on its own thread. Sockets that f opens stay in that
 // namespace. f must not start goroutines that open sockets.
+//
+// Without root, the thread cannot return to the machine's network, so it ends. A child process with
+// PR_SET_PDEATHSIG must therefore come from a thread that stays locked while the child runs.
 func inside(name string, f func() error) error {
 	return ns.WithNetNSPath(filepath.Join(namesDir, name), func(ns.NetNS) error { return f() })
 }

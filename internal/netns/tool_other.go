@@ -14,7 +14,10 @@ var errOnlyLinux = &MissingError{
 	Helps: "run the coordinator on Linux, or use --runner process; peerlab then makes the faults itself",
 }
 
-func ownGroup(*exec.Cmd) {}
+// Enter does nothing, because only Linux has user namespaces.
+func Enter(bool) (code int, done bool, err error) { return 0, false, nil }
+
+func isolate(*exec.Cmd) {}
 
 func permitted() error { return errOnlyLinux }
 

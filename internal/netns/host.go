@@ -1,0 +1,92 @@
+package netns
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+// hostsFile returns the path of the file that the peers of a hub see as /etc/hosts.
+func hostsFile(hub string) string { return "/var/run/" + hub + ".hosts" }
+
+func (l *Lab) writeHosts() error {
+	hosts := []byte("127.0.0.1 localhost\n::1 localhost\n")
+	for _, p := range l.order {
+		hosts = fmt.Appendf(hosts, "%s %s\n", addr(p.index), p.name)
+	}
+	if err := os.WriteFile(hostsFile(l.hub), hosts, 0o600); err != nil {
+		return err
+	}
+	return os.Chmod(hostsFile(l.hub), 0o644) //nolint:gosec // servers may change to another user
+}
+
+// becomeHost is a shell script. Its arguments are a host name, the command mount, a hosts file, and
+// the program to run. Only root may write the name to /proc, and some systems lack hostname.
+const becomeHost = `{ echo "$0" >/proc/sys/kernel/hostname; } 2>/dev/null || PATH=$PATH:/usr/bin:/bin hostname "$0" || exit
+"$1" --no-mtab --bind "$2" /etc/hosts && shift 2 && exec "$@"`
+
+// Command changes a command so that it runs in the namespace of a peer. There, the peer's name is
+// the host name, and /etc/hosts lists all peers. Each tool on the way replaces itself with the next
+// in the same process, so settings such as PR_SET_PDEATHSIG still work.
+func (l *Lab) Command(name string, cmd *exec.Cmd) (*exec.Cmd, error) {
+	ns := l.Namespace(name)
+	if ns == "" {
+		return nil, fmt.Errorf("there is no namespace for %q", name)
+	}
+	if cmd.Err != nil {
+		return nil, cmd.Err
+	}
+	path := map[string]string{}
+	for _, tool := range []string{"ip", "unshare", "mount"} {
+		var err error
+		if path[tool], err = find(tool); err != nil {
+			return nil, err
+		}
+	}
+	cmd.Path, cmd.Args = path["ip"], slices.Concat(
+		[]string{path["ip"], "netns", "exec", ns}, // also gives the process its own mounts
+		[]string{path["unshare"], "--uts"},
+		[]string{"/bin/sh", "-c", becomeHost, name, path["mount"], hostsFile(l.hub)},
+		[]string{cmd.Path}, cmd.Args[1:])
+	return cmd, nil
+}
+
+// Dial opens a TCP connection from the namespace of a peer. The host of addr is an IP address,
+// localhost, or the name of a peer.
+func (l *Lab) Dial(ctx context.Context, name, addr string) (net.Conn, error) {
+	if l.Namespace(name) == "" {
+		return nil, fmt.Errorf("there is no namespace for %q", name)
+	}
+	host, port, err := net.SplitHostPort(addr)
+	if err != nil {
+		return nil, err
+	}
+	dial := func(ip string) (net.Conn, error) {
+		return openInside(insideNetwork(l.Namespace(name)), func(network.Network) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(ip, port))
+		})
+	}
+	if strings.EqualFold(host, "localhost") {
+		conn, err := dial("127.0.0.1")
+		if err != nil {
+			if conn, err := dial("::1"); err == nil {
+				return conn, nil
+			}
+		}
+		return conn, err
+	}
+	if ip := l.Addr(host); ip.IsValid() {
+		return dial(ip.String())
+	}
+	if _, err := netip.ParseAddr(host); err != nil {
+		return nil, fmt.Errorf("unknown host %q: use localhost, the name of a peer, or an IP address", host)
+	}
+	return dial(host)
+}

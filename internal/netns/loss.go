@@ -1,0 +1,81 @@
+package netns
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+// splitLosses divides rules into those for tc and those for nftables. Only a kernel without netem
+// needs nftables, and only for loss.
+func (l *Lab) splitLosses(ctx context.Context, rules []network.Rule) (queued, losses []network.Rule, err error) {
+	if l.netem == nil && slices.ContainsFunc(rules, func(r network.Rule) bool { return r.Kind == network.Loss }) {
+		has := batch(ctx, "tc", l.hub, []string{"qdisc add dev lo root netem", "qdisc delete dev lo root"}) == nil
+		if ctx.Err() != nil {
+			return nil, nil, context.Cause(ctx)
+		}
+		l.netem = &has
+	}
+	for _, r := range rules {
+		if r.Kind == network.Loss && !*l.netem {
+			losses = append(losses, r)
+		} else {
+			queued = append(queued, r)
+		}
+	}
+	return queued, losses, nil
+}
+
+// lossMatches is like matches, for nftables.
+var lossMatches = [][]string{
+	packets:    {"ip protocol udp"},
+	streams:    {fmt.Sprint("tcp dport ", GossipPort), fmt.Sprint("tcp sport ", GossipPort)},
+	rpc:        {"ip protocol tcp"},
+	everything: {""},
+}
+
+// lossTable replaces the lab's table in one transaction. Its priority puts it before the kernel
+// joins fragments, so that each fragment can be lost.
+const lossTable = `add table ip peerlab
+delete table ip peerlab
+table ip peerlab {
+	chain loss {
+		type filter hook prerouting priority -450
+%s	}
+}
+`
+
+// setLosses makes a peer drop a share of the packets that it receives. So senders notice nothing,
+// and broadcasts are lost, too.
+func (l *Lab) setLosses(ctx context.Context, p *peer, losses []network.Rule) error {
+	const million = 1_000_000
+	var want strings.Builder
+	for _, other := range l.order {
+		for _, s := range shapesOf(other, flows(losses, other, p)) {
+			for _, match := range lossMatches[s.lane] {
+				packet := fmt.Sprintf("ip saddr %s %s", addr(s.peer), match)
+				// The number counts from 1, because nft refuses a bound outside its range.
+				if share := int(s.loss * million); share > 0 {
+					fmt.Fprintf(&want, "%s numgen random mod %d offset 1 <= %d drop\n", packet, million, share)
+				}
+				fmt.Fprintln(&want, packet, "accept") // later lanes do not apply
+			}
+		}
+	}
+	if want.String() == p.lost {
+		return nil
+	}
+	nft, err := find("nft")
+	if err == nil {
+		p.lost = "unknown" // if nft fails, the next call tries again
+		_, err = run(ctx, fmt.Sprintf(lossTable, &want), "ip", "netns", "exec", l.Namespace(p.name), nft, "-f", "-")
+	}
+	if err != nil {
+		return fmt.Errorf("this kernel lacks the module sch_netem, so loss needs nftables: %w", err)
+	}
+	p.lost = want.String()
+	return nil
+}
