@@ -2,9 +2,12 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
@@ -47,5 +50,19 @@ func TestQuestionsAreQuiet(t *testing.T) {
 	o := a.execute(t.Context(), &testcoordv1.Run{Line: "count", Quiet: true}) // commands with output would need a stream
 	if o.Err != nil || o.JSON != "3" || logged > 0 {
 		t.Errorf("got outcome %+v, logged %d times, want the result 3 and no log", o, logged)
+	}
+}
+
+// TestOutcomesFitTheStream checks that no result or error makes gRPC end the stream of a peer.
+func TestOutcomesFitTheStream(t *testing.T) {
+	t.Parallel()
+	huge := strings.Repeat("x", 6<<20)
+	for name, o := range map[string]command.Outcome{
+		"a huge result": {JSON: huge}, "a huge error": {Err: errors.New(huge)}, "Latin-1": {Err: errors.New("Schl\xfcssel")},
+	} {
+		done := doneOf(o)
+		if data, err := proto.Marshal(done); err != nil || len(data) > 4<<20 || done.GetError() == "" {
+			t.Errorf("%s: got %d bytes and error %v, want a failed command in at most 4 MiB", name, len(data), err)
+		}
 	}
 }

@@ -89,6 +89,9 @@ func tail(p Process) []string {
 		return nil
 	}
 	lines := p.Tail(math.MaxInt)
+	if len(lines) == 0 {
+		return nil
+	}
 	for at, line := range slices.Backward(lines) {
 		if lastWords.MatchString(line) {
 			return record.FirstLines(lines[at:], panicShown)

@@ -1,0 +1,94 @@
+package program
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/crew"
+)
+
+// serverWith returns a machine whose server needs some time to end. probe is the nth call of ready.
+func serverWith(ending time.Duration, probe func(p *process, c crew.Command, n int64) string) *machine {
+	var calls atomic.Int64
+	return &machine{run: func(p *process, c crew.Command) string {
+		if c.Role == crew.Client {
+			return probe(p, c, calls.Add(1))
+		}
+		<-p.asked
+		return p.work(ending)
+	}}
+}
+
+func TestReady(t *testing.T) {
+	t.Parallel()
+	slow := func(p *process, _ crew.Command, _ int64) string { return p.work(45 * time.Second) }
+	for name, tt := range map[string]struct {
+		within time.Duration
+		probe  func(p *process, c crew.Command, n int64) string
+		want   string
+	}{
+		"hangs once": {probe: func(p *process, _ crew.Command, n int64) string {
+			return p.work(map[int64]time.Duration{1: time.Hour}[n])
+		}},
+		"is slow":     {within: time.Minute, probe: slow},
+		"is too slow": {probe: slow, want: "not ready within 30s: alice; alice: ready probe: it did not end"},
+		"fails": {want: "not ready within 30s: alice; alice: ready probe: exit status 1: refused", probe: func(_ *process, c crew.Command, _ int64) string {
+			_, _ = io.WriteString(c.Stderr, "refused\n")
+			return "exit status 1"
+		}},
+		"is missing": {want: "alice is not ready: the command was not run", probe: func(*process, crew.Command, int64) string { return "exit status 127" }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c, err := startServer(t.Context(), &Spec{Ready: line("probe"), Within: tt.within}, serverWith(0, tt.probe))
+				defer c.Close()
+				got := ""
+				if f, ok := errors.AsType[*crew.Failure](err); ok {
+					got = strings.Join(append([]string{f.Msg}, f.Details...), "; ")
+				}
+				if (err == nil) != (tt.want == "") || !strings.HasPrefix(got, tt.want) {
+					t.Errorf("got error %v and %q, want %q", err, got, tt.want)
+				}
+			})
+		})
+	}
+}
+
+func TestStopWaitsOrSaysThatItKilled(t *testing.T) {
+	t.Parallel()
+	for ending, want := range map[time.Duration]string{20 * time.Second: "<nil>", time.Hour: "alice did not end within 30s after SIGTERM, and was killed"} {
+		synctest.Test(t, func(t *testing.T) {
+			c, err := startServer(t.Context(), &Spec{Commands: []Command{{Name: "do", Line: line("cli")}}}, serverWith(ending, nil))
+			defer c.Close()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := fmt.Sprint(c.Stop(t.Context(), []string{"alice"})); !strings.HasPrefix(got, want) {
+				t.Errorf("a server that needs %s: got %s, want %s", ending, got, want)
+			}
+		})
+	}
+}
+
+func TestMissingClientFailsInEveryMode(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, err := startServer(t.Context(), &Spec{Commands: []Command{{Name: "do", Line: line("missing")}}}, serverWith(0, nil))
+		defer c.Close()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, mode := range []crew.Mode{crew.MustFail, crew.MayFail} {
+			if _, err := c.Send(t.Context(), []string{"alice"}, []string{"do"}).Wait(mode); err == nil {
+				t.Errorf("%c passes", mode)
+			}
+		}
+	})
+}
