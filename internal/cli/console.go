@@ -20,6 +20,7 @@ import (
 	"peerlab.example/peerlab/internal/lab"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/sleep"
 	consolev1 "peerlab.example/peerlab/proto/peerlab/console/v1"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
@@ -124,7 +125,7 @@ func runConsole(ctx context.Context, std cmdline.Stdio, f *consoleFlags, addr st
 	}
 	if interactive {
 		peer := membershipv1.NewMembershipServiceClient(conn)
-		defer cmdline.Repeat(ctx, viewEvery, func(ctx context.Context) { view.look(ctx, peer) })()
+		defer sleep.Repeat(ctx, viewEvery, func(ctx context.Context) { view.look(ctx, peer) })()
 		first, done := context.WithTimeout(ctx, connectTimeout)
 		defer done()
 		if err := session.FollowShown(first); err != nil { // messages of the peer

@@ -1,4 +1,5 @@
-// Package sleep waits like time.Sleep, but no longer than a context.
+// Package sleep waits like time.Sleep, but no longer than a context. It also repeats work with
+// pauses.
 package sleep
 
 import (

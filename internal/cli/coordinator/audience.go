@@ -20,6 +20,7 @@ import (
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/node"
 	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/sleep"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/terminal"
 )
@@ -68,7 +69,7 @@ func (a *audience) start() (stop func()) {
 	if a.line == nil && a.site == nil {
 		return func() {}
 	}
-	end := cmdline.Repeat(context.Background(), lookEvery, func(context.Context) { a.look() })
+	end := sleep.Repeat(context.Background(), lookEvery, func(context.Context) { a.look() })
 	return func() {
 		end()
 		a.line.Set("")

@@ -15,6 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/prompt"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -122,20 +123,15 @@ func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src [
 	if f.name == sim.RunnerName {
 		return s.look(ctx, job)
 	}
-	p := s.prompt("lab", job)
-	p.std, p.echo = std, src == nil
-	seen := s.audience.begin(s.head(job), of.Name, p.follow)
+	cfg := s.promptConfig(std)
+	cfg.Echo = src == nil
+	p := prompt.New(cfg, job)
+	seen := s.audience.begin(s.head(job), of.Name, p.Follow)
 	job.Book = seen.book
 	job.Book.Verbose = true
-	var peers *suite.Coordinator
-	job.Join = func(c *suite.Coordinator, bootstrap string) {
-		peers = c
-		p.join(c, bootstrap, job, job.Book.Write)
-	}
+	job.Join = func(c *suite.Coordinator, bootstrap string) { p.Join(c, bootstrap, job.Book.Write) }
 	job.Keep = func(ctx context.Context) bool {
-		defer cmdline.Repeat(ctx, newsEvery, func(context.Context) { peers.ReportDeaths() })()
-		p.welcome(s.apps)
-		_, err = p.take(ctx)
+		err = p.Lab(ctx, s.apps)
 		return true
 	}
 	err = errors.Join(exitOf(f.runner.Run(ctx, job)), err)
@@ -143,39 +139,8 @@ func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src [
 	if i := cmdline.Interrupted(ctx); i != nil {
 		return i
 	}
-	if err == nil && p.bad.Load() && p.out == nil {
+	if err == nil && p.Failed() {
 		err = cmdline.Exit{Code: cmdline.Failed}
 	}
 	return err
-}
-
-// welcome shows new users what they can try.
-func (p *prompt) welcome(apps []func() app.App) {
-	names := p.suite.Peers
-	switch {
-	case p.json:
-		p.write(map[string][]string{"peers": names})
-		return
-	case p.out == nil:
-		return
-	}
-	text := command.List(names) + " are running. Try:\n\n"
-	if len(names) == 1 || len(names) > 10 {
-		text = command.Counted(len(names), "peer") + " joined. Try:\n\n"
-	}
-	row := func(line, meaning string) { text += fmt.Sprintf("  %-38s %s\n", line, meaning) }
-	for _, a := range apps {
-		commands := a().Commands()
-		for _, c := range commands[:min(len(commands), 2)] {
-			row(names[0]+" "+c.Example, c.Summary)
-		}
-	}
-	if len(names) > 1 {
-		row("lab partition "+names[0]+" | "+strings.Join(names[1:min(len(names), 4)], " "), "break the network, and wait a moment")
-	}
-	row("view", "see who believes what")
-	row(fmt.Sprintf("expect all members alive = %d", len(names)), "check something; why explains a failure")
-	row("lab heal", "repair the network")
-	row("save my.lab", "make a test of it")
-	_, _ = fmt.Fprintln(p.std.Out, text+"\nTab completes, help shows more, and Ctrl-D ends everything.")
 }

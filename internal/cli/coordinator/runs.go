@@ -21,6 +21,7 @@ import (
 	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/node"
 	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/testcoord/prompt"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -291,12 +292,12 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *runner.Job, titl
 		head.Title = title
 	}
 	followers := []func(record.Change){screen.Follow}
-	var p *prompt
+	var p *prompt.Prompt
 	if r.flags.hands.flag() != "" {
 		p = r.byHand(job)
 		followers = append(followers, func(c record.Change) {
 			if c.Event != nil { // the screen shows all else
-				p.follow(c)
+				p.Follow(c)
 			}
 		})
 	}
@@ -307,12 +308,12 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *runner.Job, titl
 		waiting := c.Waiting
 		seen.waiting.Store(&waiting)
 		if p != nil {
-			p.join(c, bootstrap, job, p.follow)
+			p.Join(c, bootstrap, p.Follow)
 		}
 	}
 	err := exitOf(r.flags.runner.Run(ctx, job))
-	if p != nil && p.place != nil {
-		p.Close(true)
+	if p != nil {
+		p.Close()
 	}
 	run := job.Book.Run()
 	if run.Over {

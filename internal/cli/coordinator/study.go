@@ -24,6 +24,7 @@ import (
 	"peerlab.example/peerlab/internal/node"
 	"peerlab.example/peerlab/internal/report"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sleep"
 	"peerlab.example/peerlab/internal/study"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -130,7 +131,7 @@ func studySuite(ctx context.Context, std cmdline.Stdio, f *studyFlags, apps []fu
 				_, _ = fmt.Fprintf(f.std.Out, "%s = %d, seed %d fails: %s\n", c.Param, d.Value, d.Seed, command.Clean(d.Why))
 			}
 		}
-		stop := cmdline.Repeat(ctx, time.Second, func(context.Context) { f.progress(int(done.Load())) })
+		stop := sleep.Repeat(ctx, time.Second, func(context.Context) { f.progress(int(done.Load())) })
 		found, err := study.Run(ctx, *c)
 		stop()
 		f.status("")

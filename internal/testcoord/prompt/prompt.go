@@ -1,7 +1,6 @@
-package coordinator
+package prompt
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -12,12 +11,13 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/console"
 	"peerlab.example/peerlab/internal/console/term"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sleep"
 	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -35,23 +35,41 @@ type place interface {
 	Close(cut bool) bool
 }
 
-// prompt runs the lines of a person or a program at a place, and shows the results and the news.
-type prompt struct {
-	place
+// Config says how a prompt talks to its user.
+type Config struct {
+	Out, Err io.Writer
+	// Editor is set if a person types at the terminal of this process, with completion and history.
+	Editor, Color bool
+	// Lines has the input without Editor. Typed is set if a terminal has already shown these lines.
+	Lines <-chan string
+	Typed bool
+	// JSON makes the prompt write an object for each line and each piece of news.
+	JSON bool
+	// Echo shows the steps of the suite, which run before the prompt opens.
+	Echo bool
+	// Stepping prepares the prompt for Step.
+	Stepping bool
+	// ConsoleFlags are the flags that the console of a peer needs.
+	ConsoleFlags []string
+	// WriteFile writes the suites of the word "save".
+	WriteFile func(path string, content []byte) error
+}
+
+// Prompt runs the lines of a person or a program, and shows the results and the news.
+type Prompt struct {
+	cfg   Config
+	job   *runner.Job
 	suite *suite.Suite // the names and commands that lines can use
+	place place
+	peers *suite.Coordinator // nil before Join
 	name  string
 	words map[string]word // the prompt's own words, in addition to those of suites
-	std   cmdline.Stdio
-	json  bool            // whether to write a JSON object for each line and each piece of news
-	lines <-chan string   // the lines of standard input
-	out   *console.Output // nil without a terminal
-	again bool            // whether take is called again
+	out   *console.Output // nil without Config.Editor
 	last  string          // the word that ended the prompt; endOfInput after the last line
 
-	runner string        // for save, like the next three
-	saved  []string      // the files that save wrote
-	kept   []string      // the lines that passed
-	done   time.Duration // when the latest of them ended
+	saved []string      // the files that save wrote
+	kept  []string      // the lines that passed
+	done  time.Duration // when the latest of them ended
 
 	faults atomic.Pointer[[]string] // the active ones; set by take
 	bad    atomic.Bool              // whether a line has failed, or a peer has died
@@ -72,26 +90,48 @@ type word struct {
 	about string
 	args  bool // whether text can follow
 	// run returns the answer. It is nil if the word ends the prompt.
-	run func(p *prompt, ctx context.Context, text string) (string, error)
+	run func(p *Prompt, ctx context.Context, text string) (string, error)
+}
+
+// New returns a prompt for the peers of a job. It starts nothing.
+func New(cfg Config, job *runner.Job) *Prompt {
+	p := &Prompt{cfg: cfg, job: job, suite: job.Suite, name: "lab", words: commonWords(), echo: cfg.Echo}
+	if cfg.Editor {
+		p.out = console.NewOutput(cfg.Out, cfg.Err)
+	}
+	if cfg.Stepping {
+		p.addStepWords()
+	}
+	return p
+}
+
+// Failed reports whether a line has failed or a peer has died, and nobody has seen it in the editor.
+func (p *Prompt) Failed() bool { return p.bad.Load() && p.out == nil }
+
+// Close interrupts the lines that run in the background, and waits for them.
+func (p *Prompt) Close() {
+	if p.place != nil {
+		p.place.Close(true)
+	}
 }
 
 // take runs lines until one of them ends the prompt, or the input ends. It returns that line.
-func (p *prompt) take(ctx context.Context) (last string, err error) {
+func (p *Prompt) take(ctx context.Context) (last string, err error) {
 	p.mu.Lock()
 	p.open, p.news.items = true, nil
 	p.mu.Unlock()
-	p.done = p.Record().Duration
+	p.done = p.place.Record().Duration
 	p.seeFaults()
 	defer func() {
-		if !p.again {
-			p.Close(p.out != nil || p.last != endOfInput)
+		if !p.cfg.Stepping {
+			p.place.Close(p.out != nil || p.last != endOfInput)
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.tell(0)
 		p.open = false
 	}()
-	defer cmdline.Repeat(ctx, newsEvery, func(context.Context) {
+	defer sleep.Repeat(ctx, newsEvery, func(context.Context) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.tell(newsEvery)
@@ -101,19 +141,19 @@ func (p *prompt) take(ctx context.Context) (last string, err error) {
 		s := console.NewSession(console.SessionConfig{Output: p.out, Language: p, Interactive: true})
 		defer s.Close()
 		s.History = console.NewHistory("")
-		err = term.Run(ctx, s, p.lead, cmdline.Colored("auto", true))
+		err = term.Run(ctx, s, p.lead, p.cfg.Color)
 		return p.last, err
 	}
 	var typed []string // the lines of an unfinished block
 	for {
 		lead, _ := p.lead()
-		if cmdline.IsTerminal(p.std.In) {
-			_, _ = fmt.Fprint(p.std.Out, lead)
+		if p.cfg.Typed {
+			_, _ = fmt.Fprint(p.cfg.Out, lead)
 		}
 		select {
-		case line, more := <-p.lines:
-			if more && !p.json && !cmdline.IsTerminal(p.std.In) {
-				_, _ = fmt.Fprintln(p.std.Out, lead+command.Clean(line))
+		case line, more := <-p.cfg.Lines:
+			if more && !p.cfg.JSON && !p.cfg.Typed {
+				_, _ = fmt.Fprintln(p.cfg.Out, lead+command.Clean(line))
 			}
 			typed = append(typed, line)
 			text := strings.Join(typed, "\n")
@@ -130,7 +170,7 @@ func (p *prompt) take(ctx context.Context) (last string, err error) {
 }
 
 // lead returns the text before typed lines, and whether a fault is active.
-func (p *prompt) lead() (text string, alarm bool) {
+func (p *Prompt) lead() (text string, alarm bool) {
 	n := len(*p.faults.Load())
 	if n == 0 {
 		return p.name + "> ", false
@@ -139,10 +179,10 @@ func (p *prompt) lead() (text string, alarm bool) {
 }
 
 // Unfinished implements console.Language.
-func (p *prompt) Unfinished(text string) bool { return p.suite.Unfinished(text) }
+func (p *Prompt) Unfinished(text string) bool { return p.suite.Unfinished(text) }
 
 // Lacks implements console.Language.
-func (p *prompt) Lacks(text string) bool {
+func (p *Prompt) Lacks(text string) bool {
 	first, _, more := strings.Cut(text, " ")
 	if own, is := p.words[first]; is {
 		return own.args && !more
@@ -151,7 +191,7 @@ func (p *prompt) Lacks(text string) bool {
 }
 
 // Execute implements console.Language.
-func (p *prompt) Execute(ctx context.Context, text string, _ io.Writer) (o command.Outcome) {
+func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o command.Outcome) {
 	text = strings.TrimSpace(text)
 	first, rest, _ := strings.Cut(text, " ")
 	own, is := p.words[first]
@@ -173,7 +213,7 @@ func (p *prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 	} else {
 		before := p.notice(text)
 		if passed, err = p.run(ctx, text); passed {
-			p.kept, p.done = append(append(p.kept, before...), text), p.Record().Duration
+			p.kept, p.done = append(append(p.kept, before...), text), p.place.Record().Duration
 		}
 	}
 	p.seeFaults()
@@ -186,7 +226,7 @@ func (p *prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 	if err != nil {
 		p.wrong(err)
 	}
-	if p.answer.OK = passed; p.json {
+	if p.answer.OK = passed; p.cfg.JSON {
 		p.write(p.answer)
 	}
 	p.answer = nil
@@ -198,12 +238,12 @@ func (p *prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 }
 
 // run runs a line of the suite language. After a while, it shows for whom the line waits.
-func (p *prompt) run(ctx context.Context, text string) (passed bool, err error) {
+func (p *Prompt) run(ctx context.Context, text string) (passed bool, err error) {
 	if p.out != nil {
 		t, began, shown := p.out.Terminal(), time.Now(), false
-		stop := cmdline.Repeat(ctx, 200*time.Millisecond, func(context.Context) {
+		stop := sleep.Repeat(ctx, 200*time.Millisecond, func(context.Context) {
 			if took := time.Since(began); took > 500*time.Millisecond {
-				t.Block([]string{fmt.Sprintf("  %.1fs  waits for %s; Ctrl-C stops this line", took.Seconds(), record.JoinFirst(p.Waiting(), 3, ", "))})
+				t.Block([]string{fmt.Sprintf("  %.1fs  waits for %s; Ctrl-C stops this line", took.Seconds(), record.JoinFirst(p.place.Waiting(), 3, ", "))})
 				shown = true
 			}
 		})
@@ -213,11 +253,11 @@ func (p *prompt) run(ctx context.Context, text string) (passed bool, err error) 
 			}
 		}()
 	}
-	return p.Run(ctx, text)
+	return p.place.Run(ctx, text)
 }
 
 // Complete implements console.Language.
-func (p *prompt) Complete(_ context.Context, line string, cursor int) (offers []app.Suggestion, start int) {
+func (p *Prompt) Complete(_ context.Context, line string, cursor int) (offers []app.Suggestion, start int) {
 	head := line[:cursor]
 	from := strings.LastIndexByte(head, '\n') + 1
 	offers, start = p.suite.Complete(head[from:])
@@ -237,19 +277,4 @@ func (p *prompt) Complete(_ context.Context, line string, cursor int) (offers []
 		}
 	}
 	return offers, from + start
-}
-
-// readLines sends the lines of a file. Its goroutine runs until the end of the file or of the
-// process, because reading a terminal cannot be interrupted.
-func readLines(file io.Reader) <-chan string {
-	lines := make(chan string)
-	go func() {
-		defer close(lines)
-		in := bufio.NewScanner(file)
-		in.Buffer(nil, 1<<24) // the parser reports lines that are too long
-		for in.Scan() {
-			lines <- in.Text()
-		}
-	}()
-	return lines
 }

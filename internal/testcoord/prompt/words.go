@@ -1,4 +1,4 @@
-package coordinator
+package prompt
 
 import (
 	"cmp"
@@ -12,7 +12,6 @@ import (
 	"text/tabwriter"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -20,17 +19,17 @@ import (
 // commonWords are the words that every prompt has.
 func commonWords() map[string]word {
 	return map[string]word{
-		"view": {about: "shows what each peer believes about the others", run: (*prompt).view},
-		"why":  {about: "explains the latest failure", run: (*prompt).why},
-		"save": {about: "save FILE.lab: writes the lines that passed as a suite, and runs it", args: true, run: (*prompt).save},
-		"help": {about: "help lab, help expect: more about these lines", args: true, run: (*prompt).help},
+		"view": {about: "shows what each peer believes about the others", run: (*Prompt).view},
+		"why":  {about: "explains the latest failure", run: (*Prompt).why},
+		"save": {about: "save FILE.lab: writes the lines that passed as a suite, and runs it", args: true, run: (*Prompt).save},
+		"help": {about: "help lab, help expect: more about these lines", args: true, run: (*Prompt).help},
 		"quit": {about: "ends all peers, like Ctrl-D"}, "exit": {},
 	}
 }
 
 // view returns a table with a row for each peer, and the active faults.
-func (p *prompt) view(context.Context, string) (string, error) {
-	run := p.Record()
+func (p *Prompt) view(context.Context, string) (string, error) {
+	run := p.place.Record()
 	now := run.Duration
 	h := run.Until(now)
 	var out strings.Builder
@@ -61,7 +60,7 @@ func (p *prompt) view(context.Context, string) (string, error) {
 	return out.String(), nil
 }
 
-func (p *prompt) why(context.Context, string) (string, error) {
+func (p *Prompt) why(context.Context, string) (string, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.failure == nil {
@@ -70,7 +69,7 @@ func (p *prompt) why(context.Context, string) (string, error) {
 	return strings.Join(append([]string{p.failure.Text}, p.failure.Explained()...), "\n  "), nil
 }
 
-func (p *prompt) help(_ context.Context, about string) (string, error) {
+func (p *Prompt) help(_ context.Context, about string) (string, error) {
 	text := ""
 	row := func(line, meaning string) { text += fmt.Sprintf("  %-34s %s\n", line, meaning) }
 	if about == "" {
@@ -97,8 +96,8 @@ func (p *prompt) help(_ context.Context, about string) (string, error) {
 
 // notice returns expectations for what peers have noticed since the latest line. A saved suite needs
 // them, because it does not pause between lines as people do.
-func (p *prompt) notice(next string) (lines []string) {
-	run := p.Record()
+func (p *Prompt) notice(next string) (lines []string) {
+	run := p.place.Record()
 	past, now := run.Until(p.done), run.Until(run.Duration)
 	within := fmt.Sprintf("within %ds ", int((run.Duration-p.done).Seconds()*1.5)+5)
 	same := map[string][]string{} // the peers with the same expectation
@@ -131,7 +130,7 @@ func (p *prompt) notice(next string) (lines []string) {
 }
 
 // save writes the suite with the lines that passed, and runs it.
-func (p *prompt) save(ctx context.Context, file string) (string, error) {
+func (p *Prompt) save(ctx context.Context, file string) (string, error) {
 	if file == "" {
 		return "", errors.New("a file is missing; for example: save split.lab")
 	}
@@ -139,11 +138,11 @@ func (p *prompt) save(ctx context.Context, file string) (string, error) {
 		return "", fmt.Errorf("%s already exists; choose another name", file)
 	}
 	text := strings.TrimRight(string(p.suite.Sources[0]), "\n") + "\n" + strings.Join(append(p.kept, p.notice("")...), "\n") + "\n"
-	if err := cmdline.ReplaceFile(file, suite.Format([]byte(text))); err != nil {
+	if err := p.cfg.WriteFile(file, suite.Format([]byte(text))); err != nil {
 		return "", err
 	}
 	p.saved = append(p.saved, file)
-	cmd, err := cmdline.Itself("coordinator", "run", "--runner", p.runner, file)
+	cmd, err := p.job.Itself("coordinator", "run", "--runner", p.job.Suites.Runner, file)
 	if err != nil {
 		return "", err
 	}

@@ -1,4 +1,4 @@
-package coordinator
+package prompt
 
 import (
 	"cmp"
@@ -14,11 +14,35 @@ import (
 
 // moments is the place of a prompt for a simulated run. It can go to any moment.
 type moments struct {
-	prompt *prompt
+	prompt *Prompt
 	run    *sim.Replay
 	asked  time.Duration // the time to which the latest jump went; the machines may be a bit further
 	// future is set if somebody has changed something here, so that the time goes on in another way.
 	future bool
+}
+
+// Visit connects the prompt with a moment of a simulated run, for Travel. link returns the command
+// that opens a moment.
+func (p *Prompt) Visit(run *sim.Replay, at time.Duration, link func(time.Duration) string) error {
+	m := &moments{prompt: p, run: run}
+	if err := m.jump(at); err != nil {
+		return err
+	}
+	p.place = m
+	m.addWords()
+	p.words["save"] = word{about: "prints the command that opens this moment", args: true, run: func(_ *Prompt, _ context.Context, file string) (string, error) {
+		if file != "" {
+			return "", errors.New("here, save takes no file; it prints the command that opens this moment")
+		}
+		return link(run.Now), nil
+	}}
+	return nil
+}
+
+// Travel runs lines, which can go to other moments, until the user ends the prompt.
+func (p *Prompt) Travel(ctx context.Context) error {
+	_, err := p.take(ctx)
+	return err
 }
 
 // addWords adds the words of this place to its prompt.
@@ -36,7 +60,7 @@ func (m *moments) addWords() {
 		{"go", "lets the time go on from here, in another future; so does a line that changes something", m.goOn},
 		{"back", "returns from another future to the run", m.back},
 	} {
-		m.prompt.words[w.name] = word{about: w.about, args: true, run: func(_ *prompt, _ context.Context, text string) (string, error) { return w.run(text) }}
+		m.prompt.words[w.name] = word{about: w.about, args: true, run: func(_ *Prompt, _ context.Context, text string) (string, error) { return w.run(text) }}
 	}
 }
 
@@ -57,9 +81,9 @@ func (m *moments) arrive() {
 // name returns the time, for the text before typed lines.
 func (m *moments) name() string {
 	if m.future {
-		return seconds(m.run.Now) + ", another future"
+		return Seconds(m.run.Now) + ", another future"
 	}
-	return seconds(m.run.Now)
+	return Seconds(m.run.Now)
 }
 
 // Record implements place.
@@ -84,8 +108,8 @@ const (
 	patience = 10 * time.Minute
 )
 
-// seconds formats a time so that the word "at" understands it.
-func seconds(t time.Duration) string { return fmt.Sprintf("%.4fs", t.Seconds()) }
+// Seconds formats a time so that the word "at" understands it.
+func Seconds(t time.Duration) string { return fmt.Sprintf("%.4fs", t.Seconds()) }
 
 // jump goes to a time of the run. In another future, it only goes forward.
 func (m *moments) jump(t time.Duration) error {
@@ -98,7 +122,7 @@ func (m *moments) jump(t time.Duration) error {
 		return err
 	}
 	if t < m.run.Now {
-		return fmt.Errorf("this is another future, at %s already; back returns to the run", seconds(m.run.Now))
+		return fmt.Errorf("this is another future, at %s already; back returns to the run", Seconds(m.run.Now))
 	}
 	return m.run.Go(t)
 }
@@ -149,7 +173,7 @@ func (m *moments) seek(text string, direction int) (string, error) {
 			return e.String(), m.jump(t)
 		}
 	}
-	return "", fmt.Errorf("there is no such event %s %s", map[int]string{1: "after", -1: "before"}[direction], seconds(now))
+	return "", fmt.Errorf("there is no such event %s %s", map[int]string{1: "after", -1: "before"}[direction], Seconds(now))
 }
 
 // Run implements place. If the line logs an event, another future begins.
@@ -161,14 +185,14 @@ func (m *moments) Run(ctx context.Context, text string) (passed bool, err error)
 	now, before := m.asked, len(m.run.Record().Events)
 	a, err := m.run.Ask(ctx, text, limit)
 	if errors.Is(err, sim.ErrNeedsTime) && !m.future {
-		return false, cmp.Or(m.jump(now), fmt.Errorf("this needs time, which stands still at %s; go lets it go on", seconds(now)))
+		return false, cmp.Or(m.jump(now), fmt.Errorf("this needs time, which stands still at %s; go lets it go on", Seconds(now)))
 	}
 	for _, s := range a.Steps {
-		m.prompt.follow(record.Change{Step: &s})
+		m.prompt.Follow(record.Change{Step: &s})
 	}
 	for _, e := range m.run.Record().Events[before:] {
 		m.future = m.future || e.GetCommand() == nil
-		m.prompt.follow(record.Change{Event: &e})
+		m.prompt.Follow(record.Change{Event: &e})
 	}
 	m.prompt.name = m.name()
 	return a.Passed, err

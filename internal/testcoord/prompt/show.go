@@ -1,4 +1,4 @@
-package coordinator
+package prompt
 
 import (
 	"encoding/json"
@@ -22,13 +22,13 @@ type answer struct {
 }
 
 // wrong shows the mistakes of a line. The caller holds mu.
-func (p *prompt) wrong(err error) {
+func (p *Prompt) wrong(err error) {
 	mistakes, _ := errors.AsType[suite.Errors](err)
 	texts := command.Each(mistakes, func(m *suite.Error) string { return m.Mistake.Error() })
 	if len(mistakes) == 0 {
 		texts = []string{err.Error()}
 	}
-	if p.json {
+	if p.cfg.JSON {
 		p.answer.Error = strings.Join(texts, "; ")
 		return
 	}
@@ -41,29 +41,29 @@ func (p *prompt) wrong(err error) {
 }
 
 // print shows lines. For programs, they become part of the answer. The caller holds mu.
-func (p *prompt) print(lines ...string) {
+func (p *Prompt) print(lines ...string) {
 	for _, line := range lines {
 		switch line = command.Clean(line); {
-		case p.json && p.answer != nil:
+		case p.cfg.JSON && p.answer != nil:
 			p.answer.Text = append(p.answer.Text, line)
-		case p.json:
+		case p.cfg.JSON:
 			p.write(map[string]string{"text": line})
 		case p.out != nil:
 			_, _ = fmt.Fprintln(p.out.Command(), line)
 		default:
-			_, _ = fmt.Fprintln(p.std.Out, line)
+			_, _ = fmt.Fprintln(p.cfg.Out, line)
 		}
 	}
 }
 
-func (p *prompt) write(v any) {
-	e := json.NewEncoder(p.std.Out)
+func (p *Prompt) write(v any) {
+	e := json.NewEncoder(p.cfg.Out)
 	e.SetEscapeHTML(false)
 	_ = e.Encode(v) // package cli reports failed writes
 }
 
-// follow shows a change of the run.
-func (p *prompt) follow(c record.Change) {
+// Follow shows a change of the run.
+func (p *Prompt) Follow(c record.Change) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
@@ -83,13 +83,13 @@ func (p *prompt) follow(c record.Change) {
 }
 
 // step shows a step. The caller holds mu.
-func (p *prompt) step(s record.Step) {
+func (p *Prompt) step(s record.Step) {
 	failed := s.Status == record.Failed
 	if failed {
 		p.failure = &s
 		p.bad.Store(true)
 	}
-	if s.Status == record.Running && p.echo && !p.json {
+	if s.Status == record.Running && p.echo && !p.cfg.JSON {
 		p.print("> " + strings.Repeat("  ", s.Depth) + s.Name())
 	}
 	if s.Status == record.Running || s.Status == record.Skipped || !failed && !p.open && !p.echo {
@@ -97,9 +97,9 @@ func (p *prompt) step(s record.Step) {
 	}
 	p.tell(0) // what happened before the result comes first
 	switch judges := s.Kind == "expect" || s.Kind == "invariant"; {
-	case p.json && p.answer != nil:
+	case p.cfg.JSON && p.answer != nil:
 		p.answer.Steps = append(p.answer.Steps, s)
-	case p.json:
+	case p.cfg.JSON:
 		p.write(answer{Line: s.Text, OK: !failed, Steps: []record.Step{s}})
 	case failed:
 		p.print("FAIL  " + s.Err)

@@ -1,4 +1,4 @@
-package coordinator
+package prompt
 
 import (
 	"errors"
@@ -106,7 +106,7 @@ func (m *moments) watch(line string) (string, error) {
 			text = strings.Join(append(s.Lines(), s.Err), "\n")
 		}
 		if text != last {
-			out = append(out, fmt.Sprintf("%s  %s", seconds(times[i]), strings.ReplaceAll(strings.TrimSpace(text), "\n", "\n         ")))
+			out = append(out, fmt.Sprintf("%s  %s", Seconds(times[i]), strings.ReplaceAll(strings.TrimSpace(text), "\n", "\n         ")))
 		}
 		last = text
 	}
@@ -131,7 +131,7 @@ func (m *moments) why(string) (string, error) {
 	}
 	var out []string
 	for _, s := range failures {
-		out = append(out, fmt.Sprintf("at %-9s %s: %s", seconds(s.Start+s.Duration), s.Name(), s.Err))
+		out = append(out, fmt.Sprintf("at %-9s %s: %s", Seconds(s.Start+s.Duration), s.Name(), s.Err))
 		for _, cause := range s.Causes {
 			for part := range strings.SplitSeq(cause, "; ") {
 				when := ""
@@ -143,7 +143,7 @@ func (m *moments) why(string) (string, error) {
 		}
 	}
 	for _, p := range m.run.Run.Problems {
-		out = append(out, fmt.Sprintf("at %-9s %s", seconds(p.At), p.Text))
+		out = append(out, fmt.Sprintf("at %-9s %s", Seconds(p.At), p.Text))
 	}
 	if len(out) == 0 {
 		return "", errors.New("nothing has failed in this run")

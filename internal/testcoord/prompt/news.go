@@ -1,4 +1,4 @@
-package coordinator
+package prompt
 
 import (
 	"fmt"
@@ -38,7 +38,7 @@ type item struct {
 var learned = map[app.State]string{app.Alive: "found ", app.Lost: "lost ", app.Left: "heard goodbye from "}
 
 // hear takes an event of a peer. The caller holds mu.
-func (p *prompt) hear(e record.Event) {
+func (p *Prompt) hear(e record.Event) {
 	n, peer := &p.news, e.GetNode()
 	if n.beliefs == nil {
 		n.beliefs = map[[2]string]app.State{}
@@ -73,8 +73,8 @@ func (p *prompt) hear(e record.Event) {
 }
 
 // seeFaults updates the active faults.
-func (p *prompt) seeFaults() {
-	run := p.Record()
+func (p *Prompt) seeFaults() {
+	run := p.place.Record()
 	faults := activeFaults(run.Until(run.Duration))
 	p.faults.Store(&faults)
 }
@@ -91,13 +91,13 @@ func activeFaults(h *record.History) (rules []string) {
 }
 
 // tell shows the news if the oldest is older than wait. The caller holds mu.
-func (p *prompt) tell(wait time.Duration) {
+func (p *Prompt) tell(wait time.Duration) {
 	if len(p.news.items) == 0 || time.Since(p.news.since) < wait {
 		return
 	}
 	var lines []string
 	for _, i := range merge(p.news.items) {
-		if p.json {
+		if p.cfg.JSON {
 			p.write(i)
 		} else {
 			lines = append(lines, fmt.Sprintf("%6.1fs  %s | %s", i.At.Seconds(), strings.Join(i.Peers, " "), i.Text))

@@ -1,0 +1,28 @@
+package sleep
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// Background runs work until stop is called. stop waits until work has returned.
+func Background(ctx context.Context, work func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var working sync.WaitGroup
+	working.Go(func() { work(ctx) })
+	return func() {
+		cancel()
+		working.Wait()
+	}
+}
+
+// Repeat calls work in the background, with a pause after each call, until stop is called.
+func Repeat(ctx context.Context, pause time.Duration, work func(context.Context)) (stop func()) {
+	return Background(ctx, func(ctx context.Context) {
+		for ctx.Err() == nil {
+			work(ctx)
+			_ = For(ctx, pause)
+		}
+	})
+}

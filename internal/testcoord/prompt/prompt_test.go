@@ -1,0 +1,61 @@
+package prompt
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"go.uber.org/goleak"
+
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/runner"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// notebook is a place that keeps its lines. Only the line "bad" fails.
+type notebook struct{ lines []string }
+
+func (n *notebook) Run(_ context.Context, text string) (bool, error) {
+	n.lines = append(n.lines, text)
+	return text != "bad", nil
+}
+func (*notebook) Record() *record.Run { return &record.Run{} }
+func (*notebook) Waiting() []string   { return nil }
+func (*notebook) Close(bool) bool     { return true }
+
+// TestStep checks which lines end a pause, and that the prompt leaves no goroutine behind.
+func TestStep(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		input, ran []string
+		want       Choice
+		failed     bool
+	}{
+		{input: []string{"", "unread"}, want: Next},
+		{input: []string{"good", "c", "unread"}, ran: []string{"good"}, want: Continue},
+		{input: []string{"bad", "quit"}, ran: []string{"bad"}, want: Quit, failed: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			lines := make(chan string, len(c.input))
+			for _, line := range c.input {
+				lines <- line
+			}
+			var out strings.Builder
+			n := &notebook{}
+			p := New(Config{Out: &out, Lines: lines, Stepping: true}, &runner.Job{Suite: &suite.Suite{}})
+			defer p.Close()
+			p.place = n
+			got, err := p.Step(t.Context(), record.Step{Line: 3, Text: "alice init"})
+			if err != nil || got != c.want || p.Failed() != c.failed || !slices.Equal(n.lines, c.ran) {
+				t.Errorf("%+v: got %v, %v, failed %v, ran %q", c, got, err, p.Failed(), n.lines)
+			}
+			if want := "3  alice init\nstep> "; !strings.Contains(out.String(), want) {
+				t.Errorf("got %q, want %q in it", out.String(), want)
+			}
+		})
+	}
+}
