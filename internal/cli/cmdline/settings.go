@@ -33,7 +33,7 @@ type Common struct {
 
 // Add adds the common settings to a command that has no others.
 func (c *Common) Add(cmd *cobra.Command) {
-	c.AddSettings(cmd, config.New("peerlab "+cmd.Name(), lab.CommonFields("warn"), nil))
+	c.AddSettings(cmd, commonTable(cmd))
 }
 
 // Logs starts the log on w.
@@ -79,21 +79,33 @@ func (c *Common) AddSettings(cmd *cobra.Command, table *config.Table) {
 			_ = cmd.RegisterFlagCompletionFunc(f.Key, cobra.FixedCompletions(f.Values, cobra.ShellCompDirectiveNoFileComp))
 		}
 	}
-	BeforeRun(cmd, func() error {
-		v, err := resolve(cmd.Flags(), table)
-		if err != nil {
-			return Wrong(err)
-		}
-		c.Values = v
-		c.Secrets = node.SecurityConfig{
-			CertFile: v.Get("tls-cert"), KeyFile: v.Get("tls-key"), CAFile: v.Get("tls-ca"), CAKeyFile: v.Get("tls-ca-key"),
-			TokenFile: v.Get("token-file"), Insecure: v.Bool("insecure"),
-		}
-		if len(c.components) > 0 {
-			c.Secrets.OperatorTokenFile = v.Get("operator-token-file")
-		}
-		return nil
-	})
+	BeforeRun(cmd, func() error { return c.read(cmd.Flags(), table) })
+}
+
+// FromEnvironment reads the common settings for a command that has no flags for them.
+func (c *Common) FromEnvironment(cmd *cobra.Command) error {
+	return c.read(&pflag.FlagSet{}, commonTable(cmd))
+}
+
+func commonTable(cmd *cobra.Command) *config.Table {
+	return config.New("peerlab "+cmd.Name(), lab.CommonFields("warn"), nil)
+}
+
+// read takes the values of a table from all sources.
+func (c *Common) read(flags *pflag.FlagSet, table *config.Table) error {
+	v, err := resolve(flags, table)
+	if err != nil {
+		return Wrong(err)
+	}
+	c.Values = v
+	c.Secrets = node.SecurityConfig{
+		CertFile: v.Get("tls-cert"), KeyFile: v.Get("tls-key"), CAFile: v.Get("tls-ca"), CAKeyFile: v.Get("tls-ca-key"),
+		TokenFile: v.Get("token-file"), Insecure: v.Bool("insecure"),
+	}
+	if len(c.components) > 0 {
+		c.Secrets.OperatorTokenFile = v.Get("operator-token-file")
+	}
+	return nil
 }
 
 // AddFile adds the flag --config to a command with settings.

@@ -2,11 +2,9 @@ package coordinator
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -32,8 +30,8 @@ const (
 // settings of the workload.
 type maelstromTest struct {
 	std           cmdline.Stdio
-	run           *cobra.Command // "coordinator run"
-	suites        runFlags       // of run
+	apps          []func() app.App
+	suites        runFlags
 	workload, bin string
 	nodes         int
 	nemesis
@@ -48,8 +46,7 @@ func NewMaelstrom(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			"Gossip Glomers.",
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	t := &maelstromTest{std: std}
-	t.run = runCommand(&cobra.Command{Use: "run", SilenceErrors: true, SilenceUsage: true}, std, &t.suites, apps, "")
+	t := &maelstromTest{std: std, apps: apps}
 	cmd := &cobra.Command{
 		Use:   "test --bin FILE [-- ARGUMENT…]",
 		Short: "test a program with a workload",
@@ -62,9 +59,7 @@ func NewMaelstrom(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		RunE:        t.test,
 	}
 	t.addFlags(cmd.Flags())
-	for _, name := range []string{"report", "seed", "verbose", "runner"} {
-		cmd.Flags().AddFlag(t.run.Flags().Lookup(name))
-	}
+	t.suites.addFew(cmd.Flags())
 	root.AddCommand(cmd)
 	return root
 }
@@ -111,7 +106,7 @@ func (t *maelstromTest) test(cmd *cobra.Command, args []string) error {
 			return strings.HasPrefix(s.Err, string(workload.NoVerdict))
 		})
 	}
-	err = t.runSuite(cmd.Context(), text)
+	err = t.run(cmd, text)
 	exit, ok := errors.AsType[cmdline.Exit](err)
 	switch {
 	case unknown && err != nil:
@@ -122,19 +117,17 @@ func (t *maelstromTest) test(cmd *cobra.Command, args []string) error {
 	return err
 }
 
-// runSuite runs a suite with the command "coordinator run".
-func (t *maelstromTest) runSuite(ctx context.Context, text string) error {
-	dir, err := os.MkdirTemp("", "peerlab-maelstrom-")
-	if err != nil {
+// run runs the suite with this text.
+func (t *maelstromTest) run(cmd *cobra.Command, text string) error {
+	f := &t.suites
+	if err := f.common.FromEnvironment(cmd); err != nil {
 		return err
 	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	file := filepath.Join(dir, t.workload+".lab")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+	if err := f.choose(cmd.Flags()); err != nil {
 		return err
 	}
-	t.run.SetArgs([]string{file})
-	return t.run.ExecuteContext(ctx)
+	f.source = []byte(text)
+	return runSuites(cmd.Context(), t.std, f, t.apps, []string{t.workload + ".lab"})
 }
 
 // suite returns the suite for the flags.

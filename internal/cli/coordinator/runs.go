@@ -124,17 +124,7 @@ func (f *runFlags) during(ctx context.Context, std cmdline.Stdio, apps []func() 
 // once reads the suites, runs them as planned, and writes the reports.
 func (s *session) once(ctx context.Context, paths []string) error {
 	f := s.flags
-	files, err := suiteFiles(paths)
-	if err != nil {
-		return err
-	}
-	read := readOnce()
-	s.seen = map[string]string{}
-	f.Suites.Params, f.Suites.Read = f.set, func(file string) ([]byte, error) {
-		s.seen[file] = cmp.Or(s.seen[file], stamp(file))
-		return read(file)
-	}
-	suites, err := parseSuites(s.std, s.apps, f.runner, files, &f.Suites)
+	suites, err := s.parse(paths)
 	if err != nil {
 		return err
 	}
@@ -165,6 +155,25 @@ func (s *session) once(ctx context.Context, paths []string) error {
 		return cmdline.Exit{Code: cmdline.Failed}
 	}
 	return nil
+}
+
+// parse reads the suites in these files and folders.
+func (s *session) parse(paths []string) (suites []*suite.Suite, err error) {
+	f, files, read := s.flags, paths, readOnce()
+	if f.source == nil {
+		if files, err = suiteFiles(paths); err != nil {
+			return nil, err
+		}
+	}
+	s.seen = map[string]string{}
+	f.Suites.Params, f.Suites.Read = f.set, func(file string) ([]byte, error) {
+		if f.source != nil && file == files[0] {
+			return f.source, nil
+		}
+		s.seen[file] = cmp.Or(s.seen[file], stamp(file))
+		return read(file)
+	}
+	return parseSuites(s.std, s.apps, f.runner, files, &f.Suites)
 }
 
 // watchEvery is the time between checks for changed files.
