@@ -21,7 +21,7 @@ type scripted struct {
 	run func(context.Context, *runner.Job) error
 }
 
-func (scripted) About() suite.Runner                            { return suite.Runner{Name: "scripted"} }
+func (scripted) About() suite.Runner                            { return suite.Runner{Name: "process"} }
 func (s scripted) Run(ctx context.Context, j *runner.Job) error { return s.run(ctx, j) }
 
 // runAll runs the suites in a folder with a scripted runner, and returns the output.
