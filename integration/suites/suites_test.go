@@ -32,23 +32,9 @@ func TestProcesses(t *testing.T) {
 	}
 }
 
-// TestService runs the suite of a service with a peer inside.
+// TestService tests a service with a peer inside through its HTTP endpoints.
 func TestService(t *testing.T) {
-	peerlab, dir := program.Peerlab(t), t.TempDir()
-	build := exec.Command("go", "build", "-o", filepath.Join(dir, "service"), ".")
-	build.Dir = "../../examples/service"
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	text, err := os.ReadFile("../../examples/service/service.lab")
-	if err != nil {
-		t.Fatal(err)
-	}
-	suite := filepath.Join(dir, "service.lab") // next to the program
-	if err := os.WriteFile(suite, text, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if out, err := exec.Command(peerlab, "coordinator", "run", suite).CombinedOutput(); err != nil {
+	if out, err := exec.Command(program.Peerlab(t), "coordinator", "run", "../../examples/service/service.lab").CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
