@@ -77,6 +77,9 @@ func (m machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) {
 		return nil, errors.ErrUnsupported
 	}
 	start := sim.Started{Node: c.File != "", Args: c.Args, Env: c.Env}
+	if start.Node {
+		start.Env = append([]string{"PWD=" + m.Addresses().Folder}, c.Env...) // Go's working folder on wasip1
+	}
 	if c.Connect == nil {
 		return m.start(start), nil
 	}

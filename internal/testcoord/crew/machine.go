@@ -100,8 +100,8 @@ type Program interface {
 	// Ready waits until a peer takes the commands of Commands. After ctx has ended, its error says
 	// what the peer was lacking, and may be a *Failure.
 	Ready(ctx context.Context, name string, m Machine) error
-	// Commands returns the commands that the coordinator runs for a peer, or nil. A peer that
-	// attaches runs all others itself.
+	// Commands returns the commands that the coordinator runs for a peer. A peer that attaches runs all
+	// others itself. For such a peer, the table may be nil.
 	Commands(name string, m Machine) *command.Table
 }
 

@@ -138,11 +138,8 @@ func (b *base) start(ctx context.Context, name string, m crew.Machine, c crew.Co
 	return b.exec(ctx, m, b.spec.Start, b.vars(name, m), c)
 }
 
-// table returns a table of commands that the parser has accepted, or nil if there are none.
+// table returns a table of commands that the parser has accepted.
 func table(specs []app.Spec) *command.Table {
-	if len(specs) == 0 {
-		return nil
-	}
 	t, _ := command.New(specs...)
 	return t
 }

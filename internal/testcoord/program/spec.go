@@ -108,4 +108,8 @@ func (l Line) bind(vars words.Vars) ([]string, error) {
 	return out, nil
 }
 
-func (l Line) String() string { return words.Plain(strings.Join(l, " ")) }
+// String returns the line with its variables as people write them.
+func (l Line) String() string {
+	text, _ := words.Expand(strings.Join(l, " "), func(name string) (string, error) { return "$" + strings.TrimPrefix(name, Parameter("")), nil })
+	return text
+}

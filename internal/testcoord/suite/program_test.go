@@ -68,8 +68,9 @@ func TestVariablesKeepTheirMeaning(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := s.Program.Start.String() + "; " + s.Program.Commands[0].Line.String(); got != "a 1 $HOST; b k $:HOST" {
-		t.Errorf("got %s", got)
+	get := s.Program.Commands[0].Line
+	if got := s.Program.Start.String() + "; " + get.String(); got != "a 1 $HOST; b k $HOST" || !get.Has(program.Parameter("HOST")) {
+		t.Errorf("got %s, want the values of the params, and HOST as a parameter of get", got)
 	}
 }
 

@@ -118,8 +118,3 @@ func Expand(text string, vars Vars) (_ string, err error) {
 	})
 	return text, err
 }
-
-// Plain returns a text with its placeholders as people write them, such as $SELF.
-func Plain(text string) string {
-	return strings.NewReplacer(openVar, "$", closeVar, "").Replace(text)
-}
