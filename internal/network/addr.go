@@ -39,6 +39,9 @@ func withLoopback(addr string) string {
 	return net.JoinHostPort("::1", port)
 }
 
+// Loopback returns 127.0.0.1, or ::1 on a machine that has no other loopback address.
+func Loopback() string { return HostOf(withLoopback("127.0.0.1:0")) }
+
 // lacks reports whether this machine, or the network namespace of this thread, has no such address.
 func lacks(ip string) bool {
 	c, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.ParseIP(ip)})
