@@ -11,6 +11,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -265,7 +266,7 @@ func TestManyPeers(t *testing.T) {
 func TestNodes(t *testing.T) {
 	t.Parallel()
 	const src = "program ./node\npeers n0 n1\nn0 call x\nlab sleep 1s\n"
-	s, err := suite.Parse("x.lab", []byte(src), suite.Options{})
+	s, err := suite.Parse("x.lab", []byte(src), suite.Options{Table: &command.Table{}})
 	if err != nil {
 		t.Fatal(err)
 	}
