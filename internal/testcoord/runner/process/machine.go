@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"peerlab.example/peerlab/internal/disk"
@@ -34,6 +35,9 @@ type Machines struct {
 	job     *runner.Job
 	network Network
 
+	closing   chan struct{} // closed by Close
+	processes sync.WaitGroup
+
 	// Open sets these fields.
 	folder *runFolder
 	suites string            // the folder of the suite
@@ -44,7 +48,10 @@ type Machines struct {
 
 // NewMachines returns the machines of a run.
 func NewMachines(j *runner.Job, n Network) *Machines {
-	return &Machines{job: j, network: n, built: map[string]string{}, data: map[string]string{}}
+	return &Machines{
+		job: j, network: n, closing: make(chan struct{}),
+		built: map[string]string{}, data: map[string]string{},
+	}
 }
 
 // Open makes the folders, and builds the programs that are Go source.
@@ -87,8 +94,10 @@ func (all *Machines) makeFolder(name string, working bool) (err error) {
 	return all.folder.empty(dir)
 }
 
-// Close deletes the files of the peers.
+// Close kills the processes that are left, and deletes the files of the peers.
 func (all *Machines) Close(context.Context, bool) error {
+	close(all.closing)
+	all.processes.Wait()
 	return errors.Join(all.disks.Close(), all.folder.close())
 }
 
@@ -116,7 +125,7 @@ func (m *machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) 
 	if cmd, err = m.network.Command(m.name, cmd); err != nil {
 		return nil, err
 	}
-	p, err := start(m.job, m.name, cmd, c)
+	p, err := m.start(cmd, c)
 	if err != nil {
 		return nil, explain(file, err)
 	}

@@ -23,6 +23,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/proctree"
 	"peerlab.example/peerlab/internal/testcoord/agent"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
@@ -33,6 +34,12 @@ import (
 const peerMode = "PEERLAB_TEST_PEER"
 
 func TestMain(m *testing.M) {
+	if slices.Contains(os.Args, proctree.KeeperCommand) {
+		if err := proctree.Keep(); err != nil {
+			panic(err)
+		}
+		return
+	}
 	mode := os.Getenv(peerMode)
 	if mode == "" {
 		goleak.VerifyTestMain(m)

@@ -1,0 +1,6 @@
+package process
+
+import "golang.org/x/sys/unix"
+
+// inputWaiting is the request FIONREAD of ioctl.
+const inputWaiting = unix.TIOCINQ
