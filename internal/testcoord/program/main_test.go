@@ -25,6 +25,7 @@ type machine struct {
 	crew.Bare
 	run    func(p *process, c crew.Command) string
 	server string // where all connections go
+	stdin  io.WriteCloser
 }
 
 func (*machine) Addresses() crew.Addresses {
@@ -40,6 +41,9 @@ func (m *machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) 
 		return nil, io.ErrClosedPipe
 	}
 	p := &process{done: make(chan struct{}), killed: make(chan struct{}), asked: make(chan struct{})}
+	if c.Connect != nil {
+		c.Connect(m.stdin)
+	}
 	p.kill, p.ask = sync.OnceFunc(func() { close(p.killed) }), sync.OnceFunc(func() { close(p.asked) })
 	go func() {
 		defer close(p.done)

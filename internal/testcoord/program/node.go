@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
@@ -22,8 +21,7 @@ import (
 // it makes the network faults on any machine.
 type nodes struct {
 	*base
-	wire    *maelstrom.Wire
-	running sync.WaitGroup
+	wire *maelstrom.Wire
 }
 
 func newNodes(b *base) *nodes {
@@ -40,9 +38,8 @@ func (*nodes) Attaches() bool                   { return false }
 func (n *nodes) Faults(crew.Faults) crew.Faults { return n }
 func (n *nodes) SetSeed(seed uint64)            { n.wire.SetSeed(seed) }
 
-// Close must be called after all nodes have ended.
 func (n *nodes) Close() {
-	n.running.Wait()
+	n.base.Close()
 	n.wire.Close()
 }
 
@@ -58,12 +55,7 @@ func (n *nodes) Start(ctx context.Context, name string, m crew.Machine) (crew.Pr
 	}
 	process, err := n.start(ctx, name, m, c)
 	if connection != nil {
-		n.running.Go(func() {
-			if err == nil {
-				<-process.Done()
-			}
-			connection.Close()
-		})
+		n.afterEnd(process, err, connection.Close)
 	}
 	return process, err
 }

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"peerlab.example/peerlab/app"
@@ -54,12 +55,13 @@ type Program interface {
 	Load(ctx context.Context, s workload.Settings) (*workload.Result, error)
 	// SetSeed replaces Run.Seed after the peers have started.
 	SetSeed(seed uint64)
+	// Close must be called after all peers have ended.
 	Close()
 }
 
 // New returns the program for a spec.
 func New(s *Spec, r *Run) Program {
-	b := &base{s, r}
+	b := &base{spec: s, run: r}
 	switch s.Kind {
 	case Service:
 		return service{b}
@@ -74,13 +76,14 @@ func New(s *Spec, r *Run) Program {
 
 // base has what all kinds of program have in common.
 type base struct {
-	spec *Spec
-	run  *Run
+	spec    *Spec
+	run     *Run
+	running sync.WaitGroup // see afterEnd
 }
 
 func (*base) Faults(network crew.Faults) crew.Faults { return network }
 func (*base) SetSeed(uint64)                         {}
-func (*base) Close()                                 {}
+func (b *base) Close()                               { b.running.Wait() }
 
 func (*base) Load(context.Context, workload.Settings) (*workload.Result, error) {
 	return nil, errors.ErrUnsupported
@@ -136,6 +139,16 @@ func (b *base) exec(ctx context.Context, m crew.Machine, l Line, vars words.Vars
 // start starts the program of a peer.
 func (b *base) start(ctx context.Context, name string, m crew.Machine, c crew.Command) (crew.Process, error) {
 	return b.exec(ctx, m, b.spec.Start, b.vars(name, m), c)
+}
+
+// afterEnd calls do when a process has ended, or has failed to start with err.
+func (b *base) afterEnd(p crew.Process, err error, do func()) {
+	b.running.Go(func() {
+		if err == nil {
+			<-p.Done()
+		}
+		do()
+	})
 }
 
 // table returns a table of commands that the parser has accepted.

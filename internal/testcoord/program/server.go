@@ -14,8 +14,17 @@ func (server) Attaches() bool { return false }
 
 func (s server) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
 	c := crew.Command{Role: crew.Daemon}
-	if len(s.spec.Ready) == 0 && len(s.spec.Commands) == 0 {
-		c.Connect = func(io.WriteCloser) io.Writer { return nil } // it may be a node, which ends with its input
+	if len(s.spec.Ready) > 0 || len(s.spec.Commands) > 0 {
+		return s.start(ctx, name, m, c)
 	}
-	return s.start(ctx, name, m, c)
+	var input io.Closer // stays open, because the program may be a node, which ends with its input
+	c.Connect = func(stdin io.WriteCloser) io.Writer {
+		input = stdin
+		return nil
+	}
+	process, err := s.start(ctx, name, m, c)
+	if input != nil {
+		s.afterEnd(process, err, func() { _ = input.Close() })
+	}
+	return process, err
 }

@@ -92,3 +92,34 @@ func TestMissingClientFailsInEveryMode(t *testing.T) {
 		}
 	})
 }
+
+// input is a standard input that knows whether it is closed.
+type input struct {
+	io.Writer
+	closed atomic.Bool
+}
+
+func (i *input) Close() error {
+	i.closed.Store(true)
+	return nil
+}
+
+// TestInputLastsAsLongAsTheProgram checks that the input has an owner. Without one, the garbage collector
+// closes it while the program runs.
+func TestInputLastsAsLongAsTheProgram(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		m, stdin := serverWith(0, nil), &input{}
+		m.stdin = stdin
+		c, err := startServer(t.Context(), &Spec{}, m)
+		synctest.Wait()
+		if err != nil || stdin.closed.Load() {
+			t.Errorf("got error %v and closed %v, want an open input", err, stdin.closed.Load())
+		}
+		c.Close()
+		synctest.Wait()
+		if !stdin.closed.Load() {
+			t.Error("the input is open after the end")
+		}
+	})
+}
