@@ -51,8 +51,13 @@ func (l *loopback) Addresses(name string) crew.Addresses {
 
 func (*loopback) Command(_ string, cmd *exec.Cmd) (*exec.Cmd, error) { return cmd, nil }
 
-func (l *loopback) Dial(ctx context.Context, _, addr string) (net.Conn, error) {
+// Dial takes the name of a peer with the caller's own port for the port of that peer. So bob:$PORT
+// reaches bob, as it does where all machines have the same port.
+func (l *loopback) Dial(ctx context.Context, name, addr string) (net.Conn, error) {
 	if host, port, err := net.SplitHostPort(addr); err == nil && l.ports[host] != 0 {
+		if port == strconv.Itoa(l.ports[name]) {
+			port = strconv.Itoa(l.ports[host])
+		}
 		addr = net.JoinHostPort(l.ip, port)
 	}
 	return new(net.Dialer).DialContext(ctx, "tcp", addr)
