@@ -15,6 +15,7 @@ import (
 type programFile struct {
 	path string // may have placeholders
 	at   Error  // the place, without a message
+	help string // follows the message if the program is missing
 }
 
 // Programs returns the programs that the suite names, for the peers and for commands.
@@ -43,7 +44,7 @@ func (s *Suite) FindPrograms(find func(path string) error) error {
 	for _, f := range s.files {
 		for _, path := range s.pathsOf(f) {
 			if err := find(path); err != nil {
-				f.at.Msg = err.Error()
+				f.at.Msg = err.Error() + f.help
 				errs = append(errs, &f.at)
 				break
 			}
@@ -68,7 +69,11 @@ func (p *parser) programLine(l words.Line) (program.Line, error) {
 			file = "." + string(filepath.Separator) + local // not a program in PATH
 		}
 	}
-	p.suite.files = append(p.suite.files, programFile{file, p.at(l, l.Col(0))})
+	named := programFile{path: file, at: p.at(l, l.Col(0))}
+	if method := strings.ToUpper(l.First()); (program.Line{method}).IsRequest() {
+		named.help = "; for an HTTP request, write " + method
+	}
+	p.suite.files = append(p.suite.files, named)
 	line := program.Line{file}
 	for i := 1; i < len(l.Words); i++ {
 		line = append(line, p.nextToSuite(l, i))

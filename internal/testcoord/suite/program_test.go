@@ -22,6 +22,7 @@ func TestKindOfProgram(t *testing.T) {
 		{"process", "program ./a --to $COORDINATOR\nn0 price set 5", program.Service},
 		{"process", "program ./a\nenv TO = $COORDINATOR\ncommand noop key = b\nn0 noop x", program.Service},
 		{"process", "program ./a\nlab kill n0", program.Node},
+		{"process", "program ./a $PORT\nlab kill n0", program.Server},
 		{"netns", "program ./a\nn0 call read", program.Node},
 		{"netns", "program ./a\nlab kill n0", program.Server},
 		{"process", "program ./a $PORT\nready ./b\nlab kill n0", program.Server},
@@ -88,7 +89,9 @@ func TestWrongPrograms(t *testing.T) {
 		"program a\nn0 msg hello":                      `unknown command "msg"`,
 		"ready within 1m":                              "the line is not complete",
 		"ready GET localhost":                          "GET needs a URL",
-		"env A=b c d":                                  "a blank on each side",
+		"ready http://localhost/":                      "begins with its method: GET http://localhost/",
+		"env A =":                                      "the value is missing",
+		"env A=b":                                      "a blank on each side",
 		"env A = b c":                                  "needs quotes",
 		"program a\ncommand get key redis-cli":         "define a command in this way",
 		"program a\ncommand get = b\ncommand get = c":  "get",
@@ -97,6 +100,23 @@ func TestWrongPrograms(t *testing.T) {
 	} {
 		if _, err := parse("x.lab", src); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got error %v, want %q", src, err, want)
+		}
+	}
+}
+
+func TestWrongRequestIsOneMistake(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"ready GET /health":                     "GET needs a URL",
+		"command a = PUT /a":                    "PUT needs a URL",
+		"ready get http://localhost:$PORT/ping": "missing; for an HTTP request, write GET",
+	} {
+		s, err := Parse("x.lab", []byte("program a $PORT\n"+line+"\nlab kill n0"), Options{Table: table(), Runners: runners, Runner: "process"})
+		if err == nil {
+			err = s.FindPrograms(func(path string) error { return map[string]error{"get": errors.New("missing")}[path] })
+		}
+		if errs, _ := errors.AsType[Errors](err); len(errs) != 1 || !strings.Contains(errs[0].Msg, want) {
+			t.Errorf("%q: got %v, want only %q", line, err, want)
 		}
 	}
 }
