@@ -9,6 +9,7 @@ import (
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/console"
 	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -91,6 +92,8 @@ func (p *Prompt) consoles() string {
 		switch {
 		case !status.Up:
 			state = command.Clean(status.Why)
+		case addr == "":
+			state = status.Why + "; " + p.suite.Program.Kind.String() + " has no console"
 		case status.Frozen:
 			state = "is frozen, and does not answer: " + state
 		}
@@ -109,23 +112,39 @@ func (p *Prompt) welcome(apps []func() app.App) {
 	case p.out == nil:
 		return
 	}
+	_, _ = fmt.Fprintln(p.cfg.Out, suggestions(p.suite, apps)+"\nTab completes, help shows more, and Ctrl-D ends everything.")
+}
+
+// suggestions returns some lines that work with the program and the runner of a suite.
+func suggestions(s *suite.Suite, apps []func() app.App) string {
+	names, kind := s.Peers, s.Program.Kind
 	text := command.List(names) + " are running. Try:\n\n"
 	if len(names) == 1 || len(names) > 10 {
 		text = command.Counted(len(names), "peer") + " joined. Try:\n\n"
 	}
 	row := func(line, meaning string) { text += fmt.Sprintf("  %-38s %s\n", line, meaning) }
-	for _, a := range apps {
-		commands := a().Commands()
+	offer := func(commands []app.Spec) {
 		for _, c := range commands[:min(len(commands), 2)] {
 			row(names[0]+" "+c.Example, c.Summary)
 		}
 	}
-	if len(names) > 1 {
+	offer(s.Program.Specs())
+	if kind == program.Own {
+		for _, a := range apps {
+			offer(a().Commands())
+		}
+	}
+	breaks := s.Can(suite.CanPartition)
+	if breaks && len(names) > 1 {
 		row("lab partition "+names[0]+" | "+strings.Join(names[1:min(len(names), 4)], " "), "break the network, and wait a moment")
 	}
-	row("view", "see who believes what")
-	row(fmt.Sprintf("expect all members alive = %d", len(names)), "check something; why explains a failure")
-	row("lab heal", "repair the network")
+	if kind == program.Own || kind == program.Service {
+		row("view", "see who believes what")
+		row(fmt.Sprintf("expect all members alive = %d", len(names)), "check something; why explains a failure")
+	}
+	if breaks {
+		row("lab heal", "repair the network")
+	}
 	row("save my.lab", "make a test of it")
-	_, _ = fmt.Fprintln(p.cfg.Out, text+"\nTab completes, help shows more, and Ctrl-D ends everything.")
+	return text
 }

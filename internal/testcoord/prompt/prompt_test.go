@@ -9,6 +9,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -57,5 +58,20 @@ func TestStep(t *testing.T) {
 				t.Errorf("got %q, want %q in it", out.String(), want)
 			}
 		})
+	}
+}
+
+func TestSuggestionsFitAServer(t *testing.T) {
+	t.Parallel()
+	table, _ := command.New()
+	s, err := suite.Parse("x.lab", []byte("peers alice bob\nprogram a $PORT\ncommand get key = b"), suite.Options{
+		Table: table, Runner: "plain", Runners: []suite.Runner{{Name: "plain", Can: []suite.Ability{suite.CanServer, suite.CanCommand}}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := strings.Join(strings.Fields(suggestions(s, nil)), " ")
+	if want := "alice and bob are running. Try: alice get x run b save my.lab make a test of it"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
