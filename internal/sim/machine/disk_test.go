@@ -48,6 +48,17 @@ func TestKillLosesNames(t *testing.T) {
 	}
 }
 
+func TestTerminatingLosesNothing(t *testing.T) {
+	l := newLab(t, 1)
+	m := l.start(alice, "names")
+	l.Run(time.Second)
+	want := m.Disk.root.tree()
+	m.Signal(15)
+	if got := m.Disk.root.tree(); m.Running() || got != want {
+		t.Errorf("running %t with %s, want an end with %s", m.Running(), got, want)
+	}
+}
+
 // TestJournal copies a machine that has a file open, lets both go on, and breaks the disks of more
 // copies.
 func TestJournal(t *testing.T) {
