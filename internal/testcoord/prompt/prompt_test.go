@@ -74,4 +74,8 @@ func TestSuggestionsFitAServer(t *testing.T) {
 	if want := "alice and bob are running. Try: alice get x run b save my.lab make a test of it"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
+	help, _ := (&Prompt{suite: s}).help(t.Context(), "")
+	if !strings.Contains(help, "alice get x") || strings.Contains(help, "alice help") {
+		t.Errorf("got %q, want the commands of the suite instead of help", help)
+	}
 }

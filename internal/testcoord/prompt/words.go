@@ -13,6 +13,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -74,7 +75,12 @@ func (p *Prompt) help(_ context.Context, about string) (string, error) {
 	row := func(line, meaning string) { text += fmt.Sprintf("  %-34s %s\n", line, meaning) }
 	if about == "" {
 		name := p.suite.Peers[0]
-		row(name+" COMMAND", "runs a command at a peer; "+name+" help lists them")
+		for _, c := range p.suite.Program.Specs() {
+			row(name+" "+c.Example, c.Summary)
+		}
+		if kind := p.suite.Program.Kind; kind == program.Own || kind == program.Service {
+			row(name+" COMMAND", "runs a command at a peer; "+name+" help lists them")
+		}
 		row("lab …, expect …", "breaks the network, checks something: every line of suites works")
 		for _, w := range slices.Sorted(maps.Keys(p.words)) {
 			if p.words[w].about != "" {

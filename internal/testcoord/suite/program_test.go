@@ -36,6 +36,14 @@ func TestKindOfProgram(t *testing.T) {
 	}
 }
 
+func TestServerWithoutCommandsAtThePrompt(t *testing.T) {
+	t.Parallel()
+	s, err := Parse("x.lab", []byte("peers n0\nprogram ./a $PORT"), Options{Table: table(), Runners: runners, Runner: "process", Prompt: true})
+	if err != nil || s.Program.Kind != program.Server {
+		t.Errorf("got error %v or another kind, want a server", err)
+	}
+}
+
 // TestProgramLines checks which words of a line are files next to the suite.
 func TestProgramLines(t *testing.T) {
 	t.Parallel()
