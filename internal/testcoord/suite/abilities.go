@@ -163,7 +163,7 @@ func (p *parser) need(col int, a Ability, step bool) error {
 	switch {
 	case len(able) == 0:
 		return words.Wrong(col, "", "%s", err)
-	case !step:
+	case !step || p.Prompt:
 		return words.Wrong(col, "", "%s; use --runner %s", err, strings.Join(able, " or "))
 	case len(able) == 1 && !slices.Contains(p.able(a), p.Runner):
 		return words.Wrong(col, "", "%s; write [%s] before the line to skip it there", err, able[0])
