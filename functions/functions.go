@@ -20,8 +20,8 @@ import (
 
 	"peerlab.example/peerlab/internal/bootstrap"
 	"peerlab.example/peerlab/internal/bootstrap/gateway"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -73,7 +73,7 @@ func (f *function) start(ctx context.Context) (http.Handler, error) {
 		log.Error().Err(err).Str("variable", variable).Msg("cannot start the function")
 		return nil, status.Errorf(codes.Internal, "the function cannot start with its %s: %v", variable, err)
 	}
-	security, err := node.LoadSecurity(node.SecurityConfig{Token: f.getenv(EnvToken), OperatorToken: f.getenv(EnvOperatorToken)})
+	security, err := daemon.LoadSecurity(daemon.SecurityConfig{Token: f.getenv(EnvToken), OperatorToken: f.getenv(EnvOperatorToken)})
 	if err != nil {
 		return misconfigured(EnvToken+" or "+EnvOperatorToken, err)
 	}
@@ -81,7 +81,7 @@ func (f *function) start(ctx context.Context) (http.Handler, error) {
 	if err != nil {
 		return misconfigured(EnvStore, err)
 	}
-	server := node.NewServer(node.ServerConfig{
+	server := daemon.NewServer(daemon.ServerConfig{
 		Role: "bootstrap", Name: "function", Network: network.System(), Security: security, Log: log,
 		OperatorMethods: bootstrap.OperatorMethods(), OperatorSetting: "--operator-secret when deploying, or " + EnvOperatorToken,
 	})

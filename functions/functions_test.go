@@ -17,8 +17,8 @@ import (
 	"peerlab.example/peerlab/internal/bootstrap"
 	"peerlab.example/peerlab/internal/bootstrap/gateway"
 	"peerlab.example/peerlab/internal/bootstrap/store/storetest"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -55,11 +55,11 @@ func dial(t *testing.T, url, token string) *gateway.Conn {
 	if err != nil {
 		t.Fatal(err)
 	}
-	security, err := node.LoadSecurity(node.SecurityConfig{Token: token})
+	security, err := daemon.LoadSecurity(daemon.SecurityConfig{Token: token})
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := node.HTTPClient(network.System(), security, base)
+	client, err := daemon.HTTPClient(network.System(), security, base)
 	if err != nil {
 		t.Fatal(err)
 	}

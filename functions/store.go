@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"peerlab.example/peerlab/internal/bootstrap"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -198,7 +198,7 @@ func (s *store) explain(ctx context.Context, err error) error {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case status.Code(err) == codes.Unavailable:
-		return fmt.Errorf("firestore gave no answer: %s", node.Reason(err))
+		return fmt.Errorf("firestore gave no answer: %s", daemon.Reason(err))
 	}
 	return fmt.Errorf("firestore: %w", err)
 }

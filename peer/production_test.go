@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/peer"
 )
 
@@ -59,7 +59,7 @@ func TestDocumentedCodeFormsGroup(t *testing.T) {
 	net.DefaultResolver = r
 	t.Cleanup(func() { net.DefaultResolver = system })
 	t.Chdir(t.TempDir())
-	if _, err := node.MakeCerts(node.CertsConfig{Dir: ".", Names: []string{"peer"}, Hosts: ips, Days: 1}); err != nil {
+	if _, err := daemon.MakeCerts(daemon.CertsConfig{Dir: ".", Names: []string{"peer"}, Hosts: ips, Days: 1}); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile("token", []byte("sixteen bytes or more"), 0o600); err != nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/peer"
 )
 
@@ -20,7 +20,7 @@ func TestReload(t *testing.T) {
 		if err := os.RemoveAll(in("certs")); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := node.MakeCerts(node.CertsConfig{Dir: in("certs"), Names: []string{"a", "b"}, Days: 1}); err != nil {
+		if _, err := daemon.MakeCerts(daemon.CertsConfig{Dir: in("certs"), Names: []string{"a", "b"}, Days: 1}); err != nil {
 			t.Fatal(err)
 		}
 		if err := os.WriteFile(in("token"), []byte(token), 0o600); err != nil {

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/peer"
 )
 
@@ -30,7 +30,7 @@ func TestOwnCertificate(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("other systems have only one loopback address")
 	}
-	cert, key, err := node.NewCA()
+	cert, key, err := daemon.NewCA()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	consolev1 "peerlab.example/peerlab/proto/peerlab/console/v1"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -45,7 +45,7 @@ func BenchmarkChatOverProcesses(b *testing.B) {
 	var watchers []eventv1.EventServiceClient
 	for i := range n {
 		addr := startProcess(b, path, "peer", "--bootstrap", boot, "--name", fmt.Sprintf("p%02d", i), "--no-console")
-		conn, err := node.Dial(network.System(), nil, addr)
+		conn, err := daemon.Dial(network.System(), nil, addr)
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -16,8 +16,8 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/status"
 
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -103,7 +103,7 @@ func TestDrain(t *testing.T) {
 
 func connect(t *testing.T, addr string) *grpc.ClientConn {
 	t.Helper()
-	conn, err := node.Dial(network.System(), nil, addr)
+	conn, err := daemon.Dial(network.System(), nil, addr)
 	if err != nil {
 		t.Fatal(err)
 	}

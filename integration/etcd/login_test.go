@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc"
 
 	"peerlab.example/peerlab/internal/bootstrap/store/etcd"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 )
 
 // cheapPasswords makes logins as fast as etcd allows.
@@ -25,10 +25,10 @@ func cheapPasswords(cfg *embed.Config) { cfg.BcryptCost = 4 }
 func TestUserAndCertificate(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	if _, err := node.MakeCerts(node.CertsConfig{Dir: dir, Names: []string{"stranger"}, Days: 1}); err != nil {
+	if _, err := daemon.MakeCerts(daemon.CertsConfig{Dir: dir, Names: []string{"stranger"}, Days: 1}); err != nil {
 		t.Fatal(err)
 	}
-	files := node.SecurityConfig{
+	files := daemon.SecurityConfig{
 		CAFile: filepath.Join(dir, "ca.crt"), CertFile: filepath.Join(dir, "stranger.crt"), KeyFile: filepath.Join(dir, "stranger.key"),
 	}
 	addr := startServer(t, cheapPasswords, func(cfg *embed.Config) {
@@ -37,7 +37,7 @@ func TestUserAndCertificate(t *testing.T) {
 			TrustedCAFile: files.CAFile, CertFile: files.CertFile, KeyFile: files.KeyFile, ClientCertAuth: true,
 		}
 	})
-	security, err := node.LoadSecurity(files)
+	security, err := daemon.LoadSecurity(files)
 	if err != nil {
 		t.Fatal(err)
 	}

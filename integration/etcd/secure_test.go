@@ -16,7 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"peerlab.example/peerlab/internal/bootstrap/store/etcd"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 )
 
 // wantRefused checks that a store cannot be opened. The error must contain the given words, but no
@@ -43,17 +43,17 @@ func TestTLS(t *testing.T) {
 		cfg.ClientTLSInfo = info
 		cfg.ClientTLSInfo.ClientCertAuth, cfg.ClientTLSInfo.TrustedCAFile = true, info.CertFile
 	})
-	config := func(files node.SecurityConfig) etcd.Config {
-		security, err := node.LoadSecurity(files)
+	config := func(files daemon.SecurityConfig) etcd.Config {
+		security, err := daemon.LoadSecurity(files)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return etcd.Config{Endpoints: []string{addr}, Security: security}
 	}
-	resize(t, service(t, config(node.SecurityConfig{CAFile: info.CertFile, CertFile: info.CertFile, KeyFile: info.KeyFile})), "a", 10)
-	wantRefused(t, config(node.SecurityConfig{CertFile: info.CertFile, KeyFile: info.KeyFile}), "certificate signed by unknown authority")
-	wantRefused(t, config(node.SecurityConfig{CAFile: info.CertFile}), "certificate required")
-	wantRefused(t, config(node.SecurityConfig{}), "it may require TLS")
+	resize(t, service(t, config(daemon.SecurityConfig{CAFile: info.CertFile, CertFile: info.CertFile, KeyFile: info.KeyFile})), "a", 10)
+	wantRefused(t, config(daemon.SecurityConfig{CertFile: info.CertFile, KeyFile: info.KeyFile}), "certificate signed by unknown authority")
+	wantRefused(t, config(daemon.SecurityConfig{CAFile: info.CertFile}), "certificate required")
+	wantRefused(t, config(daemon.SecurityConfig{}), "it may require TLS")
 }
 
 // TestAuthentication checks that the store needs only a user with access to its prefix. The store

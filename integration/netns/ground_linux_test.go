@@ -42,7 +42,7 @@ var grounds = map[string]func(t *testing.T, peers []string) ground{
 
 // kernelGround is a lab with namespaces. This process opens the sockets in all of them, so peers
 // need no separate processes.
-type kernelGround struct{ *netns.Lab }
+type kernelGround struct{ *netns.Namespaces }
 
 func (g kernelGround) network(name string) network.Network {
 	return g.Network(name)
@@ -94,7 +94,7 @@ func needLab(t *testing.T) {
 	t.Fatal(err)
 }
 
-func startLab(t *testing.T, peers ...string) *netns.Lab {
+func startLab(t *testing.T, peers ...string) *netns.Namespaces {
 	t.Helper()
 	needLab(t)
 	l, err := netns.New(peers, zerolog.Nop())
@@ -165,7 +165,7 @@ func (rulesGround) full(*testing.T) bool { return true }
 // group has some members on a ground.
 type group struct {
 	names []string
-	nodes []*membership.Node
+	nodes []*membership.Peer
 }
 
 // startGroup starts a member for each name, and waits until all of them see each other.

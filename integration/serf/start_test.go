@@ -17,8 +17,8 @@ import (
 	"google.golang.org/grpc"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	"peerlab.example/peerlab/internal/report"
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
@@ -136,7 +136,7 @@ func (ps *processes) startPeers(peerlab, profile string, n int) {
 		ps.start(peerlab, "peer", "--bootstrap", bootstrap, "--name", fmt.Sprintf("p%02d", i), "--profile", profile, "--listen", addr, "--no-console")
 	}
 	for _, addr := range addrs {
-		conn, err := node.Dial(network.System(), nil, addr)
+		conn, err := daemon.Dial(network.System(), nil, addr)
 		if err != nil {
 			ps.b.Fatal(err)
 		}

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 )
 
 // Endpoint is one of several replicas of the service.
@@ -81,7 +81,7 @@ func (f *failover) each(ctx context.Context, try func(at, left int) error) error
 			f.preferred.Store(int64(at))
 			return err
 		}
-		failures = append(failures, fmt.Sprintf("%s: %s", f.endpoints[at].Name, node.Reason(err)))
+		failures = append(failures, fmt.Sprintf("%s: %s", f.endpoints[at].Name, daemon.Reason(err)))
 	}
 	return status.Error(codes.Unavailable, "no bootstrap service answered: "+strings.Join(failures, "; "))
 }

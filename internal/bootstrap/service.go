@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -230,7 +230,7 @@ func (s *Service) toStatus(err error) error {
 		return status.FromContextError(err).Err()
 	case errors.Is(err, ErrTooManyGroups):
 		s.meter.LimitHit(limitGroups)
-		return node.Exceeded(limitGroups, 0, err.Error())
+		return daemon.Exceeded(limitGroups, 0, err.Error())
 	case errors.Is(err, ErrTooLarge):
 		return status.Error(codes.ResourceExhausted, err.Error())
 	case !errors.Is(err, ErrClosed):

@@ -17,8 +17,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"peerlab.example/peerlab/internal/bootstrap/store/memory"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -51,7 +51,7 @@ func TestStoreHealth(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	conn, err := node.Dial(network.System(), nil, b.server.Addr())
+	conn, err := daemon.Dial(network.System(), nil, b.server.Addr())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +105,7 @@ func TestStoreHealth(t *testing.T) {
 // gRPC call counts only once.
 func TestHTTPRate(t *testing.T) {
 	t.Parallel()
-	security, err := node.LoadSecurity(node.SecurityConfig{Token: "a token of sixteen bytes"})
+	security, err := daemon.LoadSecurity(daemon.SecurityConfig{Token: "a token of sixteen bytes"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func TestHTTPRate(t *testing.T) {
 			const rate = 20
 			b, err := startBootstrap(t.Context(), bootstrapConfig{
 				listen: "127.0.0.1:0", http: "127.0.0.1:0", store: memory.New(10), log: zerolog.Nop(),
-				security: security, limits: node.Limits{MaxRate: rate},
+				security: security, limits: daemon.Limits{MaxRate: rate},
 			})
 			if err != nil {
 				t.Fatal(err)

@@ -11,11 +11,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 )
 
 func newCerts(std cmdline.Stdio) *cobra.Command {
-	var c node.CertsConfig
+	var c daemon.CertsConfig
 	cmd := &cobra.Command{
 		Use:   "certs NAME…",
 		Short: "make certificates for a lab",
@@ -27,7 +27,7 @@ func newCerts(std cmdline.Stdio) *cobra.Command {
 		Args: cmdline.Operands(1, cmdline.Many),
 		RunE: func(_ *cobra.Command, names []string) error {
 			c.Names = names
-			written, err := node.MakeCerts(c)
+			written, err := daemon.MakeCerts(c)
 			if err != nil {
 				return certsError(err)
 			}
@@ -44,7 +44,7 @@ func newCerts(std cmdline.Stdio) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&c.Dir, "dir", "certs", "write the files to `FOLDER`")
 	f.StringSliceVar(&c.Hosts, "host", nil, "make the certificates valid for these `HOSTS` too: names or IP addresses, separated by commas")
-	f.IntVar(&c.Days, "days", 365, fmt.Sprintf("validity of the certificates in days, up to %d", node.MaxCertDays))
+	f.IntVar(&c.Days, "days", 365, fmt.Sprintf("validity of the certificates in days, up to %d", daemon.MaxCertDays))
 	f.BoolVar(&c.Force, "force", false, "replace existing certificates, but not the CA")
 	f.BoolVar(&c.NewCA, "new-ca", false, "replace the CA; certificates of the old one stop working")
 	return cmd

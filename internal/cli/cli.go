@@ -18,7 +18,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/proctree"
 )
 
@@ -29,7 +29,7 @@ var narrow = sync.OnceFunc(func() {
 })
 
 // setBuffers may change the process only once, because tests call Run in parallel.
-var setBuffers = sync.OnceFunc(func() { experimental.SetDefaultBufferPool(node.Buffers()) })
+var setBuffers = sync.OnceFunc(func() { experimental.SetDefaultBufferPool(daemon.Buffers()) })
 
 // Run runs one command line, reports its error, and returns the exit code.
 func Run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() app.App) int {
@@ -86,16 +86,16 @@ func run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() ap
 
 func newRoot(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	root := &cobra.Command{
-		Use:   cmdline.Program(),
+		Use:   cmdline.Executable(),
 		Short: "a lab for peer-to-peer systems",
-		Long: cmdline.Program() + " is a lab for peer-to-peer systems. It has three parts:\n\n" +
+		Long: cmdline.Executable() + " is a lab for peer-to-peer systems. It has three parts:\n\n" +
 			"  bootstrap     a service that gives new peers a few live addresses to join through\n" +
 			"  peer          a member of a group, which runs an application and has a console\n" +
 			"  coordinator   runs test suites: it starts peers, gives them commands and checks the results",
 		Example: "  peerlab bootstrap\n" +
 			"  peerlab peer --bootstrap 127.0.0.1:7700 --name alice\n" +
 			"  peerlab coordinator run examples/first.lab",
-		Version:       node.VersionLine(),
+		Version:       daemon.VersionLine(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
@@ -119,7 +119,7 @@ func newVersion(std cmdline.Stdio) *cobra.Command {
 	return &cobra.Command{
 		Use: "version", Short: "print the version of this program", Example: "  peerlab version", Args: cmdline.Operands(0, 0),
 		RunE: func(*cobra.Command, []string) error {
-			_, err := fmt.Fprintln(std.Out, cmdline.Program(), node.VersionLine())
+			_, err := fmt.Fprintln(std.Out, cmdline.Executable(), daemon.VersionLine())
 			return err
 		},
 	}

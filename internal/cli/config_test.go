@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/chat"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/config"
-	"peerlab.example/peerlab/internal/lab"
+	"peerlab.example/peerlab/internal/workbench"
 )
 
 var update = flag.Bool("update", false, "write the tables in docs/configuration.md anew")
@@ -32,7 +32,7 @@ func TestConfigurationPageIsUpToDate(t *testing.T) {
 	}
 	page := string(data)
 	for role, table := range map[string]*config.Table{
-		"peer": lab.Settings(chatOnly()), "bootstrap": bootstrapSettings(),
+		"peer": workbench.Settings(chatOnly()), "bootstrap": bootstrapSettings(),
 	} {
 		begin := "<!-- begin: settings of peerlab " + role + "; task generate -->\n"
 		head, rest, ok := strings.Cut(page, begin)
@@ -110,7 +110,7 @@ func TestConfigurationExamples(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for text, table := range map[string]*config.Table{example: lab.Settings(chatOnly()), string(service): bootstrapSettings()} {
+	for text, table := range map[string]*config.Table{example: workbench.Settings(chatOnly()), string(service): bootstrapSettings()} {
 		said, err := table.Parse("example", []byte(text))
 		if err == nil {
 			_, err = table.Resolve(said)
@@ -133,7 +133,7 @@ func TestKeysAreFlags(t *testing.T) {
 		}
 		table := bootstrapSettings()
 		if role == "peer" {
-			table = lab.Settings(chatOnly())
+			table = workbench.Settings(chatOnly())
 		}
 		want := slices.Concat(more, table.Keys())
 		var got []string

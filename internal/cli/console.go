@@ -17,10 +17,10 @@ import (
 	"peerlab.example/peerlab/internal/config"
 	"peerlab.example/peerlab/internal/console"
 	"peerlab.example/peerlab/internal/console/term"
-	"peerlab.example/peerlab/internal/lab"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/workbench"
 	consolev1 "peerlab.example/peerlab/proto/peerlab/console/v1"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
@@ -55,7 +55,7 @@ func newConsole(std cmdline.Stdio) *cobra.Command {
 			return runConsole(cmd.Context(), std, &f, args[0])
 		},
 	}
-	f.AddSettings(cmd, config.New("peerlab console", append(lab.LookFields(), lab.CommonFields("warn")...), nil))
+	f.AddSettings(cmd, config.New("peerlab console", append(workbench.LookFields(), workbench.CommonFields("warn")...), nil))
 	addScript(cmd.Flags(), &f.exec, &f.file)
 	cmdline.Exclusive(cmd, "exec", "file")
 	return cmd
@@ -95,7 +95,7 @@ func runConsole(ctx context.Context, std cmdline.Stdio, f *consoleFlags, addr st
 	if err != nil {
 		return err
 	}
-	conn, err := node.Dial(network.System(), security, addr)
+	conn, err := daemon.Dial(network.System(), security, addr)
 	if err != nil {
 		return cmdline.Wrong(err)
 	}
@@ -144,7 +144,7 @@ func whoIs(ctx context.Context, conn *grpc.ClientConn, addr string) (string, err
 	defer cancel()
 	who, err := nodev1.NewNodeServiceClient(conn).Version(ctx, &nodev1.VersionRequest{})
 	if err != nil {
-		return "", cmdline.Lost(fmt.Errorf("no peer answers at %s: %s", addr, node.Reason(err)))
+		return "", cmdline.Lost(fmt.Errorf("no peer answers at %s: %s", addr, daemon.Reason(err)))
 	}
 	if who.GetRole() != "peer" {
 		return "", cmdline.Wrong(fmt.Errorf("%s is the address of a %s, but only peers have a console", addr, who.GetRole()))

@@ -10,8 +10,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	"peerlab.example/peerlab/internal/sleep"
 	"peerlab.example/peerlab/internal/testcoord/agent"
 	faultv1 "peerlab.example/peerlab/proto/peerlab/fault/v1"
@@ -22,14 +22,14 @@ import (
 // coordinator is unreachable, attach tries again for up to --coordinator-timeout.
 func (l *peerProcess) attach(ctx context.Context) error {
 	addr := l.flags.coordinator
-	conn, err := node.DialCoordinator(network.System(), l.security, addr)
+	conn, err := daemon.DialCoordinator(network.System(), l.security, addr)
 	if err != nil {
 		return cmdline.Wrong(fmt.Errorf("--coordinator: %w", err))
 	}
 	defer func() { _ = conn.Close() }()
 	l.Peer.SetSuiteFaults(faultv1.NewFaultServiceClient(conn))
 	hello := &testcoordv1.Hello{
-		Name: l.Peer.Name(), Pid: int64(os.Getpid()), Addr: l.Peer.RPCAddr(), Version: node.VersionLine(),
+		Name: l.Peer.Name(), Pid: int64(os.Getpid()), Addr: l.Peer.RPCAddr(), Version: daemon.VersionLine(),
 	}
 	attached := false
 	tell := func() {
@@ -57,12 +57,12 @@ func attachError(addr string, attached bool, err error) error {
 	if err == nil {
 		return nil
 	}
-	text := fmt.Errorf("coordinator %s: %s", addr, node.Reason(err))
+	text := fmt.Errorf("coordinator %s: %s", addr, daemon.Reason(err))
 	switch {
 	case status.Code(err) == codes.NotFound: // the suite has no such peer
 		return cmdline.Wrong(text)
 	case status.Code(err) == codes.Unavailable && attached:
-		return cmdline.Lost(fmt.Errorf("lost the coordinator %s, so this peer ends: %s", addr, node.Reason(err)))
+		return cmdline.Lost(fmt.Errorf("lost the coordinator %s, so this peer ends: %s", addr, daemon.Reason(err)))
 	case status.Code(err) == codes.Unavailable:
 		return cmdline.Lost(text)
 	}

@@ -14,7 +14,7 @@ import (
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/config"
-	"peerlab.example/peerlab/internal/lab"
+	"peerlab.example/peerlab/internal/workbench"
 )
 
 // stderrOf runs an invalid command line and returns its errors.
@@ -110,7 +110,7 @@ func TestValueErrors(t *testing.T) {
 	if refused < 100 {
 		t.Errorf("only %d values were refused, want at least 100", refused)
 	}
-	for _, table := range []*config.Table{lab.Settings(chatOnly()), bootstrapSettings()} {
+	for _, table := range []*config.Table{workbench.Settings(chatOnly()), bootstrapSettings()} {
 		for _, f := range table.Fields() {
 			for _, value := range []string{"x\x01", "99999999999999999999999999", "[", "[1]", "{a: b}", "~"} {
 				_, err := table.FromEnvironment([]string{f.Env() + "=" + value})

@@ -9,7 +9,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
-	"peerlab.example/peerlab/internal/lab"
+	"peerlab.example/peerlab/internal/workbench"
 )
 
 var update = flag.Bool("update", false, "write HELP.md anew")
@@ -25,7 +25,7 @@ is ` + "`member list`" + `. Put a word with spaces in quotes. In scripts and sui
 
 func TestHelpPageIsUpToDate(t *testing.T) {
 	t.Parallel()
-	table, err := lab.Table([]func() app.App{func() app.App { return chat.New() }})
+	table, err := workbench.Table([]func() app.App{func() app.App { return chat.New() }})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -178,7 +178,7 @@ func scripting() []app.Spec {
 // movedToSuites returns advice for users who type words of suites at a prompt, or the prototype's
 // test commands. Suites still accept these commands.
 func movedToSuites() map[string]string {
-	suite := fmt.Sprintf("%q", Program()+" coordinator run SUITE")
+	suite := fmt.Sprintf("%q", Executable()+" coordinator run SUITE")
 	expect := "expectations belong in suites; run one with " + suite + ", or look here with member list and status"
 	moved := map[string]string{
 		"expect": expect, "retry": expect, "sometimes": expect, "assert": expect,

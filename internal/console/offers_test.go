@@ -10,14 +10,14 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/lab"
+	"peerlab.example/peerlab/internal/workbench"
 )
 
 // TestOffersAreValid completes the commands of a peer word by word, and checks that the parser
 // accepts every offer. It also runs each completed help command.
 func TestOffersAreValid(t *testing.T) {
 	t.Parallel()
-	table, err := lab.Table([]func() app.App{func() app.App { return chat.New() }})
+	table, err := workbench.Table([]func() app.App{func() app.App { return chat.New() }})
 	if err != nil {
 		t.Fatal(err)
 	}

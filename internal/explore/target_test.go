@@ -12,14 +12,14 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/workbench"
 )
 
 // read parses a suite for the simulator.
 func read(t *testing.T, name, src string) *suite.Suite {
 	t.Helper()
-	table, err := lab.Table([]func() app.App{func() app.App { return chat.New() }})
+	table, err := workbench.Table([]func() app.App{func() app.App { return chat.New() }})
 	if err != nil {
 		t.Fatal(err)
 	}

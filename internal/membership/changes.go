@@ -62,7 +62,7 @@ func (v *view) heir(name string) (heir *entry) {
 	return heir
 }
 
-// announced handles a node that joined or changed its announcement. hash is the hash of the
+// announced handles a peer that joined or changed its announcement. hash is the hash of the
 // announcement. The address cannot change, because the ID depends on it.
 func (v *view) announced(node string, m app.Member, hash uint64) {
 	v.changed = time.Now()
@@ -73,7 +73,7 @@ func (v *view) announced(node string, m app.Member, hash uint64) {
 	}
 	joined := !e.listed
 	e.listed, e.hash = true, hash
-	if e.Self || e.State == app.Left { // ignore news about this node and members that left
+	if e.Self || e.State == app.Left { // ignore news about this peer and members that left
 		return
 	}
 	e.RPCAddr, e.Apps, e.JoinedAt = m.RPCAddr, m.Apps, m.JoinedAt
@@ -115,7 +115,7 @@ func (v *view) answered(node string, rtt time.Duration) {
 	}
 }
 
-// rumour handles news that this node believes: a member is alive or suspect.
+// rumour handles news that this peer believes: a member is alive or suspect.
 func (v *view) rumour(r rumour) {
 	v.changed = time.Now()
 	e := v.entries[r.Node]

@@ -22,27 +22,27 @@ const (
 	maxRPCAddr = 261 // a DNS name has at most 253 bytes
 )
 
-// Config is the configuration of one Node. DefaultConfig makes one.
+// Config is the configuration of one Peer. DefaultConfig makes one.
 type Config struct {
-	rpcAddr   string    // where the node serves gRPC; it never changes
-	Name      string    // what users call the node
+	rpcAddr   string    // where the peer serves gRPC; it never changes
+	Name      string    // what users call the peer
 	Group     string    // not empty; packets and streams of other groups are dropped
 	BindAddr  string    // IP:port to listen on, for packets and streams; port 0 means any free port
 	Advertise string    // IP address that other members use; needed if BindAddr is 0.0.0.0 or [::]
 	JoinedAt  time.Time // when the peer started; decides which of two members is older
 	Tuning    Tuning
-	Clock     *Clock // stamps the data that this node writes; all nodes of one peer share it
+	Clock     *Clock // stamps the data that this peer writes; all peers of one peer share it
 	// Keys returns the current keys of the group, made with cipher.NewGCMWithRandomNonce. The first
 	// key encrypts gossip, and all keys decrypt it, so that keys can change while the group runs.
 	// If Keys is nil, gossip is plain text.
 	Keys func() []cipher.AEAD
-	// Seeds returns gossip addresses of possible members, such as those in the roster. The node
+	// Seeds returns gossip addresses of possible members, such as those in the roster. The peer
 	// tries them repeatedly while they are not in the view. Seeds must not block.
 	Seeds func() []string
-	// MayCall reports whether the node may look for a seed or a lost member at an address. Another
+	// MayCall reports whether the peer may look for a seed or a lost member at an address. Another
 	// group may have the address by now. MayCall must not block.
 	MayCall func(addr string) bool
-	// BeforeCalls runs before the node looks for seeds and lost members. It may take a moment to
+	// BeforeCalls runs before the peer looks for seeds and lost members. It may take a moment to
 	// bring MayCall up to date.
 	BeforeCalls func(context.Context)
 	// OnNameTaken is called when an older live member with the same name appears after Join. This
@@ -57,13 +57,13 @@ type Config struct {
 	OnEvent func(app.MemberEvent)
 	// OnBroadcast receives each broadcast once.
 	OnBroadcast func(application string, from app.Member, payload []byte)
-	// OnData receives each change of the replicated data, including this node's own. Stamp.Node is
-	// the node that wrote the entry.
+	// OnData receives each change of the replicated data, including this peer's own. Stamp.Node is
+	// the peer that wrote the entry.
 	OnData func(application string, entry app.Entry)
 }
 
-// DefaultConfig returns the configuration of a node on loopback, with the lan profile and callbacks
-// that do nothing. The caller sets Name. rpcAddr is where the node serves gRPC.
+// DefaultConfig returns the configuration of a peer on loopback, with the lan profile and callbacks
+// that do nothing. The caller sets Name. rpcAddr is where the peer serves gRPC.
 func DefaultConfig(rpcAddr string) Config {
 	t, _ := Profile("lan")
 	return Config{

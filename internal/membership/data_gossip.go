@@ -11,18 +11,18 @@ import (
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
-// relayMost is how many new entries of a full sync the node gossips. After a split, only a few
+// relayMost is how many new entries of a full sync the peer gossips. After a split, only a few
 // members sync with the other side, and the others learn the entries from gossip. Further entries
 // spread by full syncs.
 const relayMost = 128
 
 // Set writes a key of an application, at all members. app.Data has the limits.
-func (n *Node) Set(application, key string, value []byte) error {
+func (n *Peer) Set(application, key string, value []byte) error {
 	return n.store.set(dataKey{application, key}, value)
 }
 
 // Delete removes a key of an application, at all members.
-func (n *Node) Delete(application, key string) error {
+func (n *Peer) Delete(application, key string) error {
 	if _, err := n.active(); err != nil { // the key may not exist, and then nothing is gossiped
 		return fmt.Errorf("delete %s: %w", key, err)
 	}
@@ -30,31 +30,31 @@ func (n *Node) Delete(application, key string) error {
 }
 
 // Get returns a copy of the value of a key.
-func (n *Node) Get(application, key string) ([]byte, bool) {
+func (n *Peer) Get(application, key string) ([]byte, bool) {
 	return n.store.get(dataKey{application, key})
 }
 
 // Entries returns copies of an application's entries, sorted by key, without deletions.
-func (n *Node) Entries(application string) (all []app.Entry) {
+func (n *Peer) Entries(application string) (all []app.Entry) {
 	n.store.replay(application, func(entries []app.Entry) { all = entries })
 	return all
 }
 
 // Replay calls f with all entries of an application. After f, OnData receives all later changes.
 // Replay does not wait for f.
-func (n *Node) Replay(application string, f func([]app.Entry)) {
+func (n *Peer) Replay(application string, f func([]app.Entry)) {
 	n.store.replay(application, func(all []app.Entry) { n.queue.put(func() { f(all) }) })
 }
 
 // tellChange queues a change for OnData. The store holds its lock, which keeps the order.
-func (n *Node) tellChange(k dataKey, e app.Entry) {
+func (n *Peer) tellChange(k dataKey, e app.Entry) {
 	e.Value = slices.Clone(e.Value)
 	n.queue.put(func() { n.cfg.OnData(k.app, e) })
 }
 
 // sendEntry gossips an entry. It replaces an older version that still waits. The store calls it
 // with its lock held.
-func (n *Node) sendEntry(k dataKey, e app.Entry) error {
+func (n *Peer) sendEntry(k dataKey, e app.Entry) error {
 	if _, err := n.active(); err != nil {
 		return err
 	}
@@ -69,14 +69,14 @@ func (n *Node) sendEntry(k dataKey, e app.Entry) error {
 }
 
 // state returns our part of a full sync, with at most that many goodbyes.
-func (n *Node) state(goodbyes int) []byte {
+func (n *Peer) state(goodbyes int) []byte {
 	// Marshal cannot fail, because all texts are valid UTF-8.
 	b, _ := proto.Marshal(&membershipv1.Sync{Entries: n.store.all(), Goodbyes: n.goodbyes.latest(goodbyes)})
 	return b
 }
 
 // receivedState handles the entries in a full sync. The guard has handled its goodbyes.
-func (n *Node) receivedState(b []byte) {
+func (n *Peer) receivedState(b []byte) {
 	var all membershipv1.Sync
 	if err := proto.Unmarshal(b, &all); err != nil {
 		n.refuse("a member's data that cannot be read", err)
@@ -94,7 +94,7 @@ func (n *Node) receivedState(b []byte) {
 }
 
 // merge stores an entry of another member, and reports whether it is new. See store.merge.
-func (n *Node) merge(p *membershipv1.Entry, relay bool) bool {
+func (n *Peer) merge(p *membershipv1.Entry, relay bool) bool {
 	k, e, err := decodeEntry(p)
 	isNew := false
 	if err == nil {
@@ -106,7 +106,7 @@ func (n *Node) merge(p *membershipv1.Entry, relay bool) bool {
 	return isNew
 }
 
-func (n *Node) refuse(what string, err error) { n.refused.add("").Err(err).Msg("refused " + what) }
+func (n *Peer) refuse(what string, err error) { n.refused.add("").Err(err).Msg("refused " + what) }
 
 // all returns all entries and deletions, for a full sync.
 func (s *store) all() (entries []*membershipv1.Entry) {

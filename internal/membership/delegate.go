@@ -15,7 +15,7 @@ import (
 // delegate implements memberlist's Delegate, EventDelegate, AliveDelegate and PingDelegate.
 // memberlist often holds its locks when it calls these methods. So they never call memberlist and
 // never block. They copy what they need, and put jobs into the queue.
-type delegate struct{ *Node }
+type delegate struct{ *Peer }
 
 func (d delegate) NotifyJoin(n *memberlist.Node) {
 	d.listed.Add(1)
@@ -39,7 +39,7 @@ func (d delegate) announced(n *memberlist.Node) app.Member {
 	return m
 }
 
-// NotifyLeave is called when a node has left or is lost.
+// NotifyLeave is called when a peer has left or is lost.
 func (d delegate) NotifyLeave(n *memberlist.Node) {
 	d.listed.Add(-1)
 	name := n.Name

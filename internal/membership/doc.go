@@ -36,7 +36,7 @@
 //
 // # Goodbyes
 //
-// A node remembers the latest goodbyes, and refuses all later news of their members (goodbyes.go).
+// A peer remembers the latest goodbyes, and refuses all later news of their members (goodbyes.go).
 // Full syncs carry goodbyes to newcomers, and to members that still list a member that has left.
 //
 // # Data

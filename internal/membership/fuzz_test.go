@@ -46,7 +46,7 @@ func FuzzGuard(f *testing.F) {
 	})
 }
 
-// FuzzGossip passes arbitrary bytes to a node, as a broadcast and as the state of a full sync.
+// FuzzGossip passes arbitrary bytes to a peer, as a broadcast and as the state of a full sync.
 func FuzzGossip(f *testing.F) {
 	entry := &membershipv1.Entry{App: "chat", Key: "x", Value: []byte("v"), Wall: 1, Node: "a"}
 	for _, m := range []proto.Message{

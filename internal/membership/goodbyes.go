@@ -17,12 +17,12 @@ import (
 )
 
 // A goodbye is final, but news that its member is alive can arrive at any time later: from gossip,
-// or from a member that was frozen or cut off. So a node remembers goodbyes apart from its view,
+// or from a member that was frozen or cut off. So a peer remembers goodbyes apart from its view,
 // also those of members that it never knew, and refuses these members. It also tells memberlist,
 // which would otherwise probe them, gossip to them, and pass them on to newcomers.
 
 const (
-	// goodbyesMost is how many goodbyes a node remembers. They take about 4 MB.
+	// goodbyesMost is how many goodbyes a peer remembers. They take about 4 MB.
 	goodbyesMost = 16 << 10
 	// goodbyesAtJoin is how many goodbyes a full sync carries for a join, a heal or a repair.
 	goodbyesAtJoin = 1024
@@ -32,7 +32,7 @@ const (
 	maxSecret = 384
 )
 
-// errLeft is why a node refuses the announcement of a member that has said goodbye.
+// errLeft is why a peer refuses the announcement of a member that has said goodbye.
 var errLeft = errors.New("the member has left")
 
 // goodbyes holds the latest goodbyes, by the ID of their member. It is safe for concurrent use.
@@ -77,7 +77,7 @@ func (g goodbyes) latest(most int) (out []*membershipv1.Leave) {
 }
 
 // receivedGoodbye handles a goodbye from gossip, and reports whether it is valid.
-func (n *Node) receivedGoodbye(l *membershipv1.Leave) bool {
+func (n *Peer) receivedGoodbye(l *membershipv1.Leave) bool {
 	isNew, err := n.goodbyes.add(l)
 	if err != nil {
 		n.refuse("a goodbye", err)
@@ -90,7 +90,7 @@ func (n *Node) receivedGoodbye(l *membershipv1.Leave) bool {
 
 // receivedGoodbyes handles the goodbyes in a full sync, before memberlist sees its members. It
 // gossips those that change the view, because others on this side of a split lack them too.
-func (n *Node) receivedGoodbyes(state []byte) {
+func (n *Peer) receivedGoodbyes(state []byte) {
 	var all membershipv1.Sync
 	if proto.Unmarshal(state, &all) != nil {
 		return // receivedState reports it
@@ -115,7 +115,7 @@ func (n *Node) receivedGoodbyes(state []byte) {
 
 // markLeft applies a remembered goodbye to the view and to memberlist, and reports whether the list
 // of members changed. Only the goroutine that owns the view calls it.
-func (n *Node) markLeft(id string) bool {
+func (n *Peer) markLeft(id string) bool {
 	m, ok := n.view.byID(id)
 	if !ok || m.Self {
 		return false
@@ -128,7 +128,7 @@ func (n *Node) markLeft(id string) bool {
 
 // unlist makes memberlist drop a member that has left. memberlist has no method for that, so it
 // gets the message that the member's own memberlist sends.
-func (n *Node) unlist(node string) {
+func (n *Peer) unlist(node string) {
 	e := n.view.entry(node)
 	if !e.listed {
 		return
@@ -148,8 +148,8 @@ func (n *Node) unlist(node string) {
 }
 
 // overtaken handles the announcement of a member that has left. If its goodbye or broadcasts wait
-// for this announcement, the node reports the member's short life, and delivers them.
-func (n *Node) overtaken(m app.Member) {
+// for this announcement, the peer reports the member's short life, and delivers them.
+func (n *Peer) overtaken(m app.Member) {
 	if !slices.ContainsFunc(n.parked, func(p parked) bool { return p.id == m.ID }) {
 		return
 	}

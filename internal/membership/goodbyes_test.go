@@ -11,7 +11,7 @@ import (
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
-// quit says goodbye and closes the node.
+// quit says goodbye and closes the peer.
 func (p *peer) quit() {
 	_ = p.Leave(p.lab.t.Context()) // members that leave together may miss each other's goodbye
 	_ = p.Close()
@@ -139,7 +139,7 @@ func TestBroadcastOfAShortLife(t *testing.T) {
 			{What: &membershipv1.Gossip_Leave{Leave: &membershipv1.Leave{Id: job.id, Secret: job.secret}}},
 		} {
 			b, _ := job.encode(g)
-			delegate{alice.Node}.NotifyMsg(b)
+			delegate{alice.Peer}.NotifyMsg(b)
 		}
 		alice.barrier(t.Context())
 		job.join(alice)

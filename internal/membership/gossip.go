@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// heardMost is how many of the latest broadcasts a node remembers, to deliver each only once.
+	// heardMost is how many of the latest broadcasts a peer remembers, to deliver each only once.
 	// Copies of a broadcast stop arriving within seconds.
 	heardMost = 1 << 16
 	// parkedMost is how many broadcasts may wait until their member is known.
@@ -20,7 +20,7 @@ const (
 
 // Broadcast gossips payload to the application on all other members. Each member receives a
 // broadcast at most once. Broadcasts may arrive in any order. The limit is app.MaxBroadcast bytes.
-func (n *Node) Broadcast(application string, payload []byte) error {
+func (n *Peer) Broadcast(application string, payload []byte) error {
 	if len(payload) > app.MaxBroadcast {
 		return fmt.Errorf("broadcast of %d bytes; the limit is %d: %w", len(payload), app.MaxBroadcast, ErrTooLarge)
 	}
@@ -31,8 +31,8 @@ func (n *Node) Broadcast(application string, payload []byte) error {
 	return n.send(&membershipv1.Gossip{What: &membershipv1.Gossip_Data{Data: data}})
 }
 
-// send numbers and queues a broadcast of this node.
-func (n *Node) send(g *membershipv1.Gossip) error {
+// send numbers and queues a broadcast of this peer.
+func (n *Peer) send(g *membershipv1.Gossip) error {
 	b, err := n.encode(g)
 	switch most := n.transport.seal.room(); {
 	case err != nil:
@@ -45,14 +45,14 @@ func (n *Node) send(g *membershipv1.Gossip) error {
 	return nil
 }
 
-func (n *Node) encode(g *membershipv1.Gossip) ([]byte, error) {
+func (n *Peer) encode(g *membershipv1.Gossip) ([]byte, error) {
 	g.Origin, g.Seq = n.id, n.seq.Add(1)
 	return proto.Marshal(g)
 }
 
 // received handles a broadcast that arrived. It delivers a new broadcast, and passes it on, because
 // memberlist does not.
-func (n *Node) received(b []byte) {
+func (n *Peer) received(b []byte) {
 	var g membershipv1.Gossip
 	if proto.Unmarshal(b, &g) != nil || g.GetOrigin() == n.id || len(b) > n.transport.seal.room() {
 		return
@@ -80,14 +80,14 @@ func (n *Node) received(b []byte) {
 	})
 }
 
-// parked is a broadcast that waits until this node knows the member with the ID.
+// parked is a broadcast that waits until this peer knows the member with the ID.
 type parked struct {
 	id      string
 	deliver func(app.Member)
 }
 
 // whenKnown delivers a broadcast now, or as soon as the member is known.
-func (n *Node) whenKnown(id string, deliver func(app.Member)) {
+func (n *Peer) whenKnown(id string, deliver func(app.Member)) {
 	if m, ok := n.view.byID(id); ok {
 		deliver(m)
 		return
@@ -99,7 +99,7 @@ func (n *Node) whenKnown(id string, deliver func(app.Member)) {
 	n.parked = append(n.parked, parked{id, deliver})
 }
 
-func (n *Node) deliverParked(m app.Member) {
+func (n *Peer) deliverParked(m app.Member) {
 	n.parked = slices.DeleteFunc(n.parked, func(p parked) bool {
 		if p.id == m.ID {
 			p.deliver(m)

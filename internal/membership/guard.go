@@ -19,7 +19,7 @@ import (
 // are reported as soon as they arrive, because memberlist's queue (v0.7.0) can lose a message
 // before it is sent.
 type guard struct {
-	*Node
+	*Peer
 	told   *lru.Cache // the fingerprints of rumours that the view knows; memberlist repeats them
 	intake intake
 }
@@ -28,9 +28,9 @@ type guard struct {
 // members start at the same time, they spread a few thousand rumours.
 const toldMost = 4096
 
-func newGuard(n *Node) *guard {
+func newGuard(n *Peer) *guard {
 	told, _ := lru.New(toldMost) // fails only for sizes below 1
-	return &guard{Node: n, told: told, intake: intake{sizes: make(map[*stream]int)}}
+	return &guard{Peer: n, told: told, intake: intake{sizes: make(map[*stream]int)}}
 }
 
 // sent reads an outgoing packet.
@@ -49,7 +49,7 @@ func (g *guard) sent(packet []byte) {
 }
 
 // admits reports whether to pass a received message to memberlist. It turns a reported death into a
-// suspicion, which the member can refute. The death passes only if this node has suspected the
+// suspicion, which the member can refute. The death passes only if this peer has suspected the
 // member for a while.
 func (g *guard) admits(m []byte) bool {
 	if len(m) == 0 {
@@ -86,14 +86,14 @@ func (g *guard) admits(m []byte) bool {
 	return true
 }
 
-// silent reports whether a node has been suspect for so long that a live node would have answered.
+// silent reports whether a peer has been suspect for so long that a live node would have answered.
 // This takes half the shortest time after which memberlist itself declares a suspect dead.
 func (g *guard) silent(node string) bool {
 	e, t := g.view.entry(node), g.Tuning()
 	return e.State == app.Suspect && time.Since(e.since) >= time.Duration(t.SuspicionMult)*t.ProbeInterval/2
 }
 
-// answerTime is how far the clocks of other members may be behind. This node answers a rumour about
+// answerTime is how far the clocks of other members may be behind. This peer answers a rumour about
 // itself with a higher incarnation, which must be below their limit, too. So it accepts only rumours
 // that are answerTime below the limit for announcements.
 const answerTime = 30 * time.Second

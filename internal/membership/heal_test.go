@@ -82,7 +82,7 @@ func TestLargeSplitsHeal(t *testing.T) {
 				}
 				l.net.Partition(side)
 				<-time.After(2 * time.Minute)
-				// Node 29 is never alone. A node that is alone may still list others as alive,
+				// Node 29 is never alone. A peer that is alone may still list others as alive,
 				// because it probes slowly when its health score is bad.
 				if got := p[29].alive(); got != 30-cut {
 					t.Errorf("node 29 sees %d live members, want %d", got, 30-cut)
@@ -133,7 +133,7 @@ func TestGoodbyeDuringSplit(t *testing.T) {
 	}
 }
 
-// TestGoodbyeIsRelayed checks that a node gossips a new goodbye from a full sync. Without that,
+// TestGoodbyeIsRelayed checks that a peer gossips a new goodbye from a full sync. Without that,
 // others would learn it only from their own full syncs, up to half a minute later.
 func TestGoodbyeIsRelayed(t *testing.T) {
 	t.Parallel()

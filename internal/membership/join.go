@@ -18,22 +18,22 @@ import (
 const (
 	// askedMost is how many names are checked at the same time.
 	askedMost = 64
-	// eldersMost limits how many elders of a member this node asks. An elder is a live member with
+	// eldersMost limits how many elders of a member this peer asks. An elder is a live member with
 	// the same name and a better right to it. A member has more elders only if a peer restarts many
 	// times before the group notices its first crash, or if a liar invents them.
 	eldersMost = 8
-	// patience is how long this node waits for an answer from another member with its name. It
+	// patience is how long this peer waits for an answer from another member with its name. It
 	// covers a lost packet and a busy machine.
 	patience = time.Second
 )
 
 // Join joins the members at the gossip addresses, and returns how many answered. It fails if none
-// did. It returns ErrNameTaken if a live member has this node's name. In that case, close the node.
+// did. It returns ErrNameTaken if a live member has this peer's name. In that case, close the peer.
 // The other members have not reported that it joined. After Join, the view contains what the seeds
 // knew.
 //
-// From the first Join on, the node keeps looking for seeds and lost members.
-func (n *Node) Join(ctx context.Context, addrs []string) (int, error) {
+// From the first Join on, the peer keeps looking for seeds and lost members.
+func (n *Peer) Join(ctx context.Context, addrs []string) (int, error) {
 	if _, err := n.active(); err != nil {
 		return 0, fmt.Errorf("join: %w", err)
 	}
@@ -56,7 +56,7 @@ func (n *Node) Join(ctx context.Context, addrs []string) (int, error) {
 
 // contact does a full sync with each address, and returns the addresses that answered. It returns
 // when all are done or ctx ends.
-func (n *Node) contact(ctx context.Context, addrs []string) (reached []string, errs []error) {
+func (n *Peer) contact(ctx context.Context, addrs []string) (reached []string, errs []error) {
 	type result struct {
 		addr string
 		err  error
@@ -82,9 +82,9 @@ func (n *Node) contact(ctx context.Context, addrs []string) (reached []string, e
 	return reached, errs
 }
 
-// contactOne does a full sync. It fails if this node then still knows no other member, because
+// contactOne does a full sync. It fails if this peer then still knows no other member, because
 // memberlist's Join also reports success when it added nobody.
-func (n *Node) contactOne(ctx context.Context, addr string) error {
+func (n *Peer) contactOne(ctx context.Context, addr string) error {
 	if err := n.pushPull(addr); err != nil {
 		return err
 	}
@@ -99,8 +99,8 @@ var errNoMember = errors.New("a peer answered, but it is not a member")
 
 // Obstacle tries to join the member at an address, and returns what prevents it, such as another
 // token or a firewall. It returns nil if it joined, or if no member is there: the port is closed, or
-// the address is another one of this node.
-func (n *Node) Obstacle(ctx context.Context, addr string) error {
+// the address is another one of this peer.
+func (n *Peer) Obstacle(ctx context.Context, addr string) error {
 	conn, err := n.transport.dial(ctx, addr)
 	if network.Refused(err) {
 		return nil
@@ -115,8 +115,8 @@ func (n *Node) Obstacle(ctx context.Context, addr string) error {
 	return nil
 }
 
-// pushPull does a full sync with the node at the address, within the dial and stream timeouts.
-func (n *Node) pushPull(addr string) error {
+// pushPull does a full sync with the peer at the address, within the dial and stream timeouts.
+func (n *Peer) pushPull(addr string) error {
 	ml, err := n.active()
 	if err != nil {
 		return err
@@ -140,7 +140,7 @@ func reason(err error, addr string) string {
 	if slices.ContainsFunc(closed, func(end string) bool { return strings.HasSuffix(text, end) }) {
 		return "it closed the connection; does it run an earlier version of peerlab? This is " + thisVersion()
 	}
-	// A peer that refuses this node says why. Another program at the address may send any text, so
+	// A peer that refuses this peer says why. Another program at the address may send any text, so
 	// only printable characters are kept.
 	text = strings.TrimPrefix(text, "remote error: ")
 	return strings.Map(func(r rune) rune {
@@ -153,7 +153,7 @@ func reason(err error, addr string) string {
 
 // claimName returns ErrNameTaken if m must not have its name, because another live member has a
 // better right to it. An older incarnation that does not answer counts as lost.
-func (n *Node) claimName(ctx context.Context, m app.Member, joining bool) error {
+func (n *Peer) claimName(ctx context.Context, m app.Member, joining bool) error {
 	asked := make(map[string]bool)
 	for {
 		n.barrier(ctx)
@@ -177,9 +177,9 @@ func (n *Node) claimName(ctx context.Context, m app.Member, joining bool) error 
 
 // checkName handles a new member whose name is in use. If the older member does not answer, it has
 // crashed and restarted as the new member. memberlist alone would count the older member as alive
-// for a while. If the older member answers, the younger member has to leave. The node asks the
+// for a while. If the older member answers, the younger member has to leave. The peer asks the
 // older member itself, because others could lie.
-func (n *Node) checkName(m app.Member) {
+func (n *Peer) checkName(m app.Member) {
 	mine := m.Name == n.cfg.Name
 	if mine {
 		m = n.Self()
@@ -205,9 +205,9 @@ func (n *Node) checkName(m app.Member) {
 	})
 }
 
-// answers reports whether a member is alive. If the member's port is open, the node pings the
+// answers reports whether a member is alive. If the member's port is open, the peer pings the
 // member by name, because another member may listen there.
-func (n *Node) answers(ctx context.Context, m app.Member) bool {
+func (n *Peer) answers(ctx context.Context, m app.Member) bool {
 	ml, err := n.active()
 	if err != nil || m.Addr == n.addr {
 		return false

@@ -24,9 +24,9 @@ type lab struct {
 	next    int
 }
 
-// peer is a node that records its events and broadcasts.
+// peer is a peer that records its events and broadcasts.
 type peer struct {
-	*Node
+	*Peer
 	lab *lab
 	ip  string
 
@@ -74,7 +74,7 @@ func (s *splitNetwork) Partition(groups ...[]string) {
 
 func (s *splitNetwork) Heal() { s.Partition() }
 
-// prepare returns a node that listens at its own IP address but is not started.
+// prepare returns a peer that listens at its own IP address but is not started.
 func (l *lab) prepare(name string, change ...func(*Config)) *peer {
 	l.t.Helper()
 	next := l.next + 1
@@ -107,7 +107,7 @@ func (l *lab) prepareAt(ip, name string, change ...func(*Config)) *peer {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	p.Node = n
+	p.Peer = n
 	l.t.Cleanup(func() { _ = n.Close() })
 	return p
 }

@@ -18,7 +18,7 @@ import (
 const (
 	// leaveLeast is the shortest timeout for memberlist's own goodbye.
 	leaveLeast = 500 * time.Millisecond
-	// spreadRounds is how many rounds of gossip Leave waits after this node has sent its goodbye:
+	// spreadRounds is how many rounds of gossip Leave waits after this peer has sent its goodbye:
 	// 1 s with the profile lan. Each round reaches up to four times as many members, so five rounds
 	// are enough for a thousand.
 	spreadRounds = 5
@@ -28,7 +28,7 @@ const (
 
 // SetMeta announces the applications. It does not wait for other members. Before Start, it prepares
 // the first announcement. It returns ErrTooLarge if the announcement is too long.
-func (n *Node) SetMeta(_ context.Context, apps []string) error {
+func (n *Peer) SetMeta(_ context.Context, apps []string) error {
 	n.step.Lock()
 	defer n.step.Unlock()
 	m := n.Self()
@@ -44,9 +44,9 @@ func (n *Node) SetMeta(_ context.Context, apps []string) error {
 	return nil
 }
 
-// Announce gossips the name, addresses and applications of this node again. With a positive wait,
+// Announce gossips the name, addresses and applications of this peer again. With a positive wait,
 // it waits until they are sent, and fails if that takes longer.
-func (n *Node) Announce(wait time.Duration) error {
+func (n *Peer) Announce(wait time.Duration) error {
 	ml, err := n.active()
 	if err != nil {
 		return fmt.Errorf("announce: %w", err)
@@ -59,7 +59,7 @@ func (n *Node) Announce(wait time.Duration) error {
 
 // ShutdownTransport closes only the sockets. memberlist runs on without a network, so this node and
 // the others will count each other as lost. Leave and Close still work.
-func (n *Node) ShutdownTransport() error {
+func (n *Peer) ShutdownTransport() error {
 	n.step.Lock()
 	defer n.step.Unlock()
 	if _, err := n.active(); err != nil {
@@ -69,11 +69,11 @@ func (n *Node) ShutdownTransport() error {
 }
 
 // TransportDown reports whether the sockets are closed.
-func (n *Node) TransportDown() bool { return n.transport.ctx.Err() != nil }
+func (n *Peer) TransportDown() bool { return n.transport.ctx.Err() != nil }
 
 // Leave says goodbye and waits until it has spread, or ctx ends. ErrNotSpread means that some
 // members may have missed the goodbye. After Leave, only Close may be called.
-func (n *Node) Leave(ctx context.Context) error {
+func (n *Peer) Leave(ctx context.Context) error {
 	n.step.Lock()
 	defer n.step.Unlock()
 	ml, err := n.active()
@@ -106,7 +106,7 @@ func (n *Node) Leave(ctx context.Context) error {
 
 // sayGoodbye gossips the goodbye, and also sends it to some members directly. Gossip alone may miss
 // the live members of a small group after a split, because it also goes to recently lost members.
-func (n *Node) sayGoodbye(ml *memberlist.Memberlist) {
+func (n *Peer) sayGoodbye(ml *memberlist.Memberlist) {
 	g := &membershipv1.Gossip{What: &membershipv1.Gossip_Leave{Leave: &membershipv1.Leave{Id: n.id, Secret: n.secret}}}
 	_ = n.send(g)
 	b, _ := proto.Marshal(g)
@@ -118,7 +118,7 @@ func (n *Node) sayGoodbye(ml *memberlist.Memberlist) {
 }
 
 // leaveTimeout returns twice the time that memberlist needs to send its goodbye.
-func (n *Node) leaveTimeout(ctx context.Context) time.Duration {
+func (n *Peer) leaveTimeout(ctx context.Context) time.Duration {
 	t := n.Tuning()
 	rounds := transmits(t.RetransmitMult, n.outbox.members())
 	timeout := max(leaveLeast, 2*time.Duration(rounds)*t.GossipInterval)
@@ -128,8 +128,8 @@ func (n *Node) leaveTimeout(ctx context.Context) time.Duration {
 	return timeout
 }
 
-// Close stops the node at once. Without Leave, the others count it as lost. It may be called again.
-func (n *Node) Close() error {
+// Close stops the peer at once. Without Leave, the others count it as lost. It may be called again.
+func (n *Peer) Close() error {
 	n.mu.Lock()
 	n.stop() // spawn starts nothing more
 	n.mu.Unlock()

@@ -96,7 +96,7 @@ type announcement struct {
 // announce returns the announcement of the peer with another incarnation.
 func (p *peer) announce(incarnation uint32) announcement {
 	at := netip.MustParseAddrPort(p.Addr())
-	return announcement{incarnation, nodeName(p.cfg.Name, p.id), at.Addr().AsSlice(), at.Port(), delegate{p.Node}.NodeMeta(0), versions[:]}
+	return announcement{incarnation, nodeName(p.cfg.Name, p.id), at.Addr().AsSlice(), at.Port(), delegate{p.Peer}.NodeMeta(0), versions[:]}
 }
 
 // ghost returns the announcement of a member that does not exist.

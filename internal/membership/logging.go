@@ -87,7 +87,7 @@ func (w *logWriter) Write(line []byte) (int, error) {
 		level = zerolog.DebugLevel
 	case level < zerolog.WarnLevel:
 	case strings.HasPrefix(text, "Refuting a suspect message"):
-		level = zerolog.InfoLevel // normal: this node answers a suspicion
+		level = zerolog.InfoLevel // normal: this peer answers a suspicion
 	case strings.HasSuffix(text, errLeft.Error()):
 		level = zerolog.DebugLevel // normal: old news about a member
 	case strings.Contains(text, "UDP probes failed") && w.udpFailed < udpFailures:

@@ -57,7 +57,7 @@ func TestCrash(t *testing.T) {
 				t.Logf("all nodes list dave as lost after %s", time.Since(start))
 				suspected := 0
 				for _, other := range p[:3] {
-					// A node may learn that dave is dead before it learns of the suspicion.
+					// A peer may learn that dave is dead before it learns of the suspicion.
 					switch got := other.events("dave"); got {
 					case "joined suspected lost":
 						suspected++

@@ -61,13 +61,13 @@ func messages(b []byte) iter.Seq[[]byte] {
 	}
 }
 
-// rumour is a change of a member's state. A node gossips only changes that it believes. The exported
+// rumour is a change of a member's state. A peer gossips only changes that it believes. The exported
 // fields have the names of memberlist's messages.
 type rumour struct {
 	kind        byte // msgSuspect, msgAlive or msgDead
 	Node        string
 	Incarnation uint32
-	From        string // the node that suspects it or declares it dead
+	From        string // the peer that suspects it or declares it dead
 }
 
 var errUnreadable = errors.New("it cannot be read")

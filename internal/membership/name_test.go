@@ -113,7 +113,7 @@ func TestNameTaken(t *testing.T) {
 	})
 }
 
-// TestNameTakenAtTheSameMoment starts two nodes with the same name at the same moment. The older
+// TestNameTakenAtTheSameMoment starts two peers with the same name at the same moment. The older
 // one must keep the name, whether they meet in Join or later.
 func TestNameTakenAtTheSameMoment(t *testing.T) {
 	t.Parallel()
@@ -157,7 +157,7 @@ func TestNameTakenAtTheSameMoment(t *testing.T) {
 	})
 }
 
-// TestNamesakesMeetAfterASplit starts two nodes with the same name on two sides of a split. When it
+// TestNamesakesMeetAfterASplit starts two peers with the same name on two sides of a split. When it
 // heals, the younger one must learn that the name is taken.
 func TestNamesakesMeetAfterASplit(t *testing.T) {
 	t.Parallel()

@@ -7,11 +7,11 @@ import (
 )
 
 const (
-	// broadcastsWaiting is how many broadcasts may wait to be sent, from this node and from others.
+	// broadcastsWaiting is how many broadcasts may wait to be sent, from this peer and from others.
 	broadcastsWaiting = 1024
-	// relaysWaiting is how many broadcasts may wait before the node drops broadcasts from others. The
-	// remaining room is for the node's own broadcasts, so that a member that floods the group cannot
-	// silence this node.
+	// relaysWaiting is how many broadcasts may wait before the peer drops broadcasts from others. The
+	// remaining room is for the peer's own broadcasts, so that a member that floods the group cannot
+	// silence this peer.
 	relaysWaiting = broadcastsWaiting * 7 / 8
 	// broadcastMult is the smallest RetransmitMult for broadcasts. Among 50 members, one broadcast
 	// in 60 misses a member with memberlist's factor of 4, and one in 200,000 with a factor of 8.
@@ -22,7 +22,7 @@ const (
 // outbox is a queue of broadcasts, each of which is sent several times. It replaces memberlist's
 // TransmitLimitedQueue, which (v0.7.0) can lose one of two messages of the same length.
 type outbox struct {
-	members func() int // the number of members, this node included; must not block
+	members func() int // the number of members, this peer included; must not block
 	mult    int
 
 	mu    sync.Mutex

@@ -2,7 +2,7 @@ package membership
 
 import "sync"
 
-// jobsMost is the number of waiting jobs at which the node drops broadcasts from other members, and
+// jobsMost is the number of waiting jobs at which the peer drops broadcasts from other members, and
 // writes fail with ErrBusy.
 const jobsMost = 4096
 

@@ -1,6 +1,6 @@
 package membership
 
-// LiveFields returns the fields of a Tuning that can change while a node runs.
+// LiveFields returns the fields of a Tuning that can change while a peer runs.
 func LiveFields() (names []string) {
 	for _, f := range (&Tuning{}).Fields() {
 		if f.live {
@@ -11,12 +11,12 @@ func LiveFields() (names []string) {
 }
 
 // Tuning returns the current timings.
-func (n *Node) Tuning() Tuning { return *n.tuning.Load() }
+func (n *Peer) Tuning() Tuning { return *n.tuning.Load() }
 
 // Retune changes the timings. Before Start, it changes all of them. Later it changes only
-// LiveFields, and returns the names of the other fields that differ in t. These need a new Node.
+// LiveFields, and returns the names of the other fields that differ in t. These need a new Peer.
 // After an error, nothing has changed.
-func (n *Node) Retune(t Tuning) (needsRestart []string, err error) {
+func (n *Peer) Retune(t Tuning) (needsRestart []string, err error) {
 	if err := t.Validate(); err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func (n *Node) Retune(t Tuning) (needsRestart []string, err error) {
 // retune copies four fields to memberlist's configuration. A running memberlist reads these fields
 // only while it holds its node lock (v0.7.0, state.go: resetNodes, gossip and suspectNode). It also
 // holds that lock when it calls NotifyAlive, which calls retune.
-func (n *Node) retune() {
+func (n *Peer) retune() {
 	if n.Memberlist() == nil { // it is still starting, and reads GossipNodes without the lock
 		return
 	}

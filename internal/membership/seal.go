@@ -45,10 +45,10 @@ const (
 // after a restart.
 var errEarlierPeer = errors.New("packet for another peer")
 
-// seal seals and opens the gossip of one node.
+// seal seals and opens the gossip of one peer.
 type seal struct {
 	header []byte // without the byte for plain or sealed
-	id     string // the end of the node's ID
+	id     string // the end of the peer's ID
 	keys   func() []cipher.AEAD
 }
 
@@ -106,7 +106,7 @@ func checkTime(b []byte) error {
 	return nil
 }
 
-// packet returns a packet with the message for the node with that name.
+// packet returns a packet with the message for the peer with that name.
 func (s *seal) packet(message []byte, to string) []byte {
 	b := make([]byte, 0, len(s.header)+1+packetOverhead+len(message))
 	b = append(b, s.header...)

@@ -37,7 +37,7 @@ func keys(tokens string) func() []cipher.AEAD {
 	return func() []cipher.AEAD { return all }
 }
 
-// sealOf returns the seal of a node. id is one character, which is repeated.
+// sealOf returns the seal of a peer. id is one character, which is repeated.
 func sealOf(group, id, tokens string) *seal {
 	cfg := Config{Group: group}
 	if tokens != "" {
@@ -116,9 +116,9 @@ func talk(t *testing.T, message []byte) (sent [][]byte, heard []byte) {
 	return r.sent, <-out
 }
 
-// testGuard returns the guard of a node without a network.
+// testGuard returns the guard of a peer without a network.
 func testGuard() *guard {
-	n := &Node{goodbyes: newGoodbyes(), view: newView(memberNamed("me0"), lanTuning), queue: newQueue()}
+	n := &Peer{goodbyes: newGoodbyes(), view: newView(memberNamed("me0"), lanTuning), queue: newQueue()}
 	t := lanTuning()
 	n.tuning.Store(&t)
 	return newGuard(n)

@@ -23,7 +23,7 @@ func TestOnRealSockets(t *testing.T) {
 	l := &lab{t: t}
 	var mu sync.Mutex
 	heard := 0
-	start := func(name, join string) *Node {
+	start := func(name, join string) *Peer {
 		t.Helper()
 		cfg := DefaultConfig("127.0.0.1:7000")
 		cfg.Name, cfg.Group, cfg.Keys = name, "sockets", keys("a")
@@ -48,7 +48,7 @@ func TestOnRealSockets(t *testing.T) {
 		}
 		return n
 	}
-	has := func(n *Node, state app.State, name, apps string) func() error {
+	has := func(n *Peer, state app.State, name, apps string) func() error {
 		return func() error {
 			for _, m := range n.Members() {
 				if m.Name == name && m.State == state && fmt.Sprint(m.Apps) == apps {
@@ -65,7 +65,7 @@ func TestOnRealSockets(t *testing.T) {
 	if err := c.SetMeta(ctx, []string{"chat"}); err != nil {
 		t.Fatal(err)
 	}
-	for _, n := range []*Node{a, b, c} {
+	for _, n := range []*Peer{a, b, c} {
 		l.eventually(20*time.Second, has(n, app.Alive, "carol", "[chat]"))
 		l.eventually(20*time.Second, has(n, app.Alive, "bob", "[]"))
 	}
@@ -104,7 +104,7 @@ func TestIPv4AndIPv6(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	var nodes []*Node
+	var nodes []*Peer
 	for _, addr := range []string{"127.0.0.1:0", "[::1]:0"} {
 		cfg := DefaultConfig("127.0.0.1:7000")
 		cfg.Name, cfg.BindAddr = addr, addr

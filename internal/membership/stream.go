@@ -22,7 +22,7 @@ const (
 	intakeMost = 128 << 20
 )
 
-// dial begins a stream that this node opened.
+// dial begins a stream that this peer opened.
 func (s *seal) dial(c net.Conn) (*stream, error) {
 	var key cipher.AEAD
 	var hello []byte
@@ -53,7 +53,7 @@ func (s *seal) dial(c net.Conn) (*stream, error) {
 	return s.stream(c, key, 'd', 'r', hello, answer), nil
 }
 
-// accept begins a stream that another node opened.
+// accept begins a stream that another peer opened.
 func (s *seal) accept(c net.Conn) (*stream, error) {
 	if err := s.readHeader(c); err != nil {
 		return nil, err
@@ -115,7 +115,7 @@ func (s *seal) stream(c net.Conn, key cipher.AEAD, out, in byte, hello, answer [
 type stream struct {
 	net.Conn
 	t       *transport
-	opened  bool          // by this node
+	opened  bool          // by this peer
 	forget  func() bool   // see transport.open
 	key     cipher.AEAD   // nil without encryption
 	out, in []byte        // additional data of the messages

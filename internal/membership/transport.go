@@ -156,7 +156,7 @@ func (t *transport) open(c net.Conn, limit time.Duration, begin func(net.Conn) (
 // errorPause is the wait after a socket error.
 const errorPause = 10 * time.Millisecond
 
-// FinalAdvertiseAddr implements memberlist.Transport. It keeps the address, which Node has chosen.
+// FinalAdvertiseAddr implements memberlist.Transport. It keeps the address, which Peer has chosen.
 func (t *transport) FinalAdvertiseAddr(ip string, port int) (net.IP, int, error) {
 	return netip.MustParseAddr(ip).AsSlice(), port, nil
 }

@@ -21,14 +21,14 @@ type Tuning struct {
 	GossipInterval   time.Duration // between two rounds of gossip
 	GossipNodes      int           // how many members each round reaches
 	GossipToTheDead  time.Duration // how long gossip still goes to a lost member
-	RetransmitMult   int           // how often a node passes on a message: this * log10(members)
+	RetransmitMult   int           // how often a peer passes on a message: this * log10(members)
 	PushPullInterval time.Duration // between two full syncs with a random member
 	StreamTimeout    time.Duration // of reading and writing in a full sync
 	DialTimeout      time.Duration // of connecting for a full sync
 	SyncInterval     time.Duration // least time between extra full syncs when members disagree
 	HealInterval     time.Duration // first pause between attempts to reach lost members and seeds
 	HealMax          time.Duration // longest such pause; it grows while nothing changes
-	KeepGone         time.Duration // how long the node lists gone members, and looks for lost ones
+	KeepGone         time.Duration // how long the peer lists gone members, and looks for lost ones
 }
 
 // Profiles returns the names of the profiles.
@@ -88,7 +88,7 @@ type Setting struct {
 	count   *int
 	least   int  // of count
 	most    int  // of count
-	live    bool // it can change while a node runs
+	live    bool // it can change while a peer runs
 }
 
 // longest bounds each duration. A longer one is a typing mistake, and the peer would seem to hang.
@@ -155,7 +155,7 @@ func (f Setting) set(value string) error {
 }
 
 // Validate lists all problems, one per line. If a rule compares two fields, both or neither of them
-// must be able to change while a node runs. Otherwise, FixTo could break the rule.
+// must be able to change while a peer runs. Otherwise, FixTo could break the rule.
 func (t Tuning) Validate() error {
 	var errs []error
 	for _, f := range t.Fields() {

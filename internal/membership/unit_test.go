@@ -164,7 +164,7 @@ func TestStrangersAreRefused(t *testing.T) {
 		{"another version of the protocol", "alice~" + id, func(n *memberlist.Node, _ *membershipv1.Meta) { n.PMax = 4 }, false},
 		{"another version of delegates", "alice~" + id, func(n *memberlist.Node, _ *membershipv1.Meta) { n.DMin = 9 }, false},
 	} {
-		d := delegate{testGuard().Node}
+		d := delegate{testGuard().Peer}
 		meta := proto.CloneOf(&good)
 		n := node(t, tt.name, meta)
 		if tt.change != nil {

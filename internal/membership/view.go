@@ -15,7 +15,7 @@ import (
 // against any newcomer, whatever the clocks say.
 const settled = 10 * time.Second
 
-// entry is what this node knows of one incarnation of a member.
+// entry is what this peer knows of one incarnation of a member.
 type entry struct {
 	app.Member               // Apps is replaced as a whole, never changed in place
 	hash           uint64    // of the announcement
@@ -31,7 +31,7 @@ func older(a, b *app.Member) int {
 	return cmp.Or(a.JoinedAt.Compare(b.JoinedAt), cmp.Compare(a.ID, b.ID))
 }
 
-// view is what this node believes about the group. One goroutine changes it; all may read it.
+// view is what this peer believes about the group. One goroutine changes it; all may read it.
 type view struct {
 	self   string // memberlist's name of this node
 	tuning func() Tuning
@@ -76,7 +76,7 @@ func (v *view) number(match func(app.Member) bool) (n int) {
 }
 
 // digest returns a hash of the live members' announcements, and the time when memberlist last
-// reported a change. The hash leaves out suspects, so a node that missed a refutation has a
+// reported a change. The hash leaves out suspects, so a peer that missed a refutation has a
 // different hash.
 func (v *view) digest() (sum uint64, changed time.Time) {
 	v.mu.Lock()
@@ -89,7 +89,7 @@ func (v *view) digest() (sum uint64, changed time.Time) {
 	return sum, v.changed
 }
 
-// entry returns a copy of the entry of a node, or an empty one.
+// entry returns a copy of the entry of a peer, or an empty one.
 func (v *view) entry(node string) entry {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -99,7 +99,7 @@ func (v *view) entry(node string) entry {
 	return entry{}
 }
 
-// clocks notes how far the clock of a node is ahead, and returns this for all live members.
+// clocks notes how far the clock of a peer is ahead, and returns this for all live members.
 func (v *view) clocks(node string, ahead int64) (all []int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -114,7 +114,7 @@ func (v *view) clocks(node string, ahead int64) (all []int64) {
 	return all
 }
 
-// setApps changes the applications of this node.
+// setApps changes the applications of this peer.
 func (v *view) setApps(apps []string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -14,7 +14,7 @@ import (
 	vm "github.com/VictoriaMetrics/metrics"
 	"google.golang.org/grpc/codes"
 
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 )
 
 // help describes the metrics.
@@ -56,7 +56,7 @@ func New() *Metrics {
 		m.set.GetOrCreateCounter("peerlab_bootstrap_" + name + "_total")
 	}
 	m.setRosters(nil)
-	v := node.Version("", "")
+	v := daemon.Version("", "")
 	m.gauge("peerlab_build_info{go_version=%q,revision=%q,version=%q}",
 		v.GetGoVersion(), v.GetRevision(), v.GetVersion()).Set(1)
 	return m
@@ -100,7 +100,7 @@ func (m *Metrics) SetHealthy(ok bool) {
 	m.gauge("peerlab_healthy").Set(value)
 }
 
-// CallEnded implements node.Observer.
+// CallEnded implements daemon.Observer.
 func (m *Metrics) CallEnded(method string, code codes.Code, took time.Duration) {
 	m.ended(method, code)
 	m.observe(took, "peerlab_grpc_request_seconds{method=%q}", method)
@@ -115,18 +115,18 @@ func (m *Metrics) ended(method string, code codes.Code) {
 	m.count(1, "peerlab_grpc_requests_total{code=%q,method=%q}", code, method)
 }
 
-// StreamOpened implements node.Observer.
+// StreamOpened implements daemon.Observer.
 func (m *Metrics) StreamOpened(method string) {
 	m.gauge("peerlab_grpc_streams_open{method=%q}", method).Inc()
 }
 
-// StreamEnded implements node.Observer.
+// StreamEnded implements daemon.Observer.
 func (m *Metrics) StreamEnded(method string, code codes.Code) {
 	m.gauge("peerlab_grpc_streams_open{method=%q}", method).Dec()
 	m.ended(method, code)
 }
 
-// LimitHit implements node.Observer and bootstrap.Meter.
+// LimitHit implements daemon.Observer and bootstrap.Meter.
 func (m *Metrics) LimitHit(limit string) { m.count(1, "peerlab_limit_hits_total{limit=%q}", limit) }
 
 // StoreCall implements bootstrap.Meter, like the methods below.

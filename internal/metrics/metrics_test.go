@@ -20,8 +20,8 @@ import (
 
 	"peerlab.example/peerlab/internal/bootstrap"
 	"peerlab.example/peerlab/internal/bootstrap/store/memory"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -68,9 +68,9 @@ func missing(got []string, want ...string) error {
 }
 
 // service runs a service with metrics until the test ends.
-func service(t *testing.T, m *Metrics, store bootstrap.Store, limits node.Limits) *grpc.ClientConn {
+func service(t *testing.T, m *Metrics, store bootstrap.Store, limits daemon.Limits) *grpc.ClientConn {
 	t.Helper()
-	server := node.NewServer(node.ServerConfig{
+	server := daemon.NewServer(daemon.ServerConfig{
 		Role: "bootstrap", Network: network.System(), Log: zerolog.Nop(), Observer: m, Limits: limits,
 	})
 	svc := bootstrap.NewService(store, bootstrap.Options{Log: zerolog.Nop(), Meter: m})
@@ -79,7 +79,7 @@ func service(t *testing.T, m *Metrics, store bootstrap.Store, limits node.Limits
 		t.Fatal(err)
 	}
 	svc.Start()
-	conn, err := node.Dial(network.System(), nil, server.Addr())
+	conn, err := daemon.Dial(network.System(), nil, server.Addr())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func TestMetrics(t *testing.T) {
 	t.Parallel()
 	m := New()
 	m.SetHealthy(true)
-	conn := service(t, m, memory.New(1), node.Limits{MaxRequestBytes: 1000})
+	conn := service(t, m, memory.New(1), daemon.Limits{MaxRequestBytes: 1000})
 	client := bootstrapv1.NewBootstrapServiceClient(conn)
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
@@ -162,7 +162,7 @@ func TestMetrics(t *testing.T) {
 func TestRosterMetrics(t *testing.T) {
 	t.Parallel()
 	m := New()
-	conn := service(t, m, memory.New(10), node.Limits{})
+	conn := service(t, m, memory.New(10), daemon.Limits{})
 	client := bootstrapv1.NewBootstrapServiceClient(conn)
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()

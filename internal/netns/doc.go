@@ -3,7 +3,7 @@
 // nftables for loss). Without namespaces, package network simulates them. Tests compare the two, to
 // check that package network behaves like a real network. Enter lets ordinary users run a lab.
 //
-// A Lab consists of a namespace with a bridge, called the hub, and a namespace for each peer. A
+// A run has a namespace with a bridge, called the hub, and a namespace for each peer. A
 // link (veth) connects each peer to the bridge. The machine's own namespace gets no link, address,
 // route or rule, so a lab cannot disturb it:
 //

@@ -18,7 +18,7 @@ import (
 // jitters. Set ignores Rule.For. After an error, some of the old rules may still be active.
 //
 // Packets that wait in a changed queue of the kernel are lost.
-func (l *Lab) Set(ctx context.Context, rules []network.Rule) error {
+func (l *Namespaces) Set(ctx context.Context, rules []network.Rule) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed || l.hub == "" {
@@ -96,7 +96,7 @@ func checkDuplicates(received []shape) error {
 // port on the bridge, because since Linux 6.16, only one netem queue of a link may duplicate.
 //
 // A broadcast has no single receiver until the bridge has copied it, so received also has its faults.
-func (l *Lab) shapes(p *peer, rules []network.Rule) (sent, received []shape) {
+func (l *Namespaces) shapes(p *peer, rules []network.Rule) (sent, received []shape) {
 	var toMany []shape
 	for _, other := range l.order {
 		to, from := flows(rules, p, other), flows(rules, other, p)

@@ -60,7 +60,7 @@ filter add dev eth0 parent 1: protocol ip pref 1 u32 match ip dst 10.213.0.2/32 
 }
 
 // set replaces all rules.
-func set(t *testing.T, l *Lab, rules ...string) {
+func set(t *testing.T, l *Namespaces, rules ...string) {
 	t.Helper()
 	if err := l.Set(t.Context(), parse(t, rules...)); err != nil {
 		t.Fatal(err)

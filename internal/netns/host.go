@@ -16,7 +16,7 @@ import (
 // hostsFile returns the path of the file that the peers of a hub see as /etc/hosts.
 func hostsFile(hub string) string { return "/var/run/" + hub + ".hosts" }
 
-func (l *Lab) writeHosts() error {
+func (l *Namespaces) writeHosts() error {
 	hosts := []byte("127.0.0.1 localhost\n::1 localhost\n")
 	for _, p := range l.order {
 		hosts = fmt.Appendf(hosts, "%s %s\n", addr(p.index), p.name)
@@ -35,7 +35,7 @@ const becomeHost = `{ echo "$0" >/proc/sys/kernel/hostname; } 2>/dev/null || PAT
 // Command changes a command so that it runs in the namespace of a peer. There, the peer's name is
 // the host name, and /etc/hosts lists all peers. Each tool on the way replaces itself with the next
 // in the same process, so settings such as PR_SET_PDEATHSIG still work.
-func (l *Lab) Command(name string, cmd *exec.Cmd) (*exec.Cmd, error) {
+func (l *Namespaces) Command(name string, cmd *exec.Cmd) (*exec.Cmd, error) {
 	ns := l.Namespace(name)
 	if ns == "" {
 		return nil, fmt.Errorf("there is no namespace for %q", name)
@@ -60,7 +60,7 @@ func (l *Lab) Command(name string, cmd *exec.Cmd) (*exec.Cmd, error) {
 
 // Dial opens a TCP connection from the namespace of a peer. The host of addr is an IP address,
 // localhost, or the name of a peer.
-func (l *Lab) Dial(ctx context.Context, name, addr string) (net.Conn, error) {
+func (l *Namespaces) Dial(ctx context.Context, name, addr string) (net.Conn, error) {
 	if l.Namespace(name) == "" {
 		return nil, fmt.Errorf("there is no namespace for %q", name)
 	}

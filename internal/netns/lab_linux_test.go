@@ -13,7 +13,7 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-func startLab(t *testing.T, peers ...string) *Lab {
+func startLab(t *testing.T, peers ...string) *Namespaces {
 	t.Helper()
 	needLab(t)
 	l, err := New(peers, zerolog.Nop())

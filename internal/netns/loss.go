@@ -11,7 +11,7 @@ import (
 
 // splitLosses divides rules into those for tc and those for nftables. Only a kernel without netem
 // needs nftables, and only for loss.
-func (l *Lab) splitLosses(ctx context.Context, rules []network.Rule) (queued, losses []network.Rule, err error) {
+func (l *Namespaces) splitLosses(ctx context.Context, rules []network.Rule) (queued, losses []network.Rule, err error) {
 	if l.netem == nil && slices.ContainsFunc(rules, func(r network.Rule) bool { return r.Kind == network.Loss }) {
 		has := batch(ctx, "tc", l.hub, []string{"qdisc add dev lo root netem", "qdisc delete dev lo root"}) == nil
 		if ctx.Err() != nil {
@@ -50,7 +50,7 @@ table ip peerlab {
 
 // setLosses makes a peer drop a share of the packets that it receives. So senders notice nothing,
 // and broadcasts are lost, too.
-func (l *Lab) setLosses(ctx context.Context, p *peer, losses []network.Rule) error {
+func (l *Namespaces) setLosses(ctx context.Context, p *peer, losses []network.Rule) error {
 	const million = 1_000_000
 	var want strings.Builder
 	for _, other := range l.order {

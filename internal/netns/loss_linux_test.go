@@ -10,7 +10,7 @@ import (
 )
 
 // needLoss skips the test if this machine has neither netem nor nftables.
-func needLoss(t *testing.T, l *Lab) {
+func needLoss(t *testing.T, l *Namespaces) {
 	t.Helper()
 	if err := l.Set(t.Context(), parse(t, "loss 1%")); err != nil {
 		if strings.Contains(err.Error(), "the command nft") && os.Getenv("CI") != "true" {
@@ -22,7 +22,7 @@ func needLoss(t *testing.T, l *Lab) {
 }
 
 // listenUDP opens port 9000 of a peer, for broadcasts and the multicast group 239.1.2.3, too.
-func listenUDP(t *testing.T, l *Lab, name string) (conn *net.UDPConn) {
+func listenUDP(t *testing.T, l *Namespaces, name string) (conn *net.UDPConn) {
 	t.Helper()
 	err := inside(l.Namespace(name), func() (err error) {
 		conn, err = net.ListenMulticastUDP("udp4", nil, &net.UDPAddr{IP: net.IPv4(239, 1, 2, 3), Port: 9000})
@@ -37,7 +37,7 @@ func listenUDP(t *testing.T, l *Lab, name string) (conn *net.UDPConn) {
 
 // arrivals sends n datagrams from alice to a host, and returns how many of them bob receives. Carol
 // sends a last one, which ends the count.
-func arrivals(t *testing.T, l *Lab, bob *net.UDPConn, host string, n int) (got int) {
+func arrivals(t *testing.T, l *Namespaces, bob *net.UDPConn, host string, n int) (got int) {
 	t.Helper()
 	alice := dialEcho(t, l, "alice", host+":9000")
 	for range n {

@@ -65,7 +65,7 @@ func echo(addr string) error {
 }
 
 // startEcho runs echo in the namespace of a peer, and returns its address.
-func startEcho(t *testing.T, l *Lab, name string, port int) string {
+func startEcho(t *testing.T, l *Namespaces, name string, port int) string {
 	t.Helper()
 	addr := fmt.Sprintf("%s:%d", l.Addr(name), port)
 	cmd := exec.Command(os.Args[0], addr)
@@ -92,7 +92,7 @@ func startEcho(t *testing.T, l *Lab, name string, port int) string {
 }
 
 // dialEcho returns a connection for datagrams from a peer's namespace to an echo.
-func dialEcho(t *testing.T, l *Lab, from, to string) net.Conn {
+func dialEcho(t *testing.T, l *Namespaces, from, to string) net.Conn {
 	t.Helper()
 	var conn net.Conn
 	err := inside(l.Namespace(from), func() (err error) {
@@ -108,7 +108,7 @@ func dialEcho(t *testing.T, l *Lab, from, to string) net.Conn {
 
 // comesBack sends 40 datagrams and returns how many come back. It stops counting at want. If want
 // is 0, it waits only briefly.
-func comesBack(t *testing.T, l *Lab, from, to string, want int) int {
+func comesBack(t *testing.T, l *Namespaces, from, to string, want int) int {
 	t.Helper()
 	conn, wait := dialEcho(t, l, from, to), 300*time.Millisecond
 	if want > 0 {

@@ -11,7 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 )
 
 // maxName is the length of the longest name, in bytes. memberlist has only 512 bytes for the name
@@ -47,7 +47,7 @@ func checkWord(kind, name string) error {
 
 // checkAddresses returns an error if the peer may not listen on an address, or if other members
 // would learn an address at which it does not listen.
-func (c Config) checkAddresses(s *node.Security) error {
+func (c Config) checkAddresses(s *daemon.Security) error {
 	listen, gossip := boundIP(c.Listen), boundIP(c.Gossip)
 	addrs := []struct {
 		flag, addr string

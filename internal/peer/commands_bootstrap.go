@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/fieldmaskpb"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -131,7 +131,7 @@ func (p *Peer) calling(call func(context.Context) (rosterAnswer, error)) run {
 // answered remembers the roster in an answer, or adds the address of the service to the error.
 func (p *Peer) answered(answer rosterAnswer, err error) (*bootstrapv1.Roster, error) {
 	if err != nil {
-		return nil, fmt.Errorf("bootstrap service %s: %s", p.cfg.BootstrapAddr, node.Reason(err))
+		return nil, fmt.Errorf("bootstrap service %s: %s", p.cfg.BootstrapAddr, daemon.Reason(err))
 	}
 	p.sawRoster(answer.GetRoster())
 	return answer.GetRoster(), nil

@@ -10,7 +10,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -177,7 +177,7 @@ func (p *Peer) bootstrapStatus(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if _, err := p.deps.Bootstrap.List(ctx, &bootstrapv1.ListRequest{Group: p.cfg.Group}); err != nil {
-		return fmt.Sprintf("%s, not reachable: %s", p.cfg.BootstrapAddr, node.Reason(err))
+		return fmt.Sprintf("%s, not reachable: %s", p.cfg.BootstrapAddr, daemon.Reason(err))
 	}
 	return p.cfg.BootstrapAddr + ", reachable"
 }

@@ -10,15 +10,15 @@ import (
 	"github.com/rs/zerolog"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 )
 
 // BenchmarkConnection compares connections between applications with bare TCP, on loopback.
 func BenchmarkConnection(b *testing.B) {
-	ca, key, err := node.NewCA()
+	ca, key, err := daemon.NewCA()
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -40,8 +40,8 @@ func BenchmarkConnection(b *testing.B) {
 	})
 	for _, c := range []struct {
 		name     string
-		security node.SecurityConfig
-	}{{"peers", node.SecurityConfig{}}, {"peers-tls", node.SecurityConfig{CA: ca, CAKey: key, Hosts: []string{"127.0.0.1"}}}} {
+		security daemon.SecurityConfig
+	}{{"peers", daemon.SecurityConfig{}}, {"peers-tls", daemon.SecurityConfig{CA: ca, CAKey: key, Hosts: []string{"127.0.0.1"}}}} {
 		b.Run(c.name, func(b *testing.B) {
 			alice, bob := realPeer(b, "alice", c.security), realPeer(b, "bob", c.security)
 			meet(b, bob, alice)
@@ -88,7 +88,7 @@ func benchmarkStream(b *testing.B, near, far net.Conn) {
 // of gRPC.
 func TestRealSockets(t *testing.T) {
 	t.Parallel()
-	alice, bob := realPeer(t, "alice", node.SecurityConfig{}), realPeer(t, "bob", node.SecurityConfig{})
+	alice, bob := realPeer(t, "alice", daemon.SecurityConfig{}), realPeer(t, "bob", daemon.SecurityConfig{})
 	meet(t, bob, alice)
 	l, err := alice.Listen("dice")
 	if err != nil {
@@ -132,9 +132,9 @@ func meet(t testing.TB, from, to *host) {
 }
 
 // realPeer starts a peer on loopback, as the only member of its group.
-func realPeer(b testing.TB, name string, c node.SecurityConfig) *host {
+func realPeer(b testing.TB, name string, c daemon.SecurityConfig) *host {
 	b.Helper()
-	security, err := node.LoadSecurity(c)
+	security, err := daemon.LoadSecurity(c)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	appv1 "peerlab.example/peerlab/proto/peerlab/app/v1"
 )
 
@@ -175,11 +175,11 @@ func TestFaultsActOnConnections(t *testing.T) {
 }
 
 // secured gives a peer TLS and a token.
-func secured(t *testing.T, c node.SecurityConfig) func(*Config, *Deps) {
+func secured(t *testing.T, c daemon.SecurityConfig) func(*Config, *Deps) {
 	return func(cfg *Config, d *Deps) {
 		t.Helper()
 		c.Hosts = []string{network.HostOf(cfg.Listen)}
-		s, err := node.LoadSecurity(c)
+		s, err := daemon.LoadSecurity(c)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -189,11 +189,11 @@ func secured(t *testing.T, c node.SecurityConfig) func(*Config, *Deps) {
 
 func TestConnectionsUseTLSAndToken(t *testing.T) {
 	inLab(t, func(l *testLab) {
-		ca, key, err := node.NewCA()
+		ca, key, err := daemon.NewCA()
 		if err != nil {
 			t.Fatal(err)
 		}
-		lab := secured(t, node.SecurityConfig{CA: ca, CAKey: key, Token: "sixteen bytes or more"})
+		lab := secured(t, daemon.SecurityConfig{CA: ca, CAKey: key, Token: "sixteen bytes or more"})
 		alice, bob := l.joined("alice", lab), l.joined("bob", lab)
 		near, far := alice.connects(bob.listens("echo"))
 		wantText(t, near, far, "question")
@@ -202,7 +202,7 @@ func TestConnectionsUseTLSAndToken(t *testing.T) {
 		a, b := alice.socket("dice"), bob.socket("dice")
 		wantPacket(t, a, b, "six")
 
-		carol := l.joined("carol", secured(t, node.SecurityConfig{Token: "sixteen bytes or more", Insecure: true}))
+		carol := l.joined("carol", secured(t, daemon.SecurityConfig{Token: "sixteen bytes or more", Insecure: true}))
 		for from, to := range map[*testPeer]*testPeer{alice: carol, carol: alice} {
 			from.sees("alice", "bob", "carol")
 			_, err := from.app.peer.Connect(context.Background(), to.Name(), "echo")

@@ -14,8 +14,8 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/bootstrap"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 	faultv1 "peerlab.example/peerlab/proto/peerlab/fault/v1"
 )
@@ -31,7 +31,7 @@ func do(line string, peers ...*testPeer) {
 // faulty makes the faults of a peer affect its calls to the bootstrap service too.
 func faulty(l *testLab) func(*Config, *Deps) {
 	return func(_ *Config, d *Deps) {
-		conn, err := node.Dial(d.Faults, nil, serviceAddr)
+		conn, err := daemon.Dial(d.Faults, nil, serviceAddr)
 		if err != nil {
 			l.t.Fatal(err)
 		}
@@ -240,7 +240,7 @@ func TestFaultService(t *testing.T) {
 		l.joined("bob")
 		alice.sees("alice", "bob")
 		// Faults of alice do not affect connections that others open.
-		conn, err := node.Dial(l.network.Host("10.0.0.200"), nil, alice.Addr())
+		conn, err := daemon.Dial(l.network.Host("10.0.0.200"), nil, alice.Addr())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -20,7 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 	appv1 "peerlab.example/peerlab/proto/peerlab/app/v1"
 )
 
@@ -84,7 +84,7 @@ func FuzzFrames(f *testing.F) {
 	f.Add(framed(&appv1.DeliverResponse{Received: 2, Failed: []uint64{1}}, &appv1.DeliverResponse{Code: 14, Reason: "later"}))
 	f.Add([]byte("\xff\xff\xff\xff"))
 	f.Add([]byte("\x00\x00\x00\x04\xffwhat"))
-	h := realPeer(f, "alice", node.SecurityConfig{})
+	h := realPeer(f, "alice", daemon.SecurityConfig{})
 	claim, notes := h.peer.claim(h.Self()), h.app.(*recorder)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		claim.Epoch++ // so that all messages are new
@@ -117,7 +117,7 @@ func FuzzHello(f *testing.F) {
 	} {
 		f.Add(seed)
 	}
-	p := realPeer(f, "alice", node.SecurityConfig{}).peer
+	p := realPeer(f, "alice", daemon.SecurityConfig{}).peer
 	claim := p.claim(p.self())
 	truth := fmt.Sprintf(`"from":%q,"to":%q,"epoch":%d`, claim.GetFrom(), claim.GetTo(), claim.GetEpoch())
 	f.Fuzz(func(t *testing.T, text string) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -64,7 +64,7 @@ func (k *keeper) leave(ctx context.Context) {
 		p.sawRoster(resp.GetRoster())
 	case !errors.Is(ctx.Err(), context.Canceled):
 		// This is no failure, because the entry ends with its lease.
-		p.log.Warn().Str("error", node.Reason(err)).Msg("the bootstrap service did not answer, so it lists this peer until the lease ends")
+		p.log.Warn().Str("error", daemon.Reason(err)).Msg("the bootstrap service did not answer, so it lists this peer until the lease ends")
 	}
 }
 
@@ -106,7 +106,7 @@ func (k *keeper) run(ctx context.Context) {
 			return
 		}
 		if err != nil && answered {
-			k.peer.log.Warn().Str("error", node.Reason(err)).Msg("the bootstrap service does not answer; trying again until it does")
+			k.peer.log.Warn().Str("error", daemon.Reason(err)).Msg("the bootstrap service does not answer; trying again until it does")
 		}
 		answered = err == nil
 	}

@@ -18,10 +18,10 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/bootstrap"
 	"peerlab.example/peerlab/internal/bootstrap/store/memory"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -50,7 +50,7 @@ type testLab struct {
 	t       *testing.T
 	network *network.Memory
 	service *bootstrap.Service
-	server  *node.Server
+	server  *daemon.Server
 	calls   *callCounter
 	hosts   int
 }
@@ -75,7 +75,7 @@ func inLab(t *testing.T, test func(l *testLab)) {
 func (l *testLab) startService() {
 	l.service = bootstrap.NewService(memory.New(10), bootstrap.Options{Log: zerolog.Nop()})
 	l.calls = &callCounter{BootstrapServiceServer: l.service, refills: map[string]int{}, others: map[string]int{}}
-	l.server = node.NewServer(node.ServerConfig{
+	l.server = daemon.NewServer(daemon.ServerConfig{
 		Role: "bootstrap", Network: l.network.Host(serviceHost), Security: insecure(l.t), Log: zerolog.Nop(),
 	})
 	bootstrapv1.RegisterBootstrapServiceServer(l.server, l.calls)
@@ -110,7 +110,7 @@ func (l *testLab) peer(name string, change ...func(*Config, *Deps)) *testPeer {
 	<-time.After(time.Millisecond) // in virtual time; without this pause, all peers would have the same age
 	l.hosts++
 	p := &testPeer{lab: l, host: fmt.Sprintf("10.0.0.%d", l.hosts), app: &recorder{}}
-	conn, err := node.Dial(l.network.Host(p.host), nil, serviceAddr)
+	conn, err := daemon.Dial(l.network.Host(p.host), nil, serviceAddr)
 	if err != nil {
 		l.t.Fatal(err)
 	}
@@ -236,9 +236,9 @@ func eventually(t *testing.T, check func() error) {
 	t.Fatal(err)
 }
 
-func insecure(t *testing.T) *node.Security {
+func insecure(t *testing.T) *daemon.Security {
 	t.Helper()
-	s, err := node.LoadSecurity(node.SecurityConfig{Insecure: true})
+	s, err := daemon.LoadSecurity(daemon.SecurityConfig{Insecure: true})
 	if err != nil {
 		t.Fatal(err)
 	}

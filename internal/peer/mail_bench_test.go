@@ -5,15 +5,15 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 )
 
 // BenchmarkPost sends messages from one peer to four others, on real sockets.
 func BenchmarkPost(b *testing.B) {
-	alice := realPeer(b, "alice", node.SecurityConfig{})
+	alice := realPeer(b, "alice", daemon.SecurityConfig{})
 	var to []app.Member
 	for _, name := range []string{"bob", "carol", "dave", "erin"} {
-		p := realPeer(b, name, node.SecurityConfig{})
+		p := realPeer(b, name, daemon.SecurityConfig{})
 		meet(b, p, alice)
 		to = append(to, p.peer.self())
 	}

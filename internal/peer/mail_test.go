@@ -10,8 +10,8 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	appv1 "peerlab.example/peerlab/proto/peerlab/app/v1"
 )
 
@@ -20,13 +20,13 @@ import (
 func TestMailNeedsToken(t *testing.T) {
 	inLab(t, func(l *testLab) {
 		var a, b mail
-		lab := secured(t, node.SecurityConfig{Token: "sixteen bytes or more", Insecure: true})
+		lab := secured(t, daemon.SecurityConfig{Token: "sixteen bytes or more", Insecure: true})
 		alice, bob := l.joined("alice", mailing(&a), lab), l.joined("bob", mailing(&b), lab)
 		if err := a.peer.Send(context.Background(), alice.member(bob), []byte("hello")); err != nil {
 			t.Fatal(err)
 		}
 		claim := alice.Peer.claim(alice.member(bob))
-		other, err := node.LoadSecurity(node.SecurityConfig{Token: "another token of a lab"})
+		other, err := daemon.LoadSecurity(daemon.SecurityConfig{Token: "another token of a lab"})
 		if err != nil {
 			t.Fatal(err)
 		}

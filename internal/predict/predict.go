@@ -13,8 +13,8 @@ import (
 	"peerlab.example/peerlab/internal/membership"
 )
 
-// Lab describes a group of peers.
-type Lab struct {
+// Group describes a group of peers.
+type Group struct {
 	// Peers is the number of peers, at least 1.
 	Peers  int
 	Tuning membership.Tuning
@@ -22,7 +22,7 @@ type Lab struct {
 	Loss float64
 }
 
-// Figures has the expected numbers for a Lab.
+// Figures has the expected numbers for a Group.
 type Figures struct {
 	Peers int
 	// Known has the expected number of peers that know a message after each round of gossip. The
@@ -44,7 +44,7 @@ type Figures struct {
 }
 
 // Of computes the figures. It returns an error if l is invalid.
-func Of(l Lab) (Figures, error) {
+func Of(l Group) (Figures, error) {
 	switch {
 	case l.Peers < 1 || l.Peers > 100_000:
 		return Figures{}, fmt.Errorf("%d peers: must be 1 to 100000", l.Peers)
@@ -80,7 +80,7 @@ func Of(l Lab) (Figures, error) {
 //	(n-i)·(1-(1-1/(n-1))^(s·(1-loss)))
 //
 // This is the push epidemic of Demers et al. 1987, except that peers stop sending after some rounds.
-func (l Lab) known() []float64 {
+func (l Group) known() []float64 {
 	n := float64(l.Peers)
 	known := []float64{1}
 	learned := []float64{1} // the number of peers that learned the message in each round
@@ -102,13 +102,13 @@ func (l Lab) known() []float64 {
 }
 
 // retransmits returns how often a peer sends a message (retransmitLimit in memberlist).
-func (l Lab) retransmits() float64 {
+func (l Group) retransmits() float64 {
 	return float64(l.Tuning.RetransmitMult) * math.Ceil(math.Log10(float64(l.Peers)+1))
 }
 
 // when returns the time until this many peers know a message, or 0 if gossip does not reach them.
 // On average, the first round begins half an interval after the message.
-func (l Lab) when(known []float64, want float64) time.Duration {
+func (l Group) when(known []float64, want float64) time.Duration {
 	round := slices.IndexFunc(known, func(n float64) bool { return n >= want })
 	if round < 1 {
 		return 0
@@ -120,11 +120,11 @@ func (l Lab) when(known []float64, want float64) time.Duration {
 // other peers probes it once in n-1 intervals, at independent times. So on average the next probe
 // starts after one interval, and it fails one interval later. (SWIM has e/(e-1) = 1.58 intervals,
 // because its rounds begin at the same time: Das, Gupta and Motivala 2002, section 3.1.)
-func (l Lab) suspected() time.Duration { return 2 * l.Tuning.ProbeInterval }
+func (l Group) suspected() time.Duration { return 2 * l.Tuning.ProbeInterval }
 
 // suspicion returns the minimum and maximum time for a suspect to answer (suspicionTimeout in
 // memberlist). The time is longest while only one peer suspects it.
-func (l Lab) suspicion() (least, most time.Duration) {
+func (l Group) suspicion() (least, most time.Duration) {
 	scale := math.Max(1, math.Log10(float64(l.Peers)))
 	least = time.Duration(float64(l.Tuning.SuspicionMult) * scale * float64(l.Tuning.ProbeInterval))
 	if l.confirmations() < 1 {
@@ -135,7 +135,7 @@ func (l Lab) suspicion() (least, most time.Duration) {
 
 // confirmations returns how many more peers must suspect a member before the time to answer is at
 // its minimum. It returns 0 if the group has too few peers.
-func (l Lab) confirmations() int {
+func (l Group) confirmations() int {
 	k := l.Tuning.SuspicionMult - 2
 	if l.Peers-2 < k {
 		return 0
@@ -150,7 +150,7 @@ func (l Lab) confirmations() int {
 //
 // (Lifeguard: Dadgar, Phillips and Currey 2017, section IV.B). Each ProbeInterval brings one more
 // confirmation, as in suspected.
-func (l Lab) lost() time.Duration {
+func (l Group) lost() time.Duration {
 	least, most := l.suspicion()
 	k := float64(l.confirmations())
 	if k < 1 {
@@ -173,7 +173,7 @@ func (l Lab) lost() time.Duration {
 
 // falseSuspicion returns the probability that a probe of a live peer fails: both directly, with two
 // packets, and through IndirectChecks other peers, with four packets each (SWIM, section 4.1).
-func (l Lab) falseSuspicion() float64 {
+func (l Group) falseSuspicion() float64 {
 	k := min(l.Tuning.IndirectChecks, l.Peers-2)
 	arrives := 1 - l.Loss
 	return (1 - math.Pow(arrives, 2)) * math.Pow(1-math.Pow(arrives, 4), float64(k))
@@ -181,7 +181,7 @@ func (l Lab) falseSuspicion() float64 {
 
 // packets returns the number of packets per second: a ping and an ack in each interval, and
 // indirect probes after a loss.
-func (l Lab) packets() float64 {
+func (l Group) packets() float64 {
 	k := float64(min(l.Tuning.IndirectChecks, l.Peers-2))
 	arrives := 1 - l.Loss
 	perProbe := 1 + arrives + (1-arrives*arrives)*k*(1+3*arrives)
@@ -190,7 +190,7 @@ func (l Lab) packets() float64 {
 
 // pushPull returns the time between the full syncs that a peer starts. In groups of more than 32
 // peers, it increases with each doubling of the size (pushPullScale in memberlist).
-func (l Lab) pushPull() time.Duration {
+func (l Group) pushPull() time.Duration {
 	const threshold = 32
 	if l.Peers <= threshold {
 		return l.Tuning.PushPullInterval

@@ -9,20 +9,20 @@ import (
 	"peerlab.example/peerlab/internal/membership"
 )
 
-func lan(t *testing.T, n int, loss float64) Lab {
+func lan(t *testing.T, n int, loss float64) Group {
 	t.Helper()
 	tuning, err := membership.Profile("lan")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Lab{Peers: n, Tuning: tuning, Loss: loss}
+	return Group{Peers: n, Tuning: tuning, Loss: loss}
 }
 
 // TestSpreading compares the formula with the mean of many simulated epidemics.
 func TestSpreading(t *testing.T) {
 	t.Parallel()
 	chance := rand.New(rand.NewPCG(1, 2))
-	for _, l := range []Lab{lan(t, 10, 0), lan(t, 100, 0), lan(t, 100, 0.3), lan(t, 300, 0)} {
+	for _, l := range []Group{lan(t, 10, 0), lan(t, 100, 0), lan(t, 100, 0.3), lan(t, 300, 0)} {
 		const rounds = 12
 		mean := make([]float64, rounds+1)
 		const games = 300
@@ -41,7 +41,7 @@ func TestSpreading(t *testing.T) {
 }
 
 // play simulates one epidemic, and returns how many peers know the message after each round.
-func play(l Lab, rounds int, chance *rand.Rand) []int {
+func play(l Group, rounds int, chance *rand.Rand) []int {
 	// sent has the number of packets that each peer may still send. It is 0 if the peer does not know
 	// the message, and -1 if the peer has stopped sending.
 	sent := make([]int, l.Peers)

@@ -10,10 +10,10 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
-	"peerlab.example/peerlab/internal/lab"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/workbench"
 )
 
 // guestMode is the argument that turns the test binary into a guest.
@@ -77,7 +77,7 @@ func TestTheoryAndSimulation(t *testing.T) {
 // scaleOf returns the spec of the suite with n peers. Idle traffic is measured for only 30 s.
 func scaleOf(t *testing.T, file string, n int) *sim.Spec {
 	t.Helper()
-	table, err := lab.Table(apps())
+	table, err := workbench.Table(apps())
 	if err != nil {
 		t.Fatal(err)
 	}

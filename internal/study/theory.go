@@ -36,8 +36,8 @@ func theory(measure string, tuning membership.Tuning, peers []int) []report.Theo
 	for _, f := range formulas[measure] {
 		t := report.Theory{Of: f.of, Name: f.name}
 		for _, n := range peers {
-			figures, _ := predict.Of(predict.Lab{Peers: n, Tuning: tuning}) // the tuning and the number of peers are valid
-			t.Numbers = append(t.Numbers, cmp.Or(f.number(figures), -1))    // -1 means unknown
+			figures, _ := predict.Of(predict.Group{Peers: n, Tuning: tuning}) // the tuning and the number of peers are valid
+			t.Numbers = append(t.Numbers, cmp.Or(f.number(figures), -1))      // -1 means unknown
 		}
 		out = append(out, t)
 	}

@@ -20,8 +20,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"peerlab.example/peerlab/internal/bootstrap/gateway"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -35,7 +35,7 @@ func TestAPI(t *testing.T) {
 			if err := server.Start(t.Context(), "127.0.0.1:0"); err != nil {
 				t.Fatal(err)
 			}
-			conn, err := node.Dial(network.System(), nil, server.Addr())
+			conn, err := daemon.Dial(network.System(), nil, server.Addr())
 			if err != nil {
 				t.Fatal(err)
 			}

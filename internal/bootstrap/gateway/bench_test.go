@@ -17,8 +17,8 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"peerlab.example/peerlab/internal/bootstrap/gateway"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -36,7 +36,7 @@ func BenchmarkAPI(b *testing.B) {
 			if err := server.Start(b.Context(), "127.0.0.1:0"); err != nil {
 				b.Fatal(err)
 			}
-			direct, err := node.Dial(network.System(), nil, server.Addr())
+			direct, err := daemon.Dial(network.System(), nil, server.Addr())
 			if err != nil {
 				b.Fatal(err)
 			}
@@ -117,7 +117,7 @@ func echoGRPC(b *testing.B, goroutines int, call benchCall) {
 	handler := func(_ any, _ context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 		return answer, decode(&wrapperspb.BytesValue{})
 	}
-	server := node.NewServer(node.ServerConfig{Role: "bootstrap", Name: "echo", Network: network.System()})
+	server := daemon.NewServer(daemon.ServerConfig{Role: "bootstrap", Name: "echo", Network: network.System()})
 	server.RegisterService(&grpc.ServiceDesc{
 		ServiceName: "bench.Echo", HandlerType: (*any)(nil), Methods: []grpc.MethodDesc{{MethodName: "Echo", Handler: handler}},
 	}, struct{}{})
@@ -125,7 +125,7 @@ func echoGRPC(b *testing.B, goroutines int, call benchCall) {
 		b.Fatal(err)
 	}
 	defer func() { _ = server.Close() }()
-	conn, err := node.Dial(network.System(), nil, server.Addr())
+	conn, err := daemon.Dial(network.System(), nil, server.Addr())
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -11,22 +11,22 @@ import (
 	"peerlab.example/peerlab/internal/bootstrap"
 	"peerlab.example/peerlab/internal/bootstrap/gateway"
 	"peerlab.example/peerlab/internal/bootstrap/store/memory"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // serve returns a gRPC server, not started yet, for a service with a store in memory.
-func serve(t testing.TB) *node.Server { return serveWith(t, nil) }
+func serve(t testing.TB) *daemon.Server { return serveWith(t, nil) }
 
 // serveWith is like serve, but clients need a token unless security is nil.
-func serveWith(t testing.TB, security *node.Security) *node.Server {
+func serveWith(t testing.TB, security *daemon.Security) *daemon.Server {
 	t.Helper()
 	store := memory.New(0)
 	service := bootstrap.NewService(store, bootstrap.Options{Log: zerolog.Nop()})
-	server := node.NewServer(node.ServerConfig{Role: "bootstrap", Name: "bootstrap", Network: network.System(), Log: zerolog.Nop(), Security: security})
+	server := daemon.NewServer(daemon.ServerConfig{Role: "bootstrap", Name: "bootstrap", Network: network.System(), Log: zerolog.Nop(), Security: security})
 	bootstrapv1.RegisterBootstrapServiceServer(server, service)
 	t.Cleanup(func() {
 		if err := service.Close(); err != nil {
@@ -49,7 +49,7 @@ func serveHTTP(t testing.TB, o gateway.Options) string {
 }
 
 // gatewayOf starts an HTTP/JSON gateway for a service, and returns its URL.
-func gatewayOf(t testing.TB, s *node.Server, o gateway.Options) string {
+func gatewayOf(t testing.TB, s *daemon.Server, o gateway.Options) string {
 	t.Helper()
 	local, err := s.Local()
 	if err != nil {
@@ -76,7 +76,7 @@ func dial(t testing.TB, url string) *gateway.Conn {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := node.HTTPClient(network.System(), nil, base)
+	client, err := daemon.HTTPClient(network.System(), nil, base)
 	if err != nil {
 		t.Fatal(err)
 	}

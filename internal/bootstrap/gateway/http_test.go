@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"peerlab.example/peerlab/internal/bootstrap/gateway"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -180,7 +180,7 @@ func TestErrorDescriptions(t *testing.T) {
 func TestWatchErrors(t *testing.T) {
 	t.Parallel()
 	const token = "a token of sixteen bytes"
-	security, err := node.LoadSecurity(node.SecurityConfig{Token: token})
+	security, err := daemon.LoadSecurity(daemon.SecurityConfig{Token: token})
 	if err != nil {
 		t.Fatal(err)
 	}

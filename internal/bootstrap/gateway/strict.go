@@ -22,7 +22,7 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 
 	"peerlab.example/peerlab/internal/bootstrap"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 )
 
 // limitRequestBytes is the name of the setting for Options.MaxRequestBytes.
@@ -36,7 +36,7 @@ func (h *handler) check(w http.ResponseWriter, req *http.Request, r route) error
 		if h.LimitHit != nil {
 			h.LimitHit(limitRequestBytes)
 		}
-		return node.Exceeded(limitRequestBytes, 0, fmt.Sprintf("the request has more than %d bytes", h.MaxRequestBytes))
+		return daemon.Exceeded(limitRequestBytes, 0, fmt.Sprintf("the request has more than %d bytes", h.MaxRequestBytes))
 	}
 	if err != nil {
 		return status.Errorf(codes.Canceled, "read the body: %v", err)

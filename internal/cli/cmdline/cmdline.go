@@ -87,18 +87,18 @@ func Tell(w io.Writer, err error) int {
 	return cmp.Or(e.Code, Failed)
 }
 
-// Program returns the name of this program, for commands that people copy.
-func Program() string { return console.Program() }
+// Executable returns the name of this program, for commands that people copy.
+func Executable() string { return console.Executable() }
 
 // Say returns a function that prints a remark of this program.
 func Say(w io.Writer) func(format string, args ...any) {
-	return func(format string, args ...any) { _, _ = fmt.Fprintf(w, Program()+": "+format+"\n", args...) }
+	return func(format string, args ...any) { _, _ = fmt.Fprintf(w, Executable()+": "+format+"\n", args...) }
 }
 
 // NameProgram puts the name of this program into the help of cmd and of the commands below it, whose
 // texts call it peerlab.
 func NameProgram(cmd *cobra.Command) {
-	if Program() == "peerlab" {
+	if Executable() == "peerlab" {
 		return
 	}
 	for _, text := range []*string{&cmd.Long, &cmd.Example} {

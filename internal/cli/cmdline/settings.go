@@ -15,15 +15,15 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/config"
-	"peerlab.example/peerlab/internal/lab"
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/workbench"
 )
 
 // Common are the settings of every role.
 type Common struct {
 	config.Values
 	// Secrets are the security settings.
-	Secrets node.SecurityConfig
+	Secrets daemon.SecurityConfig
 	// Color says whether the log has colours: auto, always or never. Empty means auto.
 	Color string
 	// components are the parts of the role that can have their own log levels. Only roles with
@@ -37,8 +37,8 @@ func (c *Common) Add(cmd *cobra.Command) {
 }
 
 // Logs starts the log on w.
-func (c *Common) Logs(w io.Writer, terminal bool) (*node.Logs, error) {
-	l, err := node.NewLogs(w, c.Get("log-format"), c.Get("log-level"), terminal, Colored(c.Color, terminal), c.components...)
+func (c *Common) Logs(w io.Writer, terminal bool) (*daemon.Logs, error) {
+	l, err := daemon.NewLogs(w, c.Get("log-format"), c.Get("log-level"), terminal, Colored(c.Color, terminal), c.components...)
 	if err == nil && len(c.components) > 0 {
 		err = l.SetComponentLevels(config.ParseLevels(c.Get("log-components")))
 	}
@@ -52,8 +52,8 @@ func (c *Common) Logs(w io.Writer, terminal bool) (*node.Logs, error) {
 }
 
 // Load loads the security settings.
-func (c *Common) Load() (*node.Security, error) {
-	s, err := node.LoadSecurity(c.Secrets)
+func (c *Common) Load() (*daemon.Security, error) {
+	s, err := daemon.LoadSecurity(c.Secrets)
 	if err != nil {
 		return nil, Wrong(err)
 	}
@@ -61,7 +61,7 @@ func (c *Common) Load() (*node.Security, error) {
 }
 
 // AddSettings adds a flag to cmd for each field of table, which must have the fields of
-// lab.CommonFields. Before cmd runs, c gets the values from the configuration file, the environment
+// workbench.CommonFields. Before cmd runs, c gets the values from the configuration file, the environment
 // and the flags.
 func (c *Common) AddSettings(cmd *cobra.Command, table *config.Table) {
 	cmd.Flags().SortFlags = false
@@ -88,7 +88,7 @@ func (c *Common) FromEnvironment(cmd *cobra.Command) error {
 }
 
 func commonTable(cmd *cobra.Command) *config.Table {
-	return config.New("peerlab "+cmd.Name(), lab.CommonFields("warn"), nil)
+	return config.New("peerlab "+cmd.Name(), workbench.CommonFields("warn"), nil)
 }
 
 // read takes the values of a table from all sources.
@@ -98,7 +98,7 @@ func (c *Common) read(flags *pflag.FlagSet, table *config.Table) error {
 		return Wrong(err)
 	}
 	c.Values = v
-	c.Secrets = node.SecurityConfig{
+	c.Secrets = daemon.SecurityConfig{
 		CertFile: v.Get("tls-cert"), KeyFile: v.Get("tls-key"), CAFile: v.Get("tls-ca"), CAKeyFile: v.Get("tls-ca-key"),
 		TokenFile: v.Get("token-file"), Insecure: v.Bool("insecure"),
 	}
@@ -171,7 +171,7 @@ func AddTune(flags *pflag.FlagSet) {
 // Tuned returns the timings in --tune by name, without the invalid ones.
 func Tuned(flags *pflag.FlagSet) (map[string]string, error) {
 	given, _ := flags.GetStringArray("tune") // nil if the command does not have the flag
-	names, timings := lab.TimingNames(), map[string]string{}
+	names, timings := workbench.TimingNames(), map[string]string{}
 	var errs []error
 	for _, text := range given {
 		name, value, ok := strings.Cut(text, "=")

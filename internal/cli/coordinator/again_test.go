@@ -24,7 +24,7 @@ func TestAgain(t *testing.T) {
 	if err := flags.Parse([]string{"--latency", "wan", "--guest", "a guest.wasm"}); err != nil {
 		t.Fatal(err)
 	}
-	want := "to repeat this run: " + cmdline.Program() + " coordinator run --runner sim --seed 7 --latency wan --guest 'a guest.wasm' --timeout 1m0s --step-timeout 1s " +
+	want := "to repeat this run: " + cmdline.Executable() + " coordinator run --runner sim --seed 7 --latency wan --guest 'a guest.wasm' --timeout 1m0s --step-timeout 1s " +
 		"--keep-going --keep-events 50 --set 'n=4 or so' x.lab"
 	if got := again(&s, setup, 7, "x.lab"); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)

@@ -17,8 +17,8 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	"peerlab.example/peerlab/internal/report"
 	"peerlab.example/peerlab/internal/sleep"
 	"peerlab.example/peerlab/internal/testcoord/record"
@@ -164,9 +164,9 @@ func (s *session) startUI(ctx context.Context) (stop func() error, err error) {
 	pages := f.Security.Guard(site)
 	if !f.Security.ServesTLS() {
 		host := network.HostOf(f.ui)
-		pages = node.GuardHost(func(name string) bool { return ownName(host, name) }, pages)
+		pages = daemon.GuardHost(func(name string) bool { return ownName(host, name) }, pages)
 	}
-	server, err := node.StartHTTP(ctx, network.System(), f.Security, "--ui", f.ui, pages, f.Log)
+	server, err := daemon.StartHTTP(ctx, network.System(), f.Security, "--ui", f.ui, pages, f.Log)
 	if err != nil {
 		return nil, cmdline.BindError(fmt.Errorf("--ui: %w", err))
 	}
@@ -184,8 +184,8 @@ func (s *session) startUI(ctx context.Context) (stop func() error, err error) {
 // on. The server refuses requests for other names, because a web site could point its own name to
 // this server (DNS rebinding). IP addresses are safe.
 func ownName(bound, name string) bool {
-	if node.LoopbackHost(name) || node.LoopbackHost(bound) {
-		return node.LoopbackHost(name)
+	if daemon.LoopbackHost(name) || daemon.LoopbackHost(bound) {
+		return daemon.LoopbackHost(name)
 	}
 	if _, err := netip.ParseAddr(name); err == nil {
 		return true

@@ -14,10 +14,10 @@ import (
 	"peerlab.example/peerlab/internal/atomicfile"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/lab"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 	"peerlab.example/peerlab/internal/textfile"
+	"peerlab.example/peerlab/internal/workbench"
 )
 
 func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
@@ -111,7 +111,7 @@ func findPrograms(std cmdline.Stdio, r able, suites []*suite.Suite) (err error) 
 
 // parseSuites parses all files for a runner, and prints their errors.
 func parseSuites(std cmdline.Stdio, apps []func() app.App, r able, files []string, opt *suite.Options) ([]*suite.Suite, error) {
-	table, err := lab.Table(apps)
+	table, err := workbench.Table(apps)
 	if err != nil {
 		return nil, err
 	}

@@ -81,7 +81,7 @@ func (f *predictFlags) figures(timings map[string]string, args []string) ([]pred
 		if err != nil {
 			return nil, fmt.Errorf("%q is not a number of peers", arg)
 		}
-		one, err := predict.Of(predict.Lab{Peers: n, Tuning: tuning, Loss: loss / 100})
+		one, err := predict.Of(predict.Group{Peers: n, Tuning: tuning, Loss: loss / 100})
 		if err != nil {
 			return nil, err
 		}

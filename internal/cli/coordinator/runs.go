@@ -18,8 +18,8 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/membership"
-	"peerlab.example/peerlab/internal/node"
 	"peerlab.example/peerlab/internal/sleep"
 	"peerlab.example/peerlab/internal/testcoord/prompt"
 	"peerlab.example/peerlab/internal/testcoord/record"
@@ -83,7 +83,7 @@ func (f *runFlags) during(ctx context.Context, std cmdline.Stdio, apps []func() 
 	}
 	f.Log = logs.Logger()
 	f.Say = cmdline.Say(s.std.Err)
-	if f.Security, err = node.LoadSecurity(f.Secrets); err == nil {
+	if f.Security, err = daemon.LoadSecurity(f.Secrets); err == nil {
 		err = f.Security.CheckBind("--listen", f.Listen)
 	}
 	switch {
@@ -340,7 +340,7 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *runner.Job, titl
 func (s *session) head(job *runner.Job) record.Run {
 	of := job.Suite
 	return record.Run{
-		Suite: of.Name, File: of.File, Tags: of.Tags, Peers: of.Peers, Runner: s.flags.name, Seed: job.Seed, Version: node.VersionLine(),
+		Suite: of.Name, File: of.File, Tags: of.Tags, Peers: of.Peers, Runner: s.flags.name, Seed: job.Seed, Version: daemon.VersionLine(),
 		Start: time.Now(), Gossip: gossipOf(of),
 	}
 }

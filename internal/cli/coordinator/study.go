@@ -20,8 +20,8 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/membership"
-	"peerlab.example/peerlab/internal/node"
 	"peerlab.example/peerlab/internal/report"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sleep"
@@ -136,7 +136,7 @@ func studySuite(ctx context.Context, std cmdline.Stdio, f *studyFlags, apps []fu
 		stop()
 		f.status("")
 		made := int(done.Load())
-		found.Profile, found.Place, found.Version = profile, f.Latency, node.VersionLine()
+		found.Profile, found.Place, found.Version = profile, f.Latency, daemon.VersionLine()
 		err = errors.Join(err, f.show(found, made))
 		f.summary(found, made, err != nil && ctx.Err() == nil)
 		return len(found.Failures) > 0, err

@@ -43,7 +43,7 @@ func throughGuest(t *testing.T, spec *sim.Spec, head record.Run) *record.Run {
 
 // turning has files that include each other through paths with "..".
 var turning = map[string]string{
-	"suites/top.lab":        "peers alice\ninclude \"../lib/common.lab\"\ninclude \"base.lab\"\n",
+	"suites/top.bench":      "peers alice\ninclude \"../lib/common.lab\"\ninclude \"base.lab\"\n",
 	"lib/common.lab":        "param here = ../suites\ninclude \"../suites/base.lab\"\ninclude \"$here/deep/other.lab\"\n",
 	"suites/base.lab":       "alice echo base\n",
 	"suites/deep/other.lab": "include \"../../suites/deep/../base.lab\"\nalice echo other\n",
@@ -69,9 +69,9 @@ func TestGuestInputWithoutPath(t *testing.T) {
 		from, file string
 		want       []string
 	}{
-		{"", "one/suites/top.lab", []string{"one/suites/base.lab", "one/suites/base.lab", "one/suites/deep/other.lab", "one/suites/base.lab"}},
-		{"one/suites", "top.lab", []string{"../suites/base.lab", "../suites/base.lab", "../suites/deep/other.lab", "base.lab"}},
-		{"another/suites/deep", "../top.lab", []string{"../../suites/base.lab", "../../suites/base.lab", "../../suites/deep/other.lab", "../base.lab"}},
+		{"", "one/suites/top.bench", []string{"one/suites/base.lab", "one/suites/base.lab", "one/suites/deep/other.lab", "one/suites/base.lab"}},
+		{"one/suites", "top.bench", []string{"../suites/base.lab", "../suites/base.lab", "../suites/deep/other.lab", "base.lab"}},
+		{"another/suites/deep", "../top.bench", []string{"../../suites/base.lab", "../../suites/base.lab", "../../suites/deep/other.lab", "../base.lab"}},
 	} {
 		t.Chdir(filepath.Join(root, tt.from))
 		spec := specOf(t, tt.file, nil)

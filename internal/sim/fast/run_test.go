@@ -10,10 +10,10 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
-	"peerlab.example/peerlab/internal/lab"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/workbench"
 )
 
 func apps() []func() app.App { return []func() app.App{func() app.App { return chat.New() }} }
@@ -31,7 +31,7 @@ func specOf(t testing.TB, file string, params map[string]string) *sim.Spec {
 // specOfText returns the spec of a suite with this file name and text.
 func specOfText(t testing.TB, file, src string, params map[string]string) *sim.Spec {
 	t.Helper()
-	table, err := lab.Table(apps())
+	table, err := workbench.Table(apps())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,14 +15,14 @@ import (
 	"time"
 
 	dialer "peerlab.example/peerlab/internal/bootstrap/dial"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/event"
-	workbench "peerlab.example/peerlab/internal/lab"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/workbench"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 	faultv1 "peerlab.example/peerlab/proto/peerlab/fault/v1"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
@@ -83,7 +83,7 @@ type Plan struct {
 	// bootstrap service, or "" if the run uses another one.
 	Bound, Own string
 	// SharedArgs is for machines that start by themselves. See program.SharedArgs.
-	SharedArgs func(secrets node.SecurityConfig, wait time.Duration) []string
+	SharedArgs func(secrets daemon.SecurityConfig, wait time.Duration) []string
 }
 
 // Run runs the suite of a job.
@@ -97,7 +97,7 @@ func (l Lab) Run(ctx context.Context, j *runner.Job) (err error) {
 	defer peers.Close()
 	opt, dial, own := l.options(j, peers, run), l.Service, ""
 	if l.Service == "" {
-		service, err := workbench.StartBootstrap(ctx, l.Bootstrap.Listen, node.ServerConfig{
+		service, err := workbench.StartBootstrap(ctx, l.Bootstrap.Listen, daemon.ServerConfig{
 			ListenFlag: l.Bootstrap.Flag, Network: l.Bootstrap.Network, Security: j.Security, Log: j.Log,
 		})
 		if err != nil {
@@ -129,7 +129,7 @@ func (l Lab) Run(ctx context.Context, j *runner.Job) (err error) {
 	run.Coordinator = l.Reach(server.Addr(), true)
 	err = l.Machines.Open(ctx, Plan{
 		Bootstrap: run.Bootstrap, Coordinator: run.Coordinator, Group: run.Group, Bound: server.Addr(), Own: own,
-		SharedArgs: func(secrets node.SecurityConfig, wait time.Duration) []string {
+		SharedArgs: func(secrets daemon.SecurityConfig, wait time.Duration) []string {
 			return program.SharedArgs(j.Suite.Program, run, secrets, wait)
 		},
 	})
@@ -178,8 +178,8 @@ func (l *Lab) options(j *runner.Job, peers program.Program, run *program.Run) su
 }
 
 // server returns the gRPC server to which peers attach.
-func (l *Lab) server(j *runner.Job, c *suite.Coordinator) *node.Server {
-	server := node.NewServer(node.ServerConfig{
+func (l *Lab) server(j *runner.Job, c *suite.Coordinator) *daemon.Server {
+	server := daemon.NewServer(daemon.ServerConfig{
 		Role: "coordinator", Name: "coordinator", Network: l.Coordinator.Network, Security: j.Security, Events: event.New("coordinator", event.Keep), Log: j.Log,
 	})
 	testcoordv1.RegisterCoordinatorServiceServer(server, c)

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
@@ -36,11 +36,11 @@ func PeerArgs(s *Spec, r *Run, name string) []string {
 
 // SharedArgs returns the flags for peers that all get the same ones, as the pods of a job do. They
 // have their own files with secrets, and wait some time for the coordinator.
-func SharedArgs(s *Spec, r *Run, secrets node.SecurityConfig, wait time.Duration) []string {
+func SharedArgs(s *Spec, r *Run, secrets daemon.SecurityConfig, wait time.Duration) []string {
 	return slices.Concat(runArgs(s, r, secrets), []string{"--coordinator-timeout", wait.String()}, logArgs)
 }
 
-func runArgs(s *Spec, r *Run, secrets node.SecurityConfig) []string {
+func runArgs(s *Spec, r *Run, secrets daemon.SecurityConfig) []string {
 	args := flags(
 		"--bootstrap", r.Bootstrap, "--coordinator", r.Coordinator, "--group", r.Group,
 		"--profile", cmp.Or(s.Profile, DefaultProfile), "--seed", strconv.FormatUint(r.Seed, 10),
@@ -53,7 +53,7 @@ func runArgs(s *Spec, r *Run, secrets node.SecurityConfig) []string {
 }
 
 // SecurityArgs returns the flags with which a peer or a console can connect to protected servers.
-func SecurityArgs(s node.SecurityConfig) []string {
+func SecurityArgs(s daemon.SecurityConfig) []string {
 	return flags("--token-file", s.TokenFile, "--tls-cert", s.CertFile, "--tls-key", s.KeyFile, "--tls-ca", s.CAFile, "--tls-ca-key", s.CAKeyFile)
 }
 

@@ -20,8 +20,8 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/maelstrom/workload"
-	"peerlab.example/peerlab/internal/node"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
@@ -35,7 +35,7 @@ type Run struct {
 	// Bootstrap and Coordinator are the addresses of these servers.
 	Bootstrap, Coordinator, Group string
 	Seed                          uint64
-	Secrets                       node.SecurityConfig
+	Secrets                       daemon.SecurityConfig
 
 	Book *record.Book
 	// Now returns the time of the run. Emit records an event of a peer.

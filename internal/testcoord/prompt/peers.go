@@ -87,7 +87,7 @@ func (p *Prompt) consoles() string {
 	var b strings.Builder
 	for _, name := range p.suite.Peers {
 		addr, status := p.peers.Where(name)
-		open := []string{console.Program(), "console", command.Clean(addr)}
+		open := []string{console.Executable(), "console", command.Clean(addr)}
 		state := command.ShellWords(append(open, p.cfg.ConsoleFlags...)...)
 		switch {
 		case !status.Up:

@@ -16,8 +16,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"peerlab.example/peerlab/internal/bootstrap"
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/node"
 	"peerlab.example/peerlab/internal/sleep"
 )
 
@@ -40,7 +40,7 @@ type cluster struct {
 // newCluster returns a cluster that connects on its first call.
 func newCluster(cfg Config) (*cluster, error) {
 	l := &login{user: cfg.Username, password: cfg.Password}
-	options := node.DialOptions(network.System(), cfg.Security, keepAlive)
+	options := daemon.DialOptions(network.System(), cfg.Security, keepAlive)
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints:   cfg.Endpoints,
 		DialOptions: append(options, grpc.WithChainUnaryInterceptor(failFast, l.intercept)),
@@ -95,7 +95,7 @@ func (c *cluster) txn(ctx context.Context, conditions []clientv3.Cmp, then ...cl
 // timedOut reports whether a member took too long. etcd knows the deadline, too, and may notice it
 // before the context ends.
 func timedOut(err error) bool {
-	code, reason := status.Code(err), node.Reason(err)
+	code, reason := status.Code(err), daemon.Reason(err)
 	return code == codes.DeadlineExceeded || code == codes.Canceled ||
 		reason == context.DeadlineExceeded.Error() || strings.HasPrefix(reason, rpctypes.ErrTimeout.Error())
 }
@@ -115,5 +115,5 @@ func plain(err error) error {
 	if errors.Is(err, rpctypes.ErrRequestTooLarge) {
 		return fmt.Errorf("%w: %w", bootstrap.ErrTooLarge, err)
 	}
-	return errors.New(node.Reason(err))
+	return errors.New(daemon.Reason(err))
 }

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"peerlab.example/peerlab/internal/node"
+	"peerlab.example/peerlab/internal/daemon"
 )
 
 const defaultPrefix = "peerlab"
@@ -26,7 +26,7 @@ type Config struct {
 	MaxGroups int
 	// Security has the CA of the cluster and, if etcd requires one, a certificate. nil means no
 	// encryption.
-	Security *node.Security
+	Security *daemon.Security
 	// Username and Password are for a user that may read and write all keys with the prefix.
 	Username, Password string
 }

@@ -18,8 +18,8 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/disk"
-	"peerlab.example/peerlab/internal/node"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -50,7 +50,7 @@ func (l *bench) run(ctx context.Context, src string, follow func(record.Change))
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	security, err := node.LoadSecurity(node.SecurityConfig{})
+	security, err := daemon.LoadSecurity(daemon.SecurityConfig{})
 	if err != nil {
 		l.t.Fatal(err)
 	}

@@ -1,0 +1,78 @@
+package daemon
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/stats"
+	"google.golang.org/grpc/status"
+)
+
+// Observer collects metrics of a server. Its methods must not block, and may be called from any
+// goroutine. The method parameter is a full gRPC name, "/package.Service/Method". For methods that
+// the server does not have, it is UnknownMethod, so that clients cannot add names to the metrics.
+type Observer interface {
+	// CallEnded is called after each unary call, including refused ones. It is also called for each
+	// stream that is refused before it opens.
+	CallEnded(method string, code codes.Code, took time.Duration)
+	// StreamOpened and StreamEnded are called for each stream.
+	StreamOpened(method string)
+	StreamEnded(method string, code codes.Code)
+	// LimitHit is called for each call that exceeds a limit. The parameter is the name of the
+	// limit's setting.
+	LimitHit(limit string)
+}
+
+// UnknownMethod stands for all methods that the server does not have.
+const UnknownMethod = "(unknown)"
+
+type noObserver struct{}
+
+func (noObserver) CallEnded(string, codes.Code, time.Duration) {}
+func (noObserver) StreamOpened(string)                         {}
+func (noObserver) StreamEnded(string, codes.Code)              {}
+func (noObserver) LimitHit(string)                             {}
+
+// refused reports a call that no handler gets.
+func (s *Server) refused(method string, err error) {
+	if !s.has(method) {
+		method = UnknownMethod
+	}
+	s.observer.CallEnded(method, codeOf(err), 0)
+}
+
+// unread is a stats.Handler that reports requests which gRPC refused because of Limits.hardBytes.
+type unread struct{ *Server }
+
+func (u unread) HandleRPC(ctx context.Context, event stats.RPCStats) {
+	if end, ok := event.(*stats.End); ok && strings.Contains(status.Convert(end.Error).Message(), "larger than max") {
+		method, _ := grpc.Method(ctx)
+		u.observer.LimitHit(limitRequestBytes)
+		u.refused(method, end.Error)
+	}
+}
+
+func (unread) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context   { return ctx }
+func (unread) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
+func (unread) HandleConn(context.Context, stats.ConnStats)                       {}
+
+// codeOf returns the code that a client gets for the error of a call.
+func codeOf(err error) codes.Code {
+	if s, ok := status.FromError(err); ok {
+		return s.Code()
+	}
+	return status.FromContextError(err).Code()
+}
+
+// has reports whether the server has a method with this full name.
+func (s *Server) has(method string) bool {
+	service := strings.Trim(path.Dir(method), "/")
+	return slices.ContainsFunc(s.GetServiceInfo()[service].Methods, func(m grpc.MethodInfo) bool {
+		return method == "/"+service+"/"+m.Name // exactly, so that clients cannot add slashes
+	})
+}

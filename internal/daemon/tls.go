@@ -1,0 +1,173 @@
+package daemon
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net"
+
+	"github.com/rs/zerolog"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
+
+	"peerlab.example/peerlab/internal/textfile"
+)
+
+// certificates are the TLS configurations in use. They are immutable.
+type certificates struct {
+	server *tls.Config // nil without a certificate
+	client *tls.Config // nil without a certificate and a CA
+	ca     []byte      // PEM
+}
+
+// noCertificates is the same value at each call, because clientTransport compares pointers.
+var noCertificates = &certificates{}
+
+func (s *Security) certificates() *certificates {
+	if s == nil || s.now == nil {
+		return noCertificates
+	}
+	return s.now.certificates.Load()
+}
+
+func (s *Security) reloadCertificates(log zerolog.Logger) error {
+	if s.certificates().client == nil {
+		return nil
+	}
+	certs, err := readCertificates(s.cfg)
+	if err != nil {
+		return fmt.Errorf("cannot read the certificates again; the old ones stay in use: %w", err)
+	}
+	s.now.certificates.Store(certs)
+	log.Info().Msg("certificates reloaded")
+	return nil
+}
+
+func readCertificates(c SecurityConfig) (*certificates, error) {
+	if (c.CertFile == "") != (c.KeyFile == "") {
+		return nil, errors.New("a TLS certificate needs its key, and a key its certificate: give both or neither")
+	}
+	var certPEM, keyPEM []byte
+	for _, f := range []struct {
+		what, path string
+		to         *[]byte
+	}{
+		{"CA file", c.CAFile, &c.CA}, {"TLS certificate", c.CertFile, &certPEM}, {"TLS key", c.KeyFile, &keyPEM}, {"CA key file", c.CAKeyFile, &c.CAKey},
+	} {
+		if f.path == "" {
+			continue
+		}
+		var err error
+		if *f.to, err = textfile.Read(f.path); err != nil {
+			return nil, fmt.Errorf("%s: %w", f.what, err)
+		}
+		if block, _ := pem.Decode(*f.to); block == nil {
+			return nil, fmt.Errorf("%s %s: there is no PEM certificate or key in this file; it needs a line that starts with -----BEGIN", f.what, f.path)
+		}
+	}
+	var pool *x509.CertPool // nil without a CA file: then TLS trusts the CAs of the system
+	if c.CA != nil {
+		pool = x509.NewCertPool()
+		if !pool.AppendCertsFromPEM(c.CA) {
+			return nil, fmt.Errorf("CA file %s: there is no PEM certificate in this file", c.CAFile)
+		}
+	}
+	out := &certificates{ca: c.CA}
+	if pool != nil || certPEM != nil {
+		out.client = &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: pool}
+	}
+	var cert *tls.Certificate
+	var err error
+	switch {
+	case certPEM != nil:
+		cert, err = parsePair("TLS certificate "+c.CertFile, certPEM, "TLS key "+c.KeyFile, keyPEM)
+	case c.CAKey == nil:
+		return out, nil
+	case c.CA == nil:
+		return nil, fmt.Errorf("CA key file %s: this needs the CA file as well", c.CAKeyFile)
+	default:
+		var ca *tls.Certificate
+		if ca, err = parseCA("CA file "+c.CAFile, c.CA, "CA key file "+c.CAKeyFile, c.CAKey); err == nil {
+			cert, err = sign(ca, "peerlab", hostsOf(c.Hosts), ownDays)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	out.server = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{*cert}}
+	if pool != nil {
+		out.server.ClientCAs, out.server.ClientAuth = pool, tls.RequireAndVerifyClientCert
+		out.client.Certificates = out.server.Certificates
+	}
+	return out, nil
+}
+
+// ownDays is the validity of the certificate that a daemon makes for itself when it starts.
+const ownDays = 365
+
+// hostsOf returns the hosts for the certificate of this daemon.
+func hostsOf(hosts []string) []string {
+	var out []string
+	for _, host := range hosts {
+		if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
+			addrs, _ := net.InterfaceAddrs() // none if the system does not know them
+			for _, a := range addrs {
+				if n, ok := a.(*net.IPNet); ok {
+					out = append(out, n.IP.String())
+				}
+			}
+		} else if host != "" {
+			out = append(out, host)
+		}
+	}
+	return out
+}
+
+// ServesTLS reports whether servers with this security encrypt.
+func (s *Security) ServesTLS() bool { return s.certificates().server != nil }
+
+// ClientTLS returns the current TLS configuration for clients; nil means no encryption.
+func (s *Security) ClientTLS() *tls.Config { return s.certificates().client.Clone() }
+
+func (s *Security) serverCredentials() credentials.TransportCredentials {
+	if !s.ServesTLS() {
+		return insecure.NewCredentials()
+	}
+	return exceptLocal{currentTLS{credentials.NewTLS(nil), s}}
+}
+
+func (s *Security) clientCredentials() credentials.TransportCredentials {
+	if s.certificates().client == nil {
+		return insecure.NewCredentials()
+	}
+	return currentTLS{credentials.NewTLS(nil), s}
+}
+
+// currentTLS are credentials for gRPC that take the current certificates for each handshake.
+type currentTLS struct {
+	credentials.TransportCredentials // only describes the protocol
+	security                         *Security
+}
+
+func (c currentTLS) ClientHandshake(ctx context.Context, host string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	return credentials.NewTLS(c.security.certificates().client).ClientHandshake(ctx, host, conn)
+}
+
+func (c currentTLS) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	return credentials.NewTLS(c.security.certificates().server).ServerHandshake(conn)
+}
+
+func (c currentTLS) Clone() credentials.TransportCredentials { return c }
+
+// httpsConfig returns a configuration for HTTP servers that takes the current certificates for each
+// handshake.
+func (s *Security) httpsConfig() *tls.Config {
+	return &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		cfg := s.certificates().server.Clone()
+		cfg.NextProtos = []string{"h2", "http/1.1"}
+		return cfg, nil
+	}}
+}

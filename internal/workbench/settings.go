@@ -1,0 +1,218 @@
+package workbench
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/hex"
+	"slices"
+	"strconv"
+	"strings"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/bootstrap/dial"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/config"
+	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/membership"
+	"peerlab.example/peerlab/internal/peer"
+)
+
+// DefaultProfile is the gossip profile of peers.
+const DefaultProfile = "local"
+
+// Settings returns the settings of "peerlab peer" with these applications.
+func Settings(apps []func() app.App) *config.Table {
+	components := Components(apps)
+	console := group("console", []config.Field{
+		{Key: "no-console", Kind: app.Bool, Default: "false", Summary: "run without a console until a signal comes"},
+		{Key: "allow-shell", Kind: app.Bool, Default: "false", Summary: "let remote consoles and coordinators run shell commands here"},
+	})
+	fields := slices.Concat(identitySettings(), membershipSettings(), CommonFields("warn", components...), LookFields(), console)
+	return config.New("peerlab peer", fields, func(get func(string) string) error {
+		_, err := Tuning(get)
+		return err
+	})
+}
+
+// Components returns the parts of a peer that can have log levels of their own, sorted.
+func Components(apps []func() app.App) []string {
+	components := append(command.Each(apps, func(a func() app.App) string { return a().Name() }), "membership", "node", "peer")
+	slices.Sort(components)
+	return components
+}
+
+func identitySettings() []config.Field {
+	b := make([]byte, 2)
+	_, _ = rand.Read(b) // never fails
+	return group("peer", []config.Field{
+		{
+			Key: "name", Kind: app.Text, Default: "peer-" + hex.EncodeToString(b), DefaultDoc: "peer-XXXX",
+			Summary: "name of the peer, unique in its group",
+		},
+		{Key: "group", Kind: app.Text, Default: "default", Summary: "group to join"},
+		{
+			Key: "bootstrap", Kind: app.Text, Check: dial.CheckGuide,
+			Summary: "bootstrap service: host:port, or http(s)://HOST, with commas between replicas; or dns:NAME:PORT",
+		},
+		{
+			Key: "bootstrap-timeout", Kind: app.Duration, Default: "0s",
+			Summary: "give up after this time without a bootstrap service or a known member; 0 means never",
+		},
+		{Key: "listen", Kind: app.HostPort, Default: "127.0.0.1:0", Summary: "address for gRPC; port 0 picks a free one"},
+		{
+			Key: "gossip", Kind: app.HostPort, Default: "127.0.0.1:0", Live: config.WhileStopped,
+			Summary: "address for gossip over UDP and TCP; port 0 picks a free one",
+		},
+		{Key: "advertise", Kind: app.Text, Summary: "host name or IP address for other peers, needed when listen or gossip is 0.0.0.0"},
+		{
+			Key: "init", Kind: app.Enum, Values: []string{"auto", "yes", "no"}, Default: "auto",
+			Summary: "join the group at the start; auto means yes, but no with -e, -f and --coordinator",
+		},
+	})
+}
+
+func membershipSettings() []config.Field {
+	fields := []config.Field{{
+		Key: "profile", Kind: app.Enum, Values: membership.Profiles(), Default: DefaultProfile,
+		Live: config.WhileStopped, Group: "membership",
+		Summary: "set of gossip timings",
+	}}
+	for i, s := range new(membership.Tuning).Fields() {
+		f := config.Field{
+			Key: s.Name, Kind: app.Duration, Summary: s.Summary, Live: config.WhileStopped, Group: "membership",
+			Inherit: func(get func(string) string) (value, from string) {
+				profile := get("profile")
+				t, _ := membership.Profile(profile) // config rejects unknown profiles
+				return t.Fields()[i].Value(), "profile " + profile
+			},
+		}
+		if _, err := strconv.Atoi(s.Value()); err == nil {
+			f.Kind = app.Int
+		}
+		if slices.Contains(membership.LiveFields(), s.Name) {
+			f.Live = config.Always
+		}
+		fields = append(fields, f)
+	}
+	return fields
+}
+
+// Tuning returns the gossip timings of settings, or an error if they do not fit together.
+func Tuning(get func(key string) string) (membership.Tuning, error) {
+	t, err := membership.Profile(get("profile"))
+	if err != nil {
+		return t, err
+	}
+	for _, s := range t.Fields() {
+		if err := t.Set(s.Name, get(s.Name)); err != nil {
+			return t, err
+		}
+	}
+	return t, t.Validate()
+}
+
+// PeerConfig returns the configuration of a peer with these values.
+func PeerConfig(v config.Values) peer.Config {
+	tuning, _ := Tuning(v.Get) // Resolve has checked the timings
+	return peer.Config{
+		Name: v.Get("name"), Group: v.Get("group"), Listen: v.Get("listen"), Gossip: v.Get("gossip"), Advertise: v.Get("advertise"),
+		Tuning: tuning, BootstrapAddr: v.Get("bootstrap"), BootstrapTimeout: v.Duration("bootstrap-timeout"),
+	}
+}
+
+// TimingNames returns the names of the settings that are gossip timings.
+func TimingNames() []string {
+	return command.Each(new(membership.Tuning).Fields(), func(s membership.Setting) string { return s.Name })
+}
+
+// CommonFields returns the log and security settings, which every role has. level is the default
+// log level, and components are the parts of the role that have log levels of their own. Roles
+// without components do not have the setting operator-token-file.
+func CommonFields(level string, components ...string) []config.Field {
+	log := []config.Field{
+		{Key: "log-level", Kind: app.Enum, Values: daemon.LogLevels, Default: level, Live: config.Always, Summary: "lowest level to log on standard error"},
+		{
+			Key: "log-format", Kind: app.Enum, Values: daemon.LogFormats, Default: "auto",
+			Summary: "format of the log; auto means console on a terminal, else json",
+		},
+		{Key: "log-file", Kind: app.File, Live: config.Always, Summary: "also append the log to this file"},
+	}
+	security := []config.Field{
+		{Key: "token-file", Kind: app.File, Summary: "file with the secret of the lab, which protects calls and encrypts gossip"},
+		{Key: "tls-cert", Kind: app.File, Summary: "PEM certificate of this node"},
+		{Key: "tls-key", Kind: app.File, Summary: "PEM key of tls-cert"},
+		{Key: "tls-ca", Kind: app.File, Summary: "PEM certificates that verify other nodes; servers then require client certificates"},
+		{Key: "tls-ca-key", Kind: app.File, Summary: "PEM key of the first certificate in tls-ca; a node without a certificate then makes one"},
+		{Key: "insecure", Kind: app.Bool, Default: "false", Summary: "allow addresses that other machines can reach without TLS and a token"},
+	}
+	if len(components) > 0 {
+		log = append(log, config.Field{
+			Key: "log-components", Kind: config.Levels, Names: components, Values: daemon.LogLevels, Live: config.Always,
+			Summary: "log levels of components, such as " + components[0] + "=debug; components: " + strings.Join(components, ", "),
+		})
+		security = slices.Insert(security, 1, config.Field{
+			Key: "operator-token-file", Kind: app.File, Summary: "file with the secret that allows resetting and configuring rosters",
+		})
+	}
+	return append(group("log", log), group("security", security)...)
+}
+
+// LookFields returns the settings of every console.
+func LookFields() []config.Field {
+	return group("console", []config.Field{
+		{Key: "output", Kind: app.Enum, Values: command.Formats(), Default: string(command.FormatTable), Live: config.Always, Summary: "format of results"},
+		{
+			Key: "color", Kind: app.Enum, Values: []string{"auto", "always", "never"}, Default: "auto",
+			Summary: "use colours; auto means on a terminal, unless NO_COLOR is set",
+		},
+		{Key: "keep-going", Kind: app.Bool, Default: "false", Summary: "continue scripts after a failed command"},
+	})
+}
+
+// group puts fields into a group.
+func group(name string, fields []config.Field) []config.Field {
+	for i := range fields {
+		fields[i].Group = name
+	}
+	return fields
+}
+
+// settingCommands returns the commands for settings. Some settings can change while the peer runs.
+func (l *Workbench) settingCommands(v config.Values, logs *daemon.Logs) []app.Spec {
+	r := config.NewRuntime(v, l.Peer.Started,
+		tuningTarget(l.Peer),
+		config.Single("gossip", l.Peer.Gossip, l.Peer.SetGossip),
+		config.Single("log-file", logs.File, logs.ToFile),
+		config.Single("log-level", logs.Level, logs.SetLevel),
+		config.Single("log-components",
+			func() string { return config.FormatLevels(logs.ComponentLevels()) },
+			func(value string) error { return logs.SetComponentLevels(config.ParseLevels(value)) }),
+		config.Single("output",
+			func() string { return l.Session.Option("output") },
+			func(value string) error { return l.Session.SetOption("output", value) }),
+	)
+	membership := append([]string{"profile"}, TimingNames()...)
+	return append(r.Commands(), r.CommandsFor("member", "memberlist", "the profile and the timings of membership", membership)...)
+}
+
+// tuningTarget returns the settings for the profile and the timings of a peer's membership.
+func tuningTarget(p *peer.Peer) config.Target {
+	timings := TimingNames()
+	return config.Target{
+		Keys: append([]string{"profile"}, timings...),
+		Get: func(key, last string) string {
+			now := p.Tuning()
+			if i := slices.Index(timings, key); i >= 0 {
+				return now.Fields()[i].Value()
+			}
+			return cmp.Or(now.Name(), last) // single timings may have changed since
+		},
+		Apply: func(want func(string) string) error {
+			tuning, err := Tuning(want)
+			if err == nil {
+				_, err = p.Configure(tuning)
+			}
+			return err
+		},
+	}
+}
