@@ -23,7 +23,7 @@ func TestKubernetes(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *node, string){
 		"passes": passes, "parallel": parallel, "manifest": manifest, "image": missingImage, "quota": quota,
 		"killed-pod": killedPod, "deleted-pod": deletedPod, "interrupted": interrupted, "killed": killed,
-		"forbidden": forbidden, "bootstrap": bootstrap, "service": service, "inside": inside,
+		"forbidden": forbidden, "bootstrap": bootstrap, "service": service, "inside": inside, "abilities": abilities,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -46,6 +46,10 @@ func passes(t *testing.T, n *node, namespace string) {
 			t.Errorf("%s has no events", name)
 		}
 	}
+}
+
+func abilities(t *testing.T, n *node, namespace string) {
+	n.coordinate(t, namespace, read(t, "testdata", "abilities.lab")).ends(t, 0, "PASS abilities")
 }
 
 func parallel(t *testing.T, n *node, namespace string) {

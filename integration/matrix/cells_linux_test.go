@@ -1,0 +1,111 @@
+package matrix
+
+import (
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// A subject is a program of the matrix. All subjects have the command "call": see testdata/probe.
+type subject struct {
+	name string
+	// spec is what suite.Abilities must know of the header.
+	spec   program.Spec
+	header string
+	// join makes the peer WHO take part, and bootstrap is a command that needs the bootstrap service.
+	join, bootstrap string
+}
+
+var subjects = []subject{
+	{name: "own", join: "WHO init", bootstrap: "bootstrap list"},
+	{
+		name: "service", spec: program.Spec{Kind: program.Service}, bootstrap: "bootstrap list",
+		header: "program MEMBER service $SELF $GROUP $BOOTSTRAP $COORDINATOR",
+	},
+	{name: "node", spec: program.Spec{Kind: program.Node}, header: "program PLAIN", bootstrap: "call bootstrap"},
+	{
+		name: "server", bootstrap: "call bootstrap",
+		spec: program.Spec{Kind: program.Server, Start: program.Line{words.Variable(program.VarPort), words.Variable(program.VarBootstrap)}},
+		header: `program PLAIN $HOST:$PORT $PEERS $BOOTSTRAP
+			ready within 2m GET http://$HOST:$PORT/hello
+			command call request = POST http://$HOST:$PORT/$request`,
+	},
+	{
+		name: "fixed-ports", spec: program.Spec{Kind: program.Server}, bootstrap: "call bootstrap",
+		header: `program PLAIN :8080 alice:8080,bob:8080
+			ready within 2m GET http://localhost:8080/hello
+			command call request = POST http://localhost:8080/$request`,
+	},
+}
+
+// reach waits until alice reaches bob. It stands before each ability, so that a later failure of
+// "call tell" is the effect of a fault.
+const reach = "retry alice within 2m call tell"
+
+// A trial uses an ability, and passes only if it sees the effect.
+type trial struct {
+	ability       suite.Ability
+	header, steps string
+}
+
+// trials is in the order of a run.
+var trials = []trial{
+	{suite.CanEnv, "env COLOUR = blue", "all call colour"},
+	{suite.CanFiles, "env NOTE = ./script.txt", "all call note"},
+	{suite.CanCommand, "command say = echo $SELF says", `bob say hello
+		expect bob output = "bob says hello"`},
+	{suite.CanExecute, "", `! alice call recall
+		alice execute script.txt
+		alice call recall`},
+	{suite.CanLog, "", "alice log on alice.txt\n" + reach + "\nalice log off"}, // the test reads the file
+	{suite.CanLoad, "", "workload echo for 2s"},
+	{suite.CanDisk, "", `alice call write
+		lab disk alice full
+		! alice call write
+		bob call write
+		lab disk alice ok
+		alice call write`},
+	{suite.CanBootstrap, "", `retry alice within 2m ASK
+		lab bootstrap stop
+		! alice ASK
+		lab bootstrap start
+		retry alice within 2m ASK`},
+	{suite.CanPartition, "", cuts("lab partition alice | bob", "lab heal")},
+	{suite.CanLose, "", cuts("lab loss 100% alice <-> bob", "lab heal")},
+	{suite.CanDelay, "", cuts("lab latency 2s alice <-> bob", "lab heal")},
+	{suite.CanFreeze, "", cuts("lab freeze bob", "lab thaw bob")},
+	{suite.CanRestart, "", `bob call remember
+		bob call recall
+		lab restart bob
+		JOIN
+		` + reach + `
+		! bob call recall`},
+	{suite.CanClock, "", `alice call mark
+		! alice call late
+		lab clock alice +1h
+		alice call late`},
+	{suite.CanKill, "", "lab kill bob\n! alice call tell"},
+}
+
+// cuts returns the steps for a fault that keeps alice from reaching bob.
+func cuts(fault, repair string) string {
+	return strings.Join([]string{fault, "! alice call tell", repair, reach}, "\n")
+}
+
+// lines returns the header and the steps of a suite with some trials.
+func (s subject) lines(trials ...trial) (header, steps []string) {
+	header = []string{"peers alice bob", "profile lan", s.header} // with lan, a short fault loses no member
+	steps = []string{strings.ReplaceAll(s.join, "WHO", "all")}
+	for _, t := range trials {
+		header, steps = append(header, t.header), append(steps, reach, t.steps)
+	}
+	own := strings.NewReplacer("JOIN", strings.ReplaceAll(s.join, "WHO", "bob"), "ASK", s.bootstrap, "\t", "")
+	split := func(texts []string) []string {
+		lines := strings.Split(own.Replace(strings.Join(texts, "\n")), "\n")
+		return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
+	}
+	return split(header), split(steps)
+}

@@ -1,0 +1,114 @@
+// Plain is a node with a probe. With the arguments "ADDRESS ALICE,BOB [BOOTSTRAP]", it is an HTTP
+// server.
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"log"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/integration/matrix/testdata/probe"
+)
+
+func main() {
+	p := &probe.Probe{Dir: ".", Now: time.Now}
+	if len(os.Args) > 1 {
+		log.Fatal(serve(p))
+	}
+	n := &node{probe: p}
+	p.Tell = n.tell
+	for in := json.NewDecoder(os.Stdin); ; {
+		var m message
+		if in.Decode(&m) != nil {
+			return
+		}
+		go n.answer(m)
+	}
+}
+
+func serve(p *probe.Probe) error {
+	_, bob, _ := strings.Cut(os.Args[2], ",")
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	p.Tell = func(ctx context.Context) error {
+		r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+bob+"/hello", nil)
+		answer, err := client.Do(r)
+		if err != nil {
+			return err
+		}
+		return answer.Body.Close()
+	}
+	return http.ListenAndServe(os.Args[1], http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var err error
+		switch request := r.URL.Path[1:]; request {
+		case "hello":
+		case "bootstrap":
+			var c net.Conn
+			if c, err = net.Dial("tcp", os.Args[3]); err == nil {
+				err = c.Close()
+			}
+		default:
+			err = p.Call(r.Context(), request)
+		}
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+		}
+	}))
+}
+
+type message struct {
+	Src  string         `json:"src"`
+	Dest string         `json:"dest"`
+	Body map[string]any `json:"body"`
+}
+
+type node struct {
+	probe   *probe.Probe
+	waiting sync.Map // a channel for each message to bob without an answer, by its word
+	writing sync.Mutex
+}
+
+func (n *node) send(m message) {
+	n.writing.Lock()
+	defer n.writing.Unlock()
+	if err := json.NewEncoder(os.Stdout).Encode(m); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func (n *node) tell(ctx context.Context) error {
+	word, answered := time.Now().String(), make(chan struct{})
+	n.waiting.Store(word, answered)
+	n.send(message{"alice", "bob", map[string]any{"type": "echo", "echo": word}})
+	select {
+	case <-answered:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (n *node) answer(m message) {
+	request := m.Body["type"].(string)
+	body := map[string]any{"type": request + "_ok", "in_reply_to": m.Body["msg_id"]}
+	switch request {
+	case "init":
+	case "echo":
+		body["echo"] = m.Body["echo"]
+	case "echo_ok":
+		if answered, ok := n.waiting.LoadAndDelete(m.Body["echo"]); ok {
+			close(answered.(chan struct{}))
+		}
+		return
+	default:
+		if err := n.probe.Call(context.Background(), request); err != nil {
+			body["type"], body["code"], body["text"] = "error", 13, err.Error()
+		}
+	}
+	n.send(message{m.Dest, m.Src, body})
+}

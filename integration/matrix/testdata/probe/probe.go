@@ -1,0 +1,61 @@
+// Package probe has the requests that all programs of the matrix answer. Each request fails or
+// passes, so the same steps see the effect of a fault in every kind of program.
+package probe
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+)
+
+// Probe answers the requests of one peer.
+type Probe struct {
+	// Dir is the peer's folder, and Now its clock.
+	Dir string
+	Now func() time.Time
+	// Tell sends a message to bob, and waits for his answer.
+	Tell func(context.Context) error
+
+	remembered atomic.Bool
+	marked     atomic.Int64
+	files      atomic.Int64 // each write needs new space
+}
+
+// Call answers a request.
+func (p *Probe) Call(ctx context.Context, request string) error {
+	switch request {
+	case "tell":
+		ctx, stop := context.WithTimeout(ctx, time.Second)
+		defer stop()
+		return p.Tell(ctx)
+	case "write":
+		return os.WriteFile(filepath.Join(p.Dir, fmt.Sprint(p.files.Add(1))), make([]byte, 64<<10), 0o600)
+	case "remember":
+		p.remembered.Store(true)
+	case "recall":
+		return must(p.remembered.Load(), "nothing to recall")
+	case "mark":
+		p.marked.Store(p.Now().Unix())
+	case "late":
+		return must(p.Now().Unix()-p.marked.Load() > 1800, "less than 30 minutes since the mark")
+	case "colour":
+		return must(os.Getenv("COLOUR") == "blue", "COLOUR is not blue")
+	case "note":
+		_, err := os.ReadFile(os.Getenv("NOTE"))
+		return err
+	default:
+		return fmt.Errorf("unknown request %q", request)
+	}
+	return nil
+}
+
+func must(ok bool, otherwise string) error {
+	if !ok {
+		return errors.New(otherwise)
+	}
+	return nil
+}
