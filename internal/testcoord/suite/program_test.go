@@ -24,6 +24,7 @@ func TestKindOfProgram(t *testing.T) {
 		{"process", "program ./a\nlab kill n0", program.Node},
 		{"process", "program ./a $PORT\nlab kill n0", program.Server},
 		{"netns", "program ./a\nn0 call read", program.Node},
+		{"process", "program ./a $PORT\ncommand execute = b\nn0 execute no script", program.Server},
 		{"netns", "program ./a\nlab kill n0", program.Server},
 		{"process", "program ./a $PORT\nready ./b\nlab kill n0", program.Server},
 	} {
