@@ -164,7 +164,7 @@ func (p *parser) need(col int, a Ability, step bool) error {
 	case len(able) == 0:
 		return words.Wrong(col, "", "%s", err)
 	case !step || p.Prompt:
-		return words.Wrong(col, "", "%s; use --runner %s", err, strings.Join(able, " or "))
+		return p.useOther(col, a, err)
 	case len(able) == 1 && !slices.Contains(p.able(a), p.Runner):
 		return words.Wrong(col, "", "%s; write [%s] before the line to skip it there", err, able[0])
 	}
@@ -175,8 +175,19 @@ func (p *parser) need(col int, a Ability, step bool) error {
 func (p *parser) checkFit(col int) error {
 	r, ok := p.runner()
 	if _, err := Abilities(p.suite.Program, r); ok && err != nil {
-		able := slices.DeleteFunc(p.able(""), func(name string) bool { return name == p.Runner })
-		return words.Wrong(col, "", "%s; use --runner %s", err, strings.Join(able, " or "))
+		return p.useOther(col, "", err)
 	}
 	return nil
+}
+
+// useOther adds advice to an error: the other runners that have an ability and accept the whole header.
+func (p *parser) useOther(col int, a Ability, err error) error {
+	able := slices.DeleteFunc(p.able(a), func(name string) bool {
+		lacks := func(need Ability) bool { return !slices.Contains(p.able(need), name) }
+		return name == p.Runner || slices.ContainsFunc(p.headerNeeds, lacks)
+	})
+	if len(able) == 0 {
+		return words.Wrong(col, "", "%s", err)
+	}
+	return words.Wrong(col, "", "%s; use --runner %s", err, strings.Join(able, " or "))
 }
