@@ -80,8 +80,8 @@ func (o order) start() (pid int, err error) {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return 0, err
 	}
-	runtime.LockOSThread() // Pdeathsig is sent when this thread ends
-	return syscall.ForkExec(o.Path, o.Args, &syscall.ProcAttr{
+	runtime.LockOSThread()                                     // Pdeathsig is sent when this thread ends
+	return syscall.ForkExec(o.Path, o.Args, &syscall.ProcAttr{ //nolint:gosec // the program that the coordinator names
 		Dir: o.Dir, Env: o.Env, Files: []uintptr{0, 1, 2},
 		// In a group of its own, "kill 0" in a script does not reach the keeper.
 		Sys: &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL},

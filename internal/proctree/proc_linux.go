@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -33,7 +34,7 @@ func hasProc() bool {
 
 // readStat reads the status of a process or thread. ok is false if it has ended.
 func readStat(id string) (s stat, ok bool) {
-	b, err := os.ReadFile("/proc/" + id + "/stat")                      //nolint:gosec // a name from /proc
+	b, err := os.ReadFile("/proc/" + id + "/stat")
 	fields := strings.Fields(string(b[bytes.LastIndexByte(b, ')')+1:])) // the name may have any character
 	if err != nil || len(fields) < 20 {
 		return stat{}, false
@@ -94,7 +95,7 @@ func stopped(pid int) bool {
 	tasks := strconv.Itoa(pid) + "/task/"
 	threads, _ := os.ReadDir("/proc/" + tasks) // none if it has ended
 	for _, thread := range threads {
-		if s, ok := readStat(tasks + thread.Name()); ok && !strings.Contains("TtZXD", s.state) {
+		if s, ok := readStat(tasks + thread.Name()); ok && !slices.Contains([]string{"T", "t", "Z", "X", "D"}, s.state) {
 			return false
 		}
 	}

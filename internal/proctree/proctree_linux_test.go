@@ -110,7 +110,7 @@ func watchEnd(t *testing.T, pid int) (wait func()) {
 	fd, err := unix.PidfdOpen(pid, 0)
 	check(t, err)
 	return func() {
-		defer unix.Close(fd)
+		defer func() { _ = unix.Close(fd) }()
 		for n := 0; n < 1; {
 			n, _ = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, -1)
 		}

@@ -48,7 +48,7 @@ func TestReady(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				c, err := startServer(t.Context(), &Spec{Ready: line("probe"), Within: tt.within}, serverWith(0, tt.probe))
-				defer c.Close()
+				c.Close()
 				got := ""
 				if f, ok := errors.AsType[*crew.Failure](err); ok {
 					got = strings.Join(append([]string{f.Msg}, f.Details...), "; ")
@@ -66,10 +66,10 @@ func TestStopWaitsOrSaysThatItKilled(t *testing.T) {
 	for ending, want := range map[time.Duration]string{20 * time.Second: "<nil>", time.Hour: "alice did not end within 30s after SIGTERM, and was killed"} {
 		synctest.Test(t, func(t *testing.T) {
 			c, err := startServer(t.Context(), &Spec{Commands: []Command{{Name: "do", Line: line("cli")}}}, serverWith(ending, nil))
-			defer c.Close()
 			if err != nil {
 				t.Fatal(err)
 			}
+			defer c.Close()
 			if got := fmt.Sprint(c.Stop(t.Context(), []string{"alice"})); !strings.HasPrefix(got, want) {
 				t.Errorf("a server that needs %s: got %s, want %s", ending, got, want)
 			}
@@ -81,10 +81,10 @@ func TestMissingClientFailsInEveryMode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, err := startServer(t.Context(), &Spec{Commands: []Command{{Name: "do", Line: line("missing")}}}, serverWith(0, nil))
-		defer c.Close()
 		if err != nil {
 			t.Fatal(err)
 		}
+		defer c.Close()
 		for _, mode := range []crew.Mode{crew.MustFail, crew.MayFail} {
 			if _, err := c.Send(t.Context(), []string{"alice"}, []string{"do"}).Wait(mode); err == nil {
 				t.Errorf("%c passes", mode)

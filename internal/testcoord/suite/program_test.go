@@ -99,6 +99,7 @@ func TestWrongPrograms(t *testing.T) {
 		"program a\nexpect n0 members lost = 0":               "members has nothing to judge",
 		"invariant views-agree\nprogram a\nready b\npeers n0": "views-agree has nothing to judge",
 		"program a\nexpect n0 roster size = 0":                "does not get $BOOTSTRAP",
+		"program a\nready b\nn0 call read":                    "make a program a server",
 		"ready within 1m":                                     "the line is not complete",
 		"ready GET localhost":                                 "GET needs a URL",
 		"ready http://localhost/":                             "begins with its method: GET http://localhost/",
