@@ -122,7 +122,7 @@ func (c *Crew) Close() {
 	c.group.Wait() // from here on, nothing changes the instances
 	for n, err := range errs {
 		if err != nil {
-			c.problem(err.Error(), tail(instances[n].process), instances[n].To)
+			c.problem(err.Error(), c.tail(instances[n].process), instances[n].To)
 		}
 	}
 	c.ReportDeaths() // of peers that died just before they were asked to end
@@ -152,7 +152,7 @@ func (c *Crew) ReportDeaths() bool {
 	c.deaths = nil
 	c.mu.Unlock()
 	for _, i := range deaths {
-		c.problem(i.peer.Name+" "+i.outcome, tail(i.process), i.To)
+		c.problem(i.peer.Name+" "+i.outcome, c.tail(i.process), i.To)
 	}
 	return len(deaths) > 0
 }

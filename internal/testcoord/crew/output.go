@@ -83,8 +83,17 @@ const (
 // lastWords matches the line with which Go begins the report of a panic, a fatal error or a signal.
 var lastWords = regexp.MustCompile(`^(panic|fatal error|SIG[A-Z0-9]+): `)
 
-// tail returns the last lines of a process, or the first lines of its panic.
-func tail(p Process) []string {
+// tail returns the output that explains the failure of a process. Programs in other languages get as
+// many lines as a panic, because a stack trace of JavaScript begins with the error.
+func (c *Crew) tail(p Process) []string {
+	if c.opt.Program.Attaches() {
+		return tail(p, tailShown)
+	}
+	return tail(p, panicShown)
+}
+
+// tail returns the last n lines of a process, or the first lines of its panic.
+func tail(p Process, n int) []string {
 	if p == nil {
 		return nil
 	}
@@ -98,14 +107,8 @@ func tail(p Process) []string {
 		}
 	}
 	// Call Tail again instead of cutting lines: its first line may say where the process runs.
-	if slices.ContainsFunc(lines[max(0, len(lines)-tailShown):], stackFrame.MatchString) {
-		return command.Each(p.Tail(panicShown), cutLine)
-	}
-	return command.Each(p.Tail(tailShown), cutLine)
+	return command.Each(p.Tail(n), cutLine)
 }
-
-// stackFrame matches a line of a stack trace of JavaScript or Java, which follows its error.
-var stackFrame = regexp.MustCompile(`^\s+at `)
 
 // cutLine shortens a line that nobody would read to its end.
 func cutLine(line string) string {

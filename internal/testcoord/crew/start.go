@@ -42,7 +42,7 @@ func (c *Crew) late(names []string, errs []error) error {
 		if missing = append(missing, name); len(missing) > namesShown {
 			continue
 		}
-		for _, line := range tail(i.process) {
+		for _, line := range c.tail(i.process) {
 			details = append(details, name+" | "+line)
 		}
 		if f, ok := errors.AsType[*Failure](errs[n]); ok {
@@ -101,7 +101,7 @@ func (c *Crew) awaitReady(ctx context.Context, i *instance) error {
 		if ctx.Err() != nil {
 			return err
 		}
-		return &Failure{Msg: i.peer.Name + " is not ready: " + err.Error(), Details: tail(i.process)}
+		return &Failure{Msg: i.peer.Name + " is not ready: " + err.Error(), Details: c.tail(i.process)}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -48,14 +48,14 @@ func TestTailOfCrash(t *testing.T) {
 		"a panic without a log":       {append([]string{"panic: boom"}, frames[:24]...), append(append([]string{"panic: boom"}, frames[:23]...), "… and 1 more line")},
 		"a log that mentions a panic": {append(died("no panic: here"), log...), log[18:]},
 	} {
-		if d := cmp.Diff(tt.want, tail(wrote{lines: tt.wrote})); d != "" {
+		if d := cmp.Diff(tt.want, tail(wrote{lines: tt.wrote}, tailShown)); d != "" {
 			t.Errorf("%s (-want +got):\n%s", name, d)
 		}
 	}
-	if got := tail(placed{wrote{lines: log}}); len(got) != 13 || got[0] != "on node 7" {
+	if got := tail(placed{wrote{lines: log}}, tailShown); len(got) != 13 || got[0] != "on node 7" {
 		t.Errorf("a process that says where it runs: got %q, want the place and 12 lines", got)
 	}
-	if got := tail(nil); got != nil {
+	if got := tail(nil, tailShown); got != nil {
 		t.Errorf("no process: %s", strings.Join(got, " "))
 	}
 }
