@@ -95,6 +95,6 @@ func TestRequests(t *testing.T) {
 	}
 	server.Close()
 	if _, o := execute(t.Context(), m, "", "PUT http://h/", ""); !command.NoEffect(o.Err) {
-		t.Errorf("got error %v without a connection, want one that had no effect", o.Err)
+		t.Errorf("got error %v without a connection, want an error marked as NoEffect", o.Err)
 	}
 }

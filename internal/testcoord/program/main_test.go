@@ -87,7 +87,7 @@ func open(s *Spec, m *machine) Program {
 	return New(s, &Run{Peers: []string{"alice", "bob"}, Machine: func(string) crew.Machine { return m }})
 }
 
-// execute runs a line at bob, who has the command "do".
+// execute defines the command "do", and runs it at bob.
 func execute(ctx context.Context, m *machine, params, action, typed string) (string, command.Outcome) {
 	s := &Spec{Kind: Server, Env: line("ME={SELF}"), Commands: []Command{{Name: "do", Params: strings.Fields(params), Line: line(action)}}}
 	var out strings.Builder

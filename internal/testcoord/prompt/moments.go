@@ -60,7 +60,9 @@ func (m *moments) addWords() {
 		{"go", "lets the time go on from here, in another future; so does a line that changes something", m.goOn},
 		{"back", "returns from another future to the run", m.back},
 	} {
-		m.prompt.words[w.name] = word{about: w.about, args: true, run: func(_ *Prompt, _ context.Context, text string) (string, error) { return w.run(text) }}
+		m.prompt.words[w.name] = word{about: w.about, args: true, run: func(_ *Prompt, _ context.Context, text string) (string, error) {
+			return w.run(text)
+		}}
 	}
 }
 

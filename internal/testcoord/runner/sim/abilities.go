@@ -16,8 +16,10 @@ func (s *Simulator) About() suite.Runner { return About(s.fast) }
 func About(fast bool) suite.Runner {
 	r := suite.Runner{
 		Name: sim.RunnerName,
-		Can:  []suite.Ability{suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanClock, suite.CanDisk, suite.CanBootstrap, suite.CanExecute},
-		Why:  map[suite.Ability]string{suite.CanLog: "because its files are in memory", suite.CanFiles: "because its files are in memory"},
+		Can: []suite.Ability{
+			suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanClock, suite.CanDisk, suite.CanBootstrap, suite.CanExecute,
+		},
+		Why: map[suite.Ability]string{suite.CanLog: "because its files are in memory", suite.CanFiles: "because its files are in memory"},
 	}
 	if fast {
 		const why = "because with --fast all peers are in one program"
