@@ -47,7 +47,7 @@ func (s Step) Summary() string {
 func (i Invariant) Step() Step {
 	s := Step{
 		Kind: outside, Line: i.Line, Text: cmp.Or(i.Text, "invariant "+i.Name), Section: "invariants", Status: Passed,
-		Start: i.Start, Duration: i.Duration, Err: i.Err, Explanation: i.Explanation,
+		Start: i.Start, Duration: i.Duration, Err: i.Err, Empty: i.Empty, Explanation: i.Explanation,
 	}
 	if !i.OK {
 		s.Status = Failed

@@ -1,0 +1,35 @@
+package crew
+
+import (
+	"slices"
+
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+type listener struct {
+	match  func(record.Event) bool
+	events chan record.Event
+}
+
+// Listen returns the new events that match, until stop is called. It drops events if too many wait.
+// match is called with the lock of the crew.
+func (c *Crew) Listen(match func(record.Event) bool) (events <-chan record.Event, stop func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	l := &listener{match, make(chan record.Event, 16)}
+	c.listeners = append(c.listeners, l)
+	return l.events, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.listeners = slices.DeleteFunc(c.listeners, func(o *listener) bool { return o == l })
+	}
+}
+
+// tellListeners passes an event on. The caller holds the lock.
+func (c *Crew) tellListeners(e record.Event) {
+	for _, l := range c.listeners {
+		if len(l.events) < cap(l.events) && l.match(e) {
+			l.events <- e
+		}
+	}
+}
