@@ -54,6 +54,11 @@ tasks:
     dir: examples/findings
     cmd: go test ./...
 
+  test:bugs:
+    desc: Run the tests of examples/bugs, with a quick part of its benchmark
+    dir: examples/bugs
+    cmd: go test ./...
+
   test:functions:
     desc: Run the tests of functions/, a module of its own too
     dir: functions
@@ -72,6 +77,11 @@ tasks:
   bench:
     desc: 'Run all benchmarks; one package: task bench -- ./internal/network'
     cmd: go test -run '^$' -bench . -benchmem {{.CLI_ARGS | default "./..."}}
+
+  bench:bugs:
+    desc: 'Search for the bugs in examples/bugs; some of them: task bench:bugs -- --fast lease vote'
+    dir: examples/bugs
+    cmd: go run ./benchmark {{.CLI_ARGS}}
 
   generate:
     desc: Write generated code, HELP.md and the tables in docs/ anew
@@ -105,6 +115,7 @@ tasks:
     desc: Tidy the mod files of all modules
     cmds:
       - go mod tidy
+      - cd examples/bugs && go mod tidy
       - cd examples/counter && go mod tidy
       - cd examples/findings && go mod tidy
       - cd examples/raft && go mod tidy

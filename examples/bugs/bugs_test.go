@@ -1,0 +1,67 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// build builds a package and returns the path of the executable.
+func build(t *testing.T, pkg string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "program.exe")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", path, pkg).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return path
+}
+
+// run runs a program, and returns its output and its exit code.
+func run(t *testing.T, program string, args ...string) (string, int) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil {
+		t.Fatal(err)
+	}
+	return string(out), cmd.ProcessState.ExitCode()
+}
+
+// TestWrittenFaults runs the suites in testdata, whose faults are marked with "# fault N". The last
+// step of each must fail. It must pass with the twin, and without any one of the faults.
+func TestWrittenFaults(t *testing.T) {
+	lab := build(t, ".")
+	simulate := func(t *testing.T, suite, twin string) (string, int) {
+		path := filepath.Join(t.TempDir(), "written.lab")
+		if err := os.WriteFile(path, []byte(suite), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return run(t, lab, "coordinator", "run", "--runner", "sim", "--fast", "--set", "twin="+twin, path)
+	}
+	for name, faults := range map[string]int{"index": 1, "tombstone": 1, "ticket": 2, "hints": 3} {
+		t.Run(name, func(t *testing.T) {
+			text, err := os.ReadFile(filepath.Join("testdata", name+".lab"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			suite := string(text)
+			lastStep := regexp.MustCompile(fmt.Sprintf(`(?m)^FAIL +\S+ +%d `, strings.Count(suite, "\n")))
+			if out, code := simulate(t, suite, "buggy"); code != 1 || !lastStep.MatchString(out) {
+				t.Errorf("the bug: exit code %d; want a failure of the last step\n%s", code, out)
+			}
+			if out, code := simulate(t, suite, "fixed"); code != 0 {
+				t.Errorf("the twin: exit code %d; want 0\n%s", code, out)
+			}
+			for i := 1; i <= faults; i++ {
+				fewer := regexp.MustCompile(fmt.Sprintf(`.*# fault %d`, i)).ReplaceAllString(suite, "")
+				if out, code := simulate(t, fewer, "buggy"); code != 0 {
+					t.Errorf("without fault %d: exit code %d; want 0\n%s", i, code, out)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,16 @@
+// Command bugs is a lab with eight small programs. Each has a bug, and a twin without it. A suite
+// begins with "all init", and then "all NAME run buggy" or "all NAME run fixed".
+package main
+
+import (
+	"peerlab.example/peerlab"
+)
+
+func main() {
+	peerlab.Main(newBackup, newHints, newIndex, newLease, newSet, newTicket, newTombstone, newVote)
+}
+
+// cluster has the names of the peers in all suites.
+var cluster = []string{alice, bob, carol}
+
+const alice, bob, carol = "alice", "bob", "carol"
