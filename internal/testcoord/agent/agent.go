@@ -175,10 +175,11 @@ func doneOf(o command.Outcome) *testcoordv1.Done {
 }
 
 func (a *agent) execute(ctx context.Context, r *testcoordv1.Run) command.Outcome {
+	env := &app.Env{Out: output{a, r.GetStep()}, Remote: true}
 	if r.GetQuiet() {
-		return a.exec.ExecuteAs(ctx, r.GetLine(), &app.Env{Out: io.Discard, Remote: true}, command.Rendering{Quiet: true})
+		return a.exec.ExecuteAs(ctx, r.GetLine(), env, command.Rendering{Quiet: true, To: io.Discard})
 	}
-	return a.exec.Execute(ctx, r.GetLine(), &app.Env{Out: output{a, r.GetStep()}, Remote: true})
+	return a.exec.Execute(ctx, r.GetLine(), env)
 }
 
 // sendEvents sends new events until the work and all commands have ended.

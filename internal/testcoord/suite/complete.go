@@ -35,21 +35,37 @@ func Forms() []Form {
 // optional matches the innermost optional part of a form.
 var optional = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^| )\[([^\[\]]+)\]`) })
 
-// expand returns a form with each optional part and without it, and with each predicate.
+// choices returns the forms that a placeholder stands for, or nil.
+func choices(placeholder string) (forms []string) {
+	switch placeholder {
+	case "RULE":
+		forms = command.Each(ruleRows, func(r row) string { return strings.Replace(r.line, "VALUE", "AGREED", 1) })
+	case "CONDITION":
+		forms = []string{"PREDICATE", "answer COMMAND"}
+	case "AGREED":
+		forms = []string{"COMMAND", "metric NAME", "event KIND"}
+	case "PREDICATE":
+		for _, w := range expect.Words {
+			forms = append(forms, command.Each(w.Rows, func(r [2]string) string { return r[0] })...)
+		}
+	}
+	return forms
+}
+
+// expand returns a form with each optional part and without it, and with each of the choices.
 func expand(form string) (out []string) {
 	if at := optional().FindStringSubmatchIndex(form); at != nil {
 		return append(expand(form[:at[0]]+form[at[1]:]), expand(form[:at[3]]+form[at[4]:at[5]]+form[at[1]:])...)
 	}
-	before, after, found := strings.Cut(form, "PREDICATE")
-	if !found {
-		return []string{form}
-	}
-	for _, w := range expect.Words {
-		for _, r := range w.Rows {
-			out = append(out, expand(before+strings.ReplaceAll(r[0], `\|`, "|")+after)...)
+	for part := range strings.FieldsSeq(form) {
+		for _, choice := range choices(part) {
+			out = append(out, expand(strings.Replace(form, part, strings.ReplaceAll(choice, `\|`, "|"), 1))...)
+		}
+		if out != nil {
+			return out
 		}
 	}
-	return out
+	return []string{form}
 }
 
 // literal matches the parts of a form that are typed as they are, such as "partition" and "full|ok".
@@ -63,13 +79,17 @@ func (s *Suite) next(form, typed []string) (part string, before int) {
 		case part == "COMMAND", part == "LINKS", i == len(typed):
 			return part, i
 		case literal().MatchString(part) && !slices.Contains(strings.Split(part, "|"), typed[i]),
-			part == "WHO" && beginsLine(typed[i]) && !s.parser.declares(typed[i]),
+			part == "WHO" && (beginsLine(typed[i]) || typed[i] == "at" || isDigit(typed[i][0])) && !s.parser.declares(typed[i]),
+			part == "$NAME" && typed[i][0] != '$',
+			part == "N" && !isDigit(typed[i][0]) && typed[i][0] != '$',
 			i == 0 && part != "WHO" && s.parser.declares(typed[i]):
 			return "", 0
 		}
 	}
 	return "", 0
 }
+
+func isDigit(b byte) bool { return '0' <= b && b <= '9' }
 
 // Complete offers words to insert at the end of a line. It also returns the offset of the word that
 // an offer replaces.

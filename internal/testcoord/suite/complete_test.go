@@ -30,6 +30,13 @@ func TestComplete(t *testing.T) {
 		{"expect alice members ", "alive suspect left lost include exclude"},
 		{"expect alice members alive >", ">= >"},
 		{"expect all event mes", "message"},
+		{"expect at l", "least"},
+		{"expect 1 o", "of"},
+		{"invariant at most 1 of all me", "members metric"},
+		{"expect 1 of all within 5s answer member cou", "count"},
+		{"expect all ag", "agree"},
+		{"expect all agree on member cou", "count"},
+		{"expect all agree on event mes", "message"},
 		{"expect $n", "$n"},
 		{"lab nonsense ", ""},
 	} {

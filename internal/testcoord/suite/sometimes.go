@@ -28,6 +28,9 @@ type Sometimes struct{ Expect }
 const seenWithin = 100 * time.Millisecond
 
 func (p *parser) sometimes(l words.Line) (any, error) {
+	if isRule(l.After(1)) {
+		return p.sometimesRule(l)
+	}
 	e, err := p.expectation(l.After(1), seenWithin)
 	switch {
 	case err != nil:
@@ -36,6 +39,18 @@ func (p *parser) sometimes(l words.Line) (any, error) {
 		return nil, words.Wrong(l.Col(0), "expect", "sometimes takes no %q", e.When)
 	}
 	return &Sometimes{*e}, nil
+}
+
+func (p *parser) sometimesRule(l words.Line) (any, error) {
+	e, err := p.expectRule(l.After(1), seenWithin)
+	switch {
+	case err != nil:
+		return nil, err
+	case e.When != expect.Within:
+		return nil, words.Wrong(l.Col(0), "expect", "sometimes takes no %q", e.When)
+	}
+	e.Sometimes = true
+	return e, nil
 }
 
 // traits hides those of Expect: random faults may keep the predicate from becoming true.

@@ -81,6 +81,17 @@ func (l Line) UsesPeer() bool {
 	})
 }
 
+// AtAnyPeer returns the line without the variables that differ between peers.
+func (l Line) AtAnyPeer() Line {
+	drop := strings.NewReplacer(Variable(Self), "", Variable(Index), "")
+	l.Words = slices.Clone(l.Words)
+	for i, w := range l.Words {
+		l.Words[i].Text = drop.Replace(w.Text)
+		l.Words[i].Open = strings.Contains(l.Words[i].Text, openVar)
+	}
+	return l
+}
+
 // Bind returns the line with the values of its variables.
 func (l Line) Bind(vars Vars) (Line, error) {
 	var err error

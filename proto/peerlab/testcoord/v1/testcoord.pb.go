@@ -524,7 +524,7 @@ type Run struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Step  uint64                 `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`
 	Line  string                 `protobuf:"bytes,2,opt,name=line,proto3" json:"line,omitempty"`
-	// The coordinator only looks: only the result is sent back, and the event log does not tell of the command.
+	// The coordinator only looks: the result is not repeated as output, and the event log does not tell of the command.
 	Quiet         bool `protobuf:"varint,3,opt,name=quiet,proto3" json:"quiet,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

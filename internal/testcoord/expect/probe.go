@@ -1,0 +1,147 @@
+package expect
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"strconv"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// Probe is what a rule looks at in one peer: a condition if the rule counts peers, or a value if the
+// peers must agree.
+type Probe struct {
+	Basis Basis
+	// Question is the command to send to the peer, or "" if the coordinator knows enough.
+	Question string
+	// Flush is set if the coordinator knows the state from events. It is a command whose answer arrives
+	// after all earlier events of the peer.
+	Flush string
+
+	// Event selects the events if Basis is Log. Events with the same value of the field Per are judged
+	// together. Fields are those on which peers must agree.
+	Event  Event
+	Per    string
+	Fields []string
+
+	look func(p *Peer, r Reply) Sample // nil if Basis is Log
+}
+
+// flush is a command that every peer with members has.
+const flush = "metrics members"
+
+// Reply is the answer to a Question. Err is "" if the command passed.
+type Reply struct{ Err, Result, Output string }
+
+// Presence says whether a peer has contributed to a Sample.
+type Presence byte
+
+// The values of Presence.
+const (
+	Silent   Presence = iota // it runs, but has not answered
+	Absent                   // it is dead or frozen
+	Failed                   // it is starting, its command failed, or it has no such value
+	Answered                 // it has a condition or a value
+)
+
+// Sample is what a probe has found at a peer.
+type Sample struct {
+	Peer string
+	// Life tells the processes of a peer apart.
+	Life     int
+	Presence Presence
+	// True is the state of a condition. Value is what peers must agree on.
+	True  bool
+	Value string
+	// Seen describes what the peer has, for people.
+	Seen string
+	// Invalid is set if the peer cannot run the Question at all.
+	Invalid bool
+	// Since is when the peer was first found in this state. Look does not set it.
+	Since time.Duration
+}
+
+// Look evaluates the probe at a running peer.
+func (b Probe) Look(p *Peer, r Reply) Sample {
+	if r.Err != "" {
+		return Sample{Presence: Failed, Seen: record.Shorten(r.Err)}
+	}
+	return b.look(p, r)
+}
+
+// probeOf returns the probe that evaluates a predicate.
+func probeOf(want Predicate) Probe {
+	out := Probe{Basis: BasisOf(want)}
+	metric, asks := want.(MetricIs)
+	if asks {
+		out.Question = metric.Question()
+	}
+	switch want.(type) {
+	case Members, Includes:
+		out.Flush = flush
+	}
+	out.look = func(p *Peer, r Reply) Sample {
+		at := &watched{Peer: p, want: want}
+		if asks {
+			at.answer = metric.Read("", r.Result)
+		}
+		return Sample{Presence: Answered, True: want.verdict(at) == yes, Seen: want.seen(at)}
+	}
+	return out
+}
+
+// valueProbe returns the probe for a value. If test is not nil, it is a condition on that value.
+func valueProbe(basis Basis, question string, test *Text, get func(*Peer, Reply) (string, error)) Probe {
+	return Probe{Basis: basis, Question: question, look: func(p *Peer, r Reply) Sample {
+		value, err := get(p, r)
+		if err != nil {
+			return Sample{Presence: Failed, Seen: err.Error()}
+		}
+		s := Sample{Presence: Answered, Seen: "it has " + strconv.Quote(record.Shorten(value))}
+		if test == nil {
+			s.Value = value
+		} else {
+			s.True, _ = test.HoldsValue(value) // values that cannot be compared do not match
+		}
+		return s
+	}}
+}
+
+// value returns the sum of the metric in the answer to its Question.
+func (m Metric) value(_ *Peer, r Reply) (string, error) {
+	got := m.Read("", r.Result)
+	if got.Err != "" || got.fit == 0 && !m.Grows() {
+		return "", errors.New(cmp.Or(got.Err, "there is no such "+m.Name))
+	}
+	return formatFloat(got.Sum), nil
+}
+
+func aliveMembers(p *Peer, _ Reply) (string, error) {
+	return strings.Join(p.Members.In(app.Alive), ","), nil
+}
+
+// value returns the part of an answer that the path selects. Without a path, that is the whole result
+// or else the output.
+func (path Path) value(_ *Peer, r Reply) (string, error) {
+	doc := strings.TrimSpace(record.Plain(r.Result, r.Output))
+	if path.Text == "" {
+		return doc, nil
+	}
+	if !json.Valid([]byte(doc)) { // the client of a server may print JSON
+		doc = r.Result
+	}
+	value, _, err := find(doc, path)
+	return value, err
+}
+
+// lastValue is like value, for the last command of the suite.
+func (path Path) lastValue(p *Peer, _ Reply) (string, error) {
+	if !p.Ran {
+		return "", errors.New("no command was run")
+	}
+	return path.value(p, Reply{Result: p.Result, Output: p.Output})
+}

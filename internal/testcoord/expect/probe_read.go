@@ -1,0 +1,183 @@
+package expect
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// ProbeReader parses probes.
+type ProbeReader struct {
+	*Env
+	// Check returns an error if the words are not a command of the peers.
+	Check func(words.Line) error
+}
+
+// Condition parses "PREDICATE", "event … per FIELD" or "[answer] COMMAND … [json PATH] OP VALUE".
+func (r ProbeReader) Condition(l words.Line) (Probe, error) {
+	if len(l.Words) == 0 || slices.Contains(Names(), l.First()) && !l.Words[0].Quoted {
+		if probe, err := r.predicate(l); err == nil || !r.beginsCommand(l) {
+			return probe, err
+		}
+	}
+	if err := r.checkSpelling(l); err != nil {
+		return Probe{}, err
+	}
+	at := slices.IndexFunc(l.Words, func(w command.Word) bool {
+		return !w.Quoted && (w.Text == "~" || slices.Contains(words.Operators, w.Text))
+	})
+	if at < 0 || at == len(l.Words)-1 {
+		return Probe{}, words.Wrong(l.Col(len(l.Words)), "",
+			"use a predicate (%s), or compare the answer of a command: answer role = leader", strings.Join(Names(), ", "))
+	}
+	test, err := ReadText(l.After(at), "answer role = leader")
+	if err == nil && !l.After(at).HasVariables() {
+		if _, wrong := test.HoldsValue(test.Want); wrong != nil {
+			err = words.Wrong(l.Col(at+1), "", "%s compares numbers, and %q is not a number", test.Op, test.Want)
+		}
+	}
+	question, path, errAnswer := r.answer(l.Part(0, at))
+	return valueProbe(State, question, &test, path.value), cmp.Or(errAnswer, err)
+}
+
+func (r ProbeReader) predicate(l words.Line) (Probe, error) {
+	if l.Is(0, "event") {
+		return r.events(l.After(1), false)
+	}
+	want, err := Read(r.Env, l)
+	return probeOf(want), err
+}
+
+// Value parses what follows "agree on".
+func (r ProbeReader) Value(l words.Line) (Probe, error) {
+	switch {
+	case len(l.Words) == 0:
+		return Probe{}, words.Wrong(l.Col(0), "", "a command, a metric or an event is missing: agree on member count")
+	case l.Is(0, "members") && len(l.Words) == 1 && r.Blind["members"] == "":
+		probe := valueProbe(State, "", nil, aliveMembers)
+		probe.Flush = flush
+		return probe, nil
+	case r.beginsCommand(l):
+	case l.Is(0, "event"):
+		return r.events(l.After(1), true)
+	case l.Is(0, "metric"):
+		m, err := r.Metric(l.After(1), "agree on metric members{state=alive}")
+		return valueProbe(State, m.Question(), nil, m.value), cmp.Or(err, l.Ends(2))
+	case l.Is(0, "output"), l.Is(0, "json"):
+		rest, path, err := cutPath(l)
+		return valueProbe(Answer, "", nil, path.lastValue), cmp.Or(err, rest.Ends(0))
+	}
+	question, path, err := r.answer(l)
+	return valueProbe(State, question, nil, path.value), cmp.Or(r.checkSpelling(l), err)
+}
+
+// beginsCommand reports whether the name of a command begins with the first word.
+func (r ProbeReader) beginsCommand(l words.Line) bool {
+	return slices.ContainsFunc(r.Commands.Specs(), func(s *app.Spec) bool {
+		first, _, _ := strings.Cut(s.Name, " ")
+		return first == l.First()
+	})
+}
+
+// checkSpelling returns an error if the first word is probably meant as a predicate.
+func (r ProbeReader) checkSpelling(l words.Line) error {
+	spec, _ := r.Commands.Find(l.Words)
+	unknown := spec == nil && !r.beginsCommand(l) && r.Check(l) != nil
+	plural := l.Is(0, "metrics") && len(r.Commands.Metrics) > 0
+	if plural || unknown && command.Nearest(l.First(), Names()) != "" {
+		return l.OneOf("a predicate", Names())
+	}
+	return nil
+}
+
+// answer parses "[answer] COMMAND … [output|json PATH]". The command may be in quotes.
+func (r ProbeReader) answer(l words.Line) (question string, path Path, err error) {
+	if (l.Is(0, "answer") || l.Is(0, "result") || l.Is(0, "command")) && !r.beginsCommand(l) {
+		if l = l.After(1); (l.Is(0, "of") || l.Is(0, "to")) && !r.beginsCommand(l) {
+			l = l.After(1)
+		}
+	}
+	col := l.Col(0)
+	if l, path, err = cutPath(l); err != nil {
+		return "", path, err
+	}
+	if len(l.Words) > 0 && l.Words[0].Quoted && !l.Words[0].Open {
+		inner, err := command.Split(l.First())
+		if err != nil {
+			return "", path, words.Wrong(col, "", "%s", err)
+		}
+		for i := range inner {
+			inner[i].Col += col
+		}
+		l.Words = append(inner, l.Words[1:]...)
+	}
+	if len(l.Words) == 0 {
+		return "", path, words.Wrong(col, "", "a command is missing: answer role = leader")
+	}
+	return l.Command(), path, r.Check(l)
+}
+
+// cutPath removes "[until] output" or "[until] json PATH" from the end of l.
+func cutPath(l words.Line) (rest words.Line, path Path, err error) {
+	n := len(l.Words)
+	switch {
+	case n > 1 && l.Is(n-2, "json"):
+		read, wrong := words.Word(l, n-1, "", readPath)
+		n, path, err = n-2, read.V, wrong
+	case n > 0 && l.Is(n-1, "output"):
+		n--
+	default:
+		return l, path, nil
+	}
+	if n > 0 && l.Is(n-1, "until") {
+		n--
+	}
+	return l.Part(0, n), path, err
+}
+
+// events parses "KIND [TEST…] [per FIELD]". If agree is set, the names of fields stand among the tests.
+func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
+	out, end := Probe{Basis: Log}, l.Col(len(l.Words))
+	var named []command.Word
+	if n := len(l.Words); n > 1 && l.Is(n-1, "per") {
+		return out, words.Wrong(end, "", "a field is missing: event elected per term")
+	} else if n > 2 && l.Is(n-2, "per") {
+		out.Per, named, l = l.Words[n-1].Text, []command.Word{l.Words[n-1]}, l.Part(0, n-2)
+	}
+	if agree && len(l.Words) > 0 {
+		tests := []command.Word{l.Words[0]}
+		for _, w := range l.Words[1:] {
+			if strings.ContainsAny(w.Text, "=~") {
+				tests = append(tests, w)
+			} else {
+				named, out.Fields = append(named, w), append(out.Fields, w.Text)
+			}
+		}
+		l.Words = tests
+	}
+	want, err := readEvent(r.Env, l)
+	if err != nil {
+		return out, err
+	}
+	if out.Event, _ = want.(Event); agree && len(out.Fields) == 0 {
+		return out, words.Wrong(end, "", "name the field on which the peers agree: agree on event committed value per index")
+	}
+	return out, out.Event.checkFields(named)
+}
+
+// checkFields returns an error unless such events can have these fields.
+func (e Event) checkFields(named []command.Word) error {
+	fields, free := event.Kinds()[e.Kind], e.Own || e.Kind == "custom"
+	for _, w := range named {
+		if !free && !w.Open && !slices.Contains(fields, w.Text) {
+			return words.Wrong(w.Col, command.Nearest(w.Text, fields),
+				"there is no field %q here, only %s", w.Text, strings.Join(fields, ", "))
+		}
+	}
+	return nil
+}

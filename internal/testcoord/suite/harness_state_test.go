@@ -1,0 +1,94 @@
+package suite
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// fakeState is what the rules of tests look at in a fake peer.
+type fakeState struct {
+	mu    sync.Mutex
+	role  string        // guarded by mu
+	delay time.Duration // guarded by mu; how long the command role takes
+	asked int           // guarded by mu; how often it has run
+}
+
+func (s *fakeState) set(role string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.role = role
+}
+
+// get returns the role and the delay. A peer with the role "flicker" leads in 9 of 10 answers.
+func (s *fakeState) get() (role string, delay time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.asked++; s.role == "flicker" && s.asked%10 != 0 {
+		return "leader", s.delay
+	}
+	return s.role, s.delay
+}
+
+// stateSpecs returns the commands that change and show a fakeState, and that log events.
+func stateSpecs(p *fakePeer) []app.Spec {
+	spec := func(name string, run func(context.Context, *app.Env, []string) (any, error)) app.Spec {
+		return app.Spec{
+			Name: name, Summary: "for tests", Example: name,
+			Params: []app.Param{{Name: "text", Kind: app.Text, Repeated: true, Optional: true}},
+			Run: func(ctx context.Context, env *app.Env, a app.Args) (any, error) {
+				return run(ctx, env, a.All("text"))
+			},
+		}
+	}
+	role := func(ctx context.Context, _ *app.Env, _ []string) (any, error) {
+		role, delay := p.state.get()
+		select {
+		case <-time.After(delay):
+			return role, nil
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+	return []app.Spec{
+		spec("role", role),
+		spec("status", func(context.Context, *app.Env, []string) (any, error) {
+			role, _ := p.state.get()
+			return map[string]string{"role": role, "name": p.name}, nil
+		}),
+		spec("agree", func(_ context.Context, env *app.Env, _ []string) (any, error) {
+			role, _ := p.state.get()
+			_, err := fmt.Fprintln(env.Out, role)
+			return nil, err
+		}),
+		spec("become", func(_ context.Context, _ *app.Env, args []string) (any, error) { // ROLE [AFTER]
+			if len(args) == 1 {
+				p.state.set(args[0])
+				return nil, nil
+			}
+			after, err := time.ParseDuration(args[1])
+			time.AfterFunc(after, func() { p.state.set(args[0]) })
+			return nil, err
+		}),
+		spec("dawdle", func(_ context.Context, _ *app.Env, args []string) (_ any, err error) {
+			p.state.mu.Lock()
+			defer p.state.mu.Unlock()
+			p.state.delay, err = time.ParseDuration(args[0])
+			return nil, err
+		}),
+		spec("emit", func(_ context.Context, _ *app.Env, args []string) (any, error) { // KIND FIELD=VALUE…
+			e := &eventv1.Custom{App: "test", Kind: args[0], Fields: map[string]string{}}
+			for _, arg := range args[1:] {
+				name, value, _ := strings.Cut(arg, "=")
+				e.Fields[name] = value
+			}
+			p.log.Emit(&eventv1.Event{What: &eventv1.Event_Custom{Custom: e}})
+			return nil, nil
+		}),
+	}
+}

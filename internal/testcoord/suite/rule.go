@@ -1,0 +1,172 @@
+package suite
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// Rule is "[at most|at least] N of WHO … CONDITION" or "WHO … agree on VALUE". It follows the word
+// expect, sometimes or invariant.
+type Rule struct {
+	Form  ruleForm
+	N     words.Value[int]
+	Probe words.Value[expect.Probe]
+	When  expect.When
+	Limit words.Value[time.Duration]
+}
+
+// ruleRows are the forms of RULE, for the manual and for completion.
+var ruleRows = []row{
+	{`[at most\|least] N of WHO [within\|always D] CONDITION`, "counts peers"},
+	{`WHO [within\|always D] agree on VALUE`, "compares them"},
+}
+
+// ruleForm says what a rule asks of its peers.
+type ruleForm string
+
+const (
+	exactly ruleForm = ""
+	atMost  ruleForm = "most"
+	atLeast ruleForm = "least"
+	agree   ruleForm = "agree"
+)
+
+// cutCount splits a line before the N of "[at most|at least|exactly] N of". No line that begins with
+// a peer looks like this, whatever the name of the peer is.
+func cutCount(l words.Line) (form ruleForm, rest words.Line, found bool) {
+	_, notNumber := strconv.Atoi(l.First())
+	switch {
+	case l.Is(0, "at") && (l.Is(1, "most") || l.Is(1, "least")):
+		return ruleForm(l.Words[1].Text), l.After(2), true
+	case l.Is(0, "exactly") && l.Is(2, "of"):
+		return exactly, l.After(1), true
+	}
+	return exactly, l, l.Is(1, "of") || notNumber == nil && !l.Is(1, "~") && !isOperator(l.After(1))
+}
+
+func isOperator(l words.Line) bool { return slices.Contains(words.Operators, l.First()) }
+
+// isRule reports whether the words after a keyword are meant as a rule.
+func isRule(l words.Line) bool {
+	_, rest := words.Who(l)
+	if isWhen(rest) {
+		rest = rest.After(2)
+	}
+	_, _, counts := cutCount(l)
+	return counts || rest.Is(0, "agree") || l.Is(0, "agree") && l.Is(1, "on")
+}
+
+// readRule parses a rule. selectPeers parses its WHO and returns the rest. limit is the usual time for within.
+func (p *parser) readRule(l words.Line, limit time.Duration, selectPeers func(words.Line) (words.Line, error)) (r Rule, err error) {
+	form, l, counts := cutCount(l)
+	r = Rule{Form: form, When: expect.Within, Limit: words.Known(limit)}
+	switch {
+	case counts:
+		if r.N, err = readShare(form, l); err != nil {
+			return r, err
+		}
+		l = l.After(2)
+	case l.Is(0, "agree") && l.Is(1, "on"):
+		return r, words.Wrong(l.Col(0), "all "+l.Text(), "name the peers that must agree first")
+	}
+	if p.lacksPeer(l) {
+		return r, words.Wrong(l.Col(0), "all "+l.Text(), "name the peers first")
+	}
+	if l, err = selectPeers(l); err != nil {
+		return r, err
+	}
+	if isWhen(l) {
+		if r.When = whenOf(l); r.When == expect.Never {
+			return r, words.Wrong(l.Col(0), "", "say what must always hold instead: at most 1 of all always 30s …")
+		}
+		if r.Limit, err = l.Duration(1); err != nil {
+			return r, err
+		}
+		l = l.After(2)
+	}
+	read := p.probes().Condition
+	switch {
+	case counts && l.Is(0, "agree") && l.Is(1, "on"):
+		return r, words.Wrong(l.Col(0), "", "agreement takes no count; name the peers that must agree: all !alice agree on …")
+	case !counts && !l.Is(1, "on"):
+		return r, words.Wrong(l.Col(1), "", `"on" is missing: all agree on member count`)
+	case !counts:
+		r.Form, read, l = agree, p.probes().Value, l.After(2)
+	}
+	r.Probe, err = words.Check(l, read)
+	if err == nil && !p.Names.Closed { // a later line may add the peers that the predicate mentions
+		p.atEnd(l, func() error { _, err := read(l); return err })
+	}
+	return r, err
+}
+
+// readShare parses "N of".
+func readShare(form ruleForm, l words.Line) (words.Value[int], error) {
+	n, err := l.Int(0)
+	switch {
+	case err != nil:
+	case l.Part(0, 1).UsesPeer():
+		err = words.Wrong(l.Col(0), "", "$SELF and $I do not work in a count, which is the same for all peers")
+	case !l.Is(1, "of"):
+		err = words.Wrong(l.Col(1), "", `"of" and the peers are missing: at most 1 of all`)
+	case form == atLeast && n.Known() && n.V == 0:
+		err = words.Wrong(l.Col(0), "", `"at least 0" is always true`)
+	}
+	return n, err
+}
+
+// checkSize returns an error if the rule needs more peers than it is about.
+func (r *Rule) checkSize(col, peers int) error {
+	switch {
+	case r.Form == agree && peers < 2:
+		return words.Wrong(col, "", "agreement needs two peers or more, and this line is about %d", peers)
+	case r.N.V > peers || peers == 0:
+		return words.Wrong(col, "", "this line counts to %d, but is about only %s", r.N.V, command.Counted(peers, "peer"))
+	}
+	return nil
+}
+
+// checkLasting returns an error if the rule cannot be judged over a stretch of time.
+func (r *Rule) checkLasting(l words.Line) error {
+	probe := r.Probe.V
+	if probe.Basis == expect.Log && !probe.Event.Count.Lasts() && r.Probe.Known() {
+		return words.Wrong(l.Col(0), "", `the number of events only grows, so this rule needs "x >= N" with N from 1`)
+	}
+	return nil
+}
+
+// boundRule is a rule whose peers and variables are known.
+type boundRule struct {
+	expect.Rule
+	names  []string
+	probes map[string]expect.Probe
+	// wake asks for a sample at once. It may be nil.
+	wake chan struct{}
+}
+
+// probe returns the probe of any peer.
+func (r *boundRule) probe() expect.Probe { return r.probes[r.names[0]] }
+
+func (c *Coordinator) bindRule(r *Rule, names []string, vars words.Vars) (*boundRule, error) {
+	out := &boundRule{Rule: expect.Rule{Agree: r.Form == agree, Least: r.N.V, Most: r.N.V}, names: names}
+	switch r.Form {
+	case atMost:
+		out.Least = 0
+	case atLeast, agree:
+		out.Most = math.MaxInt
+	case exactly:
+	}
+	var err error
+	out.probes, err = c.bindProbes(r.Probe, names, vars)
+	return out, cmp.Or(err, r.checkSize(0, len(names)))
+}
+
+// nothingToJudge begins the error of a rule that was never put to the test.
+const nothingToJudge = "there was nothing to judge: "

@@ -1,0 +1,259 @@
+package suite
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+const (
+	// samplePause is the longest pause between two rounds. News ends it early, but after a burst of
+	// rounds only once in newsPause.
+	samplePause = 100 * time.Millisecond
+	newsPause   = 20 * time.Millisecond
+	newsBurst   = 10
+	// askAgain is when a question without an answer is cancelled.
+	askAgain = 5 * time.Second
+)
+
+// sampler follows the state of the peers of a rule. A slow peer does not delay the others: it has one
+// open question at a time, and its answer counts from the next round.
+type sampler struct {
+	c      *Coordinator
+	rule   expect.Rule
+	names  []string
+	probes map[string]expect.Probe
+	peers  map[string]*sampled
+	chance *rand.Rand
+
+	rounds int
+	// answered is set once enough peers have answered to judge the rule.
+	answered bool
+	spent    time.Duration // see pause
+
+	answers chan sampleAnswer
+	news    <-chan record.Event
+	asking  sync.WaitGroup
+}
+
+// sampled is what a sampler knows about a peer.
+type sampled struct {
+	latest expect.Sample
+	known  expect.Sample // the latest one that is not Silent
+	open   bool          // whether a question has no answer yet
+	asked  time.Duration // when the latest question was sent
+	took   time.Duration // how long the latest answer took
+
+	askedIn, heardIn int // the rounds of the latest question, and of the latest one with an answer
+}
+
+// patience is how long an answer may take before the peer counts as silent.
+func (p *sampled) patience() time.Duration { return samplePause + 4*p.took }
+
+type sampleAnswer struct {
+	expect.Sample
+	at time.Duration
+}
+
+// sample calls each after every round, until it returns false or ctx ends. It returns an error if the
+// peers cannot run the command of the rule.
+func (c *Coordinator) sample(ctx context.Context, r *boundRule, each func(*sampler) bool) (*sampler, error) {
+	s := &sampler{
+		c: c, rule: r.Rule, names: r.names, probes: r.probes, peers: map[string]*sampled{},
+		chance: rand.New(rand.NewPCG(c.opt.Seed, 0)), answers: make(chan sampleAnswer, len(r.names)),
+	}
+	for _, name := range s.names {
+		s.peers[name] = &sampled{latest: c.Unanswered(name)}
+	}
+	free := r.probe().Question == ""
+	news, stop := c.Listen(func(e record.Event) bool { return free || e.GetCustom() != nil || e.GetFault() != nil })
+	defer stop()
+	s.news = news
+	ctx, cancel := context.WithCancel(ctx)
+	defer s.asking.Wait()
+	defer cancel()
+	for ; ; s.pause(ctx, r.wake) {
+		if s.round(ctx); ctx.Err() != nil {
+			return s, nil
+		}
+		if err := s.invalid(); err != nil {
+			return s, err
+		}
+		if !each(s) {
+			return s, nil
+		}
+	}
+}
+
+// samples returns the latest sample of each peer.
+func (s *sampler) samples() []expect.Sample {
+	return command.Each(s.names, func(name string) expect.Sample { return s.peers[name].latest })
+}
+
+// heardAfter reports whether each peer has answered a question of a later round, unless it is absent
+// or has not answered for a second.
+func (s *sampler) heardAfter(round int) bool {
+	return !slices.ContainsFunc(s.names, func(name string) bool {
+		p := s.peers[name]
+		late := p.open && s.c.Now()-p.asked > time.Second
+		return p.heardIn <= round && p.latest.Presence != expect.Absent && !late
+	})
+}
+
+// round asks the peers that have no open question, and waits for those that usually answer quickly.
+func (s *sampler) round(ctx context.Context) {
+	s.collect()
+	s.rounds++
+	var awaited []*sampled
+	for _, name := range s.names {
+		if p := s.peers[name]; !p.open {
+			if s.ask(ctx, name); p.took < samplePause {
+				awaited = append(awaited, p)
+			}
+		}
+	}
+	waiting, stop := context.WithTimeout(ctx, samplePause)
+	defer stop()
+	for waiting.Err() == nil && slices.ContainsFunc(awaited, func(p *sampled) bool { return p.open }) {
+		select {
+		case a := <-s.answers:
+			s.receive(a)
+		case <-waiting.Done():
+		}
+	}
+	for _, name := range s.names {
+		if p := s.peers[name]; p.open {
+			now := s.c.Unanswered(name)
+			if now.Presence != expect.Silent || now.Life != p.latest.Life || s.c.Now()-p.asked > p.patience() {
+				s.note(now, s.c.Now())
+			}
+		}
+	}
+	s.answered = s.answered || s.rule.Answered(s.samples())
+}
+
+func (s *sampler) ask(ctx context.Context, name string) {
+	p := s.peers[name]
+	p.open, p.asked, p.askedIn = true, s.c.Now(), s.rounds
+	s.asking.Go(func() {
+		limited, cancel := context.WithTimeout(ctx, askAgain)
+		defer cancel()
+		if got := s.c.Sample(limited, name, s.probes[name]); ctx.Err() == nil {
+			s.answers <- sampleAnswer{got, s.c.Now()}
+		}
+	})
+}
+
+// collect takes the answers that have arrived since the last round.
+func (s *sampler) collect() {
+	for len(s.answers) > 0 {
+		s.receive(<-s.answers)
+	}
+}
+
+func (s *sampler) receive(a sampleAnswer) {
+	p := s.peers[a.Peer]
+	p.open, p.took, p.heardIn = false, a.at-p.asked, p.askedIn
+	s.note(a.Sample, a.at)
+}
+
+// note makes a sample the latest one of its peer.
+func (s *sampler) note(got expect.Sample, at time.Duration) {
+	p := s.peers[got.Peer]
+	if got.Since = at; s.rule.Same(p.known, got) {
+		got.Since = p.known.Since
+	}
+	if p.latest = got; got.Presence != expect.Silent {
+		p.known = got
+	}
+}
+
+// invalid returns an error if no peer has ever answered, because the peers cannot run the command.
+func (s *sampler) invalid() error {
+	samples := s.samples()
+	at := slices.IndexFunc(samples, func(got expect.Sample) bool { return got.Invalid })
+	able := func(got expect.Sample) bool { return !got.Invalid && got.Presence != expect.Absent }
+	if s.answered || at < 0 || slices.ContainsFunc(samples, able) {
+		return nil
+	}
+	return fmt.Errorf("%s: %s", samples[at].Peer, command.Clean(samples[at].Seen))
+}
+
+// pause waits for the next round. Its length varies, so that the rounds do not keep step with the timers
+// of a program. Faults, events of applications and wake end it, because states often begin with them.
+func (s *sampler) pause(ctx context.Context, wake <-chan struct{}) {
+	select {
+	case <-ctx.Done():
+	case <-wake:
+	case <-time.After(samplePause - time.Duration(s.chance.Int64N(int64(samplePause/5)))):
+	case <-s.news:
+		now := s.c.Now()
+		s.spent = max(s.spent, now-newsBurst*newsPause) + newsPause
+		if s.spent > now {
+			_ = sleep.For(ctx, s.spent-now) // the caller notices the end of ctx
+		}
+	}
+	for len(s.news) > 0 {
+		<-s.news
+	}
+}
+
+// A suspicion must survive mostChecks, or leastChecks if they take longer than checkTime.
+const (
+	leastChecks = 24
+	mostChecks  = 100
+	checkTime   = 500 * time.Millisecond
+)
+
+// confirm returns the samples that contradict the rule and have been unchanged for grace, or nil.
+//
+// A round alone proves nothing, because peers answer at different moments: a token may move between two
+// answers, and back before the next round. So confirm asks again many times, each time a random half
+// of the suspects, and drops each suspect that changes its answer. If the rule holds, some suspect
+// is not in its state at any moment, and each check finds it with a chance of a half, however the token
+// moves. In a simulation, the checks take no time, so they also confirm the shortest violation.
+func (s *sampler) confirm(ctx context.Context, rule expect.Rule, grace time.Duration) []expect.Sample {
+	start, steady := s.c.Now(), s.samples()
+	against := rule.Against(steady, start-grace)
+	if against == nil {
+		return nil
+	}
+	probes := maps.Clone(s.probes)
+	for name, probe := range probes {
+		probe.Question = cmp.Or(probe.Question, probe.Flush)
+		probes[name] = probe
+	}
+	for n := 0; against != nil && n < mostChecks && (n < leastChecks || s.c.Now()-start < checkTime); n++ {
+		names, limit := s.half(against)
+		for _, got := range s.c.sampleAll(ctx, limit, names, probes) {
+			if at := slices.Index(s.names, got.Peer); !rule.Same(steady[at], got) {
+				steady[at] = expect.Sample{}
+				s.note(got, s.c.Now())
+			}
+		}
+		against = rule.Against(steady, start-grace)
+	}
+	return against
+}
+
+// half chooses at least one of the peers at random, and returns how long their answers may take.
+func (s *sampler) half(of []expect.Sample) (names []string, limit time.Duration) {
+	for len(names) == 0 {
+		for _, one := range of {
+			if s.chance.IntN(2) == 0 {
+				names, limit = append(names, one.Peer), max(limit, s.peers[one.Peer].patience())
+			}
+		}
+	}
+	return names, limit
+}
