@@ -16,8 +16,8 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/maelstrom/workload"
 	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/workload"
 )
 
 // Exit codes of "maelstrom test", in addition to 0 and 1. They are those of Maelstrom.

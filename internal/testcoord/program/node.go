@@ -10,10 +10,10 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/maelstrom"
-	"peerlab.example/peerlab/internal/maelstrom/workload"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/workload"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 

@@ -70,7 +70,7 @@ func Abilities(p *program.Spec, r Runner) ([]Ability, error) {
 	case program.Service:
 		needs, brings = []Ability{CanService}, NetworkFaults
 	case program.Node:
-		needs, brings = []Ability{CanNode}, append([]Ability{CanLoad}, NetworkFaults...) // the coordinator carries all messages
+		needs, brings = []Ability{CanNode}, NetworkFaults // the coordinator carries all messages
 		lacks = append(lacks, CanBootstrap, CanCommand)
 	case program.Server:
 		if needs = []Ability{CanServer}; !p.Gets(program.VarPort) {
@@ -86,7 +86,8 @@ func Abilities(p *program.Spec, r Runner) ([]Ability, error) {
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(AllAbilities), func(a Ability) bool {
-		return slices.Contains(lacks, a) || !slices.Contains(r.Can, a) && !slices.Contains(brings, a)
+		has := a == CanLoad || slices.Contains(r.Can, a) || slices.Contains(brings, a) // a workload only needs commands
+		return !has || slices.Contains(lacks, a)
 	}), nil
 }
 
@@ -137,7 +138,7 @@ func (p *parser) lacks(a Ability) error {
 		return nil
 	case slices.Contains(can, a):
 		return p.Lacks(a)
-	case slices.Contains(r.Can, a) || a == CanLoad:
+	case slices.Contains(r.Can, a):
 		return fmt.Errorf("a suite for %s cannot %s", kind, a)
 	}
 	return r.cannot(a)

@@ -30,12 +30,25 @@ func setFor[T any](l *lasting, thing string, length time.Duration, state, usual 
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			if l.ends[thing] == timer { // it may have been replaced just now
+				delete(l.ends, thing)
 				_ = set(usual) // fails if the peer has ended
 			}
 		})
 	}
 	l.ends[thing] = timer
 	return nil
+}
+
+// pending reports whether a change will still end by itself.
+func (l *lasting) pending() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, timer := range l.ends {
+		if timer != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // close leaves all things as they are.

@@ -2,17 +2,20 @@ package suite
 
 import (
 	"context"
+	"slices"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/maelstrom/workload"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
+	"peerlab.example/peerlab/internal/workload"
 )
 
 func init() {
-	kinds["workload"] = &kind{step: true, background: true, args: 1, example: "workload broadcast rate 10 for 20s", parse: (*parser).workload, table: "programs", rows: []row{
+	kinds["workload"] = &kind{step: true, background: true, args: 1, needs: CanLoad, example: `workload register read "kv get" write "kv set" for 20s`, parse: (*parser).workload, table: "programs", rows: []row{
 		{"workload NAME [SETTING VALUE]… [for D]", "sends requests to nodes, and judges the answers"},
+		{`workload register read "COMMAND" write "COMMAND" [cas "COMMAND"] [at WHO] [for D]`, "checks that keys are linearizable"},
+		{`workload set add "COMMAND" read "COMMAND" [at WHO] [for D]`, "checks that no value is lost"},
 	}}
 }
 
@@ -20,26 +23,48 @@ func init() {
 type Workload struct{ workload.Settings }
 
 func (p *parser) workload(l words.Line) (any, error) {
-	if p.suite.Program.Kind != program.Node {
-		return nil, words.Wrong(l.Col(0), "", "a workload needs a program that is a node, without the lines ready and command: program ./broadcast")
+	name := l.Words[1].Text
+	if name == workload.Register || name == workload.Set {
+		return p.commandWorkload(l)
 	}
-	if err := l.After(1).OneOf("a workload", workload.Names()); err != nil {
+	names := []string{workload.Register, workload.Set}
+	if p.suite.Program.Kind == program.Node {
+		names = append(workload.Names(), names...)
+	} else if slices.Contains(workload.Names(), name) {
+		return nil, words.Wrong(l.Col(1), "", "the workload %s needs a program that is a node, without the lines ready and command; "+
+			"other programs can use the workloads register and set", name)
+	}
+	if err := l.After(1).OneOf("a workload", names); err != nil {
 		return nil, err
 	}
-	s, err := workload.New(l.Words[1].Text)
+	s, err := workload.New(name)
 	for i := 2; i < len(l.Words) && err == nil; i += 2 {
-		name := l.Words[i].Text
-		if i+1 == len(l.Words) {
-			return nil, words.Wrong(l.Col(i+1), "", "the value of %s is missing", name)
-		}
-		if name == "for" {
-			name = "time-limit"
-		}
-		if err := s.Set(name, l.Words[i+1].Text); err != nil {
-			return nil, words.Wrong(l.Col(i), command.Nearest(name, command.Each(workload.All(), func(s workload.Setting) string { return s.Name })), "%s", err)
-		}
+		err = readSetting(s, l.After(i))
 	}
-	return &Workload{*s}, err
+	if err != nil {
+		return nil, err
+	}
+	return &Workload{*s}, nil
+}
+
+// readSetting parses "SETTING VALUE" or "for D" at the start of l. others are further words that the
+// line may have there.
+func readSetting(s *workload.Settings, l words.Line, others ...string) error {
+	name := l.First()
+	if len(l.Words) == 1 {
+		return words.Wrong(l.Col(1), "", "the value of %s is missing", name)
+	}
+	if name == "for" {
+		name = "time-limit"
+	}
+	err := s.Set(name, l.Words[1].Text)
+	switch {
+	case err == nil:
+		return nil
+	case slices.Contains(s.Words(), name):
+		return words.Wrong(l.Col(1), "", "%s", err)
+	}
+	return words.Wrong(l.Col(0), command.Nearest(name, append(s.Words(), others...)), "%s", err)
 }
 
 func (w *Workload) run(ctx context.Context, f *flow) error {
@@ -48,13 +73,20 @@ func (w *Workload) run(ctx context.Context, f *flow) error {
 	if err != nil {
 		return err
 	}
+	return f.conclude(result)
+}
+
+// conclude makes the result of a workload the result of the step.
+func (f *flow) conclude(result *workload.Result) error {
+	details := append(slices.Clone(result.Details), result.Basis(f.Record()))
 	if result.Help != "" {
-		result.Details = append(result.Details, "help: "+result.Help)
+		details = append(details, "help: "+result.Help)
 	}
 	if result.Verdict != workload.Valid {
-		return &crew.Failure{Msg: string(result.Verdict) + ": " + result.Summary, Details: result.Details}
+		f.rec.Empty = result.Empty
+		return &crew.Failure{Msg: string(result.Verdict) + ": " + result.Summary, Details: details}
 	}
 	f.Detail("%s", result.Summary)
-	f.Details = append(f.Details, result.Details...)
+	f.Details = append(f.Details, details...)
 	return nil
 }

@@ -30,13 +30,15 @@ type Operation struct {
 	Answer  maelstrom.Answer
 	Outcome Outcome
 	Err     error
-	// Start and End are times of the wire.
+	// Start and End are times of the run.
 	Start, End time.Duration
 
 	field    string // the only field of a right answer, or "" if it has none
 	value    any    // points to the value of this field; see got
 	process  int
-	from, to int // order the starts and ends of all operations
+	line     string // the command, if the request is one
+	result   string // what the command returned
+	from, to int    // order the starts and ends of all operations
 }
 
 type fields = maelstrom.Body
@@ -92,18 +94,9 @@ type client struct {
 
 // do runs an operation, and adds it to the history.
 func (c *client) do(o *Operation) {
-	r := c.run
-	r.mu.Lock()
-	o.Node, o.process, o.Start, o.from = c.node, c.process, r.wire.Now(), r.moments
-	r.moments++
-	r.ops = append(r.ops, o)
-	r.mu.Unlock()
-	r.load.perform(c, o)
-	r.mu.Lock()
-	o.End, o.to = r.wire.Now(), r.moments
-	r.moments++
-	r.mu.Unlock()
-	r.done(o.Record())
+	o.Node, o.process = c.node, c.process
+	c.add(o, func() { c.load.perform(c, o) })
+	c.done(o.Record())
 	if o.Outcome == Unknown {
 		c.renew()
 	}

@@ -1,6 +1,3 @@
-// Package workload sends requests to nodes that speak Maelstrom's protocol, and judges their answers.
-// The workloads and their verdicts are those of Maelstrom. A file has one workload, or two that are
-// alike.
 package workload
 
 import (
@@ -22,8 +19,8 @@ func Run(ctx context.Context, wire *maelstrom.Wire, s Settings, done func(record
 		return nil, err
 	}
 	r := &run{
-		Settings: s, wire: wire, done: done, chance: rand.New(rand.NewPCG(wire.Seed, 1)),
-		clients: make([]*client, s.clients(len(wire.Nodes))),
+		history: &history{Settings: s, peers: wire.Nodes, now: wire.Now, chance: rand.New(rand.NewPCG(wire.Seed, 1))},
+		wire:    wire, done: done, clients: make([]*client, s.clients(len(wire.Nodes))),
 	}
 	wire.SetLatency(s.Latency, s.Distribution)
 	r.load = loads[s.Name](r)
@@ -38,7 +35,7 @@ func Run(ctx context.Context, wire *maelstrom.Wire, s Settings, done func(record
 	limited, stop := context.WithTimeout(ctx, s.Length)
 	defer stop()
 	r.each(func(c *client) {
-		for r.wait(limited) {
+		for wait(limited, r.nextTurn()) {
 			r.mu.Lock()
 			o := r.load.next(c)
 			r.mu.Unlock()
@@ -54,7 +51,7 @@ func Run(ctx context.Context, wire *maelstrom.Wire, s Settings, done func(record
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
-	return r.judge(r.load.check(), before), nil
+	return r.report(r.load.check(), before), nil
 }
 
 // load is a workload. If it has a final phase, it also has the method final, which is called for each
@@ -69,21 +66,15 @@ type load interface {
 	check() Result
 }
 
-// run is one run of a workload.
+// run is one run of a workload for nodes.
 type run struct {
-	Settings
-	load    load
-	wire    *maelstrom.Wire
-	done    func(record.Operation)
-	clients []*client
-	before  []*Operation // those before the final phase
-
-	mu        sync.Mutex
-	chance    *rand.Rand   // guarded by mu
-	turn      time.Time    // guarded by mu; of the latest request
+	*history
+	load      load
+	wire      *maelstrom.Wire
+	done      func(record.Operation)
+	clients   []*client
+	before    []*Operation // those before the final phase
 	processes int          // guarded by mu; the number of clients so far
-	moments   int          // guarded by mu; the number of starts and ends of operations so far
-	ops       []*Operation // guarded by mu; in the order of their starts
 }
 
 func (r *run) begin(context.Context) {}
@@ -97,17 +88,4 @@ func (r *run) each(do func(c *client)) {
 		all.Go(func() { do(c) })
 	}
 	all.Wait()
-}
-
-// wait waits for the time of the next request, at the rate of the settings. It returns false if ctx
-// ends before that.
-func (r *run) wait(ctx context.Context) bool {
-	r.mu.Lock()
-	if late := time.Now().Add(-100 * time.Millisecond); r.turn.Before(late) {
-		r.turn = late // do not make up for the time in which all clients were busy
-	}
-	r.turn = r.turn.Add(time.Duration(r.chance.Float64() * 2 / r.Rate * float64(time.Second)))
-	turn := r.turn
-	r.mu.Unlock()
-	return sleep.For(ctx, time.Until(turn)) == nil && ctx.Err() == nil
 }

@@ -58,7 +58,7 @@ func (w *counter) check() Result {
 		return bad(w.advice(most > sum), details, "%d of %d final reads are wrong: the sum of all additions is %d", wrong, len(details), sum)
 	}
 	if len(details) == 0 {
-		return result(NoVerdict, "no final read succeeded")
+		return nothing(nil, "no final read succeeded")
 	}
 	return result(Valid, "every node counts %d", sum)
 }

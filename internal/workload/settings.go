@@ -11,11 +11,12 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/maelstrom"
 	"peerlab.example/peerlab/internal/maelstrom/txn"
 )
 
-// loads has a function for each workload.
+// loads has a function for each workload for nodes.
 var loads = map[string]func(*run) load{
 	"echo":       func(r *run) load { return echo{r} },
 	"unique-ids": func(r *run) load { return uniqueIDs{r} },
@@ -33,7 +34,7 @@ var loads = map[string]func(*run) load{
 	},
 }
 
-// Names returns the names of all workloads.
+// Names returns the names of all workloads for nodes.
 func Names() []string { return slices.Sorted(maps.Keys(loads)) }
 
 // Settings describe a run of a workload.
@@ -54,6 +55,10 @@ type Settings struct {
 	// Model is the strictest consistency model that transactions must keep.
 	Model                   txn.Level
 	Keys, MaxTxn, MaxWrites int
+	// Within is the time limit of each command. Missing is a part of the error with which a command
+	// says that a key has no value, or "".
+	Within  time.Duration
+	Missing string
 }
 
 // clients returns the number of clients.
@@ -74,6 +79,8 @@ func (s *Settings) Check(nodes int) error {
 		return errors.New("a workload needs nodes; before the first step, write: peers n[0..4]")
 	case s.clients(nodes) > most:
 		return fmt.Errorf("concurrency %s means %d clients; the most is %d", s.Clients, s.clients(nodes), most)
+	case commandDefaults[s.Name] != nil && s.Rate*s.Length.Seconds() > valuesEach/2:
+		return fmt.Errorf("a workload sends at most %d commands; use a lower rate or less time", valuesEach/2)
 	case s.Name == "lin-kv" && s.clients(nodes)%(2*nodes) != 0:
 		return fmt.Errorf("lin-kv needs two clients for each node, or a multiple: set concurrency to 2n, not %s", s.Clients)
 	}
@@ -87,8 +94,44 @@ type Setting struct {
 	set                 func(value string) error
 }
 
-// All returns all settings except the name of the workload.
+// All returns all settings of the workloads for nodes, except the name.
 func All() []Setting { return new(Settings).all() }
+
+// Words returns the names of the settings that this workload has.
+func (s *Settings) Words() []string {
+	return command.Each(s.own(), func(one Setting) string { return one.Name })
+}
+
+// own returns the settings that this workload has.
+func (s *Settings) own() []Setting {
+	defaults := commandDefaults[s.Name]
+	if defaults == nil {
+		return s.all()
+	}
+	var own []Setting
+	for _, one := range append(s.all(),
+		Setting{Name: "within", set: duration(&s.Within)},
+		Setting{Name: "missing", set: func(v string) error { s.Missing = v; return nil }},
+	) {
+		if value, ok := defaults[one.Name]; ok {
+			one.Default = value
+			own = append(own, one)
+		}
+	}
+	return own
+}
+
+// commandDefaults has the settings of the workloads that send commands, with their defaults.
+var commandDefaults = map[string]map[string]string{
+	Register: {
+		"time-limit": "60", "rate": "50", "concurrency": "4n", "availability": "any", "within": "5", "missing": "",
+		"key-count": "3",
+	},
+	Set: {
+		"time-limit": "60", "rate": "20", "concurrency": "4n", "availability": "any", "within": "5", "missing": "",
+		"recovery": "30",
+	},
+}
 
 func (s *Settings) all() []Setting {
 	const whole = "a whole number, from 1"
@@ -118,11 +161,11 @@ func (s *Settings) all() []Setting {
 
 // New returns the default settings of a workload.
 func New(name string) (*Settings, error) {
-	if loads[name] == nil {
+	if loads[name] == nil && commandDefaults[name] == nil {
 		return nil, fmt.Errorf("there is no workload %q: use one of %s", name, strings.Join(Names(), ", "))
 	}
 	s := &Settings{Name: name}
-	for _, one := range s.all() {
+	for _, one := range s.own() {
 		_ = one.set(one.Default) // all defaults are valid
 	}
 	return s, nil
@@ -130,7 +173,7 @@ func New(name string) (*Settings, error) {
 
 // Set sets the setting with a name.
 func (s *Settings) Set(name, value string) error {
-	for _, one := range s.all() {
+	for _, one := range s.own() {
 		if one.Name != name {
 			continue
 		}
@@ -138,6 +181,9 @@ func (s *Settings) Set(name, value string) error {
 			return fmt.Errorf("%s %q: %w", name, value, err)
 		}
 		return nil
+	}
+	if commandDefaults[s.Name] != nil {
+		return fmt.Errorf("the workload %s has no setting %q", s.Name, name)
 	}
 	return fmt.Errorf("a workload has no setting %q", name)
 }

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -28,7 +29,11 @@ type Result struct {
 	// Help says what to change, or is empty.
 	Help string
 
+	// Empty is set if the verdict is not Valid only because there was nothing to judge.
+	Empty bool
+
 	late []time.Duration // how long each value took to reach all nodes, sorted
+	ops  []*Operation
 }
 
 func result(v Verdict, format string, args ...any) Result {
@@ -41,35 +46,58 @@ func bad(help string, details []string, format string, args ...any) Result {
 
 func at(t time.Duration) string { return fmt.Sprintf("%.3fs", t.Seconds()) }
 
-// judge adds what every workload demands to a result, and the figures of the run.
-func (r *run) judge(found Result, before int) *Result {
-	ok, counts := 0, map[string]map[Outcome]int{}
-	for _, o := range r.ops {
+// nothing returns the result of a workload that had nothing to judge.
+func nothing(details []string, format string, args ...any) Result {
+	return Result{Verdict: NoVerdict, Summary: fmt.Sprintf(format, args...), Details: details, Empty: true}
+}
+
+// count returns the number of operations with each outcome, by the type of the request.
+func (h *history) count() map[string]map[Outcome]int {
+	counts := map[string]map[Outcome]int{}
+	for _, o := range h.ops {
 		if counts[o.Type()] == nil {
 			counts[o.Type()] = map[Outcome]int{}
 		}
 		counts[o.Type()][o.Outcome]++
 	}
+	return counts
+}
+
+// judge adds what every workload demands to a result, and the numbers of its operations.
+func (h *history) judge(found Result) Result {
+	ok, counts := 0, h.count()
 	var figures []string
 	for _, what := range slices.Sorted(maps.Keys(counts)) {
 		c := counts[what]
 		ok += c[OK]
 		figures = append(figures, fmt.Sprintf("%s: %d ok, %d failed, %d unknown", what, c[OK], c[Failed], c[Unknown]))
-		if c[OK] == 0 && found.Verdict != Invalid {
-			found = bad("", r.firstError(what), "no %s succeeded", what)
-		}
 	}
-	total := max(len(r.ops), 1)
-	share := float64(ok) / float64(total)
+	share := float64(ok) / float64(max(len(h.ops), 1))
 	const few = 0.1
 	switch {
-	case len(r.ops) == 0:
-		found = result(NoVerdict, "no request was sent")
-	case found.Verdict != Invalid && share < r.Available:
-		found = bad("", r.firstError(""), "only %.2f%% of the requests succeeded, and availability demands %g%%", 100*share, 100*r.Available)
+	case len(h.ops) == 0:
+		found = nothing(nil, "no request was sent")
+	case found.Verdict != Invalid && share < h.Available:
+		found = bad("", h.firstError(""), "only %.2f%% of the requests succeeded, and availability demands %g%%",
+			100*share, 100*h.Available)
 	case found.Verdict == Valid && share < few:
-		found.Summary += fmt.Sprintf("; only %d of %d requests were answered, so the verdict says little", ok, total)
+		found.Summary += fmt.Sprintf("; only %d of %d requests were answered, so the verdict says little", ok, len(h.ops))
 	}
+	found.Details, found.ops = append(found.Details, figures...), h.ops
+	return found
+}
+
+// report adds what Maelstrom demands to a result, and the figures of the messages between nodes.
+// before is their number at the start.
+func (r *run) report(found Result, before int) *Result {
+	counts := r.count()
+	for _, what := range slices.Sorted(maps.Keys(counts)) {
+		if counts[what][OK] == 0 && found.Verdict != Invalid {
+			found = bad("", r.firstError(what), "no %s succeeded", what)
+			found.Empty = true
+		}
+	}
+	found = r.judge(found)
 	for _, id := range r.wire.Nodes {
 		const many = 1000
 		if n := r.wire.Unread(id); n > many && found.Verdict != Valid {
@@ -81,20 +109,19 @@ func (r *run) judge(found Result, before int) *Result {
 	if late > 200*time.Millisecond {
 		r.wire.Tell("this machine is too busy for the run: some messages arrived %s late. Use a lower rate or fewer nodes", late.Round(10*time.Millisecond))
 	}
-	perOp := float64(after-before) / float64(total)
-	figures = append(figures, fmt.Sprintf("%.2f messages between servers per operation", perOp))
+	perOp := float64(after-before) / float64(max(len(r.ops), 1))
+	found.Details = append(found.Details, fmt.Sprintf("%.2f messages between servers per operation", perOp))
 	if len(found.late) > 0 {
-		figures = append(figures, r.spread(found.late, perOp)...)
+		found.Details = append(found.Details, r.spread(found.late, perOp)...)
 	}
-	found.Details = append(found.Details, figures...)
 	return &found
 }
 
 // firstError returns the first failure of a type of request. what may be empty.
-func (r *run) firstError(what string) []string {
-	for _, o := range r.ops {
+func (h *history) firstError(what string) []string {
+	for _, o := range h.ops {
 		if o.Err != nil && (what == "" || what == o.Type()) {
-			return []string{fmt.Sprintf("%s at %s: %s: %v", o.Node, at(o.Start), o.Type(), o.Err)}
+			return []string{fmt.Sprintf("%s at %s: %s: %v", o.Node, at(o.Start), cmp.Or(o.line, o.Type()), o.Err)}
 		}
 	}
 	return nil

@@ -1,0 +1,230 @@
+package suite
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/words"
+	"peerlab.example/peerlab/internal/workload"
+)
+
+// CommandWorkload is "workload register …" or "workload set …".
+type CommandWorkload struct {
+	// Jobs has a job for each way in which the commands may take their arguments, the most likely first.
+	// There are several only if just the peers know the commands. It is empty until variables are bound.
+	Jobs words.Value[[]workload.Job]
+	At   words.Value[words.Peers]
+	// Skipped is set if a condition skips the step in this run.
+	Skipped bool
+}
+
+// requestsOf has the types of requests of each workload. All but the first two are optional.
+var requestsOf = map[string][]string{workload.Register: {"read", "write", "cas"}, workload.Set: {"add", "read"}}
+
+func (p *parser) commandWorkload(l words.Line) (any, error) {
+	w := &CommandWorkload{At: words.Known(words.Peers{All: true}), Skipped: p.skipped()}
+	l, who := cutAt(l)
+	if len(who.Words) > 0 {
+		if err := p.allPeers(who.After(1)); err != nil {
+			return nil, err
+		}
+		w.At, p.step.Peers = *p.step.Peers, nil // the peers need not run when the step begins
+	}
+	var err error
+	if w.Jobs, err = words.Check(l, p.jobs); err != nil || len(w.Jobs.V) == 0 || w.Skipped {
+		return w, err
+	}
+	job := w.Jobs.V[0]
+	p.atEnd(l, func() error {
+		if len(p.Names.Peers) == 0 {
+			return words.Wrong(l.Col(0), "", "a workload needs peers; before the first step, write: peers alice bob")
+		}
+		return job.Check(len(w.At.V.Of(p.Names.Peers)))
+	})
+	for _, s := range p.beside() {
+		other, ok := s.Action.(*CommandWorkload)
+		if ok && len(other.Jobs.V) > 0 && !other.Skipped {
+			err = cmp.Or(err, collision(job, other.Jobs.V[0], s.Line))
+		}
+	}
+	return w, err
+}
+
+// cutAt removes "at WHO" from the line of a workload. WHO ends before the next setting.
+func cutAt(l words.Line) (rest, at words.Line) {
+	s, _ := workload.New(l.Words[1].Text) // the caller has checked the name
+	settings := slices.Concat(s.Words(), requestsOf[s.Name], []string{"for"})
+	for i := 2; i < len(l.Words); i += 2 {
+		if !l.Is(i, "at") {
+			continue
+		}
+		end := i + 1
+		for end < len(l.Words) && !slices.ContainsFunc(settings, func(name string) bool { return l.Is(end, name) }) {
+			end++
+		}
+		at = l.Part(i, end)
+		l.Words = slices.Concat(l.Words[:i], l.Words[end:])
+		break
+	}
+	return l, at
+}
+
+// jobs parses the line of a workload without "at WHO". If it has variables, only the run can do that.
+func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
+	if l.HasVariables() {
+		return nil, nil
+	}
+	s, err := workload.New(l.Words[1].Text)
+	requests, given := requestsOf[s.Name], map[string]command.Word{}
+	for i := 2; i < len(l.Words) && err == nil; i += 2 {
+		name, joined := l.Words[i].Text, l.Part(i-1, i+1).Text()
+		switch _, twice := given[name]; {
+		case twice:
+			err = words.Wrong(l.Col(i), "", "the workload already has a command for %s", name)
+		case i > 2 && p.Table.Lookup(joined) != nil:
+			err = words.Wrong(l.Col(i-1), command.Quote(joined), "a command of several words needs quotes")
+		case slices.Contains(requests, name) && i+1 < len(l.Words):
+			given[name] = l.Words[i+1]
+		default:
+			err = readSetting(s, l.After(i), append([]string{"at"}, requests...)...)
+		}
+	}
+	for _, name := range requests[:2] {
+		if _, ok := given[name]; !ok && err == nil {
+			err = words.Wrong(l.Col(len(l.Words)), "", `the workload %s needs a command: %s "COMMAND"`, s.Name, name)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	shapes, err := p.shapes(s.Name, given)
+	return command.Each(shapes, func(c workload.Commands) workload.Job { return workload.Job{Settings: *s, Commands: c} }), err
+}
+
+// beside returns the earlier steps that may still run when the current step begins.
+func (p *parser) beside() (running []*Step) {
+	var visit func(steps []*Step, all bool)
+	visit = func(steps []*Step, all bool) {
+		for _, s := range steps {
+			_, waits := s.Action.(*Wait)
+			switch {
+			case waits && !all:
+				running = nil
+			case s.Background || all && len(s.Body) == 0:
+				running = append(running, s)
+			case slices.Contains(p.blocks, s):
+				visit(s.Body, s.Kind == "parallel")
+			case all || s.Kind != "parallel": // a parallel block waits for its steps
+				visit(s.Body, all)
+			}
+		}
+	}
+	visit(p.suite.Steps, false)
+	return running
+}
+
+// collision returns an error if two workloads use the same key. line is the line of the other one.
+func collision(job, other workload.Job, line int) error {
+	lines := func(j workload.Job) (all []string) {
+		for key := range min(j.KeyCount(), 100) { // the first keys are enough
+			for _, what := range requestsOf[j.Name] {
+				all = append(all, j.Commands.Line(what, key+1, 1, 1))
+			}
+		}
+		return all
+	}
+	taken := lines(other)
+	for _, one := range lines(job) {
+		if one != "" && slices.Contains(taken, one) {
+			return fmt.Errorf("two workloads cannot use one key at the same time, and the one in line %d also runs %q; "+
+				`put "wait" between them, or name other keys in the commands`, line, one)
+		}
+	}
+	return nil
+}
+
+// loads has the workloads of a run that send commands.
+type loads struct {
+	mu      sync.Mutex
+	begun   int                   // guarded by mu
+	running map[*workload.Job]int // guarded by mu; their lines
+}
+
+// begin gives a job its place, unless it collides with one that runs. The caller must call end.
+func (l *loads) begin(job *workload.Job, line int) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for other, at := range l.running {
+		if err := collision(*job, *other, at); err != nil {
+			return err
+		}
+	}
+	if l.running == nil {
+		l.running = map[*workload.Job]int{}
+	}
+	job.Place, l.running[job] = l.begun, line
+	l.begun++
+	return nil
+}
+
+func (l *loads) end(job *workload.Job) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.running, job)
+}
+
+func (w *CommandWorkload) run(ctx context.Context, f *flow) (err error) {
+	peers := w.At.V.Of(f.suite.Peers) // also those that are down, because they may return
+	if w.At.V.Others || w.At.V.Any > 0 {
+		if peers, err = f.peers(w.At); err != nil {
+			return err
+		}
+	}
+	job := w.choose(ctx, f, peers)
+	job.Peers, job.Seed = peers, f.opt.Seed
+	if err := f.loads.begin(&job, f.step.Line); err != nil {
+		return err
+	}
+	defer f.loads.end(&job)
+	f.begun()
+	result, err := workload.RunCommands(ctx, workloadLab{f.Coordinator}, job)
+	if err != nil {
+		return err
+	}
+	return f.conclude(result)
+}
+
+// choose returns the first job whose read the peers accept. Only a service can have several.
+func (w *CommandWorkload) choose(ctx context.Context, f *flow, peers []string) workload.Job {
+	jobs := w.Jobs.V
+	if len(jobs) == 1 || f.suite.Program.Kind != program.Service {
+		return jobs[0]
+	}
+	for _, job := range jobs {
+		limited, stop := context.WithTimeout(ctx, job.Within)
+		refused := slices.ContainsFunc(peers, func(peer string) bool {
+			done, _ := f.Ask(limited, peer, job.Commands.Line("read", 1, 0, 0)) // a peer that is down refuses nothing
+			return done.GetUsage()
+		})
+		if stop(); !refused {
+			return job
+		}
+	}
+	return jobs[0] // it fails at once, with the error of a peer
+}
+
+// workloadLab is the run as a workload sees it.
+type workloadLab struct{ *Coordinator }
+
+// Changing counts on each step that runs, unless it waits for a workload or is one.
+func (l workloadLab) Changing(faulty bool) bool {
+	return l.lasting.pending() || slices.ContainsFunc(l.opt.Book.Run().Running, func(s record.Step) bool {
+		return s.Kind == "lab" || faulty && !slices.Contains([]string{"workload", "wait", "barrier"}, s.Kind)
+	})
+}

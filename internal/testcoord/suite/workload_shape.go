@@ -1,0 +1,157 @@
+package suite
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/words"
+	"peerlab.example/peerlab/internal/workload"
+)
+
+// This file finds out how the commands of a workload take keys and values.
+
+var placeholders = []string{workload.Key, workload.Value, workload.Old}
+
+// isWorkloadWord reports whether a word makes its line a workload, in which placeholders may follow.
+func isWorkloadWord(w command.Word) bool { return w.Raw == "workload" }
+
+// workloadLookup keeps the placeholders of a workload. The suite's own variables come first.
+func (p *parser) workloadLookup(name string) (string, error) {
+	if p.vars[name] == nil && slices.Contains(placeholders, "$"+name) {
+		return "$" + name, nil
+	}
+	return p.lookup(name)
+}
+
+// valuesOf has the arguments that follow the key in each type of request.
+var valuesOf = map[string][]string{"write": {workload.Value}, "add": {workload.Value}, "cas": {workload.Old, workload.Value}}
+
+// shapes returns the given commands with their placeholders, in each way that they may accept.
+func (p *parser) shapes(name string, given map[string]command.Word) (fitting []workload.Commands, err error) {
+	plain := workload.Commands{}
+	for what, w := range given {
+		plain[what] = strings.Join(strings.Fields(w.Text), " ")
+	}
+	var fewest []error // the mistakes of the shape that fits best
+	for _, shape := range p.candidates(name, plain) {
+		var mistakes []error
+		for _, what := range requestsOf[name] {
+			if w, ok := given[what]; ok {
+				if err := p.checkShape(shape, what, w); err != nil {
+					mistakes = append(mistakes, err)
+				}
+			}
+		}
+		if len(mistakes) == 0 {
+			fitting = append(fitting, shape)
+		} else if fewest == nil || len(mistakes) < len(fewest) {
+			fewest = mistakes
+		}
+	}
+	if len(fitting) == 0 {
+		return nil, fewest[0]
+	}
+	return fitting, nil
+}
+
+// candidates returns the ways to add a key and values to commands, the most likely first. Commands with
+// placeholders stay as they are.
+func (p *parser) candidates(name string, plain workload.Commands) []workload.Commands {
+	for _, line := range plain {
+		if slices.ContainsFunc(placeholders, func(one string) bool { return strings.Contains(line, one) }) {
+			return []workload.Commands{plain}
+		}
+	}
+	if p.suite.Program.Kind == program.Node {
+		return []workload.Commands{withFields(name, plain)}
+	}
+	keys := []string{"k" + workload.Key, workload.Key, ""}
+	if name == workload.Set {
+		keys[0] = "s" + workload.Key // so that a register can use the same store
+	}
+	if p.likelyKeyless(name, plain) {
+		keys = []string{"", keys[0], keys[1]}
+	}
+	return command.Each(keys, func(key string) workload.Commands {
+		shape := workload.Commands{}
+		for what, line := range plain {
+			shape[what] = strings.Join(slices.Concat([]string{line}, strings.Fields(key), valuesOf[what]), " ")
+		}
+		return shape
+	})
+}
+
+// withFields adds the fields of Maelstrom's requests to commands such as "call read".
+func withFields(name string, plain workload.Commands) workload.Commands {
+	fields := map[string]string{"read": " key=$KEY", "write": " key=$KEY value=$VALUE", "cas": " key=$KEY from=$OLD to=$VALUE"}
+	if name == workload.Set {
+		fields = map[string]string{"add": " element=$VALUE"}
+		if plain["add"] == "call broadcast" {
+			fields["add"] = " message=$VALUE"
+		}
+	}
+	shape := workload.Commands{}
+	for what, line := range plain {
+		shape[what] = line + fields[what]
+	}
+	return shape
+}
+
+// likelyKeyless decides for commands that accept any number of arguments. A register has its key already
+// if both commands end alike, as "redis get x" and "redis set x" do. A set needs a key only in the form
+// "redis sadd" and "redis smembers".
+func (p *parser) likelyKeyless(name string, plain workload.Commands) bool {
+	a, b := strings.Fields(plain["read"]), strings.Fields(cmp.Or(plain["write"], plain["add"]))
+	if name == workload.Set {
+		return len(a) != 2 || len(b) != 2 || p.Table.Lookup(a[0]) == nil || a[0] != b[0]
+	}
+	return p.lastWord(a) == p.lastWord(b)
+}
+
+// lastWord returns the last word of a command. For the bare name of a command that the suite defines, it
+// is the last word of its action.
+func (p *parser) lastWord(line []string) string {
+	for _, c := range p.suite.Program.Commands {
+		if c.Name == strings.Join(line, " ") {
+			line = c.Line
+		}
+	}
+	if len(line) == 0 {
+		return ""
+	}
+	return line[len(line)-1]
+}
+
+// checkShape returns an error if the command for a type of request is wrong. w is its word in the suite.
+func (p *parser) checkShape(shape workload.Commands, what string, w command.Word) error {
+	for _, one := range valuesOf[what] {
+		if !strings.Contains(shape[what], one) {
+			return words.Wrong(w.Col, "", "%q needs %s, because the commands of this workload have placeholders", w.Text, one)
+		}
+	}
+	switch {
+	case strings.TrimSpace(w.Text) == "":
+		return words.Wrong(w.Col, "", "the command for %s is empty", what)
+	case strings.Contains(shape[what], workload.Key) != strings.Contains(shape["read"], workload.Key):
+		return words.Wrong(w.Col, "", "either all commands of a workload have %s, or none", workload.Key)
+	case what == "read" && (strings.Contains(shape[what], workload.Value) || strings.Contains(shape[what], workload.Old)):
+		return words.Wrong(w.Col, "", "a read has no value; its only placeholder is %s", workload.Key)
+	}
+	line := shape.Line(what, 1, 1000000, 1000001)
+	split, err := command.Split(line)
+	if err == nil {
+		err = p.check(words.Line{Src: line, Words: split})
+	}
+	mistake, ok := errors.AsType[*words.Mistake](err)
+	if !ok {
+		return err
+	}
+	if spec, _ := p.Table.Find(split); spec != nil {
+		return words.Wrong(w.Col, "", "the workload would run %q, but the command is %s: %s", line, command.Synopsis(spec), mistake.Msg)
+	}
+	return words.Wrong(w.Col, mistake.Hint, "%s", mistake.Msg)
+}

@@ -1,0 +1,101 @@
+package workload
+
+import (
+	"encoding/json"
+	"iter"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+// This file reads what commands return. Their results have no fixed form.
+
+// numbers returns the whole numbers in a text. 1000001.0 and 1.000001e+06 are such numbers, too.
+func numbers(text string) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for rest := text; ; {
+			start := strings.IndexAny(rest, digits)
+			if start < 0 {
+				return
+			}
+			rest = rest[start:]
+			end := len(rest) - len(strings.TrimLeft(rest, digits))
+			if end < len(rest) && (rest[end] == '.' || end == 1) {
+				end += len(fraction().FindString(rest[end:]))
+			}
+			f, err := strconv.ParseFloat(rest[:end], 64)
+			if rest = rest[end:]; err == nil && f < 1<<53 && f == float64(int(f)) && !yield(int(f)) {
+				return
+			}
+		}
+	}
+}
+
+const digits = "0123456789"
+
+// fraction matches what may follow the first digits of a number.
+var fraction = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\.\d+)?([eE]\+?\d\d?\b)?`) })
+
+// field returns the first of some fields that a JSON object has, in any case, or else the whole text.
+func field(text string, names ...string) string {
+	var object map[string]json.RawMessage
+	if !strings.HasPrefix(text, "{") || json.Unmarshal([]byte(text), &object) != nil {
+		return text
+	}
+	for _, name := range names {
+		for has, value := range object {
+			if strings.EqualFold(has, name) {
+				return string(value)
+			}
+		}
+	}
+	return text
+}
+
+// missing matches the usual errors for a key without a value. It does not match "leader not found".
+var missing = sync.OnceValue(func() *regexp.Regexp {
+	const (
+		key    = `(key|value|entry|\b[ks]\d+)\W*(\S+ )?`
+		absent = `(not[ _-]?found|(does ?not|doesn't|not)[ _-]exist|not set|has no value|no such file)`
+	)
+	return regexp.MustCompile(`(?i)\b(no such|unknown|missing) (key|value|entry)\b|\bno value\b|` +
+		key + `(is |was )?` + absent + `|(^|^exit status \d+: )(error: )?` + absent + `($|: \S+$)|` +
+		`^404 |^error 20:`) // HTTP and Maelstrom
+})
+
+// saysMissing reports whether the error of a read says that the key has no value. If the suite has given
+// a part of such errors, only that counts.
+func saysMissing(err, part string) bool {
+	if part != "" {
+		return strings.Contains(err, part)
+	}
+	return missing().MatchString(err)
+}
+
+// reply is what a compare-and-set says.
+type reply int
+
+const (
+	unclear reply = iota
+	yes
+	no
+	silent // it has no result
+)
+
+// replyOf reads the result of a compare-and-set.
+func replyOf(result string) reply {
+	text := field(strings.TrimSpace(result), "swapped", "succeeded", "success", "applied", "ok", "result")
+	text, _, _ = strings.Cut(text, "\n")
+	text = strings.TrimPrefix(strings.ToLower(strings.Trim(text, "\" \r")), "(integer) ")
+	switch {
+	case slices.Contains([]string{"true", "1", "ok", "yes", "success", "swapped"}, text):
+		return yes
+	case slices.Contains([]string{"false", "0", "no", "failure", "mismatch"}, text):
+		return no
+	case slices.Contains([]string{"", "null", "{}"}, text):
+		return silent
+	}
+	return unclear
+}

@@ -1,0 +1,171 @@
+package workload
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/sleep"
+)
+
+// commandSet is the workload Set. In the end, each peer must have all values that a peer has acknowledged
+// or returned.
+type commandSet struct{ *commandRun }
+
+func (w *commandSet) next(roll, key, value int) *Operation {
+	if roll < 25 { // reads are rare, because each returns all values
+		return w.read()
+	}
+	return ask("add", fields{"key": key, "value": value})
+}
+
+func (*commandSet) read() *Operation { return askFor[[]int]("", "read", fields{"key": 1}) }
+
+func (w *commandSet) understand(o *Operation) {
+	if o.Type() == "read" {
+		o.value = new(w.own(o.result))
+	}
+}
+
+// check repeats the final reads until no value is missing, or the time for recovery is over.
+func (w *commandSet) check(ctx context.Context) Result {
+	const shortest, longest = 100 * time.Millisecond, 2 * time.Second
+	var calm time.Duration // since when the faults have not changed
+	for pause := shortest; ; pause = min(2*pause, longest) {
+		if w.awaitRepairs(ctx) || calm == 0 {
+			calm, pause = w.now(), shortest
+		}
+		late := w.now() >= calm+w.Recovery
+		found, final := w.verdict(w.readAll(ctx), faultsOf(w.lab.Record()))
+		if final || late || sleep.For(ctx, min(pause, calm+w.Recovery-w.now())) != nil {
+			return found
+		}
+	}
+}
+
+// awaitRepairs waits until the faults that will end have ended. It reports whether it had to wait.
+func (w *commandSet) awaitRepairs(ctx context.Context) (waited bool) {
+	changing := func() bool {
+		if w.lab.Changing(false) {
+			return true
+		}
+		active := slices.DeleteFunc(faultsOf(w.lab.Record()), func(f fault) bool { return f.Over })
+		return slices.ContainsFunc(active, func(f fault) bool { return f.timed }) || w.lab.Changing(len(active) > 0)
+	}
+	for changing() && sleep.For(ctx, 250*time.Millisecond) == nil {
+		waited = true
+	}
+	return waited
+}
+
+// readAll reads the set at all peers.
+func (w *commandSet) readAll(ctx context.Context) (reads []*Operation) {
+	var all sync.WaitGroup
+	for _, peer := range w.peers {
+		o := w.read()
+		o.Node, reads = peer, append(reads, o)
+		all.Go(func() { w.do(ctx, o) })
+	}
+	all.Wait()
+	return reads
+}
+
+// verdict judges one round of final reads. final is false if waiting may change the result.
+func (w *commandSet) verdict(reads []*Operation, faults []fault) (found Result, final bool) {
+	values := w.follow("value")
+	if v, ok := w.denied(values); ok {
+		details := []string{v.add.command().String(), fmt.Sprintf("%s returned the value at %s", v.known.Node, at(v.known.End))}
+		return bad("", details, "%q said that it changed nothing, but it did", v.add.line), true
+	}
+	if found, ok := w.unanswered("add"); ok {
+		return found, true
+	}
+	silent, awaited := w.silent(reads, faults)
+	if len(silent) == len(reads) {
+		return nothing(silent, "no final read succeeded, so there is nothing to judge"), false
+	}
+	values = slices.DeleteFunc(values, func(v value) bool { return v.known == nil })
+	lost := missingIn(reads, values)
+	if len(lost) == 0 {
+		found = result(Valid, "%s, none lost", command.Counted(len(values), "value"))
+	} else {
+		found = w.explain(lost, len(values), reads, faults)
+	}
+	found.Details = append(found.Details, silent...)
+	return found, len(lost) == 0 && !awaited
+}
+
+// denied returns a value that was read although its command said that it had no effect. A value that the
+// first read had may be from an earlier run.
+func (w *commandSet) denied(values []value) (value, bool) {
+	first := slices.IndexFunc(w.ops, func(o *Operation) bool { return o.Type() == "read" && o.Outcome == OK })
+	for _, v := range values {
+		if v.add.Outcome == Failed && v.known != nil && v.known != w.ops[first] && v.add.from < v.known.to {
+			return v, true
+		}
+	}
+	return value{}, false
+}
+
+// silent describes the final reads that failed. awaited is set if such a peer runs and has answered a read
+// before, so that it may do so again.
+func (w *commandSet) silent(reads []*Operation, faults []fault) (lines []string, awaited bool) {
+	for _, o := range reads {
+		if o.Outcome == OK {
+			continue
+		}
+		lines = append(lines, "not judged: "+o.command().String())
+		down := slices.ContainsFunc(faults, func(f fault) bool { return f.down && !f.Over && f.Peer == o.Node })
+		answered := func(r *Operation) bool { return r.Node == o.Node && r.Type() == "read" && r.Outcome == OK }
+		awaited = awaited || !down && slices.ContainsFunc(w.ops, answered)
+	}
+	return lines, awaited
+}
+
+// missingIn returns the values that one of the reads lacks.
+func missingIn(reads []*Operation, values []value) (lost []value) {
+	values = slices.Clone(values)
+	lacking := make([]bool, len(values))
+	for _, o := range reads {
+		list, ok := got[[]int](o)
+		list = slices.Sorted(slices.Values(list))
+		for i := range values {
+			if _, has := slices.BinarySearch(list, values[i].number); ok && !has {
+				lacking[i], values[i].absent = true, o
+			}
+		}
+	}
+	for i, v := range values {
+		if lacking[i] {
+			lost = append(lost, v)
+		}
+	}
+	return lost
+}
+
+// explain returns the result for values that are missing in the final reads.
+func (w *commandSet) explain(lost []value, all int, reads []*Operation, faults []fault) Result {
+	s := w.storyOf(lost[0], reads)
+	help := fmt.Sprintf("%q at %s still lacked it after %s. If the peers need longer, raise the setting recovery",
+		s.absent.line, strings.Join(s.lack, " "), w.Recovery)
+	told := 0
+	for _, f := range faults {
+		const most = 5
+		if f.blocks && !f.Over {
+			return nothing([]string{fmt.Sprintf("fault at %s: %s", at(f.From), f)},
+				"%d of %d values are missing, but a fault still holds them back; end it before the workload ends", len(lost), all)
+		}
+		if f.To >= s.add.Start && told < most {
+			s.tell(f.From, "%s", f)
+			told++
+		}
+	}
+	if len(s.have) == 0 && slices.ContainsFunc(faults, func(f fault) bool { return f.down && f.Peer == s.add.Node && f.To >= s.add.Start }) {
+		help = s.add.Node + " ended before the value was safe. Store or pass on a value before you acknowledge it"
+	}
+	return s.verdict(help, lost, all)
+}
