@@ -57,12 +57,13 @@ func field(text string, names ...string) string {
 // missing matches the usual errors for a key without a value. It does not match "leader not found".
 var missing = sync.OnceValue(func() *regexp.Regexp {
 	const (
-		key    = `(key|value|entry|\b[ks]\d+)\W*(\S+ )?`
+		name   = `["'\x60]?[ks]?\d+["'\x60]?` // of a key
+		key    = `(\b(key|value|entry)( ` + name + `)?|\b[ks]\d+["']?):? (is |was )?`
 		absent = `(not[ _-]?found|(does ?not|doesn't|not)[ _-]exist|not set|has no value|no such file)`
 	)
-	return regexp.MustCompile(`(?i)\b(no such|unknown|missing) (key|value|entry)\b|\bno value\b|` +
-		key + `(is |was )?` + absent + `|(^|^exit status \d+: )(error: )?` + absent + `($|: \S+$)|` +
-		`^404 |^error 20:`) // HTTP and Maelstrom
+	return regexp.MustCompile(`(?i)\b(no such|unknown|missing) (key|value|entry)\b|` + key + absent +
+		`|^(exit status \d+: )?(error: )?(` + absent + `|no value)(:? (for )?` + name + `)?$` +
+		`|^404 |^error 20:`) // HTTP and Maelstrom
 })
 
 // saysMissing reports whether the error of a read says that the key has no value. If the suite has given

@@ -132,14 +132,11 @@ func (w *commandRegister) otherWrites(run *record.Run) (others []record.Operatio
 	for _, o := range w.ops {
 		own[o.line] = true
 	}
-	names := map[string]bool{}
-	for _, what := range []string{"write", "cas"} {
-		name, _, _ := strings.Cut(w.commands[what], " ")
-		names[name] = true
-	}
+	write, _, _ := strings.Cut(w.commands["write"], "$")
+	cas, _, _ := strings.Cut(cmp.Or(w.commands["cas"], write), "$")
 	for _, o := range run.Operations {
-		name, _, _ := strings.Cut(o.Line, " ")
-		if len(w.ops) > 0 && names[name] && !own[o.Line] && !o.NoEffect && (!o.Passed() || o.End >= w.ops[0].Start) {
+		writes := strings.HasPrefix(o.Line, write) || strings.HasPrefix(o.Line, cas)
+		if writes && !own[o.Line] && !o.NoEffect && len(w.ops) > 0 && (!o.Passed() || o.End >= w.ops[0].Start) {
 			others = append(others, o)
 		}
 	}
@@ -167,7 +164,7 @@ func accesses(ops []*Operation, others []record.Operation) (history []invariant.
 		history = append(history, a)
 	}
 	for _, o := range others {
-		o.End = 0 // it may have been a write to another key, or no write at all
+		o.Start, o.End = o.Start-record.Skew, 0 // it need not take effect, because it may be for another key
 		history = append(history, invariant.Access{Operation: o, Write: true, Value: lastWord(o.Line)})
 	}
 	return history
@@ -233,7 +230,9 @@ func (w *commandRegister) explain(wrong *record.Violation, ops []*Operation, fau
 		}
 	}
 	const before, most = time.Second, 5 // a fault that has just ended may be the cause
-	faults = slices.DeleteFunc(faults, func(f fault) bool { return !f.during(wrong.Operations[0].Start-before, last.End) })
+	faults = slices.DeleteFunc(faults, func(f fault) bool {
+		return !f.Over || !f.during(wrong.Operations[0].Start-before, last.End) // each failed step names those that are active
+	})
 	for _, f := range faults[max(0, len(faults)-most):] {
 		details = append(details, fmt.Sprintf("fault at %s: %s", at(f.From), f))
 	}

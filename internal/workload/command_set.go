@@ -156,8 +156,8 @@ func (w *commandSet) explain(lost []value, all int, reads []*Operation, faults [
 	for _, f := range faults {
 		const most = 5
 		if f.blocks && !f.Over {
-			return nothing([]string{fmt.Sprintf("fault at %s: %s", at(f.From), f)},
-				"%d of %d values are missing, but a fault still holds them back; end it before the workload ends", len(lost), all)
+			return nothing(nil, "%d of %d values are missing, but %q may hold them back; end this fault first",
+				len(lost), all, f.Rule)
 		}
 		if f.To >= s.add.Start && told < most {
 			s.tell(f.From, "%s", f)

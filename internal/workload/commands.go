@@ -204,9 +204,13 @@ func (o *Operation) number(field string) int {
 	return n
 }
 
-// command returns the operation as a command of the run.
+// command returns the operation as a command of the run. Nanoseconds keep the order of operations that
+// have the same virtual time.
 func (o *Operation) command() record.Operation {
-	r := record.Operation{Peer: o.Node, Line: o.line, Start: o.Start, End: max(o.End, 1), Result: &o.result}
+	r := record.Operation{
+		Peer: o.Node, Line: o.line, Result: &o.result,
+		Start: o.Start + time.Duration(o.from), End: o.End + time.Duration(o.to),
+	}
 	if o.Err != nil {
 		r.Err = o.Err.Error()
 	} else if o.result == "" && o.Type() != "read" {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -48,12 +49,26 @@ func (c *Crew) SetDisk(name, state string) error {
 	return c.peers[name].machine.SetDisk(state)
 }
 
-// SetClock makes the clock of a running peer wrong.
+// SetClock makes the clock of a running peer wrong, and records that as a fault.
 func (c *Crew) SetClock(name string, ahead time.Duration) error {
 	if c.opt.Machine == nil {
 		return errors.ErrUnsupported
 	}
-	return c.eachRunning([]string{name}, func(i *instance) error { return i.peer.machine.SetClock(ahead) })
+	return c.eachRunning([]string{name}, func(i *instance) error {
+		if err := i.peer.machine.SetClock(ahead); err != nil {
+			return err
+		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if i.clock != "" {
+			c.addFault(i, i.clock, false)
+		}
+		if i.clock = ""; ahead != 0 {
+			i.clock = "clock " + name + " " + strings.Replace("+"+ahead.String(), "+-", "-", 1)
+			c.addFault(i, i.clock, true)
+		}
+		return nil
+	})
 }
 
 // Kill ends peers without warning.

@@ -23,6 +23,8 @@ type fakeRunner struct {
 	stubborn map[string]bool
 	// keep is the size of each peer's event log; 0 means the default.
 	keep int
+	// commands returns the commands that the coordinator runs for a peer. It may be nil.
+	commands func(peer string) *command.Table
 
 	mu    sync.Mutex
 	lives map[string]*fakeLife // guarded by mu
@@ -44,8 +46,14 @@ type fakeLife struct {
 
 func (*fakeRunner) Attaches() bool                                    { return true }
 func (*fakeRunner) Ready(context.Context, string, crew.Machine) error { return nil }
-func (*fakeRunner) Commands(string, crew.Machine) *command.Table      { return nil }
 func (r *fakeRunner) machine(name string) crew.Machine                { return fakeMachine{runner: r, name: name} }
+
+func (r *fakeRunner) Commands(name string, _ crew.Machine) *command.Table {
+	if r.commands == nil {
+		return nil
+	}
+	return r.commands(name)
+}
 
 // fakeMachine is the machine of a fake peer.
 type fakeMachine struct {

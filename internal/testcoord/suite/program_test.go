@@ -90,7 +90,7 @@ func TestWrongPrograms(t *testing.T) {
 		"program":                                             "the line is not complete",
 		"program a\nprogram b\nn0 call x":                     "program is already set in line 1",
 		"program a $SEED\nn0 call x":                          "$SEED has no value in the header",
-		"workload echo":                                       "a workload needs a program",
+		"workload echo":                                       "the workload echo needs a program that is a node",
 		"program a\npeers n0\nworkload ech":                   `"ech" is not a workload: use one of broadcast, echo`,
 		"program a\npeers n0\nworkload echo rat 5":            `a workload has no setting "rat"`,
 		"program a\npeers n0\nworkload echo rate":             "the value of rate is missing",

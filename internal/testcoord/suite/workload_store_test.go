@@ -1,0 +1,148 @@
+package suite
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// storeHeader declares the commands of a store.
+const storeHeader = `command get key = x
+command put key value = x
+command cas key old new = x
+command add value = x
+command list = x
+peers alice bob carol
+`
+
+// A request is a command at a store. do performs it in the right way.
+type request struct {
+	peer, name string
+	args       []string
+	n          int // counts the requests, from 1
+	do         func() (any, error)
+	ctx        context.Context //nolint:containedctx // of this request
+}
+
+// A quirk answers a request in place of the store.
+type quirk func(r request) (any, error)
+
+// store has keys and a set, which all peers share.
+type store struct {
+	mu       sync.Mutex
+	keys     map[string]string
+	set      map[string]bool
+	requests int
+}
+
+var errBusy = errors.New("leader not found")
+
+func (s *store) do(name string, args []string) any {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch name {
+	case "get":
+		return s.keys[args[0]]
+	case "put":
+		s.keys[args[0]] = args[1]
+	case "cas":
+		same := s.keys[args[0]] == args[1]
+		if same {
+			s.keys[args[0]] = args[2]
+		}
+		return same
+	case "add":
+		s.set[args[0]] = true
+	case "list":
+		return strings.Join(slices.Sorted(maps.Keys(s.set)), ",")
+	}
+	return nil
+}
+
+// runStore runs steps with a store, and returns the last step that is a workload. q may be nil.
+func runStore(t *testing.T, steps string, q quirk) (*fakeLab, *result, record.Step) {
+	t.Helper()
+	s := &store{keys: map[string]string{}, set: map[string]bool{}}
+	commands := func(peer string) *command.Table {
+		table, err := command.New(command.Each([]string{"get", "put", "cas", "add", "list"}, func(name string) app.Spec {
+			return app.Spec{
+				Name: name, Summary: "for tests", Example: name,
+				Params: []app.Param{{Name: "arg", Kind: app.Word, Optional: true, Repeated: true}},
+				Run: func(ctx context.Context, _ *app.Env, a app.Args) (any, error) {
+					s.mu.Lock()
+					s.requests++
+					r := request{peer: peer, name: name, args: a.All("arg"), n: s.requests, ctx: ctx}
+					s.mu.Unlock()
+					if r.do = func() (any, error) { return s.do(name, r.args), nil }; q == nil {
+						return r.do()
+					}
+					return q(r)
+				},
+			}
+		})...)
+		if err != nil {
+			t.Error(err)
+		}
+		return table
+	}
+	l, r, err := runSuite(t, storeHeader+steps, testOptions{Commands: commands, RunOptions: RunOptions{Seed: 7}}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range slices.Backward(r.Steps) {
+		if step.Kind == "workload" && step.Status != record.Skipped {
+			return l, r, step
+		}
+	}
+	t.Fatalf("no workload has run\n%s", &l.out)
+	return nil, nil, record.Step{}
+}
+
+// only applies a quirk to one command.
+func only(name string, q quirk) quirk {
+	return func(r request) (any, error) {
+		if r.name != name {
+			return r.do()
+		}
+		return q(r)
+	}
+}
+
+// rewrite changes the results of one command.
+func rewrite(name string, change func(result any) (any, error)) quirk {
+	return only(name, func(r request) (any, error) {
+		result, _ := r.do()
+		return change(result)
+	})
+}
+
+// flaky is right, but slow, and fails in every way that a right program may.
+func flaky(r request) (any, error) {
+	_ = sleep.For(r.ctx, time.Duration(r.n%5)*10*time.Millisecond)
+	switch r.n % 7 {
+	case 0:
+		return nil, errBusy
+	case 1:
+		return nil, app.NoEffect(errBusy)
+	case 2:
+		_, _ = r.do()
+		return nil, errBusy
+	case 3:
+		time.AfterFunc(300*time.Millisecond, func() { _, _ = r.do() })
+		if r.n%10 == 0 {
+			<-r.ctx.Done()
+		}
+		return nil, errBusy
+	}
+	return r.do()
+}
