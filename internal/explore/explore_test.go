@@ -5,13 +5,37 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
-	"time"
 
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/chat"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/workbench"
 )
+
+const small = `peers alice bob carol
+invariant no-duplicates
+all init
+  [sim] lab chaos kill for 20s &   # a comment
+alice msg hello
+`
+
+// read parses a suite for the simulator.
+func read(t *testing.T, name, src string) *suite.Suite {
+	t.Helper()
+	table, err := workbench.Table([]func() app.App{func() app.App { return chat.New() }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	sim := suite.Runner{Name: "sim", Can: []suite.Ability{suite.CanKill, suite.CanRestart}}
+	s, err := suite.Parse(name, []byte(src), suite.Options{Table: table, Runners: []suite.Runner{sim}, Runner: "sim"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
 
 func config(t *testing.T, run func(ctx context.Context, seed uint64) (*record.Run, error)) Config {
 	t.Helper()
@@ -20,6 +44,7 @@ func config(t *testing.T, run func(ctx context.Context, seed uint64) (*record.Ru
 		Suite: read(t, "small.lab", small), First: 1, Last: 6, Jobs: 1,
 		Run:    func(ctx context.Context, spec *sim.Spec) (*record.Run, error) { return run(ctx, spec.Seed) },
 		Status: func(string) {}, Found: func(*Group) {},
+		Head: func(seed uint64) []string { return []string{fmt.Sprint("seed ", seed)} },
 	}
 }
 
@@ -69,87 +94,26 @@ func TestNoVerdict(t *testing.T) {
 	}
 }
 
-// TestShownAsShrunk checks that the explanation of a group comes from the run with the fewest
-// faults.
-func TestShownAsShrunk(t *testing.T) {
+// TestEmpty checks that runs with nothing to judge are neither failures nor passes.
+func TestEmpty(t *testing.T) {
 	t.Parallel()
-	cfg := config(t, nil)
-	cfg.Faults, cfg.LongestFault = true, 3*time.Second
-	for cfg.First = 1; len(Draw(cfg.First, NewTarget(cfg.Suite, []byte(small)), cfg.LongestFault)) < 4; {
-		cfg.First++
-	}
-	cfg.Last = cfg.First
-	cfg.Head = func(uint64) []string { return nil }
-	cfg.Run = func(_ context.Context, spec *sim.Spec) (*record.Run, error) {
-		lines := strings.Count(string(spec.Sources[0]), "\nlab ")
-		o := passed()
-		if lines < 2 { // the suite itself has one lab command
-			return o, nil
+	cfg := config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
+		run := passed()
+		if seed != 3 {
+			run.Invariants = []record.Invariant{{Name: "at-most", Line: 2, Err: "nothing to judge", Empty: true}}
 		}
-		o.Steps = []record.Step{{
-			File: "other.lab", Line: 1, Text: "noop", Status: record.Failed, Err: fmt.Sprint(lines, " lines"), Details: []string{fmt.Sprint("all ", lines)},
-		}}
-		return o, nil
-	}
-	found, err := Run(t.Context(), cfg)
-	if err != nil || len(found.Groups) != 1 {
-		t.Fatalf("got error %v and findings %+v, want 1 group", err, found)
-	}
-	g := found.Groups[0]
-	lines := strings.Count(string(g.File), "\nlab ")
-	if len(g.Shrunk) != 1 || len(g.Faults) == 1 {
-		t.Fatalf("%d faults are left of %d, want 1 of several", len(g.Shrunk), len(g.Faults))
-	}
-	if g.Why != fmt.Sprint(lines, " lines") || !slices.Equal(g.Details, []string{fmt.Sprint("all ", lines)}) {
-		t.Errorf("the explanation is %q %q, want the explanation of the run with %d lab commands", g.Why, g.Details, lines)
-	}
-}
-
-// TestImpossibleFaults checks that a search removes faults that kill an ended peer, and still gets
-// a result for the seed.
-func TestImpossibleFaults(t *testing.T) {
-	t.Parallel()
-	cfg := config(t, nil)
-	cfg.Faults, cfg.LongestFault, cfg.Last = true, 3*time.Second, 50
-	cfg.Head = func(uint64) []string { return nil }
-	again := 0
-	cfg.Run = func(_ context.Context, spec *sim.Spec) (*record.Run, error) {
-		o := passed()
-		for i, line := range strings.Split(string(spec.Sources[0]), "\n") {
-			if strings.HasPrefix(line, "lab kill") {
-				again++
-				o.Steps = []record.Step{{Line: i + 1, Text: line, Status: record.Failed, Err: "it has ended"}}
-				break
-			}
+		if seed == 5 {
+			run.Problems = []record.Problem{{Text: "bob died", At: 1}}
 		}
-		return o, nil
-	}
-	found, err := Run(t.Context(), cfg)
-	if err != nil || found.Runs != 50 || found.Failed > 0 || again == 0 {
-		t.Errorf("got error %v, findings %+v and %d failed kills, want 50 passed runs and some failed kills", err, found, again)
-	}
-}
-
-// TestNoRunCanBeMade checks that all faults are kept if no further run can start.
-func TestNoRunCanBeMade(t *testing.T) {
-	t.Parallel()
-	cfg := config(t, nil)
-	cfg.Faults, cfg.LongestFault = true, 3*time.Second
-	cfg.Head = func(uint64) []string { return nil }
-	broken := errors.New("broken")
-	runs := 0
-	cfg.Run = func(_ context.Context, spec *sim.Spec) (*record.Run, error) {
-		if runs++; runs > 1 {
-			return nil, broken
+		return run, nil
+	})
+	cfg.UntilFailure = true
+	for last, want := range map[uint64]string{2: "2 0 2 false", 4: "4 0 3 true", 6: "5 1 3 false"} {
+		cfg.Last = last
+		f, err := Run(t.Context(), cfg)
+		if got := fmt.Sprint(f.Runs, f.Failed, f.Empty, f.OK()); err != nil || got != want {
+			t.Errorf("%d seeds: got error %v; runs, failed, empty, ok are %s, want %s", last, err, got, want)
 		}
-		return nil, &sim.BrokenError{Seed: spec.Seed, Why: "panic: no"}
-	}
-	found, err := Run(t.Context(), cfg)
-	if !errors.Is(err, broken) || len(found.Groups) != 1 {
-		t.Fatalf("got error %v and findings %+v, want the error of the second run and 1 group", err, found)
-	}
-	if g := found.Groups[0]; len(g.Shrunk) != len(g.Faults) || runs != 2 {
-		t.Errorf("after %d runs, %d faults are left of %d, want all after 2 runs", runs, len(g.Shrunk), len(g.Faults))
 	}
 }
 

@@ -1,60 +1,135 @@
 package explore
 
 import (
+	"bytes"
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // TestShrink mixes a few necessary faults with others. Only the necessary ones must remain, as
 // short as possible.
 func TestShrink(t *testing.T) {
 	t.Parallel()
+	const unit = 10 * time.Millisecond
 	rapid.Check(t, func(t *rapid.T) {
-		n := rapid.IntRange(1, 8).Draw(t, "faults")
-		var faults []Fault
-		needed := map[int]time.Duration{} // the necessary length of each fault, by Place
-		for i := range n {
-			length := shortest * time.Duration(rapid.IntRange(1, 30).Draw(t, "length"))
-			faults = append(faults, Fault{Place: i, Kind: Loss, Length: length})
-			if rapid.Bool().Draw(t, "needed") {
-				needed[i] = shortest * time.Duration(rapid.IntRange(1, int(length/shortest)).Draw(t, "at least"))
-			}
+		var faults []record.TimedFault
+		for i := range rapid.IntRange(1, 60).Draw(t, "faults") {
+			faults = append(faults, record.TimedFault{Line: i, For: unit * time.Duration(rapid.IntRange(1, 300).Draw(t, "length"))})
 		}
-		fails := func(_ context.Context, faults []Fault) bool {
+		needed := map[int]time.Duration{} // the necessary length of a fault, by its line
+		for _, f := range rapid.SliceOfN(rapid.SampledFrom(faults), 1, 4).Draw(t, "needed") {
+			needed[f.Line] = unit * time.Duration(rapid.IntRange(1, int(f.For/unit)).Draw(t, "at least"))
+		}
+		fails := func(_ context.Context, faults []record.TimedFault) bool {
 			met := 0
 			for _, f := range faults {
-				if least, ok := needed[f.Place]; ok && f.Length >= least {
+				if least, ok := needed[f.Line]; ok && f.For >= least {
 					met++
 				}
 			}
 			return met == len(needed)
 		}
-		got := shrink(t.Context(), faults, fails)
-		if len(got) != len(needed) {
-			t.Fatalf("%d of %d faults are left, want %d", len(got), n, len(needed))
+		got := simplify(t.Context(), remove(t.Context(), faults, fails), fails)
+		if len(got) != len(needed) || !fails(t.Context(), got) {
+			t.Fatalf("%d of %d faults are left, want the %d necessary ones", len(got), len(faults), len(needed))
 		}
 		for _, f := range got {
-			if f.Length >= 2*needed[f.Place]+shortest {
-				t.Errorf("a remaining fault lasts %s, although %s is enough", f.Length, needed[f.Place])
+			if f.For >= 2*needed[f.Line]+unit {
+				t.Errorf("a remaining fault lasts %s, although %s is enough", f.For, needed[f.Line])
 			}
 		}
 	})
 }
 
-// TestShrinkEnds checks that the remaining faults still cause the failure if the search is
-// interrupted.
-func TestShrinkEnds(t *testing.T) {
+// chaotic returns a config for the suite small. Its chaos kills each peer, and the run fails. With plain
+// lines, a run fails if fails returns true for their text.
+func chaotic(t *testing.T, fails func(src []byte) bool) Config {
+	t.Helper()
+	cfg := config(t, nil)
+	cfg.Last = 1
+	cfg.Run = func(_ context.Context, spec *sim.Spec) (*record.Run, error) {
+		src, run := spec.Sources[0], passed()
+		drawn := bytes.Contains(src, []byte("lab chaos"))
+		for i, name := range []string{"alice", "bob", "carol"} {
+			at := time.Duration(i+1) * 1001 * time.Millisecond
+			run.TimedFaults = append(run.TimedFaults, record.TimedFault{Line: 4, What: "kill " + name, At: at, For: 40 * time.Millisecond})
+		}
+		if lines := bytes.Count(src, []byte("\n")); drawn || fails(src) {
+			run.Steps = []record.Step{{Line: lines, Text: "alice msg hello", Status: record.Failed, Err: fmt.Sprint(lines, " lines")}}
+		}
+		return run, nil
+	}
+	return cfg
+}
+
+func onlyGroup(t *testing.T, cfg Config) *Group {
+	t.Helper()
+	found, err := Run(t.Context(), cfg)
+	if err != nil || len(found.Groups) != 1 {
+		t.Fatalf("got error %v and findings %+v, want 1 group", err, found)
+	}
+	return found.Groups[0]
+}
+
+// TestPlainLines checks the suite that repeats a failure, and that the explanation comes from its run.
+func TestPlainLines(t *testing.T) {
 	t.Parallel()
-	ctx, stop := context.WithCancel(t.Context())
-	faults := []Fault{{Place: 0}, {Place: 1}, {Place: 2}}
-	got := shrink(ctx, faults, func(_ context.Context, faults []Fault) bool {
-		stop()
-		return len(faults) >= 2
-	})
-	if len(got) < 2 {
-		t.Errorf("the suite does not fail with the %d remaining faults", len(got))
+	g := onlyGroup(t, chaotic(t, func(src []byte) bool { return bytes.Contains(src, []byte("kill bob")) }))
+	want := `seed 1
+peers alice bob carol
+invariant no-duplicates
+all init
+  [sim] faults  for 20s &
+    lab     kill bob at 2s for 10ms
+  end
+alice msg hello
+`
+	if d := cmp.Diff(want, string(g.Shrunk.File)); d != "" {
+		t.Errorf("the suite (-want +got):\n%s", d)
+	}
+	read(t, "found.lab", string(g.Shrunk.File))
+	if g.What != "small.lab:5: alice msg hello" || g.Why != "8 lines" || g.Shrunk.From != 3 || !g.Shrunk.Repeats {
+		t.Errorf("got %+v and %+v, want line 5, the run with 8 lines, and 3 faults before", g, g.Shrunk)
+	}
+}
+
+func TestNothingToRemove(t *testing.T) {
+	t.Parallel()
+	if s := onlyGroup(t, chaotic(t, func([]byte) bool { return false })).Shrunk; s.Repeats || len(s.Faults) != 3 {
+		t.Errorf("if plain lines never fail: got %+v, want all 3 faults, which do not repeat it", s)
+	}
+	if s := onlyGroup(t, chaotic(t, func([]byte) bool { return true })).Shrunk; !s.Repeats || len(s.Faults) != 0 {
+		t.Errorf("if every run fails: got %+v, want no fault", s)
+	}
+}
+
+// TestNoRunCanBeMade checks that all faults are kept if no further run can start.
+func TestNoRunCanBeMade(t *testing.T) {
+	t.Parallel()
+	cfg := chaotic(t, nil)
+	first, broken, seeds := cfg.Run, errors.New("broken"), []uint64{}
+	cfg.Last = 6
+	cfg.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
+		if seeds = append(seeds, spec.Seed); len(seeds) > 1 {
+			return nil, broken
+		}
+		return first(ctx, spec)
+	}
+	found, err := Run(t.Context(), cfg)
+	if !errors.Is(err, broken) || len(found.Groups) != 1 {
+		t.Fatalf("got error %v and findings %+v, want the error of the second run and 1 group", err, found)
+	}
+	if s := found.Groups[0].Shrunk; len(s.Faults) != 3 || !slices.Equal(seeds, []uint64{1, 2}) {
+		t.Errorf("after the seeds %v, %d faults are left, want all 3 after two runs", seeds, len(s.Faults))
 	}
 }

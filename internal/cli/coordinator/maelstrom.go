@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -29,12 +30,13 @@ const (
 // maelstromTest is the command "maelstrom test", which runs a suite. It has the flags that are no
 // settings of the workload.
 type maelstromTest struct {
-	std           cmdline.Stdio
-	apps          []func() app.App
-	suites        runFlags
-	workload, bin string
-	nodes         int
-	nemesis
+	std                           cmdline.Stdio
+	apps                          []func() app.App
+	suites                        runFlags
+	workload, bin                 string
+	nodes                         int
+	nemesis                       []string // kinds of faults
+	interval                      float64  // the mean time between the beginnings and ends of faults, in seconds
 	print, stderr, sent, received bool
 }
 
@@ -72,7 +74,7 @@ func (t *maelstromTest) addFlags(flags *pflag.FlagSet) {
 	for _, s := range workload.All() {
 		flags.String(s.Name, s.Default, s.Help)
 	}
-	flags.StringSliceVar(&t.kinds, "nemesis", nil, "faults: "+strings.Join(nemeses, ", "))
+	flags.StringSliceVar(&t.nemesis, "nemesis", nil, "faults: "+strings.Join(nemeses, ", "))
 	flags.Float64Var(&t.interval, "nemesis-interval", 10, "mean `seconds` between the beginnings and ends of faults")
 	flags.BoolVar(&t.stderr, "log-stderr", false, "show what nodes write to standard error")
 	flags.BoolVar(&t.sent, "log-net-send", false, "show all messages")
@@ -152,7 +154,7 @@ func (t *maelstromTest) suite(flags *pflag.FlagSet, args []string) (string, erro
 	case t.nodes < 1 || t.nodes > 1000:
 		return "", fmt.Errorf("--node-count %d: must be between 1 and 1000", t.nodes)
 	}
-	if err := cmp.Or(s.Check(t.nodes), t.check(s.Length)); err != nil {
+	if err := cmp.Or(s.Check(t.nodes), t.checkNemesis(s.Length)); err != nil {
 		return "", err
 	}
 	if flags.Changed("nemesis-interval") && !flags.Changed("nemesis") {
@@ -174,8 +176,38 @@ func (t *maelstromTest) suite(flags *pflag.FlagSet, args []string) (string, erro
 	out := []string{
 		"program " + quoted(append([]string{bin}, args...)...), "peers   " + strings.Join(names, " "), "", quoted(line...) + " &",
 	}
-	out = append(out, t.faults(rand.New(rand.NewPCG(t.suites.seed, 2)), names, s.Length)...)
+	out = append(out, t.chaos(s.Length)...)
 	return strings.Join(append(out, "wait"), "\n") + "\n", nil
+}
+
+// nemeses are the kinds of faults that Maelstrom has.
+var nemeses = []string{"kill", "partition", "pause"}
+
+// checkNemesis returns an error if the flags for faults do not fit a run of this length.
+func (t *maelstromTest) checkNemesis(length time.Duration) error {
+	t.nemesis = slices.DeleteFunc(command.Each(t.nemesis, strings.TrimSpace), func(k string) bool { return k == "" || k == "none" })
+	for _, kind := range t.nemesis {
+		if !slices.Contains(nemeses, kind) {
+			return fmt.Errorf("--nemesis %q: use %s, or several with commas", kind, strings.Join(nemeses, ", "))
+		}
+	}
+	const most = 5000 // changes of one kind
+	least := max(0.001, length.Seconds()/most)
+	if len(t.nemesis) == 0 || t.interval >= least && t.interval <= 1e6 {
+		return nil
+	}
+	return fmt.Errorf("--nemesis-interval %g: must be between %g and 1000000 seconds", t.interval, least)
+}
+
+// chaos returns a line for each kind of fault. As in Maelstrom, each kind is active about half the time.
+func (t *maelstromTest) chaos(length time.Duration) (lines []string) {
+	cycle := time.Duration(2 * t.interval * float64(time.Second)).Round(time.Millisecond)
+	for _, kind := range t.nemesis {
+		if kind != "partition" || t.nodes > 1 {
+			lines = append(lines, fmt.Sprintf("lab chaos %s every %s longest %[2]s for %s &", kind, cycle, length))
+		}
+	}
+	return lines
 }
 
 // repeatCommand returns the command line of a command, with all its flags.

@@ -77,9 +77,11 @@ func (c *Crew) Kill(_ context.Context, names []string) error {
 		return errors.New("the coordinator cannot kill a peer it did not start")
 	}
 	return c.eachRunning(names, func(i *instance) error {
+		c.faults.mu.Lock() // the peer may be taking a fault of the network
 		c.mu.Lock()
 		i.askToEnd("kill")
 		c.mu.Unlock()
+		c.faults.mu.Unlock()
 		if err := i.process.Signal(Kill); err != nil && !isClosed(i.process.Done()) {
 			return fmt.Errorf("%s: %w", i.peer.Name, err)
 		}
@@ -129,6 +131,8 @@ func (c *Crew) restart(ctx context.Context, names []string, anew bool) error {
 
 // Freeze pauses the processes of peers.
 func (c *Crew) Freeze(_ context.Context, names []string) error {
+	c.faults.mu.Lock() // the peers may be taking a fault of the network
+	defer c.faults.mu.Unlock()
 	return c.eachRunning(names, func(i *instance) error { return c.setFrozen(i, true) })
 }
 

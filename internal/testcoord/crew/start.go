@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -12,7 +13,11 @@ import (
 
 // Start starts peers and waits until all take commands. The first failure ends the wait.
 func (c *Crew) Start(ctx context.Context, names []string) error {
-	limited, stop := context.WithTimeout(ctx, c.opt.StartTimeout)
+	return c.startWithin(ctx, names, c.opt.StartTimeout)
+}
+
+func (c *Crew) startWithin(ctx context.Context, names []string, limit time.Duration) error {
+	limited, stop := context.WithTimeout(ctx, limit)
 	defer stop()
 	starting, each := errgroup.WithContext(limited)
 	errs := make([]error, len(names))
@@ -26,11 +31,11 @@ func (c *Crew) Start(ctx context.Context, names []string) error {
 	if err == nil || ctx.Err() != nil || limited.Err() == nil {
 		return err
 	}
-	return c.late(names, errs)
+	return c.late(names, errs, limit)
 }
 
 // late returns the error for the peers that did not start in time. errs has the result of each name.
-func (c *Crew) late(names []string, errs []error) error {
+func (c *Crew) late(names []string, errs []error, limit time.Duration) error {
 	var missing, details []string
 	attached := true // whether all have attached, as far as they do that
 	for n, name := range names {
@@ -53,7 +58,7 @@ func (c *Crew) late(names []string, errs []error) error {
 		return &Failure{Msg: c.notAttached(missing), Details: details}
 	}
 	return &Failure{
-		Msg:     fmt.Sprintf("not ready within %s: %s", command.Duration(c.opt.StartTimeout), some(missing)),
+		Msg:     fmt.Sprintf("not ready within %s: %s", command.Duration(limit), some(missing)),
 		Details: append(details, "help: to give a program more time, write: ready within 2m …"),
 	}
 }

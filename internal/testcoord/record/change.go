@@ -24,9 +24,11 @@ type Change struct {
 	Event *Event `json:",omitempty"`
 	// Operation has ended, or was abandoned.
 	Operation *Operation `json:",omitempty"`
-	Problem   *Problem   `json:",omitempty"`
-	Invariant *Invariant `json:",omitempty"`
-	Measure   *Measure   `json:",omitempty"`
+	// TimedFault is due.
+	TimedFault *TimedFault `json:",omitempty"`
+	Problem    *Problem    `json:",omitempty"`
+	Invariant  *Invariant  `json:",omitempty"`
+	Measure    *Measure    `json:",omitempty"`
 	// Say and Note are lines for people who watch the run. A Note is printed after the word "note".
 	Say  string `json:",omitempty"`
 	Note string `json:",omitempty"`
@@ -115,6 +117,8 @@ func (r *Run) apply(c Change) {
 		r.Duration = max(r.Duration, c.Event.At)
 	case c.Operation != nil:
 		r.Operations = append(r.Operations, *c.Operation)
+	case c.TimedFault != nil:
+		r.TimedFaults = append(r.TimedFaults, *c.TimedFault)
 	case c.Problem != nil:
 		r.Problems = append(r.Problems, *c.Problem)
 	case c.Invariant != nil:

@@ -10,7 +10,13 @@ import (
 // lasting ends the changes of steps such as "lab disk alice full for 3s".
 type lasting struct {
 	mu   sync.Mutex
-	ends map[string]*time.Timer // guarded by mu; by what was changed
+	ends map[string]*ending // guarded by mu; by what was changed
+}
+
+// ending is the end of one change.
+type ending struct {
+	timer *time.Timer
+	undo  func()
 }
 
 // setFor calls set with a state. After a time, unless it is 0, it calls set with the usual state. A
@@ -21,34 +27,53 @@ func setFor[T any](l *lasting, thing string, length time.Duration, state, usual 
 	if err := set(state); err != nil {
 		return err
 	}
-	if before := l.ends[thing]; before != nil {
-		before.Stop()
+	l.forget(thing)
+	if length == 0 {
+		return nil
 	}
-	var timer *time.Timer
-	if length > 0 {
-		timer = time.AfterFunc(length, func() {
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			if l.ends[thing] == timer { // it may have been replaced just now
-				delete(l.ends, thing)
-				_ = set(usual) // fails if the peer has ended
-			}
-		})
-	}
-	l.ends[thing] = timer
+	e := &ending{undo: func() { _ = set(usual) }} // fails if the peer has ended
+	l.ends[thing] = e
+	e.timer = time.AfterFunc(length, func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if l.ends[thing] == e { // it may have been replaced just now
+			l.forget(thing)
+			e.undo()
+		}
+	})
 	return nil
 }
 
-// pending reports whether a change will still end by itself.
+// forget leaves a thing as it is. The caller holds the lock.
+func (l *lasting) forget(thing string) {
+	if e := l.ends[thing]; e != nil {
+		e.timer.Stop()
+		delete(l.ends, thing)
+	}
+}
+
+// end undoes a change before its time is over.
+func (l *lasting) end(thing string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if e := l.ends[thing]; e != nil {
+		l.forget(thing)
+		e.undo()
+	}
+}
+
+// has reports whether a thing is changed for a time.
+func (l *lasting) has(thing string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.ends[thing] != nil
+}
+
+// pending reports whether any thing is changed for a time.
 func (l *lasting) pending() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, timer := range l.ends {
-		if timer != nil {
-			return true
-		}
-	}
-	return false
+	return len(l.ends) > 0
 }
 
 // close leaves all things as they are.

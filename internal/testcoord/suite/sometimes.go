@@ -53,9 +53,6 @@ func (p *parser) sometimesRule(l words.Line) (any, error) {
 	return e, nil
 }
 
-// traits hides those of Expect: random faults may keep the predicate from becoming true.
-func (*Sometimes) traits() Traits { return Traits{} }
-
 func (s *Sometimes) run(ctx context.Context, f *flow) error {
 	seen := make([]bool, len(f.names))
 	err := f.each(func(at *flow, i int) error {

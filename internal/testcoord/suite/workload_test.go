@@ -127,23 +127,23 @@ func TestWorkloadsFailWrongPrograms(t *testing.T) {
 			}
 			return v, nil
 		}), "which no order of 3 operations explains", false},
-		"forgets keys":         {register, forgets("key not found"), "no value (key not found)", false},
-		"has its own error": {register + " missing gone", forgets("it is gone"), "no value (it is gone)", false},
-		"stores nothing":       {register, only("put", func(request) (any, error) { return "OK", nil }), "not linearizable", false},
-		"cas always says yes":  {register, rewrite("cas", func(any) (any, error) { return 1, nil }), "not linearizable", false},
-		"cas always says no":   {register, only("cas", func(request) (any, error) { return false, nil }), "although the value was", false},
-		"a write lies":         {register, only("put", lie), "said that it changed nothing, but it did", false},
-		"an add lies":          {set, only("add", lie), "said that it changed nothing, but it did", false},
+		"forgets keys":        {register, forgets("key not found"), "no value (key not found)", false},
+		"has its own error":   {register + " missing gone", forgets("it is gone"), "no value (it is gone)", false},
+		"stores nothing":      {register, only("put", func(request) (any, error) { return "OK", nil }), "not linearizable", false},
+		"cas always says yes": {register, rewrite("cas", func(any) (any, error) { return 1, nil }), "not linearizable", false},
+		"cas always says no":  {register, only("cas", func(request) (any, error) { return false, nil }), "although the value was", false},
+		"a write lies":        {register, only("put", lie), "said that it changed nothing, but it did", false},
+		"an add lies":         {set, only("add", lie), "said that it changed nothing, but it did", false},
 		"one peer lacks values": {
 			"lab freeze bob\nlab thaw bob\n" + set, lagging(time.Hour), "alice bob had it; carol did not", false,
 		},
-		"a fault stays": {"lab freeze bob\n" + set, lagging(time.Hour), `"freeze bob" may hold them back`, true},
-		"no read":           {register, only("get", fails), "no read succeeded", true},
-		"no write":          {register, only("put", fails), `put k`, true},
-		"no cas":            {register, only("cas", fails), "no cas succeeded", true},
-		"no add":            {set, only("add", fails), "no add succeeded", true},
-		"no list":           {set, only("list", fails), "no final read succeeded", true},
-		"two on one key":    {"repeat 2\n" + set + " &\nend", nil, "two workloads cannot use one key", false},
+		"a fault stays":  {"lab freeze bob\n" + set, lagging(time.Hour), `"freeze bob" may hold them back`, true},
+		"no read":        {register, only("get", fails), "no read succeeded", true},
+		"no write":       {register, only("put", fails), `put k`, true},
+		"no cas":         {register, only("cas", fails), "no cas succeeded", true},
+		"no add":         {set, only("add", fails), "no add succeeded", true},
+		"no list":        {set, only("list", fails), "no final read succeeded", true},
+		"two on one key": {"repeat 2\n" + set + " &\nend", nil, "two workloads cannot use one key", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

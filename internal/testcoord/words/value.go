@@ -65,6 +65,9 @@ func BindAll[A any](action A, vars Vars) (bound A, err error) {
 	out := reflect.New(reflect.TypeOf(action).Elem())
 	out.Elem().Set(reflect.ValueOf(action).Elem())
 	for _, field := range reflect.VisibleFields(out.Elem().Type()) {
+		if !field.IsExported() {
+			continue
+		}
 		if v, ok := out.Elem().FieldByIndex(field.Index).Addr().Interface().(interface{ set(Vars) error }); ok {
 			if err := v.set(vars); err != nil {
 				return bound, err

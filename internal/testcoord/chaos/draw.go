@@ -1,0 +1,166 @@
+package chaos
+
+import (
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+// Possible reports whether a fault of a kind can hit a peer at this moment.
+type Possible func(k Kind, peer string) bool
+
+// mostNamed is the largest number of peers that a fault names. Their names must fit into a line.
+const mostNamed = 50
+
+// Draw returns the faults that begin at a time. Usually that is one, and none if none is possible.
+// If aim is not empty, they hit that peer.
+func (g *Generator) Draw(at time.Duration, aim string, possible Possible) []Fault {
+	peers := g.shuffled(aim)
+	candidates := peers
+	if aim != "" {
+		candidates = peers[:1]
+	}
+	kind, ok := g.kind(func(k Kind) bool {
+		return slices.ContainsFunc(candidates, func(name string) bool { return possible(k, name) })
+	})
+	if !ok {
+		return nil
+	}
+	f := Fault{Kind: kind, At: at, For: rounded(g.length(kind))}
+	if g.Length > 0 {
+		f.For = min(f.For, rounded(g.Length-at))
+	}
+	g.until = max(g.until, at+f.For)
+	peers = slices.DeleteFunc(peers, func(name string) bool { return !possible(kind, name) })
+	g.victim = peers[0]
+	if kind.OfNetwork() {
+		return g.rules(f, peers)
+	}
+	return []Fault{g.ofMachines(f, peers)}
+}
+
+// Near returns the peer for a fault that an event of a peer has tempted, or "" for any.
+func (g *Generator) Near(peer string) string {
+	if g.chance(knob("near", 0.7)) {
+		return peer
+	}
+	return ""
+}
+
+// shuffled returns the peers in random order. A fault hits the first.
+func (g *Generator) shuffled(first string) []string {
+	peers := slices.Clone(g.Peers)
+	g.random.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
+	if first == "" && g.chance(knob("same", 0.2)) {
+		first = g.victim
+	}
+	if i := slices.Index(peers, first); i > 0 {
+		peers[0], peers[i] = peers[i], peers[0]
+	}
+	return peers
+}
+
+// kind returns one of the possible kinds, by their weights.
+func (g *Generator) kind(possible func(Kind) bool) (chosen Kind, ok bool) {
+	total := 0.0
+	for _, k := range g.Kinds {
+		if possible(k) {
+			if total += g.weights[k]; g.chance(g.weights[k] / total) {
+				chosen = k
+			}
+		}
+	}
+	return chosen, total > 0
+}
+
+// ofMachines completes a fault that is not of the network.
+func (g *Generator) ofMachines(f Fault, peers []string) Fault {
+	f.Peers = peers[:1]
+	switch f.Kind {
+	case Kill, Freeze:
+		if g.chance(knob("many", 0.25)) {
+			f.Peers = g.sorted(peers[:1+g.random.IntN(min(len(peers), mostNamed))])
+		}
+		if g.chance(knob("all", 0.1)) && len(peers) <= mostNamed {
+			f.Peers = g.sorted(peers)
+		}
+	case Clock:
+		f.Skew = pick(g, time.Second, 10*time.Second, time.Minute, 10*time.Minute, time.Hour) * pick[time.Duration](g, -1, 1)
+	case Disk:
+		f.State = pick(g, "full", "readonly")
+	default:
+		f.Peers = nil
+	}
+	return f
+}
+
+// rules completes a fault of the network.
+func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
+	r := network.Rule{Kind: network.FaultKind(f.Kind)}
+	switch f.Kind {
+	case Latency:
+		r.Delay = rounded(g.length(Latency))
+		if g.chance(knob("jitter", 0.3)) {
+			r.Jitter = rounded(r.Delay / 2)
+		}
+	case Loss, Duplicate, Reorder:
+		r.Percent = float64(10 * (1 + g.random.IntN(8)))
+	case Bandwidth:
+		r.BytesPerSecond = 5000 * (1 + g.random.Int64N(12))
+	default:
+		if len(peers) > 3 && len(peers) <= mostNamed && g.chance(0.1) {
+			for _, r.Groups = range ring(peers) {
+				f.Rule = r
+				out = append(out, f)
+			}
+			return out
+		}
+	}
+	r.Groups, r.OneWay = g.links(peers, f.Kind != Partition)
+	f.Rule = r
+	return []Fault{f}
+}
+
+// links returns the sides of a fault of the network. There are none if it affects all links, which
+// needs mayAll.
+func (g *Generator) links(peers []string, mayAll bool) (sides [][]string, oneWay bool) {
+	if len(peers) == 1 || mayAll && g.chance(knob("everywhere", 0.15)) {
+		return nil, false
+	}
+	sides = [][]string{peers[:1], {network.Others}}
+	switch {
+	case g.chance(knob("link", 0.3)):
+		sides[1] = peers[1:2]
+	case g.chance(0.5):
+		sides[0] = g.sorted(peers[:1+g.random.IntN(min(len(peers)/2, mostNamed))])
+	}
+	if oneWay = g.chance(knob("oneway", 0.4)); oneWay && g.chance(0.5) {
+		slices.Reverse(sides)
+	}
+	return sides, oneWay
+}
+
+// ring returns partitions after which each peer sees a majority, but no two peers see the same one.
+func ring(peers []string) (partitions [][][]string) {
+	near := (len(peers)/2 + 1) / 2 // neighbours at each side
+	for i := range peers {
+		var far []string
+		for j, other := range peers[i+1:] {
+			if d := j + 1; min(d, len(peers)-d) > near {
+				far = append(far, other)
+			}
+		}
+		if len(far) > 0 {
+			partitions = append(partitions, [][]string{peers[i : i+1], far})
+		}
+	}
+	return partitions
+}
+
+// sorted returns some peers in the order of the suite.
+func (g *Generator) sorted(some []string) []string {
+	return slices.DeleteFunc(slices.Clone(g.Peers), func(name string) bool { return !slices.Contains(some, name) })
+}
+
+func pick[T any](g *Generator, choices ...T) T { return choices[g.random.IntN(len(choices))] }

@@ -1,0 +1,76 @@
+// Package chaos draws random faults, and the moments at which they begin. It causes nothing itself:
+// package suite does that for the line "lab chaos".
+//
+//	g := chaos.New(random, chaos.Settings{Kinds: chaos.Usual, Peers: peers, Length: 30 * time.Second})
+//	pause := g.Pause(now) // wait this long, or until g.Tempts an event
+//	faults := g.Draw(now+pause, "", possible)
+package chaos
+
+import (
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+// Kind is a kind of fault, as suites write it.
+type Kind string
+
+// The kinds of faults.
+const (
+	Partition = Kind(network.Partition)
+	Latency   = Kind(network.Latency)
+	Loss      = Kind(network.Loss)
+	Duplicate = Kind(network.Duplicate)
+	Reorder   = Kind(network.Reorder)
+	Bandwidth = Kind(network.Bandwidth)
+
+	Kill      Kind = "kill"
+	Freeze    Kind = "freeze"
+	Clock     Kind = "clock"
+	Disk      Kind = "disk"
+	Bootstrap Kind = "bootstrap"
+)
+
+// Usual are the kinds that every distributed program must survive. All adds those that many right
+// programs assume not to happen.
+var (
+	Usual = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Freeze}
+	All   = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Freeze, Bandwidth, Clock, Disk, Bootstrap}
+)
+
+// OfNetwork reports whether faults of this kind are rules of the network.
+func (k Kind) OfNetwork() bool {
+	return k != Kill && k != Freeze && k != Clock && k != Disk && k != Bootstrap
+}
+
+// Fault is a fault that ends by itself.
+type Fault struct {
+	Kind Kind
+	// Rule is a fault of the network, without its length. The other kinds hit Peers.
+	Rule  network.Rule
+	Peers []string
+	// Skew is how far a clock is ahead, and State is "full" or "readonly" for a disk.
+	Skew  time.Duration
+	State string
+	// At is the time of its beginning, and For its length.
+	At, For time.Duration
+}
+
+// String returns the fault in the language of suites, without "lab" and its times.
+func (f Fault) String() string {
+	what := string(f.Kind) + " " + strings.Join(f.Peers, ",")
+	switch {
+	case f.Kind.OfNetwork():
+		return f.Rule.String()
+	case f.Kind == Bootstrap:
+		return "bootstrap stop"
+	case f.Kind == Disk:
+		return what + " " + f.State
+	case f.Kind == Clock && f.Skew > 0:
+		return what + " +" + f.Skew.String()
+	case f.Kind == Clock:
+		return what + " " + f.Skew.String()
+	}
+	return what
+}

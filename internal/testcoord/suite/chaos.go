@@ -1,0 +1,192 @@
+package suite
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"hash/fnv"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+func init() {
+	labKinds["chaos"] = &kind{background: true, parse: (*parser).chaos, table: "faults", rows: []row{
+		{"lab chaos [KINDS] [every D] [longest D] [when PREDICATE] for D", "causes [random faults](faults.md#chaos), and repairs them all"},
+	}}
+}
+
+// Chaos is "lab chaos [KINDS] [every D] [longest D] [when PREDICATE] for D".
+type Chaos struct {
+	Span
+	Kinds          []chaos.Kind
+	Every, Longest words.Value[time.Duration]
+	// At most one of these is set, by "when".
+	Event words.Value[expect.Predicate]
+	State *state
+
+	number int // counts the lines "lab chaos" of the suite
+}
+
+var chaosOptions = []string{"every", "longest", "for"}
+
+func (p *parser) chaos(l words.Line) (any, error) {
+	a := &Chaos{number: len(p.suite.Chaos)}
+	end := l.Col(len(l.Words))
+	l, err := p.between(&a.Span, l)
+	if l = l.After(1); err != nil {
+		return nil, err
+	}
+	if len(l.Words) > 0 && !l.Is(0, "when") && !slices.Contains(chaosOptions, l.First()) {
+		if a.Kinds, l, err = p.chaosKinds(l); err != nil {
+			return nil, err
+		}
+	}
+	if err := p.chaosOptions(a, l); err != nil {
+		return nil, err
+	}
+	if a.Typed == "" {
+		return nil, words.Wrong(end, "", "chaos must end: lab chaos for 30s")
+	}
+	if a.Kinds == nil {
+		if a.Kinds = p.possibleKinds(chaos.Usual); len(a.Kinds) == 0 {
+			return nil, p.needKind(l.Col(0), chaos.Partition)
+		}
+	}
+	p.suite.Chaos = append(p.suite.Chaos, p.step)
+	return a, nil
+}
+
+func kindNames(kinds []chaos.Kind) []string {
+	return command.Each(kinds, func(k chaos.Kind) string { return string(k) })
+}
+
+// chaosKinds parses a list with commas, and returns the rest of the line.
+func (p *parser) chaosKinds(l words.Line) (kinds []chaos.Kind, rest words.Line, err error) {
+	names := kindNames(chaos.All)
+	for ; len(l.Words) > 0 && !l.Is(0, "when") && !slices.Contains(chaosOptions, l.First()); l = l.After(1) {
+		if l.Words[0].Open {
+			return nil, l, words.Wrong(l.Col(0), "", "the kinds must be known before the run; use a param")
+		}
+		if _, err := l.Duration(0); err == nil {
+			return nil, l, words.Wrong(l.Col(0), "for "+l.First(), "a time needs a word before it")
+		}
+		for name := range strings.FieldsFuncSeq(l.First(), func(r rune) bool { return r == ',' || r == ' ' }) {
+			if name == "pause" { // as Maelstrom calls it
+				name = string(chaos.Freeze)
+			}
+			if !slices.Contains(names, name) {
+				hint := command.Nearest(name, slices.Concat(names, chaosOptions, []string{"when"}))
+				return nil, l, words.Wrong(l.Col(0), hint, "%q is not a kind of chaos: use %s", name, strings.Join(names, ", "))
+			}
+			if err := p.needKind(l.Col(0), chaos.Kind(name)); err != nil {
+				return nil, l, err
+			}
+			if !slices.Contains(kinds, chaos.Kind(name)) {
+				kinds = append(kinds, chaos.Kind(name))
+			}
+		}
+	}
+	return kinds, l, nil
+}
+
+// chaosOptions parses the words after the kinds. The options may also follow the predicate.
+func (p *parser) chaosOptions(a *Chaos, l words.Line) (err error) {
+	for len(l.Words) > 0 && err == nil {
+		switch n := len(l.Words); {
+		case !l.Is(0, "when"):
+			err, l = a.option(l.Part(0, min(2, n))), l.After(2)
+		case n > 2 && slices.ContainsFunc(chaosOptions, func(word string) bool { return l.Is(n-2, word) }):
+			err, l = a.option(l.After(n-2)), l.Part(0, n-2)
+		default:
+			return p.chaosAim(a, l.After(1))
+		}
+	}
+	return err
+}
+
+// option parses "every D", "longest D" or "for D".
+func (a *Chaos) option(l words.Line) (err error) {
+	switch {
+	case l.Is(0, "every"):
+		a.Every, err = l.Duration(1)
+	case l.Is(0, "longest"):
+		a.Longest, err = l.Duration(1)
+	case l.Is(0, "for"):
+		return a.Span.read(l)
+	default:
+		return l.OneOf("a part of this line", append([]string{"when"}, chaosOptions...))
+	}
+	if err == nil && (a.Every.V > 0 && a.Every.V < time.Millisecond || a.Longest.V > 0 && a.Longest.V < time.Millisecond) {
+		err = words.Wrong(l.Col(1), "", "this time must be at least 1ms")
+	}
+	return err
+}
+
+// chaosAim parses the predicate after "when".
+func (p *parser) chaosAim(a *Chaos, l words.Line) (err error) {
+	if l.Is(0, "event") {
+		a.Event, err = words.Check(l, func(l words.Line) (expect.Predicate, error) { return expect.Read(&p.Env, l) })
+		return err
+	}
+	s, err := p.state(l)
+	a.State = &s
+	return err
+}
+
+// abilitiesFor returns what a kind of fault needs.
+func abilitiesFor(k chaos.Kind) []Ability {
+	if k.OfNetwork() {
+		return []Ability{AbilityFor(network.FaultKind(k))}
+	}
+	return map[chaos.Kind][]Ability{
+		chaos.Kill: {CanKill, CanRestart}, chaos.Freeze: {CanFreeze}, chaos.Clock: {CanClock},
+		chaos.Disk: {CanDisk}, chaos.Bootstrap: {CanBootstrap},
+	}[k]
+}
+
+func (p *parser) needKind(col int, k chaos.Kind) (err error) {
+	for _, a := range abilitiesFor(k) {
+		err = cmp.Or(err, p.need(col, a, true))
+	}
+	return err
+}
+
+// possibleKinds returns the kinds that this run can cause.
+func (p *parser) possibleKinds(kinds []chaos.Kind) []chaos.Kind {
+	return slices.DeleteFunc(slices.Clone(kinds), func(k chaos.Kind) bool {
+		return slices.ContainsFunc(abilitiesFor(k), func(a Ability) bool { return p.lacks(a) != nil })
+	})
+}
+
+// AllChaos returns a line that adds all possible kinds of faults between the steps of the suite. It leaves
+// the bootstrap service alone if the suite controls it.
+func (s *Suite) AllChaos(longest time.Duration) (line string, err error) {
+	if s.between != nil {
+		return "", errTwice(s.between)
+	}
+	plan := &betweenPlan{}
+	if plan.expose(s, s.Peers); plan.steps == 0 {
+		return "", errNoPlace
+	}
+	kinds := slices.DeleteFunc(s.parser.possibleKinds(chaos.All), func(k chaos.Kind) bool {
+		return k == chaos.Bootstrap && slices.Contains(s.Needs, CanBootstrap)
+	})
+	return fmt.Sprintf("lab chaos %s longest %s between steps", strings.Join(kindNames(kinds), ","), longest), nil
+}
+
+func (a *Chaos) run(ctx context.Context, f *flow) error {
+	h := fnv.New64a()
+	_, _ = fmt.Fprintf(h, "chaos %d %s", a.number, f.round)
+	random := rand.New(rand.NewPCG(f.opt.Seed, h.Sum64()))
+	settings := chaos.Settings{Kinds: a.Kinds, Peers: f.suite.Peers, Length: a.For.V, Every: a.Every.V, Longest: a.Longest.V}
+	d := &drawing{Chaos: a, gen: chaos.New(random, settings), random: random}
+	return f.cause(ctx, &a.Span, d.run)
+}

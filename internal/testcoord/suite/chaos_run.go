@@ -1,0 +1,127 @@
+package suite
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// drawing is a running line "lab chaos". It decides when a fault is due, and where.
+type drawing struct {
+	*Chaos
+	*causing
+	gen    *chaos.Generator
+	random *rand.Rand
+	events <-chan record.Event
+}
+
+// tick is the precision of the times of random faults. It is below the latency of a simulated network,
+// so a fault that follows an event is there before the answers to that event.
+const tick = 100 * time.Microsecond
+
+// run draws faults until ctx ends.
+func (d *drawing) run(ctx context.Context, c *causing) {
+	d.causing = c
+	events, stop := c.Listen(d.matters)
+	defer stop()
+	d.events = events
+	for {
+		aim := d.awaitTurn(ctx)
+		// A block "faults" can repeat a fault only if it begins by a timer here, too.
+		due := d.elapsed().Truncate(tick) + tick
+		if d.until(ctx, due) != nil || d.For.V > 0 && d.For.V-due < time.Millisecond {
+			return
+		}
+		d.begin(ctx, func() []chaos.Fault { return d.gen.Draw(due, aim, d.possible) })
+	}
+}
+
+// matters reports whether a fault may follow an event. Without "when", these are the events that
+// tell what the application does.
+func (d *drawing) matters(e record.Event) bool {
+	if want, ok := d.Event.V.(expect.Event); ok {
+		return want.Matches(e.Event)
+	}
+	return d.State == nil && (e.GetCustom() != nil || e.GetSent() != nil || e.GetMessage() != nil || e.GetData() != nil ||
+		e.GetCommand() != nil)
+}
+
+// awaitTurn waits until the next fault is due, and returns the peer to hit, or "" for any.
+func (d *drawing) awaitTurn(ctx context.Context) (aim string) {
+	if d.Between {
+		var done func()
+		ctx, done = d.between.untilSomeStep(ctx, d.random)
+		defer done()
+	}
+	switch {
+	case d.Event.V != nil:
+		return d.awaitEvent(ctx)
+	case d.State != nil:
+		return d.awaitState(ctx)
+	}
+	pause, stop := context.WithTimeout(ctx, d.gen.Pause(d.elapsed()))
+	defer stop()
+	for e, ok := d.next(pause); ok; e, ok = d.next(pause) {
+		if d.gen.Tempts(d.elapsed(), e.GetNode()+" "+event.Kind(e.Event)+" "+e.GetCustom().GetKind()) {
+			return d.gen.Near(e.GetNode())
+		}
+	}
+	return ""
+}
+
+// next returns the next event that matters. ok is false if ctx has ended.
+func (d *drawing) next(ctx context.Context) (e record.Event, ok bool) {
+	select {
+	case e := <-d.events:
+		return e, true
+	case <-ctx.Done():
+		return e, false
+	}
+}
+
+// awaitEvent waits for the event after "when", and returns its peer. Without "every", each event gets a
+// fault.
+func (d *drawing) awaitEvent(ctx context.Context) string {
+	pause := d.gen.Pause(d.elapsed())
+	if d.Every.V > 0 {
+		_ = sleep.For(ctx, pause)
+		for len(d.events) > 0 {
+			<-d.events
+		}
+	}
+	e, _ := d.next(ctx)
+	return e.GetNode()
+}
+
+// awaitState pauses, and then waits for a peer at which the predicate after "when" is true.
+func (d *drawing) awaitState(ctx context.Context) string {
+	for pause := d.gen.Pause(d.elapsed()); sleep.For(ctx, pause) == nil; pause = retryPause {
+		if found := d.whereTrue(ctx, d.suite.Peers, *d.State); len(found) > 0 {
+			return found[d.random.IntN(len(found))]
+		}
+	}
+	return ""
+}
+
+// possible implements chaos.Possible.
+func (d *drawing) possible(k chaos.Kind, name string) bool {
+	switch {
+	case k.OfNetwork():
+		return k != chaos.Partition || len(d.suite.Peers) > 1
+	case k == chaos.Bootstrap:
+		return d.claims.free(theBootstrap)
+	case d.Between && (slices.Contains(d.between.spared, name) || k == chaos.Kill && d.between.guards()):
+		return false
+	case (k == chaos.Disk || k == chaos.Clock) && d.lasting.has(string(k)+" "+name):
+		return false
+	}
+	_, status := d.Where(name)
+	return status.Up && !status.Frozen && d.claims.free(name)
+}

@@ -1,0 +1,211 @@
+package suite
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// runSeed runs a suite that must pass.
+func runSeed(t *testing.T, seed uint64, src string) *result {
+	t.Helper()
+	l, r, err := runSuite(t, src, testOptions{RunOptions: RunOptions{Seed: seed}}, nil)
+	if err != nil || !r.OK() {
+		t.Fatalf("seed %d: error %v, want a passed run\n%s", seed, err, l.out.String())
+	}
+	return r
+}
+
+func timedFaults(r *result) []string { return command.Each(r.TimedFaults, record.TimedFault.String) }
+
+// lives returns when the processes of a peer ran.
+func lives(r *result, name string) (out []string) {
+	for _, l := range r.Lives {
+		if l.Peer == name {
+			out = append(out, fmt.Sprint(l.From, "-", l.To))
+		}
+	}
+	return out
+}
+
+// TestChaos checks that steps pass beside chaos, and that it repairs everything in time.
+func TestChaos(t *testing.T) {
+	t.Parallel()
+	kinds := map[string]bool{}
+	for seed := range uint64(10) {
+		r := runSeed(t, seed, `peers alice bob carol
+all init
+lab chaos for 30s &
+expect all never 30s event message text=never &
+repeat 30
+  all echo fine
+  lab sleep 300ms
+  expect all output = fine
+end
+wait
+expect all within 1ms members alive = 3
+`)
+		for _, f := range r.TimedFaults {
+			if kinds[strings.Fields(f.What)[0]] = true; f.At+f.For > 30*time.Second {
+				t.Errorf("seed %d: %s ends too late", seed, f)
+			}
+		}
+	}
+	if len(kinds) != 7 || kinds["disk"] || kinds["clock"] {
+		t.Errorf("got the kinds %v, want the seven usual ones", kinds)
+	}
+}
+
+// TestChaosAsBlock checks that each fault of chaos can be written as a line that causes it again.
+func TestChaosAsBlock(t *testing.T) {
+	t.Parallel()
+	const head = "peers p[1..5]\nall init\nrepeat 2\n"
+	for seed := range uint64(5) {
+		drawn := runSeed(t, seed, head+"lab chaos partition,latency,loss,bandwidth, kill pause clock for 20s\nend\n")
+		plain := runSeed(t, seed+1, head+"faults for 20s\n"+strings.Join(timedFaults(drawn), "\n")+"\nend\nend\n")
+		if d := cmp.Diff(timedFaults(drawn), timedFaults(plain)); d != "" {
+			t.Errorf("seed %d: faults (-chaos +block):\n%s", seed, d)
+		}
+		if d := cmp.Diff(lives(drawn, "p1"), lives(plain, "p1")); d != "" {
+			t.Errorf("seed %d: processes (-chaos +block):\n%s", seed, d)
+		}
+	}
+}
+
+// TestFaultsTakeTurns checks that a kill waits for a command, and the next command for the peer.
+func TestFaultsTakeTurns(t *testing.T) {
+	t.Parallel()
+	r := runSeed(t, 1, `peers alice bob
+alice init
+faults for 10s &
+  lab kill all at 1s for 2s
+end
+alice sleep 4s
+alice member info alice
+! bob member info bob
+`)
+	got, want := slices.Concat(lives(r, "alice"), lives(r, "bob")), []string{"0s-4s", "6s-10s", "0s-1s", "3s-10s"}
+	if !slices.Equal(got, want) {
+		t.Errorf("alice and bob ran %v, want %v", got, want)
+	}
+}
+
+func TestChaosWhen(t *testing.T) {
+	t.Parallel()
+	r := runSeed(t, 1, `peers alice bob carol
+all init
+alice msg one
+lab chaos kill when event message text=two longest 50ms for 10s &
+lab sleep 5s
+bob msg two
+`)
+	for _, f := range r.TimedFaults {
+		if f.What != "kill alice" && f.What != "kill carol" || f.At < 5*time.Second || f.At > 5001*time.Millisecond || f.For > 50*time.Millisecond {
+			t.Errorf("got %s, want a short kill of a receiver at 5s", f)
+		}
+	}
+	r = runSeed(t, 1, "peers alice bob\nall init\nalice msg one\nlab chaos freeze when metric heard_total = 1 for 1m\n")
+	if i := slices.IndexFunc(r.TimedFaults, func(f record.TimedFault) bool { return f.What != "freeze bob" }); i >= 0 {
+		t.Errorf("got %s, want only freezes of bob", r.TimedFaults[i])
+	}
+}
+
+// TestChaosWithoutFault checks that chaos which reached nothing does not pass.
+func TestChaosWithoutFault(t *testing.T) {
+	t.Parallel()
+	l, r, _ := runSuite(t, "peers alice bob\nall init\nlab chaos when event message for 10s\n", testOptions{}, nil)
+	if failed := r.Failures(); len(failed) != 1 || !failed[0].Empty {
+		t.Errorf("got the failures %+v, want one that is empty", failed)
+	}
+	wantOutput(t, l, "it caused no fault")
+}
+
+// TestChaosEndsEarly checks that a failed step ends chaos, and that the cleanup has all peers.
+func TestChaosEndsEarly(t *testing.T) {
+	t.Parallel()
+	l, r, _ := runSuite(t, `peers alice bob carol
+all init
+faults for 1h &
+  lab kill bob at 0s for 1h
+  lab freeze carol at 0s for 1h
+end
+lab sleep 1s
+alice fail
+cleanup
+  all member info bob
+end
+`, testOptions{}, nil)
+	if failed := r.Failures(); len(failed) != 1 || failed[0].Line != 8 || r.Duration > time.Minute {
+		t.Errorf("want only line 8 to fail, and an early end\n%s", l.out.String())
+	}
+}
+
+// TestBetweenSteps checks that faults reach a suite that takes no time, also in blocks, but neither
+// its first init nor its last section. No kill makes a peer miss what a step expects.
+func TestBetweenSteps(t *testing.T) {
+	t.Parallel()
+	kills := 0
+	for seed := range uint64(30) {
+		r := runSeed(t, seed, `peers alice bob carol
+timeout 1s
+section "first"
+all init
+repeat 3 as i
+  alice msg $i
+  lab sleep 10ms
+  expect others event message text=$i
+  bob member count
+  expect bob json . = 3
+end
+section "last"
+all member info carol
+lab chaos kill,freeze,latency between steps
+`)
+		if len(r.TimedFaults) == 0 {
+			t.Fatalf("seed %d has no fault", seed)
+		}
+		for _, f := range r.TimedFaults {
+			if strings.HasPrefix(f.What, "kill") {
+				kills++
+			}
+			if last := r.Sections[1].Start; f.At+f.For > last {
+				t.Errorf("seed %d: %s reaches into the last section at %s", seed, f, last)
+			}
+		}
+	}
+	if kills < 10 {
+		t.Errorf("got %d kills, want at least 10", kills)
+	}
+}
+
+func TestChaosMistakes(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"lab chaos":                                       "chaos must end",
+		"lab chaos 30s":                                   `a time needs a word before it`,
+		"lab chaos kil for 1s":                            `"kil" is not a kind of chaos`,
+		"lab chaos kill for 1s":                           `the runner "attach" cannot kill a peer`,
+		"lab chaos for 1s for 2s":                         `the line already says "for 1s"`,
+		"lab chaos every 1us for 1s":                      "at least 1ms",
+		"lab chaos when metric nothing = 1 for 1s":        "nothing",
+		"lab chaos between steps":                         "there is no place for faults",
+		"lab chaos between steps &":                       "takes no block",
+		"faults for 1s\nalice init\nend":                  "a fault with two fixed times",
+		"faults for 1s\nlab loss 5% at 2s for 1s\nend":    "the block is over after 1s",
+		"faults for 1s\nlab heal a at 0s for 1s\nend":     `"heal" is not a fault`,
+		"faults for 1s\nlab freeze bob at 0s for 1s\nend": "cannot freeze a peer",
+		"faults for 1s":                                   "has no end",
+	} {
+		_, err := Parse("x.lab", []byte("peers alice bob\n"+line), Options{Table: table(), Runners: runners, Runner: "attach"})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got the error %v, want %q", line, err, want)
+		}
+	}
+}

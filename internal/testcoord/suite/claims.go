@@ -1,0 +1,134 @@
+package suite
+
+import (
+	"context"
+	"sync"
+)
+
+// monitor guards a state, and lets goroutines wait for a change of it.
+type monitor struct {
+	mu      sync.Mutex
+	changed chan struct{} // guarded by mu; nil if nobody waits
+}
+
+// do calls change with the lock, and wakes all who wait.
+func (m *monitor) do(change func()) {
+	_ = m.when(context.Background(), func() bool { change(); return true })
+}
+
+// when calls try with the lock, until it returns true or ctx ends. Only then may try change the state.
+func (m *monitor) when(ctx context.Context, try func() bool) error {
+	for {
+		m.mu.Lock()
+		if try() {
+			if m.changed != nil {
+				close(m.changed)
+			}
+			m.changed = nil
+			m.mu.Unlock()
+			return nil
+		}
+		if m.changed == nil {
+			m.changed = make(chan struct{})
+		}
+		changed := m.changed
+		m.mu.Unlock()
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// claims lets steps and timed faults take turns at a peer: a kill or a freeze waits for the commands that
+// run there, and a command waits until its peer is back.
+type claims struct {
+	monitor
+	steps  map[string]int  // how many steps use a peer
+	wanted map[string]int  // how many faults wait for it
+	struck map[string]bool // whether a fault has it
+}
+
+// theBootstrap stands for the bootstrap service in claims. No peer has this name.
+const theBootstrap = "the bootstrap service"
+
+func newClaims() *claims {
+	return &claims{steps: map[string]int{}, wanted: map[string]int{}, struck: map[string]bool{}}
+}
+
+// use waits until a step can use some peers.
+func (c *claims) use(ctx context.Context, names []string) (release func(), err error) {
+	var taken []string
+	release = func() {
+		c.do(func() {
+			for _, name := range taken {
+				c.steps[name]--
+			}
+		})
+	}
+	for _, name := range names {
+		err := c.when(ctx, func() bool {
+			if c.struck[name] || c.wanted[name] > 0 && c.steps[name] == 0 {
+				return false
+			}
+			c.steps[name]++
+			return true
+		})
+		if err != nil {
+			release()
+			return nil, err
+		}
+		taken = append(taken, name)
+	}
+	return release, nil
+}
+
+// want announces a fault at a peer. The caller must then call take, which waits for its turn.
+func (c *claims) want(name string) (take func(context.Context) (release func(), err error)) {
+	c.do(func() { c.wanted[name]++ })
+	return func(ctx context.Context) (func(), error) {
+		defer c.do(func() { c.wanted[name]-- })
+		err := c.when(ctx, func() bool {
+			if c.steps[name] > 0 || c.struck[name] {
+				return false
+			}
+			c.struck[name] = true
+			return true
+		})
+		return func() { c.do(func() { delete(c.struck, name) }) }, err
+	}
+}
+
+// free reports whether no fault has a peer, or waits for it.
+func (c *claims) free(name string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return !c.struck[name] && c.wanted[name] == 0
+}
+
+// allBack waits until no fault has a peer, or is about to take one.
+func (c *claims) allBack(ctx context.Context) error {
+	return c.when(ctx, func() bool {
+		for name, n := range c.wanted {
+			if n > 0 && c.steps[name] == 0 {
+				return false
+			}
+		}
+		return len(c.struck) == 0
+	})
+}
+
+// needsPeers reports whether an action fails if its peers are away.
+func needsPeers(a any) bool {
+	switch a.(type) {
+	case hasCommand, *Change, *Clock:
+		return true
+	}
+	return false
+}
+
+// hasCommand is an action that is or embeds a Command.
+type hasCommand interface{ command() *Command }
+
+func (c *Command) command() *Command { return c }

@@ -1,0 +1,128 @@
+package suite
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+func init() {
+	kinds["faults"] = &kind{
+		step: true, block: true, background: true, args: 2, example: "faults for 30s", parse: (*parser).faults,
+		table: "blocks", rows: []row{
+			{"faults for D", "has lines such as `lab kill bob at 2s for 50ms`, and causes them as [chaos](faults.md#chaos) does"},
+		},
+	}
+}
+
+// Faults is a block "faults for D" or "faults between steps". It runs as one step.
+type Faults struct {
+	Span
+	List []chaos.Fault
+
+	peers []words.Peers // for each fault; only the whole suite tells who "all" are
+}
+
+func (p *parser) faults(l words.Line) (any, error) {
+	a := &Faults{}
+	l, err := p.between(&a.Span, l)
+	switch {
+	case err != nil || a.Between:
+		return a, cmp.Or(err, l.Ends(1))
+	case !l.Is(1, "for"):
+		return nil, words.Wrong(l.Col(1), "", "faults must end: faults for 30s")
+	}
+	return a, cmp.Or(a.Span.read(l.After(1)), l.Ends(3))
+}
+
+// timedFault parses a line of a block "faults", and adds it to the block.
+func (p *parser) timedFault(l words.Line) error {
+	block, ok := p.blocks[len(p.blocks)-1].Action.(*Faults)
+	if !ok { // its first line is wrong
+		block = &Faults{}
+	}
+	n := len(l.Words)
+	if n < 6 || !l.Is(0, "lab") || !l.Is(n-4, "at") || !l.Is(n-2, "for") || l.HasVariables() {
+		return words.Wrong(l.Col(0), "", "a line of this block is a fault with two fixed times: lab kill alice at 2s for 50ms")
+	}
+	var at words.Value[time.Duration]
+	length, err := l.Duration(n - 1)
+	if err == nil && !l.Is(n-3, "0s") {
+		at, err = l.Duration(n - 3)
+	}
+	if err != nil {
+		return err
+	}
+	if !block.Between && block.For.V > 0 && at.V >= block.For.V*time.Duration(p.rounds) && !p.around("repeat") {
+		return words.Wrong(l.Col(n-3), "", "the block is over after %s", block.For.V)
+	}
+	f, err := p.faultOf(l.Part(1, n-4))
+	if err != nil {
+		return err
+	}
+	f.At, f.For = at.V, length.V
+	peers := words.Peers{}
+	if p.step.Peers != nil {
+		peers = p.step.Peers.V
+	}
+	if peers.Any > 0 || peers.Others {
+		return words.Wrong(l.Col(2), "", "a line of this block names its peers")
+	}
+	block.List, block.peers = append(block.List, f), append(block.peers, peers)
+	return nil
+}
+
+// faultOf parses a fault without "lab" and its times, and without its peers.
+func (p *parser) faultOf(l words.Line) (f chaos.Fault, err error) {
+	if f.Kind = chaos.Kind(l.First()); !slices.Contains(chaos.All, f.Kind) {
+		return f, l.OneOf("a fault", kindNames(chaos.All))
+	}
+	if err := p.needKind(l.Col(0), f.Kind); err != nil {
+		return f, err
+	}
+	named := p.named
+	defer func() { p.named = named }() // "others" does not depend on this line
+	a, err := p.parseAs(labKinds[l.First()], l)
+	lasts := false
+	switch a := a.(type) {
+	case *Fault:
+		f.Rule, lasts = a.Rule.V, a.Rule.V.For > 0 || a.Rule.V.ID != ""
+	case *Clock:
+		f.Skew, lasts = a.Skew, a.For.V > 0
+	case *Disk:
+		f.State, lasts = a.State, a.For.V > 0
+	case *Bootstrap:
+		if a.Do != "stop" {
+			return f, words.Wrong(l.Col(1), "stop", "this block can only stop the service")
+		}
+	}
+	if err == nil && lasts {
+		err = words.Wrong(l.Col(0), "", `in this block, a fault has one "for" and no "as"`)
+	}
+	return f, err
+}
+
+func (a *Faults) run(ctx context.Context, f *flow) error {
+	list := slices.Clone(a.List)
+	for i := range list {
+		if k := list[i].Kind; !k.OfNetwork() && k != chaos.Bootstrap {
+			list[i].Peers = a.peers[i].Of(f.suite.Peers)
+		}
+	}
+	slices.SortStableFunc(list, func(a, b chaos.Fault) int { return cmp.Compare(a.At, b.At) })
+	return f.cause(ctx, &a.Span, func(ctx context.Context, c *causing) {
+		for _, fault := range list {
+			if fault.At -= c.before; fault.At < 0 || !a.Between && fault.At >= a.For.V {
+				continue // it belongs to another round
+			}
+			if c.until(ctx, fault.At) != nil && (a.Between || c.lasts.Err() != nil) {
+				return
+			}
+			c.begin(ctx, func() []chaos.Fault { return []chaos.Fault{fault} })
+		}
+	})
+}
