@@ -79,6 +79,9 @@ func (g *Generator) ofMachines(f Fault, peers []string) Fault {
 	f.Peers = peers[:1]
 	switch f.Kind {
 	case Kill, Freeze:
+		if g.Aimed {
+			break
+		}
 		if g.chance(knob("many", 0.25)) {
 			f.Peers = g.sorted(peers[:1+g.random.IntN(min(len(peers), mostNamed))])
 		}
@@ -109,7 +112,7 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 	case Bandwidth:
 		r.BytesPerSecond = 5000 * (1 + g.random.Int64N(12))
 	default:
-		if len(peers) > 3 && len(peers) <= mostNamed && g.chance(0.1) {
+		if len(peers) > 3 && len(peers) <= mostNamed && !g.Aimed && g.chance(0.1) {
 			for _, r.Groups = range ring(peers) {
 				f.Rule = r
 				out = append(out, f)
@@ -117,7 +120,7 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 			return out
 		}
 	}
-	r.Groups, r.OneWay = g.links(peers, f.Kind != Partition)
+	r.Groups, r.OneWay = g.links(peers, f.Kind != Partition && !g.Aimed)
 	f.Rule = r
 	return []Fault{f}
 }
@@ -132,7 +135,7 @@ func (g *Generator) links(peers []string, mayAll bool) (sides [][]string, oneWay
 	switch {
 	case g.chance(knob("link", 0.3)):
 		sides[1] = peers[1:2]
-	case g.chance(0.5):
+	case !g.Aimed && g.chance(0.5):
 		sides[0] = g.sorted(peers[:1+g.random.IntN(min(len(peers)/2, mostNamed))])
 	}
 	if oneWay = g.chance(knob("oneway", 0.4)); oneWay && g.chance(0.5) {

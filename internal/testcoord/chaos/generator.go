@@ -19,6 +19,8 @@ type Settings struct {
 	// Every is the mean time between faults, and Longest the length of the longest fault. Where they
 	// are 0, the generator varies them.
 	Every, Longest time.Duration
+	// Aimed is set if each fault must hit the peer at which Draw aims, and no other.
+	Aimed bool
 }
 
 // knob is for tuning only.

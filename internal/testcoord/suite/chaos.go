@@ -186,7 +186,10 @@ func (a *Chaos) run(ctx context.Context, f *flow) error {
 	h := fnv.New64a()
 	_, _ = fmt.Fprintf(h, "chaos %d %s", a.number, f.round)
 	random := rand.New(rand.NewPCG(f.opt.Seed, h.Sum64()))
-	settings := chaos.Settings{Kinds: a.Kinds, Peers: f.suite.Peers, Length: a.For.V, Every: a.Every.V, Longest: a.Longest.V}
+	settings := chaos.Settings{
+		Kinds: a.Kinds, Peers: f.suite.Peers, Length: a.For.V, Every: a.Every.V, Longest: a.Longest.V,
+		Aimed: a.Event.V != nil || a.State != nil,
+	}
 	d := &drawing{Chaos: a, gen: chaos.New(random, settings), random: random}
 	return f.cause(ctx, &a.Span, d.run)
 }
