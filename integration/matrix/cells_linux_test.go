@@ -17,6 +17,8 @@ type subject struct {
 	header string
 	// join makes the peer WHO take part, and bootstrap is a command that needs the bootstrap service.
 	join, bootstrap string
+	// messages is a workload that sends messages, or "".
+	messages string
 }
 
 var subjects = []subject{
@@ -25,7 +27,10 @@ var subjects = []subject{
 		name: "service", spec: program.Spec{Kind: program.Service}, bootstrap: "bootstrap list",
 		header: "program MEMBER service $SELF $GROUP $BOOTSTRAP $COORDINATOR",
 	},
-	{name: "node", spec: program.Spec{Kind: program.Node}, header: "program PLAIN", bootstrap: "call bootstrap"},
+	{
+		name: "node", spec: program.Spec{Kind: program.Node}, header: "program PLAIN", bootstrap: "call bootstrap",
+		messages: "workload echo for 2s",
+	},
 	{
 		name: "server", bootstrap: "call bootstrap",
 		spec: program.Spec{Kind: program.Server, Start: program.Line{words.Variable(program.VarPort), words.Variable(program.VarBootstrap)}},
@@ -61,7 +66,8 @@ var trials = []trial{
 		alice execute script.txt
 		alice call recall`},
 	{suite.CanLog, "", "alice log on alice.txt\n" + reach + "\nalice log off"}, // the test reads the file
-	{suite.CanLoad, "", "workload echo for 2s"},
+	{suite.CanLoad, "", `workload register read "call get" write "call put-$VALUE" at alice for 2s
+		MESSAGES`},
 	{suite.CanDisk, "", `alice call write
 		lab disk alice full
 		! alice call write
@@ -102,7 +108,7 @@ func (s subject) lines(trials ...trial) (header, steps []string) {
 	for _, t := range trials {
 		header, steps = append(header, t.header), append(steps, reach, t.steps)
 	}
-	own := strings.NewReplacer("JOIN", strings.ReplaceAll(s.join, "WHO", "bob"), "ASK", s.bootstrap, "\t", "")
+	own := strings.NewReplacer("JOIN", strings.ReplaceAll(s.join, "WHO", "bob"), "ASK", s.bootstrap, "MESSAGES", s.messages, "\t", "")
 	split := func(texts []string) []string {
 		lines := strings.Split(own.Replace(strings.Join(texts, "\n")), "\n")
 		return slices.DeleteFunc(lines, func(line string) bool { return line == "" })

@@ -159,7 +159,7 @@ func TestServers(t *testing.T) {
 		t.Skip("network namespaces need root")
 	}
 	peerlab := program.Peerlab(t)
-	for _, name := range []string{"redis", "etcd"} {
+	for _, name := range []string{"redis", "etcd", "etcd-load"} {
 		t.Run(name, func(t *testing.T) {
 			out, code := run(t, exec.Command(peerlab, "coordinator", "run", "--runner", "netns", "../../examples/programs/"+name+".lab"))
 			if code != 0 || !strings.Contains(out, "PASS") {
@@ -167,4 +167,11 @@ func TestServers(t *testing.T) {
 			}
 		})
 	}
+	t.Run("old reads of etcd", func(t *testing.T) {
+		out, code := run(t, exec.Command(peerlab, "coordinator", "run", "--runner", "netns", "--set", "consistency=s",
+			"../../examples/programs/etcd-load.lab"))
+		if code != 1 || !strings.Contains(out, "not linearizable") {
+			t.Errorf("got exit code %d, want a violation:\n%s", code, out)
+		}
+	})
 }

@@ -68,7 +68,7 @@ func (a *application) Commands() []app.Spec {
 		Params: []app.Param{{Name: "request", Kind: app.Word}},
 		Run: func(ctx context.Context, _ *app.Env, args app.Args) (any, error) {
 			if p := a.probe.Load(); p != nil {
-				return nil, p.Call(ctx, args.String("request"))
+				return p.Call(ctx, args.String("request"))
 			}
 			return nil, app.ErrNotStarted
 		},

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"io"
 	"log"
 	"net"
 	"net/http"
@@ -44,6 +45,7 @@ func serve(p *probe.Probe) error {
 		return answer.Body.Close()
 	}
 	return http.ListenAndServe(os.Args[1], http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var result string
 		var err error
 		switch request := r.URL.Path[1:]; request {
 		case "hello":
@@ -53,11 +55,12 @@ func serve(p *probe.Probe) error {
 				err = c.Close()
 			}
 		default:
-			err = p.Call(r.Context(), request)
+			result, err = p.Call(r.Context(), request)
 		}
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		}
+		_, _ = io.WriteString(w, result)
 	}))
 }
 
@@ -106,8 +109,10 @@ func (n *node) answer(m message) {
 		}
 		return
 	default:
-		if err := n.probe.Call(context.Background(), request); err != nil {
+		if result, err := n.probe.Call(context.Background(), request); err != nil {
 			body["type"], body["code"], body["text"] = "error", 13, err.Error()
+		} else if result != "" {
+			body["value"] = result
 		}
 	}
 	n.send(message{m.Dest, m.Src, body})

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"time"
 )
@@ -20,13 +21,26 @@ type Probe struct {
 	// Tell sends a message to bob, and waits for his answer.
 	Tell func(context.Context) error
 
+	value      atomic.Value
 	remembered atomic.Bool
 	marked     atomic.Int64
 	files      atomic.Int64 // each write needs new space
 }
 
-// Call answers a request.
-func (p *Probe) Call(ctx context.Context, request string) error {
+// Call answers a request. Only "get" has a result: the value of the latest "put-VALUE".
+func (p *Probe) Call(ctx context.Context, request string) (string, error) {
+	if value, ok := strings.CutPrefix(request, "put-"); ok {
+		p.value.Store(value)
+		return "", nil
+	}
+	if request == "get" {
+		value, _ := p.value.Load().(string)
+		return value, nil
+	}
+	return "", p.try(ctx, request)
+}
+
+func (p *Probe) try(ctx context.Context, request string) error {
 	switch request {
 	case "tell":
 		ctx, stop := context.WithTimeout(ctx, time.Second)
