@@ -75,6 +75,24 @@ func saysMissing(err, part string) bool {
 	return missing().MatchString(err)
 }
 
+// failure matches errors that some clients print as results, such as redis-cli without -e.
+var failure = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(\(error\) |(?i:error:)|` +
+		`(ERR|READONLY|LOADING|BUSY|MOVED|TRYAGAIN|CLUSTERDOWN|MASTERDOWN|NOREPLICAS|NOAUTH|MISCONF|OOM|WRONGTYPE) )`)
+})
+
+// errorIn returns the error that the result of a type of request has, although its command passed, or "".
+func errorIn(what, result string) string {
+	if inner := field(result, "error"); inner != result && !slices.Contains([]string{"null", `""`, "false", "0"}, inner) {
+		return strings.Trim(inner, `"`)
+	}
+	denied := (what == "write" || what == "add") && field(result, "ok", "success") == "false"
+	if denied || failure().MatchString(result[:min(len(result), 20)]) {
+		return result
+	}
+	return ""
+}
+
 // reply is what a compare-and-set says.
 type reply int
 

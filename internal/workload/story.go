@@ -107,7 +107,8 @@ func (s *story) tell(at time.Duration, format string, args ...any) {
 
 // verdict ends the story, which is about the first of the lost values.
 func (s *story) verdict(help string, lost []value, all int) Result {
-	s.tell(s.absent.Start, "%s had it; %s did not", cmp.Or(strings.Join(s.have, " "), "no peer"), strings.Join(s.lack, " "))
+	have, lack := cmp.Or(strings.Join(s.have, " "), "nobody"), strings.Join(s.lack, " ")
+	s.tell(s.absent.Start, "%s had it; %s did not", have, lack)
 	slices.SortStableFunc(s.lines, func(a, b string) int { return cmp.Compare(a[:8], b[:8]) }) // by time
 	details := append([]string{fmt.Sprintf("value %d", s.number)}, s.lines...)
 	if len(lost) > 1 {

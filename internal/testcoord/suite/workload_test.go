@@ -71,6 +71,18 @@ func TestWorkloadsPassRightPrograms(t *testing.T) {
 			_, err := unless(false, errors.New("another value"))(v)
 			return nil, err
 		}), "linearizable"},
+		"errors as results": {register + " &\n" + set, func(r request) (any, error) {
+			if r.peer == "alice" {
+				return r.do()
+			}
+			return []any{"LOADING the data", app.Record{{Name: "error", Value: "not the leader"}}}[r.n%2], nil
+		}, "rests on"},
+		"a write says false": {register, only("put", func(r request) (any, error) {
+			if r.peer == "alice" {
+				return r.do()
+			}
+			return false, nil
+		}), "linearizable"},
 		"cas says no by silence": {register, rewrite("cas", unless(false, nil)), "linearizable"},
 		"old values": {
 			"all put k1 1000003\nalice put k2 blue\nalice add 7\nrepeat 2\n" + register + "\n" + set + "\nend", nil, "none lost",

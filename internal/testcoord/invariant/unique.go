@@ -1,0 +1,128 @@
+package invariant
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sort"
+	"time"
+)
+
+// This file checks a register without a search. That works if each value is written only once, because a
+// read then names its write. See Gibbons and Korach, "Testing Shared Memories", 1997.
+
+const never = time.Duration(math.MaxInt64)
+
+// end returns the latest time at which an operation can take effect.
+func (o operation) end() time.Duration {
+	if !o.Passed() {
+		return never
+	}
+	return o.End
+}
+
+// sees returns the value that an operation finds if it takes effect. ok is false for a plain write.
+func (o operation) sees() (value string, ok bool) {
+	if o.write {
+		return o.old, o.old != ""
+	}
+	return o.value, o.Passed() && o.Result != nil
+}
+
+// checkUnique reports whether some order explains all results. sure is false if only a search can tell.
+func checkUnique(ops []operation) (explained, sure bool) {
+	writes, firstEnd := map[string]operation{}, never
+	for _, o := range ops {
+		if _, twice := writes[o.value]; o.apply != nil || o.write && twice {
+			return false, false
+		}
+		if firstEnd = min(firstEnd, o.end()); o.write {
+			writes[o.value] = o
+		}
+	}
+	if blocks, ok := blocksOf(ops, writes); ok && !interleave(blocks) {
+		return true, true
+	}
+	// The first operation may find any value, even one that is written later.
+	return false, !slices.ContainsFunc(ops, func(o operation) bool {
+		value, ok := o.sees()
+		_, written := writes[value]
+		return ok && o.Start <= firstEnd && (written || !o.Passed())
+	})
+}
+
+// block sums up operations that follow each other directly in any valid order: a write, its reads, the
+// compare-and-set that replaces its value, the reads of that, and so on.
+type block struct{ firstEnd, lastStart time.Duration }
+
+// extend adds operations that come after all others of the block. It reports whether their times allow that.
+func (b *block) extend(ops ...operation) bool {
+	before := b.lastStart
+	for _, o := range ops {
+		if o.end() < before {
+			return false
+		}
+		b.firstEnd, b.lastStart = min(b.firstEnd, o.end()), max(b.lastStart, o.Start)
+	}
+	return true
+}
+
+// effective returns the values that the register must have had.
+func effective(ops []operation, writes map[string]operation) map[string]bool {
+	had := map[string]bool{}
+	for _, o := range ops {
+		for value, more := o.value, o.Passed() && (o.write || o.Result != nil); more && !had[value]; {
+			had[value] = true
+			value = writes[value].old
+			more = value != ""
+		}
+	}
+	return had
+}
+
+// blocksOf returns the blocks of a history. ok is false if one of them has no valid order.
+func blocksOf(ops []operation, writes map[string]operation) (blocks []block, ok bool) {
+	had := effective(ops, writes)
+	reads, swaps := map[string][]operation{}, map[string]operation{} // by the value that they find
+	for _, o := range ops {
+		if value, sees := o.sees(); sees && !o.write {
+			reads[value] = append(reads[value], o)
+		} else if sees && had[o.value] {
+			swaps[value] = o
+		}
+	}
+	left := len(had) // a value remains if two swaps found the same value, or if swaps form a circle
+	for value := range had {
+		w, written := writes[value]
+		b := block{firstEnd: w.end(), lastStart: w.Start}
+		switch {
+		case !written:
+			b = block{firstEnd: -never, lastStart: -never + 1} // the first value; there cannot be two
+		case w.old != "":
+			continue
+		}
+		for more := true; more; left-- {
+			next, swapped := swaps[value]
+			if !b.extend(reads[value]...) || swapped && !b.extend(next) {
+				return nil, false
+			}
+			value, more = next.value, swapped
+		}
+		blocks = append(blocks, b)
+	}
+	return blocks, left == 0
+}
+
+// interleave reports whether two blocks must each come before the other.
+func interleave(blocks []block) bool {
+	slices.SortFunc(blocks, func(a, b block) int { return cmp.Compare(a.firstEnd, b.firstEnd) })
+	latest := []time.Duration{-never} // latest[n] is the last start in the first n blocks
+	for i, b := range blocks {
+		before := sort.Search(i, func(n int) bool { return blocks[n].firstEnd >= b.lastStart })
+		if latest[before] > b.firstEnd {
+			return true
+		}
+		latest = append(latest, max(latest[i], b.lastStart))
+	}
+	return false
+}

@@ -1,0 +1,75 @@
+package invariant
+
+import (
+	"math/rand/v2"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// randomHistory returns a few operations that write each value only once.
+func randomHistory(chance *rand.Rand) []operation {
+	ops := make([]operation, 2+chance.IntN(7))
+	for i := range ops {
+		start := time.Duration(2*i + chance.IntN(4))
+		o := operation{Operation: record.Operation{Start: start, End: start + 1 + time.Duration(chance.IntN(4))}}
+		recent := strconv.Itoa(i + 1 - chance.IntN(4))
+		switch chance.IntN(3) {
+		case 0:
+			o.value, o.Result = recent, &recent
+		case 1:
+			o.old = recent
+			fallthrough
+		default:
+			o.write, o.value = true, strconv.Itoa(i)
+		}
+		if chance.IntN(4) == 0 {
+			o.Err = "timeout"
+		}
+		ops[i] = o
+	}
+	return ops
+}
+
+func TestUniqueAgreesWithTheSearch(t *testing.T) {
+	t.Parallel()
+	chance, verdicts := rand.New(rand.NewPCG(1, 2)), map[bool]int{}
+	for range 20_000 {
+		ops := relevant(randomHistory(chance))
+		got, sure := checkUnique(ops)
+		if !sure {
+			continue
+		}
+		verdicts[got]++
+		if want := (&search{left: maxSearch}).tryOrders(ops) == porcupine.Ok; got != want {
+			t.Fatalf("got %t, want %t for %#v", got, want, ops)
+		}
+	}
+	if verdicts[true] < 1000 || verdicts[false] < 1000 {
+		t.Errorf("got the verdicts %v, want many of each", verdicts)
+	}
+}
+
+// TestManyWritesAtOnce checks a history that is too wide for a search.
+func TestManyWritesAtOnce(t *testing.T) {
+	t.Parallel()
+	access := func(start, end time.Duration, write bool, value string) Access {
+		return Access{Operation: record.Operation{Start: start, End: end, Result: &value}, Write: write, Value: value}
+	}
+	var history []Access
+	for i := range 200 {
+		history = append(history, access(1, 10, true, strconv.Itoa(i)))
+	}
+	history = append(history, access(11, 12, false, "0"))
+	if wrong, err := CheckRegister(history); wrong != nil || err != nil {
+		t.Errorf("got %v, %v, want a valid order", wrong, err)
+	}
+	wrong, err := CheckRegister(append(history, access(13, 14, false, "7")))
+	if err != nil || wrong == nil || len(wrong.Operations) != 4 {
+		t.Errorf("got %v, %v, want a violation with two writes and two reads", wrong, err)
+	}
+}
