@@ -34,6 +34,7 @@ func (w *commandSet) understand(o *Operation) {
 // check repeats the final reads until no value is missing, or the time for recovery is over.
 func (w *commandSet) check(ctx context.Context) Result {
 	const shortest, longest = 100 * time.Millisecond, 2 * time.Second
+	defer w.lab.Calm(ctx)()
 	var calm time.Duration // since when the faults have not changed
 	for pause := shortest; ; pause = min(2*pause, longest) {
 		if w.awaitRepairs(ctx) || calm == 0 {

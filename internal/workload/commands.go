@@ -30,6 +30,8 @@ type Lab interface {
 	Record() *record.Run
 	// Changing reports whether the suite may still begin or end a fault. faulty says whether one is active.
 	Changing(faulty bool) bool
+	// Calm holds back faults that would go on as long as the workload does, until release is called.
+	Calm(ctx context.Context) (release func())
 }
 
 // The placeholders in Commands. Each stands for a number.

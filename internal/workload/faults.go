@@ -17,7 +17,7 @@ type fault struct {
 	record.Fault
 	// down is set if Peer did not run.
 	down bool
-	// timed is set if the fault ends by itself.
+	// timed is set if the fault will end by itself.
 	timed bool
 	// blocks is set if the fault keeps a running peer from getting or storing any value.
 	blocks bool
@@ -32,12 +32,14 @@ func faultsOf(run *record.Run) []fault {
 	for _, f := range h.Faults {
 		one := fault{Fault: f, blocks: !strings.HasPrefix(f.Rule, "clock ")}
 		if rule, err := network.ParseRule(f.Rule); err == nil {
-			one.timed, one.blocks = rule.For > 0, rule.Kind == network.Partition || rule.Kind == network.Loss && rule.Percent == 100
+			one.timed = rule.For > 0 && h.End < f.From+rule.For+time.Second // a frozen peer never reports the end
+			one.blocks = rule.Kind == network.Partition || rule.Kind == network.Loss && rule.Percent == 100
 			rule.ID, rule.For = "", 0 // a restarted peer gets the rule for the remaining time
 			one.Rule = rule.String()
 		}
 		if i, ok := latest[one.Rule]; ok && one.From <= out[i].To {
 			out[i].To, out[i].Over = max(out[i].To, one.To), out[i].Over && one.Over
+			out[i].timed = out[i].timed || one.timed
 			continue
 		}
 		latest[one.Rule], out = len(out), append(out, one)

@@ -215,12 +215,7 @@ func (g *gate) enter(ctx context.Context, c *Coordinator, s *Step) (leave func()
 		}
 	})
 	_ = sleep.For(ctx, breather) // if ctx has ended, the step says so
-	_ = g.when(context.WithoutCancel(ctx), func() bool {
-		if !g.striking {
-			g.hurried++
-		}
-		return !g.striking
-	})
+	g.hurry(ctx)
 	_ = c.claims.allBack(ctx)
 	slow := lingers(s)
 	count(&g.lingering, slow, 1)
@@ -230,6 +225,16 @@ func (g *gate) enter(ctx context.Context, c *Coordinator, s *Step) (leave func()
 		count(&g.hurried, !slow, -1)
 		count(&g.guarded, s.exposure == guarded, -1)
 	}
+}
+
+// hurry waits until no fault is beginning, and counts a step during which none may begin.
+func (g *gate) hurry(ctx context.Context) {
+	_ = g.when(context.WithoutCancel(ctx), func() bool {
+		if !g.striking {
+			g.hurried++
+		}
+		return !g.striking
+	})
 }
 
 // start begins the step of the faults, unless it has begun.

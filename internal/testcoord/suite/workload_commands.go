@@ -2,14 +2,10 @@ package suite
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
-	"sync"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/program"
-	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
 	"peerlab.example/peerlab/internal/workload"
 )
@@ -45,7 +41,11 @@ func (p *parser) commandWorkload(l words.Line) (any, error) {
 		if len(p.Names.Peers) == 0 {
 			return words.Wrong(l.Col(0), "", "a workload needs peers; before the first step, write: peers alice bob")
 		}
-		return job.Check(len(w.At.V.Of(p.Names.Peers)))
+		peers := w.At.V.Of(p.Names.Peers)
+		if len(peers) == 0 {
+			return words.Wrong(who.Col(1), "", "this leaves out all peers")
+		}
+		return job.Check(len(peers))
 	})
 	for _, s := range p.beside() {
 		other, ok := s.Action.(*CommandWorkload)
@@ -147,84 +147,4 @@ func collision(job, other workload.Job, line int) error {
 		}
 	}
 	return nil
-}
-
-// loads has the workloads of a run that send commands.
-type loads struct {
-	mu      sync.Mutex
-	begun   int                   // guarded by mu
-	running map[*workload.Job]int // guarded by mu; their lines
-}
-
-// begin gives a job its place, unless it collides with one that runs. The caller must call end.
-func (l *loads) begin(job *workload.Job, line int) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for other, at := range l.running {
-		if err := collision(*job, *other, at); err != nil {
-			return err
-		}
-	}
-	if l.running == nil {
-		l.running = map[*workload.Job]int{}
-	}
-	job.Place, l.running[job] = l.begun, line
-	l.begun++
-	return nil
-}
-
-func (l *loads) end(job *workload.Job) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	delete(l.running, job)
-}
-
-func (w *CommandWorkload) run(ctx context.Context, f *flow) (err error) {
-	peers := w.At.V.Of(f.suite.Peers) // also those that are down, because they may return
-	if w.At.V.Others || w.At.V.Any > 0 {
-		if peers, err = f.peers(w.At); err != nil {
-			return err
-		}
-	}
-	job := w.choose(ctx, f, peers)
-	job.Peers, job.Seed = peers, f.opt.Seed
-	if err := f.loads.begin(&job, f.step.Line); err != nil {
-		return err
-	}
-	defer f.loads.end(&job)
-	f.begun()
-	result, err := workload.RunCommands(ctx, workloadLab{f.Coordinator}, job)
-	if err != nil {
-		return err
-	}
-	return f.conclude(result)
-}
-
-// choose returns the first job whose read the peers accept. Only a service can have several.
-func (w *CommandWorkload) choose(ctx context.Context, f *flow, peers []string) workload.Job {
-	jobs := w.Jobs.V
-	if len(jobs) == 1 || f.suite.Program.Kind != program.Service {
-		return jobs[0]
-	}
-	for _, job := range jobs {
-		limited, stop := context.WithTimeout(ctx, job.Within)
-		refused := slices.ContainsFunc(peers, func(peer string) bool {
-			done, _ := f.Ask(limited, peer, job.Commands.Line("read", 1, 0, 0)) // a peer that is down refuses nothing
-			return done.GetUsage()
-		})
-		if stop(); !refused {
-			return job
-		}
-	}
-	return jobs[0] // it fails at once, with the error of a peer
-}
-
-// workloadLab is the run as a workload sees it.
-type workloadLab struct{ *Coordinator }
-
-// Changing counts on each step that runs, unless it waits for a workload or is one.
-func (l workloadLab) Changing(faulty bool) bool {
-	return l.lasting.pending() || slices.ContainsFunc(l.opt.Book.Run().Running, func(s record.Step) bool {
-		return s.Kind == "lab" || faulty && !slices.Contains([]string{"workload", "wait", "barrier"}, s.Kind)
-	})
 }

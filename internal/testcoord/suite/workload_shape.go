@@ -16,8 +16,13 @@ import (
 
 var placeholders = []string{workload.Key, workload.Value, workload.Old}
 
-// isWorkloadWord reports whether a word makes its line a workload, in which placeholders may follow.
-func isWorkloadWord(w command.Word) bool { return w.Raw == "workload" }
+// isWorkload reports whether a line is a workload, with or without conditions.
+func (p *parser) isWorkload(l words.Line) bool {
+	for len(l.Words) > 0 && strings.HasPrefix(l.Words[0].Raw, "[") {
+		l = l.After(1)
+	}
+	return l.Is(0, "workload") && p.keyword(l) != nil
+}
 
 // workloadLookup keeps the placeholders of a workload. The suite's own variables come first.
 func (p *parser) workloadLookup(name string) (string, error) {
@@ -34,7 +39,7 @@ var valuesOf = map[string][]string{"write": {workload.Value}, "add": {workload.V
 func (p *parser) shapes(name string, given map[string]command.Word) (fitting []workload.Commands, err error) {
 	plain := workload.Commands{}
 	for what, w := range given {
-		plain[what] = strings.Join(strings.Fields(w.Text), " ")
+		plain[what] = strings.TrimSpace(w.Text)
 	}
 	var fewest []error // the mistakes of the shape that fits best
 	for _, shape := range p.candidates(name, plain) {

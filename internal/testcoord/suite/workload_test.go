@@ -94,6 +94,13 @@ func TestWorkloadsPassRightPrograms(t *testing.T) {
 		"faults that end later": {
 			set + " recovery 1s &\nlab sleep 1s\nlab kill carol\nlab sleep 40s\nlab restart carol", lagging(35 * time.Second), "none lost",
 		},
+		"chaos that ends later": {"lab chaos kill,freeze for 45s &\n" + set + " recovery 1s", lagging(35 * time.Second), "none lost"},
+		"a block of faults": {
+			"faults for 45s &\nlab kill bob at 44s for 1s\nend\n" + set + " recovery 1s", lagging(35 * time.Second), "none lost",
+		},
+		"chaos between steps": {
+			"lab chaos kill,freeze between steps\nall init\n" + register + "\n" + set, lagging(10 * time.Second), "none lost",
+		},
 		"a fault that ends by itself": {"lab clock bob +1s for 50s\n" + set + " recovery 1s", lagging(40 * time.Second), "none lost"},
 		"a peer that stays down":      {"lab kill carol\n" + set, nil, "not judged"},
 		"some peers":                  {set + " at alice bob rate 10", lagging(time.Hour), "none lost"},
