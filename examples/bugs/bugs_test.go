@@ -65,3 +65,30 @@ func TestWrittenFaults(t *testing.T) {
 		})
 	}
 }
+
+// TestBenchmark runs a quick part of the benchmark, in the mode that repeats.
+func TestBenchmark(t *testing.T) {
+	benchmark := build(t, "./benchmark")
+	for _, c := range []struct {
+		args, want string
+		code       int
+	}{
+		{"--seeds 20 --twins=false backup set", `backup +seed \d+ fails .*linearizable.*\nset +seed \d+ fails `, 0},
+		{"--seeds 3 --count backup", `backup +seed \d; \d of 3 fail +3 seeds pass `, 0},
+		{"--seeds 0 set", `seeds begin at 1`, 2},
+		{"leash", `there is no program "leash".* lease, `, 2},
+	} {
+		out, code := run(t, benchmark, strings.Fields(c.args)...)
+		if code != c.code || !regexp.MustCompile(c.want).MatchString(out) {
+			t.Errorf("benchmark %s: exit code %d; want %d and %s\n%s", c.args, code, c.code, c.want, out)
+		}
+	}
+}
+
+// TestSuitesAreValid also covers the suites that TestBenchmark does not run.
+func TestSuitesAreValid(t *testing.T) {
+	suites, _ := filepath.Glob("*.lab")
+	if out, code := run(t, build(t, "."), append([]string{"coordinator", "check"}, suites...)...); code != 0 {
+		t.Errorf("exit code %d; want 0\n%s", code, out)
+	}
+}
