@@ -73,8 +73,8 @@ func TestBenchmark(t *testing.T) {
 		args, want string
 		code       int
 	}{
-		{"--seeds 20 --twins=false backup set", `backup +seed \d+ fails .*linearizable.*\nset +seed \d+ fails `, 0},
-		{"--seeds 3 --count backup", `backup +seed \d; \d of 3 fail +3 seeds pass `, 0},
+		{"--seeds 3 backup", `backup +seed \d fails +3 seeds pass +workload register `, 0},
+		{"--seeds 20 --twins=false set", `set +seed \d+ fails +- +workload set `, 0},
 		{"--seeds 0 set", `seeds begin at 1`, 2},
 		{"leash", `there is no program "leash".* lease, `, 2},
 	} {
