@@ -67,7 +67,7 @@ type Rendering struct {
 	Width int
 	// To receives the result. If it is nil, the result goes to Env.Out, like the progress.
 	To io.Writer
-	// Quiet suppresses Executor.Done. It is for programs that inspect a peer.
+	// Quiet suppresses Executor.Done, and the result as text. It is for programs that inspect a peer.
 	Quiet bool
 }
 
@@ -110,6 +110,29 @@ func (x *Executor) ExecuteAs(ctx context.Context, line string, env *app.Env, r R
 		x.Done(line, o, time.Since(start))
 	}
 	return o
+}
+
+// Repeat runs a line quietly and without output, until it fails or again returns false for its JSON
+// result. This is cheaper than ExecuteAs each time.
+func (x *Executor) Repeat(ctx context.Context, line string, again func(json string) bool) Outcome {
+	call, err := x.Table.Parse(line)
+	if call == nil || err != nil {
+		return Outcome{Err: err}
+	}
+	repeated := *call.Spec
+	repeated.Run = func(ctx context.Context, env *app.Env, args app.Args) (any, error) {
+		for {
+			result, err := call.Spec.Run(ctx, env, args)
+			if err != nil {
+				return nil, err
+			}
+			if text, err := JSON(result); err != nil || !again(text) {
+				return result, err
+			}
+		}
+	}
+	env := &app.Env{Out: io.Discard, Remote: true}
+	return run(ctx, &Call{Spec: &repeated, Args: call.Args}, env, Rendering{Quiet: true})
 }
 
 func run(ctx context.Context, call *Call, env *app.Env, r Rendering) Outcome {
@@ -159,6 +182,10 @@ func run(ctx context.Context, call *Call, env *app.Env, r Rendering) Outcome {
 type rendered struct{ text, json string }
 
 func render(result any, r Rendering) (out rendered, err error) {
+	if r.Quiet {
+		out.json, err = JSON(result)
+		return out, err
+	}
 	if out.text, err = Render(result, r.Format, r.Width); err != nil {
 		return out, err
 	}

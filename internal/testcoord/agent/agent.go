@@ -176,10 +176,13 @@ func doneOf(o command.Outcome) *testcoordv1.Done {
 
 func (a *agent) execute(ctx context.Context, r *testcoordv1.Run) command.Outcome {
 	env := &app.Env{Out: output{a, r.GetStep()}, Remote: true}
-	if r.GetQuiet() {
-		return a.exec.ExecuteAs(ctx, r.GetLine(), env, command.Rendering{Quiet: true, To: io.Discard})
+	switch {
+	case !r.GetQuiet():
+		return a.exec.Execute(ctx, r.GetLine(), env)
+	case r.GetUnless() != "":
+		return a.watch(ctx, r)
 	}
-	return a.exec.Execute(ctx, r.GetLine(), env)
+	return a.exec.ExecuteAs(ctx, r.GetLine(), env, command.Rendering{Quiet: true})
 }
 
 // sendEvents sends new events until the work and all commands have ended.

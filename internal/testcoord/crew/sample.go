@@ -10,11 +10,12 @@ import (
 )
 
 // Sample evaluates a probe at a peer. Its question is no operation, and leaves no event and no output.
-// Sample returns when ctx ends, even if the peer has not answered.
-func (c *Crew) Sample(ctx context.Context, name string, probe expect.Probe) expect.Sample {
+// Sample returns when ctx ends, even if the peer has not answered. If unless is the Result of an earlier
+// sample, the peer may wait until it has another.
+func (c *Crew) Sample(ctx context.Context, name string, probe expect.Probe, unless string) expect.Sample {
 	var k *call
 	if probe.Question != "" {
-		k = c.send(ctx, name, &testcoordv1.Run{Line: probe.Question, Quiet: true}, true)
+		k = c.send(ctx, name, &testcoordv1.Run{Line: probe.Question, Quiet: true, Unless: unless}, true)
 		select {
 		case <-k.ended:
 		case <-ctx.Done():
@@ -30,8 +31,12 @@ func (c *Crew) Sample(ctx context.Context, name string, probe expect.Probe) expe
 		s = probe.Look(&p.Peer, expect.Reply{})
 	case k.instance != p.instance || k.done == nil:
 	case k.err == nil || errors.Is(k.err, ErrNotRun):
-		s = probe.Look(&p.Peer, expect.Reply{Err: k.done.GetError(), Result: k.done.GetResultJson(), Output: k.output.String()})
+		reply := expect.Reply{Err: k.done.GetError(), Result: k.done.GetResultJson(), Output: k.output.String()}
+		s = probe.Look(&p.Peer, reply)
 		s.Invalid = k.done.GetUsage() || k.err != nil
+		if k.instance.session != nil && !p.hasCommand(probe.Question) {
+			s.Result = reply.Result
+		}
 	}
 	s.Peer, s.Life = name, p.starts
 	return s

@@ -59,6 +59,8 @@ type Sample struct {
 	Value string
 	// Seen describes what the peer has, for people.
 	Seen string
+	// Result is the JSON result of the Question, if the peer can watch it for changes.
+	Result string
 	// Invalid is set if the peer cannot run the Question at all.
 	Invalid bool
 	// Since is when the peer was first found in this state. Look does not set it.

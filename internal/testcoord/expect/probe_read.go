@@ -165,7 +165,8 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 		return out, err
 	}
 	if out.Event, _ = want.(Event); agree && len(out.Fields) == 0 {
-		return out, words.Wrong(end, "", "name the field on which the peers agree: agree on event committed value per index")
+		return out, words.Wrong(end, "",
+			"name the field on which the peers agree: agree on event committed value per index")
 	}
 	return out, out.Event.checkFields(named)
 }

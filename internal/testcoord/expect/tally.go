@@ -128,7 +128,9 @@ func (t *Tally) trueAt(g *group) []string {
 func (t *Tally) excess(g *group, peers []string) Breach {
 	proof := command.Each(peers, func(peer string) record.Event { return g.of[peer].reached })
 	slices.SortStableFunc(proof, byTime)
-	names := command.Each(proof, func(e record.Event) string { return fmt.Sprintf("%s (at %s)", e.GetNode(), exactly(e.At)) })
+	names := command.Each(proof, func(e record.Event) string {
+		return fmt.Sprintf("%s (at %s)", e.GetNode(), exactly(e.At))
+	})
 	text := fmt.Sprintf("%s logged %s", shortList(names), t.name(g))
 	return Breach{record.Violation{Message: text, Proof: proof[:min(len(proof), peersShown)]}, proof[t.Most].At}
 }

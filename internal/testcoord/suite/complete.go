@@ -79,7 +79,7 @@ func (s *Suite) next(form, typed []string) (part string, before int) {
 		case part == "COMMAND", part == "LINKS", i == len(typed):
 			return part, i
 		case literal().MatchString(part) && !slices.Contains(strings.Split(part, "|"), typed[i]),
-			part == "WHO" && (beginsLine(typed[i]) || typed[i] == "at" || isDigit(typed[i][0])) && !s.parser.declares(typed[i]),
+			part == "WHO" && (beginsLine(typed[i]) || beginsCount(typed[i])) && !s.parser.declares(typed[i]),
 			part == "$NAME" && typed[i][0] != '$',
 			part == "N" && !isDigit(typed[i][0]) && typed[i][0] != '$',
 			i == 0 && part != "WHO" && s.parser.declares(typed[i]):
@@ -88,6 +88,8 @@ func (s *Suite) next(form, typed []string) (part string, before int) {
 	}
 	return "", 0
 }
+
+func beginsCount(word string) bool { return word == "at" || isDigit(word[0]) }
 
 func isDigit(b byte) bool { return '0' <= b && b <= '9' }
 

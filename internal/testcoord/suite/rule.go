@@ -63,8 +63,11 @@ func isRule(l words.Line) bool {
 	return counts || rest.Is(0, "agree") || l.Is(0, "agree") && l.Is(1, "on")
 }
 
-// readRule parses a rule. selectPeers parses its WHO and returns the rest. limit is the usual time for within.
-func (p *parser) readRule(l words.Line, limit time.Duration, selectPeers func(words.Line) (words.Line, error)) (r Rule, err error) {
+// whoReader parses the WHO at the start of a line, and returns the rest.
+type whoReader func(words.Line) (rest words.Line, err error)
+
+// readRule parses a rule. limit is the usual time for within.
+func (p *parser) readRule(l words.Line, limit time.Duration, selectPeers whoReader) (r Rule, err error) {
 	form, l, counts := cutCount(l)
 	r = Rule{Form: form, When: expect.Within, Limit: words.Known(limit)}
 	switch {
@@ -94,7 +97,8 @@ func (p *parser) readRule(l words.Line, limit time.Duration, selectPeers func(wo
 	read := p.probes().Condition
 	switch {
 	case counts && l.Is(0, "agree") && l.Is(1, "on"):
-		return r, words.Wrong(l.Col(0), "", "agreement takes no count; name the peers that must agree: all !alice agree on …")
+		return r, words.Wrong(l.Col(0), "",
+			"agreement takes no count; name the peers that must agree: all !alice agree on …")
 	case !counts && !l.Is(1, "on"):
 		return r, words.Wrong(l.Col(1), "", `"on" is missing: all agree on member count`)
 	case !counts:
@@ -146,7 +150,7 @@ func (r *Rule) checkLasting(l words.Line) error {
 type boundRule struct {
 	expect.Rule
 	names  []string
-	probes map[string]expect.Probe
+	probes peerProbes
 	// wake asks for a sample at once. It may be nil.
 	wake chan struct{}
 }

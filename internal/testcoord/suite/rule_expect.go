@@ -136,36 +136,31 @@ func (e *ExpectRule) awaitState(ctx context.Context, f *flow, r *boundRule) (res
 	return nil, fail
 }
 
-// awaitEvents follows the events until the rule is decided or ctx ends. If another event could break
-// the rule, it must hold for a moment.
+// awaitEvents follows the events until the rule is decided or ctx ends. The events of earlier steps get
+// a moment to arrive, if they could change the verdict.
 func (e *ExpectRule) awaitEvents(ctx context.Context, f *flow, r *boundRule) (result []string, err error) {
 	tally, always := expect.NewTally(r.Rule), e.When == expect.Always
 	fragile := r.Agree || r.Most < len(r.names) || !r.probe().Event.Count.Lasts()
 	var why string
 	var breaches []expect.Breach
-	start := f.Now()
-	metSince := start
+	since := f.Now() // the start for "always", and otherwise when the rule was met
 	f.followEvents(ctx, r, func() bool {
-		wanted := f.Select(r.names, func(s expect.Status) bool { return s.Wanted })
-		for _, name := range r.names {
-			if tally.Has(name) || slices.Contains(wanted, name) || slices.Contains(f.names, name) {
-				tally.Take(name, r.probes[name], f.EventsOf(name))
-			}
-		}
+		f.tallyEvents(tally, r)
 		if always || !r.Agree { // peers may come to agree on their latest events
 			breaches = tally.Breaches()
 		}
-		was := why
-		if why = tally.Unmet(f.Now()); was != "" {
-			metSince = f.Now()
+		if always {
+			if r.Least > 0 {
+				why = tally.Unmet(since + seenWithin)
+			}
+			return breaches == nil && (why == "" || f.Now()-since < seenWithin)
 		}
-		return breaches == nil && (always || why != "" || fragile && f.Now()-metSince < seenWithin)
+		if why != "" {
+			since = f.Now()
+		}
+		why = tally.Unmet(f.Now())
+		return breaches == nil && (why != "" || fragile && f.Now()-since < seenWithin)
 	})
-	if always {
-		if why = ""; r.Least > 0 {
-			why = tally.Unmet(start + seenWithin)
-		}
-	}
 	nothing := tally.Nothing()
 	switch incomplete := f.incomplete(); {
 	case breaches != nil:
@@ -175,28 +170,43 @@ func (e *ExpectRule) awaitEvents(ctx context.Context, f *flow, r *boundRule) (re
 	case nothing != "" && r.Least == 0 && (r.Agree || r.probe().Per != ""):
 		f.rec.Empty = true
 		return nil, &crew.Failure{Msg: nothingToJudge + nothing}
+	case why != "" && always:
+		return nil, &crew.Failure{Msg: "too few peers: " + why}
 	case why != "":
 		return nil, &crew.Failure{Msg: fmt.Sprintf("not within %s; %s", e.Limit.V, why)}
 	}
 	return tally.Result(), nil
 }
 
+// tallyEvents adds the new events of the step's peers. "all" leaves out peers that had ended before
+// the step, until they return.
+func (f *flow) tallyEvents(tally *expect.Tally, r *boundRule) {
+	wanted := f.Select(r.names, func(s expect.Status) bool { return s.Wanted })
+	for _, name := range r.names {
+		if tally.Has(name) || slices.Contains(wanted, name) || slices.Contains(f.names, name) {
+			tally.Take(name, r.probes[name], f.EventsOf(name))
+		}
+	}
+}
+
 // followEvents calls each now, after the events of a rule, from time to time, and at the end of ctx. It
 // stops when each returns false.
 func (c *Coordinator) followEvents(ctx context.Context, r *boundRule, each func() bool) {
-	news, stop := c.Listen(func(e record.Event) bool {
+	events, stop := c.Listen(func(e record.Event) bool {
 		probe, ok := r.probes[e.GetNode()]
 		return ok && probe.Event.Matches(e.Event)
 	})
 	defer stop()
+	var news pace
 	for each() && ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
 		case <-time.After(seenWithin):
-		case <-news:
+		case <-events:
+			news.wait(ctx)
 		}
-		for len(news) > 0 {
-			<-news
+		for len(events) > 0 {
+			<-events
 		}
 	}
 }

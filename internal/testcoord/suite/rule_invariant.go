@@ -53,7 +53,8 @@ func (r *InvariantRule) check(l words.Line) error {
 	case r.When == expect.Always:
 		return words.Wrong(l.Col(0), "", `an invariant holds for the whole run, so it takes no "always"`)
 	case probe.Basis == expect.Answer:
-		return words.Wrong(l.Col(0), "", "an invariant has no last command; name one: at most 1 of all answer role = leader")
+		return words.Wrong(l.Col(0), "",
+			"an invariant has no last command; name one: at most 1 of all answer role = leader")
 	case probe.Basis == expect.Log && r.Limit.V > 0 && (r.Form == atMost || r.Form == agree):
 		return words.Wrong(l.Col(0), "", `an event cannot be taken back, so this invariant takes no "within"`)
 	}
@@ -154,12 +155,14 @@ func (c *Coordinator) keepState(ctx context.Context, k *keptRule) (out record.In
 		pending := grace > 0 && now <= end+grace+samplePause && rule.Against(s.samples(), now) != nil
 		return lastRound == 0 || !s.heardAfter(lastRound) || pending
 	})
-	out.Basis = fmt.Sprintf("rests on %d of %s", applied, command.Counted(s.rounds, "sample"))
 	switch {
+	case out.Violations != nil:
 	case err != nil:
-		out.Basis, out.Err = "", err.Error()
-	case applied == 0 && out.Violations == nil:
-		out.Basis, out.Err, out.Empty = "", nothingToJudge+k.whyEmpty(s), true
+		out.Err = err.Error()
+	case applied == 0:
+		out.Err, out.Empty = nothingToJudge+k.whyEmpty(s), true
+	default:
+		out.Basis = fmt.Sprintf("rests on %d of %s", applied, command.Counted(s.rounds, "sample"))
 	}
 	return out
 }

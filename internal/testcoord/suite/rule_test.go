@@ -81,6 +81,10 @@ func TestExpectCount(t *testing.T) {
 			src:  "alice emit elected / expect 1 of all event elected & / lab sleep 50ms / bob emit elected / wait",
 			want: says("alice (at 0.000 s) and bob (at 0.050 s) logged elected"),
 		},
+		"events, not from the start": {
+			src:  "expect at least 1 of all always 5s event voted & / lab sleep 1s / bob emit voted / wait",
+			want: says("too few peers: no peer logged voted"),
+		},
 		"events, too few": {src: "alice emit voted / expect at least 2 of all event voted", want: says("not within 5s; alice logged voted")},
 	})
 }
@@ -116,6 +120,10 @@ func TestInvariantCount(t *testing.T) {
 			src: one + "lab kill carol / lab sleep 1s / lab restart carol / alice become leader / lab sleep 1s" +
 				" / bob become leader / lab sleep 5ms / alice become x / lab sleep 1s",
 			want: says("at 2.000 s it was true at alice (since 1.000 s) and bob (since 2.000 s)", "fault   kill carol, from 0.000 s to 1.000 s"),
+		},
+		"a short overlap without a sign": {
+			src:  one + "alice become leader / bob become leader 1013ms / alice become x 1043ms / lab sleep 2s",
+			want: says("and bob (since 1.0"),
 		},
 		"in the last step":      {src: one + "alice,bob become leader", want: says("it was true at alice")},
 		"answers that change":   {src: one + "alice,bob become flicker / lab sleep 30s"},

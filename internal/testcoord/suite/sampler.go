@@ -1,10 +1,8 @@
 package suite
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -24,24 +22,31 @@ const (
 	newsBurst   = 10
 	// askAgain is when a question without an answer is cancelled.
 	askAgain = 5 * time.Second
+	// trustFor is how long a peer that watches its state is not asked. It may hang meanwhile.
+	trustFor = 3 * time.Second
+	// watchPause is the time without a watch after one has ended for nothing. Such a result changes
+	// all the time, or the peer cannot watch.
+	watchPause = time.Second
 )
 
 // sampler follows the state of the peers of a rule. A slow peer does not delay the others: it has one
-// open question at a time, and its answer counts from the next round.
+// open question at a time, and its answer counts from the next round. Peers that attach watch their
+// own state and report a change, so they are rarely asked.
 type sampler struct {
 	c      *Coordinator
 	rule   expect.Rule
 	names  []string
-	probes map[string]expect.Probe
+	probes peerProbes
 	peers  map[string]*sampled
 	chance *rand.Rand
 
 	rounds int
 	// answered is set once enough peers have answered to judge the rule.
 	answered bool
-	spent    time.Duration // see pause
+	pace     pace
 
 	answers chan sampleAnswer
+	changes chan expect.Sample // the ends of watches
 	news    <-chan record.Event
 	asking  sync.WaitGroup
 }
@@ -55,6 +60,15 @@ type sampled struct {
 	took   time.Duration // how long the latest answer took
 
 	askedIn, heardIn int // the rounds of the latest question, and of the latest one with an answer
+
+	watched  expect.Sample // the peer watches its Result, unless that is ""
+	noWatch  time.Duration // until when to start no watch
+	outdated bool          // whether the next round must ask in spite of a watch
+}
+
+// trusted reports whether the peer will tell when its latest sample is no longer right.
+func (p *sampled) trusted(now time.Duration) bool {
+	return p.watched.Result != "" && p.watched.Result == p.latest.Result && !p.outdated && now-p.asked < trustFor
 }
 
 // patience is how long an answer may take before the peer counts as silent.
@@ -70,7 +84,8 @@ type sampleAnswer struct {
 func (c *Coordinator) sample(ctx context.Context, r *boundRule, each func(*sampler) bool) (*sampler, error) {
 	s := &sampler{
 		c: c, rule: r.Rule, names: r.names, probes: r.probes, peers: map[string]*sampled{},
-		chance: rand.New(rand.NewPCG(c.opt.Seed, 0)), answers: make(chan sampleAnswer, len(r.names)),
+		chance:  rand.New(rand.NewPCG(c.opt.Seed, 0)),
+		answers: make(chan sampleAnswer, len(r.names)), changes: make(chan expect.Sample, len(r.names)),
 	}
 	for _, name := range s.names {
 		s.peers[name] = &sampled{latest: c.Unanswered(name)}
@@ -116,7 +131,7 @@ func (s *sampler) round(ctx context.Context) {
 	s.rounds++
 	var awaited []*sampled
 	for _, name := range s.names {
-		if p := s.peers[name]; !p.open {
+		if p := s.peers[name]; !p.open && !p.trusted(s.c.Now()) {
 			if s.ask(ctx, name); p.took < samplePause {
 				awaited = append(awaited, p)
 			}
@@ -132,32 +147,52 @@ func (s *sampler) round(ctx context.Context) {
 		}
 	}
 	for _, name := range s.names {
-		if p := s.peers[name]; p.open {
-			now := s.c.Unanswered(name)
-			if now.Presence != expect.Silent || now.Life != p.latest.Life || s.c.Now()-p.asked > p.patience() {
-				s.note(now, s.c.Now())
-			}
+		p, now := s.peers[name], s.c.Unanswered(name)
+		if now.Presence != expect.Silent || now.Life != p.latest.Life || p.open && s.c.Now()-p.asked > p.patience() {
+			s.note(now, s.c.Now())
 		}
+		s.watch(ctx, name)
 	}
 	s.answered = s.answered || s.rule.Answered(s.samples())
 }
 
 func (s *sampler) ask(ctx context.Context, name string) {
 	p := s.peers[name]
-	p.open, p.asked, p.askedIn = true, s.c.Now(), s.rounds
+	p.open, p.outdated, p.asked, p.askedIn = true, false, s.c.Now(), s.rounds
 	s.asking.Go(func() {
 		limited, cancel := context.WithTimeout(ctx, askAgain)
 		defer cancel()
-		if got := s.c.Sample(limited, name, s.probes[name]); ctx.Err() == nil {
+		if got := s.c.Sample(limited, name, s.probes[name], ""); ctx.Err() == nil {
 			s.answers <- sampleAnswer{got, s.c.Now()}
 		}
 	})
+}
+
+// watch tells a peer to report when its latest result changes.
+func (s *sampler) watch(ctx context.Context, name string) {
+	p, result := s.peers[name], s.peers[name].latest.Result
+	if p.watched.Result == "" && result != "" && s.c.Now() >= p.noWatch {
+		p.watched = p.latest
+		s.asking.Go(func() { s.changes <- s.c.Sample(ctx, name, s.probes[name], result) })
+	}
+}
+
+// changed takes the end of a watch. The next round asks the peer, because it may have changed again.
+func (s *sampler) changed(got expect.Sample) {
+	p := s.peers[got.Peer]
+	if s.rule.Agree || got.Result != "" && s.rule.Same(p.watched, got) {
+		p.noWatch = s.c.Now() + watchPause
+	}
+	p.watched = expect.Sample{}
 }
 
 // collect takes the answers that have arrived since the last round.
 func (s *sampler) collect() {
 	for len(s.answers) > 0 {
 		s.receive(<-s.answers)
+	}
+	for len(s.changes) > 0 {
+		s.changed(<-s.changes)
 	}
 }
 
@@ -194,66 +229,32 @@ func (s *sampler) invalid() error {
 func (s *sampler) pause(ctx context.Context, wake <-chan struct{}) {
 	select {
 	case <-ctx.Done():
-	case <-wake:
 	case <-time.After(samplePause - time.Duration(s.chance.Int64N(int64(samplePause/5)))):
-	case <-s.news:
-		now := s.c.Now()
-		s.spent = max(s.spent, now-newsBurst*newsPause) + newsPause
-		if s.spent > now {
-			_ = sleep.For(ctx, s.spent-now) // the caller notices the end of ctx
+	case <-wake:
+		for _, p := range s.peers {
+			p.outdated = true
 		}
+	case got := <-s.changes:
+		s.changed(got)
+		s.pace.wait(ctx)
+	case <-s.news:
+		s.pace.wait(ctx)
 	}
 	for len(s.news) > 0 {
 		<-s.news
 	}
 }
 
-// A suspicion must survive mostChecks, or leastChecks if they take longer than checkTime.
-const (
-	leastChecks = 24
-	mostChecks  = 100
-	checkTime   = 500 * time.Millisecond
-)
+// pace limits the work that a flood of news causes.
+type pace struct{ spent time.Time }
 
-// confirm returns the samples that contradict the rule and have been unchanged for grace, or nil.
-//
-// A round alone proves nothing, because peers answer at different moments: a token may move between two
-// answers, and back before the next round. So confirm asks again many times, each time a random half
-// of the suspects, and drops each suspect that changes its answer. If the rule holds, some suspect
-// is not in its state at any moment, and each check finds it with a chance of a half, however the token
-// moves. In a simulation, the checks take no time, so they also confirm the shortest violation.
-func (s *sampler) confirm(ctx context.Context, rule expect.Rule, grace time.Duration) []expect.Sample {
-	start, steady := s.c.Now(), s.samples()
-	against := rule.Against(steady, start-grace)
-	if against == nil {
-		return nil
+// wait returns at once for a burst of calls, and then once in newsPause.
+func (p *pace) wait(ctx context.Context) {
+	if oldest := time.Now().Add(-newsBurst * newsPause); p.spent.Before(oldest) {
+		p.spent = oldest
 	}
-	probes := maps.Clone(s.probes)
-	for name, probe := range probes {
-		probe.Question = cmp.Or(probe.Question, probe.Flush)
-		probes[name] = probe
+	p.spent = p.spent.Add(newsPause)
+	if left := time.Until(p.spent); left > 0 {
+		_ = sleep.For(ctx, left) // the caller notices the end of ctx
 	}
-	for n := 0; against != nil && n < mostChecks && (n < leastChecks || s.c.Now()-start < checkTime); n++ {
-		names, limit := s.half(against)
-		for _, got := range s.c.sampleAll(ctx, limit, names, probes) {
-			if at := slices.Index(s.names, got.Peer); !rule.Same(steady[at], got) {
-				steady[at] = expect.Sample{}
-				s.note(got, s.c.Now())
-			}
-		}
-		against = rule.Against(steady, start-grace)
-	}
-	return against
-}
-
-// half chooses at least one of the peers at random, and returns how long their answers may take.
-func (s *sampler) half(of []expect.Sample) (names []string, limit time.Duration) {
-	for len(names) == 0 {
-		for _, one := range of {
-			if s.chance.IntN(2) == 0 {
-				names, limit = append(names, one.Peer), max(limit, s.peers[one.Peer].patience())
-			}
-		}
-	}
-	return names, limit
 }

@@ -19,7 +19,8 @@ func (p *parser) probes() expect.ProbeReader { return expect.ProbeReader{Env: &p
 func (p *parser) state(l words.Line) (state, error) {
 	probe, err := words.Check(l, p.probes().Condition)
 	if err == nil && probe.V.Basis != expect.State {
-		err = words.Wrong(l.Col(0), "", "this is not the state of a peer; use a metric, members or a command: answer role = leader")
+		err = words.Wrong(l.Col(0), "",
+			"this is not the state of a peer; use a metric, members or a command: answer role = leader")
 	}
 	return state{probe}, err
 }
@@ -34,9 +35,11 @@ func (c *Coordinator) whereTrue(ctx context.Context, names []string, s state) []
 	return expect.TrueAt(c.sampleAll(ctx, time.Second, names, probes))
 }
 
-// bindProbes returns the probe of each peer. They differ if they use $SELF or $I.
-func (c *Coordinator) bindProbes(probe words.Value[expect.Probe], names []string, vars words.Vars) (map[string]expect.Probe, error) {
-	out := map[string]expect.Probe{}
+// peerProbes has the probe of each peer. They differ if they use $SELF or $I.
+type peerProbes map[string]expect.Probe
+
+func (c *Coordinator) bindProbes(probe words.Value[expect.Probe], names []string, vars words.Vars) (peerProbes, error) {
+	out := peerProbes{}
 	for _, name := range names {
 		one, err := probe.Bind(words.AtPeer(name, slices.Index(c.suite.Peers, name)+1, vars))
 		if err != nil {
@@ -48,13 +51,15 @@ func (c *Coordinator) bindProbes(probe words.Value[expect.Probe], names []string
 }
 
 // sampleAll asks peers at the same time.
-func (c *Coordinator) sampleAll(ctx context.Context, limit time.Duration, names []string, probes map[string]expect.Probe) []expect.Sample {
+func (c *Coordinator) sampleAll(
+	ctx context.Context, limit time.Duration, names []string, probes peerProbes,
+) []expect.Sample {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	out := make([]expect.Sample, len(names))
 	var asking sync.WaitGroup
 	for i, name := range names {
-		asking.Go(func() { out[i] = c.Sample(ctx, name, probes[name]) })
+		asking.Go(func() { out[i] = c.Sample(ctx, name, probes[name], "") })
 	}
 	asking.Wait()
 	return out

@@ -30,7 +30,7 @@ import (
 
 // peerMode is an environment variable that turns the test binary into a peer. If its value is
 // "good", the peer connects to the coordinator. If it is "mute", the peer never connects. If it is
-// "fails", the peer exits at once.
+// "fails", the peer exits at once. For "token", see serveToken.
 const peerMode = "PEERLAB_TEST_PEER"
 
 func TestMain(m *testing.M) {
@@ -63,6 +63,8 @@ func peer(mode string) error {
 	switch mode {
 	case "fails":
 		return errors.New("no such thing")
+	case "token":
+		return serveToken(flagOf(os.Args, "--listen"), flagOf(os.Args, "--peers"))
 	case "mute":
 		<-ctx.Done()
 		return nil

@@ -1,0 +1,48 @@
+package agent
+
+import (
+	"context"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
+	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
+)
+
+// The pause between two runs of a watched command is a hundred times as long as the command, within
+// these limits. So a command that asks other peers does not become a load.
+const (
+	shortestPause = 25 * time.Millisecond
+	longestPause  = 100 * time.Millisecond
+)
+
+// watch repeats a command until its result changes. This costs far less than a question of the
+// coordinator each time. Commands and events of applications end a pause early.
+func (a *agent) watch(ctx context.Context, r *testcoordv1.Run) command.Outcome {
+	start, early := time.Now(), false
+	return a.exec.Repeat(ctx, r.GetLine(), func(result string) bool {
+		if result != r.GetUnless() {
+			return false
+		}
+		events := a.log.Read(a.log.Last())
+		pause := min(max(100*time.Since(start), shortestPause), longestPause)
+		if early { // the command itself may cause the events
+			time.Sleep(pause / 4)
+		}
+		early = awaitNews(ctx, events, pause)
+		start = time.Now()
+		return ctx.Err() == nil
+	})
+}
+
+// awaitNews reports whether a command ends or an application logs an event within a time.
+func awaitNews(ctx context.Context, events *event.Reader, limit time.Duration) bool {
+	ctx, stop := context.WithTimeout(ctx, limit)
+	defer stop()
+	for ctx.Err() == nil {
+		if e, _, _ := events.Next(ctx); e.GetCustom() != nil || e.GetCommand() != nil {
+			return true
+		}
+	}
+	return false
+}

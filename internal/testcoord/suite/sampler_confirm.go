@@ -1,0 +1,61 @@
+package suite
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/expect"
+)
+
+// A suspicion must survive mostChecks, or leastChecks if they take longer than checkTime.
+const (
+	leastChecks = 24
+	mostChecks  = 100
+	checkTime   = 500 * time.Millisecond
+)
+
+// confirm returns the samples that contradict the rule and have been unchanged for grace, or nil.
+//
+// A round alone proves nothing, because peers answer at different moments: a token may move between two
+// answers, and back before the next round. So confirm asks again many times, each time a random half
+// of the suspects, and drops each suspect that changes its answer. If the rule holds, some suspect
+// is not in its state at any moment, and each check finds it with a chance of a half, however the token
+// moves. In a simulation, the checks take almost no time, so they confirm short violations, too.
+func (s *sampler) confirm(ctx context.Context, rule expect.Rule, grace time.Duration) []expect.Sample {
+	start, steady := s.c.Now(), s.samples()
+	against := rule.Against(steady, start-grace)
+	if against == nil {
+		return nil
+	}
+	probes := maps.Clone(s.probes)
+	for name, probe := range probes {
+		probe.Question = cmp.Or(probe.Question, probe.Flush)
+		probes[name] = probe
+	}
+	for n := 0; against != nil && n < mostChecks && (n < leastChecks || s.c.Now()-start < checkTime); n++ {
+		names, limit := s.half(against)
+		for _, got := range s.c.sampleAll(ctx, limit, names, probes) {
+			if at := slices.Index(s.names, got.Peer); !rule.Same(steady[at], got) {
+				steady[at] = expect.Sample{}
+				s.note(got, s.c.Now())
+			}
+		}
+		against = rule.Against(steady, start-grace)
+	}
+	return against
+}
+
+// half chooses at least one of the peers at random, and returns how long their answers may take.
+func (s *sampler) half(of []expect.Sample) (names []string, limit time.Duration) {
+	for len(names) == 0 {
+		for _, one := range of {
+			if s.chance.IntN(2) == 0 {
+				names, limit = append(names, one.Peer), max(limit, s.peers[one.Peer].patience())
+			}
+		}
+	}
+	return names, limit
+}
