@@ -208,10 +208,8 @@ func wrongRefusal(ops []*Operation) *record.Violation {
 			return w != writes[i] && w.from < o.to && (w.Outcome != OK || w.to > writes[i].from)
 		}
 		if !slices.ContainsFunc(writes, between) {
-			return &record.Violation{
-				Message:    fmt.Sprintf("at %s %s refused %q, although the value was %d", at(o.End), o.Node, o.line, o.number("from")),
-				Operations: []record.Operation{writes[i].command(), o.command()},
-			}
+			text := fmt.Sprintf("at %s %s refused %q, although the value was %d", at(o.End), o.Node, o.line, o.number("from"))
+			return &record.Violation{Message: text, Operations: []record.Operation{writes[i].command(), o.command()}}
 		}
 	}
 	return nil

@@ -165,8 +165,11 @@ func (w *commandSet) explain(lost []value, all int, reads []*Operation, faults [
 			told++
 		}
 	}
-	if len(s.have) == 0 && slices.ContainsFunc(faults, func(f fault) bool { return f.down && f.Peer == s.add.Node && f.To >= s.add.Start }) {
+	ended := func(f fault) bool { return f.down && f.Peer == s.add.Node && f.From >= s.add.Start }
+	if len(s.have) == 0 && s.forgot == "" && slices.ContainsFunc(faults, ended) {
 		help = s.add.Node + " ended before the value was safe. Store or pass on a value before you acknowledge it"
+	} else if s.forgot != "" {
+		help = s.forgot + " removed it. A peer must keep its values when it restarts, and when it merges those of others"
 	}
 	return s.verdict(help, lost, all)
 }

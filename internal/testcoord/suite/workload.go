@@ -12,11 +12,14 @@ import (
 )
 
 func init() {
-	kinds["workload"] = &kind{step: true, background: true, args: 1, needs: CanLoad, example: `workload register read "kv get" write "kv set" for 20s`, parse: (*parser).workload, table: "programs", rows: []row{
-		{"workload NAME [SETTING VALUE]… [for D]", "sends requests to nodes, and judges the answers"},
-		{`workload register read "COMMAND" write "COMMAND" [cas "COMMAND"] [at WHO] [for D]`, "checks that keys are linearizable"},
-		{`workload set add "COMMAND" read "COMMAND" [at WHO] [for D]`, "checks that no value is lost"},
-	}}
+	kinds["workload"] = &kind{
+		step: true, background: true, args: 1, needs: CanLoad, parse: (*parser).workload,
+		example: `workload register read "kv get" write "kv set" for 20s`, table: "programs", rows: []row{
+			{"workload NAME [SETTING VALUE]… [for D]", "sends requests to nodes, and judges the answers"},
+			{`workload register read "COMMAND" write "COMMAND" [cas "COMMAND"] [at WHO] [for D]`, "checks that keys are linearizable"},
+			{`workload set add "COMMAND" read "COMMAND" [at WHO] [for D]`, "checks that no value is lost"},
+		},
+	}
 }
 
 // Workload is "workload NAME [SETTING VALUE]… [for D]".
@@ -31,8 +34,8 @@ func (p *parser) workload(l words.Line) (any, error) {
 	if p.suite.Program.Kind == program.Node {
 		names = append(workload.Names(), names...)
 	} else if slices.Contains(workload.Names(), name) {
-		return nil, words.Wrong(l.Col(1), "", "the workload %s needs a program that is a node, without the lines ready and command; "+
-			"other programs can use the workloads register and set", name)
+		return nil, words.Wrong(l.Col(1), "", "the workload %s needs a program that is a node, "+
+			"without the lines ready and command; other programs can use the workloads register and set", name)
 	}
 	if err := l.After(1).OneOf("a workload", names); err != nil {
 		return nil, err

@@ -91,7 +91,8 @@ func (l workloadLab) Changing(faulty bool) bool {
 		if g := l.between; g != nil && s.Line == g.step.Line && s.File == g.step.File {
 			return false
 		}
-		return s.Kind == "lab" || s.Kind == "faults" || faulty && !slices.Contains([]string{"workload", "wait", "barrier"}, s.Kind)
+		waits := slices.Contains([]string{"workload", "wait", "barrier"}, s.Kind)
+		return s.Kind == "lab" || s.Kind == "faults" || faulty && !waits
 	})
 }
 

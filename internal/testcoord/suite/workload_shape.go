@@ -156,7 +156,11 @@ func (p *parser) checkShape(shape workload.Commands, what string, w command.Word
 		return err
 	}
 	if spec, _ := p.Table.Find(split); spec != nil {
-		return words.Wrong(w.Col, "", "the workload would run %q, but the command is %s: %s", line, command.Synopsis(spec), mistake.Msg)
+		return words.Wrong(w.Col, "", "the workload would run %q, but the command is %s: %s",
+			line, command.Synopsis(spec), strings.TrimPrefix(mistake.Msg, spec.Name+": "))
+	}
+	if p.Table.Lookup(mistake.Hint) == nil { // such a hint has arguments that the suite does not write
+		mistake.Hint = ""
 	}
 	return words.Wrong(w.Col, mistake.Hint, "%s", mistake.Msg)
 }

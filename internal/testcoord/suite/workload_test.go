@@ -244,7 +244,7 @@ func TestWrongWorkloads(t *testing.T) {
 	for steps, want := range map[string]string{
 		"workload registr":                                                   `"registr" is not a workload: use one of register, set`,
 		"workload register read get":                                         `needs a command: write "COMMAND"`,
-		"workload register read get write putt":                              `unknown command "putt"`,
+		"workload register read get write putt":                              `unknown command "putt"; did you mean "put"`,
 		"workload register read get write get":                               "but the command is get KEY",
 		"workload register read get write put cas put":                       "but the command is put KEY VALUE",
 		"workload register read get write put read get":                      "already has a command for read",
