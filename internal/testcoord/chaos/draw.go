@@ -24,36 +24,28 @@ func (g *Generator) Draw(at time.Duration, aim string, possible Possible) []Faul
 	kind, ok := g.kind(func(k Kind) bool {
 		return slices.ContainsFunc(candidates, func(name string) bool { return possible(k, name) })
 	})
+	defer func() { g.drawn++ }()
 	if !ok {
 		return nil
 	}
-	f := Fault{Kind: kind, At: at, For: rounded(g.length(kind))}
+	f := Fault{Kind: kind, At: at, For: g.length(kind)}
 	if g.Length > 0 {
 		f.For = min(f.For, rounded(g.Length-at))
 	}
 	g.until = max(g.until, at+f.For)
 	peers = slices.DeleteFunc(peers, func(name string) bool { return !possible(kind, name) })
-	g.victim = peers[0]
 	if kind.OfNetwork() {
 		return g.rules(f, peers)
 	}
 	return []Fault{g.ofMachines(f, peers)}
 }
 
-// Near returns the peer for a fault that an event of a peer has tempted, or "" for any.
-func (g *Generator) Near(peer string) string {
-	if g.chance(knob("near", 0.7)) {
-		return peer
-	}
-	return ""
-}
-
 // shuffled returns the peers in random order. A fault hits the first.
 func (g *Generator) shuffled(first string) []string {
 	peers := slices.Clone(g.Peers)
 	g.random.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
-	if first == "" && g.chance(knob("same", 0.2)) {
-		first = g.victim
+	if first == "" && g.chance(0.4) {
+		first = g.actor
 	}
 	if i := slices.Index(peers, first); i > 0 {
 		peers[0], peers[i] = peers[i], peers[0]
@@ -79,14 +71,9 @@ func (g *Generator) ofMachines(f Fault, peers []string) Fault {
 	f.Peers = peers[:1]
 	switch f.Kind {
 	case Kill, Freeze:
-		if g.Aimed {
-			break
-		}
-		if g.chance(knob("many", 0.25)) {
-			f.Peers = g.sorted(peers[:1+g.random.IntN(min(len(peers), mostNamed))])
-		}
-		if g.chance(knob("all", 0.1)) && len(peers) <= mostNamed {
-			f.Peers = g.sorted(peers)
+		if !g.Aimed && g.chance(0.35) { // several, and often all
+			n := pick(g, len(peers), 1+g.random.IntN(len(peers)), 1+g.random.IntN(len(peers)))
+			f.Peers = g.sorted(peers[:min(n, mostNamed)])
 		}
 	case Clock:
 		f.Skew = pick(g, time.Second, 10*time.Second, time.Minute, 10*time.Minute, time.Hour) * pick[time.Duration](g, -1, 1)
@@ -103,8 +90,8 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 	r := network.Rule{Kind: network.FaultKind(f.Kind)}
 	switch f.Kind {
 	case Latency:
-		r.Delay = rounded(g.length(Latency))
-		if g.chance(knob("jitter", 0.3)) {
+		r.Delay = g.length(Latency)
+		if g.chance(0.3) {
 			r.Jitter = rounded(r.Delay / 2)
 		}
 	case Loss, Duplicate, Reorder:
@@ -128,17 +115,17 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 // links returns the sides of a fault of the network. There are none if it affects all links, which
 // needs mayAll.
 func (g *Generator) links(peers []string, mayAll bool) (sides [][]string, oneWay bool) {
-	if len(peers) == 1 || mayAll && g.chance(knob("everywhere", 0.15)) {
+	if len(peers) == 1 || mayAll && g.chance(0.15) {
 		return nil, false
 	}
 	sides = [][]string{peers[:1], {network.Others}}
 	switch {
-	case g.chance(knob("link", 0.3)):
+	case g.chance(0.5):
 		sides[1] = peers[1:2]
 	case !g.Aimed && g.chance(0.5):
 		sides[0] = g.sorted(peers[:1+g.random.IntN(min(len(peers)/2, mostNamed))])
 	}
-	if oneWay = g.chance(knob("oneway", 0.4)); oneWay && g.chance(0.5) {
+	if oneWay = g.chance(0.45); oneWay && g.chance(0.5) {
 		slices.Reverse(sides)
 	}
 	return sides, oneWay

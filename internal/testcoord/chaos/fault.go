@@ -2,7 +2,7 @@
 // package suite does that for the line "lab chaos".
 //
 //	g := chaos.New(random, chaos.Settings{Kinds: chaos.Usual, Peers: peers, Length: 30 * time.Second})
-//	pause := g.Pause(now) // wait this long, or until g.Tempts an event
+//	pause := g.Pause(now) // wait this long, or until g.Follows an event
 //	faults := g.Draw(now+pause, "", possible)
 package chaos
 

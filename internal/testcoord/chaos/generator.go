@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"math"
 	"math/rand/v2"
-	"os"
-	"strconv"
-	"strings"
 	"time"
 )
 
@@ -23,103 +20,111 @@ type Settings struct {
 	Aimed bool
 }
 
-// knob is for tuning only.
-func knob(name string, usual float64) float64 {
-	for _, kv := range strings.Fields(os.Getenv("KNOBS")) {
-		if v, ok := strings.CutPrefix(kv, name+"="); ok {
-			usual, _ = strconv.ParseFloat(v, 64)
-		}
-	}
-	return usual
-}
-
-// Generator draws the faults of one run. They come in bursts, with quiet spells between them in which
-// the program can recover. Each burst has its own time scale, because nobody knows the time-outs of
-// the program.
+// Generator draws the faults of one run. They come in bursts, with quiet spells in which the program can
+// recover. Each burst has its own time scale, because the time-outs of the program are not known.
+//
+// After a change of its numbers, run the benchmark in examples/bugs with --count.
 type Generator struct {
 	Settings
 	random *rand.Rand
-	// These fields stay the same during a run, and differ between seeds.
+	// These two stay the same during a run, and differ between seeds.
 	weights map[Kind]float64
-	temper  time.Duration // how long an event must have been missing to tempt for sure; 0 for never
+	rare    time.Duration // an event is rare if it has not happened for this long
 
-	left   int           // the number of faults that the burst still has
-	scale  time.Duration // of the burst
-	victim string        // the peer that the latest fault has hit
-	until  time.Duration // when all faults so far are over
-	seen   map[string]time.Duration
+	burst, drawn int           // how many faults the burst gets, and how many it has
+	scale        time.Duration // of the burst
+	until        time.Duration // when all faults so far are over
+
+	seen  map[Event]time.Duration // when each event has last happened
+	actor string                  // the peer that has last done something rare, such as winning an election
 }
+
+// weights say how often each kind is drawn, compared with the others. The rest have minorWeight.
+var weights = map[Kind]float64{Kill: 4, Latency: 2.7, Partition: 2, Freeze: 1.8, Loss: 0.7}
+
+const minorWeight = 0.5
 
 // New returns a generator.
 func New(random *rand.Rand, s Settings) *Generator {
-	g := &Generator{Settings: s, random: random, seen: map[string]time.Duration{}, weights: map[Kind]float64{}}
+	g := &Generator{Settings: s, random: random, seen: map[Event]time.Duration{}, weights: map[Kind]float64{}}
+	// One kind of fault can hide what another would show: a kill wipes a stale state. So each seed almost
+	// leaves out half of the kinds, as in swarm testing (Groce and others, ISSTA 2012).
 	for _, k := range s.Kinds {
-		g.weights[k] = map[Kind]float64{Partition: knob("part", 3), Latency: knob("lat", 2.5), Kill: knob("kill", 3), Freeze: 1, Loss: 0.7}[k]
-		g.weights[k] = cmp.Or(g.weights[k], 0.4)
-		if g.chance(knob("swarm", 0.3)) {
+		if g.weights[k] = cmp.Or(weights[k], minorWeight); g.chance(0.5) {
 			g.weights[k] /= 20
 		}
 	}
-	if s.Every == 0 && g.chance(knob("events", 0.7)) {
-		g.temper = g.between(time.Duration(knob("tempmin", 500))*time.Millisecond, time.Duration(knob("tempmax", 8000))*time.Millisecond)
-	}
+	g.rare = g.between(500*time.Millisecond, 8*time.Second)
 	return g
 }
 
+// DefaultLongest is the least limit for the length of faults. Long chaos has longer ones.
+const DefaultLongest = 3 * time.Second
+
 func (g *Generator) longest() time.Duration {
-	return cmp.Or(g.Longest, max(g.Length/2, 3*time.Second))
+	return cmp.Or(g.Longest, max(g.Length/2, DefaultLongest))
 }
 
 // Pause returns the time until the next fault.
 func (g *Generator) Pause(now time.Duration) time.Duration {
-	if g.Every > 0 {
-		if g.scale == 0 {
-			g.newBurst()
-			return g.between(min(g.Every, cmp.Or(g.Length, g.Every))/20, min(g.Every, cmp.Or(g.Length, g.Every))/4)
-		}
-		g.newBurst()
-		return g.upTo(2 * g.Every)
+	if g.Every == 0 && g.drawn < g.burst {
+		return g.between(g.scale/100, g.scale)
 	}
-	if g.left--; g.left > 0 {
-		return g.between(g.scale/100, time.Duration(float64(g.scale)*knob("gap", 1)))
-	}
-	g.newBurst()
-	quiet := g.upTo(time.Duration(knob("quiet", 2000)) * time.Millisecond)
-	if g.Length > 0 {
-		quiet = min(quiet, g.upTo(g.Length))
-	}
-	if g.chance(knob("recover", 0.5)) {
-		quiet += max(0, g.until-now)
-	}
-	return quiet
-}
-
-func (g *Generator) newBurst() {
-	g.left = 1 + g.random.IntN(int(knob("burst", 5)))
-	g.scale = g.longest()
+	first := g.scale == 0
+	g.burst, g.drawn, g.scale = 1+g.random.IntN(8), 0, g.longest()
 	if g.Longest == 0 {
-		g.scale = g.between(min(time.Duration(knob("scalemin", 500))*time.Millisecond, g.scale/4), g.scale)
+		g.scale = g.between(250*time.Millisecond, g.scale)
 	}
+	pause := cmp.Or(2*g.Every, 2*time.Second)
+	if first && g.Length > 0 { // even short chaos has a fault
+		pause = min(pause, g.Length/4)
+	}
+	if g.Every > 0 {
+		return pause/10 + g.upTo(pause*8/10)
+	}
+	return max(0, g.until-now) + g.upTo(pause)
 }
 
-// Tempts reports whether an event ends the pause, so that the next fault follows it at once. name
-// tells events of other kinds and peers apart. Rare events are more tempting than frequent ones.
-func (g *Generator) Tempts(now time.Duration, name string) bool {
-	last, known := g.seen[name]
-	g.seen[name] = now
-	return g.temper > 0 && (!known || g.upTo(g.temper) < now-last) && g.chance(knob("tempt", 0.5))
+// Event is something that a program has done.
+type Event struct {
+	Peer, Kind string
+	// Own is set if the application has named this kind itself.
+	Own bool
 }
 
-// length returns the length of a fault.
+// Follows reports whether the next fault follows an event at once, without the rest of its pause. That is
+// more likely after rare events than after frequent ones. aim is the peer to hit, or "" for any.
+func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
+	last, known := g.seen[e]
+	g.seen[e] = now
+	if e.Own && (!known || now-last > time.Second) {
+		g.actor = e.Peer
+	}
+	if g.Every > 0 || known && now-last <= g.upTo(g.rare) || g.chance(0.5) {
+		return "", false
+	}
+	if g.chance(0.8) {
+		aim = e.Peer
+	}
+	return aim, true
+}
+
+// length returns the length of a fault, or the delay of a latency.
 func (g *Generator) length(k Kind) time.Duration {
-	brief := knob("brief", 0.15)
-	if k == Kill {
-		brief = knob("briefkill", 0.6)
+	scale, brief := g.scale, 0.15
+	switch {
+	case k == Kill: // mostly back before the others notice
+		brief = 0.75
+	case g.drawn == 0 && g.chance(0.25): // the rest of the burst happens during this fault
+		scale, brief = g.longest(), 0
+	}
+	if g.Every > 0 { // there are few faults, so each must count
+		brief /= 3
 	}
 	if g.chance(brief) {
-		return g.between(time.Millisecond, g.scale/4)
+		return rounded(g.between(time.Millisecond, scale/12))
 	}
-	return g.scale/4 + g.upTo(g.scale*3/4)
+	return rounded(scale/4 + g.upTo(scale*3/4))
 }
 
 func (g *Generator) chance(p float64) bool { return g.random.Float64() < p }
@@ -130,11 +135,10 @@ func (g *Generator) upTo(d time.Duration) time.Duration {
 
 // between returns a time for which each order of magnitude is equally likely.
 func (g *Generator) between(least, most time.Duration) time.Duration {
-	least = max(least, 1)
 	return time.Duration(float64(least) * math.Pow(float64(most)/float64(least), g.random.Float64()))
 }
 
-// rounded returns a time with two digits, so that people can read it.
+// rounded returns a time with two digits, so that people can read it. It is at least a millisecond.
 func rounded(d time.Duration) time.Duration {
 	unit := time.Millisecond
 	for d >= 100*unit {

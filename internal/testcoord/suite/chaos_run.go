@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"slices"
@@ -69,8 +70,10 @@ func (d *drawing) awaitTurn(ctx context.Context) (aim string) {
 	pause, stop := context.WithTimeout(ctx, d.gen.Pause(d.elapsed()))
 	defer stop()
 	for e, ok := d.next(pause); ok; e, ok = d.next(pause) {
-		if d.gen.Tempts(d.elapsed(), e.GetNode()+" "+event.Kind(e.Event)+" "+e.GetCustom().GetKind()) {
-			return d.gen.Near(e.GetNode())
+		own := e.GetCustom()
+		seen := chaos.Event{Peer: e.GetNode(), Kind: cmp.Or(own.GetKind(), event.Kind(e.Event)), Own: own != nil}
+		if aim, ok := d.gen.Follows(d.elapsed(), seen); ok {
+			return aim
 		}
 	}
 	return ""

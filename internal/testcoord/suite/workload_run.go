@@ -102,7 +102,6 @@ func (l workloadLab) Calm(ctx context.Context) (release func()) {
 	if g == nil {
 		return func() {}
 	}
-	g.hurry(ctx)
-	_ = l.claims.allBack(ctx) // if ctx has ended, the workload says so
+	g.hurry(ctx, l.Coordinator)
 	return func() { g.do(func() { g.hurried-- }) }
 }

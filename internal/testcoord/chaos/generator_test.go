@@ -1,0 +1,134 @@
+package chaos
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+func anyone(Kind, string) bool { return true }
+
+// draw returns the faults of a whole run without events.
+func draw(seed uint64, s Settings, aim string, possible Possible) (all []Fault) {
+	g := New(rand.New(rand.NewPCG(seed, 0)), s)
+	for at := g.Pause(0); at < s.Length-time.Millisecond && len(all) < 300; at += g.Pause(at) + 1 {
+		all = append(all, g.Draw(at, aim, possible)...)
+	}
+	return all
+}
+
+func names(n int) (peers []string) {
+	for i := range n {
+		peers = append(peers, fmt.Sprint("p", i))
+	}
+	return peers
+}
+
+// TestLimits checks that faults keep to their settings, and that the network accepts them.
+func TestLimits(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		times := rapid.SampledFrom([]time.Duration{0, 10 * time.Millisecond, time.Second, time.Hour})
+		s := Settings{
+			Kinds: rapid.SliceOfNDistinct(rapid.SampledFrom(All), 1, -1, rapid.ID).Draw(t, "kinds"),
+			Peers: names(rapid.SampledFrom([]int{3, 4, 5, 120}).Draw(t, "peers")), Length: times.Draw(t, "length") + 10*time.Millisecond,
+			Every: times.Draw(t, "every"), Longest: times.Draw(t, "longest"),
+		}
+		faults := draw(rapid.Uint64().Draw(t, "seed"), s, "", func(k Kind, peer string) bool { return k.OfNetwork() || peer != "p1" })
+		if len(faults) == 0 {
+			t.Fatal("there is no fault")
+		}
+		for _, f := range faults {
+			if !slices.Contains(s.Kinds, f.Kind) || slices.Contains(f.Peers, "p1") || len(f.Peers) > mostNamed {
+				t.Fatalf("%s is not allowed", f)
+			}
+			if f.For <= 0 || f.At+f.For > s.Length || s.Longest > 0 && max(f.For, f.Rule.Delay) > s.Longest {
+				t.Fatalf("%s at %s lasts %s", f, f.At, f.For)
+			}
+			if _, err := network.CheckRule(f.Rule); f.Kind.OfNetwork() && err != nil {
+				t.Fatalf("%s: %v", f, err)
+			}
+		}
+	})
+}
+
+// TestVariety checks that a few seeds have all that bugs are known to need.
+func TestVariety(t *testing.T) {
+	t.Parallel()
+	var all []Fault
+	quiet := false
+	for seed := range uint64(40) {
+		until := time.Duration(0)
+		for _, f := range draw(seed, Settings{Kinds: Usual, Peers: names(5), Length: 30 * time.Second}, "", anyone) {
+			all, quiet, until = append(all, f), quiet || f.At > until+3*time.Second, max(until, f.At+f.For)
+		}
+	}
+	for what, is := range map[string]func(Fault) bool{
+		"a restart at once":     func(f Fault) bool { return f.Kind == Kill && f.For < 10*time.Millisecond },
+		"a kill of all":         func(f Fault) bool { return f.Kind == Kill && len(f.Peers) == 5 },
+		"a long freeze":         func(f Fault) bool { return f.Kind == Freeze && f.For > 10*time.Second },
+		"a latency of seconds":  func(f Fault) bool { return f.Rule.Delay > 5*time.Second },
+		"a one-way partition":   func(f Fault) bool { return f.Kind == Partition && f.Rule.OneWay },
+		"a link that is broken": func(f Fault) bool { return f.Kind == Partition && f.Rule.Groups[1][0] != network.Others },
+		"a quiet spell":         func(Fault) bool { return quiet },
+	} {
+		if !slices.ContainsFunc(all, is) {
+			t.Errorf("%d faults lack %s", len(all), what)
+		}
+	}
+}
+
+func TestAimed(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(20) {
+		for _, f := range draw(seed, Settings{Kinds: Usual, Peers: names(5), Length: time.Minute, Aimed: true}, "p3", anyone) {
+			only := func(peers []string) bool { return slices.Equal(peers, []string{"p3"}) }
+			if !only(f.Peers) && !slices.ContainsFunc(f.Rule.Groups, only) {
+				t.Fatalf("%s does not hit p3 alone", f)
+			}
+		}
+	}
+}
+
+// TestRareEvents checks that a flood of one event does not take the faults away from a rare one.
+func TestRareEvents(t *testing.T) {
+	t.Parallel()
+	g := New(rand.New(rand.NewPCG(1, 0)), Settings{Kinds: Usual, Peers: names(3)})
+	followed := map[string]int{}
+	for now := time.Duration(0); now < 1000*time.Second; now += 10 * time.Millisecond {
+		e := Event{Peer: "p0", Kind: "heartbeat"}
+		if now%(10*time.Second) == 0 {
+			e.Kind = "elected"
+		}
+		if _, ok := g.Follows(now, e); ok {
+			followed[e.Kind]++
+		}
+	}
+	if followed["elected"] < 30 || followed["heartbeat"] > 1500 {
+		t.Errorf("faults followed %v, want a good part of 100 elections, and few of 100,000 heartbeats", followed)
+	}
+}
+
+// TestRing checks that each peer of a ring sees a majority, and no two see the same one.
+func TestRing(t *testing.T) {
+	t.Parallel()
+	for _, peers := range [][]string{names(4), names(5), names(7), names(9)} {
+		seen := map[string]bool{}
+		for _, from := range peers {
+			near := slices.DeleteFunc(slices.Clone(peers), func(to string) bool {
+				return slices.ContainsFunc(ring(peers), func(sides [][]string) bool { return (&network.Rule{Groups: sides}).Crosses(from, to) })
+			})
+			if key := fmt.Sprint(near); len(near) <= len(peers)/2 || seen[key] {
+				t.Errorf("of %d peers, %s sees %v", len(peers), from, near)
+			} else {
+				seen[key] = true
+			}
+		}
+	}
+}
