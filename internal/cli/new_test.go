@@ -50,6 +50,7 @@ func TestNewMistakes(t *testing.T) {
 	}{
 		{[]string{"member"}, `an application cannot be called "member"`},
 		{[]string{"Greeter"}, `an application cannot be called "Greeter"`},
+		{[]string{"--example", "raft", "greeter"}, `there is no example "raft": use greeter or lease`},
 		{[]string{"--checkout", "nowhere", "greeter"}, "--checkout nowhere: open nowhere/go.mod"},
 		{[]string{"--checkout", filepath.Join("..", "..", "integration"), "greeter"}, "this is not the folder of peerlab.example/peerlab"},
 	} {
