@@ -1,0 +1,145 @@
+// Package pages follows the instructions on pages of the manual.
+//
+// A code block that begins with "```go say_test.go" becomes the file say_test.go, and one that begins
+// with "```diff app.go" changes app.go. In a "```console" block, each line that begins with $ is a
+// command to run, and its output must match the page. On the page, … stands for any text, and a line
+// with only … stands for any lines.
+package pages
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestApplications(t *testing.T) {
+	t.Parallel()
+	r := read(t, "../../docs/applications.md", strings.NewReplacer().Replace, like)
+	if r.commands < 13 || r.files < 2 {
+		t.Errorf("found only %d commands and %d files", r.commands, r.files)
+	}
+}
+
+// TestTutorial searches with --fast, which needs no second build, and checks the fix with few seeds.
+func TestTutorial(t *testing.T) {
+	t.Parallel()
+	quicker := strings.NewReplacer("--until-failure", "--until-failure --fast", "--fast --seeds 1..200", "--fast --seeds 1..8")
+	r := read(t, "../../docs/tutorial.md", quicker.Replace, likeAnySeed)
+	if r.commands < 5 || r.files < 2 {
+		t.Errorf("found only %d commands and %d files", r.commands, r.files)
+	}
+}
+
+// read follows the instructions on a page. adapt may change each command, and like converts its output
+// on the page to a pattern.
+func read(t *testing.T, page string, adapt func(string) string, like func(string) *regexp.Regexp) *reader {
+	t.Helper()
+	text, err := os.ReadFile(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &reader{t: t, dir: t.TempDir(), state: t.TempDir(), root: root, adapt: adapt, like: like}
+	blocks := regexp.MustCompile("(?ms)^```(\\w+) ?(\\S*)\n(.*?)^```$").FindAllStringSubmatch(string(text), -1)
+	for _, b := range blocks {
+		switch kind, file, body := b[1], b[2], b[3]; {
+		case kind == "console":
+			r.console(body)
+		case kind == "diff":
+			r.change(file, body)
+		case file != "":
+			r.file(file, body)
+		}
+	}
+	return r
+}
+
+// reader follows the instructions on a page.
+type reader struct {
+	t                *testing.T
+	dir, state, root string
+	adapt            func(command string) string
+	like             func(output string) *regexp.Regexp
+	commands, files  int
+}
+
+// file writes a file.
+func (r *reader) file(name, text string) {
+	r.t.Helper()
+	r.files++
+	if err := os.WriteFile(filepath.Join(r.dir, name), []byte(text), 0o600); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// change replaces the lines of a diff that begin with - by those that begin with +.
+func (r *reader) change(name, diff string) {
+	r.t.Helper()
+	lines := map[byte]string{}
+	for line := range strings.Lines(diff) {
+		lines[line[0]] += line[1:]
+	}
+	text, err := os.ReadFile(filepath.Join(r.dir, name))
+	if err != nil || strings.Count(string(text), lines['-']) != 1 {
+		r.t.Fatalf("%s (error: %v) must have these lines once:\n%s", name, err, lines['-'])
+	}
+	r.file(name, strings.Replace(string(text), lines['-'], lines['+'], 1))
+}
+
+// console runs the commands of a block.
+func (r *reader) console(block string) {
+	r.t.Helper()
+	for _, part := range strings.Split("\n"+block, "\n$ ")[1:] {
+		command, want, _ := strings.Cut(part, "\n")
+		if folder, ok := strings.CutPrefix(command, "cd "); ok { // the next command runs in this folder
+			r.dir = filepath.Join(r.dir, folder)
+			continue
+		}
+		r.run(r.adapt(command), want)
+	}
+}
+
+func (r *reader) run(command, want string) {
+	r.t.Helper()
+	r.commands++
+	cmd := exec.CommandContext(r.t.Context(), "sh", "-c", command)
+	cmd.Dir = r.dir
+	cmd.Env = append(os.Environ(), "PEERLAB="+r.root, "XDG_STATE_HOME="+r.state, "GOWORK=off")
+	out, err := cmd.CombinedOutput()
+	if pattern := r.like(want); !pattern.Match(append(bytes.TrimRight(out, "\n"), '\n')) {
+		r.t.Fatalf("$ %s (%v)\n%s\nthe page says\n%s", command, err, out, want)
+	}
+}
+
+// like converts the output on a page to a regular expression.
+func like(want string) *regexp.Regexp {
+	var b strings.Builder
+	for line := range strings.Lines(strings.TrimRight(want, "\n") + "\n") {
+		if line == "…\n" {
+			b.WriteString(`(?:.*\n)*?`)
+			continue
+		}
+		parts := strings.Split(strings.TrimSuffix(line, "\n"), "…")
+		for i := range parts {
+			parts[i] = regexp.QuoteMeta(parts[i])
+		}
+		b.WriteString(strings.Join(parts, ".*") + "\n")
+	}
+	return regexp.MustCompile(`\A` + b.String() + `\z`)
+}
+
+// bySeed matches the words of an output that depend on the seed.
+var bySeed = regexp.MustCompile(`\d[\w.]*|kill .*|\b(alice|bob|carol|faults?|seeds?)\b`)
+
+// likeAnySeed is like like, but allows other numbers and peers, and further lines.
+func likeAnySeed(want string) *regexp.Regexp {
+	want = bySeed.ReplaceAllString(strings.TrimSpace(want), "…")
+	return like("…\n" + strings.ReplaceAll(want, "\n", "\n…\n") + "\n…")
+}
