@@ -25,50 +25,83 @@ type Shrunk struct {
 // seedsTried is how many seeds of a group may be tried until plain lines repeat the failure.
 const seedsTried = 3
 
+// drawn is what shrinking needs to know about a run that failed.
+type drawn struct {
+	faults []record.TimedFault
+	failed time.Duration // the time of the failure, or 0 if it is unknown
+}
+
 // shrink replaces the random faults of a group's failure with as few plain lines as possible.
 func (e *explorer) shrink(ctx context.Context, g *Group) {
 	for _, seed := range g.Seeds[:min(len(g.Seeds), seedsTried)] {
-		faults := g.faults[seed]
-		if len(faults) == 0 {
+		run := g.runs[seed]
+		if len(run.faults) == 0 {
 			return
 		}
-		s := &Shrunk{Seed: seed, From: len(faults), Faults: faults, File: e.text.plain(e.cfg.Head(seed), faults).src}
-		if g.Shrunk == nil {
-			g.Shrunk = s
+		s := &shrinking{explorer: e, group: g}
+		s.Shrunk = Shrunk{Seed: seed, From: len(run.faults), Faults: run.faults, File: s.variant(seed, run.faults).src}
+		repeats := s.fails(ctx, nil) || s.failsEarly(ctx, run) || s.fails(ctx, run.faults)
+		if repeats || g.Shrunk == nil {
+			g.Shrunk = &s.Shrunk
 		}
-		fails := e.failsAlike(g, s)
-		if fails(ctx, nil) || fails(ctx, faults) {
-			g.Shrunk = s
-			simplify(ctx, remove(ctx, s.Faults, fails), fails)
+		if repeats {
+			simplify(ctx, remove(ctx, s.Faults, s.fails), s.fails)
 			return
 		}
 	}
+}
+
+// shrinking is the work on one seed. Shrunk is the latest run that failed.
+type shrinking struct {
+	*explorer
+	Shrunk
+	group *Group
+	limit time.Duration // see chaosLine.block
+	runs  int
+}
+
+func (s *shrinking) variant(seed uint64, faults []record.TimedFault) variant {
+	return s.text.plain(s.cfg.Head(seed), faults, s.limit)
+}
+
+// failsEarly tries the faults up to the time of the failure. If that is enough, all later runs are short.
+func (s *shrinking) failsEarly(ctx context.Context, run drawn) bool {
+	s.limit = run.failed.Truncate(time.Second) + time.Second
+	var early []record.TimedFault
+	for _, f := range run.faults {
+		if f.At < run.failed {
+			f.For = min(f.For, (s.limit-f.At).Truncate(100*time.Millisecond)+100*time.Millisecond)
+			early = append(early, f)
+		}
+	}
+	if len(early) > 0 && s.fails(ctx, early) {
+		return true
+	}
+	s.limit = 0
+	return false
+}
+
+// fails reports whether the suite still fails in the same way with some faults.
+func (s *shrinking) fails(ctx context.Context, faults []record.TimedFault) bool {
+	if ctx.Err() != nil {
+		return false
+	}
+	v := s.variant(s.Seed, faults)
+	_, f, _ := s.run(ctx, s.Seed, v)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.runs++
+	s.cfg.Status(fmt.Sprintf("seed %d: removing faults, run %d, %d left", s.Seed, s.runs, len(s.Faults)))
+	if ctx.Err() != nil || f == nil || f.key != s.group.key {
+		return false
+	}
+	s.group.Why, s.group.Details = f.Why, f.Details
+	s.Faults, s.File, s.Repeats = faults, v.src, true
+	return true
 }
 
 // test reports whether the suite still fails with some faults.
 type test func(context.Context, []record.TimedFault) bool
-
-// failsAlike returns the test for a group. It keeps the latest failure in g and s.
-func (e *explorer) failsAlike(g *Group, s *Shrunk) test {
-	runs := 0
-	return func(ctx context.Context, faults []record.TimedFault) bool {
-		if ctx.Err() != nil {
-			return false
-		}
-		v := e.text.plain(e.cfg.Head(s.Seed), faults)
-		_, f, _ := e.run(ctx, s.Seed, v)
-		e.mu.Lock()
-		defer e.mu.Unlock()
-		runs++
-		e.cfg.Status(fmt.Sprintf("seed %d: removing faults, run %d, %d left", s.Seed, runs, len(s.Faults)))
-		if ctx.Err() != nil || f == nil || f.key != g.key {
-			return false
-		}
-		g.Why, g.Details = f.Why, f.Details
-		s.Faults, s.File, s.Repeats = faults, v.src, true
-		return true
-	}
-}
 
 // remove removes faults while the suite still fails, large parts first. Unless ctx ends, no single fault
 // of the result can be removed.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -65,7 +66,7 @@ func chaotic(t *testing.T, fails func(src []byte) bool) Config {
 			run.TimedFaults = append(run.TimedFaults, record.TimedFault{Line: 4, What: "kill " + name, At: at, For: 40 * time.Millisecond})
 		}
 		if lines := bytes.Count(src, []byte("\n")); drawn || fails(src) {
-			run.Steps = []record.Step{{Line: lines, Text: "alice msg hello", Status: record.Failed, Err: fmt.Sprint(lines, " lines")}}
+			run.Steps = []record.Step{{Line: lines, Text: "alice msg hello", Start: 3500 * time.Millisecond, Status: record.Failed, Err: fmt.Sprint(lines, " lines")}}
 		}
 		return run, nil
 	}
@@ -110,6 +111,17 @@ func TestNothingToRemove(t *testing.T) {
 	}
 	if s := onlyGroup(t, chaotic(t, func([]byte) bool { return true })).Shrunk; !s.Repeats || len(s.Faults) != 0 {
 		t.Errorf("if every run fails: got %+v, want no fault", s)
+	}
+}
+
+// TestEarlyFailure checks that the suite does not wait for chaos after the time of its failure.
+func TestEarlyFailure(t *testing.T) {
+	t.Parallel()
+	src := strings.Replace(small, "for 20s &", "for 20s", 1)
+	cfg := chaotic(t, func(src []byte) bool { return bytes.Contains(src, []byte("kill bob")) })
+	cfg.Suite, cfg.Spec.Sources = read(t, "small.lab", src), [][]byte{[]byte(src)}
+	if file := string(onlyGroup(t, cfg).Shrunk.File); !strings.Contains(file, "faults  for 4s\n") {
+		t.Errorf("want a block of 4s in:\n%s", file)
 	}
 }
 

@@ -1,8 +1,11 @@
 package explore
 
 import (
+	"fmt"
 	"regexp"
+	"slices"
 	"strings"
+	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -11,8 +14,31 @@ import (
 // text is the main file of a suite, from which variants are made.
 type text struct {
 	lines []string
-	// blocks has the first line of the block that can replace a line "lab chaos", by its number.
-	blocks map[int]string
+	chaos map[int]*chaosLine // by number
+}
+
+// chaosLine is a line "lab chaos".
+type chaosLine struct {
+	suite.Span
+	before     string // its indentation and conditions
+	background bool
+}
+
+// block returns the lines that replace it. If limit is not 0, steps wait no longer than that for them.
+func (l *chaosLine) block(faults []record.TimedFault, limit time.Duration) []string {
+	span := l.Typed
+	switch {
+	case l.background && !l.Between:
+		span += " &"
+	case limit > 0 && limit < l.For.V:
+		span = fmt.Sprint("for ", limit)
+	}
+	indent := l.before[:len(l.before)-len(strings.TrimLeft(l.before, " \t"))]
+	lines := []string{l.before + "faults  " + span}
+	for _, f := range faults {
+		lines = append(lines, indent+"  lab     "+strings.TrimPrefix(f.String(), "lab "))
+	}
+	return append(lines, indent+"end")
 }
 
 // beforeLab matches the indentation and the conditions of a line.
@@ -21,19 +47,15 @@ var beforeLab = regexp.MustCompile(`^\s*(\[[^\]]*\]\s*)*`)
 // newText returns the text of a suite. added is a line "lab chaos … between steps" for its end, or "".
 func newText(s *suite.Suite, src []byte, added string) *text {
 	whole := strings.TrimSuffix(strings.TrimPrefix(string(src), "\ufeff"), "\n")
-	t := &text{lines: strings.Split(whole, "\n"), blocks: map[int]string{}}
+	t := &text{lines: strings.Split(whole, "\n"), chaos: map[int]*chaosLine{}}
 	for _, step := range s.Chaos {
 		if a, ok := step.Action.(*suite.Chaos); ok && step.File == "" {
-			first := beforeLab.FindString(t.lines[step.Line-1]) + "faults  " + a.Typed
-			if step.Background && !a.Between {
-				first += " &"
-			}
-			t.blocks[step.Line] = first
+			t.chaos[step.Line] = &chaosLine{a.Span, beforeLab.FindString(t.lines[step.Line-1]), step.Background}
 		}
 	}
 	if added != "" {
 		t.lines = append(t.lines, "", added)
-		t.blocks[len(t.lines)] = "faults  between steps"
+		t.chaos[len(t.lines)] = &chaosLine{Span: suite.Span{Between: true, Typed: "between steps"}}
 	}
 	return t
 }
@@ -41,7 +63,7 @@ func newText(s *suite.Suite, src []byte, added string) *text {
 // random returns the faults that the lines "lab chaos" of the text have caused in a run of a variant.
 func (t *text) random(r *record.Run, v variant) (faults []record.TimedFault) {
 	for _, f := range r.TimedFaults {
-		if f.Line = v.origin(f.Line); f.File == "" && t.blocks[f.Line] != "" {
+		if f.Line = v.origin(f.Line); f.File == "" && t.chaos[f.Line] != nil {
 			faults = append(faults, f)
 		}
 	}
@@ -78,23 +100,16 @@ func (t *text) drawn(head []string) (v variant) {
 	return v
 }
 
-// plain is like drawn, but replaces each line "lab chaos" with a block that has these faults.
-func (t *text) plain(head []string, faults []record.TimedFault) (v variant) {
+// plain is like drawn, but replaces each line "lab chaos" with a block that has its faults.
+func (t *text) plain(head []string, faults []record.TimedFault, limit time.Duration) (v variant) {
 	v.add(0, head...)
 	for i, line := range t.lines {
-		first := t.blocks[i+1]
-		if first == "" {
+		if l := t.chaos[i+1]; l != nil {
+			own := slices.DeleteFunc(slices.Clone(faults), func(f record.TimedFault) bool { return f.Line != i+1 })
+			v.add(i+1, l.block(own, limit)...)
+		} else {
 			v.add(i+1, line)
-			continue
 		}
-		indent := first[:len(first)-len(strings.TrimLeft(first, " \t"))]
-		v.add(i+1, first)
-		for _, f := range faults {
-			if f.Line == i+1 {
-				v.add(i+1, indent+"  lab     "+strings.TrimPrefix(f.String(), "lab "))
-			}
-		}
-		v.add(i+1, indent+"end")
 	}
 	return v
 }

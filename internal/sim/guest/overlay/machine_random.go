@@ -1,7 +1,7 @@
 //go:build wasip1
 
 // This file is added to Go's package runtime. It tells the host where the runtime keeps its random
-// numbers, so that copies of a machine can get different ones.
+// numbers, so that copies of a machine can get different ones. It also has those of math/rand.
 
 package runtime
 
@@ -19,4 +19,31 @@ func init() {
 	var _ [size + 16]struct{} = [unsafe.Sizeof(m.chacha8)]struct{}{}
 	hostRandom(unsafe.Pointer(&m.chacha8), size)
 	hostRandom(unsafe.Pointer(&m.cheaprand), uint32(unsafe.Sizeof(m.cheaprand)))
+	for i := range streams {
+		streams[i] = rand()
+	}
+	hostRandom(unsafe.Pointer(&streams), uint32(unsafe.Sizeof(streams)))
+}
+
+// streams are the states of the random numbers of math/rand.
+var streams [256]uint64
+
+// machineRand replaces rand in math/rand. The runtime draws from rand for each new map, so one more
+// command or message would change all later time-outs of a program, and a fault could hardly be removed
+// from a failure. Here, goroutines share a stream only if the same function has started them. Its name
+// selects the stream, because that survives most edits. The algorithm is SplitMix64.
+//
+//go:linkname machineRand
+func machineRand() uint64 {
+	const golden = 0x9e3779b97f4a7c15
+	var hash uint64
+	for _, c := range funcname(findfunc(getg().gopc)) {
+		hash = (hash + uint64(c)) * golden
+	}
+	state := &streams[hash>>56]
+	*state += golden
+	x := *state
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return x ^ x>>31
 }
