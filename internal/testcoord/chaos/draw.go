@@ -120,12 +120,12 @@ func (g *Generator) links(peers []string, mayAll bool) (sides [][]string, oneWay
 	}
 	sides = [][]string{peers[:1], {network.Others}}
 	switch {
-	case g.chance(0.5):
+	case g.mild(0.5):
 		sides[1] = peers[1:2]
 	case !g.Aimed && g.chance(0.5):
 		sides[0] = g.sorted(peers[:1+g.random.IntN(min(len(peers)/2, mostNamed))])
 	}
-	if oneWay = g.chance(0.45); oneWay && g.chance(0.5) {
+	if oneWay = g.mild(0.45); oneWay && g.chance(0.5) {
 		slices.Reverse(sides)
 	}
 	return sides, oneWay

@@ -50,7 +50,7 @@ func New(random *rand.Rand, s Settings) *Generator {
 	// One kind of fault can hide what another would show: a kill wipes a stale state. So each seed almost
 	// leaves out half of the kinds, as in swarm testing (Groce and others, ISSTA 2012).
 	for _, k := range s.Kinds {
-		if g.weights[k] = cmp.Or(weights[k], minorWeight); g.chance(0.5) {
+		if g.weights[k] = cmp.Or(weights[k], minorWeight); s.Every == 0 && g.chance(0.5) {
 			g.weights[k] /= 20
 		}
 	}
@@ -118,16 +118,22 @@ func (g *Generator) length(k Kind) time.Duration {
 	case g.drawn == 0 && g.chance(0.25): // the rest of the burst happens during this fault
 		scale, brief = g.longest(), 0
 	}
-	if g.Every > 0 { // there are few faults, so each must count
-		brief /= 3
-	}
-	if g.chance(brief) {
+	if g.mild(brief) {
 		return rounded(g.between(time.Millisecond, scale/12))
 	}
 	return rounded(scale/4 + g.upTo(scale*3/4))
 }
 
 func (g *Generator) chance(p float64) bool { return g.random.Float64() < p }
+
+// mild is like chance, but for a milder form of a fault. That is rarer with Every: there are few faults,
+// so each must count.
+func (g *Generator) mild(p float64) bool {
+	if g.Every > 0 {
+		p /= 3
+	}
+	return g.chance(p)
+}
 
 func (g *Generator) upTo(d time.Duration) time.Duration {
 	return time.Duration(g.random.Float64() * float64(d))

@@ -33,6 +33,7 @@ func (d *drawing) run(ctx context.Context, c *causing) {
 	events, stop := c.Listen(d.matters)
 	defer stop()
 	d.events = events
+	d.idle.Store(true)
 	for {
 		aim := d.awaitTurn(ctx)
 		// A block "faults" can repeat a fault only if it begins by a timer here, too.
@@ -41,6 +42,9 @@ func (d *drawing) run(ctx context.Context, c *causing) {
 			return
 		}
 		d.begin(ctx, func() []chaos.Fault { return d.gen.Draw(due, aim, d.possible) })
+		if d.caused == 0 && d.claims.anyStruck() { // other chaos has taken the peers
+			d.idle.Store(false)
+		}
 	}
 }
 

@@ -120,11 +120,19 @@ bob msg two
 // TestChaosWithoutFault checks that chaos which reached nothing does not pass.
 func TestChaosWithoutFault(t *testing.T) {
 	t.Parallel()
-	l, r, _ := runSuite(t, "peers alice bob\nall init\nlab chaos when event message for 10s\n", testOptions{}, nil)
-	if failed := r.Failures(); len(failed) != 1 || !failed[0].Empty {
-		t.Errorf("got the failures %+v, want one that is empty", failed)
+	for _, lines := range []string{
+		"lab chaos when event message for 10s",
+		"alice sleep 20s &\nlab chaos kill for 10s",
+		"alice sleep 20s &\nfaults for 10s\nlab kill alice at 1s for 1s\nend",
+		"lab kill alice\nlab chaos freeze for 10s",
+	} {
+		l, r, _ := runSuite(t, "peers alice\nall init\n"+lines, testOptions{}, nil)
+		if failed := r.Failures(); len(failed) != 1 || !failed[0].Empty {
+			t.Errorf("%q: got the failures %+v, want one that is empty", lines, failed)
+		}
+		wantOutput(t, l, "it caused no fault")
 	}
-	wantOutput(t, l, "it caused no fault")
+	runSeed(t, 1, "peers alice\nfaults for 10s &\nlab kill alice at 0s for 10s\nend\nlab chaos freeze for 5s")
 }
 
 // TestChaosEndsEarly checks that a failed step ends chaos, and that the cleanup has all peers.

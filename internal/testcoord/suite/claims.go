@@ -107,6 +107,12 @@ func (c *claims) free(name string) bool {
 	return !c.struck[name] && c.wanted[name] == 0
 }
 
+func (c *claims) anyStruck() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.struck) > 0
+}
+
 // allBack waits until no fault has a peer, or is about to take one.
 func (c *claims) allBack(ctx context.Context) error {
 	return c.when(ctx, func() bool {

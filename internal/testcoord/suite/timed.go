@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
@@ -50,7 +51,9 @@ type causing struct {
 	lasts    context.Context // ends if faults must be repaired early
 	fail     context.CancelCauseFunc
 	repaired sync.WaitGroup
-	caused   []record.TimedFault
+	caused   int
+	// idle is set while the step has done less than it says: no fault has reached anything.
+	idle atomic.Bool
 }
 
 // cause runs a source of faults until the span is over, and waits until all faults are repaired.
@@ -68,9 +71,9 @@ func (f *flow) cause(ctx context.Context, span *Span, source func(context.Contex
 	source(open, c)
 	<-open.Done()
 	c.repaired.Wait()
-	f.Detail("%s", command.Counted(len(c.caused), "fault"))
-	if f.rec.Empty = c.lasts.Err() == nil && len(c.caused) == 0 && f.step.Kind == "lab"; f.rec.Empty {
-		return errors.New("it caused no fault: no peer could be hit, or what follows \"when\" never happened")
+	f.Detail("%s", command.Counted(c.caused, "fault"))
+	if f.rec.Empty = c.lasts.Err() == nil && c.idle.Load(); f.rec.Empty {
+		return errors.New(`it caused no fault: its peers were down or ran commands, or what follows "when" never happened`)
 	}
 	return context.Cause(c.lasts)
 }
@@ -101,7 +104,12 @@ func (c *causing) begin(ctx context.Context, faults func() []chaos.Fault) {
 	}
 	for _, f := range faults() {
 		timed := record.TimedFault{File: c.step.File, Line: c.step.Line, What: f.String(), At: c.before + f.At, For: f.For}
-		c.caused = append(c.caused, timed)
+		if c.caused++; c.caused == 1 {
+			c.idle.Store(true)
+		}
+		if f.Kind.OfNetwork() || f.Kind == chaos.Clock || f.Kind == chaos.Disk { // the others wait for their turn
+			c.idle.Store(false)
+		}
 		c.opt.Book.Write(record.Change{TimedFault: &timed})
 		check := func(err error) {
 			if err != nil {
@@ -173,6 +181,7 @@ func (c *causing) strike(name string, do func()) {
 		defer stop()
 		if release, err := take(open); err == nil {
 			defer release()
+			c.idle.Store(false)
 			do()
 		}
 	})

@@ -50,8 +50,14 @@ func spin() {
 	}
 }
 
+var maps []map[int]int
+
+// sleep makes a map for each of its arguments, which must not change its random numbers.
 func sleep() {
 	for i := range 5 {
+		for range os.Args {
+			maps = append(maps, map[int]int{i: i})
+		}
 		time.Sleep(time.Duration(rand.IntN(1000)) * time.Millisecond)
 		say("step %d", i)
 	}
