@@ -42,7 +42,7 @@ func (d *drawing) run(ctx context.Context, c *causing) {
 			return
 		}
 		d.begin(ctx, func() []chaos.Fault { return d.gen.Draw(due, aim, d.possible) })
-		if d.caused == 0 && d.claims.anyStruck() { // other chaos has taken the peers
+		if len(d.caused) == 0 && d.claims.anyStruck() { // other chaos has taken the peers
 			d.idle.Store(false)
 		}
 	}

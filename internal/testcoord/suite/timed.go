@@ -51,7 +51,7 @@ type causing struct {
 	lasts    context.Context // ends if faults must be repaired early
 	fail     context.CancelCauseFunc
 	repaired sync.WaitGroup
-	caused   int
+	caused   []string // as lines of a block
 	// idle is set while the step has done less than it says: no fault has reached anything.
 	idle atomic.Bool
 }
@@ -71,7 +71,10 @@ func (f *flow) cause(ctx context.Context, span *Span, source func(context.Contex
 	source(open, c)
 	<-open.Done()
 	c.repaired.Wait()
-	f.Detail("%s", command.Counted(c.caused, "fault"))
+	if len(c.caused) > 0 {
+		f.Detail("%s, listed with -v", command.Counted(len(c.caused), "fault"))
+		f.Outputs = []record.Output{{Peer: "fault", Lines: c.caused, After: 1}}
+	}
 	if f.rec.Empty = c.lasts.Err() == nil && c.idle.Load(); f.rec.Empty {
 		return errors.New(`it caused no fault: its peers were down or ran commands, or what follows "when" never happened`)
 	}
@@ -104,7 +107,7 @@ func (c *causing) begin(ctx context.Context, faults func() []chaos.Fault) {
 	}
 	for _, f := range faults() {
 		timed := record.TimedFault{File: c.step.File, Line: c.step.Line, What: f.String(), At: c.before + f.At, For: f.For}
-		if c.caused++; c.caused == 1 {
+		if c.caused = append(c.caused, timed.String()); len(c.caused) == 1 {
 			c.idle.Store(true)
 		}
 		if f.Kind.OfNetwork() || f.Kind == chaos.Clock || f.Kind == chaos.Disk { // the others wait for their turn
