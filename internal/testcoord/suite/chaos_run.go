@@ -129,6 +129,5 @@ func (d *drawing) possible(k chaos.Kind, name string) bool {
 	case (k == chaos.Disk || k == chaos.Clock) && d.lasting.has(string(k)+" "+name):
 		return false
 	}
-	_, status := d.Where(name)
-	return status.Up && !status.Frozen && d.claims.free(name)
+	return d.awake(name) && d.claims.free(name)
 }

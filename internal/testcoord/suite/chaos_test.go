@@ -97,6 +97,34 @@ alice member info alice
 	}
 }
 
+// TestFaultsSpareWhatTheSuiteHas checks that a timed fault leaves a peer alone that a step has killed.
+func TestFaultsSpareWhatTheSuiteHas(t *testing.T) {
+	t.Parallel()
+	r := runSeed(t, 1, `peers alice bob
+all init
+lab sleep 2s
+lab kill alice
+faults for 10s
+  lab kill all at 0ms for 1s
+end
+`)
+	if got, want := lives(r, "alice"), []string{"0s-2s"}; !slices.Equal(got, want) {
+		t.Errorf("alice ran %v, want %v", got, want)
+	}
+}
+
+// TestStepsWaitForTheirPeers checks the steps that need a peer, but are no commands.
+func TestStepsWaitForTheirPeers(t *testing.T) {
+	t.Parallel()
+	for _, line := range []string{"alice execute hello.txt", "measure heard rate heard_total for 1s by alice"} {
+		src := "peers alice\nall init\nfaults for 10s &\nlab kill alice at 1s for 2s\nend\nlab sleep 2s\n" + line
+		l, r, err := runSuite(t, src, testOptions{Files: map[string]string{"hello.txt": "echo hello\n"}}, nil)
+		if err != nil || !r.OK() {
+			t.Errorf("%s: error %v, want a passed run\n%s", line, err, l.out.String())
+		}
+	}
+}
+
 func TestChaosWhen(t *testing.T) {
 	t.Parallel()
 	r := runSeed(t, 1, `peers alice bob carol

@@ -128,7 +128,7 @@ func (c *claims) allBack(ctx context.Context) error {
 // needsPeers reports whether an action fails if its peers are away.
 func needsPeers(a any) bool {
 	switch a.(type) {
-	case hasCommand, *Change, *Clock:
+	case hasCommand, *Script, *Rate, *Change, *Clock:
 		return true
 	}
 	return false

@@ -23,7 +23,7 @@ func Forms() []Form {
 			for _, r := range of[word].rows {
 				for line := range strings.SplitSeq(strings.ReplaceAll(r.line, `\|`, "|"), "`, `") {
 					if !of[word].header {
-						out = append(out, Form{line, strings.ReplaceAll(r.meaning, "`", "")})
+						out = append(out, Form{line, link().ReplaceAllString(strings.ReplaceAll(r.meaning, "`", ""), "$1")})
 					}
 				}
 			}
@@ -31,6 +31,9 @@ func Forms() []Form {
 	}
 	return out
 }
+
+// link matches a link of the manual, and its text.
+var link = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\[([^\[\]]+)\]\([^()]+\)`) })
 
 // optional matches the innermost optional part of a form.
 var optional = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^| )\[([^\[\]]+)\]`) })

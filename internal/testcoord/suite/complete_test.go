@@ -67,3 +67,12 @@ func TestLacks(t *testing.T) {
 		t.Error("a line that was only checked has declared a peer")
 	}
 }
+
+func TestFormsArePlainText(t *testing.T) {
+	t.Parallel()
+	for _, f := range Forms() {
+		if strings.Contains(f.Meaning, "](") || strings.Contains(f.Meaning, "`") {
+			t.Errorf("%s: got %q, want no markup", f.Line, f.Meaning)
+		}
+	}
+}

@@ -24,9 +24,14 @@ func (c *Coordinator) Live(tell func(record.Change)) Live {
 // Run runs a line or a whole block, and reports whether all steps passed. If the text has mistakes,
 // nothing runs, and the error is of type Errors. Steps in the background continue when Run returns.
 func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
+	known := l.suite.parser.suite
+	invariants := len(known.Invariants) + len(known.Rules)
 	steps, err := l.suite.read(text)
 	if err != nil {
 		return false, err
+	}
+	if len(known.Invariants)+len(known.Rules) > invariants {
+		l.tell(record.Change{Note: `an invariant is about a whole run, so only "save" judges it; to check something now, use "expect"`})
 	}
 	l.ran.Store(0)
 	running, cancel := context.WithCancelCause(context.WithoutCancel(ctx))

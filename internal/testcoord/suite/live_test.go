@@ -61,6 +61,24 @@ func TestLive(t *testing.T) {
 	}
 }
 
+// TestLiveInvariants checks that people learn that nothing watches the invariants which they type.
+func TestLiveInvariants(t *testing.T) {
+	t.Parallel()
+	notes := 0
+	_, _, _ = runSuite(t, "peers alice bob\nlab sleep 10s\n", testOptions{}, func(l *fakeLab, _ context.CancelFunc) {
+		time.Sleep(time.Second)
+		live := l.c.Live(func(c record.Change) { notes += strings.Count(c.Note, `only "save" judges it`) })
+		for _, line := range []string{"invariant at most 1 of all event joined", "alice echo hi", "invariant no-false-death"} {
+			if _, err := live.Run(context.WithoutCancel(t.Context()), line); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+	if notes != 2 {
+		t.Errorf("got %d notes, want one for each invariant", notes)
+	}
+}
+
 func TestUnfinished(t *testing.T) {
 	t.Parallel()
 	s, err := parse("a.lab", "peers alice\n")

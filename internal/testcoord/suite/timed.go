@@ -172,8 +172,8 @@ func (c *causing) breakMachine(f chaos.Fault, name string, check func(error)) {
 	}
 }
 
-// strike takes a peer away from the steps, and calls do in the background. If a step keeps the peer to
-// the end, it is not hit.
+// strike takes a peer away from the steps, and calls do in the background. The peer is not hit if a step
+// keeps it to the end, or has ended or frozen it.
 func (c *causing) strike(name string, do func()) {
 	take := c.claims.want(name)
 	c.repaired.Go(func() {
@@ -182,12 +182,22 @@ func (c *causing) strike(name string, do func()) {
 			open, stop = context.WithTimeout(c.lasts, max(c.span.For.V-c.elapsed(), tick))
 		}
 		defer stop()
-		if release, err := take(open); err == nil {
-			defer release()
+		release, err := take(open)
+		if err != nil {
+			return
+		}
+		defer release()
+		if name == theBootstrap || c.awake(name) {
 			c.idle.Store(false)
 			do()
 		}
 	})
+}
+
+// awake reports whether a peer runs and is not frozen.
+func (c *causing) awake(name string) bool {
+	_, status := c.Where(name)
+	return status.Up && !status.Frozen
 }
 
 func (c *causing) stopBootstrap(length time.Duration) error {

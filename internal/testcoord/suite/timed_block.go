@@ -51,7 +51,7 @@ func (p *parser) timedFault(l words.Line) error {
 	}
 	var at words.Value[time.Duration]
 	length, err := l.Duration(n - 1)
-	if err == nil && !l.Is(n-3, "0s") {
+	if err == nil && !slices.Contains([]string{"0", "0s", "0ms"}, l.Words[n-3].Text) { // Duration refuses these
 		at, err = l.Duration(n - 3)
 	}
 	if err != nil {

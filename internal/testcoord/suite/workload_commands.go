@@ -88,7 +88,7 @@ func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
 		case twice:
 			err = words.Wrong(l.Col(i), "", "the workload already has a command for %s", name)
 		case i > 2 && p.Table.Lookup(joined) != nil:
-			err = words.Wrong(l.Col(i-1), command.Quote(joined), "a command of several words needs quotes")
+			err = words.Wrong(l.Col(i-1), "", "a command of several words needs quotes: %s", command.Quote(joined))
 		case slices.Contains(requests, name) && i+1 < len(l.Words):
 			given[name] = l.Words[i+1]
 		default:
