@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/explore"
 	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // This file shows the findings of "explore", and writes the suites that repeat them.
@@ -79,6 +81,8 @@ func (f *exploreFlags) showGroup(found *explore.Findings, g *explore.Group) erro
 	out, s := f.std.Out, g.Shrunk
 	seed, file := g.Seeds[0], f.explore.Suite.File
 	switch {
+	case s == nil && slices.ContainsFunc(f.explore.Suite.Chaos, func(s *suite.Step) bool { return s.File != "" }):
+		_, _ = fmt.Fprintf(out, "  to remove unnecessary faults, move \"lab chaos\" from the included file into the suite\n")
 	case s == nil:
 	case len(s.Faults) == 0:
 		seed = s.Seed

@@ -202,9 +202,10 @@ func (t *maelstromTest) checkNemesis(length time.Duration) error {
 // chaos returns a line for each kind of fault. As in Maelstrom, each kind is active about half the time.
 func (t *maelstromTest) chaos(length time.Duration) (lines []string) {
 	cycle := time.Duration(2 * t.interval * float64(time.Second)).Round(time.Millisecond)
-	for _, kind := range t.nemesis {
-		if kind != "partition" || t.nodes > 1 {
-			lines = append(lines, fmt.Sprintf("lab chaos %s every %s longest %[2]s for %s &", kind, cycle, length))
+	longest := min(cycle, max(length/2, time.Millisecond))
+	for _, kind := range nemeses {
+		if slices.Contains(t.nemesis, kind) && (kind != "partition" || t.nodes > 1) {
+			lines = append(lines, fmt.Sprintf("lab chaos %s every %s longest %s for %s &", kind, cycle, longest, length))
 		}
 	}
 	return lines

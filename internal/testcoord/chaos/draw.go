@@ -90,7 +90,9 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 	r := network.Rule{Kind: network.FaultKind(f.Kind)}
 	switch f.Kind {
 	case Latency:
-		r.Delay = g.length(Latency)
+		if r.Delay = g.length(Latency); g.Length == 0 { // between steps, which allow for Longest and no more
+			f.For, r.Delay = rounded(f.For/2), rounded(r.Delay/3)
+		}
 		if g.chance(0.3) {
 			r.Jitter = rounded(r.Delay / 2)
 		}
