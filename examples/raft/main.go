@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/rpc"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,6 +19,7 @@ import (
 
 	"peerlab.example/peerlab"
 	"peerlab.example/peerlab/app"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
 func main() { peerlab.Main(func() app.App { return &kv{} }) }
@@ -54,6 +56,7 @@ func (k *kv) Start(_ context.Context, p app.Peer) error {
 	if s.raft, err = raft.NewRaft(cfg, s, store, store, store, transport); err != nil {
 		return errors.Join(err, transport.Close(), store.Close())
 	}
+	s.raft.RegisterObserver(raft.NewObserver(nil, false, s.observe))
 	go s.serve()
 	k.running.Store(s)
 	return nil
@@ -62,6 +65,17 @@ func (k *kv) Start(_ context.Context, p app.Peer) error {
 func (k *kv) Stop(context.Context) error {
 	s := k.running.Swap(nil)
 	return errors.Join(s.calls.Close(), s.raft.Shutdown().Error(), s.store.Close())
+}
+
+// observe logs the event "elected" when this peer becomes the leader. Raft calls it as a filter and
+// waits for it, so the term is still that of the election.
+func (s *server) observe(o *raft.Observation) bool {
+	if state, ok := o.Data.(raft.RaftState); ok && state == raft.Leader {
+		fields := map[string]string{"term": strconv.FormatUint(o.Raft.CurrentTerm(), 10)}
+		elected := &eventv1.Custom{App: "kv", Kind: "elected", Fields: fields}
+		s.peer.Emit(&eventv1.Event{What: &eventv1.Event_Custom{Custom: elected}})
+	}
+	return false
 }
 
 // Apply implements raft.FSM. An entry is either a key to read, or a key with its new value. Reads

@@ -34,6 +34,24 @@ func TestSuite(t *testing.T) {
 	}
 }
 
+// TestChaos checks that the workload finds reads from a peer's own copy, and accepts reads through
+// the leader.
+func TestChaos(t *testing.T) {
+	t.Parallel()
+	program := program(t)
+	for read, want := range map[string]string{"get": "\nPASS ", "peek": "not linearizable"} {
+		t.Run(read, func(t *testing.T) {
+			t.Parallel()
+			args := strings.Fields("coordinator explore --fast --seeds 1..4 --until-failure chaos.lab")
+			args = append(args, "--set", "read="+read, "--out", t.TempDir())
+			out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
+			if !strings.Contains(string(out), want) {
+				t.Errorf("%v; want %q\n%s", err, want, out)
+			}
+		})
+	}
+}
+
 // TestExploreFindsOldReads checks that an exploration finds stale reads from a peer's own copy, and
 // the fault that causes them. Reads through the leader must pass with the same faults.
 func TestExploreFindsOldReads(t *testing.T) {
