@@ -21,13 +21,15 @@ func TestFindings(t *testing.T) {
 		{"wal", "wal/full.lab", "--runner sim --seed 1", `expect alice output = "one three"`, `output "one two"`},
 		{"raftwal", "raftwal/full.lab", processes, "retry  alice within 3s journal add 1", "segment is sealed"},
 		{"seaweedfs", "seaweedfs/lost.lab", fast, "expect $new output = blue", `output ""`},
+		{"seaweedfs", "seaweedfs/full.lab", fast, "expect $new output = blue", `output ""`},
 		{"seaweedfs", "seaweedfs/stuck.lab", fast, "retry  $old,$new within 5m kv leader", "there is no leader"},
 		{"seaweedfs", "seaweedfs/behind.lab", fast, "retry  carol within 10m kv leader", "there is no leader"},
 	} {
 		t.Run(tt.suite, func(t *testing.T) {
 			t.Parallel()
-			if tt.flags == processes && (runtime.GOOS != "linux" || os.Geteuid() != 0) {
-				t.Skip("a full disk for a process needs root on Linux")
+			realDisk := tt.flags == processes || tt.suite == "seaweedfs/full.lab"
+			if realDisk && (runtime.GOOS != "linux" || os.Geteuid() != 0) {
+				t.Skip("a real disk that is full needs root on Linux")
 			}
 			args := append([]string{"coordinator", "run", tt.suite}, strings.Fields(tt.flags)...)
 			out, err := exec.CommandContext(t.Context(), build(t, tt.program), args...).CombinedOutput()
