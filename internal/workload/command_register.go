@@ -91,11 +91,26 @@ func (w *commandRegister) check(context.Context) Result {
 		return nothing(w.firstError("read"), "no read succeeded after a write, so there is nothing to judge")
 	}
 	const enough = 20 // so that bad luck does not explain it
-	swaps := slices.DeleteFunc(slices.Clone(w.ops), func(o *Operation) bool { return o.Type() != "cas" })
-	if len(swaps) >= enough && !slices.ContainsFunc(swaps, func(o *Operation) bool { return o.Outcome == OK && !o.refused() }) {
+	swapped := func(o *Operation) bool { return o.Type() == "cas" && o.Outcome == OK && !o.refused() }
+	if swaps := hopefulSwaps(w.ops); len(swaps) >= enough && !slices.ContainsFunc(w.ops, swapped) {
 		return nothing([]string{swaps[0].command().String()}, "no cas succeeded, so it cannot be judged")
 	}
 	return result(Valid, "%s, all linearizable", command.Counted(w.keys, "key"))
+}
+
+// hopefulSwaps returns each compare-and-set whose peer performed the latest write that it got. The others
+// may have failed because of a fault.
+func hopefulSwaps(ops []*Operation) (swaps []*Operation) {
+	writable := map[string]bool{}
+	for _, o := range ops {
+		switch {
+		case o.Type() == "write":
+			writable[o.Node] = o.Outcome == OK
+		case o.Type() == "cas" && writable[o.Node]:
+			swaps = append(swaps, o)
+		}
+	}
+	return swaps
 }
 
 // readsAfterWrite reports whether a read of a key has returned a value of the workload.

@@ -83,6 +83,12 @@ func TestWorkloadsPassRightPrograms(t *testing.T) {
 			}
 			return false, nil
 		}), "linearizable"},
+		"an outage before any cas": {register, func(r request) (any, error) {
+			if r.n > 20 || r.name == "cas" {
+				return nil, errBusy
+			}
+			return r.do()
+		}, "linearizable"},
 		"cas says no by silence": {register, rewrite("cas", unless(false, nil)), "linearizable"},
 		"old values": {
 			"all put k1 1000003\nalice put k2 blue\nalice add 7\nrepeat 2\n" + register + "\n" + set + "\nend", nil, "none lost",
