@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -28,16 +29,21 @@ func (g *Generator) Draw(at time.Duration, aim string, possible Possible) []Faul
 	if !ok {
 		return nil
 	}
-	f := Fault{Kind: kind, At: at, For: g.length(kind)}
-	if g.Length > 0 {
-		f.For = min(f.For, rounded(g.Length-at))
-	}
+	f := Fault{Kind: kind, At: at, For: g.clipped(at, g.length(kind))}
 	g.until = max(g.until, at+f.For)
 	peers = slices.DeleteFunc(peers, func(name string) bool { return !possible(kind, name) })
 	if kind.OfNetwork() {
 		return g.rules(f, peers)
 	}
 	return []Fault{g.ofMachines(f, peers)}
+}
+
+// clipped returns the length of a fault that must be over when the chaos is.
+func (g *Generator) clipped(at, length time.Duration) time.Duration {
+	if g.Length > 0 {
+		length = min(length, g.Length-at)
+	}
+	return rounded(length)
 }
 
 // shuffled returns the peers in random order. A fault hits the first.
@@ -53,16 +59,23 @@ func (g *Generator) shuffled(first string) []string {
 	return peers
 }
 
-// kind returns one of the possible kinds, by their weights.
+// kind returns one of the possible kinds, by their weights. If there are few faults, kinds that have not
+// had their turn come first.
 func (g *Generator) kind(possible func(Kind) bool) (chosen Kind, ok bool) {
 	total := 0.0
 	for _, k := range g.Kinds {
-		if possible(k) {
-			if total += g.weights[k]; g.chance(g.weights[k] / total) {
-				chosen = k
-			}
+		if !possible(k) {
+			continue
+		}
+		weight := g.weights[k]
+		if g.sparing() {
+			weight /= math.Pow(1+g.count[k], 2)
+		}
+		if total += weight; g.chance(weight / total) {
+			chosen = k
 		}
 	}
+	g.count[chosen]++
 	return chosen, total > 0
 }
 
@@ -71,7 +84,7 @@ func (g *Generator) ofMachines(f Fault, peers []string) Fault {
 	f.Peers = peers[:1]
 	switch f.Kind {
 	case Kill, Freeze:
-		if !g.Aimed && g.chance(0.35) { // several, and often all
+		if !g.Aimed && g.seldom(0.35) { // several, and often all
 			n := pick(g, len(peers), 1+g.random.IntN(len(peers)), 1+g.random.IntN(len(peers)))
 			f.Peers = g.sorted(peers[:min(n, mostNamed)])
 		}
@@ -87,17 +100,19 @@ func (g *Generator) ofMachines(f Fault, peers []string) Fault {
 
 // rules completes a fault of the network.
 func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
-	r := network.Rule{Kind: network.FaultKind(f.Kind)}
+	r, everywhere := network.Rule{Kind: network.FaultKind(f.Kind)}, 0.0
 	switch f.Kind {
 	case Latency:
-		if r.Delay = g.length(Latency); g.Length == 0 { // between steps, which allow for Longest and no more
-			f.For, r.Delay = rounded(f.For/2), rounded(r.Delay/3)
+		if r.Delay, everywhere = g.length(Latency), 0.1; g.chance(0.35) { // a time in which messages race
+			r.Delay, everywhere = rounded(g.between(min(10*time.Millisecond, r.Delay), min(time.Second, r.Delay))), 0.8
+			r.Jitter, f.For = r.Delay, max(f.For, g.clipped(f.At, g.upTo(g.longest())))
 		}
-		if g.chance(0.3) {
-			r.Jitter = rounded(r.Delay / 2)
+		if g.Length == 0 { // between steps, which allow for Longest and no more
+			f.For, r.Delay = rounded(f.For/2), rounded(r.Delay/4)
+			r.Jitter = min(r.Jitter, r.Delay)
 		}
 	case Loss, Duplicate, Reorder:
-		r.Percent = float64(10 * (1 + g.random.IntN(8)))
+		r.Percent, everywhere = float64(10*(1+g.random.IntN(8))), 0.5
 	case Bandwidth:
 		r.BytesPerSecond = 5000 * (1 + g.random.Int64N(12))
 	default:
@@ -109,25 +124,23 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 			return out
 		}
 	}
-	r.Groups, r.OneWay = g.links(peers, f.Kind != Partition && !g.Aimed)
+	if len(peers) > 1 && (g.Aimed || !g.chance(everywhere)) {
+		r.Groups, r.OneWay = g.links(peers)
+	}
 	f.Rule = r
 	return []Fault{f}
 }
 
-// links returns the sides of a fault of the network. There are none if it affects all links, which
-// needs mayAll.
-func (g *Generator) links(peers []string, mayAll bool) (sides [][]string, oneWay bool) {
-	if len(peers) == 1 || mayAll && g.chance(0.15) {
-		return nil, false
-	}
+// links returns the sides of a fault of the network.
+func (g *Generator) links(peers []string) (sides [][]string, oneWay bool) {
 	sides = [][]string{peers[:1], {network.Others}}
 	switch {
-	case g.mild(0.5):
+	case g.seldom(0.5):
 		sides[1] = peers[1:2]
 	case !g.Aimed && g.chance(0.5):
 		sides[0] = g.sorted(peers[:1+g.random.IntN(min(len(peers)/2, mostNamed))])
 	}
-	if oneWay = g.mild(0.45); oneWay && g.chance(0.5) {
+	if oneWay = g.seldom(0.45); oneWay && g.chance(0.5) {
 		slices.Reverse(sides)
 	}
 	return sides, oneWay

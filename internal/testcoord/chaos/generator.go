@@ -18,7 +18,12 @@ type Settings struct {
 	Every, Longest time.Duration
 	// Aimed is set if each fault must hit the peer at which Draw aims, and no other.
 	Aimed bool
+	// Real is set outside of simulations, where there are few runs and restarts take time.
+	Real bool
 }
+
+// sparing reports whether there will be few faults in all, so that each must count.
+func (s *Settings) sparing() bool { return s.Real || s.Every > 0 }
 
 // Generator draws the faults of one run. They come in bursts, with quiet spells in which the program can
 // recover. Each burst has its own time scale, because the time-outs of the program are not known.
@@ -35,6 +40,7 @@ type Generator struct {
 	scale        time.Duration // of the burst
 	until        time.Duration // when all faults so far are over
 
+	count map[Kind]float64        // the faults so far
 	seen  map[Event]time.Duration // when each event has last happened
 	actor string                  // the peer that has last done something rare, such as winning an election
 }
@@ -46,13 +52,16 @@ const minorWeight = 0.5
 
 // New returns a generator.
 func New(random *rand.Rand, s Settings) *Generator {
-	g := &Generator{Settings: s, random: random, seen: map[Event]time.Duration{}, weights: map[Kind]float64{}}
+	g := &Generator{Settings: s, random: random, seen: map[Event]time.Duration{}, weights: map[Kind]float64{}, count: map[Kind]float64{}}
 	// One kind of fault can hide what another would show: a kill wipes a stale state. So each seed almost
 	// leaves out half of the kinds, as in swarm testing (Groce and others, ISSTA 2012).
 	for _, k := range s.Kinds {
-		if g.weights[k] = cmp.Or(weights[k], minorWeight); s.Every == 0 && g.chance(0.5) {
+		if g.weights[k] = cmp.Or(weights[k], minorWeight); !s.sparing() && g.chance(0.5) {
 			g.weights[k] /= 20
 		}
+	}
+	if s.Real { // after a kill, the group needs seconds until it works again
+		g.weights[Kill], g.weights[Partition] = weights[Partition], 2*weights[Kill]
 	}
 	g.rare = g.between(500*time.Millisecond, 8*time.Second)
 	return g
@@ -65,15 +74,21 @@ func (g *Generator) longest() time.Duration {
 	return cmp.Or(g.Longest, max(g.Length/2, DefaultLongest))
 }
 
+// Rests reports whether the next pause is a quiet spell.
+func (g *Generator) Rests() bool { return g.Every == 0 && g.drawn >= g.burst }
+
 // Pause returns the time until the next fault.
 func (g *Generator) Pause(now time.Duration) time.Duration {
-	if g.Every == 0 && g.drawn < g.burst {
+	if g.Every == 0 && !g.Rests() {
 		return g.between(g.scale/100, g.scale)
 	}
 	first := g.scale == 0
 	g.burst, g.drawn, g.scale = 1+g.random.IntN(8), 0, g.longest()
+	if g.Real {
+		g.burst = 1 + g.burst/3
+	}
 	if g.Longest == 0 {
-		g.scale = g.between(250*time.Millisecond, g.scale)
+		g.scale = g.between(min(max(250*time.Millisecond, g.Every), g.scale), g.scale)
 	}
 	pause := cmp.Or(2*g.Every, 2*time.Second)
 	if first && g.Length > 0 { // even short chaos has a fault
@@ -118,7 +133,7 @@ func (g *Generator) length(k Kind) time.Duration {
 	case g.drawn == 0 && g.chance(0.25): // the rest of the burst happens during this fault
 		scale, brief = g.longest(), 0
 	}
-	if g.mild(brief) {
+	if g.seldom(brief) {
 		return rounded(g.between(time.Millisecond, scale/12))
 	}
 	return rounded(scale/4 + g.upTo(scale*3/4))
@@ -126,10 +141,9 @@ func (g *Generator) length(k Kind) time.Duration {
 
 func (g *Generator) chance(p float64) bool { return g.random.Float64() < p }
 
-// mild is like chance, but for a milder form of a fault. That is rarer with Every: there are few faults,
-// so each must count.
-func (g *Generator) mild(p float64) bool {
-	if g.Every > 0 {
+// seldom is like chance, but for forms of faults that seldom show a bug. They are rarer if there are few.
+func (g *Generator) seldom(p float64) bool {
+	if g.sparing() {
 		p /= 3
 	}
 	return g.chance(p)

@@ -38,7 +38,7 @@ func TestLimits(t *testing.T) {
 		s := Settings{
 			Kinds: rapid.SliceOfNDistinct(rapid.SampledFrom(All), 1, -1, rapid.ID).Draw(t, "kinds"),
 			Peers: names(rapid.SampledFrom([]int{3, 4, 5, 120}).Draw(t, "peers")), Length: times.Draw(t, "length") + 10*time.Millisecond,
-			Every: times.Draw(t, "every"), Longest: times.Draw(t, "longest"),
+			Every: times.Draw(t, "every"), Longest: times.Draw(t, "longest"), Real: rapid.Bool().Draw(t, "real"),
 		}
 		faults := draw(rapid.Uint64().Draw(t, "seed"), s, "", func(k Kind, peer string) bool { return k.OfNetwork() || peer != "p1" })
 		if len(faults) == 0 {
@@ -58,12 +58,12 @@ func TestLimits(t *testing.T) {
 	})
 }
 
-// TestVariety checks that a few seeds have all that bugs are known to need.
+// TestVariety checks that a search has all that bugs are known to need.
 func TestVariety(t *testing.T) {
 	t.Parallel()
 	var all []Fault
 	quiet := false
-	for seed := range uint64(40) {
+	for seed := range uint64(200) {
 		until := time.Duration(0)
 		for _, f := range draw(seed, Settings{Kinds: Usual, Peers: names(5), Length: 30 * time.Second}, "", anyone) {
 			all, quiet, until = append(all, f), quiet || f.At > until+3*time.Second, max(until, f.At+f.For)
@@ -74,6 +74,7 @@ func TestVariety(t *testing.T) {
 		"a kill of all":         func(f Fault) bool { return f.Kind == Kill && len(f.Peers) == 5 },
 		"a long freeze":         func(f Fault) bool { return f.Kind == Freeze && f.For > 10*time.Second },
 		"a latency of seconds":  func(f Fault) bool { return f.Rule.Delay > 5*time.Second },
+		"messages that race":    func(f Fault) bool { return f.Rule.Jitter > 0 && f.Rule.Groups == nil },
 		"a one-way partition":   func(f Fault) bool { return f.Kind == Partition && f.Rule.OneWay },
 		"a link that is broken": func(f Fault) bool { return f.Kind == Partition && f.Rule.Groups[1][0] != network.Others },
 		"a quiet spell":         func(Fault) bool { return quiet },
@@ -81,6 +82,22 @@ func TestVariety(t *testing.T) {
 		if !slices.ContainsFunc(all, is) {
 			t.Errorf("%d faults lack %s", len(all), what)
 		}
+	}
+}
+
+// TestReal checks that a single run on real machines mostly has both kills and an unreachable peer.
+func TestReal(t *testing.T) {
+	t.Parallel()
+	complete := 0
+	for seed := range uint64(100) {
+		all := draw(seed, Settings{Kinds: Usual, Peers: names(3), Length: 30 * time.Second, Real: true}, "", anyone)
+		has := func(k Kind) bool { return slices.ContainsFunc(all, func(f Fault) bool { return f.Kind == k }) }
+		if has(Kill) && has(Partition) {
+			complete++
+		}
+	}
+	if complete < 85 {
+		t.Errorf("%d of 100 runs have a kill and a partition, want at least 85", complete)
 	}
 }
 

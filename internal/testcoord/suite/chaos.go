@@ -188,7 +188,7 @@ func (a *Chaos) run(ctx context.Context, f *flow) error {
 	random := rand.New(rand.NewPCG(f.opt.Seed, h.Sum64()))
 	settings := chaos.Settings{
 		Kinds: a.Kinds, Peers: f.suite.Peers, Length: a.For.V, Every: a.Every.V, Longest: a.Longest.V,
-		Aimed: a.Event.V != nil || a.State != nil,
+		Aimed: a.Event.V != nil || a.State != nil, Real: f.opt.RunnerName != "sim",
 	}
 	d := &drawing{Chaos: a, gen: chaos.New(random, settings), random: random}
 	return f.cause(ctx, &a.Span, d.run)

@@ -41,11 +41,22 @@ func (d *drawing) run(ctx context.Context, c *causing) {
 		if d.until(ctx, due) != nil || d.For.V > 0 && d.For.V-due < time.Millisecond {
 			return
 		}
-		d.begin(ctx, func() []chaos.Fault { return d.gen.Draw(due, aim, d.possible) })
+		d.begin(ctx, func() []chaos.Fault { return d.draw(due, aim) })
 		if len(d.caused) == 0 && d.claims.anyStruck() { // other chaos has taken the peers
 			d.idle.Store(false)
 		}
 	}
+}
+
+// draw returns the faults that are due.
+func (d *drawing) draw(due time.Duration, aim string) []chaos.Fault {
+	faults := d.gen.Draw(due, aim, d.possible)
+	for i, f := range faults {
+		if f.State == "readonly" && d.SetDisk(f.Peers[0], f.State) != nil { // a real disk with open files
+			faults[i].State = "full"
+		}
+	}
+	return faults
 }
 
 // matters reports whether a fault may follow an event. Without "when", these are the events that
@@ -64,6 +75,10 @@ func (d *drawing) awaitTurn(ctx context.Context) (aim string) {
 		var done func()
 		ctx, done = d.between.untilSomeStep(ctx, d.random)
 		defer done()
+	}
+	if d.gen.Real && d.gen.Rests() && len(d.caused) > 0 && d.Event.V == nil { // the quiet spell begins when all peers are ready
+		_ = d.claims.allBack(ctx)
+		d.forgetEvents()
 	}
 	switch {
 	case d.Event.V != nil:
@@ -93,15 +108,19 @@ func (d *drawing) next(ctx context.Context) (e record.Event, ok bool) {
 	}
 }
 
+func (d *drawing) forgetEvents() {
+	for len(d.events) > 0 {
+		<-d.events
+	}
+}
+
 // awaitEvent waits for the event after "when", and returns its peer. Without "every", each event gets a
 // fault.
 func (d *drawing) awaitEvent(ctx context.Context) string {
 	pause := d.gen.Pause(d.elapsed())
 	if d.Every.V > 0 {
 		_ = sleep.For(ctx, pause)
-		for len(d.events) > 0 {
-			<-d.events
-		}
+		d.forgetEvents()
 	}
 	e, _ := d.next(ctx)
 	return e.GetNode()

@@ -16,7 +16,7 @@ import (
 // runSeed runs a suite that must pass.
 func runSeed(t *testing.T, seed uint64, src string) *result {
 	t.Helper()
-	l, r, err := runSuite(t, src, testOptions{RunOptions: RunOptions{Seed: seed}}, nil)
+	l, r, err := runSuite(t, src, testOptions{RunOptions: RunOptions{Seed: seed, RunnerName: []string{"sim", "process"}[seed%2]}}, nil)
 	if err != nil || !r.OK() {
 		t.Fatalf("seed %d: error %v, want a passed run\n%s", seed, err, l.out.String())
 	}
@@ -122,6 +122,16 @@ func TestStepsWaitForTheirPeers(t *testing.T) {
 		if err != nil || !r.OK() {
 			t.Errorf("%s: error %v, want a passed run\n%s", line, err, l.out.String())
 		}
+	}
+}
+
+// TestChaosOfDisks checks that chaos fills a disk that cannot become read-only, and repairs it.
+func TestChaosOfDisks(t *testing.T) {
+	t.Parallel()
+	l, r, err := runSuite(t, "peers alice\nlab chaos disk every 1s longest 1s for 30s\n", testOptions{}, nil)
+	did := strings.Join(l.runner.did, ", ")
+	if err != nil || !r.OK() || !strings.Contains(did, "readonly") || !strings.HasSuffix(did, "alice ok") {
+		t.Errorf("got error %v and the changes %s\n%s", err, did, l.out.String())
 	}
 }
 

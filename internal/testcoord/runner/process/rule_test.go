@@ -23,9 +23,9 @@ func serveToken(addr, peers string) error {
 	go func() {
 		for range tokens {
 			holds.Store(true)
-			time.Sleep(100 * time.Microsecond)
+			time.Sleep(100 * time.Microsecond) //nolint:forbidigo // what the program does, not a wait of the test
 			holds.Store(false)
-			if answer, err := http.Post(next, "", nil); err == nil { //nolint:gosec,noctx // a peer of the test
+			if answer, err := http.Post(next, "", nil); err == nil { //nolint:noctx // a peer of the test
 				_ = answer.Body.Close()
 			}
 		}
