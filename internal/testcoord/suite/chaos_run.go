@@ -50,6 +50,9 @@ func (d *drawing) run(ctx context.Context, c *causing) {
 
 // draw returns the faults that are due.
 func (d *drawing) draw(due time.Duration, aim string) []chaos.Fault {
+	if d.gen.Aimed && aim == "" { // a step has come before the event or the state
+		return nil
+	}
 	faults := d.gen.Draw(due, aim, d.possible)
 	for i, f := range faults {
 		if f.State == "readonly" && d.SetDisk(f.Peers[0], f.State) != nil { // a real disk with open files
@@ -76,8 +79,8 @@ func (d *drawing) awaitTurn(ctx context.Context) (aim string) {
 		ctx, done = d.between.untilSomeStep(ctx, d.random)
 		defer done()
 	}
-	if d.gen.Real && d.gen.Rests() && len(d.caused) > 0 && d.Event.V == nil { // the quiet spell begins when all peers are ready
-		_ = d.claims.allBack(ctx)
+	if d.gen.Real && d.gen.Rests() && len(d.caused) > 0 && d.Event.V == nil {
+		_ = d.claims.allBack(ctx) // the quiet spell begins when all peers are ready
 		d.forgetEvents()
 	}
 	switch {
@@ -136,11 +139,14 @@ func (d *drawing) awaitState(ctx context.Context) string {
 	return ""
 }
 
+// mostActive limits the faults of a line that are active at once. A peer takes only 256.
+const mostActive = 50
+
 // possible implements chaos.Possible.
 func (d *drawing) possible(k chaos.Kind, name string) bool {
 	switch {
 	case k.OfNetwork():
-		return k != chaos.Partition || len(d.suite.Peers) > 1
+		return d.active.Load() < mostActive && (k != chaos.Partition || len(d.suite.Peers) > 1)
 	case k == chaos.Bootstrap:
 		return d.claims.free(theBootstrap)
 	case d.Between && (slices.Contains(d.between.spared, name) || k == chaos.Kill && d.between.guards()):

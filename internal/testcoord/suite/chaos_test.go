@@ -135,6 +135,12 @@ func TestChaosOfDisks(t *testing.T) {
 	}
 }
 
+// TestDenseChaos checks that chaos does not set more faults than a peer takes.
+func TestDenseChaos(t *testing.T) {
+	t.Parallel()
+	runSeed(t, 1, "peers alice bob\nlab chaos loss every 1ms longest 1h for 1s\n")
+}
+
 func TestChaosWhen(t *testing.T) {
 	t.Parallel()
 	r := runSeed(t, 1, `peers alice bob carol

@@ -53,7 +53,8 @@ type causing struct {
 	repaired sync.WaitGroup
 	caused   []string // as lines of a block
 	// idle is set while the step has done less than it says: no fault has reached anything.
-	idle atomic.Bool
+	idle   atomic.Bool
+	active atomic.Int64 // the number of faults that repairAfter waits for
 }
 
 // cause runs a source of faults until the span is over, and waits until all faults are repaired.
@@ -146,7 +147,9 @@ func (c *causing) breakNetwork(f chaos.Fault, timed record.TimedFault) error {
 // repairAfter waits in the background for a fault that ends by itself. If the step ends before, it calls
 // early.
 func (c *causing) repairAfter(length time.Duration, early func()) {
+	c.active.Add(1)
 	c.repaired.Go(func() {
+		defer c.active.Add(-1)
 		if sleep.For(c.lasts, length) != nil {
 			early()
 		}
