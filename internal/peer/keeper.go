@@ -122,7 +122,7 @@ func (k *keeper) isLonely(r *bootstrapv1.Roster) bool {
 func (k *keeper) call(ctx context.Context) error {
 	p := k.peer
 	r := p.now().roster
-	if r == nil {
+	if r == nil || k.isLonely(r) && formerEntry(r, k.self) != nil { // a fault may have hidden that it is dead
 		return p.enroll(ctx, k.self)
 	}
 	candidates := int(r.GetConfig().GetMaxPeers()) - 1 + int(r.GetConfig().GetMinRefillCandidates())
