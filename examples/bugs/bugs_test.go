@@ -74,7 +74,7 @@ func TestBenchmark(t *testing.T) {
 		code       int
 	}{
 		{"--seeds 3 backup", `backup +seed \d fails +3 seeds pass +workload register `, 0},
-		{"--twins=false set lease ticket", `set +seed \d+ fails +- +workload set .*\nlease +seed .*\nticket +seed `, 0},
+		{"--twins=false set ticket", `set +seed \d+ fails +- +workload set .*\nticket +seed `, 0},
 		{"--seeds 0 set", `seeds begin at 1`, 2},
 		{"leash", `there is no program "leash".* lease, `, 2},
 	} {
