@@ -1,6 +1,7 @@
 package record
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -24,6 +25,10 @@ type Change struct {
 	Event *Event `json:",omitempty"`
 	// Operation has ended, or was abandoned.
 	Operation *Operation `json:",omitempty"`
+	// Truth has ended.
+	Truth *Truth `json:",omitempty"`
+	// LeftOut is added to Run.LeftOut.
+	LeftOut map[string]uint64 `json:",omitempty"`
 	// TimedFault is due.
 	TimedFault *TimedFault `json:",omitempty"`
 	Problem    *Problem    `json:",omitempty"`
@@ -117,6 +122,14 @@ func (r *Run) apply(c Change) {
 		r.Duration = max(r.Duration, c.Event.At)
 	case c.Operation != nil:
 		r.Operations = append(r.Operations, *c.Operation)
+	case c.Truth != nil:
+		r.Truths = append(r.Truths, *c.Truth)
+	case c.LeftOut != nil:
+		sums := maps.Clone(c.LeftOut) // earlier copies of the run share the old map
+		for what, n := range r.LeftOut {
+			sums[what] += n
+		}
+		r.LeftOut = sums
 	case c.TimedFault != nil:
 		r.TimedFaults = append(r.TimedFaults, *c.TimedFault)
 	case c.Problem != nil:

@@ -206,6 +206,8 @@ type Operation struct {
 	// unless NoEffect is set.
 	Err      string `json:"error,omitempty"`
 	NoEffect bool   `json:"no_effect,omitempty"`
+	// Workload is the line of the workload that has sent it, or 0.
+	Workload int `json:"workload,omitempty"`
 }
 
 // Passed reports whether the command ended without an error.

@@ -172,8 +172,10 @@ type Event struct {
 	//	*Event_Sent
 	//	*Event_Message
 	//	*Event_Dropped
+	//	*Event_NetTrace
 	//	*Event_Shown
 	//	*Event_Command
+	//	*Event_LogLine
 	//	*Event_Roster
 	//	*Event_Data
 	//	*Event_Fault
@@ -329,6 +331,15 @@ func (x *Event) GetDropped() *Message {
 	return nil
 }
 
+func (x *Event) GetNetTrace() *NetTrace {
+	if x != nil {
+		if x, ok := x.What.(*Event_NetTrace); ok {
+			return x.NetTrace
+		}
+	}
+	return nil
+}
+
 func (x *Event) GetShown() *Shown {
 	if x != nil {
 		if x, ok := x.What.(*Event_Shown); ok {
@@ -342,6 +353,15 @@ func (x *Event) GetCommand() *Command {
 	if x != nil {
 		if x, ok := x.What.(*Event_Command); ok {
 			return x.Command
+		}
+	}
+	return nil
+}
+
+func (x *Event) GetLogLine() *LogLine {
+	if x != nil {
+		if x, ok := x.What.(*Event_LogLine); ok {
+			return x.LogLine
 		}
 	}
 	return nil
@@ -429,6 +449,11 @@ type Event_Dropped struct {
 	Dropped *Message `protobuf:"bytes,22,opt,name=dropped,proto3,oneof"`
 }
 
+type Event_NetTrace struct {
+	// What became of a connection or of packets in a simulated network.
+	NetTrace *NetTrace `protobuf:"bytes,23,opt,name=net_trace,json=netTrace,proto3,oneof"`
+}
+
 type Event_Shown struct {
 	// A line shown to the user.
 	Shown *Shown `protobuf:"bytes,30,opt,name=shown,proto3,oneof"`
@@ -437,6 +462,11 @@ type Event_Shown struct {
 type Event_Command struct {
 	// A command ended.
 	Command *Command `protobuf:"bytes,31,opt,name=command,proto3,oneof"`
+}
+
+type Event_LogLine struct {
+	// A line of the log or of standard error.
+	LogLine *LogLine `protobuf:"bytes,32,opt,name=log_line,json=logLine,proto3,oneof"`
 }
 
 type Event_Roster struct {
@@ -477,9 +507,13 @@ func (*Event_Message) isEvent_What() {}
 
 func (*Event_Dropped) isEvent_What() {}
 
+func (*Event_NetTrace) isEvent_What() {}
+
 func (*Event_Shown) isEvent_What() {}
 
 func (*Event_Command) isEvent_What() {}
+
+func (*Event_LogLine) isEvent_What() {}
 
 func (*Event_Roster) isEvent_What() {}
 
@@ -563,7 +597,13 @@ type Message struct {
 	// Why it was dropped.
 	Reason string `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Of a sent one: the names of those for whom it was queued.
-	Receivers     []string `protobuf:"bytes,9,rep,name=receivers,proto3" json:"receivers,omitempty"`
+	Receivers []string `protobuf:"bytes,9,rep,name=receivers,proto3" json:"receivers,omitempty"`
+	// The size of the content in bytes. The text may show only its beginning.
+	Size uint32 `protobuf:"varint,10,opt,name=size,proto3" json:"size,omitempty"`
+	// Of a dropped one: the fault that dropped it, if that is known.
+	Fault string `protobuf:"bytes,11,opt,name=fault,proto3" json:"fault,omitempty"`
+	// How it travels, if the lab has traced it: "send", "broadcast", "packet" or "node".
+	Via           string `protobuf:"bytes,12,opt,name=via,proto3" json:"via,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -661,6 +701,177 @@ func (x *Message) GetReceivers() []string {
 	return nil
 }
 
+func (x *Message) GetSize() uint32 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *Message) GetFault() string {
+	if x != nil {
+		return x.Fault
+	}
+	return ""
+}
+
+func (x *Message) GetVia() string {
+	if x != nil {
+		return x.Via
+	}
+	return ""
+}
+
+type NetTrace struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// "opened", "refused" or "dropped".
+	What string `protobuf:"bytes,1,opt,name=what,proto3" json:"what,omitempty"`
+	// "tcp" or "udp".
+	Protocol string `protobuf:"bytes,2,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	// The names of the machines, and the port at the second.
+	From string `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
+	To   string `protobuf:"bytes,4,opt,name=to,proto3" json:"to,omitempty"`
+	Port uint32 `protobuf:"varint,5,opt,name=port,proto3" json:"port,omitempty"`
+	// The fault that dropped or refused it.
+	Fault string `protobuf:"bytes,6,opt,name=fault,proto3" json:"fault,omitempty"`
+	// How many such packets or connections the event stands for.
+	Count         uint32 `protobuf:"varint,7,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NetTrace) Reset() {
+	*x = NetTrace{}
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NetTrace) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NetTrace) ProtoMessage() {}
+
+func (x *NetTrace) ProtoReflect() protoreflect.Message {
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NetTrace.ProtoReflect.Descriptor instead.
+func (*NetTrace) Descriptor() ([]byte, []int) {
+	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *NetTrace) GetWhat() string {
+	if x != nil {
+		return x.What
+	}
+	return ""
+}
+
+func (x *NetTrace) GetProtocol() string {
+	if x != nil {
+		return x.Protocol
+	}
+	return ""
+}
+
+func (x *NetTrace) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *NetTrace) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+func (x *NetTrace) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
+func (x *NetTrace) GetFault() string {
+	if x != nil {
+		return x.Fault
+	}
+	return ""
+}
+
+func (x *NetTrace) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+type LogLine struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as "warn". It is empty for plain lines of standard error.
+	Level         string `protobuf:"bytes,1,opt,name=level,proto3" json:"level,omitempty"`
+	Text          string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogLine) Reset() {
+	*x = LogLine{}
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogLine) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogLine) ProtoMessage() {}
+
+func (x *LogLine) ProtoReflect() protoreflect.Message {
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogLine.ProtoReflect.Descriptor instead.
+func (*LogLine) Descriptor() ([]byte, []int) {
+	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *LogLine) GetLevel() string {
+	if x != nil {
+		return x.Level
+	}
+	return ""
+}
+
+func (x *LogLine) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 type Shown struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Which view; "messages" is the chat.
@@ -672,7 +883,7 @@ type Shown struct {
 
 func (x *Shown) Reset() {
 	*x = Shown{}
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[5]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -684,7 +895,7 @@ func (x *Shown) String() string {
 func (*Shown) ProtoMessage() {}
 
 func (x *Shown) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[5]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -697,7 +908,7 @@ func (x *Shown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shown.ProtoReflect.Descriptor instead.
 func (*Shown) Descriptor() ([]byte, []int) {
-	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{5}
+	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Shown) GetView() string {
@@ -726,7 +937,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[6]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -738,7 +949,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[6]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -751,7 +962,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{6}
+	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Command) GetLine() string {
@@ -796,7 +1007,7 @@ type Roster struct {
 
 func (x *Roster) Reset() {
 	*x = Roster{}
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[7]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -808,7 +1019,7 @@ func (x *Roster) String() string {
 func (*Roster) ProtoMessage() {}
 
 func (x *Roster) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[7]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -821,7 +1032,7 @@ func (x *Roster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Roster.ProtoReflect.Descriptor instead.
 func (*Roster) Descriptor() ([]byte, []int) {
-	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{7}
+	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Roster) GetGroup() string {
@@ -875,7 +1086,7 @@ type Data struct {
 
 func (x *Data) Reset() {
 	*x = Data{}
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[8]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -887,7 +1098,7 @@ func (x *Data) String() string {
 func (*Data) ProtoMessage() {}
 
 func (x *Data) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[8]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -900,7 +1111,7 @@ func (x *Data) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Data.ProtoReflect.Descriptor instead.
 func (*Data) Descriptor() ([]byte, []int) {
-	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{8}
+	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Data) GetApp() string {
@@ -939,16 +1150,22 @@ func (x *Data) GetBy() string {
 }
 
 type Fault struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Rule          string                 `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
-	Active        bool                   `protobuf:"varint,2,opt,name=active,proto3" json:"active,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Rule   string                 `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
+	Active bool                   `protobuf:"varint,2,opt,name=active,proto3" json:"active,omitempty"`
+	// Such as "partition" or "freeze".
+	Kind string `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The sides of a fault of the network, or the peers that another fault hits. "*" means all others.
+	Sides []*Side `protobuf:"bytes,4,rep,name=sides,proto3" json:"sides,omitempty"`
+	// Only what goes from the first side to the second.
+	OneWay        bool `protobuf:"varint,5,opt,name=one_way,json=oneWay,proto3" json:"one_way,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[9]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -960,7 +1177,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[9]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -973,7 +1190,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{9}
+	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Fault) GetRule() string {
@@ -990,6 +1207,71 @@ func (x *Fault) GetActive() bool {
 	return false
 }
 
+func (x *Fault) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Fault) GetSides() []*Side {
+	if x != nil {
+		return x.Sides
+	}
+	return nil
+}
+
+func (x *Fault) GetOneWay() bool {
+	if x != nil {
+		return x.OneWay
+	}
+	return false
+}
+
+type Side struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Side) Reset() {
+	*x = Side{}
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Side) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Side) ProtoMessage() {}
+
+func (x *Side) ProtoReflect() protoreflect.Message {
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Side.ProtoReflect.Descriptor instead.
+func (*Side) Descriptor() ([]byte, []int) {
+	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *Side) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
 type Custom struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	App           string                 `protobuf:"bytes,1,opt,name=app,proto3" json:"app,omitempty"`
@@ -1001,7 +1283,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[10]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1013,7 +1295,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[10]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1026,7 +1308,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{10}
+	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Custom) GetApp() string {
@@ -1062,7 +1344,7 @@ const file_peerlab_event_v1_event_proto_rawDesc = "" +
 	"\bnew_only\x18\x04 \x01(\bR\anewOnly\"\\\n" +
 	"\x13WatchEventsResponse\x12-\n" +
 	"\x05event\x18\x01 \x01(\v2\x17.peerlab.event.v1.EventR\x05event\x12\x16\n" +
-	"\x06missed\x18\x02 \x01(\x04R\x06missed\"\x8a\a\n" +
+	"\x06missed\x18\x02 \x01(\x04R\x06missed\"\xfd\a\n" +
 	"\x05Event\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12.\n" +
@@ -1077,9 +1359,11 @@ const file_peerlab_event_v1_event_proto_rawDesc = "" +
 	"\aupdated\x18\x0f \x01(\v2\x18.peerlab.event.v1.MemberH\x00R\aupdated\x12/\n" +
 	"\x04sent\x18\x14 \x01(\v2\x19.peerlab.event.v1.MessageH\x00R\x04sent\x125\n" +
 	"\amessage\x18\x15 \x01(\v2\x19.peerlab.event.v1.MessageH\x00R\amessage\x125\n" +
-	"\adropped\x18\x16 \x01(\v2\x19.peerlab.event.v1.MessageH\x00R\adropped\x12/\n" +
+	"\adropped\x18\x16 \x01(\v2\x19.peerlab.event.v1.MessageH\x00R\adropped\x129\n" +
+	"\tnet_trace\x18\x17 \x01(\v2\x1a.peerlab.event.v1.NetTraceH\x00R\bnetTrace\x12/\n" +
 	"\x05shown\x18\x1e \x01(\v2\x17.peerlab.event.v1.ShownH\x00R\x05shown\x125\n" +
-	"\acommand\x18\x1f \x01(\v2\x19.peerlab.event.v1.CommandH\x00R\acommand\x122\n" +
+	"\acommand\x18\x1f \x01(\v2\x19.peerlab.event.v1.CommandH\x00R\acommand\x126\n" +
+	"\blog_line\x18  \x01(\v2\x19.peerlab.event.v1.LogLineH\x00R\alogLine\x122\n" +
 	"\x06roster\x18( \x01(\v2\x18.peerlab.event.v1.RosterH\x00R\x06roster\x12,\n" +
 	"\x04data\x18- \x01(\v2\x16.peerlab.event.v1.DataH\x00R\x04data\x12/\n" +
 	"\x05fault\x182 \x01(\v2\x17.peerlab.event.v1.FaultH\x00R\x05fault\x122\n" +
@@ -1088,7 +1372,7 @@ const file_peerlab_event_v1_event_proto_rawDesc = "" +
 	"\x06Member\x12\x12\n" +
 	"\x04peer\x18\x01 \x01(\tR\x04peer\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
-	"\x04addr\x18\x03 \x01(\tR\x04addr\"\xbd\x01\n" +
+	"\x04addr\x18\x03 \x01(\tR\x04addr\"\xf9\x01\n" +
 	"\aMessage\x12\x10\n" +
 	"\x03app\x18\x01 \x01(\tR\x03app\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -1098,7 +1382,22 @@ const file_peerlab_event_v1_event_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x10\n" +
 	"\x03hop\x18\a \x01(\rR\x03hop\x12\x16\n" +
 	"\x06reason\x18\b \x01(\tR\x06reason\x12\x1c\n" +
-	"\treceivers\x18\t \x03(\tR\treceivers\"/\n" +
+	"\treceivers\x18\t \x03(\tR\treceivers\x12\x12\n" +
+	"\x04size\x18\n" +
+	" \x01(\rR\x04size\x12\x14\n" +
+	"\x05fault\x18\v \x01(\tR\x05fault\x12\x10\n" +
+	"\x03via\x18\f \x01(\tR\x03via\"\x9e\x01\n" +
+	"\bNetTrace\x12\x12\n" +
+	"\x04what\x18\x01 \x01(\tR\x04what\x12\x1a\n" +
+	"\bprotocol\x18\x02 \x01(\tR\bprotocol\x12\x12\n" +
+	"\x04from\x18\x03 \x01(\tR\x04from\x12\x0e\n" +
+	"\x02to\x18\x04 \x01(\tR\x02to\x12\x12\n" +
+	"\x04port\x18\x05 \x01(\rR\x04port\x12\x14\n" +
+	"\x05fault\x18\x06 \x01(\tR\x05fault\x12\x14\n" +
+	"\x05count\x18\a \x01(\rR\x05count\"3\n" +
+	"\aLogLine\x12\x14\n" +
+	"\x05level\x18\x01 \x01(\tR\x05level\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"/\n" +
 	"\x05Shown\x12\x12\n" +
 	"\x04view\x18\x01 \x01(\tR\x04view\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\"d\n" +
@@ -1119,10 +1418,15 @@ const file_peerlab_event_v1_event_proto_rawDesc = "" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x03 \x01(\tR\x05value\x12\x18\n" +
 	"\adeleted\x18\x04 \x01(\bR\adeleted\x12\x0e\n" +
-	"\x02by\x18\x05 \x01(\tR\x02by\"3\n" +
+	"\x02by\x18\x05 \x01(\tR\x02by\"\x8e\x01\n" +
 	"\x05Fault\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x16\n" +
-	"\x06active\x18\x02 \x01(\bR\x06active\"\xa7\x01\n" +
+	"\x06active\x18\x02 \x01(\bR\x06active\x12\x12\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\x12,\n" +
+	"\x05sides\x18\x04 \x03(\v2\x16.peerlab.event.v1.SideR\x05sides\x12\x17\n" +
+	"\aone_way\x18\x05 \x01(\bR\x06oneWay\"\x1c\n" +
+	"\x04Side\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\"\xa7\x01\n" +
 	"\x06Custom\x12\x10\n" +
 	"\x03app\x18\x01 \x01(\tR\x03app\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12<\n" +
@@ -1145,25 +1449,28 @@ func file_peerlab_event_v1_event_proto_rawDescGZIP() []byte {
 	return file_peerlab_event_v1_event_proto_rawDescData
 }
 
-var file_peerlab_event_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_peerlab_event_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_peerlab_event_v1_event_proto_goTypes = []any{
 	(*WatchEventsRequest)(nil),    // 0: peerlab.event.v1.WatchEventsRequest
 	(*WatchEventsResponse)(nil),   // 1: peerlab.event.v1.WatchEventsResponse
 	(*Event)(nil),                 // 2: peerlab.event.v1.Event
 	(*Member)(nil),                // 3: peerlab.event.v1.Member
 	(*Message)(nil),               // 4: peerlab.event.v1.Message
-	(*Shown)(nil),                 // 5: peerlab.event.v1.Shown
-	(*Command)(nil),               // 6: peerlab.event.v1.Command
-	(*Roster)(nil),                // 7: peerlab.event.v1.Roster
-	(*Data)(nil),                  // 8: peerlab.event.v1.Data
-	(*Fault)(nil),                 // 9: peerlab.event.v1.Fault
-	(*Custom)(nil),                // 10: peerlab.event.v1.Custom
-	nil,                           // 11: peerlab.event.v1.Custom.FieldsEntry
-	(*timestamppb.Timestamp)(nil), // 12: google.protobuf.Timestamp
+	(*NetTrace)(nil),              // 5: peerlab.event.v1.NetTrace
+	(*LogLine)(nil),               // 6: peerlab.event.v1.LogLine
+	(*Shown)(nil),                 // 7: peerlab.event.v1.Shown
+	(*Command)(nil),               // 8: peerlab.event.v1.Command
+	(*Roster)(nil),                // 9: peerlab.event.v1.Roster
+	(*Data)(nil),                  // 10: peerlab.event.v1.Data
+	(*Fault)(nil),                 // 11: peerlab.event.v1.Fault
+	(*Side)(nil),                  // 12: peerlab.event.v1.Side
+	(*Custom)(nil),                // 13: peerlab.event.v1.Custom
+	nil,                           // 14: peerlab.event.v1.Custom.FieldsEntry
+	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
 }
 var file_peerlab_event_v1_event_proto_depIdxs = []int32{
 	2,  // 0: peerlab.event.v1.WatchEventsResponse.event:type_name -> peerlab.event.v1.Event
-	12, // 1: peerlab.event.v1.Event.time:type_name -> google.protobuf.Timestamp
+	15, // 1: peerlab.event.v1.Event.time:type_name -> google.protobuf.Timestamp
 	3,  // 2: peerlab.event.v1.Event.joined:type_name -> peerlab.event.v1.Member
 	3,  // 3: peerlab.event.v1.Event.suspected:type_name -> peerlab.event.v1.Member
 	3,  // 4: peerlab.event.v1.Event.recovered:type_name -> peerlab.event.v1.Member
@@ -1173,20 +1480,23 @@ var file_peerlab_event_v1_event_proto_depIdxs = []int32{
 	4,  // 8: peerlab.event.v1.Event.sent:type_name -> peerlab.event.v1.Message
 	4,  // 9: peerlab.event.v1.Event.message:type_name -> peerlab.event.v1.Message
 	4,  // 10: peerlab.event.v1.Event.dropped:type_name -> peerlab.event.v1.Message
-	5,  // 11: peerlab.event.v1.Event.shown:type_name -> peerlab.event.v1.Shown
-	6,  // 12: peerlab.event.v1.Event.command:type_name -> peerlab.event.v1.Command
-	7,  // 13: peerlab.event.v1.Event.roster:type_name -> peerlab.event.v1.Roster
-	8,  // 14: peerlab.event.v1.Event.data:type_name -> peerlab.event.v1.Data
-	9,  // 15: peerlab.event.v1.Event.fault:type_name -> peerlab.event.v1.Fault
-	10, // 16: peerlab.event.v1.Event.custom:type_name -> peerlab.event.v1.Custom
-	11, // 17: peerlab.event.v1.Custom.fields:type_name -> peerlab.event.v1.Custom.FieldsEntry
-	0,  // 18: peerlab.event.v1.EventService.WatchEvents:input_type -> peerlab.event.v1.WatchEventsRequest
-	1,  // 19: peerlab.event.v1.EventService.WatchEvents:output_type -> peerlab.event.v1.WatchEventsResponse
-	19, // [19:20] is the sub-list for method output_type
-	18, // [18:19] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	5,  // 11: peerlab.event.v1.Event.net_trace:type_name -> peerlab.event.v1.NetTrace
+	7,  // 12: peerlab.event.v1.Event.shown:type_name -> peerlab.event.v1.Shown
+	8,  // 13: peerlab.event.v1.Event.command:type_name -> peerlab.event.v1.Command
+	6,  // 14: peerlab.event.v1.Event.log_line:type_name -> peerlab.event.v1.LogLine
+	9,  // 15: peerlab.event.v1.Event.roster:type_name -> peerlab.event.v1.Roster
+	10, // 16: peerlab.event.v1.Event.data:type_name -> peerlab.event.v1.Data
+	11, // 17: peerlab.event.v1.Event.fault:type_name -> peerlab.event.v1.Fault
+	13, // 18: peerlab.event.v1.Event.custom:type_name -> peerlab.event.v1.Custom
+	12, // 19: peerlab.event.v1.Fault.sides:type_name -> peerlab.event.v1.Side
+	14, // 20: peerlab.event.v1.Custom.fields:type_name -> peerlab.event.v1.Custom.FieldsEntry
+	0,  // 21: peerlab.event.v1.EventService.WatchEvents:input_type -> peerlab.event.v1.WatchEventsRequest
+	1,  // 22: peerlab.event.v1.EventService.WatchEvents:output_type -> peerlab.event.v1.WatchEventsResponse
+	22, // [22:23] is the sub-list for method output_type
+	21, // [21:22] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_peerlab_event_v1_event_proto_init() }
@@ -1204,8 +1514,10 @@ func file_peerlab_event_v1_event_proto_init() {
 		(*Event_Sent)(nil),
 		(*Event_Message)(nil),
 		(*Event_Dropped)(nil),
+		(*Event_NetTrace)(nil),
 		(*Event_Shown)(nil),
 		(*Event_Command)(nil),
+		(*Event_LogLine)(nil),
 		(*Event_Roster)(nil),
 		(*Event_Data)(nil),
 		(*Event_Fault)(nil),
@@ -1217,7 +1529,7 @@ func file_peerlab_event_v1_event_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peerlab_event_v1_event_proto_rawDesc), len(file_peerlab_event_v1_event_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
