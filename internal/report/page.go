@@ -51,6 +51,8 @@ type runData struct {
 	Gossip   record.Gossip    `json:"gossip"`
 	Duration int64            `json:"us"` // microseconds
 	Blocks   []block          `json:"blocks"`
+
+	Operations []operation `json:"operations"`
 	following
 }
 
@@ -66,6 +68,7 @@ func newRunPage(r *record.Run, log []block, f following) runPage {
 		assets: newAssets(f.Next != "", runData{
 			Peers: command.Each(r.Peers, short), Involved: command.Each(involved(r), short), Lives: command.Each(r.Lives, shortLife), Steps: command.Each(r.Steps, shortStep),
 			Sections: command.Each(r.Sections, shortSection), Gossip: r.Gossip, Duration: r.Duration.Microseconds(), Blocks: log, following: f,
+			Operations: command.Each(r.Operations, operationOf),
 		}, runFiles...),
 	}
 }

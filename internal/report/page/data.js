@@ -2,6 +2,7 @@
 const run = JSON.parse($("data").textContent);
 const livesOf = (lives) => (lives || []).map((l) => ({ peer: l.peer, from: l.from_ns / 1e3, to: l.to_ns / 1e3, end: l.end || "" }));
 run.lives = livesOf(run.lives);
+run.operations = run.operations || [];
 run.steps = (run.steps || []).map(stepOf);
 run.sections = (run.sections || []).map((s) => ({ title: s.title, from: s.start_ns / 1e3 }));
 
