@@ -41,7 +41,7 @@ func newShown(s *Site, run *record.Run) *Shown {
 	return &Shown{feed: newFeed(s.ctx), site: s, epoch: rand.Text(), run: &header, enc: newEncoder()}
 }
 
-// Follow updates the page. Sections, problems, measures and invariants only appear after Finish.
+// Follow updates the page. Sections, problems, measures, invariants and logs only appear after Finish.
 func (p *Shown) Follow(c record.Change) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -49,7 +49,7 @@ func (p *Shown) Follow(c record.Change) {
 	case p.done:
 	case c.Begin != nil:
 		p.run = c.Begin
-	case c.Event != nil:
+	case c.Event != nil && c.Event.GetLogLine() == nil:
 		p.enc.add(*c.Event)
 		p.changed()
 	case c.Step != nil:
@@ -82,7 +82,7 @@ func (p *Shown) Finish(run *record.Run, err error) {
 	if err != nil && run.OK() {
 		result.Problems = append(slices.Clip(run.Problems), record.Problem{Text: err.Error()})
 	}
-	p.run, p.log, p.done, p.now = &result, []block{encode(result.Aligned())}, true, ""
+	p.run, p.log, p.done, p.now = &result, []block{encodeRun(&result)}, true, ""
 	result.Events = nil // p.log has them in less memory
 	p.tell("done", struct{}{})
 	p.mu.Unlock()

@@ -38,6 +38,8 @@ type block struct {
 	Fresh []int `json:"f,omitempty"`
 	// Left is the total number of events that were left out because the page was full.
 	Left int `json:"left"`
+	// Logs has the log lines of a finished run.
+	Logs []peerLog `json:"logs,omitempty"`
 }
 
 // encoder creates blocks. Use newEncoder.

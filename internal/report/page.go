@@ -20,7 +20,8 @@ import (
 // runFiles are the style and script files of the page.
 var runFiles = []string{
 	"page.css", "dom.js", "data.js", "axis.js", "faults.js", "rows.js", "lanes.js", "density.js", "diagram.js", "follow.js", "moment.js",
-	"beliefs.js", "matrix.js", "spread.js", "curve.js", "steps.js", "list.js", "live.js", "main.js",
+	"beliefs.js", "matrix.js", "spread.js", "curve.js", "steps.js", "list.js", "live.js",
+	"panels.css", "logs.js", "latency.js", "main.js",
 }
 
 // runPage is the data for the template, which escapes the texts of peers.
@@ -58,7 +59,7 @@ type runData struct {
 
 // WritePage writes a run as one HTML file that works offline.
 func WritePage(w io.Writer, r *record.Run) error {
-	return writePage(w, "page.html", newRunPage(r, []block{encode(r.Aligned())}, following{}))
+	return writePage(w, "page.html", newRunPage(r, []block{encodeRun(r)}, following{}))
 }
 
 func newRunPage(r *record.Run, log []block, f following) runPage {

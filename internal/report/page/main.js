@@ -1,6 +1,7 @@
 // What is drawn, and when.
 const redraw = later(drawDiagram);
-const redrawAll = later(() => { drawDiagram(); drawBeliefs(); drawCurve(); });
+const redrawAll = later(() => { drawDiagram(); drawBeliefs(); drawCurve(); drawLatency(); });
+const redrawPanels = later(() => { drawLogs(); placeLatency(); });
 const tellTables = later(() => { tellMessages(); tellFaults(); if ($("event-window").checked) drawList(); });
 
 axis.draws.push(redraw, tellTables);
@@ -16,6 +17,8 @@ legend($("diagram-legend"), [
   [[["polygon", { points: "6,11 14,11 10,4", class: "mark-recovered" }]], "sees a member recover"],
   ...Object.values(endings).map(inLegend),
 ]);
+steerLogs();
+steerLatency();
 steer();
 steerFolds();
 steerMoment();

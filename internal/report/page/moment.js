@@ -12,6 +12,7 @@ function showMoment(t, step) {
   $("moment-time").textContent = seconds(moment.t);
   $("moment-step").className = s ? s.status : "quiet";
   $("moment-step").textContent = s ? `${symbols[s.status] || ""} ${s.line}: ${s.text}` : "no step ran";
+  redrawPanels();
   markStep();
   drawBeliefs();
   redraw();

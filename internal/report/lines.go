@@ -1,0 +1,107 @@
+package report
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// Log lines have their own room in a page, so that they never displace other events.
+const (
+	pageLogs = 2_000_000 // bytes
+	lineCost = 16        // the bytes that a line needs besides its texts
+)
+
+// peerLog has the log lines of one peer, encoded for the page. Each line has one value in each column.
+type peerLog struct {
+	Peer  string   `json:"peer"`
+	Time  []int64  `json:"t"` // microseconds
+	Level []string `json:"level"`
+	Text  []string `json:"text"`
+	// Before and After count the earlier and later lines for which the page has no room.
+	Before int `json:"before"`
+	After  int `json:"after"`
+}
+
+// encodeRun returns the events of a finished run as one block, with its log lines apart from the others.
+func encodeRun(r *record.Run) block {
+	var others []record.Event
+	lines := map[string][]record.Event{}
+	for _, e := range r.Aligned() {
+		if e.GetLogLine() == nil {
+			others = append(others, e)
+		} else {
+			lines[e.GetNode()] = append(lines[e.GetNode()], e)
+		}
+	}
+	b := encode(others)
+	b.Logs = encodeLogs(lines, focusOf(r))
+	return b
+}
+
+// focusOf returns the time of the first failed step, or else the end of the run.
+func focusOf(r *record.Run) time.Duration {
+	for _, s := range r.Steps {
+		if s.Status == record.Failed {
+			return s.Start + s.Duration
+		}
+	}
+	return r.Duration
+}
+
+// encodeLogs gives each peer an equal share of the room. Quiet peers leave the rest of theirs to the others.
+func encodeLogs(lines map[string][]record.Event, focus time.Duration) []peerLog {
+	sizes := map[string]int{}
+	for peer, own := range lines {
+		for _, e := range own {
+			sizes[peer] += lineSize(e)
+		}
+	}
+	peers := slices.SortedFunc(maps.Keys(lines), func(a, b string) int {
+		return cmp.Or(cmp.Compare(sizes[a], sizes[b]), cmp.Compare(a, b))
+	})
+	var logs []peerLog
+	room := pageLogs
+	for i, peer := range peers {
+		own := lines[peer]
+		from, to, size := linesAround(own, focus, room/(len(peers)-i))
+		room -= size
+		l := peerLog{Peer: short(peer), Before: from, After: len(own) - to}
+		for _, e := range own[from:to] {
+			level, text := lineTexts(e)
+			l.Time, l.Level, l.Text = append(l.Time, max(e.At, 0).Microseconds()), append(l.Level, level), append(l.Text, text)
+		}
+		logs = append(logs, l)
+	}
+	return logs
+}
+
+// linesAround returns the range and the size of the lines nearest to focus that fit into room.
+func linesAround(lines []record.Event, focus time.Duration, room int) (from, to, size int) {
+	from, _ = slices.BinarySearchFunc(lines, focus, func(e record.Event, t time.Duration) int { return cmp.Compare(e.At, t) })
+	to = from
+	for to-from < len(lines) {
+		next := to
+		if to == len(lines) || from > 0 && focus-lines[from-1].At <= lines[to].At-focus {
+			next = from - 1
+		}
+		grown := size + lineSize(lines[next])
+		if grown > room {
+			break
+		}
+		from, to, size = min(from, next), max(to, next+1), grown
+	}
+	return from, to, size
+}
+
+func lineTexts(e record.Event) (level, text string) {
+	return cutTo(e.GetLogLine().GetLevel(), 16), bounded(e.GetLogLine().GetText())
+}
+
+func lineSize(e record.Event) int {
+	level, text := lineTexts(e)
+	return lineCost + len(level) + len(text)
+}
