@@ -4,7 +4,7 @@ const latency = { charts: [] }; // {line, all, passed, box, place}; place moves 
 
 const latencyOf = (o) => o.to - o.from;
 const hasEnded = (o) => o.to !== null;
-const outcomeOf = (o) => (o.err ? "failed: " + o.err : hasEnded(o) ? o.result ?? "ok" : "no answer");
+const answerOf = (o) => (o.err ? "failed: " + o.err : hasEnded(o) ? o.result ?? "ok" : "no answer");
 const rankOf = (sorted, share) => sorted[Math.max(Math.ceil(sorted.length * share) - 1, 0)];
 
 // latencyFaults returns the faults between two times. Each is listed once, however many peers it hits.
@@ -105,7 +105,7 @@ function plotLatency(chart) {
   g.addEventListener("click", (e) => { const [o, t] = pointed(e); goTo(o ? o.from : t); });
   g.addEventListener("mousemove", (e) => {
     const [o] = pointed(e);
-    tip.textContent = o ? `${seconds(o.from)} ${o.peer}: ${o.line} → ${outcomeOf(o)}` : "";
+    tip.textContent = o ? `${seconds(o.from)} ${o.peer}: ${o.line} → ${answerOf(o)}` : "";
   });
   latencyGrid(g, f);
   g.append(cursor);
@@ -129,10 +129,11 @@ function addWorkload(all, line) {
   const failed = all.filter((o) => o.err || !hasEnded(o));
   const chart = { all, passed, box: el("div", { class: "picture" }), legend: el("ul", { class: "legend" }) };
   const shares = [["successful ones: p50", 0.5], ["p99", 0.99], ["max", 1]].filter(() => passed.length > 0);
-  const says = [counted(all.length, "operation"), `${number(failed.length)} failed or got no answer`,
+  const sample = (run.noRoom || []).some((what) => what.includes("operation")) ? "a sample of " : "";
+  const says = [sample + counted(all.length, "operation"), `${number(failed.length)} failed or got no answer`,
     ...shares.map(([name, share]) => `${name} ${took(latencyOf(rankOf(passed, share)))}`)];
   const listed = [...failed.slice(0, 50), ...passed.slice(-20).reverse()]
-    .map((o) => [instant(o.from), hasEnded(o) ? took(latencyOf(o)) : "–", o.peer, o.line, outcomeOf(o)]);
+    .map((o) => [instant(o.from), hasEnded(o) ? took(latencyOf(o)) : "–", o.peer, o.line, answerOf(o)]);
   $("latency").append(
     el("h3", null, el("code", null, run.steps.find((s) => s.line === line)?.text ?? `line ${line}`)),
     el("p", { class: "latency-says quiet" }, says.join(" · ")), chart.box, chart.legend,
