@@ -39,8 +39,7 @@ func Fields(e *eventv1.Event) map[string]string {
 	}
 	m := e.ProtoReflect().Get(f).Message()
 	out := make(map[string]string)
-	for i := range m.Descriptor().Fields().Len() {
-		fd := m.Descriptor().Fields().Get(i)
+	for _, fd := range textFields(m.Descriptor()) {
 		out[string(fd.Name())] = text(fd, m.Get(fd))
 	}
 	return out
@@ -51,12 +50,21 @@ func Kinds() map[string][]string {
 	out := make(map[string][]string)
 	kinds := bodies().Fields()
 	for i := range kinds.Len() {
-		fields := kinds.Get(i).Message().Fields()
-		names := make([]string, fields.Len())
-		for j := range names {
-			names[j] = string(fields.Get(j).Name())
+		var names []string
+		for _, fd := range textFields(kinds.Get(i).Message()) {
+			names = append(names, string(fd.Name()))
 		}
 		out[string(kinds.Get(i).Name())] = names
+	}
+	return out
+}
+
+// textFields returns the fields of a body, except those that have fields of their own.
+func textFields(m protoreflect.MessageDescriptor) (out []protoreflect.FieldDescriptor) {
+	for i := range m.Fields().Len() {
+		if fd := m.Fields().Get(i); fd.Message() == nil || fd.IsList() {
+			out = append(out, fd)
+		}
 	}
 	return out
 }
@@ -74,11 +82,16 @@ func text(fd protoreflect.FieldDescriptor, v protoreflect.Value) string {
 	if !fd.IsList() {
 		return v.String()
 	}
-	parts := make([]string, v.List().Len())
+	parts, between := make([]string, v.List().Len()), ","
 	for i := range parts {
-		parts[i] = v.List().Get(i).String()
+		item := v.List().Get(i)
+		if fd.Message() == nil {
+			parts[i] = item.String()
+		} else if side, ok := item.Message().Interface().(*eventv1.Side); ok {
+			parts[i], between = strings.Join(side.GetNames(), ","), "|"
+		}
 	}
-	return strings.Join(parts, ",")
+	return strings.Join(parts, between)
 }
 
 // ReplaceInvalid replaces invalid UTF-8 in the body of an event.
@@ -95,6 +108,9 @@ func ReplaceInvalid(e *eventv1.Event) {
 // Text with special characters is quoted.
 func Line(e *eventv1.Event) string {
 	fields := Fields(e)
+	if e.GetFault() != nil { // the rule says what the other fields say
+		fields = map[string]string{"rule": fields["rule"], "active": fields["active"]}
+	}
 	out := Kind(e)
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		v := fields[name]

@@ -13,6 +13,7 @@ const FirstValue = 1_000_000
 
 // Hop is one message between nodes that had a value.
 type Hop struct {
+	ID        int // of the message
 	At        time.Duration
 	Src, Dest string
 	// Lost is the fault that dropped the message, or "".
@@ -35,7 +36,7 @@ func (v values) see(m Message, at time.Duration, lost string) {
 		if last := len(hops) - 1; last >= 0 && (hops[last].Lost == "" || len(hops) == most) {
 			hops = hops[:last]
 		}
-		v[n] = append(hops, Hop{at, m.Src, m.Dest, lost})
+		v[n] = append(hops, Hop{m.ID, at, m.Src, m.Dest, lost})
 	}
 }
 

@@ -186,8 +186,8 @@ func TestWay(t *testing.T) {
 	see(`{"type": "gossip", "all": [1000001]}`, "partition n0 | n1")
 	see(`{"type": "gossip", "all": [1000001]}`, "")
 	want := values{
-		1000001: {{time.Second, "n0", "n1", "partition n0 | n1"}, {time.Second, "n0", "n1", ""}},
-		1000002: {{time.Second, "n0", "n1", ""}},
+		1000001: {{0, time.Second, "n0", "n1", "partition n0 | n1"}, {0, time.Second, "n0", "n1", ""}},
+		1000002: {{0, time.Second, "n0", "n1", ""}},
 	}
 	if d := cmp.Diff(want, v); d != "" {
 		t.Errorf("-want +got:\n%s", d)

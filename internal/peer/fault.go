@@ -13,6 +13,7 @@ import (
 	lru "github.com/hashicorp/golang-lru"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/network"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -82,7 +83,7 @@ func (p *Peer) SkewClock(d time.Duration) {
 }
 
 func (p *Peer) onFault(r network.Rule, active bool) {
-	p.deps.Events.Emit(&eventv1.Event{What: &eventv1.Event_Fault{Fault: &eventv1.Fault{Rule: r.String(), Active: active}}})
+	p.deps.Events.Emit(&eventv1.Event{What: &eventv1.Event_Fault{Fault: event.NetworkFault(r, active)}})
 	p.log.Info().Str("rule", r.String()).Bool("active", active).Msg("fault")
 }
 

@@ -235,7 +235,9 @@ func (w *commandRegister) explain(wrong *record.Violation, ops []*Operation, fau
 	details := command.Each(wrong.Operations, record.Operation.String)
 	help := "a read returned an old value, a write was lost, or two commands changed the value at once"
 	last := slices.MaxFunc(wrong.Operations, func(a, b record.Operation) int { return cmp.Compare(a.End, b.End) })
+	recorded := map[checked]record.Operation{}
 	for _, o := range ops {
+		recorded[checkedAs(o.command())] = o.recorded
 		denied := o.Type() != "read" && (o.Outcome == Failed || o.refused())
 		if denied && last.Result != nil && slices.Contains(w.own(*last.Result), o.number("value")) {
 			details = append(details, "the value is from "+o.command().String())
@@ -249,5 +251,5 @@ func (w *commandRegister) explain(wrong *record.Violation, ops []*Operation, fau
 	for _, f := range faults[max(0, len(faults)-most):] {
 		details = append(details, fmt.Sprintf("fault at %s: %s", at(f.From), f))
 	}
-	return bad(help, details, "not linearizable: %s", wrong.Message)
+	return bad(help, details, "not linearizable: %s", wrong.Message).shownBy(wrong, recorded)
 }

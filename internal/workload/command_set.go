@@ -10,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // commandSet is the workload Set. In the end, each peer must have all values that a peer has acknowledged
@@ -80,7 +81,9 @@ func (w *commandSet) verdict(reads []*Operation, faults []fault) (found Result, 
 	values := w.follow("value")
 	if v, ok := w.denied(values); ok {
 		details := []string{v.add.command().String(), fmt.Sprintf("%s returned the value at %s", v.known.Node, at(v.known.End))}
-		return bad("", details, "%q said that it changed nothing, but it did", v.add.line), true
+		found = bad("", details, "%q said that it changed nothing, but it did", v.add.line)
+		found.Evidence = &record.Evidence{Operations: []record.Operation{v.add.recorded, v.known.recorded}}
+		return found, true
 	}
 	if found, ok := w.unanswered("add"); ok {
 		return found, true

@@ -184,6 +184,7 @@ func (r *commandRun) do(ctx context.Context, o *Operation) {
 	o.line = r.commands.Line(o.Type(), o.number("key"), o.number("from"), o.number("value"))
 	var out crew.Outcome
 	r.add(o, func() { out = r.lab.Do(ctx, o.Node, o.line) })
+	o.recorded = out.Recorded
 	out.Err = cmp.Or(out.Err, errorIn(o.Type(), out.Result))
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -36,9 +36,10 @@ type Operation struct {
 	field    string // the only field of a right answer, or "" if it has none
 	value    any    // points to the value of this field; see got
 	process  int
-	line     string // the command, if the request is one
-	result   string // what the command returned
-	from, to int    // order the starts and ends of all operations
+	line     string           // the command, if the request is one
+	result   string           // what the command returned
+	from, to int              // order the starts and ends of all operations
+	recorded record.Operation // as the record of the run has it
 }
 
 type fields = maelstrom.Body
@@ -96,7 +97,9 @@ type client struct {
 func (c *client) do(o *Operation) {
 	o.Node, o.process = c.node, c.process
 	c.add(o, func() { c.load.perform(c, o) })
-	c.done(o.Record())
+	o.recorded = o.Record()
+	o.recorded.Workload, o.recorded.NoEffect = c.Line, o.Outcome == Failed
+	c.done(o.recorded)
 	if o.Outcome == Unknown {
 		c.renew()
 	}

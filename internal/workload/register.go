@@ -65,6 +65,10 @@ func (o *Operation) apply(value any) (next, result any) {
 
 func (w *register) check() Result {
 	histories := make([][]invariant.Applied, w.keys)
+	recorded := make([]map[checked]record.Operation, w.keys)
+	for key := range recorded {
+		recorded[key] = map[checked]record.Operation{}
+	}
 	for _, o := range w.ops {
 		a, result := invariant.Applied{Operation: o.Record(), Apply: o.apply}, "ok"
 		a.Line = o.Type()
@@ -85,7 +89,7 @@ func (w *register) check() Result {
 		}
 		a.Result = &result
 		key := o.Request["key"].(int)
-		histories[key] = append(histories[key], a)
+		histories[key], recorded[key][checkedAs(a.Operation)] = append(histories[key], a), o.recorded
 	}
 	given := 0
 	for key, all := range histories {
@@ -98,8 +102,9 @@ func (w *register) check() Result {
 		case wrong != nil:
 			const shown = 6
 			lines := command.Each(wrong.Operations, record.Operation.String)
-			return bad("a node answered with an old value, or a write was lost. Let one node decide the order, or use lin-kv",
+			found := bad("a node answered with an old value, or a write was lost. Let one node decide the order, or use lin-kv",
 				lines[max(0, len(lines)-shown):], "key %d is not linearizable: %s", key, wrong.Message)
+			return found.shownBy(wrong, recorded[key])
 		case len(all) > len(history):
 			if gone, _ := invariant.CheckOrder(all); gone != nil {
 				w.wire.Tell("a written value is gone, which Maelstrom overlooks: key %d, %s", key, gone.Message)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // Verdict is the verdict on a run.
@@ -28,6 +30,8 @@ type Result struct {
 	Details []string
 	// Help says what to change, or is empty.
 	Help string
+	// Evidence has the operations and messages that show what is wrong. It may be nil.
+	Evidence *record.Evidence
 
 	// Empty is set if the verdict is not Valid only because there was nothing to judge.
 	Empty bool
@@ -43,6 +47,24 @@ func result(v Verdict, format string, args ...any) Result {
 func bad(help string, details []string, format string, args ...any) Result {
 	return Result{Verdict: Invalid, Summary: fmt.Sprintf(format, args...), Details: details, Help: help}
 }
+
+// shownBy adds the operations of a violation as evidence. recorded has the operations of the run, by
+// the form in which the checker got them.
+func (r Result) shownBy(wrong *record.Violation, recorded map[checked]record.Operation) Result {
+	r.Evidence = &record.Evidence{}
+	for _, o := range wrong.Operations {
+		r.Evidence.Operations = append(r.Evidence.Operations, cmp.Or(recorded[checkedAs(o)], o))
+	}
+	return r
+}
+
+// checked identifies an operation in the history of a key.
+type checked struct {
+	peer, line string
+	start      time.Duration
+}
+
+func checkedAs(o record.Operation) checked { return checked{o.Peer, o.Line, o.Start} }
 
 func at(t time.Duration) string { return fmt.Sprintf("%.3fs", t.Seconds()) }
 

@@ -104,6 +104,7 @@ func (w *set) advise(s *story) (help string) {
 	help = s.add.Node + " never sent it to another node. Send each new value to your neighbours"
 	repeated := true
 	for _, hop := range w.wire.Way(s.number) {
+		s.evidence.Messages = append(s.evidence.Messages, strconv.Itoa(hop.ID))
 		missed := slices.Contains(s.lack, hop.Dest)
 		switch {
 		case hop.Lost != "":

@@ -39,6 +39,8 @@ func Names() []string { return slices.Sorted(maps.Keys(loads)) }
 
 // Settings describe a run of a workload.
 type Settings struct {
+	// Line is the line of the workload in its suite.
+	Line int
 	Name string
 	// Rate is the number of requests per second, from all clients.
 	Rate    float64

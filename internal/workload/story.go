@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // value is what happened to one value of a set.
@@ -58,16 +60,23 @@ type story struct {
 	value
 	have, lack []string // the peers whose latest read had the value, and those whose did not
 	forgot     string   // a peer that lacks the value and had it before, or ""
-	lines      []string
+	lines      []storyLine
+	evidence   record.Evidence
+}
+
+type storyLine struct {
+	at   time.Duration
+	text string
 }
 
 // storyOf begins the story of a lost value. reads say which peers have it in the end.
 func (h *history) storyOf(v value, reads []*Operation) *story {
 	s := &story{value: v}
-	holds := map[string]bool{} // by peer
+	s.show(v.add)
+	holds, latest := map[string]bool{}, map[string]*Operation{} // by peer
 	for _, o := range reads {
 		if list, ok := got[[]int](o); ok {
-			holds[o.Node] = slices.Contains(list, v.number)
+			holds[o.Node], latest[o.Node] = slices.Contains(list, v.number), o
 		}
 	}
 	for _, id := range h.peers {
@@ -75,6 +84,7 @@ func (h *history) storyOf(v value, reads []*Operation) *story {
 			s.have = append(s.have, id)
 		} else if asked {
 			s.lack = append(s.lack, id)
+			s.show(latest[id])
 		}
 	}
 	if v.add.Outcome == OK {
@@ -82,11 +92,13 @@ func (h *history) storyOf(v value, reads []*Operation) *story {
 	} else {
 		s.tell(v.add.Start, "%s did not acknowledge %s", v.add.Node, v.add.name())
 		s.tell(v.known.End, "%s returned it", v.known.Node)
+		s.show(v.known)
 	}
 	for _, o := range slices.Backward(h.ops) {
 		if list, _ := got[[]int](o); slices.Contains(s.lack, o.Node) && slices.Contains(list, v.number) {
 			s.tell(o.Start, "%s still had it, and forgot it later", o.Node)
 			s.forgot = o.Node
+			s.show(o)
 			break
 		}
 	}
@@ -102,15 +114,27 @@ func (o *Operation) name() string {
 }
 
 func (s *story) tell(at time.Duration, format string, args ...any) {
-	s.lines = append(s.lines, fmt.Sprintf("%7.2fs  ", at.Seconds())+fmt.Sprintf(format, args...))
+	s.lines = append(s.lines, storyLine{at, fmt.Sprintf(format, args...)})
+}
+
+// show adds an operation to the evidence.
+func (s *story) show(o *Operation) {
+	if !slices.Contains(s.evidence.Operations, o.recorded) {
+		s.evidence.Operations = append(s.evidence.Operations, o.recorded)
+	}
 }
 
 // verdict ends the story, which is about the first of the lost values.
 func (s *story) verdict(help string, lost []value, all int) Result {
 	have, lack := cmp.Or(strings.Join(s.have, " "), "nobody"), strings.Join(s.lack, " ")
 	s.tell(s.absent.Start, "%s had it; %s did not", have, lack)
-	slices.SortStableFunc(s.lines, func(a, b string) int { return cmp.Compare(a[:8], b[:8]) }) // by time
-	details := append([]string{fmt.Sprintf("value %d", s.number)}, s.lines...)
+	s.show(s.absent)
+	const shown = 10 * time.Millisecond // lines that show the same time keep their order
+	slices.SortStableFunc(s.lines, func(a, b storyLine) int { return cmp.Compare(a.at.Round(shown), b.at.Round(shown)) })
+	details := []string{fmt.Sprintf("value %d", s.number)}
+	for _, l := range s.lines {
+		details = append(details, fmt.Sprintf("%7.2fs  %s", l.at.Seconds(), l.text))
+	}
 	if len(lost) > 1 {
 		others := "also lost:"
 		for _, v := range lost[1:min(len(lost), 6)] {
@@ -118,5 +142,7 @@ func (s *story) verdict(help string, lost []value, all int) Result {
 		}
 		details = append(details, others)
 	}
-	return bad(help, details, "%d of %d values were lost", len(lost), all)
+	found := bad(help, details, "%d of %d values were lost", len(lost), all)
+	found.Evidence = &s.evidence
+	return found
 }

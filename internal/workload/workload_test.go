@@ -236,6 +236,11 @@ func TestInvalid(t *testing.T) {
 			if r.Verdict != Invalid || !strings.Contains(r.Summary, test.want) {
 				t.Errorf("got %+v, want an invalid run with %q", *r, test.want)
 			}
+			if test.want == "were lost" || name == "lin-kv" {
+				if r.Evidence == nil || len(r.Evidence.Operations) == 0 || !strings.HasPrefix(r.Evidence.Operations[0].Line, "{") {
+					t.Errorf("got the evidence %+v, want operations as they were recorded", r.Evidence)
+				}
+			}
 		})
 	}
 }

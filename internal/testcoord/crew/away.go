@@ -78,7 +78,7 @@ func (c *Crew) insist(ctx context.Context, name, line string, limit time.Duratio
 	ctx, stop := context.WithTimeout(ctx, limit)
 	defer stop()
 	for i := c.instanceOf(name); ; {
-		got := c.Do(ctx, name, line)
+		got := c.Do(ctx, name, line, 0)
 		if got.Err == "" {
 			return nil
 		}

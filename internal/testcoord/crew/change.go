@@ -11,8 +11,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -61,11 +60,11 @@ func (c *Crew) SetClock(name string, ahead time.Duration) error {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if i.clock != "" {
-			c.addFault(i, i.clock, false)
+			c.addFault(i, event.MachineFault(event.Clock, name, i.clock, false))
 		}
 		if i.clock = ""; ahead != 0 {
-			i.clock = "clock " + name + " " + strings.Replace("+"+ahead.String(), "+-", "-", 1)
-			c.addFault(i, i.clock, true)
+			i.clock = strings.Replace("+"+ahead.String(), "+-", "-", 1)
+			c.addFault(i, event.MachineFault(event.Clock, name, i.clock, true))
 		}
 		return nil
 	})
@@ -167,45 +166,44 @@ func (c *Crew) freeze(i *instance, frozen bool) error {
 	}
 	i.State = state
 	c.changed(i)
-	c.addFault(i, "freeze "+i.peer.Name, frozen)
+	c.addFault(i, event.MachineFault(event.Freeze, i.peer.Name, "", frozen))
 	return nil
 }
 
 // forgetFaults ends the faults of a peer's own machine. Those of the network remain.
 func (c *Crew) forgetFaults(name string) {
-	remain := command.Each(c.faults.rules.List(), func(s network.FaultStatus) string { return s.Rule.String() })
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := c.peers[name]
-	p.faults = slices.DeleteFunc(p.faults, func(rule string) bool { return !slices.Contains(remain, rule) })
+	p.faults = slices.DeleteFunc(p.faults, func(f *eventv1.Fault) bool { return f.GetNetwork() == nil })
 }
 
 // NoteFault records the start or the end of a fault that the peers themselves cannot notice. Each
 // running peer gets an event about it. A peer that starts later gets events about all active faults.
-func (c *Crew) NoteFault(names []string, rule string, active bool) {
+func (c *Crew) NoteFault(names []string, f *eventv1.Fault) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, name := range names {
 		p := c.peers[name]
-		at := slices.Index(p.faults, rule)
+		at := slices.IndexFunc(p.faults, func(old *eventv1.Fault) bool { return old.GetRule() == f.GetRule() })
 		switch {
-		case active == (at >= 0):
+		case f.GetActive() == (at >= 0):
 			continue
-		case active:
-			p.faults = append(p.faults, rule)
+		case f.GetActive():
+			p.faults = append(p.faults, f)
 		default:
 			p.faults = slices.Delete(p.faults, at, at+1)
 		}
 		if i := p.instance; i != nil && isClosed(i.up) && !isClosed(i.ended) && !c.closed {
-			c.addFault(i, rule, active)
+			c.addFault(i, f)
 		}
 	}
 }
 
 // addFault adds an event about a fault outside the peer. The caller holds the lock.
-func (c *Crew) addFault(i *instance, rule string, active bool) {
+func (c *Crew) addFault(i *instance, f *eventv1.Fault) {
 	c.add(i, &eventv1.Event{
 		Node: i.peer.Name, Time: timestamppb.New(time.Now()),
-		What: &eventv1.Event_Fault{Fault: &eventv1.Fault{Rule: rule, Active: active}},
+		What: &eventv1.Event_Fault{Fault: f},
 	})
 }

@@ -3,6 +3,8 @@ package crew
 import (
 	"context"
 	"errors"
+	"slices"
+	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/record"
@@ -59,6 +61,18 @@ func (p *peer) unanswered() expect.Sample {
 		s.Presence = expect.Failed
 	}
 	return s
+}
+
+// EndOf returns when a process of a peer ended, or the current time if it runs. life is as in a Sample.
+func (c *Crew) EndOf(name string, life int) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, i := range slices.Backward(c.instances) {
+		if i.peer.Name == name && i.n+1 == life && i.Ended() {
+			return i.To
+		}
+	}
+	return c.Now()
 }
 
 // EventsOf returns the events of all lives of a peer. The caller must not change them.

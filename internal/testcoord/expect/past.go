@@ -19,7 +19,7 @@ type episode struct {
 
 // FaultsBefore lists the faults up to a time, also those that had ended: the state of a program can
 // go wrong long after the fault that caused it. Of too many, it leaves out those that ended first.
-func FaultsBefore(run *record.Run, failed time.Duration) record.Explanation {
+func FaultsBefore(run *record.Run, failed time.Duration) []string {
 	h := run.Until(failed)
 	all := append(episodes(h), outages(h)...)
 	var out []string
@@ -39,7 +39,7 @@ func FaultsBefore(run *record.Run, failed time.Duration) record.Explanation {
 			out = append(out, fmt.Sprintf("%s, since %s", text, exactly(e.From)))
 		}
 	}
-	return record.Explanation{Faults: out}
+	return out
 }
 
 // episodes joins equal rules that overlap in time, because each peer logs a fault by itself.

@@ -97,6 +97,18 @@ func (t *Tally) add(peer string, e record.Event) {
 	}
 }
 
+// Reached returns the events with which the predicate became true, for each peer and value of Probe.Per.
+func (t *Tally) Reached() (out []record.Event) {
+	for _, g := range t.groups {
+		for _, peer := range t.peers {
+			if l := g.of[peer]; l != nil && l.reached.Event != nil && !t.Agree {
+				out = append(out, l.reached)
+			}
+		}
+	}
+	return out
+}
+
 // Breach is a violation of a rule, and the time at which it began.
 type Breach struct {
 	record.Violation

@@ -1,12 +1,32 @@
 package record
 
-import "time"
+import (
+	"cmp"
+	"slices"
+	"time"
+)
 
 // Evidence is the part of a run on which the explanation of a failure rests.
 type Evidence struct {
 	Operations []Operation `json:"operations,omitempty"`
 	// Messages has the IDs of messages.
 	Messages []string `json:"messages,omitempty"`
+	// Events prove the failure.
+	Events []Event `json:"events,omitempty"`
+	// Peers are those whose states have broken a rule.
+	Peers []string `json:"peers,omitempty"`
+}
+
+// Evidence returns the operations and events of the violation, and the messages of these events.
+func (v Violation) Evidence() *Evidence {
+	out := &Evidence{Operations: v.Operations, Events: v.Proof}
+	for _, e := range v.Proof {
+		m := cmp.Or(e.GetSent(), e.GetMessage(), e.GetDropped())
+		if m != nil && !slices.Contains(out.Messages, m.GetId()) {
+			out.Messages = append(out.Messages, m.GetId())
+		}
+	}
+	return out
 }
 
 // Truth is a time during which the condition of a rule was true at a peer. For an event, From and To are

@@ -18,8 +18,10 @@ type Rule struct {
 	Form  ruleForm
 	N     words.Value[int]
 	Probe words.Value[expect.Probe]
-	When  expect.When
-	Limit words.Value[time.Duration]
+	// Condition is the text of Probe.
+	Condition string
+	When      expect.When
+	Limit     words.Value[time.Duration]
 }
 
 // ruleRows are the forms of RULE, for the manual and for completion.
@@ -104,6 +106,7 @@ func (p *parser) readRule(l words.Line, limit time.Duration, selectPeers whoRead
 	case !counts:
 		r.Form, read, l = agree, p.probes().Value, l.After(2)
 	}
+	r.Condition = l.Text()
 	r.Probe, err = words.Check(l, read)
 	if err == nil && !p.Names.Closed { // a later line may add the peers that the predicate mentions
 		p.atEnd(l, func() error { _, err := read(l); return err })
@@ -151,6 +154,9 @@ type boundRule struct {
 	expect.Rule
 	names  []string
 	probes peerProbes
+	// line and condition are for the record.
+	line      int
+	condition string
 	// wake asks for a sample at once. It may be nil.
 	wake chan struct{}
 }
@@ -158,8 +164,9 @@ type boundRule struct {
 // probe returns the probe of any peer.
 func (r *boundRule) probe() expect.Probe { return r.probes[r.names[0]] }
 
-func (c *Coordinator) bindRule(r *Rule, names []string, vars words.Vars) (*boundRule, error) {
+func (c *Coordinator) bindRule(r *Rule, line int, names []string, vars words.Vars) (*boundRule, error) {
 	out := &boundRule{Rule: expect.Rule{Agree: r.Form == agree, Least: r.N.V, Most: r.N.V}, names: names}
+	out.line, out.condition = line, r.Condition
 	switch r.Form {
 	case atMost:
 		out.Least = 0

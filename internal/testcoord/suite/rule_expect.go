@@ -58,7 +58,7 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 	if err != nil {
 		return err
 	}
-	r, err := f.bindRule(&e.Rule, names, f.vars)
+	r, err := f.bindRule(&e.Rule, f.step.Line, names, f.vars)
 	if err != nil {
 		return err
 	}
@@ -73,14 +73,15 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 	_, unmet := errors.AsType[*crew.Failure](err)
 	switch {
 	case ctx.Err() != nil:
-		f.rec.Empty = false
+		f.rec.Empty, f.rec.Evidence = false, nil
 		return context.Cause(ctx)
 	case e.Sometimes && unmet:
-		f.rec.Empty = false
+		f.rec.Empty, f.rec.Evidence = false, nil
 		f.Detail("not true in this run")
 		return nil
 	case err != nil:
-		f.rec.Explanation = expect.FaultsBefore(f.Record(), f.Now())
+		f.rec.Faults = expect.FaultsBefore(f.Record(), f.Now())
+		f.rec.Evidence = cmp.Or(f.rec.Evidence, &record.Evidence{})
 		return err
 	case e.As != "":
 		f.Detail("%s = %s", e.As, command.Clean(record.Shorten(strings.Join(result, ","))))
@@ -106,17 +107,24 @@ func (f *flow) rulePeers() ([]string, error) {
 // awaitState samples the peers until the rule is decided or ctx ends.
 func (e *ExpectRule) awaitState(ctx context.Context, f *flow, r *boundRule) (result []string, err error) {
 	var met bool
-	var against []expect.Sample
+	var against, seen []expect.Sample
 	var at time.Duration
 	s, err := f.sample(ctx, r, func(s *sampler) bool {
-		if at = f.Now(); e.When == expect.Always {
-			against = s.confirm(ctx, r.Rule, 0)
-		} else {
+		switch {
+		case e.When != expect.Always:
 			result, met = r.Met(s.samples())
+		case against == nil:
+			at = f.Now()
+			if against = s.confirm(ctx, r.Rule, 0); against != nil {
+				seen, f.rec.Evidence = s.samples(), s.broken(against, at)
+			}
 		}
-		return !met && against == nil
+		return !met && (against == nil || !e.Sometimes && s.lingers(at))
 	})
-	fail := &crew.Failure{Details: expect.Seen(s.samples())}
+	if against == nil {
+		seen = s.samples()
+	}
+	fail := &crew.Failure{Details: expect.Seen(seen)}
 	switch {
 	case err != nil || met:
 		return result, err
@@ -161,9 +169,11 @@ func (e *ExpectRule) awaitEvents(ctx context.Context, f *flow, r *boundRule) (re
 		why = tally.Unmet(f.Now())
 		return breaches == nil && (why != "" || fragile && f.Now()-since < seenWithin)
 	})
+	f.addEventTruths(r, tally, breaches)
 	nothing := tally.Nothing()
 	switch incomplete := f.incomplete(); {
 	case breaches != nil:
+		f.rec.Evidence = breaches[0].Evidence()
 		return nil, &crew.Failure{Msg: breaches[0].Message}
 	case incomplete != nil && (fragile || why != ""):
 		return nil, incomplete

@@ -77,7 +77,7 @@ func (c *Coordinator) keepRules(ctx context.Context, abort func()) {
 		k := &keptRule{InvariantRule: r, ending: make(chan struct{})}
 		c.rules = append(c.rules, k)
 		var err error
-		if k.bound, err = c.bindRule(&r.Rule, r.Peers, c.variable); err != nil {
+		if k.bound, err = c.bindRule(&r.Rule, r.Line, r.Peers, c.variable); err != nil {
 			k.verdict.Err = err.Error()
 			abort()
 		} else if k.bound.probe().Basis != expect.Log {
@@ -120,7 +120,7 @@ func (c *Coordinator) judgeRules(ctx context.Context) {
 			out.Name = "agree"
 		}
 		if len(out.Violations) > 0 { // it has the time of the violation, so that its consequences come after it
-			out.Explanation = expect.FaultsBefore(c.Record(), out.Start)
+			out.Faults = expect.FaultsBefore(c.Record(), out.Start)
 		} else {
 			out.Start, out.OK = c.Now(), out.Err == ""
 		}
@@ -128,7 +128,7 @@ func (c *Coordinator) judgeRules(ctx context.Context) {
 	}
 }
 
-// keepState samples the peers until the first violation, or until the steps have ended. A violation
+// keepState samples the peers until the steps have ended, and returns the first violation. A violation
 // that has begun by then gets its time to end.
 func (c *Coordinator) keepState(ctx context.Context, k *keptRule) (out record.Invariant) {
 	grace, rule := k.Limit.V, k.bound.Rule
@@ -139,14 +139,17 @@ func (c *Coordinator) keepState(ctx context.Context, k *keptRule) (out record.In
 	var applied, lastRound int
 	var end time.Duration
 	s, err := c.sample(ctx, k.bound, func(s *sampler) bool {
+		if out.Violations != nil { // only the truths are of further interest
+			return !rule.Agree && (!isClosed(k.ending) || s.lingers(out.Start))
+		}
 		if k.bound.Applies(s.samples()) {
 			applied, rule = applied+1, k.bound.Rule
 		}
 		now := c.Now()
 		if against := s.confirm(ctx, rule, grace); against != nil {
-			out.Start = now
-			out.Violations = []record.Violation{{Message: rule.Describe(against, now), Proof: c.latestEvents(against, now)}}
-			return false
+			out.Start, out.Evidence = now, s.broken(against, now)
+			out.Violations = []record.Violation{{Message: rule.Describe(against, now), Proof: out.Evidence.Events}}
+			return true
 		}
 		if lastRound == 0 && isClosed(k.ending) {
 			lastRound, end = s.rounds, now // this round may have begun before the last step ended
@@ -222,11 +225,13 @@ func (c *Coordinator) judgeEvents(ctx context.Context, k *keptRule) (out record.
 		}
 		return breaches == nil && tooFew != ""
 	})
+	c.addEventTruths(r, tally, breaches)
 	for _, b := range breaches[:min(len(breaches), invariant.Most)] {
 		out.Start, out.Violations = breaches[0].At, append(out.Violations, b.Violation)
 	}
 	switch incomplete := c.incomplete(); {
 	case breaches != nil:
+		out.Evidence = breaches[0].Evidence()
 	case incomplete != nil:
 		return record.Invariant{Err: incomplete.Error()}
 	case tally.Nothing() != "":

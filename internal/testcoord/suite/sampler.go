@@ -34,6 +34,7 @@ const (
 // own state and report a change, so they are rarely asked.
 type sampler struct {
 	c      *Coordinator
+	bound  *boundRule
 	rule   expect.Rule
 	names  []string
 	probes peerProbes
@@ -55,6 +56,7 @@ type sampler struct {
 type sampled struct {
 	latest expect.Sample
 	known  expect.Sample // the latest one that is not Silent
+	breaks bool          // whether known has broken the rule
 	open   bool          // whether a question has no answer yet
 	asked  time.Duration // when the latest question was sent
 	took   time.Duration // how long the latest answer took
@@ -83,7 +85,7 @@ type sampleAnswer struct {
 // peers cannot run the command of the rule.
 func (c *Coordinator) sample(ctx context.Context, r *boundRule, each func(*sampler) bool) (*sampler, error) {
 	s := &sampler{
-		c: c, rule: r.Rule, names: r.names, probes: r.probes, peers: map[string]*sampled{},
+		c: c, bound: r, rule: r.Rule, names: r.names, probes: r.probes, peers: map[string]*sampled{},
 		chance:  rand.New(rand.NewPCG(c.opt.Seed, 0)),
 		answers: make(chan sampleAnswer, len(r.names)), changes: make(chan expect.Sample, len(r.names)),
 	}
@@ -97,6 +99,11 @@ func (c *Coordinator) sample(ctx context.Context, r *boundRule, each func(*sampl
 	ctx, cancel := context.WithCancel(ctx)
 	defer s.asking.Wait()
 	defer cancel()
+	defer func() {
+		for _, name := range s.names {
+			s.endTruth(s.peers[name], c.Now())
+		}
+	}()
 	for ; ; s.pause(ctx, r.wake) {
 		if s.round(ctx); ctx.Err() != nil {
 			return s, nil
@@ -207,6 +214,8 @@ func (s *sampler) note(got expect.Sample, at time.Duration) {
 	p := s.peers[got.Peer]
 	if got.Since = at; s.rule.Same(p.known, got) {
 		got.Since = p.known.Since
+	} else if got.Presence != expect.Silent {
+		s.endTruth(p, at-p.took) // the state had ended when the peer was asked
 	}
 	if p.latest = got; got.Presence != expect.Silent {
 		p.known = got

@@ -72,7 +72,9 @@ func readSetting(s *workload.Settings, l words.Line, others ...string) error {
 
 func (w *Workload) run(ctx context.Context, f *flow) error {
 	f.begun()
-	result, err := f.opt.Load(ctx, w.Settings)
+	settings := w.Settings
+	settings.Line = f.step.Line
+	result, err := f.opt.Load(ctx, settings)
 	if err != nil {
 		return err
 	}
@@ -86,7 +88,7 @@ func (f *flow) conclude(result *workload.Result) error {
 		details = append(details, "help: "+result.Help)
 	}
 	if result.Verdict != workload.Valid {
-		f.rec.Empty = result.Empty
+		f.rec.Empty, f.rec.Evidence = result.Empty, result.Evidence
 		return &crew.Failure{Msg: string(result.Verdict) + ": " + result.Summary, Details: details}
 	}
 	f.Detail("%s", result.Summary)

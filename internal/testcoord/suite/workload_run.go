@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/workload"
@@ -56,7 +57,7 @@ func (w *CommandWorkload) run(ctx context.Context, f *flow) (err error) {
 	}
 	defer f.loads.end(&job)
 	f.begun()
-	result, err := workload.RunCommands(ctx, workloadLab{f.Coordinator}, job)
+	result, err := workload.RunCommands(ctx, workloadLab{f.Coordinator, f.step.Line}, job)
 	if err != nil {
 		return err
 	}
@@ -83,7 +84,15 @@ func (w *CommandWorkload) choose(ctx context.Context, f *flow, peers []string) w
 }
 
 // workloadLab is the run as a workload sees it.
-type workloadLab struct{ *Coordinator }
+type workloadLab struct {
+	*Coordinator
+	line int // of the workload
+}
+
+// Do marks the operation as one of this workload.
+func (l workloadLab) Do(ctx context.Context, peer, line string) crew.Outcome {
+	return l.Coordinator.Do(ctx, peer, line, l.line)
+}
 
 // Changing counts on each step that runs, unless it is a workload or lasts until one has ended.
 func (l workloadLab) Changing(faulty bool) bool {

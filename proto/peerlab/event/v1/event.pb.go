@@ -1158,7 +1158,9 @@ type Fault struct {
 	// The sides of a fault of the network, or the peers that another fault hits. "*" means all others.
 	Sides []*Side `protobuf:"bytes,4,rep,name=sides,proto3" json:"sides,omitempty"`
 	// Only what goes from the first side to the second.
-	OneWay        bool `protobuf:"varint,5,opt,name=one_way,json=oneWay,proto3" json:"one_way,omitempty"`
+	OneWay bool `protobuf:"varint,5,opt,name=one_way,json=oneWay,proto3" json:"one_way,omitempty"`
+	// Set for a fault of the network.
+	Network       *NetworkFault `protobuf:"bytes,6,opt,name=network,proto3" json:"network,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1228,6 +1230,115 @@ func (x *Fault) GetOneWay() bool {
 	return false
 }
 
+func (x *Fault) GetNetwork() *NetworkFault {
+	if x != nil {
+		return x.Network
+	}
+	return nil
+}
+
+// NetworkFault has the other parts of a rule. They mean the same as in peerlab.fault.v1.Rule.
+type NetworkFault struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Id             string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	DelayNs        int64                  `protobuf:"varint,2,opt,name=delay_ns,json=delayNs,proto3" json:"delay_ns,omitempty"`
+	JitterNs       int64                  `protobuf:"varint,3,opt,name=jitter_ns,json=jitterNs,proto3" json:"jitter_ns,omitempty"`
+	Percent        float64                `protobuf:"fixed64,4,opt,name=percent,proto3" json:"percent,omitempty"`
+	BytesPerSecond int64                  `protobuf:"varint,5,opt,name=bytes_per_second,json=bytesPerSecond,proto3" json:"bytes_per_second,omitempty"`
+	// Each has the two ends of a link.
+	Except        []*Side  `protobuf:"bytes,6,rep,name=except,proto3" json:"except,omitempty"`
+	Channels      []string `protobuf:"bytes,7,rep,name=channels,proto3" json:"channels,omitempty"`
+	ForNs         int64    `protobuf:"varint,8,opt,name=for_ns,json=forNs,proto3" json:"for_ns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NetworkFault) Reset() {
+	*x = NetworkFault{}
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NetworkFault) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NetworkFault) ProtoMessage() {}
+
+func (x *NetworkFault) ProtoReflect() protoreflect.Message {
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NetworkFault.ProtoReflect.Descriptor instead.
+func (*NetworkFault) Descriptor() ([]byte, []int) {
+	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *NetworkFault) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *NetworkFault) GetDelayNs() int64 {
+	if x != nil {
+		return x.DelayNs
+	}
+	return 0
+}
+
+func (x *NetworkFault) GetJitterNs() int64 {
+	if x != nil {
+		return x.JitterNs
+	}
+	return 0
+}
+
+func (x *NetworkFault) GetPercent() float64 {
+	if x != nil {
+		return x.Percent
+	}
+	return 0
+}
+
+func (x *NetworkFault) GetBytesPerSecond() int64 {
+	if x != nil {
+		return x.BytesPerSecond
+	}
+	return 0
+}
+
+func (x *NetworkFault) GetExcept() []*Side {
+	if x != nil {
+		return x.Except
+	}
+	return nil
+}
+
+func (x *NetworkFault) GetChannels() []string {
+	if x != nil {
+		return x.Channels
+	}
+	return nil
+}
+
+func (x *NetworkFault) GetForNs() int64 {
+	if x != nil {
+		return x.ForNs
+	}
+	return 0
+}
+
 type Side struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
@@ -1237,7 +1348,7 @@ type Side struct {
 
 func (x *Side) Reset() {
 	*x = Side{}
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[12]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1249,7 +1360,7 @@ func (x *Side) String() string {
 func (*Side) ProtoMessage() {}
 
 func (x *Side) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[12]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1262,7 +1373,7 @@ func (x *Side) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Side.ProtoReflect.Descriptor instead.
 func (*Side) Descriptor() ([]byte, []int) {
-	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{12}
+	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Side) GetNames() []string {
@@ -1283,7 +1394,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[13]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1295,7 +1406,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_event_v1_event_proto_msgTypes[13]
+	mi := &file_peerlab_event_v1_event_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1308,7 +1419,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{13}
+	return file_peerlab_event_v1_event_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Custom) GetApp() string {
@@ -1418,13 +1529,23 @@ const file_peerlab_event_v1_event_proto_rawDesc = "" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x03 \x01(\tR\x05value\x12\x18\n" +
 	"\adeleted\x18\x04 \x01(\bR\adeleted\x12\x0e\n" +
-	"\x02by\x18\x05 \x01(\tR\x02by\"\x8e\x01\n" +
+	"\x02by\x18\x05 \x01(\tR\x02by\"\xc8\x01\n" +
 	"\x05Fault\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x16\n" +
 	"\x06active\x18\x02 \x01(\bR\x06active\x12\x12\n" +
 	"\x04kind\x18\x03 \x01(\tR\x04kind\x12,\n" +
 	"\x05sides\x18\x04 \x03(\v2\x16.peerlab.event.v1.SideR\x05sides\x12\x17\n" +
-	"\aone_way\x18\x05 \x01(\bR\x06oneWay\"\x1c\n" +
+	"\aone_way\x18\x05 \x01(\bR\x06oneWay\x128\n" +
+	"\anetwork\x18\x06 \x01(\v2\x1e.peerlab.event.v1.NetworkFaultR\anetwork\"\xfd\x01\n" +
+	"\fNetworkFault\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x19\n" +
+	"\bdelay_ns\x18\x02 \x01(\x03R\adelayNs\x12\x1b\n" +
+	"\tjitter_ns\x18\x03 \x01(\x03R\bjitterNs\x12\x18\n" +
+	"\apercent\x18\x04 \x01(\x01R\apercent\x12(\n" +
+	"\x10bytes_per_second\x18\x05 \x01(\x03R\x0ebytesPerSecond\x12.\n" +
+	"\x06except\x18\x06 \x03(\v2\x16.peerlab.event.v1.SideR\x06except\x12\x1a\n" +
+	"\bchannels\x18\a \x03(\tR\bchannels\x12\x15\n" +
+	"\x06for_ns\x18\b \x01(\x03R\x05forNs\"\x1c\n" +
 	"\x04Side\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\"\xa7\x01\n" +
 	"\x06Custom\x12\x10\n" +
@@ -1449,7 +1570,7 @@ func file_peerlab_event_v1_event_proto_rawDescGZIP() []byte {
 	return file_peerlab_event_v1_event_proto_rawDescData
 }
 
-var file_peerlab_event_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_peerlab_event_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_peerlab_event_v1_event_proto_goTypes = []any{
 	(*WatchEventsRequest)(nil),    // 0: peerlab.event.v1.WatchEventsRequest
 	(*WatchEventsResponse)(nil),   // 1: peerlab.event.v1.WatchEventsResponse
@@ -1463,14 +1584,15 @@ var file_peerlab_event_v1_event_proto_goTypes = []any{
 	(*Roster)(nil),                // 9: peerlab.event.v1.Roster
 	(*Data)(nil),                  // 10: peerlab.event.v1.Data
 	(*Fault)(nil),                 // 11: peerlab.event.v1.Fault
-	(*Side)(nil),                  // 12: peerlab.event.v1.Side
-	(*Custom)(nil),                // 13: peerlab.event.v1.Custom
-	nil,                           // 14: peerlab.event.v1.Custom.FieldsEntry
-	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
+	(*NetworkFault)(nil),          // 12: peerlab.event.v1.NetworkFault
+	(*Side)(nil),                  // 13: peerlab.event.v1.Side
+	(*Custom)(nil),                // 14: peerlab.event.v1.Custom
+	nil,                           // 15: peerlab.event.v1.Custom.FieldsEntry
+	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
 }
 var file_peerlab_event_v1_event_proto_depIdxs = []int32{
 	2,  // 0: peerlab.event.v1.WatchEventsResponse.event:type_name -> peerlab.event.v1.Event
-	15, // 1: peerlab.event.v1.Event.time:type_name -> google.protobuf.Timestamp
+	16, // 1: peerlab.event.v1.Event.time:type_name -> google.protobuf.Timestamp
 	3,  // 2: peerlab.event.v1.Event.joined:type_name -> peerlab.event.v1.Member
 	3,  // 3: peerlab.event.v1.Event.suspected:type_name -> peerlab.event.v1.Member
 	3,  // 4: peerlab.event.v1.Event.recovered:type_name -> peerlab.event.v1.Member
@@ -1487,16 +1609,18 @@ var file_peerlab_event_v1_event_proto_depIdxs = []int32{
 	9,  // 15: peerlab.event.v1.Event.roster:type_name -> peerlab.event.v1.Roster
 	10, // 16: peerlab.event.v1.Event.data:type_name -> peerlab.event.v1.Data
 	11, // 17: peerlab.event.v1.Event.fault:type_name -> peerlab.event.v1.Fault
-	13, // 18: peerlab.event.v1.Event.custom:type_name -> peerlab.event.v1.Custom
-	12, // 19: peerlab.event.v1.Fault.sides:type_name -> peerlab.event.v1.Side
-	14, // 20: peerlab.event.v1.Custom.fields:type_name -> peerlab.event.v1.Custom.FieldsEntry
-	0,  // 21: peerlab.event.v1.EventService.WatchEvents:input_type -> peerlab.event.v1.WatchEventsRequest
-	1,  // 22: peerlab.event.v1.EventService.WatchEvents:output_type -> peerlab.event.v1.WatchEventsResponse
-	22, // [22:23] is the sub-list for method output_type
-	21, // [21:22] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	14, // 18: peerlab.event.v1.Event.custom:type_name -> peerlab.event.v1.Custom
+	13, // 19: peerlab.event.v1.Fault.sides:type_name -> peerlab.event.v1.Side
+	12, // 20: peerlab.event.v1.Fault.network:type_name -> peerlab.event.v1.NetworkFault
+	13, // 21: peerlab.event.v1.NetworkFault.except:type_name -> peerlab.event.v1.Side
+	15, // 22: peerlab.event.v1.Custom.fields:type_name -> peerlab.event.v1.Custom.FieldsEntry
+	0,  // 23: peerlab.event.v1.EventService.WatchEvents:input_type -> peerlab.event.v1.WatchEventsRequest
+	1,  // 24: peerlab.event.v1.EventService.WatchEvents:output_type -> peerlab.event.v1.WatchEventsResponse
+	24, // [24:25] is the sub-list for method output_type
+	23, // [23:24] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_peerlab_event_v1_event_proto_init() }
@@ -1529,7 +1653,7 @@ func file_peerlab_event_v1_event_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peerlab_event_v1_event_proto_rawDesc), len(file_peerlab_event_v1_event_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,84 @@
+package event
+
+import (
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/network"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// NetworkFault returns the body of an event about a rule of the network.
+func NetworkFault(r network.Rule, active bool) *eventv1.Fault {
+	n := &eventv1.NetworkFault{
+		Id: r.ID, DelayNs: int64(r.Delay), JitterNs: int64(r.Jitter), Percent: r.Percent,
+		BytesPerSecond: r.BytesPerSecond, ForNs: int64(r.For),
+	}
+	for _, pair := range r.Except {
+		n.Except = append(n.Except, &eventv1.Side{Names: pair[:]})
+	}
+	for _, ch := range r.Channels {
+		n.Channels = append(n.Channels, string(ch))
+	}
+	f := &eventv1.Fault{Rule: r.String(), Active: active, Kind: string(r.Kind), OneWay: r.OneWay, Network: n}
+	for _, names := range r.Groups {
+		f.Sides = append(f.Sides, &eventv1.Side{Names: names})
+	}
+	return f
+}
+
+// RuleOf is the reverse of NetworkFault. For other faults, it returns a rule without a kind.
+func RuleOf(f *eventv1.Fault) network.Rule {
+	n := f.GetNetwork()
+	if n == nil {
+		return network.Rule{}
+	}
+	r := network.Rule{
+		ID: n.GetId(), Kind: network.FaultKind(f.GetKind()), OneWay: f.GetOneWay(), For: time.Duration(n.GetForNs()),
+		Delay: time.Duration(n.GetDelayNs()), Jitter: time.Duration(n.GetJitterNs()),
+		Percent: n.GetPercent(), BytesPerSecond: n.GetBytesPerSecond(),
+	}
+	for _, side := range f.GetSides() {
+		r.Groups = append(r.Groups, side.GetNames())
+	}
+	for _, link := range n.GetExcept() {
+		if ends := link.GetNames(); len(ends) == 2 {
+			r.Except = append(r.Except, [2]string(ends))
+		}
+	}
+	for _, ch := range n.GetChannels() {
+		r.Channels = append(r.Channels, network.Channel(ch))
+	}
+	return r
+}
+
+// The kinds of faults of a machine.
+const (
+	Freeze = "freeze"
+	Clock  = "clock"
+	Disk   = "disk"
+)
+
+// MachineFault returns the body of an event about the machine of a peer. detail is, for example,
+// "full" for a disk. It may be empty.
+func MachineFault(kind, peer, detail string, active bool) *eventv1.Fault {
+	return &eventv1.Fault{
+		Rule: strings.TrimSpace(kind + " " + peer + " " + detail), Active: active,
+		Kind: kind, Sides: []*eventv1.Side{{Names: []string{peer}}},
+	}
+}
+
+// CompleteFault returns a fault with all its fields. Older peers and saved runs have only its text.
+func CompleteFault(f *eventv1.Fault) *eventv1.Fault {
+	if f == nil || f.GetKind() != "" {
+		return f
+	}
+	kind, rest, _ := strings.Cut(f.GetRule(), " ")
+	peer, detail, _ := strings.Cut(rest, " ")
+	out := MachineFault(kind, peer, detail, f.GetActive())
+	if r, err := network.ParseRule(f.GetRule()); err == nil {
+		out = NetworkFault(r, f.GetActive())
+	}
+	out.Rule = f.GetRule()
+	return out
+}
