@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 
@@ -30,6 +31,9 @@ func (cfg *Config) onMachine() error {
 		}
 	}
 	cfg.Data, cfg.Profile, cfg.Insecure = cmp.Or(cfg.Data, m.Data), cmp.Or(m.Profile, cfg.Profile), cfg.Insecure || m.Insecure
+	if cfg.Logger == nil { // the record of the run has standard error
+		cfg.Logger = slog.New(slog.NewTextHandler(os.Stderr, nil))
+	}
 	cfg.TokenFile = cmp.Or(cfg.TokenFile, m.TokenFile)
 	if cfg.TLSCert == "" && cfg.TLSCA == "" {
 		cfg.TLSCert, cfg.TLSKey, cfg.TLSCA, cfg.TLSCAKey = m.TLSCert, m.TLSKey, m.TLSCA, m.TLSCAKey

@@ -42,6 +42,11 @@ func Guest(out io.Writer, run func(follow func(record.Change)) (map[string]strin
 	return lines.Encode(line{End: end})
 }
 
+// WriteChange adds a change to the lines of a guest, before the last one.
+func WriteChange(out io.Writer, c record.Change) {
+	_ = json.NewEncoder(out).Encode(line{Change: &c}) // ignore errors, as Guest does
+}
+
 // Reader reads the lines of a guest, and writes the changes to the record of a run.
 type Reader struct {
 	seed  uint64

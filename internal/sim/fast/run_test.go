@@ -105,8 +105,9 @@ func TestEventsAreLimited(t *testing.T) {
 	t.Parallel()
 	spec := specOfText(t, "x.lab", "peers alice\nrepeat 20\n  alice echo hello\nend\n", nil)
 	spec.KeepEvents = 5
-	if run := simulated(t, spec); run.Missed == 0 || len(run.Events) > 5 {
-		t.Errorf("%d events are kept and %d are missed, want at most 5 kept and the others missed", len(run.Events), run.Missed)
+	run := simulated(t, spec)
+	if kept := len(run.Until(run.Duration).Events); run.Missed == 0 || kept > 5 {
+		t.Errorf("%d events are kept and %d are missed, want at most 5 kept and the others missed", kept, run.Missed)
 	}
 }
 

@@ -101,6 +101,7 @@ type moment struct {
 func (m *moment) copy() *moment {
 	n, l := &moment{before: m.before}, *m.lab
 	l.stderr, l.early, l.kept, l.record = sim.Stderr{}, bytes.Buffer{}, nil, &n.text
+	l.trace = m.lab.trace.clone()
 	n.lab, n.world = &l, l.fork(m.world)
 	n.text.Write(m.text.Bytes())
 	return n

@@ -120,6 +120,9 @@ func (c *Crew) Close() {
 	}
 	ending.Wait()
 	c.group.Wait() // from here on, nothing changes the instances
+	c.mu.Lock()
+	c.endLogs()
+	c.mu.Unlock()
 	for n, err := range errs {
 		if err != nil {
 			c.problem(err.Error(), c.tail(instances[n].process), instances[n].To)

@@ -50,6 +50,9 @@ type Command struct {
 	// Stdout and Stderr receive the output of a client. Stderr also receives a copy from a peer's
 	// program. Both may be nil.
 	Stdout, Stderr io.Writer
+	// Log may be nil. It receives a copy of the log of a peer's program, unless the runner records
+	// the log itself or cannot see it.
+	Log io.Writer
 	// Connect may be nil. It receives the standard input of a peer's program, and returns the writer
 	// for its standard output, or nil to keep that in the log.
 	Connect func(stdin io.WriteCloser) (stdout io.Writer)

@@ -126,7 +126,7 @@ func (c *Crew) launch(ctx context.Context, name string) (*instance, error) {
 	}
 	i := c.newInstance(p) // before Start, because the peer may attach before Start returns
 	c.mu.Unlock()
-	process, err := c.opt.Program.Start(ctx, name, p.machine)
+	process, err := c.opt.Program.Start(ctx, name, overheard{p.machine, c, i})
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err != nil {

@@ -98,7 +98,8 @@ type History struct {
 	End time.Duration
 	// Peers are the names of all peers, in the order of the suite.
 	Peers []string
-	// Events are in the order in which they happened. Of groups them by peer.
+	// Events are in the order in which they happened. Of groups them by peer. Neither has the
+	// events that are Overheard.
 	Events []Event
 	Of     map[string][]Event
 	// Lives has the lives of each peer, in order. A life that has not ended lasts until End.
@@ -128,7 +129,7 @@ func (r *Run) Until(end time.Duration) *History {
 		h.Lives[l.Peer] = append(h.Lives[l.Peer], l)
 	}
 	for _, e := range r.Aligned() {
-		if e.At <= end {
+		if e.At <= end && !e.Overheard() {
 			h.Events = append(h.Events, e)
 			h.Of[e.GetNode()] = append(h.Of[e.GetNode()], e)
 		}

@@ -33,6 +33,7 @@ func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
 	if len(known.Invariants)+len(known.Rules) > invariants {
 		l.tell(record.Change{Note: `an invariant is about a whole run, so only "save" judges it; to check something now, use "expect"`})
 	}
+	l.reveal([]byte(text))
 	l.ran.Store(0)
 	running, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()

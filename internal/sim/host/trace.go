@@ -1,0 +1,192 @@
+package host
+
+import (
+	"encoding/json"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// trace has what the host overhears of the peers: their output, and the fate of their sockets. The
+// host adds it to the record, so no machine notices it, unless the coordinator asks with sim.Overheard.
+type trace struct {
+	zero    time.Duration // the time of the world at which the run began
+	members bool          // whether the peers have gossip and gRPC of peerlab
+	peers   []peerTrace   // by the index of the peer; nil outside of the run
+
+	repeats map[flow]uint32 // for each of windows, how often it has happened again
+	windows []window        // the earliest end first
+
+	asked   bool           // whether the coordinator records the events
+	waiting []record.Event // for the coordinator
+}
+
+type peerTrace struct {
+	starts   int
+	lines    crew.LogLines
+	log, net record.Excerpt
+}
+
+// flow has what the packets or connections of one event have in common.
+type flow struct {
+	what, protocol, fault string
+	from, to              int // indexes of peers
+	port                  uint16
+}
+
+// window is a time in which repeats of a flow are only counted.
+type window struct {
+	flow
+	end time.Duration
+}
+
+const windowLasts = time.Second
+
+func (t *trace) clone() trace {
+	c := *t
+	c.peers, c.repeats = slices.Clone(t.peers), maps.Clone(t.repeats)
+	c.windows, c.waiting = slices.Clone(t.windows), slices.Clone(t.waiting)
+	for i := range c.peers {
+		c.peers[i].log, c.peers[i].net = t.peers[i].log.Clone(), t.peers[i].net.Clone()
+	}
+	return c
+}
+
+// beginTrace does sim.Trace.
+func (l *lab) beginTrace(w *machine.World, text string) {
+	var t sim.Tracing
+	_ = json.Unmarshal([]byte(text), &t) // comes from package inside
+	l.trace = trace{
+		zero: w.Now() - t.Now, members: t.Members, peers: make([]peerTrace, len(l.peers)), repeats: map[flow]uint32{},
+	}
+}
+
+// traced returns the index of the peer at an address, and whether the trace has such a peer.
+func (l *lab) traced(ip netip.Addr) (int, bool) {
+	if !ip.Is4() {
+		return 0, false
+	}
+	i := sim.Number(ip) - 1
+	return i, ip.As4()[0] == coordinatorIP.As4()[0] && i >= 0 && i < len(l.trace.peers)
+}
+
+// wrote records the output of a machine.
+func (l *lab) wrote(w *machine.World, m *machine.Machine, b []byte) {
+	if i, ok := l.traced(m.IP); ok {
+		l.addLines(w, i, l.trace.peers[i].lines.Add(b))
+	}
+}
+
+// ended records the last line of a peer, and tells the coordinator that the peer has ended. After
+// the coordinator, nothing runs.
+func (l *lab) ended(w *machine.World, m *machine.Machine) {
+	if i, ok := l.traced(m.IP); ok {
+		l.addLines(w, i, l.trace.peers[i].lines.End())
+	}
+	if c := w.Machine(coordinatorIP); m != c {
+		c.Signal(sim.PeerEnded)
+	} else {
+		w.Pause()
+	}
+}
+
+func (l *lab) addLines(w *machine.World, peer int, lines []*eventv1.Event) {
+	l.passWindows(w)
+	for _, e := range lines {
+		l.add(w, peer, w.Now(), e, &l.trace.peers[peer].log)
+	}
+}
+
+// carried records the fate of a connection or a packet between two peers.
+func (l *lab) carried(w *machine.World, f machine.Fate) {
+	t := &l.trace
+	from, fromPeer := l.traced(f.From.Addr())
+	to, toPeer := l.traced(f.To.Addr())
+	if !fromPeer || !toPeer || from == to || t.members && f.Unnamed() {
+		return
+	}
+	l.passWindows(w)
+	k := flow{what: f.What, protocol: "tcp", fault: f.Fault, from: from, to: to, port: f.To.Port()}
+	if f.Packet {
+		k.protocol = "udp"
+	}
+	if _, open := t.repeats[k]; open {
+		t.repeats[k]++
+		return
+	}
+	t.repeats[k], t.windows = 0, append(t.windows, window{k, w.Now() + windowLasts})
+	l.addFlow(w, k, w.Now(), 1)
+}
+
+// passWindows records the repeats in the windows that are over.
+func (l *lab) passWindows(w *machine.World) { l.endWindows(w, w.Now()) }
+
+// endWindows records the repeats in the windows that would be over at a time.
+func (l *lab) endWindows(w *machine.World, until time.Duration) {
+	for t := &l.trace; len(t.windows) > 0 && t.windows[0].end <= until; t.windows = t.windows[1:] {
+		first := t.windows[0]
+		if n := t.repeats[first.flow]; n > 0 {
+			l.addFlow(w, first.flow, min(first.end, w.Now()), n)
+		}
+		delete(t.repeats, first.flow)
+	}
+}
+
+func (l *lab) addFlow(w *machine.World, k flow, at time.Duration, count uint32) {
+	l.add(w, k.from, at, &eventv1.Event{What: &eventv1.Event_NetTrace{NetTrace: &eventv1.NetTrace{
+		What: k.what, Protocol: k.protocol, From: l.peers[k.from], To: l.peers[k.to], Port: uint32(k.port),
+		Fault: k.fault, Count: count,
+	}}}, &l.trace.peers[k.from].net)
+}
+
+// add records an event of a peer at a time of the world.
+func (l *lab) add(w *machine.World, peer int, at time.Duration, e *eventv1.Event, x *record.Excerpt) {
+	t := &l.trace
+	e.Node, e.Time = l.peers[peer], timestamppb.New(machine.Epoch.Add(at))
+	taken := record.Event{At: at - t.zero, Life: max(0, t.peers[peer].starts-1), Event: e}
+	if t.asked {
+		if t.waiting = append(t.waiting, taken); len(t.waiting) == 1 {
+			w.Machine(coordinatorIP).Signal(sim.MoreOverheard)
+		}
+	} else if x.Add(taken) {
+		l.write(record.Change{Event: &taken})
+	}
+}
+
+func (l *lab) write(c record.Change) { sim.WriteChange(l.record, c) }
+
+// endExcerpts completes the trace in the record, and returns its events.
+func (l *lab) endExcerpts() (events []record.Event) {
+	for i := range l.trace.peers {
+		p := &l.trace.peers[i]
+		events = append(events, p.log.End(crew.LeftOutLines, l.write)...)
+		events = append(events, p.net.End("connections and packets", l.write)...)
+	}
+	return events
+}
+
+// handOver does sim.Overheard.
+func (l *lab) handOver(w *machine.World) {
+	text, _ := json.Marshal(append(l.endExcerpts(), l.trace.waiting...)) // the texts are valid UTF-8
+	l.trace.asked, l.trace.waiting = true, nil
+	w.Machine(coordinatorIP).Disk.WriteFile(sim.OverheardFile, text)
+}
+
+// endTrace does sim.EndTrace.
+func (l *lab) endTrace(w *machine.World) {
+	l.endWindows(w, w.Now()+windowLasts)
+	l.endExcerpts()
+	for _, e := range l.trace.waiting {
+		l.write(record.Change{Event: &e})
+	}
+	l.trace = trace{}
+}

@@ -1,0 +1,75 @@
+package host
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// tracing returns a lab of alice and bob without programs, whose run began after one second.
+func tracing(t *testing.T) (*lab, *machine.World, *record.Book) {
+	t.Helper()
+	book := record.New(record.Run{})
+	_, reader := sim.Send(spec(), book)
+	l, w := &lab{peers: []string{"alice", "bob"}, record: reader}, machine.NewWorld(t.Context(), nil, 1)
+	w.Run(time.Second)
+	l.beginTrace(w, `{"Members": true}`)
+	return l, w, book
+}
+
+func TestTraceCountsRepeats(t *testing.T) {
+	t.Parallel()
+	l, w, book := tracing(t)
+	drop := func(to string) {
+		from := netip.MustParseAddrPort("10.0.0.1:50000")
+		l.carried(w, machine.Fate{What: machine.Dropped, Packet: true, From: from, To: netip.MustParseAddrPort(to), Fault: "loss"})
+	}
+	for range 10 {
+		for _, to := range []string{"10.0.0.2:53", "10.0.0.2:50001", "10.0.0.2:7946", sim.CoordinatorIP + ":7701", "[::1]:53"} {
+			drop(to)
+		}
+	}
+	w.Run(4 * time.Second)
+	drop("10.0.0.2:53")
+	l.endTrace(w)
+	drop("10.0.0.2:53")
+	var got []string
+	for _, e := range book.Run().Events {
+		got = append(got, e.String())
+	}
+	const rest = " fault=loss from=alice port=53 protocol=udp to=bob what=dropped"
+	want := []string{
+		"0.000s alice: net_trace count=1" + rest, "1.000s alice: net_trace count=9" + rest, "3.000s alice: net_trace count=1" + rest,
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got  %q\nwant %q", got, want)
+	}
+}
+
+func TestTraceKeepsFirstAndLatestLines(t *testing.T) {
+	t.Parallel()
+	l, w, book := tracing(t)
+	bob := &machine.Machine{Config: machine.Config{IP: l.ip("bob")}}
+	for i := range 6007 {
+		l.wrote(w, bob, fmt.Appendln(nil, i))
+	}
+	other := *l
+	other.trace = l.trace.clone()
+	other.wrote(w, bob, []byte("only in the copy\n"))
+	l.endTrace(w)
+	run := book.Run()
+	if len(run.Events) != 6000 || run.LeftOut["log lines"] != 7 {
+		t.Fatalf("got %d lines, and %v left out; want 6000 and 7", len(run.Events), run.LeftOut)
+	}
+	for i, want := range map[int]string{4999: "4999", 5000: "5007", 5999: "6006"} {
+		if got := run.Events[i].GetLogLine().GetText(); got != want {
+			t.Errorf("line %d is %q, want %q", i, got, want)
+		}
+	}
+}

@@ -1,0 +1,40 @@
+package inside
+
+import (
+	"encoding/json"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// trace lets the host record the output and the sockets of the peers. These events pass through the
+// coordinator only if the suite asks for them.
+func trace(c *suite.Coordinator, kind program.Kind) {
+	members := kind == program.Own || kind == program.Service
+	text, _ := json.Marshal(sim.Tracing{Now: c.Now(), Members: members}) // cannot fail
+	ask(sim.Trace, "", string(text))
+	c.OnReveal = func() {
+		more := make(chan os.Signal, 1)
+		signal.Notify(more, syscall.Signal(sim.MoreOverheard))
+		c.Reveal(overheard()...)
+		go func() { // until the machine ends
+			for range more {
+				for _, e := range overheard() {
+					c.Overhear(e.Event)
+				}
+			}
+		}()
+	}
+}
+
+func overheard() (events []record.Event) {
+	ask(sim.Overheard, "", "")
+	text, _ := os.ReadFile(sim.OverheardFile) // the host has just written it
+	_ = json.Unmarshal(text, &events)
+	return events
+}

@@ -1,0 +1,33 @@
+package machine
+
+import "net/netip"
+
+// Fate is what became of a connection, of data in it, or of a packet.
+type Fate struct {
+	What     string // Opened, Refused or Dropped
+	Packet   bool
+	From, To netip.AddrPort
+	Fault    string // the rule that dropped it, or ""
+}
+
+// The values of Fate.What.
+const (
+	Opened  = "opened"  // a listener has got the connection, or a socket the packet
+	Refused = "refused" // nothing listens at the port
+	Dropped = "dropped" // it was lost; a connection sends it again when the fault is over
+)
+
+// firstFreePort is the lowest port that a socket gets if it asks for any.
+const firstFreePort = 49152
+
+// Unnamed reports whether the program has chosen neither of the ports, or uses the port of gossip.
+func (f Fate) Unnamed() bool {
+	from, to := f.From.Port(), f.To.Port()
+	return min(from, to) >= firstFreePort || from == gossipPort || to == gossipPort
+}
+
+func (w *World) tell(f Fate) {
+	if w.Carried != nil {
+		w.Carried(w, f)
+	}
+}

@@ -1,0 +1,76 @@
+package crew
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// LeftOutLines is the key of log lines in record.Run.LeftOut.
+const LeftOutLines = "log lines"
+
+// lineMost is the number of bytes to keep of a line.
+const lineMost = 1000
+
+// LogLines turns the output of a process into events. It can be copied, and is not safe for
+// concurrent use.
+type LogLines struct {
+	begun string // a line without its end
+	cut   int    // the number of bytes that begun lacks
+}
+
+// Add returns the events of the lines that end in b.
+func (l *LogLines) Add(b []byte) (events []*eventv1.Event) {
+	for line := range bytes.Lines(b) {
+		line, whole := bytes.CutSuffix(line, []byte("\n"))
+		n := min(len(line), lineMost-len(l.begun))
+		l.begun, l.cut = l.begun+string(line[:n]), l.cut+len(line)-n
+		if whole {
+			events = append(events, l.End()...)
+		}
+	}
+	return events
+}
+
+// End returns the event of a line that has begun, if there is one.
+func (l *LogLines) End() []*eventv1.Event {
+	text := strings.TrimRight(l.begun, " \t\r")
+	if l.cut > 0 {
+		text += fmt.Sprintf("… (%d more bytes)", l.cut)
+	}
+	*l = LogLines{}
+	level, text := levelOf(colors.ReplaceAllString(text, ""))
+	if text == "" || level == "info" && strings.Contains(text, " component=peer ") { // these repeat events
+		return nil
+	}
+	text = command.Clean(strings.ReplaceAll(strings.ToValidUTF8(text, "\ufffd"), "\t", "    "))
+	return []*eventv1.Event{{What: &eventv1.Event_LogLine{LogLine: &eventv1.LogLine{Level: level, Text: text}}}}
+}
+
+var (
+	colors = regexp.MustCompile("\x1b\\[[0-9;]*m")
+	// ownStart matches the time and the level with which peerlab's own program begins a line.
+	ownStart = regexp.MustCompile(`^\d\d:\d\d:\d\d ([A-Z]{3}) `)
+	// otherLevel matches the level in JSON, in logfmt, or in capitals after a time.
+	otherLevel = regexp.MustCompile(`^(?:.{0,60}?\blevel"?[=:] ?"?(\w+)|[-\d/:.,+TZ \[\]]*([A-Z]+)\b)`)
+	levels     = map[string]string{
+		"trc": "trace", "trace": "trace", "dbg": "debug", "debug": "debug", "inf": "info", "info": "info",
+		"wrn": "warn", "warn": "warn", "warning": "warn",
+		"err": "error", "error": "error", "ftl": "error", "fatal": "error", "pnc": "error", "panic": "error",
+	}
+)
+
+// levelOf returns the level of a line, or "", and its text.
+func levelOf(line string) (level, text string) {
+	if m := ownStart.FindStringSubmatch(line); m != nil && levels[strings.ToLower(m[1])] != "" {
+		return levels[strings.ToLower(m[1])], line[len(m[0]):]
+	}
+	if m := otherLevel.FindStringSubmatch(line); m != nil {
+		return levels[strings.ToLower(m[1]+m[2])], line
+	}
+	return "", line
+}

@@ -1,0 +1,74 @@
+package crew
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"peerlab.example/peerlab/internal/testcoord/record"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// overheard is a machine whose program's log goes into the record.
+type overheard struct {
+	Machine
+	crew     *Crew
+	instance *instance
+}
+
+func (m overheard) Exec(ctx context.Context, c Command) (Process, error) {
+	c.Log = m
+	return m.Machine.Exec(ctx, c)
+}
+
+// Write never fails.
+func (m overheard) Write(b []byte) (int, error) {
+	m.crew.mu.Lock()
+	defer m.crew.mu.Unlock()
+	if !isClosed(m.instance.ended) {
+		m.crew.addLines(m.instance, m.instance.lines.Add(b))
+	}
+	return len(b), nil
+}
+
+// addLines records lines of a log. The caller holds the lock.
+func (c *Crew) addLines(i *instance, lines []*eventv1.Event) {
+	for _, e := range lines {
+		e.Node, e.Time = i.peer.Name, timestamppb.Now()
+		if c.revealed {
+			c.take(i, e)
+		} else if line := (record.Event{At: c.Now(), Life: i.n, Event: e}); i.peer.log.Add(line) {
+			c.opt.Book.Write(record.Change{Event: &line})
+		}
+	}
+}
+
+// Reveal makes log lines ordinary events, which expectations see and KeepEvents limits. Until
+// then, they are only in the record. earlier are such events that the runner has put in the record.
+func (c *Crew) Reveal(earlier ...record.Event) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.revealed = true
+	for _, e := range append(c.endLogs(), earlier...) {
+		if p := c.peers[e.GetNode()]; p != nil {
+			p.Events = append(p.Events, e)
+		}
+	}
+}
+
+// Overhear records an event that the runner has seen at a peer, after Reveal.
+func (c *Crew) Overhear(e *eventv1.Event) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if p := c.peers[e.GetNode()]; p != nil && p.instance != nil {
+		c.take(p.instance, e)
+	}
+}
+
+// endLogs completes the logs in the record, and returns their lines. The caller holds the lock.
+func (c *Crew) endLogs() (lines []record.Event) {
+	for _, name := range c.names {
+		lines = append(lines, c.peers[name].log.End(LeftOutLines, c.opt.Book.Write)...)
+	}
+	return lines
+}

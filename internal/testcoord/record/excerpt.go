@@ -1,0 +1,52 @@
+package record
+
+import "slices"
+
+// Overheard reports whether the lab has recorded the event from outside of its peer: a line of the
+// log, or the fate of a socket.
+func (e Event) Overheard() bool { return e.GetLogLine() != nil || e.GetNetTrace() != nil }
+
+// An Excerpt keeps this many events of the beginning and of the end.
+const (
+	excerptFirst = 5000
+	excerptLast  = 1000
+)
+
+// Excerpt bounds one kind of events of one peer. The first events go into the record at once, and
+// the latest at the end of the run. It is not safe for concurrent use.
+type Excerpt struct {
+	first, last []Event
+	left        uint64
+}
+
+// Add adds an event, and reports whether it belongs in the record at once.
+func (x *Excerpt) Add(e Event) bool {
+	if len(x.first) < excerptFirst {
+		x.first = append(x.first, e)
+		return true
+	}
+	if x.last = append(x.last, e); len(x.last) > excerptLast {
+		x.last = x.last[1:]
+		x.left++
+	}
+	return false
+}
+
+// Clone returns a copy.
+func (x *Excerpt) Clone() Excerpt {
+	return Excerpt{slices.Clip(x.first), slices.Clip(x.last), x.left}
+}
+
+// End writes the latest events, and the number of those that were left out, under a plural such as
+// "log lines". It returns all events that were kept, and empties the excerpt.
+func (x *Excerpt) End(what string, write func(Change)) []Event {
+	for _, e := range x.last {
+		write(Change{Event: &e})
+	}
+	if x.left > 0 {
+		write(Change{LeftOut: map[string]uint64{what: x.left}})
+	}
+	kept := slices.Concat(x.first, x.last)
+	*x = Excerpt{}
+	return kept
+}
