@@ -13,6 +13,8 @@ import (
 type Live struct {
 	// Members returns the members of the group.
 	Members func() []app.Member
+	// Offline is set if the commands belong to no running peer, so their completers know no members.
+	Offline bool
 	// Files lists the paths that begin with prefix. It is set only at the peer's own terminal.
 	Files func(prefix string) []app.Suggestion
 }
@@ -166,7 +168,7 @@ func (t *Table) values(spec *app.Spec, at place, prefix string, live Live) []app
 	case app.Bool:
 		out = []app.Suggestion{{Text: "true"}, {Text: "false"}}
 	case app.MemberName:
-		if live.Members != nil && p.Complete == nil {
+		if live.Members != nil && (p.Complete == nil || live.Offline) {
 			out = Each(live.Members(), func(m app.Member) app.Suggestion { return app.Suggestion{Text: m.Name, Description: memberLine(m)} })
 		}
 	case app.File:

@@ -176,7 +176,10 @@ func (r *Remote) Complete(ctx context.Context, line string, cursor int) ([]app.S
 	if r.isHere(line) || time.Since(time.Unix(0, r.silent.Load())) < completePause {
 		return offers, start
 	}
-	theirs, at := r.ask(ctx, line, cursor)
+	theirs, at, err := AskOffers(ctx, r.client, line, cursor)
+	if err != nil {
+		r.silent.Store(time.Now().UnixNano())
+	}
 	switch {
 	case len(theirs) == 0:
 		return offers, start
@@ -186,18 +189,20 @@ func (r *Remote) Complete(ctx context.Context, line string, cursor int) ([]app.S
 	return command.Distinct(slices.Concat(theirs, offers)), start
 }
 
-func (r *Remote) ask(ctx context.Context, line string, cursor int) (offers []app.Suggestion, start int) {
+// AskOffers asks a peer to complete a line. It waits no longer than a key press may take.
+func AskOffers(
+	ctx context.Context, client consolev1.ConsoleServiceClient, line string, cursor int,
+) (offers []app.Suggestion, start int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, completeTimeout)
 	defer cancel()
-	answer, err := r.client.Complete(ctx, &consolev1.CompleteRequest{Line: line, Cursor: uint32(cursor)}) //nolint:gosec // a position in a line
+	answer, err := client.Complete(ctx, &consolev1.CompleteRequest{Line: line, Cursor: uint32(cursor)}) //nolint:gosec // a position in a line
 	if err != nil {
-		r.silent.Store(time.Now().UnixNano())
-		return nil, cursor
+		return nil, cursor, err
 	}
 	for _, s := range answer.GetSuggestions() {
 		if command.Clean(s.GetText()) == s.GetText() {
 			offers = append(offers, app.Suggestion{Text: s.GetText(), Description: command.Clean(s.GetDescription())})
 		}
 	}
-	return offers, min(int(answer.GetStart()), cursor)
+	return offers, min(int(answer.GetStart()), cursor), nil
 }

@@ -96,14 +96,14 @@ func (s *Session) deliver(ctx context.Context, to target, result []byte, out io.
 		}
 		return err
 	case toPipe:
-		return s.pipe(ctx, to.what, result, out)
+		return s.Pipe(ctx, to.what, result, out)
 	}
 	_, err := out.Write(result)
 	return err
 }
 
-// pipe passes a result to a shell command on the user's machine.
-func (s *Session) pipe(ctx context.Context, shell string, result []byte, out io.Writer) error {
+// Pipe passes a result to a shell command on the user's machine.
+func (s *Session) Pipe(ctx context.Context, shell string, result []byte, out io.Writer) error {
 	cmd := shellCommand(ctx, shell)
 	cmd.Stdin, cmd.Env = bytes.NewReader(result), s.environment()
 	if t := s.prompt(out); t != nil {

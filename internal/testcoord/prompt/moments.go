@@ -47,6 +47,8 @@ func (p *Prompt) Travel(ctx context.Context) error {
 
 // addWords adds the words of this place to its prompt.
 func (m *moments) addWords() {
+	sought := []string{"KIND", "disagreement"}
+	forms := map[string][]string{"next": sought, "prev": sought, "watch": {"WHO COMMAND"}}
 	for _, w := range []struct {
 		name, about string
 		run         func(string) (string, error)
@@ -60,9 +62,10 @@ func (m *moments) addWords() {
 		{"go", "lets the time go on from here, in another future; so does a line that changes something", m.goOn},
 		{"back", "returns from another future to the run", m.back},
 	} {
-		m.prompt.words[w.name] = word{about: w.about, args: true, run: func(_ *Prompt, _ context.Context, text string) (string, error) {
-			return w.run(text)
-		}}
+		m.prompt.words[w.name] = word{
+			about: w.about, args: true, forms: forms[w.name],
+			run: func(_ *Prompt, _ context.Context, text string) (string, error) { return w.run(text) },
+		}
 	}
 }
 
@@ -162,23 +165,32 @@ func (m *moments) seek(text string, direction int) (string, error) {
 	if m.future {
 		return "", errors.New("another future has no known events; use at, or back")
 	}
-	found, err := m.find(text)
+	e, err := m.nearest(text, direction)
 	if err != nil {
 		return "", err
+	}
+	return e.String(), m.jump(e.At + instant)
+}
+
+// nearest returns the event to which seek goes.
+func (m *moments) nearest(text string, direction int) (record.Event, error) {
+	found, err := m.find(text)
+	if err != nil {
+		return record.Event{}, err
 	}
 	if direction < 0 {
 		slices.Reverse(found)
 	}
-	now := m.asked
 	for _, e := range found {
-		if t := e.At + instant; (t-now)*time.Duration(direction) > 0 && t <= m.run.End {
-			return e.String(), m.jump(t)
+		if t := e.At + instant; (t-m.asked)*time.Duration(direction) > 0 && t <= m.run.End {
+			return e, nil
 		}
 	}
-	return "", fmt.Errorf("there is no such event %s %s", map[int]string{1: "after", -1: "before"}[direction], Seconds(now))
+	side := map[int]string{1: "after", -1: "before"}[direction]
+	return record.Event{}, fmt.Errorf("there is no such event %s %s", side, Seconds(m.asked))
 }
 
-// Run implements place. If the line logs an event, another future begins.
+// Run implements place. If the line logs an event that is not a trace, another future begins.
 func (m *moments) Run(ctx context.Context, text string) (passed bool, err error) {
 	limit := still
 	if m.future {
@@ -193,7 +205,7 @@ func (m *moments) Run(ctx context.Context, text string) (passed bool, err error)
 		m.prompt.Follow(record.Change{Step: &s})
 	}
 	for _, e := range m.run.Record().Events[before:] {
-		m.future = m.future || e.GetCommand() == nil
+		m.future = m.future || e.GetCommand() == nil && !traced(e)
 		m.prompt.Follow(record.Change{Event: &e})
 	}
 	m.prompt.name = m.name()

@@ -9,9 +9,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/record"
-	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
 // find returns the matching events of the run.
@@ -20,21 +18,14 @@ func (m *moments) find(text string) ([]record.Event, error) {
 	if text == "disagreement" {
 		return disagreements(run), nil
 	}
-	match := func(e record.Event) bool { return e.GetCommand() == nil }
-	if text != "" {
-		names := words.NewNames()
-		names.Peers = run.Peers
-		l := words.Line{No: 1, Src: "event " + text}
-		if err := l.Split(nil); err != nil {
-			return nil, err
-		}
-		want, err := expect.Read(&expect.Env{Names: names}, l)
-		if err != nil {
-			return nil, err
-		}
-		match = func(e record.Event) bool { return want.(expect.Event).Matches(e.Event) } //nolint:forcetypeassert // its first word is event
+	if text == "" {
+		return matching(run, func(e record.Event) bool { return e.GetCommand() == nil && e.GetLogLine() == nil }), nil
 	}
-	return slices.DeleteFunc(slices.Clone(run.Events), func(e record.Event) bool { return !match(e) }), nil
+	match, err := matcher(run, text)
+	if err != nil {
+		return nil, err
+	}
+	return matching(run, match), nil
 }
 
 // disagreements returns the events after which running peers begin to differ about the state of a member.
@@ -84,7 +75,7 @@ func (m *moments) watch(line string) (string, error) {
 	times := []time.Duration{0}
 	for _, e := range m.run.Run.Events {
 		t := e.At + instant
-		if e.GetNode() != peer || t >= m.run.End {
+		if e.GetNode() != peer || traced(e) || t >= m.run.End {
 			continue
 		}
 		if last := len(times) - 1; last > 0 && t < times[last]+time.Millisecond {

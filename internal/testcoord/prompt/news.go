@@ -8,6 +8,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
@@ -24,6 +25,8 @@ type news struct {
 	since time.Time // when the first item arrived
 	// beliefs has the last state of each member as each peer saw it, without suspicions.
 	beliefs map[[2]string]app.State
+	storms  storms
+	held    bool // whether another program has the terminal
 }
 
 // item is something that a peer shows, or what it learns about a member.
@@ -50,7 +53,12 @@ func (p *Prompt) hear(e record.Event) {
 		}
 		return
 	}
-	if shown := e.GetShown(); shown != nil {
+	if own := e.GetCustom(); own != nil {
+		if !p.open || !n.storms.admit(e) {
+			return
+		}
+		found.Text = event.Line(e.Event)
+	} else if shown := e.GetShown(); shown != nil {
 		if found.Text = shown.GetText(); shown.GetView() == "presence" || strings.HasPrefix(found.Text, "<"+peer+"> ") {
 			return // the events about members say the same, and the peer has just sent the message
 		}
@@ -92,11 +100,15 @@ func activeFaults(h *record.History) (rules []string) {
 
 // tell shows the news if the oldest is older than wait. The caller holds mu.
 func (p *Prompt) tell(wait time.Duration) {
-	if len(p.news.items) == 0 || time.Since(p.news.since) < wait {
+	if p.news.held {
+		return
+	}
+	sums := p.news.storms.sum(wait == 0)
+	if len(sums) == 0 && (len(p.news.items) == 0 || time.Since(p.news.since) < wait) {
 		return
 	}
 	var lines []string
-	for _, i := range merge(p.news.items) {
+	for _, i := range append(merge(p.news.items), sums...) {
 		if p.cfg.JSON {
 			p.write(i)
 		} else {

@@ -51,6 +51,8 @@ type Config struct {
 	Stepping bool
 	// ConsoleFlags are the flags that the console of a peer needs.
 	ConsoleFlags []string
+	// Offers completes a command at the peer with this address. It may be nil.
+	Offers func(ctx context.Context, addr, line string) (offers []app.Suggestion, start int)
 	// WriteFile writes the suites of the word "save".
 	WriteFile func(path string, content []byte) error
 }
@@ -89,6 +91,11 @@ const endOfInput = "/quit"
 type word struct {
 	about string
 	args  bool // whether text can follow
+	// optional is set if that text is only peers or a flag at first, and may be missing. Peers and
+	// variables can have the name of such a word.
+	optional bool
+	// forms describe the text for completion, like the manual of suites: "[WHO] [KIND]".
+	forms []string
 	// run returns the answer. It is nil if the word ends the prompt.
 	run func(p *Prompt, ctx context.Context, text string) (string, error)
 }
@@ -183,19 +190,17 @@ func (p *Prompt) Unfinished(text string) bool { return p.suite.Unfinished(text) 
 
 // Lacks implements console.Language.
 func (p *Prompt) Lacks(text string) bool {
-	first, _, more := strings.Cut(text, " ")
-	if own, is := p.words[first]; is {
-		return own.args && !more
+	if own, _, is := p.word(text); is {
+		return own.args && !own.optional && !strings.Contains(text, " ")
 	}
 	return p.suite.Lacks(text)
 }
 
 // Execute implements console.Language.
 func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o command.Outcome) {
-	text = strings.TrimSpace(text)
-	first, rest, _ := strings.Cut(text, " ")
-	own, is := p.words[first]
-	is = is && (rest == "" || own.args)
+	typed := strings.TrimSpace(text)
+	text, to := p.cutPipe(typed)
+	own, rest, is := p.word(text)
 	switch {
 	case text == endOfInput || is && own.run == nil:
 		p.last = text
@@ -204,17 +209,22 @@ func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 		return o
 	}
 	p.mu.Lock()
-	p.answer, p.echo = &answer{Line: text}, strings.Contains(text, "\n")
+	p.answer, p.echo = &answer{Line: typed, pipe: to}, strings.Contains(text, "\n")
 	p.mu.Unlock()
 	passed, err, said := false, error(nil), ""
 	if is {
-		said, err = own.run(p, ctx, strings.TrimSpace(rest))
+		said, err = own.run(p, ctx, rest)
 		passed = err == nil
 	} else {
 		before := p.notice(text)
 		if passed, err = p.run(ctx, text); passed {
 			p.kept, p.done = append(append(p.kept, before...), text), p.place.Record().Duration
+			said = p.hint(text)
 		}
+	}
+	if passed && to != nil {
+		said, err = p.feed(ctx, to, said)
+		passed = err == nil
 	}
 	p.seeFaults()
 	p.mu.Lock()
@@ -254,27 +264,4 @@ func (p *Prompt) run(ctx context.Context, text string) (passed bool, err error) 
 		}()
 	}
 	return p.place.Run(ctx, text)
-}
-
-// Complete implements console.Language.
-func (p *Prompt) Complete(_ context.Context, line string, cursor int) (offers []app.Suggestion, start int) {
-	head := line[:cursor]
-	from := strings.LastIndexByte(head, '\n') + 1
-	offers, start = p.suite.Complete(head[from:])
-	if first, rest, found := strings.Cut(head, " "); first == "save" && found {
-		return console.CompleteFiles(rest), len(first) + 1
-	}
-	if head[from:from+start] == "lab heal " {
-		for _, fault := range *p.faults.Load() {
-			if _, id, found := strings.Cut(fault, " as "); found && strings.HasPrefix(id, head[from+start:]) {
-				offers = append(offers, app.Suggestion{Text: id, Description: fault})
-			}
-		}
-	}
-	for name, w := range p.words {
-		if from == 0 && name != "" && strings.HasPrefix(name, head) {
-			offers = append(offers, app.Suggestion{Text: name, Description: w.about})
-		}
-	}
-	return offers, from + start
 }

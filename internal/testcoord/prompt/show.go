@@ -19,6 +19,8 @@ type answer struct {
 	Error string        `json:"error,omitempty"`
 	Text  []string      `json:"text,omitempty"`
 	Steps []record.Step `json:"steps,omitempty"`
+
+	pipe *pipe // nil if the line has none
 }
 
 // wrong shows the mistakes of a line. The caller holds mu.
@@ -96,6 +98,9 @@ func (p *Prompt) step(s record.Step) {
 		return
 	}
 	p.tell(0) // what happened before the result comes first
+	if p.answer != nil && p.answer.pipe.take(s) {
+		return
+	}
 	switch judges := s.Kind == "expect" || s.Kind == "invariant"; {
 	case p.cfg.JSON && p.answer != nil:
 		p.answer.Steps = append(p.answer.Steps, s)

@@ -20,12 +20,49 @@ import (
 // commonWords are the words that every prompt has.
 func commonWords() map[string]word {
 	return map[string]word{
-		"view": {about: "shows what each peer believes about the others", run: (*Prompt).view},
+		"view": {
+			about: "shows what each peer believes about the others; view --watch keeps that current",
+			args:  true, optional: true, forms: []string{"--watch"}, run: (*Prompt).viewOrWatch,
+		},
+		"events": {
+			about: "events [WHO] [KIND [TEST…]]: lists events; traced messages only with a KIND, such as sent",
+			args:  true, optional: true, forms: []string{"[WHO] KIND"}, run: (*Prompt).events,
+		},
+		"logs": {
+			about: "logs [WHO]: lists log lines and standard error; try logs | grep TEXT",
+			args:  true, optional: true, forms: []string{"WHO"}, run: (*Prompt).logs,
+		},
 		"why":  {about: "explains the latest failure", run: (*Prompt).why},
 		"save": {about: "save FILE.lab: writes the lines that passed as a suite, and runs it", args: true, run: (*Prompt).save},
 		"help": {about: "help lab, help expect: more about these lines", args: true, run: (*Prompt).help},
 		"quit": {about: "ends all peers, like Ctrl-D"}, "exit": {},
 	}
+}
+
+// word returns the prompt's own word at the start of a line, and the text after it.
+func (p *Prompt) word(line string) (own word, rest string, is bool) {
+	first, rest, _ := strings.Cut(line, " ")
+	rest = strings.TrimSpace(rest)
+	own, is = p.words[first]
+	if second, _, _ := strings.Cut(rest, " "); own.optional && rest != "" && !strings.HasPrefix(rest, "--") {
+		_, noName := p.suite.Select(first)
+		_, noPeers := p.suite.Select(second)
+		is = second != "=" && (noName != nil || noPeers == nil)
+	}
+	return own, rest, is && (rest == "" || own.args)
+}
+
+// hint returns advice after a line that has passed, or "".
+func (p *Prompt) hint(line string) string {
+	typed := strings.Fields(command.CutComment(line))
+	if len(typed) < 3 || typed[0] != "lab" || typed[1] != "restart" || !p.suite.NeedsInit() {
+		return ""
+	}
+	who := strings.ReplaceAll(strings.TrimSuffix(strings.Join(typed[2:], " "), " as new"), " ", ",")
+	if _, err := p.suite.Select(who); err != nil {
+		who = "WHO" // the line has chosen them, as with "any"
+	}
+	return fmt.Sprintf("hint: after a restart, %q joins again", who+" init")
 }
 
 // view returns a table with a row for each peer, and the active faults.
@@ -121,7 +158,7 @@ func (p *Prompt) notice(next string) (lines []string) {
 		}
 	}
 	for _, e := range now.Events {
-		if m := e.GetMessage(); m != nil && e.At > p.done && !strings.HasPrefix(next, "expect") && len(same) < 5 {
+		if m := e.GetMessage(); m != nil && !traced(e) && e.At > p.done && !strings.HasPrefix(next, "expect") && len(same) < 5 {
 			what := fmt.Sprintf("event message from=%s text=%s", m.GetFrom(), command.Quote(m.GetText()))
 			if !slices.Contains(same[what], e.GetNode()) {
 				same[what] = append(same[what], e.GetNode())

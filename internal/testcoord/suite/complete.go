@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync"
 
-	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
@@ -46,10 +45,12 @@ func choices(placeholder string) (forms []string) {
 	case "CONDITION":
 		forms = []string{"PREDICATE", "answer COMMAND"}
 	case "AGREED":
-		forms = []string{"COMMAND", "metric NAME", "event KIND"}
+		forms = []string{"COMMAND", "metric METRIC", "event KIND"}
 	case "PREDICATE":
 		for _, w := range expect.Words {
-			forms = append(forms, command.Each(w.Rows, func(r [2]string) string { return r[0] })...)
+			for _, r := range w.Rows {
+				forms = append(forms, strings.Split(strings.Replace(r[0], "NAME[{TEST,…}]", "METRIC", 1), "`, `")...)
+			}
 		}
 	}
 	return forms
@@ -72,7 +73,7 @@ func expand(form string) (out []string) {
 }
 
 // literal matches the parts of a form that are typed as they are, such as "partition" and "full|ok".
-var literal = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([a-z]+(\|[a-z]+)*|[^\w$"/…]+)$`) })
+var literal = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^((--)?[a-z]+(\|[a-z]+)*|[^\w$"/…]+)$`) })
 
 // next returns the part of a form for the word after the typed ones, or "" if they have another form.
 // For COMMAND, it also returns how many of them come before the command.
@@ -95,48 +96,3 @@ func (s *Suite) next(form, typed []string) (part string, before int) {
 func beginsCount(word string) bool { return word == "at" || isDigit(word[0]) }
 
 func isDigit(b byte) bool { return '0' <= b && b <= '9' }
-
-// Complete offers words to insert at the end of a line. It also returns the offset of the word that
-// an offer replaces.
-func (s *Suite) Complete(line string) (offers []app.Suggestion, start int) {
-	start = strings.LastIndexAny(line, " \t") + 1
-	typed := strings.Fields(line[:start])
-	add := func(meaning string, texts ...string) {
-		for _, text := range texts {
-			if strings.HasPrefix(text, line[start:]) {
-				offers = append(offers, app.Suggestion{Text: text, Description: meaning})
-			}
-		}
-	}
-	if strings.HasPrefix(line[start:], "$") {
-		for name := range s.parser.vars {
-			add("", "$"+name)
-		}
-	}
-	forms := append([]Form{{"[!] WHO [within D] COMMAND", ""}, {"? WHO COMMAND", ""}}, Forms()...)
-	for _, f := range forms {
-		for _, form := range expand(f.Line) {
-			part, before := s.next(strings.Fields(form), typed)
-			values := expect.Values(part)
-			switch {
-			case part == "COMMAND":
-				text := strings.Join(append(slices.Clone(typed[before:]), line[start:]), " ")
-				if found, at := s.parser.Table.Complete(text, len(text), command.Live{Members: s.members}); len(found) > 0 {
-					offers, start = append(offers, found...), len(line)-len(text)+at
-				}
-			case slices.Contains([]string{"WHO", "NAMES", "LINKS", "A", "B", "alice"}, part):
-				add("", append(s.parser.Names.All(), "all")...)
-			case values != nil:
-				add(f.Meaning, values...)
-			case literal().MatchString(part):
-				add(f.Meaning, strings.Split(part, "|")...)
-			}
-		}
-	}
-	return command.Distinct(offers), start
-}
-
-// members returns the peers, for the arguments of commands.
-func (s *Suite) members() []app.Member {
-	return command.Each(s.parser.Names.Peers, func(name string) app.Member { return app.Member{Name: name} })
-}

@@ -19,6 +19,9 @@ func TestComplete(t *testing.T) {
 		{"alice mem", "member"},
 		{"! alice member li", "list"},
 		{"alice within 5s member info b", "bob"},
+		{"alice tell b", "bob"},
+		{"invariant no-d", "no-duplicates"},
+		{"expect alice output ", "= ~"},
 		{"retry bob mem", "member"},
 		{"lab par", "partition"},
 		{"lab partition a", "alice all"},
@@ -40,7 +43,7 @@ func TestComplete(t *testing.T) {
 		{"expect $n", "$n"},
 		{"lab nonsense ", ""},
 	} {
-		offers, start := s.Complete(tt.line)
+		offers, start := s.Complete(tt.line, Running{})
 		got := strings.Join(command.Each(offers, func(o app.Suggestion) string { return o.Text }), " ")
 		if got != tt.want || !strings.HasPrefix(tt.line[start:], tt.line[strings.LastIndex(tt.line, " ")+1:]) {
 			t.Errorf("%q: offered %q in place of %q, want %q", tt.line, got, tt.line[start:], tt.want)

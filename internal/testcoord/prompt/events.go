@@ -1,0 +1,111 @@
+package prompt
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// linesListed is how many of the latest events or log lines a terminal shows without a pipe.
+const linesListed = 40
+
+// traced reports whether the lab has recorded an event by itself. There can be very many of them.
+func traced(e record.Event) bool {
+	via := cmp.Or(e.GetSent(), e.GetMessage(), e.GetDropped()).GetVia()
+	return via != "" || e.GetLogLine() != nil || e.GetNetTrace() != nil
+}
+
+// matcher parses a text such as "message from=alice". Its result also matches traced events.
+func matcher(run *record.Run, text string) (func(record.Event) bool, error) {
+	names := words.NewNames()
+	names.Peers = run.Peers
+	l := words.Line{No: 1, Src: "event " + text}
+	if err := l.Split(nil); err != nil {
+		return nil, err
+	}
+	predicate, err := expect.Read(&expect.Env{Names: names}, l)
+	if err != nil {
+		return nil, err
+	}
+	want := predicate.(expect.Event) //nolint:forcetypeassert // its first word is event
+	return func(e record.Event) bool {
+		if !traced(e) {
+			return want.Matches(e.Event)
+		}
+		fails := func(t expect.Test) bool { return !t.Holds(event.Fields(e.Event)) }
+		return event.Kind(e.Event) == want.Kind && !slices.ContainsFunc(want.Tests, fails)
+	}, nil
+}
+
+// matching returns the matching events of a run in the order of their times.
+func matching(run *record.Run, match func(record.Event) bool) []record.Event {
+	found := slices.DeleteFunc(slices.Clone(run.Events), func(e record.Event) bool { return !match(e) })
+	slices.SortStableFunc(found, func(a, b record.Event) int { return cmp.Compare(a.At, b.At) })
+	return found
+}
+
+// events is the word "events [WHO] [KIND [TEST…]]".
+func (p *Prompt) events(_ context.Context, text string) (string, error) {
+	run := p.place.Record()
+	first, rest, _ := strings.Cut(text, " ")
+	peers, err := p.suite.Select(first)
+	if err == nil {
+		text = strings.TrimSpace(rest)
+	}
+	match := func(e record.Event) bool { return e.GetCommand() == nil && !traced(e) }
+	if text != "" {
+		if match, err = matcher(run, text); err != nil {
+			return "", err
+		}
+	}
+	found := matching(run, func(e record.Event) bool {
+		return (peers == nil || slices.Contains(peers, e.GetNode())) && match(e)
+	})
+	return p.list(run, found, "event", record.Event.String), nil
+}
+
+// logs is the word "logs [WHO]".
+func (p *Prompt) logs(_ context.Context, who string) (string, error) {
+	peers, err := p.suite.Select(cmp.Or(strings.Join(strings.Fields(who), ","), "all"))
+	if err != nil {
+		return "", err
+	}
+	run := p.place.Record()
+	found := matching(run, func(e record.Event) bool { return e.GetLogLine() != nil && slices.Contains(peers, e.GetNode()) })
+	return p.list(run, found, "log line", func(e record.Event) string {
+		text := e.GetLogLine().GetText()
+		if level := e.GetLogLine().GetLevel(); level != "" {
+			text = level + " " + text
+		}
+		return fmt.Sprintf("%.3fs %s: %s", e.At.Seconds(), e.GetNode(), text)
+	}), nil
+}
+
+// list returns a line for each event, and says what is missing. A pipe gets only the events.
+func (p *Prompt) list(run *record.Run, found []record.Event, noun string, format func(record.Event) string) string {
+	line := func(e record.Event) string { return command.Clean(format(e)) }
+	if p.piped() {
+		return strings.Join(command.Each(found, line), "\n")
+	}
+	var lines []string
+	if earlier := len(found) - linesListed; earlier > 0 && p.out != nil {
+		lines, found = []string{"… " + command.Counted(earlier, "earlier "+noun) + "; add | less to see all"}, found[earlier:]
+	}
+	lines = append(lines, command.Each(found, line)...)
+	if len(found) == 0 {
+		lines = []string{"no such " + noun + " so far"}
+	}
+	for _, what := range slices.Sorted(maps.Keys(run.LeftOut)) {
+		lines = append(lines, fmt.Sprintf("note: the record had no room for %d %s", run.LeftOut[what], what))
+	}
+	return strings.Join(lines, "\n")
+}

@@ -1,0 +1,104 @@
+package suite
+
+import "cmp"
+
+// meaning describes a word that follows the typed ones. It returns "" if the meaning of the word's form
+// says enough.
+func meaning(typed []string, word string) string {
+	before := "^"
+	if len(typed) > 0 {
+		before = typed[len(typed)-1]
+	}
+	return cmp.Or(meanings[before+" "+word], meanings[word])
+}
+
+// meanings describes words for completion. A key may begin with the word before, with the placeholder
+// that the word stands for, or with ^ for the start of a line.
+var meanings = map[string]string{
+	"^ !":         "the command must fail",
+	"^ ?":         "the command may fail",
+	"^ lab":       "breaks or repairs peers and their network",
+	"^ expect":    "checks something",
+	"^ invariant": "checks something over the whole run",
+	"^ measure":   "measures a duration or a rate",
+	"^ workload":  "sends generated requests, and judges the answers",
+
+	"within":  "sets the time limit",
+	"never":   "must not become true for a time",
+	"always":  "must stay true for a time",
+	"for":     "sets how long it lasts",
+	"as":      "gives it a name, or restarts a peer as new",
+	"at":      "counts peers: at most, at least",
+	"most":    "no more than N peers",
+	"least":   "no fewer than N peers",
+	"of":      "the peers to count",
+	"agree":   "all of them have the same value",
+	"on":      "the value to compare",
+	"by":      "only at some peers",
+	"from":    "the event at which a duration begins",
+	"to":      "the event at which a duration ends",
+	"rate":    "how fast a number grows",
+	"every":   "the time between faults",
+	"longest": "the limit for each fault",
+	"when":    "hits peers at which something is true",
+	"x":       "how many such events",
+	"&":       "runs in the background",
+
+	"members":      "the members that the peer sees",
+	"event":        "an event that the peer has logged",
+	"output":       "the text of the last command",
+	"json":         "a value in the result of the last command",
+	"roster":       "the peers that the bootstrap service knows",
+	"size":         "the number of peers in the roster",
+	"metric":       "a number that the peer measures",
+	"answer":       "the answer to a command",
+	"disagreement": "peers begin to differ about a member",
+	"--watch":      "keeps the picture current until Ctrl-C",
+
+	"members include": "all of these peers are alive",
+	"members exclude": "none of these peers is alive",
+	"lab bootstrap":   "stops, starts, wipes or slows the bootstrap service",
+	"bootstrap stop":  "stops the service",
+	"bootstrap start": "starts it again at the same address",
+	"bootstrap wipe":  "makes it forget everything",
+	"full":            "the disk has no space left",
+	"readonly":        "the disk refuses all writes",
+	"ok":              "repairs the disk",
+	"read":            "the command that reads",
+	"write":           "the command that writes a value",
+	"cas":             "the command that compares and sets",
+
+	"=": "is equal to", "!=": "differs from", "~": "matches a regular expression",
+	"<": "is less than", "<=": "is at most", ">": "is more than", ">=": "is at least",
+
+	"STATE alive":   "members that answer, with the peer itself",
+	"STATE suspect": "members that have missed a probe",
+	"STATE left":    "members that said goodbye",
+	"STATE lost":    "members that vanished without a goodbye",
+
+	"KIND joined":    "the peer learned of a new member",
+	"KIND suspected": "a member missed a probe",
+	"KIND recovered": "a suspected or lost member came back",
+	"KIND left":      "a member said goodbye",
+	"KIND lost":      "a member vanished without a goodbye",
+	"KIND updated":   "a member changed its address or application",
+	"KIND sent":      "the peer sent a message",
+	"KIND message":   "the peer received a message",
+	"KIND dropped":   "a message was given up",
+	"KIND net_trace": "a simulated network opened, refused or dropped something",
+	"KIND shown":     "the console showed a line",
+	"KIND command":   "a command ended",
+	"KIND log_line":  "a line of the log or of standard error",
+	"KIND roster":    "the roster of the bootstrap service changed",
+	"KIND data":      "a replicated key was set or deleted",
+	"KIND fault":     "a fault began or ended",
+	"KIND custom":    "any event of an application",
+
+	"INVARIANT no-false-death":   "no running peer is declared lost",
+	"INVARIANT per-sender-order": "the messages of one sender arrive in order",
+	"INVARIANT no-duplicates":    "no peer gets a message twice",
+	"INVARIANT no-silent-loss":   "each message arrives, or is counted as dropped",
+	"INVARIANT views-agree":      "members see the same members when all is quiet",
+	"INVARIANT roster-bounded":   "the roster never has more peers than places",
+	"INVARIANT linearizable":     "each read returns the latest written value",
+}

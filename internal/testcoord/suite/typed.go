@@ -1,0 +1,38 @@
+package suite
+
+import (
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// This file helps a prompt with the parts of typed lines that suites do not have.
+
+// Select returns the peers of a list such as "alice,left" or "all".
+func (s *Suite) Select(list string) ([]string, error) {
+	names := s.parser.Names.Clone()
+	names.Closed = true
+	peers, err := names.Mentioned(list, 1)
+	if slices.Contains(peers, "all") {
+		return names.Peers, nil
+	}
+	return peers, err
+}
+
+// TakesPipe reports whether a line is a command of peers after which a | would begin a pipe. As in a
+// console, a | is part of a command that ends with free text, such as a message.
+func (s *Suite) TakesPipe(line string) bool {
+	l := words.Line{Src: line + " |"}
+	if strings.Contains(line, "\n") || l.Split(nil) != nil || s.parser.keyword(l) != nil {
+		return false
+	}
+	if l.Is(0, "!") || l.Is(0, "?") {
+		l = l.After(1)
+	}
+	if _, l = words.Who(l); l.Is(0, "within") {
+		l = l.After(2)
+	}
+	free, _, known := s.parser.Table.Free(l.Words)
+	return known && free == len(l.Words)
+}
