@@ -72,7 +72,8 @@ type Peer interface {
 	Data() Data
 	// Clock returns the peer's clock. Its stamps are larger than all stamps seen from other peers.
 	Clock() Clock
-	// Emit adds an event to the peer's log, which fills in seq, node and time.
+	// Emit adds an event to the peer's log, which fills in seq, node, time, and the application of a
+	// custom event. The function Emit is shorter.
 	Emit(*eventv1.Event)
 	// Show prints a line for the user, above a live prompt, and logs it as an event "shown".
 	// Control characters are removed. view is the kind of line, such as "messages".

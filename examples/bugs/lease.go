@@ -45,7 +45,7 @@ func (l *lease) tick() {
 	now := time.Now()
 	if l.leading && !l.valid() {
 		l.leading = false
-		l.emit("resigned", "peer", l.self)
+		app.Emit(l.peer, "resigned", "peer", l.self)
 	}
 	if !l.leading && now.Before(l.promise) {
 		l.next = l.promise.Add(rand.N(leaseTime / 2))
@@ -89,7 +89,7 @@ func (l *lease) extend(until time.Time) {
 	}
 	if !l.leading && l.valid() {
 		l.leading = true
-		l.emit("elected", "peer", l.self)
+		app.Emit(l.peer, "elected", "peer", l.self)
 	}
 }
 

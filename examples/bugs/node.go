@@ -3,13 +3,11 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"net"
 	"sync"
 	"time"
 
 	"peerlab.example/peerlab/app"
-	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
 // protocol is a program with messages of type M. Its methods and commands run one at a time.
@@ -150,10 +148,4 @@ func (n *node[M]) sendAll(m M) {
 			n.send(to, m)
 		}
 	}
-}
-
-// emit logs an event with one field.
-func (n *node[M]) emit(kind, field string, value any) {
-	event := &eventv1.Custom{App: n.name, Kind: kind, Fields: map[string]string{field: fmt.Sprint(value)}}
-	n.peer.Emit(&eventv1.Event{What: &eventv1.Event_Custom{Custom: event}})
 }

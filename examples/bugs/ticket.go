@@ -91,9 +91,9 @@ func (t *ticket) work(m ticketMessage) {
 		if t.fixed || t.next == 0 {
 			t.next = m.Number + 1
 		}
-		t.emit("acquired", "epoch", m.Epoch)
+		app.Emit(t.peer, "acquired", "epoch", m.Epoch)
 	case m.Kind == "written" && current && m.Number == t.next:
-		t.emit("issued", "number", t.next)
+		app.Emit(t.peer, "issued", "number", t.next)
 		t.next++
 	case m.Kind == "refused" && current:
 		t.holding = false

@@ -62,10 +62,10 @@ func (v *vote) receive(from string, m voteMessage) {
 	case m.Kind == "ask" && (v.state.Vote == "" || v.state.Vote == from):
 		v.enter(m.Term, from)
 		v.send(from, voteMessage{"yes", m.Term})
-		v.emit("voted", "term", m.Term)
+		app.Emit(v.peer, "voted", "term", m.Term)
 	case m.Kind == "yes" && v.candidate: // with its own vote, the peer has a majority
 		v.candidate, v.leading = false, true
-		v.emit("elected", "term", m.Term)
+		app.Emit(v.peer, "elected", "term", m.Term)
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"peerlab.example/peerlab/app"
-	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
 // counter is a set of named PN-counters (Shapiro et al. 2011). For each counter, a member writes
@@ -87,8 +86,7 @@ func (c *counter) values() map[string]int {
 // tell emits an event with the value of a counter, for suites and other observers.
 func (c *counter) tell(name string) int {
 	value := c.values()[name]
-	fields := map[string]string{"counter": name, "value": fmt.Sprint(value)}
-	c.peer.Emit(&eventv1.Event{What: &eventv1.Event_Custom{Custom: &eventv1.Custom{App: "counter", Kind: "counted", Fields: fields}}})
+	app.Emit(c.peer, "counted", "counter", name, "value", value)
 	return value
 }
 

@@ -9,7 +9,6 @@ import (
 	"io"
 	"net"
 	"net/rpc"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -19,7 +18,6 @@ import (
 
 	"peerlab.example/peerlab"
 	"peerlab.example/peerlab/app"
-	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
 func main() { peerlab.Main(func() app.App { return &kv{} }) }
@@ -71,9 +69,7 @@ func (k *kv) Stop(context.Context) error {
 // waits for it, so the term is still that of the election.
 func (s *server) observe(o *raft.Observation) bool {
 	if state, ok := o.Data.(raft.RaftState); ok && state == raft.Leader {
-		fields := map[string]string{"term": strconv.FormatUint(o.Raft.CurrentTerm(), 10)}
-		elected := &eventv1.Custom{App: "kv", Kind: "elected", Fields: fields}
-		s.peer.Emit(&eventv1.Event{What: &eventv1.Event_Custom{Custom: elected}})
+		app.Emit(s.peer, "elected", "term", o.Raft.CurrentTerm())
 	}
 	return false
 }

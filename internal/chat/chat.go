@@ -44,6 +44,8 @@ var (
 	_ app.Observer = (*Chat)(nil)
 	_ app.Receiver = (*Chat)(nil)
 	_ app.Meter    = (*Chat)(nil)
+
+	_ app.MessageLogger = (*Chat)(nil)
 )
 
 // New returns a chat that is not started.
@@ -51,6 +53,9 @@ func New() *Chat { return &Chat{} }
 
 // Name implements app.App.
 func (*Chat) Name() string { return name }
+
+// LogsMessages implements app.MessageLogger.
+func (*Chat) LogsMessages() {}
 
 // Start implements app.App.
 func (c *Chat) Start(_ context.Context, peer app.Peer) error {

@@ -29,11 +29,14 @@ type Log struct {
 	start time.Time
 	skew  atomic.Int64 // nanoseconds
 
+	tracing atomic.Bool
+
 	mu     sync.Mutex
 	events []*eventv1.Event // guarded by mu; the newest last
 	last   uint64           // guarded by mu; seq of the newest event
 	bytes  int              // guarded by mu; the size of events
 	more   chan struct{}    // guarded by mu; closed and replaced at each event
+	trace  trace            // guarded by mu
 }
 
 // New returns an empty log for the named node. It keeps the newest events, up to keep.
@@ -45,11 +48,9 @@ func New(node string, keep int) *Log {
 func (l *Log) Emit(e *eventv1.Event) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	now := time.Now() // under the lock, so that seqs and times have the same order
 	l.last++
-	e.Node, e.Seq = l.node, l.last
-	e.Time = timestamppb.New(now.Add(time.Duration(l.skew.Load())))
-	e.MonoNs = int64(now.Sub(l.start))
+	e.Seq = l.last
+	l.stamp(e)
 	l.events = append(l.events, e)
 	l.bytes += proto.Size(e)
 	for len(l.events) > 1 && (l.bytes > keepBytes || len(l.events) > l.keep) {
@@ -57,6 +58,19 @@ func (l *Log) Emit(e *eventv1.Event) {
 		l.events[0] = nil // free its memory now
 		l.events = l.events[1:]
 	}
+	l.wake()
+}
+
+// stamp fills in node and times. The caller holds the lock, so that seqs and times have the same order.
+func (l *Log) stamp(e *eventv1.Event) {
+	now := time.Now()
+	e.Node = l.node
+	e.Time = timestamppb.New(now.Add(time.Duration(l.skew.Load())))
+	e.MonoNs = int64(now.Sub(l.start))
+}
+
+// wake wakes the readers. The caller holds the lock.
+func (l *Log) wake() {
 	close(l.more)
 	l.more = make(chan struct{})
 }
@@ -107,8 +121,15 @@ func (r *Reader) try() (e *eventv1.Event, missed uint64, more <-chan struct{}) {
 	l := r.log
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	e, missed = r.advance()
+	return e, missed, l.more
+}
+
+// advance is Try for a caller that holds the lock.
+func (r *Reader) advance() (e *eventv1.Event, missed uint64) {
+	l := r.log
 	if r.next > l.last {
-		return nil, 0, l.more
+		return nil, 0
 	}
 	oldest := l.last + 1 - uint64(len(l.events))
 	if r.next < oldest {
@@ -117,5 +138,5 @@ func (r *Reader) try() (e *eventv1.Event, missed uint64, more <-chan struct{}) {
 	}
 	e = l.events[r.next-oldest]
 	r.next++
-	return e, missed, nil
+	return e, missed
 }

@@ -16,6 +16,8 @@ type Message struct {
 	Src  string          `json:"src"`
 	Dest string          `json:"dest"`
 	Body json.RawMessage `json:"body"`
+	// Duplicate is set for the further copies that a fault makes.
+	Duplicate bool `json:"-"`
 
 	header header    // of the body, if a node has written the message
 	due    time.Time // when a delayed message arrives

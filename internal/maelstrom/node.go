@@ -79,15 +79,16 @@ func (n *Node) close() {
 	n.changed.Signal()
 }
 
-// put adds a message for the program. The wire's lock is held.
-func (n *Node) put(m Message) {
+// put adds a message for the program, if there is room. The wire's lock is held.
+func (n *Node) put(m Message) bool {
 	line := append([]byte(JSON(m)), '\n')
 	if n.size+len(line) > maxWaiting {
 		n.wire.Tell("%s reads too slowly: it has %d MB of unread messages, and loses further ones", n.name, maxWaiting>>20)
-		return
+		return false
 	}
 	n.waiting, n.size = append(n.waiting, line), n.size+len(line)
 	n.changed.Signal()
+	return true
 }
 
 // feed writes the messages to the program's standard input.

@@ -25,6 +25,9 @@ type Config struct {
 	// Carried is called for each message, and may be nil. lost is why the message does not arrive,
 	// or "". It must not block.
 	Carried func(m Message, lost string)
+	// Arrived is called when a message reaches the place of a node, and may be nil. taken is false if
+	// the node does not run, or reads too slowly. It must not block.
+	Arrived func(m Message, taken bool)
 }
 
 // Wire carries the messages between nodes, clients and services. It is safe for concurrent use.
@@ -154,7 +157,8 @@ func (w *Wire) send(m Message) {
 	if w.Carried != nil {
 		w.Carried(m, lost)
 	}
-	for range copies {
+	for n := range copies {
+		m.Duplicate = n > 0
 		if late == 0 {
 			w.deliver(m)
 			continue
@@ -202,8 +206,11 @@ func (w *Wire) deliverDue() {
 // deliver hands a message to its receiver. The lock is held.
 func (w *Wire) deliver(m Message) {
 	switch {
-	case w.nodes[m.Dest] != nil:
-		w.nodes[m.Dest].put(m)
+	case slices.Contains(w.Nodes, m.Dest) || w.nodes[m.Dest] != nil:
+		taken := w.nodes[m.Dest] != nil && w.nodes[m.Dest].put(m)
+		if w.Arrived != nil {
+			w.Arrived(m, taken)
+		}
 	case w.services[m.Dest] != nil:
 		var request map[string]json.RawMessage
 		_ = json.Unmarshal(m.Body, &request) // read has checked it
@@ -212,7 +219,7 @@ func (w *Wire) deliver(m Message) {
 		w.send(Message{Src: m.Dest, Dest: m.Src, Body: json.RawMessage(JSON(answer))})
 	case w.clients[m.Dest] != nil:
 		w.clients[m.Dest].put(m)
-	case !w.isClient(m.Dest) && !slices.Contains(w.Nodes, m.Dest): // a client may have closed, and a node may have ended
+	case !w.isClient(m.Dest): // a client may have closed
 		w.Tell("%s sent a message to %q, which does not exist", m.Src, m.Dest)
 	}
 }

@@ -56,7 +56,7 @@ type Config struct {
 	// returns.
 	OnEvent func(app.MemberEvent)
 	// OnBroadcast receives each broadcast once.
-	OnBroadcast func(application string, from app.Member, payload []byte)
+	OnBroadcast func(application string, from app.Member, seq uint64, payload []byte)
 	// OnData receives each change of the replicated data, including this peer's own. Stamp.Node is
 	// the peer that wrote the entry.
 	OnData func(application string, entry app.Entry)
@@ -72,7 +72,7 @@ func DefaultConfig(rpcAddr string) Config {
 		MayCall:     func(string) bool { return true },
 		BeforeCalls: func(context.Context) {},
 		OnEvent:     func(app.MemberEvent) {},
-		OnBroadcast: func(string, app.Member, []byte) {},
+		OnBroadcast: func(string, app.Member, uint64, []byte) {},
 		OnData:      func(string, app.Entry) {},
 	}
 }

@@ -20,7 +20,8 @@ const (
 
 // Broadcast gossips payload to the application on all other members. Each member receives a
 // broadcast at most once. Broadcasts may arrive in any order. The limit is app.MaxBroadcast bytes.
-func (n *Peer) Broadcast(application string, payload []byte) error {
+// queued gets the number that OnBroadcast reports at the other members.
+func (n *Peer) Broadcast(application string, payload []byte, queued ...func(seq uint64)) error {
 	if len(payload) > app.MaxBroadcast {
 		return fmt.Errorf("broadcast of %d bytes; the limit is %d: %w", len(payload), app.MaxBroadcast, ErrTooLarge)
 	}
@@ -28,7 +29,14 @@ func (n *Peer) Broadcast(application string, payload []byte) error {
 		return fmt.Errorf("broadcast: %w", err)
 	}
 	data := &membershipv1.Data{App: application, Payload: payload}
-	return n.send(&membershipv1.Gossip{What: &membershipv1.Gossip_Data{Data: data}})
+	g := &membershipv1.Gossip{What: &membershipv1.Gossip_Data{Data: data}}
+	if err := n.send(g); err != nil {
+		return err
+	}
+	for _, tell := range queued {
+		tell(g.GetSeq())
+	}
+	return nil
 }
 
 // send numbers and queues a broadcast of this peer.
@@ -76,7 +84,7 @@ func (n *Peer) received(b []byte) {
 		return
 	}
 	n.whenKnown(g.GetOrigin(), func(from app.Member) {
-		n.cfg.OnBroadcast(g.GetData().GetApp(), from, g.GetData().GetPayload())
+		n.cfg.OnBroadcast(g.GetData().GetApp(), from, g.GetSeq(), g.GetData().GetPayload())
 	})
 }
 

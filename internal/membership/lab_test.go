@@ -95,7 +95,7 @@ func (l *lab) prepareAt(ip, name string, change ...func(*Config)) *peer {
 		p.saw = append(p.saw, string(e.Change)+" "+e.Member.Name)
 		p.mu.Unlock()
 	}
-	cfg.OnBroadcast = func(application string, from app.Member, payload []byte) {
+	cfg.OnBroadcast = func(application string, from app.Member, _ uint64, payload []byte) {
 		p.mu.Lock()
 		p.heard = append(p.heard, application+" "+from.Name+" "+string(payload))
 		p.mu.Unlock()

@@ -28,7 +28,7 @@ func TestOnRealSockets(t *testing.T) {
 		cfg := DefaultConfig("127.0.0.1:7000")
 		cfg.Name, cfg.Group, cfg.Keys = name, "sockets", keys("a")
 		cfg.Tuning, _ = Profile("fast")
-		cfg.OnBroadcast = func(string, app.Member, []byte) {
+		cfg.OnBroadcast = func(string, app.Member, uint64, []byte) {
 			mu.Lock()
 			heard++
 			mu.Unlock()

@@ -29,6 +29,13 @@ func (q *PacketQueue) Put(from net.Addr, data []byte) {
 	}
 }
 
+// Full reports whether Put would lose a packet.
+func (q *PacketQueue) Full() bool {
+	q.in.mu.Lock()
+	defer q.in.mu.Unlock()
+	return len(q.in.chunks) >= maxUnread
+}
+
 // ReadFrom returns the oldest packet. It waits until there is one.
 func (q *PacketQueue) ReadFrom(b []byte) (int, net.Addr, error) {
 	q.in.mu.Lock()

@@ -179,6 +179,7 @@ func (in *inbox) pass(from app.Member, m *appv1.Message) error {
 	}
 	defer h.yield()
 	past.last = m.GetSeq()
+	h.traceReceived(h.describeLetter(from, app.Member{Name: h.peer.Name()}, m.GetSeq(), m.GetPayload()))
 	if !h.receive(from, m.GetPayload()) {
 		past.failed = append(past.failed[max(0, len(past.failed)-maxQueued):], past.last)
 	}

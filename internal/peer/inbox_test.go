@@ -85,7 +85,7 @@ func TestBlockedReceiverKeepsNoDeadHandlers(t *testing.T) {
 		defer close(blocked)
 		b.receive = func(app.Member, []byte) { <-blocked }
 		alice, bob := l.joined("alice", mailing(&a), breakable(&wires)), l.joined("bob", mailing(&b))
-		bob.onBroadcast("mail", bob.member(alice), nil) // takes the turn
+		bob.onBroadcast("mail", bob.member(alice), 1, nil) // takes the turn
 		synctest.Wait()
 		mustPost(t, &a, alice.member(bob), "hello", nil)
 		for range 10 {

@@ -25,7 +25,8 @@ import (
 // its ID, which changes with a restart. As with UDP, packets may arrive twice.
 type packets struct {
 	net.PacketConn
-	keys func() []cipher.AEAD // nil without a token
+	sender network.PacketSender
+	keys   func() []cipher.AEAD // nil without a token
 }
 
 // packets returns the shared socket. It opens with the first call, and stays open until the peer
@@ -43,7 +44,8 @@ func (p *Peer) packets() (*packets, error) {
 	context.AfterFunc(p.ctx, func() { _ = conn.Close() })
 	// Gossip has other keys, because a key is safe for only 2^32 packets. No group name contains a
 	// space, so these keys differ from the gossip keys of every group.
-	s := &packets{conn, p.deps.Security.GossipKeys(p.cfg.Group + " applications")}
+	sender := conn.(network.PacketSender) //nolint:forcetypeassert // as all sockets of Faults
+	s := &packets{conn, sender, p.deps.Security.GossipKeys(p.cfg.Group + " applications")}
 	p.group.Go(func() { p.receivePackets(s) })
 	p.socket = s
 	return s, nil
@@ -75,7 +77,18 @@ func (p *Peer) receivePacket(text []byte) {
 	if err != nil || h == nil {
 		return
 	}
-	if s, ok := h.find(endpoint{service, true}).(*packetSocket); ok {
+	s, ok := h.find(endpoint{service, true}).(*packetSocket)
+	if h.tracing() {
+		switch traced := h.describePacket(from, p.self(), service, parts[3]); {
+		case !ok:
+			h.traceDropped(traced, "no socket listens for it", "")
+		case s.Full():
+			h.traceDropped(traced, "too many packets are unread", "")
+		default:
+			h.traceReceived(traced)
+		}
+	}
+	if ok {
 		s.Put(app.Addr{Member: from.Name, Service: service}, parts[3])
 	}
 }
@@ -137,18 +150,30 @@ func (s *packetSocket) write(b []byte, addr net.Addr) error {
 		return err
 	}
 	m, _ := s.host.peer.find(to.Member)
+	h, self := s.host, s.host.peer.self()
+	traced := h.describePacket(self, app.Member{ID: m.ID, Name: to.Member}, to.Service, b)
+	h.traceSent(traced)
 	if !m.Live() {
-		return nil // the packet is lost
+		h.traceDropped(traced, "the sender does not know the receiver as a live member", "")
+		return nil
 	}
 	ip, err := netip.ParseAddrPort(m.RPCAddr)
 	if err != nil {
 		return err
 	}
-	text := fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s", s.host.peer.self().ID, s.host.app.Name(), to.Service, b)
+	text := fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s", self.ID, h.app.Name(), to.Service, b)
 	if s.shared.keys != nil {
 		text = s.shared.keys()[0].Seal(nil, nil, text, []byte(m.Name))
 	}
-	_, err = s.shared.WriteTo(text, net.UDPAddrFromAddrPort(ip))
+	rule, err := s.shared.sender.Send(text, net.UDPAddrFromAddrPort(ip))
+	switch {
+	case err != nil:
+		h.traceDropped(traced, err.Error(), "")
+	case rule != nil && traced != nil:
+		fault := *rule
+		fault.ID, fault.For = "", 0
+		h.traceDropped(traced, fault.String(), fault.String())
+	}
 	return err
 }
 

@@ -98,25 +98,30 @@ func (h *host) receive(from app.Member, payload []byte) (ok bool) {
 
 // broadcast passes a broadcast to the application when the application is idle. If maxBroadcasts
 // already wait, the new broadcast is dropped and logged as an event.
-func (h *host) broadcast(from app.Member, payload []byte) {
+func (h *host) broadcast(from app.Member, seq uint64, payload []byte) {
 	life := h.life.Load()
+	traced := h.describeBroadcast(from, h.peer.cfg.Name, seq, payload)
 	if _, ok := h.app.(app.Receiver); !ok || life.Err() != nil {
+		h.traceDropped(traced, "the application does not receive messages", "")
 		return
 	}
 	if h.broadcasts.Add(1) > maxBroadcasts {
 		h.broadcasts.Add(-1)
 		h.Emit(&eventv1.Event{What: &eventv1.Event_Dropped{Dropped: &eventv1.Message{
-			App: h.app.Name(), From: from.Name, To: h.peer.cfg.Name,
+			App: h.app.Name(), Id: traced.GetId(), Via: traced.GetVia(), From: from.Name, To: h.peer.cfg.Name,
 			Reason: fmt.Sprintf("%d broadcasts wait for the application", maxBroadcasts),
 		}}})
 		return
 	}
 	go func() { // this goroutine ends when the application stops, unless Receive never returns
 		defer h.broadcasts.Add(-1)
-		if h.take(life, h.turn) == nil {
-			defer h.yield()
-			h.receive(from, payload)
+		if h.take(life, h.turn) != nil {
+			h.traceDropped(traced, "the application has stopped", "")
+			return
 		}
+		defer h.yield()
+		h.traceReceived(traced)
+		h.receive(from, payload)
 	}()
 }
 

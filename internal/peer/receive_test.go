@@ -60,7 +60,7 @@ func TestReceiveBlocks(t *testing.T) {
 		to := alice.member(bob)
 		from := bob.member(alice)
 		for range maxBroadcasts + 10 { // the last 10 are too many
-			bob.onBroadcast("mail", from, []byte("gossip"))
+			bob.onBroadcast("mail", from, 1, []byte("gossip"))
 			<-time.After(time.Microsecond)
 		}
 		if n := bob.droppedFor("mail"); n != 10 {

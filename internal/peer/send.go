@@ -29,6 +29,11 @@ func (h *host) post(to app.Member, l *letter) (_ *outbox, err error) {
 	if size > app.MaxSend {
 		return nil, fmt.Errorf("the message has %d bytes; the limit is %d", size, app.MaxSend)
 	}
+	var self app.Member
+	if h.tracing() {
+		known, _ := h.peer.membership().Member(to.ID) // the caller may have given only the ID
+		self, to.Name = h.Self(), cmp.Or(known.Name, to.Name)
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	o, err := h.outbox(to)
@@ -42,6 +47,8 @@ func (h *host) post(to app.Member, l *letter) (_ *outbox, err error) {
 	}
 	h.lastSeq++
 	l.Seq = h.lastSeq
+	l.traced = h.describeLetter(self, to, l.GetSeq(), l.GetPayload())
+	h.traceSent(l.traced)
 	o.queue = append(o.queue, l)
 	o.bytes += size
 	signal(o.wake)
@@ -92,6 +99,7 @@ func (h *host) Send(ctx context.Context, to app.Member, payload []byte) error {
 	case <-ctx.Done():
 		o.remove(func(other *letter) bool { return other == l }) // the member may already have received it
 		err = fmt.Errorf("%s: %w", o.silence(), ctx.Err())
+		h.traceDropped(l.traced, err.Error(), "")
 	}
 	return sendError(to, err)
 }

@@ -19,7 +19,6 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
-	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
@@ -94,6 +93,9 @@ type agent struct {
 func (a *agent) admitted(ctx context.Context) error {
 	md, err := a.stream.Header()
 	if md != nil && err == nil {
+		if len(md.Get(event.TraceHeader)) > 0 {
+			a.log.StartTracing()
+		}
 		return nil
 	}
 	_, err = a.stream.Recv() // without a header, the stream has only a status
@@ -188,27 +190,30 @@ func (a *agent) execute(ctx context.Context, r *testcoordv1.Run) command.Outcome
 // sendEvents sends new events until the work and all commands have ended.
 func (a *agent) sendEvents() {
 	r := a.log.Read(0)
-	for {
-		e, missed, err := r.Next(a.work)
-		if err != nil {
-			a.mu.Lock()
-			a.stopping = true
-			a.mu.Unlock()
-			a.running.Wait()
-			e, missed = r.Try()
+	send := func(m *testcoordv1.Events) {
+		a.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Events{Events: m}})
+	}
+	for ended := false; ; {
+		b := r.Take(batch)
+		if b.LeftOut > 0 { // without events, the number is about traced messages
+			send(&testcoordv1.Events{Missed: b.LeftOut})
 		}
-		if e == nil {
+		if len(b.Events) > 0 {
+			send(&testcoordv1.Events{Missed: b.Missed, Events: b.Events})
+			continue
+		}
+		if ended {
 			break
 		}
-		m := &testcoordv1.Events{Missed: missed, Events: []*eventv1.Event{e}}
-		for len(m.GetEvents()) < batch {
-			if e, missed = r.Try(); e == nil {
-				break
-			}
-			m.Missed += missed
-			m.Events = append(m.Events, e)
+		select {
+		case <-b.More:
+		case <-a.work.Done():
+			a.mu.Lock()
+			a.stopping, ended = true, true
+			a.mu.Unlock()
+			a.running.Wait()
+			a.log.StopTracing()
 		}
-		a.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Events{Events: m}})
 	}
 	a.sending.Lock()
 	defer a.sending.Unlock()

@@ -117,6 +117,7 @@ func (l Lab) Run(ctx context.Context, j *runner.Job) (err error) {
 	opt.Bootstrap = bootstrapv1.NewBootstrapServiceClient(conn)
 	c := suite.New(j.Suite, opt)
 	run.Now, run.Emit = c.Now, c.Emit
+	run.TraceMessage = c.TraceMessage
 	if j.Join != nil {
 		j.Join(c, run.Bootstrap)
 	}

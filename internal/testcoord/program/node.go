@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/maelstrom"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/testcoord/crew"
@@ -27,7 +28,7 @@ type nodes struct {
 func newNodes(b *base) *nodes {
 	n := &nodes{base: b}
 	n.wire = maelstrom.New(maelstrom.Config{
-		Nodes: b.run.Peers, Seed: b.run.Seed, Carried: n.carried,
+		Nodes: b.run.Peers, Seed: b.run.Seed, Carried: n.carried, Arrived: n.arrived,
 		Note: func(text string) { b.run.Book.Write(record.Change{Note: text}) },
 	})
 	n.wire.Now = func() time.Duration { return b.run.Now() }
@@ -97,7 +98,7 @@ func (n *nodes) Load(ctx context.Context, s workload.Settings) (*workload.Result
 	return workload.Run(ctx, n.wire, s, func(o record.Operation) { n.run.Book.Write(record.Change{Operation: &o}) })
 }
 
-// carried records a message between nodes as an event of the receiver, or of the sender if it was lost.
+// carried records that a node has sent a message to another, and the fault that drops it.
 func (n *nodes) carried(m maelstrom.Message, lost string) {
 	if n.run.Messages != nil {
 		text := command.Clean(string(m.Body))
@@ -106,14 +107,42 @@ func (n *nodes) carried(m maelstrom.Message, lost string) {
 		}
 		_, _ = fmt.Fprintf(n.run.Messages, "%s → %s  %s\n", m.Src, m.Dest, text)
 	}
-	if !slices.Contains(n.run.Peers, m.Src) || !slices.Contains(n.run.Peers, m.Dest) {
+	if !n.betweenNodes(m) {
 		return
 	}
-	e := &eventv1.Message{App: "node", Id: fmt.Sprint(m.ID), From: m.Src, To: m.Dest, Text: strings.ToValidUTF8(string(m.Body), "\ufffd"), Reason: lost}
+	sent := describe(m, event.View(m.Body))
+	sent.Receivers = []string{m.Dest}
+	n.run.TraceMessage(m.Src, &eventv1.Event{What: &eventv1.Event_Sent{Sent: sent}})
 	if lost != "" {
+		e := describe(m, string(m.Body))
+		e.Reason, e.Fault = lost, lost
 		n.run.Emit(m.Src, &eventv1.Event{What: &eventv1.Event_Dropped{Dropped: e}})
-	} else {
-		n.run.Emit(m.Dest, &eventv1.Event{What: &eventv1.Event_Message{Message: e}})
+	}
+}
+
+// arrived records the arrival of a message between nodes. Suites can test the whole body of the first copy.
+func (n *nodes) arrived(m maelstrom.Message, taken bool) {
+	switch {
+	case !n.betweenNodes(m):
+	case !taken:
+		e := describe(m, event.View(m.Body))
+		e.Reason = m.Dest + " does not run, or reads too slowly"
+		n.run.TraceMessage(m.Src, &eventv1.Event{What: &eventv1.Event_Dropped{Dropped: e}})
+	case m.Duplicate:
+		n.run.TraceMessage(m.Dest, &eventv1.Event{What: &eventv1.Event_Message{Message: describe(m, event.View(m.Body))}})
+	default:
+		n.run.Emit(m.Dest, &eventv1.Event{What: &eventv1.Event_Message{Message: describe(m, string(m.Body))}})
+	}
+}
+
+func (n *nodes) betweenNodes(m maelstrom.Message) bool {
+	return slices.Contains(n.run.Peers, m.Src) && slices.Contains(n.run.Peers, m.Dest)
+}
+
+func describe(m maelstrom.Message, text string) *eventv1.Message {
+	return &eventv1.Message{
+		App: "node", Via: event.ViaNode, Id: fmt.Sprint(m.ID), From: m.Src, To: m.Dest,
+		Text: strings.ToValidUTF8(text, "\ufffd"), Size: uint32(len(m.Body)), //nolint:gosec // lines are limited
 	}
 }
 

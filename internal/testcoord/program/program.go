@@ -41,6 +41,8 @@ type Run struct {
 	// Now returns the time of the run. Emit records an event of a peer.
 	Now  func() time.Duration
 	Emit func(name string, e *eventv1.Event)
+	// TraceMessage records a traced event about a message of a peer.
+	TraceMessage func(name string, e *eventv1.Event)
 	// Echo receives what nodes write to standard error, and Messages what they send. Both may be nil.
 	Echo, Messages io.Writer
 }

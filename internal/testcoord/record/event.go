@@ -72,7 +72,7 @@ type life struct {
 // Aligned returns the events of all peers in the order in which they happened. Because events
 // arrive with different delays, it uses the peers' monotonic clocks. It shifts the clock of each
 // process so that the event with the shortest delay keeps its arrival time. Events that the
-// coordinator has added keep their time.
+// coordinator has added keep their time. Each message appears once, and has one ID at both ends.
 func (r *Run) Aligned() []Event {
 	shifts := map[life]time.Duration{}
 	for _, e := range r.Events {
@@ -83,13 +83,14 @@ func (r *Run) Aligned() []Event {
 			}
 		}
 	}
-	out := slices.Clone(r.Events)
+	out := withoutRepeats(slices.Clone(r.Events))
 	for i, e := range out {
 		if mono := time.Duration(e.GetMonoNs()); mono != 0 {
 			out[i].At = mono + shifts[life{e.GetNode(), e.Life}]
 		}
 	}
 	slices.SortStableFunc(out, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
+	pairPackets(out)
 	return out
 }
 

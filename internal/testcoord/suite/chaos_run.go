@@ -68,6 +68,9 @@ func (d *drawing) matters(e record.Event) bool {
 	if want, ok := d.Event.V.(expect.Event); ok {
 		return want.Matches(e.Event)
 	}
+	if via := event.TracedVia(e.Event); via == event.ViaPacket || via == event.ViaNode {
+		return false // there are too many, and packets are reported late
+	}
 	return d.State == nil && (e.GetCustom() != nil || e.GetSent() != nil || e.GetMessage() != nil || e.GetData() != nil ||
 		e.GetCommand() != nil)
 }

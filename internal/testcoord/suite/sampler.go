@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/sleep"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/record"
@@ -93,7 +94,9 @@ func (c *Coordinator) sample(ctx context.Context, r *boundRule, each func(*sampl
 		s.peers[name] = &sampled{latest: c.Unanswered(name)}
 	}
 	free := r.probe().Question == ""
-	news, stop := c.Listen(func(e record.Event) bool { return free || e.GetCustom() != nil || e.GetFault() != nil })
+	news, stop := c.Listen(func(e record.Event) bool {
+		return free && event.TracedVia(e.Event) == "" || e.GetCustom() != nil || e.GetFault() != nil
+	})
 	defer stop()
 	s.news = news
 	ctx, cancel := context.WithCancel(ctx)

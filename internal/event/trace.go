@@ -1,0 +1,164 @@
+package event
+
+import (
+	"encoding/hex"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// These are the values of Message.via.
+const (
+	ViaSend      = "send" // also Post
+	ViaBroadcast = "broadcast"
+	ViaPacket    = "packet"
+	ViaNode      = "node"
+)
+
+// TraceHeader is the gRPC header with which a coordinator asks a peer to trace its messages.
+const TraceHeader = "peerlab-trace-messages"
+
+const (
+	// mostTraced is how many events about messages a log traces. It only counts further ones.
+	mostTraced = 100_000
+	// batchWait is how long events about packets wait for others, so that they travel together.
+	batchWait = 100 * time.Millisecond
+	// aftermath is the time after a logged event in which packets do not wait. A fault that follows
+	// the event may kill the peer.
+	aftermath = time.Millisecond
+	// viewBytes limits the view of a message's content.
+	viewBytes = 160
+)
+
+// MessageOf returns the body of an event "sent", "message" or "dropped", and nil for other kinds.
+func MessageOf(e *eventv1.Event) *eventv1.Message {
+	switch what := e.GetWhat().(type) {
+	case *eventv1.Event_Sent:
+		return what.Sent
+	case *eventv1.Event_Message:
+		return what.Message
+	case *eventv1.Event_Dropped:
+		return what.Dropped
+	}
+	return nil
+}
+
+// TracedVia returns the via of an event about a message that is only traced, and "" for an event of
+// a peer's log. Traced events have no seq.
+func TracedVia(e *eventv1.Event) string {
+	if e.GetSeq() != 0 {
+		return ""
+	}
+	return MessageOf(e).GetVia()
+}
+
+// View returns the beginning of a message's content: as text if it is printable, and otherwise in hex.
+func View(content []byte) string {
+	n := min(len(content), viewBytes)
+	for n < len(content) && n > viewBytes-utf8.UTFMax && !utf8.RuneStart(content[n]) {
+		n--
+	}
+	view := string(content[:n])
+	binary := func(r rune) bool { return !unicode.IsPrint(r) && r != '\n' && r != '\t' }
+	if !utf8.ValidString(view) || strings.ContainsFunc(view, binary) {
+		n = min(n, viewBytes/4)
+		view = "0x" + hex.EncodeToString(content[:n])
+	}
+	if n < len(content) {
+		view += "…"
+	}
+	return view
+}
+
+// trace has the events about messages until a coordinator gets them. They are not part of the log.
+type trace struct {
+	waiting []traced
+	count   int
+	leftOut uint64
+	timer   *time.Timer // ends batchWait; nil if it does not run
+}
+
+type traced struct {
+	event *eventv1.Event
+	after uint64 // the seq of the log's newest event at that time
+}
+
+// StartTracing makes Trace keep events.
+func (l *Log) StartTracing() { l.tracing.Store(true) }
+
+// StopTracing makes Trace ignore further events.
+func (l *Log) StopTracing() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.trace.timer != nil {
+		l.trace.timer.Stop()
+	}
+	l.trace.timer = nil
+	l.tracing.Store(false)
+}
+
+// Tracing reports whether Trace keeps events.
+func (l *Log) Tracing() bool { return l.tracing.Load() }
+
+// Trace keeps an event about a message for Reader.Take. Other readers never see it.
+func (l *Log) Trace(e *eventv1.Event) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.Tracing() {
+		return
+	}
+	t, urgent := &l.trace, false
+	if t.count++; t.count > mostTraced {
+		t.leftOut++
+	} else {
+		l.stamp(e)
+		t.waiting = append(t.waiting, traced{e, l.last})
+		urgent = TracedVia(e) != ViaPacket ||
+			len(l.events) > 0 && e.GetMonoNs()-l.events[len(l.events)-1].GetMonoNs() < int64(aftermath)
+	}
+	if urgent {
+		l.wake()
+	} else if t.timer == nil {
+		t.timer = time.AfterFunc(batchWait, func() {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			t.timer = nil
+			l.wake()
+		})
+	}
+}
+
+// Batch is the result of Reader.Take.
+type Batch struct {
+	Events []*eventv1.Event
+	// Missed counts events that the log no longer keeps, and LeftOut those that Trace had no room for.
+	Missed, LeftOut uint64
+	// More is closed when another Take is due, if this batch has no events.
+	More <-chan struct{}
+}
+
+// Take returns up to most events, both logged and traced, in their order. It does not wait. Only one
+// reader of a log may use it.
+func (r *Reader) Take(most int) (b Batch) {
+	l := r.log
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	t := &l.trace
+	b.More, b.LeftOut, t.leftOut = l.more, t.leftOut, 0
+	for len(b.Events) < most {
+		if len(t.waiting) > 0 && t.waiting[0].after < r.next {
+			b.Events = append(b.Events, t.waiting[0].event)
+			t.waiting[0], t.waiting = traced{}, t.waiting[1:]
+			continue
+		}
+		e, missed := r.advance()
+		if e == nil {
+			break
+		}
+		b.Events, b.Missed = append(b.Events, e), b.Missed+missed
+	}
+	return b
+}

@@ -1,0 +1,105 @@
+package peer
+
+import (
+	"hash/crc64"
+	"strconv"
+	"strings"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/event"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// While a coordinator is attached, a host traces the messages of its application. The functions that
+// describe a message return nil at other times, and those that trace one then do nothing.
+
+func (h *host) tracing() bool {
+	if !h.peer.deps.Events.Tracing() {
+		return false
+	}
+	_, own := h.app.(app.MessageLogger)
+	return !own
+}
+
+func (h *host) describe(via, from, to string, payload []byte) *eventv1.Message {
+	return &eventv1.Message{
+		App: h.app.Name(), Via: via, From: from, To: strings.ToValidUTF8(to, "\ufffd"),
+		Text: event.View(payload), Size: uint32(len(payload)), //nolint:gosec // at most app.MaxSend
+	}
+}
+
+// describeLetter describes a message of Send or Post.
+func (h *host) describeLetter(from, to app.Member, seq uint64, payload []byte) *eventv1.Message {
+	if !h.tracing() {
+		return nil
+	}
+	m := h.describe(event.ViaSend, from.Name, to.Name, payload)
+	m.Id, m.Seq = from.ID+"/"+strconv.FormatUint(seq, 10), seq
+	return m
+}
+
+// describeBroadcast describes a broadcast. Its numbers are not those of letters.
+func (h *host) describeBroadcast(from app.Member, to string, seq uint64, payload []byte) *eventv1.Message {
+	if !h.tracing() {
+		return nil
+	}
+	m := h.describe(event.ViaBroadcast, from.Name, to, payload)
+	m.Id, m.Seq = from.ID+"/all/"+strconv.FormatUint(seq, 10), seq
+	return m
+}
+
+// describePacket describes a packet. Packets carry no number, so the ID is a checksum that both ends
+// know. The sender adds a number, and record.Run.Aligned finds that number for the receiver.
+func (h *host) describePacket(from, to app.Member, service string, payload []byte) *eventv1.Message {
+	if !h.tracing() {
+		return nil
+	}
+	m, table := h.describe(event.ViaPacket, from.Name, to.Name, payload), crc64.MakeTable(crc64.ECMA)
+	sum := crc64.Checksum([]byte(from.ID+to.ID+m.GetApp()+" "+service+" "), table)
+	m.Id = strconv.FormatUint(crc64.Update(sum, table, payload), 36)
+	return m
+}
+
+// traceSent traces a message for one member.
+func (h *host) traceSent(m *eventv1.Message) {
+	if m == nil {
+		return
+	}
+	if m.GetVia() == event.ViaPacket {
+		m.Seq = h.packets.Add(1)
+		m.Id += "/" + strconv.FormatUint(m.GetSeq(), 10)
+	}
+	m.Receivers = []string{m.GetTo()}
+	h.peer.deps.Events.Trace(&eventv1.Event{What: &eventv1.Event_Sent{Sent: m}})
+}
+
+// traceBroadcast traces a broadcast of this peer.
+func (h *host) traceBroadcast(seq uint64, payload []byte) {
+	m := h.describeBroadcast(h.Self(), "", seq, payload)
+	if m == nil {
+		return
+	}
+	for _, to := range h.peer.Members() {
+		if !to.Self && to.Live() && to.Runs(m.GetApp()) {
+			m.Receivers = append(m.Receivers, to.Name)
+		}
+	}
+	h.peer.deps.Events.Trace(&eventv1.Event{What: &eventv1.Event_Sent{Sent: m}})
+}
+
+func (h *host) traceReceived(m *eventv1.Message) {
+	if m != nil {
+		h.peer.deps.Events.Trace(&eventv1.Event{What: &eventv1.Event_Message{Message: m}})
+	}
+}
+
+// traceDropped does not change m, which may belong to an event "sent".
+func (h *host) traceDropped(m *eventv1.Message, reason, fault string) {
+	if m == nil {
+		return
+	}
+	h.peer.deps.Events.Trace(&eventv1.Event{What: &eventv1.Event_Dropped{Dropped: &eventv1.Message{
+		App: m.GetApp(), Via: m.GetVia(), Id: m.GetId(), Seq: m.GetSeq(), From: m.GetFrom(), To: m.GetTo(),
+		Text: m.GetText(), Size: m.GetSize(), Reason: strings.ToValidUTF8(reason, "\ufffd"), Fault: fault,
+	}}})
+}

@@ -1,0 +1,53 @@
+package crew
+
+import (
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"peerlab.example/peerlab/internal/testcoord/record"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// These limits apply to the traced events about messages of all peers together.
+const (
+	keepMessages     = 250_000
+	keepMessageBytes = 64 << 20
+)
+
+// messages is the state of the trace of messages.
+type messages struct {
+	own          record.OwnMessages
+	count, bytes int
+}
+
+// TraceMessage records a traced event about a message of a running peer that does not attach.
+func (c *Crew) TraceMessage(name string, e *eventv1.Event) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if p := c.peers[name]; p != nil && p.instance != nil && !isClosed(p.instance.ended) {
+		e.Time = timestamppb.Now()
+		c.takeMessage(p.instance, e)
+	}
+}
+
+// takeMessage stores a traced event about a message, if there is room. The caller holds the lock.
+func (c *Crew) takeMessage(i *instance, e *eventv1.Event) {
+	m := &c.messages
+	switch {
+	case m.own.Repeats(e):
+	case m.count >= keepMessages || m.bytes >= keepMessageBytes:
+		c.leaveOutMessages(i.peer, 1)
+	default:
+		m.count, m.bytes = m.count+1, m.bytes+proto.Size(e)
+		i.peer.traced++
+		e.Node = i.peer.Name
+		c.add(i, e)
+	}
+}
+
+// leaveOutMessages counts traced events that are not stored. The caller holds the lock.
+func (c *Crew) leaveOutMessages(p *peer, n uint64) {
+	p.LeftOut += n
+	c.opt.Book.Write(record.Change{LeftOut: map[string]uint64{record.MessageEvents: n}})
+	c.notify(p, nil)
+}

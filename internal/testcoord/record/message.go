@@ -1,0 +1,90 @@
+package record
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"peerlab.example/peerlab/internal/event"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// MessageEvents is the key in Run.LeftOut for traced events about messages.
+const MessageEvents = "events about messages"
+
+// OwnMessages has the applications that log their messages themselves.
+type OwnMessages map[string]bool
+
+// Take notes the application of an event "sent" or "message" that the lab has not traced.
+func (o OwnMessages) Take(e *eventv1.Event) {
+	if m := event.MessageOf(e); m != nil && m.GetVia() == "" && e.GetDropped() == nil {
+		o[m.GetApp()] = true
+	}
+}
+
+// Repeats reports whether an event is traced for such an application. An application that does not
+// name itself in its events may be any.
+func (o OwnMessages) Repeats(e *eventv1.Event) bool {
+	return event.TracedVia(e) != "" && (o[event.MessageOf(e).GetApp()] || o[""])
+}
+
+// withoutRepeats removes the traced events of applications that log their messages themselves.
+func withoutRepeats(events []Event) []Event {
+	own := OwnMessages{}
+	for _, e := range events {
+		own.Take(e.Event)
+	}
+	return slices.DeleteFunc(events, func(e Event) bool { return own.Repeats(e.Event) })
+}
+
+// equalPackets are the "sent" events of packets with the same sender, receiver and content.
+type equalPackets struct {
+	later    []Event // not sent yet
+	underWay []Event
+	arrived  Event // the latest
+}
+
+// arrive returns the packet that arrives at a time: the newest that is under way, or else a duplicate.
+func (p *equalPackets) arrive(at time.Duration) *eventv1.Message {
+	const skew = time.Millisecond
+	for len(p.later) > 0 && p.later[0].At <= at+skew {
+		p.underWay, p.later = append(p.underWay, p.later[0]), p.later[1:]
+	}
+	if n := len(p.underWay) - 1; n >= 0 {
+		p.arrived, p.underWay = p.underWay[n], p.underWay[:n]
+	}
+	return p.arrived.GetSent()
+}
+
+// pairPackets gives the events of receivers the IDs of the packets that were sent. A sender's ID is
+// CHECKSUM/NUMBER, but a receiver knows only the checksum. The events are in the order of their times.
+func pairPackets(events []Event) {
+	dropped, sent := map[string]bool{}, map[string]*equalPackets{}
+	for _, e := range events {
+		if m := e.GetDropped(); m.GetVia() == event.ViaPacket {
+			dropped[m.GetId()] = true
+		}
+	}
+	for _, e := range events {
+		if m := e.GetSent(); m.GetVia() == event.ViaPacket && !dropped[m.GetId()] {
+			sum, _, _ := strings.Cut(m.GetId(), "/")
+			if sent[sum] == nil {
+				sent[sum] = &equalPackets{}
+			}
+			sent[sum].later = append(sent[sum].later, e)
+		}
+	}
+	for i, e := range events {
+		m := event.MessageOf(e.Event)
+		if m.GetVia() != event.ViaPacket || sent[m.GetId()] == nil {
+			continue
+		}
+		if first := sent[m.GetId()].arrive(e.At); first != nil {
+			events[i].Event = proto.CloneOf(e.Event)
+			m = event.MessageOf(events[i].Event)
+			m.Id, m.Seq = first.GetId(), first.GetSeq()
+		}
+	}
+}
