@@ -65,6 +65,18 @@ func (c *Crew) Overhear(e *eventv1.Event) {
 	}
 }
 
+// PendingLines returns the latest lines of long logs, which reach the record only at the end of the run.
+// It also returns how many lines before them were left out.
+func (c *Crew) PendingLines() (lines []record.Event, left uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, name := range c.names {
+		latest, n := c.peers[name].log.Pending()
+		lines, left = append(lines, latest...), left+n
+	}
+	return lines, left
+}
+
 // endLogs completes the logs in the record, and returns their lines. The caller holds the lock.
 func (c *Crew) endLogs() (lines []record.Event) {
 	for _, name := range c.names {

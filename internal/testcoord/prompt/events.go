@@ -10,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
@@ -21,7 +22,7 @@ const linesListed = 40
 // traced reports whether the lab has recorded an event by itself. There can be very many of them.
 func traced(e record.Event) bool {
 	via := cmp.Or(e.GetSent(), e.GetMessage(), e.GetDropped()).GetVia()
-	return via != "" || e.GetLogLine() != nil || e.GetNetTrace() != nil
+	return via != "" || e.Overheard()
 }
 
 // matcher parses a text such as "message from=alice". Its result also matches traced events.
@@ -53,9 +54,30 @@ func matching(run *record.Run, match func(record.Event) bool) []record.Event {
 	return found
 }
 
+// past returns what has happened so far, with the latest lines of long logs, which a record gets only at
+// the end of its run.
+func (p *Prompt) past() *record.Run {
+	if m, is := p.place.(*moments); is && !m.future {
+		run := *m.run.Run
+		run.Events = matching(&run, func(e record.Event) bool { return e.At <= m.run.Now })
+		return &run
+	}
+	run := p.place.Record()
+	if p.peers != nil {
+		lines, left := p.peers.PendingLines()
+		run.Events = slices.Concat(run.Events, lines)
+		if left > 0 {
+			counts := map[string]uint64{crew.LeftOutLines: left}
+			maps.Copy(counts, run.LeftOut)
+			run.LeftOut = counts
+		}
+	}
+	return run
+}
+
 // events is the word "events [WHO] [KIND [TEST…]]".
 func (p *Prompt) events(_ context.Context, text string) (string, error) {
-	run := p.place.Record()
+	run := p.past()
 	first, rest, _ := strings.Cut(text, " ")
 	peers, err := p.suite.Select(first)
 	if err == nil {
@@ -79,7 +101,7 @@ func (p *Prompt) logs(_ context.Context, who string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	run := p.place.Record()
+	run := p.past()
 	found := matching(run, func(e record.Event) bool { return e.GetLogLine() != nil && slices.Contains(peers, e.GetNode()) })
 	return p.list(run, found, "log line", func(e record.Event) string {
 		text := e.GetLogLine().GetText()

@@ -194,6 +194,21 @@ func TestSeekFollowsTracedMessages(t *testing.T) {
 	}
 }
 
+// TestListsEndAtTheMoment checks that a moment of a simulation shows nothing of its future.
+func TestListsEndAtTheMoment(t *testing.T) {
+	t.Parallel()
+	p, place, _ := opened(t, "alice bob")
+	place.run.LeftOut = map[string]uint64{"log lines": 7}
+	p.place = &moments{run: &sim.Replay{Run: place.run, Now: 2500 * time.Millisecond}}
+	const note = "\nnote: the record had no room for 7 log lines"
+	if got, err := p.logs(t.Context(), ""); err != nil || got != "2.000s alice: started"+note {
+		t.Errorf("logs: got %q, %v, want only the first line", got, err)
+	}
+	if got, err := p.events(t.Context(), "sent"); err != nil || got != "1.000s alice: sent from=alice text=vote via=send"+note {
+		t.Errorf("events: got %q, %v, want only the first message", got, err)
+	}
+}
+
 func TestCompleteOwnWords(t *testing.T) {
 	t.Parallel()
 	p, _, _ := opened(t, "alice bob")

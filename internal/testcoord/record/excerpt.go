@@ -32,6 +32,9 @@ func (x *Excerpt) Add(e Event) bool {
 	return false
 }
 
+// Pending returns what End would add to the record: the latest events, and how many were left out.
+func (x *Excerpt) Pending() (latest []Event, left uint64) { return slices.Clip(x.last), x.left }
+
 // Clone returns a copy.
 func (x *Excerpt) Clone() Excerpt {
 	return Excerpt{slices.Clip(x.first), slices.Clip(x.last), x.left}
