@@ -20,10 +20,7 @@ import (
 const linesListed = 40
 
 // traced reports whether the lab has recorded an event by itself. There can be very many of them.
-func traced(e record.Event) bool {
-	via := cmp.Or(e.GetSent(), e.GetMessage(), e.GetDropped()).GetVia()
-	return via != "" || e.Overheard()
-}
+func traced(e record.Event) bool { return event.TracedVia(e.Event) != "" || e.Overheard() }
 
 // matcher parses a text such as "message from=alice". Its result also matches traced events.
 func matcher(run *record.Run, text string) (func(record.Event) bool, error) {
