@@ -246,10 +246,10 @@ func (w *commandRegister) explain(wrong *record.Violation, ops []*Operation, fau
 	}
 	const before, most = time.Second, 5 // a fault that has just ended may be the cause
 	faults = slices.DeleteFunc(faults, func(f fault) bool {
-		return !f.Over || !f.during(wrong.Operations[0].Start-before, last.End) // each failed step names those that are active
+		return !f.Over || !f.During(wrong.Operations[0].Start-before, last.End) // each failed step names those that are active
 	})
 	for _, f := range faults[max(0, len(faults)-most):] {
-		details = append(details, fmt.Sprintf("fault at %s: %s", at(f.From), f))
+		details = append(details, fmt.Sprintf("fault at %s: %s", at(f.From), describe(f)))
 	}
 	return bad(help, details, "not linearizable: %s", wrong.Message).shownBy(wrong, recorded)
 }

@@ -56,7 +56,7 @@ func (w *commandSet) awaitRepairs(ctx context.Context) (waited bool) {
 			return true
 		}
 		active := slices.DeleteFunc(faultsOf(w.lab.Record()), func(f fault) bool { return f.Over })
-		return slices.ContainsFunc(active, func(f fault) bool { return f.timed }) || w.lab.Changing(len(active) > 0)
+		return slices.ContainsFunc(active, timed) || w.lab.Changing(len(active) > 0)
 	}
 	for changing() && sleep.For(ctx, 250*time.Millisecond) == nil {
 		waited = true
@@ -123,7 +123,7 @@ func (w *commandSet) silent(reads []*Operation, faults []fault) (lines []string,
 			continue
 		}
 		lines = append(lines, "not judged: "+o.command().String())
-		down := slices.ContainsFunc(faults, func(f fault) bool { return f.down && !f.Over && f.Peer == o.Node })
+		down := slices.ContainsFunc(faults, func(f fault) bool { return !f.Over && f.Down == o.Node })
 		answered := func(r *Operation) bool { return r.Node == o.Node && r.Type() == "read" && r.Outcome == OK }
 		awaited = awaited || !down && slices.ContainsFunc(w.ops, answered)
 	}
@@ -159,16 +159,16 @@ func (w *commandSet) explain(lost []value, all int, reads []*Operation, faults [
 	told := 0
 	for _, f := range faults {
 		const most = 5
-		if f.blocks && !f.Over {
+		if blocks(f) && !f.Over {
 			return nothing(nil, "%d of %d values are missing, but %q may hold them back; end this fault first",
-				len(lost), all, f.Rule)
+				len(lost), all, f.Text)
 		}
 		if f.To >= s.add.Start && told < most {
-			s.tell(f.From, "%s", f)
+			s.tell(f.From, "%s", describe(f))
 			told++
 		}
 	}
-	ended := func(f fault) bool { return f.down && f.Peer == s.add.Node && f.From >= s.add.Start }
+	ended := func(f fault) bool { return f.Down == s.add.Node && f.From >= s.add.Start }
 	if len(s.have) == 0 && s.forgot == "" && slices.ContainsFunc(faults, ended) {
 		help = s.add.Node + " ended before the value was safe. Store or pass on a value before you acknowledge it"
 	} else if s.forgot != "" {

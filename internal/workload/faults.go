@@ -1,74 +1,38 @@
 package workload
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
-// fault is a fault of a run, of any kind. It lasts until the end of the run unless Over is set.
-type fault struct {
-	record.Fault
-	// down is set if Peer did not run.
-	down bool
-	// timed is set if the fault will end by itself.
-	timed bool
-	// blocks is set if the fault keeps a running peer from getting or storing any value.
-	blocks bool
+// fault is a fault of a run, of any kind.
+type fault = record.Episode
+
+// faultsOf returns the faults of a run so far.
+func faultsOf(run *record.Run) []fault { return run.Until(run.Duration).Episodes() }
+
+// timed reports whether an active fault will end by itself. A frozen peer never reports the end.
+func timed(f fault) bool { return f.Due > 0 && f.To < f.Due+time.Second }
+
+// blocks reports whether a fault keeps a running peer from getting or storing any value.
+func blocks(f fault) bool {
+	if r := f.Network; r.Kind != "" {
+		return r.Kind == network.Partition || r.Kind == network.Loss && r.Percent == 100
+	}
+	return f.Down == "" && f.Kind != event.Clock
 }
 
-// faultsOf returns the faults of a run so far, in the order of their starts. A fault that several
-// peers have at the same time appears once.
-func faultsOf(run *record.Run) []fault {
-	h := run.Until(run.Duration)
-	var out []fault
-	latest := map[string]int{} // in out, by rule
-	for _, f := range h.Faults {
-		one := fault{Fault: f, blocks: !strings.HasPrefix(f.Rule, "clock ")}
-		if rule, err := network.ParseRule(f.Rule); err == nil {
-			one.timed = rule.For > 0 && h.End < f.From+rule.For+time.Second // a frozen peer never reports the end
-			one.blocks = rule.Kind == network.Partition || rule.Kind == network.Loss && rule.Percent == 100
-			rule.ID, rule.For = "", 0 // a restarted peer gets the rule for the remaining time
-			one.Rule = rule.String()
-		}
-		if i, ok := latest[one.Rule]; ok && one.From <= out[i].To {
-			out[i].To, out[i].Over = max(out[i].To, one.To), out[i].Over && one.Over
-			out[i].timed = out[i].timed || one.timed
-			continue
-		}
-		latest[one.Rule], out = len(out), append(out, one)
-	}
-	for _, peer := range h.Peers {
-		for i, l := range h.Lives[peer] {
-			f := record.Fault{Peer: peer, Rule: l.End + " " + peer, From: l.To, To: h.End}
-			if l.End == "died" {
-				f.Rule = "death of " + peer
-			}
-			if next := h.Lives[peer][i+1:]; len(next) > 0 {
-				f.To, f.Over = next[0].From, next[0].State != record.Starting
-			}
-			if l.Ended() {
-				out = append(out, fault{Fault: f, down: true})
-			}
-		}
-	}
-	slices.SortStableFunc(out, func(a, b fault) int { return cmp.Compare(a.From, b.From) })
-	return out
-}
-
-func (f fault) during(from, to time.Duration) bool { return f.From <= to && from <= f.To }
-
-func (f fault) String() string {
+func describe(f fault) string {
 	if !f.Over {
-		return f.Rule + ", which has not ended"
+		return f.Text + ", which has not ended"
 	}
-	return f.Rule + ", until " + at(f.To)
+	return f.Text + ", until " + at(f.To)
 }
 
 // Basis says how many operations the verdict rests on, and how many of them ran during the faults of a
@@ -82,7 +46,7 @@ func (r *Result) Basis(run *record.Run) string {
 			n = &answered
 		}
 		n.all++
-		if slices.ContainsFunc(faults, func(f fault) bool { return f.during(o.Start, o.End) }) {
+		if slices.ContainsFunc(faults, func(f fault) bool { return f.During(o.Start, o.End) }) {
 			n.faulty++
 		}
 	}

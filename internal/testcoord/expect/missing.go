@@ -2,7 +2,6 @@ package expect
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,6 +28,7 @@ func (h *history) noMessage(to string, senders []string, wanted func(sent *event
 			m := e.GetSent()
 			switch {
 			case m == nil || !wanted(e.Event):
+			case m.GetVia() != "" && m.GetTo() != "" && m.GetTo() != to: // programs send much to others
 			case from == to:
 				own++
 			case !arrived[m.GetApp()+" "+m.GetId()]:
@@ -65,8 +65,12 @@ func quoted(text string) string { return strconv.Quote(record.Shorten(text)) }
 
 func (h *history) undelivered(sent record.Event, to string) reason {
 	from, m := sent.GetNode(), sent.GetSent()
-	said := from + " sent it at " + at(sent.At)
-	if !h.takesPart(to, sent.At) {
+	said := fact("%s sent it at %s", from, at(sent.At))
+	dropped := h.dropped(sent, to)
+	if m.GetVia() != "" && dropped.text != "" { // the trace knows what became of it
+		return because(said, dropped)
+	}
+	if !h.takesPart(to, sent.At) && m.GetVia() != "node" { // nodes join no group
 		joined := last(h.Of[to], func(e record.Event) bool { return e.GetJoined().GetPeer() == to })
 		return fact("%s, before %s joined at %s", said, to, at(joined.At))
 	}
@@ -78,10 +82,11 @@ func (h *history) undelivered(sent record.Event, to string) reason {
 		if why.text == "" {
 			return fact("%s was not addressed", to)
 		}
-		return reason{to + " was not addressed: " + why.text, why.root}
+		why.text = to + " was not addressed: " + why.text
+		return why
 	}
 	return because(said, cmp.Or(
-		h.disturbed(link{from, to, messages, sent.At, h.End, ""}), h.dropped(sent, to), h.notRunning(to, m.GetApp(), sent.At),
+		h.disturbed(link{from, to, messages, sent.At, h.End, ""}), dropped, h.notRunning(to, m.GetApp(), sent.At),
 	))
 }
 
@@ -93,9 +98,14 @@ func (h *history) ending(peer string) reason {
 }
 
 func (h *history) dropped(sent record.Event, to string) reason {
-	for _, e := range h.Of[sent.GetNode()] {
-		if m := e.GetDropped(); m != nil && m.GetId() == sent.GetSent().GetId() && m.GetTo() == to {
-			return fact("%s dropped it at %s: %s", sent.GetNode(), at(e.At), m.GetReason())
+	for _, e := range slices.Concat(h.Of[sent.GetNode()], h.Of[to]) {
+		m, want := e.GetDropped(), sent.GetSent()
+		switch {
+		case m == nil || m.GetId() != want.GetId() || m.GetVia() != want.GetVia() || m.GetTo() != to:
+		case m.GetFault() != "":
+			return fact("the fault %q dropped it at %s", m.GetFault(), at(e.At))
+		default:
+			return fact("%s dropped it at %s: %s", e.GetNode(), at(e.At), m.GetReason())
 		}
 	}
 	return reason{}
@@ -146,7 +156,7 @@ func (h *history) noData(peer string, want Event) []reason {
 	})
 	if newer.Event != nil && newer.At > wrote.At {
 		split := h.disturbed(link{writer, newer.GetNode(), gossip, wrote.At, newer.At, "them"})
-		return []reason{describe(change(wrote)+", but later "+change(newer), split)}
+		return []reason{describe(fact("%s, but later %s", change(wrote), change(newer)), split)}
 	}
 	return []reason{because(change(wrote), cmp.Or(h.disturbed(link{writer, peer, gossip, wrote.At, h.End, ""}), h.ending(writer)))}
 }
@@ -157,9 +167,9 @@ func (h *history) written(match func(*eventv1.Event) bool) record.Event {
 }
 
 // change describes a change of a key, such as "alice deleted it at 3.00 s".
-func change(e record.Event) string {
+func change(e record.Event) reason {
 	if e.GetData().GetDeleted() {
-		return fmt.Sprintf("%s deleted it at %s", e.GetNode(), at(e.At))
+		return fact("%s deleted it at %s", e.GetNode(), at(e.At))
 	}
-	return fmt.Sprintf("%s set it to %s at %s", e.GetNode(), quoted(e.GetData().GetValue()), at(e.At))
+	return fact("%s set it to %s at %s", e.GetNode(), quoted(e.GetData().GetValue()), at(e.At))
 }

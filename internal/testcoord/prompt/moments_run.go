@@ -1,9 +1,7 @@
 package prompt
 
 import (
-	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -100,44 +98,6 @@ func (m *moments) watch(line string) (string, error) {
 			out = append(out, fmt.Sprintf("%s  %s", Seconds(times[i]), strings.ReplaceAll(strings.TrimSpace(text), "\n", "\n         ")))
 		}
 		last = text
-	}
-	return strings.Join(out, "\n"), nil
-}
-
-// said matches a time in an explanation.
-var said = regexp.MustCompile(`([0-9.]+) s\b`)
-
-// why walks from the latest failure to its origin.
-func (m *moments) why(string) (string, error) {
-	failures := slices.DeleteFunc(slices.Clone(m.run.Run.Steps), func(s record.Step) bool { return s.Status != record.Failed })
-	for _, i := range m.run.Run.Invariants {
-		if !i.OK {
-			failures = append(failures, i.Step())
-		}
-	}
-	m.prompt.mu.Lock()
-	defer m.prompt.mu.Unlock()
-	if m.prompt.failure != nil && m.prompt.failure.Kind == "expect" { // other lines fail for obvious reasons
-		failures = []record.Step{*m.prompt.failure}
-	}
-	var out []string
-	for _, s := range failures {
-		out = append(out, fmt.Sprintf("at %-9s %s: %s", Seconds(s.Start+s.Duration), s.Name(), s.Err))
-		for _, cause := range s.Causes {
-			for part := range strings.SplitSeq(cause, "; ") {
-				when := ""
-				if t := said.FindStringSubmatch(part); t != nil {
-					when = "at " + t[1] + "s"
-				}
-				out = append(out, fmt.Sprintf("%-12s because %s", when, part))
-			}
-		}
-	}
-	for _, p := range m.run.Run.Problems {
-		out = append(out, fmt.Sprintf("at %-9s %s", Seconds(p.At), p.Text))
-	}
-	if len(out) == 0 {
-		return "", errors.New("nothing has failed in this run")
 	}
 	return strings.Join(out, "\n"), nil
 }

@@ -109,14 +109,6 @@ type History struct {
 	Faults []Fault
 }
 
-// Fault is a network rule that was active at a peer.
-type Fault struct {
-	Peer, Rule string
-	From, To   time.Duration
-	// Over is set if the rule or its peer ended.
-	Over bool
-}
-
 // Until returns the history of a run up to a time.
 func (r *Run) Until(end time.Duration) *History {
 	h := &History{End: end, Peers: r.Peers, Of: map[string][]Event{}, Lives: map[string][]Life{}}
@@ -126,6 +118,9 @@ func (r *Run) Until(end time.Duration) *History {
 		}
 		if !l.Ended() || l.To > end {
 			l.To, l.End = end, ""
+		}
+		if l.Ready > end {
+			l.Ready, l.State = 0, Starting
 		}
 		h.Lives[l.Peer] = append(h.Lives[l.Peer], l)
 	}
@@ -137,34 +132,6 @@ func (r *Run) Until(end time.Duration) *History {
 	}
 	h.findFaults()
 	return h
-}
-
-func (h *History) findFaults() {
-	type rule struct {
-		life
-		text string
-	}
-	active := map[rule]int{} // indexes in h.Faults
-	for _, e := range h.Events {
-		f := e.GetFault()
-		if f == nil {
-			continue
-		}
-		r := rule{life{e.GetNode(), e.Life}, f.GetRule()}
-		i, is := active[r]
-		switch {
-		case f.GetActive() && !is:
-			fault := Fault{Peer: r.peer, Rule: r.text, From: e.At, To: h.End}
-			if lives := h.Lives[r.peer]; r.n < len(lives) {
-				fault.To, fault.Over = lives[r.n].To, lives[r.n].Ended()
-			}
-			active[r] = len(h.Faults)
-			h.Faults = append(h.Faults, fault)
-		case !f.GetActive() && is:
-			h.Faults[i].To, h.Faults[i].Over = e.At, true
-			delete(active, r)
-		}
-	}
 }
 
 // LifeAt returns the latest life of a peer at time t, and whether it was still running.

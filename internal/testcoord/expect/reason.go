@@ -1,0 +1,62 @@
+package expect
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// reason is a cause, or empty if the cause is unknown. If several reasons have the same root,
+// such as a partition that two peers noticed, Explain shows only the first.
+type reason struct {
+	text, root string
+	at         *time.Duration // the first time that the text mentions, or nil
+	why        *reason        // explains the text, or is nil
+}
+
+// at is a time of the run in a reason.
+type at time.Duration
+
+func (t at) String() string { return fmt.Sprintf("%.2f s", time.Duration(t).Seconds()) }
+
+// fact returns a reason that is its own root. It takes its time from the arguments.
+func fact(format string, args ...any) reason {
+	text := fmt.Sprintf(format, args...)
+	r := reason{text: text, root: text}
+	for _, arg := range args {
+		switch arg := arg.(type) {
+		case at:
+			r.at = cmp.Or(r.at, new(time.Duration(arg)))
+		case reason:
+			r.at = cmp.Or(r.at, arg.at)
+		}
+	}
+	return r
+}
+
+// because combines an event with its reason. It returns an empty reason if why is empty.
+func because(what, why reason) reason {
+	if why.text == "" {
+		return reason{}
+	}
+	what.why, what.root = &why, why.root
+	return what
+}
+
+// describe also combines an event with its reason, but returns the event alone if why is empty.
+func describe(what, why reason) reason { return cmp.Or(because(what, why), what) }
+
+func (r reason) parts() (out []record.Part) {
+	for next := &r; next != nil; next = next.why {
+		out = append(out, record.Part{Text: next.text, At: next.at})
+	}
+	return out
+}
+
+func (r reason) String() string {
+	return strings.Join(command.Each(r.parts(), func(p record.Part) string { return p.Text }), "; ")
+}

@@ -1,0 +1,133 @@
+package prompt
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// why walks from the failures to their origins.
+func (m *moments) why(string) (string, error) {
+	run := m.run.Run
+	failures := run.Failures()
+	m.prompt.mu.Lock()
+	typed := m.prompt.failure
+	m.prompt.mu.Unlock()
+	if typed != nil && (typed.Kind == "expect" || typed.Kind == "workload") { // other lines fail for obvious reasons
+		run, failures = m.Record(), []record.Step{*typed}
+	}
+	var out []string
+	for _, s := range failures {
+		out = append(out, explain(run, s)...)
+	}
+	if len(out) == 0 {
+		return "", errors.New("nothing has failed in this run")
+	}
+	return strings.Join(out, "\n"), nil
+}
+
+// explain returns a failure, its causes, and for a rule or a workload what happened before it.
+func explain(run *record.Run, s record.Step) []string {
+	line := func(at *time.Duration, text string) string {
+		when := ""
+		if at != nil {
+			when = "at " + Seconds(*at)
+		}
+		return fmt.Sprintf("%-12s %s", when, command.Clean(text))
+	}
+	end := s.Start + s.Duration
+	s.Text = s.Name()
+	out := []string{line(&end, s.Summary())}
+	for _, p := range s.Parts {
+		out = append(out, line(p.At, "because "+p.Text))
+	}
+	if s.Evidence != nil || s.Kind == "workload" {
+		for _, p := range trail(run, cmp.Or(s.Evidence, &record.Evidence{}), end) {
+			out = append(out, line(p.At, p.Text))
+		}
+	}
+	return out
+}
+
+// A trail shows only the latest things of each sort.
+const (
+	trailFaults  = 8
+	trailDropped = 5
+	trailProof   = 12
+)
+
+func latest[T any](all []T, n int) []T { return all[max(0, len(all)-n):] }
+
+// trail returns, in the order of time, the faults before a failure, the last dropped messages of the
+// peers involved, and the proof.
+func trail(run *record.Run, proof *record.Evidence, end time.Duration) (out []record.Part) {
+	add := func(at time.Duration, sort, text string) {
+		out = append(out, record.Part{At: &at, Text: fmt.Sprintf("%-7s %s", sort, text)})
+	}
+	peers, end := involved(proof, end)
+	for _, e := range latest(run.Until(end).Episodes(), trailFaults) {
+		if e.Over {
+			e.Text += ", until " + Seconds(e.To)
+		}
+		add(e.From, "fault", e.Text)
+	}
+	var dropped, carried []record.Event
+	for _, e := range run.Events {
+		m := cmp.Or(e.GetMessage(), e.GetDropped())
+		from, to := dropEnds(e)
+		switch {
+		case e.At > end:
+		case m != nil && len(proof.Events) == 0 && slices.Contains(proof.Messages, m.GetId()):
+			carried = append(carried, e)
+		case from != "" && (len(peers) == 0 || slices.Contains(peers, from) || slices.Contains(peers, to)):
+			dropped = append(dropped, e)
+		}
+	}
+	for _, e := range latest(dropped, trailDropped) {
+		add(e.At, "dropped", describeDrop(e))
+	}
+	for _, e := range latest(slices.Concat(carried, proof.Events), trailProof) {
+		add(e.At, "proof", e.GetNode()+": "+record.Shorten(event.Line(e.Event)))
+	}
+	for _, o := range latest(proof.Operations, trailProof) {
+		add(o.Start, "proof", o.String())
+	}
+	slices.SortStableFunc(out, func(a, b record.Part) int { return cmp.Compare(*a.At, *b.At) })
+	return out
+}
+
+// involved returns the peers of a proof, and the time by which it was complete. That is the end of the
+// failed step, unless the proof has operations.
+func involved(proof *record.Evidence, failed time.Duration) (peers []string, end time.Duration) {
+	peers = slices.Concat(proof.Peers, command.Each(proof.Events, record.Event.GetNode))
+	for _, o := range proof.Operations {
+		peers, end = append(peers, o.Peer), max(end, o.Start, o.End)
+	}
+	return peers, cmp.Or(end, failed)
+}
+
+// dropEnds returns the sender and the receiver of a message or of packets that did not arrive. They are
+// empty for other events.
+func dropEnds(e record.Event) (from, to string) {
+	if m := e.GetDropped(); m != nil {
+		return cmp.Or(m.GetFrom(), e.GetNode()), m.GetTo()
+	}
+	if t := e.GetNetTrace(); t.GetFault() != "" {
+		return t.GetFrom(), t.GetTo()
+	}
+	return "", ""
+}
+
+func describeDrop(e record.Event) string {
+	from, to := dropEnds(e)
+	m, t := e.GetDropped(), e.GetNetTrace()
+	what := cmp.Or(t.GetProtocol(), record.Shorten(m.GetText()), "a message")
+	return fmt.Sprintf("%s → %s: %s (%s)", from, to, what, cmp.Or(t.GetFault(), m.GetFault(), m.GetReason()))
+}

@@ -1,0 +1,149 @@
+package record
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/network"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// Fault is a fault at one process of a peer. Each peer logs a fault by itself.
+type Fault struct {
+	Peer, Rule string
+	From, To   time.Duration
+	// Over is set if the fault or its peer ended.
+	Over bool
+
+	fields *eventv1.Fault
+	life   int
+	lifted bool // whether an event has ended it
+}
+
+func (h *History) findFaults() {
+	type rule struct {
+		life
+		text string
+	}
+	active := map[rule]int{} // indexes in h.Faults
+	for _, e := range h.Events {
+		f := e.GetFault()
+		if f == nil {
+			continue
+		}
+		r := rule{life{e.GetNode(), e.Life}, f.GetRule()}
+		i, is := active[r]
+		switch {
+		case f.GetActive() && !is:
+			fault := Fault{Peer: r.peer, Rule: r.text, From: e.At, To: h.End, fields: f, life: r.n}
+			if lives := h.Lives[r.peer]; r.n < len(lives) {
+				fault.To, fault.Over = lives[r.n].To, lives[r.n].Ended()
+			}
+			active[r] = len(h.Faults)
+			h.Faults = append(h.Faults, fault)
+		case !f.GetActive() && is:
+			h.Faults[i].To, h.Faults[i].Over, h.Faults[i].lifted = e.At, true, true
+			delete(active, r)
+		}
+	}
+}
+
+// The kinds of episodes in which a peer is down.
+const (
+	Kill  = "kill"
+	Stop  = "stop"
+	Quit  = "quit"
+	Death = "death"
+)
+
+// Episode is a fault from its start to its end, at all peers that it affected.
+type Episode struct {
+	// Kind is the kind of a fault event, or Kill, Stop, Quit or Death.
+	Kind string
+	// Text is the fault without its ID and length, such as "loss 10%" or "kill alice".
+	Text string
+	// Network is the rule as it was first set, without its ID. Other faults have a rule without a kind.
+	Network network.Rule
+	// Down is the peer that did not take commands, or "" for other faults.
+	Down     string
+	From, To time.Duration
+	// Over is set if it has ended. Otherwise, To is the end of the history.
+	Over bool
+	// Due is when it ends by itself, or 0.
+	Due time.Duration
+	// At has the fault at each process that logged it.
+	At []Fault
+}
+
+// During reports whether the episode overlaps a stretch of time.
+func (e Episode) During(from, to time.Duration) bool { return e.From <= to && from <= e.To }
+
+// Episodes returns the faults in the order of their starts. Equal faults are one episode if they overlap
+// in time, or if only a restart lies between them. A peer that has ended is down until it is ready again.
+func (h *History) Episodes() (out []Episode) {
+	latest := map[string]int{} // indexes in out, by text
+	for _, f := range h.Faults {
+		one := episodeOf(f)
+		i, known := latest[one.Text]
+		if !known || f.From > out[i].To && !h.resumes(out[i], f) {
+			latest[one.Text], out = len(out), append(out, one)
+			continue
+		}
+		e := &out[i]
+		e.To, e.Over, e.Due, e.At = max(e.To, f.To), e.Over && f.Over, max(e.Due, one.Due), append(e.At, f)
+	}
+	out = append(out, h.outages()...)
+	slices.SortStableFunc(out, func(a, b Episode) int { return cmp.Compare(a.From, b.From) })
+	return out
+}
+
+func episodeOf(f Fault) Episode {
+	fields := event.CompleteFault(f.fields)
+	e := Episode{
+		Kind: fields.GetKind(), Text: f.Rule, Network: event.RuleOf(fields),
+		From: f.From, To: f.To, Over: f.Over, At: []Fault{f},
+	}
+	if e.Network.Kind != "" {
+		e.Network.ID = ""
+		lasting := e.Network
+		lasting.For = 0 // a restarted peer gets the rule for the remaining time
+		e.Text = lasting.String()
+	}
+	if e.Network.For > 0 {
+		e.Due = f.From + e.Network.For
+	}
+	return e
+}
+
+// resumes reports whether a peer has lost a fault with its process, and got it again at its next start.
+func (h *History) resumes(e Episode, f Fault) bool {
+	const soon = time.Second
+	lives := h.Lives[f.Peer]
+	lost := func(old Fault) bool { return old.Peer == f.Peer && old.life == f.life-1 && !old.lifted }
+	return f.life < len(lives) && f.From < lives[f.life].ready()+soon && slices.ContainsFunc(e.At, lost)
+}
+
+// ready is Ready, or From if that is unknown, as in older records.
+func (l Life) ready() time.Duration { return max(l.From, l.Ready) }
+
+func (h *History) outages() (out []Episode) {
+	kinds := map[string]string{"kill": Kill, "stop": Stop, "quit": Quit, "died": Death}
+	for _, peer := range h.Peers {
+		lives := h.Lives[peer]
+		for i, l := range lives {
+			e := Episode{Kind: kinds[l.End], Text: l.End + " " + peer, Down: peer, From: l.To, To: h.End}
+			if e.Kind == Death {
+				e.Text = "death of " + peer
+			}
+			if e.Over = i+1 < len(lives) && lives[i+1].State != Starting; e.Over {
+				e.To = lives[i+1].ready()
+			}
+			if e.Kind != "" {
+				out = append(out, e)
+			}
+		}
+	}
+	return out
+}
