@@ -8,15 +8,46 @@ import (
 	"io"
 	"path/filepath"
 	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"peerlab.example/peerlab/internal/testcoord/record"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
 // line is a line of JSON in the standard output of a guest, which is a process that runs a
 // simulation. Only one field is set.
 type line struct {
 	Change *record.Change `json:",omitempty"`
+	Event  *packedEvent   `json:",omitempty"`
 	End    *ending        `json:",omitempty"` // the last line
+}
+
+// packedEvent is an event in protobuf's binary form. A run has many, and their JSON is slow.
+type packedEvent struct {
+	At    time.Duration
+	Life  int
+	Proto []byte
+}
+
+// lineOf returns the line for a change.
+func lineOf(c record.Change) line {
+	if e := c.Event; e != nil {
+		if b, err := (proto.MarshalOptions{Deterministic: true}).Marshal(e.Event); err == nil {
+			return line{Event: &packedEvent{e.At, e.Life, b}}
+		}
+	}
+	return line{Change: &c}
+}
+
+// read is the reverse of lineOf.
+func (l *line) read(text []byte) error {
+	if err := json.Unmarshal(text, l); err != nil || l.Event == nil {
+		return err
+	}
+	l.Change = &record.Change{Event: &record.Event{At: l.Event.At, Life: l.Event.Life, Event: &eventv1.Event{}}}
+	return proto.Unmarshal(l.Event.Proto, l.Change.Event.Event)
 }
 
 // ending has the results of Run.
@@ -33,7 +64,7 @@ func Guest(out io.Writer, run func(follow func(record.Change)) (map[string]strin
 	logs, err := run(func(c record.Change) {
 		writing.Lock()
 		defer writing.Unlock()
-		_ = lines.Encode(line{Change: &c}) // ignore errors: a host that stops reading also ends the guest
+		_ = lines.Encode(lineOf(c)) // ignore errors: a host that stops reading also ends the guest
 	})
 	end := &ending{Logs: logs}
 	if err != nil {
@@ -44,7 +75,7 @@ func Guest(out io.Writer, run func(follow func(record.Change)) (map[string]strin
 
 // WriteChange adds a change to the lines of a guest, before the last one.
 func WriteChange(out io.Writer, c record.Change) {
-	_ = json.NewEncoder(out).Encode(line{Change: &c}) // ignore errors, as Guest does
+	_ = json.NewEncoder(out).Encode(lineOf(c)) // ignore errors, as Guest does
 }
 
 // Reader reads the lines of a guest, and writes the changes to the record of a run.
@@ -63,7 +94,7 @@ func Send(spec *Spec, book *record.Book) (*Task, *Reader) {
 func (r *Reader) Write(b []byte) (int, error) {
 	for text := range bytes.Lines(b) {
 		var l line
-		if err := json.Unmarshal(text, &l); err != nil {
+		if err := l.read(text); err != nil {
 			return 0, fmt.Errorf("the simulation wrote an invalid line: %w", err)
 		}
 		if l.Change != nil {
