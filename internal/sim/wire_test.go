@@ -15,7 +15,7 @@ func TestReader(t *testing.T) {
 	_, reader := Send(&Spec{}, book)
 	var out bytes.Buffer
 	for _, c := range []record.Change{{Step: &record.Step{Line: 1, Status: record.Passed}}, {End: &record.End{Duration: time.Second}}} {
-		if err := json.NewEncoder(&out).Encode(line{Change: &c}); err != nil {
+		if err := json.NewEncoder(&out).Encode(lineOf(c)); err != nil {
 			t.Fatal(err)
 		}
 	}
