@@ -18,7 +18,8 @@ var ErrQuit = errors.New("quit")
 // abandonAfter is how long a cancelled command may take to return.
 const abandonAfter = 3 * time.Second
 
-// PanicError reports a command that panicked. The peer continues. The stack is for the log.
+// PanicError reports a command that panicked. The peer continues. The stack is for the log, and
+// for the coordinator of a run.
 type PanicError struct {
 	Value any
 	Stack []byte

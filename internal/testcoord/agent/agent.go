@@ -45,7 +45,7 @@ func Attach(ctx context.Context, client testcoordv1.CoordinatorServiceClient, he
 	if err != nil {
 		return false, fmt.Errorf("attach to the coordinator: %w", err)
 	}
-	a := &agent{stream: stream, exec: exec, log: log, cancels: map[uint64]context.CancelFunc{}}
+	a := &agent{stream: stream, exec: exec, log: log, cancels: map[uint64]func(){}, looks: map[string]int{}}
 	a.work, a.stop = context.WithCancelCause(ctx)
 	defer a.stop(nil)
 	a.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Hello{Hello: hello}})
@@ -83,10 +83,11 @@ type agent struct {
 
 	sending sync.Mutex // held during each Send
 	running sync.WaitGroup
+	looks   map[string]int // only for receive; see looksPerCommand
 
 	mu       sync.Mutex
-	stopping bool                          // guarded by mu; whether to refuse new commands
-	cancels  map[uint64]context.CancelFunc // guarded by mu; the running commands
+	stopping bool              // guarded by mu; whether to refuse new commands
+	cancels  map[uint64]func() // guarded by mu; the running commands
 }
 
 // admitted waits for the header of the stream, which means that the coordinator accepts the peer.
@@ -122,10 +123,12 @@ func (a *agent) receive() {
 			a.run(m.GetRun())
 		case m.GetCancel() != nil:
 			a.mu.Lock()
-			if cancel := a.cancels[m.GetCancel().GetStep()]; cancel != nil {
+			cancel := a.cancels[m.GetCancel().GetStep()]
+			delete(a.cancels, m.GetCancel().GetStep())
+			a.mu.Unlock()
+			if cancel != nil {
 				cancel()
 			}
-			a.mu.Unlock()
 		}
 	}
 }
@@ -137,17 +140,19 @@ func (a *agent) run(r *testcoordv1.Run) {
 		return
 	}
 	ctx, cancel := context.WithCancel(a.work)
-	step := r.GetStep()
-	a.cancels[step] = cancel
+	step, ended := r.GetStep(), make(chan struct{})
+	a.cancels[step] = a.canceller(r, cancel, ended)
 	a.running.Go(func() {
 		defer cancel()
 		o := a.execute(ctx, r)
+		close(ended)
 		a.mu.Lock()
 		delete(a.cancels, step)
 		a.mu.Unlock()
 		if a.work.Err() != nil && o.Err != nil {
 			return // the peer is ending, so this is not a failure of the command
 		}
+		a.tellPanic(r, &o)
 		done := doneOf(o)
 		done.Step, done.EventSeq = step, a.log.Last()
 		a.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Done{Done: done}})

@@ -134,6 +134,8 @@ func (c *Crew) receive(i *instance, m *testcoordv1.AttachRequest) {
 	case m.GetOutput() != nil:
 		if k := i.calls[m.GetOutput().GetStep()]; k != nil {
 			k.addOutput(m.GetOutput().GetText())
+		} else if k := i.calls[m.GetOutput().GetStep()-command.StackStep]; k != nil {
+			k.setStack(m.GetOutput().GetText())
 		}
 		return
 	case m.GetDone() != nil:

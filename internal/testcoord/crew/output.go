@@ -107,7 +107,7 @@ func tail(p Process, n int) []string {
 		}
 	}
 	// Call Tail again instead of cutting lines: its first line may say where the process runs.
-	return command.Each(p.Tail(n), cutLine)
+	return slices.Concat(command.Each(p.Tail(n), readable)...)
 }
 
 // cutLine shortens a line that nobody would read to its end.

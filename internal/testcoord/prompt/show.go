@@ -111,7 +111,11 @@ func (p *Prompt) step(s record.Step) {
 		for _, cause := range s.Causes {
 			p.print("      " + cause)
 		}
-		if len(s.Explained()) > len(s.Causes) {
+		stack := record.Stack(s.Details)
+		for _, line := range stack {
+			p.print("      " + line)
+		}
+		if len(s.Explained()) > len(s.Causes)+len(stack) {
 			p.print(`      "why" shows more`)
 		}
 	default:

@@ -85,6 +85,14 @@ func (s Step) Lines() []string {
 	return slices.DeleteFunc(lines, func(l string) bool { return l != "" && l == s.Err })
 }
 
+// StackLabel begins each detail of a step that shows where a command panicked or waits.
+const StackLabel = "stack   "
+
+// Stack returns the details that begin with StackLabel.
+func Stack(details []string) []string {
+	return slices.DeleteFunc(slices.Clone(details), func(l string) bool { return !strings.HasPrefix(l, StackLabel) })
+}
+
 // outputKept is the maximum number of lines of a failed command's output.
 const outputKept = 20
 

@@ -57,7 +57,9 @@ func (w *CommandWorkload) run(ctx context.Context, f *flow) (err error) {
 	}
 	defer f.loads.end(&job)
 	f.begun()
-	result, err := workload.RunCommands(ctx, workloadLab{f.Coordinator, f.step.Line}, job)
+	found := &stacks{}
+	result, err := workload.RunCommands(ctx, workloadLab{f.Coordinator, f.step.Line, found}, job)
+	f.Details = append(f.Details, slices.Concat(found.all...)...)
 	if err != nil {
 		return err
 	}
@@ -86,12 +88,31 @@ func (w *CommandWorkload) choose(ctx context.Context, f *flow, peers []string) w
 // workloadLab is the run as a workload sees it.
 type workloadLab struct {
 	*Coordinator
-	line int // of the workload
+	line   int // of the workload
+	stacks *stacks
 }
 
-// Do marks the operation as one of this workload.
-func (l workloadLab) Do(ctx context.Context, peer, line string) crew.Outcome {
-	return l.Coordinator.Do(ctx, peer, line, l.line)
+// Do marks the operation as one of this workload, and keeps its stack for the step.
+func (l workloadLab) Do(ctx context.Context, name, line string) crew.Outcome {
+	out := l.Coordinator.Do(ctx, name, line, l.line)
+	l.stacks.add(out.Stack)
+	return out
+}
+
+// stacks has the first different stacks of a workload's commands, as in crew.Outcome.
+type stacks struct {
+	mu  sync.Mutex
+	all [][]string // guarded by mu
+}
+
+func (s *stacks) add(stack []string) {
+	const most = 3
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	same := func(other []string) bool { return slices.Equal(other[1:], stack[1:]) }
+	if len(stack) > 0 && len(s.all) < most && !slices.ContainsFunc(s.all, same) {
+		s.all = append(s.all, stack)
+	}
 }
 
 // Changing counts on each step that runs, unless it is a workload or lasts until one has ended.

@@ -1,0 +1,152 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"reflect"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// This file shortens Go's stack traces to the user's code. The results have no addresses and no
+// numbers of goroutines, so that they are the same in each run of a seed.
+
+// StackStep is added to the step of an Output with which a peer sends the stack of a command to its
+// coordinator. Coordinators that do not know it ignore that Output.
+const StackStep uint64 = 1 << 63
+
+const (
+	framesShown = 12 // of one goroutine
+	waitsShown  = 6  // different stacks
+)
+
+// frame is a call in a stack trace. place is FILE:LINE.
+type frame struct{ function, place string }
+
+func (f frame) String() string {
+	return f.place + "  " + f.function[strings.LastIndex(f.function, "/")+1:]
+}
+
+// ownModule is the path of peerlab's module.
+var ownModule = strings.TrimSuffix(reflect.TypeFor[frame]().PkgPath(), "/internal/command")
+
+var mainModule = sync.OnceValue(func() string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		return info.Main.Path
+	}
+	return ""
+})
+
+// in reports whether the function belongs to one of these packages, or to a package below them.
+func (f frame) in(paths ...string) bool {
+	return slices.ContainsFunc(paths, func(path string) bool {
+		return strings.HasPrefix(f.function, path+".") || strings.HasPrefix(f.function, path+"/")
+	})
+}
+
+// users reports whether the frame is neither of Go, nor of peerlab, nor of a library.
+func (f frame) users() bool {
+	if f.in(ownModule) {
+		return f.in(ownModule+"/examples", ownModule+"/cmd", ownModule+"/integration")
+	}
+	host, _, nested := strings.Cut(f.function, "/")
+	return f.in("main", mainModule()) || nested && strings.Contains(host, ".") && !strings.Contains(f.place, "@v")
+}
+
+// framesOf parses the stack of one goroutine.
+func framesOf(stack string) (frames []frame) {
+	lines := strings.Split(stack, "\n")
+	for i, line := range lines[1:] {
+		args := strings.LastIndex(lines[i], "(")
+		if place, ok := strings.CutPrefix(line, "\t"); ok && args > 0 && !strings.HasPrefix(lines[i], "created by ") {
+			place, _, _ = strings.Cut(place, " +0x")
+			frames = append(frames, frame{lines[i][:args], place})
+		}
+	}
+	return frames
+}
+
+// usersPart returns the frames from the first to the last one of the user.
+func usersPart(frames []frame) []frame {
+	for len(frames) > 0 && !frames[len(frames)-1].users() {
+		frames = frames[:len(frames)-1]
+	}
+	return frames[max(0, slices.IndexFunc(frames, frame.users)):]
+}
+
+func showFrames(frames []frame) []string {
+	lines := Each(frames[:min(len(frames), framesShown)], frame.String)
+	if more := len(frames) - len(lines); more > 0 {
+		lines = append(lines, "… and "+Counted(more, "more call"))
+	}
+	return lines
+}
+
+// PanicLines returns a line for each call in the stack of a recovered panic. They begin at the
+// user's code, or at the panic if the stack has no such code.
+func PanicLines(stack string) []string {
+	frames := framesOf(stack)
+	frames = frames[slices.IndexFunc(frames, func(f frame) bool { return f.function == "panic" })+1:]
+	if users := usersPart(frames); len(users) > 0 {
+		frames = users
+	}
+	return showFrames(frames)
+}
+
+// WaitLines says where the user's goroutines are in these stacks. Commands come first, and equal
+// stacks appear once.
+func WaitLines(stacks string) (lines []string) {
+	type wait struct{ who, state, calls string }
+	counts := map[wait]int{}
+	all := strings.Split(stacks, "\n\n")
+	_, ownBubble := stateOf(all[0])
+	for _, stack := range all {
+		frames := framesOf(stack)
+		state, bubble := stateOf(stack)
+		users := usersPart(frames)
+		if len(users) == 0 || users[0].function == "main.main" || bubble != ownBubble {
+			continue
+		}
+		w := wait{"goroutine", state, strings.Join(showFrames(users), "\n  ")}
+		if frames[len(frames)-1].in(ownModule + "/internal/command") {
+			w.who = "command"
+		}
+		counts[w]++
+	}
+	waits := slices.SortedFunc(maps.Keys(counts), func(a, b wait) int {
+		return cmp.Or(cmp.Compare(a.who, b.who), cmp.Compare(a.calls, b.calls), cmp.Compare(a.state, b.state))
+	})
+	for i, w := range waits {
+		if i == waitsShown {
+			return append(lines, "… and "+Counted(len(waits)-i, "more stack"))
+		}
+		text := fmt.Sprintf("%s [%s] at\n  %s", Counted(counts[w], w.who), w.state, w.calls)
+		lines = append(lines, strings.Split(text, "\n")...)
+	}
+	return lines
+}
+
+// stateOf parses a line such as "goroutine 7 [select (durable), 2 minutes, synctest bubble 3]:". A
+// process may run several simulations, each in its own bubble.
+func stateOf(stack string) (state, bubble string) {
+	state, _, _ = strings.Cut(stack, "]:\n")
+	_, state, _ = strings.Cut(state, "[")
+	_, bubble, _ = strings.Cut(state, "synctest bubble ")
+	bubble, _, _ = strings.Cut(bubble, " ")
+	state, _, _ = strings.Cut(state, ",")
+	return strings.TrimSuffix(state, " (durable)"), bubble
+}
+
+// AllStacks returns the stacks of all goroutines, up to 16 MiB. It stops the process meanwhile.
+func AllStacks() string {
+	for size := 256 << 10; ; size *= 8 {
+		buf := make([]byte, size)
+		if n := runtime.Stack(buf, true); n < size || size >= 16<<20 {
+			return string(buf[:n])
+		}
+	}
+}

@@ -1,0 +1,63 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
+)
+
+const (
+	// looksPerCommand limits how often the agent reads all stacks before it cancels a command of one
+	// name. That is slow, and a workload may cancel thousands.
+	looksPerCommand = 3
+	// stuckAfter is how long a cancelled command may run before the agent reads all stacks in any
+	// case. The coordinator waits twice as long.
+	stuckAfter = time.Second
+)
+
+// canceller returns a function that cancels a command, and tells the coordinator where the user's
+// goroutines wait. ended is closed when the command has ended.
+func (a *agent) canceller(r *testcoordv1.Run, cancel context.CancelFunc, ended <-chan struct{}) func() {
+	if r.GetQuiet() {
+		return cancel
+	}
+	look := func() { a.sendStack(r, command.WaitLines(command.AllStacks())) }
+	return func() {
+		defer cancel()
+		if call, _ := a.exec.Table.Parse(r.GetLine()); call != nil && a.looks[call.Spec.Name] < looksPerCommand {
+			a.looks[call.Spec.Name]++
+			look()
+			return
+		}
+		time.AfterFunc(stuckAfter, func() {
+			select {
+			case <-ended:
+			default:
+				look()
+			}
+		})
+	}
+}
+
+// tellPanic sends the stack of a command that panicked. A quiet command has no step that could show
+// the stack, so its error gets the first line.
+func (a *agent) tellPanic(r *testcoordv1.Run, o *command.Outcome) {
+	p, ok := errors.AsType[*command.PanicError](o.Err)
+	if !ok {
+		return
+	}
+	if lines := command.PanicLines(string(p.Stack)); !r.GetQuiet() {
+		a.sendStack(r, lines)
+	} else if len(lines) > 0 {
+		o.Err = fmt.Errorf("%w, at %s", o.Err, lines[0])
+	}
+}
+
+func (a *agent) sendStack(r *testcoordv1.Run, lines []string) {
+	_, _ = output{a, r.GetStep() + command.StackStep}.Write([]byte(strings.Join(lines, "\n"))) // never fails
+}
