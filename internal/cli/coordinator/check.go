@@ -99,14 +99,15 @@ type able interface {
 }
 
 // findPrograms prints the programs of the suites that a runner cannot find.
-func findPrograms(std cmdline.Stdio, r able, suites []*suite.Suite) (err error) {
+func findPrograms(std cmdline.Stdio, r able, suites []*suite.Suite) error {
+	var wrong wrongSuitesError
 	for _, s := range suites {
 		if missing := s.FindPrograms(r.Find); missing != nil {
 			_, _ = fmt.Fprintln(std.Err, missing)
-			err = cmdline.Exit{Code: cmdline.Usage}
+			wrong = append(wrong, wrongSuite{s.File, missing})
 		}
 	}
-	return err
+	return wrong.orNil()
 }
 
 // parseSuites parses all files for a runner, and prints their errors.
@@ -122,24 +123,23 @@ func parseSuites(std cmdline.Stdio, apps []func() app.App, r able, files []strin
 		opt.Read = readOnce()
 	}
 	var suites []*suite.Suite
-	failed := false
+	var wrong wrongSuitesError
 	for _, file := range files {
 		src, err := opt.Read(file)
 		if err != nil {
-			return suites, cmdline.Wrong(fmt.Errorf("suite: %w", err))
+			cmdline.Tell(std.Err, fmt.Errorf("suite: %w", err))
+			wrong = append(wrong, wrongSuite{file, err})
+			continue
 		}
 		one, err := suite.Parse(file, src, *opt)
 		if err != nil {
 			_, _ = fmt.Fprintln(std.Err, err)
-			failed = true
+			wrong = append(wrong, wrongSuite{file, err})
 			continue
 		}
 		suites = append(suites, one)
 	}
-	if failed {
-		return suites, cmdline.Exit{Code: cmdline.Usage}
-	}
-	return suites, nil
+	return suites, wrong.orNil()
 }
 
 func newFmt(std cmdline.Stdio) *cobra.Command {

@@ -81,6 +81,26 @@ func (r *reports) check() error {
 	)
 }
 
+// clearResults removes the results of earlier runs from all files and folders that the flags name.
+// It empties a file instead of removing it, so that links and permissions stay.
+func (f *runFlags) clearResults() (err error) {
+	if f.reports.dir != "" {
+		err = report.Clear(f.reports.dir)
+	}
+	if f.logs != "" {
+		err = errors.Join(err, report.ClearLogs(f.logs))
+	}
+	for _, file := range []string{f.reports.junit, f.reports.tap, f.reports.json} {
+		if report.HasResults(file) {
+			err = errors.Join(err, cmdline.ReplaceFile(file, nil))
+		}
+	}
+	if err != nil {
+		return cmdline.Wrong(fmt.Errorf("remove the results of an earlier run: %w", err))
+	}
+	return nil
+}
+
 // writeEventLogs writes the events of each peer to dir/NAME.events.jsonl, unless dir is empty.
 func writeEventLogs(dir string, run *record.Run) error {
 	if dir == "" {
@@ -91,7 +111,7 @@ func writeEventLogs(dir string, run *record.Run) error {
 		of[e.GetNode()] = append(of[e.GetNode()], e)
 	}
 	for _, name := range run.Peers {
-		err := cmdline.WriteTo("--logs", filepath.Join(dir, name+".events.jsonl"), func(w io.Writer) error { return report.WriteEvents(w, "", of[name]) })
+		err := cmdline.WriteTo("--logs", filepath.Join(dir, name+report.PeerEvents), func(w io.Writer) error { return report.WriteEvents(w, "", of[name]) })
 		if err != nil {
 			return err
 		}

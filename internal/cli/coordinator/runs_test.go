@@ -68,7 +68,8 @@ func TestFailedRun(t *testing.T) {
 	}
 }
 
-// An error that prevents a run ends the session with the matching exit code.
+// An error that prevents a run gives the session its exit code. The other suites still run, and the
+// suite gets no further round.
 func TestRunnerExitCodes(t *testing.T) {
 	t.Parallel()
 	no := errors.New("no")
@@ -78,11 +79,16 @@ func TestRunnerExitCodes(t *testing.T) {
 	}{
 		{&runner.UsageError{Err: no}, cmdline.Usage}, {fmt.Errorf("%w the cluster: %w", runner.ErrUnreachable, no), cmdline.Unreachable}, {no, 0},
 	} {
-		runs := 0
-		_, err := runAll(t, func(context.Context, *runner.Job) error { runs++; return tt.err }, nil, "one", "two")
+		runs, junit := 0, filepath.Join(t.TempDir(), "junit.xml")
+		_, err := runAll(t, func(context.Context, *runner.Job) error { runs++; return tt.err }, func(f *runFlags) {
+			f.repeat, f.reports.junit = 3, junit
+		}, "one", "two")
 		e := cmdline.Exit{}
-		if errors.As(err, &e); !errors.Is(err, no) || e.Code != tt.code || runs != 1 {
+		if errors.As(err, &e); !errors.Is(err, no) || e.Code != tt.code || runs != 2 {
 			t.Errorf("got %v with code %d after %d runs, want code %d", err, e.Code, runs, tt.code)
+		}
+		if text, err := os.ReadFile(junit); err != nil || strings.Count(string(text), "<error ") != 2 {
+			t.Errorf("the JUnit report lacks an error for each suite (%v):\n%s", err, text)
 		}
 	}
 }

@@ -50,6 +50,11 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			"  peerlab coordinator study --fast --vary n=10,50,100,200,500 --runs 5 --report seen examples/scale/scale.lab",
 		Args: cmdline.Operands(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if f.dir != "" {
+				if err := report.ClearStudy(f.dir); err != nil {
+					return cmdline.Wrong(fmt.Errorf("--report: %w", err))
+				}
+			}
 			if err := f.check(); err != nil {
 				return err
 			}

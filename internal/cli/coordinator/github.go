@@ -1,0 +1,89 @@
+package coordinator
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// annotations show failures at their lines on GitHub Actions. A nil pointer does nothing.
+type annotations struct {
+	root  string   // the folder of the repository
+	lines []string // workflow commands
+}
+
+// mostAnnotations is GitHub's limit for a job.
+const mostAnnotations = 50
+
+// gitHubAnnotations returns nil outside of GitHub Actions.
+func gitHubAnnotations() *annotations {
+	if os.Getenv("GITHUB_ACTIONS") != "true" {
+		return nil
+	}
+	return &annotations{root: os.Getenv("GITHUB_WORKSPACE")}
+}
+
+// begin makes GitHub ignore workflow commands, because the output of peers may look like them. end
+// allows them again, and prints the annotations.
+func (a *annotations) begin(w io.Writer) (end func()) {
+	if a == nil {
+		return func() {}
+	}
+	token := rand.Text()
+	_, _ = fmt.Fprintf(w, "::stop-commands::%s\n", token)
+	return func() {
+		_, _ = fmt.Fprintf(w, "::%s::\n%s", token, strings.Join(a.lines, ""))
+		a.lines = nil
+	}
+}
+
+// addRun annotates the failures of a run.
+func (a *annotations) addRun(run *record.Run, of *suite.Suite) {
+	for _, s := range run.Failures() {
+		if s.Outside() && len(of.Sources) > 1 {
+			s.Line = 0 // the line of an invariant may be in an included file
+		}
+		a.add(cmp.Or(s.File, run.File), s.Line, s.Text, append([]string{s.Err}, s.Explained()...)...)
+	}
+}
+
+// addWrong annotates the mistakes of a suite.
+func (a *annotations) addWrong(w wrongSuite) {
+	mistakes, ok := errors.AsType[suite.Errors](w.err)
+	if !ok {
+		a.add(w.file, 0, cannotStart, w.err.Error())
+	}
+	for _, m := range mistakes {
+		a.add(m.File, m.Line, cannotStart, m.Mistake.Error())
+	}
+}
+
+// add adds an annotation, unless its line has one with this title. line is 0 for the whole file.
+func (a *annotations) add(file string, line int, title string, text ...string) {
+	if a == nil || len(a.lines) == mostAnnotations {
+		return
+	}
+	if abs, err := filepath.Abs(file); err == nil {
+		if rel, err := filepath.Rel(a.root, abs); err == nil && filepath.IsLocal(rel) {
+			file = rel
+		}
+	}
+	escape := strings.NewReplacer("%", "%25", ":", "%3A", ",", "%2C").Replace
+	head := fmt.Sprintf("::error file=%s,line=%d,title=%s::",
+		escape(command.Clean(filepath.ToSlash(file))), max(line, 1), escape(command.Clean(record.Shorten(title))))
+	if slices.ContainsFunc(a.lines, func(l string) bool { return strings.HasPrefix(l, head) }) {
+		return
+	}
+	message := strings.Join(command.Each(record.FirstLines(text, detailsShown), command.Clean), "\n")
+	a.lines = append(a.lines, head+strings.NewReplacer("%", "%25", "\n", "%0A").Replace(message)+"\n")
+}

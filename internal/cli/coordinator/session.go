@@ -1,0 +1,199 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// plan says which suites run, how often, and how many at once.
+type plan struct {
+	tags         []string // TAG: suites must have this tag; !TAG: suites must not have it
+	filter       string   // regular expression for names and files; may be empty
+	repeat       int
+	parallel     int
+	untilFailure bool
+	watch        bool
+}
+
+// rounds returns how often each suite runs; 0 means without end.
+func (p *plan) rounds() int {
+	if p.repeat == 0 && !p.untilFailure {
+		return 1
+	}
+	return p.repeat
+}
+
+// session is one call of "coordinator run". All runs of suites in it share these fields.
+type session struct {
+	std      cmdline.Stdio
+	flags    *runFlags
+	apps     []func() app.App
+	audience *audience
+	url      string // of the pages; empty without --ui
+	// seen has a stamp for each file that the suites of this round have read or tried to read.
+	seen map[string]string
+}
+
+// runSuites runs the suites in these files and folders as planned.
+func runSuites(ctx context.Context, std cmdline.Stdio, f *runFlags, apps []func() app.App, paths []string) error {
+	return f.during(ctx, std, apps, func(ctx context.Context, s *session) error {
+		if f.watch {
+			return s.watch(ctx, paths)
+		}
+		err := s.once(ctx, paths)
+		if f.stay {
+			err = s.stay(ctx, err)
+		}
+		return err
+	})
+}
+
+// during prepares a session, and calls work with a context that ends at a signal.
+func (f *runFlags) during(ctx context.Context, std cmdline.Stdio, apps []func() app.App, work func(context.Context, *session) error) (err error) {
+	s := &session{flags: f, apps: apps, audience: &audience{}, std: std}
+	if !f.hands.lab {
+		s.audience.line, s.std = newLine(std)
+	}
+	logs, err := f.common.Logs(s.std.Err, cmdline.IsTerminal(s.std.Err))
+	if err != nil {
+		return err
+	}
+	f.Log = logs.Logger()
+	f.Say = cmdline.Say(s.std.Err)
+	if f.Security, err = daemon.LoadSecurity(f.Secrets); err == nil {
+		err = f.Security.CheckBind("--listen", f.Listen)
+	}
+	switch {
+	case err != nil:
+	case f.ui != "":
+		err = f.Security.CheckBind("--ui", f.ui)
+	case f.stay:
+		err = errors.New("the address of --ui is missing, such as 127.0.0.1:7790")
+	}
+	if err != nil {
+		return cmdline.Wrong(err)
+	}
+	out := std.Out
+	if f.stay {
+		out = nil // a service
+	}
+	typed := f.hands.flag() != "" && f.hands.typed()
+	ctx, stop := cmdline.UntilSignal(ctx, out, logs, f.Security, typed)
+	defer stop()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	f.hands.end = func() { cancel(cmdline.SignalError{Signal: os.Interrupt}) } // like Ctrl-C
+	if typed && !f.hands.lab {
+		defer f.hands.endOnInterrupt(ctx)()
+	}
+	if f.ui != "" {
+		var stopUI func() error
+		if stopUI, err = s.startUI(ctx); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, stopUI()) }()
+	}
+	defer f.runner.Close()
+	defer s.audience.start()()
+	return work(ctx, s)
+}
+
+// once reads the suites, runs them as planned, and writes the reports.
+func (s *session) once(ctx context.Context, paths []string) error {
+	f := s.flags
+	if err := f.clearResults(); err != nil {
+		return err
+	}
+	defer f.github.begin(s.std.Out)()
+	suites, wrong, err := s.runnable(paths)
+	if err != nil {
+		return err
+	}
+	if err := f.reports.check(); err != nil {
+		return cmdline.Wrong(err)
+	}
+	standIns := wrong.standIns()
+	all := slices.Concat(suites, standIns)
+	r := &runs{session: s, suites: suites, folders: folderNames(all), many: len(all) > 1 || f.rounds() != 1, reports: f.reports}
+	for i, w := range wrong {
+		r.err = cmp.Or(r.err, r.addWrong(w, standIns[i]))
+	}
+	if len(suites) > 0 {
+		r.runAll(ctx)
+	}
+	err = errors.Join(r.err, r.reports.write())
+	defer r.reports.printPath(s.std.Out)                                 // also after Ctrl-C
+	if i := cmdline.Interrupted(ctx); i != nil && !f.hands.kept.Load() { // with --keep, Ctrl-C is the normal end
+		return errors.Join(i, err)
+	}
+	r.summary()
+	switch {
+	case len(wrong) > 0:
+		return cmdline.Exit{Code: cmdline.Usage, Err: err}
+	case err == nil && len(r.failed) > 0:
+		return cmdline.Exit{Code: cmdline.Failed}
+	}
+	return err
+}
+
+// parse reads the suites in these files and folders.
+func (s *session) parse(paths []string) (suites []*suite.Suite, err error) {
+	f, files, read := s.flags, paths, readOnce()
+	if f.source == nil {
+		if files, err = suiteFiles(paths); err != nil {
+			return nil, err
+		}
+	}
+	s.seen = map[string]string{}
+	f.Suites.Params, f.Suites.Read = f.set, func(file string) ([]byte, error) {
+		if f.source != nil && file == files[0] {
+			return f.source, nil
+		}
+		s.seen[file] = cmp.Or(s.seen[file], stamp(file))
+		return read(file)
+	}
+	return parseSuites(s.std, s.apps, f.runner, files, &f.Suites)
+}
+
+// watchEvery is the time between checks for changed files.
+const watchEvery = 300 * time.Millisecond
+
+// watch runs the suites now and after each change of a file that they read, until ctx ends. It
+// prints errors and continues.
+func (s *session) watch(ctx context.Context, paths []string) error {
+	for {
+		before := stamp(paths...)
+		err := s.once(ctx, paths)
+		if i := cmdline.Interrupted(ctx); i != nil {
+			return i
+		}
+		cmdline.Tell(s.std.Err, err)
+		_, _ = fmt.Fprintln(s.std.Out, "waiting for a file to change; stop with Ctrl-C")
+		for stamp(paths...) == before && !s.changed() {
+			if sleep.For(ctx, watchEvery) != nil {
+				return cmdline.Interrupted(ctx)
+			}
+		}
+	}
+}
+
+// changed reports whether a file has changed since the suites read it.
+func (s *session) changed() bool {
+	for file, old := range s.seen {
+		if stamp(file) != old {
+			return true
+		}
+	}
+	return false
+}

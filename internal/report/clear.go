@@ -1,0 +1,123 @@
+package report
+
+import (
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// This file removes the results of earlier runs. It recognizes the files of peerlab by their content.
+
+// The patterns match the beginnings of the files that this package writes.
+const (
+	ownJUnit  = `^<\?xml[^>]*>\s*<testsuites name="peerlab"`
+	ownTAP    = `^TAP version 14\n1\.\.\d+\n(?s:.*)\n +duration_ms: `
+	ownEvents = `^\{("run":"[^"]*",)?"atNs":`
+	ownRun    = `^\{\s*"format": \d+,\s*"suite": `
+	ownPage   = `^<!doctype html>(?s:.*) – peerlab</title>`
+	runFolder = `-\d+$` // the name of the folder of one run among several
+)
+
+// begins reports whether a regular file begins with a match of the pattern.
+func begins(path, pattern string) bool {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return false // opening a pipe would disturb its reader
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	head, err := io.ReadAll(io.LimitReader(file, 16<<10))
+	return err == nil && regexp.MustCompile(pattern).Match(head)
+}
+
+// HasResults reports whether WriteJUnit, WriteTAP or WriteEvents has written this file.
+func HasResults(path string) bool { return begins(path, ownJUnit+"|"+ownTAP+"|"+ownEvents) }
+
+// Clear removes the reports and the index of earlier runs from a folder, which need not exist. All
+// other files stay.
+func Clear(dir string) error {
+	err := errors.Join(clearRun(dir), removeOwn(filepath.Join(dir, FileIndex), ownPage))
+	for _, sub := range runFolders(dir) {
+		if begins(filepath.Join(sub, FileRun), ownRun+`.*\n(.*\n)?  "title": `) { // a single run has no title
+			err = errors.Join(err, clearRun(sub))
+			_ = os.Remove(sub) // unless it has other files
+		}
+	}
+	return err
+}
+
+func clearRun(dir string) (err error) {
+	events := ownEvents
+	if begins(filepath.Join(dir, FileRun), ownRun) {
+		events += "|^$"
+	}
+	for name, own := range map[string]string{
+		FileRun: ownRun, FileEvents: events, FileJUnit: ownJUnit, FileTAP: ownTAP, FilePage: ownPage,
+	} {
+		err = errors.Join(err, removeOwn(filepath.Join(dir, name), own))
+	}
+	return err
+}
+
+// ClearStudy removes the files of an earlier study from a folder.
+func ClearStudy(dir string) error {
+	page := filepath.Join(dir, FileStudyPage)
+	if !begins(page, ownPage) {
+		return nil
+	}
+	return errors.Join(
+		removeOwn(filepath.Join(dir, FileStudy), `^\{\n  "`), removeOwn(filepath.Join(dir, FileStudySVG), `<svg`), os.Remove(page),
+	)
+}
+
+// PeerEvents ends the name of the file with the events of one peer, in a folder of logs.
+const PeerEvents = ".events.jsonl"
+
+// ClearLogs removes the events of the peers of earlier runs from a folder. It removes NAME.log only
+// together with the events of NAME, because a log can have any content.
+func ClearLogs(dir string) error {
+	_, err := clearPeers(dir)
+	for _, sub := range runFolders(dir) {
+		found, subErr := clearPeers(sub)
+		if err = errors.Join(err, subErr); found {
+			_ = os.Remove(sub) // unless it has other files
+		}
+	}
+	return err
+}
+
+func clearPeers(dir string) (found bool, err error) {
+	entries, _ := os.ReadDir(dir) // there are none after an error
+	for _, e := range entries {
+		name, ok := strings.CutSuffix(e.Name(), PeerEvents)
+		own := `^$|^\{"atNs":.*"node":"` + regexp.QuoteMeta(strings.ToValidUTF8(name, "")) + `"`
+		if events := filepath.Join(dir, e.Name()); ok && begins(events, own) {
+			found, err = true, errors.Join(err, removeOwn(filepath.Join(dir, name+".log"), ""), os.Remove(events))
+		}
+	}
+	return found, err
+}
+
+// runFolders returns the subfolders that are named like those of runs. It follows no links.
+func runFolders(dir string) (folders []string) {
+	entries, _ := os.ReadDir(dir) // there are none after an error
+	name := regexp.MustCompile(runFolder)
+	for _, e := range entries {
+		if e.IsDir() && name.MatchString(e.Name()) {
+			folders = append(folders, filepath.Join(dir, e.Name()))
+		}
+	}
+	return folders
+}
+
+func removeOwn(path, pattern string) error {
+	if !begins(path, pattern) {
+		return nil
+	}
+	return os.Remove(path)
+}
