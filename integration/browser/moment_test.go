@@ -67,6 +67,7 @@ func TestBrowserLinksStepsTimelineAndBeliefs(t *testing.T) {
 func TestBrowserClickOnTimeline(t *testing.T) {
 	b := openTab(t, 1280, 900)
 	b.open(pageOf(t, partition(t)))
+	b.click("#zoom-all")
 	eval[bool](b, `(() => {
 		const box = document.querySelector("#diagram"), lane = document.querySelector("#diagram .lane").getBoundingClientRect();
 		return box.dispatchEvent(new MouseEvent("click", {bubbles: true, clientX: (lane.left + lane.right) / 2, clientY: lane.top}));

@@ -44,6 +44,7 @@ func TestBrowserOverview(t *testing.T) {
 	b := openTab(t, 1280, 900)
 	url := pageOf(t, quietRun())
 	b.open(url)
+	b.click("#zoom-all")
 	const names = `[...document.querySelectorAll("#diagram svg > text[text-anchor=end]")].slice(0, -1).map(t => t.firstChild.textContent)`
 	rows := func(what string, want ...string) {
 		t.Helper()

@@ -66,6 +66,7 @@ func TestBrowserShowsFivePeers(t *testing.T) {
 
 func diagramMoves(t *testing.T, b *tab) {
 	const arrows, window = `document.querySelectorAll("#diagram .arrow").length`, `document.querySelector("#window").textContent`
+	b.click("#zoom-all")
 	all := eval[int](b, arrows)
 	if drops := eval[int](b, `document.querySelectorAll("#diagram .drop").length`); all != 42 || drops != 30 {
 		t.Errorf("there are %d arrows and %d drops, want 42 and 30", all, drops)

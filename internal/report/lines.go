@@ -37,19 +37,10 @@ func encodeRun(r *record.Run) block {
 			lines[e.GetNode()] = append(lines[e.GetNode()], e)
 		}
 	}
-	b := encode(others)
-	b.Logs = encodeLogs(lines, focusOf(r))
+	f := failureOf(r)
+	b := encode(others, f.focus(r), f)
+	b.Logs = encodeLogs(lines, f.focus(r))
 	return b
-}
-
-// focusOf returns the time of the first failed step, or else the end of the run.
-func focusOf(r *record.Run) time.Duration {
-	for _, s := range r.Steps {
-		if s.Status == record.Failed {
-			return s.Start + s.Duration
-		}
-	}
-	return r.Duration
 }
 
 // encodeLogs gives each peer an equal share of the room. Quiet peers leave the rest of theirs to the others.

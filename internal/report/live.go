@@ -50,7 +50,7 @@ func (p *Shown) Follow(c record.Change) {
 	case c.Begin != nil:
 		p.run = c.Begin
 	case c.Event != nil && c.Event.GetLogLine() == nil:
-		p.enc.add(*c.Event)
+		p.enc.follow(*c.Event)
 		p.changed()
 	case c.Step != nil:
 		p.tell("steps", []record.Step{shortStep(*c.Step)})

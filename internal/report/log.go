@@ -2,19 +2,24 @@ package report
 
 import (
 	"cmp"
-	"slices"
+	"fmt"
 	"strings"
+	"time"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/testcoord/record"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// These limits keep a page below 5 MB. It shows how much was left out. events.jsonl has everything.
+// These limits keep a page small. It shows how much was left out. events.jsonl has everything.
 const (
 	// PageEvents is the maximum number of events in a page.
 	PageEvents = 120_000
 	pageText   = 1_500_000 // bytes of texts from peers
+	// Messages leave room for what is worth more.
+	liveTraffic = PageEvents * 3 / 4
+	trafficText = pageText * 2 / 3
 )
 
 // block is a part of the event log, encoded for the page. Each event has one number in each column.
@@ -24,16 +29,18 @@ type block struct {
 	// Words are new texts. Other fields refer to them by index, counted over all blocks.
 	Words []string `json:"w"`
 	// Messages are new application messages: [prefix of the ID, rest of the ID, sender, text,
-	// application, receivers…]. The rest of the ID is a string, and everything else is an index of
-	// a text.
+	// application, via, size, receivers…]. The rest of the ID is a string, the size is a number, and
+	// everything else is an index of a text.
 	Messages [][]any `json:"m"`
+	// Links are new links, counted over all blocks.
+	Links []link `json:"l,omitempty"`
 	// The following columns have one number for each event.
 	Time  []int64  `json:"t"` // microseconds
 	Kind  []int    `json:"k"` // the index of a text
 	Node  []int    `json:"n"` // the index of a text
 	Seq   []uint64 `json:"s"`
-	About []int    `json:"a"` // depends on the kind: the index of a text or of a message
-	Extra []int    `json:"b"` // depends on the kind: the index of a text, a hop count, or a flag
+	About []int    `json:"a"` // depends on the kind: the index of a text, a message or a link
+	Extra []int    `json:"b"` // depends on the kind: the index of a text or a link, a count, or a flag
 	// Fresh has the indexes of the events that begin a life, which is a new process of a peer.
 	Fresh []int `json:"f,omitempty"`
 	// Left is the total number of events that were left out because the page was full.
@@ -42,10 +49,22 @@ type block struct {
 	Logs []peerLog `json:"logs,omitempty"`
 }
 
+// link is something between peers: a fault, a drop, or what became of a connection. Its numbers are
+// indexes of texts.
+type link struct {
+	Text   int     `json:"text"`
+	Kind   int     `json:"kind"`
+	Sides  [][]int `json:"sides"`
+	OneWay bool    `json:"oneWay,omitempty"`
+	Except [][]int `json:"except,omitempty"` // pairs of peers that a fault spares
+}
+
 // encoder creates blocks. Use newEncoder.
 type encoder struct {
 	words    map[string]int
 	messages map[string]int
+	links    map[string]int
+	evidence evidence
 	rows     int // in all Messages; a message has a second row if its "sent" event came late
 	bytes    int // the total size of the texts
 	events   int
@@ -55,21 +74,16 @@ type encoder struct {
 }
 
 func newEncoder() *encoder {
-	return &encoder{words: map[string]int{}, messages: map[string]int{}, lives: map[string]int{}}
+	return &encoder{words: map[string]int{}, messages: map[string]int{}, links: map[string]int{}, lives: map[string]int{}}
 }
 
-// encode returns all events as one block. If there are too many, it omits the events that no
-// picture shows.
-func encode(events []record.Event) block {
+// encode returns events as one block, as far as they fit. f may be nil.
+func encode(events []record.Event, focus time.Duration, f *failure) block {
 	c := newEncoder()
-	if len(events) > PageEvents {
-		kept := slices.DeleteFunc(slices.Clone(events), func(e record.Event) bool {
-			return e.GetShown() != nil || e.GetCommand() != nil || e.GetRoster() != nil || e.GetData() != nil || e.GetCustom() != nil
-		})
-		c.left = len(events) - len(kept)
-		events = kept
-	}
-	for _, e := range events {
+	c.evidence = evidenceOf(f)
+	kept := fit(events, focus, c.evidence)
+	c.left = len(events) - len(kept)
+	for _, e := range kept {
 		c.add(e)
 	}
 	return c.take()
@@ -83,12 +97,16 @@ func (c *encoder) take() block {
 	return b
 }
 
-// add adds an event. If the page is full, it only counts the event.
-func (c *encoder) add(e record.Event) {
-	if c.events >= PageEvents {
+// follow adds an event of a run that goes on. If the page is full, it only counts the event.
+func (c *encoder) follow(e record.Event) {
+	if c.events >= PageEvents || c.events >= liveTraffic && worthOf(e) >= traffic {
 		c.left++
 		return
 	}
+	c.add(e)
+}
+
+func (c *encoder) add(e record.Event) {
 	c.events++
 	b, node := &c.next, e.GetNode()
 	kind := event.Kind(e.Event)
@@ -109,12 +127,15 @@ func (c *encoder) add(e record.Event) {
 // tooMuch replaces texts for which there is no more room.
 const tooMuch = "… (no room for more text: see events.jsonl)"
 
-func (c *encoder) word(s string) int {
+func (c *encoder) word(s string) int { return c.wordWithin(s, pageText) }
+
+// wordWithin returns the index of a text. A new text must fit into the limit for all texts.
+func (c *encoder) wordWithin(s string, limit int) int {
 	if i, ok := c.words[s]; ok {
 		return i
 	}
 	s = short(s)
-	if _, ok := c.words[s]; !ok && c.bytes+len(s) > pageText {
+	if _, ok := c.words[s]; !ok && c.bytes+len(s) > limit {
 		s = tooMuch
 	}
 	i, ok := c.words[s]
@@ -138,35 +159,83 @@ func (c *encoder) about(e record.Event) (about, extra int) {
 	case e.GetMessage() != nil:
 		return c.message(e), int(min(e.GetMessage().GetHop(), 1000))
 	case e.GetDropped() != nil:
-		return c.message(e), c.word(e.GetDropped().GetTo())
+		m := e.GetDropped()
+		return c.message(e), c.between(m.GetFrom(), m.GetTo(), "dropped", cmp.Or(m.GetFault(), m.GetReason()))
 	case e.GetFault().GetActive():
-		return c.word(e.GetFault().GetRule()), 1
+		return c.fault(e.GetFault()), 1
 	case e.GetFault() != nil:
-		return c.word(e.GetFault().GetRule()), 0
+		return c.fault(e.GetFault()), 0
+	case e.GetNetTrace() != nil:
+		return c.netTrace(e.GetNetTrace()), int(e.GetNetTrace().GetCount())
 	case e.GetShown() != nil:
 		return c.word(e.GetShown().GetText()), c.word(e.GetShown().GetView())
 	}
 	_, line, _ := strings.Cut(event.Line(e.Event), " ")
-	return c.word(line), 0
+	return c.word(line), c.word(e.GetCustom().GetKind())
+}
+
+func (c *encoder) netTrace(t *eventv1.NetTrace) int {
+	text := fmt.Sprintf("%s: %s from %s to %s:%d", t.GetWhat(), t.GetProtocol(), t.GetFrom(), t.GetTo(), t.GetPort())
+	if t.GetFault() != "" {
+		text += ", by " + t.GetFault()
+	}
+	return c.between(t.GetFrom(), t.GetTo(), t.GetWhat(), text)
+}
+
+// between returns the index of a link from one peer to another.
+func (c *encoder) between(from, to, kind, text string) int {
+	return c.link(link{Text: c.word(text), Kind: c.word(kind), Sides: [][]int{{c.word(from)}, {c.word(to)}}})
+}
+
+func (c *encoder) fault(f *eventv1.Fault) int {
+	f = event.CompleteFault(f)
+	words := func(s *eventv1.Side) []int { return command.Each(s.GetNames(), c.word) }
+	return c.link(link{
+		Text: c.word(f.GetRule()), Kind: c.word(f.GetKind()), Sides: command.Each(f.GetSides(), words),
+		OneWay: f.GetOneWay(), Except: command.Each(f.GetNetwork().GetExcept(), words),
+	})
+}
+
+// link returns the index of a link.
+func (c *encoder) link(l link) int {
+	key := fmt.Sprint(l)
+	i, ok := c.links[key]
+	if !ok {
+		i = len(c.links)
+		c.links[key] = i
+		c.next.Links = append(c.next.Links, l)
+	}
+	return i
 }
 
 // message returns the index of an event's message. Only the "sent" event names the receivers. If it
 // comes after other events, the message gets a new index.
 func (c *encoder) message(e record.Event) int {
-	m := cmp.Or(e.GetSent(), e.GetMessage(), e.GetDropped())
+	m := messageOf(e)
 	key := m.GetApp() + "\x00" + m.GetId()
 	if m.GetId() == "" {
 		key += "\x00" + m.GetFrom() + "\x00" + m.GetText()
 	}
-	if i, ok := c.messages[key]; ok && (e.GetSent() == nil || len(m.GetReceivers()) == 0) {
+	receivers := e.GetSent().GetReceivers()
+	if to := e.GetSent().GetTo(); len(receivers) == 0 && to != "" {
+		receivers = []string{to}
+	}
+	if i, ok := c.messages[key]; ok && len(receivers) == 0 {
 		return i
 	}
 	i := c.rows
 	c.rows++
 	c.messages[key] = i
 	slash := strings.LastIndexByte(m.GetId(), '/') + 1
-	row := []any{c.word(m.GetId()[:slash]), short(m.GetId()[slash:]), c.word(m.GetFrom()), c.word(m.GetText()), c.word(m.GetApp())}
-	for _, r := range m.GetReceivers() {
+	limit := trafficText
+	if c.evidence.has(e) {
+		limit = pageText
+	}
+	row := []any{
+		c.word(m.GetId()[:slash]), short(m.GetId()[slash:]), c.word(m.GetFrom()), c.wordWithin(m.GetText(), limit),
+		c.word(m.GetApp()), c.word(m.GetVia()), m.GetSize(),
+	}
+	for _, r := range receivers {
 		row = append(row, c.word(r))
 	}
 	c.next.Messages = append(c.next.Messages, row)

@@ -18,7 +18,7 @@ func TestLateSent(t *testing.T) {
 		{Event: &eventv1.Event{What: &eventv1.Event_Message{Message: message("m1")}}},
 		{Event: &eventv1.Event{What: &eventv1.Event_Sent{Sent: message("m1", "bob")}}},
 		{Event: &eventv1.Event{What: &eventv1.Event_Message{Message: message("m2")}}},
-	})
+	}, 0, nil)
 	for i, want := range []string{"text of m1", "text of m1", "text of m2"} {
 		row := got.Messages[got.About[i]]
 		if text := got.Words[row[3].(int)]; text != want {

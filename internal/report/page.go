@@ -9,7 +9,6 @@ import (
 	"html/template"
 	"io"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -20,6 +19,7 @@ import (
 // runFiles are the style and script files of the page.
 var runFiles = []string{
 	"page.css", "dom.js", "data.js", "axis.js", "faults.js", "rows.js", "lanes.js", "density.js", "diagram.js", "follow.js", "moment.js",
+	"bands.js", "program.js", "legend.js",
 	"beliefs.js", "matrix.js", "spread.js", "curve.js", "steps.js", "list.js", "live.js",
 	"panels.css", "logs.js", "latency.js", "main.js",
 }
@@ -31,8 +31,6 @@ type runPage struct {
 	following
 	Title  string
 	Failed []record.Step // the test cases that failed
-	// FailedStep is the row of the first failed step in the table, from 1, or 0 if no step failed.
-	FailedStep int
 }
 
 // following has the additional data of a live page.
@@ -52,8 +50,7 @@ type runData struct {
 	Gossip   record.Gossip    `json:"gossip"`
 	Duration int64            `json:"us"` // microseconds
 	Blocks   []block          `json:"blocks"`
-
-	Operations []operation `json:"operations"`
+	trace
 	following
 }
 
@@ -65,11 +62,10 @@ func WritePage(w io.Writer, r *record.Run) error {
 func newRunPage(r *record.Run, log []block, f following) runPage {
 	return runPage{
 		Run: r, following: f, Title: titleOf(r), Failed: casesOf(r, r.Failures()),
-		FailedStep: 1 + slices.IndexFunc(r.Steps, func(s record.Step) bool { return s.Status == record.Failed }),
 		assets: newAssets(f.Next != "", runData{
 			Peers: command.Each(r.Peers, short), Involved: command.Each(involved(r), short), Lives: command.Each(r.Lives, shortLife), Steps: command.Each(r.Steps, shortStep),
 			Sections: command.Each(r.Sections, shortSection), Gossip: r.Gossip, Duration: r.Duration.Microseconds(), Blocks: log, following: f,
-			Operations: command.Each(r.Operations, operationOf),
+			trace: traceOf(r),
 		}, runFiles...),
 	}
 }

@@ -1,8 +1,66 @@
 package report
 
 import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
+
+// The maximum numbers of operations and truths in a page.
+const (
+	pageOperations = 30_000
+	pageTruths     = 20_000
+)
+
+// trace is what the scripts know about the program of a run, apart from its events.
+type trace struct {
+	Failure    *failure    `json:"failure"` // nil if the run has passed
+	Operations []operation `json:"operations"`
+	Truths     []truth     `json:"truths"`
+	// LeftOut counts what the record lacks. NoRoom counts what only the page lacks.
+	LeftOut []string `json:"leftOut"`
+	NoRoom  []string `json:"noRoom"`
+}
+
+func traceOf(r *record.Run) trace {
+	t := trace{Failure: failureOf(r)}
+	focus := t.Failure.focus(r)
+	ops := thin(r.Operations, pageOperations, func(o record.Operation) time.Duration { return (o.Start - focus).Abs() })
+	truths := thin(r.Truths, pageTruths, func(t record.Truth) time.Duration { return max(t.From-focus, focus-t.To) })
+	t.Operations, t.Truths = command.Each(ops, operationOf), command.Each(truths, truthOf)
+	if n := len(r.Operations) - len(ops); n > 0 {
+		t.NoRoom = append(t.NoRoom, command.Counted(n, "operation"))
+	}
+	if n := len(r.Truths) - len(truths); n > 0 {
+		t.NoRoom = append(t.NoRoom, command.Counted(n, "band"))
+	}
+	for _, what := range slices.Sorted(maps.Keys(r.LeftOut)) {
+		t.LeftOut = append(t.LeftOut, short(fmt.Sprint(r.LeftOut[what], " ", what)))
+	}
+	return t
+}
+
+// thin returns at most limit items, in their order. Half of them are the nearest ones. The others are
+// spread evenly, so that the whole run stays visible.
+func thin[T any](all []T, limit int, distance func(T) time.Duration) []T {
+	if len(all) <= limit {
+		return all
+	}
+	distances := command.Each(all, distance)
+	far := slices.Sorted(slices.Values(distances))[limit/2]
+	every := len(all)/(limit/2) + 1
+	var kept []T
+	for i, item := range all {
+		if distances[i] < far || i%every == 0 {
+			kept = append(kept, item)
+		}
+	}
+	return kept
+}
 
 // operation is a command of a peer, for the scripts. Times are microseconds.
 type operation struct {
@@ -28,4 +86,17 @@ func operationOf(o record.Operation) operation {
 		op.To = new(o.End.Microseconds())
 	}
 	return op
+}
+
+// truth is a record.Truth for the scripts. Times are microseconds.
+type truth struct {
+	Line int    `json:"line"`
+	Text string `json:"text"`
+	Peer string `json:"peer"`
+	From int64  `json:"from"`
+	To   int64  `json:"to"`
+}
+
+func truthOf(t record.Truth) truth {
+	return truth{t.Line, short(t.Text), short(t.Peer), t.From.Microseconds(), t.To.Microseconds()}
 }

@@ -66,11 +66,13 @@ function plotCurve(p, wanted) {
 function drawCurve() {
   findNews();
   const p = news.list[news.picked];
-  if (!p || p.knew.length === 0) {
+  offer("spread", Boolean(p));
+  if (!p) return;
+  if (p.knew.length === 0) {
     show($("curve-table"));
     show($("curve-peers"));
     $("curve-says").textContent = "";
-    return show($("curve"), el("p", { class: "empty" }, p ? "No peer ever knew." : "No member joined, left or was lost, and no message went to several peers."));
+    return show($("curve"), el("p", { class: "empty" }, "No peer ever knew."));
   }
   const { interval_ns: interval, fanout } = run.gossip;
   const wanted = p.gossip && interval > 0 && fanout > 0 && p.of > 1 ? expected(p.of, fanout, 500) : [];

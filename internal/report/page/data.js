@@ -3,6 +3,7 @@ const run = JSON.parse($("data").textContent);
 const livesOf = (lives) => (lives || []).map((l) => ({ peer: l.peer, from: l.from_ns / 1e3, to: l.to_ns / 1e3, end: l.end || "" }));
 run.lives = livesOf(run.lives);
 run.operations = run.operations || [];
+run.truths = run.truths || [];
 run.steps = (run.steps || []).map(stepOf);
 run.sections = (run.sections || []).map((s) => ({ title: s.title, from: s.start_ns / 1e3 }));
 
@@ -18,7 +19,11 @@ function stepOf(s) {
 }
 
 const log = {
-  words: [], messages: [], events: [], left: 0,
+  words: [], messages: [], links: [], events: [], left: 0,
+  rows: [], unsent: new Map(), // the message of each row of the blocks; and by ID, those that arrived before they were sent
+  customs: [], traces: [], // the events of the application, and those about connections
+  members: false, // whether any peer has reported a member
+  own: run.truths.length > 0 || run.operations.some((o) => o.workload), // whether the program has something of its own to show
   newest: new Map(), lanes: [], laneOf: new Map(), end: run.us,
 };
 
@@ -41,11 +46,10 @@ run.peers.forEach(lane);
 function takeBlock(b) {
   for (const w of b.w || []) log.words.push(w);
   const word = (i) => log.words[i] ?? "";
-  for (const m of b.m || []) {
-    log.messages.push({
-      index: log.messages.length, id: word(m[0]) + m[1], from: word(m[2]), text: word(m[3]), app: word(m[4]),
-      receivers: m.slice(5).map(word), sent: null, got: [], dropped: [],
-    });
+  for (const m of b.m || []) takeMessage(word(m[0]) + m[1], m, word);
+  const names = (sides) => (sides || []).map((side) => (side || []).map(word));
+  for (const l of b.l || []) {
+    log.links.push({ text: word(l.text), kind: word(l.kind), sides: names(l.sides), oneWay: l.oneWay, except: names(l.except) });
   }
   let late = false, before = log.events.at(-1)?.t ?? -Infinity;
   const n = (b.t || []).length, begins = new Set(b.f || []);
@@ -61,32 +65,49 @@ function takeBlock(b) {
     if (e.t > log.end) log.end = e.t;
     log.events.push(e);
     if (messageKinds.has(e.k)) file(e);
+    else if (memberKinds.has(e.k)) log.members = true;
+    else if (e.k === "net_trace") log.traces.push(e);
+    else if (e.k.includes("/")) log.customs.push(e);
   }
   if (late) log.events.sort((x, y) => x.t - y.t);
   log.left = b.left;
+  log.own ||= log.customs.length > 0;
+}
+
+function takeMessage(id, row, word) {
+  const app = word(row[4]), receivers = row.slice(7).map(word);
+  let m = log.unsent.get(app + id);
+  if (m) log.unsent.delete(app + id);
+  else {
+    log.messages.push(m = { index: log.messages.length, id, from: word(row[2]), app, sent: null, got: [], dropped: [], lost: [] });
+    if (id && receivers.length === 0) log.unsent.set(app + id, m);
+  }
+  log.rows.push(Object.assign(m, { text: word(row[3]), size: row[6], receivers }));
+  if (word(row[5])) log.own = true;
 }
 
 // file adds an event to its message.
 function file(e) {
-  const m = log.messages[e.a];
+  const m = log.rows[e.a];
   if (!m) return;
   if (e.k === "sent") m.sent = e;
   else if (e.k === "message") { if (!m.got.some((g) => g.n === e.n)) m.got.push(e); }
-  else m.dropped.push(e);
+  else m.dropped.push(Object.assign(e, { to: log.links[e.b].sides[1][0], why: log.links[e.b].text }));
 }
 
 // dropsOf returns the drops of a message whose receivers never got it. The others only lost a confirmation.
-const dropsOf = (m) => m.dropped.filter((e) => !m.got.some((g) => g.n === log.words[e.b]));
+const dropsOf = (m) => (m.dropped.length === 0 ? m.lost : m.dropped.filter((e) => !m.got.some((g) => g.n === e.to)).concat(m.lost));
 
 // tell returns an event in words.
 function tell(e) {
   if (memberKinds.has(e.k)) return log.words[e.a] ?? "";
   if (messageKinds.has(e.k)) {
-    const m = log.messages[e.a] || { from: "", text: "", id: "" };
-    const to = e.k === "dropped" && log.words[e.b] ? " to " + log.words[e.b] : "";
-    return `from ${m.from}${to}: ${m.text} (${m.id})`;
+    const m = log.rows[e.a] || { from: "", text: "", id: "" };
+    const to = e.to || (e.k === "sent" ? m.receivers.join(" ") : "");
+    return `from ${m.from}${to ? " to " + cut(to, 60) : ""}: ${m.text} (${m.id})${e.why ? ", " + e.why : ""}`;
   }
-  if (e.k === "fault") return (e.b ? "set: " : "lifted: ") + log.words[e.a];
+  if (e.k === "fault") return (e.b ? "set: " : "lifted: ") + log.links[e.a].text;
+  if (e.k === "net_trace") return log.links[e.a].text + (e.b > 1 ? ` (${number(e.b)} times)` : "");
   return log.words[e.a] ?? "";
 }
 

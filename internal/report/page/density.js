@@ -5,10 +5,12 @@ const strips = [
   { kind: "suspected", colour: "suspect", words: "suspicions" }, { kind: "lost", colour: "lost", words: "losses" },
   { kind: "recovered", colour: "good", words: "recoveries" },
   { kind: "message", colour: "message", words: "deliveries" }, { kind: "dropped", colour: "lost", words: "drops" },
+  { kind: "custom", colour: "event", words: "events" },
+  { kind: "ok", colour: "quiet", words: "operations" }, { kind: "failed", colour: "bad", words: "operations that failed or did not end" },
 ];
 
 // crowdOf decides what becomes strips: messages if they alone are too many, and marks if there is no room left.
-function crowdOf(got, dropped, marks) {
+function crowdOf(got, dropped, marks, customs, bars) {
   const count = (got.length + dropped.length) * 3, out = { messages: count > MOST, marks: [], crowded: [] };
   let room = MOST - (out.messages ? 0 : count);
   const own = (kind) => kind === "join" || kind === "leave";
@@ -22,12 +24,16 @@ function crowdOf(got, dropped, marks) {
     for (const { item: [, e], n } of got) events.get("message").push([e, n]);
     for (const { item: [, e], n } of dropped) events.get("dropped").push([e, n]);
   }
+  out.customs = customs.length > MOST / 4 ? [] : customs;
+  out.bars = bars.length > MOST / 4 ? [] : bars;
+  if (out.customs !== customs) events.set("custom", customs.map(({ item, n }) => [item, n]));
+  if (out.bars !== bars) for (const o of bars) events.get(outcomeOf(o) === "ok" ? "ok" : "failed").push([{ t: o.from, n: o.peer }, 1]);
   out.strips = strips.filter((s) => events.get(s.kind).length > 0).map((s) => ({ ...s, events: events.get(s.kind) }));
   return out;
 }
 
 function drawDensity(pen, strips) {
-  const bin = 3, bins = Math.ceil(geo.width / bin), h = (geo.h * 0.9) / strips.length;
+  const bin = 3, bins = Math.ceil(geo.width / bin), all = Math.min(geo.h * 0.9, log.own ? 6 + 4 * strips.length : 99), h = all / strips.length;
   strips.forEach((s, i) => {
     const counts = rows.list.map(() => new Uint32Array(bins));
     let most = 1;
@@ -40,7 +46,7 @@ function drawDensity(pen, strips) {
     counts.forEach((row, l) => row.forEach((n, b) => {
       if (n === 0) return;
       pen.globalAlpha = 0.3 + 0.7 * Math.log(1 + n) / Math.log(1 + most);
-      pen.fillRect(b * bin, yOf(l) - geo.h * 0.45 + i * h, bin - 0.3, h);
+      pen.fillRect(b * bin, yOf(l) - all / 2 + i * h, bin - 0.3, h);
     }));
   });
   pen.globalAlpha = 1;

@@ -24,14 +24,14 @@ function arrowsOf() {
     for (const e of dropsOf(m)) if (inView(m.sent ? m.sent.t : e.t, e.t)) dropped.push([m, e]);
   }
   const key = (row) => ([m, e]) => m.index * 1e5 + (row(e) ?? 99999);
-  return { got: gather(got, key((e) => rows.at.get(e.n))), dropped: gather(dropped, key((e) => rows.at.get(log.words[e.b]))) };
+  return { got: gather(got, key((e) => rows.at.get(e.n))), dropped: gather(dropped, key((e) => rows.at.get(e.to))) };
 }
 
 const triangles = { join: "-5,4 5,4 0,-5", leave: "-5,-4 5,-4 0,5", suspected: "-4,3.5 4,3.5 0,-4", lost: "-4,-3.5 4,-3.5 0,4", recovered: "-4,3.5 4,3.5 0,-4" };
 
 function drawMark(g, { item: [e, kind], n }) {
-  const small = geo.h < 15 ? 0.65 : 1;
-  g.append(titled(svg("polygon", { points: triangles[kind], transform: `translate(${x(e.t)} ${y(e.n)}) scale(${small})`, class: "mark-" + kind }),
+  const small = geo.h < 15 || log.own ? 0.65 : 1;
+  g.append(titled(svg("polygon", { points: triangles[kind], transform: `translate(${x(e.t)} ${y(e.n)}) scale(${small})`, class: "mark-" + kind + (proves.event(e) ? " evidence" : log.own ? " faint" : "") }),
     `${seconds(e.t)} ${e.n}${more(n)}: ${e.k} ${about(kind) ? log.words[e.a] : ""}`));
 }
 
@@ -56,38 +56,66 @@ function drawEnds(g) {
 const pick = (m) => (e) => { e.stopPropagation(); followMessage(m); };
 
 function drawOrigin(g, m) {
-  g.append(titled(svg("circle", { cx: x(m.sent.t), cy: y(m.sent.n), r: geo.h < 15 ? 2.2 : 3.6, class: "origin", click: pick(m) }),
+  g.append(titled(svg("circle", { cx: x(m.sent.t), cy: y(m.sent.n), r: geo.h < 15 || log.own ? 2.2 : 3.6, class: "origin", click: pick(m) }),
     `${seconds(m.sent.t)} ${m.sent.n} sent ${m.id}: ${cut(m.text, 80)}`));
 }
 
 function drawArrow(g, { item: [m, e], n }) {
   const sent = m.sent;
-  const words = `${m.from} to ${e.n}${more(n)}: ${cut(m.text, 80)}\nid ${m.id}, hop ${e.b}` + (sent ? `, ${took(e.t - sent.t)} after it was sent` : "");
+  const words = `${m.from} to ${e.n}${more(n)}: ${m.text}\nid ${m.id}` + (m.size ? ", " + counted(m.size, "byte") : "") +
+    (e.b ? `, hop ${e.b}` : "") + (sent ? `, ${took(e.t - sent.t)} after it was sent` : "");
   if (sent && rows.at.get(sent.n) !== rows.at.get(e.n)) {
     const line = { x1: x(sent.t), y1: y(sent.n), x2: x(e.t), y2: y(e.n) };
     g.append(titled(svg("line", { ...line, class: "hit", click: pick(m) }), words));
     g.append(svg("line", { ...line, class: follow.message ? "arrow picked" : "arrow", "marker-end": geo.h > 15 ? "url(#head)" : null }));
   }
-  g.append(titled(svg("circle", { cx: x(e.t), cy: y(e.n), r: geo.h < 15 ? 2 : 3.2, class: "ring", click: pick(m) }), words));
+  g.append(titled(svg("circle", { cx: x(e.t), cy: y(e.n), r: geo.h < 15 || log.own ? 2 : 3.2, class: "ring", click: pick(m) }), words));
 }
 
 function drawDrop(g, { item: [m, e], n }) {
-  const to = log.words[e.b], r = geo.h < 15 ? 2.5 : 4;
-  const words = `dropped: ${m.from}${to ? " to " + to : ""}${more(n)}: ${cut(m.text, 80)}\nid ${m.id}, ${seconds(e.t)}`;
-  const from = m.sent || { t: e.t, n: e.n };
-  // The arrow ends before the lane that the message did not reach.
-  const aim = rows.at.has(to) ? y(to) : y(e.n);
-  const x1 = x(from.t), y1 = y(from.n), x2 = x(e.t), y2 = aim - Math.sign(aim - y1) * geo.h * 0.3;
-  g.append(titled(svg("line", { x1, y1, x2, y2, class: "hit", click: pick(m) }), words));
+  const words = `dropped: ${m.from}${e.to ? " to " + e.to : ""}${more(n)}: ${m.text}\nid ${m.id}, ${seconds(e.t)}\n${e.why}`;
+  drawCross(g, m.sent || e, e.t, e.to, words, pick(m));
+}
+
+// drawCross draws an arrow from an event. It ends in a cross before the lane that it did not reach.
+function drawCross(g, from, t, to, words, click) {
+  const aim = y(rows.at.has(to) ? to : from.n), r = geo.h < 15 ? 2.5 : 4;
+  const x1 = x(from.t), y1 = y(from.n), x2 = x(t), y2 = aim - Math.sign(aim - y1) * Math.min(geo.h * 0.3, 13);
+  g.append(titled(svg("line", { x1, y1, x2, y2, class: "hit", click }), words));
   g.append(svg("line", { x1, y1, x2, y2, class: "drop" }));
   g.append(titled(svg("path", { d: `M${-r} ${-r}L${r} ${r}M${-r} ${r}L${r} ${-r}`, transform: `translate(${x2} ${y2})`, class: "cross" }), words));
 }
 
+// drawMessages draws the evidence of the failure on top, even if the other messages are too many to draw.
+function drawMessages(plot, got, dropped, crowded) {
+  const many = got.length + dropped.length > 150 || proves.messages;
+  const usual = svg("g", { class: follow.message ? null : many ? "faint" : log.own ? "light" : null }), evidence = svg("g", { class: "evidence" });
+  let room = MOST / 10;
+  const layer = (m) => (proves.message(m) && room-- > 0 ? evidence : crowded ? null : usual);
+  const draw = (m, how, what) => { const g = layer(m); if (g) how(g, what); };
+  for (const a of got) draw(a.item[0], drawArrow, a);
+  for (const d of dropped) draw(d.item[0], drawDrop, d);
+  const sent = (follow.message ? [follow.message] : log.messages).filter((m) => m.sent && inView(m.sent.t, m.sent.t));
+  for (const m of sent.slice(0, MOST / 3)) draw(m, drawOrigin, m);
+  plot.append(usual, evidence);
+  for (const { item: [m, e] } of [...got, ...dropped]) {
+    // Texts are only for the evidence, or for a few arrows.
+    const to = e.to ?? e.n;
+    if (!m.sent || !rows.at.has(to) || !(got.length + dropped.length <= 12 || proves.message(m))) continue;
+    label(plot, (x(m.sent.t) + x(e.t)) / 2 + 5, y(m.sent.n) + Math.sign(y(to) - y(m.sent.n)) * geo.h / 2 + 4, cut(m.text, 44), "of-message");
+  }
+}
+
 function drawMoment(g) {
   const s = moment.step;
-  if (s && inView(s.from, endOf(s))) {
+  if (s && !log.own && inView(s.from, endOf(s))) {
     const from = x(s.from);
     g.prepend(svg("rect", { x: from, y: geo.top, width: Math.max(x(endOf(s)) - from, 1), height: geo.height - geo.top - 20, class: "step-time" }));
+  }
+  if (run.failure && !run.going && inView(run.failure.at, run.failure.at)) {
+    const at = x(run.failure.at);
+    g.append(svg("line", { x1: at, x2: at, y1: geo.top - 12, y2: geo.height - 18, class: "failure" }),
+      svg("text", { x: at - 4, y: geo.top - 3, "text-anchor": "end", class: "halo of-failure" }, "✗ failure"));
   }
   if (!inView(moment.t, moment.t)) return;
   const at = x(moment.t);
@@ -95,9 +123,11 @@ function drawMoment(g) {
 }
 
 const definitions = () => svg("defs", null,
-  svg("marker", { id: "head", viewBox: "0 0 8 8", refX: 11, refY: 4, markerWidth: 6, markerHeight: 6, orient: "auto" }, svg("path", { d: "M0 0L8 4L0 8z", class: "origin" })),
+  svg("marker", { id: "head", viewBox: "0 0 8 8", refX: 11, refY: 4, markerWidth: 8, markerHeight: 8, markerUnits: "userSpaceOnUse", orient: "auto" }, svg("path", { d: "M0 0L8 4L0 8z", class: "origin" })),
   svg("pattern", { id: "hatch", width: 7, height: 7, patternUnits: "userSpaceOnUse", patternTransform: "rotate(45)" },
     svg("rect", { width: 7, height: 7, class: "hatch-ground" }), svg("line", { x1: 0, x2: 0, y1: 0, y2: 7, class: "hatch" })),
+  svg("pattern", { id: "ice", width: 6, height: 6, patternUnits: "userSpaceOnUse", patternTransform: "rotate(45)" },
+    svg("line", { x1: 1, x2: 1, y1: 0, y2: 6, class: "ice" })),
   svg("clipPath", { id: "plot" }, svg("rect", { x: geo.label - 6, y: 0, width: geo.width - geo.label + 6, height: geo.height })));
 
 function drawDiagram() {
@@ -109,32 +139,49 @@ function drawDiagram() {
   const plot = svg("g", { "clip-path": "url(#plot)" });
   drawTicks(g);
   drawLanes(g);
+  labels.reset();
   drawFaults(plot);
+  drawDownTimes(plot);
   drawFolds(plot);
   drawSteps(g);
   drawSections(g);
-  const { got, dropped } = arrowsOf(), crowd = crowdOf(got, dropped, follow.message ? [] : marksOf()), parts = [];
+  const { got, dropped } = arrowsOf(), parts = [];
+  const crowd = crowdOf(got, dropped, follow.message ? [] : marksOf(), customsOf(), barsOf());
   if (crowd.strips.length > 0) {
     const [c, pen] = canvas(geo.width, geo.height);
     drawDensity(pen, crowd.strips);
     parts.push(c);
   }
-  if (!crowd.messages) {
-    for (const m of follow.message ? [follow.message] : log.messages) if (m.sent && inView(m.sent.t, m.sent.t)) drawOrigin(plot, m);
-    for (const a of got) drawArrow(plot, a);
-    for (const d of dropped) drawDrop(plot, d);
-  }
+  const rules = drawTruths(plot);
   for (const m of crowd.marks) drawMark(plot, m);
+  drawBars(plot, crowd.bars);
+  drawCustoms(plot, crowd.customs);
+  const hidden = drawTraces(plot);
+  drawMessages(plot, got, dropped, crowd.messages);
+  plot.append(...plot.querySelectorAll(".custom, .op.evidence, text")); // on top of the arrows
   drawEnds(plot);
   drawMoment(plot);
   g.append(plot);
   show(box, ...parts, g);
-  sayWhatIsDrawn([...tellRows(), ...tellCrowd(crowd, got, dropped)]);
+  drawLegend(plot, rules);
+  sayWhatIsDrawn([...tellRows(), ...tellCrowd(crowd, got, dropped), ...hidden]);
+  sayWhatIsLeftOut();
 }
 
 function sayWhatIsDrawn(words) {
   $("window").textContent = `${seconds(Math.max(axis.from, 0))} to ${seconds(Math.min(axis.to, span()))}`;
-  if (log.left > 0) words.push(`This page has no room for ${counted(log.left, "event")}; events.jsonl has all.`);
   $("folded").hidden = words.length === 0;
   $("folded").textContent = words.join(" ");
+  offer("message-details", log.messages.length > 0);
+  offer("fault-details", rows.faults.length > 0 || run.lives.some((l) => l.end));
+  offer("gossip", log.members);
+}
+
+function sayWhatIsLeftOut() {
+  const words = [], noRoom = [...log.left > 0 ? [counted(log.left, "event")] : [], ...run.noRoom || []];
+  if (run.leftOut) words.push(`The record of this run left out ${run.leftOut.join(", ")}.`);
+  if (noRoom.length > 0) words.push(`This page has no room for ${noRoom.join(", ")}; events.jsonl and run.json have all.`);
+  if (noRoom.length > 0 && !run.going) words.push(`It prefers what is near the ${run.failure ? "failure" : "end"}.`);
+  $("left-out").hidden = words.length === 0;
+  $("left-out").textContent = words.join(" ");
 }

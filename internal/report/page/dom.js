@@ -16,6 +16,11 @@ const svg = (tag, attrs, ...children) => fill(document.createElementNS(SVG, tag)
 const titled = (node, text) => { node.append(svg("title", null, text)); return node; };
 const show = (node, ...children) => node.replaceChildren(...children.filter((c) => c !== null && c !== undefined));
 
+// offer shows a part of the page with its link, or hides both because the run has nothing for it.
+function offer(id, wanted) {
+  for (const node of document.querySelectorAll(`#${id}, nav a[href="#${id}"]`)) node.hidden = !wanted;
+}
+
 // Times are microseconds on the axis of the run.
 const seconds = (us) => (us / 1e6).toFixed(3) + " s";
 function took(us) {

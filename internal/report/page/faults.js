@@ -1,28 +1,39 @@
-// The times in which faults were active, for each peer that a rule names.
-const cutMark = "…"; // ends a text that was too long for the page
+// The times in which faults were active at each peer, and the messages that they took.
 
-// sidesOf returns the groups of names in a rule, such as "partition alice bob | carol". It returns null for a
-// rule that was cut or names no peer of the run. Such a rule is for every peer that has it.
-const sidesOf = (() => {
-  const known = new Map();
-  return (rule) => {
-    if (known.has(rule)) return known.get(rule);
-    const sides = rule.replace(/ (except|on|for|as) .*$/, "").split(/ (?:\||<?->) /).map((side) => new Set(side.split(/[\s",]+/)));
-    const named = !rule.endsWith(cutMark) && run.peers.some((name) => sides.some((side) => side.has(name)));
-    known.set(rule, named ? sides : null);
-    return known.get(rule);
-  };
-})();
-
-// sideOf returns the side of a rule that a peer is on, or -1 when the rule does not touch the peer.
-function sideOf(rule, name) {
-  const sides = sidesOf(rule);
-  if (!sides) return 0;
-  const own = sides.findIndex((side) => side.has(name));
-  return own >= 0 ? own : sides.findIndex((side) => side.has("*")); // "*" is everybody else
+// sideOf returns the side of a fault that a peer is on, or -1 when the fault does not touch the peer. A fault
+// without sides is for every peer that has it.
+function sideOf({ sides }, name) {
+  if (sides.length === 0) return 0;
+  const own = sides.findIndex((side) => side.includes(name));
+  return own >= 0 ? own : sides.findIndex((side) => side.includes("*")); // "*" is everybody else
 }
 
-// faultSpans returns {name, rule, from, to} for each peer and rule. The events come from the peers that have
+// crosses reports whether a fault of the network lies on the way from one peer to another.
+function crosses(fault, from, to) {
+  if (fault.except.some((pair) => pair.includes(from) && pair.includes(to))) return false;
+  const a = sideOf(fault, from), b = sideOf(fault, to);
+  if (fault.sides.length < 2) return a >= 0 || b >= 0;
+  return fault.oneWay ? a === 0 && b === 1 : a >= 0 && b >= 0 && a !== b;
+}
+
+// findLost finds the messages that were sent into a fault and never arrived. Nobody reports the loss of a packet.
+function findLost(spans) {
+  const by = Map.groupBy(spans.filter((s) => s.fault.kind === "partition" || s.fault.kind === "loss"), (s) => s.name);
+  const lives = Map.groupBy(run.lives, (l) => l.peer);
+  const cause = ({ n, t }, to) => {
+    const hit = (s) => s.from <= t && t <= s.to && crosses(s.fault, n, to);
+    const found = by.get(n)?.find(hit) || by.get(to)?.find(hit), life = lives.get(to)?.findLast((l) => l.from <= t);
+    return found ? found.rule : life?.end && life.to <= t && endingOf(life.end) !== endings.ended ? to + " was down" : "";
+  };
+  for (const m of log.messages) {
+    if (!m.sent || m.got.length >= m.receivers.length) continue;
+    const known = new Set([...m.got.map((e) => e.n), ...m.dropped.map((e) => e.to)]);
+    m.lost = m.receivers.filter((to) => !known.has(to))
+      .map((to) => ({ t: m.sent.t, n: m.sent.n, to, why: cause(m.sent, to) })).filter((e) => e.why);
+  }
+}
+
+// faultSpans returns {name, rule, fault, from, to} for each peer and rule. The events come from the peers that have
 // the rule, or from the coordinator for the peers that the rule names.
 function faultSpans() {
   const open = new Map(), out = [];
@@ -33,14 +44,14 @@ function faultSpans() {
   for (const e of log.events) {
     if (e.fresh) for (const key of [...open.keys()]) if (key.startsWith(e.n + "\u0000")) close(key, e.t);
     if (e.k !== "fault") continue;
-    const rule = log.words[e.a] || "", key = e.n + "\u0000" + rule;
+    const fault = log.links[e.a], rule = fault.text, key = e.n + "\u0000" + rule;
     if (!e.b) {
       if (open.has(key)) close(key, e.t);
       continue;
     }
     if (open.has(key)) continue;
-    const spans = (run.peers.includes(e.n) ? [e.n] : run.peers).filter((name) => sideOf(rule, name) >= 0)
-      .map((name) => ({ name, rule, from: e.t, to: span() }));
+    const spans = (run.peers.includes(e.n) ? [e.n] : run.peers).filter((name) => sideOf(fault, name) >= 0)
+      .map((name) => ({ name, rule, fault, from: e.t, to: span() }));
     open.set(key, spans);
     out.push(...spans);
   }

@@ -8,7 +8,7 @@ function followMessage(m) {
   if (m === null) return look(axis.from, axis.to);
   const drops = dropsOf(m), times = [m.sent, ...m.got, ...drops].filter(Boolean).map((e) => e.t);
   const from = Math.min(...times), to = Math.max(...times), margin = Math.max((to - from) * 0.15, 500);
-  const seen = new Set([...m.got.map((e) => e.n), ...drops.map((e) => log.words[e.b])]);
+  const seen = new Set([...m.got.map((e) => e.n), ...drops.map((e) => e.to)]);
   const missing = m.receivers.filter((r) => !seen.has(r));
   show(box, el("p", null, el("strong", null, "Following "), el("code", null, m.id), ` of ${m.from}: ${m.text} `,
     el("button", { type: "button", id: "unfollow", click: () => followMessage(null) }, "Show all messages")),
@@ -78,6 +78,7 @@ function steer() {
   $("pan-left").addEventListener("click", () => pan(-0.5));
   $("pan-right").addEventListener("click", () => pan(0.5));
   $("zoom-all").addEventListener("click", lookAtAll);
+  for (const id of ["zoom-failure", "to-failure"]) $(id)?.addEventListener("click", showFailure);
   $("message-details").addEventListener("toggle", tellMessages);
   $("fault-details").addEventListener("toggle", tellFaults);
 }

@@ -1,4 +1,4 @@
-// The geometry of the timeline, and what lies below the messages: steps, lanes, folds and faults.
+// The geometry of the timeline, and what lies below the messages: steps, lanes and folds.
 const MOST = 5000; // elements; browsers stutter with more
 const geo = { label: 80, top: 0, h: 30, width: 800, height: 100, steps: [] };
 
@@ -9,7 +9,7 @@ const labelOf = (row) => row.names[0] + (row.names.length > 1 ? ` + ${number(row
 function measure(width) {
   const n = rows.list.length;
   geo.width = width;
-  geo.h = n <= 8 ? 36 : n <= 16 ? 28 : n <= 40 ? 20 : 12;
+  geo.h = log.own && n <= 10 ? (n <= 5 ? 72 : 56) : n <= 8 ? 36 : n <= 16 ? 28 : n <= 40 ? 20 : 12;
   const longest = Math.max(...rows.list.map((row) => labelOf(row).length), 5);
   geo.label = Math.min(Math.max(longest * (geo.h < 15 ? 5.6 : 6.8) + 14, 50), Math.max(width * 0.25, 60), 180);
   geo.steps = stack(run.steps);
@@ -20,6 +20,8 @@ const room = () => geo.width - geo.label - 8;
 const x = (t) => geo.label + ((placeOf(t) - axis.left) / axis.width) * room();
 const timeAt = (px) => timeOf(axis.left + ((px - geo.label) / room()) * axis.width);
 const yOf = (i) => geo.top + i * geo.h + geo.h / 2;
+const leftX = (t) => Math.max(x(t), geo.label);
+const rightX = (t) => Math.min(x(t), geo.width - 8);
 const y = (name) => yOf(rows.at.get(name));
 
 // endOf is when a step ended. A running step has got as far as the run.
@@ -120,14 +122,4 @@ function drawLanes(g) {
       g.append(svg("line", { x1: from, x2: to, y1: at, y2: at, class: "lane" }));
     }
   });
-}
-
-function drawFaults(g) {
-  const seen = rows.faults.filter((s) => inView(s.from, s.to))
-    .map((s) => ({ ...s, left: Math.max(x(s.from), geo.label), right: Math.min(x(s.to), geo.width - 8) }));
-  for (const { item: s, n } of gather(seen, (s) => `${rows.at.get(s.name)} ${Math.round(s.left)} ${Math.round(s.right)} ${s.rule}`)) {
-    const kind = s.rule.startsWith("partition") ? "band" : "band other";
-    g.append(titled(svg("rect", { x: s.left, y: y(s.name) - geo.h / 2 + 1, width: Math.max(s.right - s.left, 1.5), height: geo.h - 2, class: kind }),
-      `${s.name}${more(n)}: ${s.rule}\n${seconds(s.from)} to ${seconds(s.to)}`));
-  }
 }

@@ -104,13 +104,10 @@ function drawStrip() {
 }
 
 function drawBeliefs() {
-  if (log.lanes.length === 0) return show($("matrix"), el("p", { class: "empty" }, "No peer is known yet."));
+  offer("beliefs", log.members);
+  if (!log.members) return;
   const v = viewsAt(moment.t);
   drawStrip();
-  if (moves.list.length === 0) {
-    $("belief-says").textContent = "";
-    return show($("matrix"), el("p", { class: "empty" }, "No peer reported any member."));
-  }
   const differ = log.lanes.filter((_, s) => v.differs(s)), inside = run.peers.filter((name) => v.inside[log.laneOf.get(name)]).length;
   $("belief-says").textContent = `At ${seconds(moment.t)}, ${inside} of ${counted(run.peers.length, "peer")} ${inside === 1 ? "is" : "are"} in the group. ` +
     (inside === 0 ? "" : differ.length === 0 ? "All views agree." : `Views differ about ${differ.length}: ${cut(differ.join(", "), 160)}.`);

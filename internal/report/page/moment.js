@@ -46,6 +46,10 @@ function nextStep(by) {
 
 // momentOfURL shows the moment in the URL, and reports whether there is one.
 function momentOfURL() {
+  if (location.hash === "#failure" && run.failure) {
+    showFailure();
+    return true;
+  }
   const [, kind, value] = /^#(step|at)=([\d.]+)$/.exec(location.hash) || [];
   const step = kind === "step" ? run.steps[Number(value) - 1] : null;
   if (step) showMoment(endOf(step), step);
@@ -55,11 +59,23 @@ function momentOfURL() {
   return true;
 }
 
+// showFailure zooms to the first failure. It shows less time around it if there are many messages.
+function showFailure() {
+  const { at, step, operations, messages } = run.failure;
+  const from = Math.min(run.failure.from, ...(messages ? log.messages.filter((m) => m.sent && proves.message(m)).map((m) => m.sent.t) : []));
+  const crowded = (margin) => log.messages.filter((m) => m.sent && m.sent.t >= from - margin && m.sent.t <= at).length > 200;
+  let margin = operations ? Math.max((at - from) / 2, 3e5) : 3e6;
+  while (margin > Math.max((at - from) / 8, 2e4) && crowded(margin)) margin /= 2;
+  look(from - margin, Math.min(at + margin * (operations ? 1 : 0.3), span() + margin));
+  showMoment(at, run.steps[step]);
+}
+
 // firstMoment shows the first failure, or else the end of the last step: after that, the peers leave. A run that
 // goes on is shown where it is.
 function firstMoment() {
   if (momentOfURL()) return;
-  const shown = run.going ? null : run.steps.find((s) => s.status === "failed") || run.steps[run.steps.length - 1];
+  if (run.failure && !run.going) return showFailure();
+  const shown = run.going ? null : run.steps.at(-1);
   if (shown) showMoment(endOf(shown), shown);
   else showMoment(span());
 }

@@ -4,7 +4,7 @@ const NAMED = 10; // if a failure names more peers, none of them comes first
 const rows = { grouped: log.lanes.length > MANY, apart: new Set(), list: [], at: new Map(), faults: [], known: -1 };
 
 // behaviours returns a text for each peer. Peers that behaved alike have the same text: they started, ended,
-// joined and left in the same steps, under the same faults. With losses, they also lost the same members.
+// joined and left in the same steps, under the same faults and rules. With losses, they also lost the same members.
 function behaviours(losses) {
   const seen = new Map(log.lanes.map((name) => [name, new Set()]));
   const starts = run.steps.map((s) => s.from).sort((a, b) => a - b);
@@ -17,7 +17,8 @@ function behaviours(losses) {
     return low;
   };
   for (const l of run.lives) seen.get(l.peer)?.add(`${step(l.from)} ${l.end || "runs"} ${l.end ? step(l.to) : ""}`);
-  for (const s of rows.faults) seen.get(s.name)?.add(`${s.rule} ${sideOf(s.rule, s.name)}`);
+  for (const s of rows.faults) seen.get(s.name)?.add(`${s.rule} ${sideOf(s.fault, s.name)}`);
+  for (const t of run.truths) seen.get(t.peer)?.add("rule " + t.line);
   for (const e of log.events) {
     if (e.k !== "joined" && e.k !== "left" && e.k !== "lost") continue;
     const own = log.words[e.a] === e.n;
@@ -52,11 +53,14 @@ function prepareRows() {
   if (rows.known === log.events.length && rows.at.size === log.lanes.length) return;
   rows.known = log.events.length;
   rows.faults = faultSpans();
+  if (!run.going) findLost(rows.faults);
   arrange();
   const times = [];
-  if (axis.fold) {
+  if (axis.fold && log.left === 0) { // a time whose events were left out only looks quiet
     for (const e of log.events) if (memberKinds.get(e.k) || messageKinds.has(e.k) || e.k === "fault") times.push(e.t);
     for (const s of run.steps) times.push(s.from, endOf(s));
+    for (const e of [...log.customs, ...log.traces]) times.push(e.t);
+    for (const o of [...run.operations, ...run.truths]) times.push(o.from, o.to ?? o.from);
     for (const l of run.lives) times.push(l.from, l.to);
   }
   axis.folds = times.length ? foldsOf(times) : [];

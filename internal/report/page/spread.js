@@ -43,7 +43,7 @@ function count(p, lives) {
 }
 
 function newsOfMessages() {
-  const all = log.messages.filter((m) => m.sent && m.got.length + m.dropped.length >= 2);
+  const all = log.messages.filter((m) => m.sent && m.receivers.length !== 1 && m.got.length + m.dropped.length >= 2);
   news.messages = all.length;
   return all.slice(0, OFFERED).map((m) => ({
     title: `${m.from}: ${cut(m.text, 60)}`, group: "messages", cause: m.sent.t, of: Math.max(m.receivers.length, m.got.length), gossip: false,

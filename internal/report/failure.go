@@ -1,0 +1,89 @@
+package report
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// failure is the first failure of a run, at which the page opens. Times are microseconds.
+type failure struct {
+	// At is when it became visible. From is when its step or its evidence began.
+	At   int64 `json:"at"`
+	From int64 `json:"from"`
+	// Step is the index of the failed step, or -1. Line is the line of the step or the invariant.
+	Step int `json:"step"`
+	Line int `json:"line"`
+	// Operations, Messages and Events are the evidence.
+	Operations []operation `json:"operations"`
+	Messages   []string    `json:"messages"`
+	Events     []eventID   `json:"events"`
+}
+
+type eventID struct {
+	Node string `json:"n"`
+	Seq  uint64 `json:"seq"`
+	At   int64  `json:"t"` // tells the lives of a peer apart
+}
+
+// failureOf returns nil if nothing has failed.
+func failureOf(r *record.Run) *failure {
+	failures := r.Failures()
+	if len(failures) == 0 {
+		return nil
+	}
+	first := failures[0]
+	same := func(s record.Step) bool {
+		return s.Status == record.Failed && s.Line == first.Line && s.Text == first.Text && s.Start == first.Start
+	}
+	f := &failure{
+		At: (first.Start + first.Duration).Microseconds(), From: first.Start.Microseconds(),
+		Step: slices.IndexFunc(r.Steps, same), Line: first.Line,
+	}
+	e := cmp.Or(first.Evidence, &record.Evidence{})
+	for _, i := range r.Invariants {
+		if first.Evidence == nil && len(i.Violations) > 0 && same(i.Step()) {
+			e = i.Violations[0].Evidence()
+		}
+	}
+	f.Messages = e.Messages
+	if len(e.Peers) == 0 { // a rule about states fails at once, and its events are only the latest ones
+		f.addProof(e.Events)
+	}
+	f.addOperations(e.Operations)
+	return f
+}
+
+// addProof adds the events that prove a violation. It is judged later, so the last event gives the time.
+func (f *failure) addProof(proof []record.Event) {
+	if len(proof) == 0 {
+		return
+	}
+	f.Events = command.Each(proof, func(e record.Event) eventID {
+		return eventID{short(e.GetNode()), e.GetSeq(), e.At.Microseconds()}
+	})
+	times := command.Each(f.Events, func(e eventID) int64 { return e.At })
+	f.From, f.At = slices.Min(times), slices.Max(times)
+}
+
+func (f *failure) addOperations(ops []record.Operation) {
+	if len(ops) == 0 {
+		return
+	}
+	f.Operations = command.Each(ops, operationOf)
+	f.From, f.At = ops[0].Start.Microseconds(), 0
+	for _, o := range ops {
+		f.From, f.At = min(f.From, o.Start.Microseconds()), max(f.At, o.Start.Microseconds(), o.End.Microseconds())
+	}
+}
+
+// focus returns the time around which a full page keeps everything: the failure, or the end of the run.
+func (f *failure) focus(r *record.Run) time.Duration {
+	if f == nil {
+		return r.Duration
+	}
+	return time.Duration(f.At) * time.Microsecond
+}
