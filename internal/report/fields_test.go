@@ -19,6 +19,8 @@ func fieldsOf(path string, t reflect.Type) []string {
 	switch {
 	case t.Implements(reflect.TypeFor[json.Marshaler]()): // has its own format
 		return nil
+	case t == reflect.TypeFor[record.Part](), t == reflect.TypeFor[record.Operation]() && path != ".operations[]":
+		return nil // the table describes it elsewhere
 	case t.Kind() == reflect.Slice:
 		return fieldsOf(path+"[]", t.Elem())
 	case t.Kind() != reflect.Struct:
