@@ -35,13 +35,8 @@ func matcher(run *record.Run, text string) (func(record.Event) bool, error) {
 		return nil, err
 	}
 	want := predicate.(expect.Event) //nolint:forcetypeassert // its first word is event
-	return func(e record.Event) bool {
-		if !traced(e) {
-			return want.Matches(e.Event)
-		}
-		fails := func(t expect.Test) bool { return !t.Holds(event.Fields(e.Event)) }
-		return event.Kind(e.Event) == want.Kind && !slices.ContainsFunc(want.Tests, fails)
-	}, nil
+	want.Logged = false
+	return func(e record.Event) bool { return want.Matches(e.Event) }, nil
 }
 
 // matching returns the matching events of a run in the order of their times.
