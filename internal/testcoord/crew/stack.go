@@ -2,8 +2,9 @@ package crew
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
+	"regexp"
+	"strconv"
 	"strings"
 
 	"peerlab.example/peerlab/internal/command"
@@ -29,18 +30,23 @@ func (k *call) titledStack() []string {
 	return append([]string{fmt.Sprintf("%s %s: %s", k.peer.Name, record.Shorten(k.line), record.Shorten(why))}, k.stack...)
 }
 
+// loggedStack matches the field "stack" of a log entry, as text or as JSON.
+var loggedStack = regexp.MustCompile(`(?: stack=|,"stack":)("(?:[^"\\]|\\.)*")`)
+
 // readable returns a line of a peer's output for people. A log entry with a stack becomes several lines.
 func readable(line string) []string {
-	var entry struct{ Message, Panic, Stack string }
-	if json.Unmarshal([]byte(line), &entry) != nil || entry.Stack == "" {
+	field := loggedStack.FindStringSubmatch(line)
+	if field == nil {
 		return []string{cutLine(line)}
 	}
-	title, stack := entry.Message, command.WaitLines(entry.Stack)
-	if entry.Panic != "" {
-		title, stack = title+": "+entry.Panic, command.PanicLines(entry.Stack)
+	text, _ := strconv.Unquote(field[1]) // without a text, there are no lines
+	stack := command.WaitLines(text)
+	if strings.Contains(text, "\npanic(") {
+		stack = command.PanicLines(text)
 	}
 	if len(stack) == 0 {
 		return []string{cutLine(line)}
 	}
-	return append([]string{cutLine(title)}, command.Each(stack, func(l string) string { return "  " + cutLine(l) })...)
+	title := cutLine(strings.Replace(line, field[0], "", 1))
+	return append([]string{title}, command.Each(stack, func(l string) string { return "  " + cutLine(l) })...)
 }

@@ -1,0 +1,20 @@
+package crew
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestStackInLogIsReadable(t *testing.T) {
+	t.Parallel()
+	const stack = `"goroutine 1 [select]:\nmain.stop(0x1)\n\t/my/app.go:9 +0x25\n"`
+	for line, title := range map[string]string{
+		`ERR late stack=` + stack + ` node=alice`: `ERR late node=alice`,
+		`{"level":"error","stack":` + stack + `}`: `{"level":"error"}`,
+	} {
+		want := []string{title, "  1 goroutine [select] at", "    /my/app.go:9  main.stop"}
+		if got := readable(line); !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
