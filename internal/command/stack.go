@@ -15,10 +15,6 @@ import (
 // This file shortens Go's stack traces to the user's code. The results have no addresses and no
 // numbers of goroutines, so that they are the same in each run of a seed.
 
-// StackStep is added to the step of an Output with which a peer sends the stack of a command to its
-// coordinator. Coordinators that do not know it ignore that Output.
-const StackStep uint64 = 1 << 63
-
 const (
 	framesShown = 12 // of one goroutine
 	waitsShown  = 6  // different stacks

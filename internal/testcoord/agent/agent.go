@@ -200,11 +200,8 @@ func (a *agent) sendEvents() {
 	}
 	for ended := false; ; {
 		b := r.Take(batch)
-		if b.LeftOut > 0 { // without events, the number is about traced messages
-			send(&testcoordv1.Events{Missed: b.LeftOut})
-		}
-		if len(b.Events) > 0 {
-			send(&testcoordv1.Events{Missed: b.Missed, Events: b.Events})
+		if len(b.Events) > 0 || b.LeftOut > 0 {
+			send(&testcoordv1.Events{Missed: b.Missed, LeftOut: b.LeftOut, Events: b.Events})
 			continue
 		}
 		if ended {

@@ -59,5 +59,6 @@ func (a *agent) tellPanic(r *testcoordv1.Run, o *command.Outcome) {
 }
 
 func (a *agent) sendStack(r *testcoordv1.Run, lines []string) {
-	_, _ = output{a, r.GetStep() + command.StackStep}.Write([]byte(strings.Join(lines, "\n"))) // never fails
+	stack := &testcoordv1.Output{Step: r.GetStep(), Text: strings.ToValidUTF8(strings.Join(lines, "\n"), "\ufffd")}
+	a.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Stack{Stack: stack}})
 }

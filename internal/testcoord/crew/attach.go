@@ -119,9 +119,10 @@ func (c *Crew) receive(i *instance, m *testcoordv1.AttachRequest) {
 		return // the peer may have a new instance
 	}
 	switch {
-	case m.GetEvents() != nil && len(m.GetEvents().GetEvents()) == 0:
-		c.leaveOutMessages(i.peer, m.GetEvents().GetMissed())
 	case m.GetEvents() != nil:
+		if n := m.GetEvents().GetLeftOut(); n > 0 {
+			c.leaveOutMessages(i.peer, n)
+		}
 		if n := m.GetEvents().GetMissed(); n > 0 {
 			i.peer.Missed += n
 			i.seq += n
@@ -134,8 +135,11 @@ func (c *Crew) receive(i *instance, m *testcoordv1.AttachRequest) {
 	case m.GetOutput() != nil:
 		if k := i.calls[m.GetOutput().GetStep()]; k != nil {
 			k.addOutput(m.GetOutput().GetText())
-		} else if k := i.calls[m.GetOutput().GetStep()-command.StackStep]; k != nil {
-			k.setStack(m.GetOutput().GetText())
+		}
+		return
+	case m.GetStack() != nil:
+		if k := i.calls[m.GetStack().GetStep()]; k != nil {
+			k.setStack(m.GetStack().GetText())
 		}
 		return
 	case m.GetDone() != nil:

@@ -33,6 +33,7 @@ type AttachRequest struct {
 	//	*AttachRequest_Output
 	//	*AttachRequest_Done
 	//	*AttachRequest_Events
+	//	*AttachRequest_Stack
 	What          isAttachRequest_What `protobuf_oneof:"what"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -111,6 +112,15 @@ func (x *AttachRequest) GetEvents() *Events {
 	return nil
 }
 
+func (x *AttachRequest) GetStack() *Output {
+	if x != nil {
+		if x, ok := x.What.(*AttachRequest_Stack); ok {
+			return x.Stack
+		}
+	}
+	return nil
+}
+
 type isAttachRequest_What interface {
 	isAttachRequest_What()
 }
@@ -131,6 +141,11 @@ type AttachRequest_Events struct {
 	Events *Events `protobuf:"bytes,4,opt,name=events,proto3,oneof"`
 }
 
+type AttachRequest_Stack struct {
+	// Where a command has panicked, or where goroutines wait when it is cancelled.
+	Stack *Output `protobuf:"bytes,5,opt,name=stack,proto3,oneof"`
+}
+
 func (*AttachRequest_Hello) isAttachRequest_What() {}
 
 func (*AttachRequest_Output) isAttachRequest_What() {}
@@ -138,6 +153,8 @@ func (*AttachRequest_Output) isAttachRequest_What() {}
 func (*AttachRequest_Done) isAttachRequest_What() {}
 
 func (*AttachRequest_Events) isAttachRequest_What() {}
+
+func (*AttachRequest_Stack) isAttachRequest_What() {}
 
 type Hello struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -371,7 +388,9 @@ type Events struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Events []*v1.Event            `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
 	// How many were lost before these because the stream was slow.
-	Missed        uint64 `protobuf:"varint,2,opt,name=missed,proto3" json:"missed,omitempty"`
+	Missed uint64 `protobuf:"varint,2,opt,name=missed,proto3" json:"missed,omitempty"`
+	// How many traced messages the peer had no room for.
+	LeftOut       uint64 `protobuf:"varint,3,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -416,6 +435,13 @@ func (x *Events) GetEvents() []*v1.Event {
 func (x *Events) GetMissed() uint64 {
 	if x != nil {
 		return x.Missed
+	}
+	return 0
+}
+
+func (x *Events) GetLeftOut() uint64 {
+	if x != nil {
+		return x.LeftOut
 	}
 	return 0
 }
@@ -676,12 +702,13 @@ var File_peerlab_testcoord_v1_testcoord_proto protoreflect.FileDescriptor
 
 const file_peerlab_testcoord_v1_testcoord_proto_rawDesc = "" +
 	"\n" +
-	"$peerlab/testcoord/v1/testcoord.proto\x12\x14peerlab.testcoord.v1\x1a\x1cpeerlab/event/v1/event.proto\"\xee\x01\n" +
+	"$peerlab/testcoord/v1/testcoord.proto\x12\x14peerlab.testcoord.v1\x1a\x1cpeerlab/event/v1/event.proto\"\xa4\x02\n" +
 	"\rAttachRequest\x123\n" +
 	"\x05hello\x18\x01 \x01(\v2\x1b.peerlab.testcoord.v1.HelloH\x00R\x05hello\x126\n" +
 	"\x06output\x18\x02 \x01(\v2\x1c.peerlab.testcoord.v1.OutputH\x00R\x06output\x120\n" +
 	"\x04done\x18\x03 \x01(\v2\x1a.peerlab.testcoord.v1.DoneH\x00R\x04done\x126\n" +
-	"\x06events\x18\x04 \x01(\v2\x1c.peerlab.testcoord.v1.EventsH\x00R\x06eventsB\x06\n" +
+	"\x06events\x18\x04 \x01(\v2\x1c.peerlab.testcoord.v1.EventsH\x00R\x06events\x124\n" +
+	"\x05stack\x18\x05 \x01(\v2\x1c.peerlab.testcoord.v1.OutputH\x00R\x05stackB\x06\n" +
 	"\x04what\"k\n" +
 	"\x05Hello\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
@@ -700,10 +727,11 @@ const file_peerlab_testcoord_v1_testcoord_proto_rawDesc = "" +
 	"\x05usage\x18\x04 \x01(\bR\x05usage\x12\x12\n" +
 	"\x04quit\x18\x05 \x01(\bR\x04quit\x12\x1b\n" +
 	"\tevent_seq\x18\x06 \x01(\x04R\beventSeq\x12\x1b\n" +
-	"\tno_effect\x18\a \x01(\bR\bnoEffect\"Q\n" +
+	"\tno_effect\x18\a \x01(\bR\bnoEffect\"l\n" +
 	"\x06Events\x12/\n" +
 	"\x06events\x18\x01 \x03(\v2\x17.peerlab.event.v1.EventR\x06events\x12\x16\n" +
-	"\x06missed\x18\x02 \x01(\x04R\x06missed\"\xae\x01\n" +
+	"\x06missed\x18\x02 \x01(\x04R\x06missed\x12\x19\n" +
+	"\bleft_out\x18\x03 \x01(\x04R\aleftOut\"\xae\x01\n" +
 	"\x0eAttachResponse\x12-\n" +
 	"\x03run\x18\x01 \x01(\v2\x19.peerlab.testcoord.v1.RunH\x00R\x03run\x126\n" +
 	"\x06cancel\x18\x02 \x01(\v2\x1c.peerlab.testcoord.v1.CancelH\x00R\x06cancel\x12-\n" +
@@ -746,21 +774,22 @@ var file_peerlab_testcoord_v1_testcoord_proto_goTypes = []any{
 	(*v1.Event)(nil),       // 9: peerlab.event.v1.Event
 }
 var file_peerlab_testcoord_v1_testcoord_proto_depIdxs = []int32{
-	1, // 0: peerlab.testcoord.v1.AttachRequest.hello:type_name -> peerlab.testcoord.v1.Hello
-	2, // 1: peerlab.testcoord.v1.AttachRequest.output:type_name -> peerlab.testcoord.v1.Output
-	3, // 2: peerlab.testcoord.v1.AttachRequest.done:type_name -> peerlab.testcoord.v1.Done
-	4, // 3: peerlab.testcoord.v1.AttachRequest.events:type_name -> peerlab.testcoord.v1.Events
-	9, // 4: peerlab.testcoord.v1.Events.events:type_name -> peerlab.event.v1.Event
-	6, // 5: peerlab.testcoord.v1.AttachResponse.run:type_name -> peerlab.testcoord.v1.Run
-	7, // 6: peerlab.testcoord.v1.AttachResponse.cancel:type_name -> peerlab.testcoord.v1.Cancel
-	8, // 7: peerlab.testcoord.v1.AttachResponse.end:type_name -> peerlab.testcoord.v1.End
-	0, // 8: peerlab.testcoord.v1.CoordinatorService.Attach:input_type -> peerlab.testcoord.v1.AttachRequest
-	5, // 9: peerlab.testcoord.v1.CoordinatorService.Attach:output_type -> peerlab.testcoord.v1.AttachResponse
-	9, // [9:10] is the sub-list for method output_type
-	8, // [8:9] is the sub-list for method input_type
-	8, // [8:8] is the sub-list for extension type_name
-	8, // [8:8] is the sub-list for extension extendee
-	0, // [0:8] is the sub-list for field type_name
+	1,  // 0: peerlab.testcoord.v1.AttachRequest.hello:type_name -> peerlab.testcoord.v1.Hello
+	2,  // 1: peerlab.testcoord.v1.AttachRequest.output:type_name -> peerlab.testcoord.v1.Output
+	3,  // 2: peerlab.testcoord.v1.AttachRequest.done:type_name -> peerlab.testcoord.v1.Done
+	4,  // 3: peerlab.testcoord.v1.AttachRequest.events:type_name -> peerlab.testcoord.v1.Events
+	2,  // 4: peerlab.testcoord.v1.AttachRequest.stack:type_name -> peerlab.testcoord.v1.Output
+	9,  // 5: peerlab.testcoord.v1.Events.events:type_name -> peerlab.event.v1.Event
+	6,  // 6: peerlab.testcoord.v1.AttachResponse.run:type_name -> peerlab.testcoord.v1.Run
+	7,  // 7: peerlab.testcoord.v1.AttachResponse.cancel:type_name -> peerlab.testcoord.v1.Cancel
+	8,  // 8: peerlab.testcoord.v1.AttachResponse.end:type_name -> peerlab.testcoord.v1.End
+	0,  // 9: peerlab.testcoord.v1.CoordinatorService.Attach:input_type -> peerlab.testcoord.v1.AttachRequest
+	5,  // 10: peerlab.testcoord.v1.CoordinatorService.Attach:output_type -> peerlab.testcoord.v1.AttachResponse
+	10, // [10:11] is the sub-list for method output_type
+	9,  // [9:10] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_peerlab_testcoord_v1_testcoord_proto_init() }
@@ -773,6 +802,7 @@ func file_peerlab_testcoord_v1_testcoord_proto_init() {
 		(*AttachRequest_Output)(nil),
 		(*AttachRequest_Done)(nil),
 		(*AttachRequest_Events)(nil),
+		(*AttachRequest_Stack)(nil),
 	}
 	file_peerlab_testcoord_v1_testcoord_proto_msgTypes[5].OneofWrappers = []any{
 		(*AttachResponse_Run)(nil),
