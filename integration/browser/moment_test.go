@@ -15,6 +15,8 @@ const (
 	momentTime  = `document.querySelector("#moment-time").textContent`
 	currentStep = `document.querySelector("tr.step[aria-current] code")?.textContent ?? ""`
 	beliefsSay  = `document.querySelector("#belief-says").textContent`
+	// atTheViolation are the beliefs at the first failure of the run "partition".
+	atTheViolation = "AAXSS AASSS XSAAA SSAAA XSAAA"
 )
 
 // TestBrowserLinksStepsTimelineAndBeliefs selects a moment in each part of the page, and checks
@@ -44,7 +46,8 @@ func TestBrowserLinksStepsTimelineAndBeliefs(t *testing.T) {
 		b.waitFor(`location.hash === "` + hash + `"`)
 	}
 	const together, apart = "AAAAA AAAAA AAAAA AAAAA AAAAA", "AAXXX AAXXX XXAAA XXAAA XXAAA"
-	shows("at first", "10.000 s", "expect  all within 1s members alive = 5", "AAXAA AAXAA ····· AAXAA AAXAA", "")
+	shows("at first", "2.900 s", "expect  alice,bob within 20s members alive = 2", atTheViolation, "")
+	b.click("#zoom-all")
 	b.click("tr.step:nth-child(3) code")
 	shows("a click on a row", "0.550 s", "expect  all within 10s members alive = 5", together, "#step=2")
 	b.press("tr.step[aria-current] .step-button", kb.ArrowDown)
@@ -59,7 +62,7 @@ func TestBrowserLinksStepsTimelineAndBeliefs(t *testing.T) {
 	eval[bool](b, `location.hash = "#at=5.9", true`)
 	shows("a URL with a time", "5.900 s", "", apart, "#at=5.9")
 	b.follow(".first a")
-	b.waitFor(momentTime + ` === "10.000 s"`)
+	b.waitFor(momentTime + ` === "2.900 s"`)
 	b.quiet(url)
 }
 

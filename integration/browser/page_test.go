@@ -39,8 +39,8 @@ func TestBrowserShowsFivePeers(t *testing.T) {
 		}
 	})
 	t.Run("the slider replays beliefs", func(t *testing.T) {
-		if s := eval[string](b, letters); s != "AAXAA AAXAA ····· AAXAA AAXAA" {
-			t.Errorf("at the end, beliefs are %s, want only carol lost", s)
+		if s := eval[string](b, letters); s != atTheViolation {
+			t.Errorf("at the failure, beliefs are %s, want %s", s, atTheViolation)
 		}
 		move := func(value string) string {
 			return eval[string](b, `(() => { const s = document.querySelector("#time"); s.value = `+value+`; s.dispatchEvent(new Event("input")); return `+letters+`; })()`)
@@ -212,8 +212,8 @@ func TestBrowserFollowsARun(t *testing.T) {
 	}
 	l.Finish(whole, nil)
 	b.waitFor(`document.querySelector("#verdict").textContent === "✗ failed" && document.documentElement.dataset.ready === "yes"`)
-	if s := eval[string](b, letters); s != "AAXAA AAXAA ····· AAXAA AAXAA" {
-		t.Errorf("at the end, beliefs are %s, want only carol lost", s)
+	if s := eval[string](b, letters); s != atTheViolation {
+		t.Errorf("at the failure, beliefs are %s, want %s", s, atTheViolation)
 	}
 	s.Begin(&record.Run{Suite: "another run", Peers: []string{"zoe"}}, "")
 	b.waitFor(`document.querySelector("h1").textContent === "another run"`)

@@ -88,8 +88,7 @@ function drawCross(g, from, t, to, words, click) {
 
 // drawMessages draws the evidence of the failure on top, even if the other messages are too many to draw.
 function drawMessages(plot, got, dropped, crowded) {
-  const many = got.length + dropped.length > 150 || proves.messages;
-  const usual = svg("g", { class: follow.message ? null : many ? "faint" : log.own ? "light" : null }), evidence = svg("g", { class: "evidence" });
+  const usual = svg("g", { class: follow.message ? null : proves.messages ? "faint" : log.own ? "light" : null }), evidence = svg("g", { class: "evidence" });
   let room = MOST / 10;
   const layer = (m) => (proves.message(m) && room-- > 0 ? evidence : crowded ? null : usual);
   const draw = (m, how, what) => { const g = layer(m); if (g) how(g, what); };

@@ -28,30 +28,34 @@ const outcomeOf = (o) => (o.noEffect ? "failed" : o.err || o.to === null ? "unkn
 const tellOperation = (o) => o.line + (o.err ? " ✗ " + o.err : o.to === null ? " did not end" : o.result ? " → " + o.result : "");
 // An operation without an end is drawn until its process ends.
 const barEnd = (o) => o.to ?? run.lives.find((l) => l.peer === o.peer && l.end && l.to >= o.from)?.to ?? span();
-const barsOf = () => run.operations.filter((o) => rows.at.has(o.peer) && o.from <= axis.to && barEnd(o) >= axis.from);
+// The commands that cause faults have no bars, because the faults have bands.
+const barsOf = () => run.operations
+  .filter((o) => rows.at.has(o.peer) && o.from <= axis.to && barEnd(o) >= axis.from && !o.line.startsWith("fault "));
 
-// drawBars draws operations below their lanes. Those that overlap get different levels, as far as there is room.
+// drawBars draws operations below their lanes, and evidence on them. Bars that overlap get different levels, as far
+// as there is room.
 function drawBars(g, bars) {
   const offset = Math.min(geo.h * 0.25, 11), height = geo.h < 28 ? 2.5 : 4, levels = Math.max(Math.floor((geo.h / 2 - offset) / 6), 1);
   const evidence = (run.failure?.operations || []).filter((o) => rows.at.has(o.peer) && inView(o.from, barEnd(o)));
   const key = (o) => `${o.peer} ${o.from} ${o.line}`, proven = new Set(evidence.map(key));
-  const ends = rows.list.map(() => new Array(levels).fill(0));
+  const ends = rows.list.map(() => new Array(levels + 1).fill(0)); // level 0 is the lane
   const usual = svg("g", { class: evidence.length > 0 ? "light" : null });
   g.append(usual);
   const all = [...evidence, ...bars.filter((o) => !proven.has(key(o)))].sort((a, b) => a.from - b.from), named = [];
   for (const o of all) {
     const from = leftX(o.from), width = Math.max(rightX(barEnd(o)) - from, 3), end = ends[rows.at.get(o.peer)], marked = proven.has(key(o));
-    const free = end.findIndex((at) => at <= from), level = free >= 0 ? free : end.indexOf(Math.min(...end));
+    const free = end.findIndex((at, i) => at <= from && (marked || i > 0));
+    const level = free >= 0 ? free : end.indexOf(Math.min(...end.slice(1)), 1);
     end[level] = from + width + 1;
-    const top = y(o.peer) + offset + level * 6;
+    const top = y(o.peer) + (level === 0 ? -height / 2 : offset + (level - 1) * 6);
     (marked ? g : usual).append(titled(svg("rect", { x: from, y: top, width, height, class: `op ${outcomeOf(o)}${marked ? " evidence" : ""}` }),
       `${o.peer}: ${tellOperation(o)}\n${seconds(o.from)}` + (o.to === null ? "" : `, took ${took(o.to - o.from)}`)));
-    if (marked || evidence.length === 0 && all.length <= 30) named.push([o, from, top + 15, marked ? "of-evidence" : "soft"]);
+    if (marked || evidence.length === 0 && all.length <= 30) named.push([o, from, level === 0 ? top - 6 : top + 15, marked ? "of-evidence" : "soft"]);
   }
   // The last operation is usually the wrong one, so it gets its name first.
   for (const [o, at, base, kind] of named.reverse()) {
     const text = cut(tellOperation(o), 48);
-    if (geo.h > 40 && !label(g, at, base, text, kind) && kind === "of-evidence") label(g, at, y(o.peer) - 4, text, kind);
+    if (geo.h > 40 && !label(g, at, base, text, kind) && kind === "of-evidence") label(g, at, base + 23, text, kind);
   }
 }
 
