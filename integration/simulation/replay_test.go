@@ -47,6 +47,12 @@ func TestReplay(t *testing.T) {
 	if _, err := ask(time.Second, "p1 bad hang"); !errors.Is(err, sim.ErrNeedsTime) {
 		t.Errorf("a hanging command: got error %v, want ErrNeedsTime", err)
 	}
+	if _, err := ask(time.Second, "p1 bad print"); err != nil {
+		t.Fatal(err)
+	}
+	if a, err := r.Ask(t.Context(), "expect p1 event log_line text~some", time.Second); err != nil || !a.Passed {
+		t.Errorf("a line of the log in a copy: got error %v and %+v", err, a)
+	}
 	var ends []*record.Run
 	for _, from := range []time.Duration{r.End, 2 * time.Second} {
 		if err := errors.Join(r.At(from), r.Go(r.End)); err != nil {

@@ -3,7 +3,9 @@ package main
 
 import (
 	"context"
+	"net"
 	"os"
+	"time"
 
 	"peerlab.example/peerlab"
 	"peerlab.example/peerlab/app"
@@ -44,6 +46,7 @@ func (bad) Commands() []app.Spec {
 			_, _ = os.Stdout.WriteString("some of it\n")
 			_, _ = stdout.WriteString("more of it\n")
 		}),
+		spec("dial", func() { _, _ = net.DialTimeout("tcp", "bob:9", 5*time.Second) }),
 		spec("hang", func() { // stops the whole guest, like a deadlock
 			for {
 				select {}
