@@ -58,6 +58,7 @@ type trial struct {
 
 // trials is in the order of a run.
 var trials = []trial{
+	{suite.CanAdd, "", "lab add carol\nCAROL\nretry carol within 2m call remember\ncarol call recall"},
 	{suite.CanEnv, "env COLOUR = blue", "all call colour"},
 	{suite.CanFiles, "env NOTE = ./script.txt", "all call note"},
 	{suite.CanCommand, "command say = echo $SELF says", `bob say hello
@@ -108,7 +109,8 @@ func (s subject) lines(trials ...trial) (header, steps []string) {
 	for _, t := range trials {
 		header, steps = append(header, t.header), append(steps, reach, t.steps)
 	}
-	own := strings.NewReplacer("JOIN", strings.ReplaceAll(s.join, "WHO", "bob"), "ASK", s.bootstrap, "MESSAGES", s.messages, "\t", "")
+	own := strings.NewReplacer("JOIN", strings.ReplaceAll(s.join, "WHO", "bob"), "CAROL", strings.ReplaceAll(s.join, "WHO", "carol"),
+		"ASK", s.bootstrap, "MESSAGES", s.messages, "\t", "")
 	split := func(texts []string) []string {
 		lines := strings.Split(own.Replace(strings.Join(texts, "\n")), "\n")
 		return slices.DeleteFunc(lines, func(line string) bool { return line == "" })

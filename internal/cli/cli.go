@@ -77,7 +77,7 @@ func run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() ap
 	}
 	code = cmdline.Tell(std.Err, cmdline.Wrong(usageError(root, args, err)))
 	cmd, _, _ := root.Find(args)
-	cmdline.Say(std.Err)("hint: see %s --help", cmd.CommandPath())
+	cmdline.Say(std.Err)("hint: see %s --help", cmdline.Invocation(cmd))
 	if own, wrong := strconv.Atoi(cmd.Annotations[cmdline.UsageCode]); wrong == nil {
 		code = own
 	}
@@ -86,9 +86,9 @@ func run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() ap
 
 func newRoot(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	root := &cobra.Command{
-		Use:   cmdline.Executable(),
+		Use:   cmdline.ProgramName(),
 		Short: "a lab for peer-to-peer systems",
-		Long: cmdline.Executable() + " is a lab for peer-to-peer systems. It has three parts:\n\n" +
+		Long: cmdline.ProgramName() + " is a lab for peer-to-peer systems. It has three parts:\n\n" +
 			"  bootstrap     a service that gives new peers a few live addresses to join through\n" +
 			"  peer          a member of a group, which runs an application and has a console\n" +
 			"  coordinator   runs test suites: it starts peers, gives them commands and checks the results",
@@ -119,7 +119,7 @@ func newVersion(std cmdline.Stdio) *cobra.Command {
 	return &cobra.Command{
 		Use: "version", Short: "print the version of this program", Example: "  peerlab version", Args: cmdline.Operands(0, 0),
 		RunE: func(*cobra.Command, []string) error {
-			_, err := fmt.Fprintln(std.Out, cmdline.Executable(), daemon.VersionLine())
+			_, err := fmt.Fprintln(std.Out, cmdline.ProgramName(), daemon.VersionLine())
 			return err
 		},
 	}

@@ -84,3 +84,11 @@ func ShellWords(words ...string) string {
 	}
 	return strings.Join(out, " ")
 }
+
+// Operand returns the path of a file in a form that no program takes for a flag.
+func Operand(path string) string {
+	if strings.HasPrefix(path, "-") {
+		return "./" + path
+	}
+	return path
+}

@@ -2,14 +2,18 @@ package console
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime/debug"
 	"strings"
 	"sync"
+
+	"peerlab.example/peerlab/internal/command"
 )
 
-// Executable returns the name of this program, for commands that people copy.
-func Executable() string {
+// ProgramName returns the name of this program, without its folder.
+func ProgramName() string {
 	// Test binaries are not programs that people run.
 	if name := filepath.Base(os.Args[0]); !strings.HasSuffix(name, ".test") {
 		return name
@@ -17,12 +21,60 @@ func Executable() string {
 	return "peerlab"
 }
 
-// ownCommand matches the name peerlab at the start of a command line.
-var ownCommand = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(^|[^/\w])peerlab( (?:bootstrap|certs|completion|console|coordinator|new|peer|version)\b)`)
+// Executable returns the words that start this program in a shell, for commands that people copy:
+// "peerlab", "./peerlab" or "go run PACKAGE". They are quoted where necessary.
+func Executable() string {
+	if strings.HasSuffix(os.Args[0], ".test") {
+		return ProgramName()
+	}
+	build, _ := debug.ReadBuildInfo()
+	return command.ShellWords(startWords(os.Args[0], build)...)
+}
+
+// builtByGoRun matches the programs of "go run", in a temporary folder or in the build cache.
+var builtByGoRun = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`/(go-build\d+/b\d+/exe|[0-9a-f]{64}-d)/[^/]+$`)
 })
 
-// OwnName replaces the name peerlab in command lines by the name of this program.
+// startWords returns the words that start the program at a path again. build may be nil.
+func startWords(path string, build *debug.BuildInfo) []string {
+	if build != nil && builtByGoRun().MatchString(filepath.ToSlash(path)) {
+		return goRunWords(build)
+	}
+	name := filepath.Base(path)
+	found, _ := exec.LookPath(name) // Stat fails if there is none
+	inPath, _ := os.Stat(found)
+	if own, err := os.Stat(path); err == nil && os.SameFile(own, inPath) {
+		return []string{name}
+	}
+	return []string{path}
+}
+
+func goRunWords(build *debug.BuildInfo) []string {
+	words := []string{"go", "run"}
+	for _, s := range build.Settings {
+		if s.Key == "-tags" {
+			words = append(words, "-tags", s.Value)
+		}
+	}
+	switch {
+	case build.Path == "command-line-arguments": // as after "go run main.go"
+		return append(words, ".")
+	case build.Main.Sum != "": // a module that was downloaded
+		return append(words, build.Path+"@"+build.Main.Version)
+	}
+	return append(words, build.Path)
+}
+
+// ownCommand matches the name peerlab at the start of a command line.
+var ownCommand = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(^|[^/\w])peerlab( (?:bootstrap|certs|completion|console|coordinator|lab|new|peer|version)\b)`)
+})
+
+// OwnName replaces the name peerlab in command lines by Executable.
 func OwnName(text string) string {
-	return ownCommand().ReplaceAllString(text, "${1}"+Executable()+"$2")
+	if !strings.Contains(text, "peerlab ") {
+		return text
+	}
+	return ownCommand().ReplaceAllString(text, "${1}"+strings.ReplaceAll(Executable(), "$", "$$")+"$2")
 }

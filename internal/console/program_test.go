@@ -2,20 +2,41 @@ package console
 
 import (
 	"os"
+	"path/filepath"
+	"runtime/debug"
+	"strings"
 	"testing"
 )
 
 func TestOwnName(t *testing.T) {
 	old := os.Args[0]
 	defer func() { os.Args[0] = old }()
-	os.Args[0] = "/opt/mylab"
+	os.Args[0] = "./mylab"
 	for text, want := range map[string]string{
-		"peerlab peer; see \"peerlab coordinator run\"": "mylab peer; see \"mylab coordinator run\"",
+		"peerlab peer; see \"peerlab coordinator run\"": "./mylab peer; see \"./mylab coordinator run\"",
 		"go run example/cmd/peerlab bootstrap":          "go run example/cmd/peerlab bootstrap",
 		"peerlab is a lab":                              "peerlab is a lab",
 	} {
 		if got := OwnName(text); got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestStartWords(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("PATH", dir)
+	installed := filepath.Join(dir, "mylab.exe")
+	if err := os.WriteFile(installed, nil, 0o700); err != nil { //nolint:gosec // a program
+		t.Fatal(err)
+	}
+	for path, want := range map[string]string{
+		installed: "mylab.exe", "mylab": "mylab", "./mylab.exe": "./mylab.exe",
+		"/tmp/go-build123/b001/exe/mylab":                    "go run example.com/mylab",
+		"/cache/ab/" + strings.Repeat("ab", 32) + "-d/mylab": "go run example.com/mylab",
+	} {
+		if got := strings.Join(startWords(path, &debug.BuildInfo{Path: "example.com/mylab"}), " "); got != want {
+			t.Errorf("%s: got %q, want %q", path, got, want)
 		}
 	}
 }

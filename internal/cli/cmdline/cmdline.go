@@ -87,12 +87,20 @@ func Tell(w io.Writer, err error) int {
 	return cmp.Or(e.Code, Failed)
 }
 
-// Executable returns the name of this program, for commands that people copy.
+// ProgramName returns the name of this program, without its folder.
+func ProgramName() string { return console.ProgramName() }
+
+// Executable returns the quoted words that start this program, for commands that people copy.
 func Executable() string { return console.Executable() }
+
+// Invocation is like Executable, followed by the words that select cmd.
+func Invocation(cmd *cobra.Command) string {
+	return Executable() + strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name())
+}
 
 // Say returns a function that prints a remark of this program.
 func Say(w io.Writer) func(format string, args ...any) {
-	return func(format string, args ...any) { _, _ = fmt.Fprintf(w, Executable()+": "+format+"\n", args...) }
+	return func(format string, args ...any) { _, _ = fmt.Fprintf(w, ProgramName()+": "+format+"\n", args...) }
 }
 
 // NameProgram puts the name of this program into the help of cmd and of the commands below it, whose

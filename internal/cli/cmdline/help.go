@@ -57,7 +57,7 @@ func UsageFunc(std Stdio) func(*cobra.Command) error {
 		}
 		writeFlags(w, cmd.Flags(), width)
 		if cmd.HasAvailableSubCommands() {
-			_, _ = fmt.Fprintf(w, "\nUse \"%s COMMAND --help\" for the flags of a command.\n", cmd.CommandPath())
+			_, _ = fmt.Fprintf(w, "\nUse \"%s COMMAND --help\" for the flags of a command.\n", Invocation(cmd))
 		}
 		return nil
 	}

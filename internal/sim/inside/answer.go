@@ -32,7 +32,7 @@ func answer(c *suite.Coordinator) {
 					a.Steps = append(a.Steps, *c.Step)
 				}
 			})
-			live = &l
+			l.Visiting, live = true, &l
 		}
 		line, err := os.ReadFile(sim.QuestionFile)
 		passed := false

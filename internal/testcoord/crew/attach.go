@@ -209,9 +209,9 @@ func (c *Crew) Gather(ctx context.Context) error {
 		}
 		before := here
 		here, missing, changed = c.present()
-		state := fmt.Sprintf("(%d of %d)", len(here), len(c.names))
+		state := fmt.Sprintf("(%d of %d)", len(here), len(here)+len(missing))
 		if len(missing) > 0 {
-			state = fmt.Sprintf("(%d of %d; waiting for %s)", len(here), len(c.names), some(missing))
+			state = fmt.Sprintf("(%d of %d; waiting for %s)", len(here), len(here)+len(missing), some(missing))
 		}
 		if gone := record.Without(before, here); len(gone) > 0 {
 			c.say("detached %s %s", some(gone), state)
@@ -235,7 +235,7 @@ func (c *Crew) present() (here, missing []string, changed <-chan struct{}) {
 	for _, name := range c.names {
 		if c.peers[name].Status.Up {
 			here = append(here, name)
-		} else {
+		} else if !c.peers[name].later {
 			missing = append(missing, name)
 		}
 	}

@@ -45,7 +45,7 @@ func (c *Crew) SetDisk(name, state string) error {
 	if c.opt.Machine == nil {
 		return errors.ErrUnsupported
 	}
-	return c.peers[name].machine.SetDisk(state)
+	return c.peer(name).machine.SetDisk(state)
 }
 
 // SetClock makes the clock of a running peer wrong, and records that as a fault.
@@ -108,6 +108,9 @@ func (c *Crew) restart(ctx context.Context, names []string, anew bool) error {
 	}
 	err := Each(names, func(name string) error {
 		i := c.instanceOf(name)
+		if i == nil {
+			return fmt.Errorf("%s is not added yet; to start it, write: lab add %[1]s", name)
+		}
 		if !isClosed(i.ended) {
 			if err := c.end(i, "stop"); err != nil {
 				return err

@@ -129,8 +129,8 @@ func (c *Crew) Close() {
 		}
 	}
 	c.ReportDeaths() // of peers that died just before they were asked to end
-	for _, name := range c.names {
-		if p := c.peers[name]; p.dropped > 0 {
+	for _, name := range c.Names() {
+		if p := c.peer(name); p.dropped > 0 {
 			c.note("%s logged %d more events than the %d that are kept", p.Name, p.dropped, len(p.Events)-p.traced)
 		}
 	}

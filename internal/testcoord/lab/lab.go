@@ -33,6 +33,8 @@ type Lab struct {
 	// Runner is the name of the runner.
 	Runner   string
 	Machines Machines
+	// Grow makes the machine of a peer that somebody adds at a prompt. It may be nil.
+	Grow func(name string) error
 	// Faults breaks the network between the machines. It may be nil.
 	Faults crew.Faults
 	// Invite is set if people start the peers. It returns their command for these arguments.
@@ -165,6 +167,15 @@ func (l *Lab) options(j *runner.Job, peers program.Program, run *program.Run) su
 	if l.Invite != nil {
 		opt.Machine = nil
 		opt.Invite = func(name string) string { return l.Invite(program.PeerArgs(j.Suite.Program, run, name)) }
+	}
+	if l.Grow != nil && j.Suite.Program.Kind != program.Node { // the request "init" has named all nodes
+		opt.Grow = func(name string) error {
+			err := l.Grow(name)
+			if err == nil {
+				run.Add(name)
+			}
+			return err
+		}
 	}
 	if j.Late != nil {
 		opt.Late = func() (*suite.Suite, error) {

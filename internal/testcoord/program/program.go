@@ -45,6 +45,23 @@ type Run struct {
 	TraceMessage func(name string, e *eventv1.Event)
 	// Echo receives what nodes write to standard error, and Messages what they send. Both may be nil.
 	Echo, Messages io.Writer
+
+	mu    sync.Mutex
+	added []string // guarded by mu
+}
+
+// Add adds a peer while the others run. Nodes cannot get one.
+func (r *Run) Add(name string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.added = append(r.added, name)
+}
+
+// all returns Peers and the added ones.
+func (r *Run) all() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Concat(r.Peers, r.added)
 }
 
 // Program is the program of all peers of a run.
@@ -93,7 +110,7 @@ func (*base) Load(context.Context, workload.Settings) (*workload.Result, error) 
 
 // vars returns the variables of a peer.
 func (b *base) vars(name string, m crew.Machine) words.Vars {
-	return words.AtPeer(name, slices.Index(b.run.Peers, name)+1, func(variable string) (string, error) {
+	return words.AtPeer(name, slices.Index(b.run.all(), name)+1, func(variable string) (string, error) {
 		switch at := m.Addresses(); variable {
 		case VarDir:
 			return at.Folder, nil
@@ -102,7 +119,7 @@ func (b *base) vars(name string, m crew.Machine) words.Vars {
 		case VarPort:
 			return strconv.Itoa(at.Port), nil
 		case VarPeers:
-			return strings.Join(command.Each(b.run.Peers, b.address), ","), nil
+			return strings.Join(command.Each(b.run.all(), b.address), ","), nil
 		case VarBootstrap:
 			return b.run.Bootstrap, nil
 		case VarGroup:

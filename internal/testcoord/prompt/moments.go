@@ -76,6 +76,7 @@ func (m *moments) arrive() {
 	defer p.mu.Unlock()
 	open := p.open
 	p.open, p.news = false, news{}
+	p.seen.forget()
 	p.faults.Store(&[]string{})
 	for _, e := range run.Events {
 		p.hear(e)

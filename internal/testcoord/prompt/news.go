@@ -82,20 +82,8 @@ func (p *Prompt) hear(e record.Event) {
 
 // seeFaults updates the active faults.
 func (p *Prompt) seeFaults() {
-	run := p.place.Record()
-	faults := activeFaults(run.Until(run.Duration))
+	faults := p.seen.activeFaults(p.place.Record())
 	p.faults.Store(&faults)
-}
-
-// activeFaults returns the rules that are active at the end of a history.
-func activeFaults(h *record.History) (rules []string) {
-	for _, f := range h.Faults {
-		if !f.Over {
-			rules = append(rules, f.Rule)
-		}
-	}
-	slices.Sort(rules)
-	return slices.Compact(rules)
 }
 
 // tell shows the news if the oldest is older than wait. The caller holds mu.

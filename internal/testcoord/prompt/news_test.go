@@ -24,7 +24,9 @@ func TestActiveFaults(t *testing.T) {
 		},
 	}
 	for until, want := range map[time.Duration][]string{0: nil, 3: {"loss 5% as lab1", "partition as cut"}, 6: {"partition as cut"}} {
-		if got := activeFaults(run.Until(until)); !slices.Equal(got, want) {
+		h := run.Until(until)
+		past := &record.Run{Events: h.Events, Lives: slices.Concat(h.Lives["alice"], h.Lives["bob"])}
+		if got := new(seen).activeFaults(past); !slices.Equal(got, want) {
 			t.Errorf("at %d: got %q, want %q", until, got, want)
 		}
 	}

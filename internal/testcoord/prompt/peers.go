@@ -28,6 +28,13 @@ func (p *Prompt) Lab(ctx context.Context, apps []func() app.App) error {
 	defer sleep.Repeat(ctx, newsEvery, func(context.Context) { p.peers.ReportDeaths() })()
 	p.welcome(apps)
 	_, err := p.take(ctx)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.over, p.echo = true, true
+	if p.out != nil { // from here on, only invariants and cleanup blocks decide the exit code
+		p.out = nil
+		p.bad.Store(false)
+	}
 	return err
 }
 
@@ -85,10 +92,10 @@ func (p *Prompt) addStepWords() {
 // consoles lists the peers with the commands that open their consoles.
 func (p *Prompt) consoles() string {
 	var b strings.Builder
-	for _, name := range p.suite.Peers {
+	for _, name := range p.peers.Names() {
 		addr, status := p.peers.Where(name)
-		open := []string{console.Executable(), "console", command.Clean(addr)}
-		state := command.ShellWords(append(open, p.cfg.ConsoleFlags...)...)
+		open := []string{"console", command.Clean(addr)}
+		state := console.Executable() + " " + command.ShellWords(append(open, p.cfg.ConsoleFlags...)...)
 		switch {
 		case !status.Up:
 			state = command.Clean(status.Why)

@@ -43,6 +43,8 @@ type Config struct {
 	// Lines has the input without Editor. Typed is set if a terminal has already shown these lines.
 	Lines <-chan string
 	Typed bool
+	// ReadError returns why Lines was closed before the end of the input, or nil. It may be nil.
+	ReadError func() error
 	// JSON makes the prompt write an object for each line and each piece of news.
 	JSON bool
 	// Echo shows the steps of the suite, which run before the prompt opens.
@@ -69,9 +71,9 @@ type Prompt struct {
 	out   *console.Output // nil without Config.Editor
 	last  string          // the word that ended the prompt; endOfInput after the last line
 
-	saved []string      // the files that save wrote
-	kept  []string      // the lines that passed
-	done  time.Duration // when the latest of them ended
+	saved []string // the files that save wrote
+	kept  []string // the lines that passed
+	seen  seen
 
 	faults atomic.Pointer[[]string] // the active ones; set by take
 	bad    atomic.Bool              // whether a line has failed, or a peer has died
@@ -79,6 +81,7 @@ type Prompt struct {
 	mu      sync.Mutex
 	open    bool         // guarded by mu, like all below; whether to show news
 	echo    bool         // whether to show each step before its result
+	over    bool         // whether the user has ended the lab
 	answer  *answer      // to the running line
 	failure *record.Step // the latest one
 	news    news
@@ -127,7 +130,7 @@ func (p *Prompt) take(ctx context.Context) (last string, err error) {
 	p.mu.Lock()
 	p.open, p.news.items = true, nil
 	p.mu.Unlock()
-	p.done = p.place.Record().Duration
+	p.seen.mark(p.place.Record())
 	p.seeFaults()
 	defer func() {
 		if !p.cfg.Stepping {
@@ -151,29 +154,8 @@ func (p *Prompt) take(ctx context.Context) (last string, err error) {
 		err = term.Run(ctx, s, p.lead, p.cfg.Color)
 		return p.last, err
 	}
-	var typed []string // the lines of an unfinished block
-	for {
-		lead, _ := p.lead()
-		if p.cfg.Typed {
-			_, _ = fmt.Fprint(p.cfg.Out, lead)
-		}
-		select {
-		case line, more := <-p.cfg.Lines:
-			if more && !p.cfg.JSON && !p.cfg.Typed {
-				_, _ = fmt.Fprintln(p.cfg.Out, lead+command.Clean(line))
-			}
-			typed = append(typed, line)
-			text := strings.Join(typed, "\n")
-			if more && p.Unfinished(text) {
-				continue
-			}
-			if typed = nil; p.Execute(ctx, text, nil).Quit || !more {
-				return p.last, context.Cause(ctx)
-			}
-		case <-ctx.Done():
-			return p.last, context.Cause(ctx)
-		}
-	}
+	err = p.read(ctx)
+	return p.last, err
 }
 
 // lead returns the text before typed lines, and whether a fault is active.
@@ -216,9 +198,10 @@ func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 		said, err = own.run(p, ctx, rest)
 		passed = err == nil
 	} else {
-		before := p.notice(text)
+		before := p.seen.notice(p.place.Record(), text)
 		if passed, err = p.run(ctx, text); passed {
-			p.kept, p.done = append(append(p.kept, before...), text), p.place.Record().Duration
+			p.kept = append(append(p.kept, before...), text)
+			p.seen.mark(p.place.Record())
 			said = p.hint(text)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 // answer describes the result of a line to programs.
 type answer struct {
-	Line  string        `json:"line"`
+	Line  string        `json:"line,omitempty"`
 	OK    bool          `json:"ok"`
 	Error string        `json:"error,omitempty"`
 	Text  []string      `json:"text,omitempty"`
@@ -74,11 +74,21 @@ func (p *Prompt) Follow(c record.Change) {
 	case c.Step != nil:
 		p.step(*c.Step)
 	case c.Invariant != nil:
-		p.step(c.Invariant.Step())
+		s := c.Invariant.Step()
+		if p.echo && !p.cfg.JSON {
+			p.print("> " + s.Text)
+		}
+		p.step(s)
+	case c.Measure != nil && !c.Measure.Rate: // the step of a rate shows it
+		p.print(c.Measure.String())
 	case c.Problem != nil:
 		p.bad.Store(true)
 		p.failure = &record.Step{Text: c.Problem.Text, Details: c.Problem.Details}
-		p.print(append([]string{"FAIL  " + c.Problem.Text}, c.Problem.Details...)...)
+		if p.cfg.JSON {
+			p.write(answer{Error: c.Problem.Text, Text: c.Problem.Details})
+		} else {
+			p.print(append([]string{"FAIL  " + c.Problem.Text}, c.Problem.Details...)...)
+		}
 	case c.Note != "":
 		p.print("note: " + c.Note)
 	}
@@ -101,8 +111,12 @@ func (p *Prompt) step(s record.Step) {
 	if p.answer != nil && p.answer.pipe.take(s) {
 		return
 	}
+	background := strings.HasSuffix(strings.Join(strings.Fields(s.Text), " "), " &")
+	if failed && background && !p.cfg.JSON {
+		p.print("> " + s.Name()) // other lines may have run meanwhile
+	}
 	switch judges := s.Kind == "expect" || s.Kind == "invariant"; {
-	case p.cfg.JSON && p.answer != nil:
+	case p.cfg.JSON && p.answer != nil && !background:
 		p.answer.Steps = append(p.answer.Steps, s)
 	case p.cfg.JSON:
 		p.write(answer{Line: s.Text, OK: !failed, Steps: []record.Step{s}})
@@ -111,11 +125,14 @@ func (p *Prompt) step(s record.Step) {
 		for _, cause := range s.Causes {
 			p.print("      " + cause)
 		}
-		stack := record.Stack(s.Details)
-		for _, line := range stack {
+		details := record.Stack(s.Details)
+		if p.over { // nobody can ask why
+			details = s.Details
+		}
+		for _, line := range details {
 			p.print("      " + line)
 		}
-		if len(s.Explained()) > len(s.Causes)+len(stack) {
+		if !p.over && len(s.Explained()) > len(s.Causes)+len(details) {
 			p.print(`      "why" shows more`)
 		}
 	default:

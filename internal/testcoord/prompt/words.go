@@ -3,15 +3,12 @@ package prompt
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"text/tabwriter"
 
-	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -92,7 +89,7 @@ func (p *Prompt) view(context.Context, string) (string, error) {
 		_, _ = fmt.Fprintln(t, row)
 	}
 	_ = t.Flush() // a Builder takes everything
-	for _, rule := range activeFaults(h) {
+	for _, rule := range p.seen.activeFaults(run) {
 		_, _ = fmt.Fprintln(&out, "fault: "+rule)
 	}
 	return out.String(), nil
@@ -135,64 +132,4 @@ func (p *Prompt) help(_ context.Context, about string) (string, error) {
 		return "", fmt.Errorf("no line has the word %q; try help lab", about)
 	}
 	return text, nil
-}
-
-// notice returns expectations for what peers have noticed since the latest line. A saved suite needs
-// them, because it does not pause between lines as people do.
-func (p *Prompt) notice(next string) (lines []string) {
-	run := p.place.Record()
-	past, now := run.Until(p.done), run.Until(run.Duration)
-	within := fmt.Sprintf("within %ds ", int((run.Duration-p.done).Seconds()*1.5)+5)
-	same := map[string][]string{} // the peers with the same expectation
-	for _, name := range run.Peers {
-		before, after := past.MembersAt(name, p.done), now.MembersAt(name, run.Duration)
-		lost, alive := after.Count(app.Lost), after.Count(app.Alive)
-		what := fmt.Sprintf("members alive = %d", alive)
-		if lost > 0 && lost != before.Count(app.Lost) {
-			what = fmt.Sprintf("members lost = %d", lost) // suspicions do not change this number
-		} else if alive == 0 || alive == before.Count(app.Alive) {
-			continue
-		}
-		if _, running := now.LifeAt(name, run.Duration); running {
-			same[within+what] = append(same[within+what], name)
-		}
-	}
-	for _, e := range now.Events {
-		if m := e.GetMessage(); m != nil && !traced(e) && e.At > p.done && !strings.HasPrefix(next, "expect") && len(same) < 5 {
-			what := fmt.Sprintf("event message from=%s text=%s", m.GetFrom(), command.Quote(m.GetText()))
-			if !slices.Contains(same[what], e.GetNode()) {
-				same[what] = append(same[what], e.GetNode())
-			}
-		}
-	}
-	for _, what := range slices.Sorted(maps.Keys(same)) {
-		slices.Sort(same[what])
-		lines = append(lines, "expect "+strings.Join(same[what], ",")+" "+what)
-	}
-	return lines
-}
-
-// save writes the suite with the lines that passed, and runs it.
-func (p *Prompt) save(ctx context.Context, file string) (string, error) {
-	if file == "" {
-		return "", errors.New("a file is missing; for example: save split.lab")
-	}
-	if _, err := os.Lstat(file); err == nil && file != p.suite.File && !slices.Contains(p.saved, file) {
-		return "", fmt.Errorf("%s already exists; choose another name", file)
-	}
-	text := strings.TrimRight(string(p.suite.Sources[0]), "\n") + "\n" + strings.Join(append(p.kept, p.notice("")...), "\n") + "\n"
-	if err := p.cfg.WriteFile(file, suite.Format([]byte(text))); err != nil {
-		return "", err
-	}
-	p.saved = append(p.saved, file)
-	cmd, err := p.job.Itself("coordinator", "run", "--runner", p.job.Suites.Runner, file)
-	if err != nil {
-		return "", err
-	}
-	out, err := cmd.CombinedOutput() // Ctrl-C also reaches this process
-	result := strings.TrimSpace(string(out))
-	if err != nil {
-		return result, fmt.Errorf("%s is saved, but does not pass", file)
-	}
-	return file + " is saved, and passes:\n" + result[strings.LastIndexByte(result, '\n')+1:], nil
 }

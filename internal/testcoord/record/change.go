@@ -164,4 +164,7 @@ func (r *Run) live(l Life) {
 		}
 	}
 	r.Lives = append(r.Lives, l)
+	if !slices.Contains(r.Peers, l.Peer) { // somebody has added it at a prompt
+		r.Peers = append(slices.Clone(r.Peers), l.Peer)
+	}
 }

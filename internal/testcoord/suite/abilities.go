@@ -17,6 +17,7 @@ type Ability string
 const (
 	CanKill      Ability = "kill a peer"
 	CanRestart   Ability = "restart a peer"
+	CanAdd       Ability = "add a peer"
 	CanFreeze    Ability = "freeze a peer"
 	CanDisk      Ability = "break a peer's disk"
 	CanClock     Ability = "set a peer's clock"
@@ -34,8 +35,8 @@ const (
 
 // AllAbilities lists these abilities.
 var AllAbilities = []Ability{
-	CanKill, CanRestart, CanFreeze, CanDisk, CanClock, CanPartition, CanLose, CanDelay, CanBootstrap, CanExecute, CanLog, CanLoad,
-	CanCommand, CanEnv, CanFiles,
+	CanKill, CanRestart, CanAdd, CanFreeze, CanDisk, CanClock, CanPartition, CanLose, CanDelay, CanBootstrap, CanExecute,
+	CanLog, CanLoad, CanCommand, CanEnv, CanFiles,
 }
 
 // NetworkFaults are the abilities of a runner whose machines have a network that it can break.

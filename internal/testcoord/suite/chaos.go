@@ -187,7 +187,7 @@ func (a *Chaos) run(ctx context.Context, f *flow) error {
 	_, _ = fmt.Fprintf(h, "chaos %d %s", a.number, f.round)
 	random := rand.New(rand.NewPCG(f.opt.Seed, h.Sum64()))
 	settings := chaos.Settings{
-		Kinds: a.Kinds, Peers: f.suite.Peers, Length: a.For.V, Every: a.Every.V, Longest: a.Longest.V,
+		Kinds: a.Kinds, Peers: f.Present(), Length: a.For.V, Every: a.Every.V, Longest: a.Longest.V,
 		Aimed: a.Event.V != nil || a.State != nil, Real: f.opt.RunnerName != "sim",
 	}
 	d := &drawing{Chaos: a, gen: chaos.New(random, settings), random: random}

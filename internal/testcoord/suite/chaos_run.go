@@ -135,7 +135,7 @@ func (d *drawing) awaitEvent(ctx context.Context) string {
 // awaitState pauses, and then waits for a peer at which the predicate after "when" is true.
 func (d *drawing) awaitState(ctx context.Context) string {
 	for pause := d.gen.Pause(d.elapsed()); sleep.For(ctx, pause) == nil; pause = retryPause {
-		if found := d.whereTrue(ctx, d.suite.Peers, *d.State); len(found) > 0 {
+		if found := d.whereTrue(ctx, d.gen.Peers, *d.State); len(found) > 0 {
 			return found[d.random.IntN(len(found))]
 		}
 	}
@@ -149,7 +149,7 @@ const mostActive = 50
 func (d *drawing) possible(k chaos.Kind, name string) bool {
 	switch {
 	case k.OfNetwork():
-		return d.active.Load() < mostActive && (k != chaos.Partition || len(d.suite.Peers) > 1)
+		return d.active.Load() < mostActive && (k != chaos.Partition || len(d.gen.Peers) > 1)
 	case k == chaos.Bootstrap:
 		return d.claims.free(theBootstrap)
 	case d.Between && (slices.Contains(d.between.spared, name) || k == chaos.Kill && d.between.guards()):

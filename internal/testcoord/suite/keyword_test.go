@@ -143,7 +143,7 @@ func TestToolsKeepNames(t *testing.T) {
 		if d := cmp.Diff(offers("zoe "), offers(word+" ")); d != "" {
 			t.Errorf("offers after %s (-want +got):\n%s", word, d)
 		}
-		if _, err := s.read(word + " init"); err != nil || s.Unfinished(word+" init") || s.Unfinished(word+" = 1") {
+		if _, err := s.parse(word + " init"); err != nil || s.Unfinished(word+" init") || s.Unfinished(word+" = 1") {
 			t.Errorf("the prompt does not take %s as a name: %v", word, err)
 		}
 		plain := strings.Repeat("x", len(word))

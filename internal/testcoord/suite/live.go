@@ -12,47 +12,46 @@ import (
 
 // Live runs lines that people type while a suite runs, as if the suite continued with them. Only one
 // goroutine may use it.
-type Live struct{ *flow }
+type Live struct {
+	*flow
+	// Visiting refuses invariants and cleanup blocks, because the user leaves before the run ends.
+	Visiting bool
+}
 
 // Live returns a Live. tell receives the steps, which are not part of the record.
 func (c *Coordinator) Live(tell func(record.Change)) Live {
 	f := c.newFlow(false)
 	f.tell = tell
-	return Live{f}
+	return Live{flow: f}
 }
 
 // Run runs a line or a whole block, and reports whether all steps passed. If the text has mistakes,
 // nothing runs, and the error is of type Errors. Steps in the background continue when Run returns.
+// Invariants and cleanup blocks have their turn at the end of the run, after RunOptions.Keep.
 func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
-	known := l.suite.parser.suite
-	invariants := len(known.Invariants) + len(known.Rules)
-	steps, err := l.suite.read(text)
+	before, now := *l.suite.parser.suite, l.suite.parser.suite
+	forget, err := l.suite.parse(text)
+	if err == nil && l.Visiting && now.forTheEnd() > before.forTheEnd() {
+		err = errors.New("this line needs the end of a run; write it into the suite, or use expect")
+	}
+	if err == nil {
+		err = l.prepareAdded()
+	}
 	if err != nil {
+		forget()
 		return false, err
 	}
-	if len(known.Invariants)+len(known.Rules) > invariants {
-		l.tell(record.Change{Note: `an invariant is about a whole run, so only "save" judges it; to check something now, use "expect"`})
-	}
 	l.reveal([]byte(text))
+	l.keepTyped(ctx, &before, now)
 	l.ran.Store(0)
 	running, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
-	return l.steps(running, steps), nil
+	return l.steps(running, now.Steps), nil
 }
 
 // Close waits for the steps in the background, and reports whether all passed. If cut is set, it
 // interrupts them.
 func (l Live) Close(cut bool) bool { return len(l.endJobs(cut)) == 0 }
-
-// read parses more lines of a running suite.
-func (s *Suite) read(text string) ([]*Step, error) {
-	forget, err := s.parse(text)
-	if err != nil {
-		forget()
-		return nil, err
-	}
-	return s.parser.suite.Steps, nil
-}
 
 // Lacks reports whether a word is missing at the end of a line.
 func (s *Suite) Lacks(line string) bool {
@@ -67,7 +66,8 @@ func (s *Suite) parse(text string) (forget func(), err error) {
 	p := s.parser
 	before, names, vars := *p.suite, p.Names.Clone(), maps.Clone(p.vars)
 	p.errs, p.finally, p.stopped, p.hasSteps, p.suite.Steps = nil, nil, false, true, nil
-	clear(p.scripts) // their files may have changed
+	p.bytes, p.suite.Lines = 0, 0 // the limits apply to each text
+	clear(p.scripts)              // their files may have changed
 	p.readText([]byte(text))
 	for _, check := range p.finally {
 		check()

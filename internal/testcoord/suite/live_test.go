@@ -2,9 +2,11 @@ package suite
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/record"
@@ -61,21 +63,65 @@ func TestLive(t *testing.T) {
 	}
 }
 
-// TestLiveInvariants checks that people learn that nothing watches the invariants which they type.
-func TestLiveInvariants(t *testing.T) {
+// typing runs a suite, and then lines as the prompt of a lab does.
+func typing(t *testing.T, src string, opt testOptions, lines func(live Live, run func(text string) error)) (*fakeLab, *result) {
+	t.Helper()
+	var l *fakeLab
+	var r *result
+	synctest.Test(t, func(t *testing.T) {
+		opt.Keep = func(context.Context) bool {
+			live := l.c.Live(func(record.Change) {})
+			lines(live, func(text string) error {
+				ctx, cancel := context.WithCancel(t.Context())
+				defer cancel()
+				passed, err := live.Run(ctx, text)
+				if err == nil && !passed {
+					err = errors.New("it failed")
+				}
+				return err
+			})
+			return true
+		}
+		l = newLab(t, src, opt)
+		r, _ = l.run(t.Context())
+	})
+	return l, r
+}
+
+func TestTypedLinesAreJudgedAtTheEnd(t *testing.T) {
 	t.Parallel()
-	notes := 0
-	_, _, _ = runSuite(t, "peers alice bob\nlab sleep 10s\n", testOptions{}, func(l *fakeLab, _ context.CancelFunc) {
-		time.Sleep(time.Second)
-		live := l.c.Live(func(c record.Change) { notes += strings.Count(c.Note, `only "save" judges it`) })
-		for _, line := range []string{"invariant at most 1 of all event joined", "alice echo hi", "invariant no-false-death"} {
-			if _, err := live.Run(context.WithoutCancel(t.Context()), line); err != nil {
-				t.Error(err)
+	l, r := typing(t, "peers alice bob\n", testOptions{}, func(_ Live, run func(string) error) {
+		for _, text := range []string{
+			"invariant at most 1 of all members alive = 2", "invariant at most 2 of all event joined",
+			"invariant no-false-death", "cleanup\n  alice fail\nend",
+			"all init", "lab sleep 5s", "lab stop bob", "lab sleep 1s", // at the end, the first rule holds again
+		} {
+			if err := run(text); err != nil {
+				t.Errorf("%s: %v", text, err)
 			}
 		}
 	})
-	if notes != 2 {
-		t.Errorf("got %d notes, want one for each invariant", notes)
+	wantStatuses(t, l, r, "2 FAIL", "1 ok", "1 FAIL", "1 ok")
+}
+
+func TestVisitorsCannotWaitForTheEnd(t *testing.T) {
+	t.Parallel()
+	typing(t, "peers alice bob\n", testOptions{}, func(live Live, _ func(string) error) {
+		live.Visiting = true
+		if _, err := live.Run(context.Background(), "invariant no-false-death"); !strings.Contains(fmt.Sprint(err), "needs the end") {
+			t.Errorf("got %v, want a refusal", err)
+		}
+	})
+}
+
+func TestLimitsApplyToEachTypedLine(t *testing.T) {
+	t.Parallel()
+	s, err := parse("a.lab", "peers alice\n")
+	for i := 0; i <= maxSteps && err == nil; i++ {
+		_, err = s.parse("lab sleep 1s #" + strings.Repeat("x", maxSource/maxSteps))
+	}
+	if err != nil {
+		t.Error(err)
 	}
 }
 

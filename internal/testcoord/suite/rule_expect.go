@@ -99,9 +99,9 @@ func (f *flow) rulePeers() ([]string, error) {
 	case which.Any > 0:
 		return f.names, err
 	case which.Others:
-		return which.Of(record.Without(f.suite.Peers, f.last)), err
+		return which.Of(record.Without(f.Present(), f.last)), err
 	}
-	return which.Of(f.suite.Peers), err
+	return which.Of(f.Present()), err
 }
 
 // awaitState samples the peers until the rule is decided or ctx ends.

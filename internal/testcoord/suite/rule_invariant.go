@@ -71,11 +71,11 @@ type keptRule struct {
 }
 
 // keepRules starts to sample the invariants about states. It calls abort if one of them has a mistake
-// that only the peers can find. The caller must call judgeRules.
-func (c *Coordinator) keepRules(ctx context.Context, abort func()) {
-	for _, r := range c.suite.Rules {
+// that only the peers can find. The caller must pass the result to judgeRules. Calls must not overlap.
+func (c *Coordinator) keepRules(ctx context.Context, rules []*InvariantRule, abort func()) (kept []*keptRule) {
+	for _, r := range rules {
 		k := &keptRule{InvariantRule: r, ending: make(chan struct{})}
-		c.rules = append(c.rules, k)
+		kept = append(kept, k)
 		var err error
 		if k.bound, err = c.bindRule(&r.Rule, r.Line, r.Peers, c.variable); err != nil {
 			k.verdict.Err = err.Error()
@@ -90,11 +90,14 @@ func (c *Coordinator) keepRules(ctx context.Context, abort func()) {
 			}()
 		}
 	}
+	all := slices.Concat(*c.rules.Load(), kept)
+	c.rules.Store(&all)
+	return kept
 }
 
 // wakeRules makes the invariants take a sample, because a step may have changed a state.
 func (c *Coordinator) wakeRules() {
-	for _, k := range c.rules {
+	for _, k := range *c.rules.Load() {
 		select {
 		case k.bound.wake <- struct{}{}:
 		default:
@@ -103,12 +106,12 @@ func (c *Coordinator) wakeRules() {
 }
 
 // judgeRules ends the sampling, and records the verdicts.
-func (c *Coordinator) judgeRules(ctx context.Context) {
-	for _, k := range c.rules {
+func (c *Coordinator) judgeRules(ctx context.Context, rules []*keptRule) {
+	for _, k := range rules {
 		close(k.ending)
 	}
 	c.wakeRules()
-	for _, k := range c.rules {
+	for _, k := range rules {
 		if k.done != nil {
 			<-k.done
 		} else if k.verdict.Err == "" {

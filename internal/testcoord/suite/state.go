@@ -41,7 +41,7 @@ type peerProbes map[string]expect.Probe
 func (c *Coordinator) bindProbes(probe words.Value[expect.Probe], names []string, vars words.Vars) (peerProbes, error) {
 	out := peerProbes{}
 	for _, name := range names {
-		one, err := probe.Bind(words.AtPeer(name, slices.Index(c.suite.Peers, name)+1, vars))
+		one, err := probe.Bind(words.AtPeer(name, slices.Index(c.Names(), name)+1, vars))
 		if err != nil {
 			return nil, err
 		}

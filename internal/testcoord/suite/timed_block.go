@@ -110,7 +110,7 @@ func (a *Faults) run(ctx context.Context, f *flow) error {
 	list := slices.Clone(a.List)
 	for i := range list {
 		if k := list[i].Kind; !k.OfNetwork() && k != chaos.Bootstrap {
-			list[i].Peers = a.peers[i].Of(f.suite.Peers)
+			list[i].Peers = a.peers[i].Of(f.Present())
 		}
 	}
 	slices.SortStableFunc(list, func(a, b chaos.Fault) int { return cmp.Compare(a.At, b.At) })

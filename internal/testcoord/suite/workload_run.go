@@ -44,7 +44,7 @@ func (l *loads) end(job *workload.Job) {
 }
 
 func (w *CommandWorkload) run(ctx context.Context, f *flow) (err error) {
-	peers := w.At.V.Of(f.suite.Peers) // also those that are down, because they may return
+	peers := w.At.V.Of(f.Present()) // also those that are down, because they may return
 	if w.At.V.Others || w.At.V.Any > 0 {
 		if peers, err = f.peers(w.At); err != nil {
 			return err

@@ -34,7 +34,7 @@ func main() {
 }
 
 func serve(p *probe.Probe) error {
-	_, bob, _ := strings.Cut(os.Args[2], ",")
+	bob := strings.Split(os.Args[2], ",")[1]
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	p.Tell = func(ctx context.Context) error {
 		r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+bob+"/hello", nil)

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os/exec"
 	"strconv"
+	"sync"
 
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/testcoord/crew"
@@ -14,24 +15,48 @@ import (
 
 // loopback is the Network of machines that share the loopback address.
 type loopback struct {
-	ip    string
-	ports map[string]int // of each peer
+	ip string
+
+	mu    sync.Mutex
+	ports map[string]int // guarded by mu; of each peer
+	start int            // where the search for ports begins
+	tried int            // guarded by mu; the number of ports that it has passed
 }
 
-// newLoopback finds a free port for each peer. The ports are below those that systems give to sockets
-// with port 0, so that no connection takes one while its program is not running.
+// The ports of peers are below those that systems give to sockets with port 0, so that no connection
+// takes one while its program is not running.
+const firstPort, portCount = 10_000, 22_000
+
+// newLoopback finds a free port for each peer.
 func newLoopback(peers []string) (*loopback, error) {
-	const first, count = 10_000, 22_000
-	l, start := &loopback{ip: network.Loopback(), ports: map[string]int{}}, rand.N(count)
-	for i := 0; i < count && len(l.ports) < len(peers); i++ {
-		if port := first + (start+i)%count; l.isFree(port) {
-			l.ports[peers[len(l.ports)]] = port
+	l := &loopback{ip: network.Loopback(), ports: map[string]int{}, start: rand.N(portCount)}
+	for _, name := range peers {
+		if err := l.add(name); err != nil {
+			return nil, err
 		}
 	}
-	if len(l.ports) < len(peers) {
-		return nil, errors.New("too few ports are free on " + l.ip)
-	}
 	return l, nil
+}
+
+// add finds a free port for a peer.
+func (l *loopback) add(name string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for l.tried < portCount {
+		l.tried++
+		if port := firstPort + (l.start+l.tried)%portCount; l.isFree(port) {
+			l.ports[name] = port
+			return nil
+		}
+	}
+	return errors.New("too few ports are free on " + l.ip)
+}
+
+// port returns the port of a peer, or 0.
+func (l *loopback) port(name string) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.ports[name]
 }
 
 func (l *loopback) isFree(port int) bool {
@@ -46,7 +71,7 @@ func (l *loopback) isFree(port int) bool {
 }
 
 func (l *loopback) Addresses(name string) crew.Addresses {
-	return crew.Addresses{Host: l.ip, Port: l.ports[name]}
+	return crew.Addresses{Host: l.ip, Port: l.port(name)}
 }
 
 func (*loopback) Command(_ string, cmd *exec.Cmd) (*exec.Cmd, error) { return cmd, nil }
@@ -54,9 +79,9 @@ func (*loopback) Command(_ string, cmd *exec.Cmd) (*exec.Cmd, error) { return cm
 // Dial takes the name of a peer with the caller's own port for the port of that peer. So bob:$PORT
 // reaches bob, as it does where all machines have the same port.
 func (l *loopback) Dial(ctx context.Context, name, addr string) (net.Conn, error) {
-	if host, port, err := net.SplitHostPort(addr); err == nil && l.ports[host] != 0 {
-		if port == strconv.Itoa(l.ports[name]) {
-			port = strconv.Itoa(l.ports[host])
+	if host, port, err := net.SplitHostPort(addr); err == nil && l.port(host) != 0 {
+		if port == strconv.Itoa(l.port(name)) {
+			port = strconv.Itoa(l.port(host))
 		}
 		addr = net.JoinHostPort(l.ip, port)
 	}

@@ -42,7 +42,7 @@ type Machines struct {
 	folder *runFolder
 	suites string            // the folder of the suite
 	built  map[string]string // the programs that were built, by the path of their source
-	data   map[string]string // the folder of each peer
+	data   sync.Map          // the folder of each peer, as a string
 	disks  disk.Disks        // used only if the suite breaks disks
 }
 
@@ -50,7 +50,7 @@ type Machines struct {
 func NewMachines(j *runner.Job, n Network) *Machines {
 	return &Machines{
 		job: j, network: n, closing: make(chan struct{}),
-		built: map[string]string{}, data: map[string]string{},
+		built: map[string]string{},
 	}
 }
 
@@ -90,7 +90,7 @@ func (all *Machines) makeFolder(name string, working bool) (err error) {
 	default:
 		dir = all.disks.Dir(name, dir)
 	}
-	all.data[name] = dir
+	all.data.Store(name, dir)
 	return all.folder.empty(dir)
 }
 
@@ -110,9 +110,16 @@ type machine struct {
 	name string
 }
 
+// dir returns the folder of the peer, or "" before Open.
+func (m *machine) dir() string {
+	stored, _ := m.data.Load(m.name)
+	dir, _ := stored.(string)
+	return dir
+}
+
 func (m *machine) Addresses() crew.Addresses {
 	at := m.network.Addresses(m.name)
-	at.Folder, at.Memory, at.Logs = m.data[m.name], m.folder.of(m.name, "memory"), m.suites
+	at.Folder, at.Memory, at.Logs = m.dir(), m.folder.of(m.name, "memory"), m.suites
 	return at
 }
 
@@ -138,7 +145,7 @@ func (m *machine) command(c crew.Command) (cmd *exec.Cmd, err error) {
 		cmd, err = m.job.Itself(c.Args...)
 	} else if c.File, err = locate(cmp.Or(m.built[c.File], c.File)); err == nil {
 		cmd = exec.Command(c.File, c.Args...) //nolint:gosec // the user's program
-		cmd.Dir = m.data[m.name]
+		cmd.Dir = m.dir()
 	}
 	if err == nil {
 		cmd.Env = append(cmd.Environ(), c.Env...)
@@ -158,5 +165,5 @@ func (m *machine) Wipe() error {
 	if slices.Contains(m.job.Suite.Needs, suite.CanDisk) {
 		_ = m.disks.Set(m.name, "ok") // fails if the disk is an ordinary one
 	}
-	return errors.Join(m.folder.empty(m.data[m.name]), os.RemoveAll(m.folder.of(m.name, "memory")))
+	return errors.Join(m.folder.empty(m.dir()), os.RemoveAll(m.folder.of(m.name, "memory")))
 }

@@ -17,7 +17,7 @@ import (
 // Can lists the abilities of machines that are folders and processes.
 var Can = []suite.Ability{
 	suite.CanService, suite.CanNode, suite.CanServer, suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanDisk,
-	suite.CanBootstrap, suite.CanExecute, suite.CanLog, suite.CanCommand, suite.CanEnv, suite.CanFiles,
+	suite.CanBootstrap, suite.CanExecute, suite.CanLog, suite.CanCommand, suite.CanEnv, suite.CanFiles, suite.CanAdd,
 }
 
 // Runner runs all peers on the loopback address.
@@ -47,5 +47,12 @@ func (Runner) Run(ctx context.Context, j *runner.Job) error {
 	if err != nil {
 		return fmt.Errorf("find ports for the peers: %w", err)
 	}
-	return lab.Lab{Runner: "process", Machines: NewMachines(j, network)}.Run(ctx, j)
+	machines := NewMachines(j, network)
+	grow := func(name string) error {
+		if err := network.add(name); err != nil {
+			return err
+		}
+		return machines.makeFolder(name, len(j.Suite.Programs()) > 0)
+	}
+	return lab.Lab{Runner: "process", Machines: machines, Grow: grow}.Run(ctx, j)
 }

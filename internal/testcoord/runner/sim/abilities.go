@@ -18,6 +18,7 @@ func About(fast bool) suite.Runner {
 		Name: sim.RunnerName,
 		Can: []suite.Ability{
 			suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanClock, suite.CanDisk, suite.CanBootstrap, suite.CanExecute,
+			suite.CanAdd,
 		},
 		Why: map[suite.Ability]string{suite.CanLog: "because its files are in memory", suite.CanFiles: "because its files are in memory"},
 	}

@@ -1,0 +1,84 @@
+package crew
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"peerlab.example/peerlab/internal/testcoord/expect"
+)
+
+// Names returns the names of all peers, also of those that Add has not started yet. The caller must
+// not change them.
+func (c *Crew) Names() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.names
+}
+
+// Present is like Names, but leaves out the peers that Add has not started yet.
+func (c *Crew) Present() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(c.names), func(name string) bool { return c.peers[name].later })
+}
+
+// peer returns the peer with a name, or nil.
+func (c *Crew) peer(name string) *peer {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.peers[name]
+}
+
+// Prepare gets a machine for a peer that New did not know. Add starts the peer.
+func (c *Crew) Prepare(name string) error {
+	if c.opt.Grow == nil {
+		return errors.ErrUnsupported
+	}
+	if err := c.opt.Grow(name); err != nil {
+		return err
+	}
+	p := c.newPeer(name, true)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p.Roster, c.peers[name], c.names = c.roster, p, append(slices.Clone(c.names), name)
+	return nil
+}
+
+// newPeer returns a peer that has not started.
+func (c *Crew) newPeer(name string, later bool) *peer {
+	p := &peer{Peer: expect.Peer{Name: name, Roster: -1}, later: later}
+	if c.opt.Machine != nil {
+		p.machine = c.opt.Machine(name)
+		p.commands = c.opt.Program.Commands(name, p.machine)
+	}
+	p.Status = p.status()
+	return p
+}
+
+// Add starts peers of Options.Later or of Prepare. The active faults of the network apply to them.
+func (c *Crew) Add(ctx context.Context, names []string) error {
+	if err := c.admit(names); err != nil {
+		return err
+	}
+	if err := c.Start(ctx, names); err != nil {
+		return err
+	}
+	return c.faults.sendTo(ctx, c, names)
+}
+
+// admit makes peers present, unless one of them is so already.
+func (c *Crew) admit(names []string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, name := range names {
+		if !c.peers[name].later {
+			return fmt.Errorf("%s is added already; to start it again, write: lab restart %[1]s", name)
+		}
+	}
+	for _, name := range names {
+		c.peers[name].later = false
+	}
+	return nil
+}

@@ -1,0 +1,59 @@
+package prompt
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// save writes the suite with the lines that passed, and runs it.
+func (p *Prompt) save(_ context.Context, typed string) (string, error) {
+	file, err := fileName(typed)
+	if err != nil {
+		return "", err
+	}
+	own := file == p.suite.File && filepath.Ext(file) != "" // a lab without a file has a name, too
+	if _, err := os.Lstat(file); err == nil && !own && !slices.Contains(p.saved, file) {
+		return "", fmt.Errorf("%s already exists; choose another name", file)
+	}
+	lines := slices.Concat(p.kept, p.seen.notice(p.place.Record(), ""))
+	text := strings.TrimRight(string(p.suite.Sources[0]), "\n") + "\n" + strings.Join(lines, "\n") + "\n"
+	if err := p.cfg.WriteFile(file, suite.Format([]byte(text))); err != nil {
+		return "", err
+	}
+	p.saved = append(p.saved, file)
+	cmd, err := p.job.Itself("coordinator", "run", "--runner", p.job.Suites.Runner, command.Operand(file))
+	if err != nil {
+		return "", err
+	}
+	out, err := cmd.CombinedOutput() // Ctrl-C also reaches this process
+	result := strings.TrimSpace(string(out))
+	if err != nil {
+		return result, fmt.Errorf("%s is saved, but does not pass", file)
+	}
+	return file + " is saved, and passes:\n" + result[strings.LastIndexByte(result, '\n')+1:], nil
+}
+
+// fileName returns the file that the text after "save" names. Its quotes are optional.
+func fileName(typed string) (string, error) {
+	words, err := command.Split(typed)
+	switch {
+	case err != nil:
+		return "", fmt.Errorf("the name of the file: %w", err)
+	case len(words) == 1:
+		typed = words[0].Text
+	case slices.ContainsFunc(words, func(w command.Word) bool { return w.Quoted }):
+		return "", errors.New(`save takes one file; for example: save "my test.lab"`)
+	}
+	if typed == "" {
+		return "", errors.New("a file is missing; for example: save split.lab")
+	}
+	return typed, nil
+}
