@@ -27,7 +27,7 @@ func TestStartWords(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir)
 	installed := filepath.Join(dir, "mylab.exe")
-	if err := os.WriteFile(installed, nil, 0o700); err != nil { //nolint:gosec // a program
+	if err := os.WriteFile(installed, nil, 0o700); err != nil {
 		t.Fatal(err)
 	}
 	for path, want := range map[string]string{

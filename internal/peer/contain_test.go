@@ -161,7 +161,7 @@ func TestEmitInvalidText(t *testing.T) {
 	t.Parallel()
 	log := event.New("alice", 1)
 	h := &host{peer: &Peer{deps: Deps{Events: log}}}
-	h.Emit(&eventv1.Event{What: &eventv1.Event_Custom{Custom: &eventv1.Custom{Fields: map[string]string{"payload": "a\xffb"}}}})
+	h.Emit(&eventv1.Event{What: &eventv1.Event_Custom{Custom: &eventv1.Custom{App: "a", Fields: map[string]string{"payload": "a\xffb"}}}})
 	e, _ := log.Read(0).Try()
 	if _, err := proto.Marshal(e); err != nil {
 		t.Errorf("gRPC cannot send the event: %v", err)

@@ -151,19 +151,32 @@ func missingIn(reads []*Operation, values []value) (lost []value) {
 	return lost
 }
 
+// lastSeen returns when a read last returned a value, or 0.
+func (w *commandSet) lastSeen(number int) (at time.Duration) {
+	for _, o := range w.ops {
+		if list, ok := got[[]int](o); ok && slices.Contains(list, number) {
+			at = max(at, o.Start)
+		}
+	}
+	return at
+}
+
 // explain returns the result for values that are missing in the final reads.
 func (w *commandSet) explain(lost []value, all int, reads []*Operation, faults []fault) Result {
 	s := w.storyOf(lost[0], reads)
 	help := fmt.Sprintf("%q at %s still lacked it after %s. If the peers need longer, raise the setting recovery",
 		s.absent.line, strings.Join(s.lack, " "), w.Recovery)
-	told := 0
+	told, since := 0, s.add.Start
+	if len(s.have) == 0 { // the faults after its last sight matter
+		since = max(since, w.lastSeen(lost[0].number))
+	}
 	for _, f := range faults {
 		const most = 5
 		if blocks(f) && !f.Over {
 			return nothing(nil, "%d of %d values are missing, but %q may hold them back; end this fault first",
 				len(lost), all, f.Text)
 		}
-		if f.To >= s.add.Start && told < most {
+		if f.To >= since && told < most {
 			s.tell(f.From, "%s", describe(f))
 			told++
 		}

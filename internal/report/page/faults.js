@@ -44,7 +44,8 @@ function faultSpans() {
   for (const e of log.events) {
     if (e.fresh) for (const key of [...open.keys()]) if (key.startsWith(e.n + "\u0000")) close(key, e.t);
     if (e.k !== "fault") continue;
-    const fault = log.links[e.a], rule = fault.text, key = e.n + "\u0000" + rule;
+    const fault = log.links[e.a], key = e.n + "\u0000" + fault.text;
+    const rule = fault.text.replace(/ as lab[0-9a-f]{5,}$/, ""); // the IDs of chaos tell nothing
     if (!e.b) {
       if (open.has(key)) close(key, e.t);
       continue;

@@ -66,7 +66,7 @@ var (
 
 // levelOf returns the level of a line, or "", and its text.
 func levelOf(line string) (level, text string) {
-	if m := ownStart.FindStringSubmatch(line); m != nil && levels[strings.ToLower(m[1])] != "" {
+	if m := ownStart.FindStringSubmatch(line); len(m) > 1 && levels[strings.ToLower(m[1])] != "" {
 		return levels[strings.ToLower(m[1])], line[len(m[0]):]
 	}
 	if m := otherLevel.FindStringSubmatch(line); m != nil {

@@ -17,7 +17,8 @@ func FaultsBefore(run *record.Run, failed time.Duration) []string {
 	all := slices.DeleteFunc(h.Episodes(), func(e record.Episode) bool { return e.Kind == record.Quit })
 	var out []string
 	if more := len(all) - maxFaults; more > 0 {
-		slices.SortStableFunc(all, func(a, b record.Episode) int { return cmp.Compare(a.To, b.To) })
+		over := func(e record.Episode) time.Duration { return e.To + e.Network.Delay } // delayed data arrives later
+		slices.SortStableFunc(all, func(a, b record.Episode) int { return cmp.Compare(over(a), over(b)) })
 		all, out = all[more:], []string{command.Counted(more, "earlier fault") + ", and then:"}
 	}
 	slices.SortStableFunc(all, func(a, b record.Episode) int { return cmp.Compare(a.From, b.From) })

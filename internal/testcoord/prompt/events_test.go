@@ -122,7 +122,7 @@ func TestStorm(t *testing.T) {
 			for _, e := range events {
 				p.Follow(record.Change{Event: &e})
 			}
-			time.Sleep(stormPeriod)
+			<-time.After(stormPeriod)
 			p.tell(newsEvery)
 			return out.String()
 		}
