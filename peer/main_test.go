@@ -64,12 +64,18 @@ func newZone(t *testing.T) (*zone, *net.Resolver) {
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = s.ActivateAndServe() }) // ends with Shutdown
 	<-started
+	running, stop := context.WithCancel(context.Background())
 	t.Cleanup(func() {
+		stop()
 		_ = s.Shutdown()
 		serving.Wait()
 	})
-	return z, &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "udp", socket.LocalAddr().String())
+	return z, &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(running, "udp", socket.LocalAddr().String())
+		if err == nil { // a cancelled lookup would wait five seconds for the server that has ended
+			context.AfterFunc(running, func() { _ = conn.Close() })
+		}
+		return conn, err
 	}}
 }
 
