@@ -45,6 +45,7 @@ func TestTrace(t *testing.T) {
 		do("fault partition alice | bob on packets for 1s", alice)
 		_, err := from.WriteTo([]byte("cut"), to.LocalAddr())
 		then(err)
+		do("fault partition alice | bob", bob) // so that alice does not hear that his applications stop
 		bob.crash()
 		then(a.peer.Post(alice.member(bob), []byte("late"), nil))
 		<-time.After(time.Minute)
