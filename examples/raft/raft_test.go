@@ -63,7 +63,7 @@ func TestExploreFindsOldReads(t *testing.T) {
 		return string(out), err
 	}
 	out, err := explore("--seeds", "1..40", "--until-failure")
-	if err == nil || !strings.Contains(out, `which no order of`) || !strings.Contains(out, "with 1 fault instead of") {
+	if err == nil || !strings.Contains(out, `which no order of`) || !strings.Contains(out, "written: ") {
 		t.Errorf("%v; want stale reads, and the fault that causes them\n%s", err, out)
 	}
 	// With --fast, no fault reaches the files of raft, which ends a peer whose disk is full.
