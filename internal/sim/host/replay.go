@@ -101,7 +101,7 @@ type moment struct {
 func (m *moment) copy() *moment {
 	n, l := &moment{before: m.before}, *m.lab
 	l.stderr, l.early, l.kept, l.record = sim.Stderr{}, bytes.Buffer{}, nil, &n.text
-	l.trace = m.lab.trace.clone()
+	l.trace, l.processes = m.lab.trace.clone(), m.lab.processes.clone()
 	n.lab, n.world = &l, l.fork(m.world)
 	n.text.Write(m.text.Bytes())
 	return n
@@ -116,14 +116,14 @@ func (m *moment) goOn(t time.Time) {
 // ask runs a line of a suite, or goes on with the latest one if it is empty. limit is how far the time
 // may go on. ask returns nil if the line has not ended.
 func (m *moment) ask(line string, limit time.Duration) []byte {
-	c, end := m.world.Machine(coordinatorIP), m.world.Now()+limit
-	if !c.Running() {
+	c, end := m.world.Process(coordinatorID), m.world.Now()+limit
+	if c == nil {
 		text, _ := json.Marshal(sim.Answered{Err: "the run has ended"}) // cannot fail
 		return text
 	}
 	if line != "" {
 		m.lab.answer = ""
-		c.Disk.WriteFile(sim.QuestionFile, []byte(line))
+		c.Machine.Disk.WriteFile(sim.QuestionFile, []byte(line))
 		c.Signal(sim.Question)
 	}
 	for m.lab.answer == "" {

@@ -79,23 +79,17 @@ func (l *lab) traced(ip netip.Addr) (int, bool) {
 	return i, ip.As4()[0] == coordinatorIP.As4()[0] && i >= 0 && i < len(l.trace.peers)
 }
 
-// wrote records the output of a machine.
-func (l *lab) wrote(w *machine.World, m *machine.Machine, b []byte) {
+// traceOutput records the output of a peer's program.
+func (l *lab) traceOutput(w *machine.World, m *machine.Machine, b []byte) {
 	if i, ok := l.traced(m.IP); ok {
 		l.addLines(w, i, l.trace.peers[i].lines.Add(b))
 	}
 }
 
-// ended records the last line of a peer, and tells the coordinator that the peer has ended. After
-// the coordinator, nothing runs.
-func (l *lab) ended(w *machine.World, m *machine.Machine) {
+// traceEnd records the last line of a peer's program.
+func (l *lab) traceEnd(w *machine.World, m *machine.Machine) {
 	if i, ok := l.traced(m.IP); ok {
 		l.addLines(w, i, l.trace.peers[i].lines.End())
-	}
-	if c := w.Machine(coordinatorIP); m != c {
-		c.Signal(sim.PeerEnded)
-	} else {
-		w.Pause()
 	}
 }
 
@@ -155,7 +149,7 @@ func (l *lab) add(w *machine.World, peer int, at time.Duration, e *eventv1.Event
 	taken := record.Event{At: at - t.zero, Life: max(0, t.peers[peer].starts-1), Event: e}
 	if t.asked {
 		if t.waiting = append(t.waiting, taken); len(t.waiting) == 1 {
-			w.Machine(coordinatorIP).Signal(sim.MoreOverheard)
+			signalCoordinator(w, sim.MoreOverheard)
 		}
 	} else if x.Add(taken) {
 		l.write(record.Change{Event: &taken})

@@ -57,11 +57,11 @@ func TestTraceKeepsFirstAndLatestLines(t *testing.T) {
 	l, w, book := tracing(t)
 	bob := &machine.Machine{Config: machine.Config{IP: l.ip("bob")}}
 	for i := range 6007 {
-		l.wrote(w, bob, fmt.Appendln(nil, i))
+		l.traceOutput(w, bob, fmt.Appendln(nil, i))
 	}
 	other := *l
 	other.trace = l.trace.clone()
-	other.wrote(w, bob, []byte("only in the copy\n"))
+	other.traceOutput(w, bob, []byte("only in the copy\n"))
 	l.endTrace(w)
 	run := book.Run()
 	if len(run.Events) != 6000 || run.LeftOut["log lines"] != 7 {

@@ -16,8 +16,7 @@ import (
 // coordinator only if the suite asks for them.
 func trace(c *suite.Coordinator, kind program.Kind) {
 	members := kind == program.Own || kind == program.Service
-	text, _ := json.Marshal(sim.Tracing{Now: c.Now(), Members: members}) // cannot fail
-	ask(sim.Trace, "", string(text))
+	askJSON(sim.Trace, "", sim.Tracing{Now: c.Now(), Members: members})
 	c.OnReveal = func() {
 		more := make(chan os.Signal, 1)
 		signal.Notify(more, syscall.Signal(sim.MoreOverheard))

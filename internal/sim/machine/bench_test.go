@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"fmt"
 	"net/netip"
 	"testing"
 	"time"
@@ -14,7 +13,7 @@ func crowd(b *testing.B, n int) *lab {
 	l := newLab(b, 1)
 	for i := range n {
 		ip := netip.AddrFrom4([4]byte{10, 1, byte(i >> 8), byte(i)})
-		l.Start(programs["guest"](), Config{Name: fmt.Sprint(i), IP: ip, Args: []string{"idle"}})
+		l.start(ip, "idle")
 	}
 	l.Run(time.Second)
 	return l
@@ -25,7 +24,7 @@ func BenchmarkStart(b *testing.B) {
 	crowd(b, 1).Close()
 	for b.Loop() {
 		l := crowd(b, 1)
-		b.ReportMetric(float64(l.all()[0].Memory())/1e6, "MB")
+		b.ReportMetric(float64(l.Processes()[0].Memory())/1e6, "MB")
 		l.Close()
 	}
 }
@@ -35,8 +34,8 @@ func BenchmarkFork(b *testing.B) {
 	l := crowd(b, 10)
 	for b.Loop() {
 		c := l.Fork()
-		for _, m := range c.all() {
-			m.poke()
+		for _, p := range c.Processes() {
+			p.poke()
 		}
 		c.Run(2 * time.Second)
 		c.Close()

@@ -33,29 +33,29 @@ func (d *Disk) readFile(path string) []byte {
 
 func TestKillLosesNames(t *testing.T) {
 	l := newLab(t, 1)
-	m := l.start(alice, "names")
+	p := l.start(alice, "names")
 	l.Run(time.Second)
-	a := m.Disk.find(m.Disk.root, "a", true).node
+	a := p.Machine.Disk.find(p.Machine.Disk.root, "a", true).node
 	if got, want := a.tree(), "b(is replaced, other name, stays), c(x)"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	m.Kill()
+	cutPower(p)
 	if got, want := a.tree(), "b(is removed, is renamed, is replaced, stays)"; got != want {
 		t.Errorf("after a kill: got %s, want %s", got, want)
 	}
-	if got := string(m.Disk.readFile("/a/b/is replaced")); got != "a/b/is replaced" {
+	if got := string(p.Machine.Disk.readFile("/a/b/is replaced")); got != "a/b/is replaced" {
 		t.Errorf("after a kill: got %q", got)
 	}
 }
 
 func TestTerminatingLosesNothing(t *testing.T) {
 	l := newLab(t, 1)
-	m := l.start(alice, "names")
+	p := l.start(alice, "names")
 	l.Run(time.Second)
-	want := m.Disk.root.tree()
-	m.Signal(15)
-	if got := m.Disk.root.tree(); m.Running() || got != want {
-		t.Errorf("running %t with %s, want an end with %s", m.Running(), got, want)
+	want := p.Machine.Disk.root.tree()
+	p.Signal(15)
+	if got := p.Machine.Disk.root.tree(); p.Running() || got != want {
+		t.Errorf("running %t with %s, want an end with %s", p.Running(), got, want)
 	}
 }
 
@@ -63,9 +63,9 @@ func TestTerminatingLosesNothing(t *testing.T) {
 // copies.
 func TestJournal(t *testing.T) {
 	l := newLab(t, 1)
-	m := l.start(alice, "journal")
+	p := l.start(alice, "journal")
 	l.Run(4500 * time.Millisecond)
-	m.Disk.WriteFile("/known", nil) // syncs the folder
+	p.Machine.Disk.WriteFile("/known", nil) // syncs the folder
 	checkpoint := l.Fork()
 	defer checkpoint.Close()
 	l.Run(8500 * time.Millisecond)
@@ -77,7 +77,7 @@ func TestJournal(t *testing.T) {
 	}
 	check("original", l.World, "1 2 3 4 5 6 7 8 ")
 	check("checkpoint", checkpoint, "1 2 3 4 ")
-	m.Kill()
+	cutPower(p)
 	check("after a kill", l.World, "1 2 3 4 5 6 ")
 	l.want(t, `0s alice: found ""`)
 	l.start(alice, "journal")

@@ -1,10 +1,11 @@
-// Package machine runs programs built for GOOS=wasip1, each one in a module instance of its own: a
-// machine. The machines share a virtual clock and a simulated network. Only one machine runs at any
-// time, and everything random depends on one seed, so a run can be repeated. A World can be copied
-// while its machines wait.
+// Package machine runs programs built for GOOS=wasip1 on simulated machines, each process in a module
+// instance of its own. The machines share a virtual clock and a simulated network. Only one process
+// runs at any time, and everything random depends on one seed, so a run can be repeated. A World can
+// be copied while its processes wait.
 //
 //	w := machine.NewWorld(ctx, runtime, seed)
-//	w.Start(program, machine.Config{Name: "alice", IP: netip.MustParseAddr("10.0.0.1")})
+//	alice := w.Add(machine.Config{Name: "alice", IP: netip.MustParseAddr("10.0.0.1")})
+//	alice.Start(program, machine.Command{Args: []string{"server"}})
 //	w.Run(time.Minute)
 //	w.Close()
 //

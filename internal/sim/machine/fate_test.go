@@ -10,11 +10,10 @@ import (
 
 func TestFates(t *testing.T) {
 	l := newLab(t, 1)
-	seen, wrote := map[string]bool{}, ""
+	seen := map[string]bool{}
 	l.Carried = func(_ *World, f Fate) {
 		seen[fmt.Sprintf("%s %s %t %s", peers[f.From.Addr()], f.What, f.Packet, f.Fault)] = true
 	}
-	l.Wrote = func(_ *World, _ *Machine, b []byte) { wrote += string(b) }
 	fault(t, l.World, "partition carol | alice")
 	l.start(alice, "serve")
 	l.start(bob, "talk", "10.0.0.1")
@@ -23,8 +22,5 @@ func TestFates(t *testing.T) {
 	want := []string{"bob opened false ", "bob refused false ", "carol dropped true partition carol | alice"}
 	if got := slices.Sorted(maps.Keys(seen)); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
-	}
-	if wrote == "" || wrote != l.out.String() {
-		t.Errorf("Wrote got %q, want %q", wrote, l.out.String())
 	}
 }

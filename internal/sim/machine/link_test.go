@@ -172,7 +172,8 @@ func TestSecondAddress(t *testing.T) {
 		}
 		return nameOf(ip)
 	}, []network.Rule{{Kind: network.Partition, Groups: [][]string{{"second"}, {"bob"}}}})
-	l.Start(programs["guest"](), Config{Name: "alice", IP: alice, Second: second, Args: []string{"serve"}})
+	l.Add(Config{Name: "alice", IP: alice, Second: second})
+	l.start(alice, "serve")
 	for _, to := range []netip.Addr{alice, second} {
 		l.start(bob, "ping", to.String())
 		l.start(carol, "stream", to.String())
@@ -188,7 +189,7 @@ func TestSecondAddress(t *testing.T) {
 // look at the socket again and again.
 func TestResetBeforeConnected(t *testing.T) {
 	l := newLab(t, 1)
-	s := &socket{machine: l.start(alice, "idle"), stream: stream{connecting: true}}
+	s := &socket{machine: l.at(alice), process: l.start(alice, "idle"), stream: stream{connecting: true}}
 	l.arrive(&event{kind: reset, socket: s})
 	if got := s.status(nil); got != eCONNRESET {
 		t.Errorf("got the error %d, want %d", got, eCONNRESET)

@@ -2,25 +2,25 @@ package machine
 
 import "net/netip"
 
-// plugStdio makes the standard input and output of a program a connection to Config.Stdio. The
+// plugStdio makes the standard input and output of a program a connection to Command.Stdio. The
 // program waits for it as for any other connection.
-func (m *Machine) plugStdio() {
+func (p *Process) plugStdio() {
 	const flagNonblock = 1 << 2
-	s := &socket{local: netip.AddrPortFrom(m.IP, 1), remote: m.Stdio}
-	m.open(s)
-	m.stdio = s.fd
-	for _, f := range m.files[:2] {
+	s := &socket{machine: p.Machine, local: netip.AddrPortFrom(p.Machine.IP, 1), remote: p.Stdio}
+	p.open(s)
+	p.stdio = s.fd
+	for _, f := range p.files[:2] {
 		f.flags |= flagNonblock
 	}
 	s.connect()
 }
 
 // stdioOf returns the socket behind a terminal, or nil. Standard error has none.
-func (m *Machine) stdioOf(f *file) *socket {
-	if f.kind != terminal || f == m.files[2] {
+func (p *Process) stdioOf(f *file) *socket {
+	if f.kind != terminal || f == p.files[2] {
 		return nil
 	}
-	return m.sockets[m.stdio]
+	return p.sockets[p.stdio]
 }
 
 // result splits the result of a socket into a number and an error.

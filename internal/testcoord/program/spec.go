@@ -1,10 +1,13 @@
 package program
 
 import (
+	"cmp"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -95,6 +98,23 @@ func (l Line) Has(variable string) bool {
 
 // Gets reports whether the program gets a variable, in an argument or in its environment.
 func (s *Spec) Gets(variable string) bool { return s.Start.Has(variable) || s.Env.Has(variable) }
+
+// Move returns a copy of the spec for machines on which its files have other paths. A path is a whole
+// word, or follows the first "=" of a word.
+func (s *Spec) Move(paths map[string]string) *Spec {
+	move := func(l Line) Line {
+		return command.Each(l, func(word string) string {
+			if name, path, _ := strings.Cut(word, "="); filepath.IsAbs(path) && paths[path] != "" {
+				return name + "=" + paths[path]
+			}
+			return cmp.Or(paths[word], word)
+		})
+	}
+	moved := *s
+	moved.Start, moved.Env, moved.Ready = move(s.Start), move(s.Env), move(s.Ready)
+	moved.Commands = command.Each(s.Commands, func(c Command) Command { return Command{c.Name, c.Params, move(c.Line)} })
+	return &moved
+}
 
 // bind returns the words of the line with the values of their variables.
 func (l Line) bind(vars words.Vars) ([]string, error) {

@@ -11,26 +11,48 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// programFile is a program that a line names.
-type programFile struct {
-	path string // may have placeholders
-	at   Error  // the place, without a message
+// File is a program that a line names, or a file next to the suite.
+type File struct {
+	// Name is the path in Suite.Program, where it may have placeholders. Paths has what they stand for.
+	Name  string
+	Paths []string
+	// Folder contains all of Paths. It is "" for a program in PATH.
+	Folder  string
+	Program bool
+
+	at   Error  // the place of a program, without a message
 	help string // follows the message if the program is missing
 }
 
-// Programs returns the programs that the suite names, for the peers and for commands.
+// Files returns the files that the suite names, for the peers and for commands.
+func (s *Suite) Files() []File {
+	files := slices.Clone(s.files)
+	for i, f := range files {
+		if f.Program {
+			files[i].Paths = s.pathsOf(f)
+		}
+		if fixed := words.BeforeVariables(f.Name); strings.ContainsRune(fixed, filepath.Separator) {
+			files[i].Folder = filepath.Dir(fixed)
+		}
+	}
+	return files
+}
+
+// Programs returns the paths of those files that are programs.
 func (s *Suite) Programs() (paths []string) {
-	for _, f := range s.files {
-		paths = append(paths, s.pathsOf(f)...)
+	for _, f := range s.Files() {
+		if f.Program {
+			paths = append(paths, f.Paths...)
+		}
 	}
 	return paths
 }
 
 // pathsOf returns the different paths that a file has at the peers. It leaves out those that depend on
 // the run.
-func (s *Suite) pathsOf(f programFile) (paths []string) {
+func (s *Suite) pathsOf(f File) (paths []string) {
 	for i, name := range s.Peers {
-		path, err := words.Expand(f.path, words.AtPeer(name, i+1, func(string) (string, error) { return "", errors.ErrUnsupported }))
+		path, err := words.Expand(f.Name, words.AtPeer(name, i+1, func(string) (string, error) { return "", errors.ErrUnsupported }))
 		if err == nil {
 			paths = append(paths, path)
 		}
@@ -41,8 +63,8 @@ func (s *Suite) pathsOf(f programFile) (paths []string) {
 // FindPrograms calls find for each program that the suite names. Its error is of type Errors.
 func (s *Suite) FindPrograms(find func(path string) error) error {
 	var errs Errors
-	for _, f := range s.files {
-		for _, path := range s.pathsOf(f) {
+	for _, f := range slices.DeleteFunc(s.Files(), func(f File) bool { return !f.Program }) {
+		for _, path := range f.Paths {
 			if err := find(path); err != nil {
 				f.at.Msg = err.Error() + f.help
 				errs = append(errs, &f.at)
@@ -69,7 +91,7 @@ func (p *parser) programLine(l words.Line) (program.Line, error) {
 			file = "." + string(filepath.Separator) + local // not a program in PATH
 		}
 	}
-	named := programFile{path: file, at: p.at(l, l.Col(0))}
+	named := File{Name: file, Program: true, at: p.at(l, l.Col(0))}
 	if method := strings.ToUpper(l.First()); (program.Line{method}).IsRequest() {
 		named.help = "; for an HTTP request, write " + method
 	}
@@ -108,9 +130,11 @@ func (p *parser) nextToSuite(l words.Line, i int) string {
 		pattern, _ := words.Expand(path, func(string) (string, error) { return "*", nil })
 		found, _ = filepath.Glob(pattern) // none after an error
 	}
-	if filepath.Base(name) == words.Variable(words.Self) || !slices.ContainsFunc(found, isFile) {
+	found = slices.DeleteFunc(found, func(path string) bool { return !isFile(path) })
+	if filepath.Base(name) == words.Variable(words.Self) || len(found) == 0 {
 		return text
 	}
+	p.suite.files = append(p.suite.files, File{Name: path, Paths: found})
 	p.needAtEnd(l, CanFiles)
 	return flag + path
 }

@@ -110,6 +110,12 @@ const openVar, closeVar = "\x01", "\x02"
 // Variable returns the placeholder for a run-time variable.
 func Variable(name string) string { return openVar + name + closeVar }
 
+// BeforeVariables returns the part of a text before its first placeholder.
+func BeforeVariables(text string) string {
+	before, _, _ := strings.Cut(text, openVar)
+	return before
+}
+
 var placeholder = regexp.MustCompile(openVar + "[^" + closeVar + "]*" + closeVar)
 
 // Expand replaces the placeholders in a text with the values of their variables.

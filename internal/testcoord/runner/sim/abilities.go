@@ -20,13 +20,14 @@ func About(fast bool) suite.Runner {
 			suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanClock, suite.CanDisk, suite.CanBootstrap, suite.CanExecute,
 			suite.CanAdd,
 		},
-		Why: map[suite.Ability]string{suite.CanLog: "because its files are in memory", suite.CanFiles: "because its files are in memory"},
+		Why: map[suite.Ability]string{suite.CanLog: "because its files are in memory"},
 	}
 	if fast {
-		const why = "because with --fast all peers are in one program"
-		r.Why[suite.CanNode], r.Why[suite.CanEnv] = why, why
+		r.Why[""] = "because with --fast all peers are in one program"
 	} else {
-		r.Can = slices.Concat(r.Can, suite.NetworkFaults, []suite.Ability{suite.CanNode, suite.CanEnv})
+		r.Can = slices.Concat(r.Can, suite.NetworkFaults, []suite.Ability{
+			suite.CanService, suite.CanNode, suite.CanServer, suite.CanOwnPorts, suite.CanCommand, suite.CanEnv, suite.CanFiles,
+		})
 	}
 	return r
 }

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// Node builds a program that a suite names for a machine, and returns the path of the result. file is
+// Program builds a program that a suite names for a machine, and returns the path of the result. file is
 // the program, its only source file, or the folder of its package. It must be written in Go.
-func Node(ctx context.Context, c Config, file string) (string, error) {
+func Program(ctx context.Context, c Config, file string) (string, error) {
 	wasm, err := BuildNear(ctx, file)
 	if err != nil {
 		return "", err
@@ -23,7 +23,7 @@ func Node(ctx context.Context, c Config, file string) (string, error) {
 	return g.File, nil
 }
 
-// BuildNear is like Node, but returns the module itself, and does not compile or cache it.
+// BuildNear is like Program, but returns the module itself, and does not compile or cache it.
 func BuildNear(ctx context.Context, file string) (wasm []byte, err error) {
 	dir, source, err := SourceNear(file)
 	if err != nil {

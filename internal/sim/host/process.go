@@ -1,0 +1,189 @@
+package host
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tetratelabs/wazero/sys"
+
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+)
+
+// coordinatorID is the ID of the coordinator's process, which starts first.
+const coordinatorID = 1
+
+// processes has what the host remembers of the processes of peers.
+type processes struct {
+	started map[int32]process           // by ID, until the coordinator has learned of the end
+	logs    map[string]*crew.OutputTail // of each peer, from all its lives
+}
+
+// process is the program of a peer, or a client.
+type process struct {
+	client         bool
+	stdout, stderr []byte // of a client
+	status         int32  // see sim.Status
+}
+
+// outputMost limits what is kept of a client's output.
+const outputMost = 16 << 20
+
+func (ps processes) clone() processes {
+	c := processes{map[int32]process{}, map[string]*crew.OutputTail{}}
+	for id, p := range ps.started {
+		p.stdout, p.stderr = slices.Clip(p.stdout), slices.Clip(p.stderr) // so that appending copies them
+		c.started[id] = p
+	}
+	for name, log := range ps.logs {
+		c.logs[name] = log.Clone()
+	}
+	return c
+}
+
+// log returns the output of a peer.
+func (ps processes) log(name string) *crew.OutputTail {
+	if ps.logs[name] == nil {
+		ps.logs[name] = &crew.OutputTail{}
+	}
+	return ps.logs[name]
+}
+
+var environ = map[string]string{"HOME": "/"}
+
+// start does sim.Start.
+func (l *lab) start(w *machine.World, name, text string) int32 {
+	var s sim.Started
+	_ = json.Unmarshal([]byte(text), &s) // comes from package inside
+	c := machine.Command{Args: slices.Concat([]string{s.Program}, s.Args), Env: maps.Clone(environ)}
+	c.Stdio, _ = netip.ParseAddrPort(s.Stdio) // stays invalid without a listener
+	for _, variable := range s.Env {
+		name, value, _ := strings.Cut(variable, "=")
+		c.Env[name] = value
+	}
+	program := l.programs[s.Program]
+	if s.Program == "" {
+		program, c.Args = l.program, slices.Concat([]string{name}, l.args, s.Args)
+	}
+	if program == nil {
+		return 0
+	}
+	m := l.machine(w, name)
+	if !s.Client {
+		m.SetClock(0)
+		if i, ok := l.traced(m.IP); ok {
+			l.trace.peers[i].starts++
+		}
+	}
+	p := m.Start(program, c)
+	l.started[p.ID] = process{client: s.Client, status: sim.Runs}
+	return p.ID
+}
+
+// machine returns the machine of a peer. Until it is first needed, nothing answers at its address.
+func (l *lab) machine(w *machine.World, name string) *machine.Machine {
+	if m := w.Machine(l.ip(name)); m != nil {
+		return m
+	}
+	return w.Add(machine.Config{Name: name, IP: l.ip(name), Disk: l.disk()})
+}
+
+// signal does a control that sends a signal.
+func (l *lab) signal(p *machine.Process, how sim.Control) {
+	const sigterm = 15
+	switch how {
+	case sim.Kill:
+		client := l.started[p.ID].client
+		if p.Kill(); !client {
+			p.Machine.Disk.Crash()
+		}
+	case sim.Terminate:
+		p.Signal(sigterm)
+	case sim.Freeze:
+		p.Freeze()
+	case sim.Thaw:
+		p.Thaw()
+	}
+}
+
+// status does sim.Status.
+func (l *lab) status(w *machine.World, id int32) int32 {
+	p := l.started[id]
+	if p.status == sim.Runs {
+		return p.status
+	}
+	if p.client {
+		disk := w.Machine(coordinatorIP).Disk
+		disk.WriteFile(sim.StdoutFile, p.stdout)
+		disk.WriteFile(sim.StderrFile, p.stderr)
+	}
+	delete(l.started, id)
+	return p.status
+}
+
+// wrote keeps the output of a process.
+func (l *lab) wrote(w *machine.World, from *machine.Process, b []byte, stderr bool) {
+	switch p := l.started[from.ID]; {
+	case from.ID == coordinatorID:
+		_, _ = l.stderr.Write(b)
+	case !p.client:
+		_, _ = l.log(from.Machine.Name).Write(b)
+		l.traceOutput(w, from.Machine, b)
+	case len(p.stdout)+len(p.stderr) > outputMost:
+	case stderr:
+		p.stderr = append(p.stderr, b...)
+		l.started[from.ID] = p
+	default:
+		p.stdout = append(p.stdout, b...)
+		l.started[from.ID] = p
+	}
+}
+
+// ended tells the coordinator that a process has ended. After the coordinator, nothing runs.
+func (l *lab) ended(w *machine.World, from *machine.Process) {
+	if from.ID == coordinatorID {
+		w.Pause()
+		return
+	}
+	status := int32(0)
+	if exit, ok := errors.AsType[*sys.ExitError](from.Exit); ok {
+		status = int32(exit.ExitCode()) //nolint:gosec // an exit code
+	} else if from.Exit != nil { // the program could not say it itself
+		l.wrote(w, from, fmt.Appendf(nil, "fatal error: %v\n", from.Exit), true)
+		status = 2 // as after a panic
+	}
+	p := l.started[from.ID]
+	p.status = status
+	if l.started[from.ID] = p; !p.client {
+		l.traceEnd(w, from.Machine)
+	}
+	signalCoordinator(w, sim.ProcessEnded)
+}
+
+// signalCoordinator sends a signal to the coordinator, unless it has ended.
+func signalCoordinator(w *machine.World, signal int32) {
+	if c := w.Process(coordinatorID); c != nil {
+		c.Signal(signal)
+	}
+}
+
+// controlMachine does a control for the machine of a peer.
+func (l *lab) controlMachine(m *machine.Machine, how sim.Control, args string) {
+	switch how {
+	case sim.Skew:
+		ahead, _ := time.ParseDuration(args)
+		m.SetClock(ahead)
+	case sim.Disk:
+		m.Disk.Fail("/", map[string]machine.Fault{"full": machine.Full, "readonly": machine.ReadOnly}[args])
+		m.Disk.Fail(sim.MemoryFolder, 0)
+	case sim.Forget:
+		m.SetDisk(l.disk())
+	}
+}

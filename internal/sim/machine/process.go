@@ -1,0 +1,192 @@
+package machine
+
+import (
+	"errors"
+	"iter"
+	"maps"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+
+	"github.com/tetratelabs/wazero"
+	"github.com/tetratelabs/wazero/api"
+	"github.com/tetratelabs/wazero/sys"
+)
+
+// Command describes a process.
+type Command struct {
+	Args []string // begins with the name of the program
+	Env  map[string]string
+	// Stdio is the address of a listener. If it is valid, standard input and output are a connection
+	// to it, and World.Wrote gets only standard error.
+	Stdio netip.AddrPort
+	// Controls is set for a process that may call World.Control. It can also open connections as
+	// another machine, by choosing that machine's address as its local one.
+	Controls bool
+}
+
+// Process is a module instance that runs in a coroutine. The coroutine pauses in poll_oneoff, which
+// Go's runtime calls when all goroutines wait.
+type Process struct {
+	Command
+	ID      int32 // no other process of the world has it
+	Machine *Machine
+	Exit    error // why the program ended; nil after exit code 0
+
+	program *Program
+	from    *snapshot // where to continue, or nil to start the program
+	world   *World
+	life    int // how often its machine has started the program before
+	module  api.Module
+	random  *rand.ChaCha8
+	numbers []region // where the program keeps random numbers
+	stale   bool     // whether these are from an earlier seed
+
+	next   func() (struct{}, bool) // nil before the process runs for the first time
+	stop   func()
+	yield  func(struct{}) bool
+	ended  bool
+	parked bool   // waits in poll_oneoff, or has not started
+	timer  *event // when it goes on, if that is known
+	frozen bool
+	reads  int       // of the clock since the latest pause
+	poll   [4]uint64 // the parameters of the current call of poll_oneoff, for snapshot
+	until  int64     // when that call ends; see wait
+
+	files []*file // by number; nil for a number that is free
+
+	sockets map[int32]*socket
+	lastFD  int32
+	stdio   int32 // the socket of Command.Stdio
+
+	signals []int32         // sent, but not received yet
+	wants   map[int32]int32 // what the program does with a signal
+}
+
+// Start starts a program. It begins to run at the current time.
+func (m *Machine) Start(program *Program, c Command) *Process {
+	w := m.world
+	w.lastID++
+	p := &Process{
+		Command: c, ID: w.lastID, Machine: m, program: program, world: w, life: m.starts[c.Args[0]], files: openFiles(m.Disk),
+		sockets: map[int32]*socket{}, lastFD: firstSocket, wants: map[int32]int32{},
+	}
+	m.starts[c.Args[0]]++
+	w.processes[p.ID] = p
+	p.random = p.newRandom()
+	if c.Stdio.IsValid() {
+		p.plugStdio()
+	}
+	p.parked = true
+	p.poke()
+	return p
+}
+
+// live runs the program until it ends.
+func (p *Process) live() error {
+	c := wazero.NewModuleConfig().WithName("").WithArgs(p.Args...)
+	for _, k := range slices.Sorted(maps.Keys(p.Env)) {
+		c = c.WithEnv(k, p.Env[k])
+	}
+	memory := p.program.image
+	if p.from != nil {
+		memory = p.from.memory
+		c = c.WithStartFunctions() // none
+	}
+	module, err := p.world.runtime.InstantiateModule(memory.use(withProcess(p.world.ctx, p)), p.program.module, c)
+	if err == nil && p.from != nil {
+		err = p.proceed(module)
+	}
+	if module != nil {
+		_ = module.Close(p.world.ctx)
+	}
+	if exit, ok := errors.AsType[*sys.ExitError](err); ok && exit.ExitCode() == 0 {
+		return nil
+	}
+	return err
+}
+
+// pause lets other processes run until the given time, or until a socket changes. The time is
+// negative if the process waits only for sockets. pause returns false if the process was killed.
+func (p *Process) pause(until int64) bool {
+	p.parked = true
+	if until >= 0 {
+		p.timer = p.world.at(until, event{kind: resume, process: p})
+	}
+	return p.yield(struct{}{})
+}
+
+// poke makes a process that waits look at its sockets and timers again.
+func (p *Process) poke() {
+	if now := p.world.now; p.parked && (p.timer == nil || p.timer.at > now) {
+		p.world.cancel(p.timer)
+		p.timer = p.world.at(now, event{kind: resume, process: p})
+	}
+}
+
+func (p *Process) resume() {
+	p.timer = nil
+	if p.frozen {
+		return
+	}
+	if p.next == nil {
+		p.next, p.stop = iter.Pull(func(yield func(struct{}) bool) {
+			p.yield = yield
+			p.Exit = p.live()
+		})
+	}
+	p.parked = false
+	p.world.pulse.begin(p)
+	_, ok := p.next()
+	p.world.pulse.end()
+	if !ok {
+		p.end()
+	}
+}
+
+// Kill ends a process at once: none of its goroutines runs again. For a loss of power, also call
+// Disk.Crash.
+func (p *Process) Kill() { p.kill(sigkill) }
+
+const sigkill = 9
+
+func (p *Process) kill(signal uint32) {
+	if p.ended {
+		return
+	}
+	if p.stop != nil {
+		p.stop()
+	}
+	p.Exit = sys.NewExitError(128 + signal) // as in a shell
+	p.end()
+}
+
+func (p *Process) end() {
+	p.world.cancel(p.timer)
+	p.ended, p.parked, p.timer, p.next, p.stop, p.yield, p.module, p.files, p.from = true, false, nil, nil, nil, nil, nil, nil, nil
+	p.unplug()
+	delete(p.world.processes, p.ID)
+	if p.world.Ended != nil {
+		p.world.Ended(p.world, p)
+	}
+}
+
+// Running reports whether the program has not ended.
+func (p *Process) Running() bool { return !p.ended }
+
+// Freeze stops a process as SIGSTOP does: its timers do nothing until Thaw.
+func (p *Process) Freeze() { p.frozen = true }
+
+// Thaw lets a frozen process go on.
+func (p *Process) Thaw() {
+	p.frozen = false
+	p.poke()
+}
+
+// Memory returns the size of the program's memory in bytes.
+func (p *Process) Memory() int {
+	if p.module == nil {
+		return 0
+	}
+	return int(p.module.Memory().Size())
+}

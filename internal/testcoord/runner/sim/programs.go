@@ -1,0 +1,88 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/atomicfile"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/guest"
+	"peerlab.example/peerlab/internal/testcoord/runner"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// move gives the programs and files of a suite their paths on machines, such as /suite/1/server. The
+// paths on this computer must not affect the run.
+func move(spec *sim.Spec, of *suite.Suite) {
+	home, _ := filepath.Abs(filepath.Dir(of.File)) // without a working folder, the suite could not be read
+	var folders []string
+	moved := map[string]string{}
+	for _, f := range of.Files() {
+		onMachine := func(file string) string { return file } // a name in PATH
+		if f.Folder != "" {
+			folder, _ := filepath.Abs(f.Folder)
+			if !slices.Contains(folders, folder) {
+				folders = append(folders, folder)
+			}
+			number := fmt.Sprint(slices.Index(folders, folder) + 1)
+			onMachine = func(file string) string {
+				whole, _ := filepath.Abs(file)
+				if f.Program && isInside(home, whole) { // such as "program ."
+					return path.Join("/bin", fmt.Sprint("main", strings.Count(home[len(whole):], string(filepath.Separator))))
+				}
+				name, _ := filepath.Rel(folder, whole)
+				return path.Join("/suite", number, filepath.ToSlash(name))
+			}
+		}
+		moved[f.Name] = onMachine(f.Name)
+		for _, file := range f.Paths {
+			spec.Named = append(spec.Named, sim.Named{Path: onMachine(file), From: file, Program: f.Program})
+		}
+	}
+	spec.Program = of.Program.Move(moved)
+}
+
+// isInside reports whether a folder is another one, or below it.
+func isInside(folder, other string) bool {
+	return strings.HasPrefix(folder+string(filepath.Separator), other+string(filepath.Separator))
+}
+
+// Prepare builds the guest and the programs that the suite of a spec names, and reads its files.
+func (s *Simulator) Prepare(ctx context.Context, setup *runner.Setup, spec *sim.Spec) (err error) {
+	if err := s.Open(ctx, setup); err != nil {
+		return err
+	}
+	spec.Programs, spec.Files = map[string]string{}, map[string][]byte{}
+	for _, f := range spec.Named {
+		if f.Program {
+			spec.Programs[f.Path], err = s.program(ctx, setup, f.From)
+		} else if spec.Files[f.Path], err = os.ReadFile(f.From); err != nil {
+			err = fmt.Errorf("read %s: %w", f.From, atomicfile.Reason(err))
+		}
+		if err != nil {
+			return &runner.UsageError{Err: err}
+		}
+	}
+	return nil
+}
+
+// program returns the file with a program of a suite, built for machines.
+func (s *Simulator) program(ctx context.Context, setup *runner.Setup, path string) (string, error) {
+	s.opening.Lock()
+	defer s.opening.Unlock()
+	if s.programs[path] != "" {
+		return s.programs[path], nil
+	}
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return "", err
+	}
+	file, err := guest.Program(ctx, guest.Config{Cache: filepath.Join(cache, "peerlab", "simulation"), Say: setup.Say}, path)
+	s.programs[path] = file
+	return file, err
+}
