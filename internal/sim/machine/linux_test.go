@@ -17,8 +17,8 @@ import (
 
 var probe = sync.OnceValue(compiled("probe"))
 
-// TestLikeLinux runs each probe of testdata/probe on Linux and on a machine, and compares the output.
-func TestLikeLinux(t *testing.T) {
+// TestProbes runs each probe of testdata/probe on Linux and on a machine, and compares the output.
+func TestProbes(t *testing.T) {
 	files, _ := filepath.Glob("testdata/probe/*.go")
 	for _, file := range files {
 		_, _ = os.Stat(file) // so go test knows that it depends on this file
