@@ -11,8 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
-
-	"peerlab.example/peerlab/internal/sockaddr"
 )
 
 // Build builds the guest of the program with this import path, using the installed Go toolchain.
@@ -31,15 +29,9 @@ func (c *Config) build(ctx context.Context, program string) (wasm []byte, err er
 	}
 	defer b.close()
 	c.Say("building the guest of the simulation, once for this version of the program; this takes up to a minute")
-	command := []string{"build"}
-	if c.Tests {
-		command = []string{"test", "-c", "-vet=off"}
-	}
 	b.tags += ",grpcnotrace" // so that the linker can leave out a fifth of the guest
-	replace, err := b.portable(ctx)
-	if err == nil {
-		wasm, err = b.build(ctx, replace, program, append(command, b.flags()...)...)
-	}
+	b.cache, b.wayOut = c.Cache, applicationsWayOut
+	wasm, err = b.build(ctx, program, c.Tests, b.flags()...)
 	if err != nil && c.Tests {
 		err = fmt.Errorf("%w\nall tests of this package must build for GOOS=wasip1; move those that cannot to another package", err)
 	}
@@ -81,7 +73,7 @@ func (c *Config) builder(ctx context.Context, program string) (b *builder, err e
 		return nil, err
 	}
 	if err := t.run(ctx, "list", "-find", "-modfile="+b.mod, program); err != nil {
-		return nil, fmt.Errorf("%w\nthe working folder must be in the module of %s; or name a guest with --guest", explain(err), program)
+		return nil, fmt.Errorf("%w\nthe working folder must be in the module of %s; or name a guest with --guest", err, program)
 	}
 	if b.source, err = sourceOf(ctx, c.info, program, root); err != nil {
 		return nil, err
@@ -95,27 +87,6 @@ func (b *builder) flags() []string {
 		return []string{"-tags=" + b.tags, "-mod=vendor"}
 	}
 	return []string{"-tags=" + b.tags, "-mod=mod", "-modfile=" + b.mod}
-}
-
-// portable replaces the one dependency that does not build for wasip1. In a vendor folder, it returns
-// the files to replace.
-func (b *builder) portable(ctx context.Context) (files map[string]string, err error) {
-	files, ours := map[string]string{}, filepath.Join(b.tmp, "sockaddr")
-	err = errors.Join(
-		os.Mkdir(ours, 0o700),
-		os.WriteFile(filepath.Join(ours, "sockaddr.go"), sockaddr.Source, 0o600),
-		os.WriteFile(filepath.Join(ours, "go.mod"), []byte("module "+sockaddr.Module+"\n\ngo 1.24\n"), 0o600),
-	)
-	if err != nil || !b.vendored {
-		return files, errors.Join(err, b.run(ctx, "mod", "edit", "-replace="+sockaddr.Module+"="+ours, b.mod))
-	}
-	dir := filepath.Join(b.dir, "vendor", filepath.FromSlash(sockaddr.Module))
-	old, _ := filepath.Glob(filepath.Join(dir, "*.go")) // fails only for a wrong pattern
-	for _, file := range old {
-		files[file] = "" // deleted
-	}
-	files[filepath.Join(dir, "sockaddr.go")] = filepath.Join(ours, "sockaddr.go")
-	return files, nil
 }
 
 // moduleRoot returns the folder of the module around the working folder.

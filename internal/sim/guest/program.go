@@ -12,7 +12,7 @@ import (
 // Program builds a program that a suite names for a machine, and returns the path of the result. file is
 // the program, its only source file, or the folder of its package. It must be written in Go.
 func Program(ctx context.Context, c Config, file string) (string, error) {
-	wasm, err := BuildNear(ctx, file)
+	wasm, err := c.buildNear(ctx, file)
 	if err != nil {
 		return "", err
 	}
@@ -24,7 +24,11 @@ func Program(ctx context.Context, c Config, file string) (string, error) {
 }
 
 // BuildNear is like Program, but returns the module itself, and does not compile or cache it.
-func BuildNear(ctx context.Context, file string) (wasm []byte, err error) {
+func BuildNear(ctx context.Context, file string) ([]byte, error) {
+	return new(Config).buildNear(ctx, file)
+}
+
+func (c *Config) buildNear(ctx context.Context, file string) (wasm []byte, err error) {
 	dir, source, err := SourceNear(file)
 	if err != nil {
 		return nil, err
@@ -32,7 +36,8 @@ func BuildNear(ctx context.Context, file string) (wasm []byte, err error) {
 	t, err := findToolchain(ctx, dir)
 	if err == nil {
 		defer t.close()
-		wasm, err = t.build(ctx, map[string]string{}, source, "build")
+		t.cache = c.Cache
+		wasm, err = t.build(ctx, source, false)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("build %s for the simulation: %w", file, err)

@@ -1,0 +1,129 @@
+package guest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// What users can do if something does not build for machines.
+const (
+	applicationsWayOut = "run the suite with --fast or --runner netns instead"
+	programsWayOut     = "run the suite with --runner process instead, or with --runner netns if a server has fixed ports"
+)
+
+var errUnknownGo = errors.New("the simulation does not know the standard library of this version of Go; choose another with GOTOOLCHAIN, such as go1.26.8")
+
+// failure is a package that does not build, and the output of the go command about it.
+type failure struct{ name, text string }
+
+var (
+	brokenPackage = regexp.MustCompile(`(?m)^# (\S+)|(\S+): build constraints exclude all Go files`)
+	missingName   = regexp.MustCompile(`undefined: (\S+)`)
+	unixName      = regexp.MustCompile(`undefined: ((?:syscall|unix)\.\w+)|((?:syscall|unix)\.\w+) has no field|in struct literal of type .*((?:syscall|unix)"?\.\w+)`)
+)
+
+// failures splits the output of a failed build.
+func failures(failed error) (all []failure) {
+	text := failed.Error()
+	for _, at := range slices.Backward(brokenPackage.FindAllStringIndex(text, -1)) {
+		found := brokenPackage.FindStringSubmatch(text[at[0]:])
+		all, text = append(all, failure{found[1] + found[2], text[at[0]:]}), text[:at[0]]
+	}
+	slices.Reverse(all)
+	return all
+}
+
+// explain adds the package, the reason and a way out to the output of a failed build. A mistake in
+// the user's own code needs none of that.
+func (p *port) explain(failed error) error {
+	failed = p.withRealNames(failed)
+	// The go command prints the failures in the order in which they happen.
+	all := slices.SortedStableFunc(slices.Values(failures(failed)), func(a, b failure) int { return cmp.Compare(a.name, b.name) })
+	for _, f := range all {
+		k := cmp.Or(p.find(f.name), &pkg{ImportPath: f.name})
+		if k.Standard {
+			return fmt.Errorf("%w; or %s\n%w", errUnknownGo, p.wayOut, failed)
+		}
+		if why := reason(k, f.text); why != "" {
+			return fmt.Errorf("package %s does not build for the simulation (GOOS=wasip1): %s\n%s%s\n%w", f.name, why, p.chain(f.name), p.wayOut, failed)
+		}
+	}
+	return failed
+}
+
+// withRealNames replaces the names of our copies in the output of the go command.
+func (p *port) withRealNames(failed error) error {
+	text := failed.Error()
+	for file := range p.files {
+		name := strings.TrimPrefix(file, p.dir+string(filepath.Separator))
+		if base, ok := strings.CutSuffix(name, portedSuffix); ok {
+			name = base + ".go"
+		}
+		ours := p.copyOf(file)
+		if relative, err := filepath.Rel(p.dir, ours); err == nil { // the go command prints the shorter path
+			text = strings.ReplaceAll(text, relative, name)
+		}
+		text = strings.ReplaceAll(text, ours, name)
+	}
+	if text == failed.Error() {
+		return failed
+	}
+	return errors.New(text)
+}
+
+// reason says why a package does not build for machines, or returns "" for an ordinary mistake.
+func reason(k *pkg, output string) string {
+	missing := missingName.FindStringSubmatch(output)
+	unix := unixName.FindStringSubmatch(output)
+	switch {
+	case unix != nil:
+		return "it needs more of Unix than machines have: " + strings.Join(unix[1:], "")
+	case strings.Contains(output, "missing function body"):
+		return "it needs assembly"
+	case missingCode.MatchString(output) && k.usesCgo():
+		return "it needs cgo"
+	case strings.Contains(output, "build constraints exclude"):
+		return "it has no files for wasip1, and none for linux/arm64"
+	case k.own():
+		return ""
+	case missing != nil:
+		return "it needs " + missing[1] + ", which is missing there"
+	}
+	return "the compiler rejects it"
+}
+
+var importOfC = regexp.MustCompile(`(?m)^(import)?\s*"C"`)
+
+func (k *pkg) usesCgo() bool {
+	return slices.ContainsFunc(k.IgnoredGoFiles, func(name string) bool {
+		text, _ := os.ReadFile(filepath.Join(k.Dir, name)) // without the file, there is another reason
+		return importOfC.Match(text)
+	})
+}
+
+// chain returns a line with the imports that lead from the program to a package, or "".
+func (p *port) chain(path string) string {
+	chain := []string{path}
+	for {
+		next := ""
+		for _, k := range p.packages { // the last importer is nearest to the program
+			if slices.Contains(k.Imports, chain[0]) && !slices.Contains(chain, k.ImportPath) {
+				next = k.ImportPath
+			}
+		}
+		if next == "" {
+			break
+		}
+		chain = slices.Insert(chain, 0, next)
+	}
+	if len(chain) == 1 {
+		return ""
+	}
+	return "imports: " + strings.Join(chain, " → ") + "\n"
+}

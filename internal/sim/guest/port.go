@@ -1,0 +1,245 @@
+package guest
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/sockaddr"
+)
+
+// port builds a program whose packages may not know wasip1. A package that does not build gets the
+// files that it has for Linux, and these find what they need in our packages syscall and
+// golang.org/x/sys/unix. All changes are in the overlay of the go command; no source is changed.
+type port struct {
+	*toolchain
+	packages []*pkg            // of the program on Linux; a package follows those that it imports
+	ported   map[*pkg]bool     // has its files for Linux, or ours
+	files    map[string][]byte // new files by their real paths; nil deletes a file
+}
+
+const xSysUnix = "golang.org/x/sys/unix"
+
+// build builds a program for machines, or with tests the tests of its package. flags are for the go
+// command, and choose the source.
+func (t *toolchain) build(ctx context.Context, program string, tests bool, flags ...string) ([]byte, error) {
+	packages, err := t.linuxPackages(ctx, program, tests, flags)
+	if err != nil {
+		return nil, err
+	}
+	p := &port{toolchain: t, packages: packages, ported: map[*pkg]bool{}, files: map[string][]byte{}}
+	p.useOurs()
+	known := p.recall(flags)
+	for _, name := range known.needs(p) {
+		if _, err := p.useLinux(p.find(name)); err != nil {
+			return nil, err
+		}
+	}
+	command := []string{"build"}
+	if tests {
+		command = []string{"test", "-c", "-vet=off"}
+	}
+	for {
+		replace, err := p.replacements(ctx, flags)
+		if err != nil {
+			return nil, err
+		}
+		wasm, failed := t.compile(ctx, replace, program, append(command, flags...))
+		if failed == nil {
+			known.save()
+			return wasm, nil
+		}
+		if again, err := p.repair(failed, known); !again || err != nil {
+			return nil, errors.Join(p.explain(failed), err)
+		}
+	}
+}
+
+// find returns the package with an import path, or nil.
+func (p *port) find(path string) *pkg {
+	if i := slices.IndexFunc(p.packages, func(k *pkg) bool { return k.ImportPath == path }); i >= 0 {
+		return p.packages[i]
+	}
+	return nil
+}
+
+// useOurs changes the packages whose files for Linux cannot work on a machine.
+func (p *port) useOurs() {
+	if k := p.find(xSysUnix); k != nil && k.Module != nil {
+		p.ported[k] = true
+		p.files[filepath.Join(k.Dir, "machine.go")], _ = overlays.ReadFile("overlay/x_sys_unix.go") // it is embedded
+	}
+	if k := p.find(sockaddr.Module); k != nil && k.Module != nil {
+		p.ported[k] = true
+		for _, name := range k.allFiles() {
+			p.files[filepath.Join(k.Dir, name)] = nil
+		}
+		p.files[filepath.Join(k.Dir, "sockaddr.go")] = sockaddr.Source
+	}
+}
+
+var (
+	constraint   = regexp.MustCompile(`(?m)^//(go:build| \+build) .*`)
+	linuxSuffix  = regexp.MustCompile(`_(linux|arm64)\.go$`)
+	missingCode  = regexp.MustCompile(`undefined|missing method|build constraints exclude`)
+	missingNames = regexp.MustCompile(`undefined: (\w+)\.\w+`)
+)
+
+// portedSuffix ends the name of a file whose own name would exclude it from the build.
+const portedSuffix = "_ported.go"
+
+// useLinux gives a package its files for Linux, and reports whether that is a change.
+func (p *port) useLinux(k *pkg) (changed bool, err error) {
+	if k == nil || k.Module == nil || p.ported[k] || len(k.GoFiles) == 0 {
+		return false, nil
+	}
+	p.ported[k] = true
+	before := len(p.files)
+	for _, name := range k.IgnoredGoFiles {
+		p.files[filepath.Join(k.Dir, name)] = nil
+	}
+	for _, name := range k.GoFiles {
+		file := filepath.Join(k.Dir, name)
+		text, err := os.ReadFile(file)
+		switch {
+		case err != nil:
+			return false, err
+		case linuxSuffix.MatchString(name):
+			p.files[file] = nil
+			file = strings.TrimSuffix(file, ".go") + portedSuffix
+		case !constraint.Match(text):
+			continue
+		}
+		p.files[file] = constraint.ReplaceAll(text, nil)
+	}
+	return len(p.files) > before, nil
+}
+
+// repair ports the packages that may be the cause of a failed build, and reports whether it is worth
+// building again.
+func (p *port) repair(failed error, known *memory) (again bool, err error) {
+	for _, f := range failures(failed) {
+		k := p.find(f.name)
+		if k == nil || k.own() && !missingCode.MatchString(f.text) {
+			continue
+		}
+		for _, suspect := range append(p.incomplete(k, f.text), k) {
+			changed, err := p.useLinux(suspect)
+			if err != nil {
+				return false, err
+			}
+			if changed {
+				again = true
+				known.add(k, suspect)
+				break
+			}
+		}
+	}
+	return again, nil
+}
+
+// incomplete returns the imports of a package in which the compiler has missed a name.
+func (p *port) incomplete(k *pkg, output string) (imports []*pkg) {
+	for _, found := range missingNames.FindAllStringSubmatch(output, -1) {
+		for _, path := range k.Imports {
+			if i := p.find(path); i != nil && i.Name == found[1] {
+				imports = append(imports, i)
+			}
+		}
+	}
+	return imports
+}
+
+// replacements writes the new files, and returns the entries of the overlay.
+//
+// The go command refuses to replace files in the module cache. So a changed module from there gets a
+// replace directive, to a folder that exists only in the overlay. The path of this folder is relative,
+// because it becomes a part of the program.
+func (p *port) replacements(ctx context.Context, flags []string) (map[string]string, error) {
+	moved := map[string]*module{} // by the relative path of the folder
+	for k := range p.ported {
+		if p.inModuleCache(k.Dir) {
+			moved["./.peerlab/"+strings.ReplaceAll(k.Module.Path, "/", "+")] = k.Module
+		}
+	}
+	replace := map[string]string{}
+	root, err := p.redirect(ctx, moved, flags, replace)
+	if err != nil {
+		return nil, err
+	}
+	for dir, m := range moved {
+		if err := m.mirror(filepath.Join(root, dir), replace); err != nil {
+			return nil, err
+		}
+	}
+	for file, text := range p.files {
+		ours := p.copyOf(file)
+		for dir, m := range moved {
+			if rest, ok := strings.CutPrefix(file, m.Dir+string(filepath.Separator)); ok {
+				file = filepath.Join(root, dir, rest)
+			}
+		}
+		if text == nil {
+			replace[file] = ""
+			continue
+		}
+		replace[file] = ours
+		if err := os.WriteFile(ours, text, 0o600); err != nil {
+			return nil, err
+		}
+	}
+	return replace, nil
+}
+
+// copyOf returns where the new text of a file is written.
+func (p *port) copyOf(file string) string { return filepath.Join(p.tmp, sumOf([]byte(file))+".go") }
+
+// redirect replaces modules by folders, in a copy of the go.work or go.mod file. It adds the copy to
+// the overlay, and returns the folder at which the relative paths begin.
+func (p *port) redirect(ctx context.Context, moved map[string]*module, flags []string, replace map[string]string) (string, error) {
+	if len(moved) == 0 {
+		return "", nil
+	}
+	kind, file, root := "work", p.work, filepath.Dir(p.work)
+	if !filepath.IsAbs(p.work) {
+		out, err := p.output(ctx, nil, slices.Concat([]string{"list", "-m", "-f={{.Dir}}\n{{.GoMod}}"}, flags)...)
+		if err != nil {
+			return "", err
+		}
+		kind = "mod"
+		root, file, _ = strings.Cut(strings.TrimSpace(string(out)), "\n")
+	}
+	if filepath.Dir(file) != p.tmp { // otherwise it is a copy, which the go command may have to update
+		text, err := os.ReadFile(file)
+		replace[file] = filepath.Join(p.tmp, "ported."+kind)
+		file = replace[file]
+		if err != nil {
+			return "", err
+		}
+		if err := os.WriteFile(file, text, 0o600); err != nil {
+			return "", err
+		}
+	}
+	args := []string{kind, "edit"}
+	for dir, m := range moved {
+		args = append(args, "-replace="+m.Path+"@"+m.Version+"="+dir)
+	}
+	return root, p.run(ctx, append(args, file)...)
+}
+
+// mirror adds entries to an overlay that show the files of a module in another folder.
+func (m *module) mirror(dir string, replace map[string]string) error {
+	err := fs.WalkDir(os.DirFS(m.Dir), ".", func(path string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			replace[filepath.Join(dir, path)] = filepath.Join(m.Dir, path)
+		}
+		return err
+	})
+	replace[filepath.Join(dir, "go.mod")] = m.GoMod // old modules have none among their files
+	return err
+}

@@ -1,0 +1,137 @@
+package guest
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/atomicfile"
+)
+
+// pkg is a package, as "go list" describes it for Linux.
+type pkg struct {
+	ImportPath, Name, Dir            string
+	Standard                         bool
+	GoFiles, IgnoredGoFiles, Imports []string
+	Module                           *module // nil for the standard library, and for a program that is a file
+}
+
+type module struct {
+	Path, Version, Dir, GoMod string
+	Main                      bool
+}
+
+// own reports whether a package is the user's, and not a library.
+func (k *pkg) own() bool { return !k.Standard && (k.Module == nil || k.Module.Main) }
+
+// allFiles returns the Go files of a package for all systems.
+func (k *pkg) allFiles() []string { return slices.Concat(k.GoFiles, k.IgnoredGoFiles) }
+
+// sum returns a checksum of the source of a package.
+func (k *pkg) sum() string {
+	var all []byte
+	for _, name := range k.allFiles() {
+		text, _ := os.ReadFile(filepath.Join(k.Dir, name)) // the build reports what it cannot read
+		all = fmt.Append(all, name, sumOf(text))
+	}
+	return sumOf(all)
+}
+
+// linuxPackages lists the packages of a program, without their test files. It asks for arm64, which
+// has the sizes and the byte order of wasm, and which nearly all libraries know. The tags are those
+// with which libraries do without assembly.
+func (t *toolchain) linuxPackages(ctx context.Context, program string, tests bool, flags []string) ([]*pkg, error) {
+	tags := ""
+	for _, flag := range slices.Concat(t.goFlags, flags) {
+		if value, ok := strings.CutPrefix(flag, "-tags="); ok {
+			tags = value
+		}
+	}
+	args := slices.Concat([]string{"list"}, flags, []string{
+		"-e", "-deps", fmt.Sprint("-test=", tests), "-tags=" + tags + ",purego,noasm",
+		"-json=ImportPath,Name,Dir,Standard,GoFiles,IgnoredGoFiles,Imports,Module", program,
+	})
+	out, err := t.output(ctx, []string{"GOOS=linux", "GOARCH=arm64"}, args...)
+	if err != nil {
+		return nil, err
+	}
+	var packages []*pkg
+	isTest := func(name string) bool { return strings.HasSuffix(name, "_test.go") }
+	for list := json.NewDecoder(bytes.NewReader(out)); list.More(); {
+		k := new(pkg)
+		if err := list.Decode(k); err != nil {
+			return nil, fmt.Errorf("read the output of go list: %w", err)
+		}
+		k.ImportPath, _, _ = strings.Cut(k.ImportPath, " ") // a package that is built for tests has a second word
+		for i, path := range k.Imports {
+			k.Imports[i], _, _ = strings.Cut(path, " ")
+		}
+		k.GoFiles, k.IgnoredGoFiles = slices.DeleteFunc(k.GoFiles, isTest), slices.DeleteFunc(k.IgnoredGoFiles, isTest)
+		packages = append(packages, k)
+	}
+	return packages, nil
+}
+
+// portsFolder is the folder of the cache with a memory for each program.
+const portsFolder = "ports"
+
+// memory says which packages of a program had to be ported, so that the next build need not fail first.
+type memory struct {
+	file    string // "" without a cache
+	repairs []repair
+	changed bool
+}
+
+// repair says that a package did not build until the same or another one was ported. It holds as long
+// as the source of both is the same.
+type repair struct{ Failed, Ported, Sum string }
+
+// recall returns the memory of a program, for this version of Go and of our additions to it.
+func (p *port) recall(flags []string) *memory {
+	if p.cache == "" || len(p.packages) == 0 {
+		return &memory{}
+	}
+	main := p.packages[len(p.packages)-1]
+	flags = slices.DeleteFunc(slices.Concat(p.goFlags, flags), func(flag string) bool { return !strings.HasPrefix(flag, "-tags=") })
+	key := fmt.Append(nil, main.ImportPath, main.Dir, flags, p.version, additionsSum())
+	m := &memory{file: filepath.Join(p.cache, portsFolder, sumOf(key))}
+	if text, err := os.ReadFile(m.file); err != nil || json.Unmarshal(text, &m.repairs) != nil {
+		m.repairs = nil // the build finds them again
+	}
+	return m
+}
+
+// needs forgets the repairs that no longer hold, and returns the packages that the others have ported.
+func (m *memory) needs(p *port) (paths []string) {
+	m.repairs = slices.DeleteFunc(m.repairs, func(r repair) bool {
+		failed, ported := p.find(r.Failed), p.find(r.Ported)
+		return failed == nil || ported == nil || r.Sum != failed.sum()+ported.sum()
+	})
+	for _, r := range m.repairs {
+		paths = append(paths, r.Ported)
+	}
+	return paths
+}
+
+func (m *memory) add(failed, ported *pkg) {
+	m.repairs = append(m.repairs, repair{failed.ImportPath, ported.ImportPath, failed.sum() + ported.sum()})
+	m.changed = true
+}
+
+// save writes the memory, and marks its folder as used. If that fails, the next build is only slower.
+func (m *memory) save() {
+	if m.file == "" {
+		return
+	}
+	dir, now := filepath.Dir(m.file), time.Now()
+	if text, err := json.Marshal(m.repairs); m.changed && err == nil && os.MkdirAll(dir, 0o700) == nil {
+		_ = atomicfile.Write(m.file, 0o600, false, text)
+	}
+	_ = os.Chtimes(dir, now, now)
+}
