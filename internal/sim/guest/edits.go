@@ -3,6 +3,10 @@ package guest
 // edit is a small change of a file in the standard library. from must occur exactly once.
 type edit struct{ file, from, to string }
 
+// before and after add code next to a text. Code without a line break keeps the numbers of lines.
+func before(file, text, code string) edit { return edit{file, text, code + text} }
+func after(file, text, code string) edit  { return edit{file, text, text + code} }
+
 // edits are the changes that do not need a whole file in the folder overlay.
 var edits = []edit{
 	// The network.
@@ -15,4 +19,15 @@ var edits = []edit{
 	// Random numbers and the order of goroutines.
 	{"math/rand/rand.go", " runtime.rand\n", " runtime.machineRand\n"},
 	{"math/rand/v2/rand.go", " runtime.rand\n", " runtime.machineRand\n"},
+	before("runtime/runtime2.go", "\tcoroarg *coro", "orderState uint64;"),
+	after("runtime/proc.go", "\tnewg.gopc = callerpc", "; newg.orderState = callergp.draw()"),
+	before("runtime/proc.go", "\tgp, otherReady := beforeIdle(", "machineIdle();"),
+	before("runtime/proc.go", "\tgp, inheritTime, tryWakeP := findRunnable()", "machinePause();"),
+	after("runtime/proc.go", "tryWakeP := findRunnable()", "; if !tryWakeP { gp = machineNext(mp.p.ptr(), gp) }"),
+	after("internal/poll/fd_mutex.go", "func (fd *FD) readLock() error {", "fd.maySwitch()"),
+	after("internal/poll/fd_mutex.go", "func (fd *FD) readUnlock() {", "fd.maySwitch()"),
+	after("internal/poll/fd_mutex.go", "func (fd *FD) writeLock() error {", "fd.maySwitch()"),
+	after("internal/poll/fd_mutex.go", "func (fd *FD) writeUnlock() {", "fd.maySwitch()"),
+	after("syscall/fs_wasip1.go", "func preparePath(path string) (int32, *byte, size) {", "machineSwitch()"),
+	after("syscall/fs_wasip1.go", "func Fsync(fd int) error {", "machineSync()"),
 }

@@ -32,11 +32,11 @@ func TestPackets(t *testing.T) {
 		"partition alice -> bob":      "0 answers: ",
 		"partition on streams,rpc":    "100 answers: 0 1 2 3 4 5 6 7 8 9 10 11",
 		"latency 30ms":                "100 answers: 0 1 2 3 4 5 6 7 8 9 10 11",
-		"latency 100ms±50ms":          "100 answers: 2 0 3 4 7 1 5 10 6 13 11 12",
+		"latency 100ms±50ms":          "100 answers: 2 0 3 4 1 7 5 10 6 13 11 12",
 		"loss 20%":                    "58 answers: 0 1 2 4 7 9 10 11 12 13 15 17",
 		"duplicate 10%":               "126 answers: 0 0 1 2 3 4 4 5 5 5 6 7",
 		"reorder 10%":                 "100 answers: 0 2 5 6 7 10 11 12 3 13 4 14",
-		"bandwidth 10B/s":             "13 answers: 0 1 2 3 4 5 6 7 8 9 10 11",
+		"bandwidth 10B/s":             "14 answers: 0 1 2 3 4 5 6 7 8 9 10 11",
 	} {
 		l := newLab(t, 1)
 		fault(t, l.World, rule)
@@ -122,8 +122,8 @@ func TestWays(t *testing.T) {
 		l.Run(time.Minute)
 		var out string
 		for line := range strings.Lines(l.out.String()) {
-			if strings.Contains(line, "bob") {
-				out = line
+			if _, answers, ok := strings.Cut(line, "bob: "); ok {
+				out = answers
 			}
 		}
 		return out

@@ -40,6 +40,7 @@ type Process struct {
 	module  api.Module
 	random  *rand.ChaCha8
 	numbers []region // where the program keeps random numbers
+	paceAt  uint64   // where it keeps the result of pace, or 0
 	stale   bool     // whether these are from an earlier seed
 
 	next   func() (struct{}, bool) // nil before the process runs for the first time

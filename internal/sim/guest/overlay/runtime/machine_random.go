@@ -35,14 +35,19 @@ var streams [256]uint64
 //
 //go:linkname machineRand
 func machineRand() uint64 {
-	const golden = 0x9e3779b97f4a7c15
 	var hash uint64
 	for _, c := range funcname(findfunc(getg().gopc)) {
 		hash = (hash + uint64(c)) * golden
 	}
 	state := &streams[hash>>56]
 	*state += golden
-	x := *state
+	return mix(*state)
+}
+
+// golden is the step of SplitMix64, and mix its output function.
+const golden = 0x9e3779b97f4a7c15
+
+func mix(x uint64) uint64 {
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb
 	return x ^ x>>31

@@ -31,7 +31,7 @@ func main() {
 	map[string]func(){
 		"sleep": sleep, "serve": serve, "talk": talk, "ping": ping, "stream": stream, "journal": journal, "names": names,
 		"lives": lives, "host": host, "signals": signals, "spin": spin, "echo": echo, "idle": idle, "control": control,
-		"ask": ask, "answer": answer,
+		"ask": ask, "answer": answer, "order": order, "save": save, "found": found,
 	}[os.Args[1]]()
 }
 
