@@ -3,7 +3,7 @@
 // runs at any time, and everything random depends on one seed, so a run can be repeated. A World can
 // be copied while its processes wait.
 //
-//	w := machine.NewWorld(ctx, runtime, seed)
+//	w := machine.NewWorld(ctx, seed)
 //	alice := w.Add(machine.Config{Name: "alice", IP: netip.MustParseAddr("10.0.0.1")})
 //	alice.Start(program, machine.Command{Args: []string{"server"}})
 //	w.Run(time.Minute)

@@ -94,7 +94,7 @@ func (p *Process) live() error {
 		memory = p.from.memory
 		c = c.WithStartFunctions() // none
 	}
-	module, err := p.world.runtime.InstantiateModule(memory.use(withProcess(p.world.ctx, p)), p.program.module, c)
+	module, err := p.program.runtime.InstantiateModule(memory.use(withProcess(p.world.ctx, p)), p.program.module, c)
 	if err == nil && p.from != nil {
 		err = p.proceed(module)
 	}
