@@ -1,0 +1,3 @@
+module example/register
+
+go 1.26

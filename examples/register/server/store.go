@@ -1,0 +1,80 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"sync"
+)
+
+// entry is the value of a key.
+type entry struct {
+	Version       int
+	Writer, Value string
+}
+
+// newer returns the entry that wins at all members.
+func newer(a, b entry) entry {
+	if cmp.Or(cmp.Compare(a.Version, b.Version), cmp.Compare(a.Writer, b.Writer), cmp.Compare(a.Value, b.Value)) > 0 {
+		return a
+	}
+	return b
+}
+
+// store has the entries of one member, in memory and in a file.
+type store struct {
+	synced bool
+
+	mu      sync.Mutex
+	entries map[string]entry
+}
+
+const file = "entries.json"
+
+func open(synced bool) (*store, error) {
+	s := &store{synced: synced, entries: map[string]entry{}}
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s, nil
+	}
+	return s, cmp.Or(err, json.Unmarshal(text, &s.entries))
+}
+
+// merge keeps an entry if it is newer, and returns the newest one.
+func (s *store) merge(key string, e entry) (entry, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if e = newer(e, s.entries[key]); e == s.entries[key] {
+		return e, nil
+	}
+	changed := maps.Clone(s.entries)
+	changed[key] = e
+	if err := s.save(changed); err != nil {
+		return entry{}, err
+	}
+	s.entries = changed
+	return e, nil
+}
+
+// save replaces the file, so that a loss of power leaves either the old entries or the new ones.
+func (s *store) save(entries map[string]entry) error {
+	text, _ := json.Marshal(entries) // cannot fail
+	if err := cmp.Or(os.WriteFile(file+".new", text, 0o600), s.sync(file+".new")); err != nil {
+		return err
+	}
+	return cmp.Or(os.Rename(file+".new", file), s.sync("."))
+}
+
+func (s *store) sync(path string) error {
+	if !s.synced {
+		return nil
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
