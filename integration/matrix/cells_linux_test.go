@@ -61,7 +61,7 @@ var trials = []trial{
 	{suite.CanAdd, "", "lab add carol\nCAROL\nretry carol within 2m call remember\ncarol call recall"},
 	{suite.CanEnv, "env COLOUR = blue", "all call colour"},
 	{suite.CanFiles, "env NOTE = ./script.txt", "all call note"},
-	{suite.CanCommand, "command say = echo $SELF says", `bob say hello
+	{suite.CanCommand, "command say = PLAIN echo $SELF says", `bob say hello
 		expect bob output = "bob says hello"`},
 	{suite.CanExecute, "", `! alice call recall
 		alice execute script.txt

@@ -44,9 +44,10 @@ type refusal struct {
 }
 
 type matrix struct {
-	member, plain string // the programs
-	cells         []cell
-	columns       map[string]*column
+	member  string // peerlab's own program
+	sources string // the folder with the other programs, which each runner builds in its own way
+	cells   []cell
+	columns map[string]*column
 }
 
 func TestEachAbilityHasATrial(t *testing.T) {
@@ -81,7 +82,7 @@ func newMatrix(t *testing.T) *matrix {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if m.plain, err = filepath.Abs("testdata/plain"); err != nil { // each runner builds it in its own way
+	if m.sources, err = filepath.Abs("testdata"); err != nil {
 		t.Fatal(err)
 	}
 	files := map[string][]string{}
@@ -106,7 +107,7 @@ func (m *matrix) write(t *testing.T, files map[string][]string) string {
 	dir := t.TempDir()
 	files = maps.Clone(files)
 	files["script.txt"] = []string{"call remember"}
-	programs := strings.NewReplacer("MEMBER", "'"+m.member+"'", "PLAIN", "'"+m.plain+"'")
+	programs := strings.NewReplacer("MEMBER", "'"+m.sources+"/member'", "PLAIN", "'"+m.sources+"/plain'")
 	for file, lines := range files {
 		if err := os.WriteFile(filepath.Join(dir, file), []byte(programs.Replace(strings.Join(lines, "\n"))), 0o600); err != nil {
 			t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -57,13 +58,23 @@ func TestSimulation(t *testing.T) {
 	if err := os.WriteFile(file, wasm, 0o600); err != nil {
 		t.Fatal(err)
 	}
+	goCache, err := exec.Command("go", "env", "GOCACHE").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
 	testscript.Run(t, testscript.Params{
 		Dir:                 filepath.Join(repo, "integration", "suites", "testdata"),
 		RequireExplicitExec: true,
+		Condition: func(name string) (bool, error) {
+			_, missing := exec.LookPath("ip")
+			return name == "netns" && runtime.GOOS == "linux" && os.Geteuid() == 0 && missing == nil, nil
+		},
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("PATH", filepath.Dir(peerlab)+string(os.PathListSeparator)+e.Getenv("PATH"))
 			e.Setenv("HOME", e.WorkDir)
 			e.Setenv("XDG_CACHE_HOME", dir)
+			e.Setenv("GOCACHE", strings.TrimSpace(string(goCache)))
+			e.Setenv("GOFLAGS", os.Getenv("GOFLAGS"))
 			e.Setenv("REPO", repo)
 			e.Setenv("GUEST", file)
 			return nil

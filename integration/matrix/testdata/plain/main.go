@@ -1,10 +1,11 @@
 // Plain is a node with a probe. With the arguments "ADDRESS ALICE,BOB [BOOTSTRAP]", it is an HTTP
-// server.
+// server. With "echo WORDS", it prints the words.
 package main
 
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"log"
 	"net"
@@ -19,6 +20,10 @@ import (
 
 func main() {
 	p := &probe.Probe{Dir: ".", Now: time.Now}
+	if len(os.Args) > 1 && os.Args[1] == "echo" {
+		fmt.Println(strings.Join(os.Args[2:], " "))
+		return
+	}
 	if len(os.Args) > 1 {
 		log.Fatal(serve(p))
 	}
