@@ -15,6 +15,8 @@ var edits = []edit{
 	{"os/signal/signal.go", "\n\tsignalWaitUntilIdle()\n", "\n"}, // it waits for a loop that our signal_unix.go does not have
 
 	// What libraries need from Unix.
+	{"syscall/syscall_wasip1.go", "func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) {", // as boltdb/bolt calls it
+		"func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) { if trap == SYS_MADVISE && a3 <= MADV_WILLNEED { return }"},
 
 	// Random numbers and the order of goroutines.
 	{"math/rand/rand.go", " runtime.rand\n", " runtime.machineRand\n"},

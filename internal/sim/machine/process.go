@@ -56,6 +56,8 @@ type Process struct {
 
 	files []*file // by number; nil for a number that is free
 
+	mappings []mapping
+
 	sockets map[int32]*socket
 	lastFD  int32
 	stdio   int32 // the socket of Command.Stdio

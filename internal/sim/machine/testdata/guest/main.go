@@ -32,6 +32,7 @@ func main() {
 		"sleep": sleep, "serve": serve, "talk": talk, "ping": ping, "stream": stream, "journal": journal, "names": names,
 		"lives": lives, "host": host, "signals": signals, "spin": spin, "echo": echo, "idle": idle, "control": control,
 		"ask": ask, "answer": answer, "order": order, "save": save, "found": found,
+		"watchFile": watchFile, "writeAt": writeAt,
 	}[os.Args[1]]()
 }
 
