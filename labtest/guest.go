@@ -26,6 +26,7 @@ func repeatably(t *testing.T, pattern string) simulator {
 	if err != nil {
 		t.Fatalf("labtest: %v", err)
 	}
+	t.Cleanup(g.Close)
 	h, err := host.New(t.Context(), g.File, g.Compiled)
 	if err != nil {
 		t.Fatalf("labtest: %v", err)

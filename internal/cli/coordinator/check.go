@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -95,14 +96,15 @@ func readOnce() func(path string) ([]byte, error) {
 type able interface {
 	About() suite.Runner
 	Lacks(a suite.Ability) error
-	Find(path string) error
+	Find(path, near string) error
 }
 
 // findPrograms prints the programs of the suites that a runner cannot find.
 func findPrograms(std cmdline.Stdio, r able, suites []*suite.Suite) error {
 	var wrong wrongSuitesError
 	for _, s := range suites {
-		if missing := s.FindPrograms(r.Find); missing != nil {
+		find := func(path string) error { return r.Find(path, filepath.Dir(s.File)) }
+		if missing := s.FindPrograms(find); missing != nil {
 			_, _ = fmt.Fprintln(std.Err, missing)
 			wrong = append(wrong, wrongSuite{s.File, missing})
 		}

@@ -1,7 +1,6 @@
 package guest
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -50,10 +49,10 @@ type builder struct {
 
 // builder finds the toolchain and the source. Call close after use.
 func (c *Config) builder(ctx context.Context, program string) (b *builder, err error) {
-	if program == "" || program == "command-line-arguments" {
+	if program == "" || program == looseFiles {
 		return nil, errors.New("the guest of the simulation cannot be built: the import path of this program is unknown; build the program by its import path, not from files")
 	}
-	root, err := moduleRoot(ctx)
+	root, err := c.moduleRoot(ctx, program)
 	if err != nil {
 		return nil, err
 	}
@@ -72,9 +71,6 @@ func (c *Config) builder(ctx context.Context, program string) (b *builder, err e
 	if b.mod, err = copyMod(root, t.tmp); err != nil {
 		return nil, err
 	}
-	if err := t.run(ctx, "list", "-find", "-modfile="+b.mod, program); err != nil {
-		return nil, fmt.Errorf("%w\nthe working folder must be in the module of %s; or name a guest with --guest", err, program)
-	}
 	if b.source, err = sourceOf(ctx, c.info, program, root); err != nil {
 		return nil, err
 	}
@@ -89,17 +85,24 @@ func (b *builder) flags() []string {
 	return []string{"-tags=" + b.tags, "-mod=mod", "-modfile=" + b.mod}
 }
 
-// moduleRoot returns the folder of the module around the working folder.
-func moduleRoot(ctx context.Context) (string, error) {
-	out, err := goCommand(ctx, "env", "GOMOD").Output()
-	if err != nil {
-		return "", fmt.Errorf("this program was built without the guest of its simulation, and there is no Go to build it with: %w; install Go, use a program built with `task build`, or simulate without the guest: --fast", err)
+// moduleRoot returns the folder of a module in which a program can be built.
+func (c *Config) moduleRoot(ctx context.Context, program string) (string, error) {
+	const (
+		without = "this program was built without the guest of its simulation"
+		others  = "use a program built with `task build`, or simulate without the guest: --fast"
+	)
+	if _, err := exec.LookPath("go"); err != nil {
+		return "", fmt.Errorf("%s, and there is no Go to build it with: %w; install Go, %s", without, err, others)
 	}
-	mod := string(bytes.TrimSpace(out))
-	if mod == "" || mod == os.DevNull {
-		return "", errors.New("this program was built without the guest of its simulation, and building the guest needs the source: run the program in its module, use a program built with `task build`, or simulate without the guest: --fast")
+	b := &binary{file: c.executable, program: program}
+	if describes(c.info, program) {
+		b.info = c.info
 	}
-	return filepath.Dir(mod), nil
+	if root := b.module(ctx, ".", filepath.Dir(c.executable)); root != "" {
+		return root, nil
+	}
+	err := b.notFound("after a build with -trimpath, or if the source has moved, the working folder must be in the module of " + program)
+	return "", fmt.Errorf("%s, and building the guest needs the source: %w; or %s", without, err, others)
 }
 
 func goCommand(ctx context.Context, args ...string) *exec.Cmd {

@@ -1,7 +1,9 @@
 package guest
 
 import (
+	"fmt"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -62,21 +64,64 @@ func TestBuiltOnce(t *testing.T) {
 	}
 }
 
-// TestHost checks that the program that runs machines is built for this system, and only once.
+// goRun runs the go command in the working folder.
+func goRun(t *testing.T, args ...string) {
+	t.Helper()
+	if out, err := exec.CommandContext(t.Context(), "go", args...).CombinedOutput(); err != nil {
+		t.Fatalf("go %v: %v\n%s", args, err, out)
+	}
+}
+
+// as makes a Config belong to the program in a file, and returns its import path.
+func (c *Config) as(t *testing.T, file string) string {
+	t.Helper()
+	b := readBinary(file)
+	if b == nil {
+		t.Fatalf("%s is not a program", file)
+	}
+	c.info = b.info
+	c.executable, _ = filepath.Abs(file)
+	return b.program
+}
+
+// prints returns a main package that prints a text.
+func prints(text string) []byte {
+	return []byte("package main\n\nfunc main() { print(\"" + text + "\") }\n")
+}
+
+// TestHost checks that the program that runs machines changes with peerlab, but not with the user's code.
 func TestHost(t *testing.T) {
 	inModule(t, "tiny.example/tiny")
-	own := write(t, []byte("//go:build peerlab_guest\n\npackage main\n\nfunc init() { print(\"it runs machines\") }\n"), "host.go")
-	c, _ := cacheOf(t.TempDir())
-	for range 2 {
-		file, err := c.host(t.Context(), "tiny.example/tiny", c.Cache)
+	const lab = "peerlab.example/peerlab"
+	write(t, []byte("module tiny.example/tiny\n\ngo 1.24\n\nrequire "+lab+" v0.0.0\n\nreplace "+lab+" => ./lab\n"), "go.mod")
+	write(t, []byte("module "+lab+"\n\ngo 1.24\n"), "lab", "go.mod")
+	c, said := cacheOf(t.TempDir())
+	host := func(user, own string) string {
+		t.Helper()
+		write(t, prints(user), "main.go")
+		write(t, prints(own), "lab", strings.TrimPrefix(hostPackage, lab), "main.go")
+		goRun(t, "build", "-o", "program")
+		f, err := c.host(t.Context(), c.as(t, "program"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if out, err := exec.CommandContext(t.Context(), file).CombinedOutput(); err != nil || string(out) != "it runs machines" {
-			t.Errorf("got %q and error %v", out, err)
+		defer f.release()
+		out, err := exec.CommandContext(t.Context(), filepath.Join(f.dir, hostFile)).CombinedOutput()
+		if err != nil {
+			t.Fatal(err)
 		}
-		write(t, []byte("package main\n"), own) // a second build would not have it
+		return string(out)
 	}
+	got := fmt.Sprint(host("a", "old"), " ", host("b", "old"), " ", len(c.entries()), " ", host("c", "new"), " ", len(c.entries()))
+	if want := "old old 1 new 2"; got != want || strings.Count(said.String(), "building the host") != 1 {
+		t.Errorf("got %q, want %q; the user was told %q", got, want, said)
+	}
+	t.Setenv("PATH", "") // an unchanged program needs no Go
+	f, err := c.host(t.Context(), "tiny.example/tiny")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.release()
 }
 
 // TestBuildTests builds a guest from the tests of a package, and checks the error for tests that do

@@ -19,17 +19,20 @@ var wasm = []byte("\x00asm, and so on")
 // cacheOf returns a Config and the text that it shows to the user.
 func cacheOf(dir string) (*Config, *strings.Builder) {
 	said := &strings.Builder{}
-	return &Config{Cache: dir, Say: func(format string, args ...any) { _, _ = fmt.Fprintf(said, format+"\n", args...) }}, said
+	say := func(format string, args ...any) { _, _ = fmt.Fprintf(said, format+"\n", args...) }
+	self, _ := os.Executable()
+	return &Config{Cache: dir, Say: say, executable: self}, said
 }
 
 // find returns a guest as if it were embedded in this program.
 func find(t *testing.T, c *Config, wasm []byte) (*Guest, error) {
 	t.Helper()
-	g, err := c.guest(t.Context(), wasm, func() ([]byte, error) { return wasm, nil })
+	g, err := c.guest(t.Context(), sumOf(wasm), func() ([]byte, error) { return wasm, nil })
 	if err != nil {
 		return nil, err
 	}
-	return g, c.announce(g.Compiled)
+	t.Cleanup(g.Close)
+	return g, c.announce(t.Context(), g, compiling)
 }
 
 func write(t *testing.T, data []byte, path ...string) string {
@@ -123,41 +126,62 @@ func TestNoCache(t *testing.T) {
 	}
 }
 
-// TestPrune checks that old guests are deleted, but none that a run may still use.
+// TestPrune checks that the least recently used folders are deleted first, but none that is needed.
 func TestPrune(t *testing.T) {
 	t.Parallel()
 	c, _ := cacheOf(t.TempDir())
-	now := time.Now()
-	ages := map[string]time.Duration{
-		"program-now": 0, "program-soon": 10 * time.Minute, "program-recent": time.Hour, "program-still": 119 * time.Minute,
-		"program-old": 121 * time.Minute, "program-older": 1000 * time.Hour, "another": 1000 * time.Hour,
-	}
-	for name, age := range ages {
-		write(t, wasm, c.Cache, name, guestFile)
-		if err := os.Chtimes(filepath.Join(c.Cache, name), now.Add(-age), now.Add(-age)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	check := func(want ...string) {
-		t.Helper()
-		entries, err := os.ReadDir(c.Cache)
+	var held []*folder
+	for range 2 { // like two processes
+		f, err := c.hold(t.Context(), "wasm-held")
 		if err != nil {
 			t.Fatal(err)
 		}
-		var got []string
-		for _, e := range entries {
-			got = append(got, e.Name())
-		}
-		if fmt.Sprint(got) != fmt.Sprint(want) {
-			t.Errorf("got %v, want %v", got, want)
+		held = append(held, f)
+	}
+	for name, age := range map[string]time.Duration{
+		"wasm-new": 0, "host-recent": time.Minute, "wasm-older": 2 * time.Minute, "program-running": time.Hour,
+		"program-old": 3 * time.Hour, "guest-old": 4 * time.Hour, "wasm-held": 5 * time.Hour, "another": 6 * time.Hour,
+	} {
+		write(t, make([]byte, 100), c.Cache, name, compiledFolder, "wazero", "code")
+		if err := os.Chtimes(filepath.Join(c.Cache, name), time.Time{}, time.Now().Add(-age)); err != nil {
+			t.Fatal(err)
 		}
 	}
-	c.prune(now)
-	check("another", "program-now", "program-recent", "program-soon", "program-still")
-	c.prune(now.Add(48 * time.Hour))
-	check("another", "program-now", "program-recent", "program-soon")
-	c.prune(now.Add(96 * time.Hour)) // the newest guests are kept at any age
-	check("another", "program-now", "program-recent", "program-soon")
+	check := func(limit int64, want string) {
+		t.Helper()
+		c.prune(t.Context(), limit)
+		var got []string
+		for _, dir := range subfolders(c.Cache) {
+			got = append(got, filepath.Base(dir))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("with %d bytes: got %v, want %v", limit, got, want)
+		}
+	}
+	check(700, "another guest-old host-recent program-old program-running wasm-held wasm-new wasm-older")
+	check(699, "another host-recent program-old program-running wasm-held wasm-new wasm-older")
+	check(400, "another host-recent program-running wasm-held wasm-new")
+	held[0].release()
+	check(0, "another program-running wasm-held")
+	held[1].release()
+	check(0, "another program-running")
+}
+
+// TestRoomForCompiledCode checks that old guests go before a new one is compiled.
+func TestRoomForCompiledCode(t *testing.T) {
+	t.Parallel()
+	c, _ := cacheOf(t.TempDir())
+	old := write(t, nil, c.Cache, "wasm-old", compiledFolder, "wazero", "code")
+	if err := os.Truncate(old, cacheLimit-2*int64(len(wasm))); err != nil { // takes no room on the disk
+		t.Fatal(err)
+	}
+	g, err := find(t, c, wasm)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if exists(old) || !exists(g.File) {
+		t.Errorf("the cache has %v, want only the new guest", c.entries())
+	}
 }
 
 // TestInvalidGuestFile checks that Find returns a FileError and caches nothing.
@@ -180,6 +204,7 @@ func TestInvalidGuestFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer g.Close()
 	if got, err := os.ReadFile(g.File); err != nil || !bytes.Equal(got, wasm) {
 		t.Errorf("got the guest %q (error %v), want %q", got, err, wasm)
 	}

@@ -2,25 +2,36 @@ package guest
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
-	"strings"
 )
 
-// Program builds a program that a suite names for a machine, and returns the path of the result. file is
-// the program, its only source file, or the folder of its package. It must be written in Go.
-func Program(ctx context.Context, c Config, file string) (string, error) {
-	wasm, err := c.buildNear(ctx, file)
+// Program builds a program that a suite in the folder near names, for machines. See SourceNear. Call
+// Close after the last run.
+func Program(ctx context.Context, c Config, name, near string) (*Guest, error) {
+	s, err := SourceNear(ctx, name, near)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	g, err := c.guest(ctx, wasm, func() ([]byte, error) { return wasm, nil })
+	label := fmt.Sprint(s)
+	earlier := c.labeled(label, guestFile)
+	if earlier == "" {
+		c.Say("building %s for the simulation, from the source in %s", name, s.Dir)
+	}
+	wasm, err := c.buildSource(ctx, s, earlier)
 	if err != nil {
-		return "", err
+		return nil, fmt.Errorf("build %s for the simulation: %w", name, err)
 	}
-	return g.File, nil
+	g, err := c.guest(ctx, identity(wasm), func() ([]byte, error) { return wasm, nil })
+	if err != nil {
+		return nil, err
+	}
+	g.folders[0].label(label)
+	if err := c.announce(ctx, g, "compiling "+name+" for the simulation, once for this version of it"); err != nil {
+		g.Close()
+		return nil, err
+	}
+	return g, nil
 }
 
 // BuildNear is like Program, but returns the module itself, and does not compile or cache it.
@@ -28,40 +39,30 @@ func BuildNear(ctx context.Context, file string) ([]byte, error) {
 	return new(Config).buildNear(ctx, file)
 }
 
-func (c *Config) buildNear(ctx context.Context, file string) (wasm []byte, err error) {
-	dir, source, err := SourceNear(file)
+func (c *Config) buildNear(ctx context.Context, file string) ([]byte, error) {
+	s, err := SourceNear(ctx, file, ".")
 	if err != nil {
 		return nil, err
 	}
-	t, err := findToolchain(ctx, dir)
-	if err == nil {
-		defer t.close()
-		t.cache = c.Cache
-		wasm, err = t.build(ctx, source, false)
-	}
+	wasm, err := c.buildSource(ctx, s, "")
 	if err != nil {
 		return nil, fmt.Errorf("build %s for the simulation: %w", file, err)
 	}
 	return wasm, nil
 }
 
-// SourceNear returns the folder in which to build a program, and the argument for "go build".
-func SourceNear(file string) (dir, source string, err error) {
-	file, err = filepath.Abs(file)
+// buildSource builds a program for machines. earlier is the file of an earlier build, or "".
+func (c *Config) buildSource(ctx context.Context, s Source, earlier string) ([]byte, error) {
+	t, err := findToolchain(ctx, s.Dir)
 	if err != nil {
-		return "", "", err
+		return nil, err
 	}
-	if info, err := os.Stat(file); err == nil && info.IsDir() {
-		return file, ".", nil
+	defer t.close()
+	t.cache = c.Cache
+	reuse(earlier, filepath.Join(t.tmp, guestFile))
+	flags := []string{"-buildvcs=false"} // a commit does not change the program
+	if s.Tags != "" {
+		flags = append(flags, "-tags="+s.Tags)
 	}
-	dir = filepath.Dir(file)
-	for _, name := range []string{file, file + ".go"} {
-		if _, err := os.Stat(name); err == nil && strings.HasSuffix(name, ".go") {
-			return dir, filepath.Base(name), nil
-		}
-	}
-	if all, _ := filepath.Glob(filepath.Join(dir, "*.go")); len(all) > 0 && filepath.Ext(file) == "" { // fails only for a wrong pattern
-		return dir, ".", nil
-	}
-	return "", "", errors.New("the simulation needs the source of " + file + " in Go, next to it; for other languages, use --runner process")
+	return t.build(ctx, s.Package, false, flags...)
 }

@@ -24,7 +24,7 @@ type source struct {
 // sourceOf returns the source of a program in the module at root. If info is about a program of
 // another module, the go.mod file decides.
 func sourceOf(ctx context.Context, info *debug.BuildInfo, program, root string) (s source, err error) {
-	if info == nil || program != info.Main.Path && !strings.HasPrefix(program, info.Main.Path+"/") {
+	if !describes(info, program) {
 		return s, nil
 	}
 	for _, set := range info.Settings {
@@ -61,6 +61,11 @@ func sourceOf(ctx context.Context, info *debug.BuildInfo, program, root string) 
 		s.replace = append(s.replace, "-replace="+dep.Path+"="+with)
 	}
 	return s, nil
+}
+
+// describes reports whether build information is about the module of a program.
+func describes(info *debug.BuildInfo, program string) bool {
+	return info != nil && strings.HasPrefix(program+"/", info.Main.Path+"/")
 }
 
 // folderOf returns the folder of a module without a version. It is a replacement with a path, or a

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"context"
 	"slices"
 
 	"peerlab.example/peerlab/internal/disk"
@@ -41,7 +42,7 @@ func (s *Simulator) Lacks(a suite.Ability) error {
 }
 
 // Find returns an error if the source of a program is missing.
-func (*Simulator) Find(path string) error {
-	_, _, err := guest.SourceNear(path)
+func (*Simulator) Find(path, near string) error {
+	_, err := guest.SourceNear(context.Background(), path, near)
 	return err
 }

@@ -41,7 +41,7 @@ func move(spec *sim.Spec, of *suite.Suite) {
 		}
 		moved[f.Name] = onMachine(f.Name)
 		for _, file := range f.Paths {
-			spec.Named = append(spec.Named, sim.Named{Path: onMachine(file), From: file, Program: f.Program})
+			spec.Named = append(spec.Named, sim.Named{Path: onMachine(file), From: file, Near: home, Program: f.Program})
 		}
 	}
 	spec.Program = of.Program.Move(moved)
@@ -60,7 +60,7 @@ func (s *Simulator) Prepare(ctx context.Context, setup *runner.Setup, spec *sim.
 	spec.Programs, spec.Files = map[string]string{}, map[string][]byte{}
 	for _, f := range spec.Named {
 		if f.Program {
-			spec.Programs[f.Path], err = s.program(ctx, setup, f.From)
+			spec.Programs[f.Path], err = s.program(ctx, setup, f)
 		} else if spec.Files[f.Path], err = os.ReadFile(f.From); err != nil {
 			err = fmt.Errorf("read %s: %w", f.From, atomicfile.Reason(err))
 		}
@@ -72,17 +72,28 @@ func (s *Simulator) Prepare(ctx context.Context, setup *runner.Setup, spec *sim.
 }
 
 // program returns the file with a program of a suite, built for machines.
-func (s *Simulator) program(ctx context.Context, setup *runner.Setup, path string) (string, error) {
+func (s *Simulator) program(ctx context.Context, setup *runner.Setup, f sim.Named) (string, error) {
 	s.opening.Lock()
 	defer s.opening.Unlock()
-	if s.programs[path] != "" {
-		return s.programs[path], nil
+	if s.programs[f.From] != "" {
+		return s.programs[f.From], nil
 	}
-	cache, err := os.UserCacheDir()
+	c, err := guestConfig(setup)
 	if err != nil {
 		return "", err
 	}
-	file, err := guest.Program(ctx, guest.Config{Cache: filepath.Join(cache, "peerlab", "simulation"), Say: setup.Say}, path)
-	s.programs[path] = file
-	return file, err
+	g, err := guest.Program(ctx, c, f.From, f.Near)
+	if err != nil {
+		return "", err
+	}
+	s.programs[f.From], s.held = g.File, append(s.held, g)
+	return g.File, nil
+}
+
+func guestConfig(setup *runner.Setup) (guest.Config, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return guest.Config{}, fmt.Errorf("find a folder for the cache of the simulation: %w; set XDG_CACHE_HOME", err)
+	}
+	return guest.Config{Cache: filepath.Join(cache, "peerlab", "simulation"), Say: setup.Say}, nil
 }

@@ -1,0 +1,210 @@
+package guest
+
+import (
+	"bytes"
+	"context"
+	"debug/buildinfo"
+	"debug/gosym"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+)
+
+// looseFiles is the import path of a program that was built from a list of files.
+const looseFiles = "command-line-arguments"
+
+// binary is what a program from the go command tells about its source.
+type binary struct {
+	file    string
+	program string           // the import path of its main package
+	info    *debug.BuildInfo // nil if it is unknown
+}
+
+// readBinary returns nil if a file is not a program in Go.
+func readBinary(file string) *binary {
+	if runtime.GOOS == "wasip1" { // so that the linker leaves the readers out of the guest
+		return nil
+	}
+	info, err := buildinfo.ReadFile(file)
+	if err != nil {
+		return nil
+	}
+	return &binary{file, info.Path, info}
+}
+
+// setting returns a setting of the build, such as "-tags".
+func (b *binary) setting(key string) string {
+	for _, s := range b.info.Settings {
+		if s.Key == key {
+			return s.Value
+		}
+	}
+	return ""
+}
+
+// mainFile returns the path that the file with the function main had during the build. It is "" after a
+// build with -trimpath.
+func (b *binary) mainFile() string {
+	if runtime.GOOS == "wasip1" {
+		return ""
+	}
+	// The table of lines begins with these bytes in every format of executables, also in stripped ones.
+	const magic = "\xf1\xff\xff\xff\x00\x00"
+	rest, _ := os.ReadFile(b.file) // without the table, the source is looked for elsewhere
+	for {
+		at := bytes.Index(rest, []byte(magic))
+		if at < 0 {
+			return ""
+		}
+		if table, err := gosym.NewTable(nil, gosym.NewLineTable(rest[at:], 0)); err == nil {
+			if main := table.LookupFunc("main.main"); main != nil {
+				if file, _, _ := table.PCToLine(main.Entry); filepath.IsAbs(file) {
+					return filepath.FromSlash(file)
+				}
+				return ""
+			}
+		}
+		rest = rest[at+len(magic):]
+	}
+}
+
+// module returns the folder of a module in which the program can be built, or "". It prefers the place
+// where the binary was built. Then it tries the folders in near, and those above them.
+func (b *binary) module(ctx context.Context, near ...string) string {
+	var places []string
+	if b.info != nil {
+		if file := b.mainFile(); file != "" {
+			places = above(filepath.Dir(file))
+		}
+	}
+	around := above(near...)
+	if b.info != nil && (b.info.Main.Sum != "" || b.info.Main.Replace != nil) {
+		// The program is a dependency of the module that has built it, or comes from "go install".
+		if root := first(around, b.usedBy); root != "" {
+			return root
+		}
+		if b.info.Main.Replace == nil { // a checkout may have another version
+			return first([]string{b.downloaded(ctx)}, b.partOf)
+		}
+	}
+	places = append(places, around...)
+	if root := first(places, b.partOf); root != "" {
+		return root
+	}
+	return first(places, b.usedBy)
+}
+
+// notFound returns the error for a program without a module. where says where its source must be.
+func (b *binary) notFound(where string) error {
+	if b.info != nil && b.info.Main.Sum != "" {
+		module := b.info.Main.Path + "@" + b.info.Main.Version
+		return fmt.Errorf("%s is not in Go's module cache; get it with `go mod download %[1]s`", module)
+	}
+	return fmt.Errorf("found no module with the package %s; %s", b.program, where)
+}
+
+func first(folders []string, fits func(string) bool) string {
+	if i := slices.IndexFunc(folders, fits); i >= 0 {
+		return folders[i]
+	}
+	return ""
+}
+
+// above returns the whole paths of folders, each followed by those that contain it.
+func above(folders ...string) (all []string) {
+	for _, folder := range folders {
+		for dir, err := filepath.Abs(folder); err == nil && !slices.Contains(all, dir); dir = filepath.Dir(dir) {
+			all = append(all, dir)
+		}
+	}
+	return all
+}
+
+var (
+	moduleLine = regexp.MustCompile(`(?m)^\s*module\s+"?([^\s"]+)`)
+	capital    = regexp.MustCompile(`[A-Z]`)
+)
+
+// partOf reports whether the program is a package of the module at root.
+func (b *binary) partOf(root string) bool {
+	mod, _ := os.ReadFile(filepath.Join(root, "go.mod")) // most folders have none
+	found := moduleLine.FindSubmatch(mod)
+	if root == "" || found == nil {
+		return false
+	}
+	rest, ok := strings.CutPrefix(b.program+"/", string(found[1])+"/")
+	dir := filepath.Join(root, filepath.FromSlash(rest))
+	return ok && len(goFiles(dir)) > 0 && first(above(dir), hasModule) == root
+}
+
+func hasModule(dir string) bool { return exists(filepath.Join(dir, "go.mod")) }
+
+// usedBy reports whether the module at root requires the program's module, and knows all modules in
+// the binary with the same checksums.
+func (b *binary) usedBy(root string) bool {
+	mod, _ := os.ReadFile(filepath.Join(root, "go.mod"))
+	if b.info == nil || !slices.Contains(strings.Fields(moduleLine.ReplaceAllString(string(mod), "")), b.info.Main.Path) {
+		return false
+	}
+	sums, _ := os.ReadFile(filepath.Join(root, "go.sum"))
+	unknown := func(m *debug.Module) bool { return !bytes.Contains(sums, []byte(m.Sum)) }
+	return !unknown(&b.info.Main) && !slices.ContainsFunc(b.info.Deps, unknown)
+}
+
+// downloaded returns the folder for the program's module in Go's module cache.
+func (b *binary) downloaded(ctx context.Context) string {
+	cache, err := goCommand(ctx, "env", "GOMODCACHE").Output()
+	if err != nil {
+		return ""
+	}
+	escape := func(letter string) string { return "!" + strings.ToLower(letter) }
+	name := capital.ReplaceAllStringFunc(b.info.Main.Path+"@"+b.info.Main.Version, escape)
+	return filepath.Join(string(bytes.TrimSpace(cache)), filepath.FromSlash(name))
+}
+
+// moduleBelow returns the folder of the program's module if it is the only such module just below the
+// given folders, or next to one of them. Otherwise it returns "".
+func (b *binary) moduleBelow(folders ...string) string {
+	if b.info.Main.Sum != "" {
+		return ""
+	}
+	var roots []string
+	for _, folder := range folders {
+		dir, _ := filepath.Abs(folder)
+		children := subfolders(dir)
+		roots = slices.Concat(roots, children, subfolders(children...), subfolders(filepath.Dir(dir)))
+	}
+	slices.Sort(roots)
+	if roots = slices.DeleteFunc(slices.Compact(roots), func(root string) bool { return !b.partOf(root) }); len(roots) != 1 {
+		return ""
+	}
+	return roots[0]
+}
+
+func subfolders(folders ...string) (all []string) {
+	for _, dir := range folders {
+		entries, _ := os.ReadDir(dir)
+		for _, e := range entries {
+			if e.IsDir() && !strings.HasPrefix(e.Name(), ".") {
+				all = append(all, filepath.Join(dir, e.Name()))
+			}
+		}
+	}
+	return all
+}
+
+// goFiles returns the paths of the Go files in a folder.
+func goFiles(dir string) (files []string) {
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		if name := e.Name(); filepath.Ext(name) == ".go" && name[0] != '.' && name[0] != '_' && !e.IsDir() {
+			files = append(files, filepath.Join(dir, name))
+		}
+	}
+	return files
+}

@@ -1,0 +1,139 @@
+package guest
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Source says how to build a program that a suite names.
+type Source struct {
+	Dir     string // the working folder of the go command
+	Package string // its argument: ".", an import path, or the name of a file
+	Tags    string // with commas
+}
+
+const otherRunners = "run the suite with --runner process or --runner netns"
+
+// SourceNear finds the source of a program that a suite in the folder near names. The program is the
+// folder of a main package, one of its files, or a binary. A name without a folder may be in PATH.
+func SourceNear(ctx context.Context, name, near string) (Source, error) {
+	path, err := filepath.Abs(name)
+	if err != nil {
+		return Source{}, err
+	}
+	file := path
+	if filepath.Base(name) == name {
+		if inPath, err := exec.LookPath(name); err == nil && !isGo(path) && len(goFiles(path)) == 0 {
+			file = inPath
+		}
+	}
+	info, err := os.Stat(file)
+	switch {
+	case err == nil && info.IsDir():
+		if !hasMain(file) {
+			return Source{}, fmt.Errorf("%s is a folder without a main package in Go; name such a folder, or a program", name)
+		}
+		return Source{Dir: file, Package: "."}, nil
+	case err == nil && isGo(file):
+		return sourceFile(file)
+	}
+	b := readBinary(file)
+	s, _ := sourceFile(path + ".go")
+	switch {
+	case s.Dir != "" && readGo(path+".go").main:
+	case b != nil:
+		if s, err = b.source(ctx, near); err != nil {
+			return s, fmt.Errorf("the simulation needs the source of %s: %w; or %s", name, err, otherRunners)
+		}
+	case err == nil:
+		return Source{}, fmt.Errorf("%s is not a program in Go, and the simulation runs no others; %s", name, otherRunners)
+	case filepath.Ext(path) == "" && hasMain(filepath.Dir(path)): // a binary that has not been built yet
+		return Source{Dir: filepath.Dir(path), Package: "."}, nil
+	default:
+		return Source{}, fmt.Errorf("there is no program %s; name the folder of a main package in Go, or its binary", name)
+	}
+	if b != nil {
+		s.Tags = b.setting("-tags")
+	}
+	return s, nil
+}
+
+// source finds the source of a binary that a suite in the folder near names.
+func (b *binary) source(ctx context.Context, near string) (Source, error) {
+	dir := filepath.Dir(b.file)
+	if b.program == looseFiles || b.info.Main.Path == "" {
+		if file := b.mainFile(); exists(file) {
+			return sourceFile(file)
+		}
+	} else if root := b.module(ctx, dir, near, "."); root != "" {
+		return Source{Dir: root, Package: b.program}, nil
+	} else if root := b.moduleBelow(dir, near, "."); root != "" {
+		return Source{Dir: root, Package: b.program}, nil
+	}
+	if hasMain(dir) {
+		return Source{Dir: dir, Package: "."}, nil
+	}
+	return Source{}, b.notFound("name the folder of its source instead")
+}
+
+// sourceFile returns the source of the program with a file. That is the file's whole package, unless
+// its folder has several programs or packages, or is in no module.
+func sourceFile(file string) (Source, error) {
+	dir, named := filepath.Dir(file), readGo(file)
+	if !named.inMain {
+		return Source{}, fmt.Errorf("%s is not in a package main; name the folder of a program", file)
+	}
+	whole, mains := !named.ignored && first(above(dir), hasModule) != "", 0
+	others := builtFiles(dir)
+	for _, f := range others {
+		whole = whole && f.inMain
+		if f.main {
+			mains++
+		}
+	}
+	if whole && mains == 1 && len(others) > 1 {
+		return Source{Dir: dir, Package: "."}, nil
+	}
+	return Source{Dir: dir, Package: filepath.Base(file)}, nil
+}
+
+// goFile is what matters about a Go file for finding a program.
+type goFile struct {
+	inMain  bool // it is in package main
+	main    bool // it has the function main, too
+	ignored bool // it is not a part of the package of its folder
+}
+
+var (
+	packageMain = regexp.MustCompile(`\bpackage\s+main\b`)
+	funcMain    = regexp.MustCompile(`(?m)(^|;)\s*func\s+main\s*\(`)
+	ignoredFile = regexp.MustCompile(`(?m)^//go:build ignore\b`)
+)
+
+func readGo(file string) goFile {
+	text, _ := os.ReadFile(file) // the build reports what it cannot read
+	inMain := packageMain.Match(text)
+	return goFile{inMain, inMain && funcMain.Match(text), ignoredFile.Match(text) || strings.HasSuffix(file, "_test.go")}
+}
+
+// builtFiles returns the files of the package in a folder.
+func builtFiles(dir string) (files []goFile) {
+	for _, file := range goFiles(dir) {
+		if f := readGo(file); !f.ignored {
+			files = append(files, f)
+		}
+	}
+	return files
+}
+
+func hasMain(dir string) bool {
+	return slices.ContainsFunc(builtFiles(dir), func(f goFile) bool { return f.inMain })
+}
+
+func isGo(file string) bool { return filepath.Ext(file) == ".go" }

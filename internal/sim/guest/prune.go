@@ -1,0 +1,94 @@
+package guest
+
+import (
+	"context"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gofrs/flock"
+)
+
+const (
+	// cacheLimit is the size of the cache in bytes. It leaves room below 1 GB for a new program, which
+	// is written before old ones are deleted.
+	cacheLimit = 880_000_000
+	// growth is about how many times larger compiled code is than its guest.
+	growth = 4
+	// unlockedFor is how long a folder of an older release counts as in use, because these releases
+	// take no locks.
+	unlockedFor = 2 * time.Hour
+)
+
+// oldPrefixes begin the names of the folders of older releases.
+var oldPrefixes = []string{"program-", "guest-"}
+
+// entry is a folder with a guest or a host.
+type entry struct {
+	dir  string
+	used time.Time
+	old  bool // of an older release
+}
+
+// entries returns the folders of the cache, the most recently used first.
+func (c *Config) entries() (all []entry) {
+	names, _ := os.ReadDir(c.Cache)
+	for _, e := range names {
+		begins := func(prefix string) bool { return strings.HasPrefix(e.Name(), prefix) }
+		old := slices.ContainsFunc(oldPrefixes, begins)
+		if info, err := e.Info(); err == nil && e.IsDir() && (old || begins(guestPrefix) || begins(hostPrefix)) {
+			all = append(all, entry{filepath.Join(c.Cache, e.Name()), info.ModTime(), old})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b entry) int { return b.used.Compare(a.used) })
+	return all
+}
+
+// size returns the bytes in a folder. It includes those of compiled code that is yet to come.
+func (e entry) size() (size int64) {
+	_ = filepath.WalkDir(e.dir, func(_ string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			if info, err := d.Info(); err == nil {
+				size += info.Size()
+			}
+		}
+		return nil
+	})
+	if info, err := os.Stat(filepath.Join(e.dir, guestFile)); err == nil && !compiled(filepath.Join(e.dir, compiledFolder)) {
+		size += growth * info.Size()
+	}
+	return size
+}
+
+// idle reports whether no process needs a folder. The caller must hold folderLock.
+func (e entry) idle() bool {
+	if e.old {
+		return time.Since(e.used) > unlockedFor
+	}
+	lock := flock.New(filepath.Join(e.dir, usedLock))
+	defer func() { _ = lock.Close() }()
+	free, _ := lock.TryLock()
+	return free
+}
+
+// prune deletes the least recently used folders that no process needs, until the rest fits into limit.
+func (c *Config) prune(ctx context.Context, limit int64) {
+	defer c.lock(ctx, folderLock)()
+	if ctx.Err() != nil { // the lock may be missing
+		return
+	}
+	all := c.entries()
+	sizes, total := make([]int64, len(all)), int64(0)
+	for i, e := range all {
+		sizes[i] = e.size()
+		total += sizes[i]
+	}
+	for i, e := range slices.Backward(all) {
+		if total > limit && e.idle() && os.RemoveAll(e.dir) == nil { // if this fails, the next run tries again
+			total -= sizes[i]
+		}
+	}
+}
