@@ -80,7 +80,7 @@ func Carry(c Cargo, from, to string, now time.Duration, rules []Rule, state func
 		}
 		chance, free := state(r)
 		switch {
-		case r.cuts():
+		case r.Cuts():
 			return 0, 0, by
 		case r.Kind == Bandwidth:
 			limit := 0
@@ -100,8 +100,8 @@ func Carry(c Cargo, from, to string, now time.Duration, rules []Rule, state func
 	return late + queued, copies, by
 }
 
-// cuts reports whether the rule stops everything.
-func (r *Rule) cuts() bool { return r.Kind == Partition || r.Kind == Loss && r.Percent >= 100 }
+// Cuts reports whether the rule stops everything.
+func (r *Rule) Cuts() bool { return r.Kind == Partition || r.Kind == Loss && r.Percent >= 100 }
 
 // pace returns when the last of n bytes has passed a link of limited bandwidth that is busy for a
 // while. If limit is above 0 and more than limit bytes already wait, pace refuses the new ones.

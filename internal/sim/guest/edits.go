@@ -10,6 +10,17 @@ func after(file, text, code string) edit  { return edit{file, text, text + code}
 // edits are the changes that do not need a whole file in the folder overlay.
 var edits = []edit{
 	// The network.
+	{"net/ipsock_posix.go", `"openbsd", "js", "wasip1":`, `"openbsd", "js":`}, // the host knows what 0.0.0.0 means
+	before("net/dnsclient_unix.go", "\tserverOffset := cfg.serverOffset()", // without a name server
+		`if cfg.err != nil && (r == nil || r.Dial == nil) { return dnsmessage.Parser{}, "", newDNSError(errNoSuchHost, name, "") };`),
+	{"syscall/net_fake.go", "\tAF_INET6\n", "\tAF_INET6 = 10\n"},
+	{"syscall/net_fake.go", "\tIPV6_V6ONLY\n\tSO_ERROR\n", ""},
+	{"syscall/net_wasip1.go", "func GetsockoptInt(", "func _("},
+	{"syscall/net_wasip1.go", "func SetsockoptInt(", "func _("},
+	{"syscall/tables_wasip1.go", "var errorstr = ", "var _ = "},
+	{"syscall/syscall_wasip1.go", "return e == ENOSYS\n", "return e == ENOSYS || e == ENOTSUP\n"},
+	after("syscall/fs_wasip1.go", "func Read(fd int, b []byte) (int, error) {", "if fd > lastFile { return readSocket(fd, b) };"),
+	after("syscall/fs_wasip1.go", "func Write(fd int, b []byte) (int, error) {", "if fd > lastFile { return writeSocket(fd, b) };"),
 
 	// Files and signals.
 	{"os/signal/signal.go", "\n\tsignalWaitUntilIdle()\n", "\n"}, // it waits for a loop that our signal_unix.go does not have

@@ -83,7 +83,7 @@ func TestJournal(t *testing.T) {
 	l.start(alice, "journal")
 	l.Run(9 * time.Second)
 	l.want(t, `0s alice: found "1 2 3 4 5 6 "`)
-	for fault, want := range []string{"", "No space left on device", "Read-only file system", "I/O error"} {
+	for fault, want := range []string{"", "no space left on device", "read-only file system", "input/output error"} {
 		w := checkpoint.Fork()
 		w.Machine(alice).Disk.Fail("/", Fault(fault))
 		w.Run(10500 * time.Millisecond)

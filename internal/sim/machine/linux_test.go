@@ -58,6 +58,9 @@ func probeLinux(t *testing.T, program, name string) string {
 	if _, ran := errors.AsType[*exec.ExitError](err); err != nil && !ran && cmd.SysProcAttr != nil {
 		t.Skipf("no network namespace: %v", err)
 	}
+	if reason, ok := bytes.CutPrefix(out, []byte("skip: ")); ok {
+		t.Skipf("%s", reason)
+	}
 	if err != nil {
 		t.Fatalf("on Linux: %v\n%s", err, out)
 	}

@@ -11,34 +11,42 @@ import "unsafe"
 //go:noescape
 func hostAddress(addr unsafe.Pointer) int32
 
-var machineInterfaces = []Interface{
-	{Index: 1, MTU: 65536, Name: "lo", Flags: FlagUp | FlagLoopback | FlagRunning},
-	{Index: 2, MTU: 1500, Name: "eth0", HardwareAddr: HardwareAddr{2, 0, 0, 0, 0, 1}, Flags: FlagUp | FlagRunning},
+func ownIP() IP {
+	var own hostAddr
+	hostAddress(unsafe.Pointer(&own))
+	return own.ip()
 }
 
 // interfaceTable returns all interfaces if the index is 0.
 func interfaceTable(index int) ([]Interface, error) {
+	all := []Interface{
+		{Index: 1, MTU: 65536, Name: "lo", Flags: FlagUp | FlagLoopback | FlagRunning},
+		{
+			Index: 2, MTU: 1500, Name: "eth0", HardwareAddr: append(HardwareAddr{2, 0}, ownIP()...),
+			Flags: FlagUp | FlagBroadcast | FlagMulticast | FlagRunning,
+		},
+	}
 	switch index {
 	case 0:
-		return append([]Interface(nil), machineInterfaces...), nil
+		return all, nil
 	case 1, 2:
-		return []Interface{machineInterfaces[index-1]}, nil
+		return all[index-1 : index], nil
 	}
 	return nil, nil
 }
 
 // interfaceAddrTable returns the addresses of all interfaces if ifi is nil.
-func interfaceAddrTable(ifi *Interface) ([]Addr, error) {
-	var own hostAddr
-	hostAddress(unsafe.Pointer(&own))
-	all := []Addr{
-		&IPNet{IP: IPv4(127, 0, 0, 1), Mask: CIDRMask(8, 32)},
-		&IPNet{IP: own.ip(0), Mask: CIDRMask(8, 32)}, // all machines are in one network
+func interfaceAddrTable(ifi *Interface) (addrs []Addr, _ error) {
+	if ifi == nil || ifi.Index == 1 {
+		addrs = append(addrs, &IPNet{IP: IPv4(127, 0, 0, 1), Mask: CIDRMask(8, 32)})
 	}
-	if ifi == nil {
-		return all, nil
+	if ifi == nil || ifi.Index == 2 {
+		addrs = append(addrs, &IPNet{IP: ownIP(), Mask: CIDRMask(8, 32)}) // all machines are in one network
 	}
-	return all[ifi.Index-1 : ifi.Index], nil
+	if ifi == nil || ifi.Index == 1 {
+		addrs = append(addrs, &IPNet{IP: ParseIP("::1"), Mask: CIDRMask(128, 128)})
+	}
+	return addrs, nil
 }
 
 func interfaceMulticastAddrTable(*Interface) ([]Addr, error) { return nil, nil }

@@ -29,6 +29,7 @@ func say(format string, args ...any) {
 
 func main() {
 	map[string]func(){
+		"greet": greet, "hear": hear, "visit": visit, "gather": gather, "shout": shout, "lookup": lookup,
 		"sleep": sleep, "serve": serve, "talk": talk, "ping": ping, "stream": stream, "journal": journal, "names": names,
 		"lives": lives, "host": host, "signals": signals, "spin": spin, "echo": echo, "idle": idle, "control": control,
 		"ask": ask, "answer": answer, "order": order, "save": save, "found": found,

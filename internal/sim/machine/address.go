@@ -1,0 +1,174 @@
+package machine
+
+import (
+	"encoding/binary"
+	"net/netip"
+	"slices"
+)
+
+// addrSize is the size of an address in the program's memory: IPv6 and port, big-endian.
+const addrSize = 18
+
+var (
+	loopback4         = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+	loopbackBroadcast = netip.AddrFrom4([4]byte{127, 255, 255, 255})
+	networkBroadcast  = netip.AddrFrom4([4]byte{10, 255, 255, 255})
+	limitedBroadcast  = netip.AddrFrom4([4]byte{255, 255, 255, 255})
+)
+
+// protocol has the numbers that overlay/net uses. Each protocol has its own ports.
+type protocol uint8
+
+const (
+	tcp protocol = iota
+	udp
+	unixStream // overlay/net turns paths into loopback addresses
+)
+
+type port struct {
+	protocol protocol
+	number   uint16
+}
+
+func (p *Process) readAddr(at uint64) netip.AddrPort {
+	b := p.bytes(at, addrSize)
+	return netip.AddrPortFrom(netip.AddrFrom16([16]byte(b)).Unmap(), binary.BigEndian.Uint16(b[16:]))
+}
+
+func (p *Process) writeAddr(at uint64, a netip.AddrPort) {
+	if at == 0 {
+		return
+	}
+	b, ip := p.bytes(at, addrSize), a.Addr().As16()
+	copy(b, ip[:])
+	binary.BigEndian.PutUint16(b[16:], a.Port())
+}
+
+// address (address) writes the address of this machine.
+func (p *Process) address(arg []uint64) uint64 {
+	p.writeAddr(arg[0], netip.AddrPortFrom(p.Machine.IP, 0))
+	return 0
+}
+
+// forMany reports whether an address is for a broadcast or for multicast.
+func forMany(ip netip.Addr) bool {
+	return ip == networkBroadcast || ip == limitedBroadcast || ip == loopbackBroadcast || ip.IsMulticast()
+}
+
+// at returns the machine that an address means on machine m, or nil.
+func (m *Machine) at(ip netip.Addr) *Machine {
+	if ip.IsLoopback() || ip == m.IP {
+		return m
+	}
+	return m.world.machines[ip]
+}
+
+// takePort gives a socket its local address. Port 0 means any free port.
+func (s *socket) takePort(local netip.AddrPort) (errno uint64) {
+	m, ip, number := s.machine, local.Addr(), local.Port()
+	if !ip.IsUnspecified() && !forMany(ip) && m.at(ip) != m {
+		return eADDRNOTAVAIL
+	}
+	const freePorts = 1<<16 - firstFreePort
+	for tries := 0; number == 0; tries++ {
+		if tries == freePorts {
+			return eADDRINUSE
+		}
+		m.free++
+		if next := firstFreePort + m.free%freePorts; m.ports[port{s.protocol, next}] == nil {
+			number = next
+		}
+	}
+	s.local = netip.AddrPortFrom(ip, number)
+	at := port{s.protocol, number}
+	if slices.ContainsFunc(m.ports[at], s.clashes) {
+		return eADDRINUSE
+	}
+	m.ports[at] = append(m.ports[at], s)
+	return 0
+}
+
+func (s *socket) releasePort() {
+	ports, at := s.machine.ports, port{s.protocol, s.local.Port()}
+	if ports[at] = slices.DeleteFunc(ports[at], func(o *socket) bool { return o == s }); len(ports[at]) == 0 {
+		delete(ports, at)
+	}
+}
+
+// clashes reports whether s cannot share its port with a socket that has it already.
+func (s *socket) clashes(owner *socket) bool {
+	both := func(o option) bool { return s.has(o) && owner.has(o) }
+	overlap := s.covers(owner.local.Addr()) || owner.covers(s.local.Addr())
+	return overlap && !both(reusePort) && (owner.listens || !both(reuseAddress))
+}
+
+// covers reports whether a socket gets what is sent to an address of its machine.
+func (s *socket) covers(ip netip.Addr) bool {
+	switch own := s.local.Addr(); own {
+	case netip.IPv4Unspecified():
+		return ip.Is4()
+	case netip.IPv6Unspecified():
+		return ip.Is6() || !s.has(onlyIPv6)
+	default:
+		return ip == own
+	}
+}
+
+// fit returns how well a socket of the right port suits what arrives; 0 means not at all.
+func (s *socket) fit(from, to netip.AddrPort) int {
+	switch {
+	case !s.covers(to.Addr()) || s.protocol != udp && !s.listens:
+		return 0
+	case s.remote == from:
+		return 3
+	case s.remote.IsValid():
+		return 0
+	case s.local.Addr() == to.Addr():
+		return 2
+	}
+	return 1
+}
+
+// find returns the socket of a machine that gets a packet or a new connection, or nil. If sockets
+// share a port, each sender always reaches the same one.
+func (m *Machine) find(p protocol, from, to netip.AddrPort) *socket {
+	best, most := make([]*socket, 0, 4), 1
+	for _, s := range m.ports[port{p, to.Port()}] {
+		if fit := s.fit(from, to); fit > most {
+			best, most = append(best[:0], s), fit
+		} else if fit == most {
+			best = append(best, s)
+		}
+	}
+	if len(best) == 0 {
+		return nil
+	}
+	return best[(int(from.Port())+int(from.Addr().As16()[15]))%len(best)]
+}
+
+// route returns the addresses with which a socket sends to a target.
+func (s *socket) route(target netip.AddrPort) (from, to netip.AddrPort, errno uint64) {
+	m, own, ip := s.machine, s.local.Addr(), target.Addr()
+	switch ip {
+	case netip.IPv4Unspecified():
+		ip = loopback4
+	case netip.IPv6Unspecified():
+		ip = netip.IPv6Loopback()
+	}
+	switch {
+	case ip.Is6() && !ip.IsLoopback(), ip.Is4() && own.Is6() && !s.covers(ip), forMany(ip) && s.protocol == tcp:
+		errno = eNETUNREACH
+	case forMany(ip) && !ip.IsMulticast() && s.protocol == udp && !s.has(mayBroadcast):
+		errno = eACCES
+	case own.IsLoopback() && m.at(ip) != m && !forMany(ip):
+		errno = eINVAL
+	case !own.IsUnspecified() && !forMany(own):
+	case ip.Is6():
+		own = ip
+	case ip.IsLoopback():
+		own = loopback4
+	default:
+		own = m.IP
+	}
+	return netip.AddrPortFrom(own, s.local.Port()), netip.AddrPortFrom(ip, target.Port()), errno
+}

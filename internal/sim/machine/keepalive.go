@@ -1,0 +1,92 @@
+package machine
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// giveUp is how long Linux tries to deliver the data of a connection.
+const giveUp = 924600 * time.Millisecond
+
+// liveness decides when a connection times out. Probes of keep-alive are not sent but calculated, so
+// a connection has no events while it is healthy.
+type liveness struct {
+	cut     bool   // whether a fault stops everything in at least one direction
+	heard   int64  // when the latest data, or answer to a probe, has arrived
+	unacked int64  // when this end first sent something since it was cut; 0 if it has not
+	alarm   *event // when to look at the connection again
+}
+
+// watchAll looks at all connections after the faults have changed.
+func (w *World) watchAll() {
+	for _, p := range w.Processes() {
+		for _, fd := range slices.Sorted(maps.Keys(p.sockets)) {
+			p.sockets[fd].watch()
+		}
+	}
+}
+
+// watch sets or cancels the alarm of a connection. Call it when its state has changed.
+func (s *socket) watch() {
+	w := s.machine.world
+	w.cancel(s.alarm)
+	s.alarm = nil
+	if s.other == nil || s.connecting || s.closed || s.dead {
+		return
+	}
+	if cut := w.cuts(s.local.Addr(), s.remote.Addr(), s.channel()); cut != s.cut {
+		s.cut, s.unacked, s.heard = cut, 0, s.lastProbe()
+	}
+	if at := s.deadline(); at < never {
+		s.alarm = w.at(max(at, w.now), event{kind: alarm, socket: s})
+	}
+}
+
+// lastProbe returns when a healthy connection has last heard of its other end.
+func (s *socket) lastProbe() int64 {
+	if !s.has(keepAlive) {
+		return s.heard
+	}
+	now := s.machine.world.now
+	return now - (now-s.heard)%s.duration(keepIdle, time.Second)
+}
+
+func (s *socket) duration(o option, unit time.Duration) int64 {
+	return int64(s.options[o]) * int64(unit)
+}
+
+// deadline returns when a connection notices that its other end is out of reach or gone.
+func (s *socket) deadline() int64 {
+	idle, interval := s.duration(keepIdle, time.Second), s.duration(keepInterval, time.Second)
+	limit := s.duration(userTimeout, time.Millisecond)
+	switch {
+	case s.unacked != 0 && limit != 0:
+		return s.unacked + limit
+	case s.unacked != 0: // Linux sends no probes while data waits
+		return s.unacked + int64(giveUp)
+	case !s.has(keepAlive):
+		return never
+	case s.cut && limit != 0:
+		return s.heard + idle + max(1, (limit-idle+interval-1)/interval)*interval
+	case s.cut:
+		return s.heard + idle + int64(s.options[keepCount])*interval
+	case s.other.dead:
+		return s.lastProbe() + idle
+	}
+	return never
+}
+
+// ring does what happens at the alarm of a connection.
+func (s *socket) ring() {
+	s.alarm = nil
+	switch {
+	case !s.cut: // the other end has timed out earlier, and rejects a probe
+		s.other.deliver(reset, nil)
+	case s.deadline() > s.machine.world.now: // data has arrived meanwhile
+		s.watch()
+	default:
+		s.die(eTIMEDOUT)
+		s.other.watch()
+	}
+}
