@@ -137,8 +137,9 @@ func TestPeerEnds(t *testing.T) {
 func TestEndlessLoop(t *testing.T) {
 	t.Parallel()
 	_, err := run(t, specOf(7, "peers alice bob\nbob bad compute\n"))
-	if broke, ok := errors.AsType[*sim.BrokenError](err); !ok || broke.Seed != 7 || !strings.Contains(broke.Why, "bob is in an endless loop") {
-		t.Error("want an error that names bob; got:", err)
+	if broke, ok := errors.AsType[*sim.BrokenError](err); !ok || broke.Seed != 7 || !strings.Contains(broke.Why, "bob is in an endless loop") ||
+		!strings.Contains(broke.Stacks, "lab/main.go:") {
+		t.Error("want an error that names bob and a place; got:", err)
 	}
 }
 

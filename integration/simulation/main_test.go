@@ -28,7 +28,7 @@ var shared = sync.OnceValues(func() (*sim.Pool, error) {
 		return nil, err
 	}
 	pool = newPool()
-	pool.CheckEvery = 250 * time.Millisecond
+	pool.CheckEvery, pool.LoopAfter = 250*time.Millisecond, 5*time.Second
 	return pool, nil
 })
 

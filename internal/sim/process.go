@@ -1,11 +1,13 @@
 package sim
 
 import (
+	"cmp"
 	"encoding/gob"
 	"errors"
 	"fmt"
 	"io"
 	"os/exec"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,6 +22,7 @@ type process struct {
 	stderr   Stderr
 	stuck    string       // see message
 	end      func() error // kills it, waits, and returns how it ended
+	cpuTime  func() time.Duration
 
 	progress atomic.Bool // since the last check
 	writing  atomic.Bool // to a record, which may be slow
@@ -40,6 +43,7 @@ func start(begin func() (*exec.Cmd, error)) (*process, error) {
 	}
 	w := &process{cmd: cmd, stdin: stdin, tasks: gob.NewEncoder(stdin), messages: gob.NewDecoder(stdout)}
 	cmd.Stderr = &w.stderr
+	w.cpuTime = func() time.Duration { return cpuTime(cmd.Process.Pid) }
 	w.end = sync.OnceValue(func() error {
 		_ = cmd.Process.Kill() // fails if it has ended
 		return cmd.Wait()
@@ -70,18 +74,33 @@ func (w *process) run(t *Task, record io.Writer) *Ended {
 	return &Ended{Failed: how != nil, Stderr: fmt.Sprintf("%s\n%v", w.stderr.String(), errors.Join(err, how))}
 }
 
-// hangs waits for the end of a run. It returns true if there is no progress for many ticks.
-func (w *process) hangs(ticks <-chan time.Time, over <-chan struct{}, patience int) bool {
-	for still := 0; still < patience; {
+// hangs waits for the end of a run. It returns true if there is no progress while the worker uses the
+// CPU for the time loop, or for many ticks in which it does not use the CPU. So a busy computer
+// raises no false alarm. If loop is 0, all ticks count.
+func (w *process) hangs(ticks <-chan time.Time, over <-chan struct{}, patience int, loop time.Duration) bool {
+	used := w.cpuTime()
+	for still, since := 0, used; still < patience; {
 		select {
 		case <-over:
 			return false
 		case <-ticks:
 		}
-		still++
-		if w.progress.Swap(false) || w.writing.Load() {
-			still = 0
+		before := used
+		used = w.cpuTime()
+		switch {
+		case w.progress.Swap(false) || w.writing.Load():
+			still, since = 0, used
+		case loop == 0 || used == before:
+			still++
+		case used-since >= loop:
+			return true
 		}
 	}
 	return true
+}
+
+// hung returns the error for a worker that was ended because it hangs.
+func (w *process) hung(seed uint64) *BrokenError {
+	why, stack, _ := strings.Cut(cmp.Or(w.stuck, "no progress: a program may be in an endless loop"), "\n")
+	return &BrokenError{Seed: seed, Why: why, Stacks: strings.TrimSpace(stack + "\n" + w.stderr.String())}
 }

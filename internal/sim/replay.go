@@ -2,7 +2,6 @@ package sim
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -40,6 +39,7 @@ type Replay struct {
 
 	seed   uint64
 	every  time.Duration // see Pool.CheckEvery
+	loop   time.Duration // see Pool.LoopAfter
 	worker *process
 	head   record.Run
 	here   *record.Run // the record until Now
@@ -48,7 +48,7 @@ type Replay struct {
 // Replay runs a spec, and keeps the run until the pool is closed. The pool must be new, and has no
 // other use. book must be new, too.
 func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Replay, error) {
-	r := &Replay{seed: spec.Seed, every: p.CheckEvery, head: *book.Run()}
+	r := &Replay{seed: spec.Seed, every: p.CheckEvery, loop: p.LoopAfter, head: *book.Run()}
 	spec.Keep = true
 	if _, _, err := p.Run(ctx, spec, book); err != nil {
 		return nil, err
@@ -81,10 +81,10 @@ func (r *Replay) look(l *Look) (*Seen, error) {
 	}()
 	ticks := time.NewTicker(r.every)
 	defer ticks.Stop()
-	if r.worker.hangs(ticks.C, over, lookPatience) {
+	if r.worker.hangs(ticks.C, over, lookPatience, r.loop) {
 		_ = r.worker.end()
 		<-over
-		return nil, &BrokenError{Seed: r.seed, Why: cmp.Or(r.worker.stuck, "no progress")}
+		return nil, r.worker.hung(r.seed)
 	}
 	if end.Failed {
 		return nil, errors.New(end.Stderr)

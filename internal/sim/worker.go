@@ -28,7 +28,7 @@ type Ended struct {
 // ended.
 type message struct {
 	Output []byte
-	Stuck  string // why there is no progress since the last message
+	Stuck  string // why there is no progress since the last message; further lines have a stack
 	Ended  *Ended
 }
 

@@ -79,7 +79,7 @@ const endless = "\x03\x40\x0c\x00\x0b"
 func TestEndlessGuest(t *testing.T) {
 	t.Parallel()
 	p := poolOf(t, write(t, module(endless)))
-	p.CheckEvery = 25 * time.Millisecond // the worker says after a second who does not pause
+	p.CheckEvery, p.LoopAfter = 100*time.Millisecond, 2*time.Second // the worker says after a second who does not pause
 	_, _, err := p.Run(t.Context(), spec(), record.New(record.Run{}))
 	broke, ok := errors.AsType[*sim.BrokenError](err)
 	if !ok || broke.Seed != 7 || !strings.HasPrefix(broke.Why, "peerlab is in an endless loop") {

@@ -34,6 +34,7 @@ func main() {
 		"lives": lives, "host": host, "signals": signals, "spin": spin, "echo": echo, "idle": idle, "control": control,
 		"ask": ask, "answer": answer, "order": order, "save": save, "found": found,
 		"watchFile": watchFile, "writeAt": writeAt,
+		"loop": loop,
 	}[os.Args[1]]()
 }
 
