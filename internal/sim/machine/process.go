@@ -38,6 +38,7 @@ type Process struct {
 	world   *World
 	life    int // how often its machine has started the program before
 	module  api.Module
+	parts   map[int]api.Module // see load
 	random  *rand.ChaCha8
 	numbers []region // where the program keeps random numbers
 	paceAt  uint64   // where it keeps the result of pace, or 0
@@ -96,7 +97,10 @@ func (p *Process) live() error {
 		memory = p.from.memory
 		c = c.WithStartFunctions() // none
 	}
-	module, err := p.program.runtime.InstantiateModule(memory.use(withProcess(p.world.ctx, p)), p.program.module, c)
+	p.parts = map[int]api.Module{}
+	defer p.unload()
+	ctx := p.learning(memory.use(withProcess(p.world.ctx, p)))
+	module, err := p.program.runtime.InstantiateModule(ctx, p.program.compiled(), c)
 	if err == nil && p.from != nil {
 		err = p.proceed(module)
 	}

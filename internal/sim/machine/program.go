@@ -1,0 +1,139 @@
+package machine
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/tetratelabs/wazero"
+	"github.com/tetratelabs/wazero/api"
+	"github.com/tetratelabs/wazero/experimental"
+
+	"peerlab.example/peerlab/internal/sim/wasm"
+)
+
+// Program is a compiled program, which any number of machines can run.
+type Program struct {
+	runtime wazero.Runtime
+	source  *wasm.Module
+	image   image
+
+	mu     sync.Mutex
+	module wazero.CompiledModule         // guarded by mu
+	parts  map[int]wazero.CompiledModule // guarded by mu; the functions that stubs have asked for
+	cache  *wasm.Cache                   // guarded by mu; may be nil
+}
+
+// Compile compiles a whole program from Go's linker. The program must not be stripped. The runtime
+// must come from NewRuntime. The programs of a world may have different runtimes.
+func Compile(ctx context.Context, r wazero.Runtime, program []byte) (*Program, error) {
+	source := wasm.Parse(program)
+	return newProgram(ctx, r, source, source.With(source.Code(nil)), nil)
+}
+
+// CompileCached is like Compile, but it leaves the functions that earlier versions of the program
+// have not used until their first call. That changes nothing in a run. See wasm.Cache for the folders.
+func CompileCached(ctx context.Context, r wazero.Runtime, program []byte, own, shared string) (*Program, error) {
+	source := wasm.Parse(program)
+	cache := wasm.OpenCache(source, own, shared)
+	return newProgram(ctx, r, source, cache.Module(), cache)
+}
+
+func newProgram(ctx context.Context, r wazero.Runtime, source *wasm.Module, module []byte, cache *wasm.Cache) (*Program, error) {
+	module, data, err := prepare(module)
+	if err != nil {
+		return nil, err
+	}
+	p := &Program{runtime: r, source: source, parts: map[int]wazero.CompiledModule{}, cache: cache}
+	if p.module, err = r.CompileModule(ctx, module); err != nil {
+		return nil, err
+	}
+	p.image, err = newImage(data)
+	return p, err
+}
+
+// Refresh compiles the program again if runs have needed many functions that were left out, because
+// each of those slows down the start of every process. If that fails, the program stays as it is.
+func (p *Program) Refresh(ctx context.Context) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.cache == nil || !p.cache.Stale() {
+		return
+	}
+	if module, _, err := prepare(p.cache.Module()); err == nil {
+		if compiled, err := p.runtime.CompileModule(ctx, module); err == nil {
+			p.module = compiled
+		}
+	}
+}
+
+func (p *Program) compiled() wazero.CompiledModule {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.module
+}
+
+// part compiles a function that was left out.
+func (p *Program) part(ctx context.Context, n int) (wazero.CompiledModule, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.parts[n] != nil {
+		return p.parts[n], nil
+	}
+	name, module, err := p.source.Part(n, globalName)
+	if err != nil {
+		return nil, err
+	}
+	part, err := p.runtime.CompileModule(ctx, module)
+	if err != nil { // if wazero could not write its cache, it now has the code in memory
+		part, err = p.runtime.CompileModule(ctx, module)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("compile %s: %w; the cache of the simulation may be damaged", name, err)
+	}
+	p.parts[n] = part
+	if p.cache != nil {
+		p.cache.Add(name)
+	}
+	return part, nil
+}
+
+// learning makes an instance tell the cache at its end which functions have run.
+func (p *Process) learning(ctx context.Context) context.Context {
+	return experimental.WithCloseNotifier(ctx, experimental.CloseNotifyFunc(func(context.Context, uint32) {
+		p.program.mu.Lock()
+		defer p.program.mu.Unlock()
+		if p.program.cache != nil && p.module != nil {
+			p.program.cache.Learn(p.bytes(0, uint64(p.module.Memory().Size())))
+		}
+	}))
+}
+
+// load makes sure that the table of the process has function n. See wasm.Usage.
+func (p *Process) load(n int) {
+	if p.parts[n] != nil {
+		return
+	}
+	w := p.world
+	w.pulse.end() // compiling is no endless loop
+	defer w.pulse.begin(p)
+	part, err := p.program.part(w.ctx, n)
+	if err == nil {
+		ctx := experimental.WithImportResolver(w.ctx, func(string) api.Module { return p.module })
+		config := wazero.NewModuleConfig().WithName("").WithStartFunctions()
+		p.parts[n], err = p.program.runtime.InstantiateModule(ctx, part, config)
+	}
+	if err != nil {
+		panic(err) // ends the process
+	}
+}
+
+// unload closes the parts of a process. That frees its memory, so it must have ended.
+func (p *Process) unload() {
+	for _, part := range p.parts {
+		if part != nil {
+			_ = part.Close(p.world.ctx)
+		}
+	}
+	p.parts = nil
+}

@@ -1,0 +1,96 @@
+package machine
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/internal/sim/guest"
+	"peerlab.example/peerlab/internal/sim/wasm"
+)
+
+// history runs several programs, and goes on in a fork after each step. It returns their output, the
+// exact time, and the checksums of their memories.
+func history(t *testing.T, p *Program) string {
+	t.Helper()
+	l := newLab(t, 1)
+	l.at(alice).Start(p, Command{Args: []string{"alice", "serve"}})
+	l.at(bob).Start(p, Command{Args: []string{"bob", "talk", alice.String()}})
+	l.at(bob).Start(p, Command{Args: []string{"bob", "journal"}})
+	l.at(carol).Start(p, Command{Args: []string{"carol", "flow", "the end"}})
+	w := l.World
+	for range 12 {
+		w.Run(w.Now() + 170*time.Millisecond)
+		for _, p := range w.Processes() {
+			const marks = 4096 + 8192 // Go uses nothing below
+			if p.module != nil {
+				fmt.Fprintf(&l.out, "%d at %d: %x\n", p.ID, p.until, sha256.Sum256(p.bytes(marks, uint64(p.Memory()-marks))))
+			}
+		}
+		old := w
+		w = w.Fork()
+		old.Close()
+	}
+	w.Close()
+	return l.out.String()
+}
+
+// TestRewriting checks that a program does the same, however it is compiled.
+func TestRewriting(t *testing.T) {
+	program, err := guest.BuildNear(t.Context(), filepath.Join("testdata", "guest"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !wasm.Parse(program).Known() {
+		t.Fatal("package wasm does not know this version of Go, so simulations are slow; see knownGo there")
+	}
+	must := func(p *Program, err error) *Program {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return p
+	}
+	want := history(t, must(newProgram(t.Context(), runtime, nil, program, nil)))
+	for _, part := range []string{`answer "hello\n"`, "recovered: on purpose", "deferred 1", "panic: the end"} {
+		if !bytes.Contains([]byte(want), []byte(part)) {
+			t.Fatalf("the run lacks %q:\n%s", part, want)
+		}
+	}
+	check := func(what string, p *Program) {
+		t.Helper()
+		if diff := cmp.Diff(want, history(t, p)); diff != "" {
+			t.Errorf("%s (-original +rewritten):\n%s", what, diff)
+		}
+	}
+
+	shared := t.TempDir()
+	first := must(CompileCached(t.Context(), runtime, program, t.TempDir(), shared))
+	l := newLab(t, 1)
+	l.at(alice).Start(first, Command{Args: []string{"alice", "idle"}})
+	l.Run(time.Second)
+	l.Close()
+	if lists, _ := os.ReadDir(shared); len(lists) != 1 {
+		t.Fatalf("after a run, the shared folder has %v, want one list", lists)
+	}
+
+	second := must(CompileCached(t.Context(), runtime, program, t.TempDir(), shared))
+	check("with the functions of an idle program", second)
+	if len(second.parts) == 0 {
+		t.Error("no function was left until its first call")
+	}
+	check("with all functions", first)
+
+	second.Refresh(t.Context())
+	clear(second.parts)
+	check("with the functions that have run", second)
+	if len(second.parts) > 0 {
+		t.Errorf("%d functions are still left out", len(second.parts))
+	}
+}

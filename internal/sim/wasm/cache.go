@@ -1,0 +1,133 @@
+package wasm
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"peerlab.example/peerlab/internal/atomicfile"
+)
+
+// Cache keeps two files for a module. One has its rewritten code. The other lists the functions that
+// have run in any version of the same program, so that the next version compiles only those. A Cache
+// ignores errors, because they only cost time. It is not safe for concurrent use.
+type Cache struct {
+	module     *Module
+	code, list string // the files; list is "" if the program has no name
+	used       map[string]bool
+	basis      int // how many functions were in used when the code was made
+	marks      map[int][]string
+}
+
+const (
+	// codeVersion is a part of the name of the file with code. Increase it when a pass changes.
+	codeVersion = 1
+	// missesMost is how many functions may be used but left out, before the code is made again.
+	missesMost = 100
+)
+
+// OpenCache returns the cache of a module. The folder own is for this version of the program, and
+// shared for all versions.
+func OpenCache(m *Module, own, shared string) *Cache {
+	c := &Cache{module: m, used: map[string]bool{}}
+	if !m.known {
+		return c
+	}
+	c.code = filepath.Join(own, fmt.Sprintf("code-%d-%.12x", codeVersion, sha256.Sum256(m.original)))
+	if path := m.mainPackage(); path != "" {
+		c.list = filepath.Join(shared, fmt.Sprintf("used-%.12x", sha256.Sum256([]byte(path))))
+		c.marks = m.markedFunctions()
+	}
+	return c
+}
+
+// mainPackage returns the import path from the build information, or "" if the program has none.
+func (m *Module) mainPackage() string {
+	const begin = "\xc1\x07\xe6\xd6\x18\xe6path\t" // see infoStart in cmd/go/internal/modload
+	_, rest, _ := bytes.Cut(m.original, []byte(begin))
+	path, _, _ := bytes.Cut(rest, []byte("\n"))
+	if string(path) == "command-line-arguments" { // built from files
+		return ""
+	}
+	return string(path)
+}
+
+// Module returns the rewritten module. It stays the same until it is stale, even if more functions
+// are used, because another module would have to be compiled again.
+func (c *Cache) Module() []byte {
+	if !c.module.known {
+		return c.module.original
+	}
+	list, _ := os.ReadFile(c.list)
+	for name := range strings.FieldsSeq(string(list)) {
+		c.used[name] = true
+	}
+	code := c.read()
+	if code == nil || c.Stale() {
+		var usage *Usage
+		if c.list != "" {
+			usage = &Usage{c.used}
+		}
+		c.basis = len(c.used)
+		if fresh := c.module.Code(usage); c.write(fresh) == nil || code == nil {
+			code = fresh // else the folder is read-only, and has the compiled form of the old code
+		}
+	}
+	return c.module.With(code)
+}
+
+// Stale reports whether many functions are used that Module has left out.
+func (c *Cache) Stale() bool { return c.basis > 0 && len(c.used) > c.basis+missesMost }
+
+// The file with code ends with basis and a checksum.
+const trailer = 4 + 4
+
+// read returns the code and sets basis. It returns nil if the file is missing or damaged.
+func (c *Cache) read() []byte {
+	b, _ := os.ReadFile(c.code)
+	end := len(b) - trailer
+	if end < 0 || crc32.ChecksumIEEE(b[:end+4]) != binary.LittleEndian.Uint32(b[end+4:]) {
+		return nil
+	}
+	c.basis = int(binary.LittleEndian.Uint32(b[end:]))
+	return b[:end]
+}
+
+func (c *Cache) write(code []byte) error {
+	b := binary.LittleEndian.AppendUint32(code, uint32(c.basis)) //nolint:gosec // a number of functions
+	return atomicfile.Write(c.code, 0o600, false, binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))
+}
+
+// Learn adds the functions that have left their marks in the memory of a process.
+func (c *Cache) Learn(memory []byte) {
+	var names []string
+	for mark := firstMark; mark < min(endOfMarks, len(memory)); mark++ {
+		if memory[mark] != 0 {
+			names = append(names, c.marks[mark]...)
+			delete(c.marks, mark)
+		}
+	}
+	c.Add(names...)
+}
+
+// Add adds functions to those that have run.
+func (c *Cache) Add(names ...string) {
+	var lines []byte
+	for _, name := range names {
+		if !c.used[name] {
+			c.used[name], lines = true, fmt.Appendln(lines, name)
+		}
+	}
+	if len(lines) == 0 || c.list == "" {
+		return
+	}
+	if f, err := os.OpenFile(c.list, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600); err == nil {
+		_, _ = f.Write(lines)
+		_ = f.Close()
+	}
+}

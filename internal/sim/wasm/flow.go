@@ -1,0 +1,150 @@
+package wasm
+
+import "slices"
+
+// findLoops sets from and last of all segments. Two loops overlap only if one contains the other.
+func (f *function) findLoops() {
+	all := f.segments
+	for s := range all {
+		all[s].from, all[s].last = s, -1
+		if all[s].resumed {
+			all[s].from = -1
+		}
+	}
+	for s := range all {
+		for _, i := range all[s].code {
+			if i.op == opJump || i.op == opJumpIf {
+				to := &all[i.arg]
+				to.from = min(to.from, s)
+				if i.arg <= s {
+					to.last = s
+				}
+			}
+		}
+	}
+	for s := range slices.Backward(all) {
+		for inner := s + 1; inner <= all[s].last; inner++ {
+			all[s].last = max(all[s].last, all[inner].last)
+		}
+	}
+}
+
+// open begins a block, and returns its depth.
+func (f *function) open(op byte) int {
+	f.op(op, void)
+	f.depth++
+	return f.depth
+}
+
+func (f *function) close() {
+	f.op(opEnd)
+	f.depth--
+	f.join()
+}
+
+// span is a segment, or the segments of a loop.
+type span struct{ first, last int }
+
+// enteredBefore reports whether a goroutine or a segment before this one leads into a span.
+func (f *function) enteredBefore(p span, before int) bool {
+	return slices.ContainsFunc(f.segments[p.first:p.last+1], func(s segment) bool { return s.from < before })
+}
+
+// region writes the whole function or the inside of a loop. To get into the middle of a region, code
+// sets localPC and goes to its beginning.
+func (f *function) region(first, last int) {
+	var spans []span
+	for s := first; s <= last; s++ {
+		p := span{s, s}
+		if f.segments[s].loop == 0 {
+			p.last = max(s, f.segments[s].last)
+		}
+		spans, s = append(spans, p), p.last
+	}
+	f.enter(spans)
+	for n, p := range spans {
+		s := &f.segments[p.first]
+		loops := s.last >= 0 && s.loop == 0
+		if n > 0 && loops {
+			f.op(opConst, 0, opSet, localPC)
+		}
+		if n > 0 && s.label > 0 {
+			f.close()
+			s.label = 0
+		}
+		if loops {
+			s.loop = f.open(opLoop)
+			f.region(p.first, p.last)
+			f.close()
+		} else {
+			f.segment(p.first)
+		}
+	}
+}
+
+// enter writes the beginning of a region: a block for each span that a jump leads to, and the
+// branches that follow localPC.
+func (f *function) enter(spans []span) {
+	var entries []*segment
+	for _, p := range slices.Backward(spans[1:]) {
+		if f.enteredBefore(p, p.first) {
+			f.segments[p.first].label = f.open(opBlock)
+		}
+		if f.enteredBefore(p, spans[0].first) {
+			entries = append(entries, &f.segments[p.first])
+		}
+	}
+	if len(entries) == 0 {
+		return
+	}
+	f.op(opGet, localPC)
+	f.open(opIf)
+	for _, s := range entries {
+		f.op(opGet, localPC)
+		f.constant(s.pc)
+		f.op(opNotLess)
+		f.with(opBrIf, f.depth-s.label)
+	}
+	f.close()
+}
+
+func (f *function) segment(s int) {
+	if slices.ContainsFunc(f.segments[s].code, func(i instruction) bool { return i.op == opBase }) {
+		f.touch()
+	}
+	for _, i := range f.segments[s].code {
+		switch i.op {
+		case opJump:
+			f.jump(opBr, s, i.arg)
+		case opJumpIf:
+			f.jump(opBrIf, s, i.arg)
+		case opUnwindIf:
+			f.with(opBrIf, f.depth-1)
+		case opBlock, opLoop, opIf:
+			f.op(i.raw...)
+			f.depth++
+		case opEnd:
+			f.close()
+		default:
+			f.op(i.raw...)
+		}
+	}
+}
+
+func (f *function) jump(op byte, from, to int) {
+	all, via := f.segments, to
+	for to > from && all[via].label == 0 {
+		via-- // to the head of the outermost loop that has the target, but not the jump
+	}
+	if via != to {
+		f.constant(all[to].pc)
+		f.op(opSet, localPC)
+	} else if all[to].last >= 0 {
+		f.op(opConst, 0, opSet, localPC)
+	}
+	if to > from {
+		f.with(op, f.depth-all[via].label)
+	} else {
+		f.with(op, f.depth-all[to].loop)
+	}
+}

@@ -1,0 +1,212 @@
+package wasm
+
+import "slices"
+
+// Go's compiler reads the stack pointer again after each call, so wazero checks the bounds of the
+// frame again and again. But a stack moves only while its functions are unwound. So frame computes
+// the lowest address once, in the variable base, and touches the highest one. Then wazero knows that
+// all addresses between them are valid.
+
+// returnAddress is the size of a return address. base is that far below the frame.
+const returnAddress = 8
+
+// frame rewrites all segments to use the variable base, and writes the code that sets it. It changes
+// nothing and returns false if the function uses the stack pointer in an unusual way.
+func (f *function) frame(base int) bool {
+	first := rebaser{Module: f.Module, base: base} // the first segment makes room for the frame
+	if !first.run(f.segments[0].code) {
+		return false
+	}
+	size := -first.end()
+	all, highest := slices.Clone(f.segments), 0
+	for s := range all {
+		r := rebaser{Module: f.Module, base: base, sp: returnAddress}
+		if s == 0 {
+			r.sp += size
+		}
+		if size < 0 || !r.run(all[s].code) || slices.ContainsFunc(r.exits, func(sp int) bool { return sp != returnAddress }) {
+			return false
+		}
+		all[s].code, highest = r.out, max(highest, r.highest)
+	}
+	f.segments, f.base, f.highest = all, base, highest
+	f.op(opGlobalGet, globalSP)
+	f.constant(size + returnAddress) // in the first segment
+	f.constant(returnAddress)        // in the others
+	f.op(opGet, localPC)
+	f.constant(all[1].pc)
+	f.op(opLess, opSelect, opSub)
+	f.with(opSet, base)
+	f.touch()
+	return true
+}
+
+// touch checks the bounds of the whole frame. It costs nothing where wazero knows them.
+func (f *function) touch() {
+	const widest = 8 // bytes of a load or store
+	f.with(opGet, f.base)
+	f.op(opLoadByte, 0)
+	f.number(f.highest + widest - 1)
+	f.op(opDrop)
+}
+
+// join follows the end of a block. There, wazero recognizes base only if it is assigned again.
+func (f *function) join() {
+	if f.base > 0 {
+		f.with(opGet, f.base)
+		f.with(opSet, f.base)
+	}
+}
+
+// rebaser rewrites a segment, so that it uses base instead of localSP.
+type rebaser struct {
+	*Module
+	base     int
+	sp       int  // how far the stack pointer is above base
+	dead     bool // whether nothing leads to the current instruction
+	operands []operand
+	blocks   []int // sp at the beginning of each open block
+	moved    int   // the length of out after the latest change of the stack pointer
+	w        writer
+
+	out     []instruction
+	exits   []int // sp at each way to another segment
+	highest int   // offset from base
+}
+
+// operand is a value on the stack of WebAssembly.
+type operand struct {
+	pointer bool // whether it is the stack pointer
+	at, sp  int  // then the index of its instruction in out, and its distance from base
+}
+
+// run returns false if the segment uses the stack pointer in an unusual way.
+func (r *rebaser) run(code []instruction) bool {
+	r.out, r.moved = make([]instruction, 0, len(code)), -1
+	for len(code) > 0 {
+		n := r.move(code)
+		if n == 0 {
+			n = r.step(code[0], code[1:])
+		}
+		if n == 0 {
+			return false
+		}
+		code = code[n:]
+	}
+	if !r.dead {
+		r.exits = append(r.exits, r.sp)
+	}
+	return true
+}
+
+// end returns sp at the last way to another segment, or 0 if there is none.
+func (r *rebaser) end() int {
+	if len(r.exits) == 0 {
+		return 0
+	}
+	return r.exits[len(r.exits)-1]
+}
+
+// written turns what was written since the last call into one instruction.
+func (r *rebaser) written(op byte) instruction {
+	i := instruction{op: op, raw: r.w}
+	r.w = r.w[len(r.w):]
+	if cap(r.w) < 16 {
+		r.w = make(writer, 0, 128)
+	}
+	return i
+}
+
+func (r *rebaser) writePointer() {
+	r.w.with(opGet, r.base)
+	if r.sp != 0 {
+		r.w.constant(r.sp)
+		r.w.op(opAdd)
+	}
+}
+
+// move rewrites a change of the stack pointer by a constant, if code begins with one. It returns the
+// number of instructions that it has used.
+func (r *rebaser) move(code []instruction) int {
+	if len(code) < 5 || !code[0].is(opGet, localSP) || code[1].op != opConst ||
+		!code[3].is(opTee, localSP) || !code[4].is(opGlobalSet, globalSP) {
+		return 0
+	}
+	switch code[2].op {
+	case opAdd:
+		r.sp += code[1].arg
+	case opSub:
+		r.sp -= code[1].arg
+	default:
+		return 0
+	}
+	if r.moved == len(r.out) {
+		r.out = r.out[:r.moved-1] // nothing has seen the previous value
+	}
+	r.writePointer()
+	r.w.op(opGlobalSet, globalSP)
+	r.out = append(r.out, r.written(opRaw))
+	r.moved = len(r.out)
+	return 5
+}
+
+// step rewrites an instruction. It returns the number of instructions that it has used, or 0 if the
+// instruction is unusual.
+func (r *rebaser) step(i instruction, next []instruction) int {
+	takes, leaves := r.effect(i)
+	if takes > len(r.operands) {
+		return 0
+	}
+	used, taken, result := 1, r.operands[len(r.operands)-takes:], operand{}
+	r.operands = r.operands[:len(r.operands)-takes]
+	switch {
+	case i.is(opGet, localSP):
+		r.writePointer()
+		i, result = r.written(opRaw), operand{true, len(r.out), r.sp}
+	case i.op >= opLoad && i.op <= opLastStore && taken[0].pointer && taken[0].sp >= 0:
+		r.w.with(opGet, r.base)
+		r.out[taken[0].at] = r.written(opBase)
+		offset := i.arg + taken[0].sp
+		r.w.op(i.raw[:2]...)
+		r.w.number(offset)
+		i, r.highest = r.written(opRaw), max(r.highest, offset)
+	case i.op == opCall || i.op == opCallIndirect:
+		if len(next) < 2 || !next[0].is(opGlobalGet, globalSP) || !next[1].is(opSet, localSP) {
+			return 0
+		}
+		if i.op == opCallIndirect || r.types[i.arg] == ordinary { // it removes its return address
+			r.sp += returnAddress
+		}
+		used += 2
+	case i.is(opSet, localSP), i.is(opTee, localSP), i.is(opGlobalSet, globalSP), !r.follow(i):
+		return 0
+	}
+	r.out = append(r.out, i)
+	if leaves > 0 {
+		r.operands = append(r.operands, result)
+	}
+	return used
+}
+
+// follow tracks blocks and jumps. It returns false if it loses track of the stack pointer.
+func (r *rebaser) follow(i instruction) bool {
+	switch i.op {
+	case opElse, opLoop, opBr, opBrIf:
+		return false
+	case opBlock, opIf:
+		r.blocks = append(r.blocks, r.sp)
+		return i.arg == void && !r.dead
+	case opEnd:
+		before := r.blocks[len(r.blocks)-1] // cut has matched each end with a block
+		if !r.dead && r.sp != before {
+			return false
+		}
+		r.sp, r.dead, r.blocks = before, false, r.blocks[:len(r.blocks)-1]
+	case opJump, opJumpIf:
+		r.exits, r.dead = append(r.exits, r.sp), r.dead || i.op == opJump
+		return i.arg != 0 // the first segment would make room for the frame again
+	case opReturn, opUnreachable:
+		r.dead = true
+	}
+	return true
+}

@@ -1,0 +1,126 @@
+package wasm
+
+// The operations of WebAssembly that the passes look at.
+const (
+	opUnreachable, opNop, opBlock, opLoop, opIf, opElse = 0x00, 0x01, 0x02, 0x03, 0x04, 0x05
+	opEnd, opBr, opBrIf, opBrTable, opReturn            = 0x0b, 0x0c, 0x0d, 0x0e, 0x0f
+	opCall, opCallIndirect, opDrop, opSelect            = 0x10, 0x11, 0x1a, 0x1b
+	opGet, opSet, opTee, opGlobalGet, opGlobalSet       = 0x20, 0x21, 0x22, 0x23, 0x24
+	opLoad, opLoadByte, opStore, opStoreByte            = 0x28, 0x2d, 0x36, 0x3a
+	opLastStore, opSize, opGrow                         = 0x3e, 0x3f, 0x40
+	opConst, opConst64, opF32, opF64                    = 0x41, 0x42, 0x43, 0x44
+	opEqz, opLess, opNotLess, opAdd, opSub              = 0x45, 0x49, 0x4f, 0x6a, 0x6b
+	opLastNumeric, opMisc                               = 0xc4, 0xfc
+
+	miscLastTruncation, miscCopy, miscFill = 7, 10, 11 // follow opMisc
+)
+
+// These operations exist only between the passes.
+const (
+	opJump, opJumpIf = 0xf0, 0xf1 // to a segment
+	opUnwindIf       = 0xf2       // leaves the function, because another goroutine must run
+	opBase           = 0xf3       // the address of the frame, for a load or a store
+	opRaw            = 0xf4       // finished code
+)
+
+const (
+	void, i32, i64 = 0x40, 0x7f, 0x7e
+	// Each ordinary function has these variables: where to begin, and a copy of the stack pointer.
+	localPC, localSP = 0, 1
+	globalSP         = 0
+	// ordinary is the type of a Go function. It takes localPC, and returns whether it unwinds.
+	ordinary = 0
+)
+
+type instruction struct {
+	op  byte
+	arg int // the index, depth, offset, or constant of 32 bits
+	raw []byte
+}
+
+func (i instruction) is(op byte, arg int) bool { return i.op == op && i.arg == arg }
+
+// instructions reads the rest of a function. It fails at anything that Go's compiler does not write.
+func (m *Module) instructions(r *reader) []instruction {
+	code := make([]instruction, 0, len(r.rest)/2)
+	for len(r.rest) > 0 {
+		from := r.rest
+		i := instruction{op: r.byte()}
+		i.arg = r.argument(i.op)
+		if i.op == opCall && i.arg >= len(m.types) || i.op == opCallIndirect && i.arg >= len(m.signatures) {
+			r.fail()
+		}
+		if r.failed {
+			return nil
+		}
+		i.raw = r.since(from)
+		code = append(code, i)
+	}
+	return code
+}
+
+// argument reads what follows an operation.
+func (r *reader) argument(op byte) (arg int) {
+	switch {
+	case op >= opGet && op <= opGlobalSet, op >= opBlock && op <= opIf,
+		op == opBr, op == opBrIf, op == opCall, op == opSize, op == opGrow:
+		arg = r.number()
+	case op >= opLoad && op <= opLastStore:
+		r.byte() // the alignment
+		arg = r.number()
+	case op == opConst, op == opConst64:
+		arg = int(r.signed())
+	case op == opF32, op == opF64:
+		r.take(4 << (op - opF32))
+	case op == opBrTable:
+		for range r.count() + 1 {
+			r.number()
+		}
+	case op == opCallIndirect:
+		arg = r.number()
+		r.byte() // the table
+	case op == opMisc:
+		switch arg = r.number(); {
+		case arg == miscCopy:
+			r.take(2)
+		case arg == miscFill:
+			r.take(1)
+		case arg > miscLastTruncation:
+			r.fail()
+		}
+	case op >= opEqz && op <= opLastNumeric, op <= opNop,
+		op == opElse, op == opEnd, op == opReturn, op == opDrop, op == opSelect:
+	default:
+		r.fail()
+	}
+	return arg
+}
+
+// effect returns how many operands an instruction takes and leaves.
+func (m *Module) effect(i instruction) (takes, leaves int) {
+	switch op := i.op; {
+	case op == opCall:
+		t := m.signatures[m.types[i.arg]]
+		return t.params, t.results
+	case op == opCallIndirect:
+		return m.signatures[i.arg].params + 1, m.signatures[i.arg].results
+	case op == opIf, op == opBrIf, op == opBrTable, op == opDrop, op == opSet, op == opGlobalSet,
+		op == opReturn, op == opJumpIf, op == opUnwindIf:
+		return 1, 0
+	case op < opReturn, op == opJump:
+		return 0, 0
+	case op == opSelect:
+		return 3, 1
+	case op == opGet, op == opGlobalGet, op == opSize, op >= opConst && op <= opF64:
+		return 0, 1
+	case op >= opStore && op <= opLastStore:
+		return 2, 0
+	case op == opMisc && i.arg >= miscCopy:
+		return 3, 0
+	case op >= 0x46 && op <= 0x66 && op != 0x50, // comparisons
+		op >= 0x6a && op <= 0x78, op >= 0x7c && op <= 0x8a, // arithmetic with two integers
+		op >= 0x92 && op <= 0x98, op >= 0xa0 && op <= 0xa6: // and with two floats
+		return 2, 1
+	}
+	return 1, 1
+}

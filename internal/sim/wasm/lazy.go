@@ -1,0 +1,169 @@
+package wasm
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Usage tells Code which functions are worth compiling in advance, because most functions of a
+// program never run.
+//
+// While Used is empty, Code keeps all functions, and each one leaves a mark in the memory when it runs.
+// Otherwise, the functions that are not in Used become stubs. A stub calls the import random_get
+// with the number of its function and LoadSize. The host must then instantiate the Part with that
+// number. Stubs share an import, since another import would change the index of every function.
+type Usage struct {
+	Used map[string]bool // by name
+}
+
+const (
+	// LoadSize is the size with which a stub calls random_get. No buffer is that large.
+	LoadSize   = 1<<32 - 1
+	loadImport = "random_get"
+
+	// The marks are in a part of the memory that only GOOS=js uses; see wasmMinDataAddr in
+	// cmd/link/internal/ld.
+	firstMark, endOfMarks = 4096, 4096 + 8192
+
+	// firstEntry is the place of the first function in the table; see funcValueOffset in
+	// cmd/link/internal/wasm.
+	firstEntry = 0x1000
+	tableName  = "table"
+
+	kindTable, kindMemory, kindGlobal = 1, 2, 3 // of imports and exports
+)
+
+// marks returns the address of each function's mark, or 0 if the function is always compiled.
+// Neighbours share a mark if there is not enough room.
+func (m *Module) marks() []int {
+	// A stub would save nothing for a small function. The runtime is called so often that marks would
+	// slow it down.
+	const small = 200
+	var chosen []int
+	for n, body := range m.bodies {
+		if len(body) > small && m.types[len(m.imports)+n] == ordinary &&
+			!strings.HasPrefix(m.names[n], "runtime.") && !strings.HasPrefix(m.names[n], "internal_runtime_") {
+			chosen = append(chosen, n)
+		}
+	}
+	marks := make([]int, len(m.bodies))
+	for i, n := range chosen {
+		marks[n] = firstMark + i*(endOfMarks-firstMark)/len(chosen)
+	}
+	return marks
+}
+
+// marked returns a function that first sets the byte at an address.
+func marked(body []byte, mark int) []byte {
+	r := reader{rest: body}
+	r.locals()
+	w := writer(slices.Clone(r.since(body)))
+	w.constant(mark)
+	w.op(opConst, 1, opStoreByte, 0, 0)
+	return append(w, r.rest...)
+}
+
+// markedFunctions returns the names of the functions for each mark.
+func (m *Module) markedFunctions() map[int][]string {
+	names := map[int][]string{}
+	for n, mark := range m.marks() {
+		if mark > 0 {
+			names[mark] = append(names[mark], m.names[n])
+		}
+	}
+	return names
+}
+
+// standsAlone reports whether a function can be a Part. It cannot if it calls an import, because
+// imports are not in the table.
+func (m *Module) standsAlone(body []byte) bool {
+	r := &reader{rest: body}
+	r.locals()
+	for len(r.rest) > 0 {
+		op := r.byte()
+		arg := r.argument(op)
+		if op == opCall && (arg < len(m.imports) || arg >= len(m.types)) || op == opCallIndirect && arg >= len(m.signatures) {
+			return false
+		}
+	}
+	return !r.failed
+}
+
+// stub returns a function that has function n loaded, and then calls it.
+func stub(load, n int) []byte {
+	w := writer{0} // no variables
+	w.constant(n)
+	w.constant(-1) // LoadSize
+	w.with(opCall, load)
+	w.op(opDrop, opGet, localPC)
+	w.constant(firstEntry + n)
+	w.op(opCallIndirect, ordinary, 0, opEnd)
+	return w
+}
+
+// Part returns the name of function n, and a module that puts it into the table of a process. The
+// module imports that table, the memory, and the global variables, whose names global returns.
+func (m *Module) Part(n int, global func(int) string) (name string, module []byte, err error) {
+	if !m.known || n >= len(m.bodies) || !m.standsAlone(m.bodies[n]) {
+		return "", nil, fmt.Errorf("the program has no function %d that can be compiled alone", n)
+	}
+	body, types := m.indirect(m.tidy(m.bodies[n]))
+	const funcref, mutable = 0x70, 1
+	globals := []byte{i32, i64, i64, i64, i64, i64, i64, i32} // see writeGlobalSec in cmd/link/internal/wasm
+	var imports, element, code writer
+	add := func(name string, kind ...byte) {
+		imports.sized([]byte("program"))
+		imports.sized([]byte(name))
+		imports.op(kind...)
+	}
+	imports.number(2 + len(globals))
+	add(tableName, kindTable, funcref, 0, 0)
+	add("memory", kindMemory, 0, 0)
+	for i, t := range globals {
+		add(global(i), kindGlobal, t, mutable)
+	}
+	element.op(1, 0) // one segment, for the first table
+	element.constant(firstEntry + n)
+	element.op(opEnd, 1, 0) // one function, the first
+	code.number(1)
+	code.sized(body)
+
+	w := writer(header)
+	w.section(typeSection, types)
+	w.section(importSection, imports)
+	w.section(functionSection, []byte{1, ordinary})
+	w.section(elementSection, element)
+	w.section(codeSection, code)
+	return m.names[n], w, nil
+}
+
+// indirect returns a function that makes all its calls through the table, and a section with the types
+// that it needs.
+func (m *Module) indirect(body []byte) (w, types writer) {
+	r := &reader{rest: body}
+	r.locals()
+	w = slices.Clone(r.since(body))
+	needed := []int{ordinary}
+	for _, i := range m.instructions(r) {
+		t := i.arg
+		switch {
+		case i.op == opCall:
+			w.constant(firstEntry + i.arg - len(m.imports))
+			t = m.types[i.arg]
+		case i.op != opCallIndirect:
+			w.op(i.raw...)
+			continue
+		}
+		if !slices.Contains(needed, t) {
+			needed = append(needed, t)
+		}
+		w.with(opCallIndirect, slices.Index(needed, t))
+		w.op(0) // the table
+	}
+	types.number(len(needed))
+	for _, t := range needed {
+		types.op(m.signatures[t].raw...)
+	}
+	return w, types
+}

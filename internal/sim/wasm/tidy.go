@@ -1,0 +1,156 @@
+package wasm
+
+import "slices"
+
+// Go's compiler turns a function into a row of segments in one loop. Each jump stores its target in
+// localPC, and returns to the head of that loop, where a table leads to the segment; see preprocess
+// in cmd/internal/obj/wasm. So wazero believes that any segment may follow any other, and moves all
+// variables at each jump. tidy restores direct jumps and real loops.
+
+type segment struct {
+	code    []instruction
+	pc      int  // the lowest value of localPC that leads here
+	resumed bool // whether a goroutine may go on here
+
+	from  int // the first segment that leads here, or -1 if it is resumed
+	last  int // the last segment of the loop that begins here, or -1
+	label int // the depth of the open block that ends before this segment, or 0
+	loop  int // the depth of the loop that begins here, or 0 until it is written
+}
+
+// function is a function that tidy works on.
+type function struct {
+	*Module
+	writer
+	segments []segment
+	depth    int // of the open blocks in writer
+	base     int // the variable with the address of the frame, or 0
+	highest  int // offset in the frame
+}
+
+// tidy returns a better body for a function, or the same one if it has an unusual form.
+func (m *Module) tidy(body []byte) []byte {
+	r := &reader{rest: body}
+	locals, groups, variables := r.locals()
+	code := m.instructions(r)
+	f := function{Module: m}
+	if r.failed || !f.split(code) {
+		return body
+	}
+	f.writer = make(writer, 0, len(body))
+	f.number(groups + 1)
+	f.op(locals...)
+	f.op(1, i32) // one more variable, which follows the parameter and the others
+	if !f.frame(1 + variables) {
+		f.op(opGlobalGet, globalSP, opSet, localSP)
+	}
+	f.findLoops()
+	f.open(opBlock) // left by opUnwindIf
+	f.region(0, len(f.segments)-1)
+	f.op(opUnreachable, opEnd, opConst, 1, opEnd)
+	return f.writer
+}
+
+// dispatch is the beginning of a function, which leads to its segments.
+type dispatch struct {
+	table []int // the segment for each value of localPC
+	// How many blocks lie between the last segment and the loop for jumps, and the block for
+	// unwinding. The number is -1 if the function has no such block.
+	loop, unwind int
+}
+
+// readDispatch returns the code after the dispatch, or nil if the function begins in another way.
+func readDispatch(code []instruction) (d dispatch, rest []instruction) {
+	if len(code) < 2 || !code[0].is(opGlobalGet, globalSP) || !code[1].is(opSet, localSP) {
+		return d, nil
+	}
+	code = code[2:]
+	blocks := slices.IndexFunc(code, func(i instruction) bool { return !i.is(opBlock, void) && !i.is(opLoop, void) })
+	if blocks < 0 || len(code) < blocks+3 ||
+		!code[blocks].is(opGet, localPC) || code[blocks+1].op != opBrTable || code[blocks+2].op != opEnd {
+		return d, nil
+	}
+	r := reader{rest: code[blocks+1].raw[1:]}
+	segments := 0
+	for range r.count() + 1 {
+		s := r.number()
+		if s != segments && s != segments-1 { // each segment must have a range of values
+			return d, nil
+		}
+		d.table, segments = append(d.table, s), s+1
+	}
+	d.loop, d.unwind = -1, -1
+	switch outer := code[:max(0, blocks-segments)]; {
+	case segments < 2 || blocks < segments:
+		return d, nil
+	case len(outer) == 0:
+	case len(outer) == 1 && outer[0].op == opLoop:
+		d.loop = 0
+	case len(outer) == 1:
+		d.unwind = 0
+	case len(outer) == 2 && outer[0].op == opBlock && outer[1].op == opLoop:
+		d.loop, d.unwind = 0, 1
+	default:
+		return d, nil
+	}
+	return d, code[blocks+3:]
+}
+
+// split finds the segments. It returns false if the function has an unusual form.
+func (f *function) split(code []instruction) bool {
+	d, code := readDispatch(code)
+	if code == nil {
+		return false
+	}
+	f.segments = make([]segment, d.table[len(d.table)-1]+1)
+	for pc, s := range slices.Backward(d.table) {
+		f.segments[s].pc = pc
+	}
+	for n := range f.segments {
+		s := &f.segments[n]
+		var ok bool
+		if s.code, code, ok = d.cut(code, len(f.segments)-1-n); !ok {
+			return false
+		}
+		// A goroutine goes on after a call, and at the call of deferreturn when it has recovered.
+		s.resumed = slices.ContainsFunc(s.code, func(i instruction) bool { return i.is(opCall, f.deferReturn) })
+		if n > 0 {
+			before := f.segments[n-1].code
+			s.resumed = s.resumed || len(before) > 0 && before[len(before)-1].op == opUnwindIf
+		}
+	}
+	return true
+}
+
+// cut returns the first segment of code, with opJump, opJumpIf and opUnwindIf instead of the branches
+// that leave it. following is the number of later segments. cut overwrites code.
+func (d dispatch) cut(code []instruction, following int) (out, rest []instruction, ok bool) {
+	out, depth := code[:0], 0
+	for n, i := range code {
+		at := len(out)
+		switch outer := i.arg - depth - following; {
+		case i.op == opEnd && depth == 0:
+			return out, code[n+1:], true
+		case i.op == opEnd && at > 1 && out[at-2].is(opIf, void) && out[at-1].op == opJump:
+			out, i, depth = out[:at-2], instruction{op: opJumpIf, arg: out[at-1].arg}, depth-1
+		case i.op == opEnd:
+			depth--
+		case i.op >= opBlock && i.op <= opIf:
+			depth++
+		case i.op == opBrTable:
+			return nil, nil, false
+		case i.op != opBr && i.op != opBrIf, i.arg < depth: // stays in the segment
+		case outer < 0:
+			return nil, nil, false
+		case i.op == opBr && outer == d.loop && at > 1 &&
+			out[at-2].op == opConst && out[at-2].arg >= 0 && out[at-1].is(opSet, localPC):
+			out, i = out[:at-2], instruction{op: opJump, arg: d.table[min(out[at-2].arg, len(d.table)-1)]}
+		case i.op == opBrIf && outer == d.unwind:
+			i = instruction{op: opUnwindIf}
+		default:
+			return nil, nil, false
+		}
+		out = append(out, i)
+	}
+	return nil, nil, false
+}
