@@ -19,7 +19,7 @@ import (
 // The cache has a folder for each guest and each host. The folder's name is a prefix and the checksum
 // of the program, or of what it was made from.
 const (
-	guestPrefix    = "wasm-"
+	guestPrefix    = "wasm-" // package host knows it, too
 	hostPrefix     = "host-"
 	guestFile      = "guest.wasm"
 	hostFile       = "host.exe" // see Guest.Host; Windows needs this ending
