@@ -29,11 +29,8 @@ func say(format string, args ...any) {
 
 func main() {
 	map[string]func(){
-<<<<<<< HEAD
 		"greet": greet, "hear": hear, "visit": visit, "gather": gather, "shout": shout, "lookup": lookup,
-=======
 		"flow":  flow,
->>>>>>> d4162bb5 (machine: tidy the code of Go's compiler, and compile only the functions that run)
 		"sleep": sleep, "serve": serve, "talk": talk, "ping": ping, "stream": stream, "journal": journal, "names": names,
 		"lives": lives, "host": host, "signals": signals, "spin": spin, "echo": echo, "idle": idle, "control": control,
 		"ask": ask, "answer": answer, "order": order, "save": save, "found": found,
