@@ -24,6 +24,41 @@ var edits = []edit{
 
 	// Files and signals.
 	{"os/signal/signal.go", "\n\tsignalWaitUntilIdle()\n", "\n"}, // it waits for a loop that our signal_unix.go does not have
+	{"os/stat_wasip1.go", "fs.mode |= 0700", "fs.mode |= modeOf(&fs.sys)"},
+	{"os/stat_wasip1.go", "fs.mode |= 0600", "fs.mode |= modeOf(&fs.sys)"},
+	{"os/exec/lp_wasm.go", "not found in $PATH", "not found: a simulated program cannot start other programs"},
+	{"syscall/fs_wasip1.go", "func setDefaultMode(st *Stat_t) {", "func setDefaultMode(st *Stat_t) { return;"},
+	{"syscall/fs_wasip1.go", "\t\trights,\n\t\tfileRights,\n", "\t\trights,\n\t\tuint64(perm &^ umask),\n"},
+	{"syscall/fs_wasip1.go", "path_create_directory(dirFd, pathPtr, pathLen)", "hostMkdir(dirFd, pathPtr, pathLen, perm&^umask)"},
+	{"syscall/fs_wasip1.go", "var stat Stat_t\n\treturn Stat(path, &stat)", "return chmod(path, mode)"},
+	{"syscall/fs_wasip1.go", "var stat Stat_t\n\treturn Fstat(fd, &stat)", "return errnoErr(hostFchmod(int32(fd), mode))"},
+	{"syscall/fs_wasip1.go", "func Pipe(fd []int) error {", "func Pipe(fd []int) error { return pipe(fd);"},
+	{"syscall/syscall_wasip1.go", "func Umask(mask int) int {", "func Umask(mask int) int { return setUmask(mask);"},
+	{"syscall/syscall_wasip1.go", "func Getpid() int {", "func Getpid() int { return int(hostPid());"},
+	{"syscall/syscall_wasip1.go", "signum Signal) error {", "signum Signal) error { return kill(pid, signum);"},
+	{"syscall/syscall_wasip1.go", "handle uintptr, err error) {", "handle uintptr, err error) { return 0, 0, cannotStart{};"},
+	{"syscall/syscall_wasip1.go", `"abort"`, `"aborted"`},
+	{ // the numbers of Linux
+		"syscall/syscall_wasip1.go", "F_GETOWN  = 5\n\tF_SETOWN  = 6\n\tF_GETLK   = 7\n\tF_SETLK   = 8\n\tF_SETLKW  = 9",
+		"F_GETOWN = 9\n\tF_SETOWN = 8\n\tF_GETLK = 5\n\tF_SETLK = 6\n\tF_SETLKW = 7",
+	},
+	{"syscall/syscall_wasip1.go", "F_RDLCK   = 1\n\tF_WRLCK   = 2\n\tF_UNLCK   = 3", "F_RDLCK = 0\n\tF_WRLCK = 1\n\tF_UNLCK = 2"},
+	{
+		"internal/syscall/unix/at_wasip1.go", "return errnoErr(path_create_directory(",
+		"return syscall.Mkdirat(dirfd, path, mode); return errnoErr(path_create_directory(",
+	},
+	{
+		"internal/syscall/unix/at_wasip1.go", "// WASI preview 1 doesn't support changing file modes.",
+		"return syscall.Fchmodat(dirfd, path, mode, flags)",
+	},
+	{
+		"time/tzdata/tzdata.go", "func init() {\n\tregisterLoadFromEmbeddedTZData(loadFromEmbeddedTZData)",
+		"func Load(name string) (string, error) {\n\treturn loadFromEmbeddedTZData(name)",
+	},
+	{
+		"time/zoneinfo_read.go", "if loadFromEmbeddedTZData != nil {\n\t\tzoneData, err := loadFromEmbeddedTZData(name)",
+		"{\n\t\tzoneData, err := machineZone(name)",
+	},
 
 	// What libraries need from Unix.
 	{"syscall/syscall_wasip1.go", "func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) {", // as boltdb/bolt calls it

@@ -31,5 +31,7 @@ const (
 	ePERM         = 63
 	ePIPE         = 64
 	eROFS         = 69
+	eSPIPE        = 70
+	eSRCH         = 71
 	eTIMEDOUT     = 73
 )

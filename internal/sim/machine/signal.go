@@ -1,21 +1,75 @@
 package machine
 
-// signalFunctions has the host functions of overlay/os/signal.
+// signalFunctions has the host functions for signals in overlay/os/signal and overlay/syscall.
 var signalFunctions = map[string]function{
 	"signal": {"", (*Process).nextSignal},
 	"want":   {"ii", func(p *Process, arg []uint64) uint64 { p.wants[int32(arg[0])] = int32(arg[1]); return 0 }},
+	"pid":    {"", func(p *Process, _ []uint64) uint64 { return uint64(p.pid()) }},
+	"kill":   {"ii", (*Process).sendSignal},
 }
 
-// Signal sends a signal, such as 15 for SIGTERM. It kills programs that do not handle it.
+// Signals, with their numbers in wasip1.
+const (
+	sighup, sigint, sigquit, sigill, sigtrap, sigabrt, sigbus, sigfpe = 1, 2, 3, 4, 5, 6, 7, 8
+	sigsegv, sigterm, sigcont, sigstop, sigsys                        = 11, 15, 17, 18, 30
+
+	lastSignal = 64
+)
+
+// What a program does with a signal; see Process.wants.
+const byDefault, notify = 0, 1
+
+// firstPID is above the IDs that programs take for those of the system.
+const firstPID = 100
+
+// pid returns the ID that the program sees.
+func (p *Process) pid() int32 { return firstPID + p.ID }
+
+// Signal sends a signal, such as 15 for SIGTERM. Without a handler, it ends the program or is ignored,
+// as for a Go program on Linux.
 func (p *Process) Signal(s int32) {
-	const byDefault, notify = 0, 1
-	switch p.wants[s] {
-	case byDefault:
+	switch s {
+	case sigstop:
+		p.Freeze()
+		return
+	case sigcont:
+		p.Thaw()
+	}
+	switch {
+	case p.diesOf(s):
 		p.kill(uint32(s))
-	case notify:
+	case p.wants[s] == notify:
 		p.signals = append(p.signals, s)
 		p.poke()
 	}
+}
+
+func (p *Process) diesOf(s int32) bool {
+	switch s {
+	case sighup, sigint, sigquit, sigill, sigtrap, sigabrt, sigbus, sigfpe, sigsegv, sigterm, sigsys:
+		return p.wants[s] == byDefault
+	}
+	return s == sigkill
+}
+
+// sendSignal (pid, signal) sends a signal to a process on the same machine. Each process is alone in
+// its group. A process cannot be stopped while it runs, so it gets the exit code to end itself with.
+func (p *Process) sendSignal(arg []uint64) uint64 {
+	pid, s, to := int32(arg[0]), int32(arg[1]), p
+	if pid != 0 {
+		to = p.world.Process(max(pid, -pid) - firstPID)
+	}
+	switch {
+	case s > lastSignal:
+		return eINVAL
+	case to == nil || to.Machine != p.Machine:
+		return eSRCH
+	case to == p && p.diesOf(s):
+		return 128 + arg[1]
+	case s != 0: // 0 only asks whether the process exists
+		to.Signal(s)
+	}
+	return 0
 }
 
 func (p *Process) nextSignal([]uint64) uint64 {

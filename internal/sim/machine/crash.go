@@ -1,0 +1,105 @@
+package machine
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+)
+
+// sectorSize is the number of bytes that a disk writes completely or not at all.
+const sectorSize = 512
+
+// Crash forgets everything that was not synced.
+func (d *Disk) Crash() {
+	d.undo()
+	d.root.eachFile(func(n *inode) { n.data.set(n.synced) })
+}
+
+// Tear is like Disk.Crash, but the machine's disk keeps a random part of what was not synced.
+func (m *Machine) Tear() {
+	seed := sha256.Sum256(fmt.Appendln(nil, "tear", m.world.seed, m.IP, m.world.now))
+	m.Disk.tear(rand.New(rand.NewChaCha8(seed)))
+}
+
+func (d *Disk) tear(r *rand.Rand) {
+	d.commit(someOf(r, len(d.journal)))
+	d.undo()
+	d.root.eachFile(func(n *inode) {
+		n.tear(r)
+		n.data.set(n.synced)
+	})
+}
+
+// eachFile calls do for the files below a folder, in a fixed order.
+func (n *inode) eachFile(do func(*inode)) {
+	if n.kind == regular {
+		do(n)
+	}
+	for _, name := range slices.Sorted(maps.Keys(n.entries)) {
+		n.entries[name].eachFile(do)
+	}
+}
+
+// someOf returns a number from 0 to n. It often returns n, which would be rare among many.
+func someOf(r *rand.Rand, n int) int {
+	if r.IntN(5) == 0 {
+		return n
+	}
+	return r.IntN(n + 1)
+}
+
+// tear adds a random part of the changes of a file to its synced data. Usually that is the first
+// sectors that have changed. Sometimes there are holes between them.
+func (n *inode) tear(r *rand.Rand) {
+	kept, end := &n.synced, n.data.size
+	switch least := n.data.least; {
+	case least >= kept.size:
+	case r.IntN(4) == 0:
+		end = least // the truncation is lost, and so is everything that was written in its place
+	default:
+		kept.resize(least)
+	}
+	changed := n.data.changedSectors(kept, end)
+	if len(changed) == 0 && end <= kept.size {
+		return
+	}
+	count, holes := someOf(r, len(changed)), r.IntN(4) == 0
+	for _, at := range changed[:count] {
+		if !holes || r.IntN(2) == 0 {
+			b := make([]byte, min(sectorSize, end-at))
+			n.data.read(b, at)
+			kept.write(b, at)
+		}
+	}
+	if (holes || count == len(changed)) && r.IntN(2) == 0 { // the size is safe before the rest of the data
+		kept.resize(max(kept.size, end))
+	}
+}
+
+// changedSectors returns the offsets of the sectors before end whose bytes differ from those of old.
+func (c *content) changedSectors(old *content, end int64) (offsets []int64) {
+	for at := int64(0); at < end; at += sectorSize {
+		if i := at / blockSize; at%blockSize == 0 && c.block(i) == old.block(i) {
+			at += blockSize - sectorSize
+			continue
+		}
+		var is, was [sectorSize]byte
+		size := min(sectorSize, end-at)
+		c.read(is[:size], at)
+		old.read(was[:size], at)
+		if !bytes.Equal(is[:], was[:]) {
+			offsets = append(offsets, at)
+		}
+	}
+	return offsets
+}
+
+func (c *content) block(i int64) string {
+	if i >= int64(len(c.blocks)) {
+		return ""
+	}
+	return c.blocks[i]
+}

@@ -1,0 +1,83 @@
+package machine
+
+import "slices"
+
+// A disk keeps the changes of names in a journal, as ext4 does. They become safe in the order in which
+// they happened, and each one as a whole. So a kill never leaves half of a rename.
+
+// journalMost limits the changes that are not safe, because they keep removed files in memory. The
+// journal of a real disk is limited, too.
+const journalMost = 1024
+
+// entry is a name in a folder. The zero value is no name.
+type entry struct {
+	folder *inode
+	name   string
+}
+
+// set changes what the name means. Without an inode, it removes the name.
+func (e entry) set(n *inode) {
+	switch {
+	case e.folder == nil:
+	case n == nil:
+		delete(e.folder.entries, e.name)
+	default:
+		e.folder.entries[e.name], n.parent = n, e.folder
+	}
+}
+
+// move is a change of names. A new name has no from, and a removal has no to.
+type move struct {
+	node     *inode
+	from, to entry
+	replaced *inode // what to meant before
+}
+
+// move takes a name from an inode, gives it one, or does both.
+func (d *Disk) move(n *inode, from, to entry) {
+	m := move{node: n, from: from, to: to}
+	if to.folder != nil {
+		m.replaced = to.folder.entries[to.name]
+	}
+	from.set(nil)
+	to.set(n)
+	if d.journal = append(d.journal, m); len(d.journal) > journalMost {
+		d.commit(1)
+	}
+}
+
+// commit makes the oldest changes safe.
+func (d *Disk) commit(count int) {
+	clear(d.journal[:count])
+	d.journal = d.journal[count:]
+}
+
+// sync makes a file or folder survive a kill: its data or its entries, its name, and the names of the
+// folders above it.
+func (d *Disk) sync(n *inode) {
+	n.data.least = n.data.size
+	n.synced.set(n.data)
+	for i, m := range slices.Backward(d.journal) {
+		if m.from.folder == n || m.to.folder == n || n.within(m.node) {
+			d.commit(i + 1)
+			return
+		}
+	}
+}
+
+// within reports whether n is another inode, or is below it.
+func (n *inode) within(other *inode) bool {
+	for n != nil && n != other {
+		n = n.parent
+	}
+	return n != nil
+}
+
+// undo takes back all changes that are not safe.
+func (d *Disk) undo() {
+	for _, m := range slices.Backward(d.journal) {
+		m.to.set(m.replaced)
+		m.from.set(m.node)
+	}
+	d.journal = nil
+}
