@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/record"
@@ -45,7 +46,7 @@ func (e *explorer) shrink(ctx context.Context, g *Group) {
 			g.Shrunk = &s.Shrunk
 		}
 		if repeats {
-			simplify(ctx, remove(ctx, s.Faults, s.fails), s.fails)
+			simplify(ctx, untear(ctx, remove(ctx, s.Faults, s.fails), s.fails), s.fails)
 			return
 		}
 	}
@@ -122,6 +123,19 @@ func remove(ctx context.Context, faults []record.TimedFault, fails test) []recor
 
 // mostSimplified is the largest number of faults that are worth the runs of simplify.
 const mostSimplified = 8
+
+// untear replaces torn kills with plain ones, while the suite still fails.
+func untear(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+	for i, f := range faults {
+		if w := strings.Fields(f.What); len(w) == 3 && w[0] == "kill" && w[2] == "torn" {
+			other := slices.Clone(faults)
+			if other[i].What = strings.Join(w[:2], " "); fails(ctx, other) {
+				faults = other
+			}
+		}
+	}
+	return faults
+}
 
 // simplify shortens faults and rounds their times, while the suite still fails.
 func simplify(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {

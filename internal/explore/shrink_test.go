@@ -52,6 +52,17 @@ func TestShrink(t *testing.T) {
 	})
 }
 
+// TestUntear checks that only the kills that must be torn stay so.
+func TestUntear(t *testing.T) {
+	t.Parallel()
+	faults := []record.TimedFault{{What: "kill alice,bob torn"}, {What: "kill carol torn"}, {What: "kill torn"}}
+	want := []record.TimedFault{{What: "kill alice,bob"}, faults[1], faults[2]}
+	got := untear(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool { return f[1] == faults[1] })
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("faults (-want +got):\n%s", d)
+	}
+}
+
 // chaotic returns a config for the suite small. Its chaos kills each peer, and the run fails. With plain
 // lines, a run fails if fails returns true for their text.
 func chaotic(t *testing.T, fails func(src []byte) bool) Config {

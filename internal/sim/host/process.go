@@ -104,6 +104,9 @@ func (l *lab) signal(p *machine.Process, how sim.Control) {
 		if p.Kill(); !client {
 			p.Machine.Disk.Crash()
 		}
+	case sim.Tear:
+		p.Kill()
+		p.Machine.Tear()
 	case sim.Terminate:
 		p.Signal(sigterm)
 	case sim.Freeze:

@@ -77,10 +77,14 @@ func copyFile(to io.Writer, file string) {
 func (p *process) Done() <-chan struct{} { return p.done }
 
 func (p *process) Status() string {
-	const killed, terminated = 128 + 9, 128 + 15
+	const hangup, interrupt, killed, terminated = 128 + 1, 128 + 2, 128 + 9, 128 + 15
 	switch p.status {
 	case 0:
 		return ""
+	case hangup:
+		return "signal: hangup"
+	case interrupt:
+		return "signal: interrupt"
 	case killed:
 		return "signal: killed"
 	case terminated:
@@ -89,7 +93,9 @@ func (p *process) Status() string {
 	return fmt.Sprint("exit status ", p.status)
 }
 
-var signals = map[crew.Signal]sim.Control{crew.Terminate: sim.Terminate, crew.Kill: sim.Kill, crew.Freeze: sim.Freeze, crew.Thaw: sim.Thaw}
+var signals = map[crew.Signal]sim.Control{
+	crew.Terminate: sim.Terminate, crew.Kill: sim.Kill, crew.Tear: sim.Tear, crew.Freeze: sim.Freeze, crew.Thaw: sim.Thaw,
+}
 
 // Signal does nothing if the process has ended.
 func (p *process) Signal(s crew.Signal) error {

@@ -14,6 +14,9 @@ type Possible func(k Kind, peer string) bool
 // mostNamed is the largest number of peers that a fault names. Their names must fit into a line.
 const mostNamed = 50
 
+// tornShare is the share of kills that are torn. The others lose more, which shows a missing sync best.
+const tornShare = 1.0 / 3
+
 // Draw returns the faults that begin at a time. Usually that is one, and none if none is possible.
 // If aim is not empty, they hit that peer.
 func (g *Generator) Draw(at time.Duration, aim string, possible Possible) []Fault {
@@ -88,6 +91,7 @@ func (g *Generator) ofMachines(f Fault, peers []string) Fault {
 			n := pick(g, len(peers), 1+g.random.IntN(len(peers)), 1+g.random.IntN(len(peers)))
 			f.Peers = g.sorted(peers[:min(n, mostNamed)])
 		}
+		f.Torn = f.Kind == Kill && g.Tears && g.chance(tornShare)
 	case Clock:
 		f.Skew = pick(g, time.Second, 10*time.Second, time.Minute, 10*time.Minute, time.Hour) * pick[time.Duration](g, -1, 1)
 	case Disk:

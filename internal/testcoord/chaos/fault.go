@@ -32,6 +32,9 @@ const (
 	Bootstrap Kind = "bootstrap"
 )
 
+// Torn is the word after the peers of a kill that keeps a random part of what they have not synced.
+const Torn = "torn"
+
 // Usual are the kinds that every distributed program must survive. All adds those that many right
 // programs assume not to happen.
 var (
@@ -53,6 +56,8 @@ type Fault struct {
 	// Skew is how far a clock is ahead, and State is "full" or "readonly" for a disk.
 	Skew  time.Duration
 	State string
+	// Torn is set for a kill with that word.
+	Torn bool
 	// At is the time of its beginning, and For its length.
 	At, For time.Duration
 }
@@ -65,6 +70,8 @@ func (f Fault) String() string {
 		return f.Rule.String()
 	case f.Kind == Bootstrap:
 		return "bootstrap stop"
+	case f.Torn:
+		return what + " " + Torn
 	case f.Kind == Disk:
 		return what + " " + f.State
 	case f.Kind == Clock && f.Skew > 0:

@@ -20,6 +20,8 @@ type Settings struct {
 	Aimed bool
 	// Real is set outside of simulations, where there are few runs and restarts take time.
 	Real bool
+	// Tears is set if kills may be torn.
+	Tears bool
 }
 
 // sparing reports whether there will be few faults in all, so that each must count.

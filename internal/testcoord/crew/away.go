@@ -27,11 +27,16 @@ func (c *Crew) Pause(ctx context.Context, name string, length time.Duration) err
 }
 
 // Crash kills a peer, and starts it again after a time, or when ctx ends. If it had run init, it does so
-// again. Other faults may keep it from becoming ready, so it gets extra time for both.
-func (c *Crew) Crash(ctx context.Context, name string, length, extra time.Duration) error {
+// again. Other faults may keep it from becoming ready, so it gets extra time for both. torn
+// chooses Tear instead of Kill.
+func (c *Crew) Crash(ctx context.Context, name string, torn bool, length, extra time.Duration) error {
 	defer c.away(name)()
 	init := c.initOf(name)
-	if err := c.Kill(ctx, []string{name}); err != nil {
+	kill := c.Kill
+	if torn {
+		kill = c.Tear
+	}
+	if err := kill(ctx, []string{name}); err != nil {
 		return err
 	}
 	_ = sleep.For(ctx, length) // start it in any case

@@ -71,7 +71,12 @@ func (c *Crew) SetClock(name string, ahead time.Duration) error {
 }
 
 // Kill ends peers without warning.
-func (c *Crew) Kill(_ context.Context, names []string) error {
+func (c *Crew) Kill(_ context.Context, names []string) error { return c.kill(names, Kill) }
+
+// Tear is like Kill, but the disks of the peers keep a random part of what was not synced.
+func (c *Crew) Tear(_ context.Context, names []string) error { return c.kill(names, Tear) }
+
+func (c *Crew) kill(names []string, how Signal) error {
 	if c.opt.Machine == nil {
 		return errors.New("the coordinator cannot kill a peer it did not start")
 	}
@@ -81,7 +86,7 @@ func (c *Crew) Kill(_ context.Context, names []string) error {
 		i.askToEnd("kill")
 		c.mu.Unlock()
 		c.faults.mu.Unlock()
-		if err := i.process.Signal(Kill); err != nil && !isClosed(i.process.Done()) {
+		if err := i.process.Signal(how); err != nil && !isClosed(i.process.Done()) {
 			return fmt.Errorf("%s: %w", i.peer.Name, err)
 		}
 		<-i.ended

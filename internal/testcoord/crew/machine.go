@@ -92,6 +92,7 @@ const (
 	Kill                    // ends it without warning
 	Freeze                  // pauses it, and leaves its connections open
 	Thaw
+	Tear // like Kill, but its disk keeps a random part of what was not synced; only for a simulation
 )
 
 // Program is what the peers of a run are. See package program.

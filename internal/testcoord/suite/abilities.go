@@ -16,6 +16,7 @@ type Ability string
 // The abilities that steps and header lines need.
 const (
 	CanKill      Ability = "kill a peer"
+	CanTear      Ability = "tear a peer's writes"
 	CanRestart   Ability = "restart a peer"
 	CanAdd       Ability = "add a peer"
 	CanFreeze    Ability = "freeze a peer"
@@ -35,8 +36,8 @@ const (
 
 // AllAbilities lists these abilities.
 var AllAbilities = []Ability{
-	CanKill, CanRestart, CanAdd, CanFreeze, CanDisk, CanClock, CanPartition, CanLose, CanDelay, CanBootstrap, CanExecute,
-	CanLog, CanLoad, CanCommand, CanEnv, CanFiles,
+	CanKill, CanTear, CanRestart, CanAdd, CanFreeze, CanDisk, CanClock, CanPartition, CanLose, CanDelay, CanBootstrap,
+	CanExecute, CanLog, CanLoad, CanCommand, CanEnv, CanFiles,
 }
 
 // NetworkFaults are the abilities of a runner whose machines have a network that it can break.

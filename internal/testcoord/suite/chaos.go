@@ -32,7 +32,8 @@ type Chaos struct {
 	Event words.Value[expect.Predicate]
 	State *state
 
-	number int // counts the lines "lab chaos" of the suite
+	number int  // counts the lines "lab chaos" of the suite
+	tears  bool // whether kills may be torn
 }
 
 var chaosOptions = []string{"every", "longest", "for"}
@@ -60,6 +61,8 @@ func (p *parser) chaos(l words.Line) (any, error) {
 			return nil, p.needKind(l.Col(0), chaos.Partition)
 		}
 	}
+	r, _ := p.runner()
+	a.tears = slices.Contains(r.Can, CanTear) && !p.isName(chaos.Torn) // a block could not repeat it
 	p.suite.Chaos = append(p.suite.Chaos, p.step)
 	return a, nil
 }
@@ -188,7 +191,7 @@ func (a *Chaos) run(ctx context.Context, f *flow) error {
 	random := rand.New(rand.NewPCG(f.opt.Seed, h.Sum64()))
 	settings := chaos.Settings{
 		Kinds: a.Kinds, Peers: f.Present(), Length: a.For.V, Every: a.Every.V, Longest: a.Longest.V,
-		Aimed: a.Event.V != nil || a.State != nil, Real: f.opt.RunnerName != "sim",
+		Aimed: a.Event.V != nil || a.State != nil, Real: f.opt.RunnerName != "sim", Tears: a.tears,
 	}
 	d := &drawing{Chaos: a, gen: chaos.New(random, settings), random: random}
 	return f.cause(ctx, &a.Span, d.run)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
@@ -25,6 +26,8 @@ type fakeRunner struct {
 	keep int
 	// commands returns the commands that the coordinator runs for a peer. It may be nil.
 	commands func(peer string) *command.Table
+
+	tears atomic.Int64 // counts the torn kills
 
 	mu    sync.Mutex
 	lives map[string]*fakeLife // guarded by mu
@@ -98,6 +101,10 @@ func (l *fakeLife) Status() string        { return l.status }
 func (l *fakeLife) Tail(int) []string     { return []string{l.name + " says its last words"} }
 
 func (l *fakeLife) Signal(s crew.Signal) error {
+	if s == crew.Tear {
+		l.runner.tears.Add(1)
+		s = crew.Kill
+	}
 	if s == crew.Terminate || s == crew.Kill {
 		l.die()
 	}

@@ -162,7 +162,7 @@ func (c *causing) breakMachine(f chaos.Fault, name string, check func(error)) {
 		c.strike(name, func() {
 			c.lasting.end("clock " + name)
 			c.lasting.end("disk " + name) // many programs do not start without it
-			check(c.Crash(c.lasts, name, f.For, max(0, c.span.For.V-c.elapsed())))
+			check(c.Crash(c.lasts, name, f.Torn, f.For, max(0, c.span.For.V-c.elapsed())))
 		})
 	case chaos.Freeze:
 		c.strike(name, func() { check(c.Pause(c.lasts, name, f.For)) })

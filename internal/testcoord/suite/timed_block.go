@@ -91,6 +91,8 @@ func (p *parser) faultOf(l words.Line) (f chaos.Fault, err error) {
 	switch a := a.(type) {
 	case *Fault:
 		f.Rule, lasts = a.Rule.V, a.Rule.V.For > 0 || a.Rule.V.ID != ""
+	case *Change:
+		f.Torn = a.Verb.V == killTorn
 	case *Clock:
 		f.Skew, lasts = a.Skew, a.For.V > 0
 	case *Disk:

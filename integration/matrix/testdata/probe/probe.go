@@ -48,6 +48,10 @@ func (p *Probe) try(ctx context.Context, request string) error {
 		return p.Tell(ctx)
 	case "write":
 		return os.WriteFile(filepath.Join(p.Dir, fmt.Sprint(p.files.Add(1))), make([]byte, 64<<10), 0o600)
+	case "scribble":
+		return p.scribble()
+	case "find-part":
+		return p.findPart()
 	case "remember":
 		p.remembered.Store(true)
 	case "recall":
@@ -65,6 +69,32 @@ func (p *Probe) try(ctx context.Context, request string) error {
 		return fmt.Errorf("unknown request %q", request)
 	}
 	return nil
+}
+
+const scribbleSize = 8 << 10
+
+// scribble creates a file that survives a kill, and then fills it without a sync.
+func (p *Probe) scribble() error {
+	f, err := os.CreateTemp(p.Dir, "scribble")
+	if err != nil {
+		return err
+	}
+	if err = f.Sync(); err == nil {
+		_, err = f.WriteString(strings.Repeat("x", scribbleSize))
+	}
+	return errors.Join(err, f.Close())
+}
+
+// findPart fails unless a file of scribble has only a part of its text.
+func (p *Probe) findPart() error {
+	files, _ := filepath.Glob(filepath.Join(p.Dir, "scribble*"))
+	for _, file := range files {
+		text, _ := os.ReadFile(file)
+		if n := strings.Count(string(text), "x"); n > 0 && n < scribbleSize {
+			return nil
+		}
+	}
+	return errors.New("no file is torn")
 }
 
 func must(ok bool, otherwise string) error {

@@ -28,6 +28,7 @@ func About(fast bool) suite.Runner {
 	} else {
 		r.Can = slices.Concat(r.Can, suite.NetworkFaults, []suite.Ability{
 			suite.CanService, suite.CanNode, suite.CanServer, suite.CanOwnPorts, suite.CanCommand, suite.CanEnv, suite.CanFiles,
+			suite.CanTear,
 		})
 	}
 	return r
