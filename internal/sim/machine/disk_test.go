@@ -40,7 +40,7 @@ func TestKillLosesNames(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	cutPower(p)
-	if got, want := a.tree(), "b(is removed, is renamed, is replaced, stays)"; got != want {
+	if got, want := a.tree(), "b(is removed, is renamed, is replaced, new, stays)"; got != want {
 		t.Errorf("after a kill: got %s, want %s", got, want)
 	}
 	if got := string(p.Machine.Disk.readFile("/a/b/is replaced")); got != "a/b/is replaced" {
@@ -65,7 +65,6 @@ func TestJournal(t *testing.T) {
 	l := newLab(t, 1)
 	p := l.start(alice, "journal")
 	l.Run(4500 * time.Millisecond)
-	p.Machine.Disk.WriteFile("/known", nil) // syncs the folder
 	checkpoint := l.Fork()
 	defer checkpoint.Close()
 	l.Run(8500 * time.Millisecond)

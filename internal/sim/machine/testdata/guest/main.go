@@ -34,7 +34,7 @@ func main() {
 		"sleep": sleep, "serve": serve, "talk": talk, "ping": ping, "stream": stream, "journal": journal, "names": names,
 		"lives": lives, "host": host, "signals": signals, "spin": spin, "echo": echo, "idle": idle, "control": control,
 		"ask": ask, "answer": answer, "order": order, "save": save, "found": found,
-		"watchFile": watchFile, "writeAt": writeAt,
+		"watchFile": watchFile, "writeAt": writeAt, "lock": lock, "system": system,
 		"loop": loop,
 	}[os.Args[1]]()
 }
@@ -187,7 +187,7 @@ func names() {
 	_ = os.Rename("a/b/is renamed", "a/b/other name")
 	_ = os.Rename("a/b/new", "a/b/is replaced")
 	_ = os.Mkdir("a/c", 0o700)
-	create("a/c/x")
+	_ = os.WriteFile("a/c/x", nil, 0o600)
 	idle()
 }
 

@@ -1,6 +1,6 @@
-// Files uses the file system and half-closed connections in many ways. Its output must be the same
-// on Linux and in a machine. The argument is an empty folder.
 package main
+
+// This file has one long probe, which uses the file system and half-closed connections in many ways.
 
 import (
 	"crypto/sha256"
@@ -33,16 +33,21 @@ func show(what string, results ...any) {
 
 func both[T any](x T, err error) []any { return []any{x, err} }
 
-func main() {
-	show("chdir", os.Chdir(os.Args[1]))
-	simple()
-	folders()
-	links()
-	half()
-	random()
+func init() {
+	probes["tour"] = func() string {
+		syscall.Umask(0o022)
+		must(0, os.Mkdir("empty", 0o700))
+		must(0, os.Chdir("empty"))
+		tourSimple()
+		tourFolders()
+		tourLinks()
+		tourHalf()
+		tourRandom()
+		return "done"
+	}
 }
 
-func simple() {
+func tourSimple() {
 	show("write", os.WriteFile("a", []byte("hello"), 0o600))
 	show("read", both(os.ReadFile("a"))...)
 	show("read nothing", both(os.ReadFile("missing"))...)
@@ -85,7 +90,7 @@ func simple() {
 	show("stat", info.Name(), info.Size(), info.Mode(), info.ModTime().UTC(), err)
 }
 
-func folders() {
+func tourFolders() {
 	show("mkdir", os.MkdirAll("d/e/f/", 0o700), os.MkdirAll("d/e", 0o700), os.Mkdir("d", 0o700), os.Mkdir("x/y", 0o700))
 	for i := range 1000 {
 		_ = os.WriteFile(fmt.Sprintf("d/e/%d with a long name to fill the buffer", i), nil, 0o600)
@@ -117,7 +122,7 @@ func folders() {
 	}))
 }
 
-func links() {
+func tourLinks() {
 	show("link", os.Symlink("a", "l"), os.Symlink("../copy", "copy/up"), os.Symlink("loop", "loop"), os.Symlink("new", "dangling"))
 	show("readlink", append(both(os.Readlink("l")), both(os.Readlink("a"))...)...)
 	show("through links", both(os.ReadFile("copy/up/up/up/a"))...)
@@ -140,8 +145,8 @@ func links() {
 	show("remove in the root", root.Remove("in"), root.RemoveAll("in"), root.Close())
 }
 
-// random does the same random steps everywhere. It sometimes sleeps, while a file is open.
-func random() {
+// tourRandom does the same random steps everywhere. It sometimes sleeps, while a file is open.
+func tourRandom() {
 	log, err := os.Create("log")
 	show("create", err)
 	r := rand.New(rand.NewPCG(1, 2))
@@ -188,15 +193,8 @@ func random() {
 	show("random", fmt.Sprintf("%x", sum.Sum(nil)))
 }
 
-func must[T any](x T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return x
-}
-
-// half closes one direction of a connection at a time.
-func half() {
+// tourHalf closes one direction of a connection at a time.
+func tourHalf() {
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
 	client := must(net.Dial("tcp", l.Addr().String())).(*net.TCPConn)
 	server := must(l.Accept())

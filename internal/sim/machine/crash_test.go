@@ -1,0 +1,153 @@
+package machine
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// play changes a new disk. Each step is a verb and paths, such as "move a b".
+func play(steps string) *Disk {
+	d := &Disk{root: &inode{kind: folder, entries: map[string]*inode{}}}
+	for step := range strings.SplitSeq(steps, "; ") {
+		w := strings.Fields(step)
+		switch at := d.find(d.root, w[1], false); w[0] {
+		case "file":
+			d.create(at.entry, regular, 0)
+		case "folder":
+			d.create(at.entry, folder, 0)
+		case "remove":
+			d.move(at.node, at.entry, entry{})
+		case "move":
+			d.move(at.node, at.entry, d.find(d.root, w[2], false).entry)
+		case "sync":
+			d.sync(at.node)
+		}
+	}
+	return d
+}
+
+func TestNamesAfterCrash(t *testing.T) {
+	for steps, want := range map[string]string{
+		"file a": "",
+		"folder d; folder d/e; file d/e/a; sync d/e/a":         "d(e(a))",
+		"file a; sync a; file b; sync a":                       "a",
+		"file a; sync a; remove a":                             "a",
+		"file a; sync a; move a b":                             "a",
+		"file a; sync a; move a b; sync b":                     "b",
+		"file a; sync a; move a b; sync .":                     "b",
+		"file a; sync a; move a b; file a; sync a":             "a, b",
+		"folder d; file d/a; sync d/a; move d/a a; sync d":     "a, d()",
+		"folder d; file d/a; sync d/a; move d e":               "d(a)",
+		"folder d; file d/a; sync d/a; move d e; sync e/a":     "e(a)",
+		"folder d; folder d/e; sync d; move d/e e; move d e/d": "d(e())",
+	} {
+		d := play(steps)
+		if d.Crash(); d.root.tree() != want {
+			t.Errorf("%s: got %q, want %q", steps, d.root.tree(), want)
+		}
+	}
+}
+
+func TestFullJournal(t *testing.T) {
+	d := play("file a" + strings.Repeat("; file b; remove b", journalMost/2))
+	if d.Crash(); d.root.tree() != "a" {
+		t.Errorf("got %q, want only the oldest change", d.root.tree())
+	}
+}
+
+// torn returns all results that tearing has with many seeds.
+func torn(prepare func() *Disk, result func(*Disk) string) []string {
+	seen := map[string]bool{}
+	for seed := range uint64(2000) {
+		d := prepare()
+		d.tear(rand.New(rand.NewPCG(seed, 0)))
+		d.Crash() // what was kept is safe
+		seen[result(d)] = true
+	}
+	return slices.Sorted(maps.Keys(seen))
+}
+
+func TestTornNames(t *testing.T) {
+	got := torn(func() *Disk { return play("file a; sync a; move a b; file c; remove b") }, func(d *Disk) string { return d.root.tree() })
+	if d := cmp.Diff([]string{"a", "b", "b, c", "c"}, got); d != "" {
+		t.Errorf("results (-want +got):\n%s", d)
+	}
+}
+
+// TestTornData changes a synced file of two sectors. A letter stands for a sector, and _ for zeros.
+func TestTornData(t *testing.T) {
+	sectors := func(letters string) (b []byte) {
+		for _, c := range []byte(strings.ReplaceAll(letters, "_", "\x00")) {
+			b = append(b, bytes.Repeat([]byte{c}, sectorSize)...)
+		}
+		return b
+	}
+	letters := func(d *Disk) (out string) {
+		for b := range slices.Chunk(d.readFile("a"), sectorSize) {
+			if bytes.Count(b, b[:1]) != sectorSize {
+				t.Fatalf("a sector has %q", b)
+			}
+			out += string(b[:1])
+		}
+		return strings.ReplaceAll(out, "\x00", "_")
+	}
+	for _, tt := range []struct {
+		name     string
+		size, at int64
+		write    string
+		want     []string
+	}{
+		{"nothing", 2, 0, "", []string{"ab"}},
+		{"overwrite", 2, 0, "XY", []string{"XY", "Xb", "aY", "ab"}},
+		{"append", 2, 2, "XY", []string{"ab", "abX", "abXY", "abX_", "ab_Y", "ab__"}},
+		{"grow", 3, 0, "", []string{"ab", "ab_"}},
+		{"shorten", 1, 0, "", []string{"a", "ab"}},
+		{"replace", 0, 0, "XY", []string{"", "X", "XY", "X_", "_Y", "__", "ab"}},
+	} {
+		got := torn(func() *Disk {
+			d := NewDisk()
+			d.WriteFile("a", sectors("ab"))
+			data := &d.root.entries["a"].data
+			data.resize(tt.size * sectorSize)
+			data.write(sectors(tt.write), tt.at*sectorSize)
+			return d
+		}, letters)
+		if d := cmp.Diff(tt.want, got); d != "" {
+			t.Errorf("%s: results (-want +got):\n%s", tt.name, d)
+		}
+	}
+}
+
+// TestTearFollowsSeed tears copies of one world.
+func TestTearFollowsSeed(t *testing.T) {
+	l := newLab(t, 1)
+	d := l.at(alice).Disk
+	for i := range 10 {
+		d.create(entry{d.root, fmt.Sprint(i)}, regular, 0).data.write(bytes.Repeat([]byte("x"), 20*blockSize), 0)
+	}
+	tear := func(seed uint64) string {
+		w := l.Fork()
+		defer w.Close()
+		w.SetSeed(seed)
+		m := w.Machine(alice)
+		m.Tear()
+		return fmt.Sprint(m.Disk.root.tree(), len(m.Disk.readFile("0")))
+	}
+	seen := map[string]bool{}
+	for seed := range uint64(20) {
+		first := tear(seed)
+		if seen[first] = true; tear(seed) != first {
+			t.Errorf("seed %d has two results", seed)
+		}
+	}
+	if len(seen) < 10 {
+		t.Errorf("20 seeds have only %d results", len(seen))
+	}
+}

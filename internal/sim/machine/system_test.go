@@ -1,0 +1,38 @@
+package machine
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tetratelabs/wazero/sys"
+)
+
+func TestLocksOfTwoProcesses(t *testing.T) {
+	l := newLab(t, 1)
+	first := l.start(alice, "lock")
+	l.Run(time.Second)
+	l.want(t, "0s alice: process 101 finds the lock of 0", "0s alice: process 101 has the locks")
+	l.start(alice, "lock")
+	l.Run(2 * time.Second)
+	l.want(t, "0s alice: process 102 finds the lock of 101")
+	first.Kill()
+	l.Run(3 * time.Second)
+	if got := l.out.String(); !strings.HasSuffix(got, "process 102 has the locks\n") {
+		t.Errorf("got %q, want the second process to have the locks", got)
+	}
+}
+
+func TestSystem(t *testing.T) {
+	l := newLab(t, 1)
+	p := l.start(alice, "system")
+	l.start(bob, "idle")
+	l.Run(time.Second)
+	const cannot = "executable file not found: a simulated program cannot start other programs"
+	l.want(t, "0s alice: peer", `0s alice: exec: "ls": `+cannot,
+		"0s alice: fork/exec /bin/ls: a simulated program cannot start other programs", "0s alice: no such process")
+	if exit, ok := errors.AsType[*sys.ExitError](p.Exit); !ok || exit.ExitCode() != 128+sigterm {
+		t.Errorf("got %v, want an end by SIGTERM", p.Exit)
+	}
+}
