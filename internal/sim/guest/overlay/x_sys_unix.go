@@ -81,6 +81,35 @@ const (
 	TCGETS        = syscall.TCGETS
 	TIOCGWINSZ    = syscall.TIOCGWINSZ
 
+	AF_INET          = syscall.AF_INET
+	AF_INET6         = syscall.AF_INET6
+	IPPROTO_IP       = syscall.IPPROTO_IP
+	IPPROTO_IPV6     = syscall.IPPROTO_IPV6
+	IPPROTO_TCP      = syscall.IPPROTO_TCP
+	IPPROTO_UDP      = syscall.IPPROTO_UDP
+	IPV6_TCLASS      = syscall.IPV6_TCLASS
+	IPV6_V6ONLY      = syscall.IPV6_V6ONLY
+	IP_TOS           = syscall.IP_TOS
+	IP_TTL           = syscall.IP_TTL
+	SOL_SOCKET       = syscall.SOL_SOCKET
+	SOL_TCP          = syscall.SOL_TCP
+	SO_BROADCAST     = syscall.SO_BROADCAST
+	SO_KEEPALIVE     = syscall.SO_KEEPALIVE
+	SO_LINGER        = syscall.SO_LINGER
+	SO_RCVBUF        = syscall.SO_RCVBUF
+	SO_REUSEADDR     = syscall.SO_REUSEADDR
+	SO_REUSEPORT     = syscall.SO_REUSEPORT
+	SO_SNDBUF        = syscall.SO_SNDBUF
+	TCP_KEEPCNT      = syscall.TCP_KEEPCNT
+	TCP_KEEPIDLE     = syscall.TCP_KEEPIDLE
+	TCP_KEEPINTVL    = syscall.TCP_KEEPINTVL
+	TCP_NODELAY      = syscall.TCP_NODELAY
+	TCP_USER_TIMEOUT = syscall.TCP_USER_TIMEOUT
+
+	F_OFD_GETLK  = 36
+	F_OFD_SETLK  = 37
+	F_OFD_SETLKW = 38
+
 	FADV_RANDOM         = 1
 	FADV_SEQUENTIAL     = 2
 	FADV_DONTNEED       = 4
@@ -89,6 +118,8 @@ const (
 
 type (
 	Errno    = syscall.Errno
+	Flock_t  = syscall.Flock_t
+	Linger   = syscall.Linger
 	Rlimit   = syscall.Rlimit
 	Signal   = syscall.Signal
 	Stat_t   = syscall.Stat_t
@@ -98,30 +129,35 @@ type (
 )
 
 var (
-	Close       = syscall.Close
-	Fallocate   = syscall.Fallocate
-	Fdatasync   = syscall.Fdatasync
-	Flock       = syscall.Flock
-	Fstat       = syscall.Fstat
-	Fstatfs     = syscall.Fstatfs
-	Fsync       = syscall.Fsync
-	Ftruncate   = syscall.Ftruncate
-	Getpagesize = syscall.Getpagesize
-	Getpid      = syscall.Getpid
-	Getrlimit   = syscall.Getrlimit
-	Kill        = syscall.Kill
-	Madvise     = syscall.Madvise
-	Mlock       = syscall.Mlock
-	Mmap        = syscall.Mmap
-	Munlock     = syscall.Munlock
-	Munmap      = syscall.Munmap
-	Open        = syscall.Open
-	Setrlimit   = syscall.Setrlimit
-	Stat        = syscall.Stat
-	Statfs      = syscall.Statfs
-	Syscall     = syscall.Syscall
-	Syscall6    = syscall.Syscall6
-	Umask       = syscall.Umask
+	Close            = syscall.Close
+	Fallocate        = syscall.Fallocate
+	FcntlFlock       = syscall.FcntlFlock
+	Fdatasync        = syscall.Fdatasync
+	Flock            = syscall.Flock
+	Fstat            = syscall.Fstat
+	Fstatfs          = syscall.Fstatfs
+	Fsync            = syscall.Fsync
+	Ftruncate        = syscall.Ftruncate
+	Getpagesize      = syscall.Getpagesize
+	Getpid           = syscall.Getpid
+	Getrlimit        = syscall.Getrlimit
+	GetsockoptInt    = syscall.GetsockoptInt
+	Kill             = syscall.Kill
+	Madvise          = syscall.Madvise
+	Mlock            = syscall.Mlock
+	Mmap             = syscall.Mmap
+	Munlock          = syscall.Munlock
+	Munmap           = syscall.Munmap
+	Open             = syscall.Open
+	Pipe             = syscall.Pipe
+	Setrlimit        = syscall.Setrlimit
+	SetsockoptInt    = syscall.SetsockoptInt
+	SetsockoptLinger = syscall.SetsockoptLinger
+	Stat             = syscall.Stat
+	Statfs           = syscall.Statfs
+	Syscall          = syscall.Syscall
+	Syscall6         = syscall.Syscall6
+	Umask            = syscall.Umask
 )
 
 // Msync has nothing to do, because no mapping writes to a file.
