@@ -101,7 +101,8 @@ func (c *Config) moduleRoot(ctx context.Context, program string) (string, error)
 	if root := b.module(ctx, ".", filepath.Dir(c.executable)); root != "" {
 		return root, nil
 	}
-	err := b.notFound("after a build with -trimpath, or if the source has moved, the working folder must be in the module of " + program)
+	err := b.notFound("after a build with -trimpath, or if the source has moved, " +
+		"the working folder must be in the module of " + program)
 	return "", fmt.Errorf("%s, and building the guest needs the source: %w; or %s", without, err, others)
 }
 

@@ -37,7 +37,7 @@ func SourceNear(ctx context.Context, name, near string) (Source, error) {
 	switch {
 	case err == nil && info.IsDir():
 		if !hasMain(file) {
-			return Source{}, fmt.Errorf("%s is a folder without a main package in Go; name such a folder, or a program", name)
+			return Source{}, fmt.Errorf("%s is a folder without a main package in Go; name one, or a program", name)
 		}
 		return Source{Dir: file, Package: "."}, nil
 	case err == nil && isGo(file):
