@@ -94,14 +94,11 @@ var trials = []trial{
 		! alice call late
 		lab clock alice +1h
 		alice call late`},
-	{suite.CanTear, "", `repeat 12
-		bob call scribble
+	{suite.CanTear, "", strings.Repeat(`bob call scribble
 		lab kill bob torn
 		lab restart bob
 		JOIN
-		retry bob within 2m call remember
-		end
-		bob call find-part`},
+		`+reach+"\n", 8) + "bob call find-part"},
 	{suite.CanKill, "", "lab kill bob\n! alice call tell"},
 }
 

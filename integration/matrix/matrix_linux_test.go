@@ -200,6 +200,10 @@ func (m *matrix) adviceWorks(t *testing.T, c *column) {
 						t.Errorf("%s: %v, but %s says %v", cell.file, r, name, there)
 					}
 				}
+			} else if strings.Contains(r.text, "leave out --fast") {
+				if there := m.columns["sim"].refused[cell.file]; there != nil {
+					t.Errorf("%s: %v, but sim says %v", cell.file, r, there)
+				}
 			} else if able := m.able(cell); able != nil {
 				t.Errorf("%s: %v gives no advice, although it works with %s", cell.file, r, able)
 			}
