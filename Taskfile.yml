@@ -117,7 +117,9 @@ tasks:
       - go mod tidy
       - cd examples/bugs && go mod tidy
       - cd examples/counter && go mod tidy
+      - cd examples/etcd && go mod tidy
       - cd examples/findings && go mod tidy
+      - cd examples/gossipsub && go mod tidy
       - cd examples/raft && go mod tidy
       - cd examples/serf && go mod tidy
       - cd examples/service && go mod tidy
