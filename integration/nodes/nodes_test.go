@@ -133,6 +133,7 @@ func TestFlags(t *testing.T) {
 }
 
 // TestSimulated checks that a node in Go also runs in the simulation, and that a run is repeatable.
+// The suite names a script that starts the node, and stands for the source next to it.
 func TestSimulated(t *testing.T) {
 	peerlab := program.Peerlab(t, program.Simulates)
 	source, err := os.ReadFile("testdata/g-counter-read-then-write.go")
@@ -140,9 +141,14 @@ func TestSimulated(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	suite := "program ./counter.go\npeers n[0..2]\nworkload g-counter rate 100 concurrency 2n for 8s\n"
-	if err := errors.Join(os.WriteFile(filepath.Join(dir, "counter.go"), source, 0o600), os.WriteFile(filepath.Join(dir, "c.lab"), []byte(suite), 0o600)); err != nil {
-		t.Fatal(err)
+	suite := "program ./run\npeers n[0..2]\nworkload g-counter rate 100 concurrency 2n for 8s\n"
+	for name, text := range map[string]string{
+		"counter.go": strings.TrimPrefix(string(source), "//go:build ignore\n"), "go.mod": "module counter\n\ngo 1.26\n",
+		"run": "#!/bin/sh\nexec go run .\n", "c.lab": suite,
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
 	cmd := exec.Command(peerlab, "coordinator", "run", "--runner", "sim", "--seed", "5", "--verify", filepath.Join(dir, "c.lab"))
 	cmd.Dir = "../.." // the simulation needs the source of peerlab

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -96,14 +95,14 @@ func readOnce() func(path string) ([]byte, error) {
 type able interface {
 	About() suite.Runner
 	Lacks(a suite.Ability) error
-	Find(path, near string) error
+	Find(of *suite.Suite, path string) error
 }
 
 // findPrograms prints the programs of the suites that a runner cannot find.
 func findPrograms(std cmdline.Stdio, r able, suites []*suite.Suite) error {
 	var wrong wrongSuitesError
 	for _, s := range suites {
-		find := func(path string) error { return r.Find(path, filepath.Dir(s.File)) }
+		find := func(path string) error { return r.Find(s, path) }
 		if missing := s.FindPrograms(find); missing != nil {
 			_, _ = fmt.Fprintln(std.Err, missing)
 			wrong = append(wrong, wrongSuite{s.File, missing})

@@ -17,7 +17,7 @@ import (
 )
 
 // Find returns an error if this system has no such program, or cannot build it.
-func (Runner) Find(path, _ string) error {
+func (Runner) Find(_ *suite.Suite, path string) error {
 	if !isSource(path) {
 		_, err := locate(path)
 		return err

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 
 	"peerlab.example/peerlab/internal/disk"
@@ -44,7 +45,7 @@ func (s *Simulator) Lacks(a suite.Ability) error {
 }
 
 // Find returns an error if the source of a program is missing.
-func (*Simulator) Find(path, near string) error {
-	_, err := guest.SourceNear(context.Background(), path, near)
+func (*Simulator) Find(of *suite.Suite, path string) error {
+	_, err := guest.SourceNear(context.Background(), unwrap(of, path), filepath.Dir(of.File))
 	return err
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -41,10 +42,25 @@ func move(spec *sim.Spec, of *suite.Suite) {
 		}
 		moved[f.Name] = onMachine(f.Name)
 		for _, file := range f.Paths {
-			spec.Named = append(spec.Named, sim.Named{Path: onMachine(file), From: file, Near: home, Program: f.Program})
+			named := sim.Named{Path: onMachine(file), From: file, Near: home, Program: f.Program}
+			if f.Program {
+				named.From = unwrap(of, file)
+			}
+			spec.Named = append(spec.Named, named)
 		}
 	}
 	spec.Program = of.Program.Move(moved)
+}
+
+// unwrap returns the folder of a node in Go if its suite names a script there, such as ./run, that
+// starts it. Otherwise it returns path.
+func unwrap(of *suite.Suite, path string) string {
+	if dir := filepath.Dir(path); len(of.Programs()) == 1 && filepath.Ext(path) == "" && suite.IsSource(dir) {
+		if text, _ := os.ReadFile(path); bytes.HasPrefix(text, []byte("#!")) {
+			return dir
+		}
+	}
+	return path
 }
 
 // isInside reports whether a folder is another one, or below it.
