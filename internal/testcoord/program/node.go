@@ -22,7 +22,8 @@ import (
 // it makes the network faults on any machine.
 type nodes struct {
 	*base
-	wire *maelstrom.Wire
+	wire    *maelstrom.Wire
+	network crew.Faults // of the machines; may be nil
 }
 
 func newNodes(b *base) *nodes {
@@ -35,9 +36,13 @@ func newNodes(b *base) *nodes {
 	return n
 }
 
-func (*nodes) Attaches() bool                   { return false }
-func (n *nodes) Faults(crew.Faults) crew.Faults { return n }
-func (n *nodes) SetSeed(seed uint64)            { n.wire.SetSeed(seed) }
+func (*nodes) Attaches() bool        { return false }
+func (n *nodes) SetSeed(seed uint64) { n.wire.SetSeed(seed) }
+
+func (n *nodes) Faults(network crew.Faults) crew.Faults {
+	n.network = network
+	return n
+}
 
 func (n *nodes) Close() {
 	n.base.Close()
@@ -87,10 +92,14 @@ func (n *nodes) caller(name string) func(context.Context, maelstrom.Body) (maels
 	}
 }
 
-// Set replaces the faults between nodes.
-func (n *nodes) Set(_ context.Context, rules []network.Rule) error {
+// Set replaces the faults between nodes. They also reach sockets that nodes open. Few nodes have any,
+// so partitions are enough where the kernel cannot make the other faults.
+func (n *nodes) Set(ctx context.Context, rules []network.Rule) error {
 	n.wire.SetRules(rules)
-	return nil
+	if n.network == nil || n.network.Set(ctx, rules) == nil {
+		return nil
+	}
+	return n.network.Set(ctx, slices.DeleteFunc(slices.Clone(rules), func(r network.Rule) bool { return r.Kind != network.Partition }))
 }
 
 // Load records the requests of the workload like commands of the suite.

@@ -1,0 +1,35 @@
+package program
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+// withoutDelays is a network that cannot delay.
+type withoutDelays struct{ rules []network.Rule }
+
+func (n *withoutDelays) Set(_ context.Context, rules []network.Rule) error {
+	if slices.ContainsFunc(rules, func(r network.Rule) bool { return r.Kind == network.Latency }) {
+		return errors.New("no netem")
+	}
+	n.rules = rules
+	return nil
+}
+
+func TestFaultsReachSocketsOfNodes(t *testing.T) {
+	t.Parallel()
+	p := New(&Spec{Kind: Node}, &Run{Peers: []string{"n0", "n1"}})
+	defer p.Close()
+	machines := &withoutDelays{}
+	faults := p.Faults(machines)
+	rules := []network.Rule{{Kind: network.Partition}, {Kind: network.Loss, Percent: 1}, {Kind: network.Latency, Delay: 1}}
+	for _, tt := range []struct{ set, want int }{{2, 2}, {3, 1}, {0, 0}} {
+		if err := faults.Set(t.Context(), rules[:tt.set]); err != nil || len(machines.rules) != tt.want {
+			t.Errorf("of %d rules, the machines got %v (error %v), want %d", tt.set, machines.rules, err, tt.want)
+		}
+	}
+}
