@@ -88,7 +88,7 @@ func (s *shrinking) fails(ctx context.Context, faults []record.TimedFault) bool 
 		return false
 	}
 	v := s.variant(s.Seed, faults)
-	_, f, _ := s.run(ctx, s.Seed, v)
+	_, f, _ := s.run(ctx, s.Seed, v, false)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.runs++

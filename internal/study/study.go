@@ -81,7 +81,7 @@ func (s *studying) simulate(ctx context.Context, value int, seed uint64) error {
 		return nil
 	}
 	spec := *s.cfg.Specs[value]
-	spec.Seed = seed
+	spec.Seed, spec.Abrupt = seed, sim.Abruptly(seed-s.cfg.Seed)
 	run, err := s.cfg.Run(ctx, &spec)
 	s.mu.Lock()
 	defer s.mu.Unlock()

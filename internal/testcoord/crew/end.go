@@ -99,16 +99,35 @@ func (i *instance) failedAtEnd() error {
 	return nil
 }
 
+// SkipGoodbye makes Close kill the peers instead of asking them to end, unless the run has failed.
+func (c *Crew) SkipGoodbye() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.abrupt = true
+}
+
+// endAbruptly kills a peer at the end of a run.
+func (c *Crew) endAbruptly(i *instance) {
+	c.mu.Lock()
+	i.askToEnd("kill")
+	c.mu.Unlock()
+	_ = i.process.Signal(Kill) // fails if it has just ended
+	<-i.ended
+}
+
 // Close ends all peers in parallel, and waits for all goroutines.
 func (c *Crew) Close() {
 	c.mu.Lock()
 	c.closed = true
-	instances := slices.Clone(c.instances)
+	instances, abrupt := slices.Clone(c.instances), c.abrupt
 	c.mu.Unlock()
+	abrupt = abrupt && c.opt.Book.Run().OK()
 	errs := make([]error, len(instances))
 	var ending sync.WaitGroup
 	for n, i := range instances {
 		switch {
+		case !isClosed(i.ended) && abrupt && i.process != nil:
+			ending.Go(func() { c.endAbruptly(i) })
 		case !isClosed(i.ended):
 			ending.Go(func() { errs[n] = c.end(i, "end") })
 		case i.process == nil:
