@@ -26,7 +26,7 @@ type Cache struct {
 
 const (
 	// codeVersion is a part of the name of the file with code. Increase it when a pass changes.
-	codeVersion = 1
+	codeVersion = 2
 	// missesMost is how many functions may be used but left out, before the code is made again.
 	missesMost = 100
 )

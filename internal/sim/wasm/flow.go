@@ -119,7 +119,9 @@ func (f *function) segment(s int) {
 		case opJumpIf:
 			f.jump(opBrIf, s, i.arg)
 		case opUnwindIf:
-			f.with(opBrIf, f.depth-1)
+			f.with(opBrIf, f.depth-unwindDepth)
+		case opPanicIf:
+			f.panicIf(i)
 		case opBlock, opLoop, opIf:
 			f.op(i.raw...)
 			f.depth++

@@ -76,7 +76,7 @@ type rebaser struct {
 
 // operand is a value on the stack of WebAssembly.
 type operand struct {
-	pointer bool // whether it is the stack pointer
+	pointer bool // whether it is an address in the frame
 	at, sp  int  // then the index of its instruction in out, and its distance from base
 }
 
@@ -117,12 +117,26 @@ func (r *rebaser) written(op byte) instruction {
 	return i
 }
 
-func (r *rebaser) writePointer() {
+// writeAddress writes the address at a distance from base.
+func (r *rebaser) writeAddress(distance int) {
 	r.w.with(opGet, r.base)
-	if r.sp != 0 {
-		r.w.constant(r.sp)
+	if distance != 0 {
+		r.w.constant(distance)
 		r.w.op(opAdd)
 	}
+}
+
+// variableOffset recognizes the address of a variable in the frame, which the compiler computes with 64
+// bits. code follows the stack pointer. The results are the offset and the number of instructions.
+func variableOffset(code []instruction) (offset, n int) {
+	switch {
+	case len(code) < 4 || code[0].op != opExtend:
+	case code[1].op == opWrap:
+		return 0, 2
+	case code[1].op == opConst64 && code[2].op == opAdd64 && code[3].op == opWrap && code[1].arg>>30 == 0:
+		return code[1].arg, 4
+	}
+	return 0, 0
 }
 
 // move rewrites a change of the stack pointer by a constant, if code begins with one. It returns the
@@ -143,7 +157,7 @@ func (r *rebaser) move(code []instruction) int {
 	if r.moved == len(r.out) {
 		r.out = r.out[:r.moved-1] // nothing has seen the previous value
 	}
-	r.writePointer()
+	r.writeAddress(r.sp)
 	r.w.op(opGlobalSet, globalSP)
 	r.out = append(r.out, r.written(opRaw))
 	r.moved = len(r.out)
@@ -161,8 +175,9 @@ func (r *rebaser) step(i instruction, next []instruction) int {
 	r.operands = r.operands[:len(r.operands)-takes]
 	switch {
 	case i.is(opGet, localSP):
-		r.writePointer()
-		i, result = r.written(opRaw), operand{true, len(r.out), r.sp}
+		offset, n := variableOffset(next)
+		r.writeAddress(r.sp + offset)
+		i, result, used = r.written(opRaw), operand{true, len(r.out), r.sp + offset}, used+n
 	case i.op >= opLoad && i.op <= opLastStore && taken[0].pointer && taken[0].sp >= 0:
 		r.w.with(opGet, r.base)
 		r.out[taken[0].at] = r.written(opBase)

@@ -10,6 +10,7 @@ const (
 	opLastStore, opSize, opGrow                         = 0x3e, 0x3f, 0x40
 	opConst, opConst64, opF32, opF64                    = 0x41, 0x42, 0x43, 0x44
 	opEqz, opLess, opNotLess, opAdd, opSub              = 0x45, 0x49, 0x4f, 0x6a, 0x6b
+	opStore64, opAdd64, opWrap, opExtend                = 0x37, 0x7c, 0xa7, 0xad
 	opLastNumeric, opMisc                               = 0xc4, 0xfc
 
 	miscLastTruncation, miscCopy, miscFill = 7, 10, 11 // follow opMisc
@@ -19,8 +20,9 @@ const (
 const (
 	opJump, opJumpIf = 0xf0, 0xf1 // to a segment
 	opUnwindIf       = 0xf2       // leaves the function, because another goroutine must run
-	opBase           = 0xf3       // the address of the frame, for a load or a store
-	opRaw            = 0xf4       // finished code
+	opPanicIf        = 0xf3       // because a pointer is nil; raw has the return address
+	opBase           = 0xf4       // the address of the frame, for a load or a store
+	opRaw            = 0xf5       // finished code
 )
 
 const (
@@ -105,7 +107,7 @@ func (m *Module) effect(i instruction) (takes, leaves int) {
 	case op == opCallIndirect:
 		return m.signatures[i.arg].params + 1, m.signatures[i.arg].results
 	case op == opIf, op == opBrIf, op == opBrTable, op == opDrop, op == opSet, op == opGlobalSet,
-		op == opReturn, op == opJumpIf, op == opUnwindIf:
+		op == opReturn, op == opJumpIf, op == opUnwindIf, op == opPanicIf:
 		return 1, 0
 	case op < opReturn, op == opJump:
 		return 0, 0

@@ -35,7 +35,7 @@ type Module struct {
 	bodies     [][]byte // of the functions after the imports
 	names      []string // of the same functions
 
-	deferReturn int // the index of runtime.deferreturn, or -1
+	deferReturn, sigpanic int // the indexes of these functions of the runtime, or -1
 }
 
 type section struct {
@@ -51,7 +51,7 @@ type signature struct {
 
 // Parse reads a module. If it is malformed, the passes leave it alone, and the compiler explains it.
 func Parse(program []byte) *Module {
-	m := &Module{original: program, deferReturn: -1}
+	m := &Module{original: program}
 	r := reader{rest: program}
 	r.take(len(header))
 	for len(r.rest) > 0 && !r.failed {
@@ -61,10 +61,16 @@ func Parse(program []byte) *Module {
 	}
 	m.known = m.known && !r.failed && len(m.types) == len(m.imports)+len(m.bodies) && len(m.names) == len(m.bodies) &&
 		!slices.ContainsFunc(m.types, func(t int) bool { return t >= len(m.signatures) })
-	if i := slices.Index(m.names, "runtime.deferreturn"); i >= 0 {
-		m.deferReturn = len(m.imports) + i
-	}
+	m.deferReturn, m.sigpanic = m.index("runtime.deferreturn"), m.index("runtime.sigpanic")
 	return m
+}
+
+// index returns the index of a function, or -1.
+func (m *Module) index(name string) int {
+	if n := slices.Index(m.names, name); n >= 0 {
+		return len(m.imports) + n
+	}
+	return -1
 }
 
 const header = "\x00asm\x01\x00\x00\x00"

@@ -24,31 +24,61 @@ type function struct {
 	writer
 	segments []segment
 	depth    int // of the open blocks in writer
-	base     int // the variable with the address of the frame, or 0
-	highest  int // offset in the frame
+
+	variables int    // how many it has, including the parameter
+	added     []byte // the types of the last ones, which the passes have added
+
+	base     int         // the variable with the address of the frame, or 0
+	highest  int         // offset in the frame
+	panicsAt int         // the variable with the return address for opPanicIf, or 0
+	shorts   map[int]int // see shortOf
 }
+
+// The depths of the outermost blocks, which opUnwindIf and opPanicIf leave.
+const unwindDepth, panicDepth = 1, 2
 
 // tidy returns a better body for a function, or the same one if it has an unusual form.
 func (m *Module) tidy(body []byte) []byte {
 	r := &reader{rest: body}
 	locals, groups, variables := r.locals()
 	code := m.instructions(r)
-	f := function{Module: m}
+	f := function{Module: m, variables: 1 + variables, shorts: map[int]int{}}
 	if r.failed || !f.split(code) {
 		return body
 	}
+	for n := range f.segments {
+		s := &f.segments[n]
+		s.code = f.sharePointers(f.shareNilChecks(s.code))
+	}
+	base := f.variable(i32)
 	f.writer = make(writer, 0, len(body))
-	f.number(groups + 1)
+	f.number(groups + len(f.added))
 	f.op(locals...)
-	f.op(1, i32) // one more variable, which follows the parameter and the others
-	if !f.frame(1 + variables) {
+	for _, t := range f.added {
+		f.op(1, t)
+	}
+	if !f.frame(base) {
 		f.op(opGlobalGet, globalSP, opSet, localSP)
 	}
 	f.findLoops()
-	f.open(opBlock) // left by opUnwindIf
+	f.open(opBlock)
+	f.open(opBlock)
 	f.region(0, len(f.segments)-1)
-	f.op(opUnreachable, opEnd, opConst, 1, opEnd)
+	f.op(opUnreachable)
+	f.close()
+	if f.panicsAt > 0 {
+		f.sharedPanic()
+		f.op(opUnreachable)
+	}
+	f.op(opEnd, opConst, 1, opEnd)
 	return f.writer
+}
+
+// variable adds a variable of a type, and returns its index.
+func (f *function) variable(t byte) int {
+	f.added = append(f.added, t)
+	f.variables++
+	return f.variables - 1
 }
 
 // dispatch is the beginning of a function, which leads to its segments.

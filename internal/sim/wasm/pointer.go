@@ -1,0 +1,88 @@
+package wasm
+
+// Go's compiler keeps pointers in variables of 64 bits, and cuts them to 32 bits for each load and
+// store. wazero takes each result for a new address, and checks its bounds. So sharePointers cuts a
+// pointer once, and touches its highest offset first.
+
+// pointer is a value of a variable that is an address in code without branches.
+type pointer struct {
+	uses    int // by loads and stores
+	highest int // offset of the last byte that they use
+	short   int // the variable with its 32 bits, or 0 until it is written
+}
+
+// widths has the number of bytes of each operation from opLoad to opLastStore.
+var widths = [...]int{4, 8, 4, 8, 1, 1, 2, 2, 1, 1, 2, 2, 4, 4, 4, 8, 4, 8, 1, 2, 1, 2, 4}
+
+// findPointers returns the pointer that each instruction reads, or nil if it reads none.
+func (f *function) findPointers(code []instruction) []*pointer {
+	found, current := make([]*pointer, len(code)), map[int]*pointer{}
+	var operands []*pointer
+	for n, i := range code {
+		takes, leaves := f.effect(i)
+		if takes > len(operands) {
+			return nil
+		}
+		taken := operands[len(operands)-takes:]
+		operands = operands[:len(operands)-takes]
+		var result *pointer
+		switch {
+		case i.op == opWrap && code[n-1].op == opGet:
+			variable := code[n-1].arg
+			if current[variable] == nil {
+				current[variable] = &pointer{}
+			}
+			result, found[n-1] = current[variable], current[variable]
+		case i.op >= opLoad && i.op <= opLastStore && taken[0] != nil:
+			taken[0].uses++
+			taken[0].highest = max(taken[0].highest, i.arg+widths[i.op-opLoad]-1)
+		case i.op == opSet, i.op == opTee:
+			delete(current, i.arg)
+		case i.op <= opCallIndirect, i.op == opGrow, i.op >= opJump && i.op <= opPanicIf:
+			clear(current) // later offsets may be valid only if the code gets there
+			clear(operands)
+		}
+		if leaves > 0 {
+			operands = append(operands, result)
+		}
+	}
+	return found
+}
+
+// sharePointers rewrites a segment.
+func (f *function) sharePointers(code []instruction) []instruction {
+	found := f.findPointers(code)
+	if found == nil {
+		return code
+	}
+	out := make([]instruction, 0, len(code))
+	for n := 0; n < len(code); n++ {
+		p := found[n]
+		if p == nil || p.uses < 2 {
+			out = append(out, code[n])
+			continue
+		}
+		var w writer
+		if p.short == 0 {
+			p.short = f.shortOf(code[n].arg)
+			w.op(code[n].raw...)
+			w.op(opWrap)
+			w.with(opTee, p.short)
+			w.op(opLoadByte, 0)
+			w.number(p.highest)
+			w.op(opDrop)
+		}
+		w.with(opGet, p.short)
+		out = append(out, instruction{op: opGet, arg: p.short, raw: w})
+		n++ // the opWrap
+	}
+	return out
+}
+
+// shortOf returns the variable for the 32 bits of another one.
+func (f *function) shortOf(long int) int {
+	if f.shorts[long] == 0 {
+		f.shorts[long] = f.variable(i32)
+	}
+	return f.shorts[long]
+}
