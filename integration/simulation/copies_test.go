@@ -3,6 +3,7 @@ package simulation
 import (
 	"maps"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"peerlab.example/peerlab/internal/sim"
@@ -36,5 +37,38 @@ func TestCopiedBeginning(t *testing.T) {
 	}
 	if sim.Diff(runs[0], runs[1]) == "" {
 		t.Error("another seed gave the same run")
+	}
+}
+
+// TestAbruptEnd checks that a run without the goodbye of its peers is the same until its cleanup is
+// over, and that peers still say goodbye after a failure.
+func TestAbruptEnd(t *testing.T) {
+	t.Parallel()
+	const src = "peers alice bob\nall init\nexpect all within 10s members alive = 2\n"
+	end := func(src string, abrupt bool) *record.Run {
+		spec := specOf(1, src)
+		spec.Abrupt = abrupt
+		r, err := run(t, spec)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r
+	}
+	const cleanup = "cleanup\nalice msg bye\nend\n"
+	polite, abrupt := end(src+cleanup, false), end(src+cleanup, true)
+	if !abrupt.OK() || abrupt.Lives[0].End != "kill" || polite.Lives[0].End != "end" {
+		t.Errorf("got the ends %+v and %+v, and the failures %v", polite.Lives, abrupt.Lives, abrupt.Failures())
+	}
+	steps := func(r *record.Run) *record.Run {
+		last := r.Steps[len(r.Steps)-1]
+		later := func(e record.Event) bool { return e.At > last.Start+last.Duration }
+		return &record.Run{Steps: r.Steps, Events: slices.DeleteFunc(r.Events, later)}
+	}
+	if d := sim.Diff(steps(polite), steps(abrupt)); d != "" {
+		t.Errorf("the runs differ before their end: %s", d)
+	}
+	const failing = src + "expect alice within 1s members alive = 3\n"
+	if d := sim.Diff(end(failing, false), end(failing, true)); d != "" {
+		t.Errorf("runs that fail differ: %s", d)
 	}
 }

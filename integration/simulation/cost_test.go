@@ -18,7 +18,7 @@ var against = flag.String("against", "", "`folder` with another version of peerl
 // BenchmarkCost measures the CPU time of a seed of whatever-happens.lab, and what a small edit of an
 // application costs until the next result. Versions take turns, so that they meet the same load.
 //
-//	go test ./integration/simulation -run - -bench Cost -benchtime 3x -timeout 1h -against FOLDER
+//	go test -C integration ./simulation -run - -bench Cost -benchtime 3x -timeout 1h -against FOLDER
 func BenchmarkCost(b *testing.B) {
 	versions := []*version{newVersion(b, "", "../..")}
 	if *against != "" {
