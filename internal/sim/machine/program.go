@@ -39,7 +39,9 @@ func CompileCached(ctx context.Context, r wazero.Runtime, program []byte, own, s
 	return newProgram(ctx, r, source, cache.Module(), cache)
 }
 
-func newProgram(ctx context.Context, r wazero.Runtime, source *wasm.Module, module []byte, cache *wasm.Cache) (*Program, error) {
+func newProgram(
+	ctx context.Context, r wazero.Runtime, source *wasm.Module, module []byte, cache *wasm.Cache,
+) (*Program, error) {
 	module, data, err := prepare(module)
 	if err != nil {
 		return nil, err
