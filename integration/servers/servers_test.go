@@ -1,0 +1,32 @@
+// Package servers simulates the examples with large published servers. Building them takes minutes.
+package servers
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"peerlab.example/peerlab/integration/program"
+)
+
+func TestExamples(t *testing.T) {
+	peerlab := program.Peerlab(t, program.Simulates)
+	for _, tt := range []struct {
+		name, args, want string
+		code             int
+	}{
+		{"etcd", "explore --jobs 1 --seeds 1..3 --out " + t.TempDir() + " etcd/chaos.lab", "\nPASS ", 0},
+		{"old reads of etcd", "run --runner sim --seed 1 --set read=peek etcd/chaos.lab", "not linearizable", 1},
+		{"gossipsub", "run --runner sim --seed 1 gossipsub/split.lab", "messages until output ~ /after/\n ", 1},
+		{"small meshes of gossipsub", "run --runner sim --seed 1 --set d=2 gossipsub/split.lab", "\nPASS ", 0},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			cmd := exec.CommandContext(t.Context(), peerlab, strings.Fields("coordinator "+tt.args)...)
+			cmd.Dir = "../../examples"
+			out, err := cmd.CombinedOutput()
+			if cmd.ProcessState.ExitCode() != tt.code || !strings.Contains(string(out), tt.want) {
+				t.Errorf("%v; want exit code %d and %q\n%s", err, tt.code, tt.want, out)
+			}
+		})
+	}
+}
