@@ -55,6 +55,28 @@ func TestNamesAfterCrash(t *testing.T) {
 	}
 }
 
+func TestRepairReachesFilesThatReturn(t *testing.T) {
+	for _, steps := range []string{"remove a", "move b a"} {
+		d := play("file a; file b; sync .; " + steps)
+		d.journal[0].node.fault = Full
+		if old := d.journal[0].replaced; old != nil {
+			old.fault = Full
+		}
+		d.Fail("/", 0)
+		if d.Crash(); d.root.entries["a"].fault != 0 {
+			t.Errorf("%s: the file still has the fault of the disk", steps)
+		}
+	}
+}
+
+func TestMakeFolder(t *testing.T) {
+	d := play("sync .")
+	d.MakeFolder("/a/b")
+	if d.Crash(); d.root.tree() != "a(b())" {
+		t.Errorf("got %q, want an empty folder that survives a kill", d.root.tree())
+	}
+}
+
 func TestFullJournal(t *testing.T) {
 	d := play("file a" + strings.Repeat("; file b; remove b", journalMost/2))
 	if d.Crash(); d.root.tree() != "a" {

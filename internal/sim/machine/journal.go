@@ -73,11 +73,17 @@ func (n *inode) within(other *inode) bool {
 	return n != nil
 }
 
-// undo takes back all changes that are not safe.
+// undo takes back all changes that are not safe. What returns to a folder gets the fault of that
+// folder, because Fail could not reach it while it had no name.
 func (d *Disk) undo() {
 	for _, m := range slices.Backward(d.journal) {
 		m.to.set(m.replaced)
 		m.from.set(m.node)
+		if m.replaced != nil {
+			m.replaced.fault = m.to.folder.fault
+		} else if m.to.folder == nil {
+			m.node.fault = m.from.folder.fault
+		}
 	}
 	d.journal = nil
 }
