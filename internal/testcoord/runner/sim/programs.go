@@ -13,6 +13,7 @@ import (
 	"peerlab.example/peerlab/internal/atomicfile"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/guest"
+	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -25,7 +26,12 @@ func move(spec *sim.Spec, of *suite.Suite) {
 	moved := map[string]string{}
 	for _, f := range of.Files() {
 		onMachine := func(file string) string { return file } // a name in PATH
-		if f.Folder != "" {
+		switch whole, _ := filepath.Abs(f.Name); {
+		case f.Folder == "":
+		case f.Program && isInside(home, whole): // such as "program .", whose Folder depends on the working folder
+			levels := strings.Count(home[len(whole):], string(filepath.Separator))
+			onMachine = func(string) string { return fmt.Sprint("/bin/main", levels) }
+		default:
 			folder, _ := filepath.Abs(f.Folder)
 			if !slices.Contains(folders, folder) {
 				folders = append(folders, folder)
@@ -33,9 +39,6 @@ func move(spec *sim.Spec, of *suite.Suite) {
 			number := fmt.Sprint(slices.Index(folders, folder) + 1)
 			onMachine = func(file string) string {
 				whole, _ := filepath.Abs(file)
-				if f.Program && isInside(home, whole) { // such as "program ."
-					return path.Join("/bin", fmt.Sprint("main", strings.Count(home[len(whole):], string(filepath.Separator))))
-				}
 				name, _ := filepath.Rel(folder, whole)
 				return path.Join("/suite", number, filepath.ToSlash(name))
 			}
@@ -53,9 +56,12 @@ func move(spec *sim.Spec, of *suite.Suite) {
 }
 
 // unwrap returns the folder of a node in Go if its suite names a script there, such as ./run, that
-// starts it. Otherwise it returns path.
+// starts it. Otherwise it returns path. The script of a server or a client may add arguments, so the
+// folder cannot stand for it.
 func unwrap(of *suite.Suite, path string) string {
-	if dir := filepath.Dir(path); len(of.Programs()) == 1 && filepath.Ext(path) == "" && suite.IsSource(dir) {
+	p := of.Program
+	mayBeNode := p.Kind != program.Service && len(p.Ready) == 0 && len(p.Commands) == 0 && len(of.Programs()) == 1
+	if dir := filepath.Dir(path); mayBeNode && filepath.Ext(path) == "" && suite.IsSource(dir) {
 		if text, _ := os.ReadFile(path); bytes.HasPrefix(text, []byte("#!")) {
 			return dir
 		}
