@@ -62,7 +62,7 @@ var environ = map[string]string{"HOME": "/"}
 func (l *lab) start(w *machine.World, name, text string) int32 {
 	var s sim.Started
 	_ = json.Unmarshal([]byte(text), &s) // comes from package inside
-	c := machine.Command{Args: slices.Concat([]string{s.Program}, s.Args), Env: maps.Clone(environ)}
+	c := machine.Command{Args: slices.Concat([]string{s.Program}, s.Args), Env: maps.Clone(environ), OpenInput: s.OpenInput}
 	c.Stdio, _ = netip.ParseAddrPort(s.Stdio) // stays invalid without a listener
 	for _, variable := range s.Env {
 		name, value, _ := strings.Cut(variable, "=")

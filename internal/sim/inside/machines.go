@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"net"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -53,14 +54,15 @@ func (m machine) Addresses() crew.Addresses {
 	return crew.Addresses{Host: ip, Port: port, Listen: ip + ":0", Gossip: ip + ":0", Folder: sim.DataFolder, Memory: sim.MemoryFolder, Logs: "/"}
 }
 
-// Exec starts a process. If c.Connect is set, its standard input and output are a connection to the
-// coordinator's machine.
+// Exec starts a process. If c.Connect is set for a node, its standard input and output are a connection
+// to the coordinator's machine.
 func (m machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) {
 	start := sim.Started{Program: c.File, Args: c.Args, Env: c.Env, Client: c.Role == crew.Client}
 	if c.File != "" {
 		start.Env = append([]string{"PWD=" + sim.DataFolder}, c.Env...) // Go's working folder on wasip1
 	}
-	if c.Connect == nil || c.Role == crew.Daemon { // nobody would write to a server
+	start.OpenInput = c.Connect != nil && c.Role == crew.Daemon // nobody writes to a server
+	if c.Connect == nil || start.OpenInput {
 		return m.all.start(m.name, start, c)
 	}
 	l, err := net.Listen("tcp", sim.CoordinatorIP+":0")
@@ -84,8 +86,17 @@ func (m machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) {
 
 // Dial chooses the peer's address as the local one. The host then opens the socket on the peer's machine.
 func (m machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
-	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(m.Addresses().Host)}}
-	return d.DialContext(ctx, "tcp", addr)
+	from := netip.AddrPortFrom(netip.MustParseAddr(m.Addresses().Host), 0)
+	d := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(from)}
+	to, err := netip.ParseAddrPort(addr)
+	if err != nil || to.Addr().Is4() {
+		return d.DialContext(ctx, "tcp", addr)
+	}
+	conn, err := d.DialTCP(ctx, "tcp", from, to) // DialContext refuses [::1] from an address of IPv4
+	if err != nil {
+		return nil, err
+	}
+	return conn, nil
 }
 
 func (m machine) SetDisk(state string) error         { return m.ask(sim.Disk, state) }

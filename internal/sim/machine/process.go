@@ -20,6 +20,8 @@ type Command struct {
 	// Stdio is the address of a listener. If it is valid, standard input and output are a connection
 	// to it, and World.Wrote gets only standard error.
 	Stdio netip.AddrPort
+	// OpenInput is set if reading standard input waits forever, instead of finding its end.
+	OpenInput bool
 	// Controls is set for a process that may call World.Control. It can also open connections as
 	// another machine, by choosing that machine's address as its local one.
 	Controls bool
@@ -80,6 +82,8 @@ func (m *Machine) Start(program *Program, c Command) *Process {
 	p.random = p.newRandom()
 	if c.Stdio.IsValid() {
 		p.plugStdio()
+	} else if c.OpenInput {
+		p.openInput()
 	}
 	p.parked = true
 	p.poke()

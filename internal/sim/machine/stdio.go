@@ -5,7 +5,6 @@ import "net/netip"
 // plugStdio makes the standard input and output of a program a connection to Command.Stdio. The
 // program waits for it as for any other connection.
 func (p *Process) plugStdio() {
-	const flagNonblock = 1 << 2
 	s := &socket{machine: p.Machine, local: netip.AddrPortFrom(p.Machine.IP, 1), remote: p.Stdio}
 	p.open(s)
 	p.stdio = s.fd
@@ -13,6 +12,13 @@ func (p *Process) plugStdio() {
 		f.flags |= flagNonblock
 	}
 	s.connect()
+}
+
+// openInput makes the standard input of a program a pipe to which nobody writes.
+func (p *Process) openInput() {
+	n := p.Machine.Disk.newInode(pipe, 0o600)
+	p.files[0] = &file{inode: n, rights: rightRead, flags: flagNonblock}
+	p.openFile(&file{inode: n, rights: rightWrite}) // the program does not know this end
 }
 
 // stdioOf returns the socket behind a terminal, or nil. Standard error has none.

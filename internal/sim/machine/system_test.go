@@ -24,6 +24,18 @@ func TestLocksOfTwoProcesses(t *testing.T) {
 	}
 }
 
+func TestOpenInput(t *testing.T) {
+	l := newLab(t, 1)
+	p := l.at(alice).Start(programs["guest"](), Command{Args: []string{"alice", "answer"}, OpenInput: true})
+	l.Run(time.Second)
+	if l.want(t); !p.Running() {
+		t.Errorf("got %v, want a program that waits for its input", p.Exit)
+	}
+	l.start(bob, "answer")
+	l.Run(2 * time.Second)
+	l.want(t, "the input has ended")
+}
+
 func TestSystem(t *testing.T) {
 	l := newLab(t, 1)
 	p := l.start(alice, "system")
