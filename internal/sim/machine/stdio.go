@@ -23,7 +23,7 @@ func (p *Process) openInput() {
 
 // stdioOf returns the socket behind a terminal, or nil. Standard error has none.
 func (p *Process) stdioOf(f *file) *socket {
-	if f.kind != terminal || f == p.files[2] {
+	if f.kind != terminal || f.stderr {
 		return nil
 	}
 	return p.sockets[p.stdio]

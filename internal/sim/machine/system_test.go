@@ -42,7 +42,7 @@ func TestSystem(t *testing.T) {
 	l.start(bob, "idle")
 	l.Run(time.Second)
 	const cannot = "executable file not found: a simulated program cannot start other programs"
-	l.want(t, "0s alice: peer", `0s alice: exec: "ls": `+cannot,
+	l.want(t, "out", "err", "0s alice: peer", `0s alice: exec: "ls": `+cannot,
 		"0s alice: fork/exec /bin/ls: a simulated program cannot start other programs", "0s alice: no such process")
 	if exit, ok := errors.AsType[*sys.ExitError](p.Exit); !ok || exit.ExitCode() != 128+sigterm {
 		t.Errorf("got %v, want an end by SIGTERM", p.Exit)

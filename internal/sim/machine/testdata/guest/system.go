@@ -22,6 +22,8 @@ func lock() {
 
 // system does what only ends in this way on a machine.
 func system() {
+	must(0, os.WriteFile("/dev/stdout", []byte("out\n"), 0o600))
+	must(0, os.WriteFile("/dev/stderr", []byte("err\n"), 0o600))
 	say("%s", must(user.Current()).Username)
 	say("%v", exec.Command("ls").Run())
 	say("%v", exec.Command("/bin/ls").Run())
