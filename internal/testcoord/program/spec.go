@@ -99,6 +99,11 @@ func (l Line) Has(variable string) bool {
 // Gets reports whether the program gets a variable, in an argument or in its environment.
 func (s *Spec) Gets(variable string) bool { return s.Start.Has(variable) || s.Env.Has(variable) }
 
+// MayBeNode reports whether the program is a node, or a server without a line that rules that out.
+func (s *Spec) MayBeNode() bool {
+	return s.Kind == Node || s.Kind == Server && len(s.Ready) == 0 && len(s.Commands) == 0
+}
+
 // Move returns a copy of the spec for machines on which its files have other paths. A path is a whole
 // word, or follows the first "=" of a word.
 func (s *Spec) Move(paths map[string]string) *Spec {

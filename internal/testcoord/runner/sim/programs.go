@@ -13,7 +13,6 @@ import (
 	"peerlab.example/peerlab/internal/atomicfile"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/guest"
-	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -59,8 +58,7 @@ func move(spec *sim.Spec, of *suite.Suite) {
 // starts it. Otherwise it returns path. The script of a server or a client may add arguments, so the
 // folder cannot stand for it.
 func unwrap(of *suite.Suite, path string) string {
-	p := of.Program
-	mayBeNode := p.Kind != program.Service && len(p.Ready) == 0 && len(p.Commands) == 0 && len(of.Programs()) == 1
+	mayBeNode := of.Program.MayBeNode() && len(of.Programs()) == 1
 	if dir := filepath.Dir(path); mayBeNode && filepath.Ext(path) == "" && suite.IsSource(dir) {
 		if text, _ := os.ReadFile(path); bytes.HasPrefix(text, []byte("#!")) {
 			return dir
