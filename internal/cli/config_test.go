@@ -53,9 +53,9 @@ func TestConfigurationPageIsUpToDate(t *testing.T) {
 	}
 }
 
-// settingsTable returns a Markdown table of all settings. If live is set, the last column says when
-// a setting can change.
-func settingsTable(t *testing.T, table *config.Table, live bool) string {
+// settingsTable returns a Markdown table of settings. For a peer, the last column says when a setting
+// can change, and the table also has the security settings that both roles share.
+func settingsTable(t *testing.T, table *config.Table, peer bool) string {
 	t.Helper()
 	defaults, err := table.Resolve()
 	if err != nil {
@@ -63,7 +63,7 @@ func settingsTable(t *testing.T, table *config.Table, live bool) string {
 	}
 	var b strings.Builder
 	row := func(cells ...string) {
-		if !live {
+		if !peer {
 			cells = cells[:4]
 		}
 		fmt.Fprintf(&b, "| %s |\n", strings.Join(cells, " | "))
@@ -72,6 +72,9 @@ func settingsTable(t *testing.T, table *config.Table, live bool) string {
 	row("---", "---", "---", "---", "---")
 	group := ""
 	for _, f := range table.Fields() {
+		if f.Group == "security" && !peer {
+			continue
+		}
 		if f.Group != group {
 			group = f.Group
 			row("**"+group+"**", "", "", "", "")
