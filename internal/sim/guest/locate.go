@@ -5,7 +5,9 @@ import (
 	"context"
 	"debug/buildinfo"
 	"debug/gosym"
+	endian "encoding/binary"
 	"fmt"
+	"iter"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -53,15 +55,9 @@ func (b *binary) mainFile() string {
 	if runtime.GOOS == "wasip1" {
 		return ""
 	}
-	// The table of lines begins with these bytes in every format of executables, also in stripped ones.
-	const magic = "\xf1\xff\xff\xff\x00\x00"
-	rest, _ := os.ReadFile(b.file) // without the table, the source is looked for elsewhere
-	for {
-		at := bytes.Index(rest, []byte(magic))
-		if at < 0 {
-			return ""
-		}
-		if table, err := gosym.NewTable(nil, gosym.NewLineTable(rest[at:], 0)); err == nil {
+	program, _ := os.ReadFile(b.file) // without the table, the source is looked for elsewhere
+	for lines := range lineTables(program) {
+		if table, err := gosym.NewTable(nil, gosym.NewLineTable(lines, 0)); err == nil {
 			if main := table.LookupFunc("main.main"); main != nil {
 				if file, _, _ := table.PCToLine(main.Entry); filepath.IsAbs(file) {
 					return filepath.FromSlash(file)
@@ -69,7 +65,27 @@ func (b *binary) mainFile() string {
 				return ""
 			}
 		}
-		rest = rest[at+len(magic):]
+	}
+	return ""
+}
+
+// lineTables returns the parts of a program that may be its table of lines. That table begins with the
+// same bytes in every format of executables, also in stripped ones. Other data may have them too, and
+// package gosym would believe any number of functions after them.
+func lineTables(program []byte) iter.Seq[[]byte] {
+	const magic, header = "\xf1\xff\xff\xff\x00\x00", 8 // then the sizes of an instruction and a pointer
+	return func(yield func([]byte) bool) {
+		for rest := program; ; rest = rest[len(magic):] {
+			at := bytes.Index(rest, []byte(magic))
+			if at < 0 || len(rest[at:]) < header+8 {
+				return
+			}
+			rest = rest[at:]
+			functions := endian.LittleEndian.Uint64(rest[header:])
+			if functions < uint64(len(rest)/40) && !yield(rest) { // each needs more than 40 bytes
+				return
+			}
+		}
 	}
 }
 

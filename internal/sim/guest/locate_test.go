@@ -100,3 +100,15 @@ func TestInstalledVersion(t *testing.T) {
 		t.Errorf("got %v, want advice to download the module", err)
 	}
 }
+
+// TestFalseLineTable checks that data which only begins like a table of lines is not read as one.
+func TestFalseLineTable(t *testing.T) {
+	t.Parallel()
+	const begin = "\xf1\xff\xff\xff\x00\x00\x01\x08"
+	padding := strings.Repeat("\x00", 100)
+	for table := range lineTables([]byte(begin + "\xff\xff\xff\x0f" + padding + begin + "\x01" + padding + begin)) {
+		if functions := table[len(begin)]; functions != 1 {
+			t.Errorf("got a table of more functions than it has room for: % x", table[:16])
+		}
+	}
+}
