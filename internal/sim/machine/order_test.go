@@ -25,7 +25,7 @@ func TestOrder(t *testing.T) {
 		t.Fatalf("two runs with the same seed:\n%q\n%q", first, again)
 	}
 	for i, line := range first {
-		if line == others[0][i] && line == others[1][i] {
+		if !slices.ContainsFunc(others, func(other []string) bool { return other[i] != line }) {
 			t.Errorf("three seeds give %q", line)
 		}
 	}
