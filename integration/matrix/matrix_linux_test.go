@@ -1,5 +1,3 @@
-// Package matrix tests each program with each runner and each ability. A cell either works, or
-// "coordinator check" refuses it with advice that works.
 package matrix
 
 import (
@@ -45,7 +43,6 @@ type refusal struct {
 
 type matrix struct {
 	member  string // peerlab's own program
-	sources string // the folder with the other programs, which each runner builds in its own way
 	cells   []cell
 	columns map[string]*column
 }
@@ -67,7 +64,7 @@ func TestMatrix(t *testing.T) {
 			t.Run("refusals", func(t *testing.T) { m.runRefuses(t, c) })
 			t.Run("advice", func(t *testing.T) { m.adviceWorks(t, c) })
 			for _, s := range subjects {
-				if accepted := m.accepted(c, s); len(accepted) > 0 {
+				if accepted := m.accepted(c, s); len(accepted) > 0 && !slices.Contains(elsewhere, c.Name) {
 					t.Run(s.name, func(t *testing.T) { m.passes(t, c, s, accepted) })
 				}
 			}
@@ -81,9 +78,6 @@ func newMatrix(t *testing.T) *matrix {
 	out, err := exec.Command("go", "build", "-tags="+program.Simulates, "-o", m.member, "./testdata/member").CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
-	}
-	if m.sources, err = filepath.Abs("testdata"); err != nil {
-		t.Fatal(err)
 	}
 	files := map[string][]string{}
 	for _, s := range subjects {
@@ -102,26 +96,12 @@ func newMatrix(t *testing.T) *matrix {
 	return m
 }
 
-// write puts suites into a new folder, and returns it.
-func (m *matrix) write(t *testing.T, files map[string][]string) string {
-	dir := t.TempDir()
-	files = maps.Clone(files)
-	files["script.txt"] = []string{"call remember"}
-	programs := strings.NewReplacer("MEMBER", "'"+m.sources+"/member'", "PLAIN", "'"+m.sources+"/plain'")
-	for file, lines := range files {
-		if err := os.WriteFile(filepath.Join(dir, file), []byte(programs.Replace(strings.Join(lines, "\n"))), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return dir
-}
-
 var errorLine = regexp.MustCompile(`(?m)^(\S+\.lab):(\d+):\d+: (.*)$`)
 
 // refusals gives suites to check or run, and returns the errors by file.
 func (m *matrix) refusals(t *testing.T, files map[string][]string, verb string, flags ...string) map[string][]refusal {
 	cmd := exec.CommandContext(t.Context(), m.member, slices.Concat([]string{"coordinator", verb}, flags, slices.Sorted(maps.Keys(files)))...)
-	cmd.Dir = m.write(t, files)
+	cmd.Dir = write(t, files)
 	out, err := cmd.CombinedOutput()
 	refused := map[string][]refusal{}
 	for _, match := range errorLine.FindAllStringSubmatch(string(out), -1) {
@@ -242,11 +222,7 @@ func (m *matrix) accepted(c *column, s subject) (accepted []trial) {
 
 // passes runs trials as one suite.
 func (m *matrix) passes(t *testing.T, c *column, s subject, trials []trial) {
-	if c.Name == "kubernetes" {
-		passesInCluster(t, s, trials)
-		return
-	}
-	dir := m.write(t, map[string][]string{"all.lab": slices.Concat(s.lines(trials...))})
+	dir := write(t, map[string][]string{"all.lab": slices.Concat(s.lines(trials...))})
 	args := slices.Concat([]string{"coordinator", "run", "--step-timeout", "2m", filepath.Join(dir, "all.lab")}, c.flags)
 	m.run(t, args)
 	if slices.ContainsFunc(trials, func(tr trial) bool { return tr.ability == suite.CanLog }) {
@@ -278,20 +254,5 @@ func (m *matrix) run(t *testing.T, args []string) {
 	}
 	if err := cmd.Wait(); err != nil {
 		t.Error(err)
-	}
-}
-
-// passesInCluster checks that the trials have sections in the suite of integration/kubernetes, which has
-// the cluster to run it.
-func passesInCluster(t *testing.T, s subject, trials []trial) {
-	const file = "../kubernetes/testdata/abilities.lab"
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, tr := range trials {
-		if s.header != "" || !strings.Contains(string(text), fmt.Sprintf("section %q", tr.ability)) {
-			t.Errorf("%s does not test the ability to %s with the program %q", file, tr.ability, s.name)
-		}
 	}
 }
