@@ -2,6 +2,7 @@
 package program
 
 import (
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -27,4 +28,15 @@ func Build(t testing.TB, module string, tags ...string) string {
 		t.Fatalf("build peerlab: %v\n%s", err, out)
 	}
 	return path
+}
+
+// Static builds the command in a folder without cgo, so that it runs in any image. It writes the
+// program to path, which must be absolute.
+func Static(t testing.TB, folder, path string) {
+	t.Helper()
+	cmd := exec.Command("go", "build", "-ldflags=-s -w", "-o", path, ".")
+	cmd.Dir, cmd.Env = folder, append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("build %s: %v\n%s", folder, err, out)
+	}
 }

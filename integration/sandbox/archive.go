@@ -1,0 +1,125 @@
+package sandbox
+
+import (
+	"archive/tar"
+	"bytes"
+	"crypto/sha256"
+	"debug/elf"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"path"
+	"runtime"
+	"slices"
+	"strings"
+)
+
+// archive returns an image in the format of "docker save".
+func archive(name string, contents Contents) ([]byte, error) {
+	files, err := contents.read()
+	if err != nil {
+		return nil, err
+	}
+	layer, err := pack(files, "tmp")
+	if err != nil {
+		return nil, err
+	}
+	type object = map[string]any
+	config, configErr := json.Marshal(object{
+		"os": "linux", "architecture": runtime.GOARCH,
+		"config": object{
+			"Entrypoint": contents.Entrypoint, "User": contents.User,
+			"Env": append([]string{"PATH=/bin"}, contents.Env...),
+		},
+		"rootfs": object{"type": "layers", "diff_ids": []string{fmt.Sprintf("sha256:%x", sha256.Sum256(layer))}},
+	})
+	manifest, manifestErr := json.Marshal([]object{
+		{"Config": "config.json", "RepoTags": []string{name}, "Layers": []string{"layer.tar"}},
+	})
+	image, err := pack(map[string][]byte{"manifest.json": manifest, "config.json": config, "layer.tar": layer})
+	return image, errors.Join(configErr, manifestErr, err)
+}
+
+// read returns all files of the image by their paths, without the first slash.
+func (c Contents) read() (map[string][]byte, error) {
+	sources := map[string]string{}
+	maps.Copy(sources, c.Files)
+	for _, name := range c.Programs {
+		source, err := exec.LookPath(name)
+		if err != nil {
+			return nil, err
+		}
+		sources["/bin/"+path.Base(name)] = source
+	}
+	for _, source := range slices.Collect(maps.Values(sources)) {
+		for _, library := range libraries(source) {
+			sources[library] = library
+		}
+	}
+	files := map[string][]byte{}
+	for target, source := range sources {
+		data, err := os.ReadFile(source)
+		if err != nil {
+			return nil, err
+		}
+		files[strings.TrimPrefix(path.Clean(target), "/")] = data
+	}
+	return files, nil
+}
+
+// libraries returns the loader and the shared libraries that a file needs.
+func libraries(file string) (paths []string) {
+	binary, err := elf.Open(file)
+	if err != nil {
+		return nil // not a program
+	}
+	defer func() { _ = binary.Close() }()
+	for _, segment := range binary.Progs {
+		if segment.Type == elf.PT_INTERP { // ldd omits the loader of a program without libraries
+			loader, _ := io.ReadAll(segment.Open()) // a wrong name fails when the file is read
+			paths = append(paths, strings.TrimRight(string(loader), "\x00"))
+		}
+	}
+	output, _ := exec.Command("ldd", file).Output() //nolint:gosec // ldd fails for static programs
+	for word := range strings.FieldsSeq(string(output)) {
+		if path.IsAbs(word) {
+			paths = append(paths, word)
+		}
+	}
+	return paths
+}
+
+// pack returns a tar archive with files that all users can run, and folders that all can write to.
+func pack(files map[string][]byte, writable ...string) ([]byte, error) {
+	var packed bytes.Buffer
+	w := tar.NewWriter(&packed)
+	folders := map[string]int64{}
+	for name, data := range files {
+		packed.Grow(len(data) + 1<<20)
+		for folder := path.Dir(name); folder != "."; folder = path.Dir(folder) {
+			folders[folder] = 0o755
+		}
+	}
+	for _, folder := range writable {
+		folders[folder] = 0o1777
+	}
+	for _, name := range slices.Sorted(maps.Keys(folders)) {
+		if err := w.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: name + "/", Mode: folders[name]}); err != nil {
+			return nil, err
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if err := w.WriteHeader(&tar.Header{Name: name, Mode: 0o755, Size: int64(len(files[name]))}); err != nil {
+			return nil, err
+		}
+		if _, err := w.Write(files[name]); err != nil {
+			return nil, err
+		}
+	}
+	err := w.Close()
+	return packed.Bytes(), err
+}

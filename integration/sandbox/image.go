@@ -1,0 +1,117 @@
+package sandbox
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// Unprivileged is the user and group of the Dockerfile's images.
+const Unprivileged = "65532:65532"
+
+// Contents describes an image. Every image also has an empty /tmp, and /bin as its PATH.
+type Contents struct {
+	// Programs are names in the PATH of the test, or paths. They go to /bin.
+	Programs []string
+	// Files maps paths in the image to files of this machine.
+	Files      map[string]string
+	Entrypoint []string
+	Env        []string
+	User       string // root if empty
+}
+
+// Image makes an image from files of this machine, with the shared libraries that they need. It
+// loads the image, and returns its name.
+func (s *Sandbox) Image(t testing.TB, name string, contents Contents) string {
+	t.Helper()
+	need(t, contents.Programs...)
+	check(t, s.loadImage(name, contents))
+	return name
+}
+
+// PeerlabImage returns an image like that of the Dockerfile.
+func (s *Sandbox) PeerlabImage(t testing.TB) string {
+	t.Helper()
+	return s.once(t, "registry.example/peerlab:1", s.peerlabContents())
+}
+
+// CoordinatorImage returns an image like the Dockerfile's target "coordinator".
+func (c *Cluster) CoordinatorImage(t testing.TB) string {
+	t.Helper()
+	contents := c.peerlabContents()
+	contents.Programs = []string{"kubectl"}
+	return c.once(t, "registry.example/peerlab-coordinator:1", contents)
+}
+
+func (s *Sandbox) peerlabContents() Contents {
+	return Contents{
+		Files:      map[string]string{"/peerlab": s.Peerlab()},
+		Entrypoint: []string{"/peerlab"}, Env: []string{"HOME=/tmp"}, User: Unprivileged,
+	}
+}
+
+// RedisImage returns an image with redis-server and redis-cli, and no other program.
+func (s *Sandbox) RedisImage(t testing.TB) string {
+	t.Helper()
+	return s.once(t, "registry.example/redis:1", Contents{
+		Programs: []string{"redis-server", "redis-cli"}, Entrypoint: []string{"redis-server"},
+	})
+}
+
+// EtcdImage returns an image with etcd, etcdctl and sh.
+func (s *Sandbox) EtcdImage(t testing.TB) string {
+	t.Helper()
+	return s.once(t, "registry.example/etcd:1", Contents{
+		Programs: []string{"etcd", "etcdctl", "sh"}, Entrypoint: []string{"etcd"},
+	})
+}
+
+// listModules prints the interpreter, and the files that it needs for the modules of a small node.
+const listModules = `import json, os, sys, threading, time, encodings.ascii, encodings.utf_8
+print(os.path.realpath(sys.executable))
+for module in list(sys.modules.values()):
+    print(getattr(module, "__file__", None) or "")`
+
+// PythonImage returns an image with /usr/bin/env, and python3 with json, threading and time.
+func (s *Sandbox) PythonImage(t testing.TB) string {
+	t.Helper()
+	need(t, "python3")
+	output, err := exec.Command("python3", "-I", "-S", "-c", listModules).Output()
+	check(t, err)
+	paths := strings.Fields(string(output))
+	files := map[string]string{"/bin/python3": paths[0], "/usr/bin/env": "/usr/bin/env"}
+	for _, path := range paths[1:] {
+		files[path] = path
+	}
+	return s.once(t, "registry.example/python:1", Contents{
+		Files: files, Entrypoint: []string{"python3"},
+		Env: []string{"PYTHONHOME=" + filepath.Dir(filepath.Dir(paths[0]))},
+	})
+}
+
+// once is like Image, but loads each name only once.
+func (s *Sandbox) once(t testing.TB, name string, contents Contents) string {
+	t.Helper()
+	need(t, contents.Programs...)
+	load, _ := s.images.LoadOrStore(name, sync.OnceValue(func() error { return s.loadImage(name, contents) }))
+	check(t, load.(func() error)())
+	return name
+}
+
+func (s *Sandbox) loadImage(name string, contents Contents) error {
+	image, err := archive(name, contents)
+	if err != nil {
+		return fmt.Errorf("make the image %s: %w", name, err)
+	}
+	cmd := s.Command(context.Background(), s.load[0], s.load[1:]...)
+	cmd.Stdin = bytes.NewReader(image)
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("load the image %s: %w: %s", name, err, output)
+	}
+	return nil
+}
