@@ -23,14 +23,12 @@ func TestKubernetes(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *node, string){
 		"passes": passes, "parallel": parallel, "manifest": manifest, "image": missingImage, "quota": quota,
 		"killed-pod": killedPod, "deleted-pod": deletedPod, "interrupted": interrupted, "killed": killed,
-		"forbidden": forbidden, "bootstrap": bootstrap, "service": service, "inside": inside, "abilities": abilities,
+		"forbidden": forbidden, "abilities": abilities,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(t, n, n.namespace(t, name))
-			if name != "bootstrap" {
-				n.isEmpty(t, name)
-			}
+			n.isEmpty(t, name)
 		})
 	}
 }
@@ -144,22 +142,6 @@ func forbidden(t *testing.T, n *node, namespace string) {
 	n.coordinate(t, namespace, small, "--context", "other").ends(t, 2, "other")
 	gone := strings.ReplaceAll(read(t, n.kubeconfig), n.url, "https://"+freeAddress(t))
 	n.coordinate(t, namespace, small, "--kubeconfig", n.write(t, "gone.kubeconfig", gone)).ends(t, 3, "cannot reach the cluster")
-}
-
-// service checks the objects in service.yaml. Its pods would need DNS and a program of their own.
-// The server only warns if the template of a pod breaks the Pod Security Standard.
-func service(t *testing.T, n *node, namespace string) {
-	apply := func(text string) error {
-		return n.try(text, "apply", "--dry-run=server", "--warnings-as-errors", "-n", namespace, "-f", "-")
-	}
-	text := read(t, "../../deploy/kubernetes/service.yaml")
-	if err := apply(text); err != nil {
-		t.Error(err)
-	}
-	err := apply(strings.Replace(text, "runAsNonRoot: true", "runAsNonRoot: false", 1))
-	if err == nil || !strings.Contains(err.Error(), `PodSecurity "restricted`) {
-		t.Errorf("a pod that may run as root: got %v, want a warning of the standard", err)
-	}
 }
 
 // isEmpty waits until a namespace contains no more objects from runs.

@@ -167,15 +167,20 @@ clusterDomain: cluster.local
 authentication: {anonymous: {enabled: true}, webhook: {enabled: false}}
 authorization: {mode: AlwaysAllow}
 END
-    # Like a usual cluster, this one caches answers for 30 s, even "no such name".
+    # Answers stay in the cache for 5 s, even "no such name". Most clusters keep them for 30 s.
     cat >Corefile <<END
+cluster.local {
+    bind $IP
+    kubernetes {
+        kubeconfig $DIR/kubeconfig sandbox
+    }
+    cache 5
+}
 . {
     bind $IP
-    kubernetes cluster.local {
-        kubeconfig $DIR/kubeconfig sandbox
-        ttl 30
+    template ANY ANY {
+        rcode NXDOMAIN
     }
-    cache 30
 }
 END
 }
