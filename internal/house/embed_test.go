@@ -14,19 +14,22 @@ func TestEmbeddedLabIsLight(t *testing.T) {
 }
 
 // TestPeerIsLight checks that a service with a peer inside links no coordinator, simulation, prompt,
-// command line or etcd client.
+// command line, etcd client or netlink library.
 func TestPeerIsLight(t *testing.T) {
 	t.Parallel()
 	linksNone(t, modulePath+"/peer", modulePath+"/internal/testcoord/crew", modulePath+"/internal/sim",
-		"github.com/c-bata/go-prompt", "github.com/spf13/", "go.etcd.io/etcd/")
+		"github.com/c-bata/go-prompt", "github.com/spf13/", "go.etcd.io/etcd/",
+		"github.com/google/nftables", "github.com/vishvananda/netlink")
 }
 
-// TestGuestIsLight checks that the machines of a simulation, which have no store, link no etcd client.
+// TestGuestIsLight checks that the machines of a simulation, which have no store, link no etcd client
+// or netlink library.
 func TestGuestIsLight(t *testing.T) {
 	packages(t) // caches the packages of this platform for other tests
 	t.Setenv("GOOS", "wasip1")
 	t.Setenv("GOARCH", "wasm")
-	linksNone(t, modulePath+"/cmd/peerlab", "go.etcd.io/", "go.uber.org/zap")
+	linksNone(t, modulePath+"/cmd/peerlab", "go.etcd.io/", "go.uber.org/zap",
+		"github.com/google/nftables", "github.com/vishvananda/netlink")
 }
 
 // linksNone checks that a package needs no package whose path begins with one of the prefixes.

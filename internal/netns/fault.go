@@ -9,6 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"peerlab.example/peerlab/internal/netns/flow"
 	"peerlab.example/peerlab/internal/network"
 )
 
@@ -83,10 +84,10 @@ func Probe(ctx context.Context) (lacks Lacks) {
 func checkDuplicates(received []shape) error {
 	share := 0.0
 	for _, s := range received {
-		if share > 0 && s.duplicate > 0 && s.duplicate != share {
-			return fmt.Errorf("the kernel can duplicate one share of them, not %.3g%% from some peers and %.3g%% from others", 100*share, 100*s.duplicate)
+		if share > 0 && s.Duplicate > 0 && s.Duplicate != share {
+			return fmt.Errorf("the kernel can duplicate one share of them, not %.3g%% from some peers and %.3g%% from others", 100*share, 100*s.Duplicate)
 		}
-		share = max(share, s.duplicate)
+		share = max(share, s.Duplicate)
 	}
 	return nil
 }
@@ -99,48 +100,28 @@ func checkDuplicates(received []shape) error {
 func (l *Namespaces) shapes(p *peer, rules []network.Rule) (sent, received []shape) {
 	var toMany []shape
 	for _, other := range l.order {
-		to, from := flows(rules, p, other), flows(rules, other, p)
-		if from[packets] != (flow{}) {
-			toMany = append(toMany, shape{other.index, broadcasts, from[packets]})
+		to, from := flow.Between(rules, p.name, other.name), flow.Between(rules, other.name, p.name)
+		if from[flow.Packets] != (flow.Flow{}) {
+			toMany = append(toMany, shape{other.index, flow.Broadcasts, from[flow.Packets]})
 		}
 		for i := range to {
-			to[i].duplicate, from[i] = 0, flow{duplicate: from[i].duplicate}
+			to[i].Duplicate, from[i] = 0, flow.Flow{Duplicate: from[i].Duplicate}
 		}
 		sent = append(sent, shapesOf(other, to)...)
 		received = append(received, shapesOf(other, from)...)
 	}
-	if slices.ContainsFunc(received, func(s shape) bool { return s.duplicate > 0 }) {
+	if slices.ContainsFunc(received, func(s shape) bool { return s.Duplicate > 0 }) {
 		for i, s := range toMany { // a netem queue that duplicates allows no other one on its link
-			toMany[i].flow = flow{drop: s.drop, duplicate: s.duplicate}
+			toMany[i].Flow = flow.Flow{Drop: s.Drop, Duplicate: s.Duplicate}
 		}
 	}
 	return sent, append(toMany, received...)
 }
 
-// flows returns the effects of rules on packets from one peer to another, by lane.
-func flows(rules []network.Rule, from, to *peer) (flows [everything]flow) {
-	for _, r := range rules {
-		if from == to || !r.Crosses(from.name, to.name) {
-			continue
-		}
-		for i, ch := range []network.Channel{packets: network.Packets, streams: network.Streams, rpc: network.RPC} {
-			if r.On(ch) {
-				flows[i].add(r)
-			}
-		}
-	}
-	return flows
-}
-
 // shapesOf returns the shapes of a link: one for all packets if possible, and none without faults.
-func shapesOf(other *peer, flows [everything]flow) (all []shape) {
-	switch first := flows[0]; {
-	case flows != [everything]flow{first, first, first}:
-		for i, f := range flows {
-			all = append(all, shape{other.index, lane(i), f})
-		}
-	case first != flow{}:
-		all = []shape{{other.index, everything, first}}
+func shapesOf(other *peer, link flow.Link) (all []shape) {
+	for lane, f := range link.Lanes() {
+		all = append(all, shape{other.index, lane, f})
 	}
 	return all
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/rs/zerolog"
 
+	"peerlab.example/peerlab/internal/netns/flow"
 	"peerlab.example/peerlab/internal/network"
 )
 
@@ -28,23 +29,23 @@ filter add dev eth0 parent 1: protocol all pref 65000 u32 match u32 0 0 flowid 1
 		shapes []shape
 		lines  string
 	}{
-		"a partition": {[]shape{{1, everything, flow{drop: true}}}, `
+		"a partition": {[]shape{{1, flow.Everything, flow.Flow{Drop: true}}}, `
 filter add dev eth0 parent 1: protocol ip pref 1 u32 match ip dst 10.213.0.3/32 flowid 1:2`},
-		"latency and loss of packets only": {[]shape{{0, packets, flow{latency: 50 * time.Millisecond, jitter: 5 * time.Millisecond, loss: 0.2}}}, `
+		"latency and loss of packets only": {[]shape{{0, flow.Packets, flow.Flow{Latency: 50 * time.Millisecond, Jitter: 5 * time.Millisecond, Loss: 0.2}}}, `
 class add dev eth0 parent 1: classid 1:10 htb rate 100gbit quantum 60000
 qdisc add dev eth0 parent 1:10 netem limit 66000 delay 50000us 5000us loss random 20.000000%
 filter add dev eth0 parent 1: protocol ip pref 1 u32 match ip dst 10.213.0.2/32 match ip protocol 17 0xff flowid 1:10`},
-		"bandwidth of rpc only": {[]shape{{0, streams, flow{}}, {0, rpc, flow{bandwidth: 1e6}}}, `
+		"bandwidth of rpc only": {[]shape{{0, flow.Streams, flow.Flow{}}, {0, flow.RPC, flow.Flow{Bandwidth: 1e6}}}, `
 filter add dev eth0 parent 1: protocol ip pref 1 u32 match ip dst 10.213.0.2/32 match ip protocol 6 0xff match ip dport 7946 0xffff flowid 1:1
 filter add dev eth0 parent 1: protocol ip pref 1 u32 match ip dst 10.213.0.2/32 match ip protocol 6 0xff match ip sport 7946 0xffff flowid 1:1
 class add dev eth0 parent 1: classid 1:11 htb rate 1000000bps quantum 60000
 filter add dev eth0 parent 1: protocol ip pref 2 u32 match ip dst 10.213.0.2/32 match ip protocol 6 0xff flowid 1:11`},
-		"duplicated": {[]shape{{0, everything, flow{duplicate: 0.1}}, {1, everything, flow{duplicate: 0.1}}}, `
+		"duplicated": {[]shape{{0, flow.Everything, flow.Flow{Duplicate: 0.1}}, {1, flow.Everything, flow.Flow{Duplicate: 0.1}}}, `
 class add dev eth0 parent 1: classid 1:10 htb rate 100gbit quantum 60000
 qdisc add dev eth0 parent 1:10 netem limit 66000 duplicate 10.000000%
 filter add dev eth0 parent 1: protocol ip pref 1 u32 match ip dst 10.213.0.2/32 flowid 1:10
 filter add dev eth0 parent 1: protocol ip pref 2 u32 match ip dst 10.213.0.3/32 flowid 1:10`},
-		"reordered": {[]shape{{0, everything, flow{reorder: 0.05}}}, `
+		"reordered": {[]shape{{0, flow.Everything, flow.Flow{Reorder: 0.05}}}, `
 class add dev eth0 parent 1: classid 1:10 htb rate 100gbit quantum 60000
 qdisc add dev eth0 parent 1:10 netem limit 66000 delay 10000us 0us reorder 95.000000%
 filter add dev eth0 parent 1: protocol ip pref 1 u32 match ip dst 10.213.0.2/32 flowid 1:10`},
@@ -219,19 +220,19 @@ func TestShapesOfSeveralFaults(t *testing.T) {
 		"partition bootstrap -> bob", "duplicate 25% bootstrap -> bob", "duplicate 25% alice | bob on packets",
 	)
 	const bootstrap, alice, bob = 0, 1, 2
-	slow := flow{latency: time.Second}
+	slow := flow.Flow{Latency: time.Second}
 	want := map[string][]shape{
-		"bootstrap": {{bob, everything, flow{drop: true}}},
-		"alice":     {{bob, packets, flow{latency: time.Second, loss: 0.5}}, {bob, streams, slow}, {bob, rpc, flow{latency: 3 * time.Second, jitter: time.Second}}},
-		"bob":       {{bootstrap, everything, flow{bandwidth: 1000}}, {alice, packets, flow{loss: 0.75}}, {alice, streams, flow{}}, {alice, rpc, flow{}}},
+		"bootstrap": {{bob, flow.Everything, flow.Flow{Drop: true}}},
+		"alice":     {{bob, flow.Packets, flow.Flow{Latency: time.Second, Loss: 0.5}}, {bob, flow.Streams, slow}, {bob, flow.RPC, flow.Flow{Latency: 3 * time.Second, Jitter: time.Second}}},
+		"bob":       {{bootstrap, flow.Everything, flow.Flow{Bandwidth: 1000}}, {alice, flow.Packets, flow.Flow{Loss: 0.75}}, {alice, flow.Streams, flow.Flow{}}, {alice, flow.RPC, flow.Flow{}}},
 	}
-	twice := flow{duplicate: 0.25}
+	twice := flow.Flow{Duplicate: 0.25}
 	copies := map[string][]shape{
-		"bootstrap": {{bob, broadcasts, flow{bandwidth: 1000}}},
-		"alice":     {{bob, broadcasts, twice}, {bob, packets, twice}, {bob, streams, flow{}}, {bob, rpc, flow{}}},
+		"bootstrap": {{bob, flow.Broadcasts, flow.Flow{Bandwidth: 1000}}},
+		"alice":     {{bob, flow.Broadcasts, twice}, {bob, flow.Packets, twice}, {bob, flow.Streams, flow.Flow{}}, {bob, flow.RPC, flow.Flow{}}},
 		"bob": {
-			{bootstrap, broadcasts, flow{drop: true, duplicate: 0.25}}, {alice, broadcasts, twice},
-			{bootstrap, everything, twice}, {alice, packets, twice}, {alice, streams, flow{}}, {alice, rpc, flow{}},
+			{bootstrap, flow.Broadcasts, flow.Flow{Drop: true, Duplicate: 0.25}}, {alice, flow.Broadcasts, twice},
+			{bootstrap, flow.Everything, twice}, {alice, flow.Packets, twice}, {alice, flow.Streams, flow.Flow{}}, {alice, flow.RPC, flow.Flow{}},
 		},
 	}
 	for name, want := range want {
@@ -239,7 +240,7 @@ func TestShapesOfSeveralFaults(t *testing.T) {
 		if err := checkDuplicates(received); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		if diff := cmp.Diff([][]shape{want, copies[name]}, [][]shape{sent, received}, cmp.AllowUnexported(flow{}, shape{})); diff != "" {
+		if diff := cmp.Diff([][]shape{want, copies[name]}, [][]shape{sent, received}, cmp.AllowUnexported(shape{})); diff != "" {
 			t.Errorf("%s: %s", name, diff)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"peerlab.example/peerlab/internal/netns/flow"
 	"peerlab.example/peerlab/internal/network"
 )
 
@@ -31,10 +32,10 @@ func (l *Namespaces) splitLosses(ctx context.Context, rules []network.Rule) (que
 
 // lossMatches is like matches, for nftables.
 var lossMatches = [][]string{
-	packets:    {"ip protocol udp"},
-	streams:    {fmt.Sprint("tcp dport ", GossipPort), fmt.Sprint("tcp sport ", GossipPort)},
-	rpc:        {"ip protocol tcp"},
-	everything: {""},
+	flow.Packets:    {"ip protocol udp"},
+	flow.Streams:    {fmt.Sprint("tcp dport ", GossipPort), fmt.Sprint("tcp sport ", GossipPort)},
+	flow.RPC:        {"ip protocol tcp"},
+	flow.Everything: {""},
 }
 
 // lossTable replaces the lab's table in one transaction. Its priority puts it before the kernel
@@ -54,11 +55,11 @@ func (l *Namespaces) setLosses(ctx context.Context, p *peer, losses []network.Ru
 	const million = 1_000_000
 	var want strings.Builder
 	for _, other := range l.order {
-		for _, s := range shapesOf(other, flows(losses, other, p)) {
+		for _, s := range shapesOf(other, flow.Between(losses, other.name, p.name)) {
 			for _, match := range lossMatches[s.lane] {
 				packet := fmt.Sprintf("ip saddr %s %s", addr(s.peer), match)
 				// The number counts from 1, because nft refuses a bound outside its range.
-				if share := int(s.loss * million); share > 0 {
+				if share := int(s.Loss * million); share > 0 {
 					fmt.Fprintf(&want, "%s numgen random mod %d offset 1 <= %d drop\n", packet, million, share)
 				}
 				fmt.Fprintln(&want, packet, "accept") // later lanes do not apply

@@ -12,14 +12,15 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"peerlab.example/peerlab/internal/netns/flow"
 	"peerlab.example/peerlab/internal/network"
 )
 
 // These are the ports of peers in their namespaces. All peers must use GossipPort, because faults
 // on a single channel use it to recognize gossip.
 const (
-	GossipPort = 7946 // UDP: packets, TCP: streams
-	RPCPort    = 7800 // TCP; all TCP except gossip counts as rpc
+	GossipPort = flow.GossipPort // UDP: packets, TCP: streams
+	RPCPort    = 7800            // TCP; all TCP except gossip counts as rpc
 )
 
 // MaxPeers is the maximum number of peers in a lab. A Linux bridge has 1023 ports.

@@ -3,59 +3,15 @@ package netns
 import (
 	"fmt"
 	"strconv"
-	"time"
 
-	"peerlab.example/peerlab/internal/network"
-)
-
-// flow describes the faults for packets from one peer to another. The zero value has no faults.
-type flow struct {
-	drop            bool
-	latency, jitter time.Duration
-	// loss, duplicate and reorder are probabilities, from 0 to 1.
-	loss, duplicate, reorder float64
-	bandwidth                int64 // bytes per second; 0 means no limit
-}
-
-// add adds the effects of a rule.
-func (f *flow) add(r network.Rule) {
-	either := func(a, b float64) float64 { return a + b - a*b }
-	switch share := r.Percent / 100; r.Kind {
-	case network.Partition:
-		f.drop = true
-	case network.Latency:
-		f.latency, f.jitter = f.latency+r.Delay, f.jitter+r.Jitter
-	case network.Loss:
-		f.loss = either(f.loss, share)
-	case network.Duplicate:
-		f.duplicate = either(f.duplicate, share)
-	case network.Reorder:
-		f.reorder = either(f.reorder, share)
-	case network.Bandwidth:
-		if f.bandwidth == 0 || r.BytesPerSecond < f.bandwidth {
-			f.bandwidth = r.BytesPerSecond
-		}
-	}
-}
-
-// lane is a class of packets that a filter matches. The filters of earlier lanes have priority.
-type lane int
-
-// The lanes. A link uses either the lane everything or the three before it. The lane broadcasts
-// has the packets to many receivers, including multicast.
-const (
-	packets lane = iota
-	streams
-	rpc
-	everything
-	broadcasts
+	"peerlab.example/peerlab/internal/netns/flow"
 )
 
 // shape describes the faults for one lane of packets to a peer, or from it.
 type shape struct {
 	peer int // index
-	lane lane
-	flow
+	lane flow.Lane
+	flow.Flow
 }
 
 // The numbers of tc classes: classFree is for packets without faults, and classDrop for packets to
@@ -86,15 +42,15 @@ func queues(dev, end string, shapes []shape) []string {
 		fmt.Sprintf("class add dev %s parent 1: classid 1:%x htb %s", dev, classDrop, unlimited),
 		fmt.Sprintf("qdisc add dev %s parent 1:%x blackhole", dev, classDrop),
 	}
-	classes := map[flow]int{{}: classFree}
+	classes := map[flow.Flow]int{{}: classFree}
 	for i, s := range shapes {
-		class, known := classes[s.flow]
+		class, known := classes[s.Flow]
 		switch {
-		case s.drop:
+		case s.Drop:
 			class = classDrop
-		case !known || s.bandwidth > 0: // links do not share their bandwidth
+		case !known || s.Bandwidth > 0: // links do not share their bandwidth
 			class = firstClass + i
-			classes[s.flow] = class
+			classes[s.Flow] = class
 			lines = append(lines, s.class(dev, class)...)
 		}
 		lines = append(lines, s.filters(dev, end, i+1, class)...)
@@ -102,48 +58,39 @@ func queues(dev, end string, shapes []shape) []string {
 	return append(lines, fmt.Sprintf("filter add dev %s parent 1: protocol all pref 65000 u32 match u32 0 0 flowid 1:%x", dev, classFree))
 }
 
-// class returns the tc commands that create a class with the effects of the flow.
-func (f flow) class(dev string, class int) []string {
+// class returns the tc commands that create a class with the effects of the shape.
+func (s shape) class(dev string, class int) []string {
+	f := s.Flow
 	rate := unlimited
-	if f.bandwidth > 0 {
-		rate = fmt.Sprintf("rate %dbps quantum 60000", f.bandwidth) // in tc, bps means bytes per second
+	if f.Bandwidth > 0 {
+		rate = fmt.Sprintf("rate %dbps quantum 60000", f.Bandwidth) // in tc, bps means bytes per second
 	}
 	lines := []string{fmt.Sprintf("class add dev %s parent 1: classid 1:%x htb %s", dev, class, rate)}
-	if f.bandwidth = 0; f != (flow{}) {
-		lines = append(lines, fmt.Sprintf("qdisc add dev %s parent 1:%x %s", dev, class, f.netem()))
+	if f.Bandwidth = 0; f != (flow.Flow{}) {
+		lines = append(lines, fmt.Sprintf("qdisc add dev %s parent 1:%x %s", dev, class, netem(f)))
 	}
 	return lines
 }
 
-// queueLimit is the maximum number of packets in a netem queue. It is enough for one second at 100
-// MB/s in packets of 1500 bytes.
-const queueLimit = 66_000
-
-// netem returns the netem queue of the flow. It handles all effects except drops and bandwidth.
-func (f flow) netem() string {
-	s := fmt.Sprintf("netem limit %d", queueLimit)
-	overtake := f.reorder
-	if f.reorder > 0 && f.latency == 0 && f.jitter == 0 {
-		f.latency, overtake = heldBack, 1-f.reorder
+// netem returns the netem queue of a flow. It handles all effects except drops and bandwidth.
+func netem(f flow.Flow) string {
+	s := fmt.Sprintf("netem limit %d", flow.QueueLimit)
+	delay, skip := f.Delay()
+	if delay > 0 || f.Jitter > 0 {
+		s += fmt.Sprintf(" delay %dus %dus", delay.Microseconds(), f.Jitter.Microseconds())
 	}
-	if f.latency > 0 || f.jitter > 0 {
-		s += fmt.Sprintf(" delay %dus %dus", f.latency.Microseconds(), f.jitter.Microseconds())
+	if f.Loss > 0 {
+		s += " loss random " + percent(f.Loss)
 	}
-	if f.loss > 0 {
-		s += " loss random " + percent(f.loss)
-	}
-	if f.duplicate > 0 {
-		s += " duplicate " + percent(f.duplicate)
+	if f.Duplicate > 0 {
+		s += " duplicate " + percent(f.Duplicate)
 	}
 	// In netem, reorder is the share of the packets that are not delayed. It cannot be 0.
-	if f.reorder > 0 && overtake > 0 {
-		s += " reorder " + percent(overtake)
+	if skip > 0 {
+		s += " reorder " + percent(skip)
 	}
 	return s
 }
-
-// heldBack is the delay of packets that others overtake, if the flow has no latency.
-const heldBack = 10 * time.Millisecond
 
 func percent(p float64) string { return strconv.FormatFloat(100*p, 'f', 6, 64) + "%" }
 
@@ -152,14 +99,14 @@ const tcp, udp = " match ip protocol 6 0xff", " match ip protocol 17 0xff"
 // matches has the filters for the packets of each lane. All UDP packets are gossip, and so are TCP
 // packets from or to GossipPort.
 var matches = [][]string{
-	packets: {udp},
-	streams: {
+	flow.Packets: {udp},
+	flow.Streams: {
 		tcp + fmt.Sprintf(" match ip dport %d 0xffff", GossipPort),
 		tcp + fmt.Sprintf(" match ip sport %d 0xffff", GossipPort),
 	},
-	rpc:        {tcp}, // the filters for streams have priority; see lane
-	everything: {""},
-	broadcasts: {" match ip dst 10.213.255.255/32", " match ip dst 224.0.0.0/3"},
+	flow.RPC:        {tcp}, // the filters for streams have priority; see flow.Lane
+	flow.Everything: {""},
+	flow.Broadcasts: {" match ip dst 10.213.255.255/32", " match ip dst 224.0.0.0/3"},
 }
 
 // filters returns the tc commands that send the packets of a shape to a class. A lower priority
