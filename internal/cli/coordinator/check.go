@@ -20,6 +20,9 @@ import (
 	"peerlab.example/peerlab/internal/workbench"
 )
 
+// modes has the flags that change the abilities of a runner, with its name.
+var modes = map[string]string{"fast": sim.RunnerName, "supervised": "attach"}
+
 func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	var opt suite.Options
 	runners := newRunners()
@@ -35,8 +38,10 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			if err := cmdline.OneOf("runner", opt.Runner, runnerNames()); err != nil {
 				return err
 			}
-			if cmd.Flags().Changed("fast") && opt.Runner != sim.RunnerName {
-				return cmdline.Wrong(errors.New("--fast only works with --runner sim"))
+			for flag, name := range modes {
+				if cmd.Flags().Changed(flag) && opt.Runner != name {
+					return cmdline.Wrong(fmt.Errorf("--%s only works with --runner %s", flag, name))
+				}
 			}
 			files, err := suiteFiles(paths)
 			if err != nil {
@@ -55,9 +60,11 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&opt.Runner, "runner", "process", "also check that the suites work with this runner: "+strings.Join(runnerNames(), ", "))
-	simulated := pflag.NewFlagSet("", pflag.ContinueOnError)
-	runners[slices.Index(runnerNames(), sim.RunnerName)].Flags(simulated)
-	cmd.Flags().AddFlag(simulated.Lookup("fast"))
+	for flag, name := range modes {
+		own := pflag.NewFlagSet("", pflag.ContinueOnError)
+		runners[slices.Index(runnerNames(), name)].Flags(own)
+		cmd.Flags().AddFlag(own.Lookup(flag))
+	}
 	opt.Params = addSet(cmd.Flags())
 	return cmd
 }

@@ -179,8 +179,12 @@ func (c *Crew) notAttached(names []string) string {
 	return fmt.Sprintf("not attached within %s: %s", command.Duration(c.opt.StartTimeout), strings.Join(names, ", "))
 }
 
-// Gather waits until people have started all peers. Until then, peers may leave and return.
+// Gather waits until all machines are there, or until people have started all peers. Until then, such
+// peers may leave and return.
 func (c *Crew) Gather(ctx context.Context) error {
+	if c.opt.Await != nil {
+		return c.opt.Await(ctx)
+	}
 	if c.opt.Machine != nil {
 		return nil
 	}

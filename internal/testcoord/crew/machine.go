@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/daemon"
 )
 
 // Machine is where one peer runs. It outlives restarts. Runners supply machines. What a machine
@@ -38,6 +39,8 @@ type Addresses struct {
 	// Folder is on the disk that SetDisk breaks. Memory is a folder that never breaks. Logs is
 	// where "log on" may write.
 	Folder, Memory, Logs string
+	// Secrets has the files of the machine with the run's secrets. If it is nil, those of the coordinator work.
+	Secrets *daemon.SecurityConfig
 }
 
 // Command describes a process to start on a machine.

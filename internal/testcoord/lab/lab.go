@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/grpc"
+
 	dialer "peerlab.example/peerlab/internal/bootstrap/dial"
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/event"
@@ -33,6 +35,11 @@ type Lab struct {
 	// Runner is the name of the runner.
 	Runner   string
 	Machines Machines
+	// For Await, see crew.Options, and for Lacks, suite.RunOptions. Register adds services to the
+	// coordinator's server. All three may be nil.
+	Await    func(context.Context) error
+	Lacks    func(suite.Ability) error
+	Register func(grpc.ServiceRegistrar)
 	// Grow makes the machine of a peer that somebody adds at a prompt. It may be nil.
 	Grow func(name string) error
 	// Faults breaks the network between the machines. It may be nil.
@@ -86,6 +93,8 @@ type Plan struct {
 	Bound, Own string
 	// SharedArgs is for machines that start by themselves. See program.SharedArgs.
 	SharedArgs func(secrets daemon.SecurityConfig, wait time.Duration) []string
+	// SecurityArgs are the coordinator's own flags for secrets.
+	SecurityArgs []string
 }
 
 // Run runs the suite of a job.
@@ -132,6 +141,7 @@ func (l Lab) Run(ctx context.Context, j *runner.Job) (err error) {
 	run.Coordinator = l.Reach(server.Addr(), true)
 	err = l.Machines.Open(ctx, Plan{
 		Bootstrap: run.Bootstrap, Coordinator: run.Coordinator, Group: run.Group, Bound: server.Addr(), Own: own,
+		SecurityArgs: program.ListenerArgs(j.Secrets),
 		SharedArgs: func(secrets daemon.SecurityConfig, wait time.Duration) []string {
 			return program.SharedArgs(j.Suite.Program, run, secrets, wait)
 		},
@@ -160,9 +170,10 @@ func (l *Lab) options(j *runner.Job, peers program.Program, run *program.Run) su
 		Options: crew.Options{
 			Book: j.Book, Program: peers, Machine: l.Machines.Machine, Group: l.Group, Faults: peers.Faults(l.Faults), EndsLate: l.EndsLate,
 			KeepEvents: j.KeepEvents, StepTimeout: j.StepTimeout, StartTimeout: cmp.Or(j.Suite.Program.Within, l.StartTimeout), Log: j.Log,
+			Await: l.Await,
 		},
 		RunnerName: l.Runner, Facts: j.Suites.Facts, Seed: j.Seed, KeepGoing: j.KeepGoing, Timeout: j.Timeout,
-		Load: peers.Load, Keep: j.Keep, Before: j.Before,
+		Load: peers.Load, Keep: j.Keep, Before: j.Before, Lacks: l.Lacks,
 	}
 	if l.Invite != nil {
 		opt.Machine = nil
@@ -196,6 +207,9 @@ func (l *Lab) server(j *runner.Job, c *suite.Coordinator) *daemon.Server {
 	})
 	testcoordv1.RegisterCoordinatorServiceServer(server, c)
 	faultv1.RegisterFaultServiceServer(server, crew.FaultService{Crew: c.Crew})
+	if l.Register != nil {
+		l.Register(server)
+	}
 	return server
 }
 

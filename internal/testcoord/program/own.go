@@ -45,11 +45,29 @@ func runArgs(s *Spec, r *Run, secrets daemon.SecurityConfig) []string {
 		"--bootstrap", r.Bootstrap, "--coordinator", r.Coordinator, "--group", r.Group,
 		"--profile", cmp.Or(s.Profile, DefaultProfile), "--seed", strconv.FormatUint(r.Seed, 10),
 	)
-	args = append(args, SecurityArgs(secrets)...)
-	if secrets.Insecure {
-		args = append(args, "--insecure")
+	return append(args, ListenerArgs(secrets)...)
+}
+
+// GuardedArgs returns the arguments for a peer on a machine whose owner does not trust the coordinator
+// with other flags, such as --allow-shell. It takes only those that describe the run from asked.
+func GuardedArgs(asked []string, name, coordinator, listen, memory, data string, secrets daemon.SecurityConfig) []string {
+	args := slices.Concat([]string{"peer"}, logArgs, ListenerArgs(secrets), flags(
+		"--name", name, "--coordinator", coordinator, "--listen", listen, "--gossip", listen, "--memory", memory, "--data", data,
+	))
+	for _, flag := range []string{"--bootstrap", "--group", "--profile", "--seed"} {
+		if i := slices.Index(asked, flag); i >= 0 && i+1 < len(asked) {
+			args = append(args, flag+"="+asked[i+1])
+		}
 	}
 	return args
+}
+
+// ListenerArgs is like SecurityArgs, for a program that may also listen without protection.
+func ListenerArgs(s daemon.SecurityConfig) []string {
+	if s.Insecure {
+		return append(SecurityArgs(s), "--insecure")
+	}
+	return SecurityArgs(s)
 }
 
 // SecurityArgs returns the flags with which a peer or a console can connect to protected servers.

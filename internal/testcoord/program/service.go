@@ -6,6 +6,7 @@ import (
 	"errors"
 	"path/filepath"
 
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/testcoord/agent"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
@@ -17,21 +18,34 @@ func (service) Attaches() bool { return true }
 
 // Start tells package peer where it runs, so that a service needs no flags for that.
 func (s service) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
-	at, secrets := m.Addresses(), s.run.Secrets
-	var errs []error
-	for _, file := range []*string{&secrets.TokenFile, &secrets.CertFile, &secrets.KeyFile, &secrets.CAFile, &secrets.CAKeyFile} {
-		if *file != "" { // the service runs in another folder
-			var err error
-			*file, err = filepath.Abs(*file)
-			errs = append(errs, err)
-		}
+	at := m.Addresses()
+	secrets, err := s.secrets(at)
+	if err != nil {
+		return nil, err
 	}
 	text, err := json.Marshal(agent.Machine{
 		Listen: at.Listen, Gossip: at.Gossip, Data: at.Folder, Profile: s.spec.Profile, Insecure: secrets.Insecure,
 		TokenFile: secrets.TokenFile, TLSCert: secrets.CertFile, TLSKey: secrets.KeyFile, TLSCA: secrets.CAFile, TLSCAKey: secrets.CAKeyFile,
 	})
-	if err := errors.Join(append(errs, err)...); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	return s.start(ctx, name, m, crew.Command{Env: []string{agent.MachineEnv + "=" + string(text)}})
+}
+
+// secrets returns the files with secrets for a service, which runs in another folder than the coordinator.
+func (s service) secrets(at crew.Addresses) (daemon.SecurityConfig, error) {
+	if at.Secrets != nil {
+		return *at.Secrets, nil
+	}
+	secrets := s.run.Secrets
+	var errs []error
+	for _, file := range []*string{&secrets.TokenFile, &secrets.CertFile, &secrets.KeyFile, &secrets.CAFile, &secrets.CAKeyFile} {
+		if *file != "" {
+			var err error
+			*file, err = filepath.Abs(*file)
+			errs = append(errs, err)
+		}
+	}
+	return secrets, errors.Join(errs...)
 }

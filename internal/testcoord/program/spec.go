@@ -43,6 +43,9 @@ type Spec struct {
 	Profile string `json:",omitempty"`
 }
 
+// IsServer reports whether faults can reach the program only through the network of its machine.
+func (s *Spec) IsServer() bool { return s.Kind == Server }
+
 // Line is a program with its arguments, or an HTTP request. Its words may have placeholders: see
 // words.Variable.
 type Line []string

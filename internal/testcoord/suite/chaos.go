@@ -34,6 +34,7 @@ type Chaos struct {
 
 	number int  // counts the lines "lab chaos" of the suite
 	tears  bool // whether kills may be torn
+	usual  bool // whether the line names no kinds
 }
 
 var chaosOptions = []string{"every", "longest", "for"}
@@ -56,7 +57,7 @@ func (p *parser) chaos(l words.Line) (any, error) {
 	if a.Typed == "" {
 		return nil, words.Wrong(end, "", "chaos must end: lab chaos for 30s")
 	}
-	if a.Kinds == nil {
+	if a.usual = a.Kinds == nil; a.usual {
 		if a.Kinds = p.possibleKinds(chaos.Usual); len(a.Kinds) == 0 {
 			return nil, p.needKind(l.Col(0), chaos.Partition)
 		}
@@ -192,6 +193,11 @@ func (a *Chaos) run(ctx context.Context, f *flow) error {
 	settings := chaos.Settings{
 		Kinds: a.Kinds, Peers: f.Present(), Length: a.For.V, Every: a.Every.V, Longest: a.Longest.V,
 		Aimed: a.Event.V != nil || a.State != nil, Real: f.opt.RunnerName != "sim", Tears: a.tears,
+	}
+	if a.usual && f.opt.Lacks != nil {
+		settings.Kinds = slices.DeleteFunc(slices.Clone(a.Kinds), func(k chaos.Kind) bool {
+			return slices.ContainsFunc(abilitiesFor(k), func(need Ability) bool { return f.opt.Lacks(need) != nil })
+		})
 	}
 	d := &drawing{Chaos: a, gen: chaos.New(random, settings), random: random}
 	return f.cause(ctx, &a.Span, d.run)

@@ -1,4 +1,4 @@
-// Package attach runs suites with peers that people start by hand, on this machine or on others.
+// Package attach runs suites with peers that people start by hand, or whose supervisors they start, on this machine or on others.
 package attach
 
 import (
@@ -9,31 +9,52 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
+
+	"github.com/spf13/pflag"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/runner"
+	"peerlab.example/peerlab/internal/testcoord/runner/supervised"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // Runner waits until people have started the peers.
 type Runner struct {
 	*runner.Remote
+	supervised bool
 	// bound has the addresses and the group of the first run. Later runs use them again, so that
 	// people can use the same commands.
 	bound lab.Plan
 }
 
 // About describes the runner.
-func (*Runner) About() suite.Runner {
+func (r *Runner) About() suite.Runner { return About(r.supervised) }
+
+// About describes the runner whose people start supervisors, or else the peers themselves.
+func About(supervisors bool) suite.Runner {
+	if supervisors {
+		const why = "because the machines belong to people"
+		return suite.Runner{Name: "attach", Can: slices.Clone(supervised.Anywhere), Why: map[suite.Ability]string{"": why}}
+	}
 	return suite.Runner{
 		Name: "attach", Can: []suite.Ability{suite.CanBootstrap},
 		Why: map[suite.Ability]string{"": "because the coordinator does not start its peers"},
 	}
 }
+
+// Flags registers the flags of the runner.
+func (r *Runner) Flags(f *pflag.FlagSet) {
+	r.Remote.Flags(f)
+	f.BoolVar(&r.supervised, "supervised", false, "wait for \"peerlab supervise\" on each machine, which can also kill and restart its peer")
+}
+
+// Find accepts every program, because the owner of a machine may name another one.
+func (*Runner) Find(*suite.Suite, string) error { return nil }
 
 // Check returns an error if the flags contradict each other.
 func (r *Runner) Check(s *runner.Setup) error {
@@ -55,12 +76,21 @@ func (r *Runner) Check(s *runner.Setup) error {
 
 // Run runs a suite.
 func (r *Runner) Run(ctx context.Context, j *runner.Job) error {
-	invite := func(args []string) string { return command.ShellWords(append([]string{os.Args[0]}, args...)...) }
-	return lab.Lab{
-		Runner: "attach", Machines: machines{j, r}, Invite: invite, Group: r.bound.Group, Service: r.Bootstrap, Reach: r.Reach, StartTimeout: r.Timeout,
+	l := lab.Lab{
+		Runner: "attach", Group: r.bound.Group, Service: r.Bootstrap, Reach: r.Reach,
 		Coordinator: lab.Place{Listen: r.bound.Bound},
 		Bootstrap:   lab.Place{Listen: cmp.Or(r.bound.Own, net.JoinHostPort(network.HostOf(j.Listen), "0"))},
-	}.Run(ctx, j)
+	}
+	if r.supervised {
+		return supervised.Run(ctx, j, l, &supervisors{job: j, runner: r}, r.Timeout)
+	}
+	l.Machines, l.Invite, l.StartTimeout = machines{j, r}, invite, r.Timeout
+	return l.Run(ctx, j)
+}
+
+// invite returns the command that runs this program with some arguments.
+func invite(args []string) string {
+	return command.ShellWords(append([]string{os.Args[0]}, args...)...)
 }
 
 // machines are those of people. The coordinator can do nothing with them.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/disk"
+	"peerlab.example/peerlab/internal/proctree"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/runner"
@@ -134,7 +135,7 @@ func (m *machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) 
 	}
 	p, err := m.start(cmd, c)
 	if err != nil {
-		return nil, explain(file, err)
+		return nil, proctree.Explain(file, err)
 	}
 	return p, nil
 }
@@ -143,7 +144,7 @@ func (m *machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) 
 func (m *machine) command(c crew.Command) (cmd *exec.Cmd, err error) {
 	if c.File == "" {
 		cmd, err = m.job.Itself(c.Args...)
-	} else if c.File, err = locate(cmp.Or(m.built[c.File], c.File)); err == nil {
+	} else if c.File, err = proctree.Locate(cmp.Or(m.built[c.File], c.File)); err == nil {
 		cmd = exec.Command(c.File, c.Args...) //nolint:gosec // the user's program
 		cmd.Dir = m.dir()
 	}

@@ -1,4 +1,4 @@
-package process
+package runner
 
 import (
 	"errors"
@@ -17,8 +17,8 @@ func TestFullDisk(t *testing.T) {
 		t.Skip(err)
 	}
 	var failures []error
-	out := &output{log: full, failed: func(err error) { failures = append(failures, err) }}
-	defer out.close()
+	out := &Output{log: full, failed: func(err error) { failures = append(failures, err) }}
+	defer out.Close()
 	for _, line := range []string{"one\n", "two\n"} {
 		if _, err := io.WriteString(out, line); err != nil {
 			t.Error(err)

@@ -1,0 +1,196 @@
+//go:build !wasip1
+
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/proctree"
+	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/supervisor"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+type superviseFlags struct {
+	cmdline.Common
+	name, coordinator, host string
+	port                    uint16
+	wait                    time.Duration
+	allowAll                bool
+}
+
+func newSupervise(std cmdline.Stdio) *cobra.Command {
+	var f superviseFlags
+	cmd := &cobra.Command{
+		Use:   "supervise [-- PROGRAM [ARGUMENTS]]",
+		Short: "let a coordinator run a peer on this machine",
+		Long: "Calls a coordinator with --runner attach --supervised, and starts, signals and restarts the peer for it.\n" +
+			"The peer is PROGRAM, or else this program. Without ARGUMENTS, PROGRAM gets those of the suite.\n" +
+			"It works in a temporary folder. When the run ends, nothing is left.",
+		Example: "  peerlab supervise --name alice --coordinator 127.0.0.1:7700\n" +
+			"  peerlab supervise --name alice --coordinator 127.0.0.1:7700 -- ./server",
+		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd.Context(), std, args) },
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&f.name, "name", "", "`name` of the peer in the suite")
+	flags.StringVar(&f.coordinator, "coordinator", "", "obey the coordinator at `host:port`")
+	flags.DurationVar(&f.wait, "coordinator-timeout", 0, "how long to wait for the coordinator")
+	flags.StringVar(&f.host, "host", "", "`address` at which the others reach this machine (default the one that leads to the coordinator)")
+	flags.Uint16Var(&f.port, "port", 0, "`number` for $PORT (default a free one)")
+	flags.BoolVar(&f.allowAll, "allow-all", false, "also run the suite's own programs and commands, with its variables and files")
+	cmdline.GroupFlags(cmd, "machine")
+	f.Add(cmd)
+	return cmd
+}
+
+// run supervises a peer on somebody's computer.
+func (f *superviseFlags) run(ctx context.Context, std cmdline.Stdio, line []string) error {
+	if f.name == "" || f.coordinator == "" {
+		return cmdline.Wrong(errors.New("--name and --coordinator are needed; the coordinator prints them"))
+	}
+	hello, err := f.hello(ctx)
+	if err == nil && len(line) > 0 {
+		line[0], err = proctree.Locate(line[0])
+	}
+	if err != nil {
+		return cmdline.Wrong(err)
+	}
+	dir, err := os.MkdirTemp("", "peerlab-supervisor-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	hello.Folder = filepath.Join(dir, "data")
+	c := supervisor.Config{Hello: hello, State: dir, Program: line}
+	c.Own = func(asked []string) []string {
+		return program.GuardedArgs(asked, f.name, f.coordinator, hello.GetListen(), c.Memory(), hello.GetFolder(), f.Secrets)
+	}
+	return supervise(ctx, std, &f.Common, f.coordinator, f.wait, c)
+}
+
+// hello returns the name and the addresses of the machine.
+func (f *superviseFlags) hello(ctx context.Context) (*supervisorv1.Hello, error) {
+	if err := network.CheckAddr(f.coordinator); err != nil {
+		return nil, fmt.Errorf("--coordinator: %w", err)
+	}
+	if f.host == "" {
+		route, err := new(net.Dialer).DialContext(ctx, "udp", f.coordinator) // sends nothing
+		if err != nil {
+			return nil, fmt.Errorf("--coordinator: %w", err)
+		}
+		f.host = network.HostOf(route.LocalAddr().String())
+		_ = route.Close()
+	}
+	free, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(f.host, "0"))
+	if err != nil {
+		return nil, fmt.Errorf("--host: %w", err)
+	}
+	defer func() { _ = free.Close() }()
+	at := free.Addr().(*net.TCPAddr).AddrPort() //nolint:forcetypeassert // it is TCP
+	if at.Addr().IsUnspecified() {
+		return nil, fmt.Errorf("--host %s: the others need a single address", f.host)
+	}
+	host := at.Addr().Unmap().String()
+	anyPort := net.JoinHostPort(host, "0")
+	return &supervisorv1.Hello{
+		Name: f.name, Restricted: !f.allowAll, Host: host, Port: int32(cmp.Or(f.port, at.Port())), Listen: anyPort, Gossip: anyPort,
+	}, nil
+}
+
+// superviseContainer makes "peerlab peer" the supervisor of a pod or container. Its own program gets the
+// same flags, so that what people have added to a manifest reaches the peer.
+func superviseContainer(ctx context.Context, std cmdline.Stdio, f *peerFlags) error {
+	const port = 8080
+	if code, first, err := supervisor.AsInit(); first {
+		if err == nil && code != 0 {
+			err = cmdline.Exit{Code: code}
+		}
+		return err
+	}
+	listen, gossip := f.peer.Listen, f.peer.Gossip
+	host := cmp.Or(f.peer.Advertise, network.HostOf(listen))
+	if err := network.ResolveHosts(ctx, nil, &listen, &gossip, &host); err != nil {
+		return cmdline.Wrong(err)
+	}
+	f.Secrets.Hosts = []string{host}
+	folder := cmp.Or(f.data, os.TempDir())
+	c := supervisor.Config{
+		Hello: &supervisorv1.Hello{
+			Name: f.peer.Name, Host: host, Port: port, Listen: listen, Gossip: gossip, Folder: filepath.Join(folder, "peer"),
+		},
+		State: filepath.Join(folder, ".supervisor"), Container: true, Data: f.data,
+	}
+	own := slices.DeleteFunc(slices.Clone(os.Args[1:]), func(arg string) bool { return arg == "--supervise" })
+	if f.memory == "" && os.MkdirAll(c.State, 0o755) == nil { //nolint:gosec // a server may change its user
+		own = append(own, "--memory="+c.Memory())
+	}
+	c.Own = func([]string) []string { return own }
+	return supervise(ctx, std, &f.Common, f.coordinator, f.coordinatorTimeout, c)
+}
+
+// supervise runs a supervisor. While the coordinator is unreachable, it tries again for some time.
+func supervise(ctx context.Context, std cmdline.Stdio, common *cmdline.Common, addr string, wait time.Duration, c supervisor.Config) error {
+	s := common.Secrets
+	if !daemon.LoopbackHost(network.HostOf(addr)) && !s.Insecure && (s.CAFile == "" || s.TokenFile == "") {
+		return cmdline.Wrong(fmt.Errorf("--coordinator %s: a supervisor must know whom it obeys; add --tls-ca and --token-file, or allow it with --insecure", addr))
+	}
+	security, err := common.Load()
+	if err != nil {
+		return err
+	}
+	conn, err := daemon.Dial(network.System(), security, addr)
+	if err != nil {
+		return cmdline.Wrong(fmt.Errorf("--coordinator: %w", err))
+	}
+	defer func() { _ = conn.Close() }()
+	ctx, stop := cmdline.UntilSignal(ctx, nil, nil, nil, false)
+	defer stop()
+	attached := false
+	c.Hello.Secrets, c.Itself, c.Log = secretsOf(s), cmdline.Itself, std.Err
+	c.Attached = func() {
+		attached = true
+		_, _ = fmt.Fprintf(std.Err, "the supervisor of %s has attached to the coordinator at %s\n", c.Hello.GetName(), addr)
+	}
+	for until := time.Now().Add(wait); ; {
+		err := supervisor.Run(ctx, conn, c)
+		switch code := status.Code(err); {
+		case cmdline.Interrupted(ctx) != nil:
+			return cmdline.Interrupted(ctx)
+		case code == codes.Unimplemented:
+			return cmdline.Wrong(fmt.Errorf("coordinator %s expects no supervisors; start it with --runner attach --supervised", addr))
+		case attached || code != codes.Unavailable || time.Until(until) < attachPause:
+			return attachError(addr, attached, err)
+		}
+		_ = sleep.For(ctx, attachPause) // if ctx has ended, the next attempt fails
+	}
+}
+
+// secretsOf returns paths that also work for a service, which runs in another folder.
+func secretsOf(s daemon.SecurityConfig) *supervisorv1.Secrets {
+	whole := func(path string) string {
+		if abs, err := filepath.Abs(path); path != "" && err == nil {
+			return abs
+		}
+		return path
+	}
+	return &supervisorv1.Secrets{
+		Token: whole(s.TokenFile), Cert: whole(s.CertFile), Key: whole(s.KeyFile), Ca: whole(s.CAFile), CaKey: whole(s.CAKeyFile),
+		Insecure: s.Insecure,
+	}
+}

@@ -1,0 +1,196 @@
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"sync"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/internal/proctree"
+	"peerlab.example/peerlab/internal/testcoord/agent"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+var (
+	modes = map[supervisorv1.Role]proctree.Mode{
+		supervisorv1.Role_ROLE_FOREGROUND: proctree.Foreground,
+		supervisorv1.Role_ROLE_DAEMON:     proctree.Daemon,
+		supervisorv1.Role_ROLE_CLIENT:     proctree.Client,
+	}
+	signals = map[supervisorv1.Signal]proctree.Signal{
+		supervisorv1.Signal_SIGNAL_TERMINATE: proctree.Terminate,
+		supervisorv1.Signal_SIGNAL_KILL:      proctree.Kill,
+		supervisorv1.Signal_SIGNAL_FREEZE:    proctree.Freeze,
+		supervisorv1.Signal_SIGNAL_THAW:      proctree.Thaw,
+	}
+)
+
+// forbidden returns the error of a restricted supervisor.
+func forbidden(format string, args ...any) error {
+	return status.Errorf(codes.PermissionDenied, "its supervisor may not %s; start it with --allow-all", fmt.Sprintf(format, args...))
+}
+
+// Exec implements MachineService.
+func (m *machine) Exec(stream supervisorv1.MachineService_ExecServer) error {
+	first, err := stream.Recv()
+	if err != nil {
+		return err
+	}
+	s := first.GetStart()
+	cmd, err := m.command(s)
+	if err != nil {
+		return err
+	}
+	var sending sync.Mutex
+	send := func(r *supervisorv1.ExecResponse) error {
+		sending.Lock()
+		defer sending.Unlock()
+		return stream.Send(r)
+	}
+	m.plugOutput(cmd, s, send)
+	if s.GetInput() {
+		unplug, err := plugInput(cmd, stream)
+		if err != nil {
+			return err
+		}
+		defer unplug()
+	}
+	sending.Lock() // so that the ID comes before all output
+	id, tree, err := m.start(cmd, s)
+	if err == nil {
+		_ = stream.Send(&supervisorv1.ExecResponse{What: &supervisorv1.ExecResponse_Id{Id: id}}) // if this fails, the call ends
+	}
+	sending.Unlock()
+	if err != nil {
+		return err
+	}
+	select {
+	case <-tree.Done():
+	case <-stream.Context().Done():
+		tree.Close()
+	}
+	return send(&supervisorv1.ExecResponse{What: &supervisorv1.ExecResponse_Status{Status: tree.Status()}})
+}
+
+// command returns the command for a process, unless it is forbidden.
+func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
+	line, restricted := append([]string{s.GetFile()}, s.GetArgs()...), m.Hello.GetRestricted()
+	for _, variable := range s.GetEnv() {
+		if name, _, _ := strings.Cut(variable, "="); restricted && name != agent.MachineEnv {
+			return nil, forbidden("set the variable %s", name)
+		}
+	}
+	switch peer := s.GetRole() != supervisorv1.Role_ROLE_CLIENT; {
+	case peer && len(m.Program) == 1:
+		line[0] = m.Program[0]
+	case peer && len(m.Program) > 1:
+		line = m.Program
+	case peer && line[0] == "":
+		cmd, err := m.Itself(m.Own(s.GetArgs())...)
+		if err == nil {
+			cmd.Env = append(os.Environ(), s.GetEnv()...) // with the settings in the machine's variables
+		}
+		return cmd, err
+	case restricted && peer:
+		return nil, forbidden("run %s, unless its command line ends with that program", line[0])
+	case restricted:
+		return nil, forbidden("run %s", line[0])
+	}
+	file, err := proctree.Locate(line[0])
+	if err != nil {
+		return nil, err
+	}
+	cmd := exec.Command(file, line[1:]...) //nolint:gosec // allowed by the owner of the machine
+	cmd.Dir, cmd.Env = m.Hello.GetFolder(), append(os.Environ(), s.GetEnv()...)
+	return cmd, m.makeFolder()
+}
+
+// plugOutput sends the output of a command to the coordinator.
+func (m *machine) plugOutput(cmd *exec.Cmd, s *supervisorv1.Start, send func(*supervisorv1.ExecResponse) error) {
+	cmd.Stderr = &sender{func(b []byte) error {
+		if s.GetRole() != supervisorv1.Role_ROLE_CLIENT {
+			_, _ = m.Log.Write(b) // the peer goes on without this copy
+		}
+		return send(&supervisorv1.ExecResponse{What: &supervisorv1.ExecResponse_Log{Log: b}})
+	}}
+	if cmd.Stdout = cmd.Stderr; s.GetOutput() {
+		cmd.Stdout = &sender{func(b []byte) error {
+			return send(&supervisorv1.ExecResponse{What: &supervisorv1.ExecResponse_Output{Output: b}})
+		}}
+	}
+}
+
+// plugInput makes the requests of a stream the standard input of a command, until unplug is called.
+func plugInput(cmd *exec.Cmd, stream supervisorv1.MachineService_ExecServer) (unplug func(), err error) {
+	r, w, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	cmd.Stdin = r
+	go func() { // until the call ends
+		defer func() { _ = w.Close() }()
+		for {
+			request, err := stream.Recv()
+			if err == nil {
+				_, err = w.Write(request.GetInput())
+			}
+			if err != nil {
+				return
+			}
+		}
+	}()
+	return func() { _ = r.Close() }, nil
+}
+
+// start starts a process, which ends with the run at the latest.
+func (m *machine) start(cmd *exec.Cmd, s *supervisorv1.Start) (uint64, *proctree.Tree, error) {
+	opt := proctree.Options{Mode: modes[s.GetRole()]}
+	if cmd.Dir != "" { // peerlab's own program stays in its process group, and starts faster without a keeper
+		opt.Itself = m.Itself
+	}
+	file := cmd.Path
+	tree, err := proctree.Start(cmd, opt)
+	if err != nil {
+		return 0, nil, proctree.Explain(file, err)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.lastID++
+	id := m.lastID
+	m.trees[id] = tree
+	m.processes.Go(func() {
+		select {
+		case <-tree.Gone():
+		case <-m.closing:
+			tree.Close()
+		}
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		delete(m.trees, id)
+	})
+	return id, tree, nil
+}
+
+// Signal implements MachineService.
+func (m *machine) Signal(_ context.Context, r *supervisorv1.SignalRequest) (*supervisorv1.SignalResponse, error) {
+	signal, ok := signals[r.GetSignal()]
+	if !ok {
+		return nil, status.Errorf(codes.InvalidArgument, "unknown signal %d", r.GetSignal())
+	}
+	m.mu.Lock()
+	tree, err := m.trees[r.GetId()], os.ErrProcessDone
+	m.mu.Unlock()
+	if tree != nil {
+		err = tree.Signal(signal)
+	}
+	if errors.Is(err, os.ErrProcessDone) {
+		err = status.Error(codes.NotFound, err.Error())
+	}
+	return &supervisorv1.SignalResponse{}, err
+}

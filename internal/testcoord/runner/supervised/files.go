@@ -1,0 +1,130 @@
+package supervised
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"peerlab.example/peerlab/internal/atomicfile"
+	"peerlab.example/peerlab/internal/testcoord/runner"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// isSent reports whether machines get a program from the coordinator. They have their own for names in
+// PATH and for absolute paths, except those of Go source.
+func isSent(program string) bool {
+	return runner.IsSource(program) || !filepath.IsAbs(program) && strings.ContainsRune(program, filepath.Separator)
+}
+
+// Find returns an error if a program that machines get from the coordinator is missing.
+func Find(program string) error {
+	if !isSent(program) {
+		return nil
+	}
+	return runner.Find(program)
+}
+
+// files sends the programs and files of a suite to machines. It is safe for concurrent use.
+type files struct {
+	list []file
+
+	mu       sync.Mutex
+	contents map[[2]string]content // guarded by mu; by path and system
+}
+
+// file is a program or another file of a suite.
+type file struct {
+	path, name string // on this computer, and relative to the supervisor's folder for files
+	source     bool
+}
+
+type content struct {
+	data []byte
+	err  error
+}
+
+// newFiles gives the files of each folder a folder of their own on machines.
+func newFiles(of *suite.Suite) *files {
+	all := &files{contents: map[[2]string]content{}}
+	var folders []string
+	for _, f := range of.Files() {
+		for _, local := range f.Paths {
+			if f.Program && !isSent(local) || slices.ContainsFunc(all.list, func(o file) bool { return o.path == local }) {
+				continue
+			}
+			whole, _ := filepath.Abs(local) // without a working folder, the suite could not be read
+			if !slices.Contains(folders, filepath.Dir(whole)) {
+				folders = append(folders, filepath.Dir(whole))
+			}
+			name := path.Join(fmt.Sprint(slices.Index(folders, filepath.Dir(whole))+1), filepath.Base(whole))
+			all.list = append(all.list, file{local, name, f.Program && runner.IsSource(local)})
+		}
+	}
+	return all
+}
+
+// send sends all files to a machine, unless its supervisor takes none.
+func (all *files) send(ctx context.Context, m *machine) error {
+	const most = 1 << 20 // below gRPC's limit for a message
+	if m.hello.GetRestricted() {
+		return nil
+	}
+	m.paths = map[string]string{}
+	sent := map[string]bool{} // a suite can name a file in two ways
+	for _, f := range all.list {
+		if m.paths[f.path] = m.hello.GetFiles() + "/" + f.name; sent[f.name] {
+			continue
+		}
+		sent[f.name] = true
+		data, err := all.read(ctx, f, m.hello)
+		if err != nil {
+			return err
+		}
+		for at := 0; at == 0 || at < len(data); at += most {
+			request := &supervisorv1.PutFileRequest{Name: f.name, Data: data[at:min(at+most, len(data))]}
+			if _, err := m.client.PutFile(ctx, request); err != nil {
+				return fmt.Errorf("send %s: %w", f.path, reason(err))
+			}
+		}
+	}
+	return nil
+}
+
+// read returns the content of a file for a machine. Go source is built once for each system.
+func (all *files) read(ctx context.Context, f file, machine *supervisorv1.Hello) ([]byte, error) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	key := [2]string{f.path, machine.GetOs() + "/" + machine.GetArch()}
+	c, ok := all.contents[key]
+	switch {
+	case ok:
+	case f.source:
+		c.data, c.err = build(ctx, f.path, machine)
+	default:
+		if c.data, c.err = os.ReadFile(f.path); c.err != nil {
+			c.err = fmt.Errorf("read %s: %w", f.path, atomicfile.Reason(c.err))
+		}
+	}
+	all.contents[key] = c
+	return c.data, c.err
+}
+
+// build returns a program that needs nothing from the image of a machine.
+func build(ctx context.Context, source string, machine *supervisorv1.Hello) ([]byte, error) {
+	dir, err := os.MkdirTemp("", "peerlab-build-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	out := filepath.Join(dir, "program")
+	if err := runner.Build(ctx, source, out, "CGO_ENABLED=0", "GOOS="+machine.GetOs(), "GOARCH="+machine.GetArch()); err != nil {
+		return nil, err
+	}
+	return os.ReadFile(out)
+}

@@ -1,0 +1,89 @@
+package supervised
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"sync"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/supervisor"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// machine is a supervisor at the other end of a stream.
+type machine struct {
+	crew.Bare
+	all  *machines
+	name string
+
+	mu       sync.Mutex    // held by attach
+	attached chan struct{} // closed when the next three fields are set
+	hello    *supervisorv1.Hello
+	client   supervisorv1.MachineServiceClient
+	pipe     net.Conn
+
+	// prepare sets these fields.
+	cannotDelay string
+	paths       map[string]string // on the machine, by the path in the suite
+}
+
+func (m *machine) Addresses() crew.Addresses {
+	if !m.isAttached() {
+		return crew.Addresses{}
+	}
+	h, s := m.hello, m.hello.GetSecrets()
+	return crew.Addresses{
+		Host: h.GetHost(), Port: int(h.GetPort()), Listen: h.GetListen(), Gossip: h.GetGossip(), Folder: h.GetFolder(),
+		Secrets: &daemon.SecurityConfig{
+			TokenFile: s.GetToken(), CertFile: s.GetCert(), KeyFile: s.GetKey(), CAFile: s.GetCa(), CAKeyFile: s.GetCaKey(),
+			Insecure: s.GetInsecure(),
+		},
+	}
+}
+
+func (m *machine) Wipe() error {
+	ctx, stop := context.WithTimeout(m.all.run, answerWithin)
+	defer stop()
+	_, err := m.client.Wipe(ctx, &supervisorv1.WipeRequest{})
+	return reason(err)
+}
+
+func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	open, end := context.WithCancel(m.all.run)
+	defer context.AfterFunc(ctx, end)() // ctx limits only the attempt
+	stream, err := m.client.Dial(open)
+	if err == nil {
+		_ = stream.Send(&supervisorv1.DialRequest{Address: addr}) // Recv returns the reason of a failure
+		_, err = stream.Recv()
+	}
+	if err != nil {
+		end()
+		return nil, dialError(addr, err)
+	}
+	near, far := net.Pipe()
+	m.all.streams.Go(func() {
+		received := supervisor.Relay(far, func(b []byte) error { return stream.Send(&supervisorv1.DialRequest{Data: b}) }, stream.Recv)
+		end()
+		<-received
+	})
+	context.AfterFunc(open, func() { _ = far.Close() })
+	return near, nil
+}
+
+// dialError words a failure as package net does.
+func dialError(addr string, err error) error {
+	if status.Code(err) == codes.PermissionDenied {
+		return fmt.Errorf("%w: %w", crew.ErrNotRun, reason(err))
+	}
+	failed := &net.OpError{Op: "dial", Net: "tcp", Err: reason(err)}
+	if to, err := netip.ParseAddrPort(addr); err == nil {
+		failed.Addr = net.TCPAddrFromAddrPort(to)
+	}
+	return failed
+}
