@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"time"
@@ -16,8 +17,9 @@ import (
 
 const lookEvery = 2 * time.Second
 
-// follow checks the pods regularly until ctx ends. note receives a description of each new problem.
-func (j *job) follow(ctx context.Context, note func(string)) {
+// follow checks the pods regularly until ctx ends. note receives a description of each new problem,
+// and ended the fate of each pod that has ended.
+func (j *job) follow(ctx context.Context, note func(string), ended func(name, why string)) {
 	lastError := ""
 	for ctx.Err() == nil {
 		if err := j.look(ctx); err != nil && ctx.Err() == nil && err.Error() != lastError {
@@ -26,6 +28,16 @@ func (j *job) follow(ctx context.Context, note func(string)) {
 		}
 		for _, line := range j.newProblems() {
 			note(line)
+		}
+		for _, p := range j.peers {
+			select {
+			case <-p.ended:
+			default:
+				if now := p.lastSeen().situation(); now.ended {
+					close(p.ended)
+					ended(p.name, now.text)
+				}
+			}
 		}
 		_ = sleep.For(ctx, lookEvery) // the loop ends with ctx
 	}
@@ -37,7 +49,7 @@ func (j *job) newProblems() (lines []string) {
 	affected := map[string][]string{} // names of peers, by text
 	for _, p := range j.peers {
 		now := p.lastSeen().situation()
-		if now.problem != "" && now.problem != p.reported {
+		if now.problem != "" && now.problem != completed && now.problem != p.reported {
 			affected[now.text] = append(affected[now.text], p.name)
 		}
 		p.reported = now.problem
@@ -48,17 +60,7 @@ func (j *job) newProblems() (lines []string) {
 	return lines
 }
 
-// failed returns the peers whose pods have failed. It waits until all pods have ended or ctx is
-// done.
-func (j *job) failed(ctx context.Context) []*process {
-	running := func(p *process) bool { return !p.lastSeen().situation().ended }
-	for j.look(ctx) == nil && slices.ContainsFunc(j.peers, running) {
-		_ = sleep.For(ctx, lookEvery) // look fails when ctx has ended
-	}
-	return slices.DeleteFunc(slices.Clone(j.peers), func(p *process) bool { return running(p) || p.Status() == "" })
-}
-
-// look reads the state of all pods. A pod that was deleted before it had ended counts as failed.
+// look reads the state of all pods. A pod that has ended keeps its state, even if it is deleted later.
 func (j *job) look(ctx context.Context) error {
 	var answer bytes.Buffer
 	err := j.cluster.run(ctx, nil, &answer, "get", "pods", "--selector=batch.kubernetes.io/controller-uid="+j.uid, "--output=json")
@@ -83,19 +85,21 @@ func (j *job) look(ctx context.Context) error {
 	for i, p := range j.peers {
 		now, exists := pods[i]
 		switch {
+		case p.pod.situation().ended:
 		case exists:
 			p.pod = now
 		case p.pod.Metadata.Name != "":
 			p.pod.deleted = true
 		default:
-			p.pod.refusal = refusal
-		}
-		if p.pod.situation().ended {
-			p.end()
+			p.pod.refusal, p.pod.lacksRights = refusal, j.server && aboutRights.MatchString(refusal)
 		}
 	}
 	return nil
 }
+
+// aboutRights matches the refusals of Pod Security, of OpenShift and of common policies, if a pod asks
+// for too much.
+var aboutRights = regexp.MustCompile(`(?i)PodSecurity|security context|NET_ADMIN|capabilit|runAs|as.(non.?)?root`)
 
 // findRefusal returns why the cluster refuses to create pods, or "".
 func (j *job) findRefusal(ctx context.Context) string {

@@ -15,21 +15,40 @@ import (
 type job struct {
 	cluster   cluster
 	name, uid string
-	peers     []*process
+	server    bool // whether the pods ask for the rights of a server
+	peers     []*place
 	mu        sync.Mutex // guards the pods of peers
+}
+
+// place is the pod of a peer, as far as it is known.
+type place struct {
+	job      *job
+	name     string
+	pod      pod           // guarded by job.mu; the last known state
+	ended    chan struct{} // closed when the pod has ended, or will never begin
+	reported string        // the last problem that was reported
+}
+
+// lastSeen returns the last known state of the pod.
+func (p *place) lastSeen() pod {
+	p.job.mu.Lock()
+	defer p.job.mu.Unlock()
+	return p.pod
 }
 
 // createJob creates the objects of a run. It does not wait for the pods. After an error, nothing is
 // left in the cluster.
 func createJob(ctx context.Context, c cluster, manifest *template.Template, run *values) (*job, error) {
+	if err := checkManifest(manifest, run); err != nil {
+		return nil, err
+	}
 	object, others, err := objects(manifest, run)
 	if err != nil {
 		return nil, err
 	}
-	j := &job{cluster: c, name: run.Name}
+	j := &job{cluster: c, name: run.Name, server: run.Server}
 	for _, name := range run.Peers {
-		running, end := context.WithCancel(context.Background())
-		j.peers = append(j.peers, &process{job: j, name: name, running: running, end: end})
+		j.peers = append(j.peers, &place{job: j, name: name, ended: make(chan struct{})})
 	}
 	answer, err := c.create(ctx, object)
 	switch {
@@ -88,7 +107,7 @@ func (j *job) close(ctx context.Context) error {
 	return j.cluster.run(bounded, nil, &ignored, "delete", "job", j.name, "--ignore-not-found", "--wait=false")
 }
 
-// peer returns the process of a peer.
-func (j *job) peer(name string) *process {
-	return j.peers[slices.IndexFunc(j.peers, func(p *process) bool { return p.name == name })]
+// peer returns the place of a peer.
+func (j *job) peer(name string) *place {
+	return j.peers[slices.IndexFunc(j.peers, func(p *place) bool { return p.name == name })]
 }

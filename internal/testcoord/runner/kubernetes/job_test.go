@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -53,20 +52,17 @@ func create(t *testing.T, c cluster, peers ...string) *job {
 	return j
 }
 
-// follow follows the job until these peers have ended, and returns the notes.
-func follow(t *testing.T, j *job, ended ...string) []string {
+// follow follows the job until n pods have ended, and returns the notes and their fates.
+func follow(t *testing.T, j *job, n int) (notes, fates []string) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	var notes []string
-	var following sync.WaitGroup
-	following.Go(func() { j.follow(ctx, func(line string) { notes = append(notes, line) }) })
-	for _, name := range ended {
-		<-j.peer(name).Done()
-	}
-	stop()
-	following.Wait()
-	return notes
+	j.follow(ctx, func(line string) { notes = append(notes, line) }, func(name, why string) {
+		if fates = append(fates, name+": "+why); len(fates) == n {
+			stop()
+		}
+	})
+	return notes, fates
 }
 
 // TestJob checks a complete run in which two of three pods fail.
@@ -75,7 +71,6 @@ func TestJob(t *testing.T) {
 	c := recorded(t, map[string]string{
 		"create":               createdJob,
 		"get pods":             podList(`"phase":"Pending"`, `"phase":"Pending"`, `"phase":"Running","containerStatuses":[{"name":"peer","state":{"running":{}}}]`),
-		"logs peerlab-first-0": "alice writes\n",
 		"logs peerlab-first-1": "bob writes\nand fails\n",
 	})
 	j := create(t, c, "alice", "bob", "carol")
@@ -84,25 +79,20 @@ func TestJob(t *testing.T) {
 	}
 	look(t, j)
 	answer(t, c, "get pods", podList( // without the pod of carol
-		`"phase":"Succeeded","containerStatuses":[{"name":"peer","state":{"terminated":{"exitCode":0}}}]`,
+		`"phase":"Succeeded","containerStatuses":[{"name":"peer","state":{"terminated":{"exitCode":0,"reason":"Completed"}}}]`,
 		`"phase":"Failed","containerStatuses":[{"name":"peer","state":{"terminated":{"exitCode":3,"reason":"Error"}}}]`,
 	))
-	want := []string{"bob: ended with exit code 3", "carol: pod has ended: Deleted"}
-	if diff := cmp.Diff(want, follow(t, j, "alice", "bob", "carol")); diff != "" {
+	notes, fates := follow(t, j, 3)
+	want := []string{"bob: pod ended with exit code 3", "carol: pod was deleted"}
+	if diff := cmp.Diff(want, notes); diff != "" {
 		t.Errorf("notes: -want +got:\n%s", diff)
 	}
-	if got, want := j.failed(t.Context()), []*process{j.peer("bob"), j.peer("carol")}; !slices.Equal(got, want) {
-		t.Errorf("failed: got %d peers, want bob and carol", len(got))
+	if diff := cmp.Diff(append([]string{"alice: pod ended with exit code 0"}, want...), fates); diff != "" {
+		t.Errorf("fates: -want +got:\n%s", diff)
 	}
-	if got, want := j.peer("bob").Tail(2), []string{"pod peerlab-first-1: ended with exit code 3", "bob writes", "and fails"}; !slices.Equal(got, want) {
+	want = []string{"peerlab-first-1: pod ended with exit code 3", "bob writes", "and fails"}
+	if got := j.describe(j.peer("bob").lastSeen()); !slices.Equal(got, want) {
 		t.Errorf("last lines of bob: got %q, want %q", got, want)
-	}
-	folder := t.TempDir()
-	if err := j.saveLogs(t.Context(), folder); err != nil {
-		t.Error(err)
-	}
-	if text, err := os.ReadFile(filepath.Join(folder, "alice.log")); string(text) != "alice writes\n" {
-		t.Errorf("log of alice: got %q and error %v, want its only line", text, err)
 	}
 	if err := j.close(t.Context()); err != nil {
 		t.Error(err)
@@ -148,6 +138,29 @@ func TestSameProblem(t *testing.T) {
 	want := []string{"a, b, c, d, e and 2 more: container does not start: ErrImagePull"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
+	}
+}
+
+// TestRefusedRights checks which refusals end a run. A person can fix the others while it waits.
+func TestRefusedRights(t *testing.T) {
+	t.Parallel()
+	const standard = `violates PodSecurity "baseline:latest": non-default capabilities`
+	for _, test := range []struct {
+		refusal      string
+		server, ends bool
+	}{
+		{standard, true, true},
+		{"unable to validate against any security context constraint", true, true},
+		{"exceeded quota: few", true, false},
+		{standard, false, false},
+	} {
+		c := recorded(t, map[string]string{"create": createdJob, "get pods": podList(), "get events": test.refusal})
+		j := create(t, c, "alice")
+		j.server = test.server
+		look(t, j)
+		if got := j.peer("alice").lastSeen().situation(); got.ended != test.ends {
+			t.Errorf("%+v: got %+v", test, got)
+		}
 	}
 }
 

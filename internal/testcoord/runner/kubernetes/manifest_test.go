@@ -2,6 +2,8 @@ package kubernetes
 
 import (
 	"encoding/json"
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"text/template"
@@ -65,6 +67,58 @@ func TestDefaultManifest(t *testing.T) {
 	text, err := json.Marshal(job)
 	if err != nil || strings.Contains(string(text), "c2VjcmV0") {
 		t.Errorf("the Job contains the token, or is not valid JSON (%v): %s", err, text)
+	}
+}
+
+// TestRights checks that only the pods of servers get rights, and that only a second image needs an
+// init container.
+func TestRights(t *testing.T) {
+	t.Parallel()
+	const pod, security = "spec template spec ", "containers 0 securityContext "
+	for _, test := range []struct {
+		run  values
+		want map[string]any
+	}{
+		{values{Image: "peerlab"}, map[string]any{
+			"initContainers": nil, "containers 0 command": nil, security + "runAsUser": nil, security + "capabilities drop 0": "ALL",
+		}},
+		{values{Image: "peerlab", ProgramImage: "python"}, map[string]any{
+			"initContainers 0 image": "peerlab", "containers 0 image": "python", security + "capabilities add": nil,
+		}},
+		{values{Image: "peerlab", Server: true}, map[string]any{
+			security + "runAsUser": 0, security + "capabilities add 0": "NET_ADMIN", security + "readOnlyRootFilesystem": nil,
+		}},
+	} {
+		job, _, err := objects(parse(t, DefaultManifest), &test.run)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for path, want := range test.want {
+			if got := lookUp(job, pod+path); got != want {
+				t.Errorf("%+v: %s: got %v, want %v", test.run, path, got, want)
+			}
+		}
+	}
+}
+
+// TestReleasedManifest checks what the manifest of earlier releases can run.
+func TestReleasedManifest(t *testing.T) {
+	t.Parallel()
+	text, err := os.ReadFile("testdata/released.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, run := range map[string]*values{
+		"<nil>":                          {},
+		"peers.yaml cannot run a server": {Server: true},
+		"peers.yaml does not work with --program-image": {ProgramImage: "python"},
+	} {
+		if got := fmt.Sprint(checkManifest(parse(t, string(text)), run)); !strings.HasPrefix(got, want) {
+			t.Errorf("%+v: got %s, want %s", run, got, want)
+		}
+		if err := checkManifest(parse(t, DefaultManifest), run); err != nil {
+			t.Errorf("%+v with the default manifest: %v", run, err)
+		}
 	}
 }
 

@@ -2,15 +2,11 @@ package kubernetes
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
 	"strings"
-
-	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// container is the name of the container that runs a peer.
+// container is the name of the container that runs a peer's supervisor.
 const container = "peer"
 
 // pod is the state of a pod as kubectl prints it. It is empty if the cluster has made no pod yet.
@@ -24,39 +20,58 @@ type pod struct {
 	Status struct {
 		Phase, Reason, Message string
 		Conditions             []struct{ Type, Status, Reason, Message string }
-		ContainerStatuses      []struct {
-			Name  string
-			State containerState
+
+		InitContainerStatuses, ContainerStatuses []containerStatus
+	}
+	deleted     bool   // whether the cluster does not list it any more
+	refusal     string // why the cluster refuses to create it
+	lacksRights bool   // whether it refuses the rights of a server
+}
+
+// containerStatus is the state of a container. Exactly one field of State is set.
+type containerStatus struct {
+	Name  string
+	State struct {
+		Waiting    *struct{ Reason, Message string }
+		Running    *struct{}
+		Terminated *struct {
+			ExitCode        int
+			Reason, Message string
 		}
 	}
-	deleted bool   // whether the cluster does not list it any more
-	refusal string // why the cluster refuses to create it
 }
 
-// containerState is the state of a container. Exactly one field is set.
-type containerState struct {
-	Waiting    *struct{ Reason, Message string }
-	Running    *struct{}
-	Terminated *struct {
-		ExitCode        int
-		Reason, Message string
-	}
+// stuck reports whether the container waits because of a problem.
+func (c containerStatus) stuck() bool {
+	w := c.State.Waiting
+	return w != nil && w.Reason != "" && w.Reason != "ContainerCreating" && w.Reason != "PodInitializing"
 }
 
-func (p pod) state() containerState {
-	for _, s := range p.Status.ContainerStatuses {
-		if s.Name == container {
-			return s.State
+// started reports whether the container has started. Before that, it has no log.
+func (c containerStatus) started() bool { return c.State.Running != nil || c.State.Terminated != nil }
+
+// container returns the peer's container, or the init container that keeps it from starting.
+func (p pod) container() (peer containerStatus) {
+	for _, c := range p.Status.ContainerStatuses {
+		if c.Name == container {
+			peer = c
 		}
 	}
-	return containerState{}
+	for _, c := range p.Status.InitContainerStatuses {
+		if end := c.State.Terminated; !peer.started() && (c.stuck() || end != nil && end.ExitCode != 0) {
+			return c
+		}
+	}
+	return peer
 }
 
-// started reports whether the peer has started. Before that, it has no log.
-func (p pod) started() bool {
-	s := p.state()
-	return s.Running != nil || s.Terminated != nil
-}
+// completed is the problem of a pod whose supervisor has ended without an error, as all do after the run.
+const completed = "Completed"
+
+// noRights explains a cluster that refuses the pods of servers.
+const noRights = "the cluster refuses the rights that the pod of a server needs: the user root and the capability NET_ADMIN; " +
+	"choose a --namespace that allows them, such as one with the label pod-security.kubernetes.io/enforce=privileged, " +
+	"or use --runner docker or netns"
 
 type situation struct {
 	// problem is a keyword for the problem. It stays the same when text changes, and is empty if
@@ -66,39 +81,48 @@ type situation struct {
 }
 
 func (p pod) situation() situation {
-	s, status := p.state(), &p.Status
-	switch {
+	c, status := p.container(), &p.Status
+	switch end := c.State.Terminated; {
+	case p.lacksRights:
+		return situation{text: noRights, ended: true} // no problem to report, because it fails the run
 	case p.refusal != "":
 		return situation{problem: "FailedCreate", text: p.refusal}
-	case s.Terminated != nil && s.Terminated.ExitCode == 0:
-		return situation{ended: true}
-	case s.Terminated != nil:
-		problem := cmp.Or(status.Reason, s.Terminated.Reason, "Error")
-		text := fmt.Sprintf("ended with exit code %d", s.Terminated.ExitCode)
-		if problem != "Error" {
+	case p.deleted || p.Metadata.DeletionTimestamp != "":
+		return situation{"Deleted", explained("pod was deleted", cmp.Or(p.disruption(), status.Message)), true}
+	case end != nil:
+		problem := cmp.Or(status.Reason, end.Reason, "Error")
+		text := fmt.Sprintf("pod ended with exit code %d", end.ExitCode)
+		if c.Name != container {
+			text += " in the init container " + c.Name
+		}
+		if problem != "Error" && problem != completed {
 			text += " (" + problem + ")"
 		}
-		return situation{problem, explained(text, cmp.Or(s.Terminated.Message, status.Message)), true}
-	case status.Phase == "Succeeded":
-		return situation{ended: true}
-	case p.deleted:
-		return situation{"Deleted", "pod has ended: Deleted", true}
-	case status.Phase == "Failed":
+		return situation{problem, explained(text, cmp.Or(end.Message, status.Message)), true}
+	case status.Phase == "Failed" || status.Phase == "Succeeded":
 		problem := cmp.Or(status.Reason, status.Phase)
 		return situation{problem, explained("pod has ended: "+problem, status.Message), true}
-	case p.Metadata.DeletionTimestamp != "":
-		return situation{problem: "Deleted", text: "pod is being deleted"}
 	}
 	for _, c := range status.Conditions {
 		if c.Type == "PodScheduled" && c.Status == "False" {
 			return situation{problem: c.Reason, text: explained("pod has no node: "+c.Reason, c.Message)}
 		}
 	}
-	if w := s.Waiting; w != nil && w.Reason != "" && w.Reason != "ContainerCreating" && w.Reason != "PodInitializing" {
+	if w := c.State.Waiting; c.stuck() {
 		problem := strings.Replace(w.Reason, "ImagePullBackOff", "ErrImagePull", 1) // the cluster alternates between the two
 		return situation{problem: problem, text: explained("container does not start: "+w.Reason, w.Message)}
 	}
 	return situation{}
+}
+
+// disruption returns why the cluster removes the pod, such as an eviction, or "".
+func (p pod) disruption() string {
+	for _, c := range p.Status.Conditions {
+		if c.Type == "DisruptionTarget" && c.Status == "True" {
+			return c.Message
+		}
+	}
+	return ""
 }
 
 // String describes where the pod runs, or why it does not run.
@@ -106,9 +130,9 @@ func (p pod) String() string {
 	now := p.situation()
 	switch {
 	case p.Metadata.Name == "":
-		return cmp.Or(now.text, "the job has made no pod for it yet")
+		return cmp.Or(p.refusal, "the job has made no pod for it yet")
 	case now.problem != "":
-		return fmt.Sprintf("pod %s: %s", p.Metadata.Name, now.text)
+		return p.Metadata.Name + ": " + now.text
 	case p.Spec.NodeName == "":
 		return fmt.Sprintf("pod %s is %s", p.Metadata.Name, p.Status.Phase)
 	}
@@ -126,36 +150,4 @@ func explained(text, message string) string {
 		return text
 	}
 	return text + ": " + message
-}
-
-// process is a peer in a pod. It implements crew.Process.
-type process struct {
-	job      *job
-	name     string
-	running  context.Context // ends with the pod
-	end      context.CancelFunc
-	pod      pod    // guarded by job.mu; the last known state
-	reported string // the last problem that was reported
-}
-
-// lastSeen returns the last known state of the pod.
-func (p *process) lastSeen() pod {
-	p.job.mu.Lock()
-	defer p.job.mu.Unlock()
-	return p.pod
-}
-
-func (p *process) Done() <-chan struct{} { return p.running.Done() }
-
-// Status returns why the pod failed, or "".
-func (p *process) Status() string { return p.lastSeen().situation().text }
-
-// Signal sends nothing, because the pods end when the job is deleted. Kill marks the pod as ended,
-// without waiting for it.
-func (p *process) Signal(s crew.Signal) error {
-	if s != crew.Kill {
-		return errors.ErrUnsupported
-	}
-	p.end()
-	return nil
 }

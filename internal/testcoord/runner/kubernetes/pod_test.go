@@ -35,15 +35,25 @@ func TestSituation(t *testing.T) {
 			`"phase":"Pending","conditions":[{"type":"Ready","status":"False"},{"type":"PodScheduled","status":"False","reason":"Unschedulable","message":"0/3 nodes"}]`,
 			situation{problem: "Unschedulable", text: "pod has no node: Unschedulable: 0/3 nodes"},
 		},
-		"ended":  {peer("Succeeded", `"terminated":{"exitCode":0,"reason":"Completed"}`), situation{ended: true}},
-		"failed": {peer("Failed", `"terminated":{"exitCode":3,"reason":"Error"}`), situation{"Error", "ended with exit code 3", true}},
+		"ended":  {peer("Succeeded", `"terminated":{"exitCode":0,"reason":"Completed"}`), situation{"Completed", "pod ended with exit code 0", true}},
+		"failed": {peer("Failed", `"terminated":{"exitCode":3,"reason":"Error"}`), situation{"Error", "pod ended with exit code 3", true}},
 		"no memory": {
 			peer("Failed", `"terminated":{"exitCode":137,"reason":"OOMKilled"}`),
-			situation{"OOMKilled", "ended with exit code 137 (OOMKilled)", true},
+			situation{"OOMKilled", "pod ended with exit code 137 (OOMKilled)", true},
 		},
 		"evicted": {
 			`"reason":"Evicted","message":"low on memory",` + peer("Failed", `"terminated":{"exitCode":137,"reason":"Error"}`),
-			situation{"Evicted", "ended with exit code 137 (Evicted): low on memory", true},
+			situation{"Evicted", "pod ended with exit code 137 (Evicted): low on memory", true},
+		},
+		"no image of peerlab": {
+			`"initContainerStatuses":[{"name":"supervisor","state":{"waiting":{"reason":"ErrImagePull"}}}],` +
+				peer("Pending", `"waiting":{"reason":"PodInitializing"}`),
+			situation{problem: "ErrImagePull", text: "container does not start: ErrImagePull"},
+		},
+		"init container failed": {
+			`"initContainerStatuses":[{"name":"supervisor","state":{"terminated":{"exitCode":2,"reason":"Error"}}}],` +
+				peer("Failed", `"waiting":{"reason":"PodInitializing"}`),
+			situation{"Error", "pod ended with exit code 2 in the init container supervisor", true},
 		},
 		"node lost": {
 			`"phase":"Failed","reason":"NodeLost","message":"the node is gone"`,
