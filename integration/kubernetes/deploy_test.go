@@ -19,18 +19,6 @@ import (
 // The images of the sandbox have the names that these manifests use, so the tests change nothing.
 const manifests = "../../deploy/kubernetes"
 
-func TestDeploy(t *testing.T) {
-	c := sandbox.Kubernetes(t)
-	for name, test := range map[string]func(*testing.T, *sandbox.Cluster, string){
-		"deploy-bootstrap": deployBootstrap, "deploy-coordinator": deployCoordinator, "deploy-service": deployService,
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			test(t, c, c.Namespace(t, name, "restricted"))
-		})
-	}
-}
-
 // instructions returns the commands at the top of a manifest, as one script for each block. It omits
 // docker, because the cluster has no registry.
 func instructions(t *testing.T, file string) (scripts []string) {

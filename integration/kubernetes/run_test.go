@@ -4,230 +4,164 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
+
+	"peerlab.example/peerlab/integration/sandbox"
 )
 
 const (
-	small = "suite \"small\"\npeers alice bob\nall init\nexpect all within 60s members alive = 2\n"
+	small = "suite \"small\"\nprofile lan\npeers alice bob\nall init\nexpect all within 2m members alive = 2\n"
 	// long runs for 10 minutes, so that tests can interrupt it.
-	long = small + "bob within 10m sleep 10m\n"
+	long   = small + "bob within 10m sleep 10m\n"
+	server = "program redis-server\nready redis-cli ping\ncommand redis = redis-cli\npeers alice\nalice redis ping\n"
 )
 
-func TestKubernetes(t *testing.T) {
-	n := startNode(t, startCluster(t))
-	for name, test := range map[string]func(*testing.T, *node, string){
-		"passes": passes, "parallel": parallel, "manifest": manifest, "image": missingImage, "quota": quota,
-		"killed-pod": killedPod, "deleted-pod": deletedPod, "interrupted": interrupted, "killed": killed,
-		"forbidden": forbidden, "abilities": abilities,
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			test(t, n, n.namespace(t, name))
-			n.isEmpty(t, name)
-		})
-	}
+func chaos(t *testing.T, c *sandbox.Cluster, namespace string) {
+	coordinate(t, c, namespace, small+"lab chaos kill,freeze,partition for 5s every 300ms\nexpect all within 2m members alive = 2\n").ends(t, 0, "PASS small")
 }
 
-func passes(t *testing.T, n *node, namespace string) {
-	folder := t.TempDir()
-	n.coordinate(t, namespace, small, "--logs", folder).ends(t, 0, "2 pods attach to 127.0.0.1:", "PASS small  2 peers")
-	for _, name := range []string{"alice", "bob"} {
-		if log := read(t, folder, name+".log"); !strings.Contains(log, "peer "+name+" serves gRPC on 127.88.0.") {
-			t.Errorf("the log of %s does not show its gRPC address: %s", name, log)
-		}
-		if read(t, folder, name+".events.jsonl") == "" {
-			t.Errorf("%s has no events", name)
-		}
-	}
+func parallel(t *testing.T, c *sandbox.Cluster, namespace string) {
+	coordinate(t, c, namespace, small, "--repeat", "2", "--parallel", "2").ends(t, 0, "2 of 2 runs passed")
 }
 
-func abilities(t *testing.T, n *node, namespace string) {
-	n.coordinate(t, namespace, read(t, "testdata", "abilities.lab")).ends(t, 0, "PASS abilities")
+// manifest returns the path of an edited default manifest.
+func manifest(t *testing.T, c *sandbox.Cluster, pairs ...string) string {
+	t.Helper()
+	return write(t, "peers.yaml", edit(t, c.Run(t, "peerlab", "coordinator", "manifest"), pairs...))
 }
 
-func parallel(t *testing.T, n *node, namespace string) {
-	n.coordinate(t, namespace, small, "--repeat", "2", "--parallel", "2").ends(t, 0, "2 of 2 runs passed")
-}
-
-// manifest uses a manifest whose pods fit no node. It also has an extra object, which must be
+// unscheduled uses a manifest whose pods fit no node. It also has an extra object, which must be
 // deleted with the Job.
-func manifest(t *testing.T, n *node, namespace string) {
-	text := strings.Replace(run(t, "peerlab", "coordinator", "manifest"), "restartPolicy: Never", "restartPolicy: Never\n      nodeSelector: {disk: fast}", 1)
-	text += "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: mine, labels: {app.kubernetes.io/managed-by: peerlab}}\n"
-	file := filepath.Join(t.TempDir(), "peers.yaml")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	n.coordinate(t, namespace, small, "--manifest", file, "--attach-timeout", "10s").
-		ends(t, 1, "pod has no node: Unschedulable: 0/1 nodes are available", "not attached within 10s: alice, bob")
+func unscheduled(t *testing.T, c *sandbox.Cluster, namespace string) {
+	const nowhere = "restartPolicy: Never\n      nodeSelector: {disk: fast}"
+	file := manifest(t, c, "restartPolicy: Never", nowhere,
+		"---\n", "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: mine}\n---\n")
+	r := coordinate(t, c, namespace, small, "--manifest", file)
+	r.prints(t, "pod has no node: Unschedulable: 0/1 nodes are available")
+	c.Kubectl(t, "get", "configmap", "mine", "-n", namespace)
+	r.signal(t, syscall.SIGTERM)
+	r.ends(t, 143, "interrupted")
+	file = manifest(t, c, "restartPolicy: Never", nowhere)
+	coordinate(t, c, namespace, small, "--manifest", file, "--attach-timeout", "3s").
+		ends(t, 1, "not attached within 3s: alice, bob", "bob | ")
 }
 
-func missingImage(t *testing.T, n *node, namespace string) {
-	n.coordinate(t, namespace, small, "--image", "registry.example/missing:1", "--attach-timeout", "10s").
-		ends(t, 1, "container does not start: ", "not attached within 10s: alice, bob")
+// missingImage lacks the image of the init container.
+func missingImage(t *testing.T, c *sandbox.Cluster, namespace string) {
+	r := coordinate(t, c, namespace, small, "--image", "registry.example/missing:1", "--program-image", c.RedisImage(t))
+	r.prints(t, "container does not start: ")
+	r.signal(t, os.Interrupt)
+	r.ends(t, 130, "registry.example/missing:1")
 }
 
-func quota(t *testing.T, n *node, namespace string) {
-	n.kubectl(t, "create", "quota", "few", "--hard=pods=1", "-n", namespace)
+// quota checks that a run goes on when a person has fixed its problem.
+func quota(t *testing.T, c *sandbox.Cluster, namespace string) {
+	c.Kubectl(t, "create", "quota", "few", "--hard=pods=1", "-n", namespace)
 	eventually(t, "the quota", func() error {
-		if n.kubectl(t, "get", "quota", "few", "-n", namespace, "-o", "jsonpath={.status.hard}") == "" {
+		if c.Kubectl(t, "get", "quota", "few", "-n", namespace, "-o", "jsonpath={.status.hard}") == "" {
 			return errors.New("it is not in force")
 		}
 		return nil
 	})
-	n.coordinate(t, namespace, small, "--attach-timeout", "15s").ends(t, 1, "the job cannot make its pods: FailedCreate: ", "exceeded quota: few")
+	r := coordinate(t, c, namespace, small)
+	r.prints(t, "exceeded quota: few")
+	c.Kubectl(t, "delete", "quota", "few", "-n", namespace)
+	r.ends(t, 0, "the job cannot make its pods: FailedCreate: ", "PASS small")
 }
 
-func killedPod(t *testing.T, n *node, namespace string) {
-	c := n.coordinate(t, namespace, long)
-	c.prints(t, "members alive = 2")
-	_, bob := n.process(t, namespace, 1)
-	if err := syscall.Kill(bob.pid, syscall.SIGKILL); err != nil {
-		t.Fatal(err)
+func refusedRights(t *testing.T, c *sandbox.Cluster, namespace string) {
+	coordinate(t, c, namespace, server, "--program-image", c.RedisImage(t), "--attach-timeout", "1h").
+		ends(t, 1, "the user root and the capability NET_ADMIN", "choose a --namespace", `violates PodSecurity "baseline`)
+}
+
+func endsEarly(t *testing.T, c *sandbox.Cluster, namespace string) {
+	file := manifest(t, c, "- --data=/data", "- --no-such-flag")
+	coordinate(t, c, namespace, small, "--manifest", file, "--attach-timeout", "1h").
+		ends(t, 1, "ended before it attached: pod ended with exit code 2", "unknown flag --no-such-flag")
+}
+
+// bobsPod waits until a long run has begun, and returns a field of bob's pod.
+func bobsPod(t *testing.T, c *sandbox.Cluster, namespace string, r *coordinator, field string) (value string) {
+	t.Helper()
+	r.prints(t, "members alive = 2")
+	eventually(t, field, func() error {
+		value = c.Kubectl(t, "get", "pods", "-n", namespace, "-l", "batch.kubernetes.io/job-completion-index=1",
+			"-o", "jsonpath={.items[0]"+field+"}")
+		if value == "" {
+			return errors.New("the cluster does not know it yet")
+		}
+		return nil
+	})
+	return value
+}
+
+func killedPod(t *testing.T, c *sandbox.Cluster, namespace string) {
+	r := coordinate(t, c, namespace, long)
+	id := bobsPod(t, c, namespace, r, ".status.containerStatuses[0].containerID")
+	c.Run(t, "ctr", "--namespace", "k8s.io", "tasks", "kill", "--signal", "SIGKILL", strings.TrimPrefix(id, "containerd://"))
+	r.ends(t, 1, "FAIL small", "pod ended with exit code 137")
+}
+
+// deletedPod also checks the two places of a peer's log.
+func deletedPod(t *testing.T, c *sandbox.Cluster, namespace string) {
+	const line = "peer bob serves gRPC on 10.88."
+	logs := t.TempDir()
+	r := coordinate(t, c, namespace, long, "--logs", logs)
+	name := bobsPod(t, c, namespace, r, ".metadata.name")
+	eventually(t, "the log", func() error { return kubectlPrints(t, c, line, "logs", name, "-n", namespace) })
+	c.Kubectl(t, "delete", "pod", name, "-n", namespace, "--wait=false")
+	r.ends(t, 1, "FAIL small", "pod was deleted")
+	if strings.Contains(r.output.String(), "error: ") {
+		t.Error("the run has an error besides its failure")
 	}
-	c.ends(t, 1, "FAIL small", "ended with exit code 137", "bob | ")
+	if log := read(t, logs, "bob.log"); !strings.Contains(log, line) {
+		t.Errorf("the saved log of bob lacks %q:\n%s", line, log)
+	}
+	if read(t, logs, "bob.events.jsonl") == "" {
+		t.Error("bob has no events")
+	}
 }
 
-func deletedPod(t *testing.T, n *node, namespace string) {
-	c := n.coordinate(t, namespace, long)
-	c.prints(t, "members alive = 2")
-	name, _ := n.process(t, namespace, 1)
-	n.kubectl(t, "delete", "pod", name, "-n", namespace, "--wait=false")
-	c.ends(t, 1, "FAIL small", "bob | pod "+name)
+func interrupted(t *testing.T, c *sandbox.Cluster, namespace string) {
+	r := coordinate(t, c, namespace, long)
+	r.prints(t, "members alive = 2")
+	r.signal(t, os.Interrupt)
+	r.ends(t, 130, "2 pods attach to "+sandbox.Address, "interrupted")
 }
 
-func interrupted(t *testing.T, n *node, namespace string) {
-	c := n.coordinate(t, namespace, long)
-	c.prints(t, "members alive = 2")
-	_ = c.cmd.Process.Signal(os.Interrupt) // c.ends fails if the process ignores the signal
-	c.ends(t, 130, "interrupted")
-	c = n.coordinate(t, namespace, long, "--image", "registry.example/missing:1")
-	c.prints(t, "container does not start")
-	_ = c.cmd.Process.Signal(syscall.SIGTERM)
-	c.ends(t, 143, "interrupted")
-}
-
-// killed checks that the peers end after their coordinator was killed, and that deleting the Job
+// killed checks that the pods end after their coordinator was killed, and that deleting the Job
 // also deletes its Secret.
-func killed(t *testing.T, n *node, namespace string) {
-	c := n.coordinate(t, namespace, long)
-	c.prints(t, "members alive = 2")
-	_ = c.cmd.Process.Kill()
+func killed(t *testing.T, c *sandbox.Cluster, namespace string) {
+	r := coordinate(t, c, namespace, long)
+	r.prints(t, "members alive = 2")
+	r.signal(t, os.Kill)
 	eventually(t, "the end of the job", func() error {
-		if failed := n.kubectl(t, "get", "jobs", "-n", namespace, "-o", "jsonpath={.items[0].status.failed}"); failed != "2" {
+		if failed := c.Kubectl(t, "get", "jobs", "-n", namespace, "-o", "jsonpath={.items[0].status.failed}"); failed != "2" {
 			return fmt.Errorf("the number of failed pods is %q, want 2", failed)
 		}
 		return nil
 	})
-	n.kubectl(t, "delete", "jobs", "--all", "-n", namespace)
+	c.Kubectl(t, "delete", "jobs", "--all", "-n", namespace)
 }
 
-func forbidden(t *testing.T, n *node, namespace string) {
-	stranger := []string{"--kubeconfig", n.user(t, "stranger", "stranger-token", namespace)}
+func forbidden(t *testing.T, c *sandbox.Cluster, namespace string) {
+	stranger := []string{"--kubeconfig", c.User(t, "stranger", namespace)}
 	allow := func(resource, verbs string) {
-		n.kubectl(t, "create", "role", resource, "--resource="+resource, "--verb="+verbs, "-n", namespace)
-		n.kubectl(t, "create", "rolebinding", resource, "--role="+resource, "--user=stranger", "-n", namespace)
+		c.Kubectl(t, "create", "role", resource, "--resource="+resource, "--verb="+verbs, "-n", namespace)
+		c.Kubectl(t, "create", "rolebinding", resource, "--role="+resource, "--user=stranger", "-n", namespace)
+		eventually(t, "the role", func() error {
+			return kubectlPrints(t, c, "yes", "auth", "can-i", "create", resource, "--as=stranger", "-n", namespace)
+		})
 	}
-	n.coordinate(t, namespace, small, stranger...).ends(t, 2, `User "stranger" cannot create resource "jobs"`)
+	coordinate(t, c, namespace, small, stranger...).ends(t, 2, `User "stranger" cannot create resource "jobs"`)
 	allow("jobs", "create,delete")
-	n.coordinate(t, namespace, small, stranger...).ends(t, 2, `User "stranger" cannot create resource "secrets"`)
+	coordinate(t, c, namespace, small, stranger...).ends(t, 2, `User "stranger" cannot create resource "secrets"`)
 	allow("secrets", "create")
-	n.coordinate(t, namespace, small, stranger...).ends(t, 0, "PASS small")
-	n.coordinate(t, "nowhere", small).ends(t, 2, `namespaces "nowhere" not found`)
-	n.coordinate(t, namespace, small, "--context", "other").ends(t, 2, "other")
-	gone := strings.ReplaceAll(read(t, n.kubeconfig), n.url, "https://"+freeAddress(t))
-	n.coordinate(t, namespace, small, "--kubeconfig", n.write(t, "gone.kubeconfig", gone)).ends(t, 3, "cannot reach the cluster")
-}
-
-// isEmpty waits until a namespace contains no more objects from runs.
-func (c *cluster) isEmpty(t *testing.T, namespace string) {
-	t.Helper()
-	eventually(t, "the end of all runs", func() error {
-		left := c.kubectl(t, "get", "jobs,pods", "-n", namespace, "-o", "name") +
-			c.kubectl(t, "get", "secrets,configmaps", "-n", namespace, "-o", "name", "-l", "app.kubernetes.io/managed-by=peerlab")
-		if left != "" {
-			return fmt.Errorf("left in the namespace: %s", left)
-		}
-		return nil
-	})
-}
-
-// coordinator is a running "peerlab coordinator run".
-type coordinator struct {
-	cmd    *exec.Cmd
-	output buffer
-	ended  chan struct{}
-}
-
-func (c *cluster) coordinate(t *testing.T, namespace, suite string, args ...string) *coordinator {
-	t.Helper()
-	folder := t.TempDir()
-	file := filepath.Join(folder, "one.lab")
-	if err := os.WriteFile(file, []byte(suite), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	r := &coordinator{ended: make(chan struct{})}
-	r.cmd = exec.Command("peerlab", append([]string{
-		"coordinator", "run", "--runner", "kubernetes", "--image", "registry.example/peerlab:1", "--listen", "127.0.0.1:0",
-		"--kubeconfig", c.kubeconfig, "--namespace", namespace, file,
-	}, args...)...)
-	r.cmd.Env = append(os.Environ(), "HOME="+folder)
-	r.cmd.Stdout, r.cmd.Stderr = &r.output, &r.output
-	if err := r.cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	go func() {
-		defer close(r.ended)
-		_ = r.cmd.Wait() // r.ends checks the exit code
-	}()
-	t.Cleanup(func() {
-		_ = r.cmd.Process.Kill() // it may have ended
-		<-r.ended
-	})
-	return r
-}
-
-// prints waits until the coordinator has printed a text.
-func (r *coordinator) prints(t *testing.T, text string) {
-	t.Helper()
-	eventually(t, "the coordinator", func() error {
-		if output := r.output.String(); !strings.Contains(output, text) {
-			return fmt.Errorf("its output does not contain %q:\n%s", text, output)
-		}
-		return nil
-	})
-}
-
-// ends waits for the end of the coordinator, and checks its exit code and its output.
-func (r *coordinator) ends(t *testing.T, code int, texts ...string) {
-	t.Helper()
-	select {
-	case <-r.ended:
-	case <-time.After(patience):
-		t.Fatalf("the coordinator does not end:\n%s", r.output.String())
-	}
-	output := r.output.String()
-	if got := r.cmd.ProcessState.ExitCode(); got != code {
-		t.Errorf("exit code: got %d, want %d", got, code)
-	}
-	for _, text := range texts {
-		if !strings.Contains(output, text) {
-			t.Errorf("the output does not contain %q", text)
-		}
-	}
-	t.Log("\n" + output)
-}
-
-func read(t *testing.T, path ...string) string {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(path...))
-	if err != nil {
-		t.Error(err)
-	}
-	return string(text)
+	coordinate(t, c, namespace, small, stranger...).ends(t, 0, "PASS small")
+	coordinate(t, c, "nowhere", small).ends(t, 2, `namespaces "nowhere" not found`)
+	coordinate(t, c, namespace, small, "--context", "other").ends(t, 2, "other")
+	gone := write(t, "kubeconfig", edit(t, read(t, c.Kubeconfig()), sandbox.Server, "https://"+sandbox.Address+":1"))
+	coordinate(t, c, namespace, small, "--kubeconfig", gone).ends(t, 3, "cannot reach the cluster")
 }
