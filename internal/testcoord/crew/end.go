@@ -59,9 +59,6 @@ func (c *Crew) endAttached(i *instance, s *session) error {
 	s.send(&testcoordv1.AttachResponse{What: &testcoordv1.AttachResponse_End{End: &testcoordv1.End{}}})
 	switch {
 	case within(i.ended, endTimeout):
-		if c.opt.EndsLate {
-			_ = i.process.Signal(Kill)
-		}
 		return i.failedAtEnd()
 	case i.process == nil:
 		c.giveUp(i)

@@ -57,9 +57,8 @@ type Lab struct {
 	// nil. If Near is set, this process does not use that address itself.
 	Reach func(addr string, coordinator bool) string
 	Near  bool
-	// For StartTimeout and EndsLate, see crew.Options.
+	// For StartTimeout, see crew.Options.
 	StartTimeout time.Duration
-	EndsLate     bool
 }
 
 // Place is the network and the address on which a server listens.
@@ -168,7 +167,7 @@ func (l *Lab) setDefaults(j *runner.Job) {
 func (l *Lab) options(j *runner.Job, peers program.Program, run *program.Run) suite.RunOptions {
 	opt := suite.RunOptions{
 		Options: crew.Options{
-			Book: j.Book, Program: peers, Machine: l.Machines.Machine, Group: l.Group, Faults: peers.Faults(l.Faults), EndsLate: l.EndsLate,
+			Book: j.Book, Program: peers, Machine: l.Machines.Machine, Group: l.Group, Faults: peers.Faults(l.Faults),
 			KeepEvents: j.KeepEvents, StepTimeout: j.StepTimeout, StartTimeout: cmp.Or(j.Suite.Program.Within, l.StartTimeout), Log: j.Log,
 			Await: l.Await,
 		},
