@@ -1,15 +1,14 @@
 #!/bin/sh
-# Runs the tests of this package inside user-mode-linux: a kernel that is an ordinary process, and that has
+# Runs the tests of the current folder inside user-mode-linux: a kernel that is an ordinary process, and that has
 # all of tc, for machines whose own kernel lacks netem. Arguments go to the test binary.
 #
-#   integration/netns/testdata/uml.sh -test.v -test.run Same
+#   cd integration/netns && testdata/uml.sh -test.v -test.run Same
 #
 # It needs the package user-mode-linux of Debian, installed or unpacked into the folder UML_ROOT (apt-get
 # download user-mode-linux; dpkg -x …), and insmod or busybox, which BUSYBOX may name.
 # The machine's files are seen read-only in there. On processors with AMX it takes user-mode-linux 6.13 or
 # newer: older ones have too little room for the registers, and end with "ptrace set fp regs failed".
 set -eu
-cd "$(dirname "$0")/.."
 root=${UML_ROOT:-}
 kernel=$root/usr/bin/linux.uml
 modules=$(echo "$root"/usr/lib/uml/modules/*)/kernel
@@ -26,7 +25,8 @@ mount -t proc proc /proc
 mount -t sysfs sys /sys
 mount -t tmpfs run /run
 for m in lib/crc-ccitt net/ipv6/ipv6 net/llc/llc net/802/stp net/bridge/bridge drivers/net/veth \\
-	net/sched/sch_htb net/sched/cls_u32 net/sched/sch_netem; do
+	net/sched/sch_htb net/sched/cls_u32 net/sched/sch_netem net/sched/sch_ingress net/sched/act_mirred \\
+	drivers/net/ifb lib/libcrc32c net/netfilter/nfnetlink net/netfilter/nf_tables; do
 	[ ! -f $modules/\$m.ko ] || $insmod $modules/\$m.ko
 done
 ip link set lo up
@@ -46,4 +46,4 @@ if ! grep -q '^uml: exit' "$work/log"; then
 	exit 1
 fi
 # What this kernel cannot do is tested nowhere.
-grep -q '^uml: exit 0' "$work/log" && ! grep -q 'not compared:' "$work/log"
+grep -q '^uml: exit 0' "$work/log" && ! grep -q 'not compared:\|task test:netem runs' "$work/log"

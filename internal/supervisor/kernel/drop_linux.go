@@ -17,7 +17,7 @@ import (
 	"peerlab.example/peerlab/internal/netns/flow"
 )
 
-const dropModules = "nftables, with the modules nf_tables and nft_numgen"
+const dropModules = "the modules nf_tables, with the family inet, and nft_numgen"
 
 // beforeFragments is a priority before the kernel joins fragments, so that each one can be lost.
 const beforeFragments = -450
@@ -25,15 +25,17 @@ const beforeFragments = -450
 // setDrops replaces the table peerlab in one transaction. Without shapes, it removes the table.
 func setDrops(s shapes) error {
 	none := len(s.sent)+len(s.received) == 0
-	c, err := dialTables()
+	c, tables, err := dialTables()
 	if none && slices.ContainsFunc(withoutTables, func(e error) bool { return errors.Is(err, e) }) {
 		return nil
 	}
 	if err != nil {
 		return explain(err, dropModules)
 	}
-	table := c.AddTable(&nftables.Table{Name: "peerlab", Family: nftables.TableFamilyINet})
-	c.DelTable(table) // would fail if the table did not exist
+	table := &nftables.Table{Name: "peerlab", Family: nftables.TableFamilyINet}
+	if slices.ContainsFunc(tables, func(t *nftables.Table) bool { return t.Name == table.Name }) {
+		c.DelTable(table)
+	}
 	if !none {
 		addTable(c, table, s)
 	}
@@ -45,7 +47,7 @@ var withoutTables = []error{os.ErrPermission, unix.EPROTONOSUPPORT, unix.EOPNOTS
 
 // probeDrops adds and removes a table in one transaction, so no packet meets it.
 func probeDrops() error {
-	c, err := dialTables()
+	c, _, err := dialTables()
 	if err != nil {
 		return explain(err, dropModules)
 	}
@@ -56,21 +58,21 @@ func probeDrops() error {
 	return flush(c)
 }
 
-// dialTables returns a connection to nftables, after checking that the kernel answers.
-func dialTables() (*nftables.Conn, error) {
-	c, err := nftables.New(nftables.WithSockOptions(func(c *netlink.Conn) error {
+// dialTables returns a connection to nftables, and the tables for both IPv4 and IPv6.
+func dialTables() (c *nftables.Conn, tables []*nftables.Table, err error) {
+	c, err = nftables.New(nftables.WithSockOptions(func(c *netlink.Conn) error {
 		// A transaction and its answers must fit into the buffers. If the kernel refuses all of it,
 		// the library waits for answers that never come.
 		const size = 16 << 20
 		return errors.Join(c.SetReadBuffer(size), c.SetWriteBuffer(size), c.SetDeadline(time.Now().Add(time.Minute)))
 	}))
 	if err == nil {
-		_, err = c.ListTablesOfFamily(nftables.TableFamilyINet)
+		tables, err = c.ListTablesOfFamily(nftables.TableFamilyINet)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("list tables: %w", err)
+		return nil, nil, fmt.Errorf("list tables: %w", err)
 	}
-	return c, nil
+	return c, tables, nil
 }
 
 func flush(c *nftables.Conn) error {

@@ -15,8 +15,8 @@ import (
 // other address, and no other port of the bootstrap service's host.
 //
 // Rules combine as in package netns. A partition has no gap while it is replaced. Packets that wait
-// in a queue are lost if any queue of their direction changes. If the kernel cannot make some
-// rules, Set makes the others and returns an error. Calls must not overlap.
+// in a queue are lost if any queue of their direction changes. No latency exceeds 4 minutes. If the
+// kernel cannot make some rules, Set makes the others and returns an error. Calls must not overlap.
 func Set(self string, peers map[string]netip.AddrPort, rules []network.Rule) error {
 	if err := checkAddresses(self, peers, rules); err != nil {
 		return err
@@ -24,7 +24,7 @@ func Set(self string, peers map[string]netip.AddrPort, rules []network.Rule) err
 	var dropping, queueing []network.Rule
 	var refused error
 	for _, r := range rules {
-		if r.Kind == network.Partition || r.Kind == network.Loss {
+		if drops(r) {
 			dropping = append(dropping, r)
 		} else if err := checkQueue(r.Kind); err != nil {
 			refused = cmp.Or(refused, fmt.Errorf("%s: %w", r, err))
@@ -38,6 +38,8 @@ func Set(self string, peers map[string]netip.AddrPort, rules []network.Rule) err
 		refused,
 	)
 }
+
+func drops(r network.Rule) bool { return r.Kind == network.Partition || r.Kind == network.Loss }
 
 // Probe says why this process cannot drop packets, and why it cannot delay them; nil if it can.
 // It does not disturb any traffic.
