@@ -48,7 +48,7 @@ type builder struct {
 }
 
 // builder finds the toolchain and the source. Call close after use.
-func (c *Config) builder(ctx context.Context, program string) (b *builder, err error) {
+func (c *Config) builder(ctx context.Context, program string) (*builder, error) {
 	if program == "" || program == looseFiles {
 		return nil, errors.New("the guest of the simulation cannot be built: the import path of this program is unknown; build the program by its import path, not from files")
 	}
@@ -56,6 +56,15 @@ func (c *Config) builder(ctx context.Context, program string) (b *builder, err e
 	if err != nil {
 		return nil, err
 	}
+	b, err := c.builderAt(ctx, program, root)
+	if err != nil {
+		return nil, fmt.Errorf("build the guest of the simulation: %w", err)
+	}
+	return b, nil
+}
+
+// builderAt is like builder for the module at root.
+func (c *Config) builderAt(ctx context.Context, program, root string) (b *builder, err error) {
 	// The go command must ignore a vendor folder, which does not match the changed go.mod file.
 	t, err := findToolchain(ctx, root, "GOWORK=off", "GOFLAGS=-mod=readonly")
 	if err != nil {
@@ -64,7 +73,6 @@ func (c *Config) builder(ctx context.Context, program string) (b *builder, err e
 	defer func() {
 		if err != nil {
 			t.close()
-			err = fmt.Errorf("build the guest of the simulation: %w", err)
 		}
 	}()
 	b = &builder{toolchain: t}
@@ -94,6 +102,15 @@ func (c *Config) moduleRoot(ctx context.Context, program string) (string, error)
 	if _, err := exec.LookPath("go"); err != nil {
 		return "", fmt.Errorf("%s, and there is no Go to build it with: %w; install Go, %s", without, err, others)
 	}
+	root, err := c.findModule(ctx, program)
+	if err != nil {
+		return "", fmt.Errorf("%s, and building the guest needs the source: %w; or %s", without, err, others)
+	}
+	return root, nil
+}
+
+// findModule is like moduleRoot, but its error does not speak of the simulation.
+func (c *Config) findModule(ctx context.Context, program string) (string, error) {
 	b := &binary{file: c.executable, program: program}
 	if describes(c.info, program) {
 		b.info = c.info
@@ -101,9 +118,8 @@ func (c *Config) moduleRoot(ctx context.Context, program string) (string, error)
 	if root := b.module(ctx, ".", filepath.Dir(c.executable)); root != "" {
 		return root, nil
 	}
-	err := b.notFound("after a build with -trimpath, or if the source has moved, " +
+	return "", b.notFound("after a build with -trimpath, or if the source has moved, " +
 		"the working folder must be in the module of " + program)
-	return "", fmt.Errorf("%s, and building the guest needs the source: %w; or %s", without, err, others)
 }
 
 func goCommand(ctx context.Context, args ...string) *exec.Cmd {
