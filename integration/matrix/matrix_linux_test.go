@@ -134,6 +134,8 @@ func (m *matrix) runRefuses(t *testing.T, c *column) {
 	switch c.Name {
 	case "sim":
 		holds = "[sim] "
+	case "docker": // wrong suites end the run before it looks for an engine
+		flags = slices.Concat(flags, []string{"--image", "registry.example/peerlab:1"})
 	case "kubernetes":
 		flags = slices.Concat(flags, []string{"--image", "registry.example/peerlab:1", "--listen", "127.0.0.1:0", "--kubeconfig", os.DevNull})
 	}

@@ -18,6 +18,7 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/runner/docker"
 	"peerlab.example/peerlab/internal/workload"
 )
 
@@ -160,7 +161,7 @@ func (t *maelstromTest) suite(flags *pflag.FlagSet, args []string) (string, erro
 	if flags.Changed("nemesis-interval") && !flags.Changed("nemesis") {
 		cmdline.Say(t.std.Err)("hint: --nemesis-interval has no effect without --nemesis, such as --nemesis partition")
 	}
-	bin, err := filepath.Abs(t.bin)
+	bin, err := t.program()
 	if err != nil {
 		return "", err
 	}
@@ -178,6 +179,20 @@ func (t *maelstromTest) suite(flags *pflag.FlagSet, args []string) (string, erro
 	}
 	out = append(out, t.chaos(s.Length)...)
 	return strings.Join(append(out, "wait"), "\n") + "\n", nil
+}
+
+// program returns the path of the node for the suite. For containers it is relative, because an absolute
+// path would be one in the image.
+func (t *maelstromTest) program() (string, error) {
+	bin, err := filepath.Abs(t.bin)
+	if err != nil || t.suites.name != docker.Name {
+		return bin, err
+	}
+	here, err := filepath.Abs(".")
+	if err == nil {
+		bin, err = filepath.Rel(here, bin)
+	}
+	return "./" + filepath.ToSlash(bin), err
 }
 
 // nemeses are the kinds of faults that Maelstrom has.

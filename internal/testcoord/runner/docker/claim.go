@@ -1,0 +1,145 @@
+package docker
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gofrs/flock"
+)
+
+const (
+	// label marks the containers, the volume and the network of a run. Its value is the name of the
+	// run, with which their own names begin, too.
+	label = "peerlab.example/run"
+	// abandonedAfter is how long a run of another user or computer may take to start its containers.
+	abandonedAfter = time.Hour
+)
+
+// A claim is the name of a run, and the proof that the run is alive: a locked file with that name.
+// The system unlocks the file when the process ends in any way.
+type claim struct {
+	name string
+	lock *flock.Flock // nil if there is no file
+}
+
+// runName matches the names of runs. They have the engine's time in seconds, and a random part.
+var runName = regexp.MustCompile(`^peerlab-([0-9a-z]{6,7})-[a-z2-7]{6}$`)
+
+// newClaim names a run. If it cannot lock a file in dir, later runs treat this one as another user's.
+func newClaim(dir string, now time.Time) claim {
+	c := claim{name: "peerlab-" + strconv.FormatInt(now.Unix(), 36) + "-" + strings.ToLower(rand.Text()[:6])}
+	if dir == "" || os.MkdirAll(dir, 0o700) != nil {
+		return c
+	}
+	c.lock = flock.New(filepath.Join(dir, c.name))
+	if locked, _ := c.lock.TryLock(); !locked {
+		_ = os.Remove(c.lock.Path())
+		c.lock = nil
+	}
+	return c
+}
+
+// labeled returns the label for the things of the run.
+func (c claim) labeled() string { return label + "=" + c.name }
+
+// thing is a container, a volume or a network of a run.
+type thing struct {
+	kind, name, run string
+	// state and status are those of a container, such as "exited" and "Exited (1) 2 seconds ago".
+	state, status string
+}
+
+// kinds has the kinds of things in the order of their removal.
+var kinds = []string{"container", "volume", "network"}
+
+// list returns the things that have a label. It leaves out those that only have inherited it, such
+// as containers from an image that somebody has made of a peer.
+func (e *engine) list(ctx context.Context, labeled string, kinds ...string) (things []thing, err error) {
+	for _, kind := range kinds {
+		args, format := []string{kind, "ls", "--filter", "label=" + labeled}, "{{.Name}}||"
+		if kind == "container" {
+			args, format = append(args, "--all"), "{{.Names}}|{{.State}}|{{.Status}}"
+		}
+		out, err := e.call(ctx, call{args: append(args, "--format", format+`|{{.Label "`+label+`"}}`), sheltered: true})
+		if err != nil {
+			return nil, fmt.Errorf("docker %s ls: %w", kind, err)
+		}
+		for _, line := range lines(out) {
+			if f := strings.Split(line, "|"); len(f) == 4 && runName.MatchString(f[3]) && strings.HasPrefix(f[0], f[3]) {
+				things = append(things, thing{kind: kind, name: f[0], state: f[1], status: f[2], run: f[3]})
+			}
+		}
+	}
+	return things, nil
+}
+
+// remove removes all things of a run, and gives up its claim. After an error, the file stays, so that
+// the next run tries again.
+func (e *engine) remove(ctx context.Context, c claim) error {
+	things, err := e.list(ctx, c.labeled(), kinds...)
+	for _, kind := range kinds {
+		var names []string
+		for _, t := range things {
+			if t.kind == kind {
+				names = append(names, t.name)
+			}
+		}
+		args := []string{kind, "rm"}
+		if kind == "container" {
+			args = append(args, "--force", "--volumes") // images may ask for volumes without a name
+		}
+		if len(names) > 0 {
+			err = errors.Join(err, e.change(ctx, nil, append(args, names...)...))
+		}
+	}
+	if c.lock != nil {
+		if _ = c.lock.Close(); err == nil {
+			_ = os.Remove(c.lock.Path()) // an empty file does no harm
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("remove the run %s from the Docker engine: %w", c.name, err)
+	}
+	return nil
+}
+
+// sweep removes what dead runs have left behind. dir has the files of this user's claims.
+func (e *engine) sweep(ctx context.Context, dir string, say func(string, ...any)) error {
+	things, err := e.list(ctx, label, kinds...)
+	active := map[string]bool{}
+	for _, t := range things {
+		active[t.run] = active[t.run] || !slices.Contains([]string{"", "created", "exited", "dead"}, t.state)
+	}
+	for name, active := range active {
+		if c, dead := takeOver(dir, name, active, e.now()); dead {
+			say("removing what the earlier run %s has left in the Docker engine", name)
+			if err := e.remove(ctx, c); err != nil {
+				say("%s", err) // this run does not depend on it
+			}
+		}
+	}
+	return err
+}
+
+// takeOver returns the claim of a run if the run is dead. Without a file, the run belongs to another
+// user or computer. It is then dead if it is old and has no active containers, which end by themselves
+// when they lose their coordinator.
+func takeOver(dir, name string, active bool, now time.Time) (c claim, dead bool) {
+	file := filepath.Join(dir, name)
+	if _, err := os.Stat(file); dir != "" && err == nil {
+		c = claim{name, flock.New(file)}
+		dead, _ = c.lock.TryLock()
+		return c, dead
+	}
+	began, _ := strconv.ParseInt(runName.FindStringSubmatch(name)[1], 36, 64) // the pattern allows only numbers
+	return claim{name: name}, !active && now.Sub(time.Unix(began, 0)) > abandonedAfter
+}

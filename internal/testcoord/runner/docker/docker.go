@@ -1,0 +1,142 @@
+// Package docker runs suites with a container for each peer, on a network of their own. It uses the
+// user's docker command, so it works with every engine and login that this command supports.
+//
+// The first process of each container is this program as a supervisor. See package supervised.
+package docker
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/spf13/pflag"
+
+	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/runner"
+	"peerlab.example/peerlab/internal/testcoord/runner/supervised"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Name is the name of the runner.
+const Name = "docker"
+
+// Runner starts each peer in a container.
+type Runner struct {
+	*supervised.Containers
+	supervisorFlag string
+
+	preparing  sync.Mutex // held by prepare, which sets the fields below
+	engine     *engine
+	claims     string // the folder with the files of claims, or ""
+	supervisor string
+	release    func() // lets the cache delete the supervisor
+}
+
+// About describes the runner.
+func (*Runner) About() suite.Runner {
+	return suite.Runner{
+		Name: Name, Can: supervised.Can, Why: map[suite.Ability]string{"": "because its peers run in containers"},
+	}
+}
+
+// Flags registers the flags of the runner.
+func (r *Runner) Flags(f *pflag.FlagSet) {
+	r.Containers.Flags(f)
+	f.StringVar(&r.supervisorFlag, "supervisor", "",
+		"`FILE` with this program as a static Linux binary (default: itself, or built when first needed)")
+}
+
+// Check returns an error if the flags contradict each other. Without --insecure, it also creates
+// certificates, and a token if the user has not set one.
+func (r *Runner) Check(s *runner.Setup) error {
+	_, port, _ := net.SplitHostPort(r.Advertise) // it may have none
+	switch {
+	case r.Image == "":
+		return usage("--runner docker needs --image: a Linux image with the programs of the suite, " +
+			"such as redis:7, or any image for Go programs")
+	case r.Bootstrap != "" && !s.Secrets.Insecure:
+		return usage("--bootstrap with --runner docker needs --insecure, " +
+			"because that service does not have the certificates of this run")
+	case s.Parallel > 1 && port != "":
+		return usage("--parallel needs ports for each run: use no port in --advertise")
+	}
+	if err := r.Remote.Check(s); err != nil {
+		return err
+	}
+	return supervised.Protect(s)
+}
+
+// prepare does what all runs share, unless an earlier run has done it.
+func (r *Runner) prepare(ctx context.Context, say func(string, ...any)) (err error) {
+	r.preparing.Lock()
+	defer r.preparing.Unlock()
+	if r.engine != nil {
+		return nil
+	}
+	e := &engine{run: runDocker}
+	if err := e.connect(ctx); err != nil {
+		return err
+	}
+	if cache, err := os.UserCacheDir(); err == nil {
+		r.claims = filepath.Join(cache, "peerlab", "docker")
+	}
+	if err := e.sweep(ctx, r.claims, say); err != nil {
+		return err
+	}
+	if err := e.fetch(ctx, r.Image, say); err != nil {
+		return err
+	}
+	if r.supervisor, r.release, err = findSupervisor(ctx, r.supervisorFlag, e.arch, say); err == nil {
+		r.engine = e
+	}
+	return err
+}
+
+// Run runs a suite.
+func (r *Runner) Run(ctx context.Context, j *runner.Job) (err error) {
+	if err := r.prepare(ctx, j.Say); err != nil {
+		return err
+	}
+	c := newClaim(r.claims, r.engine.now())
+	defer func() { err = errors.Join(err, r.engine.remove(context.WithoutCancel(ctx), c)) }()
+	gateway, err := r.engine.createNetwork(ctx, c)
+	if err != nil {
+		return err
+	}
+	listen, advertise, err := route(j.Setup, r.Advertise, gateway)
+	if err != nil {
+		return err
+	}
+	remote := &runner.Remote{Advertise: advertise}
+	if j, err = certified(j, network.HostOf(listen), network.HostOf(remote.Reach(listen, true))); err != nil {
+		return err
+	}
+	places := &containers{
+		engine: r.engine, claim: c, job: j, image: r.Image, supervisor: r.supervisor, advice: adviceFor(gateway),
+	}
+	return supervised.Run(ctx, j, lab.Lab{
+		Runner: Name, Service: r.Bootstrap, Reach: remote.Reach, Near: true,
+		Coordinator: lab.Place{Listen: listen}, Bootstrap: lab.Place{Listen: net.JoinHostPort(network.HostOf(listen), "0")},
+	}, places, r.Timeout)
+}
+
+// certified returns a copy of a job whose certificate is valid for some hosts. They are only known
+// when the network of the run exists.
+func certified(j *runner.Job, hosts ...string) (_ *runner.Job, err error) {
+	job, setup := *j, *j.Setup
+	job.Setup, setup.Secrets.Hosts = &setup, hosts
+	setup.Security, err = daemon.LoadSecurity(setup.Secrets)
+	return &job, err
+}
+
+// Close lets the cache delete the supervisor.
+func (r *Runner) Close() {
+	if r.release != nil {
+		r.release()
+	}
+}

@@ -1,0 +1,11 @@
+package docker
+
+import (
+	"os/exec"
+	"syscall"
+)
+
+// shelter gives a command its own process group, which does not get Ctrl-C.
+func shelter(cmd *exec.Cmd) {
+	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}
+}
