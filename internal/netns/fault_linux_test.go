@@ -223,8 +223,14 @@ func TestShapesOfSeveralFaults(t *testing.T) {
 	slow := flow.Flow{Latency: time.Second}
 	want := map[string][]shape{
 		"bootstrap": {{bob, flow.Everything, flow.Flow{Drop: true}}},
-		"alice":     {{bob, flow.Packets, flow.Flow{Latency: time.Second, Loss: 0.5}}, {bob, flow.Streams, slow}, {bob, flow.RPC, flow.Flow{Latency: 3 * time.Second, Jitter: time.Second}}},
-		"bob":       {{bootstrap, flow.Everything, flow.Flow{Bandwidth: 1000}}, {alice, flow.Packets, flow.Flow{Loss: 0.75}}, {alice, flow.Streams, flow.Flow{}}, {alice, flow.RPC, flow.Flow{}}},
+		"alice": {
+			{bob, flow.Packets, flow.Flow{Latency: time.Second, Loss: 0.5}}, {bob, flow.Streams, slow},
+			{bob, flow.RPC, flow.Flow{Latency: 3 * time.Second, Jitter: time.Second}},
+		},
+		"bob": {
+			{bootstrap, flow.Everything, flow.Flow{Bandwidth: 1000}}, {alice, flow.Packets, flow.Flow{Loss: 0.75}},
+			{alice, flow.Streams, flow.Flow{}}, {alice, flow.RPC, flow.Flow{}},
+		},
 	}
 	twice := flow.Flow{Duplicate: 0.25}
 	copies := map[string][]shape{

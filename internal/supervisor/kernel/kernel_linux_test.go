@@ -197,7 +197,8 @@ func TestNetemDuplicatesAndReorders(t *testing.T) {
 	bothFamilies(t, func(t *testing.T, l *lab) {
 		l.needNetem()
 		p := l.hosts["alice"].udp(l.hosts["bob"])
-		must(t, l.set("duplicate 100% alice -> bob", "duplicate 1% carol -> bob", "reorder 50%", "latency 200ms±1ms bootstrap | bob"))
+		must(t, l.set("duplicate 100% alice -> bob", "duplicate 1% carol -> bob", "reorder 50%",
+			"latency 200ms±1ms bootstrap | bob"))
 		var want []byte
 		var messages [][]byte
 		for i := range byte(60) {

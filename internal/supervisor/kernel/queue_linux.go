@@ -87,7 +87,7 @@ type direction struct {
 }
 
 var (
-	outgoing = direction{"outgoing", "the modules sch_htb and cls_u32", func(dev int) netlink.Qdisc { return htb(dev, 0) }, addClasses}
+	outgoing = direction{"outgoing", "the modules sch_htb and cls_u32", rootOf, addClasses}
 	incoming = direction{"incoming", "the modules sch_ingress, cls_u32, act_mirred and ifb", ingressOf, addDetours}
 )
 
@@ -140,6 +140,8 @@ func htb(dev int, other uint32) netlink.Qdisc {
 	queue.Defcls = other
 	return queue
 }
+
+func rootOf(dev int) netlink.Qdisc { return htb(dev, 0) }
 
 func ingressOf(dev int) netlink.Qdisc {
 	return &netlink.Ingress{QdiscAttrs: netlink.QdiscAttrs{LinkIndex: dev, Parent: netlink.HANDLE_INGRESS, Handle: ingress}}

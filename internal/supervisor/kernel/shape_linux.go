@@ -79,10 +79,10 @@ func queueShapes(self string, peers map[string]netip.AddrPort, rules []network.R
 func (s *shapes) addService(addr netip.AddrPort, to, from flow.Flow) {
 	host := addr.Addr().Unmap()
 	if to != (flow.Flow{}) {
-		s.sent = append(s.sent, shape{host: host, matches: []match{{protocol: unix.IPPROTO_TCP, to: addr.Port()}}, flow: to})
+		s.sent = append(s.sent, shape{host, 0, []match{{protocol: unix.IPPROTO_TCP, to: addr.Port()}}, to})
 	}
 	if from != (flow.Flow{}) {
-		s.received = append(s.received, shape{host: host, matches: []match{{protocol: unix.IPPROTO_TCP, from: addr.Port()}}, flow: from})
+		s.received = append(s.received, shape{host, 0, []match{{protocol: unix.IPPROTO_TCP, from: addr.Port()}}, from})
 	}
 }
 
@@ -118,7 +118,8 @@ func checkAddresses(self string, peers map[string]netip.AddrPort, rules []networ
 			}
 			for _, twin := range names {
 				if twin != name && peers[twin].Addr().Unmap() == host {
-					return fmt.Errorf("%s and %s share the address %s; for network faults, each server needs its own", name, twin, host)
+					return fmt.Errorf("%s and %s share the address %s; for network faults, each server needs its own",
+						name, twin, host)
 				}
 			}
 		}
