@@ -98,7 +98,7 @@ func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 		}
 		return cmd, err
 	case restricted && peer:
-		return nil, forbidden("run %s, unless its command line ends with that program", line[0])
+		return nil, status.Errorf(codes.PermissionDenied, "its supervisor may not run %s; end its command line with: -- PROGRAM", line[0])
 	case restricted:
 		return nil, forbidden("run %s", line[0])
 	}

@@ -43,7 +43,7 @@ func About(supervisors bool) suite.Runner {
 	}
 	return suite.Runner{
 		Name: "attach", Can: []suite.Ability{suite.CanBootstrap},
-		Why: map[suite.Ability]string{"": "because the coordinator does not start its peers"},
+		Why: map[suite.Ability]string{"": "because the coordinator does not start its peers without --supervised"},
 	}
 }
 
@@ -103,12 +103,16 @@ func (machines) Machine(string) crew.Machine { return crew.Bare{} }
 
 func (m machines) Open(_ context.Context, a lab.Plan) error {
 	m.runner.bound = a
-	text := fmt.Sprintf("coordinator on %s, bootstrap service %s\n", a.Coordinator, a.Bootstrap)
+	text := addresses(a)
 	if !net.ParseIP(network.HostOf(a.Coordinator)).IsLoopback() {
 		text += "each peer needs an address that the others can reach: add --listen ADDRESS:0 --gossip ADDRESS:0\n"
 	}
 	_, err := io.WriteString(m.job.Out, text)
 	return err
+}
+
+func addresses(p lab.Plan) string {
+	return fmt.Sprintf("coordinator on %s, bootstrap service %s\n", p.Coordinator, p.Bootstrap)
 }
 
 func (machines) Close(context.Context, bool) error { return nil }

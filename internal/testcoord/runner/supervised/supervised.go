@@ -38,11 +38,7 @@ type Places interface {
 
 // Run runs a suite. l has the addresses of the run. within limits the wait for the supervisors.
 func Run(ctx context.Context, j *runner.Job, l lab.Lab, places Places, within time.Duration) error {
-	all := &machines{job: j, places: places, within: within, byName: map[string]*machine{}, failed: make(chan ending, 1)}
-	for _, name := range j.Suite.Peers {
-		all.byName[name] = &machine{all: all, name: name, attached: make(chan struct{})}
-	}
-	all.run, all.end = context.WithCancel(context.WithoutCancel(ctx))
+	all := newMachines(j, places, within)
 	defer all.end()
 	l.Machines, l.Await, l.Lacks = all, all.await, all.lacks
 	l.Register = func(s grpc.ServiceRegistrar) { supervisorv1.RegisterSupervisorServiceServer(s, all) }
@@ -66,6 +62,15 @@ type machines struct {
 	end       context.CancelFunc
 	streams   sync.WaitGroup
 	bootstrap string // set by Open
+}
+
+func newMachines(j *runner.Job, places Places, within time.Duration) *machines {
+	all := &machines{job: j, places: places, within: within, byName: map[string]*machine{}, failed: make(chan ending, 1)}
+	for _, name := range j.Suite.Peers {
+		all.byName[name] = &machine{all: all, name: name, attached: make(chan struct{})}
+	}
+	all.run, all.end = context.WithCancel(context.Background())
+	return all
 }
 
 // ending says why the place of a peer has ended.

@@ -1,0 +1,223 @@
+//go:build unix
+
+package supervised
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/supervisor"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/runner"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// nowhere has no places, and describes each as gone.
+type nowhere struct{}
+
+func (nowhere) Open(context.Context, lab.Plan, func(name, why string)) error { return nil }
+func (nowhere) Describe(string) []string                                     { return []string{"gone"} }
+func (nowhere) Close(context.Context, bool) error                            { return nil }
+
+// newLab returns the machines for a suite of alice, in a folder that has the file note.txt.
+func newLab(t *testing.T, header string) *machines {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "note.txt"), bytes.Repeat([]byte("x"), 3<<20), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s, err := suite.Parse(filepath.Join(dir, "x.lab"), []byte(header+"\npeers alice\nlab kill alice"), suite.Options{Table: &command.Table{}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := newMachines(&runner.Job{Setup: &runner.Setup{}, Suite: s, Logs: t.TempDir()}, nowhere{}, time.Minute)
+	t.Cleanup(func() { _ = all.Close(context.Background(), false) })
+	return all
+}
+
+// supervise gives alice a supervisor in this process, which runs until ctx ends.
+func supervise(ctx context.Context, t *testing.T, all *machines, restricted bool, program ...string) *machine {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := grpc.NewServer()
+	supervisorv1.RegisterSupervisorServiceServer(server, all)
+	conn, err := grpc.NewClient(l.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	state := t.TempDir()
+	hello := &supervisorv1.Hello{Name: "alice", Host: "127.0.0.1", Folder: filepath.Join(state, "data"), Restricted: restricted}
+	var running sync.WaitGroup
+	running.Go(func() { _ = server.Serve(l) })
+	running.Go(func() {
+		_ = supervisor.Run(ctx, conn, supervisor.Config{Hello: hello, State: state, Program: program, Log: io.Discard, Attached: func() {}})
+	})
+	t.Cleanup(func() {
+		server.Stop()
+		_ = conn.Close()
+		running.Wait()
+	})
+	if err := all.await(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	return all.byName["alice"]
+}
+
+func start(t *testing.T, m *machine, c crew.Command) crew.Process {
+	t.Helper()
+	p, err := m.Exec(t.Context(), c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// shell runs a client, and returns its output and its status.
+func shell(t *testing.T, m *machine, script string, args ...string) string {
+	t.Helper()
+	var out strings.Builder
+	p := start(t, m, crew.Command{File: "sh", Args: append([]string{"-c", script}, args...), Role: crew.Client, Stdout: &out})
+	<-p.Done()
+	return strings.TrimSpace(out.String() + p.Status())
+}
+
+func TestFilesOutliveProcesses(t *testing.T) {
+	t.Parallel()
+	all := newLab(t, "program sh note.txt")
+	m := supervise(t.Context(), t, all, false)
+	note := all.job.Suite.Program.Start[1]
+	if got := shell(t, m, `test "$0" != "${1#x}" && cp "$0" copy && wc -c < copy`, note, "x"+note); got != "3145728" {
+		t.Errorf("the size of a file next to the suite: got %q", got)
+	}
+	if got := shell(t, m, "ls; exit 3"); got != "copy\nexit status 3" {
+		t.Errorf("the next process: got %q", got)
+	}
+	if err := m.Wipe(); err != nil {
+		t.Fatal(err)
+	}
+	if got := shell(t, m, `ls; test -f "$0"`, note); got != "" {
+		t.Errorf("after Wipe: got %q, want no files but those of the suite", got)
+	}
+}
+
+func TestInputAndSignals(t *testing.T) {
+	t.Parallel()
+	m := supervise(t.Context(), t, newLab(t, ""), false)
+	answers, stdout := io.Pipe()
+	var stdin io.Writer
+	p := start(t, m, crew.Command{File: "cat", Connect: func(in io.WriteCloser) io.Writer {
+		stdin = in
+		return stdout
+	}})
+	line, got := []byte("hello\n"), make([]byte, 6)
+	_, err := stdin.Write(line)
+	if _, failed := io.ReadFull(answers, got); errors.Join(err, failed) != nil || !bytes.Equal(got, line) {
+		t.Fatalf("got %q (errors %v, %v), want %q", got, err, failed, line)
+	}
+	if err := errors.Join(p.Signal(crew.Freeze), p.Signal(crew.Thaw), p.Signal(crew.Kill)); err != nil {
+		t.Error(err)
+	}
+	if <-p.Done(); p.Status() != "signal: killed" {
+		t.Errorf("got the status %q", p.Status())
+	}
+}
+
+func TestDial(t *testing.T) {
+	t.Parallel()
+	m := supervise(t.Context(), t, newLab(t, ""), true)
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, port, _ := net.SplitHostPort(l.Addr().String())
+	conn, err := m.Dial(t.Context(), "alice:"+port)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = conn.Close() }()
+	if other, err := l.Accept(); err == nil {
+		_, _ = io.WriteString(other, "bye")
+		_ = other.Close()
+	}
+	_ = l.Close()
+	if got, err := io.ReadAll(conn); string(got) != "bye" || err != nil {
+		t.Errorf("got %q and error %v", got, err)
+	}
+	_, err = m.Dial(t.Context(), "alice:"+port)
+	if failed, ok := errors.AsType[*net.OpError](err); !ok || failed.Op != "dial" || !strings.Contains(err.Error(), "refused") {
+		t.Errorf("a closed port: got %v", err)
+	}
+	if _, err = m.Dial(t.Context(), "other.invalid:1"); !errors.Is(err, crew.ErrNotRun) {
+		t.Errorf("another machine, from a restricted supervisor: got %v", err)
+	}
+}
+
+func TestRestricted(t *testing.T) {
+	t.Parallel()
+	m := supervise(t.Context(), t, newLab(t, "program sh note.txt"), true, "echo", "mine")
+	p := start(t, m, crew.Command{File: "sh", Args: []string{"-c", "echo theirs"}})
+	if <-p.Done(); !slices.Equal(p.Tail(9), []string{"mine"}) {
+		t.Errorf("got the output %q, want that of the named program", p.Tail(9))
+	}
+	_, client := m.Exec(t.Context(), crew.Command{File: "true", Role: crew.Client})
+	_, variable := m.Exec(t.Context(), crew.Command{File: "true", Env: []string{"LD_PRELOAD=x"}})
+	_, file := m.client.PutFile(t.Context(), &supervisorv1.PutFileRequest{Name: "x"})
+	_, kernel := m.client.SetPeers(t.Context(), &supervisorv1.SetPeersRequest{Kernel: true})
+	for want, err := range map[string]error{"not run true": client, "LD_PRELOAD": variable, "take files": file, "only in a container": kernel} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error with %q", err, want)
+		}
+	}
+}
+
+func TestLostSupervisor(t *testing.T) {
+	t.Parallel()
+	ctx, end := context.WithCancel(t.Context())
+	defer end()
+	all := newLab(t, "")
+	m := supervise(ctx, t, all, false)
+	said, log := io.Pipe()
+	p := start(t, m, crew.Command{File: "sh", Args: []string{"-c", "printf last; exec sleep 1000"}, Stderr: log})
+	if _, err := io.ReadFull(said, make([]byte, 4)); err != nil {
+		t.Fatal(err)
+	}
+	end()
+	if <-p.Done(); p.Status() != errLost.Error() || !slices.Equal(p.Tail(9), []string{"gone", "last"}) {
+		t.Errorf("got the status %q and the lines %q", p.Status(), p.Tail(9))
+	}
+	if saved, err := os.ReadFile(filepath.Join(all.job.Logs, "alice.log")); string(saved) != "last" {
+		t.Errorf("got the log %q (error %v)", saved, err)
+	}
+}
+
+func TestPlaceEndsEarly(t *testing.T) {
+	t.Parallel()
+	all := newLab(t, "")
+	all.ended("alice", "no memory")
+	err := all.await(t.Context())
+	if f, ok := errors.AsType[*crew.Failure](err); !ok || f.Msg != "alice ended before it attached: no memory" || f.Details[0] != "alice | gone" {
+		t.Errorf("got %#v", err)
+	}
+}
