@@ -16,6 +16,7 @@ import (
 
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/internal/cli/coordinator"
+	"peerlab.example/peerlab/internal/testcoord/runner/attach"
 	"peerlab.example/peerlab/internal/testcoord/runner/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -90,6 +91,7 @@ func newMatrix(t *testing.T) *matrix {
 		m.columns[r.Name] = &column{Runner: r, flags: []string{"--runner", r.Name}}
 	}
 	m.columns["fast"] = &column{Runner: sim.About(true), flags: []string{"--runner", "sim", "--fast"}}
+	m.columns["supervised"] = &column{Runner: attach.About(true), flags: []string{"--runner", "attach", "--supervised"}}
 	for _, c := range m.columns {
 		c.refused = m.refusals(t, files, "check", c.flags...)
 	}
@@ -224,6 +226,9 @@ func (m *matrix) accepted(c *column, s subject) (accepted []trial) {
 
 // passes runs trials as one suite.
 func (m *matrix) passes(t *testing.T, c *column, s subject, trials []trial) {
+	if c.Name == "attach" && s.name == "fixed-ports" {
+		t.Skip("all supervisors of this test share one network; those in containers do not")
+	}
 	dir := write(t, map[string][]string{"all.lab": slices.Concat(s.lines(trials...))})
 	args := slices.Concat([]string{"coordinator", "run", "--step-timeout", "2m", filepath.Join(dir, "all.lab")}, c.flags)
 	m.run(t, args)
@@ -234,7 +239,7 @@ func (m *matrix) passes(t *testing.T, c *column, s subject, trials []trial) {
 	}
 }
 
-// run runs the coordinator, and starts the peers that it asks for.
+// run runs the coordinator, and starts the peers or supervisors that it asks for.
 func (m *matrix) run(t *testing.T, args []string) {
 	cmd := exec.CommandContext(t.Context(), m.member, args...)
 	out, err := cmd.StdoutPipe()
@@ -246,7 +251,8 @@ func (m *matrix) run(t *testing.T, args []string) {
 	}
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		t.Log(lines.Text())
-		if line := lines.Text(); strings.Contains(line, m.member) && strings.Contains(line, " peer --name ") {
+		if line := lines.Text(); strings.HasPrefix(strings.TrimSpace(line), m.member) && strings.Contains(line, " --name ") {
+			line = strings.Replace(line, " supervise ", " supervise --allow-all ", 1)
 			peer := exec.CommandContext(t.Context(), "sh", "-c", "exec "+line)
 			if err := peer.Start(); err != nil {
 				t.Fatal(err)

@@ -41,10 +41,11 @@ func About(supervisors bool) suite.Runner {
 		const why = "because the machines belong to people"
 		return suite.Runner{Name: "attach", Can: slices.Clone(supervised.Anywhere), Why: map[suite.Ability]string{"": why}}
 	}
-	return suite.Runner{
-		Name: "attach", Can: []suite.Ability{suite.CanBootstrap},
-		Why: map[suite.Ability]string{"": "because the coordinator does not start its peers without --supervised"},
+	why := map[suite.Ability]string{"": "because the coordinator does not start its peers"}
+	for _, a := range supervised.Anywhere {
+		why[a] = why[""] + " without --supervised"
 	}
+	return suite.Runner{Name: "attach", Can: []suite.Ability{suite.CanBootstrap}, Why: why}
 }
 
 // Flags registers the flags of the runner.
