@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -24,7 +25,7 @@ type subtest struct {
 
 // subtests lists the slowest first.
 func subtests(t *testing.T, c *sandbox.Cluster) []subtest {
-	return append(matrixSubtests(t, c), []subtest{
+	return slices.Concat(matrixSubtests(t, c), exampleSubtests(c), []subtest{
 		{"deploy-service", "restricted", deployService},
 		{"deploy-bootstrap", "restricted", deployBootstrap},
 		{"deploy-coordinator", "restricted", deployCoordinator},
@@ -40,7 +41,7 @@ func subtests(t *testing.T, c *sandbox.Cluster) []subtest {
 		{"deleted-pod", "restricted", tidy(deletedPod)},
 		{"interrupted", "restricted", tidy(interrupted)},
 		{"killed", "restricted", tidy(killed)},
-	}...)
+	})
 }
 
 // TestKubernetes runs all subtests in one cluster. They mostly wait, so more of them run at a time
@@ -58,6 +59,7 @@ func TestKubernetes(t *testing.T) {
 		})
 	}
 	running.Wait()
+	t.Run("examples", func(t *testing.T) { ownExamples(t, c) })
 }
 
 // tidy makes a subtest check that its runs leave nothing in the namespace.

@@ -1,0 +1,45 @@
+package kubernetes
+
+import (
+	"testing"
+
+	"peerlab.example/peerlab/integration/sandbox"
+)
+
+// The suites in this folder must have the same verdict in pods as on other machines.
+const examples = "../../examples/"
+
+// exampleSubtests returns a subtest for each example that a busy node does not disturb.
+func exampleSubtests(c *sandbox.Cluster) []subtest {
+	return []subtest{
+		{"example-etcd", "privileged", examplePasses("programs/etcd.lab", c.EtcdImage)},
+		{"example-register", "privileged", examplePasses("register/register.lab", nil)},
+		{"example-broadcast", "restricted", examplePasses("programs/broadcast.lab", c.PythonImage)},
+		{"example-service", "restricted", examplePasses("service/service.lab", nil)},
+		{"example-redis", "privileged", examplePasses("programs/redis.lab", c.RedisImage)},
+		{"example-failing", "restricted", exampleFails},
+	}
+}
+
+// examplePasses returns a subtest for a suite. If image is nil, the program runs in peerlab's image.
+func examplePasses(suite string, image func(testing.TB) string) func(*testing.T, *sandbox.Cluster, string) {
+	return func(t *testing.T, c *sandbox.Cluster, namespace string) {
+		args := []string{"--image", c.PeerlabImage(t), examples + suite}
+		if image != nil {
+			args = append(args, "--program-image", image(t))
+		}
+		startCoordinator(t, c, "peerlab", namespace, args...).ends(t, 0, "PASS ")
+	}
+}
+
+func exampleFails(t *testing.T, c *sandbox.Cluster, namespace string) {
+	startCoordinator(t, c, "peerlab", namespace, "--image", c.PeerlabImage(t), examples+"failing/missed-message.lab").
+		ends(t, 1, "FAIL a message during a split", "carol was not addressed: alice believed carol lost")
+}
+
+// ownExamples runs the suites for peerlab's own program. Some have short gossip timings, so they
+// need the node for themselves.
+func ownExamples(t *testing.T, c *sandbox.Cluster) {
+	startCoordinator(t, c, "peerlab", c.Namespace(t, "examples", "restricted"),
+		"--image", c.PeerlabImage(t), "--parallel", "3", "--tag", "!large", examples).ends(t, 0, " runs passed")
+}
