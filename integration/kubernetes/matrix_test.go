@@ -43,8 +43,9 @@ func (m member) coordinate(t *testing.T, c *sandbox.Cluster, namespace string, a
 
 // delay checks that the packets of a server are delayed, or that the error names what the kernel lacks.
 func (m member) delay(t *testing.T, c *sandbox.Cluster, namespace string) {
-	r := m.coordinate(t, c, namespace, matrix.Suite(t, "kubernetes", "server", func(a suite.Ability) bool { return a == suite.CanDelay }))
-	const probe = "ip link set lo up && tc qdisc add dev lo root netem delay 1ms"
+	file := matrix.Suite(t, "kubernetes", "server", func(a suite.Ability) bool { return a == suite.CanDelay })
+	r := m.coordinate(t, c, namespace, file)
+	const probe = "tc qdisc add dev lo root netem delay 1ms"
 	if c.Command(t.Context(), "unshare", "--net", "sh", "-c", probe).Run() == nil {
 		r.ends(t, 0, "PASS ")
 	} else {
@@ -58,7 +59,8 @@ func (m member) released(t *testing.T, c *sandbox.Cluster, namespace string) {
 		"- --data=/data\n", "- --data=/data\n            - --log-format=json\n",
 		"env:\n", "env:\n            - {name: COLOUR, value: blue}\n            - {name: NOTE, value: /mine/name}\n",
 		"volumeMounts:\n", "volumeMounts:\n            - {name: mine, mountPath: /mine}\n",
-		"volumes:\n", "volumes:\n        - {name: mine, downwardAPI: {items: [{path: name, fieldRef: {fieldPath: metadata.name}}]}}\n",
+		"volumes:\n", "volumes:\n        - name: mine\n"+
+			"          downwardAPI: {items: [{path: name, fieldRef: {fieldPath: metadata.name}}]}\n",
 	))
 	run := func(text string, args ...string) *coordinator {
 		return m.coordinate(t, c, namespace, append(args, write(t, "one.lab", text), "--manifest", manifest)...)
@@ -68,7 +70,8 @@ func (m member) released(t *testing.T, c *sandbox.Cluster, namespace string) {
 	run(small, "--program-image", "python").ends(t, 2, "peers.yaml does not work with --program-image", advice)
 
 	logs := t.TempDir()
-	run(small+"lab kill bob\nlab restart bob\nbob init\nall call colour\nall call note\n", "--logs", logs).ends(t, 0, "PASS small")
+	const steps = "lab kill bob\nlab restart bob\nbob init\nall call colour\nall call note\n"
+	run(small+steps, "--logs", logs).ends(t, 0, "PASS small")
 	if log := read(t, logs, "bob.log"); !strings.Contains(log, `"level":"info"`) {
 		t.Errorf("the flag of the manifest has not reached bob:\n%s", log)
 	}

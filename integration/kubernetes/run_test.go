@@ -19,7 +19,8 @@ const (
 )
 
 func chaos(t *testing.T, c *sandbox.Cluster, namespace string) {
-	coordinate(t, c, namespace, small+"lab chaos kill,freeze,partition for 5s every 300ms\nexpect all within 2m members alive = 2\n").ends(t, 0, "PASS small")
+	const steps = "lab chaos kill,freeze,partition for 5s every 300ms\nexpect all within 2m members alive = 2\n"
+	coordinate(t, c, namespace, small+steps).ends(t, 0, "PASS small")
 }
 
 func parallel(t *testing.T, c *sandbox.Cluster, namespace string) {

@@ -63,7 +63,8 @@ func (j *job) newProblems() (lines []string) {
 // look reads the state of all pods. A pod that has ended keeps its state, even if it is deleted later.
 func (j *job) look(ctx context.Context) error {
 	var answer bytes.Buffer
-	err := j.cluster.run(ctx, nil, &answer, "get", "pods", "--selector=batch.kubernetes.io/controller-uid="+j.uid, "--output=json")
+	err := j.cluster.run(ctx, nil, &answer, "get", "pods",
+		"--selector=batch.kubernetes.io/controller-uid="+j.uid, "--output=json")
 	if err != nil {
 		return err
 	}

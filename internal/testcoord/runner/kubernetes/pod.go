@@ -69,7 +69,7 @@ func (p pod) container() (peer containerStatus) {
 const completed = "Completed"
 
 // noRights explains a cluster that refuses the pods of servers.
-const noRights = "the cluster refuses the rights that the pod of a server needs: the user root and the capability NET_ADMIN; " +
+const noRights = "the cluster refuses its pod, because a server needs the user root and the capability NET_ADMIN; " +
 	"choose a --namespace that allows them, such as one with the label pod-security.kubernetes.io/enforce=privileged, " +
 	"or use --runner docker or netns"
 
