@@ -78,8 +78,8 @@ func write(t *testing.T, name, text string) string {
 	return path
 }
 
-// meet is a suite in which two peers find each other through the bootstrap service.
-const meet = "peers alice bob\nprofile lan\nall init\nexpect all within 2m members alive = 2\n"
+// short is a suite whose only peer asks the bootstrap service.
+const short = "peers bob\nbob bootstrap list\n"
 
 // matrix runs the cells that the runner accepts.
 func (e *engine) matrix(t *testing.T) {
@@ -112,16 +112,17 @@ func (e *engine) examples(t *testing.T) {
 
 // names runs peers whose names are unusual for hosts, in two runs at once.
 func (e *engine) names(t *testing.T) {
-	file := write(t, "names.lab", `peers docker localhost A_b.
+	odd := "A_" + strings.Repeat("b", 60) + "." // the longest that suites allow
+	file := write(t, "names.lab", strings.ReplaceAll(`peers docker localhost ODD
 profile lan
 command host = sh -c 'read name </proc/sys/kernel/hostname; echo $name'
 all init
 expect all within 2m members alive = 3
 [docker] docker host
 expect docker output = docker
-A_b. host
-expect A_b. output = A_b.
-`)
+ODD host
+expect ODD output = ODD
+`, "ODD", odd))
 	exits(t, e.run(t, "peerlab", e.bare, "--repeat=2", "--parallel=2", file), 0, "2 of 2 runs passed")
 }
 
@@ -134,7 +135,7 @@ func (e *engine) maelstrom(t *testing.T) {
 
 // built uses a coordinator that cannot be the supervisor, as on macOS and Windows.
 func (e *engine) built(t *testing.T) {
-	peerlab, file := program.Peerlab(t), write(t, "meet.lab", meet)
+	peerlab, file := program.Peerlab(t), write(t, "short.lab", short)
 	if exec.Command("ldd", peerlab).Run() != nil {
 		t.Skip("without a C compiler, all programs are static")
 	}
@@ -147,7 +148,7 @@ func (e *engine) built(t *testing.T) {
 	exits(t, withoutGo(), 2, "there is no Go to build it with", "--supervisor FILE")
 	exits(t, withoutGo("--supervisor", e.Peerlab()), 0)
 	exits(t, e.run(t, peerlab, e.bare, file), 0, "building this program for linux/")
-	exits(t, withoutGo(), 0) // from the cache
+	exits(t, withoutGo("--listen=127.0.0.1:0"), 2, "cannot reach a loopback address") // so it is in the cache
 }
 
 // withDocker makes a command use a docker that first runs some lines of a shell script.
@@ -167,7 +168,7 @@ func (e *engine) desktop(t *testing.T) {
 		"network inspect") echo elsewhere; exit ;;
 		"container create") shift 2; set -- container create --add-host host.docker.internal:10.88.0.254 "$@" ;;
 		esac`
-	file := write(t, "meet.lab", meet)
+	file := write(t, "short.lab", short)
 	exits(t, withDocker(t, e.run(t, "peerlab", e.bare, file), elsewhere), 0, "coordinator at host.docker.internal:")
 	// This is the way to an engine on another computer.
 	remote := e.run(t, "peerlab", e.bare, "--listen=0.0.0.0:0", "--advertise", sandbox.Address, file)

@@ -6,7 +6,7 @@ import (
 )
 
 func (e *engine) errors(t *testing.T) {
-	file := write(t, "meet.lab", meet)
+	file := write(t, "short.lab", short)
 	t.Run("no command", func(t *testing.T) {
 		cmd := e.Command(t.Context(), "env", "PATH="+t.TempDir(), e.Peerlab(), "lab", "--runner=docker", "--image", e.bare)
 		exits(t, cmd, 2, `needs the command "docker"`)
@@ -25,8 +25,9 @@ func (e *engine) errors(t *testing.T) {
 			"pulling the image registry.example/none:1", "cannot reach the registry of the image")
 		exits(t, e.run(t, "peerlab", "No Name", file), 2, "--image No Name: cannot pull this image")
 	})
-	t.Run("loopback", func(t *testing.T) {
-		exits(t, e.run(t, "peerlab", e.bare, "--listen=127.0.0.1:0", file), 2, "cannot reach a loopback address")
+	t.Run("Ctrl-C during the start", func(t *testing.T) {
+		const interrupt = `case "$*" in "container create "*" peer "*) kill -INT $PPID ;; esac`
+		exits(t, withDocker(t, e.run(t, "peerlab", e.bare, file), interrupt), 130)
 	})
 	t.Run("no way back", func(t *testing.T) {
 		const impatient = `case "$*" in "container create "*" peer "*) set -- "$@" --coordinator-timeout=0 ;; esac`

@@ -104,6 +104,7 @@ var errorLine = regexp.MustCompile(`(?m)^(\S+\.lab):(\d+):\d+: (.*)$`)
 func (m *matrix) refusals(t *testing.T, files map[string][]string, verb string, flags ...string) map[string][]refusal {
 	cmd := exec.CommandContext(t.Context(), m.member, slices.Concat([]string{"coordinator", verb}, flags, slices.Sorted(maps.Keys(files)))...)
 	cmd.Dir = write(t, files)
+	cmd.Env = append(cmd.Environ(), "DOCKER_CONTEXT=", "DOCKER_HOST=unix://"+cmd.Dir+"/no-engine")
 	out, err := cmd.CombinedOutput()
 	refused := map[string][]refusal{}
 	for _, match := range errorLine.FindAllStringSubmatch(string(out), -1) {
@@ -136,7 +137,7 @@ func (m *matrix) runRefuses(t *testing.T, c *column) {
 	switch c.Name {
 	case "sim":
 		holds = "[sim] "
-	case "docker": // wrong suites end the run before it looks for an engine
+	case "docker":
 		flags = slices.Concat(flags, []string{"--image", "registry.example/peerlab:1"})
 	case "kubernetes":
 		flags = slices.Concat(flags, []string{"--image", "registry.example/peerlab:1", "--listen", "127.0.0.1:0", "--kubeconfig", os.DevNull})

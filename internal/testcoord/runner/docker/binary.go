@@ -16,7 +16,7 @@ import (
 
 // findSupervisor returns the path of this program as a static binary for the engine. named is the
 // value of --supervisor. Call release after use.
-func findSupervisor(ctx context.Context, named, arch string, say func(string, ...any)) (file string, release func(), err error) {
+func findSupervisor(ctx context.Context, named, arch string, say sayFunc) (file string, release func(), err error) {
 	if named != "" {
 		if err := checkBinary(named, arch); err != nil {
 			return "", nil, usage("--supervisor %s: %w", named, err)

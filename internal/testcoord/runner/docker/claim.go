@@ -34,6 +34,17 @@ type claim struct {
 // runName matches the names of runs. They have the engine's time in seconds, and a random part.
 var runName = regexp.MustCompile(`^peerlab-([0-9a-z]{6,7})-[a-z2-7]{6}$`)
 
+// claimsFolder returns the folder for the files of this user on this computer, or "". Computers that
+// share a home folder may not see each other's locks.
+func claimsFolder() string {
+	cache, cacheErr := os.UserCacheDir()
+	host, hostErr := os.Hostname()
+	if cacheErr != nil || hostErr != nil {
+		return ""
+	}
+	return filepath.Join(cache, "peerlab", "docker", host)
+}
+
 // newClaim names a run. If it cannot lock a file in dir, later runs treat this one as another user's.
 func newClaim(dir string, now time.Time) claim {
 	c := claim{name: "peerlab-" + strconv.FormatInt(now.Unix(), 36) + "-" + strings.ToLower(rand.Text()[:6])}
@@ -113,7 +124,7 @@ func (e *engine) remove(ctx context.Context, c claim) error {
 }
 
 // sweep removes what dead runs have left behind. dir has the files of this user's claims.
-func (e *engine) sweep(ctx context.Context, dir string, say func(string, ...any)) error {
+func (e *engine) sweep(ctx context.Context, dir string, say sayFunc) error {
 	things, err := e.list(ctx, label, kinds...)
 	active := map[string]bool{}
 	for _, t := range things {

@@ -89,7 +89,8 @@ func (c *containers) share(ctx context.Context, secrets map[string][]byte) error
 	if err != nil {
 		return err
 	}
-	if err := c.engine.change(ctx, nil, append(c.create(c.claim.name, ""), "--network=none", "--", c.image)...); err != nil {
+	create := append(c.create(c.claim.name, ""), "--network=none", "--", c.image)
+	if err := c.engine.change(ctx, nil, create...); err != nil {
 		return err
 	}
 	return c.engine.change(ctx, archive, "container", "cp", "-", c.claim.name+":"+sharedFolder)

@@ -8,8 +8,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"os"
-	"path/filepath"
 	"sync"
 
 	"github.com/spf13/pflag"
@@ -72,7 +70,7 @@ func (r *Runner) Check(s *runner.Setup) error {
 }
 
 // prepare does what all runs share, unless an earlier run has done it.
-func (r *Runner) prepare(ctx context.Context, say func(string, ...any)) (err error) {
+func (r *Runner) prepare(ctx context.Context, say sayFunc) (err error) {
 	r.preparing.Lock()
 	defer r.preparing.Unlock()
 	if r.engine != nil {
@@ -82,9 +80,7 @@ func (r *Runner) prepare(ctx context.Context, say func(string, ...any)) (err err
 	if err := e.connect(ctx); err != nil {
 		return err
 	}
-	if cache, err := os.UserCacheDir(); err == nil {
-		r.claims = filepath.Join(cache, "peerlab", "docker")
-	}
+	r.claims = claimsFolder()
 	if err := e.sweep(ctx, r.claims, say); err != nil {
 		return err
 	}

@@ -18,6 +18,9 @@ import (
 // answerWithin limits all commands except "pull".
 const answerWithin = 2 * time.Minute
 
+// sayFunc is runner.Setup.Say.
+type sayFunc = func(format string, args ...any)
+
 // engine is the container engine that the docker command finds.
 type engine struct {
 	// run runs the docker command, and returns its standard output.
@@ -123,7 +126,7 @@ func unreachable(err error) error {
 }
 
 // fetch pulls an image if the engine does not have it.
-func (e *engine) fetch(ctx context.Context, image string, say func(string, ...any)) error {
+func (e *engine) fetch(ctx context.Context, image string, say sayFunc) error {
 	if _, err := e.ask(ctx, "image", "inspect", "--format", "{{.Id}}", "--", image); err == nil {
 		return nil
 	}

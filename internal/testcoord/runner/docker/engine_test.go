@@ -73,4 +73,6 @@ func TestRoute(t *testing.T) {
 			t.Errorf("%+v: got %q, %q and error %v", tt, listen, host, err)
 		}
 	}
+	_, _, err := route(&runner.Setup{Listen: "127.0.0.1:0", ListenSet: true}, "", gateway)
+	wantUsage(t, err, "cannot reach a loopback address")
 }

@@ -59,7 +59,7 @@ func route(s *runner.Setup, advertise, gateway string) (listen, host string, err
 	case advertise != "":
 		return listen, advertise, nil
 	case daemon.LoopbackHost(bound) && gateway != "":
-		return "", "", usage("--listen %s: containers of this engine cannot reach a loopback address; leave the flag out", listen)
+		return "", "", usage("--listen %s: containers cannot reach a loopback address; leave the flag out", listen)
 	case daemon.LoopbackHost(bound):
 		return listen, desktopHost, nil
 	case bound == "" || net.ParseIP(bound).IsUnspecified():
