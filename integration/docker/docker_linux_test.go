@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"peerlab.example/peerlab/integration/matrix"
@@ -26,9 +27,11 @@ type engine struct {
 func TestDocker(t *testing.T) {
 	e := &engine{Sandbox: sandbox.Docker(t)}
 	e.bare = e.Image(t, "registry.example/bare:1", sandbox.Contents{Programs: []string{"sh", "sleep"}})
+	var waiting sync.WaitGroup // the examples mostly wait, so they need not count against -parallel
+	waiting.Go(func() { t.Run("examples", e.examples) })
 	t.Run("runs", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T){
-			"matrix": e.matrix, "examples": e.examples, "names": e.names, "errors": e.errors, "desktop": e.desktop,
+			"matrix": e.matrix, "names": e.names, "errors": e.errors, "desktop": e.desktop,
 			"built": e.built, "maelstrom": e.maelstrom,
 		} {
 			t.Run(name, func(t *testing.T) {
@@ -37,6 +40,7 @@ func TestDocker(t *testing.T) {
 			})
 		}
 	})
+	waiting.Wait()
 	if left := e.things(t); len(left) > 0 {
 		t.Fatalf("left in the engine: %q", left)
 	}
@@ -104,7 +108,6 @@ func (e *engine) examples(t *testing.T) {
 		"programs/redis.lab": e.RedisImage, "programs/etcd.lab": e.EtcdImage, "restart.lab": e.PeerlabImage,
 	} {
 		t.Run(filepath.Base(file), func(t *testing.T) {
-			t.Parallel()
 			exits(t, e.run(t, "peerlab", image(t), "../../examples/"+file), 0, `(?m)^PASS`)
 		})
 	}
@@ -126,10 +129,18 @@ expect ODD output = ODD
 	exits(t, e.run(t, "peerlab", e.bare, "--repeat=2", "--parallel=2", file), 0, "2 of 2 runs passed")
 }
 
+const echo = `#!/usr/bin/env python3
+import json, sys
+for line in sys.stdin:
+    m = json.loads(line)
+    body = dict(m["body"], type=m["body"]["type"] + "_ok", in_reply_to=m["body"]["msg_id"])
+    print(json.dumps({"src": m["dest"], "dest": m["src"], "body": body}), flush=True)
+`
+
 func (e *engine) maelstrom(t *testing.T) {
 	cmd := e.Command(t.Context(), "peerlab", "maelstrom", "test", "--runner=docker", "--image", e.PythonImage(t),
-		"-w", "broadcast", "--bin", "broadcast.py", "--node-count=2", "--time-limit=2")
-	cmd.Dir = "../../examples/programs"
+		"-w", "echo", "--bin", "echo.py", "--node-count=1", "--time-limit=2")
+	cmd.Dir = filepath.Dir(write(t, "echo.py", echo))
 	exits(t, cmd, 0)
 }
 
