@@ -51,7 +51,8 @@ func newSupervise(std cmdline.Stdio) *cobra.Command {
 	flags.StringVar(&f.name, "name", "", "`name` of the peer in the suite")
 	flags.StringVar(&f.coordinator, "coordinator", "", "obey the coordinator at `host:port`")
 	flags.DurationVar(&f.wait, "coordinator-timeout", 0, "how long to wait for the coordinator")
-	flags.StringVar(&f.host, "host", "", "`address` at which the others reach this machine (default the one that leads to the coordinator)")
+	flags.StringVar(&f.host, "host", "",
+		"`address` at which the others reach this machine (default the one that leads to the coordinator)")
 	flags.Uint16Var(&f.port, "port", 0, "`number` for $PORT (default a free one)")
 	flags.BoolVar(&f.allowAll, "allow-all", false, "also run the suite's own programs and commands, with its variables and files")
 	cmdline.GroupFlags(cmd, "machine")
@@ -145,10 +146,13 @@ func superviseContainer(ctx context.Context, std cmdline.Stdio, f *peerFlags) er
 }
 
 // supervise runs a supervisor. While the coordinator is unreachable, it tries again for some time.
-func supervise(ctx context.Context, std cmdline.Stdio, common *cmdline.Common, addr string, wait time.Duration, c supervisor.Config) error {
+func supervise(ctx context.Context, std cmdline.Stdio, common *cmdline.Common, addr string, wait time.Duration,
+	c supervisor.Config,
+) error {
 	s := common.Secrets
 	if !daemon.LoopbackHost(network.HostOf(addr)) && !s.Insecure && (s.CAFile == "" || s.TokenFile == "") {
-		return cmdline.Wrong(fmt.Errorf("--coordinator %s: a supervisor must know whom it obeys; add --tls-ca and --token-file, or allow it with --insecure", addr))
+		return cmdline.Wrong(fmt.Errorf("--coordinator %s: a supervisor must know whom it obeys; "+
+			"add --tls-ca and --token-file, or allow it with --insecure", addr))
 	}
 	security, err := common.Load()
 	if err != nil {
@@ -173,7 +177,8 @@ func supervise(ctx context.Context, std cmdline.Stdio, common *cmdline.Common, a
 		case cmdline.Interrupted(ctx) != nil:
 			return cmdline.Interrupted(ctx)
 		case code == codes.Unimplemented:
-			return cmdline.Wrong(fmt.Errorf("coordinator %s expects no supervisors; start it with --runner attach --supervised", addr))
+			return cmdline.Wrong(fmt.Errorf("coordinator %s expects no supervisors; "+
+				"start it with --runner attach --supervised", addr))
 		case attached || code != codes.Unavailable || time.Until(until) < attachPause:
 			return attachError(addr, attached, err)
 		}

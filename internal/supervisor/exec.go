@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -33,7 +34,8 @@ var (
 
 // forbidden returns the error of a restricted supervisor.
 func forbidden(format string, args ...any) error {
-	return status.Errorf(codes.PermissionDenied, "its supervisor may not %s; start it with --allow-all", fmt.Sprintf(format, args...))
+	what := fmt.Sprintf(format, args...)
+	return status.Errorf(codes.PermissionDenied, "its supervisor may not %s; start it with --allow-all", what)
 }
 
 // Exec implements MachineService.
@@ -81,12 +83,13 @@ func (m *machine) Exec(stream supervisorv1.MachineService_ExecServer) error {
 // command returns the command for a process, unless it is forbidden.
 func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 	line, restricted := append([]string{s.GetFile()}, s.GetArgs()...), m.Hello.GetRestricted()
-	for _, variable := range s.GetEnv() {
-		if name, _, _ := strings.Cut(variable, "="); restricted && name != agent.MachineEnv {
-			return nil, forbidden("set the variable %s", name)
-		}
+	env, err := m.environment(s.GetEnv())
+	if err != nil {
+		return nil, err
 	}
 	switch peer := s.GetRole() != supervisorv1.Role_ROLE_CLIENT; {
+	case peer && len(m.Program) == 1 && line[0] == "": // another build of peerlab's own program
+		line = append([]string{m.Program[0]}, m.Own(s.GetArgs())...)
 	case peer && len(m.Program) == 1:
 		line[0] = m.Program[0]
 	case peer && len(m.Program) > 1:
@@ -94,11 +97,12 @@ func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 	case peer && line[0] == "":
 		cmd, err := m.Itself(m.Own(s.GetArgs())...)
 		if err == nil {
-			cmd.Env = append(os.Environ(), s.GetEnv()...) // with the settings in the machine's variables
+			cmd.Env = env // with the settings in the machine's variables
 		}
 		return cmd, err
 	case restricted && peer:
-		return nil, status.Errorf(codes.PermissionDenied, "its supervisor may not run %s; end its command line with: -- PROGRAM", line[0])
+		return nil, status.Errorf(codes.PermissionDenied,
+			"its supervisor may not run %s; end its command line with: -- PROGRAM", line[0])
 	case restricted:
 		return nil, forbidden("run %s", line[0])
 	}
@@ -107,8 +111,35 @@ func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 		return nil, err
 	}
 	cmd := exec.Command(file, line[1:]...) //nolint:gosec // allowed by the owner of the machine
-	cmd.Dir, cmd.Env = m.Hello.GetFolder(), append(os.Environ(), s.GetEnv()...)
+	cmd.Dir, cmd.Env = m.Hello.GetFolder(), env
 	return cmd, m.makeFolder()
+}
+
+// environment returns the variables of a process. A restricted supervisor takes only the gossip profile
+// of a service from the coordinator, and fills in its own addresses, folder and secrets.
+func (m *machine) environment(asked []string) ([]string, error) {
+	env := os.Environ()
+	if !m.Hello.GetRestricted() {
+		return append(env, asked...), nil
+	}
+	for _, variable := range asked {
+		var wish agent.Machine
+		name, value, _ := strings.Cut(variable, "=")
+		if name != agent.MachineEnv || json.Unmarshal([]byte(value), &wish) != nil {
+			return nil, forbidden("set the variable %s", name)
+		}
+		h, s := m.Hello, m.Hello.GetSecrets()
+		own, err := json.Marshal(agent.Machine{
+			Listen: h.GetListen(), Gossip: h.GetGossip(), Data: h.GetFolder(), Profile: wish.Profile,
+			TokenFile: s.GetToken(), TLSCert: s.GetCert(), TLSKey: s.GetKey(), TLSCA: s.GetCa(), TLSCAKey: s.GetCaKey(),
+			Insecure: s.GetInsecure(),
+		})
+		if err != nil {
+			return nil, err
+		}
+		env = append(env, name+"="+string(own))
+	}
+	return env, nil
 }
 
 // plugOutput sends the output of a command to the coordinator.
@@ -138,6 +169,7 @@ func plugInput(cmd *exec.Cmd, stream supervisorv1.MachineService_ExecServer) (un
 		for {
 			request, err := stream.Recv()
 			if err == nil {
+				proctree.Stdin{File: w}.Drained() // a node gets one line at a time; see maelstrom.Wire.Connect
 				_, err = w.Write(request.GetInput())
 			}
 			if err != nil {
@@ -145,7 +177,7 @@ func plugInput(cmd *exec.Cmd, stream supervisorv1.MachineService_ExecServer) (un
 			}
 		}
 	}()
-	return func() { _ = r.Close() }, nil
+	return func() { _, _ = r.Close(), w.Close() }, nil
 }
 
 // start starts a process, which ends with the run at the latest.

@@ -100,7 +100,8 @@ func (m *machine) Dial(stream supervisorv1.MachineService_DialServer) error {
 		host = peer.Addr().String()
 	}
 	m.mu.Unlock()
-	if own := host == m.Hello.GetHost() || strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback(); !own && m.Hello.GetRestricted() {
+	own := host == m.Hello.GetHost() || strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
+	if !own && m.Hello.GetRestricted() {
 		return forbidden("connect to other machines, such as %s", host)
 	}
 	conn, err := new(net.Dialer).DialContext(stream.Context(), "tcp", net.JoinHostPort(host, port))

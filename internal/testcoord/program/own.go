@@ -48,8 +48,8 @@ func runArgs(s *Spec, r *Run, secrets daemon.SecurityConfig) []string {
 	return append(args, ListenerArgs(secrets)...)
 }
 
-// GuardedArgs returns the arguments for a peer on a machine whose owner does not trust the coordinator
-// with other flags, such as --allow-shell. It takes only those that describe the run from asked.
+// GuardedArgs returns the arguments for a peer on somebody's computer. From asked, it takes only the
+// flags that describe the run, so that the coordinator cannot add others, such as --allow-shell.
 func GuardedArgs(asked []string, name, coordinator, listen, memory, data string, secrets daemon.SecurityConfig) []string {
 	args := slices.Concat([]string{"peer"}, logArgs, ListenerArgs(secrets), flags(
 		"--name", name, "--coordinator", coordinator, "--listen", listen, "--gossip", listen, "--memory", memory, "--data", data,

@@ -19,6 +19,8 @@ type File struct {
 	// Folder contains all of Paths. It is "" for a program in PATH.
 	Folder  string
 	Program bool
+	// Near is set for a program whose path is relative to the suite. Name may still be absolute.
+	Near bool
 
 	at   Error  // the place of a program, without a message
 	help string // follows the message if the program is missing
@@ -86,12 +88,13 @@ func (p *parser) programLine(l words.Line) (program.Line, error) {
 		return nil, words.Wrong(l.Col(0), "", "the name of the program is empty")
 	}
 	local := filepath.Join(filepath.Dir(p.file), file)
-	if !filepath.IsAbs(file) && (strings.ContainsRune(file, filepath.Separator) || isFile(local) || IsSource(local)) {
+	near := !filepath.IsAbs(file) && (strings.ContainsRune(file, filepath.Separator) || isFile(local) || IsSource(local))
+	if near {
 		if file = local; !strings.ContainsRune(local, filepath.Separator) {
 			file = "." + string(filepath.Separator) + local // not a program in PATH
 		}
 	}
-	named := File{Name: file, Program: true, at: p.at(l, l.Col(0))}
+	named := File{Name: file, Program: true, Near: near, at: p.at(l, l.Col(0))}
 	if method := strings.ToUpper(l.First()); (program.Line{method}).IsRequest() {
 		named.help = "; for an HTTP request, write " + method
 	}

@@ -1,4 +1,5 @@
-// Package attach runs suites with peers that people start by hand, or whose supervisors they start, on this machine or on others.
+// Package attach runs suites with peers that people start by hand, on this machine or on others.
+// People can also start a supervisor for each peer.
 package attach
 
 import (
@@ -51,7 +52,8 @@ func About(supervisors bool) suite.Runner {
 // Flags registers the flags of the runner.
 func (r *Runner) Flags(f *pflag.FlagSet) {
 	r.Remote.Flags(f)
-	f.BoolVar(&r.supervised, "supervised", false, "wait for \"peerlab supervise\" on each machine, which can also kill and restart its peer")
+	f.BoolVar(&r.supervised, "supervised", false,
+		"wait for \"peerlab supervise\" on each machine, which can also kill and restart its peer")
 }
 
 // Find accepts every program, because the owner of a machine may name another one.

@@ -56,6 +56,7 @@ func (all *machines) Connect(stream supervisorv1.SupervisorService_ConnectServer
 	if err := m.attach(first.GetHello(), conn, near); err != nil {
 		return err
 	}
+	defer m.leave()
 	defer context.AfterFunc(all.run, m.disconnect)()
 	_ = stream.Send(&supervisorv1.ConnectResponse{}) // accepts it; if this fails, Relay ends at once
 	conn.Connect()
@@ -76,31 +77,36 @@ func clientOf(conn net.Conn) (*grpc.ClientConn, error) {
 
 // attach gives a machine its supervisor.
 func (m *machine) attach(hello *supervisorv1.Hello, conn *grpc.ClientConn, pipe net.Conn) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	m.all.mu.Lock()
+	defer m.all.mu.Unlock()
 	switch {
 	case m.all.run.Err() != nil:
 		return status.Error(codes.Unavailable, "the run is over")
-	case m.isAttached():
+	case m.pipe != nil:
 		return status.Errorf(codes.AlreadyExists, "peer %q already has a supervisor", m.name)
 	}
 	m.hello, m.client, m.pipe = hello, supervisorv1.NewMachineServiceClient(conn), pipe
-	close(m.attached)
+	select {
+	case m.all.arrived <- struct{}{}:
+	default:
+	}
 	return nil
 }
 
-func (m *machine) isAttached() bool {
-	select {
-	case <-m.attached:
-		return true
-	default:
-		return false
+// leave makes room for another supervisor, unless the run has begun.
+func (m *machine) leave() {
+	m.all.mu.Lock()
+	defer m.all.mu.Unlock()
+	if !m.all.begun {
+		m.hello, m.client, m.pipe = nil, nil, nil
 	}
 }
 
 // disconnect ends the stream of the supervisor, which then ends too.
 func (m *machine) disconnect() {
-	if m.isAttached() {
+	m.all.mu.Lock()
+	defer m.all.mu.Unlock()
+	if m.pipe != nil {
 		_ = m.pipe.Close() // never fails
 	}
 }

@@ -17,7 +17,8 @@ import (
 
 // Anywhere lists the abilities of all machines with a supervisor.
 var Anywhere = []suite.Ability{
-	suite.CanService, suite.CanNode, suite.CanServer, suite.CanOwnPorts, suite.CanKill, suite.CanRestart, suite.CanAdd, suite.CanFreeze,
+	suite.CanService, suite.CanNode, suite.CanServer, suite.CanOwnPorts,
+	suite.CanKill, suite.CanRestart, suite.CanAdd, suite.CanFreeze,
 	suite.CanBootstrap, suite.CanExecute, suite.CanCommand, suite.CanEnv, suite.CanFiles,
 }
 
@@ -37,7 +38,12 @@ func (c *Containers) Flags(f *pflag.FlagSet) {
 }
 
 // Find returns an error if a program is missing that does not come from the image.
-func (*Containers) Find(_ *suite.Suite, path string) error { return Find(path) }
+func (*Containers) Find(of *suite.Suite, path string) error {
+	if !isSent(of, path) {
+		return nil
+	}
+	return runner.Find(path)
+}
 
 // Protect gives a run its own CA, and a token unless the user has set one. With --insecure, it does
 // nothing. hosts are the names and addresses at which peers reach the coordinator's machine.
@@ -45,8 +51,8 @@ func Protect(s *runner.Setup, hosts ...string) (err error) {
 	secrets := &s.Secrets
 	switch {
 	case secrets.CertFile != "" || secrets.CAFile != "" || secrets.CAKeyFile != "":
-		return &runner.UsageError{Err: errors.New("--tls-… does not work with pods and containers, because each run makes its own " +
-			"certificates for them; leave it out, or turn TLS off with --insecure")}
+		return &runner.UsageError{Err: errors.New("--tls-… does not work with pods and containers, " +
+			"because each run makes its own certificates for them; leave it out, or turn TLS off with --insecure")}
 	case secrets.Insecure:
 		return nil
 	case secrets.TokenFile == "":

@@ -7,7 +7,6 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 
 	"peerlab.example/peerlab/internal/atomicfile"
@@ -17,17 +16,10 @@ import (
 )
 
 // isSent reports whether machines get a program from the coordinator. They have their own for names in
-// PATH and for absolute paths, except those of Go source.
-func isSent(program string) bool {
-	return runner.IsSource(program) || !filepath.IsAbs(program) && strings.ContainsRune(program, filepath.Separator)
-}
-
-// Find returns an error if a program that machines get from the coordinator is missing.
-func Find(program string) error {
-	if !isSent(program) {
-		return nil
-	}
-	return runner.Find(program)
+// PATH and for paths that the suite spells as absolute, except those of Go source.
+func isSent(of *suite.Suite, program string) bool {
+	isNear := func(f suite.File) bool { return f.Near && slices.Contains(f.Paths, program) }
+	return runner.IsSource(program) || slices.ContainsFunc(of.Files(), isNear)
 }
 
 // files sends the programs and files of a suite to machines. It is safe for concurrent use.
@@ -55,7 +47,8 @@ func newFiles(of *suite.Suite) *files {
 	var folders []string
 	for _, f := range of.Files() {
 		for _, local := range f.Paths {
-			if f.Program && !isSent(local) || slices.ContainsFunc(all.list, func(o file) bool { return o.path == local }) {
+			listed := slices.ContainsFunc(all.list, func(o file) bool { return o.path == local })
+			if listed || f.Program && !isSent(of, local) {
 				continue
 			}
 			whole, _ := filepath.Abs(local) // without a working folder, the suite could not be read

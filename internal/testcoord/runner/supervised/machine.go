@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"sync"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -22,11 +21,10 @@ type machine struct {
 	all  *machines
 	name string
 
-	mu       sync.Mutex    // held by attach
-	attached chan struct{} // closed when the next three fields are set
-	hello    *supervisorv1.Hello
-	client   supervisorv1.MachineServiceClient
-	pipe     net.Conn
+	// These fields are nil without a supervisor. all.mu guards them, and they stay once the run has begun.
+	hello  *supervisorv1.Hello
+	client supervisorv1.MachineServiceClient
+	pipe   net.Conn
 
 	// prepare sets these fields.
 	cannotDelay string
@@ -34,7 +32,9 @@ type machine struct {
 }
 
 func (m *machine) Addresses() crew.Addresses {
-	if !m.isAttached() {
+	m.all.mu.Lock()
+	defer m.all.mu.Unlock()
+	if m.pipe == nil {
 		return crew.Addresses{}
 	}
 	h, s := m.hello, m.hello.GetSecrets()
@@ -68,7 +68,8 @@ func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	}
 	near, far := net.Pipe()
 	m.all.streams.Go(func() {
-		received := supervisor.Relay(far, func(b []byte) error { return stream.Send(&supervisorv1.DialRequest{Data: b}) }, stream.Recv)
+		send := func(b []byte) error { return stream.Send(&supervisorv1.DialRequest{Data: b}) }
+		received := supervisor.Relay(far, send, stream.Recv)
 		end()
 		<-received
 	})

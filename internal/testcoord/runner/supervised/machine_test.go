@@ -5,6 +5,7 @@ package supervised
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"net"
@@ -22,6 +23,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/supervisor"
+	"peerlab.example/peerlab/internal/testcoord/agent"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/runner"
@@ -219,5 +221,59 @@ func TestPlaceEndsEarly(t *testing.T) {
 	err := all.await(t.Context())
 	if f, ok := errors.AsType[*crew.Failure](err); !ok || f.Msg != "alice ended before it attached: no memory" || f.Details[0] != "alice | gone" {
 		t.Errorf("got %#v", err)
+	}
+}
+
+func TestProgramNextToSuiteWithAbsolutePath(t *testing.T) {
+	t.Parallel()
+	all := newLab(t, "program ./note.txt\nready /bin/true")
+	sent := command.Each(newFiles(all.job.Suite).list, func(f file) string { return f.name })
+	if want := []string{"1/note.txt"}; !slices.Equal(sent, want) {
+		t.Errorf("got the files %q, want %q", sent, want)
+	}
+}
+
+func TestSupervisorReturnsBeforeTheRun(t *testing.T) {
+	t.Parallel()
+	all := newLab(t, "")
+	m, hello := all.byName["alice"], &supervisorv1.Hello{Name: "alice"}
+	pipe, _ := net.Pipe()
+	if err := m.attach(hello, nil, pipe); err != nil {
+		t.Fatal(err)
+	}
+	m.leave()
+	supervise(t.Context(), t, all, false)
+	if m.leave(); m.attach(hello, nil, pipe) == nil {
+		t.Error("a supervisor was replaced after the run had begun")
+	}
+}
+
+func TestRestrictedServiceKeepsItsFolder(t *testing.T) {
+	t.Parallel()
+	m := supervise(t.Context(), t, newLab(t, ""), true, "printenv", agent.MachineEnv)
+	p := start(t, m, crew.Command{File: "x", Env: []string{agent.MachineEnv + `={"Data":"elsewhere","Profile":"wan"}`}})
+	<-p.Done()
+	var got agent.Machine
+	err := json.Unmarshal([]byte(strings.Join(p.Tail(9), "")), &got)
+	if want := (agent.Machine{Data: m.hello.GetFolder(), Profile: "wan"}); got != want {
+		t.Errorf("got %+v (error %v), want %+v", got, err, want)
+	}
+}
+
+func TestInputArrivesLineByLine(t *testing.T) {
+	t.Parallel()
+	m := supervise(t.Context(), t, newLab(t, ""), false)
+	var stdin io.Writer
+	var out strings.Builder
+	connect := func(in io.WriteCloser) io.Writer {
+		stdin = in
+		return &out
+	}
+	p := start(t, m, crew.Command{File: "dd", Args: []string{"bs=100", "count=1"}, Connect: connect})
+	for _, line := range []string{"one\n", "two\n", "three\n"} {
+		_, _ = io.WriteString(stdin, line) // fails after the first read
+	}
+	if <-p.Done(); out.String() != "one\n" {
+		t.Errorf("a single read got %q, want one line", out.String())
 	}
 }

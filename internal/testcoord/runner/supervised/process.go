@@ -144,7 +144,9 @@ func (p *process) Signal(s crew.Signal) error {
 	_, err := p.machine.client.Signal(ctx, &supervisorv1.SignalRequest{Id: p.id, Signal: signals[s]})
 	switch {
 	case status.Code(err) == codes.NotFound:
-		<-p.done // its status is on the way
+		if s == crew.Kill { // the crew freezes and thaws with a lock that the last output needs
+			<-p.done // its status is on the way
+		}
 		return os.ErrProcessDone
 	case ctx.Err() != nil:
 		p.machine.disconnect()

@@ -58,6 +58,10 @@ type machines struct {
 	byName map[string]*machine
 	failed chan ending // the first place that has ended
 
+	arrived chan struct{} // signals that a supervisor has attached
+	mu      sync.Mutex
+	begun   bool // guarded by mu; set once all supervisors are there at the same time
+
 	run       context.Context // ends with Close
 	end       context.CancelFunc
 	streams   sync.WaitGroup
@@ -65,9 +69,12 @@ type machines struct {
 }
 
 func newMachines(j *runner.Job, places Places, within time.Duration) *machines {
-	all := &machines{job: j, places: places, within: within, byName: map[string]*machine{}, failed: make(chan ending, 1)}
+	all := &machines{
+		job: j, places: places, within: within, byName: map[string]*machine{},
+		failed: make(chan ending, 1), arrived: make(chan struct{}, 1),
+	}
 	for _, name := range j.Suite.Peers {
-		all.byName[name] = &machine{all: all, name: name, attached: make(chan struct{})}
+		all.byName[name] = &machine{all: all, name: name}
 	}
 	all.run, all.end = context.WithCancel(context.Background())
 	return all
@@ -102,22 +109,31 @@ func (all *machines) Close(ctx context.Context, failed bool) error {
 func (all *machines) await(ctx context.Context) error {
 	late := time.NewTimer(all.within)
 	defer late.Stop()
-	for _, name := range all.job.Suite.Peers {
+	for len(all.begin()) > 0 {
 		select {
-		case <-all.byName[name].attached:
+		case <-all.arrived:
 		case e := <-all.failed:
 			return &crew.Failure{Msg: e.name + " ended before it attached: " + e.why, Details: all.describe(e.name)}
 		case <-late.C:
-			missing := slices.DeleteFunc(slices.Clone(all.job.Suite.Peers), func(name string) bool { return all.byName[name].isAttached() })
-			return &crew.Failure{
-				Msg:     fmt.Sprintf("not attached within %s: %s", command.Duration(all.within), strings.Join(missing, ", ")),
-				Details: all.describe(missing...),
+			if missing := all.begin(); len(missing) > 0 {
+				msg := fmt.Sprintf("not attached within %s: %s", command.Duration(all.within), strings.Join(missing, ", "))
+				return &crew.Failure{Msg: msg, Details: all.describe(missing...)}
 			}
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
 	}
 	return all.prepare(ctx)
+}
+
+// begin begins the run if all supervisors are there. Otherwise, it returns the peers that have none.
+func (all *machines) begin() (missing []string) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	attached := func(name string) bool { return all.byName[name].pipe != nil }
+	missing = slices.DeleteFunc(slices.Clone(all.job.Suite.Peers), attached)
+	all.begun = len(missing) == 0
+	return missing
 }
 
 // describe returns the state of the first few of some places.

@@ -1,6 +1,6 @@
 //go:build unix && !linux
 
-package process
+package proctree
 
 // inputWaiting is the request FIONREAD of ioctl.
 const inputWaiting = 0x4004667f

@@ -1,6 +1,6 @@
 //go:build unix
 
-package process
+package proctree
 
 import (
 	"time"
@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Drained waits until the program has read everything.
-func (f stdin) Drained() {
+// Drained waits until the program has read everything, or the pipe is closed.
+func (f Stdin) Drained() {
 	c, err := f.SyscallConn()
 	if err != nil {
 		return
