@@ -40,7 +40,7 @@ func newSupervise(std cmdline.Stdio) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "supervise [-- PROGRAM [ARGUMENTS]]",
 		Short: "let a coordinator run a peer on this machine",
-		Long: "Calls a coordinator with --runner attach --supervised, and starts, signals and restarts the peer for it.\n" +
+		Long: "Calls a coordinator with --runner attach --supervised, and starts and signals the peer for it.\n" +
 			"The peer is PROGRAM, or else this program. Without ARGUMENTS, PROGRAM gets those of the suite.\n" +
 			"It works in a temporary folder. When the run ends, nothing is left.",
 		Example: "  peerlab supervise --name alice --coordinator 127.0.0.1:7700\n" +
@@ -158,7 +158,7 @@ func supervise(ctx context.Context, std cmdline.Stdio, common *cmdline.Common, a
 	if err != nil {
 		return err
 	}
-	conn, err := daemon.Dial(network.System(), security, addr)
+	conn, err := daemon.DialCoordinator(network.System(), security, addr)
 	if err != nil {
 		return cmdline.Wrong(fmt.Errorf("--coordinator: %w", err))
 	}

@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"peerlab.example/peerlab/internal/proctree"
 	"peerlab.example/peerlab/internal/testcoord/agent"
@@ -49,13 +51,8 @@ func (m *machine) Exec(stream supervisorv1.MachineService_ExecServer) error {
 	if err != nil {
 		return err
 	}
-	var sending sync.Mutex
-	send := func(r *supervisorv1.ExecResponse) error {
-		sending.Lock()
-		defer sending.Unlock()
-		return stream.Send(r)
-	}
-	m.plugOutput(cmd, s, send)
+	out := &responses{stream: stream}
+	m.plugOutput(cmd, s, out.send)
 	if s.GetInput() {
 		unplug, err := plugInput(cmd, stream)
 		if err != nil {
@@ -63,21 +60,45 @@ func (m *machine) Exec(stream supervisorv1.MachineService_ExecServer) error {
 		}
 		defer unplug()
 	}
-	sending.Lock() // so that the ID comes before all output
 	id, tree, err := m.start(cmd, s)
-	if err == nil {
-		_ = stream.Send(&supervisorv1.ExecResponse{What: &supervisorv1.ExecResponse_Id{Id: id}}) // if this fails, the call ends
-	}
-	sending.Unlock()
 	if err != nil {
 		return err
 	}
+	out.begin(id)
 	select {
 	case <-tree.Done():
 	case <-stream.Context().Done():
 		tree.Close()
 	}
-	return send(&supervisorv1.ExecResponse{What: &supervisorv1.ExecResponse_Status{Status: tree.Status()}})
+	return out.send(&supervisorv1.ExecResponse{What: &supervisorv1.ExecResponse_Status{Status: tree.Status()}})
+}
+
+// responses are those of Exec. It holds output back until the process has its ID.
+type responses struct {
+	mu     sync.Mutex // guards all fields
+	stream supervisorv1.MachineService_ExecServer
+	begun  bool
+	early  []*supervisorv1.ExecResponse
+}
+
+func (r *responses) begin(id uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	first := &supervisorv1.ExecResponse{What: &supervisorv1.ExecResponse_Id{Id: id}}
+	for _, response := range slices.Insert(r.early, 0, first) {
+		_ = r.stream.Send(response) // if this fails, the call ends
+	}
+	r.begun, r.early = true, nil
+}
+
+func (r *responses) send(response *supervisorv1.ExecResponse) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.begun {
+		r.early = append(r.early, proto.CloneOf(response)) // its data belongs to the writer
+		return nil
+	}
+	return r.stream.Send(response)
 }
 
 // command returns the command for a process, unless it is forbidden.

@@ -20,7 +20,8 @@ func AsInit() (code int, first bool, err error) {
 	if err != nil {
 		return 0, true, err
 	}
-	child, err := syscall.ForkExec(self, os.Args, &syscall.ProcAttr{Env: os.Environ(), Files: []uintptr{0, 1, 2}})
+	same := &syscall.ProcAttr{Env: os.Environ(), Files: []uintptr{0, 1, 2}}
+	child, err := syscall.ForkExec(self, os.Args, same) //nolint:gosec // this program
 	if err != nil {
 		return 0, true, err
 	}

@@ -68,7 +68,7 @@ const funcName, funcFrame, funcFile, funcLine, funcUnit = 4, 16, 20, 24, 32
 // findFunctions panics if the memory has no table in the format of Go 1.20 and later.
 func findFunctions(mem view) functions {
 	at := bytes.Index(mem, []byte("\xf1\xff\xff\xff\x00\x00\x01\x08"))
-	header := mem[at:]
+	header := mem[at:] //nolint:gocritic // the panic for -1 is intended
 	part := func(i int) view { return header[header.u64(32+8*i):] }
 	return functions{header.u64(8), part(0), part(1), part(2), part(3), part(4)}
 }

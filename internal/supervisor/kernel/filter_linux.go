@@ -57,8 +57,8 @@ func (m match) keys(host netip.Addr, sent bool) [][]netlink.TcU32Key {
 		keys = append(keys, key(ports, 0xffff, uint32(m.to)))
 	}
 	if host.Is6() && m.protocol == unix.IPPROTO_UDP { // a fragment has its protocol in a second header
-		fragment := append(address, key(4, 0xff<<8, unix.IPPROTO_FRAGMENT<<8), key(40, 0xff<<24, unix.IPPROTO_UDP<<24))
-		return [][]netlink.TcU32Key{keys, fragment}
+		fragment := []netlink.TcU32Key{key(4, 0xff<<8, unix.IPPROTO_FRAGMENT<<8), key(40, 0xff<<24, unix.IPPROTO_UDP<<24)}
+		return [][]netlink.TcU32Key{keys, append(address, fragment...)}
 	}
 	return [][]netlink.TcU32Key{keys}
 }

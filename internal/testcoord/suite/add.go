@@ -58,7 +58,7 @@ func (c *Coordinator) prepareAdded() error {
 	for _, name := range record.Without(c.suite.parser.suite.Added, c.Names()) {
 		switch err := c.Prepare(name); {
 		case errors.Is(err, errors.ErrUnsupported):
-			return fmt.Errorf("namespaces, simulations and nodes must know their peers in advance; "+
+			return fmt.Errorf("this runner or program must know its peers in advance; "+
 				"write \"lab add %s\" into a suite, and start with that file", name)
 		case err != nil:
 			return fmt.Errorf("a machine for %s: %w", name, err)

@@ -47,7 +47,7 @@ func table() *command.Table {
 	return t
 }
 
-// runners have the same abilities as the real ones.
+// runners stand for the real ones. They have different abilities, so that tests see refusals and advice.
 var runners = []Runner{
 	{Name: "process", Can: local},
 	{Name: "netns", Can: slices.Concat(local, NetworkFaults, []Ability{CanOwnPorts})},

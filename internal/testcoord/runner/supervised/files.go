@@ -71,6 +71,9 @@ func (all *files) send(ctx context.Context, m *machine) error {
 	m.paths = map[string]string{}
 	sent := map[string]bool{} // a suite can name a file in two ways
 	for _, f := range all.list {
+		if f.source && m.hello.GetOs() == "windows" {
+			f.name += ".exe"
+		}
 		if m.paths[f.path] = m.hello.GetFiles() + "/" + f.name; sent[f.name] {
 			continue
 		}

@@ -67,12 +67,10 @@ func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
 		return nil, dialError(addr, err)
 	}
 	near, far := net.Pipe()
-	m.all.streams.Go(func() {
-		send := func(b []byte) error { return stream.Send(&supervisorv1.DialRequest{Data: b}) }
-		received := supervisor.Relay(far, send, stream.Recv)
-		end()
-		<-received
-	})
+	go func() { // until the run ends; package http may still dial while Close waits
+		defer end()
+		supervisor.Relay(far, func(b []byte) error { return stream.Send(&supervisorv1.DialRequest{Data: b}) }, stream.Recv)
+	}()
 	context.AfterFunc(open, func() { _ = far.Close() })
 	return near, nil
 }

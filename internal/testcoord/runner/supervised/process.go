@@ -32,7 +32,7 @@ var (
 )
 
 // Exec starts a process, which ends with the run at the latest.
-func (m *machine) Exec(_ context.Context, c crew.Command) (_ crew.Process, err error) {
+func (m *machine) Exec(ctx context.Context, c crew.Command) (_ crew.Process, err error) {
 	log, err := m.all.job.Output(m.name, c)
 	if err != nil {
 		return nil, err
@@ -44,6 +44,7 @@ func (m *machine) Exec(_ context.Context, c crew.Command) (_ crew.Process, err e
 			log.Close()
 		}
 	}()
+	defer context.AfterFunc(ctx, end)() // ctx limits only the start
 	stream, err := m.client.Exec(running)
 	if err != nil {
 		return nil, reason(err)
