@@ -25,7 +25,7 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list]
-  # The coordinator reads logs for --logs, and to show the last lines of a failed peer.
+  # The coordinator shows the last lines of a pod that ends or does not attach.
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]
