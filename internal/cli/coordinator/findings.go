@@ -100,7 +100,11 @@ func (f *exploreFlags) showGroup(found *explore.Findings, g *explore.Group) erro
 			seed, file = s.Seed, f.file(s.Seed)
 		}
 	}
-	_, _ = fmt.Fprintf(out, "  %s\n", again(f, &f.setup, seed, file))
+	line := again(f, &f.setup, seed, file)
+	if f.repeat != nil && file == f.explore.Suite.File {
+		line = command.Clean("to repeat this run: " + f.repeat(seed))
+	}
+	_, _ = fmt.Fprintf(out, "  %s\n", line)
 	return nil
 }
 

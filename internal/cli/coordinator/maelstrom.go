@@ -63,7 +63,7 @@ func NewMaelstrom(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	}
 	t.addFlags(cmd.Flags())
 	t.suites.addFew(cmd.Flags())
-	root.AddCommand(cmd)
+	root.AddCommand(cmd, newMaelstromExplore(std, apps))
 	return root
 }
 

@@ -1,0 +1,94 @@
+package coordinator
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/sim"
+)
+
+// maelstromExplore is the command "maelstrom explore", which explores the suite of "maelstrom test".
+type maelstromExplore struct {
+	test   maelstromTest
+	search exploreFlags
+}
+
+// searchFlags are the flags of "coordinator explore" that also work here. Maelstrom has its own --latency.
+var searchFlags = []string{"seeds", "until-failure", "jobs", "out", "guest"}
+
+func newMaelstromExplore(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
+	e := &maelstromExplore{test: maelstromTest{std: std, apps: apps}}
+	cmd := &cobra.Command{
+		Use:   "explore --bin FILE [-- ARGUMENT…]",
+		Short: "search for seeds with which a node in Go fails",
+		Long: "Simulates \"maelstrom test\" once for each seed, with the faults of --nemesis. It removes the faults\n" +
+			"that a failure does not need, and writes a suite with the others.\n\n" +
+			"Exit codes: 0 all runs are valid, 1 not all are, 254 a flag is wrong.",
+		Example:     "  peerlab maelstrom explore -w broadcast --bin . --time-limit 20 --rate 10 --nemesis partition",
+		Annotations: map[string]string{cmdline.UsageCode: strconv.Itoa(exitUsage)},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			err := e.run(cmd, args)
+			if exit, ok := errors.AsType[cmdline.Exit](err); ok && exit.Code == cmdline.Usage {
+				return cmdline.Exit{Code: exitUsage, Err: exit.Err}
+			}
+			return err
+		},
+	}
+	e.test.addFlags(cmd.Flags())
+	all := pflag.NewFlagSet("", pflag.ContinueOnError)
+	e.search.addFlags(all)
+	for _, name := range searchFlags {
+		cmd.Flags().AddFlag(all.Lookup(name))
+		all.Lookup(name).Annotations = cmdline.Heading("search")
+	}
+	return cmd
+}
+
+func (e *maelstromExplore) run(cmd *cobra.Command, args []string) error {
+	t, f := &e.test, &e.search
+	text, err := t.suite(cmd.Flags(), args)
+	if err != nil {
+		return cmdline.Wrong(err)
+	}
+	if t.print {
+		_, err := fmt.Fprint(t.std.Out, text)
+		return err
+	}
+	if err := f.check(cmd); err != nil {
+		return err
+	}
+	for _, name := range []string{"log-stderr", "log-net-send", "log-net-recv", "test-count"} {
+		if cmd.Flags().Changed(name) {
+			cmdline.Say(t.std.Err)("hint: --%s has no effect in a search", name)
+		}
+	}
+	if len(t.nemesis) == 0 {
+		f.out = "" // without faults, there is nothing to write
+	}
+	f.setup.Suites.Read = func(string) ([]byte, error) { return []byte(text), nil }
+	f.repeat = func(seed uint64) string { return e.testCommand(cmd, args, seed) }
+	return exploreSuite(cmd.Context(), t.std, f, t.apps, t.workload+".lab")
+}
+
+// testCommand returns the command "maelstrom test" that repeats the run of a seed.
+func (*maelstromExplore) testCommand(cmd *cobra.Command, args []string, seed uint64) string {
+	words := []string{"maelstrom", "test", "--runner", sim.RunnerName, "--seed", strconv.FormatUint(seed, 10)}
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if !slices.Contains(searchFlags, f.Name) && f.Name != "test-count" {
+			words = append(words, "--"+f.Name+"="+strings.Trim(f.Value.String(), "[]"))
+		}
+	})
+	if len(args) > 0 {
+		words = append(append(words, "--"), args...)
+	}
+	return cmdline.Executable() + " " + command.ShellWords(words...)
+}
