@@ -74,7 +74,7 @@ func TestVerdicts(t *testing.T) {
 // TestWrongPrograms checks that each program which is no node gets a clear message.
 func TestWrongPrograms(t *testing.T) {
 	peerlab := program.Peerlab(t)
-	const ready = "#!/bin/sh\nread init\necho '{\"dest\": \"c0\", \"body\": {\"type\": \"init_ok\", \"in_reply_to\": 1}}'\n"
+	const ready = "#!/bin/sh\nread init\necho '{\"src\": \"n0\", \"dest\": \"c0\", \"body\": {\"type\": \"init_ok\", \"in_reply_to\": 1}}'\n"
 	for name, test := range map[string]struct {
 		text string
 		mode os.FileMode
@@ -82,14 +82,14 @@ func TestWrongPrograms(t *testing.T) {
 	}{
 		"missing":        {"", 0, "there is no program"},
 		"not executable": {ready, 0o600, "is not executable; run: chmod +x"},
-		"no script":      {"print(1)\n", 0o700, "a script needs a first line such as #!/usr/bin/env python3"},
+		"no script":      {"\x00\x01", 0o700, "is neither a program for this machine nor a script"},
 		"no interpreter": {"#!/no/such/program\n", 0o700, "the program in its first line, after #!, does not exist"},
 		"silent":         {"#!/bin/sh\nexec sleep 100\n", 0o700, `the request "init" failed`},
 		"nonsense":       {"#!/bin/sh\nread init\necho hello\nexec sleep 100\n", 0o700, "it is not a line of JSON; write logs to stderr), such as hello"},
 		"crash":          {"#!/bin/sh\nread init\necho out of memory >&2\nexit 3\n", 0o700, "exit status 3"},
 		"stack trace":    {"#!/bin/sh\nread init\necho TypeError: x is not a function >&2\nseq 20 >&2\nexit 3\n", 0o700, "TypeError: x is"},
 		"long line":      {ready + "head -c 100000000 /dev/zero | tr '\\0' x\necho\nexec sleep 100\n", 0o700, "a line of more than 16 MB"},
-		"flood":          {ready + "while :; do for c in 1 2 3 4 5; do echo '{\"dest\": \"c'$c'\", \"body\": {\"type\": \"x\", \"in_reply_to\": 1}}'; done; done\n", 0o700, "floods a client with answers"},
+		"flood":          {ready + "while :; do for c in 1 2 3 4 5; do echo '{\"src\": \"n0\", \"dest\": \"c'$c'\", \"body\": {\"type\": \"x\", \"in_reply_to\": 1}}'; done; done\n", 0o700, "floods a client with answers"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

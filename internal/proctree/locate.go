@@ -1,12 +1,14 @@
 package proctree
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 )
@@ -23,6 +25,28 @@ func Locate(path string) (string, error) {
 	return filepath.Abs(file)
 }
 
+// Command is like exec.Command for the result of Locate. It runs a script without #! with /bin/sh, as
+// shells and Java do.
+func Command(file string, args ...string) *exec.Cmd {
+	if runtime.GOOS != "windows" && isBareScript(file) {
+		file, args = "/bin/sh", append([]string{file}, args...)
+	}
+	return exec.Command(file, args...) //nolint:gosec // the user's program
+}
+
+// isBareScript reports whether a file begins with text, but not with #!.
+func isBareScript(file string) bool {
+	f, err := os.Open(file) //nolint:gosec // the user's program
+	if err != nil {
+		return false
+	}
+	defer func() { _ = f.Close() }()
+	head := make([]byte, 256)
+	n, _ := f.Read(head) // 0 after an error
+	binary := func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\n\f\r\x1b", r) }
+	return n > 0 && !bytes.HasPrefix(head, []byte("#!")) && !bytes.ContainsFunc(head[:n], binary)
+}
+
 // Explain says what to do if a program does not start.
 func Explain(file string, err error) error {
 	switch {
@@ -34,7 +58,7 @@ func Explain(file string, err error) error {
 	case errors.Is(err, fs.ErrPermission):
 		return fmt.Errorf("%s is not executable; run: chmod +x %[1]s", file)
 	case errors.Is(err, syscall.ENOEXEC):
-		return fmt.Errorf("%s is no program for this machine; a script needs a first line such as #!/usr/bin/env python3", file)
+		return fmt.Errorf("%s is neither a program for this machine nor a script; build it for this system and processor", file)
 	}
 	return err
 }

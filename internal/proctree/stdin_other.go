@@ -2,5 +2,7 @@
 
 package proctree
 
-// Drained does nothing, because this system does not tell how much is unread.
-func (Stdin) Drained() {}
+import "os"
+
+// unread returns 0, because this system does not tell how much is in a pipe.
+func unread(*os.File) int { return 0 }

@@ -3,22 +3,15 @@
 package proctree
 
 import (
-	"time"
+	"os"
 
 	"golang.org/x/sys/unix"
 )
 
-// Drained waits until the program has read everything, or the pipe is closed.
-func (f Stdin) Drained() {
-	c, err := f.SyscallConn()
-	if err != nil {
-		return
+// unread returns the number of bytes in a pipe, or 0 if it is closed.
+func unread(pipe *os.File) (n int) {
+	if c, err := pipe.SyscallConn(); err == nil {
+		_ = c.Control(func(fd uintptr) { n, _ = unix.IoctlGetInt(int(fd), inputWaiting) })
 	}
-	for wait := 10 * time.Microsecond; ; wait = min(2*wait, time.Millisecond) {
-		unread := 0
-		if c.Control(func(fd uintptr) { unread, _ = unix.IoctlGetInt(int(fd), inputWaiting) }) != nil || unread == 0 {
-			return
-		}
-		time.Sleep(wait)
-	}
+	return n
 }

@@ -131,7 +131,7 @@ func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.Command(file, line[1:]...) //nolint:gosec // allowed by the owner of the machine
+	cmd := proctree.Command(file, line[1:]...)
 	cmd.Dir, cmd.Env = m.Hello.GetFolder(), env
 	return cmd, m.makeFolder()
 }
@@ -185,20 +185,21 @@ func plugInput(cmd *exec.Cmd, stream supervisorv1.MachineService_ExecServer) (un
 		return nil, err
 	}
 	cmd.Stdin = r
+	in := proctree.NewStdin(w)
 	go func() { // until the call ends
-		defer func() { _ = w.Close() }()
+		defer func() { _ = in.Close() }()
 		for {
 			request, err := stream.Recv()
 			if err == nil {
-				proctree.Stdin{File: w}.Drained() // a node gets one line at a time; see maelstrom.Wire.Connect
-				_, err = w.Write(request.GetInput())
+				_, err = in.Write(request.GetInput())
 			}
 			if err != nil {
+				in.Flush()
 				return
 			}
 		}
 	}()
-	return func() { _, _ = r.Close(), w.Close() }, nil
+	return func() { _, _ = r.Close(), in.Close() }, nil
 }
 
 // start starts a process, which ends with the run at the latest.

@@ -145,7 +145,7 @@ func (m *machine) command(c crew.Command) (cmd *exec.Cmd, err error) {
 	if c.File == "" {
 		cmd, err = m.job.Itself(c.Args...)
 	} else if c.File, err = proctree.Locate(cmp.Or(m.built[c.File], c.File)); err == nil {
-		cmd = exec.Command(c.File, c.Args...) //nolint:gosec // the user's program
+		cmd = proctree.Command(c.File, c.Args...)
 		cmd.Dir = m.dir()
 	}
 	if err == nil {
