@@ -15,8 +15,8 @@ func BenchmarkCall(b *testing.B) {
 	n := w.Connect("n0", stdin)
 	go func() {
 		for lines := bufio.NewScanner(in); lines.Scan(); {
-			m, _ := read(lines.Bytes())
-			_, _ = io.WriteString(n, `{"src":"n0","dest":"`+m.Src+`","body":{"type":"echo_ok","in_reply_to":`+JSON(m.header.MsgID)+`}}`+"\n")
+			m := parseHeader(lines.Bytes())
+			_, _ = io.WriteString(n, `{"src":"n0","dest":"`+m.Src+`","body":{"type":"echo_ok","in_reply_to":`+JSON(m.Body.MsgID)+`}}`+"\n")
 		}
 	}()
 	c := w.Client()

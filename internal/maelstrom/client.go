@@ -3,10 +3,10 @@ package maelstrom
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 )
 
 // Client sends requests to nodes, one at a time.
@@ -15,6 +15,7 @@ type Client struct {
 	name    string
 	last    int          // the ID of the latest request
 	answers chan Message // to the latest request, or late ones to requests before
+	starts  bool         // Init uses it
 }
 
 // Client returns a new client. Close it after use.
@@ -53,15 +54,23 @@ func (c *Client) Call(ctx context.Context, node string, request Body) (Answer, e
 	body := maps.Clone(request)
 	body["msg_id"] = c.last
 	c.wire.mu.Lock()
-	c.wire.send(Message{Src: c.name, Dest: node, Body: json.RawMessage(JSON(body))})
+	if request["type"] == "topology" {
+		c.wire.topologies[node] = body
+	}
+	c.wire.send(Message{Src: c.name, Dest: node, Body: json.RawMessage(JSON(body)), starts: c.starts})
 	c.wire.mu.Unlock()
 	for {
 		select {
 		case m := <-c.answers:
-			if id := m.header.InReplyTo; id == nil {
+			var a Answer
+			_ = json.Unmarshal(m.Body, &a) // read has checked that it is an object
+			switch id := a["in_reply_to"]; {
+			case string(id) == strconv.Itoa(c.last):
+				return a.check(request)
+			case id == nil:
 				c.wire.Tell(`%s answered %s without the field "in_reply_to", which must have the "msg_id" of the request`, m.Src, request["type"])
-			} else if *id == c.last {
-				return c.answer(m, request)
+			case !isInteger(id):
+				c.wire.Tell(`%s answered %s with an "in_reply_to" that is no integer, such as %s`, m.Src, request["type"], excerpt(id))
 			}
 		case <-ctx.Done():
 			return nil, &Error{timeout, "no answer in time"}
@@ -69,25 +78,39 @@ func (c *Client) Call(ctx context.Context, node string, request Body) (Answer, e
 	}
 }
 
-// answer checks the type of an answer.
-func (c *Client) answer(m Message, request Body) (Answer, error) {
-	if m.header.Type == "error" {
-		refused := &Error{Code: -1}
-		if err := json.Unmarshal(m.Body, refused); err != nil || refused.Code < 0 {
-			return nil, fmt.Errorf("the answer is an error without a valid code and text, such as %s", m.Body)
+// check checks the fields that every answer has, and returns the others.
+func (a Answer) check(request Body) (Answer, error) {
+	var kind string
+	if json.Unmarshal(a["type"], &kind) != nil {
+		if err := checkCase(a, "type"); err != nil {
+			return nil, fmt.Errorf("the answer %w", err)
 		}
-		return nil, refused
+		return nil, fmt.Errorf(`the answer needs the field "type" with the text "%s_ok"`, request["type"])
 	}
-	if want := fmt.Sprint(request["type"], "_ok"); m.header.Type != want {
-		return nil, fmt.Errorf("the answer has the type %q, not %q", m.header.Type, want)
+	if kind == "error" {
+		return nil, a.refusal()
 	}
-	var a Answer
-	_ = json.Unmarshal(m.Body, &a) // read has checked that it is an object
-	if a["type"] == nil {          // read does not see the difference
-		return nil, errors.New(`the answer has the field "Type"; all names must be in lower case`)
+	if want := fmt.Sprint(request["type"], "_ok"); kind != want {
+		return nil, fmt.Errorf("the answer has the type %q, not %q", kind, want)
+	}
+	if id := a["msg_id"]; id != nil && !isInteger(id) && kind != "init_ok" { // Maelstrom does not check init_ok
+		return nil, fmt.Errorf(`the answer has a "msg_id" that is no integer, such as %s`, excerpt(id))
 	}
 	for _, field := range []string{"type", "msg_id", "in_reply_to"} {
 		delete(a, field)
 	}
 	return a, nil
+}
+
+// refusal returns the error in an answer. As in Maelstrom, only its code must be right.
+func (a Answer) refusal() error {
+	code, err := strconv.Atoi(string(a["code"]))
+	if err != nil || code < 0 {
+		return fmt.Errorf("the answer is an error without a valid code and text, such as %s", JSON(a))
+	}
+	refused := &Error{Code: code}
+	if json.Unmarshal(a["text"], &refused.Text) != nil {
+		refused.Text = string(a["text"])
+	}
+	return refused
 }

@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -19,7 +21,7 @@ type Message struct {
 	// Duplicate is set for the further copies that a fault makes.
 	Duplicate bool `json:"-"`
 
-	header header    // of the body, if a node has written the message
+	starts bool      // Init has sent it
 	due    time.Time // when a delayed message arrives
 }
 
@@ -28,13 +30,6 @@ type Body map[string]any
 
 // Answer is the body of an answer. The values are JSON.
 type Answer map[string]json.RawMessage
-
-// header has the fields that every body may have.
-type header struct {
-	Type      string `json:"type"`
-	MsgID     *int   `json:"msg_id"`
-	InReplyTo *int   `json:"in_reply_to"`
-}
 
 // Error is the answer of a node or service that refuses a request.
 type Error struct {
@@ -85,21 +80,76 @@ func JSON(v any) string {
 	return string(bytes.TrimSpace(out.Bytes()))
 }
 
-// read parses a line that a node has written.
-func read(line []byte) (m Message, err error) {
-	if err = json.Unmarshal(line, &m); err == nil {
-		err = json.Unmarshal(m.Body, &m.header)
+// read parses a line that a node has written. It is as strict as Maelstrom: names are in lower case,
+// and there are no other fields. The body is any object, and does not share memory with the line.
+func read(line []byte) (Message, error) {
+	var fields map[string]json.RawMessage // a struct would ignore the case of names
+	if json.Unmarshal(line, &fields) != nil || fields == nil {
+		return Message{}, errors.New("it is not a line of JSON; write logs to stderr")
 	}
-	var wrong *json.UnmarshalTypeError
+	if err := checkEnvelope(fields); err != nil {
+		return Message{}, err
+	}
+	m := Message{Body: fields["body"]}
+	var err error
+	if m.Src, err = address(fields, "src"); err != nil {
+		return Message{}, err
+	}
+	if m.Dest, err = address(fields, "dest"); err != nil {
+		return Message{}, err
+	}
 	switch {
-	case errors.As(err, &wrong) && wrong.Field != "":
-		return m, fmt.Errorf("the field %q must be of type %s, not %s", wrong.Field, wrong.Type, wrong.Value)
-	case err != nil:
-		return m, errors.New("it is not a line of JSON; write logs to stderr")
-	case m.Dest == "":
-		return m, errors.New(`it has no field "dest"`)
-	case m.header.Type == "":
-		return m, errors.New(`its body has no field "type"`)
+	case m.Body == nil || string(m.Body) == "null":
+		m.Body = json.RawMessage("{}")
+	case m.Body[0] != '{':
+		return Message{}, errors.New(`the field "body" must be an object`)
 	}
 	return m, nil
+}
+
+// checkEnvelope checks the names of the fields of a message, and its ID.
+func checkEnvelope(fields map[string]json.RawMessage) error {
+	known := []string{"src", "dest", "body", "id"}
+	var others []string
+	for name := range fields {
+		if !slices.Contains(known, name) {
+			others = append(others, name)
+		}
+	}
+	if others != nil {
+		if err := checkCase(fields, known...); err != nil {
+			return fmt.Errorf("it %w", err)
+		}
+		return fmt.Errorf(`it has the field %.40q, which belongs into "body"`, slices.Min(others))
+	}
+	if id := fields["id"]; id != nil && !isInteger(id) {
+		return errors.New(`the field "id" must be an integer, or be left out`)
+	}
+	return nil
+}
+
+// checkCase returns an error if a field has one of the names, but with capitals. The error lacks a subject.
+func checkCase(fields map[string]json.RawMessage, names ...string) error {
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if lower := strings.ToLower(name); lower != name && slices.Contains(names, lower) {
+			return fmt.Errorf("has the field %q; all names must be in lower case", name)
+		}
+	}
+	return nil
+}
+
+// address returns the sender or receiver of a message.
+func address(fields map[string]json.RawMessage, field string) (name string, err error) {
+	switch value := fields[field]; {
+	case value == nil:
+		return "", fmt.Errorf("it has no field %q", field)
+	case json.Unmarshal(value, &name) != nil || name == "":
+		return "", fmt.Errorf(`the field %q must be a name such as "n0"`, field)
+	}
+	return name, nil
+}
+
+// isInteger reports whether a value is an integer of any size, written without a point or exponent.
+func isInteger(value json.RawMessage) bool {
+	return len(value) > 0 && len(bytes.Trim(value, "-0123456789")) == 0
 }

@@ -3,7 +3,9 @@ package maelstrom
 import (
 	"bytes"
 	"io"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
@@ -22,21 +24,26 @@ type Node struct {
 	name string
 	in   io.WriteCloser
 	line []byte // the incomplete last line of the output
+	// topology is the last request of this type to an older program with this name, or nil.
+	topology Body
+	// unread and size count the lines that feed has not begun to write, and their bytes.
+	unread, size atomic.Int64
 
-	changed *sync.Cond // has the lock of the wire; signals a change of the fields below
-	since   time.Duration
-	waiting [][]byte // guarded by the lock; lines for the program
-	size    int      // guarded by the lock; of these lines
-	closed  bool     // guarded by the lock
+	changed  *sync.Cond // has the lock of the wire; signals a change of the fields below
+	since    time.Duration
+	waiting  [][]byte  // guarded by the lock; lines for the program
+	starting bool      // guarded by the lock; requests wait for Init
+	early    []Message // guarded by the lock; these requests
+	closed   bool      // guarded by the lock
 }
 
 // Connect connects a program to the wire, in place of an older one with this name. in is its standard
-// input. If it has a method Drained, the node calls it before each line: some programs wait with poll
-// or select, but read several lines at once, and then overlook all but the first.
+// input. If the older one was sent a topology, requests wait until Init has repeated it.
 func (w *Wire) Connect(name string, in io.WriteCloser) *Node {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	n := &Node{wire: w, name: name, in: in, changed: sync.NewCond(&w.mu), since: w.Now()}
+	n.topology, n.starting = w.topologies[name], w.topologies[name] != nil
 	w.nodes[name] = n
 	go n.feed() // until Close
 	return n
@@ -52,12 +59,12 @@ func (w *Wire) Started(node string) (at time.Duration) {
 	return at
 }
 
-// Unread returns how many messages wait for a node.
+// Unread returns how many messages wait for a node because its standard input is full.
 func (w *Wire) Unread(node string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if n := w.nodes[node]; n != nil {
-		return len(n.waiting)
+		return int(n.unread.Load())
 	}
 	return 0
 }
@@ -81,30 +88,39 @@ func (n *Node) close() {
 
 // put adds a message for the program, if there is room. The wire's lock is held.
 func (n *Node) put(m Message) bool {
+	if n.starting && !m.starts && n.wire.isClient(m.Src) {
+		n.early = append(n.early, m)
+		return true
+	}
 	line := append([]byte(JSON(m)), '\n')
-	if n.size+len(line) > maxWaiting {
+	if int(n.size.Load())+len(line) > maxWaiting {
 		n.wire.Tell("%s reads too slowly: it has %d MB of unread messages, and loses further ones", n.name, maxWaiting>>20)
 		return false
 	}
-	n.waiting, n.size = append(n.waiting, line), n.size+len(line)
+	n.waiting = append(n.waiting, line)
+	n.unread.Add(1)
+	n.size.Add(int64(len(line)))
 	n.changed.Signal()
 	return true
 }
 
 // feed writes the messages to the program's standard input.
 func (n *Node) feed() {
-	for line := n.next(); line != nil; line = n.next() {
-		if d, ok := n.in.(interface{ Drained() }); ok {
-			d.Drained()
-		}
-		if _, err := n.in.Write(line); err != nil { // the program has ended or closed its input
-			n.Close()
+	for lines := n.next(); lines != nil; lines = n.next() {
+		for _, line := range lines {
+			n.unread.Add(-1)
+			n.size.Add(-int64(len(line)))
+			if _, err := n.in.Write(line); err != nil { // the program has ended or closed its input
+				n.Close()
+				return
+			}
 		}
 	}
 }
 
-// next waits for the next line for the program. It returns nil after Close.
-func (n *Node) next() []byte {
+// next waits for lines for the program. It takes all of them, so that feed keeps up with many senders
+// that compete for the lock. It returns nil after Close.
+func (n *Node) next() [][]byte {
 	n.wire.mu.Lock()
 	defer n.wire.mu.Unlock()
 	for len(n.waiting) == 0 && !n.closed {
@@ -113,9 +129,9 @@ func (n *Node) next() []byte {
 	if n.closed {
 		return nil
 	}
-	line := n.waiting[0]
-	n.waiting, n.size = n.waiting[1:], n.size-len(line)
-	return line
+	lines := n.waiting
+	n.waiting = nil
+	return lines
 }
 
 // Write receives output of the program. Lines may arrive in pieces.
@@ -142,17 +158,20 @@ func (n *Node) receive(line []byte) {
 	}
 	m, err := read(line)
 	if err != nil {
-		const shown = 80 // bytes
-		text := command.Clean(string(line[:min(len(line), shown)]))
-		n.wire.Tell("%s wrote to stdout what is no message (%v), such as %s", n.name, err, text)
+		n.wire.Tell("%s wrote to stdout what is no message (%v), such as %s", n.name, err, excerpt(line))
+		return
+	}
+	if m.Src != n.name && !slices.Contains(n.wire.Nodes, m.Src) && !n.wire.isClient(m.Src) {
+		n.wire.Tell(`%s sent a message whose "src" is no node or client, such as %.40q`, n.name, m.Src)
 		return
 	}
 	n.wire.mu.Lock()
 	defer n.wire.mu.Unlock()
-	if m.Src == "" {
-		m.Src = n.name
-		n.wire.Tell(`%s sends messages without the field "src"`, n.name)
-	}
-	m.Body = bytes.Clone(m.Body) // the line will be overwritten
 	n.wire.send(m)
+}
+
+// excerpt returns the start of a program's output, for a note.
+func excerpt(output []byte) string {
+	const shown = 80 // bytes
+	return command.Clean(string(output[:min(len(output), shown)]))
 }

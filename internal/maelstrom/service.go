@@ -23,10 +23,15 @@ func newServices(chance *rand.Rand) map[string]service {
 // store has the values of keys. All are JSON.
 type store map[string]json.RawMessage
 
-// apply returns the answer to a request, and the changed store. It is nil if nothing changes.
+// apply returns the answer to a request, and the changed store. It is nil if nothing is written.
 func (s store) apply(request map[string]json.RawMessage) (answer Body, next store) {
 	fail := func(code int, text string) (Body, store) {
 		return Body{"type": "error", "code": code, "text": text}, nil
+	}
+	for _, field := range []string{"key", "value", "from", "to"} {
+		if request[field] == nil {
+			request[field] = json.RawMessage("null")
+		}
 	}
 	key := Text(request["key"])
 	old, exists := s[key]
@@ -55,8 +60,15 @@ func (s store) apply(request map[string]json.RawMessage) (answer Body, next stor
 	return fail(KeyDoesNotExist, "there is no key "+key)
 }
 
+// agrees reports whether the store has a key, with the same value as another store.
+func (s store) agrees(other store, key string) bool {
+	value, exists := s[key]
+	return exists && Text(value) == Text(other[key])
+}
+
 // sequential returns a store whose answers may be as old as the last states that it keeps, but never
-// older than the answers before to the same node.
+// older than the answers before to the same node. A request that changes nothing in an old state
+// runs on that state, even if it is a write.
 func sequential(chance *rand.Rand, kept int) service {
 	states, first := []store{{}}, 0 // first is the number of the first state
 	seen := map[string]int{}        // the number of the newest state that each node has seen
@@ -64,7 +76,7 @@ func sequential(chance *rand.Rand, kept int) service {
 		oldest := max(seen[from]-first, 0)
 		at := oldest + chance.IntN(len(states)-oldest)
 		answer, next := states[at].apply(request)
-		if next != nil { // changes always apply to the newest state
+		if next != nil && !states[at].agrees(next, Text(request["key"])) { // changes apply to the newest state
 			at = len(states) - 1
 			if answer, next = states[at].apply(request); next != nil {
 				states = append(states, next)
@@ -97,6 +109,7 @@ func lastWriteWins(chance *rand.Rand) service {
 		}
 		to.clock = max(to.clock, from.clock)
 		r := &replicas[chance.IntN(2)]
+		delete(request, "create_if_not_exists") // Maelstrom ignores it in this store
 		answer, next := r.values.apply(request)
 		if next != nil {
 			r.values, r.times[Text(request["key"])] = next, r.clock

@@ -51,6 +51,8 @@ type Wire struct {
 	latest   time.Duration                // guarded by mu; see Stats
 	values   values                       // guarded by mu
 
+	topologies map[string]Body // guarded by mu; the last request "topology" to each node
+
 	noting sync.Mutex
 	noted  map[string]bool // guarded by noting
 }
@@ -61,6 +63,7 @@ func New(c Config) *Wire {
 	w := &Wire{
 		Config: c, Now: func() time.Duration { return time.Since(begin) }, nodes: map[string]*Node{}, clients: map[string]*Client{},
 		latency: func() time.Duration { return 0 }, noted: map[string]bool{}, free: map[[3]string]*time.Duration{}, values: values{},
+		topologies: map[string]Body{},
 	}
 	w.SetSeed(c.Seed)
 	return w

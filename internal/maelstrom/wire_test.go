@@ -25,6 +25,20 @@ type lab struct {
 	out   map[string]*Node
 }
 
+// header is what the nodes of the tests read of a message.
+type header struct {
+	Src  string
+	Body struct {
+		Type  string
+		MsgID json.RawMessage `json:"msg_id"`
+	}
+}
+
+func parseHeader(line []byte) (h header) {
+	_ = json.Unmarshal(line, &h) // a field of another type stays empty
+	return h
+}
+
 // inLab runs a test with a lab in virtual time.
 func inLab(t *testing.T, names string, test func(t *testing.T, l *lab)) {
 	t.Helper()
@@ -38,8 +52,8 @@ func inLab(t *testing.T, names string, test func(t *testing.T, l *lab)) {
 			l.got[name], l.out[name] = got, l.Connect(name, stdin)
 			go func() {
 				for lines := bufio.NewScanner(in); lines.Scan(); {
-					m, _ := read(lines.Bytes())
-					got <- fmt.Sprintf("%s from %s", m.header.Type, m.Src)
+					m := parseHeader(lines.Bytes())
+					got <- fmt.Sprintf("%s from %s", m.Body.Type, m.Src)
 				}
 			}()
 		}
@@ -114,13 +128,18 @@ func TestOrder(t *testing.T) {
 func TestNotes(t *testing.T) {
 	t.Parallel()
 	for out, want := range map[string]string{
-		"got 5\ngot 6":                          "n0 wrote to stdout what is no message (it is not a line of JSON; write logs to stderr), such as got 5",
-		"":                                      "n0 writes empty lines to stdout; Maelstrom would ignore this node from then on",
-		`{"src": "n0", "body": {"type": "a"}}`:  `it has no field "dest"`,
-		`{"dest": "n1", "body": {}}`:            `its body has no field "type"`,
-		`{"dest": "n1", "body": {"type": 5}}`:   `the field "type" must be of type string, not number`,
-		`{"dest": "n9", "body": {"type": "a"}}`: `n0 sends messages without the field "src"` + "\n" + `n0 sent a message to "n9", which does not exist`,
-		strings.Repeat("x", maxLine+1):          "n0 wrote a line of more than 16 MB to stdout, which is ignored",
+		"got 5\ngot 6":                            "n0 wrote to stdout what is no message (it is not a line of JSON; write logs to stderr), such as got 5",
+		"":                                        "n0 writes empty lines to stdout; Maelstrom would ignore this node from then on",
+		`{"src": "n0", "body": {"type": "a"}}`:    `it has no field "dest"`,
+		`{"dest": "n1", "body": {}}`:              `it has no field "src"`,
+		`{"src": null, "dest": "n1"}`:             `the field "src" must be a name`,
+		`{"src": "lin-kv", "dest": "lin-kv"}`:     `"src" is no node or client`,
+		`{"src": "n0", "dest": "n9"}`:             `n0 sent a message to "n9", which does not exist`,
+		`{"Src": "n0", "Dest": "n1", "Body": {}}`: `it has the field "Body"; all names must be in lower case`,
+		`{"src": "n0", "dest": "n1", "type": 1}`:  `it has the field "type", which belongs into "body"`,
+		`{"src": "n0", "dest": "n1", "id": null}`: `the field "id" must be an integer`,
+		`{"src": "n0", "dest": "n1", "body": 5}`:  `the field "body" must be an object`,
+		strings.Repeat("x", maxLine+1):            "n0 wrote a line of more than 16 MB to stdout, which is ignored",
 	} {
 		inLab(t, "n0 n1", func(t *testing.T, l *lab) {
 			_, _ = io.WriteString(l.out["n0"], out+"\n")
@@ -216,6 +235,9 @@ func TestStore(t *testing.T) {
 		{`{"type": "read", "key": 1}`, `{"type":"read_ok","value":"x"}`},
 		{`{"type": "write", "key": "1", "value": null}`, `{"type":"write_ok"}`},
 		{`{"type": "read", "key": 1}`, `{"type":"read_ok","value":"x"}`},
+		{`{"type": "read", "key": "1"}`, `{"type":"read_ok","value":null}`},
+		{`{"type": "cas", "key": "1", "from": 0, "to": 1}`, `{"code":22,"text":"the value is null, not 0","type":"error"}`},
+		{`{"type": "cas", "key": "1", "to": 1}`, `{"type":"cas_ok"}`},
 		{`{"type": "delete", "key": 1}`, `{"code":10,"text":"a key-value store knows read, write and cas","type":"error"}`},
 	} {
 		if got := request(s, "n0", step[0]); got != step[1] {
@@ -251,10 +273,31 @@ func TestSequentialStore(t *testing.T) {
 	}
 }
 
+func TestUnchangedValueKeepsReadsOld(t *testing.T) {
+	t.Parallel()
+	for _, same := range []string{`{"type": "write", "key": 0, "value": 0}`, `{"type": "cas", "key": 0, "from": 0, "to": 0}`} {
+		s := New(Config{Seed: 1}).services["seq-kv"]
+		request(s, "n0", `{"type": "write", "key": 0, "value": 0}`)
+		old := false
+		for i := range 30 {
+			request(s, "n1", fmt.Sprintf(`{"type": "write", "key": 1, "value": %d}`, i))
+			request(s, "n0", same)
+			old = old || request(s, "n0", `{"type": "read", "key": 1}`) != fmt.Sprintf(`{"type":"read_ok","value":%d}`, i)
+		}
+		if !old {
+			t.Errorf("after %s, every read was fresh", same)
+		}
+	}
+}
+
 // TestLastWriteWins checks that lww-kv forgets writes, and that both replicas agree at last.
 func TestLastWriteWins(t *testing.T) {
 	t.Parallel()
 	s := New(Config{Seed: 1}).services["lww-kv"]
+	create := `{"type": "cas", "key": 2, "from": 0, "to": 1, "create_if_not_exists": true}`
+	if got := request(s, "n0", create); !strings.Contains(got, `"code":20`) {
+		t.Errorf("%s: got %s, want error 20", create, got)
+	}
 	lost := 0
 	for i := range 100 {
 		request(s, "n0", fmt.Sprintf(`{"type": "write", "key": 1, "value": %d}`, i))

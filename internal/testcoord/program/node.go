@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
@@ -24,6 +25,7 @@ type nodes struct {
 	*base
 	wire    *maelstrom.Wire
 	network crew.Faults // of the machines; may be nil
+	echoing sync.Mutex  // see echo
 }
 
 func newNodes(b *base) *nodes {
@@ -56,26 +58,23 @@ func (n *nodes) Start(ctx context.Context, name string, m crew.Machine) (crew.Pr
 		connection = n.wire.Connect(name, stdin)
 		return connection
 	}}
+	stderr := &echo{name: name, out: n.run.Echo, mu: &n.echoing}
 	if n.run.Echo != nil {
-		c.Stderr = named{name, n.run.Echo}
+		c.Stderr = stderr
 	}
 	process, err := n.start(ctx, name, m, c)
 	if connection != nil {
-		n.afterEnd(process, err, connection.Close)
+		n.afterEnd(process, err, func() {
+			connection.Close()
+			stderr.flush()
+		})
 	}
 	return process, err
 }
 
-// Ready sends the request "init".
+// Ready sends the request "init", and after a restart the last "topology".
 func (n *nodes) Ready(ctx context.Context, name string, _ crew.Machine) error {
-	const patience = 10 * time.Second
-	ctx, stop := context.WithTimeout(ctx, patience)
-	defer stop()
-	if _, err := n.caller(name)(ctx, maelstrom.Body{"type": "init", "node_id": name, "node_ids": n.run.Peers}); err != nil {
-		return fmt.Errorf(`the request "init" failed: %w. Within %s, write a line such as `+
-			`{"src": %q, "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1}} to stdout, and flush it`, err, patience, name)
-	}
-	return nil
+	return n.wire.Init(ctx, name)
 }
 
 // Commands returns the command "call".
@@ -153,17 +152,4 @@ func describe(m maelstrom.Message, text string) *eventv1.Message {
 		App: "node", Via: event.ViaNode, Id: fmt.Sprint(m.ID), From: m.Src, To: m.Dest,
 		Text: strings.ToValidUTF8(text, "\ufffd"), Size: uint32(len(m.Body)), //nolint:gosec // lines are limited
 	}
-}
-
-// named writes lines with the name of a node before them.
-type named struct {
-	name string
-	out  io.Writer
-}
-
-func (n named) Write(b []byte) (int, error) {
-	for line := range strings.Lines(string(b)) {
-		_, _ = fmt.Fprintf(n.out, "%s | %s\n", n.name, command.Clean(strings.TrimRight(line, "\n"))) // the node goes on without a reader
-	}
-	return len(b), nil
 }

@@ -3,7 +3,10 @@ package program
 import (
 	"context"
 	"errors"
+	"io"
 	"slices"
+	"strings"
+	"sync"
 	"testing"
 
 	"peerlab.example/peerlab/internal/network"
@@ -18,6 +21,22 @@ func (n *withoutDelays) Set(_ context.Context, rules []network.Rule) error {
 	}
 	n.rules = rules
 	return nil
+}
+
+func TestEchoKeepsLinesWhole(t *testing.T) {
+	t.Parallel()
+	var out strings.Builder
+	var mu sync.Mutex
+	n0, n1 := &echo{name: "n0", out: &out, mu: &mu}, &echo{name: "n1", out: &out, mu: &mu}
+	for _, piece := range []string{"caf\xc3", "\xa9\r\nno ", "end"} {
+		_, _ = io.WriteString(n0, piece)
+		_, _ = io.WriteString(n1, piece)
+	}
+	n0.flush()
+	n0.flush()
+	if got, want := out.String(), "n0 | café\nn1 | café\nn0 | no end\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }
 
 func TestFaultsReachSocketsOfNodes(t *testing.T) {

@@ -1,0 +1,47 @@
+package maelstrom
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// Init sends the request "init" to a node. A restarted node then gets its last request "topology"
+// again. Requests of other clients wait for that.
+func (w *Wire) Init(ctx context.Context, node string) error {
+	const patience = 10 * time.Second
+	ctx, stop := context.WithTimeout(ctx, patience)
+	defer stop()
+	c := w.Client()
+	defer c.Close()
+	c.starts = true
+	w.mu.Lock()
+	n := w.nodes[node]
+	w.mu.Unlock()
+	if n != nil {
+		defer n.admit()
+	}
+	if _, err := c.Call(ctx, node, Body{"type": "init", "node_id": node, "node_ids": w.Nodes}); err != nil {
+		return fmt.Errorf(`the request "init" failed: %w. Within %s, write a line such as `+
+			`{"src": %q, "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1}} to stdout, and flush it`,
+			err, patience, node)
+	}
+	if n == nil || n.topology == nil {
+		return nil
+	}
+	if _, err := c.Call(ctx, node, n.topology); err != nil {
+		w.Tell(`after the restart of %s, the request "topology" failed: %v`, node, err)
+	}
+	return nil
+}
+
+// admit passes on the requests that have waited for Init, and all later ones.
+func (n *Node) admit() {
+	n.wire.mu.Lock()
+	defer n.wire.mu.Unlock()
+	early := n.early
+	n.starting, n.early = false, nil
+	for _, m := range early {
+		n.put(m)
+	}
+}
