@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"peerlab.example/peerlab/internal/maelstrom"
@@ -19,7 +20,8 @@ import (
 // kafka checks logs: each key has a log of messages, which clients append to and read.
 type kafka struct {
 	*run
-	keys keys
+	keys     keys
+	complete atomic.Bool // a client has read all keys to their end in the final phase
 }
 
 // offsets has an offset of each key.
@@ -109,11 +111,22 @@ func (w *kafka) final(ctx context.Context, c *client) {
 			highest[e.key], c.offsets[e.key] = max(highest[e.key], e.offset), 0
 		}
 	}
-	behind := func(key string) bool { return c.offsets[key] <= highest[key] }
-	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); {
+	left := func() (n int) {
+		for key, top := range highest {
+			n += max(0, top+1-c.offsets[key])
+		}
+		return n
+	}
+	for end := time.Now().Add(10 * time.Second); time.Now().Before(end) && ctx.Err() == nil; {
+		before, position := left(), c.offsets
 		c.do(askFor[entries]("msgs", "poll", nil))
-		if !slices.ContainsFunc(slices.Collect(maps.Keys(highest)), behind) || sleep.For(ctx, 200*time.Millisecond) != nil {
+		c.offsets = position // a client that replaces this one continues here
+		switch left() {
+		case 0:
+			w.complete.Store(true)
 			return
+		case before:
+			_ = sleep.For(ctx, 200*time.Millisecond) // the loop ends with ctx
 		}
 	}
 }
@@ -143,6 +156,10 @@ var advice = []struct{ kind, help string }{
 	{"polls that go back", "return only messages from the given offset on, in the order of their offsets"},
 	{"polls that skip messages", "return all messages from the given offset on, and none as long as an earlier one is missing"},
 	{"sends that go back", "give each message a higher offset than all before"},
+	{"final polls that timed out", "answer a poll of all keys from offset 0 within the time-out of " + patience.String() +
+		". Read the keys at the same time, or return only the first messages of each"},
+	{"final polls that failed", "answer a poll of all keys from offset 0, also for a new client"},
+	{"commits that all failed", "answer commit_offsets with commit_offsets_ok, and no other fields"},
 	{"lost messages", "return all messages from the given offset on"},
 	{"messages that nobody could read", "store a message where all nodes find it, and confirm it only then"},
 }
@@ -159,6 +176,8 @@ func (w *kafka) check() Result {
 		}
 	}
 	w.checkOrder(found, w.checkMessages(found, sent))
+	w.checkFinalPolls(found)
+	w.checkCommits(found)
 	if len(found) == 0 {
 		return result(Valid, "%d messages, none lost or out of order", len(sent))
 	}
@@ -172,6 +191,43 @@ func (w *kafka) check() Result {
 		}
 	}
 	return bad(help, details, "%s", strings.Join(kinds, ", "))
+}
+
+// checkFinalPolls blames missing messages on the final polls if these got no answer.
+func (w *kafka) checkFinalPolls(found mistakes) {
+	const lost, unseen = "lost messages", "messages that nobody could read"
+	if w.complete.Load() || len(found[lost])+len(found[unseen]) == 0 {
+		return
+	}
+	for _, o := range w.ops[len(w.before):] {
+		if o.Outcome == OK {
+			continue
+		}
+		kind := "final polls that failed"
+		if timedOut(o.Err) {
+			kind = "final polls that timed out"
+		}
+		found.add(kind, "%s at %s: %v", o.Node, at(o.Start), o.Err)
+		delete(found, lost)
+		delete(found, unseen)
+	}
+}
+
+// checkCommits finds nodes that never accept a commit. In Maelstrom, their polls do not count.
+func (w *kafka) checkCommits(found mistakes) {
+	var failed []string
+	for _, o := range w.ops {
+		if polled, _ := got[entries](o); len(polled) == 0 {
+			continue
+		}
+		if o.Err == nil {
+			return
+		}
+		failed = append(failed, fmt.Sprintf("%s at %s: %v", o.Node, at(o.Start), o.Err))
+	}
+	if len(failed) > 0 {
+		found["commits that all failed"] = failed
+	}
 }
 
 // checkMessages finds messages that were lost, or are in several places, or were read although sending
@@ -194,7 +250,9 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*Operation) map[s
 				continue
 			}
 			polled[e.message], last[e.key] = true, max(last[e.key], e.offset)
-			if s := sent[e.message]; s == nil || s.Outcome == Failed {
+			if s := sent[e.message]; s == nil {
+				w.wire.Tell("%s returns messages that nobody has sent, such as %s; Maelstrom overlooks this", o.Node, e.msg)
+			} else if s.Outcome == Failed {
 				found.add("a message that was not sent", "%s returned message %s of key %s at %s", o.Node, e.msg, e.key, at(o.Start))
 			}
 		}

@@ -3,6 +3,7 @@ package workload
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -137,9 +138,28 @@ func (c *client) call(o *Operation) {
 	}
 	if o.Err != nil {
 		c.reject(o, o.Err, "%s: %v. Maelstrom refuses this")
-	} else if o.value != nil && json.Unmarshal(o.Answer[o.field], o.value) != nil {
+	} else if o.value != nil && !o.decode() {
 		c.reject(o, fmt.Errorf("the field %q of %s_ok has a wrong form: %.60s", o.field, o.Type(), o.Answer[o.field]), "%s: %v")
 	}
+}
+
+// decode reads the field of the answer, and reports whether it has the right form. As in Maelstrom,
+// null can be an empty list, but no number or object.
+func (o *Operation) decode() bool {
+	switch o.value.(type) {
+	case *json.RawMessage, *[]int:
+	default:
+		if string(o.Answer[o.field]) == "null" {
+			return false
+		}
+	}
+	return json.Unmarshal(o.Answer[o.field], o.value) == nil
+}
+
+// timedOut reports whether an error is Maelstrom's error 0, which a missing answer causes.
+func timedOut(err error) bool {
+	refused, ok := errors.AsType[*maelstrom.Error](err)
+	return ok && refused.Code == 0
 }
 
 // refused returns the outcome of a request that a node has refused, or did not answer.

@@ -1,10 +1,10 @@
 package workload
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/maelstrom"
@@ -37,7 +37,7 @@ func (w *register) next(c *client) *Operation {
 	g.used[c.process] = true
 	switch a, b := w.chance.IntN(5), w.chance.IntN(5); {
 	case c.thread%size < size/2:
-		return askFor[int]("value", "read", fields{"key": g.key})
+		return askFor[json.RawMessage]("value", "read", fields{"key": g.key})
 	case w.chance.IntN(3) == 0:
 		return ask("write", fields{"key": g.key, "value": a})
 	default:
@@ -45,7 +45,7 @@ func (w *register) next(c *client) *Operation {
 	}
 }
 
-// absent is the result of a read if the key does not exist.
+// absent is the result of a read if the key does not exist, or if its value is null.
 const absent = "no value"
 
 // apply returns the value of a key after an operation, and the right result. See app.Model.
@@ -77,11 +77,13 @@ func (w *register) check() Result {
 				a.Line += fmt.Sprint(" ", name, " ", v)
 			}
 		}
-		value, ok := got[int](o)
+		value, ok := got[json.RawMessage](o)
 		refused, _ := errors.AsType[*maelstrom.Error](o.Err)
 		switch {
+		case ok && string(value) == "null":
+			result = absent
 		case ok:
-			result = strconv.Itoa(value)
+			result = maelstrom.Text(value)
 		case o.Type() == "read" && refused != nil && refused.Code == maelstrom.KeyDoesNotExist:
 			result, a.Err = absent, ""
 		case o.Type() == "read" || o.Outcome == Failed:
@@ -93,7 +95,7 @@ func (w *register) check() Result {
 	}
 	given := 0
 	for key, all := range histories {
-		// Maelstrom ignores reads of a missing key. So a node that forgets everything passes.
+		// Maelstrom ignores reads of a missing key or of null. So a node that forgets everything passes.
 		history := slices.DeleteFunc(slices.Clone(all), func(a invariant.Applied) bool { return *a.Result == absent })
 		wrong, err := invariant.CheckOrder(history)
 		switch {

@@ -36,8 +36,9 @@ type Result struct {
 	// Empty is set if the verdict is not Valid only because there was nothing to judge.
 	Empty bool
 
-	late []time.Duration // how long each value took to reach all nodes, sorted
-	ops  []*Operation
+	late    []time.Duration // how long each value took to reach all nodes, sorted
+	partial bool            // some nodes lack values or were not read, so late does not cover all nodes
+	ops     []*Operation
 }
 
 func result(v Verdict, format string, args ...any) Result {
@@ -97,6 +98,8 @@ func (h *history) judge(found Result) Result {
 	share := float64(ok) / float64(max(len(h.ops), 1))
 	const few = 0.1
 	switch {
+	case len(h.ops) == 0 && h.Rate == 0:
+		found.Summary = "nothing was judged, because rate 0 sends no requests"
 	case len(h.ops) == 0:
 		found = nothing(nil, "no request was sent")
 	case found.Verdict != Invalid && share < h.Available:
@@ -134,7 +137,7 @@ func (r *run) report(found Result, before int) *Result {
 	perOp := float64(after-before) / float64(max(len(r.ops), 1))
 	found.Details = append(found.Details, fmt.Sprintf("%.2f messages between servers per operation", perOp))
 	if len(found.late) > 0 {
-		found.Details = append(found.Details, r.spread(found.late, perOp)...)
+		found.Details = append(found.Details, r.spread(found, perOp)...)
 	}
 	return &found
 }
@@ -160,9 +163,14 @@ var goals = []struct {
 }
 
 // spread says how fast values reached all nodes.
-func (r *run) spread(late []time.Duration, perOp float64) []string {
+func (r *run) spread(found Result, perOp float64) []string {
+	late := found.late
 	median, slowest := late[len(late)/2], late[len(late)-1]
-	lines := []string{fmt.Sprintf("visible everywhere after %d ms (median), %d ms (maximum)", median.Milliseconds(), slowest.Milliseconds())}
+	times := fmt.Sprintf("after %d ms (median), %d ms (maximum)", median.Milliseconds(), slowest.Milliseconds())
+	if found.partial {
+		return []string{"stable by Maelstrom's measure " + times}
+	}
+	lines := []string{"visible everywhere " + times}
 	if r.Name != "broadcast" || len(r.wire.Nodes) < 25 || r.Latency < 100*time.Millisecond {
 		return lines
 	}

@@ -2,7 +2,7 @@ package workload
 
 import (
 	"context"
-	"math"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,24 +18,8 @@ type set struct {
 	request, field string // for a new value
 	list           string // the field with all values in the answer to a read
 	sent           int
-}
-
-// begin tells the nodes of the workload broadcast who their neighbours are.
-func (w *set) begin(ctx context.Context) {
-	if w.Name != "broadcast" {
-		return
-	}
-	neighbours := topology(w.Topology, w.wire.Nodes)
-	w.each(func(c *client) {
-		if c.thread >= len(neighbours) {
-			return
-		}
-		limited, stop := context.WithTimeout(ctx, patience)
-		defer stop()
-		if _, err := c.conn.Call(limited, c.node, fields{"type": "topology", "topology": neighbours}); err != nil {
-			c.wire.Tell("%s did not accept its topology: %v", c.node, err)
-		}
-	})
+	neighbours     map[string][]string
+	silent         []string // the nodes that did not answer the topology
 }
 
 func (w *set) next(*client) *Operation {
@@ -50,7 +34,22 @@ func (w *set) read() *Operation { return askFor[[]int](w.list, "read", nil) }
 
 func (w *set) final(_ context.Context, c *client) { c.do(w.read()) }
 
+// finalReads returns the latest final read of each node that answered one.
+func (w *set) finalReads() map[string]*Operation {
+	reads := map[string]*Operation{}
+	for _, o := range w.ops[len(w.before):] {
+		if o.Outcome == OK {
+			reads[o.Node] = o
+		}
+	}
+	return reads
+}
+
 func (w *set) check() Result {
+	final := w.finalReads()
+	if wrong := w.askAgain(final); wrong != nil {
+		return *wrong
+	}
 	for _, o := range w.ops {
 		if list, ok := got[[]int](o); ok {
 			w.warn(o.Node, list)
@@ -80,7 +79,49 @@ func (w *set) check() Result {
 	slices.Sort(late)
 	r := result(Valid, "%d values, none lost", len(values))
 	r.late = late
+	if gaps := w.gaps(values, final); len(gaps) > 0 {
+		r.Summary, r.partial = fmt.Sprintf("%d values, but %s", len(values), strings.Join(gaps, "; ")), true
+	}
 	return r
+}
+
+// gaps names the nodes that lack values in the end, or that were not read then. Maelstrom overlooks
+// them, because only the last read of all nodes counts there.
+func (w *set) gaps(values []value, final map[string]*Operation) (gaps []string) {
+	var unread, lacking []string
+	most, example := 0, 0
+	for _, id := range w.wire.Nodes {
+		if final[id] == nil {
+			unread = append(unread, id)
+		} else if missed := missedBy(final[id], values); len(missed) > 0 {
+			lacking, most, example = append(lacking, id), max(most, len(missed)), missed[0]
+		}
+	}
+	if len(lacking) > 0 {
+		count := strconv.Itoa(most)
+		if len(lacking) > 1 {
+			count = "up to " + count
+		}
+		gaps = append(gaps, fmt.Sprintf("the final read of %s lacks %s of them", strings.Join(lacking, " "), count))
+		w.wire.Tell("%s lacks values in the end, such as %d. Maelstrom overlooks this unless that node is read last",
+			lacking[len(lacking)-1], example)
+	}
+	if len(unread) > 0 {
+		gaps = append(gaps, "there is no final read of "+strings.Join(unread, " "))
+	}
+	return gaps
+}
+
+// missedBy returns the values that were known before a read began, and that it lacks.
+func missedBy(read *Operation, values []value) (missed []int) {
+	list, _ := got[[]int](read)
+	list = slices.Sorted(slices.Values(list))
+	for _, v := range values {
+		if _, has := slices.BinarySearch(list, v.number); !has && v.known != nil && v.known.to < read.from {
+			missed = append(missed, v.number)
+		}
+	}
+	return missed
 }
 
 // warn tells about values that a node should not have returned.
@@ -131,34 +172,4 @@ func (w *set) advise(s *story) (help string) {
 		}
 	}
 	return help
-}
-
-// topologies are the names of the ways in which the workload broadcast connects nodes.
-var topologies = []string{"grid", "line", "total", "tree", "tree2", "tree3", "tree4"}
-
-// topology returns the neighbours of each node.
-func topology(name string, ids []string) map[string][]string {
-	side := int(math.Ceil(math.Sqrt(float64(len(ids)))))
-	branches, _ := strconv.Atoi(strings.TrimPrefix(name, "tree")) // 0 for tree
-	linked := func(a, b int) bool {                               // a < b
-		switch {
-		case name == "total":
-			return true
-		case name == "line":
-			return b == a+1
-		case strings.HasPrefix(name, "tree"):
-			return a == (b-1)/max(branches, 2)
-		}
-		return b == a+side || b == a+1 && b%side > 0 // a grid
-	}
-	out := map[string][]string{}
-	for i, id := range ids {
-		out[id] = []string{} // a single node has no neighbours
-		for j, other := range ids {
-			if i != j && linked(min(i, j), max(i, j)) {
-				out[id] = append(out[id], other)
-			}
-		}
-	}
-	return out
 }

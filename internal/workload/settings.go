@@ -42,7 +42,7 @@ type Settings struct {
 	// Line is the line of the workload in its suite.
 	Line int
 	Name string
-	// Rate is the number of requests per second, from all clients.
+	// Rate is the number of requests per second, from all clients. Workloads for nodes allow 0.
 	Rate    float64
 	Length  time.Duration
 	Clients string // their number, such as 5, or 2n for two at each node
@@ -54,8 +54,8 @@ type Settings struct {
 	Topology string
 	// Available is the least share of requests that must succeed, or 0.
 	Available float64
-	// Model is the strictest consistency model that transactions must keep.
-	Model                   txn.Level
+	// Models are the consistency models that transactions must keep.
+	Models                  []txn.Model
 	Keys, MaxTxn, MaxWrites int
 	// Within is the time limit of each command. Missing is a part of the error with which a command
 	// says that a key has no value, or "".
@@ -139,7 +139,7 @@ func (s *Settings) all() []Setting {
 	const whole = "a whole number, from 1"
 	return []Setting{
 		{"time-limit", "60", "`seconds` of requests, without the final phase", duration(&s.Length)},
-		{"rate", "5", "requests per second, of all clients", number(&s.Rate, "a number above 0, such as 10")},
+		{"rate", "5", "requests per second, of all clients", s.setRate},
 		{"concurrency", "1n", "clients; 2n means two for each node", func(v string) error {
 			s.Clients = v
 			return number(new(int), whole)(strings.TrimSuffix(v, "n"))
@@ -153,7 +153,7 @@ func (s *Settings) all() []Setting {
 		{"latency-dist", "constant", "distribution of the latency, " + strings.Join(maelstrom.Distributions, ", "), oneOf(&s.Distribution, maelstrom.Distributions)},
 		{"topology", "grid", "neighbours in the workload broadcast, " + strings.Join(topologies, ", "), oneOf(&s.Topology, topologies)},
 		{"availability", "any", "least share of requests that succeed: total, or a number such as 0.9", s.setAvailable},
-		{"consistency-models", "strict-serializable", "what transactions must keep", s.setModel},
+		{"consistency-models", "strict-serializable", "what transactions must keep", s.setModels},
 		{"key-count", "10", "keys at a time", number(&s.Keys, whole)},
 		{"max-txn-length", "4", "most steps of a transaction", number(&s.MaxTxn, whole)},
 		{"max-writes-per-key", "16", "writes before a key is replaced", number(&s.MaxWrites, whole)},
@@ -223,15 +223,29 @@ func (s *Settings) setAvailable(text string) (err error) {
 	return errors.New("it must be total, any, or a number from 0 to 1")
 }
 
-// setModel keeps the strictest model, because it forbids what the others forbid.
-func (s *Settings) setModel(text string) error {
-	s.Model = 0
+func (s *Settings) setRate(text string) error {
+	if commandDefaults[s.Name] != nil {
+		return number(&s.Rate, "a number above 0, such as 10")(text)
+	}
+	if n, err := strconv.ParseFloat(text, 64); err == nil && n == 0 {
+		s.Rate = 0
+		return nil
+	}
+	return number(&s.Rate, "a number from 0, such as 10")(text)
+}
+
+func (s *Settings) setModels(text string) error {
+	const usual = "use a model such as read-uncommitted, read-committed, snapshot-isolation or serializable"
+	known := command.Each(txn.Models(), func(m txn.Model) string { return string(m) })
+	s.Models = nil
 	for _, name := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' }) {
-		level, err := txn.ParseLevel(name)
-		if err != nil {
-			return err
+		if !slices.Contains(known, name) {
+			return fmt.Errorf("unknown consistency model %q%s", name, cmp.Or(command.DidYouMean(name, known), ": "+usual))
 		}
-		s.Model = max(s.Model, level)
+		s.Models = append(s.Models, txn.Model(name))
+	}
+	if len(s.Models) == 0 {
+		return errors.New(usual)
 	}
 	return nil
 }

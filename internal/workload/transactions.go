@@ -3,9 +3,11 @@ package workload
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/maelstrom/txn"
 )
 
@@ -52,12 +54,12 @@ func (w *transactions) check() Result {
 		if !ok {
 			steps = o.Request["txn"].([]txn.Step)
 		}
-		history[i] = txn.Txn{Steps: steps, Outcome: o.Outcome, Start: int64(o.from), End: int64(o.to)}
+		history[i] = txn.Txn{Steps: steps, Outcome: o.Outcome, Process: o.process, Start: int64(o.from), End: int64(o.to)}
 	}
 	var kinds, details []string
 	help := ""
-	for _, f := range txn.Check(history) {
-		if f.Level > w.Model {
+	for _, f := range txn.Check(history, w.Models...) {
+		if !w.forbids(f) {
 			continue
 		}
 		kinds = append(kinds, fmt.Sprintf("%s (%d)", f.Kind, f.Count))
@@ -66,8 +68,32 @@ func (w *transactions) check() Result {
 			details = strings.Split(strings.TrimSpace(txn.Explain(f, history)), "\n")
 		}
 	}
-	if len(kinds) == 0 {
-		return result(Valid, "%d transactions, nothing that %s forbids", len(history), w.Model)
+	for _, m := range w.Models {
+		if note := m.Unchecked(); note != "" {
+			w.wire.Tell("%s", note)
+		}
 	}
-	return bad(help, details, "%s forbids what happened: %s", w.Model, strings.Join(kinds, ", "))
+	models := strings.Join(command.Each(w.Models, func(m txn.Model) string { return string(m) }), " or ")
+	switch {
+	case len(history) == 0:
+		return nothing(nil, "no transaction was sent")
+	case len(kinds) == 0:
+		return result(Valid, "%d transactions, nothing that %s forbids", len(history), models)
+	}
+	return bad(help, details, "%s forbids what happened: %s", models, strings.Join(kinds, ", "))
+}
+
+// forbids reports whether a finding makes the run invalid. It notes mistakes that Maelstrom accepts.
+func (w *transactions) forbids(f txn.Finding) bool {
+	if f.Kind == "garbage-read" && w.write == "w" {
+		w.wire.Tell("%s. Maelstrom overlooks this; return null for a key without a value", f.Text)
+		return false
+	}
+	if slices.ContainsFunc(w.Models, func(m txn.Model) bool { return m.Forbids(f) }) {
+		return true
+	}
+	if i := slices.IndexFunc(w.Models, func(m txn.Model) bool { return m.Overlooks(f) }); i >= 0 {
+		w.wire.Tell("%s, which breaks %s; Maelstrom overlooks this: %s (%d)", f.Meaning, w.Models[i], f.Kind, f.Count)
+	}
+	return false
 }

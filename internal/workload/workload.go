@@ -29,13 +29,18 @@ func Run(ctx context.Context, wire *maelstrom.Wire, s Settings, done func(record
 	}
 	r.processes = len(r.clients)
 	defer r.each(func(c *client) { c.conn.Close() })
-	r.load.begin(ctx)
+	if wrong := r.load.begin(ctx); wrong != nil {
+		return wrong, nil
+	}
 	before, _ := wire.Stats()
 	r.turn = time.Now()
 	limited, stop := context.WithTimeout(ctx, s.Length)
 	defer stop()
+	if s.Rate == 0 {
+		<-limited.Done()
+	}
 	r.each(func(c *client) {
-		for wait(limited, r.nextTurn()) {
+		for s.Rate > 0 && wait(limited, r.nextTurn()) {
 			r.mu.Lock()
 			o := r.load.next(c)
 			r.mu.Unlock()
@@ -57,8 +62,8 @@ func Run(ctx context.Context, wire *maelstrom.Wire, s Settings, done func(record
 // load is a workload. If it has a final phase, it also has the method final, which is called for each
 // client.
 type load interface {
-	// begin prepares the nodes.
-	begin(ctx context.Context)
+	// begin prepares the nodes. It returns a verdict if the workload cannot go on.
+	begin(ctx context.Context) *Result
 	// next returns the next request of a client, while the lock is held. perform sends it.
 	next(c *client) *Operation
 	perform(c *client, o *Operation)
@@ -77,7 +82,7 @@ type run struct {
 	processes int          // guarded by mu; the number of clients so far
 }
 
-func (r *run) begin(context.Context) {}
+func (r *run) begin(context.Context) *Result { return nil }
 
 func (r *run) perform(c *client, o *Operation) { c.call(o) }
 

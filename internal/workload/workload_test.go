@@ -106,7 +106,7 @@ func (s *shared) transact(steps []any) []any {
 }
 
 // read adds the field that a read needs, which depends on the workload.
-func (s *shared) read(workload string, request, answer object) object {
+func (s *shared) read(workload, node string, request, answer object) object {
 	if request["type"] != "read" {
 		return answer
 	}
@@ -127,13 +127,17 @@ func (s *shared) read(workload string, request, answer object) object {
 		answer["value"] = s.sum
 	}
 	if s.spoil != nil {
-		s.spoil(s, "", request, answer)
+		s.spoil(s, node, request, answer)
 	}
 	return answer
 }
 
-// judgeNodes runs a workload with three nodes, and returns the verdict and the notes.
-func judgeNodes(t *testing.T, name string, spoil func(s *shared, node string, request, answer object)) (result *Result, notes []string) {
+// judgeNodes runs a workload with three nodes, and returns the verdict and the notes. more has
+// further settings. An answer without fields is not sent.
+func judgeNodes(
+	t *testing.T, name string, spoil func(s *shared, node string, request, answer object),
+	more ...[2]string,
+) (result *Result, notes []string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s := &shared{keys: map[string]any{}, logs: map[string][]any{}, marks: map[string]any{}, spoil: spoil}
@@ -151,7 +155,10 @@ func judgeNodes(t *testing.T, name string, spoil func(s *shared, node string, re
 					if err := json.Unmarshal(lines.Bytes(), &m); err != nil {
 						t.Error(err)
 					}
-					answer := s.read(name, m.Body, s.answer(id, m.Body))
+					answer := s.read(name, id, m.Body, s.answer(id, m.Body))
+					if len(answer) == 0 {
+						continue
+					}
 					if err := json.NewEncoder(stdout).Encode(object{"src": id, "dest": m.Src, "body": answer}); err != nil {
 						t.Error(err)
 					}
@@ -162,7 +169,7 @@ func judgeNodes(t *testing.T, name string, spoil func(s *shared, node string, re
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, set := range [][2]string{{"time-limit", "5"}, {"rate", "80"}, {"concurrency", "2n"}} {
+		for _, set := range append([][2]string{{"time-limit", "5"}, {"rate", "80"}, {"concurrency", "2n"}}, more...) {
 			if err := settings.Set(set[0], set[1]); err != nil {
 				t.Fatal(err)
 			}

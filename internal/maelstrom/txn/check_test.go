@@ -37,8 +37,6 @@ func parse(t *testing.T, lines ...string) (txns []Txn) {
 	return txns
 }
 
-const noOrder = "\nno order of these transactions is possible"
-
 // findings has an example for each kind of anomaly.
 var findings = []struct {
 	kind string
@@ -49,7 +47,7 @@ var findings = []struct {
 	{"duplicate-elements", "T1 read 1 twice in the list of key x", []string{"append x 1", "r x 1 1"}},
 	{
 		"G0", "T0 came before T1, because its value in key x came before the 2 of T1\n" +
-			"T1 came before T0, because its value in key y came before the 1 of T0" + noOrder,
+			"T1 came before T0, because its value in key y came before the 1 of T0\n" + noOrder,
 		[]string{"append x 1, append y 1", "append x 2, append y 2", "r x 1 2, r y 2 1"},
 	},
 	{"G1a", "T1 read 1 from key x, but T0, which wrote it, had failed", []string{"-w x 1", "r x 1"}},
@@ -65,7 +63,7 @@ var findings = []struct {
 	},
 	{
 		"G1c", "T0 came before T1, because T1 read the 1 that T0 wrote to key x\n" +
-			"T1 came before T0, because T0 read the 1 that T1 wrote to key y" + noOrder,
+			"T1 came before T0, because T0 read the 1 that T1 wrote to key y\n" + noOrder,
 		[]string{"w x 1, r y 1", "w y 1, r x 1"},
 	},
 	{"internal", "T0 read nothing from key x, but after its own earlier steps it had to read 1", []string{"w x 1, r x"}},
@@ -82,15 +80,13 @@ var findings = []struct {
 		[]string{"w y 1", "r y 1, w y 2, w x 3", "r x 3, r y 1"},
 	},
 	{
-		"lost-update", "T0 came before T1, because it read key x without the 2 of T1\n" +
-			"T1 came before T0, because it read key x without the 1 of T0\n" +
-			"transactions that write the same key must not miss each other's writes",
+		"lost-update", "T0 and T1 both read nothing from key x, and both wrote to it",
 		[]string{"r x, w x 1", "r x, w x 2"},
 	},
 	{
 		"G-single", "T0 came before T1, because its value in key x came before the 2 of T1\n" +
 			"T1 came before T2, because T2 read the 1 that T1 wrote to key y\n" +
-			"T2 came before T0, because it read key x without the 1 of T0" + noOrder,
+			"T2 came before T0, because it read key x without the 1 of T0\n" + noOrder,
 		[]string{"append x 1", "append x 2, append y 1", "r x, r y 1", "r x 1 2"},
 	},
 	{
@@ -103,17 +99,17 @@ var findings = []struct {
 		"G-nonadjacent", "T0 came before T2, because T2 read the 1 that T0 wrote to key x\n" +
 			"T2 came before T1, because it read key y without the 1 of T1\n" +
 			"T1 came before T3, because T3 read the 1 that T1 wrote to key y\n" +
-			"T3 came before T0, because it read key x without the 1 of T0" + noOrder,
+			"T3 came before T0, because it read key x without the 1 of T0\n" + noOrder,
 		[]string{"w x 1", "w y 1", "r x 1, r y", "r y 1, r x"},
 	},
 	{
 		"G2", "T0 came before T1, because it read key x without the 1 of T1\n" +
-			"T1 came before T0, because it read key y without the 1 of T0" + noOrder,
+			"T1 came before T0, because it read key y without the 1 of T0\n" + noOrder,
 		[]string{"r x, w y 1", "r y, w x 1"},
 	},
 	{
 		"realtime", "T0 came before T2, because it ended before T2 began\n" +
-			"T2 came before T0, because it read key x without the 1 of T0" + noOrder,
+			"T2 came before T0, because it read key x without the 1 of T0\n" + noOrder,
 		[]string{"w x 1", "r y", "r x"},
 	},
 }
@@ -135,7 +131,8 @@ func TestFindings(t *testing.T) {
 		}
 	}
 	for _, k := range kinds {
-		if !tested[k.Kind] {
+		strong := strings.HasSuffix(k.Kind, "-process") || strings.HasSuffix(k.Kind, "-realtime") // see TestModels
+		if !tested[k.Kind] && !strong {
 			t.Errorf("%s has no example", k.Kind)
 		}
 	}
@@ -152,11 +149,13 @@ func TestKinds(t *testing.T) {
 		{"", []string{"?w x 1", "r x 1"}},
 		{"", []string{"-w x 1", "r x"}},
 		{"", []string{"append x 1", "r x 1", "r x"}},
+		{"G1b", []string{"w x 1, r y 1, w y 2, w x 3", "w y 1, r x 1, w x 2, w y 3"}},
+		{"garbage-read lost-update G-single", []string{"r x 0, w x 1", "r x 0, w x 2"}},
 		{"garbage-read", []string{"w x 1, w y 1", "r x 1, r y 9"}},
 		{"duplicate-elements", []string{"append x 1", "r x 1 1"}},
 		{"G0", []string{"append x 1, append y 1", "append x 2, append y 2", "r x 1 2, r y 2 1"}},
 		{"G1b G-single", []string{"append x 1, append x 2", "r x 1"}},
-		{"G1c internal", []string{"w x 1, r x 5, w x 2, w y 1", "w x 5, r y 1, w y 2"}},
+		{"internal", []string{"w x 1, r x 5, w x 2, w y 1", "w x 5, r y 1, w y 2"}},
 		{"future-read", []string{"r x 1, r y, w x 1, w y 1"}},
 		{"incompatible-order", []string{"append x 1", "append x 2, append y 1", "append x 3", "r x 1 2 3", "r x 2 1, r y 1"}},
 	} {
@@ -206,7 +205,7 @@ func Example() {
 		fmt.Print(Explain(f, history))
 	}
 	// Output:
-	// G2: transactions missed each other's writes (write skew), which serializable forbids
+	// G2: transactions missed each other's writes (write skew)
 	//   T0: read nothing from key 1, appended 1 to key 2
 	//   T1: read nothing from key 2, appended 1 to key 1
 	// T0 came before T1, because it read key 1 without the 1 of T1

@@ -21,30 +21,61 @@ func (c *checker) findCycles(level Level) {
 	}
 }
 
+// findOrderedCycles reports the cycles that strong models forbid in addition to those of their level.
+func (c *checker) findOrderedCycles(strong []Model) {
+	if slices.ContainsFunc(strong, func(m Model) bool { return m.rules().order == session }) {
+		c.orderSessions()
+	}
+	done := map[rules]bool{}
+	for _, m := range strong {
+		r := m.rules()
+		if r.order == ww || done[r] {
+			continue
+		}
+		done[r] = true
+		s := &search{checker: c, level: r.level, order: r.order}
+		kind := cycleKinds[r.level] + map[reason]string{session: "-process", realtime: "-realtime"}[r.order]
+		for _, set := range s.sets() {
+			cycle := s.shortest(set)
+			if slices.ContainsFunc(cycle, func(e edge) bool { return e.reason == r.order }) {
+				c.explainCycle(kind, cycle, noOrder)
+			}
+		}
+	}
+}
+
+// cycleKinds has the kind of the cycles that each level forbids.
+var cycleKinds = map[Level]string{
+	ReadUncommitted: "G0", ReadCommitted: "G1c", SnapshotIsolation: "G-nonadjacent", Serializable: "G2",
+	StrictSerializable: "realtime",
+}
+
+const noOrder = "no order of these transactions is possible"
+
 func (c *checker) addCycle(level Level, cycle []edge) {
-	var txns []int
-	var lines []string
 	count := map[reason]int{}
 	for _, e := range cycle {
-		txns = append(txns, e.from)
-		lines = append(lines, e.String())
 		count[e.reason]++
 	}
-	kind := map[Level]string{ReadUncommitted: "G0", ReadCommitted: "G1c", Serializable: "G2", StrictSerializable: "realtime"}[level]
-	conclusion := "no order of these transactions is possible"
+	kind, conclusion := cycleKinds[level], noOrder
 	if level == SnapshotIsolation {
 		missed := count[rw] + count[conflict]
-		switch {
-		case len(cycle) == 2 && count[wr] == 0 && cycle[0].Key == cycle[1].Key:
-			kind = "lost-update"
-		case len(cycle) == 2 || missed == 1:
+		if len(cycle) == 2 || missed == 1 {
 			kind = "G-single"
-		default:
-			kind = "G-nonadjacent"
 		}
 		if missed > 1 && count[conflict] > 0 {
 			conclusion = "transactions that write the same key must not miss each other's writes"
 		}
+	}
+	c.explainCycle(kind, cycle, conclusion)
+}
+
+func (c *checker) explainCycle(kind string, cycle []edge, conclusion string) {
+	var txns []int
+	var lines []string
+	for _, e := range cycle {
+		txns = append(txns, e.from)
+		lines = append(lines, e.String())
 	}
 	c.add(kind, txns, "%s\n%s", strings.Join(lines, "\n"), conclusion)
 }
@@ -55,13 +86,15 @@ func (c *checker) addCycle(level Level, cycle []edge) {
 type search struct {
 	*checker
 	level Level
-	set   []int // by state: the number of its set, or 0
+	order reason // is followed even if the level does not need it
+	set   []int  // by state: the number of its set, or 0
 }
 
 // follow returns the state to which an edge leads, or -1 if the search must not follow it.
 func (s *search) follow(state int, e edge) int {
 	switch {
-	case reasons[e.reason].level > s.level, s.level == ReadUncommitted && s.txns[e.to].Outcome != OK:
+	case reasons[e.reason].level > s.level && e.reason != s.order,
+		s.level == ReadUncommitted && s.txns[e.to].Outcome != OK:
 		return -1
 	case s.level != SnapshotIsolation || e.reason != rw:
 		return 2 * e.to
@@ -125,7 +158,7 @@ func (s *search) shortest(set []int) (cycle []edge) {
 		}
 	}
 	for v := last; v.before != nil; v = v.before {
-		if n := len(cycle); n > 0 && v.reason == realtime && cycle[n-1].reason == realtime {
+		if n := len(cycle); n > 0 && v.reason >= realtime && cycle[n-1].reason == v.reason {
 			cycle[n-1].from = v.from
 			continue
 		}

@@ -21,6 +21,8 @@
 //     snapshot-isolation forbids.
 //   - As in Elle, reads that show a list in different orders do not break read-uncommitted, and a
 //     transaction that misses its own writes does not break read-committed.
+//   - Only the first use of a register in a transaction shows an order, as in Elle.
+//   - Of cycles that share transactions, only a short one is named. So G-nonadjacent can hide G-single.
 //   - At read-uncommitted, transactions with an unknown outcome prove nothing.
 //   - If a read missed more than 100 writes to a key, only the first 100 count.
 //

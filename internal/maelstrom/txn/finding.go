@@ -2,7 +2,6 @@ package txn
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -37,18 +36,10 @@ func (l Level) Help() string {
 	}[l]
 }
 
-// ParseLevel returns the level with one of Maelstrom's names.
-func ParseLevel(name string) (Level, error) {
-	if i := slices.Index(levels, name); i >= 0 {
-		return Level(i), nil
-	}
-	return 0, fmt.Errorf("unknown consistency model %q: use one of %s", name, strings.Join(levels, ", "))
-}
-
 // Finding is one kind of anomaly in a history, with an example.
 type Finding struct {
 	Kind    string // Elle's name, such as "G1a"
-	Level   Level  // the weakest level that forbids it
+	Level   Level  // the weakest level that forbids it; models differ, see Model.Forbids
 	Meaning string
 	Count   int
 	Txns    []int  // the transactions of the example, as indexes in the history
@@ -72,12 +63,19 @@ var kinds = []Finding{
 	{Kind: "G-nonadjacent", Level: SnapshotIsolation, Meaning: "transactions saw writes in different orders"},
 	{Kind: "G2", Level: Serializable, Meaning: "transactions missed each other's writes (write skew)"},
 	{Kind: "realtime", Level: StrictSerializable, Meaning: "a transaction missed an earlier write, or saw a later one"},
+	{Kind: "G0-process", Level: StrictSerializable, Meaning: "writes took effect against the order of a client"},
+	{Kind: "G1c-process", Level: StrictSerializable, Meaning: "writes took effect or were read against the order of a client"},
+	{Kind: "G-nonadjacent-process", Level: StrictSerializable, Meaning: "a client went back to an older state"},
+	{Kind: "G2-process", Level: StrictSerializable, Meaning: "no order of the transactions keeps that of each client"},
+	{Kind: "G0-realtime", Level: StrictSerializable, Meaning: "a write took effect before an earlier one"},
+	{Kind: "G1c-realtime", Level: StrictSerializable, Meaning: "a write took effect or was read before an earlier one"},
+	{Kind: "G-nonadjacent-realtime", Level: StrictSerializable, Meaning: "a transaction missed an earlier write"},
 }
 
 // Explain describes a finding and its transactions in a few lines.
 func Explain(f Finding, history []Txn) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %s, which %s forbids\n", f.Kind, f.Meaning, f.Level)
+	fmt.Fprintf(&b, "%s: %s\n", f.Kind, f.Meaning)
 	for _, t := range f.Txns {
 		fmt.Fprintf(&b, "  T%d: %s\n", t, history[t])
 	}

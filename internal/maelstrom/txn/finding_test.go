@@ -6,18 +6,6 @@ import (
 	"testing"
 )
 
-func TestParseLevel(t *testing.T) {
-	t.Parallel()
-	for l := range StrictSerializable + 1 {
-		if got, err := ParseLevel(l.String()); got != l || err != nil {
-			t.Errorf("%s: got %v and the error %v", l, got, err)
-		}
-	}
-	if _, err := ParseLevel("strict"); err == nil || !strings.Contains(err.Error(), "use one of read-uncommitted") {
-		t.Errorf("strict: got the error %v", err)
-	}
-}
-
 func TestExplain(t *testing.T) {
 	t.Parallel()
 	long := make([]int, 100)
@@ -28,7 +16,7 @@ func TestExplain(t *testing.T) {
 	history = append(history, Txn{Steps: []Step{{F: "r", Key: "z", Read: long}}})
 	got := Explain(Finding{Kind: "K", Meaning: "m", Text: "text", Txns: []int{0, 1, 2, 3, 4}}, history)
 	want := []string{
-		"K: m, which read-uncommitted forbids",
+		"K: m",
 		"  T0: wrote 1 to key x",
 		"  T1: read key x, wrote 2 to key x (failed)",
 		"  T2: read key x, appended 3 to key y (outcome unknown)",

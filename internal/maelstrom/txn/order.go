@@ -23,6 +23,7 @@ const (
 	rw                     // the first missed a write of the second
 	conflict               // the same, and there is a key to which both wrote
 	realtime               // the first ended before the second began
+	session                // the same, and both have the same client
 )
 
 // reasons has the weakest level that forbids cycles with each reason, and a text. The arguments of the
@@ -36,6 +37,7 @@ var reasons = [...]struct {
 	rw:       {SnapshotIsolation, "it read key %[3]s without the %[4]d of T%[2]d"},
 	conflict: {SnapshotIsolation, "it read key %[3]s without the %[4]d of T%[2]d"},
 	realtime: {StrictSerializable, "it ended before T%[2]d began"},
+	session:  {StrictSerializable, "its client sent T%[2]d later"},
 }
 
 func (e edge) String() string {
@@ -43,7 +45,7 @@ func (e edge) String() string {
 }
 
 func (c *checker) link(from, to int, r reason, w *write) {
-	if from != to {
+	if from != to && from != nobody {
 		c.graph[from] = append(c.graph[from], edge{from, to, r, w})
 	}
 }
@@ -123,6 +125,25 @@ func (c *checker) checkOrder(r, longest *read) bool {
 		}
 	}
 	return true
+}
+
+// orderSessions links each transaction that succeeded to the next ones of its client.
+func (c *checker) orderSessions() {
+	starts := make([]int, len(c.txns))
+	for t := range starts {
+		starts[t] = t
+	}
+	slices.SortStableFunc(starts, func(a, b int) int { return cmp.Compare(c.txns[a].Start, c.txns[b].Start) })
+	latest := map[int]int{} // by process
+	for _, t := range starts {
+		txn := c.txns[t]
+		if before, ok := latest[txn.Process]; ok {
+			c.link(before, t, session, &write{})
+		}
+		if txn.Outcome == OK {
+			latest[txn.Process] = t
+		}
+	}
 }
 
 // orderTimes links the transactions that ended before others began. It leaves out links that follow

@@ -1,6 +1,9 @@
 package txn
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // checkOwn compares the reads of a transaction with its own earlier steps.
 func (c *checker) checkOwn(t int) {
@@ -47,22 +50,52 @@ func (c *checker) checkReads(t int) (reads []*read) {
 		if k.register && len(r.saw) < len(s.Read) {
 			continue // it is unknown when the key had this value
 		}
-		reads = append(reads, r)
-		k.reads = append(k.reads, r)
 		last := r.last()
-		if last != nil && last.txn != t && last.step != lastWrite(c.txns[last.txn].Steps, s.Key) {
+		foreign := last != nil && last.txn != t && last.txn != nobody
+		early := foreign && last.step != lastWrite(c.txns[last.txn].Steps, s.Key)
+		if early {
 			c.add("G1b", []int{last.txn, t}, "T%d read %d from key %s, but T%d wrote another value there later",
 				t, last.Value, s.Key, last.txn)
 		}
+		if k.register && (early || !firstUse(steps, i)) {
+			continue // as in Elle, such reads show no order
+		}
+		reads = append(reads, r)
+		k.reads = append(k.reads, r)
 		if k.longest == nil || len(r.saw) > len(k.longest.saw) {
 			k.longest = r
 		}
 		// A transaction that read a register before it wrote to it shows the order of two values.
-		if own := lastWrite(steps, s.Key); k.register && last != nil && own > i && lastWrite(steps[:i], s.Key) < 0 {
+		if own := lastWrite(steps, s.Key); k.register && last != nil && own > i {
 			c.follow(k, last, k.writes[steps[own].Value])
 		}
 	}
 	return reads
+}
+
+// firstUse reports whether a step is the first one with its key.
+func firstUse(steps []Step, i int) bool {
+	return !slices.ContainsFunc(steps[:i], func(s Step) bool { return s.Key == steps[i].Key })
+}
+
+// checkUpdates finds transactions that read the same value of a key, and then both wrote to it.
+func (c *checker) checkUpdates() {
+	type version struct{ key, value string }
+	first := map[version]int{} // the transaction that replaced it
+	for t, txn := range c.txns {
+		for i, s := range txn.Steps {
+			if txn.Outcome != OK || s.F != "r" || lastWrite(txn.Steps, s.Key) < i || !firstUse(txn.Steps, i) {
+				continue
+			}
+			v := version{s.Key, fmt.Sprint(s.Read)}
+			if other, ok := first[v]; ok {
+				c.add("lost-update", []int{other, t}, "T%d and T%d both read %s from key %s, and both wrote to it",
+					other, t, values(s.Read), s.Key)
+			} else {
+				first[v] = t
+			}
+		}
+	}
 }
 
 // checkValue finds the write of a value that a step read.
@@ -70,6 +103,12 @@ func (c *checker) checkValue(r *read, step, value int) {
 	w := r.key.writes[value]
 	if w == nil {
 		c.add("garbage-read", []int{r.txn}, "T%d read %d from key %s, but nobody wrote it", r.txn, value, r.key.name)
+		if k := r.key; k.register { // it may be the first value of the register
+			if k.garbage[value] == nil {
+				k.garbage[value] = &write{Step: Step{Key: k.name, Value: value}, txn: nobody}
+			}
+			r.saw = append(r.saw, k.garbage[value])
+		}
 		return
 	}
 	if w.seen == r {
@@ -93,7 +132,7 @@ func (c *checker) checkValue(r *read, step, value int) {
 func (c *checker) checkFractured(reads []*read) {
 	for _, a := range reads {
 		saw := a.last()
-		if saw == nil || saw.txn == a.txn {
+		if saw == nil || saw.txn == a.txn || saw.txn == nobody {
 			continue
 		}
 		steps := c.txns[saw.txn].Steps

@@ -1,0 +1,117 @@
+package txn
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Model is a name of a consistency model. Each model forbids the same anomalies as in Elle.
+type Model string
+
+// rules say how a model is judged.
+type rules struct {
+	forbids   string // kinds of anomalies, with blanks between them
+	overlooks string // kinds that break the model's definition, but that Elle accepts
+	unchecked string // what the definition demands beyond these kinds
+	// Some models forbid the cycles of a level also if they need the order of sessions or of time.
+	level Level
+	order reason // session or realtime; ww for other models
+}
+
+// The kinds of anomalies that several models forbid.
+const (
+	noG0       = "garbage-read duplicate-elements G0"
+	noG1       = noG0 + " G1a G1b future-read incompatible-order G1c"
+	noInternal = noG1 + " internal"
+	noSingle   = noG1 + " lost-update fractured-read G-single"
+	noSkew     = noSingle + " G-nonadjacent internal"
+	noG2       = noSkew + " G2"
+)
+
+var models = map[Model]rules{
+	"read-uncommitted":        {forbids: noG0},
+	"read-committed":          {forbids: noG1},
+	"monotonic-view":          {forbids: noG1, unchecked: "G-monotonic"},
+	"monotonic-snapshot-read": {forbids: noG1, unchecked: "G-MSR"},
+	"monotonic-atomic-view":   {forbids: noG1, unchecked: "reads that miss a write of a transaction that was seen"},
+	"cursor-stability":        {forbids: noG1 + " lost-update", unchecked: "G-cursor"},
+	"consistent-view":         {forbids: noSingle},
+	"forward-consistent-view": {forbids: noSingle, unchecked: "G-SIb"},
+	"update-serializable":     {forbids: noSingle, unchecked: "G-update"},
+	"repeatable-read":         {forbids: noSingle + " G-nonadjacent G2", overlooks: "internal"},
+
+	"read-atomic":   {forbids: noInternal, overlooks: "fractured-read"},
+	"causal-cerone": {forbids: noInternal, overlooks: "fractured-read", unchecked: "effects without their causes"},
+	"prefix":        {forbids: noInternal, overlooks: "fractured-read", unchecked: "long forks"},
+	"update-atomic": {forbids: noInternal + " lost-update", overlooks: "fractured-read"},
+	"parallel-snapshot-isolation": {
+		forbids: noInternal + " lost-update", overlooks: "fractured-read G-single",
+		unchecked: "effects without their causes",
+	},
+	"snapshot-isolation":  {forbids: noSkew},
+	"serializable":        {forbids: noG2},
+	"strict-serializable": {forbids: noG2 + " realtime"},
+
+	"strong-session-read-uncommitted": {forbids: noG0 + " G0-process", level: ReadUncommitted, order: session},
+	"strong-session-read-committed":   {forbids: noG1 + " G1c-process", level: ReadCommitted, order: session},
+	"strong-session-snapshot-isolation": {
+		forbids: noSkew + " G-nonadjacent-process", level: SnapshotIsolation, order: session,
+	},
+	"strong-session-serializable": {forbids: noG2 + " G2-process", level: Serializable, order: session},
+	"strong-read-uncommitted":     {forbids: noG0 + " G0-realtime", level: ReadUncommitted, order: realtime},
+	"strong-read-committed":       {forbids: noG1 + " G1c-realtime", level: ReadCommitted, order: realtime},
+	"strong-snapshot-isolation": {
+		forbids: noSkew + " G-nonadjacent-realtime", level: SnapshotIsolation, order: realtime,
+	},
+
+	// Elle knows these names, but has no anomalies for them.
+	"view-serializable": {}, "session-serializable": {}, "1SR": {}, "linearizable": {}, "sequential": {}, "causal": {},
+	"PRAM": {}, "writes-follow-reads": {}, "monotonic-reads": {}, "monotonic-writes": {}, "read-your-writes": {},
+}
+
+// aliases are further names of models. Most are Adya's.
+var aliases = map[Model]Model{
+	"PL-1": "read-uncommitted", "PL-2": "read-committed", "PL-2L": "monotonic-view", "PL-2+": "consistent-view",
+	"PL-CS": "cursor-stability", "PL-MSR": "monotonic-snapshot-read", "PL-FCV": "forward-consistent-view",
+	"PL-2.99": "repeatable-read", "PL-SI": "snapshot-isolation", "PL-3U": "update-serializable",
+	"PL-3": "serializable", "conflict-serializable": "serializable", "ROLA": "update-atomic",
+	"PL-SS": "strict-serializable", "strong-serializable": "strict-serializable",
+	"strong-session-PL-1": "strong-session-read-uncommitted", "strong-PL-1": "strong-read-uncommitted",
+	"strong-session-PL-2": "strong-session-read-committed", "strong-PL-2": "strong-read-committed",
+}
+
+// Models returns the names of all models, sorted.
+func Models() []Model {
+	names := slices.AppendSeq(slices.Collect(maps.Keys(models)), maps.Keys(aliases))
+	slices.Sort(names)
+	return names
+}
+
+func (m Model) rules() rules {
+	if name, ok := aliases[m]; ok {
+		return models[name]
+	}
+	return models[m]
+}
+
+// Forbids reports whether a finding makes a history invalid.
+func (m Model) Forbids(f Finding) bool {
+	return slices.Contains(strings.Fields(m.rules().forbids), f.Kind)
+}
+
+// Overlooks reports whether a finding breaks the definition of the model, although Elle accepts it.
+func (m Model) Overlooks(f Finding) bool {
+	return slices.Contains(strings.Fields(m.rules().overlooks), f.Kind)
+}
+
+// Unchecked returns a sentence about what the model forbids and Check cannot find, or "".
+func (m Model) Unchecked() string {
+	switch r := m.rules(); {
+	case r.forbids == "":
+		return "as in Maelstrom, all transactions pass as " + string(m) + "; use a model such as serializable"
+	case r.unchecked != "":
+		return string(m) + " also forbids " + r.unchecked + ", which neither Maelstrom nor peerlab looks for"
+	}
+	return ""
+}

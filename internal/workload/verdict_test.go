@@ -1,0 +1,140 @@
+package workload
+
+import (
+	"strings"
+	"testing"
+)
+
+// change changes the answers to one type of request.
+func change(what string, do func(node string, request, answer object)) func(*shared, string, object, object) {
+	return func(_ *shared, node string, request, answer object) {
+		if request["type"] == what {
+			do(node, request, answer)
+		}
+	}
+}
+
+func refuse(_ string, _, answer object) { answer["type"], answer["code"] = "error", 10 }
+
+func ignore(_ string, _, answer object) { clear(answer) }
+
+// nullAtFirst answers the first reads with null.
+func nullAtFirst(s *shared, _ string, request, answer object) {
+	if request["type"] != "read" {
+		return
+	}
+	if s.spoilt++; s.spoilt < 10 {
+		answer["value"] = nil
+	}
+}
+
+func zeroForNull(_ string, _, answer object) {
+	for _, step := range answer["txn"].([]any) {
+		if s := step.([]any); s[2] == nil {
+			s[2] = 0
+		}
+	}
+}
+
+func slowFinalPoll(_ string, request, answer object) {
+	if len(request["offsets"].(object)) > 4 {
+		clear(answer)
+	}
+}
+
+// verdicts has nodes with the verdict that Maelstrom gives them. want is a part of the summary, the help
+// or a note.
+var verdicts = map[string]struct {
+	workload string
+	spoil    func(*shared, string, object, object)
+	setting  string
+	verdict  Verdict
+	want     string
+}{
+	"0 for a key without a value": {"txn-rw-register", change("txn", zeroForNull), "", Valid, "return null"},
+	"null for a key without one":  {"lin-kv", nullAtFirst, "", Valid, "all linearizable"},
+	"a text for a number": {
+		"lin-kv", often("value", func(*shared, any) any { return "1" }), "", Invalid, "not linearizable",
+	},
+	"null for a sum": {
+		"g-counter", change("read", func(_ string, _, a object) { a["value"] = nil }), "", Invalid, "wrong form: null",
+	},
+	"an extra field in topology_ok": {
+		"broadcast", change("topology", func(_ string, r, a object) { a["topology"] = r["topology"] }), "",
+		Invalid, `topology_ok has an extra field "topology"`,
+	},
+	"a wrong type for topology_ok": {
+		"broadcast", change("topology", func(_ string, _, a object) { a["type"] = "ok" }), "", Invalid, `not "topology_ok"`,
+	},
+	"no topology_ok": {"broadcast", change("topology", ignore), "", Invalid, "n0 did not accept its topology"},
+	"topology without a client": {
+		"broadcast", change("topology", func(node string, r, a object) {
+			if node == "n2" {
+				refuse(node, r, a)
+			}
+		}), "concurrency 1", Invalid, "n2 did not accept its topology",
+	},
+	"nodes that are never read": {"g-set", nil, "concurrency 1", Valid, "no final read of n1 n2"},
+	"a final poll is too slow":  {"kafka", change("poll", slowFinalPoll), "", Invalid, "within the time-out of 5s"},
+	"no commit works":           {"kafka", change("commit_offsets", refuse), "", Invalid, "commits that all failed"},
+	"rate 0":                    {"lin-kv", nil, "rate 0", Valid, "nothing was judged"},
+	"rate 0 with final reads":   {"g-counter", nil, "rate 0", Valid, "every node counts 0"},
+	"rate 0 without values":     {"broadcast", nil, "rate 0", NoVerdict, "no value was read"},
+	"rate 0 with transactions":  {"txn-list-append", nil, "rate 0", NoVerdict, "nothing was judged"},
+	"too low a rate":            {"echo", nil, "rate 0.00001", NoVerdict, "no request was sent"},
+	"a model with a blind spot": {"txn-list-append", nil, "consistency-models PL-2,PL-CS", Valid, "also forbids G-cursor"},
+}
+
+func TestVerdicts(t *testing.T) {
+	t.Parallel()
+	for name, test := range verdicts {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var more [][2]string
+			if name, value, ok := strings.Cut(test.setting, " "); ok {
+				more = append(more, [2]string{name, value})
+			}
+			r, notes := judgeNodes(t, test.workload, test.spoil, more...)
+			text := strings.Join(append(notes, r.Summary, r.Help), "\n")
+			if r.Verdict != test.verdict || !strings.Contains(text, test.want) {
+				t.Errorf("got %s and %q, want %s and %q", r.Verdict, text, test.verdict, test.want)
+			}
+		})
+	}
+}
+
+// TestLostAtOneNode checks that a node without values is named. The verdict depends on which node is
+// read last, as in Maelstrom.
+func TestLostAtOneNode(t *testing.T) {
+	t.Parallel()
+	for _, empty := range []string{"n0", "n1", "n2"} {
+		r, _ := judgeNodes(t, "broadcast", change("read", func(node string, _, answer object) {
+			if node == empty {
+				answer["messages"] = nil
+			}
+		}))
+		text := strings.Join(append(r.Details, r.Summary), "\n")
+		if !strings.Contains(text, empty) || strings.Contains(text, "none lost") || strings.Contains(text, "everywhere") {
+			t.Errorf("%s has no values: got %s", empty, text)
+		}
+	}
+}
+
+func TestWrongSettings(t *testing.T) {
+	t.Parallel()
+	for _, test := range [][4]string{
+		{"txn-list-append", "consistency-models", "serializable, repeatable-reads", `did you mean "repeatable-read"?`},
+		{"txn-list-append", "consistency-models", "strict", "use a model such as"},
+		{"txn-list-append", "consistency-models", ",", "use a model such as"},
+		{"echo", "rate", "-1", "from 0"},
+		{Register, "rate", "0", "above 0"},
+	} {
+		s, err := New(test[0])
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Set(test[1], test[2]); err == nil || !strings.Contains(err.Error(), test[3]) {
+			t.Errorf("%q: got the error %v", test, err)
+		}
+	}
+}
