@@ -80,8 +80,8 @@ func (c *Client) Call(ctx context.Context, node string, request Body) (Answer, e
 
 // check checks the fields that every answer has, and returns the others.
 func (a Answer) check(request Body) (Answer, error) {
-	var kind string
-	if json.Unmarshal(a["type"], &kind) != nil {
+	kind := unquote(a["type"])
+	if kind == "" {
 		if err := checkCase(a, "type"); err != nil {
 			return nil, fmt.Errorf("the answer %w", err)
 		}

@@ -139,14 +139,25 @@ func checkCase(fields map[string]json.RawMessage, names ...string) error {
 }
 
 // address returns the sender or receiver of a message.
-func address(fields map[string]json.RawMessage, field string) (name string, err error) {
-	switch value := fields[field]; {
-	case value == nil:
+func address(fields map[string]json.RawMessage, field string) (string, error) {
+	if fields[field] == nil {
 		return "", fmt.Errorf("it has no field %q", field)
-	case json.Unmarshal(value, &name) != nil || name == "":
+	}
+	name := unquote(fields[field])
+	if name == "" {
 		return "", fmt.Errorf(`the field %q must be a name such as "n0"`, field)
 	}
 	return name, nil
+}
+
+// unquote returns the text in a valid value, or "" if the value is missing or of another type.
+func unquote(value json.RawMessage) string {
+	if len(value) > 0 && value[0] == '"' && !bytes.ContainsAny(value, "\\\ufffd") { // nothing to decode or repair
+		return string(value[1 : len(value)-1])
+	}
+	var text string
+	_ = json.Unmarshal(value, &text) // leaves the text empty after an error
+	return text
 }
 
 // isInteger reports whether a value is an integer of any size, written without a point or exponent.

@@ -110,6 +110,7 @@ func FuzzRead(f *testing.F) {
 	} {
 		f.Add([]byte(`{"src": "n0", "dest": "n1", "body": ` + body + `}`))
 	}
+	f.Add([]byte("{\"src\": \"n\xff\", \"dest\": \"\\u006e1\"}"))
 	f.Fuzz(func(t *testing.T, line []byte) {
 		m, err := read(line)
 		if err != nil {
