@@ -16,6 +16,8 @@ type Settings struct {
 	// Every is the mean time between faults, and Longest the length of the longest fault. Where they
 	// are 0, the generator varies them.
 	Every, Longest time.Duration
+	// AtOnce is set if the first fault has no pause before it.
+	AtOnce bool
 	// Aimed is set if each fault must hit the peer at which Draw aims, and no other.
 	Aimed bool
 	// Real is set outside of simulations, where there are few runs and restarts take time.
@@ -91,6 +93,9 @@ func (g *Generator) Pause(now time.Duration) time.Duration {
 	}
 	if g.Longest == 0 {
 		g.scale = g.between(min(max(250*time.Millisecond, g.Every), g.scale), g.scale)
+	}
+	if first && g.AtOnce {
+		return 0
 	}
 	pause := cmp.Or(2*g.Every, 2*time.Second)
 	if first && g.Length > 0 { // even short chaos has a fault

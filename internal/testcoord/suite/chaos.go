@@ -19,15 +19,17 @@ import (
 
 func init() {
 	labKinds["chaos"] = &kind{background: true, parse: (*parser).chaos, table: "faults", rows: []row{
-		{"lab chaos [KINDS] [every D] [longest D] [when PREDICATE] for D", "causes [random faults](faults.md#chaos), and repairs them all"},
+		{"lab chaos [KINDS] [at once] [every D] [longest D] [when PREDICATE] for D", "causes [random faults](faults.md#chaos), and repairs them all"},
 	}}
 }
 
-// Chaos is "lab chaos [KINDS] [every D] [longest D] [when PREDICATE] for D".
+// Chaos is "lab chaos [KINDS] [at once] [every D] [longest D] [when PREDICATE] for D".
 type Chaos struct {
 	Span
 	Kinds          []chaos.Kind
 	Every, Longest words.Value[time.Duration]
+	// AtOnce is set if the first fault begins with the step.
+	AtOnce bool
 	// At most one of these is set, by "when".
 	Event words.Value[expect.Predicate]
 	State *state
@@ -39,6 +41,11 @@ type Chaos struct {
 
 var chaosOptions = []string{"every", "longest", "for"}
 
+// isChaosOption reports whether the rest of a line begins with an option, and not with a kind.
+func isChaosOption(l words.Line) bool {
+	return l.Is(0, "when") || l.Is(0, "at") || slices.Contains(chaosOptions, l.First())
+}
+
 func (p *parser) chaos(l words.Line) (any, error) {
 	a := &Chaos{number: len(p.suite.Chaos)}
 	end := l.Col(len(l.Words))
@@ -46,7 +53,7 @@ func (p *parser) chaos(l words.Line) (any, error) {
 	if l = l.After(1); err != nil {
 		return nil, err
 	}
-	if len(l.Words) > 0 && !l.Is(0, "when") && !slices.Contains(chaosOptions, l.First()) {
+	if len(l.Words) > 0 && !isChaosOption(l) {
 		if a.Kinds, l, err = p.chaosKinds(l); err != nil {
 			return nil, err
 		}
@@ -56,6 +63,9 @@ func (p *parser) chaos(l words.Line) (any, error) {
 	}
 	if a.Typed == "" {
 		return nil, words.Wrong(end, "", "chaos must end: lab chaos for 30s")
+	}
+	if a.AtOnce && (a.Between || a.Event.V != nil || a.State != nil) {
+		return nil, words.Wrong(end, "", `"at once" cannot be combined with "when" or "between steps"`)
 	}
 	if a.usual = a.Kinds == nil; a.usual {
 		if a.Kinds = p.possibleKinds(chaos.Usual); len(a.Kinds) == 0 {
@@ -75,7 +85,7 @@ func kindNames(kinds []chaos.Kind) []string {
 // chaosKinds parses a list with commas, and returns the rest of the line.
 func (p *parser) chaosKinds(l words.Line) (kinds []chaos.Kind, rest words.Line, err error) {
 	names := kindNames(chaos.All)
-	for ; len(l.Words) > 0 && !l.Is(0, "when") && !slices.Contains(chaosOptions, l.First()); l = l.After(1) {
+	for ; len(l.Words) > 0 && !isChaosOption(l); l = l.After(1) {
 		if l.Words[0].Open {
 			return nil, l, words.Wrong(l.Col(0), "", "the kinds must be known before the run; use a param")
 		}
@@ -116,9 +126,13 @@ func (p *parser) chaosOptions(a *Chaos, l words.Line) (err error) {
 	return err
 }
 
-// option parses "every D", "longest D" or "for D".
+// option parses "at once", "every D", "longest D" or "for D".
 func (a *Chaos) option(l words.Line) (err error) {
 	switch {
+	case l.Is(0, "at"):
+		if a.AtOnce = true; !l.Is(1, "once") {
+			return words.Wrong(l.Col(1), "", `after "at", write "once"`)
+		}
 	case l.Is(0, "every"):
 		a.Every, err = l.Duration(1)
 	case l.Is(0, "longest"):
@@ -191,7 +205,7 @@ func (a *Chaos) run(ctx context.Context, f *flow) error {
 	_, _ = fmt.Fprintf(h, "chaos %d %s", a.number, f.round)
 	random := rand.New(rand.NewPCG(f.opt.Seed, h.Sum64()))
 	settings := chaos.Settings{
-		Kinds: a.Kinds, Peers: f.Present(), Length: a.For.V, Every: a.Every.V, Longest: a.Longest.V,
+		Kinds: a.Kinds, Peers: f.Present(), Length: a.For.V, Every: a.Every.V, Longest: a.Longest.V, AtOnce: a.AtOnce,
 		Aimed: a.Event.V != nil || a.State != nil, Real: f.opt.RunnerName != "sim", Tears: a.tears,
 	}
 	if a.usual && f.opt.Lacks != nil {

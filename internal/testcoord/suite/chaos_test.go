@@ -261,3 +261,15 @@ func TestChaosMistakes(t *testing.T) {
 		}
 	}
 }
+
+func TestChaosAtOnce(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(4) {
+		for _, kind := range []string{"partition", "kill", "pause"} {
+			r := runSeed(t, seed, "peers alice bob carol\nall init\nlab chaos "+kind+" at once every 20s longest 5s for 10s\n")
+			if len(r.TimedFaults) == 0 || r.TimedFaults[0].At > tick {
+				t.Errorf("seed %d: got the faults %q, want a %s at once", seed, timedFaults(r), kind)
+			}
+		}
+	}
+}
