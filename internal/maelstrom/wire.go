@@ -48,6 +48,7 @@ type Wire struct {
 	rules    []network.Rule               // guarded by mu
 	free     map[[3]string]*time.Duration // guarded by mu; when a rule's bandwidth allows more, by rule and link
 	servers  int                          // guarded by mu; see Stats
+	received received                     // guarded by mu; see Traffic
 	latest   time.Duration                // guarded by mu; see Stats
 	values   values                       // guarded by mu
 
@@ -208,6 +209,7 @@ func (w *Wire) deliverDue() {
 
 // deliver hands a message to its receiver. The lock is held.
 func (w *Wire) deliver(m Message) {
+	w.countReceived(m)
 	switch {
 	case slices.Contains(w.Nodes, m.Dest) || w.nodes[m.Dest] != nil:
 		taken := w.nodes[m.Dest] != nil && w.nodes[m.Dest].put(m)

@@ -32,6 +32,8 @@ type Result struct {
 	Help string
 	// Evidence has the operations and messages that show what is wrong. It may be nil.
 	Evidence *record.Evidence
+	// Figures are set by workloads for nodes.
+	Figures *record.Figures
 
 	// Empty is set if the verdict is not Valid only because there was nothing to judge.
 	Empty bool
@@ -123,6 +125,7 @@ func (r *run) report(found Result, before int) *Result {
 		}
 	}
 	found = r.judge(found)
+	found.Figures = r.allFigures()
 	for _, id := range r.wire.Nodes {
 		const many = 1000
 		if n := r.wire.Unread(id); n > many && found.Verdict != Valid {

@@ -68,6 +68,7 @@ func (w *set) check() Result {
 			lost = append(lost, v)
 		}
 	}
+	w.countValues(values, lost, late)
 	if len(lost) > 0 {
 		s := w.storyOf(lost[0], w.ops)
 		help := w.advise(s)

@@ -61,6 +61,8 @@ type Settings struct {
 	// says that a key has no value, or "".
 	Within  time.Duration
 	Missing string
+	// Prepared is called when the nodes are ready for the first request. It may be nil.
+	Prepared func()
 }
 
 // clients returns the number of clients.

@@ -32,6 +32,9 @@ func Run(ctx context.Context, wire *maelstrom.Wire, s Settings, done func(record
 	if wrong := r.load.begin(ctx); wrong != nil {
 		return wrong, nil
 	}
+	if s.Prepared != nil {
+		s.Prepared()
+	}
 	before, _ := wire.Stats()
 	r.turn = time.Now()
 	limited, stop := context.WithTimeout(ctx, s.Length)
@@ -78,6 +81,7 @@ type run struct {
 	wire      *maelstrom.Wire
 	done      func(record.Operation)
 	clients   []*client
+	figures   record.Figures
 	before    []*Operation // those before the final phase
 	processes int          // guarded by mu; the number of clients so far
 }

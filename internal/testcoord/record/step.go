@@ -49,6 +49,8 @@ type Step struct {
 	Seen bool `json:"seen,omitempty"`
 	// Empty is set if the step failed only because it had nothing to judge.
 	Empty bool `json:"empty,omitempty"`
+	// Figures are set if the step is a workload for nodes, and has a verdict.
+	Figures *Figures `json:"figures,omitempty"`
 	Explanation
 }
 

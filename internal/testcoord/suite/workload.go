@@ -71,9 +71,8 @@ func readSetting(s *workload.Settings, l words.Line, others ...string) error {
 }
 
 func (w *Workload) run(ctx context.Context, f *flow) error {
-	f.begun()
 	settings := w.Settings
-	settings.Line = f.step.Line
+	settings.Line, settings.Prepared = f.step.Line, f.begun // faults must not hit the request "topology"
 	result, err := f.opt.Load(ctx, settings)
 	if err != nil {
 		return err
@@ -84,6 +83,7 @@ func (w *Workload) run(ctx context.Context, f *flow) error {
 // conclude makes the result of a workload the result of the step.
 func (f *flow) conclude(result *workload.Result) error {
 	details := append(slices.Clone(result.Details), result.Basis(f.Record()))
+	f.rec.Figures = result.Figures
 	if result.Help != "" {
 		details = append(details, "help: "+result.Help)
 	}

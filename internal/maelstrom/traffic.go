@@ -1,0 +1,25 @@
+package maelstrom
+
+// Traffic counts messages. A message is received when it reaches a client, a service or a node.
+type Traffic struct{ Sent, Received int }
+
+// Traffic counts the messages from and to clients, and all others.
+func (w *Wire) Traffic() (clients, servers Traffic) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return Traffic{w.sent - w.servers, w.received.clients}, Traffic{w.servers, w.received.servers}
+}
+
+// received counts the messages that were delivered.
+type received struct{ clients, servers int }
+
+// countReceived counts a message that is being delivered. The lock is held.
+func (w *Wire) countReceived(m Message) {
+	switch {
+	case w.nodes[m.Dest] == nil && w.services[m.Dest] == nil && w.clients[m.Dest] == nil:
+	case w.isClient(m.Src) || w.isClient(m.Dest):
+		w.received.clients++
+	default:
+		w.received.servers++
+	}
+}

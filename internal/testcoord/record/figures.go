@@ -1,0 +1,26 @@
+package record
+
+import "time"
+
+// Figures are what a workload for nodes has counted.
+type Figures struct {
+	// Clients counts the messages from and to clients, and Servers all others.
+	Clients Traffic `json:"clients"`
+	Servers Traffic `json:"servers"`
+	// Values is the number of values that the workloads broadcast and g-set have sent. Stable counts
+	// those that stayed visible, and Lost lists those that did not.
+	Values int   `json:"values,omitempty"`
+	Stable int   `json:"stable,omitempty"`
+	Lost   []int `json:"lost,omitempty"`
+	// Latencies say how long stable values took to become visible, for each of the Quantiles.
+	Latencies []time.Duration `json:"latencies_ns,omitempty"`
+}
+
+// Traffic counts messages.
+type Traffic struct {
+	Sent     int `json:"sent"`
+	Received int `json:"received"`
+}
+
+// Quantiles are those of Figures.Latencies.
+var Quantiles = []float64{0, 0.5, 0.95, 0.99, 1}

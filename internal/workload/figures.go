@@ -1,0 +1,32 @@
+package workload
+
+import (
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// countValues adds the values of a set to the figures. late has the latency of each stable value.
+func (w *set) countValues(values, lost []value, late []time.Duration) {
+	f := &w.figures
+	f.Values, f.Stable = len(values), len(late)
+	for _, v := range lost {
+		f.Lost = append(f.Lost, v.number)
+	}
+	if len(late) == 0 {
+		return
+	}
+	sorted := slices.Sorted(slices.Values(late))
+	for _, q := range record.Quantiles {
+		f.Latencies = append(f.Latencies, sorted[min(int(q*float64(len(sorted))), len(sorted)-1)])
+	}
+}
+
+// allFigures returns the figures of the run so far.
+func (r *run) allFigures() *record.Figures {
+	f := r.figures
+	clients, servers := r.wire.Traffic()
+	f.Clients, f.Servers = record.Traffic(clients), record.Traffic(servers)
+	return &f
+}
