@@ -28,6 +28,9 @@ func need(t *testing.T, programs ...string) {
 // run runs a command, and returns its output and exit code.
 func run(t *testing.T, cmd *exec.Cmd) (out string, code int) {
 	t.Helper()
+	if cmd.Args[1] == "maelstrom" {
+		cmd.Dir = t.TempDir() // for the folder "store"
+	}
 	text, err := cmd.CombinedOutput()
 	exited := &exec.ExitError{}
 	if err != nil && !errors.As(err, &exited) {

@@ -93,9 +93,9 @@ func (s *Site) forget() {
 // Close ends all streams, so that the server can shut down.
 func (s *Site) Close() { s.close() }
 
-// ServeHTTP serves the index or a single run at "/", and each of several runs at "/runs/N/". The
-// server must check the host name of requests.
-func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+// AllowRead sets the headers that keep other web sites from using a page. It refuses requests that do
+// more than read, and then returns false.
+func AllowRead(w http.ResponseWriter, r *http.Request) bool {
 	h := w.Header()
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
@@ -104,6 +104,15 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		h.Set("Allow", "GET, HEAD")
 		http.Error(w, "this page is read-only", http.StatusMethodNotAllowed)
+		return false
+	}
+	return true
+}
+
+// ServeHTTP serves the index or a single run at "/", and each of several runs at "/runs/N/". The
+// server must check the host name of requests.
+func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if !AllowRead(w, r) {
 		return
 	}
 	index, many, latest := s.list()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/netip"
 	"os"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
 
 	"peerlab.example/peerlab/app"
@@ -161,23 +163,37 @@ func newServe(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 // startUI serves the pages of the runs. stop ends all streams and the server.
 func (s *session) startUI(ctx context.Context) (stop func() error, err error) {
 	f, site := s.flags, report.NewSite()
-	pages := f.Security.Guard(site)
-	if !f.Security.ServesTLS() {
-		host := network.HostOf(f.ui)
-		pages = daemon.GuardHost(func(name string) bool { return ownName(host, name) }, pages)
-	}
-	server, err := daemon.StartHTTP(ctx, network.System(), f.Security, "--ui", f.ui, pages, f.Log)
+	server, err := servePages(ctx, f.Security, "--ui", f.ui, site, f.Log)
 	if err != nil {
-		return nil, cmdline.BindError(fmt.Errorf("--ui: %w", err))
+		return nil, err
 	}
 	s.audience.site, s.url = site, server.URL()+"/"
 	_, _ = fmt.Fprintf(s.std.Out, "runs are shown on %s: %s\n", server.Addr(), s.url)
 	return func() error {
 		site.Close()
-		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second) // for open requests
-		defer cancel()
-		return server.Close(ctx)
+		return closePages(server)
 	}, nil
+}
+
+// servePages serves pages to browsers that have the token, if there is one. flag is the setting of addr.
+func servePages(ctx context.Context, s *daemon.Security, flag, addr string, pages http.Handler, log zerolog.Logger) (*daemon.HTTPServer, error) {
+	pages = s.Guard(pages)
+	if !s.ServesTLS() {
+		host := network.HostOf(addr)
+		pages = daemon.GuardHost(func(name string) bool { return ownName(host, name) }, pages)
+	}
+	server, err := daemon.StartHTTP(ctx, network.System(), s, flag, addr, pages, log)
+	if err != nil {
+		return nil, cmdline.BindError(fmt.Errorf("%s: %w", flag, err))
+	}
+	return server, nil
+}
+
+// closePages ends a server, after a short wait for open requests.
+func closePages(server *daemon.HTTPServer) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	defer cancel()
+	return server.Close(ctx)
 }
 
 // ownName reports whether name is a name of this server. bound is the host that the server listens

@@ -1,15 +1,10 @@
 package coordinator
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -17,8 +12,6 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/record"
-	"peerlab.example/peerlab/internal/testcoord/runner/docker"
 	"peerlab.example/peerlab/internal/workload"
 )
 
@@ -35,7 +28,8 @@ type maelstromTest struct {
 	apps                          []func() app.App
 	suites                        runFlags
 	workload, bin                 string
-	nodes                         int
+	nodes                         nodeFlags
+	count                         int      // of runs
 	nemesis                       []string // kinds of faults
 	interval                      float64  // the mean time between the beginnings and ends of faults, in seconds
 	print, stderr, sent, received bool
@@ -54,7 +48,7 @@ func NewMaelstrom(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		Use:   "test --bin FILE [-- ARGUMENT…]",
 		Short: "test a program with a workload",
 		Long: "Starts a program several times, sends requests to these nodes, and judges the answers. The flags\n" +
-			"are those of \"maelstrom test\".\n\n" +
+			"are those of \"maelstrom test\". Each run leaves its results in store/latest.\n\n" +
 			"Exit codes: 0 valid, 1 invalid, 2 unknown, 254 a flag is wrong.",
 		Example: "  peerlab maelstrom test -w echo --bin ./echo.py --node-count 1 --time-limit 10\n" +
 			"  peerlab maelstrom test -w broadcast --bin ./broadcast --time-limit 20 --rate 10 --nemesis partition",
@@ -63,7 +57,7 @@ func NewMaelstrom(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	}
 	t.addFlags(cmd.Flags())
 	t.suites.addFew(cmd.Flags())
-	root.AddCommand(cmd, newMaelstromExplore(std, apps))
+	root.AddCommand(cmd, newMaelstromServe(std), newMaelstromExplore(std, apps))
 	return root
 }
 
@@ -71,7 +65,8 @@ func (t *maelstromTest) addFlags(flags *pflag.FlagSet) {
 	flags.SortFlags = false
 	flags.StringVarP(&t.workload, "workload", "w", "lin-kv", strings.Join(workload.Names(), ", "))
 	flags.StringVar(&t.bin, "bin", "", "program of a node (required)")
-	flags.IntVar(&t.nodes, "node-count", 5, "number of nodes")
+	t.nodes.add(flags)
+	flags.IntVar(&t.count, "test-count", 1, "number of runs; the first that is not valid is the last")
 	for _, s := range workload.All() {
 		flags.String(s.Name, s.Default, s.Help)
 	}
@@ -85,12 +80,12 @@ func (t *maelstromTest) addFlags(flags *pflag.FlagSet) {
 
 // test runs the command. Its exit codes are those of Maelstrom.
 func (t *maelstromTest) test(cmd *cobra.Command, args []string) error {
-	if !cmd.Flags().Changed("seed") { // the same seed determines the faults and the run
-		_ = cmd.Flags().Set("seed", strconv.FormatUint(uint64(rand.Uint32()), 10)) // a valid number
-	}
 	text, err := t.suite(cmd.Flags(), args)
 	if err != nil {
 		return cmdline.Exit{Code: exitUsage, Err: err}
+	}
+	if t.count < 1 || t.count > 1_000_000 {
+		return cmdline.Exit{Code: exitUsage, Err: fmt.Errorf("--test-count %d: must be between 1 and 1000000", t.count)}
 	}
 	if t.print {
 		_, err := fmt.Fprint(t.std.Out, text)
@@ -102,17 +97,13 @@ func (t *maelstromTest) test(cmd *cobra.Command, args []string) error {
 	if t.sent || t.received {
 		t.suites.Messages = t.std.Out
 	}
-	t.suites.again = repeatCommand(cmd, args)
-	unknown := false
-	t.suites.ended = func(r *record.Run) {
-		unknown = len(r.Problems) == 0 && slices.ContainsFunc(r.Steps, func(s record.Step) bool {
-			return strings.HasPrefix(s.Err, string(workload.NoVerdict))
-		})
-	}
+	t.suites.repeat, t.suites.untilFailure = t.count, true
+	t.suites.again = func(seed uint64) string { return repeatCommand(cmd, args, seed) }
+	t.suites.store = &store{root: storeFolder, say: cmdline.Say(t.std.Err)}
 	err = t.run(cmd, text)
 	exit, ok := errors.AsType[cmdline.Exit](err)
 	switch {
-	case unknown && err != nil:
+	case t.suites.store.undecided && ok && exit.Code == cmdline.Failed:
 		return cmdline.Exit{Code: exitUnknown}
 	case ok && exit.Code == cmdline.Usage:
 		return cmdline.Exit{Code: exitUsage, Err: exit.Err}
@@ -133,105 +124,15 @@ func (t *maelstromTest) run(cmd *cobra.Command, text string) error {
 	return runSuites(cmd.Context(), t.std, f, t.apps, []string{t.workload + ".lab"})
 }
 
-// suite returns the suite for the flags.
-func (t *maelstromTest) suite(flags *pflag.FlagSet, args []string) (string, error) {
-	s, err := workload.New(t.workload)
-	if err != nil {
-		return "", err
-	}
-	line := []string{"workload", t.workload}
-	for _, one := range workload.All() {
-		value := flags.Lookup(one.Name).Value.String()
-		if err := s.Set(one.Name, value); err != nil {
-			return "", fmt.Errorf("--%w", err)
-		}
-		if value != one.Default {
-			line = append(line, one.Name, value)
-		}
-	}
-	switch {
-	case t.bin == "":
-		return "", errors.New("--bin is missing: the program of a node, such as --bin ./echo.py")
-	case t.nodes < 1 || t.nodes > 1000:
-		return "", fmt.Errorf("--node-count %d: must be between 1 and 1000", t.nodes)
-	}
-	if err := cmp.Or(s.Check(t.nodes), t.checkNemesis(s.Length)); err != nil {
-		return "", err
-	}
-	if flags.Changed("nemesis-interval") && !flags.Changed("nemesis") {
-		cmdline.Say(t.std.Err)("hint: --nemesis-interval has no effect without --nemesis, such as --nemesis partition")
-	}
-	bin, err := t.program()
-	if err != nil {
-		return "", err
-	}
-	first := 1 // without --node-count, Maelstrom counts from 1
-	if flags.Changed("node-count") {
-		first = 0
-	}
-	var names []string
-	for i := range t.nodes {
-		names = append(names, fmt.Sprint("n", first+i))
-	}
-	quoted := func(words ...string) string { return strings.Join(command.Each(words, command.Quote), " ") }
-	out := []string{
-		"program " + quoted(append([]string{bin}, args...)...), "peers   " + strings.Join(names, " "), "", quoted(line...) + " &",
-	}
-	out = append(out, t.chaos(s.Length)...)
-	return strings.Join(append(out, "wait"), "\n") + "\n", nil
-}
-
-// program returns the path of the node for the suite. For containers it is relative, because an absolute
-// path would be one in the image.
-func (t *maelstromTest) program() (string, error) {
-	bin, err := filepath.Abs(t.bin)
-	if err != nil || t.suites.name != docker.Name {
-		return bin, err
-	}
-	here, err := filepath.Abs(".")
-	if err == nil {
-		bin, err = filepath.Rel(here, bin)
-	}
-	return "./" + filepath.ToSlash(bin), err
-}
-
-// nemeses are the kinds of faults that Maelstrom has.
-var nemeses = []string{"kill", "partition", "pause"}
-
-// checkNemesis returns an error if the flags for faults do not fit a run of this length.
-func (t *maelstromTest) checkNemesis(length time.Duration) error {
-	t.nemesis = slices.DeleteFunc(command.Each(t.nemesis, strings.TrimSpace), func(k string) bool { return k == "" || k == "none" })
-	for _, kind := range t.nemesis {
-		if !slices.Contains(nemeses, kind) {
-			return fmt.Errorf("--nemesis %q: use %s, or several with commas", kind, strings.Join(nemeses, ", "))
-		}
-	}
-	const most = 5000 // changes of one kind
-	least := max(0.001, length.Seconds()/most)
-	if len(t.nemesis) == 0 || t.interval >= least && t.interval <= 1e6 {
-		return nil
-	}
-	return fmt.Errorf("--nemesis-interval %g: must be between %g and 1000000 seconds", t.interval, least)
-}
-
-// chaos returns a line for each kind of fault. As in Maelstrom, each kind is active about half the time.
-func (t *maelstromTest) chaos(length time.Duration) (lines []string) {
-	cycle := time.Duration(2 * t.interval * float64(time.Second)).Round(time.Millisecond)
-	longest := min(cycle, max(length/2, time.Millisecond))
-	for _, kind := range nemeses {
-		if slices.Contains(t.nemesis, kind) && (kind != "partition" || t.nodes > 1) {
-			lines = append(lines, fmt.Sprintf("lab chaos %s every %s longest %s for %s &", kind, cycle, longest, length))
-		}
-	}
-	return lines
-}
-
-// repeatCommand returns the command line of a command, with all its flags.
-func repeatCommand(cmd *cobra.Command, args []string) string {
+// repeatCommand returns the command line that repeats the run with a seed.
+func repeatCommand(cmd *cobra.Command, args []string, seed uint64) string {
 	words := strings.Fields(cmd.CommandPath())
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		words = append(words, "--"+f.Name+"="+strings.Trim(f.Value.String(), "[]"))
+		if f.Name != "seed" && f.Name != "test-count" {
+			words = append(words, "--"+f.Name+"="+strings.Trim(f.Value.String(), "[]"))
+		}
 	})
+	words = append(words, fmt.Sprint("--seed=", seed))
 	if len(args) > 0 {
 		words = append(append(words, "--"), args...)
 	}

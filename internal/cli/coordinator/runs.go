@@ -81,6 +81,9 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 	if f.logs != "" {
 		job.Logs = filepath.Join(f.logs, r.folder(of, round))
 	}
+	if f.store != nil {
+		job.Logs = f.store.begin(of.Name, of.Peers, time.Now())
+	}
 	run, err := r.run(ctx, std, job, title)
 	interrupted := err != nil && ctx.Err() != nil
 	if err != nil && !interrupted {
@@ -106,13 +109,10 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 		return !f.untilFailure
 	}
 	r.done++
-	if f.ended != nil {
-		f.ended(run)
-	}
 	if !run.OK() {
 		hint := again(f.runner, &f.Setup, job.Seed, of.File)
-		if f.again != "" {
-			hint = "to repeat the random choices: " + f.again
+		if f.again != nil {
+			hint = "to repeat the random choices: " + f.again(job.Seed)
 		}
 		_, _ = fmt.Fprint(r.std.Out, hint, "\n", lookAgain(f.runner, &f.Setup, of, run))
 		r.failed = append(r.failed, title)
@@ -158,8 +158,13 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *runner.Job, titl
 		p.Close()
 	}
 	run := job.Book.Run()
+	if r.flags.store != nil {
+		r.flags.store.end(std.Out, run, err)
+	}
 	if run.Over {
 		screen.Summary(run)
+	}
+	if run.Over && r.flags.logs != "" {
 		err = errors.Join(err, writeEventLogs(job.Logs, run))
 	}
 	seen.over(err)

@@ -1,0 +1,216 @@
+package coordinator
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/workload"
+)
+
+// results are a run in the terms of Maelstrom.
+type results struct {
+	run      *record.Run
+	verdict  workload.Verdict
+	finished bool        // false if the run was interrupted, or its runner failed
+	reasons  []string    // why the run is not valid
+	step     record.Step // of the workload; empty if it has not ended
+	requests []request
+}
+
+// request is an operation of the workload.
+type request struct {
+	record.Operation
+	kind    string // the type of its message
+	outcome string // ok, fail or info
+}
+
+// resultsOf returns the results of a run. broken is the error of the runner.
+func resultsOf(run *record.Run, broken error) *results {
+	r := &results{run: run, verdict: workload.Invalid, finished: run.Over && !run.Interrupted && broken == nil}
+	if i := slices.IndexFunc(run.Steps, func(s record.Step) bool { return s.Kind == "workload" }); i >= 0 {
+		r.step = run.Steps[i]
+	}
+	r.reasons = command.Each(run.Failures(), record.Step.Summary)
+	if broken != nil {
+		r.reasons = append(r.reasons, broken.Error())
+	}
+	switch {
+	case !r.finished, len(run.Problems) == 0 && strings.HasPrefix(r.step.Err, string(workload.NoVerdict)):
+		r.verdict = workload.NoVerdict
+	case run.OK():
+		r.verdict = workload.Valid
+	}
+	r.requests = command.Each(run.Operations, requestOf)
+	return r
+}
+
+// stepVerdict returns the verdict of a step "workload".
+func stepVerdict(s record.Step) workload.Verdict {
+	switch {
+	case s.Status == record.Passed:
+		return workload.Valid
+	case strings.HasPrefix(s.Err, string(workload.Invalid)):
+		return workload.Invalid
+	}
+	return workload.NoVerdict
+}
+
+func requestOf(o record.Operation) request {
+	var body struct {
+		Type string `json:"type"`
+	}
+	_ = json.Unmarshal([]byte(o.Line), &body) // the workload has written it
+	r := request{Operation: o, kind: cmp.Or(body.Type, "other"), outcome: "info"}
+	if o.NoEffect {
+		r.outcome = "fail"
+	} else if o.Err == "" {
+		r.outcome = "ok"
+	}
+	return r
+}
+
+// ednVerdicts are the values of the key :valid?.
+var ednVerdicts = map[workload.Verdict]string{workload.Valid: "true", workload.Invalid: "false", workload.NoVerdict: ":unknown"}
+
+// writeEDN writes results.edn. As in Maelstrom, the verdict is in the last line.
+func (r *results) writeEDN(w io.Writer) error {
+	all, ok := len(r.requests), 0
+	for _, o := range r.requests {
+		if o.outcome == "ok" {
+			ok++
+		}
+	}
+	entries := []string{
+		":stats " + r.stats(), ":availability " + ednMap(2, ":ok-fraction "+ednRatio(ok, all)),
+	}
+	if f := r.step.Figures; f != nil {
+		both := record.Traffic{Sent: f.Clients.Sent + f.Servers.Sent, Received: f.Clients.Received + f.Servers.Received}
+		entries = append(entries, ":net "+ednMap(2,
+			":all "+ednTraffic(both, all), ":clients "+ednTraffic(f.Clients, all), ":servers "+ednTraffic(f.Servers, all),
+		))
+	}
+	entries = append(entries, ":workload "+r.workload(), fmt.Sprint(":seed ", r.run.Seed))
+	if len(r.reasons) > 0 {
+		entries = append(entries, ":failures "+ednStrings(r.reasons))
+	}
+	entries = append(entries, ":valid? "+ednVerdicts[r.verdict])
+	_, err := fmt.Fprintf(w, "{%s}\n", strings.Join(entries, ",\n "))
+	return err
+}
+
+// stats counts the outcomes of all requests, and of each kind. Each kind must succeed once.
+func (r *results) stats() string {
+	all, byKind := map[string]int{}, map[string]map[string]int{}
+	for _, o := range r.requests {
+		if byKind[o.kind] == nil {
+			byKind[o.kind] = map[string]int{}
+		}
+		all[o.outcome]++
+		byKind[o.kind][o.outcome]++
+	}
+	counts := func(valid bool, n map[string]int) []string {
+		return []string{
+			fmt.Sprint(":valid? ", valid), fmt.Sprint(":count ", n["ok"]+n["fail"]+n["info"]),
+			fmt.Sprint(":ok-count ", n["ok"]), fmt.Sprint(":fail-count ", n["fail"]), fmt.Sprint(":info-count ", n["info"]),
+		}
+	}
+	var kinds []string
+	valid := true
+	for _, kind := range slices.Sorted(maps.Keys(byKind)) {
+		n := byKind[kind]
+		valid = valid && n["ok"] > 0
+		kinds = append(kinds, ":"+kind+" "+ednMap(4, counts(n["ok"] > 0, n)...))
+	}
+	return ednMap(2, append(counts(valid, all), ":by-f "+ednMap(3, kinds...))...)
+}
+
+// workload returns the verdict of the workload, and what it has found.
+func (r *results) workload() string {
+	entries := []string{":valid? " + ednVerdicts[stepVerdict(r.step)]}
+	if f := r.step.Figures; f != nil && f.Values > 0 {
+		var latencies []string
+		for i, d := range f.Latencies {
+			latencies = append(latencies, fmt.Sprint(record.Quantiles[i], " ", d.Milliseconds()))
+		}
+		entries = append(entries,
+			fmt.Sprint(":attempt-count ", f.Values), fmt.Sprint(":stable-count ", f.Stable),
+			fmt.Sprint(":lost-count ", len(f.Lost)), ":lost ("+strings.Trim(fmt.Sprint(f.Lost), "[]")+")",
+			fmt.Sprint(":never-read-count ", f.Values-f.Stable-len(f.Lost)),
+			":stable-latencies {"+strings.Join(latencies, ", ")+"}",
+		)
+	}
+	return ednMap(2, append(entries, ":details "+ednStrings(r.step.Details))...)
+}
+
+func ednTraffic(t record.Traffic, requests int) string {
+	return ednMap(3, fmt.Sprint(":send-count ", t.Sent), fmt.Sprint(":recv-count ", t.Received),
+		fmt.Sprint(":msg-count ", t.Sent), ":msgs-per-op "+ednRatio(t.Sent, requests))
+}
+
+// ednMap returns a map with an entry in each line.
+func ednMap(indent int, entries ...string) string {
+	return "{" + strings.Join(entries, ",\n"+strings.Repeat("  ", indent)) + "}"
+}
+
+// ednRatio returns a quotient that always has a decimal point. It is 0.0 if of is 0.
+func ednRatio(n, of int) string {
+	if of == 0 {
+		return "0.0"
+	}
+	text := strings.TrimRight(fmt.Sprintf("%.6f", float64(n)/float64(of)), "0")
+	if strings.HasSuffix(text, ".") {
+		text += "0"
+	}
+	return text
+}
+
+// ednStrings returns a vector of strings without control characters.
+func ednStrings(texts []string) string {
+	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`)
+	quoted := command.Each(texts, func(s string) string { return `"` + escape.Replace(oneLine(s)) + `"` })
+	return "[" + strings.Join(quoted, "\n    ") + "]"
+}
+
+// oneLine makes a text from a node fit for a file with lines and tabs. It cuts long texts, because the
+// answers to reads can add up to hundreds of megabytes.
+func oneLine(s string) string {
+	const most = 500 // bytes
+	if len(s) > most {
+		s = strings.ToValidUTF8(s[:most], "") + "…"
+	}
+	return command.Clean(strings.ReplaceAll(strings.ReplaceAll(s, "\t", " "), "\n", " "))
+}
+
+// writeHistory writes a line for the start and for the end of each request, in the order of time. The
+// columns are the node, the outcome, the kind of request, the message or the error, and the time.
+func (r *results) writeHistory(w io.Writer) error {
+	type line struct {
+		at            time.Duration
+		of            *request
+		outcome, text string
+	}
+	var lines []line
+	for i := range r.requests {
+		o := &r.requests[i]
+		answer := cmp.Or(o.Err, "nil")
+		if o.Result != nil {
+			answer = *o.Result
+		}
+		lines = append(lines, line{o.Start, o, "invoke", o.Line}, line{max(o.Start, o.End), o, o.outcome, answer})
+	}
+	slices.SortStableFunc(lines, func(a, b line) int { return cmp.Compare(a.at, b.at) })
+	out := bufio.NewWriter(w)
+	for _, l := range lines { // Flush returns the first error
+		_, _ = fmt.Fprintf(out, "%s\t:%s\t:%s\t%s\t%.6fs\n", l.of.Peer, l.outcome, l.of.kind, oneLine(l.text), l.at.Seconds())
+	}
+	return out.Flush()
+}

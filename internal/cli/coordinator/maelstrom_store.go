@@ -1,0 +1,148 @@
+package coordinator
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"peerlab.example/peerlab/internal/atomicfile"
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/workload"
+)
+
+// The names in a store are those of Maelstrom.
+const (
+	storeFolder = "store"
+	storeLatest = "latest"
+	storeTime   = "20060102T150405.000Z0700" // the name of a run's folder
+	fileResults = "results.edn"
+	fileHistory = "history.txt"
+	nodeLogs    = "node-logs"
+	// copyMark is a file in a folder "latest" that is a copy, which the next run may replace.
+	copyMark = ".copy"
+)
+
+// store saves runs in ROOT/WORKLOAD/TIME, one run at a time. Its errors are only notes.
+type store struct {
+	root string
+	say  func(format string, args ...any)
+
+	folder    string // of the current run; empty if it is not saved
+	linked    bool   // whether "latest" is a link to folder
+	undecided bool   // whether the workload of the latest run had no verdict
+}
+
+// begin creates the folder of a run. It returns the folder for the logs of the nodes, or "".
+func (s *store) begin(name string, nodes []string, now time.Time) (logs string) {
+	folder, err := newRunFolder(filepath.Join(s.root, name), now)
+	logs = filepath.Join(folder, nodeLogs)
+	if err == nil {
+		err = os.Mkdir(logs, 0o750)
+	}
+	for i := 0; err == nil && i < len(nodes); i++ { // later, an error would end the run
+		err = os.WriteFile(filepath.Join(logs, nodes[i]+".log"), nil, 0o600)
+	}
+	if err != nil {
+		s.folder = ""
+		s.say("note: this run is not saved in the folder %s: %v", s.root, atomicfile.Reason(err))
+		return ""
+	}
+	// The link comes first, so that scripts cannot take an older result for that of a killed run.
+	s.folder = folder
+	s.linked = s.freeLatest() == nil && os.Symlink(filepath.Join(name, filepath.Base(folder)), s.latest()) == nil
+	return logs
+}
+
+// newRunFolder creates a folder that is named after a time, and that no other run has.
+func newRunFolder(parent string, now time.Time) (string, error) {
+	if err := os.MkdirAll(parent, 0o750); err != nil {
+		return "", err
+	}
+	for ; ; now = now.Add(time.Millisecond) {
+		folder := filepath.Join(parent, now.Format(storeTime))
+		if err := os.Mkdir(folder, 0o750); !errors.Is(err, fs.ErrExist) {
+			return folder, err
+		}
+	}
+}
+
+func (s *store) latest() string { return filepath.Join(s.root, storeLatest) }
+
+// freeLatest removes "latest" if it is a link, or a copy that a run has made.
+func (s *store) freeLatest() error {
+	info, err := os.Lstat(s.latest())
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case info.Mode()&fs.ModeSymlink != 0:
+		return os.Remove(s.latest())
+	}
+	if _, err := os.Stat(filepath.Join(s.latest(), copyMark)); err != nil {
+		return errors.New("it is not a link; remove it")
+	}
+	return os.RemoveAll(s.latest())
+}
+
+// copyLatest makes "latest" a copy of the run's folder, for file systems without links.
+func (s *store) copyLatest() error {
+	if err := s.freeLatest(); err != nil {
+		return err
+	}
+	if err := os.Mkdir(s.latest(), 0o750); err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(s.latest(), copyMark), nil, 0o600); err != nil {
+		return err
+	}
+	return os.CopyFS(s.latest(), os.DirFS(s.folder))
+}
+
+// lastWords end Maelstrom's output. Scripts look for them.
+var lastWords = map[workload.Verdict]string{
+	workload.Valid:     "Everything looks good!",
+	workload.Invalid:   "Analysis invalid!",
+	workload.NoVerdict: "Errors occurred during analysis, but no anomalies found.",
+}
+
+// end saves a run, and prints its verdict in the words of Maelstrom. broken is the error of the runner.
+func (s *store) end(out io.Writer, run *record.Run, broken error) {
+	r := resultsOf(run, broken)
+	s.undecided = r.finished && r.verdict == workload.NoVerdict
+	if s.folder != "" && s.save(r) {
+		_, _ = fmt.Fprintln(out, "results:", s.folder)
+	}
+	if r.finished {
+		_, _ = fmt.Fprintln(out, lastWords[r.verdict])
+	}
+}
+
+// save writes the files of a run, and reports whether all were written.
+func (s *store) save(r *results) bool {
+	write := func(name string, content func(io.Writer) error) error {
+		return cmdline.WriteTo("write", filepath.Join(s.folder, name), content)
+	}
+	err := write(fileResults, r.writeEDN)
+	if err == nil {
+		err = write(fileHistory, r.writeHistory)
+	}
+	if err == nil && r.run.Over {
+		err = write(report.FilePage, func(w io.Writer) error { return report.WritePage(w, r.run) })
+	}
+	if err != nil {
+		s.say("note: this run is not saved completely: %v", err)
+	}
+	if !s.linked {
+		if err := s.copyLatest(); err != nil {
+			s.say("note: %s does not have this run: %v", s.latest(), atomicfile.Reason(err))
+		}
+	}
+	return err == nil
+}

@@ -1,0 +1,128 @@
+package coordinator
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/spf13/pflag"
+
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/runner/docker"
+	"peerlab.example/peerlab/internal/workload"
+)
+
+// suite returns the suite for the flags.
+func (t *maelstromTest) suite(flags *pflag.FlagSet, args []string) (string, error) {
+	t.warnOfDashes(flags, args)
+	s, err := workload.New(t.workload)
+	if err != nil {
+		return "", err
+	}
+	line := []string{"workload", t.workload}
+	for _, one := range workload.All() {
+		value := flags.Lookup(one.Name).Value.String()
+		if err := s.Set(one.Name, value); err != nil {
+			return "", fmt.Errorf("--%w", err)
+		}
+		if value != one.Default {
+			line = append(line, one.Name, value)
+		}
+	}
+	if t.bin == "" {
+		return "", errors.New("--bin is missing: the program of a node, such as --bin ./echo.py")
+	}
+	names, err := t.nodes.names(flags, cmdline.Say(t.std.Err))
+	if err != nil {
+		return "", err
+	}
+	if err := cmp.Or(s.Check(len(names)), t.checkNemesis(s.Length)); err != nil {
+		return "", err
+	}
+	if flags.Changed("nemesis-interval") && !flags.Changed("nemesis") {
+		cmdline.Say(t.std.Err)("hint: --nemesis-interval has no effect without --nemesis, such as --nemesis partition")
+	}
+	bin, err := t.program()
+	if err != nil {
+		return "", err
+	}
+	quoted := func(words ...string) string { return strings.Join(command.Each(words, command.Quote), " ") }
+	out := []string{
+		"program " + quoted(append([]string{bin}, args...)...), "peers   " + strings.Join(names, " "), "", quoted(line...) + " &",
+	}
+	out = append(out, t.chaos(s.Length, len(names))...)
+	return strings.Join(append(out, "wait"), "\n") + "\n", nil
+}
+
+// program returns the path of the node for the suite. For containers it is relative, because an absolute
+// path would be one in the image.
+func (t *maelstromTest) program() (string, error) {
+	bin, err := filepath.Abs(t.bin)
+	if err != nil || t.suites.name != docker.Name {
+		return bin, err
+	}
+	here, err := filepath.Abs(".")
+	if err == nil {
+		bin, err = filepath.Rel(here, bin)
+	}
+	return "./" + filepath.ToSlash(bin), err
+}
+
+// nemeses are the kinds of faults that Maelstrom has.
+var nemeses = []string{"kill", "partition", "pause"}
+
+// checkNemesis returns an error if the flags for faults do not fit a run of this length.
+func (t *maelstromTest) checkNemesis(length time.Duration) error {
+	t.nemesis = slices.DeleteFunc(command.Each(t.nemesis, strings.TrimSpace), func(k string) bool { return k == "" || k == "none" })
+	for _, kind := range t.nemesis {
+		if !slices.Contains(nemeses, kind) {
+			return fmt.Errorf("--nemesis %q: use %s, or several with commas", kind, strings.Join(nemeses, ", "))
+		}
+	}
+	const most = 5000 // changes of one kind
+	least := max(0.001, length.Seconds()/most)
+	if len(t.nemesis) == 0 || t.interval >= least && t.interval <= 1e6 {
+		return nil
+	}
+	return fmt.Errorf("--nemesis-interval %g: must be between %g and 1000000 seconds", t.interval, least)
+}
+
+// chaos returns a line for each kind of fault. As in Maelstrom, each kind begins at once, and is
+// active about half the time.
+func (t *maelstromTest) chaos(length time.Duration, nodes int) (lines []string) {
+	cycle := time.Duration(2 * t.interval * float64(time.Second)).Round(time.Millisecond)
+	longest := min(cycle, max(length/2, time.Millisecond))
+	for _, kind := range nemeses {
+		if slices.Contains(t.nemesis, kind) && (kind != "partition" || nodes > 1) {
+			lines = append(lines, fmt.Sprintf("lab chaos %s at once every %s longest %s for %s &", kind, cycle, longest, length))
+		}
+	}
+	return lines
+}
+
+// warnOfDashes warns of arguments for the node that are flags with a typographic dash. Web pages and
+// word processors put such dashes into commands. Arguments after "--" are meant for the node.
+func (t *maelstromTest) warnOfDashes(flags *pflag.FlagSet, args []string) {
+	if end := flags.ArgsLenAtDash(); end >= 0 {
+		args = args[:end]
+	}
+	for _, arg := range args {
+		word := strings.TrimLeftFunc(arg, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+		name := strings.TrimLeftFunc(word, func(r rune) bool { return unicode.Is(unicode.Dash, r) })
+		if name == word {
+			continue
+		}
+		right := "--" + name
+		if len(name) == 1 {
+			right = "-" + name
+		}
+		cmdline.Say(t.std.Err)("warning: %q goes to the node, because it does not begin with a plain dash; type it again as %s",
+			arg, command.Clean(right))
+	}
+}
