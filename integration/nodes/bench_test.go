@@ -28,6 +28,9 @@ func BenchmarkEcho(b *testing.B) {
 		defer wire.Close()
 		node, client := wire.Connect("n0", in), wire.Client()
 		go func() { _, _ = io.Copy(node, out) }() // until the node ends
+		if err := wire.Init(b.Context(), "n0"); err != nil {
+			b.Fatal(err)
+		}
 		for b.Loop() {
 			if _, err := client.Call(b.Context(), "n0", maelstrom.Body{"type": "echo", "echo": "hello"}); err != nil {
 				b.Fatal(err)
