@@ -41,7 +41,7 @@ func resultsOf(run *record.Run, broken error) *results {
 	}
 	r.reasons = command.Each(run.Failures(), record.Step.Summary)
 	if broken != nil {
-		r.reasons = append(r.reasons, broken.Error())
+		r.reasons = slices.Compact(append(r.reasons, broken.Error()))
 	}
 	switch {
 	case !r.finished, len(run.Problems) == 0 && strings.HasPrefix(r.step.Err, string(workload.NoVerdict)):
