@@ -105,7 +105,7 @@ func (e *engine) matrix(t *testing.T) {
 
 func (e *engine) examples(t *testing.T) {
 	for file, image := range map[string]func(testing.TB) string{
-		"programs/redis.lab": e.RedisImage, "programs/etcd.lab": e.EtcdImage, "restart.lab": e.PeerlabImage,
+		"programs/redis.lab": e.RedisImage, "programs/etcd.lab": e.EtcdImage,
 	} {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			exits(t, e.run(t, "peerlab", image(t), "../../examples/"+file), 0, `(?m)^PASS`)

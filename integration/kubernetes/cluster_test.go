@@ -44,14 +44,21 @@ func subtests(t *testing.T, c *sandbox.Cluster) []subtest {
 	})
 }
 
-// TestKubernetes runs all subtests in one cluster. They mostly wait, so more of them run at a time
-// than t.Parallel allows on a small machine.
+// TestKubernetes runs all subtests in one cluster. Some examples have short time limits, which a node
+// cannot keep while it starts many other pods.
 func TestKubernetes(t *testing.T) {
-	const atOnce = 5
 	c := sandbox.Kubernetes(t)
+	runSubtests(t, c, 5, subtests(t, c))
+	runSubtests(t, c, 1, hurriedSubtests(c))
+	t.Run("examples", func(t *testing.T) { ownExamples(t, c) })
+}
+
+// runSubtests runs some subtests at once. That may be more than t.Parallel allows on a small machine,
+// because they mostly wait.
+func runSubtests(t *testing.T, c *sandbox.Cluster, atOnce int, all []subtest) {
 	turns := make(chan struct{}, atOnce)
 	var running sync.WaitGroup
-	for _, s := range subtests(t, c) {
+	for _, s := range all {
 		turns <- struct{}{}
 		running.Go(func() {
 			defer func() { <-turns }()
@@ -59,7 +66,6 @@ func TestKubernetes(t *testing.T) {
 		})
 	}
 	running.Wait()
-	t.Run("examples", func(t *testing.T) { ownExamples(t, c) })
 }
 
 // tidy makes a subtest check that its runs leave nothing in the namespace.

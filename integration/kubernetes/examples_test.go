@@ -13,10 +13,16 @@ const examples = "../../examples/"
 func exampleSubtests(c *sandbox.Cluster) []subtest {
 	return []subtest{
 		{"example-etcd", "privileged", examplePasses("programs/etcd.lab", c.EtcdImage)},
+		{"example-redis", "privileged", examplePasses("programs/redis.lab", c.RedisImage)},
+	}
+}
+
+// hurriedSubtests returns a subtest for each of the other examples with a program or a failure.
+func hurriedSubtests(c *sandbox.Cluster) []subtest {
+	return []subtest{
 		{"example-register", "privileged", examplePasses("register/register.lab", nil)},
 		{"example-broadcast", "restricted", examplePasses("programs/broadcast.lab", c.PythonImage)},
 		{"example-service", "restricted", examplePasses("service/service.lab", nil)},
-		{"example-redis", "privileged", examplePasses("programs/redis.lab", c.RedisImage)},
 		{"example-failing", "restricted", exampleFails},
 	}
 }
