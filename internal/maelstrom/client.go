@@ -15,7 +15,7 @@ type Client struct {
 	name    string
 	last    int          // the ID of the latest request
 	answers chan Message // to the latest request, or late ones to requests before
-	starts  bool         // Init uses it
+	starts  bool         // the client belongs to Init, so its requests never wait
 }
 
 // Client returns a new client. Close it after use.

@@ -55,50 +55,60 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-func TestTopologyAfterRestart(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		w := New(Config{Nodes: []string{"n0"}})
-		defer w.Close()
-		var got []string
-		start := func() *Node {
-			in, stdin := io.Pipe()
-			n := w.Connect("n0", stdin)
-			go func() {
-				for lines := bufio.NewScanner(in); lines.Scan(); {
-					var m struct {
-						Src  string
-						Body Body
-					}
-					_ = json.Unmarshal(lines.Bytes(), &m)
-					got = append(got, fmt.Sprint(m.Body["type"], " ", m.Body["topology"]))
-					answer := Body{"type": fmt.Sprint(m.Body["type"], "_ok"), "in_reply_to": m.Body["msg_id"]}
-					_, _ = fmt.Fprintln(n, JSON(Body{"src": "n0", "dest": m.Src, "body": answer}))
-				}
-			}()
-			return n
-		}
-		call := func(request Body) {
-			if _, err := w.Client().Call(t.Context(), "n0", request); err != nil {
-				t.Error(err)
+// startAnswering connects a program as n0. It answers clients, and adds all that it reads to got.
+func startAnswering(w *Wire, got *[]string) *Node {
+	in, stdin := io.Pipe()
+	n := w.Connect("n0", stdin)
+	go func() {
+		for lines := bufio.NewScanner(in); lines.Scan(); {
+			var m struct {
+				Src  string
+				Body Body
 			}
+			_ = json.Unmarshal(lines.Bytes(), &m)
+			*got = append(*got, fmt.Sprint(m.Body["type"], " ", m.Body["topology"]))
+			answer := Body{"type": fmt.Sprint(m.Body["type"], "_ok"), "in_reply_to": m.Body["msg_id"]}
+			_, _ = fmt.Fprintln(n, JSON(Body{"src": "n0", "dest": m.Src, "body": answer}))
 		}
-		first := start()
-		call(Body{"type": "topology", "topology": "old"})
-		call(Body{"type": "topology", "topology": "new"})
-		first.Close()
-		got = nil
-		start()
-		go call(Body{"type": "read"})
-		synctest.Wait()
-		if err := w.Init(t.Context(), "n0"); err != nil {
-			t.Fatal(err)
-		}
-		synctest.Wait()
-		if d := cmp.Diff([]string{"init <nil>", "topology new", "read <nil>"}, got); d != "" {
-			t.Errorf("-want +got:\n%s", d)
-		}
-	})
+	}()
+	return n
+}
+
+func TestOrderAfterRestart(t *testing.T) {
+	t.Parallel()
+	for topologies, want := range map[string][]string{
+		"":        {"init <nil>", "gossip <nil>", "read <nil>"},
+		"old new": {"init <nil>", "gossip <nil>", "topology new", "read <nil>"},
+	} {
+		inLab(t, "n0 n1", func(t *testing.T, l *lab) {
+			check := func(err error) {
+				if err != nil {
+					t.Error(err)
+				}
+			}
+			call := func(request Body) {
+				_, err := l.Client().Call(t.Context(), "n0", request)
+				check(err)
+			}
+			l.out["n0"].Close()
+			first := startAnswering(l.Wire, new([]string))
+			check(l.Init(t.Context(), "n0"))
+			for name := range strings.FieldsSeq(topologies) {
+				call(Body{"type": "topology", "topology": name})
+			}
+			first.Close()
+			var got []string
+			startAnswering(l.Wire, &got)
+			go call(Body{"type": "read"})
+			synctest.Wait()
+			l.write("n1", "n0", "gossip")
+			check(l.Init(t.Context(), "n0"))
+			synctest.Wait()
+			if d := cmp.Diff(want, got); d != "" {
+				t.Errorf("-want +got:\n%s", d)
+			}
+		})
+	}
 }
 
 // FuzzRead checks that a message can be passed on unchanged, and that clients and services cope with it.

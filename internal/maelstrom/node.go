@@ -32,18 +32,19 @@ type Node struct {
 	changed  *sync.Cond // has the lock of the wire; signals a change of the fields below
 	since    time.Duration
 	waiting  [][]byte  // guarded by the lock; lines for the program
-	starting bool      // guarded by the lock; requests wait for Init
-	early    []Message // guarded by the lock; these requests
+	starting bool      // guarded by the lock; the program was restarted, and Init has not ended
+	hasInit  bool      // guarded by the lock; "init" is on its way to the program
+	early    []Message // guarded by the lock; the messages that wait for Init
 	closed   bool      // guarded by the lock
 }
 
 // Connect connects a program to the wire, in place of an older one with this name. in is its standard
-// input. If the older one was sent a topology, requests wait until Init has repeated it.
+// input. If Init was called for an older one, messages wait until it is called again.
 func (w *Wire) Connect(name string, in io.WriteCloser) *Node {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	n := &Node{wire: w, name: name, in: in, changed: sync.NewCond(&w.mu), since: w.Now()}
-	n.topology, n.starting = w.topologies[name], w.topologies[name] != nil
+	n.topology, n.starting = w.topologies[name], w.initialized[name]
 	w.nodes[name] = n
 	go n.feed() // until Close
 	return n
@@ -88,7 +89,7 @@ func (n *Node) close() {
 
 // put adds a message for the program, if there is room. The wire's lock is held.
 func (n *Node) put(m Message) bool {
-	if n.starting && !m.starts && n.wire.isClient(m.Src) {
+	if n.starting && !m.starts && (!n.hasInit || n.wire.isClient(m.Src)) {
 		n.early = append(n.early, m)
 		return true
 	}
@@ -101,6 +102,10 @@ func (n *Node) put(m Message) bool {
 	n.unread.Add(1)
 	n.size.Add(int64(len(line)))
 	n.changed.Signal()
+	if m.starts && !n.hasInit {
+		n.hasInit = true
+		n.putEarly()
+	}
 	return true
 }
 

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// Init sends the request "init" to a node. A restarted node then gets its last request "topology"
-// again. Requests of other clients wait for that.
+// Init sends the request "init" to a node. A restarted node reads it first, and then gets its last
+// request "topology" again. Requests of other clients wait until both are answered. Messages of nodes
+// and services do not, because the node may need them for its answers.
 func (w *Wire) Init(ctx context.Context, node string) error {
 	const patience = 10 * time.Second
 	ctx, stop := context.WithTimeout(ctx, patience)
@@ -17,6 +18,7 @@ func (w *Wire) Init(ctx context.Context, node string) error {
 	c.starts = true
 	w.mu.Lock()
 	n := w.nodes[node]
+	w.initialized[node] = true
 	w.mu.Unlock()
 	if n != nil {
 		defer n.admit()
@@ -39,8 +41,14 @@ func (w *Wire) Init(ctx context.Context, node string) error {
 func (n *Node) admit() {
 	n.wire.mu.Lock()
 	defer n.wire.mu.Unlock()
+	n.starting = false
+	n.putEarly()
+}
+
+// putEarly passes on the early messages that need not wait any longer. The wire's lock is held.
+func (n *Node) putEarly() {
 	early := n.early
-	n.starting, n.early = false, nil
+	n.early = nil
 	for _, m := range early {
 		n.put(m)
 	}

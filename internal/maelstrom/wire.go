@@ -52,7 +52,8 @@ type Wire struct {
 	latest   time.Duration                // guarded by mu; see Stats
 	values   values                       // guarded by mu
 
-	topologies map[string]Body // guarded by mu; the last request "topology" to each node
+	topologies  map[string]Body // guarded by mu; the last request "topology" to each node
+	initialized map[string]bool // guarded by mu; the nodes for which Init was called
 
 	noting sync.Mutex
 	noted  map[string]bool // guarded by noting
@@ -64,7 +65,7 @@ func New(c Config) *Wire {
 	w := &Wire{
 		Config: c, Now: func() time.Duration { return time.Since(begin) }, nodes: map[string]*Node{}, clients: map[string]*Client{},
 		latency: func() time.Duration { return 0 }, noted: map[string]bool{}, free: map[[3]string]*time.Duration{}, values: values{},
-		topologies: map[string]Body{},
+		topologies: map[string]Body{}, initialized: map[string]bool{},
 	}
 	w.SetSeed(c.Seed)
 	return w
