@@ -27,6 +27,9 @@ func (w *set) begin(ctx context.Context) *Result {
 		})
 	}
 	all.Wait()
+	if ctx.Err() != nil { // the nodes are not to blame for missing answers
+		return nil
+	}
 	for i, id := range w.wire.Nodes {
 		switch err := errs[i]; {
 		case timedOut(err):

@@ -1,8 +1,15 @@
 package workload
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"peerlab.example/peerlab/internal/maelstrom"
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // change changes the answers to one type of request.
@@ -118,6 +125,22 @@ func TestLostAtOneNode(t *testing.T) {
 			t.Errorf("%s has no values: got %s", empty, text)
 		}
 	}
+}
+
+func TestInterruptedTopologyBlamesNobody(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := maelstrom.New(maelstrom.Config{Nodes: []string{"n0"}, Note: func(text string) { t.Error(text) }})
+		s, err := New("broadcast")
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, stop := context.WithTimeout(t.Context(), time.Second)
+		defer stop()
+		if _, err := Run(ctx, w, *s, func(record.Operation) {}); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got the error %v, want that of the context", err)
+		}
+	})
 }
 
 func TestWrongSettings(t *testing.T) {
