@@ -36,7 +36,7 @@ func Command(file string, args ...string) *exec.Cmd {
 
 // isBareScript reports whether a file begins with text, but not with #!.
 func isBareScript(file string) bool {
-	f, err := os.Open(file) //nolint:gosec // the user's program
+	f, err := os.Open(file)
 	if err != nil {
 		return false
 	}
