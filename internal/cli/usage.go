@@ -43,9 +43,9 @@ func usageError(root *cobra.Command, args []string, err error) error {
 // commandLike suggests a command line instead of rest, whose first word is wrong. That word may be
 // a suite to run, a command in the wrong place, or a typing mistake.
 func commandLike(root *cobra.Command, rest []string) string {
-	paths := map[string]string{}
+	paths := map[string]string{} // for each name, the path of the first command that has it
 	for _, c := range allCommands(root) {
-		paths[c.Name()] = c.CommandPath()
+		paths[c.Name()] = cmp.Or(paths[c.Name()], c.CommandPath())
 	}
 	word, args := rest[0], rest[1:]
 	path := cmp.Or(paths[word], paths[command.Nearest(word, slices.Sorted(maps.Keys(paths)))])

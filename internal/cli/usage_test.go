@@ -36,6 +36,7 @@ func TestSuggestions(t *testing.T) {
 		"coordinator rnu x.lab":             `did you mean "peerlab coordinator run x.lab"?`,
 		"coordinator peer":                  `did you mean "peerlab peer"?`,
 		"serve":                             `did you mean "peerlab coordinator serve"?`,
+		"explore":                           `did you mean "peerlab coordinator explore"?`,
 		"functions deploy --project x":      `in the folder functions of a peerlab checkout, run "go run ./cmd/deploy --help"`,
 		"peer --nme alice":                  `unknown flag --nme; did you mean --name?`,
 		"peer -name alice":                  `unknown flag -name; did you mean --name?`,
