@@ -94,7 +94,7 @@ func TestWrongPrograms(t *testing.T) {
 		"program a\npeers n0\nworkload ech":                   `"ech" is not a workload: use one of broadcast, echo`,
 		"program a\npeers n0\nworkload echo rat 5":            `a workload has no setting "rat"`,
 		"program a\npeers n0\nworkload echo rate":             "the value of rate is missing",
-		"program a\npeers n0\nworkload echo rate much":        "it must be a number above 0",
+		"program a\npeers n0\nworkload echo rate much":        "it must be a number from 0",
 		"program a\nn0 msg hello":                             `unknown command "msg"`,
 		"program a\nexpect n0 members lost = 0":               "members has nothing to judge",
 		"invariant views-agree\nprogram a\nready b\npeers n0": "views-agree has nothing to judge",
