@@ -33,6 +33,7 @@ var statusRow = regexp.MustCompile(`(?m)^\d+(\.\d)?s  `)
 const slowSuite = `suite "slow"
 peers alice bob carol
 all init
+expect all within 60s members alive = 3
 lab freeze carol
 expect alice,bob within 60s members lost = 1
 alice within 60s sleep 60s
@@ -45,7 +46,7 @@ func TestStatusLine(t *testing.T) {
 	run.See("2 alive, 1 frozen")
 	run.Until("the status line below the steps", func(screen string) bool {
 		last := screen[strings.LastIndex(screen, "\n")+1:]
-		return strings.Contains(screen, "lab freeze carol\n") && statusRow.MatchString(last) && strings.Contains(last, "waits for alice  6 alice within 60s sleep 60s")
+		return strings.Contains(screen, "lab freeze carol\n") && statusRow.MatchString(last) && strings.Contains(last, "waits for alice  7 alice within 60s sleep 60s")
 	})
 	run.Resize(24, 50)
 	run.Until("the status line in the new width", func(screen string) bool {
