@@ -154,6 +154,7 @@ func TestInterruptCancelsCommand(t *testing.T) {
 	if strings.Contains(s.Output(), "said <never>") {
 		t.Error("after Ctrl-C, the second command still ran")
 	}
+	s.ready() // before that, Ctrl-C would be a signal, and could reach a later command
 	s.Send("half a li\x03")
 	s.ready()
 	s.Send("say the line was cleared\r")
