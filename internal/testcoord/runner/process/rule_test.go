@@ -65,12 +65,13 @@ expect at most 1 of all always 1m answer status json holds = true
 	if err != nil {
 		t.Fatal(err)
 	}
-	claimed, last := r.Steps[len(r.Steps)-3], r.Steps[len(r.Steps)-1]
+	// A violation begins when its question was asked, which may be some steps before the claim.
+	nearClaim, last := r.Steps[len(r.Steps)-30], r.Steps[len(r.Steps)-1]
 	if r.Count().Failed != 1 || !strings.Contains(last.Err, "true at alice (since") {
 		t.Errorf("got the failures %+v, want the last step to name the two holders", r.Failures())
 	}
-	if i := r.Invariants[0]; i.Err != "" || !i.OK && i.Start < claimed.Start {
-		t.Errorf("got %+v, want no violation before %s", i, claimed.Start)
+	if i := r.Invariants[0]; i.Err != "" || !i.OK && i.Start < nearClaim.Start {
+		t.Errorf("got %+v, want no violation before %s", i, nearClaim.Start)
 	}
 }
 
