@@ -117,7 +117,7 @@ func write(t *testing.T, name, text string) string {
 	return path
 }
 
-// edit replaces each old text by the new one that follows it.
+// edit replaces parts of a text. Each pair is an old part and its replacement.
 func edit(t *testing.T, text string, pairs ...string) string {
 	t.Helper()
 	for i := 0; i < len(pairs); i += 2 {

@@ -34,7 +34,7 @@ func (s *Sandbox) Image(t testing.TB, name string, contents Contents) string {
 	return name
 }
 
-// PeerlabImage returns an image like that of the Dockerfile.
+// PeerlabImage returns an image with peerlab, as the Dockerfile would build it.
 func (s *Sandbox) PeerlabImage(t testing.TB) string {
 	t.Helper()
 	return s.once(t, "registry.example/peerlab:1", s.peerlabContents())

@@ -80,7 +80,7 @@ func (v *version) explore(b *testing.B, seeds int) time.Duration {
 	return v.run(b, "./edited", "coordinator", "explore", "--jobs=1", fmt.Sprint("--seeds=1..", seeds), "examples/whatever-happens.lab")
 }
 
-// run returns the CPU time of a command, with that of its children.
+// run runs a command, and returns the CPU time that it and its children used.
 func (v *version) run(b *testing.B, name string, args ...string) time.Duration {
 	b.Helper()
 	goCache, err := exec.CommandContext(b.Context(), "go", "env", "GOCACHE").Output()

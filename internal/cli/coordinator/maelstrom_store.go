@@ -53,7 +53,7 @@ func (s *store) begin(name string, nodes []string, now time.Time) (logs string) 
 		s.say("note: this run is not saved in the folder %s: %v", s.root, atomicfile.Reason(err))
 		return ""
 	}
-	// The link comes first, so that scripts cannot take an older result for that of a killed run.
+	// Link before the run. Otherwise, if the run is killed, scripts would read an older result.
 	s.folder = folder
 	s.linked = s.freeLatest() == nil && os.Symlink(filepath.Join(name, filepath.Base(folder)), s.latest()) == nil
 	return logs

@@ -107,7 +107,7 @@ func (p *port) recall(flags []string) *memory {
 	return m
 }
 
-// needs forgets the repairs that no longer hold, and returns the packages that the others have ported.
+// needs drops outdated repairs, and returns the packages that the remaining repairs port.
 func (m *memory) needs(p *port) (paths []string) {
 	m.repairs = slices.DeleteFunc(m.repairs, func(r repair) bool {
 		failed, ported := p.find(r.Failed), p.find(r.Ported)
