@@ -1,0 +1,55 @@
+package nat
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+)
+
+// Reason is why a router drops a packet. Events have it as their field "reason".
+type Reason string
+
+// The reasons. A router tests them in this order.
+const (
+	Private   Reason = "private"    // it is for the peer's own address
+	Moved     Reason = "moved"      // it is for an earlier address of the router
+	Incoming  Reason = "incoming"   // it opens a TCP connection from outside
+	Ended     Reason = "ended"      // its mapping was idle for too long, or the router has forgotten it
+	OtherPort Reason = "other-port" // the peer has sent UDP to that host, but between other ports
+	Unasked   Reason = "unasked"    // the peer has sent no UDP to that host
+)
+
+// Passage is a packet at a router. Routers report all packets that they drop. Of those that they let in,
+// they report UDP, and the answer that opens a TCP connection.
+type Passage struct {
+	// Router is the peer behind the router. From has sent the packet to the peer To. From is Router only
+	// if that peer has sent on a TCP connection whose mapping has ended.
+	Router, From, To string
+	TCP              bool
+	// Address is the destination of the packet, as its sender wrote it.
+	Address netip.AddrPort
+	// Why is "" if the router has let the packet in.
+	Why Reason
+}
+
+// Protocol returns "tcp" or "udp".
+func (p Passage) Protocol() string {
+	if p.TCP {
+		return "tcp"
+	}
+	return "udp"
+}
+
+// String says in words why a router dropped the packet.
+func (p Passage) String() string {
+	because := map[Reason]string{
+		Private:   "that is " + p.Router + "'s private address",
+		Moved:     "it had moved to another address",
+		Incoming:  "it accepts no connections from outside",
+		Ended:     "the mapping had ended",
+		OtherPort: p.Router + " had sent to " + p.From + " only between other ports",
+		Unasked:   p.Router + " had sent nothing to that address",
+	}[p.Why]
+	return fmt.Sprintf("%s's router dropped %s for %s from %s, because %s",
+		p.Router, strings.ToUpper(p.Protocol()), p.Address, p.From, because)
+}
