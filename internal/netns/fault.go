@@ -37,19 +37,20 @@ func (l *Namespaces) Set(ctx context.Context, rules []network.Rule) error {
 		if err := checkDuplicates(received); err != nil {
 			return fmt.Errorf("packets to %s: %w", p.name, err)
 		}
+		ns, dev := l.edge(p)
 		for _, q := range []struct {
 			ns, dev, end string
 			was          *[]shape
 			want         []shape
 		}{
-			{l.Namespace(p.name), "eth0", "dst", &p.sent, sent},
+			{ns, dev, "dst", &p.sent, sent},
 			{l.hub, p.port(), "src", &p.received, received},
 		} {
 			if slices.Equal(*q.was, q.want) {
 				continue
 			}
 			*q.was = []shape{{peer: -1}} // if batch fails, the next call tries again
-			if err := batch(ctx, "tc", q.ns, queues(q.dev, q.end, q.want)); err != nil {
+			if err := batch(ctx, "tc", q.ns, l.queues(q.dev, q.end, q.want)); err != nil {
 				return fmt.Errorf("queues of %s: %w; the kernel needs the modules sch_htb, cls_u32 and, to delay, duplicate or reorder, sch_netem", p.name, err)
 			}
 			*q.was = q.want

@@ -50,10 +50,14 @@ class add dev eth0 parent 1: classid 1:10 htb rate 100gbit quantum 60000
 qdisc add dev eth0 parent 1:10 netem limit 66000 delay 10000us 0us reorder 95.000000%
 filter add dev eth0 parent 1: protocol ip pref 1 u32 match ip dst 10.213.0.2/32 flowid 1:10`},
 	}
+	l, err := New([]string{"alice"}, zerolog.Nop())
+	if err != nil {
+		t.Fatal(err)
+	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if diff := cmp.Diff(begin+tt.lines+end, strings.Join(queues("eth0", "dst", tt.shapes), "\n")); diff != "" {
+			if diff := cmp.Diff(begin+tt.lines+end, strings.Join(l.queues("eth0", "dst", tt.shapes), "\n")); diff != "" {
 				t.Error(diff)
 			}
 		})

@@ -15,11 +15,24 @@ import (
 
 func startLab(t *testing.T, peers ...string) *Namespaces {
 	t.Helper()
+	l := newLab(t, peers...)
+	start(t, l)
+	return l
+}
+
+func newLab(t *testing.T, peers ...string) *Namespaces {
+	t.Helper()
 	needLab(t)
 	l, err := New(peers, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
+	return l
+}
+
+// start starts a lab, and closes it after the test.
+func start(t *testing.T, l *Namespaces) {
+	t.Helper()
 	if err := l.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +50,6 @@ func startLab(t *testing.T, peers ...string) *Namespaces {
 			}
 		}
 	})
-	return l
 }
 
 // TestNeighboursArePermanent checks that a lab of any size fits into the kernel's table of neighbours.

@@ -2,10 +2,13 @@ package netns
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os/exec"
 	"slices"
 	"strings"
 
+	"peerlab.example/peerlab/internal/nat"
 	"peerlab.example/peerlab/internal/netns/flow"
 	"peerlab.example/peerlab/internal/network"
 )
@@ -49,15 +52,19 @@ table ip peerlab {
 }
 `
 
-// setLosses makes a peer drop a share of the packets that it receives. So senders notice nothing,
-// and broadcasts are lost, too.
+// setLosses makes a peer, or its router, drop a share of the packets that it receives. So senders
+// notice nothing, and broadcasts are lost, too.
 func (l *Namespaces) setLosses(ctx context.Context, p *peer, losses []network.Rule) error {
 	const million = 1_000_000
 	var want strings.Builder
 	for _, other := range l.order {
+		sender := fmt.Sprint("ip saddr ", addr(other.index))
+		if other.router != nil {
+			sender = fmt.Sprintf("ip saddr & %s == %s", publicMask, nat.PublicAddr(addr(other.index), 0))
+		}
 		for _, s := range shapesOf(other, flow.Between(losses, other.name, p.name)) {
 			for _, match := range lossMatches[s.lane] {
-				packet := fmt.Sprintf("ip saddr %s %s", addr(s.peer), match)
+				packet := sender + " " + match
 				// The number counts from 1, because nft refuses a bound outside its range.
 				if share := int(s.Loss * million); share > 0 {
 					fmt.Fprintf(&want, "%s numgen random mod %d offset 1 <= %d drop\n", packet, million, share)
@@ -69,12 +76,11 @@ func (l *Namespaces) setLosses(ctx context.Context, p *peer, losses []network.Ru
 	if want.String() == p.lost {
 		return nil
 	}
-	nft, err := find("nft")
-	if err == nil {
-		p.lost = "unknown" // if nft fails, the next call tries again
-		_, err = run(ctx, fmt.Sprintf(lossTable, &want), "ip", "netns", "exec", l.Namespace(p.name), nft, "-f", "-")
-	}
-	if err != nil {
+	ns, _ := l.edge(p)
+	if err := nftables(ctx, ns, fmt.Sprintf(lossTable, &want)); err != nil {
+		if !errors.Is(err, exec.ErrNotFound) {
+			p.lost = "unknown" // the next call tries again
+		}
 		return fmt.Errorf("this kernel lacks the module sch_netem, so loss needs nftables: %w", err)
 	}
 	p.lost = want.String()

@@ -36,10 +36,11 @@ const linkGroup = "77"
 // Namespaces has the network namespaces of a run and the faults between them. It is safe for concurrent
 // use.
 type Namespaces struct {
-	hub   string // the name of the hub's namespace; empty before Start
-	log   zerolog.Logger
-	peers map[string]*peer // including the bootstrap service
-	order []*peer          // the same peers, by index
+	hub    string // the name of the hub's namespace; empty before Start
+	log    zerolog.Logger
+	peers  map[string]*peer // including the bootstrap service
+	order  []*peer          // the same peers, by index
+	routed []*peer          // those behind routers
 
 	mu     sync.Mutex
 	closed bool  // guarded by mu
@@ -52,6 +53,7 @@ type peer struct {
 	index          int     // from 0
 	sent, received []shape // guarded by the lab's mu; the faults in both directions of its link
 	lost           string  // guarded by the lab's mu; its rules of nftables
+	router         *router // nil if it has none
 }
 
 // port returns the name of the peer's link in the hub.
@@ -74,10 +76,10 @@ func hardware(index int) string {
 // neighbours returns the ip commands that tell a member of the lab the MAC addresses of all others.
 // All namespaces of a machine share one table for addresses that the kernel looks up, with room for
 // 1024 (gc_thresh3 in arp(7)). Permanent entries do not count.
-func (l *Namespaces) neighbours(dev string, self int) (lines []string) {
+func (l *Namespaces) neighbours(dev string, self int, mac func(index int) string) (lines []string) {
 	for i := -1; i < len(l.order); i++ {
 		if i != self {
-			lines = append(lines, fmt.Sprintf("neigh replace %s lladdr %s dev %s nud permanent", addr(i), hardware(i), dev))
+			lines = append(lines, fmt.Sprintf("neigh replace %s lladdr %s dev %s nud permanent", addr(i), mac(i), dev))
 		}
 	}
 	return lines
@@ -132,15 +134,17 @@ func (l *Namespaces) Start(ctx context.Context) error {
 	l.hub = newHubName()
 	err := l.build(ctx)
 	if err == nil {
-		return nil
-	}
-	if ctx.Err() == nil { // not interrupted
+		err = l.buildRouters(ctx)
+	} else if ctx.Err() == nil { // not interrupted
 		err = &MissingError{
 			What: "the right to create them, and the kernel modules bridge and veth", Err: err,
 			Helps: "a container needs --privileged, or --cap-add SYS_ADMIN and NET_ADMIN without the usual seccomp profile",
 		}
 	}
-	return errors.Join(err, l.Close())
+	if err != nil {
+		return errors.Join(err, l.Close())
+	}
+	return nil
 }
 
 // namespaces returns the names of all namespaces of the lab. The hub is first.
@@ -148,6 +152,9 @@ func (l *Namespaces) namespaces() []string {
 	names := []string{l.hub}
 	for _, p := range l.order {
 		names = append(names, l.Namespace(p.name))
+	}
+	for _, p := range l.routed {
+		names = append(names, l.routerNamespace(p))
 	}
 	return names
 }
@@ -171,15 +178,22 @@ func (l *Namespaces) build(ctx context.Context) error {
 		"link set br0 up",
 	}
 	for _, p := range l.order {
-		hub = append(hub, fmt.Sprintf("link add %s type veth peer name eth0 netns %s", p.port(), l.Namespace(p.name)),
+		ns, dev := l.edge(p)
+		hub = append(hub, fmt.Sprintf("link add %s type veth peer name %s netns %s", p.port(), dev, ns),
 			fmt.Sprintf("link set %s master br0 group %s up", p.port(), linkGroup))
 	}
-	hub = append(hub, l.neighbours("br0", -1)...)
+	hub = append(hub, l.neighbours("br0", -1, hardware)...)
 	if err := batch(ctx, "ip", l.hub, hub); err != nil {
 		return err
 	}
 	for _, p := range l.order {
-		lines := append(p.link(), l.neighbours("eth0", p.index)...)
+		if p.router != nil {
+			continue // see buildRouter
+		}
+		lines := append(p.link(), l.neighbours("eth0", p.index, hardware)...)
+		if len(l.routed) > 0 {
+			lines = append(lines, publicGateway("eth0"))
+		}
 		if err := batch(ctx, "ip", l.Namespace(p.name), lines); err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
@@ -196,11 +210,17 @@ func (p *peer) link() []string {
 		// Send each packet separately, so that faults can affect it alone.
 		"link set eth0 gso_max_segs 1",
 	}
-	if _, err := os.Stat("/proc/net/if_inet6"); err == nil {
-		// Faults match IPv4 addresses, so a link-local IPv6 address would be a way around them.
-		lines = append(lines, "link set eth0 addrgenmode none")
-	}
+	lines = append(lines, withoutIPv6("eth0")...)
 	return append(lines, "link set eth0 up", "route add 224.0.0.0/4 dev eth0", "route add 255.255.255.255 dev eth0")
+}
+
+// withoutIPv6 returns the ip commands that keep a link from getting a link-local IPv6 address. Faults
+// match IPv4 addresses, so it would be a way around them.
+func withoutIPv6(dev string) []string {
+	if _, err := os.Stat("/proc/net/if_inet6"); err != nil {
+		return nil
+	}
+	return []string{"link set " + dev + " addrgenmode none"}
 }
 
 // Close removes the lab. End all processes in the namespaces first, because Close takes away their
@@ -220,7 +240,7 @@ func (l *Namespaces) Close() error {
 	if err := batch(ctx, "ip", l.hub, []string{"link delete group " + linkGroup}); err != nil {
 		l.log.Debug().Err(err).Msg("no links to take down")
 	}
-	return remove(ctx, l.namespaces())
+	return errors.Join(l.closeRouters(), remove(ctx, l.namespaces()))
 }
 
 // HubNetwork returns a network that opens real sockets in the hub, which faults do not affect. Call

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"peerlab.example/peerlab/internal/nat"
 	"peerlab.example/peerlab/internal/netns/flow"
 )
 
@@ -31,7 +32,7 @@ const unlimited = "rate 100gbit quantum 60000"
 //
 // The link drops everything until the last command, so that nothing slips through a partition. A
 // blackhole queue hides drops from senders. A pfifo queue with the limit 0 would not.
-func queues(dev, end string, shapes []shape) []string {
+func (l *Namespaces) queues(dev, end string, shapes []shape) []string {
 	if len(shapes) == 0 {
 		return []string{"qdisc replace dev " + dev + " root noqueue"}
 	}
@@ -53,7 +54,9 @@ func queues(dev, end string, shapes []shape) []string {
 			classes[s.Flow] = class
 			lines = append(lines, s.class(dev, class)...)
 		}
-		lines = append(lines, s.filters(dev, end, i+1, class)...)
+		for _, host := range l.order[s.peer].matches(end) {
+			lines = append(lines, s.filters(dev, host, i+1, class)...)
+		}
 	}
 	return append(lines, fmt.Sprintf("filter add dev %s parent 1: protocol all pref 65000 u32 match u32 0 0 flowid 1:%x", dev, classFree))
 }
@@ -109,12 +112,24 @@ var matches = [][]string{
 	flow.Broadcasts: {" match ip dst 10.213.255.255/32", " match ip dst 224.0.0.0/3"},
 }
 
-// filters returns the tc commands that send the packets of a shape to a class. A lower priority
-// number wins.
-func (s shape) filters(dev, end string, priority, class int) (lines []string) {
+// matches returns a filter for the peer's own address, and one for all addresses of its router. end
+// is "src" or "dst".
+func (p *peer) matches(end string) []string {
+	own := addr(p.index)
+	all := []string{fmt.Sprintf("match ip %s %s/32", end, own)}
+	if p.router != nil {
+		offset := map[string]int{"src": 12, "dst": 16}[end] // in the IP header
+		all = append(all, fmt.Sprintf("match u32 %#x %#x at %d", nat.PublicAddr(own, 0).As4(), publicMask.As4(), offset))
+	}
+	return all
+}
+
+// filters returns the tc commands that send the packets of a shape to a class, if they match host. A
+// lower priority number wins.
+func (s shape) filters(dev, host string, priority, class int) (lines []string) {
 	for _, match := range matches[s.lane] {
-		lines = append(lines, fmt.Sprintf("filter add dev %s parent 1: protocol ip pref %d u32 match ip %s %s/32%s flowid 1:%x",
-			dev, priority, end, addr(s.peer), match, class))
+		lines = append(lines, fmt.Sprintf("filter add dev %s parent 1: protocol ip pref %d u32 %s%s flowid 1:%x",
+			dev, priority, host, match, class))
 	}
 	return lines
 }

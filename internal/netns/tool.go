@@ -58,6 +58,15 @@ func batch(ctx context.Context, tool, ns string, lines []string) error {
 	return err
 }
 
+// nftables loads rules into the namespace ns, in one transaction.
+func nftables(ctx context.Context, ns, rules string) error {
+	nft, err := find("nft")
+	if err == nil {
+		_, err = run(ctx, rules, "ip", "netns", "exec", ns, nft, "-f", "-")
+	}
+	return err
+}
+
 // run runs ip or tc and returns its output.
 func run(ctx context.Context, input, tool string, args ...string) (string, error) {
 	ctx, stop := context.WithTimeout(ctx, toolTimeout)

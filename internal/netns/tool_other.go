@@ -4,8 +4,11 @@ package netns
 
 import (
 	"errors"
+	"io"
 	"os/exec"
 	"runtime"
+
+	"github.com/rs/zerolog"
 )
 
 // errOnlyLinux is the error on all systems except Linux, because only Linux has network namespaces.
@@ -22,3 +25,7 @@ func isolate(*exec.Cmd) {}
 func permitted() error { return errOnlyLinux }
 
 func inside(string, func() error) error { return errOnlyLinux }
+
+func readLog(string, zerolog.Logger, func(string, []byte)) (io.Closer, error) {
+	return nil, errOnlyLinux
+}
