@@ -57,6 +57,7 @@ const (
 	Freeze = "freeze"
 	Clock  = "clock"
 	Disk   = "disk"
+	Router = "router"
 )
 
 // MachineFault returns the body of an event about the machine of a peer. detail is, for example,

@@ -2,7 +2,7 @@
 // simulation and package netns build such routers, and report each Passage.
 //
 //	var l nat.Ledger
-//	l.Add(time.Now(), nat.Passage{Router: "alice", From: "bob", To: "alice", Address: at, Why: nat.Unasked})
+//	l.Add(now, nat.Passage{Router: "alice", From: "bob", To: "alice", Address: at, Why: nat.Unasked})
 //	for _, b := range l.Blocked() {
 //		fmt.Println(b) // alice's router dropped UDP for … from bob, because alice had sent nothing to that address
 //	}
@@ -31,6 +31,15 @@ type Router struct {
 	// Idle is the time after which a mapping without packets ends, for UDP and TCP. It has whole seconds.
 	Idle time.Duration
 }
+
+// Action is what can happen to a router, as suites write it.
+type Action string
+
+// The actions.
+const (
+	Forget Action = "forget" // all mappings end
+	Move   Action = "move"   // like Forget, and the router gets a new address
+)
 
 // DefaultIdle is the shortest time that RFC 4787 allows for Router.Idle.
 const DefaultIdle = 2 * time.Minute

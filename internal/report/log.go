@@ -179,6 +179,9 @@ func (c *encoder) netTrace(t *eventv1.NetTrace) int {
 	if t.GetFault() != "" {
 		text += ", by " + t.GetFault()
 	}
+	if drop, ok := event.DropOf(t); ok {
+		text = drop.String()
+	}
 	return c.between(t.GetFrom(), t.GetTo(), t.GetWhat(), text)
 }
 

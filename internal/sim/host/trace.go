@@ -9,6 +9,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/nat"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/machine"
 	"peerlab.example/peerlab/internal/testcoord/crew"
@@ -25,6 +27,8 @@ type trace struct {
 
 	repeats map[flow]uint32 // for each of windows, how often it has happened again
 	windows []window        // the earliest end first
+
+	ledger nat.Ledger
 
 	asked   bool           // whether the coordinator records the events
 	waiting []record.Event // for the coordinator
@@ -55,6 +59,7 @@ func (t *trace) clone() trace {
 	c := *t
 	c.peers, c.repeats = slices.Clone(t.peers), maps.Clone(t.repeats)
 	c.windows, c.waiting = slices.Clone(t.windows), slices.Clone(t.waiting)
+	c.ledger = t.ledger.Clone()
 	for i := range c.peers {
 		c.peers[i].log, c.peers[i].net = t.peers[i].log.Clone(), t.peers[i].net.Clone()
 	}
@@ -121,6 +126,16 @@ func (l *lab) carried(w *machine.World, f machine.Fate) {
 	l.addFlow(w, k, w.Now(), 1)
 }
 
+// routed notes a packet at a router, and records it if it was dropped.
+func (l *lab) routed(w *machine.World, r machine.Routed) {
+	r.From, r.To = l.name(r.Sender), l.name(r.Receiver)
+	l.trace.ledger.Add(w.Now()-l.trace.zero, r.Passage)
+	if from, ok := l.traced(r.Sender); ok && r.Why != "" {
+		l.passWindows(w)
+		l.add(w, from, w.Now(), event.RouterDrop(r.Passage), &l.trace.peers[from].net)
+	}
+}
+
 // passWindows records the repeats in the windows that are over.
 func (l *lab) passWindows(w *machine.World) { l.endWindows(w, w.Now()) }
 
@@ -163,7 +178,7 @@ func (l *lab) endExcerpts() (events []record.Event) {
 	for i := range l.trace.peers {
 		p := &l.trace.peers[i]
 		events = append(events, p.log.End(crew.LeftOutLines, l.write)...)
-		events = append(events, p.net.End("connections and packets", l.write)...)
+		events = append(events, p.net.End(crew.LeftOutTraces, l.write)...)
 	}
 	return events
 }

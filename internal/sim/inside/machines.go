@@ -6,16 +6,19 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
 	"time"
 
+	"peerlab.example/peerlab/internal/nat"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
-// machines asks the host for a machine for each peer. It implements lab.Machines and crew.Faults.
+// machines asks the host for a machine for each peer. It implements lab.Machines, crew.Faults and
+// crew.Routers.
 type machines struct {
 	*processes
 	peers []string
@@ -32,6 +35,20 @@ func (all *machines) Machine(name string) crew.Machine { return machine{all, nam
 func (*machines) Set(_ context.Context, rules []network.Rule) error {
 	askJSON(sim.Faults, "", rules)
 	return nil
+}
+
+func (*machines) Reset(_ context.Context, name string, move bool) error {
+	if move {
+		ask(sim.MoveRouter, name, "")
+	} else {
+		ask(sim.ForgetMappings, name, "")
+	}
+	return nil
+}
+
+func (*machines) Blocked() (all []nat.Blocked) {
+	askFile(sim.Blocked, sim.BlockedFile, &all)
+	return all
 }
 
 func (all *machines) logs() map[string]string {
@@ -107,6 +124,13 @@ func (m machine) Wipe() error                        { return m.ask(sim.Forget, 
 func (m machine) ask(c sim.Control, args string) error {
 	ask(c, m.name, args)
 	return nil
+}
+
+// askFile asks the host for something that it writes to a file as JSON.
+func askFile(c sim.Control, file string, result any) {
+	ask(c, "", "")
+	text, _ := os.ReadFile(file) // the host has just written it
+	_ = json.Unmarshal(text, result)
 }
 
 // askJSON is like ask, for arguments that are JSON.

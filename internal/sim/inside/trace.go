@@ -1,7 +1,6 @@
 package inside
 
 import (
-	"encoding/json"
 	"os"
 	"os/signal"
 	"syscall"
@@ -32,8 +31,6 @@ func trace(c *suite.Coordinator, kind program.Kind) {
 }
 
 func overheard() (events []record.Event) {
-	ask(sim.Overheard, "", "")
-	text, _ := os.ReadFile(sim.OverheardFile) // the host has just written it
-	_ = json.Unmarshal(text, &events)
+	askFile(sim.Overheard, sim.OverheardFile, &events)
 	return events
 }

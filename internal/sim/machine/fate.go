@@ -6,8 +6,8 @@ import "net/netip"
 type Fate struct {
 	What     string // Opened, Refused or Dropped
 	Packet   bool
-	From, To netip.AddrPort
-	Fault    string // the rule that dropped it, or ""
+	From, To netip.AddrPort // with the addresses of the machines, not of their routers
+	Fault    string         // the rule that dropped it, or ""
 }
 
 // The values of Fate.What.
@@ -28,6 +28,8 @@ func (f Fate) Unnamed() bool {
 
 func (w *World) tell(f Fate) {
 	if w.Carried != nil {
+		f.From = netip.AddrPortFrom(w.private(f.From.Addr()), f.From.Port())
+		f.To = netip.AddrPortFrom(w.private(f.To.Addr()), f.To.Port())
 		w.Carried(w, f)
 	}
 }

@@ -12,7 +12,7 @@ const giveUp = 924600 * time.Millisecond
 // liveness decides when a connection times out. Probes of keep-alive are not sent but calculated, so
 // a connection has no events while it is healthy.
 type liveness struct {
-	cut     bool   // whether a fault stops everything in at least one direction
+	cut     bool   // whether a fault or a router stops everything in at least one direction
 	heard   int64  // when the latest data, or answer to a probe, has arrived
 	unacked int64  // when this end first sent something since it was cut; 0 if it has not
 	alarm   *event // when to look at the connection again
@@ -35,7 +35,7 @@ func (s *socket) watch() {
 	if s.other == nil || s.connecting || s.closed || s.dead {
 		return
 	}
-	if cut := w.cuts(s.local.Addr(), s.remote.Addr(), s.channel()); cut != s.cut {
+	if cut := w.cuts(s.local.Addr(), s.remote.Addr(), s.channel()) || s.other.unmapped(); cut != s.cut {
 		s.cut, s.unacked, s.heard = cut, 0, s.lastProbe()
 	}
 	if at := s.deadline(); at < never {
@@ -61,6 +61,8 @@ func (s *socket) deadline() int64 {
 	idle, interval := s.duration(keepIdle, time.Second), s.duration(keepInterval, time.Second)
 	limit := s.duration(userTimeout, time.Millisecond)
 	switch {
+	case s.unmapped() && s.has(keepAlive):
+		return s.lastProbe() + idle
 	case s.unacked != 0 && limit != 0:
 		return s.unacked + limit
 	case s.unacked != 0: // Linux sends no probes while data waits
@@ -81,6 +83,8 @@ func (s *socket) deadline() int64 {
 func (s *socket) ring() {
 	s.alarm = nil
 	switch {
+	case s.unmapped() && s.has(keepAlive):
+		s.passOut() // the router rejects a probe
 	case !s.cut: // the other end has timed out earlier, and rejects a probe
 		s.other.deliver(reset, nil)
 	case s.deadline() > s.machine.world.now: // data has arrived meanwhile

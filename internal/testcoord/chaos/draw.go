@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"peerlab.example/peerlab/internal/nat"
 	"peerlab.example/peerlab/internal/network"
 )
 
@@ -96,6 +97,8 @@ func (g *Generator) ofMachines(f Fault, peers []string) Fault {
 		f.Skew = pick(g, time.Second, 10*time.Second, time.Minute, 10*time.Minute, time.Hour) * pick[time.Duration](g, -1, 1)
 	case Disk:
 		f.State = pick(g, "full", "readonly")
+	case Router:
+		f.Action, f.For = pick(g, nat.Forget, nat.Move), 0
 	default:
 		f.Peers = nil
 	}

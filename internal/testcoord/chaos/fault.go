@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/nat"
 	"peerlab.example/peerlab/internal/network"
 )
 
@@ -30,6 +31,7 @@ const (
 	Clock     Kind = "clock"
 	Disk      Kind = "disk"
 	Bootstrap Kind = "bootstrap"
+	Router    Kind = "router"
 )
 
 // Torn is the word after the peers of a kill that keeps a random part of what they have not synced.
@@ -38,13 +40,13 @@ const Torn = "torn"
 // Usual are the kinds that every distributed program must survive. All adds those that many right
 // programs assume not to happen.
 var (
-	Usual = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Freeze}
-	All   = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Freeze, Bandwidth, Clock, Disk, Bootstrap}
+	Usual = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Freeze, Router}
+	All   = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Freeze, Bandwidth, Clock, Disk, Bootstrap, Router}
 )
 
 // OfNetwork reports whether faults of this kind are rules of the network.
 func (k Kind) OfNetwork() bool {
-	return k != Kill && k != Freeze && k != Clock && k != Disk && k != Bootstrap
+	return k != Kill && k != Freeze && k != Clock && k != Disk && k != Bootstrap && k != Router
 }
 
 // Fault is a fault that ends by itself.
@@ -56,6 +58,8 @@ type Fault struct {
 	// Skew is how far a clock is ahead, and State is "full" or "readonly" for a disk.
 	Skew  time.Duration
 	State string
+	// Action is what happens to a router. Such a fault has no length.
+	Action nat.Action
 	// Torn is set for a kill with that word.
 	Torn bool
 	// At is the time of its beginning, and For its length.
@@ -72,6 +76,8 @@ func (f Fault) String() string {
 		return "bootstrap stop"
 	case f.Torn:
 		return what + " " + Torn
+	case f.Kind == Router:
+		return what + " " + string(f.Action)
 	case f.Kind == Disk:
 		return what + " " + f.State
 	case f.Kind == Clock && f.Skew > 0:

@@ -50,7 +50,7 @@ type Generator struct {
 }
 
 // weights say how often each kind is drawn, compared with the others. The rest have minorWeight.
-var weights = map[Kind]float64{Kill: 4, Latency: 2.7, Partition: 2, Freeze: 1.8, Loss: 0.7}
+var weights = map[Kind]float64{Kill: 4, Latency: 2.7, Partition: 2, Freeze: 1.8, Loss: 0.7, Router: 3}
 
 const minorWeight = 0.5
 

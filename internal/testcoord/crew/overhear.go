@@ -1,6 +1,7 @@
 package crew
 
 import (
+	"cmp"
 	"context"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -8,6 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
+
+// LeftOutTraces is the key in record.Run.LeftOut for events "net_trace".
+const LeftOutTraces = "connections and packets"
 
 // overheard is a machine whose program's log goes into the record.
 type overheard struct {
@@ -34,12 +38,18 @@ func (m overheard) Write(b []byte) (int, error) {
 // addLines records lines of a log. The caller holds the lock.
 func (c *Crew) addLines(i *instance, lines []*eventv1.Event) {
 	for _, e := range lines {
-		e.Node, e.Time = i.peer.Name, timestamppb.Now()
-		if c.revealed {
-			c.take(i, e)
-		} else if line := (record.Event{At: c.Now(), Life: i.n, Event: e}); i.peer.log.Add(line) {
-			c.opt.Book.Write(record.Change{Event: &line})
-		}
+		c.overhear(i, e, &i.peer.log)
+	}
+}
+
+// overhear records an event from outside of a peer. Until Reveal, an excerpt bounds such events. The caller
+// holds the lock.
+func (c *Crew) overhear(i *instance, e *eventv1.Event, x *record.Excerpt) {
+	e.Node, e.Time = i.peer.Name, cmp.Or(e.GetTime(), timestamppb.Now())
+	if c.revealed {
+		c.take(i, e)
+	} else if taken := (record.Event{At: c.Now(), Life: i.n, Event: e}); x.Add(taken) {
+		c.opt.Book.Write(record.Change{Event: &taken})
 	}
 }
 
@@ -56,12 +66,12 @@ func (c *Crew) Reveal(earlier ...record.Event) {
 	}
 }
 
-// Overhear records an event that the runner has seen at a peer, after Reveal.
+// Overhear records an event that the runner has seen at a peer.
 func (c *Crew) Overhear(e *eventv1.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if p := c.peers[e.GetNode()]; p != nil && p.instance != nil {
-		c.take(p.instance, e)
+	if p := c.peers[e.GetNode()]; p != nil && p.instance != nil && !c.closed {
+		c.overhear(p.instance, e, &p.net)
 	}
 }
 
@@ -77,10 +87,11 @@ func (c *Crew) PendingLines() (lines []record.Event, left uint64) {
 	return lines, left
 }
 
-// endLogs completes the logs in the record, and returns their lines. The caller holds the lock.
+// endLogs completes the excerpts in the record, and returns their events. The caller holds the lock.
 func (c *Crew) endLogs() (lines []record.Event) {
 	for _, name := range c.names {
 		lines = append(lines, c.peers[name].log.End(LeftOutLines, c.opt.Book.Write)...)
+		lines = append(lines, c.peers[name].net.End(LeftOutTraces, c.opt.Book.Write)...)
 	}
 	return lines
 }

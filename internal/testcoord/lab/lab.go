@@ -44,6 +44,9 @@ type Lab struct {
 	Grow func(name string) error
 	// Faults breaks the network between the machines. It may be nil.
 	Faults crew.Faults
+	// Routers are those of the suite, or nil. Join may be nil. It receives the peers before they start.
+	Routers crew.Routers
+	Join    func(*crew.Crew)
 	// Invite is set if people start the peers. It returns their command for these arguments.
 	Invite func(args []string) string
 	// Coordinator and Bootstrap are the addresses of the two servers. By default, the coordinator
@@ -128,6 +131,7 @@ func (l Lab) Run(ctx context.Context, j *runner.Job) (err error) {
 	c := suite.New(j.Suite, opt)
 	run.Now, run.Emit = c.Now, c.Emit
 	run.TraceMessage = c.TraceMessage
+	l.Join(c.Crew)
 	if j.Join != nil {
 		j.Join(c, run.Bootstrap)
 	}
@@ -154,6 +158,9 @@ func (l Lab) Run(ctx context.Context, j *runner.Job) (err error) {
 
 func (l *Lab) setDefaults(j *runner.Job) {
 	l.Group = cmp.Or(l.Group, "run-"+strings.ToLower(rand.Text()))
+	if l.Join == nil {
+		l.Join = func(*crew.Crew) {}
+	}
 	if l.Reach == nil {
 		l.Reach = func(addr string, _ bool) string { return addr }
 	}
@@ -169,7 +176,7 @@ func (l *Lab) options(j *runner.Job, peers program.Program, run *program.Run) su
 		Options: crew.Options{
 			Book: j.Book, Program: peers, Machine: l.Machines.Machine, Group: l.Group, Faults: peers.Faults(l.Faults),
 			KeepEvents: j.KeepEvents, StepTimeout: j.StepTimeout, StartTimeout: cmp.Or(j.Suite.Program.Within, l.StartTimeout), Log: j.Log,
-			Await: l.Await,
+			Await: l.Await, Routers: l.Routers,
 		},
 		RunnerName: l.Runner, Facts: j.Suites.Facts, Seed: j.Seed, KeepGoing: j.KeepGoing, Timeout: j.Timeout,
 		Load: peers.Load, Keep: j.Keep, Before: j.Before, Lacks: l.Lacks,

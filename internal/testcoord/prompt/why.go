@@ -73,7 +73,7 @@ func trail(run *record.Run, proof *record.Evidence, end time.Duration) (out []re
 	}
 	peers, end := involved(proof, end)
 	for _, e := range latest(run.Until(end).Episodes(), trailFaults) {
-		if e.Over {
+		if e.Over && e.Kind != event.Router {
 			e.Text += ", until " + Seconds(e.To)
 		}
 		add(e.From, "fault", e.Text)
@@ -119,7 +119,7 @@ func dropEnds(e record.Event) (from, to string) {
 	if m := e.GetDropped(); m != nil {
 		return cmp.Or(m.GetFrom(), e.GetNode()), m.GetTo()
 	}
-	if t := e.GetNetTrace(); t.GetFault() != "" {
+	if t := e.GetNetTrace(); t.GetFault() != "" || t.GetRouter() != "" {
 		return t.GetFrom(), t.GetTo()
 	}
 	return "", ""
@@ -128,6 +128,9 @@ func dropEnds(e record.Event) (from, to string) {
 func describeDrop(e record.Event) string {
 	from, to := dropEnds(e)
 	m, t := e.GetDropped(), e.GetNetTrace()
+	if drop, ok := event.DropOf(t); ok {
+		return drop.String()
+	}
 	what := cmp.Or(t.GetProtocol(), record.Shorten(m.GetText()), "a message")
 	return fmt.Sprintf("%s → %s: %s (%s)", from, to, what, cmp.Or(t.GetFault(), m.GetFault(), m.GetReason()))
 }

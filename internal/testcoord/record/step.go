@@ -223,6 +223,24 @@ type Operation struct {
 // Passed reports whether the command ended without an error.
 func (o Operation) Passed() bool { return o.End > 0 && o.Err == "" }
 
+// FailedSince returns the peers whose latest command began at a time or later, and has not passed.
+func (r *Run) FailedSince(start time.Duration) []string {
+	failed := map[string]bool{}
+	for _, o := range r.Operations {
+		if o.Start >= start {
+			failed[o.Peer] = !o.Passed()
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(r.Peers), func(name string) bool { return !failed[name] })
+}
+
+// FailingAt reports whether one of some peers ran a command at a time that did not pass.
+func (r *Run) FailingAt(t time.Duration, peers ...string) bool {
+	return slices.ContainsFunc(r.Operations, func(o Operation) bool {
+		return !o.Passed() && o.Start <= t && (t <= o.End || o.End == 0) && slices.Contains(peers, o.Peer)
+	})
+}
+
 // String returns the operation for people.
 func (o Operation) String() string {
 	end, what := "…", " did not end"

@@ -12,10 +12,16 @@ type TimedFault struct {
 	Line int    `json:"line"`
 	// What is the fault in the language of suites, such as "kill alice".
 	What string `json:"what"`
-	// At is when it was due, counted from the beginning of the step. For is its length.
+	// At is when it was due, counted from the beginning of the step. For is its length, or 0 if it
+	// has none.
 	At  time.Duration `json:"at_ns"`
 	For time.Duration `json:"for_ns"`
 }
 
 // String returns the fault as a line of a block "faults".
-func (f TimedFault) String() string { return fmt.Sprintf("lab %s at %s for %s", f.What, f.At, f.For) }
+func (f TimedFault) String() string {
+	if f.For == 0 {
+		return fmt.Sprintf("lab %s at %s", f.What, f.At)
+	}
+	return fmt.Sprintf("lab %s at %s for %s", f.What, f.At, f.For)
+}

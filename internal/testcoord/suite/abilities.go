@@ -25,6 +25,7 @@ const (
 	CanPartition Ability = "partition or limit the network"
 	CanLose      Ability = "lose packets"
 	CanDelay     Ability = "delay, duplicate or reorder packets"
+	CanRoute     Ability = "put a peer behind a router"
 	CanBootstrap Ability = "control the bootstrap service"
 	CanExecute   Ability = "execute a script"
 	CanLog       Ability = "write a peer's log to a file"
@@ -36,8 +37,8 @@ const (
 
 // AllAbilities lists these abilities.
 var AllAbilities = []Ability{
-	CanKill, CanTear, CanRestart, CanAdd, CanFreeze, CanDisk, CanClock, CanPartition, CanLose, CanDelay, CanBootstrap,
-	CanExecute, CanLog, CanLoad, CanCommand, CanEnv, CanFiles,
+	CanKill, CanTear, CanRestart, CanAdd, CanFreeze, CanDisk, CanClock, CanPartition, CanLose, CanDelay, CanRoute,
+	CanBootstrap, CanExecute, CanLog, CanLoad, CanCommand, CanEnv, CanFiles,
 }
 
 // NetworkFaults are the abilities of a runner whose machines have a network that it can break.
@@ -73,7 +74,7 @@ func Abilities(p *program.Spec, r Runner) ([]Ability, error) {
 		needs, brings = []Ability{CanService}, NetworkFaults
 	case program.Node:
 		needs, brings = []Ability{CanNode}, NetworkFaults // the coordinator carries all messages
-		lacks = append(lacks, CanBootstrap, CanCommand)
+		lacks = append(lacks, CanRoute, CanBootstrap, CanCommand)
 	case program.Server:
 		if needs = []Ability{CanServer}; !p.Gets(program.VarPort) {
 			needs = append(needs, CanOwnPorts)

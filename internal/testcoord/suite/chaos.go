@@ -166,7 +166,7 @@ func abilitiesFor(k chaos.Kind) []Ability {
 	}
 	return map[chaos.Kind][]Ability{
 		chaos.Kill: {CanKill, CanRestart}, chaos.Freeze: {CanFreeze}, chaos.Clock: {CanClock},
-		chaos.Disk: {CanDisk}, chaos.Bootstrap: {CanBootstrap},
+		chaos.Disk: {CanDisk}, chaos.Bootstrap: {CanBootstrap}, chaos.Router: {CanRoute},
 	}[k]
 }
 
@@ -174,13 +174,17 @@ func (p *parser) needKind(col int, k chaos.Kind) (err error) {
 	for _, a := range abilitiesFor(k) {
 		err = cmp.Or(err, p.need(col, a, true))
 	}
+	if k == chaos.Router && !p.skipped() {
+		err = cmp.Or(err, p.suite.needRouter(col))
+	}
 	return err
 }
 
 // possibleKinds returns the kinds that this run can cause.
 func (p *parser) possibleKinds(kinds []chaos.Kind) []chaos.Kind {
 	return slices.DeleteFunc(slices.Clone(kinds), func(k chaos.Kind) bool {
-		return slices.ContainsFunc(abilitiesFor(k), func(a Ability) bool { return p.lacks(a) != nil })
+		return k == chaos.Router && len(p.suite.Routers) == 0 ||
+			slices.ContainsFunc(abilitiesFor(k), func(a Ability) bool { return p.lacks(a) != nil })
 	})
 }
 

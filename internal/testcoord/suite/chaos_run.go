@@ -152,6 +152,8 @@ func (d *drawing) possible(k chaos.Kind, name string) bool {
 		return d.active.Load() < mostActive && (k != chaos.Partition || len(d.gen.Peers) > 1)
 	case k == chaos.Bootstrap:
 		return d.claims.free(theBootstrap)
+	case k == chaos.Router:
+		return d.suite.hasRouter(name)
 	case d.Between && (slices.Contains(d.between.spared, name) || k == chaos.Kill && d.between.guards()):
 		return false
 	case (k == chaos.Disk || k == chaos.Clock) && d.lasting.has(string(k)+" "+name):

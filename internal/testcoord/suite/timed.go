@@ -111,7 +111,7 @@ func (c *causing) begin(ctx context.Context, faults func() []chaos.Fault) {
 		if c.caused = append(c.caused, timed.String()); len(c.caused) == 1 {
 			c.idle.Store(true)
 		}
-		if f.Kind.OfNetwork() || f.Kind == chaos.Clock || f.Kind == chaos.Disk { // the others wait for their turn
+		if f.Kind.OfNetwork() || f.Kind == chaos.Clock || f.Kind == chaos.Disk || f.Kind == chaos.Router { // the others wait for their turn
 			c.idle.Store(false)
 		}
 		c.opt.Book.Write(record.Change{TimedFault: &timed})
@@ -169,6 +169,8 @@ func (c *causing) breakMachine(f chaos.Fault, name string, check func(error)) {
 	case chaos.Clock:
 		check(c.setClock(name, f.Skew, f.For))
 		c.repairAfter(f.For, func() { c.lasting.end("clock " + name) })
+	case chaos.Router:
+		check(c.ResetRouter(context.WithoutCancel(c.lasts), name, f.Action))
 	default:
 		check(c.setDisk(name, f.State, f.For))
 		c.repairAfter(f.For, func() { c.lasting.end("disk " + name) })
@@ -198,7 +200,7 @@ func (c *causing) strike(name string, do func()) {
 }
 
 // awake reports whether a peer runs and is not frozen.
-func (c *causing) awake(name string) bool {
+func (c *Coordinator) awake(name string) bool {
 	_, status := c.Where(name)
 	return status.Up && !status.Frozen
 }

@@ -45,22 +45,14 @@ func (p *parser) timedFault(l words.Line) error {
 	if !ok { // its first line is wrong
 		block = &Faults{}
 	}
-	n := len(l.Words)
-	if n < 6 || !l.Is(0, "lab") || !l.Is(n-4, "at") || !l.Is(n-2, "for") || l.HasVariables() {
-		return words.Wrong(l.Col(0), "", "a line of this block is a fault with two fixed times: lab kill alice at 2s for 50ms")
-	}
-	var at words.Value[time.Duration]
-	length, err := l.Duration(n - 1)
-	if err == nil && !slices.Contains([]string{"0", "0s", "0ms"}, l.Words[n-3].Text) { // Duration refuses these
-		at, err = l.Duration(n - 3)
-	}
+	n, at, length, err := faultTimes(l)
 	if err != nil {
 		return err
 	}
 	if !block.Between && block.For.V > 0 && at.V >= block.For.V*time.Duration(p.rounds) && !p.around("repeat") {
-		return words.Wrong(l.Col(n-3), "", "the block is over after %s", block.For.V)
+		return words.Wrong(l.Col(n+1), "", "the block is over after %s", block.For.V)
 	}
-	f, err := p.faultOf(l.Part(1, n-4))
+	f, err := p.faultOf(l.Part(1, n))
 	if err != nil {
 		return err
 	}
@@ -74,6 +66,25 @@ func (p *parser) timedFault(l words.Line) error {
 	}
 	block.List, block.peers = append(block.List, f), append(block.peers, peers)
 	return nil
+}
+
+// faultTimes parses "at D for D" at the end of a line, and returns the number of words before it. What
+// happens to a router has no length.
+func faultTimes(l words.Line) (n int, at, length words.Value[time.Duration], err error) {
+	switch n = len(l.Words) - 4; {
+	case l.Is(0, "lab") && l.Is(1, "router"):
+		if n += 2; n < 2 || !l.Is(n, "at") || l.HasVariables() {
+			err = words.Wrong(l.Col(0), "", "in this block, a router has one fixed time: lab router alice forget at 2s")
+		}
+	case n < 2 || !l.Is(0, "lab") || !l.Is(n, "at") || !l.Is(n+2, "for") || l.HasVariables():
+		err = words.Wrong(l.Col(0), "", "a line of this block is a fault with two fixed times: lab kill alice at 2s for 50ms")
+	default:
+		length, err = l.Duration(n + 3)
+	}
+	if err == nil && !slices.Contains([]string{"0", "0s", "0ms"}, l.Words[n+1].Text) { // Duration refuses these
+		at, err = l.Duration(n + 1)
+	}
+	return n, at, length, err
 }
 
 // faultOf parses a fault without "lab" and its times, and without its peers.
@@ -97,6 +108,8 @@ func (p *parser) faultOf(l words.Line) (f chaos.Fault, err error) {
 		f.Skew, lasts = a.Skew, a.For.V > 0
 	case *Disk:
 		f.State, lasts = a.State, a.For.V > 0
+	case *Router:
+		f.Action = a.Action
 	case *Bootstrap:
 		if a.Do != "stop" {
 			return f, words.Wrong(l.Col(1), "stop", "this block can only stop the service")
@@ -113,6 +126,9 @@ func (a *Faults) run(ctx context.Context, f *flow) error {
 	for i := range list {
 		if k := list[i].Kind; !k.OfNetwork() && k != chaos.Bootstrap {
 			list[i].Peers = a.peers[i].Of(f.Present())
+		}
+		if list[i].Kind == chaos.Router {
+			list[i].Peers = f.suite.routed(list[i].Peers)
 		}
 	}
 	slices.SortStableFunc(list, func(a, b chaos.Fault) int { return cmp.Compare(a.At, b.At) })

@@ -450,7 +450,7 @@ type Event_Dropped struct {
 }
 
 type Event_NetTrace struct {
-	// What became of a connection or of packets in a simulated network.
+	// What became of a connection or of packets in a simulated network, or at a router.
 	NetTrace *NetTrace `protobuf:"bytes,23,opt,name=net_trace,json=netTrace,proto3,oneof"`
 }
 
@@ -735,7 +735,13 @@ type NetTrace struct {
 	// The fault that dropped or refused it.
 	Fault string `protobuf:"bytes,6,opt,name=fault,proto3" json:"fault,omitempty"`
 	// How many such packets or connections the event stands for.
-	Count         uint32 `protobuf:"varint,7,opt,name=count,proto3" json:"count,omitempty"`
+	Count uint32 `protobuf:"varint,7,opt,name=count,proto3" json:"count,omitempty"`
+	// Of a packet that a router has dropped: the peer behind that router, the reason, and the address
+	// to which the packet was sent. The reason is "private", "moved", "incoming", "ended", "other-port"
+	// or "unasked".
+	Router        string `protobuf:"bytes,8,opt,name=router,proto3" json:"router,omitempty"`
+	Reason        string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
+	Address       string `protobuf:"bytes,10,opt,name=address,proto3" json:"address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -817,6 +823,27 @@ func (x *NetTrace) GetCount() uint32 {
 		return x.Count
 	}
 	return 0
+}
+
+func (x *NetTrace) GetRouter() string {
+	if x != nil {
+		return x.Router
+	}
+	return ""
+}
+
+func (x *NetTrace) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *NetTrace) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
 }
 
 type LogLine struct {
@@ -1497,7 +1524,7 @@ const file_peerlab_event_v1_event_proto_rawDesc = "" +
 	"\x04size\x18\n" +
 	" \x01(\rR\x04size\x12\x14\n" +
 	"\x05fault\x18\v \x01(\tR\x05fault\x12\x10\n" +
-	"\x03via\x18\f \x01(\tR\x03via\"\x9e\x01\n" +
+	"\x03via\x18\f \x01(\tR\x03via\"\xe8\x01\n" +
 	"\bNetTrace\x12\x12\n" +
 	"\x04what\x18\x01 \x01(\tR\x04what\x12\x1a\n" +
 	"\bprotocol\x18\x02 \x01(\tR\bprotocol\x12\x12\n" +
@@ -1505,7 +1532,11 @@ const file_peerlab_event_v1_event_proto_rawDesc = "" +
 	"\x02to\x18\x04 \x01(\tR\x02to\x12\x12\n" +
 	"\x04port\x18\x05 \x01(\rR\x04port\x12\x14\n" +
 	"\x05fault\x18\x06 \x01(\tR\x05fault\x12\x14\n" +
-	"\x05count\x18\a \x01(\rR\x05count\"3\n" +
+	"\x05count\x18\a \x01(\rR\x05count\x12\x16\n" +
+	"\x06router\x18\b \x01(\tR\x06router\x12\x16\n" +
+	"\x06reason\x18\t \x01(\tR\x06reason\x12\x18\n" +
+	"\aaddress\x18\n" +
+	" \x01(\tR\aaddress\"3\n" +
 	"\aLogLine\x12\x14\n" +
 	"\x05level\x18\x01 \x01(\tR\x05level\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\"/\n" +

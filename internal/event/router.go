@@ -1,0 +1,25 @@
+package event
+
+import (
+	"net/netip"
+
+	"peerlab.example/peerlab/internal/nat"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// RouterDrop returns the event about a packet that a router has dropped. It belongs to the sender.
+func RouterDrop(p nat.Passage) *eventv1.Event {
+	return &eventv1.Event{Node: p.From, What: &eventv1.Event_NetTrace{NetTrace: &eventv1.NetTrace{
+		What: "dropped", Protocol: p.Protocol(), From: p.From, To: p.To, Port: uint32(p.Address.Port()), Count: 1,
+		Router: p.Router, Reason: string(p.Why), Address: p.Address.String(),
+	}}}
+}
+
+// DropOf is the reverse of RouterDrop. ok is false for other traces.
+func DropOf(t *eventv1.NetTrace) (p nat.Passage, ok bool) {
+	address, err := netip.ParseAddrPort(t.GetAddress())
+	return nat.Passage{
+		Router: t.GetRouter(), From: t.GetFrom(), To: t.GetTo(), TCP: t.GetProtocol() == "tcp", Address: address,
+		Why: nat.Reason(t.GetReason()),
+	}, err == nil
+}

@@ -1,0 +1,192 @@
+package machine
+
+import (
+	"maps"
+	"math/rand/v2"
+	"net/netip"
+
+	"peerlab.example/peerlab/internal/nat"
+)
+
+// This file has routers with NAT, and what they do to packets. router_stream.go has their connections.
+
+// router does NAT for one machine.
+type router struct {
+	nat.Router
+	own, spared netip.Addr
+	moves       int
+	resets      int // how often it has forgotten its mappings
+
+	// ports has the public port of each flow from inside, and mappings the reverse.
+	ports    map[flow]uint16
+	mappings map[flow]binding
+	// opened has the time at which each port has last sent. Only an open router uses it.
+	opened map[uint16]int64
+	// These tell the reasons for drops. They have all public flows so far, and their hosts.
+	sent  map[flow]bool
+	hosts map[netip.Addr]bool
+}
+
+// flow is UDP between a port of this side, private or public, and a socket outside.
+type flow struct {
+	port   uint16
+	remote netip.AddrPort
+}
+
+// binding is the private side of a mapping.
+type binding struct {
+	private uint16
+	used    int64 // the time of the latest packet
+}
+
+// AddRouter puts the machine at an address behind a router. Traffic with spared bypasses it.
+func (w *World) AddRouter(own, spared netip.Addr, r nat.Router) {
+	w.routers[nat.PublicAddr(own, 0)] = &router{
+		Router: r, own: own, spared: spared, ports: map[flow]uint16{}, mappings: map[flow]binding{},
+		opened: map[uint16]int64{}, sent: map[flow]bool{}, hosts: map[netip.Addr]bool{},
+	}
+}
+
+// ResetRouter makes the router of a machine forget its mappings. With move, it gets a new address.
+func (w *World) ResetRouter(own netip.Addr, move bool) {
+	r := w.router(own)
+	clear(r.ports)
+	clear(r.mappings)
+	clear(r.opened)
+	if r.resets++; move {
+		r.moves++
+		clear(r.sent)
+	}
+	w.watchAll()
+}
+
+func (r *router) clone() *router {
+	n := clone(r)
+	n.ports, n.mappings, n.opened = maps.Clone(r.ports), maps.Clone(r.mappings), maps.Clone(r.opened)
+	n.sent, n.hosts = maps.Clone(r.sent), maps.Clone(r.hosts)
+	return n
+}
+
+func (r *router) public(port uint16) netip.AddrPort {
+	return netip.AddrPortFrom(nat.PublicAddr(r.own, r.moves), port)
+}
+
+// recent reports whether a mapping that was last used at a time still exists.
+func (r *router) recent(used, now int64) bool { return now-used < int64(r.Idle) }
+
+// router returns the router for a private or a public address, or nil.
+func (w *World) router(ip netip.Addr) *router {
+	if len(w.routers) == 0 || !ip.Is4() {
+		return nil
+	}
+	if r := w.routers[nat.PublicAddr(ip, 0)]; r != nil && (ip == r.own || nat.PublicAddrs.Contains(ip)) {
+		return r
+	}
+	return nil
+}
+
+// routerBetween returns the router at ip if traffic with the other address passes through it, or nil.
+func (w *World) routerBetween(ip, other netip.Addr) *router {
+	if r := w.router(ip); r != nil && other != r.own && other != r.spared && !other.IsLoopback() && !forMany(other) {
+		return r
+	}
+	return nil
+}
+
+// private returns the address of the machine behind a public address, and any other one unchanged.
+func (w *World) private(ip netip.Addr) netip.Addr {
+	if r := w.router(ip); r != nil {
+		return r.own
+	}
+	return ip
+}
+
+// choosePort returns the public port for a new mapping.
+func (w *World) choosePort(r *router, private uint16, to netip.AddrPort) uint16 {
+	if r.Kind != nat.Strict {
+		return private
+	}
+	const first = 1024
+	random := rand.New(&w.link(r.own, r.own, "router").random)
+	for {
+		port := uint16(first + random.IntN(1<<16-first))
+		if m, taken := r.mappings[flow{port, to}]; !taken || !r.recent(m.used, w.now) {
+			return port
+		}
+	}
+}
+
+// leave takes a packet out through the router of its sender, and returns the address that the receiver sees.
+func (w *World) leave(from, to netip.AddrPort) netip.AddrPort {
+	r := w.routerBetween(from.Addr(), to.Addr())
+	if r == nil {
+		return from
+	}
+	inside := flow{from.Port(), to}
+	port, known := r.ports[inside]
+	if m := r.mappings[flow{port, to}]; !known || m.private != from.Port() || !r.recent(m.used, w.now) {
+		port = w.choosePort(r, from.Port(), to)
+	}
+	outside := flow{port, to}
+	r.ports[inside], r.mappings[outside] = port, binding{from.Port(), w.now}
+	r.sent[outside], r.hosts[to.Addr()] = true, true
+	if r.Kind == nat.Open {
+		r.opened[port] = w.now
+	}
+	return r.public(port)
+}
+
+// enter takes a packet or a new connection in through the router of its receiver. It returns the
+// private address, or false if the router drops it.
+func (w *World) enter(from, to netip.AddrPort, p protocol) (netip.AddrPort, bool) {
+	r := w.routerBetween(to.Addr(), from.Addr())
+	if r == nil {
+		return to, true
+	}
+	if w.private(from.Addr()) == r.own { // no hairpinning
+		return to, false
+	}
+	port, why := r.admit(from, to, p, w.now)
+	w.routed(r, from, to, p, why)
+	return netip.AddrPortFrom(r.own, port), why == ""
+}
+
+// admit returns the private port for a packet from outside, or why the router drops it.
+func (r *router) admit(from, to netip.AddrPort, p protocol, now int64) (port uint16, why nat.Reason) {
+	outside := flow{to.Port(), from}
+	m, mapped := r.mappings[outside]
+	sent, open := r.opened[to.Port()]
+	switch {
+	case to.Addr() == r.own:
+		return 0, nat.Private
+	case to != r.public(to.Port()):
+		return 0, nat.Moved
+	case p == tcp:
+		return 0, nat.Incoming
+	case mapped && r.recent(m.used, now):
+	case open && r.recent(sent, now):
+		m.private = to.Port()
+	case r.sent[outside]:
+		return 0, nat.Ended
+	case r.hosts[from.Addr()]:
+		return 0, nat.OtherPort
+	default:
+		return 0, nat.Unasked
+	}
+	r.mappings[outside], r.sent[outside] = binding{m.private, now}, true
+	return m.private, ""
+}
+
+// Routed is a packet at a router. Its Passage has no names of peers, except for Router.
+type Routed struct {
+	nat.Passage
+	// Sender and Receiver are the addresses of their machines.
+	Sender, Receiver netip.Addr
+}
+
+func (w *World) routed(r *router, from, to netip.AddrPort, p protocol, why nat.Reason) {
+	if w.Routed != nil {
+		passage := nat.Passage{Router: r.Peer, TCP: p == tcp, Address: to, Why: why}
+		w.Routed(w, Routed{passage, w.private(from.Addr()), w.private(to.Addr())})
+	}
+}

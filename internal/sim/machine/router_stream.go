@@ -1,0 +1,108 @@
+package machine
+
+import (
+	"net/netip"
+	"time"
+
+	"peerlab.example/peerlab/internal/nat"
+)
+
+// translation is what a router knows about a connection. Only the end behind the router has one. That
+// end has always opened the connection.
+type translation struct {
+	public netip.AddrPort // its address, as the other end sees it
+	resets int            // those of the router when it made the mapping
+	used   int64          // the time of the latest segment
+	idle   bool           // whether the mapping has ended for lack of segments
+}
+
+// router returns the router that translates this end of a connection, or nil.
+func (s *socket) router() *router {
+	if !s.public.IsValid() {
+		return nil
+	}
+	return s.machine.world.router(s.local.Addr())
+}
+
+// source returns the address of this end, as the other end sees it.
+func (s *socket) source() netip.AddrPort {
+	if s.public.IsValid() {
+		return s.public
+	}
+	return s.local
+}
+
+// translate gives an attempt to connect a mapping, if it leaves through a router.
+func (s *socket) translate() {
+	w := s.machine.world
+	r := w.routerBetween(s.local.Addr(), s.remote.Addr())
+	if r == nil || s.other != nil {
+		return
+	}
+	if !s.public.IsValid() || s.unmapped() {
+		s.translation = translation{public: r.public(w.choosePort(r, s.local.Port(), s.remote)), resets: r.resets}
+	}
+	s.used = w.now
+}
+
+// unmapped reports whether this end is behind a router that no longer knows the connection.
+func (s *socket) unmapped() bool {
+	r := s.router()
+	return r != nil && (s.idle || s.resets != r.resets)
+}
+
+// established begins the idle time of a mapping.
+func (s *socket) established() {
+	if r := s.router(); r != nil && s.other != nil && !s.unmapped() {
+		w := s.machine.world
+		w.routed(r, s.remote, s.public, tcp, "")
+		s.used = w.now
+		s.expire()
+	}
+}
+
+// expire ends a mapping that is idle, or looks again when it could be.
+func (s *socket) expire() {
+	w, r := s.machine.world, s.router()
+	if s.unmapped() || s.dead || s.closed && (s.other.closed || s.other.dead) {
+		return
+	}
+	for _, end := range []*socket{s, s.other} { // probes are not sent, but calculated
+		if !end.closed && !end.dead && (end == s || !end.cut) {
+			s.used = max(s.used, end.lastProbe())
+		}
+	}
+	if s.idle = !r.recent(s.used, w.now); s.idle {
+		s.watch()
+		s.other.watch()
+		return
+	}
+	w.at(s.used+int64(r.Idle), event{kind: expiry, socket: s})
+}
+
+// passOut reports whether a segment of this end gets past its router. If not, the router answers with a
+// reset.
+func (s *socket) passOut() bool {
+	w := s.machine.world
+	if !s.unmapped() {
+		s.used = w.now
+		return true
+	}
+	w.routed(s.router(), s.local, s.remote, tcp, nat.Ended)
+	w.at(w.now+int64(10*time.Microsecond), event{kind: rejected, socket: s})
+	return false
+}
+
+// passIn reports whether a segment for this end gets past its router.
+func (s *socket) passIn() bool {
+	if !s.unmapped() {
+		s.used = s.machine.world.now
+		return true
+	}
+	r, why := s.router(), nat.Ended
+	if s.public != r.public(s.public.Port()) {
+		why = nat.Moved
+	}
+	s.machine.world.routed(r, s.remote, s.public, tcp, why)
+	return false
+}

@@ -1,0 +1,32 @@
+package crew
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/nat"
+)
+
+// Routers are the routers of a run.
+type Routers interface {
+	// Reset makes the router of a peer forget its mappings. With move, it gets a new address.
+	Reset(ctx context.Context, name string, move bool) error
+	// Blocked returns the flows that the routers drop, with times of the run.
+	Blocked() []nat.Blocked
+}
+
+// ResetRouter makes the router of a peer forget or move, and records that as a fault without a length.
+func (c *Crew) ResetRouter(ctx context.Context, name string, action nat.Action) error {
+	if c.opt.Routers == nil {
+		return errors.ErrUnsupported
+	}
+	if err := c.opt.Routers.Reset(ctx, name, action == nat.Move); err != nil {
+		return fmt.Errorf("router of %s: %w", name, err)
+	}
+	for _, active := range []bool{true, false} {
+		c.NoteFault([]string{name}, event.MachineFault(event.Router, name, string(action), active))
+	}
+	return nil
+}

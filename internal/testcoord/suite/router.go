@@ -1,0 +1,132 @@
+package suite
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/nat"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+func init() {
+	kinds["behind"] = &kind{
+		header: true, needs: CanRoute, args: 2, example: "behind home alice bob", parse: (*parser).behind,
+		table: "header", rows: []row{
+			{`behind none\|open\|home\|strict PEERS [idle D]`, "gives each of these peers a [router](routers.md) with NAT"},
+		},
+	}
+	labKinds["router"] = &kind{
+		needs: CanRoute, args: 2, example: "lab router alice forget", parse: (*parser).router,
+		table: "lab", rows: []row{
+			{`lab router WHO forget\|move`, "ends all mappings of a peer's router; `move` also changes its address"},
+		},
+	}
+}
+
+// noRouter is the kind of router that lets a param leave it out.
+const noRouter = "none"
+
+// behind parses "behind KIND PEERS [idle D]".
+func (p *parser) behind(l words.Line) (any, error) {
+	names := []string{noRouter, string(nat.Open), string(nat.Home), string(nat.Strict)}
+	if err := l.After(1).OneOf("a kind of router", names); err != nil {
+		return nil, err
+	}
+	l, idle, err := p.cutIdle(l)
+	if err != nil {
+		return nil, err
+	}
+	var peers []string
+	for _, w := range l.Words[2:] {
+		found, err := p.Names.List(w.Text, w.Col)
+		if err != nil {
+			return nil, err
+		}
+		peers = append(peers, found...)
+	}
+	if l.Is(1, noRouter) {
+		return nil, nil
+	}
+	r := nat.Router{Kind: nat.Kind(l.Words[1].Text), Idle: idle}
+	if slices.Contains(peers, "all") { // later lines may add peers
+		return nil, words.Wrong(l.Col(2), "", `name the peers or a group instead of "all"`)
+	}
+	for _, r.Peer = range peers {
+		if p.suite.hasRouter(r.Peer) {
+			return nil, words.Wrong(l.Col(2), "", "%s is already behind a router", r.Peer)
+		}
+		p.suite.Routers = append(p.suite.Routers, r)
+	}
+	return nil, nil
+}
+
+// cutIdle parses "idle D" at the end of a line "behind", and returns the line without it.
+func (p *parser) cutIdle(l words.Line) (rest words.Line, idle time.Duration, err error) {
+	at := len(l.Words) - 2
+	if l.Is(at+1, "idle") && !p.isName("idle") {
+		at++ // the time is missing
+	}
+	if !l.Is(at, "idle") || p.declares("idle") && words.ValidName(l.After(at+1).First()) {
+		return l, nat.DefaultIdle, nil
+	}
+	d, err := l.Duration(at + 1)
+	switch {
+	case err != nil:
+	case at == 2:
+		err = words.Wrong(l.Col(at), "", "a peer is missing: behind home alice idle 30s")
+	case d.V < time.Second || d.V > 24*time.Hour || d.V%time.Second != 0:
+		err = words.Wrong(l.Col(at+1), "", "idle needs whole seconds, from 1s to 24h")
+	}
+	return l.Part(0, at), d.V, err
+}
+
+func (s *Suite) hasRouter(name string) bool {
+	return slices.ContainsFunc(s.Routers, func(r nat.Router) bool { return r.Peer == name })
+}
+
+// routed returns those of some peers that have a router.
+func (s *Suite) routed(names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !s.hasRouter(name) })
+}
+
+// needRouter returns an error if one of the peers has no router, or if the suite has none at all.
+func (s *Suite) needRouter(col int, names ...string) error {
+	for _, name := range names {
+		if !s.hasRouter(name) {
+			return words.Wrong(col, "", "%s has no router; before the first step, write: behind home %[1]s", name)
+		}
+	}
+	if len(s.Routers) == 0 {
+		return words.Wrong(col, "", "no peer has a router; before the first step, write: behind home alice")
+	}
+	return nil
+}
+
+// Router is "lab router WHO forget|move". Without names, WHO chooses among the peers that have a router.
+type Router struct{ Action nat.Action }
+
+func (p *parser) router(l words.Line) (any, error) {
+	last := len(l.Words) - 1
+	if err := l.After(last).OneOf("an action of a router", []string{string(nat.Forget), string(nat.Move)}); err != nil {
+		return nil, err
+	}
+	a := &Router{nat.Action(l.Words[last].Text)}
+	if err := p.changed(l.Part(1, last)); err != nil || p.skipped() {
+		return a, err
+	}
+	which := p.step.Peers.V
+	if n := len(p.suite.Routers); n > 0 && n < which.Any {
+		return a, words.Wrong(l.Col(1), "", "any %d, but fewer peers have a router", which.Any)
+	}
+	return a, p.suite.needRouter(l.Col(1), which.Of(nil)...)
+}
+
+// The peers need not run.
+func (a *Router) run(ctx context.Context, f *flow) error {
+	if err := f.suite.needRouter(0, f.names...); err != nil { // a variable has named them
+		return err
+	}
+	return crew.Each(f.names, func(name string) error { return f.ResetRouter(ctx, name, a.Action) })
+}
