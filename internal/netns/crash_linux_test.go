@@ -24,7 +24,7 @@ func TestAbandoned(t *testing.T) {
 	t.Parallel()
 	names := []string{
 		newHubName(), newHubName() + "-alice", // with the ID of this process, which is running
-		"peerlab-4194305-0123abcd", "peerlab-4194305-0123abcd-a.b-c_d", // above the highest process ID of Linux
+		"peerlab-4194305-0123abcd", "peerlab-4194305-0123abcd-a.b-c_d,router", // above the highest process ID of Linux
 		"peerlab-4194305-0123abc", "peerlab-4194305-0123abcdalice", "mypeerlab-4194305-0123abcd", "peerlab-4194305", "peerlab", "",
 	}
 	if got, want := slices.DeleteFunc(slices.Clone(names), func(ns string) bool { return !abandoned(ns) }), names[2:4]; !slices.Equal(got, want) {

@@ -11,6 +11,9 @@
 //	                        ├─ p2 ──── eth0 10.213.0.3  :alice
 //	                        └─ p3 ──── eth0 10.213.0.4  :bob
 //
+// AddRouters puts a further namespace between a peer and the bridge, in which nftables does NAT.
+// ruleset.nft has its rules.
+//
 // The coordinator and the bootstrap service run in the same process as the lab. The coordinator's
 // sockets are in the hub (HubNetwork), and the service's sockets are in its namespace (Network).
 //
@@ -23,6 +26,6 @@
 //	…
 //	err = lab.Set(ctx, []network.Rule{{Kind: network.Partition, Groups: [][]string{{"alice"}, {"bob"}}}})
 //
-// The package runs ip and tc from iproute2 instead of using a netlink library. So users can repeat
-// each step by hand, errors have the kernel's own words, and the program has one dependency less.
+// The package changes the kernel with the commands ip, tc and nft, instead of a netlink library. So
+// users can repeat each step by hand, and errors have the kernel's own words.
 package netns

@@ -78,7 +78,7 @@ func TestNetemThroughRouters(t *testing.T) {
 	l := startRouted(t, nat.Home, nat.DefaultIdle)
 	needLoss(t, l.Namespaces)
 	if !*l.netem {
-		t.Skip("this kernel lacks netem; task test:netem runs this test")
+		t.Skip("skipped: this kernel lacks netem")
 	}
 	alice, bob, atAlice, atBob := l.punched()
 

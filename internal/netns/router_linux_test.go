@@ -182,6 +182,7 @@ func TestRouterKinds(t *testing.T) {
 			l.must(l.ResetRouter(t.Context(), "alice", true))
 			carol.meets(nat.Moved, alice, mapped)
 			carol.meets(nat.Private, alice, alice.addr)
+			carol.meets(nat.OtherPort, alice, l.public("alice", 1, mapped.Port()))
 			if mapped = alice.reaches(carol, carol.addr); mapped.Addr() != l.public("alice", 1, 0).Addr() {
 				t.Errorf("after a move, alice is mapped to %s", mapped)
 			}
@@ -226,6 +227,13 @@ func TestRoutersSilentlyDrop(t *testing.T) {
 	alice.send(mapped, "hairpin")
 	alice.reaches(carol, netip.AddrPortFrom(l.Addr("carol"), 9000))
 	carol.meets("", alice, mapped)
+
+	for _, ns := range l.namespaces() {
+		counters, err := run(t.Context(), "", "ip", "netns", "exec", ns, "cat", "/proc/net/snmp")
+		if err != nil || strings.Contains(counters, "IcmpMsg:") { // the line is missing before the first message
+			t.Errorf("%s has sent or received ICMP; error %v\n%s", ns, err, counters)
+		}
+	}
 }
 
 func TestRoutersEndIdleUDP(t *testing.T) {
@@ -251,9 +259,9 @@ func TestRoutersEndIdleUDP(t *testing.T) {
 // TestRoutersDoNotWaitForReports floods a router whose reports are stuck.
 func TestRoutersDoNotWaitForReports(t *testing.T) {
 	t.Parallel()
+	needNft(t)
 	l, stuck := &routedLab{Namespaces: newLab(t, "alice", "carol"), t: t}, make(chan struct{})
 	defer close(stuck)
-	needNft(t)
 	l.AddRouters([]nat.Router{{Peer: "alice", Kind: nat.Home, Idle: nat.DefaultIdle}}, func(nat.Passage) { <-stuck })
 	start(t, l.Namespaces)
 	alice, carol := l.socket("alice", 4000), l.socket("carol", 4000)

@@ -114,7 +114,7 @@ func TestRoutersRefuseSimultaneousOpen(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			defer syscall.Close(fd)
+			defer func() { _ = syscall.Close(fd) }()
 			if err := syscall.Bind(fd, &syscall.SockaddrInet4{Port: 4000}); err != nil {
 				return err
 			}

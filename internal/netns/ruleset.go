@@ -17,7 +17,8 @@ import (
 //go:embed ruleset.nft
 var ruleset string
 
-// loadRules replaces the rules of a peer's router in one transaction.
+// loadRules replaces the rules of a peer's router in one transaction. The router then has the
+// address for this number of moves.
 func (l *Namespaces) loadRules(ctx context.Context, p *peer, moves int) error {
 	t, err := template.New("ruleset").Option("missingkey=error").Parse(ruleset)
 	if err != nil {
@@ -29,7 +30,7 @@ func (l *Namespaces) loadRules(ctx context.Context, p *peer, moves int) error {
 		"Open": r.Kind == nat.Open, "Strict": r.Kind == nat.Strict, "Idle": int(r.Idle.Seconds()),
 		"Hub": l.HubAddr(), "Own": own, "Public": nat.PublicAddr(own, moves),
 		"FirstPublic": nat.PublicAddr(own, 0), "PublicMask": publicMask,
-		"Zone": r.resets % (1 << 16),
+		"Zone": r.resets % (1 << 16), "Moving": moves != r.moves,
 	})
 	if err != nil {
 		return err
