@@ -64,10 +64,16 @@ func TestWithoutRoot(t *testing.T) {
 		code        int
 	}{
 		"passes": {head + "lab partition alice | bob\nlab loss 5%\n[root] alice fail\nbob me\n", "bob | bob", 0},
+		"router": {head + "behind home alice\nlab router alice move\nalice me\n", "alice | alice", 0},
 		"fails":  {head + "alice fail\n", "FAIL", 1},
 		"wrong":  {head + "carol me\n", "carol", 2},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "router" && os.Getenv("CI") != "true" {
+				if _, err := exec.LookPath("nft"); err != nil {
+					t.Skipf("skipped: %v", err)
+				}
+			}
 			cmd := u.run(t, tt.suite)
 			if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != tt.code || !strings.Contains(string(out), tt.says) {
 				t.Errorf("got %v, want exit code %d and %q:\n%s", cmd.ProcessState, tt.code, tt.says, out)
