@@ -56,6 +56,9 @@ type trial struct {
 	header, steps string
 }
 
+// alone reports whether a trial needs a run of its own, in which bob does not reach alice.
+func (t trial) alone() bool { return t.ability == suite.CanRoute }
+
 // trials is in the order of a run.
 var trials = []trial{
 	{suite.CanAdd, "", "lab add carol\nCAROL\nretry carol within 2m call remember\ncarol call recall"},
@@ -100,6 +103,22 @@ var trials = []trial{
 		JOIN
 		`+reach+"\n", 8) + "bob call find-part"},
 	{suite.CanKill, "", "lab kill bob\n! alice call tell"},
+	{suite.CanRoute, "behind home alice", `all call socket-listen
+		! bob call socket-dial-alice
+		expect bob event net_trace router=alice reason=private protocol=tcp
+		retry alice call socket-ping-bob
+		retry bob call socket-ping-back
+		retry alice call socket-dial-bob
+		alice call socket-ask
+		lab router alice forget
+		! bob call socket-ping-back
+		expect bob event net_trace router=alice reason=ended protocol=udp
+		! alice call socket-ask
+		expect alice event net_trace router=alice reason=ended protocol=tcp port=4000
+		retry alice call socket-ping-bob
+		lab router alice move
+		! bob call socket-ping-back
+		expect bob event net_trace router=alice reason=moved protocol=udp`},
 }
 
 // cuts returns the steps for a fault that keeps alice from reaching bob.
@@ -112,7 +131,9 @@ func (s subject) lines(trials ...trial) (header, steps []string) {
 	header = []string{"peers alice bob", "profile lan", s.header} // with lan, a short fault loses no member
 	steps = []string{strings.ReplaceAll(s.join, "WHO", "all")}
 	for _, t := range trials {
-		header, steps = append(header, t.header), append(steps, reach, t.steps)
+		if header, steps = append(header, t.header), append(steps, reach, t.steps); t.alone() {
+			steps = []string{strings.ReplaceAll(s.join, "WHO", "? all"), t.steps} // a member behind a router fails without "?"
+		}
 	}
 	own := strings.NewReplacer("JOIN", strings.ReplaceAll(s.join, "WHO", "bob"), "CAROL", strings.ReplaceAll(s.join, "WHO", "carol"),
 		"ASK", s.bootstrap, "MESSAGES", s.messages, "\t", "")

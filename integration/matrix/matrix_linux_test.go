@@ -65,9 +65,14 @@ func TestMatrix(t *testing.T) {
 			t.Run("refusals", func(t *testing.T) { m.runRefuses(t, c) })
 			t.Run("advice", func(t *testing.T) { m.adviceWorks(t, c) })
 			for _, s := range subjects {
-				if accepted := m.accepted(c, s); len(accepted) > 0 && !slices.Contains(elsewhere, c.Name) {
-					t.Run(s.name, func(t *testing.T) { m.passes(t, c, s, accepted) })
+				accepted := m.accepted(c, s)
+				if len(accepted) == 0 || slices.Contains(elsewhere, c.Name) {
+					continue
 				}
+				if i := slices.IndexFunc(accepted, trial.alone); i >= 0 {
+					t.Run(s.name+" behind a router", func(t *testing.T) { m.passes(t, c, s, accepted[i:i+1]) })
+				}
+				t.Run(s.name, func(t *testing.T) { m.passes(t, c, s, slices.DeleteFunc(accepted, trial.alone)) })
 			}
 		})
 	}

@@ -20,7 +20,7 @@ type router struct {
 	// ports has the public port of each flow from inside, and mappings the reverse.
 	ports    map[flow]uint16
 	mappings map[flow]binding
-	// opened has the time at which each port has last sent. Only an open router uses it.
+	// opened has the time of the latest packet at each port. Only an open router uses it.
 	opened map[uint16]int64
 	// These tell the reasons for drops. They have all public flows so far, and their hosts.
 	sent  map[flow]bool
@@ -52,10 +52,13 @@ func (w *World) ResetRouter(own netip.Addr, move bool) {
 	r := w.router(own)
 	clear(r.ports)
 	clear(r.mappings)
-	clear(r.opened)
+	for port := range r.opened {
+		r.opened[port] = -int64(r.Idle) // it has ended
+	}
 	if r.resets++; move {
 		r.moves++
 		clear(r.sent)
+		clear(r.opened)
 	}
 	w.watchAll()
 }
@@ -155,7 +158,7 @@ func (w *World) enter(from, to netip.AddrPort, p protocol) (netip.AddrPort, bool
 func (r *router) admit(from, to netip.AddrPort, p protocol, now int64) (port uint16, why nat.Reason) {
 	outside := flow{to.Port(), from}
 	m, mapped := r.mappings[outside]
-	sent, open := r.opened[to.Port()]
+	used, open := r.opened[to.Port()]
 	switch {
 	case to.Addr() == r.own:
 		return 0, nat.Private
@@ -163,18 +166,18 @@ func (r *router) admit(from, to netip.AddrPort, p protocol, now int64) (port uin
 		return 0, nat.Moved
 	case p == tcp:
 		return 0, nat.Incoming
+	case open && r.recent(used, now):
+		r.opened[to.Port()] = now
+		return to.Port(), ""
 	case mapped && r.recent(m.used, now):
-	case open && r.recent(sent, now):
-		m.private = to.Port()
-	case r.sent[outside]:
+		r.mappings[outside] = binding{m.private, now}
+		return m.private, ""
+	case open || r.sent[outside]:
 		return 0, nat.Ended
 	case r.hosts[from.Addr()]:
 		return 0, nat.OtherPort
-	default:
-		return 0, nat.Unasked
 	}
-	r.mappings[outside], r.sent[outside] = binding{m.private, now}, true
-	return m.private, ""
+	return 0, nat.Unasked
 }
 
 // Routed is a packet at a router. Its Passage has no names of peers, except for Router.

@@ -46,10 +46,10 @@ func (p *parser) behind(l words.Line) (any, error) {
 		}
 		peers = append(peers, found...)
 	}
-	if l.Is(1, noRouter) {
+	r := nat.Router{Kind: nat.Kind(l.Words[1].Text), Idle: idle}
+	if r.Kind == noRouter {
 		return nil, nil
 	}
-	r := nat.Router{Kind: nat.Kind(l.Words[1].Text), Idle: idle}
 	if slices.Contains(peers, "all") { // later lines may add peers
 		return nil, words.Wrong(l.Col(2), "", `name the peers or a group instead of "all"`)
 	}

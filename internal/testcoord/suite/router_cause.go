@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"errors"
 	"slices"
 
 	"peerlab.example/peerlab/internal/testcoord/crew"
@@ -58,6 +59,8 @@ func (f *flow) waiting(run *record.Run, fail *crew.Failure) (out []expect.Unmet)
 func (f *flow) failedPeers(run *record.Run) []string {
 	return record.Without(f.names, record.Without(f.names, run.FailedSince(f.rec.Start)))
 }
+
+var errUnreachable = errors.New(`other members cannot reach a member behind a router; to go on all the same, write "?" before the line`)
 
 // joins reports whether the step makes a peer behind a router a member of peerlab's own program, and must
 // pass. Such a step fails, because all that follows would fail in less obvious ways.

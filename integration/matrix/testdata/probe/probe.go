@@ -21,6 +21,7 @@ type Probe struct {
 	// Tell sends a message to bob, and waits for his answer.
 	Tell func(context.Context) error
 
+	sockets    Sockets
 	value      atomic.Value
 	remembered atomic.Bool
 	marked     atomic.Int64
@@ -32,6 +33,9 @@ func (p *Probe) Call(ctx context.Context, request string) (string, error) {
 	if value, ok := strings.CutPrefix(request, "put-"); ok {
 		p.value.Store(value)
 		return "", nil
+	}
+	if request, ok := strings.CutPrefix(request, "socket-"); ok {
+		return "", p.sockets.Call(request)
 	}
 	if request == "get" {
 		value, _ := p.value.Load().(string)

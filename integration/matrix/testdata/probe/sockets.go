@@ -1,0 +1,94 @@
+package probe
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	port     = ":4000"
+	patience = time.Second
+)
+
+// Sockets answers the requests that begin with "socket-". They need no members.
+type Sockets struct {
+	packets net.PacketConn
+	caller  atomic.Value // the address of the latest ping
+	pongs   chan struct{}
+	conn    net.Conn
+}
+
+// Call answers "listen", "ping-HOST", "ping-back", "dial-HOST" or "ask".
+func (s *Sockets) Call(request string) (err error) {
+	switch verb, host, _ := strings.Cut(request, "-"); {
+	case verb == "listen":
+		return s.listen()
+	case request == "ping-back":
+		return s.ping(s.caller.Load().(net.Addr))
+	case verb == "ping":
+		to, err := net.ResolveUDPAddr("udp4", host+port)
+		if err != nil {
+			return err
+		}
+		return s.ping(to)
+	case verb == "dial":
+		s.conn, err = net.DialTimeout("tcp4", host+port, patience)
+		return err
+	case verb == "ask":
+		_ = s.conn.SetDeadline(time.Now().Add(30 * patience))
+		if _, err = s.conn.Write([]byte{1}); err == nil {
+			_, err = s.conn.Read([]byte{0})
+		}
+		return err
+	}
+	return fmt.Errorf("unknown request %q", request)
+}
+
+// listen answers pings, and echoes connections.
+func (s *Sockets) listen() error {
+	l, err := net.Listen("tcp4", port)
+	if err == nil {
+		s.packets, err = net.ListenPacket("udp4", port)
+	}
+	if err != nil {
+		return err
+	}
+	s.pongs = make(chan struct{}, 100)
+	go func() {
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			go io.Copy(c, struct{ io.Reader }{c})
+		}
+	}()
+	go func() {
+		b := make([]byte, 4)
+		for _, from, err := s.packets.ReadFrom(b); err == nil; _, from, err = s.packets.ReadFrom(b) {
+			if string(b) == "pong" {
+				s.pongs <- struct{}{}
+				continue
+			}
+			s.caller.Store(from)
+			_, _ = s.packets.WriteTo([]byte("pong"), from)
+		}
+	}()
+	return nil
+}
+
+func (s *Sockets) ping(to net.Addr) error {
+	for len(s.pongs) > 0 { // late ones
+		<-s.pongs
+	}
+	if _, err := s.packets.WriteTo([]byte("ping"), to); err != nil {
+		return err
+	}
+	select {
+	case <-s.pongs:
+		return nil
+	case <-time.After(patience):
+		return errors.New("no pong")
+	}
+}
