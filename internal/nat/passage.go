@@ -9,7 +9,7 @@ import (
 // Reason is why a router drops a packet. Events have it as their field "reason".
 type Reason string
 
-// The reasons. A router tests them in this order.
+// The reasons. A router names the first that applies.
 const (
 	Private   Reason = "private"    // it is for the peer's own address
 	Moved     Reason = "moved"      // it is for an earlier address of the router
@@ -44,16 +44,29 @@ func (p Passage) Protocol() string {
 	return "udp"
 }
 
-// String says in words why a router dropped the packet.
-func (p Passage) String() string {
-	because := map[Reason]string{
-		Private:   "that is " + p.Router + "'s private address",
-		Moved:     "it had moved to another address",
-		Incoming:  "it accepts no connections from outside",
-		Ended:     "the mapping had ended",
-		OtherPort: p.Router + " had sent to " + p.From + " only between other ports",
-		Unasked:   p.Router + " had sent nothing to that address",
-	}[p.Why]
-	return fmt.Sprintf("%s's router dropped %s for %s from %s, because %s",
-		p.Router, strings.ToUpper(p.Protocol()), p.Address, p.From, because)
+// String says in words which packet a router has dropped, and why.
+func (p Passage) String() string { return p.What() + ", because " + p.Because() }
+
+// What is the first half of String.
+func (p Passage) What() string {
+	return fmt.Sprintf("%s's router dropped %s for %s from %s", p.Router, strings.ToUpper(p.Protocol()), p.Address, p.From)
+}
+
+// Because is the second half of String.
+func (p Passage) Because() string {
+	switch p.Why {
+	case Private:
+		return "that is " + p.Router + "'s private address"
+	case Moved:
+		return "it had moved to another address"
+	case Incoming:
+		return "it accepts no connections from outside"
+	case Ended:
+		return "the mapping had ended"
+	case OtherPort:
+		return p.Router + " had sent to " + p.From + " only between other ports"
+	case Unasked:
+		return p.Router + " had sent nothing to that address"
+	}
+	return string(p.Why) // from a later version
 }

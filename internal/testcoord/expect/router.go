@@ -1,6 +1,7 @@
 package expect
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -40,7 +41,7 @@ func AtRouters(run *record.Run, step Failure, routed []string, blocked []nat.Blo
 			r := h.drop(b, step.Start)
 			out.Causes, out.Parts = append(out.Causes, r.String()), append(out.Parts, r.parts()...)
 		case background:
-			out.Faults = append(out.Faults, fact("since %s, %s", at(b.Since), b).text)
+			out.Faults = append(out.Faults, fmt.Sprintf("%s since %s, because %s", b.What(), at(b.Since), b.Because()))
 		default:
 			continue
 		}
@@ -109,7 +110,7 @@ func (h *history) drop(b nat.Blocked, start time.Duration) reason {
 	if when < start {
 		when = b.Last
 	}
-	r := fact("at %s, %s", at(when), b)
+	r := fact("%s at %s, because %s", b.What(), at(when), b.Because())
 	if b.Why == nat.Private && slices.Contains(h.members, b.Router) {
 		return because(r, unreachable([]string{b.Router}))
 	}

@@ -75,7 +75,9 @@ func (p *Prompt) events(_ context.Context, text string) (string, error) {
 	if err == nil {
 		text = strings.TrimSpace(rest)
 	}
-	match := func(e record.Event) bool { return e.GetCommand() == nil && !traced(e) }
+	match := func(e record.Event) bool {
+		return e.GetCommand() == nil && !traced(e) || e.GetNetTrace().GetRouter() != ""
+	}
 	if text != "" {
 		if match, err = matcher(run, text); err != nil {
 			return "", err

@@ -12,7 +12,7 @@ import (
 
 func init() {
 	kinds["behind"] = &kind{
-		header: true, needs: CanRoute, args: 2, example: "behind home alice bob", parse: (*parser).behind,
+		header: true, args: 2, example: "behind home alice bob", parse: (*parser).behind,
 		table: "header", rows: []row{
 			{`behind none\|open\|home\|strict PEERS [idle D]`, "gives each of these peers a [router](routers.md) with NAT"},
 		},
@@ -30,6 +30,7 @@ const noRouter = "none"
 
 // behind parses "behind KIND PEERS [idle D]".
 func (p *parser) behind(l words.Line) (any, error) {
+	p.needAtEnd(l, CanRoute)
 	names := []string{noRouter, string(nat.Open), string(nat.Home), string(nat.Strict)}
 	if err := l.After(1).OneOf("a kind of router", names); err != nil {
 		return nil, err

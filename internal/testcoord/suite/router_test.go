@@ -118,26 +118,28 @@ func TestRouterCauses(t *testing.T) {
 	const (
 		fails   = "bob within 2s sleep 1h" // from 1 s to 3 s
 		waits   = "expect alice within 2s event message"
-		unasked = "alice's router dropped UDP for 100.64.0.1:1 from bob, because alice had sent nothing to that address"
-		ended   = "alice's router dropped UDP for 100.64.0.1:1 from bob, because the mapping had ended"
+		dropped = "alice's router dropped UDP for 100.64.0.1:1 from bob "
+		cause   = "cause   " + dropped
+		unasked = ", because alice had sent nothing to that address"
+		ended   = ", because the mapping had ended"
 		member  = "cause   alice is behind a router, but peerlab's members must be reachable"
 	)
 	for _, tt := range []struct{ name, steps, packets, want string }{
-		{"a drop during a command", fails, "2s bob 1 unasked", "cause   at 2.00 s, " + unasked},
-		{"the most telling drop", fails, "1.5s bob 2 private, 2s bob 1 unasked", "cause   at 2.00 s, " + unasked},
+		{"a drop during a command", fails, "2s bob 1 unasked", cause + "at 2.00 s" + unasked},
+		{"the most telling drop", fails, "1.5s bob 2 private, 2s bob 1 unasked", cause + "at 2.00 s" + unasked},
 		{"an earlier drop", fails, "0.5s bob 1 unasked", ""},
 		{"a drop of another peer", fails, "2s carol 1 unasked", ""},
 		{"a drop of a peer that has passed", "alice,carol within 2s sleep $I", "1.5s bob 1 unasked", ""},
 		{"a punched hole", fails, "1.5s bob 1 unasked, 2s bob 1", ""},
 		{"another way", fails, "1.5s bob 2 private, 2s bob 1, 2.5s bob 2 private", ""},
-		{"a way that has closed", fails, "1.5s bob 1, 2s bob 1 ended", "cause   at 2.00 s, " + ended},
-		{"a reset", "lab router alice forget\n" + fails, "2s bob 1 ended", "cause   at 2.00 s, " + ended + "; it forgot its mappings at 1.00 s"},
-		{"drops that go on anyway", fails, "0.5s bob 1 unasked, 2s bob 1 unasked", "fault   since 0.50 s, " + unasked},
-		{"a second try", fails + "\n" + fails, "2s bob 1 unasked, 4s bob 1 unasked", "cause   at 4.00 s, " + unasked},
+		{"a way that has closed", fails, "1.5s bob 1, 2s bob 1 ended", cause + "at 2.00 s" + ended},
+		{"a reset", "lab router alice forget\n" + fails, "2s bob 1 ended", cause + "at 2.00 s" + ended + "; it forgot its mappings at 1.00 s"},
+		{"drops that go on anyway", fails, "0.5s bob 1 unasked, 2s bob 1 unasked", "fault   " + dropped + "since 0.50 s" + unasked},
+		{"a second try", fails + "\n" + fails, "2s bob 1 unasked, 4s bob 1 unasked", cause + "at 4.00 s" + unasked},
 		{"a command that should have failed", "! bob sleep 2s", "2s bob 1 unasked", ""},
-		{"a retry", "retry bob within 2s echo a until output = b", "2s bob 1 unasked", "cause   at 2.00 s, " + unasked},
-		{"a drop during an expectation", waits, "2s bob 1 unasked", "cause   at 2.00 s, " + unasked},
-		{"a drop of the command before it", "bob sleep 1s\n" + waits, "1.5s bob 1 unasked", "cause   at 1.50 s, " + unasked},
+		{"a retry", "retry bob within 2s echo a until output = b", "2s bob 1 unasked", cause + "at 2.00 s" + unasked},
+		{"a drop during an expectation", waits, "2s bob 1 unasked", cause + "at 2.00 s" + unasked},
+		{"a drop of the command before it", "bob sleep 1s\n" + waits, "1.5s bob 1 unasked", cause + "at 1.50 s" + unasked},
 		{"a drop of an earlier command", "bob sleep 1s\nbob sleep 1s\n" + waits, "1.5s bob 1 unasked", ""},
 		{"a relay", "bob sleep 1s\n" + waits, "1.5s bob 1 unasked, 1.6s carol 1", ""},
 		{"a command that has failed by itself", fails + "\n" + waits, "2s bob 1 unasked", ""},
