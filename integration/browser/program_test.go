@@ -2,12 +2,15 @@ package browser
 
 import (
 	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/nat"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -78,6 +81,29 @@ func TestBrowserShowsAProgram(t *testing.T) {
 		if d := cmp.Diff(want, eval[[]string](b, js)); d != "" {
 			t.Errorf("%s (-want +got):\n%s", selector, d)
 		}
+	}
+	b.quiet(url)
+}
+
+func TestBrowserShowsRouters(t *testing.T) {
+	g := newGenerator(1, "routers", 2)
+	for _, active := range []bool{true, false} {
+		move := event.MachineFault(event.Router, "alice", string(nat.Move), active)
+		g.Emit(time.Second, "alice", &eventv1.Event{What: &eventv1.Event_Fault{Fault: move}})
+	}
+	old := netip.MustParseAddrPort("100.64.0.1:4000")
+	g.Emit(2*time.Second, "bob", event.RouterDrop(nat.Passage{Router: "alice", From: "bob", To: "alice", Address: old, Why: nat.Moved}))
+	b := openTab(t, 1280, 900)
+	url := pageOf(t, g.Finish(3*time.Second))
+	b.open(url)
+	b.picture("routers")
+	got := eval[[]string](b, `[...document.querySelectorAll("#diagram :is(.reset, .cross) title")].map(e => e.textContent)`)
+	want := []string{
+		"1.000 s router alice move",
+		"2.000 s alice's router dropped UDP for 100.64.0.1:4000 from bob, because it had moved to another address",
+	}
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("(-want +got):\n%s", d)
 	}
 	b.quiet(url)
 }
