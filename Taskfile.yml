@@ -122,6 +122,8 @@ tasks:
       - cd examples/etcd && go mod tidy
       - cd examples/findings && go mod tidy
       - cd examples/gossipsub && go mod tidy
+      - cd examples/nat && go mod tidy
+      - cd examples/nat/libp2p && go mod tidy
       - cd examples/raft && go mod tidy
       - cd examples/serf && go mod tidy
       - cd examples/service && go mod tidy
