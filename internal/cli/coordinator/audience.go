@@ -176,7 +176,9 @@ func (s *session) startUI(ctx context.Context) (stop func() error, err error) {
 }
 
 // servePages serves pages to browsers that have the token, if there is one. flag is the setting of addr.
-func servePages(ctx context.Context, s *daemon.Security, flag, addr string, pages http.Handler, log zerolog.Logger) (*daemon.HTTPServer, error) {
+func servePages(
+	ctx context.Context, s *daemon.Security, flag, addr string, pages http.Handler, log zerolog.Logger,
+) (*daemon.HTTPServer, error) {
 	pages = s.Guard(pages)
 	if !s.ServesTLS() {
 		host := network.HostOf(addr)

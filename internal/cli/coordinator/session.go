@@ -60,7 +60,9 @@ func runSuites(ctx context.Context, std cmdline.Stdio, f *runFlags, apps []func(
 }
 
 // during prepares a session, and calls work with a context that ends at a signal.
-func (f *runFlags) during(ctx context.Context, std cmdline.Stdio, apps []func() app.App, work func(context.Context, *session) error) (err error) {
+func (f *runFlags) during(
+	ctx context.Context, std cmdline.Stdio, apps []func() app.App, work func(context.Context, *session) error,
+) (err error) {
 	s := &session{flags: f, apps: apps, audience: &audience{}, std: std}
 	if !f.hands.lab {
 		s.audience.line, s.std = newLine(std)
