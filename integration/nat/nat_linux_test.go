@@ -45,14 +45,14 @@ func lessons() []trial {
 	}
 	return []trial{
 		{name: "no way in", suite: one},
-		mustPass("private address", one, "bob   call alice:4000", `alice's router .* from bob, .* private address`),
-		mustPass("stranger", one, "bob   call $hers", `alice's router .* from bob, .* had sent nothing`),
-		mustPass("forgotten", one, "carol call $hers", `alice's router .* from carol, .* had ended`),
+		mustPass("private address", one, "bob   call alice:4000", `alice's router .* from bob .* private address`),
+		mustPass("stranger", one, "bob   call $hers", `alice's router .* from bob .* had sent nothing`),
+		mustPass("forgotten", one, "carol call $hers", `alice's router .* from carol .* had ended`),
 		{name: "open router", suite: one, old: "behind  home", new: "behind  open", step: `! bob +call \$hers`},
 		{name: "punch a hole", suite: two},
 		{
 			name: "no hole", suite: two, old: "! alice call", new: "# alice call",
-			step: `bob +call \$hers`, cause: `alice's router .* from bob, .* had sent nothing`,
+			step: `bob +call \$hers`, cause: `alice's router .* from bob .* had sent nothing`,
 		},
 		{name: "take a relay", suite: three},
 		mustPass("another port", three, "bob   call $hers", wrongPorts),
