@@ -25,8 +25,11 @@ func (c *Crew) ResetRouter(ctx context.Context, name string, action nat.Action) 
 	if err := c.opt.Routers.Reset(ctx, name, action == nat.Move); err != nil {
 		return fmt.Errorf("router of %s: %w", name, err)
 	}
-	for _, active := range []bool{true, false} {
-		c.NoteFault([]string{name}, event.MachineFault(event.Router, name, string(action), active))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i := c.peers[name].instance; i != nil && !c.closed { // also if the peer is down
+		c.addFault(i, event.MachineFault(event.Router, name, string(action), true))
+		c.addFault(i, event.MachineFault(event.Router, name, string(action), false))
 	}
 	return nil
 }

@@ -55,14 +55,15 @@ type role int
 
 const (
 	unrelated  role = iota
-	background      // it is blocked during the step, but it already was while other steps passed
+	background      // it may matter: it began before the step, or broke a path of other peers during it
 	cause
 )
 
 // roleIn returns the largest role of a flow for the peers of a step.
 func roleIn(run *record.Run, step Failure, b nat.Blocked) (r role) {
+	broken := b.Why == nat.Moved || b.Why == nat.Ended // unlike other drops, these are never routine
 	for _, u := range step.Unmet {
-		if u.Never || u.Peer != b.From && u.Peer != b.To {
+		if u.Never {
 			continue
 		}
 		from := step.Start
@@ -77,7 +78,11 @@ func roleIn(run *record.Run, step Failure, b nat.Blocked) (r role) {
 			// The command before the step may have used a relay.
 		case u.Want != nil && BasisOf(u.Want) == Answer && (from == step.Start || b.Since > step.Start):
 			// The answer was there before.
-		case b.Since >= from || run.FailingAt(b.Since, b.From, b.To):
+		case u.Peer != b.From && u.Peer != b.To:
+			if broken && b.Since >= from {
+				r = background
+			}
+		case b.Since >= from, run.FailingAt(b.Since, b.From, b.To), broken && !run.PassedSince(b.Since, u.Peer):
 			return cause
 		default:
 			r = background
@@ -114,18 +119,27 @@ func (h *history) drop(b nat.Blocked, start time.Duration) reason {
 	if b.Why == nat.Private && slices.Contains(h.members, b.Router) {
 		return because(r, unreachable([]string{b.Router}))
 	}
+	return describe(r, h.lostMapping(b, when))
+}
+
+// lostMapping says how a router has lost the mapping of a flow before a time, if that is known.
+func (h *history) lostMapping(b nat.Blocked, before time.Duration) reason {
+	move, everReset := event.MachineFault(event.Router, b.Router, string(nat.Move), true).GetRule(), false
 	for _, e := range slices.Backward(h.faults) {
-		if e.Kind != event.Router || e.At[0].Peer != b.Router || e.From < b.Passed || e.From > when {
+		if e.Kind != event.Router || e.At[0].Peer != b.Router || e.From > before {
 			continue
 		}
-		if moved := e.Text == event.MachineFault(event.Router, b.Router, string(nat.Move), true).GetRule(); moved && b.Why == nat.Moved {
-			return because(r, fact("it got the new one at %s", at(e.From)))
-		}
-		if b.Why == nat.Ended {
-			return because(r, fact("it forgot its mappings at %s", at(e.From)))
+		switch everReset = true; {
+		case b.Why == nat.Moved && e.Text == move:
+			return fact("it got the new one at %s", at(e.From))
+		case b.Why == nat.Ended && e.From >= b.Passed:
+			return fact("it forgot its mappings at %s", at(e.From))
 		}
 	}
-	return r
+	if b.Why == nat.Ended && !everReset {
+		return fact("it had been idle for too long")
+	}
+	return reason{}
 }
 
 // isGossip reports whether a packet is for the gossip of a member. That goes on whatever the steps do.

@@ -234,6 +234,11 @@ func (r *Run) FailedSince(start time.Duration) []string {
 	return slices.DeleteFunc(slices.Clone(r.Peers), func(name string) bool { return !failed[name] })
 }
 
+// PassedSince reports whether a command of a peer has passed that began after a time.
+func (r *Run) PassedSince(t time.Duration, peer string) bool {
+	return slices.ContainsFunc(r.Operations, func(o Operation) bool { return o.Peer == peer && o.Start > t && o.Passed() })
+}
+
 // FailingAt reports whether one of some peers ran a command at a time that did not pass.
 func (r *Run) FailingAt(t time.Duration, peers ...string) bool {
 	return slices.ContainsFunc(r.Operations, func(o Operation) bool {

@@ -90,9 +90,10 @@ func TestRouterSteps(t *testing.T) {
 behind home bob
 lab router all forget
 lab router any move
-expect bob event fault kind=router active=true x 2
 lab kill bob
-lab router bob move`)
+lab router bob move
+lab restart bob
+expect bob event fault kind=router active=true x 3`)
 	if want := []string{"bob false", "bob true", "bob true"}; !r.OK() || !slices.Equal(routers.resets, want) {
 		t.Errorf("got %q and the failures %v, want %q", routers.resets, r.Failures(), want)
 	}
@@ -122,6 +123,7 @@ func TestRouterCauses(t *testing.T) {
 		cause   = "cause   " + dropped
 		unasked = ", because alice had sent nothing to that address"
 		ended   = ", because the mapping had ended"
+		idle    = "; it had been idle for too long"
 		member  = "cause   alice is behind a router, but peerlab's members must be reachable"
 	)
 	for _, tt := range []struct{ name, steps, packets, want string }{
@@ -132,7 +134,10 @@ func TestRouterCauses(t *testing.T) {
 		{"a drop of a peer that has passed", "alice,carol within 2s sleep $I", "1.5s bob 1 unasked", ""},
 		{"a punched hole", fails, "1.5s bob 1 unasked, 2s bob 1", ""},
 		{"another way", fails, "1.5s bob 2 private, 2s bob 1, 2.5s bob 2 private", ""},
-		{"a way that has closed", fails, "1.5s bob 1, 2s bob 1 ended", cause + "at 2.00 s" + ended},
+		{"a way that has closed", fails, "1.5s bob 1, 2s bob 1 ended", cause + "at 2.00 s" + ended + idle},
+		{"a way that has closed before", fails, "0.5s bob 1 ended, 2s bob 1 ended", cause + "at 2.00 s" + ended + idle},
+		{"a way that the peer did not need", "bob noop\n" + fails, "0.5s bob 1 ended, 2s bob 1 ended", "fault   " + dropped + "since 0.50 s" + ended},
+		{"a way of others", "carol within 2s sleep 1h", "2s bob 1 ended", "fault   " + dropped + "since 2.00 s" + ended},
 		{"a reset", "lab router alice forget\n" + fails, "2s bob 1 ended", cause + "at 2.00 s" + ended + "; it forgot its mappings at 1.00 s"},
 		{"drops that go on anyway", fails, "0.5s bob 1 unasked, 2s bob 1 unasked", "fault   " + dropped + "since 0.50 s" + unasked},
 		{"a second try", fails + "\n" + fails, "2s bob 1 unasked, 4s bob 1 unasked", cause + "at 4.00 s" + unasked},
