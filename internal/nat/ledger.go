@@ -46,6 +46,9 @@ func (l *Ledger) Add(now time.Duration, p Passage) {
 		for _, p.Why = range Reasons {
 			delete(l.dropped, p)
 		}
+		if p.TCP { // a new connection replaces those that have ended
+			maps.DeleteFunc(l.dropped, func(old Passage, _ span) bool { return old.From == p.Router && old.SameWay(p) })
+		}
 		return
 	}
 	s, known := l.dropped[p]

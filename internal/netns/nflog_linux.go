@@ -3,9 +3,9 @@ package netns
 import (
 	"errors"
 	"fmt"
-	"io"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/mdlayher/netlink"
 	"github.com/rs/zerolog"
@@ -34,12 +34,14 @@ type packetLog struct {
 	conn    *netlink.Conn
 	closed  atomic.Bool
 	reading sync.WaitGroup
+	asking  sync.Mutex    // held by catchUp
+	acks    chan struct{} // the answers to catchUp
 }
 
 // readLog calls handle with the prefix and the headers of each packet that a namespace logs, until
 // Close returns. If handle is too slow, the kernel leaves packets out of the log.
-func readLog(ns string, log zerolog.Logger, handle func(prefix string, packet []byte)) (io.Closer, error) {
-	p := new(packetLog)
+func readLog(ns string, log zerolog.Logger, handle func(prefix string, packet []byte)) (*packetLog, error) {
+	p := &packetLog{acks: make(chan struct{}, 1)}
 	err := inside(ns, func() (err error) {
 		p.conn, err = netlink.Dial(unix.NETLINK_NETFILTER, nil)
 		return err
@@ -71,11 +73,29 @@ func (p *packetLog) subscribe() error {
 	if err := errors.Join(p.conn.SetReadBuffer(buffer), p.conn.SetOption(netlink.NoENOBUFS, true)); err != nil {
 		return err
 	}
-	_, err = p.conn.Execute(netlink.Message{
-		Header: netlink.Header{Type: logConfig, Flags: netlink.Request | netlink.Acknowledge},
-		Data:   append([]byte(logHeader), config...),
-	})
+	_, err = p.conn.Execute(configRequest(config))
 	return err
+}
+
+func configRequest(attributes []byte) netlink.Message {
+	return netlink.Message{
+		Header: netlink.Header{Type: logConfig, Flags: netlink.Request | netlink.Acknowledge},
+		Data:   append([]byte(logHeader), attributes...),
+	}
+}
+
+// catchUp waits until all packets so far are handled. It sends an empty request, whose answer queues
+// behind them. A flood can lose the answer.
+func (p *packetLog) catchUp() {
+	p.asking.Lock()
+	defer p.asking.Unlock()
+	if _, err := p.conn.Send(configRequest(nil)); err != nil {
+		return // the log is closed
+	}
+	select {
+	case <-p.acks:
+	case <-time.After(time.Second):
+	}
 }
 
 // read returns only after an error.
@@ -86,6 +106,13 @@ func (p *packetLog) read(handle func(prefix string, packet []byte)) error {
 			return err
 		}
 		for _, m := range messages {
+			if m.Header.Type == netlink.Error { // without an error, or Receive would have failed
+				select {
+				case p.acks <- struct{}{}:
+				default:
+				}
+				continue
+			}
 			attributes, err := netlink.NewAttributeDecoder(m.Data[min(len(logHeader), len(m.Data)):])
 			if err != nil {
 				return err

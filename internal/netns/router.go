@@ -3,7 +3,6 @@ package netns
 import (
 	"context"
 	"fmt"
-	"io"
 	"net"
 	"net/netip"
 
@@ -22,8 +21,8 @@ import (
 type router struct {
 	nat.Router
 	report        func(nat.Passage)
-	moves, resets int       // guarded by the lab's mu
-	log           io.Closer // of its packets; nil until the router runs
+	moves, resets int        // guarded by the lab's mu
+	log           *packetLog // nil until the router runs
 }
 
 // AddRouters puts peers of the lab behind routers. Call it before Start. The routers call report
@@ -34,6 +33,13 @@ func (l *Namespaces) AddRouters(all []nat.Router, report func(nat.Passage)) {
 		p := l.peers[r.Peer]
 		p.router = &router{Router: r, report: report}
 		l.routed = append(l.routed, p)
+	}
+}
+
+// AwaitReports returns when the routers have reported all packets so far.
+func (l *Namespaces) AwaitReports() {
+	for _, p := range l.routed {
+		p.router.log.catchUp()
 	}
 }
 

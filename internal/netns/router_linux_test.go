@@ -182,7 +182,7 @@ func TestRouterKinds(t *testing.T) {
 			l.must(l.ResetRouter(t.Context(), "alice", true))
 			carol.meets(nat.Moved, alice, mapped)
 			carol.meets(nat.Private, alice, alice.addr)
-			carol.meets(nat.OtherPort, alice, l.public("alice", 1, mapped.Port()))
+			carol.meets(nat.Unasked, alice, l.public("alice", 1, mapped.Port()))
 			if mapped = alice.reaches(carol, carol.addr); mapped.Addr() != l.public("alice", 1, 0).Addr() {
 				t.Errorf("after a move, alice is mapped to %s", mapped)
 			}

@@ -26,6 +26,10 @@ func permitted() error { return errOnlyLinux }
 
 func inside(string, func() error) error { return errOnlyLinux }
 
-func readLog(string, zerolog.Logger, func(string, []byte)) (io.Closer, error) {
+type packetLog struct{ io.Closer }
+
+func (*packetLog) catchUp() {}
+
+func readLog(string, zerolog.Logger, func(string, []byte)) (*packetLog, error) {
 	return nil, errOnlyLinux
 }

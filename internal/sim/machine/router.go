@@ -22,7 +22,7 @@ type router struct {
 	mappings map[flow]binding
 	// opened has the time of the latest packet at each port. Only an open router uses it.
 	opened map[uint16]int64
-	// These tell the reasons for drops. They have all public flows so far, and their hosts.
+	// These tell the reasons for drops. They have all flows of the current address, and their hosts.
 	sent  map[flow]bool
 	hosts map[netip.Addr]bool
 }
@@ -58,6 +58,7 @@ func (w *World) ResetRouter(own netip.Addr, move bool) {
 	if r.resets++; move {
 		r.moves++
 		clear(r.sent)
+		clear(r.hosts)
 		clear(r.opened)
 	}
 	w.watchAll()

@@ -63,6 +63,7 @@ func TestRouterMapsAndFilters(t *testing.T) {
 			check("a stranger after a reset", w, at(carol, 1), public, cmp.Or(want.otherPort, nat.Ended))
 			w.ResetRouter(alice, true)
 			check("after a move", w, server, public, nat.Moved)
+			check("the new address, too early", w, server, at(nat.PublicAddr(alice, 1), public.Port()), nat.Unasked)
 			check("the new address", w, server, w.leave(own, server), "")
 			for range 3 {
 				copied.Run(copied.Now() + 59*time.Second)

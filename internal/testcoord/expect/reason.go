@@ -50,6 +50,10 @@ func because(what, why reason) reason {
 // describe also combines an event with its reason, but returns the event alone if why is empty.
 func describe(what, why reason) reason { return cmp.Or(because(what, why), what) }
 
+func addCause(e *record.Explanation, r reason) {
+	e.Causes, e.Parts = append(e.Causes, r.String()), append(e.Parts, r.parts()...)
+}
+
 func (r reason) parts() (out []record.Part) {
 	for next := &r; next != nil; next = next.why {
 		out = append(out, record.Part{Text: next.text, At: next.at})

@@ -10,106 +10,47 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
-// This file decides which drops at routers have caused a failure. Most have not: programs try addresses
-// that cannot work, and every punched hole begins with a dropped packet.
+// This file puts into words what routers have done to a failure. router_role.go decides which drops count.
 
-// Failure describes a step that has just failed.
+// Failure is a step or an invariant that has just failed in a run with routers.
 type Failure struct {
 	Start time.Duration
-	// Unmet has its peers that wait for something. Want is nil if they wait for the step's own commands.
-	Unmet []Unmet
-	// Joins is set if the step has made members behind routers.
-	Joins bool
+	// Waiting has the peers at which something has not happened.
+	Waiting []Waiter
+	// Verdict is set if it has judged all peers together, and found something wrong.
+	Verdict bool
+	// Routed are the peers behind routers. Blocked is in the order of nat.Ledger.Blocked.
+	Routed  []string
+	Blocked []nat.Blocked
 }
 
-// AtRouters explains a failure with routers, as far as they have caused it. routed are the peers behind
-// routers, and blocked is in the order of nat.Ledger.Blocked.
-func AtRouters(run *record.Run, step Failure, routed []string, blocked []nat.Blocked) (out record.Explanation) {
+// Explain adds routers to the explanation of the failure: drops before its other causes, and members behind
+// routers after them.
+func (f Failure) Explain(run *record.Run, out *record.Explanation) {
 	h := newHistory(run, run.Duration)
-	if step.Joins || slices.ContainsFunc(step.Unmet, func(u Unmet) bool { return aboutMembers(u.Want) }) {
-		if out = Unreachable(run, routed); out.Causes != nil {
-			return out
-		}
-	}
+	var drops record.Explanation
 	var shown []nat.Passage
-	for _, b := range blocked {
-		if len(shown) == maxCauses || slices.ContainsFunc(shown, b.SameWay) || h.isGossip(b.Passage) {
-			continue
-		}
-		switch role := roleIn(run, step, b); role {
-		case cause:
-			r := h.drop(b, step.Start)
-			out.Causes, out.Parts = append(out.Causes, r.String()), append(out.Parts, r.parts()...)
-		case background:
-			out.Faults = append(out.Faults, fmt.Sprintf("%s since %s, because %s", b.What(), at(b.Since), b.Because()))
-		default:
-			continue
-		}
-		shown = append(shown, b.Passage)
-	}
-	return out
-}
-
-// role is what a blocked flow has to do with a failure.
-type role int
-
-const (
-	unrelated  role = iota
-	background      // it may matter: it began before the step, or broke a path of other peers during it
-	cause
-)
-
-// roleIn returns the largest role of a flow for the peers of a step.
-func roleIn(run *record.Run, step Failure, b nat.Blocked) (r role) {
-	broken := b.Why == nat.Moved || b.Why == nat.Ended // unlike other drops, these are never routine
-	for _, u := range step.Unmet {
-		if u.Never {
-			continue
-		}
-		from := step.Start
-		if u.Want != nil {
-			from = provoked(run, step.Start, u)
-		}
-		first := max(from, b.Since)
-		switch {
-		case b.Last < from || b.Passed >= first:
-			// It is over, or the two peers have found another way.
-		case b.Last < step.Start && b.Heard >= first && BasisOf(u.Want) != Answer:
-			// The command before the step may have used a relay.
-		case u.Want != nil && BasisOf(u.Want) == Answer && (from == step.Start || b.Since > step.Start):
-			// The answer was there before.
-		case u.Peer != b.From && u.Peer != b.To:
-			if broken && b.Since >= from {
-				r = background
+	for _, want := range []role{cause, circumstance} {
+		for _, b := range f.Blocked {
+			if len(shown) == maxCauses || slices.ContainsFunc(shown, b.SameWay) || h.isGossip(b.Passage) ||
+				f.role(run, b) != want {
+				continue
 			}
-		case b.Since >= from, run.FailingAt(b.Since, b.From, b.To), broken && !run.PassedSince(b.Since, u.Peer):
-			return cause
-		default:
-			r = background
+			if shown = append(shown, b.Passage); want == cause {
+				addCause(&drops, h.drop(b, f.Start))
+			} else {
+				out.Faults = append(out.Faults, fmt.Sprintf("%s since %s, because %s", b.What(), at(b.Since), b.Because()))
+			}
 		}
 	}
-	return r
-}
-
-// provoked returns the start of the commands that an expectation checks, or else its own start. A command
-// that has failed has its own cause, unless the expectation is about its answer. One that has passed
-// has lacked nothing for its answer.
-func provoked(run *record.Run, start time.Duration, u Unmet) time.Duration {
-	answer := BasisOf(u.Want) == Answer
-	from, latest := start, time.Duration(0)
-	for _, o := range slices.Backward(run.Operations) {
-		switch {
-		case o.Start > start || o.Workload != 0 || answer && o.Peer != u.Peer:
-			continue
-		case o.End < latest && o.End != 0, o.Passed() == answer: // commands of one step overlap
-			return from
-		}
-		from, latest = min(from, o.Start), max(latest, o.Start)
+	out.Causes, out.Parts = append(drops.Causes, out.Causes...), append(drops.Parts, out.Parts...)
+	members := slices.DeleteFunc(slices.Clone(f.Routed), func(name string) bool { return !slices.Contains(h.members, name) })
+	if len(members) > 0 && len(drops.Causes) == 0 {
+		addCause(out, unreachable(members...))
 	}
-	return from
 }
 
-// drop describes a blocked flow, and what has happened to its router.
+// drop describes a blocked flow for a failure with this start.
 func (h *history) drop(b nat.Blocked, start time.Duration) reason {
 	when := b.Since
 	if when < start {
@@ -117,7 +58,7 @@ func (h *history) drop(b nat.Blocked, start time.Duration) reason {
 	}
 	r := fact("%s at %s, because %s", b.What(), at(when), b.Because())
 	if b.Why == nat.Private && slices.Contains(h.members, b.Router) {
-		return because(r, unreachable([]string{b.Router}))
+		return because(r, unreachable(b.Router))
 	}
 	return describe(r, h.lostMapping(b, when))
 }
@@ -144,34 +85,13 @@ func (h *history) lostMapping(b nat.Blocked, before time.Duration) reason {
 
 // isGossip reports whether a packet is for the gossip of a member. That goes on whatever the steps do.
 func (h *history) isGossip(p nat.Passage) bool {
-	return slices.ContainsFunc(h.Of[p.Router], func(e record.Event) bool {
-		return e.GetJoined().GetPeer() == p.Router && e.GetJoined().GetAddr() == p.Address.String()
+	address := p.Address.String()
+	return p.Why == nat.Private && slices.ContainsFunc(h.Of[p.Router], func(e record.Event) bool {
+		return e.GetJoined().GetPeer() == p.Router && e.GetJoined().GetAddr() == address
 	})
 }
 
-// aboutMembers reports whether a predicate depends on members that reach each other. It accepts nil.
-func aboutMembers(p Predicate) bool {
-	switch p := p.(type) {
-	case Members, Includes:
-		return true
-	case Event:
-		kinds := []string{"joined", "suspected", "recovered", "left", "lost", "updated", "message", "dropped", "data"}
-		return !p.Own && slices.Contains(kinds, p.Kind)
-	}
-	return false
-}
-
-// Unreachable explains a failure among members, if some of the peers behind routers are members.
-func Unreachable(run *record.Run, routed []string) record.Explanation {
-	members := newHistory(run, run.Duration).members
-	if routed = record.Without(routed, record.Without(routed, members)); len(routed) == 0 {
-		return record.Explanation{}
-	}
-	r := unreachable(routed)
-	return record.Explanation{Causes: []string{r.String()}, Parts: r.parts()}
-}
-
-func unreachable(members []string) reason {
+func unreachable(members ...string) reason {
 	if len(members) > 1 {
 		return fact("%s are behind routers, but peerlab's members must be reachable", list(members))
 	}

@@ -239,10 +239,10 @@ func (r *Run) PassedSince(t time.Duration, peer string) bool {
 	return slices.ContainsFunc(r.Operations, func(o Operation) bool { return o.Peer == peer && o.Start > t && o.Passed() })
 }
 
-// FailingAt reports whether one of some peers ran a command at a time that did not pass.
-func (r *Run) FailingAt(t time.Duration, peers ...string) bool {
+// FailingAt reports whether a peer was running a command at a time, and that command has not passed.
+func (r *Run) FailingAt(t time.Duration, peer string) bool {
 	return slices.ContainsFunc(r.Operations, func(o Operation) bool {
-		return !o.Passed() && o.Start <= t && (t <= o.End || o.End == 0) && slices.Contains(peers, o.Peer)
+		return o.Peer == peer && !o.Passed() && o.Start <= t && (t <= o.End || o.End == 0)
 	})
 }
 

@@ -47,7 +47,7 @@ func (p *parser) between(s *Span, l words.Line) (words.Line, error) {
 		return l, nil
 	}
 	switch {
-	case len(p.blocks) > 0 || len(p.step.Conditions) > 0 || p.step.Background || p.Prompt:
+	case len(p.blocks) > 0 || len(p.step.Conditions) > 0 || p.step.Background || p.typed():
 		return l, words.Wrong(l.Col(n-2), "", "these faults are for a whole suite, so the line takes no block, condition, & or prompt")
 	case p.suite.between != nil:
 		return l, words.Wrong(l.Col(n-2), "", "%s", errTwice(p.suite.between))

@@ -61,6 +61,9 @@ func (s *Suite) Lacks(line string) bool {
 	return slices.ContainsFunc(mistakes, func(m *Error) bool { return m.Col > len(line) })
 }
 
+// typed reports whether the parser reads lines of Live, and not the file of the suite.
+func (p *parser) typed() bool { return p.suite.parser != nil }
+
 // parse parses more lines. forget undoes what they have set.
 func (s *Suite) parse(text string) (forget func(), err error) {
 	p := s.parser

@@ -139,3 +139,21 @@ func TestUnfinished(t *testing.T) {
 		}
 	}
 }
+
+// TestFaultsBetweenStepsBeforeAPrompt checks that a lab opens a suite that explore has written.
+func TestFaultsBetweenStepsBeforeAPrompt(t *testing.T) {
+	t.Parallel()
+	const src = "alice init\nalice noop\n"
+	const chaos = "lab chaos between steps"
+	opt := Options{Table: table(), Runners: runners, Prompt: true}
+	if _, err := Parse("x.lab", []byte(src+chaos), opt); err != nil {
+		t.Errorf("in the file: %v", err)
+	}
+	s, err := Parse("x.lab", []byte(src), opt)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.parse(chaos); err == nil {
+		t.Error("at the prompt: got no error")
+	}
+}

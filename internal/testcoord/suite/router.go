@@ -3,10 +3,13 @@ package suite
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/nat"
 	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -39,28 +42,52 @@ func (p *parser) behind(l words.Line) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	var peers []string
-	for _, w := range l.Words[2:] {
-		found, err := p.Names.List(w.Text, w.Col)
+	peers, err := p.routedPeers(l.After(2))
+	r := nat.Router{Kind: nat.Kind(l.Words[1].Text), Idle: idle}
+	if err != nil || r.Kind == noRouter {
+		return nil, err
+	}
+	for _, r.Peer = range peers {
+		switch {
+		case slices.Contains(p.suite.Routers, r): // a file may be included twice
+		case p.suite.hasRouter(r.Peer):
+			return nil, words.Wrong(l.Col(2), "", "%s is already behind another router", r.Peer)
+		default:
+			p.suite.Routers = append(p.suite.Routers, r)
+		}
+	}
+	return nil, nil
+}
+
+// routedPeers parses the peers of a line "behind". They may be peers that a later "lab add" starts.
+func (p *parser) routedPeers(l words.Line) (peers []string, err error) {
+	later := p.Names.Clone()
+	later.Peers = slices.Clone(later.Peers)
+	for _, next := range p.lines {
+		if next = p.peek(next); next.Is(0, "lab") && next.Is(1, "add") {
+			for _, w := range next.Words[2:] {
+				_, _ = later.Add(w) // that line reports its mistakes
+			}
+		}
+	}
+	added := record.Without(later.Peers, p.Names.Peers)
+	for i, w := range l.Words {
+		if _, err := l.Duration(i); err == nil || w.Text == "idle" && !p.isName("idle") || strings.HasPrefix(w.Text, "!") {
+			return nil, words.Wrong(w.Col, "", "write the peers, and then the idle time: behind home alice bob idle 30s")
+		}
+		found, err := later.Mentioned(w.Text, w.Col)
+		if slices.Contains(found, "all") { // later lines may add peers
+			err = words.Wrong(w.Col, "", `name the peers or a group instead of "all"`)
+		}
+		if first := record.Without(found, added); err == nil && len(first) > 0 {
+			_, err = p.Names.List(strings.Join(first, ","), w.Col)
+		}
 		if err != nil {
 			return nil, err
 		}
 		peers = append(peers, found...)
 	}
-	r := nat.Router{Kind: nat.Kind(l.Words[1].Text), Idle: idle}
-	if r.Kind == noRouter {
-		return nil, nil
-	}
-	if slices.Contains(peers, "all") { // later lines may add peers
-		return nil, words.Wrong(l.Col(2), "", `name the peers or a group instead of "all"`)
-	}
-	for _, r.Peer = range peers {
-		if p.suite.hasRouter(r.Peer) {
-			return nil, words.Wrong(l.Col(2), "", "%s is already behind a router", r.Peer)
-		}
-		p.suite.Routers = append(p.suite.Routers, r)
-	}
-	return nil, nil
+	return peers, nil
 }
 
 // cutIdle parses "idle D" at the end of a line "behind", and returns the line without it.
@@ -118,10 +145,13 @@ func (p *parser) router(l words.Line) (any, error) {
 		return a, err
 	}
 	which := p.step.Peers.V
-	if n := len(p.suite.Routers); n > 0 && n < which.Any {
-		return a, words.Wrong(l.Col(1), "", "any %d, but fewer peers have a router", which.Any)
+	if err := p.suite.needRouter(l.Col(1), which.Of(nil)...); err != nil {
+		return a, err
 	}
-	return a, p.suite.needRouter(l.Col(1), which.Of(nil)...)
+	if routed := command.Each(p.suite.Routers, func(r nat.Router) string { return r.Peer }); len(which.Of(routed)) < max(1, which.Any) {
+		return a, words.Wrong(l.Col(1), "", "too few of these peers have a router")
+	}
+	return a, nil
 }
 
 // The peers need not run.

@@ -10,63 +10,84 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
-// This file finds the peers for which a failed step has waited. Package expect decides what routers had to
+// This file tells package expect what a failure was waiting for. That package decides what routers had to
 // do with it.
 
-// blameRouters adds routers to the explanation of the failed step, if they have caused the failure.
-func (f *flow) blameRouters(run *record.Run, fail *crew.Failure) {
-	if len(f.suite.Routers) == 0 || f.opt.Routers == nil {
-		return
+// blameRouters adds routers to the explanation of a failure that has just happened.
+func (c *Coordinator) blameRouters(e *record.Explanation, failed expect.Failure) {
+	if len(c.suite.Routers) > 0 && c.opt.Routers != nil {
+		run := c.Record()
+		failed.Routed, failed.Blocked = c.suite.routed(run.Peers), c.opt.Routers.Blocked()
+		failed.Explain(run, e)
 	}
-	failed := expect.Failure{Start: f.rec.Start, Unmet: f.waiting(run, fail), Joins: f.joins()}
-	failed.Unmet = slices.DeleteFunc(failed.Unmet, func(u expect.Unmet) bool { return !f.awake(u.Peer) })
-	f.rec.Prepend(expect.AtRouters(run, failed, f.suite.routed(run.Peers), f.opt.Routers.Blocked()))
 }
 
-// waiting returns the peers at which something did not happen that the failed step needs.
-func (f *flow) waiting(run *record.Run, fail *crew.Failure) (out []expect.Unmet) {
-	var names []string
+// blameRoutersForStep adds routers to the explanation of the failed step.
+func (f *flow) blameRoutersForStep(fail *crew.Failure) {
+	if len(f.suite.Routers) == 0 || f.step.Kind == "lab" {
+		return
+	}
+	failed := expect.Failure{Start: f.rec.Start}
+	wait := func(what expect.Wait, names ...string) {
+		for _, name := range names {
+			if f.awake(name) {
+				failed.Waiting = append(failed.Waiting, expect.Waiter{Peer: name, For: what})
+			}
+		}
+	}
 	switch a := f.step.Action.(type) {
 	case *Expect:
-		return slices.Clone(fail.Unmet)
+		for _, u := range fail.Unmet {
+			wait(u.Wait(), u.Peer)
+		}
 	case *ExpectRule:
-		if a.When == expect.Within && f.rec.Evidence == nil {
-			names = f.names
+		if failed.Verdict = a.When != expect.Within || f.rec.Evidence != nil && f.rec.Evidence.Events != nil; !failed.Verdict {
+			wait(expect.ForEffect, f.names...)
 		}
 	case *CommandWorkload:
-		if f.rec.Empty {
-			names = run.FailedSince(f.rec.Start)
+		if failed.Verdict = !f.rec.Empty; f.rec.Empty {
+			wait(expect.ForCommand, f.Record().FailedSince(f.rec.Start)...)
 		}
 	case *Retry:
-		for _, u := range fail.Unmet { // its own commands have given the wrong answers
-			names = append(names, u.Peer)
+		wait(expect.ForEffect, f.failedPeers()...)
+		for _, u := range fail.Unmet { // their commands have passed, but with wrong answers
+			wait(expect.ForEffect, u.Peer)
 		}
-		names = append(names, f.failedPeers(run)...)
 	case hasCommand:
 		if a.command().Mode != crew.MustFail {
-			names = f.failedPeers(run)
+			wait(expect.ForCommand, f.failedPeers()...)
 		}
 	case *Script:
-		names = f.failedPeers(run)
+		wait(expect.ForCommand, f.failedPeers()...)
 	}
-	for _, name := range names {
-		out = append(out, expect.Unmet{Peer: name})
-	}
-	return out
+	f.blameRouters(&f.rec.Explanation, failed)
 }
 
 // failedPeers returns the peers of the step whose latest command has failed.
-func (f *flow) failedPeers(run *record.Run) []string {
-	return record.Without(f.names, record.Without(f.names, run.FailedSince(f.rec.Start)))
+func (f *flow) failedPeers() []string {
+	failed := f.Record().FailedSince(f.rec.Start)
+	return slices.DeleteFunc(failed, func(name string) bool { return !slices.Contains(f.names, name) })
+}
+
+// blameRoutersForStart adds routers to the error of peers that did not become ready.
+func (c *Coordinator) blameRoutersForStart(err error) {
+	if fail, ok := errors.AsType[*crew.Failure](err); ok {
+		failed, e := expect.Failure{}, record.Explanation{}
+		for _, name := range c.Select(c.suite.Starting(), func(s expect.Status) bool { return !s.Up }) {
+			failed.Waiting = append(failed.Waiting, expect.Waiter{Peer: name, For: expect.ForCommand})
+		}
+		c.blameRouters(&e, failed)
+		fail.Details = append(e.Lines(), fail.Details...)
+	}
 }
 
 var errUnreachable = errors.New(`other members cannot reach a member behind a router; to go on all the same, write "?" before the line`)
 
-// joins reports whether the step makes a peer behind a router a member of peerlab's own program, and must
-// pass. Such a step fails, because all that follows would fail in less obvious ways.
-func (f *flow) joins() bool {
+// joinsBehindRouter reports whether the step must pass, and makes peerlab's own program a member behind a
+// router. Such a step fails, because all that follows would fail in less obvious ways.
+func (f *flow) joinsBehindRouter() bool {
 	a, ok := f.step.Action.(hasCommand)
-	if !ok || f.suite.Program.Kind != program.Own || len(f.suite.routed(f.names)) == 0 {
+	if !ok || f.suite.Program.Kind != program.Own || !slices.ContainsFunc(f.names, f.suite.hasRouter) {
 		return false
 	}
 	return a.command().Mode == crew.MustPass && slices.Contains([]string{"init", "member join"}, a.command().Name)

@@ -67,12 +67,15 @@ func runRouted(t *testing.T, seed uint64, src string, packets ...string) (*resul
 
 func TestBehind(t *testing.T) {
 	t.Parallel()
-	home := func(peer string, idle time.Duration) nat.Router { return nat.Router{Peer: peer, Kind: nat.Home, Idle: idle} }
+	home := func(peer string, idle time.Duration) nat.Router {
+		return nat.Router{Peer: peer, Kind: nat.Home, Idle: idle}
+	}
 	for src, want := range map[string][]nat.Router{
 		"behind home alice bob idle 30s":                 {home("alice", 30*time.Second), home("bob", 30*time.Second)},
 		"group g = p[1..2]\nbehind home g":               {home("p1", nat.DefaultIdle), home("p2", nat.DefaultIdle)},
 		"param k = none\nbehind $k alice\nbehind home b": {home("b", nat.DefaultIdle)},
 		"peers idle b\nbehind home idle b":               {home("idle", nat.DefaultIdle), home("b", nat.DefaultIdle)},
+		"peers a\nbehind home b\nlab add b":              {home("b", nat.DefaultIdle)},
 		"behind init\nbehind msg home":                   nil, // a peer with that name
 	} {
 		s, err := parse("test.lab", src)
@@ -150,6 +153,13 @@ func TestRouterCauses(t *testing.T) {
 		{"a command that has failed by itself", fails + "\n" + waits, "2s bob 1 unasked", ""},
 		{"a wrong answer", "bob sleep 1s\nexpect bob output = x", "1.5s bob 1 unasked", ""},
 		{"an event that must not happen", "bob,carol init\nexpect bob never 2s event message &\nlab sleep 1s\ncarol msg hi\nwait", "1.5s bob 1 unasked", ""},
+		{"a rule", "expect 1 of all within 2s event message", "2s bob 1 unasked", cause + "at 2.00 s" + unasked},
+		{"a violation", "invariant at most 1 of all event joined\nbob,carol init", "0.5s bob 1 unasked", "fault   " + dropped + "since 0.50 s" + unasked},
+		{"a failed command's answer", "? bob fail &\nwait\nexpect bob output = x", "2s bob 1 unasked", ""},
+		{"a retry after the drop", "bob sleep 1s\nretry alice within 2s fail", "1.5s bob 1 unasked", cause + "at 1.50 s" + unasked},
+		{"a stranger's packet", "alice within 2s sleep 1h", "2s bob 1 unasked", "fault   " + dropped + "since 2.00 s" + unasked},
+		{"an answer", "alice within 2s sleep 1h", "2s bob 1 ended", cause + "at 2.00 s" + ended + idle},
+		{"a mapping that has ended unnoticed", "bob fail", "0.5s bob 1 ended", "fault   " + dropped + "since 0.50 s" + ended},
 		{"a member", "alice init", "", member},
 		{"a member, all the same", "? all init\n" + waits, "", member},
 	} {

@@ -124,6 +124,7 @@ func (c *Coordinator) judgeRules(ctx context.Context, rules []*keptRule) {
 		}
 		if len(out.Violations) > 0 { // it has the time of the violation, so that its consequences come after it
 			out.Faults = expect.FaultsBefore(c.Record(), out.Start)
+			c.blameRouters(&out.Explanation, expect.Failure{Verdict: true})
 		} else {
 			out.Start, out.OK = c.Now(), out.Err == ""
 		}

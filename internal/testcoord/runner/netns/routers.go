@@ -41,6 +41,7 @@ func (r *routers) Reset(ctx context.Context, name string, move bool) error {
 }
 
 func (r *routers) Blocked() []nat.Blocked {
+	r.spaces.AwaitReports()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.ledger.Blocked()
