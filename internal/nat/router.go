@@ -51,5 +51,5 @@ var PublicAddrs = netip.MustParsePrefix("100.64.0.0/10")
 // peer's own address, so faults can recognize the peer. After 64 moves, addresses repeat.
 func PublicAddr(own netip.Addr, moves int) netip.Addr {
 	b := own.As4()
-	return netip.AddrFrom4([4]byte{100, byte(64 + moves%64), b[2], b[3]}) //nolint:gosec // below 128
+	return netip.AddrFrom4([4]byte{100, byte(64 + moves%64), b[2], b[3]})
 }

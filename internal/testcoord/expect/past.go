@@ -25,11 +25,12 @@ func FaultsBefore(run *record.Run, failed time.Duration) []string {
 	slices.SortStableFunc(all, func(a, b record.Episode) int { return cmp.Compare(a.From, b.From) })
 	for _, e := range all {
 		text := e.Text + where(e, e.At, len(h.Peers))
-		if e.Kind == event.Router { // it has no length
+		switch {
+		case e.Kind == event.Router: // it has no length
 			out = append(out, fmt.Sprintf("%s, at %s", text, exactly(e.From)))
-		} else if e.Over {
+		case e.Over:
 			out = append(out, fmt.Sprintf("%s, from %s to %s", text, exactly(e.From), exactly(e.To)))
-		} else {
+		default:
 			out = append(out, fmt.Sprintf("%s, since %s", text, exactly(e.From)))
 		}
 	}

@@ -155,7 +155,7 @@ func TestRouterCauses(t *testing.T) {
 		{"an event that must not happen", "bob,carol init\nexpect bob never 2s event message &\nlab sleep 1s\ncarol msg hi\nwait", "1.5s bob 1 unasked", ""},
 		{"a rule", "expect 1 of all within 2s event message", "2s bob 1 unasked", cause + "at 2.00 s" + unasked},
 		{"a violation", "invariant at most 1 of all event joined\nbob,carol init", "0.5s bob 1 unasked", "fault   " + dropped + "since 0.50 s" + unasked},
-		{"a failed command's answer", "? bob fail &\nwait\nexpect bob output = x", "2s bob 1 unasked", ""},
+		{"a failed command's answer", fails + "\nexpect bob output = x", "2s bob 1 unasked", cause + "at 2.00 s" + unasked},
 		{"a retry after the drop", "bob sleep 1s\nretry alice within 2s fail", "1.5s bob 1 unasked", cause + "at 1.50 s" + unasked},
 		{"a stranger's packet", "alice within 2s sleep 1h", "2s bob 1 unasked", "fault   " + dropped + "since 2.00 s" + unasked},
 		{"an answer", "alice within 2s sleep 1h", "2s bob 1 ended", cause + "at 2.00 s" + ended + idle},
