@@ -27,13 +27,12 @@ type Failure struct {
 // Explain adds routers to the explanation of the failure: drops before its other causes, and members behind
 // routers after them.
 func (f Failure) Explain(run *record.Run, out *record.Explanation) {
-	h := newHistory(run, run.Duration)
+	h, roles := newHistory(run, run.Duration), f.roles(run)
 	var drops record.Explanation
 	var shown []nat.Passage
 	for _, want := range []role{cause, circumstance} {
-		for _, b := range f.Blocked {
-			if len(shown) == maxCauses || slices.ContainsFunc(shown, b.SameWay) || h.isGossip(b.Passage) ||
-				f.role(run, b) != want {
+		for i, b := range f.Blocked {
+			if roles[i] != want || len(shown) == maxCauses || slices.ContainsFunc(shown, b.SameWay) || h.isGossip(b.Passage) {
 				continue
 			}
 			if shown = append(shown, b.Passage); want == cause {

@@ -48,24 +48,31 @@ const (
 	cause
 )
 
-func (f Failure) role(run *record.Run, b nat.Blocked) (r role) {
-	if f.Verdict && b.Last >= f.Start && b.Passed < b.Since {
-		return circumstance
+// roles returns the role of each blocked flow.
+func (f Failure) roles(run *record.Run) []role {
+	roles := make([]role, len(f.Blocked))
+	for i, b := range f.Blocked {
+		roles[i] = circumstanceIf(f.Verdict && b.Last >= f.Start && b.Passed < b.Since)
 	}
 	for _, w := range f.Waiting {
-		r = max(r, f.roleAt(w, run, b))
+		from, to, ok := f.window(w, run)
+		for i, b := range f.Blocked {
+			if ok && b.Since <= to {
+				roles[i] = max(roles[i], f.role(run, b, w, from))
+			}
+		}
 	}
-	return r
+	return roles
 }
 
-func (f Failure) roleAt(w Waiter, run *record.Run, b nat.Blocked) role {
-	from, to, ok := f.window(w, run)
+// role returns the role of a flow for a peer whose window begins at from.
+func (f Failure) role(run *record.Run, b nat.Blocked, w Waiter, from time.Duration) role {
 	first := max(from, b.Since)
 	broken := b.Why == nat.Moved || b.Why == nat.Ended // unlike other drops, these are never routine
 	own := w.Peer == b.From || w.Peer == b.To
 	switch {
-	case !ok || b.Since > to || b.Passed >= min(first, b.Last):
-		return unrelated // or the two peers have found another way
+	case b.Passed >= min(first, b.Last):
+		return unrelated // the two peers have found another way
 	case !own:
 		return circumstanceIf(broken && b.Since >= from) // a relay may have needed it
 	case b.Last < from:
