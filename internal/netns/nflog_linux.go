@@ -106,7 +106,7 @@ func (p *packetLog) read(handle func(prefix string, packet []byte)) error {
 			return err
 		}
 		for _, m := range messages {
-			if m.Header.Type == netlink.Error { // without an error, or Receive would have failed
+			if m.Header.Type == netlink.Error { // an acknowledgement; Receive fails for real errors
 				select {
 				case p.acks <- struct{}{}:
 				default:

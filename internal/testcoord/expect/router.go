@@ -32,7 +32,10 @@ func (f Failure) Explain(run *record.Run, out *record.Explanation) {
 	var shown []nat.Passage
 	for _, want := range []role{cause, circumstance} {
 		for i, b := range f.Blocked {
-			if roles[i] != want || len(shown) == maxCauses || slices.ContainsFunc(shown, b.SameWay) || h.isGossip(b.Passage) {
+			if roles[i] != want || len(shown) == maxCauses {
+				continue
+			}
+			if slices.ContainsFunc(shown, b.SameWay) || h.isGossip(b.Passage) {
 				continue
 			}
 			if shown = append(shown, b.Passage); want == cause {

@@ -148,7 +148,8 @@ func (p *parser) router(l words.Line) (any, error) {
 	if err := p.suite.needRouter(l.Col(1), which.Of(nil)...); err != nil {
 		return a, err
 	}
-	if routed := command.Each(p.suite.Routers, func(r nat.Router) string { return r.Peer }); len(which.Of(routed)) < max(1, which.Any) {
+	routed := command.Each(p.suite.Routers, func(r nat.Router) string { return r.Peer })
+	if len(which.Of(routed)) < max(1, which.Any) {
 		return a, words.Wrong(l.Col(1), "", "too few of these peers have a router")
 	}
 	return a, nil

@@ -81,7 +81,7 @@ func (c *Coordinator) blameRoutersForStart(err error) {
 	}
 }
 
-var errUnreachable = errors.New(`other members cannot reach a member behind a router; to go on all the same, write "?" before the line`)
+var errUnreachable = errors.New(`no member can reach one behind a router; to go on anyway, write "?" before the line`)
 
 // joinsBehindRouter reports whether the step must pass, and makes peerlab's own program a member behind a
 // router. Such a step fails, because all that follows would fail in less obvious ways.

@@ -111,7 +111,7 @@ func (c *causing) begin(ctx context.Context, faults func() []chaos.Fault) {
 		if c.caused = append(c.caused, timed.String()); len(c.caused) == 1 {
 			c.idle.Store(true)
 		}
-		if f.Kind.OfNetwork() || f.Kind == chaos.Clock || f.Kind == chaos.Disk || f.Kind == chaos.Router { // the others wait for their turn
+		if f.Kind != chaos.Kill && f.Kind != chaos.Freeze && f.Kind != chaos.Bootstrap { // these wait for their turn
 			c.idle.Store(false)
 		}
 		c.opt.Book.Write(record.Change{TimedFault: &timed})
