@@ -15,7 +15,6 @@ const mostFlows = 4096
 type Ledger struct {
 	dropped map[Passage]span
 	passed  map[way]time.Duration
-	heard   map[string]time.Duration // by the peer of the router
 }
 
 type span struct{ since, last time.Duration }
@@ -39,10 +38,10 @@ func (p Passage) SameWay(o Passage) bool { return p.way() == o.way() }
 // Add notes a packet, at a time of the run.
 func (l *Ledger) Add(now time.Duration, p Passage) {
 	if l.dropped == nil {
-		*l = Ledger{map[Passage]span{}, map[way]time.Duration{}, map[string]time.Duration{}}
+		*l = Ledger{map[Passage]span{}, map[way]time.Duration{}}
 	}
 	if p.Why == "" {
-		l.passed[p.way()], l.heard[p.Router] = now, now
+		l.passed[p.way()] = now
 		for _, p.Why = range Reasons {
 			delete(l.dropped, p)
 		}
@@ -62,7 +61,7 @@ func (l *Ledger) Add(now time.Duration, p Passage) {
 
 // Clone returns a copy.
 func (l *Ledger) Clone() Ledger {
-	return Ledger{maps.Clone(l.dropped), maps.Clone(l.passed), maps.Clone(l.heard)}
+	return Ledger{maps.Clone(l.dropped), maps.Clone(l.passed)}
 }
 
 // Blocked is a flow whose latest packet a router has dropped.
@@ -77,8 +76,12 @@ type Blocked struct {
 
 // Blocked returns the blocked flows: first by the order of Reasons, and then the oldest first.
 func (l *Ledger) Blocked() (all []Blocked) {
+	heard := map[string]time.Duration{}
+	for w, at := range l.passed {
+		heard[w.router] = max(heard[w.router], at)
+	}
 	for p, s := range l.dropped {
-		all = append(all, Blocked{p, s.since, s.last, l.passed[p.way()], l.heard[p.Router]})
+		all = append(all, Blocked{p, s.since, s.last, l.passed[p.way()], heard[p.Router]})
 	}
 	slices.SortFunc(all, func(a, b Blocked) int {
 		order := cmp.Or(cmp.Compare(slices.Index(Reasons, a.Why), slices.Index(Reasons, b.Why)), cmp.Compare(a.Since, b.Since))
