@@ -52,7 +52,7 @@ func newSupervise(std cmdline.Stdio) *cobra.Command {
 	flags.StringVar(&f.coordinator, "coordinator", "", "obey the coordinator at `host:port`")
 	flags.DurationVar(&f.wait, "coordinator-timeout", 0, "how long to wait for the coordinator")
 	flags.StringVar(&f.host, "host", "",
-		"`address` at which the others reach this machine (default the one that leads to the coordinator)")
+		"`address` at which the others reach this machine (default its address on the route to the coordinator)")
 	flags.Uint16Var(&f.port, "port", 0, "`number` for $PORT (default a free one)")
 	flags.BoolVar(&f.allowAll, "allow-all", false, "also run the suite's own programs and commands, with its variables and files")
 	cmdline.GroupFlags(cmd, "machine")

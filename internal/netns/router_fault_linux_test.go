@@ -21,8 +21,8 @@ func (l *routedLab) punched() (alice, bob socket, atAlice, atBob netip.AddrPort)
 	return alice, bob, atAlice, atBob
 }
 
-// TestFaultsOutsideOfRouters checks that a lost packet makes a mapping at the router of its sender, and
-// never gets to that of its receiver.
+// TestFaultsOutsideOfRouters checks that a lost packet makes a mapping at the sender's router, and
+// never reaches the receiver's router.
 func TestFaultsOutsideOfRouters(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"partition", "loss 100%"} {

@@ -11,7 +11,7 @@ import (
 // end has always opened the connection.
 type translation struct {
 	public netip.AddrPort // its address, as the other end sees it
-	resets int            // those of the router when it made the mapping
+	resets int            // router.resets when the mapping was made
 	used   int64          // the time of the latest segment
 	idle   bool           // whether the mapping has ended for lack of segments
 }
@@ -32,7 +32,7 @@ func (s *socket) source() netip.AddrPort {
 	return s.local
 }
 
-// translate gives an attempt to connect a mapping, if it leaves through a router.
+// translate makes a mapping for a new connection that leaves through a router.
 func (s *socket) translate() {
 	w := s.machine.world
 	r := w.routerBetween(s.local.Addr(), s.remote.Addr())
@@ -61,7 +61,7 @@ func (s *socket) established() {
 	}
 }
 
-// expire ends a mapping that is idle, or looks again when it could be.
+// expire ends the mapping if it is idle. Otherwise, it schedules the next check.
 func (s *socket) expire() {
 	w, r := s.machine.world, s.router()
 	if s.unmapped() || s.dead || s.closed && (s.other.closed || s.other.dead) {

@@ -127,7 +127,7 @@ func TestRouterLetsNoConnectionIn(t *testing.T) {
 	}
 }
 
-// TestFaultsThroughRouter checks that a router, also one that has moved, changes nothing for its answers.
+// TestFaultsThroughRouter checks that faults have the same effects with and without a router.
 func TestFaultsThroughRouter(t *testing.T) {
 	run := func(rule string, routed bool) string {
 		l := newLab(t, 1)

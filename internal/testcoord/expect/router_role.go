@@ -103,12 +103,12 @@ func (f Failure) window(w Waiter, run *record.Run) (from, to time.Duration, ok b
 	switch w.For {
 	case ForNothing:
 		return 0, 0, false
-	case ForAnswer: // a command that has passed has lacked no packet
+	case ForAnswer: // drops explain a wrong answer only if the command has failed
 		if n := len(before); n > 0 && !before[n-1].Passed() {
 			return before[n-1].Start, f.Start, true
 		}
 		return 0, 0, false
-	case ForEffect: // a command that has failed accounts for its own drops
+	case ForEffect: // drops during a failed command belong to that command
 		for _, o := range latestStep(before) {
 			if o.Passed() {
 				from = min(from, o.Start)
