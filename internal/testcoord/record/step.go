@@ -47,6 +47,8 @@ type Step struct {
 	Filter string `json:"filter,omitempty"`
 	// Seen is set if the step is "sometimes …", and was true.
 	Seen bool `json:"seen,omitempty"`
+	// Result is set if the step has a verdict.
+	Result Result `json:"result,omitempty"`
 	// Empty is set if the step failed only because it had nothing to judge.
 	Empty bool `json:"empty,omitempty"`
 	// Figures are set if the step is a workload for nodes, and has a verdict.

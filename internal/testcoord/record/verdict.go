@@ -1,0 +1,41 @@
+package record
+
+import (
+	"fmt"
+	"time"
+)
+
+// Result is what a check has found. Only Held passes.
+type Result string
+
+// The results of a check.
+const (
+	Held   Result = "held"
+	Broken Result = "broken"
+	// Empty means that nothing has put the check to the test.
+	Empty Result = "empty"
+	// Undecided means that the check gave up, could not run, or lacked events.
+	Undecided Result = "undecided"
+)
+
+// Verdict is the judgement of a rule, an invariant or a workload.
+type Verdict struct {
+	Result Result
+	// Summary is one line, such as "13 of 95 values were lost".
+	Summary string
+	// Basis says with numbers what the verdict rests on, and Help what to change. Both may be empty.
+	Basis, Help string
+	// Details show an example of what is wrong, or the figures of a check that held.
+	Details []string
+	// At is when the check was broken. It is 0 if only the end of the check has shown that.
+	At time.Duration
+	// Violations are the cases that have broken a rule or an invariant. Summary describes the first.
+	Violations []Violation
+	// Evidence may be nil.
+	Evidence *Evidence
+}
+
+// Verdict returns a verdict with this result and a summary.
+func (r Result) Verdict(format string, args ...any) Verdict {
+	return Verdict{Result: r, Summary: fmt.Sprintf(format, args...)}
+}
