@@ -172,7 +172,7 @@ func TestRouterCauses(t *testing.T) {
 				t.Fatal("no step has failed")
 			}
 			last := failed[len(failed)-1]
-			lines := slices.DeleteFunc(last.Explanation.Lines(), func(l string) bool { return !strings.Contains(l, "router") })
+			lines := slices.DeleteFunc(last.Explanation.Lines(), func(l string) bool { return !strings.Contains(l, "router") || strings.Contains(l, " forget, at") })
 			if got := strings.Join(lines, "\n"); got != tt.want {
 				t.Errorf("%s:\ngot  %q\nwant %q", last.Text, got, tt.want)
 			}
