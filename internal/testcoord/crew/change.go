@@ -117,7 +117,10 @@ func (c *Crew) restart(ctx context.Context, names []string, anew bool) error {
 			return fmt.Errorf("%s is not added yet; to start it, write: lab add %[1]s", name)
 		}
 		if !isClosed(i.ended) {
-			if err := c.end(i, "stop"); err != nil {
+			err := c.end(i, "stop")
+			if killed, ok := errors.AsType[*killedError](err); ok {
+				c.note("%s", killed)
+			} else if err != nil {
 				return err
 			}
 		}

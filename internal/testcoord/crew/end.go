@@ -49,9 +49,20 @@ func (c *Crew) end(i *instance, why string) error {
 	killed := endProcess(i.process, limit)
 	<-i.ended
 	if killed && why == "stop" {
-		return fmt.Errorf("%s did not end within %s after SIGTERM, and was killed; --step-timeout gives it more time", i.peer.Name, limit)
+		return &killedError{i.peer.Name, limit}
 	}
 	return nil
+}
+
+// killedError is returned for a program that had to be killed, because it did not end after SIGTERM.
+type killedError struct {
+	peer  string
+	after time.Duration
+}
+
+func (e *killedError) Error() string {
+	return fmt.Sprintf("%s did not end within %s after SIGTERM, and was killed; --step-timeout gives it more time",
+		e.peer, e.after)
 }
 
 // endAttached tells an attached peer to end.

@@ -96,10 +96,10 @@ func execute(ctx context.Context, m *machine, params, action, typed string) (str
 }
 
 // startServer starts alice as a server. The test must close the crew.
-func startServer(ctx context.Context, s *Spec, m *machine) (*crew.Crew, error) {
+func startServer(ctx context.Context, s *Spec, m *machine, follow ...func(record.Change)) (*crew.Crew, error) {
 	s.Kind, s.Start = Server, line("server")
 	c := crew.New([]string{"alice"}, crew.Options{
-		Book: record.New(record.Run{}), Program: open(s, m), Machine: func(string) crew.Machine { return m }, StartTimeout: s.Within,
+		Book: record.New(record.Run{}, follow...), Program: open(s, m), Machine: func(string) crew.Machine { return m }, StartTimeout: s.Within,
 	})
 	return c, c.Start(ctx, []string{"alice"})
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // serverWith returns a machine whose server needs some time to end. probe is the nth call of ready.
@@ -75,6 +76,22 @@ func TestStopWaitsOrSaysThatItKilled(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRestartKillsAServerThatDoesNotEnd(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		notes := ""
+		s := &Spec{Commands: []Command{{Name: "do", Line: line("cli")}}}
+		c, err := startServer(t.Context(), s, serverWith(time.Hour, nil), func(c record.Change) { notes += c.Note })
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		if err := c.Restart(t.Context(), []string{"alice"}); err != nil || !strings.Contains(notes, "and was killed") {
+			t.Errorf("got error %v and the notes %q, want only a note", err, notes)
+		}
+	})
 }
 
 func TestMissingClientFailsInEveryMode(t *testing.T) {
