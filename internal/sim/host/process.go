@@ -80,6 +80,7 @@ func (l *lab) start(w *machine.World, name, text string) int32 {
 		m.SetClock(0)
 		if i, ok := l.traced(m.IP); ok {
 			l.trace.peers[i].starts++
+			l.trace.peers[i].lines.Own = s.Program == ""
 		}
 	}
 	p := m.Start(program, c)

@@ -19,6 +19,9 @@ const lineMost = 1000
 // LogLines turns the output of a process into events. It can be copied, and is not safe for
 // concurrent use.
 type LogLines struct {
+	// Own is set for peerlab's own program. Its lines that only repeat events are left out.
+	Own bool
+
 	begun string // a line without its end
 	cut   int    // the number of bytes that begun lacks
 }
@@ -42,13 +45,19 @@ func (l *LogLines) End() []*eventv1.Event {
 	if l.cut > 0 {
 		text += fmt.Sprintf("… (%d more bytes)", l.cut)
 	}
-	*l = LogLines{}
+	l.begun, l.cut = "", 0
 	level, text := levelOf(colors.ReplaceAllString(text, ""))
-	if text == "" || level == "info" && strings.Contains(text, " component=peer ") { // these repeat events
+	if text == "" || l.Own && repeatsEvent(level, text) {
 		return nil
 	}
 	text = command.Clean(strings.ReplaceAll(strings.ToValidUTF8(text, "\ufffd"), "\t", "    "))
 	return []*eventv1.Event{{What: &eventv1.Event_LogLine{LogLine: &eventv1.LogLine{Level: level, Text: text}}}}
+}
+
+// repeatsEvent reports whether a line of peerlab's own program comes from the peer itself. An application
+// may write the same words, but its lines name another component, too.
+func repeatsEvent(level, text string) bool {
+	return level == "info" && strings.Contains(text, " component=peer ") && strings.Count(text, " component=") == 1
 }
 
 var (

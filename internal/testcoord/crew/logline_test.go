@@ -8,7 +8,7 @@ import (
 
 func TestLogLines(t *testing.T) {
 	t.Parallel()
-	var l LogLines
+	l := LogLines{Own: true}
 	var got []string
 	long := strings.Repeat("x", lineMost)
 	for _, piece := range []string{
@@ -28,5 +28,17 @@ func TestLogLines(t *testing.T) {
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
+	}
+}
+
+func TestLinesThatLookLikeThoseOfAPeer(t *testing.T) {
+	t.Parallel()
+	for own, line := range map[bool]string{
+		false: "12:00:02 INF joined component=peer node=a\n",
+		true:  "12:00:02 INF lost component=peer today component=lease node=a\n",
+	} {
+		if got := (&LogLines{Own: own}).Add([]byte(line)); len(got) != 1 {
+			t.Errorf("%q: got %d events, want 1", line, len(got))
+		}
 	}
 }

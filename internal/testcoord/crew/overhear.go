@@ -21,6 +21,9 @@ type overheard struct {
 }
 
 func (m overheard) Exec(ctx context.Context, c Command) (Process, error) {
+	m.crew.mu.Lock()
+	m.instance.lines.Own = c.File == ""
+	m.crew.mu.Unlock()
 	c.Log = m
 	return m.Machine.Exec(ctx, c)
 }
