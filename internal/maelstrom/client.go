@@ -64,6 +64,7 @@ func (c *Client) Call(ctx context.Context, node string, request Body) (Answer, e
 		case m := <-c.answers:
 			var a Answer
 			_ = json.Unmarshal(m.Body, &a) // read has checked that it is an object
+			c.wire.repairAnswer(m.Src, a)
 			switch id := a["in_reply_to"]; {
 			case string(id) == strconv.Itoa(c.last):
 				return a.check(request)

@@ -2,6 +2,8 @@ package maelstrom
 
 import (
 	"bytes"
+	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"sync"
@@ -162,17 +164,25 @@ func (n *Node) receive(line []byte) {
 		return
 	}
 	m, err := read(line)
-	if err != nil {
-		n.wire.Tell("%s wrote to stdout what is no message (%v), such as %s", n.name, err, excerpt(line))
-		return
+	if err == nil && !n.maySendAs(m.Src) {
+		err = errors.New(`its "src" is no node or client`)
 	}
-	if m.Src != n.name && !slices.Contains(n.wire.Nodes, m.Src) && !n.wire.isClient(m.Src) {
-		n.wire.Tell(`%s sent a message whose "src" is no node or client, such as %.40q`, n.name, m.Src)
-		return
+	if err != nil {
+		var repaired bool
+		m, repaired = n.repair(line)
+		if !repaired || !n.wire.Tolerates(n.name, fmt.Errorf("a message is wrong (%w), such as %s", err, excerpt(line))) {
+			n.wire.Tell("%s wrote to stdout what is no message (%v), such as %s", n.name, err, excerpt(line))
+			return
+		}
 	}
 	n.wire.mu.Lock()
 	defer n.wire.mu.Unlock()
 	n.wire.send(m)
+}
+
+// maySendAs reports whether Maelstrom carries the node's messages with this sender.
+func (n *Node) maySendAs(src string) bool {
+	return src == n.name || slices.Contains(n.wire.Nodes, src) || n.wire.isClient(src)
 }
 
 // excerpt returns the start of a program's output, for a note.

@@ -109,7 +109,6 @@ func lastWriteWins(chance *rand.Rand) service {
 		}
 		to.clock = max(to.clock, from.clock)
 		r := &replicas[chance.IntN(2)]
-		delete(request, "create_if_not_exists") // Maelstrom ignores it in this store
 		answer, next := r.values.apply(request)
 		if next != nil {
 			r.values, r.times[Text(request["key"])] = next, r.clock

@@ -19,6 +19,8 @@ type Config struct {
 	Nodes []string
 	// Seed determines latencies, losses and the choices of the services.
 	Seed uint64
+	// Lenient accepts some messages that Maelstrom refuses, if their meaning is clear. See Tolerates.
+	Lenient bool
 	// Note tells the user what a program does wrong. It is called once for each kind of mistake,
 	// and may be nil.
 	Note func(text string)
@@ -220,6 +222,7 @@ func (w *Wire) deliver(m Message) {
 	case w.services[m.Dest] != nil:
 		var request map[string]json.RawMessage
 		_ = json.Unmarshal(m.Body, &request) // read has checked it
+		w.checkCreate(m, request)
 		answer := w.services[m.Dest](m.Src, request)
 		answer["in_reply_to"] = request["msg_id"]
 		w.send(Message{Src: m.Dest, Dest: m.Src, Body: json.RawMessage(JSON(answer))})

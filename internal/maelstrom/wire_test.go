@@ -294,10 +294,6 @@ func TestUnchangedValueKeepsReadsOld(t *testing.T) {
 func TestLastWriteWins(t *testing.T) {
 	t.Parallel()
 	s := New(Config{Seed: 1}).services["lww-kv"]
-	create := `{"type": "cas", "key": 2, "from": 0, "to": 1, "create_if_not_exists": true}`
-	if got := request(s, "n0", create); !strings.Contains(got, `"code":20`) {
-		t.Errorf("%s: got %s, want error 20", create, got)
-	}
 	lost := 0
 	for i := range 100 {
 		request(s, "n0", fmt.Sprintf(`{"type": "write", "key": 1, "value": %d}`, i))

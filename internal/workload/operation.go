@@ -138,19 +138,19 @@ func (c *client) call(o *Operation) {
 	}
 	if o.Err != nil {
 		c.reject(o, o.Err, "%s: %v. Maelstrom refuses this")
-	} else if o.value != nil && !o.decode() {
+	} else if o.value != nil && !c.decode(o) {
 		c.reject(o, fmt.Errorf("the field %q of %s_ok has a wrong form: %.60s", o.field, o.Type(), o.Answer[o.field]), "%s: %v")
 	}
 }
 
 // decode reads the field of the answer, and reports whether it has the right form. As in Maelstrom,
 // null can be an empty list, but no number or object.
-func (o *Operation) decode() bool {
+func (c *client) decode(o *Operation) bool {
 	switch o.value.(type) {
 	case *json.RawMessage, *[]int:
 	default:
 		if string(o.Answer[o.field]) == "null" {
-			return false
+			return c.wire.Tolerates(c.node, fmt.Errorf("the field %q of %s_ok is null", o.field, o.Type()))
 		}
 	}
 	return json.Unmarshal(o.Answer[o.field], o.value) == nil

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -11,7 +12,8 @@ import (
 )
 
 // begin tells all nodes of the workload broadcast who their neighbours are. As in Maelstrom, a wrong
-// answer ends the workload. A missing one does not, because a fault may have hit the node.
+// answer ends the workload, unless the wire is lenient. A missing one does not, because a fault may have
+// hit the node.
 func (w *set) begin(ctx context.Context) *Result {
 	if w.Name != "broadcast" {
 		return nil
@@ -35,7 +37,7 @@ func (w *set) begin(ctx context.Context) *Result {
 		case timedOut(err):
 			w.silent = append(w.silent, id)
 			w.wire.Tell("%s did not accept its topology: %v", id, err)
-		case err != nil:
+		case err != nil && !w.wire.Tolerates(id, fmt.Errorf("it did not accept its topology: %w", err)):
 			return wrongTopology(id, err)
 		}
 	}
@@ -45,6 +47,9 @@ func (w *set) begin(ctx context.Context) *Result {
 // askAgain repeats the topology for nodes that did not answer it, but answered a final read. It
 // returns a verdict if one of them still does not accept it.
 func (w *set) askAgain(final map[string]*Operation) *Result {
+	if w.wire.Lenient {
+		return nil
+	}
 	conn := w.wire.Client()
 	defer conn.Close()
 	for _, id := range w.silent {

@@ -120,7 +120,7 @@ func (t *maelstromTest) run(cmd *cobra.Command, text string) error {
 	if err := f.choose(cmd.Flags()); err != nil {
 		return err
 	}
-	f.source = []byte(text)
+	f.source, f.Suites.Strict = []byte(text), true
 	return runSuites(cmd.Context(), t.std, f, t.apps, []string{t.workload + ".lab"})
 }
 

@@ -74,6 +74,7 @@ func (e *maelstromExplore) run(cmd *cobra.Command, args []string) error {
 	if len(t.nemesis) == 0 {
 		f.out = "" // without faults, there is nothing to write
 	}
+	f.setup.Suites.Strict = true
 	f.setup.Suites.Read = func(string) ([]byte, error) { return []byte(text), nil }
 	f.repeat = func(seed uint64) string { return e.testCommand(cmd, args, seed) }
 	return exploreSuite(cmd.Context(), t.std, f, t.apps, t.workload+".lab")

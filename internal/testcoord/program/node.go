@@ -31,7 +31,7 @@ type nodes struct {
 func newNodes(b *base) *nodes {
 	n := &nodes{base: b}
 	n.wire = maelstrom.New(maelstrom.Config{
-		Nodes: b.run.Peers, Seed: b.run.Seed, Carried: n.carried, Arrived: n.arrived,
+		Nodes: b.run.Peers, Seed: b.run.Seed, Lenient: !b.spec.Strict, Carried: n.carried, Arrived: n.arrived,
 		Note: func(text string) { b.run.Book.Write(record.Change{Note: text}) },
 	})
 	n.wire.Now = func() time.Duration { return b.run.Now() }

@@ -41,6 +41,8 @@ type Spec struct {
 	Commands []Command `json:",omitempty"`
 	// Profile is the gossip profile, or "" if the suite sets none.
 	Profile string `json:",omitempty"`
+	// Strict refuses all messages of nodes that Maelstrom refuses.
+	Strict bool `json:",omitempty"`
 }
 
 // IsServer reports whether faults can reach the program only through the network of its machine.
