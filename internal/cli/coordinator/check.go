@@ -125,7 +125,7 @@ func parseSuites(std cmdline.Stdio, apps []func() app.App, r able, files []strin
 		return nil, err
 	}
 	about := r.About()
-	opt.Table, opt.Runners, opt.Runner, opt.Lacks, opt.Facts = table, Runners(), about.Name, r.Lacks, facts(about.Name)
+	opt.Table, opt.Runners, opt.Runner, opt.Lacks, opt.Facts = table, Runners(), about.Name, r.Lacks, facts(about)
 	opt.Runners[slices.Index(runnerNames(), about.Name)] = about // with its flags
 	if opt.Read == nil {
 		opt.Read = readOnce()

@@ -120,7 +120,7 @@ func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src [
 	}
 	of := suites[0]
 	job := &runner.Job{Setup: &f.Setup, Suite: of, Seed: f.seedOf(of, 1), Out: s.std.Out}
-	if f.name == sim.RunnerName {
+	if f.runner.About().Virtual {
 		return s.look(ctx, job)
 	}
 	cfg := s.promptConfig(std)

@@ -9,9 +9,6 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// Possible reports whether a fault of a kind can hit a peer at this moment.
-type Possible func(k Kind, peer string) bool
-
 // mostNamed is the largest number of peers that a fault names. Their names must fit into a line.
 const mostNamed = 50
 
@@ -19,8 +16,11 @@ const mostNamed = 50
 const tornShare = 1.0 / 3
 
 // Draw returns the faults that begin at a time. Usually that is one, and none if none is possible.
-// If aim is not empty, they hit that peer.
-func (g *Generator) Draw(at time.Duration, aim string, possible Possible) []Fault {
+// If aim is not empty, they hit that peer. free has the peers that each kind can hit.
+func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string) []Fault {
+	possible := func(k Kind, name string) bool {
+		return slices.Contains(free[k], name) && (k != Partition || len(g.Peers) > 1)
+	}
 	peers := g.shuffled(aim)
 	candidates := peers
 	if aim != "" {

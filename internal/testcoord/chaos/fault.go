@@ -1,9 +1,9 @@
 // Package chaos draws random faults, and the moments at which they begin. It causes nothing itself:
-// package suite does that for the line "lab chaos".
+// package fault does that.
 //
 //	g := chaos.New(random, chaos.Settings{Kinds: chaos.Usual, Peers: peers, Length: 30 * time.Second})
 //	pause := g.Pause(now) // wait this long, or until g.Follows an event
-//	faults := g.Draw(now+pause, "", possible)
+//	faults := g.Draw(now+pause, "", free)
 package chaos
 
 import (
@@ -49,20 +49,24 @@ func (k Kind) OfNetwork() bool {
 	return k != Kill && k != Freeze && k != Clock && k != Disk && k != Bootstrap && k != Router
 }
 
-// Fault is a fault that ends by itself.
+// Intact is the State that repairs a disk or starts the bootstrap service.
+const Intact = "ok"
+
+// Fault is a fault of any kind.
 type Fault struct {
 	Kind Kind
 	// Rule is a fault of the network, without its length. The other kinds hit Peers.
 	Rule  network.Rule
 	Peers []string
-	// Skew is how far a clock is ahead, and State is "full" or "readonly" for a disk.
+	// Skew is how far a clock is ahead, and State is "full", "readonly" or Intact for a disk. For the
+	// bootstrap service, each State but Intact stops it.
 	Skew  time.Duration
 	State string
 	// Action is what happens to a router. Such a fault has no length.
 	Action nat.Action
 	// Torn is set for a kill with that word.
 	Torn bool
-	// At is the time of its beginning, and For its length.
+	// At is the time of its beginning, and For its length. Without a length, it lasts until a step repairs it.
 	At, For time.Duration
 }
 

@@ -15,10 +15,14 @@ import (
 func anyone(Kind, string) bool { return true }
 
 // draw returns the faults of a whole run without events.
-func draw(seed uint64, s Settings, aim string, possible Possible) (all []Fault) {
+func draw(seed uint64, s Settings, aim string, possible func(Kind, string) bool) (all []Fault) {
+	free := map[Kind][]string{}
+	for _, k := range All {
+		free[k] = slices.DeleteFunc(slices.Clone(s.Peers), func(name string) bool { return !possible(k, name) })
+	}
 	g := New(rand.New(rand.NewPCG(seed, 0)), s)
 	for at := g.Pause(0); at < s.Length-time.Millisecond && len(all) < 300; at += g.Pause(at) + 1 {
-		all = append(all, g.Draw(at, aim, possible)...)
+		all = append(all, g.Draw(at, aim, free)...)
 	}
 	return all
 }

@@ -13,33 +13,18 @@ import (
 // A peer is away while a fault that ends by itself has killed or frozen it. It stays one of "all", and
 // expectations wait for it.
 
-// Pause freezes a peer for a time, or until ctx ends.
-func (c *Crew) Pause(ctx context.Context, name string, length time.Duration) error {
-	defer c.away(name)()
-	if err := c.Freeze(ctx, []string{name}); err != nil {
-		return err
-	}
-	_ = sleep.For(ctx, length) // thaw it in any case
-	if ended := c.instanceOf(name).ended; isClosed(ended) {
+// Resume thaws a peer that is away, unless it has ended meanwhile.
+func (c *Crew) Resume(ctx context.Context, name string) error {
+	if isClosed(c.instanceOf(name).ended) {
 		return nil // ReportDeaths tells about it
 	}
-	return c.Thaw(context.WithoutCancel(ctx), []string{name})
+	return c.Thaw(ctx, []string{name})
 }
 
-// Crash kills a peer, and starts it again after a time, or when ctx ends. If it had run init, it does so
-// again. Other faults may keep it from becoming ready, so it gets extra time for both. torn
-// chooses Tear instead of Kill.
-func (c *Crew) Crash(ctx context.Context, name string, torn bool, length, extra time.Duration) error {
-	defer c.away(name)()
+// Revive starts a peer that is away. If it had run init, it does so again. It gets extra time for both, and
+// a little time even after ctx has ended.
+func (c *Crew) Revive(ctx context.Context, name string, extra time.Duration) error {
 	init := c.initOf(name)
-	kill := c.Kill
-	if torn {
-		kill = c.Tear
-	}
-	if err := kill(ctx, []string{name}); err != nil {
-		return err
-	}
-	_ = sleep.For(ctx, length) // start it in any case
 	patient, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(killGrace, stop) })()
@@ -52,8 +37,8 @@ func (c *Crew) Crash(ctx context.Context, name string, torn bool, length, extra 
 	return c.insist(patient, name, init, c.opt.StepTimeout+extra)
 }
 
-// away marks a peer as away, until back is called.
-func (c *Crew) away(name string) (back func()) {
+// Away marks a peer as away, until back is called.
+func (c *Crew) Away(name string) (back func()) {
 	set := func(away bool) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -66,7 +51,7 @@ func (c *Crew) away(name string) (back func()) {
 	return func() { set(false) }
 }
 
-// initOf returns the command init that the running process of a peer has passed, or "".
+// initOf returns the command init that the latest process of a peer has passed, or "".
 func (c *Crew) initOf(name string) string {
 	since := c.instanceOf(name).From
 	for _, o := range slices.Backward(c.opt.Book.Run().Operations) {

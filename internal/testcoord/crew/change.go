@@ -40,12 +40,19 @@ func (c *Crew) eachRunning(names []string, do func(i *instance) error) error {
 	})
 }
 
-// SetDisk sets the state of a peer's disk: full, readonly or ok. The peer need not run.
+// SetDisk sets the state of a peer's disk: full, readonly or ok. It records that as a fault. The peer need
+// not run.
 func (c *Crew) SetDisk(name, state string) error {
 	if c.opt.Machine == nil {
 		return errors.ErrUnsupported
 	}
-	return c.peer(name).machine.SetDisk(state)
+	if err := c.peer(name).machine.SetDisk(state); err != nil {
+		return fmt.Errorf("disk of %s: %w", name, err)
+	}
+	for _, fault := range []string{"full", "readonly"} {
+		c.NoteFault([]string{name}, event.MachineFault(event.Disk, name, fault, fault == state))
+	}
+	return nil
 }
 
 // SetClock makes the clock of a running peer wrong, and records that as a fault.

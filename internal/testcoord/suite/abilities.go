@@ -57,6 +57,8 @@ const (
 type Runner struct {
 	Name string
 	Can  []Ability
+	// Virtual is set if its time is simulated.
+	Virtual bool `json:",omitempty"`
 	// Why explains why it lacks an ability, such as "because its peers run in pods". The entry for ""
 	// is the default.
 	Why map[Ability]string `json:",omitempty"`

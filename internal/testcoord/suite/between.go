@@ -1,20 +1,22 @@
 package suite
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
+	"sync/atomic"
 	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/fault"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
 // This file has "between steps": faults for a suite that was not written for them. They go on from the
 // first init to the last of several sections. None begins during a step that has a time limit, and the
-// next step waits until all peers are back. The parser plans them here, and gate.go keeps to the plan.
+// next step waits until all peers are back. The parser plans them here, and fault.Gate keeps to the plan.
 
 // exposure is how a step takes part in faults between steps.
 type exposure byte
@@ -104,7 +106,7 @@ func (b *betweenPlan) expose(s *Suite, peers []string) {
 				}
 			}
 		}
-		if spares(step.Action) {
+		if step.is(sparesPeers) {
 			b.spared = append(b.spared, step.Peers.V.Of(peers)...)
 		}
 	})
@@ -124,19 +126,6 @@ func lastSection(steps []*Step) (last *Step) {
 	return last
 }
 
-// spares reports whether an action stops something that init has started, or sets a disk or a clock.
-func spares(a any) bool {
-	switch a := a.(type) {
-	case *Disk, *Clock:
-		return true
-	case hasCommand:
-		name := a.command().Name
-		verb := name[strings.LastIndexByte(name, ' ')+1:]
-		return slices.Contains([]string{"leave", "stop", "shutdown", "shutdown-transport", "quit"}, verb)
-	}
-	return false
-}
-
 // extraTime returns how much longer the suite may take with the faults.
 func (b *betweenPlan) extraTime() (longest time.Duration) {
 	if b == nil {
@@ -151,4 +140,43 @@ func (b *betweenPlan) extraTime() (longest time.Duration) {
 		}
 	}
 	return time.Duration(min(b.steps+1, 1000)) * longest
+}
+
+// betweenSteps runs a plan. The methods of a nil one do nothing.
+type betweenSteps struct {
+	*betweenPlan
+	*fault.Gate
+	started atomic.Bool
+	start   func() // begins the step of the faults
+	flow    *flow  // runs that step
+}
+
+// newBetween returns the faults between the steps that run with ctx, or nil if the suite has none.
+func (c *Coordinator) newBetween(ctx context.Context) *betweenSteps {
+	plan := c.suite.between
+	if plan == nil {
+		return nil
+	}
+	b := &betweenSteps{betweenPlan: plan, Gate: c.faults.NewGate(plan.steps, plan.spared), flow: c.newFlow(true)}
+	b.start = func() { b.flow.runStep(ctx, plan.step) }
+	return b
+}
+
+// enter lets faults begin before a step. The first exposed step starts them.
+func (b *betweenSteps) enter(ctx context.Context, s *Step) (leave func()) {
+	if b == nil || s.exposure == sheltered {
+		return func() {}
+	}
+	if !b.started.Swap(true) {
+		b.start()
+	}
+	return b.Enter(ctx, s.Background || s.is(lingers), s.exposure == guarded)
+}
+
+// end waits until all faults are over. If cut is set, it repairs them at once.
+func (b *betweenSteps) end(cut bool) {
+	if b != nil {
+		b.Close()
+		b.flow.endJobs(cut)
+	}
 }

@@ -14,11 +14,12 @@ import (
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/fault"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
 func init() {
-	labKinds["chaos"] = &kind{background: true, parse: (*parser).chaos, table: "faults", rows: []row{
+	labKinds["chaos"] = &kind{background: true, traits: lingers, parse: (*parser).chaos, table: "faults", rows: []row{
 		{"lab chaos [KINDS] [at once] [every D] [longest D] [when PREDICATE] for D", "causes [random faults](faults.md#chaos), and repairs them all"},
 	}}
 }
@@ -36,6 +37,7 @@ type Chaos struct {
 
 	number int  // counts the lines "lab chaos" of the suite
 	tears  bool // whether kills may be torn
+	real   bool // whether the time of the run is real
 	usual  bool // whether the line names no kinds
 }
 
@@ -73,6 +75,7 @@ func (p *parser) chaos(l words.Line) (any, error) {
 		}
 	}
 	r, _ := p.runner()
+	a.real = !r.Virtual
 	a.tears = slices.Contains(r.Can, CanTear) && !p.isName(chaos.Torn) // a block could not repeat it
 	p.suite.Chaos = append(p.suite.Chaos, p.step)
 	return a, nil
@@ -210,13 +213,18 @@ func (a *Chaos) run(ctx context.Context, f *flow) error {
 	random := rand.New(rand.NewPCG(f.opt.Seed, h.Sum64()))
 	settings := chaos.Settings{
 		Kinds: a.Kinds, Peers: f.Present(), Length: a.For.V, Every: a.Every.V, Longest: a.Longest.V, AtOnce: a.AtOnce,
-		Aimed: a.Event.V != nil || a.State != nil, Real: f.opt.RunnerName != "sim", Tears: a.tears,
+		Real: a.real, Tears: a.tears,
 	}
 	if a.usual && f.opt.Lacks != nil {
 		settings.Kinds = slices.DeleteFunc(slices.Clone(a.Kinds), func(k chaos.Kind) bool {
 			return slices.ContainsFunc(abilitiesFor(k), func(need Ability) bool { return f.opt.Lacks(need) != nil })
 		})
 	}
-	d := &drawing{Chaos: a, gen: chaos.New(random, settings), random: random}
-	return f.cause(ctx, &a.Span, d.run)
+	source := fault.Random{Settings: settings, Rand: random}
+	if want, ok := a.Event.V.(expect.Event); ok {
+		source.When = want.Matches
+	} else if a.State != nil {
+		source.Where = func(ctx context.Context) []string { return f.whereTrue(ctx, settings.Peers, *a.State) }
+	}
+	return f.play(ctx, a.Span, source)
 }

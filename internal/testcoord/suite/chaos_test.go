@@ -10,13 +10,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/fault"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // runSeed runs a suite that must pass.
 func runSeed(t *testing.T, seed uint64, src string) *result {
 	t.Helper()
-	l, r, err := runSuite(t, src, testOptions{RunOptions: RunOptions{Seed: seed, RunnerName: []string{"sim", "process"}[seed%2]}}, nil)
+	l, r, err := runSuite(t, src, testOptions{RunOptions: RunOptions{Seed: seed}, CheckedFor: []string{"sim", ""}[seed%2]}, nil)
 	if err != nil || !r.OK() {
 		t.Fatalf("seed %d: error %v, want a passed run\n%s", seed, err, l.out.String())
 	}
@@ -267,7 +268,7 @@ func TestChaosAtOnce(t *testing.T) {
 	for seed := range uint64(4) {
 		for _, kind := range []string{"partition", "kill", "pause"} {
 			r := runSeed(t, seed, "peers alice bob carol\nall init\nlab chaos "+kind+" at once every 20s longest 5s for 10s\n")
-			if len(r.TimedFaults) == 0 || r.TimedFaults[0].At > tick {
+			if len(r.TimedFaults) == 0 || r.TimedFaults[0].At > fault.Tick {
 				t.Errorf("seed %d: got the faults %q, want a %s at once", seed, timedFaults(r), kind)
 			}
 		}

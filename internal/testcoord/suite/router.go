@@ -1,14 +1,13 @@
 package suite
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/nat"
-	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -21,7 +20,7 @@ func init() {
 		},
 	}
 	labKinds["router"] = &kind{
-		needs: CanRoute, args: 2, example: "lab router alice forget", parse: (*parser).router,
+		needs: CanRoute, traits: ofRouters, args: 2, example: "lab router alice forget", parse: (*parser).router,
 		table: "lab", rows: []row{
 			{`lab router WHO forget\|move`, "ends all mappings of a peer's router; `move` also changes its address"},
 		},
@@ -132,15 +131,14 @@ func (s *Suite) needRouter(col int, names ...string) error {
 	return nil
 }
 
-// Router is "lab router WHO forget|move". Without names, WHO chooses among the peers that have a router.
-type Router struct{ Action nat.Action }
-
+// router parses "router WHO forget|move". Without names, WHO chooses among the peers that have a router. The
+// peers need not run.
 func (p *parser) router(l words.Line) (any, error) {
 	last := len(l.Words) - 1
 	if err := l.After(last).OneOf("an action of a router", []string{string(nat.Forget), string(nat.Move)}); err != nil {
 		return nil, err
 	}
-	a := &Router{nat.Action(l.Words[last].Text)}
+	a := faultStep(chaos.Fault{Kind: chaos.Router, Action: nat.Action(l.Words[last].Text)})
 	if err := p.changed(l.Part(1, last)); err != nil || p.skipped() {
 		return a, err
 	}
@@ -153,12 +151,4 @@ func (p *parser) router(l words.Line) (any, error) {
 		return a, words.Wrong(l.Col(1), "", "too few of these peers have a router")
 	}
 	return a, nil
-}
-
-// The peers need not run.
-func (a *Router) run(ctx context.Context, f *flow) error {
-	if err := f.suite.needRouter(0, f.names...); err != nil { // a variable has named them
-		return err
-	}
-	return crew.Each(f.names, func(name string) error { return f.ResetRouter(ctx, name, a.Action) })
 }

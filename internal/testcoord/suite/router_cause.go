@@ -30,7 +30,7 @@ func (f *flow) blameRoutersForStep(fail *crew.Failure) {
 	failed := expect.Failure{Start: f.rec.Start}
 	wait := func(what expect.Wait, names ...string) {
 		for _, name := range names {
-			if f.awake(name) {
+			if f.Awake(name) {
 				failed.Waiting = append(failed.Waiting, expect.Waiter{Peer: name, For: what})
 			}
 		}

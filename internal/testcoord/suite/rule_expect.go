@@ -45,6 +45,7 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 	case e.As != "" && (e.When == expect.Always || p.step.Background || p.step.Kind != "expect" || e.Probe.V.Per != ""):
 		return nil, words.Wrong(as, "", `"as" does not work with "always", "sometimes", "per" or "&"`)
 	case e.When == expect.Always:
+		p.step.traits |= lingers
 		err = e.checkLasting(l)
 	}
 	if who := p.step.Peers; who.Known() {

@@ -26,10 +26,10 @@ func TestTypographicSigns(t *testing.T) {
 	if got := never.Predicate.V.(expect.Event).Tests[0].Want; got != "hello – “x”" || never.When != expect.Never {
 		t.Errorf("got %s %q, want never and the text between the outer quotes", never.When, got)
 	}
-	if got := s.Steps[2].Action.(*Fault).Rule.V; !got.OneWay {
+	if got := s.Steps[2].Action.(*Fault).Fault.V.Rule; !got.OneWay {
 		t.Errorf("got %s, want a partition in one direction", got)
 	}
-	if got := s.Steps[3].Action.(*Fault).Rule.V; got.Delay != 100*time.Millisecond || got.Jitter != 20*time.Millisecond || got.For != 5*time.Second {
+	if got := s.Steps[3].Action.(*Fault).Fault.V.Rule; got.Delay != 100*time.Millisecond || got.Jitter != 20*time.Millisecond || got.For != 5*time.Second {
 		t.Errorf("got %s, want 100ms±20ms for 5s", got)
 	}
 }

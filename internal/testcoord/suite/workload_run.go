@@ -7,7 +7,6 @@ import (
 
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/program"
-	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/workload"
 )
 
@@ -117,21 +116,18 @@ func (s *stacks) add(stack []string) {
 
 // Changing counts on each step that runs, unless it is a workload or lasts until one has ended.
 func (l workloadLab) Changing(faulty bool) bool {
-	return l.lasting.pending() || slices.ContainsFunc(l.opt.Book.Run().Running, func(s record.Step) bool {
-		if g := l.between; g != nil && s.Line == g.step.Line && s.File == g.step.File {
+	return l.faults.Pending() || slices.ContainsFunc(l.running.all(), func(s *Step) bool {
+		if l.between != nil && s == l.between.step {
 			return false
 		}
-		waits := slices.Contains([]string{"workload", "wait", "barrier"}, s.Kind)
-		return s.Kind == "lab" || s.Kind == "faults" || faulty && !waits
+		return s.is(changesLab) || faulty && !s.is(waits|sendsLoad)
 	})
 }
 
 // Calm holds back the faults between steps, as a step with a time limit does.
 func (l workloadLab) Calm(ctx context.Context) (release func()) {
-	g := l.between
-	if g == nil {
+	if l.between == nil {
 		return func() {}
 	}
-	g.hurry(ctx, l.Coordinator)
-	return func() { g.do(func() { g.hurried-- }) }
+	return l.between.Calm(ctx)
 }

@@ -17,7 +17,7 @@ func (s *Simulator) About() suite.Runner { return About(s.fast) }
 // About describes the repeatable simulation, or the fast one.
 func About(fast bool) suite.Runner {
 	r := suite.Runner{
-		Name: sim.RunnerName,
+		Name: sim.RunnerName, Virtual: true,
 		Can: []suite.Ability{
 			suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanClock, suite.CanDisk, suite.CanBootstrap, suite.CanExecute,
 			suite.CanAdd,

@@ -1,4 +1,4 @@
-package suite
+package fault
 
 import (
 	"context"
@@ -11,7 +11,7 @@ type monitor struct {
 	changed chan struct{} // guarded by mu; nil if nobody waits
 }
 
-// do calls change with the lock, and wakes all who wait.
+// do calls change with the lock, and wakes the waiting goroutines.
 func (m *monitor) do(change func()) {
 	_ = m.when(context.Background(), func() bool { change(); return true })
 }
@@ -47,14 +47,14 @@ type claims struct {
 	monitor
 	steps  map[string]int  // how many steps use a peer
 	wanted map[string]int  // how many faults wait for it
-	struck map[string]bool // whether a fault has it
+	away map[string]bool // whether a fault has it
 }
 
 // theBootstrap stands for the bootstrap service in claims. No peer has this name.
 const theBootstrap = "the bootstrap service"
 
 func newClaims() *claims {
-	return &claims{steps: map[string]int{}, wanted: map[string]int{}, struck: map[string]bool{}}
+	return &claims{steps: map[string]int{}, wanted: map[string]int{}, away: map[string]bool{}}
 }
 
 // use waits until a step can use some peers.
@@ -69,7 +69,7 @@ func (c *claims) use(ctx context.Context, names []string) (release func(), err e
 	}
 	for _, name := range names {
 		err := c.when(ctx, func() bool {
-			if c.struck[name] || c.wanted[name] > 0 && c.steps[name] == 0 {
+			if c.away[name] || c.wanted[name] > 0 && c.steps[name] == 0 {
 				return false
 			}
 			c.steps[name]++
@@ -90,13 +90,13 @@ func (c *claims) want(name string) (take func(context.Context) (release func(), 
 	return func(ctx context.Context) (func(), error) {
 		defer c.do(func() { c.wanted[name]-- })
 		err := c.when(ctx, func() bool {
-			if c.steps[name] > 0 || c.struck[name] {
+			if c.steps[name] > 0 || c.away[name] {
 				return false
 			}
-			c.struck[name] = true
+			c.away[name] = true
 			return true
 		})
-		return func() { c.do(func() { delete(c.struck, name) }) }, err
+		return func() { c.do(func() { delete(c.away, name) }) }, err
 	}
 }
 
@@ -104,13 +104,13 @@ func (c *claims) want(name string) (take func(context.Context) (release func(), 
 func (c *claims) free(name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return !c.struck[name] && c.wanted[name] == 0
+	return !c.away[name] && c.wanted[name] == 0
 }
 
-func (c *claims) anyStruck() bool {
+func (c *claims) anyAway() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return len(c.struck) > 0
+	return len(c.away) > 0
 }
 
 // allBack waits until no fault has a peer, or is about to take one.
@@ -121,20 +121,6 @@ func (c *claims) allBack(ctx context.Context) error {
 				return false
 			}
 		}
-		return len(c.struck) == 0
+		return len(c.away) == 0
 	})
 }
-
-// needsPeers reports whether an action fails if its peers are away.
-func needsPeers(a any) bool {
-	switch a.(type) {
-	case hasCommand, *Script, *Rate, *Change, *Clock:
-		return true
-	}
-	return false
-}
-
-// hasCommand is an action that is or embeds a Command.
-type hasCommand interface{ command() *Command }
-
-func (c *Command) command() *Command { return c }

@@ -7,12 +7,14 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/fault"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
 func init() {
 	kinds["faults"] = &kind{
-		step: true, block: true, background: true, args: 2, example: "faults for 30s", parse: (*parser).faults,
+		step: true, block: true, background: true, traits: changesLab | lingers,
+		args: 2, example: "faults for 30s", parse: (*parser).faults,
 		table: "blocks", rows: []row{
 			{"faults for D", "has lines such as `lab kill bob at 2s for 50ms`, and causes them as [chaos](faults.md#chaos) does"},
 		},
@@ -52,7 +54,7 @@ func (p *parser) timedFault(l words.Line) error {
 	if !block.Between && block.For.V > 0 && at.V >= block.For.V*time.Duration(p.rounds) && !p.around("repeat") {
 		return words.Wrong(l.Col(n+1), "", "the block is over after %s", block.For.V)
 	}
-	f, err := p.faultOf(l.Part(1, n))
+	f, err := p.blockFault(l.Part(1, n))
 	if err != nil {
 		return err
 	}
@@ -87,8 +89,8 @@ func faultTimes(l words.Line) (n int, at, length words.Value[time.Duration], err
 	return n, at, length, err
 }
 
-// faultOf parses a fault without "lab" and its times, and without its peers.
-func (p *parser) faultOf(l words.Line) (f chaos.Fault, err error) {
+// blockFault parses a fault without "lab" and its times, and without its peers.
+func (p *parser) blockFault(l words.Line) (f chaos.Fault, err error) {
 	if f.Kind = chaos.Kind(l.First()); !slices.Contains(chaos.All, f.Kind) {
 		return f, l.OneOf("a fault", kindNames(chaos.All))
 	}
@@ -98,27 +100,16 @@ func (p *parser) faultOf(l words.Line) (f chaos.Fault, err error) {
 	named := p.named
 	defer func() { p.named = named }() // "others" does not depend on this line
 	a, err := p.parseAs(labKinds[l.First()], l)
-	lasts := false
-	switch a := a.(type) {
-	case *Fault:
-		f.Rule, lasts = a.Rule.V, a.Rule.V.For > 0 || a.Rule.V.ID != ""
-	case *Change:
-		f.Torn = a.Verb.V == killTorn
-	case *Clock:
-		f.Skew, lasts = a.Skew, a.For.V > 0
-	case *Disk:
-		f.State, lasts = a.State, a.For.V > 0
-	case *Router:
-		f.Action = a.Action
-	case *Bootstrap:
-		if a.Do != "stop" {
-			return f, words.Wrong(l.Col(1), "stop", "this block can only stop the service")
-		}
+	step, ok := a.(*Fault)
+	switch {
+	case err != nil:
+		return f, err
+	case !ok || f.Kind == chaos.Bootstrap && step.Fault.V.State == chaos.Intact:
+		return f, words.Wrong(l.Col(1), "stop", "this block can only stop the service")
+	case step.For.V > 0 || step.Fault.V.Rule.For > 0 || step.Fault.V.Rule.ID != "":
+		return f, words.Wrong(l.Col(0), "", `in this block, a fault has one "for" and no "as"`)
 	}
-	if err == nil && lasts {
-		err = words.Wrong(l.Col(0), "", `in this block, a fault has one "for" and no "as"`)
-	}
-	return f, err
+	return step.Fault.V, nil
 }
 
 func (a *Faults) run(ctx context.Context, f *flow) error {
@@ -131,16 +122,5 @@ func (a *Faults) run(ctx context.Context, f *flow) error {
 			list[i].Peers = f.suite.routed(list[i].Peers)
 		}
 	}
-	slices.SortStableFunc(list, func(a, b chaos.Fault) int { return cmp.Compare(a.At, b.At) })
-	return f.cause(ctx, &a.Span, func(ctx context.Context, c *causing) {
-		for _, fault := range list {
-			if fault.At -= c.before; fault.At < 0 || !a.Between && fault.At >= a.For.V {
-				continue // it belongs to another round
-			}
-			if c.until(ctx, fault.At) != nil && (a.Between || c.lasts.Err() != nil) {
-				return
-			}
-			c.begin(ctx, func() []chaos.Fault { return []chaos.Fault{fault} })
-		}
-	})
+	return f.play(ctx, a.Span, fault.List(list))
 }

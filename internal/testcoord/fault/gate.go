@@ -1,0 +1,114 @@
+package fault
+
+import (
+	"context"
+	"math/rand/v2"
+
+	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// Gate lets faults begin between the steps of a suite that was not written for them. It keeps them out of
+// urgent steps: those that fail if something is late.
+type Gate struct {
+	steps  int
+	spared []string
+	claims *claims
+	over   context.Context
+	close  context.CancelFunc
+
+	monitor
+	urgent, lingering, guarded int  // how many such steps are running
+	beginning                  bool // whether a fault is beginning
+	countdown                  int  // the number of steps until due is called
+	due                        func()
+}
+
+// NewGate returns a gate for about this many steps. Random faults leave the machines of spared peers alone.
+func (t *Table) NewGate(steps int, spared []string) *Gate {
+	g := &Gate{steps: steps, spared: spared, claims: t.claims}
+	g.over, g.close = context.WithCancel(context.Background())
+	return g
+}
+
+// Close lets no more faults begin.
+func (g *Gate) Close() { g.close() }
+
+// stepPause is the time before each step in which faults can begin.
+const stepPause = 10 * Tick
+
+// Enter gives faults the chance to begin before a step, and waits until all peers are back. Faults may
+// begin at any moment of a step that lingers. No peer is killed from now on if the step is guarded.
+func (g *Gate) Enter(ctx context.Context, lingers, guarded bool) (leave func()) {
+	guard := 0
+	if guarded {
+		guard = 1
+	}
+	g.do(func() { g.guarded += guard })
+	_ = sleep.For(ctx, Tick) // so that chaos can choose its step
+	g.do(func() {
+		if g.countdown--; g.countdown == 0 {
+			g.due()
+		}
+	})
+	_ = sleep.For(ctx, stepPause)
+	g.Calm(ctx)
+	running := &g.urgent
+	if lingers {
+		running = &g.lingering
+		g.do(func() { g.urgent, g.lingering = g.urgent-1, g.lingering+1 })
+	}
+	return func() { g.do(func() { *running, g.guarded = *running-1, g.guarded-guard }) }
+}
+
+// Calm waits until all peers are back. No fault begins until release is called.
+func (g *Gate) Calm(ctx context.Context) (release func()) {
+	_ = g.when(context.WithoutCancel(ctx), func() bool {
+		if !g.beginning {
+			g.urgent++
+		}
+		return !g.beginning
+	})
+	_ = g.claims.allBack(ctx) // if ctx has ended, the step says so
+	return func() { g.do(func() { g.urgent-- }) }
+}
+
+// open returns a context that ends when the faults must.
+func (g *Gate) open(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, stop := context.WithCancel(ctx)
+	context.AfterFunc(g.over, stop)
+	return ctx, stop
+}
+
+// gap waits until a fault may begin. The steps wait until done is called.
+func (g *Gate) gap(ctx context.Context) (done func(), err error) {
+	err = g.when(ctx, func() bool {
+		g.beginning = g.urgent == 0
+		return g.beginning
+	})
+	return func() { g.do(func() { g.beginning = false }) }, err
+}
+
+// spare removes from the result of Table.Free what the steps cannot bear.
+func (g *Gate) spare(free map[chaos.Kind][]string) {
+	for _, k := range []chaos.Kind{chaos.Kill, chaos.Freeze, chaos.Disk, chaos.Clock} {
+		free[k] = record.Without(free[k], g.spared)
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.guarded > 0 {
+		delete(free, chaos.Kill)
+	}
+}
+
+// untilSomeStep returns a context that ends before one of the next steps, so that even a suite that
+// takes no time gets several faults. done waits for that step, or for one that lingers.
+func (g *Gate) untilSomeStep(ctx context.Context, random *rand.Rand) (_ context.Context, done func()) {
+	ctx, stop := context.WithCancel(ctx)
+	g.do(func() { g.countdown, g.due = 1+random.IntN(1+g.steps/3), stop })
+	return ctx, func() {
+		defer stop()
+		_ = g.when(ctx, func() bool { return g.lingering > 0 && g.urgent == 0 })
+	}
+}

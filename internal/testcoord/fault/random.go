@@ -1,0 +1,155 @@
+package fault
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"time"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// Random is the source of random faults.
+type Random struct {
+	chaos.Settings
+	Rand *rand.Rand
+	// At most one of these is set. Each fault then hits a peer that has just logged such an event, or one of
+	// the peers that Where returns.
+	When  func(*eventv1.Event) bool
+	Where func(context.Context) []string
+}
+
+// Tick is the precision of the times of random faults. It is below the latency of a simulated network,
+// so a fault that follows an event is there before the answers to that event.
+const Tick = 100 * time.Microsecond
+
+// drawing is a Random during Play. It decides when a fault is due, and where.
+type drawing struct {
+	Random
+	play   *play
+	gen    *chaos.Generator
+	events <-chan record.Event
+}
+
+func (r Random) supply(ctx context.Context, p *play) {
+	r.Aimed, p.wanted = r.When != nil || r.Where != nil, true
+	events, stop := p.crew.Listen(r.matters)
+	defer stop()
+	d := &drawing{Random: r, play: p, gen: chaos.New(r.Rand, r.Settings), events: events}
+	for {
+		aim := d.awaitTurn(ctx)
+		// A List can repeat a fault only if it begins by a timer here, too.
+		due := p.elapsed().Truncate(Tick) + Tick
+		if p.until(ctx, due) != nil || p.Length > 0 && p.Length-due < time.Millisecond {
+			return
+		}
+		p.cause(ctx, func() []chaos.Fault { return d.draw(due, aim) })
+		if len(p.faults) == 0 && p.claims.anyAway() { // other faults have taken the peers
+			p.wanted = false
+		}
+	}
+}
+
+// draw returns the faults that are due.
+func (d *drawing) draw(due time.Duration, aim string) []chaos.Fault {
+	if d.Aimed && aim == "" { // a step has come before the event or the state
+		return nil
+	}
+	free := d.play.Free()
+	if d.play.Gate != nil {
+		d.play.Gate.spare(free)
+	}
+	faults := d.gen.Draw(due, aim, free)
+	for i, f := range faults {
+		if f.State == "readonly" && d.play.crew.SetDisk(f.Peers[0], f.State) != nil { // a real disk with open files
+			faults[i].State = "full"
+		}
+	}
+	return faults
+}
+
+// matters reports whether a fault may follow an event. Without When, these are the events that tell what
+// the application does.
+func (r Random) matters(e record.Event) bool {
+	if r.When != nil {
+		return r.When(e.Event)
+	}
+	if via := event.TracedVia(e.Event); via == event.ViaPacket || via == event.ViaNode {
+		return false // there are too many, and packets are reported late
+	}
+	return r.Where == nil && (e.GetCustom() != nil || e.GetSent() != nil || e.GetMessage() != nil || e.GetData() != nil ||
+		e.GetCommand() != nil)
+}
+
+// awaitTurn waits until the next fault is due, and returns the peer to hit, or "" for any.
+func (d *drawing) awaitTurn(ctx context.Context) (aim string) {
+	p := d.play
+	if p.Gate != nil {
+		var done func()
+		ctx, done = p.Gate.untilSomeStep(ctx, d.Rand)
+		defer done()
+	}
+	if d.Real && d.gen.Rests() && len(p.faults) > 0 && d.When == nil {
+		_ = p.claims.allBack(ctx) // the quiet spell begins when all peers are ready
+		d.forgetEvents()
+	}
+	switch {
+	case d.When != nil:
+		return d.awaitEvent(ctx)
+	case d.Where != nil:
+		return d.awaitPeer(ctx)
+	}
+	pause, stop := context.WithTimeout(ctx, d.gen.Pause(p.elapsed()))
+	defer stop()
+	for e, ok := d.next(pause); ok; e, ok = d.next(pause) {
+		own := e.GetCustom()
+		seen := chaos.Event{Peer: e.GetNode(), Kind: cmp.Or(own.GetKind(), event.Kind(e.Event)), Own: own != nil}
+		if aim, ok := d.gen.Follows(p.elapsed(), seen); ok {
+			return aim
+		}
+	}
+	return ""
+}
+
+// next returns the next event that matters. ok is false if ctx has ended.
+func (d *drawing) next(ctx context.Context) (e record.Event, ok bool) {
+	select {
+	case e := <-d.events:
+		return e, true
+	case <-ctx.Done():
+		return e, false
+	}
+}
+
+func (d *drawing) forgetEvents() {
+	for len(d.events) > 0 {
+		<-d.events
+	}
+}
+
+// awaitEvent waits for an event that When accepts, and returns its peer. Without Every, each event gets a
+// fault.
+func (d *drawing) awaitEvent(ctx context.Context) string {
+	pause := d.gen.Pause(d.play.elapsed())
+	if d.Every > 0 {
+		_ = sleep.For(ctx, pause)
+		d.forgetEvents()
+	}
+	e, _ := d.next(ctx)
+	return e.GetNode()
+}
+
+// awaitPeer pauses, and then waits until Where returns a peer.
+func (d *drawing) awaitPeer(ctx context.Context) string {
+	const again = 100 * time.Millisecond
+	for pause := d.gen.Pause(d.play.elapsed()); sleep.For(ctx, pause) == nil; pause = again {
+		if found := d.Where(ctx); len(found) > 0 {
+			return found[d.Rand.IntN(len(found))]
+		}
+	}
+	return ""
+}

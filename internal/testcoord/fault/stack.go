@@ -1,0 +1,159 @@
+package fault
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+)
+
+// This file has the faults of disks, clocks and the bootstrap service. Each of these things is in one state
+// at a time, so its faults form a stack. When the top one ends, the one below applies again.
+
+// thing is the disk or the clock of a peer, or the bootstrap service.
+type thing struct {
+	kind chaos.Kind
+	peer string
+}
+
+// stack has the active faults of a thing. The last one applies.
+type stack struct {
+	// turn is held during a change, which may take time. Waiting for a mutex would stop virtual time.
+	turn   chan struct{}
+	layers []*layer // changed with turn and with the lock of the table
+}
+
+// layer is a fault in a stack.
+type layer struct {
+	chaos.Fault
+	played bool
+}
+
+// intact is the state of a thing without faults.
+var intact = &layer{Fault: chaos.Fault{State: chaos.Intact}}
+
+func top(layers []*layer) *layer {
+	if len(layers) == 0 {
+		return intact
+	}
+	return layers[len(layers)-1]
+}
+
+// push puts a fault on the stack of each thing that it hits. A fault without a length replaces the stack.
+func (t *Table) push(ctx context.Context, f chaos.Fault, played bool) (end func() error, err error) {
+	l, names := &layer{f, played}, f.Peers
+	if f.Kind == chaos.Bootstrap {
+		names = []string{""}
+	}
+	err = each(names, func(name string) error {
+		return t.change(ctx, thing{f.Kind, name}, func(layers []*layer) []*layer {
+			if f.For == 0 {
+				layers = nil
+			}
+			return append(layers, l)
+		})
+	})
+	return func() error {
+		return each(names, func(name string) error {
+			return t.remove(context.WithoutCancel(ctx), thing{f.Kind, name}, func(other *layer) bool { return other == l })
+		})
+	}, err
+}
+
+// remove ends some faults of a thing.
+func (t *Table) remove(ctx context.Context, of thing, match func(*layer) bool) error {
+	return t.change(ctx, of, func(layers []*layer) []*layer { return slices.DeleteFunc(layers, match) })
+}
+
+// change edits a stack, and applies its new top. If that fails, the stack gains nothing.
+func (t *Table) change(ctx context.Context, of thing, edit func([]*layer) []*layer) (err error) {
+	s := t.lock(of)
+	defer func() { <-s.turn }()
+	layers := edit(slices.Clone(s.layers))
+	was, is := top(s.layers), top(layers)
+	// The service refuses to stop twice. That is a mistake only between two lines of the suite.
+	stopped := of.kind == chaos.Bootstrap && was.State == is.State && (was.played || is.played)
+	if was != is && !stopped {
+		err = t.apply(ctx, of, is)
+	}
+	if err == nil || is == intact || slices.Contains(s.layers, is) {
+		t.set(s, layers)
+	}
+	return err
+}
+
+func (t *Table) apply(ctx context.Context, of thing, l *layer) error {
+	switch of.kind {
+	case chaos.Disk:
+		return t.crew.SetDisk(of.peer, l.State)
+	case chaos.Clock:
+		return t.crew.SetClock(of.peer, l.Skew)
+	default:
+		return t.config.Bootstrap(ctx, l.State != chaos.Intact)
+	}
+}
+
+// lock returns the stack of a thing. The caller has its turn, and must free it.
+func (t *Table) lock(of thing) *stack {
+	t.mu.Lock()
+	s := t.stacks[of]
+	if s == nil {
+		s = &stack{turn: make(chan struct{}, 1)}
+		t.stacks[of] = s
+	}
+	t.mu.Unlock()
+	s.turn <- struct{}{}
+	return s
+}
+
+func (t *Table) set(s *stack, layers []*layer) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s.layers = layers
+}
+
+// Forget empties the stacks of some peers, because a step has repaired their disks or clocks in passing.
+func (t *Table) Forget(kind chaos.Kind, names []string) {
+	for _, name := range names {
+		s := t.lock(thing{kind, name})
+		t.set(s, nil)
+		<-s.turn
+	}
+}
+
+// restoreClock gives the new process of a peer the wrong clock of its old one.
+func (t *Table) restoreClock(ctx context.Context, name string) error {
+	of := thing{chaos.Clock, name}
+	s := t.lock(of)
+	defer func() { <-s.turn }()
+	if len(s.layers) == 0 {
+		return nil
+	}
+	return t.apply(ctx, of, top(s.layers))
+}
+
+func (s *stack) timed() bool {
+	return s != nil && slices.ContainsFunc(s.layers, func(l *layer) bool { return l.For > 0 })
+}
+
+// timed reports whether a thing has a fault that will end by itself.
+func (t *Table) timed(of thing) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.stacks[of].timed()
+}
+
+// Pending reports whether any disk or clock, or the bootstrap service, has a fault that will end by itself.
+func (t *Table) Pending() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(slices.Collect(maps.Values(t.stacks)), (*stack).timed)
+}
+
+// each calls a function for each peer, and returns all errors.
+func each(names []string, do func(name string) error) error {
+	return errors.Join(command.Each(names, do)...)
+}

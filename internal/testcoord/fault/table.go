@@ -1,0 +1,155 @@
+// Package fault begins and ends the faults of a run. A Table has those of the suite's own lines, and
+// those of chaos, so that neither repairs what the other has broken.
+//
+//	t := fault.New(crew, fault.Config{Book: book})
+//	err := t.Begin(ctx, chaos.Fault{Kind: chaos.Disk, Peers: []string{"alice"}, State: "full"})
+//	played, err := t.Play(ctx, fault.Span{Length: 30 * time.Second}, fault.Random{Settings: settings, Rand: random})
+package fault
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"peerlab.example/peerlab/internal/nat"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// Crew is what a Table needs of the peers. Package crew describes the methods.
+type Crew interface {
+	Now() time.Duration
+	Present() []string
+	Awake(name string) bool
+	Listen(match func(record.Event) bool) (events <-chan record.Event, stop func())
+
+	Kill(ctx context.Context, names []string) error
+	Tear(ctx context.Context, names []string) error
+	Freeze(ctx context.Context, names []string) error
+	Away(name string) (back func())
+	Resume(ctx context.Context, name string) error
+	Revive(ctx context.Context, name string, extra time.Duration) error
+
+	Fault(ctx context.Context, r network.Rule) error
+	HealFault(ctx context.Context, id string) error
+	SetDisk(name, state string) error
+	SetClock(name string, ahead time.Duration) error
+	ResetRouter(ctx context.Context, name string, action nat.Action) error
+}
+
+// Config configures a Table.
+type Config struct {
+	Book *record.Book
+	// Routed are the peers that have a router.
+	Routed []string
+	// Bootstrap stops or starts the bootstrap service.
+	Bootstrap func(ctx context.Context, stop bool) error
+}
+
+// Table has the active faults of a run. It is safe for concurrent use.
+type Table struct {
+	crew   Crew
+	config Config
+	claims *claims
+	timers sync.WaitGroup  // of the suite's faults
+	open   context.Context // ends with Close
+	close  context.CancelFunc
+	played atomic.Int64 // the active faults of Play that take no peer away
+
+	mu     sync.Mutex
+	stacks map[thing]*stack               // guarded by mu
+	spent  map[record.Place]time.Duration // guarded by mu; how long Play has run for each line
+}
+
+// New returns an empty table.
+func New(crew Crew, config Config) *Table {
+	t := &Table{
+		crew: crew, config: config, claims: newClaims(),
+		stacks: map[thing]*stack{}, spent: map[record.Place]time.Duration{},
+	}
+	t.open, t.close = context.WithCancel(context.Background())
+	return t
+}
+
+// Close leaves all active faults as they are. Play must have returned.
+func (t *Table) Close() {
+	t.close()
+	t.timers.Wait()
+}
+
+// Begin begins a fault of the suite. If it has a length, it ends by itself.
+func (t *Table) Begin(ctx context.Context, f chaos.Fault) error {
+	end, err := t.begin(ctx, f, false)
+	if f.For > 0 && end != nil {
+		t.timers.Go(func() {
+			if sleep.For(t.open, f.For) == nil {
+				_ = end() // the peer may have ended
+			}
+		})
+	}
+	return err
+}
+
+// begin begins a fault. end repairs it, and is nil if there is nothing to repair. played is set for the
+// faults of Play.
+func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func() error, err error) {
+	switch f.Kind {
+	case chaos.Kill:
+		if f.Torn {
+			return nil, t.crew.Tear(ctx, f.Peers)
+		}
+		return nil, t.crew.Kill(ctx, f.Peers)
+	case chaos.Freeze:
+		return nil, t.crew.Freeze(ctx, f.Peers)
+	case chaos.Router:
+		return nil, each(f.Peers, func(name string) error { return t.crew.ResetRouter(ctx, name, f.Action) })
+	case chaos.Disk, chaos.Clock, chaos.Bootstrap:
+		return t.push(ctx, f, played)
+	}
+	due := time.Now().Add(f.For)
+	f.Rule.For = f.For // the network ends the rule by itself, also at a peer that is frozen by then
+	if err := t.crew.Fault(ctx, f.Rule); err != nil || !played {
+		return nil, err
+	}
+	return func() error {
+		if time.Now().Before(due) {
+			_ = t.crew.HealFault(ctx, f.Rule.ID) // fails if a step has healed it
+		}
+		return nil
+	}, nil
+}
+
+// Use waits until no fault of Play has some peers. Until release is called, none kills or freezes them.
+func (t *Table) Use(ctx context.Context, names []string) (release func(), err error) {
+	return t.claims.use(ctx, names)
+}
+
+// mostPlayed limits the faults of Play that are active at once. A peer takes only 256.
+const mostPlayed = 50
+
+// Free returns, for each kind, the peers that a random fault can hit now.
+func (t *Table) Free() map[chaos.Kind][]string {
+	all := t.crew.Present()
+	only := func(of []string, keep func(name string) bool) []string {
+		return slices.DeleteFunc(slices.Clone(of), func(name string) bool { return !keep(name) })
+	}
+	awake := only(all, func(name string) bool { return t.crew.Awake(name) && t.claims.free(name) })
+	free := map[chaos.Kind][]string{}
+	for _, k := range chaos.All {
+		switch {
+		case k.OfNetwork() && t.played.Load() < mostPlayed, k == chaos.Bootstrap && t.claims.free(theBootstrap):
+			free[k] = all
+		case k == chaos.Router:
+			free[k] = t.config.Routed
+		case k == chaos.Kill, k == chaos.Freeze:
+			free[k] = awake
+		case k == chaos.Disk, k == chaos.Clock:
+			free[k] = only(awake, func(name string) bool { return !t.timed(thing{k, name}) })
+		}
+	}
+	return free
+}

@@ -1,0 +1,48 @@
+package suite
+
+import (
+	"context"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/fault"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// Span is how long faults go on: "for D" or "between steps".
+type Span struct {
+	For     words.Value[time.Duration]
+	Between bool
+	// Typed has these words as the suite spells them.
+	Typed string
+}
+
+// read parses "for D".
+func (s *Span) read(l words.Line) (err error) {
+	if s.Typed != "" {
+		return words.Wrong(l.Col(0), "", "the line already says %q", s.Typed)
+	}
+	if s.For, err = l.Duration(1); err == nil {
+		s.Typed = "for " + l.Words[1].Raw
+	}
+	return err
+}
+
+// play runs a step that begins faults and ends them again.
+func (f *flow) play(ctx context.Context, s Span, source fault.Source) error {
+	span := fault.Span{Place: f.step.Place, Length: s.For.V, Begun: f.begun}
+	if s.Between {
+		span.Gate = f.between.Gate
+	}
+	played, err := f.faults.Play(ctx, span, source)
+	if n := len(played.Faults); n > 0 {
+		f.Detail("%s, listed with -v", command.Counted(n, "fault"))
+		f.Outputs = []record.Output{{Peer: "fault", Lines: command.Each(played.Faults, record.TimedFault.String), After: 1}}
+	}
+	if err == nil && played.Missed {
+		return f.decide(record.Empty.Verdict(
+			`it caused no fault: its peers were down or ran commands, or what follows "when" never happened`))
+	}
+	return err
+}
