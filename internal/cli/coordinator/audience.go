@@ -163,7 +163,7 @@ func newServe(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 // startUI serves the pages of the runs. stop ends all streams and the server.
 func (s *session) startUI(ctx context.Context) (stop func() error, err error) {
 	f, site := s.flags, report.NewSite()
-	server, err := servePages(ctx, f.Security, "--ui", f.ui, site, f.Log)
+	server, err := ServePages(ctx, f.Security, "--ui", f.ui, site, f.Log)
 	if err != nil {
 		return nil, err
 	}
@@ -171,12 +171,12 @@ func (s *session) startUI(ctx context.Context) (stop func() error, err error) {
 	_, _ = fmt.Fprintf(s.std.Out, "runs are shown on %s: %s\n", server.Addr(), s.url)
 	return func() error {
 		site.Close()
-		return closePages(server)
+		return ClosePages(server)
 	}, nil
 }
 
-// servePages serves pages to browsers that have the token, if there is one. flag is the setting of addr.
-func servePages(
+// ServePages serves pages to browsers that have the token, if there is one. flag is the setting of addr.
+func ServePages(
 	ctx context.Context, s *daemon.Security, flag, addr string, pages http.Handler, log zerolog.Logger,
 ) (*daemon.HTTPServer, error) {
 	pages = s.Guard(pages)
@@ -191,8 +191,8 @@ func servePages(
 	return server, nil
 }
 
-// closePages ends a server, after a short wait for open requests.
-func closePages(server *daemon.HTTPServer) error {
+// ClosePages ends a server, after a short wait for open requests.
+func ClosePages(server *daemon.HTTPServer) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
 	return server.Close(ctx)

@@ -82,7 +82,7 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 		job.Logs = filepath.Join(f.logs, r.folder(of, round))
 	}
 	if f.store != nil {
-		job.Logs = f.store.begin(of.Name, of.Peers, time.Now())
+		job.Logs = f.store.Begin(of.Name, of.Peers, time.Now())
 	}
 	run, err := r.run(ctx, std, job, title)
 	interrupted := err != nil && ctx.Err() != nil
@@ -159,7 +159,7 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *runner.Job, titl
 	}
 	run := job.Book.Run()
 	if r.flags.store != nil {
-		r.flags.store.end(std.Out, run, err)
+		r.flags.store.End(std.Out, run, err)
 	}
 	if run.Over {
 		screen.Summary(run)

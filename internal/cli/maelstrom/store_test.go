@@ -1,4 +1,4 @@
-package coordinator
+package maelstrom
 
 import (
 	"errors"
@@ -68,8 +68,8 @@ func TestStoreVerdicts(t *testing.T) {
 		{&record.Run{}, errors.New("cannot start"), ":unknown", "Z\n", false},
 	} {
 		var out strings.Builder
-		s.begin("g-set", nil, storeNoon)
-		s.end(&out, test.run, test.broken)
+		s.Begin("g-set", nil, storeNoon)
+		s.End(&out, test.run, test.broken)
 		if got := latestFile(t, s, fileResults); !strings.HasSuffix(got, "\n :valid? "+test.valid+"}\n") {
 			t.Errorf("got\n%s\nwant the verdict %s", got, test.valid)
 		}
@@ -85,8 +85,8 @@ func TestStoreVerdicts(t *testing.T) {
 func TestStoreFiles(t *testing.T) {
 	t.Parallel()
 	s, _ := newTestStore(t)
-	s.begin("g-set", nil, storeNoon)
-	s.end(io.Discard, endedRun(`invalid: "a\b"`), nil)
+	s.Begin("g-set", nil, storeNoon)
+	s.End(io.Discard, endedRun(`invalid: "a\b"`), nil)
 	got := strings.Join(strings.Fields(latestFile(t, s, fileResults)), " ")
 	for _, want := range []string{
 		":stats {:valid? false, :count 2, :ok-count 1, :fail-count 1, :info-count 0, :by-f {:add {:valid? false,",
@@ -108,9 +108,9 @@ func TestStoreWithoutLinks(t *testing.T) {
 	t.Parallel()
 	s, notes := newTestStore(t)
 	for _, failure := range []string{"invalid: first", "invalid: second"} {
-		s.begin("echo", nil, storeNoon)
+		s.Begin("echo", nil, storeNoon)
 		s.linked = false
-		s.end(io.Discard, endedRun(failure), nil)
+		s.End(io.Discard, endedRun(failure), nil)
 		if got := latestFile(t, s, fileResults); !strings.Contains(got, failure) || notes.Len() > 0 {
 			t.Errorf("got the notes %q and\n%s\nwant %q", notes, got, failure)
 		}
@@ -118,8 +118,8 @@ func TestStoreWithoutLinks(t *testing.T) {
 	if err := os.Remove(filepath.Join(s.latest(), copyMark)); err != nil { // now the folder is the user's
 		t.Fatal(err)
 	}
-	s.begin("echo", nil, storeNoon)
-	s.end(io.Discard, endedRun(""), nil)
+	s.Begin("echo", nil, storeNoon)
+	s.End(io.Discard, endedRun(""), nil)
 	if got := latestFile(t, s, fileResults); !strings.Contains(got, "second") || !strings.Contains(notes.String(), "not a link") {
 		t.Errorf("got the notes %q and\n%s\nwant a note, and the old results", notes, got)
 	}
@@ -137,8 +137,8 @@ func TestStorePages(t *testing.T) {
 		t.Errorf("without a store, got\n%s", got)
 	}
 	for i, failure := range []string{"", "invalid: lost"} {
-		s.begin([]string{"echo", "kafka"}[i], []string{"n0"}, storeNoon.Add(time.Duration(i)*time.Hour))
-		s.end(io.Discard, endedRun(failure), nil)
+		s.Begin([]string{"echo", "kafka"}[i], []string{"n0"}, storeNoon.Add(time.Duration(i)*time.Hour))
+		s.End(io.Discard, endedRun(failure), nil)
 	}
 	outside := filepath.Join(filepath.Dir(s.root), "outside")
 	if err := errors.Join(os.WriteFile(outside, nil, 0o600), os.Symlink(outside, filepath.Join(s.root, "file")),

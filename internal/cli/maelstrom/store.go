@@ -1,4 +1,4 @@
-package coordinator
+package maelstrom
 
 import (
 	"errors"
@@ -38,8 +38,8 @@ type store struct {
 	undecided bool   // whether the workload of the latest run had no verdict
 }
 
-// begin creates the folder of a run. It returns the folder for the logs of the nodes, or "".
-func (s *store) begin(name string, nodes []string, now time.Time) (logs string) {
+// Begin creates the folder of a run. It returns the folder for the logs of the nodes, or "".
+func (s *store) Begin(name string, nodes []string, now time.Time) (logs string) {
 	folder, err := newRunFolder(filepath.Join(s.root, name), now)
 	logs = filepath.Join(folder, nodeLogs)
 	if err == nil {
@@ -112,8 +112,8 @@ var lastWords = map[workload.Verdict]string{
 	workload.NoVerdict: "Errors occurred during analysis, but no anomalies found.",
 }
 
-// end saves a run, and prints its verdict in the words of Maelstrom. broken is the error of the runner.
-func (s *store) end(out io.Writer, run *record.Run, broken error) {
+// End saves a run, and prints its verdict in the words of Maelstrom. broken is the error of the runner.
+func (s *store) End(out io.Writer, run *record.Run, broken error) {
 	r := resultsOf(run, broken)
 	s.undecided = r.finished && r.verdict == workload.NoVerdict
 	if s.folder != "" && s.save(r) {

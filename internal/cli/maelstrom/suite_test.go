@@ -1,4 +1,4 @@
-package coordinator
+package maelstrom
 
 import (
 	"bytes"
@@ -16,7 +16,7 @@ import (
 func suiteFor(t *testing.T, args ...string) string {
 	t.Helper()
 	var notes bytes.Buffer
-	test, flags := &maelstromTest{std: cmdline.Stdio{Err: &notes}}, pflag.NewFlagSet("", pflag.ContinueOnError)
+	test, flags := &testCommand{std: cmdline.Stdio{Err: &notes}}, pflag.NewFlagSet("", pflag.ContinueOnError)
 	test.addFlags(flags)
 	if err := flags.Parse(append([]string{"-w", "echo", "--bin", "node"}, args...)); err != nil {
 		t.Fatal(err)

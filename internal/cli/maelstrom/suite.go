@@ -1,4 +1,4 @@
-package coordinator
+package maelstrom
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ import (
 )
 
 // suite returns the suite for the flags.
-func (t *maelstromTest) suite(flags *pflag.FlagSet, args []string) (string, error) {
+func (t *testCommand) suite(flags *pflag.FlagSet, args []string) (string, error) {
 	t.warnOfDashes(flags, args)
 	s, err := workload.New(t.workload)
 	if err != nil {
@@ -62,9 +62,9 @@ func (t *maelstromTest) suite(flags *pflag.FlagSet, args []string) (string, erro
 
 // program returns the path of the node for the suite. For containers it is relative, because an absolute
 // path would be one in the image.
-func (t *maelstromTest) program() (string, error) {
+func (t *testCommand) program() (string, error) {
 	bin, err := filepath.Abs(t.bin)
-	if err != nil || t.suites.name != docker.Name {
+	if err != nil || t.run.Runner() != docker.Name {
 		return bin, err
 	}
 	here, err := filepath.Abs(".")
@@ -78,7 +78,7 @@ func (t *maelstromTest) program() (string, error) {
 var nemeses = []string{"kill", "partition", "pause"}
 
 // checkNemesis returns an error if the flags for faults do not fit a run of this length.
-func (t *maelstromTest) checkNemesis(length time.Duration) error {
+func (t *testCommand) checkNemesis(length time.Duration) error {
 	t.nemesis = slices.DeleteFunc(command.Each(t.nemesis, strings.TrimSpace), func(k string) bool { return k == "" || k == "none" })
 	for _, kind := range t.nemesis {
 		if !slices.Contains(nemeses, kind) {
@@ -95,7 +95,7 @@ func (t *maelstromTest) checkNemesis(length time.Duration) error {
 
 // chaos returns a line for each kind of fault. As in Maelstrom, each kind begins at once, and is
 // active about half the time.
-func (t *maelstromTest) chaos(length time.Duration, nodes int) (lines []string) {
+func (t *testCommand) chaos(length time.Duration, nodes int) (lines []string) {
 	cycle := time.Duration(2 * t.interval * float64(time.Second)).Round(time.Millisecond)
 	longest := min(cycle, max(length/2, time.Millisecond))
 	for _, kind := range nemeses {
@@ -108,7 +108,7 @@ func (t *maelstromTest) chaos(length time.Duration, nodes int) (lines []string) 
 
 // warnOfDashes warns of arguments for the node that are flags with a typographic dash. Web pages and
 // word processors put such dashes into commands. Arguments after "--" are meant for the node.
-func (t *maelstromTest) warnOfDashes(flags *pflag.FlagSet, args []string) {
+func (t *testCommand) warnOfDashes(flags *pflag.FlagSet, args []string) {
 	if end := flags.ArgsLenAtDash(); end >= 0 {
 		args = args[:end]
 	}

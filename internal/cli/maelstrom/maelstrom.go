@@ -1,4 +1,6 @@
-package coordinator
+// Package maelstrom has the commands of "peerlab maelstrom". They turn Maelstrom's flags into a suite, and
+// its runs into Maelstrom's files.
+package maelstrom
 
 import (
 	"errors"
@@ -11,6 +13,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/cli/coordinator"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/workload"
 )
@@ -21,12 +24,12 @@ const (
 	exitUsage   = 254
 )
 
-// maelstromTest is the command "maelstrom test", which runs a suite. It has the flags that are no
+// testCommand is the command "maelstrom test", which runs a suite. It has the flags that are no
 // settings of the workload.
-type maelstromTest struct {
+type testCommand struct {
 	std                           cmdline.Stdio
 	apps                          []func() app.App
-	suites                        runFlags
+	run                           coordinator.Run
 	workload, bin                 string
 	nodes                         nodeFlags
 	count                         int      // of runs
@@ -35,15 +38,15 @@ type maelstromTest struct {
 	print, stderr, sent, received bool
 }
 
-// NewMaelstrom returns the command that runs Maelstrom's tests.
-func NewMaelstrom(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
+// New returns the command that runs Maelstrom's tests.
+func New(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	root := &cobra.Command{
 		Use: "maelstrom", Short: "test nodes in any language", Args: cobra.NoArgs,
 		Long: "Tests programs that speak the protocol of Maelstrom, such as solutions of the exercises\n" +
 			"Gossip Glomers.",
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	t := &maelstromTest{std: std, apps: apps}
+	t := &testCommand{std: std, apps: apps}
 	cmd := &cobra.Command{
 		Use:   "test --bin FILE [-- ARGUMENT…]",
 		Short: "test a program with a workload",
@@ -56,12 +59,12 @@ func NewMaelstrom(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		RunE:        t.test,
 	}
 	t.addFlags(cmd.Flags())
-	t.suites.addFew(cmd.Flags())
-	root.AddCommand(cmd, newMaelstromServe(std), newMaelstromExplore(std, apps))
+	t.run.AddFlags(cmd.Flags())
+	root.AddCommand(cmd, newServe(std), newExplore(std, apps))
 	return root
 }
 
-func (t *maelstromTest) addFlags(flags *pflag.FlagSet) {
+func (t *testCommand) addFlags(flags *pflag.FlagSet) {
 	flags.SortFlags = false
 	flags.StringVarP(&t.workload, "workload", "w", "lin-kv", strings.Join(workload.Names(), ", "))
 	flags.StringVar(&t.bin, "bin", "", "program of a node (required)")
@@ -79,7 +82,7 @@ func (t *maelstromTest) addFlags(flags *pflag.FlagSet) {
 }
 
 // test runs the command. Its exit codes are those of Maelstrom.
-func (t *maelstromTest) test(cmd *cobra.Command, args []string) error {
+func (t *testCommand) test(cmd *cobra.Command, args []string) error {
 	text, err := t.suite(cmd.Flags(), args)
 	if err != nil {
 		return cmdline.Exit{Code: exitUsage, Err: err}
@@ -92,18 +95,17 @@ func (t *maelstromTest) test(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if t.stderr {
-		t.suites.Echo = t.std.Out
+		t.run.Echo = t.std.Out
 	}
 	if t.sent || t.received {
-		t.suites.Messages = t.std.Out
+		t.run.Messages = t.std.Out
 	}
-	t.suites.repeat, t.suites.untilFailure = t.count, true
-	t.suites.again = func(seed uint64) string { return repeatCommand(cmd, args, seed) }
-	t.suites.store = &store{root: storeFolder, say: cmdline.Say(t.std.Err)}
-	err = t.run(cmd, text)
+	saved := &store{root: storeFolder, say: cmdline.Say(t.std.Err)}
+	t.run.Rounds, t.run.Store = t.count, saved
+	err = t.run.Do(cmd, t.std, t.apps, t.written(text, func(seed uint64) string { return repeatCommand(cmd, args, seed) }))
 	exit, ok := errors.AsType[cmdline.Exit](err)
 	switch {
-	case t.suites.store.undecided && ok && exit.Code == cmdline.Failed:
+	case saved.undecided && ok && exit.Code == cmdline.Failed:
 		return cmdline.Exit{Code: exitUnknown}
 	case ok && exit.Code == cmdline.Usage:
 		return cmdline.Exit{Code: exitUsage, Err: exit.Err}
@@ -111,17 +113,9 @@ func (t *maelstromTest) test(cmd *cobra.Command, args []string) error {
 	return err
 }
 
-// run runs the suite with this text.
-func (t *maelstromTest) run(cmd *cobra.Command, text string) error {
-	f := &t.suites
-	if err := f.common.FromEnvironment(cmd); err != nil {
-		return err
-	}
-	if err := f.choose(cmd.Flags()); err != nil {
-		return err
-	}
-	f.source, f.Suites.Strict = []byte(text), true
-	return runSuites(cmd.Context(), t.std, f, t.apps, []string{t.workload + ".lab"})
+// written returns the suite with this text. again returns the command that repeats a run.
+func (t *testCommand) written(text string, again func(seed uint64) string) coordinator.Written {
+	return coordinator.Written{File: t.workload + ".lab", Text: text, Strict: true, Again: again}
 }
 
 // repeatCommand returns the command line that repeats the run with a seed.

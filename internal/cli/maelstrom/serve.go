@@ -1,4 +1,4 @@
-package coordinator
+package maelstrom
 
 import (
 	"context"
@@ -10,18 +10,19 @@ import (
 	"github.com/spf13/cobra"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/cli/coordinator"
 )
 
-// maelstromServe is the command "maelstrom serve".
-type maelstromServe struct {
+// serveCommand is the command "maelstrom serve".
+type serveCommand struct {
 	std    cmdline.Stdio
 	common cmdline.Common
 	host   string
 	port   uint16
 }
 
-func newMaelstromServe(std cmdline.Stdio) *cobra.Command {
-	s := &maelstromServe{std: std}
+func newServe(std cmdline.Stdio) *cobra.Command {
+	s := &serveCommand{std: std}
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "show past runs in a browser",
@@ -38,7 +39,7 @@ func newMaelstromServe(std cmdline.Stdio) *cobra.Command {
 	return cmd
 }
 
-func (s *maelstromServe) serve(ctx context.Context) error {
+func (s *serveCommand) serve(ctx context.Context) error {
 	logs, err := s.common.Logs(s.std.Err, cmdline.IsTerminal(s.std.Err))
 	if err != nil {
 		return err
@@ -53,11 +54,11 @@ func (s *maelstromServe) serve(ctx context.Context) error {
 	}
 	ctx, stop := cmdline.UntilSignal(ctx, nil, logs, security, false)
 	defer stop()
-	server, err := servePages(ctx, security, "--host and --port", addr, storePages(storeFolder), logs.Logger())
+	server, err := coordinator.ServePages(ctx, security, "--host and --port", addr, storePages(storeFolder), logs.Logger())
 	if err != nil {
 		return err
 	}
 	_, _ = fmt.Fprintf(s.std.Out, "runs are shown on %s: %s/\n", server.Addr(), server.URL())
 	<-ctx.Done()
-	return closePages(server)
+	return coordinator.ClosePages(server)
 }

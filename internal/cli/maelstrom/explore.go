@@ -1,4 +1,4 @@
-package coordinator
+package maelstrom
 
 import (
 	"errors"
@@ -12,21 +12,22 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/cli/coordinator"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/sim"
 )
 
-// maelstromExplore is the command "maelstrom explore", which explores the suite of "maelstrom test".
-type maelstromExplore struct {
-	test   maelstromTest
-	search exploreFlags
+// exploreCommand is the command "maelstrom explore", which explores the suite of "maelstrom test".
+type exploreCommand struct {
+	test   testCommand
+	search coordinator.Search
 }
 
 // searchFlags are the flags of "coordinator explore" that also work here. Maelstrom has its own --latency.
 var searchFlags = []string{"seeds", "until-failure", "jobs", "out", "guest"}
 
-func newMaelstromExplore(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
-	e := &maelstromExplore{test: maelstromTest{std: std, apps: apps}}
+func newExplore(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
+	e := &exploreCommand{test: testCommand{std: std, apps: apps}}
 	cmd := &cobra.Command{
 		Use:   "explore --bin FILE [-- ARGUMENT…]",
 		Short: "search for seeds with which a node in Go fails",
@@ -45,7 +46,7 @@ func newMaelstromExplore(std cmdline.Stdio, apps []func() app.App) *cobra.Comman
 	}
 	e.test.addFlags(cmd.Flags())
 	all := pflag.NewFlagSet("", pflag.ContinueOnError)
-	e.search.addFlags(all)
+	e.search.AddFlags(all)
 	for _, name := range searchFlags {
 		cmd.Flags().AddFlag(all.Lookup(name))
 		all.Lookup(name).Annotations = cmdline.Heading("search")
@@ -53,8 +54,8 @@ func newMaelstromExplore(std cmdline.Stdio, apps []func() app.App) *cobra.Comman
 	return cmd
 }
 
-func (e *maelstromExplore) run(cmd *cobra.Command, args []string) error {
-	t, f := &e.test, &e.search
+func (e *exploreCommand) run(cmd *cobra.Command, args []string) error {
+	t := &e.test
 	text, err := t.suite(cmd.Flags(), args)
 	if err != nil {
 		return cmdline.Wrong(err)
@@ -63,7 +64,7 @@ func (e *maelstromExplore) run(cmd *cobra.Command, args []string) error {
 		_, err := fmt.Fprint(t.std.Out, text)
 		return err
 	}
-	if err := f.check(cmd); err != nil {
+	if err := e.search.Check(cmd); err != nil {
 		return err
 	}
 	for _, name := range []string{"log-stderr", "log-net-send", "log-net-recv", "test-count"} {
@@ -72,16 +73,14 @@ func (e *maelstromExplore) run(cmd *cobra.Command, args []string) error {
 		}
 	}
 	if len(t.nemesis) == 0 {
-		f.out = "" // without faults, there is nothing to write
+		e.search.IgnoreOut() // without faults, there is nothing to write
 	}
-	f.setup.Suites.Strict = true
-	f.setup.Suites.Read = func(string) ([]byte, error) { return []byte(text), nil }
-	f.repeat = func(seed uint64) string { return e.testCommand(cmd, args, seed) }
-	return exploreSuite(cmd.Context(), t.std, f, t.apps, t.workload+".lab")
+	again := func(seed uint64) string { return e.again(cmd, args, seed) }
+	return e.search.Do(cmd.Context(), t.std, t.apps, t.written(text, again))
 }
 
-// testCommand returns the command "maelstrom test" that repeats the run of a seed.
-func (*maelstromExplore) testCommand(cmd *cobra.Command, args []string, seed uint64) string {
+// again returns the command "maelstrom test" that repeats the run of a seed.
+func (*exploreCommand) again(cmd *cobra.Command, args []string, seed uint64) string {
 	words := []string{"maelstrom", "test", "--runner", sim.RunnerName, "--seed", strconv.FormatUint(seed, 10)}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		if !slices.Contains(searchFlags, f.Name) && f.Name != "test-count" {

@@ -1,0 +1,82 @@
+package coordinator
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// Written is a suite that another command has written. No file has it.
+type Written struct {
+	File, Text string
+	// Strict is suite.Options.Strict.
+	Strict bool
+	// Again returns the command that repeats the run of a seed.
+	Again func(seed uint64) string
+}
+
+// Store saves runs, one at a time.
+type Store interface {
+	// Begin returns the folder for the logs of the peers, or "".
+	Begin(suite string, peers []string, now time.Time) (logs string)
+	// End may print to out. broken is the error of the runner.
+	End(out io.Writer, run *record.Run, broken error)
+}
+
+// Run is "coordinator run" for a Written suite.
+type Run struct {
+	// Rounds is the number of runs. The first that fails is the last.
+	Rounds int
+	Store  Store
+	// Echo and Messages are those of runner.Setup.
+	Echo, Messages io.Writer
+
+	flags runFlags
+}
+
+// AddFlags adds the few flags that such a run has.
+func (r *Run) AddFlags(flags *pflag.FlagSet) { r.flags.addFew(flags) }
+
+// Runner returns the value of --runner.
+func (r *Run) Runner() string { return r.flags.name }
+
+// Do runs a suite. cmd has the flags.
+func (r *Run) Do(cmd *cobra.Command, std cmdline.Stdio, apps []func() app.App, s Written) error {
+	f := &r.flags
+	f.repeat, f.untilFailure, f.store, f.Echo, f.Messages = r.Rounds, true, r.Store, r.Echo, r.Messages
+	if err := f.common.FromEnvironment(cmd); err != nil {
+		return err
+	}
+	if err := f.choose(cmd.Flags()); err != nil {
+		return err
+	}
+	f.source, f.Suites.Strict, f.again = []byte(s.Text), s.Strict, s.Again
+	return runSuites(cmd.Context(), std, f, apps, []string{s.File})
+}
+
+// Search is "coordinator explore" for a Written suite.
+type Search struct{ flags exploreFlags }
+
+// AddFlags adds all flags of "coordinator explore".
+func (e *Search) AddFlags(flags *pflag.FlagSet) { e.flags.addFlags(flags) }
+
+// Check returns an error if a flag of cmd is wrong.
+func (e *Search) Check(cmd *cobra.Command) error { return e.flags.check(cmd) }
+
+// IgnoreOut ignores --out, which a suite without chaos would refuse.
+func (e *Search) IgnoreOut() { e.flags.out = "" }
+
+// Do explores a suite.
+func (e *Search) Do(ctx context.Context, std cmdline.Stdio, apps []func() app.App, s Written) error {
+	f := &e.flags
+	f.setup.Suites.Read = func(string) ([]byte, error) { return []byte(s.Text), nil }
+	f.setup.Suites.Strict, f.repeat = s.Strict, s.Again
+	return exploreSuite(ctx, std, f, apps, s.File)
+}
