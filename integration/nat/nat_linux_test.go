@@ -32,7 +32,7 @@ type trial struct {
 	name, suite string
 	flags       string
 	old, new    string // a change of the suite's text
-	step, cause string // regular expressions for the step that fails, and for each of its causes
+	step, flow  string // regular expressions for the step that fails, and for a blocked flow that it lists
 }
 
 func trials() []trial { return slices.Concat(libp2p(), lessons(), ice()) }
@@ -40,8 +40,8 @@ func trials() []trial { return slices.Concat(libp2p(), lessons(), ice()) }
 // lessons has the three suites, and the changes that their comments propose.
 func lessons() []trial {
 	const one, two, three = "1-no-way-in.lab", "2-punch-a-hole.lab", "3-take-a-relay.lab"
-	mustPass := func(name, suite, step, cause string) trial {
-		return trial{name: name, suite: suite, old: "! " + step, new: step, step: regexp.QuoteMeta(step), cause: cause}
+	mustPass := func(name, suite, step, flow string) trial {
+		return trial{name: name, suite: suite, old: "! " + step, new: step, step: regexp.QuoteMeta(step), flow: flow}
 	}
 	return []trial{
 		{name: "no way in", suite: one},
@@ -52,7 +52,7 @@ func lessons() []trial {
 		{name: "punch a hole", suite: two},
 		{
 			name: "no hole", suite: two, old: "! alice call", new: "# alice call",
-			step: `bob +call \$hers`, cause: `alice's router .* from bob .* had sent nothing`,
+			step: `bob +call \$hers`, flow: `alice's router .* from bob .* had sent nothing`,
 		},
 		{name: "take a relay", suite: three},
 		mustPass("another port", three, "bob   call $hers", wrongPorts),
@@ -69,7 +69,7 @@ func ice() (all []trial) {
 			pair, flags := a+" "+b, fmt.Sprintf("--set a=%s --set b=%s", a, b)
 			stun := trial{name: "STUN " + pair, suite: "ice.lab", flags: flags}
 			if needsRelay[pair] {
-				stun.step, stun.cause = `(alice|bob) +connect`, wrongPorts
+				stun.step, stun.flow = `(alice|bob) +connect`, wrongPorts
 				all = append(all, trial{name: "TURN " + pair, suite: "ice.lab", flags: flags + " --set scheme=turn"})
 			}
 			all = append(all, stun)
@@ -83,7 +83,7 @@ func libp2p() []trial {
 		{name: "libp2p", suite: "libp2p.lab"},
 		{
 			name: "libp2p strict", suite: "libp2p.lab", flags: "--set b=strict",
-			step: `alice .* ping bob`, cause: wrongPorts,
+			step: `alice .* ping bob`, flow: wrongPorts,
 		},
 	}
 }
@@ -125,10 +125,7 @@ func TestKernelRouters(t *testing.T) {
 	running.Wait()
 }
 
-var (
-	failedStep = regexp.MustCompile(`(?m)^FAIL .*`)
-	causes     = regexp.MustCompile(`(?m)^ +cause +.*`)
-)
+var failedStep = regexp.MustCompile(`(?m)^FAIL .*`)
 
 // run runs the trial in a folder that has the programs.
 func (tt trial) run(t *testing.T, peerlab, dir, runner string) {
@@ -144,14 +141,8 @@ func (tt trial) run(t *testing.T, peerlab, dir, runner string) {
 	if cmd.ProcessState.ExitCode() != 1 || !regexp.MustCompile(tt.step).Match(failedStep.Find(out)) {
 		t.Fatalf("%v; want exit code 1, and a failure of the step %s\n%s", err, tt.step, out)
 	}
-	found := causes.FindAll(out, -1)
-	if (len(found) == 0) != (tt.cause == "") {
-		t.Fatalf("got %d causes, want %q\n%s", len(found), tt.cause, out)
-	}
-	for _, cause := range found {
-		if !regexp.MustCompile(tt.cause).Match(cause) {
-			t.Fatalf("got %q, want %q\n%s", cause, tt.cause, out)
-		}
+	if !regexp.MustCompile(`(?m)^ +blocked `+tt.flow).Match(out) && tt.flow != "" {
+		t.Fatalf("want a blocked flow %q\n%s", tt.flow, out)
 	}
 }
 

@@ -29,6 +29,14 @@ func TestReleasedFiles(t *testing.T) {
 			peer.Remembered{ID: "5a720105-6b94-8b0e-8364-6eecb7a640f1", Members: []peer.Acquaintance{{Name: "bob", Addr: "127.0.0.1:20946"}}},
 			map[string]string{".": "all init", "maelstrom": "none lost"},
 		},
+		"a827a43c": {
+			1,
+			peer.Remembered{ID: "3da93e7e-3aca-8faf-a14c-7ef00dcd7bc4", Members: []peer.Acquaintance{{Name: "bob", Addr: "127.0.0.1:20946"}}},
+			map[string]string{
+				".": "all init", "maelstrom": "none lost", "routers": "private address",
+				"trace": `{"text":"partition n0 | n1","kind":"partition","sides":[["n0"],["n1"]],"from":7769150,`,
+			},
+		},
 	} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()

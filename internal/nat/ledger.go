@@ -10,11 +10,9 @@ import (
 // mostFlows limits the flows in a Ledger. A full ledger begins again.
 const mostFlows = 4096
 
-// Ledger remembers which flows routers drop, and when they last let something in. The zero value is
-// empty. It is not safe for concurrent use.
+// Ledger remembers which flows routers drop. The zero value is empty. It is not safe for concurrent use.
 type Ledger struct {
 	dropped map[Passage]span
-	passed  map[way]time.Duration
 }
 
 type span struct{ since, last time.Duration }
@@ -32,21 +30,17 @@ func (p Passage) way() way {
 	return way{p.Router, p.From, p.TCP}
 }
 
-// SameWay reports whether two packets have the same router, protocol and other peer.
-func (p Passage) SameWay(o Passage) bool { return p.way() == o.way() }
-
 // Add notes a packet, at a time of the run.
 func (l *Ledger) Add(now time.Duration, p Passage) {
 	if l.dropped == nil {
-		*l = Ledger{map[Passage]span{}, map[way]time.Duration{}}
+		l.dropped = map[Passage]span{}
 	}
 	if p.Why == "" {
-		l.passed[p.way()] = now
 		for _, p.Why = range Reasons {
 			delete(l.dropped, p)
 		}
 		if p.TCP { // a new connection replaces those that have ended
-			maps.DeleteFunc(l.dropped, func(old Passage, _ span) bool { return old.From == p.Router && old.SameWay(p) })
+			maps.DeleteFunc(l.dropped, func(old Passage, _ span) bool { return old.From == p.Router && old.way() == p.way() })
 		}
 		return
 	}
@@ -61,7 +55,7 @@ func (l *Ledger) Add(now time.Duration, p Passage) {
 
 // Clone returns a copy.
 func (l *Ledger) Clone() Ledger {
-	return Ledger{maps.Clone(l.dropped), maps.Clone(l.passed)}
+	return Ledger{maps.Clone(l.dropped)}
 }
 
 // Blocked is a flow whose latest packet a router has dropped.
@@ -69,26 +63,18 @@ type Blocked struct {
 	Passage
 	// Since and Last are the times of its first and its latest drop.
 	Since, Last time.Duration
-	// Passed is when the router last let in a packet with this protocol from the other peer. Heard is
-	// when it last let in any packet. Both are zero if it never did.
-	Passed, Heard time.Duration
 }
 
-// Blocked returns the blocked flows: first by the order of Reasons, and then the oldest first.
+// Blocked returns the blocked flows in the order of their latest drops.
 func (l *Ledger) Blocked() (all []Blocked) {
-	heard := map[string]time.Duration{}
-	for w, at := range l.passed {
-		heard[w.router] = max(heard[w.router], at)
-	}
 	for p, s := range l.dropped {
-		all = append(all, Blocked{p, s.since, s.last, l.passed[p.way()], heard[p.Router]})
+		all = append(all, Blocked{p, s.since, s.last})
 	}
 	slices.SortFunc(all, func(a, b Blocked) int {
-		order := cmp.Or(cmp.Compare(slices.Index(Reasons, a.Why), slices.Index(Reasons, b.Why)), cmp.Compare(a.Since, b.Since))
-		if order == 0 {
-			return cmp.Compare(a.String(), b.String())
+		if a.Last != b.Last {
+			return cmp.Compare(a.Last, b.Last)
 		}
-		return order
+		return cmp.Compare(a.String(), b.String())
 	})
 	return all
 }

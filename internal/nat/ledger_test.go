@@ -17,11 +17,11 @@ func TestLedger(t *testing.T) {
 		packets []Passage // one per second, from 1 s
 		want    []string
 	}{
-		"repeats":                       {[]Passage{in(false, Unasked), in(false, Unasked)}, []string{"unasked 1s-2s, passed 0s"}},
-		"the most telling first":        {[]Passage{in(false, Private), in(false, Moved)}, []string{"moved 2s-2s, passed 0s", "private 1s-1s, passed 0s"}},
-		"a flow that passes again":      {[]Passage{in(false, Ended), in(false, ""), in(false, Ended)}, []string{"ended 3s-3s, passed 2s"}},
-		"another protocol":              {[]Passage{in(false, Ended), in(true, "")}, []string{"ended 1s-1s, passed 0s"}},
-		"a new connection that is lost": {[]Passage{out, in(true, ""), out}, []string{"ended 3s-3s, passed 2s"}},
+		"repeats":                       {[]Passage{in(false, Unasked), in(false, Unasked)}, []string{"unasked 1s-2s"}},
+		"the newest last":               {[]Passage{in(false, Private), in(false, Moved)}, []string{"private 1s-1s", "moved 2s-2s"}},
+		"a flow that passes again":      {[]Passage{in(false, Ended), in(false, ""), in(false, Ended)}, []string{"ended 3s-3s"}},
+		"another protocol":              {[]Passage{in(false, Ended), in(true, "")}, []string{"ended 1s-1s"}},
+		"a new connection that is lost": {[]Passage{out, in(true, ""), out}, []string{"ended 3s-3s"}},
 	} {
 		var l Ledger
 		for i, p := range tt.packets {
@@ -31,7 +31,7 @@ func TestLedger(t *testing.T) {
 		copied.Add(time.Hour, in(false, ""))
 		var got []string
 		for _, b := range l.Blocked() {
-			got = append(got, fmt.Sprintf("%s %s-%s, passed %s", b.Why, b.Since, b.Last, b.Passed))
+			got = append(got, fmt.Sprintf("%s %s-%s", b.Why, b.Since, b.Last))
 		}
 		if !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)

@@ -19,8 +19,7 @@ const (
 	Unasked   Reason = "unasked"    // the peer has sent no UDP to that host
 )
 
-// Reasons has all reasons. Those that say most about a failure come first: programs often try a private
-// address, or send too early, without any harm.
+// Reasons has all reasons.
 var Reasons = []Reason{Moved, Ended, Incoming, OtherPort, Unasked, Private}
 
 // Passage is a packet at a router. Routers report all packets that they drop. Of those that they let in,

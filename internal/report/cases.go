@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/record"
@@ -40,25 +38,6 @@ func titleOf(r *record.Run) string { return cmp.Or(r.Title, r.Suite, r.File) }
 func textOf(c record.Step) string {
 	lines := command.Each(append([]string{c.Err}, c.Explained()...), command.Clean)
 	return strings.Join(slices.DeleteFunc(lines, func(l string) bool { return l == "" }), "\n")
-}
-
-// partialList matches a shortened list of names, such as "(p1 p2 and 37 more)".
-var partialList = regexp.MustCompile(`\([^()]* more\)`)
-
-// involved returns the peers that are named in the first failure, in the order of the run.
-func involved(r *record.Run) []string {
-	failures := casesOf(r, r.Failures())
-	if len(failures) == 0 {
-		return nil
-	}
-	text := partialList.ReplaceAllString(failures[0].Text+"\n"+textOf(failures[0]), "")
-	words := map[string]bool{}
-	for _, w := range strings.FieldsFunc(text, func(c rune) bool {
-		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune("-_.", c)
-	}) {
-		words[strings.TrimRight(w, ".")] = true // a name may be at the end of a sentence
-	}
-	return slices.DeleteFunc(slices.Clone(r.Peers), func(name string) bool { return !words[command.Clean(name)] })
 }
 
 // bar is an operation in the picture of a history. Every start and every end has its own position,

@@ -17,6 +17,8 @@ type failure struct {
 	// Step is the index of the failed step, or -1. Line is the line of the step or the invariant.
 	Step int `json:"step"`
 	Line int `json:"line"`
+	// Peers are those at which it happened.
+	Peers []string `json:"peers"`
 	// Operations, Messages and Events are the evidence.
 	Operations []operation `json:"operations"`
 	Messages   []string    `json:"messages"`
@@ -41,14 +43,9 @@ func failureOf(r *record.Run) *failure {
 	}
 	f := &failure{
 		At: (first.Start + first.Duration).Microseconds(), From: first.Start.Microseconds(),
-		Step: slices.IndexFunc(r.Steps, same), Line: first.Line,
+		Step: slices.IndexFunc(r.Steps, same), Line: first.Line, Peers: command.Each(first.Peers, short),
 	}
 	e := cmp.Or(first.Evidence, &record.Evidence{})
-	for _, i := range r.Invariants {
-		if first.Evidence == nil && len(i.Violations) > 0 && same(i.Step()) {
-			e = i.Violations[0].Evidence()
-		}
-	}
 	f.Messages = e.Messages
 	if len(e.Peers) == 0 { // a rule about states fails at once, and its events are only the latest ones
 		f.addProof(e.Events)

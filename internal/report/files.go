@@ -130,6 +130,7 @@ func readRun(file string) (*record.Run, error) {
 		return nil, fmt.Errorf(`%s has no "format": it is not a run, or is from an older peerlab; run the suite again with --report`, file)
 	}
 	run.Over = true
+	run.Upgrade()
 	return run, nil
 }
 

@@ -25,20 +25,22 @@ type Shown struct {
 	run      *record.Run // guarded by mu; the run's description, or its result once done is set
 	log      []block     // guarded by mu; the events when the run is done
 	enc      *encoder    // guarded by mu
+	faults   liveFaults  // guarded by mu
 	messages []message   // guarded by mu; all messages so far, with the IDs from 1
 	done     bool        // guarded by mu
 	now      string      // guarded by mu; the latest "now" message
 }
 
 type message struct {
-	kind string // "block", "steps", "lives", "now" or "done"
+	kind string // "block", "steps", "lives", "faults", "now" or "done"
 	data []byte
 }
 
 func newShown(s *Site, run *record.Run) *Shown {
 	header := *run
 	header.Events, header.Steps, header.Lives, header.Over = nil, nil, nil, false
-	return &Shown{feed: newFeed(s.ctx), site: s, epoch: rand.Text(), run: &header, enc: newEncoder()}
+	faults := liveFaults{book: record.New(record.Run{Peers: run.Peers})}
+	return &Shown{feed: newFeed(s.ctx), site: s, epoch: rand.Text(), run: &header, enc: newEncoder(), faults: faults}
 }
 
 // Follow updates the page. Sections, problems, measures, invariants and logs only appear after Finish.
@@ -51,10 +53,12 @@ func (p *Shown) Follow(c record.Change) {
 		p.run = c.Begin
 	case c.Event != nil && c.Event.GetLogLine() == nil:
 		p.enc.follow(*c.Event)
+		p.faults.follow(c)
 		p.changed()
 	case c.Step != nil:
 		p.tell("steps", []record.Step{shortStep(*c.Step)})
 	case c.Life != nil:
+		p.faults.follow(c)
 		p.tell("lives", []record.Life{shortLife(*c.Life)})
 	}
 }
@@ -114,6 +118,9 @@ func (p *Shown) since(epoch string, after int) (messages []message, ok bool) {
 	defer p.mu.Unlock()
 	if !p.done && len(p.enc.next.Time) > 0 {
 		p.tell("block", p.enc.take())
+	}
+	if news := p.faults.news(); !p.done && news != nil {
+		p.tell("faults", news)
 	}
 	if epoch != p.epoch || after < 0 || after > len(p.messages) {
 		return nil, false

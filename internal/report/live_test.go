@@ -284,3 +284,34 @@ func TestLivePageWithRestart(t *testing.T) {
 		t.Errorf("lives begin at %v, want 0 and 3", fresh)
 	}
 }
+
+// TestLiveFaults checks that a live page gets each fault, and again only if it has changed.
+func TestLiveFaults(t *testing.T) {
+	t.Parallel()
+	l := NewSite().Begin(&record.Run{Peers: []string{"bob"}}, "")
+	fault := func(at time.Duration, rule string, active bool) record.Change {
+		return numbered(at, "bob", 0, 0, &eventv1.Event{What: &eventv1.Event_Fault{Fault: &eventv1.Fault{Rule: rule, Active: active}}})
+	}
+	for _, tt := range []struct {
+		change record.Change
+		want   string
+	}{
+		{record.Change{Life: &record.Life{Peer: "bob"}}, ""},
+		{fault(1*ms, "loss 5% as lab1", true), `{"from":0,"faults":[{"text":"loss 5%","kind":"loss","from":1000,"at":[{"name":"bob","from":1000}]}]}`},
+		{said(2*ms, "bob", "hi"), ""},
+		{fault(3*ms, "loss 5% as lab1", false), `{"from":0,"faults":[{"text":"loss 5%","kind":"loss","from":1000,"to":3000,"at":[{"name":"bob","from":1000,"to":3000}]}]}`},
+		{record.Change{Life: &record.Life{Peer: "bob", To: 4 * ms, End: "kill"}}, `{"from":1,"faults":[{"text":"kill bob","kind":"kill","from":4000}]}`},
+	} {
+		after, got := len(l.messages), ""
+		l.Follow(tt.change)
+		messages, _ := l.since(l.epoch, after)
+		for _, m := range messages {
+			if m.kind == "faults" {
+				got += string(m.data)
+			}
+		}
+		if got != tt.want {
+			t.Errorf("got  %s\nwant %s", got, tt.want)
+		}
+	}
+}

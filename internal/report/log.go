@@ -49,21 +49,20 @@ type block struct {
 	Logs []peerLog `json:"logs,omitempty"`
 }
 
-// link is something between peers: a fault, a drop, or what became of a connection. Its numbers are
-// indexes of texts.
+// link is something between two peers: a drop, or what became of a connection. Its numbers are indexes
+// of texts.
 type link struct {
-	Text   int     `json:"text"`
-	Kind   int     `json:"kind"`
-	Sides  [][]int `json:"sides"`
-	OneWay bool    `json:"oneWay,omitempty"`
-	Except [][]int `json:"except,omitempty"` // pairs of peers that a fault spares
+	Text int `json:"text"`
+	Kind int `json:"kind"`
+	From int `json:"from"`
+	To   int `json:"to"`
 }
 
 // encoder creates blocks. Use newEncoder.
 type encoder struct {
 	words    map[string]int
 	messages map[string]int
-	links    map[string]int
+	links    map[link]int
 	evidence evidence
 	rows     int // in all Messages; a message has a second row if its "sent" event came late
 	bytes    int // the total size of the texts
@@ -74,7 +73,7 @@ type encoder struct {
 }
 
 func newEncoder() *encoder {
-	return &encoder{words: map[string]int{}, messages: map[string]int{}, links: map[string]int{}, lives: map[string]int{}}
+	return &encoder{words: map[string]int{}, messages: map[string]int{}, links: map[link]int{}, lives: map[string]int{}}
 }
 
 // encode returns events as one block, as far as they fit. f may be nil.
@@ -162,9 +161,9 @@ func (c *encoder) about(e record.Event) (about, extra int) {
 		m := e.GetDropped()
 		return c.message(e), c.between(m.GetFrom(), m.GetTo(), "dropped", cmp.Or(m.GetFault(), m.GetReason()))
 	case e.GetFault().GetActive():
-		return c.fault(e.GetFault()), 1
+		return c.word(e.GetFault().GetRule()), 1
 	case e.GetFault() != nil:
-		return c.fault(e.GetFault()), 0
+		return c.word(e.GetFault().GetRule()), 0
 	case e.GetNetTrace() != nil:
 		return c.netTrace(e.GetNetTrace()), int(e.GetNetTrace().GetCount())
 	case e.GetShown() != nil:
@@ -187,25 +186,11 @@ func (c *encoder) netTrace(t *eventv1.NetTrace) int {
 
 // between returns the index of a link from one peer to another.
 func (c *encoder) between(from, to, kind, text string) int {
-	return c.link(link{Text: c.word(text), Kind: c.word(kind), Sides: [][]int{{c.word(from)}, {c.word(to)}}})
-}
-
-func (c *encoder) fault(f *eventv1.Fault) int {
-	f = event.CompleteFault(f)
-	words := func(s *eventv1.Side) []int { return command.Each(s.GetNames(), c.word) }
-	return c.link(link{
-		Text: c.word(f.GetRule()), Kind: c.word(f.GetKind()), Sides: command.Each(f.GetSides(), words),
-		OneWay: f.GetOneWay(), Except: command.Each(f.GetNetwork().GetExcept(), words),
-	})
-}
-
-// link returns the index of a link.
-func (c *encoder) link(l link) int {
-	key := fmt.Sprint(l)
-	i, ok := c.links[key]
+	l := link{Text: c.word(text), Kind: c.word(kind), From: c.word(from), To: c.word(to)}
+	i, ok := c.links[l]
 	if !ok {
 		i = len(c.links)
-		c.links[key] = i
+		c.links[l] = i
 		c.next.Links = append(c.next.Links, l)
 	}
 	return i

@@ -43,7 +43,6 @@ type following struct {
 
 type runData struct {
 	Peers    []string         `json:"peers"`
-	Involved []string         `json:"involved"` // the peers that are named in the first failure
 	Lives    []record.Life    `json:"lives"`
 	Steps    []record.Step    `json:"steps"`
 	Sections []record.Section `json:"sections"`
@@ -63,7 +62,7 @@ func newRunPage(r *record.Run, log []block, f following) runPage {
 	return runPage{
 		Run: r, following: f, Title: titleOf(r), Failed: casesOf(r, r.Failures()),
 		assets: newAssets(f.Next != "", runData{
-			Peers: command.Each(r.Peers, short), Involved: command.Each(involved(r), short), Lives: command.Each(r.Lives, shortLife), Steps: command.Each(r.Steps, shortStep),
+			Peers: command.Each(r.Peers, short), Lives: command.Each(r.Lives, shortLife), Steps: command.Each(r.Steps, shortStep),
 			Sections: command.Each(r.Sections, shortSection), Gossip: r.Gossip, Duration: r.Duration.Microseconds(), Blocks: log, following: f,
 			trace: traceOf(r),
 		}, runFiles...),

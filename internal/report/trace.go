@@ -21,6 +21,7 @@ type trace struct {
 	Failure    *failure    `json:"failure"` // nil if the run has passed
 	Operations []operation `json:"operations"`
 	Truths     []truth     `json:"truths"`
+	Faults     []fault     `json:"faults"`
 	// LeftOut counts what the record lacks. NoRoom counts what only the page lacks.
 	LeftOut []string `json:"leftOut"`
 	NoRoom  []string `json:"noRoom"`
@@ -31,12 +32,16 @@ func traceOf(r *record.Run) trace {
 	focus := t.Failure.focus(r)
 	ops := thin(r.Operations, pageOperations, func(o record.Operation) time.Duration { return (o.Start - focus).Abs() })
 	truths := thin(r.Truths, pageTruths, func(t record.Truth) time.Duration { return max(t.From-focus, focus-t.To) })
-	t.Operations, t.Truths = command.Each(ops, operationOf), command.Each(truths, truthOf)
+	faults, noRoom := faultsOf(r, focus)
+	t.Operations, t.Truths, t.Faults = command.Each(ops, operationOf), command.Each(truths, truthOf), faults
 	if n := len(r.Operations) - len(ops); n > 0 {
 		t.NoRoom = append(t.NoRoom, command.Counted(n, "operation"))
 	}
 	if n := len(r.Truths) - len(truths); n > 0 {
 		t.NoRoom = append(t.NoRoom, command.Counted(n, "band"))
+	}
+	if noRoom > 0 {
+		t.NoRoom = append(t.NoRoom, command.Counted(noRoom, "fault"))
 	}
 	for _, what := range slices.Sorted(maps.Keys(r.LeftOut)) {
 		t.LeftOut = append(t.LeftOut, short(fmt.Sprint(r.LeftOut[what], " ", what)))

@@ -23,7 +23,7 @@ func TestReportsExplainFailures(t *testing.T) {
 	_, card, _ := strings.Cut(page.String(), `<section class="first"`)
 	card, _, _ = strings.Cut(card, "</section>")
 	for got, want := range map[string][]string{
-		card:           {"carol was killed at 3.00 s", "Faults:", "kill carol, since 3.00 s"},
+		card:           {"carol was killed at 3.00 s", "Faults before it:", "kill carol, since 3.00 s"},
 		junit.String(): {"cause   carol was killed at 3.00 s", "fault   kill carol, since 3.00 s"},
 		tap.String():   {"cause   carol was killed at 3.00 s", "fault   kill carol, since 3.00 s"},
 	} {

@@ -37,17 +37,17 @@ function faultAt(fault, name) {
 
 function drawFaults(g) {
   const seen = rows.faults.filter((s) => inView(s.from, s.to));
-  for (const { item: s, n } of gather(seen, (s) => `${rows.at.get(s.name)} ${Math.round(leftX(s.from))} ${Math.round(rightX(s.to))} ${s.rule}`)) {
+  for (const { item: s, n } of gather(seen, (s) => `${rows.at.get(s.name)} ${Math.round(leftX(s.from))} ${Math.round(rightX(s.to))} ${s.fault.text}`)) {
     if (s.fault.kind === "router") drawReset(g, s);
-    else drawBand(g, s.name, s.from, s.to, ...faultAt(s.fault, s.name), `${s.name}${more(n)}: ${s.rule}`);
+    else drawBand(g, s.name, s.from, s.to, ...faultAt(s.fault, s.name), `${s.name}${more(n)}: ${s.fault.text}`);
   }
 }
 
 // drawReset marks the moment at which a router forgets or moves.
-function drawReset(g, { name, from, rule }) {
+function drawReset(g, { name, from, fault }) {
   const top = y(name) - geo.h / 2 + 1;
-  g.append(titled(svg("rect", { x: x(from) - 1.5, y: top, width: 3, height: geo.h - 2, class: "reset" }), `${seconds(from)} ${rule}`));
-  label(g, x(from) + 4, top + 11, rule.split(" ").at(-1), "of-fault");
+  g.append(titled(svg("rect", { x: x(from) - 1.5, y: top, width: 3, height: geo.h - 2, class: "reset" }), `${seconds(from)} ${fault.text}`));
+  label(g, x(from) + 4, top + 11, fault.text.split(" ").at(-1), "of-fault");
 }
 
 // drawDownTimes draws the times between a kill or a crash and the next start, in rows of one peer.

@@ -1,9 +1,11 @@
 // The run as the page holds it, and its events, read from blocks of columns.
 const run = JSON.parse($("data").textContent);
 const livesOf = (lives) => (lives || []).map((l) => ({ peer: l.peer, from: l.from_ns / 1e3, to: l.to_ns / 1e3, end: l.end || "" }));
+const faultsOf = (faults) => (faults || []).map((f) => ({ ...f, sides: (f.sides || []).map((side) => side || []), except: f.except || [], at: f.at || [] }));
 run.lives = livesOf(run.lives);
 run.operations = run.operations || [];
 run.truths = run.truths || [];
+run.faults = faultsOf(run.faults);
 run.steps = (run.steps || []).map(stepOf);
 run.sections = (run.sections || []).map((s) => ({ title: s.title, from: s.start_ns / 1e3 }));
 
@@ -47,10 +49,7 @@ function takeBlock(b) {
   for (const w of b.w || []) log.words.push(w);
   const word = (i) => log.words[i] ?? "";
   for (const m of b.m || []) takeMessage(word(m[0]) + m[1], m, word);
-  const names = (sides) => (sides || []).map((side) => (side || []).map(word));
-  for (const l of b.l || []) {
-    log.links.push({ text: word(l.text), kind: word(l.kind), sides: names(l.sides), oneWay: l.oneWay, except: names(l.except) });
-  }
+  for (const l of b.l || []) log.links.push({ text: word(l.text), kind: word(l.kind), from: word(l.from), to: word(l.to) });
   let late = false, before = log.events.at(-1)?.t ?? -Infinity;
   const n = (b.t || []).length, begins = new Set(b.f || []);
   for (let i = 0; i < n; i++) {
@@ -92,7 +91,7 @@ function file(e) {
   if (!m) return;
   if (e.k === "sent") m.sent = e;
   else if (e.k === "message") { if (!m.got.some((g) => g.n === e.n)) m.got.push(e); }
-  else m.dropped.push(Object.assign(e, { to: log.links[e.b].sides[1][0], why: log.links[e.b].text }));
+  else m.dropped.push(Object.assign(e, { to: log.links[e.b].to, why: log.links[e.b].text }));
 }
 
 // dropsOf returns the drops of a message whose receivers never got it. The others only lost a confirmation.
@@ -106,7 +105,7 @@ function tell(e) {
     const to = e.to || (e.k === "sent" ? m.receivers.join(" ") : "");
     return `from ${m.from}${to ? " to " + cut(to, 60) : ""}: ${m.text} (${m.id})${e.why ? ", " + e.why : ""}`;
   }
-  if (e.k === "fault") return (e.b ? "set: " : "lifted: ") + log.links[e.a].text;
+  if (e.k === "fault") return (e.b ? "set: " : "lifted: ") + log.words[e.a];
   if (e.k === "net_trace") return log.links[e.a].text + (e.b > 1 ? ` (${number(e.b)} times)` : "");
   return log.words[e.a] ?? "";
 }

@@ -1,4 +1,4 @@
-// The times in which faults were active at each peer, and the messages that they took.
+// What faults mean for each peer, and the messages that they took.
 
 // sideOf returns the side of a fault that a peer is on, or -1 when the fault does not touch the peer. A fault
 // without sides is for every peer that has it.
@@ -23,7 +23,7 @@ function findLost(spans) {
   const cause = ({ n, t }, to) => {
     const hit = (s) => s.from <= t && t <= s.to && crosses(s.fault, n, to);
     const found = by.get(n)?.find(hit) || by.get(to)?.find(hit), life = lives.get(to)?.findLast((l) => l.from <= t);
-    return found ? found.rule : life?.end && life.to <= t && endingOf(life.end) !== endings.ended ? to + " was down" : "";
+    return found ? found.fault.text : life?.end && life.to <= t && endingOf(life.end) !== endings.ended ? to + " was down" : "";
   };
   for (const m of log.messages) {
     if (!m.sent || m.got.length >= m.receivers.length) continue;
@@ -31,34 +31,4 @@ function findLost(spans) {
     m.lost = m.receivers.filter((to) => !known.has(to))
       .map((to) => ({ t: m.sent.t, n: m.sent.n, to, why: cause(m.sent, to) })).filter((e) => e.why);
   }
-}
-
-// faultSpans returns {name, rule, fault, from, to} for each peer and rule. The events come from the peers that have
-// the rule, or from the coordinator for the peers that the rule names.
-function faultSpans() {
-  const open = new Map(), out = [];
-  const close = (key, to) => {
-    for (const s of open.get(key)) s.to = to;
-    open.delete(key);
-  };
-  for (const e of log.events) {
-    if (e.fresh) for (const key of [...open.keys()]) if (key.startsWith(e.n + "\u0000")) close(key, e.t);
-    if (e.k !== "fault") continue;
-    const fault = log.links[e.a], key = e.n + "\u0000" + fault.text;
-    const rule = fault.text.replace(/ as lab[0-9a-f]{5,}$/, ""); // the IDs of chaos tell nothing
-    if (!e.b) {
-      if (open.has(key)) close(key, e.t);
-      continue;
-    }
-    if (open.has(key)) continue;
-    const spans = (run.peers.includes(e.n) ? [e.n] : run.peers).filter((name) => sideOf(fault, name) >= 0)
-      .map((name) => ({ name, rule, fault, from: e.t, to: span() }));
-    open.set(key, spans);
-    out.push(...spans);
-  }
-  for (const s of out) {
-    const life = run.lives.find((l) => l.peer === s.name && l.end && l.from <= s.from && l.to >= s.from);
-    if (life) s.to = Math.min(s.to, life.to); // no process, no rule
-  }
-  return out;
 }

@@ -37,7 +37,7 @@ function tellMessages() {
 
 function tellFaults() {
   if (!$("fault-details").open) return;
-  const found = rows.faults.map((s) => [s.from, s.name, s.rule, instant(s.to)]);
+  const found = rows.faults.map((s) => [s.from, s.name, s.fault.text, instant(s.to)]);
   for (const l of run.lives) if (l.end) found.push([l.to, l.peer, endingOf(l.end).words, ""]);
   found.sort((a, b) => a[0] - b[0]);
   show($("fault-table"), table([["From", true], ["Peer"], ["What"], ["To", true]], found.map(([t, ...rest]) => [instant(t), ...rest]), 1000));

@@ -7,21 +7,6 @@ const hasEnded = (o) => o.to !== null;
 const answerOf = (o) => (o.err ? "failed: " + o.err : hasEnded(o) ? o.result ?? "ok" : "no answer");
 const rankOf = (sorted, share) => sorted[Math.max(Math.ceil(sorted.length * share) - 1, 0)];
 
-// latencyFaults returns the faults between two times. Each is listed once, however many peers it hits.
-function latencyFaults(from, to) {
-  const out = [], latest = new Map();
-  for (const s of faultSpans().filter((s) => s.to >= from && s.from <= to).sort((a, b) => a.from - b.from)) {
-    const same = latest.get(s.rule);
-    if (same && s.from <= same.to) same.to = Math.max(same.to, s.to);
-    else latest.set(s.rule, out[out.push({ rule: s.rule, from: s.from, to: s.to }) - 1]);
-  }
-  for (const l of run.lives.filter((l) => l.end === "kill" || l.end === "died")) {
-    const back = run.lives.find((next) => next.peer === l.peer && next !== l && next.from >= l.to)?.from ?? span();
-    if (back >= from && l.to <= to) out.push({ rule: `${l.peer} ${l.end === "kill" ? "killed" : "crashed"}`, from: l.to, to: back });
-  }
-  return out.sort((a, b) => a.from - b.from);
-}
-
 // latencyFrame returns the scales of a chart. Latency is logarithmic. Operations without an end have a row above it.
 function latencyFrame({ all, box }) {
   let from = Infinity, to = 0, least = Infinity, most = 1;
@@ -33,9 +18,9 @@ function latencyFrame({ all, box }) {
   to = Math.max(to, from + 1000);
   const width = Math.max(box.clientWidth, 260), left = 74, right = width - 22;
   const x = (t) => left + ((Math.min(Math.max(t, from), to) - from) / (to - from)) * (right - left);
-  const faults = latencyFaults(from, to), ends = [];
+  const faults = run.faults.map((f) => ({ to: span(), ...f })).filter((f) => f.to >= from && f.from <= to), ends = [];
   for (const f of faults) { // each name goes into the first row that has room for it
-    f.name = cut(f.rule, 48);
+    f.name = cut(f.text, 48);
     f.x = Math.max(Math.min(x(f.from) + 3, width - f.name.length * 6.5), 0);
     const free = ends.findIndex((end) => end <= Math.min(f.x, x(f.from)));
     f.row = free < 0 ? ends.length : free;
@@ -53,7 +38,7 @@ function latencyGrid(g, f) {
   for (const s of f.faults) {
     const x = f.x(s.from), y = s.row < FAULT_ROWS ? 4 + s.row * FAULT_ROW : f.head;
     g.append(titled(svg("rect", { x, y, width: Math.max(f.x(s.to) - x, 2), height: f.bottom - y, class: "latency-fault" }),
-      `${s.rule}: ${seconds(s.from)} to ${seconds(s.to)}`));
+      `${s.text}: ${seconds(s.from)} to ${seconds(s.to)}`));
     if (s.row < FAULT_ROWS) g.append(svg("text", { x: s.x, y: y + 12 }, s.name));
   }
   for (let power = f.low; power <= f.high; power++) {

@@ -24,6 +24,12 @@ function followRun(changed) {
     moves.known = news.known = rows.known = -1;
     changed(false);
   });
+  source.addEventListener("faults", (e) => {
+    const { from, faults } = JSON.parse(e.data);
+    run.faults = run.faults.slice(0, from).concat(faultsOf(faults));
+    rows.known = -1;
+    changed(false);
+  });
   source.addEventListener("now", (e) => {
     const words = JSON.parse(e.data);
     $("now").textContent = words;

@@ -9,7 +9,7 @@ const logs = {
 
 function logRank(l) {
   const i = run.peers.indexOf(l.peer);
-  return (i < 0 ? run.peers.length : i) - ((run.involved || []).includes(l.peer) ? run.peers.length : 0);
+  return (i < 0 ? run.peers.length : i) - ((run.failure?.peers || []).includes(l.peer) ? run.peers.length : 0);
 }
 
 // linesUntil returns how many lines of a column are not later than t. Lines have whole microseconds.

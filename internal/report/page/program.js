@@ -62,7 +62,7 @@ function drawBars(g, bars) {
 // drawTraces draws what became of the connections and packets of programs with their own sockets. It returns what
 // it has to say about them.
 function drawTraces(g) {
-  const ends = (e) => log.links[e.a].sides.map(([name]) => name);
+  const ends = (e) => [log.links[e.a].from, log.links[e.a].to];
   const seen = follow.message ? [] : log.traces.filter((e) => inView(e.t, e.t) && ends(e).every((name) => rows.at.has(name)));
   const key = (e) => `${ends(e).map((name) => rows.at.get(name))} ${log.links[e.a].kind} ${Math.round(x(e.t) / 8)}`;
   const traces = gather(seen, key), every = Math.ceil(traces.length / 300);

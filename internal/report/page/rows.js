@@ -1,6 +1,6 @@
 // The rows of the timeline. Each peer has one; when there are many, peers that behaved alike share one.
 const MANY = 12;
-const NAMED = 10; // if a failure names more peers, none of them comes first
+const NAMED = 10; // if more peers have failed, none of them comes first
 const rows = { grouped: log.lanes.length > MANY, apart: new Set(), list: [], at: new Map(), faults: [], known: -1 };
 
 // behaviours returns a text for each peer. Peers that behaved alike have the same text: they started, ended,
@@ -17,7 +17,7 @@ function behaviours(losses) {
     return low;
   };
   for (const l of run.lives) seen.get(l.peer)?.add(`${step(l.from)} ${l.end || "runs"} ${l.end ? step(l.to) : ""}`);
-  for (const s of rows.faults) seen.get(s.name)?.add(`${s.rule} ${sideOf(s.fault, s.name)}`);
+  for (const s of rows.faults) seen.get(s.name)?.add(`${s.fault.text} ${sideOf(s.fault, s.name)}`);
   for (const t of run.truths) seen.get(t.peer)?.add("rule " + t.line);
   for (const e of log.events) {
     if (e.k !== "joined" && e.k !== "left" && e.k !== "lost") continue;
@@ -27,9 +27,9 @@ function behaviours(losses) {
   return new Map([...seen].map(([name, all]) => [name, [...all].sort().join("\n")]));
 }
 
-// arrange puts the peers into rows. Peers that the first failure names come first, then those with rare behaviour.
+// arrange puts the peers into rows. The peers of the first failure come first, then those with rare behaviour.
 function arrange() {
-  const involved = run.involved || [], few = involved.length <= NAMED && involved.length < log.lanes.length;
+  const involved = run.failure?.peers || [], few = involved.length <= NAMED && involved.length < log.lanes.length;
   const named = new Set(few ? involved : []), peers = new Set(run.peers);
   let groups = new Map();
   for (const losses of [true, false]) {
@@ -48,11 +48,11 @@ function arrange() {
   rows.at = new Map(rows.list.flatMap((row, i) => row.names.map((name) => [name, i])));
 }
 
-// prepareRows finds the faults, the rows and the folds again after events or names were added.
+// prepareRows finds the faults of each peer, the rows and the folds again after events or names were added.
 function prepareRows() {
   if (rows.known === log.events.length && rows.at.size === log.lanes.length) return;
   rows.known = log.events.length;
-  rows.faults = faultSpans();
+  rows.faults = run.faults.flatMap((fault) => fault.at.filter((s) => sideOf(fault, s.name) >= 0).map((s) => ({ to: span(), ...s, fault })));
   if (!run.going) findLost(rows.faults);
   arrange();
   const times = [];
@@ -70,7 +70,7 @@ function prepareRows() {
 function tellRows() {
   const words = [], shared = rows.list.filter((row) => row.names.length > 1);
   const named = rows.list.filter((row) => row.named).length;
-  if (rows.grouped && named > 0) words.push("The peers that the failure names come first.");
+  if (rows.grouped && named > 0) words.push("The peers of the failure come first.");
   if (shared.length > 0) {
     const peers = shared.reduce((sum, row) => sum + row.names.length, 0);
     words.push(`${number(peers)} of ${counted(run.peers.length, "peer")} share ${counted(shared.length, "row")}, because they behaved alike. Click on a name to open its row.`);

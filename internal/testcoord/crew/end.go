@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
@@ -152,7 +153,7 @@ func (c *Crew) Close() {
 	c.mu.Unlock()
 	for n, err := range errs {
 		if err != nil {
-			c.problem(err.Error(), c.tail(instances[n].process), instances[n].To)
+			c.problem(err.Error(), c.tail(instances[n].process), instances[n].To, instances[n].peer.Name)
 		}
 	}
 	c.ReportDeaths() // of peers that died just before they were asked to end
@@ -171,7 +172,8 @@ func (c *Crew) ReportStart(err error) {
 	}
 	f := &Failure{Msg: err.Error()}
 	errors.As(err, &f)
-	c.problem(f.Msg, f.Details, c.Now())
+	down := c.Select(c.Names(), func(s expect.Status) bool { return s.Wanted && !s.Up })
+	c.problem(f.Msg, f.Details, c.Now(), down...)
 }
 
 // ReportDeaths records the peers that ended unexpectedly since the last call. It reports whether
@@ -182,12 +184,7 @@ func (c *Crew) ReportDeaths() bool {
 	c.deaths = nil
 	c.mu.Unlock()
 	for _, i := range deaths {
-		c.problem(i.peer.Name+" "+i.outcome, c.tail(i.process), i.To)
+		c.problem(i.peer.Name+" "+i.outcome, c.tail(i.process), i.To, i.peer.Name)
 	}
 	return len(deaths) > 0
-}
-
-// problem records a failure that does not belong to a step.
-func (c *Crew) problem(text string, details []string, at time.Duration) {
-	c.opt.Book.Write(record.Change{Problem: &record.Problem{Text: text, Details: details, At: at}})
 }

@@ -21,7 +21,7 @@ type reason struct {
 // at is a time of the run in a reason.
 type at time.Duration
 
-func (t at) String() string { return fmt.Sprintf("%.2f s", time.Duration(t).Seconds()) }
+func (t at) String() string { return record.Seconds(time.Duration(t)) }
 
 // fact returns a reason that is its own root. It takes its time from the arguments.
 func fact(format string, args ...any) reason {

@@ -47,7 +47,7 @@ type claims struct {
 	monitor
 	steps  map[string]int  // how many steps use a peer
 	wanted map[string]int  // how many faults wait for it
-	away map[string]bool // whether a fault has it
+	away   map[string]bool // whether a fault has it
 }
 
 // theBootstrap stands for the bootstrap service in claims. No peer has this name.

@@ -40,7 +40,7 @@ func noFalseDeath(h *record.History, _ time.Duration) []record.Violation {
 		if at, gone := left[m.GetId()]; gone && at < e.At+slack {
 			continue // others did not receive its goodbye
 		}
-		out = append(out, violation(append([]record.Event{e}, newest(h, m.GetPeer(), 1)...),
+		out = append(out, violation(e.At, append([]record.Event{e}, newest(h, m.GetPeer(), 1)...),
 			"%s declared %s lost at %.3fs, but %[2]s was running", e.GetNode(), m.GetPeer(), e.At.Seconds()))
 	}
 	return out
@@ -50,9 +50,10 @@ func noFalseDeath(h *record.History, _ time.Duration) []record.Violation {
 // without changes.
 func viewsAgree(h *record.History, within time.Duration) []record.Violation {
 	var out []record.Violation
-	times := changes(h)
+	faults := h.Episodes()
+	times := changes(h, faults)
 	for i, next := range times[1:] {
-		if before := next - 1; next-times[i] > within && !faulty(h, before) {
+		if before := next - 1; next-times[i] > within && !faulty(faults, before) {
 			out = append(out, disagreement(h, before)...)
 		}
 	}
@@ -65,16 +66,21 @@ var changesMembers = sync.OnceValue(func() *regexp.Regexp {
 })
 
 // changes returns the times at which members or faults may change, in order.
-func changes(h *record.History) []time.Duration {
+func changes(h *record.History, faults record.Faults) []time.Duration {
 	out := []time.Duration{0, h.End}
 	for _, lives := range h.Lives {
 		for _, l := range lives {
 			out = append(out, l.From, l.To)
 		}
 	}
+	for _, e := range faults {
+		for _, f := range e.At {
+			out = append(out, f.From, f.To)
+		}
+	}
 	for _, e := range h.Events {
 		switch c := e.GetCommand(); {
-		case e.GetFault() != nil, e.GetLeft() != nil: // others notice a goodbye before the process ends
+		case e.GetLeft() != nil: // others notice a goodbye before the process ends
 			out = append(out, e.At)
 		case changesMembers().MatchString(c.GetLine()): // others may see the effect before the command ends
 			out = append(out, e.At-time.Duration(c.GetDurationNs()), e.At)
@@ -103,7 +109,7 @@ func disagreement(h *record.History, t time.Duration) []record.Violation {
 			m, state := record.MemberOf(e.Event)
 			return m == nil || state == app.Suspect || e.At > t
 		})
-		return []record.Violation{violation(proof[len(proof)-1:],
+		return []record.Violation{violation(t, proof[len(proof)-1:],
 			"at %.3fs %s believes %s to be alive, and %s are members", t.Seconds(), peer, strings.Join(views[peer], ", "), strings.Join(members, ", "))}
 	}
 	return nil

@@ -65,7 +65,7 @@ func perSenderOrder(h *record.History, _ time.Duration) []record.Violation {
 		}
 		f := delivery{e.GetNode(), e.Life, m.GetApp(), m.GetId()[:slash]} // the ID without the number
 		if before := last[f]; before.GetMessage().GetSeq() > m.GetSeq() {
-			out = append(out, violation([]record.Event{before, e}, "%s got number %d of %s after number %d",
+			out = append(out, violation(e.At, []record.Event{before, e}, "%s got number %d of %s after number %d",
 				e.GetNode(), m.GetSeq(), m.GetFrom(), before.GetMessage().GetSeq()))
 			continue
 		}
@@ -91,7 +91,7 @@ func noDuplicates(h *record.History, _ time.Duration) []record.Violation {
 		}
 		d := delivery{e.GetNode(), e.Life, m.GetApp(), m.GetId()}
 		if first, twice := seen[d]; twice {
-			out = append(out, violation([]record.Event{first, e}, "%s got number %d of %s twice", e.GetNode(), m.GetSeq(), m.GetFrom()))
+			out = append(out, violation(e.At, []record.Event{first, e}, "%s got number %d of %s twice", e.GetNode(), m.GetSeq(), m.GetFrom()))
 			continue
 		}
 		seen[d] = e
@@ -112,9 +112,10 @@ func noSilentLoss(h *record.History, within time.Duration) []record.Violation {
 			settled[delivery{m.GetTo(), 0, m.GetApp(), m.GetId()}] = true
 		}
 	}
+	faults := h.Episodes()
 	ranOn := func(peer string, t time.Duration) bool {
 		life, running := h.LifeAt(peer, t)
-		return running && life.To-t >= within && !faulty(h, life.To)
+		return running && life.To-t >= within && !faulty(faults, life.To)
 	}
 	var out []record.Violation
 	tracing := tracingLives(h)
@@ -126,7 +127,7 @@ func noSilentLoss(h *record.History, within time.Duration) []record.Violation {
 			}
 			if !settled[delivery{to, 0, m.GetApp(), m.GetId()}] && ranOn(from, e.At) && ranOn(to, e.At) {
 				proof := append([]record.Event{e}, newest(h, to, 2)...)
-				out = append(out, violation(proof, "number %d of %s never came to %s, and was not counted as dropped", m.GetSeq(), from, to))
+				out = append(out, violation(0, proof, "number %d of %s never came to %s, and was not counted as dropped", m.GetSeq(), from, to))
 			}
 		}
 	}

@@ -82,7 +82,8 @@ func (p *Prompt) hear(e record.Event) {
 
 // seeFaults updates the active faults.
 func (p *Prompt) seeFaults() {
-	faults := p.seen.activeFaults(p.place.Record())
+	run := p.place.Record()
+	faults := p.seen.onlyFaults(run).FaultsBefore(run.Duration).Rules()
 	p.faults.Store(&faults)
 }
 

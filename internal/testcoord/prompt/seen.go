@@ -19,7 +19,7 @@ type seen struct {
 	mu      sync.Mutex // guards all below
 	read    int        // the number of events so far
 	members map[process]record.Members
-	faults  map[process]map[string]bool // the active rules
+	faults  []record.Event // the events about faults
 
 	marked   time.Duration       // when the latest line that passed has ended
 	counts   map[string]counts   // of each peer at that time
@@ -48,7 +48,7 @@ func (s *seen) forget() {
 // catchUp reads the new events, and returns the running processes. The caller holds mu.
 func (s *seen) catchUp(run *record.Run) (running []process) {
 	if s.members == nil {
-		s.read, s.members, s.faults = 0, map[process]record.Members{}, map[process]map[string]bool{}
+		s.read, s.members, s.faults = 0, map[process]record.Members{}, nil
 		s.messages = map[string][]string{}
 	}
 	for ; s.read < len(run.Events); s.read++ {
@@ -67,13 +67,11 @@ func (s *seen) catchUp(run *record.Run) (running []process) {
 func (s *seen) take(e record.Event) {
 	at := process{e.GetNode(), e.Life}
 	if s.members[at] == nil {
-		s.members[at], s.faults[at] = record.Members{}, map[string]bool{}
+		s.members[at] = record.Members{}
 	}
 	s.members[at].Take(e)
-	if f := e.GetFault(); f.GetActive() {
-		s.faults[at][f.GetRule()] = true
-	} else if f != nil {
-		delete(s.faults[at], f.GetRule())
+	if e.GetFault() != nil {
+		s.faults = append(s.faults, e)
 	}
 	if m := e.GetMessage(); m != nil && !traced(e) {
 		what := fmt.Sprintf("event message from=%s text=%s", m.GetFrom(), command.Quote(m.GetText()))
@@ -87,15 +85,12 @@ func (s *seen) count(at process) counts {
 	return counts{s.members[at].Count(app.Alive), s.members[at].Count(app.Lost)}
 }
 
-// activeFaults returns the rules that are active at running peers.
-func (s *seen) activeFaults(run *record.Run) (rules []string) {
+// onlyFaults returns a run without the events that are not about faults. Its episodes are cheap to find.
+func (s *seen) onlyFaults(run *record.Run) *record.Run {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, at := range s.catchUp(run) {
-		rules = slices.AppendSeq(rules, maps.Keys(s.faults[at]))
-	}
-	slices.Sort(rules)
-	return slices.Compact(rules)
+	s.catchUp(run)
+	return &record.Run{Peers: run.Peers, Lives: run.Lives, Events: s.faults}
 }
 
 // mark makes the present the time since which notice looks for changes.

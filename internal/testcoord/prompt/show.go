@@ -83,11 +83,11 @@ func (p *Prompt) Follow(c record.Change) {
 		p.print(c.Measure.String())
 	case c.Problem != nil:
 		p.bad.Store(true)
-		p.failure = &record.Step{Text: c.Problem.Text, Details: c.Problem.Details}
+		p.failure = new(c.Problem.Step())
 		if p.cfg.JSON {
-			p.write(answer{Error: c.Problem.Text, Text: c.Problem.Details})
+			p.write(answer{Error: c.Problem.Text, Text: p.failure.Explained()})
 		} else {
-			p.print(append([]string{"FAIL  " + c.Problem.Text}, c.Problem.Details...)...)
+			p.print(append([]string{"FAIL  " + c.Problem.Text}, p.failure.Explained()...)...)
 		}
 	case c.Note != "":
 		p.print("note: " + c.Note)

@@ -33,7 +33,7 @@ func (m *moments) why(string) (string, error) {
 	return strings.Join(out, "\n"), nil
 }
 
-// explain returns a failure, its causes, and for a rule or a workload what happened before it.
+// explain returns a failure, its causes, and what happened before it.
 func explain(run *record.Run, s record.Step) []string {
 	line := func(at *time.Duration, text string) string {
 		when := ""
@@ -48,17 +48,14 @@ func explain(run *record.Run, s record.Step) []string {
 	for _, p := range s.Parts {
 		out = append(out, line(p.At, "because "+p.Text))
 	}
-	if s.Evidence != nil || s.Kind == "workload" {
-		for _, p := range trail(run, cmp.Or(s.Evidence, &record.Evidence{}), end) {
-			out = append(out, line(p.At, p.Text))
-		}
+	for _, p := range trail(run, s.Explanation) {
+		out = append(out, line(p.At, p.Text))
 	}
 	return out
 }
 
 // A trail shows only the latest things of each sort.
 const (
-	trailFaults  = 8
 	trailDropped = 5
 	trailProof   = 12
 )
@@ -66,13 +63,13 @@ const (
 func latest[T any](all []T, n int) []T { return all[max(0, len(all)-n):] }
 
 // trail returns, in the order of time, the faults before a failure, the last dropped messages of the
-// peers involved, and the proof.
-func trail(run *record.Run, proof *record.Evidence, end time.Duration) (out []record.Part) {
+// peers that failed, and the proof.
+func trail(run *record.Run, failure record.Explanation) (out []record.Part) {
 	add := func(at time.Duration, sort, text string) {
 		out = append(out, record.Part{At: &at, Text: fmt.Sprintf("%-7s %s", sort, text)})
 	}
-	peers, end := involved(proof, end)
-	for _, e := range latest(run.Until(end).Episodes(), trailFaults) {
+	peers, end, proof := failure.Peers, failure.Moment, cmp.Or(failure.Evidence, &record.Evidence{})
+	for _, e := range run.FaultsBefore(end).Latest() {
 		if e.Over && e.Kind != event.Router {
 			e.Text += ", until " + Seconds(e.To)
 		}
@@ -101,16 +98,6 @@ func trail(run *record.Run, proof *record.Evidence, end time.Duration) (out []re
 	}
 	slices.SortStableFunc(out, func(a, b record.Part) int { return cmp.Compare(*a.At, *b.At) })
 	return out
-}
-
-// involved returns the peers of a proof, and the time by which it was complete. That is the end of the
-// failed step, unless the proof has operations.
-func involved(proof *record.Evidence, failed time.Duration) (peers []string, end time.Duration) {
-	peers = slices.Concat(proof.Peers, command.Each(proof.Events, record.Event.GetNode))
-	for _, o := range proof.Operations {
-		peers, end = append(peers, o.Peer), max(end, o.Start, o.End)
-	}
-	return peers, cmp.Or(end, failed)
 }
 
 // dropEnds returns the sender and the receiver of a message or of packets that did not arrive. They are

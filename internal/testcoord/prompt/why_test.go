@@ -34,6 +34,7 @@ func TestExplain(t *testing.T) {
 	freeze(4, false)
 	drop(9, "alice", "carol")
 	got := explain(run, record.Step{Text: "invariant …", Err: "two leaders", Start: 5 * time.Second, Explanation: record.Explanation{
+		Moment: 5 * time.Second, Peers: []string{"alice", "bob"},
 		Parts:    []record.Part{{Text: `it said "in 7 s; or never"`}, {Text: "it began", At: new(time.Duration(0))}},
 		Evidence: &record.Evidence{Peers: []string{"alice", "bob"}, Events: []record.Event{won}},
 	}})

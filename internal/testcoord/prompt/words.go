@@ -89,7 +89,7 @@ func (p *Prompt) view(context.Context, string) (string, error) {
 		_, _ = fmt.Fprintln(t, row)
 	}
 	_ = t.Flush() // a Builder takes everything
-	for _, rule := range p.seen.activeFaults(run) {
+	for _, rule := range h.Episodes().Rules() {
 		_, _ = fmt.Fprintln(&out, "fault: "+rule)
 	}
 	return out.String(), nil

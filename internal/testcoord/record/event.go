@@ -105,8 +105,8 @@ type History struct {
 	Of     map[string][]Event
 	// Lives has the lives of each peer, in order. A life that has not ended lasts until End.
 	Lives map[string][]Life
-	// Faults are in the order in which they started.
-	Faults []Fault
+
+	faults []Fault // in the order in which they started
 }
 
 // Until returns the history of a run up to a time.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"peerlab.example/peerlab/internal/command"
 )
 
 // Evidence is the part of a run on which the explanation of a failure rests.
@@ -27,6 +29,28 @@ func (v Violation) Evidence() *Evidence {
 		}
 	}
 	return out
+}
+
+// Involved returns the peers that the evidence has, some perhaps twice. e may be nil.
+func (e *Evidence) Involved() []string {
+	if e == nil {
+		return nil
+	}
+	asked := command.Each(e.Operations, func(o Operation) string { return o.Peer })
+	return slices.Concat(e.Peers, command.Each(e.Events, Event.GetNode), asked)
+}
+
+// Complete returns when the operations had shown the failure, or 0 if there are none. e may be nil.
+func (e *Evidence) Complete() (at time.Duration) {
+	if e == nil {
+		return 0
+	}
+	for _, o := range e.Operations {
+		if at = max(at, o.Start); o.Passed() { // the end of other operations shows nothing
+			at = max(at, o.End)
+		}
+	}
+	return at
 }
 
 // Truth is a time during which the condition of a rule was true at a peer. For an event, From and To are

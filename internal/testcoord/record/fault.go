@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/network"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
@@ -27,7 +28,7 @@ func (h *History) findFaults() {
 		life
 		text string
 	}
-	active := map[rule]int{} // indexes in h.Faults
+	active := map[rule]int{} // indexes in h.faults
 	for _, e := range h.Events {
 		f := e.GetFault()
 		if f == nil {
@@ -41,10 +42,10 @@ func (h *History) findFaults() {
 			if lives := h.Lives[r.peer]; r.n < len(lives) {
 				fault.To, fault.Over = lives[r.n].To, lives[r.n].Ended()
 			}
-			active[r] = len(h.Faults)
-			h.Faults = append(h.Faults, fault)
+			active[r] = len(h.faults)
+			h.faults = append(h.faults, fault)
 		case !f.GetActive() && is:
-			h.Faults[i].To, h.Faults[i].Over, h.Faults[i].lifted = e.At, true, true
+			h.faults[i].To, h.faults[i].Over, h.faults[i].lifted = e.At, true, true
 			delete(active, r)
 		}
 	}
@@ -66,6 +67,10 @@ type Episode struct {
 	Text string
 	// Network is the rule as it was first set, without its ID. Other faults have a rule without a kind.
 	Network network.Rule
+	// Sides are the groups of peers that the fault names.
+	Sides [][]string
+	// Only has the peers with a rule that names no peers, if other running peers lacked it.
+	Only []string
 	// Down is the peer that did not take commands, or "" for other faults.
 	Down     string
 	From, To time.Duration
@@ -82,9 +87,10 @@ func (e Episode) During(from, to time.Duration) bool { return e.From <= to && fr
 
 // Episodes returns the faults in the order of their starts. Equal faults are one episode if they overlap
 // in time, or if only a restart lies between them. A peer that has ended is down until it is ready again.
-func (h *History) Episodes() (out []Episode) {
+// Nothing else interprets the events about faults.
+func (h *History) Episodes() (out Faults) {
 	latest := map[string]int{} // indexes in out, by text
-	for _, f := range h.Faults {
+	for _, f := range h.faults {
 		one := episodeOf(f)
 		i, known := latest[one.Text]
 		if !known || f.From > out[i].To && !h.resumes(out[i], f) {
@@ -93,6 +99,9 @@ func (h *History) Episodes() (out []Episode) {
 		}
 		e := &out[i]
 		e.To, e.Over, e.Due, e.At = max(e.To, f.To), e.Over && f.Over, max(e.Due, one.Due), append(e.At, f)
+	}
+	for i, e := range out {
+		out[i].Only = h.only(e)
 	}
 	out = append(out, h.outages()...)
 	slices.SortStableFunc(out, func(a, b Episode) int { return cmp.Compare(a.From, b.From) })
@@ -105,6 +114,9 @@ func episodeOf(f Fault) Episode {
 		Kind: fields.GetKind(), Text: f.Rule, Network: event.RuleOf(fields),
 		From: f.From, To: f.To, Over: f.Over, At: []Fault{f},
 	}
+	for _, side := range fields.GetSides() {
+		e.Sides = append(e.Sides, side.GetNames())
+	}
 	if e.Network.Kind != "" {
 		e.Network.ID = ""
 		lasting := e.Network
@@ -115,6 +127,21 @@ func episodeOf(f Fault) Episode {
 		e.Due = f.From + e.Network.For
 	}
 	return e
+}
+
+// only returns the value of e.Only.
+func (h *History) only(e Episode) []string {
+	if len(e.Sides) > 0 {
+		return nil
+	}
+	peers := slices.Compact(slices.Sorted(slices.Values(command.Each(e.At, func(f Fault) string { return f.Peer }))))
+	for _, peer := range h.Peers {
+		_, has := slices.BinarySearch(peers, peer)
+		if l, running := h.LifeAt(peer, e.From); !has && running && l.ready() <= e.From {
+			return peers
+		}
+	}
+	return nil
 }
 
 // resumes reports whether a peer has lost a fault with its process, and got it again at its next start.

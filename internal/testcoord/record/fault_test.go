@@ -10,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
 // TestEpisodes checks events with fields, and those that older versions have saved with only a text.
@@ -47,5 +48,47 @@ func TestEpisodes(t *testing.T) {
 			f, full := e.GetFault(), event.CompleteFault(e.GetFault())
 			f.Kind, f.Sides, f.Network = full.GetKind(), full.GetSides(), full.GetNetwork()
 		}
+	}
+}
+
+func TestFaultsBefore(t *testing.T) {
+	t.Parallel()
+	const s = time.Second
+	run := &Run{Peers: []string{"alice", "bob", "carol"}, Lives: []Life{
+		{Peer: "alice", To: 7 * s, End: "quit"}, {Peer: "bob", To: 40 * s, State: Up}, {Peer: "carol", To: 3 * s, End: "kill"},
+	}}
+	log := func(at time.Duration, rule string, active bool, peers ...string) {
+		for _, peer := range peers {
+			f := &eventv1.Event_Fault{Fault: &eventv1.Fault{Rule: rule, Active: active}}
+			run.Events = append(run.Events, Event{At: at, Event: &eventv1.Event{Node: peer, What: f}})
+		}
+	}
+	log(1*s, "latency 1s for 9s as lab1", true, run.Peers...)
+	log(2*s, "loss 10%", true, "bob")
+	log(4*s, "latency 1s for 9s as lab1", false, "alice", "bob")
+	log(5*s, "duplicate 1%", true, "alice", "bob")
+	for i := range time.Duration(6) {
+		log(10*s+2*i*s, "freeze bob", true, "bob")
+		log(11*s+2*i*s, "freeze bob", false, "bob")
+	}
+	for moment, want := range map[time.Duration]struct{ Lines, Rules []string }{
+		0: {},
+		2 * s: {
+			[]string{"latency 1s, since 1.000 s", "loss 10% at bob, since 2.000 s"},
+			[]string{"latency 1s for 9s as lab1", "loss 10%"},
+		},
+		8 * s: {[]string{
+			"latency 1s, from 1.000 s to 4.000 s", "loss 10% at bob, since 2.000 s", "kill carol, since 3.000 s",
+			"duplicate 1%, since 5.000 s",
+		}, []string{"duplicate 1%", "loss 10%"}},
+	} {
+		got := run.FaultsBefore(moment)
+		if d := cmp.Diff(want.Lines, got.Lines()) + cmp.Diff(want.Rules, got.Rules()); d != "" {
+			t.Errorf("before %s: %s", moment, d)
+		}
+	}
+	want := []string{"2 earlier faults, and then:", "loss 10% at bob, since 2.000 s"}
+	if got := run.FaultsBefore(30 * s).Lines(); len(got) != 9 || !cmp.Equal(got[:2], want) {
+		t.Errorf("of too many faults, got %q; want 9 lines that begin with %q", got, want)
 	}
 }

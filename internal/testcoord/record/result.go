@@ -10,7 +10,7 @@ import (
 func (r *Run) Results() []Step {
 	out := slices.Clone(r.Steps)
 	for _, p := range r.Problems {
-		out = append(out, Step{Kind: outside, Text: p.Text, Status: Failed, Start: p.At, Err: p.Text, Details: p.Details})
+		out = append(out, p.Step())
 	}
 	for _, i := range r.Invariants {
 		out = append(out, i.Step())
@@ -41,6 +41,13 @@ func (s Step) Summary() string {
 		return s.Text
 	}
 	return s.Text + ": " + s.Err
+}
+
+// Step returns the problem in the form of a step.
+func (p Problem) Step() Step {
+	return Step{
+		Kind: outside, Text: p.Text, Status: Failed, Start: p.At, Err: p.Text, Details: p.Details, Explanation: p.Explanation,
+	}
 }
 
 // Step returns the invariant in the form of a step, with its violations and their proof.

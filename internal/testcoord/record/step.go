@@ -236,18 +236,6 @@ func (r *Run) FailedSince(start time.Duration) []string {
 	return slices.DeleteFunc(slices.Clone(r.Peers), func(name string) bool { return !failed[name] })
 }
 
-// PassedSince reports whether a command of a peer has passed that began after a time.
-func (r *Run) PassedSince(t time.Duration, peer string) bool {
-	return slices.ContainsFunc(r.Operations, func(o Operation) bool { return o.Peer == peer && o.Start > t && o.Passed() })
-}
-
-// FailingAt reports whether a peer was running a command at a time, and that command has not passed.
-func (r *Run) FailingAt(t time.Duration, peer string) bool {
-	return slices.ContainsFunc(r.Operations, func(o Operation) bool {
-		return o.Peer == peer && !o.Passed() && o.Start <= t && (t <= o.End || o.End == 0)
-	})
-}
-
 // String returns the operation for people.
 func (o Operation) String() string {
 	end, what := "…", " did not end"

@@ -2,28 +2,44 @@ package suite
 
 import (
 	"cmp"
+	"slices"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
-// explain explains a verdict that is not Held. unmet are the expectations of a step that has failed.
-func (c *Coordinator) explain(v record.Verdict, unmet ...expect.Unmet) (out record.Explanation) {
+// explain explains a verdict that is not Held.
+func (c *Coordinator) explain(v record.Verdict) record.Explanation {
+	var unmet []expect.Unmet
+	if len(v.Violations) > 0 {
+		first := v.Violations[0]
+		v.At, v.Evidence, unmet = cmp.Or(v.At, first.At), cmp.Or(v.Evidence, first.Evidence()), expect.Violated(first)
+	}
+	return c.explainAt(v, v.Evidence.Involved(), unmet)
+}
+
+// explainStep explains why the current step has failed. unmet are its expectations, if it has any.
+func (f *flow) explainStep(unmet []expect.Unmet) record.Explanation {
+	peers := append(command.Each(unmet, func(u expect.Unmet) string { return u.Peer }), f.rec.Evidence.Involved()...)
+	if len(peers) == 0 {
+		peers = slices.DeleteFunc(f.Record().FailedSince(f.rec.Start), func(p string) bool { return !slices.Contains(f.names, p) })
+	}
+	if len(peers) == 0 {
+		peers = f.names
+	}
+	return f.explainAt(record.Verdict{At: f.brokenAt, Evidence: f.rec.Evidence}, peers, unmet)
+}
+
+// explainAt explains a failure at some peers.
+func (c *Coordinator) explainAt(v record.Verdict, peers []string, unmet []expect.Unmet) record.Explanation {
 	run := c.Record()
-	if len(v.Violations) > 0 {
-		v.Evidence = cmp.Or(v.Evidence, v.Violations[0].Evidence())
-	}
-	at := cmp.Or(v.At, run.Duration)
-	switch {
-	case c.Missed() > 0: // a missing event could be the cause
-	case len(v.Violations) > 0:
-		out = expect.Violated(run, v.Violations[0])
-	default:
-		out = expect.Explain(run, at, unmet...)
-	}
-	out.Faults, out.Evidence = expect.FaultsBefore(run, at), v.Evidence
-	if len(v.Violations) > 0 {
-		c.blameRouters(&out, expect.Failure{Verdict: true})
+	moment := cmp.Or(v.At, v.Evidence.Complete(), run.Duration)
+	out := c.Facts(run, moment, slices.Compact(slices.Sorted(slices.Values(peers))))
+	out.Evidence = v.Evidence
+	if len(unmet) > 0 && c.Missed() == 0 { // a missing event could be the cause
+		causes := expect.Explain(run, moment, unmet...)
+		out.Causes, out.Parts = causes.Causes, causes.Parts
 	}
 	return out
 }

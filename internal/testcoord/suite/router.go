@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -8,6 +9,8 @@ import (
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/nat"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -151,4 +154,16 @@ func (p *parser) router(l words.Line) (any, error) {
 		return a, words.Wrong(l.Col(1), "", "too few of these peers have a router")
 	}
 	return a, nil
+}
+
+var errUnreachable = errors.New(`no member can reach one behind a router; to go on anyway, write "?" before the line`)
+
+// joinsBehindRouter reports whether the step must pass, and makes peerlab's own program a member behind a
+// router. Such a step fails, because all that follows would fail in less obvious ways.
+func (f *flow) joinsBehindRouter() bool {
+	a, ok := f.step.Action.(hasCommand)
+	if !ok || f.suite.Program.Kind != program.Own || !slices.ContainsFunc(f.names, f.suite.hasRouter) {
+		return false
+	}
+	return a.command().Mode == crew.MustPass && slices.Contains([]string{"init", "member join"}, a.command().Name)
 }

@@ -116,52 +116,34 @@ func TestChaosAtRouters(t *testing.T) {
 	}
 }
 
-// TestRouterCauses checks which drops the last failed step names. Each suite begins with a second of sleep.
-func TestRouterCauses(t *testing.T) {
+// TestBlockedFlows checks which flows the last failure lists. Each suite begins with a second of sleep.
+func TestBlockedFlows(t *testing.T) {
 	t.Parallel()
-	const (
-		fails   = "bob within 2s sleep 1h" // from 1 s to 3 s
-		waits   = "expect alice within 2s event message"
-		dropped = "alice's router dropped UDP for 100.64.0.1:1 from bob "
-		cause   = "cause   " + dropped
-		unasked = ", because alice had sent nothing to that address"
-		ended   = ", because the mapping had ended"
-		idle    = "; it had been idle for too long"
-		member  = "cause   alice is behind a router, but peerlab's members must be reachable"
-	)
-	for _, tt := range []struct{ name, steps, packets, want string }{
-		{"a drop during a command", fails, "2s bob 1 unasked", cause + "at 2.00 s" + unasked},
-		{"the most telling drop", fails, "1.5s bob 2 private, 2s bob 1 unasked", cause + "at 2.00 s" + unasked},
-		{"an earlier drop", fails, "0.5s bob 1 unasked", ""},
-		{"a drop of another peer", fails, "2s carol 1 unasked", ""},
-		{"a drop of a peer that has passed", "alice,carol within 2s sleep $I", "1.5s bob 1 unasked", ""},
-		{"a punched hole", fails, "1.5s bob 1 unasked, 2s bob 1", ""},
-		{"another way", fails, "1.5s bob 2 private, 2s bob 1, 2.5s bob 2 private", ""},
-		{"a way that has closed", fails, "1.5s bob 1, 2s bob 1 ended", cause + "at 2.00 s" + ended + idle},
-		{"a way that has closed before", fails, "0.5s bob 1 ended, 2s bob 1 ended", cause + "at 2.00 s" + ended + idle},
-		{"a way that the peer did not need", "bob noop\n" + fails, "0.5s bob 1 ended, 2s bob 1 ended", "fault   " + dropped + "since 0.50 s" + ended},
-		{"a way of others", "carol within 2s sleep 1h", "2s bob 1 ended", "fault   " + dropped + "since 2.00 s" + ended},
-		{"a reset", "lab router alice forget\n" + fails, "2s bob 1 ended", cause + "at 2.00 s" + ended + "; it forgot its mappings at 1.00 s"},
-		{"drops that go on anyway", fails, "0.5s bob 1 unasked, 2s bob 1 unasked", "fault   " + dropped + "since 0.50 s" + unasked},
-		{"a second try", fails + "\n" + fails, "2s bob 1 unasked, 4s bob 1 unasked", cause + "at 4.00 s" + unasked},
-		{"a command that should have failed", "! bob sleep 2s", "2s bob 1 unasked", ""},
-		{"a retry", "retry bob within 2s echo a until output = b", "2s bob 1 unasked", cause + "at 2.00 s" + unasked},
-		{"a drop during an expectation", waits, "2s bob 1 unasked", cause + "at 2.00 s" + unasked},
-		{"a drop of the command before it", "bob sleep 1s\n" + waits, "1.5s bob 1 unasked", cause + "at 1.50 s" + unasked},
-		{"a drop of an earlier command", "bob sleep 1s\nbob sleep 1s\n" + waits, "1.5s bob 1 unasked", ""},
-		{"a relay", "bob sleep 1s\n" + waits, "1.5s bob 1 unasked, 1.6s carol 1", ""},
-		{"a command that has failed by itself", fails + "\n" + waits, "2s bob 1 unasked", ""},
-		{"a wrong answer", "bob sleep 1s\nexpect bob output = x", "1.5s bob 1 unasked", ""},
-		{"an event that must not happen", "bob,carol init\nexpect bob never 2s event message &\nlab sleep 1s\ncarol msg hi\nwait", "1.5s bob 1 unasked", ""},
-		{"a rule", "expect 1 of all within 2s event message", "2s bob 1 unasked", cause + "at 2.00 s" + unasked},
-		{"a violation", "invariant at most 1 of all event joined\nbob,carol init", "0.5s bob 1 unasked", "fault   " + dropped + "since 0.50 s" + unasked},
-		{"a failed command's answer", fails + "\nexpect bob output = x", "2s bob 1 unasked", cause + "at 2.00 s" + unasked},
-		{"a retry after the drop", "bob sleep 1s\nretry alice within 2s fail", "1.5s bob 1 unasked", cause + "at 1.50 s" + unasked},
-		{"a stranger's packet", "alice within 2s sleep 1h", "2s bob 1 unasked", "fault   " + dropped + "since 2.00 s" + unasked},
-		{"an answer", "alice within 2s sleep 1h", "2s bob 1 ended", cause + "at 2.00 s" + ended + idle},
-		{"a mapping that has ended unnoticed", "bob fail", "0.5s bob 1 ended", "fault   " + dropped + "since 0.50 s" + ended},
-		{"a member", "alice init", "", member},
-		{"a member, all the same", "? all init\n" + waits, "", member},
+	const fails = "bob within 2s sleep 1h" // from 1 s to 3 s
+	flow := func(port, rest string) string {
+		return "alice's router dropped UDP for 100.64.0.1:" + port + " from " + rest
+	}
+	unasked := func(when string) string {
+		return flow("1", "bob "+when+", because alice had sent nothing to that address")
+	}
+	for _, tt := range []struct {
+		name, steps, packets string
+		want                 []string
+	}{
+		{"the sender", fails, "2s bob 1 unasked", []string{unasked("at 2.000 s")}},
+		{"the receiver", "expect alice within 2s event message", "2s bob 1 unasked", []string{unasked("at 2.000 s")}},
+		{"a rule", "expect 1 of all within 2s event message", "2s bob 1 unasked", []string{unasked("at 2.000 s")}},
+		{"other peers", fails, "2s carol 1 unasked", nil},
+		{"a peer that has passed", "alice,carol within 2s sleep $I", "1.5s bob 1 unasked", nil},
+		{"a punched hole", fails, "1.5s bob 1 unasked, 2s bob 1", nil},
+		{"the newest last", fails, "0.5s bob 1 unasked, 1s bob 2 ended, 1.5s bob 3 ended, 2s bob 1 unasked", []string{
+			flow("3", "bob at 1.500 s, because the mapping had ended"), unasked("from 0.500 s to 2.000 s"),
+		}},
+		{
+			"only those before a violation", "invariant at most 1 of all event joined\nbob,carol init\nlab sleep 2s",
+			"0.5s bob 1 unasked, 2s bob 1 unasked, 2s bob 2 ended", []string{unasked("since 0.500 s")},
+		},
+		{"a member", "alice init", "", nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -171,10 +153,8 @@ func TestRouterCauses(t *testing.T) {
 			if len(failed) == 0 {
 				t.Fatal("no step has failed")
 			}
-			last := failed[len(failed)-1]
-			lines := slices.DeleteFunc(last.Explanation.Lines(), func(l string) bool { return !strings.Contains(l, "router") || strings.Contains(l, " forget, at") })
-			if got := strings.Join(lines, "\n"); got != tt.want {
-				t.Errorf("%s:\ngot  %q\nwant %q", last.Text, got, tt.want)
+			if got := failed[len(failed)-1].Blocked; !slices.Equal(got, tt.want) {
+				t.Errorf("got %q, want %q", got, tt.want)
 			}
 		})
 	}

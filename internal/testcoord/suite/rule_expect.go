@@ -81,7 +81,6 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 		f.Detail("not true in this run")
 		return nil
 	case err != nil:
-		f.rec.Faults = expect.FaultsBefore(f.Record(), f.Now())
 		f.rec.Evidence = cmp.Or(f.rec.Evidence, &record.Evidence{})
 		return err
 	case e.As != "":

@@ -123,8 +123,7 @@ func (c *Coordinator) judgeRules(ctx context.Context, rules []*keptRule) {
 			out.Name = "agree"
 		}
 		if len(out.Violations) > 0 { // it has the time of the violation, so that its consequences come after it
-			out.Faults = expect.FaultsBefore(c.Record(), out.Start)
-			c.blameRouters(&out.Explanation, expect.Failure{Verdict: true})
+			out.Explanation = c.explain(record.Verdict{At: out.Start, Violations: out.Violations, Evidence: out.Evidence})
 		} else {
 			out.Start, out.OK = c.Now(), out.Err == ""
 		}

@@ -67,6 +67,9 @@ func (s *Screen) Follow(c record.Change) {
 		s.step(c.Invariant.Step(), command.Duration(c.Invariant.Duration))
 	case c.Problem != nil:
 		s.line("%s %s", s.paint(red, "FAIL"), command.Clean(c.Problem.Text))
+		for _, l := range c.Problem.Lines() {
+			s.line("%s%s", indent, command.Clean(l))
+		}
 		for _, l := range c.Problem.Details {
 			s.line("     | %s", command.Clean(l))
 		}

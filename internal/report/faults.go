@@ -1,0 +1,98 @@
+package report
+
+import (
+	"math"
+	"reflect"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// The maximum numbers of faults in a page, and of their spans at single peers.
+const (
+	pageFaults = 5_000
+	pageSpans  = 60_000
+)
+
+// fault is a record.Episode for the scripts.
+type fault struct {
+	Text   string     `json:"text"`
+	Kind   string     `json:"kind"`
+	Sides  [][]string `json:"sides,omitempty"`
+	OneWay bool       `json:"oneWay,omitempty"`
+	Except [][]string `json:"except,omitempty"` // pairs of peers that it spares
+	span
+	// At has its span at each process. It is empty if a peer was down.
+	At []span `json:"at,omitempty"`
+}
+
+// span is the time of a fault, in microseconds.
+type span struct {
+	Peer string `json:"name,omitempty"`
+	From int64  `json:"from"`
+	To   *int64 `json:"to,omitempty"` // nil if it has not ended
+}
+
+func spanOf(peer string, from, to time.Duration, over bool) span {
+	s := span{Peer: short(peer), From: from.Microseconds()}
+	if over {
+		s.To = new(to.Microseconds())
+	}
+	return s
+}
+
+// faultsOf returns the faults of a run, and how many of them a page has no room for. It prefers those
+// near the focus.
+func faultsOf(r *record.Run, focus time.Duration) (faults []fault, noRoom int) {
+	all := r.FaultsBefore(math.MaxInt64)
+	room := min(pageFaults, max(2, pageSpans/max(1, len(r.Peers))))
+	kept := thin(all, room, func(e record.Episode) time.Duration { return max(0, e.From-focus, focus-e.To) })
+	names := func(side []string) []string { return command.Each(side, short) }
+	return command.Each(kept, func(e record.Episode) fault {
+		return fault{
+			Text: short(e.Text), Kind: short(e.Kind), Sides: command.Each(e.Sides, names), OneWay: e.Network.OneWay,
+			Except: command.Each(e.Network.Except, func(pair [2]string) []string { return names(pair[:]) }),
+			span:   spanOf("", e.From, e.To, e.Over),
+			At:     command.Each(e.At, func(f record.Fault) span { return spanOf(f.Peer, f.From, f.To, f.Over) }),
+		}
+	}), len(all) - len(kept)
+}
+
+// liveFaults finds the faults of a run that goes on.
+type liveFaults struct {
+	book    *record.Book // has only the lives, and the events about faults
+	changed bool
+	told    []fault
+}
+
+// faultNews replaces the faults of a live page, from an index on.
+type faultNews struct {
+	From   int     `json:"from"`
+	Faults []fault `json:"faults"`
+}
+
+func (l *liveFaults) follow(c record.Change) {
+	if c.Life != nil || c.Event != nil && c.Event.GetFault() != nil {
+		l.book.Write(c)
+		l.changed = true
+	}
+}
+
+// news returns what has changed since the last call, or nil.
+func (l *liveFaults) news() *faultNews {
+	if !l.changed {
+		return nil
+	}
+	before := l.told
+	l.told, _ = faultsOf(l.book.Run(), 0)
+	l.changed = false
+	same := 0
+	for same < min(len(before), len(l.told)) && reflect.DeepEqual(before[same], l.told[same]) {
+		same++
+	}
+	if same == len(before) && same == len(l.told) {
+		return nil
+	}
+	return &faultNews{same, l.told[same:]}
+}

@@ -1,0 +1,60 @@
+package crew
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/nat"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// Facts returns what came before a failure at some peers: the faults, and the flows that routers had
+// blocked. Without peers, it lists the flows of all peers.
+func (c *Crew) Facts(run *record.Run, moment time.Duration, peers []string) record.Explanation {
+	out := record.Explanation{Moment: moment, Peers: peers, Faults: run.FaultsBefore(moment).Lines()}
+	if n := c.Missed(); n > 0 {
+		out.Faults = append(out.Faults, fmt.Sprintf("this list may lack faults, because the run has lost events: %d", n))
+	}
+	if c.opt.Routers != nil {
+		out.Blocked = newestBlocked(c.opt.Routers.Blocked(), moment, peers)
+	}
+	return out
+}
+
+// newestBlocked describes the newest flows from or to some peers, the oldest first. Of flows that differ
+// only in their addresses, it takes the newest.
+func newestBlocked(flows []nat.Blocked, moment time.Duration, peers []string) []string {
+	const most = 4
+	var shown []nat.Blocked
+	for _, b := range slices.Backward(flows) {
+		concerns := len(peers) == 0 || slices.Contains(peers, b.From) || slices.Contains(peers, b.To)
+		alike := func(o nat.Blocked) bool { return o.From == b.From && o.To == b.To && o.TCP == b.TCP && o.Why == b.Why }
+		if len(shown) < most && b.Since <= moment && concerns && !slices.ContainsFunc(shown, alike) {
+			shown = slices.Insert(shown, 0, b)
+		}
+	}
+	return command.Each(shown, func(b nat.Blocked) string {
+		since, last := record.Seconds(b.Since), record.Seconds(b.Last)
+		when := "from " + since + " to " + last
+		if b.Last > moment {
+			when = "since " + since
+		} else if since == last {
+			when = "at " + since
+		}
+		return fmt.Sprintf("%s %s, because %s", b.What(), when, b.Because())
+	})
+}
+
+// problem records a failure that does not belong to a step. peers are those at which it happened.
+func (c *Crew) problem(text string, details []string, at time.Duration, peers ...string) {
+	run := c.opt.Book.Run()
+	for i, l := range run.Lives {
+		if l.To == at && slices.Contains(peers, l.Peer) {
+			run.Lives[i].End = "" // the end of this process is the failure, and not a fault before it
+		}
+	}
+	p := record.Problem{Text: text, Details: details, At: at, Explanation: c.Facts(run, at, peers)}
+	c.opt.Book.Write(record.Change{Problem: &p})
+}

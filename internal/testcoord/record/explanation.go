@@ -1,0 +1,107 @@
+package record
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
+)
+
+// Explanation has what the record knows about a failure.
+type Explanation struct {
+	// Moment is when the failure happened. A check may report it much later.
+	Moment time.Duration `json:"moment_ns,omitempty"`
+	// Peers are the peers at which it happened, as far as they are known.
+	Peers []string `json:"peers,omitempty"`
+	// Causes are the causes of the failure.
+	Causes []string `json:"causes,omitempty"`
+	// Parts has the statements of all causes. Within a cause, each statement explains the one before.
+	Parts []Part `json:"parts,omitempty"`
+	// Faults are the faults before Moment, as Faults.Lines returns them.
+	Faults []string `json:"faults,omitempty"`
+	// Blocked are the newest flows of Peers that routers had blocked by then.
+	Blocked []string `json:"blocked,omitempty"`
+	// Evidence may be nil.
+	Evidence *Evidence `json:"evidence,omitempty"`
+}
+
+// Part is one statement of a cause.
+type Part struct {
+	Text string `json:"text"`
+	// At is when it happened or began. It is nil if the statement has no time.
+	At *time.Duration `json:"at_ns,omitempty"`
+}
+
+// Lines formats the explanation for people.
+func (e Explanation) Lines() []string {
+	labeled := func(label string, lines []string) []string {
+		return command.Each(lines, func(l string) string { return fmt.Sprintf("%-8s%s", label, l) })
+	}
+	return slices.Concat(labeled("cause", e.Causes), labeled("fault", e.Faults), labeled("blocked", e.Blocked))
+}
+
+// Seconds formats a time of the run. States and faults may last only milliseconds.
+func Seconds(t time.Duration) string { return fmt.Sprintf("%.3f s", t.Seconds()) }
+
+// Faults are episodes in the order of their starts.
+type Faults []Episode
+
+// FaultsBefore returns the faults that matter for a moment: all that had begun by then, in the state
+// that they had then. It includes those that had ended, because the state of a program can go wrong
+// long after a fault.
+func (r *Run) FaultsBefore(moment time.Duration) Faults {
+	return slices.DeleteFunc(r.Until(moment).Episodes(), func(e Episode) bool { return e.Kind == Quit })
+}
+
+// Rules returns the rules that are active at some peer, with their IDs.
+func (all Faults) Rules() (rules []string) {
+	for _, e := range all {
+		for _, f := range e.At {
+			if !f.Over {
+				rules = append(rules, f.Rule)
+			}
+		}
+	}
+	slices.Sort(rules)
+	return slices.Compact(rules)
+}
+
+// Latest returns as many faults as an explanation has room for. It leaves out those that ended first.
+func (all Faults) Latest() Faults {
+	const most = 8
+	over := func(e Episode) time.Duration { return e.To + e.Network.Delay } // delayed data arrives later
+	kept := slices.SortedStableFunc(slices.Values(all), func(a, b Episode) int { return cmp.Compare(over(a), over(b)) })
+	kept = kept[max(0, len(kept)-most):]
+	slices.SortStableFunc(kept, func(a, b Episode) int { return cmp.Compare(a.From, b.From) })
+	return kept
+}
+
+// Lines describes the latest faults, and counts the others.
+func (all Faults) Lines() (lines []string) {
+	latest := all.Latest()
+	if more := len(all) - len(latest); more > 0 {
+		lines = append(lines, command.Counted(more, "earlier fault")+", and then:")
+	}
+	for _, e := range latest {
+		lines = append(lines, e.String())
+	}
+	return lines
+}
+
+// String returns, for example, "loss 10% at bob, from 1.000 s to 2.500 s".
+func (e Episode) String() string {
+	text := e.Text
+	if len(e.Only) > 0 {
+		text += " at " + JoinFirst(e.Only, 4, ", ")
+	}
+	switch {
+	case e.Kind == event.Router: // it has no length
+		return fmt.Sprintf("%s, at %s", text, Seconds(e.From))
+	case e.Over:
+		return fmt.Sprintf("%s, from %s to %s", text, Seconds(e.From), Seconds(e.To))
+	}
+	return fmt.Sprintf("%s, since %s", text, Seconds(e.From))
+}

@@ -1,0 +1,64 @@
+package suite
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// TestFaultsBeforeFailures checks that each kind of failure lists the fault before it in the same form,
+// and not the one after it.
+func TestFaultsBeforeFailures(t *testing.T) {
+	t.Parallel()
+	const (
+		before = "peers alice bob carol\nall init\nlab sleep 1s\nlab freeze carol\nlab sleep 1s\nlab thaw carol\nlab sleep 1s\n"
+		after  = "\nlab sleep 10s\nlab kill carol\nlab sleep 5s\n"
+	)
+	for name, tt := range map[string]struct{ steps, peers string }{
+		"a command":           {"alice,bob within 1s sleep $I", "bob"},
+		"a passed command":    {"! bob noop", "bob"},
+		"an expectation":      {"bob echo a\nalice echo b\nexpect alice,bob output = b", "bob"},
+		"a retry":             {"retry bob within 1s fail", "bob"},
+		"a rule":              {"alice,bob become leader\nexpect at most 1 of all always 20s answer role = leader &", "alice bob"},
+		"a rule as invariant": {"invariant at most 1 of all answer role = leader\nalice,bob become leader", "alice bob"},
+		"an invariant":        {"invariant no-false-death\nalice accuse bob", "alice bob"},
+		"a death":             {"lab sleep 1s", "bob"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			opt := testOptions{RunOptions: RunOptions{KeepGoing: true}}
+			l, r, _ := runSuite(t, before+tt.steps+after, opt, func(l *fakeLab, _ context.CancelFunc) {
+				if name == "a death" {
+					time.Sleep(3500 * time.Millisecond)
+					l.runner.get("bob").die()
+				}
+			})
+			failed := r.Failures()
+			if len(failed) != 1 {
+				t.Fatalf("want one failure\n%s", &l.out)
+			}
+			const fault = "freeze carol, from 1.000 s to 2.000 s"
+			if d := cmp.Diff([]string{fault}, failed[0].Faults) + cmp.Diff(strings.Fields(tt.peers), failed[0].Peers); d != "" {
+				t.Errorf("%s\n%s", d, &l.out)
+			}
+			wantOutput(t, l, "fault   "+fault)
+		})
+	}
+}
+
+// TestFaultsBeforeEvidence checks that the operations of a verdict without a time tell the time.
+func TestFaultsBeforeEvidence(t *testing.T) {
+	t.Parallel()
+	l, _, _ := runSuite(t, "peers alice bob\nlab sleep 1s\nlab kill alice\nlab sleep 2s\nlab kill bob\n", testOptions{}, nil)
+	ops := []record.Operation{{Start: 1, End: 2 * time.Second}, {Start: 2, End: time.Minute, Err: "no answer"}}
+	got := l.c.explain(record.Verdict{Evidence: &record.Evidence{Operations: ops}}).Faults
+	if want := []string{"kill alice, since 1.000 s"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
