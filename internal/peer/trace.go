@@ -10,7 +10,7 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// While a coordinator is attached, a host traces the messages of its application. The functions that
+// If a coordinator asks for it, a host traces the messages of its application. The functions that
 // describe a message return nil at other times, and those that trace one then do nothing.
 
 func (h *host) tracing() bool {

@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -79,6 +80,11 @@ func (r *reports) check() error {
 		cmdline.CheckFile("--junit", r.junit), cmdline.CheckFile("--tap", r.tap), cmdline.CheckFile("--json", r.json),
 		cmdline.CheckFolder("--report", r.dir),
 	)
+}
+
+// showsEvents reports whether a flag saves or shows the events of the runs.
+func (f *runFlags) showsEvents() bool {
+	return cmp.Or(f.reports.dir, f.reports.json, f.logs, f.ui, f.hands.flag()) != "" || f.store != nil
 }
 
 // clearResults removes the results of earlier runs from all files and folders that the flags name.

@@ -72,7 +72,7 @@ func (f *runFlags) during(
 		return err
 	}
 	f.Log = logs.Logger()
-	f.Say = cmdline.Say(s.std.Err)
+	f.Say, f.ShowsEvents = cmdline.Say(s.std.Err), f.showsEvents()
 	if f.Security, err = daemon.LoadSecurity(f.Secrets); err == nil {
 		err = f.Security.CheckBind("--listen", f.Listen)
 	}

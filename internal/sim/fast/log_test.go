@@ -56,4 +56,10 @@ func TestSuiteAsksForLogLines(t *testing.T) {
 	if run := talked(t, "expect alice never 5s event log_line text~here &\nalice init\n"); run.OK() {
 		t.Error(`"never" has passed in spite of the line`)
 	}
+	for _, set := range []string{"param k = log\n", "k = log\n"} {
+		run := talked(t, set+"expect alice never 5s event ${k}_line text~here &\nalice init\n")
+		if failures := run.Failures(); len(failures) == 0 || !strings.Contains(failures[0].Err, "became true") {
+			t.Errorf("after %q: got the failures %+v, want one because of the line", set, failures)
+		}
+	}
 }

@@ -7,12 +7,10 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/metadata"
 	grpcpeer "google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
@@ -52,7 +50,7 @@ func (c *Crew) Attach(stream testcoordv1.CoordinatorService_AttachServer) error 
 		c.noteRefused(stream.Context(), hello, err)
 		return err
 	}
-	_ = stream.SendHeader(metadata.Pairs(event.TraceHeader, "1")) // accepts the peer; if this fails, Recv fails too
+	_ = stream.SendHeader(c.header()) // accepts the peer; if this fails, Recv fails too
 	c.opt.Log.Debug().Str("peer", hello.GetName()).Str("addr", hello.GetAddr()).Int64("pid", hello.GetPid()).Msg("peer attached")
 	go func() { // may outlive this function; c.group waits for the goroutine
 		defer c.group.Done()

@@ -1,9 +1,11 @@
 package crew
 
 import (
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -20,8 +22,19 @@ type messages struct {
 	count, bytes int
 }
 
+// header returns the header of a peer's stream. It tells the peer whether to trace its messages.
+func (c *Crew) header() metadata.MD {
+	if !c.opt.Trace {
+		return nil
+	}
+	return metadata.Pairs(event.TraceHeader, "1")
+}
+
 // TraceMessage records a traced event about a message of a running peer that does not attach.
 func (c *Crew) TraceMessage(name string, e *eventv1.Event) {
+	if !c.opt.Trace {
+		return
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if p := c.peers[name]; p != nil && p.instance != nil && !isClosed(p.instance.ended) {

@@ -18,6 +18,9 @@ var promises = map[string][]string{
 	"no-silent-loss":   {event.ViaSend},
 }
 
+// JudgesMessages reports whether the invariant is about messages, which includes traced ones.
+func (i *Invariant) JudgesMessages() bool { return promises[i.Name] != nil }
+
 // judged returns the events about messages that the invariant can judge.
 func (i *Invariant) judged(run *record.Run, events []record.Event) (out []record.Event) {
 	ways := promises[i.Name]
@@ -39,9 +42,8 @@ func (i *Invariant) lacksEvents(run *record.Run) bool {
 
 // Caveat says why it means little that an invariant about messages holds, or returns "".
 func (i *Invariant) Caveat(run *record.Run) string {
-	_, ok := promises[i.Name]
 	switch leftOut := run.LeftOut[record.MessageEvents]; {
-	case !ok:
+	case !i.JudgesMessages():
 	case i.lacksEvents(run):
 		return fmt.Sprintf("warning: Send and Post were not judged, because %d %s were left out", leftOut, record.MessageEvents)
 	case len(i.judged(run, run.Events)) == 0:

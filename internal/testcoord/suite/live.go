@@ -41,7 +41,7 @@ func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
 		forget()
 		return false, err
 	}
-	l.reveal([]byte(text))
+	l.reveal()
 	l.keepTyped(ctx, &before, now)
 	l.ran.Store(0)
 	running, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
@@ -68,6 +68,7 @@ func (p *parser) typed() bool { return p.suite.parser != nil }
 func (s *Suite) parse(text string) (forget func(), err error) {
 	p := s.parser
 	before, names, vars := *p.suite, p.Names.Clone(), maps.Clone(p.vars)
+	forgetMentions := p.Mentions.Mark()
 	p.errs, p.finally, p.stopped, p.hasSteps, p.suite.Steps = nil, nil, false, true, nil
 	p.bytes, p.suite.Lines = 0, 0 // the limits apply to each text
 	clear(p.scripts)              // their files may have changed
@@ -78,7 +79,10 @@ func (s *Suite) parse(text string) (forget func(), err error) {
 	if len(p.errs) > 0 {
 		err = p.errs
 	}
-	return func() { *p.suite, *p.Names, p.vars = before, *names, vars }, err
+	return func() {
+		*p.suite, *p.Names, p.vars = before, *names, vars
+		forgetMentions()
+	}, err
 }
 
 // Unfinished reports whether a block in the text has no end.

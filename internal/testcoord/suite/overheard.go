@@ -1,16 +1,15 @@
 package suite
 
 import (
-	"bytes"
 	"slices"
+
+	"peerlab.example/peerlab/internal/testcoord/invariant"
 )
 
-// reveal lets expectations see log lines and the fate of sockets, if one of the texts names these
-// events. In all other runs, they cannot change a verdict.
-func (c *Coordinator) reveal(texts ...[]byte) {
-	if !slices.ContainsFunc(texts, func(text []byte) bool {
-		return bytes.Contains(text, []byte("log_line")) || bytes.Contains(text, []byte("net_trace"))
-	}) {
+// reveal lets expectations see log lines and the fate of sockets, if a line asks for these events. In all
+// other runs, they cannot change a verdict.
+func (c *Coordinator) reveal() {
+	if !c.suite.mentions.Extras().Overheard {
 		return
 	}
 	c.revealing.Do(func() {
@@ -19,4 +18,10 @@ func (c *Coordinator) reveal(texts ...[]byte) {
 			c.OnReveal()
 		}
 	})
+}
+
+// needsTrace reports whether a line looks at traced messages. Chaos aims its faults at them.
+func (s *Suite) needsTrace() bool {
+	return s.mentions.Extras().Traced || len(s.Chaos) > 0 ||
+		slices.ContainsFunc(s.Invariants, (*invariant.Invariant).JudgesMessages)
 }
