@@ -28,9 +28,11 @@ func (m *machine) makeFolder() error {
 	return nil
 }
 
+// forAll is the default mode of files. They may be programs, and a server may change its user.
+const forAll = 0o755
+
 // PutFile implements MachineService.
 func (m *machine) PutFile(_ context.Context, r *supervisorv1.PutFileRequest) (*supervisorv1.PutFileResponse, error) {
-	const forAll = 0o755 // it may be a program, and a server may change its user
 	name := filepath.FromSlash(r.GetName())
 	switch {
 	case m.Hello.GetRestricted():
@@ -39,15 +41,28 @@ func (m *machine) PutFile(_ context.Context, r *supervisorv1.PutFileRequest) (*s
 		return nil, status.Errorf(codes.InvalidArgument, "%q is not a path inside a folder", name)
 	}
 	path := filepath.Join(m.files(), name)
-	if err := os.MkdirAll(filepath.Dir(path), forAll); err != nil {
-		return nil, err
+	if r.GetForPeer() {
+		path = filepath.Join(m.Hello.GetFolder(), name)
 	}
+	err := os.MkdirAll(filepath.Dir(path), forAll)
+	if err == nil && r.GetFolder() {
+		err = os.MkdirAll(path, forAll)
+	} else if err == nil {
+		err = appendTo(path, r.GetData())
+	}
+	if err == nil && r.GetMode() != 0 {
+		err = os.Chmod(path, os.FileMode(r.GetMode()).Perm())
+	}
+	return &supervisorv1.PutFileResponse{}, err
+}
+
+func appendTo(path string, data []byte) error {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, forAll)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	_, err = file.Write(r.GetData())
-	return &supervisorv1.PutFileResponse{}, errors.Join(err, file.Close())
+	_, err = file.Write(data)
+	return errors.Join(err, file.Close())
 }
 
 // Wipe implements MachineService.

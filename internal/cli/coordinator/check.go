@@ -105,10 +105,13 @@ type able interface {
 	Find(of *suite.Suite, path string) error
 }
 
-// findPrograms prints the programs of the suites that a runner cannot find.
+// findPrograms prints the programs of the suites that a runner cannot find, and the suites' notes.
 func findPrograms(std cmdline.Stdio, r able, suites []*suite.Suite) error {
 	var wrong wrongSuitesError
 	for _, s := range suites {
+		for _, note := range s.Notes {
+			_, _ = fmt.Fprintln(std.Err, "note", command.Clean(note))
+		}
 		find := func(path string) error { return r.Find(s, path) }
 		if missing := s.FindPrograms(find); missing != nil {
 			_, _ = fmt.Fprintln(std.Err, missing)

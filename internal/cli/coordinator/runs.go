@@ -146,6 +146,9 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *runner.Job, titl
 	seen := r.audience.begin(head, title, followers...)
 	job.Book = seen.book
 	job.Book.Verbose = r.flags.Verbose
+	if r.flags.Verbose {
+		sayCopies(job)
+	}
 	job.Join = func(c *suite.Coordinator, bootstrap string) {
 		waiting := c.Waiting
 		seen.waiting.Store(&waiting)
@@ -224,5 +227,13 @@ func (r *runs) summary() {
 	_, _ = fmt.Fprintf(r.std.Out, "%d of %s passed\n", r.done-len(r.failed), command.Counted(r.done, "run"))
 	for _, title := range r.failed {
 		_, _ = fmt.Fprintln(r.std.Out, "  failed:", command.Clean(title))
+	}
+}
+
+// sayCopies tells the user which files next to the suite the peers get.
+func sayCopies(job *runner.Job) {
+	for _, c := range job.Suite.Copies {
+		who, top := cmp.Or(c.Peer, "each peer"), c.Entries[0]
+		job.Book.Write(record.Change{Say: fmt.Sprintf("%s gets a copy of %s as %s", who, top.From, top.Name)})
 	}
 }

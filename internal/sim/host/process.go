@@ -93,7 +93,7 @@ func (l *lab) machine(w *machine.World, name string) *machine.Machine {
 	if m := w.Machine(l.ip(name)); m != nil {
 		return m
 	}
-	return w.Add(machine.Config{Name: name, IP: l.ip(name), Disk: l.disk()})
+	return w.Add(machine.Config{Name: name, IP: l.ip(name), Disk: l.disk(name)})
 }
 
 // signal does a control that sends a signal.
@@ -188,6 +188,6 @@ func (l *lab) controlMachine(m *machine.Machine, how sim.Control, args string) {
 		m.Disk.Fail("/", map[string]machine.Fault{"full": machine.Full, "readonly": machine.ReadOnly}[args])
 		m.Disk.Fail(sim.MemoryFolder, 0)
 	case sim.Forget:
-		m.SetDisk(l.disk())
+		m.SetDisk(l.disk(m.Name))
 	}
 }

@@ -24,7 +24,7 @@ type Machine interface {
 	SetDisk(state string) error
 	// SetClock makes the clock of the running program wrong.
 	SetClock(ahead time.Duration) error
-	// Wipe deletes all files, and repairs the disk. The peer's program must have ended.
+	// Wipe repairs the disk, and leaves only the files of the first start. The peer's program must have ended.
 	Wipe() error
 }
 

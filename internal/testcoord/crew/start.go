@@ -11,6 +11,9 @@ import (
 	"peerlab.example/peerlab/internal/command"
 )
 
+// DefaultStartTimeout limits the start of a peer, unless the options set another limit.
+const DefaultStartTimeout = 30 * time.Second
+
 // Start starts peers and waits until all take commands. The first failure ends the wait.
 func (c *Crew) Start(ctx context.Context, names []string) error {
 	return c.startWithin(ctx, names, c.opt.StartTimeout)

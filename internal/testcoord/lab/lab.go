@@ -175,8 +175,8 @@ func (l *Lab) options(j *runner.Job, peers program.Program, run *program.Run) su
 	opt := suite.RunOptions{
 		Options: crew.Options{
 			Book: j.Book, Program: peers, Machine: l.Machines.Machine, Group: l.Group, Faults: peers.Faults(l.Faults),
-			KeepEvents: j.KeepEvents, StepTimeout: j.StepTimeout, StartTimeout: cmp.Or(j.Suite.Program.Within, l.StartTimeout), Log: j.Log,
-			Await: l.Await, Routers: l.Routers, Trace: j.ShowsEvents,
+			KeepEvents: j.KeepEvents, StepTimeout: j.StepTimeout, StartTimeout: cmp.Or(j.Suite.Program.Within(), l.StartTimeout),
+			Log: j.Log, Await: l.Await, Routers: l.Routers, Trace: j.ShowsEvents,
 		},
 		RunnerName: l.Runner, Facts: j.Suites.Facts, Seed: j.Seed, KeepGoing: j.KeepGoing, Timeout: j.Timeout,
 		Load: peers.Load, Keep: j.Keep, Before: j.Before, Lacks: l.Lacks,

@@ -59,7 +59,7 @@ func (b *base) Commands(name string, m crew.Machine) *command.Table {
 func (b *base) call(ctx context.Context, name string, m crew.Machine, c Command, args []string) (any, error) {
 	named, rest := map[string]string{}, []string(nil)
 	for i, arg := range args {
-		if i < len(c.Params) && c.Line.Has(Parameter(c.Params[i])) {
+		if i < len(c.Params) && slices.Concat(c.Line, c.Headers).Has(Parameter(c.Params[i])) {
 			named[Parameter(c.Params[i])] = arg
 		} else {
 			rest = append(rest, arg)
@@ -74,7 +74,7 @@ func (b *base) call(ctx context.Context, name string, m crew.Machine, c Command,
 		}
 	}
 	if c.Line.IsRequest() {
-		return request(ctx, m, c.Line, vars, rest)
+		return request(ctx, m, c.Action, vars, rest)
 	}
 	return b.client(ctx, m, c.Line, vars(verbatim), rest)
 }
@@ -84,6 +84,9 @@ func verbatim(text string) string { return text }
 // notRun has the statuses with which shells and wrappers such as timeout say that they found no program,
 // or could not start it.
 var notRun = []string{"exit status 126", "exit status 127"}
+
+// errNotStarted is wrapped by the error for such a status.
+var errNotStarted = fmt.Errorf("%w", crew.ErrNotRun)
 
 // client runs a program beside a peer, and returns its output.
 func (b *base) client(ctx context.Context, m crew.Machine, l Line, vars words.Vars, args []string) (string, error) {
@@ -104,7 +107,7 @@ func (b *base) client(ctx context.Context, m crew.Machine, l Line, vars words.Va
 	}
 	err = fmt.Errorf("%s: %s", p.Status(), strings.TrimSpace(out.shortened()+" "+wrong.String()))
 	if slices.Contains(notRun, p.Status()) {
-		err = fmt.Errorf("%w: %w", crew.ErrNotRun, err)
+		err = fmt.Errorf("%w: %w", errNotStarted, err)
 	}
 	return "", err
 }

@@ -70,7 +70,8 @@ func TestRequests(t *testing.T) {
 		case "/json":
 			_, _ = io.WriteString(w, `{"leader": true}`)
 		default:
-			_, _ = io.WriteString(w, strings.TrimSpace(fmt.Sprintln(r.Method, r.Host+r.RequestURI, string(body), r.Header.Get("Content-Type"))))
+			headers := r.Header.Get("Content-Type") + r.Header.Get("Key")
+			_, _ = io.WriteString(w, strings.TrimSpace(fmt.Sprintln(r.Method, r.Host+r.RequestURI, string(body), headers)))
 		}
 	}))
 	m := &machine{server: server.Listener.Addr().String()}
@@ -81,10 +82,24 @@ func TestRequests(t *testing.T) {
 		{"key", "DELETE http://h/n?key=", "a&b", "DELETE h/n?key=a%26b"},
 		{"key value", "PUT http://h/{:key} {:value}", `a "b/c d"`, "PUT h/a b/c d"},
 		{"key value", "POST http://h/{:key}", "a [1]", "POST h/a [1] application/json"},
+		{"room", "GET http://h/n/#{:room}", "a#b", "GET h/n/%23a%23b"},
+		{"room", "GET http://h/n/#", "a", "GET h/n/%23a"},
+		{"", "GET http://h/n#top", "", "GET h/n"},
+		{"key", "GET http://h/ -H Key:{:key} -H Host:other", `'a "b"'`, `GET other/  a "b"`},
+		{"", "PUT http://h/ [1] -H Content-Type:text/plain", "", "PUT h/ [1] text/plain"},
+		{"a", `PUT http://h/ <"\"":"{:a}">`, `'","b":"\'`, `PUT h/ {"\"":"\",\"b\":\"\\"} application/json`},
+		{"a b", `PUT http://h/ <"a":{:a},"b":{:b}>`, `[1] '1,"c":2'`, `PUT h/ {"a":[1],"b":"1,\"c\":2"} application/json`},
+		{"a", "PUT http://h/ [{:a}]", "1,2", "PUT h/ [1,2] application/json"},
+		{"a", `PUT http://h/ [{:a}] "{:a}"`, `'x"'`, `PUT h/ [x"] "x""`},
 		{"", "GET http://h/json", "", `{"leader": true}`},
 	} {
 		if got, o := execute(t.Context(), m, tt.params, tt.action, tt.typed); got != tt.want || o.Err != nil {
 			t.Errorf("%s: got %q and error %v, want %q", tt.action, got, o.Err, tt.want)
+		}
+	}
+	for _, action := range []string{"GET http://h/ -H Key:{:a}", "PUT http://h/ <>"} {
+		if _, o := execute(t.Context(), m, "a", action, `"b\nOther: c"`); !errors.Is(o.Err, crew.ErrNotRun) {
+			t.Errorf("%s: got error %v, want no request", action, o.Err)
 		}
 	}
 	if _, o := execute(t.Context(), m, "", "GET http://h/json", ""); o.JSON != `{"leader":true}` {

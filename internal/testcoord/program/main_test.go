@@ -77,10 +77,10 @@ func (p *process) work(d time.Duration) string {
 	}
 }
 
-// line splits a text at blanks. {NAME} is a variable, and {:NAME} a parameter.
+// line splits a text at blanks. {NAME} is a variable, and {:NAME} a parameter. < and > are braces.
 func line(text string) Line {
 	open, end, _ := strings.Cut(words.Variable(" "), " ")
-	return strings.Fields(strings.NewReplacer("{", open, "}", end).Replace(text))
+	return strings.Fields(strings.NewReplacer("{", open, "}", end, "<", "{", ">", "}").Replace(text))
 }
 
 func open(s *Spec, m *machine) Program {
@@ -88,8 +88,14 @@ func open(s *Spec, m *machine) Program {
 }
 
 // execute defines the command "do", and runs it at bob.
-func execute(ctx context.Context, m *machine, params, action, typed string) (string, command.Outcome) {
-	s := &Spec{Kind: Server, Env: line("ME={SELF}"), Commands: []Command{{Name: "do", Params: strings.Fields(params), Line: line(action)}}}
+func execute(ctx context.Context, m *machine, params, text, typed string) (string, command.Outcome) {
+	action := Action{Line: line(text)}
+	if action.Line.IsRequest() {
+		word := func(w string) command.Word { return command.Word{Text: w, Quoted: w != "-H"} }
+		l := words.Line{Words: command.Each(action.Line, word)}
+		action, _ = ReadRequest(l) // the tests of package suite have the mistakes
+	}
+	s := &Spec{Kind: Server, Env: line("ME={SELF}"), Commands: []Command{{Name: "do", Params: strings.Fields(params), Action: action}}}
 	var out strings.Builder
 	o := (&command.Executor{Table: open(s, m).Commands("bob", m)}).Execute(ctx, "do "+typed, &app.Env{Out: &out})
 	return strings.TrimSuffix(out.String(), "\n"), o
@@ -99,7 +105,7 @@ func execute(ctx context.Context, m *machine, params, action, typed string) (str
 func startServer(ctx context.Context, s *Spec, m *machine, follow ...func(record.Change)) (*crew.Crew, error) {
 	s.Kind, s.Start = Server, line("server")
 	c := crew.New([]string{"alice"}, crew.Options{
-		Book: record.New(record.Run{}, follow...), Program: open(s, m), Machine: func(string) crew.Machine { return m }, StartTimeout: s.Within,
+		Book: record.New(record.Run{}, follow...), Program: open(s, m), Machine: func(string) crew.Machine { return m }, StartTimeout: s.Within(),
 	})
 	return c, c.Start(ctx, []string{"alice"})
 }

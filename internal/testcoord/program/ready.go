@@ -1,9 +1,11 @@
 package program
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -19,11 +21,36 @@ const (
 	readyPatience = 2 * time.Second
 )
 
-// Ready repeats the line "ready" until it passes.
-func (b *base) Ready(ctx context.Context, name string, m crew.Machine) error {
-	if len(b.spec.Ready) == 0 {
-		return nil
+// Within returns the time limit of a start, or 0 if no line "ready" sets one.
+func (s *Spec) Within() (longest time.Duration) {
+	if !slices.ContainsFunc(s.Ready, func(p Probe) bool { return p.Within > 0 }) {
+		return 0
 	}
+	for _, p := range s.Ready {
+		longest = max(longest, cmp.Or(p.Within, crew.DefaultStartTimeout))
+	}
+	return longest
+}
+
+// Ready waits until each line "ready" has passed. Their time limits all begin now.
+func (b *base) Ready(ctx context.Context, name string, m crew.Machine) error {
+	begin := time.Now()
+	for _, p := range b.spec.Ready {
+		limited, stop := ctx, func() {}
+		if p.Within > 0 && p.Within < b.spec.Within() { // ctx has the longest limit
+			limited, stop = context.WithDeadline(ctx, begin.Add(p.Within))
+		}
+		err := b.await(limited, name, m, p.Action)
+		stop()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// await repeats an action until it passes.
+func (b *base) await(ctx context.Context, name string, m crew.Machine, a Action) error {
 	var probes sync.WaitGroup
 	defer probes.Wait()
 	ctx, stop := context.WithCancel(ctx)
@@ -36,7 +63,7 @@ func (b *base) Ready(ctx context.Context, name string, m crew.Machine) error {
 		select {
 		case <-next.C:
 			probes.Go(func() {
-				_, err := b.call(ctx, name, m, Command{Line: b.spec.Ready}, nil)
+				_, err := b.call(ctx, name, m, Command{Action: a}, nil)
 				select {
 				case results <- err:
 				case <-ctx.Done():
@@ -45,7 +72,8 @@ func (b *base) Ready(ctx context.Context, name string, m crew.Machine) error {
 			next.Reset(patience)
 			patience *= 2
 		case err := <-results:
-			if err == nil || errors.Is(err, crew.ErrNotRun) {
+			// A shell may miss a client only because the server has not made it yet.
+			if err == nil || errors.Is(err, crew.ErrNotRun) && !errors.Is(err, errNotStarted) {
 				return err
 			}
 			if ctx.Err() == nil {
@@ -53,7 +81,7 @@ func (b *base) Ready(ctx context.Context, name string, m crew.Machine) error {
 			}
 			next.Reset(readyEvery)
 		case <-ctx.Done():
-			return &crew.Failure{Msg: fmt.Sprintf("ready %s: %v", record.Shorten(b.spec.Ready.String()), last)}
+			return &crew.Failure{Msg: fmt.Sprintf("ready %s: %v", record.Shorten(a.Line.String()), last)}
 		}
 	}
 }

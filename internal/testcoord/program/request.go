@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"unicode"
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
@@ -19,60 +20,71 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// These are the methods of requests without a body, and with one.
-var (
-	withoutBody = []string{http.MethodGet, http.MethodHead, http.MethodDelete, http.MethodOptions}
-	withBody    = []string{http.MethodPut, http.MethodPost, http.MethodPatch}
-)
-
-// IsRequest reports whether the line is an HTTP request: METHOD URL [BODY…].
-func (l Line) IsRequest() bool {
-	return len(l) > 0 && (slices.Contains(withoutBody, l[0]) || slices.Contains(withBody, l[0]))
-}
-
-// CheckRequest returns an error if a request has no valid URL.
-func (l Line) CheckRequest() error {
-	text := ""
-	if len(l) > 1 {
-		text, _ = words.Expand(l[1], func(string) (string, error) { return "1", nil })
-	}
-	if u, err := url.Parse(text); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return fmt.Errorf("%s needs a URL such as http://localhost:8080/health", l[0])
-	}
-	return nil
-}
-
 // escaping returns the variables of a command. Its arguments pass through escape.
 type escaping func(escape func(string) string) words.Vars
 
-// newRequest returns the request for a line. rest follows at the end of the line: in the body, or in
+// newRequest returns the request for an action. rest follows at the end of its line: in the body, or in
 // the URL if the request has no body.
-func newRequest(ctx context.Context, l Line, vars escaping, rest []string) (*http.Request, error) {
-	path, query, hasQuery := strings.Cut(l[1], "?")
-	target, wrongPath := words.Expand(path, vars(url.PathEscape))
-	query, wrongQuery := words.Expand(query, vars(url.QueryEscape))
-	body, wrongBody := l[2:].bind(vars(verbatim))
-	if err := cmp.Or(wrongPath, wrongQuery, wrongBody); err != nil {
+func newRequest(ctx context.Context, a Action, vars escaping, rest []string) (*http.Request, error) {
+	method, inURL := a.Line[0], []string(nil)
+	if len(a.Line) == 2 && !slices.Contains(withBody, method) {
+		inURL, rest = rest, nil
+	}
+	target, wrongURL := bindURL(a.Line[1], vars, inURL)
+	body, wrongBody := bindBody(a.Line[2:], vars, rest)
+	if err := cmp.Or(wrongURL, wrongBody); err != nil {
 		return nil, err
 	}
-	switch {
-	case len(rest) == 0:
-	case len(body) > 0 || slices.Contains(withBody, l[0]):
-		body = append(body, rest...)
-	case hasQuery:
-		query += url.QueryEscape(strings.Join(rest, " "))
-	default:
-		target = strings.TrimSuffix(target, "/") + "/" + strings.Join(command.Each(rest, url.PathEscape), "/")
+	r, err := http.NewRequestWithContext(ctx, method, target, strings.NewReader(body))
+	if err != nil {
+		return nil, err
 	}
-	if hasQuery {
-		target += "?" + query
+	for _, header := range a.Headers {
+		if err := addHeader(r, header, vars(verbatim)); err != nil {
+			return nil, err
+		}
 	}
-	text := strings.Join(body, " ")
-	r, err := http.NewRequestWithContext(ctx, l[0], target, strings.NewReader(text))
-	if err == nil && isJSON(text) {
+	if isJSON(body) && r.Header.Values("Content-Type") == nil {
 		r.Header.Set("Content-Type", "application/json")
 	}
-	return r, err
+	return r, nil
+}
+
+// bindURL returns a URL with its variables, and with further arguments at its end.
+func bindURL(text string, vars escaping, rest []string) (string, error) {
+	if _, after, _ := strings.Cut(text, "#"); len(rest) > 0 || words.BeforeVariables(after) != after {
+		text = strings.ReplaceAll(text, "#", "%23") // otherwise nothing after it would be sent
+	}
+	path, query, hasQuery := strings.Cut(text, "?")
+	target, wrongPath := words.Expand(path, vars(url.PathEscape))
+	query, wrongQuery := words.Expand(query, vars(url.QueryEscape))
+	segments := strings.Join(command.Each(rest, url.PathEscape), "/")
+	switch {
+	case hasQuery:
+		target += "?" + query + url.QueryEscape(strings.Join(rest, " "))
+	case len(rest) == 0, strings.HasSuffix(path, "%23"):
+		target += segments
+	default:
+		target = strings.TrimSuffix(target, "/") + "/" + segments
+	}
+	return target, cmp.Or(wrongPath, wrongQuery)
+}
+
+// addHeader adds "Name: value" to a request.
+func addHeader(r *http.Request, header string, vars words.Vars) error {
+	name, value, _ := strings.Cut(header, ":") // ReadRequest has checked the name
+	value, err := words.Expand(strings.TrimSpace(value), vars)
+	switch {
+	case err != nil:
+		return err
+	case strings.ContainsFunc(value, func(r rune) bool { return r != '\t' && unicode.IsControl(r) }):
+		return fmt.Errorf("the header %s cannot have a line end or a control character: %q", name, value)
+	case strings.EqualFold(name, "Host"):
+		r.Host = value
+	default:
+		r.Header.Add(name, value)
+	}
+	return nil
 }
 
 // isJSON reports whether a text is an object or a list.
@@ -82,8 +94,8 @@ func isJSON(text string) bool {
 }
 
 // request sends a request from a machine, and returns the body of the answer.
-func request(ctx context.Context, m crew.Machine, l Line, vars escaping, rest []string) (any, error) {
-	r, err := newRequest(ctx, l, vars, rest)
+func request(ctx context.Context, m crew.Machine, a Action, vars escaping, rest []string) (any, error) {
+	r, err := newRequest(ctx, a, vars, rest)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", crew.ErrNotRun, err)
 	}

@@ -26,6 +26,11 @@ func serverWith(ending time.Duration, probe func(p *process, c crew.Command, n i
 	}}
 }
 
+// withClient returns a spec whose command "do" runs a client.
+func withClient(name string) *Spec {
+	return &Spec{Commands: []Command{{Name: "do", Action: Action{Line: line(name)}}}}
+}
+
 func TestReady(t *testing.T) {
 	t.Parallel()
 	slow := func(p *process, _ crew.Command, _ int64) string { return p.work(45 * time.Second) }
@@ -43,12 +48,12 @@ func TestReady(t *testing.T) {
 			_, _ = io.WriteString(c.Stderr, "refused\n")
 			return "exit status 1"
 		}},
-		"is missing": {want: "alice is not ready: the command was not run", probe: func(*process, crew.Command, int64) string { return "exit status 127" }},
+		"is made later": {probe: func(_ *process, _ crew.Command, n int64) string { return map[int64]string{1: "exit status 127"}[n] }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				c, err := startServer(t.Context(), &Spec{Ready: line("probe"), Within: tt.within}, serverWith(0, tt.probe))
+				c, err := startServer(t.Context(), &Spec{Ready: []Probe{{Action{Line: line("probe")}, tt.within}}}, serverWith(0, tt.probe))
 				c.Close()
 				got := ""
 				if f, ok := errors.AsType[*crew.Failure](err); ok {
@@ -62,11 +67,34 @@ func TestReady(t *testing.T) {
 	}
 }
 
+func TestEveryReadyLineMustPass(t *testing.T) {
+	t.Parallel()
+	probe := func(text string, within time.Duration) Probe { return Probe{Action{Line: line(text)}, within} }
+	for want, ready := range map[string][]Probe{
+		"<nil>":                {probe("slow", 0), probe("true", 0)},
+		"not ready within 30s": {probe("true", 0), probe("false", 0)},
+		"alice is not ready: ready slow: it did not":  {probe("slow", time.Second), probe("true", time.Minute)},
+		"alice is not ready: the command was not run": {probe("missing", 0)},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c, err := startServer(t.Context(), &Spec{Ready: ready}, serverWith(0, func(p *process, c crew.Command, _ int64) string {
+				if c.File == "slow" {
+					return p.work(5 * time.Second)
+				}
+				return map[string]string{"false": "exit status 1"}[c.File]
+			}))
+			if c.Close(); !strings.HasPrefix(fmt.Sprint(err), want) {
+				t.Errorf("got error %v, want %s", err, want)
+			}
+		})
+	}
+}
+
 func TestStopWaitsOrSaysThatItKilled(t *testing.T) {
 	t.Parallel()
 	for ending, want := range map[time.Duration]string{20 * time.Second: "<nil>", time.Hour: "alice did not end within 30s after SIGTERM, and was killed"} {
 		synctest.Test(t, func(t *testing.T) {
-			c, err := startServer(t.Context(), &Spec{Commands: []Command{{Name: "do", Line: line("cli")}}}, serverWith(ending, nil))
+			c, err := startServer(t.Context(), withClient("cli"), serverWith(ending, nil))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -82,7 +110,7 @@ func TestRestartKillsAServerThatDoesNotEnd(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		notes := ""
-		s := &Spec{Commands: []Command{{Name: "do", Line: line("cli")}}}
+		s := withClient("cli")
 		c, err := startServer(t.Context(), s, serverWith(time.Hour, nil), func(c record.Change) { notes += c.Note })
 		if err != nil {
 			t.Fatal(err)
@@ -97,7 +125,7 @@ func TestRestartKillsAServerThatDoesNotEnd(t *testing.T) {
 func TestMissingClientFailsInEveryMode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c, err := startServer(t.Context(), &Spec{Commands: []Command{{Name: "do", Line: line("missing")}}}, serverWith(0, nil))
+		c, err := startServer(t.Context(), withClient("missing"), serverWith(0, nil))
 		if err != nil {
 			t.Fatal(err)
 		}

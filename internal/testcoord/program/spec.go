@@ -33,10 +33,8 @@ type Spec struct {
 	Start Line `json:",omitempty"`
 	// Env has variables for the environment of the program and its clients, as NAME=VALUE.
 	Env Line `json:",omitempty"`
-	// Ready passes when the program takes commands. It may be empty. Within limits the start, and is
-	// 0 for the default.
-	Ready  Line          `json:",omitempty"`
-	Within time.Duration `json:",omitempty"`
+	// Ready has what must pass, in this order, before the program takes commands. It may be empty.
+	Ready []Probe `json:",omitempty"`
 	// Commands are those that the suite defines.
 	Commands []Command `json:",omitempty"`
 	// Profile is the gossip profile, or "" if the suite sets none.
@@ -57,7 +55,20 @@ type Command struct {
 	Name string
 	// Params are the names of its parameters. Without any, it takes any number of arguments.
 	Params []string
-	Line   Line
+	Action
+}
+
+// Action is a client with its arguments, or an HTTP request.
+type Action struct {
+	Line Line
+	// Headers are those of a request, as "Name: value".
+	Headers Line `json:",omitempty"`
+}
+
+// Probe is a line "ready". Within is 0 if the line sets no time limit.
+type Probe struct {
+	Action
+	Within time.Duration `json:",omitempty"`
 }
 
 // Parameter returns the name of the variable for a parameter of a Command. No other variable can
@@ -121,8 +132,14 @@ func (s *Spec) Move(paths map[string]string) *Spec {
 		})
 	}
 	moved := *s
-	moved.Start, moved.Env, moved.Ready = move(s.Start), move(s.Env), move(s.Ready)
-	moved.Commands = command.Each(s.Commands, func(c Command) Command { return Command{c.Name, c.Params, move(c.Line)} })
+	moved.Start, moved.Env = move(s.Start), move(s.Env)
+	moved.Ready, moved.Commands = slices.Clone(s.Ready), slices.Clone(s.Commands)
+	for i, p := range s.Ready {
+		moved.Ready[i].Line = move(p.Line)
+	}
+	for i, c := range s.Commands {
+		moved.Commands[i].Line = move(c.Line)
+	}
 	return &moved
 }
 

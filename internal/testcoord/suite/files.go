@@ -1,17 +1,19 @@
 package suite
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// File is a program that a line names, or a file next to the suite.
+// File is a program that a line names, or a file or folder that it names as ./NAME or ../NAME.
 type File struct {
 	// Name is the path in Suite.Program, where it may have placeholders. Paths has what they stand for.
 	Name  string
@@ -24,6 +26,7 @@ type File struct {
 
 	at   Error  // the place of a program, without a message
 	help string // follows the message if the program is missing
+	user string // the command or the line "ready" that runs the program, or "" for the peers' own
 }
 
 // Files returns the files that the suite names, for the peers and for commands.
@@ -31,7 +34,7 @@ func (s *Suite) Files() []File {
 	files := slices.Clone(s.files)
 	for i, f := range files {
 		if f.Program {
-			files[i].Paths = s.pathsOf(f)
+			files[i].Paths = slices.DeleteFunc(pathsOf(f.Name, s.Peers), func(path string) bool { return s.missing[path] })
 		}
 		if fixed := words.BeforeVariables(f.Name); strings.ContainsRune(fixed, filepath.Separator) {
 			files[i].Folder = filepath.Dir(fixed)
@@ -52,40 +55,62 @@ func (s *Suite) Programs() (paths []string) {
 
 // pathsOf returns the different paths that a file has at the peers. It leaves out those that depend on
 // the run.
-func (s *Suite) pathsOf(f File) (paths []string) {
-	for i, name := range s.Peers {
-		path, err := words.Expand(f.Name, words.AtPeer(name, i+1, func(string) (string, error) { return "", errors.ErrUnsupported }))
-		if err == nil {
+func pathsOf(file string, peers []string) (paths []string) {
+	for i, peer := range peers {
+		if path, ok := atPeer(file, peer, i); ok {
 			paths = append(paths, path)
 		}
 	}
 	return slices.Compact(paths)
 }
 
-// FindPrograms calls find for each program that the suite names. Its error is of type Errors.
+// atPeer returns a text with $SELF and $I of the peer with index i. It fails if the text has other variables.
+func atPeer(text, peer string, i int) (string, bool) {
+	unknown := func(string) (string, error) { return "", errors.ErrUnsupported }
+	text, err := words.Expand(text, words.AtPeer(peer, i+1, unknown))
+	return text, err == nil
+}
+
+// FindPrograms calls find for each program that the suite names. Its error is of type Errors. A client
+// may be missing if no step uses it, or if only some peers lack theirs. Files then leaves it out.
 func (s *Suite) FindPrograms(find func(path string) error) error {
 	var errs Errors
+	missing := map[string]bool{}
 	for _, f := range slices.DeleteFunc(s.Files(), func(f File) bool { return !f.Program }) {
+		var first error
+		found := false
 		for _, path := range f.Paths {
-			if err := find(path); err != nil {
-				f.at.Msg = err.Error() + f.help
-				errs = append(errs, &f.at)
-				break
-			}
+			err := find(path)
+			missing[path], found, first = err != nil, found || err == nil, cmp.Or(first, err)
+		}
+		if first != nil && (f.user == "" || s.used[f.user] && !found) {
+			f.at.Msg = first.Error() + f.help
+			errs = append(errs, &f.at)
 		}
 	}
-	if len(errs) == 0 {
-		return nil
+	if len(errs) > 0 {
+		return errs
 	}
-	return errs
+	s.missing = missing
+	return nil
+}
+
+// use notes that the run needs the client of the command at the start of a line.
+func (p *parser) use(l words.Line) {
+	if !p.finished && !p.skipped() { // steps with variables are checked again while they run
+		p.suite.used[p.nameOf(l)] = true
+	}
 }
 
 // programLine reads a program and its arguments. A path is relative to the file, and a name without a
-// folder may also be in PATH.
-func (p *parser) programLine(l words.Line) (program.Line, error) {
+// folder may also be in PATH. For user, see File.
+func (p *parser) programLine(l words.Line, user string) (program.Line, error) {
 	file := filepath.FromSlash(l.First())
 	if file == "" {
 		return nil, words.Wrong(l.Col(0), "", "the name of the program is empty")
+	}
+	if err := checkNoShell(l); err != nil {
+		return nil, err
 	}
 	local := filepath.Join(filepath.Dir(p.file), file)
 	near := !filepath.IsAbs(file) && (strings.ContainsRune(file, filepath.Separator) || isFile(local) || IsSource(local))
@@ -94,16 +119,36 @@ func (p *parser) programLine(l words.Line) (program.Line, error) {
 			file = "." + string(filepath.Separator) + local // not a program in PATH
 		}
 	}
-	named := File{Name: file, Program: true, Near: near, at: p.at(l, l.Col(0))}
+	named := File{Name: file, Program: true, Near: near, at: p.at(l, l.Col(0)), user: user}
 	if method := strings.ToUpper(l.First()); (program.Line{method}).IsRequest() {
 		named.help = "; for an HTTP request, write " + method
 	}
 	p.suite.files = append(p.suite.files, named)
-	line := program.Line{file}
-	for i := 1; i < len(l.Words); i++ {
-		line = append(line, p.nextToSuite(l, i))
-	}
+	line := program.Line(textsOf(l))
+	line[0] = file
+	p.atEnd(l, func() error { // only then are all peers known
+		for i := 1; i < len(line); i++ {
+			line[i] = p.nextToSuite(l, i, "")
+		}
+		return nil
+	})
 	return line, nil
+}
+
+// checkNoShell returns an error if a line joins programs as in a shell. Only the first one would run.
+func checkNoShell(l words.Line) error {
+	for i, w := range l.Words {
+		if l.Is(i, "|") || l.Is(i, "&&") || l.Is(i, "||") {
+			return words.Wrong(w.Col, "", "%s needs a shell, or quotes if it is an argument; write: sh -c %s",
+				w.Text, `"`+strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(asWritten(l))+`"`)
+		}
+	}
+	return nil
+}
+
+// asWritten returns the words of a line as the file has them.
+func asWritten(l words.Line) string {
+	return strings.Join(command.Each(l.Words, func(w command.Word) string { return w.Raw }), " ")
 }
 
 // IsSource reports whether a path is a Go file, or a folder with such files. Runners build it.
@@ -113,33 +158,6 @@ func IsSource(path string) bool {
 		return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return isGo(e.Name()) })
 	}
 	return isGo(path) && isFile(path)
-}
-
-// nextToSuite returns word i. If the word, or its value after "=", names a file next to the suite, it
-// returns it with the whole path, because programs run in folders of their own. Such a name must have a
-// dot or a slash, so that a file called "ping" does not change "redis-cli ping".
-func (p *parser) nextToSuite(l words.Line, i int) string {
-	text := l.Words[i].Text
-	flag, name := "", text
-	if before, value, ok := strings.Cut(text, "="); ok && strings.HasPrefix(text, "-") {
-		flag, name = before+"=", value
-	}
-	path, err := filepath.Abs(filepath.Join(filepath.Dir(p.file), filepath.FromSlash(name)))
-	if err != nil || filepath.IsAbs(name) || !strings.ContainsAny(name, "./") {
-		return text
-	}
-	found := []string{path}
-	if l.Part(i, i+1).UsesPeer() && strings.HasPrefix(name, "./") { // each peer has its own file, such as ./$SELF.conf
-		pattern, _ := words.Expand(path, func(string) (string, error) { return "*", nil })
-		found, _ = filepath.Glob(pattern) // none after an error
-	}
-	found = slices.DeleteFunc(found, func(path string) bool { return !isFile(path) })
-	if filepath.Base(name) == words.Variable(words.Self) || len(found) == 0 {
-		return text
-	}
-	p.suite.files = append(p.suite.files, File{Name: path, Paths: found})
-	p.needAtEnd(l, CanFiles)
-	return flag + path
 }
 
 func isFile(path string) bool {

@@ -2,12 +2,12 @@ package suite
 
 import (
 	"errors"
-	"os"
+	"fmt"
+	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
-
-	"github.com/google/go-cmp/cmp"
 
 	"peerlab.example/peerlab/internal/testcoord/program"
 )
@@ -45,29 +45,63 @@ func TestServerWithoutCommandsAtThePrompt(t *testing.T) {
 	}
 }
 
-// TestProgramLines checks which words of a line are files next to the suite.
-func TestProgramLines(t *testing.T) {
+// TestMissingClients checks that a missing client is a mistake only if the run needs it.
+func TestMissingClients(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	for _, name := range []string{"main.py", "ping", "alice.conf"} {
-		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
-			t.Fatal(err)
+	files := map[string]string{"t.txt": "trace\n", "ready.lab": "ready absent\n"}
+	for lines, want := range map[string]bool{
+		"alice ok":                              false,
+		"alice ok trace":                        false,
+		"[netns] alice trace":                   false,
+		"[netns] repeat 2\nalice trace\nend":    false,
+		"[netns] alice execute t.txt\nalice ok": false,
+		`[netns] workload register read "trace" write "trace"` + "\nalice ok": false,
+		"include ready.lab\nready ok":                                         false,
+		"command own = ./$SELF\nalice own":                                    false,
+		"alice trace":                                                         true,
+		"retry alice trace":                                                   true,
+		"ready absent":                                                        true,
+		"invariant all agree on trace":                                        true,
+		"[netns] alice execute t.txt\nalice execute t.txt":                    true,
+		"alice execute t.txt\n[netns] alice ok":                               true,
+		`workload register read "trace" write "ok"`:                           true,
+	} {
+		src := "program a $PORT\ncommand ok = ok\ncommand trace = absent\npeers alice bob\n" + lines
+		s, err := Parse("x.lab", []byte(src), Options{Table: table(), Runners: runners, Runner: "process", Read: reader(files)})
+		if err != nil {
+			t.Fatalf("%q: %v", lines, err)
+		}
+		err = s.FindPrograms(func(path string) error {
+			return map[string]error{"absent": fs.ErrNotExist, "bob": fs.ErrNotExist}[filepath.Base(path)]
+		})
+		if (err != nil) != want || err == nil && slices.Contains(s.Programs(), "absent") {
+			t.Errorf("%q: got error %v and the programs %q", lines, err, s.Programs())
 		}
 	}
-	s, err := parse(filepath.Join(dir, "x.lab"), "program python3 main.py ./ping --in=main.py ./$SELF.conf ping . ./new\ncommand a = ./client\npeers alice\n")
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := "python3 DIR/main.py DIR/ping --in=DIR/main.py DIR/$SELF.conf ping . ./new"
-	if got := filepath.ToSlash(strings.ReplaceAll(s.Program.Start.String(), dir, "DIR")); got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
-	if d := cmp.Diff([]string{"python3", filepath.Join(dir, "client")}, s.Programs()); d != "" {
-		t.Errorf("programs (-want +got):\n%s", d)
-	}
-	err = s.FindPrograms(func(string) error { return errors.New("missing") })
-	if err == nil || !strings.Contains(err.Error(), "x.lab:2:13: missing") {
-		t.Errorf("got %v, want the place of the client", err)
+}
+
+func TestSeveralReadyLines(t *testing.T) {
+	t.Parallel()
+	for lines, want := range map[string]string{
+		"ready a\nready b":              "[a b] 0s 0",
+		"ready within 2s a\nready b":    "[a b] 30s 0",
+		"ready GET http://a/ within 2m": "[GET http://a/] 2m0s 0",
+		"ready a 'within' 2m":           "[a within 2m] 0s 0",
+		"include common.lab\nready b":   "[b] 1m0s 1",
+		"ready b\ninclude common.lab":   "[a] 1m0s 1",
+	} {
+		read := reader(map[string]string{"common.lab": "ready within 1m a"})
+		s, err := Parse("x.lab", []byte("program a\npeers n0\n"+lines), Options{Table: table(), Read: read})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var probes []program.Line
+		for _, p := range s.Program.Ready {
+			probes = append(probes, p.Line)
+		}
+		if got := fmt.Sprint(probes, s.Program.Within(), len(s.Notes)); got != want {
+			t.Errorf("%q: got the lines, the limit and the number of notes %s, want %s", lines, got, want)
+		}
 	}
 }
 
@@ -103,6 +137,14 @@ func TestWrongPrograms(t *testing.T) {
 		"ready within 1m":                                     "the line is not complete",
 		"ready GET localhost":                                 "GET needs a URL",
 		"ready http://localhost/":                             "begins with its method: GET http://localhost/",
+		"ready within 1m a within 2m":                         `already says "within"`,
+		"ready a | grep 'b c'":                                `sh -c "a | grep 'b c'"`,
+		"ready GET http://a/ status 200":                      `"status" would be the body of a GET`,
+		"ready GET http://a/ -H":                              "write a header in quotes",
+		"ready GET http://a/ -H Key: 1":                       "write a header in quotes",
+		"ready POST http://a/ -d x":                           "has no option -d",
+		"ready POST http://a/ 'x' -u me":                      "has no option -u",
+		"command a = GET http://a/ within 2s":                 "alice within 2s a",
 		"env A =":                                             "the value is missing",
 		"env A=b":                                             "a blank on each side",
 		"env A = b c":                                         "needs quotes",

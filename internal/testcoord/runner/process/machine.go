@@ -92,7 +92,7 @@ func (all *Machines) makeFolder(name string, working bool) (err error) {
 		dir = all.disks.Dir(name, dir)
 	}
 	all.data.Store(name, dir)
-	return all.folder.empty(dir)
+	return all.fill(name, dir)
 }
 
 // Close kills the processes that are left, and deletes the files of the peers.
@@ -166,5 +166,5 @@ func (m *machine) Wipe() error {
 	if slices.Contains(m.job.Suite.Needs, suite.CanDisk) {
 		_ = m.disks.Set(m.name, "ok") // fails if the disk is an ordinary one
 	}
-	return errors.Join(m.folder.empty(m.dir()), os.RemoveAll(m.folder.of(m.name, "memory")))
+	return errors.Join(m.fill(m.name, m.dir()), os.RemoveAll(m.folder.of(m.name, "memory")))
 }

@@ -51,6 +51,10 @@ func move(spec *sim.Spec, of *suite.Suite) {
 			spec.Named = append(spec.Named, named)
 		}
 	}
+	for _, c := range of.Copies {
+		top := c.Entries[0]
+		spec.Named = append(spec.Named, sim.Named{Path: path.Join(sim.DataFolder, top.Name), From: top.From, Peer: c.Peer})
+	}
 	spec.Program = of.Program.Move(moved)
 }
 
@@ -77,18 +81,34 @@ func (s *Simulator) Prepare(ctx context.Context, setup *runner.Setup, spec *sim.
 	if err := s.Open(ctx, setup); err != nil {
 		return err
 	}
-	spec.Programs, spec.Files = map[string]string{}, map[string][]byte{}
+	spec.Programs, spec.Files = map[string]string{}, nil
 	for _, f := range spec.Named {
 		if f.Program {
 			spec.Programs[f.Path], err = s.program(ctx, setup, f)
-		} else if spec.Files[f.Path], err = os.ReadFile(f.From); err != nil {
-			err = fmt.Errorf("read %s: %w", f.From, atomicfile.Reason(err))
+		} else {
+			spec.Files, err = appendFiles(spec.Files, f)
 		}
 		if err != nil {
 			return &runner.UsageError{Err: err}
 		}
 	}
 	return nil
+}
+
+// appendFiles reads a file, or a folder with all that it has.
+func appendFiles(files []sim.File, f sim.Named) ([]sim.File, error) {
+	entries, err := suite.List(f.From, f.Path)
+	for i := 0; i < len(entries) && err == nil; i++ {
+		file := sim.File{Peer: f.Peer, Path: entries[i].Name, Mode: entries[i].Mode}
+		if !file.Mode.IsDir() {
+			file.Data, err = os.ReadFile(entries[i].From)
+		}
+		files = append(files, file)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", f.From, atomicfile.Reason(err))
+	}
+	return files, nil
 }
 
 // program returns the file with a program of a suite, built for machines.

@@ -42,7 +42,7 @@ func TestWorkingFolderDoesNotMatter(t *testing.T) {
 	for from, file := range map[string]string{".": "app/a.lab", "app": "a.lab"} {
 		t.Chdir(filepath.Join(dir, from))
 		got := moved(t, filepath.FromSlash(file), "program . a.conf -c=./a.conf").Program.Start.String()
-		if want := "/bin/main0 /suite/1/a.conf -c=/suite/1/a.conf"; got != want {
+		if want := "/bin/main0 a.conf -c=/suite/1/a.conf"; got != want {
 			t.Errorf("%s: got %q, want %q", file, got, want)
 		}
 	}

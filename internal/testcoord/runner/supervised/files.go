@@ -27,13 +27,13 @@ type files struct {
 	list []file
 
 	mu       sync.Mutex
-	contents map[[2]string]content // guarded by mu; by path and system
+	contents map[[2]string]content // guarded by mu; by path, and for Go source by system
 }
 
-// file is a program or another file of a suite.
+// file is a program, another file or a folder of a suite.
 type file struct {
-	path, name string // on this computer, and relative to the supervisor's folder for files
-	source     bool
+	path, name      string // on this computer, and relative to the supervisor's folder for files
+	program, source bool
 }
 
 type content struct {
@@ -56,7 +56,7 @@ func newFiles(of *suite.Suite) *files {
 				folders = append(folders, filepath.Dir(whole))
 			}
 			name := path.Join(fmt.Sprint(slices.Index(folders, filepath.Dir(whole))+1), filepath.Base(whole))
-			all.list = append(all.list, file{local, name, f.Program && runner.IsSource(local)})
+			all.list = append(all.list, file{local, name, f.Program, f.Program && runner.IsSource(local)})
 		}
 	}
 	return all
@@ -64,7 +64,6 @@ func newFiles(of *suite.Suite) *files {
 
 // send sends all files to a machine, unless its supervisor takes none.
 func (all *files) send(ctx context.Context, m *machine) error {
-	const most = 1 << 20 // below gRPC's limit for a message
 	if m.hello.GetRestricted() {
 		return nil
 	}
@@ -78,15 +77,60 @@ func (all *files) send(ctx context.Context, m *machine) error {
 			continue
 		}
 		sent[f.name] = true
-		data, err := all.read(ctx, f, m.hello)
+		entries, err := f.entries()
+		for i := 0; i < len(entries) && err == nil; i++ {
+			err = all.put(ctx, m, entries[i], f.source, false)
+		}
 		if err != nil {
 			return err
 		}
-		for at := 0; at == 0 || at < len(data); at += most {
-			request := &supervisorv1.PutFileRequest{Name: f.name, Data: data[at:min(at+most, len(data))]}
-			if _, err := m.client.PutFile(ctx, request); err != nil {
-				return fmt.Errorf("send %s: %w", f.path, reason(err))
-			}
+	}
+	return all.sendCopies(ctx, m)
+}
+
+// entries returns the file itself, and all that a folder has. A program gets the supervisor's default mode.
+func (f file) entries() ([]suite.Entry, error) {
+	if f.program {
+		return []suite.Entry{{Name: f.name, From: f.path}}, nil
+	}
+	entries, err := suite.List(f.path, f.name)
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", f.path, err)
+	}
+	return entries, nil
+}
+
+// sendCopies fills the empty folder of a peer, unless its supervisor takes no files.
+func (all *files) sendCopies(ctx context.Context, m *machine) error {
+	if m.hello.GetRestricted() {
+		return nil
+	}
+	for _, e := range m.all.job.Suite.CopiesOf(m.name) {
+		if err := all.put(ctx, m, e, false, true); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// put sends one file, or makes a folder. source is set for Go source, and forPeer for the peer's folder.
+func (all *files) put(ctx context.Context, m *machine, e suite.Entry, source, forPeer bool) (err error) {
+	const most = 1 << 20 // below gRPC's limit for a message
+	var data []byte
+	if !e.Mode.IsDir() {
+		if data, err = all.read(ctx, file{path: e.From, source: source}, m.hello); err != nil {
+			return err
+		}
+	}
+	for at := 0; at == 0 || at < len(data); at += most {
+		request := &supervisorv1.PutFileRequest{
+			Name: e.Name, Data: data[at:min(at+most, len(data))], Folder: e.Mode.IsDir(), ForPeer: forPeer,
+		}
+		if at+most >= len(data) { // only now, because the mode may forbid writing
+			request.Mode = uint32(e.Mode.Perm())
+		}
+		if _, err := m.client.PutFile(ctx, request); err != nil {
+			return fmt.Errorf("send %s: %w", e.From, reason(err))
 		}
 	}
 	return nil
@@ -96,7 +140,10 @@ func (all *files) send(ctx context.Context, m *machine) error {
 func (all *files) read(ctx context.Context, f file, machine *supervisorv1.Hello) ([]byte, error) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	key := [2]string{f.path, machine.GetOs() + "/" + machine.GetArch()}
+	key := [2]string{f.path}
+	if f.source {
+		key[1] = machine.GetOs() + "/" + machine.GetArch()
+	}
 	c, ok := all.contents[key]
 	switch {
 	case ok:

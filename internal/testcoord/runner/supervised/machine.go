@@ -50,8 +50,10 @@ func (m *machine) Addresses() crew.Addresses {
 func (m *machine) Wipe() error {
 	ctx, stop := context.WithTimeout(m.all.run, answerWithin)
 	defer stop()
-	_, err := m.client.Wipe(ctx, &supervisorv1.WipeRequest{})
-	return reason(err)
+	if _, err := m.client.Wipe(ctx, &supervisorv1.WipeRequest{}); err != nil {
+		return reason(err)
+	}
+	return m.all.files.sendCopies(m.all.run, m)
 }
 
 func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {

@@ -26,6 +26,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/agent"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
@@ -40,18 +41,22 @@ func (nowhere) Open(context.Context, lab.Plan, func(name, why string)) error { r
 func (nowhere) Describe(string) []string                                     { return []string{"gone"} }
 func (nowhere) Close(context.Context, bool) error                            { return nil }
 
-// newLab returns the machines for a suite of alice, in a folder that has the file note.txt.
+// newLab returns the machines for a suite of alice, in a folder that has note.txt and conf.d/key.
 func newLab(t *testing.T, header string) *machines {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "note.txt"), bytes.Repeat([]byte("x"), 3<<20), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	if err := errors.Join(os.Mkdir(dir+"/conf.d", 0o700), os.WriteFile(dir+"/conf.d/key", []byte("old"), 0o400)); err != nil {
+		t.Fatal(err)
+	}
 	s, err := suite.Parse(filepath.Join(dir, "x.lab"), []byte(header+"\npeers alice\nlab kill alice"), suite.Options{Table: &command.Table{}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := newMachines(&runner.Job{Setup: &runner.Setup{}, Suite: s, Logs: t.TempDir()}, nowhere{}, time.Minute)
+	job := &runner.Job{Setup: &runner.Setup{}, Suite: s, Logs: t.TempDir(), Book: record.New(record.Run{})}
+	all := newMachines(job, nowhere{}, time.Minute)
 	t.Cleanup(func() { _ = all.Close(context.Background(), false) })
 	return all
 }
@@ -107,7 +112,7 @@ func shell(t *testing.T, m *machine, script string, args ...string) string {
 
 func TestFilesOutliveProcesses(t *testing.T) {
 	t.Parallel()
-	all := newLab(t, "program sh note.txt")
+	all := newLab(t, "program sh ./note.txt")
 	m := supervise(t.Context(), t, all, false)
 	note := all.job.Suite.Program.Start[1]
 	if got := shell(t, m, `test "$0" != "${1#x}" && cp "$0" copy && wc -c < copy`, note, "x"+note); got != "3145728" {
@@ -121,6 +126,21 @@ func TestFilesOutliveProcesses(t *testing.T) {
 	}
 	if got := shell(t, m, `ls; test -f "$0"`, note); got != "" {
 		t.Errorf("after Wipe: got %q, want no files but those of the suite", got)
+	}
+}
+
+func TestFoldersAndCopies(t *testing.T) {
+	t.Parallel()
+	all := newLab(t, "program sh ./conf.d conf.d")
+	m := supervise(t.Context(), t, all, false)
+	for range 2 {
+		script := `for d in "$0" conf.d; do ls -l "$d/key" | cut -c1-10; cat "$d/key"; done; rm -f conf.d/key`
+		if got := shell(t, m, script, all.job.Suite.Program.Start[1]); got != "-r--------\nold-r--------\nold" {
+			t.Errorf("got %q, want the mode and the content twice", got)
+		}
+		if err := m.Wipe(); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
@@ -55,6 +56,7 @@ type machines struct {
 	places Places
 	within time.Duration
 	kernel bool // whether the kernels of the machines make the faults
+	files  *files
 	byName map[string]*machine
 	failed chan ending // the first place that has ended
 
@@ -70,7 +72,7 @@ type machines struct {
 
 func newMachines(j *runner.Job, places Places, within time.Duration) *machines {
 	all := &machines{
-		job: j, places: places, within: within, byName: map[string]*machine{},
+		job: j, places: places, within: within, files: newFiles(j.Suite), byName: map[string]*machine{},
 		failed: make(chan ending, 1), arrived: make(chan struct{}, 1),
 	}
 	for _, name := range j.Suite.Peers {
@@ -153,14 +155,17 @@ func (all *machines) prepare(ctx context.Context) error {
 	for name, m := range all.byName {
 		request.Peers[name] = m.hello.GetHost()
 	}
-	files := newFiles(all.job.Suite)
 	return all.each(func(m *machine) error {
 		answer, err := m.client.SetPeers(ctx, request)
 		if err != nil {
 			return reason(err)
 		}
 		m.cannotDelay = answer.GetCannotDelay()
-		return files.send(ctx, m)
+		if copies := all.job.Suite.CopiesOf(m.name); len(copies) > 0 && m.hello.GetRestricted() {
+			note := fmt.Sprintf("%s gets no copy of %s, because its supervisor lacks --allow-all", m.name, copies[0].Name)
+			all.job.Book.Write(record.Change{Note: note})
+		}
+		return all.files.send(ctx, m)
 	})
 }
 

@@ -889,9 +889,15 @@ func (x *DialResponse) GetData() []byte {
 
 type PutFileRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A relative path with slashes.
-	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Data          []byte `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	// A path with slashes, relative to Hello.files.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Data []byte `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	// The permissions to set after the data is written. 0 keeps them; they begin as 0755.
+	Mode uint32 `protobuf:"varint,3,opt,name=mode,proto3" json:"mode,omitempty"`
+	// Whether the name is that of a folder.
+	Folder bool `protobuf:"varint,4,opt,name=folder,proto3" json:"folder,omitempty"`
+	// Whether the name is relative to Hello.folder instead.
+	ForPeer       bool `protobuf:"varint,5,opt,name=for_peer,json=forPeer,proto3" json:"for_peer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -938,6 +944,27 @@ func (x *PutFileRequest) GetData() []byte {
 		return x.Data
 	}
 	return nil
+}
+
+func (x *PutFileRequest) GetMode() uint32 {
+	if x != nil {
+		return x.Mode
+	}
+	return 0
+}
+
+func (x *PutFileRequest) GetFolder() bool {
+	if x != nil {
+		return x.Folder
+	}
+	return false
+}
+
+func (x *PutFileRequest) GetForPeer() bool {
+	if x != nil {
+		return x.ForPeer
+	}
+	return false
 }
 
 type PutFileResponse struct {
@@ -1294,10 +1321,13 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\"\"\n" +
 	"\fDialResponse\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data\"8\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\"\x7f\n" +
 	"\x0ePutFileRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\fR\x04data\"\x11\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\x12\x12\n" +
+	"\x04mode\x18\x03 \x01(\rR\x04mode\x12\x16\n" +
+	"\x06folder\x18\x04 \x01(\bR\x06folder\x12\x19\n" +
+	"\bfor_peer\x18\x05 \x01(\bR\aforPeer\"\x11\n" +
 	"\x0fPutFileResponse\"\r\n" +
 	"\vWipeRequest\"\x0e\n" +
 	"\fWipeResponse\"\xca\x01\n" +

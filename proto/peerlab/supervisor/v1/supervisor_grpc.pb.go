@@ -147,7 +147,7 @@ type MachineServiceClient interface {
 	Signal(ctx context.Context, in *SignalRequest, opts ...grpc.CallOption) (*SignalResponse, error)
 	// Dial opens a TCP connection. The first request has the address, and the first response is empty.
 	Dial(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[DialRequest, DialResponse], error)
-	// PutFile appends to a file below Hello.files.
+	// PutFile appends to a file, or makes a folder.
 	PutFile(ctx context.Context, in *PutFileRequest, opts ...grpc.CallOption) (*PutFileResponse, error)
 	// Wipe deletes the files of the peer.
 	Wipe(ctx context.Context, in *WipeRequest, opts ...grpc.CallOption) (*WipeResponse, error)
@@ -254,7 +254,7 @@ type MachineServiceServer interface {
 	Signal(context.Context, *SignalRequest) (*SignalResponse, error)
 	// Dial opens a TCP connection. The first request has the address, and the first response is empty.
 	Dial(grpc.BidiStreamingServer[DialRequest, DialResponse]) error
-	// PutFile appends to a file below Hello.files.
+	// PutFile appends to a file, or makes a folder.
 	PutFile(context.Context, *PutFileRequest) (*PutFileResponse, error)
 	// Wipe deletes the files of the peer.
 	Wipe(context.Context, *WipeRequest) (*WipeResponse, error)

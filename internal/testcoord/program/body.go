@@ -1,0 +1,82 @@
+package program
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"peerlab.example/peerlab/internal/maelstrom"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// bindBody returns the body of a request with its variables, and with further arguments at its end.
+func bindBody(l Line, vars escaping, rest []string) (string, error) {
+	text, more := strings.Join(l, " "), strings.Join(rest, " ")
+	sample := strings.TrimSpace(withOnes(text))
+	valid := json.Valid([]byte(sample)) && strings.ContainsAny(sample[:1], `{["`)
+	if valid && more != "" && !isJSON(more) {
+		return "", fmt.Errorf("%q would follow the JSON of the body; give it a parameter, and write that in the JSON", more)
+	}
+	var err error
+	if valid || strings.HasPrefix(strings.Join(strings.Fields(sample), ""), `{"`) { // there may be several objects
+		text, err = bindJSON(text, vars)
+	} else {
+		text, err = words.Expand(text, vars(verbatim))
+	}
+	if len(l) > 0 && len(rest) > 0 {
+		text += " "
+	}
+	return text + more, err
+}
+
+// withOnes returns a text with 1 for each variable, which fits into URLs and JSON.
+func withOnes(text string) string {
+	text, _ = words.Expand(text, func(string) (string, error) { return "1", nil })
+	return text
+}
+
+// bindJSON returns JSON with its variables. No argument can end the string or the value in which it stands.
+func bindJSON(text string, vars escaping) (string, error) {
+	var at jsonPlace
+	rest := text
+	return words.Expand(text, func(name string) (string, error) {
+		var before string
+		before, rest, _ = strings.Cut(rest, words.Variable(name))
+		at.pass(before)
+		value, err := vars(at.escape)(name)
+		at.last = 0
+		return value, err
+	})
+}
+
+// jsonPlace is a place in JSON.
+type jsonPlace struct {
+	inString bool
+	last     byte // the character before it that is no blank, or 0
+}
+
+// pass moves the place behind a text.
+func (p *jsonPlace) pass(text string) {
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '\\':
+			i++
+		case c > ' ':
+			p.inString, p.last = p.inString != (c == '"'), c
+		}
+	}
+}
+
+// escape returns an argument for this place. Outside of a string, JSON stays as it is, and other text
+// becomes a string.
+func (p *jsonPlace) escape(arg string) string {
+	quoted := maelstrom.JSON(arg)
+	isList := json.Valid([]byte("["+arg+"]")) || json.Valid([]byte("{"+arg+"}"))
+	switch {
+	case p.inString:
+		return quoted[1 : len(quoted)-1]
+	case p.last == ':' && !json.Valid([]byte(arg)), (p.last == '[' || p.last == ',') && !isList:
+		return quoted
+	}
+	return arg
+}

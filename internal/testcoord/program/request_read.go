@@ -1,0 +1,75 @@
+package program
+
+import (
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// These are the methods of requests that usually have no body, and of those with one.
+var (
+	withoutBody = []string{http.MethodGet, http.MethodHead, http.MethodDelete, http.MethodOptions}
+	withBody    = []string{http.MethodPut, http.MethodPost, http.MethodPatch}
+)
+
+var (
+	option = regexp.MustCompile(`^--?[A-Za-z]`)
+	header = regexp.MustCompile("^[-\\w!#%&'*+.^`|~]+:")
+)
+
+// IsRequest reports whether the line is an HTTP request: METHOD URL [BODY…].
+func (l Line) IsRequest() bool {
+	return len(l) > 0 && (slices.Contains(withoutBody, l[0]) || slices.Contains(withBody, l[0]))
+}
+
+// ReadRequest parses METHOD URL [-H "Name: value"]… [BODY]. Headers may also follow the body.
+func ReadRequest(l words.Line) (a Action, err error) {
+	method, target := l.First(), l.After(1).First()
+	if u, err := url.Parse(withOnes(target)); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+		return a, words.Wrong(l.Col(1), "", "%s needs a URL as its next word: %[1]s http://localhost:8080/health", method)
+	}
+	var body []command.Word
+	for i := 2; i < len(l.Words); i++ {
+		if !l.Is(i, "-H") && !l.Is(i, "--header") {
+			body = append(body, l.Words[i])
+			continue
+		}
+		i++
+		text := l.After(i).First()
+		if !header.MatchString(text) || strings.HasSuffix(text, ":") && !l.Words[i].Quoted {
+			return a, words.Wrong(l.Col(i), "", `write a header in quotes, with a fixed name: -H "Name: value"`)
+		}
+		a.Headers = append(a.Headers, text)
+	}
+	a.Line = append(Line{method, target}, command.Each(body, func(w command.Word) string { return w.Text })...)
+	return a, checkBody(method+" "+l.Words[1].Raw, body)
+}
+
+// checkBody returns an error for a word without quotes that is hardly meant as a part of the body. start
+// has the method and the URL.
+func checkBody(start string, body []command.Word) error {
+	if len(body) == 0 {
+		return nil
+	}
+	method, _, _ := strings.Cut(start, " ")
+	looksLikeJSON := strings.HasPrefix(body[0].Raw, "{") || strings.HasPrefix(body[0].Raw, "[")
+	takesText := looksLikeJSON || method == http.MethodDelete || slices.Contains(withBody, method)
+	for i, w := range body {
+		switch {
+		case w.Quoted:
+		case option.MatchString(w.Text) && (i == 0 || body[i-1].Quoted || looksLikeJSON):
+			return words.Wrong(w.Col, "", `a request has no option %s; write: %s -H "Name: value" "BODY"`, w.Raw, start)
+		case slices.Contains([]string{"|", "&&", "||"}, w.Text) && (i == 0 || body[i-1].Quoted):
+			return words.Wrong(w.Col, "", "a request takes no %s; to test its answer, write: expect alice output ~ /ok/", w.Text)
+		case !takesText && !w.Open:
+			return words.Wrong(w.Col, "", `%q would be the body of a %s; leave it out, or write: %s "%[1]s"`,
+				w.Text, method, start)
+		}
+	}
+	return nil
+}

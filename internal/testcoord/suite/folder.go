@@ -1,0 +1,67 @@
+package suite
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+)
+
+// Limits of a folder that is copied to machines.
+const (
+	maxEntries     = 10_000
+	maxFolderBytes = 256 << 20
+)
+
+// Entry is a file or a folder for a machine.
+type Entry struct {
+	// Name is its path there, with slashes. From is its path on this computer.
+	Name, From string
+	// Mode has its permissions, and fs.ModeDir for a folder.
+	Mode fs.FileMode
+}
+
+// List returns a file, or a folder and then all that it has, under a new name. It follows symbolic links,
+// so that no copy leads back to the original. It leaves out sockets, broken links and loops of links.
+func List(from, name string) ([]Entry, error) {
+	var l listing
+	err := l.add(from, name, nil)
+	return l.entries, err
+}
+
+type listing struct {
+	entries []Entry
+	bytes   int64
+}
+
+// add adds a file or a folder. above has the folders around it.
+func (l *listing) add(from, name string, above []fs.FileInfo) error {
+	if len(above) > 0 && isAbsent(from) {
+		return nil
+	}
+	file, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	info, err := file.Stat()
+	_ = file.Close() // it was only read
+	if err != nil || slices.ContainsFunc(above, func(o fs.FileInfo) bool { return os.SameFile(o, info) }) {
+		return err
+	}
+	if l.bytes += info.Size(); len(above) > 0 && (len(l.entries) > maxEntries || l.bytes > maxFolderBytes) {
+		return fmt.Errorf("the folder has more than %d files or %d MiB", maxEntries, maxFolderBytes>>20)
+	}
+	if !info.IsDir() {
+		l.entries = append(l.entries, Entry{name, from, info.Mode().Perm()})
+		return nil
+	}
+	const owner = 0o700 // peerlab must fill the copy, and delete it later
+	l.entries = append(l.entries, Entry{name, from, fs.ModeDir | info.Mode().Perm() | owner})
+	inside, err := os.ReadDir(from)
+	for i := 0; i < len(inside) && err == nil; i++ {
+		err = l.add(filepath.Join(from, inside[i].Name()), path.Join(name, inside[i].Name()), append(above, info))
+	}
+	return err
+}

@@ -1,0 +1,148 @@
+package suite
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// Copy is a file or folder next to the suite that a line names without "./". Peers get copies of it.
+type Copy struct {
+	// Peer is the only peer that gets it, or "" for all.
+	Peer string
+	// Entries are the file, or the folder and then all that it has. Their names are relative to the
+	// folder of a peer.
+	Entries []Entry
+}
+
+// CopiesOf returns what the folder of a peer has at its first start.
+func (s *Suite) CopiesOf(peer string) (entries []Entry) {
+	seen := map[string]bool{} // a suite can name both a folder and a file in it
+	for _, c := range s.Copies {
+		for _, e := range c.Entries {
+			if (c.Peer == "" || c.Peer == peer) && !seen[e.Name] {
+				seen[e.Name], entries = true, append(entries, e)
+			}
+		}
+	}
+	return entries
+}
+
+// nextToSuite returns word i as a program gets it. The word, or the value of --flag=value, may name a file
+// or folder next to the suite. ./NAME and ../NAME then become whole paths. Other names become copies. They
+// need a dot or a slash, so that "--dir data" never brings old data. folder leads to the copies if the
+// program works elsewhere.
+func (p *parser) nextToSuite(l words.Line, i int, folder string) string {
+	text := l.Words[i].Text
+	flag, name := "", filepath.ToSlash(text)
+	if before, value, ok := strings.Cut(text, "="); ok && strings.HasPrefix(text, "-") {
+		flag, name = before+"=", filepath.ToSlash(value)
+	}
+	isName := strings.Trim(name, "./") != "" && !path.IsAbs(name) && !filepath.IsAbs(name) // not "." or "../"
+	if !isName || !strings.ContainsAny(name, "./") {
+		return text
+	}
+	whole, _ := filepath.Abs(filepath.Join(filepath.Dir(p.file), name)) // without a working folder, nothing is found
+	paths := slices.DeleteFunc(pathsOf(whole, p.Names.Peers), isAbsent)
+	if len(paths) == 0 {
+		return text
+	}
+	p.report(l, p.need(l.Col(0), CanFiles, false))
+	if strings.HasPrefix(name, "./") || strings.HasPrefix(name, "../") || isScript(l, i) {
+		p.suite.files = append(p.suite.files, File{Name: whole, Paths: paths})
+		return flag + whole
+	}
+	copies := p.copies(l, whole, name)
+	leaves := slices.Contains(strings.Split(name, "/"), "..")
+	if len(copies) > 0 && (leaves || slices.ContainsFunc(copies, p.suite.clashes)) { // the copy cannot have this name
+		name = fmt.Sprintf("copy%d/%s", len(p.suite.Copies), filepath.Base(whole))
+		copies = p.copies(l, whole, name)
+	}
+	for _, c := range copies {
+		same := func(old Copy) bool { return old.Peer == c.Peer && old.Entries[0] == c.Entries[0] }
+		if !slices.ContainsFunc(p.suite.Copies, same) {
+			p.suite.Copies = append(p.suite.Copies, c)
+		}
+	}
+	return flag + folder + name
+}
+
+// copies returns the copies for a path and a name, which may both have $SELF and $I. What cannot be
+// copied gets a note, because the word may only happen to be the name of a file.
+func (p *parser) copies(l words.Line, whole, name string) (all []Copy) {
+	peers := p.Names.Peers
+	if words.BeforeVariables(whole) == whole {
+		peers = []string{""}
+	}
+	for i, peer := range peers {
+		from, _ := atPeer(whole, peer, i)
+		as, _ := atPeer(name, peer, i)
+		if isAbsent(from) {
+			continue
+		}
+		switch entries, err := List(from, path.Clean(as)); {
+		case err != nil:
+			p.note(l, "peers get no copy of %s: %v. To use it where it is, write ./%[1]s", as, err)
+		case isLeftOver(from):
+			p.note(l, "peers get no copy of %s: it is an empty data file", as)
+		default:
+			all = append(all, Copy{peer, entries})
+		}
+	}
+	return all
+}
+
+// clashes reports whether another file has the name of a copy. An included file can have its own folder.
+func (s *Suite) clashes(c Copy) bool {
+	top := c.Entries[0]
+	return slices.ContainsFunc(s.Copies, func(old Copy) bool {
+		return slices.ContainsFunc(old.Entries, func(e Entry) bool { return e.Name == top.Name && e.From != top.From })
+	})
+}
+
+// isAbsent reports whether a path leads to neither a file nor a folder.
+func isAbsent(file string) bool {
+	info, err := os.Stat(file)
+	return err != nil || !info.IsDir() && !info.Mode().IsRegular()
+}
+
+// dataFiles are extensions of files that servers make for themselves.
+var dataFiles = []string{".aof", ".db", ".lock", ".log", ".pid", ".rdb", ".wal"}
+
+// isLeftOver reports whether a file is an empty data file. Servers take such a file for a broken one.
+func isLeftOver(file string) bool {
+	info, err := os.Stat(file)
+	return err == nil && info.Mode().IsRegular() && info.Size() == 0 && slices.Contains(dataFiles, filepath.Ext(file))
+}
+
+// interpreters has the names of programs that run scripts, by the script's extension.
+var interpreters = map[string][]string{
+	".py": {"python", "pypy"}, ".rb": {"ruby"}, ".pl": {"perl"}, ".php": {"php"}, ".lua": {"lua"}, ".jar": {"java"},
+	".js": javaScript, ".mjs": javaScript, ".cjs": javaScript, ".ts": javaScript,
+	".sh": {"sh", "bash", "dash", "zsh"}, ".clj": {"bb", "clojure"}, ".exs": {"elixir"},
+}
+
+var javaScript = []string{"node", "nodejs", "deno", "bun", "tsx"}
+
+// isScript reports whether word i is the script in a line such as "python3 -u main.py". Like any program,
+// it runs where it is, because it looks for its modules there.
+func isScript(l words.Line, i int) bool {
+	script := l.Words[i].Text
+	for _, w := range slices.Backward(l.Words[:i]) {
+		if !strings.HasPrefix(w.Text, "-") && w.Text != "run" {
+			name := strings.TrimRight(filepath.Base(w.Text), "0123456789.")
+			return !strings.HasPrefix(script, "-") && slices.Contains(interpreters[filepath.Ext(script)], name)
+		}
+	}
+	return false
+}
+
+// note adds a remark about a line that is no mistake.
+func (p *parser) note(l words.Line, format string, args ...any) {
+	p.suite.Notes = append(p.suite.Notes, fmt.Sprintf("%s: %s", place{p.file, l.No}, fmt.Sprintf(format, args...)))
+}

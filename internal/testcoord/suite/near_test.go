@@ -1,0 +1,71 @@
+//go:build unix
+
+package suite
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// folderWith returns a folder with files. Each has its name as its content.
+func folderWith(t *testing.T, names string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name := range strings.FieldsSeq(names) {
+		path := filepath.Join(dir, name)
+		if err := cmp.Or(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(name), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+// TestFilesNextToSuite checks what words become, and which copies alice gets.
+func TestFilesNextToSuite(t *testing.T) {
+	t.Parallel()
+	dir := folderWith(t, "ping data/old a.conf alice.conf bob.conf main.py conf.d/x sub/a.conf big.d/file")
+	err := cmp.Or(
+		os.WriteFile(dir+"/dump.rdb", nil, 0o600), os.WriteFile(dir+"/empty.conf", nil, 0o600),
+		os.Truncate(dir+"/big.d/file", maxFolderBytes+1),
+		os.Symlink("../a.conf", dir+"/conf.d/link"), os.Symlink(".", dir+"/conf.d/loop"), os.Symlink("none", dir+"/conf.d/broken"),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct{ header, want, copies, note string }{
+		{header: "program s ping data . ./ .. ./new $DIR/a.conf ./$I"},
+		{header: "program s a.conf --c=sub/a.conf empty.conf a.conf", copies: "a.conf sub/a.conf empty.conf"},
+		{header: "program s $SELF.conf", copies: "alice.conf"},
+		{header: "program s conf.d conf.d/x data/", copies: "conf.d conf.d/link conf.d/x data data/old"},
+		{header: "program s dump.rdb", note: "x.lab:1: peers get no copy of dump.rdb"},
+		{header: "program s big.d", note: "more than 10000 files or 256 MiB"},
+		{header: "program s ./ping --c=./data ./$SELF.conf", want: "program s /ping --c=/data /$SELF.conf"},
+		{header: "program python3 -u main.py main.py", want: "program python3 -u /main.py main.py", copies: "main.py"},
+		{header: "program s sub/../a.conf", want: "program s copy0/a.conf", copies: "copy0/a.conf"},
+		{header: "program s\nenv A=a.conf", copies: "a.conf"},
+		{header: "env A=a.conf", want: "env A=$DIR/a.conf", copies: "a.conf"},
+		{header: "program s a.conf\ninclude sub/env.lab", want: "program s a.conf\nenv A=copy1/a.conf", copies: "a.conf copy1/a.conf"},
+	} {
+		src := strings.Replace(tt.header, "A=", "A = ", 1) + "\npeers alice bob"
+		read := func(string) ([]byte, error) { return []byte("env A = a.conf"), nil }
+		s, err := Parse(filepath.Join(dir, "x.lab"), []byte(src), Options{Table: table(), Read: read})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := strings.ReplaceAll("program "+s.Program.Start.String()+"\nenv "+s.Program.Env.String(), dir, "")
+		got = strings.TrimSuffix(strings.TrimPrefix(got, "program \n"), "\nenv ")
+		var copies []string
+		for _, e := range s.CopiesOf("alice") {
+			copies = append(copies, e.Name)
+		}
+		if want := cmp.Or(tt.want, tt.header); got != want || strings.Join(copies, " ") != tt.copies {
+			t.Errorf("got %q with the copies %q, want %q with %q", got, copies, want, tt.copies)
+		}
+		if notes := strings.Join(s.Notes, ""); !strings.Contains(notes, tt.note) || tt.note == "" && notes != "" {
+			t.Errorf("%s: got the notes %q, want %q", tt.header, notes, tt.note)
+		}
+	}
+}
