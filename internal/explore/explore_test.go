@@ -72,7 +72,7 @@ func TestBroken(t *testing.T) {
 func TestNoVerdict(t *testing.T) {
 	t.Parallel()
 	found, err := Run(t.Context(), config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
-		i := record.Invariant{Name: "linearizable", Line: 2, Err: "there is nothing to check"}
+		i := record.Invariant{Name: "linearizable", Place: record.Place{Line: 2}, Err: "there is nothing to check"}
 		if seed == 6 {
 			i.Err, i.Violations = "", []record.Violation{{Message: "a stale read"}}
 		}
@@ -100,7 +100,7 @@ func TestEmpty(t *testing.T) {
 	cfg := config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
 		run := passed()
 		if seed != 3 {
-			run.Invariants = []record.Invariant{{Name: "at-most", Line: 2, Err: "nothing to judge", Empty: true}}
+			run.Invariants = []record.Invariant{{Name: "at-most", Place: record.Place{Line: 2}, Err: "nothing to judge", Empty: true}}
 		}
 		if seed == 5 {
 			run.Problems = []record.Problem{{Text: "bob died", At: 1}}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // Names returns the names of all peers, also of those that Add has not started yet. The caller must
@@ -48,7 +48,7 @@ func (c *Crew) Prepare(name string) error {
 
 // newPeer returns a peer that has not started.
 func (c *Crew) newPeer(name string, later bool) *peer {
-	p := &peer{Peer: expect.Peer{Name: name, Roster: -1}, later: later}
+	p := &peer{Peer: record.Peer{Name: name, Roster: -1}, later: later}
 	if c.opt.Machine != nil {
 		p.machine = c.opt.Machine(name)
 		p.commands = c.opt.Program.Commands(name, p.machine)

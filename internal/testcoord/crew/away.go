@@ -72,7 +72,7 @@ func (c *Crew) insist(ctx context.Context, name, line string, limit time.Duratio
 		if got.Err == "" {
 			return nil
 		}
-		if isClosed(i.ended) || sleep.For(ctx, askEvery) != nil {
+		if isClosed(i.ended) || sleep.For(ctx, 100*time.Millisecond) != nil {
 			return fmt.Errorf("%s %s: %s", name, line, got.Err)
 		}
 	}

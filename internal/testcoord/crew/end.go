@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
@@ -172,7 +171,7 @@ func (c *Crew) ReportStart(err error) {
 	}
 	f := &Failure{Msg: err.Error()}
 	errors.As(err, &f)
-	down := c.Select(c.Names(), func(s expect.Status) bool { return s.Wanted && !s.Up })
+	down := c.Select(c.Names(), func(s record.PeerStatus) bool { return s.Wanted && !s.Up })
 	c.problem(f.Msg, f.Details, c.Now(), down...)
 }
 

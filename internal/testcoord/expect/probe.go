@@ -28,14 +28,11 @@ type Probe struct {
 	Per    string
 	Fields []string
 
-	look func(p *Peer, r Reply) Sample // nil if Basis is Log
+	look func(p *record.Peer, r record.Reply) Sample // nil if Basis is Log
 }
 
 // flush is a command that every peer with members has.
 const flush = "metrics members"
-
-// Reply is the answer to a Question. Err is "" if the command passed.
-type Reply struct{ Err, Result, Output string }
 
 // Presence says whether a peer has contributed to a Sample.
 type Presence byte
@@ -68,11 +65,22 @@ type Sample struct {
 }
 
 // Look evaluates the probe at a running peer.
-func (b Probe) Look(p *Peer, r Reply) Sample {
+func (b Probe) Look(p *record.Peer, r record.Reply) Sample {
 	if r.Err != "" {
 		return Sample{Presence: Failed, Seen: record.Shorten(r.Err)}
 	}
 	return b.look(p, r)
+}
+
+// Lost returns the number of a peer's events that the probe needs, but that were lost.
+func (b Probe) Lost(p *record.Peer) uint64 {
+	switch {
+	case b.Basis == Log && (&watched{want: b.Event}).wantsTraced():
+		return p.Missed + p.LeftOut
+	case b.Basis == Log || b.Flush != "":
+		return p.Missed
+	}
+	return 0
 }
 
 // probeOf returns the probe that evaluates a predicate.
@@ -86,10 +94,13 @@ func probeOf(want Predicate) Probe {
 	case Members, Includes:
 		out.Flush = flush
 	}
-	out.look = func(p *Peer, r Reply) Sample {
+	out.look = func(p *record.Peer, r record.Reply) Sample {
 		at := &watched{Peer: p, want: want}
 		if asks {
 			at.answer = metric.Read("", r.Result)
+		}
+		if !at.informed() {
+			return Sample{Presence: Failed, Seen: want.seen(at)}
 		}
 		return Sample{Presence: Answered, True: want.verdict(at) == yes, Seen: want.seen(at)}
 	}
@@ -97,8 +108,8 @@ func probeOf(want Predicate) Probe {
 }
 
 // valueProbe returns the probe for a value. If test is not nil, it is a condition on that value.
-func valueProbe(basis Basis, question string, test *Text, get func(*Peer, Reply) (string, error)) Probe {
-	return Probe{Basis: basis, Question: question, look: func(p *Peer, r Reply) Sample {
+func valueProbe(basis Basis, question string, test *Text, get func(*record.Peer, record.Reply) (string, error)) Probe {
+	return Probe{Basis: basis, Question: question, look: func(p *record.Peer, r record.Reply) Sample {
 		value, err := get(p, r)
 		if err != nil {
 			return Sample{Presence: Failed, Seen: err.Error()}
@@ -114,7 +125,7 @@ func valueProbe(basis Basis, question string, test *Text, get func(*Peer, Reply)
 }
 
 // value returns the sum of the metric in the answer to its Question.
-func (m Metric) value(_ *Peer, r Reply) (string, error) {
+func (m Metric) value(_ *record.Peer, r record.Reply) (string, error) {
 	got := m.Read("", r.Result)
 	if got.Err != "" || got.fit == 0 && !m.Grows() {
 		return "", errors.New(cmp.Or(got.Err, "there is no such "+m.Name))
@@ -122,13 +133,13 @@ func (m Metric) value(_ *Peer, r Reply) (string, error) {
 	return formatFloat(got.Sum), nil
 }
 
-func aliveMembers(p *Peer, _ Reply) (string, error) {
+func aliveMembers(p *record.Peer, _ record.Reply) (string, error) {
 	return strings.Join(p.Members.In(app.Alive), ","), nil
 }
 
 // value returns the part of an answer that the path selects. Without a path, that is the whole result
 // or else the output.
-func (path Path) value(_ *Peer, r Reply) (string, error) {
+func (path Path) value(_ *record.Peer, r record.Reply) (string, error) {
 	doc := strings.TrimSpace(record.Plain(r.Result, r.Output))
 	if path.Text == "" {
 		return doc, nil
@@ -141,9 +152,9 @@ func (path Path) value(_ *Peer, r Reply) (string, error) {
 }
 
 // lastValue is like value, for the last command of the suite.
-func (path Path) lastValue(p *Peer, _ Reply) (string, error) {
+func (path Path) lastValue(p *record.Peer, _ record.Reply) (string, error) {
 	if !p.Ran {
 		return "", errors.New("no command was run")
 	}
-	return path.value(p, Reply{Result: p.Result, Output: p.Output})
+	return path.value(p, record.Reply{Result: p.Result, Output: p.Output})
 }

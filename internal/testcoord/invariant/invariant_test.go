@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/invariant"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -51,11 +50,7 @@ func (r *run) ended(peer string, to float64, again ...float64) {
 // check returns the violations of an invariant with its default time limit.
 func (r *run) check(t *testing.T, name string) []record.Violation {
 	t.Helper()
-	found, err := parse(t, "invariant "+name).Check(&r.Run)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return found
+	return parse(t, "invariant "+name).Judge(&r.Run).Violations
 }
 
 // member returns a member. A peer gets a new ID each time that it joins: start is 1 for its first
@@ -314,7 +309,7 @@ func TestMost(t *testing.T) {
 		r.got(1, "bob", "alice", i+1)
 		r.got(2, "bob", "alice", i+1)
 	}
-	if got := r.check(t, "no-duplicates"); len(got) != invariant.Most {
-		t.Errorf("%d violations, want %d", len(got), invariant.Most)
+	if got := r.check(t, "no-duplicates"); len(got) != record.MostViolations {
+		t.Errorf("%d violations, want %d", len(got), record.MostViolations)
 	}
 }

@@ -17,17 +17,18 @@ const slack = 2 * time.Second
 
 // noFalseDeath checks that only peers whose process has ended are declared lost. Frozen and
 // partitioned peers are still running.
-func noFalseDeath(h *record.History, _ time.Duration) []record.Violation {
+func noFalseDeath(h *record.History, _ time.Duration) (out []record.Violation, judged int) {
 	joined, left := map[string]time.Duration{}, map[string]time.Duration{} // by member ID
 	for _, e := range slices.Backward(h.Events) {
 		if m := e.GetJoined(); m != nil {
-			joined[m.GetId()] = e.At
+			if joined[m.GetId()] = e.At; m.GetPeer() != e.GetNode() {
+				judged++
+			}
 		}
 		if m := e.GetLeft(); m.GetPeer() == e.GetNode() {
 			left[m.GetId()] = e.At
 		}
 	}
-	var out []record.Violation
 	for _, e := range h.Events {
 		m := e.GetLost()
 		life, running := h.LifeAt(m.GetPeer(), e.At)
@@ -43,21 +44,21 @@ func noFalseDeath(h *record.History, _ time.Duration) []record.Violation {
 		out = append(out, violation(e.At, append([]record.Event{e}, newest(h, m.GetPeer(), 1)...),
 			"%s declared %s lost at %.3fs, but %[2]s was running", e.GetNode(), m.GetPeer(), e.At.Seconds()))
 	}
-	return out
+	return out, judged
 }
 
 // viewsAgree checks that all members see the same members as alive at the end of each period
 // without changes.
-func viewsAgree(h *record.History, within time.Duration) []record.Violation {
-	var out []record.Violation
+func viewsAgree(h *record.History, within time.Duration) (out []record.Violation, judged int) {
 	faults := h.Episodes()
 	times := changes(h, faults)
 	for i, next := range times[1:] {
 		if before := next - 1; next-times[i] > within && !faulty(faults, before) {
-			out = append(out, disagreement(h, before)...)
+			found, members := disagreement(h, before)
+			out, judged = append(out, found...), judged+min(members, 1)
 		}
 	}
-	return out
+	return out, judged
 }
 
 // changesMembers matches commands that can change the members.
@@ -90,8 +91,8 @@ func changes(h *record.History, faults record.Faults) []time.Duration {
 	return out
 }
 
-// disagreement returns a violation if members see different members as alive at time t.
-func disagreement(h *record.History, t time.Duration) []record.Violation {
+// disagreement returns a violation if members see different members as alive at time t. n is their number.
+func disagreement(h *record.History, t time.Duration) (found []record.Violation, n int) {
 	var members []string
 	views := map[string][]string{}
 	for _, peer := range h.Peers {
@@ -110,7 +111,7 @@ func disagreement(h *record.History, t time.Duration) []record.Violation {
 			return m == nil || state == app.Suspect || e.At > t
 		})
 		return []record.Violation{violation(t, proof[len(proof)-1:],
-			"at %.3fs %s believes %s to be alive, and %s are members", t.Seconds(), peer, strings.Join(views[peer], ", "), strings.Join(members, ", "))}
+			"at %.3fs %s believes %s to be alive, and %s are members", t.Seconds(), peer, strings.Join(views[peer], ", "), strings.Join(members, ", "))}, len(members)
 	}
-	return nil
+	return nil, len(members)
 }

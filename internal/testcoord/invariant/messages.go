@@ -21,50 +21,35 @@ var promises = map[string][]string{
 // JudgesMessages reports whether the invariant is about messages, which includes traced ones.
 func (i *Invariant) JudgesMessages() bool { return promises[i.Name] != nil }
 
-// judged returns the events about messages that the invariant can judge.
-func (i *Invariant) judged(run *record.Run, events []record.Event) (out []record.Event) {
-	ways := promises[i.Name]
-	if i.lacksEvents(run) {
-		ways = nil
-	}
+// messages returns the events about messages that the invariant can judge. gaps says what it cannot judge,
+// because the trace had no room for it, or is "".
+func (i *Invariant) messages(run *record.Run, events []record.Event) (out []record.Event, gaps string) {
+	leftOut := run.LeftOut[record.MessageEvents]
 	for _, e := range events {
-		if m := event.MessageOf(e.Event); m != nil && (m.GetVia() == "" || slices.Contains(ways, m.GetVia())) {
+		m := event.MessageOf(e.Event)
+		traced := slices.Contains(promises[i.Name], m.GetVia())
+		if traced && leftOut > 0 {
+			gaps = fmt.Sprintf("not all messages were judged, because %d %s were left out", leftOut, record.MessageEvents)
+			traced = i.Name != "no-silent-loss" // a gap would look like a loss
+		}
+		if traced || m != nil && m.GetVia() == "" {
 			out = append(out, e)
 		}
 	}
-	return out
-}
-
-// lacksEvents reports whether events that were left out would look like a violation.
-func (i *Invariant) lacksEvents(run *record.Run) bool {
-	return i.Name == "no-silent-loss" && run.LeftOut[record.MessageEvents] > 0
-}
-
-// Caveat says why it means little that an invariant about messages holds, or returns "".
-func (i *Invariant) Caveat(run *record.Run) string {
-	switch leftOut := run.LeftOut[record.MessageEvents]; {
-	case !i.JudgesMessages():
-	case i.lacksEvents(run):
-		return fmt.Sprintf("warning: Send and Post were not judged, because %d %s were left out", leftOut, record.MessageEvents)
-	case len(i.judged(run, run.Events)) == 0:
-		return "warning: nothing to judge: the run has no message that promises this, such as one of Send or Post"
-	case leftOut > 0:
-		return fmt.Sprintf("warning: %d %s were left out, and not judged", leftOut, record.MessageEvents)
-	}
-	return ""
+	return out, gaps
 }
 
 // perSenderOrder checks that each receiver gets the messages of a sender in order. When a sender
 // restarts, its numbers begin again, and its message IDs get a new prefix.
-func perSenderOrder(h *record.History, _ time.Duration) []record.Violation {
+func perSenderOrder(h *record.History, _ time.Duration) (out []record.Violation, judged int) {
 	last := map[delivery]record.Event{}
-	var out []record.Violation
 	for _, e := range h.Events {
 		m := e.GetMessage()
 		slash := strings.LastIndexByte(m.GetId(), '/')
 		if slash < 1 {
 			continue
 		}
+		judged++
 		f := delivery{e.GetNode(), e.Life, m.GetApp(), m.GetId()[:slash]} // the ID without the number
 		if before := last[f]; before.GetMessage().GetSeq() > m.GetSeq() {
 			out = append(out, violation(e.At, []record.Event{before, e}, "%s got number %d of %s after number %d",
@@ -73,7 +58,7 @@ func perSenderOrder(h *record.History, _ time.Duration) []record.Violation {
 		}
 		last[f] = e
 	}
-	return out
+	return out, judged
 }
 
 // delivery is a message at one of its receivers. life distinguishes the starts of the receiver.
@@ -83,14 +68,14 @@ type delivery struct {
 	app, id string
 }
 
-func noDuplicates(h *record.History, _ time.Duration) []record.Violation {
+func noDuplicates(h *record.History, _ time.Duration) (out []record.Violation, judged int) {
 	seen := map[delivery]record.Event{}
-	var out []record.Violation
 	for _, e := range h.Events {
 		m := e.GetMessage()
 		if m.GetId() == "" {
 			continue
 		}
+		judged++
 		d := delivery{e.GetNode(), e.Life, m.GetApp(), m.GetId()}
 		if first, twice := seen[d]; twice {
 			out = append(out, violation(e.At, []record.Event{first, e}, "%s got number %d of %s twice", e.GetNode(), m.GetSeq(), m.GetFrom()))
@@ -98,13 +83,13 @@ func noDuplicates(h *record.History, _ time.Duration) []record.Violation {
 		}
 		seen[d] = e
 	}
-	return out
+	return out, judged
 }
 
 // noSilentLoss checks that every receiver gets each message, unless the sender counts the message
 // as dropped. It ignores a message if the sender or the receiver ended soon afterwards, or ended
 // during a fault that could still delay the message.
-func noSilentLoss(h *record.History, within time.Duration) []record.Violation {
+func noSilentLoss(h *record.History, within time.Duration) (out []record.Violation, judged int) {
 	settled := map[delivery]bool{}
 	for _, e := range h.Events {
 		if m := e.GetMessage(); m != nil {
@@ -119,7 +104,6 @@ func noSilentLoss(h *record.History, within time.Duration) []record.Violation {
 		life, running := h.LifeAt(peer, t)
 		return running && life.To-t >= within && !faulty(faults, life.To)
 	}
-	var out []record.Violation
 	tracing := tracingLives(h)
 	for _, e := range h.Events {
 		m, from := e.GetSent(), e.GetNode()
@@ -127,13 +111,15 @@ func noSilentLoss(h *record.History, within time.Duration) []record.Violation {
 			if life, _ := h.LifeAt(to, e.At); m.GetVia() != "" && !tracing[to][life.From] {
 				continue // the receiver may have a version that does not trace
 			}
-			if !settled[delivery{to, 0, m.GetApp(), m.GetId()}] && ranOn(from, e.At) && ranOn(to, e.At) {
+			if settled[delivery{to, 0, m.GetApp(), m.GetId()}] {
+				judged++
+			} else if ranOn(from, e.At) && ranOn(to, e.At) {
 				proof := append([]record.Event{e}, newest(h, to, 2)...)
 				out = append(out, violation(0, proof, "number %d of %s never came to %s, and was not counted as dropped", m.GetSeq(), from, to))
 			}
 		}
 	}
-	return out
+	return out, judged
 }
 
 // tracingLives returns, by peer, the beginnings of the lives in which it has traced a message.

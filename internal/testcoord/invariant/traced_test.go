@@ -3,7 +3,6 @@ package invariant_test
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"peerlab.example/peerlab/internal/event"
@@ -32,9 +31,9 @@ func TestTracedMessages(t *testing.T) {
 	for via, broken := range map[string][]string{"send": all, "broadcast": {"no-duplicates"}, "packet": nil, "node": nil} {
 		for _, name := range all {
 			r, want := tracedMess(via), slices.Contains(broken, name)
-			found, caveat := r.check(t, name), parse(t, "invariant "+name).Caveat(&r.Run)
-			if len(found) > 0 != want || strings.Contains(caveat, "nothing to judge") == want {
-				t.Errorf("%s via %s: got %d violations and %q, want a violation: %v", name, via, len(found), caveat, want)
+			got := parse(t, "invariant "+name).Judge(&r.Run).Result
+			if got != map[bool]record.Result{true: record.Broken, false: record.Empty}[want] {
+				t.Errorf("%s via %s: got %s, want a violation: %v", name, via, got, want)
 			}
 		}
 	}

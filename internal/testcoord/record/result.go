@@ -53,14 +53,16 @@ func (p Problem) Step() Step {
 // Step returns the invariant in the form of a step, with its violations and their proof.
 func (i Invariant) Step() Step {
 	s := Step{
-		Kind: outside, Line: i.Line, Text: cmp.Or(i.Text, "invariant "+i.Name), Section: "invariants", Status: Passed,
-		Start: i.Start, Duration: i.Duration, Err: i.Err, Empty: i.Empty, Explanation: i.Explanation,
+		Kind: outside, File: i.File, Line: i.Line, Text: cmp.Or(i.Text, "invariant "+i.Name), Section: "invariants", Status: Passed,
+		Start: i.Start, Duration: i.Duration, Err: i.Err, Result: i.Result, Empty: i.Empty, Explanation: i.Explanation,
 	}
 	if !i.OK {
 		s.Status = Failed
+	} else if i.Result == Empty {
+		s.Status = Skipped
 	}
-	if i.Basis != "" {
-		s.Details = []string{i.Basis}
+	if s.Details = slices.Clone(i.Details); i.Basis != "" {
+		s.Details = append(s.Details, i.Basis)
 	}
 	for n, v := range i.Violations {
 		if n == 0 {

@@ -127,7 +127,7 @@ func (s Step) same(o Step) bool {
 type Counts struct {
 	Passed, Failed, Skipped, Running int // steps
 	Problems                         int // such as a peer that died
-	Held, Violated                   int // invariants
+	Held, Violated, Unjudged         int // invariants
 }
 
 // Count counts steps, problems and invariants.
@@ -144,10 +144,13 @@ func (r *Run) Count() Counts {
 		}
 	}
 	for _, i := range r.Invariants {
-		if i.OK {
-			c.Held++
-		} else {
+		switch {
+		case !i.OK:
 			c.Violated++
+		case i.Result == Empty:
+			c.Unjudged++
+		default:
+			c.Held++
 		}
 	}
 	return c
@@ -156,7 +159,7 @@ func (r *Run) Count() Counts {
 // String returns, for example, "9 steps, 2 invariants, 1 failed, 2 skipped".
 func (c Counts) String() string {
 	out := command.Counted(c.Passed+c.Failed+c.Skipped+c.Running, "step")
-	if invariants := c.Held + c.Violated; invariants > 0 {
+	if invariants := c.Held + c.Violated + c.Unjudged; invariants > 0 {
 		out += ", " + command.Counted(invariants, "invariant")
 	}
 	for _, of := range []struct {
@@ -166,6 +169,9 @@ func (c Counts) String() string {
 		if of.n > 0 {
 			out += fmt.Sprintf(", %d %s", of.n, of.what)
 		}
+	}
+	if c.Unjudged > 0 {
+		out += fmt.Sprintf(", %d with nothing to judge", c.Unjudged)
 	}
 	if c.Problems > 0 {
 		out += ", " + command.Counted(c.Problems, "problem") + " with peers"

@@ -16,8 +16,21 @@ func (r *Run) Upgrade() {
 		if i.Evidence == nil && len(i.Violations) > 0 {
 			i.Evidence = i.Violations[0].Evidence()
 		}
+		i.Result = cmp.Or(i.Result, i.oldResult())
 		i.upgrade()
 	}
+}
+
+func (i *Invariant) oldResult() Result {
+	switch {
+	case i.OK:
+		return Held
+	case len(i.Violations) > 0:
+		return Broken
+	case i.Empty:
+		return Empty
+	}
+	return Undecided
 }
 
 func (e *Explanation) upgrade() {

@@ -39,3 +39,23 @@ type Verdict struct {
 func (r Result) Verdict(format string, args ...any) Verdict {
 	return Verdict{Result: r, Summary: fmt.Sprintf(format, args...)}
 }
+
+// MostViolations limits the violations of a verdict.
+const MostViolations = 20
+
+// Violated returns the verdict Broken for violations, of which the first is the earliest. It keeps only
+// the first ones.
+func Violated(all []Violation) Verdict {
+	first := all[0]
+	return Verdict{
+		Result: Broken, Summary: first.Message, At: first.At, Violations: all[:min(len(all), MostViolations)], Evidence: first.Evidence(),
+	}
+}
+
+// Nothing returns the verdict Empty with a reason.
+func Nothing(why string) Verdict { return Empty.Verdict("there was nothing to judge: %s", why) }
+
+// LostEvents returns the verdict of a check that lacks events.
+func LostEvents(n uint64) Verdict {
+	return Undecided.Verdict("%d events were lost on the way to the coordinator, so this cannot be judged", n)
+}

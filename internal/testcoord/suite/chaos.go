@@ -33,7 +33,7 @@ type Chaos struct {
 	AtOnce bool
 	// At most one of these is set, by "when".
 	Event words.Value[expect.Predicate]
-	State *state
+	State *words.Value[expect.Probe]
 
 	number int  // counts the lines "lab chaos" of the suite
 	tears  bool // whether kills may be torn
@@ -157,8 +157,11 @@ func (p *parser) chaosAim(a *Chaos, l words.Line) (err error) {
 		a.Event, err = words.Check(l, func(l words.Line) (expect.Predicate, error) { return expect.Read(&p.Env, l) })
 		return err
 	}
-	s, err := p.state(l)
-	a.State = &s
+	probe, err := words.Check(l, p.probes().Condition)
+	if a.State = &probe; err == nil && probe.V.Basis != expect.State {
+		err = words.Wrong(l.Col(0), "",
+			"this is not the state of a peer; use a metric, members or a command: answer role = leader")
+	}
 	return err
 }
 
@@ -224,7 +227,13 @@ func (a *Chaos) run(ctx context.Context, f *flow) error {
 	if want, ok := a.Event.V.(expect.Event); ok {
 		source.When = want.Matches
 	} else if a.State != nil {
-		source.Where = func(ctx context.Context) []string { return f.whereTrue(ctx, settings.Peers, *a.State) }
+		source.Where = func(ctx context.Context) []string {
+			probes, err := f.bindProbes(*a.State, settings.Peers, f.variable)
+			if err != nil {
+				return nil // a variable has no value yet
+			}
+			return f.judge.WhereTrue(ctx, settings.Peers, probes)
+		}
 	}
 	return f.play(ctx, a.Span, source)
 }

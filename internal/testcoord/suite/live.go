@@ -42,7 +42,7 @@ func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
 		return false, err
 	}
 	l.reveal()
-	l.keepTyped(ctx, &before, now)
+	l.expectEnd(context.WithoutCancel(ctx), &before, now, func() {})
 	l.ran.Store(0)
 	running, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()

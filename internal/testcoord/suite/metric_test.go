@@ -99,7 +99,7 @@ func TestMetricsOfSilentPeers(t *testing.T) {
 			wantOutput(t, l, "became true at bob")
 			continue
 		}
-		wantOutput(t, l, "alice has not answered within 2s", "seen    alice  it has not answered")
+		wantOutput(t, l, "alice has not answered", "seen    alice  it has not answered")
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/rule"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -149,24 +150,12 @@ func (r *Rule) checkLasting(l words.Line) error {
 	return nil
 }
 
-// boundRule is a rule whose peers and variables are known.
-type boundRule struct {
-	expect.Rule
-	names  []string
-	probes peerProbes
-	// line and condition are for the record.
-	line      int
-	condition string
-	// wake asks for a sample at once. It may be nil.
-	wake chan struct{}
-}
-
-// probe returns the probe of any peer.
-func (r *boundRule) probe() expect.Probe { return r.probes[r.names[0]] }
-
-func (c *Coordinator) bindRule(r *Rule, line int, names []string, vars words.Vars) (*boundRule, error) {
-	out := &boundRule{Rule: expect.Rule{Agree: r.Form == agree, Least: r.N.V, Most: r.N.V}, names: names}
-	out.line, out.condition = line, r.Condition
+// bind returns the rule for some peers, with the values of its variables.
+func (r *Rule) bind(c *Coordinator, line int, names []string, vars words.Vars) (*rule.Rule, error) {
+	out := &rule.Rule{
+		Bounds: rule.Bounds{Agree: r.Form == agree, Least: r.N.V, Most: r.N.V},
+		Peers:  names, Limit: r.Limit.V, Line: line, Condition: r.Condition,
+	}
 	switch r.Form {
 	case atMost:
 		out.Least = 0
@@ -175,9 +164,21 @@ func (c *Coordinator) bindRule(r *Rule, line int, names []string, vars words.Var
 	case exactly:
 	}
 	var err error
-	out.probes, err = c.bindProbes(r.Probe, names, vars)
+	out.Probes, err = c.bindProbes(r.Probe, names, vars)
 	return out, cmp.Or(err, r.checkSize(0, len(names)))
 }
 
-// nothingToJudge begins the error of a rule that was never put to the test.
-const nothingToJudge = "there was nothing to judge: "
+// bindProbes returns the probe of each peer.
+func (c *Coordinator) bindProbes(probe words.Value[expect.Probe], names []string, vars words.Vars) (rule.Probes, error) {
+	out := rule.Probes{}
+	for _, name := range names {
+		one, err := probe.Bind(words.AtPeer(name, slices.Index(c.Names(), name)+1, vars))
+		if err != nil {
+			return nil, err
+		}
+		out[name] = one
+	}
+	return out, nil
+}
+
+func (p *parser) probes() expect.ProbeReader { return expect.ProbeReader{Env: &p.Env, Check: p.check} }

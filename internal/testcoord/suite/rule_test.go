@@ -101,7 +101,7 @@ func TestExpectAgreement(t *testing.T) {
 			want: says("the peers do not agree within 1s", `seen    bob    it has "y"`),
 		},
 		"without the frozen": {src: "all become x / bob become y / lab freeze bob / expect all agree on role"},
-		"equal errors":       {src: "expect all agree on fail", want: says("nothing to judge"), empty: true},
+		"equal errors":       {src: "expect all agree on fail", want: says("too few peers have a value within 5s")},
 		"one survivor":       {src: "lab kill alice bob / expect all agree on role", want: says("nothing to judge"), empty: true},
 		"latest events":      {src: "alice emit chose v=1 / all emit chose v=2 / expect all agree on event chose v as v / expect $v = 2"},
 		"a missing event": {
@@ -173,6 +173,31 @@ func TestInvariantAgreement(t *testing.T) {
 		"a value stays":     {src: same + "all become a / lab sleep 2s / bob become b", want: says(`alice had "a" (since 0.000 s), bob had "b" (since 2.000 s)`)},
 		"a tighter limit":   {src: "invariant all within 100ms agree on role / all become a / bob become b / bob become a 900ms", want: says(`bob had "b"`)},
 		"nobody has values": {src: same + "lab sleep 1s", want: says("nothing to judge"), empty: true},
+	})
+}
+
+// TestSilenceIsNoAnswer checks that no rule holds because peers were silent, and that slow peers are no alarm.
+func TestSilenceIsNoAnswer(t *testing.T) {
+	t.Parallel()
+	const up, one = "all become up / ", "invariant at most 1 of all role = leader / alice become leader / lab sleep 1s / "
+	const all3 = "expect at least 3 of all always 20s role = up & / lab sleep 1s / "
+	runRules(t, map[string]ruleCase{
+		"from the start":               {src: up + "all !alice dawdle 1h / expect at least 3 of all always 4s role = up", want: says("no answer from bob and carol")},
+		"from the middle":              {src: up + "expect at least 3 of all always 2s role = up & / lab sleep 1s / bob dawdle 1h", want: says("no answer from bob")},
+		"for a long time":              {src: up + all3 + "bob dawdle 1h / lab sleep 12s / bob dawdle 0s", want: says("no answer from bob")},
+		"for a moment":                 {src: up + all3 + "bob dawdle 2s / lab sleep 3s / bob dawdle 0s"},
+		"cut off, and needed":          {src: up + all3 + "lab partition bob | alice / bob dawdle 1h", want: says("no answer from bob")},
+		"not needed":                   {src: up + "bob dawdle 1h / expect at least 2 of all always 1s role = up"},
+		"slow":                         {src: up + "all dawdle 2s / expect 3 of all always 1s role = up"},
+		"slow and wrong":               {src: "all dawdle 2s / expect 3 of all always 1s role = up", want: says("never true at 3 peers")},
+		"a second leader may hide":     {src: one + "bob dawdle 1h", want: says("no answer from bob")},
+		"cut off":                      {src: one + "lab partition bob | alice / bob dawdle 1h"},
+		"another value may hide":       {src: "invariant all agree on role / " + up + "lab sleep 1s / bob dawdle 1h", want: says("no answer from bob")},
+		"only one has a value":         {src: "alice become a / expect all always 1s agree on role", want: says("no two peers"), empty: true},
+		"a change right after the end": {src: up + "expect 3 of all always 2s role = up & / lab sleep 2s / lab kill bob"},
+		"a later value of per": {
+			src: "all emit put i=1 / expect 3 of all always 5s event put per i & / lab sleep 1s / bob emit put i=2", want: says("bob logged put with i=2"),
+		},
 	})
 }
 

@@ -1,13 +1,13 @@
 package suite
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"slices"
-	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/rule"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -24,14 +24,11 @@ func init() {
 // of the peers.
 type Sometimes struct{ Expect }
 
-// seenWithin is enough for the events of earlier steps to arrive.
-const seenWithin = 100 * time.Millisecond
-
 func (p *parser) sometimes(l words.Line) (any, error) {
 	if isRule(l.After(1)) {
 		return p.sometimesRule(l)
 	}
-	e, err := p.expectation(l.After(1), seenWithin)
+	e, err := p.expectation(l.After(1), rule.SeenWithin)
 	switch {
 	case err != nil:
 		return nil, err
@@ -42,7 +39,7 @@ func (p *parser) sometimes(l words.Line) (any, error) {
 }
 
 func (p *parser) sometimesRule(l words.Line) (any, error) {
-	e, err := p.expectRule(l.After(1), seenWithin)
+	e, err := p.expectRule(l.After(1), rule.SeenWithin)
 	switch {
 	case err != nil:
 		return nil, err
@@ -54,18 +51,25 @@ func (p *parser) sometimesRule(l words.Line) (any, error) {
 }
 
 func (s *Sometimes) run(ctx context.Context, f *flow) error {
-	seen := make([]bool, len(f.names))
-	err := f.each(func(at *flow, i int) error {
-		at.names = f.names[i : i+1]
-		err := s.Expect.run(ctx, at)
-		seen[i] = err == nil
-		if unmet := (*crew.Failure)(nil); errors.As(err, &unmet) && ctx.Err() == nil {
-			return nil
-		}
+	verdicts := make([]record.Verdict, len(f.names))
+	err := f.each(func(at *flow, i int) (err error) {
+		verdicts[i], _, err = s.watch(ctx, at, f.names[i:i+1])
 		return err
 	})
-	if f.rec.Seen = slices.Contains(seen, true); !f.rec.Seen && err == nil {
+	if err = cmp.Or(err, context.Cause(ctx)); err != nil {
+		return err
+	}
+	seen := slices.IndexFunc(verdicts, func(v record.Verdict) bool { return v.Result == record.Held })
+	return f.decideSometimes(verdicts[max(seen, 0)])
+}
+
+// decideSometimes records whether a line "sometimes" was true. It fails only if that cannot be judged.
+func (f *flow) decideSometimes(v record.Verdict) error {
+	if v.Result == record.Undecided {
+		return f.decide(v)
+	}
+	if f.rec.Seen = v.Result == record.Held; !f.rec.Seen {
 		f.Detail("not true in this run")
 	}
-	return err
+	return nil
 }

@@ -1,4 +1,4 @@
-package suite
+package rule
 
 import (
 	"cmp"
@@ -17,33 +17,33 @@ const (
 	checkTime   = 500 * time.Millisecond
 )
 
-// confirm returns the samples that contradict the rule and have been unchanged for grace, or nil.
+// confirm returns the samples that contradict the rule and have been unchanged since a time, or nil.
 //
 // A round alone proves nothing, because peers answer at different moments: a token may move between two
 // answers, and back before the next round. So confirm asks again many times, each time a random half
 // of the suspects, and drops each suspect that changes its answer. If the rule holds, some suspect
 // is not in its state at any moment, and each check finds it with a chance of a half, however the token
 // moves. In a simulation, the checks take almost no time, so they confirm short violations, too.
-func (s *sampler) confirm(ctx context.Context, rule expect.Rule, grace time.Duration) []expect.Sample {
-	start, steady := s.c.Now(), s.samples()
-	against := rule.Against(steady, start-grace)
+func (s *sampler) confirm(ctx context.Context, rule Bounds, since time.Duration) []expect.Sample {
+	start, steady := s.now(), s.samples()
+	against := rule.against(steady, since)
 	if against == nil {
 		return nil
 	}
-	probes := maps.Clone(s.probes)
+	probes := maps.Clone(s.rule.Probes)
 	for name, probe := range probes {
 		probe.Question = cmp.Or(probe.Question, probe.Flush)
 		probes[name] = probe
 	}
-	for n := 0; against != nil && n < mostChecks && (n < leastChecks || s.c.Now()-start < checkTime); n++ {
+	for n := 0; against != nil && n < mostChecks && (n < leastChecks || s.now()-start < checkTime); n++ {
 		names, limit := s.half(against)
-		for _, got := range s.c.sampleAll(ctx, limit, names, probes) {
-			if at := slices.Index(s.names, got.Peer); !rule.Same(steady[at], got) {
+		for _, got := range s.judge.sampleAll(ctx, limit, names, probes) {
+			if at := slices.Index(s.rule.Peers, got.Peer); !rule.same(steady[at], got) {
 				steady[at] = expect.Sample{}
-				s.note(got, s.c.Now())
+				s.note(got, s.now())
 			}
 		}
-		against = rule.Against(steady, start-grace)
+		against = rule.against(steady, since)
 	}
 	return against
 }

@@ -1,4 +1,4 @@
-package suite
+package rule
 
 import (
 	"context"
@@ -34,11 +34,8 @@ const (
 // open question at a time, and its answer counts from the next round. Peers that attach watch their
 // own state and report a change, so they are rarely asked.
 type sampler struct {
-	c      *Coordinator
-	bound  *boundRule
-	rule   expect.Rule
-	names  []string
-	probes peerProbes
+	judge  *Judge
+	rule   *Rule
 	peers  map[string]*sampled
 	chance *rand.Rand
 
@@ -46,6 +43,11 @@ type sampler struct {
 	// answered is set once enough peers have answered to judge the rule.
 	answered bool
 	pace     pace
+	wake     <-chan struct{} // asks for a round at once; may be nil
+	// over is set when the time of the rule is over. end is when, and lastRound the round before.
+	over      bool
+	end       time.Duration
+	lastRound int
 
 	answers chan sampleAnswer
 	changes chan expect.Sample // the ends of watches
@@ -55,12 +57,13 @@ type sampler struct {
 
 // sampled is what a sampler knows about a peer.
 type sampled struct {
-	latest expect.Sample
-	known  expect.Sample // the latest one that is not Silent
-	breaks bool          // whether known has broken the rule
-	open   bool          // whether a question has no answer yet
-	asked  time.Duration // when the latest question was sent
-	took   time.Duration // how long the latest answer took
+	latest  expect.Sample
+	known   expect.Sample // the latest one that is not Silent
+	counted bool          // whether any sample had an answer
+	breaks  bool          // whether known has broken the rule
+	open    bool          // whether a question has no answer yet
+	asked   time.Duration // when the latest question was sent
+	took    time.Duration // how long the latest answer took
 
 	askedIn, heardIn int // the rounds of the latest question, and of the latest one with an answer
 
@@ -82,19 +85,24 @@ type sampleAnswer struct {
 	at time.Duration
 }
 
-// sample calls each after every round, until it returns false or ctx ends. It returns an error if the
-// peers cannot run the command of the rule.
-func (c *Coordinator) sample(ctx context.Context, r *boundRule, each func(*sampler) bool) (*sampler, error) {
+func (j *Judge) newSampler(r *Rule) *sampler {
 	s := &sampler{
-		c: c, bound: r, rule: r.Rule, names: r.names, probes: r.probes, peers: map[string]*sampled{},
-		chance:  rand.New(rand.NewPCG(c.opt.Seed, 0)),
-		answers: make(chan sampleAnswer, len(r.names)), changes: make(chan expect.Sample, len(r.names)),
+		judge: j, rule: r, peers: map[string]*sampled{}, chance: rand.New(rand.NewPCG(j.seed, 0)),
+		answers: make(chan sampleAnswer, len(r.Peers)), changes: make(chan expect.Sample, len(r.Peers)),
 	}
-	for _, name := range s.names {
-		s.peers[name] = &sampled{latest: c.Unanswered(name)}
+	for _, name := range r.Peers {
+		s.peers[name] = &sampled{latest: j.unanswered(name)}
 	}
-	free := r.probe().Question == ""
-	news, stop := c.Listen(func(e record.Event) bool {
+	return s
+}
+
+func (s *sampler) now() time.Duration { return s.judge.peers.Now() }
+
+// run calls each after every round, until it returns false or ctx ends. When over is closed, the next round
+// asks all peers. run returns an error if the peers cannot run the command of the rule.
+func (s *sampler) run(ctx context.Context, over <-chan struct{}, each func() bool) error {
+	free := s.rule.probe().Question == ""
+	news, stop := s.judge.peers.Listen(func(e record.Event) bool {
 		return free && event.TracedVia(e.Event) == "" || e.GetCustom() != nil || e.GetFault() != nil
 	})
 	defer stop()
@@ -103,35 +111,42 @@ func (c *Coordinator) sample(ctx context.Context, r *boundRule, each func(*sampl
 	defer s.asking.Wait()
 	defer cancel()
 	defer func() {
-		for _, name := range s.names {
-			s.endTruth(s.peers[name], c.Now())
+		for _, name := range s.rule.Peers {
+			s.endTruth(s.peers[name], s.now())
 		}
 	}()
-	for ; ; s.pause(ctx, r.wake) {
+	for ; ; s.pause(ctx, over) {
+		if isClosed(over) {
+			over, s.over, s.end, s.lastRound = nil, true, s.now(), s.rounds
+			s.distrust()
+		}
 		if s.round(ctx); ctx.Err() != nil {
-			return s, nil
+			return nil
 		}
-		if err := s.invalid(); err != nil {
-			return s, err
+		if err := s.invalid(); err != nil || !each() {
+			return err
 		}
-		if !each(s) {
-			return s, nil
-		}
+	}
+}
+
+// distrust makes the next round ask the peers that watch their state, too.
+func (s *sampler) distrust() {
+	for _, p := range s.peers {
+		p.outdated = true
 	}
 }
 
 // samples returns the latest sample of each peer.
 func (s *sampler) samples() []expect.Sample {
-	return command.Each(s.names, func(name string) expect.Sample { return s.peers[name].latest })
+	return command.Each(s.rule.Peers, func(name string) expect.Sample { return s.peers[name].latest })
 }
 
-// heardAfter reports whether each peer has answered a question of a later round, unless it is absent
-// or has not answered for a second.
-func (s *sampler) heardAfter(round int) bool {
-	return !slices.ContainsFunc(s.names, func(name string) bool {
+// heardSinceOver reports whether each peer has answered a question since the time was over, unless it is
+// absent or silent.
+func (s *sampler) heardSinceOver() bool {
+	return !slices.ContainsFunc(s.rule.Peers, func(name string) bool {
 		p := s.peers[name]
-		late := p.open && s.c.Now()-p.asked > time.Second
-		return p.heardIn <= round && p.latest.Presence != expect.Absent && !late
+		return p.heardIn <= s.lastRound && p.latest.Presence != expect.Absent && p.latest.Presence != expect.Silent
 	})
 }
 
@@ -140,8 +155,8 @@ func (s *sampler) round(ctx context.Context) {
 	s.collect()
 	s.rounds++
 	var awaited []*sampled
-	for _, name := range s.names {
-		if p := s.peers[name]; !p.open && !p.trusted(s.c.Now()) {
+	for _, name := range s.rule.Peers {
+		if p := s.peers[name]; !p.open && !p.trusted(s.now()) {
 			if s.ask(ctx, name); p.took < samplePause {
 				awaited = append(awaited, p)
 			}
@@ -156,24 +171,24 @@ func (s *sampler) round(ctx context.Context) {
 		case <-waiting.Done():
 		}
 	}
-	for _, name := range s.names {
-		p, now := s.peers[name], s.c.Unanswered(name)
-		if now.Presence != expect.Silent || now.Life != p.latest.Life || p.open && s.c.Now()-p.asked > p.patience() {
-			s.note(now, s.c.Now())
+	for _, name := range s.rule.Peers {
+		p, now := s.peers[name], s.judge.unanswered(name)
+		if now.Presence != expect.Silent || now.Life != p.latest.Life || p.open && s.now()-p.asked > p.patience() {
+			s.note(now, s.now())
 		}
 		s.watch(ctx, name)
 	}
-	s.answered = s.answered || s.rule.Answered(s.samples())
+	s.answered = s.answered || s.rule.answered(s.samples())
 }
 
 func (s *sampler) ask(ctx context.Context, name string) {
 	p := s.peers[name]
-	p.open, p.outdated, p.asked, p.askedIn = true, false, s.c.Now(), s.rounds
+	p.open, p.outdated, p.asked, p.askedIn = true, false, s.now(), s.rounds
 	s.asking.Go(func() {
 		limited, cancel := context.WithTimeout(ctx, askAgain)
 		defer cancel()
-		if got := s.c.Sample(limited, name, s.probes[name], ""); ctx.Err() == nil {
-			s.answers <- sampleAnswer{got, s.c.Now()}
+		if got := s.judge.sample(limited, name, s.rule.Probes[name], ""); ctx.Err() == nil {
+			s.answers <- sampleAnswer{got, s.now()}
 		}
 	})
 }
@@ -181,17 +196,17 @@ func (s *sampler) ask(ctx context.Context, name string) {
 // watch tells a peer to report when its latest result changes.
 func (s *sampler) watch(ctx context.Context, name string) {
 	p, result := s.peers[name], s.peers[name].latest.Result
-	if p.watched.Result == "" && result != "" && s.c.Now() >= p.noWatch {
+	if p.watched.Result == "" && result != "" && s.now() >= p.noWatch {
 		p.watched = p.latest
-		s.asking.Go(func() { s.changes <- s.c.Sample(ctx, name, s.probes[name], result) })
+		s.asking.Go(func() { s.changes <- s.judge.sample(ctx, name, s.rule.Probes[name], result) })
 	}
 }
 
 // changed takes the end of a watch. The next round asks the peer, because it may have changed again.
 func (s *sampler) changed(got expect.Sample) {
 	p := s.peers[got.Peer]
-	if s.rule.Agree || got.Result != "" && s.rule.Same(p.watched, got) {
-		p.noWatch = s.c.Now() + watchPause
+	if s.rule.Agree || got.Result != "" && s.rule.same(p.watched, got) {
+		p.noWatch = s.now() + watchPause
 	}
 	p.watched = expect.Sample{}
 }
@@ -215,11 +230,12 @@ func (s *sampler) receive(a sampleAnswer) {
 // note makes a sample the latest one of its peer.
 func (s *sampler) note(got expect.Sample, at time.Duration) {
 	p := s.peers[got.Peer]
-	if got.Since = at; s.rule.Same(p.known, got) {
+	if got.Since = at; s.rule.same(p.known, got) {
 		got.Since = p.known.Since
 	} else if got.Presence != expect.Silent {
 		s.endTruth(p, at-p.took) // the state had ended when the peer was asked
 	}
+	p.counted = p.counted || got.Presence == expect.Answered
 	if p.latest = got; got.Presence != expect.Silent {
 		p.known = got
 	}
@@ -238,14 +254,13 @@ func (s *sampler) invalid() error {
 
 // pause waits for the next round. Its length varies, so that the rounds do not keep step with the timers
 // of a program. Faults, events of applications and wake end it, because states often begin with them.
-func (s *sampler) pause(ctx context.Context, wake <-chan struct{}) {
+func (s *sampler) pause(ctx context.Context, over <-chan struct{}) {
 	select {
 	case <-ctx.Done():
+	case <-over:
 	case <-time.After(samplePause - time.Duration(s.chance.Int64N(int64(samplePause/5)))):
-	case <-wake:
-		for _, p := range s.peers {
-			p.outdated = true
-		}
+	case <-s.wake:
+		s.distrust()
 	case got := <-s.changes:
 		s.changed(got)
 		s.pace.wait(ctx)

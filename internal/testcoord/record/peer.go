@@ -1,23 +1,19 @@
-package expect
+package record
 
-import (
-	"errors"
-
-	"peerlab.example/peerlab/internal/testcoord/record"
-)
-
-// Peer has the known state of a peer.
+// Peer has the known state of a peer while a run goes on.
 type Peer struct {
 	Name   string
-	Status Status
+	Status PeerStatus
+	// Starts is the number of its processes so far.
+	Starts int
 	// Events are the events of all lives of the peer.
-	Events []record.Event
+	Events []Event
 	// Missed is the number of events that were lost or not stored.
 	Missed uint64
 	// LeftOut is the number of traced events about messages that were not stored.
 	LeftOut uint64
 	// Members are the members as the peer sees them.
-	Members record.Members
+	Members Members
 	// Commands is the number of the suite's commands that are running at the peer. Ran is set if a
 	// command has ended. Output and Result are the output and the JSON result of the last such
 	// command.
@@ -28,8 +24,8 @@ type Peer struct {
 	Roster int
 }
 
-// Status describes whether a peer is running.
-type Status struct {
+// PeerStatus describes whether a peer is running.
+type PeerStatus struct {
 	// Up is set if the peer is attached, and Gone if it has ended. A frozen peer is up, but does not
 	// answer.
 	Up, Frozen, Gone bool
@@ -41,11 +37,20 @@ type Status struct {
 	Why string
 }
 
-// Lacks returns nil if a predicate is true at the peer. Otherwise, the error says what the peer has.
-func (p *Peer) Lacks(want Predicate) error {
-	at := &watched{Peer: p, want: want}
-	if want.verdict(at) == yes {
-		return nil
-	}
-	return errors.New(want.seen(at))
+// Reply is the answer of a peer to a question of the coordinator. Err is "" if the command passed.
+type Reply struct {
+	Err, Result, Output string
+	// Life is the value of Peer.Starts for the process that has answered.
+	Life int
+	// Invalid is set if the peer cannot run the command at all. Watchable is set if it can wait until the
+	// Result changes.
+	Invalid, Watchable bool
+}
+
+// Observer follows peers while a run goes on.
+type Observer interface {
+	// See is called after each change of any peer. e is its new event, or nil.
+	See(p *Peer, e *Event)
+	// Unmet returns the peers that it waits for.
+	Unmet() []string
 }

@@ -1,0 +1,69 @@
+package crew
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
+)
+
+// Query asks a peer a question. That is no operation, and leaves no event and no output. Query returns when
+// ctx ends, even if the peer has not answered. If unless is the Result of an earlier reply, the peer may wait
+// until it has another.
+func (c *Crew) Query(ctx context.Context, name, question, unless string) (reply record.Reply, ok bool) {
+	k := c.send(ctx, name, &testcoordv1.Run{Line: question, Quiet: true, Unless: unless}, true)
+	select {
+	case <-k.ended:
+	case <-ctx.Done():
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if k.done == nil || k.err != nil && !errors.Is(k.err, ErrNotRun) {
+		return reply, false
+	}
+	return record.Reply{
+		Err: k.done.GetError(), Result: k.done.GetResultJson(), Output: k.output.String(), Life: k.instance.n + 1,
+		Invalid: k.done.GetUsage() || k.err != nil, Watchable: k.instance.session != nil && !k.peer.hasCommand(question),
+	}, true
+}
+
+// Inspect calls look for each of some peers, with the lock of the crew.
+func (c *Crew) Inspect(names []string, look func(*record.Peer)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, name := range names {
+		look(&c.peers[name].Peer)
+	}
+}
+
+// Observe calls begin for some peers, and tells its result about all changes until stop is called. Both have
+// the lock of the crew then. locked calls a function with that lock.
+func (c *Crew) Observe(names []string, begin func([]*record.Peer) record.Observer) (locked func(do func()), stop func()) {
+	locked = func(do func()) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		do()
+	}
+	var o record.Observer
+	locked(func() {
+		o = begin(command.Each(names, func(name string) *record.Peer { return &c.peers[name].Peer }))
+		c.observers[o] = true
+	})
+	return locked, func() { locked(func() { delete(c.observers, o) }) }
+}
+
+// EndOf returns when a process of a peer ended, or the current time if it runs. life is as in a Reply.
+func (c *Crew) EndOf(name string, life int) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, i := range slices.Backward(c.instances) {
+		if i.peer.Name == name && i.n+1 == life && i.Ended() {
+			return i.To
+		}
+	}
+	return c.Now()
+}

@@ -1,0 +1,61 @@
+package crew
+
+import (
+	"context"
+	"time"
+
+	"peerlab.example/peerlab/internal/sleep"
+	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
+)
+
+// ForgetRoster calls the function do, which must end the stream of rosters. It then waits until the
+// crew has noticed the end. Otherwise the next steps could still see the old roster.
+func (c *Crew) ForgetRoster(ctx context.Context, do func(context.Context) error) error {
+	c.mu.Lock()
+	broke, known := c.broke, c.roster >= 0
+	c.mu.Unlock()
+	if err := do(ctx); err != nil || !known {
+		return err
+	}
+	select {
+	case <-broke:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// WatchRoster follows the size of the roster in the background until ctx ends.
+func (c *Crew) WatchRoster(ctx context.Context) {
+	if c.opt.Bootstrap == nil {
+		return
+	}
+	c.group.Go(func() {
+		for ctx.Err() == nil {
+			stream, err := c.opt.Bootstrap.Watch(ctx, &bootstrapv1.WatchRequest{Group: c.opt.Group})
+			for err == nil {
+				var m *bootstrapv1.WatchResponse
+				if m, err = stream.Recv(); err == nil {
+					c.setRoster(int(m.GetRoster().GetCount()))
+				}
+			}
+			c.opt.Log.Debug().Err(err).Msg("the stream of rosters ended")
+			c.setRoster(-1)
+			_ = sleep.For(ctx, 100*time.Millisecond) // the loop ends with ctx
+		}
+	})
+}
+
+// setRoster sets the size of the roster, or -1 if it is unknown.
+func (c *Crew) setRoster(size int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.roster = size; size < 0 {
+		close(c.broke)
+		c.broke = make(chan struct{})
+	}
+	for _, p := range c.peers {
+		p.Roster = size
+		c.notify(p, nil)
+	}
+}

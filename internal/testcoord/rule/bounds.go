@@ -1,0 +1,161 @@
+package rule
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// peersShown limits the peers in a message.
+const peersShown = 10
+
+// Bounds are what a rule asks of its peers. Either they must agree on a value, or a condition must be true at
+// Least to Most of them.
+type Bounds struct {
+	Agree       bool
+	Least, Most int
+}
+
+// same reports whether a peer is in the same state in two samples. A peer that is dead or frozen is
+// the same as one at which the condition is false.
+func (r Bounds) same(a, b expect.Sample) bool {
+	switch {
+	case a.Presence == expect.Silent || b.Presence == expect.Silent:
+		return false
+	case !r.Agree && !a.True && !b.True:
+		return true
+	}
+	return a.Presence == b.Presence && a.Life == b.Life && a.True == b.True && a.Value == b.Value
+}
+
+func filter(samples []expect.Sample, keep func(expect.Sample) bool) []expect.Sample {
+	return slices.DeleteFunc(slices.Clone(samples), func(s expect.Sample) bool { return !keep(s) })
+}
+
+func isTrue(s expect.Sample) bool { return s.True }
+
+func isSilent(s expect.Sample) bool { return s.Presence == expect.Silent }
+
+// hasValue leaves out empty answers, with which programs say that they have not decided yet.
+func hasValue(s expect.Sample) bool {
+	return s.Presence == expect.Answered && s.Value != "" && s.Value != "null"
+}
+
+func differ(samples []expect.Sample) bool {
+	return slices.ContainsFunc(samples, func(s expect.Sample) bool { return s.Value != samples[0].Value })
+}
+
+func peersOf(samples []expect.Sample) []string {
+	return command.Each(samples, func(s expect.Sample) string { return s.Peer })
+}
+
+// doubtful reports whether the answers of the silent peers decide if the rule is met.
+func (r Bounds) doubtful(samples []expect.Sample) bool {
+	yes, silent := len(filter(samples, isTrue)), len(filter(samples, isSilent))
+	return silent > 0 && (r.Agree || yes < r.Least || yes+silent > r.Most)
+}
+
+// lacksAnswers reports whether the condition is known to be true at too few peers.
+func (r Bounds) lacksAnswers(samples []expect.Sample) bool {
+	return len(filter(samples, isTrue)) < r.Least
+}
+
+// met reports whether the samples fulfil the rule, whatever the silent peers would say. result is the
+// common value, or the peers at which the condition is true.
+func (r Bounds) met(samples []expect.Sample) (result []string, met bool) {
+	if r.Agree {
+		present := filter(samples, func(s expect.Sample) bool { return s.Presence != expect.Absent })
+		unknown := slices.ContainsFunc(present, func(s expect.Sample) bool { return s.Presence != expect.Answered })
+		if len(present) < 2 || unknown || differ(present) {
+			return nil, false
+		}
+		return []string{present[0].Value}, true
+	}
+	at := peersOf(filter(samples, isTrue))
+	return at, len(at) >= r.Least && len(at) <= r.Most && !r.doubtful(samples) && r.answered(samples)
+}
+
+// answered reports whether enough peers have answered to judge the rule.
+func (r Bounds) answered(samples []expect.Sample) bool {
+	n := len(filter(samples, func(s expect.Sample) bool { return s.Presence == expect.Answered }))
+	return n > 1 || n == 1 && !r.Agree
+}
+
+// applies reports whether the samples put an invariant to the test: two peers have a value, or the
+// condition is true at enough peers.
+func (r Bounds) applies(samples []expect.Sample) bool {
+	switch {
+	case r.Agree:
+		return len(filter(samples, hasValue)) > 1
+	case r.Most == 0:
+		return r.answered(samples)
+	}
+	return len(filter(samples, isTrue)) >= max(1, r.Least)
+}
+
+// against returns the samples that together contradict the rule, or nil. It only uses peers that have
+// been in their state since the given time.
+func (r Bounds) against(samples []expect.Sample, since time.Duration) []expect.Sample {
+	steady := filter(samples, func(s expect.Sample) bool { return s.Presence != expect.Silent && s.Since <= since })
+	if r.Agree {
+		if valued := filter(steady, hasValue); differ(valued) {
+			return valued
+		}
+		return nil
+	}
+	if yes := filter(steady, isTrue); len(yes) > r.Most {
+		return yes
+	}
+	if no := filter(steady, func(s expect.Sample) bool { return !s.True }); len(samples)-len(no) < r.Least {
+		return no
+	}
+	return nil
+}
+
+// describe says how the result of against contradicts the rule at a moment.
+func (r Bounds) describe(against []expect.Sample, when time.Duration) string {
+	each := func(s expect.Sample) string { return fmt.Sprintf("%s (since %s)", s.Peer, exactly(s.Since)) }
+	what := "it was true at "
+	switch {
+	case r.Agree:
+		what, against = "", slices.Clone(against)
+		other := slices.IndexFunc(against, func(s expect.Sample) bool { return s.Value != against[0].Value })
+		against[1], against[other] = against[other], against[1] // so that a shortened list has both
+		each = func(s expect.Sample) string {
+			return fmt.Sprintf("%s had %s (since %s)", s.Peer, strconv.Quote(record.Shorten(s.Value)), exactly(s.Since))
+		}
+	case !against[0].True:
+		what = "it was true at too few peers: not at "
+	}
+	return fmt.Sprintf("at %s %s%s", exactly(when), what, shortList(command.Each(against, each)))
+}
+
+// describeAll describes what each peer has.
+func describeAll(samples []expect.Sample) []string {
+	width := 0
+	for _, s := range samples {
+		width = max(width, len(s.Peer))
+	}
+	return record.FirstLines(command.Each(samples, func(s expect.Sample) string {
+		line := fmt.Sprintf("seen    %-*s  %s", width, s.Peer, command.Clean(s.Seen))
+		if s.Presence == expect.Answered {
+			line += ", since " + exactly(s.Since)
+		}
+		return line
+	}), peersShown)
+}
+
+// exactly formats a time of the run for states and faults that may last only milliseconds.
+func exactly(t time.Duration) string { return fmt.Sprintf("%.3f s", t.Seconds()) }
+
+func shortList(texts []string) string {
+	if len(texts) > peersShown {
+		return record.JoinFirst(texts, peersShown, ", ")
+	}
+	return command.List(texts)
+}

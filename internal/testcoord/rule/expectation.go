@@ -1,0 +1,90 @@
+package rule
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// watching is an expectation while it is judged. Unlike a sampler, it sees every change of its peers.
+type watching struct {
+	*expect.Watch
+	judge  *Judge
+	locked func(do func()) // guards the Watch
+	asking sync.WaitGroup
+}
+
+// Expect waits until an expectation about each of some peers is decided. It calls begun when it has begun
+// to watch them. unmet has the peers at which it failed.
+func (j *Judge) Expect(
+	ctx context.Context, e expect.Expectation, names []string, begun func(),
+) (v record.Verdict, unmet []expect.Unmet) {
+	w := &watching{judge: j}
+	locked, stop := j.peers.Observe(names, func(peers []*record.Peer) record.Observer {
+		w.Watch = expect.NewWatch(e, peers)
+		return w.Watch
+	})
+	defer stop()
+	w.locked = locked
+	begun()
+
+	ctx, cancel := context.WithCancel(ctx)
+	defer w.asking.Wait()
+	defer cancel()
+	limited, end := context.WithTimeout(ctx, e.Limit)
+	defer end()
+	for i, name := range names {
+		if question := w.Question(i); question != "" {
+			w.asking.Go(func() { w.ask(ctx, limited, i, name) })
+		}
+	}
+	if v = w.decide(ctx, limited); v.Result != record.Held {
+		locked(func() { v.Details, unmet = w.Explain(), w.Causes() })
+	}
+	return v, unmet
+}
+
+// decide waits until the expectation is decided, or its time is over.
+func (w *watching) decide(ctx, limited context.Context) (v record.Verdict) {
+	for late := false; ; {
+		var wait time.Duration
+		if w.locked(func() { v, wait = w.State(late) }); v.Result != "" {
+			return v
+		}
+		var settled <-chan time.Time
+		if wait > 0 {
+			settled = time.After(wait)
+		}
+		select {
+		case <-w.Changed:
+		case <-settled:
+		case <-limited.Done():
+			if late = true; w.When != expect.Within {
+				w.asking.Wait() // an open question may be the sign of a peer that hangs
+			}
+			if ctx.Err() != nil {
+				return record.Undecided.Verdict("%v", context.Cause(ctx))
+			}
+		}
+	}
+}
+
+// ask repeats the question for peer i until limited ends. The last question may last until ctx ends.
+func (w *watching) ask(ctx, limited context.Context, i int, name string) {
+	for ; limited.Err() == nil; _ = sleep.For(limited, samplePause) {
+		patient, stop := context.WithTimeout(ctx, askAgain)
+		reply, ok := w.judge.peers.Query(patient, name, w.Question(i), "")
+		silent := patient.Err() != nil && ctx.Err() == nil
+		stop()
+		switch {
+		case ok:
+			w.locked(func() { w.Answer(i, reply) })
+		case silent:
+			w.locked(func() { w.NoAnswer(i) })
+		}
+	}
+}

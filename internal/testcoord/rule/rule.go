@@ -1,0 +1,140 @@
+// Package rule follows the peers of a run until a rule or an expectation is decided.
+//
+//	judge := rule.NewJudge(crew, book, seed)
+//	leaders, verdict := judge.Await(ctx, &rule.Rule{Bounds: rule.Bounds{Least: 1, Most: 1}, …})
+//
+// Rules about events see every event, so they are exact. Rules about states rest on samples.
+package rule
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// Peers is what a Judge needs of the crew. Package crew describes the methods.
+type Peers interface {
+	Now() time.Duration
+	EndOf(name string, life int) time.Duration
+	NetworkBroken() bool
+	Query(ctx context.Context, name, question, unless string) (reply record.Reply, ok bool)
+	Inspect(names []string, look func(*record.Peer))
+	Observe(names []string, begin func([]*record.Peer) record.Observer) (locked func(do func()), stop func())
+	Listen(match func(record.Event) bool) (events <-chan record.Event, stop func())
+}
+
+// Rule is a statement about several peers together.
+type Rule struct {
+	Bounds
+	// Peers has at least one name. The events of those that are also in Ended count only if they return.
+	Peers, Ended []string
+	Probes       Probes
+	// Limit is how long the rule is awaited or must hold. For an invariant, it is how long the rule may be
+	// broken.
+	Limit time.Duration
+	// Until is nil unless the rule is an invariant, which must hold until this channel is closed.
+	Until <-chan struct{}
+	// Line and Condition describe the rule in the record.
+	Line      int
+	Condition string
+}
+
+// Probes has the probe of each peer. They differ only in their texts, if these use $SELF or $I.
+type Probes map[string]expect.Probe
+
+// probe returns the probe of any peer.
+func (r *Rule) probe() expect.Probe { return r.Probes[r.Peers[0]] }
+
+func (r *Rule) isInvariant() bool { return r.Until != nil }
+
+// spreadTime is how long a value may take to reach the other peers, unless an invariant has a Limit.
+const spreadTime = time.Second
+
+// grace returns how long the peers may take to catch up with each other.
+func (r *Rule) grace() time.Duration {
+	if r.isInvariant() && r.Limit > 0 {
+		return r.Limit
+	}
+	return spreadTime
+}
+
+// Judge judges the rules and expectations of one run. It is safe for concurrent use.
+type Judge struct {
+	peers  Peers
+	book   *record.Book
+	seed   uint64
+	truths atomic.Int64 // how many truths the rules have found
+
+	mu    sync.Mutex
+	wakes []chan struct{} // guarded by mu; of the invariants about states
+}
+
+// NewJudge returns a judge that writes to a book when the conditions of rules were true. The seed varies the
+// moments of its samples.
+func NewJudge(peers Peers, book *record.Book, seed uint64) *Judge {
+	return &Judge{peers: peers, book: book, seed: seed}
+}
+
+// Await waits until a rule is met. found is the common value, or the peers at which the condition is true.
+func (j *Judge) Await(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
+	ctx, stop := context.WithTimeout(ctx, r.Limit)
+	defer stop()
+	if r.probe().Basis == expect.Log {
+		return j.awaitTally(ctx, r)
+	}
+	return j.awaitSamples(ctx, r)
+}
+
+// Hold judges a rule that must stay true. If ctx ends early, the verdict rests on the time so far.
+func (j *Judge) Hold(ctx context.Context, r *Rule) record.Verdict {
+	over := r.Until
+	if !r.isInvariant() {
+		limited, stop := context.WithTimeout(ctx, r.Limit)
+		defer stop()
+		over = limited.Done()
+	}
+	if r.probe().Basis == expect.Log {
+		return j.holdTally(ctx, r, over)
+	}
+	return j.holdSamples(ctx, r, over)
+}
+
+// Wake makes the invariants take a sample, because a step may have changed a state.
+func (j *Judge) Wake() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, wake := range j.wakes {
+		select {
+		case wake <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// newWake returns a channel that Wake sends to.
+func (j *Judge) newWake() <-chan struct{} {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	wake := make(chan struct{}, 1)
+	j.wakes = append(j.wakes, wake)
+	return wake
+}
+
+// lost returns the number of events that a rule would have needed, but that were lost.
+func (j *Judge) lost(r *Rule) (n uint64) {
+	j.peers.Inspect(r.Peers, func(p *record.Peer) { n += r.Probes[p.Name].Lost(p) })
+	return n
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}

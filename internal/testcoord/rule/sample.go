@@ -1,0 +1,67 @@
+package rule
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// sample evaluates a probe at a peer. It returns when ctx ends, even if the peer has not answered. If unless
+// is the Result of an earlier sample, the peer may wait until it has another.
+func (j *Judge) sample(ctx context.Context, name string, probe expect.Probe, unless string) (s expect.Sample) {
+	reply, answered := record.Reply{}, probe.Question == ""
+	if !answered {
+		reply, answered = j.peers.Query(ctx, name, probe.Question, unless)
+	}
+	j.peers.Inspect([]string{name}, func(p *record.Peer) {
+		outdated := probe.Question != "" && reply.Life != p.Starts
+		if s = withoutAnswer(p); s.Presence != expect.Silent || !answered || outdated {
+			return
+		}
+		s = probe.Look(p, reply)
+		if s.Peer, s.Life, s.Invalid = name, p.Starts, reply.Invalid; reply.Watchable {
+			s.Result = reply.Result
+		}
+	})
+	return s
+}
+
+// unanswered returns what is known about a peer without its answer.
+func (j *Judge) unanswered(name string) (s expect.Sample) {
+	j.peers.Inspect([]string{name}, func(p *record.Peer) { s = withoutAnswer(p) })
+	return s
+}
+
+func withoutAnswer(p *record.Peer) expect.Sample {
+	s := expect.Sample{Peer: p.Name, Life: p.Starts, Presence: expect.Absent, Seen: "it " + p.Status.Why}
+	switch {
+	case p.Status.Frozen:
+	case p.Status.Up:
+		s.Presence, s.Seen = expect.Silent, "it has not answered"
+	case p.Status.Wanted && !p.Status.Gone:
+		s.Presence = expect.Failed
+	}
+	return s
+}
+
+// sampleAll asks peers at the same time.
+func (j *Judge) sampleAll(ctx context.Context, limit time.Duration, names []string, probes Probes) []expect.Sample {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	out := make([]expect.Sample, len(names))
+	var asking sync.WaitGroup
+	for i, name := range names {
+		asking.Go(func() { out[i] = j.sample(ctx, name, probes[name], "") })
+	}
+	asking.Wait()
+	return out
+}
+
+// WhereTrue asks each peer once, and returns those at which a condition is true. It leaves out peers that
+// need more than a second to answer.
+func (j *Judge) WhereTrue(ctx context.Context, names []string, probes Probes) []string {
+	return peersOf(filter(j.sampleAll(ctx, time.Second, names, probes), isTrue))
+}

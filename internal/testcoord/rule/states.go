@@ -1,0 +1,182 @@
+package rule
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// This file judges rules about states.
+
+// awaitSamples samples the peers until the rule is met or ctx ends.
+func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
+	s, met := j.newSampler(r), false
+	err := s.run(ctx, nil, func() bool {
+		found, met = r.met(s.samples())
+		return !met
+	})
+	samples := s.samples()
+	present := filter(samples, func(s expect.Sample) bool { return s.Presence != expect.Absent })
+	switch lost := j.lost(r); {
+	case err != nil:
+		return nil, record.Undecided.Verdict("%v", err)
+	case lost > 0:
+		return nil, record.LostEvents(lost)
+	case met:
+		return found, record.Verdict{Result: record.Held}
+	case r.Agree && len(present) < 2, !r.Agree && r.Least == 0 && !s.answered && !r.doubtful(samples):
+		v = record.Nothing("too few peers answered within " + r.Limit.String())
+	case r.Agree && !s.answered:
+		v = record.Broken.Verdict("too few peers have a value within %s", r.Limit)
+	case r.Agree:
+		v = record.Broken.Verdict("the peers do not agree within %s", r.Limit)
+	default:
+		where := cmp.Or(record.JoinFirst(peersOf(filter(samples, isTrue)), peersShown, ", "), "no peer")
+		v = record.Broken.Verdict("not within %s; it is true at %s", r.Limit, where)
+	}
+	if silent := peersOf(filter(samples, isSilent)); len(silent) > 0 {
+		v.Summary += "; no answer from " + shortList(silent)
+	}
+	v.Details = describeAll(samples)
+	return nil, v
+}
+
+// holding is a rule about states that must stay true.
+type holding struct {
+	*sampler
+	bounds   Bounds        // those that apply now
+	tolerate time.Duration // how long the rule may be broken
+	last     time.Duration // later states do not count
+	tests    int           // the number of rounds that have put the rule to the test
+	// doubted is since when silent peers decide whether the rule holds. It is negative while they do not.
+	doubted time.Duration
+	verdict record.Verdict // has no result while the rule holds
+}
+
+// holdSamples samples the peers until over is closed, and then once more.
+func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) record.Verdict {
+	h := &holding{sampler: j.newSampler(r), bounds: r.Bounds, last: j.peers.Now() + r.Limit - 1, doubted: -1}
+	if r.isInvariant() {
+		h.wake, h.tolerate, h.last = j.newWake(), r.Limit, forever
+		h.bounds.Least = 0 // until it has been reached
+		if r.Agree {
+			h.tolerate = r.grace()
+		}
+	}
+	err := h.run(ctx, over, func() bool {
+		if h.verdict.Result != record.Broken {
+			h.judgeRound(ctx)
+		}
+		return h.goesOn()
+	})
+	switch lost := j.lost(r); {
+	case lost > 0: // even a violation may be only the effect of that
+		return record.LostEvents(lost)
+	case h.verdict.Result != "":
+		return h.verdict
+	case err != nil:
+		return record.Undecided.Verdict("%v", err)
+	case h.doubted >= 0 && !h.excused():
+		return h.silence()
+	case h.tests == 0:
+		return h.untested()
+	}
+	return record.Verdict{Result: record.Held, Basis: h.basis()}
+}
+
+const forever = time.Duration(1<<63 - 1)
+
+// judgeRound looks for a violation in the latest samples.
+func (h *holding) judgeRound(ctx context.Context) {
+	samples, now, r := h.samples(), h.now(), h.rule
+	_, met := r.met(samples)
+	applies := r.applies(samples)
+	if applies {
+		h.bounds = r.Bounds
+	}
+	switch {
+	case !h.bounds.doubtful(samples):
+		if h.doubted = -1; applies || met && !r.isInvariant() {
+			h.tests++
+		}
+	case h.doubted < 0:
+		h.doubted = now
+	}
+	if against := h.confirm(ctx, h.bounds, min(now-h.tolerate, h.last)); against != nil {
+		h.verdict = h.broken(against, now)
+		return
+	}
+	// Silence is no answer to "at least". Other rules only lose some samples by it.
+	if h.verdict.Result == "" && h.doubted >= 0 && h.bounds.lacksAnswers(samples) && now > h.doubted+h.tolerate+askAgain {
+		h.verdict = h.silence()
+	}
+}
+
+// goesOn reports whether another round is needed.
+func (h *holding) goesOn() bool {
+	r, now := h.rule, h.now()
+	switch {
+	case h.verdict.Result == record.Broken: // further rounds only show for how long it stays broken
+		lingers := now < h.verdict.At+aftermath && len(filter(h.samples(), isTrue)) > r.Most
+		return !r.Agree && (lingers || r.isInvariant() && !h.over)
+	case !h.over:
+		return h.verdict.Result == "" || r.isInvariant()
+	case !h.heardSinceOver():
+		return true
+	case h.doubted >= 0 && h.verdict.Result == "" && !h.excused() && now < h.end+askAgain+time.Second:
+		return true // an open question is cancelled by then, and the next one may get an answer
+	}
+	// A violation that has begun gets its time to end.
+	return h.tolerate > 0 && now <= h.end+h.tolerate+samplePause && h.bounds.against(h.samples(), now) != nil
+}
+
+// excused reports whether the rule holds although peers are silent at its end. A fault of the network may
+// have cut them off, and then they count as little as frozen peers do.
+func (h *holding) excused() bool {
+	return h.tests > 0 && !h.bounds.lacksAnswers(h.samples()) && h.judge.peers.NetworkBroken()
+}
+
+func (h *holding) silence() record.Verdict {
+	samples := h.samples()
+	silent := peersOf(filter(samples, isSilent))
+	v := record.Undecided.Verdict("no answer from %s since %s, so this cannot be judged", shortList(silent), exactly(h.doubted))
+	v.Details, v.Evidence = describeAll(samples), &record.Evidence{Peers: silent}
+	return v
+}
+
+// untested says why no sample has put the rule to the test.
+func (h *holding) untested() record.Verdict {
+	why, r := "it was never true at any peer", h.rule
+	switch {
+	case r.Agree:
+		why = "no two peers had a value at the same time"
+	case !h.answered:
+		why = "no peer answered"
+	case r.Least > 1:
+		why = fmt.Sprintf("it was never true at %d peers", r.Least)
+	}
+	v := record.Nothing(why)
+	if v.Details = describeAll(h.samples()); !r.isInvariant() && r.Least > 0 {
+		v.Result, v.Summary = record.Broken, why // it had to be true from the start
+	}
+	return v
+}
+
+// basis says what the verdict Held rests on.
+func (h *holding) basis() string {
+	text := fmt.Sprintf("rests on %d of %s", h.tests, command.Counted(h.rounds, "sample"))
+	never := slices.DeleteFunc(slices.Clone(h.rule.Peers), func(name string) bool { return h.peers[name].counted })
+	if len(never) > 0 {
+		text += "; none has an answer of " + shortList(never)
+	}
+	if silent := filter(h.samples(), isSilent); h.doubted >= 0 {
+		text += fmt.Sprintf("; no answer from %s since %s", shortList(peersOf(silent)), exactly(h.doubted))
+	}
+	return text
+}

@@ -1,0 +1,285 @@
+package rule
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// tally has the events of a rule. Its work is linear in their number, because it looks again only at the
+// groups that have changed.
+type tally struct {
+	*Rule
+	probe  expect.Probe   // of any peer
+	events int            // the number of events that the rule rests on
+	peers  []string       // those that count
+	read   map[string]int // the number of events that take has seen, by peer
+	groups []*group
+	byKey  map[string]*group
+	open   []*group // those that may be unmet
+	fresh  []*group // those that have changed since the last call of breaches
+	found  []record.Violation
+	shared bool   // whether a group has events of two peers
+	lacks  string // describes an event that matched, but lacked a field
+}
+
+// group has the events with one value of Probe.Per.
+type group struct {
+	key   string
+	first time.Duration
+	of    map[string]*logged
+	// open and fresh say whether it is in these lists of the tally. breached is set once it has a violation.
+	open, fresh, breached bool
+}
+
+// logged is what one peer has logged in a group.
+type logged struct {
+	n int
+	// reached is the event with which the predicate first became true.
+	reached record.Event
+	// values has the first two different values. If a peer has more, another peer contradicts one of these.
+	values []valued
+	last   valued
+}
+
+type valued struct {
+	record.Event
+	value string
+}
+
+// newTally returns a tally without peers.
+func newTally(r *Rule) *tally {
+	return &tally{Rule: r, probe: r.probe(), read: map[string]int{}, byKey: map[string]*group{}}
+}
+
+// has reports whether take has added a peer.
+func (t *tally) has(peer string) bool { _, ok := t.read[peer]; return ok }
+
+// take adds a peer and those of its events that are new.
+func (t *tally) take(peer string, events []record.Event) {
+	if !t.has(peer) {
+		t.peers = append(t.peers, peer)
+		for _, g := range t.groups {
+			t.changed(g)
+		}
+	}
+	want := t.Probes[peer].Event
+	for _, e := range events[t.read[peer]:] {
+		if want.Matches(e.Event) {
+			t.add(peer, e)
+		}
+	}
+	t.read[peer] = len(events)
+}
+
+func (t *tally) changed(g *group) {
+	if !g.open {
+		g.open, t.open = true, append(t.open, g)
+	}
+	if !g.fresh && !g.breached {
+		g.fresh, t.fresh = true, append(t.fresh, g)
+	}
+}
+
+func (t *tally) add(peer string, e record.Event) {
+	fields := expect.FieldsOf(e.Event)
+	for _, name := range append([]string{t.probe.Per}, t.probe.Fields...) {
+		if _, ok := fields[name]; !ok && name != "" {
+			t.lacks = fmt.Sprintf("the event %s has no field %q, only %s",
+				t.probe.Event.Kind, name, command.Clean(strings.Join(slices.Sorted(maps.Keys(fields)), ", ")))
+			return
+		}
+	}
+	t.events++
+	key := fields[t.probe.Per]
+	g := t.byKey[key]
+	if g == nil {
+		g = &group{key: key, first: e.At, of: map[string]*logged{}}
+		t.byKey[key], t.groups = g, append(t.groups, g)
+	}
+	l := cmp.Or(g.of[peer], &logged{})
+	g.of[peer], g.first = l, min(g.first, e.At)
+	t.shared = t.shared || len(g.of) > 1
+	t.changed(g)
+	if l.n++; l.reached.Event == nil && t.probe.Event.Count.Holds(l.n) {
+		l.reached = e
+	}
+	values := command.Each(t.probe.Fields, func(name string) string { return fields[name] })
+	l.last = valued{e, strings.Join(values, "\x00")}
+	if len(l.values) == 0 || len(l.values) == 1 && l.values[0].value != l.last.value {
+		l.values = append(l.values, l.last)
+	}
+}
+
+// reached returns the events with which the predicate became true, for each peer and value of Probe.Per.
+func (t *tally) reached() (out []record.Event) {
+	for _, g := range t.groups {
+		for _, peer := range t.peers {
+			if l := g.of[peer]; l != nil && l.reached.Event != nil && !t.Agree {
+				out = append(out, l.reached)
+			}
+		}
+	}
+	return out
+}
+
+func byTime(a, b record.Event) int { return cmp.Compare(a.At, b.At) }
+
+// breaches returns the violations that further events cannot repair, the earliest first.
+func (t *tally) breaches() []record.Violation {
+	before := len(t.found)
+	for _, g := range t.fresh {
+		n := len(t.found)
+		if t.Agree {
+			t.found = append(t.found, t.conflict(g)...)
+		} else if at := t.trueAt(g); len(at) > t.Most && t.probe.Event.Count.Lasts() {
+			t.found = append(t.found, t.excess(g, at))
+		}
+		g.fresh, g.breached = false, len(t.found) > n
+	}
+	if t.fresh = nil; len(t.found) > before {
+		slices.SortStableFunc(t.found, func(a, b record.Violation) int { return cmp.Compare(a.At, b.At) })
+	}
+	return t.found
+}
+
+// broken returns the verdict of a tally that has breaches.
+func (t *tally) broken() record.Verdict {
+	v := record.Violated(t.breaches())
+	v.Basis = "rests on " + command.Counted(t.events, "event")
+	return v
+}
+
+// trueAt returns the peers at which the predicate is true for the events of a group.
+func (t *tally) trueAt(g *group) []string {
+	return slices.DeleteFunc(slices.Clone(t.peers), func(peer string) bool {
+		return !t.probe.Event.Count.Holds(cmp.Or(g.of[peer], &logged{}).n)
+	})
+}
+
+func (t *tally) excess(g *group, peers []string) record.Violation {
+	proof := command.Each(peers, func(peer string) record.Event { return g.of[peer].reached })
+	slices.SortStableFunc(proof, byTime)
+	names := command.Each(proof, func(e record.Event) string {
+		return fmt.Sprintf("%s (at %s)", e.GetNode(), exactly(e.At))
+	})
+	text := fmt.Sprintf("%s logged %s", shortList(names), t.name(g))
+	return record.Violation{Message: text, At: proof[t.Most].At, Proof: proof[:min(len(proof), peersShown)]}
+}
+
+// conflict returns the first two events of a group in which two peers have different values, if any.
+func (t *tally) conflict(g *group) []record.Violation {
+	var all []valued
+	for _, peer := range t.peers {
+		all = append(all, cmp.Or(g.of[peer], &logged{}).values...)
+	}
+	slices.SortStableFunc(all, func(a, b valued) int { return byTime(a.Event, b.Event) })
+	for i, b := range all {
+		for _, a := range all[:i] {
+			if a.value != b.value && a.GetNode() != b.GetNode() {
+				text := fmt.Sprintf("%s: %s, but %s", t.name(g), t.describe(a), t.describe(b))
+				return []record.Violation{{Message: text, At: b.At, Proof: []record.Event{a.Event, b.Event}}}
+			}
+		}
+	}
+	return nil
+}
+
+// name describes the events of a group, such as "elected with term=1".
+func (t *tally) name(g *group) string {
+	if t.probe.Per == "" {
+		return t.probe.Event.Kind
+	}
+	return t.probe.Event.Kind + " with " + field(t.probe.Per, g.key)
+}
+
+func field(name, value string) string {
+	return name + "=" + command.Clean(command.Quote(record.Shorten(value)))
+}
+
+func (t *tally) describe(v valued) string {
+	fields := expect.FieldsOf(v.Event.Event)
+	values := command.Each(t.probe.Fields, func(name string) string { return field(name, fields[name]) })
+	return fmt.Sprintf("%s logged %s (at %s)", v.GetNode(), strings.Join(values, " "), exactly(v.At))
+}
+
+// unmet returns why the rule is not fulfilled yet, or "". Peers agree if all have logged the same latest
+// value. unmet leaves out values of Probe.Per that first appeared after the given time.
+func (t *tally) unmet(until time.Duration) string {
+	switch {
+	case len(t.groups) > 0:
+	case t.Agree || t.probe.Per != "":
+		return t.untested()
+	default:
+		return t.lack(&group{})
+	}
+	var later []*group
+	defer func() { t.open = append(t.open, later...) }()
+	for ; len(t.open) > 0; t.open = t.open[1:] {
+		g := t.open[0]
+		if g.first > until {
+			later = append(later, g)
+			continue
+		}
+		if why := t.lack(g); why != "" {
+			return why
+		}
+		g.open = false
+	}
+	return ""
+}
+
+// lack returns why the events of a group do not fulfil the rule, or "".
+func (t *tally) lack(g *group) string {
+	if t.Agree {
+		return t.disagreement(g)
+	}
+	if at := t.trueAt(g); len(at) < t.Least || len(at) > t.Most {
+		return fmt.Sprintf("%s logged %s", cmp.Or(shortList(at), "no peer"), t.name(g))
+	}
+	return ""
+}
+
+func (t *tally) disagreement(g *group) string {
+	for _, peer := range t.peers {
+		switch first, l := g.of[t.peers[0]], g.of[peer]; {
+		case l == nil:
+			return fmt.Sprintf("%s has not logged %s", peer, t.name(g))
+		case l.last.value != first.last.value:
+			return fmt.Sprintf("%s: %s, but %s", t.name(g), t.describe(first.last), t.describe(l.last))
+		}
+	}
+	return ""
+}
+
+// untested returns why the events do not put the rule to the test, or "" if they do. Without "per", a step
+// that allows at most some peers is also right if none logs the event.
+func (t *tally) untested() string {
+	needsEvents := t.Agree || t.Most > 0 && (t.isInvariant() || t.probe.Per != "")
+	switch {
+	case t.events == 0 && t.lacks != "":
+		return t.lacks
+	case t.events == 0 && needsEvents:
+		return "no peer has logged such an event"
+	case t.Agree && !t.shared:
+		return "no two peers have logged events to compare"
+	}
+	return ""
+}
+
+// result returns the common value, or the peers at which the predicate is true. It is for a rule that
+// is fulfilled and has no Probe.Per.
+func (t *tally) result() []string {
+	g := cmp.Or(t.byKey[""], &group{})
+	if l := g.of[t.peers[0]]; t.Agree && l != nil {
+		return strings.Split(l.last.value, "\x00")
+	}
+	return t.trueAt(g)
+}

@@ -1,0 +1,102 @@
+package suite
+
+import (
+	"context"
+	"sync"
+
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/invariant"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// ending has the lines that wait for the end of the steps: first those of the suite, and then those that
+// people type.
+type ending struct {
+	mu      sync.Mutex
+	due     due     // guarded by mu
+	cleanup []*Step // guarded by mu
+	closed  bool    // guarded by mu; whether it takes no more lines
+}
+
+// due has the lines that are not judged yet.
+type due struct {
+	invariants []*invariant.Invariant
+	measures   []*expect.Measure
+	rules      []heldRule
+}
+
+// heldRule is an invariant rule that watches the peers.
+type heldRule struct {
+	*InvariantRule
+	stop    chan struct{}
+	verdict chan record.Verdict
+}
+
+// forTheEnd returns the number of invariants and cleanup blocks.
+func (s *Suite) forTheEnd() int { return len(s.Invariants) + len(s.Rules) + len(s.Cleanup) }
+
+// expectEnd takes the lines that a suite has gained since before. Rules watch the peers from now on. They
+// call abort if they have a mistake that only the peers can find.
+func (c *Coordinator) expectEnd(ctx context.Context, before, now *Suite, abort func()) {
+	e := &c.ending
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.closed {
+		return
+	}
+	e.due.invariants = append(e.due.invariants, now.Invariants[len(before.Invariants):]...)
+	e.due.measures = append(e.due.measures, now.Measures[len(before.Measures):]...)
+	e.cleanup = append(e.cleanup, now.Cleanup[len(before.Cleanup):]...)
+	for _, r := range now.Rules[len(before.Rules):] {
+		held := heldRule{r, make(chan struct{}), make(chan record.Verdict, 1)}
+		e.due.rules = append(e.due.rules, held)
+		go func() { // reachEnd waits for this goroutine
+			v := r.hold(ctx, c, held.stop)
+			if held.verdict <- v; v.Result == record.Undecided {
+				abort()
+			}
+		}()
+	}
+}
+
+// reachEnd judges the invariants so far and takes the measures, even after a failure. It returns the
+// cleanup blocks. After the last call, typed lines are ignored.
+func (c *Coordinator) reachEnd(last bool) (cleanup []*Step) {
+	e := &c.ending
+	e.mu.Lock()
+	lines, cleanup := e.due, e.cleanup
+	e.due, e.closed = due{}, last
+	e.mu.Unlock()
+
+	for _, r := range lines.rules {
+		close(r.stop)
+	}
+	for _, i := range lines.invariants {
+		line, run := record.Invariant{Name: i.Name, Place: i.Place, Text: i.Text, Start: c.Now()}, c.Record()
+		run.Missed = c.Missed()
+		v := i.Judge(run)
+		line.Duration = c.Now() - line.Start
+		c.decideInvariant(line, v, i.MayBeEmpty())
+	}
+	for _, m := range lines.measures {
+		c.takeMeasure(m)
+	}
+	for _, r := range lines.rules {
+		v := <-r.verdict
+		line := record.Invariant{Name: r.name(), Place: r.Place, Text: r.Text, Start: c.Now()}
+		if v.Result == record.Broken { // so that its consequences come after it
+			line.Start = v.At
+		}
+		c.decideInvariant(line, v, false)
+	}
+	return cleanup
+}
+
+// takeMeasure records a measure. A rate has its samples from its step, if that has run.
+func (c *Coordinator) takeMeasure(m *expect.Measure) {
+	out := record.NewMeasure(m.Name, m.Rate, nil)
+	if !m.Rate {
+		out = m.Durations(c.Record())
+	}
+	c.opt.Book.Write(record.Change{Measure: &out})
+}
