@@ -7,10 +7,6 @@ import (
 	"time"
 )
 
-// FirstValue is the first value that workloads send. It is so large that the values can be recognized
-// in any message between nodes, whatever its form.
-const FirstValue = 1_000_000
-
 // Hop is one message between nodes that had a value.
 type Hop struct {
 	ID        int // of the message
@@ -20,19 +16,38 @@ type Hop struct {
 	Lost string
 }
 
-// values remembers the way of each value: its lost messages, and the last one.
+// values remembers the way of each value that it follows: its lost messages, and the last one.
 type values map[int][]Hop
+
+// Follow makes Way work for a value. The value must be so large that it can be recognized in any message
+// between nodes, whatever its form.
+func (w *Wire) Follow(value int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.values[value] = nil
+}
+
+// Follows reports whether Follow was called for a value.
+func (w *Wire) Follows(value int) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	_, ok := w.values[value]
+	return ok
+}
 
 // see looks for values in a message.
 func (v values) see(m Message, at time.Duration, lost string) {
-	const digits, most = 7, 8 // most hops for each value
+	const most = 8 // hops for each value
+	if len(v) == 0 {
+		return
+	}
 	for number := range bytes.FieldsFuncSeq(m.Body, func(r rune) bool { return r != '.' && (r < '0' || r > '9') }) {
 		whole, _, _ := bytes.Cut(number, []byte("."))
-		if len(whole) != digits || whole[0] == '0' {
+		n, _ := strconv.Atoi(string(whole)) // no value is 0, or too large
+		hops, followed := v[n]
+		if !followed {
 			continue
 		}
-		n, _ := strconv.Atoi(string(whole)) // it has only digits
-		hops := v[n]
 		if last := len(hops) - 1; last >= 0 && (hops[last].Lost == "" || len(hops) == most) {
 			hops = hops[:last]
 		}

@@ -197,7 +197,7 @@ func TestRestart(t *testing.T) {
 // TestWay checks that the way of a value is found in any message between nodes.
 func TestWay(t *testing.T) {
 	t.Parallel()
-	v := values{}
+	v := values{1000001: nil, 1000002: nil}
 	see := func(body, lost string) {
 		v.see(Message{Src: "n0", Dest: "n1", Body: json.RawMessage(body)}, time.Second, lost)
 	}

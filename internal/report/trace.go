@@ -69,23 +69,25 @@ func thin[T any](all []T, limit int, distance func(T) time.Duration) []T {
 
 // operation is a command of a peer, for the scripts. Times are microseconds.
 type operation struct {
-	Peer     string `json:"peer"`
-	From     int64  `json:"from"`
-	To       *int64 `json:"to"` // nil if the end is unknown
-	Line     string `json:"line"`
-	Result   string `json:"result,omitempty"`
-	Err      string `json:"err,omitempty"`
-	NoEffect bool   `json:"noEffect,omitempty"`
-	Workload int    `json:"workload,omitempty"`
+	Peer     string         `json:"peer"`
+	From     int64          `json:"from"`
+	To       *int64         `json:"to"` // nil if the end is unknown
+	Line     string         `json:"line"`
+	Result   string         `json:"result,omitempty"`
+	Err      string         `json:"err,omitempty"`
+	Outcome  record.Outcome `json:"outcome"`
+	Workload int            `json:"workload,omitempty"`
 }
 
 func operationOf(o record.Operation) operation {
 	op := operation{
 		Peer: short(o.Peer), From: o.Start.Microseconds(), Line: short(o.Line),
-		Err: short(o.Err), NoEffect: o.NoEffect, Workload: o.Workload,
+		Outcome: o.Decided().Outcome, Workload: o.Workload,
 	}
-	if o.Result != nil {
-		op.Result = short(*o.Result)
+	if o.Passed() {
+		op.Result = short(o.Answer())
+	} else {
+		op.Err = short(o.Err)
 	}
 	if o.End > 0 {
 		op.To = new(o.End.Microseconds())

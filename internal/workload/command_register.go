@@ -3,12 +3,8 @@ package workload
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
-	"time"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/invariant"
@@ -22,35 +18,37 @@ type commandRegister struct {
 	recent map[int][2]int // guarded by mu; the latest two values that each key was known to have
 }
 
-func (w *commandRegister) next(roll, key, value int) *Operation {
+func (w *commandRegister) next(roll, key, value int) *operation {
 	old := w.recent[key][0]
 	if roll >= 94 { // this compare-and-set should say no
 		old = cmp.Or(w.recent[key][1], old)
 	}
 	switch {
 	case roll < 50:
-		return askFor[int]("", "read", fields{"key": key})
-	case roll < 75 || w.commands["cas"] == "" || old == 0:
+		return readKey(key)
+	case roll < 75 || w.Commands["cas"] == "" || old == 0:
 		return ask("write", fields{"key": key, "value": value})
 	}
 	return ask("cas", fields{"key": key, "from": old, "value": value})
 }
 
 // understand leaves the value of a read at 0 if it is none of the workload's.
-func (w *commandRegister) understand(o *Operation) {
+func (w *commandRegister) understand(o *operation, result string) {
 	value := o.number("value")
-	switch o.Type() {
+	switch o.Type {
 	case "read":
-		if all := slices.Compact(w.own(field(o.result, "value"))); len(all) == 1 {
+		if all := slices.Compact(w.own(field(result, "value"))); len(all) == 1 {
 			value, o.value = all[0], &all[0]
 		}
 	case "cas":
-		switch replyOf(o.result) {
+		switch o.reply = replyOf(result); o.reply {
 		case no:
 			return
 		case unclear:
-			o.Outcome, o.Err = Unknown, fmt.Errorf("the result %q is neither true nor false", record.Shorten(o.result))
+			o.Outcome, o.Err = record.OutcomeUnknown, fmt.Sprintf("the result %q is neither true nor false", record.Shorten(result))
 			return
+		case silent:
+			o.Outcome = "" // see decideSilentSwaps
 		}
 	}
 	if key := o.number("key"); value != 0 && !slices.Contains(new(w.recent[key])[:], value) {
@@ -59,54 +57,96 @@ func (w *commandRegister) understand(o *Operation) {
 }
 
 // refused reports whether the operation is a compare-and-set that has said no.
-func (o *Operation) refused() bool {
-	return o.Type() == "cas" && o.Outcome == OK && replyOf(o.result) == no
+func (o *operation) refused() bool { return o.reply == no }
+
+func (w *commandRegister) check(ctx context.Context) record.Verdict {
+	silent := w.readAgain(ctx)
+	return w.judgeRecovery(w.checkOrder(), silent)
 }
 
-func (w *commandRegister) check(context.Context) Result {
-	w.doubtSilence()
-	run := w.lab.Record()
-	byKey := make([][]*Operation, w.keys)
+// byKey returns the operations on each key.
+func (w *commandRegister) byKey() [][]*operation {
+	all := make([][]*operation, w.KeyCount())
 	for _, o := range w.ops {
-		byKey[o.number("key")-1] = append(byKey[o.number("key")-1], o)
+		all[o.number("key")-1] = append(all[o.number("key")-1], o)
 	}
-	others := w.otherWrites(run)
+	return all
+}
+
+// readAgain reads some of the written keys that nobody was seen to answer in the end. It returns the last
+// reads of such a key if nobody does.
+func (w *commandRegister) readAgain(ctx context.Context) []*operation {
+	const most = 5
+	var keys []int
+	changed := lastChange(w.faults())
+	for i, ops := range w.byKey() {
+		written := slices.ContainsFunc(ops, func(o *operation) bool { return o.Type == "write" && o.Passed() })
+		reads := slices.DeleteFunc(ops, func(o *operation) bool { return !o.isRead() })
+		if written && len(keys) < most && !w.stillAnswers(reads, changed) {
+			keys = append(keys, i+1)
+		}
+	}
+	return w.probe(ctx, func() (silent []*operation) {
+		rounds := map[int][]*operation{} // by key
+		var all []*operation
+		for _, key := range keys {
+			for _, peer := range w.Peers {
+				o := readKey(key)
+				o.Peer, rounds[key], all = peer, append(rounds[key], o), append(all, o)
+			}
+		}
+		w.doAll(ctx, all)
+		if keys = slices.DeleteFunc(keys, func(key int) bool { return unanswered(rounds[key]) == nil }); len(keys) > 0 {
+			return rounds[keys[0]]
+		}
+		return nil
+	})
+}
+
+func readKey(key int) *operation { return askFor[int]("", "read", fields{"key": key}) }
+
+// checkOrder checks that each key is linearizable.
+func (w *commandRegister) checkOrder() record.Verdict {
+	byKey, all := w.byKey(), w.otherWrites()
 	var givenUp error
-	for _, ops := range byKey {
-		wrong, err := invariant.CheckRegister(accesses(ops, others))
+	var histories [][]invariant.Operation
+	for i, ops := range byKey {
+		others := w.mayWrite(i+1, all)
+		histories = append(histories, registerOf(ops, others))
+		wrong, err := invariant.CheckOrder(histories[i])
 		if givenUp = cmp.Or(givenUp, err); wrong == nil && len(others) == 0 {
 			wrong = wrongRefusal(ops)
 		}
 		if wrong != nil {
-			return w.explain(wrong, ops, faultsOf(run))
+			return w.explain(wrong, ops)
 		}
 	}
 	if givenUp != nil {
-		return result(NoVerdict, "%v; use a lower rate or concurrency, or more keys", givenUp)
+		return record.Undecided.Verdict("%v; use a lower rate or concurrency, or more keys", givenUp)
 	}
-	if found, ok := w.unanswered("write", "read"); ok {
+	if found, ok := w.neverPassed("write", "read"); ok {
 		return found
 	}
 	if !slices.ContainsFunc(byKey, readsAfterWrite) {
 		return nothing(w.firstError("read"), "no read succeeded after a write, so there is nothing to judge")
 	}
 	const enough = 20 // so that bad luck does not explain it
-	swapped := func(o *Operation) bool { return o.Type() == "cas" && o.Outcome == OK && !o.refused() }
-	if swaps := hopefulSwaps(w.ops); len(swaps) >= enough && !slices.ContainsFunc(w.ops, swapped) {
-		return nothing([]string{swaps[0].command().String()}, "no cas succeeded, so it cannot be judged")
+	swapped := func(o *operation) bool { return o.Type == "cas" && o.Passed() && !o.refused() }
+	if swaps := testedSwaps(w.ops); len(swaps) >= enough && !slices.ContainsFunc(w.ops, swapped) {
+		return nothing([]string{swaps[0].String()}, "no cas succeeded, so it cannot be judged")
 	}
-	return result(Valid, "%s, all linearizable", command.Counted(w.keys, "key"))
+	return record.Held.Verdict("%s, all linearizable%s", command.Counted(len(byKey), "key"), little(invariant.Overlap(histories...)))
 }
 
-// hopefulSwaps returns each compare-and-set whose peer performed the latest write that it got. The others
+// testedSwaps returns each compare-and-set whose peer performed the latest write that it got. The others
 // may have failed because of a fault.
-func hopefulSwaps(ops []*Operation) (swaps []*Operation) {
+func testedSwaps(ops []*operation) (swaps []*operation) {
 	writable := map[string]bool{}
 	for _, o := range ops {
 		switch {
-		case o.Type() == "write":
-			writable[o.Node] = o.Outcome == OK
-		case o.Type() == "cas" && writable[o.Node]:
+		case o.Type == "write":
+			writable[o.Peer] = o.Passed()
+		case o.Type == "cas" && writable[o.Peer]:
 			swaps = append(swaps, o)
 		}
 	}
@@ -114,142 +154,67 @@ func hopefulSwaps(ops []*Operation) (swaps []*Operation) {
 }
 
 // readsAfterWrite reports whether a read of a key has returned a value of the workload.
-func readsAfterWrite(ops []*Operation) bool {
-	return slices.ContainsFunc(ops, func(o *Operation) bool { n, _ := got[int](o); return n != 0 })
+func readsAfterWrite(ops []*operation) bool {
+	return slices.ContainsFunc(ops, func(o *operation) bool { n, _ := got[int](o); return n != 0 })
 }
 
-// doubtSilence decides what a compare-and-set without a result means. It means yes if a read saw the
-// value of one, and the command never says yes in another way.
-func (w *commandRegister) doubtSilence() {
+// decideSilentSwaps decides and records each compare-and-set without a result. That means yes if a read
+// saw the value of one, and the command never says yes in another way. Only the end can show that.
+func (r *commandRun) decideSilentSwaps() {
 	seen, saysYes := map[int]bool{}, false
-	var quiet []*Operation
-	for _, o := range w.ops {
+	var quiet []*operation
+	for _, o := range r.ops {
 		if n, ok := got[int](o); ok {
 			seen[n] = true
-		} else if o.Type() == "cas" && o.Outcome == OK {
-			saysYes = saysYes || replyOf(o.result) == yes
-			if replyOf(o.result) == silent {
-				quiet = append(quiet, o)
-			}
+		}
+		if saysYes = saysYes || o.reply == yes; o.reply == silent {
+			quiet = append(quiet, o)
 		}
 	}
-	if saysYes || !slices.ContainsFunc(quiet, func(o *Operation) bool { return seen[o.number("value")] }) {
-		for _, o := range quiet {
-			o.Outcome, o.Err = Unknown, errors.New("it has no result")
+	meansYes := !saysYes && slices.ContainsFunc(quiet, func(o *operation) bool { return seen[o.number("value")] })
+	for _, o := range quiet {
+		if o.Outcome = record.OutcomeOK; !meansYes {
+			o.Outcome, o.Err = record.OutcomeUnknown, "it has no result"
 		}
+		r.write(o)
 	}
-}
-
-// otherWrites returns the commands of the run that may write to a key during the workload, although they
-// are not its own. They ran beside it, or ran before it and have an unknown outcome.
-func (w *commandRegister) otherWrites(run *record.Run) (others []record.Operation) {
-	own := map[string]bool{}
-	for _, o := range w.ops {
-		own[o.line] = true
-	}
-	write, _, _ := strings.Cut(w.commands["write"], "$")
-	cas, _, _ := strings.Cut(cmp.Or(w.commands["cas"], write), "$")
-	for _, o := range run.Operations {
-		writes := strings.HasPrefix(o.Line, write) || strings.HasPrefix(o.Line, cas)
-		if writes && !own[o.Line] && !o.NoEffect && len(w.ops) > 0 && (!o.Passed() || o.End >= w.ops[0].Start) {
-			others = append(others, o)
-		}
-	}
-	return others
-}
-
-// accesses returns the operations on a key for the checker.
-func accesses(ops []*Operation, others []record.Operation) (history []invariant.Access) {
-	late := map[string]string{} // by the result of a read: the value of another command that it has
-	for _, o := range ops {
-		a := invariant.Access{Operation: o.command(), Write: o.Type() != "read", Value: strconv.Itoa(o.number("value"))}
-		switch n, isRead := got[int](o); {
-		case o.Outcome == Failed || o.refused():
-			continue
-		case o.Type() == "cas":
-			a.Old = strconv.Itoa(o.number("from"))
-		case isRead && n != 0:
-			a.Value = strconv.Itoa(n)
-		case isRead:
-			if _, known := late[o.result]; !known {
-				late[o.result] = writtenBy(others, o.result)
-			}
-			a.Value = cmp.Or(late[o.result], "the value from before")
-		}
-		history = append(history, a)
-	}
-	for _, o := range others {
-		o.Start, o.End = o.Start-record.Skew, 0 // it need not take effect, because it may be for another key
-		history = append(history, invariant.Access{Operation: o, Write: true, Value: lastWord(o.Line)})
-	}
-	return history
-}
-
-// writtenBy returns the value that one of the commands has written, if a result has it, or "".
-func writtenBy(commands []record.Operation, result string) string {
-	has := wordsOf(field(result, "value"))
-	for _, o := range commands {
-		if value := lastWord(o.Line); slices.Contains(has, value) {
-			return value
-		}
-	}
-	return ""
-}
-
-// lastWord returns the end of a command, which is its value if it is a write.
-func lastWord(line string) string {
-	all := wordsOf(line)
-	return all[len(all)-1] // the name of the command is a word
-}
-
-func wordsOf(text string) []string {
-	return strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" \n\"'=:,{}[]", r) })
 }
 
 // wrongRefusal looks for a compare-and-set that said no while the key certainly had its old value.
-func wrongRefusal(ops []*Operation) *record.Violation {
-	writes := slices.DeleteFunc(slices.Clone(ops), func(o *Operation) bool {
-		return o.Type() == "read" || o.Outcome == Failed || o.refused()
+func wrongRefusal(ops []*operation) *record.Violation {
+	writes := slices.DeleteFunc(slices.Clone(ops), func(o *operation) bool {
+		return o.Type == "read" || o.Outcome == record.OutcomeFailed || o.refused()
 	})
 	for _, o := range ops {
 		if !o.refused() {
 			continue
 		}
-		i := slices.IndexFunc(writes, func(w *Operation) bool { return w.number("value") == o.number("from") })
-		if i < 0 || writes[i].Outcome != OK || writes[i].to > o.from {
+		i := slices.IndexFunc(writes, func(w *operation) bool { return w.number("value") == o.number("from") })
+		if i < 0 || !writes[i].Passed() || writes[i].to > o.from {
 			continue
 		}
-		between := func(w *Operation) bool {
-			return w != writes[i] && w.from < o.to && (w.Outcome != OK || w.to > writes[i].from)
+		between := func(w *operation) bool {
+			return w != writes[i] && w.from < o.to && (!w.Passed() || w.to > writes[i].from)
 		}
 		if !slices.ContainsFunc(writes, between) {
-			text := fmt.Sprintf("at %s %s refused %q, although the value was %d", at(o.End), o.Node, o.line, o.number("from"))
-			return &record.Violation{Message: text, Operations: []record.Operation{writes[i].command(), o.command()}}
+			text := fmt.Sprintf("at %s %s refused %q, although the value was %d", at(o.End), o.Peer, o.Line, o.number("from"))
+			return &record.Violation{Message: text, Operations: []record.Operation{writes[i].Operation, o.Operation}}
 		}
 	}
 	return nil
 }
 
-// explain returns the result for a violation on the key of ops.
-func (w *commandRegister) explain(wrong *record.Violation, ops []*Operation, faults []fault) Result {
-	details := command.Each(wrong.Operations, record.Operation.String)
-	help := "a read returned an old value, a write was lost, or two commands changed the value at once"
+// explain returns the verdict for a violation on the key of ops.
+func (w *commandRegister) explain(wrong *record.Violation, ops []*operation) record.Verdict {
+	found := violated("a read returned an old value, a write was lost, or two commands changed the value at once",
+		"not linearizable", wrong)
 	last := slices.MaxFunc(wrong.Operations, func(a, b record.Operation) int { return cmp.Compare(a.End, b.End) })
-	recorded := map[checked]record.Operation{}
 	for _, o := range ops {
-		recorded[checkedAs(o.command())] = o.recorded
-		denied := o.Type() != "read" && (o.Outcome == Failed || o.refused())
+		denied := !o.isRead() && (o.Outcome == record.OutcomeFailed || o.refused())
 		if denied && last.Result != nil && slices.Contains(w.own(*last.Result), o.number("value")) {
-			details = append(details, "the value is from "+o.command().String())
-			help = fmt.Sprintf("%q said that it changed nothing, but it did", o.line)
+			found.Details = append(found.Details, "the value is from "+o.String())
+			found.Help = fmt.Sprintf("%q said that it changed nothing, but it did", o.Line)
 		}
 	}
-	const before, most = time.Second, 5 // a fault that has just ended may be the cause
-	faults = slices.DeleteFunc(faults, func(f fault) bool {
-		return !f.Over || !f.During(wrong.Operations[0].Start-before, last.End) // each failed step names those that are active
-	})
-	for _, f := range faults[max(0, len(faults)-most):] {
-		details = append(details, fmt.Sprintf("fault at %s: %s", at(f.From), describe(f)))
-	}
-	return bad(help, details, "not linearizable: %s", wrong.Message).shownBy(wrong, recorded)
+	return found
 }

@@ -2,9 +2,13 @@ package workload
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
-	"maps"
+	"math/big"
 	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // counter checks that the final value at each node is the sum of all additions. Those with an unknown
@@ -12,9 +16,59 @@ import (
 type counter struct {
 	*run
 	lowest int // of the additions
+
+	starts []int // what the counter may have been at the start, without the additions in doubt
+	doubt  []int // the additions with an unknown outcome, also of earlier workloads
 }
 
-func (w *counter) next(*client) *Operation {
+// IsCounter reports whether the workload uses the only counter of the nodes.
+func (s *Settings) IsCounter() bool { return strings.HasSuffix(s.Name, "-counter") }
+
+// begin finds out where an earlier workload has left the counter. The nodes may have lost that since, so
+// what they say counts, too.
+func (w *counter) begin(context.Context) *record.Verdict {
+	sum, used := 0, false
+	for _, o := range w.lab.Record().Operations {
+		var add struct{ Delta *int }
+		if o.Type != "add" || json.Unmarshal([]byte(o.Line), &add) != nil || add.Delta == nil {
+			continue
+		}
+		used = true
+		sum += w.certain(o, *add.Delta)
+	}
+	if w.starts = []int{sum}; used {
+		w.each(func(c *client) { c.do(askFor[int]("value", "read", nil)) })
+	}
+	for _, o := range w.ops {
+		if n, ok := got[int](o); ok && !slices.Contains(w.starts, n) {
+			w.starts = append(w.starts, n)
+		}
+	}
+	return nil
+}
+
+// certain returns what an addition has certainly added, and keeps it if it is in doubt.
+func (w *counter) certain(o record.Operation, delta int) int {
+	if o.Outcome == record.OutcomeUnknown {
+		w.doubt = append(w.doubt, delta)
+	}
+	if o.Passed() {
+		return delta
+	}
+	return 0
+}
+
+// subsetSums returns a function that reports whether some of the numbers have a sum.
+func subsetSums(numbers []int) func(sum int) bool {
+	least, sums := 0, big.NewInt(1) // bit i is set if least+i is a sum
+	for _, n := range numbers {
+		least += min(n, 0)
+		sums.Or(sums, new(big.Int).Lsh(sums, uint(max(n, -n)))) //nolint:gosec // it is not negative
+	}
+	return func(sum int) bool { return sum-least >= 0 && sums.Bit(sum-least) == 1 }
+}
+
+func (w *counter) next(*client) *operation {
 	if w.chance.IntN(2) == 0 {
 		return askFor[int]("value", "read", nil)
 	}
@@ -23,44 +77,39 @@ func (w *counter) next(*client) *Operation {
 
 func (w *counter) final(_ context.Context, c *client) { c.do(askFor[int]("value", "read", nil)) }
 
-func (w *counter) check() Result {
-	sum, possible := 0, map[int]bool{0: true}
+func (w *counter) check() record.Verdict {
+	added := 0
 	for _, o := range w.ops {
-		delta, _ := o.Request["delta"].(int)
-		switch o.Outcome {
-		case OK:
-			sum += delta
-		case Unknown:
-			more := maps.Clone(possible)
-			for p := range possible {
-				more[p+delta] = true
-			}
-			possible = more
-		case Failed:
+		if o.Type == "add" {
+			added += w.certain(o.Operation, o.number("delta"))
 		}
 	}
-	wrong, most := 0, 0
-	var details []string
+	possible, sum, most := subsetSums(w.doubt), w.starts[len(w.starts)-1]+added, 0
+	var wrong []*operation
+	var details, read []string
 	for _, o := range w.ops[len(w.before):] {
 		count, ok := got[int](o)
 		if !ok {
 			continue
 		}
-		most = max(most, count)
-		line := fmt.Sprintf("%s  counts %d", o.Node, count)
-		if !possible[count-sum] {
-			wrong++
+		most, read = max(most, count), append(read, o.Peer)
+		line := fmt.Sprintf("%s  counts %d", o.Peer, count)
+		if !slices.ContainsFunc(w.starts, func(start int) bool { return possible(count - start - added) }) {
+			wrong = append(wrong, o)
 			line += fmt.Sprintf(", which is %+d", count-sum)
 		}
 		details = append(details, line)
 	}
-	if wrong > 0 {
-		return bad(w.advice(most > sum), details, "%d of %d final reads are wrong: the sum of all additions is %d", wrong, len(details), sum)
-	}
-	if len(details) == 0 {
+	switch unread := record.Without(w.Peers, read); {
+	case len(wrong) > 0:
+		return proven(bad(w.advice(most > sum), details, "%d of %d final reads are wrong: the sum of all additions is %d",
+			len(wrong), len(details), sum), wrong[0])
+	case len(read) == 0:
 		return nothing(nil, "no final read succeeded")
+	case len(unread) > 0:
+		return record.Held.Verdict("the nodes count %d, but there is no final read of %s", sum, strings.Join(unread, " "))
 	}
-	return result(Valid, "every node counts %d", sum)
+	return record.Held.Verdict("every node counts %d", sum)
 }
 
 // advice says what to change if a sum is wrong.

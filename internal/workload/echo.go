@@ -5,55 +5,60 @@ import (
 	"fmt"
 
 	"peerlab.example/peerlab/internal/maelstrom"
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // echo checks that each answer repeats the text of its request.
 type echo struct{ *run }
 
-func (w echo) next(*client) *Operation {
+func (w echo) next(*client) *operation {
 	return askFor[json.RawMessage]("echo", "echo", fields{"echo": fmt.Sprint("Please echo ", w.chance.IntN(128))})
 }
 
-func (w echo) check() Result {
+func (w echo) check() record.Verdict {
 	for _, o := range w.ops {
-		asked, got := fmt.Sprintf("%q", o.Request["echo"]), maelstrom.Text(o.Answer["echo"])
-		if o.Outcome != OK {
-			return bad("", nil, "%s did not echo %s at %s: %v", o.Node, asked, at(o.Start), o.Err)
+		asked, got := fmt.Sprintf("%q", o.request["echo"]), maelstrom.Text(o.answer["echo"])
+		if !o.Passed() {
+			return proven(bad("", nil, "%s did not echo %s at %s: %s", o.Peer, asked, at(o.Start), o.Err), o)
 		}
 		if asked != got {
-			return bad("the node mixes up requests that arrive at the same time. Keep the data of each request apart", nil,
-				"%s answered %s to %s at %s", o.Node, got, asked, at(o.Start))
+			const help = "the node mixes up requests that arrive at the same time. Keep the data of each request apart"
+			return proven(bad(help, nil, "%s answered %s to %s at %s", o.Peer, got, asked, at(o.Start)), o)
 		}
 	}
-	return result(Valid, "%d answers, all right", len(w.ops))
+	return record.Held.Verdict("%d answers, all right", len(w.ops))
 }
 
 // uniqueIDs checks that no ID is given out twice.
 type uniqueIDs struct{ *run }
 
-func (uniqueIDs) next(*client) *Operation { return askFor[json.RawMessage]("id", "generate", nil) }
+func (uniqueIDs) next(*client) *operation { return askFor[json.RawMessage]("id", "generate", nil) }
 
-func (w uniqueIDs) check() Result {
+func (w uniqueIDs) check() record.Verdict {
 	const examples = 3
-	first, twice := map[string]*Operation{}, 0
+	first, twice := map[string]*operation{}, 0
 	var details []string
+	var pair []*operation // the first with the same ID
 	for _, o := range w.ops {
-		if o.Outcome != OK {
+		if !o.Passed() {
 			continue
 		}
-		id := maelstrom.Text(o.Answer["id"])
+		id := maelstrom.Text(o.answer["id"])
 		old := first[id]
 		if old == nil {
 			first[id] = o
 			continue
 		}
+		if pair == nil {
+			pair = []*operation{old, o}
+		}
 		if twice++; twice <= examples {
-			details = append(details, fmt.Sprintf("%s  first from %s at %s, then from %s at %s", id, old.Node, at(old.Start), o.Node, at(o.Start)))
+			details = append(details, fmt.Sprintf("%s  first from %s at %s, then from %s at %s", id, old.Peer, at(old.Start), o.Peer, at(o.Start)))
 		}
 	}
 	if twice == 0 {
-		return result(Valid, "%d different IDs", len(first))
+		return record.Held.Verdict("%d different IDs", len(first))
 	}
-	return bad("an ID needs the name of its node, a number that grows, and something that differs after a restart", details,
-		"%d of %d IDs were given out before", twice, len(first)+twice)
+	const help = "an ID needs the name of its node, a number that grows, and something that differs after a restart"
+	return proven(bad(help, details, "%d of %d IDs were given out before", twice, len(first)+twice), pair...)
 }

@@ -14,8 +14,21 @@ import (
 // fault is a fault of a run, of any kind.
 type fault = record.Episode
 
-// faultsOf returns the faults of a run so far.
-func faultsOf(run *record.Run) []fault { return run.Until(run.Duration).Episodes() }
+// faults returns the faults of the run so far.
+func (h *history) faults() []fault {
+	run := h.lab.Record()
+	return run.Until(run.Duration).Episodes()
+}
+
+// lastChange returns when a fault last began or ended, or 0.
+func lastChange(faults []fault) (at time.Duration) {
+	for _, f := range faults {
+		if at = max(at, f.From); f.Over {
+			at = max(at, f.To)
+		}
+	}
+	return at
+}
 
 // timed reports whether an active fault will end by itself. A frozen peer never reports the end.
 func timed(f fault) bool { return f.Due > 0 && f.To < f.Due+time.Second }
@@ -28,25 +41,33 @@ func blocks(f fault) bool {
 	return f.Down == "" && f.Kind != event.Clock
 }
 
-func describe(f fault) string {
-	if !f.Over {
-		return f.Text + ", which has not ended"
-	}
-	return f.Text + ", until " + at(f.To)
+// hinders reports whether a fault may keep a right system from answering in time.
+func hinders(f fault) bool {
+	r := f.Network
+	mild := r.Kind == network.Duplicate || r.Kind == network.Reorder ||
+		r.Kind == network.Latency && r.Delay <= 50*time.Millisecond || r.Kind == network.Loss && r.Percent <= 5
+	return !mild
 }
 
-// Basis says how many operations the verdict rests on, and how many of them ran during the faults of a
-// run.
-func (r *Result) Basis(run *record.Run) string {
-	faults := faultsOf(run)
+// excuse returns an active fault that hinders the peers, or "".
+func excuse(faults []fault) string {
+	if i := slices.IndexFunc(faults, func(f fault) bool { return !f.Over && hinders(f) }); i >= 0 {
+		return faults[i].Text
+	}
+	return ""
+}
+
+// basis says how many operations the verdict rests on, and how many of them ran during faults.
+func (h *history) basis() string {
+	faults := h.faults()
 	var answered, others struct{ all, faulty int }
-	for _, o := range r.ops {
+	for _, o := range h.ops {
 		n := &others
-		if o.Outcome == OK {
+		if o.Passed() {
 			n = &answered
 		}
 		n.all++
-		if slices.ContainsFunc(faults, func(f fault) bool { return f.During(o.Start, o.End) }) {
+		if slices.ContainsFunc(faults, func(f fault) bool { return f.During(o.Start, o.over) }) {
 			n.faulty++
 		}
 	}

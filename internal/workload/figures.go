@@ -4,13 +4,14 @@ import (
 	"slices"
 	"time"
 
+	"peerlab.example/peerlab/internal/maelstrom"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // countValues adds the values of a set to the figures. late has the latency of each stable value.
 func (w *set) countValues(values, lost []value, late []time.Duration) {
 	f := &w.figures
-	f.Values, f.Stable = len(values), len(late)
+	f.Values, f.Stable = len(values), min(len(late), len(values)-len(lost))
 	for _, v := range lost {
 		f.Lost = append(f.Lost, v.number)
 	}
@@ -23,10 +24,13 @@ func (w *set) countValues(values, lost []value, late []time.Duration) {
 	}
 }
 
-// allFigures returns the figures of the run so far.
+// allFigures returns the figures of the workload so far.
 func (r *run) allFigures() *record.Figures {
+	since := func(before record.Traffic, now maelstrom.Traffic) record.Traffic {
+		return record.Traffic{Sent: now.Sent - before.Sent, Received: now.Received - before.Received}
+	}
 	f := r.figures
 	clients, servers := r.wire.Traffic()
-	f.Clients, f.Servers = record.Traffic(clients), record.Traffic(servers)
+	f.Clients, f.Servers = since(f.Clients, clients), since(f.Servers, servers)
 	return &f
 }

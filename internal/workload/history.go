@@ -11,15 +11,16 @@ import (
 
 // history sets the pace of a workload's requests, and keeps their operations.
 type history struct {
-	Settings
-	peers []string
-	now   func() time.Duration // returns the time of the run
+	Job
+	lab Lab
 
 	mu      sync.Mutex
 	chance  *rand.Rand   // guarded by mu
 	turn    time.Time    // guarded by mu; of the latest request
 	moments int          // guarded by mu; the number of starts and ends of operations so far
-	ops     []*Operation // guarded by mu; in the order of their starts
+	ops     []*operation // guarded by mu; in the order of their starts
+	values  *values      // guarded by mu; nil unless the workload is a set
+	probes  int          // how many operations at the end only ask whether the peers still answer
 }
 
 // nextTurn returns the time of the next request, at the rate of the settings.
@@ -38,16 +39,33 @@ func wait(ctx context.Context, turn time.Time) bool {
 	return sleep.For(ctx, time.Until(turn)) == nil && ctx.Err() == nil
 }
 
-// add adds an operation, which lasts as long as perform.
-func (h *history) add(o *Operation, perform func()) {
+// add adds an operation, which lasts as long as perform. perform decides its outcome, or leaves that to
+// a later call of write.
+func (h *history) add(o *operation, perform func()) {
 	h.mu.Lock()
-	o.Start, o.from = h.now(), h.moments
+	o.from = h.moments
 	h.moments++
 	h.ops = append(h.ops, o)
+	if h.values != nil {
+		h.values.begin(o)
+	}
 	h.mu.Unlock()
 	perform()
 	h.mu.Lock()
-	o.End, o.to = h.now(), h.moments
+	defer h.mu.Unlock()
+	o.over, o.to = h.lab.Now(), h.moments
 	h.moments++
-	h.mu.Unlock()
+	if h.values != nil {
+		h.values.end(o, h.WholeReads)
+	}
+	if o.Outcome != "" {
+		h.write(o)
+	}
+}
+
+// write records an operation whose outcome is decided. It does not change after that.
+func (h *history) write(o *operation) {
+	o.Workload = h.Line
+	o.Operation = o.Kept()
+	h.lab.Write(o.Operation)
 }

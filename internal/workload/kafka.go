@@ -15,6 +15,7 @@ import (
 
 	"peerlab.example/peerlab/internal/maelstrom"
 	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // kafka checks logs: each key has a log of messages, which clients append to and read.
@@ -23,6 +24,9 @@ type kafka struct {
 	keys     keys
 	complete atomic.Bool // a client has read all keys to their end in the final phase
 }
+
+// listOffsets asks where to continue. In Maelstrom it is part of another operation, which can do without it.
+const listOffsets = "list_committed_offsets"
 
 // offsets has an offset of each key.
 type offsets map[string]int
@@ -56,7 +60,7 @@ func (e *entries) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-func (w *kafka) next(c *client) *Operation {
+func (w *kafka) next(c *client) *operation {
 	key := w.keys.pick(w.chance)
 	switch dice := w.chance.IntN(64); {
 	case dice == 0 || len(c.offsets) == 0 && dice < 20:
@@ -65,23 +69,23 @@ func (w *kafka) next(c *client) *Operation {
 			chosen = append(chosen, strconv.Itoa(w.keys.pick(w.chance)))
 		}
 		slices.Sort(chosen)
-		return askFor[offsets]("offsets", "list_committed_offsets", fields{"keys": slices.Compact(chosen)})
+		return askFor[offsets]("offsets", listOffsets, fields{"keys": slices.Compact(chosen)})
 	case dice < 32:
 		return askFor[entries]("msgs", "poll", nil)
 	}
 	return askFor[int]("offset", "send", fields{"key": strconv.Itoa(key), "msg": w.keys.write(key)})
 }
 
-func (w *kafka) perform(c *client, o *Operation) {
-	if o.Type() == "poll" {
-		o.Request["offsets"] = maps.Clone(c.offsets)
+func (w *kafka) perform(c *client, o *operation) {
+	if o.Type == "poll" {
+		o.request["offsets"] = maps.Clone(c.offsets)
 	}
 	c.call(o)
 	if committed, ok := got[offsets](o); ok { // the client continues there with new keys
 		old := c.offsets
 		c.offsets = offsets{}
-		for _, key := range o.Request["keys"].([]string) {
-			c.offsets[key] = committed[key]
+		for _, key := range o.request["keys"].([]string) {
+			c.offsets[key] = max(0, committed[key]) // -1 may mean that there is no commit
 			if at, ok := old[key]; ok {
 				c.offsets[key] = at
 			}
@@ -97,8 +101,8 @@ func (w *kafka) perform(c *client, o *Operation) {
 		return
 	}
 	commit := ask("commit_offsets", fields{"offsets": top})
-	if c.call(commit); commit.Outcome != OK {
-		o.Err = fmt.Errorf("commit_offsets: %w", commit.Err)
+	if c.call(commit); !commit.Passed() {
+		o.Err = "commit_offsets: " + commit.Err
 	}
 }
 
@@ -132,12 +136,12 @@ func (w *kafka) final(ctx context.Context, c *client) {
 }
 
 // sentBy returns the message of a send.
-func sentBy(o *Operation) message {
-	return message{fmt.Sprint(o.Request["key"]), fmt.Sprint(o.Request["msg"])}
+func sentBy(o *operation) message {
+	return message{fmt.Sprint(o.request["key"]), fmt.Sprint(o.request["msg"])}
 }
 
 // entriesOf returns the messages whose offset is in the answer to a send or a poll.
-func entriesOf(o *Operation) entries {
+func entriesOf(o *operation) entries {
 	if offset, ok := got[int](o); ok {
 		return entries{{sentBy(o), offset}}
 	}
@@ -146,7 +150,13 @@ func entriesOf(o *Operation) entries {
 }
 
 // mistakes has examples of each kind of mistake.
-type mistakes map[string][]string
+type mistakes map[string][]mistake
+
+// mistake is an operation that shows something wrong.
+type mistake struct {
+	*operation
+	text string
+}
 
 // advice says what to change for each kind of mistake. Those that cause others come first.
 var advice = []struct{ kind, help string }{
@@ -164,14 +174,14 @@ var advice = []struct{ kind, help string }{
 	{"messages that nobody could read", "store a message where all nodes find it, and confirm it only then"},
 }
 
-func (m mistakes) add(kind, format string, args ...any) {
-	m[kind] = append(m[kind], fmt.Sprintf(format, args...))
+func (m mistakes) add(o *operation, kind, format string, args ...any) {
+	m[kind] = append(m[kind], mistake{o, fmt.Sprintf(format, args...)})
 }
 
-func (w *kafka) check() Result {
-	found, sent := mistakes{}, map[message]*Operation{}
+func (w *kafka) check() record.Verdict {
+	found, sent := mistakes{}, map[message]*operation{}
 	for _, o := range w.ops {
-		if o.Type() == "send" {
+		if o.Type == "send" {
 			sent[sentBy(o)] = o
 		}
 	}
@@ -179,18 +189,19 @@ func (w *kafka) check() Result {
 	w.checkFinalPolls(found)
 	w.checkCommits(found)
 	if len(found) == 0 {
-		return result(Valid, "%d messages, none lost or out of order", len(sent))
+		return record.Held.Verdict("%d messages, none lost or out of order", len(sent))
 	}
 	var kinds, details []string
+	var shown []*operation
 	help := ""
 	for _, a := range advice {
 		if examples := found[a.kind]; len(examples) > 0 {
 			kinds = append(kinds, fmt.Sprintf("%s (%d)", a.kind, len(examples)))
-			details = append(details, a.kind+": "+examples[0])
-			help = cmp.Or(help, a.help)
+			details = append(details, a.kind+": "+examples[0].text)
+			help, shown = cmp.Or(help, a.help), append(shown, examples[0].operation)
 		}
 	}
-	return bad(help, details, "%s", strings.Join(kinds, ", "))
+	return proven(bad(help, details, "%s", strings.Join(kinds, ", ")), shown...)
 }
 
 // checkFinalPolls blames missing messages on the final polls if these got no answer.
@@ -200,14 +211,14 @@ func (w *kafka) checkFinalPolls(found mistakes) {
 		return
 	}
 	for _, o := range w.ops[len(w.before):] {
-		if o.Outcome == OK {
+		if o.Passed() {
 			continue
 		}
 		kind := "final polls that failed"
-		if timedOut(o.Err) {
+		if o.refusal != nil && timedOut(o.refusal) {
 			kind = "final polls that timed out"
 		}
-		found.add(kind, "%s at %s: %v", o.Node, at(o.Start), o.Err)
+		found.add(o, kind, "%s at %s: %v", o.Peer, at(o.Start), o.Err)
 		delete(found, lost)
 		delete(found, unseen)
 	}
@@ -215,15 +226,15 @@ func (w *kafka) checkFinalPolls(found mistakes) {
 
 // checkCommits finds nodes that never accept a commit. In Maelstrom, their polls do not count.
 func (w *kafka) checkCommits(found mistakes) {
-	var failed []string
+	var failed []mistake
 	for _, o := range w.ops {
 		if polled, _ := got[entries](o); len(polled) == 0 {
 			continue
 		}
-		if o.Err == nil {
+		if o.Err == "" {
 			return
 		}
-		failed = append(failed, fmt.Sprintf("%s at %s: %v", o.Node, at(o.Start), o.Err))
+		failed = append(failed, mistake{o, fmt.Sprintf("%s at %s: %s", o.Peer, at(o.Start), o.Err)})
 	}
 	if len(failed) > 0 {
 		found["commits that all failed"] = failed
@@ -232,7 +243,7 @@ func (w *kafka) checkCommits(found mistakes) {
 
 // checkMessages finds messages that were lost, or are in several places, or were read although sending
 // them had failed. It returns the messages of each key by their offsets.
-func (w *kafka) checkMessages(found mistakes, sent map[message]*Operation) map[string]map[int]string {
+func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[string]map[int]string {
 	logs, places, polled, last := map[string]map[int]string{}, map[message]int{}, map[message]bool{}, offsets{}
 	for _, o := range w.ops {
 		for _, e := range entriesOf(o) {
@@ -240,20 +251,20 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*Operation) map[s
 				logs[e.key] = map[int]string{}
 			}
 			if old, ok := logs[e.key][e.offset]; ok && old != e.msg {
-				found.add("one offset for two messages", "offset %d of key %s has %s and, at %s, %s", e.offset, e.key, old, o.Node, e.msg)
+				found.add(o, "one offset for two messages", "offset %d of key %s has %s and, at %s, %s", e.offset, e.key, old, o.Peer, e.msg)
 			}
 			if old, ok := places[e.message]; ok && old != e.offset {
-				found.add("one message at two offsets", "message %s of key %s is at the offsets %d and, at %s, %d", e.msg, e.key, old, o.Node, e.offset)
+				found.add(o, "one message at two offsets", "message %s of key %s is at the offsets %d and, at %s, %d", e.msg, e.key, old, o.Peer, e.offset)
 			}
 			logs[e.key][e.offset], places[e.message] = e.msg, e.offset
-			if o.Type() == "send" {
+			if o.Type == "send" {
 				continue
 			}
 			polled[e.message], last[e.key] = true, max(last[e.key], e.offset)
 			if s := sent[e.message]; s == nil {
-				w.wire.Tell("%s returns messages that nobody has sent, such as %s; Maelstrom overlooks this", o.Node, e.msg)
-			} else if s.Outcome == Failed {
-				found.add("a message that was not sent", "%s returned message %s of key %s at %s", o.Node, e.msg, e.key, at(o.Start))
+				w.wire.Tell("%s returns messages that nobody has sent, such as %s; Maelstrom overlooks this", o.Peer, e.msg)
+			} else if s.Outcome == record.OutcomeFailed {
+				found.add(o, "a message that was not sent", "%s returned message %s of key %s at %s", o.Peer, e.msg, e.key, at(o.Start))
 			}
 		}
 	}
@@ -266,7 +277,7 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*Operation) map[s
 			if e.offset > last[e.key] {
 				kind = "messages that nobody could read"
 			}
-			found.add(kind, "%s gave message %s of key %s the offset %d at %s, but no poll returned it", o.Node, e.msg, e.key, e.offset, at(o.End))
+			found.add(o, kind, "%s gave message %s of key %s the offset %d at %s, but no poll returned it", o.Peer, e.msg, e.key, e.offset, at(o.End))
 		}
 	}
 	return logs
@@ -283,27 +294,27 @@ func (w *kafka) checkOrder(found mistakes, logs map[string]map[int]string) {
 		what, key string
 	}
 	last := map[position]int{}
-	ops := slices.SortedFunc(slices.Values(w.ops), func(a, b *Operation) int { return cmp.Compare(a.to, b.to) })
+	ops := slices.SortedFunc(slices.Values(w.ops), func(a, b *operation) int { return cmp.Compare(a.to, b.to) })
 	for _, o := range ops {
-		if keys, ok := o.Request["keys"].([]string); ok && o.Outcome != Failed { // it polls other keys from now on
+		if keys, ok := o.request["keys"].([]string); ok && o.Outcome != record.OutcomeFailed { // it polls other keys from now on
 			maps.DeleteFunc(last, func(p position, _ int) bool {
 				return p.process == o.process && p.what == "poll" && !slices.Contains(keys, p.key)
 			})
 		}
 		for _, e := range entriesOf(o) {
-			p := position{o.process, o.Type(), e.key}
+			p := position{o.process, o.Type, e.key}
 			old, ok := last[p]
 			last[p] = e.offset
 			from, _ := slices.BinarySearch(known[e.key], old)
 			to, _ := slices.BinarySearch(known[e.key], e.offset)
 			switch skipped := to - from - 1; {
 			case !ok:
-			case skipped < 0 && o.Type() == "send":
-				found.add("sends that go back", "%s gave a message of key %s the offset %d after %d", o.Node, e.key, e.offset, old)
+			case skipped < 0 && o.Type == "send":
+				found.add(o, "sends that go back", "%s gave a message of key %s the offset %d after %d", o.Peer, e.key, e.offset, old)
 			case skipped < 0:
-				found.add("polls that go back", "%s returned offset %d of key %s again at %s", o.Node, e.offset, e.key, at(o.Start))
-			case skipped > 0 && o.Type() == "poll":
-				found.add("polls that skip messages", "%s left out %d before offset %d of key %s at %s", o.Node, skipped, e.offset, e.key, at(o.Start))
+				found.add(o, "polls that go back", "%s returned offset %d of key %s again at %s", o.Peer, e.offset, e.key, at(o.Start))
+			case skipped > 0 && o.Type == "poll":
+				found.add(o, "polls that skip messages", "%s left out %d before offset %d of key %s at %s", o.Peer, skipped, e.offset, e.key, at(o.Start))
 			}
 		}
 	}

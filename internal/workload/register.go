@@ -2,9 +2,9 @@ package workload
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/maelstrom"
@@ -25,12 +25,12 @@ type keyGroup struct {
 	used map[int]bool // by process
 }
 
-func (w *register) next(c *client) *Operation {
+func (w *register) next(c *client) *operation {
 	const processes = 20
 	size := 2 * len(w.wire.Nodes)
 	g := w.groups[c.thread/size]
 	if g == nil || len(g.used) >= processes && !g.used[c.process] {
-		g = &keyGroup{w.keys, map[int]bool{}}
+		g = &keyGroup{w.firstKey() + w.keys, map[int]bool{}}
 		w.groups[c.thread/size] = g
 		w.keys++
 	}
@@ -48,65 +48,55 @@ func (w *register) next(c *client) *Operation {
 // absent is the result of a read if the key does not exist, or if its value is null.
 const absent = "no value"
 
-// apply returns the value of a key after an operation, and the right result. See app.Model.
-func (o *Operation) apply(value any) (next, result any) {
-	switch {
-	case o.Type() == "write":
-		return o.Request["value"], nil
-	case o.Type() == "read" && value == nil:
-		return nil, absent
-	case o.Type() == "read":
-		return value, value
-	case value == o.Request["from"]:
-		return o.Request["to"], "ok"
+// asRegister returns an operation for the checker.
+func (o *operation) asRegister() invariant.Operation {
+	out := invariant.Operation{Operation: o.Operation, Write: !o.isRead(), Name: o.Type}
+	switch value, ok := got[json.RawMessage](o); {
+	case o.Type == "write":
+		out.Value = strconv.Itoa(o.number("value"))
+		out.Name += " value " + out.Value
+	case o.Type == "cas":
+		out.Old, out.Value = strconv.Itoa(o.number("from")), strconv.Itoa(o.number("to"))
+		out.Name += " from " + out.Old + " to " + out.Value
+	case ok && string(value) != "null":
+		out.Value = maelstrom.Text(value)
+	case o.answered() && (ok || o.refusal.Code == maelstrom.KeyDoesNotExist): // Maelstrom calls the error a failure
+		out.Value, out.Outcome = absent, record.OutcomeOK
 	}
-	return value, "another value"
+	return out
 }
 
-func (w *register) check() Result {
-	histories := make([][]invariant.Applied, w.keys)
-	recorded := make([]map[checked]record.Operation, w.keys)
-	for key := range recorded {
-		recorded[key] = map[checked]record.Operation{}
+// histories returns the operations on each key. Each begins with the key's lack of a value.
+func (w *register) histories() [][]invariant.Operation {
+	start := record.Operation{Start: -2, End: -1, Outcome: record.OutcomeOK}
+	all := make([][]invariant.Operation, w.keys)
+	for i := range all {
+		all[i] = []invariant.Operation{{Operation: start, Write: true, Value: absent}}
 	}
 	for _, o := range w.ops {
-		a, result := invariant.Applied{Operation: o.Record(), Apply: o.apply}, "ok"
-		a.Line = o.Type()
-		for _, name := range []string{"value", "from", "to"} {
-			if v, ok := o.Request[name]; ok {
-				a.Line += fmt.Sprint(" ", name, " ", v)
-			}
-		}
-		value, ok := got[json.RawMessage](o)
-		refused, _ := errors.AsType[*maelstrom.Error](o.Err)
-		switch {
-		case ok && string(value) == "null":
-			result = absent
-		case ok:
-			result = maelstrom.Text(value)
-		case o.Type() == "read" && refused != nil && refused.Code == maelstrom.KeyDoesNotExist:
-			result, a.Err = absent, ""
-		case o.Type() == "read" || o.Outcome == Failed:
-			continue
-		}
-		a.Result = &result
-		key := o.Request["key"].(int)
-		histories[key], recorded[key][checkedAs(a.Operation)] = append(histories[key], a), o.recorded
+		i := o.number("key") - w.firstKey()
+		all[i] = append(all[i], o.asRegister())
 	}
-	given := 0
-	for key, all := range histories {
+	return all
+}
+
+func (w *register) check() record.Verdict {
+	histories, given := w.histories(), 0
+	for i, all := range histories {
 		// Maelstrom ignores reads of a missing key or of null. So a node that forgets everything passes.
-		history := slices.DeleteFunc(slices.Clone(all), func(a invariant.Applied) bool { return *a.Result == absent })
+		history := slices.DeleteFunc(slices.Clone(all), func(o invariant.Operation) bool {
+			return w.overlooks() && !o.Write && o.Value == absent
+		})
 		wrong, err := invariant.CheckOrder(history)
-		switch {
+		switch key := w.firstKey() + i; {
 		case err != nil:
 			given++
 		case wrong != nil:
 			const shown = 6
-			lines := command.Each(wrong.Operations, record.Operation.String)
-			found := bad("a node answered with an old value, or a write was lost. Let one node decide the order, or use lin-kv",
-				lines[max(0, len(lines)-shown):], "key %d is not linearizable: %s", key, wrong.Message)
-			return found.shownBy(wrong, recorded[key])
+			const help = "a node answered with an old value, or a write was lost. Let one node decide the order, or use lin-kv"
+			found := violated(help, fmt.Sprintf("key %d is not linearizable", key), wrong)
+			found.Details = found.Details[max(0, len(found.Details)-shown):]
+			return found
 		case len(all) > len(history):
 			if gone, _ := invariant.CheckOrder(all); gone != nil {
 				w.wire.Tell("a written value is gone, which Maelstrom overlooks: key %d, %s", key, gone.Message)
@@ -114,7 +104,7 @@ func (w *register) check() Result {
 		}
 	}
 	if given > 0 {
-		return result(NoVerdict, "the search for an order was given up for %d of %d keys; use a lower rate", given, w.keys)
+		return record.Undecided.Verdict("the search for an order was given up for %d of %d keys; use a lower rate", given, w.keys)
 	}
-	return result(Valid, "%s, all linearizable", command.Counted(w.keys, "key"))
+	return record.Held.Verdict("%s, all linearizable%s", command.Counted(w.keys, "key"), little(invariant.Overlap(histories...)))
 }

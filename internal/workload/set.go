@@ -8,54 +8,64 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/maelstrom"
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // set sends values to some nodes, and checks that all nodes get to know them. It is the workload
 // broadcast or g-set.
 type set struct {
 	*run
-	request, field string // for a new value
-	list           string // the field with all values in the answer to a read
-	sent           int
-	neighbours     map[string][]string
-	silent         []string // the nodes that did not answer the topology
+	request    string // for a new value
+	list       string // the field with all values in the answer to a read
+	sent       int    // guarded by mu
+	neighbours map[string][]string
+	silent     []string // the nodes that did not answer the topology
 }
 
-func (w *set) next(*client) *Operation {
+// newSet returns a set. field is the field of a request that has the new value.
+func newSet(r *run, request, field, list string) *set {
+	r.values = newValues(field, r.Peers)
+	return &set{run: r, request: request, list: list}
+}
+
+func (w *set) next(*client) *operation {
 	if w.chance.IntN(2) == 0 {
 		return w.read()
 	}
+	number := w.firstValue() + w.sent
 	w.sent++
-	return ask(w.request, fields{w.field: maelstrom.FirstValue + w.sent - 1})
+	w.wire.Follow(number)
+	return ask(w.request, fields{w.values.field: number})
 }
 
-func (w *set) read() *Operation { return askFor[[]int](w.list, "read", nil) }
+func (w *set) perform(c *client, o *operation) {
+	c.call(o)
+	if list, ok := got[[]int](o); ok {
+		w.warn(o.Peer, list)
+	}
+}
+
+func (w *set) read() *operation { return askFor[[]int](w.list, "read", nil) }
 
 func (w *set) final(_ context.Context, c *client) { c.do(w.read()) }
 
 // finalReads returns the latest final read of each node that answered one.
-func (w *set) finalReads() map[string]*Operation {
-	reads := map[string]*Operation{}
+func (w *set) finalReads() map[string]*operation {
+	reads := map[string]*operation{}
 	for _, o := range w.ops[len(w.before):] {
-		if o.Outcome == OK {
-			reads[o.Node] = o
+		if o.Passed() {
+			reads[o.Peer] = o
 		}
 	}
 	return reads
 }
 
-func (w *set) check() Result {
+func (w *set) check() record.Verdict {
 	final := w.finalReads()
 	if wrong := w.askAgain(final); wrong != nil {
 		return *wrong
 	}
-	for _, o := range w.ops {
-		if list, ok := got[[]int](o); ok {
-			w.warn(o.Node, list)
-		}
-	}
-	values := w.follow(w.field)
+	values := w.values.all
 	var late []time.Duration
 	var lost []value
 	for _, v := range values {
@@ -68,34 +78,48 @@ func (w *set) check() Result {
 			lost = append(lost, v)
 		}
 	}
+	if len(lost) == 0 && !w.overlooks() && w.hadTime() {
+		lost = w.overdue(slices.DeleteFunc(slices.Clone(w.ops), func(o *operation) bool { return final[o.Peer] != o })...)
+	}
 	w.countValues(values, lost, late)
-	if len(lost) > 0 {
-		s := w.storyOf(lost[0], w.ops)
-		help := w.advise(s)
-		return s.verdict(help, lost, len(values))
-	}
-	if len(late) == 0 {
+	switch {
+	case len(lost) > 0:
+		s := w.storyOf(lost[0], w.Peers)
+		return s.verdict(w.advise(s), lost, len(values))
+	case len(late) == 0:
 		return nothing(nil, "no value was read")
+	case len(final) == 0:
+		return nothing(nil, "no final read succeeded")
 	}
-	slices.Sort(late)
-	r := result(Valid, "%d values, none lost", len(values))
-	r.late = late
-	if gaps := w.gaps(values, final); len(gaps) > 0 {
-		r.Summary, r.partial = fmt.Sprintf("%d values, but %s", len(values), strings.Join(gaps, "; ")), true
+	w.late = slices.Sorted(slices.Values(late))
+	if gaps := w.gaps(final); len(gaps) > 0 {
+		w.partial = true
+		return record.Held.Verdict("%d values, but %s", len(values), strings.Join(gaps, "; "))
 	}
-	return r
+	return record.Held.Verdict("%d values, none lost", len(values))
+}
+
+// overdue returns the values that a final read lacks, although they were known before it began.
+func (w *set) overdue(reads ...*operation) []value {
+	return slices.DeleteFunc(w.values.missingIn(reads...), func(v value) bool { return v.known.to > v.absent.from })
+}
+
+// hadTime reports whether no fault has hindered the nodes for most of the time of recovery.
+func (w *set) hadTime() bool {
+	since := w.ops[len(w.before)].Start - w.Recovery/2
+	return !slices.ContainsFunc(w.faults(), func(f fault) bool { return hinders(f) && (!f.Over || f.To > since) })
 }
 
 // gaps names the nodes that lack values in the end, or that were not read then. Maelstrom overlooks
 // them, because only the last read of all nodes counts there.
-func (w *set) gaps(values []value, final map[string]*Operation) (gaps []string) {
+func (w *set) gaps(final map[string]*operation) (gaps []string) {
 	var unread, lacking []string
 	most, example := 0, 0
 	for _, id := range w.wire.Nodes {
 		if final[id] == nil {
 			unread = append(unread, id)
-		} else if missed := missedBy(final[id], values); len(missed) > 0 {
-			lacking, most, example = append(lacking, id), max(most, len(missed)), missed[0]
+		} else if missed := w.overdue(final[id]); len(missed) > 0 {
+			lacking, most, example = append(lacking, id), max(most, len(missed)), missed[0].number
 		}
 	}
 	if len(lacking) > 0 {
@@ -113,37 +137,39 @@ func (w *set) gaps(values []value, final map[string]*Operation) (gaps []string) 
 	return gaps
 }
 
-// missedBy returns the values that were known before a read began, and that it lacks.
-func missedBy(read *Operation, values []value) (missed []int) {
-	list, _ := got[[]int](read)
-	list = slices.Sorted(slices.Values(list))
-	for _, v := range values {
-		if _, has := slices.BinarySearch(list, v.number); !has && v.known != nil && v.known.to < read.from {
-			missed = append(missed, v.number)
-		}
-	}
-	return missed
-}
-
 // warn tells about values that a node should not have returned.
 func (w *set) warn(node string, list []int) {
+	w.mu.Lock()
 	has := make([]bool, w.sent)
+	w.mu.Unlock()
 	for _, n := range list {
-		switch i := n - maelstrom.FirstValue; {
-		case i < 0: // the suite may have sent it
+		switch i := n - w.firstValue(); {
+		case i < 0, i >= len(has) && w.wire.Follows(n): // the suite or another workload may have sent it
 		case i >= len(has):
 			w.wire.Tell("%s returns values that nobody has sent, such as %d; Maelstrom overlooks this", node, n)
+			return
 		case has[i]:
 			w.wire.Tell("%s returns values twice, such as %d; Maelstrom overlooks this", node, n)
+			return
 		default:
 			has[i] = true
 		}
 	}
 }
 
+// noteLargeValues tells about the size of a set's values if no node has returned any.
+func (r *run) noteLargeValues() {
+	if r.values == nil || len(r.values.all) == 0 {
+		return
+	}
+	if !slices.ContainsFunc(r.values.all, func(v value) bool { return v.present != nil }) {
+		r.wire.Tell("no value was read back. They begin at %d, and in Maelstrom at 0; a node must accept any integer", r.firstValue())
+	}
+}
+
 // advise adds the messages with a lost value to its story, and returns what to change.
 func (w *set) advise(s *story) (help string) {
-	help = s.add.Node + " never sent it to another node. Send each new value to your neighbours"
+	help = s.add.Peer + " never sent it to another node. Send each new value to your neighbours"
 	repeated := true
 	for _, hop := range w.wire.Way(s.number) {
 		s.evidence.Messages = append(s.evidence.Messages, strconv.Itoa(hop.ID))

@@ -20,17 +20,17 @@ import (
 var loads = map[string]func(*run) load{
 	"echo":       func(r *run) load { return echo{r} },
 	"unique-ids": func(r *run) load { return uniqueIDs{r} },
-	"broadcast":  func(r *run) load { return &set{run: r, request: "broadcast", field: "message", list: "messages"} },
-	"g-set":      func(r *run) load { return &set{run: r, request: "add", field: "element", list: "value"} },
+	"broadcast":  func(r *run) load { return newSet(r, "broadcast", "message", "messages") },
+	"g-set":      func(r *run) load { return newSet(r, "add", "element", "value") },
 	"g-counter":  func(r *run) load { return &counter{run: r} },
 	"pn-counter": func(r *run) load { return &counter{run: r, lowest: -5} },
 	"lin-kv":     func(r *run) load { return &register{run: r, groups: map[int]*keyGroup{}} },
-	"kafka":      func(r *run) load { return &kafka{run: r, keys: keys{make([]int, r.Keys), r.MaxWrites}} },
+	"kafka":      func(r *run) load { return &kafka{run: r, keys: r.newKeys()} },
 	"txn-list-append": func(r *run) load {
-		return &transactions{run: r, write: "append", keys: keys{make([]int, r.Keys), r.MaxWrites}}
+		return &transactions{run: r, write: "append", keys: r.newKeys()}
 	},
 	"txn-rw-register": func(r *run) load {
-		return &transactions{run: r, write: "w", keys: keys{make([]int, r.Keys), r.MaxWrites}}
+		return &transactions{run: r, write: "w", keys: r.newKeys()}
 	},
 }
 
@@ -39,8 +39,6 @@ func Names() []string { return slices.Sorted(maps.Keys(loads)) }
 
 // Settings describe a run of a workload.
 type Settings struct {
-	// Line is the line of the workload in its suite.
-	Line int
 	Name string
 	// Rate is the number of requests per second, from all clients. Workloads for nodes allow 0.
 	Rate    float64
@@ -49,7 +47,7 @@ type Settings struct {
 	// Latency and Distribution belong to messages between nodes.
 	Latency      time.Duration
 	Distribution string
-	// Recovery is the time between the last request and the final reads.
+	// Recovery is how long the peers may take, after the last request and the faults, to answer and to agree.
 	Recovery time.Duration
 	Topology string
 	// Available is the least share of requests that must succeed, or 0.
@@ -61,8 +59,6 @@ type Settings struct {
 	// says that a key has no value, or "".
 	Within  time.Duration
 	Missing string
-	// Prepared is called when the nodes are ready for the first request. It may be nil.
-	Prepared func()
 }
 
 // clients returns the number of clients.
@@ -129,7 +125,7 @@ func (s *Settings) own() []Setting {
 var commandDefaults = map[string]map[string]string{
 	Register: {
 		"time-limit": "60", "rate": "50", "concurrency": "4n", "availability": "any", "within": "5", "missing": "",
-		"key-count": "3",
+		"key-count": "3", "recovery": "30",
 	},
 	Set: {
 		"time-limit": "60", "rate": "20", "concurrency": "4n", "availability": "any", "within": "5", "missing": "",

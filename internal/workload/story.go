@@ -4,56 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
-
-// value is what happened to one value of a set.
-type value struct {
-	number int
-	add    *Operation
-	known  *Operation // after it, all reads should have the value; nil if nobody knows it
-	// The latest reads with and without it, by their start.
-	present, absent *Operation
-}
-
-// follow returns what happened to each value that was added to a set. field is the field of the
-// requests that has the value.
-func (h *history) follow(field string) []value {
-	var values []value
-	places := map[int]int{} // in values, by number
-	for _, o := range h.ops {
-		if n, ok := o.Request[field].(int); ok {
-			v := value{number: n, add: o}
-			if o.Outcome == OK {
-				v.known = o
-			}
-			places[n], values = len(values), append(values, v)
-		}
-	}
-	for _, o := range h.ops {
-		list, ok := got[[]int](o)
-		if !ok {
-			continue
-		}
-		for _, n := range list {
-			if i, ok := places[n]; ok {
-				values[i].present = o
-			}
-		}
-		for i := range values {
-			switch v := &values[i]; {
-			case v.present != o && v.add.from < o.to:
-				v.absent = o
-			case v.present == o && (v.known == nil || o.to < v.known.to):
-				v.known = o
-			}
-		}
-	}
-	return values
-}
 
 // story tells what happened to a lost value.
 type story struct {
@@ -69,48 +25,40 @@ type storyLine struct {
 	text string
 }
 
-// storyOf begins the story of a lost value. reads say which peers have it in the end.
-func (h *history) storyOf(v value, reads []*Operation) *story {
+// storyOf begins the story of a lost value. The latest reads of the peers say who has it in the end.
+func (h *history) storyOf(v value, peers []string) *story {
 	s := &story{value: v}
 	s.show(v.add)
-	holds, latest := map[string]bool{}, map[string]*Operation{} // by peer
-	for _, o := range reads {
-		if list, ok := got[[]int](o); ok {
-			holds[o.Node], latest[o.Node] = slices.Contains(list, v.number), o
-		}
-	}
-	for _, id := range h.peers {
-		if has, asked := holds[id]; has {
+	var forgotten *operation // the latest read with it at a peer that lacks it
+	for _, id := range peers {
+		switch latest, with := h.values.readers[id].latest, h.values.lastWith(id, v); {
+		case latest == nil:
+		case latest == with:
 			s.have = append(s.have, id)
-		} else if asked {
+		default:
 			s.lack = append(s.lack, id)
-			s.show(latest[id])
+			if s.show(latest); with != nil {
+				forgotten = later(forgotten, with)
+			}
 		}
 	}
-	if v.add.Outcome == OK {
-		s.tell(v.known.End, "%s acknowledged %s", v.add.Node, v.add.name())
+	name := "it"
+	if h.Commands != nil {
+		name = strconv.Quote(v.add.Line)
+	}
+	if v.add.Passed() {
+		s.tell(v.known.End, "%s acknowledged %s", v.add.Peer, name)
 	} else {
-		s.tell(v.add.Start, "%s did not acknowledge %s", v.add.Node, v.add.name())
-		s.tell(v.known.End, "%s returned it", v.known.Node)
+		s.tell(v.add.Start, "%s did not acknowledge %s", v.add.Peer, name)
+		s.tell(v.known.End, "%s returned it", v.known.Peer)
 		s.show(v.known)
 	}
-	for _, o := range slices.Backward(h.ops) {
-		if list, _ := got[[]int](o); slices.Contains(s.lack, o.Node) && slices.Contains(list, v.number) {
-			s.tell(o.Start, "%s still had it, and forgot it later", o.Node)
-			s.forgot = o.Node
-			s.show(o)
-			break
-		}
+	if forgotten != nil {
+		s.tell(forgotten.Start, "%s still had it, and forgot it later", forgotten.Peer)
+		s.forgot = forgotten.Peer
+		s.show(forgotten)
 	}
 	return s
-}
-
-// name returns how a story calls an operation.
-func (o *Operation) name() string {
-	if o.line == "" {
-		return "it"
-	}
-	return fmt.Sprintf("%q", o.line)
 }
 
 func (s *story) tell(at time.Duration, format string, args ...any) {
@@ -118,14 +66,14 @@ func (s *story) tell(at time.Duration, format string, args ...any) {
 }
 
 // show adds an operation to the evidence.
-func (s *story) show(o *Operation) {
-	if !slices.Contains(s.evidence.Operations, o.recorded) {
-		s.evidence.Operations = append(s.evidence.Operations, o.recorded)
+func (s *story) show(o *operation) {
+	if !slices.Contains(s.evidence.Operations, o.Operation) {
+		s.evidence.Operations = append(s.evidence.Operations, o.Operation)
 	}
 }
 
 // verdict ends the story, which is about the first of the lost values.
-func (s *story) verdict(help string, lost []value, all int) Result {
+func (s *story) verdict(help string, lost []value, all int) record.Verdict {
 	have, lack := cmp.Or(strings.Join(s.have, " "), "nobody"), strings.Join(s.lack, " ")
 	s.tell(s.absent.Start, "%s had it; %s did not", have, lack)
 	s.show(s.absent)
@@ -143,6 +91,6 @@ func (s *story) verdict(help string, lost []value, all int) Result {
 		details = append(details, others)
 	}
 	found := bad(help, details, "%d of %d values were lost", len(lost), all)
-	found.Evidence = &s.evidence
+	found.At, found.Evidence = s.absent.End, &s.evidence
 	return found
 }

@@ -9,12 +9,13 @@ import (
 	"sync"
 
 	"peerlab.example/peerlab/internal/maelstrom"
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // begin tells all nodes of the workload broadcast who their neighbours are. As in Maelstrom, a wrong
 // answer ends the workload, unless the wire is lenient. A missing one does not, because a fault may have
 // hit the node.
-func (w *set) begin(ctx context.Context) *Result {
+func (w *set) begin(ctx context.Context) *record.Verdict {
 	if w.Name != "broadcast" {
 		return nil
 	}
@@ -46,7 +47,7 @@ func (w *set) begin(ctx context.Context) *Result {
 
 // askAgain repeats the topology for nodes that did not answer it, but answered a final read. It
 // returns a verdict if one of them still does not accept it.
-func (w *set) askAgain(final map[string]*Operation) *Result {
+func (w *set) askAgain(final map[string]*operation) *record.Verdict {
 	if w.wire.Lenient {
 		return nil
 	}
@@ -63,7 +64,7 @@ func (w *set) askAgain(final map[string]*Operation) *Result {
 		}
 		// The node may have been killed or paused since its read.
 		ctx, stop := context.WithTimeout(context.Background(), patience)
-		_, down := conn.Call(ctx, id, w.read().Request)
+		_, down := conn.Call(ctx, id, w.read().request)
 		if stop(); down == nil && started == w.wire.Started(id) && started <= final[id].Start {
 			return wrongTopology(id, err)
 		}
@@ -75,13 +76,13 @@ func (w *set) sendTopology(ctx context.Context, conn *maelstrom.Client, node str
 	limited, stop := context.WithTimeout(ctx, patience)
 	defer stop()
 	o := ask("topology", fields{"topology": w.neighbours})
-	if o.Answer, err = conn.Call(limited, node, o.Request); err != nil {
+	if o.answer, err = conn.Call(limited, node, o.request); err != nil {
 		return err
 	}
 	return o.checkFields()
 }
 
-func wrongTopology(node string, err error) *Result {
+func wrongTopology(node string, err error) *record.Verdict {
 	found := bad(`answer topology with only the fields "type": "topology_ok" and "in_reply_to"`, nil,
 		"%s did not accept its topology: %v", node, err)
 	return &found

@@ -55,41 +55,41 @@ var verdicts = map[string]struct {
 	workload string
 	spoil    func(*shared, string, object, object)
 	setting  string
-	verdict  Verdict
+	verdict  record.Result
 	want     string
 }{
-	"0 for a key without a value": {"txn-rw-register", change("txn", zeroForNull), "", Valid, "return null"},
-	"null for a key without one":  {"lin-kv", nullAtFirst, "", Valid, "all linearizable"},
+	"0 for a key without a value": {"txn-rw-register", change("txn", zeroForNull), "", record.Held, "return null"},
+	"null for a key without one":  {"lin-kv", nullAtFirst, "", record.Held, "all linearizable"},
 	"a text for a number": {
-		"lin-kv", often("value", func(*shared, any) any { return "1" }), "", Invalid, "not linearizable",
+		"lin-kv", often("value", func(*shared, any) any { return "1" }), "", record.Broken, "not linearizable",
 	},
 	"null for a sum": {
-		"g-counter", change("read", func(_ string, _, a object) { a["value"] = nil }), "", Invalid, "wrong form: null",
+		"g-counter", change("read", func(_ string, _, a object) { a["value"] = nil }), "", record.Empty, "invalid: no read succeeded",
 	},
 	"an extra field in topology_ok": {
 		"broadcast", change("topology", func(_ string, r, a object) { a["topology"] = r["topology"] }), "",
-		Invalid, `topology_ok has an extra field "topology"`,
+		record.Broken, `topology_ok has an extra field "topology"`,
 	},
 	"a wrong type for topology_ok": {
-		"broadcast", change("topology", func(_ string, _, a object) { a["type"] = "ok" }), "", Invalid, `not "topology_ok"`,
+		"broadcast", change("topology", func(_ string, _, a object) { a["type"] = "ok" }), "", record.Broken, `not "topology_ok"`,
 	},
-	"no topology_ok": {"broadcast", change("topology", ignore), "", Invalid, "n0 did not accept its topology"},
+	"no topology_ok": {"broadcast", change("topology", ignore), "", record.Broken, "n0 did not accept its topology"},
 	"topology without a client": {
 		"broadcast", change("topology", func(node string, r, a object) {
 			if node == "n2" {
 				refuse(node, r, a)
 			}
-		}), "concurrency 1", Invalid, "n2 did not accept its topology",
+		}), "concurrency 1", record.Broken, "n2 did not accept its topology",
 	},
-	"nodes that are never read": {"g-set", nil, "concurrency 1", Valid, "no final read of n1 n2"},
-	"a final poll is too slow":  {"kafka", change("poll", slowFinalPoll), "", Invalid, "within the time-out of 5s"},
-	"no commit works":           {"kafka", change("commit_offsets", refuse), "", Invalid, "commits that all failed"},
-	"rate 0":                    {"lin-kv", nil, "rate 0", Valid, "nothing was judged"},
-	"rate 0 with final reads":   {"g-counter", nil, "rate 0", Valid, "every node counts 0"},
-	"rate 0 without values":     {"broadcast", nil, "rate 0", NoVerdict, "no value was read"},
-	"rate 0 with transactions":  {"txn-list-append", nil, "rate 0", NoVerdict, "nothing was judged"},
-	"too low a rate":            {"echo", nil, "rate 0.00001", NoVerdict, "no request was sent"},
-	"a model with a blind spot": {"txn-list-append", nil, "consistency-models PL-2,PL-CS", Valid, "also forbids G-cursor"},
+	"nodes that are never read": {"g-set", nil, "concurrency 1", record.Held, "no final read of n1 n2"},
+	"a final poll is too slow":  {"kafka", change("poll", slowFinalPoll), "", record.Broken, "within the time-out of 5s"},
+	"no commit works":           {"kafka", change("commit_offsets", refuse), "", record.Broken, "commits that all failed"},
+	"rate 0":                    {"lin-kv", nil, "rate 0", record.Held, "nothing was judged"},
+	"rate 0 with final reads":   {"g-counter", nil, "rate 0", record.Held, "every node counts 0"},
+	"rate 0 without values":     {"broadcast", nil, "rate 0", record.Empty, "no value was read"},
+	"rate 0 with transactions":  {"txn-list-append", nil, "rate 0", record.Empty, "nothing was judged"},
+	"too low a rate":            {"echo", nil, "rate 0.00001", record.Empty, "no request was sent"},
+	"a model with a blind spot": {"txn-list-append", nil, "consistency-models PL-2,PL-CS", record.Held, "also forbids G-cursor"},
 }
 
 func TestVerdicts(t *testing.T) {
@@ -103,8 +103,8 @@ func TestVerdicts(t *testing.T) {
 			}
 			r, notes := judgeNodes(t, test.workload, test.spoil, more...)
 			text := strings.Join(append(notes, r.Summary, r.Help), "\n")
-			if r.Verdict != test.verdict || !strings.Contains(text, test.want) {
-				t.Errorf("got %s and %q, want %s and %q", r.Verdict, text, test.verdict, test.want)
+			if r.Result != test.verdict || !strings.Contains(text, test.want) {
+				t.Errorf("got %s and %q, want %s and %q", r.Result, text, test.verdict, test.want)
 			}
 		})
 	}
@@ -137,7 +137,7 @@ func TestInterruptedTopologyBlamesNobody(t *testing.T) {
 		}
 		ctx, stop := context.WithTimeout(t.Context(), time.Second)
 		defer stop()
-		if _, err := Run(ctx, w, *s, func(record.Operation) {}); !errors.Is(err, context.DeadlineExceeded) {
+		if _, _, err := Run(ctx, newLab(w), w, Job{Settings: *s}); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got the error %v, want that of the context", err)
 		}
 	})

@@ -13,65 +13,47 @@ import (
 )
 
 // Run sends requests to the nodes of a wire for the time in the settings, and judges the answers. It
-// returns an error if ctx ends before that. done is called after each request.
-func Run(ctx context.Context, wire *maelstrom.Wire, s Settings, done func(record.Operation)) (*Result, error) {
-	if err := s.Check(len(wire.Nodes)); err != nil {
-		return nil, err
+// returns an error if ctx ends before that. The figures may be nil.
+func Run(ctx context.Context, lab Lab, wire *maelstrom.Wire, j Job) (record.Verdict, *record.Figures, error) {
+	if err := j.Check(len(wire.Nodes)); err != nil {
+		return record.Verdict{}, nil, err
 	}
-	r := &run{
-		history: &history{Settings: s, peers: wire.Nodes, now: wire.Now, chance: rand.New(rand.NewPCG(wire.Seed, 1))},
-		wire:    wire, done: done, clients: make([]*client, s.clients(len(wire.Nodes))),
-	}
-	wire.SetLatency(s.Latency, s.Distribution)
-	r.load = loads[s.Name](r)
-	for i := range r.clients {
-		r.clients[i] = &client{run: r, thread: i, process: i, node: wire.Nodes[i%len(wire.Nodes)], conn: wire.Client(), offsets: offsets{}}
-	}
-	r.processes = len(r.clients)
+	r := newRun(lab, wire, j)
 	defer r.each(func(c *client) { c.conn.Close() })
 	if wrong := r.load.begin(ctx); wrong != nil {
-		return wrong, nil
+		wrong.Summary = Word(wrong.Result) + ": " + wrong.Summary
+		return *wrong, nil, nil
 	}
-	if s.Prepared != nil {
-		s.Prepared()
+	if j.Prepared != nil {
+		j.Prepared()
 	}
 	before, _ := wire.Stats()
-	r.turn = time.Now()
-	limited, stop := context.WithTimeout(ctx, s.Length)
-	defer stop()
-	if s.Rate == 0 {
-		<-limited.Done()
-	}
-	r.each(func(c *client) {
-		for s.Rate > 0 && wait(limited, r.nextTurn()) {
-			r.mu.Lock()
-			o := r.load.next(c)
-			r.mu.Unlock()
-			c.do(o)
-		}
-	})
-	if f, ok := r.load.(interface {
-		final(ctx context.Context, c *client)
-	}); ok && sleep.For(ctx, s.Recovery) == nil {
-		r.before = slices.Clone(r.ops)
-		r.each(func(c *client) { f.final(ctx, c) })
-	}
+	r.generate(ctx)
+	silent := r.finish(ctx)
+	r.noteLargeValues()
 	if err := context.Cause(ctx); err != nil {
-		return nil, err
+		return record.Verdict{}, nil, err
 	}
-	return r.report(r.load.check(), before), nil
+	if len(r.clients) < len(r.Peers) { // the nodes without a client may answer
+		silent = nil
+	}
+	return r.report(r.judgeRecovery(r.load.check(), silent), before), r.allFigures(), nil
 }
 
-// load is a workload. If it has a final phase, it also has the method final, which is called for each
-// client.
+// load is a workload for nodes.
 type load interface {
 	// begin prepares the nodes. It returns a verdict if the workload cannot go on.
-	begin(ctx context.Context) *Result
+	begin(ctx context.Context) *record.Verdict
 	// next returns the next request of a client, while the lock is held. perform sends it.
-	next(c *client) *Operation
-	perform(c *client, o *Operation)
+	next(c *client) *operation
+	perform(c *client, o *operation)
 	// check judges all operations.
-	check() Result
+	check() record.Verdict
+}
+
+// finalLoad is a load with a final phase. final is called for each client.
+type finalLoad interface {
+	final(ctx context.Context, c *client)
 }
 
 // run is one run of a workload for nodes.
@@ -79,16 +61,95 @@ type run struct {
 	*history
 	load      load
 	wire      *maelstrom.Wire
-	done      func(record.Operation)
 	clients   []*client
-	figures   record.Figures
-	before    []*Operation // those before the final phase
+	before    []*operation // those before the final phase
 	processes int          // guarded by mu; the number of clients so far
+
+	figures record.Figures  // at first, the traffic of earlier workloads
+	late    []time.Duration // how long each value took to reach all nodes, sorted
+	partial bool            // some nodes lack values or were not read, so late does not cover all nodes
 }
 
-func (r *run) begin(context.Context) *Result { return nil }
+func newRun(lab Lab, wire *maelstrom.Wire, j Job) *run {
+	j.Peers = wire.Nodes
+	chance := rand.New(rand.NewPCG(j.Seed, uint64(j.place)<<32+1)) //nolint:gosec // place is not negative
+	r := &run{history: &history{Job: j, lab: lab, chance: chance}, wire: wire, processes: j.clients(len(j.Peers))}
+	wire.SetLatency(j.Latency, j.Distribution)
+	if j.place > 0 {
+		r.figures = *r.allFigures()
+	}
+	r.load = loads[j.Name](r)
+	for i := range r.processes {
+		node := j.Peers[i%len(j.Peers)]
+		r.clients = append(r.clients, &client{run: r, thread: i, process: i, node: node, conn: wire.Client(), offsets: offsets{}})
+	}
+	return r
+}
 
-func (r *run) perform(c *client, o *Operation) { c.call(o) }
+func (r *run) begin(context.Context) *record.Verdict { return nil }
+
+func (r *run) perform(c *client, o *operation) { c.call(o) }
+
+// overlooks reports whether the verdict must overlook the mistakes that Maelstrom does. They then only get
+// a note. That is so for the command "maelstrom", and not for other suites.
+func (r *run) overlooks() bool { return !r.wire.Lenient }
+
+// generate sends requests for the time in the settings, and waits for their answers.
+func (r *run) generate(ctx context.Context) {
+	r.turn = time.Now()
+	limited, stop := context.WithTimeout(ctx, r.Length)
+	defer stop()
+	if r.Rate == 0 {
+		<-limited.Done()
+	}
+	r.each(func(c *client) {
+		for r.Rate > 0 && wait(limited, r.nextTurn()) {
+			c.doNext()
+		}
+	})
+}
+
+// finish runs the final phase, or else makes sure that the nodes still answer. It returns the last round of
+// requests if nobody has answered it.
+func (r *run) finish(ctx context.Context) (silent []*operation) {
+	if f, ok := r.load.(finalLoad); ok {
+		return r.finalPhase(ctx, f)
+	}
+	if len(r.ops) == 0 || ctx.Err() != nil || r.Name == "echo" || r.stillAnswers(r.ops, lastChange(r.faults())) {
+		return nil // echo demands every answer anyway
+	}
+	return r.probe(ctx, func() []*operation {
+		before := len(r.ops)
+		r.each(func(c *client) {
+			if c.thread < len(r.Peers) {
+				c.doNext()
+			}
+		})
+		return unanswered(r.ops[before:])
+	})
+}
+
+// finalPhase waits for the time of recovery, and reads. It does so again if nobody answers, and faults
+// have cut that time short.
+func (r *run) finalPhase(ctx context.Context, f finalLoad) (silent []*operation) {
+	for round := 0; ; round++ {
+		began := r.lab.Now()
+		if sleep.For(ctx, r.Recovery) != nil {
+			return nil
+		}
+		r.before = slices.Clone(r.ops)
+		r.each(func(c *client) { f.final(ctx, c) })
+		if silent = unanswered(r.ops[len(r.before):]); !r.shouldAnswer(silent) {
+			return silent
+		}
+		if round == 0 {
+			defer r.lab.Calm(ctx)()
+		}
+		if r.awaitRepairs(ctx); lastChange(r.faults()) <= began || excuse(r.faults()) != "" {
+			return silent
+		}
+	}
+}
 
 // each calls a function for all clients at the same time.
 func (r *run) each(do func(c *client)) {

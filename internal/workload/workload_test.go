@@ -1,16 +1,11 @@
 package workload
 
 import (
-	"bufio"
-	"encoding/json"
 	"fmt"
-	"io"
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 
-	"peerlab.example/peerlab/internal/maelstrom"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
@@ -132,52 +127,14 @@ func (s *shared) read(workload, node string, request, answer object) object {
 	return answer
 }
 
-// judgeNodes runs a workload with three nodes, and returns the verdict and the notes. more has
-// further settings. An answer without fields is not sent.
+// judgeNodes runs a workload with three nodes as Maelstrom would, and returns the verdict and the notes.
+// more has further settings. An answer without fields is not sent.
 func judgeNodes(
 	t *testing.T, name string, spoil func(s *shared, node string, request, answer object),
 	more ...[2]string,
-) (result *Result, notes []string) {
+) (result record.Verdict, notes []string) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		s := &shared{keys: map[string]any{}, logs: map[string][]any{}, marks: map[string]any{}, spoil: spoil}
-		w := maelstrom.New(maelstrom.Config{Nodes: []string{"n0", "n1", "n2"}, Seed: 1, Note: func(text string) { notes = append(notes, text) }})
-		defer w.Close()
-		for _, id := range w.Nodes {
-			in, stdin := io.Pipe()
-			stdout := w.Connect(id, stdin)
-			go func() {
-				for lines := bufio.NewScanner(in); lines.Scan(); {
-					var m struct {
-						Src  string
-						Body object
-					}
-					if err := json.Unmarshal(lines.Bytes(), &m); err != nil {
-						t.Error(err)
-					}
-					answer := s.read(name, id, m.Body, s.answer(id, m.Body))
-					if len(answer) == 0 {
-						continue
-					}
-					if err := json.NewEncoder(stdout).Encode(object{"src": id, "dest": m.Src, "body": answer}); err != nil {
-						t.Error(err)
-					}
-				}
-			}()
-		}
-		settings, err := New(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, set := range append([][2]string{{"time-limit", "5"}, {"rate", "80"}, {"concurrency", "2n"}}, more...) {
-			if err := settings.Set(set[0], set[1]); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if result, err = Run(t.Context(), w, *settings, func(record.Operation) {}); err != nil {
-			t.Fatal(err)
-		}
-	})
+	withNodes(t, name, spoil, func(l *lab) { result, notes = l.run(name, more...), l.notes })
 	return result, notes
 }
 
@@ -188,8 +145,8 @@ func TestValid(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r, notes := judgeNodes(t, name, nil)
-			if r.Verdict != Valid || len(notes) > 0 {
-				t.Errorf("got %+v and the notes %q, want a valid run without notes", *r, notes)
+			if r.Result != record.Held || len(notes) > 0 {
+				t.Errorf("got %+v and the notes %q, want a valid run without notes", r, notes)
 			}
 		})
 	}
@@ -240,8 +197,8 @@ func TestInvalid(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r, _ := judgeNodes(t, name, test.spoil)
-			if r.Verdict != Invalid || !strings.Contains(r.Summary, test.want) {
-				t.Errorf("got %+v, want an invalid run with %q", *r, test.want)
+			if r.Result != record.Broken || !strings.Contains(r.Summary, test.want) {
+				t.Errorf("got %+v, want an invalid run with %q", r, test.want)
 			}
 			if test.want == "were lost" || name == "lin-kv" {
 				if r.Evidence == nil || len(r.Evidence.Operations) == 0 || !strings.HasPrefix(r.Evidence.Operations[0].Line, "{") {
@@ -299,8 +256,8 @@ func TestAdvice(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if r, _ := judgeNodes(t, test.workload, test.spoil); r.Verdict != Invalid || !strings.Contains(r.Help, test.want) {
-				t.Errorf("got %+v, want an invalid run and the help %q", *r, test.want)
+			if r, _ := judgeNodes(t, test.workload, test.spoil); r.Result != record.Broken || !strings.Contains(r.Help, test.want) {
+				t.Errorf("got %+v, want an invalid run and the help %q", r, test.want)
 			}
 		})
 	}
@@ -331,8 +288,8 @@ func TestMistakes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r, notes := judgeNodes(t, "echo", test.spoil)
-			if r.Verdict != Invalid || !strings.Contains(strings.Join(notes, "\n"), test.want) {
-				t.Errorf("got %+v and the notes %q, want an invalid run and %q", *r, notes, test.want)
+			if r.Result != record.Broken || !strings.Contains(strings.Join(notes, "\n"), test.want) {
+				t.Errorf("got %+v and the notes %q, want an invalid run and %q", r, notes, test.want)
 			}
 		})
 	}
@@ -346,7 +303,7 @@ func TestForgottenKeys(t *testing.T) {
 			clear(s.keys)
 		}
 	})
-	if r.Verdict != Valid || !strings.Contains(strings.Join(notes, "\n"), "a written value is gone") {
-		t.Errorf("got %+v and the notes %q, want a valid run with a note", *r, notes)
+	if r.Result != record.Held || !strings.Contains(strings.Join(notes, "\n"), "a written value is gone") {
+		t.Errorf("got %+v and the notes %q, want a valid run with a note", r, notes)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/workload"
 )
 
 // storePages is the path of a store. As an http.Handler, it shows the runs and their files. It follows
@@ -126,7 +127,7 @@ func storedVerdict(files fs.FS, folder string) string {
 		text, _ := fs.ReadFile(files, name) // an unreadable file has no verdict
 		for verdict, value := range ednVerdicts {
 			if strings.HasSuffix(strings.TrimSpace(string(text)), ":valid? "+value+"}") {
-				return string(verdict)
+				return workload.Word(verdict)
 			}
 		}
 	}

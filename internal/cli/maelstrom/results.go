@@ -3,7 +3,6 @@ package maelstrom
 import (
 	"bufio"
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -19,23 +18,15 @@ import (
 // results are a run in the terms of Maelstrom.
 type results struct {
 	run      *record.Run
-	verdict  workload.Verdict
-	finished bool        // false if the run was interrupted, or its runner failed
-	reasons  []string    // why the run is not valid
-	step     record.Step // of the workload; empty if it has not ended
-	requests []request
-}
-
-// request is an operation of the workload.
-type request struct {
-	record.Operation
-	kind    string // the type of its message
-	outcome string // ok, fail or info
+	verdict  record.Result // Held, Broken or Undecided
+	finished bool          // false if the run was interrupted, or its runner failed
+	reasons  []string      // why the run is not valid
+	step     record.Step   // of the workload; empty if it has not ended
 }
 
 // resultsOf returns the results of a run. broken is the error of the runner.
 func resultsOf(run *record.Run, broken error) *results {
-	r := &results{run: run, verdict: workload.Invalid, finished: run.Over && !run.Interrupted && broken == nil}
+	r := &results{run: run, verdict: record.Broken, finished: run.Over && !run.Interrupted && broken == nil}
 	if i := slices.IndexFunc(run.Steps, func(s record.Step) bool { return s.Kind == "workload" }); i >= 0 {
 		r.step = run.Steps[i]
 	}
@@ -43,54 +34,34 @@ func resultsOf(run *record.Run, broken error) *results {
 	if broken != nil {
 		r.reasons = slices.Compact(append(r.reasons, broken.Error()))
 	}
+	_, succeeded := r.stats()
+	unjudged := r.step.Result == record.Empty || r.step.Result == record.Undecided
 	switch {
-	case !r.finished, len(run.Problems) == 0 && strings.HasPrefix(r.step.Err, string(workload.NoVerdict)):
-		r.verdict = workload.NoVerdict
+	case !r.finished, len(run.Problems) == 0 && unjudged && succeeded:
+		r.verdict = record.Undecided
 	case run.OK():
-		r.verdict = workload.Valid
-	}
-	r.requests = command.Each(run.Operations, requestOf)
-	return r
-}
-
-// stepVerdict returns the verdict of a step "workload".
-func stepVerdict(s record.Step) workload.Verdict {
-	switch {
-	case s.Status == record.Passed:
-		return workload.Valid
-	case strings.HasPrefix(s.Err, string(workload.Invalid)):
-		return workload.Invalid
-	}
-	return workload.NoVerdict
-}
-
-func requestOf(o record.Operation) request {
-	var body struct {
-		Type string `json:"type"`
-	}
-	_ = json.Unmarshal([]byte(o.Line), &body) // the workload has written it
-	r := request{Operation: o, kind: cmp.Or(body.Type, "other"), outcome: "info"}
-	if o.NoEffect {
-		r.outcome = "fail"
-	} else if o.Err == "" {
-		r.outcome = "ok"
+		r.verdict = record.Held
 	}
 	return r
 }
 
 // ednVerdicts are the values of the key :valid?.
-var ednVerdicts = map[workload.Verdict]string{workload.Valid: "true", workload.Invalid: "false", workload.NoVerdict: ":unknown"}
+var ednVerdicts = map[record.Result]string{record.Held: "true", record.Broken: "false", record.Undecided: ":unknown"}
+
+// ednOutcomes are Maelstrom's words for outcomes.
+var ednOutcomes = map[record.Outcome]string{record.OutcomeOK: "ok", record.OutcomeFailed: "fail", record.OutcomeUnknown: "info"}
 
 // writeEDN writes results.edn. As in Maelstrom, the verdict is in the last line.
 func (r *results) writeEDN(w io.Writer) error {
-	all, ok := len(r.requests), 0
-	for _, o := range r.requests {
-		if o.outcome == "ok" {
+	stats, _ := r.stats()
+	all, ok := len(r.run.Operations), 0
+	for _, o := range r.run.Operations {
+		if o.Passed() {
 			ok++
 		}
 	}
 	entries := []string{
-		":stats " + r.stats(), ":availability " + ednMap(2, ":ok-fraction "+ednRatio(ok, all)),
+		":stats " + stats, ":availability " + ednMap(2, ":ok-fraction "+ednRatio(ok, all)),
 	}
 	if f := r.step.Figures; f != nil {
 		both := record.Traffic{Sent: f.Clients.Sent + f.Servers.Sent, Received: f.Clients.Received + f.Servers.Received}
@@ -107,15 +78,15 @@ func (r *results) writeEDN(w io.Writer) error {
 	return err
 }
 
-// stats counts the outcomes of all requests, and of each kind. Each kind must succeed once.
-func (r *results) stats() string {
+// stats counts the outcomes of all requests, and of each kind. It is valid if each kind has succeeded once.
+func (r *results) stats() (text string, valid bool) {
 	all, byKind := map[string]int{}, map[string]map[string]int{}
-	for _, o := range r.requests {
-		if byKind[o.kind] == nil {
-			byKind[o.kind] = map[string]int{}
+	for _, o := range r.run.Operations {
+		if byKind[o.Type] == nil {
+			byKind[o.Type] = map[string]int{}
 		}
-		all[o.outcome]++
-		byKind[o.kind][o.outcome]++
+		all[ednOutcomes[o.Outcome]]++
+		byKind[o.Type][ednOutcomes[o.Outcome]]++
 	}
 	counts := func(valid bool, n map[string]int) []string {
 		return []string{
@@ -124,18 +95,19 @@ func (r *results) stats() string {
 		}
 	}
 	var kinds []string
-	valid := true
+	valid = true
 	for _, kind := range slices.Sorted(maps.Keys(byKind)) {
 		n := byKind[kind]
-		valid = valid && n["ok"] > 0
-		kinds = append(kinds, ":"+kind+" "+ednMap(4, counts(n["ok"] > 0, n)...))
+		enough := n["ok"] > 0 || !workload.MustSucceed(kind)
+		valid = valid && enough
+		kinds = append(kinds, ":"+kind+" "+ednMap(4, counts(enough, n)...))
 	}
-	return ednMap(2, append(counts(valid, all), ":by-f "+ednMap(3, kinds...))...)
+	return ednMap(2, append(counts(valid, all), ":by-f "+ednMap(3, kinds...))...), valid
 }
 
 // workload returns the verdict of the workload, and what it has found.
 func (r *results) workload() string {
-	entries := []string{":valid? " + ednVerdicts[stepVerdict(r.step)]}
+	entries := []string{":valid? " + cmp.Or(ednVerdicts[r.step.Result], ednVerdicts[record.Undecided])}
 	if f := r.step.Figures; f != nil && f.Values > 0 {
 		var latencies []string
 		for i, d := range f.Latencies {
@@ -180,8 +152,7 @@ func ednStrings(texts []string) string {
 	return "[" + strings.Join(quoted, "\n    ") + "]"
 }
 
-// oneLine makes a text from a node fit for a file with lines and tabs. It cuts long texts, because the
-// answers to reads can add up to hundreds of megabytes.
+// oneLine makes a text from a node fit for a file with lines and tabs. It cuts long texts.
 func oneLine(s string) string {
 	const most = 500 // bytes
 	if len(s) > most {
@@ -195,22 +166,19 @@ func oneLine(s string) string {
 func (r *results) writeHistory(w io.Writer) error {
 	type line struct {
 		at            time.Duration
-		of            *request
+		of            *record.Operation
 		outcome, text string
 	}
 	var lines []line
-	for i := range r.requests {
-		o := &r.requests[i]
-		answer := cmp.Or(o.Err, "nil")
-		if o.Result != nil {
-			answer = *o.Result
-		}
-		lines = append(lines, line{o.Start, o, "invoke", o.Line}, line{max(o.Start, o.End), o, o.outcome, answer})
+	for i := range r.run.Operations {
+		o := &r.run.Operations[i]
+		answer := cmp.Or(o.Answer(), "nil")
+		lines = append(lines, line{o.Start, o, "invoke", o.Line}, line{max(o.Start, o.End), o, ednOutcomes[o.Outcome], answer})
 	}
 	slices.SortStableFunc(lines, func(a, b line) int { return cmp.Compare(a.at, b.at) })
 	out := bufio.NewWriter(w)
 	for _, l := range lines { // Flush returns the first error
-		_, _ = fmt.Fprintf(out, "%s\t:%s\t:%s\t%s\t%.6fs\n", l.of.Peer, l.outcome, l.of.kind, oneLine(l.text), l.at.Seconds())
+		_, _ = fmt.Fprintf(out, "%s\t:%s\t:%s\t%s\t%.6fs\n", l.of.Peer, l.outcome, l.of.Type, oneLine(l.text), l.at.Seconds())
 	}
 	return out.Flush()
 }

@@ -13,7 +13,6 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/report"
 	"peerlab.example/peerlab/internal/testcoord/record"
-	"peerlab.example/peerlab/internal/workload"
 )
 
 // The names in a store are those of Maelstrom.
@@ -106,16 +105,16 @@ func (s *store) copyLatest() error {
 }
 
 // lastWords end Maelstrom's output. Scripts look for them.
-var lastWords = map[workload.Verdict]string{
-	workload.Valid:     "Everything looks good!",
-	workload.Invalid:   "Analysis invalid!",
-	workload.NoVerdict: "Errors occurred during analysis, but no anomalies found.",
+var lastWords = map[record.Result]string{
+	record.Held:      "Everything looks good!",
+	record.Broken:    "Analysis invalid!",
+	record.Undecided: "Errors occurred during analysis, but no anomalies found.",
 }
 
 // End saves a run, and prints its verdict in the words of Maelstrom. broken is the error of the runner.
 func (s *store) End(out io.Writer, run *record.Run, broken error) {
 	r := resultsOf(run, broken)
-	s.undecided = r.finished && r.verdict == workload.NoVerdict
+	s.undecided = r.finished && r.verdict == record.Undecided
 	if s.folder != "" && s.save(r) {
 		_, _ = fmt.Fprintln(out, "results:", s.folder)
 	}

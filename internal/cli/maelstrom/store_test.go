@@ -27,9 +27,11 @@ func endedRun(failure string) *record.Run {
 	if failure != "" {
 		step.Status = record.Failed
 	}
+	word, _, _ := strings.Cut(failure, ":")
+	step.Result = map[string]record.Result{"": record.Held, "invalid": record.Broken, "unknown": record.Empty}[word]
 	return &record.Run{Over: true, Peers: []string{"n0"}, Steps: []record.Step{step}, Operations: []record.Operation{
-		{Peer: "n0", Line: `{"type":"read"}`, Start: 2e9, End: 3e9, Result: new(strings.Repeat("1,", 5000))},
-		{Peer: "n0", Line: `{"type":"add"}`, Start: 1e9, End: 4e9, Err: "<b>\x1b\n", NoEffect: true},
+		{Peer: "n0", Line: `{"type":"read"}`, Type: "read", Outcome: record.OutcomeOK, Start: 2e9, End: 3e9, Result: new(strings.Repeat("1,", 5000))},
+		{Peer: "n0", Line: `{"type":"add"}`, Type: "add", Outcome: record.OutcomeFailed, Start: 1e9, End: 4e9, Err: "<b>\x1b\n"},
 	}}
 }
 
@@ -55,6 +57,8 @@ func TestStoreVerdicts(t *testing.T) {
 	s, notes := newTestStore(t)
 	interrupted := endedRun("interrupted")
 	interrupted.Interrupted = true
+	unjudged := endedRun("unknown: no value was read")
+	unjudged.Operations = unjudged.Operations[:1]
 	for _, test := range []struct {
 		run         *record.Run
 		broken      error
@@ -63,7 +67,8 @@ func TestStoreVerdicts(t *testing.T) {
 	}{
 		{endedRun(""), nil, "true", "Everything looks good!\n", false},
 		{endedRun("invalid: lost"), nil, "false", "Analysis invalid!\n", false},
-		{endedRun("unknown: no value was read"), nil, ":unknown", "no anomalies found.\n", true},
+		{unjudged, nil, ":unknown", "no anomalies found.\n", true},
+		{endedRun("unknown: no add succeeded"), nil, "false", "Analysis invalid!\n", false},
 		{interrupted, nil, ":unknown", "Z\n", false},
 		{&record.Run{}, errors.New("cannot start"), ":unknown", "Z\n", false},
 	} {
@@ -77,8 +82,8 @@ func TestStoreVerdicts(t *testing.T) {
 			t.Errorf("got %q, undecided %t; want %q, %t", &out, s.undecided, test.last, test.undecided)
 		}
 	}
-	if runs := storedRuns(os.DirFS(s.root)); len(runs) != 5 || notes.Len() > 0 {
-		t.Errorf("got %d runs and the notes %q, want 5 and none", len(runs), notes)
+	if runs := storedRuns(os.DirFS(s.root)); len(runs) != 6 || notes.Len() > 0 {
+		t.Errorf("got %d runs and the notes %q, want 6 and none", len(runs), notes)
 	}
 }
 

@@ -27,7 +27,7 @@ function crowdOf(got, dropped, marks, customs, bars) {
   out.customs = customs.length > MOST / 4 ? [] : customs;
   out.bars = bars.length > MOST / 4 ? [] : bars;
   if (out.customs !== customs) events.set("custom", customs.map(({ item, n }) => [item, n]));
-  if (out.bars !== bars) for (const o of bars) events.get(outcomeOf(o) === "ok" ? "ok" : "failed").push([{ t: o.from, n: o.peer }, 1]);
+  if (out.bars !== bars) for (const o of bars) events.get(o.outcome === "ok" ? "ok" : "failed").push([{ t: o.from, n: o.peer }, 1]);
   out.strips = strips.filter((s) => events.get(s.kind).length > 0).map((s) => ({ ...s, events: events.get(s.kind) }));
   return out;
 }

@@ -66,7 +66,7 @@ function latencyDots({ all, passed }, f) {
   [pen.fillStyle, pen.strokeStyle, pen.lineWidth, pen.globalAlpha] = [colour("message"), colour("lost"), 1.5, 0.6];
   each(passed, (x, y) => pen.fillRect(x - size / 2, y - size / 2, size, size));
   pen.globalAlpha = 1;
-  each(all.filter((o) => o.err || !hasEnded(o)), (x, y) => pen.stroke(new Path2D(`M${x - 3} ${y - 3}l6 6m0 -6l-6 6`)));
+  each(all.filter((o) => o.outcome !== "ok"), (x, y) => pen.stroke(new Path2D(`M${x - 3} ${y - 3}l6 6m0 -6l-6 6`)));
   return picture;
 }
 
@@ -110,8 +110,8 @@ const placeLatency = () => latency.charts.forEach((chart) => chart.place());
 
 // addWorkload adds the parts of the page for the operations of the workload in a line of the suite.
 function addWorkload(all, line) {
-  const passed = all.filter((o) => hasEnded(o) && !o.err).sort((a, b) => latencyOf(a) - latencyOf(b));
-  const failed = all.filter((o) => o.err || !hasEnded(o));
+  const passed = all.filter((o) => o.outcome === "ok").sort((a, b) => latencyOf(a) - latencyOf(b));
+  const failed = all.filter((o) => o.outcome !== "ok");
   const chart = { all, passed, box: el("div", { class: "picture" }), legend: el("ul", { class: "legend" }) };
   const shares = [["successful ones: p50", 0.5], ["p99", 0.99], ["max", 1]].filter(() => passed.length > 0);
   const sample = (run.noRoom || []).some((what) => what.includes("operation")) ? "a sample of " : "";

@@ -23,8 +23,6 @@ function drawCustoms(g, customs) {
   }
 }
 
-// An operation that failed or did not end may still have had an effect, unless it is known to have had none.
-const outcomeOf = (o) => (o.noEffect ? "failed" : o.err || o.to === null ? "unknown" : "ok");
 const tellOperation = (o) => o.line + (o.err ? " ✗ " + o.err : o.to === null ? " did not end" : o.result ? " → " + o.result : "");
 // An operation without an end is drawn until its process ends.
 const barEnd = (o) => o.to ?? run.lives.find((l) => l.peer === o.peer && l.end && l.to >= o.from)?.to ?? span();
@@ -48,7 +46,7 @@ function drawBars(g, bars) {
     const level = free >= 0 ? free : end.indexOf(Math.min(...end.slice(1)), 1);
     end[level] = from + width + 1;
     const top = y(o.peer) + (level === 0 ? -height / 2 : offset + (level - 1) * 6);
-    (marked ? g : usual).append(titled(svg("rect", { x: from, y: top, width, height, class: `op ${outcomeOf(o)}${marked ? " evidence" : ""}` }),
+    (marked ? g : usual).append(titled(svg("rect", { x: from, y: top, width, height, class: `op ${o.outcome}${marked ? " evidence" : ""}` }),
       `${o.peer}: ${tellOperation(o)}\n${seconds(o.from)}` + (o.to === null ? "" : `, took ${took(o.to - o.from)}`)));
     if (marked || evidence.length === 0 && all.length <= 30) named.push([o, from, level === 0 ? top - 6 : top + 15, marked ? "of-evidence" : "soft"]);
   }

@@ -68,7 +68,7 @@ func (c *Crew) insist(ctx context.Context, name, line string, limit time.Duratio
 	ctx, stop := context.WithTimeout(ctx, limit)
 	defer stop()
 	for i := c.instanceOf(name); ; {
-		got := c.Do(ctx, name, line, 0)
+		got := c.Do(ctx, name, line)
 		if got.Err == "" {
 			return nil
 		}

@@ -14,7 +14,7 @@ import (
 const never = time.Duration(math.MaxInt64)
 
 // end returns the latest time at which an operation can take effect.
-func (o operation) end() time.Duration {
+func (o Operation) end() time.Duration {
 	if !o.Passed() {
 		return never
 	}
@@ -22,29 +22,29 @@ func (o operation) end() time.Duration {
 }
 
 // sees returns the value that an operation finds if it takes effect. ok is false for a plain write.
-func (o operation) sees() (value string, ok bool) {
-	if o.write {
-		return o.old, o.old != ""
+func (o Operation) sees() (value string, ok bool) {
+	if o.Write {
+		return o.Old, o.Old != ""
 	}
-	return o.value, o.Passed() && o.Result != nil
+	return o.Value, o.Passed() && !o.mute
 }
 
 // checkUnique reports whether some order explains all results. sure is false if only a search can tell.
-func checkUnique(ops []operation) (explained, sure bool) {
-	writes, firstEnd := map[string]operation{}, never
+func checkUnique(ops []Operation) (explained, sure bool) {
+	writes, firstEnd := map[string]Operation{}, never
 	for _, o := range ops {
-		if _, twice := writes[o.value]; o.apply != nil || o.write && twice {
+		if _, twice := writes[o.Value]; o.apply != nil || o.Write && twice {
 			return false, false
 		}
-		if firstEnd = min(firstEnd, o.end()); o.write {
-			writes[o.value] = o
+		if firstEnd = min(firstEnd, o.end()); o.Write {
+			writes[o.Value] = o
 		}
 	}
 	if blocks, ok := blocksOf(ops, writes); ok && !interleave(blocks) {
 		return true, true
 	}
 	// The first operation may find any value, even one that is written later.
-	return false, !slices.ContainsFunc(ops, func(o operation) bool {
+	return false, !slices.ContainsFunc(ops, func(o Operation) bool {
 		value, ok := o.sees()
 		_, written := writes[value]
 		return ok && o.Start <= firstEnd && (written || !o.Passed())
@@ -56,7 +56,7 @@ func checkUnique(ops []operation) (explained, sure bool) {
 type block struct{ firstEnd, lastStart time.Duration }
 
 // extend adds operations that come after all others of the block. It reports whether their times allow that.
-func (b *block) extend(ops ...operation) bool {
+func (b *block) extend(ops ...Operation) bool {
 	before := b.lastStart
 	for _, o := range ops {
 		if o.end() < before {
@@ -68,12 +68,12 @@ func (b *block) extend(ops ...operation) bool {
 }
 
 // effective returns the values that the register must have had.
-func effective(ops []operation, writes map[string]operation) map[string]bool {
+func effective(ops []Operation, writes map[string]Operation) map[string]bool {
 	had := map[string]bool{}
 	for _, o := range ops {
-		for value, more := o.value, o.Passed() && (o.write || o.Result != nil); more && !had[value]; {
+		for value, more := o.Value, o.Passed() && (o.Write || !o.mute); more && !had[value]; {
 			had[value] = true
-			value = writes[value].old
+			value = writes[value].Old
 			more = value != ""
 		}
 	}
@@ -81,13 +81,13 @@ func effective(ops []operation, writes map[string]operation) map[string]bool {
 }
 
 // blocksOf returns the blocks of a history. ok is false if one of them has no valid order.
-func blocksOf(ops []operation, writes map[string]operation) (blocks []block, ok bool) {
+func blocksOf(ops []Operation, writes map[string]Operation) (blocks []block, ok bool) {
 	had := effective(ops, writes)
-	reads, swaps := map[string][]operation{}, map[string]operation{} // by the value that they find
+	reads, swaps := map[string][]Operation{}, map[string]Operation{} // by the value that they find
 	for _, o := range ops {
-		if value, sees := o.sees(); sees && !o.write {
+		if value, sees := o.sees(); sees && !o.Write {
 			reads[value] = append(reads[value], o)
-		} else if sees && had[o.value] {
+		} else if sees && had[o.Value] {
 			swaps[value] = o
 		}
 	}
@@ -98,7 +98,7 @@ func blocksOf(ops []operation, writes map[string]operation) (blocks []block, ok 
 		switch {
 		case !written:
 			b = block{firstEnd: -never, lastStart: -never + 1} // the first value; there cannot be two
-		case w.old != "":
+		case w.Old != "":
 			continue
 		}
 		for more := true; more; left-- {
@@ -106,7 +106,7 @@ func blocksOf(ops []operation, writes map[string]operation) (blocks []block, ok 
 			if !b.extend(reads[value]...) || swapped && !b.extend(next) {
 				return nil, false
 			}
-			value, more = next.value, swapped
+			value, more = next.Value, swapped
 		}
 		blocks = append(blocks, b)
 	}

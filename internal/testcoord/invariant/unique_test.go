@@ -12,20 +12,20 @@ import (
 )
 
 // randomHistory returns a few operations that write each value only once.
-func randomHistory(chance *rand.Rand) []operation {
-	ops := make([]operation, 2+chance.IntN(7))
+func randomHistory(chance *rand.Rand) []Operation {
+	ops := make([]Operation, 2+chance.IntN(7))
 	for i := range ops {
 		start := time.Duration(2*i + chance.IntN(4))
-		o := operation{Operation: record.Operation{Start: start, End: start + 1 + time.Duration(chance.IntN(4))}}
+		o := Operation{Operation: record.Operation{Start: start, End: start + 1 + time.Duration(chance.IntN(4))}}
 		recent := strconv.Itoa(i + 1 - chance.IntN(4))
 		switch chance.IntN(3) {
 		case 0:
-			o.value, o.Result = recent, &recent
+			o.Value, o.Result = recent, &recent
 		case 1:
-			o.old = recent
+			o.Old = recent
 			fallthrough
 		default:
-			o.write, o.value = true, strconv.Itoa(i)
+			o.Write, o.Value = true, strconv.Itoa(i)
 		}
 		if chance.IntN(4) == 0 {
 			o.Err = "timeout"
@@ -57,18 +57,18 @@ func TestUniqueAgreesWithTheSearch(t *testing.T) {
 // TestManyWritesAtOnce checks a history that is too wide for a search.
 func TestManyWritesAtOnce(t *testing.T) {
 	t.Parallel()
-	access := func(start, end time.Duration, write bool, value string) Access {
-		return Access{Operation: record.Operation{Start: start, End: end, Result: &value}, Write: write, Value: value}
+	access := func(start, end time.Duration, write bool, value string) Operation {
+		return Operation{Operation: record.Operation{Line: "x", Start: start, End: end, Result: &value}, Write: write, Value: value}
 	}
-	var history []Access
+	var history []Operation
 	for i := range 200 {
 		history = append(history, access(1, 10, true, strconv.Itoa(i)))
 	}
 	history = append(history, access(11, 12, false, "0"))
-	if wrong, err := CheckRegister(history); wrong != nil || err != nil {
+	if wrong, err := CheckOrder(history); wrong != nil || err != nil {
 		t.Errorf("got %v, %v, want a valid order", wrong, err)
 	}
-	wrong, err := CheckRegister(append(history, access(13, 14, false, "7")))
+	wrong, err := CheckOrder(append(history, access(13, 14, false, "7")))
 	if err != nil || wrong == nil || len(wrong.Operations) != 4 {
 		t.Errorf("got %v, %v, want a violation with two writes and two reads", wrong, err)
 	}

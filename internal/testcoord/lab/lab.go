@@ -179,7 +179,7 @@ func (l *Lab) options(j *runner.Job, peers program.Program, run *program.Run) su
 			Log: j.Log, Await: l.Await, Routers: l.Routers, Trace: j.ShowsEvents,
 		},
 		RunnerName: l.Runner, Facts: j.Suites.Facts, Seed: j.Seed, KeepGoing: j.KeepGoing, Timeout: j.Timeout,
-		Load: peers.Load, Keep: j.Keep, Before: j.Before, Lacks: l.Lacks,
+		Wire: peers.Wire(), Keep: j.Keep, Before: j.Before, Lacks: l.Lacks,
 	}
 	if l.Invite != nil {
 		opt.Machine = nil

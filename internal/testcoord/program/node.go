@@ -15,7 +15,6 @@ import (
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/record"
-	"peerlab.example/peerlab/internal/workload"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -38,8 +37,9 @@ func newNodes(b *base) *nodes {
 	return n
 }
 
-func (*nodes) Attaches() bool        { return false }
-func (n *nodes) SetSeed(seed uint64) { n.wire.SetSeed(seed) }
+func (*nodes) Attaches() bool          { return false }
+func (n *nodes) Wire() *maelstrom.Wire { return n.wire }
+func (n *nodes) SetSeed(seed uint64)   { n.wire.SetSeed(seed) }
 
 func (n *nodes) Faults(network crew.Faults) crew.Faults {
 	n.network = network
@@ -99,11 +99,6 @@ func (n *nodes) Set(ctx context.Context, rules []network.Rule) error {
 		return nil
 	}
 	return n.network.Set(ctx, slices.DeleteFunc(slices.Clone(rules), func(r network.Rule) bool { return r.Kind != network.Partition }))
-}
-
-// Load records the requests of the workload like commands of the suite.
-func (n *nodes) Load(ctx context.Context, s workload.Settings) (*workload.Result, error) {
-	return workload.Run(ctx, n.wire, s, func(o record.Operation) { n.run.Book.Write(record.Change{Operation: &o}) })
 }
 
 // carried records that a node has sent a message to another, and the fault that drops it.

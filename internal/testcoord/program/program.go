@@ -8,7 +8,6 @@ package program
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -21,10 +20,10 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/maelstrom"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
-	"peerlab.example/peerlab/internal/workload"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -70,8 +69,8 @@ type Program interface {
 	// Faults returns what makes the network faults, given the network of the machines. If the result
 	// is nil, the peers make them.
 	Faults(network crew.Faults) crew.Faults
-	// Load runs a workload. The error is only about a workload that did not end.
-	Load(ctx context.Context, s workload.Settings) (*workload.Result, error)
+	// Wire returns what carries the messages of nodes. It is nil for other programs.
+	Wire() *maelstrom.Wire
 	// SetSeed replaces Run.Seed after the peers have started.
 	SetSeed(seed uint64)
 	// Close must be called after all peers have ended.
@@ -103,10 +102,7 @@ type base struct {
 func (*base) Faults(network crew.Faults) crew.Faults { return network }
 func (*base) SetSeed(uint64)                         {}
 func (b *base) Close()                               { b.running.Wait() }
-
-func (*base) Load(context.Context, workload.Settings) (*workload.Result, error) {
-	return nil, errors.ErrUnsupported
-}
+func (*base) Wire() *maelstrom.Wire                  { return nil }
 
 // vars returns the variables of a peer.
 func (b *base) vars(name string, m crew.Machine) words.Vars {

@@ -1,11 +1,9 @@
 package suite
 
 import (
-	"context"
 	"slices"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 	"peerlab.example/peerlab/internal/workload"
@@ -23,7 +21,11 @@ func init() {
 }
 
 // Workload is "workload NAME [SETTING VALUE]… [for D]".
-type Workload struct{ workload.Settings }
+type Workload struct {
+	workload.Settings
+	// Skipped is set if a condition skips the step in this run.
+	Skipped bool
+}
 
 func (p *parser) workload(l words.Line) (any, error) {
 	name := l.Words[1].Text
@@ -47,7 +49,12 @@ func (p *parser) workload(l words.Line) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Workload{*s}, nil
+	w := &Workload{*s, p.skipped()}
+	if w.Skipped {
+		return w, nil
+	}
+	p.atEnd(l, func() error { return s.Check(len(p.Names.Peers)) })
+	return w, p.checkBeside(workload.Job{Settings: *s})
 }
 
 // readSetting parses "SETTING VALUE" or "for D" at the start of l. others are further words that the
@@ -68,30 +75,4 @@ func readSetting(s *workload.Settings, l words.Line, others ...string) error {
 		return words.Wrong(l.Col(1), "", "%s", err)
 	}
 	return words.Wrong(l.Col(0), command.Nearest(name, append(s.Words(), others...)), "%s", err)
-}
-
-func (w *Workload) run(ctx context.Context, f *flow) error {
-	settings := w.Settings
-	settings.Line, settings.Prepared = f.step.Line, f.begun // faults must not hit the request "topology"
-	result, err := f.opt.Load(ctx, settings)
-	if err != nil {
-		return err
-	}
-	return f.conclude(result)
-}
-
-// conclude makes the result of a workload the result of the step.
-func (f *flow) conclude(result *workload.Result) error {
-	details := append(slices.Clone(result.Details), result.Basis(f.Record()))
-	f.rec.Figures = result.Figures
-	if result.Help != "" {
-		details = append(details, "help: "+result.Help)
-	}
-	if result.Verdict != workload.Valid {
-		f.rec.Empty, f.rec.Evidence = result.Empty, result.Evidence
-		return &crew.Failure{Msg: string(result.Verdict) + ": " + result.Summary, Details: details}
-	}
-	f.Detail("%s", result.Summary)
-	f.Details = append(f.Details, details...)
-	return nil
 }

@@ -1,7 +1,6 @@
 package suite
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -47,13 +46,27 @@ func (p *parser) commandWorkload(l words.Line) (any, error) {
 		}
 		return job.Check(len(peers))
 	})
+	return w, p.checkBeside(job)
+}
+
+// checkBeside returns an error if a job collides with a workload that may still run.
+func (p *parser) checkBeside(job workload.Job) error {
 	for _, s := range p.beside() {
-		other, ok := s.Action.(*CommandWorkload)
-		if ok && len(other.Jobs.V) > 0 && !other.Skipped {
-			err = cmp.Or(err, collision(job, other.Jobs.V[0], s.Line))
+		var other workload.Job
+		if w, ok := s.Action.(*CommandWorkload); ok && len(w.Jobs.V) > 0 && !w.Skipped {
+			other = w.Jobs.V[0]
+		} else if w, ok := s.Action.(*Workload); ok && !w.Skipped {
+			other.Settings = w.Settings
+		}
+		var ranges workload.Ranges
+		ranges.Assign(&other)
+		ranges.Assign(&job)
+		other.Line = s.Line
+		if err := collision(job, other); err != nil {
+			return err
 		}
 	}
-	return w, err
+	return nil
 }
 
 // cutAt removes "at WHO" from the line of a workload. WHO ends before the next setting.
@@ -129,12 +142,15 @@ func (p *parser) beside() (running []*Step) {
 	return running
 }
 
-// collision returns an error if two workloads use the same key. line is the line of the other one.
-func collision(job, other workload.Job, line int) error {
+// collision returns an error if two workloads use the same key, or the same counter.
+func collision(job, other workload.Job) error {
+	if job.IsCounter() && other.IsCounter() {
+		return fmt.Errorf(`the nodes have only one counter, and the workload in line %d also uses it; put "wait" between them`, other.Line)
+	}
 	lines := func(j workload.Job) (all []string) {
 		for key := range min(j.KeyCount(), 100) { // the first keys are enough
 			for _, what := range requestsOf[j.Name] {
-				all = append(all, j.Commands.Line(what, key+1, 1, 1))
+				all = append(all, j.Command(what, key+1, 1, 1))
 			}
 		}
 		return all
@@ -143,7 +159,7 @@ func collision(job, other workload.Job, line int) error {
 	for _, one := range lines(job) {
 		if one != "" && slices.Contains(taken, one) {
 			return fmt.Errorf("two workloads cannot use one key at the same time, and the one in line %d also runs %q; "+
-				`put "wait" between them, or name other keys in the commands`, line, one)
+				`put "wait" between them, or name other keys in the commands`, other.Line, one)
 		}
 	}
 	return nil

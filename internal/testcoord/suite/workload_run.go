@@ -5,41 +5,52 @@ import (
 	"slices"
 	"sync"
 
-	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/invariant"
 	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/workload"
 )
 
-// This file runs the workloads that send commands.
-
-// loads has the workloads of a run that send commands.
+// loads has the workloads of a run.
 type loads struct {
 	mu      sync.Mutex
-	begun   int                   // guarded by mu
-	running map[*workload.Job]int // guarded by mu; their lines
+	ranges  workload.Ranges // guarded by mu
+	running []*workload.Job // guarded by mu
 }
 
-// begin gives a job its place, unless it collides with one that runs. The caller must call end.
-func (l *loads) begin(job *workload.Job, line int) error {
+// begin gives a job its values and keys, unless it collides with one that runs. The caller must call end.
+func (l *loads) begin(job *workload.Job) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for other, at := range l.running {
-		if err := collision(*job, *other, at); err != nil {
+	l.ranges.Assign(job)
+	for _, other := range l.running {
+		if err := collision(*job, *other); err != nil {
 			return err
 		}
 	}
-	if l.running == nil {
-		l.running = map[*workload.Job]int{}
-	}
-	job.Place, l.running[job] = l.begun, line
-	l.begun++
+	l.running = append(l.running, job)
 	return nil
 }
 
 func (l *loads) end(job *workload.Job) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	delete(l.running, job)
+	l.running = slices.DeleteFunc(l.running, func(other *workload.Job) bool { return other == job })
+}
+
+func (w *Workload) run(ctx context.Context, f *flow) error {
+	job := workload.Job{Settings: w.Settings, Line: f.step.Line, Seed: f.opt.Seed}
+	job.Prepared = f.begun // faults must not hit the request "topology"
+	if err := f.loads.begin(&job); err != nil {
+		return err
+	}
+	defer f.loads.end(&job)
+	v, figures, err := workload.Run(ctx, workloadLab{Coordinator: f.Coordinator}, f.opt.Wire, job)
+	if err != nil {
+		return err
+	}
+	f.rec.Figures = figures
+	return f.decide(v)
 }
 
 func (w *CommandWorkload) run(ctx context.Context, f *flow) (err error) {
@@ -50,19 +61,22 @@ func (w *CommandWorkload) run(ctx context.Context, f *flow) (err error) {
 		}
 	}
 	job := w.choose(ctx, f, peers)
-	job.Peers, job.Seed = peers, f.opt.Seed
-	if err := f.loads.begin(&job, f.step.Line); err != nil {
+	job.Peers, job.Line, job.Seed = peers, f.step.Line, f.opt.Seed
+	job.WholeReads = slices.ContainsFunc(f.suite.Invariants, func(i *invariant.Invariant) bool {
+		return i.History != nil && i.History.Checks(job.Command("read", 1, 0, 0))
+	})
+	if err := f.loads.begin(&job); err != nil {
 		return err
 	}
 	defer f.loads.end(&job)
 	f.begun()
 	found := &stacks{}
-	result, err := workload.RunCommands(ctx, workloadLab{f.Coordinator, f.step.Line, found}, job)
+	v, err := workload.RunCommands(ctx, workloadLab{f.Coordinator, found}, job)
 	f.Details = append(f.Details, slices.Concat(found.all...)...)
 	if err != nil {
 		return err
 	}
-	return f.conclude(result)
+	return f.decide(v)
 }
 
 // choose returns the first job whose read the peers accept. Only a service can have several.
@@ -87,18 +101,19 @@ func (w *CommandWorkload) choose(ctx context.Context, f *flow, peers []string) w
 // workloadLab is the run as a workload sees it.
 type workloadLab struct {
 	*Coordinator
-	line   int // of the workload
-	stacks *stacks
+	stacks *stacks // nil for the workloads of nodes
 }
 
-// Do marks the operation as one of this workload, and keeps its stack for the step.
-func (l workloadLab) Do(ctx context.Context, name, line string) crew.Outcome {
-	out := l.Coordinator.Do(ctx, name, line, l.line)
-	l.stacks.add(out.Stack)
-	return out
+// Try keeps the stack of the command for the step.
+func (l workloadLab) Try(ctx context.Context, name, line string) (o record.Operation, wrong bool) {
+	a := l.Coordinator.Try(ctx, name, line)
+	l.stacks.add(a.Stack)
+	return a.Operation, a.Wrong
 }
 
-// stacks has the first different stacks of a workload's commands, as in crew.Outcome.
+func (l workloadLab) Write(o record.Operation) { l.opt.Book.Write(record.Change{Operation: &o}) }
+
+// stacks has the first different stacks of a workload's commands, as in crew.Attempt.
 type stacks struct {
 	mu  sync.Mutex
 	all [][]string // guarded by mu

@@ -83,7 +83,7 @@ func TestWorkloadsPassRightPrograms(t *testing.T) {
 			}
 			return false, nil
 		}), "linearizable"},
-		"an outage before any cas": {register, func(r request) (any, error) {
+		"an outage before any cas": {"lab kill carol\n" + register, func(r request) (any, error) {
 			if r.n > 20 || r.name == "cas" {
 				return nil, errBusy
 			}
@@ -262,7 +262,8 @@ func TestWrongWorkloads(t *testing.T) {
 		set + " rate 1000000":                                                "at most 500000 commands",
 		set + " at dave":                                                     "dave",
 		set + " at":                                                          "a peer is missing",
-		register + " &\n" + register:                                         "the one in line 7 also runs",
+		set + " &\n" + set:                                                   "the one in line 7 also runs",
+		register + " &\n" + register:                                         "",
 		register + " &\n" + `workload register read "get k2" write "put k2"`: `also runs "get k2"`,
 		"parallel\n" + set + "\nbranch\nalice noop\n" + set + "\nend\nend":   "two workloads cannot use one key",
 		register + " &\nwait\n" + register:                                   "",

@@ -1,0 +1,40 @@
+package invariant
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Overlap returns the numbers if most reads overlap most writes of their keys, and otherwise "". Almost any
+// results then have an order. A command with a model both reads and writes.
+func Overlap(keys ...[]Operation) string {
+	const least = 10 // pairs; people see what fewer are worth
+	pairs, apart := 0, 0
+	for _, ops := range keys {
+		ops = slices.DeleteFunc(slices.Clone(ops), func(o Operation) bool { return !o.Passed() || o.Line == "" })
+		var starts, ends []time.Duration // of the writes
+		for _, o := range ops {
+			if o.Write || o.apply != nil {
+				starts, ends = append(starts, o.Start), append(ends, o.End)
+			}
+		}
+		slices.Sort(starts)
+		slices.Sort(ends)
+		for _, o := range ops {
+			if o.Write {
+				continue
+			}
+			before, _ := slices.BinarySearch(ends, o.Start)
+			begun, _ := slices.BinarySearch(starts, o.End+1)
+			pairs, apart = pairs+len(starts), apart+before+len(starts)-begun
+			if o.apply != nil { // it is no pair with itself
+				pairs--
+			}
+		}
+	}
+	if pairs < least || 2*apart > pairs {
+		return ""
+	}
+	return fmt.Sprintf("%d of %d pairs of a read and a write overlap", pairs-apart, pairs)
+}

@@ -1,0 +1,127 @@
+package record
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Outcome is what is known about the effect of an operation.
+type Outcome string
+
+// The outcomes of an operation.
+const (
+	OutcomeOK Outcome = "ok"
+	// OutcomeFailed means that it certainly had no effect.
+	OutcomeFailed Outcome = "failed"
+	// OutcomeUnknown means that it may have had an effect, or may have it later.
+	OutcomeUnknown Outcome = "unknown"
+)
+
+// Operation is a command or a request that ran at a peer. If its outcome is OutcomeOK, its effect happened
+// between Start and End.
+type Operation struct {
+	Peer string `json:"peer"`
+	// Line is the command with its arguments, or the JSON of a request.
+	Line  string        `json:"line"`
+	Start time.Duration `json:"start_ns"`
+	// End is 0 if the end is unknown, because the peer died or the command was abandoned.
+	End time.Duration `json:"end_ns,omitempty"`
+	// Outcome is empty in the records of older releases. See Decided.
+	Outcome Outcome `json:"outcome,omitempty"`
+	// Result is the result as Plain returns it. It is nil if the command has no result.
+	Result *string `json:"result,omitempty"`
+	// Difference replaces the result of a long read of a set. It compares it with the peer's previous read.
+	Difference string `json:"difference,omitempty"`
+	// Err is why the command failed, or why its result is unknown. A workload may understand an error as
+	// an answer, such as "key not found".
+	Err string `json:"error,omitempty"`
+	// NoEffect is set if the outcome is OutcomeFailed.
+	NoEffect bool `json:"no_effect,omitempty"`
+	// Workload is the line of the workload that has sent it, or 0. Type is the type of its request, such
+	// as "read".
+	Workload int    `json:"workload,omitempty"`
+	Type     string `json:"type,omitempty"`
+}
+
+// Decided returns the operation with an outcome. If it has none, its other fields decide.
+func (o Operation) Decided() Operation {
+	switch {
+	case o.Outcome != "":
+	case o.NoEffect:
+		o.Outcome = OutcomeFailed
+	case o.End > 0 && o.Err == "":
+		o.Outcome = OutcomeOK
+	default:
+		o.Outcome = OutcomeUnknown
+	}
+	return o
+}
+
+// Passed reports whether the outcome is OutcomeOK.
+func (o Operation) Passed() bool { return o.Decided().Outcome == OutcomeOK }
+
+// maxResult is the maximum length of a recorded result in bytes.
+const maxResult = 64 << 10
+
+// Kept returns the operation as a record keeps it: with an outcome, and without long texts.
+func (o Operation) Kept() Operation {
+	o = o.Decided()
+	o.Err, o.NoEffect = Shorten(o.Err), o.Outcome == OutcomeFailed
+	if o.Result != nil && len(*o.Result) > maxResult {
+		o.Result = nil
+		o.Err = cmp.Or(o.Err, fmt.Sprintf("its result is not kept, because it is longer than %d bytes", maxResult))
+	}
+	return o
+}
+
+// Answer returns the result and the error for people. It is "" if there is neither.
+func (o Operation) Answer() string {
+	text := o.Difference
+	if o.Result != nil {
+		text = *o.Result
+	}
+	if text == "" || o.Err == "" {
+		return text + o.Err
+	}
+	return text + " (" + o.Err + ")"
+}
+
+// String returns the operation for people.
+func (o Operation) String() string {
+	end, what := "…", " did not end"
+	if o.End > 0 {
+		end, what = fmt.Sprintf("%.3fs", o.End.Seconds()), ""
+	}
+	switch {
+	case !o.Passed() && o.Err != "":
+		what = " failed: " + Shorten(o.Err)
+	case o.Result != nil || o.Answer() != "":
+		what = " → " + cmp.Or(Shorten(o.Answer()), `""`)
+	}
+	return fmt.Sprintf("%.3fs–%s %s: %s%s", o.Start.Seconds(), end, o.Peer, Shorten(o.Line), what)
+}
+
+// FailedSince returns the peers whose latest command began at a time or later, and has not passed.
+func (r *Run) FailedSince(start time.Duration) []string {
+	failed := map[string]bool{}
+	for _, o := range r.Operations {
+		if o.Start >= start {
+			failed[o.Peer] = !o.Passed()
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(r.Peers), func(name string) bool { return !failed[name] })
+}
+
+// Plain returns the result of a command as the value of a variable. A string has no quotes, and
+// other values are JSON. If there is no result, Plain returns the output.
+func Plain(result, output string) string {
+	var text string
+	if json.Unmarshal([]byte(result), &text) == nil {
+		return text
+	}
+	return cmp.Or(result, strings.TrimRight(output, "\r\n"))
+}
