@@ -34,7 +34,12 @@ func (s *Session) complete(ctx context.Context, line string, cursor int) (offers
 	}
 	if from := s.innerCommand(head, start, words); from > 0 {
 		offers, start = s.complete(ctx, line[from:], cursor-from)
-		return offers, from + start
+		start += from
+		if head[from-1] == ';' { // after free text, a word that is no command would become a part of that text
+			n := len(s.split(head, false))
+			offers = slices.DeleteFunc(offers, func(o app.Suggestion) bool { return len(s.split(head[:start]+o.Text, false)) < n })
+		}
+		return offers, start
 	}
 	if aliased, err := s.expandAlias(head[:start]); err == nil && aliased != head[:start] {
 		grown := len(aliased) - start

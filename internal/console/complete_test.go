@@ -82,3 +82,20 @@ func TestCompleteKindsOfEvents(t *testing.T) {
 		}
 	}
 }
+
+// TestCompleteAfterFreeText checks that only commands are offered after a ; that ends free text.
+func TestCompleteAfterFreeText(t *testing.T) {
+	t.Parallel()
+	_, exec := newTestBackend(t)
+	s := newTestSession(t, onlyParse{exec})
+	s.aliases = map[string]string{"ml": "member list", "loop": "loop"}
+	const line = "set output member;"
+	offers, _ := s.Complete(context.Background(), line, len(line))
+	var got []string
+	for _, o := range offers {
+		got = append(got, o.Text)
+	}
+	if !slices.Contains(got, "ml") || slices.Contains(got, "loop") {
+		t.Errorf("got %q, want ml, but not the alias that leads nowhere", got)
+	}
+}
