@@ -2,7 +2,11 @@ package expect
 
 import (
 	"slices"
+	"strings"
 	"sync"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
 // Extras are the events that cost time and memory, so that a run has them only if a line needs them.
@@ -24,10 +28,12 @@ func (e Event) extras() Extras {
 // a line with variables is parsed again when it runs. A nil Mentions stays empty.
 type Mentions struct {
 	mu     sync.Mutex
-	extras Extras // guarded by mu
+	extras Extras              // guarded by mu
+	tests  []openTest          // guarded by mu
+	lines  map[openTest]string // guarded by mu; the first line with each test
 }
 
-func (m *Mentions) add(e Event) {
+func (m *Mentions) add(e Event, l words.Line) {
 	if m == nil {
 		return
 	}
@@ -35,6 +41,14 @@ func (m *Mentions) add(e Event) {
 	defer m.mu.Unlock()
 	more := e.extras()
 	m.extras = Extras{m.extras.Overheard || more.Overheard, m.extras.Traced || more.Traced}
+	for _, t := range e.openTests() {
+		if m.lines == nil {
+			m.lines = map[openTest]string{}
+		}
+		if m.lines[t] == "" {
+			m.tests, m.lines[t] = append(m.tests, t), strings.Join(strings.Fields(command.CutComment(l.Src)), " ")
+		}
+	}
 }
 
 // Extras returns what the lines need.
@@ -51,10 +65,13 @@ func (m *Mentions) Extras() Extras {
 func (m *Mentions) Mark() (forget func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	extras := m.extras
+	extras, tests := m.extras, len(m.tests)
 	return func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		m.extras = extras
+		for _, t := range m.tests[tests:] {
+			delete(m.lines, t)
+		}
+		m.extras, m.tests = extras, m.tests[:tests]
 	}
 }

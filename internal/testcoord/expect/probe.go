@@ -119,6 +119,7 @@ func valueProbe(basis Basis, question string, test *Text, get func(*record.Peer,
 			s.Value = value
 		} else {
 			s.True, _ = test.HoldsValue(value) // values that cannot be compared do not match
+			s.Seen = test.Seen(s.Seen, value)
 		}
 		return s
 	}}

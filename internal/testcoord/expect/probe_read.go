@@ -35,9 +35,9 @@ func (r ProbeReader) Condition(l words.Line) (Probe, error) {
 		return Probe{}, words.Wrong(l.Col(len(l.Words)), "",
 			"use a predicate (%s), or compare the answer of a command: answer role = leader", strings.Join(Names(), ", "))
 	}
-	test, err := ReadText(l.After(at), "answer role = leader")
+	test, err := r.readText(l.After(at), "answer role = leader", inRules)
 	if err == nil && !l.After(at).HasVariables() {
-		if _, wrong := test.HoldsValue(test.Want); wrong != nil {
+		if !test.compares(test.Want) {
 			err = words.Wrong(l.Col(at+1), "", "%s compares numbers, and %q is not a number", test.Op, test.Want)
 		}
 	}
@@ -73,7 +73,26 @@ func (r ProbeReader) Value(l words.Line) (Probe, error) {
 		return valueProbe(Answer, "", nil, path.lastValue), cmp.Or(err, rest.Ends(0))
 	}
 	question, path, err := r.answer(l)
-	return valueProbe(State, question, nil, path.value), cmp.Or(r.checkSpelling(l), err)
+	return valueProbe(State, question, nil, path.value), cmp.Or(r.checkSpelling(l), r.checkArguments(l), err)
+}
+
+// checkArguments returns an error if the command after "agree on" ends with words that are no arguments.
+// Many commands would take them, and all peers would agree on a useless answer.
+func (r ProbeReader) checkArguments(l words.Line) error {
+	_, name := r.Commands.Find(l.Words)
+	for i := 1; i < len(l.Words); i++ {
+		t, next := tailAt(l, i), l.After(i+1)
+		second, _ := r.Commands.Find(next.Words)
+		short := i <= name+1 || l.Is(i-1, "output") || l.Is(i-2, "json") // unlike a query in SQL
+		switch {
+		case t.odds == certain, t.advice == timeFirst, t.odds != noTail && (t.Is(0, "per") || second != nil):
+			return words.Wrong(t.Col(0), "", "%s", t.doubt("the command in quotes"))
+		case short && len(next.Words) == 1 && (l.Is(i, "~") || slices.Contains(words.Operators, l.Words[i].Raw)):
+			return words.Wrong(t.Col(0), "", "agreement has no value to compare with; write: expect at least 2 of all %s",
+				l.Shown().V)
+		}
+	}
+	return nil
 }
 
 // beginsCommand reports whether the name of a command begins with the first word.
@@ -143,6 +162,7 @@ func cutPath(l words.Line) (rest words.Line, path Path, err error) {
 // events parses "KIND [TEST…] [per FIELD]". If agree is set, the names of fields stand among the tests.
 func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 	out, end := Probe{Basis: Log}, l.Col(len(l.Words))
+	l = joinTests(l)
 	var named []command.Word
 	if n := len(l.Words); n > 1 && l.Is(n-1, "per") {
 		return out, words.Wrong(end, "", "a field is missing: event elected per term")
@@ -151,10 +171,15 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 	}
 	if agree && len(l.Words) > 0 {
 		tests := []command.Word{l.Words[0]}
-		for _, w := range l.Words[1:] {
-			if strings.ContainsAny(w.Text, "=~") {
+		for i, w := range l.Words[1:] {
+			switch t := tailAt(l, i+1); {
+			case hasOperator(w):
 				tests = append(tests, w)
-			} else {
+			case t.Is(0, "and"):
+				return out, words.Wrong(w.Col, "", `write the fields without "and": agree on event committed term value`)
+			case t.odds != noTail && !isCondition(t.Line): // a field may have the name of a predicate
+				return out, t.wrong()
+			default:
 				named, out.Fields = append(named, w), append(out.Fields, w.Text)
 			}
 		}

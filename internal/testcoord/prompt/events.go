@@ -30,11 +30,10 @@ func matcher(run *record.Run, text string) (func(record.Event) bool, error) {
 	if err := l.Split(nil); err != nil {
 		return nil, err
 	}
-	predicate, err := expect.Read(&expect.Env{Names: names}, l)
+	want, err := expect.ReadEach(&expect.Env{Names: names}, l.After(1))
 	if err != nil {
 		return nil, err
 	}
-	want := predicate.(expect.Event) //nolint:forcetypeassert // its first word is event
 	want.Logged = false
 	return func(e record.Event) bool { return want.Matches(e.Event) }, nil
 }

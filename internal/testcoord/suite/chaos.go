@@ -154,10 +154,14 @@ func (a *Chaos) option(l words.Line) (err error) {
 // chaosAim parses the predicate after "when".
 func (p *parser) chaosAim(a *Chaos, l words.Line) (err error) {
 	if l.Is(0, "event") {
-		a.Event, err = words.Check(l, func(l words.Line) (expect.Predicate, error) { return expect.Read(&p.Env, l) })
+		a.Event, err = words.Check(l, func(l words.Line) (expect.Predicate, error) {
+			return expect.ReadEach(&p.Env, l.After(1))
+		})
 		return err
 	}
-	probe, err := words.Check(l, p.probes().Condition)
+	probes := p.probes()
+	probes.Env = probes.Negated() // if the state never comes, there are no faults
+	probe, err := words.Check(l, probes.Condition)
 	if a.State = &probe; err == nil && probe.V.Basis != expect.State {
 		err = words.Wrong(l.Col(0), "",
 			"this is not the state of a peer; use a metric, members or a command: answer role = leader")

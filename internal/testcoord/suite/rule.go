@@ -63,7 +63,21 @@ func isRule(l words.Line) bool {
 		rest = rest.After(2)
 	}
 	_, _, counts := cutCount(l)
-	return counts || rest.Is(0, "agree") || l.Is(0, "agree") && l.Is(1, "on")
+	return counts || rest.Is(0, "agree") || l.Is(0, "agree") && l.Is(1, "on") || miscount(l) != nil
+}
+
+// miscount returns an error if a line has "N of" after one or two words that are not those of a count.
+func miscount(l words.Line) error {
+	_, _, counts := cutCount(l)
+	for i := 1; i <= 2 && !counts; i++ {
+		_, notNumber := strconv.Atoi(l.After(i).First())
+		if notNumber == nil && l.Is(i+1, "of") && !isOperator(l.After(i-1)) && !l.Is(i-1, "~") {
+			got := l.Part(0, i).Text()
+			return words.Wrong(l.Col(0), command.Nearest(got, []string{"at most", "at least", "exactly"}),
+				"%q does not begin a count; write: at most 1 of all, at least 1 of all, or 1 of all", got)
+		}
+	}
+	return nil
 }
 
 // whoReader parses the WHO at the start of a line, and returns the rest.
@@ -71,6 +85,9 @@ type whoReader func(words.Line) (rest words.Line, err error)
 
 // readRule parses a rule. limit is the usual time for within.
 func (p *parser) readRule(l words.Line, limit time.Duration, selectPeers whoReader) (r Rule, err error) {
+	if err := miscount(l); err != nil {
+		return r, err
+	}
 	form, l, counts := cutCount(l)
 	r = Rule{Form: form, When: expect.Within, Limit: words.Known(limit)}
 	switch {
@@ -97,22 +114,34 @@ func (p *parser) readRule(l words.Line, limit time.Duration, selectPeers whoRead
 		}
 		l = l.After(2)
 	}
-	read := p.probes().Condition
+	err = p.readProbe(&r, l, counts)
+	return r, err
+}
+
+// readProbe parses the CONDITION of a rule that counts, or else "agree on VALUE".
+func (p *parser) readProbe(r *Rule, l words.Line, counts bool) (err error) {
+	probes := p.probes()
+	if r.Form == atMost || r.Form == exactly && r.N.V == 0 {
+		probes.Env = probes.Negated()
+	}
+	read := probes.Condition
 	switch {
 	case counts && l.Is(0, "agree") && l.Is(1, "on"):
-		return r, words.Wrong(l.Col(0), "",
+		return words.Wrong(l.Col(0), "",
 			"agreement takes no count; name the peers that must agree: all !alice agree on …")
+	case !counts && !l.Is(0, "agree"):
+		return words.Wrong(l.Col(0), "", "unexpected %q; write: alice,bob within 2s agree on member count", l.First())
 	case !counts && !l.Is(1, "on"):
-		return r, words.Wrong(l.Col(1), "", `"on" is missing: all agree on member count`)
+		return words.Wrong(l.Col(1), "", `"on" is missing: all agree on member count`)
 	case !counts:
-		r.Form, read, l = agree, p.probes().Value, l.After(2)
+		r.Form, read, l = agree, probes.Value, l.After(2)
 	}
 	r.Condition = l.Text()
 	r.Probe, err = words.Check(l, read)
 	if err == nil && !p.Names.Closed { // a later line may add the peers that the predicate mentions
 		p.atEnd(l, func() error { _, err := read(l); return err })
 	}
-	return r, err
+	return err
 }
 
 // readShare parses "N of".

@@ -84,8 +84,11 @@ func (l Line) Regexp() (*regexp.Regexp, error) {
 	return re, nil
 }
 
-// ParseRegexp parses /RE/ or RE.
+// ParseRegexp parses /RE/ or RE. /RE/i ignores case, as in other languages.
 func ParseRegexp(text string) (*regexp.Regexp, error) {
+	if len(text) > 3 && strings.HasPrefix(text, "/") && strings.HasSuffix(text, "/i") {
+		return regexp.Compile("(?i)" + text[1:len(text)-2])
+	}
 	if len(text) >= 2 && strings.HasPrefix(text, "/") && strings.HasSuffix(text, "/") {
 		text = text[1 : len(text)-1]
 	}

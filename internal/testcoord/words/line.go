@@ -109,6 +109,11 @@ func (l Line) Text() string {
 	return strings.Join(command.Each(l.Words, func(w command.Word) string { return w.Text }), " ")
 }
 
+// Unquoted is like Text, but has ${NAME} in the place of a run-time variable.
+func (l Line) Unquoted() string {
+	return strings.NewReplacer(openVar, "${", closeVar, "}").Replace(l.Text())
+}
+
 // Command returns the words as a command line that a peer splits into the same words.
 func (l Line) Command() string { return command.Join(l.Words) }
 

@@ -1,0 +1,183 @@
+package expect
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// Test compares a field of an event or a label of a metric, such as from=alice, text~^hi or term>=3.
+type Test struct {
+	Field string
+	Text
+}
+
+// Holds reports whether the fields pass the test.
+func (t Test) Holds(fields map[string]string) bool {
+	got, ok := fields[t.Field]
+	if t.orders() {
+		good, _ := t.HoldsValue(got) // values that cannot be compared do not match
+		return good
+	}
+	return (ok || t.Op != "~") && t.Text.Holds(got)
+}
+
+// subject is what tests look at: the events of a kind, or the values of a metric.
+type subject struct {
+	name string
+	// noun is "field" or "label".
+	noun string
+	// fields is nil if an application chooses them.
+	fields []string
+}
+
+var (
+	testShape = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?s)^([^=~<>!][^=~<>]*?)([<>!]=|!~|[=~<>])(.*)$`)
+	})
+	secondTest = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[^=]*?(?:,|&&)(\w+)(?:!?=|[~<>])`) })
+)
+
+func hasOperator(w command.Word) bool { return strings.ContainsAny(w.Text, "=~<>") }
+
+// beginsWithOperator reports whether word i is the rest of a test, such as ">=" or ">=3".
+func beginsWithOperator(l words.Line, i int) bool {
+	return i < len(l.Words) && !l.Words[i].Quoted && strings.IndexAny(strings.TrimPrefix(l.Words[i].Text, "!"), "=~<>") == 0
+}
+
+// joinTests makes one word of each test with spaces, such as "term >= 3". l begins with the kind of event.
+// After "text=", the value is empty.
+func joinTests(l words.Line) words.Line {
+	out := slices.Clone(l.Words[:min(1, len(l.Words))])
+	for i := 1; i < len(l.Words); i++ {
+		w, spaced := l.Words[i], false
+		join := func() {
+			i++
+			w.Text, w.Raw, w.Open = w.Text+l.Words[i].Text, w.Raw+l.Words[i].Raw, w.Open || l.Words[i].Open
+		}
+		if !hasOperator(w) && !l.Is(i, "x") && beginsWithOperator(l, i+1) {
+			if spaced = strings.Trim(l.Words[i+1].Raw, "=~<>!") == ""; !spaced || i+2 < len(l.Words) {
+				join()
+			}
+		}
+		m := testShape().FindStringSubmatch(w.Text)
+		if m != nil && i+1 < len(l.Words) && (spaced || m[3] == "" && Text{Op: m[2]}.orders()) {
+			join()
+		}
+		out = append(out, w)
+	}
+	l.Words = out
+	return l
+}
+
+// addTest parses a test, and appends it to the others. If its value has variables, the test is incomplete.
+func (env *Env) addTest(tests []Test, w command.Word, s subject) ([]Test, error) {
+	t, err := splitTest(w, s)
+	if err != nil {
+		return nil, err
+	}
+	if s.fields != nil && !slices.Contains(s.fields, t.Field) {
+		return nil, words.Wrong(w.Col, command.Nearest(t.Field, s.fields),
+			"there is no %s %q here, only %s", s.noun, t.Field, strings.Join(s.fields, ", "))
+	}
+	if w.Open {
+		return append(tests, Test{Field: t.Field}), nil
+	}
+	if t.Op == "~" {
+		if t.Match, err = words.ParseRegexp(t.Want); err != nil {
+			return nil, words.Wrong(w.Col, "", "%s", err)
+		}
+	}
+	if err := t.settle(s, w.Col); err != nil {
+		return nil, err
+	}
+	for _, o := range tests {
+		if o.Field == t.Field && o.Op == "=" && t.Op == "=" && o.Want != t.Want {
+			return nil, words.Wrong(w.Col, "", "all tests must hold, and %s has only one value; to allow both, write %s",
+				t.Field, anyOf(t.Field, o.Want, t.Want))
+		}
+	}
+	return append(tests, t), env.checkPeers(t, w, s)
+}
+
+// typed reports whether a word has this text outside of quotes and variables.
+func typed(w command.Word, text string) bool { return !w.Quoted && strings.Contains(w.Raw, text) }
+
+// splitTest splits a test at its operator. It also knows the operators of other languages.
+func splitTest(w command.Word, s subject) (t Test, err error) {
+	m := testShape().FindStringSubmatch(w.Text)
+	if m == nil {
+		return t, words.Wrong(w.Col, "", "%q is not a test: write %[2]s=value, %[2]s!=value or %[2]s~regexp", w.Text, s.noun)
+	}
+	t = Test{m[1], Text{Op: m[2], Want: m[3]}}
+	// begins reports whether the value begins with a sign that may belong to the operator.
+	begins := func(sign string) bool {
+		return len(t.Want) > 1 && strings.HasPrefix(t.Want, sign) && typed(w, t.Field+t.Op+sign)
+	}
+	second := secondTest().FindStringSubmatch(t.Want)
+	switch {
+	case t.Op == "!~":
+		return t, words.Wrong(w.Col, "", "there is no operator !~; name each unwanted value: %s!=value", t.Field)
+	case t.Field == "x" && s.noun == "field" && s.fields != nil:
+		return t, words.Wrong(w.Col, "x "+t.Op+" "+t.Want, "a count needs spaces")
+	case t.Field == "x" && s.fields == nil && t.orders() && !w.Quoted:
+		return t, words.Wrong(w.Col, "", `to count events, write x %s %s; to test a field, write "x"%[1]s%[2]s`, t.Op, t.Want)
+	case (t.Op == "=" || t.Op == "!=") && begins("=") && !begins("=="):
+		t.Want = t.Want[1:]
+	case t.Op == "=" && begins("~"):
+		t.Op, t.Want = "~", t.Want[1:]
+	case t.Op == "=" && (begins("<") || begins(">")) && isNumber(t.Want[1:]) && t.Field != "text":
+		return t, words.Wrong(w.Col, t.Field+t.Want[:1]+"="+t.Want[1:], "there is no operator =%s", t.Want[:1])
+	case t.Op != "~" && second != nil && typed(w, second[0]) && (s.fields == nil || slices.Contains(s.fields, second[1])):
+		return t, words.Wrong(w.Col, "", "write a space between tests; for the text itself, write %s%s%s",
+			t.Field, t.Op, inQuotes(t.Want))
+	}
+	return t, nil
+}
+
+// checkPeers returns an error if a test names a peer that the suite does not have, or several peers where
+// an event has only one.
+func (env *Env) checkPeers(t Test, w command.Word, s subject) (err error) {
+	single := slices.Contains([]string{"from", "to", "peer", "by"}, t.Field)
+	if s.fields == nil || t.Op != "=" && t.Op != "!=" || !single && t.Field != "peers" && t.Field != "receivers" {
+		return nil
+	}
+	check := env.Names.Check
+	if s.noun == "label" || env.Guests { // a label of an application can have any meaning
+		check = env.Names.CheckCase
+	}
+	several, _ := env.Names.Mentioned(strings.ReplaceAll(t.Want, "|", ","), w.Col)
+	if single && s.noun == "field" && len(several) > 1 && !strings.ContainsAny(w.Raw, `"'`) {
+		meant := anyOf(t.Field, several...)
+		if t.Op == "!=" {
+			meant = t.Field + "!=" + strings.Join(several, " "+t.Field+"!=")
+		}
+		return words.Wrong(w.Col, "", "%s has only one peer; for several, write %s", t.Field, meant)
+	}
+	for name := range strings.SplitSeq(t.Want, ",") {
+		if words.ValidName(name) && name != network.Bootstrap { // it can also be an address
+			err = cmp.Or(err, check(name, w.Col))
+		}
+	}
+	return err
+}
+
+// anyOf returns the test that a field has one of these values.
+func anyOf(field string, values ...string) string {
+	re := oneOf(values)
+	if strings.Contains(re, " ") {
+		re = inQuotes(re)
+	}
+	return field + "~" + re
+}
+
+// oneOf returns the regular expression that matches just these values.
+func oneOf(values []string) string {
+	return "^(" + strings.Join(command.Each(values, regexp.QuoteMeta), "|") + ")$"
+}

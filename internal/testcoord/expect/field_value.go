@@ -1,0 +1,133 @@
+package expect
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/nat"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+var (
+	levels       = []string{"trace", "debug", "info", "warn", "error"}
+	booleans     = []string{"true", "false"}
+	vias         = []string{event.ViaSend, event.ViaBroadcast, event.ViaPacket, event.ViaNode, ""}
+	gossipWays   = []string{"packets", "streams"}
+	networkKinds = network.FaultKinds()
+)
+
+// fewValues has all values of the fields and labels that have few, by the kind of event or the metric.
+var fewValues = map[string]map[string][]string{
+	"sent": {"via": vias}, "message": {"via": vias}, "dropped": {"via": vias},
+	"net_trace": {
+		"what": {"opened", "refused", "dropped"}, "protocol": {"tcp", "udp"},
+		"reason": append(command.Each(nat.Reasons, func(r nat.Reason) string { return string(r) }), ""),
+	},
+	"log_line": {"level": append(slices.Clone(levels), "")},
+	"command":  {"ok": booleans},
+	"data":     {"deleted": booleans},
+	"fault": {
+		"active": booleans, "one_way": booleans,
+		"kind": slices.Concat(networkKinds, []string{event.Freeze, event.Clock, event.Disk, event.Router}),
+	},
+
+	"members":                 {"state": States},
+	"gossip_bytes_sent_total": {"over": gossipWays}, "gossip_bytes_received_total": {"over": gossipWays},
+	"fault_hits": {"kind": networkKinds}, "fault_lost": {"kind": networkKinds},
+}
+
+// spellings has other words for some of the fewValues.
+var spellings = map[string][]string{
+	"trace": {"trc"}, "debug": {"dbg"}, "info": {"inf"}, "warn": {"warning", "wrn"}, "error": {"err"},
+	"true": {"yes", "1"}, "false": {"no", "0"}, event.ViaSend: {"post"},
+}
+
+// numbers are the fields of peerlab's events that have whole numbers.
+var numbers = []string{"seq", "hop", "size", "port", "count", "duration_ns", "revision", "max_peers"}
+
+// settle rewrites the value of a test in the way of its field. It returns an error if the field can never
+// have the value.
+func (t *Test) settle(s subject, col int) error {
+	if values := fewValues[s.name][t.Field]; values != nil && s.fields != nil {
+		return t.choose(values, col)
+	}
+	ours := s.fields != nil && s.noun == "field"
+	number := ours && slices.Contains(numbers, t.Field)
+	d, notTime := time.ParseDuration(t.Want)
+	if notTime == nil && strings.HasSuffix(t.Field, "_ns") && (number || t.orders()) {
+		t.Want = strconv.FormatInt(int64(d), 10)
+	}
+	switch n, notWhole := strconv.ParseUint(t.Want, 10, 64); {
+	case t.Op == "~":
+	case t.orders() && ours && !number && t.Field != "text" && t.Field != "value":
+		return words.Wrong(col, "", "%s compares numbers, and the field %s has none", t.Op, t.Field)
+	case t.orders() && !isNumber(t.Want) && (number || notTime != nil):
+		return words.Wrong(col, "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
+	case t.orders() || !number:
+	case notWhole != nil:
+		return words.Wrong(col, "", "%s is a whole number, and %q is not: %[1]s%[3]s3", t.Field, t.Want, t.Op)
+	default:
+		t.Want = strconv.FormatUint(n, 10)
+	}
+	return nil
+}
+
+// choose finds out which of a few values a test means. Capitals and other spellings make no difference.
+func (t *Test) choose(values []string, col int) error {
+	all := strings.Join(command.Each(values, command.Quote), ", ")
+	is := func(word string) bool { return strings.EqualFold(word, t.Want) }
+	means := is
+	if t.Op == "~" {
+		re, err := regexp.Compile("(?i)" + t.Match.String())
+		if err != nil {
+			return words.Wrong(col, "", "%s", err)
+		}
+		re.Longest()
+		is, means = func(word string) bool { return re.FindString(word) == word }, re.MatchString
+	}
+	meant := slices.DeleteFunc(slices.Clone(values), func(value string) bool {
+		return !means(value) && !slices.ContainsFunc(spellings[value], is)
+	})
+	names := func(word string) bool { return strings.Contains(strings.ToLower(t.Want), word) }
+	switch {
+	case t.Field == "level" && (names("fatal") || names("panic")) && !slices.Contains(meant, "error"):
+		return words.Wrong(col, "", "fatal lines and panics have the level error; write: level=error text~(?i)fatal|panic")
+	case len(meant) == 0:
+		return words.Wrong(col, command.Nearest(t.Want, values), "%s is never %q: it is one of %s", t.Field, t.Want, all)
+	case t.orders():
+		return t.chooseLevels(meant[0], col)
+	case t.Op == "~":
+		t.Match = regexp.MustCompile(oneOf(meant))
+	default:
+		t.Want = meant[0]
+	}
+	return nil
+}
+
+// chooseLevels turns a test such as level>=warn into one for each of these levels.
+func (t *Test) chooseLevels(bound string, col int) error {
+	at := slices.Index(levels, bound)
+	if at < 0 {
+		return words.Wrong(col, t.Field+"="+command.Quote(bound), "%s compares only numbers and levels", t.Op)
+	}
+	meant := slices.DeleteFunc(slices.Clone(levels), func(level string) bool {
+		return !Compares(t.Op, cmp.Compare(slices.Index(levels, level), at))
+	})
+	if len(meant) == 0 {
+		return words.Wrong(col, "", "there is no such level: they go from trace to error")
+	}
+	t.Op, t.Match = "~", regexp.MustCompile(oneOf(meant))
+	return nil
+}
+
+func isNumber(text string) bool {
+	n, err := strconv.ParseFloat(text, 64)
+	return err == nil && n == n
+}

@@ -1,0 +1,113 @@
+package expect
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// openTest is a test that no parser can check, because applications choose their fields and views.
+type openTest struct {
+	// kind is "custom" for the events of applications. own is then their kind, or "" for any.
+	kind, own string
+	field     string
+	// like is the name of a view. For a comparison such as term>=3, it is a value of the same sort.
+	like string
+}
+
+// openTests returns the tests of the predicate that only a run can check.
+func (e Event) openTests() (out []openTest) {
+	own := equal(e, "kind")
+	if e.Own {
+		own = e.Kind
+	}
+	for _, t := range e.Tests {
+		switch {
+		case e.Kind == "shown" && t.Field == "view" && (t.Op == "=" || t.Op == "!="):
+			out = append(out, openTest{kind: e.Kind, field: t.Field, like: t.Want})
+		case e.Kind == "custom" || e.Own && e.Kind != "":
+			out = append(out, openTest{"custom", own, t.Field, t.sort()})
+		}
+	}
+	return out
+}
+
+// sort returns a value that compares with the same values as that of the test, or "" if it compares texts.
+// That keeps the open tests few, even if each round of a loop has another number.
+func (t Test) sort() string {
+	switch {
+	case !t.orders():
+		return ""
+	case t.Want == "0": // it is a number and a duration
+		return t.Want
+	case isNumber(t.Want):
+		return "1"
+	}
+	return "1s"
+}
+
+// Notes returns a note for each test that did not fit any event of its kind. Such a test lets "never" pass
+// whatever happens.
+func (m *Mentions) Notes(events []record.Event) (notes []string) {
+	if m == nil {
+		return nil
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, t := range m.tests {
+		misfit := t.wrongField
+		if t.kind == "shown" {
+			misfit = t.wrongView
+		}
+		if why := misfit(events); why != "" {
+			notes = append(notes, why+": "+m.lines[t])
+		}
+	}
+	return slices.Compact(notes)
+}
+
+// wrongField says why the test did not fit any event. It returns "" if it did, or without such events.
+func (t openTest) wrongField(events []record.Event) string {
+	names, other := map[string]string{}, ""
+	for _, e := range events {
+		if own := e.GetCustom(); own == nil || t.own != "" && own.GetKind() != t.own {
+			continue
+		}
+		fields := FieldsOf(e.Event)
+		value, has := fields[t.field]
+		if has && (t.like == "" || Text{Op: "<", Want: t.like}.compares(value)) {
+			return ""
+		}
+		if maps.Copy(names, fields); has {
+			other = strconv.Quote(record.Shorten(value))
+		}
+	}
+	switch kind := cmp.Or(t.own, "of an application"); {
+	case other != "":
+		return fmt.Sprintf("no event %s had a %s that the test can compare, only such as %s", kind, t.field, other)
+	case len(names) > 0:
+		const shown = 12
+		only := record.JoinFirst(slices.Sorted(maps.Keys(names)), shown, ", ")
+		return fmt.Sprintf("no event %s had a field %q, only %s", kind, t.field, only)
+	}
+	return ""
+}
+
+// wrongView returns a text if only a view with a similar name has shown lines.
+func (t openTest) wrongView(events []record.Event) string {
+	views := map[string]bool{}
+	for _, e := range events {
+		if line := e.GetShown(); line != nil {
+			views[line.GetView()] = true
+		}
+	}
+	if near := command.Nearest(t.like, slices.Sorted(maps.Keys(views))); near != "" && !views[t.like] {
+		return fmt.Sprintf("no line was shown in the view %q, but some in %q", t.like, near)
+	}
+	return ""
+}

@@ -1,0 +1,157 @@
+package expect
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// A text without quotes takes the rest of its line. This file finds its tail: words such as "within 5s",
+// which the writer probably did not mean as text.
+
+// odds says how likely it is that a tail is not text.
+type odds int
+
+const (
+	noTail  odds = iota
+	remote       // "salt and pepper"
+	inRules      // "leader per term", but also "5 per second"
+	likely       // "leader or candidate", "done within 5s"
+	certain      // "a and output = b", "/done/ within 5s"
+)
+
+// tail is the end of a line, from a word on.
+type tail struct {
+	words.Line
+	odds odds
+	// advice says how to write what the words probably mean.
+	advice string
+}
+
+// findTail returns the likeliest tail of the value after an operator.
+func findTail(op string, value words.Line) (found tail) {
+	if len(value.Words) < 2 {
+		return found
+	}
+	if first := value.Words[0].Raw; first == "~" || slices.Contains(words.Operators, first) {
+		return tail{value, likely, "a comparison has only one operator"}
+	}
+	if op == "~" && strings.HasPrefix(value.Words[0].Raw, "/") {
+		return afterSlashes(value)
+	}
+	for i := 1; i < len(value.Words); i++ {
+		if t := tailAt(value, i); t.odds > found.odds {
+			found = t
+		}
+	}
+	return found
+}
+
+// afterSlashes returns the tail of /RE/. What stands between the slashes is text.
+func afterSlashes(value words.Line) tail {
+	for i, w := range value.Words[:len(value.Words)-1] {
+		closes := (strings.HasSuffix(w.Raw, "/") || strings.HasSuffix(w.Raw, "/i")) && (i > 0 || len(w.Raw) > 2)
+		if t := tailAt(value, i+1); closes && t.odds != noTail {
+			t.odds = certain
+			return t
+		}
+	}
+	return tail{}
+}
+
+const (
+	oneCondition = "a line has only one condition, so write a line for each"
+	timeFirst    = "the time follows the peers: expect alice within 5s …, or never 5s, or always 5s"
+)
+
+// tailAt judges the words from i on. What stands before them may show that the text is over.
+func tailAt(l words.Line, i int) tail {
+	t := tail{Line: l.After(i)}
+	if t.Words[0].Quoted {
+		return t
+	}
+	word, next := strings.ToLower(t.First()), t.After(1)
+	switch {
+	case slices.Contains([]string{"and", "or", "&&", "||"}, word) && len(next.Words) > 0:
+		t.odds, t.advice = joins(word, next)
+	case isTime(word, next.First()):
+		t.odds, t.advice = likely, timeFirst
+		if first := l.Words[0]; i == 1 && (isNumber(first.Text) || first.Quoted && first.Raw[0] != '$') {
+			t.odds = certain
+		}
+	case isCondition(t.Line):
+		t.odds, t.advice = likely, oneCondition
+	case word == "x" && isCount(next):
+		t.odds, t.advice = likely, "only events have a count: event message x 2"
+	case word == "per" && len(next.Words) == 1:
+		t.odds, t.advice = inRules, `only rules about events have "per": at most 1 of all event elected per term`
+	case word == "as" && len(next.Words) == 1:
+		t.odds, t.advice = inRules, `only "expect RULE" has "as": expect 1 of all answer role = leader as leader`
+	case word == "at" && next.Is(0, "once"):
+		t.odds, t.advice = inRules, `"at once" is for chaos without "when": lab chaos at once for 30s`
+	}
+	return t
+}
+
+// joins judges a word such as "and" or "or" by the words after it.
+func joins(word string, next words.Line) (odds, string) {
+	switch {
+	case isCondition(next):
+		return certain, oneCondition
+	case word == "&&" || slices.ContainsFunc(next.Words, isComparison) || next.Is(0, "event"):
+		return likely, oneCondition
+	case word == "and":
+		return remote, oneCondition
+	}
+	return likely, "write a line for each, or allow several values with ~ /^(a|b)$/"
+}
+
+// isCondition reports whether words begin with a predicate, or compare a variable.
+func isCondition(l words.Line) bool {
+	_, builtIn := event.Kinds()[l.After(1).First()]
+	switch {
+	case l.Is(0, "event") && builtIn, l.Is(0, "agree") && l.Is(1, "on"):
+		return true
+	case l.Is(0, "members") && (l.Is(1, "include") || l.Is(1, "exclude")):
+		return true
+	case strings.HasPrefix(l.Words[0].Raw, "$"), l.Is(0, "output"):
+		return beginsWithOperator(l, 1)
+	}
+	keyword := slices.Contains([]string{"answer", "event", "json", "members", "metric", "roster"}, l.Words[0].Raw)
+	return keyword && !beginsWithOperator(l, 1) && slices.ContainsFunc(l.Words, isComparison)
+}
+
+// isComparison reports whether a word has an operator outside of quotes and variables.
+func isComparison(w command.Word) bool { return !w.Quoted && strings.ContainsAny(w.Raw, "=~<>") }
+
+// isTime reports whether two words are a time limit. In "waits for 3", the number counts something else.
+func isTime(word, limit string) bool {
+	_, err := app.ParseDuration(limit)
+	return err == nil && (word == "within" || slices.Contains([]string{"for", "always", "never"}, word) && !isNumber(limit))
+}
+
+// isCount reports whether the words are "[OP] N".
+func isCount(l words.Line) bool {
+	_, err := readTimes(l)
+	return err == nil
+}
+
+// wrong returns the error for a tail that cannot be text.
+func (t tail) wrong() error {
+	return words.Wrong(t.Col(0), "", "unexpected %q; %s", t.First(), t.advice)
+}
+
+// doubt says that a tail is part of a text. quoted is the way to write that text.
+func (t tail) doubt(quoted string) string {
+	return strconv.Quote(t.Shown().V) + " is read as text; " + t.advice + "; for the text itself, write " + quoted
+}
+
+// inQuotes returns a text as one word of a suite.
+func inQuotes(text string) string {
+	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text) + `"`
+}

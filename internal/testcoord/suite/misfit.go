@@ -1,0 +1,10 @@
+package suite
+
+import "peerlab.example/peerlab/internal/testcoord/record"
+
+// noteMisfits points out tests of events that could never hold, such as those of a misspelled field.
+func (c *Coordinator) noteMisfits() {
+	for _, note := range c.suite.mentions.Notes(c.Record().Events) {
+		c.opt.Book.Write(record.Change{Note: note})
+	}
+}
