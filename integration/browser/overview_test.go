@@ -12,7 +12,7 @@ import (
 )
 
 // quietRun returns a run of forty peers. Two are killed half a minute apart, and a partition
-// separates four others. The failure names two of those four.
+// separates four others. Two of those four fail.
 func quietRun() *record.Run {
 	g := newGenerator(5, "quiet", 40)
 	all := g.Run.Peers
@@ -33,8 +33,8 @@ func quietRun() *record.Run {
 		g.Emit(35*time.Second, name, &eventv1.Event{What: &eventv1.Event_Fault{Fault: &eventv1.Fault{Rule: rule, Active: true}}})
 	}
 	g.Message(36*time.Second, "p1", "hello?", []string{"p2", "p20", "p30"}, []string{"p5"})
-	s := g.Step(9, "", "expect p5 within 2s event message from=p1", 36*time.Second, 2*time.Second)
-	s.Status, s.Err = record.Failed, "not within 2s"
+	s := g.Step(9, "", "expect p1,p5 within 2s event message", 36*time.Second, 2*time.Second)
+	s.Status, s.Err, s.Peers = record.Failed, "not within 2s", []string{"p1", "p5"}
 	return g.Finish(40 * time.Second)
 }
 
@@ -56,7 +56,7 @@ func TestBrowserOverview(t *testing.T) {
 	if n := eval[int](b, `document.querySelectorAll("#diagram .band").length`); n != 4 {
 		t.Errorf("%d lanes show a partition of four peers", n)
 	}
-	if s := eval[string](b, folded); !strings.Contains(s, "The peers that the failure names come first. 34 of 40 peers share 1 row") ||
+	if s := eval[string](b, folded); !strings.Contains(s, "The peers of the failure come first. 34 of 40 peers share 1 row") ||
 		!strings.Contains(s, "Quiet time is folded where the picture is hatched: 28.") {
 		t.Errorf("the text about folded parts is %q", s)
 	}

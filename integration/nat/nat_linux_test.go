@@ -33,6 +33,7 @@ type trial struct {
 	flags       string
 	old, new    string // a change of the suite's text
 	step, flow  string // regular expressions for the step that fails, and for a blocked flow that it lists
+	newest      bool   // whether that flow must be the last one
 }
 
 func trials() []trial { return slices.Concat(libp2p(), lessons(), ice()) }
@@ -41,7 +42,7 @@ func trials() []trial { return slices.Concat(libp2p(), lessons(), ice()) }
 func lessons() []trial {
 	const one, two, three = "1-no-way-in.lab", "2-punch-a-hole.lab", "3-take-a-relay.lab"
 	mustPass := func(name, suite, step, flow string) trial {
-		return trial{name: name, suite: suite, old: "! " + step, new: step, step: regexp.QuoteMeta(step), flow: flow}
+		return trial{name: name, suite: suite, old: "! " + step, new: step, step: regexp.QuoteMeta(step), flow: flow, newest: true}
 	}
 	return []trial{
 		{name: "no way in", suite: one},
@@ -125,7 +126,10 @@ func TestKernelRouters(t *testing.T) {
 	running.Wait()
 }
 
-var failedStep = regexp.MustCompile(`(?m)^FAIL .*`)
+var (
+	failedStep = regexp.MustCompile(`(?m)^FAIL .*`)
+	blocked    = regexp.MustCompile(`(?m)^ +blocked .*`)
+)
 
 // run runs the trial in a folder that has the programs.
 func (tt trial) run(t *testing.T, peerlab, dir, runner string) {
@@ -141,8 +145,12 @@ func (tt trial) run(t *testing.T, peerlab, dir, runner string) {
 	if cmd.ProcessState.ExitCode() != 1 || !regexp.MustCompile(tt.step).Match(failedStep.Find(out)) {
 		t.Fatalf("%v; want exit code 1, and a failure of the step %s\n%s", err, tt.step, out)
 	}
-	if !regexp.MustCompile(`(?m)^ +blocked `+tt.flow).Match(out) && tt.flow != "" {
-		t.Fatalf("want a blocked flow %q\n%s", tt.flow, out)
+	flows := blocked.FindAll(out, -1)
+	if tt.newest {
+		flows = flows[max(0, len(flows)-1):]
+	}
+	if tt.flow != "" && !slices.ContainsFunc(flows, regexp.MustCompile(tt.flow).Match) {
+		t.Fatalf("want the blocked flow %q\n%s", tt.flow, out)
 	}
 }
 

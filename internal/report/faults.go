@@ -51,7 +51,7 @@ func faultsOf(r *record.Run, focus time.Duration) (faults []fault, noRoom int) {
 	names := func(side []string) []string { return command.Each(side, short) }
 	return command.Each(kept, func(e record.Episode) fault {
 		return fault{
-			Text: short(e.Text), Kind: short(e.Kind), Sides: command.Each(e.Sides, names), OneWay: e.Network.OneWay,
+			Text: short(e.Text), Kind: short(e.Kind), Sides: command.Each(e.Sides, names), OneWay: e.OneWay,
 			Except: command.Each(e.Network.Except, func(pair [2]string) []string { return names(pair[:]) }),
 			span:   spanOf("", e.From, e.To, e.Over),
 			At:     command.Each(e.At, func(f record.Fault) span { return spanOf(f.Peer, f.From, f.To, f.Over) }),

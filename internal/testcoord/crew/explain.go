@@ -37,7 +37,7 @@ func newestBlocked(flows []nat.Blocked, moment time.Duration, peers []string) []
 	}
 	return command.Each(shown, func(b nat.Blocked) string {
 		since, last := record.Seconds(b.Since), record.Seconds(b.Last)
-		when := "from " + since + " to " + last
+		when := "between " + since + " and " + last
 		if b.Last > moment {
 			when = "since " + since
 		} else if since == last {

@@ -67,8 +67,9 @@ type Episode struct {
 	Text string
 	// Network is the rule as it was first set, without its ID. Other faults have a rule without a kind.
 	Network network.Rule
-	// Sides are the groups of peers that the fault names.
-	Sides [][]string
+	// Sides are the groups of peers that the fault names. With OneWay, it hits only what the first sends.
+	Sides  [][]string
+	OneWay bool
 	// Only has the peers with a rule that names no peers, if other running peers lacked it.
 	Only []string
 	// Down is the peer that did not take commands, or "" for other faults.
@@ -111,7 +112,7 @@ func (h *History) Episodes() (out Faults) {
 func episodeOf(f Fault) Episode {
 	fields := event.CompleteFault(f.fields)
 	e := Episode{
-		Kind: fields.GetKind(), Text: f.Rule, Network: event.RuleOf(fields),
+		Kind: fields.GetKind(), Text: f.Rule, Network: event.RuleOf(fields), OneWay: fields.GetOneWay(),
 		From: f.From, To: f.To, Over: f.Over, At: []Fault{f},
 	}
 	for _, side := range fields.GetSides() {

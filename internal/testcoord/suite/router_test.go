@@ -137,7 +137,7 @@ func TestBlockedFlows(t *testing.T) {
 		{"a peer that has passed", "alice,carol within 2s sleep $I", "1.5s bob 1 unasked", nil},
 		{"a punched hole", fails, "1.5s bob 1 unasked, 2s bob 1", nil},
 		{"the newest last", fails, "0.5s bob 1 unasked, 1s bob 2 ended, 1.5s bob 3 ended, 2s bob 1 unasked", []string{
-			flow("3", "bob at 1.500 s, because the mapping had ended"), unasked("from 0.500 s to 2.000 s"),
+			flow("3", "bob at 1.500 s, because the mapping had ended"), unasked("between 0.500 s and 2.000 s"),
 		}},
 		{
 			"only those before a violation", "invariant at most 1 of all event joined\nbob,carol init\nlab sleep 2s",
