@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"peerlab.example/peerlab/app"
@@ -68,13 +69,46 @@ func TestBroken(t *testing.T) {
 	}
 }
 
-// TestNoVerdict checks that runs in which an invariant could not be checked are a group of their own.
-func TestNoVerdict(t *testing.T) {
+// TestResults checks how the results of invariants decide an exploration. Each letter is the result of
+// one invariant: held, broken, undecided, empty, or empty and skipped.
+func TestResults(t *testing.T) {
+	t.Parallel()
+	results := map[rune]record.Result{'h': record.Held, 'b': record.Broken, 'u': record.Undecided, 'e': record.Empty, 's': record.Empty}
+	for seeds, want := range map[string]string{ // runs, failed, empty, undecided, ok
+		"h h":       "2 0 0 0 true",
+		"e e":       "2 0 2 0 false",
+		"e h e":     "3 0 2 0 true",
+		"s hs":      "2 0 2 0 true",
+		"h u":       "2 0 0 1 false",
+		"eu h":      "2 0 0 1 false",
+		"u e eub h": "3 1 1 1 false",
+	} {
+		runs := strings.Fields(seeds)
+		cfg := config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
+			run := passed()
+			for _, r := range runs[seed-1] {
+				run.Invariants = append(run.Invariants, record.Invariant{Result: results[r], OK: r == 'h' || r == 's'})
+			}
+			return run, nil
+		})
+		cfg.Last, cfg.UntilFailure = uint64(len(runs)), true
+		f, err := Run(t.Context(), cfg)
+		if got := fmt.Sprint(f.Runs, f.Failed, f.Empty, f.Undecided, f.OK()); err != nil || got != want {
+			t.Errorf("%s: got %s and the error %v, want %s", seeds, got, err, want)
+		}
+	}
+}
+
+// TestGroups checks that runs form a group for each file, line and result.
+func TestGroups(t *testing.T) {
 	t.Parallel()
 	found, err := Run(t.Context(), config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
-		i := record.Invariant{Name: "linearizable", Place: record.Place{Line: 2}, Err: "there is nothing to check"}
+		i := record.Invariant{Name: "linearizable", Place: record.Place{Line: 2}, Result: record.Undecided, Err: "gave up"}
+		if seed > 3 {
+			i.Result, i.Violations = record.Broken, []record.Violation{{Message: "a stale read"}}
+		}
 		if seed == 6 {
-			i.Err, i.Violations = "", []record.Violation{{Message: "a stale read"}}
+			i.File = "rules.lab"
 		}
 		return &record.Run{Over: true, Invariants: []record.Invariant{i}}, nil
 	}))
@@ -82,38 +116,16 @@ func TestNoVerdict(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got []string
-	for _, g := range found.Groups {
+	for _, g := range slices.Concat(found.Groups, found.Unjudged) {
 		got = append(got, fmt.Sprint(g.Seeds, " ", g.What, ": ", g.Why))
 	}
 	want := []string{
-		"[1 2 3 4 5] small.lab:2: invariant linearizable has no verdict: there is nothing to check",
-		"[6] small.lab:2: invariant linearizable: a stale read",
+		"[4 5] small.lab:2: invariant linearizable: a stale read",
+		"[6] rules.lab:2: invariant linearizable: a stale read",
+		"[1 2 3] small.lab:2: invariant linearizable has no verdict: gave up",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got the groups %q, want %q", got, want)
-	}
-}
-
-// TestEmpty checks that runs with nothing to judge are neither failures nor passes.
-func TestEmpty(t *testing.T) {
-	t.Parallel()
-	cfg := config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
-		run := passed()
-		if seed != 3 {
-			run.Invariants = []record.Invariant{{Name: "at-most", Place: record.Place{Line: 2}, Err: "nothing to judge", Empty: true}}
-		}
-		if seed == 5 {
-			run.Problems = []record.Problem{{Text: "bob died", At: 1}}
-		}
-		return run, nil
-	})
-	cfg.UntilFailure = true
-	for last, want := range map[uint64]string{2: "2 0 2 false", 4: "4 0 3 true", 6: "5 1 3 false"} {
-		cfg.Last = last
-		f, err := Run(t.Context(), cfg)
-		if got := fmt.Sprint(f.Runs, f.Failed, f.Empty, f.OK()); err != nil || got != want {
-			t.Errorf("%d seeds: got error %v; runs, failed, empty, ok are %s, want %s", last, err, got, want)
-		}
 	}
 }
 

@@ -19,13 +19,13 @@ func casesOf(r *record.Run, results []record.Step) []record.Step {
 			s.Section = r.Title + ": " + s.Section
 		}
 		s.Section = cmp.Or(s.Section, titleOf(r))
-		if s.Outside() {
-			s.Line = 0 // the line of an invariant may be in an included file
-		} else {
+		switch {
+		case s.File != "":
+			s.Text = fmt.Sprintf("%s:%d: %s", filepath.Base(s.File), s.Line, s.Name())
+		case !s.Outside():
 			s.Text = fmt.Sprintf("%d: %s", s.Line, s.Name())
-			if s.File != "" {
-				s.Text = filepath.Base(s.File) + ":" + s.Text
-			}
+		}
+		if s.Line > 0 {
 			s.File = cmp.Or(s.File, r.File)
 		}
 		return s

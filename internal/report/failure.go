@@ -39,7 +39,7 @@ func failureOf(r *record.Run) *failure {
 	}
 	first := failures[0]
 	same := func(s record.Step) bool {
-		return s.Status == record.Failed && s.Line == first.Line && s.Text == first.Text && s.Start == first.Start
+		return s.Status == record.Failed && s.File == first.File && s.Line == first.Line && s.Text == first.Text && s.Start == first.Start
 	}
 	f := &failure{
 		At: (first.Start + first.Duration).Microseconds(), From: first.Start.Microseconds(),

@@ -57,6 +57,9 @@ func (f *exploreFlags) show(found *explore.Findings, cut bool) error {
 	if found.Empty > 0 {
 		line += fmt.Sprintf(", %d with nothing to judge", found.Empty)
 	}
+	if found.Undecided > 0 {
+		line += fmt.Sprintf(", %d undecided", found.Undecided)
+	}
 	if n := found.Never(); n > 0 {
 		line += fmt.Sprintf(", %s never true", command.Counted(n, "line"))
 	}

@@ -48,11 +48,8 @@ func (a *annotations) begin(w io.Writer) (end func()) {
 }
 
 // addRun annotates the failures of a run.
-func (a *annotations) addRun(run *record.Run, of *suite.Suite) {
+func (a *annotations) addRun(run *record.Run) {
 	for _, s := range run.Failures() {
-		if s.Outside() && len(of.Sources) > 1 {
-			s.Line = 0 // the line of an invariant may be in an included file
-		}
 		a.add(cmp.Or(s.File, run.File), s.Line, s.Text, append([]string{s.Err}, s.Explained()...)...)
 	}
 }

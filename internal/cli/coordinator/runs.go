@@ -102,7 +102,7 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 	if interrupted || unwritten != nil {
 		return false
 	}
-	f.github.addRun(run, of)
+	f.github.addRun(run)
 	if err != nil {
 		r.done, r.failed = r.done+1, append(r.failed, title)
 		r.givenUp.Store(of, true)

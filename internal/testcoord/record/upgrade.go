@@ -1,14 +1,15 @@
 package record
 
-import "cmp"
+import (
+	"cmp"
+	"strings"
+)
 
 // Upgrade derives the fields that a run lacks if an earlier release has saved it.
 func (r *Run) Upgrade() {
 	for i := range r.Steps {
 		s := &r.Steps[i]
-		if s.Empty {
-			s.Result = cmp.Or(s.Result, Empty)
-		}
+		s.Result = cmp.Or(s.Result, s.oldResult())
 		s.upgrade()
 	}
 	for n := range r.Invariants {
@@ -19,6 +20,22 @@ func (r *Run) Upgrade() {
 		i.Result = cmp.Or(i.Result, i.oldResult())
 		i.upgrade()
 	}
+}
+
+// oldResult returns "" unless the step is known to have had a verdict.
+func (s *Step) oldResult() Result {
+	switch {
+	case s.Empty:
+		return Empty
+	case s.Kind != "workload":
+	case s.Status == Passed:
+		return Held
+	case strings.HasPrefix(s.Err, "invalid: "):
+		return Broken
+	case strings.HasPrefix(s.Err, "unknown: "):
+		return Undecided
+	}
+	return ""
 }
 
 func (i *Invariant) oldResult() Result {
