@@ -2,8 +2,8 @@ package maelstrom
 
 import (
 	"encoding/json"
-	"maps"
 	"math/rand/v2"
+	"slices"
 )
 
 // service answers a request of a node.
@@ -23,69 +23,71 @@ func newServices(chance *rand.Rand) map[string]service {
 // store has the values of keys. All are JSON.
 type store map[string]json.RawMessage
 
-// apply returns the answer to a request, and the changed store. It is nil if nothing is written.
-func (s store) apply(request map[string]json.RawMessage) (answer Body, next store) {
-	fail := func(code int, text string) (Body, store) {
-		return Body{"type": "error", "code": code, "text": text}, nil
-	}
+// keyOf returns the key of a request. Fields that it lacks become null.
+func keyOf(request map[string]json.RawMessage) string {
 	for _, field := range []string{"key", "value", "from", "to"} {
 		if request[field] == nil {
 			request[field] = json.RawMessage("null")
 		}
 	}
-	key := Text(request["key"])
-	old, exists := s[key]
-	set := func(value json.RawMessage, answer string) (Body, store) {
-		next := maps.Clone(s)
-		next[key] = value
-		return Body{"type": answer}, next
+	return Text(request["key"])
+}
+
+// apply returns the answer to a request whose key has the value old, and the value that it writes. old is
+// nil if the key does not exist, and written if the request writes nothing.
+func apply(request map[string]json.RawMessage, old json.RawMessage) (answer Body, written json.RawMessage) {
+	fail := func(code int, text string) (Body, json.RawMessage) {
+		return Body{"type": "error", "code": code, "text": text}, nil
 	}
-	switch Text(request["type"]) {
+	switch exists := old != nil; Text(request["type"]) {
 	case `"read"`:
 		if exists {
 			return Body{"type": "read_ok", "value": old}, nil
 		}
 	case `"write"`:
-		return set(request["value"], "write_ok")
+		return Body{"type": "write_ok"}, request["value"]
 	case `"cas"`:
 		switch {
 		case !exists && Text(request["create_if_not_exists"]) == "true", exists && Text(old) == Text(request["from"]):
-			return set(request["to"], "cas_ok")
+			return Body{"type": "cas_ok"}, request["to"]
 		case exists:
 			return fail(preconditionFailed, "the value is "+Text(old)+", not "+Text(request["from"]))
 		}
 	default:
 		return fail(notSupported, "a key-value store knows read, write and cas")
 	}
-	return fail(KeyDoesNotExist, "there is no key "+key)
-}
-
-// agrees reports whether the store has a key, with the same value as another store.
-func (s store) agrees(other store, key string) bool {
-	value, exists := s[key]
-	return exists && Text(value) == Text(other[key])
+	return fail(KeyDoesNotExist, "there is no key "+Text(request["key"]))
 }
 
 // sequential returns a store whose answers may be as old as the last states that it keeps, but never
 // older than the answers before to the same node. A request that changes nothing in an old state
 // runs on that state, even if it is a write.
 func sequential(chance *rand.Rand, kept int) service {
-	states, first := []store{{}}, 0 // first is the number of the first state
-	seen := map[string]int{}        // the number of the newest state that each node has seen
+	type write struct {
+		key string
+		old json.RawMessage
+	}
+	newest := store{}
+	var writes []write       // each leads from one kept state to the next
+	first := 0               // the number of the first kept state
+	seen := map[string]int{} // the number of the newest state that each node has seen
 	return func(from string, request map[string]json.RawMessage) Body {
-		oldest := max(seen[from]-first, 0)
-		at := oldest + chance.IntN(len(states)-oldest)
-		answer, next := states[at].apply(request)
-		if next != nil && !states[at].agrees(next, Text(request["key"])) { // changes apply to the newest state
-			at = len(states) - 1
-			if answer, next = states[at].apply(request); next != nil {
-				states = append(states, next)
-				at++
+		key, oldest := keyOf(request), max(seen[from]-first, 0)
+		at, old := oldest+chance.IntN(len(writes)+1-oldest), newest[key]
+		if i := slices.IndexFunc(writes[at:], func(w write) bool { return w.key == key }); i >= 0 {
+			old = writes[at+i].old
+		}
+		answer, written := apply(request, old)
+		if written != nil && (old == nil || Text(old) != Text(written)) { // changes apply to the newest state
+			if answer, written = apply(request, newest[key]); written != nil {
+				writes = append(writes, write{key, newest[key]})
+				newest[key] = written
 			}
+			at = len(writes)
 		}
 		seen[from] = first + at
-		if drop := len(states) - kept; drop > 0 {
-			states, first = states[drop:], first+drop
+		if len(writes) >= kept {
+			writes, first = writes[1:], first+1
 		}
 		return answer
 	}
@@ -98,20 +100,22 @@ func lastWriteWins(chance *rand.Rand) service {
 		clock  int
 		values store
 		times  map[string]int // when each value was written
+		unsent []string       // the keys that were written since the other replica last got the values
 	}
-	replicas := [2]replica{{0, store{}, map[string]int{}}, {0, store{}, map[string]int{}}}
+	replicas := [2]replica{{values: store{}, times: map[string]int{}}, {values: store{}, times: map[string]int{}}}
 	return func(_ string, request map[string]json.RawMessage) Body {
-		from, to := &replicas[chance.IntN(2)], &replicas[chance.IntN(2)]
-		for key, at := range from.times {
-			if old, ok := to.times[key]; !ok || at > old {
-				to.values[key], to.times[key] = from.values[key], at
+		if from, to := &replicas[chance.IntN(2)], &replicas[chance.IntN(2)]; from != to {
+			for _, key := range from.unsent {
+				if old, ok := to.times[key]; !ok || from.times[key] > old {
+					to.values[key], to.times[key] = from.values[key], from.times[key]
+				}
 			}
+			to.clock, from.unsent = max(to.clock, from.clock), nil
 		}
-		to.clock = max(to.clock, from.clock)
-		r := &replicas[chance.IntN(2)]
-		answer, next := r.values.apply(request)
-		if next != nil {
-			r.values, r.times[Text(request["key"])] = next, r.clock
+		r, key := &replicas[chance.IntN(2)], keyOf(request)
+		answer, written := apply(request, r.values[key])
+		if written != nil {
+			r.values[key], r.times[key], r.unsent = written, r.clock, append(r.unsent, key)
 			r.clock++
 		}
 		return answer
