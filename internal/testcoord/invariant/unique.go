@@ -31,24 +31,61 @@ func (o Operation) sees() (value string, ok bool) {
 
 // checkUnique reports whether some order explains all results. sure is false if only a search can tell.
 func checkUnique(ops []Operation) (explained, sure bool) {
-	writes, firstEnd := map[string]Operation{}, never
+	writes, ok := uniqueWrites(ops)
+	if !ok {
+		return false, false
+	}
+	if inOrder(ops, writes) {
+		return true, true
+	}
+	ops = withoutFirstValue(ops, writes)
+	writes, _ = uniqueWrites(ops)
+	return false, !inOrder(ops, writes)
+}
+
+// uniqueWrites returns the writes by their values. ok is false if that is not possible.
+func uniqueWrites(ops []Operation) (writes map[string]Operation, ok bool) {
+	writes = map[string]Operation{}
 	for _, o := range ops {
 		if _, twice := writes[o.Value]; o.apply != nil || o.Write && twice {
-			return false, false
+			return nil, false
 		}
-		if firstEnd = min(firstEnd, o.end()); o.Write {
+		if o.Write {
 			writes[o.Value] = o
 		}
 	}
-	if blocks, ok := blocksOf(ops, writes); ok && !interleave(blocks) {
-		return true, true
+	return writes, true
+}
+
+// inOrder reports whether some order explains all results, if no write repeats the register's first value.
+func inOrder(ops []Operation, writes map[string]Operation) bool {
+	blocks, ok := blocksOf(ops, writes)
+	return ok && !interleave(blocks)
+}
+
+// withoutFirstValue makes a history easier to explain. The first value of a register may be any, even one
+// that is written later. So it drops the reads that may have found it, and the conditions of such writes.
+func withoutFirstValue(ops []Operation, writes map[string]Operation) (rest []Operation) {
+	ended := slices.DeleteFunc(slices.Clone(ops), func(o Operation) bool { return !o.Passed() || o.mute && !o.Write })
+	slices.SortFunc(ended, func(a, b Operation) int { return cmp.Compare(a.End, b.End) })
+	gone := map[string]time.Duration{} // by value: when it was certainly no longer the first one
+	for _, o := range ops {
+		value, sees := o.sees()
+		if _, known := gone[value]; sees && !known {
+			gone[value] = never
+			if i := slices.IndexFunc(ended, func(e Operation) bool { return e.Write || e.Value != value }); i >= 0 {
+				gone[value] = ended[i].End
+			}
+		}
+		if _, written := writes[value]; sees && o.Start <= gone[value] && (written || !o.Passed()) {
+			if !o.Write {
+				continue
+			}
+			o.Old = ""
+		}
+		rest = append(rest, o)
 	}
-	// The first operation may find any value, even one that is written later.
-	return false, !slices.ContainsFunc(ops, func(o Operation) bool {
-		value, ok := o.sees()
-		_, written := writes[value]
-		return ok && o.Start <= firstEnd && (written || !o.Passed())
-	})
+	return rest
 }
 
 // block sums up operations that follow each other directly in any valid order: a write, its reads, the

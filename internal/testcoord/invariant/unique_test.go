@@ -54,6 +54,28 @@ func TestUniqueAgreesWithTheSearch(t *testing.T) {
 	}
 }
 
+func TestStaleReadsAgreeWithTheSearch(t *testing.T) {
+	t.Parallel()
+	chance, stale := rand.New(rand.NewPCG(3, 4)), 0
+	for range 20_000 {
+		ops := randomHistory(chance)
+		for i := range ops { // values repeat
+			if ops[i].Value = strconv.Itoa(chance.IntN(3)); ops[i].Old != "" {
+				ops[i].Old = strconv.Itoa(chance.IntN(3))
+			}
+		}
+		if ops = relevant(ops); !hasStaleRead(ops) {
+			continue
+		}
+		if stale++; (&search{left: maxSearch}).tryOrders(ops) == porcupine.Ok {
+			t.Fatalf("got a stale read, but an order explains %#v", ops)
+		}
+	}
+	if stale < 1000 {
+		t.Errorf("got %d stale reads, want many", stale)
+	}
+}
+
 // TestManyWritesAtOnce checks a history that is too wide for a search.
 func TestManyWritesAtOnce(t *testing.T) {
 	t.Parallel()
@@ -64,12 +86,16 @@ func TestManyWritesAtOnce(t *testing.T) {
 	for i := range 200 {
 		history = append(history, access(1, 10, true, strconv.Itoa(i)))
 	}
-	history = append(history, access(11, 12, false, "0"))
+	history = append(history, access(1, 10, false, "7"), access(11, 12, false, "0")) // 7 may be the first value
 	if wrong, err := CheckOrder(history); wrong != nil || err != nil {
 		t.Errorf("got %v, %v, want a valid order", wrong, err)
 	}
 	wrong, err := CheckOrder(append(history, access(13, 14, false, "7")))
 	if err != nil || wrong == nil || len(wrong.Operations) != 4 {
 		t.Errorf("got %v, %v, want a violation with two writes and two reads", wrong, err)
+	}
+	history = append(history, access(13, 14, true, "1"), access(15, 16, false, "0"))
+	if wrong, err := CheckOrder(history); err != nil || wrong == nil {
+		t.Errorf("got %v, %v, want a stale read although a value is written twice", wrong, err)
 	}
 }
