@@ -30,7 +30,8 @@ func (h *history) nextTurn() time.Time {
 	if late := time.Now().Add(-100 * time.Millisecond); h.turn.Before(late) {
 		h.turn = late // do not make up for the time in which all clients were busy
 	}
-	h.turn = h.turn.Add(time.Duration(h.chance.Float64() * 2 / h.Rate * float64(time.Second)))
+	const longest = 1e9 // seconds; more would overflow
+	h.turn = h.turn.Add(time.Duration(min(h.chance.Float64()*2/h.Rate, longest) * float64(time.Second)))
 	return h.turn
 }
 

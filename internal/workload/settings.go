@@ -79,8 +79,11 @@ func (s *Settings) Check(nodes int) error {
 		return errors.New("a workload needs nodes; before the first step, write: peers n[0..4]")
 	case s.clients(nodes) > most:
 		return fmt.Errorf("concurrency %s means %d clients; the most is %d", s.Clients, s.clients(nodes), most)
-	case commandDefaults[s.Name] != nil && s.Rate*s.Length.Seconds() > valuesEach/2:
-		return fmt.Errorf("a workload sends at most %d commands; use a lower rate or less time", valuesEach/2)
+	case s.Rate*s.Length.Seconds() > valuesEach/2:
+		return fmt.Errorf("rate %.0f for %s means %.0f requests; the most is %d. Use a lower rate or less time",
+			s.Rate, s.Length, s.Rate*s.Length.Seconds(), valuesEach/2)
+	case commandDefaults[s.Name] != nil && (s.Length == 0 || s.Within == 0):
+		return errors.New("no command can run in 0s; write, for example: within 5s for 20s")
 	case s.Name == "lin-kv" && s.clients(nodes)%(2*nodes) != 0:
 		return fmt.Errorf("lin-kv needs two clients for each node, or a multiple: set concurrency to 2n, not %s", s.Clients)
 	}
@@ -100,6 +103,18 @@ func All() []Setting { return new(Settings).all() }
 // Words returns the names of the settings that this workload has.
 func (s *Settings) Words() []string {
 	return command.Each(s.own(), func(one Setting) string { return one.Name })
+}
+
+// onlyFor has the settings that only some workloads for nodes use, with the beginnings of their names.
+var onlyFor = map[string][]string{
+	"topology": {"broadcast"}, "consistency-models": {"txn-"}, "max-txn-length": {"txn-"},
+	"key-count": {"txn-", "kafka"}, "max-writes-per-key": {"txn-", "kafka"},
+}
+
+// Ignores reports whether a setting has no effect on this workload. As in Maelstrom, that is no mistake.
+func (s *Settings) Ignores(name string) bool {
+	uses := func(prefix string) bool { return strings.HasPrefix(s.Name, prefix) }
+	return loads[s.Name] != nil && onlyFor[name] != nil && !slices.ContainsFunc(onlyFor[name], uses)
 }
 
 // own returns the settings that this workload has.
@@ -182,10 +197,7 @@ func (s *Settings) Set(name, value string) error {
 		}
 		return nil
 	}
-	if commandDefaults[s.Name] != nil {
-		return fmt.Errorf("the workload %s has no setting %q", s.Name, name)
-	}
-	return fmt.Errorf("a workload has no setting %q", name)
+	return fmt.Errorf("the workload %s has no setting %q", s.Name, name)
 }
 
 func oneOf(to *string, values []string) func(string) error {
@@ -204,8 +216,12 @@ func duration(to *time.Duration) func(string) error {
 // number reads a number above 0. what describes it for users.
 func number[T int | float64](to *T, what string) func(string) error {
 	return func(v string) error {
+		const most = 1_000_000
 		n, err := strconv.ParseFloat(v, 64)
-		if *to = T(n); err != nil || n <= 0 || n > 1e6 || float64(*to) != n {
+		switch *to = T(n); {
+		case n > most:
+			return fmt.Errorf("it must be at most %d", most)
+		case err != nil || n <= 0 || float64(*to) != n:
 			return errors.New("it must be " + what)
 		}
 		return nil

@@ -35,6 +35,8 @@ func nullAtFirst(s *shared, _ string, request, answer object) {
 	}
 }
 
+func dropValues(s *shared, _ string, _, _ object) { s.values = nil }
+
 func zeroForNull(_ string, _, answer object) {
 	for _, step := range answer["txn"].([]any) {
 		if s := step.([]any); s[2] == nil {
@@ -47,6 +49,14 @@ func slowFinalPoll(_ string, request, answer object) {
 	if len(request["offsets"].(object)) > 4 {
 		clear(answer)
 	}
+}
+
+func noCommits(_ string, request, answer object) {
+	offsets := object{}
+	for _, key := range request["keys"].([]any) {
+		offsets[key.(string)] = -1
+	}
+	answer["offsets"] = offsets
 }
 
 // verdicts has nodes with the verdict that Maelstrom gives them. want is a part of the summary, the help
@@ -84,6 +94,9 @@ var verdicts = map[string]struct {
 	"nodes that are never read": {"g-set", nil, "concurrency 1", record.Held, "no final read of n1 n2"},
 	"a final poll is too slow":  {"kafka", change("poll", slowFinalPoll), "", record.Broken, "within the time-out of 5s"},
 	"no commit works":           {"kafka", change("commit_offsets", refuse), "", record.Broken, "commits that all failed"},
+	"no committed offsets":      {"kafka", change("list_committed_offsets", refuse), "", record.Held, "no list_committed_offsets succeeded"},
+	"-1 for no commit":          {"kafka", change("list_committed_offsets", noCommits), "", record.Held, "none lost"},
+	"no room for large values":  {"broadcast", dropValues, "", record.Broken, "in Maelstrom at 0"},
 	"rate 0":                    {"lin-kv", nil, "rate 0", record.Held, "nothing was judged"},
 	"rate 0 with final reads":   {"g-counter", nil, "rate 0", record.Held, "every node counts 0"},
 	"rate 0 without values":     {"broadcast", nil, "rate 0", record.Empty, "no value was read"},

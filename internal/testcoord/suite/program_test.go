@@ -126,7 +126,7 @@ func TestWrongPrograms(t *testing.T) {
 		"program a $SEED\nn0 call x":                          "$SEED has no value in the header",
 		"workload echo":                                       "the workload echo needs a program that is a node",
 		"program a\npeers n0\nworkload ech":                   `"ech" is not a workload: use one of broadcast, echo`,
-		"program a\npeers n0\nworkload echo rat 5":            `a workload has no setting "rat"`,
+		"program a\npeers n0\nworkload echo rat 5":            `the workload echo has no setting "rat"`,
 		"program a\npeers n0\nworkload echo rate":             "the value of rate is missing",
 		"program a\npeers n0\nworkload echo rate much":        "it must be a number from 0",
 		"program a\nn0 msg hello":                             `unknown command "msg"`,

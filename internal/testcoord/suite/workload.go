@@ -22,7 +22,7 @@ func init() {
 
 // Workload is "workload NAME [SETTING VALUE]… [for D]".
 type Workload struct {
-	workload.Settings
+	Settings words.Value[workload.Settings]
 	// Skipped is set if a condition skips the step in this run.
 	Skipped bool
 }
@@ -42,37 +42,67 @@ func (p *parser) workload(l words.Line) (any, error) {
 	if err := l.After(1).OneOf("a workload", names); err != nil {
 		return nil, err
 	}
-	s, err := workload.New(name)
-	for i := 2; i < len(l.Words) && err == nil; i += 2 {
-		err = readSetting(s, l.After(i))
-	}
+	s, err := words.Check(l, nodeSettings)
 	if err != nil {
 		return nil, err
 	}
-	w := &Workload{*s, p.skipped()}
+	for i := 2; i < len(l.Words); i += 2 {
+		if s.V.Ignores(l.Words[i].Text) {
+			p.note(l, "%s has no effect on the workload %s", l.Words[i].Text, name)
+		}
+	}
+	w := &Workload{s, p.skipped()}
 	if w.Skipped {
 		return w, nil
 	}
-	p.atEnd(l, func() error { return s.Check(len(p.Names.Peers)) })
-	return w, p.checkBeside(workload.Job{Settings: *s})
+	if s.Known() {
+		p.atEnd(l, func() error { return s.V.Check(len(p.Names.Peers)) })
+	}
+	return w, p.checkBeside(workload.Job{Settings: s.V})
 }
 
-// readSetting parses "SETTING VALUE" or "for D" at the start of l. others are further words that the
-// line may have there.
-func readSetting(s *workload.Settings, l words.Line, others ...string) error {
-	name := l.First()
-	if len(l.Words) == 1 {
-		return words.Wrong(l.Col(1), "", "the value of %s is missing", name)
+// nodeSettings parses the line of a workload for nodes.
+func nodeSettings(l words.Line) (workload.Settings, error) {
+	s, err := workload.New(l.Words[1].Text)
+	if err != nil {
+		return workload.Settings{}, err
 	}
-	if name == "for" {
-		name = "time-limit"
+	for i := 2; i < len(l.Words) && err == nil; i += 2 {
+		err = readSetting(s, l, i)
 	}
-	err := s.Set(name, l.Words[1].Text)
-	switch {
-	case err == nil:
+	return *s, err
+}
+
+// settingAt returns the name of the setting in word i of a workload's line.
+func settingAt(l words.Line, i int) string {
+	if l.Words[i].Text == "for" {
+		return "time-limit"
+	}
+	return l.Words[i].Text
+}
+
+// readSetting parses "SETTING VALUE" or "for D" at word i. It leaves variables to the run. others are
+// further words that the line may have there.
+func readSetting(s *workload.Settings, l words.Line, i int, others ...string) error {
+	name := settingAt(l, i)
+	known := slices.Concat(s.Words(), others, []string{"for"})
+	if !slices.Contains(known, name) && !l.Part(i, i+1).HasVariables() {
+		return words.Wrong(l.Col(i), command.Nearest(name, known), "the workload %s has no setting %q", s.Name, name)
+	}
+	if i+1 == len(l.Words) {
+		return words.Wrong(l.Col(i+1), "", "the value of %s is missing", l.Words[i].Raw)
+	}
+	if l.Part(i, i+2).HasVariables() {
 		return nil
-	case slices.Contains(s.Words(), name):
-		return words.Wrong(l.Col(1), "", "%s", err)
 	}
-	return words.Wrong(l.Col(0), command.Nearest(name, append(s.Words(), others...)), "%s", err)
+	for before := 2; before < i; before += 2 {
+		if settingAt(l, before) == name && l.Words[before+1].Text != l.Words[i+1].Text {
+			return words.Wrong(l.Col(i), "", "the line already says %q; keep only one of the two",
+				l.Words[before].Raw+" "+l.Words[before+1].Raw)
+		}
+	}
+	if err := s.Set(name, l.Words[i+1].Text); err != nil {
+		return words.Wrong(l.Col(i+1), "", "%s", err)
+	}
+	return nil
 }

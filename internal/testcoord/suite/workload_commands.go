@@ -56,7 +56,7 @@ func (p *parser) checkBeside(job workload.Job) error {
 		if w, ok := s.Action.(*CommandWorkload); ok && len(w.Jobs.V) > 0 && !w.Skipped {
 			other = w.Jobs.V[0]
 		} else if w, ok := s.Action.(*Workload); ok && !w.Skipped {
-			other.Settings = w.Settings
+			other.Settings = w.Settings.V
 		}
 		var ranges workload.Ranges
 		ranges.Assign(&other)
@@ -88,11 +88,8 @@ func cutAt(l words.Line) (rest, at words.Line) {
 	return l, at
 }
 
-// jobs parses the line of a workload without "at WHO". If it has variables, only the run can do that.
+// jobs parses the line of a workload without "at WHO". If it has variables, it only looks for mistakes.
 func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
-	if l.HasVariables() {
-		return nil, nil
-	}
 	s, err := workload.New(l.Words[1].Text)
 	requests, given := requestsOf[s.Name], map[string]command.Word{}
 	for i := 2; i < len(l.Words) && err == nil; i += 2 {
@@ -100,21 +97,23 @@ func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
 		switch _, twice := given[name]; {
 		case twice:
 			err = words.Wrong(l.Col(i), "", "the workload already has a command for %s", name)
+		case l.Is(i, "at"):
+			err = words.Wrong(l.Col(i), "", `the line already has "at"; name all peers there, as in: at alice,bob`)
 		case i > 2 && p.Table.Lookup(joined) != nil:
 			err = words.Wrong(l.Col(i-1), "", "a command of several words needs quotes: %s", command.Quote(joined))
 		case slices.Contains(requests, name) && i+1 < len(l.Words):
 			given[name] = l.Words[i+1]
 		default:
-			err = readSetting(s, l.After(i), append([]string{"at"}, requests...)...)
+			err = readSetting(s, l, i, append([]string{"at"}, requests...)...)
 		}
+	}
+	if err != nil || l.HasVariables() {
+		return nil, err
 	}
 	for _, name := range requests[:2] {
-		if _, ok := given[name]; !ok && err == nil {
-			err = words.Wrong(l.Col(len(l.Words)), "", `the workload %s needs a command: %s "COMMAND"`, s.Name, name)
+		if _, ok := given[name]; !ok {
+			return nil, words.Wrong(l.Col(len(l.Words)), "", `the workload %s needs a command: %s "COMMAND"`, s.Name, name)
 		}
-	}
-	if err != nil {
-		return nil, err
 	}
 	shapes, err := p.shapes(s.Name, given)
 	return command.Each(shapes, func(c workload.Commands) workload.Job { return workload.Job{Settings: *s, Commands: c} }), err

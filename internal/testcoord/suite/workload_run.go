@@ -39,7 +39,7 @@ func (l *loads) end(job *workload.Job) {
 }
 
 func (w *Workload) run(ctx context.Context, f *flow) error {
-	job := workload.Job{Settings: w.Settings, Line: f.step.Line, Seed: f.opt.Seed}
+	job := workload.Job{Settings: w.Settings.V, Line: f.step.Line, Seed: f.opt.Seed}
 	job.Prepared = f.begun // faults must not hit the request "topology"
 	if err := f.loads.begin(&job); err != nil {
 		return err

@@ -248,22 +248,30 @@ func TestWorkloadShapes(t *testing.T) {
 func TestWrongWorkloads(t *testing.T) {
 	t.Parallel()
 	for steps, want := range map[string]string{
-		"workload registr":                                                   `"registr" is not a workload: use one of register, set`,
-		"workload register read get":                                         `needs a command: write "COMMAND"`,
-		"workload register read get write putt":                              `unknown command "putt"; did you mean "put"`,
-		"workload register read get write get":                               "but the command is get KEY",
-		"workload register read get write put cas put":                       "but the command is put KEY VALUE",
-		"workload register read get write put read get":                      "already has a command for read",
-		"workload register read member list write put":                       "needs quotes",
-		`workload register read "" write put`:                                "the command for read is empty",
-		`workload register read "get $KEY" write put`:                        "needs $VALUE",
-		`workload register read "get x" write "put $KEY $VALUE"`:             "either all commands of a workload have $KEY, or none",
-		set + " key-count 2":                                                 `the workload set has no setting "key-count"`,
-		set + " rate 1000000":                                                "at most 500000 commands",
-		set + " at dave":                                                     "dave",
-		set + " at":                                                          "a peer is missing",
-		set + " &\n" + set:                                                   "the one in line 7 also runs",
-		register + " &\n" + register:                                         "",
+		"workload registr":                                       `"registr" is not a workload: use one of register, set`,
+		"workload register read get":                             `needs a command: write "COMMAND"`,
+		"workload register read get write putt":                  `unknown command "putt"; did you mean "put"`,
+		"workload register read get write get":                   "but the command is get KEY",
+		"workload register read get write put cas put":           "but the command is put KEY VALUE",
+		"workload register read get write put read get":          "already has a command for read",
+		"workload register read member list write put":           "needs quotes",
+		`workload register read "" write put`:                    "the command for read is empty",
+		`workload register read "get $KEY" write put`:            "needs $VALUE",
+		`workload register read "get x" write "put $KEY $VALUE"`: "either all commands of a workload have $KEY, or none",
+		set + " key-count 2":                                     `the workload set has no setting "key-count"`,
+		set + " rate 1000000":                                    "means 4000000 requests; the most is 500000",
+		set + " rate 1e10":                                       "it must be at most 1000000",
+		set + " time-limit 9":                                    `the line already says "for 4s"`,
+		set + " for 4s":                                          "",
+		set + " at alice rate 5 at bob":                          `already has "at"`,
+		set + " within 0":                                        "no command can run in 0s",
+		set + " quickly":                                         `has no setting "quickly"`,
+		"x = alice echo 1\n" + set + " rate $x":                  "",
+		"x = alice echo 1\n" + set + " rate $x recovery soon":    "is not a duration",
+		set + " at dave":                                         "dave",
+		set + " at":                                              "a peer is missing",
+		set + " &\n" + set:                                       "the one in line 7 also runs",
+		register + " &\n" + register:                             "",
 		register + " &\n" + `workload register read "get k2" write "put k2"`: `also runs "get k2"`,
 		"parallel\n" + set + "\nbranch\nalice noop\n" + set + "\nend\nend":   "two workloads cannot use one key",
 		register + " &\nwait\n" + register:                                   "",
@@ -273,6 +281,29 @@ func TestWrongWorkloads(t *testing.T) {
 		_, err := parse("x.lab", storeHeader+steps)
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s:\ngot %v, want %s", steps, err, command.Quote(want))
+		}
+	}
+}
+
+func TestWrongWorkloadsForNodes(t *testing.T) {
+	t.Parallel()
+	for steps, want := range map[string]string{
+		"workload lin-kv":                               "set concurrency to 2n",
+		"workload echo rate 1000 for 1h":                "the most is 500000",
+		"workload kafka key-count 1000000000":           "at most 1000000",
+		"workload echo rate 1 rate 2":                   `already says "rate 1"`,
+		"workload broadcast topology ring":              "use one of grid",
+		"workload g-counter &\nworkload pn-counter":     "only one counter",
+		"workload g-set &\nworkload g-set":              "",
+		"workload echo topology line":                   "topology has no effect on the workload echo",
+		"c = n0 call c\nworkload lin-kv concurrency $c": "",
+	} {
+		s, err := parse("x.lab", "program a\npeers n0\n"+steps)
+		if err == nil {
+			err = errors.New(strings.Join(s.Notes, "\n"))
+		}
+		if got := err.Error(); (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%s:\ngot %q, want %q", steps, got, want)
 		}
 	}
 }

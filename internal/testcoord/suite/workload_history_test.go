@@ -1,0 +1,138 @@
+package suite
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// failingFrom refuses the requests that match, from the hundredth on.
+func failingFrom(match func(r request) bool) quirk {
+	return func(r request) (any, error) {
+		if r.n >= 100 && match(r) {
+			return nil, errBusy
+		}
+		return r.do()
+	}
+}
+
+func TestWorkloadsDemandRecovery(t *testing.T) {
+	t.Parallel()
+	const restart = " rate 50 &\nlab sleep 1s\nlab kill bob\nlab restart bob"
+	all := failingFrom(func(request) bool { return true })
+	carol := failingFrom(func(r request) bool { return r.peer == "carol" })
+	for name, c := range map[string]struct {
+		steps  string
+		quirk  quirk
+		result record.Result
+		want   string
+	}{
+		"set":                {set + restart, all, record.Broken, "invalid: no peer has recovered"},
+		"register":           {register + restart, all, record.Broken, "invalid: no peer has recovered"},
+		"without faults":     {set + " rate 50", all, record.Broken, "no peer has recovered"},
+		"with a mild fault":  {"lab latency 5ms\n" + register, all, record.Broken, "no peer has recovered"},
+		"one key":            {register, failingFrom(func(r request) bool { return r.args[0] == "k2" }), record.Broken, "get k2"},
+		"set, a peer is out": {"lab kill bob\n" + set + " rate 80", all, record.Empty, `"kill bob" has not ended`},
+		"register, the same": {"lab freeze bob\n" + register, all, record.Held, `"freeze bob" has not ended`},
+		"set, one peer":      {set + restart, carol, record.Held, "none lost; carol answered no read after"},
+		"register, one peer": {register + restart, carol, record.Held, "linearizable; carol answered no read after"},
+		"late":               {register + restart, failingFrom(func(r request) bool { return r.n < 260 }), record.Held, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l, _, step := runStore(t, c.steps, c.quirk)
+			if step.Result != c.result || !strings.Contains(step.Err+strings.Join(step.Details, "\n"), c.want) {
+				t.Errorf("got %s and %q, want %s with %q\n%s", step.Result, step.Details, c.result, c.want, &l.out)
+			}
+		})
+	}
+}
+
+func TestWorkloadsSayIfTheyRestOnLittle(t *testing.T) {
+	t.Parallel()
+	rarely := only("get", func(r request) (any, error) {
+		if r.n%15 > 0 {
+			return nil, errBusy
+		}
+		return r.do()
+	})
+	slow := func(r request) (any, error) {
+		result, err := r.do()
+		return result, errors.Join(err, sleep.For(r.ctx, 4*time.Second))
+	}
+	for steps, c := range map[string]struct {
+		quirk quirk
+		want  string
+	}{
+		register:                  {rarely, `requests "read" were answered, so the verdict says little`},
+		set + " rate 1":           {nil, "requests were answered, so the verdict says little"},
+		register + " key-count 1": {slow, "pairs of a read and a write overlap, so the verdict says little"},
+	} {
+		if _, _, step := runStore(t, steps, c.quirk); step.Result != record.Held || !strings.Contains(step.Details[0], c.want) {
+			t.Errorf("%s: got %s %q, want %q", steps, step.Err, step.Details, c.want)
+		}
+	}
+	if _, _, step := runStore(t, register, nil); step.Details[0] != "3 keys, all linearizable" {
+		t.Errorf("got %q for a store that answers at once", step.Details[0])
+	}
+}
+
+// TestRecordHasTheOutcomesOfTheVerdict uses commands whose results do not show their outcomes.
+func TestRecordHasTheOutcomesOfTheVerdict(t *testing.T) {
+	t.Parallel()
+	_, r, step := runStore(t, register+" key-count 8", func(r request) (any, error) {
+		if r.name == "put" && r.n%2 == 0 {
+			return "ERR busy", nil
+		}
+		result, _ := r.do()
+		if r.name == "cas" {
+			return unless(true, nil)(result)
+		}
+		return unless("", fmt.Errorf("key not found (request %d)", r.n))(result)
+	})
+	if !r.OK() {
+		t.Errorf("got the failures %v", r.Failures())
+	}
+	for _, what := range []string{"read", "write", "cas"} {
+		n := map[record.Outcome]int{}
+		for _, o := range r.Operations {
+			if o.Type == what {
+				n[o.Outcome]++
+			}
+		}
+		want := fmt.Sprintf("%s: %d ok, 0 failed, %d unknown", what, n[record.OutcomeOK], n[record.OutcomeUnknown])
+		if !slices.Contains(step.Details, want) {
+			t.Errorf("the verdict says %q, and the record %q", step.Details, want)
+		}
+	}
+}
+
+func TestWorkloadsHaveTheirOwnKeys(t *testing.T) {
+	t.Parallel()
+	_, r, _ := runStore(t, register+" key-count 2 &\n"+register+" key-count 1", nil)
+	var keys []string
+	for _, o := range r.Operations {
+		keys = append(keys, fmt.Sprint(o.Workload, " ", strings.Fields(o.Line)[1]))
+	}
+	if got := fmt.Sprint(slices.Compact(slices.Sorted(slices.Values(keys)))); got != "[7 k1 7 k2 8 k3]" || !r.OK() {
+		t.Errorf("got the lines and keys %s, and the failures %v", got, r.Failures())
+	}
+}
+
+func TestLongReadsOfASetBecomeDifferences(t *testing.T) {
+	t.Parallel()
+	_, r, _ := runStore(t, set+" rate 200", nil)
+	size := 0
+	for _, o := range r.Operations {
+		size += len(o.Answer())
+	}
+	if size > 100*len(r.Operations) || !r.OK() {
+		t.Errorf("got %d bytes in the answers of %d operations, and the failures %v", size, len(r.Operations), r.Failures())
+	}
+}
