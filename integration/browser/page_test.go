@@ -206,6 +206,7 @@ func TestBrowserFollowsARun(t *testing.T) {
 	do(b, chromedp.Poll[bool](`document.querySelectorAll("#diagram .drop").length === 30 && document.querySelectorAll("tr.step .passed, tr.step td.passed").length === 1`))
 	l.Follow(record.Change{Life: &whole.Lives[2]})
 	do(b, chromedp.Poll[bool](`document.querySelectorAll("#diagram .mark-killed").length === 1`))
+	do(b, chromedp.Poll[bool](`document.querySelectorAll("#diagram .band.cut").length === 5`))
 	b.picture("live")
 	if s := eval[string](b, `document.querySelector("#state").textContent`); s != "live" {
 		t.Errorf(`the state of the run is %q, want "live"`, s)

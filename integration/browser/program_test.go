@@ -47,7 +47,7 @@ func twoLeaders() *record.Run {
 		{Peer: "carol", Line: "put 2", Start: 19 * time.Second, Err: "timeout"},
 	}
 	g.Run.Invariants = []record.Invariant{{
-		Name: "one leader", Line: 2, Start: 20 * time.Second, Violations: []record.Violation{{Message: "two leaders"}},
+		Name: "one leader", Place: record.Place{Line: 2}, Start: 20 * time.Second, Violations: []record.Violation{{Message: "two leaders"}},
 		Explanation: record.Explanation{Evidence: &record.Evidence{Messages: []string{"vote"}}},
 	}}
 	g.Run.LeftOut = map[string]uint64{"log lines": 7}
