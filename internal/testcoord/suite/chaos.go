@@ -131,7 +131,10 @@ func (p *parser) chaosOptions(a *Chaos, l words.Line) (err error) {
 
 // option parses "at once", "every D", "longest D" or "for D".
 func (a *Chaos) option(l words.Line) (err error) {
+	given := func(d words.Value[time.Duration]) bool { return d.V > 0 || !d.Known() }
 	switch {
+	case l.Is(0, "every") && given(a.Every), l.Is(0, "longest") && given(a.Longest):
+		return words.Wrong(l.Col(0), "", "the line already has %q; leave out one of the two", l.First())
 	case l.Is(0, "at"):
 		if a.AtOnce = true; !l.Is(1, "once") {
 			return words.Wrong(l.Col(1), "", `after "at", write "once"`)

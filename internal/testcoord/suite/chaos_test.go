@@ -246,6 +246,7 @@ func TestChaosMistakes(t *testing.T) {
 		"lab chaos kil for 1s":                            `"kil" is not a kind of chaos`,
 		"lab chaos kill for 1s":                           `the runner "attach" cannot kill a peer`,
 		"lab chaos for 1s for 2s":                         `the line already says "for 1s"`,
+		"lab chaos every 1s every 2s for 9s":              `the line already has "every"`,
 		"lab chaos every 1us for 1s":                      "at least 1ms",
 		"lab chaos when metric nothing = 1 for 1s":        "nothing",
 		"lab chaos between steps":                         "there is no place for faults",
