@@ -71,8 +71,9 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 	switch value := strings.Join(found, ","); {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
-	case e.Sometimes:
-		return f.decideSometimes(v)
+	case e.Sometimes && v.Result != record.Undecided: // it fails if the peers cannot run its command
+		f.noteSeen(v.Result == record.Held)
+		return nil
 	case v.Result != record.Held:
 		v.Evidence = cmp.Or(v.Evidence, &record.Evidence{})
 	case e.As != "":

@@ -51,25 +51,21 @@ func (p *parser) sometimesRule(l words.Line) (any, error) {
 }
 
 func (s *Sometimes) run(ctx context.Context, f *flow) error {
-	verdicts := make([]record.Verdict, len(f.names))
-	err := f.each(func(at *flow, i int) (err error) {
-		verdicts[i], _, err = s.watch(ctx, at, f.names[i:i+1])
-		return err
+	seen := make([]bool, len(f.names))
+	err := f.each(func(at *flow, i int) error {
+		v, _, err := s.watch(ctx, at, f.names[i:i+1])
+		seen[i] = v.Result == record.Held
+		return cmp.Or(err, context.Cause(ctx))
 	})
-	if err = cmp.Or(err, context.Cause(ctx)); err != nil {
-		return err
+	if err == nil {
+		f.noteSeen(slices.Contains(seen, true))
 	}
-	seen := slices.IndexFunc(verdicts, func(v record.Verdict) bool { return v.Result == record.Held })
-	return f.decideSometimes(verdicts[max(seen, 0)])
+	return err
 }
 
-// decideSometimes records whether a line "sometimes" was true. It fails only if that cannot be judged.
-func (f *flow) decideSometimes(v record.Verdict) error {
-	if v.Result == record.Undecided {
-		return f.decide(v)
-	}
-	if f.rec.Seen = v.Result == record.Held; !f.rec.Seen {
+// noteSeen records whether a line "sometimes" was true.
+func (f *flow) noteSeen(seen bool) {
+	if f.rec.Seen = seen; !seen {
 		f.Detail("not true in this run")
 	}
-	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
@@ -28,5 +29,15 @@ sometimes bob output = x
 	slices.Sort(lines)
 	if !slices.Equal(lines, []int{4, 6}) {
 		t.Errorf("the lines %v were true, want 4 and 6", lines)
+	}
+}
+
+// TestSometimesWithLostEvents checks that the step passes, and does not count as true.
+func TestSometimesWithLostEvents(t *testing.T) {
+	t.Parallel()
+	opt := testOptions{RunOptions: RunOptions{Options: crew.Options{KeepEvents: 1}}}
+	l, r, _ := runSuite(t, "peers alice bob\nall init\nsometimes all members alive = 1\n", opt, nil)
+	if !r.OK() || r.Missed == 0 || r.Steps[1].Seen {
+		t.Errorf("want a pass with lost events, and nothing true\n%s", &l.out)
 	}
 }
