@@ -52,6 +52,22 @@ func TestFaultsBeforeFailures(t *testing.T) {
 	}
 }
 
+// TestNoFaultsBeforeTheStart checks that a rule that breaks at the time 0 lists no later fault.
+func TestNoFaultsBeforeTheStart(t *testing.T) {
+	t.Parallel()
+	const fault = "lab sleep 1s\nlab kill bob\nlab sleep 1s\n"
+	for _, steps := range []string{
+		"invariant at most 1 of all answer role != leader\n" + fault,
+		"invariant at most 1 of all event elected\nall emit elected\n" + fault,
+		"all emit elected\n" + fault + "expect at most 1 of alice,carol always 1s event elected\n",
+	} {
+		l, r, _ := runSuite(t, "peers alice bob carol\n"+steps, testOptions{}, nil)
+		if failed := r.Failures(); len(failed) != 1 || len(failed[0].Faults) > 0 {
+			t.Errorf("want one failure without faults\n%s", &l.out)
+		}
+	}
+}
+
 // TestFaultsBeforeEvidence checks that the operations of a verdict without a time tell the time.
 func TestFaultsBeforeEvidence(t *testing.T) {
 	t.Parallel()

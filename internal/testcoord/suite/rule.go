@@ -2,6 +2,7 @@ package suite
 
 import (
 	"cmp"
+	"context"
 	"math"
 	"slices"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/rule"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -195,6 +197,15 @@ func (r *Rule) bind(c *Coordinator, line int, names []string, vars words.Vars) (
 	var err error
 	out.Probes, err = c.bindProbes(r.Probe, names, vars)
 	return out, cmp.Or(err, r.checkSize(0, len(names)))
+}
+
+// hold judges a rule that must stay true.
+func (c *Coordinator) hold(ctx context.Context, r *rule.Rule) record.Verdict {
+	v := c.judge.Hold(ctx, r)
+	if len(v.Violations) > 0 { // in virtual time, a rule can break at 0, which in a verdict means no time
+		v.At = max(v.At, time.Nanosecond)
+	}
+	return v
 }
 
 // bindProbes returns the probe of each peer.

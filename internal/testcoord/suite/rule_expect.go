@@ -64,7 +64,7 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 	var found []string
 	var v record.Verdict
 	if e.When == expect.Always {
-		v = f.judge.Hold(ctx, r)
+		v = f.hold(ctx, r)
 	} else {
 		found, v = f.judge.Await(ctx, r)
 	}

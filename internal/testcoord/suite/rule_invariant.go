@@ -68,5 +68,5 @@ func (r *InvariantRule) hold(ctx context.Context, c *Coordinator, stop <-chan st
 		return record.Undecided.Verdict("%v", err)
 	}
 	bound.Until = stop
-	return c.judge.Hold(ctx, bound)
+	return c.hold(ctx, bound)
 }
