@@ -115,6 +115,27 @@ alice msg hello
 	}
 }
 
+// TestShrinkUndecided checks that a check without a verdict, as after silent peers, gets its faults, too.
+func TestShrinkUndecided(t *testing.T) {
+	t.Parallel()
+	cfg := chaotic(t, func(src []byte) bool { return bytes.Contains(src, []byte("kill bob")) })
+	fails := cfg.Run
+	cfg.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
+		run, err := fails(ctx, spec)
+		for i := range run.Steps {
+			run.Steps[i].Result = record.Undecided
+		}
+		return run, err
+	}
+	found, err := Run(t.Context(), cfg)
+	if err != nil || len(found.Unjudged) != 1 || found.Unjudged[0].Shrunk == nil {
+		t.Fatalf("got error %v and findings %+v, want 1 group that is shrunk", err, found)
+	}
+	if got := found.Unjudged[0].Shrunk.Faults; len(got) != 1 || got[0].What != "kill bob" {
+		t.Errorf("got the faults %v, want the kill of bob", got)
+	}
+}
+
 func TestNothingToRemove(t *testing.T) {
 	t.Parallel()
 	if s := onlyGroup(t, chaotic(t, func([]byte) bool { return false })).Shrunk; s.Repeats || len(s.Faults) != 3 {

@@ -44,7 +44,11 @@ func (f *exploreFlags) head(seed uint64) []string {
 func (f *exploreFlags) show(found *explore.Findings, cut bool) error {
 	errs := command.Each(found.Groups, func(g *explore.Group) error { return f.showGroup(found, g) })
 	for _, g := range found.Unjudged {
-		f.showFailure(found, g)
+		if g.Result == record.Empty {
+			f.showFailure(found, g)
+		} else {
+			errs = append(errs, f.showGroup(found, g))
+		}
 	}
 	f.showDurations(found.Durations)
 	for _, s := range found.Sometimes {
