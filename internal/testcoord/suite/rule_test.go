@@ -192,6 +192,8 @@ func TestSilenceIsNoAnswer(t *testing.T) {
 		"slow and wrong":               {src: "all dawdle 2s / expect 3 of all always 1s role = up", want: says("never true at 3 peers")},
 		"a second leader may hide":     {src: one + "bob dawdle 1h", want: says("no answer from bob")},
 		"cut off":                      {src: one + "lab partition bob | alice / bob dawdle 1h"},
+		"behind a slow network":        {src: one + "lab latency 2s / bob dawdle 1h"},
+		"on an ordinary network":       {src: one + "lab latency 50ms / lab loss 1% / bob dawdle 1h", want: says("no answer from bob")},
 		"another value may hide":       {src: "invariant all agree on role / " + up + "lab sleep 1s / bob dawdle 1h", want: says("no answer from bob")},
 		"only one has a value":         {src: "alice become a / expect all always 1s agree on role", want: says("no two peers"), empty: true},
 		"a change right after the end": {src: up + "expect 3 of all always 2s role = up & / lab sleep 2s / lab kill bob"},
