@@ -29,7 +29,13 @@ type due struct {
 type heldRule struct {
 	*InvariantRule
 	stop    chan struct{}
-	verdict chan record.Verdict
+	verdict chan ruleVerdict
+}
+
+// ruleVerdict is the verdict on a heldRule. cut is why it had to end early, or nil.
+type ruleVerdict struct {
+	record.Verdict
+	cut error
 }
 
 // forTheEnd returns the number of invariants and cleanup blocks.
@@ -48,11 +54,12 @@ func (c *Coordinator) expectEnd(ctx context.Context, before, now *Suite, abort f
 	e.due.measures = append(e.due.measures, now.Measures[len(before.Measures):]...)
 	e.cleanup = append(e.cleanup, now.Cleanup[len(before.Cleanup):]...)
 	for _, r := range now.Rules[len(before.Rules):] {
-		held := heldRule{r, make(chan struct{}), make(chan record.Verdict, 1)}
+		held := heldRule{r, make(chan struct{}), make(chan ruleVerdict, 1)}
 		e.due.rules = append(e.due.rules, held)
 		go func() { // reachEnd waits for this goroutine
 			v := r.hold(ctx, c, held.stop)
-			if held.verdict <- v; v.Result == record.Undecided {
+			held.verdict <- ruleVerdict{v, context.Cause(ctx)}
+			if v.Result == record.Undecided {
 				abort()
 			}
 		}()
@@ -82,7 +89,11 @@ func (c *Coordinator) reachEnd(last bool) (cleanup []*Step) {
 		c.takeMeasure(m)
 	}
 	for _, r := range lines.rules {
-		v := <-r.verdict
+		got := <-r.verdict
+		v := got.Verdict
+		if v.Result == record.Held && got.cut != nil && c.Record().OK() { // the run must not pass on a part of its samples
+			v = record.Undecided.Verdict("%v", got.cut)
+		}
 		line := record.Invariant{Name: r.name(), Place: r.Place, Text: r.Text, Start: c.Now()}
 		if v.Result == record.Broken { // so that its consequences come after it
 			line.Start = v.At
