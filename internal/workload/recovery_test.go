@@ -104,6 +104,7 @@ func TestSuitesOverlookLess(t *testing.T) {
 		{"g-set", lacks("n1"), "were lost"},
 		{"g-set", lacks("n2"), "were lost"},
 		{"lin-kv", lacks("n1"), `n1 got "no value"`},
+		{"lin-kv", often("value", func(s *shared, old any) any { clear(s.keys); return old }), `got "no value"`},
 		{"txn-rw-register", change("txn", zeroForNull), "nothing that"},
 	} {
 		withNodes(t, test.name, test.spoil, func(l *lab) {

@@ -48,6 +48,18 @@ func (w *register) next(c *client) *operation {
 // absent is the result of a read if the key does not exist, or if its value is null.
 const absent = "no value"
 
+// perform takes a missing key as the answer to a read. Maelstrom calls that a failure.
+func (w *register) perform(c *client, o *operation) {
+	if c.call(o); o.missedKey() && !w.overlooks() {
+		o.Outcome, o.Result, o.value = record.OutcomeOK, new(absent), nil
+	}
+}
+
+// missedKey reports whether a node has refused a read because the key does not exist.
+func (o *operation) missedKey() bool {
+	return o.isRead() && o.refusal != nil && o.refusal.Code == maelstrom.KeyDoesNotExist
+}
+
 // asRegister returns an operation for the checker.
 func (o *operation) asRegister() invariant.Operation {
 	out := invariant.Operation{Operation: o.Operation, Write: !o.isRead(), Name: o.Type}
@@ -60,7 +72,7 @@ func (o *operation) asRegister() invariant.Operation {
 		out.Name += " from " + out.Old + " to " + out.Value
 	case ok && string(value) != "null":
 		out.Value = maelstrom.Text(value)
-	case o.answered() && (ok || o.refusal.Code == maelstrom.KeyDoesNotExist): // Maelstrom calls the error a failure
+	case ok || o.missedKey():
 		out.Value, out.Outcome = absent, record.OutcomeOK
 	}
 	return out
