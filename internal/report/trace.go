@@ -69,20 +69,20 @@ func thin[T any](all []T, limit int, distance func(T) time.Duration) []T {
 
 // operation is a command of a peer, for the scripts. Times are microseconds.
 type operation struct {
-	Peer     string         `json:"peer"`
-	From     int64          `json:"from"`
-	To       *int64         `json:"to"` // nil if the end is unknown
-	Line     string         `json:"line"`
-	Result   string         `json:"result,omitempty"`
-	Err      string         `json:"err,omitempty"`
-	Outcome  record.Outcome `json:"outcome"`
-	Workload int            `json:"workload,omitempty"`
+	Peer     string `json:"peer"`
+	From     int64  `json:"from"`
+	To       *int64 `json:"to"` // nil if the end is unknown
+	Line     string `json:"line"`
+	Result   string `json:"result,omitempty"`
+	Err      string `json:"err,omitempty"`
+	Outcome  string `json:"outcome"`
+	Workload int    `json:"workload,omitempty"`
 }
 
 func operationOf(o record.Operation) operation {
 	op := operation{
 		Peer: short(o.Peer), From: o.Start.Microseconds(), Line: short(o.Line),
-		Outcome: o.Decided().Outcome, Workload: o.Workload,
+		Outcome: short(string(o.Decided().Outcome)), Workload: o.Workload,
 	}
 	if o.Passed() {
 		op.Result = short(o.Answer())

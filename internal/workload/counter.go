@@ -63,7 +63,7 @@ func subsetSums(numbers []int) func(sum int) bool {
 	least, sums := 0, big.NewInt(1) // bit i is set if least+i is a sum
 	for _, n := range numbers {
 		least += min(n, 0)
-		sums.Or(sums, new(big.Int).Lsh(sums, uint(max(n, -n)))) //nolint:gosec // it is not negative
+		sums.Or(sums, new(big.Int).Lsh(sums, uint(max(n, -n))))
 	}
 	return func(sum int) bool { return sum-least >= 0 && sums.Bit(sum-least) == 1 }
 }

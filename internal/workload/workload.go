@@ -132,20 +132,24 @@ func (r *run) finish(ctx context.Context) (silent []*operation) {
 // finalPhase waits for the time of recovery, and reads. It does so again if nobody answers, and faults
 // have cut that time short.
 func (r *run) finalPhase(ctx context.Context, f finalLoad) (silent []*operation) {
-	for round := 0; ; round++ {
-		began := r.lab.Now()
+	var began time.Duration
+	round := func() (again bool) {
+		began = r.lab.Now()
 		if sleep.For(ctx, r.Recovery) != nil {
-			return nil
+			return false
 		}
 		r.before = slices.Clone(r.ops)
 		r.each(func(c *client) { f.final(ctx, c) })
-		if silent = unanswered(r.ops[len(r.before):]); !r.shouldAnswer(silent) {
-			return silent
-		}
-		if round == 0 {
-			defer r.lab.Calm(ctx)()
-		}
-		if r.awaitRepairs(ctx); lastChange(r.faults()) <= began || excuse(r.faults()) != "" {
+		silent = unanswered(r.ops[len(r.before):])
+		return r.shouldAnswer(silent)
+	}
+	if !round() {
+		return silent
+	}
+	defer r.lab.Calm(ctx)()
+	for {
+		r.awaitRepairs(ctx)
+		if faults := r.faults(); lastChange(faults) <= began || excuse(faults) != "" || !round() {
 			return silent
 		}
 	}
