@@ -28,6 +28,8 @@ const (
 	// watchPause is the time without a watch after one has ended for nothing. Such a result changes
 	// all the time, or the peer cannot watch.
 	watchPause = time.Second
+
+	forever = time.Duration(1<<63 - 1)
 )
 
 // sampler follows the state of the peers of a rule. A slow peer does not delay the others: it has one
@@ -44,6 +46,8 @@ type sampler struct {
 	answered bool
 	pace     pace
 	wake     <-chan struct{} // asks for a round at once; may be nil
+	// last is the end of the rule's time. Later states do not count.
+	last time.Duration
 	// over is set when the time of the rule is over. end is when, and lastRound the round before.
 	over      bool
 	end       time.Duration
@@ -63,6 +67,7 @@ type sampled struct {
 	breaks  bool          // whether known has broken the rule
 	open    bool          // whether a question has no answer yet
 	asked   time.Duration // when the latest question was sent
+	awaited time.Duration // when the first question after the latest answer was sent
 	took    time.Duration // how long the latest answer took
 
 	askedIn, heardIn int // the rounds of the latest question, and of the latest one with an answer
@@ -87,7 +92,7 @@ type sampleAnswer struct {
 
 func (j *Judge) newSampler(r *Rule) *sampler {
 	s := &sampler{
-		judge: j, rule: r, peers: map[string]*sampled{}, chance: rand.New(rand.NewPCG(j.seed, 0)),
+		judge: j, rule: r, peers: map[string]*sampled{}, chance: rand.New(rand.NewPCG(j.seed, 0)), last: forever,
 		answers: make(chan sampleAnswer, len(r.Peers)), changes: make(chan expect.Sample, len(r.Peers)),
 	}
 	for _, name := range r.Peers {
@@ -184,6 +189,9 @@ func (s *sampler) round(ctx context.Context) {
 func (s *sampler) ask(ctx context.Context, name string) {
 	p := s.peers[name]
 	p.open, p.outdated, p.asked, p.askedIn = true, false, s.now(), s.rounds
+	if p.latest.Presence != expect.Silent {
+		p.awaited = p.asked
+	}
 	s.asking.Go(func() {
 		limited, cancel := context.WithTimeout(ctx, askAgain)
 		defer cancel()
@@ -224,6 +232,9 @@ func (s *sampler) collect() {
 func (s *sampler) receive(a sampleAnswer) {
 	p := s.peers[a.Peer]
 	p.open, p.took, p.heardIn = false, a.at-p.asked, p.askedIn
+	if p.latest.Presence == expect.Silent && p.awaited <= s.last {
+		a.at = min(a.at, s.last) // it was due in the rule's time, and nothing else is known of that
+	}
 	s.note(a.Sample, a.at)
 }
 

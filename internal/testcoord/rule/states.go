@@ -52,7 +52,6 @@ type holding struct {
 	*sampler
 	bounds   Bounds        // those that apply now
 	tolerate time.Duration // how long the rule may be broken
-	last     time.Duration // later states do not count
 	tests    int           // the number of rounds that have put the rule to the test
 	// doubted is since when silent peers decide whether the rule holds. It is negative while they do not.
 	doubted time.Duration
@@ -61,7 +60,8 @@ type holding struct {
 
 // holdSamples samples the peers until over is closed, and then once more.
 func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) record.Verdict {
-	h := &holding{sampler: j.newSampler(r), bounds: r.Bounds, last: j.peers.Now() + r.Limit - 1, doubted: -1}
+	h := &holding{sampler: j.newSampler(r), bounds: r.Bounds, doubted: -1}
+	h.last = j.peers.Now() + r.Limit - 1
 	if r.isInvariant() {
 		h.wake, h.tolerate, h.last = j.newWake(), r.Limit, forever
 		h.bounds.Least = 0 // until it has been reached
@@ -89,8 +89,6 @@ func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) 
 	}
 	return record.Verdict{Result: record.Held, Basis: h.basis()}
 }
-
-const forever = time.Duration(1<<63 - 1)
 
 // judgeRound looks for a violation in the latest samples.
 func (h *holding) judgeRound(ctx context.Context) {

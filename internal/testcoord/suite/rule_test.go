@@ -182,14 +182,18 @@ func TestSilenceIsNoAnswer(t *testing.T) {
 	const up, one = "all become up / ", "invariant at most 1 of all role = leader / alice become leader / lab sleep 1s / "
 	const all3 = "expect at least 3 of all always 20s role = up & / lab sleep 1s / "
 	runRules(t, map[string]ruleCase{
-		"from the start":               {src: up + "all !alice dawdle 1h / expect at least 3 of all always 4s role = up", want: says("no answer from bob and carol")},
-		"from the middle":              {src: up + "expect at least 3 of all always 2s role = up & / lab sleep 1s / bob dawdle 1h", want: says("no answer from bob")},
-		"for a long time":              {src: up + all3 + "bob dawdle 1h / lab sleep 12s / bob dawdle 0s", want: says("no answer from bob")},
-		"for a moment":                 {src: up + all3 + "bob dawdle 2s / lab sleep 3s / bob dawdle 0s"},
-		"cut off, and needed":          {src: up + all3 + "lab partition bob | alice / bob dawdle 1h", want: says("no answer from bob")},
-		"not needed":                   {src: up + "bob dawdle 1h / expect at least 2 of all always 1s role = up"},
-		"slow":                         {src: up + "all dawdle 2s / expect 3 of all always 1s role = up"},
-		"slow and wrong":               {src: "all dawdle 2s / expect 3 of all always 1s role = up", want: says("never true at 3 peers")},
+		"from the start":         {src: up + "all !alice dawdle 1h / expect at least 3 of all always 4s role = up", want: says("no answer from bob and carol")},
+		"from the middle":        {src: up + "expect at least 3 of all always 2s role = up & / lab sleep 1s / bob dawdle 1h", want: says("no answer from bob")},
+		"for a long time":        {src: up + all3 + "bob dawdle 1h / lab sleep 12s / bob dawdle 0s", want: says("no answer from bob")},
+		"for a moment":           {src: up + all3 + "bob dawdle 2s / lab sleep 3s / bob dawdle 0s"},
+		"cut off, and needed":    {src: up + all3 + "lab partition bob | alice / bob dawdle 1h", want: says("no answer from bob")},
+		"not needed":             {src: up + "bob dawdle 1h / expect at least 2 of all always 1s role = up"},
+		"slow":                   {src: up + "all dawdle 2s / expect 3 of all always 1s role = up"},
+		"slow and wrong":         {src: "all dawdle 2s / expect 3 of all always 1s role = up", want: says("true at too few peers")},
+		"slow, and one too many": {src: up + "all dawdle 2s / expect at most 1 of all always 1s role = up", want: says("it was true at alice")},
+		"slow, with another value": {
+			src: up + "bob become b / bob dawdle 1h / expect all always 1s agree on role & / lab sleep 2s / bob dawdle 0s", want: says(`bob had "b"`),
+		},
 		"a second leader may hide":     {src: one + "bob dawdle 1h", want: says("no answer from bob")},
 		"cut off":                      {src: one + "lab partition bob | alice / bob dawdle 1h"},
 		"behind a slow network":        {src: one + "lab latency 2s / bob dawdle 1h"},
