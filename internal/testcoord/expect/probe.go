@@ -135,7 +135,11 @@ func (m Metric) value(_ *record.Peer, r record.Reply) (string, error) {
 }
 
 func aliveMembers(p *record.Peer, _ record.Reply) (string, error) {
-	return strings.Join(p.Members.In(app.Alive), ","), nil
+	alive := p.Members.In(app.Alive)
+	if len(alive) == 0 {
+		return "", errors.New("it has no members")
+	}
+	return strings.Join(alive, ","), nil
 }
 
 // value returns the part of an answer that the path selects. Without a path, that is the whole result

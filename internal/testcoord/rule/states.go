@@ -86,6 +86,8 @@ func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) 
 		return h.silence()
 	case h.tests == 0:
 		return h.untested()
+	case len(h.valueless()) > 0:
+		return h.lack()
 	}
 	return record.Verdict{Result: record.Held, Basis: h.basis()}
 }
@@ -129,6 +131,8 @@ func (h *holding) goesOn() bool {
 		return true
 	case h.doubted >= 0 && h.verdict.Result == "" && !h.excused() && now < h.end+askAgain+time.Second:
 		return true // an open question is cancelled by then, and the next one may get an answer
+	case h.verdict.Result == "" && len(h.valueless()) > 0 && now < h.end+askAgain:
+		return true
 	}
 	// A violation that has begun gets its time to end.
 	return h.tolerate > 0 && now <= h.end+h.tolerate+samplePause && h.bounds.against(h.samples(), now) != nil
@@ -138,6 +142,28 @@ func (h *holding) goesOn() bool {
 // have cut them off, and then they count as little as frozen peers do.
 func (h *holding) excused() bool {
 	return h.tests > 0 && !h.bounds.lacksAnswers(h.samples()) && h.judge.peers.NetworkBroken()
+}
+
+// valueless returns the running peers that have had no value since before the end of a step with "agree".
+// They get as much time as silent peers, and the same excuse.
+func (h *holding) valueless() []expect.Sample {
+	if !h.rule.Agree || h.rule.isInvariant() || h.tests == 0 || h.judge.peers.NetworkBroken() {
+		return nil
+	}
+	othersHave := slices.ContainsFunc(h.samples(), hasValue)
+	return filter(h.samples(), func(s expect.Sample) bool {
+		empty := s.Presence == expect.Answered && !hasValue(s)
+		runs := false
+		h.judge.peers.Inspect([]string{s.Peer}, func(p *record.Peer) { runs = p.Status.Up && !p.Status.Away })
+		return runs && s.Since <= h.last && (s.Presence == expect.Failed || empty && othersHave)
+	})
+}
+
+func (h *holding) lack() record.Verdict {
+	peers := peersOf(h.valueless())
+	v := record.Broken.Verdict("the peers do not agree: there is no value at %s", shortList(peers))
+	v.Details, v.Evidence = describeAll(h.samples()), &record.Evidence{Peers: peers}
+	return v
 }
 
 func (h *holding) silence() record.Verdict {

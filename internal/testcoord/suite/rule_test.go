@@ -101,9 +101,14 @@ func TestExpectAgreement(t *testing.T) {
 			want: says("the peers do not agree within 1s", `seen    bob    it has "y"`),
 		},
 		"without the frozen": {src: "all become x / bob become y / lab freeze bob / expect all agree on role"},
-		"equal errors":       {src: "expect all agree on fail", want: says("too few peers have a value within 5s")},
-		"one survivor":       {src: "lab kill alice bob / expect all agree on role", want: says("nothing to judge"), empty: true},
-		"latest events":      {src: "alice emit chose v=1 / all emit chose v=2 / expect all agree on event chose v as v / expect $v = 2"},
+		"always, but a value is lost": {
+			src:  `all become x / expect all always 2s agree on role & / lab sleep 1s / bob become ""`,
+			want: says("there is no value at bob"),
+		},
+		"always, and a value returns": {src: "all !bob become x / bob become x 3s / expect all always 1s agree on role"},
+		"equal errors":                {src: "expect all agree on fail", want: says("too few peers have a value within 5s")},
+		"one survivor":                {src: "lab kill alice bob / expect all agree on role", want: says("nothing to judge"), empty: true},
+		"latest events":               {src: "alice emit chose v=1 / all emit chose v=2 / expect all agree on event chose v as v / expect $v = 2"},
 		"a missing event": {
 			src:  "all emit put i=1 v=a / alice,bob emit put i=2 v=b / expect all agree on event put v per i",
 			want: says("carol has not logged put with i=2"),
