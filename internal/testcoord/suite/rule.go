@@ -172,17 +172,16 @@ func (r *Rule) checkSize(col, peers int) error {
 	return nil
 }
 
-// checkLasting returns an error if the rule cannot be judged over a stretch of time.
-func (r *Rule) checkLasting(l words.Line) error {
-	probe := r.Probe.V
-	if probe.Basis == expect.Log && !probe.Event.Count.Lasts() && r.Probe.Known() {
-		return words.Wrong(l.Col(0), "", `the number of events only grows, so this rule needs "x >= N" with N from 1`)
+// checkLasting returns an error if a rule cannot judge a probe over a stretch of time.
+func checkLasting(col int, probe expect.Probe) error {
+	if probe.Basis == expect.Log && !probe.Event.Count.Lasts() {
+		return words.Wrong(col, "", `the number of events only grows, so this rule needs "x >= N" with N from 1`)
 	}
 	return nil
 }
 
-// bind returns the rule for some peers, with the values of its variables.
-func (r *Rule) bind(c *Coordinator, line int, names []string, vars words.Vars) (*rule.Rule, error) {
+// bind returns the rule for some peers, with the values of its variables. lasts is set if it must stay true.
+func (r *Rule) bind(c *Coordinator, line int, names []string, vars words.Vars, lasts bool) (*rule.Rule, error) {
 	out := &rule.Rule{
 		Bounds: rule.Bounds{Agree: r.Form == agree, Least: r.N.V, Most: r.N.V},
 		Peers:  names, Limit: r.Limit.V, Line: line, Condition: r.Condition,
@@ -196,6 +195,11 @@ func (r *Rule) bind(c *Coordinator, line int, names []string, vars words.Vars) (
 	}
 	var err error
 	out.Probes, err = c.bindProbes(r.Probe, names, vars)
+	for _, probe := range out.Probes {
+		if lasts { // the parser cannot check a probe with variables
+			err = cmp.Or(err, checkLasting(0, probe))
+		}
+	}
 	return out, cmp.Or(err, r.checkSize(0, len(names)))
 }
 

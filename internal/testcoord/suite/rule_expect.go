@@ -42,7 +42,9 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 		return nil, words.Wrong(as, "", `"as" does not work with "always", "sometimes", "per" or "&"`)
 	case e.When == expect.Always:
 		p.step.traits |= lingers
-		err = e.checkLasting(l)
+		if e.Probe.Known() {
+			err = checkLasting(l.Col(0), e.Probe.V)
+		}
 	}
 	if who := p.step.Peers; who.Known() {
 		p.atEnd(l, func() error { return e.checkSize(l.Col(0), cmp.Or(who.V.Any, len(who.V.Of(p.Names.Peers)))) })
@@ -55,7 +57,7 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 	if err != nil {
 		return err
 	}
-	r, err := e.bind(f.Coordinator, f.step.Line, names, f.vars)
+	r, err := e.bind(f.Coordinator, f.step.Line, names, f.vars, e.When == expect.Always)
 	if err != nil {
 		return err
 	}

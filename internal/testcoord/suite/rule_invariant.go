@@ -39,7 +39,7 @@ func (p *parser) invariantRule(l words.Line) {
 	})
 }
 
-func (r *InvariantRule) check(l words.Line) error {
+func (r *InvariantRule) check(l words.Line) (err error) {
 	probe := r.Probe.V
 	switch {
 	case r.When == expect.Always:
@@ -50,7 +50,10 @@ func (r *InvariantRule) check(l words.Line) error {
 	case probe.Basis == expect.Log && r.Limit.V > 0 && (r.Form == atMost || r.Form == agree):
 		return words.Wrong(l.Col(0), "", `an event cannot be taken back, so this invariant takes no "within"`)
 	}
-	return cmp.Or(r.checkLasting(l), r.checkSize(l.Col(0), len(r.Peers)))
+	if r.Probe.Known() {
+		err = checkLasting(l.Col(0), probe)
+	}
+	return cmp.Or(err, r.checkSize(l.Col(0), len(r.Peers)))
 }
 
 // name is the name of the invariant in the record.
@@ -63,7 +66,7 @@ func (r *InvariantRule) name() string {
 
 // hold judges the rule until stop is closed.
 func (r *InvariantRule) hold(ctx context.Context, c *Coordinator, stop <-chan struct{}) record.Verdict {
-	bound, err := r.bind(c, r.Line, r.Peers, c.variable)
+	bound, err := r.bind(c, r.Line, r.Peers, c.variable, true)
 	if err != nil {
 		return record.Undecided.Verdict("%v", err)
 	}

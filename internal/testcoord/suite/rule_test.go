@@ -85,6 +85,9 @@ func TestExpectCount(t *testing.T) {
 			src:  "expect at least 1 of all always 5s event voted & / lab sleep 1s / bob emit voted / wait",
 			want: says("too few peers: no peer logged voted"),
 		},
+		"events, an exact number in a variable": {
+			src: "n = 1 / expect at most 1 of all always 1s event won x $n", want: says("the number of events only grows"),
+		},
 		"events, too few": {src: "alice emit voted / expect at least 2 of all event voted", want: says("not within 5s; alice logged voted")},
 	})
 }
