@@ -140,7 +140,7 @@ func (h *history) silentPeers() (lines []string) {
 		case hasReads && !o.isRead():
 		case o.answered():
 			last[o.Peer], since[o.Peer] = o, 0
-		case o.final:
+		case o.final, o.over-o.Start >= time.Second: // clients send few requests to a peer that hangs
 			since[o.Peer] += enough
 		default:
 			since[o.Peer]++
