@@ -45,6 +45,8 @@ type store struct {
 	requests int
 }
 
+func newStore() *store { return &store{keys: map[string]string{}, set: map[string]bool{}} }
+
 var errBusy = errors.New("leader not found")
 
 func (s *store) do(name string, args []string) any {
@@ -72,7 +74,7 @@ func (s *store) do(name string, args []string) any {
 // runStore runs steps with a store, and returns the last step that is a workload. q may be nil.
 func runStore(t *testing.T, steps string, q quirk) (*fakeLab, *result, record.Step) {
 	t.Helper()
-	s := &store{keys: map[string]string{}, set: map[string]bool{}}
+	s := newStore()
 	commands := func(peer string) *command.Table {
 		table, err := command.New(command.Each([]string{"get", "put", "cas", "add", "list"}, func(name string) app.Spec {
 			return app.Spec{
