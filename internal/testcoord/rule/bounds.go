@@ -119,7 +119,7 @@ func (r Bounds) against(samples []expect.Sample, since time.Duration) []expect.S
 
 // describe says how the result of against contradicts the rule at a moment.
 func (r Bounds) describe(against []expect.Sample, when time.Duration) string {
-	each := func(s expect.Sample) string { return fmt.Sprintf("%s (since %s)", s.Peer, exactly(s.Since)) }
+	each := func(s expect.Sample) string { return fmt.Sprintf("%s (since %s)", s.Peer, record.Seconds(s.Since)) }
 	what := "it was true at "
 	switch {
 	case r.Agree:
@@ -127,12 +127,12 @@ func (r Bounds) describe(against []expect.Sample, when time.Duration) string {
 		other := slices.IndexFunc(against, func(s expect.Sample) bool { return s.Value != against[0].Value })
 		against[1], against[other] = against[other], against[1] // so that a shortened list has both
 		each = func(s expect.Sample) string {
-			return fmt.Sprintf("%s had %s (since %s)", s.Peer, strconv.Quote(record.Shorten(s.Value)), exactly(s.Since))
+			return fmt.Sprintf("%s had %s (since %s)", s.Peer, strconv.Quote(record.Shorten(s.Value)), record.Seconds(s.Since))
 		}
 	case !against[0].True:
 		what = "it was true at too few peers: not at "
 	}
-	return fmt.Sprintf("at %s %s%s", exactly(when), what, shortList(command.Each(against, each)))
+	return fmt.Sprintf("at %s %s%s", record.Seconds(when), what, shortList(command.Each(against, each)))
 }
 
 // describeAll describes what each peer has.
@@ -144,14 +144,11 @@ func describeAll(samples []expect.Sample) []string {
 	return record.FirstLines(command.Each(samples, func(s expect.Sample) string {
 		line := fmt.Sprintf("seen    %-*s  %s", width, s.Peer, command.Clean(s.Seen))
 		if s.Presence == expect.Answered {
-			line += ", since " + exactly(s.Since)
+			line += ", since " + record.Seconds(s.Since)
 		}
 		return line
 	}), peersShown)
 }
-
-// exactly formats a time of the run for states and faults that may last only milliseconds.
-func exactly(t time.Duration) string { return fmt.Sprintf("%.3f s", t.Seconds()) }
 
 func shortList(texts []string) string {
 	if len(texts) > peersShown {

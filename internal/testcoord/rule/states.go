@@ -84,10 +84,10 @@ func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) 
 		return record.Undecided.Verdict("%v", err)
 	case h.doubted >= 0 && !h.excused():
 		return h.silence()
-	case h.tests == 0:
-		return h.untested()
 	case len(h.valueless()) > 0:
 		return h.lack()
+	case h.tests == 0:
+		return h.untested()
 	}
 	return record.Verdict{Result: record.Held, Basis: h.basis()}
 }
@@ -138,19 +138,33 @@ func (h *holding) goesOn() bool {
 	return h.tolerate > 0 && now <= h.end+h.tolerate+samplePause && h.bounds.against(h.samples(), now) != nil
 }
 
-// excused reports whether the rule holds although peers are silent at its end. A fault of the network may
-// have cut them off, and then they count as little as frozen peers do.
+// excused reports whether the rule holds although peers are silent at its end. If faults explain that, these
+// peers count as little as frozen ones do.
 func (h *holding) excused() bool {
-	return h.tests > 0 && !h.bounds.lacksAnswers(h.samples()) && h.judge.peers.NetworkBroken()
+	return h.tests > 0 && !h.bounds.lacksAnswers(h.samples()) && h.impaired()
+}
+
+// impaired reports whether faults can keep a right peer from answering: the network is broken, it waits for a
+// frozen peer, or it has no majority.
+func (h *holding) impaired() bool {
+	frozen, gone := 0, 0
+	h.judge.peers.Inspect(h.rule.Peers, func(p *record.Peer) {
+		if p.Status.Frozen {
+			frozen++
+		} else if p.Status.Gone {
+			gone++
+		}
+	})
+	return frozen > 0 || 2*gone >= len(h.rule.Peers) || h.judge.peers.NetworkBroken()
 }
 
 // valueless returns the running peers that have had no value since before the end of a step with "agree".
 // They get as much time as silent peers, and the same excuse.
 func (h *holding) valueless() []expect.Sample {
-	if !h.rule.Agree || h.rule.isInvariant() || h.tests == 0 || h.judge.peers.NetworkBroken() {
+	if !h.rule.Agree || h.rule.isInvariant() || h.impaired() {
 		return nil
 	}
-	othersHave := slices.ContainsFunc(h.samples(), hasValue)
+	othersHave := h.tests > 0 && slices.ContainsFunc(h.samples(), hasValue)
 	return filter(h.samples(), func(s expect.Sample) bool {
 		empty := s.Presence == expect.Answered && !hasValue(s)
 		runs := false
@@ -169,7 +183,7 @@ func (h *holding) lack() record.Verdict {
 func (h *holding) silence() record.Verdict {
 	samples := h.samples()
 	silent := peersOf(filter(samples, isSilent))
-	v := record.Undecided.Verdict("no answer from %s since %s, so this cannot be judged", shortList(silent), exactly(h.doubted))
+	v := record.Undecided.Verdict("no answer from %s since %s, so this cannot be judged", shortList(silent), record.Seconds(h.doubted))
 	v.Details, v.Evidence = describeAll(samples), &record.Evidence{Peers: silent}
 	return v
 }
@@ -200,7 +214,7 @@ func (h *holding) basis() string {
 		text += "; none has an answer of " + shortList(never)
 	}
 	if silent := filter(h.samples(), isSilent); h.doubted >= 0 {
-		text += fmt.Sprintf("; no answer from %s since %s", shortList(peersOf(silent)), exactly(h.doubted))
+		text += fmt.Sprintf("; no answer from %s since %s", shortList(peersOf(silent)), record.Seconds(h.doubted))
 	}
 	return text
 }

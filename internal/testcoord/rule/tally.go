@@ -168,7 +168,7 @@ func (t *tally) excess(g *group, peers []string) record.Violation {
 	proof := command.Each(peers, func(peer string) record.Event { return g.of[peer].reached })
 	slices.SortStableFunc(proof, byTime)
 	names := command.Each(proof, func(e record.Event) string {
-		return fmt.Sprintf("%s (at %s)", e.GetNode(), exactly(e.At))
+		return fmt.Sprintf("%s (at %s)", e.GetNode(), record.Seconds(e.At))
 	})
 	text := fmt.Sprintf("%s logged %s", shortList(names), t.name(g))
 	return record.Violation{Message: text, At: proof[t.Most].At, Proof: proof[:min(len(proof), peersShown)]}
@@ -207,7 +207,7 @@ func field(name, value string) string {
 func (t *tally) describe(v valued) string {
 	fields := expect.FieldsOf(v.Event.Event)
 	values := command.Each(t.probe.Fields, func(name string) string { return field(name, fields[name]) })
-	return fmt.Sprintf("%s logged %s (at %s)", v.GetNode(), strings.Join(values, " "), exactly(v.At))
+	return fmt.Sprintf("%s logged %s (at %s)", v.GetNode(), strings.Join(values, " "), record.Seconds(v.At))
 }
 
 // unmet returns why the rule is not fulfilled yet, or "". Peers agree if all have logged the same latest
