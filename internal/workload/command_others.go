@@ -34,8 +34,8 @@ func (w *commandRegister) otherWrites() (others []record.Operation) {
 // as this one does.
 func (w *commandRegister) mayWrite(key int, others []record.Operation) []record.Operation {
 	const mark = -1
-	write, _, _ := strings.Cut(w.Command("write", key, mark, mark), strconv.Itoa(mark))
-	cas, _, _ := strings.Cut(cmp.Or(w.Command("cas", key, mark, mark), write), strconv.Itoa(mark))
+	write, _, _ := strings.Cut(w.Commands.Line("write", key, mark, mark), strconv.Itoa(mark))
+	cas, _, _ := strings.Cut(cmp.Or(w.Commands.Line("cas", key, mark, mark), write), strconv.Itoa(mark))
 	return slices.DeleteFunc(slices.Clone(others), func(o record.Operation) bool {
 		return o.Workload > 0 && !strings.HasPrefix(o.Line, write) && !strings.HasPrefix(o.Line, cas)
 	})

@@ -126,7 +126,8 @@ func (r *commandRun) do(ctx context.Context, o *operation) {
 	defer stop()
 	r.add(o, func() {
 		what, wrong := o.Type, false
-		o.Operation, wrong = r.lab.Try(ctx, o.Peer, r.Command(what, o.number("key"), o.number("from"), o.number("value")))
+		line := r.Commands.Line(what, o.number("key"), o.number("from"), o.number("value"))
+		o.Operation, wrong = r.lab.Try(ctx, o.Peer, line)
 		o.Type = what
 		r.decide(o, wrong)
 	})

@@ -39,22 +39,19 @@ type Job struct {
 	// Prepared is called when the nodes are ready for the first request. It may be nil.
 	Prepared func()
 
-	place      int // the number of earlier jobs in the run
-	keysBefore int // the number of keys that they may have used
+	place    int // the number of earlier jobs in the run
+	firstKey int // of a job for nodes; no earlier job has used it, or a larger one
 }
 
-// Ranges gives each job of a run its own values and keys.
-type Ranges struct{ jobs, keys, sets int }
+// Ranges gives each job of a run its own values, and each job for nodes its own keys. Commands always count
+// their keys from 1, because the suite may have created these.
+type Ranges struct{ jobs, keys int }
 
 // Assign gives a job the next values and keys.
 func (r *Ranges) Assign(j *Job) {
-	used := &r.keys
-	if j.Name == Set { // sets have other names than registers
-		used = &r.sets
-	}
-	j.place, j.keysBefore = r.jobs, *used
+	j.place, j.firstKey = r.jobs, r.keys
 	r.jobs++
-	*used += j.mostKeys()
+	r.keys += j.mostKeys()
 }
 
 // valuesEach is the size of the range of values that each job has for itself.
@@ -62,14 +59,6 @@ const valuesEach = 1_000_000
 
 // firstValue returns the smallest value of the job. It is so large that it can be recognized in any text.
 func (j *Job) firstValue() int { return (j.place + 1) * valuesEach }
-
-// firstKey returns the smallest key of a job for nodes. As in Maelstrom, the first job begins with 0.
-func (j *Job) firstKey() int {
-	if j.keysBefore == 0 {
-		return 0
-	}
-	return j.keysBefore + 1 // commands count from 1
-}
 
 // mostKeys returns the size of the range of keys that the job needs.
 func (j *Job) mostKeys() int {
@@ -80,7 +69,7 @@ func (j *Job) mostKeys() int {
 	case j.Name == "kafka" || strings.HasPrefix(j.Name, "txn-"):
 		return j.Keys * (2 + requests*j.MaxTxn/j.MaxWrites)
 	case strings.Contains(j.Commands["read"], Key):
-		return j.KeyCount()
+		return j.KeyCount() + 1
 	}
 	return 0
 }
@@ -91,11 +80,6 @@ func (j *Job) KeyCount() int {
 		return j.Keys
 	}
 	return 1
-}
-
-// Command returns the command for a request. key counts the job's own keys, from 1.
-func (j *Job) Command(what string, key, old, value int) string {
-	return j.Commands.Line(what, j.keysBefore+key, old, value)
 }
 
 // The placeholders in Commands. Each stands for a number.

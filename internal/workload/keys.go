@@ -10,7 +10,7 @@ type keys struct {
 	most   int   // writes of each key
 }
 
-func (r *run) newKeys() keys { return keys{r.firstKey(), make([]int, r.Keys), r.MaxWrites} }
+func (r *run) newKeys() keys { return keys{r.firstKey, make([]int, r.Keys), r.MaxWrites} }
 
 // pick returns a key. The key in each place is half as likely as the one before.
 func (k *keys) pick(chance *rand.Rand) int {

@@ -30,7 +30,7 @@ func (w *register) next(c *client) *operation {
 	size := 2 * len(w.wire.Nodes)
 	g := w.groups[c.thread/size]
 	if g == nil || len(g.used) >= processes && !g.used[c.process] {
-		g = &keyGroup{w.firstKey() + w.keys, map[int]bool{}}
+		g = &keyGroup{w.firstKey + w.keys, map[int]bool{}}
 		w.groups[c.thread/size] = g
 		w.keys++
 	}
@@ -86,7 +86,7 @@ func (w *register) histories() [][]invariant.Operation {
 		all[i] = []invariant.Operation{{Operation: start, Write: true, Value: absent}}
 	}
 	for _, o := range w.ops {
-		i := o.number("key") - w.firstKey()
+		i := o.number("key") - w.firstKey
 		all[i] = append(all[i], o.asRegister())
 	}
 	return all
@@ -100,7 +100,7 @@ func (w *register) check() record.Verdict {
 			return w.overlooks() && !o.Write && o.Value == absent
 		})
 		wrong, err := invariant.CheckOrder(history)
-		switch key := w.firstKey() + i; {
+		switch key := w.firstKey + i; {
 		case err != nil:
 			given++
 		case wrong != nil:

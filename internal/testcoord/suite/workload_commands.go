@@ -58,9 +58,6 @@ func (p *parser) checkBeside(job workload.Job) error {
 		} else if w, ok := s.Action.(*Workload); ok && !w.Skipped {
 			other.Settings = w.Settings.V
 		}
-		var ranges workload.Ranges
-		ranges.Assign(&other)
-		ranges.Assign(&job)
 		other.Line = s.Line
 		if err := collision(job, other); err != nil {
 			return err
@@ -149,7 +146,7 @@ func collision(job, other workload.Job) error {
 	lines := func(j workload.Job) (all []string) {
 		for key := range min(j.KeyCount(), 100) { // the first keys are enough
 			for _, what := range requestsOf[j.Name] {
-				all = append(all, j.Command(what, key+1, 1, 1))
+				all = append(all, j.Commands.Line(what, key+1, 1, 1))
 			}
 		}
 		return all

@@ -113,15 +113,16 @@ func TestRecordHasTheOutcomesOfTheVerdict(t *testing.T) {
 	}
 }
 
-func TestWorkloadsHaveTheirOwnKeys(t *testing.T) {
+func TestSecondWorkloadUsesTheKeysThatTheSuiteHasCreated(t *testing.T) {
 	t.Parallel()
-	_, r, _ := runStore(t, register+" key-count 2 &\n"+register+" key-count 1", nil)
-	var keys []string
-	for _, o := range r.Operations {
-		keys = append(keys, fmt.Sprint(o.Workload, " ", strings.Fields(o.Line)[1]))
+	onlyTwo := func(r request) (any, error) {
+		if r.args[0] != "k1" && r.args[0] != "k2" {
+			return "", nil
+		}
+		return r.do()
 	}
-	if got := fmt.Sprint(slices.Compact(slices.Sorted(slices.Values(keys)))); got != "[7 k1 7 k2 8 k3]" || !r.OK() {
-		t.Errorf("got the lines and keys %s, and the failures %v", got, r.Failures())
+	if l, r, _ := runStore(t, "repeat 2\n"+register+" key-count 2\nend", onlyTwo); !r.OK() {
+		t.Errorf("got a failure:\n%s", &l.out)
 	}
 }
 

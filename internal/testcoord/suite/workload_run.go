@@ -63,7 +63,7 @@ func (w *CommandWorkload) run(ctx context.Context, f *flow) (err error) {
 	job := w.choose(ctx, f, peers)
 	job.Peers, job.Line, job.Seed = peers, f.step.Line, f.opt.Seed
 	job.WholeReads = slices.ContainsFunc(f.suite.Invariants, func(i *invariant.Invariant) bool {
-		return i.History != nil && i.History.Checks(job.Command("read", 1, 0, 0))
+		return i.History != nil && i.History.Checks(job.Commands.Line("read", 1, 0, 0))
 	})
 	if err := f.loads.begin(&job); err != nil {
 		return err

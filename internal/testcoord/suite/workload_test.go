@@ -271,7 +271,7 @@ func TestWrongWorkloads(t *testing.T) {
 		set + " at dave":                                         "dave",
 		set + " at":                                              "a peer is missing",
 		set + " &\n" + set:                                       "the one in line 7 also runs",
-		register + " &\n" + register:                             "",
+		register + " &\n" + register:                             `also runs "get k1"`,
 		register + " &\n" + `workload register read "get k2" write "put k2"`: `also runs "get k2"`,
 		"parallel\n" + set + "\nbranch\nalice noop\n" + set + "\nend\nend":   "two workloads cannot use one key",
 		register + " &\nwait\n" + register:                                   "",
