@@ -37,12 +37,13 @@ type Error struct {
 	Text string `json:"text"`
 }
 
-// The codes of errors that this package uses.
+// Some of Maelstrom's error codes.
 const (
 	timeout            = 0
 	notSupported       = 10
 	KeyDoesNotExist    = 20
-	preconditionFailed = 22
+	PreconditionFailed = 22
+	TxnConflict        = 30
 )
 
 func (e *Error) Error() string { return fmt.Sprintf("error %d: %s", e.Code, e.Text) }

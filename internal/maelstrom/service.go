@@ -51,7 +51,7 @@ func apply(request map[string]json.RawMessage, old json.RawMessage) (answer Body
 		case !exists && Text(request["create_if_not_exists"]) == "true", exists && Text(old) == Text(request["from"]):
 			return Body{"type": "cas_ok"}, request["to"]
 		case exists:
-			return fail(preconditionFailed, "the value is "+Text(old)+", not "+Text(request["from"]))
+			return fail(PreconditionFailed, "the value is "+Text(old)+", not "+Text(request["from"]))
 		}
 	default:
 		return fail(notSupported, "a key-value store knows read, write and cas")

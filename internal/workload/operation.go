@@ -2,6 +2,7 @@ package workload
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/maelstrom"
@@ -56,10 +57,15 @@ func (o *operation) number(field string) int {
 	return n
 }
 
-// answered reports whether the peer has looked at its data. A node may then refuse the request, with one
-// of Maelstrom's errors from "key does not exist" to "transaction conflict".
+// answered reports whether the peer has done the request, or has said what a key of lin-kv lacks.
 func (o *operation) answered() bool {
-	return o.Passed() || o.refusal != nil && o.refusal.Definite() && o.refusal.Code >= maelstrom.KeyDoesNotExist
+	swap := o.Type == "cas" && o.refusedWith(maelstrom.KeyDoesNotExist, maelstrom.PreconditionFailed)
+	return o.Passed() || swap || o.missedKey()
+}
+
+// refusedWith reports whether a node has answered with one of these errors.
+func (o *operation) refusedWith(codes ...int) bool {
+	return o.refusal != nil && slices.Contains(codes, o.refusal.Code)
 }
 
 func (o *operation) isRead() bool { return o.Type == "read" }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/maelstrom"
 	"peerlab.example/peerlab/internal/sleep"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
@@ -138,6 +139,7 @@ func (h *history) silentPeers() (lines []string) {
 	for _, o := range h.ops {
 		switch {
 		case hasReads && !o.isRead():
+		case o.refusedWith(maelstrom.PreconditionFailed, maelstrom.TxnConflict): // another client may have won
 		case o.answered():
 			last[o.Peer], since[o.Peer] = o, 0
 		case o.final, o.over-o.Start >= time.Second: // clients send few requests to a peer that hangs

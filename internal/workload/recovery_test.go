@@ -46,6 +46,25 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
+// TestErrorsAreNoRecovery uses errors that right nodes also send now and then.
+func TestErrorsAreNoRecovery(t *testing.T) {
+	t.Parallel()
+	for name, code := range map[string]int{
+		"unique-ids": 22, "broadcast": 20, "g-set": 20, "g-counter": 20, "lin-kv": 30, "txn-list-append": 30,
+	} {
+		withNodes(t, name, nil, func(l *lab) {
+			l.nodes.spoil = func(_ *shared, _ string, _, answer object) {
+				if l.Now() > time.Second {
+					answer["type"], answer["code"] = "error", code
+				}
+			}
+			if v := l.run(name, [2]string{"time-limit", "3"}); !strings.Contains(v.Summary, "no peer has recovered") {
+				t.Errorf("%s with error %d: got %s", name, code, v.Summary)
+			}
+		})
+	}
+}
+
 func TestSilentNodeIsNamed(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"unique-ids", "g-set", "pn-counter", "lin-kv", "kafka", "txn-rw-register"} {

@@ -57,7 +57,7 @@ func (w *register) perform(c *client, o *operation) {
 
 // missedKey reports whether a node has refused a read because the key does not exist.
 func (o *operation) missedKey() bool {
-	return o.isRead() && o.refusal != nil && o.refusal.Code == maelstrom.KeyDoesNotExist
+	return o.isRead() && o.request["key"] != nil && o.refusedWith(maelstrom.KeyDoesNotExist)
 }
 
 // asRegister returns an operation for the checker.
