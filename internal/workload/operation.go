@@ -69,3 +69,6 @@ func (o *operation) refusedWith(codes ...int) bool {
 }
 
 func (o *operation) isRead() bool { return o.Type == "read" }
+
+// stores reports whether the request may change the data.
+func (o *operation) stores() bool { return !o.isRead() && o.Type != "poll" && o.Type != listOffsets }

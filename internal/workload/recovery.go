@@ -92,9 +92,25 @@ func unanswered(round []*operation) []*operation {
 
 // acknowledged returns the operations that have stored something.
 func (h *history) acknowledged() []*operation {
-	return slices.DeleteFunc(slices.Clone(h.ops), func(o *operation) bool {
-		return !o.Passed() || o.refused() || slices.Contains([]string{"read", "poll", listOffsets}, o.Type)
-	})
+	return slices.DeleteFunc(slices.Clone(h.ops), func(o *operation) bool { return !o.Passed() || o.refused() || !o.stores() })
+}
+
+// stoppedStoring says since when no peer has stored anything, or returns "".
+func (h *history) stoppedStoring() string {
+	const enough = 10 // requests in a row
+	n := 0
+	for _, o := range slices.Backward(h.ops) {
+		switch {
+		case !o.stores():
+		case !o.answered():
+			n++
+		case n < enough:
+			return ""
+		default:
+			return fmt.Sprintf("nothing was stored after %s, in %d attempts", at(o.End), n)
+		}
+	}
+	return ""
 }
 
 // shouldAnswer reports whether it is a failure that nobody has answered a round of requests, once the

@@ -66,10 +66,12 @@ func TestWorkloadsSayIfTheyRestOnLittle(t *testing.T) {
 		result, err := r.do()
 		return result, errors.Join(err, sleep.For(r.ctx, 4*time.Second))
 	}
+	readOnly := failingFrom(func(r request) bool { return r.name == "add" })
 	for steps, c := range map[string]struct {
 		quirk quirk
 		want  string
 	}{
+		set + " rate 50":          {readOnly, "none lost; nothing was stored after"},
 		register:                  {rarely, `requests "read" were answered, so the verdict says little`},
 		set + " rate 1":           {nil, "requests were answered, so the verdict says little"},
 		register + " key-count 1": {slow, "pairs of a read and a write overlap, so the verdict says little"},
