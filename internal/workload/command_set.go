@@ -2,6 +2,7 @@ package workload
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,7 +26,8 @@ func (*commandSet) read() *operation { return askFor[[]int]("", "read", fields{"
 
 func (w *commandSet) understand(o *operation, result string) {
 	if o.isRead() {
-		o.value = new(w.own(result))
+		const nearLimit = 1_000_000 // bytes; the output of a command is cut at about 1 MiB, and is then no JSON
+		o.value, o.cut = new(w.own(result)), len(result) > nearLimit && !json.Valid([]byte(result))
 	}
 }
 
@@ -61,6 +63,10 @@ func (w *commandSet) verdict(reads []*operation) (found record.Verdict, final bo
 	}
 	known := slices.DeleteFunc(slices.Clone(w.values.all), func(v value) bool { return v.known == nil })
 	lost := w.values.missingIn(reads...)
+	if len(lost) > 0 && lost[0].absent.cut {
+		return record.Undecided.Verdict("%q lacks values, but its output is cut at about 1 MiB; use a lower rate or less time",
+			lost[0].absent.Line), true
+	}
 	if len(lost) == 0 {
 		found = record.Held.Verdict("%s, none lost", command.Counted(len(known), "value"))
 	} else {

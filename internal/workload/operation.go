@@ -23,6 +23,7 @@ type operation struct {
 	from, to int           // order the starts and ends of all operations
 	over     time.Duration // when the client stopped waiting
 	final    bool          // it is a final read of the workload Set
+	cut      bool          // it is a read of the workload Set, and its result may lack its end
 }
 
 type fields = maelstrom.Body

@@ -128,6 +128,19 @@ func TestSecondWorkloadUsesTheKeysThatTheSuiteHasCreated(t *testing.T) {
 	}
 }
 
+func TestCutReadIsNoLoss(t *testing.T) {
+	t.Parallel()
+	_, _, step := runStore(t, "workload set add add read list rate 5 for 1s", func(r request) (any, error) {
+		if r.name == "add" {
+			return r.do()
+		}
+		return strings.Repeat("x", 1<<20), nil
+	})
+	if step.Result != record.Undecided || !strings.Contains(step.Err, "is cut at about 1 MiB") {
+		t.Errorf("got %s: %s", step.Result, step.Err)
+	}
+}
+
 func TestLongReadsOfASetBecomeDifferences(t *testing.T) {
 	t.Parallel()
 	_, r, _ := runStore(t, set+" rate 200", nil)
