@@ -43,6 +43,9 @@ func (p *parser) workload(l words.Line) (any, error) {
 		return nil, err
 	}
 	s, err := words.Check(l, nodeSettings)
+	if err == nil {
+		err = p.checkRepeats(l)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -81,6 +84,24 @@ func settingAt(l words.Line, i int) string {
 	return l.Words[i].Text
 }
 
+// checkRepeats notes each setting that a later one replaces. That is a mistake if it says what must hold.
+func (p *parser) checkRepeats(l words.Line) error {
+	latest := map[string]int{} // by setting: the index of its word
+	for i := 2; i+1 < len(l.Words); i += 2 {
+		name := settingAt(l, i)
+		before, twice := latest[name]
+		if latest[name] = i; !twice || l.Words[before+1].Text == l.Words[i+1].Text {
+			continue
+		}
+		first := l.Words[before].Raw + " " + l.Words[before+1].Raw
+		if name == "availability" || name == "consistency-models" {
+			return words.Wrong(l.Col(i), "", "the line already says %q; keep only one of the two", first)
+		}
+		p.note(l, "%q has no effect, because %q follows", first, l.Words[i].Raw+" "+l.Words[i+1].Raw)
+	}
+	return nil
+}
+
 // readSetting parses "SETTING VALUE" or "for D" at word i. It leaves variables to the run. others are
 // further words that the line may have there.
 func readSetting(s *workload.Settings, l words.Line, i int, others ...string) error {
@@ -94,12 +115,6 @@ func readSetting(s *workload.Settings, l words.Line, i int, others ...string) er
 	}
 	if l.Part(i, i+2).HasVariables() {
 		return nil
-	}
-	for before := 2; before < i; before += 2 {
-		if settingAt(l, before) == name && l.Words[before+1].Text != l.Words[i+1].Text {
-			return words.Wrong(l.Col(i), "", "the line already says %q; keep only one of the two",
-				l.Words[before].Raw+" "+l.Words[before+1].Raw)
-		}
 	}
 	if err := s.Set(name, l.Words[i+1].Text); err != nil {
 		return words.Wrong(l.Col(i+1), "", "%s", err)

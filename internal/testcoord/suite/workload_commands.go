@@ -32,7 +32,10 @@ func (p *parser) commandWorkload(l words.Line) (any, error) {
 		w.At, p.step.Peers = *p.step.Peers, nil // the peers need not run when the step begins
 	}
 	var err error
-	if w.Jobs, err = words.Check(l, p.jobs); err != nil || len(w.Jobs.V) == 0 || w.Skipped {
+	if w.Jobs, err = words.Check(l, p.jobs); err == nil {
+		err = p.checkRepeats(l)
+	}
+	if err != nil || len(w.Jobs.V) == 0 || w.Skipped {
 		return w, err
 	}
 	job := w.Jobs.V[0]
