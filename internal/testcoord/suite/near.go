@@ -120,28 +120,6 @@ func isLeftOver(file string) bool {
 	return err == nil && info.Mode().IsRegular() && info.Size() == 0 && slices.Contains(dataFiles, filepath.Ext(file))
 }
 
-// interpreters has the names of programs that run scripts, by the script's extension.
-var interpreters = map[string][]string{
-	".py": {"python", "pypy"}, ".rb": {"ruby"}, ".pl": {"perl"}, ".php": {"php"}, ".lua": {"lua"}, ".jar": {"java"},
-	".js": javaScript, ".mjs": javaScript, ".cjs": javaScript, ".ts": javaScript,
-	".sh": {"sh", "bash", "dash", "zsh"}, ".clj": {"bb", "clojure"}, ".exs": {"elixir"},
-}
-
-var javaScript = []string{"node", "nodejs", "deno", "bun", "tsx"}
-
-// isScript reports whether word i is the script in a line such as "python3 -u main.py". Like any program,
-// it runs where it is, because it looks for its modules there.
-func isScript(l words.Line, i int) bool {
-	script := l.Words[i].Text
-	for _, w := range slices.Backward(l.Words[:i]) {
-		if !strings.HasPrefix(w.Text, "-") && w.Text != "run" {
-			name := strings.TrimRight(filepath.Base(w.Text), "0123456789.")
-			return !strings.HasPrefix(script, "-") && slices.Contains(interpreters[filepath.Ext(script)], name)
-		}
-	}
-	return false
-}
-
 // note adds a remark about a line that is no mistake.
 func (p *parser) note(l words.Line, format string, args ...any) {
 	p.suite.Notes = append(p.suite.Notes, fmt.Sprintf("%s: %s", place{p.file, l.No}, fmt.Sprintf(format, args...)))

@@ -1,0 +1,38 @@
+package suite
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// interpreters has the names of programs that run scripts, by the script's extension.
+var interpreters = map[string][]string{
+	".py": {"python", "pypy", "uv"}, ".rb": {"ruby"}, ".pl": {"perl"}, ".php": {"php"}, ".lua": {"lua"},
+	".js": javaScript, ".mjs": javaScript, ".cjs": javaScript, ".ts": javaScript,
+	".sh": {"sh", "bash", "dash", "zsh"}, ".jar": {"java"}, ".clj": {"bb", "clojure"}, ".exs": {"elixir"},
+}
+
+var (
+	javaScript = []string{"node", "nodejs", "deno", "bun", "tsx", "ts-node"}
+	// launchers start the program that an argument names.
+	launchers = []string{"env", "timeout", "nice", "stdbuf", "taskset", "uv", "poetry", "npx", "bundle"}
+)
+
+// isScript reports whether word i is the script in a line such as "python3 -u main.py". Like any program,
+// it runs where it is, because it looks for its modules there. Any other word must not reach the user's file.
+func isScript(l words.Line, i int) bool {
+	script := l.Words[i].Text
+	for at, w := range slices.Backward(l.Words[:i]) {
+		isModule := strings.HasPrefix(w.Text, "-m") // as in: python3 -mblack main.py
+		if w.Text == "run" || strings.HasPrefix(w.Text, "-") && !isModule {
+			continue
+		}
+		name := strings.TrimRight(filepath.Base(w.Text), "0123456789.")
+		runs := at == 0 || slices.Contains(launchers, filepath.Base(l.First()))
+		return runs && !strings.HasPrefix(script, "-") && slices.Contains(interpreters[filepath.Ext(script)], name)
+	}
+	return false
+}
