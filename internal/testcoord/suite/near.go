@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -52,8 +53,13 @@ func (p *parser) nextToSuite(l words.Line, i int, folder string) string {
 	if len(paths) == 0 {
 		return text
 	}
+	if p.isOwnData(name, paths[0]) {
+		p.note(l, "%s is for the program's data, so each peer has its own, and does not get the one next to the suite",
+			program.Line{name})
+		return text
+	}
 	p.report(l, p.need(l.Col(0), CanFiles, false))
-	if strings.HasPrefix(name, "./") || strings.HasPrefix(name, "../") || isScript(l, i) {
+	if isExplicit(name) || isScript(l, i) {
 		p.suite.files = append(p.suite.files, File{Name: whole, Paths: paths})
 		return flag + whole
 	}
@@ -72,6 +78,11 @@ func (p *parser) nextToSuite(l words.Line, i int, folder string) string {
 	return flag + folder + name
 }
 
+// isExplicit reports whether a name asks for the user's own file.
+func isExplicit(name string) bool {
+	return strings.HasPrefix(name, "./") || strings.HasPrefix(name, "../")
+}
+
 // copies returns the copies for a path and a name, which may both have $SELF and $I. What cannot be
 // copied gets a note, because the word may only happen to be the name of a file.
 func (p *parser) copies(l words.Line, whole, name string) (all []Copy) {
@@ -85,14 +96,15 @@ func (p *parser) copies(l words.Line, whole, name string) (all []Copy) {
 		if isAbsent(from) {
 			continue
 		}
-		switch entries, err := List(from, path.Clean(as)); {
-		case err != nil:
+		entries, err := List(from, path.Clean(as))
+		if err != nil {
 			p.note(l, "peers get no copy of %s: %v. To use it where it is, write ./%[1]s", as, err)
-		case isLeftOver(from):
-			p.note(l, "peers get no copy of %s: it is an empty data file", as)
-		default:
-			all = append(all, Copy{peer, entries})
+			continue
 		}
+		if slices.ContainsFunc(entries, isData) {
+			p.note(l, "peers start with a copy of %s; delete it if it has the data of an earlier run", as)
+		}
+		all = append(all, Copy{peer, entries})
 	}
 	return all
 }
@@ -111,16 +123,10 @@ func isAbsent(file string) bool {
 	return err != nil || !info.IsDir() && !info.Mode().IsRegular()
 }
 
-// dataFiles are extensions of files that servers make for themselves.
-var dataFiles = []string{".aof", ".db", ".lock", ".log", ".pid", ".rdb", ".wal"}
-
-// isLeftOver reports whether a file is an empty data file. Servers take such a file for a broken one.
-func isLeftOver(file string) bool {
-	info, err := os.Stat(file)
-	return err == nil && info.Mode().IsRegular() && info.Size() == 0 && slices.Contains(dataFiles, filepath.Ext(file))
-}
-
-// note adds a remark about a line that is no mistake.
+// note adds a remark about a line that is no mistake, unless an earlier line has the same.
 func (p *parser) note(l words.Line, format string, args ...any) {
-	p.suite.Notes = append(p.suite.Notes, fmt.Sprintf("%s: %s", place{p.file, l.No}, fmt.Sprintf(format, args...)))
+	text := fmt.Sprintf(format, args...)
+	if !slices.ContainsFunc(p.suite.Notes, func(old string) bool { return strings.HasSuffix(old, text) }) {
+		p.suite.Notes = append(p.suite.Notes, fmt.Sprintf("%s: %s", place{p.file, l.No}, text))
+	}
 }

@@ -26,9 +26,9 @@ func folderWith(t *testing.T, names string) string {
 // TestFilesNextToSuite checks what words become, and which copies alice gets.
 func TestFilesNextToSuite(t *testing.T) {
 	t.Parallel()
-	dir := folderWith(t, "ping data/old a.conf alice.conf bob.conf main.py conf.d/x sub/a.conf big.d/file")
+	dir := folderWith(t, "ping data/old data/alice/old db/schema/1.sql dump.rdb app.log a.conf alice.conf bob.conf main.py conf.d/x sub/a.conf big.d/file")
 	err := cmp.Or(
-		os.WriteFile(dir+"/dump.rdb", nil, 0o600), os.WriteFile(dir+"/empty.conf", nil, 0o600),
+		os.WriteFile(dir+"/empty.conf", nil, 0o600),
 		os.Truncate(dir+"/big.d/file", maxFolderBytes+1),
 		os.Symlink("../a.conf", dir+"/conf.d/link"), os.Symlink(".", dir+"/conf.d/loop"), os.Symlink("none", dir+"/conf.d/broken"),
 	)
@@ -39,10 +39,14 @@ func TestFilesNextToSuite(t *testing.T) {
 		{header: "program s ping data . ./ .. ./new $DIR/a.conf ./$I"},
 		{header: "program s a.conf --c=sub/a.conf empty.conf a.conf", copies: "a.conf sub/a.conf empty.conf"},
 		{header: "program s $SELF.conf", copies: "alice.conf"},
-		{header: "program s conf.d conf.d/x data/", copies: "conf.d conf.d/link conf.d/x data data/old"},
-		{header: "program s dump.rdb", note: "x.lab:1: peers get no copy of dump.rdb"},
+		{header: "program s conf.d conf.d/x data/", copies: "conf.d conf.d/link conf.d/x data data/alice data/alice/old data/old"},
+		{header: "program s --dbfilename dump.rdb dump.rdb", note: "x.lab:1: dump.rdb is for the program's data"},
+		{header: "program s -d ./data/$SELF --init ./db/schema", want: "program s -d ./data/$SELF --init /db/schema", note: "its own"},
+		{header: "program s ./data/ --dir ./data", note: "each peer has its own"},
+		{header: "program s ./sub\nenv A=x\nenv DB_DIR=./sub", want: "program s ./sub\nenv A=x DB_DIR=./sub", note: "its own"},
+		{header: "program s --log app.log dump.rdb", copies: "app.log dump.rdb", note: "start with a copy of app.log"},
 		{header: "program s big.d", note: "more than 10000 files or 256 MiB"},
-		{header: "program s ./ping --c=./data ./$SELF.conf", want: "program s /ping --c=/data /$SELF.conf"},
+		{header: "program s ./ping --c=./sub ./data ./$SELF.conf", want: "program s /ping --c=/sub /data /$SELF.conf"},
 		{header: "program python3 -u main.py main.py", want: "program python3 -u /main.py main.py", copies: "main.py"},
 		{header: "program timeout 5 python3 main.py", want: "program timeout 5 python3 /main.py"},
 		{header: "program s --name python1 -o main.py", copies: "main.py"},
@@ -52,7 +56,7 @@ func TestFilesNextToSuite(t *testing.T) {
 		{header: "env A=a.conf", want: "env A=$DIR/a.conf", copies: "a.conf"},
 		{header: "program s a.conf\ninclude sub/env.lab", want: "program s a.conf\nenv A=copy1/a.conf", copies: "a.conf copy1/a.conf"},
 	} {
-		src := strings.Replace(tt.header, "A=", "A = ", 1) + "\npeers alice bob"
+		src := strings.NewReplacer("A=", "A = ", "DIR=", "DIR = ").Replace(tt.header) + "\npeers alice bob"
 		read := func(string) ([]byte, error) { return []byte("env A = a.conf"), nil }
 		s, err := Parse(filepath.Join(dir, "x.lab"), []byte(src), Options{Table: table(), Read: read})
 		if err != nil {
