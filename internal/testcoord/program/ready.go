@@ -22,23 +22,22 @@ const (
 )
 
 // Within returns the time limit of a start, or 0 if no line "ready" sets one.
-func (s *Spec) Within() (longest time.Duration) {
+func (s *Spec) Within() (sum time.Duration) {
 	if !slices.ContainsFunc(s.Ready, func(p Probe) bool { return p.Within > 0 }) {
 		return 0
 	}
 	for _, p := range s.Ready {
-		longest = max(longest, cmp.Or(p.Within, crew.DefaultStartTimeout))
+		sum += cmp.Or(p.Within, crew.DefaultStartTimeout)
 	}
-	return longest
+	return sum
 }
 
-// Ready waits until each line "ready" has passed. Their time limits all begin now.
+// Ready waits until each line "ready" has passed. The time limit of a line begins after the line before it.
 func (b *base) Ready(ctx context.Context, name string, m crew.Machine) error {
-	begin := time.Now()
 	for _, p := range b.spec.Ready {
 		limited, stop := ctx, func() {}
-		if p.Within > 0 && p.Within < b.spec.Within() { // ctx has the longest limit
-			limited, stop = context.WithDeadline(ctx, begin.Add(p.Within))
+		if p.Within > 0 && len(b.spec.Ready) > 1 { // ctx has the limit of a single line
+			limited, stop = context.WithTimeout(ctx, p.Within)
 		}
 		err := b.await(limited, name, m, p.Action)
 		stop()

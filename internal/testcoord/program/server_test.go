@@ -71,7 +71,7 @@ func TestEveryReadyLineMustPass(t *testing.T) {
 	t.Parallel()
 	probe := func(text string, within time.Duration) Probe { return Probe{Action{Line: line(text)}, within} }
 	for want, ready := range map[string][]Probe{
-		"<nil>":                {probe("slow", 0), probe("true", 0)},
+		"<nil>":                {probe("slow", 0), probe("slow", 6*time.Second)},
 		"not ready within 30s": {probe("true", 0), probe("false", 0)},
 		"alice is not ready: ready slow: it did not":  {probe("slow", time.Second), probe("true", time.Minute)},
 		"alice is not ready: the command was not run": {probe("missing", 0)},

@@ -84,7 +84,7 @@ func TestSeveralReadyLines(t *testing.T) {
 	t.Parallel()
 	for lines, want := range map[string]string{
 		"ready a\nready b":              "[a b] 0s 0",
-		"ready within 2s a\nready b":    "[a b] 30s 0",
+		"ready within 2s a\nready b":    "[a b] 32s 0",
 		"ready GET http://a/ within 2m": "[GET http://a/] 2m0s 0",
 		"ready a 'within' 2m":           "[a within 2m] 0s 0",
 		"include common.lab\nready b":   "[b] 1m0s 1",
