@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -135,10 +136,14 @@ func (p *parser) programLine(l words.Line, user string) (program.Line, error) {
 	return line, nil
 }
 
-// checkNoShell returns an error if a line joins programs as in a shell. Only the first one would run.
+// programName matches the start of a word that can name a program.
+var programName = regexp.MustCompile(`^[A-Za-z./\[]`)
+
+// checkNoShell returns an error if a line joins programs as in a shell. Only the first one would run. In
+// "cut -d | -f1", no program follows, so the sign is an argument.
 func checkNoShell(l words.Line) error {
 	for i, w := range l.Words {
-		if l.Is(i, "|") || l.Is(i, "&&") || l.Is(i, "||") {
+		if (l.Is(i, "|") || l.Is(i, "&&") || l.Is(i, "||")) && programName.MatchString(l.After(i+1).First()) {
 			return words.Wrong(w.Col, "", "%s needs a shell, or quotes if it is an argument; write: sh -c %s",
 				w.Text, `"`+strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(asWritten(l))+`"`)
 		}

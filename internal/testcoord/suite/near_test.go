@@ -37,6 +37,7 @@ func TestFilesNextToSuite(t *testing.T) {
 	}
 	for _, tt := range []struct{ header, want, copies, note string }{
 		{header: "program s ping data . ./ .. ./new $DIR/a.conf ./$I"},
+		{header: "program cut -d | -f1 --output-delimiter |"},
 		{header: "program s a.conf --c=sub/a.conf empty.conf a.conf", copies: "a.conf sub/a.conf empty.conf"},
 		{header: "program s $SELF.conf", copies: "alice.conf"},
 		{header: "program s conf.d conf.d/x data/", copies: "conf.d conf.d/link conf.d/x data data/alice data/alice/old data/old"},
