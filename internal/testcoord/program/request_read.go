@@ -19,7 +19,9 @@ var (
 
 var (
 	option = regexp.MustCompile(`^--?[A-Za-z]`)
-	header = regexp.MustCompile("^[-\\w!#%&'*+.^`|~]+:")
+	// usualHeader matches the start of a header that people often send.
+	usualHeader = regexp.MustCompile(`(?i)^(accept|authorization|content-type|cookie|x-[-\w]+):`)
+	header      = regexp.MustCompile("^[-\\w!#%&'*+.^`|~]+:")
 )
 
 // IsRequest reports whether the line is an HTTP request: METHOD URL [BODY…].
@@ -62,6 +64,9 @@ func checkBody(start string, body []command.Word) error {
 	for i, w := range body {
 		switch {
 		case w.Quoted:
+		case usualHeader.MatchString(w.Text) && (i == 0 || body[i-1].Quoted):
+			name, _, _ := strings.Cut(w.Text, ":")
+			return words.Wrong(w.Col, "", `this would be the body; for a header, write: %s -H "%s: value"`, start, name)
 		case option.MatchString(w.Text) && (i == 0 || body[i-1].Quoted || looksLikeJSON):
 			return words.Wrong(w.Col, "", `a request has no option %s; write: %s -H "Name: value" "BODY"`, w.Raw, start)
 		case slices.Contains([]string{"|", "&&", "||"}, w.Text) && (i == 0 || body[i-1].Quoted):

@@ -142,6 +142,7 @@ func TestWrongPrograms(t *testing.T) {
 		"ready GET http://a/ status 200":                      `"status" would be the body of a GET`,
 		"ready GET http://a/ -H":                              "write a header in quotes",
 		"ready GET http://a/ -H Key: 1":                       "write a header in quotes",
+		"ready POST http://a/ Cookie: a=1":                    `-H "Cookie: value"`,
 		"ready POST http://a/ -d x":                           "has no option -d",
 		"ready POST http://a/ 'x' -u me":                      "has no option -u",
 		"command a = GET http://a/ within 2s":                 "alice within 2s a",
