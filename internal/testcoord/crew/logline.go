@@ -3,7 +3,6 @@ package crew
 import (
 	"bytes"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"peerlab.example/peerlab/internal/command"
@@ -58,28 +57,4 @@ func (l *LogLines) End() []*eventv1.Event {
 // may write the same words, but its lines name another component, too.
 func repeatsEvent(level, text string) bool {
 	return level == "info" && strings.Contains(text, " component=peer ") && strings.Count(text, " component=") == 1
-}
-
-var (
-	colors = regexp.MustCompile("\x1b\\[[0-9;]*m")
-	// ownStart matches the time and the level with which peerlab's own program begins a line.
-	ownStart = regexp.MustCompile(`^\d\d:\d\d:\d\d ([A-Z]{3}) `)
-	// otherLevel matches the level in JSON, in logfmt, or in capitals after a time.
-	otherLevel = regexp.MustCompile(`^(?:.{0,60}?\blevel"?[=:] ?"?(\w+)|[-\d/:.,+TZ \[\]]*([A-Z]+)\b)`)
-	levels     = map[string]string{
-		"trc": "trace", "trace": "trace", "dbg": "debug", "debug": "debug", "inf": "info", "info": "info",
-		"wrn": "warn", "warn": "warn", "warning": "warn",
-		"err": "error", "error": "error", "ftl": "error", "fatal": "error", "pnc": "error", "panic": "error",
-	}
-)
-
-// levelOf returns the level of a line, or "", and its text.
-func levelOf(line string) (level, text string) {
-	if m := ownStart.FindStringSubmatch(line); len(m) > 1 && levels[strings.ToLower(m[1])] != "" {
-		return levels[strings.ToLower(m[1])], line[len(m[0]):]
-	}
-	if m := otherLevel.FindStringSubmatch(line); m != nil {
-		return levels[strings.ToLower(m[1]+m[2])], line
-	}
-	return "", line
 }

@@ -1,0 +1,54 @@
+package crew
+
+import (
+	"regexp"
+	"strings"
+	"sync"
+)
+
+// levels has the level for each name that logs use.
+var levels = map[string]string{
+	"trc": "trace", "trace": "trace", "dbg": "debug", "debu": "debug", "debug": "debug",
+	"i": "info", "inf": "info", "info": "info", "w": "warn", "wrn": "warn", "warn": "warn", "warning": "warn",
+	"e": "error", "err": "error", "erro": "error", "error": "error", "severe": "error",
+	"f": "error", "ftl": "error", "fata": "error", "fatal": "error", "pnc": "error", "panic": "error",
+	"crit": "error", "critical": "error", "alert": "error", "emerg": "error",
+}
+
+// Parts of levelPlaces.
+const (
+	levelName = `(TRC|TRACE|DBG|DEBUG?|INFO?|WRN|WARN|WARNING|ERR|ERROR?|SEVERE|` +
+		`FTL|FATAL?|PNC|PANIC|CRIT|CRITICAL|ALERT|EMERG)`
+	// lineHead matches the time, the thread and the logger at the start of a line.
+	lineHead = `^(?:[-\d/:.,+TZ \t\[\]|]|\[[^\]]*\]|- \S+ -|UTC|[A-Z][a-z]{2} +\d)*?`
+)
+
+var (
+	colors = regexp.MustCompile("\x1b\\[[0-9;]*m")
+	// ownStart matches the time and the level with which peerlab's own program begins a line.
+	ownStart = regexp.MustCompile(`^\d\d:\d\d:\d\d ([A-Z]{3}) `)
+	// levelPlaces match the name of the level in the usual formats of other programs.
+	levelPlaces = sync.OnceValue(func() []*regexp.Regexp {
+		return []*regexp.Regexp{
+			regexp.MustCompile(lineHead + levelName + `\b`),
+			regexp.MustCompile(lineHead + `(?i)[\[\t]` + levelName + `[\]\t]`),
+			regexp.MustCompile(`^.{0,60}?\b(?:level|lvl)"?[=:] ?"?(\w+)`),
+			regexp.MustCompile(`^\{.*?"(?:level|levelname|severity)": ?"(\w+)`),
+			regexp.MustCompile(`^([IWEF])\d{4} \d\d:`), // glog
+			regexp.MustCompile(`(?i)^(warning|error|fatal|panic)(?: error)?: `),
+		}
+	})
+)
+
+// levelOf returns the level of a line, or "", and its text.
+func levelOf(line string) (level, text string) {
+	if m := ownStart.FindStringSubmatch(line); len(m) > 1 && levels[strings.ToLower(m[1])] != "" {
+		return levels[strings.ToLower(m[1])], line[len(m[0]):]
+	}
+	for _, place := range levelPlaces() {
+		if m := place.FindStringSubmatch(line); m != nil {
+			return levels[strings.ToLower(m[1])], line
+		}
+	}
+	return "", line
+}
