@@ -6,17 +6,19 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
-// openTest is a test that no parser can check, because applications choose their fields and views.
+// openTest is a test that no parser can check, because programs choose their fields, views and logs.
 type openTest struct {
 	// kind is "custom" for the events of applications. own is then their kind, or "" for any.
 	kind, own string
 	field     string
-	// like is the name of a view. For a comparison such as term>=3, it is a value of the same sort.
+	// like is the name of a view, or the text of a log line. For a comparison such as term>=3, it is
+	// a value of the same sort.
 	like string
 }
 
@@ -29,6 +31,10 @@ func (e Event) openTests() (out []openTest) {
 	for _, t := range e.Tests {
 		switch {
 		case e.Kind == "shown" && t.Field == "view" && (t.Op == "=" || t.Op == "!="):
+			out = append(out, openTest{kind: e.Kind, field: t.Field, like: t.Want})
+		case e.Kind == "log_line" && t.Field == "level" && !t.Text.Holds(""):
+			out = append(out, openTest{kind: e.Kind, field: t.Field})
+		case e.Kind == "log_line" && t.Field == "text" && t.Op == "=":
 			out = append(out, openTest{kind: e.Kind, field: t.Field, like: t.Want})
 		case e.Kind == "custom" || e.Own && e.Kind != "":
 			out = append(out, openTest{"custom", own, t.Field, t.sort()})
@@ -61,8 +67,11 @@ func (m *Mentions) Notes(events []record.Event) (notes []string) {
 	defer m.mu.Unlock()
 	for _, t := range m.tests {
 		misfit := t.wrongField
-		if t.kind == "shown" {
+		switch t.kind {
+		case "shown":
 			misfit = t.wrongView
+		case "log_line":
+			misfit = t.wrongLine
 		}
 		if why := misfit(events); why != "" {
 			notes = append(notes, why+": "+m.lines[t])
@@ -110,4 +119,21 @@ func (t openTest) wrongView(events []record.Event) string {
 		return fmt.Sprintf("no line was shown in the view %q, but some in %q", t.like, near)
 	}
 	return ""
+}
+
+// wrongLine returns a text if no log line had a level, or if the wanted text was only a part of a line.
+func (t openTest) wrongLine(events []record.Event) (why string) {
+	part := strings.Trim(t.like, "/*") // as in text=/boom/ and text=*boom*
+	for _, e := range events {
+		switch line := e.GetLogLine(); {
+		case line == nil:
+		case t.field == "level" && line.GetLevel() != "", t.field == "text" && line.GetText() == t.like:
+			return ""
+		case t.field == "level":
+			why = "peerlab found no level in any log line, so test text~… instead"
+		case part != "" && strings.Contains(line.GetText(), part):
+			why = fmt.Sprintf("a log line had %q, but text= compares whole lines; write text~ to find a part", part)
+		}
+	}
+	return why
 }

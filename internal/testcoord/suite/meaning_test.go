@@ -45,7 +45,7 @@ func TestEventTests(t *testing.T) {
 		{"log_line level=ERROR", "1"}, {"log_line level=Warning", "1"}, {"log_line level=$loud", "1"},
 		{"log_line level!=ERROR level!=WRN", "0"}, {"log_line level~ERR", "1"}, {"log_line level~^(warning|error)$", "2"},
 		{"log_line level~error|fatal", "1"}, {"log_line level~in", "0"}, {`log_line level=""`, "0"},
-		{"log_line level>=warn", "2"}, {"log_line level<error", "1"},
+		{"log_line text=Boom", "2"}, {"log_line level>=warn", "2"}, {"log_line level<error", "1"},
 		{"command line=slow ok=No", "1"}, {"command line=slow ok=True", "0"},
 		{"command line=slow duration_ns>1s", "1"}, {"command line=slow duration_ns>3s", "0"},
 	} {
@@ -95,6 +95,7 @@ func TestMeanings(t *testing.T) {
 		{"invariant at most 0 of all event elected trem=3", pass, `term, took, x: invariant at most 0 of`},
 		{"measure m from elected trem=3 to message", pass, `had a field "trem"`},
 		{"expect alice never 1s event elected took>3", pass, `had a took that the test can compare, only such as "1.5s"`},
+		{"expect alice event log_line text=*oo* x 0", pass, `a log line had "oo", but text= compares whole lines`},
 		{"expect bob never 1s event shown view=message", pass, `in the view "message", but some in "messages"`},
 	} {
 		if passed, out := lastStep(t, tt.lines); passed != tt.want || !strings.Contains(out, tt.says) {
