@@ -1,6 +1,7 @@
 package expect
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -49,6 +50,10 @@ func findTail(op string, value words.Line) (found tail) {
 			found = t
 		}
 	}
+	first, second := value.Words[0], value.Words[1]
+	if found.odds < likely && !second.Quoted && (isQuoted(first) || isNumber(first.Text) && value.Is(1, "and")) {
+		return tail{value.After(1), likely, cmp.Or(found.advice, oneValue)}
+	}
 	return found
 }
 
@@ -56,9 +61,12 @@ func findTail(op string, value words.Line) (found tail) {
 func afterSlashes(value words.Line) tail {
 	for i, w := range value.Words[:len(value.Words)-1] {
 		closes := (strings.HasSuffix(w.Raw, "/") || strings.HasSuffix(w.Raw, "/i")) && (i > 0 || len(w.Raw) > 2)
-		if t := tailAt(value, i+1); closes && t.odds != noTail {
+		switch t := tailAt(value, i+1); {
+		case closes && t.odds != noTail:
 			t.odds = certain
 			return t
+		case closes && len(t.Words[0].Raw) > 1 && t.Words[0].Raw[0] == '/':
+			return tail{t.Line, likely, oneValue}
 		}
 	}
 	return tail{}
@@ -66,6 +74,7 @@ func afterSlashes(value words.Line) tail {
 
 const (
 	oneCondition = "a line has only one condition, so write a line for each"
+	oneValue     = "a comparison has only one value"
 	timeFirst    = "the time follows the peers: expect alice within 5s …, or never 5s, or always 5s"
 )
 
@@ -81,7 +90,7 @@ func tailAt(l words.Line, i int) tail {
 		t.odds, t.advice = joins(word, next)
 	case isTime(word, next.First()):
 		t.odds, t.advice = likely, timeFirst
-		if first := l.Words[0]; i == 1 && (isNumber(first.Text) || first.Quoted && first.Raw[0] != '$') {
+		if first := l.Words[0]; i == 1 && (isNumber(first.Text) || isQuoted(first)) {
 			t.odds = certain
 		}
 	case isCondition(t.Line):
@@ -97,6 +106,9 @@ func tailAt(l words.Line, i int) tail {
 	}
 	return t
 }
+
+// isQuoted reports whether a word begins with a quote, and not with a variable.
+func isQuoted(w command.Word) bool { return w.Quoted && w.Raw[0] != '$' }
 
 // joins judges a word such as "and" or "or" by the words after it.
 func joins(word string, next words.Line) (odds, string) {

@@ -86,6 +86,7 @@ func TestMeanings(t *testing.T) {
 		{"expect all agree on \"echo ready for 5s\"", pass, ""},
 		{"alice echo done\nexpect alice output = done within 5s", fail, `"within 5s" is read as text`},
 		{"alice status\nexpect alice json name = alice or bob", fail, `"or bob" is read as text`},
+		{"alice echo a b\nexpect alice output = 'a' b", pass, ""},
 		{"v = a\nexpect $v = a or b", fail, `"or b" is read as text`},
 		{"expect 1 of all answer echo a = a per term", fail, `"per term" is read as text`},
 
@@ -116,5 +117,16 @@ func TestTagsWithCommas(t *testing.T) {
 	s, err := parse("x.lab", "tags slow,nat, big\npeers alice\n")
 	if err != nil || strings.Join(s.Tags, " ") != "slow nat big" {
 		t.Errorf("got %+v and the error %v, want three tags", s, err)
+	}
+}
+
+func TestWordsAfterWholeValue(t *testing.T) {
+	t.Parallel()
+	for _, line := range []string{
+		`json role != "a" and "b"`, "json term != 1 and 2", `never 1s output = "a" by bob`, "never 1s output ~ /a/ /b/",
+	} {
+		if _, err := parse("x.lab", "alice status\nexpect alice "+line); err == nil || !strings.Contains(err.Error(), "is read as text") {
+			t.Errorf("%s: got the error %v", line, err)
+		}
 	}
 }
