@@ -41,6 +41,10 @@ var (
 	testShape = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?s)^([^=~<>!][^=~<>]*?)([<>!]=|!~|[=~<>])(.*)$`)
 	})
+	// quotedField matches the start of "a->b"=3. A name in quotes may have the signs of operators.
+	quotedField = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^["']([^"'$\\]+)["']([<>!]=|!~|[=~<>])`)
+	})
 	secondTest = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[^=]*?(?:,|&&)(\w+)(?:!?=|[~<>])`) })
 )
 
@@ -112,6 +116,9 @@ func typed(w command.Word, text string) bool { return !w.Quoted && strings.Conta
 // splitTest splits a test at its operator. It also knows the operators of other languages.
 func splitTest(w command.Word, s subject) (t Test, err error) {
 	m := testShape().FindStringSubmatch(w.Text)
+	if quoted := quotedField().FindStringSubmatch(w.Raw); quoted != nil {
+		m = []string{w.Text, quoted[1], quoted[2], strings.TrimPrefix(w.Text, quoted[1]+quoted[2])}
+	}
 	if m == nil {
 		return t, words.Wrong(w.Col, "", "%q is not a test: write %[2]s=value, %[2]s!=value or %[2]s~regexp", w.Text, s.noun)
 	}

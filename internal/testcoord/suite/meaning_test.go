@@ -18,6 +18,7 @@ all init
 lab sleep 2s
 alice emit elected term=5 role=leader took=1.5s x=7 sum=a=1,b=2 sign==1
 alice emit elected term=10
+alice emit link a->b=3
 alice msg <3 and more
 `
 	l, r, _ := runSuite(t, before+lines+"\n", testOptions{}, func(l *fakeLab, _ context.CancelFunc) {
@@ -41,7 +42,7 @@ func TestEventTests(t *testing.T) {
 		{"elected term>$five", "1"}, {"elected term > $five", "1"}, {"$kind term=5", "1"},
 		{"elected role ~ ^l", "1"}, {"elected role=~^l", "1"}, {"elected role~/LEAD/i", "1"}, {"elected role=", "1"},
 		{"elected took>900ms", "1"}, {"elected took<900ms", "0"}, {"elected x=7", "1"}, {`elected "x">6`, "1"},
-		{"elected sum=a=1,b=2", "1"}, {`elected sign="=1"`, "1"}, {"elected sign=$sign", "1"},
+		{`link "a->b"=3`, "1"}, {"elected sum=a=1,b=2", "1"}, {`elected sign="=1"`, "1"}, {"elected sign=$sign", "1"},
 		{"log_line level=ERROR", "1"}, {"log_line level=Warning", "1"}, {"log_line level=$loud", "1"},
 		{"log_line level!=ERROR level!=WRN", "0"}, {"log_line level~ERR", "1"}, {"log_line level~^(warning|error)$", "2"},
 		{"log_line level~error|fatal", "1"}, {"log_line level~in", "0"}, {`log_line level=""`, "0"},
