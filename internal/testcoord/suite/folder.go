@@ -6,6 +6,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 )
 
@@ -64,4 +65,27 @@ func (l *listing) add(from, name string, above []fs.FileInfo) error {
 		err = l.add(filepath.Join(from, inside[i].Name()), path.Join(name, inside[i].Name()), append(above, info))
 	}
 	return err
+}
+
+// include matches a line such as "include auth.conf;" or "import conf.d/*.conf".
+var include = regexp.MustCompile(`(?im)^[ \t]*[!.@]?(?:include\w*|import)[ \t=:]+["']?([-\w.*][-\w.*/]*)`)
+
+// includedBy returns the files that a configuration includes. Programs look for them next to it.
+func includedBy(config Entry) (found []Entry) {
+	const most = 1 << 20 // bytes; a larger file is no configuration
+	if info, err := os.Stat(config.From); err != nil || info.Size() > most {
+		return nil
+	}
+	text, _ := os.ReadFile(config.From) // a folder has none
+	dir := filepath.Dir(config.From)
+	for _, m := range include.FindAllSubmatch(text, -1) {
+		names, _ := fs.Glob(os.DirFS(dir), path.Clean(string(m[1]))) // the pattern has no other sign than *
+		for _, name := range names {
+			if from := filepath.Join(dir, name); isFile(from) {
+				entries, _ := List(from, path.Join(path.Dir(config.Name), name)) // the program reports an unreadable file
+				found = append(found, entries...)
+			}
+		}
+	}
+	return found
 }

@@ -70,12 +70,23 @@ func (p *parser) nextToSuite(l words.Line, i int, folder string) string {
 		copies = p.copies(l, whole, name)
 	}
 	for _, c := range copies {
-		same := func(old Copy) bool { return old.Peer == c.Peer && old.Entries[0] == c.Entries[0] }
-		if !slices.ContainsFunc(p.suite.Copies, same) {
-			p.suite.Copies = append(p.suite.Copies, c)
-		}
+		p.suite.addCopy(c)
 	}
 	return flag + folder + name
+}
+
+// addCopy adds a copy once. The files that it includes come with it.
+func (s *Suite) addCopy(c Copy) {
+	same := func(old Copy) bool { return old.Peer == c.Peer && old.Entries[0] == c.Entries[0] }
+	if slices.ContainsFunc(s.Copies, same) {
+		return
+	}
+	s.Copies = append(s.Copies, c)
+	for _, e := range includedBy(c.Entries[0]) {
+		if named := (Copy{c.Peer, []Entry{e}}); !s.clashes(named) {
+			s.addCopy(named)
+		}
+	}
 }
 
 // isExplicit reports whether a name asks for the user's own file.

@@ -29,6 +29,7 @@ func TestFilesNextToSuite(t *testing.T) {
 	dir := folderWith(t, "ping data/old data/alice/old db/schema/1.sql dump.rdb app.log a.conf alice.conf bob.conf main.py conf.d/x sub/a.conf big.d/file")
 	err := cmp.Or(
 		os.WriteFile(dir+"/empty.conf", nil, 0o600),
+		os.WriteFile(dir+"/main.conf", []byte("log app.log\ninclude ./main.conf;\ninclude \"sub/*.conf\"\ninclude ../*"), 0o600),
 		os.Truncate(dir+"/big.d/file", maxFolderBytes+1),
 		os.Symlink("../a.conf", dir+"/conf.d/link"), os.Symlink(".", dir+"/conf.d/loop"), os.Symlink("none", dir+"/conf.d/broken"),
 	)
@@ -39,6 +40,7 @@ func TestFilesNextToSuite(t *testing.T) {
 		{header: "program s ping data . ./ .. ./new $DIR/a.conf ./$I"},
 		{header: "program cut -d | -f1 --output-delimiter |"},
 		{header: "program s a.conf --c=sub/a.conf empty.conf a.conf", copies: "a.conf sub/a.conf empty.conf"},
+		{header: "program s main.conf", copies: "main.conf sub/a.conf"},
 		{header: "program s $SELF.conf", copies: "alice.conf"},
 		{header: "program s conf.d conf.d/x data/", copies: "conf.d conf.d/link conf.d/x data data/alice data/alice/old data/old"},
 		{header: "program s --dbfilename dump.rdb dump.rdb", note: "x.lab:1: dump.rdb is for the program's data"},
