@@ -69,6 +69,7 @@ func Run(ctx context.Context, coordinator grpc.ClientConnInterface, c Config) er
 		return err
 	}
 	c.Hello.Os, c.Hello.Arch, c.Hello.Files = runtime.GOOS, runtime.GOARCH, c.files()
+	c.Hello.TakesCopies = !c.Hello.GetRestricted()
 	_ = stream.Send(&supervisorv1.ConnectRequest{Hello: c.Hello}) // Recv returns the reason of a failure
 	if _, err := stream.Recv(); err != nil {
 		return err

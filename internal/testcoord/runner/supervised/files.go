@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"peerlab.example/peerlab/internal/atomicfile"
+	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
@@ -100,9 +101,9 @@ func (f file) entries() ([]suite.Entry, error) {
 	return entries, nil
 }
 
-// sendCopies fills the empty folder of a peer, unless its supervisor takes no files.
+// sendCopies fills the empty folder of a peer, unless its supervisor takes no copies.
 func (all *files) sendCopies(ctx context.Context, m *machine) error {
-	if m.hello.GetRestricted() {
+	if !m.hello.GetTakesCopies() {
 		return nil
 	}
 	for _, e := range m.all.job.Suite.CopiesOf(m.name) {
@@ -113,6 +114,20 @@ func (all *files) sendCopies(ctx context.Context, m *machine) error {
 	return nil
 }
 
+// noteMissingCopies tells the user if the supervisor does not take the copies of its peer.
+func (m *machine) noteMissingCopies() {
+	copies := m.all.job.Suite.CopiesOf(m.name)
+	if len(copies) == 0 || m.hello.GetTakesCopies() {
+		return
+	}
+	why := "is an older peerlab; update it, or write ./" + copies[0].Name
+	if m.hello.GetRestricted() {
+		why = "lacks --allow-all"
+	}
+	note := fmt.Sprintf("%s gets no copy of %s, because its supervisor %s", m.name, copies[0].Name, why)
+	m.all.job.Book.Write(record.Change{Note: note})
+}
+
 // put sends one file, or makes a folder. source is set for Go source, and forPeer for the peer's folder.
 func (all *files) put(ctx context.Context, m *machine, e suite.Entry, source, forPeer bool) (err error) {
 	const most = 1 << 20 // below gRPC's limit for a message
@@ -121,6 +136,8 @@ func (all *files) put(ctx context.Context, m *machine, e suite.Entry, source, fo
 		if data, err = all.read(ctx, file{path: e.From, source: source}, m.hello); err != nil {
 			return err
 		}
+	} else if !m.hello.GetTakesCopies() { // it would make a file; the files inside make the folder
+		return nil
 	}
 	for at := 0; at == 0 || at < len(data); at += most {
 		request := &supervisorv1.PutFileRequest{

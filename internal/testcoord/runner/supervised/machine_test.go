@@ -144,6 +144,20 @@ func TestFoldersAndCopies(t *testing.T) {
 	}
 }
 
+func TestOlderSupervisorGetsNoCopies(t *testing.T) {
+	t.Parallel()
+	all := newLab(t, "program sh note.txt")
+	m := all.byName["alice"]
+	m.hello = &supervisorv1.Hello{Name: "alice"}
+	notes := ""
+	all.job.Book = record.New(record.Run{}, func(c record.Change) { notes += c.Note })
+	m.noteMissingCopies()
+	err := all.files.send(t.Context(), m) // without a client, it cannot send anything
+	if err != nil || !strings.Contains(notes, "older peerlab") {
+		t.Errorf("got the notes %s and the error %v", notes, err)
+	}
+}
+
 func TestInputAndSignals(t *testing.T) {
 	t.Parallel()
 	m := supervise(t.Context(), t, newLab(t, ""), false)

@@ -20,7 +20,6 @@ import (
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
-	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
@@ -161,10 +160,7 @@ func (all *machines) prepare(ctx context.Context) error {
 			return reason(err)
 		}
 		m.cannotDelay = answer.GetCannotDelay()
-		if copies := all.job.Suite.CopiesOf(m.name); len(copies) > 0 && m.hello.GetRestricted() {
-			note := fmt.Sprintf("%s gets no copy of %s, because its supervisor lacks --allow-all", m.name, copies[0].Name)
-			all.job.Book.Write(record.Change{Note: note})
-		}
+		m.noteMissingCopies()
 		return all.files.send(ctx, m)
 	})
 }

@@ -245,9 +245,11 @@ type Hello struct {
 	Listen string `protobuf:"bytes,7,opt,name=listen,proto3" json:"listen,omitempty"`
 	Gossip string `protobuf:"bytes,8,opt,name=gossip,proto3" json:"gossip,omitempty"`
 	// The peer's folder, and the one for PutFile.
-	Folder        string   `protobuf:"bytes,9,opt,name=folder,proto3" json:"folder,omitempty"`
-	Files         string   `protobuf:"bytes,10,opt,name=files,proto3" json:"files,omitempty"`
-	Secrets       *Secrets `protobuf:"bytes,11,opt,name=secrets,proto3" json:"secrets,omitempty"`
+	Folder  string   `protobuf:"bytes,9,opt,name=folder,proto3" json:"folder,omitempty"`
+	Files   string   `protobuf:"bytes,10,opt,name=files,proto3" json:"files,omitempty"`
+	Secrets *Secrets `protobuf:"bytes,11,opt,name=secrets,proto3" json:"secrets,omitempty"`
+	// Whether PutFile knows the fields mode, folder and for_peer. Older supervisors ignore them.
+	TakesCopies   bool `protobuf:"varint,12,opt,name=takes_copies,json=takesCopies,proto3" json:"takes_copies,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -357,6 +359,13 @@ func (x *Hello) GetSecrets() *Secrets {
 		return x.Secrets
 	}
 	return nil
+}
+
+func (x *Hello) GetTakesCopies() bool {
+	if x != nil {
+		return x.TakesCopies
+	}
+	return false
 }
 
 // Secrets has the paths of files on the machine. Each may be empty.
@@ -1274,7 +1283,7 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x05hello\x18\x01 \x01(\v2\x1c.peerlab.supervisor.v1.HelloR\x05hello\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\"%\n" +
 	"\x0fConnectResponse\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data\"\x9f\x02\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\"\xc2\x02\n" +
 	"\x05Hello\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02os\x18\x02 \x01(\tR\x02os\x12\x12\n" +
@@ -1289,7 +1298,8 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x06folder\x18\t \x01(\tR\x06folder\x12\x14\n" +
 	"\x05files\x18\n" +
 	" \x01(\tR\x05files\x128\n" +
-	"\asecrets\x18\v \x01(\v2\x1e.peerlab.supervisor.v1.SecretsR\asecrets\"\x88\x01\n" +
+	"\asecrets\x18\v \x01(\v2\x1e.peerlab.supervisor.v1.SecretsR\asecrets\x12!\n" +
+	"\ftakes_copies\x18\f \x01(\bR\vtakesCopies\"\x88\x01\n" +
 	"\aSecrets\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x12\n" +
 	"\x04cert\x18\x02 \x01(\tR\x04cert\x12\x10\n" +
