@@ -63,7 +63,17 @@ func (t trial) alone() bool { return t.ability == suite.CanRoute }
 var trials = []trial{
 	{suite.CanAdd, "", "lab add carol\nCAROL\nretry carol within 2m call remember\ncarol call recall"},
 	{suite.CanEnv, "env COLOUR = blue", "all call colour"},
-	{suite.CanFiles, "env NOTE = ./script.txt", "all call note"},
+	{suite.CanFiles, `env NOTE = ./script.txt
+		env FILE = copy.txt
+		env FOLDER = copy.d
+		env ORIGINAL = ./copy.d`, `all call note
+		bob call spoil
+		! bob call spoil
+		alice call spoil
+		lab restart bob as new
+		JOIN
+		` + reach + `
+		bob call spoil`},
 	{suite.CanCommand, "command say = PLAIN echo $SELF says", `bob say hello
 		expect bob output = "bob says hello"`},
 	{suite.CanExecute, "", `! alice call recall

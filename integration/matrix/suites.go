@@ -73,6 +73,10 @@ func write(t testing.TB, files map[string][]string) string {
 	dir := t.TempDir()
 	files = maps.Clone(files)
 	files["script.txt"] = []string{"call remember"}
+	files["copy.txt"], files["copy.d/inner.txt"] = []string{"fresh"}, []string{"fresh"}
+	if err := os.Mkdir(filepath.Join(dir, "copy.d"), 0o700); err != nil {
+		t.Fatal(err)
+	}
 	programs := strings.NewReplacer("MEMBER", "'"+from+"/member'", "PLAIN", "'"+from+"/plain'")
 	for file, lines := range files {
 		text := programs.Replace(strings.Join(lines, "\n"))

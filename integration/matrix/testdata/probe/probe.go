@@ -69,10 +69,27 @@ func (p *Probe) try(ctx context.Context, request string) error {
 	case "note":
 		_, err := os.ReadFile(os.Getenv("NOTE"))
 		return err
+	case "spoil":
+		return spoil()
 	default:
 		return fmt.Errorf("unknown request %q", request)
 	}
 	return nil
+}
+
+// spoil fails unless the files of the suite have their first content and mode. It then changes the copies.
+func spoil() error {
+	file, inner := os.Getenv("FILE"), filepath.Join(os.Getenv("FOLDER"), "inner.txt")
+	for _, name := range []string{file, inner, filepath.Join(os.Getenv("ORIGINAL"), "inner.txt")} {
+		info, err := os.Stat(name)
+		if err != nil {
+			return err
+		}
+		if text, _ := os.ReadFile(name); string(text) != "fresh" || info.Mode().Perm() != 0o600 {
+			return fmt.Errorf("%s has %q and the mode %s", name, text, info.Mode())
+		}
+	}
+	return errors.Join(os.WriteFile(file, []byte("spoilt"), 0o600), os.WriteFile(inner, []byte("spoilt"), 0o600))
 }
 
 const scribbleSize = 8 << 10
