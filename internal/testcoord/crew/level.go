@@ -20,7 +20,7 @@ const (
 	levelName = `(TRC|TRACE|DBG|DEBUG?|INFO?|WRN|WARN|WARNING|ERR|ERROR?|SEVERE|` +
 		`FTL|FATAL?|PNC|PANIC|CRIT|CRITICAL|ALERT|EMERG)`
 	// lineHead matches the time, the thread and the logger at the start of a line.
-	lineHead = `^(?:[-\d/:.,+TZ \t\[\]|]|\[[^\]]*\]|- \S+ -|UTC|[A-Z][a-z]{2} +\d)*?`
+	lineHead = `^(?:[-\d/:.,+TZ \t\[\]|]|\[[^\]]*\]|- \S+ -|,\d{3} [a-z_][\w.]* |UTC|[A-Z][a-z]{2} +\d)*?`
 )
 
 var (

@@ -51,7 +51,7 @@ func TestLevelsOfOtherPrograms(t *testing.T) {
 			"2030-01-01 12:00:00.123 UTC [12] ERROR:  a", "12:00:00.123 [main] ERROR app.Main - a", "ERRO[0000] a",
 			"Jan 01 12:00:00 ERROR a", "E0102 15:04:05.123456 1 main.go:1] a", "2030-01-01T12:00:00Z\terror\ta",
 			`{"msg":"` + strings.Repeat("a", 80) + `","level":"error"}`, `{"severity": "ERROR"}`, "t=1 lvl=error",
-			"panic: a", "fatal error: a", "Error: a",
+			"12:00:00,123 app.db ERROR a", "panic: a", "fatal error: a", "Error: a",
 		},
 		"info":  {"[12] 2030/01/01 12:00:00 [INF] ERROR is a word", "12:00:00 [info] [error] is a word", "INFO level=error"},
 		"trace": {"2030-01-01T12:00:00Z TRACE a"},
