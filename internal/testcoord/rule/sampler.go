@@ -254,13 +254,21 @@ func (s *sampler) note(got expect.Sample, at time.Duration) {
 
 // invalid returns an error if no peer has ever answered, because the peers cannot run the command.
 func (s *sampler) invalid() error {
-	samples := s.samples()
-	at := slices.IndexFunc(samples, func(got expect.Sample) bool { return got.Invalid })
 	able := func(got expect.Sample) bool { return !got.Invalid && got.Presence != expect.Absent }
-	if s.answered || at < 0 || slices.ContainsFunc(samples, able) {
+	if s.answered || slices.ContainsFunc(s.samples(), able) {
 		return nil
 	}
-	return fmt.Errorf("%s: %s", samples[at].Peer, command.Clean(samples[at].Seen))
+	return s.unable()
+}
+
+// unable returns an error if some peer has never answered, because it cannot run the command.
+func (s *sampler) unable() error {
+	for _, got := range s.samples() {
+		if got.Invalid && !s.peers[got.Peer].counted {
+			return fmt.Errorf("%s: %s", got.Peer, command.Clean(got.Seen))
+		}
+	}
+	return nil
 }
 
 // pause waits for the next round. Its length varies, so that the rounds do not keep step with the timers

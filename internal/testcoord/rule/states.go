@@ -21,6 +21,9 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 		found, met = r.met(s.samples())
 		return !met
 	})
+	if met && r.Most < len(r.Peers) { // it may be true at a peer that could not be asked
+		err = s.unable()
+	}
 	samples := s.samples()
 	present := filter(samples, func(s expect.Sample) bool { return s.Presence != expect.Absent })
 	switch lost := j.lost(r); {
@@ -75,6 +78,9 @@ func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) 
 		}
 		return h.goesOn()
 	})
+	if r.Agree || r.Most < len(r.Peers) {
+		err = cmp.Or(err, h.unable())
+	}
 	switch lost := j.lost(r); {
 	case lost > 0: // even a violation may be only the effect of that
 		return record.LostEvents(lost)

@@ -1,11 +1,14 @@
 package suite
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
@@ -217,6 +220,29 @@ func TestSilenceIsNoAnswer(t *testing.T) {
 			src: "all emit put i=1 / expect 3 of all always 5s event put per i & / lab sleep 1s / bob emit put i=2", want: says("bob logged put with i=2"),
 		},
 	})
+}
+
+// TestRuleWithoutClient checks that a rule does not hold because one peer cannot be asked.
+func TestRuleWithoutClient(t *testing.T) {
+	t.Parallel()
+	commands := func(peer string) *command.Table {
+		missing := func(context.Context, *app.Env, app.Args) (any, error) { return nil, crew.ErrNotRun }
+		if peer != "bob" {
+			return nil
+		}
+		table, _ := command.New(app.Spec{Name: "role", Summary: "for tests", Example: "role", Run: missing})
+		return table
+	}
+	for line, want := range map[string]record.Result{
+		"expect at most 1 of all role = leader":            record.Undecided,
+		"expect at most 1 of all always 1s role = leader":  record.Undecided,
+		"expect at least 1 of all always 1s role = leader": record.Held,
+	} {
+		l, r, _ := runSuite(t, "peers alice bob\nalice become leader\n"+line, testOptions{Commands: commands}, nil)
+		if got := r.Steps[1].Result; got != want {
+			t.Errorf("%s: got %s, want %s\n%s", line, got, want, l.out.String())
+		}
+	}
 }
 
 // TestSamplesLeaveNoTrace checks that samples are no operations, and keep the last output.
