@@ -95,7 +95,7 @@ func (h *history) acknowledged() []*operation {
 	return slices.DeleteFunc(slices.Clone(h.ops), func(o *operation) bool { return !o.Passed() || o.refused() || !o.stores() })
 }
 
-// stoppedStoring says since when no peer has stored anything, or returns "".
+// stoppedStoring returns the end of a summary if no peer acknowledges writes any more, or "".
 func (h *history) stoppedStoring() string {
 	const enough = 10 // requests in a row
 	n := 0
@@ -107,7 +107,7 @@ func (h *history) stoppedStoring() string {
 		case n < enough:
 			return ""
 		default:
-			return fmt.Sprintf("nothing was stored after %s, in %d attempts", at(o.End), n)
+			return fmt.Sprintf("; the %d writes after %s were not acknowledged", n, at(o.End))
 		}
 	}
 	return ""

@@ -106,7 +106,7 @@ func (h *history) judge(found record.Verdict) record.Verdict {
 		if silent := h.silentPeers(); len(silent) > 0 {
 			found.Summary += "; " + record.JoinFirst(silent, 5, ", ")
 		}
-		found.Summary += little(cmp.Or(h.fewAnswers(), h.stoppedStoring()))
+		found.Summary += h.stoppedStoring() + little(h.fewAnswers())
 	}
 	if found.Result != record.Held {
 		found.Summary = Word(found.Result) + ": " + found.Summary

@@ -71,7 +71,7 @@ func TestWorkloadsSayIfTheyRestOnLittle(t *testing.T) {
 		quirk quirk
 		want  string
 	}{
-		set + " rate 50":          {readOnly, "none lost; nothing was stored after"},
+		set + " rate 50":          {readOnly, "were not acknowledged"},
 		register:                  {rarely, `requests "read" were answered, so the verdict says little`},
 		set + " rate 1":           {nil, "requests were answered, so the verdict says little"},
 		register + " key-count 1": {slow, "pairs of a read and a write overlap, so the verdict says little"},
