@@ -128,6 +128,18 @@ func TestSecondWorkloadUsesTheKeysThatTheSuiteHasCreated(t *testing.T) {
 	}
 }
 
+func TestCommandThatHangsNamesItsTimeLimit(t *testing.T) {
+	t.Parallel()
+	_, r, _ := runStore(t, set+" within 1s", only("add", func(r request) (any, error) {
+		<-r.ctx.Done()
+		return nil, r.ctx.Err()
+	}))
+	i := slices.IndexFunc(r.Operations, func(o record.Operation) bool { return o.Type == "add" })
+	if got, want := r.Operations[i].Err, "not done within 1s"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestCutReadIsNoLoss(t *testing.T) {
 	t.Parallel()
 	_, _, step := runStore(t, "workload set add add read list rate 5 for 1s", func(r request) (any, error) {
