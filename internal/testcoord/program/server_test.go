@@ -111,7 +111,11 @@ func TestRestartKillsAServerThatDoesNotEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		notes := ""
 		s := withClient("cli")
-		c, err := startServer(t.Context(), s, serverWith(time.Hour, nil), func(c record.Change) { notes += c.Note })
+		c, err := startServer(t.Context(), s, serverWith(time.Hour, nil), func(c record.Change) {
+			if c.Note != "" { // other changes come from other goroutines
+				notes += c.Note
+			}
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
