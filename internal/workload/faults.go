@@ -41,9 +41,17 @@ func blocks(f fault) bool {
 	return f.Down == "" && f.Kind != event.Clock
 }
 
-// excuse returns an active fault that may keep a right system from answering in time, or "".
+// hinders reports whether a fault may keep a right system from answering in time.
+func hinders(f fault) bool {
+	r := f.Network
+	mild := r.Kind == network.Duplicate || r.Kind == network.Reorder ||
+		r.Kind == network.Latency && r.Delay <= 50*time.Millisecond || r.Kind == network.Loss && r.Percent <= 5
+	return !mild
+}
+
+// excuse returns an active fault that hinders the peers, or "".
 func excuse(faults []fault) string {
-	if i := slices.IndexFunc(faults, func(f fault) bool { return !f.Over && !f.Network.Mild() }); i >= 0 {
+	if i := slices.IndexFunc(faults, func(f fault) bool { return !f.Over && hinders(f) }); i >= 0 {
 		return faults[i].Text
 	}
 	return ""

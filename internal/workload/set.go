@@ -107,7 +107,7 @@ func (w *set) overdue(reads ...*operation) []value {
 // hadTime reports whether no fault has hindered the nodes for most of the time of recovery.
 func (w *set) hadTime() bool {
 	since := w.ops[len(w.before)].Start - w.Recovery/2
-	return !slices.ContainsFunc(w.faults(), func(f fault) bool { return !f.Network.Mild() && (!f.Over || f.To > since) })
+	return !slices.ContainsFunc(w.faults(), func(f fault) bool { return hinders(f) && (!f.Over || f.To > since) })
 }
 
 // gaps names the nodes that lack values in the end, or that were not read then. Maelstrom overlooks
