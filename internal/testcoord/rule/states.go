@@ -165,9 +165,9 @@ func (h *holding) impaired() bool {
 }
 
 // valueless returns the running peers that have had no value since before the end of a step with "agree".
-// They get as much time as silent peers, and the same excuse.
+// They get as much time as silent peers. Only a broken network excuses them.
 func (h *holding) valueless() []expect.Sample {
-	if !h.rule.Agree || h.rule.isInvariant() || h.impaired() {
+	if !h.rule.Agree || h.rule.isInvariant() || h.judge.peers.NetworkBroken() {
 		return nil
 	}
 	othersHave := h.tests > 0 && slices.ContainsFunc(h.samples(), hasValue)
