@@ -3,6 +3,7 @@ package guest
 import (
 	"context"
 	"errors"
+	"go/build/constraint"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -84,7 +85,8 @@ func (p *port) useOurs() {
 }
 
 var (
-	constraint   = regexp.MustCompile(`(?m)^//(go:build| \+build) .*`)
+	buildLine    = regexp.MustCompile(`(?m)^//(go:build| \+build) .*`)
+	packageLine  = regexp.MustCompile(`(?m)^package\s+\w+\s*(//.*)?$|\z`)
 	linuxSuffix  = regexp.MustCompile(`_(linux|arm64)\.go$`)
 	missingCode  = regexp.MustCompile(`undefined|missing method|build constraints exclude`)
 	missingNames = regexp.MustCompile(`undefined: (\w+)\.\w+`)
@@ -112,12 +114,27 @@ func (p *port) useLinux(k *pkg) (changed bool, err error) {
 		case linuxSuffix.MatchString(name):
 			p.files[file] = nil
 			file = strings.TrimSuffix(file, ".go") + portedSuffix
-		case !constraint.Match(text):
+		case !buildLine.Match(text):
 			continue
 		}
-		p.files[file] = constraint.ReplaceAll(text, nil)
+		p.files[file] = forAllSystems(text)
 	}
 	return len(p.files) > before, nil
+}
+
+// forAllSystems removes the conditions from the build lines of a file. A version of Go stays, because it
+// selects the language of the file. Text after the package clause may be in a string, and stays, too.
+func forAllSystems(text []byte) []byte {
+	head := packageLine.FindIndex(text)[0]
+	versionOnly := func(line []byte) []byte {
+		if x, err := constraint.Parse(string(line)); err == nil && constraint.IsGoBuild(string(line)) {
+			if version := constraint.GoVersion(x); version != "" {
+				return []byte("//go:build " + version)
+			}
+		}
+		return nil
+	}
+	return append(buildLine.ReplaceAllFunc(text[:head], versionOnly), text[head:]...)
 }
 
 // repair ports the packages that may be the cause of a failed build, and reports whether it is worth

@@ -183,3 +183,22 @@ func TestUnknownGo(t *testing.T) {
 		t.Errorf("got %v, want %v", err, errUnknownGo)
 	}
 }
+
+// TestForAllSystems checks that porting a file changes neither its language nor its strings.
+func TestForAllSystems(t *testing.T) {
+	t.Parallel()
+	const rest = "\n\npackage lib\n\nconst template = `\n//go:build linux\n`\n"
+	for head, want := range map[string]string{
+		"//go:build linux":                            "",
+		"//go:build go1.22":                           "//go:build go1.22",
+		"//go:build unix && go1.23\r":                 "//go:build go1.23",
+		"//go:build linux || go1.22":                  "",
+		"//go:build linux && !go1.99":                 "",
+		"//go:build go1.21 && arm64\n// +build arm64": "//go:build go1.21\n",
+		"// +build go1.21":                            "",
+	} {
+		if got := string(forAllSystems([]byte(head + rest))); got != want+rest {
+			t.Errorf("%q: got %q, want %q", head, got, want+rest)
+		}
+	}
+}
