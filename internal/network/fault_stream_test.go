@@ -233,6 +233,25 @@ func testReplacedRule(t *testing.T, former, next string, outwards bool) {
 	})
 }
 
+// TestOtherRules checks that data in flight keeps its latency while other rules begin and end.
+func TestOtherRules(t *testing.T) {
+	for _, other := range []string{"partition alice | carol", "partition", "duplicate 10%", "latency 1h"} {
+		t.Run(other, func(t *testing.T) {
+			inFaultLab(t, func(l *faultLab) {
+				f := l.at(alice)
+				near, far := l.conns(f)
+				set(l.t, f, "latency 2s")
+				start := time.Now()
+				_, _ = near.Write([]byte("ping"))
+				set(l.t, f, other+" for 1s")
+				if _, err := io.ReadFull(far, make([]byte, 4)); err != nil || time.Since(start) != 2*time.Second {
+					l.t.Errorf("error %v after %s, want none after 2s", err, time.Since(start))
+				}
+			})
+		})
+	}
+}
+
 func TestStreamsShareBandwidth(t *testing.T) {
 	inFaultLab(t, func(l *faultLab) {
 		f := l.at(alice)

@@ -47,8 +47,8 @@ type chunk struct {
 	end  error     // the error for readers at this point; nil for data
 	due  time.Time // when it arrives
 
-	faults []*activeRule // the faults from which due was computed
-	paced  bool          // due includes the time that bandwidth faults add
+	delays []delay // the parts of due that faults have added
+	paced  bool    // due includes the time that bandwidth faults add
 }
 
 // chunkBytes is the size of the largest chunk. With limited bandwidth, bytes arrive in such steps.
