@@ -35,11 +35,25 @@ func (s *socket) watch() {
 	if s.other == nil || s.connecting || s.closed || s.dead {
 		return
 	}
-	if cut := w.cuts(s.local.Addr(), s.remote.Addr(), s.channel()) || s.other.unmapped(); cut != s.cut {
+	if cut := s.cutByRule() || s.other.unmapped(); cut != s.cut {
 		s.cut, s.unacked, s.heard = cut, 0, s.lastProbe()
 	}
 	if at := s.deadline(); at < never {
 		s.alarm = w.at(max(at, w.now), event{kind: alarm, socket: s})
+	}
+}
+
+// cutByRule reports whether a rule stops a connection in at least one direction.
+func (s *socket) cutByRule() bool {
+	w, a, b := s.machine.world, s.local.Addr(), s.remote.Addr()
+	return firstCut(w.rulesOn(a, b, s.channel())) != "" || firstCut(w.rulesOn(b, a, s.channel())) != ""
+}
+
+// awaitAck notes that this end has data on its way. If the connection is cut, its time limit begins.
+func (s *socket) awaitAck() {
+	if s.cut && s.unacked == 0 {
+		s.unacked = s.machine.world.now
+		s.watch()
 	}
 }
 

@@ -1,0 +1,111 @@
+package machine
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+// step is something that happens in a run of arrivals.
+type step struct {
+	After  time.Duration // since the step before
+	Send   int           // so many bytes from alice to bob, over TCP and over UDP
+	Faults []string      // replace all faults, unless they are nil
+}
+
+// bare returns a socket of a process that has no program.
+func (l *lab) bare(p protocol, local netip.AddrPort) *socket {
+	m := l.at(local.Addr())
+	l.lastID++
+	owner := &Process{ID: l.lastID, Machine: m, world: l.World, sockets: map[int32]*socket{}}
+	l.processes[owner.ID] = owner
+	s := &socket{machine: m, protocol: p, options: initialOptions()}
+	owner.open(s)
+	s.takePort(local)
+	return s
+}
+
+// arrivals lets alice connect to bob after the first step, and returns what reaches bob at which time.
+func arrivals(t *testing.T, way network.Way, steps []step) (tcpAt, udpAt []string) {
+	t.Helper()
+	l := newLab(t, 1)
+	l.SetWays(func(_, _ netip.Addr) network.Way { return way })
+	from, to := netip.AddrPortFrom(alice, 1), netip.AddrPortFrom(bob, 1)
+	client, listener, sender, receiver := l.bare(tcp, from), l.bare(tcp, to), l.bare(udp, from), l.bare(udp, to)
+	listener.listens = true
+	buffer := make([]byte, window)
+	run := func(until time.Duration) {
+		for len(l.events) > 0 && l.events[len(l.events)-1].at <= int64(until) {
+			l.Run(time.Duration(l.events[len(l.events)-1].at))
+			if server := client.other; server != nil && len(server.in) > 0 {
+				tcpAt = append(tcpAt, fmt.Sprint(server.read(buffer), " at ", l.Now()))
+			}
+			for _, p := range receiver.queue {
+				udpAt = append(udpAt, fmt.Sprint(len(p.data), " at ", l.Now()))
+			}
+			receiver.queue = nil
+		}
+		l.Run(until)
+	}
+	for i, s := range steps {
+		run(l.Now() + s.After)
+		if s.Faults != nil {
+			fault(t, l.World, s.Faults...)
+		}
+		if i == 0 {
+			client.dial(to, false)
+		}
+		if s.Send > 0 {
+			client.write(buffer[:s.Send]) // fails until bob has answered
+			sender.sendPacket(buffer[:s.Send], to)
+		}
+	}
+	run(l.Now() + time.Minute)
+	return tcpAt, udpAt
+}
+
+// TestChangeOnTheWay sends 10 bytes at 1s under the first faults, and changes the faults every second.
+func TestChangeOnTheWay(t *testing.T) {
+	const slow, cut, narrow = "latency 3s", "partition alice -> bob", "bandwidth 2B/s"
+	for _, test := range []struct {
+		name   string
+		faults [][]string
+		want   string
+	}{
+		{"the latency lasts", [][]string{{slow}}, "4.1s"},
+		{"another fault begins and ends", [][]string{{slow}, {slow, "latency 1h"}, {slow}}, "4.1s"},
+		{"the way back is cut", [][]string{{slow}, {slow, "partition bob -> alice"}}, "4.1s"},
+		{"the latency ends", [][]string{{slow}, {}}, "2s"},
+		{"one of two latencies ends", [][]string{{slow, "latency 1h"}, {slow}}, "4.1s"},
+		{"one of two equal latencies ends", [][]string{{slow, slow}, {slow}}, "4.1s"},
+		{"the smaller bandwidth ends", [][]string{{"bandwidth 1B/s", narrow}, {narrow}}, "6.1s"},
+		{"a cut ends before the arrival", [][]string{{slow}, {slow, cut}, {slow}}, "4.1s"},
+		{"a cut ends after the arrival", [][]string{{slow}, {slow, cut}, nil, nil, {slow}}, "5s"},
+		{"the data is sent during a cut", [][]string{{slow, cut}, {slow}}, "5.1s"},
+	} {
+		steps := []step{{}}
+		for _, faults := range test.faults {
+			steps = append(steps, step{After: time.Second, Faults: faults})
+		}
+		steps[1].Send = 10
+		got, _ := arrivals(t, network.Way{Delay: 100 * time.Millisecond}, steps)
+		if want := []string{"10 at " + test.want}; !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", test.name, got, want)
+		}
+	}
+}
+
+// TestBandwidthAgain checks that a bandwidth begins with an empty queue when it is set again.
+func TestBandwidthAgain(t *testing.T) {
+	narrow := []string{"bandwidth 10B/s"}
+	got, _ := arrivals(t, network.Way{}, []step{
+		{}, {time.Second, 100, narrow}, {time.Second, 0, []string{}}, {time.Second, 10, narrow},
+	})
+	if want := []string{"100 at 2s", "10 at 4s"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
