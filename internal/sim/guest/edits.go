@@ -72,6 +72,8 @@ var edits = []edit{
 	before("runtime/proc.go", "\tgp, otherReady := beforeIdle(", "machineIdle();"),
 	before("runtime/proc.go", "\tgp, inheritTime, tryWakeP := findRunnable()", "machinePause();"),
 	after("runtime/proc.go", "tryWakeP := findRunnable()", "; if !tryWakeP { gp = machineNext(mp.p.ptr(), gp) }"),
+	after("runtime/time.go", "func time_runtimeNow() (sec int64, nsec int32, mono int64) {", "machineClock()"),
+	after("runtime/time.go", "func time_runtimeNano() int64 {", "machineClock()"),
 	after("internal/poll/fd_mutex.go", "func (fd *FD) readLock() error {", "fd.maySwitch()"),
 	after("internal/poll/fd_mutex.go", "func (fd *FD) readUnlock() {", "fd.maySwitch()"),
 	after("internal/poll/fd_mutex.go", "func (fd *FD) writeLock() error {", "fd.maySwitch()"),

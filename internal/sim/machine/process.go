@@ -53,7 +53,6 @@ type Process struct {
 	parked bool   // waits in poll_oneoff, or has not started
 	timer  *event // when it goes on, if that is known
 	frozen bool
-	reads  int       // of the clock since the latest pause
 	poll   [4]uint64 // the parameters of the current call of poll_oneoff, for snapshot
 	until  int64     // when that call ends; see wait
 

@@ -13,12 +13,17 @@ func hostOrder(seed unsafe.Pointer) int32
 
 var order struct {
 	seed  uint64 // the host writes it, and again for each new seed; 0 turns this file off
-	busy  int64  // switches and system calls since all goroutines waited
-	burst int64  // the same, but at most since the latest pause
+	busy  int64  // switches, system calls and reads of the clock since all goroutines waited
+	burst int64  // switches and system calls since then, or since the latest pause
+	reads int64  // of the clock, which busy does not count yet
 }
 
-// burstMost is the number of switches and system calls after which a busy program pauses.
-const burstMost = 128
+const (
+	// burstMost is the number of switches and system calls after which a busy program pauses.
+	burstMost = 128
+	// readsMost is the same for reads of the clock. They take about 50 µs, by which any timer may be late.
+	readsMost = 512
+)
 
 func init() {
 	hostOrder(unsafe.Pointer(&order.seed))
@@ -52,7 +57,8 @@ func machineNext(pp *p, found *g) *g {
 
 // machinePause is called before each switch. Other machines and the network go on only while this
 // program pauses, and Go pauses only when all goroutines wait. So a busy program pauses here from time
-// to time. The pauses grow, so that a loop around Gosched needs few rounds to wait for a long time.
+// to time. The pauses grow, so that a loop around Gosched or time.Now needs few rounds to wait for a
+// long time.
 //
 //go:yeswritebarrierrec
 func machinePause() {
@@ -68,7 +74,17 @@ func machinePause() {
 }
 
 // machineIdle is called when all goroutines wait.
-func machineIdle() { order.busy, order.burst = 0, 0 }
+func machineIdle() { order.busy, order.burst, order.reads = 0, 0, 0 }
+
+// machineClock is called before package time reads the clock. It makes a program pause that does so
+// again and again. Its other goroutines get their turn, too, as they would by preemption.
+func machineClock() {
+	if order.reads++; order.reads >= readsMost && canSwitch(getg()) {
+		order.busy += order.reads
+		order.burst, order.reads = burstMost, 0
+		goyield()
+	}
+}
 
 // machineSwitch may let other goroutines run before or after a system call.
 //

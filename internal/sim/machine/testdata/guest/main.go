@@ -49,9 +49,12 @@ func must[T any](x T, err error) T {
 
 func idle() { time.Sleep(time.Hour) }
 
+// spin (duration) waits by reading the clock. A timer of another goroutine ends meanwhile.
 func spin() {
-	for time.Now().Year() != 1 {
+	time.AfterFunc(500*time.Millisecond, func() { say("timer") })
+	for end := begin.Add(must(time.ParseDuration(os.Args[2]))); time.Now().Before(end); {
 	}
+	say("done")
 }
 
 var maps []map[int]int
