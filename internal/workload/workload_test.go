@@ -50,7 +50,8 @@ func (s *shared) answer(node string, request object) object {
 		s.keys[key] = request["value"]
 	case "cas":
 		if s.keys[key] != request["from"] {
-			return object{"type": "error", "code": 22, "text": "another value", "in_reply_to": request["msg_id"]}
+			out["type"], out["code"], out["text"] = "error", 22, "another value"
+			break
 		}
 		s.keys[key] = request["to"]
 	case "txn":
