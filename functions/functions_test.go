@@ -18,6 +18,7 @@ import (
 	"peerlab.example/peerlab/internal/bootstrap/gateway"
 	"peerlab.example/peerlab/internal/bootstrap/store/storetest"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/need"
 	"peerlab.example/peerlab/internal/network"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
@@ -156,9 +157,7 @@ var curlLine = regexp.MustCompile("(?m)^\\$ (curl .*)$|`(curl [^`]*)`")
 
 // The curl commands in docs/functions.md work. The function has a lab token and an operator token.
 func TestCurlInDocs(t *testing.T) {
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip(err)
-	}
+	need.Programs(t, "curl")
 	useFirestore(t)
 	page, err := os.ReadFile("../docs/functions.md")
 	if err != nil {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"peerlab.example/peerlab/internal/need"
 )
 
 // TestNoFreePort runs a suite in a network namespace with too few ports.
@@ -41,7 +43,7 @@ func TestNoFreePort(t *testing.T) {
 // exit code. It skips the test if the system does not allow that.
 func inNamespace(t *testing.T, script string, args ...string) (string, int) {
 	t.Helper()
-	need(t, "ip", "it sets up the network of a namespace")
+	need.Programs(t, "ip")
 	cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-c", script, "sh"}, args...)...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET,

@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"peerlab.example/peerlab/internal/need"
 )
 
 func TestSignalsAtTerminal(t *testing.T) {
@@ -82,7 +84,7 @@ func TestInterruptAtTerminal(t *testing.T) {
 // While a pager runs, Ctrl-C goes to the pager. The terminal keeps its modes.
 func TestInterruptInPager(t *testing.T) {
 	t.Parallel()
-	need(t, "less", "it is the pager")
+	need.Programs(t, "less")
 	alice := aloneAtTerminal(t, 8, 80, "env", "PAGER=less", "peerlab")
 	alice.Send("help all\r")
 	alice.See("development")

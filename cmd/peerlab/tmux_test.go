@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"golang.org/x/term"
+
+	"peerlab.example/peerlab/internal/need"
 )
 
 // tmux is a tmux server with one window, in which a shell command runs.
@@ -24,7 +26,7 @@ type tmux struct {
 
 func startTmux(t *testing.T, command string, env ...string) *tmux {
 	t.Helper()
-	need(t, "tmux", "this test needs a terminal emulator other than vt10x")
+	need.Programs(t, "tmux")
 	folder, err := os.MkdirTemp("", "tmux")
 	if err != nil {
 		t.Fatal(err)

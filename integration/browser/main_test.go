@@ -4,6 +4,7 @@ package browser
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"sync"
@@ -11,6 +12,8 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
+
+	"peerlab.example/peerlab/internal/need"
 )
 
 const ms = time.Millisecond
@@ -41,8 +44,8 @@ func startBrowser(t testing.TB) context.Context {
 		browser.ctx, _ = chromedp.NewContext(ctx)
 		browser.err = chromedp.Do(browser.ctx)
 	})
-	if errors.Is(browser.err, exec.ErrNotFound) && (os.Getenv("CI") != "true" || os.Geteuid() != 0) {
-		t.Skipf("%v (Debian: apt-get install chromium)", browser.err)
+	if errors.Is(browser.err, exec.ErrNotFound) {
+		need.Provided(t, fmt.Errorf("%w (Debian: apt-get install chromium)", browser.err))
 	}
 	if browser.err != nil {
 		t.Fatal(browser.err)

@@ -13,9 +13,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/rs/zerolog"
-
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/need"
 	"peerlab.example/peerlab/internal/netns"
 )
 
@@ -104,7 +103,7 @@ func TestSimulatedRouters(t *testing.T) {
 }
 
 func TestKernelRouters(t *testing.T) {
-	needRouters(t)
+	need.Kernel[*netns.MissingError](t, errors.Join(netns.Try(t.Context()), netns.CheckRouters(t.Context())))
 	peerlab, dir := program.Peerlab(t), t.TempDir()
 	for _, name := range programs { // from source, each run would link its program again
 		build := exec.CommandContext(t.Context(), "go", "build", "-o", filepath.Join(dir, name))
@@ -165,22 +164,4 @@ func (tt trial) write(t *testing.T, dir string) string {
 		t.Fatal(err)
 	}
 	return path
-}
-
-// needRouters skips the test if this machine cannot make routers. In CI as root, it fails the test
-// if a command is missing, because .ci/run installs all commands.
-func needRouters(t *testing.T) {
-	t.Helper()
-	l, err := netns.New(nil, zerolog.Nop())
-	if err == nil {
-		err = errors.Join(l.Start(t.Context()), l.Close(), netns.CheckRouters(t.Context()))
-	}
-	missing, ok := errors.AsType[*netns.MissingError](err)
-	switch {
-	case err == nil:
-		return
-	case ok && (!strings.HasPrefix(missing.What, "the command ") || os.Getenv("CI") != "true" || os.Geteuid() != 0):
-		t.Skip(err)
-	}
-	t.Fatal(err)
 }

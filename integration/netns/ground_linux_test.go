@@ -2,10 +2,8 @@ package netns
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +13,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/membership"
+	"peerlab.example/peerlab/internal/need"
 	"peerlab.example/peerlab/internal/netns"
 	"peerlab.example/peerlab/internal/network"
 )
@@ -76,27 +75,9 @@ func (g kernelGround) full(t *testing.T) bool {
 	return err == nil
 }
 
-// needLab skips the test if this machine has no network namespaces. In CI as root, it fails the
-// test if a command is missing, because .ci/run installs all commands.
-func needLab(t *testing.T) {
-	t.Helper()
-	l, err := netns.New(nil, zerolog.Nop())
-	if err == nil {
-		err = errors.Join(l.Start(t.Context()), l.Close())
-	}
-	missing, ok := errors.AsType[*netns.MissingError](err)
-	switch {
-	case err == nil:
-		return
-	case ok && (!strings.HasPrefix(missing.What, "the command ") || os.Getenv("CI") != "true" || os.Geteuid() != 0):
-		t.Skip(err)
-	}
-	t.Fatal(err)
-}
-
 func startLab(t *testing.T, peers ...string) *netns.Namespaces {
 	t.Helper()
-	needLab(t)
+	need.Kernel[*netns.MissingError](t, netns.Try(t.Context()))
 	l, err := netns.New(peers, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/need"
 	"peerlab.example/peerlab/internal/netns"
 )
 
@@ -33,7 +34,7 @@ func TestNamespaces(t *testing.T) {
 			t.Errorf("%v\n%s", err, out)
 		}
 	})
-	needLab(t)
+	need.Kernel[*netns.MissingError](t, netns.Try(t.Context()))
 	if netns.Probe(t.Context()).Delay != nil {
 		t.Run("unsupported fault", func(t *testing.T) { unsupportedFault(t, dir, run) })
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/need"
 )
 
 // user runs commands as an ordinary user, in a folder with peerlab.
@@ -69,10 +70,8 @@ func TestWithoutRoot(t *testing.T) {
 		"wrong":  {head + "carol me\n", "carol", 2},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if name == "router" && os.Getenv("CI") != "true" {
-				if _, err := exec.LookPath("nft"); err != nil {
-					t.Skipf("skipped: %v", err)
-				}
+			if name == "router" {
+				need.Programs(t, "nft")
 			}
 			cmd := u.run(t, tt.suite)
 			if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != tt.code || !strings.Contains(string(out), tt.says) {

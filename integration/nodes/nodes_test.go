@@ -10,20 +10,8 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/need"
 )
-
-// need skips a test if a program is missing. In CI, it fails.
-func need(t *testing.T, programs ...string) {
-	t.Helper()
-	for _, name := range programs {
-		if _, err := exec.LookPath(name); err != nil {
-			if os.Getenv("CI") == "true" && os.Geteuid() == 0 {
-				t.Fatal(err)
-			}
-			t.Skip(err)
-		}
-	}
-}
 
 // run runs a command, and returns its output and exit code.
 func run(t *testing.T, cmd *exec.Cmd) (out string, code int) {
@@ -42,7 +30,7 @@ func run(t *testing.T, cmd *exec.Cmd) (out string, code int) {
 // TestVerdicts checks the verdict on each node in testdata. The wrong ones are named after their
 // mistake.
 func TestVerdicts(t *testing.T) {
-	need(t, "python3", "node")
+	need.Programs(t, "python3", "node")
 	peerlab := program.Peerlab(t)
 	cases, err := os.ReadFile("testdata/cases.txt")
 	if err != nil {
@@ -163,10 +151,8 @@ func TestSimulated(t *testing.T) {
 
 // TestServers checks the examples with servers that know nothing of peerlab.
 func TestServers(t *testing.T) {
-	need(t, "redis-server", "etcd", "etcdctl", "ip")
-	if os.Geteuid() != 0 {
-		t.Skip("network namespaces need root")
-	}
+	need.Programs(t, "redis-server", "etcd", "etcdctl", "ip")
+	need.Root(t)
 	peerlab := program.Peerlab(t)
 	for _, name := range []string{"redis", "etcd", "etcd-load"} {
 		t.Run(name, func(t *testing.T) {

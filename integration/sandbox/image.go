@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"peerlab.example/peerlab/internal/need"
 )
 
 // Unprivileged is the user and group of the Dockerfile's images.
@@ -29,7 +31,7 @@ type Contents struct {
 // loads the image, and returns its name.
 func (s *Sandbox) Image(t testing.TB, name string, contents Contents) string {
 	t.Helper()
-	need(t, contents.Programs...)
+	need.Programs(t, contents.Programs...)
 	check(t, s.loadImage(name, contents))
 	return name
 }
@@ -80,7 +82,7 @@ for module in list(sys.modules.values()):
 // PythonImage returns an image with /usr/bin/env, and python3 with json, threading and time.
 func (s *Sandbox) PythonImage(t testing.TB) string {
 	t.Helper()
-	need(t, "python3")
+	need.Programs(t, "python3")
 	output, err := exec.Command("python3", "-I", "-S", "-c", listModules).Output()
 	check(t, err)
 	paths := strings.Fields(string(output))
@@ -97,7 +99,7 @@ func (s *Sandbox) PythonImage(t testing.TB) string {
 // once is like Image, but loads each name only once.
 func (s *Sandbox) once(t testing.TB, name string, contents Contents) string {
 	t.Helper()
-	need(t, contents.Programs...)
+	need.Programs(t, contents.Programs...)
 	load, _ := s.images.LoadOrStore(name, sync.OnceValue(func() error { return s.loadImage(name, contents) }))
 	check(t, load.(func() error)())
 	return name

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/internal/need"
 )
 
 // Server is the URL of a cluster's API server.
@@ -19,7 +21,7 @@ type Cluster struct{ *Sandbox }
 // Kubernetes starts a cluster. It skips the test if this machine cannot run one.
 func Kubernetes(t testing.TB) *Cluster {
 	t.Helper()
-	needMachine(t)
+	checkMachine(t)
 	for _, name := range []string{
 		"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy", "kubelet", "kubectl", "coredns",
 	} {
@@ -27,7 +29,7 @@ func Kubernetes(t testing.TB) *Cluster {
 			t.Skip(err) // even in CI, because Debian does not have them
 		}
 	}
-	need(t, "conntrack", "ctr", "etcd", "openssl", "/usr/lib/cni/bridge")
+	need.Programs(t, "conntrack", "ctr", "etcd", "openssl", "/usr/lib/cni/bridge")
 	pause, err := archive("registry.example/pause:1", Contents{
 		Programs: []string{"sleep"}, Entrypoint: []string{"sleep", "infinity"}, User: Unprivileged,
 	})

@@ -17,13 +17,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/need"
 )
 
 // Address is the address of the node or of the engine's host. Only commands inside, pods and
@@ -45,8 +45,8 @@ type Sandbox struct {
 // Docker starts a Docker engine. It skips the test if this machine cannot run one.
 func Docker(t testing.TB) *Sandbox {
 	t.Helper()
-	needMachine(t)
-	need(t, "dockerd", "docker")
+	checkMachine(t)
+	need.Programs(t, "dockerd", "docker")
 	s := prepare(t, "docker", "load", "--quiet")
 	s.start(t, "docker")
 	return s
@@ -83,28 +83,14 @@ func (s *Sandbox) path(parts ...string) string {
 	return filepath.Join(s.dir, filepath.Join(parts...))
 }
 
-// needMachine skips the test unless this machine has what every sandbox needs.
-func needMachine(t testing.TB) {
+// checkMachine skips the test unless this machine has what every sandbox needs.
+func checkMachine(t testing.TB) {
 	t.Helper()
-	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
-		t.Skip("a sandbox needs root on Linux")
-	}
+	need.Root(t)
 	if _, err := os.Stat("/sys/fs/cgroup/pids/cgroup.procs"); err != nil {
 		t.Skip("a sandbox needs cgroup v1: ", err)
 	}
-	need(t, "bash", "containerd", "flock", "ip", "iptables", "ldd", "nsenter", "runc", "unshare")
-}
-
-// need skips the test if a program from Debian is missing. CI installs them, so there it fails.
-func need(t testing.TB, programs ...string) {
-	t.Helper()
-	for _, name := range programs {
-		if _, err := exec.LookPath(name); err != nil && os.Getenv("CI") == "true" {
-			t.Fatal(err)
-		} else if err != nil {
-			t.Skip(err)
-		}
-	}
+	need.Programs(t, "bash", "containerd", "flock", "ip", "iptables", "ldd", "nsenter", "runc", "unshare")
 }
 
 // prepare makes the folder of a sandbox. The script removes it, so that it also goes after a kill.

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"peerlab.example/peerlab/internal/need"
 )
 
 // killedScript is the environment variable with the script that TestShellHelper runs.
@@ -34,9 +36,7 @@ func TestShellHelper(t *testing.T) {
 // left in the background have ended.
 func TestGuardEndsWithItsGroup(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("pgrep"); err != nil {
-		t.Skip("pgrep is missing")
-	}
+	need.Programs(t, "pgrep")
 	cmd, _ := startShellHelper(t, "sleep 0.1 & true", "over")
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()

@@ -7,16 +7,13 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"peerlab.example/peerlab/internal/need"
 )
 
 func TestDisks(t *testing.T) {
 	t.Parallel()
-	if err := Check(); err != nil {
-		if os.Getenv("CI") == "true" && os.Geteuid() == 0 {
-			t.Fatal(err)
-		}
-		t.Skip(err)
-	}
+	need.Provided(t, Check())
 	var disks Disks
 	defer func() {
 		if err := disks.Close(); err != nil {

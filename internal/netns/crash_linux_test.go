@@ -17,6 +17,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"peerlab.example/peerlab/internal/need"
 	"peerlab.example/peerlab/internal/network"
 )
 
@@ -57,7 +58,7 @@ func hold() error {
 // TestKilledRun kills a process that runs a lab. The peers of the lab must end too, and the next
 // run must remove the namespaces.
 func TestKilledRun(t *testing.T) {
-	needLab(t)
+	need.Kernel[*MissingError](t, Try(t.Context()))
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), proberMode+"=hold")
 	cmd.Stderr = os.Stderr
@@ -126,7 +127,7 @@ func eventuallyFor(t *testing.T, limit time.Duration, check func() error) {
 // TestStartThatFails checks that nothing is left if a lab cannot be built completely.
 func TestStartThatFails(t *testing.T) {
 	t.Parallel()
-	needLab(t)
+	need.Kernel[*MissingError](t, Try(t.Context()))
 	l, err := New([]string{"alice", "bob"}, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"peerlab.example/peerlab/internal/need"
 	"peerlab.example/peerlab/internal/network"
 )
 
@@ -22,7 +23,7 @@ func startLab(t *testing.T, peers ...string) *Namespaces {
 
 func newLab(t *testing.T, peers ...string) *Namespaces {
 	t.Helper()
-	needLab(t)
+	need.Kernel[*MissingError](t, Try(t.Context()))
 	l, err := New(peers, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
@@ -113,7 +114,7 @@ func TestPeersReachEachOtherAndTheHub(t *testing.T) {
 // TestMachineIsUnchanged compares the state of the machine's own namespace before, during and after
 // a lab.
 func TestMachineIsUnchanged(t *testing.T) {
-	needLab(t)
+	need.Kernel[*MissingError](t, Try(t.Context()))
 	look := func() string {
 		var all []string
 		for _, args := range [][]string{{"-o", "link"}, {"-o", "address"}, {"route", "show", "table", "all"}, {"rule"}} {

@@ -3,23 +3,12 @@ package netns
 import (
 	"context"
 	"net"
-	"os"
 	"strings"
 	"testing"
 	"time"
-)
 
-// needLoss skips the test if this machine has neither netem nor nftables.
-func needLoss(t *testing.T, l *Namespaces) {
-	t.Helper()
-	if err := l.Set(t.Context(), parse(t, "loss 1%")); err != nil {
-		if strings.Contains(err.Error(), "the command nft") && os.Getenv("CI") != "true" {
-			t.Skipf("skipped: %v", err)
-		}
-		t.Fatal(err)
-	}
-	set(t, l)
-}
+	"peerlab.example/peerlab/internal/need"
+)
 
 // listenUDP opens port 9000 of a peer, for broadcasts and the multicast group 239.1.2.3, too.
 func listenUDP(t *testing.T, l *Namespaces, name string) (conn *net.UDPConn) {
@@ -62,7 +51,7 @@ func arrivals(t *testing.T, l *Namespaces, bob *net.UDPConn, host string, n int)
 func TestFaultsReachBroadcasts(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, "alice", "bob", "carol")
-	needLoss(t, l)
+	need.Programs(t, "nft") // without netem, it loses the packets
 	bob := listenUDP(t, l, "bob")
 	for _, tt := range []struct {
 		rule     string
@@ -87,7 +76,7 @@ func TestFaultsReachBroadcasts(t *testing.T) {
 func TestLossOfTCP(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, "alice", "bob")
-	needLoss(t, l)
+	need.Programs(t, "nft") // without netem, it loses the packets
 	gossip, other := startEcho(t, l, "bob", GossipPort), startEcho(t, l, "bob", RPCPort)
 	for _, tt := range []struct{ channel, lost, free string }{{"streams", gossip, other}, {"rpc", other, gossip}} {
 		set(t, l, "loss 100% alice | bob on "+tt.channel)

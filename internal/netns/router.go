@@ -72,19 +72,21 @@ func (l *Namespaces) ResetRouter(ctx context.Context, name string, move bool) er
 // CheckRouters returns why this machine cannot build routers, or nil. It reports nothing if this
 // machine cannot run a lab at all, because Start reports that.
 func CheckRouters(ctx context.Context) error {
-	try := func(routers ...nat.Router) error {
-		l, err := New([]string{"alice"}, zerolog.Nop())
-		if err != nil {
-			return err
-		}
-		defer func() { _ = l.Close() }() // the next Sweep removes what is left
-		l.AddRouters(routers, func(nat.Passage) {})
-		return l.Start(ctx)
-	}
-	if err := try(nat.Router{Peer: "alice", Kind: nat.Open, Idle: nat.DefaultIdle}); err != nil && try() == nil {
+	if err := Try(ctx, nat.Router{Peer: "alice", Kind: nat.Open, Idle: nat.DefaultIdle}); err != nil && Try(ctx) == nil {
 		return err
 	}
 	return nil
+}
+
+// Try builds a lab with the peer alice and the given routers, and removes it again.
+func Try(ctx context.Context, routers ...nat.Router) error {
+	l, err := New([]string{"alice"}, zerolog.Nop())
+	if err != nil {
+		return err
+	}
+	defer func() { _ = l.Close() }() // the next Sweep removes what is left
+	l.AddRouters(routers, func(nat.Passage) {})
+	return l.Start(ctx)
 }
 
 // edge returns the namespace and the link that connect a peer to the bridge: those of its router, or

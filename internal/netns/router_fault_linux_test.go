@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/nat"
+	"peerlab.example/peerlab/internal/need"
 )
 
 // punched returns sockets of alice and bob that reach each other, after alice's router has moved.
@@ -76,10 +77,7 @@ func TestChannelsAndBandwidthThroughRouters(t *testing.T) {
 func TestNetemThroughRouters(t *testing.T) {
 	t.Parallel()
 	l := startRouted(t, nat.Home, nat.DefaultIdle)
-	needLoss(t, l.Namespaces)
-	if !*l.netem {
-		t.Skip("skipped: this kernel lacks netem")
-	}
+	need.Kernel[error](t, Probe(t.Context()).Delay)
 	alice, bob, atAlice, atBob := l.punched()
 
 	set(t, l.Namespaces, "latency 100ms alice | bob")

@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"peerlab.example/peerlab/internal/nat"
+	"peerlab.example/peerlab/internal/need"
 )
 
 // patience limits the wait for something that must happen.
@@ -25,17 +26,9 @@ type routedLab struct {
 	passages chan nat.Passage
 }
 
-// needNft skips the test if the command nft is missing, except in CI.
-func needNft(t *testing.T) {
-	t.Helper()
-	if _, err := find("nft"); err != nil && os.Getenv("CI") != "true" {
-		t.Skipf("skipped: %v", err)
-	}
-}
-
 func startRouted(t *testing.T, kind nat.Kind, idle time.Duration) *routedLab {
 	t.Helper()
-	needNft(t)
+	need.Programs(t, "nft")
 	l := &routedLab{newLab(t, "alice", "bob", "carol", "dave"), t, make(chan nat.Passage, 1000)}
 	routers := []nat.Router{{Peer: "alice", Kind: kind, Idle: idle}, {Peer: "bob", Kind: kind, Idle: idle}}
 	l.AddRouters(routers, func(p nat.Passage) {
@@ -259,7 +252,7 @@ func TestRoutersEndIdleUDP(t *testing.T) {
 // TestRoutersDoNotWaitForReports floods a router whose reports are stuck.
 func TestRoutersDoNotWaitForReports(t *testing.T) {
 	t.Parallel()
-	needNft(t)
+	need.Programs(t, "nft")
 	l, stuck := &routedLab{Namespaces: newLab(t, "alice", "carol"), t: t}, make(chan struct{})
 	defer close(stuck)
 	l.AddRouters([]nat.Router{{Peer: "alice", Kind: nat.Home, Idle: nat.DefaultIdle}}, func(nat.Passage) { <-stuck })

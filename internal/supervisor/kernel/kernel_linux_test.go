@@ -13,6 +13,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"peerlab.example/peerlab/internal/need"
 	"peerlab.example/peerlab/internal/netns/flow"
 	"peerlab.example/peerlab/internal/network"
 )
@@ -110,7 +111,7 @@ func TestPaths(t *testing.T) {
 				t.Parallel()
 				bothFamilies(t, func(t *testing.T, l *lab) {
 					if kind == "netem" {
-						l.needNetem()
+						need.Kernel[error](t, l.tryNetem())
 					}
 					paths := l.paths()
 					must(t, l.set(fault+" bob -> alice")) // the next rule replaces it
@@ -195,7 +196,7 @@ func TestQueueSurvives(t *testing.T) {
 func TestNetemDuplicatesAndReorders(t *testing.T) {
 	t.Parallel()
 	bothFamilies(t, func(t *testing.T, l *lab) {
-		l.needNetem()
+		need.Kernel[error](t, l.tryNetem())
 		p := l.hosts["alice"].udp(l.hosts["bob"])
 		must(t, l.set("duplicate 100% alice -> bob", "duplicate 1% carol -> bob", "reorder 50%",
 			"latency 200ms±1ms bootstrap | bob"))

@@ -14,6 +14,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"peerlab.example/peerlab/internal/need"
 	"peerlab.example/peerlab/internal/network"
 )
 
@@ -136,11 +137,9 @@ func newLab(t *testing.T, base string) *lab {
 	return l
 }
 
-// needNetem skips the test if the kernel lacks netem.
-func (l *lab) needNetem() {
-	if err := l.hosts["alice"].do(func() error { _, delay := Probe(); return delay }); err != nil {
-		l.t.Skipf("%v; task test:netem runs this test", err)
-	}
+// tryNetem returns an error if the kernel lacks netem.
+func (l *lab) tryNetem() error {
+	return l.hosts["alice"].do(func() error { _, delay := Probe(); return delay })
 }
 
 func parse(t *testing.T, texts ...string) (rules []network.Rule) {
@@ -153,14 +152,11 @@ func parse(t *testing.T, texts ...string) (rules []network.Rule) {
 	return rules
 }
 
-// set gives all peers the rules. Outside CI, it skips the test if they need nftables and the kernel
-// lacks it.
+// set gives all peers the rules. It skips the test if they need nftables, and the kernel lacks it.
 func (l *lab) set(texts ...string) (err error) {
 	rules := parse(l.t, texts...)
-	if slices.ContainsFunc(rules, drops) && os.Getenv("CI") != "true" {
-		if err := l.hosts[network.Bootstrap].do(probeDrops); err != nil {
-			l.t.Skip(err)
-		}
+	if slices.ContainsFunc(rules, drops) {
+		need.Provided(l.t, l.hosts[network.Bootstrap].do(probeDrops))
 	}
 	for _, name := range names {
 		err = errors.Join(err, l.hosts[name].do(func() error { return Set(name, l.peers, rules) }))

@@ -1,0 +1,59 @@
+// Package need skips tests that this machine cannot run:
+//
+//	need.Programs(t, "redis-server", "ip")
+//
+// In CI as root, a missing program fails the test instead, because .ci/run installs all programs.
+package need
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"runtime"
+	"testing"
+)
+
+// Programs skips the test unless all the programs are installed.
+func Programs(t testing.TB, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		_, err := exec.LookPath(name)
+		Provided(t, err)
+	}
+}
+
+// Root skips the test unless it runs as root on Linux.
+func Root(t testing.TB) {
+	t.Helper()
+	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
+		t.Skip("this test needs root on Linux")
+	}
+}
+
+// Provided takes the result of trying something that CI provides. An error skips the test, or fails it
+// in CI as root.
+func Provided(t testing.TB, err error) {
+	t.Helper()
+	switch {
+	case err == nil:
+	case os.Getenv("CI") == "true" && os.Geteuid() == 0:
+		t.Fatalf("CI must provide this: %v", err)
+	default:
+		t.Skip(err)
+	}
+}
+
+// Kernel takes the result of trying a feature of the kernel, which even CI may lack. An error of the
+// type Lack skips the test. A missing program counts as in Programs, and other errors fail the test.
+func Kernel[Lack error](t testing.TB, err error) {
+	t.Helper()
+	_, lacking := errors.AsType[Lack](err)
+	switch {
+	case errors.Is(err, exec.ErrNotFound):
+		Provided(t, err)
+	case lacking:
+		t.Skip(err)
+	case err != nil:
+		t.Fatal(err)
+	}
+}
