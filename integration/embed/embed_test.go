@@ -3,9 +3,10 @@ package embed
 
 import (
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/integration/program"
 )
 
 // run runs a program in the folder of this test and returns its output.
@@ -41,8 +42,7 @@ func TestProgramWithPubsub(t *testing.T) {
 			}
 		}
 	}
-	gossip := filepath.Join(t.TempDir(), "gossip")
-	run(t, "go", "build", "-o", gossip, "./gossip")
+	gossip := program.Build(t, "gossip")
 	if out := run(t, gossip, "version"); !strings.HasPrefix(out, "gossip ") {
 		t.Errorf("version: %s", out)
 	}

@@ -80,11 +80,7 @@ func TestMatrix(t *testing.T) {
 
 // newMatrix builds the programs, writes all cells, and checks them with each runner.
 func newMatrix(t *testing.T) *matrix {
-	m := &matrix{member: filepath.Join(t.TempDir(), "member"), columns: map[string]*column{}}
-	out, err := exec.Command("go", "build", "-tags="+program.Simulates, "-o", m.member, "./testdata/member").CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	m := &matrix{member: program.Build(t, "testdata/member", program.Simulates), columns: map[string]*column{}}
 	files := map[string][]string{}
 	for _, s := range subjects {
 		for _, tr := range trials {

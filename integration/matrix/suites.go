@@ -8,12 +8,12 @@ package matrix
 import (
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/internal/cli/coordinator"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -37,11 +37,7 @@ func Programs() (names []string) {
 func Member(t testing.TB) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "member")
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-o", path, sources+"/member")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("build member: %v\n%s", err, out)
-	}
+	program.Static(t, sources+"/member", path)
 	return path
 }
 

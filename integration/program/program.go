@@ -1,8 +1,7 @@
-// Package program builds the program peerlab for the tests of this module.
+// Package program builds programs for the tests of this module.
 package program
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -15,18 +14,18 @@ const Simulates = "peerlab_guest"
 // Peerlab builds cmd/peerlab and returns the path of the program. It is deleted at the end of the test.
 func Peerlab(t testing.TB, tags ...string) string {
 	t.Helper()
-	return Build(t, "../..", tags...) // the path of the main module, relative to a test's folder
+	return Build(t, "../../cmd/peerlab", tags...) // relative to a test's folder
 }
 
-// Build is like Peerlab, but takes the folder that contains the main module.
-func Build(t testing.TB, module string, tags ...string) string {
+// Build is like Peerlab for the command in any folder. The program has the name of the folder.
+func Build(t testing.TB, folder string, tags ...string) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "peerlab")
-	cmd := exec.Command("go", "build", "-tags="+strings.Join(tags, ","), "-o", path, "./cmd/peerlab")
-	cmd.Dir = module
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("build peerlab: %v\n%s", err, out)
+	folder, err := filepath.Abs(folder)
+	if err != nil {
+		t.Fatal(err)
 	}
+	path := filepath.Join(t.TempDir(), filepath.Base(folder))
+	build(t, folder, path, tags)
 	return path
 }
 
@@ -34,8 +33,16 @@ func Build(t testing.TB, module string, tags ...string) string {
 // program to path, which must be absolute.
 func Static(t testing.TB, folder, path string) {
 	t.Helper()
-	cmd := exec.Command("go", "build", "-ldflags=-s -w", "-o", path, ".")
-	cmd.Dir, cmd.Env = folder, append(os.Environ(), "CGO_ENABLED=0")
+	build(t, folder, path, nil, "CGO_ENABLED=0")
+}
+
+// build lets "go run" copy a program instead of running it. Go's cache keeps the programs of "go run",
+// but not those of "go build", so all tests together link a program only once.
+func build(t testing.TB, folder, path string, tags []string, env ...string) {
+	t.Helper()
+	cmd := exec.Command("go", "run", "-tags="+strings.Join(tags, ","), "-exec=cp", ".", path)
+	cmd.Dir = folder
+	cmd.Env = append(cmd.Environ(), env...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("build %s: %v\n%s", folder, err, out)
 	}

@@ -40,7 +40,7 @@ func buildEarlier(t *testing.T, commit string) string {
 	if out, err := exec.Command("tar", "-xf", git.Args[3], "-C", source).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	return program.Build(t, source)
+	return program.Build(t, filepath.Join(source, "cmd", "peerlab"))
 }
 
 // process is a running peer or service.
