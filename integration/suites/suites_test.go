@@ -48,8 +48,11 @@ func TestSimulation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir := t.TempDir()
-	file := filepath.Join(dir, "guest.wasm")
+	cache, err := os.UserCacheDir() // other tests then find the compiled guest
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(t.TempDir(), "guest.wasm")
 	t.Chdir(repo) // the guest is built from the main module
 	wasm, err := guest.Build(t.Context(), "peerlab.example/peerlab/cmd/peerlab")
 	if err != nil {
@@ -72,7 +75,7 @@ func TestSimulation(t *testing.T) {
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("PATH", filepath.Dir(peerlab)+string(os.PathListSeparator)+e.Getenv("PATH"))
 			e.Setenv("HOME", e.WorkDir)
-			e.Setenv("XDG_CACHE_HOME", dir)
+			e.Setenv("XDG_CACHE_HOME", cache)
 			e.Setenv("GOCACHE", strings.TrimSpace(string(goCache)))
 			e.Setenv("GOFLAGS", os.Getenv("GOFLAGS"))
 			e.Setenv("REPO", repo)
