@@ -133,5 +133,5 @@ tasks:
       - cd tools/lint && go mod tidy
 
   ci:
-    desc: Everything that CI checks
-    cmd: .ci/run
+    desc: 'Everything that CI checks; some parts: task ci -- quick'
+    cmd: .ci/run {{.CLI_ARGS}}

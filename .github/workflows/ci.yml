@@ -1,4 +1,4 @@
-# Runs .ci/run, which says what is checked; nothing is checked here only.
+# Runs the parts of .ci/run side by side, and the README's commands on other systems.
 name: ci
 
 on:
@@ -16,27 +16,59 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  ci:
+  list:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
-    # .ci/run installs what tests need, by the names that Debian has (in Ubuntu, chromium is a snap), and for that it must be
-    # root, as one is in a container; --privileged, since tests make network namespaces; --init takes in orphans.
+    outputs:
+      parts: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        run: echo "parts=$(.ci/run list | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+
+  # GitHub's machines lack cgroup v1, so the tests of Docker and Kubernetes are skipped here.
+  # Each skipped test becomes a warning on the page of the run.
+  part:
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.list.outputs.parts) }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    # .ci/install needs root and Debian's packages. Tests make network namespaces, and --init ends their orphans.
     container:
       image: debian:trixie
       options: --privileged --init
     steps:
-      # Before the checkout, which without git fetches no history.
+      # Without git, the checkout fetches no history.
       - run: apt-get update -q && apt-get install -q -y --no-install-recommends ca-certificates git
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # the breaking-change check compares with branch main
+          fetch-depth: 0 # some checks compare with earlier commits
           persist-credentials: false
       # The folder belongs to a user of the host.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-go@v6
         with:
-          # The tools need the newest Go of the modules here, and setup-go keeps
-          # the go command from fetching another one (GOTOOLCHAIN=local).
-          go-version-file: tools/go.mod
+          go-version-file: tools/go.mod # the tools need a newer Go than the other modules
           cache-dependency-path: '**/go.sum'
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}
+
+  readme:
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [macos-latest, windows-latest, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+      - run: go run ./cmd/peerlab coordinator run examples/chaos.lab
+      - run: go test ./...

@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 }
 
 // startBrowser returns the context of the browser. If Chromium is not installed, it skips the test.
-// In CI as root it fails the test instead, because .ci/run installs Chromium.
+// In CI as root it fails the test instead, because CI installs Chromium.
 func startBrowser(t testing.TB) context.Context {
 	t.Helper()
 	browser.once.Do(func() {

@@ -88,7 +88,7 @@ func libp2p() []trial {
 	}
 }
 
-// TestSimulatedRouters only computes, so .ci/run runs it beside the other tests.
+// TestSimulatedRouters only computes, so CI runs it beside the other tests.
 func TestSimulatedRouters(t *testing.T) {
 	peerlab, dir := program.Peerlab(t, program.Simulates), t.TempDir()
 	for _, name := range programs {

@@ -2,7 +2,7 @@
 //
 //	need.Programs(t, "redis-server", "ip")
 //
-// In CI as root, a missing program fails the test instead, because .ci/run installs all programs.
+// In CI as root, a missing program fails the test instead, because .ci/install installs all programs.
 package need
 
 import (
