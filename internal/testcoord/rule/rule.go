@@ -20,6 +20,7 @@ import (
 type Peers interface {
 	Now() time.Duration
 	EndOf(name string, life int) time.Duration
+	Present() []string
 	NetworkBroken() bool
 	Query(ctx context.Context, name, question, unless string) (reply record.Reply, ok bool)
 	Inspect(names []string, look func(*record.Peer))

@@ -22,7 +22,7 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 		return !met
 	})
 	if met && r.Most < len(r.Peers) { // it may be true at a peer that could not be asked
-		err = s.unable()
+		err = cmp.Or(err, s.unable())
 	}
 	samples := s.samples()
 	present := filter(samples, func(s expect.Sample) bool { return s.Presence != expect.Absent })
@@ -161,7 +161,9 @@ func (h *holding) impaired() bool {
 			gone++
 		}
 	})
-	return frozen > 0 || 2*gone >= len(h.rule.Peers) || h.judge.peers.NetworkBroken()
+	// Half of the rule's peers can still have a majority together with others.
+	noMajority := 2*gone > len(h.rule.Peers) || 2*gone >= len(h.judge.peers.Present())
+	return frozen > 0 || noMajority || h.judge.peers.NetworkBroken()
 }
 
 // valueless returns the running peers that have had no value since before the end of a step with "agree".
