@@ -126,11 +126,11 @@ func WaitLines(stacks string) (lines []string) {
 	return lines
 }
 
-// stateOf parses a line such as "goroutine 7 [select (durable), 2 minutes, synctest bubble 3]:". A
-// process may run several simulations, each in its own bubble.
+// stateOf parses a line such as "goroutine 7 [select (durable), 2 minutes, synctest bubble 3]:".
+// Labels of pprof may follow the bracket. A process may run several simulations, each in its own bubble.
 func stateOf(stack string) (state, bubble string) {
-	state, _, _ = strings.Cut(stack, "]:\n")
-	_, state, _ = strings.Cut(state, "[")
+	_, state, _ = strings.Cut(stack, "[")
+	state, _, _ = strings.Cut(state, "]")
 	_, bubble, _ = strings.Cut(state, "synctest bubble ")
 	bubble, _, _ = strings.Cut(bubble, " ")
 	state, _, _ = strings.Cut(state, ",")

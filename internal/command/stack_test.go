@@ -32,7 +32,8 @@ func TestWaitLines(t *testing.T) {
 	t.Parallel()
 	loop := stackOf("chan receive, 2 minutes", "main.loop /my/app.go:9")
 	got := WaitLines(strings.Join([]string{
-		stackOf("select", ownModule+".Main /p/peerlab.go:1", "main.main /my/main.go:2"), loop, loop,
+		stackOf("select", ownModule+".Main /p/peerlab.go:1", "main.main /my/main.go:2"), loop,
+		strings.Replace(loop, ", 2 minutes]:", "] {job: sync}:", 1), // Go 1.27 shows labels
 		stackOf("select (durable), synctest bubble 3", "main.other /my/app.go:3"),
 		stackOf("IO wait", "net/http.(*conn).serve /go/server.go:4"),
 		stackOf("sync.Mutex.Lock", "sync.(*Mutex).Lock /go/mutex.go:5", "main.say /my/app.go:6",
