@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"peerlab.example/peerlab"
@@ -12,8 +13,12 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/guest"
 	"peerlab.example/peerlab/internal/sim/host"
+	"peerlab.example/peerlab/internal/sim/wasm"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
+
+// warnOnce lets only the first test warn of an unknown version of Go.
+var warnOnce sync.Once
 
 // repeatably returns a simulator that runs the peers in a guest: this test, built for wasip1.
 func repeatably(t *testing.T, pattern string) simulator {
@@ -27,6 +32,9 @@ func repeatably(t *testing.T, pattern string) simulator {
 		t.Fatalf("labtest: %v", err)
 	}
 	t.Cleanup(g.Close)
+	if warning := wasm.Warning(g.File); warning != "" {
+		warnOnce.Do(func() { say("%s", warning) })
+	}
 	h, err := host.New(t.Context(), g.File, g.Compiled)
 	if err != nil {
 		t.Fatalf("labtest: %v", err)

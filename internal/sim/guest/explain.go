@@ -17,8 +17,6 @@ const (
 	programsWayOut     = "run the suite with --runner process instead, or with --runner netns if a server has fixed ports"
 )
 
-var errUnknownGo = errors.New("the simulation does not know the standard library of this version of Go; choose another with GOTOOLCHAIN, such as go1.26.8")
-
 // failure is a package that does not build, and the output of the go command about it.
 type failure struct{ name, text string }
 
@@ -48,7 +46,7 @@ func (p *port) explain(failed error) error {
 	for _, f := range all {
 		k := cmp.Or(p.find(f.name), &pkg{ImportPath: f.name})
 		if k.Standard {
-			return fmt.Errorf("%w; or %s\n%w", errUnknownGo, p.wayOut, failed)
+			return fmt.Errorf("%w; or %s\n%w", unknownGo(p.root), p.wayOut, failed)
 		}
 		if why := reason(k, f.text); why != "" {
 			return fmt.Errorf("package %s does not build for the simulation (GOOS=wasip1): %s\n%s%s\n%w", f.name, why, p.chain(f.name), p.wayOut, failed)

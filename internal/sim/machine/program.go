@@ -27,14 +27,20 @@ type Program struct {
 // Compile compiles a whole program from Go's linker. The program must not be stripped. The runtime
 // must come from NewRuntime. The programs of a world may have different runtimes.
 func Compile(ctx context.Context, r wazero.Runtime, program []byte) (*Program, error) {
-	source := wasm.Parse(program)
+	source, err := wasm.Parse(program)
+	if err != nil {
+		return nil, err
+	}
 	return newProgram(ctx, r, source, source.With(source.Code(nil)), nil)
 }
 
 // CompileCached is like Compile, but it leaves the functions that earlier versions of the program
 // have not used until their first call. That changes nothing in a run. See wasm.Cache for the folders.
 func CompileCached(ctx context.Context, r wazero.Runtime, program []byte, own, shared string) (*Program, error) {
-	source := wasm.Parse(program)
+	source, err := wasm.Parse(program)
+	if err != nil {
+		return nil, err
+	}
 	cache := wasm.OpenCache(source, own, shared)
 	return newProgram(ctx, r, source, cache.Module(), cache)
 }
@@ -42,15 +48,12 @@ func CompileCached(ctx context.Context, r wazero.Runtime, program []byte, own, s
 func newProgram(
 	ctx context.Context, r wazero.Runtime, source *wasm.Module, module []byte, cache *wasm.Cache,
 ) (*Program, error) {
-	module, data, err := prepare(module)
-	if err != nil {
-		return nil, err
-	}
 	p := &Program{runtime: r, source: source, parts: map[int]wazero.CompiledModule{}, cache: cache}
+	var err error
 	if p.module, err = r.CompileModule(ctx, module); err != nil {
 		return nil, err
 	}
-	p.image, err = newImage(data)
+	p.image, err = newImage(source.Memory())
 	return p, err
 }
 
@@ -62,10 +65,8 @@ func (p *Program) Refresh(ctx context.Context) {
 	if p.cache == nil || !p.cache.Stale() {
 		return
 	}
-	if module, _, err := prepare(p.cache.Module()); err == nil {
-		if compiled, err := p.runtime.CompileModule(ctx, module); err == nil {
-			p.module = compiled
-		}
+	if compiled, err := p.runtime.CompileModule(ctx, p.cache.Module()); err == nil {
+		p.module = compiled
 	}
 }
 
@@ -82,7 +83,7 @@ func (p *Program) part(ctx context.Context, n int) (wazero.CompiledModule, error
 	if p.parts[n] != nil {
 		return p.parts[n], nil
 	}
-	name, module, err := p.source.Part(n, globalName)
+	name, module, err := p.source.Part(n)
 	if err != nil {
 		return nil, err
 	}

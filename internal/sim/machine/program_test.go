@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"peerlab.example/peerlab/internal/sim/goabi"
 	"peerlab.example/peerlab/internal/sim/guest"
 	"peerlab.example/peerlab/internal/sim/wasm"
 )
@@ -28,7 +29,7 @@ func history(t *testing.T, p *Program) string {
 	for range 12 {
 		w.Run(w.Now() + 170*time.Millisecond)
 		for _, p := range w.Processes() {
-			const marks = 4096 + 8192 // Go uses nothing below
+			const marks = goabi.EndOfUnused // Go uses nothing below
 			if p.module != nil {
 				fmt.Fprintf(&l.out, "%d at %d: %x\n", p.ID, p.until, sha256.Sum256(p.bytes(marks, uint64(p.Memory()-marks))))
 			}
@@ -47,8 +48,12 @@ func TestRewriting(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !wasm.Parse(program).Known() {
-		t.Fatal("package wasm does not know this version of Go, so simulations are slow; see knownGo there")
+	source, err := wasm.Parse(program)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !source.Known() {
+		t.Skip("nothing is rewritten with this version of Go; see package goabi")
 	}
 	must := func(p *Program, err error) *Program {
 		t.Helper()
@@ -57,7 +62,7 @@ func TestRewriting(t *testing.T) {
 		}
 		return p
 	}
-	want := history(t, must(newProgram(t.Context(), runtime, nil, program, nil)))
+	want := history(t, must(newProgram(t.Context(), runtime, source, source.With(nil), nil)))
 	for _, part := range []string{`answer "hello\n"`, "recovered: on purpose", "deferred 1", "panic: the end"} {
 		if !bytes.Contains([]byte(want), []byte(part)) {
 			t.Fatalf("the run lacks %q:\n%s", part, want)

@@ -9,11 +9,16 @@ import (
 	"strings"
 
 	"github.com/tetratelabs/wazero/api"
+
+	"peerlab.example/peerlab/internal/sim/goabi"
+	"peerlab.example/peerlab/internal/sim/wasm"
 )
 
 // Go's code for WebAssembly has no program counter that the host could read. But each call puts its
 // return address on the goroutine's stack in linear memory, and the runtime's table of functions is in
-// that memory, too. An address is the number of a function, followed by 16 bits for the place in it.
+// that memory, too. An address is the number of a function, followed by the place in that function.
+
+const placeMask = 1<<goabi.PlaceBits - 1
 
 // stackOf returns the calls of the goroutine that runs, the innermost first, or "" if it finds none.
 // The innermost function is missing if it has not called another one yet.
@@ -23,22 +28,20 @@ func stackOf(module api.Module) (stack string) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() { _ = recover() }()
 	const (
-		globalSP, globalG = 0, 2
-		stackEnd, savedPC = 8, 64 // offsets in runtime.g
-		attempts          = 100   // the stack may change while it is read
-		frameMost         = 4096  // bytes in which to look for the first return address
+		attempts  = 100  // the stack may change while it is read
+		frameMost = 4096 // bytes in which to look for the first return address
 	)
 	all, _ := module.Memory().Read(0, module.Memory().Size())
 	mem, table := view(all), findFunctions(all)
 	for range attempts {
-		sp := int(uint32(module.ExportedGlobal(globalName(globalSP)).Get()))
-		g := int(uint32(module.ExportedGlobal(globalName(globalG)).Get()))
-		end := mem.u64(g + stackEnd)
+		sp := int(uint32(module.ExportedGlobal(wasm.GlobalName(goabi.GlobalSP)).Get()))
+		g := int(uint32(module.ExportedGlobal(wasm.GlobalName(goabi.GlobalG)).Get()))
+		end := mem.u64(g + goabi.StackEnd)
 		// The latest call of the running function has left its return address below the stack pointer.
-		for at := sp - 8; at < min(end, sp+frameMost); at += 8 {
+		for at := sp - goabi.ReturnAddress; at < min(end, sp+frameMost); at += 8 {
 			calls, ok := table.unwind(mem, at, end)
 			if ok && len(calls) == 0 { // the goroutine is still in its first function
-				return table.place(mem.u64(g + savedPC))
+				return table.place(mem.u64(g + goabi.SavedPC))
 			}
 			if ok {
 				return strings.Join(calls, "\n")
@@ -56,26 +59,30 @@ func (v view) u64(at int) int { return int(binary.LittleEndian.Uint64(v[at:])) }
 
 func (v view) text(at int) string { return string(v[at : at+bytes.IndexByte(v[at:], 0)]) }
 
+// number reads a varint, and moves v behind it.
+func (v *view) number() int {
+	x, n := binary.Uvarint(*v)
+	*v = (*v)[n:]
+	return int(x)
+}
+
 // functions has the parts of the table that runtime.pcHeader describes.
 type functions struct {
 	count                             int
 	names, units, files, values, list view
 }
 
-// The offsets of fields in runtime._func.
-const funcName, funcFrame, funcFile, funcLine, funcUnit = 4, 16, 20, 24, 32
-
 // findFunctions panics if the memory has no table in the format of Go 1.20 and later.
 func findFunctions(mem view) functions {
-	at := bytes.Index(mem, []byte("\xf1\xff\xff\xff\x00\x00\x01\x08"))
+	at := bytes.Index(mem, []byte(goabi.TableMagic))
 	header := mem[at:] //nolint:gocritic // the panic for -1 is intended
-	part := func(i int) view { return header[header.u64(32+8*i):] }
-	return functions{header.u64(8), part(0), part(1), part(2), part(3), part(4)}
+	part := func(i int) view { return header[header.u64(goabi.TableParts+8*i):] }
+	return functions{header.u64(goabi.TableCount), part(0), part(1), part(2), part(3), part(4)}
 }
 
 // find returns the runtime._func for an address, or nil.
 func (t functions) find(pc int) view {
-	i, ok := sort.Find(t.count, func(i int) int { return pc>>16 - t.list.u32(8*i) })
+	i, ok := sort.Find(t.count, func(i int) int { return pc>>goabi.PlaceBits - t.list.u32(8*i) })
 	if !ok {
 		return nil
 	}
@@ -86,14 +93,14 @@ func (t functions) find(pc int) view {
 // address is not in the table.
 func (t functions) value(pc, field int) int {
 	offset := t.find(pc).u32(field)
-	steps, value := reader(t.values[offset:]), -1
+	steps, value := t.values[offset:], -1
 	for end := 0; offset != 0; {
 		change := steps.number()
 		if change == 0 && end > 0 {
 			break
 		}
 		value += change>>1 ^ -(change & 1)
-		if end += steps.number(); pc&0xffff < end {
+		if end += steps.number(); pc&placeMask < end {
 			return value
 		}
 	}
@@ -103,8 +110,8 @@ func (t functions) value(pc, field int) int {
 // place returns the function, file and line of an address.
 func (t functions) place(pc int) string {
 	f := t.find(pc)
-	file := t.files.text(t.units.u32(4 * (f.u32(funcUnit) + t.value(pc, funcFile))))
-	return fmt.Sprintf("%s at %s:%d", t.names.text(f.u32(funcName)), file, t.value(pc, funcLine))
+	file := t.files.text(t.units.u32(4 * (f.u32(goabi.FuncUnit) + t.value(pc, goabi.FuncFile))))
+	return fmt.Sprintf("%s at %s:%d", t.names.text(f.u32(goabi.FuncName)), file, t.value(pc, goabi.FuncLine))
 }
 
 // unwind follows return addresses from at to the end of a stack, and returns the innermost calls. It
@@ -115,20 +122,20 @@ func (t functions) unwind(mem view, at, end int) (calls []string, ok bool) {
 	for at < end {
 		pc := mem.u64(at)
 		f := t.find(pc)
-		if f == nil || pc&0xffff == 0 {
+		if f == nil || pc&placeMask == 0 {
 			break
 		}
-		if t.names.text(f.u32(funcName)) == "runtime.goexit" && end-at <= margin {
+		if t.names.text(f.u32(goabi.FuncName)) == goabi.Goexit && end-at <= margin {
 			for _, pc := range returns[:min(len(returns), most)] {
 				calls = append(calls, t.place(pc-1))
 			}
 			return calls, true
 		}
-		frame := t.value(pc, funcFrame)
+		frame := t.value(pc, goabi.FuncFrame)
 		if frame < 0 {
 			break
 		}
-		returns, at = append(returns, pc), at+8+frame
+		returns, at = append(returns, pc), at+goabi.ReturnAddress+frame
 	}
 	return nil, false
 }

@@ -64,7 +64,7 @@ func (r *reader) count() int {
 // sized reads a length, and that many bytes.
 func (r *reader) sized() []byte { return r.take(r.number()) }
 
-// since returns what has been read since the rest was from.
+// since returns the bytes that were read after an earlier value of r.rest.
 func (r *reader) since(from []byte) []byte { return from[:len(from)-len(r.rest)] }
 
 // locals reads the variables at the beginning of a function. It returns their declarations, the

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/internal/atomicfile"
+	"peerlab.example/peerlab/internal/sim/goabi"
 )
 
 // Cache keeps two files for a module. One has its rewritten code. The other lists the functions that
@@ -27,8 +28,8 @@ type Cache struct {
 const (
 	// codeVersion is a part of the name of the file with code. Increase it when a pass changes.
 	codeVersion = 2
-	// missesMost is how many functions may be used but left out, before the code is made again.
-	missesMost = 100
+	// maxMisses is how many stubs may run before the code is made again.
+	maxMisses = 100
 )
 
 // OpenCache returns the cache of a module. The folder own is for this version of the program, and
@@ -48,8 +49,7 @@ func OpenCache(m *Module, own, shared string) *Cache {
 
 // mainPackage returns the import path from the build information, or "" if the program has none.
 func (m *Module) mainPackage() string {
-	const begin = "\xc1\x07\xe6\xd6\x18\xe6path\t" // see infoStart in cmd/go/internal/modload
-	_, rest, _ := bytes.Cut(m.original, []byte(begin))
+	_, rest, _ := bytes.Cut(m.original, []byte(goabi.MainPath))
 	path, _, _ := bytes.Cut(rest, []byte("\n"))
 	if string(path) == "command-line-arguments" { // built from files
 		return ""
@@ -57,11 +57,11 @@ func (m *Module) mainPackage() string {
 	return string(path)
 }
 
-// Module returns the rewritten module. It stays the same until it is stale, even if more functions
-// are used, because another module would have to be compiled again.
+// Module returns the rewritten module; see Module.With. The result stays the same until the cache is
+// Stale, because wazero must compile each new module.
 func (c *Cache) Module() []byte {
 	if !c.module.known {
-		return c.module.original
+		return c.module.With(nil)
 	}
 	list, _ := os.ReadFile(c.list)
 	for name := range strings.FieldsSeq(string(list)) {
@@ -74,15 +74,16 @@ func (c *Cache) Module() []byte {
 			usage = &Usage{c.used}
 		}
 		c.basis = len(c.used)
+		// A read-only folder keeps its old code, because wazero has compiled only that.
 		if fresh := c.module.Code(usage); c.write(fresh) == nil || code == nil {
-			code = fresh // else the folder is read-only, and has the compiled form of the old code
+			code = fresh
 		}
 	}
 	return c.module.With(code)
 }
 
-// Stale reports whether many functions are used that Module has left out.
-func (c *Cache) Stale() bool { return c.basis > 0 && len(c.used) > c.basis+missesMost }
+// Stale reports whether runs have called many functions that Module has replaced with stubs.
+func (c *Cache) Stale() bool { return c.basis > 0 && len(c.used) > c.basis+maxMisses }
 
 // The file with code ends with basis and a checksum.
 const trailer = 4 + 4
@@ -115,7 +116,7 @@ func (c *Cache) Learn(memory []byte) {
 	c.Add(names...)
 }
 
-// Add adds functions to those that have run.
+// Add records that these functions have run.
 func (c *Cache) Add(names ...string) {
 	var lines []byte
 	for _, name := range names {

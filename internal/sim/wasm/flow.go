@@ -2,7 +2,8 @@ package wasm
 
 import "slices"
 
-// findLoops sets from and last of all segments. Two loops overlap only if one contains the other.
+// findLoops sets the fields from and last of all segments. It extends loops that overlap, until one
+// contains the other.
 func (f *function) findLoops() {
 	all := f.segments
 	for s := range all {
@@ -45,7 +46,8 @@ func (f *function) close() {
 // span is a segment, or the segments of a loop.
 type span struct{ first, last int }
 
-// enteredBefore reports whether a goroutine or a segment before this one leads into a span.
+// enteredBefore reports whether a goroutine resumes in a span, or a segment with an index below before
+// jumps into it.
 func (f *function) enteredBefore(p span, before int) bool {
 	return slices.ContainsFunc(f.segments[p.first:p.last+1], func(s segment) bool { return s.from < before })
 }
@@ -108,6 +110,7 @@ func (f *function) enter(spans []span) {
 	f.close()
 }
 
+// segment writes the code of a segment.
 func (f *function) segment(s int) {
 	if slices.ContainsFunc(f.segments[s].code, func(i instruction) bool { return i.op == opBase }) {
 		f.touch()
@@ -133,10 +136,11 @@ func (f *function) segment(s int) {
 	}
 }
 
+// jump writes a branch from one segment to another. op is opBr or opBrIf.
 func (f *function) jump(op byte, from, to int) {
 	all, via := f.segments, to
 	for to > from && all[via].label == 0 {
-		via-- // to the head of the outermost loop that has the target, but not the jump
+		via-- // a jump into a loop must enter at its head
 	}
 	if via != to {
 		f.constant(all[to].pc)

@@ -2,13 +2,10 @@ package wasm
 
 import "slices"
 
-// Go's compiler reads the stack pointer again after each call, so wazero checks the bounds of the
-// frame again and again. But a stack moves only while its functions are unwound. So frame computes
-// the lowest address once, in the variable base, and touches the highest one. Then wazero knows that
-// all addresses between them are valid.
-
-// returnAddress is the size of a return address. base is that far below the frame.
-const returnAddress = 8
+// Go's compiler reloads the stack pointer after each call, so wazero repeats its bounds checks for the
+// function's frame. But a stack moves only while its functions are unwound. So this pass computes the
+// lowest address of the frame once, in the variable base, and reads the highest one. Then wazero knows
+// that all addresses between them are valid. base includes room for one return address below the frame.
 
 // frame rewrites all segments to use the variable base, and writes the code that sets it. It changes
 // nothing and returns false if the function uses the stack pointer in an unusual way.
@@ -50,7 +47,7 @@ func (f *function) touch() {
 	f.op(opDrop)
 }
 
-// join follows the end of a block. There, wazero recognizes base only if it is assigned again.
+// join assigns base to itself. Without that, wazero forgets the bounds of base at the end of a block.
 func (f *function) join() {
 	if f.base > 0 {
 		f.with(opGet, f.base)
@@ -63,24 +60,25 @@ type rebaser struct {
 	*Module
 	base     int
 	sp       int  // how far the stack pointer is above base
-	dead     bool // whether nothing leads to the current instruction
+	dead     bool // whether the current instruction is unreachable
 	operands []operand
 	blocks   []int // sp at the beginning of each open block
 	moved    int   // the length of out after the latest change of the stack pointer
 	w        writer
 
 	out     []instruction
-	exits   []int // sp at each way to another segment
-	highest int   // offset from base
+	exits   []int // sp at each exit to another segment
+	highest int   // the largest offset from base in a load or a store
 }
 
 // operand is a value on the stack of WebAssembly.
 type operand struct {
 	pointer bool // whether it is an address in the frame
-	at, sp  int  // then the index of its instruction in out, and its distance from base
+	at, sp  int  // for a pointer: the index of its instruction in out, and its distance from base
 }
 
-// run returns false if the segment uses the stack pointer in an unusual way.
+// run rewrites a segment into r.out. It returns false if the segment uses the stack pointer in an
+// unusual way.
 func (r *rebaser) run(code []instruction) bool {
 	r.out, r.moved = make([]instruction, 0, len(code)), -1
 	for len(code) > 0 {
@@ -99,7 +97,7 @@ func (r *rebaser) run(code []instruction) bool {
 	return true
 }
 
-// end returns sp at the last way to another segment, or 0 if there is none.
+// end returns sp at the last exit to another segment, or 0 if there is none.
 func (r *rebaser) end() int {
 	if len(r.exits) == 0 {
 		return 0
@@ -107,7 +105,7 @@ func (r *rebaser) end() int {
 	return r.exits[len(r.exits)-1]
 }
 
-// written turns what was written since the last call into one instruction.
+// written takes the bytes out of r.w, and returns them as one instruction.
 func (r *rebaser) written(op byte) instruction {
 	i := instruction{op: op, raw: r.w}
 	r.w = r.w[len(r.w):]
@@ -127,7 +125,8 @@ func (r *rebaser) writeAddress(distance int) {
 }
 
 // variableOffset recognizes the address of a variable in the frame, which the compiler computes with 64
-// bits. code follows the stack pointer. The results are the offset and the number of instructions.
+// bits. code begins after the instruction that gets the stack pointer. The results are the variable's
+// offset and the number of instructions that compute it, or zeros.
 func variableOffset(code []instruction) (offset, n int) {
 	switch {
 	case len(code) < 4 || code[0].op != opExtend:
@@ -155,7 +154,7 @@ func (r *rebaser) move(code []instruction) int {
 		return 0
 	}
 	if r.moved == len(r.out) {
-		r.out = r.out[:r.moved-1] // nothing has seen the previous value
+		r.out = r.out[:r.moved-1] // drop the previous change, which nothing has used
 	}
 	r.writeAddress(r.sp)
 	r.w.op(opGlobalSet, globalSP)
@@ -189,7 +188,7 @@ func (r *rebaser) step(i instruction, next []instruction) int {
 		if len(next) < 2 || !next[0].is(opGlobalGet, globalSP) || !next[1].is(opSet, localSP) {
 			return 0
 		}
-		if i.op == opCallIndirect || r.types[i.arg] == ordinary { // it removes its return address
+		if i.op == opCallIndirect || r.types[i.arg] == ordinary { // the callee removes its return address
 			r.sp += returnAddress
 		}
 		used += 2

@@ -1,5 +1,7 @@
 package wasm
 
+import "peerlab.example/peerlab/internal/sim/goabi"
+
 // The operations of WebAssembly that the passes look at.
 const (
 	opUnreachable, opNop, opBlock, opLoop, opIf, opElse = 0x00, 0x01, 0x02, 0x03, 0x04, 0x05
@@ -16,22 +18,21 @@ const (
 	miscLastTruncation, miscCopy, miscFill = 7, 10, 11 // follow opMisc
 )
 
-// These operations exist only between the passes.
+// The passes use these operations among themselves. They are not part of WebAssembly.
 const (
-	opJump, opJumpIf = 0xf0, 0xf1 // to a segment
+	opJump, opJumpIf = 0xf0, 0xf1 // jump to the segment in arg
 	opUnwindIf       = 0xf2       // leaves the function, because another goroutine must run
-	opPanicIf        = 0xf3       // because a pointer is nil; raw has the return address
-	opBase           = 0xf4       // the address of the frame, for a load or a store
-	opRaw            = 0xf5       // finished code
+	opPanicIf        = 0xf3       // panics, because a pointer is nil; raw has the return address
+	opBase           = 0xf4       // gets the variable base, as the address of a load or a store
+	opRaw            = 0xf5       // finished code, which is written as it is
 )
 
 const (
 	void, i32, i64 = 0x40, 0x7f, 0x7e
-	// Each ordinary function has these variables: where to begin, and a copy of the stack pointer.
-	localPC, localSP = 0, 1
-	globalSP         = 0
-	// ordinary is the type of a Go function. It takes localPC, and returns whether it unwinds.
-	ordinary = 0
+
+	// Short names for what the passes use most.
+	localPC, localSP, globalSP = goabi.LocalPC, goabi.LocalSP, goabi.GlobalSP
+	ordinary, returnAddress    = goabi.OrdinaryType, goabi.ReturnAddress
 )
 
 type instruction struct {

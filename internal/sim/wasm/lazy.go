@@ -3,7 +3,8 @@ package wasm
 import (
 	"fmt"
 	"slices"
-	"strings"
+
+	"peerlab.example/peerlab/internal/sim/goabi"
 )
 
 // Usage tells Code which functions are worth compiling in advance, because most functions of a
@@ -22,16 +23,8 @@ const (
 	LoadSize   = 1<<32 - 1
 	loadImport = "random_get"
 
-	// The marks are in a part of the memory that only GOOS=js uses; see wasmMinDataAddr in
-	// cmd/link/internal/ld.
-	firstMark, endOfMarks = 4096, 4096 + 8192
-
-	// firstEntry is the place of the first function in the table; see funcValueOffset in
-	// cmd/link/internal/wasm.
-	firstEntry = 0x1000
-	tableName  = "table"
-
-	kindTable, kindMemory, kindGlobal = 1, 2, 3 // of imports and exports
+	// Each mark is a byte in a part of the memory that the program does not use.
+	firstMark, endOfMarks = goabi.FirstUnused, goabi.EndOfUnused
 )
 
 // marks returns the address of each function's mark, or 0 if the function is always compiled.
@@ -42,8 +35,7 @@ func (m *Module) marks() []int {
 	const small = 200
 	var chosen []int
 	for n, body := range m.bodies {
-		if len(body) > small && m.types[len(m.imports)+n] == ordinary &&
-			!strings.HasPrefix(m.names[n], "runtime.") && !strings.HasPrefix(m.names[n], "internal_runtime_") {
+		if len(body) > small && m.types[len(m.imports)+n] == ordinary && !goabi.InRuntime(m.names[n]) {
 			chosen = append(chosen, n)
 		}
 	}
@@ -54,7 +46,7 @@ func (m *Module) marks() []int {
 	return marks
 }
 
-// marked returns a function that first sets the byte at an address.
+// marked returns the body of a function with code in front that sets the byte at the address mark.
 func marked(body []byte, mark int) []byte {
 	r := reader{rest: body}
 	r.locals()
@@ -90,41 +82,41 @@ func (m *Module) standsAlone(body []byte) bool {
 	return !r.failed
 }
 
-// stub returns a function that has function n loaded, and then calls it.
+// stub returns a function that asks the host to load function n, and then calls it. load is the index
+// of loadImport.
 func stub(load, n int) []byte {
 	w := writer{0} // no variables
 	w.constant(n)
 	w.constant(-1) // LoadSize
 	w.with(opCall, load)
 	w.op(opDrop, opGet, localPC)
-	w.constant(firstEntry + n)
+	w.constant(goabi.FirstEntry + n)
 	w.op(opCallIndirect, ordinary, 0, opEnd)
 	return w
 }
 
 // Part returns the name of function n, and a module that puts it into the table of a process. The
-// module imports that table, the memory, and the global variables, whose names global returns.
-func (m *Module) Part(n int, global func(int) string) (name string, module []byte, err error) {
+// module imports that table, the memory, and the global variables from the result of With.
+func (m *Module) Part(n int) (name string, module []byte, err error) {
 	if !m.known || n >= len(m.bodies) || !m.standsAlone(m.bodies[n]) {
 		return "", nil, fmt.Errorf("the program has no function %d that can be compiled alone", n)
 	}
 	body, types := m.indirect(m.tidy(m.bodies[n]))
 	const funcref, mutable = 0x70, 1
-	globals := []byte{i32, i64, i64, i64, i64, i64, i64, i32} // see writeGlobalSec in cmd/link/internal/wasm
 	var imports, element, code writer
 	add := func(name string, kind ...byte) {
 		imports.sized([]byte("program"))
 		imports.sized([]byte(name))
 		imports.op(kind...)
 	}
-	imports.number(2 + len(globals))
+	imports.number(2 + goabi.Globals)
 	add(tableName, kindTable, funcref, 0, 0)
 	add("memory", kindMemory, 0, 0)
-	for i, t := range globals {
-		add(global(i), kindGlobal, t, mutable)
+	for i, t := range []byte(goabi.GlobalTypes) {
+		add(GlobalName(i), kindGlobal, t, mutable)
 	}
 	element.op(1, 0) // one segment, for the first table
-	element.constant(firstEntry + n)
+	element.constant(goabi.FirstEntry + n)
 	element.op(opEnd, 1, 0) // one function, the first
 	code.number(1)
 	code.sized(body)
@@ -138,8 +130,8 @@ func (m *Module) Part(n int, global func(int) string) (name string, module []byt
 	return m.names[n], w, nil
 }
 
-// indirect returns a function that makes all its calls through the table, and a section with the types
-// that it needs.
+// indirect rewrites a function to make all its calls through the table. It also returns a type section
+// for these calls.
 func (m *Module) indirect(body []byte) (w, types writer) {
 	r := &reader{rest: body}
 	r.locals()
@@ -149,7 +141,7 @@ func (m *Module) indirect(body []byte) (w, types writer) {
 		t := i.arg
 		switch {
 		case i.op == opCall:
-			w.constant(firstEntry + i.arg - len(m.imports))
+			w.constant(goabi.FirstEntry + i.arg - len(m.imports))
 			t = m.types[i.arg]
 		case i.op != opCallIndirect:
 			w.op(i.raw...)

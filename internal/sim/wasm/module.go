@@ -1,32 +1,31 @@
-// Package wasm rewrites modules from Go's linker, so that wazero compiles them sooner and makes
-// faster code of them. A rewritten program does exactly what the original does.
+// Package wasm prepares modules from Go's linker for machines. It exports their state, and rewrites
+// their code, so that wazero compiles it sooner and runs it faster. A rewritten program does exactly
+// what the original does.
 //
-//	m := wasm.Parse(program)
-//	program = m.With(m.Code(nil))
+//	m, err := wasm.Parse(program)
+//	program, memory := m.With(m.Code(nil)), m.Memory()
 //
-// The passes rely on the code that one version of Go's compiler writes. Modules of other versions
-// and functions with an unusual form stay as they are.
+// The passes rely on the form of the code that Go's compiler writes; see package goabi. They leave
+// alone the code of an unsupported version of Go, and functions with an unusual form.
 package wasm
 
 import (
-	"bytes"
+	"errors"
 	"slices"
-)
 
-// knownGo is the version of Go whose code the passes understand. Before changing it, compare
-// cmd/internal/obj/wasm and cmd/link/internal/wasm of both versions.
-const knownGo = "go1.26"
+	"peerlab.example/peerlab/internal/sim/goabi"
+)
 
 // The IDs of sections.
 const (
 	customSection, typeSection, importSection, functionSection = 0, 1, 2, 3
-	exportSection, elementSection, codeSection                 = 7, 9, 10
+	exportSection, elementSection, codeSection, dataSection    = 7, 9, 10, 11
 )
 
 // Module is a parsed program.
 type Module struct {
 	original []byte
-	known    bool // whether the passes understand it
+	known    bool // see Known
 	sections []section
 
 	signatures []signature
@@ -34,6 +33,7 @@ type Module struct {
 	imports    []string
 	bodies     [][]byte // of the functions after the imports
 	names      []string // of the same functions
+	data       []data
 
 	deferReturn, sigpanic int // the indexes of these functions of the runtime, or -1
 }
@@ -49,20 +49,27 @@ type signature struct {
 	raw             []byte
 }
 
-// Parse reads a module. If it is malformed, the passes leave it alone, and the compiler explains it.
-func Parse(program []byte) *Module {
+// Parse reads a module from Go's linker. The module must have the names of its functions.
+func Parse(program []byte) (*Module, error) {
 	m := &Module{original: program}
 	r := reader{rest: program}
-	r.take(len(header))
+	if string(r.take(len(header))) != header {
+		return nil, errors.New("the program is not a WebAssembly module")
+	}
 	for len(r.rest) > 0 && !r.failed {
 		s := section{id: r.byte(), body: r.sized()}
 		m.sections = append(m.sections, s)
 		r.failed = r.failed || !m.read(s)
 	}
-	m.known = m.known && !r.failed && len(m.types) == len(m.imports)+len(m.bodies) && len(m.names) == len(m.bodies) &&
-		!slices.ContainsFunc(m.types, func(t int) bool { return t >= len(m.signatures) })
-	m.deferReturn, m.sigpanic = m.index("runtime.deferreturn"), m.index("runtime.sigpanic")
-	return m
+	lacksSignature := func(t int) bool { return t >= len(m.signatures) }
+	if r.failed || len(m.types) != len(m.imports)+len(m.bodies) || slices.ContainsFunc(m.types, lacksSignature) {
+		return nil, errors.New("the program is damaged, or does not come from Go's linker")
+	}
+	if len(m.names) != len(m.bodies) || m.index(goabi.ResumeLoop) < 0 {
+		return nil, errors.New("the program lacks the names of Go's functions; build it without the linker's flag -s")
+	}
+	m.deferReturn, m.sigpanic = m.index(goabi.DeferReturn), m.index(goabi.Sigpanic)
+	return m, nil
 }
 
 // index returns the index of a function, or -1.
@@ -75,7 +82,7 @@ func (m *Module) index(name string) int {
 
 const header = "\x00asm\x01\x00\x00\x00"
 
-// read reports whether a section is well formed.
+// read adds the contents of a section to m. It reports whether the section is well formed.
 func (m *Module) read(s section) bool {
 	r := &reader{rest: s.body}
 	switch s.id {
@@ -101,6 +108,8 @@ func (m *Module) read(s section) bool {
 		for range r.count() {
 			m.bodies = append(m.bodies, r.sized())
 		}
+	case dataSection:
+		m.readData(r)
 	case customSection:
 		m.readCustom(r)
 	}
@@ -109,27 +118,25 @@ func (m *Module) read(s section) bool {
 
 func (m *Module) readCustom(r *reader) {
 	switch string(r.sized()) {
-	case "producers": // begins with the language and its version
-		r.number()
-		r.sized()
-		r.number()
-		r.sized()
-		m.known = bytes.HasPrefix(r.sized(), []byte(knownGo))
-	case "name": // has the name of each function after the imports, in their order
-		r.byte()
-		r.number()
+	case producersName:
+		m.known = goabi.Supports(r.release())
+	case "name":
+		r.byte()   // the kind of names: those of functions
+		r.number() // their size
+		m.names = make([]string, len(m.bodies))
 		for range r.count() {
-			r.number()
-			m.names = append(m.names, string(r.sized()))
+			if n, name := r.number()-len(m.imports), r.sized(); n >= 0 && n < len(m.names) {
+				m.names[n] = string(name)
+			}
 		}
 	}
 }
 
-// Known reports whether the passes understand the module.
+// Known reports whether the module comes from a supported version of Go.
 func (m *Module) Known() bool { return m.known }
 
-// Code returns a better code section for With, or nil if the module is not known. See Usage for
-// the meaning of u, which may be nil.
+// Code returns the rewritten code section for With, or nil if the module is not known. If u is nil,
+// all functions are compiled in advance.
 func (m *Module) Code(u *Usage) []byte {
 	if !m.known {
 		return nil
@@ -146,29 +153,6 @@ func (m *Module) Code(u *Usage) []byte {
 		default:
 			w.sized(marked(m.tidy(body), marks[n]))
 		}
-	}
-	return w
-}
-
-// With returns the module with a result of Code. It also exports the table, which Part needs.
-func (m *Module) With(code []byte) []byte {
-	if !m.known {
-		return m.original
-	}
-	w := append(make(writer, 0, len(m.original)), header...)
-	for _, s := range m.sections {
-		switch s.id {
-		case codeSection:
-			s.body = code
-		case exportSection:
-			r, exports := reader{rest: s.body}, writer{}
-			exports.number(r.number() + 1)
-			exports.op(r.rest...)
-			exports.sized([]byte(tableName))
-			exports.op(kindTable, 0)
-			s.body = exports
-		}
-		w.section(s.id, s.body)
 	}
 	return w
 }

@@ -2,8 +2,8 @@ package wasm
 
 import "slices"
 
-// Go's compiler checks pointers with a whole call of sigpanic each. These calls differ only in their
-// return address, and never return. So the checks of a function can share one call at its end.
+// Go's compiler writes a complete call of sigpanic for each nil check. These calls differ only in their
+// return address, and never return. So all checks of a function can share one call at its end.
 
 // nilCheck is the code that follows the test of a pointer.
 var nilCheck = []instruction{

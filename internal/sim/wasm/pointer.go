@@ -2,11 +2,11 @@ package wasm
 
 // Go's compiler keeps pointers in variables of 64 bits, and cuts them to 32 bits for each load and
 // store. wazero takes each result for a new address, and checks its bounds. So sharePointers cuts a
-// pointer once, and touches its highest offset first.
+// pointer once, and reads its highest offset first. That one check covers all other offsets.
 
-// pointer is a value of a variable that is an address in code without branches.
+// pointer is an address in a variable. It lasts until the variable changes, or the code branches or calls.
 type pointer struct {
-	uses    int // by loads and stores
+	uses    int // the number of loads and stores at this address
 	highest int // offset of the last byte that they use
 	short   int // the variable with its 32 bits, or 0 until it is written
 }
@@ -49,7 +49,7 @@ func (f *function) findPointers(code []instruction) []*pointer {
 	return found
 }
 
-// sharePointers rewrites a segment.
+// sharePointers rewrites a segment, so that it cuts each pointer only once.
 func (f *function) sharePointers(code []instruction) []instruction {
 	found := f.findPointers(code)
 	if found == nil {
@@ -79,7 +79,7 @@ func (f *function) sharePointers(code []instruction) []instruction {
 	return out
 }
 
-// shortOf returns the variable for the 32 bits of another one.
+// shortOf returns the variable that keeps the low 32 bits of the variable long.
 func (f *function) shortOf(long int) int {
 	if f.shorts[long] == 0 {
 		f.shorts[long] = f.variable(i32)

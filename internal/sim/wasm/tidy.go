@@ -3,14 +3,15 @@ package wasm
 import "slices"
 
 // Go's compiler turns a function into a row of segments in one loop. Each jump stores its target in
-// localPC, and returns to the head of that loop, where a table leads to the segment; see preprocess
-// in cmd/internal/obj/wasm. So wazero believes that any segment may follow any other, and moves all
-// variables at each jump. tidy restores direct jumps and real loops.
+// localPC, and returns to the head of that loop, where a table leads to the segment. So wazero must
+// assume that any segment can follow any other, and moves all variables at each jump. tidy restores
+// direct jumps and real loops, and runs the other passes.
 
+// segment is a part of a function that jumps enter only at its beginning.
 type segment struct {
 	code    []instruction
 	pc      int  // the lowest value of localPC that leads here
-	resumed bool // whether a goroutine may go on here
+	resumed bool // whether a goroutine may resume here
 
 	from  int // the first segment that leads here, or -1 if it is resumed
 	last  int // the last segment of the loop that begins here, or -1
@@ -23,13 +24,13 @@ type function struct {
 	*Module
 	writer
 	segments []segment
-	depth    int // of the open blocks in writer
+	depth    int // the number of open blocks in writer
 
-	variables int    // how many it has, including the parameter
-	added     []byte // the types of the last ones, which the passes have added
+	variables int    // the number of variables, including the parameter
+	added     []byte // the types of the variables that the passes have added
 
 	base     int         // the variable with the address of the frame, or 0
-	highest  int         // offset in the frame
+	highest  int         // the largest offset from base in a load or a store
 	panicsAt int         // the variable with the return address for opPanicIf, or 0
 	shorts   map[int]int // see shortOf
 }
@@ -84,8 +85,8 @@ func (f *function) variable(t byte) int {
 // dispatch is the beginning of a function, which leads to its segments.
 type dispatch struct {
 	table []int // the segment for each value of localPC
-	// How many blocks lie between the last segment and the loop for jumps, and the block for
-	// unwinding. The number is -1 if the function has no such block.
+	// The depths with which a branch in the last segment reaches the loop for jumps, and the block for
+	// unwinding. A depth is -1 if the function has no such block.
 	loop, unwind int
 }
 
@@ -142,7 +143,7 @@ func (f *function) split(code []instruction) bool {
 		if s.code, code, ok = d.cut(code, len(f.segments)-1-n); !ok {
 			return false
 		}
-		// A goroutine goes on after a call, and at the call of deferreturn when it has recovered.
+		// A goroutine resumes after a call, and at the call of deferreturn when it has recovered.
 		s.resumed = slices.ContainsFunc(s.code, func(i instruction) bool { return i.is(opCall, f.deferReturn) })
 		if n > 0 {
 			before := f.segments[n-1].code
@@ -152,8 +153,8 @@ func (f *function) split(code []instruction) bool {
 	return true
 }
 
-// cut returns the first segment of code, with opJump, opJumpIf and opUnwindIf instead of the branches
-// that leave it. following is the number of later segments. cut overwrites code.
+// cut splits code after its first segment. It replaces the branches that leave this segment with opJump,
+// opJumpIf and opUnwindIf. following is the number of later segments. cut overwrites code.
 func (d dispatch) cut(code []instruction, following int) (out, rest []instruction, ok bool) {
 	out, depth := code[:0], 0
 	for n, i := range code {

@@ -126,7 +126,8 @@ func (s *Simulator) program(ctx context.Context, setup *runner.Setup, f sim.Name
 	if err != nil {
 		return "", err
 	}
-	s.programs[f.From], s.held = g.File, append(s.held, g)
+	s.programs[f.From] = g.File
+	s.hold(setup, g)
 	return g.File, nil
 }
 

@@ -1,0 +1,174 @@
+// Package goabi has all that the simulation assumes about Go's compiler, linker, runtime and standard
+// library. Go promises none of it. The assumptions must hold for all supported versions at once,
+// because a program from one version may run in a host from another.
+//
+// To support a new release of Go:
+//
+//  1. Add it to Releases.
+//  2. For each "Check" below, compare the named source in the folders GOROOT/src of the new and the
+//     previous release. Tests notice many changes, but not all.
+//  3. Run go test ./internal/sim/... ./internal/command with the oldest and the newest release.
+//  4. Name the new version in README.md.
+package goabi
+
+import (
+	"go/version"
+	"slices"
+	"strings"
+)
+
+// Releases has the latest checked release of each supported version of Go, the oldest first.
+var Releases = []string{"go1.26.8", "go1.27.5"}
+
+// Supports reports whether a release such as "go1.26.2" belongs to a supported version.
+func Supports(release string) bool {
+	release, _, _ = strings.Cut(release, " ") // a distribution may add its name
+	return slices.ContainsFunc(Releases, func(r string) bool { return version.Lang(r) == version.Lang(release) })
+}
+
+// Versions returns the supported versions for a message, such as "Go 1.20 to 1.22".
+func Versions() string {
+	number := func(release string) string { return strings.TrimPrefix(version.Lang(release), "go") }
+	return "Go " + number(Releases[0]) + " to " + number(Releases[len(Releases)-1])
+}
+
+// Functions.
+//
+// A function is a row of segments behind a branch table. It reloads the stack pointer after each
+// call, and a stack moves only while its functions are unwound. A goroutine resumes only after a call,
+// or at the call of DeferReturn. A nil check is a call of Sigpanic, which never returns. Package wasm
+// leaves a function alone if it has another form, or an unknown instruction such as those for SIMD.
+//
+// Check: preprocess and assemble in cmd/internal/obj/wasm, and cmd/compile/internal/wasm/ssa.go.
+// TestPassesApply notices if the passes miss many functions, and TestRewriting if they break one.
+const (
+	// OrdinaryType is the index of the type of a Go function. Such a function takes LocalPC, and returns
+	// whether it unwinds.
+	OrdinaryType = 0
+	// LocalPC is the variable that says where a function begins or resumes.
+	LocalPC = 0
+	// LocalSP is the variable with a copy of the stack pointer.
+	LocalSP = 1
+	// ReturnAddress is the size of a return address. The caller pushes it, and the callee removes it.
+	ReturnAddress = 8
+	// PlaceBits is the number of low bits in a code address that select a place in a function. The
+	// other bits select the function.
+	PlaceBits = 16
+)
+
+// Names of functions, as the linker writes them.
+//
+// Check: the runtime still has them, and writeNameSec in cmd/link/internal/wasm.
+const (
+	DeferReturn = "runtime.deferreturn"
+	Sigpanic    = "runtime.sigpanic"
+	Goexit      = "runtime.goexit" // the outermost call of each goroutine
+)
+
+// InRuntime reports whether the linker's name of a function belongs to the runtime.
+func InRuntime(function string) bool {
+	return strings.HasPrefix(function, "runtime.") || strings.HasPrefix(function, "internal_runtime_")
+}
+
+// Modules.
+//
+// A module imports only functions, and random_get is among them. Its one table has all other functions
+// in their order. Each data segment has a constant address. The section "name" has only the names of
+// functions, and the section "producers" begins with the release of Go.
+//
+// Check: asmb2 and the functions that it calls in cmd/link/internal/wasm.
+const (
+	// FirstEntry is the place of the first function in the table. Check: funcValueOffset there.
+	FirstEntry = 0x1000
+	// FirstUnused and EndOfUnused enclose memory that only GOOS=js uses. Check: wasmMinDataAddr in
+	// cmd/link/internal/ld.
+	FirstUnused, EndOfUnused = 4096, 4096 + 8192
+	// MainPath precedes the import path of the main package. Check: infoStart in
+	// cmd/go/internal/modload, and BuildInfo.String in runtime/debug.
+	MainPath = "\xc1\x07\xe6\xd6\x18\xe6path\t"
+)
+
+// Global variables.
+//
+// Check: writeGlobalSec in cmd/link/internal/wasm.
+const (
+	// GlobalTypes has a byte for the type of each one: SP, CTXT, g, RET0 to RET3, and PAUSE.
+	GlobalTypes = "\x7f\x7e\x7e\x7e\x7e\x7e\x7e\x7f"
+	// Globals is their number.
+	Globals = len(GlobalTypes)
+	// GlobalSP is the stack pointer, and GlobalG the address of the running goroutine.
+	GlobalSP, GlobalG = 0, 2
+)
+
+// Snapshots.
+//
+// A program has one thread, and waits only in poll_oneoff. The stacks of all goroutines are in linear
+// memory, so that memory and the global variables are the whole state of a program that waits.
+//
+// Check: runtime/netpoll_wasip1.go, lock_wasip1.go and os_wasip1.go. The tests of World.Fork notice
+// most changes.
+const (
+	// ResumeLoop continues at the return address below the stack pointer. Check: runtime/asm_wasm.s.
+	ResumeLoop = "wasm_pc_f_loop"
+	// PollResult is the distance from the stack pointer to the result of poll_oneoff, which follows four
+	// parameters. Check: genWasmImportWrapper in cmd/internal/obj/wasm.
+	PollResult = ReturnAddress + 4*8
+)
+
+// The stack of an endless loop, which package machine reads from outside.
+//
+// Check: g and _func in runtime/runtime2.go; pcHeader, functab and step in runtime/symtab.go.
+// TestPlaceOfLoop notices changes.
+const (
+	// StackEnd and SavedPC are the offsets of stack.hi and sched.pc in g.
+	StackEnd, SavedPC = 8, 64
+	// TableMagic is the beginning of pcHeader.
+	TableMagic = "\xf1\xff\xff\xff\x00\x00\x01\x08"
+	// TableCount is the offset of nfunc in pcHeader. TableParts is the offset of funcnameOffset, which
+	// cuOffset, filetabOffset, pctabOffset and pclnOffset follow.
+	TableCount, TableParts = 8, 32
+	// FuncName and the others are the offsets of nameOff, pcsp, pcfile, pcln and cuOffset in _func.
+	FuncName, FuncFrame, FuncFile, FuncLine, FuncUnit = 4, 16, 20, 24, 32
+)
+
+// Replaced has the files of the standard library that the overlay of package guest replaces, with
+// the beginning of their SHA-256 checksums. A changed file stops no build, since most changes are
+// harmless. It fails TestStandardLibrary, and the error of a failed build names it.
+//
+// Check: carry each change over to the overlay, or make sure that it does not matter there.
+var Replaced = map[string]string{
+	"net/interface_stub.go":    "da6e430fd555",
+	"net/net_fake.go":          "784b369c57be",
+	"net/sockopt_fake.go":      "bdba16955690",
+	"net/sockoptip_stub.go":    "98a3a146715a",
+	"net/tcpsockopt_stub.go":   "95fae3835bd8",
+	"os/executable_wasm.go":    "f63828c80a46",
+	"os/pipe_wasm.go":          "489f8474573b",
+	"os/signal/signal_unix.go": "f0f15b42aa5d",
+	"os/sys_bsd.go":            "0a5cd4a328bb",
+}
+
+// The remaining assumptions have no constants.
+//
+// Edits. Each edit in guest/edits.go finds its text exactly once, or the build fails and names it.
+// Check: the code around each edit still means the same.
+//
+// System calls. Package machine has all functions that Go imports from WASI, and none of them reaches
+// the real clock, disk or random numbers. Check: go:wasmimport in runtime, syscall and internal.
+//
+// Random numbers. The runtime draws only from m.chacha8 and m.cheaprand, which
+// guest/overlay/runtime/machine_random.go lets the host replace for a new seed. Go 1.27 also has
+// m.cheaprand64, but never reads it on WebAssembly. Check: runtime/rand.go and internal/chacha8rand.
+//
+// Scheduling. There is one P, no sysmon and no preemption, and schedule picks every goroutine that
+// runs. See guest/overlay/runtime/machine_order.go. Check: schedule, findRunnable, newproc1 and the run
+// queue in runtime/proc.go.
+//
+// Virtual time with --fast. synctest.Test accepts a new(testing.T), and panics if goroutines remain.
+// Check: testing/synctest, and testingSynctestTest in testing. The tests of package fast notice changes.
+//
+// Stack traces. sim/broken.go, sim/fast/bubble.go and command/stack.go parse them. Check: goroutineheader
+// and traceback2 in runtime/traceback.go, and printpanics and fatal in runtime/panic.go.
+//
+// The go command. Package guest reads its error messages, and the build ID near the beginning of a
+// program. The tests of package guest notice changes.

@@ -1,0 +1,82 @@
+package guest
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"peerlab.example/peerlab/internal/sim/goabi"
+)
+
+// goEnv returns a variable of the installed Go.
+func goEnv(t *testing.T, name string) string {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), "go", "env", name).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// TestStandardLibrary checks that the files which the overlay replaces are still those that it was
+// written for.
+func TestStandardLibrary(t *testing.T) {
+	if release := goEnv(t, "GOVERSION"); !goabi.Supports(release) {
+		t.Skipf("%s is not supported; see package goabi", release)
+	}
+	root := goEnv(t, "GOROOT")
+	for _, line := range changedFiles(root) {
+		t.Errorf("%s; see goabi.Replaced", line)
+	}
+	files, err := standardFiles(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range edits {
+		delete(files, e.file)
+	}
+	for file := range files {
+		if _, err := os.Stat(filepath.Join(root, "src", file)); err == nil && goabi.Replaced[file] == "" {
+			t.Errorf("the overlay replaces %s, which is not in goabi.Replaced", file)
+		}
+	}
+}
+
+// TestChangedStandardLibrary changes a copy of the files that the simulation edits or replaces.
+func TestChangedStandardLibrary(t *testing.T) {
+	installed, root := goEnv(t, "GOROOT"), t.TempDir()
+	put := func(file, addition string) {
+		text, _ := os.ReadFile(filepath.Join(installed, "src", file)) // TestStandardLibrary reports a missing file
+		path := filepath.Join(root, "src", file)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, append(text, addition...), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, e := range edits {
+		put(e.file, "")
+	}
+	put("net/net_fake.go", "// A harmless change.\n")
+	if _, err := standardFiles(root); err != nil {
+		t.Errorf("a change of a replaced file stops the build: %v", err)
+	}
+
+	put("syscall/fs_wasip1.go", "func Fsync(fd int) error {")
+	if err := os.Remove(filepath.Join(root, "src", "os/stat_wasip1.go")); err != nil {
+		t.Fatal(err)
+	}
+	_, err := standardFiles(root)
+	for _, want := range []string{
+		`the edit of syscall/fs_wasip1.go does not apply: "func Fsync(fd int) error {" occurs 2 times`,
+		"the edit of os/stat_wasip1.go does not apply: open ",
+		"net/net_fake.go, which the simulation replaces, has changed",
+		"os/pipe_wasm.go, which the simulation replaces, is missing",
+		"it supports " + goabi.Versions(),
+	} {
+		if !errors.Is(err, errUnknownGo) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q in it", err, want)
+		}
+	}
+}

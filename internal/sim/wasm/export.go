@@ -1,0 +1,82 @@
+package wasm
+
+import (
+	"fmt"
+
+	"peerlab.example/peerlab/internal/sim/goabi"
+)
+
+const (
+	tableName = "table" // under which With exports the table
+
+	kindFunction, kindTable, kindMemory, kindGlobal = 0, 1, 2, 3 // of imports and exports
+)
+
+// GlobalName returns the name under which With exports a global variable.
+func GlobalName(i int) string { return fmt.Sprint("global", i) }
+
+// With returns the module for a machine. It has a result of Code, or the original code if that is nil.
+// It has no data, so an instance must begin with Memory. It also exports what a snapshot and a Part
+// need: the global variables, the function goabi.ResumeLoop, and the table.
+func (m *Module) With(code []byte) []byte {
+	w := append(make(writer, 0, len(m.original)), header...)
+	for _, s := range m.sections {
+		switch {
+		case s.id == dataSection:
+			continue
+		case s.id == codeSection && code != nil:
+			s.body = code
+		case s.id == exportSection:
+			s.body = m.moreExports(s.body)
+		}
+		w.section(s.id, s.body)
+	}
+	return w
+}
+
+// moreExports adds the exports of With to an export section.
+func (m *Module) moreExports(section []byte) (w writer) {
+	r := reader{rest: section}
+	w.number(r.number() + 2 + goabi.Globals)
+	w.op(r.rest...)
+	add := func(name string, kind byte, index int) {
+		w.sized([]byte(name))
+		w.with(kind, index)
+	}
+	add(tableName, kindTable, 0)
+	add(goabi.ResumeLoop, kindFunction, m.index(goabi.ResumeLoop))
+	for i := range goabi.Globals {
+		add(GlobalName(i), kindGlobal, i)
+	}
+	return w
+}
+
+// data is a part of the initial memory.
+type data struct {
+	at    int
+	bytes []byte
+}
+
+// readData reads the data section.
+func (m *Module) readData(r *reader) {
+	for range r.count() {
+		memory, op, at, end := r.byte(), r.byte(), r.number(), r.byte()
+		if memory != 0 || op != opConst || end != opEnd {
+			r.fail()
+		}
+		m.data = append(m.data, data{at, r.sized()})
+	}
+}
+
+// Memory returns the initial memory of the program, up to the end of its data.
+func (m *Module) Memory() []byte {
+	size := 0
+	for _, d := range m.data {
+		size = max(size, d.at+len(d.bytes))
+	}
+	memory := make([]byte, size)
+	for _, d := range m.data {
+		copy(memory[d.at:], d.bytes)
+	}
+	return memory
+}

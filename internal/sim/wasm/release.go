@@ -1,0 +1,54 @@
+package wasm
+
+import (
+	"fmt"
+	"os"
+
+	"peerlab.example/peerlab/internal/sim/goabi"
+)
+
+// producersName is the name of the custom section with the release of Go.
+const producersName = "producers"
+
+// release reads the release of Go from the beginning of that section.
+func (r *reader) release() string {
+	r.number() // of fields
+	r.sized()  // "language"
+	r.number() // of languages
+	r.sized()  // "Go"
+	return string(r.sized())
+}
+
+// Warning tells the user that the module in a file runs slowly, because the passes do not know its
+// version of Go. It returns "" if they do, or if the file is not a module from Go's linker.
+func Warning(file string) string {
+	release := releaseIn(file)
+	if release == "" || goabi.Supports(release) {
+		return ""
+	}
+	return fmt.Sprintf("simulations take about twice as long with %s, because this peerlab speeds up only %s",
+		release, goabi.Versions())
+}
+
+// releaseIn returns the release of Go that has built a module, or "". Modules are large, so it reads
+// only the beginning of each section.
+func releaseIn(file string) string {
+	f, err := os.Open(file)
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = f.Close() }()
+	beginning := make([]byte, 256)
+	for at := int64(len(header)); ; {
+		n, _ := f.ReadAt(beginning, at) // if it reads too little, r fails
+		r := reader{rest: beginning[:n]}
+		id, size := r.byte(), r.number()
+		if r.failed {
+			return ""
+		}
+		at += int64(n-len(r.rest)) + int64(size)
+		if id == customSection && string(r.sized()) == producersName {
+			return r.release()
+		}
+	}
+}
