@@ -54,7 +54,8 @@ func TestVerdicts(t *testing.T) {
 					t.Fatalf("%v\n%s", err, out)
 				}
 			}
-			out, code := run(t, exec.Command(peerlab, append([]string{"maelstrom", "test", "--recovery", "3", "--bin", bin}, words[2:]...)...))
+			args := []string{"maelstrom", "test", "--recovery", "3", "--seed", "2", "--bin", bin} // the seed fixes the faults
+			out, code := run(t, exec.Command(peerlab, append(args, words[2:]...)...))
 			if want := map[string]int{"valid": 0, "invalid": 1}[words[0]]; code != want {
 				t.Errorf("got exit code %d, want %d:\n%s", code, want, out)
 			}
