@@ -7,13 +7,24 @@ import (
 	"errors"
 	"io"
 	"os"
+	"os/exec"
 	"syscall"
 	"testing"
 )
 
 // TestTwoSignalsAtOnce sends a second signal right after the first one, as the command timeout
-// does. It would end the process of this test.
+// does. It would end the process. The test runs in a process of its own, because the second signal
+// can arrive late, and would then reach the next test.
 func TestTwoSignalsAtOnce(t *testing.T) {
+	const inner = "TEST_TWO_SIGNALS"
+	if os.Getenv(inner) == "" {
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+		cmd.Env = append(os.Environ(), inner+"=1")
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Errorf("%v\n%s", err, out)
+		}
+		return
+	}
 	ctx, stop := UntilSignal(context.Background(), nil, nil, nil, false)
 	defer stop()
 	for range 2 {
