@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"os"
 	"slices"
@@ -15,7 +16,13 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-func TestMain(m *testing.M) { testscript.Main(m, map[string]func(){"counter": main}) }
+func TestMain(m *testing.M) {
+	// Property tests have a fixed seed. RAPID_SEED=0 draws new ones.
+	if os.Getenv("RAPID_SEED") == "" {
+		_ = flag.Set("rapid.seed", "1")
+	}
+	testscript.Main(m, map[string]func(){"counter": main})
+}
 
 // TestScripts runs testdata/script/*.txt with the real program.
 func TestScripts(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 	"peerlab.example/peerlab/internal/bootstrap"
 	"peerlab.example/peerlab/internal/bootstrap/store/etcd"
 	"peerlab.example/peerlab/internal/bootstrap/store/memory"
+	"peerlab.example/peerlab/internal/property"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -134,7 +135,7 @@ func TestReplicasAreOneService(t *testing.T) {
 	two := replicas(t)
 	one := bootstrap.NewService(memory.New(0), bootstrap.Options{})
 	var groups atomic.Int64
-	rapid.Check(t, func(r *rapid.T) {
+	property.Check(t, func(r *rapid.T) {
 		group := fmt.Sprint("sequential", groups.Add(1))
 		calls := append([]call{resizeCall(2)}, rapid.SliceOfN(rapid.Custom(drawCall), 1, 15).Draw(r, "calls")...)
 		for _, c := range calls {
@@ -167,7 +168,7 @@ func TestConcurrentReplicasAreOneService(t *testing.T) {
 	t.Parallel()
 	two := replicas(t)
 	var groups atomic.Int64
-	rapid.Check(t, func(r *rapid.T) {
+	property.Check(t, func(r *rapid.T) {
 		group := fmt.Sprint("concurrent", groups.Add(1))
 		begin, err := resizeCall(2).send(t.Context(), two[0], group)
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/internal/bootstrap"
+	"peerlab.example/peerlab/internal/property"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -20,7 +21,7 @@ type world struct {
 
 func TestProperties(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, properties)
+	property.Check(t, properties)
 }
 
 func FuzzRules(f *testing.F) {

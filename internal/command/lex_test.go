@@ -8,6 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"peerlab.example/peerlab/internal/property"
 )
 
 func TestSplit(t *testing.T) {
@@ -124,7 +126,7 @@ func TestSplitCommands(t *testing.T) {
 // text.
 func TestQuoteIsReadBack(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		s := rapid.StringOf(rapid.RuneFrom([]rune("ab \t\n\"'\\#-;=~é世|$${}“”’«»\u200b"))).Draw(t, "text")
 		withVars := func(line string) ([]Word, error) { return SplitScript(line, noVariables) }
 		for _, split := range []func(string) ([]Word, error){Split, withVars} {
@@ -217,7 +219,7 @@ func withColumn(err error) string {
 func TestJoinIsReadBack(t *testing.T) {
 	t.Parallel()
 	part := rapid.OneOf(rapid.SampledFrom([]string{"echo", "--to", "--to=", "-n", "-n=", "'", `"`, " ", "  ", "=", "$x", "é", "\\"}), rapid.StringOf(rapid.RuneFrom([]rune("ab \"'-=~#;“”‘’«»"))))
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		line := strings.Join(rapid.SliceOfN(part, 0, 8).Draw(t, "parts"), "")
 		words, err := Split(line)
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/property"
 )
 
 func do(f func(env *app.Env, args app.Args) (any, error)) func(context.Context, *app.Env, app.Args) (any, error) {
@@ -256,7 +257,7 @@ func TestCompletionsAreAccepted(t *testing.T) {
 	t.Parallel()
 	table := testTable(t)
 	words := []string{"member", "list", "info", "msg", "--state", "--state=", "--to", "lost", "bob", "log", "level", "sleep", "1", `"a b"`, "'", "/", "ali"}
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		line := strings.Join(rapid.SliceOfN(rapid.SampledFrom(words), 0, 5).Draw(t, "words"), " ")
 		if rapid.Bool().Draw(t, "blank") {
 			line += " "

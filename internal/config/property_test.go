@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/property"
 )
 
 // drawSettings returns random settings for one source.
@@ -53,7 +54,7 @@ func TestSaveAndLoad(t *testing.T) {
 	table := testTable(t)
 	table.check = nil
 	path := filepath.Join(t.TempDir(), "peer.yaml")
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		v, err := table.Resolve(drawSettings(t, table))
 		if err != nil {
 			t.Fatal(err)

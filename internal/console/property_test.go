@@ -13,6 +13,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/property"
 )
 
 // anyLine generates lines that users and other programs may type. Use a new generator for each
@@ -36,7 +37,7 @@ func TestAnyLine(t *testing.T) {
 	t.Parallel()
 	_, exec := newTestBackend(t)
 	lines := anyLine()
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		line := lines.Draw(t, "line")
 		cursor := rapid.IntRange(-1, len(line)+1).Draw(t, "cursor")
 		_, _ = exec.Table.Parse(line)
@@ -79,7 +80,7 @@ func TestAnySessionLine(t *testing.T) {
 	part := rapid.OneOf(anyLine(), rapid.SampledFrom([]string{
 		"$x", "${x}", "$na", "${", "x = ", "= ", "| cat", "> ", ">> ", "ml ", "loop ", "watch -n 1s ", "time ", "execute ", "set output ", "shell ", "member info ",
 	}))
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		line := strings.Join(rapid.SliceOfN(part, 0, 4).Draw(t, "parts"), "")
 		_, _ = s.read(line)
 		cursor := rapid.IntRange(-1, len(line)+1).Draw(t, "cursor")
@@ -116,7 +117,7 @@ func TestAnyScript(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel() // so that commands such as sleep return at once
 	lines := anyLine()
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		line := lines.Draw(t, "line")
 		_ = h.Add(line)
 		_, _ = h.Expand(line)

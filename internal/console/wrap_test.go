@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"peerlab.example/peerlab/internal/property"
 )
 
 func TestWrap(t *testing.T) {
@@ -33,7 +35,7 @@ func TestWrap(t *testing.T) {
 func TestWrapKeepsWords(t *testing.T) {
 	t.Parallel()
 	word := rapid.StringMatching(`[a-z]{1,9}`)
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		line := strings.Join(rapid.SliceOfN(word, 1, 20).Draw(t, "words"), rapid.SampledFrom([]string{" ", "  "}).Draw(t, "blanks"))
 		width := rapid.IntRange(20, 40).Draw(t, "width")
 		got := Wrap(line, width)

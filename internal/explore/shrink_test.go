@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"peerlab.example/peerlab/internal/property"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
@@ -22,7 +23,7 @@ import (
 func TestShrink(t *testing.T) {
 	t.Parallel()
 	const unit = 10 * time.Millisecond
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var faults []record.TimedFault
 		for i := range rapid.IntRange(1, 60).Draw(t, "faults") {
 			faults = append(faults, record.TimedFault{Line: i, For: unit * time.Duration(rapid.IntRange(1, 300).Draw(t, "length"))})

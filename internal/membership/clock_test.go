@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/property"
 )
 
 func TestFutureStamps(t *testing.T) {
@@ -41,7 +42,7 @@ func TestFutureStamps(t *testing.T) {
 
 func TestStampsGrow(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		c := NewClock()
 		var last app.Stamp
 		for range rapid.IntRange(1, 50).Draw(t, "steps") {

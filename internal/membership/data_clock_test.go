@@ -7,6 +7,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"peerlab.example/peerlab/internal/property"
 )
 
 // TestWriterWithWrongClock checks that a wrong clock does not keep data from others, while it is
@@ -66,7 +68,7 @@ func TestClocksOfEarlyVersions(t *testing.T) {
 // Once they are right, all stores agree, and take each other's writes.
 func TestStoresConvergeWithAnyClocks(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var stores []*store
 		for i := range 3 {
 			s, _, _ := newTestStore(fmt.Sprint("n", i))

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/property"
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
@@ -236,7 +237,7 @@ func TestDeletedKeyReturns(t *testing.T) {
 // between. After each store has merged all others, all must hold the newest entry of each key.
 func TestStoresConverge(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		keys := rapid.SampledFrom([]string{"a", "b", "c"})
 		n := rapid.IntRange(2, 4).Draw(t, "stores")
 		var stores []*store

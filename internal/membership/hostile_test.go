@@ -340,7 +340,7 @@ func TestLongLiar(t *testing.T) {
 		names := []string{"alice", "bob", "carol", "dave"}
 		p := l.group(names...)
 		x := l.liar()
-		random := rand.New(rand.NewPCG(rand.Uint64(), 0))
+		random := rand.New(rand.NewPCG(1, 0))
 		kinds := slices.DeleteFunc(slices.Sorted(maps.Keys(lies)), func(k string) bool { return k == "a false namesake" })
 		for minute := range 20 {
 			for range 60 {

@@ -11,6 +11,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/property"
 )
 
 // walk is the state that a peer should have after the steps so far.
@@ -197,7 +198,7 @@ func TestEveryStepInEveryState(t *testing.T) {
 func TestStepsInAnyOrder(t *testing.T) {
 	inLab(t, func(l *testLab) {
 		n := 0
-		rapid.Check(t, func(r *rapid.T) {
+		property.Check(t, func(r *rapid.T) {
 			n++
 			w := l.walker(fmt.Sprint("p", n))
 			defer w.crash()

@@ -17,6 +17,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/property"
 	appv1 "peerlab.example/peerlab/proto/peerlab/app/v1"
 )
 
@@ -125,7 +126,7 @@ func TestPostWithFailures(t *testing.T) {
 			},
 		}
 		names := slices.Sorted(maps.Keys(events))
-		rapid.Check(t, func(r *rapid.T) {
+		property.Check(t, func(r *rapid.T) {
 			for range rapid.IntRange(1, 10).Draw(r, "events") {
 				events[rapid.SampledFrom(names).Draw(r, "event")](r)
 			}

@@ -7,6 +7,8 @@ import (
 
 	prompt "github.com/c-bata/go-prompt"
 	"pgregory.net/rapid"
+
+	"peerlab.example/peerlab/internal/property"
 )
 
 // at returns an editor for text with its cursor at the |.
@@ -99,7 +101,7 @@ func TestEditsKeepTheText(t *testing.T) {
 		keys = append(keys, key)
 	}
 	slices.Sort(keys) // for reproducible failures
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		text := rapid.StringOf(rapid.SampledFrom([]rune("ab üß世界👍-. \n\u0301"))).Draw(t, "text")
 		e := at(text)
 		e.cut = "yanked"

@@ -7,6 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	runewidth "github.com/mattn/go-runewidth"
 	"pgregory.net/rapid"
+
+	"peerlab.example/peerlab/internal/property"
 )
 
 func TestArrange(t *testing.T) {
@@ -42,7 +44,7 @@ func TestArrange(t *testing.T) {
 // the cursor is on a row.
 func TestArrangeKeepsTheText(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		text := rapid.SliceOf(rapid.SampledFrom([]rune("ab世👍\u0301\u200dü "))).Draw(t, "text")
 		at, cols := rapid.IntRange(0, len(text)).Draw(t, "cursor"), rapid.IntRange(1, 9).Draw(t, "columns")
 		l := arrange(text, at, cols)

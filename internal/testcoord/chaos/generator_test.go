@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/property"
 )
 
 func anyone(Kind, string) bool { return true }
@@ -37,7 +38,7 @@ func names(n int) (peers []string) {
 // TestLimits checks that faults keep to their settings, and that the network accepts them.
 func TestLimits(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		times := rapid.SampledFrom([]time.Duration{0, 10 * time.Millisecond, time.Second, time.Hour})
 		s := Settings{
 			Kinds: rapid.SliceOfNDistinct(rapid.SampledFrom(All), 1, -1, rapid.ID).Draw(t, "kinds"),
