@@ -106,7 +106,6 @@ type member struct {
 func start(t *testing.T, c peer.Config) member {
 	t.Helper()
 	w := newWatcher()
-	c.Profile = "fast"
 	p, err := peer.Start(t.Context(), c, w)
 	if err != nil {
 		t.Fatal(err)

@@ -107,7 +107,7 @@ func TestTwoNames(t *testing.T) {
 	z, r := newZone(t)
 	z.set("all.test.", "all.test. 1 A 127.0.0.1")
 	first := start(t, peer.Config{Name: "a", Gossip: "localhost:" + port})
-	p, err := peer.Start(t.Context(), peer.Config{Name: "a", Profile: "fast", Bootstrap: "dns:all.test:" + port, Resolver: r})
+	p, err := peer.Start(t.Context(), peer.Config{Name: "a", Bootstrap: "dns:all.test:" + port, Resolver: r})
 	if err == nil {
 		_ = p.Close()
 	}

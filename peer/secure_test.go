@@ -43,7 +43,7 @@ func TestOwnCertificate(t *testing.T) {
 	open := func(name, host, first string) (*peer.Peer, *mailbox) {
 		m := &mailbox{watcher: newWatcher()}
 		p, err := peer.Start(t.Context(), peer.Config{
-			Name: name, Profile: "fast", Bootstrap: first, Listen: host + ":0", Gossip: host + ":0",
+			Name: name, Bootstrap: first, Listen: host + ":0", Gossip: host + ":0",
 			TLSCA: filepath.Join(dir, "ca.pem"), TLSCAKey: filepath.Join(dir, "ca-key.pem"), TokenFile: filepath.Join(dir, "token"),
 		}, m)
 		if err != nil {

@@ -66,10 +66,8 @@ func (m tests) Run() int {
 //	hold ADDR…          listen at the addresses of ended nodes, and close each connection
 //	fetch CODE URL      GET a URL, expect this HTTP status, and output the body
 //	nopeers ADDR        wait until all peers of the coordinator at this address have ended
-//	grpcurl ARGS…       run grpcurl in the version of tools/go.mod
 func TestScripts(t *testing.T) {
 	t.Parallel()
-	grpcurl := sync.OnceValues(buildGrpcurl)
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata/script",
 		RequireExplicitExec: true,
@@ -99,14 +97,6 @@ func TestScripts(t *testing.T) {
 			"fetch":   fetch,
 			"follow":  followURL,
 			"hold":    hold,
-			"grpcurl": func(ts *testscript.TestScript, neg bool, args []string) {
-				path, err := grpcurl()
-				ts.Check(err)
-				err = ts.Exec(path, args...)
-				if neg != (err != nil) {
-					ts.Fatalf("grpcurl %v: unexpected outcome: %v", args, err)
-				}
-			},
 		},
 	})
 }
@@ -125,17 +115,6 @@ func repository() string {
 		panic(err)
 	}
 	return dir
-}
-
-// buildGrpcurl returns the path of the pinned grpcurl. Go builds it once and caches it.
-func buildGrpcurl() (string, error) {
-	cmd := exec.Command("go", "tool", "-modfile=tools/go.mod", "-n", "grpcurl")
-	cmd.Dir = repository()
-	out, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("build grpcurl: %w", err)
-	}
-	return string(bytes.TrimSpace(out)), nil
 }
 
 type nodesKey struct{}

@@ -27,7 +27,7 @@ func TestCache(t *testing.T) {
 	var all []noted
 	for _, name := range []string{"a", "b", "c"} {
 		n := noted{&cache{dir: dir, files: map[string][]byte{}}, make(chan string, 1)}
-		cfg := peer.Config{Name: name, Profile: "fast"}
+		cfg := peer.Config{Name: name}
 		if first != "" {
 			cfg.Bootstrap = "dns:" + first // an address needs no lookup
 		}

@@ -108,7 +108,7 @@ func TestIPv4AndIPv6(t *testing.T) {
 	for _, addr := range []string{"127.0.0.1:0", "[::1]:0"} {
 		cfg := DefaultConfig("127.0.0.1:7000")
 		cfg.Name, cfg.BindAddr = addr, addr
-		cfg.Tuning, _ = Profile("fast")
+		cfg.Tuning, _ = Profile("local")
 		n, err := Listen(ctx, cfg, network.System(), zerolog.Nop())
 		if err != nil {
 			t.Skip("this machine lacks IPv4 or IPv6: ", err)

@@ -138,7 +138,7 @@ func realPeer(b testing.TB, name string, c daemon.SecurityConfig) *host {
 	if err != nil {
 		b.Fatal(err)
 	}
-	tuning, err := membership.Profile("fast")
+	tuning, err := membership.Profile("local")
 	if err != nil {
 		b.Fatal(err)
 	}
