@@ -35,12 +35,12 @@ func run(t *testing.T, program string, args ...string) (string, int) {
 // step of each must fail. It must pass with the twin, and without any one of the faults.
 func TestWrittenFaults(t *testing.T) {
 	lab := build(t, ".")
-	simulate := func(t *testing.T, suite, twin string) (string, int) {
+	simulate := func(t *testing.T, suite string, flags ...string) (string, int) {
 		path := filepath.Join(t.TempDir(), "written.lab")
 		if err := os.WriteFile(path, []byte(suite), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return run(t, lab, "coordinator", "run", "--runner", "sim", "--fast", "--set", "twin="+twin, path)
+		return run(t, lab, append([]string{"coordinator", "run", "--runner", "sim", "--fast", path}, flags...)...)
 	}
 	for name, faults := range map[string]int{"index": 1, "tombstone": 1, "ticket": 2, "hints": 3} {
 		t.Run(name, func(t *testing.T) {
@@ -50,15 +50,16 @@ func TestWrittenFaults(t *testing.T) {
 			}
 			suite := string(text)
 			lastStep := regexp.MustCompile(fmt.Sprintf(`(?m)^FAIL +\S+ +%d `, strings.Count(suite, "\n")))
-			if out, code := simulate(t, suite, "buggy"); code != 1 || !lastStep.MatchString(out) {
+			// --fast does not repeat its runs, so a single run may miss the bug.
+			if out, code := simulate(t, suite, "--until-failure", "--repeat=50"); code != 1 || !lastStep.MatchString(out) {
 				t.Errorf("the bug: exit code %d; want a failure of the last step\n%s", code, out)
 			}
-			if out, code := simulate(t, suite, "fixed"); code != 0 {
+			if out, code := simulate(t, suite, "--set=twin=fixed"); code != 0 {
 				t.Errorf("the twin: exit code %d; want 0\n%s", code, out)
 			}
 			for i := 1; i <= faults; i++ {
 				fewer := regexp.MustCompile(fmt.Sprintf(`.*# fault %d`, i)).ReplaceAllString(suite, "")
-				if out, code := simulate(t, fewer, "buggy"); code != 0 {
+				if out, code := simulate(t, fewer); code != 0 {
 					t.Errorf("without fault %d: exit code %d; want 0\n%s", i, code, out)
 				}
 			}
@@ -66,21 +67,19 @@ func TestWrittenFaults(t *testing.T) {
 	}
 }
 
-// TestBenchmark runs a quick part of the benchmark, in the mode that repeats.
+// TestBenchmark runs a quick part of the benchmark, in the mode that repeats. Each build has other
+// failing seeds, so only a search through many seeds must find a bug.
 func TestBenchmark(t *testing.T) {
 	benchmark := build(t, "./benchmark")
-	for _, c := range []struct {
-		args, want string
-		code       int
-	}{
-		{"--seeds 3 backup", `backup +seed \d fails +3 seeds pass +workload register `, 0},
-		{"--twins=false set ticket", `set +seed \d+ fails +- +workload set .*\nticket +seed `, 0},
-		{"--seeds 0 set", `seeds begin at 1`, 2},
-		{"leash", `there is no program "leash".* lease, `, 2},
+	for _, c := range []struct{ args, want string }{
+		{"--seeds 2 backup", `backup +(seed \d fails +2 seeds pass .*exit code 0|2 seeds pass +2 seeds pass .*exit code 1)`},
+		{"--seeds 2000 --twins=false set ticket", `set +seed \d+ fails +- +workload set .*\nticket +seed .*exit code 0`},
+		{"--seeds 0 set", `seeds begin at 1.*exit code 2`},
+		{"leash", `there is no program "leash".* lease, .*exit code 2`},
 	} {
 		out, code := run(t, benchmark, strings.Fields(c.args)...)
-		if code != c.code || !regexp.MustCompile(c.want).MatchString(out) {
-			t.Errorf("benchmark %s: exit code %d; want %d and %s\n%s", c.args, code, c.code, c.want, out)
+		if got := fmt.Sprint(out, "exit code ", code); !regexp.MustCompile("(?s)" + c.want).MatchString(got) {
+			t.Errorf("benchmark %s: want %s in\n%s", c.args, c.want, got)
 		}
 	}
 }

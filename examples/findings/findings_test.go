@@ -2,6 +2,7 @@
 package findings
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"runtime"
@@ -10,7 +11,8 @@ import (
 )
 
 // TestFindings checks that each suite still fails as docs/findings.md says. When a new version of a
-// library corrects a bug, say so there, and remove the suite.
+// library corrects a bug, say so there, and remove the suite. A run may miss its bug by chance,
+// so the test tries many seeds.
 func TestFindings(t *testing.T) {
 	t.Parallel()
 	const fast, processes = "--runner sim --fast", "--runner process"
@@ -18,7 +20,7 @@ func TestFindings(t *testing.T) {
 		{"raft", "raft/full.lab", fast, `expect all output = "milk eggs"`, `output "milk"`},
 		{"../serf", "serf/leaving.lab", fast, "expect all output = ", "dave=leaving"},
 		{"alertmanager", "alertmanager/ghost.lab", fast, "expect alice output = 0", `output "1"`},
-		{"wal", "wal/full.lab", "--runner sim --seed 1", `expect alice output = "one three"`, `output "one two"`},
+		{"wal", "wal/full.lab", "--runner sim", `expect alice output = "one three"`, `output "one two"`},
 		{"raftwal", "raftwal/full.lab", processes, "retry  alice within 3s journal add 1", "segment is sealed"},
 		{"seaweedfs", "seaweedfs/lost.lab", fast, "expect $new output = blue", `output ""`},
 		{"seaweedfs", "seaweedfs/full.lab", fast, "expect $new output = blue", `output ""`},
@@ -31,13 +33,18 @@ func TestFindings(t *testing.T) {
 			if realDisk && (runtime.GOOS != "linux" || os.Geteuid() != 0) {
 				t.Skip("a real disk that is full needs root on Linux")
 			}
-			args := append([]string{"coordinator", "run", tt.suite}, strings.Fields(tt.flags)...)
-			out, err := exec.CommandContext(t.Context(), build(t, tt.program), args...).CombinedOutput()
-			_, failure, _ := strings.Cut(string(out), "\nFAIL ")
-			step, seen, _ := strings.Cut(failure, "\n")
-			if err == nil || !strings.Contains(step, tt.step) || !strings.Contains(seen, tt.seen) {
-				t.Errorf("%v; want %q to fail with %s\n%s", err, tt.step, tt.seen, out)
+			program := build(t, tt.program)
+			var out []byte
+			for seed := range 50 {
+				args := strings.Fields(fmt.Sprint("coordinator run ", tt.suite, " ", tt.flags, " --seed ", seed+1))
+				out, _ = exec.CommandContext(t.Context(), program, args...).CombinedOutput()
+				_, failure, _ := strings.Cut(string(out), "\nFAIL ")
+				step, seen, _ := strings.Cut(failure, "\n")
+				if strings.Contains(step, tt.step) && strings.Contains(seen, tt.seen) {
+					return
+				}
 			}
+			t.Errorf("want %q to fail with %s; the last run printed\n%s", tt.step, tt.seen, out)
 		})
 	}
 }

@@ -39,14 +39,17 @@ func TestSuite(t *testing.T) {
 func TestChaos(t *testing.T) {
 	t.Parallel()
 	program := program(t)
-	for read, want := range map[string]string{"get": "\nPASS ", "peek": "not linearizable"} {
-		t.Run(read, func(t *testing.T) {
+	for _, tt := range []struct{ read, seeds, want string }{
+		{"get", "1..4", "\nPASS "},
+		{"peek", "1..500", "not linearizable"}, // ends at the first failure
+	} {
+		t.Run(tt.read, func(t *testing.T) {
 			t.Parallel()
-			args := strings.Fields("coordinator explore --fast --seeds 1..4 --until-failure chaos.lab")
-			args = append(args, "--set", "read="+read, "--out", t.TempDir())
+			args := strings.Fields("coordinator explore --fast --until-failure chaos.lab")
+			args = append(args, "--seeds", tt.seeds, "--set", "read="+tt.read, "--out", t.TempDir())
 			out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
-			if !strings.Contains(string(out), want) {
-				t.Errorf("%v; want %q\n%s", err, want, out)
+			if !strings.Contains(string(out), tt.want) {
+				t.Errorf("%v; want %q\n%s", err, tt.want, out)
 			}
 		})
 	}
@@ -62,7 +65,7 @@ func TestExploreFindsOldReads(t *testing.T) {
 		out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
 		return string(out), err
 	}
-	out, err := explore("--seeds", "1..40", "--until-failure")
+	out, err := explore("--seeds", "1..2000", "--until-failure")
 	if err == nil || !strings.Contains(out, `which no order of`) || !strings.Contains(out, "written: ") {
 		t.Errorf("%v; want stale reads, and the fault that causes them\n%s", err, out)
 	}

@@ -27,7 +27,9 @@ func TestApplications(t *testing.T) {
 // TestTutorial searches with --fast, which needs no second build, and checks the fix with few seeds.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
-	quicker := strings.NewReplacer("--until-failure", "--until-failure --fast", "--fast --seeds 1..200", "--fast --seeds 1..8")
+	quicker := strings.NewReplacer(
+		"1..200 --until-failure", "1..5000 --until-failure --fast", // so many seeds cannot all miss the bug
+		"--fast --seeds 1..200", "--fast --seeds 1..8")
 	r := read(t, "../../docs/tutorial.md", quicker.Replace, likeAnySeed)
 	if r.commands < 5 || r.files < 2 {
 		t.Errorf("found only %d commands and %d files", r.commands, r.files)

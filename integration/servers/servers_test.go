@@ -16,8 +16,8 @@ func TestExamples(t *testing.T) {
 		code             int
 	}{
 		{"etcd", "explore --jobs 1 --seeds 1..3 --out " + t.TempDir() + " etcd/chaos.lab", "\nPASS ", 0},
-		{"old reads of etcd", "run --runner sim --seed 1 --set read=peek etcd/chaos.lab", "not linearizable", 1},
-		{"gossipsub", "run --runner sim --seed 1 gossipsub/split.lab", "messages until output ~ /after/\n ", 1},
+		{"old reads of etcd", "run --runner sim --seed 1 --until-failure --repeat 50 --set read=peek etcd/chaos.lab", "not linearizable", 1},
+		{"gossipsub", "run --runner sim --seed 1 --until-failure --repeat 50 gossipsub/split.lab", "messages until output ~ /after/\n ", 1},
 		{"small meshes of gossipsub", "run --runner sim --seed 1 --set d=2 gossipsub/split.lab", "\nPASS ", 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -89,8 +89,13 @@ func TestValueErrors(t *testing.T) {
 	}
 	refused := 0
 	for _, value := range []string{"x\x00", "99999999999999999999999999", "1,\"2", ""} {
+		tried := map[string]bool{} // many commands have the same flags
 		for _, cmd := range allCommands(newRoot(cmdline.Stdio{}, chatOnly())) {
 			cmd.Flags().VisitAll(func(f *pflag.Flag) {
+				if tried[f.Name+f.Usage] {
+					return
+				}
+				tried[f.Name+f.Usage] = true
 				root := newRoot(cmdline.Stdio{}, chatOnly())
 				args := slices.Concat(strings.Fields(cmd.CommandPath())[1:], []string{"--" + f.Name + "=" + value})
 				fresh, rest, err := root.Find(args)
