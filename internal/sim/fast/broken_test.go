@@ -74,6 +74,7 @@ func (b *brittle) tellAndStick() {
 }
 
 func TestBroken(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct{ command, why, where string }{
 		{"crash", "panic: not today", "fast.crash"},
 		{"stick", "no progress: a peer is in an endless loop, or a lock is never released", "stick"},
@@ -82,8 +83,13 @@ func TestBroken(t *testing.T) {
 	} {
 		t.Run(tt.command, func(t *testing.T) {
 			t.Parallel()
+			p, book := poolOf(itself), record.New(record.Run{})
+			if tt.command == "stick" { // other runs must not count as stuck on a busy machine
+				p.CheckEvery = 40 * time.Millisecond
+			}
 			// During the sleep, virtual time advances, so the goroutine of crash has certainly run.
-			r, err := run(t.Context(), "peers alice\nalice echo before\nalice "+tt.command+"\nlab sleep 1s\n")
+			_, _, err := p.Run(t.Context(), spec("peers alice\nalice echo before\nalice "+tt.command+"\nlab sleep 1s\n"), book)
+			r := book.Run()
 			var broke *sim.BrokenError
 			if r.Over || len(r.Steps) == 0 || !errors.As(err, &broke) {
 				t.Fatalf("got the error %v, want a BrokenError; the run is %+v, want it incomplete, with steps", err, r)

@@ -42,7 +42,7 @@ func run(ctx context.Context, src string, followers ...func(record.Change)) (*re
 
 func poolOf(begin func() (*exec.Cmd, error)) *sim.Pool {
 	p := sim.NewPool(begin)
-	p.Once, p.CheckEvery = true, 25*time.Millisecond
+	p.Once = true
 	return p
 }
 
