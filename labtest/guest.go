@@ -4,12 +4,12 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"path/filepath"
 	"sync"
 	"testing"
 
 	"peerlab.example/peerlab"
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/gobuild"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/guest"
 	"peerlab.example/peerlab/internal/sim/host"
@@ -23,11 +23,11 @@ var warnOnce sync.Once
 // repeatably returns a simulator that runs the peers in a guest: this test, built for wasip1.
 func repeatably(t *testing.T, pattern string) simulator {
 	t.Helper()
-	cache, err := os.UserCacheDir()
+	cache, err := gobuild.CacheFolder()
 	if err != nil {
-		t.Fatalf("labtest: find a folder for the cache of the simulation: %v; set XDG_CACHE_HOME", err)
+		t.Fatalf("labtest: %v", err)
 	}
-	g, err := guest.Find(t.Context(), guest.Config{Tests: true, Cache: filepath.Join(cache, "peerlab", "simulation"), Say: say})
+	g, err := guest.Find(t.Context(), guest.Config{Builder: gobuild.Builder{Cache: cache, Say: say}, Tests: true})
 	if err != nil {
 		t.Fatalf("labtest: %v", err)
 	}

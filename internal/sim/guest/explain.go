@@ -46,7 +46,7 @@ func (p *port) explain(failed error) error {
 	for _, f := range all {
 		k := cmp.Or(p.find(f.name), &pkg{ImportPath: f.name})
 		if k.Standard {
-			return fmt.Errorf("%w; or %s\n%w", unknownGo(p.root), p.wayOut, failed)
+			return fmt.Errorf("%w; or %s\n%w", unknownGo(p.Root), p.wayOut, failed)
 		}
 		if why := reason(k, f.text); why != "" {
 			return fmt.Errorf("package %s does not build for the simulation (GOOS=wasip1): %s\n%s%s\n%w", f.name, why, p.chain(f.name), p.wayOut, failed)
@@ -59,12 +59,12 @@ func (p *port) explain(failed error) error {
 func (p *port) withRealNames(failed error) error {
 	text := failed.Error()
 	for file := range p.files {
-		name := strings.TrimPrefix(file, p.dir+string(filepath.Separator))
+		name := strings.TrimPrefix(file, p.Dir+string(filepath.Separator))
 		if base, ok := strings.CutSuffix(name, portedSuffix); ok {
 			name = base + ".go"
 		}
 		ours := p.copyOf(file)
-		if relative, err := filepath.Rel(p.dir, ours); err == nil { // the go command prints the shorter path
+		if relative, err := filepath.Rel(p.Dir, ours); err == nil { // the go command prints the shorter path
 			text = strings.ReplaceAll(text, relative, name)
 		}
 		text = strings.ReplaceAll(text, ours, name)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"peerlab.example/peerlab/internal/gobuild"
 	"peerlab.example/peerlab/internal/sockaddr"
 )
 
@@ -26,37 +27,32 @@ type port struct {
 
 const xSysUnix = "golang.org/x/sys/unix"
 
-// build builds a program for machines, or with tests the tests of its package. flags are for the go
-// command, and choose the source.
-func (t *toolchain) build(ctx context.Context, program string, tests bool, flags ...string) ([]byte, error) {
-	packages, err := t.linuxPackages(ctx, program, tests, flags)
+// build builds the program, and ports its packages until that succeeds.
+func (t *toolchain) build(ctx context.Context) error {
+	packages, err := t.linuxPackages(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	p := &port{toolchain: t, packages: packages, ported: map[*pkg]bool{}, files: map[string][]byte{}}
 	p.useOurs()
-	known := p.recall(flags)
+	known := p.recall()
 	for _, name := range known.needs(p) {
 		if _, err := p.useLinux(p.find(name)); err != nil {
-			return nil, err
+			return err
 		}
-	}
-	command := []string{"build"}
-	if tests {
-		command = []string{"test", "-c", "-vet=off"}
 	}
 	for {
-		replace, err := p.replacements(ctx, flags)
+		replace, err := p.replacements(ctx)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		wasm, failed := t.compile(ctx, replace, program, append(command, flags...))
+		failed := t.compile(ctx, replace)
 		if failed == nil {
 			known.save()
-			return wasm, nil
+			return nil
 		}
 		if again, err := p.repair(failed, known); !again || err != nil {
-			return nil, errors.Join(p.explain(failed), err)
+			return errors.Join(p.explain(failed), err)
 		}
 	}
 }
@@ -177,15 +173,15 @@ func (p *port) incomplete(k *pkg, output string) (imports []*pkg) {
 // The go command refuses to replace files in the module cache. So a changed module from there gets a
 // replace directive, to a folder that exists only in the overlay. The path of this folder is relative,
 // because it becomes a part of the program.
-func (p *port) replacements(ctx context.Context, flags []string) (map[string]string, error) {
+func (p *port) replacements(ctx context.Context) (map[string]string, error) {
 	moved := map[string]*module{} // by the relative path of the folder
 	for k := range p.ported {
-		if p.inModuleCache(k.Dir) {
+		if p.InModuleCache(k.Dir) {
 			moved["./.peerlab/"+strings.ReplaceAll(k.Module.Path, "/", "+")] = k.Module
 		}
 	}
 	replace := map[string]string{}
-	root, err := p.redirect(ctx, moved, flags, replace)
+	root, err := p.redirect(ctx, moved, replace)
 	if err != nil {
 		return nil, err
 	}
@@ -214,26 +210,28 @@ func (p *port) replacements(ctx context.Context, flags []string) (map[string]str
 }
 
 // copyOf returns where the new text of a file is written.
-func (p *port) copyOf(file string) string { return filepath.Join(p.tmp, sumOf([]byte(file))+".go") }
+func (p *port) copyOf(file string) string {
+	return filepath.Join(p.Tmp, gobuild.Sum([]byte(file))+".go")
+}
 
 // redirect replaces modules by folders, in a copy of the go.work or go.mod file. It adds the copy to
 // the overlay, and returns the folder at which the relative paths begin.
-func (p *port) redirect(ctx context.Context, moved map[string]*module, flags []string, replace map[string]string) (string, error) {
+func (p *port) redirect(ctx context.Context, moved map[string]*module, replace map[string]string) (string, error) {
 	if len(moved) == 0 {
 		return "", nil
 	}
-	kind, file, root := "work", p.work, filepath.Dir(p.work)
-	if !filepath.IsAbs(p.work) {
-		out, err := p.output(ctx, nil, slices.Concat([]string{"list", "-m", "-f={{.Dir}}\n{{.GoMod}}"}, flags)...)
+	kind, file, root := "work", p.Work, filepath.Dir(p.Work)
+	if !filepath.IsAbs(p.Work) {
+		out, err := p.Run(ctx, nil, slices.Concat([]string{"list", "-m", "-f={{.Dir}}\n{{.GoMod}}"}, p.Flags)...)
 		if err != nil {
 			return "", err
 		}
 		kind = "mod"
 		root, file, _ = strings.Cut(strings.TrimSpace(string(out)), "\n")
 	}
-	if filepath.Dir(file) != p.tmp { // otherwise it is a copy, which the go command may have to update
+	if filepath.Dir(file) != p.Tmp { // otherwise it is a copy, which the go command may have to update
 		text, err := os.ReadFile(file)
-		replace[file] = filepath.Join(p.tmp, "ported."+kind)
+		replace[file] = filepath.Join(p.Tmp, "ported."+kind)
 		file = replace[file]
 		if err != nil {
 			return "", err
@@ -246,7 +244,8 @@ func (p *port) redirect(ctx context.Context, moved map[string]*module, flags []s
 	for dir, m := range moved {
 		args = append(args, "-replace="+m.Path+"@"+m.Version+"="+dir)
 	}
-	return root, p.run(ctx, append(args, file)...)
+	_, err := p.Run(ctx, nil, append(args, file)...)
+	return root, err
 }
 
 // mirror adds entries to an overlay that show the files of a module in another folder.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/atomicfile"
+	"peerlab.example/peerlab/internal/gobuild"
 )
 
 // pkg is a package, as "go list" describes it for Linux.
@@ -38,26 +39,20 @@ func (k *pkg) sum() string {
 	var all []byte
 	for _, name := range k.allFiles() {
 		text, _ := os.ReadFile(filepath.Join(k.Dir, name)) // the build reports what it cannot read
-		all = fmt.Append(all, name, sumOf(text))
+		all = fmt.Append(all, name, gobuild.Sum(text))
 	}
-	return sumOf(all)
+	return gobuild.Sum(all)
 }
 
 // linuxPackages lists the packages of a program, without their test files. It asks for arm64, which
 // has the sizes and the byte order of wasm, and which nearly all libraries know. The tags are those
 // with which libraries do without assembly.
-func (t *toolchain) linuxPackages(ctx context.Context, program string, tests bool, flags []string) ([]*pkg, error) {
-	tags := ""
-	for _, flag := range slices.Concat(t.goFlags, flags) {
-		if value, ok := strings.CutPrefix(flag, "-tags="); ok {
-			tags = value
-		}
-	}
-	args := slices.Concat([]string{"list"}, flags, []string{
-		"-e", "-deps", fmt.Sprint("-test=", tests), "-tags=" + tags + ",purego,noasm",
-		"-json=ImportPath,Name,Dir,Standard,GoFiles,IgnoredGoFiles,Imports,Module", program,
+func (t *toolchain) linuxPackages(ctx context.Context) ([]*pkg, error) {
+	args := slices.Concat([]string{"list"}, t.Flags, []string{
+		"-e", "-deps", fmt.Sprint("-test=", t.Tests), "-tags=" + t.Tags + ",purego,noasm",
+		"-json=ImportPath,Name,Dir,Standard,GoFiles,IgnoredGoFiles,Imports,Module", t.Package,
 	})
-	out, err := t.output(ctx, []string{"GOOS=linux", "GOARCH=arm64"}, args...)
+	out, err := t.Run(ctx, []string{"GOOS=linux", "GOARCH=arm64"}, args...)
 	if err != nil {
 		return nil, err
 	}
@@ -93,14 +88,13 @@ type memory struct {
 type repair struct{ Failed, Ported, Sum string }
 
 // recall returns the memory of a program, for this version of Go and of our additions to it.
-func (p *port) recall(flags []string) *memory {
+func (p *port) recall() *memory {
 	if p.cache == "" || len(p.packages) == 0 {
 		return &memory{}
 	}
 	main := p.packages[len(p.packages)-1]
-	flags = slices.DeleteFunc(slices.Concat(p.goFlags, flags), func(flag string) bool { return !strings.HasPrefix(flag, "-tags=") })
-	key := fmt.Append(nil, main.ImportPath, main.Dir, flags, p.version, additionsSum())
-	m := &memory{file: filepath.Join(p.cache, portsFolder, sumOf(key))}
+	key := fmt.Append(nil, main.ImportPath, main.Dir, p.Tags, p.Version, additionsSum())
+	m := &memory{file: filepath.Join(p.cache, portsFolder, gobuild.Sum(key))}
 	if text, err := os.ReadFile(m.file); err != nil || json.Unmarshal(text, &m.repairs) != nil {
 		m.repairs = nil // the build finds them again
 	}

@@ -1,14 +1,14 @@
 package guest
 
 import (
-	"archive/zip"
 	"bytes"
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/internal/gobuild"
 )
 
 // library is an old module without a go.mod file. None of its packages builds for wasip1 as it is.
@@ -22,51 +22,15 @@ var library = map[string]string{
 	"tty/text":      "a package without files",
 }
 
-func writeAll(t *testing.T, files map[string]string) {
+// withLibrary creates a program that needs the library, and returns its folder.
+func withLibrary(t *testing.T) string {
 	t.Helper()
-	for name, text := range files {
-		write(t, []byte(text), name)
-	}
-}
-
-func runGo(t *testing.T, args ...string) {
-	t.Helper()
-	if out, err := exec.CommandContext(t.Context(), "go", args...).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-}
-
-// useLibrary puts the library into an empty module cache.
-func useLibrary(t *testing.T) {
-	t.Helper()
-	var packed bytes.Buffer
-	w := zip.NewWriter(&packed)
-	for name, text := range library {
-		file, _ := w.Create("lib.example/lib@v1.0.0/" + name)
-		_, _ = file.Write([]byte(text))
-	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
-	proxy := t.TempDir()
-	write(t, packed.Bytes(), proxy, "lib.example/lib/@v/v1.0.0.zip")
-	write(t, []byte("module lib.example/lib\n"), proxy, "lib.example/lib/@v/v1.0.0.mod")
-	write(t, []byte(`{"Version": "v1.0.0"}`), proxy, "lib.example/lib/@v/v1.0.0.info")
-	t.Setenv("GOPROXY", "file:///"+strings.TrimPrefix(filepath.ToSlash(proxy), "/"))
-	t.Setenv("GOSUMDB", "off")
-	t.Setenv("GOMODCACHE", t.TempDir())
-	t.Setenv("GOFLAGS", "-modcacherw -buildvcs=false")
-}
-
-// withLibrary creates a program that needs the library.
-func withLibrary(t *testing.T) {
-	t.Helper()
-	inModule(t, "tiny.example/tiny")
-	writeAll(t, map[string]string{
-		"go.mod":  "module tiny.example/tiny\n\ngo 1.24\n\nrequire lib.example/lib v1.0.0\n",
+	dir := newModule(t, map[string]string{
+		"go.mod":  "module " + tiny + "\n\ngo 1.24\n\nrequire lib.example/lib v1.0.0\n",
 		"main.go": "package main\n\nimport \"lib.example/lib\"\n\nfunc main() { lib.Print() }\n",
 	})
-	runGo(t, "mod", "tidy")
+	goRun(t, dir, "mod", "tidy")
+	return dir
 }
 
 func wantPorted(t *testing.T, wasm []byte, err error) {
@@ -81,70 +45,67 @@ func wantPorted(t *testing.T, wasm []byte, err error) {
 	}
 }
 
-// TestPort builds a program with the library in all ways in which people have it.
+// TestPort builds a program with the library in all ways in which people have it. TestPortRemembers has the
+// usual way, and TestPortTests the modules of a binary.
 func TestPort(t *testing.T) {
-	useLibrary(t)
-	near := func(file string) func(*testing.T) ([]byte, error) {
-		return func(t *testing.T) ([]byte, error) { return BuildNear(t.Context(), file) }
-	}
-	application := func(t *testing.T) ([]byte, error) { return Build(t.Context(), "tiny.example/tiny") }
-	for _, tt := range []struct {
-		name    string
-		prepare []string
-		build   func(*testing.T) ([]byte, error)
-	}{
-		{"a file", nil, near("main.go")},
-		{"a vendor folder", []string{"mod", "vendor"}, near(".")},
-		{"a workspace", []string{"work", "init", "."}, near(".")},
-		{"an application", nil, application},
+	publish(t, useProxy(t), "lib.example/lib", library)
+	for _, tt := range []struct{ name, prepare, program string }{
+		{"a file with a vendor folder", "mod vendor", "main.go"},
+		{"a workspace", "work init .", "."},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			withLibrary(t)
-			if tt.prepare != nil {
-				runGo(t, tt.prepare...)
-			}
-			wasm, err := tt.build(t)
+			t.Parallel()
+			dir := withLibrary(t)
+			goRun(t, dir, strings.Fields(tt.prepare)...)
+			wasm, err := BuildNear(t.Context(), filepath.Join(dir, tt.program))
 			wantPorted(t, wasm, err)
 		})
 	}
 }
 
-// TestPortTests builds the tests of a package that has to be ported itself.
+// TestPortTests builds the tests of a package that has to be ported itself, and checks the error for tests
+// that do not compile.
 func TestPortTests(t *testing.T) {
-	useLibrary(t)
-	withLibrary(t)
-	writeAll(t, map[string]string{
-		"main.go":       "package main\n\nfunc main() { run() }\n",
-		"main_linux.go": "package main\n\nfunc run() {}\n",
-		"main_test.go":  "package main\n\nimport \"lib.example/lib\"\n\nfunc init() { lib.Print() }\n",
-	})
-	c, _ := cacheOf(t.TempDir())
-	c.Tests = true
-	wasm, err := c.build(t.Context(), "tiny.example/tiny")
-	if err != nil || !bytes.Contains(wasm, []byte("a package without files")) {
-		t.Errorf("got %d bytes (error %v), want a program with the library", len(wasm), err)
+	publish(t, useProxy(t), "lib.example/lib", library)
+	t.Chdir(withLibrary(t))
+	s, err := gobuild.Self().Source(t.Context(), tiny)
+	if err != nil {
+		t.Fatal(err)
 	}
+	s.Tests = true
+	write(t, []byte("package main\n\nfunc main() {}\n"), "main.go")
+	write(t, []byte("package main\n\nvar wrong int = \"\"\n"), "main_test.go")
+	_, err = moduleOf(t.Context(), s, ownTarget("", false))
+	if err == nil || !strings.Contains(err.Error(), "main_test.go:3") || !strings.Contains(err.Error(), "must build for GOOS=wasip1") {
+		t.Error(err)
+	}
+	write(t, []byte("package main\n\nfunc main() { run() }\n"), "main.go")
+	write(t, []byte("package main\n\nfunc run() {}\n"), "main_linux.go")
+	write(t, []byte("package main\n\nimport \"lib.example/lib\"\n\nfunc init() { lib.Print() }\n"), "main_test.go")
+	wasm, err := moduleOf(t.Context(), s, ownTarget("", false))
+	wantTexts(t, wasm, err, "a package without files")
 }
 
 // TestPortRemembers checks that a second build knows what to port, and that neither this nor the folder
 // of the program changes the result.
 func TestPortRemembers(t *testing.T) {
-	useLibrary(t)
-	withLibrary(t)
-	c, _ := cacheOf(t.TempDir())
-	first, err := c.buildNear(t.Context(), ".")
+	publish(t, useProxy(t), "lib.example/lib", library)
+	cache, dir := t.TempDir(), withLibrary(t)
+	build := func(dir string) ([]byte, error) {
+		return moduleOf(t.Context(), gobuild.Source{Dir: dir, Package: "."}, machines(cache, programsWayOut))
+	}
+	first, err := build(dir)
 	wantPorted(t, first, err)
-	files, _ := filepath.Glob(filepath.Join(c.Cache, portsFolder, "*"))
+	files, _ := filepath.Glob(filepath.Join(cache, portsFolder, "*"))
 	if len(files) != 1 {
 		t.Fatalf("the cache has %q, want one file", files)
 	}
 	before, _ := os.Stat(files[0])
-	second, err := c.buildNear(t.Context(), ".")
+	second, err := build(dir)
 	if after, _ := os.Stat(files[0]); err != nil || !os.SameFile(before, after) {
 		t.Errorf("the second build has failed first (error %v)", err)
 	}
-	withLibrary(t)
-	third, err := c.buildNear(t.Context(), ".")
+	third, err := build(withLibrary(t))
 	if err != nil || !bytes.Equal(first, second) || !bytes.Equal(first, third) {
 		t.Errorf("the builds differ (error %v)", err)
 	}
@@ -152,6 +113,7 @@ func TestPortRemembers(t *testing.T) {
 
 // TestCannotPort checks what the error of a failed build says.
 func TestCannotPort(t *testing.T) {
+	t.Parallel()
 	const head = "package tiny.example/tiny/b does not build for the simulation (GOOS=wasip1): "
 	const tail = "\nimports: tiny.example/tiny → tiny.example/tiny/a → tiny.example/tiny/b\n" + programsWayOut
 	for _, tt := range []struct{ name, file, text, want string }{
@@ -162,13 +124,13 @@ func TestCannotPort(t *testing.T) {
 		{"a mistake", "b.go", "var _ = typo\n", "for the simulation: # tiny.example/tiny/b\nb/b.go:3:9: undefined: typo"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			inModule(t, "tiny.example/tiny")
-			writeAll(t, map[string]string{
+			t.Parallel()
+			dir := newModule(t, map[string]string{
 				"more.go":      "package main\n\nimport _ \"tiny.example/tiny/a\"\n",
 				"a/a.go":       "package a\n\nimport _ \"tiny.example/tiny/b\"\n",
 				"b/" + tt.file: "package b\n\n" + tt.text,
 			})
-			_, err := BuildNear(t.Context(), ".")
+			_, err := BuildNear(t.Context(), dir)
 			if err == nil || !strings.Contains(filepath.ToSlash(err.Error()), tt.want) || strings.Contains(err.Error(), "--fast") {
 				t.Errorf("got:\n%v\nwant:\n%s", err, tt.want)
 			}
@@ -178,7 +140,7 @@ func TestCannotPort(t *testing.T) {
 
 func TestUnknownGo(t *testing.T) {
 	t.Parallel()
-	p := &port{toolchain: &toolchain{wayOut: applicationsWayOut}, packages: []*pkg{{ImportPath: "net", Standard: true}}}
+	p := &port{toolchain: &toolchain{Job: &gobuild.Job{}, wayOut: applicationsWayOut}, packages: []*pkg{{ImportPath: "net", Standard: true}}}
 	if err := p.explain(errors.New("# net\nnet_fake.go:9: undefined: x")); !errors.Is(err, errUnknownGo) || !strings.Contains(err.Error(), "--fast") {
 		t.Errorf("got %v, want %v", err, errUnknownGo)
 	}

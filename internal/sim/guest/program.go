@@ -3,31 +3,60 @@ package guest
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
+
+	"peerlab.example/peerlab/internal/gobuild"
 )
 
-// Program builds a program that a suite in the folder near names, for machines. See SourceNear. Call
+// machines returns the target for programs that run on machines. The port keeps its memory in the folder
+// cache, unless that is "". wayOut says what to do if a program cannot be built for machines.
+func machines(cache, wayOut string) gobuild.Target {
+	compile := func(ctx context.Context, j *gobuild.Job) error {
+		t, err := newToolchain(j, cache, wayOut)
+		if err == nil {
+			err = t.build(ctx)
+		}
+		if err != nil && j.Tests {
+			const advice = "all tests of this package must build for GOOS=wasip1; move those that cannot to another package"
+			err = fmt.Errorf("%w\n%s", err, advice)
+		}
+		return err
+	}
+	return gobuild.Target{
+		OS: "wasip1", Arch: "wasm", Compile: compile,
+		Link:  "-w",                                     // without -s, because package machine needs the names of functions
+		Flags: []string{"-trimpath", "-buildvcs=false"}, // neither a folder nor a commit changes the program
+	}
+}
+
+// ownTarget returns the target for a guest. With stamped, its peers know their commit.
+func ownTarget(cache string, stamped bool) gobuild.Target {
+	t := machines(cache, applicationsWayOut)
+	t.Tags = "grpcnotrace" // so that the linker can leave out a fifth of the guest
+	if stamped {
+		t.Flags = append(t.Flags, "-buildvcs=auto")
+	}
+	return t
+}
+
+// Program builds a program that a suite in the folder near names, for machines. See gobuild.Find. Call
 // Close after the last run.
-func Program(ctx context.Context, c Config, name, near string) (*Guest, error) {
-	s, err := SourceNear(ctx, name, near)
+func Program(ctx context.Context, b gobuild.Builder, name, near string) (*Guest, error) {
+	s, err := gobuild.Find(ctx, name, near)
 	if err != nil {
 		return nil, err
 	}
-	label := fmt.Sprint(s)
-	earlier := c.labeled(label, guestFile)
-	if earlier == "" {
-		c.Say("building %s for the simulation, from the source in %s", name, s.Dir)
+	if gobuild.IsImport(name) {
+		name = s.Package
 	}
-	wasm, err := c.buildSource(ctx, s, earlier)
+	note := fmt.Sprintf("building %s for the simulation, from the source in %s", name, s.Dir)
+	module, err := b.Cached(ctx, s, machines(b.Cache, programsWayOut), note)
 	if err != nil {
 		return nil, fmt.Errorf("build %s for the simulation: %w", name, err)
 	}
-	g, err := c.guest(ctx, identity(wasm), func() ([]byte, error) { return wasm, nil })
-	if err != nil {
-		return nil, err
-	}
-	g.folders[0].label(label)
-	if err := c.announce(ctx, g, "compiling "+name+" for the simulation, once for this version of it"); err != nil {
+	g := &Guest{File: module.File, held: []*gobuild.Built{module}}
+	if g.Compiled, err = module.Compiled(ctx, "compiling "+name+" for the simulation, once for this version of it"); err != nil {
 		g.Close()
 		return nil, err
 	}
@@ -36,33 +65,36 @@ func Program(ctx context.Context, c Config, name, near string) (*Guest, error) {
 
 // BuildNear is like Program, but returns the module itself, and does not compile or cache it.
 func BuildNear(ctx context.Context, file string) ([]byte, error) {
-	return new(Config).buildNear(ctx, file)
-}
-
-func (c *Config) buildNear(ctx context.Context, file string) ([]byte, error) {
-	s, err := SourceNear(ctx, file, ".")
+	s, err := gobuild.Find(ctx, file, ".")
 	if err != nil {
 		return nil, err
 	}
-	wasm, err := c.buildSource(ctx, s, "")
+	wasm, err := moduleOf(ctx, s, machines("", programsWayOut))
 	if err != nil {
 		return nil, fmt.Errorf("build %s for the simulation: %w", file, err)
 	}
 	return wasm, nil
 }
 
-// buildSource builds a program for machines. earlier is the file of an earlier build, or "".
-func (c *Config) buildSource(ctx context.Context, s Source, earlier string) ([]byte, error) {
-	t, err := findToolchain(ctx, s.Dir)
+// Build returns the guest of the program with this import path, and does not cache it. The working folder
+// must be inside the program's module.
+func Build(ctx context.Context, program string) (wasm []byte, err error) {
+	s, err := gobuild.Self().Source(ctx, program)
+	if err == nil {
+		wasm, err = moduleOf(ctx, s, ownTarget("", true))
+	}
+	return wasm, cannotBuild("guest", err)
+}
+
+func moduleOf(ctx context.Context, s gobuild.Source, t gobuild.Target) ([]byte, error) {
+	tmp, err := os.MkdirTemp("", "peerlab-guest-")
 	if err != nil {
 		return nil, err
 	}
-	defer t.close()
-	t.cache = c.Cache
-	reuse(earlier, filepath.Join(t.tmp, guestFile))
-	flags := []string{"-buildvcs=false"} // a commit does not change the program
-	if s.Tags != "" {
-		flags = append(flags, "-tags="+s.Tags)
+	defer func() { _ = os.RemoveAll(tmp) }()
+	file := filepath.Join(tmp, "guest.wasm")
+	if err := (gobuild.Builder{}).Build(ctx, s, t, file); err != nil {
+		return nil, err
 	}
-	return t.build(ctx, s.Package, false, flags...)
+	return os.ReadFile(file)
 }

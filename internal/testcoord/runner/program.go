@@ -5,44 +5,48 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"peerlab.example/peerlab/internal/gobuild"
 	"peerlab.example/peerlab/internal/proctree"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // Find returns an error if this system has no such program, or cannot build it.
-func Find(path string) error {
-	if !IsSource(path) {
+func Find(of *suite.Suite, path string) error {
+	if !IsSource(of, path) {
 		_, err := proctree.Locate(path)
 		return err
 	}
 	if _, err := exec.LookPath("go"); err != nil {
 		return fmt.Errorf("%s is Go source, and building it needs the command go: %w", path, err)
 	}
-	return nil
+	_, err := gobuild.Find(context.Background(), path, filepath.Dir(of.File))
+	return err
 }
 
-// IsSource reports whether a program must be built. A name without a folder is in PATH.
-func IsSource(path string) bool {
-	return strings.ContainsRune(path, filepath.Separator) && suite.IsSource(path)
+// IsSource reports whether a program of a suite must be built. A name without a folder is in PATH.
+func IsSource(of *suite.Suite, path string) bool {
+	return strings.ContainsRune(path, filepath.Separator) && suite.IsSource(path) || IsNear(of, path) && gobuild.IsImport(path)
 }
 
-// Build builds Go source into a file. env has further variables for the go command.
-func Build(ctx context.Context, path, file string, env ...string) error {
-	source, err := filepath.Abs(path)
-	if err != nil {
-		return err
+// IsNear reports whether a suite names a program by a path that is relative to the suite.
+func IsNear(of *suite.Suite, path string) bool {
+	return slices.ContainsFunc(of.Files(), func(f suite.File) bool { return f.Near && slices.Contains(f.Paths, path) })
+}
+
+// Build builds a program of the job's suite into a file. See IsSource.
+func (j *Job) Build(ctx context.Context, path string, t gobuild.Target, file string) error {
+	source, err := gobuild.Find(ctx, path, filepath.Dir(j.Suite.File))
+	if err == nil {
+		err = gobuild.Builder{Say: j.Say}.Build(ctx, source, t, file)
 	}
-	cmd := exec.CommandContext(ctx, "go", "build", "-buildmode=exe", "-o", file, ".") //nolint:gosec // the user's program
-	if cmd.Dir = source; filepath.Ext(source) == ".go" {
-		cmd.Dir, cmd.Args[len(cmd.Args)-1] = filepath.Split(source)
-	}
-	cmd.Env = append(cmd.Environ(), env...)
-	if out, err := cmd.CombinedOutput(); ctx.Err() != nil {
+	switch {
+	case ctx.Err() != nil:
 		return context.Cause(ctx)
-	} else if err != nil {
-		return &UsageError{Err: fmt.Errorf("build %s: %w\n%s", path, err, strings.TrimSpace(string(out)))}
+	case err != nil:
+		return &UsageError{Err: fmt.Errorf("build %s: %w", path, err)}
 	}
 	return nil
 }

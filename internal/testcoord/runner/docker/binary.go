@@ -7,11 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"peerlab.example/peerlab/internal/atomicfile"
-	"peerlab.example/peerlab/internal/sim/guest"
+	"peerlab.example/peerlab/internal/gobuild"
 )
 
 // findSupervisor returns the path of this program as a static binary for the engine. named is the
@@ -26,16 +25,26 @@ func findSupervisor(ctx context.Context, named, arch string, say sayFunc) (file 
 	if self, err := os.Executable(); err == nil && checkBinary(self, arch) == nil {
 		return self, func() {}, nil
 	}
-	cache, err := os.UserCacheDir()
-	if err == nil {
-		c := guest.Config{Cache: filepath.Join(cache, "peerlab", "simulation"), Say: say}
-		file, release, err = guest.ForLinux(ctx, c, arch)
-	}
+	file, release, err = buildSupervisor(ctx, arch, say)
 	if err != nil && ctx.Err() == nil {
 		err = usage("containers need this program as a static binary for linux/%s: %w\n"+
 			"name such a binary with --supervisor FILE, for example from the release for linux/%[1]s", arch, err)
 	}
 	return file, release, err
+}
+
+// buildSupervisor builds this program for Linux, unless the cache has it.
+func buildSupervisor(ctx context.Context, arch string, say sayFunc) (file string, release func(), err error) {
+	cache, err := gobuild.CacheFolder()
+	if err != nil {
+		return "", nil, err
+	}
+	own := gobuild.Own{Binary: gobuild.Self(), Note: "building this program for linux/" + arch + ", once for this version of it"}
+	built, err := gobuild.Builder{Cache: cache, Say: say}.Again(ctx, own, gobuild.Target{OS: "linux", Arch: arch, Link: "-s -w"})
+	if err != nil {
+		return "", nil, err
+	}
+	return built.File, built.Close, nil
 }
 
 // checkBinary returns an error unless a file is a Go program that runs in every Linux image on arch.

@@ -7,17 +7,18 @@ import (
 	"runtime"
 	"strings"
 
+	"peerlab.example/peerlab/internal/gobuild"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // Find returns an error if this system has no such program, or cannot build it.
-func (Runner) Find(_ *suite.Suite, path string) error { return runner.Find(path) }
+func (Runner) Find(of *suite.Suite, path string) error { return runner.Find(of, path) }
 
 // build builds the programs that are Go source.
 func (all *Machines) build(ctx context.Context, programs []string) error {
 	for _, path := range programs {
-		if !runner.IsSource(path) || all.built[path] != "" {
+		if !runner.IsSource(all.job.Suite, path) || all.built[path] != "" {
 			continue
 		}
 		source, err := filepath.Abs(path)
@@ -29,7 +30,7 @@ func (all *Machines) build(ctx context.Context, programs []string) error {
 			name += ".exe"
 		}
 		file := all.folder.of(fmt.Sprint(",built", len(all.built)), name) // no peer has this name
-		if err := runner.Build(ctx, path, file); err != nil {
+		if err := all.job.Build(ctx, path, gobuild.Target{}, file); err != nil {
 			return err
 		}
 		all.built[path] = file

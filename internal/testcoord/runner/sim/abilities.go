@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"peerlab.example/peerlab/internal/disk"
+	"peerlab.example/peerlab/internal/gobuild"
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/sim/guest"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -47,6 +47,6 @@ func (s *Simulator) Lacks(a suite.Ability) error {
 
 // Find returns an error if the source of a program is missing.
 func (*Simulator) Find(of *suite.Suite, path string) error {
-	_, err := guest.SourceNear(context.Background(), unwrap(of, path), filepath.Dir(of.File))
+	_, err := gobuild.Find(context.Background(), unwrap(of, path), filepath.Dir(of.File))
 	return err
 }

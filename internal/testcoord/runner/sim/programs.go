@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/internal/atomicfile"
+	"peerlab.example/peerlab/internal/gobuild"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/guest"
 	"peerlab.example/peerlab/internal/testcoord/runner"
@@ -118,11 +119,11 @@ func (s *Simulator) program(ctx context.Context, setup *runner.Setup, f sim.Name
 	if s.programs[f.From] != "" {
 		return s.programs[f.From], nil
 	}
-	c, err := guestConfig(setup)
+	b, err := newBuilder(setup)
 	if err != nil {
 		return "", err
 	}
-	g, err := guest.Program(ctx, c, f.From, f.Near)
+	g, err := guest.Program(ctx, b, f.From, f.Near)
 	if err != nil {
 		return "", err
 	}
@@ -131,10 +132,7 @@ func (s *Simulator) program(ctx context.Context, setup *runner.Setup, f sim.Name
 	return g.File, nil
 }
 
-func guestConfig(setup *runner.Setup) (guest.Config, error) {
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return guest.Config{}, fmt.Errorf("find a folder for the cache of the simulation: %w; set XDG_CACHE_HOME", err)
-	}
-	return guest.Config{Cache: filepath.Join(cache, "peerlab", "simulation"), Say: setup.Say}, nil
+func newBuilder(setup *runner.Setup) (gobuild.Builder, error) {
+	cache, err := gobuild.CacheFolder()
+	return gobuild.Builder{Cache: cache, Say: setup.Say}, err
 }

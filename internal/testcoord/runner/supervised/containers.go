@@ -42,7 +42,7 @@ func (*Containers) Find(of *suite.Suite, path string) error {
 	if !isSent(of, path) {
 		return nil
 	}
-	return runner.Find(path)
+	return runner.Find(of, path)
 }
 
 // Protect gives a run its own CA, and a token unless the user has set one. With --insecure, it does

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"peerlab.example/peerlab/internal/atomicfile"
+	"peerlab.example/peerlab/internal/gobuild"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -19,8 +20,7 @@ import (
 // isSent reports whether machines get a program from the coordinator. They have their own for names in
 // PATH and for paths that the suite spells as absolute, except those of Go source.
 func isSent(of *suite.Suite, program string) bool {
-	isNear := func(f suite.File) bool { return f.Near && slices.Contains(f.Paths, program) }
-	return runner.IsSource(program) || slices.ContainsFunc(of.Files(), isNear)
+	return runner.IsSource(of, program) || runner.IsNear(of, program)
 }
 
 // files sends the programs and files of a suite to machines. It is safe for concurrent use.
@@ -57,7 +57,7 @@ func newFiles(of *suite.Suite) *files {
 				folders = append(folders, filepath.Dir(whole))
 			}
 			name := path.Join(fmt.Sprint(slices.Index(folders, filepath.Dir(whole))+1), filepath.Base(whole))
-			all.list = append(all.list, file{local, name, f.Program, f.Program && runner.IsSource(local)})
+			all.list = append(all.list, file{local, name, f.Program, f.Program && runner.IsSource(of, local)})
 		}
 	}
 	return all
@@ -133,7 +133,7 @@ func (all *files) put(ctx context.Context, m *machine, e suite.Entry, source, fo
 	const most = 1 << 20 // below gRPC's limit for a message
 	var data []byte
 	if !e.Mode.IsDir() {
-		if data, err = all.read(ctx, file{path: e.From, source: source}, m.hello); err != nil {
+		if data, err = all.read(ctx, file{path: e.From, source: source}, m); err != nil {
 			return err
 		}
 	} else if !m.hello.GetTakesCopies() { // it would make a file; the files inside make the folder
@@ -154,18 +154,18 @@ func (all *files) put(ctx context.Context, m *machine, e suite.Entry, source, fo
 }
 
 // read returns the content of a file for a machine. Go source is built once for each system.
-func (all *files) read(ctx context.Context, f file, machine *supervisorv1.Hello) ([]byte, error) {
+func (all *files) read(ctx context.Context, f file, m *machine) ([]byte, error) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	key := [2]string{f.path}
 	if f.source {
-		key[1] = machine.GetOs() + "/" + machine.GetArch()
+		key[1] = m.hello.GetOs() + "/" + m.hello.GetArch()
 	}
 	c, ok := all.contents[key]
 	switch {
 	case ok:
 	case f.source:
-		c.data, c.err = build(ctx, f.path, machine)
+		c.data, c.err = m.build(ctx, f.path)
 	default:
 		if c.data, c.err = os.ReadFile(f.path); c.err != nil {
 			c.err = fmt.Errorf("read %s: %w", f.path, atomicfile.Reason(c.err))
@@ -176,14 +176,14 @@ func (all *files) read(ctx context.Context, f file, machine *supervisorv1.Hello)
 }
 
 // build returns a program that needs nothing from the image of a machine.
-func build(ctx context.Context, source string, machine *supervisorv1.Hello) ([]byte, error) {
+func (m *machine) build(ctx context.Context, source string) ([]byte, error) {
 	dir, err := os.MkdirTemp("", "peerlab-build-")
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	out := filepath.Join(dir, "program")
-	if err := runner.Build(ctx, source, out, "CGO_ENABLED=0", "GOOS="+machine.GetOs(), "GOARCH="+machine.GetArch()); err != nil {
+	if err := m.all.job.Build(ctx, source, gobuild.Target{OS: m.hello.GetOs(), Arch: m.hello.GetArch()}, out); err != nil {
 		return nil, err
 	}
 	return os.ReadFile(out)

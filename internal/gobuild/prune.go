@@ -1,4 +1,4 @@
-package guest
+package gobuild
 
 import (
 	"context"
@@ -16,7 +16,7 @@ const (
 	// cacheLimit is the size of the cache in bytes. It leaves room below 1 GB for a new program, which
 	// is written before old ones are deleted.
 	cacheLimit = 880_000_000
-	// growth is about how many times larger compiled code is than its guest.
+	// growth is about how many times larger compiled code is than its module.
 	growth = 4
 	// unlockedFor is how long a folder of an older release counts as in use, because these releases
 	// take no locks.
@@ -26,7 +26,7 @@ const (
 // oldPrefixes begin the names of the folders of older releases.
 var oldPrefixes = []string{"program-", "guest-"}
 
-// entry is a folder with a guest or a host.
+// entry is a folder with a program.
 type entry struct {
 	dir  string
 	used time.Time
@@ -34,13 +34,13 @@ type entry struct {
 }
 
 // entries returns the folders of the cache, the most recently used first.
-func (c *Config) entries() (all []entry) {
-	names, _ := os.ReadDir(c.Cache)
+func (b Builder) entries() (all []entry) {
+	names, _ := os.ReadDir(b.Cache)
 	for _, e := range names {
 		begins := func(prefix string) bool { return strings.HasPrefix(e.Name(), prefix) }
 		old := slices.ContainsFunc(oldPrefixes, begins)
-		if info, err := e.Info(); err == nil && e.IsDir() && (old || begins(guestPrefix) || begins(hostPrefix)) {
-			all = append(all, entry{filepath.Join(c.Cache, e.Name()), info.ModTime(), old})
+		if info, err := e.Info(); err == nil && e.IsDir() && (old || begins(module.prefix) || begins(native.prefix)) {
+			all = append(all, entry{filepath.Join(b.Cache, e.Name()), info.ModTime(), old})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b entry) int { return b.used.Compare(a.used) })
@@ -57,7 +57,7 @@ func (e entry) size() (size int64) {
 		}
 		return nil
 	})
-	if info, err := os.Stat(filepath.Join(e.dir, guestFile)); err == nil && !compiled(filepath.Join(e.dir, compiledFolder)) {
+	if info, err := os.Stat(filepath.Join(e.dir, module.file)); err == nil && !compiled(filepath.Join(e.dir, compiledFolder)) {
 		size += growth * info.Size()
 	}
 	return size
@@ -74,21 +74,17 @@ func (e entry) idle() bool {
 	return free
 }
 
-// prune deletes the least recently used folders that no process needs, until the rest fits into limit.
-func (c *Config) prune(ctx context.Context, limit int64) {
-	defer c.lock(ctx, folderLock)()
+// prune keeps the most recently used folders that fit into limit, and deletes all others that no process
+// needs. An older folder that cannot go yet does not push out a newer one, which the next run would build again.
+func (b Builder) prune(ctx context.Context, limit int64) {
+	defer b.lock(ctx, folderLock)()
 	if ctx.Err() != nil { // the lock may be missing
 		return
 	}
-	all := c.entries()
-	sizes, total := make([]int64, len(all)), int64(0)
-	for i, e := range all {
-		sizes[i] = e.size()
-		total += sizes[i]
-	}
-	for i, e := range slices.Backward(all) {
-		if total > limit && e.idle() && os.RemoveAll(e.dir) == nil { // if this fails, the next run tries again
-			total -= sizes[i]
+	total := int64(0)
+	for _, e := range b.entries() {
+		if total += e.size(); total > limit && e.idle() {
+			_ = os.RemoveAll(e.dir) // if this fails, the next run tries again
 		}
 	}
 }

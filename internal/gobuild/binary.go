@@ -1,4 +1,4 @@
-package guest
+package gobuild
 
 import (
 	"bytes"
@@ -20,15 +20,16 @@ import (
 // looseFiles is the import path of a program that was built from a list of files.
 const looseFiles = "command-line-arguments"
 
-// binary is what a program from the go command tells about its source.
-type binary struct {
-	file    string
-	program string           // the import path of its main package
-	info    *debug.BuildInfo // nil if it is unknown
+// Binary is what a program from the go command tells about its source.
+type Binary struct {
+	Program string // the import path of its main package
+
+	file string
+	info *debug.BuildInfo // nil if it is unknown
 }
 
-// readBinary returns nil if a file is not a program in Go.
-func readBinary(file string) *binary {
+// ReadBinary returns nil if a file is not a program in Go.
+func ReadBinary(file string) *Binary {
 	if runtime.GOOS == "wasip1" { // so that the linker leaves the readers out of the guest
 		return nil
 	}
@@ -36,11 +37,14 @@ func readBinary(file string) *binary {
 	if err != nil {
 		return nil
 	}
-	return &binary{file, info.Path, info}
+	return &Binary{info.Path, file, info}
 }
 
-// setting returns a setting of the build, such as "-tags".
-func (b *binary) setting(key string) string {
+// Setting returns a setting of the build, such as "-tags", or "".
+func (b *Binary) Setting(key string) string {
+	if b.info == nil {
+		return ""
+	}
 	for _, s := range b.info.Settings {
 		if s.Key == key {
 			return s.Value
@@ -49,9 +53,11 @@ func (b *binary) setting(key string) string {
 	return ""
 }
 
+func (b *Binary) trimmed() bool { return b.Setting("-trimpath") == "true" }
+
 // mainFile returns the path that the file with the function main had during the build. It is "" after a
 // build with -trimpath.
-func (b *binary) mainFile() string {
+func (b *Binary) mainFile() string {
 	if runtime.GOOS == "wasip1" {
 		return ""
 	}
@@ -91,7 +97,7 @@ func lineTables(program []byte) iter.Seq[[]byte] {
 
 // module returns the folder of a module in which the program can be built, or "". It prefers the place
 // where the binary was built. Then it tries the folders in near, and those above them.
-func (b *binary) module(ctx context.Context, near ...string) string {
+func (b *Binary) module(ctx context.Context, near ...string) string {
 	var places []string
 	if b.info != nil {
 		if file := b.mainFile(); file != "" {
@@ -116,12 +122,12 @@ func (b *binary) module(ctx context.Context, near ...string) string {
 }
 
 // notFound returns the error for a program without a module. where says where its source must be.
-func (b *binary) notFound(where string) error {
+func (b *Binary) notFound(where string) error {
 	if b.info != nil && b.info.Main.Sum != "" {
 		module := b.info.Main.Path + "@" + b.info.Main.Version
 		return fmt.Errorf("%s is not in Go's module cache; get it with `go mod download %[1]s`", module)
 	}
-	return fmt.Errorf("found no module with the package %s; %s", b.program, where)
+	return fmt.Errorf("found no module with the package %s; %s", b.Program, where)
 }
 
 func first(folders []string, fits func(string) bool) string {
@@ -147,22 +153,24 @@ var (
 )
 
 // partOf reports whether the program is a package of the module at root.
-func (b *binary) partOf(root string) bool {
+func (b *Binary) partOf(root string) bool {
 	mod, _ := os.ReadFile(filepath.Join(root, "go.mod")) // most folders have none
 	found := moduleLine.FindSubmatch(mod)
 	if root == "" || found == nil {
 		return false
 	}
-	rest, ok := strings.CutPrefix(b.program+"/", string(found[1])+"/")
+	rest, ok := strings.CutPrefix(b.Program+"/", string(found[1])+"/")
 	dir := filepath.Join(root, filepath.FromSlash(rest))
 	return ok && len(goFiles(dir)) > 0 && first(above(dir), hasModule) == root
 }
 
 func hasModule(dir string) bool { return exists(filepath.Join(dir, "go.mod")) }
 
+func inModule(dir string) bool { return first(above(dir), hasModule) != "" }
+
 // usedBy reports whether the module at root requires the program's module, and knows all modules in
 // the binary with the same checksums.
-func (b *binary) usedBy(root string) bool {
+func (b *Binary) usedBy(root string) bool {
 	mod, _ := os.ReadFile(filepath.Join(root, "go.mod"))
 	if b.info == nil || !slices.Contains(strings.Fields(moduleLine.ReplaceAllString(string(mod), "")), b.info.Main.Path) {
 		return false
@@ -173,19 +181,19 @@ func (b *binary) usedBy(root string) bool {
 }
 
 // downloaded returns the folder for the program's module in Go's module cache.
-func (b *binary) downloaded(ctx context.Context) string {
-	cache, err := goCommand(ctx, "env", "GOMODCACHE").Output()
+func (b *Binary) downloaded(ctx context.Context) string {
+	g, err := findGo(ctx, filepath.Dir(b.file))
 	if err != nil {
 		return ""
 	}
 	escape := func(letter string) string { return "!" + strings.ToLower(letter) }
 	name := capital.ReplaceAllStringFunc(b.info.Main.Path+"@"+b.info.Main.Version, escape)
-	return filepath.Join(string(bytes.TrimSpace(cache)), filepath.FromSlash(name))
+	return filepath.Join(g.Modules, filepath.FromSlash(name))
 }
 
 // moduleBelow returns the folder of the program's module if it is the only such module just below the
 // given folders, or next to one of them. Otherwise it returns "".
-func (b *binary) moduleBelow(folders ...string) string {
+func (b *Binary) moduleBelow(folders ...string) string {
 	if b.info.Main.Sum != "" {
 		return ""
 	}

@@ -1,4 +1,4 @@
-package guest
+package gobuild
 
 import (
 	"context"
@@ -11,18 +11,12 @@ import (
 	"strings"
 )
 
-// Source says how to build a program that a suite names.
-type Source struct {
-	Dir     string // the working folder of the go command
-	Package string // its argument: ".", an import path, or the name of a file
-	Tags    string // with commas
-}
-
 const otherRunners = "run the suite with --runner process or --runner netns"
 
-// SourceNear finds the source of a program that a suite in the folder near names. The program is the
-// folder of a main package, one of its files, or a binary. A name without a folder may be in PATH.
-func SourceNear(ctx context.Context, name, near string) (Source, error) {
+// Find finds the source of a program that a suite in the folder near names. The program is the folder of
+// a main package, one of its files, a binary, or an import path (see IsImport). A name without a folder may
+// be in PATH. Only the simulation needs the source of a binary, so those errors speak of it.
+func Find(ctx context.Context, name, near string) (Source, error) {
 	path, err := filepath.Abs(name)
 	if err != nil {
 		return Source{}, err
@@ -42,8 +36,11 @@ func SourceNear(ctx context.Context, name, near string) (Source, error) {
 		return Source{Dir: file, Package: "."}, nil
 	case err == nil && isGo(file):
 		return sourceFile(file)
+	case err != nil && IsImport(file):
+		dir, importPath := splitImport(file)
+		return findImport(ctx, dir, importPath)
 	}
-	b := readBinary(file)
+	b := ReadBinary(file)
 	s, _ := sourceFile(path + ".go")
 	switch {
 	case s.Dir != "" && readGo(path+".go").main:
@@ -59,22 +56,22 @@ func SourceNear(ctx context.Context, name, near string) (Source, error) {
 		return Source{}, fmt.Errorf("there is no program %s; name the folder of a main package in Go, or its binary", name)
 	}
 	if b != nil {
-		s.Tags = b.setting("-tags")
+		s.Tags, s.binary = b.Setting("-tags"), b
 	}
 	return s, nil
 }
 
 // source finds the source of a binary that a suite in the folder near names.
-func (b *binary) source(ctx context.Context, near string) (Source, error) {
+func (b *Binary) source(ctx context.Context, near string) (Source, error) {
 	dir := filepath.Dir(b.file)
-	if b.program == looseFiles || b.info.Main.Path == "" {
+	if b.Program == looseFiles || b.info.Main.Path == "" {
 		if file := b.mainFile(); exists(file) {
 			return sourceFile(file)
 		}
 	} else if root := b.module(ctx, dir, near, "."); root != "" {
-		return Source{Dir: root, Package: b.program}, nil
+		return Source{Dir: root, Package: b.Program}, nil
 	} else if root := b.moduleBelow(dir, near, "."); root != "" {
-		return Source{Dir: root, Package: b.program}, nil
+		return Source{Dir: root, Package: b.Program}, nil
 	}
 	if hasMain(dir) {
 		return Source{Dir: dir, Package: "."}, nil
@@ -83,13 +80,13 @@ func (b *binary) source(ctx context.Context, near string) (Source, error) {
 }
 
 // sourceFile returns the source of the program with a file. That is the file's whole package, unless
-// its folder has several programs or packages, or is in no module.
+// its folder has several programs or packages, or is in no module. See also Builder.Build.
 func sourceFile(file string) (Source, error) {
 	dir, named := filepath.Dir(file), readGo(file)
 	if !named.inMain {
 		return Source{}, fmt.Errorf("%s is not in a package main; name the folder of a program", file)
 	}
-	whole, mains := !named.ignored && first(above(dir), hasModule) != "", 0
+	whole, mains := !named.ignored && inModule(dir), 0
 	others := builtFiles(dir)
 	for _, f := range others {
 		whole = whole && f.inMain
@@ -98,7 +95,7 @@ func sourceFile(file string) (Source, error) {
 		}
 	}
 	if whole && mains == 1 && len(others) > 1 {
-		return Source{Dir: dir, Package: "."}, nil
+		return Source{Dir: dir, Package: ".", file: filepath.Base(file)}, nil
 	}
 	return Source{Dir: dir, Package: filepath.Base(file)}, nil
 }

@@ -1,7 +1,6 @@
-package guest
+package gobuild
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,38 +12,32 @@ import (
 	"time"
 )
 
-// wasm is the beginning of a guest, which is all that Find checks.
 var wasm = []byte("\x00asm, and so on")
 
-// cacheOf returns a Config and the text that it shows to the user.
-func cacheOf(dir string) (*Config, *strings.Builder) {
+// cacheOf returns a Builder and the text that it shows to the user.
+func cacheOf(dir string) (Builder, *strings.Builder) {
 	said := &strings.Builder{}
 	say := func(format string, args ...any) { _, _ = fmt.Fprintf(said, format+"\n", args...) }
-	self, _ := os.Executable()
-	return &Config{Cache: dir, Say: say, executable: self}, said
+	return Builder{Cache: dir, Say: say}, said
 }
 
-// find returns a guest as if it were embedded in this program.
-func find(t *testing.T, c *Config, wasm []byte) (*Guest, error) {
+// put puts a module into the cache, and prepares its compilation.
+func put(t *testing.T, c Builder, wasm []byte) (*Built, error) {
 	t.Helper()
-	g, err := c.guest(t.Context(), sumOf(wasm), func() ([]byte, error) { return wasm, nil })
+	p, err := c.Put(t.Context(), Target{Arch: "wasm"}, Sum(wasm), func() ([]byte, error) { return wasm, nil })
 	if err != nil {
 		return nil, err
 	}
-	t.Cleanup(g.Close)
-	return g, c.announce(t.Context(), g, compiling)
+	t.Cleanup(p.Close)
+	_, err = p.Compiled(t.Context(), "compiling the guest")
+	return p, err
 }
 
-func write(t *testing.T, data []byte, path ...string) string {
+func setAge(t *testing.T, path string, age time.Duration) {
 	t.Helper()
-	file := filepath.Join(path...)
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+	if err := os.Chtimes(path, time.Time{}, time.Now().Add(-age)); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(file, data, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return file
 }
 
 // TestCompilingIsAnnounced checks that a folder without compiled code does not count as compiled.
@@ -54,20 +47,20 @@ func TestCompilingIsAnnounced(t *testing.T) {
 	announced := func() bool {
 		t.Helper()
 		said.Reset()
-		if _, err := find(t, c, wasm); err != nil {
+		if _, err := put(t, c, wasm); err != nil {
 			t.Fatal(err)
 		}
 		return strings.Contains(said.String(), "compiling the guest")
 	}
-	g, err := find(t, c, wasm)
+	g, err := put(t, c, wasm)
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, nil, g.Compiled, "wazero", "half.1.tmp")
+	write(t, "", g.dir(), compiledFolder, "wazero", "half.1.tmp")
 	if !announced() {
 		t.Error("after a failed compilation, the next one is not announced")
 	}
-	write(t, nil, g.Compiled, "wazero", "whole")
+	write(t, "", g.dir(), compiledFolder, "wazero", "whole")
 	if announced() {
 		t.Error("a compilation is announced for a compiled guest")
 	}
@@ -81,13 +74,13 @@ func TestReadOnlyCache(t *testing.T) {
 		t.Skip("this user can write to read-only folders")
 	}
 	c, _ := cacheOf(t.TempDir())
-	g, err := find(t, c, wasm)
+	g, err := put(t, c, wasm)
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, nil, g.Compiled, "wazero", "whole")
+	write(t, "", g.dir(), compiledFolder, "wazero", "whole")
 	protect := func(mode fs.FileMode) {
-		for _, dir := range []string{g.Compiled, filepath.Dir(g.File), c.Cache} {
+		for _, dir := range []string{filepath.Join(g.dir(), compiledFolder), g.dir(), c.Cache} {
 			if err := os.Chmod(dir, mode); err != nil {
 				t.Fatal(err)
 			}
@@ -95,16 +88,16 @@ func TestReadOnlyCache(t *testing.T) {
 	}
 	protect(0o500)
 	defer protect(0o700)
-	if _, err := find(t, c, wasm); err != nil {
+	if _, err := put(t, c, wasm); err != nil {
 		t.Error(err)
 	}
 	protect(0o700)
-	if err := os.Remove(filepath.Join(g.Compiled, "wazero", "whole")); err != nil {
+	if err := os.Remove(filepath.Join(g.dir(), compiledFolder, "wazero", "whole")); err != nil {
 		t.Fatal(err)
 	}
 	protect(0o500)
 	for _, guest := range [][]byte{wasm, []byte("\x00asm, and another one")} {
-		if _, err := find(t, c, guest); !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), "XDG_CACHE_HOME") {
+		if _, err := put(t, c, guest); !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), "XDG_CACHE_HOME") {
 			t.Errorf("guest %q: got %v, want a permission error that names XDG_CACHE_HOME", guest, err)
 		}
 	}
@@ -113,9 +106,9 @@ func TestReadOnlyCache(t *testing.T) {
 // TestNoCache checks that the error for a missing cache folder says how to choose another.
 func TestNoCache(t *testing.T) {
 	t.Parallel()
-	c, said := cacheOf(filepath.Join(write(t, nil, t.TempDir(), "file"), "cache"))
-	_, found := find(t, c, wasm)
-	_, built := c.find(t.Context(), embeddedFor)
+	c, said := cacheOf(filepath.Join(write(t, "", t.TempDir(), "file"), "cache"))
+	_, found := put(t, c, wasm)
+	_, built := c.Again(t.Context(), Own{Binary: Self()}, Target{})
 	for _, err := range []error{found, built} {
 		if err == nil || !strings.Contains(err.Error(), "XDG_CACHE_HOME") {
 			t.Errorf("got %v, want an error that names XDG_CACHE_HOME", err)
@@ -130,9 +123,9 @@ func TestNoCache(t *testing.T) {
 func TestPrune(t *testing.T) {
 	t.Parallel()
 	c, _ := cacheOf(t.TempDir())
-	var held []*folder
+	var held []*Built
 	for range 2 { // like two processes
-		f, err := c.hold(t.Context(), "wasm-held")
+		f, err := c.hold(t.Context(), filepath.Join(c.Cache, "wasm-held", module.file))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -142,10 +135,8 @@ func TestPrune(t *testing.T) {
 		"wasm-new": 0, "host-recent": time.Minute, "wasm-older": 2 * time.Minute, "program-running": time.Hour,
 		"program-old": 3 * time.Hour, "guest-old": 4 * time.Hour, "wasm-held": 5 * time.Hour, "another": 6 * time.Hour,
 	} {
-		write(t, make([]byte, 100), c.Cache, name, compiledFolder, "wazero", "code")
-		if err := os.Chtimes(filepath.Join(c.Cache, name), time.Time{}, time.Now().Add(-age)); err != nil {
-			t.Fatal(err)
-		}
+		write(t, strings.Repeat("x", 100), c.Cache, name, compiledFolder, "wazero", "code")
+		setAge(t, filepath.Join(c.Cache, name), age)
 	}
 	check := func(limit int64, want string) {
 		t.Helper()
@@ -159,11 +150,11 @@ func TestPrune(t *testing.T) {
 		}
 	}
 	check(700, "another guest-old host-recent program-old program-running wasm-held wasm-new wasm-older")
-	check(699, "another host-recent program-old program-running wasm-held wasm-new wasm-older")
-	check(400, "another host-recent program-running wasm-held wasm-new")
-	held[0].release()
+	check(599, "another host-recent program-old program-running wasm-held wasm-new wasm-older")
+	check(200, "another host-recent program-running wasm-held wasm-new")
+	_ = held[0].used.Close()
 	check(0, "another program-running wasm-held")
-	held[1].release()
+	_ = held[1].used.Close()
 	check(0, "another program-running")
 }
 
@@ -171,11 +162,11 @@ func TestPrune(t *testing.T) {
 func TestRoomForCompiledCode(t *testing.T) {
 	t.Parallel()
 	c, _ := cacheOf(t.TempDir())
-	old := write(t, nil, c.Cache, "wasm-old", compiledFolder, "wazero", "code")
+	old := write(t, "", c.Cache, "wasm-old", compiledFolder, "wazero", "code")
 	if err := os.Truncate(old, cacheLimit-2*int64(len(wasm))); err != nil { // takes no room on the disk
 		t.Fatal(err)
 	}
-	g, err := find(t, c, wasm)
+	g, err := put(t, c, wasm)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -184,28 +175,22 @@ func TestRoomForCompiledCode(t *testing.T) {
 	}
 }
 
-// TestInvalidGuestFile checks that Find returns a FileError and caches nothing.
-func TestInvalidGuestFile(t *testing.T) {
+// TestFullCache checks that a program stays for the next run, although other processes fill the cache.
+func TestFullCache(t *testing.T) {
 	t.Parallel()
 	c, _ := cacheOf(t.TempDir())
-	dir := t.TempDir()
-	for _, file := range []string{filepath.Join(dir, "none"), dir, write(t, []byte("\x7fELF"), dir, "program"), write(t, nil, dir, "empty")} {
-		c.File = file
-		_, err := Find(t.Context(), *c)
-		if wrong := (*FileError)(nil); !errors.As(err, &wrong) {
-			t.Errorf("%s: got %v, want a FileError", file, err)
-		}
-	}
-	if entries, err := os.ReadDir(c.Cache); err != nil || len(entries) > 0 {
-		t.Errorf("the cache has %v (error %v), want nothing", entries, err)
-	}
-	c.File, c.Tests = write(t, wasm, dir, "guest"), true
-	g, err := Find(t.Context(), *c)
+	p, err := put(t, c, wasm)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer g.Close()
-	if got, err := os.ReadFile(g.File); err != nil || !bytes.Equal(got, wasm) {
-		t.Errorf("got the guest %q (error %v), want %q", got, err, wasm)
+	other := write(t, "", c.Cache, "guest-of-an-older-release", "code") // counts as in use for hours
+	if err := os.Truncate(other, cacheLimit+1); err != nil {
+		t.Fatal(err)
+	}
+	setAge(t, p.dir(), time.Hour) // a long run
+	setAge(t, filepath.Dir(other), time.Minute)
+	p.Close()
+	if !exists(p.File) {
+		t.Error("the program of the latest run is gone")
 	}
 }

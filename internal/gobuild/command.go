@@ -1,0 +1,132 @@
+package gobuild
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Go is the toolchain that the go command chooses in a folder. It may be another one than in PATH.
+type Go struct {
+	Dir     string   // the working folder
+	Root    string   // GOROOT
+	Version string   // such as "go1.26.8"
+	Modules string   // the module cache
+	Work    string   // the go.work file; not a path if there is none
+	Env     []string // in addition to the variables of this process
+
+	goFlags string // the variable GOFLAGS
+}
+
+// findGo asks the go command in PATH for the toolchain. That command may have to download it.
+func findGo(ctx context.Context, dir string) (*Go, error) {
+	if real, err := filepath.EvalSymlinks(dir); err == nil && inModule(real) {
+		dir = real // the folder with the link may be in another module
+	}
+	g := &Go{Dir: dir}
+	out, err := g.Run(ctx, nil, "env", "-json", "GOROOT", "GOVERSION", "GOMODCACHE", "GOWORK", "GOFLAGS")
+	if err != nil {
+		return nil, err
+	}
+	var is struct{ GOROOT, GOVERSION, GOMODCACHE, GOWORK, GOFLAGS string }
+	if err := json.Unmarshal(out, &is); err != nil {
+		return nil, fmt.Errorf("read the output of go env: %w", err)
+	}
+	g.Root, g.Version, g.Modules, g.Work, g.goFlags = is.GOROOT, is.GOVERSION, is.GOMODCACHE, is.GOWORK, is.GOFLAGS
+	return g, nil
+}
+
+// Run runs the go command of the toolchain with more variables, and returns its standard output. The
+// error has its other output.
+func (g *Go) Run(ctx context.Context, env []string, args ...string) ([]byte, error) {
+	name, own := "go", []string{"PWD=" + g.Dir}
+	if g.Root != "" { // it must not switch again, because an overlay fits only one GOROOT
+		name, own = filepath.Join(g.Root, "bin", "go"), append(own, "GOROOT="+g.Root, "GOTOOLCHAIN=local")
+	}
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, name, args...) //nolint:gosec // the toolchain of the user
+	cmd.Dir, cmd.Env, cmd.Stderr, cmd.WaitDelay = g.Dir, slices.Concat(os.Environ(), own, g.Env, env), &stderr, time.Second
+	out, err := cmd.Output()
+	switch text := strings.TrimSpace(stderr.String()); {
+	case err == nil:
+	case ctx.Err() != nil:
+		err = context.Cause(ctx)
+	case text != "":
+		err = errors.New(text + adviceOnVersion(text))
+	}
+	return out, err
+}
+
+var needsNewerGo = regexp.MustCompile(`requires go >= (\d+\.\d+)(\S*)`)
+
+// adviceOnVersion returns a further line for the output of a go command that is too old, or "".
+func adviceOnVersion(output string) string {
+	found := needsNewerGo.FindStringSubmatch(output)
+	if found == nil {
+		return ""
+	}
+	if found[2] == "" { // a version of the language is no name of a toolchain
+		found[2] = ".0"
+	}
+	return fmt.Sprintf("\ninstall Go %s or newer, or let Go download it: set GOTOOLCHAIN=go%[1]s", found[1]+found[2])
+}
+
+// InModuleCache reports whether a file is in the module cache.
+func (g *Go) InModuleCache(path string) bool {
+	return g.Modules != "" && strings.HasPrefix(path, filepath.Clean(g.Modules)+string(filepath.Separator))
+}
+
+// buildFor makes the go command build for another system. GOFLAGS may have flags that need a C compiler,
+// or that such a system lacks. Later flags turn them off.
+func (g *Go) buildFor(system, arch string) {
+	const off = " -race=false -msan=false -asan=false -linkshared=false -buildmode=default"
+	g.Env = append(g.Env, "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED=0", "GOFLAGS="+g.goFlags+off)
+}
+
+// flag returns the value of a flag in GOFLAGS, such as "tags", or "".
+func (g *Go) flag(name string) (value string) {
+	for _, word := range flagWord.FindAllString(g.goFlags, -1) {
+		if v, ok := strings.CutPrefix(bareFlag(word), name+"="); ok {
+			value = v
+		}
+	}
+	return value
+}
+
+// flagWord matches a word in a list of flags. The go command knows quotes only around whole words.
+var flagWord = regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`)
+
+// bareFlag returns a word without its quotes and its first dashes.
+func bareFlag(word string) string {
+	if len(word) > 1 && strings.Contains(`'"`, word[:1]) {
+		word = word[1 : len(word)-1]
+	}
+	return strings.TrimLeft(word, "-")
+}
+
+// varsOf returns the flags -X in a value of -ldflags, with their quotes.
+func varsOf(ldflags string) string {
+	if !strings.HasPrefix(strings.TrimSpace(ldflags), "-") {
+		_, ldflags, _ = strings.Cut(ldflags, "=") // after a pattern, such as "all"
+	}
+	var vars []string
+	words := flagWord.FindAllString(ldflags, -1)
+	for i, word := range words {
+		switch flag := bareFlag(word); {
+		case flag == "X" && i+1 < len(words):
+			vars = append(vars, word, words[i+1])
+		case strings.HasPrefix(flag, "X="):
+			vars = append(vars, word)
+		}
+	}
+	return strings.Join(vars, " ")
+}

@@ -1,0 +1,91 @@
+package gobuild
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestFind checks the ways to name a program, and the errors for what is none.
+func TestFind(t *testing.T) {
+	t.Parallel()
+	root, outside := newModule(t, map[string]string{
+		"main.go": prints("tiny"), "lib/lib.go": "package lib\n", "script": "#!/bin/sh\n",
+		"cmd/kv/main.go": prints("kv"), "cmd/kv/store.go": "package main\n", "cmd/kv/main_test.go": "package main_test\n",
+		"many/a.go": prints("a"), "many/b.go": prints("b"),
+	}), t.TempDir()
+	goRun(t, root, "build", "-trimpath", "-tags=x,y", "-o", "kv", "./cmd/kv")
+	goRun(t, root, "build", "-trimpath=false", "-o", filepath.Join(outside, "loose"), "many/a.go")
+	kv := read(t, root, "kv")
+	far := write(t, kv, outside, "go", "bin", "kv")
+	in := func(path string) string { return filepath.Join(root, path) }
+	ofBinary := Source{Dir: root, Package: "tiny.example/tiny/cmd/kv", Tags: "x,y"}
+	for _, tt := range []struct {
+		what, name, near string
+		want             Source
+		wrong            string
+	}{
+		{"a folder", in("cmd/kv"), ".", Source{Dir: in("cmd/kv"), Package: "."}, ""},
+		{"a file of a package", in("cmd/kv/store.go"), ".", Source{Dir: in("cmd/kv"), Package: "."}, ""},
+		{"one of several programs", in("many/b.go"), ".", Source{Dir: in("many"), Package: "b.go"}, ""},
+		{"a file without its ending", in("many/b"), ".", Source{Dir: in("many"), Package: "b.go"}, ""},
+		{"a binary that is not built", in("cmd/kv/kv"), ".", Source{Dir: in("cmd/kv"), Package: "."}, ""},
+		{"a binary next to another package", in("kv"), ".", ofBinary, ""},
+		{"a binary in bin", write(t, kv, root, "bin", "kv"), ".", ofBinary, ""},
+		{"a suite in the module", far, in("lib"), ofBinary, ""},
+		{"a suite above the module", far, filepath.Dir(root), ofBinary, ""},
+		{"a binary from a file", filepath.Join(outside, "loose"), ".", Source{Dir: in("many"), Package: "a.go"}, ""},
+		{"a binary without source", far, ".", Source{}, "no module with the package tiny.example/tiny/cmd/kv"},
+		{"a script", in("script"), ".", Source{}, "--runner process"},
+		{"a library", in("lib"), ".", Source{}, "without a main package"},
+		{"a file of a library", in("lib/lib.go"), ".", Source{}, "not in a package main"},
+		{"nothing", in("lib/none"), ".", Source{}, "there is no program"},
+	} {
+		got, err := Find(t.Context(), tt.name, tt.near)
+		got.file, got.binary = "", nil
+		if got != tt.want || (err == nil) != (tt.wrong == "") || err != nil && !strings.Contains(err.Error(), tt.wrong) {
+			t.Errorf("%s: got %v and error %v, want %v and %q", tt.what, got, err, tt.want, tt.wrong)
+		}
+	}
+}
+
+// TestImportPath checks that an import path after a folder names a package that the module there requires.
+func TestImportPath(t *testing.T) {
+	t.Parallel()
+	root := newModule(t, map[string]string{
+		"go.mod":            tinyMod + "require dep.example/dep v1.0.0\n\nreplace dep.example/dep => ./dep\n",
+		"dep/go.mod":        "module dep.example/dep\n\ngo 1.24\n",
+		"dep/dep.go":        "package dep\n",
+		"dep/cmd/server.go": prints("server"),
+		"suites/a.lab":      "",
+	})
+	dir := filepath.Join(root, "suites")
+	got, err := Find(t.Context(), filepath.Join(dir, "dep.example/dep/cmd"), ".")
+	if want := (Source{Dir: dir, Package: "dep.example/dep/cmd"}); got != want || err != nil {
+		t.Errorf("got %v and error %v, want %v", got, err, want)
+	}
+	for name, want := range map[string]string{
+		filepath.Join(dir, "dep.example/dep"):             "dep.example/dep is not a package main",
+		filepath.Join(dir, "other.example/cmd"):           "go get -tool other.example/cmd",
+		filepath.Join(t.TempDir(), "dep.example/dep/cmd"): "needs a go.mod file",
+		filepath.Join(dir, "bin/server"):                  "name the folder of a main package",
+		filepath.Join(dir, ".bin/server"):                 "name the folder of a main package",
+		filepath.Join(dir, "server.sh"):                   "name the folder of a main package",
+	} {
+		if _, err := Find(t.Context(), name, "."); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", name, err, want)
+		}
+	}
+}
+
+// TestFalseLineTable checks that data which only begins like a table of lines is left out.
+func TestFalseLineTable(t *testing.T) {
+	t.Parallel()
+	const begin = "\xf1\xff\xff\xff\x00\x00\x01\x08"
+	padding := strings.Repeat("\x00", 100)
+	for table := range lineTables([]byte(begin + "\xff\xff\xff\x0f" + padding + begin + "\x01" + padding + begin)) {
+		if functions := table[len(begin)]; functions != 1 {
+			t.Errorf("got a table of more functions than it has room for: % x", table[:16])
+		}
+	}
+}

@@ -1,0 +1,52 @@
+package gobuild
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"runtime"
+	"strings"
+)
+
+// splitImport splits a path that does not exist into the last folder that does, and an import path, such
+// as go.etcd.io/etcd/server/v3. It returns "" for both unless the rest begins with the name of a host.
+func splitImport(path string) (dir, importPath string) {
+	whole, _ := filepath.Abs(path) // without a working folder, nothing exists
+	dir = first(above(whole), exists)
+	rest, _ := filepath.Rel(dir, whole)
+	importPath = filepath.ToSlash(rest)
+	if host, _, ok := strings.Cut(importPath, "/"); !ok || strings.Index(host, ".") < 1 {
+		return "", ""
+	}
+	return dir, importPath
+}
+
+// IsImport reports whether a path is a folder with an import path after it. A suite joins all relative
+// names to its folder, and the module of that folder chooses the version of the package.
+func IsImport(path string) bool {
+	dir, _ := splitImport(path)
+	return dir != ""
+}
+
+// findImport returns the source of a program that the module of a folder requires.
+func findImport(ctx context.Context, dir, importPath string) (Source, error) {
+	if !inModule(dir) {
+		return Source{}, fmt.Errorf("there is no program %s: it is no file, and an import path needs a go.mod file in %s "+
+			"or above it; run there: go mod init lab && go get -tool %[1]s", importPath, dir)
+	}
+	g, err := findGo(ctx, dir)
+	if err != nil {
+		return Source{}, fmt.Errorf("find the package %s: %w", importPath, err)
+	}
+	// Most machines have Linux. With -deps, the go command also reports what is missing in go.sum.
+	g.buildFor("linux", runtime.GOARCH)
+	out, err := g.Run(ctx, []string{"CGO_ENABLED=1"}, "list", "-deps", "-f={{if not .DepOnly}}{{.Name}}{{end}}", "--", importPath)
+	switch {
+	case err != nil:
+		return Source{}, fmt.Errorf("there is no program %s: it is no file, and no package that the module requires; "+
+			"to add it, run in %s: go get -tool %[1]s\n%[3]w", importPath, dir, err)
+	case strings.TrimSpace(string(out)) != "main":
+		return Source{}, fmt.Errorf("%s is not a package main; name the import path of a program", importPath)
+	}
+	return Source{Dir: dir, Package: importPath}, nil
+}

@@ -1,0 +1,129 @@
+package guest
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"peerlab.example/peerlab/internal/gobuild"
+	"peerlab.example/peerlab/internal/need"
+)
+
+const tiny = "tiny.example/tiny"
+
+// newModule creates the module tiny with an empty program and more files, and returns its folder.
+func newModule(t *testing.T, files map[string]string) string {
+	t.Helper()
+	need.Programs(t, "go")
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	write(t, []byte("module "+tiny+"\n\ngo 1.24\n"), dir, "go.mod")
+	write(t, []byte("package main\n\nfunc main() {}\n"), dir, "main.go")
+	for name, text := range files {
+		write(t, []byte(text), dir, name)
+	}
+	return dir
+}
+
+func write(t *testing.T, data []byte, path ...string) string {
+	t.Helper()
+	file := filepath.Join(path...)
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+// goRun runs the go command in a folder.
+func goRun(t *testing.T, dir string, args ...string) string {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), "go", append([]string{"-C", dir}, args...)...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("go %v: %v\n%s", args, err, out)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// cacheOf returns a Config and the text that it shows to the user.
+func cacheOf(dir string) (Config, *strings.Builder) {
+	said := &strings.Builder{}
+	say := func(format string, args ...any) { _, _ = fmt.Fprintf(said, format+"\n", args...) }
+	return Config{Builder: gobuild.Builder{Cache: dir, Say: say}}, said
+}
+
+// guestOf returns the guest that a binary builds for itself.
+func guestOf(t *testing.T, binary string) ([]byte, error) {
+	t.Helper()
+	c, _ := cacheOf(t.TempDir())
+	built, err := c.find(t.Context(), gobuild.ReadBinary(binary))
+	if err != nil {
+		return nil, err
+	}
+	defer built.Close()
+	return os.ReadFile(built.File)
+}
+
+// TestWithoutGo checks that the error has advice, and that no build is announced.
+func TestWithoutGo(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	c, said := cacheOf(t.TempDir())
+	_, err := Find(t.Context(), c)
+	if err == nil || !strings.Contains(err.Error(), "install Go") || !strings.Contains(err.Error(), "--fast") || said.Len() > 0 {
+		t.Errorf("got %v; the user was told %q", err, said)
+	}
+}
+
+// TestVendoredGuest checks that a guest has the patches in the folder vendor, and our package sockaddr.
+func TestVendoredGuest(t *testing.T) {
+	t.Parallel()
+	const sockaddr = "github.com/hashicorp/go-sockaddr"
+	dir := newModule(t, map[string]string{
+		"go.mod":  "module " + tiny + "\n\ngo 1.24\n\nrequire (\n\tdep.example/dep v1.0.0\n\t" + sockaddr + " v1.0.7\n)\n",
+		"main.go": "package main\n\nimport \"dep.example/dep\"\nimport _ \"" + sockaddr + "\"\n\nfunc main() { dep.Print() }\n",
+
+		"vendor/dep.example/dep/dep.go":    "package dep\n\nfunc Print() { println(\"it has a patch\") }\n",
+		"vendor/" + sockaddr + "/linux.go": "//go:build !wasip1\n\npackage sockaddr\n",
+		"vendor/modules.txt": "# dep.example/dep v1.0.0\n## explicit; go 1.24\ndep.example/dep\n" +
+			"# " + sockaddr + " v1.0.7\n## explicit; go 1.24\n" + sockaddr + "\n",
+	})
+	goRun(t, dir, "build", "-mod=vendor", "-o", "program")
+	wasm, err := guestOf(t, filepath.Join(dir, "program"))
+	wantTexts(t, wasm, err, "it has a patch")
+}
+
+// TestInvalidGuestFile checks that Find returns a FileError and caches nothing.
+func TestInvalidGuestFile(t *testing.T) {
+	t.Parallel()
+	c, _ := cacheOf(t.TempDir())
+	dir := t.TempDir()
+	for _, file := range []string{filepath.Join(dir, "none"), dir, write(t, []byte("\x7fELF"), dir, "program"), write(t, nil, dir, "empty")} {
+		c.File = file
+		_, err := Find(t.Context(), c)
+		if wrong := (*FileError)(nil); !errors.As(err, &wrong) {
+			t.Errorf("%s: got %v, want a FileError", file, err)
+		}
+	}
+	if entries, err := os.ReadDir(c.Cache); err != nil || len(entries) > 0 {
+		t.Errorf("the cache has %v (error %v), want nothing", entries, err)
+	}
+	wasm := []byte("\x00asm, and so on") // which is all that Find checks
+	c.File, c.Tests = write(t, wasm, dir, "guest"), true
+	g, err := Find(t.Context(), c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer g.Close()
+	if got, err := os.ReadFile(g.File); err != nil || !bytes.Equal(got, wasm) {
+		t.Errorf("got the guest %q (error %v), want %q", got, err, wasm)
+	}
+}
