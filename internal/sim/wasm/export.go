@@ -2,6 +2,7 @@ package wasm
 
 import (
 	"fmt"
+	"slices"
 
 	"peerlab.example/peerlab/internal/sim/goabi"
 )
@@ -37,18 +38,21 @@ func (m *Module) With(code []byte) []byte {
 // moreExports adds the exports of With to an export section.
 func (m *Module) moreExports(section []byte) (w writer) {
 	r := reader{rest: section}
-	w.number(r.number() + 2 + goabi.Globals)
-	w.op(r.rest...)
+	count, exports := r.number(), writer(slices.Clone(r.rest))
 	add := func(name string, kind byte, index int) {
-		w.sized([]byte(name))
-		w.with(kind, index)
+		exports.sized([]byte(name))
+		exports.with(kind, index)
+		count++
 	}
-	add(tableName, kindTable, 0)
+	if m.known { // other modules have no parts
+		add(tableName, kindTable, 0)
+	}
 	add(goabi.ResumeLoop, kindFunction, m.index(goabi.ResumeLoop))
 	for i := range goabi.Globals {
 		add(GlobalName(i), kindGlobal, i)
 	}
-	return w
+	w.number(count)
+	return append(w, exports...)
 }
 
 // data is a part of the initial memory.
