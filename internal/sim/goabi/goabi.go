@@ -7,7 +7,8 @@
 //  1. Add it to Releases.
 //  2. For each "Check" below, compare the named source in the folders GOROOT/src of the new and the
 //     previous release. Tests notice many changes, but not all.
-//  3. Run go test ./internal/sim/... ./internal/command with the oldest and the newest release.
+//  3. Run go test ./internal/sim/... ./internal/gobuild ./internal/command with the oldest and the
+//     newest release.
 //  4. Name the new version in README.md.
 package goabi
 
@@ -26,10 +27,15 @@ func Supports(release string) bool {
 	return slices.ContainsFunc(Releases, func(r string) bool { return version.Lang(r) == version.Lang(release) })
 }
 
-// Versions returns the supported versions for a message, such as "Go 1.20 to 1.22".
-func Versions() string {
+// versions returns the supported versions for a message, such as "Go 1.20 to 1.22".
+func versions() string {
 	number := func(release string) string { return strings.TrimPrefix(version.Lang(release), "go") }
 	return "Go " + number(Releases[0]) + " to " + number(Releases[len(Releases)-1])
+}
+
+// Advice ends a message about the simulation. It says how to get a supported version.
+func Advice() string {
+	return "it supports " + versions() + ": choose one with GOTOOLCHAIN, such as " + Releases[len(Releases)-1]
 }
 
 // Functions.
@@ -170,5 +176,5 @@ var Replaced = map[string]string{
 // Stack traces. sim/broken.go, sim/fast/bubble.go and command/stack.go parse them. Check: goroutineheader
 // and traceback2 in runtime/traceback.go, and printpanics and fatal in runtime/panic.go.
 //
-// The go command. Package guest reads its error messages, and the build ID near the beginning of a
-// program. The tests of package guest notice changes.
+// The go command. Packages guest and gobuild read its error messages, and the build ID near the
+// beginning of a program. Their tests notice changes.

@@ -29,7 +29,7 @@ func TestSupports(t *testing.T) {
 func TestReadmeNamesTheVersions(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../../../README.md")
-	if err != nil || !strings.Contains(string(text), Versions()) {
-		t.Errorf("README.md must say %q (error %v)", Versions(), err)
+	if err != nil || !strings.Contains(string(text), versions()) {
+		t.Errorf("README.md must say %q (error %v)", versions(), err)
 	}
 }

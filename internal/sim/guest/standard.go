@@ -20,8 +20,7 @@ var errUnknownGo = errors.New("the simulation does not know the standard library
 // unknownGo returns errUnknownGo for the Go in the folder root, with all known reasons, and advice.
 func unknownGo(root string, reasons ...string) error {
 	lines := slices.Concat([]string{""}, reasons, changedFiles(root))
-	return fmt.Errorf("%w%s\nit supports %s: choose one with GOTOOLCHAIN, such as %s",
-		errUnknownGo, strings.Join(lines, "\n  "), goabi.Versions(), goabi.Releases[len(goabi.Releases)-1])
+	return fmt.Errorf("%w%s\n%s", errUnknownGo, strings.Join(lines, "\n  "), goabi.Advice())
 }
 
 // standardFiles returns our files for the standard library of the Go in the folder root: those of the

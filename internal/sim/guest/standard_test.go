@@ -73,7 +73,7 @@ func TestChangedStandardLibrary(t *testing.T) {
 		"the edit of os/stat_wasip1.go does not apply: open ",
 		"net/net_fake.go, which the simulation replaces, has changed",
 		"os/pipe_wasm.go, which the simulation replaces, is missing",
-		"it supports " + goabi.Versions(),
+		goabi.Advice(),
 	} {
 		if !errors.Is(err, errUnknownGo) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q in it", err, want)

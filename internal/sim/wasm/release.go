@@ -1,7 +1,6 @@
 package wasm
 
 import (
-	"fmt"
 	"os"
 
 	"peerlab.example/peerlab/internal/sim/goabi"
@@ -19,15 +18,14 @@ func (r *reader) release() string {
 	return string(r.sized())
 }
 
-// Warning tells the user that the module in a file runs slowly, because the passes do not know its
-// version of Go. It returns "" if they do, or if the file is not a module from Go's linker.
+// Warning returns a message if the module in a file runs slowly, because it comes from an unsupported
+// version of Go. It returns "" for all other files.
 func Warning(file string) string {
 	release := releaseIn(file)
 	if release == "" || goabi.Supports(release) {
 		return ""
 	}
-	return fmt.Sprintf("simulations take about twice as long with %s, because this peerlab speeds up only %s",
-		release, goabi.Versions())
+	return "the simulation takes about twice as long with " + release + "; " + goabi.Advice()
 }
 
 // releaseIn returns the release of Go that has built a module, or "". Modules are large, so it reads
