@@ -56,8 +56,9 @@ func TestVerdicts(t *testing.T) {
 			}
 			args := []string{"maelstrom", "test", "--recovery", "3", "--seed", "2", "--bin", bin} // the seed fixes the faults
 			out, code := run(t, exec.Command(peerlab, append(args, words[2:]...)...))
-			if want := map[string]int{"valid": 0, "invalid": 1}[words[0]]; code != want {
-				t.Errorf("got exit code %d, want %d:\n%s", code, want, out)
+			want := map[string]int{"valid": 0, "invalid": 1}[words[0]]
+			if code != want || strings.Contains(out, "is not ready") {
+				t.Errorf("got exit code %d, want %d from nodes that have started:\n%s", code, want, out)
 			}
 		})
 	}
