@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -86,8 +87,8 @@ func (r *Replay) look(l *Look) (*Seen, error) {
 		<-over
 		return nil, r.worker.hung(r.seed)
 	}
-	if end.Failed {
-		return nil, errors.New(end.Stderr)
+	if end.Failed || end.Err != "" {
+		return nil, errors.New(cmp.Or(end.Err, end.Stderr))
 	}
 	if text.Len() > 0 {
 		book := record.New(r.head)

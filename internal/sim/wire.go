@@ -128,8 +128,11 @@ func Into(book *record.Book) func(record.Change) {
 }
 
 // Result returns the logs of the peers after the end of a guest. The error is a BrokenError if the
-// run is not complete.
+// guest ended before its run was complete.
 func (r *Reader) Result(end *Ended) (logs map[string]string, err error) {
+	if end.Err != "" {
+		return nil, errors.New(end.Err)
+	}
 	if end.Failed || r.end == nil {
 		return nil, broken(r.seed, end.Failed, end.Stderr)
 	}

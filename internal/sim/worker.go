@@ -20,6 +20,7 @@ type Ended struct {
 	Memory int    // the largest memory of all machines together, in bytes
 	Failed bool   // whether the exit code was not 0
 	Stderr string // with the reason if the run failed
+	Err    string // why the worker could not do the task; that says nothing about the suite
 	Seen   *Seen  // the result of a Look
 }
 

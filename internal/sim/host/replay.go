@@ -55,6 +55,9 @@ func (r *replay) look(l *sim.Look, out io.Writer) *sim.Ended {
 			m := walk.copy()
 			seen.Answers = append(seen.Answers, m.ask(l.Line, l.Wait))
 			m.world.Close()
+			if err := m.world.Err(); err != nil {
+				return &sim.Ended{Err: err.Error()}
+			}
 		}
 		return &sim.Ended{Seen: seen}
 	}
@@ -67,6 +70,9 @@ func (r *replay) look(l *sim.Look, out io.Writer) *sim.Ended {
 	r.here.goOn(l.Until)
 	if l.Wait > 0 {
 		seen.Answers = [][]byte{r.here.ask(l.Line, l.Wait)}
+	}
+	if err := r.here.world.Err(); err != nil {
+		return &sim.Ended{Err: err.Error()}
 	}
 	seen.Now = machine.Epoch.Add(r.here.world.Now())
 	_, _ = out.Write(r.text.Bytes()[:r.here.before])

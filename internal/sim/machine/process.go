@@ -10,6 +10,7 @@ import (
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
+	"github.com/tetratelabs/wazero/experimental"
 	"github.com/tetratelabs/wazero/sys"
 )
 
@@ -95,14 +96,21 @@ func (p *Process) live() error {
 	for _, k := range slices.Sorted(maps.Keys(p.Env)) {
 		c = c.WithEnv(k, p.Env[k])
 	}
-	memory := p.program.image
+	first := p.program.image
 	if p.from != nil {
-		memory = p.from.memory
+		first = p.from.memory
 		c = c.WithStartFunctions() // none
 	}
+	memory, err := first.reserve()
+	if err != nil {
+		p.world.err = err
+		return err
+	}
+	defer memory.release()
 	p.parts = map[int]api.Module{}
 	defer p.unload()
-	ctx := p.learning(memory.use(withProcess(p.world.ctx, p)))
+	allocate := experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory { return memory })
+	ctx := p.learning(experimental.WithMemoryAllocator(withProcess(p.world.ctx, p), allocate))
 	module, err := p.program.runtime.InstantiateModule(ctx, p.program.compiled(), c)
 	if err == nil && p.from != nil {
 		err = p.proceed(module)

@@ -131,7 +131,7 @@ func (p *Process) load(n int) {
 	}
 }
 
-// unload closes the parts of a process. That frees its memory, so it must have ended.
+// unload closes the parts of a process that has ended.
 func (p *Process) unload() {
 	for _, part := range p.parts {
 		if part != nil {
