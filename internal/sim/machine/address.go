@@ -16,7 +16,7 @@ var (
 	limitedBroadcast  = netip.AddrFrom4([4]byte{255, 255, 255, 255})
 )
 
-// protocol has the numbers that overlay/net uses. Each protocol has its own ports.
+// protocol is a kind of socket, with the numbers of overlay/net. Each protocol has its own ports.
 type protocol uint8
 
 const (
@@ -44,9 +44,10 @@ func (p *Process) writeAddr(at uint64, a netip.AddrPort) {
 	binary.BigEndian.PutUint16(b[16:], a.Port())
 }
 
-// address (address) writes the address of this machine.
+// address writes the address of this machine.
 func (p *Process) address(arg []uint64) uint64 {
-	p.writeAddr(arg[0], netip.AddrPortFrom(p.Machine.IP, 0))
+	out := arg[0]
+	p.writeAddr(out, netip.AddrPortFrom(p.Machine.IP, 0))
 	return 0
 }
 
@@ -55,7 +56,7 @@ func forMany(ip netip.Addr) bool {
 	return ip == networkBroadcast || ip == limitedBroadcast || ip == loopbackBroadcast || ip.IsMulticast()
 }
 
-// at returns the machine that an address means on machine m, or nil.
+// at returns the machine that m reaches at an address, or nil.
 func (m *Machine) at(ip netip.Addr) *Machine {
 	if ip.IsLoopback() || ip == m.IP {
 		return m
@@ -114,7 +115,8 @@ func (s *socket) covers(ip netip.Addr) bool {
 	}
 }
 
-// fit returns how well a socket of the right port suits what arrives; 0 means not at all.
+// fit returns how well the addresses of a socket match a packet or a new connection for its port.
+// The highest number wins, and 0 is no match.
 func (s *socket) fit(from, to netip.AddrPort) int {
 	switch {
 	case !s.covers(to.Addr()) || s.protocol != udp && !s.listens:

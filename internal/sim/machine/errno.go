@@ -20,6 +20,7 @@ const (
 	eMSGSIZE      = 35
 	eNAMETOOLONG  = 37
 	eNETUNREACH   = 40
+	eNODEV        = 43
 	eNOENT        = 44
 	eNOPROTOOPT   = 50
 	eNOSPC        = 51

@@ -3,7 +3,13 @@ package machine
 // Locks cover whole files. Only open files store them, so they end when a file is closed or its
 // process ends.
 
-// The families of locks. Those of flock do not see those of fcntl.
+// lockFunctions has the host functions of overlay/syscall/machine_flock.go.
+var lockFunctions = map[string]function{
+	"lock":      {"iii", onFile((*Process).lock)},
+	"find_lock": {"iiii", onFile((*Process).findLock)},
+}
+
+// The families of locks. A lock of flock never conflicts with a lock of fcntl.
 const (
 	ofFlock    = iota
 	ofProcess  // F_SETLK
@@ -21,15 +27,16 @@ const (
 // lock is what an open file holds in one family.
 type lock struct{ held, exclusive bool }
 
-// lock (file, family, type) sets or removes a lock. It does not wait.
+// lock sets or removes a lock. It does not wait.
 func (p *Process) lock(f *file, arg []uint64) uint64 {
-	family, want := arg[1], lock{held: arg[2] != noLock, exclusive: arg[2] == writeLock}
+	family, lockType := arg[1], arg[2]
+	want := lock{held: lockType != noLock, exclusive: lockType == writeLock}
 	right := uint64(rightRead)
 	if want.exclusive {
 		right = rightWrite
 	}
 	switch {
-	case family >= families || arg[2] > noLock:
+	case family >= families || lockType > noLock:
 		return eINVAL
 	case family == ofFlock:
 		f.locks[ofFlock] = lock{} // as on Linux, the old lock ends even if the new one fails
@@ -56,19 +63,20 @@ func (p *Process) unlock(n *inode) {
 	}
 }
 
-// findLock (file, family, type, result) writes the type and the process of a lock that is in the way.
+// findLock writes the type and the process of a lock that is in the way.
 func (p *Process) findLock(f *file, arg []uint64) uint64 {
-	if arg[2] >= noLock {
+	family, lockType, out := arg[1], arg[2], arg[3]
+	if lockType >= noLock {
 		return eINVAL
 	}
-	pid, other := p.inTheWay(f, arg[1], lock{held: true, exclusive: arg[2] == writeLock})
+	pid, other := p.inTheWay(f, family, lock{held: true, exclusive: lockType == writeLock})
 	switch {
 	case other.exclusive:
-		return p.put(arg[3], writeLock, uint64(pid))
+		return p.put(out, writeLock, uint64(pid))
 	case other.held:
-		return p.put(arg[3], readLock, uint64(pid))
+		return p.put(out, readLock, uint64(pid))
 	}
-	return p.put(arg[3], noLock)
+	return p.put(out, noLock)
 }
 
 // inTheWay returns a lock that prevents another one, or the zero value. pid is -1 unless that lock

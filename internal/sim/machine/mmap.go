@@ -14,17 +14,18 @@ type mapping struct {
 	claimed int64    // the size that the program has asked for, which may be more
 	offset  int64    // in the file; a multiple of blockSize
 	shown   []string // the blocks that are in the memory
-	changes uint64   // of the file, when they were copied
+	changes uint64   // content.changes when those blocks were copied
 }
 
+// mappingFunctions has the host functions of overlay/syscall/machine_mmap.go.
 var mappingFunctions = map[string]function{
 	"mmap":   {"iiiII", onFile((*Process).mmap)},
 	"munmap": {"i", (*Process).munmap},
 }
 
-// mmap (file, address, size, claimed size, offset) begins a mapping in memory that is all zeros.
+// mmap begins a mapping. The guest provides the memory for it, filled with zeros.
 func (p *Process) mmap(f *file, arg []uint64) uint64 {
-	const eACCES, eNODEV = 2, 43
+	at, size, claimed, offset := arg[1], arg[2], arg[3], arg[4]
 	switch {
 	case f.rights&rightRead == 0:
 		return eACCES
@@ -32,15 +33,16 @@ func (p *Process) mmap(f *file, arg []uint64) uint64 {
 		return eNODEV
 	}
 	p.mappings = append(p.mappings, mapping{
-		inode: f.inode, at: arg[1], size: int64(arg[2]), claimed: int64(arg[3]), offset: int64(arg[4]),
+		inode: f.inode, at: at, size: int64(size), claimed: int64(claimed), offset: int64(offset),
 		changes: f.data.changes - 1,
 	})
 	return 0
 }
 
-// munmap (address) ends a mapping.
+// munmap ends a mapping.
 func (p *Process) munmap(arg []uint64) uint64 {
-	p.mappings = slices.DeleteFunc(p.mappings, func(m mapping) bool { return m.at == arg[0] })
+	at := arg[0]
+	p.mappings = slices.DeleteFunc(p.mappings, func(m mapping) bool { return m.at == at })
 	return 0
 }
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// option is an option of a socket that changes what it does.
+// option is an index in optionRules. Only the options that have an effect have a name.
 type option int
 
 const (
@@ -36,7 +36,7 @@ const (
 )
 
 // optionRules has all options that programs can set. Libraries rely on an option if setting it
-// succeeds, so one that would change what a program sees is either implemented or missing here.
+// succeeds. So an option whose effect a program could see is listed only if it is implemented.
 var optionRules = [...]optionRule{
 	reuseAddress:  {level: levelSocket, name: 2},
 	reusePort:     {level: levelSocket, name: 15},
@@ -81,15 +81,16 @@ func (s *socket) findOption(level, name int32) int {
 	return slices.IndexFunc(optionRules[:], func(r optionRule) bool { return r.level == level && r.name == name })
 }
 
-// setOption (socket, level, name, value) is setsockopt.
+// setOption is setsockopt.
 func (s *socket) setOption(arg []uint64) uint64 {
-	i, value := s.findOption(int32(arg[1]), int32(arg[2])), int32(arg[3])
+	level, name, value := int32(arg[1]), int32(arg[2]), int32(arg[3])
+	i := s.findOption(level, name)
 	if i < 0 {
 		return eNOPROTOOPT
 	}
 	switch r := optionRules[i]; {
 	case r.most == 0:
-		value = int32(min(arg[3], 1))
+		value = int32(min(uint32(value), 1))
 	case value < r.least || value > r.most:
 		return eINVAL
 	case r.initial == bufferSize:
@@ -100,28 +101,29 @@ func (s *socket) setOption(arg []uint64) uint64 {
 	return 0
 }
 
-// getOption (socket, level, name, value) is getsockopt.
+// getOption is getsockopt.
 func (s *socket) getOption(arg []uint64) uint64 {
 	const soType, soError = 3, 4
 	const sockStream, sockDgram = 1, 2
-	level, name := int32(arg[1]), int32(arg[2])
+	level, name, out := int32(arg[1]), int32(arg[2]), arg[3]
 	switch i := s.findOption(level, name); {
 	case i >= 0:
-		return s.process.put32(arg[3], int(s.options[i]))
+		return s.process.put32(out, int(s.options[i]))
 	case level == levelSocket && name == soError:
-		return s.process.put32(arg[3], int(s.takeError()))
+		return s.process.put32(out, int(s.takeError()))
 	case level == levelSocket && name == soType && s.protocol == udp:
-		return s.process.put32(arg[3], sockDgram)
+		return s.process.put32(out, sockDgram)
 	case level == levelSocket && name == soType:
-		return s.process.put32(arg[3], sockStream)
+		return s.process.put32(out, sockStream)
 	}
 	return eNOPROTOOPT
 }
 
-// join (socket, group, member) joins a multicast group, or leaves it if member is 0.
+// join joins or leaves a multicast group.
 func (s *socket) join(arg []uint64) uint64 {
-	group := netip.AddrFrom4([4]byte(s.process.bytes(arg[1], 4)))
-	switch i, joins := slices.Index(s.groups, group), arg[2] != 0; {
+	address, joins := arg[1], arg[2] != 0
+	group := netip.AddrFrom4([4]byte(s.process.bytes(address, 4)))
+	switch i := slices.Index(s.groups, group); {
 	case !group.IsMulticast():
 		return eINVAL
 	case joins && i >= 0:

@@ -10,7 +10,7 @@ import (
 // with Command.Controls, which is not under test.
 
 const (
-	// callLeast is the least time of a system call. By the seed, a process needs up to twice as long.
+	// callLeast is the least time of a system call. Depending on its pace, a process needs up to twice as long.
 	callLeast = 500 * time.Nanosecond
 	// slack is how late a timer may be, as on Linux. Timers that end within it are due together.
 	slack = 50 * time.Microsecond
@@ -37,7 +37,9 @@ func timed(functions map[string]function) map[string]function {
 	for name, f := range functions {
 		writes, do := name == "fd_write", f.do
 		f.do = func(p *Process, arg []uint64) uint64 {
-			if pace := p.pace(); pace != 0 && (!writes || arg[0] != 1 && arg[0] != 2) {
+			const stdout, stderr = 1, 2
+			fd := arg[0]
+			if pace := p.pace(); pace != 0 && (!writes || fd != stdout && fd != stderr) {
 				p.world.now += int64(callLeast) + int64(pace%uint64(callLeast))
 			}
 			return do(p, arg)
@@ -47,8 +49,8 @@ func timed(functions map[string]function) map[string]function {
 	return slower
 }
 
-// timerEnd returns when a timer ends that is set now. The process wakes up only at regular moments, so
-// a small change of its work seldom changes when it goes on.
+// timerEnd returns the end of a timer that is set now. It rounds up to a step of slack, so a small
+// change in the work of a process seldom changes when it wakes up.
 func (p *Process) timerEnd(timeout int64) int64 {
 	const forever = 1 << 62 // more could overflow
 	end, pace := p.world.now+min(timeout, forever), p.pace()

@@ -2,19 +2,20 @@ package machine
 
 import "slices"
 
-// Both ends of a pipe are in one process. So nobody has to wake it: it looks at its pipes whenever it
-// begins to wait.
+// Both ends of a pipe are in one process. That process looks at its pipes whenever it begins to wait, so
+// a pipe never has to wake it.
 
 // pipeSize is how many bytes a pipe holds, as on Linux.
 const pipeSize = 64 << 10
 
-// openPipe (result) writes the numbers of the ends for reading and for writing.
+// openPipe writes the numbers of the ends for reading and for writing.
 func (p *Process) openPipe(arg []uint64) uint64 {
+	out := arg[0]
 	n := p.Machine.Disk.newInode(pipe, 0o600)
 	n.modified = p.Machine.wallClock()
 	r := p.openFile(&file{inode: n, rights: rightRead})
 	w := p.openFile(&file{inode: n, rights: rightWrite})
-	return p.put(arg[0], uint64(r), uint64(w))
+	return p.put(out, uint64(r), uint64(w))
 }
 
 // alone reports whether the other end of a pipe is closed.

@@ -3,7 +3,7 @@ package machine
 // signalFunctions has the host functions for signals in overlay/os/signal and overlay/syscall.
 var signalFunctions = map[string]function{
 	"signal": {"", (*Process).nextSignal},
-	"want":   {"ii", func(p *Process, arg []uint64) uint64 { p.wants[int32(arg[0])] = int32(arg[1]); return 0 }},
+	"want":   {"ii", (*Process).wantSignal},
 	"pid":    {"", func(p *Process, _ []uint64) uint64 { return uint64(p.pid()) }},
 	"kill":   {"ii", (*Process).sendSignal},
 }
@@ -19,7 +19,7 @@ const (
 // What a program does with a signal; see Process.wants.
 const byDefault, notify = 0, 1
 
-// firstPID is above the IDs that programs take for those of the system.
+// firstPID avoids low IDs such as 1, which programs may treat as special.
 const firstPID = 100
 
 // pid returns the ID that the program sees.
@@ -52,8 +52,9 @@ func (p *Process) diesOf(s int32) bool {
 	return s == sigkill
 }
 
-// sendSignal (pid, signal) sends a signal to a process on the same machine. Each process is alone in
-// its group. A process cannot be stopped while it runs, so it gets the exit code to end itself with.
+// sendSignal sends a signal to a process on the same machine. Each process is alone in its group.
+// The host cannot end a process while it runs. So if the signal ends the sender, sendSignal returns an
+// exit code, and the guest exits with it.
 func (p *Process) sendSignal(arg []uint64) uint64 {
 	pid, s, to := int32(arg[0]), int32(arg[1]), p
 	if pid != 0 {
@@ -65,13 +66,21 @@ func (p *Process) sendSignal(arg []uint64) uint64 {
 	case to == nil || to.Machine != p.Machine:
 		return eSRCH
 	case to == p && p.diesOf(s):
-		return 128 + arg[1]
+		return 128 + uint64(s)
 	case s != 0: // 0 only asks whether the process exists
 		to.Signal(s)
 	}
 	return 0
 }
 
+// wantSignal notes what the program does with a signal.
+func (p *Process) wantSignal(arg []uint64) uint64 {
+	signal, how := int32(arg[0]), int32(arg[1])
+	p.wants[signal] = how
+	return 0
+}
+
+// nextSignal returns the oldest signal that the program has not received, or 0.
 func (p *Process) nextSignal([]uint64) uint64 {
 	if len(p.signals) == 0 {
 		return 0
