@@ -31,7 +31,7 @@ type Config struct {
 	Advertise string    // IP address that other members use; needed if BindAddr is 0.0.0.0 or [::]
 	JoinedAt  time.Time // when the peer started; decides which of two members is older
 	Tuning    Tuning
-	Clock     *Clock // stamps the data that this peer writes; all peers of one peer share it
+	Clock     *Clock // stamps the data that this peer writes; pass the same one for each join
 	// Keys returns the current keys of the group, made with cipher.NewGCMWithRandomNonce. The first
 	// key encrypts gossip, and all keys decrypt it, so that keys can change while the group runs.
 	// If Keys is nil, gossip is plain text.

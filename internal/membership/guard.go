@@ -86,7 +86,7 @@ func (g *guard) admits(m []byte) bool {
 	return true
 }
 
-// silent reports whether a peer has been suspect for so long that a live node would have answered.
+// silent reports whether a peer has been suspect for so long that a live one would have answered.
 // This takes half the shortest time after which memberlist itself declares a suspect dead.
 func (g *guard) silent(node string) bool {
 	e, t := g.view.entry(node), g.Tuning()

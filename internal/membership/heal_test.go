@@ -82,7 +82,7 @@ func TestLargeSplitsHeal(t *testing.T) {
 				}
 				l.net.Partition(side)
 				<-time.After(2 * time.Minute)
-				// Node 29 is never alone. A peer that is alone may still list others as alive,
+				// Peer 29 is never alone. A peer that is alone may still list others as alive,
 				// because it probes slowly when its health score is bad.
 				if got := p[29].alive(); got != 30-cut {
 					t.Errorf("node 29 sees %d live members, want %d", got, 30-cut)

@@ -24,7 +24,7 @@ type lab struct {
 	next    int
 }
 
-// peer is a peer that records its events and broadcasts.
+// peer is a Peer that records its events and broadcasts.
 type peer struct {
 	*Peer
 	lab *lab

@@ -91,7 +91,7 @@ type Traffic struct {
 // Traffic returns the counters of the peer.
 func (n *Peer) Traffic() *Traffic { return &n.transport.traffic }
 
-// None stands for the peer of a peer that is in no group. It has no members and no data, and refuses
+// None stands in for a Peer while a program is in no group. It has no members and no data, and refuses
 // writes and broadcasts with ErrNotRunning. Do not call its other methods.
 var None = &Peer{view: &view{}, store: &store{
 	clock: NewClock(), send: func(dataKey, app.Entry) error { return ErrNotRunning },

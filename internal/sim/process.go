@@ -20,12 +20,12 @@ type process struct {
 	tasks    *gob.Encoder
 	messages *gob.Decoder
 	stderr   Stderr
-	stuck    string       // see message
+	stuck    string       // the latest message.Stuck
 	end      func() error // kills it, waits, and returns how it ended
 	cpuTime  func() time.Duration
 
-	progress atomic.Bool // since the last check
-	writing  atomic.Bool // to a record, which may be slow
+	progress atomic.Bool // whether there was progress since the last check
+	writing  atomic.Bool // whether run is writing to a record, which may be slow
 }
 
 func start(begin func() (*exec.Cmd, error)) (*process, error) {
@@ -74,9 +74,10 @@ func (w *process) run(t *Task, record io.Writer) *Ended {
 	return &Ended{Failed: how != nil, Stderr: fmt.Sprintf("%s\n%v", w.stderr.String(), errors.Join(err, how))}
 }
 
-// hangs waits for the end of a run. It returns true if there is no progress while the worker uses the
-// CPU for the time loop, or for many ticks in which it does not use the CPU. So a busy computer
-// raises no false alarm. If loop is 0, all ticks count.
+// hangs waits until over is closed, and then returns false. It returns true earlier if the worker
+// makes no progress while it uses the CPU time loop, or during patience ticks in which it uses no
+// CPU. So a busy computer raises no false alarm. If loop is 0, every tick without progress counts
+// for patience.
 func (w *process) hangs(ticks <-chan time.Time, over <-chan struct{}, patience int, loop time.Duration) bool {
 	used := w.cpuTime()
 	for still, since := 0, used; still < patience; {

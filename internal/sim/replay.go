@@ -13,13 +13,15 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
-// Look is what a worker does with a run that it has kept: see Task. It begins at the moment where the
-// one before has ended.
+// Look is a Task for a worker that has kept a run. The worker has one open moment, which stays from
+// one Look to the next.
 type Look struct {
-	At    []time.Time   // go to this moment of the run; with a line, run it at each of these moments, and return
-	Until time.Time     // let the time go on
-	Line  string        // run this line of a suite, such as "alice member list"
-	Wait  time.Duration // how far the time may go on until the line has ended
+	// At opens its first moment. With a Line, the worker instead runs the line at each of the moments,
+	// and the open moment stays as it is.
+	At    []time.Time
+	Until time.Time     // lets the open moment run until then
+	Line  string        // is a line of a suite to run, such as "alice member list"
+	Wait  time.Duration // limits the virtual time for the line; without a Line, the latest one goes on
 }
 
 // Seen is the result of a Look.
@@ -34,8 +36,8 @@ type Replay struct {
 	// Run is the record of the run, and End the last moment in which its peers live.
 	Run *record.Run
 	End time.Duration
-	// Now is the moment that is open. If somebody changes something there, the time goes on in another
-	// way, but the run stays as it is.
+	// Now is the moment that is open. A change there leads to another future, but Run stays
+	// as it is.
 	Now time.Duration
 
 	seed   uint64
@@ -46,8 +48,8 @@ type Replay struct {
 	here   *record.Run // the record until Now
 }
 
-// Replay runs a spec, and keeps the run until the pool is closed. The pool must be new, and has no
-// other use. book must be new, too.
+// Replay runs a spec, and keeps the run until the pool is closed. The pool must be new, and must
+// not be used for anything else. book must be new, too.
 func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Replay, error) {
 	r := &Replay{seed: spec.Seed, every: p.CheckEvery, loop: p.LoopAfter, head: *book.Run()}
 	spec.Keep = true
@@ -55,7 +57,7 @@ func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Repl
 		return nil, err
 	}
 	var err error
-	if r.worker, err = p.take(ctx); err != nil { // the one with the run
+	if r.worker, err = p.take(ctx); err != nil { // the only worker, which has kept the run
 		return nil, err
 	}
 	p.put(r.worker) // so that Close ends it
@@ -70,8 +72,8 @@ func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Repl
 	return r, err
 }
 
-// look looks at the run. The error is a BrokenError if a peer is in an endless loop. The Replay then
-// has ended.
+// look sends a Look to the worker. The error is a BrokenError if a peer is in an endless loop.
+// After that, the Replay cannot be used.
 func (r *Replay) look(l *Look) (*Seen, error) {
 	var text bytes.Buffer
 	var end *Ended
@@ -101,8 +103,8 @@ func (r *Replay) look(l *Look) (*Seen, error) {
 	return end.Seen, nil
 }
 
-// At opens a moment of the run, and lets the time stand still there. Moments before the first step are
-// replaced by the first step.
+// At opens a moment of the run, and lets the time stand still there. Moments before the first step
+// are replaced by the first step.
 func (r *Replay) At(t time.Duration) error {
 	if t > r.End+time.Millisecond {
 		return fmt.Errorf("the run ends at %s", r.End.Round(time.Millisecond))
@@ -129,7 +131,7 @@ var ErrNeedsTime = errors.New("this needs more time")
 
 // Ask runs a line of a suite, such as "alice member list". limit is how far the time may go on.
 func (r *Replay) Ask(ctx context.Context, line string, limit time.Duration) (a Answered, err error) {
-	const most = time.Second // after which ctx may end the line
+	const most = time.Second // of virtual time between two checks of ctx
 	for began := r.Now; ; line = "" {
 		seen, err := r.look(&Look{Line: line, Wait: min(limit, most)})
 		switch {

@@ -16,8 +16,8 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// line is a line of JSON in the standard output of a guest, which is a process that runs a
-// simulation. Only one field is set.
+// line is one line of JSON in the record that the coordinator of a simulation writes. Only one
+// field is set. In this file, the guest is that coordinator, also in a fast run.
 type line struct {
 	Change *record.Change `json:",omitempty"`
 	Event  *packedEvent   `json:",omitempty"`
@@ -50,14 +50,14 @@ func (l *line) read(text []byte) error {
 	return proto.Unmarshal(l.Event.Proto, l.Change.Event.Event)
 }
 
-// ending has the results of Run.
+// ending has the results of the function that Guest runs.
 type ending struct {
 	Err  string
 	Logs map[string]string
 }
 
-// Guest is the main function of a guest. It writes lines to out. run must call Run with the
-// applications of the guest.
+// Guest calls run, and writes its record and its results to out. run runs a suite, passes each
+// change of the record to follow, and returns the logs of the peers.
 func Guest(out io.Writer, run func(follow func(record.Change)) (map[string]string, error)) error {
 	var writing sync.Mutex
 	lines := json.NewEncoder(out)
@@ -142,8 +142,9 @@ func (r *Reader) Result(end *Ended) (logs map[string]string, err error) {
 	return r.end.Logs, err
 }
 
-// Batch passes the lines of a guest on to Out, but holds events back until another line follows. That
-// saves time, because each write wakes another process. If the guest hangs, its last events are lost.
+// Batch passes the lines of a guest on to Out, but holds events back until another line follows.
+// That saves time, because each write wakes another process. If the guest hangs, its last events
+// are lost.
 type Batch struct {
 	Out  io.Writer
 	held []byte

@@ -23,7 +23,7 @@ const coordinatorID = 1
 // processes has what the host remembers of the processes of peers.
 type processes struct {
 	started map[int32]process           // by ID, until the coordinator has learned of the end
-	logs    map[string]*crew.OutputTail // of each peer, from all its lives
+	logs    map[string]*crew.OutputTail // the output of each peer, from all its lives
 }
 
 // process is the program of a peer, or a client.
@@ -58,7 +58,7 @@ func (ps processes) log(name string) *crew.OutputTail {
 
 var environ = map[string]string{"HOME": "/"}
 
-// start does sim.Start.
+// start handles sim.Start.
 func (l *lab) start(w *machine.World, name, text string) int32 {
 	var s sim.Started
 	_ = json.Unmarshal([]byte(text), &s) // comes from package inside
@@ -96,7 +96,7 @@ func (l *lab) machine(w *machine.World, name string) *machine.Machine {
 	return w.Add(machine.Config{Name: name, IP: l.ip(name), Disk: l.disk(name)})
 }
 
-// signal does a control that sends a signal.
+// signal handles the requests that kill, stop or continue a process.
 func (l *lab) signal(p *machine.Process, how sim.Control) {
 	const sigterm = 15
 	switch how {
@@ -117,7 +117,7 @@ func (l *lab) signal(p *machine.Process, how sim.Control) {
 	}
 }
 
-// status does sim.Status.
+// status handles sim.Status.
 func (l *lab) status(w *machine.World, id int32) int32 {
 	p := l.started[id]
 	if p.status == sim.Runs {
@@ -150,7 +150,7 @@ func (l *lab) wrote(w *machine.World, from *machine.Process, b []byte, stderr bo
 	}
 }
 
-// ended tells the coordinator that a process has ended. After the coordinator, nothing runs.
+// ended tells the coordinator that a process has ended. The end of the coordinator ends the run.
 func (l *lab) ended(w *machine.World, from *machine.Process) {
 	if from.ID == coordinatorID {
 		w.Pause()
@@ -159,7 +159,7 @@ func (l *lab) ended(w *machine.World, from *machine.Process) {
 	status := int32(0)
 	if exit, ok := errors.AsType[*sys.ExitError](from.Exit); ok {
 		status = int32(exit.ExitCode()) //nolint:gosec // an exit code
-	} else if from.Exit != nil { // the program could not say it itself
+	} else if from.Exit != nil { // the host has ended it, so its output lacks the reason
 		l.wrote(w, from, fmt.Appendf(nil, "fatal error: %v\n", from.Exit), true)
 		status = 2 // as after a panic
 	}
@@ -178,7 +178,7 @@ func signalCoordinator(w *machine.World, signal int32) {
 	}
 }
 
-// controlMachine does a control for the machine of a peer.
+// controlMachine handles the requests for the clock and the disk of a peer.
 func (l *lab) controlMachine(m *machine.Machine, how sim.Control, args string) {
 	switch how {
 	case sim.Skew:

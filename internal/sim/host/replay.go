@@ -10,13 +10,13 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// replay is a complete run that can be opened at any moment. Each moment has machines of its own, so
-// nothing that happens there changes the run.
+// replay is a complete run that can be opened at any moment. Each moment has machines of its own,
+// so nothing that happens there changes the run.
 type replay struct {
-	text   bytes.Buffer // the record, as the coordinator wrote it
-	every  time.Duration
-	copies []*moment // at least every apart, except for the last one, which is from the end of the steps
-	here   *moment   // that people look at, or nil
+	text   bytes.Buffer  // the record, as the coordinator wrote it
+	every  time.Duration // the virtual time between copies
+	copies []*moment     // in order; the last one is from the end of the steps
+	here   *moment       // the open moment, or nil
 }
 
 // mostMachines limits the machines in the copies of a replay, because each needs about 30 MB.
@@ -41,7 +41,7 @@ func (r *replay) keep(l *lab, w *machine.World) {
 	r.copies = append(r.copies, c)
 }
 
-// look does what sim.Look says, and writes the record until the moment where it ends.
+// look handles a sim.Look, and writes the record up to the open moment.
 func (r *replay) look(l *sim.Look, out io.Writer) *sim.Ended {
 	seen := &sim.Seen{}
 	if last := r.copies[len(r.copies)-1]; last.over {
@@ -80,7 +80,8 @@ func (r *replay) look(l *sim.Look, out io.Writer) *sim.Ended {
 	return &sim.Ended{Seen: seen}
 }
 
-// at returns a moment of the run.
+// at returns a new moment at a time of the run. It runs there from the latest copy before that
+// time.
 func (r *replay) at(t time.Time) *moment {
 	from := r.copies[0]
 	for _, c := range r.copies {
@@ -93,8 +94,8 @@ func (r *replay) at(t time.Time) *moment {
 	return m
 }
 
-// moment is a copy of all machines at some time of a run. It can go on, and becomes another run if
-// somebody changes something.
+// moment is a copy of all machines at some time of a run. It can go on. A change there makes it
+// another run.
 type moment struct {
 	lab    *lab
 	world  *machine.World
@@ -103,7 +104,7 @@ type moment struct {
 	text   bytes.Buffer // the record since then
 }
 
-// copy returns a copy of a moment, which goes on by itself.
+// copy returns an independent copy of a moment.
 func (m *moment) copy() *moment {
 	n, l := &moment{before: m.before}, *m.lab
 	l.stderr, l.early, l.kept, l.record = sim.Stderr{}, bytes.Buffer{}, nil, &n.text
@@ -119,8 +120,8 @@ func (m *moment) goOn(t time.Time) {
 	}
 }
 
-// ask runs a line of a suite, or goes on with the latest one if it is empty. limit is how far the time
-// may go on. ask returns nil if the line has not ended.
+// ask runs a line of a suite, or goes on with the latest one if it is empty. limit is how far the
+// time may go on. ask returns nil if the line has not ended.
 func (m *moment) ask(line string, limit time.Duration) []byte {
 	c, end := m.world.Process(coordinatorID), m.world.Now()+limit
 	if c == nil {

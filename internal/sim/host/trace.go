@@ -19,19 +19,20 @@ import (
 )
 
 // trace has what the host overhears of the peers: their output, and the fate of their sockets. The
-// host adds it to the record, so no machine notices it, unless the coordinator asks with sim.Overheard.
+// host adds it to the record, so no machine notices it, unless the coordinator asks with
+// sim.Overheard.
 type trace struct {
 	zero    time.Duration // the time of the world at which the run began
 	members bool          // whether the peers have gossip and gRPC of peerlab
 	peers   []peerTrace   // by the index of the peer; nil outside of the run
 
-	repeats map[flow]uint32 // for each of windows, how often it has happened again
+	repeats map[flow]uint32 // how often each flow has happened again in its window
 	windows []window        // the earliest end first
 
-	ledger nat.Ledger
+	ledger nat.Ledger // what has happened at routers
 
-	asked   bool           // whether the coordinator records the events
-	waiting []record.Event // for the coordinator
+	asked   bool           // after sim.Overheard, the coordinator records the events
+	waiting []record.Event // the events that it has not fetched yet
 }
 
 type peerTrace struct {
@@ -66,7 +67,7 @@ func (t *trace) clone() trace {
 	return c
 }
 
-// beginTrace does sim.Trace.
+// beginTrace handles sim.Trace.
 func (l *lab) beginTrace(w *machine.World, text string) {
 	var t sim.Tracing
 	_ = json.Unmarshal([]byte(text), &t) // comes from package inside
@@ -139,7 +140,7 @@ func (l *lab) routed(w *machine.World, r machine.Routed) {
 // passWindows records the repeats in the windows that are over.
 func (l *lab) passWindows(w *machine.World) { l.endWindows(w, w.Now()) }
 
-// endWindows records the repeats in the windows that would be over at a time.
+// endWindows records the repeats in the windows that end by a time, which may be in the future.
 func (l *lab) endWindows(w *machine.World, until time.Duration) {
 	for t := &l.trace; len(t.windows) > 0 && t.windows[0].end <= until; t.windows = t.windows[1:] {
 		first := t.windows[0]
@@ -183,14 +184,14 @@ func (l *lab) endExcerpts() (events []record.Event) {
 	return events
 }
 
-// handOver does sim.Overheard.
+// handOver handles sim.Overheard.
 func (l *lab) handOver(w *machine.World) {
 	text, _ := json.Marshal(append(l.endExcerpts(), l.trace.waiting...)) // the texts are valid UTF-8
 	l.trace.asked, l.trace.waiting = true, nil
 	w.Machine(coordinatorIP).Disk.WriteFile(sim.OverheardFile, text)
 }
 
-// endTrace does sim.EndTrace.
+// endTrace handles sim.EndTrace.
 func (l *lab) endTrace(w *machine.World) {
 	l.endWindows(w, w.Now()+windowLasts)
 	l.endExcerpts()

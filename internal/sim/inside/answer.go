@@ -16,7 +16,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// answer runs the lines of people who look at a copy of this run.
+// answer runs each line that arrives as a sim.Question, and sends the result to the host.
 func answer(c *suite.Coordinator) {
 	asked := make(chan os.Signal, 1)
 	signal.Notify(asked, syscall.Signal(sim.Question))

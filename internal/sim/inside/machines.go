@@ -71,8 +71,8 @@ func (m machine) Addresses() crew.Addresses {
 	return crew.Addresses{Host: ip, Port: port, Listen: ip + ":0", Gossip: ip + ":0", Folder: sim.DataFolder, Memory: sim.MemoryFolder, Logs: "/"}
 }
 
-// Exec starts a process. If c.Connect is set for a node, its standard input and output are a connection
-// to the coordinator's machine.
+// Exec starts a process. If c.Connect is set for a node, its standard input and output are a
+// connection to the coordinator's machine.
 func (m machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) {
 	start := sim.Started{Program: c.File, Args: c.Args, Env: c.Env, Client: c.Role == crew.Client}
 	if c.File != "" {
@@ -101,7 +101,8 @@ func (m machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) {
 	return p, nil
 }
 
-// Dial chooses the peer's address as the local one. The host then opens the socket on the peer's machine.
+// Dial chooses the peer's address as the local one. The host then opens the socket on the peer's
+// machine.
 func (m machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	from := netip.AddrPortFrom(netip.MustParseAddr(m.Addresses().Host), 0)
 	d := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(from)}
@@ -126,7 +127,7 @@ func (m machine) ask(c sim.Control, args string) error {
 	return nil
 }
 
-// askFile asks the host for something that it writes to a file as JSON.
+// askFile sends a request whose answer the host writes to a file as JSON, and reads that file.
 func askFile(c sim.Control, file string, result any) {
 	ask(c, "", "")
 	text, _ := os.ReadFile(file) // the host has just written it

@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// processes are the processes that have not ended.
+// processes has the running processes of all peers, and notices when they end.
 type processes struct {
 	mu  sync.Mutex
 	run []*process // guarded by mu

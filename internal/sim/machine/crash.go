@@ -43,7 +43,8 @@ func (n *inode) eachFile(do func(*inode)) {
 	}
 }
 
-// someOf returns a number from 0 to n. It often returns n, which would be rare among many.
+// someOf returns a number from 0 to n. It prefers n, because keeping everything would otherwise be
+// rare.
 func someOf(r *rand.Rand, n int) int {
 	if r.IntN(5) == 0 {
 		return n
@@ -79,7 +80,8 @@ func (n *inode) tear(r *rand.Rand) {
 	}
 }
 
-// changedSectors returns the offsets of the sectors before end whose bytes differ from those of old.
+// changedSectors returns the offsets of the sectors before end whose bytes differ from those of
+// old.
 func (c *content) changedSectors(old *content, end int64) (offsets []int64) {
 	for at := int64(0); at < end; at += sectorSize {
 		if i := at / blockSize; at%blockSize == 0 && c.block(i) == old.block(i) {

@@ -20,12 +20,14 @@ const (
 // firstFreePort is the lowest port that a socket gets if it asks for any.
 const firstFreePort = 49152
 
-// Unnamed reports whether the program has chosen neither of the ports, or uses the port of gossip.
+// Unnamed reports whether the system has chosen both ports, or one of them is the port of gossip.
+// peerlab's own traffic looks like that.
 func (f Fate) Unnamed() bool {
 	from, to := f.From.Port(), f.To.Port()
 	return min(from, to) >= firstFreePort || from == gossipPort || to == gossipPort
 }
 
+// tell passes a fate to World.Carried.
 func (w *World) tell(f Fate) {
 	if w.Carried != nil {
 		f.From = netip.AddrPortFrom(w.private(f.From.Addr()), f.From.Port())

@@ -2,8 +2,8 @@ package machine
 
 import "slices"
 
-// A disk keeps the changes of names in a journal, as ext4 does. They become safe in the order in which
-// they happened, and each one as a whole. So a kill never leaves half of a rename.
+// A disk keeps the changes of names in a journal, as ext4 does. They become safe in the order in
+// which they happened, and each one as a whole. So a kill never leaves half of a rename.
 
 // journalMost limits the changes that are not safe, because they keep removed files in memory. The
 // journal of a real disk is limited, too.
@@ -15,7 +15,7 @@ type entry struct {
 	name   string
 }
 
-// set changes what the name means. Without an inode, it removes the name.
+// set points the name to an inode. If n is nil, it removes the name.
 func (e entry) set(n *inode) {
 	switch {
 	case e.folder == nil:
@@ -30,7 +30,7 @@ func (e entry) set(n *inode) {
 type move struct {
 	node     *inode
 	from, to entry
-	replaced *inode // what to meant before
+	replaced *inode // the inode that had the name to before, or nil
 }
 
 // move takes a name from an inode, gives it one, or does both.
@@ -52,8 +52,8 @@ func (d *Disk) commit(count int) {
 	d.journal = d.journal[count:]
 }
 
-// sync makes a file or folder survive a kill: its data or its entries, its name, and the names of the
-// folders above it.
+// sync makes a file or folder survive a kill: its data or its entries, its name, and the names of
+// the folders above it.
 func (d *Disk) sync(n *inode) {
 	n.data.least = n.data.size
 	n.synced.set(n.data)
@@ -65,7 +65,7 @@ func (d *Disk) sync(n *inode) {
 	}
 }
 
-// within reports whether n is another inode, or is below it.
+// within reports whether n is the same inode as other, or is below it.
 func (n *inode) within(other *inode) bool {
 	for n != nil && n != other {
 		n = n.parent
@@ -73,8 +73,8 @@ func (n *inode) within(other *inode) bool {
 	return n != nil
 }
 
-// undo takes back all changes that are not safe. What returns to a folder gets the fault of that
-// folder, because Fail could not reach it while it had no name.
+// undo takes back all changes that are not safe. An inode that returns to a folder gets the fault
+// of that folder, because Fail could not reach it while it had no name.
 func (d *Disk) undo() {
 	for _, m := range slices.Backward(d.journal) {
 		m.to.set(m.replaced)

@@ -9,8 +9,8 @@ import (
 // giveUp is how long Linux tries to deliver the data of a connection.
 const giveUp = 924600 * time.Millisecond
 
-// liveness decides when a connection times out. Probes of keep-alive are not sent but calculated, so
-// a connection has no events while it is healthy.
+// liveness decides when a connection times out. Keep-alive probes are calculated instead of sent,
+// so a healthy connection causes no events.
 type liveness struct {
 	cut     bool   // whether a fault or a router stops everything in at least one direction
 	heard   int64  // when the latest data, or answer to a probe, has arrived
@@ -49,7 +49,8 @@ func (s *socket) cutByRule() bool {
 	return firstCut(w.rulesOn(a, b, s.channel())) != "" || firstCut(w.rulesOn(b, a, s.channel())) != ""
 }
 
-// awaitAck notes that this end has data on its way. If the connection is cut, its time limit begins.
+// awaitAck notes that this end has data on its way. If the connection is cut, its time limit
+// begins.
 func (s *socket) awaitAck() {
 	if s.cut && s.unacked == 0 {
 		s.unacked = s.machine.world.now
@@ -93,7 +94,7 @@ func (s *socket) deadline() int64 {
 	return never
 }
 
-// ring does what happens at the alarm of a connection.
+// ring handles the alarm of a connection.
 func (s *socket) ring() {
 	s.alarm = nil
 	switch {

@@ -53,8 +53,8 @@ func (p *Process) lock(f *file, arg []uint64) uint64 {
 	return 0
 }
 
-// unlock ends the lock that belongs to the process. Linux also does that when the process closes the
-// file under any of its numbers.
+// unlock ends the lock that belongs to the process. Linux also does that when the process closes
+// the file under any of its numbers.
 func (p *Process) unlock(n *inode) {
 	for _, f := range p.files {
 		if f != nil && f.inode == n {

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// mapping is a part of a program's memory that shows a file. WebAssembly cannot share pages, so it is
-// a copy, which showFiles brings up to date whenever the program continues after a system call.
+// mapping is a part of a program's memory that shows a file. WebAssembly cannot share pages, so it
+// is a copy, which showFiles brings up to date whenever the program continues after a system call.
 type mapping struct {
 	inode   *inode
 	at      uint64   // the address
@@ -46,7 +46,8 @@ func (p *Process) munmap(arg []uint64) uint64 {
 	return 0
 }
 
-// showFiles copies the changes of files to their mappings. It fails if a file has outgrown its memory.
+// showFiles copies the changes of files to their mappings. It fails if a file has outgrown its
+// memory.
 func (p *Process) showFiles() error {
 	for i := range p.mappings {
 		m := &p.mappings[i]
@@ -65,7 +66,8 @@ func (p *Process) showFiles() error {
 	return nil
 }
 
-// show copies the blocks that differ from those in the memory. Comparing a block with itself is fast.
+// show copies the blocks that differ from those in the memory. Comparing a block with itself is
+// fast.
 func (m *mapping) show(memory []byte, blocks []string) {
 	if more := len(blocks) - len(m.shown); more > 0 {
 		m.shown = append(m.shown, make([]string, more)...)

@@ -5,19 +5,20 @@ import (
 	"time"
 )
 
-// The guest decides the order of its goroutines; see overlay/runtime/machine_order.go. This file gives
-// it the seed for that, and lets system calls and timers take time. None of it applies to a process
-// with Command.Controls, which is not under test.
+// The guest decides the order of its goroutines; see overlay/runtime/machine_order.go. This file
+// gives it the seed for that, and lets system calls and timers take time. None of it applies to a
+// process with Command.Controls, which is not under test.
 
 const (
-	// callLeast is the least time of a system call. Depending on its pace, a process needs up to twice as long.
+	// callLeast is the least time of a system call. Depending on its pace, a process needs up to twice
+	// as long.
 	callLeast = 500 * time.Nanosecond
 	// slack is how late a timer may be, as on Linux. Timers that end within it are due together.
 	slack = 50 * time.Microsecond
 )
 
-// pace returns the random number for the order and timing of a process. It is 0 if the seed must not
-// change them.
+// pace returns the random number for the order and timing of a process. It is 0 if the seed must
+// not change them.
 func (p *Process) pace() uint64 {
 	if p.Controls {
 		return 0

@@ -2,8 +2,8 @@ package machine
 
 import "slices"
 
-// Both ends of a pipe are in one process. That process looks at its pipes whenever it begins to wait, so
-// a pipe never has to wake it.
+// Both ends of a pipe are in one process. That process looks at its pipes whenever it begins to
+// wait, so a pipe never has to wake it.
 
 // pipeSize is how many bytes a pipe holds, as on Linux.
 const pipeSize = 64 << 10

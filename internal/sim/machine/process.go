@@ -39,20 +39,21 @@ type Process struct {
 	program *Program
 	from    *snapshot // where to continue, or nil to start the program
 	world   *World
-	life    int // how often its machine has started the program before
-	module  api.Module
+	life    int                // how often its machine has started the program before
+	module  api.Module         // nil until the program first calls the host
 	parts   map[int]api.Module // see load
 	random  *rand.ChaCha8
 	numbers []region // where the program keeps random numbers
 	paceAt  uint64   // where it keeps the result of pace, or 0
-	stale   bool     // whether these are from an earlier seed
+	stale   bool     // whether both are from an earlier seed; see renew
 
-	next   func() (struct{}, bool) // nil before the process runs for the first time
+	// next, stop and yield control the coroutine; see iter.Pull. They are nil until the process runs.
+	next   func() (struct{}, bool)
 	stop   func()
 	yield  func(struct{}) bool
 	ended  bool
 	parked bool   // waits in poll_oneoff, or has not started
-	timer  *event // when it goes on, if that is known
+	timer  *event // the event that resumes it, or nil
 	frozen bool
 	poll   [4]uint64 // the parameters of the current call of poll_oneoff, for snapshot
 	until  int64     // when that call ends; see wait
@@ -142,6 +143,7 @@ func (p *Process) poke() {
 	}
 }
 
+// resume runs a process until it waits or ends.
 func (p *Process) resume() {
 	p.timer = nil
 	if p.frozen {
@@ -179,6 +181,7 @@ func (p *Process) kill(signal uint32) {
 	p.end()
 }
 
+// end closes the sockets and files of a process, and calls World.Ended.
 func (p *Process) end() {
 	p.world.cancel(p.timer)
 	p.ended, p.parked, p.timer, p.next, p.stop, p.yield, p.module, p.files, p.from = true, false, nil, nil, nil, nil, nil, nil, nil

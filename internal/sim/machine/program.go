@@ -35,7 +35,8 @@ func Compile(ctx context.Context, r wazero.Runtime, program []byte) (*Program, e
 }
 
 // CompileCached is like Compile, but it leaves the functions that earlier versions of the program
-// have not used until their first call. That changes nothing in a run. See wasm.Cache for the folders.
+// have not used until their first call. That changes nothing in a run. See wasm.Cache for the
+// folders.
 func CompileCached(ctx context.Context, r wazero.Runtime, program []byte, own, shared string) (*Program, error) {
 	source, err := wasm.Parse(program)
 	if err != nil {
@@ -101,7 +102,8 @@ func (p *Program) part(ctx context.Context, n int) (wazero.CompiledModule, error
 	return part, nil
 }
 
-// learning makes an instance tell the cache at its end which functions have run.
+// learning returns a context for an instance. When the instance closes, the cache learns which
+// functions have run.
 func (p *Process) learning(ctx context.Context) context.Context {
 	return experimental.WithCloseNotifier(ctx, experimental.CloseNotifyFunc(func(context.Context, uint32) {
 		p.program.mu.Lock()
@@ -112,7 +114,7 @@ func (p *Process) learning(ctx context.Context) context.Context {
 	}))
 }
 
-// load makes sure that the table of the process has function n. See wasm.Usage.
+// load adds function n to a process, if it was left out of the program. See wasm.Usage.
 func (p *Process) load(n int) {
 	if p.parts[n] != nil {
 		return

@@ -8,26 +8,28 @@ import (
 	"peerlab.example/peerlab/internal/nat"
 )
 
-// This file has routers with NAT, and what they do to packets. router_stream.go has their connections.
+// This file has routers with NAT, and what they do to packets. router_stream.go has their
+// connections.
 
 // router does NAT for one machine.
 type router struct {
 	nat.Router
-	own, spared netip.Addr
-	moves       int
-	resets      int // how often it has forgotten its mappings
+	own, spared netip.Addr // see AddRouter
+	moves       int        // how often it has got a new address
+	resets      int        // how often it has forgotten its mappings
 
 	// ports has the public port of each flow from inside, and mappings the reverse.
 	ports    map[flow]uint16
 	mappings map[flow]binding
 	// opened has the time of the latest packet at each port. Only an open router uses it.
 	opened map[uint16]int64
-	// These tell the reasons for drops. They have all flows of the current address, and their hosts.
+	// sent has all flows since the router got its address, and hosts their remote addresses. They
+	// only serve to explain why a packet is dropped.
 	sent  map[flow]bool
 	hosts map[netip.Addr]bool
 }
 
-// flow is UDP between a port of this side, private or public, and a socket outside.
+// flow identifies UDP traffic between a socket outside and a private or public port of the router.
 type flow struct {
 	port   uint16
 	remote netip.AddrPort
@@ -89,7 +91,8 @@ func (w *World) router(ip netip.Addr) *router {
 	return nil
 }
 
-// routerBetween returns the router at ip if traffic with the other address passes through it, or nil.
+// routerBetween returns the router at ip if traffic with the other address passes through it, or
+// nil.
 func (w *World) routerBetween(ip, other netip.Addr) *router {
 	if r := w.router(ip); r != nil && other != r.own && other != r.spared && !other.IsLoopback() && !forMany(other) {
 		return r
@@ -120,7 +123,8 @@ func (w *World) choosePort(r *router, private uint16, to netip.AddrPort) uint16 
 	}
 }
 
-// leave takes a packet out through the router of its sender, and returns the address that the receiver sees.
+// leave takes a packet out through the router of its sender, and returns the address that the
+// receiver sees.
 func (w *World) leave(from, to netip.AddrPort) netip.AddrPort {
 	r := w.routerBetween(from.Addr(), to.Addr())
 	if r == nil {
@@ -181,13 +185,14 @@ func (r *router) admit(from, to netip.AddrPort, p protocol, now int64) (port uin
 	return 0, nat.Unasked
 }
 
-// Routed is a packet at a router. Its Passage has no names of peers, except for Router.
+// Routed describes a packet at a router. The names From and To of its Passage are empty.
 type Routed struct {
 	nat.Passage
 	// Sender and Receiver are the addresses of their machines.
 	Sender, Receiver netip.Addr
 }
 
+// routed reports a packet to World.Routed. why is "" if the packet has passed.
 func (w *World) routed(r *router, from, to netip.AddrPort, p protocol, why nat.Reason) {
 	if w.Routed != nil {
 		passage := nat.Passage{Router: r.Peer, TCP: p == tcp, Address: to, Why: why}

@@ -7,8 +7,8 @@ import (
 	"peerlab.example/peerlab/internal/nat"
 )
 
-// translation is what a router knows about a connection. Only the end behind the router has one. That
-// end has always opened the connection.
+// translation is what a router knows about a connection. Only the end behind the router has one.
+// That end has always opened the connection.
 type translation struct {
 	public netip.AddrPort // its address, as the other end sees it
 	resets int            // router.resets when the mapping was made
@@ -51,7 +51,7 @@ func (s *socket) unmapped() bool {
 	return r != nil && (s.idle || s.resets != r.resets)
 }
 
-// established begins the idle time of a mapping.
+// established reports a new connection through a router, and starts the idle timer of its mapping.
 func (s *socket) established() {
 	if r := s.router(); r != nil && s.other != nil && !s.unmapped() {
 		w := s.machine.world
@@ -80,8 +80,8 @@ func (s *socket) expire() {
 	w.at(s.used+int64(r.Idle), event{kind: expiry, socket: s})
 }
 
-// passOut reports whether a segment of this end gets past its router. If not, the router answers with a
-// reset.
+// passOut reports whether a segment of this end gets past its router. If not, the router answers
+// with a reset.
 func (s *socket) passOut() bool {
 	w := s.machine.world
 	if !s.unmapped() {

@@ -25,8 +25,8 @@ const firstPID = 100
 // pid returns the ID that the program sees.
 func (p *Process) pid() int32 { return firstPID + p.ID }
 
-// Signal sends a signal, such as 15 for SIGTERM. Without a handler, it ends the program or is ignored,
-// as for a Go program on Linux.
+// Signal sends a signal, such as 15 for SIGTERM. Without a handler, it ends the program or is
+// ignored, as for a Go program on Linux.
 func (p *Process) Signal(s int32) {
 	switch s {
 	case sigstop:
@@ -53,8 +53,8 @@ func (p *Process) diesOf(s int32) bool {
 }
 
 // sendSignal sends a signal to a process on the same machine. Each process is alone in its group.
-// The host cannot end a process while it runs. So if the signal ends the sender, sendSignal returns an
-// exit code, and the guest exits with it.
+// The host cannot end a process while it runs. So if the signal ends the sender, sendSignal returns
+// an exit code, and the guest exits with it.
 func (p *Process) sendSignal(arg []uint64) uint64 {
 	pid, s, to := int32(arg[0]), int32(arg[1]), p
 	if pid != 0 {

@@ -29,7 +29,7 @@ func (p *Process) stdioOf(f *file) *socket {
 	return p.sockets[p.stdio]
 }
 
-// result splits the result of a socket into a number and an error.
+// result splits the result of socket.read or socket.write into a size and an error.
 func result(n uint64) (int, uint64) {
 	if code := int32(n); code < 0 {
 		return 0, uint64(-code)

@@ -27,8 +27,8 @@ func (p *Process) fdPwrite(f *file, arg []uint64) uint64 {
 // buffers is a list in the guest's memory. Each entry has an address and a size of 32 bits.
 type buffers struct{ at, count uint64 }
 
-// transfer reads or writes, as right says, and puts the number of bytes at out. If offset is nil, it
-// begins where the latest transfer ended.
+// transfer reads or writes, as right says, and puts the number of bytes at out. If offset is nil,
+// it begins where the latest transfer ended.
 func (p *Process) transfer(f *file, right uint64, all buffers, offset *uint64, out uint64) uint64 {
 	do := (*Process).read
 	if right == rightWrite {

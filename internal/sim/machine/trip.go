@@ -8,9 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// This file decides when the segments of a stream arrive. A fault delays only segments that are sent
-// while it lasts, and its delay ends with it. A rule that cuts a link also holds back the segments that
-// are already on their way.
+// This file decides when the segments of a stream arrive. A fault delays only segments that are
+// sent while it lasts, and its delay ends with it. A rule that cuts a link also holds back the
+// segments that are already on their way.
 
 // never is the time of events that wait until the rules change.
 const never = 1 << 62
@@ -63,7 +63,8 @@ func (w *World) depart(from, to netip.AddrPort, c network.Cargo) *trip {
 	return t
 }
 
-// hold sets cutBy from the rules of a trip's link, and reports the Fate if another rule cuts it now.
+// hold sets cutBy from the rules of a trip's link, and reports the Fate if another rule cuts it
+// now.
 func (w *World) hold(t *trip, rules []network.Rule) {
 	before := t.cutBy
 	if t.cutBy = firstCut(rules); t.cutBy != "" && t.cutBy != before {
@@ -71,7 +72,8 @@ func (w *World) hold(t *trip, rules []network.Rule) {
 	}
 }
 
-// review returns a trip as the current rules leave it. If they change nothing, the result is t itself.
+// review returns a trip as the current rules leave it. If they change nothing, the result is t
+// itself.
 func (w *World) review(t *trip) *trip {
 	n, rules := clone(t), w.rulesOn(t.from.Addr(), t.to.Addr(), t.channel)
 	w.hold(n, rules)
@@ -88,8 +90,8 @@ func (w *World) review(t *trip) *trip {
 	return n
 }
 
-// reviewTrips applies a change of the rules to the segments on their way. If one segment changes, all
-// segments for its socket are scheduled again, so that they stay in order.
+// reviewTrips applies a change of the rules to the segments on their way. If one segment changes,
+// all segments for its socket are scheduled again, so that they stay in order.
 func (w *World) reviewTrips() {
 	segments := slices.DeleteFunc(slices.Clone(w.events), func(e *event) bool { return e.trip == nil })
 	slices.Reverse(segments)
@@ -118,7 +120,8 @@ func (w *World) reviewTrips() {
 	}
 }
 
-// reschedule moves a segment to the arrival of its trip. A segment that could not leave is sent now.
+// reschedule moves a segment to the arrival of its trip. A segment that could not leave is sent
+// now.
 func (w *World) reschedule(e *event) {
 	w.cancel(e)
 	switch leaves := e.trip.due == never && e.trip.cutBy == ""; {
