@@ -9,11 +9,12 @@ import (
 	"testing"
 )
 
-// module returns a program of a few bytes, as package machine expects one: with eight global
-// variables and a name. Its function _start has this code.
+// module returns a program of a few bytes, as package machine expects one: with a table, eight
+// global variables and a name. Its function _start has this code.
 func module(code string) string {
 	section := func(id byte, body string) string { return string([]byte{id, byte(len(body))}) + body }
 	return "\x00asm\x01\x00\x00\x00" + section(1, "\x01\x60\x00\x00") + section(3, "\x01\x00") +
+		section(4, "\x01\x70\x00\x00") +
 		section(6, "\x08"+strings.Repeat("\x7f\x01\x41\x00\x0b", 8)) + section(7, "\x01\x06_start\x00\x00") +
 		section(10, "\x01"+string(rune(len(code)+2))+"\x00"+code+"\x0b") + section(0, "\x04name"+section(1, "\x01\x00\x0ewasm_pc_f_loop"))
 }
