@@ -166,6 +166,9 @@ var Replaced = map[string]string{
 // guest/overlay/runtime/machine_random.go lets the host replace for a new seed. Go 1.27 also has
 // m.cheaprand64, but never reads it on WebAssembly. Check: runtime/rand.go and internal/chacha8rand.
 //
+// Clock. Package time reads the clock only through time_runtimeNow and time_runtimeNano, and a
+// goroutine may yield there. Check: runtime/time.go.
+//
 // Scheduling. There is one P, no sysmon and no preemption, and schedule picks every goroutine that
 // runs. See guest/overlay/runtime/machine_order.go. Check: schedule, findRunnable, newproc1 and the run
 // queue in runtime/proc.go.
