@@ -2,7 +2,7 @@ module peerlab.example/etcd
 
 go 1.26.0
 
-require go.etcd.io/etcd/server/v3 v3.7.4
+require go.etcd.io/etcd/server/v3 v3.7.4 // indirect
 
 require (
 	github.com/beorn7/perks v1.0.1 // indirect
@@ -65,3 +65,5 @@ require (
 	k8s.io/utils v0.0.0-20260108192941-914a6e750570 // indirect
 	sigs.k8s.io/yaml v1.6.0 // indirect
 )
+
+tool go.etcd.io/etcd/server/v3
