@@ -29,7 +29,8 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 		return nil, fmt.Errorf("read this program: %w", err)
 	}
 	anyVersion := fmt.Sprintln(o.Program, o.Tests, o.Helper, t.OS, t.Arch)
-	thisVersion := anyVersion + id
+	vars := Source{binary: o.Binary, helper: o.Helper != ""}.vars(os.Getenv("GOFLAGS"))
+	thisVersion := anyVersion + id + vars
 	if p := b.shortcut(ctx, thisVersion, o.file, t); p != nil {
 		return p, nil
 	}
@@ -126,7 +127,8 @@ const listFiles = `-f={{define "files"}}{{range .}}	{{.}}{{end}}{{end}}` +
 // files returns the files of a source that people can edit, for this system and for a target.
 func (s Source) files(ctx context.Context, t Target) (files []string, err error) {
 	err = s.withJob(ctx, Target{Tags: t.Tags}, func(j *Job) error {
-		args := slices.Concat([]string{"list", "-e", "-deps", fmt.Sprint("-test=", s.Tests)}, j.Flags, []string{listFiles, j.Package})
+		list := []string{"list", "-e", "-deps", fmt.Sprint("-test=", s.Tests), listFiles}
+		args := slices.Concat(list, j.Flags, []string{j.Package})
 		out, err := j.Run(ctx, nil, args...)
 		if err == nil && t.OS != "" {
 			var more []byte

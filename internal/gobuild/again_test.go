@@ -78,10 +78,12 @@ func TestSameBinary(t *testing.T) {
 	h, target := newHistory(t, map[string]string{"main.go": prints("main")}), Target{Tags: "extra"}
 	own := Own{Binary: h.build()}
 	h.want(own, target, "main", "building")
-	h.build()
+	h.pass()
+	setAge(t, own.file, 0) // as after a build without a change
 	h.want(own, target, "main", "")
 	h.edit("extra.go", extra)
-	h.build()
+	h.pass()
+	setAge(t, own.file, 0)
 	h.want(own, target, "extra main", "building")
 }
 
@@ -94,9 +96,10 @@ func TestOwnSettings(t *testing.T) {
 	own := Own{Binary: h.build("-trimpath=false", "-tags=extra,"+CompleteTag, "-ldflags=-X 'main.value=a b'")}
 	h.want(own, Target{Link: "-s -w"}, "a b", "building")
 
+	trimmed := Own{Binary: h.build("-trimpath", "-tags=extra", "-ldflags=-X=main.value=c")}
+	h.want(trimmed, Target{}, "", "does not record its -ldflags")
 	t.Setenv("GOFLAGS", "-ldflags=-X=main.value=c")
-	trimmed := Own{Binary: h.build("-trimpath", "-tags=extra")}
-	h.want(trimmed, Target{}, "c", "does not record its -ldflags")
+	h.want(trimmed, Target{}, "c", "building")
 
 	t.Setenv("PATH", "")
 	h.want(trimmed, Target{}, "c", "")

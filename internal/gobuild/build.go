@@ -74,7 +74,11 @@ func (j *Job) Build(ctx context.Context, flags ...string) error {
 
 // Build builds a program into a file. An earlier build in that file stays if it is up to date.
 func (b Builder) Build(ctx context.Context, s Source, t Target, file string) error {
-	err := s.build(ctx, t, file)
+	file, err := filepath.Abs(file)
+	if err != nil {
+		return err
+	}
+	err = s.build(ctx, t, file)
 	if err == nil || s.file == "" || ctx.Err() != nil {
 		return err
 	}
@@ -92,15 +96,8 @@ func (b Builder) Build(ctx context.Context, s Source, t Target, file string) err
 }
 
 func (s Source) build(ctx context.Context, t Target, file string) error {
-	out, err := filepath.Abs(file)
-	if err != nil {
-		return err
-	}
-	if file == os.DevNull {
-		out = file
-	}
 	return s.withJob(ctx, t, func(j *Job) error {
-		j.out = out
+		j.out = file
 		if t.Compile != nil {
 			return t.Compile(ctx, j)
 		}
@@ -119,7 +116,7 @@ func (s Source) withJob(ctx context.Context, t Target, do func(*Job) error) erro
 		return err
 	}
 	defer func() { _ = os.RemoveAll(j.Tmp) }()
-	ldflags := strings.TrimSpace(t.Link + " " + s.vars(g))
+	ldflags := strings.TrimSpace(t.Link + " " + s.vars(g.goFlags))
 	if !s.own {
 		j.build = []string{"-buildmode=exe"} // refuses a package that is no program
 	} else if err := j.imitate(ctx, s.binary); err != nil {
@@ -128,7 +125,7 @@ func (s Source) withJob(ctx context.Context, t Target, do func(*Job) error) erro
 	if t.OS != "" {
 		j.buildFor(t.OS, t.Arch)
 	}
-	j.Tags = strings.Trim(cmp.Or(s.Tags, j.flag("tags"))+","+t.Tags, ",")
+	j.Tags = strings.Trim(cmp.Or(s.Tags, flagIn(j.goFlags, "tags"))+","+t.Tags, ",")
 	if s.Tags != "" || t.Tags != "" {
 		j.Flags = append(j.Flags, "-tags="+j.Tags)
 	}
@@ -139,28 +136,31 @@ func (s Source) withJob(ctx context.Context, t Target, do func(*Job) error) erro
 	return do(j)
 }
 
-// vars returns the linker's flags -X for a source. With -trimpath, a binary does not record them.
-func (s Source) vars(g *Go) string {
+// vars returns the linker's flags -X for a source: those that its binary records, or those in GOFLAGS.
+func (s Source) vars(goFlags string) string {
 	switch {
 	case s.helper:
 		return ""
 	case s.binary != nil && !s.binary.trimmed():
 		return varsOf(s.binary.Setting("-ldflags"))
 	}
-	return varsOf(g.flag("ldflags"))
+	return varsOf(flagIn(goFlags, "ldflags"))
 }
+
+// mayLackVars reports whether the source is that of a binary which does not record its flags -X.
+func (s Source) mayLackVars() bool { return s.binary != nil && s.binary.trimmed() && !s.helper }
 
 // announce says a note before a build, and warns if the build may lack values that its binary has.
 func (b Builder) announce(s Source, note string) {
 	b.say("%s", note)
-	if s.binary != nil && s.binary.trimmed() && !s.helper {
+	if s.mayLackVars() {
 		b.say("a binary built with -trimpath does not record its -ldflags; to keep values from -X, put them in GOFLAGS")
 	}
 }
 
 // Cached builds a program into the cache. At the first build of this source, it says the note.
 func (b Builder) Cached(ctx context.Context, s Source, t Target, note string) (*Built, error) {
-	label := fmt.Sprintln(s.Dir, s.Package, s.Tags, s.vars(&Go{}), t.OS, t.Arch)
+	label := fmt.Sprintln(s.Dir, s.Package, s.Tags, s.mayLackVars(), t.OS, t.Arch)
 	earlier := b.labeled(label, t.kind())
 	if earlier == "" {
 		b.announce(s, note)

@@ -92,9 +92,9 @@ func (g *Go) buildFor(system, arch string) {
 	g.Env = append(g.Env, "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED=0", "GOFLAGS="+g.goFlags+off)
 }
 
-// flag returns the value of a flag in GOFLAGS, such as "tags", or "".
-func (g *Go) flag(name string) (value string) {
-	for _, word := range flagWord.FindAllString(g.goFlags, -1) {
+// flagIn returns the value of a flag in GOFLAGS, such as "tags", or "".
+func flagIn(goFlags, name string) (value string) {
+	for _, word := range flagWord.FindAllString(goFlags, -1) {
 		if v, ok := strings.CutPrefix(bareFlag(word), name+"="); ok {
 			value = v
 		}
