@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/internal/sim/goabi"
 	"peerlab.example/peerlab/internal/sim/guest"
+	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 )
 
@@ -28,5 +30,14 @@ func TestWarnsOnceOfUnknownGo(t *testing.T) {
 	}
 	if len(said) != 1 || !strings.Contains(said[0], "go1.99.0") {
 		t.Errorf("got %q, want one warning about go1.99.0", said)
+	}
+}
+
+func TestIncompleteRunFails(t *testing.T) {
+	t.Parallel()
+	book := record.New(record.Run{})
+	endRecord(book, errors.New("too little address space"), false)
+	if run := book.Run(); !run.Over || len(run.Problems) != 1 {
+		t.Errorf("got over %t and the problems %v, want a run that is over with one problem", run.Over, run.Problems)
 	}
 }
