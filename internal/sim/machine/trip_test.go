@@ -7,7 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/property"
 )
 
 // step is something that happens in a run of arrivals.
@@ -66,6 +70,46 @@ func arrivals(t *testing.T, way network.Way, steps []step) (tcpAt, udpAt []strin
 	}
 	run(l.Now() + time.Minute)
 	return tcpAt, udpAt
+}
+
+// TestFaultOnAnotherLink checks that a fault changes no arrival time on a link that it does not touch.
+func TestFaultOnAnotherLink(t *testing.T) {
+	slow := []string{"latency 2s", "latency 300ms±200ms", "loss 30%", "bandwidth 5KB/s", "duplicate 30%", "reorder 30%"}
+	rules := func(links ...string) *rapid.Generator[[]string] {
+		var all []string
+		for _, link := range links {
+			for _, kind := range append([]string{"partition", "loss 100%"}, slow...) {
+				all = append(all, kind+" "+link)
+			}
+		}
+		return rapid.SliceOfN(rapid.SampledFrom(all), 0, 3)
+	}
+	own := rules("alice -> bob", "bob -> alice", "alice | bob")
+	others := rules("alice -> carol", "carol -> bob", "carol | *", "except alice bob")
+	way := network.Way{Delay: 50 * time.Millisecond, Jitter: 20 * time.Millisecond, Lost: 0.05}
+	property.Check(t, func(r *rapid.T) {
+		lasting := rapid.SliceOfN(rapid.SampledFrom(slow), 0, 3).Draw(r, "lasting faults")
+		calm := []step{{Faults: append([]string{}, lasting...)}}
+		busy, current := slices.Clone(calm), lasting
+		for range 30 {
+			s := step{
+				After: time.Duration(rapid.IntRange(0, 1000).Draw(r, "ms")) * time.Millisecond,
+				Send:  rapid.IntRange(0, 5000).Draw(r, "bytes"),
+			}
+			if rapid.IntRange(0, 4).Draw(r, "change") == 4 {
+				current = append(append([]string{}, lasting...), own.Draw(r, "own faults")...)
+				s.Faults = current
+			}
+			calm = append(calm, s)
+			s.Faults = append(append([]string{}, others.Draw(r, "other faults")...), current...)
+			busy = append(busy, s)
+		}
+		wantTCP, wantUDP := arrivals(t, way, calm)
+		gotTCP, gotUDP := arrivals(t, way, busy)
+		if diff := cmp.Diff(wantTCP, gotTCP) + cmp.Diff(wantUDP, gotUDP); diff != "" {
+			r.Fatalf("arrivals (-without +with the other faults):\n%s", diff)
+		}
+	})
 }
 
 // TestChangeOnTheWay sends 10 bytes at 1s under the first faults, and changes the faults every second.
