@@ -174,7 +174,7 @@ func update(t *testing.T, earlier, now string) {
 	}
 	// The first start of each name runs the earlier version.
 	script := fmt.Sprintf("#!/bin/sh\ncd %q\nname=$1; shift\nprogram=%q\n[ -e $name ] || program=%q\ntouch $name\n"+
-		"exec $program peer --name $name --profile fast \"$@\"\n", dir, now, earlier)
+		"exec $program peer --name $name --profile local \"$@\"\n", dir, now, earlier)
 	err = errors.Join(os.WriteFile(filepath.Join(dir, "update.lab"), suite, 0o600), os.WriteFile(filepath.Join(dir, "peer.sh"), []byte(script), 0o700))
 	if err != nil {
 		t.Fatal(err)
