@@ -88,7 +88,8 @@ const (
 	FirstEntry = 0x1000
 	// FirstUnused and EndOfUnused enclose memory that only GOOS=js uses. Check: wasmMinDataAddr in
 	// cmd/link/internal/ld.
-	FirstUnused, EndOfUnused = 4096, 4096 + 8192
+	FirstUnused = 4096
+	EndOfUnused = 4096 + 8192
 	// MainPath precedes the import path of the main package. Check: infoStart in
 	// cmd/go/internal/modload, and BuildInfo.String in runtime/debug.
 	MainPath = "\xc1\x07\xe6\xd6\x18\xe6path\t"
@@ -102,8 +103,10 @@ const (
 	GlobalTypes = "\x7f\x7e\x7e\x7e\x7e\x7e\x7e\x7f"
 	// Globals is their number.
 	Globals = len(GlobalTypes)
-	// GlobalSP is the stack pointer, and GlobalG the address of the running goroutine.
-	GlobalSP, GlobalG = 0, 2
+	// GlobalSP is the index of the stack pointer.
+	GlobalSP = 0
+	// GlobalG is the index of the address of the running goroutine.
+	GlobalG = 2
 )
 
 // Snapshots.
@@ -121,20 +124,23 @@ const (
 	PollResult = ReturnAddress + 4*8
 )
 
-// The stack of an endless loop, which package machine reads from outside.
+// The stack of an endless loop, which package machine reads from outside. The numbers are the offsets
+// of fields.
 //
 // Check: g and _func in runtime/runtime2.go; pcHeader, functab and step in runtime/symtab.go.
 // TestPlaceOfLoop notices changes.
 const (
-	// StackEnd and SavedPC are the offsets of stack.hi and sched.pc in g.
-	StackEnd, SavedPC = 8, 64
-	// TableMagic is the beginning of pcHeader.
-	TableMagic = "\xf1\xff\xff\xff\x00\x00\x01\x08"
-	// TableCount is the offset of nfunc in pcHeader. TableParts is the offset of funcnameOffset, which
-	// cuOffset, filetabOffset, pctabOffset and pclnOffset follow.
-	TableCount, TableParts = 8, 32
-	// FuncName and the others are the offsets of nameOff, pcsp, pcfile, pcln and cuOffset in _func.
-	FuncName, FuncFrame, FuncFile, FuncLine, FuncUnit = 4, 16, 20, 24, 32
+	TableMagic = "\xf1\xff\xff\xff\x00\x00\x01\x08" // the beginning of pcHeader
+
+	StackEnd   = 8  // g.stack.hi
+	SavedPC    = 64 // g.sched.pc
+	TableCount = 8  // pcHeader.nfunc
+	TableParts = 32 // pcHeader.funcnameOffset, then cuOffset, filetabOffset, pctabOffset and pclnOffset
+	FuncName   = 4  // _func.nameOff
+	FuncFrame  = 16 // _func.pcsp
+	FuncFile   = 20 // _func.pcfile
+	FuncLine   = 24 // _func.pcln
+	FuncUnit   = 32 // _func.cuOffset
 )
 
 // Replaced has the files of the standard library that the overlay of package guest replaces, with

@@ -64,7 +64,7 @@ func TestChangedStandardLibrary(t *testing.T) {
 	}
 
 	put("syscall/fs_wasip1.go", "func Fsync(fd int) error {")
-	if err := os.Remove(filepath.Join(root, "src", "os/stat_wasip1.go")); err != nil {
+	if err := os.Remove(filepath.Join(root, "src", "os", "stat_wasip1.go")); err != nil {
 		t.Fatal(err)
 	}
 	_, err := standardFiles(root)
