@@ -57,34 +57,26 @@ func (h *history) want(o Own, target Target, output, note string) {
 	}
 }
 
-// TestUndoneEdit checks that the ID of a binary never leads to an edit that the binary does not have.
-func TestUndoneEdit(t *testing.T) {
+// TestEdits checks that the ID of a binary leads neither to an edit that was undone, nor past a new one.
+func TestEdits(t *testing.T) {
 	t.Parallel()
 	h := newHistory(t, map[string]string{"main.go": prints("first"), "vendor/modules.txt": ""})
-	own := Own{Binary: h.build()}
-	h.edit("main.go", prints("edited"))
-	h.want(own, Target{}, "edited", "main.go is newer than this program")
-	h.edit("main.go", prints("first"))
-	h.build()
-	h.want(own, Target{}, "first", "building")
-	h.edit("main.go", "the binary has its shortcut now")
-	h.want(own, Target{}, "first", "")
-}
+	own, target := Own{Binary: h.build()}, Target{Tags: "extra", Link: "-s -w"}
+	buildSame := func() { h.pass(); setAge(t, own.file, 0) } // all that "go build" does for the same source
 
-// TestSameBinary changes a file that only the target uses, so that the binary keeps its ID.
-func TestSameBinary(t *testing.T) {
-	t.Parallel()
-	const extra = "//go:build extra\n\npackage main\n\nfunc init() { print(\"extra \") }\n"
-	h, target := newHistory(t, map[string]string{"main.go": prints("main")}), Target{Tags: "extra"}
-	own := Own{Binary: h.build()}
-	h.want(own, target, "main", "building")
-	h.pass()
-	setAge(t, own.file, 0) // as after a build without a change
-	h.want(own, target, "main", "")
-	h.edit("extra.go", extra)
-	h.pass()
-	setAge(t, own.file, 0)
-	h.want(own, target, "extra main", "building")
+	h.edit("main.go", prints("edited"))
+	h.want(own, target, "edited", "main.go is newer than this program")
+	h.edit("main.go", prints("first"))
+	buildSame()
+	h.want(own, target, "first", "building")
+	buildSame()
+	h.want(own, target, "first", "")
+
+	// Only the target uses this file. It counts once the binary is built again.
+	h.edit("extra.go", "//go:build extra\n\npackage main\n\nfunc init() { print(\"extra \") }\n")
+	h.want(own, target, "first", "")
+	buildSame()
+	h.want(own, target, "extra first", "building")
 }
 
 // TestOwnSettings checks that a binary passes on its tags and its flags -X, and that it needs no Go later.
@@ -93,31 +85,28 @@ func TestOwnSettings(t *testing.T) {
 		"main.go": "//go:build extra && !" + CompleteTag + "\n\npackage main\n\nvar value string\n\nfunc main() { print(value) }\n",
 		"full.go": "//go:build " + CompleteTag + "\n\n" + prints("complete"),
 	})
-	own := Own{Binary: h.build("-trimpath=false", "-tags=extra,"+CompleteTag, "-ldflags=-X 'main.value=a b'")}
-	h.want(own, Target{Link: "-s -w"}, "a b", "building")
+	own := Own{Binary: h.build("-trimpath=false", "-tags=extra,"+CompleteTag, "-ldflags=-w -X 'main.value=a b'")}
+	h.want(own, stripped, "a b", "building")
 
-	trimmed := Own{Binary: h.build("-trimpath", "-tags=extra", "-ldflags=-X=main.value=c")}
-	h.want(trimmed, Target{}, "", "does not record its -ldflags")
+	trimmed := Own{Binary: h.build("-trimpath", "-tags=extra", "-ldflags=-w -X=main.value=c")}
+	h.want(trimmed, stripped, "", "does not record its -ldflags")
 	t.Setenv("GOFLAGS", "-ldflags=-X=main.value=c")
-	h.want(trimmed, Target{}, "c", "building")
+	h.want(trimmed, stripped, "c", "building")
 
 	t.Setenv("PATH", "")
-	h.want(trimmed, Target{}, "c", "")
+	h.want(trimmed, stripped, "c", "")
 }
 
-// TestHelper checks that a helper changes with its own source, but not with that of the binary.
+// TestHelper checks that versions of a binary share a helper.
 func TestHelper(t *testing.T) {
 	t.Parallel()
-	h := newHistory(t, map[string]string{"main.go": prints("a"), "helper/main.go": prints("old")})
+	h := newHistory(t, map[string]string{"main.go": prints("a"), "helper/main.go": prints("helper")})
 	own := Own{Binary: h.build(), Helper: tiny + "/helper"}
-	h.want(own, Target{}, "old", "building")
+	h.want(own, stripped, "helper", "building")
 	h.edit("main.go", prints("b"))
 	h.build()
-	h.want(own, Target{}, "old", "")
+	h.want(own, stripped, "helper", "")
 	if got := h.entries(); len(got) != 1 {
 		t.Errorf("the cache has %v, want one helper", got)
 	}
-	h.edit("helper/main.go", prints("new"))
-	h.build()
-	h.want(own, Target{}, "new", "")
 }

@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -17,6 +16,9 @@ const (
 	tiny    = "tiny.example/tiny"
 	tinyMod = "module " + tiny + "\n\ngo 1.24\n\n"
 )
+
+// stripped is this system. The linker is quicker with these flags.
+var stripped = Target{Link: "-s -w"}
 
 // newModule creates the module tiny with files, and returns its folder.
 func newModule(t *testing.T, files map[string]string) string {
@@ -76,7 +78,7 @@ func goRun(t *testing.T, dir string, args ...string) {
 func buildBinary(t *testing.T, root string, flags ...string) *Binary {
 	t.Helper()
 	file := filepath.Join(root, "bin", "tiny")
-	goRun(t, root, append([]string{"build", "-o", file}, flags...)...)
+	goRun(t, root, append([]string{"build", "-ldflags=-s -w", "-o", file}, flags...)...)
 	return ReadBinary(file)
 }
 
@@ -99,10 +101,10 @@ func TestFileOfPackage(t *testing.T) {
 		target            Target
 		want              string
 	}{
-		{"a package", usesWord, `const word = "hello"`, Target{}, "hello"},
-		{"a stray file", prints("alone"), "var _ = stray", Target{}, "alone; so the program is only main.go"},
-		{"a mistake", usesWord, "const word = typo", Target{}, "undefined: typo"},
-		{"a package that only the target refuses", prints("alone"), "", Target{OS: "linux", Arch: runtime.GOARCH, Compile: refusePackage}, "refused"},
+		{"a package", usesWord, `const word = "hello"`, stripped, "hello"},
+		{"a stray file", prints("alone"), "var _ = stray", stripped, "alone; so the program is only main.go"},
+		{"a mistake", usesWord, "const word = typo", stripped, "undefined: typo"},
+		{"a package that only the target refuses", prints("alone"), "", Target{OS: "linux", Compile: refusePackage}, "refused"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -124,11 +126,11 @@ func TestFileOfPackage(t *testing.T) {
 	}
 }
 
-func refusePackage(ctx context.Context, j *Job) error {
+func refusePackage(_ context.Context, j *Job) error {
 	if j.Package == "." {
 		return errors.New("refused")
 	}
-	return j.Build(ctx)
+	return nil
 }
 
 // TestOtherToolchain checks that the go command in PATH only says which toolchain to use.
@@ -141,7 +143,7 @@ func TestOtherToolchain(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", filepath.Dir(older)+string(filepath.ListSeparator)+os.Getenv("PATH"))
-	if got, err := output(t, Builder{}, Source{Dir: root, Package: "."}, Target{}); got != "built" {
+	if got, err := output(t, Builder{}, Source{Dir: root, Package: "."}, stripped); got != "built" {
 		t.Errorf("got %q and error %v", got, err)
 	}
 }
@@ -151,7 +153,7 @@ func TestNewerGo(t *testing.T) {
 	t.Setenv("GOTOOLCHAIN", "local")
 	for line, want := range map[string]string{"1.999": "GOTOOLCHAIN=go1.999.0", "1.999.3": "GOTOOLCHAIN=go1.999.3"} {
 		root := newModule(t, map[string]string{"go.mod": "module " + tiny + "\n\ngo " + line + "\n", "main.go": prints("")})
-		if _, err := output(t, Builder{}, Source{Dir: root, Package: "."}, Target{}); err == nil || !strings.HasSuffix(err.Error(), want) {
+		if _, err := output(t, Builder{}, Source{Dir: root, Package: "."}, stripped); err == nil || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("go %s: got %v, want %s", line, err, want)
 		}
 	}

@@ -14,8 +14,8 @@ func TestFind(t *testing.T) {
 		"cmd/kv/main.go": prints("kv"), "cmd/kv/store.go": "package main\n", "cmd/kv/main_test.go": "package main_test\n",
 		"many/a.go": prints("a"), "many/b.go": prints("b"),
 	}), t.TempDir()
-	goRun(t, root, "build", "-trimpath", "-tags=x,y", "-o", "kv", "./cmd/kv")
-	goRun(t, root, "build", "-trimpath=false", "-o", filepath.Join(outside, "loose"), "many/a.go")
+	goRun(t, root, "build", "-trimpath", "-tags=x,y", "-ldflags=-w", "-o", "kv", "./cmd/kv")
+	goRun(t, root, "build", "-trimpath=false", "-ldflags=-w", "-o", filepath.Join(outside, "loose"), "many/a.go")
 	kv := read(t, root, "kv")
 	far := write(t, kv, outside, "go", "bin", "kv")
 	in := func(path string) string { return filepath.Join(root, path) }

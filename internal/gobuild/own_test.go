@@ -42,7 +42,7 @@ func TestSameSource(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got, err := output(t, Builder{}, s, Target{}); got != "it has "+tt.want {
+			if got, err := output(t, Builder{}, s, stripped); got != "it has "+tt.want {
 				t.Errorf("got %q (error %v), want the source of the binary", got, err)
 			}
 		})
@@ -54,7 +54,7 @@ func TestOwnSource(t *testing.T) {
 	t.Parallel()
 	root, elsewhere := newModule(t, map[string]string{"main.go": prints("tiny")}), t.TempDir()
 	goRun(t, root, "build", "-trimpath=false", "-ldflags=-s -w", "-o", filepath.Join(elsewhere, "plain"))
-	goRun(t, root, "build", "-trimpath", "-o", "bin/trimmed")
+	goRun(t, root, "build", "-trimpath", "-ldflags=-w", "-o", "bin/trimmed")
 	for file, want := range map[string]string{
 		filepath.Join(elsewhere, "plain"):                            root,
 		filepath.Join(root, "bin", "trimmed"):                        root,

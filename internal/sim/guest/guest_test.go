@@ -96,7 +96,7 @@ func TestVendoredGuest(t *testing.T) {
 		"vendor/modules.txt": "# dep.example/dep v1.0.0\n## explicit; go 1.24\ndep.example/dep\n" +
 			"# " + sockaddr + " v1.0.7\n## explicit; go 1.24\n" + sockaddr + "\n",
 	})
-	goRun(t, dir, "build", "-mod=vendor", "-o", "program")
+	goRun(t, dir, "build", "-mod=vendor", "-ldflags=-w", "-o", "program")
 	wasm, err := guestOf(t, filepath.Join(dir, "program"))
 	wantTexts(t, wasm, err, "it has a patch")
 }

@@ -98,12 +98,13 @@ func TestInstalledVersion(t *testing.T) {
 		"text_other.go": "//go:build !linux && !wasip1\n\npackage main\n\nconst text = \"\"\n",
 	})
 	t.Setenv("GOBIN", bin)
-	goRun(t, ".", "install", module+"@v1.0.0")
+	goRun(t, ".", "install", "-ldflags=-w", module+"@v1.0.0")
 	t.Setenv("PATH", bin+string(filepath.ListSeparator)+os.Getenv("PATH"))
-	wasm, err := BuildNear(t.Context(), "Tiny")
-	wantTexts(t, wasm, err, "it is published")
+	if s, err := gobuild.Find(t.Context(), "Tiny", "."); err != nil || !strings.HasSuffix(s.Dir, "@v1.0.0") {
+		t.Errorf("got %v and error %v, want the module cache", s, err)
+	}
 	installed, _ := filepath.Glob(filepath.Join(bin, "*"))
-	wasm, err = guestOf(t, installed[0])
+	wasm, err := guestOf(t, installed[0])
 	wantTexts(t, wasm, err, "it is published")
 
 	// A module that requires the program can build it, too, and needs no binary for that.
