@@ -84,6 +84,7 @@ func (b Builder) shortcut(ctx context.Context, key, binary string, t Target) *Bu
 		if err != nil || newerThan(made, strings.Split(string(paths), "\n")) != "" {
 			return nil
 		}
+		_ = os.Chtimes(label, time.Time{}, time.Now()) // later edits do not concern this binary
 	}
 	p, err := b.hold(ctx, file)
 	if err == nil && !exists(file) { // another process has just deleted it

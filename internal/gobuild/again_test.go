@@ -3,6 +3,8 @@ package gobuild
 import (
 	"os"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -86,7 +88,7 @@ func TestOwnSettings(t *testing.T) {
 		"full.go": "//go:build " + CompleteTag + "\n\n" + prints("complete"),
 	})
 	own := Own{Binary: h.build("-trimpath=false", "-tags=extra,"+CompleteTag, "-ldflags=-w -X 'main.value=a b'")}
-	h.want(own, stripped, "a b", "building")
+	h.want(own, Target{OS: runtime.GOOS, Arch: runtime.GOARCH, Link: "-s -w"}, "a b", "building")
 
 	trimmed := Own{Binary: h.build("-trimpath", "-tags=extra", "-ldflags=-w -X=main.value=c")}
 	h.want(trimmed, stripped, "", "does not record its -ldflags")
@@ -108,5 +110,22 @@ func TestHelper(t *testing.T) {
 	h.want(own, stripped, "helper", "")
 	if got := h.entries(); len(got) != 1 {
 		t.Errorf("the cache has %v, want one helper", got)
+	}
+}
+
+// TestFilesOfTests checks which files count as the source of a binary, and of a test.
+func TestFilesOfTests(t *testing.T) {
+	t.Parallel()
+	root := newModule(t, map[string]string{
+		"main.go":      "package main\n\nimport _ \"embed\"\n\n//go:embed page.html\nvar page string\n",
+		"main_test.go": "package main_test\n", "page.html": "", "notes.txt": "",
+	})
+	for tests, want := range map[bool]string{false: "go.mod main.go page.html", true: "go.mod main.go main_test.go page.html"} {
+		files, err := Source{Dir: root, Package: ".", Tests: tests}.files(t.Context(), Target{})
+		slices.Sort(files)
+		got := strings.ReplaceAll(strings.Join(slices.Compact(files), " "), root+string(filepath.Separator), "")
+		if got != want || err != nil {
+			t.Errorf("with tests %t: got %s and error %v, want %s", tests, got, err, want)
+		}
 	}
 }

@@ -20,6 +20,11 @@ const (
 // stripped is this system. The linker is quicker with these flags.
 var stripped = Target{Link: "-s -w"}
 
+func TestMain(m *testing.M) {
+	_ = os.Setenv("GOGC", "400") // the tests mostly wait for the go command, which is quicker with this
+	m.Run()
+}
+
 // newModule creates the module tiny with files, and returns its folder.
 func newModule(t *testing.T, files map[string]string) string {
 	t.Helper()

@@ -107,7 +107,7 @@ var flagWord = regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`)
 
 // bareFlag returns a word without its quotes and its first dashes.
 func bareFlag(word string) string {
-	if len(word) > 1 && strings.Contains(`'"`, word[:1]) {
+	if len(word) > 1 && (word[0] == '"' || word[0] == '\'') {
 		word = word[1 : len(word)-1]
 	}
 	return strings.TrimLeft(word, "-")

@@ -60,17 +60,17 @@ func TestImportPath(t *testing.T) {
 		"suites/a.lab":      "",
 	})
 	dir := filepath.Join(root, "suites")
-	got, err := Find(t.Context(), filepath.Join(dir, "dep.example/dep/cmd"), ".")
+	got, err := Find(t.Context(), dir+"/dep.example/dep/cmd", ".")
 	if want := (Source{Dir: dir, Package: "dep.example/dep/cmd"}); got != want || err != nil {
 		t.Errorf("got %v and error %v, want %v", got, err, want)
 	}
 	for name, want := range map[string]string{
-		filepath.Join(dir, "dep.example/dep"):             "dep.example/dep is not a package main",
-		filepath.Join(dir, "other.example/cmd"):           "go get -tool other.example/cmd",
-		filepath.Join(t.TempDir(), "dep.example/dep/cmd"): "needs a go.mod file",
-		filepath.Join(dir, "bin/server"):                  "name the folder of a main package",
-		filepath.Join(dir, ".bin/server"):                 "name the folder of a main package",
-		filepath.Join(dir, "server.sh"):                   "name the folder of a main package",
+		dir + "/dep.example/dep":             "dep.example/dep is not a package main",
+		dir + "/other.example/cmd":           "go get -tool other.example/cmd",
+		t.TempDir() + "/dep.example/dep/cmd": "needs a go.mod file",
+		dir + "/bin/server":                  "name the folder of a main package",
+		dir + "/.bin/server":                 "name the folder of a main package",
+		dir + "/server.sh":                   "name the folder of a main package",
 	} {
 		if _, err := Find(t.Context(), name, "."); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", name, err, want)

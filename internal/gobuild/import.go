@@ -40,7 +40,8 @@ func findImport(ctx context.Context, dir, importPath string) (Source, error) {
 	}
 	// Most machines have Linux. With -deps, the go command also reports what is missing in go.sum.
 	g.buildFor("linux", runtime.GOARCH)
-	out, err := g.Run(ctx, []string{"CGO_ENABLED=1"}, "list", "-deps", "-f={{if not .DepOnly}}{{.Name}}{{end}}", "--", importPath)
+	const nameOnly = "-f={{if not .DepOnly}}{{.Name}}{{end}}"
+	out, err := g.Run(ctx, []string{"CGO_ENABLED=1"}, "list", "-deps", nameOnly, "--", importPath)
 	switch {
 	case err != nil:
 		return Source{}, fmt.Errorf("there is no program %s: it is no file, and no package that the module requires; "+

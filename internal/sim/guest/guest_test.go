@@ -16,6 +16,11 @@ import (
 
 const tiny = "tiny.example/tiny"
 
+func TestMain(m *testing.M) {
+	_ = os.Setenv("GOGC", "400") // the tests mostly wait for the go command, which is quicker with this
+	m.Run()
+}
+
 // newModule creates the module tiny with an empty program and more files, and returns its folder.
 func newModule(t *testing.T, files map[string]string) string {
 	t.Helper()

@@ -56,7 +56,8 @@ func Program(ctx context.Context, b gobuild.Builder, name, near string) (*Guest,
 		return nil, fmt.Errorf("build %s for the simulation: %w", name, err)
 	}
 	g := &Guest{File: module.File, held: []*gobuild.Built{module}}
-	if g.Compiled, err = module.Compiled(ctx, "compiling "+name+" for the simulation, once for this version of it"); err != nil {
+	g.Compiled, err = module.Compiled(ctx, "compiling "+name+" for the simulation, once for this version of it")
+	if err != nil {
 		g.Close()
 		return nil, err
 	}
