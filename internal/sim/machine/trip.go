@@ -19,9 +19,11 @@ const never = 1 << 62
 type trip struct {
 	from, to netip.AddrPort
 	channel  network.Channel
+	sent     int64   // when its delays began
 	due      int64   // when it would arrive without faults; never if a cut has kept it from leaving
 	delays   []delay // by the faults that still last
 	cutBy    string  // the rule that holds it back, or ""
+	cutAt    int64   // since when it is held back
 }
 
 // delay is what one rule adds to a trip.
@@ -49,7 +51,7 @@ func (t *trip) arrival() int64 {
 
 // depart returns the trip of a segment that is sent now.
 func (w *World) depart(from, to netip.AddrPort, c network.Cargo) *trip {
-	t := &trip{from: from, to: to, channel: c.Channel, due: never}
+	t := &trip{from: from, to: to, channel: c.Channel, sent: w.now, due: never}
 	rules := w.rulesOn(from.Addr(), to.Addr(), c.Channel)
 	if w.hold(t, rules); t.cutBy != "" {
 		return t
@@ -67,6 +69,9 @@ func (w *World) depart(from, to netip.AddrPort, c network.Cargo) *trip {
 // now.
 func (w *World) hold(t *trip, rules []network.Rule) {
 	before := t.cutBy
+	if before == "" {
+		t.cutAt = w.now
+	}
 	if t.cutBy = firstCut(rules); t.cutBy != "" && t.cutBy != before {
 		w.tell(Fate{What: Dropped, From: t.from, To: t.to, Fault: t.cutBy})
 	}
@@ -87,7 +92,22 @@ func (w *World) review(t *trip) *trip {
 	if n.cutBy == t.cutBy && len(n.delays) == len(t.delays) {
 		return t
 	}
+	if t.cutBy != "" && n.cutBy == "" {
+		w.queueAgain(n)
+	}
 	return n
+}
+
+// queueAgain is called at the end of a cut. A segment that waited for a bandwidth has not advanced
+// during the cut, so it waits that much longer. So does everything that is sent after it.
+func (w *World) queueAgain(t *trip) {
+	for i := range t.delays {
+		if d := &t.delays[i]; d.queued && t.sent+int64(d.late) > t.cutAt {
+			d.late += time.Duration(w.now - t.cutAt)
+			l := w.link(w.private(t.from.Addr()), w.private(t.to.Addr()), d.rule)
+			l.free = max(l.free, time.Duration(t.sent)+d.late)
+		}
+	}
 }
 
 // reviewTrips applies a change of the rules to the segments on their way. If one segment changes,

@@ -129,6 +129,7 @@ func TestChangeOnTheWay(t *testing.T) {
 		{"the smaller bandwidth ends", [][]string{{"bandwidth 1B/s", narrow}, {narrow}}, "6.1s"},
 		{"a cut ends before the arrival", [][]string{{slow}, {slow, cut}, {slow}}, "4.1s"},
 		{"a cut ends after the arrival", [][]string{{slow}, {slow, cut}, nil, nil, {slow}}, "5s"},
+		{"a cut stops the queue of a bandwidth", [][]string{{narrow}, {narrow, cut}, nil, {narrow}}, "8.1s"},
 		{"the data is sent during a cut", [][]string{{slow, cut}, {slow}}, "5.1s"},
 	} {
 		steps := []step{{}}
@@ -150,6 +151,17 @@ func TestBandwidthAgain(t *testing.T) {
 		{}, {time.Second, 100, narrow}, {time.Second, 0, []string{}}, {time.Second, 10, narrow},
 	})
 	if want := []string{"100 at 2s", "10 at 4s"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// TestBandwidthAfterCut checks that a bandwidth also limits the data that a cut has held back.
+func TestBandwidthAfterCut(t *testing.T) {
+	narrow, cut := []string{"bandwidth 10B/s on rpc"}, []string{"bandwidth 10B/s on rpc", "partition"}
+	got, _ := arrivals(t, network.Way{}, []step{
+		{}, {time.Second, 20, narrow}, {0, 20, nil}, {time.Second, 20, cut}, {8 * time.Second, 0, narrow},
+	})
+	if want := []string{"20 at 11s", "20 at 13s", "20 at 15s"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
