@@ -252,6 +252,19 @@ func TestOtherRules(t *testing.T) {
 	}
 }
 
+// TestSmallerBandwidthEnds checks that the other bandwidth still limits the data in flight.
+func TestSmallerBandwidthEnds(t *testing.T) {
+	inFaultLab(t, func(l *faultLab) {
+		f := l.at(alice)
+		near, far := l.conns(f)
+		set(l.t, f, "bandwidth 100B/s for 1s")
+		set(l.t, f, "bandwidth 200B/s")
+		if took := passes(l.t, near, far, noise(1000), 1000, nil); took != 5*time.Second {
+			l.t.Errorf("1000 bytes took %s, want 5s", took)
+		}
+	})
+}
+
 func TestStreamsShareBandwidth(t *testing.T) {
 	inFaultLab(t, func(l *faultLab) {
 		f := l.at(alice)

@@ -45,10 +45,10 @@ type chunk struct {
 	data []byte
 	from net.Addr  // the sender of a packet
 	end  error     // the error for readers at this point; nil for data
-	due  time.Time // when it arrives
+	due  time.Time // when it arrives, without delays
 
-	delays []delay // the parts of due that faults have added
-	paced  bool    // due includes the time that bandwidth faults add
+	delays []delay // by the faults that still last
+	paced  bool    // whether the delays are now those of bandwidths
 }
 
 // chunkBytes is the size of the largest chunk. With limited bandwidth, bytes arrive in such steps.
