@@ -153,17 +153,22 @@ func (h *holding) excused() bool {
 // impaired reports whether faults can keep a right peer from answering: the network is broken, it waits for a
 // frozen peer, or it has no majority.
 func (h *holding) impaired() bool {
-	frozen, gone := 0, 0
-	h.judge.peers.Inspect(h.rule.Peers, func(p *record.Peer) {
-		if p.Status.Frozen {
-			frozen++
-		} else if p.Status.Gone {
-			gone++
-		}
-	})
-	// Half of the rule's peers can still have a majority together with others.
-	noMajority := 2*gone > len(h.rule.Peers) || 2*gone >= len(h.judge.peers.Present())
-	return frozen > 0 || noMajority || h.judge.peers.NetworkBroken()
+	count := func(names []string, is func(record.PeerStatus) bool) (n int) {
+		h.judge.peers.Inspect(names, func(p *record.Peer) {
+			if is(p.Status) {
+				n++
+			}
+		})
+		return n
+	}
+	frozen := func(s record.PeerStatus) bool { return s.Frozen }
+	gone := func(s record.PeerStatus) bool { return s.Gone }
+	all := h.judge.peers.Present()
+	own := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !slices.Contains(h.rule.Peers, name) })
+	// Exactly half of the rule's peers can still have a majority together with others.
+	ownGone := count(own, gone)
+	noMajority := 2*ownGone > len(own) || 2*ownGone == len(own) && 2*count(all, gone) >= len(all)
+	return noMajority || count(own, frozen) > 0 || h.judge.peers.NetworkBroken()
 }
 
 // valueless returns the running peers that have had no value since before the end of a step with "agree".

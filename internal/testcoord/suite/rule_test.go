@@ -215,6 +215,9 @@ func TestSilenceIsNoAnswer(t *testing.T) {
 		"with a majority of others": {
 			src: "invariant alice,bob agree on role / " + up + "lab sleep 1s / lab kill bob / alice dawdle 1h", want: says("no answer from alice"),
 		},
+		"without a majority of others": {
+			src: "invariant alice,bob agree on role / " + up + "lab sleep 1s / lab kill bob carol / alice dawdle 1h",
+		},
 		"no value beside a frozen peer": {src: "lab freeze carol / expect all always 1s agree on fail", want: says("no value at alice and bob")},
 		"all commands fail":             {src: "expect all always 1s agree on fail", want: says("there is no value at alice, bob and carol")},
 		"another value may hide":        {src: "invariant all agree on role / " + up + "lab sleep 1s / bob dawdle 1h", want: says("no answer from bob")},
