@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 )
@@ -58,13 +57,13 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 		return nil, err
 	}
 	b.label(p, anyVersion, "")
-	files, err := s.files(ctx, t) // after the build, so that an edit during the build counts
-	switch edited := newerThan(modified(o.file), files); {
+	source, err := s.list(ctx, t) // after the build, so that an edit during the build counts
+	switch edit := source.editAfter(o.Binary); {
 	case err != nil: // the next run is only slower
-	case edited == "":
-		b.label(p, thisVersion, strings.Join(withFolders(files), "\n"))
+	case edit == "":
+		b.label(p, thisVersion, strings.Join(source.paths(), "\n"))
 	case o.Helper == "":
-		b.say("%s is newer than this program, and peers get the newer source; build the program again", edited)
+		b.say("%s, and peers get the newer source; build the program again", edit)
 	}
 	return p, nil
 }
@@ -106,48 +105,4 @@ func modified(path string) time.Time {
 // newerThan returns one of the paths that has changed after a time, or "".
 func newerThan(t time.Time, paths []string) string {
 	return first(paths, func(path string) bool { return modified(path).After(t) })
-}
-
-// withFolders adds the folders of files. A folder changes when it gains or loses a file.
-func withFolders(files []string) []string {
-	paths := slices.Clone(files)
-	for _, file := range files {
-		paths = append(paths, filepath.Dir(file))
-	}
-	slices.Sort(paths)
-	return slices.Compact(paths)
-}
-
-// listFiles makes "go list" print the files of each package outside the standard library, and the go.mod
-// file of its module.
-const listFiles = `-f={{define "files"}}{{range .}}	{{.}}{{end}}{{end}}` +
-	`{{if and .Module (not .Standard)}}{{.Module.Dir}}	go.mod
-{{.Dir}}{{template "files" .GoFiles}}{{template "files" .CgoFiles}}{{template "files" .IgnoredGoFiles}}` +
-	`{{template "files" .SFiles}}{{template "files" .EmbedFiles}}{{end}}`
-
-// files returns the files of a source that people can edit, for this system and for a target.
-func (s Source) files(ctx context.Context, t Target) (files []string, err error) {
-	err = s.withJob(ctx, Target{Tags: t.Tags}, func(j *Job) error {
-		list := []string{"list", "-e", "-deps", fmt.Sprint("-test=", s.Tests), listFiles}
-		args := slices.Concat(list, j.Flags, []string{j.Package})
-		out, err := j.Run(ctx, nil, args...)
-		if err == nil && t.OS != "" {
-			var more []byte
-			j.buildFor(t.OS, t.Arch)
-			more, err = j.Run(ctx, nil, args...)
-			out = append(out, more...)
-		}
-		for line := range strings.Lines(string(out)) {
-			names := strings.Split(strings.TrimSpace(line), "\t") // after their folder
-			for _, name := range names[1:] {
-				file := filepath.Join(names[0], name)
-				generated, unused := filepath.IsAbs(name), !s.Tests && strings.HasSuffix(name, "_test.go")
-				if !generated && !unused && !j.InModuleCache(file) {
-					files = append(files, file)
-				}
-			}
-		}
-		return err
-	})
-	return files, err
 }

@@ -81,6 +81,26 @@ func TestEdits(t *testing.T) {
 	h.want(own, target, "extra first", "building")
 }
 
+// TestDeletedFile checks that the ID of a binary does not lead to a program without one of its files.
+func TestDeletedFile(t *testing.T) {
+	t.Parallel()
+	const more = "package dep\n\nfunc init() { print(\"more, and \") }\n"
+	for _, flag := range []string{"-trimpath=true", "-trimpath=false"} {
+		files := dependency("dep", "the rest")
+		files["go.mod"] = tinyMod + "require dep.example/dep v1.0.0\n\nreplace dep.example/dep => ./dep\n"
+		files["main.go"] = "package main\n\nimport \"dep.example/dep\"\n\nfunc main() { dep.Print() }\n"
+		files["dep/more.go"] = more
+		h := newHistory(t, files)
+		own := Own{Binary: h.build(flag)}
+		if err := os.Remove(filepath.Join(h.root, "dep", "more.go")); err != nil {
+			t.Fatal(err)
+		}
+		h.want(own, stripped, "it has the rest", "more.go was deleted")
+		h.edit("dep/more.go", more)
+		h.want(own, stripped, "more, and it has the rest", "building")
+	}
+}
+
 // TestOwnSettings checks that a binary passes on its tags and its flags -X, and that it needs no Go later.
 func TestOwnSettings(t *testing.T) {
 	h := newHistory(t, map[string]string{
@@ -121,9 +141,9 @@ func TestFilesOfTests(t *testing.T) {
 		"main_test.go": "package main_test\n", "page.html": "", "notes.txt": "",
 	})
 	for tests, want := range map[bool]string{false: "go.mod main.go page.html", true: "go.mod main.go main_test.go page.html"} {
-		files, err := Source{Dir: root, Package: ".", Tests: tests}.files(t.Context(), Target{})
-		slices.Sort(files)
-		got := strings.ReplaceAll(strings.Join(slices.Compact(files), " "), root+string(filepath.Separator), "")
+		l, err := Source{Dir: root, Package: ".", Tests: tests}.list(t.Context(), Target{})
+		slices.Sort(l.files)
+		got := strings.ReplaceAll(strings.Join(slices.Compact(l.files), " "), root+string(filepath.Separator), "")
 		if got != want || err != nil {
 			t.Errorf("with tests %t: got %s and error %v, want %s", tests, got, err, want)
 		}

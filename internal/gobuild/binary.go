@@ -61,18 +61,27 @@ func (b *Binary) mainFile() string {
 	if runtime.GOOS == "wasip1" {
 		return ""
 	}
-	program, _ := os.ReadFile(b.file) // without the table, the source is looked for elsewhere
-	for lines := range lineTables(program) {
-		if table, err := gosym.NewTable(nil, gosym.NewLineTable(lines, 0)); err == nil {
-			if main := table.LookupFunc("main.main"); main != nil {
-				if file, _, _ := table.PCToLine(main.Entry); filepath.IsAbs(file) {
-					return filepath.FromSlash(file)
-				}
-				return ""
-			}
+	if table := b.lines(); table != nil {
+		if file, _, _ := table.PCToLine(table.LookupFunc("main.main").Entry); filepath.IsAbs(file) {
+			return filepath.FromSlash(file)
 		}
 	}
 	return ""
+}
+
+// lines returns the table that has the file and line of all code, or nil.
+func (b *Binary) lines() *gosym.Table {
+	if runtime.GOOS == "wasip1" {
+		return nil
+	}
+	program, _ := os.ReadFile(b.file) // callers can do without the table
+	for lines := range lineTables(program) {
+		table, err := gosym.NewTable(nil, gosym.NewLineTable(lines, 0))
+		if err == nil && table.LookupFunc("main.main") != nil {
+			return table
+		}
+	}
+	return nil
 }
 
 // lineTables returns the parts of a program that may be its table of lines. That table begins with the
