@@ -52,7 +52,7 @@ func (b *Binary) Source(ctx context.Context, program string) (Source, error) {
 	if b.info != nil && strings.HasPrefix(program+"/", b.info.Main.Path+"/") {
 		own.info = b.info
 	}
-	root := own.module(ctx, ".", filepath.Dir(b.file))
+	root := own.module(ctx, filepath.Dir(b.file), ".")
 	if root == "" {
 		return Source{}, &SourceError{own.notFound("after a build with -trimpath, or if the source has moved, " +
 			"the working folder must be in the module of " + program)}

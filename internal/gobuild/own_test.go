@@ -49,9 +49,8 @@ func TestSameSource(t *testing.T) {
 	}
 }
 
-// TestOwnSource checks that a program finds its source from inside another module.
+// TestOwnSource checks that a program finds its source from inside another module, or another checkout.
 func TestOwnSource(t *testing.T) {
-	t.Parallel()
 	root, elsewhere := newModule(t, map[string]string{"main.go": prints("tiny")}), t.TempDir()
 	goRun(t, root, "build", "-trimpath=false", "-ldflags=-s -w", "-o", filepath.Join(elsewhere, "plain"))
 	goRun(t, root, "build", "-trimpath", "-ldflags=-w", "-o", "bin/trimmed")
@@ -65,5 +64,9 @@ func TestOwnSource(t *testing.T) {
 		if got.Dir != want || want == "" && !explained {
 			t.Errorf("%s: got %q and error %v, want %q", file, got.Dir, err, want)
 		}
+	}
+	t.Chdir(newModule(t, map[string]string{"main.go": prints("another checkout")}))
+	if got, err := ReadBinary(filepath.Join(root, "bin", "trimmed")).Source(t.Context(), tiny); got.Dir != root {
+		t.Errorf("in another checkout: got %q and error %v, want %q", got.Dir, err, root)
 	}
 }
