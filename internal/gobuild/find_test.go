@@ -70,11 +70,25 @@ func TestImportPath(t *testing.T) {
 		t.TempDir() + "/dep.example/dep/cmd": "needs a go.mod file",
 		dir + "/bin/server":                  "name the folder of a main package",
 		dir + "/.bin/server":                 "name the folder of a main package",
+		dir + "/redis-7.2.4/src/server":      "name the folder of a main package",
+		dir + "/etcd-v3.5.0-linux/etcd":      "name the folder of a main package",
 		dir + "/server.sh":                   "name the folder of a main package",
 	} {
 		if _, err := Find(t.Context(), name, "."); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", name, err, want)
 		}
+	}
+}
+
+// TestImportPathAddsNothing checks that GOFLAGS cannot make a name add a module.
+func TestImportPathAddsNothing(t *testing.T) {
+	t.Setenv("GOFLAGS", "-mod=mod")
+	t.Setenv("GOPROXY", "off")
+	files := map[string]string{"dep/go.mod": "module dep.example/dep\n", "dep/main.go": prints("")}
+	files["go.mod"] = tinyMod + "replace dep.example/dep => ./dep\n"
+	root := newModule(t, files)
+	if _, err := Find(t.Context(), root+"/dep.example/dep", "."); err == nil || read(t, root, "go.mod") != files["go.mod"] {
+		t.Errorf("got error %v and this go.mod, want an error and no change:\n%s", err, read(t, root, "go.mod"))
 	}
 }
 

@@ -4,9 +4,13 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 )
+
+// hostFirst matches a path that begins with the name of a host, and not with a folder such as redis-7.2.4.
+var hostFirst = regexp.MustCompile(`^([a-z0-9-]+\.)+[a-z]+/`)
 
 // splitImport splits a path that does not exist into the last folder that does, and an import path, such
 // as go.etcd.io/etcd/server/v3. It returns "" for both unless the rest begins with the name of a host.
@@ -15,7 +19,7 @@ func splitImport(path string) (dir, importPath string) {
 	dir = first(above(whole), exists)
 	rest, _ := filepath.Rel(dir, whole)
 	importPath = filepath.ToSlash(rest)
-	if host, _, ok := strings.Cut(importPath, "/"); !ok || strings.Index(host, ".") < 1 {
+	if !hostFirst.MatchString(importPath) {
 		return "", ""
 	}
 	return dir, importPath
@@ -37,6 +41,9 @@ func findImport(ctx context.Context, dir, importPath string) (Source, error) {
 	g, err := findGo(ctx, dir)
 	if err != nil {
 		return Source{}, fmt.Errorf("find the package %s: %w", importPath, err)
+	}
+	if flagIn(g.goFlags, "mod") == "mod" { // the go command would download a mistyped name, and edit go.mod
+		g.goFlags += " -mod=readonly"
 	}
 	// Most machines have Linux. With -deps, the go command also reports what is missing in go.sum.
 	g.buildFor("linux", runtime.GOARCH)
