@@ -91,7 +91,7 @@ func (b Builder) Build(ctx context.Context, s Source, t Target, file string) err
 	if s.build(ctx, t, file) != nil {
 		return err
 	}
-	b.say("the package in %s does not build, so the program is only %s", s.Dir, s.file)
+	b.say("the package in %s does not build, so the program is only %s:\n%v", s.Dir, s.file, err)
 	return nil
 }
 

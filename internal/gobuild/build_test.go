@@ -107,7 +107,7 @@ func TestFileOfPackage(t *testing.T) {
 		want              string
 	}{
 		{"a package", usesWord, `const word = "hello"`, stripped, "hello"},
-		{"a stray file", prints("alone"), "var _ = stray", stripped, "alone; so the program is only main.go"},
+		{"a stray file", prints("alone"), "var _ = stray", stripped, "alone; only main.go:\n# " + tiny},
 		{"a mistake", usesWord, "const word = typo", stripped, "undefined: typo"},
 		{"a package that only the target refuses", prints("alone"), "", Target{OS: "linux", Compile: refusePackage}, "refused"},
 	} {
