@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -29,15 +30,15 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	}
 	anyVersion := fmt.Sprintln(o.Program, o.Tests, o.Helper, t.OS, t.Arch)
 	vars := Source{binary: o.Binary, helper: o.Helper != ""}.vars(os.Getenv("GOFLAGS"))
-	thisVersion := anyVersion + id + vars
-	if p := b.shortcut(ctx, thisVersion, o.file, t); p != nil {
+	thisVersion, built := anyVersion+id+vars, builtAt(o.file)
+	if p := b.shortcut(ctx, thisVersion, built, t); p != nil {
 		return p, nil
 	}
 	if err := os.MkdirAll(b.Cache, 0o700); err != nil {
 		return nil, unwritable(err)
 	}
 	defer b.lock(ctx, "lock-"+Sum([]byte(anyVersion)))()
-	if p := b.shortcut(ctx, thisVersion, o.file, t); p != nil { // another process has built it meanwhile
+	if p := b.shortcut(ctx, thisVersion, built, t); p != nil { // another process has built it meanwhile
 		return p, nil
 	}
 	s, err := o.Source(ctx, o.Program)
@@ -58,7 +59,7 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	}
 	b.label(p, anyVersion, "")
 	source, err := s.list(ctx, t) // after the build, so that an edit during the build counts
-	switch edit := source.editAfter(o.Binary); {
+	switch edit := source.editAfter(o.Binary, built); {
 	case err != nil: // the next run is only slower
 	case edit == "":
 		b.label(p, thisVersion, strings.Join(source.paths(), "\n"))
@@ -68,17 +69,18 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	return p, nil
 }
 
-// shortcut returns the program with a label, or nil. The label lists the source.
+// shortcut returns the program with a label, or nil. The label lists the source, and built is the
+// time of the binary.
 //
 // A binary can be built again after an edit, and get the same ID: the edit was undone, or it is in a file
 // that only the target uses. So the label does not count if the binary and a listed path are both newer.
-func (b Builder) shortcut(ctx context.Context, key, binary string, t Target) *Built {
+func (b Builder) shortcut(ctx context.Context, key string, built time.Time, t Target) *Built {
 	file := b.labeled(key, t.kind())
 	if file == "" {
 		return nil
 	}
 	label := labelFile(filepath.Dir(file), key)
-	if made := modified(label); modified(binary).After(made) {
+	if made := modified(label); built.After(made) {
 		paths, err := os.ReadFile(label)
 		if err != nil || newerThan(made, strings.Split(string(paths), "\n")) != "" {
 			return nil
@@ -91,6 +93,18 @@ func (b Builder) shortcut(ctx context.Context, key, binary string, t Target) *Bu
 		return nil
 	}
 	return p
+}
+
+// inGoCache matches the folder of a binary that "go run" or "go tool" keeps.
+var inGoCache = regexp.MustCompile(`^[0-9a-f]{64}-d$`)
+
+// builtAt returns when the go command has last compared a binary with its source. "go run" does that
+// before each start, and leaves the time of the file as it is.
+func builtAt(binary string) time.Time {
+	if inGoCache.MatchString(filepath.Base(filepath.Dir(binary))) {
+		return time.Now()
+	}
+	return modified(binary)
 }
 
 // modified returns when a file has last changed, or the zero time if it is missing.

@@ -81,6 +81,18 @@ func TestEdits(t *testing.T) {
 	h.want(own, target, "extra first", "building")
 }
 
+// TestGoRun checks that a binary from Go's cache counts as just built.
+func TestGoRun(t *testing.T) {
+	t.Parallel()
+	h := newHistory(t, map[string]string{"main.go": prints("first")})
+	kept := write(t, read(t, h.build().file), h.root, strings.Repeat("0f", 32)+"-d", "tiny")
+	own, target := Own{Binary: ReadBinary(kept)}, Target{Tags: "extra", Link: "-s -w"}
+	h.want(own, target, "first", "building")
+	h.edit("extra.go", "//go:build extra\n\npackage main\n\nfunc init() { print(\"extra \") }\n")
+	h.want(own, target, "extra first", "building")
+	h.want(own, target, "extra first", "")
+}
+
 // TestDeletedFile checks that the ID of a binary does not lead to a program without one of its files.
 func TestDeletedFile(t *testing.T) {
 	t.Parallel()

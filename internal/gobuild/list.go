@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // listing has the part of a source that people can edit.
@@ -74,8 +75,8 @@ func (l listing) paths() []string {
 
 // editAfter describes a change of the source since a binary was built, or returns "". It ignores the
 // times of folders, because the binary itself or the output of a run may be in one of them.
-func (l listing) editAfter(b *Binary) string {
-	if file := newerThan(modified(b.file), l.files); file != "" {
+func (l listing) editAfter(b *Binary, built time.Time) string {
+	if file := newerThan(built, l.files); file != "" {
 		return file + " is newer than this program"
 	}
 	if table := b.lines(); table != nil {
