@@ -191,7 +191,7 @@ func (m *moments) nearest(text string, direction int) (record.Event, error) {
 	return record.Event{}, fmt.Errorf("there is no such event %s %s", side, Seconds(m.asked))
 }
 
-// Run implements place. If the line logs an event that is not a trace, another future begins.
+// Run implements place. If the line causes an event, another future begins.
 func (m *moments) Run(ctx context.Context, text string) (passed bool, err error) {
 	limit := still
 	if m.future {
@@ -205,8 +205,9 @@ func (m *moments) Run(ctx context.Context, text string) (passed bool, err error)
 	for _, s := range a.Steps {
 		m.prompt.Follow(record.Change{Step: &s})
 	}
-	for _, e := range m.run.Record().Events[before:] {
-		m.future = m.future || e.GetCommand() == nil && !traced(e)
+	events := m.run.Record().Events
+	m.future = m.future || departs(m.run.Run, events, before)
+	for _, e := range events[before:] {
 		m.prompt.Follow(record.Change{Event: &e})
 	}
 	m.prompt.name = m.name()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
@@ -24,6 +25,28 @@ func (m *moments) find(text string) ([]record.Event, error) {
 		return nil, err
 	}
 	return matching(run, match), nil
+}
+
+// departs reports whether a line has changed something. events is the record of a moment, and those from
+// the index first on came during the line. Events that the run itself has at about that time do not count.
+func departs(run *record.Run, events []record.Event, first int) bool {
+	for _, e := range events[first:] {
+		if e.GetCommand() == nil && !traced(e) && occurrences(events, e) > occurrences(run.Events, e) {
+			return true
+		}
+	}
+	return false
+}
+
+// occurrences counts the events that say the same as e, until shortly after it.
+func occurrences(events []record.Event, e record.Event) (n int) {
+	line := event.Line(e.Event)
+	for _, other := range events {
+		if other.At <= e.At+still && other.GetNode() == e.GetNode() && event.Line(other.Event) == line {
+			n++
+		}
+	}
+	return n
 }
 
 // disagreements returns the events after which running peers begin to differ about the state of a member.

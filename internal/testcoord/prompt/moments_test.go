@@ -37,3 +37,28 @@ func TestDisagreements(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+// TestDeparts checks that a line begins another future only with an event that the run lacks.
+func TestDeparts(t *testing.T) {
+	t.Parallel()
+	lost := func(ms time.Duration, viewer, member string) record.Event {
+		what := &eventv1.Event_Lost{Lost: &eventv1.Member{Peer: member}}
+		return record.Event{At: ms * time.Millisecond, Event: &eventv1.Event{Node: viewer, What: what}}
+	}
+	past := lost(999, "alice", "bob")
+	run := &record.Run{Events: []record.Event{past, lost(1002, "alice", "carol"), lost(2000, "alice", "dave")}}
+	for name, tt := range map[string]struct {
+		during record.Event
+		want   bool
+	}{
+		"as in the run":      {lost(1002, "alice", "carol"), false},
+		"a bit earlier":      {lost(1001, "alice", "carol"), false},
+		"much earlier":       {lost(1002, "alice", "dave"), true},
+		"at another peer":    {lost(1002, "bob", "carol"), true},
+		"a past event again": {lost(1002, "alice", "bob"), true},
+	} {
+		if got := departs(run, []record.Event{past, tt.during}, 1); got != tt.want {
+			t.Errorf("%s: got %t, want %t", name, got, tt.want)
+		}
+	}
+}
