@@ -22,7 +22,7 @@ var inner = flag.String("inner", "", "run the suites that match this `pattern`")
 // TestInner runs suites that fail. TestFailures runs it in other processes.
 func TestInner(t *testing.T) {
 	if *inner == "" {
-		t.Skip("only for TestFailures")
+		return
 	}
 	labtest.Run(t, *inner, newChat)
 }

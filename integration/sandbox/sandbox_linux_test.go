@@ -18,7 +18,7 @@ import (
 // the folder of its sandbox.
 func TestVictim(t *testing.T) {
 	if os.Getenv("SANDBOX_VICTIM") == "" {
-		t.Skip("TestKilled runs this test")
+		return // only TestKilled runs this test
 	}
 	s := Docker(t)
 	image := s.Image(t, "registry.example/sleep:1", Contents{Programs: []string{"sleep"}})

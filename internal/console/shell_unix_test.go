@@ -21,7 +21,7 @@ const killedScript = "PEERLAB_TEST_SCRIPT"
 func TestShellHelper(t *testing.T) {
 	script := os.Getenv(killedScript)
 	if script == "" {
-		t.Skip("only TestShellEndsWithItsProcess runs this test")
+		return // only TestShellEndsWithItsProcess runs this test
 	}
 	cmd := shellCommand(context.Background(), script)
 	cmd.Stdout = os.Stdout
