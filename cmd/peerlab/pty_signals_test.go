@@ -23,7 +23,7 @@ func TestSignalsAtTerminal(t *testing.T) {
 		{"SIGTERM with the popup", "member info \t", "bob    alive", syscall.SIGTERM, 143},
 		{"SIGTERM during a command", "trouble hang\r", "\nhanging", syscall.SIGTERM, 143},
 		{"SIGHUP at the prompt", "", "", syscall.SIGHUP, 130},
-		{"SIGINT at the prompt, and then quit", "", "", os.Interrupt, 0},
+		{"SIGINT at the prompt, and then quit", "half a li", "half a li", os.Interrupt, 0},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
@@ -32,6 +32,7 @@ func TestSignalsAtTerminal(t *testing.T) {
 			alice.See(tc.see)
 			alice.Signal(tc.signal)
 			if tc.code == 0 {
+				alice.Until("an empty line", atPrompt("alice", "")) // after quit, a late signal would end the process
 				alice.Send("quit\r")
 			}
 			alice.Ends(tc.code)
