@@ -193,14 +193,17 @@ func TestDial(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = conn.Close() }()
-	if other, err := l.Accept(); err == nil {
-		_, _ = io.WriteString(other, "bye")
-		_ = other.Close()
+	other, err := l.Accept()
+	if err != nil {
+		t.Fatal(err)
 	}
-	_ = l.Close()
+	_, _ = io.WriteString(other, "bye")
+	_, _ = other.Close(), l.Close()
 	if got, err := io.ReadAll(conn); string(got) != "bye" || err != nil {
 		t.Errorf("got %q and error %v", got, err)
 	}
+	// The port of l stays open while a child of another test is between fork and exec. This one never listened.
+	_, port, _ = net.SplitHostPort(other.RemoteAddr().String())
 	_, err = m.Dial(t.Context(), "alice:"+port)
 	if failed, ok := errors.AsType[*net.OpError](err); !ok || failed.Op != "dial" || !strings.Contains(err.Error(), "refused") {
 		t.Errorf("a closed port: got %v", err)
