@@ -43,7 +43,7 @@ func (h *history) build(flags ...string) *Binary {
 	return buildBinary(h.T, h.root, flags...)
 }
 
-// want builds a program again, and checks what it prints and what the user is told.
+// want builds a program again, and checks its output and the builder's note.
 func (h *history) want(o Own, target Target, output, note string) {
 	h.Helper()
 	h.pass()

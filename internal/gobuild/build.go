@@ -20,7 +20,7 @@ type Source struct {
 	file   string  // the file by which a suite has named the package, or ""
 	binary *Binary // what was built from the source, or nil; the build gets its flags -X
 	own    bool    // the build gets the modules and settings of the binary, too
-	helper bool    // the package is not that of the binary
+	helper bool    // Package is another program from the binary's modules
 }
 
 // Target says what a program is built for. The zero value is this system.
@@ -147,7 +147,7 @@ func (s Source) vars(goFlags string) string {
 	return varsOf(flagIn(goFlags, "ldflags"))
 }
 
-// mayLackVars reports whether the source is that of a binary which does not record its flags -X.
+// mayLackVars reports whether the build may lose flags -X, because -trimpath kept them out of the binary.
 func (s Source) mayLackVars() bool { return s.binary != nil && s.binary.trimmed() && !s.helper }
 
 // announce says a note before a build, and warns if the build may lack values that its binary has.

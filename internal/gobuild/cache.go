@@ -78,8 +78,8 @@ func unwritable(err error) error {
 	return fmt.Errorf("cache of the simulation: %w; to use another folder, set XDG_CACHE_HOME", err)
 }
 
-// lock waits for a lock of the whole cache. It goes on without the lock if there is none to be had, as
-// in a read-only cache.
+// lock waits for a lock of the whole cache. If locking fails, as in a read-only cache, it returns
+// without the lock.
 func (b Builder) lock(ctx context.Context, name string) (unlock func()) {
 	_ = os.MkdirAll(b.Cache, 0o700)
 	lock := flock.New(filepath.Join(b.Cache, name))

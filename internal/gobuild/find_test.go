@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestFind checks the ways to name a program, and the errors for what is none.
+// TestFind checks the ways to name a program, and the errors for wrong names.
 func TestFind(t *testing.T) {
 	t.Parallel()
 	root, outside := newModule(t, map[string]string{

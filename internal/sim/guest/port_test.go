@@ -45,8 +45,8 @@ func wantPorted(t *testing.T, wasm []byte, err error) {
 	}
 }
 
-// TestPort builds a program with the library in all ways in which people have it. TestPortRemembers has the
-// usual way, and TestPortTests the modules of a binary.
+// TestPort builds a program whose library is in a vendor folder or a workspace. TestPortRemembers
+// covers the module cache.
 func TestPort(t *testing.T) {
 	publish(t, useProxy(t), "lib.example/lib", library)
 	for _, tt := range []struct{ name, prepare, program string }{
@@ -77,7 +77,7 @@ func TestPortTests(t *testing.T) {
 	write(t, []byte("package main\n\nvar wrong int = \"\"\n"), "main_test.go")
 	_, err = moduleOf(t.Context(), s, ownTarget("", false))
 	if err == nil || !strings.Contains(err.Error(), "main_test.go:3") || !strings.Contains(err.Error(), "must build for GOOS=wasip1") {
-		t.Error(err)
+		t.Errorf("got %v, want main_test.go:3 and advice about GOOS=wasip1", err)
 	}
 	write(t, []byte("package main\n\nfunc main() { run() }\n"), "main.go")
 	write(t, []byte("package main\n\nfunc run() {}\n"), "main_linux.go")
@@ -86,8 +86,8 @@ func TestPortTests(t *testing.T) {
 	wantTexts(t, wasm, err, "a package without files")
 }
 
-// TestPortRemembers checks that a second build knows what to port, and that neither this nor the folder
-// of the program changes the result.
+// TestPortRemembers checks that a second build reuses the list of ported packages. All builds must
+// be equal, also in another folder.
 func TestPortRemembers(t *testing.T) {
 	publish(t, useProxy(t), "lib.example/lib", library)
 	cache, dir := t.TempDir(), withLibrary(t)
@@ -103,7 +103,7 @@ func TestPortRemembers(t *testing.T) {
 	before, _ := os.Stat(files[0])
 	second, err := build(dir)
 	if after, _ := os.Stat(files[0]); err != nil || !os.SameFile(before, after) {
-		t.Errorf("the second build has failed first (error %v)", err)
+		t.Errorf("the second build wrote the list of ported packages again (error %v)", err)
 	}
 	third, err := build(withLibrary(t))
 	if err != nil || !bytes.Equal(first, second) || !bytes.Equal(first, third) {

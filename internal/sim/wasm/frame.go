@@ -97,7 +97,7 @@ func (r *rebaser) run(code []instruction) bool {
 	return true
 }
 
-// end returns sp at the last exit to another segment, or 0 if there is none.
+// end returns the value of sp at the segment's last exit. It returns 0 if the segment has no exit.
 func (r *rebaser) end() int {
 	if len(r.exits) == 0 {
 		return 0

@@ -202,7 +202,8 @@ func TestDial(t *testing.T) {
 	if got, err := io.ReadAll(conn); string(got) != "bye" || err != nil {
 		t.Errorf("got %q and error %v", got, err)
 	}
-	// The port of l stays open while a child of another test is between fork and exec. This one never listened.
+	// A child of another test can keep l open between fork and exec. So dial the client's port, which
+	// never listened.
 	_, port, _ = net.SplitHostPort(other.RemoteAddr().String())
 	_, err = m.Dial(t.Context(), "alice:"+port)
 	if failed, ok := errors.AsType[*net.OpError](err); !ok || failed.Op != "dial" || !strings.Contains(err.Error(), "refused") {
