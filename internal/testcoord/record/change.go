@@ -27,6 +27,8 @@ type Change struct {
 	Operation *Operation `json:",omitempty"`
 	// Truth has ended.
 	Truth *Truth `json:",omitempty"`
+	// Reading differs from the one before it.
+	Reading *Reading `json:",omitempty"`
 	// LeftOut is added to Run.LeftOut.
 	LeftOut map[string]uint64 `json:",omitempty"`
 	// TimedFault is due.
@@ -124,6 +126,8 @@ func (r *Run) apply(c Change) {
 		r.Operations = append(r.Operations, *c.Operation)
 	case c.Truth != nil:
 		r.Truths = append(r.Truths, *c.Truth)
+	case c.Reading != nil:
+		r.Readings = append(r.Readings, *c.Reading)
 	case c.LeftOut != nil:
 		sums := maps.Clone(c.LeftOut) // earlier copies of the run share the old map
 		for what, n := range r.LeftOut {

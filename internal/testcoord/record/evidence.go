@@ -17,6 +17,8 @@ type Evidence struct {
 	Events []Event `json:"events,omitempty"`
 	// Peers are those whose states have broken a rule.
 	Peers []string `json:"peers,omitempty"`
+	// Subject names the readings that the rule has judged.
+	Subject string `json:"subject,omitempty"`
 }
 
 // Evidence returns the operations and events of the violation, and the messages of these events.

@@ -1,0 +1,16 @@
+package record
+
+import "time"
+
+// Reading is the state that a rule has found at a peer. It lasts until the next reading of the same subject
+// at that peer.
+type Reading struct {
+	// Subject is what was read, such as "chord state" or "metric leader". Rules that ask the same share
+	// their readings.
+	Subject string        `json:"subject"`
+	Peer    string        `json:"peer"`
+	At      time.Duration `json:"at_ns"`
+	// Value is compact JSON. If it is empty, Lack says why, such as "it was killed" or the error of a command.
+	Value string `json:"value,omitempty"`
+	Lack  string `json:"lack,omitempty"`
+}
