@@ -24,11 +24,24 @@ type Explanation struct {
 	Faults []string `json:"faults,omitempty"`
 	// Blocked are the newest flows of Peers that routers had blocked by then.
 	Blocked []string `json:"blocked,omitempty"`
+	// AboutMembers is set if the line that failed is about members, and not about an application.
+	AboutMembers bool `json:"about_members,omitempty"`
+	// LastChange is set if a state never came true. It is the result of Run.LastChange, which may be long
+	// before Moment.
+	LastChange *Part `json:"last_change,omitempty"`
 	// Evidence may be nil.
 	Evidence *Evidence `json:"evidence,omitempty"`
 }
 
-// Part is one statement of a cause.
+// Focus returns the time at which a reader should look first: the last change, or else Moment.
+func (e Explanation) Focus() time.Duration {
+	if e.LastChange != nil && e.LastChange.At != nil {
+		return *e.LastChange.At
+	}
+	return e.Moment
+}
+
+// Part is one statement of an explanation.
 type Part struct {
 	Text string `json:"text"`
 	// At is when it happened or began. It is nil if the statement has no time.

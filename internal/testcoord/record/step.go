@@ -178,8 +178,9 @@ func (c Counts) String() string {
 }
 
 // Shorten cuts a text that is too long for a terminal.
-func Shorten(s string) string {
-	const limit = 200
+func Shorten(s string) string { return cut(s, 200) }
+
+func cut(s string, limit int) string {
 	if r := []rune(s); len(r) > limit {
 		return string(r[:limit]) + "…"
 	}

@@ -83,7 +83,7 @@ func (c *Coordinator) reachEnd(last bool) (cleanup []*Step) {
 		run.Missed = c.Missed()
 		v := i.Judge(run)
 		line.Duration = c.Now() - line.Start
-		c.decideInvariant(line, v, i.MayBeEmpty())
+		c.decideInvariant(line, v, topic{members: i.AboutMembers()}, i.MayBeEmpty())
 	}
 	for _, m := range lines.measures {
 		c.takeMeasure(m)
@@ -98,7 +98,7 @@ func (c *Coordinator) reachEnd(last bool) (cleanup []*Step) {
 		if v.Result == record.Broken { // so that its consequences come after it
 			line.Start = v.At
 		}
-		c.decideInvariant(line, v, false)
+		c.decideInvariant(line, v, topic{members: r.Probe.V.AboutMembers()}, false)
 	}
 	return cleanup
 }

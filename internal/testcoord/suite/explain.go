@@ -9,14 +9,20 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
+// topic is what a line is about.
+type topic struct {
+	members bool // it is about members, and not about an application
+	awaits  bool // it waits for a state, so it fails long after its cause
+}
+
 // explain explains a verdict that is not Held.
-func (c *Coordinator) explain(v record.Verdict) record.Explanation {
+func (c *Coordinator) explain(v record.Verdict, about topic) record.Explanation {
 	var unmet []expect.Unmet
 	if len(v.Violations) > 0 {
 		first := v.Violations[0]
 		v.At, v.Evidence, unmet = cmp.Or(v.At, first.At), cmp.Or(v.Evidence, first.Evidence()), expect.Violated(first)
 	}
-	return c.explainAt(v, v.Evidence.Involved(), unmet)
+	return c.explainAt(v, about, v.Evidence.Involved(), unmet)
 }
 
 // explainStep explains why the current step has failed. unmet are its expectations, if it has any.
@@ -28,15 +34,18 @@ func (f *flow) explainStep(unmet []expect.Unmet) record.Explanation {
 	if len(peers) == 0 {
 		peers = f.names
 	}
-	return f.explainAt(record.Verdict{At: f.brokenAt, Evidence: f.rec.Evidence}, peers, unmet)
+	return f.explainAt(record.Verdict{At: f.brokenAt, Evidence: f.rec.Evidence}, f.topic, peers, unmet)
 }
 
 // explainAt explains a failure at some peers.
-func (c *Coordinator) explainAt(v record.Verdict, peers []string, unmet []expect.Unmet) record.Explanation {
+func (c *Coordinator) explainAt(v record.Verdict, about topic, peers []string, unmet []expect.Unmet) record.Explanation {
 	run := c.Record()
 	moment := cmp.Or(v.At, v.Evidence.Complete(), run.Duration)
 	out := c.Facts(run, moment, slices.Compact(slices.Sorted(slices.Values(peers))))
-	out.Evidence = v.Evidence
+	out.Evidence, out.AboutMembers = v.Evidence, about.members
+	if about.awaits && v.At == 0 {
+		out.LastChange = run.LastChange(moment, about.members)
+	}
 	if len(unmet) > 0 && c.Missed() == 0 { // a missing event could be the cause
 		causes := expect.Explain(run, moment, unmet...)
 		out.Causes, out.Parts = causes.Causes, causes.Parts

@@ -62,6 +62,7 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 		return err
 	}
 	r.Ended = record.Without(names, f.names)
+	f.topic = topic{members: e.Probe.V.AboutMembers(), awaits: e.When != expect.Always}
 	f.begun()
 	var found []string
 	var v record.Verdict

@@ -28,13 +28,13 @@ func (f *flow) decide(v record.Verdict) error {
 }
 
 // decideInvariant records the verdict on the line of an invariant.
-func (c *Coordinator) decideInvariant(line record.Invariant, v record.Verdict, mayBeEmpty bool) {
+func (c *Coordinator) decideInvariant(line record.Invariant, v record.Verdict, about topic, mayBeEmpty bool) {
 	line.Result, line.Basis, line.Details, line.Violations = v.Result, v.Basis, v.Details, v.Violations
 	if len(v.Violations) == 0 {
 		line.Err = v.Summary
 	}
 	if line.OK = v.Result == record.Held || v.Result == record.Empty && mayBeEmpty; !line.OK {
-		line.Empty, line.Explanation = v.Result == record.Empty, c.explain(v)
+		line.Empty, line.Explanation = v.Result == record.Empty, c.explain(v, about)
 	}
 	c.opt.Book.Write(record.Change{Invariant: &line})
 }

@@ -1,0 +1,79 @@
+package record
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Difference is a field in which two JSON values differ.
+type Difference struct {
+	// Field is a path such as "peers[2].role", or "" for the whole value.
+	Field string
+	// From and To are JSON, or "" if the value lacks the field.
+	From, To string
+}
+
+// Differences compares two values in compact JSON by field. A list is one field, unless it has objects and
+// keeps its length.
+func Differences(from, to string) []Difference { return differences("", from, to, 0) }
+
+func differences(field, from, to string, depth int) (out []Difference) {
+	const deepest = 8 // each level parses its values again
+	if from == to {
+		return nil
+	}
+	if a, b, ok := parseBoth[map[string]json.RawMessage]("{", from, to); ok && depth < deepest {
+		keys := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
+		slices.Sort(keys)
+		for _, key := range slices.Compact(keys) {
+			path := strings.TrimPrefix(field+"."+key, ".")
+			out = append(out, differences(path, string(a[key]), string(b[key]), depth+1)...)
+		}
+		return out
+	}
+	if a, b, ok := parseBoth[[]json.RawMessage]("[{", from, to); ok && depth < deepest && len(a) == len(b) {
+		for i := range a {
+			out = append(out, differences(fmt.Sprintf("%s[%d]", field, i), string(a[i]), string(b[i]), depth+1)...)
+		}
+		return out
+	}
+	return []Difference{{field, from, to}}
+}
+
+// parseBoth parses two values if both have the prefix.
+func parseBoth[T any](prefix, from, to string) (a, b T, ok bool) {
+	ok = strings.HasPrefix(from, prefix) && strings.HasPrefix(to, prefix) &&
+		json.Unmarshal([]byte(from), &a) == nil && json.Unmarshal([]byte(to), &b) == nil
+	return a, b, ok
+}
+
+// String returns, for example, `succs ["p5","p6"] → ["p5"]`. Of long values, it shows the place where they
+// begin to differ.
+func (d Difference) String() string {
+	const most, before = 60, 15
+	from, to := []rune(cmp.Or(d.From, "(none)")), []rune(cmp.Or(d.To, "(none)"))
+	same := 0
+	for same < min(len(from), len(to)) && from[same] == to[same] {
+		same++
+	}
+	if max(len(from), len(to)) > most && same > before {
+		from, to = append([]rune("…"), from[same-before:]...), append([]rune("…"), to[same-before:]...)
+	}
+	return strings.TrimPrefix(fmt.Sprintf("%s %s → %s", cut(d.Field, most), cut(string(from), most), cut(string(to), most)), " ")
+}
+
+// Readable returns JSON for people: a string that contains a JSON object or list becomes that object or list.
+func Readable(value string) string {
+	var text string
+	var inner bytes.Buffer
+	if strings.HasPrefix(value, `"`) && json.Unmarshal([]byte(value), &text) == nil &&
+		json.Compact(&inner, []byte(text)) == nil && strings.ContainsAny(inner.String()[:1], "{[") {
+		return inner.String()
+	}
+	return value
+}

@@ -1,0 +1,127 @@
+package record
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// States has the readings of one subject up to a moment.
+type States struct {
+	// Latest has the reading of each peer at that moment.
+	Latest map[string]Reading
+	// Transitions are in the order of time.
+	Transitions []Transition
+	// Restless are the fields that change all the time, such as clocks and counters. They are sorted.
+	Restless []string
+}
+
+// Transition is a reading, and how it differs from the one before it at that peer.
+type Transition struct {
+	Reading
+	// Fresh is set if the peer had no value just before. Differences then refer to its last value, if any.
+	Fresh       bool
+	Differences []Difference
+}
+
+// States returns the readings of a subject up to a moment. Their values are Readable.
+func (r *Run) States(subject string, moment time.Duration) States {
+	s := States{Latest: map[string]Reading{}}
+	values := map[string]string{} // the last value of each peer
+	for _, one := range r.Readings {
+		if one.Subject != subject || one.At > moment {
+			continue
+		}
+		one.Value = Readable(one.Value)
+		t := Transition{Reading: one, Fresh: s.Latest[one.Peer].Value == ""}
+		if old := values[one.Peer]; old != "" && one.Value != "" {
+			t.Differences = Differences(old, one.Value)
+		}
+		s.Latest[one.Peer], values[one.Peer] = one, cmp.Or(one.Value, values[one.Peer])
+		s.Transitions = append(s.Transitions, t)
+	}
+	slices.SortStableFunc(s.Transitions, func(a, b Transition) int { return cmp.Compare(a.At, b.At) })
+	s.Restless = restless(s.Transitions)
+	return s
+}
+
+// Notable returns the differences of a transition, without those of restless fields.
+func (s States) Notable(t Transition) []Difference {
+	return slices.DeleteFunc(slices.Clone(t.Differences), func(d Difference) bool {
+		_, found := slices.BinarySearch(s.Restless, d.Field)
+		return found
+	})
+}
+
+// pace says when a field is restless: it changes this often at one peer, and its pauses are at most this long
+// for three quarters of the time.
+type pace struct {
+	changes int
+	pause   time.Duration
+}
+
+// restless returns the fields that change all the time. A field that only grows is a clock or a counter. Other
+// fields must be much faster, because a state also changes often while faults go on.
+func restless(all []Transition) (fields []string) {
+	type course struct {
+		times map[string][]time.Duration // of its changes, by peer
+		falls bool
+	}
+	courses, answering := map[string]*course{}, map[string]time.Duration{}
+	previous := map[string]Reading{}
+	for _, t := range all {
+		if p := previous[t.Peer]; p.Value != "" {
+			answering[t.Peer] += t.At - p.At
+		}
+		if previous[t.Peer] = t.Reading; t.Fresh {
+			continue // a restart resets counters
+		}
+		for _, d := range t.Differences {
+			c := cmp.Or(courses[d.Field], &course{times: map[string][]time.Duration{}})
+			c.times[t.Peer], c.falls = append(c.times[t.Peer], t.At), c.falls || !d.grows()
+			courses[d.Field] = c
+		}
+	}
+	for peer, p := range previous {
+		if p.Value != "" {
+			answering[peer] += all[len(all)-1].At - p.At
+		}
+	}
+	for field, c := range courses {
+		if !c.falls && (pace{6, 5 * time.Second}).keptBy(c.times, answering) || (pace{20, time.Second}).keptBy(c.times, answering) {
+			fields = append(fields, field)
+		}
+	}
+	slices.Sort(fields)
+	return fields
+}
+
+// keptBy reports whether the changes of a field have this pace. answering is how long each peer had a value.
+func (p pace) keptBy(changes map[string][]time.Duration, answering map[string]time.Duration) bool {
+	var busy, total time.Duration
+	most := 0
+	for peer, times := range changes {
+		most, total = max(most, len(times)), total+answering[peer]
+		for i := 1; i < len(times); i++ {
+			if pause := times[i] - times[i-1]; pause <= p.pause {
+				busy += pause
+			}
+		}
+	}
+	return most >= p.changes && busy >= total/4*3
+}
+
+// grows reports whether a field is a number that has grown, or a text that looks like a time or a duration.
+func (d Difference) grows() bool {
+	from, errFrom := strconv.ParseFloat(d.From, 64)
+	to, errTo := strconv.ParseFloat(d.To, 64)
+	if errFrom == nil && errTo == nil {
+		return to >= from // large numbers may be rounded to the same
+	}
+	text := strings.Trim(d.To, `"`)
+	_, errTime := time.Parse(time.RFC3339Nano, text)
+	_, errDuration := time.ParseDuration(text)
+	return errTime == nil || errDuration == nil
+}

@@ -1,0 +1,70 @@
+package record
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/event"
+)
+
+// AboutMembers reports whether the first failure of the run is about members, and so about peerlab's own
+// gossip. Otherwise, the application comes first.
+func (r *Run) AboutMembers() bool {
+	failures := r.Failures()
+	return len(failures) > 0 && failures[0].AboutMembers
+}
+
+// NamesMembers reports whether a command, or the subject of readings, belongs to peerlab's own gossip.
+func NamesMembers(line string) bool {
+	first, rest, _ := strings.Cut(line, " ")
+	if first == "metric" || first == "metrics" {
+		return strings.HasPrefix(rest, "member") || strings.HasPrefix(rest, "gossip_") || strings.HasPrefix(rest, "roster_size")
+	}
+	return slices.Contains([]string{"init", "member", "members", "bootstrap"}, first)
+}
+
+// LastChange returns the last change of the application up to a moment, or nil. That is an event of its own, or
+// a reading that differs in more than restless fields. With members, the changes of members count instead.
+func (r *Run) LastChange(moment time.Duration, members bool) (last *Part) {
+	take := func(at time.Duration, text string) {
+		if last == nil || at > *last.At {
+			last = &Part{At: &at, Text: text}
+		}
+	}
+	for _, e := range slices.Backward(r.Until(moment).Events) {
+		if about, _ := MemberOf(e.Event); members && about != nil || !members && e.ofApplication() {
+			take(e.At, e.GetNode()+" logged "+Shorten(event.Line(e.Event)))
+			break
+		}
+	}
+	for _, subject := range r.subjects() {
+		if NamesMembers(subject) != members {
+			continue
+		}
+		states := r.States(subject, moment)
+		for _, t := range slices.Backward(states.Transitions) {
+			if len(states.Notable(t)) > 0 {
+				take(t.At, t.Peer+" changed its "+Shorten(subject))
+				break
+			}
+		}
+	}
+	return last
+}
+
+// ofApplication reports whether an application has logged the event. Traced messages do not count, because
+// most protocols never stop sending.
+func (e Event) ofApplication() bool {
+	return e.GetCustom() != nil || e.GetData() != nil || e.GetMessage() != nil && event.TracedVia(e.Event) == ""
+}
+
+// subjects returns the subjects of all readings.
+func (r *Run) subjects() (out []string) {
+	for _, one := range r.Readings {
+		if !slices.Contains(out, one.Subject) {
+			out = append(out, one.Subject)
+		}
+	}
+	return out
+}
