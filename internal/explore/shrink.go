@@ -88,17 +88,24 @@ func (s *shrinking) fails(ctx context.Context, faults []record.TimedFault) bool 
 		return false
 	}
 	v := s.variant(s.Seed, faults)
-	_, f, _ := s.run(ctx, s.Seed, v, false)
+	run, f, _ := s.run(ctx, s.Seed, v, false)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.runs++
 	s.cfg.Status(fmt.Sprintf("seed %d: removing faults, run %d, %d left", s.Seed, s.runs, len(s.Faults)))
-	if ctx.Err() != nil || f == nil || f.key != s.group.key {
+	if ctx.Err() != nil || f == nil || f.key != s.group.key || beyondLimits(run) {
 		return false
 	}
 	s.group.Why, s.group.Details = f.Why, f.Details
 	s.Faults, s.File, s.Repeats = faults, v.src, true
 	return true
+}
+
+// beyondLimits reports whether a block "faults" has ended early, because a fault would have broken a limit.
+func beyondLimits(r *record.Run) bool {
+	return r != nil && slices.ContainsFunc(r.Steps, func(s record.Step) bool {
+		return s.Kind == "faults" && s.Result == record.Undecided
+	})
 }
 
 // test reports whether the suite still fails with some faults.

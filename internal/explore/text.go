@@ -24,7 +24,7 @@ type chaosLine struct {
 	background bool
 }
 
-// block returns the lines that replace it. If limit is not 0, steps wait no longer than that for them.
+// block returns the lines that replace it, with the same limits. If limit is not 0, steps wait no longer than that for them.
 func (l *chaosLine) block(faults []record.TimedFault, limit time.Duration) []string {
 	span := l.Typed
 	switch {
@@ -32,6 +32,9 @@ func (l *chaosLine) block(faults []record.TimedFault, limit time.Duration) []str
 		span += " &"
 	case limit > 0 && limit < l.For.V:
 		span = fmt.Sprint("for ", limit)
+	}
+	if l.Spelled != "" {
+		span = l.Spelled + " " + span
 	}
 	indent := l.before[:len(l.before)-len(strings.TrimLeft(l.before, " \t"))]
 	lines := []string{l.before + "faults  " + span}

@@ -16,8 +16,9 @@ const mostNamed = 50
 const tornShare = 1.0 / 3
 
 // Draw returns the faults that begin at a time. Usually that is one, and none if none is possible.
-// If aim is not empty, they hit that peer. free has the peers that each kind can hit.
-func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string) []Fault {
+// If aim is not empty, they hit that peer. free has the peers that each kind can hit. If allowed refuses
+// the faults, Draw tries fewer or other peers.
+func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, allowed func(...Fault) bool) []Fault {
 	possible := func(k Kind, name string) bool {
 		return slices.Contains(free[k], name) && (k != Partition || len(g.Peers) > 1)
 	}
@@ -34,12 +35,44 @@ func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string) [
 		return nil
 	}
 	f := Fault{Kind: kind, At: at, For: g.clipped(at, g.length(kind))}
-	g.until = max(g.until, at+f.For)
 	peers = slices.DeleteFunc(peers, func(name string) bool { return !possible(kind, name) })
+	var faults []Fault
 	if kind.OfNetwork() {
-		return g.rules(f, peers)
+		faults = g.rules(f, peers)
+	} else {
+		faults = []Fault{g.ofMachines(f, peers)}
 	}
-	return []Fault{g.ofMachines(f, peers)}
+	if !allowed(faults...) {
+		faults = g.smaller(faults[0], peers, allowed)
+	}
+	if len(faults) > 0 {
+		g.until = max(g.until, at+f.For)
+	}
+	return faults
+}
+
+// smaller returns an allowed fault like f, or none. It hits the first peers that it can: one for a
+// partition, and otherwise at most as many as f.
+func (g *Generator) smaller(f Fault, peers []string, allowed func(...Fault) bool) (found []Fault) {
+	if g.Aimed {
+		peers = peers[:1]
+	}
+	var hit []string
+	for _, name := range peers[:min(len(peers), mostNamed)] {
+		other := f
+		if f.Kind == Partition {
+			other.Rule.Groups = [][]string{{name}, {network.Others}}
+		} else {
+			other.Peers = g.sorted(append(hit, name))
+		}
+		if !allowed(other) {
+			continue
+		}
+		if hit, found = append(hit, name), []Fault{other}; len(hit) >= len(f.Peers) {
+			break
+		}
+	}
+	return found
 }
 
 // clipped returns the length of a fault that must be over when the chaos is.
@@ -131,7 +164,8 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 			return out
 		}
 	}
-	if len(peers) > 1 && (g.Aimed || !g.chance(everywhere)) {
+	spares := len(peers) < len(g.Peers) // the links between the other peers must stay intact
+	if len(g.Peers) > 1 && (g.Aimed || spares || !g.chance(everywhere)) {
 		r.Groups, r.OneWay = g.links(peers)
 	}
 	f.Rule = r
@@ -142,6 +176,7 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 func (g *Generator) links(peers []string) (sides [][]string, oneWay bool) {
 	sides = [][]string{peers[:1], {network.Others}}
 	switch {
+	case len(peers) == 1:
 	case g.seldom(0.5):
 		sides[1] = peers[1:2]
 	case !g.Aimed && g.chance(0.5):

@@ -3,7 +3,7 @@
 //
 //	g := chaos.New(random, chaos.Settings{Kinds: chaos.Usual, Peers: peers, Length: 30 * time.Second})
 //	pause := g.Pause(now) // wait this long, or until g.Follows an event
-//	faults := g.Draw(now+pause, "", free)
+//	faults := g.Draw(now+pause, "", free, allowed)
 package chaos
 
 import (

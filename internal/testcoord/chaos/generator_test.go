@@ -23,7 +23,7 @@ func draw(seed uint64, s Settings, aim string, possible func(Kind, string) bool)
 	}
 	g := New(rand.New(rand.NewPCG(seed, 0)), s)
 	for at := g.Pause(0); at < s.Length-time.Millisecond && len(all) < 300; at += g.Pause(at) + 1 {
-		all = append(all, g.Draw(at, aim, free)...)
+		all = append(all, g.Draw(at, aim, free, func(...Fault) bool { return true })...)
 	}
 	return all
 }

@@ -17,6 +17,9 @@ func (c *Crew) Facts(run *record.Run, moment time.Duration, peers []string) reco
 	if n := c.Missed(); n > 0 {
 		out.Faults = append(out.Faults, fmt.Sprintf("this list may lack faults, because the run has lost events: %d", n))
 	}
+	if c.opt.Hint != nil {
+		out.Hint = c.opt.Hint(moment)
+	}
 	if c.opt.Routers != nil {
 		out.Blocked = newestBlocked(c.opt.Routers.Blocked(), moment, peers)
 	}

@@ -84,9 +84,13 @@ func (c *claims) use(ctx context.Context, names []string) (release func(), err e
 	return release, nil
 }
 
-// want announces a fault at a peer. The caller must then call take, which waits for its turn.
-func (c *claims) want(name string) (take func(context.Context) (release func(), err error)) {
-	c.do(func() { c.wanted[name]++ })
+// want announces a fault at a peer. The caller must then call take, which waits for its turn. waits is
+// set if that has not come yet.
+func (c *claims) want(name string) (take func(context.Context) (release func(), err error), waits bool) {
+	c.do(func() {
+		c.wanted[name]++
+		waits = c.steps[name] > 0 || c.away[name]
+	})
 	return func(ctx context.Context) (func(), error) {
 		defer c.do(func() { c.wanted[name]-- })
 		err := c.when(ctx, func() bool {
@@ -97,7 +101,7 @@ func (c *claims) want(name string) (take func(context.Context) (release func(), 
 			return true
 		})
 		return func() { c.do(func() { delete(c.away, name) }) }, err
-	}
+	}, waits
 }
 
 // free reports whether no fault has a peer, or waits for it.

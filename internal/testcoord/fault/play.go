@@ -21,6 +21,8 @@ type Span struct {
 	// Length is how long faults begin. If Gate is not nil, it decides that instead.
 	Length time.Duration
 	Gate   *Gate
+	// Limits may be nil.
+	Limits *Limits
 	// Begun is called when the times of the faults begin to count.
 	Begun func()
 }
@@ -37,6 +39,9 @@ type Played struct {
 	Faults []record.TimedFault
 	// Missed is set if faults were wanted, but none has reached anything.
 	Missed bool
+	// Refused is how often limits have prevented a fault, and Refusal names the limit of the latest time.
+	Refused int
+	Refusal string
 }
 
 // play is a call of Play.
@@ -53,6 +58,8 @@ type play struct {
 	faults  []record.TimedFault
 	wanted  bool        // whether the step promises a fault
 	reached atomic.Bool // whether a fault has reached anything
+	refused int         // guarded by the lock of the table, like refusal
+	refusal string
 }
 
 // Play begins the faults of a source, and returns when the span is over and all have ended. If ctx ends, it
@@ -61,13 +68,15 @@ func (t *Table) Play(ctx context.Context, span Span, source Source) (Played, err
 	p := &play{Table: t, Span: span, start: t.crew.Now(), before: t.spend(span)}
 	p.lasts, p.fail = context.WithCancelCause(ctx)
 	defer p.fail(nil)
+	defer t.impose(span.Limits)()
 	open, stop := p.beginning()
 	defer stop()
 	span.Begun()
 	source.supply(open, p)
 	<-open.Done()
 	p.active.Wait()
-	return Played{p.faults, p.wanted && !p.reached.Load()}, context.Cause(p.lasts)
+	missed := (p.wanted || p.refused > 0) && !p.reached.Load()
+	return Played{p.faults, missed, p.refused, p.refusal}, context.Cause(p.lasts)
 }
 
 // spend returns how long earlier rounds of a step have lasted, and adds this round.
@@ -94,7 +103,7 @@ func (p *play) until(ctx context.Context, at time.Duration) error {
 }
 
 // cause begins faults, and ends them in the background. It asks for them only when they can begin.
-func (p *play) cause(ctx context.Context, faults func() []chaos.Fault) {
+func (p *play) cause(ctx context.Context, faults func(*decision) []chaos.Fault) {
 	if p.Gate != nil {
 		done, err := p.Gate.gap(ctx)
 		if err != nil {
@@ -102,12 +111,43 @@ func (p *play) cause(ctx context.Context, faults func() []chaos.Fault) {
 		}
 		defer done()
 	}
-	for _, f := range faults() {
-		timed := record.TimedFault{File: p.File, Line: p.Line, What: f.String(), At: p.before + f.At, For: f.For}
+	d := p.decide()
+	allowed := faults(d)
+	if len(allowed) == 0 {
+		p.noteRefusal(d)
+	}
+	release := p.down.hold(chaos.Down(p.crew.Present(), allowed...)) // until each fault holds its own peers
+	defer release()
+	d.close()
+	for _, f := range allowed {
+		timed := p.timed(f)
 		p.faults, p.wanted = append(p.faults, timed), true
 		p.config.Book.Write(record.Change{TimedFault: &timed})
 		p.causeOne(f, timed)
 	}
+}
+
+func (p *play) timed(f chaos.Fault) record.TimedFault {
+	return record.TimedFault{File: p.File, Line: p.Line, What: f.String(), At: p.before + f.At, For: f.For}
+}
+
+// noteRefusal counts a decision that has ended without a fault, if a limit was the reason.
+func (p *play) noteRefusal(d *decision) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if d.refusal != "" {
+		p.refused, p.refusal = p.refused+1, d.refusal
+	}
+}
+
+// strike begins a fault, and notes if most peers are down then.
+func (p *play) strike(ctx context.Context, f chaos.Fault) (end func() error, err error) {
+	at := p.crew.Now()
+	end, err = p.begin(ctx, f, true)
+	if len(p.imposed()) == 0 && len(chaos.Down(p.crew.Present(), f)) > 0 {
+		p.down.noteOutage(at)
+	}
+	return end, err
 }
 
 func (p *play) causeOne(f chaos.Fault, timed record.TimedFault) {
@@ -134,10 +174,16 @@ func (p *play) causeOne(f chaos.Fault, timed record.TimedFault) {
 		if f.Kind.OfNetwork() || len(f.Peers) > 0 {
 			p.reached.Store(true)
 		}
-		end, err := p.begin(ctx, f, true)
-		if check(err); end != nil {
-			p.endAfter(f.For, end)
+		release := p.down.hold(chaos.Down(p.crew.Present(), f))
+		end, err := p.strike(ctx, f)
+		if check(err); end == nil {
+			release()
+			return
 		}
+		p.endAfter(f.For, func() error {
+			defer release()
+			return end()
+		})
 	}
 }
 
@@ -160,10 +206,13 @@ func (p *play) endAfter(length time.Duration, end func() error) {
 }
 
 // inTurn calls do in the background, when no step uses a peer. The peer is not hit if a step keeps it to the
-// end, or has ended or frozen it.
+// end, or has ended or frozen it, or if the limits no longer allow it after the wait. It counts as down
+// from now on.
 func (p *play) inTurn(name string, do func()) {
-	take := p.claims.want(name)
+	take, waits := p.claims.want(name)
+	back := p.down.hold([]string{name})
 	p.active.Go(func() {
+		defer back()
 		open, stop := p.lasts, func() {}
 		if p.Gate == nil {
 			open, stop = context.WithTimeout(p.lasts, max(p.Length-p.elapsed(), Tick))
@@ -174,11 +223,19 @@ func (p *play) inTurn(name string, do func()) {
 			return
 		}
 		defer release()
-		if name == theBootstrap || p.crew.Awake(name) {
+		if name == theBootstrap || p.crew.Awake(name) && (!waits || p.stillAllows(name)) {
 			p.reached.Store(true)
 			do()
 		}
 	})
+}
+
+// stillAllows decides again about a fault that has waited for its peer.
+func (p *play) stillAllows(name string) bool {
+	d := p.decide()
+	defer d.close()
+	defer p.noteRefusal(d)
+	return d.allows([]string{name})
 }
 
 // takeAway kills or freezes a peer for the length of a fault, and brings it back.
@@ -191,7 +248,7 @@ func (p *play) takeAway(ctx context.Context, f chaos.Fault, name string) error {
 		}
 	}
 	defer p.crew.Away(name)()
-	if _, err := p.begin(ctx, f, true); err != nil {
+	if _, err := p.strike(ctx, f); err != nil {
 		return err
 	}
 	_ = sleep.For(p.lasts, f.For) // bring it back in any case
@@ -209,13 +266,20 @@ type List []chaos.Fault
 
 func (l List) supply(ctx context.Context, p *play) {
 	byTime := func(a, b chaos.Fault) int { return cmp.Compare(a.At, b.At) }
+	var moments [][]chaos.Fault // faults with the same time are one decision, as in chaos
 	for _, f := range slices.SortedStableFunc(slices.Values(l), byTime) {
-		if f.At -= p.before; f.At < 0 || p.Gate == nil && f.At >= p.Length {
-			continue // it belongs to another round
+		switch f.At -= p.before; {
+		case f.At < 0 || p.Gate == nil && f.At >= p.Length: // it belongs to another round
+		case len(moments) > 0 && moments[len(moments)-1][0].At == f.At:
+			moments[len(moments)-1] = append(moments[len(moments)-1], f)
+		default:
+			moments = append(moments, []chaos.Fault{f})
 		}
-		if p.until(ctx, f.At) != nil && (p.Gate != nil || p.lasts.Err() != nil) {
+	}
+	for _, faults := range moments {
+		if p.until(ctx, faults[0].At) != nil && (p.Gate != nil || p.lasts.Err() != nil) {
 			return
 		}
-		p.cause(ctx, func() []chaos.Fault { return []chaos.Fault{f} })
+		p.cause(ctx, func(d *decision) []chaos.Fault { return d.insist(faults) })
 	}
 }

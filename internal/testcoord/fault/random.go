@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/event"
@@ -17,6 +18,8 @@ import (
 type Random struct {
 	chaos.Settings
 	Rand *rand.Rand
+	// Targets are the peers that the faults may hit.
+	Targets []string
 	// At most one of these is set. Each fault then hits a peer that has just logged such an event, or one of
 	// the peers that Where returns.
 	When  func(*eventv1.Event) bool
@@ -47,7 +50,7 @@ func (r Random) supply(ctx context.Context, p *play) {
 		if p.until(ctx, due) != nil || p.Length > 0 && p.Length-due < time.Millisecond {
 			return
 		}
-		p.cause(ctx, func() []chaos.Fault { return d.draw(due, aim) })
+		p.cause(ctx, func(limits *decision) []chaos.Fault { return d.draw(due, aim, limits) })
 		if len(p.faults) == 0 && p.claims.anyAway() { // other faults have taken the peers
 			p.wanted = false
 		}
@@ -55,7 +58,7 @@ func (r Random) supply(ctx context.Context, p *play) {
 }
 
 // draw returns the faults that are due.
-func (d *drawing) draw(due time.Duration, aim string) []chaos.Fault {
+func (d *drawing) draw(due time.Duration, aim string, limits *decision) []chaos.Fault {
 	if d.Aimed && aim == "" { // a step has come before the event or the state
 		return nil
 	}
@@ -63,7 +66,15 @@ func (d *drawing) draw(due time.Duration, aim string) []chaos.Fault {
 	if d.play.Gate != nil {
 		d.play.Gate.spare(free)
 	}
-	faults := d.gen.Draw(due, aim, free)
+	spared := record.Without(d.Peers, d.Targets)
+	for k, names := range free {
+		free[k] = record.Without(names, spared)
+	}
+	if !d.Aimed && slices.Contains(spared, aim) {
+		aim = ""
+	}
+	limits.spare(free, d.Kinds)
+	faults := d.gen.Draw(due, aim, free, limits.allowsRandom)
 	for i, f := range faults {
 		if f.State == "readonly" && d.play.crew.SetDisk(f.Peers[0], f.State) != nil { // a real disk with open files
 			faults[i].State = "full"
@@ -76,7 +87,7 @@ func (d *drawing) draw(due time.Duration, aim string) []chaos.Fault {
 // the application does.
 func (r Random) matters(e record.Event) bool {
 	if r.When != nil {
-		return r.When(e.Event)
+		return r.When(e.Event) && slices.Contains(r.Targets, e.GetNode())
 	}
 	if via := event.TracedVia(e.Event); via == event.ViaPacket || via == event.ViaNode {
 		return false // there are too many, and packets are reported late

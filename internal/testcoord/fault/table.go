@@ -35,6 +35,7 @@ type Crew interface {
 	Revive(ctx context.Context, name string, extra time.Duration) error
 
 	Fault(ctx context.Context, r network.Rule) error
+	NetworkFaults() []network.FaultStatus
 	HealFault(ctx context.Context, id string) error
 	SetDisk(name, state string) error
 	SetClock(name string, ahead time.Duration) error
@@ -55,6 +56,8 @@ type Table struct {
 	crew   Crew
 	config Config
 	claims *claims
+	down   *downtime
+	turn   chan struct{}   // held by a decision, which may take time
 	timers sync.WaitGroup  // of the suite's faults
 	open   context.Context // ends with Close
 	close  context.CancelFunc
@@ -63,12 +66,14 @@ type Table struct {
 	mu     sync.Mutex
 	stacks map[thing]*stack               // guarded by mu
 	spent  map[record.Place]time.Duration // guarded by mu; how long Play has run for each line
+	limits []*Limits                      // guarded by mu; of the running calls of Play
 }
 
 // New returns an empty table.
 func New(crew Crew, config Config) *Table {
 	t := &Table{
-		crew: crew, config: config, claims: newClaims(),
+		crew: crew, config: config, claims: newClaims(), turn: make(chan struct{}, 1),
+		down:   &downtime{crew: crew, held: map[string]int{}, last: map[string]time.Duration{}},
 		stacks: map[thing]*stack{}, spent: map[record.Place]time.Duration{},
 	}
 	t.open, t.close = context.WithCancel(context.Background())

@@ -29,6 +29,8 @@ type Explanation struct {
 	// LastChange is set if a state never came true. It is the result of Run.LastChange, which may be long
 	// before Moment.
 	LastChange *Part `json:"last_change,omitempty"`
+	// Hint is advice about the faults, or "".
+	Hint string `json:"hint,omitempty"`
 	// Evidence may be nil.
 	Evidence *Evidence `json:"evidence,omitempty"`
 }
@@ -53,7 +55,11 @@ func (e Explanation) Lines() []string {
 	labeled := func(label string, lines []string) []string {
 		return command.Each(lines, func(l string) string { return fmt.Sprintf("%-8s%s", label, l) })
 	}
-	return slices.Concat(labeled("cause", e.Causes), labeled("fault", e.Faults), labeled("blocked", e.Blocked))
+	lines := slices.Concat(labeled("cause", e.Causes), labeled("fault", e.Faults), labeled("blocked", e.Blocked))
+	if e.Hint != "" {
+		lines = append(lines, "help: "+e.Hint)
+	}
+	return lines
 }
 
 // Seconds formats a time of the run. States and faults may last only milliseconds.

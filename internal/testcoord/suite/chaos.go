@@ -21,14 +21,17 @@ import (
 func init() {
 	labKinds["chaos"] = &kind{background: true, traits: lingers, parse: (*parser).chaos, table: "faults", rows: []row{
 		{"lab chaos [KINDS] [at once] [every D] [longest D] [when PREDICATE] for D", "causes [random faults](faults.md#chaos), and repairs them all"},
+		{"lab chaos [KINDS] [at WHO] [at most N down] [recovery D] [keeping NAME] for D", "does that within [limits](faults.md#limits); all options can be combined"},
 	}}
 }
 
-// Chaos is "lab chaos [KINDS] [at once] [every D] [longest D] [when PREDICATE] for D".
+// Chaos is "lab chaos [KINDS] [at once] [every D] [longest D] [when PREDICATE] [at WHO] [LIMITS] for D".
 type Chaos struct {
 	Span
 	Kinds          []chaos.Kind
 	Every, Longest words.Value[time.Duration]
+	// At are the peers that the faults may hit.
+	At words.Value[words.Peers]
 	// AtOnce is set if the first fault begins with the step.
 	AtOnce bool
 	// At most one of these is set, by "when".
@@ -39,13 +42,17 @@ type Chaos struct {
 	tears  bool // whether kills may be torn
 	real   bool // whether the time of the run is real
 	usual  bool // whether the line names no kinds
+	hasAt  bool // whether the line has "at WHO"
 }
 
 var chaosOptions = []string{"every", "longest", "for"}
 
+// chaosWords are the first words of all options.
+var chaosWords = slices.Concat([]string{"when"}, chaosOptions, []string{"at", "recovery", "keeping"})
+
 // isChaosOption reports whether the rest of a line begins with an option, and not with a kind.
 func isChaosOption(l words.Line) bool {
-	return l.Is(0, "when") || l.Is(0, "at") || slices.Contains(chaosOptions, l.First())
+	return slices.Contains(chaosWords, l.First())
 }
 
 func (p *parser) chaos(l words.Line) (any, error) {
@@ -74,6 +81,9 @@ func (p *parser) chaos(l words.Line) (any, error) {
 			return nil, p.needKind(l.Col(0), chaos.Partition)
 		}
 	}
+	if err := cmp.Or(a.complete(end), p.allowsAFault(a, end)); err != nil {
+		return nil, err
+	}
 	r, _ := p.runner()
 	a.real = !r.Virtual
 	a.tears = slices.Contains(r.Can, CanTear) && !p.isName(chaos.Torn) // a block could not repeat it
@@ -100,7 +110,7 @@ func (p *parser) chaosKinds(l words.Line) (kinds []chaos.Kind, rest words.Line, 
 				name = string(chaos.Freeze)
 			}
 			if !slices.Contains(names, name) {
-				hint := command.Nearest(name, slices.Concat(names, chaosOptions, []string{"when"}))
+				hint := command.Nearest(name, slices.Concat(names, chaosWords))
 				return nil, l, words.Wrong(l.Col(0), hint, "%q is not a kind of chaos: use %s", name, strings.Join(names, ", "))
 			}
 			if err := p.needKind(l.Col(0), chaos.Kind(name)); err != nil {
@@ -117,16 +127,45 @@ func (p *parser) chaosKinds(l words.Line) (kinds []chaos.Kind, rest words.Line, 
 // chaosOptions parses the words after the kinds. The options may also follow the predicate.
 func (p *parser) chaosOptions(a *Chaos, l words.Line) (err error) {
 	for len(l.Words) > 0 && err == nil {
-		switch n := len(l.Words); {
-		case !l.Is(0, "when"):
-			err, l = a.option(l.Part(0, min(2, n))), l.After(2)
-		case n > 2 && slices.ContainsFunc(chaosOptions, func(word string) bool { return l.Is(n-2, word) }):
-			err, l = a.option(l.After(n-2)), l.Part(0, n-2)
+		switch {
+		case p.isLimit(l):
+			l, err = p.limit(&a.Limits, l)
+		case l.Is(0, "at") && !l.Is(1, "once"):
+			l, err = p.chaosAt(a, l)
+		case l.Is(0, "when"):
+			n := p.predicateEnd(l)
+			return cmp.Or(p.chaosOptions(a, l.After(n)), p.chaosAim(a, l.Part(1, n)))
 		default:
-			return p.chaosAim(a, l.After(1))
+			err, l = a.option(l.Part(0, min(2, len(l.Words)))), l.After(2)
 		}
 	}
 	return err
+}
+
+// predicateEnd returns the number of words before the options at the end of a line. A predicate can have any
+// words, so "at", "recovery" and "keeping" begin an option only if the right kind of word follows.
+func (p *parser) predicateEnd(l words.Line) int {
+	for length := 2; length <= 4 && length < len(l.Words); length++ {
+		n := len(l.Words) - length
+		if !slices.Contains(words.Operators, l.Words[n-1].Text) && p.isWholeOption(l.After(n)) ||
+			length == 2 && slices.ContainsFunc(chaosOptions, func(word string) bool { return l.Is(n, word) }) {
+			return p.predicateEnd(l.Part(0, n))
+		}
+	}
+	return len(l.Words)
+}
+
+// isWholeOption reports whether a line is one valid limit, or "at WHO" with known peers.
+func (p *parser) isWholeOption(l words.Line) bool {
+	if p.isLimit(l) {
+		rest, err := p.limit(&Limits{}, l)
+		return err == nil && len(rest.Words) == 0
+	}
+	who, rest := words.Who(l.After(1))
+	known := p.Names.Clone()
+	known.Closed = true
+	_, err := known.Select(who)
+	return l.Is(0, "at") && !l.Is(1, "once") && err == nil && len(rest.Words) == 0
 }
 
 // option parses "at once", "every D", "longest D" or "for D".
@@ -136,9 +175,7 @@ func (a *Chaos) option(l words.Line) (err error) {
 	case l.Is(0, "every") && given(a.Every), l.Is(0, "longest") && given(a.Longest):
 		return words.Wrong(l.Col(0), "", "the line already has %q; leave out one of the two", l.First())
 	case l.Is(0, "at"):
-		if a.AtOnce = true; !l.Is(1, "once") {
-			return words.Wrong(l.Col(1), "", `after "at", write "once"`)
-		}
+		a.AtOnce = true
 	case l.Is(0, "every"):
 		a.Every, err = l.Duration(1)
 	case l.Is(0, "longest"):
@@ -146,7 +183,7 @@ func (a *Chaos) option(l words.Line) (err error) {
 	case l.Is(0, "for"):
 		return a.Span.read(l)
 	default:
-		return l.OneOf("a part of this line", append([]string{"when"}, chaosOptions...))
+		return l.OneOf("a part of this line", chaosWords)
 	}
 	if err == nil && (a.Every.V > 0 && a.Every.V < time.Millisecond || a.Longest.V > 0 && a.Longest.V < time.Millisecond) {
 		err = words.Wrong(l.Col(1), "", "this time must be at least 1ms")
@@ -230,16 +267,16 @@ func (a *Chaos) run(ctx context.Context, f *flow) error {
 			return slices.ContainsFunc(abilitiesFor(k), func(need Ability) bool { return f.opt.Lacks(need) != nil })
 		})
 	}
-	source := fault.Random{Settings: settings, Rand: random}
+	source := fault.Random{Settings: settings, Rand: random, Targets: f.targets(a.At.V)}
 	if want, ok := a.Event.V.(expect.Event); ok {
 		source.When = want.Matches
 	} else if a.State != nil {
 		source.Where = func(ctx context.Context) []string {
-			probes, err := f.bindProbes(*a.State, settings.Peers, f.variable)
+			probes, err := f.bindProbes(*a.State, source.Targets, f.variable)
 			if err != nil {
 				return nil // a variable has no value yet
 			}
-			return f.judge.WhereTrue(ctx, settings.Peers, probes)
+			return f.judge.WhereTrue(ctx, source.Targets, probes)
 		}
 	}
 	return f.play(ctx, a.Span, source)

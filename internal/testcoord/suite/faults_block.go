@@ -17,6 +17,7 @@ func init() {
 		args: 2, example: "faults for 30s", parse: (*parser).faults,
 		table: "blocks", rows: []row{
 			{"faults for D", "has lines such as `lab kill bob at 2s for 50ms`, and causes them as [chaos](faults.md#chaos) does"},
+			{"faults [at most N down] [recovery D] [keeping NAME] for D", "fails before a fault that would break these [limits](faults.md#limits)"},
 		},
 	}
 }
@@ -32,13 +33,28 @@ type Faults struct {
 func (p *parser) faults(l words.Line) (any, error) {
 	a := &Faults{}
 	l, err := p.between(&a.Span, l)
-	switch {
-	case err != nil || a.Between:
-		return a, cmp.Or(err, l.Ends(1))
-	case !l.Is(1, "for"):
-		return nil, words.Wrong(l.Col(1), "", "faults must end: faults for 30s")
+	for l = l.After(1); len(l.Words) > 0 && err == nil; {
+		switch {
+		case p.isLimit(l):
+			l, err = p.limit(&a.Limits, l)
+		case l.Is(0, "for"):
+			err, l = a.Span.read(l), l.After(2)
+		case l.Is(0, "at"):
+			err = words.Wrong(l.Col(0), "", `the lines of this block name their peers and times; here, only "at most N down" works`)
+		case a.Typed == "":
+			err = errEndless(l)
+		default:
+			err = l.Ends(0)
+		}
 	}
-	return a, cmp.Or(a.Span.read(l.After(1)), l.Ends(3))
+	if err == nil && a.Typed == "" {
+		err = errEndless(l)
+	}
+	return a, cmp.Or(err, a.complete(l.Col(0)))
+}
+
+func errEndless(l words.Line) error {
+	return words.Wrong(l.Col(0), "", "faults must end: faults for 30s")
 }
 
 // timedFault parses a line of a block "faults", and adds it to the block.

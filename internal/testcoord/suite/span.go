@@ -2,6 +2,7 @@ package suite
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
@@ -10,11 +11,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// Span is how long faults go on: "for D" or "between steps".
+// Span is how long faults go on: "for D" or "between steps". It also has their limits.
 type Span struct {
+	Limits
 	For     words.Value[time.Duration]
 	Between bool
-	// Typed has these words as the suite spells them.
+	// Typed has "for D" or "between steps" as the suite spells them.
 	Typed string
 }
 
@@ -31,7 +33,7 @@ func (s *Span) read(l words.Line) (err error) {
 
 // play runs a step that begins faults and ends them again.
 func (f *flow) play(ctx context.Context, s Span, source fault.Source) error {
-	span := fault.Span{Place: f.step.Place, Length: s.For.V, Begun: f.begun}
+	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(s.Limits), Begun: f.begun}
 	if s.Between {
 		span.Gate = f.between.Gate
 	}
@@ -40,9 +42,18 @@ func (f *flow) play(ctx context.Context, s Span, source fault.Source) error {
 		f.Detail("%s, listed with -v", command.Counted(n, "fault"))
 		f.Outputs = []record.Output{{Peer: "fault", Lines: command.Each(played.Faults, record.TimedFault.String), After: 1}}
 	}
-	if err == nil && played.Missed {
+	_, beyond := errors.AsType[*fault.LimitError](err)
+	switch {
+	case beyond:
+		return f.decide(record.Undecided.Verdict("%s", err))
+	case err != nil:
+	case played.Missed && played.Refused > 0:
+		return f.decide(record.Empty.Verdict("it caused no fault, because of %s", played.Refusal))
+	case played.Missed:
 		return f.decide(record.Empty.Verdict(
 			`it caused no fault: its peers were down or ran commands, or what follows "when" never happened`))
+	case played.Refused > 0:
+		f.Detail("limits prevented %s, at last %s", command.Counted(played.Refused, "fault"), played.Refusal)
 	}
 	return err
 }

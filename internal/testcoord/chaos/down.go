@@ -1,0 +1,52 @@
+package chaos
+
+import (
+	"slices"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+// TakesDown reports whether the random faults of this kind take peers down.
+func (k Kind) TakesDown() bool { return k == Kill || k == Freeze || k == Partition }
+
+// Down returns those of all peers that some faults kill, freeze or cut off.
+func Down(all []string, faults ...Fault) []string {
+	var down []string
+	for _, f := range faults {
+		if f.Kind == Kill || f.Kind == Freeze {
+			down = append(down, f.Peers...)
+		} else {
+			down = append(down, CutOff(all, f.Rule)...)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !slices.Contains(down, name) })
+}
+
+// CutOff returns those of all peers that a rule cuts off. Only a partition or a loss of 100% does that, also
+// in one direction or on one channel. It cuts off all its sides but the largest, so the remaining peers
+// can all reach each other. Of equal sides, "*" remains, or else the last. A rule without sides cuts off all.
+func CutOff(all []string, r network.Rule) (cut []string) {
+	if r.Way().Lost < 1 {
+		return nil
+	}
+	named := slices.Concat(r.Groups...)
+	var largest []string
+	others := false // whether largest is "*"
+	for _, group := range r.Groups {
+		rest := group[0] == network.Others
+		side := slices.DeleteFunc(slices.Clone(all), func(name string) bool {
+			return rest && slices.Contains(named, name) || !rest && !slices.Contains(group, name)
+		})
+		if len(side) > len(largest) || len(side) == len(largest) && !others {
+			largest, others = side, rest
+		}
+	}
+	for _, name := range all {
+		separated := func(other string) bool { return other != name && (r.Crosses(name, other) || r.Crosses(other, name)) }
+		takesPart := len(named) == 0 || slices.Contains(named, name) || slices.Contains(named, network.Others)
+		if takesPart && !slices.Contains(largest, name) && slices.ContainsFunc(all, separated) {
+			cut = append(cut, name)
+		}
+	}
+	return cut
+}

@@ -1,0 +1,185 @@
+package fault
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// Limits are what a program assumes about the peers that are down. While their call of Play runs, they
+// apply to the faults of all calls.
+type Limits struct {
+	// Text has the limits as the suite spells them, with their line.
+	Text string
+	// Most is how many peers may be down at once, or AnyNumber.
+	Most int
+	// Recovery is how long a peer still counts as down after it is back.
+	Recovery time.Duration
+	// Keeping asks some peers for their states. It may be nil.
+	Keeping func(ctx context.Context, names []string) (Survey, error)
+}
+
+// AnyNumber is the value of Limits.Most that sets no limit.
+const AnyNumber = -1
+
+// Survey reports whether a rule holds over the peers that were asked, without some of them.
+type Survey = func(without []string) (bool, error)
+
+// impose applies limits until lift is called. l may be nil.
+func (t *Table) impose(l *Limits) (lift func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if l != nil {
+		t.limits = append(t.limits, l)
+	}
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.limits = slices.DeleteFunc(t.limits, func(other *Limits) bool { return other == l })
+	}
+}
+
+func (t *Table) imposed() []*Limits {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Clone(t.limits)
+}
+
+// decision decides which peers may go down at one moment. From its first question until close, no other
+// decision is made, so two lines cannot both take the last peer that a limit allows.
+type decision struct {
+	*play
+	hasTurn bool
+	surveys map[*Limits]Survey // so that the peers are asked only once
+	// refusal says why the latest answer was no.
+	refusal string
+}
+
+func (p *play) decide() *decision { return &decision{play: p, surveys: map[*Limits]Survey{}} }
+
+func (d *decision) close() {
+	if d.hasTurn {
+		d.hasTurn = false
+		<-d.turn
+	}
+}
+
+// limits waits for the turn of the decision, and returns the limits that apply.
+func (d *decision) limits() []*Limits {
+	if !d.hasTurn {
+		d.turn <- struct{}{}
+		d.hasTurn = true
+	}
+	return d.imposed()
+}
+
+// allows reports whether all limits hold if some peers go down. If a rule cannot be judged, the step fails.
+func (d *decision) allows(victims []string) bool {
+	if len(victims) == 0 {
+		return true
+	}
+	limits := d.limits()
+	if !d.fewEnough(limits, victims) {
+		return false
+	}
+	for _, l := range limits {
+		if l.Keeping != nil && !d.keeps(l, victims) {
+			return false
+		}
+	}
+	return d.fewEnough(limits, victims) // a step may have taken a peer down while the others answered
+}
+
+// allowsRandom is like allows. Under limits, it also refuses peers that are down already. Otherwise, a
+// single peer would get all faults, and never recover.
+func (d *decision) allowsRandom(faults ...chaos.Fault) bool {
+	victims := chaos.Down(d.crew.Present(), faults...)
+	if len(victims) == 0 {
+		return true
+	}
+	for _, l := range d.limits() {
+		if down := d.down.peers(l.Recovery); len(record.Without(victims, down)) < len(victims) {
+			if d.refusal == "" {
+				d.refuse(l, "already down: %s", down)
+			}
+			return false
+		}
+	}
+	return d.allows(victims)
+}
+
+// insist returns the faults if the limits allow them. Otherwise, the step fails.
+func (d *decision) insist(faults []chaos.Fault) []chaos.Fault {
+	all := d.crew.Present()
+	if d.allows(chaos.Down(all, faults...)) {
+		return faults
+	}
+	takeDown := slices.DeleteFunc(slices.Clone(faults), func(f chaos.Fault) bool { return len(chaos.Down(all, f)) == 0 })
+	d.fail(&LimitError{d.timed(takeDown[len(takeDown)-1]), d.refusal})
+	return nil
+}
+
+// spare removes from the result of Table.Free the kinds for which a limit has no room.
+func (d *decision) spare(free map[chaos.Kind][]string, kinds []chaos.Kind) {
+	for _, l := range d.imposed() {
+		down := d.down.peers(l.Recovery)
+		for _, k := range kinds {
+			if k.TakesDown() && l.Most != AnyNumber && len(down) >= l.Most {
+				delete(free, k)
+				d.refuse(l, "already down: %s", down)
+			}
+		}
+	}
+}
+
+func (d *decision) fewEnough(limits []*Limits, victims []string) bool {
+	for _, l := range limits {
+		if down := d.downWith(l, victims); l.Most != AnyNumber && len(down) > l.Most {
+			d.refuse(l, "%s would be down", down)
+			return false
+		}
+	}
+	return true
+}
+
+func (d *decision) keeps(l *Limits, victims []string) (holds bool) {
+	var err error
+	if d.surveys[l] == nil {
+		d.surveys[l], err = l.Keeping(d.lasts, record.Without(d.crew.Present(), d.down.peers(l.Recovery)))
+	}
+	down := d.downWith(l, victims)
+	if err == nil && d.lasts.Err() == nil {
+		holds, err = d.surveys[l](down)
+	}
+	if err != nil {
+		d.fail(err)
+	} else if !holds {
+		d.refuse(l, "without %s, the rule does not hold, or a peer does not answer", down)
+	}
+	return holds && err == nil
+}
+
+// downWith returns the peers that a limit would count as down, together with some victims.
+func (d *decision) downWith(l *Limits, victims []string) []string {
+	down := d.down.peers(l.Recovery)
+	return append(down, record.Without(victims, down)...)
+}
+
+func (d *decision) refuse(l *Limits, format string, peers []string) {
+	const shown = 8
+	if d.refusal = l.Text; len(peers) > 0 {
+		d.refusal += ": " + fmt.Sprintf(format, record.JoinFirst(peers, shown, ", "))
+	}
+}
+
+// LimitError is returned by Play if a fault of a List would break a limit. The fault has not begun.
+type LimitError struct {
+	Fault record.TimedFault
+	Limit string
+}
+
+func (e *LimitError) Error() string { return fmt.Sprintf("%q would break %s", e.Fault, e.Limit) }
