@@ -40,7 +40,9 @@ func report(t *testing.T, run *record.Run, err error) {
 	if failures := run.Failures(); len(failures) > 0 && !failures[0].Outside() && !t.Failed() { // -run excluded the section of this step
 		showStep(t, screen, run, failures[0])
 	}
-	screen.Summary(run)
+	if run.Over {
+		screen.Summary(run)
+	}
 	if err != nil {
 		t.Error(err)
 	}

@@ -66,9 +66,8 @@ type machine struct {
 }
 
 func (m machine) Addresses() crew.Addresses {
-	const port = 8080
 	ip := sim.PeerIP(slices.Index(m.all.peers, m.name))
-	return crew.Addresses{Host: ip, Port: port, Listen: ip + ":0", Gossip: ip + ":0", Folder: sim.DataFolder, Memory: sim.MemoryFolder, Logs: "/"}
+	return crew.Addresses{Host: ip, Port: sim.PeerPort, Listen: ip + ":0", Gossip: ip + ":0", Folder: sim.DataFolder, Memory: sim.MemoryFolder, Logs: "/"}
 }
 
 // Exec starts a process. If c.Connect is set for a node, its standard input and output are a

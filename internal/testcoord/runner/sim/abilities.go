@@ -20,17 +20,18 @@ func About(fast bool) suite.Runner {
 		Name: sim.RunnerName, Virtual: true,
 		Can: []suite.Ability{
 			suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanClock, suite.CanDisk, suite.CanBootstrap, suite.CanExecute,
-			suite.CanAdd,
+			suite.CanAdd, suite.CanEnv,
 		},
 		Why: map[suite.Ability]string{suite.CanLog: "because its files are in memory"},
 	}
 	if fast {
 		r.Why[""] = "because with --fast all peers are in one program"
+		r.Why[suite.CanFiles] = r.Why[""] + "; leave out --fast"
 		r.Why[suite.CanTear] = "because with --fast its files are real; leave out --fast"
 		r.Why[suite.CanRoute] = "because with --fast its sockets are real; leave out --fast"
 	} else {
 		r.Can = slices.Concat(r.Can, suite.NetworkFaults, []suite.Ability{
-			suite.CanService, suite.CanNode, suite.CanServer, suite.CanOwnPorts, suite.CanCommand, suite.CanEnv, suite.CanFiles,
+			suite.CanService, suite.CanNode, suite.CanServer, suite.CanOwnPorts, suite.CanCommand, suite.CanFiles,
 			suite.CanTear, suite.CanRoute,
 		})
 	}
