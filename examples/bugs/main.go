@@ -1,5 +1,5 @@
 // Command bugs is a lab with eight small programs. Each has a bug, and a twin without it. A suite
-// begins with "all init", and then "all NAME run buggy" or "all NAME run fixed".
+// chooses one with "env PROGRAM = NAME", and "env TWIN = buggy" or "env TWIN = fixed".
 package main
 
 import (

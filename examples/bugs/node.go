@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net"
 	"sync"
 	"time"
@@ -50,16 +51,20 @@ func (n *node[M]) unlock() { <-n.turn }
 
 func (n *node[M]) Name() string { return n.name }
 
-// Start continues with the twin that ran before a restart, if there was one.
+// Start runs the protocol, if the suite has chosen this program.
 func (n *node[M]) Start(_ context.Context, p app.Peer) (err error) {
+	twin := app.Getenv(p, "TWIN")
+	if twin != "buggy" && twin != "fixed" {
+		return fmt.Errorf("TWIN is %q; set it to buggy or fixed", twin)
+	}
 	n.lock()
 	defer n.unlock()
 	if n.dir, err = p.Dir(); err != nil {
 		return err
 	}
-	n.peer, n.self = p, p.Self().Name
+	n.peer, n.self, n.fixed = p, p.Self().Name, twin == "fixed"
 	n.life, n.end = context.WithCancel(context.Background())
-	if n.load("fixed", &n.fixed) {
+	if app.Getenv(p, "PROGRAM") == n.name {
 		return n.run()
 	}
 	return nil
