@@ -33,6 +33,7 @@ func (*trouble) Stop(context.Context) error { return nil }
 
 // Commands implements app.App.
 func (a *trouble) Commands() []app.Spec {
+	answers := 0
 	return []app.Spec{
 		{
 			Name: "trouble panic", Summary: "panic", Example: "trouble panic",
@@ -51,6 +52,17 @@ func (a *trouble) Commands() []app.Spec {
 				_, _ = fmt.Fprintln(env.Out, "hanging")
 				<-ctx.Done()
 				return nil, context.Cause(ctx)
+			},
+		},
+		{
+			Name: "trouble slow", Summary: "take 70 ms, and hang after a number of answers", Example: "trouble slow 3",
+			Params: []app.Param{{Name: "answers", Kind: app.Int}},
+			Run: func(ctx context.Context, _ *app.Env, args app.Args) (any, error) {
+				if answers++; answers > args.Int("answers") {
+					<-ctx.Done()
+				}
+				time.Sleep(70 * time.Millisecond)
+				return "no", nil
 			},
 		},
 		{

@@ -85,7 +85,11 @@ func (p *Prompt) events(_ context.Context, text string) (string, error) {
 	found := matching(run, func(e record.Event) bool {
 		return (peers == nil || slices.Contains(peers, e.GetNode())) && match(e)
 	})
-	return p.list(run, found, "event", record.Event.String), nil
+	if p.piped() {
+		return p.list(run, command.Each(found, record.Event.String), "event"), nil
+	}
+	folded := command.Each(record.FoldPolling(found), func(e record.Polled) string { return e.String() + e.Repeats() })
+	return p.list(run, folded, "event"), nil
 }
 
 // logs is the word "logs [WHO]".
@@ -96,26 +100,26 @@ func (p *Prompt) logs(_ context.Context, who string) (string, error) {
 	}
 	run := p.past()
 	found := matching(run, func(e record.Event) bool { return e.GetLogLine() != nil && slices.Contains(peers, e.GetNode()) })
-	return p.list(run, found, "log line", func(e record.Event) string {
+	return p.list(run, command.Each(found, func(e record.Event) string {
 		text := e.GetLogLine().GetText()
 		if level := e.GetLogLine().GetLevel(); level != "" {
 			text = level + " " + text
 		}
 		return fmt.Sprintf("%.3fs %s: %s", e.At.Seconds(), e.GetNode(), text)
-	}), nil
+	}), "log line"), nil
 }
 
-// list returns a line for each event, and says what is missing. A pipe gets only the events.
-func (p *Prompt) list(run *record.Run, found []record.Event, noun string, format func(record.Event) string) string {
-	line := func(e record.Event) string { return command.Clean(format(e)) }
+// list returns the lines that were found, and says what is missing. A pipe gets only the lines.
+func (p *Prompt) list(run *record.Run, found []string, noun string) string {
+	found = command.Each(found, command.Clean)
 	if p.piped() {
-		return strings.Join(command.Each(found, line), "\n")
+		return strings.Join(found, "\n")
 	}
 	var lines []string
 	if earlier := len(found) - linesListed; earlier > 0 && p.out != nil {
 		lines, found = []string{"… " + command.Counted(earlier, "earlier "+noun) + "; add | less to see all"}, found[earlier:]
 	}
-	lines = append(lines, command.Each(found, line)...)
+	lines = append(lines, found...)
 	if len(found) == 0 {
 		lines = []string{"no such " + noun + " so far"}
 	}

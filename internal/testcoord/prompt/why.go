@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -20,7 +21,7 @@ func (m *moments) why(string) (string, error) {
 	m.prompt.mu.Lock()
 	typed := m.prompt.failure
 	m.prompt.mu.Unlock()
-	if typed != nil && (typed.Kind == "expect" || typed.Kind == "workload") { // other lines fail for obvious reasons
+	if typed != nil && (typed.Kind == "expect" || typed.Kind == "retry" || typed.Kind == "workload") { // other lines fail for obvious reasons
 		run, failures = m.Record(), []record.Step{*typed}
 	}
 	var out []string
@@ -48,8 +49,18 @@ func explain(run *record.Run, s record.Step) []string {
 	for _, p := range s.Parts {
 		out = append(out, line(p.At, "because "+p.Text))
 	}
-	for _, p := range trail(run, s.Explanation) {
+	timeline := run.Timeline(s.Explanation)
+	if left := timeline.LeftOut(); left != "" {
+		out = append(out, line(nil, "note    "+left))
+	}
+	for _, p := range trail(run, s.Explanation, timeline) {
 		out = append(out, line(p.At, p.Text))
+	}
+	for _, state := range timeline.States {
+		out = append(out, line(nil, "state   "+state))
+	}
+	if s.Hint != "" {
+		out = append(out, line(nil, "help: "+s.Hint))
 	}
 	return out
 }
@@ -62,25 +73,29 @@ const (
 
 func latest[T any](all []T, n int) []T { return all[max(0, len(all)-n):] }
 
-// trail returns, in the order of time, the faults before a failure, the last dropped messages of the
-// peers that failed, and the proof.
-func trail(run *record.Run, failure record.Explanation) (out []record.Part) {
+// trail returns, in the order of time, the faults and the changes before a failure, the last dropped
+// messages of the peers that failed, and the proof.
+func trail(run *record.Run, failure record.Explanation, timeline record.Timeline) (out []record.Part) {
 	add := func(at time.Duration, sort, text string) {
 		out = append(out, record.Part{At: &at, Text: fmt.Sprintf("%-7s %s", sort, text)})
 	}
 	peers, end, proof := failure.Peers, failure.Moment, cmp.Or(failure.Evidence, &record.Evidence{})
-	for _, e := range run.FaultsBefore(end).Latest() {
-		if e.Over && e.Kind != event.Router {
-			e.Text += ", until " + Seconds(e.To)
-		}
-		add(e.From, "fault", e.Text)
+	for _, e := range timeline.Faults {
+		add(e.From, "fault", e.Until(Seconds))
 	}
+	for _, c := range timeline.Changes {
+		add(*c.At, "change", c.Text)
+	}
+	if failure.LastChange != nil {
+		add(failure.Focus(), "last", "change: "+failure.LastChange.Text)
+	}
+	isGossip := gossipOf(run)
 	var dropped, carried []record.Event
 	for _, e := range run.Events {
 		m := cmp.Or(e.GetMessage(), e.GetDropped())
 		from, to := dropEnds(e)
 		switch {
-		case e.At > end:
+		case e.At > end, !failure.AboutMembers && isGossip(e):
 		case m != nil && len(proof.Events) == 0 && slices.Contains(proof.Messages, m.GetId()):
 			carried = append(carried, e)
 		case from != "" && (len(peers) == 0 || slices.Contains(peers, from) || slices.Contains(peers, to)):
@@ -98,6 +113,21 @@ func trail(run *record.Run, failure record.Explanation) (out []record.Part) {
 	}
 	slices.SortStableFunc(out, func(a, b record.Part) int { return cmp.Compare(*a.At, *b.At) })
 	return out
+}
+
+// gossipOf returns a test for the lost packets of peerlab's own gossip: those to the port of a member. An
+// application's packets take that port too, but they have events of their own. Routers' drops always matter.
+func gossipOf(run *record.Run) func(record.Event) bool {
+	ports := map[uint32]bool{}
+	for _, e := range run.Events {
+		if addr, err := netip.ParseAddrPort(e.GetJoined().GetAddr()); err == nil {
+			ports[uint32(addr.Port())] = true
+		}
+	}
+	return func(e record.Event) bool {
+		t := e.GetNetTrace()
+		return t.GetProtocol() == "udp" && t.GetRouter() == "" && ports[t.GetPort()]
+	}
 }
 
 // dropEnds returns the sender and the receiver of a message or of packets that did not arrive. They are

@@ -50,3 +50,37 @@ func TestExplain(t *testing.T) {
 		t.Error(d)
 	}
 }
+
+func TestExplainAStateThatNeverCameTrue(t *testing.T) {
+	t.Parallel()
+	run := &record.Run{
+		Peers: []string{"p1", "p2"}, Duration: time.Minute,
+		Lives: []record.Life{{Peer: "p1", To: time.Minute}, {Peer: "p2", To: time.Second, End: "kill"}},
+		Readings: []record.Reading{
+			{Subject: "ring", Peer: "p1", Value: `{"succs":["p2","p1"]}`},
+			{Subject: "ring", Peer: "p1", At: 2 * time.Second, Value: `{"succs":["p1"]}`},
+		},
+		Events: []record.Event{
+			{Event: &eventv1.Event{Node: "p1", What: &eventv1.Event_Joined{Joined: &eventv1.Member{Peer: "p2", Addr: "10.0.0.2:7946"}}}},
+			{At: 9 * time.Second, Event: &eventv1.Event{Node: "p1", What: &eventv1.Event_NetTrace{NetTrace: &eventv1.NetTrace{
+				Protocol: "udp", From: "p1", To: "p2", Port: 7946, Fault: "loss 5%",
+			}}}},
+		},
+	}
+	step := record.Step{Text: "expect …", Err: "two rings", Duration: time.Minute, Explanation: record.Explanation{
+		Moment: time.Minute, LastChange: run.LastChange(time.Minute, false), Evidence: &record.Evidence{Subject: "ring"},
+	}}
+	want := []string{
+		"at 60.0000s  expect …: two rings",
+		"at 1.0000s   fault   kill p2",
+		`at 2.0000s   change  p1  succs ["p2","p1"] → ["p1"]`,
+		"at 2.0000s   last    change: p1 changed its answer to ring",
+		`             state   p1  {"succs":["p1"]}`,
+	}
+	if d := cmp.Diff(want, explain(run, step)); d != "" {
+		t.Error(d)
+	}
+	if step.AboutMembers = true; len(explain(run, step)) != len(want)+1 {
+		t.Errorf("a failure about members: got %q, want the lost gossip, too", explain(run, step))
+	}
+}

@@ -11,6 +11,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -18,7 +19,7 @@ import (
 func commonWords() map[string]word {
 	return map[string]word{
 		"view": {
-			about: "shows what each peer believes about the others; view --watch keeps that current",
+			about: "shows the states that rules read, and what each peer believes about the others; view --watch keeps that current",
 			args:  true, optional: true, forms: []string{"--watch"}, run: (*Prompt).viewOrWatch,
 		},
 		"events": {
@@ -68,6 +69,12 @@ func (p *Prompt) view(context.Context, string) (string, error) {
 	now := run.Duration
 	h := run.Until(now)
 	var out strings.Builder
+	for _, subject := range run.Subjects() {
+		if !record.NamesMembers(subject) { // the table has them
+			lines := command.Each(run.States(subject, now).Lines(run.Peers, nil), command.Clean)
+			_, _ = fmt.Fprintf(&out, "%s, as last read by a rule:\n  %s\n", command.Clean(subject), strings.Join(lines, "\n  "))
+		}
+	}
 	t := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintln(t, "\t"+strings.Join(run.Peers, "\t"))
 	for _, viewer := range run.Peers {

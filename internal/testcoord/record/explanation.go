@@ -22,6 +22,10 @@ type Explanation struct {
 	Parts []Part `json:"parts,omitempty"`
 	// Faults are the faults before Moment, as Faults.Lines returns them.
 	Faults []string `json:"faults,omitempty"`
+	// Timeline is set if the states that a rule has judged have changed. It is the result of Timeline.Lines, so
+	// it has the faults, too. States has these states at Moment, unless the details of the step show them.
+	Timeline []string `json:"timeline,omitempty"`
+	States   []string `json:"states,omitempty"`
 	// Blocked are the newest flows of Peers that routers had blocked by then.
 	Blocked []string `json:"blocked,omitempty"`
 	// AboutMembers is set if the line that failed is about members, and not about an application.
@@ -55,7 +59,15 @@ func (e Explanation) Lines() []string {
 	labeled := func(label string, lines []string) []string {
 		return command.Each(lines, func(l string) string { return fmt.Sprintf("%-8s%s", label, l) })
 	}
-	lines := slices.Concat(labeled("cause", e.Causes), labeled("fault", e.Faults), labeled("blocked", e.Blocked))
+	before := e.Timeline
+	if len(before) == 0 {
+		before = labeled("fault", e.Faults)
+	}
+	lines := slices.Concat(labeled("cause", e.Causes), before, labeled("blocked", e.Blocked))
+	if e.LastChange != nil && len(e.Causes) == 0 { // a cause says more
+		lines = append(lines, fmt.Sprintf("last    change at %s: %s", Seconds(e.Focus()), e.LastChange.Text))
+	}
+	lines = append(lines, labeled("state", e.States)...)
 	if e.Hint != "" {
 		lines = append(lines, "help: "+e.Hint)
 	}
@@ -110,12 +122,24 @@ func (all Faults) Lines() (lines []string) {
 	return lines
 }
 
+// Until returns the fault without its start, such as "loss 10% at bob, until 2.500 s".
+func (e Episode) Until(format func(time.Duration) string) string {
+	if e.Over && e.Kind != event.Router {
+		return e.what() + ", until " + format(e.To)
+	}
+	return e.what()
+}
+
+func (e Episode) what() string {
+	if len(e.Only) > 0 {
+		return e.Text + " at " + JoinFirst(e.Only, 4, ", ")
+	}
+	return e.Text
+}
+
 // String returns, for example, "loss 10% at bob, from 1.000 s to 2.500 s".
 func (e Episode) String() string {
-	text := e.Text
-	if len(e.Only) > 0 {
-		text += " at " + JoinFirst(e.Only, 4, ", ")
-	}
+	text := e.what()
 	switch {
 	case e.Kind == event.Router: // it has no length
 		return fmt.Sprintf("%s, at %s", text, Seconds(e.From))

@@ -16,10 +16,10 @@ type Peer struct {
 	Members Members
 	// Commands is the number of the suite's commands that are running at the peer. Ran is set if a
 	// command has ended. Output and Result are the output and the JSON result of the last such
-	// command.
-	Commands       int
-	Ran            bool
-	Output, Result string
+	// command. Err is its error, or "".
+	Commands            int
+	Ran                 bool
+	Output, Result, Err string
 	// Roster is the size of the roster at the bootstrap service, or -1 if it is unknown.
 	Roster int
 }

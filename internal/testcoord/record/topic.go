@@ -38,14 +38,14 @@ func (r *Run) LastChange(moment time.Duration, members bool) (last *Part) {
 			break
 		}
 	}
-	for _, subject := range r.subjects() {
+	for _, subject := range r.Subjects() {
 		if NamesMembers(subject) != members {
 			continue
 		}
 		states := r.States(subject, moment)
 		for _, t := range slices.Backward(states.Transitions) {
 			if len(states.Notable(t)) > 0 {
-				take(t.At, t.Peer+" changed its "+Shorten(subject))
+				take(t.At, t.Peer+" changed its answer to "+Shorten(subject))
 				break
 			}
 		}
@@ -59,8 +59,8 @@ func (e Event) ofApplication() bool {
 	return e.GetCustom() != nil || e.GetData() != nil || e.GetMessage() != nil && event.TracedVia(e.Event) == ""
 }
 
-// subjects returns the subjects of all readings.
-func (r *Run) subjects() (out []string) {
+// Subjects returns the subjects of all readings.
+func (r *Run) Subjects() (out []string) {
 	for _, one := range r.Readings {
 		if !slices.Contains(out, one.Subject) {
 			out = append(out, one.Subject)

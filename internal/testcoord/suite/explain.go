@@ -3,6 +3,7 @@ package suite
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/expect"
@@ -34,7 +35,7 @@ func (f *flow) explainStep(unmet []expect.Unmet) record.Explanation {
 	if len(peers) == 0 {
 		peers = f.names
 	}
-	return f.explainAt(record.Verdict{At: f.brokenAt, Evidence: f.rec.Evidence}, f.topic, peers, unmet)
+	return f.explainAt(record.Verdict{At: f.brokenAt, Evidence: f.rec.Evidence, Details: f.rec.Details}, f.topic, peers, unmet)
 }
 
 // explainAt explains a failure at some peers.
@@ -45,6 +46,15 @@ func (c *Coordinator) explainAt(v record.Verdict, about topic, peers []string, u
 	out.Evidence, out.AboutMembers = v.Evidence, about.members
 	if about.awaits && v.At == 0 {
 		out.LastChange = run.LastChange(moment, about.members)
+	}
+	if v.Evidence != nil && v.Evidence.Subject != "" {
+		timeline := run.Timeline(out)
+		if out.Timeline = timeline.Lines(); out.Timeline != nil && c.Missed() > 0 {
+			out.Timeline = append(out.Timeline, "note    faults may be missing, because the run has lost events")
+		}
+		if !slices.ContainsFunc(v.Details, func(l string) bool { return strings.HasPrefix(l, record.SeenLabel) }) {
+			out.States = timeline.States
+		}
 	}
 	if len(unmet) > 0 && c.Missed() == 0 { // a missing event could be the cause
 		causes := expect.Explain(run, moment, unmet...)

@@ -78,3 +78,28 @@ func TestFaultsBeforeEvidence(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// TestFailuresOfTheFinalState checks which failures point to the last change, and which are about members.
+func TestFailuresOfTheFinalState(t *testing.T) {
+	t.Parallel()
+	const before = "peers alice bob\nall init\nlab sleep 1s\nalice emit elected\nlab sleep 20s\n"
+	for line, want := range map[string]struct {
+		focus   time.Duration
+		members bool
+	}{
+		"retry bob within 1s fail":                       {time.Second, false},
+		"expect bob within 1s event elected":             {time.Second, false},
+		"expect 1 of all within 1s answer role = leader": {time.Second, false},
+		"bob fail":                                          {21 * time.Second, false},
+		"expect bob always 1s event elected":                {21 * time.Second, false},
+		"expect bob within 1s members alive = 5":            {0, true},
+		"retry bob within 1s member count until output = 5": {0, true},
+		"expect 1 of all within 1s metric members = 5":      {0, true},
+		"invariant no-false-death\nalice accuse bob":        {21 * time.Second, true},
+	} {
+		l, r, _ := runSuite(t, before+line+"\n", testOptions{}, nil)
+		if failed := r.Failures(); len(failed) != 1 || failed[0].Focus().Round(time.Second) != want.focus || r.AboutMembers() != want.members {
+			t.Errorf("%s: want one failure with %+v, got about members: %v\n%s", line, want, r.AboutMembers(), &l.out)
+		}
+	}
+}
