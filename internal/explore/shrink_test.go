@@ -158,6 +158,28 @@ func TestEarlyFailure(t *testing.T) {
 	}
 }
 
+// TestShrinkWithinLimits checks that the block has the limits of the chaos, and that a run which would break
+// them does not count, even if it also has the failure.
+func TestShrinkWithinLimits(t *testing.T) {
+	t.Parallel()
+	src := strings.Replace(small, "for 20s &", "recovery 1s for 20s at alice,bob,carol at most 1 down &", 1)
+	cfg := chaotic(t, func(src []byte) bool { return bytes.Contains(src, []byte("kill bob")) })
+	cfg.Suite, cfg.Spec.Sources = read(t, "small.lab", src), [][]byte{[]byte(src)}
+	fails := cfg.Run
+	cfg.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
+		run, err := fails(ctx, spec)
+		if src := string(spec.Sources[0]); strings.Contains(src, "kill bob") && !strings.Contains(src, "kill alice") {
+			run.Steps = append(run.Steps, record.Step{Line: 5, Kind: "faults", Status: record.Failed, Result: record.Undecided})
+		}
+		return run, err
+	}
+	s := onlyGroup(t, cfg).Shrunk
+	if file := string(s.File); len(s.Faults) != 2 || !strings.Contains(file, "faults  recovery 1s at most 1 down for 20s &\n") {
+		t.Errorf("want the limits, and the kills of alice and bob in:\n%s", file)
+	}
+	read(t, "found.lab", string(s.File))
+}
+
 // TestNoRunCanBeMade checks that all faults are kept if no further run can start.
 func TestNoRunCanBeMade(t *testing.T) {
 	t.Parallel()

@@ -2,6 +2,7 @@ package fault
 
 import (
 	"context"
+	"slices"
 	"sync"
 )
 
@@ -111,10 +112,11 @@ func (c *claims) free(name string) bool {
 	return !c.away[name] && c.wanted[name] == 0
 }
 
-func (c *claims) anyAway() bool {
+// anyAway reports whether a fault has one of some peers, or the bootstrap service.
+func (c *claims) anyAway(names []string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return len(c.away) > 0
+	return c.away[theBootstrap] || slices.ContainsFunc(names, func(name string) bool { return c.away[name] })
 }
 
 // allBack waits until no fault has a peer, or is about to take one.

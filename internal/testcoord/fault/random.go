@@ -51,7 +51,7 @@ func (r Random) supply(ctx context.Context, p *play) {
 			return
 		}
 		p.cause(ctx, func(limits *decision) []chaos.Fault { return d.draw(due, aim, limits) })
-		if len(p.faults) == 0 && p.claims.anyAway() { // other faults have taken the peers
+		if len(p.faults) == 0 && p.claims.anyAway(r.Targets) { // other faults have taken the peers
 			p.wanted = false
 		}
 	}

@@ -50,10 +50,14 @@ func (f *flow) play(ctx context.Context, s Span, source fault.Source) error {
 	case played.Missed && played.Refused > 0:
 		return f.decide(record.Empty.Verdict("it caused no fault, because of %s", played.Refusal))
 	case played.Missed:
+		peers := "its peers"
+		if a, ok := f.step.Action.(*Chaos); ok && a.hasAt {
+			peers = `the peers after "at"`
+		}
 		return f.decide(record.Empty.Verdict(
-			`it caused no fault: its peers were down or ran commands, or what follows "when" never happened`))
+			`it caused no fault: %s were down or ran commands, or what follows "when" never happened`, peers))
 	case played.Refused > 0:
-		f.Detail("limits prevented %s, at last %s", command.Counted(played.Refused, "fault"), played.Refusal)
+		f.Detail("limits prevented %s, the last by %s", command.Counted(played.Refused, "fault"), played.Refusal)
 	}
 	return err
 }
