@@ -146,3 +146,11 @@ func AllStacks() string {
 		}
 	}
 }
+
+// StacksIn is AllStacks for the caller, and for the goroutines that are in a function.
+func StacksIn(function any) string {
+	name := runtime.FuncForPC(reflect.ValueOf(function).Pointer()).Name()
+	all := strings.Split(AllStacks(), "\n\n")
+	others := slices.DeleteFunc(all[1:], func(stack string) bool { return !strings.Contains(stack, "\n"+name+"(") })
+	return strings.Join(append(all[:1], others...), "\n\n")
+}

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -140,5 +142,29 @@ func Table(apps []func() app.App) (*command.Table, error) {
 			table.Models[a.Name()] = m.Model()
 		}
 	}
-	return table, l.Close()
+	table.Rules, err = rulesOf(apps)
+	return table, errors.Join(err, l.Close())
+}
+
+// rulesOf returns the rules of all applications.
+func rulesOf(apps []func() app.App) (map[string]app.Rule, error) {
+	rules, owners := map[string]app.Rule{}, map[string]string{}
+	for _, a := range apps {
+		a := a()
+		ruler, ok := a.(app.Ruler)
+		if !ok {
+			continue
+		}
+		own := ruler.Rules()
+		for _, name := range slices.Sorted(maps.Keys(own)) {
+			if owner, taken := owners[name]; taken {
+				return nil, fmt.Errorf("the applications %s and %s both have a rule %q; rename one", owner, a.Name(), name)
+			}
+			if own[name].Check == nil || strings.TrimSpace(own[name].Command) == "" {
+				return nil, fmt.Errorf("rule %q of application %s needs a command and a function", name, a.Name())
+			}
+			rules[name], owners[name] = own[name], a.Name()
+		}
+	}
+	return rules, nil
 }

@@ -28,7 +28,14 @@ type Probe struct {
 	Per    string
 	Fields []string
 
-	look func(p *record.Peer, r record.Reply) Sample // nil if Basis is Log
+	// Name and Check are set for a named rule.
+	Name  string
+	Check Check
+	// Subject names the states of the samples in the record. Without it, they have none.
+	Subject string
+
+	look  func(p *record.Peer, r record.Reply) Sample // nil if Basis is Log
+	state func(r record.Reply) string                 // nil without a Subject
 }
 
 // flush is a command that every peer with members has.
@@ -56,12 +63,16 @@ type Sample struct {
 	Value string
 	// Seen describes what the peer has, for people.
 	Seen string
+	// State is the whole answer or the value of the metric, as JSON. It is "" if there is none.
+	State string
 	// Result is the JSON result of the Question, if the peer can watch it for changes.
 	Result string
 	// Invalid is set if the peer cannot run the Question at all.
 	Invalid bool
 	// Since is when the peer was first found in this state. Look does not set it.
 	Since time.Duration
+	// Number orders the samples of a run by when they were asked for. Look does not set it.
+	Number int64
 }
 
 // Look evaluates the probe at a running peer.
@@ -69,7 +80,25 @@ func (b Probe) Look(p *record.Peer, r record.Reply) Sample {
 	if r.Err != "" {
 		return Sample{Presence: Failed, Seen: record.Shorten(r.Err)}
 	}
-	return b.look(p, r)
+	s := b.look(p, r)
+	if b.state != nil {
+		s.State = b.state(r)
+	}
+	return s
+}
+
+// Not returns the probe for the opposite condition. That is also false at a peer without an answer.
+func (b Probe) Not() Probe {
+	look := b.look
+	b.look = func(p *record.Peer, r record.Reply) Sample {
+		s := look(p, r)
+		if b.state != nil && b.state(r) == "" { // the metric has no value, as before init
+			s.Presence = Failed
+		}
+		s.True = s.Presence == Answered && !s.True
+		return s
+	}
+	return b
 }
 
 // Lost returns the number of a peer's events that the probe needs, but that were lost.
@@ -86,9 +115,9 @@ func (b Probe) Lost(p *record.Peer) uint64 {
 // probeOf returns the probe that evaluates a predicate.
 func probeOf(want Predicate) Probe {
 	out := Probe{Basis: BasisOf(want)}
-	metric, asks := want.(MetricIs)
+	asker, asks := want.(asking)
 	if asks {
-		out.Question = metric.Question()
+		out = asker.probe()
 	}
 	switch want.(type) {
 	case Members, Includes:
@@ -97,7 +126,7 @@ func probeOf(want Predicate) Probe {
 	out.look = func(p *record.Peer, r record.Reply) Sample {
 		at := &watched{Peer: p, want: want}
 		if asks {
-			at.answer = metric.Read("", r.Result)
+			at.answer = asker.read(r)
 		}
 		if !at.informed() {
 			return Sample{Presence: Failed, Seen: want.seen(at)}
@@ -125,10 +154,28 @@ func valueProbe(basis Basis, question string, test *Text, get func(*record.Peer,
 	}}
 }
 
+// answerProbe returns the probe for the part of an answer that a path selects. test may be nil.
+func answerProbe(question string, test *Text, path Path) Probe {
+	probe := valueProbe(State, question, test, path.value)
+	probe.Subject, probe.state = question, wholeAnswer
+	return probe
+}
+
+// probe returns the probe for the value of the metric.
+func (m Metric) probe() Probe {
+	probe := valueProbe(State, m.Question(), nil, m.value)
+	probe.Subject = "metric " + m.Text
+	probe.state = func(r record.Reply) string {
+		value, _ := m.value(nil, r)
+		return asJSON(value, "")
+	}
+	return probe
+}
+
 // value returns the sum of the metric in the answer to its Question.
 func (m Metric) value(_ *record.Peer, r record.Reply) (string, error) {
 	got := m.Read("", r.Result)
-	if got.Err != "" || got.fit == 0 && !m.Grows() {
+	if !got.valued {
 		return "", errors.New(cmp.Or(got.Err, "there is no such "+m.Name))
 	}
 	return formatFloat(got.Sum), nil

@@ -42,7 +42,7 @@ func (r ProbeReader) Condition(l words.Line) (Probe, error) {
 		}
 	}
 	question, path, errAnswer := r.answer(l.Part(0, at))
-	return valueProbe(State, question, &test, path.value), cmp.Or(errAnswer, err)
+	return answerProbe(question, &test, path), cmp.Or(errAnswer, err)
 }
 
 func (r ProbeReader) predicate(l words.Line) (Probe, error) {
@@ -67,13 +67,13 @@ func (r ProbeReader) Value(l words.Line) (Probe, error) {
 		return r.events(l.After(1), true)
 	case l.Is(0, "metric"):
 		m, err := r.Metric(l.After(1), "agree on metric members{state=alive}")
-		return valueProbe(State, m.Question(), nil, m.value), cmp.Or(err, l.Ends(2))
+		return m.probe(), cmp.Or(err, l.Ends(2))
 	case l.Is(0, "output"), l.Is(0, "json"):
 		rest, path, err := cutPath(l)
 		return valueProbe(Answer, "", nil, path.lastValue), cmp.Or(err, rest.Ends(0))
 	}
 	question, path, err := r.answer(l)
-	return valueProbe(State, question, nil, path.value), cmp.Or(r.checkSpelling(l), r.checkArguments(l), err)
+	return answerProbe(question, nil, path), cmp.Or(r.checkSpelling(l), r.checkArguments(l), err)
 }
 
 // checkArguments returns an error if the command after "agree on" ends with words that are no arguments.

@@ -14,12 +14,18 @@ import (
 // peersShown limits the peers in a message.
 const peersShown = 10
 
-// Bounds are what a rule asks of its peers. Either they must agree on a value, or a condition must be true at
-// Least to Most of them.
+// Bounds are what a rule asks of its peers. A condition must be true at Least to Most of them, unless
+// Agree or Named is set.
 type Bounds struct {
-	Agree       bool
 	Least, Most int
+	// Agree is set if they must have the same value, and Named if the Check of the probe judges their answers.
+	Agree, Named bool
+	// Each is set if the suite has the opposite condition, which must be true at each peer. Most is then 0.
+	Each bool
 }
+
+// counts reports whether the rule is about a condition, and not about values.
+func (r Bounds) counts() bool { return !r.Agree && !r.Named }
 
 // same reports whether a peer is in the same state in two samples. A peer that is dead or frozen is
 // the same as one at which the condition is false.
@@ -27,7 +33,7 @@ func (r Bounds) same(a, b expect.Sample) bool {
 	switch {
 	case a.Presence == expect.Silent || b.Presence == expect.Silent:
 		return false
-	case !r.Agree && !a.True && !b.True:
+	case r.counts() && !a.True && !b.True:
 		return true
 	}
 	return a.Presence == b.Presence && a.Life == b.Life && a.True == b.True && a.Value == b.Value
@@ -38,6 +44,8 @@ func filter(samples []expect.Sample, keep func(expect.Sample) bool) []expect.Sam
 }
 
 func isTrue(s expect.Sample) bool { return s.True }
+
+func hasAnswered(s expect.Sample) bool { return s.Presence == expect.Answered }
 
 func isSilent(s expect.Sample) bool { return s.Presence == expect.Silent }
 
@@ -57,7 +65,7 @@ func peersOf(samples []expect.Sample) []string {
 // doubtful reports whether the answers of the silent peers decide if the rule is met.
 func (r Bounds) doubtful(samples []expect.Sample) bool {
 	yes, silent := len(filter(samples, isTrue)), len(filter(samples, isSilent))
-	return silent > 0 && (r.Agree || yes < r.Least || yes+silent > r.Most)
+	return silent > 0 && (!r.counts() || yes < r.Least || yes+silent > r.Most)
 }
 
 // lacksAnswers reports whether the condition is known to be true at too few peers.
@@ -82,7 +90,7 @@ func (r Bounds) met(samples []expect.Sample) (result []string, met bool) {
 
 // answered reports whether enough peers have answered to judge the rule.
 func (r Bounds) answered(samples []expect.Sample) bool {
-	n := len(filter(samples, func(s expect.Sample) bool { return s.Presence == expect.Answered }))
+	n := len(filter(samples, hasAnswered))
 	return n > 1 || n == 1 && !r.Agree
 }
 
@@ -129,6 +137,8 @@ func (r Bounds) describe(against []expect.Sample, when time.Duration) string {
 		each = func(s expect.Sample) string {
 			return fmt.Sprintf("%s had %s (since %s)", s.Peer, strconv.Quote(record.Shorten(s.Value)), record.Seconds(s.Since))
 		}
+	case r.Each:
+		what = "it was false at "
 	case !against[0].True:
 		what = "it was true at too few peers: not at "
 	}

@@ -27,15 +27,15 @@ const (
 func (s *sampler) confirm(ctx context.Context, rule Bounds, since time.Duration) []expect.Sample {
 	start, steady := s.now(), s.samples()
 	against := rule.against(steady, since)
-	if against == nil {
-		return nil
+	if against == nil || rule.Each { // then one answer is proof
+		return against
 	}
 	probes := maps.Clone(s.rule.Probes)
 	for name, probe := range probes {
 		probe.Question = cmp.Or(probe.Question, probe.Flush)
 		probes[name] = probe
 	}
-	for n := 0; against != nil && n < mostChecks && (n < leastChecks || s.now()-start < checkTime); n++ {
+	for n := 0; against != nil && s.checksAgain(n, start); n++ {
 		names, limit := s.half(against)
 		for _, got := range s.judge.sampleAll(ctx, limit, names, probes) {
 			if at := slices.Index(s.rule.Peers, got.Peer); !rule.same(steady[at], got) {
@@ -48,14 +48,48 @@ func (s *sampler) confirm(ctx context.Context, rule Bounds, since time.Duration)
 	return against
 }
 
+// checksAgain reports whether n checks since a time are too few to confirm a suspicion.
+func (s *sampler) checksAgain(n int, start time.Duration) bool {
+	return n < mostChecks && (n < leastChecks || s.now()-start < checkTime)
+}
+
+// confirmTogether is confirm for a named rule. Its function may ignore a part of an answer, such as a clock, so a
+// new answer alone clears nobody. Instead, the function must reject the answers again after each check. Every
+// fourth check asks all peers, because some rules hold only for answers of the same moment.
+func (s *sampler) confirmTogether(ctx context.Context, c *checker) (found finding) {
+	start, view := s.now(), s.samples()
+	for n := 0; n == 0 || found.wrong != "" && s.checksAgain(n, start); n++ {
+		names, limit := s.half(view)
+		if n%4 == 3 {
+			names, limit = s.rule.Peers, s.patience(s.rule.Peers)
+		}
+		for _, got := range s.judge.sampleAll(ctx, limit, names, s.rule.Probes) {
+			view[slices.Index(s.rule.Peers, got.Peer)] = got
+		}
+		found = c.check(ctx, view)
+	}
+	for _, got := range view {
+		s.note(got, s.now())
+	}
+	return found
+}
+
 // half chooses at least one of the peers at random, and returns how long their answers may take.
 func (s *sampler) half(of []expect.Sample) (names []string, limit time.Duration) {
 	for len(names) == 0 {
 		for _, one := range of {
 			if s.chance.IntN(2) == 0 {
-				names, limit = append(names, one.Peer), max(limit, s.peers[one.Peer].patience())
+				names = append(names, one.Peer)
 			}
 		}
 	}
-	return names, limit
+	return names, s.patience(names)
+}
+
+// patience returns how long the answers of some peers may take.
+func (s *sampler) patience(names []string) (limit time.Duration) {
+	for _, name := range names {
+		limit = max(limit, s.peers[name].patience())
+	}
+	return limit
 }

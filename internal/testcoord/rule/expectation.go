@@ -13,9 +13,10 @@ import (
 // watching is an expectation while it is judged. Unlike a sampler, it sees every change of its peers.
 type watching struct {
 	*expect.Watch
-	judge  *Judge
-	locked func(do func()) // guards the Watch
-	asking sync.WaitGroup
+	judge   *Judge
+	locked  func(do func()) // guards the Watch
+	asking  sync.WaitGroup
+	subject string // of the readings
 }
 
 // Expect waits until an expectation about each of some peers is decided. It calls begun when it has begun
@@ -37,14 +38,22 @@ func (j *Judge) Expect(
 	defer cancel()
 	limited, end := context.WithTimeout(ctx, e.Limit)
 	defer end()
+	probes := Probes{}
 	for i, name := range names {
-		if question := w.Question(i); question != "" {
-			w.asking.Go(func() { w.ask(ctx, limited, i, name) })
+		if probe, ok := w.Probe(i); ok {
+			probes[name] = probe
+		}
+	}
+	w.subject = probes.subject(e.Text)
+	for i, name := range names {
+		if probe, ok := probes[name]; ok {
+			w.asking.Go(func() { w.ask(ctx, limited, i, name, probe) })
 		}
 	}
 	if v = w.decide(ctx, limited); v.Result != record.Held {
 		locked(func() { v.Details, unmet = w.Explain(), w.Causes() })
 	}
+	j.readings.explain(&v, w.subject, names)
 	return v, unmet
 }
 
@@ -74,12 +83,16 @@ func (w *watching) decide(ctx, limited context.Context) (v record.Verdict) {
 }
 
 // ask repeats the question for peer i until limited ends. The last question may last until ctx ends.
-func (w *watching) ask(ctx, limited context.Context, i int, name string) {
+func (w *watching) ask(ctx, limited context.Context, i int, name string, probe expect.Probe) {
 	for ; limited.Err() == nil; _ = sleep.For(limited, samplePause) {
+		number := w.judge.samples.Add(1)
 		patient, stop := context.WithTimeout(ctx, askAgain)
-		reply, ok := w.judge.peers.Query(patient, name, w.Question(i), "")
+		reply, ok := w.judge.peers.Query(patient, name, probe.Question, "")
 		silent := patient.Err() != nil && ctx.Err() == nil
 		stop()
+		got := w.judge.sampleOf(name, probe, reply, ok)
+		got.Number = number
+		w.judge.readings.add(w.subject, got, w.judge.peers.Now())
 		switch {
 		case ok:
 			w.locked(func() { w.Answer(i, reply) })

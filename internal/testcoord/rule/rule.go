@@ -47,6 +47,20 @@ type Rule struct {
 // Probes has the probe of each peer. They differ only in their texts, if these use $SELF or $I.
 type Probes map[string]expect.Probe
 
+// subject returns the subject that all probes have. If they differ, it returns their text as typed.
+func (all Probes) subject(typed string) (subject string) {
+	for _, probe := range all {
+		if subject != "" && probe.Subject != subject {
+			return typed
+		}
+		subject = probe.Subject
+	}
+	return subject
+}
+
+// subject returns the subject of the rule's readings, or "".
+func (r *Rule) subject() string { return r.Probes.subject(r.Condition) }
+
 // probe returns the probe of any peer.
 func (r *Rule) probe() expect.Probe { return r.Probes[r.Peers[0]] }
 
@@ -65,10 +79,12 @@ func (r *Rule) grace() time.Duration {
 
 // Judge judges the rules and expectations of one run. It is safe for concurrent use.
 type Judge struct {
-	peers  Peers
-	book   *record.Book
-	seed   uint64
-	truths atomic.Int64 // how many truths the rules have found
+	peers    Peers
+	book     *record.Book
+	seed     uint64
+	truths   atomic.Int64 // how many truths the rules have found
+	samples  atomic.Int64 // how many samples they have asked for
+	readings *readings
 
 	mu    sync.Mutex
 	wakes []chan struct{} // guarded by mu; of the invariants about states
@@ -77,17 +93,23 @@ type Judge struct {
 // NewJudge returns a judge that writes to a book when the conditions of rules were true. The seed varies the
 // moments of its samples.
 func NewJudge(peers Peers, book *record.Book, seed uint64) *Judge {
-	return &Judge{peers: peers, book: book, seed: seed}
+	return &Judge{peers: peers, book: book, seed: seed, readings: &readings{book: book, series: map[seriesID]*series{}}}
 }
 
 // Await waits until a rule is met. found is the common value, or the peers at which the condition is true.
 func (j *Judge) Await(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
 	ctx, stop := context.WithTimeout(ctx, r.Limit)
 	defer stop()
-	if r.probe().Basis == expect.Log {
+	switch {
+	case r.probe().Basis == expect.Log:
 		return j.awaitTally(ctx, r)
+	case r.Named:
+		v = j.awaitSatisfied(ctx, r)
+	default:
+		found, v = j.awaitSamples(ctx, r)
 	}
-	return j.awaitSamples(ctx, r)
+	j.readings.explain(&v, r.subject(), r.Peers)
+	return found, v
 }
 
 // Hold judges a rule that must stay true. If ctx ends early, the verdict rests on the time so far.
@@ -101,7 +123,9 @@ func (j *Judge) Hold(ctx context.Context, r *Rule) record.Verdict {
 	if r.probe().Basis == expect.Log {
 		return j.holdTally(ctx, r, over)
 	}
-	return j.holdSamples(ctx, r, over)
+	v := j.holdSamples(ctx, r, over)
+	j.readings.explain(&v, r.subject(), r.Peers)
+	return v
 }
 
 // Wake makes the invariants take a sample, because a step may have changed a state.

@@ -11,11 +11,19 @@ import (
 
 // sample evaluates a probe at a peer. It returns when ctx ends, even if the peer has not answered. If unless
 // is the Result of an earlier sample, the peer may wait until it has another.
-func (j *Judge) sample(ctx context.Context, name string, probe expect.Probe, unless string) (s expect.Sample) {
+func (j *Judge) sample(ctx context.Context, name string, probe expect.Probe, unless string) expect.Sample {
+	number := j.samples.Add(1)
 	reply, answered := record.Reply{}, probe.Question == ""
 	if !answered {
 		reply, answered = j.peers.Query(ctx, name, probe.Question, unless)
 	}
+	s := j.sampleOf(name, probe, reply, answered)
+	s.Number = number
+	return s
+}
+
+// sampleOf evaluates a probe with the reply of a peer, if that has answered.
+func (j *Judge) sampleOf(name string, probe expect.Probe, reply record.Reply, answered bool) (s expect.Sample) {
 	j.peers.Inspect([]string{name}, func(p *record.Peer) {
 		outdated := probe.Question != "" && reply.Life != p.Starts
 		if s = withoutAnswer(p); s.Presence != expect.Silent || !answered || outdated {
@@ -32,6 +40,7 @@ func (j *Judge) sample(ctx context.Context, name string, probe expect.Probe, unl
 // unanswered returns what is known about a peer without its answer.
 func (j *Judge) unanswered(name string) (s expect.Sample) {
 	j.peers.Inspect([]string{name}, func(p *record.Peer) { s = withoutAnswer(p) })
+	s.Number = j.samples.Add(1)
 	return s
 }
 
@@ -47,14 +56,22 @@ func withoutAnswer(p *record.Peer) expect.Sample {
 	return s
 }
 
-// sampleAll asks peers at the same time.
+// runs reports whether a peer takes commands, and nothing is about to end it.
+func (j *Judge) runs(name string) (runs bool) {
+	j.peers.Inspect([]string{name}, func(p *record.Peer) { runs = p.Status.Up && p.Status.Wanted && !p.Status.Away })
+	return runs
+}
+
+// sampleAll asks peers at the same time. It does not wait for those that are dead, frozen or starting.
 func (j *Judge) sampleAll(ctx context.Context, limit time.Duration, names []string, probes Probes) []expect.Sample {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	out := make([]expect.Sample, len(names))
 	var asking sync.WaitGroup
 	for i, name := range names {
-		asking.Go(func() { out[i] = j.sample(ctx, name, probes[name], "") })
+		if out[i] = j.unanswered(name); isSilent(out[i]) {
+			asking.Go(func() { out[i] = j.sample(ctx, name, probes[name], "") })
+		}
 	}
 	asking.Wait()
 	return out

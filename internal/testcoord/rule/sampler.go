@@ -36,10 +36,11 @@ const (
 // open question at a time, and its answer counts from the next round. Peers that attach watch their
 // own state and report a change, so they are rarely asked.
 type sampler struct {
-	judge  *Judge
-	rule   *Rule
-	peers  map[string]*sampled
-	chance *rand.Rand
+	judge   *Judge
+	rule    *Rule
+	peers   map[string]*sampled
+	chance  *rand.Rand
+	subject string // of the readings
 
 	rounds int
 	// answered is set once enough peers have answered to judge the rule.
@@ -61,20 +62,22 @@ type sampler struct {
 
 // sampled is what a sampler knows about a peer.
 type sampled struct {
-	latest  expect.Sample
-	known   expect.Sample // the latest one that is not Silent
-	counted bool          // whether any sample had an answer
-	breaks  bool          // whether known has broken the rule
-	open    bool          // whether a question has no answer yet
-	asked   time.Duration // when the latest question was sent
-	awaited time.Duration // when the first question after the latest answer was sent
-	took    time.Duration // how long the latest answer took
+	latest   expect.Sample
+	known    expect.Sample // the latest one that is not Silent
+	counted  bool          // whether any sample had an answer
+	lastLife int           // the life of the latest sample with an answer
+	breaks   bool          // whether known has broken the rule
+	open     bool          // whether a question has no answer yet
+	asked    time.Duration // when the latest question was sent
+	awaited  time.Duration // when the first question after the latest answer was sent
+	took     time.Duration // how long the latest answer took
 
 	askedIn, heardIn int // the rounds of the latest question, and of the latest one with an answer
 
 	watched  expect.Sample // the peer watches its Result, unless that is ""
 	noWatch  time.Duration // until when to start no watch
 	outdated bool          // whether the next round must ask in spite of a watch
+	caught   bool          // whether a watch has seen a violation, so that the next round must not ask
 }
 
 // trusted reports whether the peer will tell when its latest sample is no longer right.
@@ -93,6 +96,7 @@ type sampleAnswer struct {
 func (j *Judge) newSampler(r *Rule) *sampler {
 	s := &sampler{
 		judge: j, rule: r, peers: map[string]*sampled{}, chance: rand.New(rand.NewPCG(j.seed, 0)), last: forever,
+		subject: r.subject(),
 		answers: make(chan sampleAnswer, len(r.Peers)), changes: make(chan expect.Sample, len(r.Peers)),
 	}
 	for _, name := range r.Peers {
@@ -161,7 +165,10 @@ func (s *sampler) round(ctx context.Context) {
 	s.rounds++
 	var awaited []*sampled
 	for _, name := range s.rule.Peers {
-		if p := s.peers[name]; !p.open && !p.trusted(s.now()) {
+		p := s.peers[name]
+		if p.caught {
+			p.caught = false
+		} else if !p.open && !p.trusted(s.now()) {
 			if s.ask(ctx, name); p.took < samplePause {
 				awaited = append(awaited, p)
 			}
@@ -213,10 +220,13 @@ func (s *sampler) watch(ctx context.Context, name string) {
 // changed takes the end of a watch. The next round asks the peer, because it may have changed again.
 func (s *sampler) changed(got expect.Sample) {
 	p := s.peers[got.Peer]
-	if s.rule.Agree || got.Result != "" && s.rule.same(p.watched, got) {
+	if !s.rule.counts() || got.Result != "" && s.rule.same(p.watched, got) {
 		p.noWatch = s.now() + watchPause
 	}
 	p.watched = expect.Sample{}
+	if p.caught = s.rule.Each && got.True; p.caught {
+		s.note(got, s.now())
+	}
 }
 
 // collect takes the answers that have arrived since the last round.
@@ -241,6 +251,12 @@ func (s *sampler) receive(a sampleAnswer) {
 // note makes a sample the latest one of its peer.
 func (s *sampler) note(got expect.Sample, at time.Duration) {
 	p := s.peers[got.Peer]
+	s.judge.readings.add(s.subject, got, at)
+	if hasAnswered(got) {
+		p.lastLife = got.Life
+	} else if s.rule.Each && got.Presence == expect.Failed { // it breaks the rule, unless the peer is still starting
+		got.True = p.counted && p.lastLife == got.Life && s.judge.runs(got.Peer)
+	}
 	if got.Since = at; s.rule.same(p.known, got) {
 		got.Since = p.known.Since
 	} else if got.Presence != expect.Silent {

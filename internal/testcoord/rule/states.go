@@ -59,11 +59,15 @@ type holding struct {
 	// doubted is since when silent peers decide whether the rule holds. It is negative while they do not.
 	doubted time.Duration
 	verdict record.Verdict // has no result while the rule holds
+
+	// Only named rules use these. wrongSince is negative unless the function rejects the answers.
+	checker    *checker
+	wrongSince time.Duration
 }
 
 // holdSamples samples the peers until over is closed, and then once more.
 func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) record.Verdict {
-	h := &holding{sampler: j.newSampler(r), bounds: r.Bounds, doubted: -1}
+	h := &holding{sampler: j.newSampler(r), bounds: r.Bounds, doubted: -1, checker: &checker{probe: r.probe()}, wrongSince: -1}
 	h.last = j.peers.Now() + r.Limit - 1
 	if r.isInvariant() {
 		h.wake, h.tolerate, h.last = j.newWake(), r.Limit, forever
@@ -73,12 +77,16 @@ func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) 
 		}
 	}
 	err := h.run(ctx, over, func() bool {
-		if h.verdict.Result != record.Broken {
+		switch {
+		case h.verdict.Result == record.Broken:
+		case r.Named:
+			h.judgeTogether(ctx)
+		default:
 			h.judgeRound(ctx)
 		}
-		return h.goesOn()
+		return h.checker.err == nil && h.goesOn()
 	})
-	if r.Agree || r.Most < len(r.Peers) {
+	if err = cmp.Or(h.checker.err, err); !r.counts() || r.Most < len(r.Peers) {
 		err = cmp.Or(err, h.unable())
 	}
 	switch lost := j.lost(r); {
@@ -87,10 +95,10 @@ func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) 
 	case h.verdict.Result != "":
 		return h.verdict
 	case err != nil:
-		return record.Undecided.Verdict("%v", err)
+		return undecided(err)
 	case h.doubted >= 0 && !h.excused():
 		return h.silence()
-	case len(h.valueless()) > 0:
+	case len(h.valueless()) > 0 && (r.Agree || h.answered):
 		return h.lack()
 	case h.tests == 0:
 		return h.untested()
@@ -106,13 +114,8 @@ func (h *holding) judgeRound(ctx context.Context) {
 	if applies {
 		h.bounds = r.Bounds
 	}
-	switch {
-	case !h.bounds.doubtful(samples):
-		if h.doubted = -1; applies || met && !r.isInvariant() {
-			h.tests++
-		}
-	case h.doubted < 0:
-		h.doubted = now
+	if !h.noteDoubt(samples) && (applies || met && !r.isInvariant()) {
+		h.tests++
 	}
 	if against := h.confirm(ctx, h.bounds, min(now-h.tolerate, h.last)); against != nil {
 		h.verdict = h.broken(against, now)
@@ -122,6 +125,17 @@ func (h *holding) judgeRound(ctx context.Context) {
 	if h.verdict.Result == "" && h.doubted >= 0 && h.bounds.lacksAnswers(samples) && now > h.doubted+h.tolerate+askAgain {
 		h.verdict = h.silence()
 	}
+}
+
+// noteDoubt reports whether silent peers decide if the rule holds, and notes since when.
+func (h *holding) noteDoubt(samples []expect.Sample) bool {
+	switch {
+	case !h.bounds.doubtful(samples):
+		h.doubted = -1
+	case h.doubted < 0:
+		h.doubted = h.now()
+	}
+	return h.doubted >= 0
 }
 
 // goesOn reports whether another round is needed.
@@ -141,7 +155,8 @@ func (h *holding) goesOn() bool {
 		return true
 	}
 	// A violation that has begun gets its time to end.
-	return h.tolerate > 0 && now <= h.end+h.tolerate+samplePause && h.bounds.against(h.samples(), now) != nil
+	begun := h.wrongSince >= 0 || h.bounds.against(h.samples(), now) != nil
+	return h.tolerate > 0 && now <= h.end+h.tolerate+samplePause && begun
 }
 
 // excused reports whether the rule holds although peers are silent at its end. If faults explain that, these
@@ -171,24 +186,26 @@ func (h *holding) impaired() bool {
 	return noMajority || count(own, frozen) > 0 || h.judge.peers.NetworkBroken()
 }
 
-// valueless returns the running peers that have had no value since before the end of a step with "agree".
-// They get as much time as silent peers. Only a broken network excuses them.
+// valueless returns the running peers that have had no value since before the end of a rule that needs one of
+// each peer. They get as much time as silent peers. Only a broken network excuses them.
 func (h *holding) valueless() []expect.Sample {
-	if !h.rule.Agree || h.rule.isInvariant() || h.judge.peers.NetworkBroken() {
+	r := h.rule
+	if needsAll := r.Named || r.Each || r.Agree && !r.isInvariant(); !needsAll || h.judge.peers.NetworkBroken() {
 		return nil
 	}
-	othersHave := h.tests > 0 && slices.ContainsFunc(h.samples(), hasValue)
+	othersHave := r.Agree && h.tests > 0 && slices.ContainsFunc(h.samples(), hasValue)
 	return filter(h.samples(), func(s expect.Sample) bool {
-		empty := s.Presence == expect.Answered && !hasValue(s)
-		runs := false
-		h.judge.peers.Inspect([]string{s.Peer}, func(p *record.Peer) { runs = p.Status.Up && !p.Status.Away })
-		return runs && s.Since <= h.last && (s.Presence == expect.Failed || empty && othersHave)
+		empty := hasAnswered(s) && !hasValue(s)
+		return h.judge.runs(s.Peer) && s.Since <= h.last && (s.Presence == expect.Failed || empty && othersHave)
 	})
 }
 
 func (h *holding) lack() record.Verdict {
 	peers := peersOf(h.valueless())
-	v := record.Broken.Verdict("the peers do not agree: there is no value at %s", shortList(peers))
+	v := record.Broken.Verdict("there is no value at %s", shortList(peers))
+	if h.rule.Agree {
+		v.Summary = "the peers do not agree: " + v.Summary
+	}
 	v.Details, v.Evidence = describeAll(h.samples()), &record.Evidence{Peers: peers}
 	return v
 }
@@ -205,10 +222,14 @@ func (h *holding) silence() record.Verdict {
 func (h *holding) untested() record.Verdict {
 	why, r := "it was never true at any peer", h.rule
 	switch {
+	case h.checker.resultless:
+		return h.checker.untested()
 	case r.Agree:
 		why = "no two peers had a value at the same time"
 	case !h.answered:
 		why = "no peer answered"
+	case r.Named:
+		why = "it was never satisfied while all running peers answered"
 	case r.Least > 1:
 		why = fmt.Sprintf("it was never true at %d peers", r.Least)
 	}

@@ -98,7 +98,7 @@ func playOf(c check, s scenario) *play {
 // newPlay returns a play in which the marked words with some indexes are variables.
 func newPlay(c check, s scenario, variables []int) *play {
 	p := &play{check: c, cues: map[string]func(*stage){}}
-	p.add("peers alice bob carol", "group trio = alice bob carol", c.program)
+	p.add("peers alice bob carol", "group trio = alice bob carol", c.header)
 	i := -1
 	p.line = marked.ReplaceAllStringFunc(c.line, func(word string) string {
 		i++

@@ -23,8 +23,8 @@ type check struct {
 	// right and wrong say for alice, bob and carol whether they show the sign. Only carol differs.
 	right, wrong string
 	span         span
-	// program is the line of the header that the check needs, if any.
-	program string
+	// header is the line of the header that the check needs, if any.
+	header string
 }
 
 // span is the time that a check is about.
@@ -90,7 +90,7 @@ func getsInOrder(otherwise ...int) sign {
 
 // allChecks returns the rows of the table.
 func allChecks() []check {
-	return slices.Concat(predicateChecks(), stepChecks(), ruleChecks(), invariantChecks(), workloadChecks())
+	return slices.Concat(predicateChecks(), stepChecks(), ruleChecks(), allPeersChecks(), invariantChecks(), workloadChecks())
 }
 
 // predicateChecks returns each predicate with within, never and always.
@@ -99,6 +99,7 @@ func predicateChecks() (all []check) {
 		events, names = "event KIND [TEST…] [x [OP] N]", `members include\|exclude NAMES`
 		output, json  = "output = TEXT`, `output ~ /RE/", "json PATH OP VALUE`, `json PATH ~ /RE/"
 		metric        = "metric NAME[{TEST,…}] OP N"
+		answer        = "expect WHO [within D] answer COMMAND [json PATH] OP TEXT"
 	)
 	for _, p := range []struct {
 		text, form string
@@ -116,10 +117,11 @@ func predicateChecks() (all []check) {
 		{"roster size = [3]", "roster size OP N", fullRoster},
 		{"metric [leading] = [1]", metric, sign{}},
 		{"metric [errors_total] > [0]", metric, sign{}},
+		{"answer [role] = [leader]", answer, sign{}},
 	} {
 		add := func(when, form, right, wrong string, span span) {
 			all = append(all, check{
-				line: "expect [trio] " + when + " 1s " + p.text, covers: []string{form, when + " " + p.form},
+				line: "expect [trio] " + when + " 1s " + p.text, covers: []string{form, pick(p.form == answer, answer, when+" "+p.form)},
 				sign: p.sign, right: right, wrong: wrong, span: span,
 			})
 		}
@@ -202,6 +204,28 @@ func ruleChecks() (all []check) {
 	return all
 }
 
+// allPeersChecks returns the named rules, and the invariants that must be true at each peer. The answer to
+// "status" has a clock.
+func allPeersChecks() (all []check) {
+	const (
+		satisfy, each = `WHO [within\|always D] satisfy NAME`, "invariant WHO [within D] CONDITION"
+		inJQ          = `rule in-jq = status jq 'all(.role == "leader")'`
+	)
+	add := func(line, header string, s sign, span span, covers ...string) {
+		all = append(all, check{line: line, covers: covers, sign: s, right: "yyy", wrong: "yyn", span: span, header: header})
+	}
+	for _, name := range []string{"in-go", "in-jq"} {
+		header := pick(name == "in-jq", inJQ, "")
+		add("expect [trio] within 1s satisfy ["+name+"]", header, sign{}, aMoment, satisfy)
+		add("expect [trio] always 1s satisfy ["+name+"]", header, sign{}, aSecond, satisfy)
+		add("invariant [trio] satisfy ["+name+"]", header, sign{}, theRun, satisfy)
+	}
+	add("invariant [trio] answer [role] = [leader]", "", sign{}, theRun, each)
+	add("invariant [trio] metric [leading] = [1]", "", sign{}, theRun, each)
+	add("invariant [trio] within 200ms members [alive] = [3]", "", seesAll, theRun, each)
+	return all
+}
+
 // invariantChecks returns the invariants that have a name.
 func invariantChecks() []check {
 	const named = "invariant NAME [within D]"
@@ -227,7 +251,7 @@ func invariantChecks() []check {
 func workloadChecks() []check {
 	load := func(name, rest, form, program string) check {
 		return check{
-			line: "workload [" + name + "] " + rest, covers: []string{form, "workload " + name}, program: program,
+			line: "workload [" + name + "] " + rest, covers: []string{form, "workload " + name}, header: program,
 			right: "yyy", wrong: "yyn", span: aSecond,
 		}
 	}

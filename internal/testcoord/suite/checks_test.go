@@ -62,7 +62,7 @@ func runRow(t *testing.T, c check, want []string) {
 // noChecks are the first words of lines that say nothing about what must hold.
 var noChecks = []string{
 	"barrier", "behind", "branch", "cleanup", "command", "end", "env", "faults", "group", "include", "lab", "parallel",
-	"param", "peers", "profile", "program", "ready", "repeat", "section", "seed", "suite", "tags", "timeout", "wait",
+	"param", "peers", "profile", "program", "ready", "repeat", "rule", "section", "seed", "suite", "tags", "timeout", "wait",
 }
 
 // TestEveryWordHasItsChecks fails for a new word, or a new form of a line, until a check covers it.

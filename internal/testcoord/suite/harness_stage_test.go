@@ -41,6 +41,7 @@ type actor struct {
 	state atomic.Pointer[actorState]
 	// hangs makes the peer do nothing more, and loses replaces its events by their number.
 	hangs, loses atomic.Bool
+	calls        atomic.Int64 // of the command status
 
 	life context.Context //nolint:containedctx // ends with a signal
 	die  context.CancelFunc
@@ -153,7 +154,9 @@ func actorTable(a *actor) *command.Table {
 	role := func(s *actorState) string { return pick(s.yes, "leader", "follower") }
 	t, err := command.New(
 		spec("role", func(s *actorState, _ []string) (any, error) { return role(s), nil }),
-		spec("status", func(s *actorState, _ []string) (any, error) { return map[string]string{"role": role(s)}, nil }),
+		spec("status", func(s *actorState, _ []string) (any, error) {
+			return map[string]string{"role": role(s), "clock": time.Now().String(), "call": fmt.Sprint(a.calls.Add(1))}, nil
+		}),
 		spec("lead", func(s *actorState, _ []string) (any, error) { return nil, pick(s.yes, nil, errFake) }),
 		spec("metrics", actorMetric, "name"),
 		stored("get", "key"), stored("put", "key", "value"), stored("add", "value"), stored("list"),
@@ -162,11 +165,21 @@ func actorTable(a *actor) *command.Table {
 		panic(err)
 	}
 	t.Metrics = []app.Metric{{Name: "leading"}, {Name: "errors_total"}, {Name: "sent_total"}, {Name: "members"}}
+	t.Rules = map[string]app.Rule{"in-go": app.NewRule("status", allLead)}
 	t.Models = map[string]map[string]app.Model{"cell": {
 		"get": func(state any, _ app.Args) (next, result any) { return state, state },
 		"put": func(_ any, args app.Args) (next, result any) { return args.String("value"), nil },
 	}}
 	return t
+}
+
+func allLead(states map[string]struct{ Role string }) error {
+	for name, s := range states {
+		if s.Role != "leader" {
+			return errors.New(name + " does not lead")
+		}
+	}
+	return nil
 }
 
 // actorMetric returns a metric. It has no value while the peer has no data.

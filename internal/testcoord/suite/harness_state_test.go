@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"peerlab.example/peerlab/app"
@@ -13,6 +14,8 @@ import (
 
 // fakeState is what the rules of tests look at in a fake peer.
 type fakeState struct {
+	calls atomic.Int64 // of the command ticking
+
 	mu    sync.Mutex
 	role  string        // guarded by mu
 	delay time.Duration // guarded by mu; how long the command role takes
@@ -60,6 +63,14 @@ func stateSpecs(p *fakePeer) []app.Spec {
 		spec("status", func(context.Context, *app.Env, []string) (any, error) {
 			role, _ := p.state.get()
 			return map[string]string{"role": role, "name": p.name}, nil
+		}),
+		spec("ticking", func(context.Context, *app.Env, []string) (any, error) { // no two answers are equal
+			role, _ := p.state.get()
+			return map[string]any{"role": role, "call": p.state.calls.Add(1)}, nil
+		}),
+		spec("fussy", func(context.Context, *app.Env, []string) (any, error) {
+			role, _ := p.state.get()
+			return role, pick(role == "broken", errFake, nil)
 		}),
 		spec("agree", func(_ context.Context, env *app.Env, _ []string) (any, error) {
 			role, _ := p.state.get()

@@ -33,6 +33,7 @@ var meanings = map[string]string{
 	"least":    "no fewer than N peers",
 	"of":       "the peers to count",
 	"agree":    "all of them have the same value",
+	"satisfy":  "their answers together pass a named rule",
 	"on":       "the value to compare",
 	"by":       "only at some peers",
 	"from":     "the event at which a duration begins",

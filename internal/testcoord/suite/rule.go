@@ -15,8 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// Rule is "[at most|at least] N of WHO … CONDITION" or "WHO … agree on VALUE". It follows the word
-// expect, sometimes or invariant.
+// Rule is "[at most|at least] N of WHO … CONDITION", "WHO … agree on VALUE" or "WHO … satisfy NAME". It follows
+// the word expect, sometimes or invariant. An invariant can also be "WHO … CONDITION".
 type Rule struct {
 	Form  ruleForm
 	N     words.Value[int]
@@ -31,6 +31,7 @@ type Rule struct {
 var ruleRows = []row{
 	{`[at most\|least] N of WHO [within\|always D] CONDITION`, "counts peers"},
 	{`WHO [within\|always D] agree on VALUE`, "compares them"},
+	{`WHO [within\|always D] satisfy NAME`, "judges their answers [together](#rules-over-all-peers)"},
 }
 
 // ruleForm says what a rule asks of its peers.
@@ -41,6 +42,8 @@ const (
 	atMost  ruleForm = "most"
 	atLeast ruleForm = "least"
 	agree   ruleForm = "agree"
+	satisfy ruleForm = "satisfy"
+	each    ruleForm = "each"
 )
 
 // cutCount splits a line before the N of "[at most|at least|exactly] N of". No line that begins with
@@ -60,12 +63,25 @@ func isOperator(l words.Line) bool { return slices.Contains(words.Operators, l.F
 
 // isRule reports whether the words after a keyword are meant as a rule.
 func isRule(l words.Line) bool {
+	_, _, counts := cutCount(l)
+	rest := afterWhen(l)
+	return counts || rest.Is(0, "agree") || isSatisfy(rest) || l.Is(0, "agree") && l.Is(1, "on") || miscount(l) != nil
+}
+
+// afterWhen returns what follows "WHO [within|always|never D]".
+func afterWhen(l words.Line) words.Line {
 	_, rest := words.Who(l)
 	if isWhen(rest) {
-		rest = rest.After(2)
+		return rest.After(2)
 	}
-	_, _, counts := cutCount(l)
-	return counts || rest.Is(0, "agree") || l.Is(0, "agree") && l.Is(1, "on") || miscount(l) != nil
+	return rest
+}
+
+func isSatisfy(l words.Line) bool { return l.Is(0, "satisfy") || l.Is(0, "satisfies") }
+
+// isCondition reports whether l begins with a predicate, or with the word answer.
+func isCondition(l words.Line) bool {
+	return l.Is(0, "answer") || slices.Contains(expect.Names(), l.First())
 }
 
 // miscount returns an error if a line has "N of" after one or two words that are not those of a count.
@@ -120,7 +136,7 @@ func (p *parser) readRule(l words.Line, limit time.Duration, selectPeers whoRead
 	return r, err
 }
 
-// readProbe parses the CONDITION of a rule that counts, or else "agree on VALUE".
+// readProbe parses what follows the peers and the time of a rule.
 func (p *parser) readProbe(r *Rule, l words.Line, counts bool) (err error) {
 	probes := p.probes()
 	if r.Form == atMost || r.Form == exactly && r.N.V == 0 {
@@ -131,6 +147,14 @@ func (p *parser) readProbe(r *Rule, l words.Line, counts bool) (err error) {
 	case counts && l.Is(0, "agree") && l.Is(1, "on"):
 		return words.Wrong(l.Col(0), "",
 			"agreement takes no count; name the peers that must agree: all !alice agree on …")
+	case counts && isSatisfy(l):
+		return words.Wrong(l.Col(0), "", "a named rule takes no count; name its peers: all !alice satisfy …")
+	case isSatisfy(l):
+		r.Form, r.Condition = satisfy, l.After(1).Text()
+		r.Probe, err = p.namedRule(l.After(1))
+		return err
+	case !counts && isCondition(l):
+		r.Form = each
 	case !counts && !l.Is(0, "agree"):
 		return words.Wrong(l.Col(0), "", "unexpected %q; write: alice,bob within 2s agree on member count", l.First())
 	case !counts && !l.Is(1, "on"):
@@ -183,19 +207,24 @@ func checkLasting(col int, probe expect.Probe) error {
 // bind returns the rule for some peers, with the values of its variables. lasts is set if it must stay true.
 func (r *Rule) bind(c *Coordinator, line int, names []string, vars words.Vars, lasts bool) (*rule.Rule, error) {
 	out := &rule.Rule{
-		Bounds: rule.Bounds{Agree: r.Form == agree, Least: r.N.V, Most: r.N.V},
+		Bounds: rule.Bounds{Least: r.N.V, Most: r.N.V, Agree: r.Form == agree, Named: r.Form == satisfy, Each: r.Form == each},
 		Peers:  names, Limit: r.Limit.V, Line: line, Condition: r.Condition,
 	}
 	switch r.Form {
 	case atMost:
 		out.Least = 0
-	case atLeast, agree:
+	case atLeast, agree, satisfy:
 		out.Most = math.MaxInt
+	case each:
+		out.Condition = "not " + r.Condition
 	case exactly:
 	}
 	var err error
 	out.Probes, err = c.bindProbes(r.Probe, names, vars)
-	for _, probe := range out.Probes {
+	for name, probe := range out.Probes {
+		if r.Form == each {
+			out.Probes[name] = probe.Not()
+		}
 		if lasts { // the parser cannot check a probe with variables
 			err = cmp.Or(err, checkLasting(0, probe))
 		}

@@ -40,6 +40,8 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 		return nil, err
 	case e.As != "" && (e.When == expect.Always || p.step.Background || p.step.Kind != "expect" || e.Probe.V.Per != ""):
 		return nil, words.Wrong(as, "", `"as" does not work with "always", "sometimes", "per" or "&"`)
+	case e.As != "" && e.Form == satisfy:
+		return nil, words.Wrong(as, "", `"as" does not work with "satisfy", which finds no value`)
 	case e.When == expect.Always:
 		p.step.traits |= lingers
 		if e.Probe.Known() {

@@ -3,8 +3,10 @@ package suite
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/invariant"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -16,6 +18,12 @@ type InvariantRule struct {
 	// Place and Text are the line in the suite.
 	record.Place
 	Text string
+}
+
+// isInvariantRule reports whether a line that begins with "invariant" has a rule, and not the name of an invariant.
+func isInvariantRule(l words.Line) bool {
+	l = l.After(1)
+	return isRule(l) || !slices.Contains(invariant.Names(), l.First()) && (isCondition(l) || isCondition(afterWhen(l)))
 }
 
 // invariantRule parses the rule after all other lines, which may declare its peers and commands.
@@ -47,6 +55,9 @@ func (r *InvariantRule) check(l words.Line) (err error) {
 	case probe.Basis == expect.Answer:
 		return words.Wrong(l.Col(0), "",
 			"an invariant has no last command; name one: at most 1 of all answer role = leader")
+	case probe.Basis == expect.Log && r.Form == each:
+		return words.Wrong(l.Col(0), "", "no peer has an event from the start; forbid one with: at most 0 of all event …, "+
+			"or wait for one with: expect all event …")
 	case probe.Basis == expect.Log && r.Limit.V > 0 && (r.Form == atMost || r.Form == agree):
 		return words.Wrong(l.Col(0), "", `an event cannot be taken back, so this invariant takes no "within"`)
 	}
@@ -58,8 +69,8 @@ func (r *InvariantRule) check(l words.Line) (err error) {
 
 // name is the name of the invariant in the record.
 func (r *InvariantRule) name() string {
-	if r.Form == agree {
-		return "agree"
+	if r.Form == agree || r.Form == satisfy || r.Form == each {
+		return string(r.Form)
 	}
 	return "count"
 }

@@ -30,6 +30,9 @@ func (f *flow) decide(v record.Verdict) error {
 // decideInvariant records the verdict on the line of an invariant.
 func (c *Coordinator) decideInvariant(line record.Invariant, v record.Verdict, about topic, mayBeEmpty bool) {
 	line.Result, line.Basis, line.Details, line.Violations = v.Result, v.Basis, v.Details, v.Violations
+	if v.Help != "" {
+		line.Details = append(slices.Clone(v.Details), "help: "+v.Help)
+	}
 	if len(v.Violations) == 0 {
 		line.Err = v.Summary
 	}

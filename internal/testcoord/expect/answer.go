@@ -1,0 +1,43 @@
+package expect
+
+import "peerlab.example/peerlab/internal/testcoord/record"
+
+// asking is a predicate about the answer to a command that the coordinator repeats.
+type asking interface {
+	// probe returns the question, and how to show its answers.
+	probe() Probe
+	read(r record.Reply) *Reading
+}
+
+// AnswerIs is "answer COMMAND [json PATH] OP TEXT" in an expectation.
+type AnswerIs struct {
+	Probe Probe
+	apart
+}
+
+func (want AnswerIs) probe() Probe { return want.Probe }
+
+func (want AnswerIs) read(r record.Reply) *Reading {
+	s := want.Probe.Look(nil, r)
+	if s.Presence == Failed {
+		return &Reading{Err: s.Seen}
+	}
+	return &Reading{valued: true, found: s}
+}
+
+func (AnswerIs) verdict(p *watched) verdict {
+	if p.answer == nil {
+		return unknown
+	}
+	return holds(p.answer.found.True)
+}
+
+func (AnswerIs) seen(p *watched) string {
+	switch {
+	case p.answer == nil:
+		return "it has not answered"
+	case p.answer.Err != "":
+		return p.answer.Err
+	}
+	return p.answer.found.Seen
+}

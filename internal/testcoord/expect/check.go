@@ -1,0 +1,71 @@
+package expect
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"strings"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// Check is the function of a named rule. It gets the answers of several peers as JSON, and returns what is
+// wrong with them.
+type Check func(ctx context.Context, answers map[string]json.RawMessage) error
+
+// Unlike other errors of a Check, these do not mean that the answers are wrong.
+var (
+	ErrNoResult = errors.New("the expression gave no result")
+	ErrEndless  = errors.New("the expression does not end")
+)
+
+// AppRule returns the probe for a rule of an application. Its function gets each result as it is.
+func AppRule(name string, rule app.Rule) Probe {
+	probe := answerProbe(rule.Command, nil, Path{})
+	probe.state = func(r record.Reply) string {
+		if r.Result == "" && r.Output != "" {
+			return quoteJSON(record.Plain("", r.Output))
+		}
+		return asJSON(r.Result, "null")
+	}
+	probe.Name = name
+	probe.Check = func(_ context.Context, answers map[string]json.RawMessage) error { return rule.Check(answers) }
+	return probe
+}
+
+// SuiteRule parses the command of a rule that a suite declares.
+func (r ProbeReader) SuiteRule(name string, l words.Line, check Check) (Probe, error) {
+	question, path, err := r.answer(l)
+	if err == nil && path.Text != "" {
+		err = words.Wrong(l.Col(len(l.Words)-2), "", "the expression gets the whole answer; select a part of it there")
+	}
+	probe := answerProbe(question, nil, Path{})
+	probe.Name, probe.Check = name, check
+	return probe, err
+}
+
+// wholeAnswer returns an answer as JSON. A text that is JSON counts as that, because servers print their answers.
+func wholeAnswer(r record.Reply) string {
+	text := strings.TrimSpace(record.Plain(r.Result, r.Output))
+	return asJSON(text, quoteJSON(text))
+}
+
+// asJSON returns a text without white space if it is JSON, and otherwise the fallback.
+func asJSON(text, fallback string) string {
+	var compact bytes.Buffer
+	if json.Compact(&compact, []byte(text)) != nil {
+		return fallback
+	}
+	return compact.String()
+}
+
+func quoteJSON(text string) string {
+	var b strings.Builder
+	encoder := json.NewEncoder(&b)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(text) // every string has a JSON form
+	return strings.TrimSpace(b.String())
+}

@@ -1,0 +1,146 @@
+package rule
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"runtime/debug"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// This file calls the function of a named rule, which is the user's code.
+
+// checkLimit is how long the function of a rule may take.
+const checkLimit = 10 * time.Second
+
+// CheckError says that the function of a rule has panicked, hangs or does not end.
+type CheckError struct {
+	Message string
+	// Stack may be empty.
+	Stack []string
+}
+
+func (e *CheckError) Error() string { return e.Message }
+
+// Details returns the stack as the details of a failure.
+func (e *CheckError) Details() []string {
+	return command.Each(e.Stack, func(line string) string { return record.StackLabel + line })
+}
+
+// undecided returns the verdict for an error that keeps a rule from being judged.
+func undecided(err error) record.Verdict {
+	v := record.Undecided.Verdict("%v", err)
+	if failed, ok := errors.AsType[*CheckError](err); ok {
+		v.Details = failed.Details()
+	}
+	return v
+}
+
+// finding is what the function of a rule says about some samples. If it has not judged them, they are
+// neither right nor wrong.
+type finding struct {
+	right bool
+	wrong string
+}
+
+// checker calls the function of a rule. It is not safe for concurrent use.
+type checker struct {
+	probe expect.Probe
+	// err is set when the function has failed. The checker then judges nothing more.
+	err error
+	// resultless is set once an expression has given no result.
+	resultless bool
+
+	answers map[string]string // those of the latest call
+	found   finding
+}
+
+// check judges the answers among some samples. It judges nothing while a peer is silent, because the function
+// would take that peer for dead.
+func (c *checker) check(ctx context.Context, samples []expect.Sample) finding {
+	answers := map[string]string{}
+	for _, s := range filter(samples, hasAnswered) {
+		answers[s.Peer] = s.State
+	}
+	if c.err != nil || len(answers) == 0 || slices.ContainsFunc(samples, isSilent) {
+		return finding{}
+	}
+	if !maps.Equal(answers, c.answers) {
+		c.answers, c.found = answers, c.findingOf(c.call(ctx, answers))
+	}
+	return c.found
+}
+
+func (c *checker) findingOf(err error) finding {
+	_, failed := errors.AsType[*CheckError](err)
+	switch {
+	case err == nil:
+		return finding{right: true}
+	case failed:
+		c.err = err
+	case errors.Is(err, expect.ErrEndless):
+		c.err = &CheckError{Message: fmt.Sprintf("the expression of rule %s does not end, or needs too many steps", c.probe.Name)}
+	case errors.Is(err, expect.ErrNoResult):
+		c.resultless = true
+	default:
+		return finding{wrong: c.probe.Name + " is broken: " + command.Clean(err.Error())}
+	}
+	return finding{}
+}
+
+// call runs the function, and waits for it even if ctx ends. A function that hangs is abandoned.
+func (c *checker) call(ctx context.Context, answers map[string]string) error {
+	ctx, abandon := context.WithCancel(context.WithoutCancel(ctx))
+	defer abandon()
+	done := make(chan error, 1)
+	go runCheck(ctx, c.probe, answers, done)
+	select {
+	case err := <-done:
+		return err
+	case <-time.After(checkLimit):
+		return &CheckError{
+			Message: fmt.Sprintf("rule %s has not returned within %s", c.probe.Name, checkLimit),
+			Stack:   command.WaitLines(command.StacksIn(runCheck)),
+		}
+	}
+}
+
+// runCheck sends the error of the function, or of its panic.
+func runCheck(ctx context.Context, probe expect.Probe, answers map[string]string, done chan<- error) {
+	var err error = &CheckError{Message: fmt.Sprintf("rule %s has ended its goroutine", probe.Name)}
+	defer func() {
+		if p := recover(); p != nil {
+			err = &CheckError{
+				Message: command.Clean(fmt.Sprintf("rule %s panicked: %v", probe.Name, p)),
+				Stack:   command.PanicLines(string(debug.Stack())),
+			}
+		}
+		done <- err
+	}()
+	raw := make(map[string]json.RawMessage, len(answers))
+	for peer, answer := range answers {
+		raw[peer] = json.RawMessage(answer)
+	}
+	err = probe.Check(ctx, raw)
+}
+
+// Survey asks each peer once. The function that it returns reports whether a named rule holds for the answers
+// of all but some peers. It is false if one of the others needed more than a second, and returns only errors of
+// type *CheckError.
+func (j *Judge) Survey(ctx context.Context, names []string, probes Probes) (holdsWithout func(down []string) (bool, error)) {
+	samples, c := j.sampleAll(ctx, time.Second, names, probes), &checker{}
+	if len(names) > 0 {
+		c.probe = probes[names[0]]
+	}
+	return func(down []string) (bool, error) {
+		found := c.check(ctx, filter(samples, func(s expect.Sample) bool { return !slices.Contains(down, s.Peer) }))
+		return found.right, c.err
+	}
+}

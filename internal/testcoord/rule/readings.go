@@ -1,0 +1,105 @@
+package rule
+
+import (
+	"cmp"
+	"fmt"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+const (
+	// longestReading limits the bytes of one reading, and readingsRoom those of all. A reading needs
+	// readingOverhead besides its value.
+	longestReading  = 16 << 10
+	readingsRoom    = 8 << 20
+	readingOverhead = 100
+	// lastReadings is how many readings of each peer a failure still gets when the room is used up.
+	lastReadings = 20
+)
+
+// readings writes to a book how the answers of peers change. It is safe for concurrent use.
+type readings struct {
+	book *record.Book
+
+	mu     sync.Mutex
+	used   int                  // guarded by mu; the part of readingsRoom
+	series map[seriesID]*series // guarded by mu
+}
+
+type seriesID struct{ subject, peer string }
+
+// series has the readings of one subject at one peer.
+type series struct {
+	latest record.Reading
+	number int64            // of the newest sample
+	held   []record.Reading // the latest of those that had no room
+}
+
+// add records a sample if it differs from the one before it. A silent peer keeps its reading.
+func (r *readings) add(subject string, got expect.Sample, at time.Duration) {
+	if subject == "" || got.Presence == expect.Silent {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	id := seriesID{subject, got.Peer}
+	s := cmp.Or(r.series[id], &series{})
+	r.series[id] = s
+	if got.Number < s.number { // another rule has a newer sample
+		return
+	}
+	now := readingOf(subject, got, max(at, s.latest.At))
+	if s.number = got.Number; now.Value == s.latest.Value && now.Lack == s.latest.Lack {
+		return
+	}
+	s.latest = now
+	if r.used += len(now.Value) + readingOverhead; r.used <= readingsRoom {
+		r.book.Write(record.Change{Reading: &now})
+		return
+	}
+	if s.held = append(s.held, now); len(s.held) > lastReadings {
+		s.held = s.held[1:]
+		r.book.Write(record.Change{LeftOut: map[string]uint64{"changes of states": 1}})
+	}
+}
+
+func readingOf(subject string, got expect.Sample, at time.Duration) record.Reading {
+	r := record.Reading{Subject: subject, Peer: got.Peer, At: at}
+	switch {
+	case got.State == "":
+		r.Lack = command.Clean(got.Seen)
+	case len(got.State) > longestReading:
+		r.Lack = fmt.Sprintf("its answer has more than %d bytes, and is not kept", longestReading)
+	default:
+		r.Value = got.State
+	}
+	return r
+}
+
+// explain adds the readings of some peers to the evidence of a verdict that fails.
+func (r *readings) explain(v *record.Verdict, subject string, peers []string) {
+	if subject == "" || v.Result == record.Held {
+		return
+	}
+	r.flush(subject, peers)
+	v.Evidence = cmp.Or(v.Evidence, &record.Evidence{})
+	v.Evidence.Subject = subject
+}
+
+// flush writes the readings that had no room.
+func (r *readings) flush(subject string, peers []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, peer := range peers {
+		if s := r.series[seriesID{subject, peer}]; s != nil {
+			for _, held := range s.held {
+				r.book.Write(record.Change{Reading: &held})
+			}
+			s.held = nil
+		}
+	}
+}

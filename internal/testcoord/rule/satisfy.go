@@ -1,0 +1,95 @@
+package rule
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// This file judges named rules, whose function sees the answers of all peers together.
+
+const noResultHelp = `an expression must give true for right answers; if yours only lists faults, write: (…) // true`
+
+// awaitSatisfied samples the peers until all that run have answers which satisfy the rule, or ctx ends.
+func (j *Judge) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) {
+	s, c := j.newSampler(r), &checker{probe: r.probe()}
+	var found finding
+	var lacking []expect.Sample
+	err := s.run(ctx, nil, func() bool {
+		samples := s.samples()
+		found = c.check(ctx, samples)
+		lacking = filter(samples, func(s expect.Sample) bool { return !hasAnswered(s) && s.Presence != expect.Absent })
+		return c.err == nil && (!found.right || len(lacking) > 0)
+	})
+	if !s.answered { // perhaps no round has ended
+		lacking = filter(s.samples(), func(s expect.Sample) bool { return s.Presence != expect.Absent })
+	}
+	switch {
+	case err != nil || c.err != nil:
+		return undecided(cmp.Or(c.err, err))
+	case len(lacking) > 0:
+		v = record.Broken.Verdict("not within %s; there is no answer from %s", r.Limit, shortList(peersOf(lacking)))
+		if v.Details = describeAll(lacking); found.wrong != "" {
+			v.Summary += ", and " + found.wrong
+		}
+	case found.right:
+		return record.Verdict{Result: record.Held}
+	case found.wrong != "":
+		v = record.Broken.Verdict("not within %s; %s", r.Limit, found.wrong)
+	default:
+		v = c.untested()
+	}
+	v.Evidence = &record.Evidence{Peers: r.Peers}
+	return v
+}
+
+// untested says why the function has judged nothing.
+func (c *checker) untested() record.Verdict {
+	if !c.resultless {
+		return record.Nothing("no peer answered")
+	}
+	v := record.Nothing(expect.ErrNoResult.Error())
+	v.Help = noResultHelp
+	return v
+}
+
+// judgeTogether looks for a violation of a named rule in the latest samples.
+func (h *holding) judgeTogether(ctx context.Context) {
+	samples, now := h.samples(), h.now()
+	if h.noteDoubt(samples) {
+		return
+	}
+	found := h.checker.check(ctx, samples)
+	if found.wrong != "" && h.wrongSince < 0 {
+		h.wrongSince = slices.MaxFunc(samples, func(a, b expect.Sample) int { return cmp.Compare(a.Since, b.Since) }).Since
+	}
+	if found.wrong != "" && h.wrongSince <= min(now-h.tolerate, h.last) {
+		if found = h.confirmTogether(ctx, h.checker); found.wrong != "" {
+			h.verdict = h.brokenTogether(found.wrong)
+			return
+		}
+	}
+	if found.right {
+		h.tests++
+	}
+	if found.wrong == "" && !slices.ContainsFunc(h.samples(), isSilent) {
+		h.wrongSince = -1
+	}
+}
+
+// brokenTogether returns the verdict for the latest samples, which the function of the rule has rejected.
+func (h *holding) brokenTogether(why string) record.Verdict {
+	at, peers := h.now(), peersOf(filter(h.samples(), hasAnswered))
+	message := fmt.Sprintf("at %s %s", record.Seconds(at), why)
+	if h.tolerate > 0 {
+		message = fmt.Sprintf("since %s %s", record.Seconds(h.wrongSince), why)
+	}
+	v := record.Violated([]record.Violation{{Message: message, At: max(at, time.Nanosecond)}})
+	v.Evidence = &record.Evidence{Peers: peers}
+	return v
+}

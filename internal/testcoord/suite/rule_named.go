@@ -1,0 +1,121 @@
+package suite
+
+import (
+	"cmp"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+const ruleExample = `rule one-term = status jq 'map(.term) | unique | length == 1'`
+
+func init() {
+	kinds["rule"] = &kind{
+		header: true, args: 1, example: ruleExample, parse: (*parser).declareRule,
+		table: "header", rows: []row{
+			{"rule NAME = COMMAND jq EXPRESSION", "names a [rule over all peers](#rules-over-all-peers); a file that ends in `.jq` can have the expression"},
+		},
+	}
+}
+
+// declaredRule is a line "rule NAME = COMMAND jq EXPRESSION".
+type declaredRule struct {
+	place
+	command words.Line
+	check   expect.Check
+}
+
+func (p *parser) declareRule(l words.Line) (any, error) {
+	name, last := l.Words[1].Text, len(l.Words)-1
+	jq := 2 + slices.IndexFunc(l.Words[2:], func(w command.Word) bool { return w.Raw == "jq" })
+	_, ofApp := p.builtIn.Rules[name]
+	switch before := p.rules[name]; {
+	case !words.ValidName(name):
+		return nil, words.Wrong(l.Col(1), "", "%q cannot be the name of a rule", name)
+	case before != nil:
+		return nil, words.Wrong(l.Col(1), "", "rule %s is already declared in %s", name, before.place)
+	case ofApp:
+		return nil, words.Wrong(l.Col(1), "", "an application has a rule %s; choose another name", name)
+	}
+	r := &declaredRule{place: place{p.file, l.No}}
+	p.rules[name] = r // also after a mistake, so that later lines find the name
+	switch {
+	case !l.Is(2, "=") || jq < 4 || jq == last:
+		return nil, words.Wrong(l.Col(0), "", "declare a rule in this way: %s", ruleExample)
+	case l.Is(jq-1, "|"):
+		return nil, words.Wrong(l.Col(jq-1), "", "write jq without the |, because it gets the answers of all peers together")
+	case jq+1 < last:
+		return nil, words.Wrong(l.Col(jq+1), "", "jq takes one word and no flags; put the expression in single quotes")
+	}
+	check, err := p.readJQ(l.After(jq))
+	if err != nil {
+		return nil, err
+	}
+	r.command, r.check = l.Part(3, jq), check
+	p.atEnd(l, func() error { // a later line may define the command
+		_, err := p.probes().SuiteRule(name, r.command, check)
+		return err
+	})
+	return nil, nil
+}
+
+// readJQ compiles the expression in "jq EXPRESSION" or "jq FILE".
+func (p *parser) readJQ(l words.Line) (check expect.Check, err error) {
+	src, name := l.Words[1].Text, "jq"
+	if strings.EqualFold(filepath.Ext(src), ".jq") {
+		name = p.besideFile(src)
+		if err := p.readOther(l, name, func(content []byte) { src = string(content) }); err != nil {
+			return nil, err
+		}
+	}
+	if check, err = expect.CompileJQ(src); err != nil {
+		return nil, words.Wrong(l.Col(1), "", "%s: %s", name, err)
+	}
+	return check, nil
+}
+
+// namedRule parses the name of a rule that the suite or an application has.
+func (p *parser) namedRule(l words.Line) (words.Value[expect.Probe], error) {
+	probe, err := p.findRule(l)
+	return words.Known(probe), cmp.Or(err, l.Ends(1))
+}
+
+func (p *parser) findRule(l words.Line) (expect.Probe, error) {
+	name := l.First()
+	declared := p.rules[name]
+	ofApp, found := p.Commands.Rules[name]
+	all := slices.Concat(slices.Sorted(maps.Keys(p.rules)), slices.Sorted(maps.Keys(p.Commands.Rules)))
+	switch {
+	case declared != nil && declared.check == nil: // its own line has the error
+		return expect.Probe{}, nil
+	case declared != nil:
+		probe, _ := p.probes().SuiteRule(name, declared.command, declared.check)
+		return probe, nil
+	case found:
+		return expect.AppRule(name, ofApp), p.checkRuleCommand(l, ofApp.Command)
+	case l.HasVariables():
+		return expect.Probe{}, words.Wrong(l.Col(0), "", "the rule must be known before the run; use a param")
+	case len(all) == 0:
+		return expect.Probe{}, words.Wrong(l.Col(0), "",
+			"there is no rule; implement app.Ruler, or declare one in the header: %s", ruleExample)
+	}
+	return expect.Probe{}, l.OneOf("a rule", all)
+}
+
+// checkRuleCommand returns an error if the peers cannot run the command of an application's rule, which l names.
+func (p *parser) checkRuleCommand(l words.Line, text string) error {
+	line := words.Line{Src: text}
+	err := line.Split(nil)
+	if err == nil && len(line.Words) > 0 {
+		err = p.check(line)
+	}
+	if err != nil {
+		return words.Wrong(l.Col(0), "", "rule %s has the command %q: %s", l.First(), text, err)
+	}
+	return nil
+}
