@@ -123,7 +123,7 @@ func TestEachPeer(t *testing.T) {
 		"one answer is enough":         {src: "invariant all answer role != flicker / bob become flicker / lab sleep 40s", want: says("false at bob")},
 		"an error":                     {src: fine + "lab sleep 1s / bob become broken / lab sleep 1s / bob become x", want: says("it was false at bob")},
 		"tolerated":                    {src: "invariant all within 2s answer role != bad / bob become bad / bob become x 1s / lab sleep 3s"},
-		"a metric":                     {src: "invariant all metric heard_total = 0 / all init / alice msg x", want: says("it was false at bob")},
+		"a metric":                     {src: "invariant all metric heard_total = 0 / alice,bob init / alice msg x", want: says("it was false at bob")},
 		"a metric without a value yet": {src: "invariant all metric members{state=alive} <= 3 / lab sleep 1s / all init"},
 		"expect":                       {src: "all become up 2s / expect all within 10s answer status json role = up"},
 		"expect in vain":               {src: "alice,bob become up / expect all within 1s answer role = up", want: says("not within 1s", `carol  it has ""`)},
