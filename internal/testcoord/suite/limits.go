@@ -3,7 +3,6 @@ package suite
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -44,9 +43,9 @@ func (p *parser) limit(a *Limits, l words.Line) (rest words.Line, err error) {
 		if len(l.Words) < 2 || l.Is(1, "for") {
 			return l, words.Wrong(l.Col(1), "", "the name of a rule is missing: keeping one-ring")
 		}
-		var rule words.Value[expect.Probe]
-		rule, err = p.keptRule(l.Part(1, 2))
-		twice, a.Keeping = a.Keeping != nil, &rule
+		var kept words.Value[expect.Probe]
+		kept, err = p.namedRule(l.Part(1, 2))
+		twice, a.Keeping = a.Keeping != nil, &kept
 	default:
 		n, twice, a.counts = 4, a.counts, true
 		if a.Most, err = l.Int(2); err == nil && !l.Is(3, "down") {
@@ -130,13 +129,12 @@ func (f *flow) limits(a Limits) *fault.Limits {
 	if a.Keeping != nil {
 		vars := f.vars
 		l.Keeping = func(ctx context.Context, names []string) (fault.Survey, error) {
-			_, err := f.bindProbes(*a.Keeping, names, vars)
-			return nil, cmp.Or(err, ctx.Err())
+			probes, err := f.bindProbes(*a.Keeping, names, vars)
+			if err != nil {
+				return nil, err
+			}
+			return f.judge.Survey(ctx, names, probes), nil
 		}
 	}
 	return l
-}
-
-func (p *parser) keptRule(l words.Line) (words.Value[expect.Probe], error) {
-	return words.Value[expect.Probe]{}, errors.New("the suite has no rules")
 }

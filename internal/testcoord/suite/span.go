@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/fault"
 	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/rule"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -43,7 +45,10 @@ func (f *flow) play(ctx context.Context, s Span, source fault.Source) error {
 		f.Outputs = []record.Output{{Peer: "fault", Lines: command.Each(played.Faults, record.TimedFault.String), After: 1}}
 	}
 	_, beyond := errors.AsType[*fault.LimitError](err)
+	faulty, ofRule := errors.AsType[*rule.CheckError](err)
 	switch {
+	case ofRule:
+		return &crew.Failure{Msg: faulty.Message, Details: faulty.Details()}
 	case beyond:
 		return f.decide(record.Undecided.Verdict("%s", err))
 	case err != nil:
