@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
@@ -66,4 +67,21 @@ func TestKeepingFailsTheStep(t *testing.T) {
 	}
 	l, _, _ := runSuite(t, "peers alice bob\nbob become panics\nlab chaos kill at alice keeping panics for 9s", testOptions{}, nil)
 	wantOutput(t, l, "rule panics panicked: boom", record.StackLabel)
+}
+
+func TestLimitsAreOffered(t *testing.T) {
+	t.Parallel()
+	s, err := Parse("a.lab", []byte(pairs), Options{Table: fakeTable(nil), Runners: runners})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line, want := range map[string]string{
+		"lab chaos kill at ": "most", "lab chaos at ": "b", "lab chaos kill at a at most 1 ": "down",
+		"faults at most 1 down ": "recovery", "lab chaos kill keeping ": "pairs", "expect all satisfy ": "one-leader",
+	} {
+		offers, _ := s.Complete(line, Running{})
+		if !slices.ContainsFunc(offers, func(o app.Suggestion) bool { return o.Text == want }) {
+			t.Errorf("%q: got %v, want %s among them", line, offers, want)
+		}
+	}
 }

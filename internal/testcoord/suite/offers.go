@@ -64,6 +64,8 @@ func (s *Suite) Complete(line string, r Running) (offers []app.Suggestion, start
 				add(command.Each(strings.Split(part, "|"), func(word string) app.Suggestion {
 					return app.Suggestion{Text: word, Description: cmp.Or(meaning(typed, word), f.Meaning)}
 				}))
+			case part == "NAME" && before > 0 && (typed[before-1] == "keeping" || typed[before-1] == string(satisfy)):
+				add(s.ruleNames())
 			default:
 				add(s.values(part, r))
 			}
@@ -94,6 +96,13 @@ func (s *Suite) completeCommand(before []string, text string, r Running) (offers
 			return app.Member{Name: name, State: app.State(r.describe(name))}
 		})
 	}})
+}
+
+// ruleNames returns the rules of the suite and of its applications.
+func (s *Suite) ruleNames() []app.Suggestion {
+	names := slices.AppendSeq(slices.Collect(maps.Keys(s.parser.rules)), maps.Keys(s.parser.Table.Rules))
+	slices.Sort(names)
+	return command.Each(names, func(name string) app.Suggestion { return app.Suggestion{Text: name, Description: "a rule"} })
 }
 
 // describe returns the description of a peer.
