@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"strconv"
 	"strings"
 	"time"
 
@@ -143,7 +142,7 @@ func valueProbe(basis Basis, question string, test *Text, get func(*record.Peer,
 		if err != nil {
 			return Sample{Presence: Failed, Seen: err.Error()}
 		}
-		s := Sample{Presence: Answered, Seen: "it has " + strconv.Quote(record.Shorten(value))}
+		s := Sample{Presence: Answered, Seen: "it has " + record.Quoted(value)}
 		if test == nil {
 			s.Value = value
 		} else {

@@ -7,7 +7,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
+
+	"peerlab.example/peerlab/internal/command"
 )
 
 // Difference is a field in which two JSON values differ.
@@ -72,8 +75,22 @@ func Readable(value string) string {
 	var text string
 	var inner bytes.Buffer
 	if strings.HasPrefix(value, `"`) && json.Unmarshal([]byte(value), &text) == nil &&
-		json.Compact(&inner, []byte(text)) == nil && strings.ContainsAny(inner.String()[:1], "{[") {
+		json.Compact(&inner, []byte(text)) == nil && isCompound(inner.String()) {
 		return inner.String()
 	}
 	return value
+}
+
+// isCompound reports whether JSON is an object or a list.
+func isCompound(value string) bool {
+	return strings.HasPrefix(value, "{") || strings.HasPrefix(value, "[")
+}
+
+// Quoted returns a short form of an answer for people: a JSON object or list on one line as it is, and other
+// texts in quotes.
+func Quoted(text string) string {
+	if isCompound(text) && command.Clean(text) == text && json.Valid([]byte(text)) {
+		return Shorten(text)
+	}
+	return strconv.Quote(Shorten(text))
 }

@@ -3,7 +3,6 @@ package rule
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
@@ -135,7 +134,7 @@ func (r Bounds) describe(against []expect.Sample, when time.Duration) string {
 		other := slices.IndexFunc(against, func(s expect.Sample) bool { return s.Value != against[0].Value })
 		against[1], against[other] = against[other], against[1] // so that a shortened list has both
 		each = func(s expect.Sample) string {
-			return fmt.Sprintf("%s had %s (since %s)", s.Peer, strconv.Quote(record.Shorten(s.Value)), record.Seconds(s.Since))
+			return fmt.Sprintf("%s had %s (since %s)", s.Peer, record.Quoted(s.Value), record.Seconds(s.Since))
 		}
 	case r.Each:
 		what = "it was false at "
@@ -152,7 +151,7 @@ func describeAll(samples []expect.Sample) []string {
 		width = max(width, len(s.Peer))
 	}
 	return record.FirstLines(command.Each(samples, func(s expect.Sample) string {
-		line := fmt.Sprintf("seen    %-*s  %s", width, s.Peer, command.Clean(s.Seen))
+		line := fmt.Sprintf("%s%-*s  %s", record.SeenLabel, width, s.Peer, command.Clean(s.Seen))
 		if s.Presence == expect.Answered {
 			line += ", since " + record.Seconds(s.Since)
 		}

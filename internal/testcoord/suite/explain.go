@@ -3,7 +3,6 @@ package suite
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/expect"
@@ -52,9 +51,7 @@ func (c *Coordinator) explainAt(v record.Verdict, about topic, peers []string, u
 		if out.Timeline = timeline.Lines(); out.Timeline != nil && c.Missed() > 0 {
 			out.Timeline = append(out.Timeline, "note    faults may be missing, because the run has lost events")
 		}
-		if !slices.ContainsFunc(v.Details, func(l string) bool { return strings.HasPrefix(l, record.SeenLabel) }) {
-			out.States = timeline.States
-		}
+		out.States = timeline.Unseen(v.Details)
 	}
 	if len(unmet) > 0 && c.Missed() == 0 { // a missing event could be the cause
 		causes := expect.Explain(run, moment, unmet...)
