@@ -16,40 +16,81 @@ import (
 // These limits keep the description of a failure short.
 const (
 	peersShown   = 10
-	changesShown = 20
+	changesShown = 16
+	leastChanges = 6 // if faults take their room, or if all are restless
+	faultsShown  = 10
 	fieldsShown  = 4   // of one change
 	valueShown   = 300 // characters
 )
 
 // Timeline says how the states that a failed rule has judged came about.
 type Timeline struct {
-	// Notes say what is left out.
-	Notes []string
 	// Changes are the latest changes, in the order of time.
 	Changes []Part
-	// Faults are the latest faults, and those between the changes. EarlierFaults counts the others.
-	Faults        Faults
-	EarlierFaults int
+	// Faults are the latest faults, and those between the changes.
+	Faults Faults
 	// States has a line for each peer.
 	States []string
+
+	leftOut []string
 }
 
 // Timeline returns the timeline of a failure. Without readings, it has only faults.
 func (r *Run) Timeline(failure Explanation) (out Timeline) {
-	faults := r.FaultsBefore(failure.Moment)
-	out.Faults = faults.Latest()
-	if e := failure.Evidence; e != nil && e.Subject != "" {
-		states := r.States(e.Subject, failure.Moment)
-		out.States = states.Lines(r.Peers, e.Peers)
-		out.Changes, out.Notes = states.changes(states.choose(r.Peers, e.Peers), faults)
+	evidence, faults := cmp.Or(failure.Evidence, &Evidence{}), r.FaultsBefore(failure.Moment)
+	states := r.States(evidence.Subject, failure.Moment)
+	peers := states.choose(r.Peers, evidence.Peers)
+	changes, most := states.changes(peers, faults), changesShown
+	if len(changes) == 0 { // nothing could drown
+		states.Restless, most = nil, leastChanges
+		changes = states.changes(peers, faults)
 	}
-	if len(out.Changes) > 0 {
-		between := slices.DeleteFunc(slices.Clone(faults), func(e Episode) bool { return e.To < *out.Changes[0].At })
-		if len(between) > len(out.Faults) {
-			out.Faults = between[max(0, len(between)-changesShown):]
+	faults = faults.together()
+	out.States = states.Lines(r.Peers, evidence.Peers)
+	out.Changes, out.Faults = window(changes[max(0, len(changes)-most):], faults)
+
+	count := func(n int, noun string) {
+		if n > 0 {
+			out.leftOut = append(out.leftOut, command.Counted(n, noun))
 		}
 	}
-	out.EarlierFaults = len(faults) - len(out.Faults)
+	count(len(faults)-len(out.Faults), "earlier fault")
+	count(len(changes)-len(out.Changes), "earlier change")
+	count(len(states.Latest)-len(peers), "more peer")
+	if len(states.Restless) > 0 {
+		names := command.Each(states.Restless, func(field string) string { return cmp.Or(Shorten(field), "the value") })
+		out.leftOut = append(out.leftOut, "the constant changes of "+JoinFirst(names, fieldsShown, ", "))
+	}
+	return out
+}
+
+// window returns the changes and the faults to show together. If the faults between the changes are too many,
+// both begin later.
+func window(changes []Part, faults Faults) ([]Part, Faults) {
+	latest := faults.Latest()
+	between := slices.DeleteFunc(slices.Clone(faults), func(e Episode) bool { return len(changes) == 0 || e.To < *changes[0].At })
+	if len(between) <= len(latest) {
+		return changes, latest
+	}
+	if len(between) > faultsShown {
+		between = between[len(between)-faultsShown:]
+		for len(changes) > leastChanges && *changes[0].At < between[0].From {
+			changes = changes[1:]
+		}
+	}
+	return changes, between
+}
+
+// together makes one episode of kills that began and ended at the same time.
+func (all Faults) together() (out Faults) {
+	for _, e := range all {
+		if n := len(out) - 1; n >= 0 && e.Kind == Kill && out[n].Kind == Kill && e.Over == out[n].Over &&
+			max(e.From-out[n].From, (e.To-out[n].To).Abs()) < time.Millisecond {
+			out[n].Text += "," + e.Down
+			continue
+		}
+		out = append(out, e)
+	}
 	return out
 }
 
@@ -96,14 +137,10 @@ func (t Timeline) Unseen(details []string) []string {
 
 // LeftOut says what the timeline lacks, or returns "".
 func (t Timeline) LeftOut() string {
-	notes := t.Notes
-	if t.EarlierFaults > 0 {
-		notes = append([]string{command.Counted(t.EarlierFaults, "earlier fault")}, notes...)
-	}
-	if len(notes) == 0 {
+	if len(t.leftOut) == 0 {
 		return ""
 	}
-	return "not shown: " + strings.Join(notes, "; ")
+	return "not shown: " + strings.Join(t.leftOut, "; ")
 }
 
 // Lines returns the latest reading of each of all peers. If they are too many, it prefers those of first.
@@ -147,51 +184,32 @@ func (r Reading) text() string {
 	return r.Value
 }
 
-// changes describes the latest transitions of some peers, and says what it leaves out. It shows restless fields
-// only if nothing else has changed.
-func (s States) changes(peers []string, faults Faults) (out []Part, notes []string) {
-	most := changesShown
-	if out = s.describe(peers, faults); len(out) == 0 {
-		s.Restless, most = nil, fieldsShown
-		out = s.describe(peers, faults)
-	}
-	if earlier := len(out) - most; earlier > 0 {
-		out, notes = out[earlier:], append(notes, command.Counted(earlier, "earlier change"))
-	}
-	if more := len(s.Latest) - len(peers); more > 0 {
-		notes = append(notes, command.Counted(more, "more peer"))
-	}
-	if len(s.Restless) > 0 {
-		names := command.Each(s.Restless, func(field string) string { return cmp.Or(Shorten(field), "the value") })
-		notes = append(notes, "the constant changes of "+JoinFirst(names, fieldsShown, ", "))
-	}
-	return out, notes
-}
-
-func (s States) describe(peers []string, faults Faults) (out []Part) {
-	begun := map[string]bool{}
+// changes describes the transitions of some peers. It leaves out restless fields, and what the faults say already.
+func (s States) changes(peers []string, faults Faults) (out []Part) {
+	begun, lacked := map[string]bool{}, map[string]bool{} // lacked is set after a Lack that no fault explains
 	for _, t := range s.Transitions {
-		first := !begun[t.Peer]
-		if begun[t.Peer] = true; first || !slices.Contains(peers, t.Peer) || t.Value == "" && faults.silence(t.Peer, t.At) {
+		if !slices.Contains(peers, t.Peer) || t.Value == "" && faults.silence(t.Peer, t.At) {
 			continue
 		}
 		text := JoinFirst(command.Each(s.Notable(t), Difference.String), fieldsShown, "; ")
 		if t.Value == "" {
 			text = t.text()
-		} else if t.Fresh {
-			text = "answers " + t.text()
+		} else if t.Fresh && (text != "" || lacked[t.Peer]) {
+			text = "now answers " + t.text()
 		}
-		if text != "" {
+		if text != "" && begun[t.Peer] {
 			out = append(out, Part{At: &t.At, Text: fmt.Sprintf("%-*s  %s", widest(peers), t.Peer, text)})
 		}
+		begun[t.Peer], lacked[t.Peer] = true, t.Value == ""
 	}
 	return out
 }
 
 // silence reports whether a fault explains why a peer did not answer at a time.
 func (all Faults) silence(peer string, at time.Duration) bool {
+	const ending = 250 * time.Millisecond // a peer stops answering before its process has ended
 	return slices.ContainsFunc(all, func(e Episode) bool {
 		frozen := e.Kind == event.Freeze && e.At[0].Peer == peer
-		return (e.Down == peer || frozen) && e.During(at, at)
+		return (e.Down == peer || frozen) && e.During(at, at+ending)
 	})
 }

@@ -25,7 +25,6 @@ func TestTimelineShowsWhichFieldChangedAfterWhichFault(t *testing.T) {
 		`note    not shown: the constant changes of clock, next, rounds`,
 		`fault   10.000 s  kill p2, until 12.000 s`,
 		`change  11.200 s  p1  succs ["p2","p1"] → ["p1"]`,
-		`change  12.000 s  p2  answers {"clock":12000,"next":0,"rounds":6,"succs":["p1"]}`,
 		`last    change at 11.200 s: p1 changed its answer to ring state`,
 		`state   p1  {"clock":60000,"next":0,"rounds":30,"succs":["p1"]}`,
 		`state   p2  {"clock":60000,"next":0,"rounds":30,"succs":["p1"]}`,
@@ -42,7 +41,9 @@ func TestTimelineOfACounterShowsItsLastSteps(t *testing.T) {
 		r.Readings = append(r.Readings, Reading{Subject: "metric n", Peer: "a", At: time.Duration(i) * time.Second, Value: fmt.Sprint(i)})
 	}
 	want := []string{
-		`note    not shown: 6 earlier changes`,
+		`note    not shown: 4 earlier changes`,
+		`change   5.000 s  a  4 → 5`,
+		`change   6.000 s  a  5 → 6`,
 		`change   7.000 s  a  6 → 7`,
 		`change   8.000 s  a  7 → 8`,
 		`change   9.000 s  a  8 → 9`,
@@ -69,7 +70,7 @@ func TestTimelineSaysWhatItCuts(t *testing.T) {
 	lines := explained(r, "get", "p29")
 	text := strings.Join(lines, "\n")
 	for _, want := range []string{
-		"not shown: 11 earlier changes; 20 more peers", "p29  a 2 → 3", `state   p29  {"a":3,"b":"xx`, "x… (714 more characters)",
+		"not shown: 15 earlier changes; 20 more peers", "p29  a 2 → 3", `state   p29  {"a":3,"b":"xx`, "x… (714 more characters)",
 		"change  60.000 s  p1   no answer: disk full", "… and 20 more peers",
 	} {
 		if !strings.Contains(text, want) || len(lines) > 35 {
@@ -102,6 +103,29 @@ func TestStatesAreNotShownTwice(t *testing.T) {
 		`seen    a   it has ` + Quoted(`{"n":1}`), `seen    ab  it has "2"`, `seen    b   n is 3`, `seen    c   it was killed`,
 	})
 	if diff := cmp.Diff([]string{`ab  {"n":2}`, `d   4`}, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestTimelineUnderManyFaults(t *testing.T) {
+	t.Parallel()
+	r := &Run{Peers: []string{"a", "b"}, Duration: time.Minute}
+	for i := range 30 {
+		from := time.Duration(i) * 2 * time.Second
+		for _, peer := range r.Peers {
+			r.Lives = append(r.Lives, Life{Peer: peer, From: from, To: from + time.Second, End: "kill"})
+		}
+		r.Readings = append(r.Readings,
+			Reading{Subject: "get", Peer: "a", At: from + time.Millisecond, Value: fmt.Sprint(i)},
+			Reading{Subject: "get", Peer: "a", At: from + time.Second, Lack: "it was killed"})
+	}
+	lines := explained(r, "get")
+	want := []string{
+		"note    not shown: 20 earlier faults; 20 earlier changes",
+		"fault   41.000 s  kill a,b, until 42.000 s",
+		"change  42.001 s  a  now answers 21",
+	}
+	if diff := cmp.Diff(want, lines[:3]); diff != "" {
 		t.Error(diff)
 	}
 }
