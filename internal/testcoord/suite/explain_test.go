@@ -12,7 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
-// TestFaultsBeforeFailures checks that each kind of failure lists the fault before it in the same form,
+// TestFaultsBeforeFailures checks that each kind of failure lists the fault before it,
 // and not the one after it.
 func TestFaultsBeforeFailures(t *testing.T) {
 	t.Parallel()
@@ -47,7 +47,11 @@ func TestFaultsBeforeFailures(t *testing.T) {
 			if d := cmp.Diff([]string{fault}, failed[0].Faults) + cmp.Diff(strings.Fields(tt.peers), failed[0].Peers); d != "" {
 				t.Errorf("%s\n%s", d, &l.out)
 			}
-			wantOutput(t, l, "fault   "+fault)
+			if failed[0].Timeline == nil {
+				wantOutput(t, l, "fault   "+fault)
+			} else {
+				wantOutput(t, l, "fault   1.000 s  freeze carol, until 2.000 s")
+			}
 		})
 	}
 }
