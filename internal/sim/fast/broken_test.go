@@ -77,7 +77,7 @@ func TestBroken(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ command, why, where string }{
 		{"crash", "panic: not today", "fast.crash"},
-		{"stick", "no progress: a peer is in an endless loop, or a lock is never released", "stick"},
+		{"stick", "no progress: a peer or a rule is in an endless loop, or a lock is never released", "stick"},
 		{"end0", "it ended with exit code 0 before the run was complete", ""},
 		{"end3", "it ended before the run was complete", "exit status 3"},
 	} {
