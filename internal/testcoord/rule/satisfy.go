@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/record"
@@ -69,8 +68,9 @@ func (h *holding) judgeTogether(ctx context.Context) {
 		h.wrongSince = slices.MaxFunc(samples, func(a, b expect.Sample) int { return cmp.Compare(a.Since, b.Since) }).Since
 	}
 	if found.wrong != "" && h.wrongSince <= min(now-h.tolerate, h.last) {
+		suspicion := h.brokenTogether(found.wrong)
 		if found = h.confirmTogether(ctx, h.checker); found.wrong != "" {
-			h.verdict = h.brokenTogether(found.wrong)
+			h.verdict = suspicion
 			return
 		}
 	}
@@ -89,7 +89,7 @@ func (h *holding) brokenTogether(why string) record.Verdict {
 	if h.tolerate > 0 {
 		message = fmt.Sprintf("since %s %s", record.Seconds(h.wrongSince), why)
 	}
-	v := record.Violated([]record.Violation{{Message: message, At: max(at, time.Nanosecond)}})
+	v := record.Violated([]record.Violation{{Message: message, At: at}})
 	v.Evidence = &record.Evidence{Peers: peers}
 	return v
 }
