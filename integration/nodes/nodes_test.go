@@ -164,6 +164,12 @@ func TestServers(t *testing.T) {
 			}
 		})
 	}
+	t.Run("two primaries of redis", func(t *testing.T) {
+		out, code := run(t, exec.Command(peerlab, "coordinator", "run", "--runner", "netns", "testdata/two-primaries.lab"))
+		if code != 1 || !strings.Contains(out, "one-primary is broken: 2 primaries") {
+			t.Errorf("got exit code %d, want a violation:\n%s", code, out)
+		}
+	})
 	t.Run("old reads of etcd", func(t *testing.T) {
 		out, code := run(t, exec.Command(peerlab, "coordinator", "run", "--runner", "netns", "--set", "consistency=s",
 			"../../examples/programs/etcd-load.lab"))
