@@ -34,6 +34,11 @@ tasks:
     desc: Run all tests with the race detector, which needs a C compiler
     cmd: go test -race ./...
 
+  test:chord:
+    desc: Run the tests of examples/chord
+    dir: examples/chord
+    cmd: go test ./...
+
   test:counter:
     desc: Run the tests of examples/counter, a module of its own that ./... does not enter
     dir: examples/counter
@@ -118,6 +123,7 @@ tasks:
     cmds:
       - go mod tidy
       - cd examples/bugs && go mod tidy
+      - cd examples/chord && go mod tidy
       - cd examples/counter && go mod tidy
       - cd examples/etcd && go mod tidy
       - cd examples/findings && go mod tidy

@@ -1,0 +1,135 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"peerlab.example/peerlab/app"
+)
+
+const (
+	period = 200 * time.Millisecond // the mean time between two steps of a node
+	warmUp = time.Second            // the time to hear of peers that have started at the same moment
+)
+
+// chord runs one node at a peer. It saves nothing: after a restart, the node joins as a new one.
+type chord struct {
+	node    atomic.Pointer[node] // nil unless the application runs
+	packets *packets
+	created chan struct{}
+	stop    context.CancelFunc
+	done    sync.WaitGroup
+}
+
+func (*chord) Name() string { return "chord" }
+
+func (c *chord) Start(_ context.Context, peer app.Peer) error {
+	name := cmp.Or(app.Getenv(peer, "VARIANT"), "corrected")
+	variant, ok := variants[name]
+	if !ok {
+		return fmt.Errorf("VARIANT is %q; set it to original, checked or corrected", name)
+	}
+	if _, err := parseID(peer.Self().Name); err != nil {
+		return err
+	}
+	conn, err := peer.ListenPacket(service)
+	if err != nil {
+		return err
+	}
+	c.packets, c.created = newPackets(conn), make(chan struct{}, 1)
+	n := &node{
+		transport: c.packets, name: peer.Self().Name,
+		emit: func(step string, fields ...any) { app.Emit(peer, step, fields...) },
+	}
+	c.node.Store(n)
+	ctx, stop := context.WithCancel(context.Background())
+	c.stop = stop
+	c.done.Go(func() { c.packets.serve(n) })
+	c.done.Go(func() { c.run(ctx, peer, variant, n) })
+	return nil
+}
+
+func (c *chord) Stop(context.Context) error {
+	c.node.Store(nil)
+	c.stop()
+	defer c.done.Wait()
+	return c.packets.conn.Close()
+}
+
+// run takes the steps of a node, at random times.
+func (c *chord) run(ctx context.Context, peer app.Peer, variant protocol, n *node) {
+	for due := time.After(warmUp); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-c.created:
+			due = time.After(period) // until then, another founder may still be silent
+		case from := <-c.packets.notified:
+			if n.pointers().joined() {
+				variant.notified(n, from)
+			}
+		case <-due:
+			if n.pointers().joined() {
+				variant.maintain(n)
+			} else if members := peer.Members(); c.allAnswer(members) {
+				variant.join(n, members[rand.N(len(members))].Name)
+			}
+			due = time.After(rand.N(2 * period))
+		}
+	}
+}
+
+// allAnswer reports whether all live peers answer. After a restart, a peer's packets reach only those
+// that have heard of it by gossip. A node that joined before that would take live nodes for dead.
+func (c *chord) allAnswer(members []app.Member) bool {
+	for _, m := range members {
+		if !m.Live() {
+			continue
+		}
+		if _, answered := c.packets.call(m.Name); !answered {
+			return false
+		}
+	}
+	return true
+}
+
+func (c *chord) Commands() []app.Spec {
+	return []app.Spec{
+		{Name: "chord pointers", Summary: "show the successors and the predecessor", Run: c.show},
+		{
+			Name: "chord create", Summary: "form the first ring; run it at all founders at once",
+			Example: "chord create p1,p3,p5", Run: c.create,
+			Params: []app.Param{{Name: "founders", Kind: app.Word}},
+		},
+	}
+}
+
+func (c *chord) show(context.Context, *app.Env, app.Args) (any, error) {
+	n := c.node.Load()
+	if n == nil {
+		return nil, app.ErrNotStarted
+	}
+	return n.pointers(), nil
+}
+
+func (c *chord) create(_ context.Context, _ *app.Env, args app.Args) (any, error) {
+	n := c.node.Load()
+	if n == nil {
+		return nil, app.ErrNotStarted
+	}
+	founders := strings.Split(args.String("founders"), ",")
+	if !slices.Contains(founders, n.name) {
+		return nil, errors.New("this peer is not among the founders")
+	}
+	offer(c.created, struct{}{})
+	n.create(founders)
+	return nil, nil
+}

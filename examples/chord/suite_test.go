@@ -1,0 +1,28 @@
+package main
+
+import (
+	"os/exec"
+	"regexp"
+	"testing"
+
+	"peerlab.example/peerlab/labtest"
+)
+
+func TestRestart(t *testing.T) { labtest.Run(t, "testdata/restart.lab", newChord) }
+
+// TestOriginalBreaks searches many seeds, because --fast does not repeat its runs. Most of them fail.
+func TestOriginalBreaks(t *testing.T) {
+	t.Parallel()
+	out, _ := exec.CommandContext(t.Context(), "go", "run", ".", "coordinator", "run", "--runner", "sim", "--fast",
+		"--until-failure", "--repeat", "100", "original.lab").CombinedOutput()
+	if !regexp.MustCompile(`one-ring is broken: `).Match(out) {
+		t.Errorf("want a broken ring in\n%s", out)
+	}
+}
+
+func TestCorrectedIsValid(t *testing.T) {
+	t.Parallel()
+	if out, err := exec.CommandContext(t.Context(), "go", "run", ".", "coordinator", "check", "corrected.lab").CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
