@@ -84,24 +84,38 @@ func (s *shrinking) failsEarly(ctx context.Context, run drawn) bool {
 
 // fails reports whether the suite still fails in the same way with some faults.
 func (s *shrinking) fails(ctx context.Context, faults []record.TimedFault) bool {
+	const repairs = 2
+	return s.failsWithinLimits(ctx, faults, repairs)
+}
+
+// failsWithinLimits does not count a run in which limits have refused faults. As states differ a little from
+// run to run, that is common with "keeping". It then tries again without these faults, a few times.
+func (s *shrinking) failsWithinLimits(ctx context.Context, faults []record.TimedFault, repairs int) bool {
 	if ctx.Err() != nil {
 		return false
 	}
 	v := s.variant(s.Seed, faults)
 	run, f, _ := s.run(ctx, s.Seed, v, false)
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.runs++
 	s.cfg.Status(fmt.Sprintf("seed %d: removing faults, run %d, %d left", s.Seed, s.runs, len(s.Faults)))
-	if ctx.Err() != nil || f == nil || f.key != s.group.key || beyondLimits(run) {
+	s.mu.Unlock()
+	same := ctx.Err() == nil && f != nil && f.key == s.group.key
+	if beyondLimits(run) {
+		promising := same || run.Count().Skipped > 0 // the step that matters may not have run
+		return promising && repairs > 0 && s.failsWithinLimits(ctx, s.text.random(run, v), repairs-1)
+	}
+	if !same {
 		return false
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.group.Why, s.group.Details = f.Why, f.Details
 	s.Faults, s.File, s.Repeats = faults, v.src, true
 	return true
 }
 
-// beyondLimits reports whether a block "faults" has ended early, because a fault would have broken a limit.
+// beyondLimits reports whether a block "faults" has left out a fault that would have broken a limit.
 func beyondLimits(r *record.Run) bool {
 	return r != nil && slices.ContainsFunc(r.Steps, func(s record.Step) bool {
 		return s.Kind == "faults" && s.Result == record.Undecided

@@ -170,6 +170,7 @@ func TestShrinkWithinLimits(t *testing.T) {
 		run, err := fails(ctx, spec)
 		if src := string(spec.Sources[0]); strings.Contains(src, "kill bob") && !strings.Contains(src, "kill alice") {
 			run.Steps = append(run.Steps, record.Step{Line: 5, Kind: "faults", Status: record.Failed, Result: record.Undecided})
+			run.TimedFaults = nil
 		}
 		return run, err
 	}
@@ -178,6 +179,25 @@ func TestShrinkWithinLimits(t *testing.T) {
 		t.Errorf("want the limits, and the kills of alice and bob in:\n%s", file)
 	}
 	read(t, "found.lab", string(s.File))
+}
+
+// TestShrinkWithoutRefusedFaults checks that shrinking goes on if the block refuses a fault of its chaos.
+func TestShrinkWithoutRefusedFaults(t *testing.T) {
+	t.Parallel()
+	cfg := chaotic(t, func(src []byte) bool { return bytes.Contains(src, []byte("kill bob")) })
+	fails := cfg.Run
+	cfg.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
+		run, err := fails(ctx, spec)
+		if bytes.Contains(spec.Sources[0], []byte("kill alice")) {
+			run.Steps = append(run.Steps, record.Step{Line: 5, Kind: "faults", Status: record.Failed, Result: record.Undecided})
+			run.TimedFaults = run.TimedFaults[1:]
+			run.TimedFaults[0].Line, run.TimedFaults[1].Line = 5, 5
+		}
+		return run, err
+	}
+	if s := onlyGroup(t, cfg).Shrunk; !s.Repeats || len(s.Faults) != 1 || s.Faults[0].What != "kill bob" {
+		t.Errorf("got %+v, want the kill of bob", s)
+	}
 }
 
 // TestNoRunCanBeMade checks that all faults are kept if no further run can start.

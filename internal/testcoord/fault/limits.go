@@ -112,15 +112,22 @@ func (d *decision) allowsRandom(faults ...chaos.Fault) bool {
 	return d.allows(victims)
 }
 
-// insist returns the faults if the limits allow them. Otherwise, the step fails.
+// insist returns the faults if the limits allow them. Otherwise, it notes that, and returns only those that
+// take nobody down.
 func (d *decision) insist(faults []chaos.Fault) []chaos.Fault {
 	all := d.crew.Present()
 	if d.allows(chaos.Down(all, faults...)) {
 		return faults
 	}
-	takeDown := slices.DeleteFunc(slices.Clone(faults), func(f chaos.Fault) bool { return len(chaos.Down(all, f)) == 0 })
-	d.fail(&LimitError{d.timed(takeDown[len(takeDown)-1]), d.refusal})
-	return nil
+	var harmless []chaos.Fault
+	for _, f := range faults {
+		if len(chaos.Down(all, f)) == 0 {
+			harmless = append(harmless, f)
+		} else if d.lasts.Err() == nil {
+			d.beyond = append(d.beyond, fmt.Sprintf("%q would break %s", d.timed(f), d.refusal))
+		}
+	}
+	return harmless
 }
 
 // spare removes from the result of Table.Free the kinds for which a limit has no room.
@@ -175,11 +182,3 @@ func (d *decision) refuse(l *Limits, format string, peers []string) {
 		d.refusal += ": " + fmt.Sprintf(format, record.JoinFirst(peers, shown, ", "))
 	}
 }
-
-// LimitError is returned by Play if a fault of a List would break a limit. The fault has not begun.
-type LimitError struct {
-	Fault record.TimedFault
-	Limit string
-}
-
-func (e *LimitError) Error() string { return fmt.Sprintf("%q would break %s", e.Fault, e.Limit) }

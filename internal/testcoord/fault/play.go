@@ -42,6 +42,8 @@ type Played struct {
 	// Refused is how often limits have prevented a fault, and Refusal names the limit of the latest time.
 	Refused int
 	Refusal string
+	// Beyond describes the faults of a List that were left out, because they would have broken a limit.
+	Beyond []string
 }
 
 // play is a call of Play.
@@ -60,6 +62,7 @@ type play struct {
 	reached atomic.Bool // whether a fault has reached anything
 	refused int         // guarded by the lock of the table, like refusal
 	refusal string
+	beyond  []string
 }
 
 // Play begins the faults of a source, and returns when the span is over and all have ended. If ctx ends, it
@@ -76,7 +79,7 @@ func (t *Table) Play(ctx context.Context, span Span, source Source) (Played, err
 	<-open.Done()
 	p.active.Wait()
 	missed := (p.wanted || p.refused > 0) && !p.reached.Load()
-	return Played{p.faults, missed, p.refused, p.refusal}, context.Cause(p.lasts)
+	return Played{p.faults, missed, p.refused, p.refusal, p.beyond}, context.Cause(p.lasts)
 }
 
 // spend returns how long earlier rounds of a step have lasted, and adds this round.

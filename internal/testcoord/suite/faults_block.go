@@ -17,7 +17,7 @@ func init() {
 		args: 2, example: "faults for 30s", parse: (*parser).faults,
 		table: "blocks", rows: []row{
 			{"faults for D", "has lines such as `lab kill bob at 2s for 50ms`, and causes them as [chaos](faults.md#chaos) does"},
-			{"faults [at most N down] [recovery D] [keeping NAME] for D", "fails before a fault that would break these [limits](faults.md#limits)"},
+			{"faults [at most N down] [recovery D] [keeping NAME] for D", "fails if a fault would break these [limits](faults.md#limits)"},
 		},
 	}
 }

@@ -1,7 +1,6 @@
 package suite
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -121,7 +120,10 @@ func (f *flow) limits(a Limits) *fault.Limits {
 	if a.Spelled == "" {
 		return nil
 	}
-	text := fmt.Sprintf("%q (%s:%d)", a.Spelled, cmp.Or(f.step.File, f.suite.File), f.step.Line)
+	text := fmt.Sprintf("%q (line %d)", a.Spelled, f.step.Line)
+	if f.step.File != "" {
+		text = fmt.Sprintf("%q (%s:%d)", a.Spelled, f.step.File, f.step.Line)
+	}
 	l := &fault.Limits{Text: text, Most: fault.AnyNumber, Recovery: a.Recovery.V}
 	if a.counts {
 		l.Most = a.Most.V

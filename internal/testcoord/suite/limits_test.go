@@ -153,10 +153,10 @@ func TestLimitsFailTheStep(t *testing.T) {
 	t.Parallel()
 	const block = "faults at most 1 down recovery 2s for 9s\nlab kill a at 1s for 1s\n"
 	for lines, want := range map[string]string{
-		"lab kill a\nlab chaos kill at most 1 down for 10s":                                                   `it caused no fault, because of "at most 1 down" (test.lab:4): already down: a`,
-		"lab chaos kill at a at most 1 down longest 1h at once for 1h &\nlab stop b\nlab chaos freeze for 1s": `"at most 1 down" (test.lab:3)`,
+		"lab kill a\nlab chaos kill at most 1 down for 10s":                                                   `it caused no fault, because of "at most 1 down" (line 4): already down: a`,
+		"lab chaos kill at a at most 1 down longest 1h at once for 1h &\nlab stop b\nlab chaos freeze for 1s": `"at most 1 down" (line 3)`,
 		"lab kill a\nlab chaos kill at b at once longest 1h for 1h &\nlab chaos kill at a for 1s":             `the peers after "at" were down`,
-		block + "lab freeze b at 3s for 1s\nend":                                                              `"lab freeze b at 3s for 1s" would break "at most 1 down recovery 2s" (test.lab:3): a, b would be down`,
+		block + "lab freeze b at 3s for 1s\nend":                                                              `"lab freeze b at 3s for 1s" would break "at most 1 down recovery 2s" (line 3): a, b would be down`,
 		block + "lab partition b | * at 1.5s for 1s\nend":                                                     "a, b would be down",
 		block + "lab kill b,c at 8s for 1s\nend":                                                              "b, c would be down",
 	} {

@@ -44,13 +44,14 @@ func (f *flow) play(ctx context.Context, s Span, source fault.Source) error {
 		f.Detail("%s, listed with -v", command.Counted(n, "fault"))
 		f.Outputs = []record.Output{{Peer: "fault", Lines: command.Each(played.Faults, record.TimedFault.String), After: 1}}
 	}
-	_, beyond := errors.AsType[*fault.LimitError](err)
 	faulty, ofRule := errors.AsType[*rule.CheckError](err)
 	switch {
 	case ofRule:
 		return &crew.Failure{Msg: faulty.Message, Details: faulty.Details()}
-	case beyond:
-		return f.decide(record.Undecided.Verdict("%s", err))
+	case len(played.Beyond) > 0 && (err == nil || ctx.Err() != nil):
+		const shown = 8
+		more := record.FirstLines(played.Beyond[1:], shown)
+		return f.decide(record.Verdict{Result: record.Undecided, Summary: played.Beyond[0], Details: more})
 	case err != nil:
 	case played.Missed && played.Refused > 0:
 		return f.decide(record.Empty.Verdict("it caused no fault, because of %s", played.Refusal))
