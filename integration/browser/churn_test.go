@@ -17,6 +17,12 @@ func partition(t testing.TB) *record.Run {
 	if err != nil {
 		t.Fatal(err)
 	}
+	for i := range r.Invariants { // the file is older than this field
+		r.Invariants[i].AboutMembers = true
+	}
+	for i := range r.Steps {
+		r.Steps[i].AboutMembers = true
+	}
 	return r
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 
 	"peerlab.example/peerlab/internal/report/reporttest"
 	"peerlab.example/peerlab/internal/testcoord/record"
@@ -166,6 +167,16 @@ func TestBrowserHostileTexts(t *testing.T) {
 	eval[bool](b, `document.querySelectorAll("details").forEach(d => { d.open = true; }), true`)
 	eval[bool](b, `(() => { for (const o of document.querySelectorAll("#spread-what option")) { const s = document.querySelector("#spread-what"); s.value = o.value; s.dispatchEvent(new Event("change")); } return true; })()`)
 	eval[bool](b, `document.querySelectorAll("#diagram .origin, #diagram .ring, #diagram .hit").forEach(e => e.dispatchEvent(new MouseEvent("click"))), true`)
+	const everyState = `[...document.querySelectorAll("#state-subject option")].map(o => {
+		o.parentNode.value = o.value;
+		o.parentNode.dispatchEvent(new Event("change"));
+		return document.querySelector("#states").textContent;
+	}).join("")`
+	b.click("#zoom-all")
+	b.press("#time", kb.End)
+	if !strings.Contains(eval[string](b, everyState), reporttest.Hostile[0]) {
+		t.Errorf("no state shows the text %q", reporttest.Hostile[0])
+	}
 	b.frames()
 	if title := eval[string](b, `document.title`); strings.Contains(title, "owned") && !strings.HasPrefix(title, "✗") {
 		t.Errorf("a script in a hostile text changed the title to %q", title)

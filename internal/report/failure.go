@@ -14,6 +14,11 @@ type failure struct {
 	// At is when it became visible. From is when its step or its evidence began.
 	At   int64 `json:"at"`
 	From int64 `json:"from"`
+	// Changed is when the application last changed, if a state never came true. The page opens there.
+	Changed *int64 `json:"changed"`
+	// Subject names the readings of a failed rule. Members is set if the failure is about members.
+	Subject string `json:"subject,omitempty"`
+	Members bool   `json:"members"`
 	// Step is the index of the failed step, or -1. Line is the line of the step or the invariant.
 	Step int `json:"step"`
 	Line int `json:"line"`
@@ -46,7 +51,14 @@ func failureOf(r *record.Run) *failure {
 		Step: slices.IndexFunc(r.Steps, same), Line: first.Line, Peers: command.Each(first.Peers, short),
 	}
 	e := cmp.Or(first.Evidence, &record.Evidence{})
-	f.Messages = e.Messages
+	f.Messages, f.Subject, f.Members = e.Messages, short(e.Subject), first.AboutMembers
+	if first.LastChange != nil {
+		f.Changed = new(first.Focus().Microseconds())
+	}
+	if e.Subject != "" && first.Moment > 0 { // the rule has confirmed it later
+		f.At = first.Moment.Microseconds()
+		f.From = f.At
+	}
 	if len(e.Peers) == 0 { // a rule about states fails at once, and its events are only the latest ones
 		f.addProof(e.Events)
 	}
@@ -77,10 +89,10 @@ func (f *failure) addOperations(ops []record.Operation) {
 	}
 }
 
-// focus returns the time around which a full page keeps everything: the failure, or the end of the run.
+// focus returns the time around which a full page keeps everything: where it opens, or the end of the run.
 func (f *failure) focus(r *record.Run) time.Duration {
 	if f == nil {
 		return r.Duration
 	}
-	return time.Duration(f.At) * time.Microsecond
+	return time.Duration(*cmp.Or(f.Changed, &f.At)) * time.Microsecond
 }

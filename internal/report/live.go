@@ -26,19 +26,20 @@ type Shown struct {
 	log      []block     // guarded by mu; the events when the run is done
 	enc      *encoder    // guarded by mu
 	faults   liveFaults  // guarded by mu
+	states   liveStates  // guarded by mu
 	messages []message   // guarded by mu; all messages so far, with the IDs from 1
 	done     bool        // guarded by mu
 	now      string      // guarded by mu; the latest "now" message
 }
 
 type message struct {
-	kind string // "block", "steps", "lives", "faults", "now" or "done"
+	kind string // "block", "steps", "lives", "faults", "states", "now" or "done"
 	data []byte
 }
 
 func newShown(s *Site, run *record.Run) *Shown {
 	header := *run
-	header.Events, header.Steps, header.Lives, header.Over = nil, nil, nil, false
+	header.Events, header.Steps, header.Lives, header.Readings, header.Over = nil, nil, nil, nil, false
 	faults := liveFaults{book: record.New(record.Run{Peers: run.Peers})}
 	return &Shown{feed: newFeed(s.ctx), site: s, epoch: rand.Text(), run: &header, enc: newEncoder(), faults: faults}
 }
@@ -54,6 +55,9 @@ func (p *Shown) Follow(c record.Change) {
 	case c.Event != nil && c.Event.GetLogLine() == nil:
 		p.enc.follow(*c.Event)
 		p.faults.follow(c)
+		p.changed()
+	case c.Reading != nil:
+		p.states.follow(*c.Reading)
 		p.changed()
 	case c.Step != nil:
 		p.tell("steps", []record.Step{shortStep(*c.Step)})
@@ -87,6 +91,7 @@ func (p *Shown) Finish(run *record.Run, err error) {
 		result.Problems = append(slices.Clip(run.Problems), record.Problem{Text: err.Error()})
 	}
 	p.run, p.log, p.done, p.now = &result, []block{encodeRun(&result)}, true, ""
+	p.states = liveStates{}
 	result.Events = nil // p.log has them in less memory
 	p.tell("done", struct{}{})
 	p.mu.Unlock()
@@ -121,6 +126,9 @@ func (p *Shown) since(epoch string, after int) (messages []message, ok bool) {
 	}
 	if news := p.faults.news(); !p.done && news != nil {
 		p.tell("faults", news)
+	}
+	if news := p.states.news(); !p.done && news != nil {
+		p.tell("states", news)
 	}
 	if epoch != p.epoch || after < 0 || after > len(p.messages) {
 		return nil, false

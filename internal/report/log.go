@@ -170,6 +170,9 @@ func (c *encoder) about(e record.Event) (about, extra int) {
 		return c.word(e.GetShown().GetText()), c.word(e.GetShown().GetView())
 	}
 	_, line, _ := strings.Cut(event.Line(e.Event), " ")
+	if cmd := e.GetCommand(); cmd != nil { // the list of events folds commands that are alike in this
+		return c.word(line), c.word(cmd.GetLine() + " " + cmd.GetError())
+	}
 	return c.word(line), c.word(e.GetCustom().GetKind())
 }
 

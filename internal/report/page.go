@@ -19,7 +19,7 @@ import (
 // runFiles are the style and script files of the page.
 var runFiles = []string{
 	"page.css", "dom.js", "data.js", "axis.js", "faults.js", "rows.js", "lanes.js", "density.js", "diagram.js", "follow.js", "moment.js",
-	"bands.js", "program.js", "legend.js",
+	"bands.js", "program.js", "legend.js", "gossip.js", "states.js", "json.js", "state.js", "state.css",
 	"beliefs.js", "matrix.js", "spread.js", "curve.js", "steps.js", "list.js", "live.js",
 	"panels.css", "logs.js", "latency.js", "main.js",
 }
@@ -94,7 +94,7 @@ var symbols = map[record.Status]string{record.Passed: "✓", record.Failed: "✗
 const detailsShown = 60
 
 var helpers = template.FuncMap{
-	"took": command.Duration, "at": at, "clean": bounded, "counted": command.Counted, "lines": Lines, "barsOf": barsOf,
+	"took": command.Duration, "at": at, "clean": bounded, "short": short, "counted": command.Counted, "lines": Lines, "barsOf": barsOf,
 	"symbol": func(s record.Status) string { return symbols[s] },
 	"first":  func(lines []string) []string { return record.FirstLines(lines, detailsShown) },
 	"label":  func(s string) string { return cutTo(s, 64) }, // as many characters as fit above a chart

@@ -22,6 +22,7 @@ type trace struct {
 	Operations []operation `json:"operations"`
 	Truths     []truth     `json:"truths"`
 	Faults     []fault     `json:"faults"`
+	States     []subject   `json:"states"`
 	// LeftOut counts what the record lacks. NoRoom counts what only the page lacks.
 	LeftOut []string `json:"leftOut"`
 	NoRoom  []string `json:"noRoom"`
@@ -30,11 +31,12 @@ type trace struct {
 func traceOf(r *record.Run) trace {
 	t := trace{Failure: failureOf(r)}
 	focus := t.Failure.focus(r)
-	ops := thin(r.Operations, pageOperations, func(o record.Operation) time.Duration { return (o.Start - focus).Abs() })
+	polls := foldPolls(r)
+	ops := thin(polls, pageOperations, func(p poll) time.Duration { return max(p.Start-focus, focus-max(p.Start, p.End)) })
 	truths := thin(r.Truths, pageTruths, func(t record.Truth) time.Duration { return max(t.From-focus, focus-t.To) })
 	faults, noRoom := faultsOf(r, focus)
-	t.Operations, t.Truths, t.Faults = command.Each(ops, operationOf), command.Each(truths, truthOf), faults
-	if n := len(r.Operations) - len(ops); n > 0 {
+	t.Operations, t.Truths, t.Faults = command.Each(ops, poll.operation), command.Each(truths, truthOf), faults
+	if n := len(polls) - len(ops); n > 0 {
 		t.NoRoom = append(t.NoRoom, command.Counted(n, "operation"))
 	}
 	if n := len(r.Truths) - len(truths); n > 0 {
@@ -42,6 +44,9 @@ func traceOf(r *record.Run) trace {
 	}
 	if noRoom > 0 {
 		t.NoRoom = append(t.NoRoom, command.Counted(noRoom, "fault"))
+	}
+	if t.States, noRoom = statesOf(r, focus); noRoom > 0 {
+		t.NoRoom = append(t.NoRoom, command.Counted(noRoom, "reading"))
 	}
 	for _, what := range slices.Sorted(maps.Keys(r.LeftOut)) {
 		t.LeftOut = append(t.LeftOut, short(fmt.Sprint(r.LeftOut[what], " ", what)))
@@ -77,6 +82,7 @@ type operation struct {
 	Err      string `json:"err,omitempty"`
 	Outcome  string `json:"outcome"`
 	Workload int    `json:"workload,omitempty"`
+	Times    int    `json:"times,omitempty"` // how often it was repeated; the result is the last one
 }
 
 func operationOf(o record.Operation) operation {

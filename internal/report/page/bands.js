@@ -3,13 +3,13 @@
 // labels has the places of the texts in the timeline, so that none covers another.
 const labels = { taken: [], reset() { this.taken = []; } };
 
-// label writes a text if it has room there, and reports whether it had.
-function label(g, at, base, text, kind) {
-  const width = text.length * (kind === "of-fault" || kind === "of-message" ? 6.2 : 7);
+// label writes a text if it has room there, and reports whether it had. The rest follows in a lighter font.
+function label(g, at, base, text, kind, rest = "") {
+  const width = text.length * (["of-fault", "of-message", "of-change"].includes(kind) ? 6.2 : 7) + rest.length * 6.2;
   const from = Math.max(Math.min(at, geo.width - 8 - width), geo.label), to = from + width;
   if (geo.h < 28 || labels.taken.some((l) => Math.abs(l.base - base) < 11 && l.from < to + 4 && from < l.to + 4)) return false;
   labels.taken.push({ from, to, base });
-  g.append(svg("text", { x: from, y: base, class: "label " + kind }, text));
+  g.append(svg("text", { x: from, y: base, class: "label " + kind }, text, rest.trim() ? svg("tspan", null, rest) : null));
   return true;
 }
 

@@ -66,8 +66,8 @@ function plotCurve(p, wanted) {
 function drawCurve() {
   findNews();
   const p = news.list[news.picked];
-  offer("spread", Boolean(p));
-  if (!p) return;
+  offer("spread", Boolean(p) && (gossip.shown || !log.members));
+  if ($("spread").hidden) return;
   if (p.knew.length === 0) {
     show($("curve-table"));
     show($("curve-peers"));

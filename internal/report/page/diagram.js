@@ -116,6 +116,11 @@ function drawMoment(g) {
     g.append(svg("line", { x1: at, x2: at, y1: geo.top - 12, y2: geo.height - 18, class: "failure" }),
       svg("text", { x: at - 4, y: geo.top - 3, "text-anchor": "end", class: "halo of-failure" }, "✗ failure"));
   }
+  const changed = run.failure?.changed ?? NaN;
+  if (inView(changed, changed) && x(run.failure.at) - x(changed) > 60) {
+    g.append(svg("line", { x1: x(changed), x2: x(changed), y1: geo.top - 12, y2: geo.height - 18, class: "failure" }),
+      svg("text", { x: x(changed) - 4, y: geo.top - 3, "text-anchor": "end", class: "halo of-failure" }, "last change"));
+  }
   if (!inView(moment.t, moment.t)) return;
   const at = x(moment.t);
   g.append(titled(svg("line", { x1: at, x2: at, y1: 14, y2: geo.height - 18, class: "cursor" }), `the moment shown: ${seconds(moment.t)}`));
@@ -145,7 +150,7 @@ function drawDiagram() {
   drawSteps(g);
   drawSections(g);
   const { got, dropped } = arrowsOf(), parts = [];
-  const crowd = crowdOf(got, dropped, follow.message ? [] : marksOf(), customsOf(), barsOf());
+  const crowd = crowdOf(got, dropped, follow.message || log.own && !gossip.shown ? [] : marksOf(), customsOf(), barsOf());
   if (crowd.strips.length > 0) {
     const [c, pen] = canvas(geo.width, geo.height);
     drawDensity(pen, crowd.strips);
@@ -155,11 +160,11 @@ function drawDiagram() {
   for (const m of crowd.marks) drawMark(plot, m);
   drawBars(plot, crowd.bars);
   drawCustoms(plot, crowd.customs);
-  const hidden = drawTraces(plot);
+  const hidden = [...drawChanges(plot, crowd.customs.length === 0), ...drawTraces(plot)];
   drawMessages(plot, got, dropped, crowd.messages);
-  plot.append(...plot.querySelectorAll(".custom, .op.evidence, text")); // on top of the arrows
-  drawEnds(plot);
   drawMoment(plot);
+  plot.append(...plot.querySelectorAll(".custom, .op.evidence, text")); // on top of the arrows and lines
+  drawEnds(plot);
   g.append(plot);
   show(box, ...parts, g);
   drawLegend(plot, rules);
@@ -178,6 +183,7 @@ function sayWhatIsDrawn(words) {
 
 function sayWhatIsLeftOut() {
   const words = [], noRoom = [...log.left > 0 ? [counted(log.left, "event")] : [], ...run.noRoom || []];
+  if (subjects.left > 0) noRoom.push(counted(subjects.left, "reading"));
   if (run.leftOut) words.push(`The record of this run left out ${run.leftOut.join(", ")}.`);
   if (noRoom.length > 0) words.push(`This page has no room for ${noRoom.join(", ")}; events.jsonl and run.json have all.`);
   if (noRoom.length > 0 && !run.going) words.push(`It prefers what is near the ${run.failure ? "failure" : "end"}.`);

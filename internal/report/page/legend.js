@@ -10,6 +10,7 @@ const entries = [
   [".drop", [stroke("drop"), ["path", { d: "M14 4L20 10M14 10L20 4", class: "cross" }]], "dropped or refused"],
   [".connection", [stroke("connection")], "connection opened"],
   [".custom", centred([["polygon", { points: "0,-6 6,0 0,6 -6,0", class: "custom" }]]), "event of the program"],
+  [".changed", [["rect", { x: 9, y: 2, width: 3, height: 10, class: "changed" }]], "change of the state"],
   [".op.ok", swatch("op ok", 4), "operation"],
   [".op.failed", swatch("op failed", 4), "operation that failed"],
   [".op.unknown", swatch("op unknown", 4), "operation with unknown effect"],

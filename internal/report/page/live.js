@@ -30,6 +30,12 @@ function followRun(changed) {
     rows.known = -1;
     changed(false);
   });
+  source.addEventListener("states", (e) => {
+    const atEnd = moment.t >= span() * 0.999, news = JSON.parse(e.data);
+    takeStates(news.subjects);
+    subjects.left = news.left;
+    changed(atEnd);
+  });
   source.addEventListener("now", (e) => {
     const words = JSON.parse(e.data);
     $("now").textContent = words;

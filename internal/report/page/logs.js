@@ -26,8 +26,9 @@ function linesUntil({ of, found }, t) {
 function searchLogs() {
   const text = $("log-text").value, peer = $("log-peer").value;
   const pattern = logs.pattern = text ? new RegExp("(" + text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&") + ")", "i") : null;
+  const matches = (of, i) => (gossip.shown || !isGossipLine(of.text[i])) && (!pattern || pattern.test(of.text[i]) || pattern.test(of.level[i]));
   logs.columns = logs.peers.filter((of, i) => !peer || Number(peer) === i)
-    .map((of) => ({ of, found: [...of.t.keys()].filter((i) => !pattern || pattern.test(of.text[i]) || pattern.test(of.level[i])) }))
+    .map((of) => ({ of, found: [...of.t.keys()].filter((i) => matches(of, i)) }))
     .filter((c) => c.found.length > 0);
   const lines = logs.columns.reduce((sum, c) => sum + c.found.length, 0);
   $("log-count").textContent = `${counted(lines, "line")} of ${counted(logs.columns.length, "peer")}`;
@@ -71,7 +72,7 @@ function drawLogs() {
       el("h3", null, c.of.peer, " ", el("span", { class: "quiet" }, counted(c.found.length, "line"))),
       logHalf(c, at, "earlier"), el("div", { class: "log-moment" }, seconds(moment.t)), logHalf(c, at, "later"));
   });
-  show($("log-columns"), ...(columns.length ? columns : [el("p", { class: "empty" }, "No line matches.")]));
+  show($("log-columns"), ...(columns.length ? columns : [el("p", { class: "empty" }, logs.pattern ? "No line matches." : "The application has logged nothing.")]));
   $("log-back").disabled = !Number.isFinite(nextLine(-1));
   $("log-next").disabled = !Number.isFinite(nextLine(1));
 }
@@ -82,6 +83,9 @@ function steerLogs() {
   const leftOut = logs.peers.reduce((sum, l) => sum + l.before + l.after, 0);
   $("log-left").hidden = leftOut === 0;
   $("log-left").textContent = `The page has no room for ${counted(leftOut, "more line")}, and cannot search them: see events.jsonl.`;
+  const own = logs.peers.reduce((sum, l) => sum + (l.text || []).filter(isGossipLine).length, 0);
+  $("log-gossip").hidden = own === 0;
+  $("log-gossip").lastChild.textContent = `${counted(own, "line")} of peerlab’s own gossip`;
   logs.peers.forEach((l, i) => {
     log.end = Math.max(log.end, l.t.at(-1) ?? 0);
     $("log-peer").append(el("option", { value: i }, cut(l.peer, 40)));

@@ -1,10 +1,13 @@
 // What is drawn, and when.
 const redraw = later(drawDiagram);
-const redrawAll = later(() => { drawDiagram(); drawBeliefs(); drawCurve(); drawLatency(); });
-const redrawPanels = later(() => { drawLogs(); placeLatency(); });
+const drawAll = () => { drawDiagram(); drawState(); drawBeliefs(); drawCurve(); drawLatency(); };
+const redrawAll = later(drawAll);
+const redrawPanels = later(() => { drawState(); drawLogs(); placeLatency(); });
 const tellTables = later(() => { tellMessages(); tellFaults(); if ($("event-window").checked) drawList(); });
 
 axis.draws.push(redraw, tellTables);
+steerGossip();
+steerState();
 steerLogs();
 steerLatency();
 steer();
@@ -21,6 +24,8 @@ drawList();
 followRun((atEnd) => {
   if (axis.whole) lookAtAll();
   if (atEnd) showMoment(span());
+  offerGossip();
+  offerSubjects();
   offerKinds();
   if (list.from === 0) drawList();
   redrawAll();

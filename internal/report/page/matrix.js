@@ -104,8 +104,8 @@ function drawStrip() {
 }
 
 function drawBeliefs() {
-  offer("beliefs", log.members);
-  if (!log.members) return;
+  offer("beliefs", log.members && gossip.shown);
+  if ($("beliefs").hidden) return;
   const v = viewsAt(moment.t);
   drawStrip();
   const differ = log.lanes.filter((_, s) => v.differs(s)), inside = run.peers.filter((name) => v.inside[log.laneOf.get(name)]).length;

@@ -60,13 +60,17 @@ function momentOfURL() {
 }
 
 // showFailure zooms to the first failure. It shows less time around it if there are many messages.
+// If a state never came true, it shows the last change instead, together with the faults next to that.
 function showFailure() {
-  const { at, step, operations, messages } = run.failure;
-  const from = Math.min(run.failure.from, ...(messages ? log.messages.filter((m) => m.sent && proves.message(m)).map((m) => m.sent.t) : []));
+  const { changed, step, operations, messages } = run.failure, at = changed ?? run.failure.at;
+  const starts = changed === null ? [] : run.faults.map((f) => f.from).filter((t) => t <= run.failure.at);
+  const from = Math.min(changed ?? run.failure.from, starts.findLast((t) => t <= at) ?? at, ...(messages ? log.messages.filter((m) => m.sent && proves.message(m)).map((m) => m.sent.t) : []));
+  const to = starts.find((t) => t > at) ?? at;
   const crowded = (margin) => log.messages.filter((m) => m.sent && m.sent.t >= from - margin && m.sent.t <= at).length > 200;
   let margin = operations ? Math.max((at - from) / 2, 3e5) : 3e6;
   while (margin > Math.max((at - from) / 8, 2e4) && crowded(margin)) margin /= 2;
-  look(from - margin, Math.min(at + margin * (operations ? 1 : 0.3), span() + margin));
+  look(from - margin, Math.min(to + Math.max(margin * (operations ? 1 : 0.3), starts.length > 0 ? (to - from) / 5 : 0), span() + margin));
+  pickSubject(subjectNamed(run.failure.subject));
   showMoment(at, run.steps[step]);
 }
 

@@ -12,18 +12,20 @@ const proves = (() => {
 const customsOf = () => gather(log.customs.filter((e) => inView(e.t, e.t)),
   (e) => `${rows.at.get(e.n)} ${e.b} ${Math.round(x(e.t) / 4)} ${proves.event(e)}`);
 
-// drawCustoms names the evidence first and then the rare kinds, because not every name has room.
+// drawCustoms writes the kinds and values of events, as far as they have room: first of the evidence, then of the
+// events nearest to the moment.
 function drawCustoms(g, customs) {
-  const kinds = Map.groupBy(customs, ({ item }) => item.b), order = ({ item }) => (proves.event(item) ? 0 : kinds.get(item.b).length);
-  for (const { item: e, n } of customs.toSorted((a, b) => order(a) - order(b))) {
+  const order = ({ item }) => (proves.event(item) ? -1 : Math.abs(item.t - moment.t));
+  for (const [rank, { item: e, n }] of customs.toSorted((a, b) => order(a) - order(b)).entries()) {
     const kind = log.words[e.b], evidence = proves.event(e), size = geo.h < 15 ? 0.6 : 1;
     g.append(titled(svg("polygon", { points: "0,-6 6,0 0,6 -6,0", transform: `translate(${x(e.t)} ${y(e.n)}) scale(${size})`, class: evidence ? "custom evidence" : "custom" }),
       `${seconds(e.t)} ${e.n}${more(n)}: ${kind} ${tell(e)}`));
-    label(g, x(e.t) - 5, y(e.n) - 11, cut(evidence ? `${kind} ${tell(e)}` : kind, 40), evidence ? "of-evidence" : "of-event");
+    const write = (base) => label(g, x(e.t) - 5, base, cut(kind, 24), evidence ? "of-evidence" : "of-event", cut(" " + tell(e), 32));
+    if (!write(y(e.n) - 10) && geo.h > 40 && rank < 8) write(y(e.n) + 21); // more would look like those of the next lane
   }
 }
 
-const tellOperation = (o) => o.line + (o.err ? " ✗ " + o.err : o.to === null ? " did not end" : o.result ? " → " + o.result : "");
+const tellOperation = (o) => o.line + (o.times ? ` (${number(o.times)} times)` : "") + (o.err ? " ✗ " + o.err : o.to === null ? " did not end" : o.result ? " → " + o.result : "");
 // An operation without an end is drawn until its process ends.
 const barEnd = (o) => o.to ?? run.lives.find((l) => l.peer === o.peer && l.end && l.to >= o.from)?.to ?? span();
 // The commands that cause faults have no bars, because the faults have bands.

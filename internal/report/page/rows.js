@@ -60,6 +60,7 @@ function prepareRows() {
     for (const e of log.events) if (memberKinds.get(e.k) || messageKinds.has(e.k) || e.k === "fault") times.push(e.t);
     for (const s of run.steps) times.push(s.from, endOf(s));
     for (const e of [...log.customs, ...log.traces]) times.push(e.t);
+    for (const s of subjects.list) for (const r of s.changes) times.push(r.t);
     for (const o of [...run.operations, ...run.truths]) times.push(o.from, o.to ?? o.from);
     for (const l of run.lives) times.push(l.from, l.to);
   }

@@ -2,6 +2,7 @@
 package reporttest
 
 import (
+	"encoding/json"
 	"strings"
 	"time"
 
@@ -25,6 +26,8 @@ func HostileRun() *record.Run {
 	for i, s := range Hostile {
 		at := time.Duration(i) * ms
 		why := record.Explanation{Causes: []string{s}, Faults: []string{s}}
+		why.LastChange, why.Evidence = &record.Part{Text: s, At: &at}, &record.Evidence{Subject: s}
+		r.Readings = append(r.Readings, hostileReadings(s, at)...)
 		r.Peers = append(r.Peers, s)
 		r.Tags = append(r.Tags, s)
 		r.Sections = append(r.Sections, record.Section{Title: s})
@@ -53,4 +56,15 @@ func HostileRun() *record.Run {
 		}
 	}
 	return r
+}
+
+// hostileReadings uses a text in each part of a reading: as a field, as a value that changes, and in place of JSON.
+func hostileReadings(s string, at time.Duration) []record.Reading {
+	quoted, _ := json.Marshal(s) // strings can always be encoded
+	q := string(quoted)
+	var out []record.Reading
+	for i, value := range []string{s, "", strings.Repeat("[{", 3000), "{" + q + ":1}", "{" + q + ":[" + q + "]}"} {
+		out = append(out, record.Reading{Subject: s, Peer: s, At: at + time.Duration(i)*time.Millisecond, Value: value, Lack: s})
+	}
+	return out
 }

@@ -29,6 +29,8 @@ type Change struct {
 	Truth *Truth `json:",omitempty"`
 	// Reading differs from the one before it.
 	Reading *Reading `json:",omitempty"`
+	// Watch has ended.
+	Watch *Watch `json:",omitempty"`
 	// LeftOut is added to Run.LeftOut.
 	LeftOut map[string]uint64 `json:",omitempty"`
 	// TimedFault is due.
@@ -128,6 +130,8 @@ func (r *Run) apply(c Change) {
 		r.Truths = append(r.Truths, *c.Truth)
 	case c.Reading != nil:
 		r.Readings = append(r.Readings, *c.Reading)
+	case c.Watch != nil:
+		r.Watches = append(r.Watches, *c.Watch)
 	case c.LeftOut != nil:
 		sums := maps.Clone(c.LeftOut) // earlier copies of the run share the old map
 		for what, n := range r.LeftOut {

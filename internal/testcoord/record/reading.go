@@ -14,3 +14,10 @@ type Reading struct {
 	Value string `json:"value,omitempty"`
 	Lack  string `json:"lack,omitempty"`
 }
+
+// Watch is a time during which a rule has read a subject. At other times, a state may have changed unseen.
+type Watch struct {
+	Subject string        `json:"subject"`
+	From    time.Duration `json:"from_ns"`
+	To      time.Duration `json:"to_ns"`
+}

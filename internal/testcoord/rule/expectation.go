@@ -45,6 +45,7 @@ func (j *Judge) Expect(
 		}
 	}
 	w.subject = probes.subject(e.Text)
+	defer j.watched(w.subject, j.peers.Now())
 	for i, name := range names {
 		if probe, ok := probes[name]; ok {
 			w.asking.Go(func() { w.ask(ctx, limited, i, name, probe) })

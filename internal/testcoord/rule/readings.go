@@ -80,6 +80,13 @@ func readingOf(subject string, got expect.Sample, at time.Duration) record.Readi
 	return r
 }
 
+// watched records that a rule has read a subject from a time until now.
+func (j *Judge) watched(subject string, from time.Duration) {
+	if subject != "" {
+		j.book.Write(record.Change{Watch: &record.Watch{Subject: subject, From: from, To: j.peers.Now()}})
+	}
+}
+
 // explain adds the readings of some peers to the evidence of a verdict that fails.
 func (r *readings) explain(v *record.Verdict, subject string, peers []string) {
 	if subject == "" || v.Result == record.Held {

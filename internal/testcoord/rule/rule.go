@@ -100,6 +100,7 @@ func NewJudge(peers Peers, book *record.Book, seed uint64) *Judge {
 func (j *Judge) Await(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
 	ctx, stop := context.WithTimeout(ctx, r.Limit)
 	defer stop()
+	defer j.watched(r.subject(), j.peers.Now())
 	switch {
 	case r.probe().Basis == expect.Log:
 		return j.awaitTally(ctx, r)
@@ -123,6 +124,7 @@ func (j *Judge) Hold(ctx context.Context, r *Rule) record.Verdict {
 	if r.probe().Basis == expect.Log {
 		return j.holdTally(ctx, r, over)
 	}
+	defer j.watched(r.subject(), j.peers.Now())
 	v := j.holdSamples(ctx, r, over)
 	j.readings.explain(&v, r.subject(), r.Peers)
 	return v

@@ -43,7 +43,7 @@ func (s *Screen) line(format string, args ...any) { _, _ = fmt.Fprintf(s.out, fo
 
 // Follow prints a change of the run.
 func (s *Screen) Follow(c record.Change) {
-	if c.Event != nil || c.Life != nil || c.Operation != nil || c.Truth != nil || c.Reading != nil {
+	if c.Event != nil || c.Life != nil || c.Operation != nil || c.Truth != nil || c.Reading != nil || c.Watch != nil {
 		return // before locking, because a slow terminal may hold the lock
 	}
 	s.mu.Lock()

@@ -1,0 +1,208 @@
+package report
+
+import (
+	"cmp"
+	"encoding/json"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// Readings have their own room in a page.
+const (
+	pageStates = 2_000_000 // bytes
+	valueRunes = 2000      // of one field
+	fieldsMost = 40        // an object with more fields is shown in one piece
+	changesPer = 4         // changes within one field
+)
+
+// subject has the readings of one command or metric, for the scripts.
+type subject struct {
+	Name string `json:"name"`
+	// Members is set if it belongs to peerlab's own gossip.
+	Members bool `json:"members,omitempty"`
+	// Restless are the paths of clocks and counters.
+	Restless []string  `json:"restless,omitempty"`
+	Readings []reading `json:"readings,omitempty"`
+	// Watches are the times during which rules have read it. A live page has none.
+	Watches []span `json:"watches,omitempty"`
+}
+
+func subjectOf(name string, restless []string) subject {
+	restless = restless[:min(len(restless), fieldsMost*changesPer)]
+	return subject{Name: short(name), Members: record.NamesMembers(name), Restless: command.Each(restless, short)}
+}
+
+// restlessOf returns the clocks and counters whose changes would drown others. A value that is nothing but a
+// counter, such as a metric, has no others.
+func restlessOf(states record.States) []string {
+	for _, r := range states.Latest {
+		if f := fieldsOf(r.Value); len(f) == 1 && slices.Contains(states.Restless, f[0][0]) {
+			return nil
+		}
+	}
+	return states.Restless
+}
+
+// reading is a record.Transition for the scripts. JSON stays text, because scripts would round large numbers.
+type reading struct {
+	Peer string `json:"peer"`
+	At   int64  `json:"t"` // microseconds
+	// Fields has the names and values of an object. Any other value is one field without a name.
+	Fields  [][2]string `json:"fields,omitempty"`
+	Lack    string      `json:"lack,omitempty"`
+	Changes []change    `json:"changes,omitempty"`
+	// More counts the changes that are not listed.
+	More int `json:"more,omitempty"`
+	// Gap is set in place of changes for which the page has no room.
+	Gap bool `json:"gap,omitempty"`
+}
+
+// change is a record.Difference for the scripts.
+type change struct {
+	Path string `json:"path"`
+	Text string `json:"text"` // such as "1 → 2"
+	// Was is the old value, if it is short.
+	Was string `json:"was,omitempty"`
+}
+
+func readingOf(r record.Reading, differences []record.Difference) reading {
+	out := reading{Peer: short(r.Peer), At: r.At.Microseconds(), Fields: fieldsOf(r.Value), Lack: bounded(r.Lack)}
+	listed := map[string]int{} // by field
+	for _, d := range differences {
+		field := ""
+		if len(out.Fields) > 1 {
+			field, _, _ = strings.Cut(strings.ReplaceAll(d.Field, "[", "."), ".")
+		}
+		if listed[field]++; listed[field] > changesPer || len(listed) > 2*fieldsMost {
+			out.More++
+			continue
+		}
+		c := change{Path: short(d.Field), Text: short(record.Difference{From: d.From, To: d.To}.String())}
+		if len(d.From) <= 60 {
+			c.Was = short(d.From)
+		}
+		out.Changes = append(out.Changes, c)
+	}
+	return out
+}
+
+// fieldsOf splits a JSON object into its fields, in their order.
+func fieldsOf(value string) (fields [][2]string) {
+	if value == "" {
+		return nil
+	}
+	whole := [][2]string{{"", cutTo(value, valueRunes)}}
+	dec := json.NewDecoder(strings.NewReader(value))
+	if first, _ := dec.Token(); first != json.Delim('{') || !dec.More() {
+		return whole
+	}
+	for dec.More() {
+		token, _ := dec.Token()
+		name, ok := token.(string)
+		var field json.RawMessage
+		if !ok || dec.Decode(&field) != nil || len(fields) == fieldsMost {
+			return whole
+		}
+		fields = append(fields, [2]string{short(name), cutTo(string(field), valueRunes)})
+	}
+	return fields
+}
+
+// size returns the bytes that a reading takes in a page.
+func (r reading) size() int {
+	text, _ := json.Marshal(r) // strings and numbers can always be encoded
+	return len(text)
+}
+
+// candidate is a reading that asks for room in a page.
+type candidate struct {
+	record.Transition
+	subject int
+	// minor is set if only restless fields have changed.
+	minor bool
+	// distance is the time between the focus and the time in which the reading holds.
+	distance time.Duration
+	kept     *reading
+}
+
+// statesOf returns the readings of a run, and how many of them a page has no room for.
+func statesOf(r *record.Run, focus time.Duration) (subjects []subject, noRoom int) {
+	var all []*candidate
+	for i, name := range r.Subjects() {
+		states := r.States(name, math.MaxInt64)
+		states.Restless = restlessOf(states)
+		s := subjectOf(name, states.Restless)
+		s.Watches = watchesOf(r, name)
+		subjects = append(subjects, s)
+		all = append(all, candidatesOf(states, i, focus)...)
+	}
+	admit(all)
+	type series struct {
+		subject int
+		peer    string
+	}
+	inGap := map[series]bool{}
+	for _, c := range all {
+		s, of := &subjects[c.subject], series{c.subject, c.Peer}
+		if c.kept != nil {
+			s.Readings, inGap[of] = append(s.Readings, *c.kept), false
+			continue
+		}
+		if noRoom++; !c.minor && !inGap[of] { // otherwise, the old value would seem to hold
+			s.Readings, inGap[of] = append(s.Readings, reading{Peer: short(c.Peer), At: c.At.Microseconds(), Gap: true}), true
+		}
+	}
+	return subjects, noRoom
+}
+
+func watchesOf(r *record.Run, subject string) (spans []span) {
+	for _, w := range r.Watches {
+		if w.Subject == subject {
+			spans = append(spans, spanOf("", w.From, w.To, true))
+		}
+	}
+	return spans
+}
+
+// candidatesOf returns the transitions of one subject, with only their notable differences.
+func candidatesOf(states record.States, subject int, focus time.Duration) []*candidate {
+	out := make([]*candidate, len(states.Transitions))
+	next, nextMajor := map[string]time.Duration{}, map[string]time.Duration{} // by peer
+	for i, t := range slices.Backward(states.Transitions) {
+		t.Differences = states.Notable(t)
+		c := &candidate{Transition: t, subject: subject, minor: t.Value != "" && !t.Fresh && len(t.Differences) == 0}
+		until := next[t.Peer]
+		if next[t.Peer] = t.At; !c.minor {
+			until, nextMajor[t.Peer] = nextMajor[t.Peer], t.At
+		}
+		c.distance = max(0, t.At-focus, focus-cmp.Or(until, focus))
+		out[i] = c
+	}
+	return out
+}
+
+// admit keeps as many candidates as fit: first those that hold at the focus, then the changes near it, and
+// then the readings in which only clocks and counters differ.
+func admit(all []*candidate) {
+	class := func(c *candidate) int {
+		if c.minor && c.distance > 0 {
+			return 1
+		}
+		return 0
+	}
+	room := pageStates
+	for _, c := range slices.SortedStableFunc(slices.Values(all), func(a, b *candidate) int {
+		return cmp.Or(cmp.Compare(class(a), class(b)), cmp.Compare(a.distance, b.distance))
+	}) {
+		one := readingOf(c.Reading, c.Differences)
+		if room -= one.size(); room < 0 {
+			return
+		}
+		c.kept = &one
+	}
+}
