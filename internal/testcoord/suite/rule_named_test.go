@@ -3,6 +3,7 @@ package suite
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // fakeRules are the rules of the fake peers.
@@ -156,6 +158,10 @@ func TestReadings(t *testing.T) {
 	}
 	if subject := r.Invariants[0].Evidence.Subject; subject != "status" {
 		t.Errorf("the evidence names the subject %q, want status", subject)
+	}
+	untilTheViolation := func(w record.Watch) bool { return w.Subject == "status" && w.From == 0 && w.To > 4*time.Second }
+	if len(r.Watches) != 2 || !slices.ContainsFunc(r.Watches, untilTheViolation) {
+		t.Errorf("the watches are %v, want one for each invariant", r.Watches)
 	}
 }
 
