@@ -46,7 +46,7 @@ func (c *chord) Start(_ context.Context, peer app.Peer) error {
 	}
 	c.packets, c.created = newPackets(conn), make(chan struct{}, 1)
 	n := &node{
-		transport: c.packets, name: peer.Self().Name,
+		transport: c.packets, name: peer.Self().Name, random: rand.New(rand.NewPCG(rand.Uint64(), 0)),
 		emit: func(step string, fields ...any) { app.Emit(peer, step, fields...) },
 	}
 	c.node.Store(n)
@@ -80,9 +80,9 @@ func (c *chord) run(ctx context.Context, peer app.Peer, variant protocol, n *nod
 			if n.pointers().joined() {
 				variant.maintain(n)
 			} else if members := peer.Members(); c.allAnswer(members) {
-				variant.join(n, members[rand.N(len(members))].Name)
+				variant.join(n, members[n.random.IntN(len(members))].Name)
 			}
-			due = time.After(rand.N(2 * period))
+			due = time.After(time.Duration(n.random.Float64() * float64(2*period)))
 		}
 	}
 }

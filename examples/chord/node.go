@@ -1,6 +1,7 @@
 package main
 
 import (
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -45,8 +46,9 @@ type transport interface {
 // node has what the variants share.
 type node struct {
 	transport
-	name string
-	emit func(step string, fields ...any) // logs a change of the pointers
+	name   string
+	random *rand.Rand                       // for its steps only, so that they stay the same when explore removes faults
+	emit   func(step string, fields ...any) // logs a change of the pointers
 
 	mu    sync.Mutex
 	state pointers

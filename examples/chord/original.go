@@ -1,7 +1,5 @@
 package main
 
-import "math/rand/v2"
-
 // original is Chord as published, in the reading of Zave's model chordfull.als. Each pointer is
 // maintained by a step of its own.
 type original struct {
@@ -19,7 +17,7 @@ func (o original) join(n *node, contact string) {
 
 func (o original) maintain(n *node) {
 	steps := []func(*node){o.stabilize, o.reconcile, o.update, o.flush}
-	steps[rand.N(len(steps))](n)
+	steps[n.random.IntN(len(steps))](n)
 }
 
 // stabilize adopts the predecessor of the successor, if that is nearer.
