@@ -68,8 +68,8 @@ type Sample struct {
 	Result string
 	// Invalid is set if the peer cannot run the Question at all.
 	Invalid bool
-	// Since is when the peer was first found in this state. Look does not set it.
-	Since time.Duration
+	// Since is when True or Value last changed, and SeenSince when Seen did. Look sets neither.
+	Since, SeenSince time.Duration
 	// Number orders the samples of a run by when they were asked for. Look does not set it.
 	Number int64
 }

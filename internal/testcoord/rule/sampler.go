@@ -262,6 +262,9 @@ func (s *sampler) note(got expect.Sample, at time.Duration) {
 	} else if got.Presence != expect.Silent {
 		s.endTruth(p, at-p.took) // the state had ended when the peer was asked
 	}
+	if got.SeenSince = at; got.Seen == p.known.Seen && got.Life == p.known.Life {
+		got.SeenSince = max(got.Since, p.known.SeenSince) // Seen may show only a part of the value
+	}
 	p.counted = p.counted || got.Presence == expect.Answered
 	if p.latest = got; got.Presence != expect.Silent {
 		p.known = got

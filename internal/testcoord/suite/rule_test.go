@@ -55,6 +55,10 @@ func TestExpectCount(t *testing.T) {
 			src:  "alice,bob become leader / expect 1 of all within 1s role = leader",
 			want: says("not within 1s; it is true at alice, bob", `seen    alice  it has "leader", since 0.000 s`),
 		},
+		"a value changes, and the condition stays false": {
+			src:  "bob become tired 1s / expect 1 of all within 3s role = leader",
+			want: says(`seen    bob    it has "tired", since 1.0`),
+		},
 		"dead and frozen peers do not count": {
 			src: "all become leader / lab kill alice / lab freeze bob / expect 1 of alice,bob,carol role = leader",
 		},
@@ -67,11 +71,11 @@ func TestExpectCount(t *testing.T) {
 		},
 		"always": {
 			src:  "alice become leader / lab freeze carol / lab sleep 1s / lab thaw carol / bob become leader 1s / expect at most 1 of all always 5s role = leader",
-			want: says("it was true at alice (since 1.000 s) and bob (since 2.0", "fault   freeze carol, from 0.000 s to 1.000 s"),
+			want: says("it was true at alice (since 1.000 s) and bob (since 2.0", "fault   0.000 s  freeze carol, until 1.000 s"),
 		},
 		"always, too few": {
 			src:  "all become up / expect at least 2 of all always 5s role = up & / lab kill alice / lab sleep 1s / bob become down / wait",
-			want: says("too few peers: not at alice (since 0.", "bob (since 1.0", "fault   kill alice, since 0.000 s"),
+			want: says("too few peers: not at alice (since 0.", "bob (since 1.0", "fault   0.000 s  kill alice"),
 		},
 		"no answers": {src: "expect at most 1 of all within 1s fail = x", want: says("nothing to judge", "always fails"), empty: true},
 		"events": {src: "alice emit elected term=1 / expect 1 of all event elected as l / lab kill $l / bob emit elected term=2" +
