@@ -43,6 +43,8 @@ type Chaos struct {
 	real   bool // whether the time of the run is real
 	usual  bool // whether the line names no kinds
 	hasAt  bool // whether the line has "at WHO"
+
+	doubt string // a note, if the text after "when" ends like an option
 }
 
 var chaosOptions = []string{"every", "longest", "for"}
@@ -133,39 +135,13 @@ func (p *parser) chaosOptions(a *Chaos, l words.Line) (err error) {
 		case l.Is(0, "at") && !l.Is(1, "once"):
 			l, err = p.chaosAt(a, l)
 		case l.Is(0, "when"):
-			n := p.predicateEnd(l)
+			n := p.predicateEnd(a, l)
 			return cmp.Or(p.chaosOptions(a, l.After(n)), p.chaosAim(a, l.Part(1, n)))
 		default:
 			err, l = a.option(l.Part(0, min(2, len(l.Words)))), l.After(2)
 		}
 	}
 	return err
-}
-
-// predicateEnd returns the number of words before the options at the end of a line. A predicate can have any
-// words, so "at", "recovery" and "keeping" begin an option only if the right kind of word follows.
-func (p *parser) predicateEnd(l words.Line) int {
-	for length := 2; length <= 4 && length < len(l.Words); length++ {
-		n := len(l.Words) - length
-		if !slices.Contains(words.Operators, l.Words[n-1].Text) && p.isWholeOption(l.After(n)) ||
-			length == 2 && slices.ContainsFunc(chaosOptions, func(word string) bool { return l.Is(n, word) }) {
-			return p.predicateEnd(l.Part(0, n))
-		}
-	}
-	return len(l.Words)
-}
-
-// isWholeOption reports whether a line is one valid limit, or "at WHO" with known peers.
-func (p *parser) isWholeOption(l words.Line) bool {
-	if p.isLimit(l) {
-		rest, err := p.limit(&Limits{}, l)
-		return err == nil && len(rest.Words) == 0
-	}
-	who, rest := words.Who(l.After(1))
-	known := p.Names.Clone()
-	known.Closed = true
-	_, err := known.Select(who)
-	return l.Is(0, "at") && !l.Is(1, "once") && err == nil && len(rest.Words) == 0
 }
 
 // option parses "at once", "every D", "longest D" or "for D".
@@ -255,6 +231,9 @@ func (s *Suite) AllChaos(longest time.Duration) (line string, err error) {
 }
 
 func (a *Chaos) run(ctx context.Context, f *flow) error {
+	if a.doubt != "" {
+		f.Detail("%s", a.doubt)
+	}
 	h := fnv.New64a()
 	_, _ = fmt.Fprintf(h, "chaos %d %s", a.number, f.round)
 	random := rand.New(rand.NewPCG(f.opt.Seed, h.Sum64()))

@@ -220,8 +220,33 @@ func TestLimitsAndNames(t *testing.T) {
 			t.Errorf("%s: got %q, want only kills of %s", options, timedFaults(r), want)
 		}
 	}
-	for _, text := range []string{"at", "at home", "keeping calm", "recovery mode", "at most"} {
-		runSeed(t, 1, "peers a b\nall init\na become \""+text+"\"\nlab chaos freeze when answer role = "+text+" for 10s")
+}
+
+// TestChaosAfterText checks texts without quotes that end like an option. Released suites have them.
+func TestChaosAfterText(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{
+		"at", "at home", "at b", "at most", "keeping calm", "recovery mode", "look at b", "in recovery 5s",
+		"waits for a at b",
+	} {
+		r := runSeed(t, 1, "peers a b\nall init\na become \""+text+"\"\nlab chaos freeze when answer role = "+text+" for 10s")
+		if got := absences(r)[0].peer; got != "a" {
+			t.Errorf("%s: chaos hit %s, want a", text, got)
+		}
+	}
+	const head = "peers a b\nall init\nall become x\nlab chaos freeze "
+	for _, options := range []string{
+		`at b when answer role = x`, `when answer role = "x" at b`, `when answer role != "y" at b`,
+		`when answer role ~ /x/ at b`, `when answer role = x at b at most 1 down`, `at most 1 down when answer role = x at b`,
+	} {
+		r := runSeed(t, 1, head+options+" for 30s")
+		if slices.ContainsFunc(absences(r), func(a absence) bool { return a.peer != "b" }) {
+			t.Errorf("%s: got %q, want only faults at b", options, timedFaults(r))
+		}
+	}
+	for _, options := range []string{"when answer role = x at b", "when answer role != y at b"} {
+		l, _, _ := runSuite(t, head+options+" for 10s", testOptions{}, nil)
+		wantOutput(t, l, `"at b" is read as text; as an option, write it before "when"`)
 	}
 }
 

@@ -1,0 +1,81 @@
+package suite
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// predicateEnd returns the number of words of "when PREDICATE" at the start of a line. Options follow them.
+//
+// A text without quotes can end like an option: answer x = look at alice. "every", "longest", "for",
+// "at most N down" and "keeping RULE" always end it. "at WHO" and "recovery D" do that only if the line has
+// one of the last two.
+func (p *parser) predicateEnd(a *Chaos, l words.Line) int {
+	n := p.optionsStart(l)
+	end := len(l.Words)
+	for end > n && isTimeOption(l, end-2) {
+		end -= 2
+	}
+	limited := a.counts || a.Keeping != nil
+	for i := n; i < end; i++ {
+		limited = limited || p.isLimit(l.After(i)) && !l.Is(i, "recovery")
+	}
+	if n == end || limited || !endsWithBareText(l.Part(1, n)) {
+		return n
+	}
+	a.doubt = fmt.Sprintf(`%q is read as text; as an option, write it before "when"`, l.Part(n, end).Shown().V)
+	return end
+}
+
+// optionsStart returns the number of words before those at the end of a line that look like options.
+func (p *parser) optionsStart(l words.Line) int {
+	for length := 2; length <= 4 && length < len(l.Words); length++ {
+		n := len(l.Words) - length
+		isValue := isComparing(l.Words[n-1])
+		if length == 2 && isTimeOption(l, n) || !isValue && p.isWholeOption(l.After(n)) {
+			return p.optionsStart(l.Part(0, n))
+		}
+	}
+	return len(l.Words)
+}
+
+// isTimeOption reports whether word i is "every", "longest" or "for".
+func isTimeOption(l words.Line, i int) bool {
+	return slices.ContainsFunc(chaosOptions, func(word string) bool { return l.Is(i, word) })
+}
+
+// isWholeOption reports whether a line is one valid limit, or "at WHO" with known peers.
+func (p *parser) isWholeOption(l words.Line) bool {
+	if p.isLimit(l) {
+		rest, err := p.limit(&Limits{}, l)
+		return err == nil && len(rest.Words) == 0
+	}
+	who, rest := words.Who(l.After(1))
+	known := p.Names.Clone()
+	known.Closed = true
+	_, err := known.Select(who)
+	return l.Is(0, "at") && !l.Is(1, "once") && err == nil && len(rest.Words) == 0
+}
+
+// endsWithBareText reports whether a predicate compares an answer with a text that has no quotes or slashes.
+func endsWithBareText(l words.Line) bool {
+	op := slices.IndexFunc(l.Words, isComparing)
+	if op < 0 || op == len(l.Words)-1 || slices.Contains(expect.Names(), l.First()) {
+		return false
+	}
+	start := l.Words[op+1].Raw
+	if l.Is(op, "~") {
+		return !strings.ContainsAny(start[:1], `"'/`)
+	}
+	return (l.Is(op, "=") || l.Is(op, "!=")) && !strings.ContainsAny(start[:1], `"'`)
+}
+
+// isComparing reports whether a word is an operator or "~".
+func isComparing(w command.Word) bool {
+	return !w.Quoted && (w.Text == "~" || slices.Contains(words.Operators, w.Text))
+}
