@@ -24,7 +24,8 @@ type chaosLine struct {
 	background bool
 }
 
-// block returns the lines that replace it, with the same limits. If limit is not 0, steps wait no longer than that for them.
+// block returns the lines that replace it, with the same limits. If limit is not 0, steps wait no
+// longer than that for them.
 func (l *chaosLine) block(faults []record.TimedFault, limit time.Duration) []string {
 	span := l.Typed
 	switch {

@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -21,13 +22,17 @@ type Limits struct {
 	Recovery time.Duration
 	// Keeping asks some peers for their states. It may be nil.
 	Keeping func(ctx context.Context, names []string) (Survey, error)
+
+	kept      bool   // guarded by the lock of the table, like objection; whether Keeping has allowed a fault
+	objection string // why it has last refused one
 }
 
 // AnyNumber is the value of Limits.Most that sets no limit.
 const AnyNumber = -1
 
-// Survey reports whether a rule holds over the peers that were asked, without some of them.
-type Survey = func(without []string) (bool, error)
+// Survey judges a rule over the peers that were asked, without some of them. It returns why the rule does not
+// hold, or "".
+type Survey = func(without []string) (objection string, err error)
 
 // impose applies limits until lift is called. l may be nil.
 func (t *Table) impose(l *Limits) (lift func()) {
@@ -49,12 +54,22 @@ func (t *Table) imposed() []*Limits {
 	return slices.Clone(t.limits)
 }
 
+// neverKept returns the latest refusal, if the rule of some limits was asked and has never held. l may be nil.
+func (t *Table) neverKept(l *Limits) string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if l == nil || l.kept {
+		return ""
+	}
+	return l.objection
+}
+
 // decision decides which peers may go down at one moment. From its first question until close, no other
 // decision is made, so two lines cannot both take the last peer that a limit allows.
 type decision struct {
 	*play
 	hasTurn bool
-	surveys map[*Limits]Survey // so that the peers are asked only once
+	surveys map[*Limits]Survey // so that each decision asks the peers only once
 	// refusal says why the latest answer was no.
 	refusal string
 }
@@ -153,21 +168,37 @@ func (d *decision) fewEnough(limits []*Limits, victims []string) bool {
 	return true
 }
 
-func (d *decision) keeps(l *Limits, victims []string) (holds bool) {
-	var err error
+// keeps reports whether the rule of some limits holds if the victims go down.
+func (d *decision) keeps(l *Limits, victims []string) bool {
+	survey, err := d.survey(l)
+	if err != nil {
+		d.fail(err)
+		return false
+	}
+	down := d.downWith(l, victims)
+	objection, err := survey(down)
+	if err != nil {
+		d.fail(err)
+		return false
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if objection == "" {
+		l.kept = true
+		return true
+	}
+	d.refuse(l, "without %s, ", down)
+	d.refusal += objection
+	l.objection = d.refusal
+	return false
+}
+
+// survey asks the peers that are up for the rule of some limits, unless this decision has done so.
+func (d *decision) survey(l *Limits) (_ Survey, err error) {
 	if d.surveys[l] == nil {
 		d.surveys[l], err = l.Keeping(d.lasts, record.Without(d.crew.Present(), d.down.peers(l.Recovery)))
 	}
-	down := d.downWith(l, victims)
-	if err == nil && d.lasts.Err() == nil {
-		holds, err = d.surveys[l](down)
-	}
-	if err != nil {
-		d.fail(err)
-	} else if !holds {
-		d.refuse(l, "without %s, the rule does not hold, or a peer does not answer", down)
-	}
-	return holds && err == nil
+	return d.surveys[l], cmp.Or(err, context.Cause(d.lasts))
 }
 
 // downWith returns the peers that a limit would count as down, together with some victims.

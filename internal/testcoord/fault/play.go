@@ -39,9 +39,11 @@ type Played struct {
 	Faults []record.TimedFault
 	// Missed is set if faults were wanted, but none has reached anything.
 	Missed bool
-	// Refused is how often limits have prevented a fault, and Refusal names the limit of the latest time.
+	// Refused counts the faults that limits have prevented. Refusal is the reason for the latest of them.
 	Refused int
 	Refusal string
+	// NeverKept is a refusal by the rule of the span's limits, if that rule has allowed no fault at all.
+	NeverKept string
 	// Beyond describes the faults of a List that were left out, because they would have broken a limit.
 	Beyond []string
 }
@@ -78,8 +80,10 @@ func (t *Table) Play(ctx context.Context, span Span, source Source) (Played, err
 	source.supply(open, p)
 	<-open.Done()
 	p.active.Wait()
-	missed := (p.wanted || p.refused > 0) && !p.reached.Load()
-	return Played{p.faults, missed, p.refused, p.refusal, p.beyond}, context.Cause(p.lasts)
+	return Played{
+		Faults: p.faults, Missed: (p.wanted || p.refused > 0) && !p.reached.Load(),
+		Refused: p.refused, Refusal: p.refusal, NeverKept: t.neverKept(span.Limits), Beyond: p.beyond,
+	}, context.Cause(p.lasts)
 }
 
 // spend returns how long earlier rounds of a step have lasted, and adds this round.

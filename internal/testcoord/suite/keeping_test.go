@@ -53,8 +53,8 @@ func TestKeepingAsBlock(t *testing.T) {
 func TestKeepingFailsTheStep(t *testing.T) {
 	t.Parallel()
 	for lines, want := range map[string]string{
-		"lab kill a\nlab chaos kill at b keeping pairs for 9s":          `it caused no fault, because of "keeping pairs" (line 6): without a, b, the rule`,
-		"a dawdle 1h\nlab chaos kill at c keeping pairs for 9s":         "a peer does not answer",
+		"lab kill a\nlab chaos kill at b keeping pairs for 9s":          `it caused no fault, because of "keeping pairs" (line 6): without a, b, pairs is broken`,
+		"a dawdle 1h\nlab chaos kill at c keeping pairs for 9s":         "without c, a gives no answer within 1s",
 		"faults keeping pairs for 9s\nlab kill c,d at 1s for 1s\nend":   `"lab kill c,d at 1s for 1s" would break "keeping pairs"`,
 		"lab chaos kill when answer role != x keeping endless for 9s":   "rule endless does not end",
 		"faults keeping endless for 9s\nlab freeze c at 1s for 1s\nend": "rule endless does not end",
@@ -67,6 +67,21 @@ func TestKeepingFailsTheStep(t *testing.T) {
 	}
 	l, _, _ := runSuite(t, "peers alice bob\nbob become panics\nlab chaos kill at alice keeping panics for 9s", testOptions{}, nil)
 	wantOutput(t, l, "rule panics panicked: boom", record.StackLabel)
+}
+
+// TestKeepingThatNeverHolds checks that faults which take nobody down do not make up for such a rule.
+func TestKeepingThatNeverHolds(t *testing.T) {
+	t.Parallel()
+	for expression, want := range map[string]string{
+		`"too few"`: "odd is broken: too few", ".[].x": "expected an object", "empty": "no result",
+	} {
+		src := "rule odd = role jq '" + expression + "'\n" + pairs + "all become x\nlab chaos kill,latency every 1s keeping odd for 1m"
+		l, r, _ := runSuite(t, src, testOptions{}, nil)
+		if len(r.Failures()) != 1 || len(r.TimedFaults) == 0 {
+			t.Errorf("%s: got the failures %+v after %q, want one after some faults", expression, r.Failures(), timedFaults(r))
+		}
+		wantOutput(t, l, `no peer could go down, because of "keeping odd"`, want)
+	}
 }
 
 func TestLimitsAreOffered(t *testing.T) {

@@ -62,6 +62,8 @@ func (f *flow) play(ctx context.Context, s Span, source fault.Source) error {
 		}
 		return f.decide(record.Empty.Verdict(
 			`it caused no fault: %s were down or ran commands, or what follows "when" never happened`, peers))
+	case played.NeverKept != "":
+		return f.decide(record.Empty.Verdict("no peer could go down, because of %s", played.NeverKept))
 	case played.Refused > 0:
 		f.Detail("limits prevented %s, the last by %s", command.Counted(played.Refused, "fault"), played.Refusal)
 	}
