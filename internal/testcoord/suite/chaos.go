@@ -44,7 +44,7 @@ type Chaos struct {
 	usual  bool // whether the line names no kinds
 	hasAt  bool // whether the line has "at WHO"
 
-	doubt string // a note, if the text after "when" ends like an option
+	doubt string // a note, if the text after "when" has words like an option
 }
 
 var chaosOptions = []string{"every", "longest", "for"}
@@ -178,7 +178,8 @@ func (p *parser) chaosAim(a *Chaos, l words.Line) (err error) {
 	probes := p.probes()
 	probes.Env = probes.Negated() // if the state never comes, there are no faults
 	probe, err := words.Check(l, probes.Condition)
-	if a.State = &probe; err == nil && probe.V.Basis != expect.State {
+	a.State, a.doubt = &probe, doubtAbout(l)
+	if err == nil && probe.V.Basis != expect.State {
 		err = words.Wrong(l.Col(0), "",
 			"this is not the state of a peer; use a metric, members or a command: answer role = leader")
 	}

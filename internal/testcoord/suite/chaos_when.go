@@ -25,11 +25,21 @@ func (p *parser) predicateEnd(a *Chaos, l words.Line) int {
 	for i := n; i < end; i++ {
 		limited = limited || p.isLimit(l.After(i)) && !l.Is(i, "recovery")
 	}
-	if n == end || limited || !endsWithBareText(l.Part(1, n)) {
+	if limited || len(bareText(l.Part(1, n)).Words) == 0 {
 		return n
 	}
-	a.doubt = fmt.Sprintf(`%q is read as text; as an option, write it before "when"`, l.Part(n, end).Shown().V)
 	return end
+}
+
+// doubtAbout returns a note if the text of a predicate has words that may be meant as an option, or "".
+func doubtAbout(predicate words.Line) string {
+	text := bareText(predicate)
+	for i := 1; i < len(text.Words)-1; i++ {
+		if text.Is(i, "at") || text.Is(i, "recovery") || text.Is(i, "keeping") {
+			return fmt.Sprintf(`%q is read as text; as an option, write it before "when"`, text.After(i).Shown().V)
+		}
+	}
+	return ""
 }
 
 // optionsStart returns the number of words before those at the end of a line that look like options.
@@ -62,17 +72,17 @@ func (p *parser) isWholeOption(l words.Line) bool {
 	return l.Is(0, "at") && !l.Is(1, "once") && err == nil && len(rest.Words) == 0
 }
 
-// endsWithBareText reports whether a predicate compares an answer with a text that has no quotes or slashes.
-func endsWithBareText(l words.Line) bool {
+// bareText returns the text with which a predicate compares an answer, unless it has quotes or slashes.
+func bareText(l words.Line) (none words.Line) {
 	op := slices.IndexFunc(l.Words, isComparing)
 	if op < 0 || op == len(l.Words)-1 || slices.Contains(expect.Names(), l.First()) {
-		return false
+		return none
 	}
-	start := l.Words[op+1].Raw
-	if l.Is(op, "~") {
-		return !strings.ContainsAny(start[:1], `"'/`)
+	first := l.Words[op+1].Raw[0]
+	if first == '"' || first == '\'' || first == '/' && l.Is(op, "~") || strings.ContainsAny(l.Words[op].Text, "<>") {
+		return none
 	}
-	return (l.Is(op, "=") || l.Is(op, "!=")) && !strings.ContainsAny(start[:1], `"'`)
+	return l.After(op + 1)
 }
 
 // isComparing reports whether a word is an operator or "~".

@@ -244,9 +244,11 @@ func TestChaosAfterText(t *testing.T) {
 			t.Errorf("%s: got %q, want only faults at b", options, timedFaults(r))
 		}
 	}
-	for _, options := range []string{"when answer role = x at b", "when answer role != y at b"} {
-		l, _, _ := runSuite(t, head+options+" for 10s", testOptions{}, nil)
-		wantOutput(t, l, `"at b" is read as text; as an option, write it before "when"`)
+	for _, words := range []string{"at b", "at most 1", "keeping misspelled"} {
+		for _, test := range []string{"= x ", "!= y "} {
+			l, _, _ := runSuite(t, head+"when answer role "+test+words+" for 10s", testOptions{}, nil)
+			wantOutput(t, l, `"`+words+`" is read as text; as an option, write it before "when"`)
+		}
 	}
 }
 
