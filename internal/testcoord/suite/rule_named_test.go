@@ -182,7 +182,7 @@ func TestMistakesInNamedRules(t *testing.T) {
 		"rule r = role | jq true":                        "without the |",
 		"rule r = role jq length == 1":                   "single quotes",
 		"rule r = role jq 'length =='":                   "jq: unexpected EOF",
-		"rule r = role jq lenght":                        "function not defined: lenght/0",
+		"rule r = role jq size":                          "function not defined: size/0",
 		"rule r = role jq missing.jq":                    "missing.jq",
 		"rule r = rol jq true":                           `unknown command "rol"`,
 		"rule r = status json role jq true":              "the whole answer",
