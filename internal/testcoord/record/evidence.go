@@ -19,6 +19,8 @@ type Evidence struct {
 	Peers []string `json:"peers,omitempty"`
 	// Subject names the readings that the rule has judged.
 	Subject string `json:"subject,omitempty"`
+	// Asked has the peers of that rule. The readings of other peers may be out of date.
+	Asked []string `json:"asked,omitempty"`
 }
 
 // Evidence returns the operations and events of the violation, and the messages of these events.

@@ -3,6 +3,7 @@ package record
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -39,6 +40,9 @@ type Timeline struct {
 func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	evidence, faults := cmp.Or(failure.Evidence, &Evidence{}), r.FaultsBefore(failure.Moment)
 	states := r.States(evidence.Subject, failure.Moment)
+	if evidence.Asked != nil {
+		maps.DeleteFunc(states.Latest, func(peer string, _ Reading) bool { return !slices.Contains(evidence.Asked, peer) })
+	}
 	peers := states.choose(r.Peers, evidence.Peers)
 	changes, most := states.changes(peers, faults), changesShown
 	if len(changes) == 0 { // nothing could drown

@@ -94,7 +94,7 @@ func (r *readings) explain(v *record.Verdict, subject string, peers []string) {
 	}
 	r.flush(subject, peers)
 	v.Evidence = cmp.Or(v.Evidence, &record.Evidence{})
-	v.Evidence.Subject = subject
+	v.Evidence.Subject, v.Evidence.Asked = subject, peers
 }
 
 // flush writes the readings that had no room.
