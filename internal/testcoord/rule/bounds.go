@@ -27,13 +27,15 @@ type Bounds struct {
 func (r Bounds) counts() bool { return !r.Agree && !r.Named }
 
 // same reports whether a peer is in the same state in two samples. A peer that is dead or frozen is
-// the same as one at which the condition is false.
+// the same as one at which the condition is false. With Each, an error is the same as a wrong answer.
 func (r Bounds) same(a, b expect.Sample) bool {
 	switch {
 	case a.Presence == expect.Silent || b.Presence == expect.Silent:
 		return false
 	case r.counts() && !a.True && !b.True:
 		return true
+	case r.Each && a.True && b.True:
+		return a.Life == b.Life
 	}
 	return a.Presence == b.Presence && a.Life == b.Life && a.True == b.True && a.Value == b.Value
 }

@@ -17,6 +17,13 @@ const (
 	checkTime   = 500 * time.Millisecond
 )
 
+const (
+	// mostTries is how often one check of a named rule asks a peer that misses its answer.
+	mostTries = 5
+	// missTime is how long a command must fail until its peer no longer takes part in a violation.
+	missTime = time.Second
+)
+
 // confirm returns the samples that contradict the rule and have been unchanged since a time, or nil.
 //
 // A round alone proves nothing, because peers answer at different moments: a token may move between two
@@ -36,8 +43,8 @@ func (s *sampler) confirm(ctx context.Context, rule Bounds, since time.Duration)
 		probes[name] = probe
 	}
 	for n := 0; against != nil && s.checksAgain(n, start); n++ {
-		names, limit := s.half(against)
-		for _, got := range s.judge.sampleAll(ctx, limit, names, probes) {
+		names := s.half(against)
+		for _, got := range s.judge.sampleAll(ctx, s.patience(names), names, probes) {
 			if at := slices.Index(s.rule.Peers, got.Peer); !rule.same(steady[at], got) {
 				steady[at] = expect.Sample{}
 				s.note(got, s.now())
@@ -59,13 +66,11 @@ func (s *sampler) checksAgain(n int, start time.Duration) bool {
 func (s *sampler) confirmTogether(ctx context.Context, c *checker) (found finding) {
 	start, view := s.now(), s.samples()
 	for n := 0; n == 0 || found.wrong != "" && s.checksAgain(n, start); n++ {
-		names, limit := s.half(view)
+		names := s.half(view)
 		if n%4 == 3 {
-			names, limit = s.rule.Peers, s.patience(s.rule.Peers)
+			names = s.rule.Peers
 		}
-		for _, got := range s.judge.sampleAll(ctx, limit, names, s.rule.Probes) {
-			view[slices.Index(s.rule.Peers, got.Peer)] = got
-		}
+		s.refresh(ctx, view, names)
 		found = c.check(ctx, view)
 	}
 	for _, got := range view {
@@ -74,8 +79,28 @@ func (s *sampler) confirmTogether(ctx context.Context, c *checker) (found findin
 	return found
 }
 
-// half chooses at least one of the peers at random, and returns how long their answers may take.
-func (s *sampler) half(of []expect.Sample) (names []string, limit time.Duration) {
+// refresh replaces the samples of some peers in view. It asks a peer again if it has only missed this answer.
+// Otherwise, an occasional error or delay would end every confirmation.
+func (s *sampler) refresh(ctx context.Context, view []expect.Sample, names []string) {
+	for try := 0; try < mostTries && len(names) > 0; try++ {
+		fresh := s.judge.sampleAll(ctx, s.patience(names), names, s.rule.Probes)
+		for _, got := range fresh {
+			view[slices.Index(s.rule.Peers, got.Peer)] = got
+		}
+		names = peersOf(filter(fresh, s.missed))
+	}
+}
+
+// missed reports whether a sample lacks the answer of a peer that may have one the next time: the peer is silent,
+// or its command has only just begun to fail.
+func (s *sampler) missed(got expect.Sample) bool {
+	p := s.peers[got.Peer]
+	justBegun := hasAnswered(p.known) || s.now()-p.known.Since < missTime
+	return isSilent(got) || got.Presence == expect.Failed && p.counted && p.lastLife == got.Life && justBegun
+}
+
+// half chooses at least one of the peers at random.
+func (s *sampler) half(of []expect.Sample) (names []string) {
 	for len(names) == 0 {
 		for _, one := range of {
 			if s.chance.IntN(2) == 0 {
@@ -83,7 +108,7 @@ func (s *sampler) half(of []expect.Sample) (names []string, limit time.Duration)
 			}
 		}
 	}
-	return names, s.patience(names)
+	return names
 }
 
 // patience returns how long the answers of some peers may take.

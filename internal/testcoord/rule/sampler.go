@@ -64,6 +64,7 @@ type sampler struct {
 type sampled struct {
 	latest   expect.Sample
 	known    expect.Sample // the latest one that is not Silent
+	inTime   expect.Sample // the latest one that began in the rule's time
 	counted  bool          // whether any sample had an answer
 	lastLife int           // the life of the latest sample with an answer
 	breaks   bool          // whether known has broken the rule
@@ -264,6 +265,9 @@ func (s *sampler) note(got expect.Sample, at time.Duration) {
 	}
 	if got.SeenSince = at; got.Seen == p.known.Seen && got.Life == p.known.Life {
 		got.SeenSince = max(got.Since, p.known.SeenSince) // Seen may show only a part of the value
+	}
+	if got.Since <= s.last {
+		p.inTime = got
 	}
 	p.counted = p.counted || got.Presence == expect.Answered
 	if p.latest = got; got.Presence != expect.Silent {

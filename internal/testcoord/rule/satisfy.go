@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
@@ -65,7 +67,7 @@ func (h *holding) judgeTogether(ctx context.Context) {
 	}
 	found := h.checker.check(ctx, samples)
 	if found.wrong != "" && h.wrongSince < 0 {
-		h.wrongSince = slices.MaxFunc(samples, func(a, b expect.Sample) int { return cmp.Compare(a.Since, b.Since) }).Since
+		h.wrongSince = h.beginning(ctx)
 	}
 	if found.wrong != "" && h.wrongSince <= min(now-h.tolerate, h.last) {
 		suspicion := h.brokenTogether(found.wrong)
@@ -77,9 +79,20 @@ func (h *holding) judgeTogether(ctx context.Context) {
 	if found.right {
 		h.tests++
 	}
-	if found.wrong == "" && !slices.ContainsFunc(h.samples(), isSilent) {
+	if samples = h.samples(); !h.noteDoubt(samples) && found.wrong == "" && !slices.ContainsFunc(samples, h.missed) {
 		h.wrongSince = -1
 	}
+}
+
+// beginning returns since when the function rejects the answers. A silent peer may have delayed the judgement
+// beyond the rule's time. Answers with a clock are always new, so those from the end of that time then decide.
+func (h *holding) beginning(ctx context.Context) time.Duration {
+	since := slices.MaxFunc(h.samples(), func(a, b expect.Sample) int { return cmp.Compare(a.Since, b.Since) }).Since
+	inTime := command.Each(h.rule.Peers, func(name string) expect.Sample { return h.peers[name].inTime })
+	if since > h.last && h.checker.check(ctx, inTime).wrong != "" {
+		return h.last
+	}
+	return since
 }
 
 // brokenTogether returns the verdict for the latest samples, which the function of the rule has rejected.

@@ -64,9 +64,16 @@ func stateSpecs(p *fakePeer) []app.Spec {
 			role, _ := p.state.get()
 			return map[string]string{"role": role, "name": p.name}, nil
 		}),
-		spec("ticking", func(context.Context, *app.Env, []string) (any, error) { // no two answers are equal
-			role, _ := p.state.get()
-			return map[string]any{"role": role, "call": p.state.calls.Add(1)}, nil
+		spec("ticking", func(ctx context.Context, env *app.Env, _ []string) (any, error) { // no two answers are equal
+			role, err := role(ctx, env, nil)
+			call := p.state.calls.Add(1)
+			switch {
+			case role == "shaky" && call%5 == 0:
+				err = errFake
+			case role == "jerky" && call%5 == 0:
+				time.Sleep(300 * time.Millisecond)
+			}
+			return map[string]any{"role": role, "call": call}, err
 		}),
 		spec("fussy", func(context.Context, *app.Env, []string) (any, error) {
 			role, _ := p.state.get()

@@ -68,6 +68,36 @@ func TestSatisfy(t *testing.T) {
 	})
 }
 
+// The roles shaky and jerky make every fifth answer fail, or come late.
+func TestLapsesHideNoViolation(t *testing.T) {
+	t.Parallel()
+	const (
+		r    = `rule r = ticking jq 'map(select(.role != "")) | length < 2' / `
+		ever = r + "invariant all satisfy r / lab sleep 1s / "
+		lax  = r + "invariant all within 2s satisfy r / lab sleep 1s / "
+	)
+	runRules(t, map[string]ruleCase{
+		"errors":                       {src: ever + "alice,bob become shaky / lab sleep 3s", want: says("r is broken")},
+		"late answers":                 {src: ever + "alice,bob become jerky / lab sleep 3s", want: says("r is broken")},
+		"errors within":                {src: lax + "alice,bob become shaky / lab sleep 5s", want: says("since 1.0", "r is broken")},
+		"late answers within":          {src: lax + "alice,bob become jerky / lab sleep 5s", want: says("since 1.", "r is broken")},
+		"errors beside a right answer": {src: ever + "alice become shaky / lab sleep 3s"},
+		"errors at each peer": {
+			src:  "invariant all within 2s answer ticking json role != shaky / lab sleep 1s / bob become shaky / lab sleep 5s",
+			want: says("false at bob (since 1.0"),
+		},
+		"silent until after the time": {
+			src: r + "expect all always 2s satisfy r & / lab sleep 500ms / carol dawdle 2s / lab sleep 500ms / " +
+				"carol dawdle 0s / alice,bob become x / wait",
+			want: says("r is broken"),
+		},
+		"silent and wrong after the time": {
+			src: r + "expect all always 2s satisfy r & / lab sleep 500ms / carol dawdle 2s / lab sleep 500ms / " +
+				"carol dawdle 0s / alice,bob become x 1200ms / wait",
+		},
+	})
+}
+
 func TestJQ(t *testing.T) {
 	t.Parallel()
 	const (
@@ -130,7 +160,12 @@ func TestEachPeer(t *testing.T) {
 		"expect":                       {src: "all become up 2s / expect all within 10s answer status json role = up"},
 		"expect in vain":               {src: "alice,bob become up / expect all within 1s answer role = up", want: says("not within 1s", `carol  it has ""`)},
 		"expect of a dead peer":        {src: "all become up / lab kill bob / expect alice,bob answer role = up", want: says("bob was killed")},
-		"never":                        {src: "bob become up 1s / expect all never 2s answer role = up", want: says("became true at bob")},
+		"an answer from before a restart": {
+			src: "alice become up / expect alice,bob within 3s answer role = up & / lab sleep 1010ms / " +
+				"lab restart alice / alice dawdle 1s / bob become up / wait",
+			want: says("not within 3s"),
+		},
+		"never": {src: "bob become up 1s / expect all never 2s answer role = up", want: says("became true at bob")},
 	})
 }
 
@@ -162,6 +197,20 @@ func TestReadings(t *testing.T) {
 	untilTheViolation := func(w record.Watch) bool { return w.Subject == "status" && w.From == 0 && w.To > 4*time.Second }
 	if len(r.Watches) != 2 || !slices.ContainsFunc(r.Watches, untilTheViolation) {
 		t.Errorf("the watches are %v, want one for each invariant", r.Watches)
+	}
+}
+
+func TestFailureShowsNoOldReadings(t *testing.T) {
+	t.Parallel()
+	src := "peers alice bob\nall become old\nexpect all answer status json role = old\nall become new\n" +
+		"expect alice within 1s answer status json role = other\n"
+	l, _, err := runSuite(t, src, testOptions{}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantOutput(t, l, `{"name":"alice","role":"new"}`)
+	if out := l.out.String(); strings.Contains(out, `"name":"bob"`) {
+		t.Errorf("the failure shows a state of bob, whom it has not asked:\n%s", out)
 	}
 }
 
