@@ -62,7 +62,7 @@ func TestTimelineSaysWhatItCuts(t *testing.T) {
 		peer := fmt.Sprint("p", i)
 		r.Peers = append(r.Peers, peer)
 		for n := range 4 {
-			value := fmt.Sprintf("%q", fmt.Sprintf(`{"a": %d, "b": "%s"}`, n, strings.Repeat("x", 1000))) // a server's output
+			value := fmt.Sprintf("%q", fmt.Sprintf(`{"a": %d, "b": %q}`, n, strings.Repeat("x", 1000))) // a server's output
 			r.Readings = append(r.Readings, Reading{Subject: "get", Peer: peer, At: time.Duration(n) * time.Second, Value: value})
 		}
 	}
