@@ -67,7 +67,7 @@ func (d Difference) String() string {
 	if max(len(from), len(to)) > most && same > before {
 		from, to = append([]rune("…"), from[same-before:]...), append([]rune("…"), to[same-before:]...)
 	}
-	return strings.TrimPrefix(fmt.Sprintf("%s %s → %s", cut(d.Field, most), cut(string(from), most), cut(string(to), most)), " ")
+	return strings.TrimPrefix(fmt.Sprintf("%s %s → %s", Cut(d.Field, most), Cut(string(from), most), Cut(string(to), most)), " ")
 }
 
 // Readable returns JSON for people: a string that contains a JSON object or list becomes that object or list.

@@ -181,9 +181,10 @@ func (c Counts) String() string {
 }
 
 // Shorten cuts a text that is too long for a terminal.
-func Shorten(s string) string { return cut(s, 200) }
+func Shorten(s string) string { return Cut(s, 200) }
 
-func cut(s string, limit int) string {
+// Cut returns at most limit characters of a text, and "…" if it has more.
+func Cut(s string, limit int) string {
 	if r := []rune(s); len(r) > limit {
 		return string(r[:limit]) + "…"
 	}

@@ -183,7 +183,7 @@ func (r Reading) text() string {
 		return "no answer: " + Shorten(r.Lack)
 	}
 	if more := len([]rune(r.Value)) - valueShown; more > 0 {
-		return fmt.Sprintf("%s (%s)", cut(r.Value, valueShown), command.Counted(more, "more character"))
+		return fmt.Sprintf("%s (%s)", Cut(r.Value, valueShown), command.Counted(more, "more character"))
 	}
 	return r.Value
 }

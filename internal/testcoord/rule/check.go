@@ -17,8 +17,12 @@ import (
 
 // This file calls the function of a named rule, which is the user's code.
 
-// checkLimit is how long the function of a rule may take.
-const checkLimit = 10 * time.Second
+const (
+	// checkLimit is how long the function of a rule may take.
+	checkLimit = 10 * time.Second
+	// longestMessage limits the characters of its error.
+	longestMessage = 2000
+)
 
 // CheckError says that the function of a rule has panicked, hangs or does not end.
 type CheckError struct {
@@ -90,7 +94,7 @@ func (c *checker) findingOf(err error) finding {
 	case errors.Is(err, expect.ErrNoResult):
 		c.resultless = true
 	default:
-		return finding{wrong: c.probe.Name + " is broken: " + command.Clean(err.Error())}
+		return finding{wrong: c.probe.Name + " is broken: " + command.Clean(record.Cut(err.Error(), longestMessage))}
 	}
 	return finding{}
 }

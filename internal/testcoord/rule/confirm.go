@@ -18,7 +18,7 @@ const (
 )
 
 const (
-	// mostTries is how often one check of a named rule asks a peer that misses its answer.
+	// mostTries is how often one check asks a peer that misses its answer.
 	mostTries = 5
 	// missTime is how long a command must fail until its peer no longer takes part in a violation.
 	missTime = time.Second
@@ -43,8 +43,7 @@ func (s *sampler) confirm(ctx context.Context, rule Bounds, since time.Duration)
 		probes[name] = probe
 	}
 	for n := 0; against != nil && s.checksAgain(n, start); n++ {
-		names := s.half(against)
-		for _, got := range s.judge.sampleAll(ctx, s.patience(names), names, probes) {
+		for _, got := range s.recheck(ctx, s.half(against), probes) {
 			if at := slices.Index(s.rule.Peers, got.Peer); !rule.same(steady[at], got) {
 				steady[at] = expect.Sample{}
 				s.note(got, s.now())
@@ -70,7 +69,9 @@ func (s *sampler) confirmTogether(ctx context.Context, c *checker) (found findin
 		if n%4 == 3 {
 			names = s.rule.Peers
 		}
-		s.refresh(ctx, view, names)
+		for _, got := range s.recheck(ctx, names, s.rule.Probes) {
+			view[slices.Index(s.rule.Peers, got.Peer)] = got
+		}
 		found = c.check(ctx, view)
 	}
 	for _, got := range view {
@@ -79,16 +80,21 @@ func (s *sampler) confirmTogether(ctx context.Context, c *checker) (found findin
 	return found
 }
 
-// refresh replaces the samples of some peers in view. It asks a peer again if it has only missed this answer.
+// recheck returns new samples of some peers. It asks a peer again if it has only missed this answer.
 // Otherwise, an occasional error or delay would end every confirmation.
-func (s *sampler) refresh(ctx context.Context, view []expect.Sample, names []string) {
-	for try := 0; try < mostTries && len(names) > 0; try++ {
-		fresh := s.judge.sampleAll(ctx, s.patience(names), names, s.rule.Probes)
+func (s *sampler) recheck(ctx context.Context, names []string, probes Probes) (out []expect.Sample) {
+	for try := 1; len(names) > 0; try++ {
+		fresh := s.judge.sampleAll(ctx, s.patience(names), names, probes)
+		names = nil
 		for _, got := range fresh {
-			view[slices.Index(s.rule.Peers, got.Peer)] = got
+			if try < mostTries && s.missed(got) {
+				names = append(names, got.Peer)
+			} else {
+				out = append(out, got)
+			}
 		}
-		names = peersOf(filter(fresh, s.missed))
 	}
+	return out
 }
 
 // missed reports whether a sample lacks the answer of a peer that may have one the next time: the peer is silent,

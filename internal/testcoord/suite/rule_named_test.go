@@ -82,6 +82,10 @@ func TestLapsesHideNoViolation(t *testing.T) {
 		"errors within":                {src: lax + "alice,bob become shaky / lab sleep 5s", want: says("since 1.0", "r is broken")},
 		"late answers within":          {src: lax + "alice,bob become jerky / lab sleep 5s", want: says("since 1.", "r is broken")},
 		"errors beside a right answer": {src: ever + "alice become shaky / lab sleep 3s"},
+		"errors in a count": {
+			src:  "invariant at most 1 of all answer ticking json role = shaky / lab sleep 1s / alice,bob become shaky / lab sleep 3s",
+			want: says("it was true at alice"),
+		},
 		"errors at each peer": {
 			src:  "invariant all within 2s answer ticking json role != shaky / lab sleep 1s / bob become shaky / lab sleep 5s",
 			want: says("false at bob (since 1.0"),
@@ -113,10 +117,11 @@ func TestJQ(t *testing.T) {
 			src:  `rule r = status jq '.[] | if .role == "b" then "\(.name) is wrong" else true end' / ` + named + wait,
 			want: says("r is broken: bob is wrong"),
 		},
-		"printed JSON":  {src: `rule r = agree jq '[.[].n] == [1, 1, 1]' / all become '{"n": 1}' / ` + wait},
-		"large numbers": {src: differ + "alice become 9007199254740992 / bob become 9007199254740993 / carol become 1 / " + wait},
-		"a typo":        {src: `rule r = status jq '.bob.rol' / ` + wait, want: says("the expression gave null")},
-		"an error":      {src: `rule r = status jq '.[].rol[]' / ` + wait, want: says("jq: cannot iterate over: null")},
+		"a long message": {src: `rule r = role jq '"x" * 5000' / ` + wait, want: says("xx…")},
+		"printed JSON":   {src: `rule r = agree jq '[.[].n] == [1, 1, 1]' / all become '{"n": 1}' / ` + wait},
+		"large numbers":  {src: differ + "alice become 9007199254740992 / bob become 9007199254740993 / carol become 1 / " + wait},
+		"a typo":         {src: `rule r = status jq '.bob.rol' / ` + wait, want: says("the expression gave null")},
+		"an error":       {src: `rule r = status jq '.[].rol[]' / ` + wait, want: says("jq: cannot iterate over: null")},
 		"no result": {
 			src:  `rule r = status jq '.[] | select(.rol) | "bad"' / invariant all satisfy r / all noop`,
 			want: says("the expression gave no result", "// true"), empty: true,
