@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/peer"
 )
 
@@ -150,6 +151,30 @@ func TestHandlerAndLog(t *testing.T) {
 	}
 	if !strings.Contains(log.String(), "level=DEBUG") {
 		t.Errorf("the log has no line of this peer: %s", &log)
+	}
+}
+
+// envReader reads a variable when it starts.
+type envReader struct{ got string }
+
+func (*envReader) Name() string               { return "reader" }
+func (*envReader) Commands() []app.Spec       { return nil }
+func (*envReader) Stop(context.Context) error { return nil }
+
+func (r *envReader) Start(_ context.Context, p app.Peer) error {
+	r.got = app.Getenv(p, "READS")
+	return nil
+}
+
+func TestGetenv(t *testing.T) {
+	t.Setenv("READS", "local")
+	var reader envReader
+	p, err := peer.Start(t.Context(), peer.Config{Name: "a", Listen: "127.0.0.1:0", Gossip: "127.0.0.1:0"}, &reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := p.Close(); err != nil || reader.got != "local" {
+		t.Errorf("got %q and %v, want local", reader.got, err)
 	}
 }
 
