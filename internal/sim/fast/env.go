@@ -4,29 +4,41 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 )
 
-// getenv returns the function behind app.Getenv, for a peer with these variables as NAME=VALUE. The
+// envWatch finds out whether the variables of a suite have reached its applications.
+type envWatch struct {
+	read       sync.Map    // the names that applications have passed to app.Getenv
+	started    atomic.Bool // an application has started
+	stepFailed atomic.Bool
+}
+
+// getter returns the function behind app.Getenv, for a peer with these variables as NAME=VALUE. The
 // peer does not see the environment of this process, which all peers share.
-func (s *simulation) getenv(env []string) func(name string) string {
+func (w *envWatch) getter(env []string) func(name string) string {
 	values := map[string]string{}
 	for _, variable := range env {
 		name, value, _ := strings.Cut(variable, "=")
 		values[name] = value
 	}
 	return func(name string) string {
-		s.envRead.Store(name, true)
+		w.read.Store(name, true)
 		return values[name]
 	}
 }
 
-// checkEnvRead returns an error if the suite sets a variable that no peer has read with app.Getenv.
+// check returns an error if env has a variable that no peer has read with app.Getenv.
 // The application may use os.Getenv instead, and the run has then tested another variant.
-func (s *simulation) checkEnvRead() error {
+func (w *envWatch) check(env []string) error {
+	if w.stepFailed.Load() && !w.started.Load() {
+		return nil // the run has failed before an application could read them all
+	}
 	var unread []string
-	for _, variable := range s.suite.Program.Env {
+	for _, variable := range env {
 		name, _, _ := strings.Cut(variable, "=")
-		if _, read := s.envRead.Load(name); !read && !slices.Contains(unread, name) {
+		if _, read := w.read.Load(name); !read && !slices.Contains(unread, name) {
 			unread = append(unread, name)
 		}
 	}

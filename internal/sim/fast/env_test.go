@@ -50,3 +50,25 @@ func TestEnv(t *testing.T) {
 		})
 	}
 }
+
+func TestUnreadEnvInFailedRun(t *testing.T) {
+	const fails = "expect alice within 1s event painted colour=red\n"
+	for _, tt := range []struct {
+		name, steps string
+		refused     bool
+	}{
+		{"before an application has started", fails + "alice init\n", false},
+		{"after it has started", "alice init\n" + fails, true},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			spec, book := specOfText(t, "x.lab", "env SIZE = 3\npeers alice\n"+tt.steps, nil), record.New(record.Run{})
+			var err error
+			Bubble(t, func() {
+				_, err = Run(context.Background(), spec, []func() app.App{func() app.App { return painter{} }}, book.Write)
+			})
+			if run := book.Run(); (err != nil) != tt.refused || run.Over == tt.refused || run.OK() {
+				t.Errorf("got the error %v, and a record with Over %v and OK %v", err, run.Over, run.OK())
+			}
+		})
+	}
+}
