@@ -126,6 +126,13 @@ func (c *chord) create(_ context.Context, _ *app.Env, args app.Args) (any, error
 		return nil, app.ErrNotStarted
 	}
 	founders := strings.Split(args.String("founders"), ",")
+	for _, name := range founders {
+		if _, err := parseID(name); err != nil {
+			return nil, err
+		}
+	}
+	slices.SortFunc(founders, compareIDs)
+	founders = slices.Compact(founders)
 	if !slices.Contains(founders, n.name) {
 		return nil, errors.New("this peer is not among the founders")
 	}

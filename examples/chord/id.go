@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -20,6 +21,8 @@ func id(name string) uint8 {
 	n, _ := parseID(name)
 	return n
 }
+
+func compareIDs(a, b string) int { return cmp.Compare(id(a), id(b)) }
 
 func nameOf(id uint8) string { return fmt.Sprint("p", id) }
 

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 )
@@ -11,7 +10,7 @@ type network map[string]pointers
 
 // members returns the names in the order of their identifiers.
 func (w network) members() []string {
-	return slices.SortedFunc(maps.Keys(w), func(a, b string) int { return cmp.Compare(id(a), id(b)) })
+	return slices.SortedFunc(maps.Keys(w), compareIDs)
 }
 
 // best returns the first live successor of a member, or "".

@@ -10,13 +10,22 @@ import (
 
 func TestRestart(t *testing.T) { labtest.Run(t, "testdata/restart.lab", newChord) }
 
-// TestOriginalBreaks searches many seeds, because --fast does not repeat its runs. Most of them fail.
+// TestOriginalBreaks searches many seeds, because --fast does not repeat its runs. About one in six fails.
 func TestOriginalBreaks(t *testing.T) {
 	t.Parallel()
 	out, _ := exec.CommandContext(t.Context(), "go", "run", ".", "coordinator", "run", "--runner", "sim", "--fast",
 		"--until-failure", "--repeat", "100", "original.lab").CombinedOutput()
 	if !regexp.MustCompile(`one-ring is broken: `).Match(out) {
 		t.Errorf("want a broken ring in\n%s", out)
+	}
+}
+
+// TestVariantReachesProcesses sets a wrong variant, which only a peer that has read it can refuse.
+func TestVariantReachesProcesses(t *testing.T) {
+	t.Parallel()
+	out, _ := exec.CommandContext(t.Context(), "go", "run", ".", "coordinator", "run", "--set", "variant=other", "original.lab").CombinedOutput()
+	if !regexp.MustCompile(`VARIANT is "other"`).Match(out) {
+		t.Errorf("want a refused variant in\n%s", out)
 	}
 }
 
