@@ -16,6 +16,9 @@ const stackShown = 80
 
 // setStack keeps the place where the command panicked or waits. The caller holds the lock.
 func (k *call) setStack(text string) {
+	if text == "" { // it waits outside of the user's code
+		return
+	}
 	k.stack = command.Each(record.FirstLines(strings.Split(text, "\n"), stackShown), func(line string) string {
 		return record.StackLabel + cutLine(line)
 	})
