@@ -67,7 +67,22 @@ func (d Difference) String() string {
 	if max(len(from), len(to)) > most && same > before {
 		from, to = append([]rune("…"), from[same-before:]...), append([]rune("…"), to[same-before:]...)
 	}
-	return strings.TrimPrefix(fmt.Sprintf("%s %s → %s", Cut(d.Field, most), Cut(string(from), most), Cut(string(to), most)), " ")
+	text := fmt.Sprintf("%s %s → %s", Cut(d.Field, most), Cut(string(from), most), Cut(string(to), most))
+	return escaped(strings.TrimPrefix(text, " "))
+}
+
+// escaped writes the characters that a terminal must not get as JSON does. Without them, a change could look
+// like none.
+func escaped(text string) string {
+	var out strings.Builder
+	for _, r := range text {
+		if command.Clean(string(r)) == string(r) {
+			out.WriteRune(r)
+		} else {
+			_, _ = fmt.Fprintf(&out, `\u%04x`, r)
+		}
+	}
+	return out.String()
 }
 
 // Readable returns JSON for people: a string that contains a JSON object or list becomes that object or list.

@@ -62,7 +62,7 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	count(len(changes)-len(out.Changes), "earlier change")
 	count(len(states.Latest)-len(peers), "more peer")
 	if len(states.Restless) > 0 {
-		names := command.Each(states.Restless, func(field string) string { return cmp.Or(Shorten(field), "the value") })
+		names := command.Each(states.Restless, func(field string) string { return cmp.Or(escaped(Shorten(field)), "the value") })
 		out.leftOut = append(out.leftOut, "the constant changes of "+JoinFirst(names, fieldsShown, ", "))
 	}
 	return out
@@ -183,9 +183,9 @@ func (r Reading) text() string {
 		return "no answer: " + Shorten(r.Lack)
 	}
 	if more := len([]rune(r.Value)) - valueShown; more > 0 {
-		return fmt.Sprintf("%s (%s)", Cut(r.Value, valueShown), command.Counted(more, "more character"))
+		return fmt.Sprintf("%s (%s)", escaped(Cut(r.Value, valueShown)), command.Counted(more, "more character"))
 	}
-	return r.Value
+	return escaped(r.Value)
 }
 
 // changes describes the transitions of some peers. It leaves out restless fields, and what the faults say already.

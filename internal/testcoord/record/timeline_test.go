@@ -129,3 +129,19 @@ func TestTimelineUnderManyFaults(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestTimelineEscapesControlCharacters(t *testing.T) {
+	t.Parallel()
+	r := &Run{Peers: []string{"a"}, Duration: time.Second, Readings: []Reading{
+		{Subject: "get", Peer: "a", Value: `{"\u001b[2J\n":"x"}`},
+		{Subject: "get", Peer: "a", At: time.Second, Value: `{"\u001b[2J\n":"x` + "\u009b\u202e" + `"}`},
+	}}
+	want := []string{
+		`change  1.000 s  a  \u001b[2J\u000a "x" → "x\u009b\u202e"`,
+		`last    change at 1.000 s: a changed its answer to get`,
+		`state   a  {"\u001b[2J\n":"x\u009b\u202e"}`,
+	}
+	if diff := cmp.Diff(want, explained(r, "get")); diff != "" {
+		t.Error(diff)
+	}
+}
