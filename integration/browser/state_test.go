@@ -208,3 +208,19 @@ func TestBrowserSaysWhichReadingsAreLeftOut(t *testing.T) {
 	}
 	b.quiet(url)
 }
+
+func TestBrowserShowsTextsByLine(t *testing.T) {
+	g := newGenerator(1, "text", 1)
+	for i, role := range []string{"slave", "slave", "slave", "master", "master", "master", "master", "master"} {
+		value := fmt.Sprintf(`"time:%d\r\nrole:%s\r\ndir:\"c:\\new\""`, i, role)
+		g.Run.Readings = append(g.Run.Readings, record.Reading{Subject: "info", Peer: "alice", At: time.Duration(i+1) * ms, Value: value})
+	}
+	b := openTab(t, 1280, 900)
+	b.open(pageOf(t, g.Finish(time.Second)))
+	b.shows("#state-table .since", `since 0.004 s, role was "slave"`)
+	b.shows("#state-story .newest", `0.004 s | alice | role "slave" → "master"`)
+	want := "time:7\nrole:master\ndir:\"c:\\new\""
+	if got := eval[string](b, `document.querySelector(".json").textContent`); got != want {
+		t.Errorf("the value is shown as\n%s\nwant\n%s", got, want)
+	}
+}

@@ -2,8 +2,9 @@
 const INLINE = 48; // characters
 
 // pretty returns the nodes of a value. Short objects and lists of plain values stay in one line. mark may turn a
-// string into an element.
+// string into an element. A text of several lines is shown as such.
 function pretty(text, mark) {
+  if (/^"(?:[^\\]|\\[^n])*\\n/.test(text)) return [linesOf(text)];
   const tokens = text.match(/"(?:[^"\\]|\\.)*"?|[{}[\],:]|[^"{}[\],:]+/g) || [];
   const broken = new Set(), open = []; // the indexes of the brackets that break lines, and the open brackets
   let length = 0;
@@ -29,4 +30,10 @@ function pretty(text, mark) {
     else write(token === ":" ? ": " : token);
   });
   return out;
+}
+
+// linesOf returns a JSON string without its quotes, and with real line breaks.
+function linesOf(text) {
+  const plain = { "\\r\\n": "\n", "\\n": "\n", "\\t": "\t", '\\"': '"', "\\\\": "\\", '"': "" };
+  return text.replace(/\\r\\n|\\.|"/g, (s) => plain[s] ?? s);
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,7 +23,7 @@ type Difference struct {
 }
 
 // Differences compares two values in compact JSON by field. A list is one field, unless it has objects and
-// keeps its length.
+// keeps its length. In a text of several lines, each line is a field.
 func Differences(from, to string) []Difference { return differences("", from, to, 0) }
 
 func differences(field, from, to string, depth int) (out []Difference) {
@@ -45,8 +46,46 @@ func differences(field, from, to string, depth int) (out []Difference) {
 		}
 		return out
 	}
+	if a, b, ok := parseBoth[string](`"`, from, to); ok && hasLines(a) && hasLines(b) {
+		return lineDifferences(field, a, b)
+	}
 	return []Difference{{field, from, to}}
 }
+
+func hasLines(text string) bool { return strings.Contains(strings.TrimSpace(text), "\n") }
+
+// lineDifferences compares two texts by the names of their lines.
+func lineDifferences(field, from, to string) (out []Difference) {
+	oldNames, old := namedLines(from)
+	names, values := namedLines(to)
+	gone := slices.DeleteFunc(oldNames, func(name string) bool { return values[name] != "" })
+	for _, name := range append(names, gone...) {
+		if old[name] != values[name] {
+			out = append(out, Difference{strings.TrimPrefix(field+"."+name, "."), old[name], values[name]})
+		}
+	}
+	return out
+}
+
+// namedLines splits lines such as "role:master", "role=master" or "STAT uptime 3" into names and quoted values.
+// A line without a name of its own is called by its number.
+func namedLines(text string) (names []string, values map[string]string) {
+	values = map[string]string{}
+	for i, line := range strings.Split(text, "\n") {
+		if line = strings.TrimSpace(line); line == "" {
+			continue
+		}
+		name, value := fmt.Sprint("line ", i+1), line
+		if m := namedLine.FindStringSubmatch(line); m != nil && values[m[1]+m[2]] == "" {
+			name, value = m[1]+m[2], m[3]
+		}
+		names, values[name] = append(names, name), strconv.Quote(value)
+	}
+	return names, values
+}
+
+// namedLine matches a name that ends at the first ":" or "=", or else at the last space.
+var namedLine = regexp.MustCompile(`^(?:([^:={]+?)\s*[:=]|(.*\S)\s)\s*(.*)$`)
 
 // parseBoth parses two values if both have the prefix.
 func parseBoth[T any](prefix, from, to string) (a, b T, ok bool) {

@@ -47,12 +47,24 @@ func (r *Run) States(subject string, moment time.Duration) States {
 	return s
 }
 
-// Notable returns the differences of a transition, without those of restless fields.
+// Notable returns the differences of a transition, without those of restless fields. Readers show only the
+// first ones, so fields that come or go are behind the others. Those that may yet turn out to be clocks are last.
 func (s States) Notable(t Transition) []Difference {
-	return slices.DeleteFunc(slices.Clone(t.Differences), func(d Difference) bool {
+	out := slices.DeleteFunc(slices.Clone(t.Differences), func(d Difference) bool {
 		_, found := slices.BinarySearch(s.Restless, d.Field)
 		return found
 	})
+	rank := func(d Difference) int {
+		switch {
+		case d.From == "" || d.To == "":
+			return 1
+		case d.grows():
+			return 2
+		}
+		return 0
+	}
+	slices.SortStableFunc(out, func(a, b Difference) int { return cmp.Compare(rank(a), rank(b)) })
+	return out
 }
 
 // pace says when a field is restless: it changes this often at one peer, and its pauses are at most this long
@@ -115,12 +127,12 @@ func (p pace) keptBy(changes map[string][]time.Duration, answering map[string]ti
 
 // grows reports whether a field is a number that has grown, or a text that looks like a time or a duration.
 func (d Difference) grows() bool {
-	from, errFrom := strconv.ParseFloat(d.From, 64)
-	to, errTo := strconv.ParseFloat(d.To, 64)
+	text := strings.Trim(d.To, `"`)
+	from, errFrom := strconv.ParseFloat(strings.Trim(d.From, `"`), 64)
+	to, errTo := strconv.ParseFloat(text, 64)
 	if errFrom == nil && errTo == nil {
 		return to >= from // large numbers may be rounded to the same
 	}
-	text := strings.Trim(d.To, `"`)
 	_, errTime := time.Parse(time.RFC3339Nano, text)
 	_, errDuration := time.ParseDuration(text)
 	return errTime == nil || errDuration == nil

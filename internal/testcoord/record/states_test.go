@@ -22,6 +22,10 @@ func TestDifferencesNameTheFields(t *testing.T) {
 		{`{"a":{"b":1},"c":1}`, `{"a":{"b":null},"d":2}`, `a.b 1 → null; c 1 → (none); d (none) → 2`},
 		{`[{"n":1},{"n":2}]`, `[{"n":1},{"n":3}]`, `[1].n 2 → 3`},
 		{`[` + long + `"a"]`, `[` + long + `"b"]`, `…ntry","entry","a"] → …ntry","entry","b"]`},
+		{`"# Server\r\nrole:slave\r\nhost: a:1\r\nn=1"`, `"# Server\r\nrole:master\r\nn = 1"`, `role "slave" → "master"; host "a:1" → (none)`},
+		{`{"out":"STAT up 1\nn{a=\"b\"} 1"}`, `{"out":"STAT up 2\nn{a=\"b\"} 3"}`, `out.STAT up "1" → "2"; out.n{a="b"} "1" → "3"`},
+		{`"slave\nx:1\nx:2"`, `"master\nx:1\nx:3"`, `line 1 "slave" → "master"; line 3 "x:2" → "x:3"`},
+		{`"a\nb"`, `"loading"`, `"a\nb" → "loading"`},
 		{`{"a":1}`, `{broken`, `{"a":1} → {broken`},
 	} {
 		if got := strings.Join(command.Each(Differences(c.from, c.to), Difference.String), "; "); got != c.want {

@@ -145,3 +145,25 @@ func TestTimelineEscapesControlCharacters(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestClocksInATextHideNoChange(t *testing.T) {
+	t.Parallel()
+	r := &Run{Peers: []string{"a"}}
+	read := func(role string) []string {
+		r.Duration += time.Second
+		text := fmt.Sprintf("a:%[1]d\r\nb:%[1]d\r\nc:%[1]d\r\nd:%[1]d\r\nrole:%s", r.Duration/time.Second, role)
+		r.Readings = append(r.Readings, Reading{Subject: "info", Peer: "a", At: r.Duration, Value: fmt.Sprintf("%q", text)})
+		return explained(r, "info")
+	}
+	read("slave")
+	const change = `change  2.000 s  a  role "slave" → "master"`
+	if got := read("master")[0]; !strings.HasPrefix(got, change) {
+		t.Errorf("before the clocks are known: got %s, want %s first", got, change)
+	}
+	for range 5 {
+		read("master")
+	}
+	if diff := cmp.Diff([]string{"note    not shown: the constant changes of a, b, c, d", change}, read("master")[:2]); diff != "" {
+		t.Error(diff)
+	}
+}
