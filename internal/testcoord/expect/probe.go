@@ -32,6 +32,8 @@ type Probe struct {
 	Check Check
 	// Subject names the states of the samples in the record. Without it, they have none.
 	Subject string
+	// Partial is set if the samples describe only a part of their states.
+	Partial bool
 
 	look  func(p *record.Peer, r record.Reply) Sample // nil if Basis is Log
 	state func(r record.Reply) string                 // nil without a Subject
@@ -156,7 +158,7 @@ func valueProbe(basis Basis, question string, test *Text, get func(*record.Peer,
 // answerProbe returns the probe for the part of an answer that a path selects. test may be nil.
 func answerProbe(question string, test *Text, path Path) Probe {
 	probe := valueProbe(State, question, test, path.value)
-	probe.Subject, probe.state = question, wholeAnswer
+	probe.Subject, probe.Partial, probe.state = question, path.Text != "", wholeAnswer
 	return probe
 }
 

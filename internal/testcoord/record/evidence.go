@@ -21,6 +21,8 @@ type Evidence struct {
 	Subject string `json:"subject,omitempty"`
 	// Asked has the peers of that rule. The readings of other peers may be out of date.
 	Asked []string `json:"asked,omitempty"`
+	// Described is set if the details of the verdict show the latest of these readings in full.
+	Described bool `json:"-"`
 }
 
 // Evidence returns the operations and events of the violation, and the messages of these events.

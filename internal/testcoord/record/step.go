@@ -90,9 +90,6 @@ func (s Step) Lines() []string {
 // StackLabel begins each detail of a step that shows where a command panicked or waits.
 const StackLabel = "stack   "
 
-// SeenLabel begins each detail of a step that shows what a peer had.
-const SeenLabel = "seen    "
-
 // Stack returns the details that begin with StackLabel.
 func Stack(details []string) []string {
 	return slices.DeleteFunc(slices.Clone(details), func(l string) bool { return !strings.HasPrefix(l, StackLabel) })

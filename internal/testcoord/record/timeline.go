@@ -121,24 +121,6 @@ func (t Timeline) Lines() (lines []string) {
 	return append(lines, command.Each(entries, func(p Part) string { return p.Text })...)
 }
 
-// Unseen returns the states that the details of a step do not show already. A line with SeenLabel may show only
-// a part of an object or a list.
-func (t Timeline) Unseen(details []string) []string {
-	const compared = 100 // bytes; long values are cut
-	unseen := slices.DeleteFunc(slices.Clone(t.States), func(state string) bool {
-		peer, value, _ := strings.Cut(state, " ")
-		value = strings.TrimSpace(value)
-		return slices.ContainsFunc(details, func(line string) bool {
-			seen, ok := strings.CutPrefix(line, SeenLabel+peer+" ")
-			return ok && (!isCompound(value) || strings.Contains(seen, value[:min(len(value), compared)]))
-		})
-	})
-	if len(unseen) == 1 && len(t.States) > peersShown { // it only counts the other peers
-		return nil
-	}
-	return unseen
-}
-
 // LeftOut says what the timeline lacks, or returns "".
 func (t Timeline) LeftOut() string {
 	if len(t.leftOut) == 0 {

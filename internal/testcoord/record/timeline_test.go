@@ -96,17 +96,6 @@ func TestPollingTakesOneLine(t *testing.T) {
 	}
 }
 
-func TestStatesAreNotShownTwice(t *testing.T) {
-	t.Parallel()
-	timeline := Timeline{States: []string{`a   {"n":1}`, `ab  {"n":2}`, `b   3`, `c   no answer: it was killed`, `d   4`}}
-	got := timeline.Unseen([]string{
-		`seen    a   it has ` + Quoted(`{"n":1}`), `seen    ab  it has "2"`, `seen    b   n is 3`, `seen    c   it was killed`,
-	})
-	if diff := cmp.Diff([]string{`ab  {"n":2}`, `d   4`}, got); diff != "" {
-		t.Error(diff)
-	}
-}
-
 func TestTimelineUnderManyFaults(t *testing.T) {
 	t.Parallel()
 	r := &Run{Peers: []string{"a", "b"}, Duration: time.Minute}

@@ -153,7 +153,7 @@ func describeAll(samples []expect.Sample) []string {
 		width = max(width, len(s.Peer))
 	}
 	return record.FirstLines(command.Each(samples, func(s expect.Sample) string {
-		line := fmt.Sprintf("%s%-*s  %s", record.SeenLabel, width, s.Peer, command.Clean(s.Seen))
+		line := fmt.Sprintf("seen    %-*s  %s", width, s.Peer, command.Clean(s.Seen))
 		if s.Presence == expect.Answered {
 			line += ", since " + record.Seconds(s.SeenSince)
 		}

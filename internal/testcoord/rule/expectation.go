@@ -54,7 +54,7 @@ func (j *Judge) Expect(
 	if v = w.decide(ctx, limited); v.Result != record.Held {
 		locked(func() { v.Details, unmet = w.Explain(), w.Causes() })
 	}
-	j.readings.explain(&v, w.subject, names)
+	j.readings.explain(&v, w.subject, probes, names)
 	return v, unmet
 }
 

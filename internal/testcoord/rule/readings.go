@@ -88,13 +88,15 @@ func (j *Judge) watched(subject string, from time.Duration) {
 }
 
 // explain adds the readings of some peers to the evidence of a verdict that fails.
-func (r *readings) explain(v *record.Verdict, subject string, peers []string) {
+func (r *readings) explain(v *record.Verdict, subject string, probes Probes, peers []string) {
 	if subject == "" || v.Result == record.Held {
 		return
 	}
 	r.flush(subject, peers)
 	v.Evidence = cmp.Or(v.Evidence, &record.Evidence{})
 	v.Evidence.Subject, v.Evidence.Asked = subject, peers
+	probe := probes[peers[0]]
+	v.Evidence.Described = len(v.Details) > 0 && probe.Check == nil && !probe.Partial
 }
 
 // flush writes the readings that had no room.

@@ -20,7 +20,7 @@ func TestFailureKeepsItsReadings(t *testing.T) {
 		r.add("status", got, time.Duration(n))
 	}
 	v := record.Broken.Verdict("wrong")
-	r.explain(&v, "status", []string{"alice"})
+	r.explain(&v, "status", nil, []string{"alice"})
 
 	run := book.Run()
 	kept, lost := len(run.Readings), int(run.LeftOut["changes of states"])

@@ -109,7 +109,7 @@ func (j *Judge) Await(ctx context.Context, r *Rule) (found []string, v record.Ve
 	default:
 		found, v = j.awaitSamples(ctx, r)
 	}
-	j.readings.explain(&v, r.subject(), r.Peers)
+	j.readings.explain(&v, r.subject(), r.Probes, r.Peers)
 	return found, v
 }
 
@@ -126,7 +126,7 @@ func (j *Judge) Hold(ctx context.Context, r *Rule) record.Verdict {
 	}
 	defer j.watched(r.subject(), j.peers.Now())
 	v := j.holdSamples(ctx, r, over)
-	j.readings.explain(&v, r.subject(), r.Peers)
+	j.readings.explain(&v, r.subject(), r.Probes, r.Peers)
 	return v
 }
 

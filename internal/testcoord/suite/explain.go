@@ -34,7 +34,7 @@ func (f *flow) explainStep(unmet []expect.Unmet) record.Explanation {
 	if len(peers) == 0 {
 		peers = f.names
 	}
-	return f.explainAt(record.Verdict{At: f.brokenAt, Evidence: f.rec.Evidence, Details: f.rec.Details}, f.topic, peers, unmet)
+	return f.explainAt(record.Verdict{At: f.brokenAt, Evidence: f.rec.Evidence}, f.topic, peers, unmet)
 }
 
 // explainAt explains a failure at some peers.
@@ -51,7 +51,9 @@ func (c *Coordinator) explainAt(v record.Verdict, about topic, peers []string, u
 		if out.Timeline = timeline.Lines(); out.Timeline != nil && c.Missed() > 0 {
 			out.Timeline = append(out.Timeline, "note    faults may be missing, because the run has lost events")
 		}
-		out.States = timeline.Unseen(v.Details)
+		if !v.Evidence.Described {
+			out.States = timeline.States
+		}
 	}
 	if len(unmet) > 0 && c.Missed() == 0 { // a missing event could be the cause
 		causes := expect.Explain(run, moment, unmet...)

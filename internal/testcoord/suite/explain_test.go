@@ -107,3 +107,22 @@ func TestFailuresOfTheFinalState(t *testing.T) {
 		}
 	}
 }
+
+// TestStatesAreShownOnce checks that a failure has lines with states only if its other lines lack them.
+func TestStatesAreShownOnce(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]int{
+		"expect 1 of all within 1s answer role = leader":             0,
+		"expect 1 of all within 1s status json role = leader":        2,
+		"expect all within 1s answer role = leader":                  0,
+		"expect all within 1s answer status json role = leader":      2,
+		"expect all within 1s metric heard_total = 1":                0,
+		"invariant at most 1 of all status json role != leader":      2,
+		"rule no = role jq 'false'\nexpect all within 1s satisfy no": 2,
+	} {
+		l, r, _ := runSuite(t, "peers alice bob\n"+line+"\nlab sleep 1s\n", testOptions{}, nil)
+		if failed := r.Failures(); len(failed) != 1 || len(failed[0].States) != want {
+			t.Errorf("%s: want one failure with %d states\n%s", line, want, &l.out)
+		}
+	}
+}
