@@ -49,8 +49,8 @@ function stateTable(s, answers, down) {
   return el("table", null, el("thead", null, el("tr", null, el("th", { scope: "col" }, across ? "Peer" : "Field"), ...heads)), el("tbody", null, ...body));
 }
 
-// storyOf returns the changes of a subject, the faults and the failure, in the order of time. Before the first
-// reading, the events of the program take the place of changes.
+// storyOf returns the changes of a subject, the faults and the failure, in the order of time. While no rule
+// was reading, the events of the program take the place of changes.
 function storyOf(s) {
   const failure = run.failure ? [{ t: run.failure.at, text: "✗ failure", kind: "error" }] : [];
   const faults = run.faults.flatMap((f) => {
@@ -63,7 +63,7 @@ function storyOf(s) {
     const life = r.fields ? null : lives.get(r.peer)?.findLast((l) => l.from <= r.t);
     return life?.end === "kill" && life.to <= r.t + 2e5;
   };
-  const events = log.customs.filter((e) => e.t < s.first).slice(-1000)
+  const events = log.customs.filter((e) => e.t < s.first || unreadSince(s, e.t) !== undefined).slice(-1000)
     .map((e) => ({ t: e.t, peer: e.n, changes: [{ path: log.words[e.b], text: tell(e) }] }));
   return [...faults, ...events, ...s.changes.filter((r) => !killed(r)), ...failure].sort((a, b) => a.t - b.t);
 }

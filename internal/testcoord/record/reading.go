@@ -13,6 +13,9 @@ type Reading struct {
 	// Value is compact JSON. If it is empty, Lack says why, such as "it was killed" or the error of a command.
 	Value string `json:"value,omitempty"`
 	Lack  string `json:"lack,omitempty"`
+	// Unread is for how long no rule had read the state before At, if that was long. The state has changed at
+	// some time in between.
+	Unread time.Duration `json:"unread_ns,omitempty"`
 }
 
 // Watch is a time during which a rule has read a subject. At other times, a state may have changed unseen.

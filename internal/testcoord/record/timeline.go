@@ -170,6 +170,14 @@ func (r Reading) text() string {
 	return escaped(r.Value)
 }
 
+// vague returns a remark if the time of a change is not known, and otherwise "".
+func (r Reading) vague() string {
+	if r.Unread == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (or earlier: unread since %s)", Seconds(r.At-r.Unread))
+}
+
 // changes describes the transitions of some peers. It leaves out restless fields, and what the faults say already.
 func (s States) changes(peers []string, faults Faults) (out []Part) {
 	begun, lacked := map[string]bool{}, map[string]bool{} // lacked is set after a Lack that no fault explains
@@ -184,6 +192,7 @@ func (s States) changes(peers []string, faults Faults) (out []Part) {
 			text = "now answers " + t.text()
 		}
 		if text != "" && begun[t.Peer] {
+			text += t.vague()
 			out = append(out, Part{At: &t.At, Text: fmt.Sprintf("%-*s  %s", widest(peers), t.Peer, text)})
 		}
 		begun[t.Peer], lacked[t.Peer] = true, t.Value == ""

@@ -27,14 +27,15 @@ func NamesMembers(line string) bool {
 // LastChange returns the last change of the application up to a moment, or nil. That is an event of its own, or
 // a reading that differs in more than restless fields. With members, the changes of members count instead.
 func (r *Run) LastChange(moment time.Duration, members bool) (last *Part) {
-	take := func(at time.Duration, text string) {
-		if last == nil || at > *last.At {
-			last = &Part{At: &at, Text: text}
+	var certain time.Duration // last has not happened before that
+	take := func(earliest, at time.Duration, text string) {
+		if last == nil || earliest > certain {
+			last, certain = &Part{At: &at, Text: text}, earliest
 		}
 	}
 	for _, e := range slices.Backward(r.Until(moment).Events) {
 		if about, _ := MemberOf(e.Event); members && about != nil || !members && e.ofApplication() {
-			take(e.At, e.GetNode()+" logged "+Shorten(event.Line(e.Event)))
+			take(e.At, e.At, e.GetNode()+" logged "+Shorten(event.Line(e.Event)))
 			break
 		}
 	}
@@ -45,8 +46,7 @@ func (r *Run) LastChange(moment time.Duration, members bool) (last *Part) {
 		states := r.States(subject, moment)
 		for _, t := range slices.Backward(states.Transitions) {
 			if len(states.Notable(t)) > 0 {
-				take(t.At, t.Peer+" changed its answer to "+Shorten(subject))
-				break
+				take(t.At-t.Unread, t.At, t.Peer+" changed its answer to "+Shorten(subject)+t.vague())
 			}
 		}
 	}

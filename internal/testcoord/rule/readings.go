@@ -19,6 +19,8 @@ const (
 	readingOverhead = 100
 	// lastReadings is how many readings of each peer a failure still gets when the room is used up.
 	lastReadings = 20
+	// longPause is longer than the time between two samples of a rule.
+	longPause = trustFor + time.Second
 )
 
 // readings writes to a book how the answers of peers change. It is safe for concurrent use.
@@ -36,6 +38,7 @@ type seriesID struct{ subject, peer string }
 type series struct {
 	latest record.Reading
 	number int64            // of the newest sample
+	read   time.Duration    // when that was taken
 	held   []record.Reading // the latest of those that had no room
 }
 
@@ -53,7 +56,10 @@ func (r *readings) add(subject string, got expect.Sample, at time.Duration) {
 		return
 	}
 	now := readingOf(subject, got, max(at, s.latest.At))
-	if s.number = got.Number; now.Value == s.latest.Value && now.Lack == s.latest.Lack {
+	if pause := now.At - s.read; s.latest.Peer != "" && pause > longPause {
+		now.Unread = pause
+	}
+	if s.number, s.read = got.Number, now.At; now.Value == s.latest.Value && now.Lack == s.latest.Lack {
 		return
 	}
 	s.latest = now

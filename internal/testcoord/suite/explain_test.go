@@ -2,6 +2,7 @@ package suite
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -124,5 +125,19 @@ func TestStatesAreShownOnce(t *testing.T) {
 		if failed := r.Failures(); len(failed) != 1 || len(failed[0].States) != want {
 			t.Errorf("%s: want one failure with %d states\n%s", line, want, &l.out)
 		}
+	}
+}
+
+// TestChangesBetweenTwoRules checks that a change is not dated by the start of the rule that finds it.
+func TestChangesBetweenTwoRules(t *testing.T) {
+	t.Parallel()
+	const suite = "peers alice\nalice become up\nlab sleep 1s\nexpect alice answer role = up\nlab sleep 1s\nalice become down\n%s" +
+		"lab sleep 20s\nexpect alice within 1s answer role = up\n"
+	for step, want := range map[string]string{
+		"":                     "change at 22.000 s: alice changed its answer to role (or earlier: unread since 1.000 s)",
+		"alice emit elected\n": "change at 2.000 s: alice logged elected",
+	} {
+		l, _, _ := runSuite(t, fmt.Sprintf(suite, step), testOptions{}, nil)
+		wantOutput(t, l, want, `"up" → "down" (or earlier: unread since 1.000 s)`)
 	}
 }
