@@ -85,7 +85,7 @@ func restless(all []Transition) (fields []string) {
 	previous := map[string]Reading{}
 	for _, t := range all {
 		if p := previous[t.Peer]; p.Value != "" {
-			answering[t.Peer] += t.At - p.At
+			answering[t.Peer] += t.At - t.Unread - p.At
 		}
 		if previous[t.Peer] = t.Reading; t.Fresh {
 			continue // a restart resets counters

@@ -65,6 +65,14 @@ func TestClocksAndCountersAreRestless(t *testing.T) {
 	if diff := cmp.Diff([]string{"clock", "next", "rounds"}, ring().States("ring state", time.Minute).Restless); diff != "" {
 		t.Error(diff)
 	}
+	twice := &Run{Readings: []Reading{{Value: "0"}}}
+	for i := range 10 {
+		twice.Readings = append(twice.Readings, Reading{At: time.Minute + time.Duration(i)*time.Second, Value: fmt.Sprint(i + 1)})
+	}
+	twice.Readings[1].Unread = time.Minute
+	if got := twice.States("", time.Hour).Restless; len(got) != 1 {
+		t.Errorf("a clock that two rules read a minute apart: got %q, want one restless field", got)
+	}
 	busy := &Run{}
 	for i := range 30 {
 		value := fmt.Sprintf(`{"succ":"p%d"}`, i%3)
