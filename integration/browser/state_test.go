@@ -159,6 +159,22 @@ func TestBrowserOpensAtTheLastChange(t *testing.T) {
 	b.quiet(url)
 }
 
+func TestBrowserShowsEventsBetweenTwoRules(t *testing.T) {
+	g := newGenerator(1, "two rules", 2)
+	r := g.Run
+	r.Lives = []record.Life{{Peer: "alice", To: 30 * time.Second, End: "end"}, {Peer: "bob", To: time.Second, End: "kill"}}
+	r.Watches = []record.Watch{{Subject: "next", To: time.Second}, {Subject: "next", From: 20 * time.Second, To: 30 * time.Second}}
+	r.Readings = []record.Reading{
+		{Subject: "next", Peer: "alice", At: time.Second, Value: `"bob"`},
+		{Subject: "next", Peer: "alice", At: 20 * time.Second, Value: `""`, Unread: 19 * time.Second},
+	}
+	g.Emit(5*time.Second, "alice", &eventv1.Event{What: &eventv1.Event_Custom{Custom: &eventv1.Custom{App: "ring", Kind: "flush"}}})
+	b := openTab(t, 1280, 900)
+	b.open(pageOf(t, g.Finish(30*time.Second)) + "#at=25")
+	b.shows("#state-story tr:nth-child(-n+4)", `1.000 s | alice | "bob"`, "1.000 s | kill bob", "5.000 s | alice | flush",
+		`20.000 s | alice | "bob" → "" or earlier, while no rule was reading`)
+}
+
 func TestBrowserFoldsGossip(t *testing.T) {
 	const parts = "#beliefs-h, #spread-h, #own-gossip-h, .log-line span"
 	r := violatedRing()

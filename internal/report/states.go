@@ -58,6 +58,8 @@ type reading struct {
 	Changes []change    `json:"changes,omitempty"`
 	// More counts the changes that are not listed.
 	More int `json:"more,omitempty"`
+	// Late is set if the change may have happened long before, while no rule was reading.
+	Late bool `json:"late,omitempty"`
 	// Gap is set in place of changes for which the page has no room.
 	Gap bool `json:"gap,omitempty"`
 }
@@ -71,7 +73,7 @@ type change struct {
 }
 
 func readingOf(r record.Reading, differences []record.Difference) reading {
-	out := reading{Peer: short(r.Peer), At: r.At.Microseconds(), Fields: fieldsOf(r.Value), Lack: bounded(r.Lack)}
+	out := reading{Peer: short(r.Peer), At: r.At.Microseconds(), Fields: fieldsOf(r.Value), Lack: bounded(r.Lack), Late: r.Unread > 0}
 	listed := map[string]int{} // by field
 	for _, d := range differences {
 		field := ""

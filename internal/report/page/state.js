@@ -65,7 +65,9 @@ function storyOf(s) {
   };
   const events = log.customs.filter((e) => e.t < s.first || unreadSince(s, e.t) !== undefined).slice(-1000)
     .map((e) => ({ t: e.t, peer: e.n, changes: [{ path: log.words[e.b], text: tell(e) }] }));
-  return [...faults, ...events, ...s.changes.filter((r) => !killed(r)), ...failure].sort((a, b) => a.t - b.t);
+  // Within one microsecond, a fault follows the answer that the suite waited for, and silence follows the fault.
+  const answers = s.changes.filter((r) => r.fields), lacks = s.changes.filter((r) => !r.fields && !killed(r));
+  return [...answers, ...faults, ...events, ...lacks, ...failure].sort((a, b) => a.t - b.t);
 }
 
 function storyRow(item, newest) {
@@ -73,6 +75,7 @@ function storyRow(item, newest) {
   let cells = [el("td", { colspan: 2 }, item.text)];
   if (item.peer !== undefined) {
     const what = item.changes.length > 0 ? item.changes.map(line) : [el(item.fields ? "code" : "i", null, cut(tellReading(item), 200))];
+    if (item.late) what.push(el("div", { class: "quiet" }, "or earlier, while no rule was reading"));
     cells = [el("td", null, item.peer), el("td", null, ...what, item.more ? el("i", null, `and ${number(item.more)} more`) : null)];
   }
   const classes = [item.kind, item.t > Math.round(moment.t) && "later", item.peer !== undefined && item.t === newest && "newest"];
