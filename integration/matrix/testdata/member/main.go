@@ -46,8 +46,9 @@ func (a *application) Start(_ context.Context, p app.Peer) error {
 		dir = os.DevNull // every write fails
 	}
 	a.probe.Store(&probe.Probe{
-		Dir: dir,
-		Now: p.Clock().Now,
+		Dir:    dir,
+		Now:    p.Clock().Now,
+		Colour: app.Getenv(p, "COLOUR"),
 		Tell: func(ctx context.Context) error {
 			logger := p.Logger()
 			logger.Warn().Msg("telling bob")

@@ -19,7 +19,7 @@ import (
 )
 
 func main() {
-	p := &probe.Probe{Dir: ".", Now: time.Now}
+	p := &probe.Probe{Dir: ".", Now: time.Now, Colour: os.Getenv("COLOUR")}
 	if len(os.Args) > 1 && os.Args[1] == "echo" {
 		fmt.Println(strings.Join(os.Args[2:], " "))
 		return

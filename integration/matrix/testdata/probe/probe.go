@@ -15,9 +15,10 @@ import (
 
 // Probe answers the requests of one peer.
 type Probe struct {
-	// Dir is the peer's folder, and Now its clock.
-	Dir string
-	Now func() time.Time
+	// Dir is the peer's folder, Now its clock, and Colour its variable COLOUR.
+	Dir    string
+	Now    func() time.Time
+	Colour string
 	// Tell sends a message to bob, and waits for his answer.
 	Tell func(context.Context) error
 
@@ -65,7 +66,7 @@ func (p *Probe) try(ctx context.Context, request string) error {
 	case "late":
 		return must(p.Now().Unix()-p.marked.Load() > 1800, "less than 30 minutes since the mark")
 	case "colour":
-		return must(os.Getenv("COLOUR") == "blue", "COLOUR is not blue")
+		return must(p.Colour == "blue", "COLOUR is not blue")
 	case "note":
 		_, err := os.ReadFile(os.Getenv("NOTE"))
 		return err
