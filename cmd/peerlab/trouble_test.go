@@ -61,7 +61,7 @@ func (a *trouble) Commands() []app.Spec {
 				if answers++; answers > args.Int("answers") {
 					<-ctx.Done()
 				}
-				time.Sleep(70 * time.Millisecond)
+				time.Sleep(70 * time.Millisecond) //nolint:forbidigo // virtual time
 				return "no", nil
 			},
 		},
