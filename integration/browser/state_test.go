@@ -175,6 +175,31 @@ func TestBrowserShowsEventsBetweenTwoRules(t *testing.T) {
 		`20.000 s | alice | "bob" → "" or earlier, while no rule was reading`)
 }
 
+func TestBrowserOpensAtTheAnswersThatFailed(t *testing.T) {
+	g := newGenerator(1, "two rules", 2)
+	r := g.Run
+	r.Watches = []record.Watch{{Subject: "next", To: time.Second}, {Subject: "next", From: 20 * time.Second, To: 30 * time.Second}}
+	r.Readings = []record.Reading{
+		{Subject: "next", Peer: "alice", At: time.Second, Value: `"bob"`},
+		{Subject: "next", Peer: "bob", At: time.Second, Value: `"alice"`},
+		{Subject: "next", Peer: "alice", At: 20 * time.Second, Value: `""`, Unread: 19 * time.Second},
+	}
+	s := g.Step(7, "", "expect all within 10s satisfy ring", 20*time.Second, 10*time.Second)
+	s.Status, s.Err, s.Moment = record.Failed, "not within 10s", 30*time.Second
+	s.Evidence, s.LastChange = &record.Evidence{Subject: "next"}, &record.Part{At: new(5 * time.Second), Text: "alice logged flush"}
+	b := openTab(t, 1280, 900)
+	url := pageOf(t, g.Finish(30*time.Second))
+	b.open(url)
+	b.shows("#moment-time", "5.000 s")
+	b.shows("#state-table tbody tr", `alice | "" read at 20.000 s, was "bob"`, `bob | "alice" first read at 1.000 s`)
+	b.shows("#state-table .newest .json", `""`)
+	b.shows("#state-unread", "No rule has read this since 1.000 s. These are the answers at the failure.")
+
+	b.click("#state-back")
+	b.shows("#state-table .json", `"bob"`, `"alice"`)
+	b.quiet(url)
+}
+
 func TestBrowserFoldsGossip(t *testing.T) {
 	const parts = "#beliefs-h, #spread-h, #own-gossip-h, .log-line span"
 	r := violatedRing()

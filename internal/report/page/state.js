@@ -6,10 +6,18 @@ const statePanel = { peers: STATE_PEERS, before: CHANGES_BEFORE };
 
 const unreadYet = (s) => Math.round(moment.t) < s.first;
 
+// readLater reports whether the moment lies between the last change and the rule that has failed on it. The answers
+// of an earlier rule are then out of date.
+const readLater = (s) => s.name === run.failure?.subject && Math.round(moment.t) >= (run.failure.changed ?? Infinity) &&
+  moment.t < run.failure.at && unreadSince(s, moment.t) !== undefined;
+
+// answerTime returns the time whose answers the table shows.
+const answerTime = (s) => (readLater(s) ? run.failure.at : moment.t);
+
 // answerAt returns {peer, own, i, fields} if a peer has an answer at the moment, and else {peer, why, since}.
 // Before a subject was read, it takes the first answer: an expect often begins long after the last change.
 function answerAt(s, peer, down) {
-  const own = s.of.get(peer), i = unreadYet(s) ? 0 : indexAt(own, moment.t), r = own[i], ended = down.get(peer);
+  const own = s.of.get(peer), i = unreadYet(s) ? 0 : indexAt(own, answerTime(s)), r = own[i], ended = down.get(peer);
   if (ended) return { peer, why: ended.end === "kill" ? "down, killed" : "down, crashed", since: ended.to, dead: true };
   if (!r || unreadYet(s) && !r.fields) return { peer, why: "not read yet" };
   if (r.gap) return { peer, why: "left out: the page has no room for this reading" };
@@ -27,14 +35,15 @@ function stateCell(s, { own, i, fields }, field, down, newest) {
   const before = changes.map((c) => el("span", null, ", ", c.path === field ? null : el("code", null, c.path + " "),
     c.was ? "was " : null, el("code", null, c.was || c.text)));
   const kind = origin?.t === newest && changes.length > 0 ? "newest" : null;
-  return el("td", { class: kind }, value, origin ? el("div", { class: "since" }, origin === own[0] ? "first read at " : "since ", instant(origin.t), ...before) : null);
+  const since = origin === own[0] ? "first read at " : origin?.late ? "read at " : "since ";
+  return el("td", { class: kind }, value, origin ? el("div", { class: "since" }, since, instant(origin.t), ...before) : null);
 }
 
 // stateTable has a row for each peer, or a column if the answers have many fields.
 function stateTable(s, answers, down) {
   const fields = [...new Set(answers.flatMap((a) => [...a.fields?.keys() || []]))].slice(0, 60);
   if (fields.length === 0) fields.push("");
-  const newest = s.changes[indexAt(s.changes, moment.t)]?.t, across = fields.length <= ACROSS;
+  const newest = s.changes[indexAt(s.changes, answerTime(s))]?.t, across = fields.length <= ACROSS;
   const fieldHead = (field, scope) => el("th", { scope }, field || s.name,
     s.restless.has(field) ? el("span", { class: "quiet" }, " changes all the time") : null);
   const peerHead = (a, scope) => el("th", { scope, class: a.dead ? "dead-peer" : null }, a.peer);
@@ -107,6 +116,7 @@ function peersShown(s) {
 function tellUnread(s) {
   if (unreadYet(s)) return `No rule had read this yet. These are the first answers, from ${seconds(s.first)} on.`;
   const since = unreadSince(s, moment.t);
+  if (readLater(s)) return `No rule has read this since ${seconds(since)}. These are the answers at the failure.`;
   return since === undefined ? "" : `No rule has read this since ${seconds(since)}, so the answers may have changed.`;
 }
 
