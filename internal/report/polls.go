@@ -26,7 +26,7 @@ func foldPolls(r *record.Run) (polls []poll) {
 	retries := slices.DeleteFunc(slices.Clone(r.Steps), func(s record.Step) bool { return s.Kind != "retry" })
 	repeats := func(p poll, o record.Operation) bool {
 		during := func(s record.Step) bool { return s.Start <= p.Start && o.Start <= s.Start+s.Duration }
-		return o.Workload == 0 && p.Workload == 0 && o.Line == p.Line && o.Err == p.Err && o.End > 0 &&
+		return o.Workload == 0 && p.Workload == 0 && o.Line == p.Line && o.Err == p.Err && p.End > 0 && o.End > 0 &&
 			slices.ContainsFunc(retries, during)
 	}
 	latest := map[string]int{} // the index of each peer's poll

@@ -115,6 +115,8 @@ func TestFoldPolls(t *testing.T) {
 	add(100*ms, "alice", "1", 0) // before the retry
 	add(200*ms, "alice", "1", 0)
 	add(5000*ms, "alice", "2", 0)
+	add(5000*ms, "bob", "", 0)
+	r.Operations[3].End = 0 // bob was killed
 	add(5050*ms, "bob", "2", 0)
 	add(5100*ms, "alice", "3", 0)
 	add(5200*ms, "alice", "3", 7) // of a workload
@@ -122,7 +124,7 @@ func TestFoldPolls(t *testing.T) {
 	for _, p := range foldPolls(r) {
 		got = append(got, fmt.Sprint(p.Start, " ", p.Peer, " ", p.times, "× ", *p.Result))
 	}
-	want := []string{"100ms alice 1× 1", "200ms alice 1× 1", "5s alice 2× 3", "5.05s bob 1× 2", "5.2s alice 1× 3"}
+	want := []string{"100ms alice 1× 1", "200ms alice 1× 1", "5s alice 2× 3", "5s bob 1× ", "5.05s bob 1× 2", "5.2s alice 1× 3"}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
 	}
