@@ -8,13 +8,6 @@ import (
 	"peerlab.example/peerlab/internal/event"
 )
 
-// AboutMembers reports whether the first failure of the run is about members, and so about peerlab's own
-// gossip. Otherwise, the application comes first.
-func (r *Run) AboutMembers() bool {
-	failures := r.Failures()
-	return len(failures) > 0 && failures[0].AboutMembers
-}
-
 // NamesMembers reports whether a command, or the subject of readings, belongs to peerlab's own gossip.
 func NamesMembers(line string) bool {
 	first, rest, _ := strings.Cut(line, " ")

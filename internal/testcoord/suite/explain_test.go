@@ -103,8 +103,8 @@ func TestFailuresOfTheFinalState(t *testing.T) {
 		"invariant no-false-death\nalice accuse bob":        {21 * time.Second, true},
 	} {
 		l, r, _ := runSuite(t, before+line+"\n", testOptions{}, nil)
-		if failed := r.Failures(); len(failed) != 1 || failed[0].Focus().Round(time.Second) != want.focus || r.AboutMembers() != want.members {
-			t.Errorf("%s: want one failure with %+v, got about members: %v\n%s", line, want, r.AboutMembers(), &l.out)
+		if failed := r.Failures(); len(failed) != 1 || failed[0].Focus().Round(time.Second) != want.focus || failed[0].AboutMembers != want.members {
+			t.Errorf("%s: got the failures %+v, want one with %+v\n%s", line, failed, want, &l.out)
 		}
 	}
 }
