@@ -76,10 +76,13 @@ type Sample struct {
 	Number int64
 }
 
+// ErrorLabel begins the description of a command that has failed, so that it does not look like an answer.
+const ErrorLabel = "error: "
+
 // Look evaluates the probe at a running peer.
 func (b Probe) Look(p *record.Peer, r record.Reply) Sample {
 	if r.Err != "" {
-		return Sample{Presence: Failed, Seen: record.Shorten(r.Err)}
+		return Sample{Presence: Failed, Seen: ErrorLabel + record.Shorten(r.Err)}
 	}
 	s := b.look(p, r)
 	if b.state != nil {

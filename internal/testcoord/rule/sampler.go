@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -288,7 +289,7 @@ func (s *sampler) invalid() error {
 func (s *sampler) unable() error {
 	for _, got := range s.samples() {
 		if got.Invalid && !s.peers[got.Peer].counted {
-			return fmt.Errorf("%s: %s", got.Peer, command.Clean(got.Seen))
+			return fmt.Errorf("%s: %s", got.Peer, command.Clean(strings.TrimPrefix(got.Seen, expect.ErrorLabel)))
 		}
 	}
 	return nil
