@@ -76,7 +76,7 @@ func namedLines(text string) (names []string, values map[string]string) {
 			continue
 		}
 		name, value := fmt.Sprint("line ", i+1), line
-		if m := namedLine.FindStringSubmatch(line); m != nil && values[m[1]+m[2]] == "" {
+		if m := namedLine.FindStringSubmatch(line); len(m) > 0 && values[m[1]+m[2]] == "" {
 			name, value = m[1]+m[2], m[3]
 		}
 		names, values[name] = append(names, name), strconv.Quote(value)
