@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -32,9 +33,22 @@ type drawn struct {
 	failed time.Duration // the time of the failure, or 0 if it is unknown
 }
 
-// shrink replaces the random faults of a group's failure with as few plain lines as possible.
+// early returns the number of faults that began before the failure.
+func (d drawn) early() (n int) {
+	for _, f := range d.faults {
+		if f.At < d.failed || d.failed == 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// shrink replaces the random faults of a group's failure with as few plain lines as possible. It begins with
+// the seed that has the fewest.
 func (e *explorer) shrink(ctx context.Context, g *Group) {
-	for _, seed := range g.Seeds[:min(len(g.Seeds), seedsTried)] {
+	fewer := func(a, b uint64) int { return cmp.Compare(g.runs[a].early(), g.runs[b].early()) }
+	seeds := slices.SortedStableFunc(slices.Values(g.Seeds), fewer)
+	for _, seed := range seeds[:min(len(seeds), seedsTried)] {
 		run := g.runs[seed]
 		if len(run.faults) == 0 {
 			return
@@ -46,7 +60,8 @@ func (e *explorer) shrink(ctx context.Context, g *Group) {
 			g.Shrunk = &s.Shrunk
 		}
 		if repeats {
-			simplify(ctx, untear(ctx, remove(ctx, s.Faults, s.fails), s.fails), s.fails)
+			needed := spare(ctx, remove(ctx, s.Faults, s.fails), s.fails)
+			simplify(ctx, untear(ctx, needed, s.fails), s.fails)
 			return
 		}
 	}
@@ -125,25 +140,45 @@ func beyondLimits(r *record.Run) bool {
 // test reports whether the suite still fails with some faults.
 type test func(context.Context, []record.TimedFault) bool
 
-// remove removes faults while the suite still fails, large parts first. Unless ctx ends, no single fault
-// of the result can be removed.
-func remove(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
-	for size := (len(faults) + 1) / 2; size > 0; {
-		before := len(faults)
-		for to := len(faults); to > 0 && len(faults) > 1; to -= size { // late faults are rarely the cause
-			if fewer := slices.Delete(slices.Clone(faults), max(0, to-size), to); len(fewer) > 0 && fails(ctx, fewer) {
-				faults = fewer
+// remove removes items while the suite still fails, large parts first. One always remains. Unless ctx ends, no
+// single item of the result can be removed.
+func remove[T any](ctx context.Context, items []T, fails func(context.Context, []T) bool) []T {
+	for size := (len(items) + 1) / 2; size > 0; {
+		before := len(items)
+		for to := len(items); to > 0 && len(items) > 1; to -= size { // late faults are rarely the cause
+			if fewer := slices.Delete(slices.Clone(items), max(0, to-size), to); len(fewer) > 0 && fails(ctx, fewer) {
+				items = fewer
 			}
 		}
-		if size > 1 || len(faults) == before {
-			size = min(size/2, (len(faults)+1)/2)
+		if size > 1 || len(items) == before {
+			size = min(size/2, (len(items)+1)/2)
 		}
+	}
+	return items
+}
+
+// mostSimplified is the largest number of faults that are worth the runs of spare and simplify.
+const mostSimplified = 8
+
+// spare removes peers from kills and freezes, while the suite still fails.
+func spare(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+	for i := 0; i < len(faults) && len(faults) <= mostSimplified; i++ {
+		w := strings.Fields(faults[i].What)
+		if len(w) < 2 || w[0] != "kill" && w[0] != "freeze" {
+			continue
+		}
+		remove(ctx, strings.Split(w[1], ","), func(ctx context.Context, peers []string) bool {
+			other := slices.Clone(faults)
+			w[1] = strings.Join(peers, ",")
+			if other[i].What = strings.Join(w, " "); !fails(ctx, other) {
+				return false
+			}
+			faults = other
+			return true
+		})
 	}
 	return faults
 }
-
-// mostSimplified is the largest number of faults that are worth the runs of simplify.
-const mostSimplified = 8
 
 // untear replaces torn kills with plain ones, while the suite still fails.
 func untear(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {

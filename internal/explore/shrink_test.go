@@ -64,6 +64,36 @@ func TestUntear(t *testing.T) {
 	}
 }
 
+// TestSpare checks that only the peers that matter remain in kills and freezes.
+func TestSpare(t *testing.T) {
+	t.Parallel()
+	faults := []record.TimedFault{{What: "kill alice,bob,carol,dan torn"}, {What: "freeze alice,bob"}, {What: "loss 5% on a,b"}}
+	want := []record.TimedFault{{What: "kill alice,carol torn"}, {What: "freeze bob"}, faults[2]}
+	got := spare(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
+		return strings.Contains(f[0].What, "alice") && strings.Contains(f[0].What, "carol") && strings.Contains(f[1].What, "bob")
+	})
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("faults (-want +got):\n%s", d)
+	}
+}
+
+// TestFewestFaultsFirst lets three seeds fail. The second has the fewest faults before its failure.
+func TestFewestFaultsFirst(t *testing.T) {
+	t.Parallel()
+	cfg := chaotic(t, func(src []byte) bool { return bytes.Contains(src, []byte("kill alice")) })
+	run := cfg.Run
+	cfg.Last, cfg.Run = 3, func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
+		r, err := run(ctx, spec)
+		if spec.Seed == 2 {
+			r.TimedFaults[2].At = time.Minute
+		}
+		return r, err
+	}
+	if s := onlyGroup(t, cfg).Shrunk; s.Seed != 2 || len(s.Faults) != 1 {
+		t.Errorf("got %+v, want one fault of seed 2", s)
+	}
+}
+
 // chaotic returns a config for the suite small. Its chaos kills each peer, and the run fails. With plain
 // lines, a run fails if fails returns true for their text.
 func chaotic(t *testing.T, fails func(src []byte) bool) Config {

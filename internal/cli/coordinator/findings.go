@@ -96,7 +96,7 @@ func (f *exploreFlags) showGroup(found *explore.Findings, g *explore.Group) erro
 		_, _ = fmt.Fprintf(out, "  also fails without faults\n")
 	default:
 		if s.Seed != seed {
-			_, _ = fmt.Fprintf(out, "  the details are of seed %d, whose failure plain lines could repeat\n", s.Seed)
+			_, _ = fmt.Fprintf(out, "  the details are of seed %d\n", s.Seed)
 		}
 		f.showFaults(s)
 		if err := writeFound(f.file(s.Seed), s.File); err != nil {
