@@ -41,6 +41,7 @@ func (c *Crew) runHere(k *call, line string) {
 		if errors.Is(o.Err, ErrNotRun) {
 			k.err = o.Err
 		}
+		c.tellCommand(k)
 		c.settle(k.instance)
 	})
 }

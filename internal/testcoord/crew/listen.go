@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"peerlab.example/peerlab/internal/testcoord/record"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
 type listener struct {
@@ -32,4 +33,15 @@ func (c *Crew) tellListeners(e record.Event) {
 			l.events <- e
 		}
 	}
+}
+
+// tellCommand tells listeners that a command has ended which the coordinator ran for a peer, so that chaos can
+// follow it. Peers log such an event only for their own commands. The questions of rules do not count. The caller
+// holds the lock.
+func (c *Crew) tellCommand(k *call) {
+	if k.line == "" {
+		return
+	}
+	ended := &eventv1.Command{Line: k.line, Ok: k.done.GetError() == "", Error: k.done.GetError(), DurationNs: int64(k.end - k.start)}
+	c.tellListeners(record.Event{At: k.end, Event: &eventv1.Event{Node: k.peer.Name, What: &eventv1.Event_Command{Command: ended}}})
 }
