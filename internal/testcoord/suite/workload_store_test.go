@@ -148,3 +148,19 @@ func flaky(r request) (any, error) {
 	}
 	return r.do()
 }
+
+// TestChaosFollowsCommands checks that chaos sees the commands which the coordinator runs for a peer, but not the
+// questions of rules.
+func TestChaosFollowsCommands(t *testing.T) {
+	t.Parallel()
+	l, r, _ := runStore(t, `invariant all answer list != x
+lab chaos freeze when event command longest 50ms for 10s &
+lab sleep 5s
+bob get x
+wait
+workload set add add read list for 1s
+`, nil)
+	if f := r.TimedFaults; len(f) != 1 || f[0].What != "freeze bob" || f[0].At < 5*time.Second || f[0].At > 5001*time.Millisecond {
+		t.Errorf("got %v, want one freeze of bob at 5s\n%s", f, &l.out)
+	}
+}
