@@ -179,6 +179,10 @@ var Replaced = map[string]string{
 // runs. See guest/overlay/runtime/machine_order.go. Check: schedule, findRunnable, newproc1 and the run
 // queue in runtime/proc.go.
 //
+// Stalls. A goroutine may sleep at the beginning of sync.Mutex.Lock and RWMutex.RLock, unless it is pinned.
+// callers returns addresses that follow their calls, also for inlined ones. Check: runtime/traceback.go.
+// TestStall notices changes.
+//
 // Virtual time with --fast. synctest.Test accepts a new(testing.T), and panics if goroutines remain.
 // Check: testing/synctest, and testingSynctestTest in testing. The tests of package fast notice changes.
 //

@@ -80,4 +80,6 @@ var edits = []edit{
 	after("internal/poll/fd_mutex.go", "func (fd *FD) writeUnlock() {", "fd.maySwitch()"),
 	after("syscall/fs_wasip1.go", "func preparePath(path string) (int32, *byte, size) {", "machineSwitch()"),
 	after("syscall/fs_wasip1.go", "func Fsync(fd int) error {", "machineSync()"),
+	after("sync/mutex.go", "func (m *Mutex) Lock() {", "machineLock()"), // RWMutex.Lock calls it, too
+	after("sync/rwmutex.go", "func (rw *RWMutex) RLock() {", "machineLock()"),
 }

@@ -47,6 +47,9 @@ type Process struct {
 	paceAt  uint64   // where it keeps the result of pace, or 0
 	stale   bool     // whether both are from an earlier seed; see renew
 
+	stalls []stall
+	sites  *sites // nil until the first stall
+
 	// next, stop and yield control the coroutine; see iter.Pull. They are nil until the process runs.
 	next   func() (struct{}, bool)
 	stop   func()

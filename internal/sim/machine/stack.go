@@ -32,7 +32,7 @@ func stackOf(module api.Module) (stack string) {
 		frameMost = 4096 // bytes in which to look for the first return address
 	)
 	all, _ := module.Memory().Read(0, module.Memory().Size())
-	mem, table := view(all), findFunctions(all)
+	mem, table := view(all), functionsAt(all, findFunctions(all))
 	for range attempts {
 		sp := int(uint32(module.ExportedGlobal(wasm.GlobalName(goabi.GlobalSP)).Get()))
 		g := int(uint32(module.ExportedGlobal(wasm.GlobalName(goabi.GlobalG)).Get()))
@@ -72,10 +72,12 @@ type functions struct {
 	names, units, files, values, list view
 }
 
-// findFunctions panics if the memory has no table in the format of Go 1.20 and later.
-func findFunctions(mem view) functions {
-	at := bytes.Index(mem, []byte(goabi.TableMagic))
-	header := mem[at:] //nolint:gocritic // the panic for -1 is intended
+// findFunctions returns the address of the table, or -1 if the memory has none in the format of Go 1.20
+// and later.
+func findFunctions(mem view) int { return bytes.Index(mem, []byte(goabi.TableMagic)) }
+
+func functionsAt(mem view, at int) functions {
+	header := mem[at:]
 	part := func(i int) view { return header[header.u64(goabi.TableParts+8*i):] }
 	return functions{header.u64(goabi.TableCount), part(0), part(1), part(2), part(3), part(4)}
 }
@@ -109,9 +111,13 @@ func (t functions) value(pc, field int) int {
 
 // place returns the function, file and line of an address.
 func (t functions) place(pc int) string {
-	f := t.find(pc)
-	file := t.files.text(t.units.u32(4 * (f.u32(goabi.FuncUnit) + t.value(pc, goabi.FuncFile))))
-	return fmt.Sprintf("%s at %s:%d", t.names.text(f.u32(goabi.FuncName)), file, t.value(pc, goabi.FuncLine))
+	return t.names.text(t.find(pc).u32(goabi.FuncName)) + " at " + t.line(pc)
+}
+
+// line returns the file and line of an address, such as "net/dial.go:12".
+func (t functions) line(pc int) string {
+	file := t.files.text(t.units.u32(4 * (t.find(pc).u32(goabi.FuncUnit) + t.value(pc, goabi.FuncFile))))
+	return fmt.Sprintf("%s:%d", file, t.value(pc, goabi.FuncLine))
 }
 
 // unwind follows return addresses from at to the end of a stack, and returns the innermost calls. It

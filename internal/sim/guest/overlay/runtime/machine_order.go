@@ -12,10 +12,11 @@ import "unsafe"
 func hostOrder(seed unsafe.Pointer) int32
 
 var order struct {
-	seed  uint64 // the host writes it, and again for each new seed; 0 turns this file off
-	busy  int64  // switches, system calls and reads of the clock since all goroutines waited
-	burst int64  // switches and system calls since then, or since the latest pause
-	reads int64  // of the clock, which busy does not count yet
+	seed   uint64 // the host writes it, and again for each new seed; 0 turns this file off
+	stalls uint64 // the host writes it, too: how many stalls wait for a goroutine; see machine_stall.go
+	busy   int64  // switches, system calls and reads of the clock since all goroutines waited
+	burst  int64  // switches and system calls since then, or since the latest pause
+	reads  int64  // of the clock, which busy does not count yet
 }
 
 const (
@@ -108,6 +109,7 @@ func machineSwitch() {
 //go:linkname machineSync
 func machineSync() {
 	const least, spread = 100e3, 400e3 // nanoseconds
+	machinePlace(1)
 	if gp := getg(); canSwitch(gp) {
 		timeSleep(least + int64(gp.draw()%spread))
 	}

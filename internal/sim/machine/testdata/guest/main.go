@@ -35,7 +35,7 @@ func main() {
 		"lives": lives, "host": host, "signals": signals, "spin": spin, "echo": echo, "idle": idle, "control": control,
 		"ask": ask, "answer": answer, "order": order, "save": save, "found": found,
 		"watchFile": watchFile, "writeAt": writeAt, "lock": lock, "system": system,
-		"loop": loop,
+		"loop": loop, "work": work,
 	}[os.Args[1]]()
 }
 

@@ -1,0 +1,48 @@
+//go:build wasip1
+
+// This file is added to Go's package runtime. It lets the host pause a goroutine before a lock or a
+// sync. The host decides everything; see stall.go in package machine.
+
+package runtime
+
+import (
+	"internal/runtime/sys"
+	"unsafe"
+)
+
+//go:wasmimport machine stall
+//go:noescape
+func hostStall(goroutine, visits uint64, sync int32, calls unsafe.Pointer, count int32, out unsafe.Pointer) int32
+
+// visits counts how often goroutines have come to each place. To be cheap, it tells places apart only
+// by the goroutine's first function and the depth of its stack.
+var visits [1 << 12]uint32
+
+// machineLock is called before a goroutine takes a lock.
+//
+//go:linkname machineLock
+func machineLock() { machinePlace(0) }
+
+// machinePlace is called at each place where a goroutine can stall. sync is 1 before a sync.
+func machinePlace(sync int32) {
+	gp := getg()
+	depth := gp.stack.hi - sys.GetCallerSP()
+	count := &visits[uint64(gp.startpc+depth)*golden>>52]
+	if *count++; order.stalls != 0 && canSwitch(gp) {
+		gp.stall(*count, sync)
+	}
+}
+
+// stall sleeps for as long as the host says.
+func (gp *g) stall(visits uint32, sync int32) {
+	var calls [24]uintptr
+	count := callers(1, calls[:])
+	for {
+		var pause int64
+		hostStall(gp.goid, uint64(visits), sync, unsafe.Pointer(&calls), int32(count), unsafe.Pointer(&pause))
+		if pause == 0 {
+			return
+		}
+		timeSleep(pause)
+	}
+}

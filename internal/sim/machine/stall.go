@@ -1,0 +1,105 @@
+package machine
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// Computing takes no time here, so nothing happens between two free locks. On a real machine, a
+// thread can lose its processor there, or wait long for a sync. A stall does that to one goroutine.
+// See overlay/runtime/machine_stall.go for the guest's part.
+
+// Stall describes a pause of one goroutine, before a lock or a sync.
+type Stall struct {
+	// Key selects the site, together with the seed.
+	Key uint64
+	// Length is the time until the stall ends. It includes the wait for a goroutine.
+	Length time.Duration
+	// Attached is set for a program with peerlab in it. Only its main module stalls, because the rest
+	// also carries the commands and events of the test.
+	Attached bool
+}
+
+// stall is a Stall that has begun.
+type stall struct {
+	Stall
+	from      int64
+	goroutine uint64 // the paused one, or 0
+	site      string // where it waits
+}
+
+func (s stall) end() int64 { return s.from + int64(s.Length) }
+
+// Stall begins a stall. World.Stalled is called when a goroutine pauses.
+func (p *Process) Stall(s Stall) { p.stalls = append(p.stalls, stall{Stall: s, from: p.world.now}) }
+
+// EndStall ends the stall with a key. If that is early, its goroutine goes on within stallStep.
+func (p *Process) EndStall(key uint64) {
+	p.stalls = slices.DeleteFunc(p.stalls, func(s stall) bool { return s.Key == key })
+}
+
+// stallStep is how long a paused goroutine sleeps before it asks again.
+const stallStep = 50 * time.Millisecond
+
+// StalledAt returns where the stall with a key has paused a goroutine, or "".
+func (p *Process) StalledAt(key uint64) string {
+	if i := slices.IndexFunc(p.stalls, func(s stall) bool { return s.Key == key }); i >= 0 {
+		return p.stalls[i].site
+	}
+	return ""
+}
+
+// tellStalls tells the guest how many stalls wait for a goroutine. Without any, it does not call visit.
+func (p *Process) tellStalls() {
+	waiting := uint64(0)
+	for _, s := range p.stalls {
+		if s.goroutine == 0 && p.world.now < s.end() {
+			waiting++
+		}
+	}
+	if p.paceAt != 0 {
+		p.put(p.paceAt+8, waiting)
+	}
+}
+
+// visit is the host function "stall". A goroutine has come to a lock or a sync, or has slept there. It
+// gets the time to sleep, or 0 to go on.
+func (p *Process) visit(arg []uint64) uint64 {
+	goroutine, visits, isSync, calls, count, out := arg[0], arg[1], arg[2] != 0, arg[3], arg[4], arg[5]
+	now := p.world.now
+	i := slices.IndexFunc(p.stalls, func(s stall) bool { return s.goroutine == goroutine && now < s.end() })
+	if i < 0 {
+		at := p.siteOf(p.bytes(calls, 8*count))
+		i = slices.IndexFunc(p.stalls, func(s stall) bool { return s.takes(p.world, at, visits, isSync) })
+		if i < 0 {
+			return p.put(out, 0)
+		}
+		p.stalls[i].goroutine, p.stalls[i].site = goroutine, at.text
+		p.tellStalls()
+		if p.world.Stalled != nil {
+			p.world.Stalled(p.world)
+		}
+	}
+	return p.put(out, uint64(min(p.stalls[i].end()-now, int64(stallStep))))
+}
+
+// takes reports whether the stall pauses a goroutine that comes to a site now.
+//
+// Each site draws one lot for the whole stall, so a thousand visits are no better than one. Sites
+// with many earlier visits get worse lots. Nobody knows which sites will come, so the stall takes
+// only the best lots at first, and more and more later.
+func (s stall) takes(w *World, at site, visits uint64, isSync bool) bool {
+	const (
+		first     = 1.0 / 64 // the limit for lots at the beginning
+		doublings = 20       // of that limit, until the end
+		syncShare = 0.25     // of the stalls take any sync, because a slow disk is common
+	)
+	if s.goroutine != 0 || w.now >= s.end() || at.text == "" || s.Attached && !at.inMain {
+		return false
+	}
+	lot := func(of uint64) float64 { return rand.New(rand.NewPCG(w.seed^s.Key, of)).Float64() }
+	limit := math.Ldexp(first, int(doublings*float64(w.now-s.from)/float64(s.Length)))
+	return isSync && lot(0) < syncShare || lot(at.hash)*math.Sqrt(float64(visits)) < limit
+}
