@@ -107,7 +107,18 @@ var trials = []trial{
 		! alice call late
 		lab clock alice +1h
 		alice call late`},
-	{suite.CanTear, "", strings.Repeat(`bob call scribble
+	{suite.CanTear, "", `bob call scribble
+		lab kill bob process
+		lab restart bob
+		JOIN
+		` + reach + `
+		bob call find-whole
+		lab kill bob
+		lab restart bob
+		JOIN
+		` + reach + `
+		! bob call find-whole
+		` + strings.Repeat(`bob call scribble
 		lab kill bob torn
 		lab restart bob
 		JOIN

@@ -101,10 +101,10 @@ func (l *lab) signal(p *machine.Process, how sim.Control) {
 	const sigterm = 15
 	switch how {
 	case sim.Kill:
-		client := l.started[p.ID].client
-		if p.Kill(); !client {
-			p.Machine.Disk.Crash()
-		}
+		p.Kill()
+	case sim.CutPower:
+		p.Kill()
+		p.Machine.Disk.Crash()
 	case sim.Tear:
 		p.Kill()
 		p.Machine.Tear()

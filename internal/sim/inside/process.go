@@ -94,7 +94,8 @@ func (p *process) Status() string {
 }
 
 var signals = map[crew.Signal]sim.Control{
-	crew.Terminate: sim.Terminate, crew.Kill: sim.Kill, crew.Tear: sim.Tear, crew.Freeze: sim.Freeze, crew.Thaw: sim.Thaw,
+	crew.Terminate: sim.Terminate, crew.Kill: sim.Kill, crew.Freeze: sim.Freeze, crew.Thaw: sim.Thaw,
+	crew.CutPower: sim.CutPower, crew.Tear: sim.Tear,
 }
 
 // Signal does nothing if the process has ended.

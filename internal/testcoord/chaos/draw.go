@@ -125,7 +125,8 @@ func (g *Generator) ofMachines(f Fault, peers []string) Fault {
 			n := pick(g, len(peers), 1+g.random.IntN(len(peers)), 1+g.random.IntN(len(peers)))
 			f.Peers = g.sorted(peers[:min(n, mostNamed)])
 		}
-		f.Torn = f.Kind == Kill && g.Tears && g.chance(tornShare)
+		f.Process = f.Kind == Kill && g.Process
+		f.Torn = f.Kind == Kill && g.Tears && !g.Process && g.chance(tornShare)
 	case Clock:
 		f.Skew = pick(g, time.Second, 10*time.Second, time.Minute, 10*time.Minute, time.Hour) * pick[time.Duration](g, -1, 1)
 	case Disk:

@@ -34,8 +34,11 @@ const (
 	Router    Kind = "router"
 )
 
-// Torn is the word after the peers of a kill that keeps a random part of what they have not synced.
-const Torn = "torn"
+// The words after the peers of a kill.
+const (
+	Torn    = "torn"    // they keep a random part of what they have not synced
+	Process = "process" // only their processes end, so they keep all of it
+)
 
 // Usual are the kinds that every distributed program must survive. All adds those that many right
 // programs assume not to happen.
@@ -64,8 +67,8 @@ type Fault struct {
 	State string
 	// Action is what happens to a router. Such a fault has no length.
 	Action nat.Action
-	// Torn is set for a kill with that word.
-	Torn bool
+	// Torn or Process is set for a kill with that word.
+	Torn, Process bool
 	// At is the time of its beginning, and For its length. Without a length, it lasts until a step repairs it.
 	At, For time.Duration
 }
@@ -78,6 +81,8 @@ func (f Fault) String() string {
 		return f.Rule.String()
 	case f.Kind == Bootstrap:
 		return "bootstrap stop"
+	case f.Process:
+		return what + " " + Process
 	case f.Torn:
 		return what + " " + Torn
 	case f.Kind == Router:

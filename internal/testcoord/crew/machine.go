@@ -95,7 +95,9 @@ const (
 	Kill                    // ends it without warning
 	Freeze                  // pauses it, and leaves its connections open
 	Thaw
-	Tear // like Kill, but its disk keeps a random part of what was not synced; only for a simulation
+	// These two need Options.PowerCuts.
+	CutPower // like Kill, and its disk loses what was not synced
+	Tear     // like CutPower, but its disk keeps a random part of that
 )
 
 // Program is what the peers of a run are. See package program.

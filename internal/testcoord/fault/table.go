@@ -28,6 +28,7 @@ type Crew interface {
 	Listen(match func(record.Event) bool) (events <-chan record.Event, stop func())
 
 	Kill(ctx context.Context, names []string) error
+	KillProcess(ctx context.Context, names []string) error
 	Tear(ctx context.Context, names []string) error
 	Freeze(ctx context.Context, names []string) error
 	Away(name string) (back func())
@@ -104,7 +105,10 @@ func (t *Table) Begin(ctx context.Context, f chaos.Fault) error {
 func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func() error, err error) {
 	switch f.Kind {
 	case chaos.Kill:
-		if f.Torn {
+		switch {
+		case f.Process:
+			return nil, t.crew.KillProcess(ctx, f.Peers)
+		case f.Torn:
 			return nil, t.crew.Tear(ctx, f.Peers)
 		}
 		return nil, t.crew.Kill(ctx, f.Peers)

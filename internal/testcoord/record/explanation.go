@@ -131,6 +131,9 @@ func (e Episode) Until(format func(time.Duration) string) string {
 }
 
 func (e Episode) what() string {
+	if e.How != "" {
+		return e.Text + " (" + e.How + ")"
+	}
 	if len(e.Only) > 0 {
 		return e.Text + " at " + JoinFirst(e.Only, 4, ", ")
 	}

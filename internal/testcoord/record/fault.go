@@ -65,6 +65,8 @@ type Episode struct {
 	Kind string
 	// Text is the fault without its ID and length, such as "loss 10%" or "kill alice".
 	Text string
+	// How is Life.Kill for a kill.
+	How string
 	// Network is the rule as it was first set, without its ID. Other faults have a rule without a kind.
 	Network network.Rule
 	// Sides are the groups of peers that the fault names. With OneWay, it hits only what the first sends.
@@ -161,7 +163,7 @@ func (h *History) outages() (out []Episode) {
 	for _, peer := range h.Peers {
 		lives := h.Lives[peer]
 		for i, l := range lives {
-			e := Episode{Kind: kinds[l.End], Text: l.End + " " + peer, Down: peer, From: l.To, To: h.End}
+			e := Episode{Kind: kinds[l.End], Text: l.End + " " + peer, How: l.Kill, Down: peer, From: l.To, To: h.End}
 			if e.Kind == Death {
 				e.Text = "death of " + peer
 			}

@@ -85,10 +85,10 @@ func window(changes []Part, faults Faults) ([]Part, Faults) {
 	return changes, between
 }
 
-// together makes one episode of kills that began and ended at the same time.
+// together makes one episode of equal kills that began and ended at the same time.
 func (all Faults) together() (out Faults) {
 	for _, e := range all {
-		if n := len(out) - 1; n >= 0 && e.Kind == Kill && out[n].Kind == Kill && e.Over == out[n].Over &&
+		if n := len(out) - 1; n >= 0 && e.Kind == Kill && out[n].Kind == Kill && e.How == out[n].How && e.Over == out[n].Over &&
 			max(e.From-out[n].From, (e.To-out[n].To).Abs()) < time.Millisecond {
 			out[n].Text += "," + e.Down
 			continue

@@ -22,10 +22,11 @@ func init() {
 	labKinds["chaos"] = &kind{background: true, traits: lingers, parse: (*parser).chaos, table: "faults", rows: []row{
 		{"lab chaos [KINDS] [at once] [every D] [longest D] [when PREDICATE] for D", "causes [random faults](faults.md#chaos), and repairs them all"},
 		{"lab chaos [KINDS] [at WHO] [at most N down] [recovery D] [keeping NAME] for D", "does that within [limits](faults.md#limits); all options can be combined"},
+		{"lab chaos [KINDS] process for D", "[kills](faults.md#kills) only processes, and never cuts the power"},
 	}}
 }
 
-// Chaos is "lab chaos [KINDS] [at once] [every D] [longest D] [when PREDICATE] [at WHO] [LIMITS] for D".
+// Chaos is "lab chaos [KINDS] [process] [at once] [every D] [longest D] [when PREDICATE] [at WHO] [LIMITS] for D".
 type Chaos struct {
 	Span
 	Kinds          []chaos.Kind
@@ -34,6 +35,8 @@ type Chaos struct {
 	At words.Value[words.Peers]
 	// AtOnce is set if the first fault begins with the step.
 	AtOnce bool
+	// Process is set if kills end only the process.
+	Process bool
 	// At most one of these is set, by "when".
 	Event words.Value[expect.Predicate]
 	State *words.Value[expect.Probe]
@@ -50,7 +53,7 @@ type Chaos struct {
 var chaosOptions = []string{"every", "longest", "for"}
 
 // chaosWords are the first words of all options.
-var chaosWords = slices.Concat([]string{"when"}, chaosOptions, []string{"at", "recovery", "keeping"})
+var chaosWords = slices.Concat([]string{"when"}, chaosOptions, []string{"at", "recovery", "keeping", chaos.Process})
 
 // isChaosOption reports whether the rest of a line begins with an option, and not with a kind.
 func isChaosOption(l words.Line) bool {
@@ -82,6 +85,9 @@ func (p *parser) chaos(l words.Line) (any, error) {
 		if a.Kinds = p.possibleKinds(chaos.Usual); len(a.Kinds) == 0 {
 			return nil, p.needKind(l.Col(0), chaos.Partition)
 		}
+	}
+	if a.Process && !slices.Contains(a.Kinds, chaos.Kill) {
+		return nil, words.Wrong(end, "", `"process" says how peers are killed, but this chaos kills none; leave it out`)
 	}
 	if err := cmp.Or(a.complete(end), p.allowsAFault(a, end)); err != nil {
 		return nil, err
@@ -134,6 +140,10 @@ func (p *parser) chaosOptions(a *Chaos, l words.Line) (err error) {
 			l, err = p.limit(&a.Limits, l)
 		case l.Is(0, "at") && !l.Is(1, "once"):
 			l, err = p.chaosAt(a, l)
+		case l.Is(0, chaos.Process) && p.isName(chaos.Process): // a block could not repeat these kills
+			err = words.Wrong(l.Col(0), "", `this option needs a suite in which no peer or group is named "process"`)
+		case l.Is(0, chaos.Process):
+			a.Process, l = true, l.After(1)
 		case l.Is(0, "when"):
 			n := p.predicateEnd(a, l)
 			return cmp.Or(p.chaosOptions(a, l.After(n)), p.chaosAim(a, l.Part(1, n)))
@@ -240,7 +250,7 @@ func (a *Chaos) run(ctx context.Context, f *flow) error {
 	random := rand.New(rand.NewPCG(f.opt.Seed, h.Sum64()))
 	settings := chaos.Settings{
 		Kinds: a.Kinds, Peers: f.Present(), Length: a.For.V, Every: a.Every.V, Longest: a.Longest.V, AtOnce: a.AtOnce,
-		Real: a.real, Tears: a.tears,
+		Real: a.real, Tears: a.tears, Process: a.Process,
 	}
 	if a.usual && f.opt.Lacks != nil {
 		settings.Kinds = slices.DeleteFunc(slices.Clone(a.Kinds), func(k chaos.Kind) bool {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -34,8 +35,9 @@ func (p *parser) predicateEnd(a *Chaos, l words.Line) int {
 // doubtAbout returns a note if the text of a predicate has words that may be meant as an option, or "".
 func doubtAbout(predicate words.Line) string {
 	text := bareText(predicate)
-	for i := 1; i < len(text.Words)-1; i++ {
-		if text.Is(i, "at") || text.Is(i, "recovery") || text.Is(i, "keeping") {
+	for i := 1; i < len(text.Words); i++ {
+		takesValue := text.Is(i, "at") || text.Is(i, "recovery") || text.Is(i, "keeping")
+		if takesValue && i < len(text.Words)-1 || text.Is(i, chaos.Process) {
 			return fmt.Sprintf(`%q is read as text; as an option, write it before "when"`, text.After(i).Shown().V)
 		}
 	}

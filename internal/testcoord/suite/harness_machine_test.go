@@ -103,6 +103,8 @@ func (l *fakeLife) Tail(int) []string     { return []string{l.name + " says its 
 func (l *fakeLife) Signal(s crew.Signal) error {
 	if s == crew.Tear {
 		l.runner.tears.Add(1)
+	}
+	if s == crew.Tear || s == crew.CutPower {
 		s = crew.Kill
 	}
 	if s == crew.Terminate || s == crew.Kill {

@@ -44,6 +44,7 @@ var meanings = map[string]string{
 	"when":     "hits peers at which something is true",
 	"recovery": "how long a peer still counts as down after it is back",
 	"keeping":  "a rule that must hold over the peers that remain",
+	"process":  "kills only the process, so that its writes stay",
 	"down":     "killed, frozen or cut off",
 	"x":        "how many such events",
 	"&":        "runs in the background",

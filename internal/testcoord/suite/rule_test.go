@@ -135,7 +135,7 @@ func TestInvariantCount(t *testing.T) {
 			src: one + "lab kill carol / lab sleep 1s / lab restart carol / alice become leader / lab sleep 1s" +
 				" / bob become leader / lab sleep 5ms / alice become x / lab sleep 1s",
 			want: says("at 2.000 s it was true at alice (since 1.000 s) and bob (since 2.000 s)",
-				"fault   0.000 s  kill carol, until 1.000 s", `change  2.000 s  bob    "" → "leader"`),
+				"fault   0.000 s  kill carol (process only), until 1.000 s", `change  2.000 s  bob    "" → "leader"`),
 		},
 		"a short overlap without a sign": {
 			src:  one + "alice become leader / bob become leader 1013ms / alice become x 1043ms / lab sleep 2s",

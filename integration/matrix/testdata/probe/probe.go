@@ -56,7 +56,9 @@ func (p *Probe) try(ctx context.Context, request string) error {
 	case "scribble":
 		return p.scribble()
 	case "find-part":
-		return p.findPart()
+		return p.findScribble(1, scribbleSize-1)
+	case "find-whole":
+		return p.findScribble(scribbleSize, scribbleSize)
 	case "remember":
 		p.remembered.Store(true)
 	case "recall":
@@ -107,16 +109,16 @@ func (p *Probe) scribble() error {
 	return errors.Join(err, f.Close())
 }
 
-// findPart fails unless a file of scribble has only a part of its text.
-func (p *Probe) findPart() error {
+// findScribble fails unless a file of scribble has kept between least and most bytes of its text.
+func (p *Probe) findScribble(least, most int) error {
 	files, _ := filepath.Glob(filepath.Join(p.Dir, "scribble*"))
 	for _, file := range files {
 		text, _ := os.ReadFile(file)
-		if n := strings.Count(string(text), "x"); n > 0 && n < scribbleSize {
+		if n := strings.Count(string(text), "x"); n >= least && n <= most {
 			return nil
 		}
 	}
-	return errors.New("no file is torn")
+	return fmt.Errorf("no file has kept %d to %d bytes", least, most)
 }
 
 func must(ok bool, otherwise string) error {

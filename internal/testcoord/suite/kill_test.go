@@ -65,3 +65,48 @@ func TestChaosTears(t *testing.T) {
 		t.Errorf("got %d torn kills of processes, want none", tears)
 	}
 }
+
+// TestFailureNamesTheKill checks how each line kills on each runner, by what a later failure says.
+func TestFailureNamesTheKill(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ runner, lines, want string }{
+		{"sim", "lab kill alice", "power cut"},
+		{"sim", "lab kill alice torn", "torn power cut"},
+		{"sim", "lab kill alice process", "process only"},
+		{"sim", "faults for 5s\nlab kill alice process at 1s for 1s\nend", "process only"},
+		{"sim", "lab chaos kill process at alice for 5s", "process only"},
+		{"process", "lab kill alice", "process only"},
+		{"process", "lab kill alice process", "process only"},
+	} {
+		opt := testOptions{RunOptions: RunOptions{Seed: 1, RunnerName: c.runner}, CheckedFor: c.runner}
+		l, _, _ := runSuite(t, c.lines+"\nexpect bob within 1s members alive = 9\nlab restart alice", opt, nil)
+		wantOutput(t, l, "kill alice ("+c.want+"), ")
+	}
+}
+
+// TestChaosKillsProcesses checks that all kills carry the word, so that a block repeats them.
+func TestChaosKillsProcesses(t *testing.T) {
+	t.Parallel()
+	r, _ := runTorn(t, "sim", "peers alice bob\nall init\nlab chaos kill every 1s for 1m process\n")
+	for _, f := range r.TimedFaults {
+		if !strings.HasSuffix(f.What, " process") {
+			t.Errorf("got %s, want only kills of processes", f)
+		}
+	}
+}
+
+func TestKillMistakes(t *testing.T) {
+	t.Parallel()
+	for src, want := range map[string]string{
+		"peers alice\nlab kill alice torn process":      `one of "process" and "torn"`,
+		"peers alice bob\nlab kill alice process bob":   `one of "process" and "torn"`,
+		"peers alice\nlab chaos freeze process for 1s":  "this chaos kills none",
+		"peers alice process\nlab chaos process for 1s": `no peer or group is named "process"`,
+		"peers alice\nlab chaos kill,process for 1s":    `"process" is not a kind of chaos`,
+	} {
+		_, err := Parse("x.lab", []byte(src), Options{Table: chatTable(t), Runners: runners, Runner: "sim"})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got the error %v, want %q", src, err, want)
+		}
+	}
+}
