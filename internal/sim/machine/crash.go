@@ -20,7 +20,7 @@ func (d *Disk) Crash() {
 
 // Tear is like Disk.Crash, but the machine's disk keeps a random part of what was not synced.
 func (m *Machine) Tear() {
-	seed := sha256.Sum256(fmt.Appendln(nil, "tear", m.world.seed, m.IP, m.world.now))
+	seed := sha256.Sum256(fmt.Appendln(nil, "tear", m.world.seed, m.IP, m.world.now/period))
 	m.Disk.tear(rand.New(rand.NewChaCha8(seed)))
 }
 

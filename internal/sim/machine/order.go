@@ -23,7 +23,7 @@ func (p *Process) pace() uint64 {
 	if p.Controls {
 		return 0
 	}
-	return max(1, rand.NewPCG(p.world.seed, p.Machine.number^uint64(p.life)<<48).Uint64())
+	return max(1, rand.NewPCG(p.world.seed^uint64(p.began/period)<<32, p.Machine.number^uint64(p.slot)<<48).Uint64())
 }
 
 // keepOrder is the host function "order". Its argument is where the program keeps its pace.

@@ -24,7 +24,8 @@ type Command struct {
 	// OpenInput is set if reading standard input waits forever, instead of finding its end.
 	OpenInput bool
 	// Controls is set for a process that may call World.Control. It can also open connections as
-	// another machine, by choosing that machine's address as its local one.
+	// another machine, by choosing that machine's address as its local one. Once it has started, its work
+	// takes no time, so the others notice only what it sends.
 	Controls bool
 }
 
@@ -39,13 +40,14 @@ type Process struct {
 	program *Program
 	from    *snapshot // where to continue, or nil to start the program
 	world   *World
-	life    int                // how often its machine has started the program before
+	began   int64              // when it started
+	slot    int                // tells it from the processes that ran the same program on its machine then
 	module  api.Module         // nil until the program first calls the host
 	parts   map[int]api.Module // see load
 	random  *rand.ChaCha8
+	period  int64    // when the period of random began; see renew
 	numbers []region // where the program keeps random numbers
 	paceAt  uint64   // where it keeps the result of pace, or 0
-	stale   bool     // whether both are from an earlier seed; see renew
 
 	stalls []stall
 	sites  *sites // nil until the first stall
@@ -56,6 +58,7 @@ type Process struct {
 	yield  func(struct{}) bool
 	ended  bool
 	parked bool   // waits in poll_oneoff, or has not started
+	waited bool   // has paused at least once
 	timer  *event // the event that resumes it, or nil
 	frozen bool
 	poll   [4]uint64 // the parameters of the current call of poll_oneoff, for snapshot
@@ -78,12 +81,11 @@ func (m *Machine) Start(program *Program, c Command) *Process {
 	w := m.world
 	w.lastID++
 	p := &Process{
-		Command: c, ID: w.lastID, Machine: m, program: program, world: w, life: m.starts[c.Args[0]], files: openFiles(m.Disk),
-		sockets: map[int32]*socket{}, lastFD: firstSocket, wants: map[int32]int32{},
+		Command: c, ID: w.lastID, Machine: m, program: program, world: w, began: w.now, slot: m.freeSlot(c.Args[0]),
+		files: openFiles(m.Disk), sockets: map[int32]*socket{}, lastFD: firstSocket, wants: map[int32]int32{},
 	}
-	m.starts[c.Args[0]]++
 	w.processes[p.ID] = p
-	p.random = p.newRandom()
+	p.seedRandom(p.began)
 	if c.Stdio.IsValid() {
 		p.plugStdio()
 	} else if c.OpenInput {
@@ -131,7 +133,7 @@ func (p *Process) live() error {
 // pause lets other processes run until the given time, or until a socket changes. The time is
 // negative if the process waits only for sockets. pause returns false if the process was killed.
 func (p *Process) pause(until int64) bool {
-	p.parked = true
+	p.parked, p.waited = true, true
 	if until >= 0 {
 		p.timer = p.world.at(until, event{kind: resume, process: p})
 	}
