@@ -53,7 +53,7 @@ func (e *explorer) shrink(ctx context.Context, g *Group) {
 		if len(run.faults) == 0 {
 			return
 		}
-		s := &shrinking{explorer: e, group: g}
+		s := &shrinking{explorer: e, group: g, passed: map[string]bool{}}
 		s.Shrunk = Shrunk{Seed: seed, From: len(run.faults), Faults: run.faults, File: s.variant(seed, run.faults).src}
 		repeats := s.fails(ctx, nil) || s.failsEarly(ctx, run) || s.fails(ctx, run.faults)
 		if repeats || g.Shrunk == nil {
@@ -74,6 +74,8 @@ type shrinking struct {
 	group *Group
 	limit time.Duration // see chaosLine.block
 	runs  int
+	// passed has the texts that did not show the failure, so that none runs twice.
+	passed map[string]bool
 }
 
 func (s *shrinking) variant(seed uint64, faults []record.TimedFault) variant {
@@ -106,10 +108,10 @@ func (s *shrinking) fails(ctx context.Context, faults []record.TimedFault) bool 
 // failsWithinLimits does not count a run in which limits have refused faults. As states differ a little from
 // run to run, that is common with "keeping". It then tries again without these faults, a few times.
 func (s *shrinking) failsWithinLimits(ctx context.Context, faults []record.TimedFault, repairs int) bool {
-	if ctx.Err() != nil {
+	v := s.variant(s.Seed, faults)
+	if ctx.Err() != nil || s.passed[string(v.src)] {
 		return false
 	}
-	v := s.variant(s.Seed, faults)
 	run, f, _ := s.run(ctx, s.Seed, v, false)
 	s.mu.Lock()
 	s.runs++
@@ -121,6 +123,7 @@ func (s *shrinking) failsWithinLimits(ctx context.Context, faults []record.Timed
 		return promising && repairs > 0 && s.failsWithinLimits(ctx, s.text.random(run, v), repairs-1)
 	}
 	if !same {
+		s.passed[string(v.src)] = true
 		return false
 	}
 	s.mu.Lock()
