@@ -89,5 +89,5 @@ func (b *backup) awaitStable(version int) error {
 }
 
 func (b *backup) Commands() []app.Spec {
-	return []app.Spec{b.reader("get", "show the value", b.get), b.writer("set", "set the value", b.set)}
+	return append(b.node.Commands(), b.reader("get", "show the value", b.get), b.writer("set", "set the value", b.set))
 }

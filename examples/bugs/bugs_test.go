@@ -72,9 +72,13 @@ func TestWrittenFaults(t *testing.T) {
 func TestBenchmark(t *testing.T) {
 	benchmark := build(t, "./benchmark")
 	for _, c := range []struct{ args, want string }{
-		{"--seeds 2 backup", `backup +(seed \d fails +2 seeds pass .*exit code 0|2 seeds pass +2 seeds pass .*exit code 1)`},
-		{"--seeds 2000 --twins=false set ticket", `set +seed \d+ fails +- +workload set .*\nticket +seed .*exit code 0`},
+		{"--seeds 2 --shrink 0 backup", `backup +(\d of 2 fail +[0-9.]+ .* 2 pass .*exit code 0|2 pass +0.0 .* 2 pass .*exit code 1)`},
+		{
+			"--seeds 2000 --count=false --shrink 0 --twins=false set ticket",
+			`set +\d+ of \d+ fail .* workload set .*\nticket +\d+ of .*exit code 0`,
+		},
 		{"--seeds 0 set", `seeds begin at 1.*exit code 2`},
+		{"--shrink 11", `use 0 to 10.*exit code 2`},
 		{"leash", `there is no program "leash".* lease, .*exit code 2`},
 	} {
 		out, code := run(t, benchmark, strings.Fields(c.args)...)

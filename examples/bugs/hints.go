@@ -79,7 +79,7 @@ func (h *hints) add(value string) error {
 func (h *hints) list() (string, error) { return strings.Join(h.values, " "), nil }
 
 func (h *hints) Commands() []app.Spec {
-	return []app.Spec{h.writer("add", "add a value", h.add), h.reader("list", "list the values", h.list)}
+	return append(h.node.Commands(), h.writer("add", "add a value", h.add), h.reader("list", "list the values", h.list))
 }
 
 // without returns the values that are not in others.

@@ -91,5 +91,5 @@ func (x *index) add(value string) error {
 func (x *index) list() (string, error) { return strings.Join(x.state.Values, " "), nil }
 
 func (x *index) Commands() []app.Spec {
-	return []app.Spec{x.writer("add", "add a value", x.add), x.reader("list", "list the values", x.list)}
+	return append(x.node.Commands(), x.writer("add", "add a value", x.add), x.reader("list", "list the values", x.list))
 }

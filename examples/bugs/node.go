@@ -53,8 +53,8 @@ func (n *node[M]) Name() string { return n.name }
 
 // Start runs the protocol, if the suite has chosen this program.
 func (n *node[M]) Start(_ context.Context, p app.Peer) (err error) {
-	twin := app.Getenv(p, "TWIN")
-	if twin != "buggy" && twin != "fixed" {
+	program, twin := app.Getenv(p, "PROGRAM"), app.Getenv(p, "TWIN")
+	if program+twin != "" && twin != "buggy" && twin != "fixed" {
 		return fmt.Errorf("TWIN is %q; set it to buggy or fixed", twin)
 	}
 	n.lock()
@@ -64,7 +64,7 @@ func (n *node[M]) Start(_ context.Context, p app.Peer) (err error) {
 	}
 	n.peer, n.self, n.fixed = p, p.Self().Name, twin == "fixed"
 	n.life, n.end = context.WithCancel(context.Background())
-	if app.Getenv(p, "PROGRAM") == n.name {
+	if program == n.name || program == "" && n.load("fixed", &n.fixed) { // the command "run" saves this file
 		return n.run()
 	}
 	return nil

@@ -8,8 +8,26 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
-// Commands is for the programs that have none.
-func (*node[M]) Commands() []app.Spec { return nil }
+// Commands returns the command that all programs have. Older suites use it instead of "env".
+func (n *node[M]) Commands() []app.Spec {
+	return []app.Spec{{
+		Name: n.name + " run", Summary: "run the program or its fixed twin", Example: n.name + " run buggy",
+		Params: []app.Param{{Name: "twin", Kind: app.Enum, Values: []string{"buggy", "fixed"}}},
+		Run: func(_ context.Context, _ *app.Env, args app.Args) (any, error) {
+			n.lock()
+			defer n.unlock()
+			switch {
+			case n.peer == nil:
+				return nil, app.ErrNotStarted
+			case n.conn != nil:
+				return nil, errors.New("the program runs already")
+			}
+			n.fixed = args.String("twin") == "fixed"
+			n.save("fixed", n.fixed)
+			return nil, n.run()
+		},
+	}}
+}
 
 // reader returns a command that shows something. Its errors have no effect.
 func (n *node[M]) reader(name, summary string, read func() (string, error)) app.Spec {

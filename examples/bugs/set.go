@@ -55,5 +55,5 @@ func (s *set) add(value string) error {
 func (s *set) list() (string, error) { return strings.Join(s.values, " "), nil }
 
 func (s *set) Commands() []app.Spec {
-	return []app.Spec{s.writer("add", "add a value", s.add), s.reader("list", "list the values", s.list)}
+	return append(s.node.Commands(), s.writer("add", "add a value", s.add), s.reader("list", "list the values", s.list))
 }

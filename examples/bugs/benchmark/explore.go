@@ -1,111 +1,131 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Lines in the output of "coordinator explore".
 var (
-	failsLine   = regexp.MustCompile(`^seed (\d+) fails: (?:.*\.lab:\d+: )?(.*)`)
+	failsLine   = regexp.MustCompile(`^seed \d+ fails: (?:.*\.lab:\d+: )?(.*)`)
+	seedsLine   = regexp.MustCompile(`^  seeds (\d+(?:, \d+)*)`)
+	shrunkLine  = regexp.MustCompile(`^  with (\d+) faults? instead of`)
 	summaryLine = regexp.MustCompile(`^(?:PASS|FAIL) .*  (\d+) seeds?(?:, (\d+) failed)?`)
 )
 
-// result is what a search found.
+// result is what one call of explore found.
 type result struct {
-	first        int    // the first failing seed, or 0
-	step         string // what failed with that seed
-	runs, failed int    // 0 if the search stopped at the first failure
+	runs, failed int
+	seeds        []int  // the first of those that failed
+	step         string // what failed first
+	faults       int    // after shrinking
+	cpu          time.Duration
 }
 
 func (r result) String() string {
 	switch {
 	case r.failed > 0:
-		return fmt.Sprintf("seed %d; %d of %d fail", r.first, r.failed, r.runs)
-	case r.first > 0:
-		return fmt.Sprintf("seed %d fails", r.first)
+		return fmt.Sprintf("%d of %d fail", r.failed, r.runs)
 	case r.runs > 0:
-		return fmt.Sprintf("%d seeds pass", r.runs)
+		return fmt.Sprintf("%d pass", r.runs)
 	}
 	return "-"
 }
 
-// read takes the figures from a line of output.
-func (r *result) read(line string) {
-	if m := failsLine.FindStringSubmatch(line); m != nil {
-		if seed, _ := strconv.Atoi(m[1]); r.first == 0 || seed < r.first {
-			r.first, r.step = seed, m[2]
+// parse takes the figures from the output of explore.
+func parse(output string) (r result) {
+	failure := false // whether the lines are about a failure, and not about runs without a verdict
+	for line := range strings.SplitSeq(output, "\n") {
+		if line != "" && line[0] != ' ' {
+			failure = !strings.HasSuffix(line, " has no verdict")
+		}
+		if m := failsLine.FindStringSubmatch(line); m != nil && failure && r.step == "" {
+			r.step = m[1]
+		}
+		if m := seedsLine.FindStringSubmatch(line); m != nil && failure {
+			for word := range strings.SplitSeq(m[1], ", ") {
+				seed, _ := strconv.Atoi(word)
+				r.seeds = append(r.seeds, seed)
+			}
+		}
+		if m := shrunkLine.FindStringSubmatch(line); m != nil && failure {
+			r.faults, _ = strconv.Atoi(m[1])
+		}
+		if m := summaryLine.FindStringSubmatch(line); m != nil {
+			r.runs, _ = strconv.Atoi(m[1])
+			r.failed, _ = strconv.Atoi(m[2])
 		}
 	}
-	if m := summaryLine.FindStringSubmatch(line); m != nil {
-		r.runs, _ = strconv.Atoi(m[1])
-		r.failed, _ = strconv.Atoi(m[2])
-	}
+	slices.Sort(r.seeds)
+	return r
 }
 
-// explore searches for failures of one twin.
-func (b *benchmark) explore(ctx context.Context, suite, twin string) (r result, err error) {
-	args, err := b.prepare(suite, twin)
-	if err != nil {
-		return r, err
+var chaosLine = regexp.MustCompile(`(?m)^lab +chaos .*\n`)
+
+// search counts the failures of one twin. It moves the chaos into an included file, because explore does not
+// shrink that.
+func (b *benchmark) search(ctx context.Context, suite []byte, twin string, seeds int) (result, error) {
+	if err := os.WriteFile(filepath.Join(b.dir, "chaos.lab"), chaosLine.Find(suite), 0o600); err != nil {
+		return result{}, err
 	}
-	searching, stop := context.WithCancel(ctx)
-	defer stop()
-	cmd := exec.CommandContext(searching, b.lab(), args...)
+	flags := []string{"--set", "twin=" + twin, "--seeds", fmt.Sprint("1..", seeds)}
+	if !b.count {
+		flags = append(flags, "--until-failure")
+	}
+	return b.explore(ctx, chaosLine.ReplaceAllLiteral(suite, []byte("include \"chaos.lab\"\n")), flags...)
+}
+
+// shrink returns the median of the faults that remain of some failures, and that of the CPU time.
+func (b *benchmark) shrink(ctx context.Context, suite []byte, seeds []int) (faults, cpu string, err error) {
+	var counts, seconds []float64
+	for _, seed := range seeds {
+		r, err := b.explore(ctx, suite, "--seeds", fmt.Sprint(seed, "..", seed))
+		if err != nil {
+			return "", "", err
+		}
+		if r.failed == 0 {
+			return "", "", fmt.Errorf("seed %d has failed in the search, but not alone", seed)
+		}
+		counts, seconds = append(counts, float64(r.faults)), append(seconds, r.cpu.Seconds())
+	}
+	return fmt.Sprint(median(counts)), fmt.Sprintf("%.0f", median(seconds)), nil
+}
+
+func median(values []float64) float64 {
+	slices.Sort(values)
+	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2
+}
+
+// explore runs "coordinator explore" on the text of a suite.
+func (b *benchmark) explore(ctx context.Context, suite []byte, flags ...string) (result, error) {
+	path := filepath.Join(b.dir, "suite.lab")
+	if err := os.WriteFile(path, suite, 0o600); err != nil {
+		return result{}, err
+	}
+	if b.fast {
+		flags = append(flags, "--fast")
+	}
+	args := append([]string{"coordinator", "explore", path, "--jobs", strconv.Itoa(b.jobs)}, flags...)
+	cmd := exec.CommandContext(ctx, b.lab(), args...)
 	cmd.Cancel = func() error { // an interrupted lab removes its temporary files
 		if cmd.Process.Signal(os.Interrupt) != nil {
 			return cmd.Process.Kill()
 		}
 		return nil
 	}
-	pipe, err := cmd.StdoutPipe()
-	if err != nil {
-		return r, err
+	output, err := cmd.CombinedOutput()
+	r := parse(string(output))
+	if ctx.Err() != nil || r.failed == 0 && (err != nil || r.runs == 0) {
+		return r, fmt.Errorf("explore %s: %v\n%s", strings.Join(flags, " "), cmd.ProcessState, output)
 	}
-	cmd.Stderr = cmd.Stdout
-	if err := cmd.Start(); err != nil {
-		return r, err
-	}
-	var output strings.Builder
-	for lines := bufio.NewScanner(pipe); lines.Scan(); {
-		fmt.Fprintln(&output, lines.Text())
-		if searching.Err() == nil {
-			r.read(lines.Text())
-		}
-		if r.first != 0 && !b.count {
-			stop() // shrinking the failure would take longer than finding it
-		}
-	}
-	if err := cmd.Wait(); ctx.Err() != nil || r.first == 0 && (err != nil || r.runs == 0) {
-		return r, fmt.Errorf("explore %s with twin=%s: %v\n%s", suite, twin, cmd.ProcessState, &output)
-	}
+	r.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime() // on Unix, with its workers
 	return r, nil
-}
-
-// prepare returns the arguments of a search. It copies the suite, because explore writes failures
-// beside it.
-func (b *benchmark) prepare(suite, twin string) ([]string, error) {
-	text, err := os.ReadFile(suite)
-	if err != nil {
-		return nil, err
-	}
-	path := filepath.Join(b.dir, suite)
-	args := []string{"coordinator", "explore", path, "--set", "twin=" + twin, "--seeds", fmt.Sprint("1..", b.seeds)}
-	if b.fast {
-		args = append(args, "--fast")
-	}
-	if !b.count {
-		args = append(args, "--until-failure")
-	}
-	if twin == "buggy" {
-		args = append(args, "--jobs", "1") // with several jobs, a later seed may fail first
-	}
-	return args, os.WriteFile(path, text, 0o600)
 }

@@ -1,24 +1,39 @@
 package main
 
 import (
-	"strings"
+	"reflect"
 	"testing"
 )
 
-func TestResultReadsOutput(t *testing.T) {
+func TestParse(t *testing.T) {
 	t.Parallel()
-	for output, want := range map[string]string{
-		"PASS vote  200 seeds, 1h40m of virtual time in 1m": "200 seeds pass",
-		"seed 7 fails: vote.lab:4: invariant":               "seed 7 fails",
-		"seed 9 fails: vote.lab:4: invariant\nseed 8 fails: vote.lab:9: expect\n" +
-			"FAIL vote  20 seeds, 3 failed in 2 ways, 10m of virtual time in 6s": "seed 8; 3 of 20 fail",
+	for output, want := range map[string]result{
+		"PASS vote  200 seeds, 1h40m of virtual time in 1m": {runs: 200},
+		`seed 9 fails: vote.lab:4: invariant
+seed 8 fails: vote.lab:9: expect
+
+2 of 20 seeds: vote.lab:4: invariant
+  seeds 9, 12
+  with 2 faults instead of 31:
+
+1 of 20 seeds: vote.lab:9: expect
+  seeds 8
+
+1 of 20 seeds: vote.lab:4: invariant has no verdict
+  seeds 3
+FAIL vote  20 seeds, 3 failed in 2 ways, 10m of virtual time in 6s`: {
+			runs: 20, failed: 3, seeds: []int{8, 9, 12}, step: "invariant", faults: 2,
+		},
 	} {
-		var got result
-		for line := range strings.SplitSeq(output, "\n") {
-			got.read(line)
+		if got := parse(output); !reflect.DeepEqual(got, want) {
+			t.Errorf("%q: got %#v, want %#v", output, got, want)
 		}
-		if got.String() != want {
-			t.Errorf("%q: got %q, want %q", output, got, want)
-		}
+	}
+}
+
+func TestMedian(t *testing.T) {
+	t.Parallel()
+	if odd, even := median([]float64{9, 1, 2}), median([]float64{9, 1, 2, 3}); odd != 2 || even != 2.5 {
+		t.Errorf("got %v and %v, want 2 and 2.5", odd, even)
 	}
 }

@@ -1,5 +1,5 @@
-// Command benchmark searches for the bug of each program, and checks that its twin passes. Run it in
-// the folder with the suites:
+// Command benchmark counts how often chaos finds the bug of each program, shrinks some failures, and
+// checks that the twin passes. Run it in the folder with the suites:
 //
 //	go run ./benchmark [flags] [PROGRAM…]
 //
@@ -16,17 +16,25 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 )
 
 var errFailed = errors.New("a bug was not found, or a twin failed")
 
+// fewest has the least number of lines in a block "faults" that is known to show each bug.
+var fewest = map[string]int{
+	"backup": 0, "index": 1, "set": 1, "lease": 1, "tombstone": 1, "vote": 2, "ticket": 2, "hints": 3, "ledger": 3, "mirror": 3,
+}
+
 func main() {
 	var b benchmark
 	flag.IntVar(&b.seeds, "seeds", 200, "number of seeds for each program")
-	flag.BoolVar(&b.fast, "fast", false, "simulate faster, but not repeatably")
-	flag.BoolVar(&b.count, "count", false, "count all failing seeds instead of stopping at the first")
+	flag.IntVar(&b.shrinks, "shrink", 5, "number of failures to shrink for each program, at most 10")
+	flag.IntVar(&b.jobs, "jobs", runtime.GOMAXPROCS(0), "number of simulations at the same time")
+	flag.BoolVar(&b.fast, "fast", false, "simulate faster, but not repeatably, and shrink nothing")
+	flag.BoolVar(&b.count, "count", true, "count all failing seeds instead of stopping at the first")
 	flag.BoolVar(&b.twins, "twins", true, "also check the fixed twins")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
@@ -43,13 +51,17 @@ func main() {
 }
 
 type benchmark struct {
-	seeds              int
-	fast, count, twins bool
-	dir                string // a temporary folder for the lab, and for the suites that it writes
+	seeds, shrinks, jobs int
+	fast, count, twins   bool
+	warm                 bool   // whether the simulation is compiled
+	dir                  string // a temporary folder for the lab, and for the suites that it writes
 }
 
 // run prints a row for each program. Without names, it takes all programs.
 func (b *benchmark) run(ctx context.Context, out io.Writer, names []string) error {
+	if b.shrinks < 0 || b.shrinks > 10 { // explore lists no more seeds
+		return fmt.Errorf("--shrink is %d; use 0 to 10", b.shrinks)
+	}
 	suites, err := findSuites(names)
 	if err != nil {
 		return err
@@ -61,30 +73,62 @@ func (b *benchmark) run(ctx context.Context, out io.Writer, names []string) erro
 	if output, err := exec.CommandContext(ctx, "go", "build", "-o", b.lab(), ".").CombinedOutput(); err != nil {
 		return fmt.Errorf("build the lab: %w\n%s", err, output)
 	}
-	const row = "%-10s  %-24s  %-24s  %s\n"
-	fmt.Fprintf(out, row, "PROGRAM", "BUG", "TWIN", "FAILED STEP")
+	fmt.Fprintf(out, row, "PROGRAM", "BUG", "PER CPU MIN", "FAULTS", "FEWEST", "CPU S", "TWIN", "FAILED STEP")
 	var verdict error
 	for _, suite := range suites {
-		bug, err := b.explore(ctx, suite, "buggy")
-		if err != nil {
-			return err
-		}
-		var twin result
-		if b.twins {
-			if twin, err = b.explore(ctx, suite, "fixed"); err != nil {
-				return err
-			}
-		}
-		step := bug.step
-		if twin.first != 0 {
-			step = twin.step
-		}
-		fmt.Fprintf(out, row, strings.TrimSuffix(suite, ".lab"), bug, twin, step)
-		if bug.first == 0 || twin.first != 0 {
-			verdict = errFailed
+		name := strings.TrimSuffix(suite, ".lab")
+		switch err := b.measure(ctx, out, name); {
+		case errors.Is(err, errFailed):
+			verdict = err
+		case err != nil:
+			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
 	return verdict
+}
+
+const row = "%-10s  %-16s  %11s  %6s  %6v  %5s  %-16s  %s\n"
+
+// measure prints the row of a program.
+func (b *benchmark) measure(ctx context.Context, out io.Writer, name string) error {
+	suite, err := os.ReadFile(name + ".lab")
+	if err != nil {
+		return err
+	}
+	if b.count && !b.warm { // the first run compiles, which must not count
+		b.warm = true
+		if _, err := b.search(ctx, suite, "buggy", 1); err != nil {
+			return err
+		}
+	}
+	bug, err := b.search(ctx, suite, "buggy", b.seeds)
+	if err != nil {
+		return err
+	}
+	rate, faults, cpu := "-", "-", "-"
+	if b.count {
+		rate = fmt.Sprintf("%.1f", float64(bug.failed)/bug.cpu.Minutes())
+	}
+	if seeds := bug.seeds[:min(len(bug.seeds), b.shrinks)]; len(seeds) > 0 && !b.fast {
+		if faults, cpu, err = b.shrink(ctx, suite, seeds); err != nil {
+			return err
+		}
+	}
+	var twin result
+	if b.twins {
+		if twin, err = b.search(ctx, suite, "fixed", b.seeds); err != nil {
+			return err
+		}
+	}
+	step := bug.step
+	if twin.failed > 0 {
+		step = fmt.Sprintf("%s (twin, seeds %v)", twin.step, twin.seeds)
+	}
+	fmt.Fprintf(out, row, name, bug, rate, faults, fewest[name], cpu, twin, step)
+	if bug.failed == 0 || twin.failed > 0 {
+		return errFailed
+	}
+	return nil
 }
 
 // lab returns the path of the executable. Windows needs the suffix.
