@@ -97,6 +97,10 @@ var trials = []trial{
 	{suite.CanLose, "", cuts("lab loss 100% alice <-> bob", "lab heal")},
 	{suite.CanDelay, "", cuts("lab latency 2s alice <-> bob", "lab heal")},
 	{suite.CanFreeze, "", cuts("lab freeze bob", "lab thaw bob")},
+	{suite.CanStall, "", `bob call lock-often
+		lab stall bob for 2s
+		lab sleep 4s
+		bob call stalled`},
 	{suite.CanRestart, "", `bob call remember
 		bob call recall
 		lab restart bob

@@ -55,6 +55,7 @@ func RuleOf(f *eventv1.Fault) network.Rule {
 // The kinds of faults of a machine.
 const (
 	Freeze = "freeze"
+	Stall  = "stall"
 	Clock  = "clock"
 	Disk   = "disk"
 	Router = "router"

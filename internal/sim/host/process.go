@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -115,6 +116,24 @@ func (l *lab) signal(p *machine.Process, how sim.Control) {
 	case sim.Thaw:
 		p.Thaw()
 	}
+}
+
+// controlStall handles the requests about a stall. Its process may have ended.
+func controlStall(w *machine.World, how sim.Control, name, args string) int32 {
+	var s crew.Stall
+	_ = json.Unmarshal([]byte(args), &s) // both come from package inside
+	id, _ := strconv.ParseInt(name, 10, 32)
+	switch p := w.Process(int32(id)); {
+	case p == nil:
+	case how == sim.BeginStall:
+		p.Stall(machine.Stall(s))
+	case how == sim.EndStall:
+		p.EndStall(s.Key)
+	case p.StalledAt(s.Key) != "":
+		w.Machine(coordinatorIP).Disk.WriteFile(sim.SiteFile, []byte(p.StalledAt(s.Key)))
+		return 1
+	}
+	return 0
 }
 
 // status handles sim.Status.

@@ -51,7 +51,7 @@ func newSite(lines []string) site {
 		!strings.HasPrefix(lines[0], "peerlab.example/peerlab/peer/")
 	var short []string
 	for _, line := range lines[:min(len(lines), most)] {
-		parts := strings.Split(line, "/")
+		parts := strings.Split(strings.TrimPrefix(line, "./"), "/")
 		short = append(short, strings.Join(parts[max(0, len(parts)-2):], "/"))
 	}
 	text, h := strings.Join(short, " < "), fnv.New64a()

@@ -94,12 +94,16 @@ func (s stall) takes(w *World, at site, visits uint64, isSync bool) bool {
 	const (
 		first     = 1.0 / 64 // the limit for lots at the beginning
 		doublings = 20       // of that limit, until the end
-		syncShare = 0.25     // of the stalls take any sync, because a slow disk is common
+		syncShare = 0.25     // of the stalls prefer syncs, and the others locks
+		handicap  = 64       // for the sites of the other sort
 	)
 	if s.goroutine != 0 || w.now >= s.end() || at.text == "" || s.Attached && !at.inMain {
 		return false
 	}
 	lot := func(of uint64) float64 { return rand.New(rand.NewPCG(w.seed^s.Key, of)).Float64() }
-	limit := math.Ldexp(first, int(doublings*float64(w.now-s.from)/float64(s.Length)))
-	return isSync && lot(0) < syncShare || lot(at.hash)*math.Sqrt(float64(visits)) < limit
+	score := lot(at.hash) * math.Sqrt(float64(visits))
+	if isSync != (lot(0) < syncShare) {
+		score *= handicap
+	}
+	return score < math.Ldexp(first, int(doublings*float64(w.now-s.from)/float64(s.Length)))
 }

@@ -19,6 +19,9 @@ const tornShare = 1.0 / 3
 // If aim is not empty, they hit that peer. free has the peers that each kind can hit. If allowed refuses
 // the faults, Draw tries fewer or other peers.
 func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, allowed func(...Fault) bool) []Fault {
+	if g.stalled != "" {
+		aim, free, g.stalled = g.stalled, map[Kind][]string{Kill: free[Kill]}, ""
+	}
 	possible := func(k Kind, name string) bool {
 		return slices.Contains(free[k], name) && (k != Partition || len(g.Peers) > 1)
 	}
@@ -46,7 +49,7 @@ func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, a
 		faults = g.smaller(faults[0], peers, allowed)
 	}
 	if len(faults) > 0 {
-		g.until = max(g.until, at+f.For)
+		g.until = max(g.until, at+faults[0].For)
 	}
 	return faults
 }
@@ -127,6 +130,8 @@ func (g *Generator) ofMachines(f Fault, peers []string) Fault {
 		}
 		f.Process = f.Kind == Kill && g.Process
 		f.Torn = f.Kind == Kill && g.Tears && !g.Process && g.chance(tornShare)
+	case Stall:
+		return g.stall(f)
 	case Clock:
 		f.Skew = pick(g, time.Second, 10*time.Second, time.Minute, 10*time.Minute, time.Hour) * pick[time.Duration](g, -1, 1)
 	case Disk:

@@ -28,6 +28,7 @@ const (
 
 	Kill      Kind = "kill"
 	Freeze    Kind = "freeze"
+	Stall     Kind = "stall"
 	Clock     Kind = "clock"
 	Disk      Kind = "disk"
 	Bootstrap Kind = "bootstrap"
@@ -43,13 +44,13 @@ const (
 // Usual are the kinds that every distributed program must survive. All adds those that many right
 // programs assume not to happen.
 var (
-	Usual = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Freeze, Router}
-	All   = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Freeze, Bandwidth, Clock, Disk, Bootstrap, Router}
+	Usual = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Freeze, Stall, Router}
+	All   = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Freeze, Stall, Bandwidth, Clock, Disk, Bootstrap, Router}
 )
 
 // OfNetwork reports whether faults of this kind are rules of the network.
 func (k Kind) OfNetwork() bool {
-	return k != Kill && k != Freeze && k != Clock && k != Disk && k != Bootstrap && k != Router
+	return k != Kill && k != Freeze && k != Stall && k != Clock && k != Disk && k != Bootstrap && k != Router
 }
 
 // Intact is the State that repairs a disk or starts the bootstrap service.

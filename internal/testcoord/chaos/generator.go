@@ -47,10 +47,13 @@ type Generator struct {
 	count map[Kind]float64        // the faults so far
 	seen  map[Event]time.Duration // when each event has last happened
 	actor string                  // the peer that has last done something rare, such as winning an election
+
+	stalled string        // if it is not empty, the next fault is a kill of this peer
+	killAt  time.Duration // when that kill is due
 }
 
 // weights say how often each kind is drawn, compared with the others. The rest have minorWeight.
-var weights = map[Kind]float64{Kill: 4, Latency: 2.7, Partition: 2, Freeze: 1.8, Loss: 0.7, Router: 3}
+var weights = map[Kind]float64{Kill: 4, Latency: 2.7, Partition: 2, Freeze: 1.8, Stall: 4, Loss: 0.7, Router: 3}
 
 const minorWeight = 0.5
 
@@ -83,6 +86,9 @@ func (g *Generator) Rests() bool { return g.Every == 0 && g.drawn >= g.burst }
 
 // Pause returns the time until the next fault.
 func (g *Generator) Pause(now time.Duration) time.Duration {
+	if g.stalled != "" {
+		return max(0, g.killAt-now)
+	}
 	if g.Every == 0 && !g.Rests() {
 		return g.between(g.scale/100, g.scale)
 	}
@@ -122,7 +128,7 @@ func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 	if e.Own && (!known || now-last > time.Second) {
 		g.actor = e.Peer
 	}
-	if g.Every > 0 || known && now-last <= g.upTo(g.rare) || g.chance(0.5) {
+	if g.Every > 0 || g.stalled != "" || known && now-last <= g.upTo(g.rare) || g.chance(0.5) {
 		return "", false
 	}
 	if g.chance(0.8) {

@@ -178,7 +178,7 @@ func (p *play) causeOne(f chaos.Fault, timed record.TimedFault) {
 		})
 	default:
 		f.Rule.ID = idOf(timed)
-		if f.Kind.OfNetwork() || len(f.Peers) > 0 {
+		if f.Kind.OfNetwork() || len(f.Peers) > 0 && f.Kind != chaos.Stall {
 			p.reached.Store(true)
 		}
 		release := p.down.hold(chaos.Down(p.crew.Present(), f))
@@ -189,7 +189,11 @@ func (p *play) causeOne(f chaos.Fault, timed record.TimedFault) {
 		}
 		p.endAfter(f.For, func() error {
 			defer release()
-			return end()
+			err := end()
+			if f.Kind == chaos.Stall && err == nil {
+				p.reached.Store(true)
+			}
+			return err
 		})
 	}
 }

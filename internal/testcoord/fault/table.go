@@ -31,6 +31,7 @@ type Crew interface {
 	KillProcess(ctx context.Context, names []string) error
 	Tear(ctx context.Context, names []string) error
 	Freeze(ctx context.Context, names []string) error
+	Stall(name string, key uint64, length time.Duration) (end func() bool, err error)
 	Away(name string) (back func())
 	Resume(ctx context.Context, name string) error
 	Revive(ctx context.Context, name string, extra time.Duration) error
@@ -63,6 +64,7 @@ type Table struct {
 	open   context.Context // ends with Close
 	close  context.CancelFunc
 	played atomic.Int64 // the active faults of Play that take no peer away
+	stalls atomic.Int64 // the active stalls
 
 	mu     sync.Mutex
 	stacks map[thing]*stack               // guarded by mu
@@ -114,6 +116,8 @@ func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func
 		return nil, t.crew.Kill(ctx, f.Peers)
 	case chaos.Freeze:
 		return nil, t.crew.Freeze(ctx, f.Peers)
+	case chaos.Stall:
+		return t.stall(f, played)
 	case chaos.Router:
 		return nil, each(f.Peers, func(name string) error { return t.crew.ResetRouter(ctx, name, f.Action) })
 	case chaos.Disk, chaos.Clock, chaos.Bootstrap:
@@ -154,7 +158,7 @@ func (t *Table) Free() map[chaos.Kind][]string {
 			free[k] = all
 		case k == chaos.Router:
 			free[k] = t.config.Routed
-		case k == chaos.Kill, k == chaos.Freeze:
+		case k == chaos.Kill, k == chaos.Freeze, k == chaos.Stall:
 			free[k] = awake
 		case k == chaos.Disk, k == chaos.Clock:
 			free[k] = only(awake, func(name string) bool { return !t.timed(thing{k, name}) })

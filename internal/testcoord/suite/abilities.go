@@ -20,6 +20,7 @@ const (
 	CanRestart   Ability = "restart a peer"
 	CanAdd       Ability = "add a peer"
 	CanFreeze    Ability = "freeze a peer"
+	CanStall     Ability = "stall a goroutine"
 	CanDisk      Ability = "break a peer's disk"
 	CanClock     Ability = "set a peer's clock"
 	CanPartition Ability = "partition or limit the network"
@@ -37,7 +38,7 @@ const (
 
 // AllAbilities lists these abilities.
 var AllAbilities = []Ability{
-	CanKill, CanTear, CanRestart, CanAdd, CanFreeze, CanDisk, CanClock, CanPartition, CanLose, CanDelay, CanRoute,
+	CanKill, CanTear, CanRestart, CanAdd, CanFreeze, CanStall, CanDisk, CanClock, CanPartition, CanLose, CanDelay, CanRoute,
 	CanBootstrap, CanExecute, CanLog, CanLoad, CanCommand, CanEnv, CanFiles,
 }
 

@@ -15,6 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/fault"
+	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -203,7 +204,7 @@ func abilitiesFor(k chaos.Kind) []Ability {
 	}
 	return map[chaos.Kind][]Ability{
 		chaos.Kill: {CanKill, CanRestart}, chaos.Freeze: {CanFreeze}, chaos.Clock: {CanClock},
-		chaos.Disk: {CanDisk}, chaos.Bootstrap: {CanBootstrap}, chaos.Router: {CanRoute},
+		chaos.Disk: {CanDisk}, chaos.Bootstrap: {CanBootstrap}, chaos.Router: {CanRoute}, chaos.Stall: {CanStall},
 	}[k]
 }
 
@@ -217,10 +218,12 @@ func (p *parser) needKind(col int, k chaos.Kind) (err error) {
 	return err
 }
 
-// possibleKinds returns the kinds that this run can cause.
+// possibleKinds returns the kinds that this run can cause. It leaves out stalls for a program with peerlab in
+// it, because that may have no locks of its own.
 func (p *parser) possibleKinds(kinds []chaos.Kind) []chaos.Kind {
+	attaches := p.suite.Program.Kind == program.Own || p.suite.Program.Kind == program.Service
 	return slices.DeleteFunc(slices.Clone(kinds), func(k chaos.Kind) bool {
-		return k == chaos.Router && len(p.suite.Routers) == 0 ||
+		return k == chaos.Router && len(p.suite.Routers) == 0 || k == chaos.Stall && attaches ||
 			slices.ContainsFunc(abilitiesFor(k), func(a Ability) bool { return p.lacks(a) != nil })
 	})
 }

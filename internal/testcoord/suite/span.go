@@ -3,6 +3,7 @@ package suite
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
@@ -59,6 +60,9 @@ func (f *flow) play(ctx context.Context, s Span, source fault.Source) error {
 		peers := "its peers"
 		if a, ok := f.step.Action.(*Chaos); ok && a.hasAt {
 			peers = `the peers after "at"`
+		}
+		if slices.ContainsFunc(played.Faults, isStall) {
+			return f.decide(record.Empty.Verdict("it caused no fault: during its stalls, no goroutine came to a lock or a sync"))
 		}
 		return f.decide(record.Empty.Verdict(
 			`it caused no fault: %s were down or ran commands, or what follows "when" never happened`, peers))

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -25,6 +26,7 @@ type Probe struct {
 	sockets    Sockets
 	value      atomic.Value
 	remembered atomic.Bool
+	stalled    atomic.Bool
 	marked     atomic.Int64
 	files      atomic.Int64 // each write needs new space
 }
@@ -63,6 +65,10 @@ func (p *Probe) try(ctx context.Context, request string) error {
 		p.remembered.Store(true)
 	case "recall":
 		return must(p.remembered.Load(), "nothing to recall")
+	case "lock-often":
+		go p.lockOften()
+	case "stalled":
+		return must(p.stalled.Load(), "no lock has taken long")
 	case "mark":
 		p.marked.Store(p.Now().Unix())
 	case "late":
@@ -78,6 +84,20 @@ func (p *Probe) try(ctx context.Context, request string) error {
 		return fmt.Errorf("unknown request %q", request)
 	}
 	return nil
+}
+
+// lockOften takes a free lock again and again, and notes if that takes long.
+func (p *Probe) lockOften() {
+	var mu sync.Mutex
+	for range 200 {
+		time.Sleep(10 * time.Millisecond)
+		from := time.Now()
+		mu.Lock()
+		if time.Since(from) > 100*time.Millisecond {
+			p.stalled.Store(true)
+		}
+		mu.Unlock()
+	}
 }
 
 // spoil fails unless the files of the suite have their first content and mode. It then changes the copies.

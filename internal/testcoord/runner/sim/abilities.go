@@ -27,12 +27,13 @@ func About(fast bool) suite.Runner {
 	if fast {
 		r.Why[""] = "because with --fast all peers are in one program"
 		r.Why[suite.CanFiles] = r.Why[""] + "; leave out --fast"
+		r.Why[suite.CanStall] = r.Why[suite.CanFiles]
 		r.Why[suite.CanTear] = "because with --fast its files are real; leave out --fast"
 		r.Why[suite.CanRoute] = "because with --fast its sockets are real; leave out --fast"
 	} else {
 		r.Can = slices.Concat(r.Can, suite.NetworkFaults, []suite.Ability{
 			suite.CanService, suite.CanNode, suite.CanServer, suite.CanOwnPorts, suite.CanCommand, suite.CanFiles,
-			suite.CanTear, suite.CanRoute,
+			suite.CanTear, suite.CanStall, suite.CanRoute,
 		})
 	}
 	return r

@@ -1,0 +1,33 @@
+package inside
+
+import (
+	"os"
+	"os/signal"
+	"syscall"
+
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+)
+
+// Stall implements crew.Staller.
+func (p *process) Stall(s crew.Stall, paused func(site string)) (end func()) {
+	news, done := make(chan os.Signal, 1), make(chan struct{})
+	signal.Notify(news, syscall.Signal(sim.Stalled))
+	askJSON(sim.BeginStall, p.id, s)
+	go func() {
+		defer close(done)
+		for range news { // the signal may be about another stall
+			if askJSON(sim.StallSite, p.id, s) == 1 {
+				site, _ := os.ReadFile(sim.SiteFile) // the host has just written it
+				paused(string(site))
+				return
+			}
+		}
+	}()
+	return func() {
+		signal.Stop(news)
+		close(news)
+		<-done
+		askJSON(sim.EndStall, p.id, s)
+	}
+}

@@ -1,0 +1,32 @@
+package suite
+
+import (
+	"strings"
+
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+func init() {
+	labKinds["stall"] = &kind{
+		needs: CanStall, traits: usesPeers, args: 1, example: "lab stall alice for 500ms", parse: (*parser).stall,
+		table: "lab", rows: []row{
+			{"lab stall WHO for D", "[pauses one goroutine](simulation.md#stalls) before a lock or a sync that the seed picks"},
+		},
+	}
+}
+
+// stall parses "stall WHO for D". In a block "faults", the length is cut off already.
+func (p *parser) stall(l words.Line) (any, error) {
+	l, length, err := cutFor(l)
+	if err != nil {
+		return nil, err
+	}
+	if length.Known() && length.V == 0 && !p.inside("faults") {
+		return nil, words.Wrong(l.Col(len(l.Words)), "", "a stall must end: lab stall alice for 500ms")
+	}
+	return &Fault{words.Known(chaos.Fault{Kind: chaos.Stall}), length}, p.changed(l.After(1))
+}
+
+func isStall(f record.TimedFault) bool { return strings.HasPrefix(f.What, string(chaos.Stall)+" ") }
