@@ -28,6 +28,7 @@ func (i *instance) askToEnd(why string) {
 
 // end asks a peer to leave and end. It returns an error if the peer failed or had to be killed.
 func (c *Crew) end(i *instance, why string) error {
+	c.endStalls(i)
 	c.mu.Lock()
 	i.askToEnd(why)
 	if i.State == record.Frozen {

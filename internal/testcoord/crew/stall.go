@@ -2,6 +2,7 @@ package crew
 
 import (
 	"errors"
+	"sync"
 	"time"
 
 	"peerlab.example/peerlab/internal/event"
@@ -44,13 +45,26 @@ func (c *Crew) Stall(name string, key uint64, length time.Duration) (end func() 
 			where = "in " + site
 			note(event.MachineFault(event.Stall, name, where, true))
 		})
-		end = func() bool {
+		end = sync.OnceValue(func() bool {
 			if stop(); where != "" {
 				note(event.MachineFault(event.Stall, name, where, false))
 			}
 			return where != ""
-		}
+		})
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		i.stalls = append(i.stalls, end)
 		return nil
 	})
 	return end, err
+}
+
+// endStalls ends the stalls of an instance, which could keep it from ending.
+func (c *Crew) endStalls(i *instance) {
+	c.mu.Lock()
+	stalls := i.stalls
+	c.mu.Unlock()
+	for _, end := range stalls {
+		end()
+	}
 }

@@ -11,8 +11,8 @@ import (
 // errNoPause is returned by the end of a stall that has paused no goroutine.
 var errNoPause = errors.New("no goroutine came to a lock or a sync")
 
-// stall begins a stall at each peer of a fault. A fault of Play leaves out the peers that do not run, and
-// its sites depend only on its own line.
+// stall begins a stall at each peer of a fault. A fault of Play leaves out the peers that do not run. Its
+// key depends only on its own line, so that it keeps its site if other faults are removed.
 func (t *Table) stall(f chaos.Fault, played bool) (end func() error, err error) {
 	if !played {
 		f.At = t.crew.Now()
