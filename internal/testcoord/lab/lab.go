@@ -44,6 +44,8 @@ type Lab struct {
 	Grow func(name string) error
 	// Faults breaks the network between the machines. It may be nil.
 	Faults crew.Faults
+	// PowerCuts is set if the machines can lose power.
+	PowerCuts bool
 	// Routers are those of the suite, or nil. Join may be nil. It receives the peers before they start.
 	Routers crew.Routers
 	Join    func(*crew.Crew)
@@ -176,7 +178,7 @@ func (l *Lab) options(j *runner.Job, peers program.Program, run *program.Run) su
 		Options: crew.Options{
 			Book: j.Book, Program: peers, Machine: l.Machines.Machine, Group: l.Group, Faults: peers.Faults(l.Faults),
 			KeepEvents: j.KeepEvents, StepTimeout: j.StepTimeout, StartTimeout: cmp.Or(j.Suite.Program.Within(), l.StartTimeout),
-			Log: j.Log, Await: l.Await, Routers: l.Routers, Trace: j.ShowsEvents,
+			Log: j.Log, Await: l.Await, Routers: l.Routers, Trace: j.ShowsEvents, PowerCuts: l.PowerCuts,
 		},
 		RunnerName: l.Runner, Facts: j.Suites.Facts, Seed: j.Seed, KeepGoing: j.KeepGoing, Timeout: j.Timeout,
 		Wire: peers.Wire(), Keep: j.Keep, Before: j.Before, Lacks: l.Lacks,
