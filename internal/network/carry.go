@@ -19,6 +19,8 @@ type Cargo struct {
 type Way struct {
 	// Delay and Jitter are the one-way latency: Delay ± Jitter.
 	Delay, Jitter time.Duration
+	// Delayed is the share of the cargoes that have this latency. 0 means all.
+	Delayed float64
 	// Lost, Twice and Overtaken are the shares of packets, from 0 to 1, that are lost, arrive twice
 	// or are overtaken by later ones. On connections, lost bytes are sent again and arrive late;
 	// Twice and Overtaken have no effect.
@@ -31,6 +33,9 @@ func (w Way) Draw(chance *rand.Rand, c Cargo) (late time.Duration, copies int) {
 	late = w.Delay
 	if w.Jitter > 0 {
 		late += time.Duration(chance.Int64N(int64(2*w.Jitter)+1)) - w.Jitter
+	}
+	if w.Delayed > 0 && !happens(chance, w.Delayed) {
+		late = 0
 	}
 	switch {
 	case c.Channel != Packets:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math/rand/v2"
 	"os"
 	"slices"
 	"testing"
@@ -125,5 +126,20 @@ func TestWaysOfPackets(t *testing.T) {
 	}
 	if !slices.Equal(one, two) || slices.Equal(one, other) {
 		t.Error("want equal results for equal seeds, and different results for different seeds")
+	}
+}
+
+func TestLatencyForAShare(t *testing.T) {
+	t.Parallel()
+	rule, chance := Rule{Kind: Latency, Delay: 5 * time.Second, Percent: 10}, rand.New(rand.NewPCG(1, 2))
+	for _, ch := range []Channel{Packets, RPC} {
+		got := map[time.Duration]int{}
+		for range 1000 {
+			late, copies := rule.Way().Draw(chance, Cargo{Channel: ch})
+			got[late] += copies
+		}
+		if late := got[rule.Delay]; late < 50 || late > 150 || got[0]+late != 1000 {
+			t.Errorf("%s: got the delays %v, want about 100 of 5s, and no others", ch, got)
+		}
 	}
 }

@@ -26,6 +26,7 @@ func TestParseRule(t *testing.T) {
 		"latency 1s+-1ms on packets":    {Kind: Latency, Delay: time.Second, Jitter: time.Millisecond, Channels: []Channel{Packets}},
 		"loss 0.5% for 10s":             {Kind: Loss, Percent: 0.5, For: 10 * time.Second},
 		"loss 10% on streams|rpc as x":  {Kind: Loss, Percent: 10, Channels: []Channel{Streams, RPC}, ID: "x"},
+		"latency 5s 10% a -> b":         {Kind: Latency, Delay: 5 * time.Second, Percent: 10, Groups: [][]string{{"a"}, {"b"}}, OneWay: true},
 		"duplicate 1%":                  {Kind: Duplicate, Percent: 1},
 		"reorder 5% a b <-> c d":        {Kind: Reorder, Percent: 5, Groups: [][]string{{"a", "b"}, {"c", "d"}}},
 		"bandwidth 1MB/s":               {Kind: Bandwidth, BytesPerSecond: 1e6},
@@ -64,6 +65,7 @@ func TestParseRuleErrors(t *testing.T) {
 		"latency 100ms±some":            {9, "not a latency"},
 		"latency 10ms±50ms":             {9, "at most the latency"},
 		"loss 10":                       {6, "not a share"},
+		"latency 5s 0%":                 {12, "not a share"},
 		"loss 101%":                     {6, "not a share"},
 		"loss NaN%":                     {6, "not a share"},
 		"bandwidth 1MB":                 {11, "not a bandwidth"},
@@ -115,13 +117,14 @@ func TestParseRuleErrors(t *testing.T) {
 
 // anyRule returns a random valid rule.
 func anyRule(r *rand.Rand) Rule {
-	names := []string{"alice", "bob", "carol", "on", "for", "as", "except", "p-1", "Ünal", Bootstrap, "x%", "10"}
+	names := []string{"alice", "bob", "carol", "on", "for", "as", "except", "p-1", "Ünal", Bootstrap, "x%", "10", "5%"}
 	r.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
 	rule := Rule{Kind: FaultKind(faultKinds[r.IntN(len(faultKinds))])}
 	switch rule.Kind {
 	case Latency:
 		rule.Delay = time.Duration(r.Int64N(int64(longestDelay))) + 1
 		rule.Jitter = time.Duration(r.Int64N(int64(rule.Delay) + 1))
+		rule.Percent = float64(10 * r.IntN(2))
 	case Loss, Duplicate, Reorder:
 		rule.Percent = 100 - 100*r.Float64()
 	case Bandwidth:

@@ -23,6 +23,9 @@ const heldBack = 10 * time.Millisecond
 type Flow struct {
 	Drop            bool
 	Latency, Jitter time.Duration
+	// Spared is the share of the packets that have no latency. netem has only one delay, so it is 0 if
+	// several latencies add up.
+	Spared float64
 	// Loss, Duplicate and Reorder are probabilities, from 0 to 1.
 	Loss, Duplicate, Reorder float64
 	Bandwidth                int64 // bytes per second; 0 means no limit
@@ -35,6 +38,10 @@ func (f *Flow) add(r network.Rule) {
 	case network.Partition:
 		f.Drop = true
 	case network.Latency:
+		f.Spared = 0
+		if share > 0 && f.Latency == 0 {
+			f.Spared = 1 - share
+		}
 		f.Latency, f.Jitter = f.Latency+r.Delay, f.Jitter+r.Jitter
 	case network.Loss:
 		f.Loss = either(f.Loss, share)
@@ -55,7 +62,7 @@ func (f Flow) Delay() (delay time.Duration, skip float64) {
 	if f.Reorder > 0 && f.Latency == 0 && f.Jitter == 0 {
 		return heldBack, 1 - f.Reorder
 	}
-	return f.Latency, f.Reorder
+	return f.Latency, max(f.Reorder, f.Spared)
 }
 
 // Lane is a class of packets that a filter matches. The filters of earlier lanes have priority.
