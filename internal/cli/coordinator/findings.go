@@ -54,6 +54,9 @@ func (f *exploreFlags) show(found *explore.Findings, cut bool) error {
 	for _, s := range found.Sometimes {
 		_, _ = fmt.Fprintf(f.std.Out, "true in %d of %s: %s\n", s.Runs, command.Counted(found.Runs, "seed"), command.Clean(s.What))
 	}
+	if found.Starved() {
+		_, _ = fmt.Fprintf(f.std.Out, "warning: %d%% of the seeds had nothing to judge; %s\n", 100*found.Empty/found.Runs, f.starvedAdvice())
+	}
 	line := fmt.Sprintf("%s %s  %s", verdict(!found.OK(), cut), command.Clean(f.explore.Suite.Name), command.Counted(found.Runs, "seed"))
 	if found.Failed > 0 {
 		line += fmt.Sprintf(", %d failed in %s", found.Failed, command.Counted(len(found.Groups), "way"))
@@ -69,6 +72,14 @@ func (f *exploreFlags) show(found *explore.Findings, cut bool) error {
 	}
 	_, _ = fmt.Fprintf(f.std.Out, "%s, %s of virtual time in %s\n", line, command.Duration(found.Virtual), command.Duration(time.Since(f.began)))
 	return errors.Join(errs...)
+}
+
+// starvedAdvice says how more seeds can get a verdict.
+func (f *exploreFlags) starvedAdvice() string {
+	if len(f.explore.Suite.Chaos) == 0 {
+		return "the search has tested less than it seems"
+	}
+	return `if the faults keep the program from working, let chaos last longer, or limit it with "longest" or "at most 1 down"`
 }
 
 func (f *exploreFlags) showFailure(found *explore.Findings, g *explore.Group) {
