@@ -25,6 +25,7 @@ func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, a
 	possible := func(k Kind, name string) bool {
 		return slices.Contains(free[k], name) && (k != Partition || len(g.Peers) > 1)
 	}
+	g.planRest(at)
 	peers := g.shuffled(aim)
 	candidates := peers
 	if aim != "" {
@@ -78,8 +79,11 @@ func (g *Generator) smaller(f Fault, peers []string, allowed func(...Fault) bool
 	return found
 }
 
-// clipped returns the length of a fault that must be over when the chaos is.
+// clipped returns the length of a fault that must be over when the chaos is, or when a rest begins.
 func (g *Generator) clipped(at, length time.Duration) time.Duration {
+	if from, _ := g.rest(); at >= g.restDue {
+		length = min(length, from-at)
+	}
 	if g.Length > 0 {
 		length = min(length, g.Length-at)
 	}
@@ -149,7 +153,12 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 	r, everywhere := network.Rule{Kind: network.FaultKind(f.Kind)}, 0.0
 	switch f.Kind {
 	case Latency:
-		if r.Delay, everywhere = g.length(Latency), 0.1; g.chance(0.35) { // a time in which messages race
+		r.Delay, everywhere = g.length(Latency), 0.1
+		switch {
+		case g.seldom(0.25): // some messages come long after their time-outs, and the others overtake them
+			f.For = g.clipped(f.At, g.between(min(time.Second, g.longest()), g.longest()))
+			r.Delay, r.Percent, everywhere = rounded(f.For/2+g.upTo(f.For/2)), pick(g, 10.0, 20, 40), 0.5
+		case g.chance(0.35): // a time in which messages race
 			r.Delay, everywhere = rounded(g.between(min(10*time.Millisecond, r.Delay), min(time.Second, r.Delay))), 0.8
 			r.Jitter, f.For = r.Delay, max(f.For, g.clipped(f.At, g.upTo(g.longest())))
 		}

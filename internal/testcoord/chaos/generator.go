@@ -43,6 +43,7 @@ type Generator struct {
 	burst, drawn int           // how many faults the burst gets, and how many it has
 	scale        time.Duration // of the burst
 	until        time.Duration // when all faults so far are over
+	restDue      time.Duration // from when no fault may delay the next rest; see rest.go
 
 	count map[Kind]float64        // the faults so far
 	seen  map[Event]time.Duration // when each event has last happened
@@ -71,6 +72,7 @@ func New(random *rand.Rand, s Settings) *Generator {
 		g.weights[Kill], g.weights[Partition] = weights[Partition], 2*weights[Kill]
 	}
 	g.rare = g.between(500*time.Millisecond, 8*time.Second)
+	g.Worked(0)
 	return g
 }
 
@@ -81,15 +83,25 @@ func (g *Generator) longest() time.Duration {
 	return cmp.Or(g.Longest, max(g.Length/2, DefaultLongest))
 }
 
-// Rests reports whether the next pause is a quiet spell.
-func (g *Generator) Rests() bool { return g.Every == 0 && g.drawn >= g.burst }
+// Quiet reports whether the next pause is a quiet spell.
+func (g *Generator) Quiet() bool { return g.Every == 0 && g.drawn >= g.burst }
 
 // Pause returns the time until the next fault.
 func (g *Generator) Pause(now time.Duration) time.Duration {
 	if g.stalled != "" {
 		return max(0, g.killAt-now)
 	}
-	if g.Every == 0 && !g.Rests() {
+	g.planRest(now)
+	pause := g.gap(now)
+	if from, to := g.rest(); now+pause >= from {
+		return max(pause, to-now+g.upTo(time.Second))
+	}
+	return pause
+}
+
+// gap is like Pause, but ignores rests.
+func (g *Generator) gap(now time.Duration) time.Duration {
+	if g.Every == 0 && !g.Quiet() {
 		return g.between(g.scale/100, g.scale)
 	}
 	first := g.scale == 0
@@ -128,7 +140,7 @@ func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 	if e.Own && (!known || now-last > time.Second) {
 		g.actor = e.Peer
 	}
-	if g.Every > 0 || g.stalled != "" || known && now-last <= g.upTo(g.rare) || g.chance(0.5) {
+	if g.Every > 0 || g.stalled != "" || g.resting(now) || known && now-last <= g.upTo(g.rare) || g.chance(0.5) {
 		return "", false
 	}
 	if g.chance(0.8) {

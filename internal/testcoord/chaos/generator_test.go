@@ -80,6 +80,7 @@ func TestVariety(t *testing.T) {
 		"a long freeze":         func(f Fault) bool { return f.Kind == Freeze && f.For > 10*time.Second },
 		"a latency of seconds":  func(f Fault) bool { return f.Rule.Delay > 5*time.Second },
 		"messages that race":    func(f Fault) bool { return f.Rule.Jitter > 0 && f.Rule.Groups == nil },
+		"a few late messages":   func(f Fault) bool { return f.Rule.Delay > 5*time.Second && f.Rule.Percent == 10 },
 		"a one-way partition":   func(f Fault) bool { return f.Kind == Partition && f.Rule.OneWay },
 		"a link that is broken": func(f Fault) bool { return f.Kind == Partition && f.Rule.Groups[1][0] != network.Others },
 		"a quiet spell":         func(Fault) bool { return quiet },

@@ -5,6 +5,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/event"
@@ -20,6 +21,8 @@ type Random struct {
 	Rand *rand.Rand
 	// Targets are the peers that the faults may hit.
 	Targets []string
+	// Judged are the tests for the events that the suite judges.
+	Judged []func(*eventv1.Event) bool
 	// At most one of these is set. Each fault then hits a peer that has just logged such an event, or one of
 	// the peers that Where returns.
 	When  func(*eventv1.Event) bool
@@ -96,6 +99,16 @@ func (r Random) matters(e record.Event) bool {
 		e.GetCommand() != nil)
 }
 
+// isWork reports whether an event shows that the system gets its work done. If the suite judges no events,
+// work is a command that has passed, except those that the faults themselves bring along.
+func (r Random) isWork(e *eventv1.Event) bool {
+	if len(r.Judged) > 0 {
+		return slices.ContainsFunc(r.Judged, func(matches func(*eventv1.Event) bool) bool { return matches(e) })
+	}
+	word, _, _ := strings.Cut(strings.TrimPrefix(e.GetCommand().GetLine(), "/"), " ")
+	return e.GetCommand().GetOk() && word != "init" && word != "fault"
+}
+
 // awaitTurn waits until the next fault is due, and returns the peer to hit, or "" for any.
 func (d *drawing) awaitTurn(ctx context.Context) (aim string) {
 	p := d.play
@@ -104,7 +117,7 @@ func (d *drawing) awaitTurn(ctx context.Context) (aim string) {
 		ctx, done = p.Gate.untilSomeStep(ctx, d.Rand)
 		defer done()
 	}
-	if d.Real && d.gen.Rests() && len(p.faults) > 0 && d.When == nil {
+	if d.Real && d.gen.Quiet() && len(p.faults) > 0 && d.When == nil {
 		_ = p.claims.allBack(ctx) // the quiet spell begins when all peers are ready
 		d.forgetEvents()
 	}
@@ -117,6 +130,9 @@ func (d *drawing) awaitTurn(ctx context.Context) (aim string) {
 	pause, stop := context.WithTimeout(ctx, d.gen.Pause(p.elapsed()))
 	defer stop()
 	for e, ok := d.next(pause); ok; e, ok = d.next(pause) {
+		if d.isWork(e.Event) {
+			d.gen.Worked(p.elapsed())
+		}
 		own := e.GetCustom()
 		seen := chaos.Event{Peer: e.GetNode(), Kind: cmp.Or(own.GetKind(), event.Kind(e.Event)), Own: own != nil}
 		if aim, ok := d.gen.Follows(p.elapsed(), seen); ok {

@@ -115,6 +115,11 @@ func (l Line) Has(variable string) bool {
 // Gets reports whether the program gets a variable, in an argument or in its environment.
 func (s *Spec) Gets(variable string) bool { return s.Start.Has(variable) || s.Env.Has(variable) }
 
+// UsesBootstrap reports whether the program gets the address of the bootstrap service.
+func (s *Spec) UsesBootstrap() bool {
+	return s.Kind == Own || s.Kind == Service || s.Kind == Server && s.Gets(VarBootstrap)
+}
+
 // MayBeNode reports whether the program is a node, or a server without a line that rules that out.
 func (s *Spec) MayBeNode() bool {
 	return s.Kind == Node || s.Kind == Server && len(s.Ready) == 0 && len(s.Commands) == 0

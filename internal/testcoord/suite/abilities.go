@@ -82,7 +82,7 @@ func Abilities(p *program.Spec, r Runner) ([]Ability, error) {
 		if needs = []Ability{CanServer}; !p.Gets(program.VarPort) {
 			needs = append(needs, CanOwnPorts)
 		}
-		if !p.Gets(program.VarBootstrap) {
+		if !p.UsesBootstrap() {
 			lacks = append(lacks, CanBootstrap)
 		}
 	}

@@ -93,11 +93,30 @@ func (p *parser) chaos(l words.Line) (any, error) {
 	if err := cmp.Or(a.complete(end), p.allowsAFault(a, end)); err != nil {
 		return nil, err
 	}
+	p.atEnd(l, func() error { return p.dropUnreachable(a, end) })
 	r, _ := p.runner()
 	a.real = !r.Virtual
 	a.tears = slices.Contains(r.Can, CanTear) && !p.isName(chaos.Torn) // a block could not repeat it
 	p.suite.Chaos = append(p.suite.Chaos, p.step)
 	return a, nil
+}
+
+// dropUnreachable removes the faults of links from the chaos of a suite with a single peer. Its clients do
+// not use the network, so it has at most a link to the bootstrap service. Plain chaos leaves that alone
+// if it has other faults.
+func (p *parser) dropUnreachable(a *Chaos, col int) error {
+	if len(p.Names.Peers) != 1 || slices.Contains(p.suite.Needs, CanAdd) || len(p.errs) > 0 || p.skipped() {
+		return nil
+	}
+	without := func(drop func(chaos.Kind) bool) []chaos.Kind { return slices.DeleteFunc(slices.Clone(a.Kinds), drop) }
+	kinds := without(func(k chaos.Kind) bool { return k.OfNetwork() || k == chaos.Router })
+	if p.suite.Program.UsesBootstrap() && (!a.usual || len(kinds) == 0) {
+		kinds = without(func(k chaos.Kind) bool { return k == chaos.Partition }) // it would need two peers
+	}
+	if a.Kinds = kinds; len(kinds) == 0 {
+		return words.Wrong(col, "", "these faults cannot reach anything with a single peer; add a peer, or use: lab chaos kill")
+	}
+	return nil
 }
 
 func kindNames(kinds []chaos.Kind) []string {
@@ -260,7 +279,7 @@ func (a *Chaos) run(ctx context.Context, f *flow) error {
 			return slices.ContainsFunc(abilitiesFor(k), func(need Ability) bool { return f.opt.Lacks(need) != nil })
 		})
 	}
-	source := fault.Random{Settings: settings, Rand: random, Targets: f.targets(a.At.V)}
+	source := fault.Random{Settings: settings, Rand: random, Targets: f.targets(a.At.V), Judged: f.suite.judgedEvents()}
 	if want, ok := a.Event.V.(expect.Event); ok {
 		source.When = want.Matches
 	} else if a.State != nil {

@@ -9,6 +9,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
 // InvariantRule is "invariant RULE". Its Limit is how long the rule may be broken.
@@ -65,6 +66,17 @@ func (r *InvariantRule) check(l words.Line) (err error) {
 		err = checkLasting(l.Col(0), probe)
 	}
 	return cmp.Or(err, r.checkSize(l.Col(0), len(r.Peers)))
+}
+
+// judgedEvents returns the tests for the events that the invariants of a suite need for a verdict.
+func (s *Suite) judgedEvents() (tests []func(*eventv1.Event) bool) {
+	for _, r := range s.Rules {
+		forbids := (r.Form == atMost || r.Form == exactly) && r.N.V == 0
+		if r.Probe.Known() && r.Probe.V.Basis == expect.Log && !forbids {
+			tests = append(tests, r.Probe.V.Event.Matches)
+		}
+	}
+	return tests
 }
 
 // name is the name of the invariant in the record.

@@ -1,0 +1,50 @@
+package chaos
+
+import (
+	"math"
+	"time"
+)
+
+// Faults cause events, and events cause faults. That finds deep bugs, but it can keep a system from ever
+// doing its work. So chaos rests, though only if it sees no work: a rest after each burst would also skip
+// the recoveries, in which many bugs hide.
+//
+// Once a rest is due, faults go on, but end with those that are active. Then the rest begins.
+
+const (
+	restLength = 3 * time.Second
+	// The next rest is due after half to all of these times. If a rest shows no work, chaos probably cannot
+	// see the work of this system, and rests less often.
+	afterWork = 6 * time.Second
+	afterRest = 15 * time.Second
+
+	never = time.Duration(math.MaxInt64 / 2)
+)
+
+// Worked notes that the system has done some work. That ends a rest, and postpones the next.
+func (g *Generator) Worked(now time.Duration) { g.postponeRest(now, afterWork) }
+
+func (g *Generator) postponeRest(now, most time.Duration) {
+	g.restDue = never
+	if g.Every == 0 && !g.Aimed && g.Length > 0 { // otherwise, the suite has said when it wants faults
+		g.restDue = now + most/2 + g.upTo(most/2)
+	}
+}
+
+// planRest plans the next rest, if the latest is over.
+func (g *Generator) planRest(now time.Duration) {
+	if _, to := g.rest(); now >= to {
+		g.postponeRest(now, afterRest)
+	}
+}
+
+// rest returns the times of the current or next rest.
+func (g *Generator) rest() (from, to time.Duration) {
+	from = max(g.restDue, g.until)
+	return from, from + restLength
+}
+
+func (g *Generator) resting(now time.Duration) bool {
+	from, to := g.rest()
+	return from <= now && now < to
+}
