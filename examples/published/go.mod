@@ -1,0 +1,3 @@
+module peerlab.example/published
+
+go 1.26.0
