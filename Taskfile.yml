@@ -64,6 +64,11 @@ tasks:
     dir: examples/bugs
     cmd: go test ./...
 
+  test:published:
+    desc: Check the suites of examples/published, and find its cheapest bug
+    dir: examples/published
+    cmd: go test .
+
   test:functions:
     desc: Run the tests of functions/, a module of its own too
     dir: functions
@@ -89,6 +94,11 @@ tasks:
     desc: 'Search for the bugs in examples/bugs; some of them: task bench:bugs -- --fast lease vote'
     dir: examples/bugs
     cmd: go run ./benchmark {{.CLI_ARGS}}
+
+  bench:published:
+    desc: 'Search for the bugs in examples/published; some of them: task bench:published -- etcd-14370'
+    dir: examples/published
+    cmd: go run . {{.CLI_ARGS}}
 
   generate:
     desc: Write generated code, HELP.md and the tables in docs/ anew
@@ -130,6 +140,8 @@ tasks:
       - cd examples/gossipsub && go mod tidy
       - cd examples/nat && go mod tidy
       - cd examples/nat/libp2p && go mod tidy
+      - cd examples/published && go mod tidy
+      - for mod in examples/published/*/go.mod; do go mod tidy -C "${mod%/go.mod}"; done
       - cd examples/raft && go mod tidy
       - cd examples/serf && go mod tidy
       - cd examples/service && go mod tidy

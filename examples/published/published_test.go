@@ -1,0 +1,72 @@
+package main
+
+import (
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestPublished(t *testing.T) {
+	peerlab, err := buildPeerlab(t.Context(), t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	t.Run("all suites are valid with both versions", func(t *testing.T) {
+		for _, b := range bugs {
+			for _, flags := range [][]string{nil, {"--set", b.fix}} {
+				args := append([]string{"coordinator", "check", "--runner", "sim", b.name + ".lab"}, flags...)
+				if out, err := exec.CommandContext(t.Context(), peerlab, args...).CombinedOutput(); err != nil {
+					t.Errorf("peerlab %s: %v\n%s", strings.Join(args, " "), err, out)
+				}
+			}
+		}
+	})
+
+	// Many seeds show this bug, so the search ends early with any build of peerlab.
+	t.Run("the cheapest bug is found, and its fix passes", func(t *testing.T) {
+		b := bugs[0]
+		buggy := lab{peerlab, []string{b.name + ".lab"}}
+		if r, err := buggy.search(t.Context(), b.sign, 300, time.Hour); err != nil || !r.found {
+			t.Errorf("%s: got %+v and error %v, want to find the bug", b.name, r, err)
+		}
+		fixed := lab{peerlab, []string{b.name + ".lab", "--set", b.fix}}
+		if r, err := fixed.search(t.Context(), b.sign, 10, time.Hour); err != nil || r.found || r.seeds != 10 {
+			t.Errorf("%s with %s: got %+v and error %v, want 10 seeds without the bug", b.name, b.fix, r, err)
+		}
+	})
+}
+
+func TestEverySuiteIsListed(t *testing.T) {
+	t.Parallel()
+	suites, _ := filepath.Glob("*.lab")
+	for _, suite := range suites {
+		if _, err := choose([]string{strings.TrimSuffix(suite, ".lab")}); err != nil && !strings.Contains(suite, ".seed-") {
+			t.Errorf("add %s to bugs.go", suite)
+		}
+	}
+}
+
+func TestCells(t *testing.T) {
+	t.Parallel()
+	found := result{found: true, seeds: 3, cpu: 2400 * time.Millisecond}
+	missed := result{seeds: 20, others: []int{4, 9}, cpu: time.Minute}
+	for _, tt := range []struct {
+		row  row
+		want []string
+	}{
+		{row{}, []string{"not run", "", "", "", "not run"}},
+		{row{found, result{seeds: 9}, "1 of 7"}, []string{"yes", "3", "2 s", "1 of 7", "9 seeds pass"}},
+		{row{found, found, ""}, []string{"yes", "3", "2 s", "", "**fails with seed 3**"}},
+		{row{missed, missed, ""}, []string{
+			"no", "20; other failures: 2, first with seed 4", "60 s", "", "18 seeds pass; other failures: 2, first with seed 4",
+		}},
+	} {
+		if got := tt.row.cells(); !slices.Equal(got, tt.want) {
+			t.Errorf("%+v: got %q, want %q", tt.row, got, tt.want)
+		}
+	}
+}

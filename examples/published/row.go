@@ -1,0 +1,42 @@
+package main
+
+import (
+	"fmt"
+	"strconv"
+)
+
+// row has the measurements for one bug.
+type row struct {
+	buggy, fixed result
+	faults       string // after shrinking
+}
+
+// cells returns the cells after the name of the bug.
+func (r row) cells() []string {
+	if r.buggy.seeds == 0 {
+		return []string{"not run", "", "", "", r.fixedCell()}
+	}
+	found := "no"
+	if r.buggy.found {
+		found = "yes"
+	}
+	seeds := strconv.Itoa(r.buggy.seeds) + r.buggy.otherFailures()
+	return []string{found, seeds, fmt.Sprintf("%.0f s", r.buggy.cpu.Seconds()), r.faults, r.fixedCell()}
+}
+
+func (r row) fixedCell() string {
+	switch {
+	case r.fixed.seeds == 0:
+		return "not run"
+	case r.fixed.found:
+		return fmt.Sprintf("**fails with seed %d**", r.fixed.seeds)
+	}
+	return fmt.Sprintf("%d seeds pass%s", r.fixed.seeds-len(r.fixed.others), r.fixed.otherFailures())
+}
+
+func (r result) otherFailures() string {
+	if len(r.others) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; other failures: %d, first with seed %d", len(r.others), r.others[0])
+}

@@ -1,0 +1,134 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Lines in the output of "coordinator explore".
+var (
+	failsLine   = regexp.MustCompile(`(?m)^seed (\d+) fails: `)
+	summaryLine = regexp.MustCompile(`(?m)^(?:PASS|FAIL|ENDED) .*  (\d+) seeds?\b`)
+	faultsLine  = regexp.MustCompile(`(?m)^  with (\d+) faults? instead of (\d+)`)
+)
+
+// lab runs a binary of peerlab with one version of one suite.
+type lab struct {
+	peerlab string
+	suite   []string // the file, and flags for it
+}
+
+// result is the outcome of a search.
+type result struct {
+	found  bool // the last seed has shown the bug
+	seeds  int
+	others []int // the seeds that failed in another way
+	cpu    time.Duration
+}
+
+// search tries the seeds from 1 to last until one shows the bug, or until the time is over.
+func (l lab) search(ctx context.Context, sign string, last int, limit time.Duration) (r result, err error) {
+	if limit <= 0 {
+		return r, nil
+	}
+	if err := l.build(ctx); err != nil {
+		return r, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for !r.found && r.seeds < last && ctx.Err() == nil {
+		out, cpu, err := l.explore(ctx, r.seeds+1, last, failsLine)
+		if err != nil && ctx.Err() == nil {
+			return r, err
+		}
+		r.seeds += number(summaryLine, out)
+		r.cpu += cpu
+		if failsLine.MatchString(out) {
+			if r.found = regexp.MustCompile(sign).MatchString(out); !r.found {
+				r.others = append(r.others, r.seeds)
+			}
+		}
+	}
+	return r, nil
+}
+
+// build fills peerlab's cache with a run that ends at once, so that a search does not pay for the build.
+func (l lab) build(ctx context.Context) error {
+	cmd := l.command(ctx, "run", "--runner", "sim", "--timeout", "1ms")
+	if out, err := cmd.CombinedOutput(); !strings.Contains(string(out), "\nFAIL ") {
+		return fmt.Errorf("build the programs of %s: %w\n%s", l.suite[0], err, out)
+	}
+	return nil
+}
+
+// shrink says how many faults of a failing seed remain. Explore writes them to a file beside the suite.
+func (l lab) shrink(ctx context.Context, seed int, limit time.Duration) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	out, _, err := l.explore(ctx, seed, seed, nil)
+	m := faultsLine.FindStringSubmatch(out)
+	switch {
+	case m == nil:
+		return "not shrunk", err
+	case ctx.Err() != nil:
+		return m[1] + " of " + m[2] + ", unfinished", nil
+	}
+	return m[1] + " of " + m[2], nil
+}
+
+// explore returns the output and the CPU time of a search. It interrupts the search when ctx ends,
+// or at a line that matches until.
+func (l lab) explore(ctx context.Context, first, last int, until *regexp.Regexp) (string, time.Duration, error) {
+	ctx, interrupt := context.WithCancel(ctx)
+	defer interrupt()
+	cmd := l.command(ctx, "explore", "--jobs", "1", "--until-failure", "--seeds", fmt.Sprint(first, "..", last))
+	pipe, err := cmd.StdoutPipe()
+	if err != nil {
+		return "", 0, err
+	}
+	cmd.Stderr = cmd.Stdout
+	if err := cmd.Start(); err != nil {
+		return "", 0, err
+	}
+	var out strings.Builder
+	for lines := bufio.NewScanner(pipe); lines.Scan(); {
+		fmt.Fprintln(&out, lines.Text())
+		if until != nil && until.Match(lines.Bytes()) {
+			interrupt()
+		}
+	}
+	if err = cmd.Wait(); summaryLine.MatchString(out.String()) {
+		err = nil // explore also exits with an error after a failure or an interrupt
+	} else {
+		err = fmt.Errorf("explore %s: %v\n%s", l.suite[0], cmd.ProcessState, &out)
+	}
+	return out.String(), cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), err
+}
+
+func (l lab) command(ctx context.Context, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, l.peerlab, append(append([]string{"coordinator"}, args...), l.suite...)...)
+	cmd.Cancel = func() error { // an interrupted search prints its results
+		if cmd.Process.Signal(os.Interrupt) != nil {
+			return cmd.Process.Kill()
+		}
+		return nil
+	}
+	return cmd
+}
+
+// number returns the number that the first group of an expression matches, or 0.
+func number(re *regexp.Regexp, text string) int {
+	m := re.FindStringSubmatch(text)
+	if m == nil {
+		return 0
+	}
+	n, _ := strconv.Atoi(m[1])
+	return n
+}
