@@ -6,9 +6,13 @@ import (
 	"fmt"
 	"log"
 	"net/http"
+	"strings"
 
 	"github.com/tidwall/buntdb"
 )
+
+// document is stored with each value. A power cut can only tear a record that spans sectors.
+var document = strings.Repeat("x", 1000)
 
 func main() {
 	db, err := buntdb.Open("data.db")
@@ -20,7 +24,7 @@ func main() {
 	}
 	http.HandleFunc("PUT /{value}", func(w http.ResponseWriter, r *http.Request) {
 		err := db.Update(func(tx *buntdb.Tx) error {
-			_, _, err := tx.Set(r.PathValue("value"), "", nil)
+			_, _, err := tx.Set(r.PathValue("value"), document, nil)
 			return err
 		})
 		if err != nil {
