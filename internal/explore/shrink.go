@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/record"
@@ -60,8 +59,7 @@ func (e *explorer) shrink(ctx context.Context, g *Group) {
 			g.Shrunk = &s.Shrunk
 		}
 		if repeats {
-			needed := spare(ctx, remove(ctx, s.Faults, s.fails), s.fails)
-			simplify(ctx, untear(ctx, needed, s.fails), s.fails)
+			reduce(ctx, s.Faults, s.fails)
 			return
 		}
 	}
@@ -138,85 +136,4 @@ func beyondLimits(r *record.Run) bool {
 	return r != nil && slices.ContainsFunc(r.Steps, func(s record.Step) bool {
 		return s.Kind == "faults" && s.Result == record.Undecided
 	})
-}
-
-// test reports whether the suite still fails with some faults.
-type test func(context.Context, []record.TimedFault) bool
-
-// remove removes items while the suite still fails, large parts first. One always remains. Unless ctx ends, no
-// single item of the result can be removed.
-func remove[T any](ctx context.Context, items []T, fails func(context.Context, []T) bool) []T {
-	for size := (len(items) + 1) / 2; size > 0; {
-		before := len(items)
-		for to := len(items); to > 0 && len(items) > 1; to -= size { // late faults are rarely the cause
-			if fewer := slices.Delete(slices.Clone(items), max(0, to-size), to); len(fewer) > 0 && fails(ctx, fewer) {
-				items = fewer
-			}
-		}
-		if size > 1 || len(items) == before {
-			size = min(size/2, (len(items)+1)/2)
-		}
-	}
-	return items
-}
-
-// mostSimplified is the largest number of faults that are worth the runs of spare and simplify.
-const mostSimplified = 8
-
-// spare removes peers from kills and freezes, while the suite still fails.
-func spare(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
-	for i := 0; i < len(faults) && len(faults) <= mostSimplified; i++ {
-		w := strings.Fields(faults[i].What)
-		if len(w) < 2 || w[0] != "kill" && w[0] != "freeze" {
-			continue
-		}
-		remove(ctx, strings.Split(w[1], ","), func(ctx context.Context, peers []string) bool {
-			other := slices.Clone(faults)
-			w[1] = strings.Join(peers, ",")
-			if other[i].What = strings.Join(w, " "); !fails(ctx, other) {
-				return false
-			}
-			faults = other
-			return true
-		})
-	}
-	return faults
-}
-
-// untear replaces torn kills with plain ones, while the suite still fails.
-func untear(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
-	for i, f := range faults {
-		if w := strings.Fields(f.What); len(w) == 3 && w[0] == "kill" && w[2] == "torn" {
-			other := slices.Clone(faults)
-			if other[i].What = strings.Join(w[:2], " "); fails(ctx, other) {
-				faults = other
-			}
-		}
-	}
-	return faults
-}
-
-// simplify shortens faults and rounds their times, while the suite still fails.
-func simplify(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
-	try := func(i int, at, length time.Duration) bool {
-		other := slices.Clone(faults)
-		if other[i].At, other[i].For = at, length; other[i] != faults[i] && !fails(ctx, other) {
-			return false
-		}
-		faults = other
-		return true
-	}
-	for i := 0; i < len(faults) && len(faults) <= mostSimplified; i++ {
-		for half := faults[i].For / 2; half >= 10*time.Millisecond; half = faults[i].For / 2 {
-			if !try(i, faults[i].At, half.Truncate(10*time.Millisecond)) {
-				break
-			}
-		}
-		for _, unit := range []time.Duration{100 * time.Millisecond, time.Millisecond} {
-			if try(i, faults[i].At.Round(unit), faults[i].For) {
-				break
-			}
-		}
-	}
-	return faults
 }

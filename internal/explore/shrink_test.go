@@ -41,7 +41,7 @@ func TestShrink(t *testing.T) {
 			}
 			return met == len(needed)
 		}
-		got := simplify(t.Context(), remove(t.Context(), faults, fails), fails)
+		got := reduce(t.Context(), faults, fails)
 		if len(got) != len(needed) || !fails(t.Context(), got) {
 			t.Fatalf("%d of %d faults are left, want the %d necessary ones", len(got), len(faults), len(needed))
 		}
@@ -51,6 +51,31 @@ func TestShrink(t *testing.T) {
 			}
 		}
 	})
+}
+
+// TestMerge has a failure that needs an absence of 3 s. Two faults cause that, and each could do it alone.
+func TestMerge(t *testing.T) {
+	t.Parallel()
+	faults := []record.TimedFault{
+		{What: "router alice forget", At: time.Second},
+		{What: "freeze alice", At: time.Second, For: 2 * time.Second},
+		{What: "kill alice", At: 3 * time.Second, For: time.Second},
+	}
+	fails := func(_ context.Context, faults []record.TimedFault) bool {
+		var away time.Duration
+		for _, f := range faults {
+			away += f.For
+		}
+		return away >= 3*time.Second
+	}
+	for longest, want := range map[time.Duration][]record.TimedFault{
+		2 * time.Second: faults[1:],
+		3 * time.Second: {{What: "freeze alice", At: time.Second, For: 3 * time.Second}},
+	} {
+		if d := cmp.Diff(want, merge(t.Context(), faults, longest, fails)); d != "" {
+			t.Errorf("faults of at most %s (-want +got):\n%s", longest, d)
+		}
+	}
 }
 
 // TestUntear checks that only the kills that must be torn stay so.
