@@ -1,4 +1,4 @@
-// Command bugs is a lab with ten small programs. Each has a bug, and a twin without it. A suite
+// Command bugs is a lab with eleven small programs. Each has a bug, and a twin without it. A suite
 // chooses one with "env PROGRAM = NAME", and "env TWIN = buggy" or "env TWIN = fixed".
 package main
 
@@ -7,7 +7,7 @@ import (
 )
 
 func main() {
-	peerlab.Main(newBackup, newHints, newIndex, newLease, newLedger, newMirror, newSet, newTicket, newTombstone, newVote)
+	peerlab.Main(newBackup, newHints, newIndex, newLease, newLedger, newMirror, newPermit, newSet, newTicket, newTombstone, newVote)
 }
 
 // cluster has the names of the peers in all suites.
