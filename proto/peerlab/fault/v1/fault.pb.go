@@ -542,7 +542,7 @@ type Rule struct {
 	// Of a latency; the jitter is at most the delay.
 	DelayNs  int64 `protobuf:"varint,3,opt,name=delay_ns,json=delayNs,proto3" json:"delay_ns,omitempty"`
 	JitterNs int64 `protobuf:"varint,4,opt,name=jitter_ns,json=jitterNs,proto3" json:"jitter_ns,omitempty"`
-	// Of loss, duplicate and reorder: above 0, at most 100.
+	// Of loss, duplicate and reorder: above 0, at most 100. Of latency: the share that is late, or 0 for all.
 	Percent float64 `protobuf:"fixed64,5,opt,name=percent,proto3" json:"percent,omitempty"`
 	// Of a bandwidth.
 	BytesPerSecond int64 `protobuf:"varint,6,opt,name=bytes_per_second,json=bytesPerSecond,proto3" json:"bytes_per_second,omitempty"`
