@@ -200,6 +200,11 @@ func (a *Chaos) option(l words.Line) (err error) {
 // chaosAim parses the predicate after "when".
 func (p *parser) chaosAim(a *Chaos, l words.Line) (err error) {
 	if l.Is(0, "event") {
+		for i := 2; i < len(l.Words); i++ {
+			if l.Is(i, chaos.Process) {
+				return words.Wrong(l.Col(i), "", `write "process" before "when"`)
+			}
+		}
 		a.Event, err = words.Check(l, func(l words.Line) (expect.Predicate, error) {
 			return expect.ReadEach(&p.Env, l.After(1))
 		})
