@@ -32,7 +32,8 @@ func run(t *testing.T, program string, args ...string) (string, int) {
 }
 
 // TestWrittenFaults runs the suites in testdata, whose faults are marked with "# fault N". The last
-// step of each must fail. It must pass with the twin, and without any one of the faults.
+// step or an invariant of each must fail. It must pass with the twin, and without any one of the faults.
+// The steps of ledger wait for the effects of its faults, so none can be left out.
 func TestWrittenFaults(t *testing.T) {
 	lab := build(t, ".")
 	simulate := func(t *testing.T, suite string, flags ...string) (string, int) {
@@ -42,17 +43,17 @@ func TestWrittenFaults(t *testing.T) {
 		}
 		return run(t, lab, append([]string{"coordinator", "run", "--runner", "sim", "--fast", path}, flags...)...)
 	}
-	for name, faults := range map[string]int{"index": 1, "tombstone": 1, "ticket": 2, "hints": 3} {
+	for name, faults := range map[string]int{"index": 1, "tombstone": 1, "ticket": 2, "hints": 3, "ledger": 0, "mirror": 4} {
 		t.Run(name, func(t *testing.T) {
 			text, err := os.ReadFile(filepath.Join("testdata", name+".lab"))
 			if err != nil {
 				t.Fatal(err)
 			}
 			suite := string(text)
-			lastStep := regexp.MustCompile(fmt.Sprintf(`(?m)^FAIL +\S+ +%d `, strings.Count(suite, "\n")))
+			failure := regexp.MustCompile(fmt.Sprintf(`(?m)^FAIL +\S+ +(%d |\d+ +invariant )`, strings.Count(suite, "\n")))
 			// --fast does not repeat its runs, so a single run may miss the bug.
-			if out, code := simulate(t, suite, "--until-failure", "--repeat=50"); code != 1 || !lastStep.MatchString(out) {
-				t.Errorf("the bug: exit code %d; want a failure of the last step\n%s", code, out)
+			if out, code := simulate(t, suite, "--until-failure", "--repeat=50"); code != 1 || !failure.MatchString(out) {
+				t.Errorf("the bug: exit code %d; want a failure of the last step or an invariant\n%s", code, out)
 			}
 			if out, code := simulate(t, suite, "--set=twin=fixed"); code != 0 {
 				t.Errorf("the twin: exit code %d; want 0\n%s", code, out)
