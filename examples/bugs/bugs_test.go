@@ -78,7 +78,7 @@ func TestBenchmark(t *testing.T) {
 			"--seeds 2000 --count=false --shrink 0 --twins=false set ticket",
 			`set +\d+ of \d+ fail .* workload set .*\nticket +\d+ of .*exit code 0`,
 		},
-		{"--seeds 0 set", `seeds begin at 1.*exit code 2`},
+		{"--seeds 0 --count=false set", `seeds begin at 1.*exit code 2`},
 		{"--shrink 11", `use 0 to 10.*exit code 2`},
 		{"leash", `there is no program "leash".* lease, .*exit code 2`},
 	} {

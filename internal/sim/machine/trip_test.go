@@ -165,3 +165,21 @@ func TestBandwidthAfterCut(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// TestWritesOfControllerTravelTogether checks that two writes at one moment arrive like one.
+func TestWritesOfControllerTravelTogether(t *testing.T) {
+	l := newLab(t, 1)
+	to := netip.AddrPortFrom(bob, 1)
+	client, listener := l.bare(tcp, netip.AddrPortFrom(alice, 1)), l.bare(tcp, to)
+	listener.listens, client.process.Controls = true, true
+	client.dial(to, false)
+	l.Run(10 * time.Millisecond)
+	client.write([]byte("one "))
+	client.write([]byte("two"))
+	for len(client.other.in) == 0 {
+		l.Run(time.Duration(l.events[len(l.events)-1].at))
+	}
+	if got := string(client.other.in); got != "one two" {
+		t.Errorf("the first segment has %q, want both writes", got)
+	}
+}
