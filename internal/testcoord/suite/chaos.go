@@ -166,7 +166,7 @@ func (p *parser) chaosOptions(a *Chaos, l words.Line) (err error) {
 			a.Process, l = true, l.After(1)
 		case l.Is(0, "when"):
 			n := p.predicateEnd(a, l)
-			return cmp.Or(p.chaosOptions(a, l.After(n)), p.chaosAim(a, l.Part(1, n)))
+			return cmp.Or(p.chaosOptions(a, l.After(n)), misplacedProcess(l.Part(1, n), p.chaosAim(a, l.Part(1, n))))
 		default:
 			err, l = a.option(l.Part(0, min(2, len(l.Words)))), l.After(2)
 		}
@@ -200,11 +200,6 @@ func (a *Chaos) option(l words.Line) (err error) {
 // chaosAim parses the predicate after "when".
 func (p *parser) chaosAim(a *Chaos, l words.Line) (err error) {
 	if l.Is(0, "event") {
-		for i := 2; i < len(l.Words); i++ {
-			if l.Is(i, chaos.Process) {
-				return words.Wrong(l.Col(i), "", `write "process" before "when"`)
-			}
-		}
 		a.Event, err = words.Check(l, func(l words.Line) (expect.Predicate, error) {
 			return expect.ReadEach(&p.Env, l.After(1))
 		})

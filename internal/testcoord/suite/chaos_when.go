@@ -44,6 +44,16 @@ func doubtAbout(predicate words.Line) string {
 	return ""
 }
 
+// misplacedProcess replaces the error of a predicate that ends with the option "process". In a valid
+// predicate, that word is a value.
+func misplacedProcess(predicate words.Line, err error) error {
+	last := len(predicate.Words) - 1
+	if err != nil && last > 1 && predicate.Is(last, chaos.Process) && !isComparing(predicate.Words[last-1]) {
+		return words.Wrong(predicate.Col(last), "", `write "process" before "when"`)
+	}
+	return err
+}
+
 // optionsStart returns the number of words before those at the end of a line that look like options.
 func (p *parser) optionsStart(l words.Line) int {
 	for length := 2; length <= 4 && length < len(l.Words); length++ {

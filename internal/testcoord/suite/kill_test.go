@@ -98,16 +98,34 @@ func TestChaosKillsProcesses(t *testing.T) {
 func TestKillMistakes(t *testing.T) {
 	t.Parallel()
 	for src, want := range map[string]string{
-		"peers alice\nlab kill alice torn process":                 `one of "process" and "torn"`,
-		"peers alice bob\nlab kill alice process bob":              `one of "process" and "torn"`,
-		"peers alice\nlab chaos freeze process for 1s":             "this chaos kills none",
-		"peers alice process\nlab chaos process for 1s":            `no peer or group is named "process"`,
-		"peers alice\nlab chaos when event command process for 1s": `write "process" before "when"`,
-		"peers alice\nlab chaos kill,process for 1s":               `"process" is not a kind of chaos`,
+		"peers alice\nlab kill alice torn process":                     `one of "process" and "torn"`,
+		"peers alice bob\nlab kill alice process bob":                  `one of "process" and "torn"`,
+		"peers alice\nlab chaos freeze process for 1s":                 "this chaos kills none",
+		"peers alice process\nlab chaos process for 1s":                `no peer or group is named "process"`,
+		"peers alice\nlab chaos when event command process for 1s":     `write "process" before "when"`,
+		"peers alice\nlab chaos when members alive = 1 process for 1s": `write "process" before "when"`,
+		"peers alice\nlab chaos kill,process for 1s":                   `"process" is not a kind of chaos`,
 	} {
 		_, err := Parse("x.lab", []byte(src), Options{Table: chatTable(t), Runners: runners, Runner: "sim"})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got the error %v, want %q", src, err, want)
+		}
+	}
+}
+
+// TestProcessAsValue checks that the word is no option in the predicate of chaos.
+func TestProcessAsValue(t *testing.T) {
+	t.Parallel()
+	for _, src := range []string{
+		"peers alice bob\nlab chaos when event message text = process for 1s",
+		"peers alice process\nlab chaos when event joined peer = process for 1s",
+		"peers alice bob\nlab chaos when echo x = a process for 1s",
+	} {
+		s, err := Parse("x.lab", []byte(src), Options{Table: chatTable(t), Runners: runners, Runner: "sim"})
+		if err != nil {
+			t.Errorf("%q: %v", src, err)
+		} else if s.Chaos[0].Action.(*Chaos).Process {
+			t.Errorf("%q: got the option, want a value", src)
 		}
 	}
 }
