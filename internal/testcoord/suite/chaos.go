@@ -102,21 +102,19 @@ func (p *parser) chaos(l words.Line) (any, error) {
 }
 
 // dropUnreachable removes the faults of links from the chaos of a suite with a single peer. Its clients do
-// not use the network, so it has at most a link to the bootstrap service. Plain chaos leaves that alone
-// if it has other faults.
+// not use the network, so it has at most a link to the bootstrap service.
 func (p *parser) dropUnreachable(a *Chaos, col int) error {
 	if len(p.Names.Peers) != 1 || slices.Contains(p.suite.Needs, CanAdd) || len(p.errs) > 0 || p.skipped() {
 		return nil
 	}
-	without := func(drop func(chaos.Kind) bool) []chaos.Kind { return slices.DeleteFunc(slices.Clone(a.Kinds), drop) }
-	kinds := without(func(k chaos.Kind) bool { return k.OfNetwork() || k == chaos.Router })
-	if p.suite.Program.UsesBootstrap() && (!a.usual || len(kinds) == 0) {
-		kinds = without(func(k chaos.Kind) bool { return k == chaos.Partition }) // it would need two peers
-	}
-	if a.Kinds = kinds; len(kinds) == 0 {
+	a.Kinds = slices.DeleteFunc(a.Kinds, func(k chaos.Kind) bool {
+		needsLink := k.OfNetwork() || k == chaos.Router
+		return k == chaos.Partition || needsLink && !p.suite.Program.UsesBootstrap() // a partition needs two peers
+	})
+	if len(a.Kinds) == 0 {
 		return words.Wrong(col, "", "these faults cannot reach anything with a single peer; add a peer, or use: lab chaos kill")
 	}
-	return nil
+	return p.allowsAFault(a, col)
 }
 
 func kindNames(kinds []chaos.Kind) []string {
