@@ -26,6 +26,8 @@ type trace struct {
 	members bool          // whether the peers have gossip and gRPC of peerlab
 	peers   []peerTrace   // by the index of the peer; nil outside of the run
 
+	udp bool // whether any machine has sent a packet
+
 	repeats map[flow]uint32 // how often each flow has happened again in its window
 	windows []window        // the earliest end first
 
@@ -109,6 +111,7 @@ func (l *lab) addLines(w *machine.World, peer int, lines []*eventv1.Event) {
 // carried records the fate of a connection or a packet between two peers.
 func (l *lab) carried(w *machine.World, f machine.Fate) {
 	t := &l.trace
+	t.udp = t.udp || f.Packet
 	from, fromPeer := l.traced(f.From.Addr())
 	to, toPeer := l.traced(f.To.Addr())
 	if !fromPeer || !toPeer || from == to || t.members && f.Unnamed() {

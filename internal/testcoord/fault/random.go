@@ -23,6 +23,8 @@ type Random struct {
 	Targets []string
 	// Judged are the tests for the events that the suite judges.
 	Judged []func(*eventv1.Event) bool
+	// OnlyTCP reports whether the peers have sent no packets so far. It may be nil.
+	OnlyTCP func() bool
 	// At most one of these is set. Each fault then hits a peer that has just logged such an event, or one of
 	// the peers that Where returns.
 	When  func(*eventv1.Event) bool
@@ -76,6 +78,7 @@ func (d *drawing) draw(due time.Duration, aim string, limits *decision) []chaos.
 	if !d.Aimed && slices.Contains(spared, aim) {
 		aim = ""
 	}
+	d.sparePackets(free)
 	limits.spare(free, d.Kinds)
 	faults := d.gen.Draw(due, aim, free, limits.allowsRandom)
 	for i, f := range faults {
@@ -84,6 +87,16 @@ func (d *drawing) draw(due time.Duration, aim string, limits *decision) []chaos.
 		}
 	}
 	return faults
+}
+
+// sparePackets removes the kinds that affect only packets while the peers send none, unless chaos has no other
+// kinds.
+func (r Random) sparePackets(free map[chaos.Kind][]string) {
+	affectsTCP := func(k chaos.Kind) bool { return k != chaos.Duplicate && k != chaos.Reorder }
+	if r.OnlyTCP != nil && slices.ContainsFunc(r.Kinds, affectsTCP) && r.OnlyTCP() {
+		delete(free, chaos.Duplicate)
+		delete(free, chaos.Reorder)
+	}
 }
 
 // matters reports whether a fault may follow an event. Without When, these are the events that tell what

@@ -46,6 +46,8 @@ type Lab struct {
 	Faults crew.Faults
 	// PowerCuts is set if the machines can lose power.
 	PowerCuts bool
+	// For OnlyTCP, see suite.RunOptions.
+	OnlyTCP func() bool
 	// Routers are those of the suite, or nil. Join may be nil. It receives the peers before they start.
 	Routers crew.Routers
 	Join    func(*crew.Crew)
@@ -181,7 +183,7 @@ func (l *Lab) options(j *runner.Job, peers program.Program, run *program.Run) su
 			Log: j.Log, Await: l.Await, Routers: l.Routers, Trace: j.ShowsEvents, PowerCuts: l.PowerCuts,
 		},
 		RunnerName: l.Runner, Facts: j.Suites.Facts, Seed: j.Seed, KeepGoing: j.KeepGoing, Timeout: j.Timeout,
-		Wire: peers.Wire(), Keep: j.Keep, Before: j.Before, Lacks: l.Lacks,
+		Wire: peers.Wire(), Keep: j.Keep, Before: j.Before, Lacks: l.Lacks, OnlyTCP: l.OnlyTCP,
 	}
 	if l.Invite != nil {
 		opt.Machine = nil

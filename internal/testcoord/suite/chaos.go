@@ -278,6 +278,9 @@ func (a *Chaos) run(ctx context.Context, f *flow) error {
 		})
 	}
 	source := fault.Random{Settings: settings, Rand: random, Targets: f.targets(a.At.V), Judged: f.suite.judgedEvents()}
+	if !f.suite.Program.MayBeNode() { // the messages of nodes count as packets
+		source.OnlyTCP = f.opt.OnlyTCP
+	}
 	if want, ok := a.Event.V.(expect.Event); ok {
 		source.When = want.Matches
 	} else if a.State != nil {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // TestChaosOfOnePeer checks that chaos breaks only links that exist.
@@ -34,6 +35,22 @@ func TestChaosOfOnePeer(t *testing.T) {
 		}
 		if got != want && (err == nil || !strings.Contains(got, want)) {
 			t.Errorf("%q: got %q, want %q", src, got, want)
+		}
+	}
+}
+
+// TestChaosWithoutPackets checks that chaos duplicates and reorders packets only if there are any.
+func TestChaosWithoutPackets(t *testing.T) {
+	t.Parallel()
+	for _, onlyTCP := range []bool{false, true} {
+		opt := testOptions{RunOptions: RunOptions{Seed: 1, RunnerName: "sim", OnlyTCP: func() bool { return onlyTCP }}, CheckedFor: "sim"}
+		_, r, err := runSuite(t, "peers alice bob\nlab chaos duplicate,reorder,loss every 1s for 1m", opt, nil)
+		if err != nil || !r.OK() {
+			t.Fatalf("got the error %v, want a passed run", err)
+		}
+		onlyLoss := !slices.ContainsFunc(r.TimedFaults, func(f record.TimedFault) bool { return !strings.HasPrefix(f.What, "loss") })
+		if onlyLoss != onlyTCP {
+			t.Errorf("only TCP is %t: got the faults %v", onlyTCP, r.TimedFaults)
 		}
 	}
 }
