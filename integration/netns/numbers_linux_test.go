@@ -182,6 +182,9 @@ func TestSameNumbers(t *testing.T) {
 			const jitter = "latency 50ms±20ms"
 			within(t, "jitter, lowest", func() time.Duration { return probe(jitter, 0).p5 }, 30*time.Millisecond, 45*time.Millisecond)
 			within(t, "jitter, highest", func() time.Duration { return probe(jitter, 0).p95 }, 60*time.Millisecond, 70*time.Millisecond+busy)
+			const some = "latency 50ms 20%"
+			within(t, "latency for a share, most", median(some), 0, busy)
+			within(t, "latency for a share, highest", func() time.Duration { return probe(some, 0).p95 }, slow, slow+busy)
 			probe("loss 20%", 0.2)
 			m := probe("duplicate 10%", 0)
 			checkShare(t, "datagrams that arrived twice", float64(m.twice)/float64(m.back), 0.1, m.back)
