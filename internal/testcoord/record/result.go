@@ -22,10 +22,18 @@ func (r *Run) Results() []Step {
 }
 
 // Failures returns the results that failed, in the order of their times. Later failures are often
-// only consequences of the first.
+// only consequences of the first. So the crash of a peer precedes the steps that fail at the same moment.
 func (r *Run) Failures() []Step {
 	failed := slices.DeleteFunc(r.Results(), func(s Step) bool { return s.Status != Failed })
-	slices.SortStableFunc(failed, func(a, b Step) int { return cmp.Compare(a.Start+a.Duration, b.Start+b.Duration) })
+	rank := func(s Step) int {
+		if s.Outside() && slices.ContainsFunc(r.Lives, func(l Life) bool { return l.End == "died" && l.To == s.Start }) {
+			return 0
+		}
+		return 1
+	}
+	slices.SortStableFunc(failed, func(a, b Step) int {
+		return cmp.Or(cmp.Compare(a.Start+a.Duration, b.Start+b.Duration), rank(a)-rank(b))
+	})
 	return failed
 }
 
