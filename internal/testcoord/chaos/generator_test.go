@@ -91,6 +91,18 @@ func TestVariety(t *testing.T) {
 	}
 }
 
+// TestRealPeersKnowAllFaults checks that real machines get no latency for a share. Their peers may be older.
+func TestRealPeersKnowAllFaults(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(50) {
+		for _, f := range draw(seed, Settings{Kinds: []Kind{Latency}, Peers: names(3), Length: time.Minute, Real: true}, "", anyone) {
+			if f.Rule.Percent > 0 {
+				t.Fatalf("seed %d has drawn %s", seed, f)
+			}
+		}
+	}
+}
+
 // TestReal checks that a single run on real machines mostly has both kills and an unreachable peer.
 func TestReal(t *testing.T) {
 	t.Parallel()
