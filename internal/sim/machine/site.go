@@ -62,7 +62,7 @@ func newSite(lines []string) site {
 // standard has the folders of the standard library whose code takes locks, or calls other code. The lack
 // of a dot does not tell them from a module such as "store".
 var standard = strings.Fields(`bufio bytes compress context crypto database encoding expvar fmt html internal io iter log
-	maps math mime net os path reflect runtime slices sort sync syscall text time unique vendor`)
+	maps math mime net os path reflect regexp runtime slices sort strings sync syscall text time unique vendor`)
 
 func isStandard(line string) bool {
 	folder, _, _ := strings.Cut(line, "/")

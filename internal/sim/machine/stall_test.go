@@ -61,6 +61,7 @@ func TestNewSite(t *testing.T) {
 	for calls, want := range map[string]site{
 		"sync/mutex.go:45 net/http/server.go:1":                      {},
 		"sync/mutex.go:45 log/log.go:1 store/db/db.go:2 ./main.go:3": {text: "db/db.go:2 < main.go:3", inMain: true},
+		"sync/pool.go:1 regexp/exec.go:1 strings/replace.go:1":       {},
 		"a.org/raft@v1.0.0/log.go:1 store/main.go:2":                 {text: "raft@v1.0.0/log.go:1 < store/main.go:2"},
 		"peerlab.example/peerlab/internal/event/log.go:1":            {text: "event/log.go:1"},
 		"a.go:1 a.go:2 a.go:3 a.go:4 a.go:5":                         {text: "a.go:1 < a.go:2 < a.go:3 < a.go:4", inMain: true},
