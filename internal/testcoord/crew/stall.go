@@ -25,9 +25,8 @@ type Staller interface {
 	Stall(s Stall, paused func(site string)) (end func())
 }
 
-// Stall begins a stall at a running peer. It becomes a fault of the record when a goroutine pauses. end
-// reports whether that has happened.
-func (c *Crew) Stall(name string, key uint64, length time.Duration) (end func() bool, err error) {
+// Stall begins a stall at a running peer. When a goroutine pauses, it records a fault and calls paused.
+func (c *Crew) Stall(name string, key uint64, length time.Duration, paused func(site string)) (end func(), err error) {
 	err = c.eachRunning([]string{name}, func(i *instance) error {
 		process, ok := i.process.(Staller)
 		if !ok {
@@ -44,12 +43,12 @@ func (c *Crew) Stall(name string, key uint64, length time.Duration) (end func() 
 		stop := process.Stall(Stall{key, length, c.opt.Program.Attaches()}, func(site string) {
 			where = "in " + site
 			note(event.MachineFault(event.Stall, name, where, true))
+			paused(site)
 		})
-		end = sync.OnceValue(func() bool {
+		end = sync.OnceFunc(func() {
 			if stop(); where != "" {
 				note(event.MachineFault(event.Stall, name, where, false))
 			}
-			return where != ""
 		})
 		c.mu.Lock()
 		defer c.mu.Unlock()

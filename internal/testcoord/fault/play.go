@@ -176,9 +176,13 @@ func (p *play) causeOne(f chaos.Fault, timed record.TimedFault) {
 			_ = sleep.For(p.lasts, f.For) // start it in any case
 			check(end())
 		})
+	case chaos.Stall:
+		f.Rule.ID = idOf(timed)
+		end, _ := p.stall(f, func(_, _ string) { p.reached.Store(true) }) // other faults may have killed a peer
+		p.endAfter(f.For, end)
 	default:
 		f.Rule.ID = idOf(timed)
-		if f.Kind.OfNetwork() || len(f.Peers) > 0 && f.Kind != chaos.Stall {
+		if f.Kind.OfNetwork() || len(f.Peers) > 0 {
 			p.reached.Store(true)
 		}
 		release := p.down.hold(chaos.Down(p.crew.Present(), f))
@@ -189,16 +193,12 @@ func (p *play) causeOne(f chaos.Fault, timed record.TimedFault) {
 		}
 		p.endAfter(f.For, func() error {
 			defer release()
-			err := end()
-			if f.Kind == chaos.Stall && err == nil {
-				p.reached.Store(true)
-			}
-			return err
+			return end()
 		})
 	}
 }
 
-// idOf returns the ID for a rule of the network. It selects the random numbers of the rule, so it must not
+// idOf returns the ID for a rule of the network or a stall. It selects their random numbers, so it must not
 // depend on other faults.
 func idOf(f record.TimedFault) string {
 	h := fnv.New32a()

@@ -1,44 +1,57 @@
 package fault
 
 import (
-	"errors"
+	"context"
 	"fmt"
 	"hash/fnv"
 
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
-// errNoPause is returned by the end of a stall that has paused no goroutine.
-var errNoPause = errors.New("no goroutine came to a lock or a sync")
-
-// stall begins a stall at each peer of a fault. A fault of Play leaves out the peers that do not run. Its
-// key depends only on its own line, so that it keeps its site if other faults are removed.
-func (t *Table) stall(f chaos.Fault, played bool) (end func() error, err error) {
-	if !played {
-		f.At = t.crew.Now()
+// Stall begins a stall of the suite, and calls begun. It then waits until each peer has paused a goroutine,
+// or until the stall is over. It returns the sites by peer.
+func (t *Table) Stall(ctx context.Context, f chaos.Fault, begun func()) (sites map[string]string, err error) {
+	type pause struct{ peer, site string }
+	pauses := make(chan pause, len(f.Peers))
+	f.At = t.crew.Now()
+	end, err := t.stall(f, func(peer, site string) { pauses <- pause{peer, site} })
+	if t.endLater(f.For, end); err != nil {
+		return nil, err
 	}
-	var ends []func() bool
-	err = each(f.Peers, func(name string) error {
-		if played && !t.crew.Awake(name) {
-			return nil
+	begun()
+	lasts, stop := context.WithTimeout(ctx, f.For)
+	defer stop()
+	sites = map[string]string{}
+	for range f.Peers {
+		select {
+		case p := <-pauses:
+			sites[p.peer] = p.site
+		case <-lasts.Done():
+			return sites, context.Cause(ctx)
 		}
+	}
+	return sites, nil
+}
+
+// stall begins a stall at each peer of a fault, and returns an error for those that do not run. The key
+// depends only on the fault itself, so that it keeps its site if other faults are removed.
+func (t *Table) stall(f chaos.Fault, paused func(peer, site string)) (end func() error, err error) {
+	var ends []func()
+	err = each(f.Peers, func(name string) error {
 		key := fnv.New64a()
 		_, _ = fmt.Fprintln(key, name, f.At, f.Rule.ID)
-		end, err := t.crew.Stall(name, key.Sum64(), f.For)
+		stop, err := t.crew.Stall(name, key.Sum64(), f.For, func(site string) { paused(name, site) })
 		if err == nil {
-			ends = append(ends, end)
+			ends = append(ends, stop)
 		}
 		return err
 	})
 	t.stalls.Add(1)
 	return func() error {
 		defer t.stalls.Add(-1)
-		result := errNoPause
-		for _, end := range ends {
-			if end() {
-				result = nil
-			}
+		for _, stop := range ends {
+			stop()
 		}
-		return result
+		return nil
 	}, err
 }

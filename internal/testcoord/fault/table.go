@@ -31,7 +31,7 @@ type Crew interface {
 	KillProcess(ctx context.Context, names []string) error
 	Tear(ctx context.Context, names []string) error
 	Freeze(ctx context.Context, names []string) error
-	Stall(name string, key uint64, length time.Duration) (end func() bool, err error)
+	Stall(name string, key uint64, length time.Duration, paused func(site string)) (end func(), err error)
 	Away(name string) (back func())
 	Resume(ctx context.Context, name string) error
 	Revive(ctx context.Context, name string, extra time.Duration) error
@@ -89,17 +89,22 @@ func (t *Table) Close() {
 	t.timers.Wait()
 }
 
-// Begin begins a fault of the suite. If it has a length, it ends by itself.
+// Begin begins a fault of the suite, except a stall. If it has a length, it ends by itself.
 func (t *Table) Begin(ctx context.Context, f chaos.Fault) error {
 	end, err := t.begin(ctx, f, false)
 	if f.For > 0 && end != nil {
-		t.timers.Go(func() {
-			if sleep.For(t.open, f.For) == nil {
-				_ = end() // the peer may have ended
-			}
-		})
+		t.endLater(f.For, end)
 	}
 	return err
+}
+
+// endLater ends a fault of the suite after its length.
+func (t *Table) endLater(length time.Duration, end func() error) {
+	t.timers.Go(func() {
+		if sleep.For(t.open, length) == nil {
+			_ = end() // the peer may have ended
+		}
+	})
 }
 
 // begin begins a fault. end repairs it, and is nil if there is nothing to repair. played is set for the
@@ -116,8 +121,6 @@ func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func
 		return nil, t.crew.Kill(ctx, f.Peers)
 	case chaos.Freeze:
 		return nil, t.crew.Freeze(ctx, f.Peers)
-	case chaos.Stall:
-		return t.stall(f, played)
 	case chaos.Router:
 		return nil, each(f.Peers, func(name string) error { return t.crew.ResetRouter(ctx, name, f.Action) })
 	case chaos.Disk, chaos.Clock, chaos.Bootstrap:

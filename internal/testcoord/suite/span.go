@@ -62,7 +62,7 @@ func (f *flow) play(ctx context.Context, s Span, source fault.Source) error {
 			peers = `the peers after "at"`
 		}
 		if slices.ContainsFunc(played.Faults, isStall) {
-			return f.decide(record.Empty.Verdict("it caused no fault: during its stalls, no goroutine came to a lock or a sync"))
+			return f.decide(record.Empty.Verdict("it caused no fault: its stalls paused no goroutine; %s", stallNeeds))
 		}
 		return f.decide(record.Empty.Verdict(
 			`it caused no fault: %s were down or ran commands, or what follows "when" never happened`, peers))

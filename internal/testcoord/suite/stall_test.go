@@ -28,6 +28,12 @@ func TestStall(t *testing.T) {
 		"faults for 5s\nlab kill alice at 1s for 2s\nlab stall alice at 2s for 1s\nend":               "PASS",
 		"lab stall alice for 1s\nexpect alice event fault kind=stall active=false":                    "PASS",
 		"lab stall alice for 1h\nlab restart alice\nexpect alice event fault kind=stall active=false": "PASS",
+
+		"lab stall alice for 1s":                          "alice pauses in store/db.go:7",
+		"lab stall idle for 1s":                           "it paused no goroutine of idle;",
+		"lab stall all for 1s":                            "it paused no goroutine of idle;",
+		"lab stall idle for 1s &\nlab kill idle":          "it paused no goroutine of idle;",
+		"lab kill alice\nlab stall alice for 1s":          "alice was killed",
 		"lab chaos stall at alice for 5s":                 "PASS",
 		"lab chaos stall at idle for 5s":                  "it caused no fault",
 		"faults for 5s\nlab stall idle at 1s for 1s\nend": "it caused no fault",
