@@ -35,9 +35,9 @@ func (c *client) doNext() {
 func (c *client) do(o *operation) {
 	o.Peer, o.process = c.node, c.process
 	c.add(o, func() {
-		o.Start = c.lab.Now()
+		o.Start = c.tick()
 		c.load.perform(c, o)
-		o.End, o.Line = c.lab.Now(), maelstrom.JSON(o.request)
+		o.End, o.Line = c.tick(), maelstrom.JSON(o.request)
 		if o.Passed() && len(o.answer) > 0 {
 			o.Result = new(maelstrom.JSON(o.answer))
 		}

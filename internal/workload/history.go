@@ -15,12 +15,13 @@ type history struct {
 	lab Lab
 
 	mu      sync.Mutex
-	chance  *rand.Rand   // guarded by mu
-	turn    time.Time    // guarded by mu; of the latest request
-	moments int          // guarded by mu; the number of starts and ends of operations so far
-	ops     []*operation // guarded by mu; in the order of their starts
-	values  *values      // guarded by mu; nil unless the workload is a set
-	probes  int          // how many operations at the end only ask whether the peers still answer
+	chance  *rand.Rand    // guarded by mu
+	turn    time.Time     // guarded by mu; of the latest request
+	moments int           // guarded by mu; the number of starts and ends of operations so far
+	ticked  time.Duration // guarded by mu; see tick
+	ops     []*operation  // guarded by mu; in the order of their starts
+	values  *values       // guarded by mu; nil unless the workload is a set
+	probes  int           // how many operations at the end only ask whether the peers still answer
 }
 
 // nextTurn returns the time of the next request, at the rate of the settings.
@@ -38,6 +39,15 @@ func (h *history) nextTurn() time.Time {
 // wait waits for a turn. It returns false if ctx ends before that.
 func wait(ctx context.Context, turn time.Time) bool {
 	return sleep.For(ctx, time.Until(turn)) == nil && ctx.Err() == nil
+}
+
+// tick returns the time of the run. Each tick is later than the last, so that even operations at the same
+// virtual time have an order.
+func (h *history) tick() time.Duration {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.ticked = max(h.lab.Now(), h.ticked+1)
+	return h.ticked
 }
 
 // add adds an operation, which lasts as long as perform. perform decides its outcome, or leaves that to

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
@@ -307,4 +308,20 @@ func TestForgottenKeys(t *testing.T) {
 	if r.Result != record.Held || !strings.Contains(strings.Join(notes, "\n"), "a written value is gone") {
 		t.Errorf("got %+v and the notes %q, want a valid run with a note", r, notes)
 	}
+}
+
+// TestOperationsHaveAnOrder runs where no time passes between an answer and the next request. With equal times,
+// the two would count as concurrent, and a read of an old value would pass.
+func TestOperationsHaveAnOrder(t *testing.T) {
+	t.Parallel()
+	withNodes(t, "lin-kv", nil, func(l *lab) {
+		l.run("lin-kv")
+		seen := map[time.Duration]bool{}
+		for _, o := range l.Record().Operations {
+			if seen[o.Start] || seen[o.End] || o.End <= o.Start {
+				l.t.Fatalf("%s shares a time with another start or end", o)
+			}
+			seen[o.Start], seen[o.End] = true, true
+		}
+	})
 }
