@@ -73,7 +73,7 @@ func TestWrittenFaults(t *testing.T) {
 func TestBenchmark(t *testing.T) {
 	benchmark := build(t, "./benchmark")
 	for _, c := range []struct{ args, want string }{
-		{"--seeds 2 --shrink 0 backup", `backup +(\d of 2 fail +[0-9.]+ .* 2 pass .*exit code 0|2 pass +0.0 .* 2 pass .*exit code 1)`},
+		{"--seeds 2 --shrink 0 backup", `backup +(\d of 2 fail +[0-9.]+ .* 2 pass .*exit code 0|2 pass +0.0 .* 2 pass .*backup: no seed has shown the bug.*exit code 1)`},
 		{
 			"--seeds 2000 --count=false --shrink 0 --twins=false set ticket",
 			`set +\d+ of \d+ fail .* workload set .*\nticket +\d+ of .*exit code 0`,

@@ -21,7 +21,13 @@ import (
 	"strings"
 )
 
-var errFailed = errors.New("a bug was not found, or a twin failed")
+// The errors that give the exit code 1.
+var (
+	errMissed = errors.New("no seed has shown the bug; try more with --seeds")
+	errTwin   = errors.New("the fixed twin has failed")
+)
+
+func isVerdict(err error) bool { return errors.Is(err, errMissed) || errors.Is(err, errTwin) }
 
 // fewest has the least number of lines in a block "faults" that is known to show each bug.
 var fewest = map[string]int{
@@ -44,7 +50,7 @@ func main() {
 		return
 	}
 	fmt.Fprintln(os.Stderr, "benchmark:", err)
-	if errors.Is(err, errFailed) {
+	if isVerdict(err) {
 		os.Exit(1)
 	}
 	os.Exit(2)
@@ -78,8 +84,8 @@ func (b *benchmark) run(ctx context.Context, out io.Writer, names []string) erro
 	for _, suite := range suites {
 		name := strings.TrimSuffix(suite, ".lab")
 		switch err := b.measure(ctx, out, name); {
-		case errors.Is(err, errFailed):
-			verdict = err
+		case isVerdict(err):
+			verdict = errors.Join(verdict, fmt.Errorf("%s: %w", name, err))
 		case err != nil:
 			return fmt.Errorf("%s: %w", name, err)
 		}
@@ -125,8 +131,11 @@ func (b *benchmark) measure(ctx context.Context, out io.Writer, name string) err
 		step = fmt.Sprintf("%s (twin, seeds %v)", twin.step, twin.seeds)
 	}
 	fmt.Fprintf(out, row, name, bug, rate, faults, fewest[name], cpu, twin, step)
-	if bug.failed == 0 || twin.failed > 0 {
-		return errFailed
+	switch {
+	case twin.failed > 0:
+		return errTwin
+	case bug.failed == 0:
+		return errMissed
 	}
 	return nil
 }
