@@ -5,20 +5,26 @@ type bug struct {
 	name   string
 	report string
 	fix    string // the argument of --set that chooses the fixed version or setting
-	sign   string // a regular expression that matches the output of explore if the failure is this bug
+	sign   string // a regular expression that matches the output of a failure with the symptom of this bug
 }
+
+// Symptoms that several bugs share.
+const (
+	lost     = `values (was|were) lost`
+	noStream = `(?s)no peer has recovered.*stream not found`
+)
 
 // bugs lists the bugs, cheapest first. Add a bug before you search for it, and keep it if peerlab misses it.
 var bugs = []bug{
 	{"goleveldb-335", "https://github.com/syndtr/goleveldb/issues/335", "module=fixed", `manifest corrupted`},
 	{"buntdb-71", "https://github.com/tidwall/buntdb/issues/71", "module=fixed", `unexpected EOF`},
 	{"raft-wal-31", "https://github.com/hashicorp/raft-wal/issues/31", "module=fixed", `sealed segment has no index block`},
-	{"raft-695", "https://github.com/hashicorp/raft/issues/695", "fastpath=false", `agree on|lost`},
-	{"raft-697", "https://github.com/hashicorp/raft/issues/697", "keep=10240", `agree on`},
-	{"nats-6888", "https://github.com/nats-io/nats-server/issues/6888", "module=nats-2.15.3", `stream not found`},
-	{"nats-7564", "https://github.com/nats-io/nats-server/issues/7564", "sync=always", `lost|stream not found`},
-	{"etcd-14370", "https://github.com/etcd-io/etcd/issues/14370", "module=etcd-3.7.5", `lost`},
-	{"etcd-14685", "https://github.com/etcd-io/etcd/pull/14685", "module=etcd-3.7.5", `agree on`},
-	{"etcd-13766", "https://github.com/etcd-io/etcd/issues/13766", "module=etcd-3.7.5", `agree on`},
+	{"raft-695", "https://github.com/hashicorp/raft/issues/695", "fastpath=false", `do not agree|` + lost},
+	{"raft-697", "https://github.com/hashicorp/raft/issues/697", "keep=10240", `do not agree`},
+	{"nats-6888", "https://github.com/nats-io/nats-server/issues/6888", "module=nats-2.15.3", noStream},
+	{"nats-7564", "https://github.com/nats-io/nats-server/issues/7564", "sync=always", lost + "|" + noStream},
+	{"etcd-14370", "https://github.com/etcd-io/etcd/issues/14370", "module=etcd-3.7.5", lost},
+	{"etcd-14685", "https://github.com/etcd-io/etcd/pull/14685", "module=etcd-3.7.5", `do not agree`},
+	{"etcd-13766", "https://github.com/etcd-io/etcd/issues/13766", "module=etcd-3.7.5", `do not agree`},
 	{"etcd-20418", "https://github.com/etcd-io/etcd/issues/20418", "module=etcd-3.7.5", `not linearizable`},
 }

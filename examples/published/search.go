@@ -41,19 +41,21 @@ func (l lab) search(ctx context.Context, sign string, last int, limit time.Durat
 	if err := l.build(ctx); err != nil {
 		return r, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	shows := regexp.MustCompile(sign).MatchString
+	searching, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	for !r.found && r.seeds < last && ctx.Err() == nil {
-		out, cpu, err := l.explore(ctx, r.seeds+1, last, failsLine)
-		if err != nil && ctx.Err() == nil {
+	for !r.found && r.seeds < last && searching.Err() == nil {
+		out, cpu, err := l.explore(searching, r.seeds+1, last, failsLine)
+		if err != nil && searching.Err() == nil {
 			return r, err
 		}
 		r.seeds += number(summaryLine, out)
 		r.cpu += cpu
-		if failsLine.MatchString(out) {
-			if r.found = regexp.MustCompile(sign).MatchString(out); !r.found {
-				r.others = append(r.others, r.seeds)
-			}
+		if !failsLine.MatchString(out) {
+			continue
+		}
+		if r.found = shows(out) || shows(l.repeat(ctx, r.seeds)); !r.found {
+			r.others = append(r.others, r.seeds)
 		}
 	}
 	return r, nil
@@ -66,6 +68,13 @@ func (l lab) build(ctx context.Context) error {
 		return fmt.Errorf("build the programs of %s: %w\n%s", l.suite[0], err, out)
 	}
 	return nil
+}
+
+// repeat returns the output of one seed. It has the last lines of a program that has crashed, which
+// explore may leave out.
+func (l lab) repeat(ctx context.Context, seed int) string {
+	out, _ := l.command(ctx, "run", "--runner", "sim", "--seed", strconv.Itoa(seed)).CombinedOutput() // it fails
+	return string(out)
 }
 
 // shrink says how many faults of a failing seed remain. Explore writes them to a file beside the suite.
