@@ -18,9 +18,14 @@ func (d *Disk) Crash() {
 	d.root.eachFile(func(n *inode) { n.data.set(n.synced) })
 }
 
-// Tear is like Disk.Crash, but the machine's disk keeps a random part of what was not synced.
+// Tear is like Disk.Crash, but the machine's disk keeps a random part of what was not synced. That part
+// depends on the period, and on how many tears the period had before.
 func (m *Machine) Tear() {
-	seed := sha256.Sum256(fmt.Appendln(nil, "tear", m.world.seed, m.IP, m.world.now/period))
+	if now := m.world.now / period; now != m.tornIn {
+		m.tornIn, m.tears = now, 0
+	}
+	seed := sha256.Sum256(fmt.Appendln(nil, "tear", m.world.seed, m.IP, m.tornIn+m.tears<<40))
+	m.tears++
 	m.Disk.tear(rand.New(rand.NewChaCha8(seed)))
 }
 

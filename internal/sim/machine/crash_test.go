@@ -173,3 +173,19 @@ func TestTearFollowsSeed(t *testing.T) {
 		t.Errorf("20 seeds have only %d results", len(seen))
 	}
 }
+
+// TestTearsDiffer tears the same write several times at one moment, as a loop in a suite does.
+func TestTearsDiffer(t *testing.T) {
+	m := newLab(t, 1).at(alice)
+	seen := map[int]bool{}
+	for range 20 {
+		m.Disk = NewDisk()
+		m.Disk.WriteFile("a", nil)
+		m.Disk.root.entries["a"].data.write(bytes.Repeat([]byte("x"), 20*blockSize), 0)
+		m.Tear()
+		seen[len(m.Disk.readFile("a"))] = true
+	}
+	if len(seen) < 5 {
+		t.Errorf("20 tears have only %d results", len(seen))
+	}
+}
