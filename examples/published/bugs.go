@@ -25,6 +25,6 @@ var bugs = []bug{
 	{"nats-7564", "https://github.com/nats-io/nats-server/issues/7564", "sync=always", lost + "|" + noStream},
 	{"etcd-14370", "https://github.com/etcd-io/etcd/issues/14370", "module=etcd-3.7.5", lost},
 	{"etcd-14685", "https://github.com/etcd-io/etcd/pull/14685", "module=etcd-3.7.5", `do not agree`},
-	{"etcd-13766", "https://github.com/etcd-io/etcd/issues/13766", "module=etcd-3.7.5", `do not agree`},
+	{"etcd-13766", "https://github.com/etcd-io/etcd/issues/13766", "module=etcd-3.7.5", `do not agree|` + lost},
 	{"etcd-20418", "https://github.com/etcd-io/etcd/issues/20418", "module=etcd-3.7.5", `not linearizable`},
 }

@@ -67,7 +67,7 @@ func (t table) print(ctx context.Context, out io.Writer, names []string) error {
 			return err
 		}
 	}
-	fmt.Fprintln(out, "| bug | found | seeds | CPU | faults | fixed version |\n| --- | --- | --- | --- | --- | --- |")
+	fmt.Fprintln(out, "| bug | found | seeds | CPU | faults | in the fixed version |\n| --- | --- | --- | --- | --- | --- |")
 	var verdict error
 	for _, b := range chosen {
 		r, err := t.measure(ctx, b)

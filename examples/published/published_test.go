@@ -59,10 +59,11 @@ func TestCells(t *testing.T) {
 		want []string
 	}{
 		{row{}, []string{"not run", "", "", "", "not run"}},
-		{row{found, result{seeds: 9}, "1 of 7"}, []string{"yes", "3", "2 s", "1 of 7", "9 seeds pass"}},
+		{row{found, result{seeds: 9, cpu: time.Second}, "1 of 7"}, []string{"yes", "3", "2 s", "1 of 7", "not in 9 seeds, 1 s"}},
 		{row{found, found, ""}, []string{"yes", "3", "2 s", "", "**fails with seed 3**"}},
 		{row{missed, missed, ""}, []string{
-			"no", "20; other failures: 2, first with seed 4", "60 s", "", "18 seeds pass; other failures: 2, first with seed 4",
+			"no", "20; other failures: 2, first with seed 4", "60 s", "",
+			"not in 20 seeds, 60 s; other failures: 2, first with seed 4",
 		}},
 	} {
 		if got := tt.row.cells(); !slices.Equal(got, tt.want) {

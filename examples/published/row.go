@@ -21,7 +21,7 @@ func (r row) cells() []string {
 		found = "yes"
 	}
 	seeds := strconv.Itoa(r.buggy.seeds) + r.buggy.otherFailures()
-	return []string{found, seeds, fmt.Sprintf("%.0f s", r.buggy.cpu.Seconds()), r.faults, r.fixedCell()}
+	return []string{found, seeds, r.buggy.time(), r.faults, r.fixedCell()}
 }
 
 func (r row) fixedCell() string {
@@ -31,8 +31,10 @@ func (r row) fixedCell() string {
 	case r.fixed.found:
 		return fmt.Sprintf("**fails with seed %d**", r.fixed.seeds)
 	}
-	return fmt.Sprintf("%d seeds pass%s", r.fixed.seeds-len(r.fixed.others), r.fixed.otherFailures())
+	return fmt.Sprintf("not in %d seeds, %s%s", r.fixed.seeds, r.fixed.time(), r.fixed.otherFailures())
 }
+
+func (r result) time() string { return fmt.Sprintf("%.0f s", r.cpu.Seconds()) }
 
 func (r result) otherFailures() string {
 	if len(r.others) == 0 {

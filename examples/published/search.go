@@ -54,7 +54,7 @@ func (l lab) search(ctx context.Context, sign string, last int, limit time.Durat
 		if !failsLine.MatchString(out) {
 			continue
 		}
-		if r.found = shows(out) || shows(l.repeat(ctx, r.seeds)); !r.found {
+		if r.found = shows(out); !r.found {
 			r.others = append(r.others, r.seeds)
 		}
 	}
@@ -68,13 +68,6 @@ func (l lab) build(ctx context.Context) error {
 		return fmt.Errorf("build the programs of %s: %w\n%s", l.suite[0], err, out)
 	}
 	return nil
-}
-
-// repeat returns the output of one seed. It has the last lines of a program that has crashed, which
-// explore may leave out.
-func (l lab) repeat(ctx context.Context, seed int) string {
-	out, _ := l.command(ctx, "run", "--runner", "sim", "--seed", strconv.Itoa(seed)).CombinedOutput() // it fails
-	return string(out)
 }
 
 // shrink says how many faults of a failing seed remain. Explore writes them to a file beside the suite.
