@@ -89,7 +89,7 @@ func (t table) measure(ctx context.Context, b bug) (r row, err error) {
 		return r, err
 	}
 	if r.buggy.found && t.shrink > 0 {
-		if r.faults, err = buggy.shrink(ctx, r.buggy.seeds, t.shrink); err != nil {
+		if r.faults, err = buggy.shrink(ctx, b.sign, r.buggy.seeds, t.shrink); err != nil {
 			return r, err
 		}
 	}

@@ -34,8 +34,9 @@ func TestPublished(t *testing.T) {
 			t.Errorf("%s: got %+v and error %v, want to find the bug", b.name, r, err)
 		}
 		fixed := lab{peerlab, []string{b.name + ".lab", "--set", b.fix}}
-		if r, err := fixed.search(t.Context(), b.sign, 10, time.Hour); err != nil || r.found || r.seeds != 10 {
-			t.Errorf("%s with %s: got %+v and error %v, want 10 seeds without the bug", b.name, b.fix, r, err)
+		r, err := fixed.search(t.Context(), b.sign, 10, time.Hour)
+		if err != nil || r.found || len(r.others) > 0 || r.seeds-r.empty < 1 {
+			t.Errorf("%s with %s: got %+v and error %v, want passes and no failure", b.name, b.fix, r, err)
 		}
 	})
 }
@@ -60,6 +61,7 @@ func TestCells(t *testing.T) {
 	}{
 		{row{}, []string{"not run", "", "", "", "not run"}},
 		{row{found, result{seeds: 9, cpu: time.Second}, "1 of 7"}, []string{"yes", "3", "2 s", "1 of 7", "not in 9 seeds, 1 s"}},
+		{row{fixed: result{seeds: 9, empty: 2}}, []string{"not run", "", "", "", "not in 9 seeds, 0 s; 2 with nothing to judge"}},
 		{row{found, found, ""}, []string{"yes", "3", "2 s", "", "**fails with seed 3**"}},
 		{row{missed, missed, ""}, []string{
 			"no", "20; other failures: 2, first with seed 4", "60 s", "",

@@ -20,7 +20,7 @@ func (r row) cells() []string {
 	if r.buggy.found {
 		found = "yes"
 	}
-	seeds := strconv.Itoa(r.buggy.seeds) + r.buggy.otherFailures()
+	seeds := strconv.Itoa(r.buggy.seeds) + r.buggy.remarks()
 	return []string{found, seeds, r.buggy.time(), r.faults, r.fixedCell()}
 }
 
@@ -31,14 +31,18 @@ func (r row) fixedCell() string {
 	case r.fixed.found:
 		return fmt.Sprintf("**fails with seed %d**", r.fixed.seeds)
 	}
-	return fmt.Sprintf("not in %d seeds, %s%s", r.fixed.seeds, r.fixed.time(), r.fixed.otherFailures())
+	return fmt.Sprintf("not in %d seeds, %s%s", r.fixed.seeds, r.fixed.time(), r.fixed.remarks())
 }
 
 func (r result) time() string { return fmt.Sprintf("%.0f s", r.cpu.Seconds()) }
 
-func (r result) otherFailures() string {
-	if len(r.others) == 0 {
-		return ""
+// remarks describes the seeds that neither passed nor showed the bug.
+func (r result) remarks() (text string) {
+	if r.empty > 0 {
+		text += fmt.Sprintf("; %d with nothing to judge", r.empty)
 	}
-	return fmt.Sprintf("; other failures: %d, first with seed %d", len(r.others), r.others[0])
+	if len(r.others) > 0 {
+		text += fmt.Sprintf("; other failures: %d, first with seed %d", len(r.others), r.others[0])
+	}
+	return text
 }

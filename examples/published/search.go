@@ -16,6 +16,7 @@ import (
 var (
 	failsLine   = regexp.MustCompile(`(?m)^seed (\d+) fails: `)
 	summaryLine = regexp.MustCompile(`(?m)^(?:PASS|FAIL|ENDED) .*  (\d+) seeds?\b`)
+	emptyLine   = regexp.MustCompile(`(?m)^(?:PASS|FAIL|ENDED) .*, (\d+) with nothing to judge`)
 	faultsLine  = regexp.MustCompile(`(?m)^  with (\d+) faults? instead of (\d+)`)
 )
 
@@ -29,6 +30,7 @@ type lab struct {
 type result struct {
 	found  bool // the last seed has shown the bug
 	seeds  int
+	empty  int   // how many seeds had nothing to judge
 	others []int // the seeds that failed in another way
 	cpu    time.Duration
 }
@@ -50,6 +52,7 @@ func (l lab) search(ctx context.Context, sign string, last int, limit time.Durat
 			return r, err
 		}
 		r.seeds += number(summaryLine, out)
+		r.empty += number(emptyLine, out)
 		r.cpu += cpu
 		if !failsLine.MatchString(out) {
 			continue
@@ -71,13 +74,13 @@ func (l lab) build(ctx context.Context) error {
 }
 
 // shrink says how many faults of a failing seed remain. Explore writes them to a file beside the suite.
-func (l lab) shrink(ctx context.Context, seed int, limit time.Duration) (string, error) {
+func (l lab) shrink(ctx context.Context, sign string, seed int, limit time.Duration) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	out, _, err := l.explore(ctx, seed, seed, nil)
 	m := faultsLine.FindStringSubmatch(out)
 	switch {
-	case m == nil:
+	case m == nil || !regexp.MustCompile(sign).MatchString(out):
 		return "not shrunk", err
 	case ctx.Err() != nil:
 		return m[1] + " of " + m[2] + ", unfinished", nil
