@@ -57,6 +57,7 @@ func (l lab) search(ctx context.Context, sign string, last int, limit time.Durat
 		if !failsLine.MatchString(out) {
 			continue
 		}
+		_ = os.Remove(fmt.Sprintf("%s.seed-%d.lab", strings.TrimSuffix(l.suite[0], ".lab"), r.seeds)) // it is not shrunk
 		if r.found = shows(out); !r.found {
 			r.others = append(r.others, r.seeds)
 		}
