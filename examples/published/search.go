@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -43,6 +44,13 @@ func (l lab) search(ctx context.Context, sign string, last int, limit time.Durat
 	if err := l.build(ctx); err != nil {
 		return r, err
 	}
+	// Explore writes a suite for each failure. Only those of shrink belong beside the user's files.
+	dir, err := os.MkdirTemp("", "published")
+	if err != nil {
+		return r, err
+	}
+	defer os.RemoveAll(dir)
+	l.suite = slices.Concat(l.suite, []string{"--out", dir})
 	shows := regexp.MustCompile(sign).MatchString
 	searching, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -57,7 +65,6 @@ func (l lab) search(ctx context.Context, sign string, last int, limit time.Durat
 		if !failsLine.MatchString(out) {
 			continue
 		}
-		_ = os.Remove(fmt.Sprintf("%s.seed-%d.lab", strings.TrimSuffix(l.suite[0], ".lab"), r.seeds)) // it is not shrunk
 		if r.found = shows(out); !r.found {
 			r.others = append(r.others, r.seeds)
 		}
