@@ -18,8 +18,8 @@ const (
 // answer is seconds late, and the other peer has got the lease meanwhile.
 type permit struct {
 	*node[permitMessage]
-	holder string    // at carol: who has the lease
-	until  time.Time // at carol: when the lease ends; elsewhere: when to ask again
+	holder string    // the peer to which carol has given the lease; only she knows it
+	until  time.Time // for carol, when the lease ends; for the others, when to ask again
 	asked  time.Time // when the open question was sent, or zero
 }
 

@@ -83,7 +83,7 @@ func (b *benchmark) search(ctx context.Context, suite []byte, twin string, seeds
 	return b.explore(ctx, chaosLine.ReplaceAllLiteral(suite, []byte("include \"chaos.lab\"\n")), flags...)
 }
 
-// shrink returns the median of the faults that remain of some failures, and that of the CPU time.
+// shrink shrinks the failure of each seed. It returns two medians: the faults that remain, and the CPU seconds.
 func (b *benchmark) shrink(ctx context.Context, suite []byte, seeds []int) (faults, cpu string, err error) {
 	var counts, seconds []float64
 	for _, seed := range seeds {

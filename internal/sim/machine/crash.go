@@ -21,10 +21,11 @@ func (d *Disk) Crash() {
 // Tear is like Disk.Crash, but the machine's disk keeps a random part of what was not synced. That part
 // depends on the period, and on how many tears the period had before.
 func (m *Machine) Tear() {
-	if now := m.world.now / period; now != m.tornIn {
-		m.tornIn, m.tears = now, 0
+	if current := m.world.now / period; current != m.tornIn {
+		m.tornIn, m.tears = current, 0
 	}
-	seed := sha256.Sum256(fmt.Appendln(nil, "tear", m.world.seed, m.IP, m.tornIn+m.tears<<40))
+	id := m.tears<<40 + m.tornIn // the number of a period fits into 40 bits
+	seed := sha256.Sum256(fmt.Appendln(nil, "tear", m.world.seed, m.IP, id))
 	m.tears++
 	m.Disk.tear(rand.New(rand.NewChaCha8(seed)))
 }

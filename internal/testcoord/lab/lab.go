@@ -46,7 +46,7 @@ type Lab struct {
 	Faults crew.Faults
 	// PowerCuts is set if the machines can lose power.
 	PowerCuts bool
-	// For OnlyTCP, see suite.RunOptions.
+	// OnlyTCP reports whether no machine has sent a UDP packet so far. It may be nil.
 	OnlyTCP func() bool
 	// Routers are those of the suite, or nil. Join may be nil. It receives the peers before they start.
 	Routers crew.Routers

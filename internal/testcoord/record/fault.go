@@ -65,7 +65,7 @@ type Episode struct {
 	Kind string
 	// Text is the fault without its ID and length, such as "loss 10%" or "kill alice".
 	Text string
-	// How is Life.Kill for a kill.
+	// How says what a kill has ended, such as "power cut". See Life.Kill.
 	How string
 	// Network is the rule as it was first set, without its ID. Other faults have a rule without a kind.
 	Network network.Rule
