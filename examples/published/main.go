@@ -27,9 +27,9 @@ func main() {
 	var t table
 	flag.StringVar(&t.peerlab, "peerlab", "", "the binary of peerlab (default: built from this checkout)")
 	flag.IntVar(&t.seeds, "seeds", 10000, "the most seeds for each version")
-	flag.DurationVar(&t.search, "search", 10*time.Minute, "the longest search for each bug")
+	flag.DurationVar(&t.search, "search", 10*time.Minute, "the CPU time to search for each bug")
 	flag.DurationVar(&t.shrink, "shrink", 3*time.Minute, "the longest time to shrink a failure")
-	flag.DurationVar(&t.fixed, "fixed", 3*time.Minute, "the longest search in each fixed version")
+	flag.DurationVar(&t.fixed, "fixed", 3*time.Minute, "the CPU time to search in each fixed version")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	err := t.print(ctx, os.Stdout, flag.Args())

@@ -21,6 +21,9 @@ var (
 	faultsLine  = regexp.MustCompile(`(?m)^  with (\d+) faults? instead of (\d+)`)
 )
 
+// shortestRound leaves a search the time for at least one seed.
+const shortestRound = 20 * time.Second
+
 // lab runs a binary of peerlab with one version of one suite.
 type lab struct {
 	peerlab string
@@ -36,7 +39,7 @@ type result struct {
 	cpu    time.Duration
 }
 
-// search tries the seeds from 1 to last until one shows the bug, or until the time is over.
+// search tries the seeds from 1 to last until one shows the bug, or until it has used limit of CPU time.
 func (l lab) search(ctx context.Context, sign string, last int, limit time.Duration) (r result, err error) {
 	if limit <= 0 {
 		return r, nil
@@ -52,11 +55,13 @@ func (l lab) search(ctx context.Context, sign string, last int, limit time.Durat
 	defer os.RemoveAll(dir)
 	l.suite = slices.Concat(l.suite, []string{"--out", dir})
 	shows := regexp.MustCompile(sign).MatchString
-	searching, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	for !r.found && r.seeds < last && searching.Err() == nil {
-		out, cpu, err := l.explore(searching, r.seeds+1, last, failsLine)
-		if err != nil && searching.Err() == nil {
+	for !r.found && r.seeds < last && r.cpu < limit && ctx.Err() == nil {
+		// A busy machine gives less CPU time than passes, so this may take several rounds.
+		round, cancel := context.WithTimeout(ctx, max(limit-r.cpu, shortestRound))
+		out, cpu, err := l.explore(round, r.seeds+1, last, failsLine)
+		cut := round.Err() != nil
+		cancel()
+		if err != nil && !cut {
 			return r, err
 		}
 		r.seeds += number(summaryLine, out)
