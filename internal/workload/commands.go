@@ -28,7 +28,7 @@ func RunCommands(ctx context.Context, lab Lab, j Job) (record.Verdict, error) {
 	chance := rand.New(rand.NewPCG(j.Seed, uint64(j.place)+2)) //nolint:gosec // place is not negative
 	r := &commandRun{
 		history: &history{Job: j, lab: lab, chance: chance, turn: time.Now()},
-		abort:   abort, busy: map[lane]int{}, passed: map[string]bool{},
+		abort:   abort, busy: map[lane]int{}, held: map[lane]bool{}, passed: map[string]bool{},
 	}
 	if j.Name == Register {
 		r.load = &commandRegister{commandRun: r, recent: map[int][2]int{}}
@@ -64,6 +64,7 @@ type commandRun struct {
 
 	running int             // guarded by mu; the number of busy clients
 	busy    map[lane]int    // guarded by mu
+	held    map[lane]bool   // guarded by mu; see hold
 	passed  map[string]bool // guarded by mu; the types of requests that have passed
 }
 
@@ -93,13 +94,47 @@ func (r *commandRun) generate(ctx context.Context) {
 		o := r.load.next(r.chance.IntN(100), key, value)
 		o.Peer = r.Peers[r.chance.IntN(len(r.Peers))]
 		r.mu.Unlock()
-		if release := r.takeClient(lane{o.Peer, o.isRead()}); release != nil {
+		l := lane{o.Peer, o.isRead()}
+		if thawing := r.hold(l); thawing != nil {
+			clients.Go(func() {
+				if release := r.takeClientAtThaw(limited, l, thawing); release != nil {
+					defer release()
+					r.do(ctx, o)
+				}
+			})
+		} else if release := r.takeClient(l); release != nil {
 			clients.Go(func() {
 				defer release()
 				r.do(ctx, o)
 			})
 		}
 	}
+}
+
+// hold returns a channel if the next request of a lane must wait for it. One read and one write wait for each
+// frozen peer, which then gets them before it knows what it has missed. Other requests fail at once.
+func (r *commandRun) hold(l lane) (thawing <-chan struct{}) {
+	thawing = r.lab.Thawing(l.peer)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if thawing == nil || r.held[l] {
+		return nil
+	}
+	r.held[l] = true
+	return thawing
+}
+
+// takeClientAtThaw is takeClient for a request that hold has delayed. It also returns nil if ctx ends first.
+func (r *commandRun) takeClientAtThaw(ctx context.Context, l lane, thawing <-chan struct{}) (release func()) {
+	select {
+	case <-thawing:
+	case <-ctx.Done():
+		return nil
+	}
+	r.mu.Lock()
+	r.held[l] = false
+	r.mu.Unlock()
+	return r.takeClient(l)
 }
 
 // takeClient reserves a client. It returns nil if all clients of the lane are busy.

@@ -14,6 +14,8 @@ type Lab interface {
 	// Try runs a command at a peer, and does not record it. wrong is set if the peer has no such command,
 	// or refuses its arguments.
 	Try(ctx context.Context, peer, line string) (o record.Operation, wrong bool)
+	// Thawing returns nil unless a peer is frozen. The channel is closed shortly before the peer goes on.
+	Thawing(peer string) <-chan struct{}
 	// Write records an operation.
 	Write(o record.Operation)
 	// Now returns the time of the run, and Record the run so far.

@@ -15,7 +15,7 @@ import (
 
 // lab is a run with nodes.
 type lab struct {
-	Lab    // for Try, which nodes do not need
+	Lab    // for Try and Thawing, which nodes do not need
 	t      *testing.T
 	wire   *maelstrom.Wire
 	book   *record.Book

@@ -12,7 +12,6 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"peerlab.example/peerlab/internal/event"
-	"peerlab.example/peerlab/internal/testcoord/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -156,48 +155,6 @@ func (c *Crew) restart(ctx context.Context, names []string, anew bool) error {
 		return err
 	}
 	return c.faults.sendTo(ctx, c, names)
-}
-
-// Freeze pauses the processes of peers.
-func (c *Crew) Freeze(_ context.Context, names []string) error {
-	c.faults.mu.Lock() // the peers may be taking a fault of the network
-	defer c.faults.mu.Unlock()
-	return c.eachRunning(names, func(i *instance) error { return c.setFrozen(i, true) })
-}
-
-// Thaw resumes the processes of peers.
-func (c *Crew) Thaw(ctx context.Context, names []string) error {
-	if err := c.eachRunning(names, func(i *instance) error { return c.setFrozen(i, false) }); err != nil {
-		return err
-	}
-	return c.faults.sendTo(ctx, c, names)
-}
-
-func (c *Crew) setFrozen(i *instance, frozen bool) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.freeze(i, frozen)
-}
-
-// freeze pauses the process of a peer, or resumes it. The caller holds the lock.
-func (c *Crew) freeze(i *instance, frozen bool) error {
-	if i.process == nil {
-		return errors.New("the coordinator cannot freeze a peer it did not start")
-	}
-	signal, state, already := Freeze, record.Frozen, "already"
-	if !frozen {
-		signal, state, already = Thaw, record.Up, "not"
-	}
-	if i.State == state {
-		return fmt.Errorf("%s is %s frozen", i.peer.Name, already)
-	}
-	if err := i.process.Signal(signal); err != nil {
-		return fmt.Errorf("%s: %w", i.peer.Name, err)
-	}
-	i.State = state
-	c.changed(i)
-	c.addFault(i, event.MachineFault(event.Freeze, i.peer.Name, "", frozen))
-	return nil
 }
 
 // forgetFaults ends the faults of a peer's own machine. Those of the network remain.

@@ -54,6 +54,27 @@ func TestWorkloadsDemandRecovery(t *testing.T) {
 	}
 }
 
+// A leader that was frozen may answer before it learns that it is none.
+func TestRequestsWaitForAFrozenPeer(t *testing.T) {
+	t.Parallel()
+	l, r, step := runStore(t, "workload register read get write put rate 10 for 9s &\nlab sleep 1s\nlab freeze bob\nlab sleep 7s\nlab thaw bob", nil)
+	var thaw record.Step
+	for _, s := range r.Steps {
+		if s.Text == "lab thaw bob" {
+			thaw = s
+		}
+	}
+	var waiting []string
+	for _, o := range r.Operations {
+		if o.Peer == "bob" && o.Passed() && o.Start >= thaw.Start && o.Start < thaw.Start+time.Millisecond {
+			waiting = append(waiting, o.Type)
+		}
+	}
+	if len(waiting) != 2 || !slices.Contains(waiting, "read") || thaw.Duration < time.Millisecond || step.Result != record.Held {
+		t.Errorf("got %q before a thaw of %s, and %s; want a read, a write, and a pass\n%s", waiting, thaw.Duration, step.Result, &l.out)
+	}
+}
+
 func TestWorkloadsSayIfTheyRestOnLittle(t *testing.T) {
 	t.Parallel()
 	rarely := only("get", func(r request) (any, error) {

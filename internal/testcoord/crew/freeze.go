@@ -1,0 +1,93 @@
+package crew
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// Freeze pauses the processes of peers.
+func (c *Crew) Freeze(_ context.Context, names []string) error {
+	c.faults.mu.Lock() // the peers may be taking a fault of the network
+	defer c.faults.mu.Unlock()
+	return c.eachRunning(names, func(i *instance) error {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		return c.freeze(i, true)
+	})
+}
+
+// Thaw resumes the processes of peers.
+func (c *Crew) Thaw(ctx context.Context, names []string) error {
+	if err := c.eachRunning(names, c.thaw); err != nil {
+		return err
+	}
+	return c.faults.sendTo(ctx, c, names)
+}
+
+// headStart is the time in which requests can reach a frozen peer before it goes on.
+const headStart = 20 * time.Millisecond
+
+// Thawing returns nil unless a peer is frozen. The channel is closed shortly before the peer goes on, or when
+// it ends. Commands that are sent then wait in its sockets, as those of real clients would.
+func (c *Crew) Thawing(name string) <-chan struct{} {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p := c.peers[name]
+	if !p.Status.Frozen {
+		return nil
+	}
+	if p.instance.thawing == nil {
+		p.instance.thawing = make(chan struct{})
+	}
+	return p.instance.thawing
+}
+
+// announceThaw wakes the callers of Thawing, and reports whether there are any. The caller holds the lock.
+func (i *instance) announceThaw() bool {
+	if i.thawing == nil || isClosed(i.thawing) {
+		return false
+	}
+	close(i.thawing)
+	return true
+}
+
+func (c *Crew) thaw(i *instance) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i.announceThaw() {
+		c.mu.Unlock()
+		within(i.ended, headStart)
+		c.mu.Lock()
+		if i.State != record.Frozen { // another step has ended or thawed it
+			return nil
+		}
+	}
+	return c.freeze(i, false)
+}
+
+// freeze pauses the process of a peer, or resumes it. The caller holds the lock.
+func (c *Crew) freeze(i *instance, frozen bool) error {
+	if i.process == nil {
+		return errors.New("the coordinator cannot freeze a peer it did not start")
+	}
+	signal, state, already := Freeze, record.Frozen, "already"
+	if !frozen {
+		signal, state, already = Thaw, record.Up, "not"
+	}
+	if i.State == state {
+		return fmt.Errorf("%s is %s frozen", i.peer.Name, already)
+	}
+	if err := i.process.Signal(signal); err != nil {
+		return fmt.Errorf("%s: %w", i.peer.Name, err)
+	}
+	i.announceThaw()
+	i.State, i.thawing = state, nil
+	c.changed(i)
+	c.addFault(i, event.MachineFault(event.Freeze, i.peer.Name, "", frozen))
+	return nil
+}
