@@ -19,11 +19,13 @@ var (
 	seedsLine   = regexp.MustCompile(`^  seeds (\d+(?:, \d+)*)`)
 	shrunkLine  = regexp.MustCompile(`^  with (\d+) faults? instead of`)
 	summaryLine = regexp.MustCompile(`^(?:PASS|FAIL) .*  (\d+) seeds?(?:, (\d+) failed)?`)
+	emptyLine   = regexp.MustCompile(`^(?:PASS|FAIL) .*, (\d+) with nothing to judge`)
 )
 
 // result is what one call of explore found.
 type result struct {
 	runs, failed int
+	empty        int    // the runs with nothing to judge
 	seeds        []int  // the first of those that failed
 	step         string // what failed first
 	faults       int    // after shrinking
@@ -34,6 +36,8 @@ func (r result) String() string {
 	switch {
 	case r.failed > 0:
 		return fmt.Sprintf("%d of %d fail", r.failed, r.runs)
+	case r.empty > 0:
+		return fmt.Sprintf("%d pass, %d empty", r.runs-r.empty, r.empty)
 	case r.runs > 0:
 		return fmt.Sprintf("%d pass", r.runs)
 	}
@@ -62,6 +66,9 @@ func parse(output string) (r result) {
 		if m := summaryLine.FindStringSubmatch(line); m != nil {
 			r.runs, _ = strconv.Atoi(m[1])
 			r.failed, _ = strconv.Atoi(m[2])
+		}
+		if m := emptyLine.FindStringSubmatch(line); m != nil {
+			r.empty, _ = strconv.Atoi(m[1])
 		}
 	}
 	slices.Sort(r.seeds)

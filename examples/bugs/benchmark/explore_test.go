@@ -8,7 +8,7 @@ import (
 func TestParse(t *testing.T) {
 	t.Parallel()
 	for output, want := range map[string]result{
-		"PASS vote  200 seeds, 1h40m of virtual time in 1m": {runs: 200},
+		"PASS vote  200 seeds, 7 with nothing to judge, 1h40m of virtual time in 1m": {runs: 200, empty: 7},
 		`seed 9 fails: vote.lab:4: invariant
 seed 8 fails: vote.lab:9: expect
 
