@@ -15,13 +15,17 @@ import (
 // test reports whether the suite still fails with some faults.
 type test func(context.Context, []record.TimedFault) bool
 
-// reduce returns fewer and simpler faults with which the suite still fails.
-func reduce(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+// fewer returns fewer faults with which the suite still fails.
+func fewer(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
 	var longest time.Duration
 	for _, f := range faults {
 		longest = max(longest, f.For)
 	}
-	faults = merge(ctx, removeMildest(ctx, faults, fails), longest, fails)
+	return merge(ctx, removeMildest(ctx, faults, fails), longest, fails)
+}
+
+// milder returns shorter and simpler faults with which the suite still fails.
+func milder(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
 	return simplify(ctx, untear(ctx, spare(ctx, faults, fails), fails), fails)
 }
 

@@ -12,7 +12,8 @@ import (
 
 // Shrunk is the result of shrinking a failure.
 type Shrunk struct {
-	// Seed is the seed of the run that was shrunk, and From the number of its random faults.
+	// Seed is the seed with which Faults show the failure. It need not be one of the search. From is the
+	// number of random faults with which shrinking began.
 	Seed uint64
 	From int
 	// Faults are those that the failure needs. There are none if it also happens without faults.
@@ -45,21 +46,23 @@ func (d drawn) early() (n int) {
 // shrink replaces the random faults of a group's failure with as few plain lines as possible. It begins with
 // the seed that has the fewest.
 func (e *explorer) shrink(ctx context.Context, g *Group) {
-	fewer := func(a, b uint64) int { return cmp.Compare(g.runs[a].early(), g.runs[b].early()) }
-	seeds := slices.SortedStableFunc(slices.Values(g.Seeds), fewer)
+	byFaults := func(a, b uint64) int { return cmp.Compare(g.runs[a].early(), g.runs[b].early()) }
+	seeds := slices.SortedStableFunc(slices.Values(g.Seeds), byFaults)
 	for _, seed := range seeds[:min(len(seeds), seedsTried)] {
 		run := g.runs[seed]
 		if len(run.faults) == 0 {
 			return
 		}
-		s := &shrinking{explorer: e, group: g, passed: map[string]bool{}}
+		s := &shrinking{explorer: e, group: g, first: seed, passed: map[string]bool{}}
 		s.Shrunk = Shrunk{Seed: seed, From: len(run.faults), Faults: run.faults, File: s.variant(seed, run.faults).src}
 		repeats := s.fails(ctx, nil) || s.failsEarly(ctx, run) || s.fails(ctx, run.faults)
 		if repeats || g.Shrunk == nil {
 			g.Shrunk = &s.Shrunk
 		}
 		if repeats {
-			reduce(ctx, s.Faults, s.fails)
+			fewer(ctx, s.Faults, s.fails)
+			s.tryOtherSeeds(ctx)
+			milder(ctx, s.Faults, s.fails)
 			return
 		}
 	}
@@ -70,6 +73,7 @@ type shrinking struct {
 	*explorer
 	Shrunk
 	group *Group
+	first uint64        // the seed that has failed with random faults
 	limit time.Duration // see chaosLine.block
 	runs  int
 	// passed has the texts that did not show the failure, so that none runs twice.
@@ -97,6 +101,43 @@ func (s *shrinking) failsEarly(ctx context.Context, run drawn) bool {
 	return false
 }
 
+// tryOtherSeeds tries the last few faults alone, with other seeds. Early faults often remain only because they
+// set up the luck of one seed.
+func (s *shrinking) tryOtherSeeds(ctx context.Context) {
+	const (
+		tries    = 24
+		mostKept = 4
+		apart    = 1_000_000 // so that these are not the seeds of other failures
+	)
+	for try := 1; try <= tries && len(s.Faults) > 2; try++ {
+		kept := 1 + try%min(mostKept, len(s.Faults)-1)
+		// An early beginning makes the run short, and a different one meets other phases of the program's timers.
+		begin := time.Second + time.Duration(try)*130*time.Millisecond
+		last, saved := moveEarlier(s.Faults[len(s.Faults)-kept:], begin)
+		seed, limit := s.Seed, s.limit
+		s.Seed = s.first + uint64(try)*apart //nolint:gosec // try is positive
+		if limit > 0 {
+			s.limit = (limit - saved).Truncate(time.Second) + 2*time.Second
+		}
+		if s.fails(ctx, last) {
+			fewer(ctx, s.Faults, s.fails)
+		} else {
+			s.Seed, s.limit = seed, limit
+		}
+	}
+}
+
+// moveEarlier returns a copy of some faults in which the first begins no later than begin.
+func moveEarlier(faults []record.TimedFault, begin time.Duration) (moved []record.TimedFault, by time.Duration) {
+	first := slices.MinFunc(faults, func(a, b record.TimedFault) int { return cmp.Compare(a.At, b.At) })
+	by = max(0, first.At-begin)
+	for _, f := range faults {
+		f.At -= by
+		moved = append(moved, f)
+	}
+	return moved, by
+}
+
 // fails reports whether the suite still fails in the same way with some faults.
 func (s *shrinking) fails(ctx context.Context, faults []record.TimedFault) bool {
 	const repairs = 2
@@ -113,7 +154,7 @@ func (s *shrinking) failsWithinLimits(ctx context.Context, faults []record.Timed
 	run, f, _ := s.run(ctx, s.Seed, v, false)
 	s.mu.Lock()
 	s.runs++
-	s.cfg.Status(fmt.Sprintf("seed %d: removing faults, run %d, %d left", s.Seed, s.runs, len(s.Faults)))
+	s.cfg.Status(fmt.Sprintf("seed %d: removing faults, run %d, %d left", s.first, s.runs, len(s.Faults)))
 	s.mu.Unlock()
 	same := ctx.Err() == nil && f != nil && f.key == s.group.key
 	if beyondLimits(run) {

@@ -41,7 +41,7 @@ func TestShrink(t *testing.T) {
 			}
 			return met == len(needed)
 		}
-		got := reduce(t.Context(), faults, fails)
+		got := milder(t.Context(), fewer(t.Context(), faults, fails), fails)
 		if len(got) != len(needed) || !fails(t.Context(), got) {
 			t.Fatalf("%d of %d faults are left, want the %d necessary ones", len(got), len(faults), len(needed))
 		}
@@ -116,6 +116,22 @@ func TestFewestFaultsFirst(t *testing.T) {
 	}
 	if s := onlyGroup(t, cfg).Shrunk; s.Seed != 2 || len(s.Faults) != 1 {
 		t.Errorf("got %+v, want one fault of seed 2", s)
+	}
+}
+
+// TestOtherSeeds lets the seed of the search need all faults. One other seed needs only the last.
+func TestOtherSeeds(t *testing.T) {
+	t.Parallel()
+	s := onlyGroup(t, chaotic(t, func(src []byte) bool {
+		return bytes.Count(src, []byte("kill")) == 3 ||
+			bytes.HasPrefix(src, []byte("seed 4000001\n")) && bytes.Contains(src, []byte("kill carol"))
+	})).Shrunk
+	if s.Seed != 4000001 || len(s.Faults) != 1 || s.Faults[0].At > 2*time.Second || !bytes.HasPrefix(s.File, []byte("seed 4000001\n")) {
+		t.Errorf("got seed %d and the suite:\n%s\nwant an early kill of carol with seed 4000001", s.Seed, s.File)
+	}
+	s = onlyGroup(t, chaotic(t, func(src []byte) bool { return bytes.Count(src, []byte("kill")) == 3 })).Shrunk
+	if s.Seed != 1 || len(s.Faults) != 3 || !bytes.HasPrefix(s.File, []byte("seed 1\n")) {
+		t.Errorf("if no other seed helps: got seed %d and the suite:\n%s\nwant all faults with seed 1", s.Seed, s.File)
 	}
 }
 

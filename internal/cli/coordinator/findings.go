@@ -32,7 +32,8 @@ const foundBy = "Found by: peerlab coordinator explore"
 
 // head returns the first lines of a suite that explore writes: its origin and its seed.
 func (f *exploreFlags) head(seed uint64) []string {
-	lines := []string{fmt.Sprintf("# %s, with seed %d and random faults, in %s.", foundBy, seed, command.Clean(filepath.Base(f.explore.Suite.File)))}
+	name := command.Clean(filepath.Base(f.explore.Suite.File))
+	lines := []string{fmt.Sprintf("# %s, in %s. These faults are for seed %d.", foundBy, name, seed)}
 	if f.explore.Suite.Seed == 0 {
 		lines = append(lines, fmt.Sprint("seed ", seed))
 	}
