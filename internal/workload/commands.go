@@ -64,7 +64,7 @@ type commandRun struct {
 
 	running int             // guarded by mu; the number of busy clients
 	busy    map[lane]int    // guarded by mu
-	held    map[lane]bool   // guarded by mu; see hold
+	held    map[lane]bool   // guarded by mu; whether a request waits for a frozen peer
 	passed  map[string]bool // guarded by mu; the types of requests that have passed
 }
 
@@ -74,6 +74,8 @@ type lane struct {
 	reads bool
 }
 
+func (o *operation) lane() lane { return lane{o.Peer, o.isRead()} }
+
 // generate sends requests for the time in the settings, and waits for their answers. The time, peer, key
 // and value of each request do not depend on earlier answers, so removing a fault changes few requests.
 func (r *commandRun) generate(ctx context.Context) {
@@ -81,6 +83,14 @@ func (r *commandRun) generate(ctx context.Context) {
 	defer stop()
 	var clients sync.WaitGroup
 	defer clients.Wait()
+	send := func(o *operation) {
+		if release := r.takeClient(o.lane()); release != nil {
+			clients.Go(func() {
+				defer release()
+				r.do(ctx, o)
+			})
+		}
+	}
 	key := 1
 	for value := r.firstValue(); value < r.firstValue()+valuesEach && limited.Err() == nil; value++ {
 		// Some requests go out together with the previous one, so that even quick commands overlap.
@@ -94,47 +104,37 @@ func (r *commandRun) generate(ctx context.Context) {
 		o := r.load.next(r.chance.IntN(100), key, value)
 		o.Peer = r.Peers[r.chance.IntN(len(r.Peers))]
 		r.mu.Unlock()
-		l := lane{o.Peer, o.isRead()}
-		if thawing := r.hold(l); thawing != nil {
+		if await := r.hold(o.lane()); await != nil {
 			clients.Go(func() {
-				if release := r.takeClientAtThaw(limited, l, thawing); release != nil {
-					defer release()
-					r.do(ctx, o)
-				}
+				await(limited)
+				send(o) // it fails if the peer stays frozen
 			})
-		} else if release := r.takeClient(l); release != nil {
-			clients.Go(func() {
-				defer release()
-				r.do(ctx, o)
-			})
+		} else {
+			send(o)
 		}
 	}
 }
 
-// hold returns a channel if the next request of a lane must wait for it. One read and one write wait for each
-// frozen peer, which then gets them before it knows what it has missed. Other requests fail at once.
-func (r *commandRun) hold(l lane) (thawing <-chan struct{}) {
-	thawing = r.lab.Thawing(l.peer)
+// hold delays the first read and the first write for a frozen peer. The peer then gets them before it learns
+// what it has missed. await waits until the peer is about to go on, or until ctx ends. It is nil if the
+// request need not wait.
+func (r *commandRun) hold(l lane) (await func(ctx context.Context)) {
+	thawing := r.lab.Thawing(l.peer)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if thawing == nil || r.held[l] {
 		return nil
 	}
 	r.held[l] = true
-	return thawing
-}
-
-// takeClientAtThaw is takeClient for a request that hold has delayed. It also returns nil if ctx ends first.
-func (r *commandRun) takeClientAtThaw(ctx context.Context, l lane, thawing <-chan struct{}) (release func()) {
-	select {
-	case <-thawing:
-	case <-ctx.Done():
-		return nil
+	return func(ctx context.Context) {
+		select {
+		case <-thawing:
+		case <-ctx.Done():
+		}
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.held[l] = false
 	}
-	r.mu.Lock()
-	r.held[l] = false
-	r.mu.Unlock()
-	return r.takeClient(l)
 }
 
 // takeClient reserves a client. It returns nil if all clients of the lane are busy.

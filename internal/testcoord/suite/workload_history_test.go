@@ -75,6 +75,15 @@ func TestRequestsWaitForAFrozenPeer(t *testing.T) {
 	}
 }
 
+// The requests that wait for a frozen peer have failed if it never goes on.
+func TestRequestsForAPeerThatStaysFrozen(t *testing.T) {
+	t.Parallel()
+	const steps = "workload register read get write put rate 10 availability total for 3s &\nlab sleep 2700ms\nlab freeze bob"
+	if l, _, step := runStore(t, steps, nil); step.Result != record.Broken || !strings.Contains(step.Err, "availability") {
+		t.Errorf("got %s: %s; want too little availability\n%s", step.Result, step.Err, &l.out)
+	}
+}
+
 func TestWorkloadsSayIfTheyRestOnLittle(t *testing.T) {
 	t.Parallel()
 	rarely := only("get", func(r request) (any, error) {
