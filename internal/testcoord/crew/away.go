@@ -13,12 +13,19 @@ import (
 // A peer is away while a fault that ends by itself has killed or frozen it. It stays one of "all", and
 // expectations wait for it.
 
-// Resume thaws a peer that is away, unless it has ended meanwhile.
-func (c *Crew) Resume(ctx context.Context, name string) error {
-	if isClosed(c.instanceOf(name).ended) {
+// Resume thaws a peer that is away after a time, or when ctx ends, unless the peer has ended meanwhile. The
+// head start of waiting requests is part of that time.
+func (c *Crew) Resume(ctx context.Context, name string, after time.Duration) error {
+	i := c.instanceOf(name)
+	if after > headStart {
+		_ = sleep.For(ctx, after-headStart)
+	}
+	c.beginHeadStart(i)
+	_ = sleep.For(ctx, min(after, headStart))
+	if isClosed(i.ended) {
 		return nil // ReportDeaths tells about it
 	}
-	return c.Thaw(ctx, []string{name})
+	return c.Thaw(context.WithoutCancel(ctx), []string{name})
 }
 
 // Revive starts a peer that is away. If it had run init, it does so again. It gets extra time for both, and

@@ -21,7 +21,7 @@ func (c *Crew) Freeze(_ context.Context, names []string) error {
 	})
 }
 
-// Thaw resumes the processes of peers.
+// Thaw resumes the processes of peers. If requests wait for a peer, they first get their head start.
 func (c *Crew) Thaw(ctx context.Context, names []string) error {
 	if err := c.eachRunning(names, c.thaw); err != nil {
 		return err
@@ -54,6 +54,16 @@ func (i *instance) announceThaw() bool {
 	}
 	close(i.thawing)
 	return true
+}
+
+// beginHeadStart lets commands reach a frozen peer from now on, so that thaw need not wait for them.
+func (c *Crew) beginHeadStart(i *instance) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i.State == record.Frozen && i.thawing == nil {
+		i.thawing = make(chan struct{})
+	}
+	i.announceThaw()
 }
 
 func (c *Crew) thaw(i *instance) error {

@@ -262,10 +262,10 @@ func (p *play) takeAway(ctx context.Context, f chaos.Fault, name string) error {
 	if _, err := p.strike(ctx, f); err != nil {
 		return err
 	}
-	_ = sleep.For(p.lasts, f.For) // bring it back in any case
 	if f.Kind == chaos.Freeze {
-		return p.crew.Resume(ctx, name)
+		return p.crew.Resume(p.lasts, name, f.For)
 	}
+	_ = sleep.For(p.lasts, f.For) // bring it back in any case
 	if err := p.crew.Revive(p.lasts, name, extra); err != nil {
 		return err
 	}

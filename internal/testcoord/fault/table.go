@@ -33,7 +33,7 @@ type Crew interface {
 	Freeze(ctx context.Context, names []string) error
 	Stall(name string, key uint64, length time.Duration, paused func(site string)) (end func(), err error)
 	Away(name string) (back func())
-	Resume(ctx context.Context, name string) error
+	Resume(ctx context.Context, name string, after time.Duration) error
 	Revive(ctx context.Context, name string, extra time.Duration) error
 
 	Fault(ctx context.Context, r network.Rule) error

@@ -84,6 +84,29 @@ func TestRequestsForAPeerThatStaysFrozen(t *testing.T) {
 	}
 }
 
+// The second freeze would break the limit if the waiting requests made the first one longer.
+func TestWaitingRequestsDoNotProlongAFreeze(t *testing.T) {
+	t.Parallel()
+	l, r, _ := runStore(t, `workload register read get write put rate 10 for 5s &
+faults at most 1 down for 4s
+  lab freeze alice at 1s for 2s
+  lab freeze bob at 3001ms for 5ms
+end`, nil)
+	if !r.OK() {
+		t.Fatalf("got a failure:\n%s", &l.out)
+	}
+	freezes := r.Until(r.Duration).Episodes()
+	if len(freezes) != 2 || freezes[0].To-freezes[0].From != 2*time.Second || freezes[1].To-freezes[1].From != 5*time.Millisecond {
+		t.Fatalf("got %+v, want freezes of 2s and 5ms", freezes)
+	}
+	waiting := slices.DeleteFunc(slices.Clone(r.Operations), func(o record.Operation) bool {
+		return o.Peer != "alice" || !o.Passed() || o.Start < freezes[0].From || o.Start >= freezes[0].To
+	})
+	if len(waiting) < 2 {
+		t.Errorf("got %v before the thaw of alice, want a read and a write", waiting)
+	}
+}
+
 func TestWorkloadsSayIfTheyRestOnLittle(t *testing.T) {
 	t.Parallel()
 	rarely := only("get", func(r request) (any, error) {
