@@ -12,9 +12,9 @@ import (
 
 // Shrunk is the result of shrinking a failure.
 type Shrunk struct {
-	// Seed is the seed with which Faults show the failure. It need not be one of the search. From is the
-	// number of random faults with which shrinking began.
+	// Seed is the seed with which Faults show the failure. It may be outside the range of the search.
 	Seed uint64
+	// From is the number of random faults with which shrinking began.
 	From int
 	// Faults are those that the failure needs. There are none if it also happens without faults.
 	Faults []record.TimedFault
@@ -101,8 +101,8 @@ func (s *shrinking) failsEarly(ctx context.Context, run drawn) bool {
 	return false
 }
 
-// tryOtherSeeds tries the last few faults alone, with other seeds. Early faults often remain only because they
-// set up the luck of one seed.
+// tryOtherSeeds tries the last few faults alone, with other seeds. One seed often needs the early faults only
+// to get the right timing, which another seed may have by chance.
 func (s *shrinking) tryOtherSeeds(ctx context.Context) {
 	const (
 		tries    = 24
@@ -113,17 +113,28 @@ func (s *shrinking) tryOtherSeeds(ctx context.Context) {
 		kept := 1 + try%min(mostKept, len(s.Faults)-1)
 		// An early beginning makes the run short, and a different one meets other phases of the program's timers.
 		begin := time.Second + time.Duration(try)*130*time.Millisecond
-		last, saved := moveEarlier(s.Faults[len(s.Faults)-kept:], begin)
-		seed, limit := s.Seed, s.limit
+		last, earlier := moveEarlier(s.Faults[len(s.Faults)-kept:], begin)
+		restore := s.save()
 		s.Seed = s.first + uint64(try)*apart //nolint:gosec // try is positive
-		if limit > 0 {
-			s.limit = (limit - saved).Truncate(time.Second) + 2*time.Second
+		if s.limit > 0 {
+			s.limit = (s.limit - earlier).Truncate(time.Second) + 2*time.Second
 		}
-		if s.fails(ctx, last) {
+		// A seed that also fails without faults shows nothing about them.
+		if s.fails(ctx, last) && !s.fails(ctx, nil) {
 			fewer(ctx, s.Faults, s.fails)
 		} else {
-			s.Seed, s.limit = seed, limit
+			restore()
 		}
+	}
+}
+
+// save returns a function that goes back to the present result.
+func (s *shrinking) save() (restore func()) {
+	shrunk, limit, why, details := s.Shrunk, s.limit, s.group.Why, s.group.Details
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.Shrunk, s.limit, s.group.Why, s.group.Details = shrunk, limit, why, details
 	}
 }
 

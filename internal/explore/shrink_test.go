@@ -135,6 +135,17 @@ func TestOtherSeeds(t *testing.T) {
 	}
 }
 
+// TestOtherSeedFailsWithoutFaults checks that a fault is not blamed for a failure that does not need it.
+func TestOtherSeedFailsWithoutFaults(t *testing.T) {
+	t.Parallel()
+	g := onlyGroup(t, chaotic(t, func(src []byte) bool {
+		return bytes.Count(src, []byte("kill")) == 3 || bytes.HasPrefix(src, []byte("seed 4000001\n"))
+	}))
+	if s := g.Shrunk; s.Seed != 1 || len(s.Faults) != 3 || !bytes.HasPrefix(s.File, []byte("seed 1\n")) || g.Why != "10 lines" {
+		t.Errorf("got seed %d, the reason %q and the suite:\n%s\nwant all faults with seed 1", s.Seed, g.Why, s.File)
+	}
+}
+
 // chaotic returns a config for the suite small. Its chaos kills each peer, and the run fails. With plain
 // lines, a run fails if fails returns true for their text.
 func chaotic(t *testing.T, fails func(src []byte) bool) Config {
