@@ -67,7 +67,8 @@ func (h *history) basis() string {
 			n = &answered
 		}
 		n.all++
-		if slices.ContainsFunc(faults, func(f fault) bool { return f.During(o.Start, o.over) }) {
+		start := min(o.Start, o.over) // to give operations an order, a start can be nanoseconds ahead of the clock
+		if slices.ContainsFunc(faults, func(f fault) bool { return f.During(start, o.over) }) {
 			n.faulty++
 		}
 	}

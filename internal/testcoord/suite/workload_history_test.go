@@ -79,8 +79,12 @@ func TestRequestsWaitForAFrozenPeer(t *testing.T) {
 func TestRequestsForAPeerThatStaysFrozen(t *testing.T) {
 	t.Parallel()
 	const steps = "workload register read get write put rate 10 availability total for 3s &\nlab sleep 2700ms\nlab freeze bob"
-	if l, _, step := runStore(t, steps, nil); step.Result != record.Broken || !strings.Contains(step.Err, "availability") {
+	l, _, step := runStore(t, steps, nil)
+	if step.Result != record.Broken || !strings.Contains(step.Err, "availability") {
 		t.Errorf("got %s: %s; want too little availability\n%s", step.Result, step.Err, &l.out)
+	}
+	if want := "3 more did not succeed, 3 during faults"; !strings.Contains(l.out.String(), want) {
+		t.Errorf("want %q in:\n%s", want, &l.out)
 	}
 }
 
