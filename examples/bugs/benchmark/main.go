@@ -31,7 +31,7 @@ func isVerdict(err error) bool { return errors.Is(err, errMissed) || errors.Is(e
 
 // fewest has the least number of lines in a block "faults" that is known to show each bug.
 var fewest = map[string]int{
-	"backup": 0, "index": 1, "set": 1, "lease": 1, "permit": 1, "tombstone": 1, "vote": 2, "ticket": 2, "hints": 3, "ledger": 3, "mirror": 3,
+	"backup": 0, "index": 1, "set": 1, "lease": 1, "permit": 1, "tombstone": 1, "vote": 2, "ticket": 2, "hints": 1, "ledger": 3, "mirror": 3,
 }
 
 func main() {
