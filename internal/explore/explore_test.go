@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
@@ -42,9 +44,9 @@ func config(t *testing.T, run func(ctx context.Context, seed uint64) (*record.Ru
 	t.Helper()
 	return Config{
 		Spec:  sim.Spec{Sources: [][]byte{[]byte(small)}},
-		Suite: read(t, "small.lab", small), First: 1, Last: 6, Jobs: 1,
+		Suite: read(t, "small.lab", small), First: 1, Last: 6, Jobs: 1, Shrink: time.Hour,
 		Run:    func(ctx context.Context, spec *sim.Spec) (*record.Run, error) { return run(ctx, spec.Seed) },
-		Status: func(string) {}, Found: func(*Group) {},
+		Status: func(string) {}, Found: func(*Group) {}, Searched: func(*Findings) {},
 		Head: func(seed uint64) []string { return []string{fmt.Sprint("seed ", seed)} },
 	}
 }
@@ -146,5 +148,33 @@ func TestCutShort(t *testing.T) {
 	}))
 	if !errors.Is(err, enough) || found.Runs != 2 || found.Failed != 0 {
 		t.Errorf("got error %v and findings %+v, want the cause of the interruption and 2 passed runs", err, found)
+	}
+}
+
+// TestFor lets each run take a minute. Runs that have begun still count, and the search is complete.
+func TestFor(t *testing.T) {
+	t.Parallel()
+	cfg := config(t, func(ctx context.Context, seed uint64) (*record.Run, error) {
+		<-time.After(time.Minute)
+		run := passed()
+		run.Steps = []record.Step{{Line: 3, Kind: "sometimes", Text: "sometimes a", Status: record.Passed}}
+		if seed == 106 {
+			run.Problems = []record.Problem{{Text: "alice died"}}
+		}
+		return run, ctx.Err()
+	})
+	cfg.First, cfg.Last, cfg.Jobs = 101, 1000, 2
+	for limit, want := range map[time.Duration]string{ // runs, last seed, failed, never true, complete
+		150 * time.Second: "6 106 1 1 true",
+		time.Second:       "2 102 0 1 true",
+		24 * time.Hour:    "900 1000 1 1 true",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			cfg.For = limit
+			f, err := Run(t.Context(), cfg)
+			if got := fmt.Sprint(f.Runs, f.Last, f.Failed, f.Never(), f.Complete); err != nil || got != want {
+				t.Errorf("for %s: got %s and the error %v, want %s", limit, got, err, want)
+			}
+		})
 	}
 }

@@ -27,7 +27,8 @@ func TestSometimes(t *testing.T) {
 		return run, nil
 	})
 	found, err := Run(t.Context(), cfg)
-	if d := cmp.Diff([]*Sometimes{{"x.lab:3: sometimes a", 4}, {"x.lab:5: sometimes b", 0}}, found.Sometimes); err != nil || d != "" || found.Never() != 1 {
+	want := []*Sometimes{{record.Place{File: "x.lab", Line: 3}, "sometimes a", 4}, {record.Place{File: "x.lab", Line: 5}, "sometimes b", 0}}
+	if d := cmp.Diff(want, found.Sometimes); err != nil || d != "" || found.Never() != 1 {
 		t.Errorf("error %v, %d lines never true, want 1 (-want +got):\n%s", err, found.Never(), d)
 	}
 	cfg.First, cfg.Last, cfg.UntilFailure = 6, 7, true

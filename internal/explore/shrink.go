@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
@@ -14,14 +16,17 @@ import (
 type Shrunk struct {
 	// Seed is the seed with which Faults show the failure. It may be outside the range of the search.
 	Seed uint64
-	// From is the number of random faults with which shrinking began.
-	From int
+	// Origin is the seed with which shrinking began, and From the number of its random faults.
+	Origin uint64
+	From   int
 	// Faults are those that the failure needs. There are none if it also happens without faults.
 	Faults []record.TimedFault
 	// File is the suite with these faults as plain lines. Repeats is set if a run of it has failed
 	// in the same way.
 	File    []byte
 	Repeats bool
+	// Unfinished is set if shrinking has ended early, or never began.
+	Unfinished bool
 }
 
 // seedsTried is how many seeds of a group may be tried until plain lines repeat the failure.
@@ -43,6 +48,29 @@ func (d drawn) early() (n int) {
 	return n
 }
 
+// shrinkAll shrinks the failures side by side, for a limited time.
+func (e *explorer) shrinkAll(ctx context.Context, limit time.Duration) {
+	ctx, stop := context.WithTimeout(ctx, limit)
+	defer stop()
+	groups := slices.DeleteFunc(slices.Concat(e.found.Groups, e.found.Unjudged), func(g *Group) bool {
+		return !slices.ContainsFunc(g.Seeds, func(seed uint64) bool { return len(g.runs[seed].faults) > 0 })
+	})
+	if len(groups) > 0 && ctx.Err() == nil {
+		e.cfg.Searched(&e.found)
+	}
+	var work errgroup.Group
+	work.SetLimit(max(1, e.cfg.Jobs))
+	for _, g := range groups {
+		work.Go(func() error {
+			if e.shrink(ctx, g); g.Shrunk != nil {
+				g.Shrunk.Unfinished = ctx.Err() != nil
+			}
+			return nil
+		})
+	}
+	_ = work.Wait()
+}
+
 // shrink replaces the random faults of a group's failure with as few plain lines as possible. It begins with
 // the seed that has the fewest.
 func (e *explorer) shrink(ctx context.Context, g *Group) {
@@ -53,8 +81,8 @@ func (e *explorer) shrink(ctx context.Context, g *Group) {
 		if len(run.faults) == 0 {
 			return
 		}
-		s := &shrinking{explorer: e, group: g, first: seed, passed: map[string]bool{}}
-		s.Shrunk = Shrunk{Seed: seed, From: len(run.faults), Faults: run.faults, File: s.variant(seed, run.faults).src}
+		s := &shrinking{explorer: e, group: g, passed: map[string]bool{}}
+		s.Shrunk = Shrunk{Seed: seed, Origin: seed, From: len(run.faults), Faults: run.faults, File: s.variant(seed, run.faults).src}
 		repeats := s.fails(ctx, nil) || s.failsEarly(ctx, run) || s.fails(ctx, run.faults)
 		if repeats || g.Shrunk == nil {
 			g.Shrunk = &s.Shrunk
@@ -73,7 +101,6 @@ type shrinking struct {
 	*explorer
 	Shrunk
 	group *Group
-	first uint64        // the seed that has failed with random faults
 	limit time.Duration // see chaosLine.block
 	runs  int
 	// passed has the texts that did not show the failure, so that none runs twice.
@@ -115,12 +142,12 @@ func (s *shrinking) tryOtherSeeds(ctx context.Context) {
 		begin := time.Second + time.Duration(try)*130*time.Millisecond
 		last, earlier := moveEarlier(s.Faults[len(s.Faults)-kept:], begin)
 		restore := s.save()
-		s.Seed = s.first + uint64(try)*apart //nolint:gosec // try is positive
+		s.Seed = s.Origin + uint64(try)*apart //nolint:gosec // try is positive
 		if s.limit > 0 {
 			s.limit = (s.limit - earlier).Truncate(time.Second) + 2*time.Second
 		}
 		// A seed that also fails without faults shows nothing about them.
-		if s.fails(ctx, last) && !s.fails(ctx, nil) {
+		if s.fails(ctx, last) && !s.fails(ctx, nil) && ctx.Err() == nil {
 			fewer(ctx, s.Faults, s.fails)
 		} else {
 			restore()
@@ -130,11 +157,11 @@ func (s *shrinking) tryOtherSeeds(ctx context.Context) {
 
 // save returns a function that goes back to the present result.
 func (s *shrinking) save() (restore func()) {
-	shrunk, limit, why, details := s.Shrunk, s.limit, s.group.Why, s.group.Details
+	shrunk, limit, sample := s.Shrunk, s.limit, s.group.Sample
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.Shrunk, s.limit, s.group.Why, s.group.Details = shrunk, limit, why, details
+		s.Shrunk, s.limit, s.group.Sample = shrunk, limit, sample
 	}
 }
 
@@ -165,7 +192,7 @@ func (s *shrinking) failsWithinLimits(ctx context.Context, faults []record.Timed
 	run, f, _ := s.run(ctx, s.Seed, v, false)
 	s.mu.Lock()
 	s.runs++
-	s.cfg.Status(fmt.Sprintf("seed %d: removing faults, run %d, %d left", s.first, s.runs, len(s.Faults)))
+	s.cfg.Status(fmt.Sprintf("seed %d: removing faults, run %d, %d left", s.Origin, s.runs, len(s.Faults)))
 	s.mu.Unlock()
 	same := ctx.Err() == nil && f != nil && f.key == s.group.key
 	if beyondLimits(run) {
@@ -178,7 +205,7 @@ func (s *shrinking) failsWithinLimits(ctx context.Context, faults []record.Timed
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.group.Why, s.group.Details = f.Why, f.Details
+	s.group.Sample = f.Sample
 	s.Faults, s.File, s.Repeats = faults, v.src, true
 	return true
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -300,5 +301,30 @@ func TestNoRunCanBeMade(t *testing.T) {
 	}
 	if s := found.Groups[0].Shrunk; len(s.Faults) != 3 || !slices.Equal(seeds, []uint64{1, 2}) {
 		t.Errorf("after the seeds %v, %d faults are left, want all 3 after two runs", seeds, len(s.Faults))
+	}
+}
+
+// TestShrinkLimit lets each run take a minute. When the time is over, the best result so far remains.
+func TestShrinkLimit(t *testing.T) {
+	t.Parallel()
+	cfg := chaotic(t, func(src []byte) bool { return bytes.Contains(src, []byte("kill alice")) })
+	run := cfg.Run
+	cfg.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
+		<-time.After(time.Minute)
+		return run(ctx, spec)
+	}
+	for limit, want := range map[time.Duration]string{ // faults, repeats, unfinished
+		0:                 "3 false true",
+		150 * time.Second: "3 true true",
+		210 * time.Second: "1 true true",
+		time.Hour:         "1 true false",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			cfg.Shrink = limit
+			s := onlyGroup(t, cfg).Shrunk
+			if got := fmt.Sprint(len(s.Faults), s.Repeats, s.Unfinished); got != want {
+				t.Errorf("within %s: got %s, want %s", limit, got, want)
+			}
+		})
 	}
 }

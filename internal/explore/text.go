@@ -95,16 +95,15 @@ func (v *variant) origin(line int) int {
 	return v.origins[line-1]
 }
 
-// drawn returns head, and then the text with its lines "lab chaos".
-func (t *text) drawn(head []string) (v variant) {
-	v.add(0, head...)
+// drawn returns the text with its lines "lab chaos".
+func (t *text) drawn() (v variant) {
 	for i, line := range t.lines {
 		v.add(i+1, line)
 	}
 	return v
 }
 
-// plain is like drawn, but replaces each line "lab chaos" with a block that has its faults.
+// plain is like drawn, but begins with head, and replaces each line "lab chaos" with a block that has its faults.
 func (t *text) plain(head []string, faults []record.TimedFault, limit time.Duration) (v variant) {
 	v.add(0, head...)
 	for i, line := range t.lines {

@@ -17,6 +17,7 @@ const (
 	ownTAP    = `^TAP version 14\n1\.\.\d+\n(?s:.*)\n +duration_ms: `
 	ownEvents = `^\{("run":"[^"]*",)?"atNs":`
 	ownRun    = `^\{\s*"format": \d+,\s*"suite": `
+	ownSearch = `^\{\s*"format": \d+,\s*"verdict": ` // of "coordinator explore"
 	ownPage   = `^<!doctype html>(?s:.*) – peerlab</title>`
 	runFolder = `-\d+$` // the name of the folder of one run among several
 )
@@ -35,8 +36,10 @@ func begins(path, pattern string) bool {
 	return err == nil && regexp.MustCompile(pattern).Match(head)
 }
 
-// HasResults reports whether WriteJUnit, WriteTAP or WriteEvents has written this file.
-func HasResults(path string) bool { return begins(path, ownJUnit+"|"+ownTAP+"|"+ownEvents) }
+// HasResults reports whether WriteJUnit, WriteTAP, WriteEvents or a search has written this file.
+func HasResults(path string) bool {
+	return begins(path, ownJUnit+"|"+ownTAP+"|"+ownEvents+"|"+ownSearch)
+}
 
 // Clear removes the reports and the index of earlier runs from a folder, which need not exist. All
 // other files stay.

@@ -30,35 +30,73 @@ func (f *exploreFlags) file(seed uint64) string {
 // without this mark.
 const foundBy = "Found by: peerlab coordinator explore"
 
-// head returns the first lines of a suite that explore writes: its origin and its seed.
+// head returns the first lines of a suite that explore writes: its origin, its command and its seed.
 func (f *exploreFlags) head(seed uint64) []string {
 	name := command.Clean(filepath.Base(f.explore.Suite.File))
-	lines := []string{fmt.Sprintf("# %s, in %s. These faults are for seed %d.", foundBy, name, seed)}
+	flags, exact := f.Again()
+	if !exact {
+		flags = append(flags, "--fast")
+	}
+	lines := []string{fmt.Sprintf("# %s, in %s.", foundBy, name), "# Run it with: " + runLine(flags, &f.setup, seed, f.file(seed))}
 	if f.explore.Suite.Seed == 0 {
 		lines = append(lines, fmt.Sprint("seed ", seed))
 	}
 	return lines
 }
 
+// showFound prints a new kind of failure at once, because the search may take long.
+func (f *exploreFlags) showFound(g *explore.Group) {
+	const shown = 10
+	f.print(append([]string{fmt.Sprintf("seed %d fails: %s", g.Seeds[0], g.What)}, indent("    ", reasons(g, shown))...))
+}
+
+// showSearched says that only the shrinking is left.
+func (f *exploreFlags) showSearched(found *explore.Findings) {
+	f.print([]string{fmt.Sprintf("searched %s; shrinking for at most %s, or until Ctrl-C", counts(found), f.explore.Shrink)})
+}
+
+func (f *exploreFlags) print(lines []string) {
+	_, _ = fmt.Fprintln(f.std.Out, strings.Join(command.Each(lines, command.Clean), "\n"))
+}
+
+func indent(by string, lines []string) []string {
+	return command.Each(lines, func(line string) string { return by + line })
+}
+
 // show prints the results and writes the suites. If cut is set, the search ended early, and show
 // must not claim that all seeds pass.
-func (f *exploreFlags) show(found *explore.Findings, cut bool) error {
-	errs := command.Each(found.Groups, func(g *explore.Group) error { return f.showGroup(found, g) })
-	for _, g := range found.Unjudged {
-		if g.Result == record.Empty {
-			f.showFailure(found, g)
-		} else {
-			errs = append(errs, f.showGroup(found, g))
+func (f *exploreFlags) show(found *explore.Findings, cut bool) (r *searchResult, err error) {
+	r = newSearchResult(f.explore.Suite, found, cut)
+	for _, g := range slices.Concat(found.Groups, found.Unjudged) {
+		failure := newSearchFailure(g)
+		err = errors.Join(err, f.addAdvice(failure))
+		f.print(slices.Concat(
+			[]string{"", fmt.Sprintf("%d of %s: %s", len(g.Seeds), command.Counted(found.Runs, "seed"), g.What)},
+			indent("    ", reasons(g, detailsShown)), indent("  ", failure.advice),
+		))
+		if slices.Contains(found.Failures(), g) {
+			r.Failures = append(r.Failures, failure)
 		}
 	}
 	f.showDurations(found.Durations)
 	for _, s := range found.Sometimes {
-		_, _ = fmt.Fprintf(f.std.Out, "true in %d of %s: %s\n", s.Runs, command.Counted(found.Runs, "seed"), command.Clean(s.What))
+		f.print([]string{fmt.Sprintf("true in %d of %s: %s:%d: %s", s.Runs, command.Counted(found.Runs, "seed"), s.File, s.Line, s.Text)})
 	}
 	if found.Starved() {
 		_, _ = fmt.Fprintf(f.std.Out, "warning: %d%% of the seeds had nothing to judge; %s\n", 100*found.Empty/found.Runs, f.starvedAdvice())
 	}
-	line := fmt.Sprintf("%s %s  %s", verdict(!found.OK(), cut), command.Clean(f.explore.Suite.Name), command.Counted(found.Runs, "seed"))
+	if f.explore.For > 0 && found.Complete {
+		_, _ = fmt.Fprintf(f.std.Out, "to search the same seeds again, replace --for with --seeds %d..%d\n", found.First, found.Last)
+	}
+	r.summary = fmt.Sprintf("%s %s  %s, %s of virtual time in %s",
+		r.Verdict, r.Suite, counts(found), command.Duration(found.Virtual), command.Duration(time.Since(f.began)))
+	f.print([]string{r.summary})
+	return r, err
+}
+
+// counts says how many seeds have run, and with which results.
+func counts(found *explore.Findings) string {
+	line := command.Counted(found.Runs, "seed")
 	if found.Failed > 0 {
 		line += fmt.Sprintf(", %d failed in %s", found.Failed, command.Counted(len(found.Groups), "way"))
 	}
@@ -71,8 +109,7 @@ func (f *exploreFlags) show(found *explore.Findings, cut bool) error {
 	if n := found.Never(); n > 0 {
 		line += fmt.Sprintf(", %s never true", command.Counted(n, "line"))
 	}
-	_, _ = fmt.Fprintf(f.std.Out, "%s, %s of virtual time in %s\n", line, command.Duration(found.Virtual), command.Duration(time.Since(f.began)))
-	return errors.Join(errs...)
+	return line
 }
 
 // starvedAdvice says how more seeds can get a verdict.
@@ -83,65 +120,73 @@ func (f *exploreFlags) starvedAdvice() string {
 	return `if the faults keep the program from working, let chaos last longer, or limit it with "longest" or "at most 1 down"`
 }
 
-func (f *exploreFlags) showFailure(found *explore.Findings, g *explore.Group) {
-	out := f.std.Out
-	_, _ = fmt.Fprintf(out, "\n%d of %s: %s\n", len(g.Seeds), command.Counted(found.Runs, "seed"), command.Clean(g.What))
-	for _, line := range append([]string{g.Why}, record.FirstLines(g.Details, detailsShown)...) {
-		if line != "" {
-			_, _ = fmt.Fprintf(out, "    %s\n", command.Clean(line))
-		}
-	}
-	seeds := command.Each(g.Seeds, func(seed uint64) string { return strconv.FormatUint(seed, 10) })
-	_, _ = fmt.Fprintf(out, "  seeds %s\n", record.JoinFirst(seeds, seedsShown, ", "))
+// reasons returns why a group has failed, and the first details.
+func reasons(g *explore.Group, details int) []string {
+	lines := append([]string{g.Why}, record.FirstLines(g.Details, details)...)
+	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
 }
 
-func (f *exploreFlags) showGroup(found *explore.Findings, g *explore.Group) error {
-	f.showFailure(found, g)
-	out, s := f.std.Out, g.Shrunk
-	seed, file := g.Seeds[0], f.explore.Suite.File
+// addAdvice writes the suite of a failure, and adds the lines that say how to go on.
+func (f *exploreFlags) addAdvice(failure *searchFailure) error {
+	g, of := failure.group, f.explore.Suite
+	s, seed, file := g.Shrunk, g.Seeds[0], of.File
+	say := func(lines ...string) { failure.advice = append(failure.advice, lines...) }
+	seeds := command.Each(g.Seeds, func(seed uint64) string { return strconv.FormatUint(seed, 10) })
+	say("seeds " + record.JoinFirst(seeds, seedsShown, ", "))
 	switch {
-	case s == nil && slices.ContainsFunc(f.explore.Suite.Chaos, func(s *suite.Step) bool { return s.File != "" }):
-		_, _ = fmt.Fprintf(out, "  to remove unnecessary faults, move \"lab chaos\" from the included file into the suite\n")
+	case g.Result == record.Empty:
+		return nil
+	case s == nil && slices.ContainsFunc(of.Chaos, func(s *suite.Step) bool { return s.File != "" }):
+		say(`to remove unnecessary faults, move "lab chaos" from the included file into the suite`)
 	case s == nil:
 	case len(s.Faults) == 0:
 		seed = s.Seed
-		_, _ = fmt.Fprintf(out, "  also fails without faults\n")
+		say("also fails without faults")
 	default:
-		if s.Seed != seed {
-			_, _ = fmt.Fprintf(out, "  the details are of seed %d\n", s.Seed)
+		if s.Repeats && s.Seed != seed {
+			say(fmt.Sprint("the details are of seed ", s.Seed))
 		}
-		f.showFaults(s)
+		say(f.faultLines(s)...)
 		if err := writeFound(f.file(s.Seed), s.File); err != nil {
 			return err // without the file, there is nothing to repeat
 		}
-		_, _ = fmt.Fprintf(out, "  written: %s\n", command.Clean(f.file(s.Seed)))
-		if s.Repeats || f.explore.Chaos != "" {
-			seed, file = s.Seed, f.file(s.Seed)
+		failure.Written = f.file(s.Seed)
+		say("written: " + failure.Written)
+		if s.Repeats {
+			seed, file = s.Seed, failure.Written
+		} else if f.explore.Chaos != "" { // only explore can add this chaos
+			say(fmt.Sprintf("to repeat this run, explore again with --seeds %d..%[1]d", seed))
+			return nil
 		}
 	}
-	line := again(f, &f.setup, seed, file)
-	if f.repeat != nil && file == f.explore.Suite.File {
-		line = command.Clean("to repeat this run: " + f.repeat(seed))
+	if f.repeat != nil && file == of.File {
+		say("to repeat this run: " + f.repeat(seed))
+	} else {
+		say(again(f, &f.setup, seed, file))
 	}
-	_, _ = fmt.Fprintf(out, "  %s\n", line)
 	return nil
 }
 
-func (f *exploreFlags) showFaults(s *explore.Shrunk) {
-	out := f.std.Out
-	_, _ = fmt.Fprintf(out, "  with %s instead of %d:\n", command.Counted(len(s.Faults), "fault"), s.From)
-	for _, line := range record.FirstLines(command.Each(s.Faults, record.TimedFault.String), faultsShown) {
-		_, _ = fmt.Fprintf(out, "    %s\n", command.Clean(line))
+// faultLines lists the faults of a failure, and says how far shrinking has come.
+func (f *exploreFlags) faultLines(s *explore.Shrunk) []string {
+	later := fmt.Sprintf("explore again with --seeds %d..%[1]d --shrink 1h", s.Origin)
+	if s.Unfinished && !s.Repeats {
+		return []string{command.Counted(s.From, "fault") + ", not shrunk, and not tried as plain lines; to shrink them, " + later}
 	}
+	lines := []string{fmt.Sprintf("with %s instead of %d:", command.Counted(len(s.Faults), "fault"), s.From)}
+	lines = append(lines, indent("  ", record.FirstLines(command.Each(s.Faults, record.TimedFault.String), faultsShown))...)
 	_, exact := f.Again()
 	switch {
+	case s.Unfinished:
+		return append(lines, "shrinking has not finished; for more time, "+later)
 	case !exact && len(s.Faults) == s.From && (s.From > 1 || !s.Repeats):
-		_, _ = fmt.Fprintf(out, "  no fault could be removed, because --fast does not repeat its runs; explore without --fast\n")
+		return append(lines, "no fault could be removed, because --fast does not repeat its runs; explore without --fast")
 	case !exact && len(s.Faults) > 1:
-		_, _ = fmt.Fprintf(out, "  --fast does not repeat its runs; without it, fewer faults may be enough\n")
+		return append(lines, "--fast does not repeat its runs; without it, fewer faults may be enough")
 	case !s.Repeats:
-		_, _ = fmt.Fprintf(out, "  no run with these plain lines has failed yet; explore them with other seeds\n")
+		return append(lines, "no run with these plain lines has failed yet; explore them with other seeds")
 	}
+	return lines
 }
 
 // faultsShown is how many faults of a failure are printed. The suite has all.

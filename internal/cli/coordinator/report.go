@@ -88,15 +88,18 @@ func (f *runFlags) showsEvents() bool {
 }
 
 // clearResults removes the results of earlier runs from all files and folders that the flags name.
-// It empties a file instead of removing it, so that links and permissions stay.
-func (f *runFlags) clearResults() (err error) {
-	if f.reports.dir != "" {
-		err = report.Clear(f.reports.dir)
+func (f *runFlags) clearResults() error { return f.reports.clear(f.logs) }
+
+// clear removes earlier reports, and the logs in a folder, which may be "". It empties a file instead of
+// removing it, so that links and permissions stay.
+func (r *reports) clear(logs string) (err error) {
+	if r.dir != "" {
+		err = report.Clear(r.dir)
 	}
-	if f.logs != "" {
-		err = errors.Join(err, report.ClearLogs(f.logs))
+	if logs != "" {
+		err = errors.Join(err, report.ClearLogs(logs))
 	}
-	for _, file := range []string{f.reports.junit, f.reports.tap, f.reports.json} {
+	for _, file := range []string{r.junit, r.tap, r.json} {
 		if report.HasResults(file) {
 			err = errors.Join(err, cmdline.ReplaceFile(file, nil))
 		}

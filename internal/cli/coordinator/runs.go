@@ -179,9 +179,12 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *runner.Job, titl
 
 // head describes a run before it begins.
 func (s *session) head(job *runner.Job) record.Run {
-	of := job.Suite
+	return runHead(job.Suite, s.flags.name, job.Seed)
+}
+
+func runHead(of *suite.Suite, runnerName string, seed uint64) record.Run {
 	return record.Run{
-		Suite: of.Name, File: of.File, Tags: of.Tags, Peers: of.Peers, Runner: s.flags.name, Seed: job.Seed, Version: daemon.VersionLine(),
+		Suite: of.Name, File: of.File, Tags: of.Tags, Peers: of.Peers, Runner: runnerName, Seed: seed, Version: daemon.VersionLine(),
 		Start: time.Now(), Gossip: gossipOf(of),
 	}
 }

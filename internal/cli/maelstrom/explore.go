@@ -24,7 +24,7 @@ type exploreCommand struct {
 }
 
 // searchFlags are the flags of "coordinator explore" that also work here. Maelstrom has its own --latency.
-var searchFlags = []string{"seeds", "until-failure", "jobs", "out", "guest"}
+var searchFlags = []string{"seeds", "for", "shrink", "until-failure", "jobs", "out", "guest"}
 
 func newExplore(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	e := &exploreCommand{test: testCommand{std: std, apps: apps}}

@@ -1,0 +1,194 @@
+package coordinator
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/explore"
+	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// This file writes the results of "explore" for programs and for CI.
+
+// searchFormat grows when a field of searchResult changes its meaning or is removed.
+const searchFormat = 1
+
+// searchResult is the file of "explore --json". docs/reports.md describes its fields.
+type searchResult struct {
+	Format  int    `json:"format"`
+	Verdict string `json:"verdict"`
+	Error   string `json:"error,omitempty"`
+	Suite   string `json:"suite"`
+	File    string `json:"file"`
+	Version string `json:"version"`
+
+	FirstSeed uint64 `json:"first_seed"`
+	LastSeed  uint64 `json:"last_seed"`
+	Complete  bool   `json:"complete"`
+	Runs      int    `json:"runs"`
+	Failed    int    `json:"failed"`
+	Empty     int    `json:"empty"`
+	Undecided int    `json:"undecided"`
+
+	Failures  []*searchFailure  `json:"failures"`
+	Sometimes []searchSometimes `json:"sometimes"`
+
+	summary string // the last line of the output
+}
+
+type searchSometimes struct {
+	record.Place
+	Text string `json:"text"`
+	Runs int    `json:"runs"`
+}
+
+// searchFailure is one kind of failure.
+type searchFailure struct {
+	record.Place
+	Text    string        `json:"text"`
+	Result  record.Result `json:"result"`
+	Error   string        `json:"error"`
+	Details []string      `json:"details,omitempty"`
+	Seeds   []uint64      `json:"seeds"`
+	Shrunk  *searchShrunk `json:"shrunk,omitempty"`
+	Written string        `json:"written,omitempty"`
+
+	group  *explore.Group
+	advice []string // for people
+}
+
+type searchShrunk struct {
+	Seed     uint64   `json:"seed"`
+	From     int      `json:"from"`
+	Faults   []string `json:"faults"`
+	Finished bool     `json:"finished"`
+}
+
+func newSearchResult(of *suite.Suite, found *explore.Findings, cut bool) *searchResult {
+	r := &searchResult{
+		Format: searchFormat, Verdict: verdict(!found.OK(), cut), Suite: of.Name, File: of.File, Version: daemon.VersionLine(),
+		FirstSeed: found.First, LastSeed: found.Last, Complete: found.Complete,
+		Runs: found.Runs, Failed: found.Failed, Empty: found.Empty, Undecided: found.Undecided,
+		Failures: []*searchFailure{}, Sometimes: []searchSometimes{},
+	}
+	for _, s := range found.Sometimes {
+		r.Sometimes = append(r.Sometimes, searchSometimes(*s))
+	}
+	return r
+}
+
+func newSearchFailure(g *explore.Group) *searchFailure {
+	failure := &searchFailure{Place: g.Place, Text: g.Text, Result: g.Result, Error: g.Why, Details: g.Details, Seeds: g.Seeds, group: g}
+	if s := g.Shrunk; s != nil && s.Repeats {
+		faults := append([]string{}, command.Each(s.Faults, record.TimedFault.String)...) // never null
+		failure.Shrunk = &searchShrunk{Seed: s.Seed, From: s.From, Faults: faults, Finished: !s.Unfinished}
+	}
+	return failure
+}
+
+// record returns the search in the form of a run, which all reports understand. Its steps are the kinds of
+// failures, the lines "sometimes …", and the search itself.
+func (r *searchResult) record(began time.Time) *record.Run {
+	run := &record.Run{
+		Suite: r.Suite, File: r.File, Runner: sim.RunnerName, Seed: r.FirstSeed, Version: r.Version,
+		Start: began, Duration: time.Since(began), Over: true,
+	}
+	add := func(at record.Place, text, why string, details ...string) {
+		s := record.Step{Line: at.Line, Text: text}
+		if at.Line == 0 {
+			s = record.Problem{Text: text}.Step()
+		} else if at.File != r.File {
+			s.File = at.File
+		}
+		s.Status, s.Err, s.Details = record.Failed, why, details
+		if why == "" {
+			s.Status = record.Passed
+		}
+		run.Steps = append(run.Steps, s)
+	}
+	runs := command.Counted(r.Runs, "seed")
+	for _, f := range r.Failures {
+		why := fmt.Sprintf("%d of %s: %s", len(f.Seeds), runs, cmp.Or(f.Error, f.Text))
+		add(f.Place, f.Text, why, slices.Concat(f.advice, record.FirstLines(f.Details, detailsShown))...)
+	}
+	for _, s := range r.Sometimes {
+		if s.Runs == 0 {
+			add(s.Place, s.Text, "it was true in none of "+runs)
+		} else {
+			add(s.Place, s.Text, "", fmt.Sprintf("true in %d of %s", s.Runs, runs))
+		}
+	}
+	why := r.Error
+	if r.Verdict != "PASS" {
+		why = cmp.Or(why, r.summary)
+	}
+	add(record.Place{}, "the search", why, r.summary, fmt.Sprintf("seeds %d..%d", r.FirstSeed, r.LastSeed))
+	return run
+}
+
+// report writes the reports of a search that has begun.
+func (f *exploreFlags) report(r *searchResult) error {
+	run := r.record(f.began)
+	f.github.addRun(run)
+	return f.writeReports(r, run)
+}
+
+// reportUnstarted writes the reports of a search that could not begin.
+func (f *exploreFlags) reportUnstarted(file string, why error) error {
+	wrong := wrongSuite{file, why}
+	if all, ok := errors.AsType[wrongSuitesError](why); ok {
+		wrong = all[0]
+	}
+	f.github.addWrong(wrong)
+	of := wrongSuitesError{wrong}.standIns()[0]
+	r := newSearchResult(of, &explore.Findings{}, true)
+	r.Error = wrong.err.Error()
+	run := &record.Run{Suite: of.Name, File: of.File, Runner: sim.RunnerName, Start: time.Now()}
+	return f.writeReports(r, failedBy(run, cannotStart, wrong.err))
+}
+
+// writeReports writes the files that the flags name. search is the same result in the form of a run.
+func (f *exploreFlags) writeReports(r *searchResult, search *record.Run) error {
+	return errors.Join(
+		cmdline.WriteTo("--junit", f.reports.junit, func(w io.Writer) error { return report.WriteJUnit(w, search) }),
+		cmdline.WriteTo("--json", f.reports.json, func(w io.Writer) error {
+			e := json.NewEncoder(w)
+			e.SetIndent("", "  ")
+			return e.Encode(r)
+		}),
+		f.writePages(r, search),
+	)
+}
+
+// writePages writes a page for the search, one for each kind of failure, and their index.
+func (f *exploreFlags) writePages(r *searchResult, search *record.Run) error {
+	pages := reports{dir: f.reports.dir}
+	add := func(run *record.Run, folder, title string) error {
+		run.Title = title
+		return pages.add(run, folder, title)
+	}
+	err := add(search, "search-1", r.Suite+", all seeds")
+	for i, failure := range r.Failures {
+		g, run := failure.group, failure.group.Run
+		if run.OK() || !run.Over { // the simulation broke
+			run = failedBy(run, g.What, errors.New(strings.Join(reasons(g, len(g.Details)), "\n")))
+		}
+		err = cmp.Or(err, add(run, fmt.Sprint("failure-", i+1), fmt.Sprintf("%s, seed %d", r.Suite, run.Seed)))
+	}
+	if err == nil {
+		pages.printPath(f.std.Out)
+	}
+	return err
+}
