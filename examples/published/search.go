@@ -91,6 +91,7 @@ func (l lab) shrink(ctx context.Context, sign string, seed int, limit time.Durat
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	out, _, err := l.explore(ctx, seed, seed, nil)
+	_, out, _ = strings.Cut(out, "\n1 of 1 seed: ") // what comes before is not shrunk
 	m := faultsLine.FindStringSubmatch(out)
 	switch {
 	case m == nil || !regexp.MustCompile(sign).MatchString(out):
@@ -106,7 +107,7 @@ func (l lab) shrink(ctx context.Context, sign string, seed int, limit time.Durat
 func (l lab) explore(ctx context.Context, first, last int, until *regexp.Regexp) (string, time.Duration, error) {
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
-	cmd := l.command(ctx, "explore", "--jobs", "1", "--until-failure", "--seeds", fmt.Sprint(first, "..", last))
+	cmd := l.command(ctx, "explore", "--jobs", "1", "--until-failure", "--shrink", "1000h", "--seeds", fmt.Sprint(first, "..", last))
 	pipe, err := cmd.StdoutPipe()
 	if err != nil {
 		return "", 0, err

@@ -1,32 +1,24 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 )
 
-// Lines in the output of "coordinator explore".
-var (
-	failsLine   = regexp.MustCompile(`^seed \d+ fails: (?:.*\.lab:\d+: )?(.*)`)
-	seedsLine   = regexp.MustCompile(`^  seeds (\d+(?:, \d+)*)`)
-	shrunkLine  = regexp.MustCompile(`^  with (\d+) faults? instead of`)
-	summaryLine = regexp.MustCompile(`^(?:PASS|FAIL) .*  (\d+) seeds?(?:, (\d+) failed)?`)
-	emptyLine   = regexp.MustCompile(`^(?:PASS|FAIL) .*, (\d+) with nothing to judge`)
-)
-
 // result is what one call of explore found.
 type result struct {
 	runs, failed int
 	empty        int    // the runs with nothing to judge
-	seeds        []int  // the first of those that failed
+	seeds        []int  // those that failed
 	step         string // what failed first
 	faults       int    // after shrinking
 	cpu          time.Duration
@@ -44,50 +36,34 @@ func (r result) String() string {
 	return "-"
 }
 
-// parse takes the figures from the output of explore.
-func parse(output string) (r result) {
-	failure := false // whether the lines are about a failure, and not about runs without a verdict
-	for line := range strings.SplitSeq(output, "\n") {
-		if line != "" && line[0] != ' ' {
-			failure = !strings.HasSuffix(line, " has no verdict")
+// parse takes the figures from the file of "explore --json".
+func parse(data []byte) (result, error) {
+	var file struct {
+		Runs, Failed, Empty int
+		Failures            []struct {
+			Text, Result string
+			Seeds        []int
+			Shrunk       struct{ Faults []string }
 		}
-		if m := failsLine.FindStringSubmatch(line); m != nil && failure && r.step == "" {
-			r.step = m[1]
-		}
-		if m := seedsLine.FindStringSubmatch(line); m != nil && failure {
-			for word := range strings.SplitSeq(m[1], ", ") {
-				seed, _ := strconv.Atoi(word)
-				r.seeds = append(r.seeds, seed)
-			}
-		}
-		if m := shrunkLine.FindStringSubmatch(line); m != nil && failure {
-			r.faults, _ = strconv.Atoi(m[1])
-		}
-		if m := summaryLine.FindStringSubmatch(line); m != nil {
-			r.runs, _ = strconv.Atoi(m[1])
-			r.failed, _ = strconv.Atoi(m[2])
-		}
-		if m := emptyLine.FindStringSubmatch(line); m != nil {
-			r.empty, _ = strconv.Atoi(m[1])
+	}
+	err := json.Unmarshal(data, &file)
+	r := result{runs: file.Runs, failed: file.Failed, empty: file.Empty}
+	for _, f := range file.Failures {
+		if f.Result == "broken" {
+			r.step, r.seeds, r.faults = cmp.Or(r.step, f.Text), append(r.seeds, f.Seeds...), len(f.Shrunk.Faults)
 		}
 	}
 	slices.Sort(r.seeds)
-	return r
+	return r, err
 }
 
-var chaosLine = regexp.MustCompile(`(?m)^lab +chaos .*\n`)
-
-// search counts the failures of one twin. It moves the chaos into an included file, because explore does not
-// shrink that.
+// search counts the failures of one twin.
 func (b *benchmark) search(ctx context.Context, suite []byte, twin string, seeds int) (result, error) {
-	if err := os.WriteFile(filepath.Join(b.dir, "chaos.lab"), chaosLine.Find(suite), 0o600); err != nil {
-		return result{}, err
-	}
-	flags := []string{"--set", "twin=" + twin, "--seeds", fmt.Sprint("1..", seeds)}
+	flags := []string{"--set", "twin=" + twin, "--seeds", fmt.Sprint("1..", seeds), "--shrink", "0"}
 	if !b.count {
 		flags = append(flags, "--until-failure")
 	}
-	return b.explore(ctx, chaosLine.ReplaceAllLiteral(suite, []byte("include \"chaos.lab\"\n")), flags...)
+	return b.explore(ctx, suite, flags...)
 }
 
 // shrink shrinks the failure of each seed. It returns two medians: the faults that remain, and the CPU seconds.
@@ -120,7 +96,8 @@ func (b *benchmark) explore(ctx context.Context, suite []byte, flags ...string) 
 	if b.fast {
 		flags = append(flags, "--fast")
 	}
-	args := append([]string{"coordinator", "explore", path, "--jobs", strconv.Itoa(b.jobs)}, flags...)
+	saved := filepath.Join(b.dir, "result.json")
+	args := append([]string{"coordinator", "explore", path, "--json", saved, "--jobs", strconv.Itoa(b.jobs)}, flags...)
 	cmd := exec.CommandContext(ctx, b.lab(), args...)
 	cmd.Cancel = func() error { // an interrupted lab removes its temporary files
 		if cmd.Process.Signal(os.Interrupt) != nil {
@@ -129,8 +106,9 @@ func (b *benchmark) explore(ctx context.Context, suite []byte, flags ...string) 
 		return nil
 	}
 	output, err := cmd.CombinedOutput()
-	r := parse(string(output))
-	if ctx.Err() != nil || r.failed == 0 && (err != nil || r.runs == 0) {
+	data, _ := os.ReadFile(saved) // parse refuses an empty file
+	r, unreadable := parse(data)
+	if ctx.Err() != nil || unreadable != nil || r.failed == 0 && (err != nil || r.runs == 0) {
 		return r, fmt.Errorf("explore %s: %v\n%s", strings.Join(flags, " "), cmd.ProcessState, output)
 	}
 	r.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime() // on Unix, with its workers

@@ -37,7 +37,7 @@ var fewest = map[string]int{
 func main() {
 	var b benchmark
 	flag.IntVar(&b.seeds, "seeds", 200, "number of seeds for each program")
-	flag.IntVar(&b.shrinks, "shrink", 5, "number of failures to shrink for each program, at most 10")
+	flag.IntVar(&b.shrinks, "shrink", 5, "number of failures to shrink for each program")
 	flag.IntVar(&b.jobs, "jobs", runtime.GOMAXPROCS(0), "number of simulations at the same time")
 	flag.BoolVar(&b.fast, "fast", false, "simulate faster, but not repeatably, and shrink nothing")
 	flag.BoolVar(&b.count, "count", true, "count all failing seeds instead of stopping at the first")
@@ -65,8 +65,8 @@ type benchmark struct {
 
 // run prints a row for each program. Without names, it takes all programs.
 func (b *benchmark) run(ctx context.Context, out io.Writer, names []string) error {
-	if b.shrinks < 0 || b.shrinks > 10 { // explore lists no more seeds
-		return fmt.Errorf("--shrink is %d; use 0 to 10", b.shrinks)
+	if b.shrinks < 0 {
+		return fmt.Errorf("--shrink is %d; use 0 or more", b.shrinks)
 	}
 	suites, err := findSuites(names)
 	if err != nil {
