@@ -1,6 +1,7 @@
 package labtest
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"os"
@@ -40,15 +41,15 @@ func repeatably(t *testing.T, pattern string) simulator {
 		t.Fatalf("labtest: %v", err)
 	}
 	args := []string{"-test.run=" + onlyTest(t.Name()), "--", pattern}
-	return func(t *testing.T, spec *sim.Spec, book *record.Book) error {
+	return func(ctx context.Context, _ *testing.T, spec *sim.Spec, book *record.Book) error {
 		spec.Args = args
-		_, err := h.Run(t.Context(), spec, book)
+		_, err := h.Run(ctx, spec, book)
 		return err
 	}
 }
 
 // inside runs the program that the host of a machine wants, the coordinator or a peer, with these
-// applications. It does not return. If the host wants the applications of another call of Run,
+// applications. It does not return. If the host wants the applications of another call,
 // inside does nothing.
 func inside(pattern string, apps []func() app.App) {
 	if args := flag.Args(); len(args) > 0 && args[0] == pattern {

@@ -84,12 +84,17 @@ func again(test string, withSeed uint64) string {
 	if *seed != 0 {
 		why = "to repeat this run: "
 	}
+	return why + goTest(test, withSeed)
+}
+
+// goTest returns the command that runs a test with -labseed.
+func goTest(test string, withSeed uint64) string {
 	words := []string{"go", "test"}
 	if program := testedPackage(); program != "" {
 		words = append(words, program)
 	}
 	words = append(words, "-run", onlyTest(test), "-labseed", fmt.Sprint(withSeed))
-	return why + command.ShellWords(words...)
+	return command.ShellWords(words...)
 }
 
 // onlyTest returns the value of -run for one test.

@@ -1,0 +1,115 @@
+package labtest
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"math"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/explore"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+var (
+	moreSeeds = flag.Uint64("labseeds", 0, "let labtest.Explore try at least this `number` of seeds for each suite")
+	moreTime  = flag.Duration("labtime", 0, "let labtest.Explore search for this `time` in each suite")
+)
+
+// Search says how long Explore searches in each suite. Set one of its fields.
+type Search struct {
+	// Seeds is the number of seeds. The flag -labseeds raises it.
+	Seeds uint64
+	// Time is the time after which no further seed begins. The flag -labtime raises it.
+	Time time.Duration
+}
+
+// Explore is like Run, but simulates each suite with the seeds from 1 on, until one fails. It then removes the
+// faults that the failure does not need, and prints the rest as lines of a suite. With -labseed N, it tries only
+// that seed. The first build of the simulation takes a minute, so -short skips the test.
+func Explore(t *testing.T, pattern string, search Search, newApp ...func() app.App) {
+	t.Helper()
+	if runtime.GOOS == "wasip1" {
+		inside(pattern, newApp)
+		return
+	}
+	if (search.Seeds > 0) == (search.Time > 0) {
+		t.Fatalf("labtest: got %+v; set either Seeds or Time, such as labtest.Search{Seeds: 20}", search)
+	}
+	if testing.Short() {
+		t.Skip("a search takes long")
+	}
+	each(t, pattern, newApp, true, search.check)
+}
+
+// limits returns a config with the seeds and the time of the search. A flag for the other limit replaces it.
+func (s Search) limits() explore.Config {
+	switch {
+	case *seed != 0:
+		return explore.Config{First: *seed, Last: *seed}
+	case *moreTime > 0 || s.Time > 0 && *moreSeeds == 0:
+		return explore.Config{First: 1, Last: math.MaxInt64, For: max(s.Time, *moreTime)}
+	}
+	return explore.Config{First: 1, Last: max(s.Seeds, *moreSeeds)}
+}
+
+// shrinkTime leaves most of the ten minutes of go test to other tests.
+const shrinkTime = 2 * time.Minute
+
+func (s Search) check(t *testing.T, of *suite.Suite, spec *sim.Spec, simulate simulator) {
+	c := s.limits()
+	c.Suite, c.Spec, c.Jobs, c.UntilFailure, c.Shrink = of, *spec, 1, true, shrinkTime
+	c.Head, c.Status = func(uint64) []string { return nil }, func(string) {}
+	c.Found = func(g *explore.Group) { say("seed %d fails: %s", g.Seeds[0], command.Clean(g.What)) }
+	c.Searched = func(*explore.Findings) { say("shrinking for at most %s", shrinkTime) }
+	c.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
+		book := newBook(of, spec)
+		err := simulate(ctx, t, spec, book)
+		if err == nil && !book.Run().Over {
+			err = errors.New("the simulation has not completed its run")
+		}
+		return book.Run(), err
+	}
+	found, err := explore.Run(t.Context(), c)
+	if err != nil {
+		t.Error(err)
+	}
+	if *seed != 0 { // one seed need not make each line "sometimes …" true
+		found.Sometimes = nil
+	}
+	for _, g := range found.Failures() {
+		t.Error(strings.Join(command.Each(describe(g, t.Name()), command.Clean), "\n"))
+	}
+	for _, line := range found.Sometimes {
+		if line.Runs == 0 {
+			t.Errorf("%s:%d: %s: it was never true", line.File, line.Line, command.Clean(line.Text))
+		}
+	}
+	t.Logf("%s, %d failed, %d with nothing to judge", command.Counted(found.Runs, "seed"), found.Failed, found.Empty)
+}
+
+// describe explains a failure, and says how to repeat it.
+func describe(g *explore.Group, test string) []string {
+	const detailsShown = 40
+	lines := append([]string{fmt.Sprintf("seed %d fails: %s", g.Seeds[0], g.What), g.Why}, record.FirstLines(g.Details, detailsShown)...)
+	switch s := g.Shrunk; {
+	case s == nil || !s.Repeats:
+	case len(s.Faults) == 0:
+		lines = append(lines, "also fails without faults")
+	default:
+		lines = append(lines, fmt.Sprintf("with %s instead of %d, this suite fails with -labseed %d:",
+			command.Counted(len(s.Faults), "fault"), s.From, s.Seed))
+		for line := range strings.Lines(string(s.File)) {
+			lines = append(lines, "    "+strings.TrimRight(line, "\r\n"))
+		}
+	}
+	return append(lines, "to repeat this search: "+goTest(test, g.Seeds[0]))
+}
