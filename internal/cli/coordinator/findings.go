@@ -33,15 +33,20 @@ const foundBy = "Found by: peerlab coordinator explore"
 // head returns the first lines of a suite that explore writes: its origin, its command and its seed.
 func (f *exploreFlags) head(seed uint64) []string {
 	name := command.Clean(filepath.Base(f.explore.Suite.File))
-	flags, exact := f.Again()
-	if !exact {
-		flags = append(flags, "--fast")
-	}
-	lines := []string{fmt.Sprintf("# %s, in %s.", foundBy, name), "# Run it with: " + runLine(flags, &f.setup, seed, f.file(seed))}
+	lines := []string{fmt.Sprintf("# %s, in %s.", foundBy, name), "# Run it with: " + f.runLine(seed, f.file(seed))}
 	if f.explore.Suite.Seed == 0 {
 		lines = append(lines, fmt.Sprint("seed ", seed))
 	}
 	return lines
+}
+
+// runLine returns the command that runs a suite with a seed, and with the flags of the search.
+func (f *exploreFlags) runLine(seed uint64, file string) string {
+	flags, exact := f.Again()
+	if !exact {
+		flags = append(flags, "--fast")
+	}
+	return runLine(flags, &f.setup, seed, file)
 }
 
 // showFound prints a new kind of failure at once, because the search may take long.
@@ -159,10 +164,13 @@ func (f *exploreFlags) addAdvice(failure *searchFailure) error {
 			return nil
 		}
 	}
-	if f.repeat != nil && file == of.File {
+	switch _, exact := f.Again(); {
+	case f.repeat != nil && file == of.File:
 		say("to repeat this run: " + f.repeat(seed))
-	} else {
-		say(again(f, &f.setup, seed, file))
+	case exact:
+		say("to repeat this run: " + f.runLine(seed, file))
+	default:
+		say("to repeat the random choices: " + f.runLine(seed, file))
 	}
 	return nil
 }
