@@ -26,9 +26,9 @@ var (
 
 // Search says how long Explore searches in each suite. Set one of its fields.
 type Search struct {
-	// Seeds is the number of seeds. The flag -labseeds raises it.
+	// Seeds is the number of seeds. The flag -labseeds raises it, and -labtime replaces it.
 	Seeds uint64
-	// Time is the time after which no further seed begins. The flag -labtime raises it.
+	// Time is the time after which no further seed begins. The flag -labtime raises it, and -labseeds replaces it.
 	Time time.Duration
 }
 
@@ -41,13 +41,26 @@ func Explore(t *testing.T, pattern string, search Search, newApp ...func() app.A
 		inside(pattern, newApp)
 		return
 	}
-	if (search.Seeds > 0) == (search.Time > 0) {
-		t.Fatalf("labtest: got %+v; set either Seeds or Time, such as labtest.Search{Seeds: 20}", search)
+	if err := search.validate(); err != nil {
+		t.Fatalf("labtest: %v", err)
 	}
 	if testing.Short() {
 		t.Skip("a search takes long")
 	}
 	each(t, pattern, newApp, true, search.check)
+}
+
+// validate returns an error unless the search and the flags name one limit.
+func (s Search) validate() error {
+	switch {
+	case (s.Seeds > 0) == (s.Time > 0):
+		return fmt.Errorf("got %+v; set either Seeds or Time, such as labtest.Search{Seeds: 20}", s)
+	case *moreTime < 0:
+		return fmt.Errorf("-labtime %s: must be a positive duration, such as 5m", *moreTime)
+	case *moreTime > 0 && *moreSeeds > 0:
+		return errors.New("-labseeds and -labtime cannot be combined")
+	}
+	return nil
 }
 
 // limits returns a config with the seeds and the time of the search. A flag for the other limit replaces it.
