@@ -114,7 +114,9 @@ func describe(g *explore.Group, test string) []string {
 	const detailsShown = 40
 	lines := append([]string{fmt.Sprintf("seed %d fails: %s", g.Seeds[0], g.What), g.Why}, record.FirstLines(g.Details, detailsShown)...)
 	switch s := g.Shrunk; {
-	case s == nil || !s.Repeats:
+	case s == nil:
+	case !s.Repeats:
+		lines = append(lines, "not shrunk: no run with its faults as plain lines has failed")
 	case len(s.Faults) == 0:
 		lines = append(lines, "also fails without faults")
 	default:
@@ -122,6 +124,9 @@ func describe(g *explore.Group, test string) []string {
 			command.Counted(len(s.Faults), "fault"), s.From, s.Seed))
 		for line := range strings.Lines(string(s.File)) {
 			lines = append(lines, "    "+strings.TrimRight(line, "\r\n"))
+		}
+		if s.Unfinished {
+			lines = append(lines, fmt.Sprintf("shrinking has not finished within %s", shrinkTime))
 		}
 	}
 	return append(lines, "to repeat this search: "+goTest(test, g.Seeds[0]))

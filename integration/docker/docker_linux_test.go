@@ -32,7 +32,7 @@ func TestDocker(t *testing.T) {
 	t.Run("runs", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T){
 			"matrix": e.matrix, "names": e.names, "errors": e.errors, "desktop": e.desktop,
-			"built": e.built, "maelstrom": e.maelstrom,
+			"built": e.built, "maelstrom": e.maelstrom, "explore": e.explore,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -84,6 +84,13 @@ func write(t *testing.T, name, text string) string {
 
 // short is a suite whose only peer asks the bootstrap service.
 const short = "peers bob\nbob bootstrap list\n"
+
+// explore runs two seeds side by side. The command that it prints has the image.
+func (e *engine) explore(t *testing.T) {
+	file := write(t, "fails.lab", "peers bob\nbob echo one\nexpect bob output = two\n")
+	args := []string{"coordinator", "explore", "--runner", "docker", "--image", e.bare, "--seeds", "1..2", file}
+	exits(t, e.Command(t.Context(), "peerlab", args...), 1, "2 of 2 seeds: .*expect bob", "--runner docker --seed 1 --image=")
+}
 
 // matrix runs the cells that the runner accepts.
 func (e *engine) matrix(t *testing.T) {

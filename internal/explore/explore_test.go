@@ -178,3 +178,13 @@ func TestFor(t *testing.T) {
 		})
 	}
 }
+
+// TestErrorIsNoPass checks that a clean record does not hide the error of its run.
+func TestErrorIsNoPass(t *testing.T) {
+	t.Parallel()
+	lost := errors.New("the worker has ended")
+	found, err := Run(t.Context(), config(t, func(context.Context, uint64) (*record.Run, error) { return passed(), lost }))
+	if !errors.Is(err, lost) || found.Runs != 0 || found.Complete {
+		t.Errorf("got error %v and findings %+v, want the error and no run", err, found)
+	}
+}

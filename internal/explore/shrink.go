@@ -27,6 +27,10 @@ type Shrunk struct {
 	Repeats bool
 	// Unfinished is set if shrinking has ended early, or never began.
 	Unfinished bool
+	// Confirmed of Tried further runs of File have failed in the same way. Only real runs set them.
+	Confirmed, Tried int
+
+	failed variant // File, if it Repeats
 }
 
 // seedsTried is how many seeds of a group may be tried until plain lines repeat the failure.
@@ -89,6 +93,10 @@ func (e *explorer) shrink(ctx context.Context, g *Group) {
 		}
 		if repeats {
 			fewer(ctx, s.Faults, s.fails)
+			if e.cfg.Real { // shorter faults would only make the failure rarer
+				spare(ctx, s.Faults, s.fails)
+				return
+			}
 			s.tryOtherSeeds(ctx)
 			milder(ctx, s.Faults, s.fails)
 			return
@@ -189,7 +197,7 @@ func (s *shrinking) failsWithinLimits(ctx context.Context, faults []record.Timed
 	if ctx.Err() != nil || s.passed[string(v.src)] {
 		return false
 	}
-	run, f, _ := s.run(ctx, s.Seed, v, false)
+	run, f := s.attempt(ctx, v)
 	s.mu.Lock()
 	s.runs++
 	s.cfg.Status(fmt.Sprintf("seed %d: removing faults, run %d, %d left", s.Origin, s.runs, len(s.Faults)))
@@ -206,7 +214,7 @@ func (s *shrinking) failsWithinLimits(ctx context.Context, faults []record.Timed
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.group.Sample = f.Sample
-	s.Faults, s.File, s.Repeats = faults, v.src, true
+	s.Faults, s.File, s.Repeats, s.failed = faults, v.src, true, v
 	return true
 }
 

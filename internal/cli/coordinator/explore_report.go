@@ -15,7 +15,6 @@ import (
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/explore"
 	"peerlab.example/peerlab/internal/report"
-	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -70,10 +69,12 @@ type searchFailure struct {
 }
 
 type searchShrunk struct {
-	Seed     uint64   `json:"seed"`
-	From     int      `json:"from"`
-	Faults   []string `json:"faults"`
-	Finished bool     `json:"finished"`
+	Seed      uint64   `json:"seed"`
+	From      int      `json:"from"`
+	Faults    []string `json:"faults"`
+	Finished  bool     `json:"finished"`
+	Tried     int      `json:"tried,omitempty"`
+	Confirmed int      `json:"confirmed,omitempty"`
 }
 
 func newSearchResult(of *suite.Suite, found *explore.Findings, cut bool) *searchResult {
@@ -93,16 +94,18 @@ func newSearchFailure(g *explore.Group) *searchFailure {
 	failure := &searchFailure{Place: g.Place, Text: g.Text, Result: g.Result, Error: g.Why, Details: g.Details, Seeds: g.Seeds, group: g}
 	if s := g.Shrunk; s != nil && s.Repeats {
 		faults := append([]string{}, command.Each(s.Faults, record.TimedFault.String)...) // never null
-		failure.Shrunk = &searchShrunk{Seed: s.Seed, From: s.From, Faults: faults, Finished: !s.Unfinished}
+		failure.Shrunk = &searchShrunk{
+			Seed: s.Seed, From: s.From, Faults: faults, Finished: !s.Unfinished, Tried: s.Tried, Confirmed: s.Confirmed,
+		}
 	}
 	return failure
 }
 
 // record returns the search in the form of a run, which all reports understand. Its steps are the kinds of
 // failures, the lines "sometimes …", and the search itself.
-func (r *searchResult) record(began time.Time) *record.Run {
+func (r *searchResult) record(runnerName string, began time.Time) *record.Run {
 	run := &record.Run{
-		Suite: r.Suite, File: r.File, Runner: sim.RunnerName, Seed: r.FirstSeed, Version: r.Version,
+		Suite: r.Suite, File: r.File, Runner: runnerName, Seed: r.FirstSeed, Version: r.Version,
 		Start: began, Duration: time.Since(began), Over: true,
 	}
 	add := func(at record.Place, text, why string, details ...string) {
@@ -140,7 +143,7 @@ func (r *searchResult) record(began time.Time) *record.Run {
 
 // report writes the reports of a search that has begun.
 func (f *exploreFlags) report(r *searchResult) error {
-	run := r.record(f.began)
+	run := r.record(f.real.name, f.began)
 	f.github.addRun(run)
 	return f.writeReports(r, run)
 }
@@ -155,7 +158,7 @@ func (f *exploreFlags) reportUnstarted(file string, why error) error {
 	of := wrongSuitesError{wrong}.standIns()[0]
 	r := newSearchResult(of, &explore.Findings{}, true)
 	r.Error = wrong.err.Error()
-	run := &record.Run{Suite: of.Name, File: of.File, Runner: sim.RunnerName, Start: time.Now()}
+	run := &record.Run{Suite: of.Name, File: of.File, Runner: f.real.name, Start: time.Now()}
 	return f.writeReports(r, failedBy(run, cannotStart, wrong.err))
 }
 

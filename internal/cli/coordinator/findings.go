@@ -40,15 +40,6 @@ func (f *exploreFlags) head(seed uint64) []string {
 	return lines
 }
 
-// runLine returns the command that runs a suite with a seed, and with the flags of the search.
-func (f *exploreFlags) runLine(seed uint64, file string) string {
-	flags, exact := f.Again()
-	if !exact {
-		flags = append(flags, "--fast")
-	}
-	return runLine(flags, &f.setup, seed, file)
-}
-
 // showFound prints a new kind of failure at once, because the search may take long.
 func (f *exploreFlags) showFound(g *explore.Group) {
 	const shown = 10
@@ -93,8 +84,11 @@ func (f *exploreFlags) show(found *explore.Findings, cut bool) (r *searchResult,
 	if f.explore.For > 0 && found.Complete {
 		_, _ = fmt.Fprintf(f.std.Out, "to search the same seeds again, replace --for with --seeds %d..%d\n", found.First, found.Last)
 	}
-	r.summary = fmt.Sprintf("%s %s  %s, %s of virtual time in %s",
-		r.Verdict, r.Suite, counts(found), command.Duration(found.Virtual), command.Duration(time.Since(f.began)))
+	ran := command.Duration(found.Virtual) + " of virtual time"
+	if f.explore.Real {
+		ran = command.Duration(found.Virtual) + " of runs"
+	}
+	r.summary = fmt.Sprintf("%s %s  %s, %s in %s", r.Verdict, r.Suite, counts(found), ran, command.Duration(time.Since(f.began)))
 	f.print([]string{r.summary})
 	return r, err
 }
@@ -144,6 +138,9 @@ func (f *exploreFlags) addAdvice(failure *searchFailure) error {
 	case s == nil && slices.ContainsFunc(of.Chaos, func(s *suite.Step) bool { return s.File != "" }):
 		say(`to remove unnecessary faults, move "lab chaos" from the included file into the suite`)
 	case s == nil:
+	case s.Unfinished && !s.Repeats: // no run has tried its suite
+		seed = s.Origin
+		say(command.Counted(s.From, "fault") + ", not shrunk; to shrink them, " + shrinkLater(s))
 	case len(s.Faults) == 0:
 		seed = s.Seed
 		say("also fails without faults")
@@ -157,17 +154,19 @@ func (f *exploreFlags) addAdvice(failure *searchFailure) error {
 		}
 		failure.Written = f.file(s.Seed)
 		say("written: " + failure.Written)
+		if s.Tried > 0 {
+			say(fmt.Sprintf("it fails in %d of %s", s.Confirmed, command.Counted(s.Tried, "run")))
+		}
 		if s.Repeats {
 			seed, file = s.Seed, failure.Written
-		} else if f.explore.Chaos != "" { // only explore can add this chaos
-			say(fmt.Sprintf("to repeat this run, explore again with --seeds %d..%[1]d", seed))
-			return nil
 		}
 	}
 	switch _, exact := f.Again(); {
+	case f.explore.Chaos != "" && file == of.File: // only explore can add this chaos
+		say(fmt.Sprintf("to repeat this run, explore again with --seeds %d..%[1]d", seed))
 	case f.repeat != nil && file == of.File:
 		say("to repeat this run: " + f.repeat(seed))
-	case exact:
+	case exact && !f.explore.Real:
 		say("to repeat this run: " + f.runLine(seed, file))
 	default:
 		say("to repeat the random choices: " + f.runLine(seed, file))
@@ -175,18 +174,18 @@ func (f *exploreFlags) addAdvice(failure *searchFailure) error {
 	return nil
 }
 
+func shrinkLater(s *explore.Shrunk) string {
+	return fmt.Sprintf("explore again with --seeds %d..%[1]d --shrink 1h", s.Origin)
+}
+
 // faultLines lists the faults of a failure, and says how far shrinking has come.
 func (f *exploreFlags) faultLines(s *explore.Shrunk) []string {
-	later := fmt.Sprintf("explore again with --seeds %d..%[1]d --shrink 1h", s.Origin)
-	if s.Unfinished && !s.Repeats {
-		return []string{command.Counted(s.From, "fault") + ", not shrunk, and not tried as plain lines; to shrink them, " + later}
-	}
 	lines := []string{fmt.Sprintf("with %s instead of %d:", command.Counted(len(s.Faults), "fault"), s.From)}
 	lines = append(lines, indent("  ", record.FirstLines(command.Each(s.Faults, record.TimedFault.String), faultsShown))...)
 	_, exact := f.Again()
 	switch {
 	case s.Unfinished:
-		return append(lines, "shrinking has not finished; for more time, "+later)
+		return append(lines, "shrinking has not finished; for more time, "+shrinkLater(s))
 	case !exact && len(s.Faults) == s.From && (s.From > 1 || !s.Repeats):
 		return append(lines, "no fault could be removed, because --fast does not repeat its runs; explore without --fast")
 	case !exact && len(s.Faults) > 1:

@@ -74,7 +74,7 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	cmdline.GroupFlags(cmd, "lab")
 	f.addPlace(cmd)
 	f.addLook(cmd)
-	f.addRunners(cmd)
+	f.addRunners(cmd, runnerNames())
 	f.common.Add(cmd)
 	return cmd
 }

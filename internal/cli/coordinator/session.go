@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"slices"
 	"time"
@@ -67,17 +68,12 @@ func (f *runFlags) during(
 	if !f.hands.lab {
 		s.audience.line, s.std = newLine(std)
 	}
-	logs, err := f.common.Logs(s.std.Err, cmdline.IsTerminal(s.std.Err))
+	logs, err := f.open(s.std.Err)
 	if err != nil {
 		return err
 	}
-	f.Log = logs.Logger()
-	f.Say, f.ShowsEvents = cmdline.Say(s.std.Err), f.showsEvents()
-	if f.Security, err = daemon.LoadSecurity(f.Secrets); err == nil {
-		err = f.Security.CheckBind("--listen", f.Listen)
-	}
+	f.ShowsEvents = f.showsEvents()
 	switch {
-	case err != nil:
 	case f.ui != "":
 		err = f.Security.CheckBind("--ui", f.ui)
 	case f.stay:
@@ -109,6 +105,22 @@ func (f *runFlags) during(
 	defer f.runner.Close()
 	defer s.audience.start()()
 	return work(ctx, s)
+}
+
+// open starts the log on w, and loads the security settings.
+func (f *runFlags) open(w io.Writer) (*daemon.Logs, error) {
+	logs, err := f.common.Logs(w, cmdline.IsTerminal(w))
+	if err != nil {
+		return nil, err
+	}
+	f.Log, f.Say = logs.Logger(), cmdline.Say(w)
+	if f.Security, err = daemon.LoadSecurity(f.Secrets); err == nil {
+		err = f.Security.CheckBind("--listen", f.Listen)
+	}
+	if err != nil {
+		return nil, cmdline.Wrong(err)
+	}
+	return logs, nil
 }
 
 // once reads the suites, runs them as planned, and writes the reports.
