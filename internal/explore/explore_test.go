@@ -26,7 +26,7 @@ alice msg hello
 `
 
 // read parses a suite for the simulator.
-func read(t *testing.T, name, src string) *suite.Suite {
+func read(t testing.TB, name, src string) *suite.Suite {
 	t.Helper()
 	table, err := workbench.Table([]func() app.App{func() app.App { return chat.New() }})
 	if err != nil {
@@ -40,7 +40,7 @@ func read(t *testing.T, name, src string) *suite.Suite {
 	return s
 }
 
-func config(t *testing.T, run func(ctx context.Context, seed uint64) (*record.Run, error)) Config {
+func config(t testing.TB, run func(ctx context.Context, seed uint64) (*record.Run, error)) Config {
 	t.Helper()
 	return Config{
 		Spec:  sim.Spec{Sources: [][]byte{[]byte(small)}},

@@ -38,14 +38,22 @@ const seedsTried = 3
 
 // drawn is what shrinking needs to know about a run that failed.
 type drawn struct {
-	faults []record.TimedFault
-	failed time.Duration // the time of the failure, or 0 if it is unknown
+	Seed   uint64              `json:"seed"`
+	Faults []record.TimedFault `json:"faults"`
+	Failed time.Duration       `json:"failed_ns"` // the time of the failure, or 0 if it is unknown
+}
+
+// keep remembers a run if it is among those with the fewest faults.
+func (g *Group) keep(run drawn) {
+	g.runs = append(g.runs, run)
+	slices.SortFunc(g.runs, func(a, b drawn) int { return cmp.Or(a.early()-b.early(), cmp.Compare(a.Seed, b.Seed)) })
+	g.runs = g.runs[:min(len(g.runs), seedsTried)]
 }
 
 // early returns the number of faults that began before the failure.
 func (d drawn) early() (n int) {
-	for _, f := range d.faults {
-		if f.At < d.failed || d.failed == 0 {
+	for _, f := range d.Faults {
+		if f.At < d.Failed || d.Failed == 0 {
 			n++
 		}
 	}
@@ -57,7 +65,7 @@ func (e *explorer) shrinkAll(ctx context.Context, limit time.Duration) {
 	ctx, stop := context.WithTimeout(ctx, limit)
 	defer stop()
 	groups := slices.DeleteFunc(slices.Concat(e.found.Groups, e.found.Unjudged), func(g *Group) bool {
-		return !slices.ContainsFunc(g.Seeds, func(seed uint64) bool { return len(g.runs[seed].faults) > 0 })
+		return len(g.runs) == 0 || len(g.runs[0].Faults) == 0
 	})
 	if len(groups) > 0 && ctx.Err() == nil {
 		e.cfg.Searched(&e.found)
@@ -78,16 +86,14 @@ func (e *explorer) shrinkAll(ctx context.Context, limit time.Duration) {
 // shrink replaces the random faults of a group's failure with as few plain lines as possible. It begins with
 // the seed that has the fewest.
 func (e *explorer) shrink(ctx context.Context, g *Group) {
-	byFaults := func(a, b uint64) int { return cmp.Compare(g.runs[a].early(), g.runs[b].early()) }
-	seeds := slices.SortedStableFunc(slices.Values(g.Seeds), byFaults)
-	for _, seed := range seeds[:min(len(seeds), seedsTried)] {
-		run := g.runs[seed]
-		if len(run.faults) == 0 {
+	for _, run := range g.runs {
+		seed := run.Seed
+		if len(run.Faults) == 0 {
 			return
 		}
 		s := &shrinking{explorer: e, group: g, passed: map[string]bool{}}
-		s.Shrunk = Shrunk{Seed: seed, Origin: seed, From: len(run.faults), Faults: run.faults, File: s.variant(seed, run.faults).src}
-		repeats := s.fails(ctx, nil) || s.failsEarly(ctx, run) || s.fails(ctx, run.faults)
+		s.Shrunk = Shrunk{Seed: seed, Origin: seed, From: len(run.Faults), Faults: run.Faults, File: s.variant(seed, run.Faults).src}
+		repeats := s.fails(ctx, nil) || s.failsEarly(ctx, run) || s.fails(ctx, run.Faults)
 		if repeats || g.Shrunk == nil {
 			g.Shrunk = &s.Shrunk
 		}
@@ -121,10 +127,10 @@ func (s *shrinking) variant(seed uint64, faults []record.TimedFault) variant {
 
 // failsEarly tries the faults up to the time of the failure. If that is enough, all later runs are short.
 func (s *shrinking) failsEarly(ctx context.Context, run drawn) bool {
-	s.limit = run.failed.Truncate(time.Second) + time.Second
+	s.limit = run.Failed.Truncate(time.Second) + time.Second
 	var early []record.TimedFault
-	for _, f := range run.faults {
-		if f.At < run.failed {
+	for _, f := range run.Faults {
+		if f.At < run.Failed {
 			f.For = min(f.For, (s.limit-f.At).Truncate(100*time.Millisecond)+100*time.Millisecond)
 			early = append(early, f)
 		}

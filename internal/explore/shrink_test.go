@@ -149,7 +149,7 @@ func TestOtherSeedFailsWithoutFaults(t *testing.T) {
 
 // chaotic returns a config for the suite small. Its chaos kills each peer, and the run fails. With plain
 // lines, a run fails if fails returns true for their text.
-func chaotic(t *testing.T, fails func(src []byte) bool) Config {
+func chaotic(t testing.TB, fails func(src []byte) bool) Config {
 	t.Helper()
 	cfg := config(t, nil)
 	cfg.Last = 1

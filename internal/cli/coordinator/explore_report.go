@@ -41,16 +41,10 @@ type searchResult struct {
 	Empty     int    `json:"empty"`
 	Undecided int    `json:"undecided"`
 
-	Failures  []*searchFailure  `json:"failures"`
-	Sometimes []searchSometimes `json:"sometimes"`
+	Failures  []*searchFailure     `json:"failures"`
+	Sometimes []*explore.Sometimes `json:"sometimes"`
 
 	summary string // the last line of the output
-}
-
-type searchSometimes struct {
-	record.Place
-	Text string `json:"text"`
-	Runs int    `json:"runs"`
 }
 
 // searchFailure is one kind of failure.
@@ -78,16 +72,12 @@ type searchShrunk struct {
 }
 
 func newSearchResult(of *suite.Suite, found *explore.Findings, cut bool) *searchResult {
-	r := &searchResult{
+	return &searchResult{
 		Format: searchFormat, Verdict: verdict(!found.OK(), cut), Suite: of.Name, File: of.File, Version: daemon.VersionLine(),
 		FirstSeed: found.First, LastSeed: found.Last, Complete: found.Complete,
 		Runs: found.Runs, Failed: found.Failed, Empty: found.Empty, Undecided: found.Undecided,
-		Failures: []*searchFailure{}, Sometimes: []searchSometimes{},
+		Failures: []*searchFailure{}, Sometimes: append([]*explore.Sometimes{}, found.Sometimes...), // never null
 	}
-	for _, s := range found.Sometimes {
-		r.Sometimes = append(r.Sometimes, searchSometimes(*s))
-	}
-	return r
 }
 
 func newSearchFailure(g *explore.Group) *searchFailure {
@@ -134,7 +124,7 @@ func (r *searchResult) record(runnerName string, began time.Time) *record.Run {
 		}
 	}
 	why := r.Error
-	if r.Verdict != "PASS" {
+	if r.Verdict == "FAIL" || r.Verdict == "ENDED" {
 		why = cmp.Or(why, r.summary)
 	}
 	add(record.Place{}, "the search", why, r.summary, fmt.Sprintf("seeds %d..%d", r.FirstSeed, r.LastSeed))
@@ -185,7 +175,10 @@ func (f *exploreFlags) writePages(r *searchResult, search *record.Run) error {
 	err := add(search, "search-1", r.Suite+", all seeds")
 	for i, failure := range r.Failures {
 		g, run := failure.group, failure.group.Run
-		if run.OK() || !run.Over { // the simulation broke
+		if run == nil { // the failure of a shard has not repeated here
+			run = new(runHead(f.explore.Suite, f.real.name, g.Seeds[0]))
+		}
+		if run.OK() || !run.Over { // for example, the simulation broke
 			run = failedBy(run, g.What, errors.New(strings.Join(reasons(g, len(g.Details)), "\n")))
 		}
 		err = cmp.Or(err, add(run, fmt.Sprint("failure-", i+1), fmt.Sprintf("%s, seed %d", r.Suite, run.Seed)))

@@ -63,6 +63,9 @@ func indent(by string, lines []string) []string {
 // must not claim that all seeds pass.
 func (f *exploreFlags) show(found *explore.Findings, cut bool) (r *searchResult, err error) {
 	r = newSearchResult(f.explore.Suite, found, cut)
+	if f.shard != "" && r.Verdict == "PASS" { // only the merge can say that
+		r.Verdict = "SHARD"
+	}
 	for _, g := range slices.Concat(found.Groups, found.Unjudged) {
 		failure := newSearchFailure(g)
 		err = errors.Join(err, f.addAdvice(failure))
@@ -81,7 +84,7 @@ func (f *exploreFlags) show(found *explore.Findings, cut bool) (r *searchResult,
 	if found.Starved() {
 		_, _ = fmt.Fprintf(f.std.Out, "warning: %d%% of the seeds had nothing to judge; %s\n", 100*found.Empty/found.Runs, f.starvedAdvice())
 	}
-	if f.explore.For > 0 && found.Complete {
+	if f.explore.For > 0 && found.Complete && f.shard == "" {
 		_, _ = fmt.Fprintf(f.std.Out, "to search the same seeds again, replace --for with --seeds %d..%d\n", found.First, found.Last)
 	}
 	ran := command.Duration(found.Virtual) + " of virtual time"
@@ -217,13 +220,13 @@ func writeFound(file string, src []byte) error {
 	return nil
 }
 
-func (f *exploreFlags) showDurations(all []record.Measure) {
+func (f *exploreFlags) showDurations(all []explore.Duration) {
 	if len(all) == 0 {
 		return
 	}
 	_, _ = fmt.Fprintf(f.std.Out, "\n%10s %10s %10s %7s\n", "p50", "p95", "max", "count")
 	for _, d := range all {
-		_, _ = fmt.Fprintf(f.std.Out, "%10s %10s %10s %7d  %s\n", d.Format(d.P50), d.Format(d.P95), d.Format(d.Max), len(d.Samples), command.Clean(d.Name))
+		_, _ = fmt.Fprintf(f.std.Out, "%10s %10s %10s %7d  %s\n", d.Format(d.P50), d.Format(d.P95), d.Format(d.Max), d.Count, command.Clean(d.Name))
 	}
 	_, _ = fmt.Fprintln(f.std.Out)
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -94,6 +95,36 @@ func (s *Simulator) Prepare(ctx context.Context, setup *runner.Setup, spec *sim.
 		}
 	}
 	return nil
+}
+
+// Sum returns a checksum of the guest, and of the programs and files of a spec. Runs of the spec are the same on
+// all computers with this sum. For fast runs, this program stands for the guest.
+func (s *Simulator) Sum(ctx context.Context, setup *runner.Setup, spec sim.Spec) (string, error) {
+	if err := s.Prepare(ctx, setup, &spec); err != nil {
+		return "", err
+	}
+	own, err := os.Executable()
+	if s.made != nil {
+		own, err = s.made.File, nil
+	}
+	if err != nil {
+		return "", err
+	}
+	programs, sums := []string{own}, ""
+	for _, name := range slices.Sorted(maps.Keys(spec.Programs)) {
+		programs = append(programs, spec.Programs[name])
+	}
+	for _, file := range programs {
+		data, err := os.ReadFile(file)
+		if err != nil {
+			return "", err
+		}
+		sums += gobuild.Sum(data)
+	}
+	for _, f := range spec.Files {
+		sums += f.Path + gobuild.Sum(f.Data)
+	}
+	return gobuild.Sum([]byte(sums)), nil
 }
 
 // appendFiles reads a file, or a folder with all that it has.

@@ -1,0 +1,146 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/explore"
+)
+
+// This file splits a search into shards, and merges their results.
+
+// mostShards is the limit of an Indexed Job, and far above that of other engines.
+const mostShards = 100_000
+
+// checkShards checks --shard and --merge.
+func (f *exploreFlags) checkShards(flags *pflag.FlagSet) error {
+	for _, rule := range []struct {
+		flag, why string
+		excludes  []string
+	}{
+		{"shard", "a shard runs all its seeds, and leaves the rest to --merge", []string{"merge", "until-failure", "shrink", "junit", "json", "report"}},
+		{"merge", "the shards have chosen the seeds", []string{"seeds", "for", "until-failure"}},
+	} {
+		if !flags.Changed(rule.flag) {
+			continue
+		}
+		if f.real.chosen() {
+			return fmt.Errorf("--%s only works with --runner sim", rule.flag)
+		}
+		for _, other := range rule.excludes {
+			if flags.Changed(other) {
+				return fmt.Errorf("--%s and --%s cannot be combined: %s", rule.flag, other, rule.why)
+			}
+		}
+	}
+	if flags.Changed("merge") && f.merge == "" {
+		return errors.New("--merge needs the folder with the results of the shards")
+	}
+	if !flags.Changed("shard") {
+		return nil
+	}
+	number, of, _ := strings.Cut(f.shard, "/")
+	s := &f.explore.Share
+	var errNumber, errOf error
+	s.Number, errNumber = strconv.ParseUint(number, 10, 64)
+	s.Of, errOf = strconv.ParseUint(of, 10, 64)
+	if errNumber != nil || errOf != nil || s.Number < 1 || s.Number > s.Of || s.Of > mostShards {
+		return fmt.Errorf("--shard %q: must be NUMBER/SHARDS, such as 3/8; numbers begin at 1, and end at %d", f.shard, mostShards)
+	}
+	return nil
+}
+
+// shardPrefix returns how the files of all shards of a suite begin.
+func shardPrefix(suiteFile string) string {
+	base := filepath.Base(suiteFile)
+	return strings.TrimSuffix(base, filepath.Ext(base)) + ".shard-"
+}
+
+// shardFile returns the file for the result of this shard.
+func (f *exploreFlags) shardFile(suiteFile string) string {
+	s := f.explore.Share
+	return filepath.Join(cmp.Or(f.out, filepath.Dir(suiteFile)), fmt.Sprintf("%s%d-of-%d.json", shardPrefix(suiteFile), s.Number, s.Of))
+}
+
+// clearShard removes an earlier result of this shard, and checks that a new one can be written.
+func (f *exploreFlags) clearShard(suiteFile string) error {
+	if f.shard == "" {
+		return nil
+	}
+	file := f.shardFile(suiteFile)
+	if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return cmdline.CheckFolder("--out", filepath.Dir(file))
+}
+
+// origin returns what identifies the search.
+func (f *exploreFlags) origin(ctx context.Context) (explore.Origin, error) {
+	c := &f.explore
+	_, exact := f.Again()
+	settings, err := json.Marshal([]any{filepath.ToSlash(c.Suite.File), c.Spec, c.Chaos, exact})
+	if err != nil {
+		return explore.Origin{}, err
+	}
+	build, err := f.Sum(ctx, &f.setup, c.Spec)
+	return explore.Origin{Suite: fmt.Sprintf("%x", sha256.Sum256(settings)), Build: build}, exitOf(err)
+}
+
+// find searches, or merges the searches of shards. The findings are nil if neither could begin.
+func (f *exploreFlags) find(ctx context.Context) (*explore.Findings, error) {
+	if f.shard == "" && f.merge == "" {
+		return explore.Run(ctx, f.explore)
+	}
+	origin, err := f.origin(ctx)
+	switch {
+	case err != nil:
+		return nil, err
+	case f.merge != "":
+		return f.mergeShards(ctx, origin)
+	}
+	found, err := explore.Run(ctx, f.explore)
+	if err != nil {
+		return found, err
+	}
+	file := f.shardFile(f.explore.Suite.File)
+	if err = cmdline.WriteTo("--shard", file, func(w io.Writer) error { return found.WriteShard(w, origin) }); err == nil {
+		f.print([]string{"written for --merge: " + file})
+	}
+	return found, err
+}
+
+// mergeShards also looks into subfolders, because CI often unpacks the files of each job into one.
+func (f *exploreFlags) mergeShards(ctx context.Context, origin explore.Origin) (*explore.Findings, error) {
+	prefix := shardPrefix(f.explore.Suite.File)
+	var files []string
+	err := filepath.WalkDir(f.merge+string(filepath.Separator), func(path string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() && strings.HasPrefix(e.Name(), prefix) && strings.HasSuffix(e.Name(), ".json") {
+			files = append(files, path)
+		}
+		return err
+	})
+	if err == nil && len(files) == 0 {
+		err = fmt.Errorf("there is no file %s*.json", prefix)
+	}
+	var found *explore.Findings
+	if err == nil {
+		found, err = explore.Merge(ctx, f.explore, origin, files)
+	}
+	if found == nil {
+		return nil, cmdline.Wrong(fmt.Errorf("--merge %s: %w", f.merge, err))
+	}
+	return found, err
+}
