@@ -31,6 +31,7 @@ func subtests(t *testing.T, c *sandbox.Cluster) []subtest {
 		{"deploy-coordinator", "restricted", deployCoordinator},
 		{"chaos", "restricted", tidy(chaos)},
 		{"parallel", "restricted", tidy(parallel)},
+		{"explore", "restricted", tidy(explore)},
 		{"forbidden", "restricted", tidy(forbidden)},
 		{"unscheduled", "restricted", tidy(unscheduled)},
 		{"missing-image", "restricted", tidy(missingImage)},

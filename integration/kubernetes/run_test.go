@@ -27,6 +27,16 @@ func parallel(t *testing.T, c *sandbox.Cluster, namespace string) {
 	coordinate(t, c, namespace, small, "--repeat", "2", "--parallel", "2").ends(t, 0, "2 of 2 runs passed")
 }
 
+// explore runs two seeds side by side.
+func explore(t *testing.T, c *sandbox.Cluster, namespace string) {
+	out, err := c.Command(t.Context(), "peerlab", "coordinator", "explore", "--runner", "kubernetes", "--seeds", "1..2",
+		"--listen", sandbox.Address+":0", "--namespace", namespace, "--image", c.PeerlabImage(t),
+		write(t, "one.lab", "peers bob\nbob echo one\nexpect bob output = one\n")).CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "PASS one  2 seeds") {
+		t.Errorf("got error %v, want 2 seeds that pass:\n%s", err, out)
+	}
+}
+
 // manifest returns the path of an edited default manifest.
 func manifest(t *testing.T, c *sandbox.Cluster, pairs ...string) string {
 	t.Helper()

@@ -156,7 +156,7 @@ func (s *shrinking) tryOtherSeeds(ctx context.Context) {
 		begin := time.Second + time.Duration(try)*130*time.Millisecond
 		last, earlier := moveEarlier(s.Faults[len(s.Faults)-kept:], begin)
 		restore := s.save()
-		s.Seed = s.Origin + uint64(try)*apart //nolint:gosec // try is positive
+		s.Seed = s.Origin + uint64(try)*apart
 		if s.limit > 0 {
 			s.limit = (s.limit - earlier).Truncate(time.Second) + 2*time.Second
 		}
