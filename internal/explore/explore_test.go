@@ -188,3 +188,20 @@ func TestErrorIsNoPass(t *testing.T) {
 		t.Errorf("got error %v and findings %+v, want the error and no run", err, found)
 	}
 }
+
+// TestErrorIsNotEmpty checks that a check with nothing to judge does not hide the error of its run.
+func TestErrorIsNotEmpty(t *testing.T) {
+	t.Parallel()
+	lost := errors.New("the worker has ended")
+	found, err := Run(t.Context(), config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
+		run := passed()
+		if seed != 2 {
+			return run, nil
+		}
+		run.Steps = []record.Step{{Line: 5, Text: "check", Status: record.Failed, Result: record.Empty}}
+		return run, lost
+	}))
+	if !errors.Is(err, lost) {
+		t.Errorf("got error %v and findings %+v, want the error", err, found)
+	}
+}
