@@ -30,6 +30,9 @@ func (s *shrinking) attempt(ctx context.Context, v variant) (run *record.Run, fa
 			stop()
 		}
 	})
+	if run == nil { // no try could start, so the candidate may still fail
+		s.Unfinished = true
+	}
 	return run, failure
 }
 

@@ -3,6 +3,7 @@ package explore
 import (
 	"bytes"
 	"context"
+	"errors"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -36,4 +37,21 @@ func TestReal(t *testing.T) {
 			t.Errorf("%d of %d runs failed, %d at a time; want 1 or 2 of 5, 2 at a time", s.Confirmed, s.Tried, most.Load())
 		}
 	})
+}
+
+// TestRealUnstarted checks that candidates that could not start do not count as tried.
+func TestRealUnstarted(t *testing.T) {
+	t.Parallel()
+	cfg := chaotic(t, func([]byte) bool { return true })
+	run := cfg.Run
+	cfg.Real = true
+	cfg.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
+		if !bytes.Contains(spec.Sources[0], []byte("lab chaos")) {
+			return nil, errors.New("cannot reach the cluster")
+		}
+		return run(ctx, spec)
+	}
+	if s := onlyGroup(t, cfg).Shrunk; !s.Unfinished || s.Repeats {
+		t.Errorf("got Unfinished %t and Repeats %t, want true and false", s.Unfinished, s.Repeats)
+	}
 }

@@ -75,7 +75,7 @@ func (e *explorer) shrinkAll(ctx context.Context, limit time.Duration) {
 	for _, g := range groups {
 		work.Go(func() error {
 			if e.shrink(ctx, g); g.Shrunk != nil {
-				g.Shrunk.Unfinished = ctx.Err() != nil
+				g.Shrunk.Unfinished = g.Shrunk.Unfinished || ctx.Err() != nil
 			}
 			return nil
 		})
