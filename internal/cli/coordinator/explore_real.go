@@ -43,6 +43,7 @@ func (r *realRuns) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&r.name, "runner", sim.RunnerName, "where peers run: sim, process, netns, docker or kubernetes")
 	flags.StringVar(&r.Listen, "listen", defaultListen, "listen for real peers at `host:port`; port 0 picks a free one")
+	cmdline.GroupFlags(cmd, "search")
 	r.addRunners(cmd, realRunners)
 	r.only["listen"] = realRunners
 	for _, name := range []string{"latency", "fast", "guest"} {

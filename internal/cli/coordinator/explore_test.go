@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/explore"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -27,5 +28,17 @@ func TestExploreVerdict(t *testing.T) {
 		if _, err := f.show(&tt.found, tt.cut); err != nil || !strings.HasPrefix(out.String(), tt.want) {
 			t.Errorf("got error %v and output %q, want output that begins with %q", err, out.String(), tt.want)
 		}
+	}
+}
+
+// The help begins with the flags that every search has.
+func TestExploreHelp(t *testing.T) {
+	t.Parallel()
+	var out bytes.Buffer
+	cmd := newExplore(cmdline.Stdio{}, nil)
+	cmd.SetOut(&out)
+	err := cmdline.UsageFunc(cmdline.Stdio{})(cmd)
+	if common, _, _ := strings.Cut(out.String(), "With --runner"); err != nil || !strings.Contains(common, "--seeds FIRST") {
+		t.Errorf("got error %v and this help, want --seeds before the flags of runners:\n%s", err, &out)
 	}
 }
