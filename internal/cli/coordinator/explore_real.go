@@ -63,16 +63,15 @@ func (r *realRuns) check(cmd *cobra.Command, jobs *int) error {
 	if !r.chosen() {
 		return r.checkOnly(flags)
 	}
-	_, port, _ := net.SplitHostPort(r.Listen) // open reports mistakes
-	switch fixedPort := port != "0" && port != ""; {
-	case !flags.Changed("jobs") && fixedPort:
+	switch fixed := flagWithFixedPort(flags); {
+	case !flags.Changed("jobs") && fixed != "":
 		*jobs = 1
 	case !flags.Changed("jobs"):
 		*jobs = min(realJobsPerCPU*runtime.GOMAXPROCS(0), mostRealJobs)
 	case *jobs > mostRealJobs:
 		return cmdline.Wrong(fmt.Errorf("--jobs %d: must be at most %d with --runner %s", *jobs, mostRealJobs, r.name))
-	case *jobs > 1 && fixedPort:
-		return cmdline.Wrong(fmt.Errorf("--jobs %d needs a port for each run: use port 0 in --listen", *jobs))
+	case *jobs > 1 && fixed != "":
+		return cmdline.Wrong(fmt.Errorf("--jobs %d needs a port for each run: --%s has a fixed one", *jobs, fixed))
 	}
 	flags.Visit(func(flag *pflag.Flag) {
 		if r.only[flag.Name] != nil {
@@ -84,6 +83,17 @@ func (r *realRuns) check(cmd *cobra.Command, jobs *int) error {
 		return err
 	}
 	return r.choose(flags)
+}
+
+// flagWithFixedPort returns the name of a flag whose port only one run at a time can use, or "".
+func flagWithFixedPort(flags *pflag.FlagSet) string {
+	for _, name := range []string{"listen", "advertise", "bootstrap-listen"} {
+		_, port, _ := net.SplitHostPort(flags.Lookup(name).Value.String()) // later checks report mistakes
+		if port != "0" && port != "" {
+			return name
+		}
+	}
+	return ""
 }
 
 // read parses a suite with these params.
