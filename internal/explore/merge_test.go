@@ -147,3 +147,20 @@ func BenchmarkMerge(b *testing.B) {
 		}
 	}
 }
+
+// Each shard of a search with a time has its own first seed. Some of its runs must still end as usual.
+func TestShardsWithTimeEndPeersAsUsual(t *testing.T) {
+	t.Parallel()
+	cfg := config(t, nil)
+	cfg.First, cfg.Last, cfg.For, cfg.Share, cfg.Jobs = 1, 200, time.Hour, Share{2, 10}, 1
+	usual := 0
+	cfg.Run = func(_ context.Context, spec *sim.Spec) (*record.Run, error) {
+		if !spec.Abrupt {
+			usual++
+		}
+		return passed(), nil
+	}
+	if found, err := Run(t.Context(), cfg); err != nil || found.Runs != 20 || usual != 2 {
+		t.Errorf("got error %v, and %d of %d runs that end as usual, want 2 of 20", err, usual, found.Runs)
+	}
+}
