@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"slices"
 
@@ -61,6 +62,7 @@ func (m *merging) read(file string) error {
 // check returns an error if a shard does not belong to the search, or is not whole.
 func (m *merging) check(s *shardFile) error {
 	share, first := s.Share, m.first
+	newSeeds := s.For > 0 && s.Last == math.MaxInt64 // each shard has drawn its first seed
 	switch {
 	case s.Format > shardFormat:
 		return fmt.Errorf("it has format %d, and this peerlab reads %d; merge with the peerlab that wrote it", s.Format, shardFormat)
@@ -70,7 +72,7 @@ func (m *merging) check(s *shardFile) error {
 		return errors.New("it is from another suite; merge with the same path and text, and the same --set, --faults, --latency and --fast")
 	case s.Origin.Build != m.want.Build:
 		return errors.New("it is from another build; use the same peerlab, Go and programs for all shards and for the merge")
-	case share.Of != first.Share.Of || s.For != first.For || s.Last != first.Last || s.First != first.First && s.For == 0:
+	case share.Of != first.Share.Of || s.For != first.For || s.Last != first.Last || s.First != first.First && !newSeeds:
 		return fmt.Errorf("it has other --seeds, another --for or another number of shards than %s", m.files[first.Share.Number])
 	case m.files[share.Number] != "":
 		return fmt.Errorf("shard %d/%d is also in %s; keep only one of them", share.Number, share.Of, m.files[share.Number])

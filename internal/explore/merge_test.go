@@ -164,3 +164,16 @@ func TestShardsWithTimeEndPeersAsUsual(t *testing.T) {
 		t.Errorf("got error %v, and %d of %d runs that end as usual, want 2 of 20", err, usual, found.Runs)
 	}
 }
+
+// With a time, the first seeds may only differ if the shards have chosen them.
+func TestMergeRefusesOtherSeedsWithTime(t *testing.T) {
+	t.Parallel()
+	cfg := mixed(t)
+	cfg.First, cfg.Last, cfg.For = 1, 20, time.Hour
+	one := writeShards(t, cfg, 2)[0]
+	cfg.First = 19
+	found, err := Merge(t.Context(), cfg, origin, []string{one, writeShards(t, cfg, 2)[1]})
+	if found != nil || err == nil || !strings.Contains(err.Error(), "other --seeds") {
+		t.Errorf("got error %v and findings %+v, want only an error about --seeds", err, found)
+	}
+}
