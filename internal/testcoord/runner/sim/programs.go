@@ -122,7 +122,8 @@ func (s *Simulator) Sum(ctx context.Context, setup *runner.Setup, spec sim.Spec)
 		sums += gobuild.Sum(data)
 	}
 	for _, f := range spec.Files {
-		sums += f.Path + gobuild.Sum(f.Data)
+		const umask = 0o077 // these bits differ between checkouts
+		sums += fmt.Sprintln(f.Peer, f.Path, f.Mode&^umask, gobuild.Sum(f.Data))
 	}
 	return gobuild.Sum([]byte(sums)), nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -54,5 +55,32 @@ func TestScriptStandsOnlyForNodes(t *testing.T) {
 		if got := filepath.Base(moved(t, file, header).Named[0].From); got != want {
 			t.Errorf("%q: got %s, want %s", header, got, want)
 		}
+	}
+}
+
+func TestSumOfFiles(t *testing.T) {
+	file := filepath.Join(project(t), "app", "run")
+	sum := func(peer string, mode os.FileMode) string {
+		s := &Simulator{fast: true}
+		defer s.Close()
+		if err := os.Chmod(file, mode); err != nil {
+			t.Fatal(err)
+		}
+		spec := sim.Spec{Named: []sim.Named{{Path: "/data/run", From: file, Peer: peer}}}
+		sum, err := s.Sum(t.Context(), &runner.Setup{Say: t.Logf}, spec)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return sum
+	}
+	first := sum("alice", 0o644)
+	if sum("alice", 0o664) != first {
+		t.Error("the umask changes the sum")
+	}
+	if sum("alice", 0o444) == first {
+		t.Error("a read-only file has the same sum")
+	}
+	if sum("bob", 0o644) == first {
+		t.Error("a file of another peer has the same sum")
 	}
 }
