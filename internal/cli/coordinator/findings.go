@@ -143,7 +143,7 @@ func (f *exploreFlags) addAdvice(failure *searchFailure) error {
 	case s == nil:
 	case s.Unfinished && !s.Repeats: // no run has tried its suite
 		seed = s.Origin
-		say(command.Counted(s.From, "fault") + ", not shrunk; to shrink them, " + shrinkLater(s))
+		say(command.Counted(s.From, "fault") + ", not shrunk; to shrink them, " + f.shrinkLater(s))
 	case len(s.Faults) == 0:
 		seed = s.Seed
 		say("also fails without faults")
@@ -157,6 +157,9 @@ func (f *exploreFlags) addAdvice(failure *searchFailure) error {
 		}
 		failure.Written = f.file(s.Seed)
 		say("written: " + failure.Written)
+		if f.out != "" && slices.ContainsFunc(of.Files(), func(file suite.File) bool { return file.Near }) {
+			say("it names a program by a relative path: move it next to " + of.File + ", and run it there")
+		}
 		if s.Tried > 0 {
 			say(fmt.Sprintf("it fails in %d of %s", s.Confirmed, command.Counted(s.Tried, "run")))
 		}
@@ -166,7 +169,7 @@ func (f *exploreFlags) addAdvice(failure *searchFailure) error {
 	}
 	switch _, exact := f.Again(); {
 	case f.explore.Chaos != "" && file == of.File: // only explore can add this chaos
-		say(fmt.Sprintf("to repeat this run, explore again with --seeds %d..%[1]d", seed))
+		say(fmt.Sprintf("to repeat this run, explore only with --seeds %d..%[1]d", seed))
 	case f.repeat != nil && file == of.File:
 		say("to repeat this run: " + f.repeat(seed))
 	case exact && !f.explore.Real:
@@ -177,7 +180,11 @@ func (f *exploreFlags) addAdvice(failure *searchFailure) error {
 	return nil
 }
 
-func shrinkLater(s *explore.Shrunk) string {
+// shrinkLater says how to give shrinking more time.
+func (f *exploreFlags) shrinkLater(s *explore.Shrunk) string {
+	if f.merge != "" {
+		return "merge again with --shrink 1h"
+	}
 	return fmt.Sprintf("explore again with --seeds %d..%[1]d --shrink 1h", s.Origin)
 }
 
@@ -188,7 +195,7 @@ func (f *exploreFlags) faultLines(s *explore.Shrunk) []string {
 	_, exact := f.Again()
 	switch {
 	case s.Unfinished:
-		return append(lines, "shrinking has not finished; for more time, "+shrinkLater(s))
+		return append(lines, "shrinking has not finished; for more time, "+f.shrinkLater(s))
 	case !exact && len(s.Faults) == s.From && (s.From > 1 || !s.Repeats):
 		return append(lines, "no fault could be removed, because --fast does not repeat its runs; explore without --fast")
 	case !exact && len(s.Faults) > 1:
