@@ -79,7 +79,7 @@ func TestBenchmark(t *testing.T) {
 			`set +\d+ of \d+ fail .* workload set .*\nticket +\d+ of .*exit code 0`,
 		},
 		{"--seeds 0 --count=false set", `seeds begin at 1.*exit code 2`},
-		{"--shrink 11", `use 0 to 10.*exit code 2`},
+		{"--shrink -1", `use 0 or more.*exit code 2`},
 		{"leash", `there is no program "leash".* lease, .*exit code 2`},
 	} {
 		out, code := run(t, benchmark, strings.Fields(c.args)...)
