@@ -22,7 +22,7 @@ import (
 
 // This file splits a search into shards, and merges their results.
 
-// mostShards is the limit of an Indexed Job, and far above that of other engines.
+// mostShards is how many pods an Indexed Job of Kubernetes can run at once.
 const mostShards = 100_000
 
 // checkShards checks --shard and --merge.

@@ -54,7 +54,7 @@ func TestWorkloadsDemandRecovery(t *testing.T) {
 	}
 }
 
-// A leader that was frozen may answer before it learns that it is none.
+// A leader that was frozen may answer before it learns of the new leader.
 func TestRequestsWaitForAFrozenPeer(t *testing.T) {
 	t.Parallel()
 	l, r, step := runStore(t, "workload register read get write put rate 10 for 9s &\nlab sleep 1s\nlab freeze bob\nlab sleep 7s\nlab thaw bob", nil)
