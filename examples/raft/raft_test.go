@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -65,11 +66,17 @@ func TestExploreFindsOldReads(t *testing.T) {
 		out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
 		return string(out), err
 	}
-	out, err := explore("--seeds", "1..2000", "--until-failure")
-	if err == nil || !strings.Contains(out, `which no order of`) || !strings.Contains(out, "written: ") {
+	// One failure in seven is of another kind, such as a peer that raft ends because its disk is full.
+	const stale = "which no order of"
+	var out string
+	var err error
+	for first := 1; first < 1000 && !strings.Contains(out, stale); first += 100 {
+		out, err = explore("--seeds", fmt.Sprint(first, "..", first+99), "--until-failure")
+	}
+	if err == nil || !strings.Contains(out, stale) || !strings.Contains(out, "written: ") {
 		t.Errorf("%v; want stale reads, and the fault that causes them\n%s", err, out)
 	}
-	// With --fast, no fault reaches the files of raft, which ends a peer whose disk is full.
+	// With --fast, no fault reaches the files of raft.
 	if out, err := explore("--fast", "--seeds", "1..20", "--set", "read=get"); err != nil {
 		t.Errorf("reads through the leader: %v; want no failure\n%s", err, out)
 	}
