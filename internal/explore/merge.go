@@ -15,7 +15,7 @@ import (
 // Merge reads the files of all shards of a search, one at a time. It judges them together, and shrinks each kind
 // of failure. The seeds of cfg do not matter. If the files are not one whole search of want, the findings are nil.
 func Merge(ctx context.Context, cfg Config, want Origin, files []string) (*Findings, error) {
-	m := &merging{explorer: newExplorer(cfg), want: want, files: map[uint64]string{}}
+	m := newMerging(cfg, want)
 	for _, file := range files {
 		if err := m.read(file); err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
@@ -25,10 +25,7 @@ func Merge(ctx context.Context, cfg Config, want Origin, files []string) (*Findi
 		return nil, err
 	}
 	m.found.Complete = true
-	m.finish(ctx, true)
-	for _, g := range m.found.Failures() {
-		m.addRun(ctx, g)
-	}
+	m.end(ctx, true)
 	return &m.found, context.Cause(ctx)
 }
 
@@ -37,6 +34,18 @@ type merging struct {
 	want  Origin
 	first *shardFile        // the others must fit it
 	files map[uint64]string // by the number of their share
+}
+
+func newMerging(cfg Config, want Origin) *merging {
+	return &merging{explorer: newExplorer(cfg), want: want, files: map[uint64]string{}}
+}
+
+// end completes the findings after the last shard.
+func (m *merging) end(ctx context.Context, shrink bool) {
+	m.finish(ctx, shrink)
+	for _, g := range m.found.Failures() {
+		m.addRun(ctx, g)
+	}
 }
 
 func (m *merging) read(file string) error {
@@ -48,6 +57,11 @@ func (m *merging) read(file string) error {
 	if err := json.Unmarshal(data, s); err != nil {
 		return fmt.Errorf("this is no whole result of a shard (%w); run that shard again", err)
 	}
+	return m.take(file, s)
+}
+
+// take adds a whole shard, which comes from a file with this name.
+func (m *merging) take(file string, s *shardFile) error {
 	if m.first == nil {
 		m.first, m.found.First = s, s.First
 	}
@@ -140,10 +154,7 @@ func (m *merging) addGroup(s shardGroup) {
 	default:
 	}
 	*count += len(s.Seeds)
-	g := joinGroup(groups, &Group{
-		Place: s.Place, Text: s.Text, What: s.What, Sample: Sample{Why: s.Why, Details: s.Details},
-		Seeds: s.Seeds, Result: s.Result, key: s.Key, least: slices.Min(s.Seeds),
-	})
+	g := joinGroup(groups, s.group())
 	for _, run := range s.Runs {
 		g.keep(run)
 	}

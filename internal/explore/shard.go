@@ -72,10 +72,28 @@ type shardGroup struct {
 	Runs    []drawn       `json:"runs"`
 }
 
+func (s *shardGroup) group() *Group {
+	return &Group{
+		Place: s.Place, Text: s.Text, What: s.What, Sample: Sample{Why: s.Why, Details: s.Details},
+		Seeds: slices.Sorted(slices.Values(s.Seeds)), Result: s.Result, key: s.Key, least: slices.Min(s.Seeds),
+	}
+}
+
+// failed returns the number of seeds in which something was broken.
+func (s *shardFile) failed() (n int) {
+	for _, g := range s.Groups {
+		if g.Result == record.Broken {
+			n += len(g.Seeds)
+		}
+	}
+	return n
+}
+
+// shard returns the findings so far. During the search, the lock is held.
 func (e *explorer) shard() *shardFile {
 	f := &e.found
 	s := &shardFile{
-		Format: shardFormat, Share: e.cfg.Share, First: e.cfg.First, Last: e.cfg.Last, For: e.cfg.For, Reached: f.Last,
+		Format: shardFormat, Share: e.cfg.Share, First: e.cfg.First, Last: e.cfg.Last, For: e.cfg.For, Reached: e.reached(),
 		Complete: f.Complete, Runs: f.Runs, Void: f.void, Virtual: f.Virtual, Sometimes: f.Sometimes, Durations: e.durations,
 	}
 	for _, g := range slices.Concat(f.Groups, f.Unjudged) {
