@@ -21,14 +21,15 @@ import (
 
 var (
 	moreSeeds = flag.Uint64("labseeds", 0, "let labtest.Explore try at least this `number` of seeds for each suite")
-	moreTime  = flag.Duration("labtime", 0, "let labtest.Explore search for this `time` in each suite")
+	moreTime  = flag.Duration("labtime", 0, "let labtest.Explore search for at least this `time` in each suite")
 )
 
-// Search says how long Explore searches in each suite. Set one of its fields.
+// Search says how long Explore searches in each suite. Set one of its fields. The flags -labseeds and
+// -labtime can only make it longer.
 type Search struct {
-	// Seeds is the number of seeds. The flag -labseeds raises it, and -labtime replaces it.
+	// Seeds is the number of seeds.
 	Seeds uint64
-	// Time is the time after which no further seed begins. The flag -labtime raises it, and -labseeds replaces it.
+	// Time is the time after which no further seed begins.
 	Time time.Duration
 }
 
@@ -50,28 +51,27 @@ func Explore(t *testing.T, pattern string, search Search, newApp ...func() app.A
 	each(t, pattern, newApp, true, search.check)
 }
 
-// validate returns an error unless the search and the flags name one limit.
+// validate returns an error if a limit is wrong.
 func (s Search) validate() error {
 	switch {
 	case (s.Seeds > 0) == (s.Time > 0):
 		return fmt.Errorf("got %+v; set either Seeds or Time, such as labtest.Search{Seeds: 20}", s)
 	case *moreTime < 0:
 		return fmt.Errorf("-labtime %s: must be a positive duration, such as 5m", *moreTime)
-	case *moreTime > 0 && *moreSeeds > 0:
-		return errors.New("-labseeds and -labtime cannot be combined")
 	}
 	return nil
 }
 
-// limits returns a config with the seeds and the time of the search. A flag for the other limit replaces it.
+// limits returns a config with the seeds and the time of the search. If it has both, it must reach both.
 func (s Search) limits() explore.Config {
+	seeds, lasts := max(s.Seeds, *moreSeeds), max(s.Time, *moreTime)
 	switch {
 	case *seed != 0:
 		return explore.Config{First: *seed, Last: *seed}
-	case *moreTime > 0 || s.Time > 0 && *moreSeeds == 0:
-		return explore.Config{First: 1, Last: math.MaxInt64, For: max(s.Time, *moreTime)}
+	case lasts > 0:
+		return explore.Config{First: 1, Last: math.MaxInt64, For: lasts, AtLeast: seeds}
 	}
-	return explore.Config{First: 1, Last: max(s.Seeds, *moreSeeds)}
+	return explore.Config{First: 1, Last: seeds}
 }
 
 // shrinkTime leaves most of the ten minutes of go test to other tests.

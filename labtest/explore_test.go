@@ -13,15 +13,15 @@ func TestLimits(t *testing.T) { //nolint:paralleltest // it sets flags
 		search Search
 		seeds  uint64
 		time   time.Duration
-		want   string // the last seed, and the time
+		want   string // the least and the most seeds, and the time
 	}{
-		{Search{Seeds: 20}, 0, 0, "20 0s"},
-		{Search{Seeds: 20}, 5, 0, "20 0s"},
-		{Search{Seeds: 20}, 1000, 0, "1000 0s"},
-		{Search{Seeds: 20}, 0, time.Second, "9223372036854775807 1s"},
-		{Search{Time: time.Minute}, 0, time.Second, "9223372036854775807 1m0s"},
-		{Search{Time: time.Minute}, 5, 0, "5 0s"},
-		{Search{Seeds: 20}, 1000, time.Second, wrong},
+		{Search{Seeds: 20}, 0, 0, "0 20 0s"},
+		{Search{Seeds: 20}, 5, 0, "0 20 0s"},
+		{Search{Seeds: 20}, 1000, 0, "0 1000 0s"},
+		{Search{Seeds: 20}, 0, time.Second, "20 9223372036854775807 1s"},
+		{Search{Time: time.Minute}, 0, time.Second, "0 9223372036854775807 1m0s"},
+		{Search{Time: time.Minute}, 5, 0, "5 9223372036854775807 1m0s"},
+		{Search{Seeds: 20}, 1000, time.Second, "1000 9223372036854775807 1s"},
 		{Search{Seeds: 20}, 0, -time.Second, wrong},
 		{Search{Seeds: 20, Time: time.Minute}, 0, 0, wrong},
 		{Search{}, 0, 0, wrong},
@@ -30,7 +30,7 @@ func TestLimits(t *testing.T) { //nolint:paralleltest // it sets flags
 		got := wrong
 		if test.search.validate() == nil {
 			c := test.search.limits()
-			got = fmt.Sprint(c.Last, c.For)
+			got = fmt.Sprint(c.AtLeast, c.Last, c.For)
 		}
 		if got != test.want {
 			t.Errorf("%+v with -labseeds %d -labtime %s: got %s, want %s", test.search, test.seeds, test.time, got, test.want)
