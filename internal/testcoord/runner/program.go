@@ -25,7 +25,7 @@ func Find(of *suite.Suite, path string) error {
 		}
 		return fmt.Errorf("%s is Go source, and building it needs the command go: %w", path, err)
 	}
-	_, err := gobuild.Find(context.Background(), path, filepath.Dir(of.File))
+	_, err := gobuild.Find(context.Background(), path, of.Near())
 	return err
 }
 
@@ -41,7 +41,7 @@ func IsNear(of *suite.Suite, path string) bool {
 
 // Build builds a program of the job's suite into a file. See IsSource.
 func (j *Job) Build(ctx context.Context, path string, t gobuild.Target, file string) error {
-	source, err := gobuild.Find(ctx, path, filepath.Dir(j.Suite.File))
+	source, err := gobuild.Find(ctx, path, j.Suite.Near())
 	if err == nil {
 		err = gobuild.Builder{Say: j.Say}.Build(ctx, source, t, file)
 	}

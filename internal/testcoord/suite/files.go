@@ -113,7 +113,7 @@ func (p *parser) programLine(l words.Line, user string) (program.Line, error) {
 	if err := checkNoShell(l); err != nil {
 		return nil, err
 	}
-	local := filepath.Join(filepath.Dir(p.file), file)
+	local := filepath.Join(p.folder(), file)
 	near := !filepath.IsAbs(file) && (strings.ContainsRune(file, filepath.Separator) || isFile(local) || IsSource(local))
 	if near {
 		if file = local; !strings.ContainsRune(local, filepath.Separator) {

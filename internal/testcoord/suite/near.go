@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path"
@@ -11,6 +12,17 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
+
+// Near returns the folder from which the main file finds programs and their files.
+func (s *Suite) Near() string { return cmp.Or(s.near, filepath.Dir(s.File)) }
+
+// folder is like Suite.Near, for the current file.
+func (p *parser) folder() string {
+	if p.file == p.suite.File {
+		return p.suite.Near()
+	}
+	return filepath.Dir(p.file)
+}
 
 // Copy is a file or folder next to the suite that a line names without "./". Peers get copies of it.
 type Copy struct {
@@ -48,7 +60,7 @@ func (p *parser) nextToSuite(l words.Line, i int, folder string) string {
 	if !isName || !strings.ContainsAny(name, "./") {
 		return text
 	}
-	whole, _ := filepath.Abs(filepath.Join(filepath.Dir(p.file), name)) // without a working folder, nothing is found
+	whole, _ := filepath.Abs(filepath.Join(p.folder(), name)) // without a working folder, nothing is found
 	paths := slices.DeleteFunc(pathsOf(whole, p.Names.Peers), isAbsent)
 	if len(paths) == 0 {
 		return text

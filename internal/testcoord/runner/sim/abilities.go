@@ -2,7 +2,6 @@ package sim
 
 import (
 	"context"
-	"path/filepath"
 	"slices"
 
 	"peerlab.example/peerlab/internal/disk"
@@ -49,6 +48,6 @@ func (s *Simulator) Lacks(a suite.Ability) error {
 
 // Find returns an error if the source of a program is missing.
 func (*Simulator) Find(of *suite.Suite, path string) error {
-	_, err := gobuild.Find(context.Background(), unwrap(of, path), filepath.Dir(of.File))
+	_, err := gobuild.Find(context.Background(), unwrap(of, path), of.Near())
 	return err
 }

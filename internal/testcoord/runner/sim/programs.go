@@ -22,7 +22,7 @@ import (
 // move gives the programs and files of a suite their paths on machines, such as /suite/1/server. The
 // paths on this computer must not affect the run.
 func move(spec *sim.Spec, of *suite.Suite) {
-	home, _ := filepath.Abs(filepath.Dir(of.File)) // without a working folder, the suite could not be read
+	home, _ := filepath.Abs(of.Near()) // without a working folder, the suite could not be read
 	var folders []string
 	moved := map[string]string{}
 	for _, f := range of.Files() {
