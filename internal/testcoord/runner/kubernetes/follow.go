@@ -60,7 +60,8 @@ func (j *job) newProblems() (lines []string) {
 	return lines
 }
 
-// look reads the state of all pods. A pod that has ended keeps its state, even if it is deleted later.
+// look reads the state of all pods. A pod that has ended keeps its state, even if it is deleted later,
+// until another pod replaces it.
 func (j *job) look(ctx context.Context) error {
 	var answer bytes.Buffer
 	err := j.cluster.run(ctx, nil, &answer, "get", "pods",
@@ -74,7 +75,8 @@ func (j *job) look(ctx context.Context) error {
 	}
 	pods, refusal := map[int]pod{}, ""
 	for _, p := range list.Items {
-		if i, err := strconv.Atoi(p.Metadata.Annotations["batch.kubernetes.io/job-completion-index"]); err == nil {
+		i, err := strconv.Atoi(p.Metadata.Annotations["batch.kubernetes.io/job-completion-index"])
+		if err == nil && p.Metadata.CreationTimestamp >= pods[i].Metadata.CreationTimestamp {
 			pods[i] = p
 		}
 	}
@@ -86,6 +88,8 @@ func (j *job) look(ctx context.Context) error {
 	for i, p := range j.peers {
 		now, exists := pods[i]
 		switch {
+		case j.replaces && exists && now.Metadata.CreationTimestamp > p.pod.Metadata.CreationTimestamp:
+			p.pod = now
 		case p.pod.situation().ended:
 		case exists:
 			p.pod = now

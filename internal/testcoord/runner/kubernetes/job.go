@@ -16,6 +16,7 @@ type job struct {
 	cluster   cluster
 	name, uid string
 	server    bool // whether the pods ask for the rights of a server
+	replaces  bool // whether the cluster replaces a pod that has failed
 	peers     []*place
 	mu        sync.Mutex // guards the pods of peers
 }
@@ -46,7 +47,7 @@ func createJob(ctx context.Context, c cluster, manifest *template.Template, run 
 	if err != nil {
 		return nil, err
 	}
-	j := &job{cluster: c, name: run.Name, server: run.Server}
+	j := &job{cluster: c, name: run.Name, server: run.Server, replaces: run.Search}
 	for _, name := range run.Peers {
 		j.peers = append(j.peers, &place{job: j, name: name, ended: make(chan struct{})})
 	}

@@ -13,6 +13,7 @@ const container = "peer"
 type pod struct {
 	Metadata struct {
 		Name              string
+		CreationTimestamp string // in UTC, so that it can be compared as text
 		DeletionTimestamp string
 		Annotations       map[string]string
 	}
@@ -65,8 +66,12 @@ func (p pod) container() (peer containerStatus) {
 	return peer
 }
 
-// completed is the problem of a pod whose supervisor has ended without an error, as all do after the run.
-const completed = "Completed"
+const (
+	// completed is the problem of a pod whose supervisor has ended without an error, as all do after the run.
+	completed = "Completed"
+	// failedItself is the problem of a pod that has ended with an error, for no reason that the cluster knows.
+	failedItself = "Error"
+)
 
 // noRights explains a cluster that refuses the pods of servers.
 const noRights = "the cluster refuses its pod, because a server needs the user root and the capability NET_ADMIN; " +
@@ -90,12 +95,12 @@ func (p pod) situation() situation {
 	case p.deleted || p.Metadata.DeletionTimestamp != "":
 		return situation{"Deleted", explained("pod was deleted", cmp.Or(p.disruption(), status.Message)), true}
 	case end != nil:
-		problem := cmp.Or(status.Reason, end.Reason, "Error")
+		problem := cmp.Or(status.Reason, end.Reason, failedItself)
 		text := fmt.Sprintf("pod ended with exit code %d", end.ExitCode)
 		if c.Name != container {
 			text += " in the init container " + c.Name
 		}
-		if problem != "Error" && problem != completed {
+		if problem != failedItself && problem != completed {
 			text += " (" + problem + ")"
 		}
 		return situation{problem, explained(text, cmp.Or(end.Message, status.Message)), true}

@@ -71,6 +71,12 @@ const attachWithin = time.Minute
 // Launch returns the secrets of a run, as files for a folder in each container, and the flags of
 // "peerlab peer" that make it the supervisor there. Each also needs its name, addresses and --data.
 func Launch(j *runner.Job, p lab.Plan, folder string) (files map[string][]byte, args []string) {
+	files, secrets := secretFiles(j.Setup, folder)
+	return files, append(p.SharedArgs(secrets, attachWithin), "--supervise")
+}
+
+// secretFiles returns the secrets of a run as files, and their paths in a folder.
+func secretFiles(s *runner.Setup, folder string) (files map[string][]byte, paths daemon.SecurityConfig) {
 	files = map[string][]byte{}
 	add := func(file string, content []byte) string {
 		if len(content) == 0 {
@@ -79,11 +85,10 @@ func Launch(j *runner.Job, p lab.Plan, folder string) (files map[string][]byte, 
 		files[file] = content
 		return folder + "/" + file
 	}
-	secrets := daemon.SecurityConfig{
-		TokenFile: add("token", []byte(j.Security.Token())),
-		CAFile:    add("ca.crt", j.Secrets.CA),
-		CAKeyFile: add("ca.key", j.Secrets.CAKey),
-		Insecure:  len(j.Secrets.CA) == 0,
+	return files, daemon.SecurityConfig{
+		TokenFile: add("token", []byte(s.Security.Token())),
+		CAFile:    add("ca.crt", s.Secrets.CA),
+		CAKeyFile: add("ca.key", s.Secrets.CAKey),
+		Insecure:  len(s.Secrets.CA) == 0,
 	}
-	return files, append(p.SharedArgs(secrets, attachWithin), "--supervise")
 }
