@@ -51,6 +51,7 @@ func TestKubernetes(t *testing.T) {
 	c := sandbox.Kubernetes(t)
 	runSubtests(t, c, 5, subtests(t, c))
 	runSubtests(t, c, 1, hurriedSubtests(c))
+	runSubtests(t, c, 1, []subtest{{"search", "restricted", tidy(search)}}) // its pods ask for all CPUs
 	t.Run("examples", func(t *testing.T) { ownExamples(t, c) })
 }
 

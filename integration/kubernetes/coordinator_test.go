@@ -13,7 +13,7 @@ import (
 	"peerlab.example/peerlab/integration/sandbox"
 )
 
-// coordinator is a running "peerlab coordinator run".
+// coordinator is a running command of "peerlab coordinator".
 type coordinator struct {
 	cmd    *exec.Cmd
 	output buffer
@@ -31,11 +31,15 @@ func coordinate(t *testing.T, c *sandbox.Cluster, namespace, suite string, args 
 // an image.
 func startCoordinator(t *testing.T, c *sandbox.Cluster, program, namespace string, args ...string) *coordinator {
 	t.Helper()
-	r := &coordinator{ended: make(chan struct{})}
-	r.cmd = c.Command(t.Context(), program, append([]string{
+	return start(t, c.Command(t.Context(), program, append([]string{
 		"coordinator", "run", "--runner", "kubernetes", "--listen", sandbox.Address + ":0", "--namespace", namespace,
 		"--step-timeout", "2m",
-	}, args...)...)
+	}, args...)...))
+}
+
+func start(t *testing.T, cmd *exec.Cmd) *coordinator {
+	t.Helper()
+	r := &coordinator{cmd: cmd, ended: make(chan struct{})}
 	r.cmd.Stdout, r.cmd.Stderr = &r.output, &r.output
 	if err := r.cmd.Start(); err != nil {
 		t.Fatal(err)

@@ -31,9 +31,9 @@ func Build(t testing.TB, folder string, tags ...string) string {
 
 // Static builds the command in a folder without cgo, so that it runs in any image. It writes the
 // program to path, which must be absolute.
-func Static(t testing.TB, folder, path string) {
+func Static(t testing.TB, folder, path string, tags ...string) {
 	t.Helper()
-	build(t, folder, path, nil, "CGO_ENABLED=0")
+	build(t, folder, path, tags, "CGO_ENABLED=0")
 }
 
 // build lets "go run" copy a program instead of running it. Go's cache keeps the programs of "go run",

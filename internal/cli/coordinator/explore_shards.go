@@ -25,7 +25,7 @@ import (
 // mostShards is how many pods an Indexed Job of Kubernetes can run at once.
 const mostShards = 100_000
 
-// checkShards checks --shard and --merge.
+// checkShards checks --shard and --merge, and the flags that --pods excludes.
 func (f *exploreFlags) checkShards(flags *pflag.FlagSet) error {
 	for _, rule := range []struct {
 		flag, why string
@@ -33,6 +33,8 @@ func (f *exploreFlags) checkShards(flags *pflag.FlagSet) error {
 	}{
 		{"shard", "a shard runs all its seeds, and leaves the rest to --merge", []string{"merge", "until-failure", "shrink", "junit", "json", "report"}},
 		{"merge", "the shards have chosen the seeds", []string{"seeds", "for", "until-failure"}},
+		{"pods", "it runs and merges all shards", []string{"shard", "merge"}},
+		{"pods", "a seed that fails in a pod must repeat on this machine", []string{"fast"}},
 	} {
 		if !flags.Changed(rule.flag) {
 			continue
@@ -101,7 +103,10 @@ func (f *exploreFlags) origin(ctx context.Context) (explore.Origin, error) {
 
 // find searches, or merges the searches of shards. The findings are nil if neither could begin.
 func (f *exploreFlags) find(ctx context.Context) (*explore.Findings, error) {
-	if f.shard == "" && f.merge == "" {
+	switch {
+	case f.pods > 0:
+		return f.searchInPods(ctx)
+	case f.shard == "" && f.merge == "":
 		return explore.Run(ctx, f.explore)
 	}
 	origin, err := f.origin(ctx)

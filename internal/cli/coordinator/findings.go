@@ -157,9 +157,6 @@ func (f *exploreFlags) addAdvice(failure *searchFailure) error {
 		}
 		failure.Written = f.file(s.Seed)
 		say("written: " + failure.Written)
-		if f.out != "" && slices.ContainsFunc(of.Files(), func(file suite.File) bool { return file.Near }) {
-			say("it names a program by a relative path: move it next to " + of.File + ", and run it there")
-		}
 		if s.Tried > 0 {
 			say(fmt.Sprintf("it fails in %d of %s", s.Confirmed, command.Counted(s.Tried, "run")))
 		}

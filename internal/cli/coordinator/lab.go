@@ -65,6 +65,7 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	f.set = addSet(flags)
+	f.addNear(flags)
 	f.addSeed(flags)
 	flags.Func("output", "`FORMAT` of the results: text (default), or json with an object in each line", func(format string) error {
 		f.hands.json = format == "json"

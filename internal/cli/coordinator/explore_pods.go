@@ -1,0 +1,129 @@
+package coordinator
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"runtime"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/explore"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/runner/kubernetes"
+	runnersim "peerlab.example/peerlab/internal/testcoord/runner/sim"
+	"peerlab.example/peerlab/internal/testcoord/runner/supervised"
+)
+
+// This file simulates the shards of a search in the pods of a cluster.
+
+const (
+	// mostPods keeps the names of all shards within one Secret.
+	mostPods = 10_000
+	// shardWorker is the hidden command that runs a shard in a pod.
+	shardWorker = "shard-worker"
+	imageAdvice = "--image needs the same version of peerlab as this machine, built with the tag peerlab_guest, as in its Dockerfile"
+)
+
+// podFlags are the flags of --runner kubernetes that also work with --pods.
+var podFlags = []string{"image", "listen", "advertise", "attach-timeout", "manifest", "namespace", "kubeconfig", "context"}
+
+// podTask is the input of shardWorker.
+type podTask struct {
+	Kit  *runnersim.Kit
+	Task *explore.Task
+}
+
+// checkPods checks --pods and the flags of the cluster.
+func (f *exploreFlags) checkPods(cmd *cobra.Command) error {
+	flags, r := cmd.Flags(), &f.real
+	if f.pods < 1 || f.pods > mostPods {
+		return cmdline.Wrong(fmt.Errorf("--pods %d: must be between 1 and %d", f.pods, mostPods))
+	}
+	for _, name := range podFlags {
+		delete(r.only, name)
+	}
+	if err := r.check(cmd, &f.explore.Jobs); err != nil {
+		return err
+	}
+	if err := r.common.FromEnvironment(cmd); err != nil {
+		return err
+	}
+	r.Secrets, r.ListenSet = r.common.Secrets, flags.Changed("listen")
+	return exitOf(f.cluster().CheckSearch(&r.Setup))
+}
+
+// cluster returns the runner that has the flags of the cluster.
+func (f *exploreFlags) cluster() *kubernetes.Runner {
+	return f.real.runners[slices.Index(runnerNames(), "kubernetes")].(*kubernetes.Runner) //nolint:forcetypeassert // it has this name
+}
+
+// searchInPods is like explore.Run. Only the shrinking takes place on this machine.
+func (f *exploreFlags) searchInPods(ctx context.Context) (*explore.Findings, error) {
+	if _, err := f.real.open(f.std.Err); err != nil {
+		return nil, err
+	}
+	kit, err := f.Kit(ctx, &f.setup, f.explore.Spec)
+	if err != nil {
+		return nil, exitOf(err)
+	}
+	shards, err := explore.Gather(ctx, f.explore, f.pods)
+	if err != nil {
+		return nil, err
+	}
+	err = f.cluster().RunSearch(ctx, &f.real.Setup, kubernetes.Search{
+		Title: f.explore.Suite.Name, Shards: f.pods, For: f.explore.For, Work: shardWork(kit, shards), Say: cmdline.Say(f.std.Err),
+	})
+	if _, ok := errors.AsType[*supervised.ExitError](err); ok {
+		err = fmt.Errorf("%w\n%s", err, imageAdvice)
+	}
+	return shards.Finish(ctx, exitOf(err))
+}
+
+// shardWork returns the work that runs one of the shards in a pod.
+func shardWork(kit *runnersim.Kit, shards *explore.Gathering) supervised.Work {
+	return func(ctx context.Context, index int, w *supervised.Worker) error {
+		sent, err := kit.Send(func(file string) (string, error) { return w.Send(ctx, file) })
+		if err != nil {
+			return err
+		}
+		task, err := json.Marshal(podTask{sent, shards.Task(index)})
+		if err != nil {
+			return err
+		}
+		return w.RunItself(ctx, []string{"coordinator", shardWorker}, task, func(results io.Reader) error {
+			return shards.Follow(index, results)
+		})
+	}
+}
+
+func newShardWorker(std cmdline.Stdio) *cobra.Command {
+	return &cobra.Command{
+		Use: shardWorker, Short: "run a shard for --pods", Hidden: true, Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return runShard(cmd.Context(), std) },
+	}
+}
+
+// runShard reads a podTask, and prints its results.
+func runShard(ctx context.Context, std cmdline.Stdio) error {
+	var in podTask
+	if err := json.NewDecoder(std.In).Decode(&in); err != nil {
+		return fmt.Errorf("read the task: %w", err)
+	}
+	if in.Kit == nil || in.Task == nil || len(in.Task.Spec.Sources) == 0 {
+		return errors.New("read the task: it is not whole")
+	}
+	t := in.Task
+	pool := in.Kit.Open(&t.Spec, cmdline.Itself)
+	defer pool.Close()
+	return t.Do(ctx, runtime.GOMAXPROCS(0), func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
+		book := record.New(record.Run{File: t.File, Peers: t.Peers, Runner: sim.RunnerName, Seed: spec.Seed})
+		_, _, err := pool.Run(ctx, spec, book)
+		return simulated(book, err)
+	}, std.Out)
+}
