@@ -139,3 +139,17 @@ func TestTaskRefusesOtherRuns(t *testing.T) {
 		t.Errorf("got error %v, want %v", err, errOtherRuns)
 	}
 }
+
+func TestTaskRefusesToPassASeedThatBroke(t *testing.T) {
+	t.Parallel()
+	g := gather(t, config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
+		return nil, &sim.BrokenError{Seed: seed, Why: "panic: no"}
+	}), 1)
+	_, err := doTask(t, g, 0, func(context.Context, *sim.Spec) (*record.Run, error) { return passed(), nil })
+	if !errors.Is(err, errOtherRuns) {
+		t.Errorf("a machine where it passes: got error %v, want %v", err, errOtherRuns)
+	}
+	if _, err := doTask(t, g, 0, g.e.cfg.Run); err != nil {
+		t.Errorf("a machine where it also breaks: %v", err)
+	}
+}

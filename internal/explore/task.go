@@ -41,14 +41,12 @@ var errOtherRuns = errors.New("its peerlab simulates the same seed differently")
 // Do runs the seeds of the task. It writes its results so far to out from time to time, for Gathering.Follow.
 func (t *Task) Do(ctx context.Context, jobs int, run Runner, out io.Writer) error {
 	e := t.explorer(jobs, run)
-	if t.Probe != "" {
-		got, err := e.probe(ctx)
-		if err != nil {
-			return err
-		}
-		if got != t.Probe {
-			return errOtherRuns
-		}
+	got, err := e.probe(ctx)
+	if err != nil {
+		return err
+	}
+	if got != t.Probe {
+		return errOtherRuns
 	}
 	results := json.NewEncoder(out)
 	var reported time.Time
