@@ -21,10 +21,10 @@ type Gathering struct {
 	probe string
 
 	mu      sync.Mutex
-	e       *explorer       // guarded by mu; its findings only count the runs, for the progress
-	started bool            // guarded by mu; whether a shard has begun
-	shards  []gathered      // guarded by mu
-	known   map[string]bool // guarded by mu; the keys of the failures that Config.Found has received
+	e       *explorer         // guarded by mu; its findings only count the runs, for the progress
+	started bool              // guarded by mu; whether a shard has begun
+	shards  []gathered        // guarded by mu
+	known   map[string]uint64 // guarded by mu; by key, a seed of each failure that Config.Found has received
 }
 
 // gathered is what all attempts at one shard have reported.
@@ -35,7 +35,7 @@ type gathered struct {
 
 // Gather splits a search into shards. It runs the first seed, which each machine must repeat exactly.
 func Gather(ctx context.Context, cfg Config, shards int) (*Gathering, error) {
-	g := &Gathering{e: newExplorer(cfg), shards: make([]gathered, shards), known: map[string]bool{}}
+	g := &Gathering{e: newExplorer(cfg), shards: make([]gathered, shards), known: map[string]uint64{}}
 	var err error
 	g.probe, err = g.e.probe(ctx)
 	return g, err
@@ -91,8 +91,8 @@ func (g *Gathering) add(to *gathered, s *shardFile) error {
 		to.best = *s
 	}
 	for _, group := range s.Groups {
-		if group.Result != record.Empty && !g.known[group.Key] {
-			g.known[group.Key] = true
+		if group.Result != record.Empty && g.known[group.Key] == 0 {
+			g.known[group.Key] = group.Seeds[0]
 			cfg.Found(group.group())
 		}
 	}
@@ -134,5 +134,16 @@ func (g *Gathering) Finish(ctx context.Context, ended error) (*Findings, error) 
 		ended = nil
 	}
 	m.end(ctx, ended == nil)
-	return &m.found, errors.Join(ended, context.Cause(ctx))
+	return &m.found, errors.Join(ended, context.Cause(ctx), g.checkKnown(&m.found))
+}
+
+// checkKnown returns an error if only a lost attempt has seen a failure. The search must not pass then.
+func (g *Gathering) checkKnown(found *Findings) error {
+	groups := slices.Concat(found.Groups, found.Unjudged)
+	for _, key := range slices.Sorted(maps.Keys(g.known)) {
+		if !slices.ContainsFunc(groups, func(group *Group) bool { return group.key == key }) {
+			return fmt.Errorf("seed %d has failed only on a machine that was then lost; try it with --seeds %[1]d..%[1]d", g.known[key])
+		}
+	}
+	return nil
 }

@@ -153,3 +153,18 @@ func TestTaskRefusesToPassASeedThatBroke(t *testing.T) {
 		t.Errorf("a machine where it also breaks: %v", err)
 	}
 }
+
+func TestFailureOfALostShardIsNoPass(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		cfg := failsOnce(t, 3)
+		g := gather(t, cfg, 1)
+		_ = attempt(t, g, 0, cfg.Run, 4)
+		if err := attempt(t, g, 0, failsOnce(t, 0).Run, math.MaxInt); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := g.Finish(t.Context(), nil); err == nil || !strings.HasPrefix(err.Error(), "seed 3 has failed only") {
+			t.Errorf("got error %v, want one about seed 3", err)
+		}
+	})
+}

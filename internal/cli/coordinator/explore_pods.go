@@ -27,7 +27,7 @@ const (
 	mostPods = 10_000
 	// shardWorker is the hidden command that runs a shard in a pod.
 	shardWorker = "shard-worker"
-	imageAdvice = "--image needs the same version of peerlab as this machine, built with the tag peerlab_guest, as in its Dockerfile"
+	imageAdvice = "help: --image needs the same version of peerlab as this machine, built with the tag peerlab_guest, as in its Dockerfile"
 )
 
 // podFlags are the flags of --runner kubernetes that also work with --pods.

@@ -84,7 +84,7 @@ func (f *exploreFlags) show(found *explore.Findings, cut bool) (r *searchResult,
 	if found.Starved() {
 		_, _ = fmt.Fprintf(f.std.Out, "warning: %d%% of the seeds had nothing to judge; %s\n", 100*found.Empty/found.Runs, f.starvedAdvice())
 	}
-	if f.explore.For > 0 && found.Complete && f.shard == "" {
+	if f.explore.For > 0 && found.Complete && f.shard == "" && f.merge == "" && f.pods == 0 { // shards leave gaps
 		_, _ = fmt.Fprintf(f.std.Out, "to search the same seeds again, replace --for with --seeds %d..%d\n", found.First, found.Last)
 	}
 	ran := command.Duration(found.Virtual) + " of virtual time"

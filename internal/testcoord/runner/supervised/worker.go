@@ -34,8 +34,8 @@ func (w *Worker) Send(ctx context.Context, file string) (string, error) {
 	return path.Join(w.machine.hello.GetFiles(), name), err
 }
 
-// RunItself runs the peerlab of the worker with some input, until read returns. read receives its output. The
-// end of the process is an error for read, because the output must say when it is whole.
+// RunItself runs the peerlab of the worker with some input, until read returns. read receives its output, and
+// must know where that ends. If the process ends earlier, read gets an error, never io.EOF.
 func (w *Worker) RunItself(ctx context.Context, args []string, in []byte, read func(io.Reader) error) error {
 	var following sync.WaitGroup
 	defer following.Wait()
