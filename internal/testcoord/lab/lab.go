@@ -148,7 +148,7 @@ func (l Lab) Run(ctx context.Context, j *runner.Job) (err error) {
 	run.Coordinator = l.Reach(server.Addr(), true)
 	err = l.Machines.Open(ctx, Plan{
 		Bootstrap: run.Bootstrap, Coordinator: run.Coordinator, Group: run.Group, Bound: server.Addr(), Own: own,
-		SecurityArgs: program.ListenerArgs(j.Secrets),
+		SecurityArgs: SecurityArgs(j.Secrets),
 		SharedArgs: func(secrets daemon.SecurityConfig, wait time.Duration) []string {
 			return program.SharedArgs(j.Suite.Program, run, secrets, wait)
 		},
@@ -212,9 +212,7 @@ func (l *Lab) options(j *runner.Job, peers program.Program, run *program.Run) su
 
 // server returns the gRPC server to which peers attach.
 func (l *Lab) server(j *runner.Job, c *suite.Coordinator) *daemon.Server {
-	server := daemon.NewServer(daemon.ServerConfig{
-		Role: "coordinator", Name: "coordinator", Network: l.Coordinator.Network, Security: j.Security, Events: event.New("coordinator", event.Keep), Log: j.Log,
-	})
+	server := NewServer(j.Setup, l.Coordinator.Network)
 	testcoordv1.RegisterCoordinatorServiceServer(server, c)
 	faultv1.RegisterFaultServiceServer(server, crew.FaultService{Crew: c.Crew})
 	if l.Register != nil {
@@ -222,6 +220,17 @@ func (l *Lab) server(j *runner.Job, c *suite.Coordinator) *daemon.Server {
 	}
 	return server
 }
+
+// NewServer returns the gRPC server of a coordinator, without services.
+func NewServer(s *runner.Setup, on network.Network) *daemon.Server {
+	return daemon.NewServer(daemon.ServerConfig{
+		Role: "coordinator", Name: "coordinator", Network: on, Security: s.Security,
+		Events: event.New("coordinator", event.Keep), Log: s.Log,
+	})
+}
+
+// SecurityArgs returns the flags that give a peer or a supervisor these secrets.
+func SecurityArgs(secrets daemon.SecurityConfig) []string { return program.ListenerArgs(secrets) }
 
 // nearby returns the address at which this machine can reach its own server that is bound to addr.
 func nearby(addr string) string {

@@ -14,10 +14,9 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/daemon"
-	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/supervisor"
-	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/runner"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
@@ -68,10 +67,7 @@ func NewWorkers(names []string, work Work) *Workers {
 func (all *Workers) Start(ctx context.Context, s *runner.Setup) (addr string, err error) {
 	all.setup = s
 	all.job, all.end = context.WithCancelCause(ctx)
-	all.server = daemon.NewServer(daemon.ServerConfig{
-		Role: "coordinator", Name: "coordinator", Network: network.System(), Security: s.Security,
-		Events: event.New("coordinator", event.Keep), Log: s.Log,
-	})
+	all.server = lab.NewServer(s, network.System())
 	supervisorv1.RegisterSupervisorServiceServer(all.server, all)
 	if err := all.server.Start(ctx, s.Listen); err != nil {
 		return "", fmt.Errorf("coordinator: %w", err)
@@ -84,7 +80,7 @@ func (all *Workers) Start(ctx context.Context, s *runner.Setup) (addr string, er
 func (all *Workers) Launch(addr, folder string) (files map[string][]byte, args []string) {
 	files, secrets := secretFiles(all.setup, folder)
 	args = []string{"--supervise", "--coordinator", addr, "--coordinator-timeout", attachWithin.String()}
-	return files, append(args, program.ListenerArgs(secrets)...)
+	return files, append(args, lab.SecurityArgs(secrets)...)
 }
 
 // Close ends the job, and waits for all calls of its Work.
