@@ -56,9 +56,22 @@ func Explain(file string, err error) error {
 		}
 		return fmt.Errorf("there is no program %s", file)
 	case errors.Is(err, fs.ErrPermission):
+		if info, err := os.Stat(file); errors.Is(err, fs.ErrPermission) || err == nil && info.Mode()&0o111 != 0 && !info.IsDir() {
+			return &DeniedError{file, os.Getuid()}
+		}
 		return fmt.Errorf("%s is not executable; run: chmod +x %[1]s", file)
 	case errors.Is(err, syscall.ENOEXEC):
 		return fmt.Errorf("%s is neither a program for this machine nor a script; build it for this system and processor", file)
 	}
 	return err
+}
+
+// DeniedError is returned for a program that only other users may run.
+type DeniedError struct {
+	File string
+	User int
+}
+
+func (e *DeniedError) Error() string {
+	return fmt.Sprintf("the user %d may not run %s; check the owners and modes of the file and its folders", e.User, e.File)
 }

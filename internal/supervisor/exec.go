@@ -127,19 +127,31 @@ func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 	case restricted:
 		return nil, forbidden("run %s", line[0])
 	}
+	folder, i := m.Hello.GetFolder(), m.settings()
+	if i != nil {
+		folder = i.folder
+		if err := os.Chdir(folder); err != nil { // for Locate; Wipe may have made the folder anew
+			return nil, err
+		}
+	}
 	file, err := proctree.Locate(line[0])
 	if err != nil {
 		return nil, err
 	}
 	cmd := proctree.Command(file, line[1:]...)
-	cmd.Dir, cmd.Env = m.Hello.GetFolder(), env
+	cmd.Dir, cmd.Env = folder, env
 	return cmd, m.makeFolder()
 }
 
 // environment returns the variables of a process. A restricted supervisor takes only the gossip profile
 // of a service from the coordinator, and fills in its own addresses, folder and secrets.
 func (m *machine) environment(asked []string) ([]string, error) {
-	env := os.Environ()
+	m.mu.Lock()
+	env := append(os.Environ(), m.direct...)
+	m.mu.Unlock()
+	if i := m.settings(); i != nil {
+		env = append(env, "HOME="+i.Home)
+	}
 	if !m.Hello.GetRestricted() {
 		return append(env, asked...), nil
 	}
@@ -208,10 +220,20 @@ func (m *machine) start(cmd *exec.Cmd, s *supervisorv1.Start) (uint64, *proctree
 	if cmd.Dir != "" { // peerlab's own program stays in its process group, and starts faster without a keeper
 		opt.Itself = m.Itself
 	}
+	if i := m.settings(); i != nil {
+		opt.User, opt.Stop = &i.User, i.stop
+		if opt.Mode == proctree.Daemon { // a container ends with its first process
+			opt.Mode = proctree.Foreground
+		}
+	}
 	file := cmd.Path
 	tree, err := proctree.Start(cmd, opt)
 	if err != nil {
-		return 0, nil, proctree.Explain(file, err)
+		err = proctree.Explain(file, err)
+		if denied, ok := errors.AsType[*proctree.DeniedError](err); ok && opt.User != nil {
+			denied.User = opt.User.ID
+		}
+		return 0, nil, err
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -42,3 +42,10 @@ func AsInit() (code int, first bool, err error) {
 		}
 	}
 }
+
+// ownsContainer reports whether AsInit has started this process.
+func ownsContainer() bool {
+	first, err := os.Readlink("/proc/1/exe")
+	self, _ := os.Executable() // "" after an error
+	return os.Getppid() == 1 && err == nil && first == self
+}

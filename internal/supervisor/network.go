@@ -3,12 +3,7 @@ package supervisor
 import (
 	"context"
 	"errors"
-	"fmt"
-	"maps"
 	"net"
-	"net/netip"
-	"os"
-	"slices"
 	"strings"
 
 	"google.golang.org/grpc/codes"
@@ -18,55 +13,6 @@ import (
 	"peerlab.example/peerlab/internal/supervisor/kernel"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
-
-// SetPeers implements MachineService.
-func (m *machine) SetPeers(_ context.Context, r *supervisorv1.SetPeersRequest) (*supervisorv1.SetPeersResponse, error) {
-	peers := map[string]netip.AddrPort{}
-	for name, host := range r.GetPeers() {
-		ip, err := netip.ParseAddr(host)
-		if err != nil {
-			return nil, status.Errorf(codes.InvalidArgument, "address of %s: %v", name, err)
-		}
-		peers[name] = netip.AddrPortFrom(ip, 0)
-	}
-	answer := &supervisorv1.SetPeersResponse{}
-	if r.GetKernel() {
-		if !m.Container {
-			return nil, status.Error(codes.PermissionDenied, "its supervisor changes the network only in a container")
-		}
-		cannotDrop, cannotDelay := kernel.Probe()
-		if cannotDrop != nil {
-			return nil, cannotDrop
-		}
-		if err := addHosts(peers); err != nil {
-			return nil, fmt.Errorf("add the names of the peers: %w", err)
-		}
-		if cannotDelay != nil {
-			answer.CannotDelay = cannotDelay.Error()
-		}
-		if at, err := net.ResolveTCPAddr("tcp", r.GetBootstrap()); err == nil { // fails for a URL or a list
-			peers[network.Bootstrap] = netip.AddrPortFrom(at.AddrPort().Addr().Unmap(), at.AddrPort().Port())
-		}
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.peers, m.kernel = peers, r.GetKernel()
-	return answer, nil
-}
-
-// addHosts lets all programs look up the names of peers.
-func addHosts(peers map[string]netip.AddrPort) error {
-	var lines []byte
-	for _, name := range slices.Sorted(maps.Keys(peers)) {
-		lines = fmt.Appendln(lines, peers[name].Addr(), name)
-	}
-	file, err := os.OpenFile("/etc/hosts", os.O_APPEND|os.O_WRONLY, 0)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(append([]byte("\n"), lines...))
-	return errors.Join(err, file.Close())
-}
 
 // SetFaults implements MachineService.
 func (m *machine) SetFaults(_ context.Context, r *supervisorv1.SetFaultsRequest) (*supervisorv1.SetFaultsResponse, error) {

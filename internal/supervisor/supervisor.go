@@ -11,6 +11,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"os/exec"
 	"runtime"
 	"sync"
@@ -20,6 +21,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"peerlab.example/peerlab/internal/proctree"
+	"peerlab.example/peerlab/internal/supervisor/snapshot"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
@@ -57,6 +59,18 @@ type machine struct {
 	trees  map[uint64]*proctree.Tree // guarded by mu
 	peers  map[string]netip.AddrPort // guarded by mu; see kernel.Set
 	kernel bool                      // guarded by mu; whether it makes faults
+
+	// SetPeers may set these fields. They are guarded by mu.
+	image    *image
+	snapshot *snapshot.Snapshot
+	direct   []string // variables that keep requests to peers away from proxies
+}
+
+// settings returns the settings of the image, or nil if programs run without them.
+func (m *machine) settings() *image {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.image
 }
 
 // Run obeys the coordinator until the run ends, the coordinator is lost, or ctx ends. Then it kills all
@@ -70,6 +84,10 @@ func Run(ctx context.Context, coordinator grpc.ClientConnInterface, c Config) er
 	}
 	c.Hello.Os, c.Hello.Arch, c.Hello.Files = runtime.GOOS, runtime.GOARCH, c.files()
 	c.Hello.TakesCopies = !c.Hello.GetRestricted()
+	if c.Container {
+		c.Hello.Hostname, _ = os.Hostname() // "" after an error
+		c.Hello.OtherHosts = otherAddresses(c.Hello.GetHost())
+	}
 	_ = stream.Send(&supervisorv1.ConnectRequest{Hello: c.Hello}) // Recv returns the reason of a failure
 	if _, err := stream.Recv(); err != nil {
 		return err

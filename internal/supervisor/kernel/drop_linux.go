@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"net/netip"
 	"os"
 	"slices"
@@ -17,7 +18,7 @@ import (
 	"peerlab.example/peerlab/internal/netns/flow"
 )
 
-const dropModules = "the modules nf_tables, with the family inet, and nft_numgen"
+const dropModules = "the module nf_tables, with the family inet"
 
 // beforeFragments is a priority before the kernel joins fragments, so that each one can be lost.
 const beforeFragments = -450
@@ -45,15 +46,14 @@ func setDrops(s shapes) error {
 // withoutTables are the errors of a process that cannot have made a table.
 var withoutTables = []error{os.ErrPermission, unix.EPROTONOSUPPORT, unix.EOPNOTSUPP, unix.EINVAL}
 
-// probeDrops adds and removes a table in one transaction, so no packet meets it.
-func probeDrops() error {
+// probeDrops adds and removes a table for a flow in one transaction, so no packet meets it.
+func probeDrops(f flow.Flow) error {
 	c, _, err := dialTables()
 	if err != nil {
 		return explain(err, dropModules)
 	}
 	table := &nftables.Table{Name: "peerlab-probe", Family: nftables.TableFamilyINet}
-	loss := shape{host: netip.IPv4Unspecified(), matches: matches[flow.Packets], flow: flow.Flow{Loss: 0.5}}
-	addTable(c, table, shapes{received: []shape{loss}})
+	addTable(c, table, shapes{received: probeShapes(f)})
 	c.DelTable(table)
 	return flush(c)
 }
@@ -103,7 +103,6 @@ func addTable(c *nftables.Conn, table *nftables.Table, s shapes) {
 
 // verdicts returns the ends of the rules for a flow. The last one keeps later shapes from applying.
 func verdicts(f flow.Flow) [][]expr.Any {
-	const million = 1_000_000
 	drop, accept := &expr.Verdict{Kind: expr.VerdictDrop}, &expr.Verdict{Kind: expr.VerdictAccept}
 	switch {
 	case f.Drop:
@@ -112,9 +111,8 @@ func verdicts(f flow.Flow) [][]expr.Any {
 		return [][]expr.Any{{accept}}
 	}
 	return [][]expr.Any{{
-		&expr.Numgen{Register: 1, Type: unix.NFT_NG_RANDOM, Modulus: million},
-		&expr.Byteorder{SourceRegister: 1, DestRegister: 1, Op: expr.ByteorderHton, Len: 4, Size: 4},
-		&expr.Cmp{Op: expr.CmpOpLt, Register: 1, Data: binary.BigEndian.AppendUint32(nil, uint32(f.Loss*million))},
+		&expr.Meta{Key: expr.MetaKeyPRANDOM, Register: 1}, // 32 bits; unlike numgen, this needs no module
+		&expr.Cmp{Op: expr.CmpOpLte, Register: 1, Data: binary.BigEndian.AppendUint32(nil, uint32(f.Loss*math.MaxUint32))},
 		drop,
 	}, {accept}}
 }

@@ -11,8 +11,8 @@ import (
 )
 
 // Set replaces the faults of this network namespace, which belongs to the peer self. peers has the
-// addresses of all peers with port 0, and may have network.Bootstrap with its port. Rules affect no
-// other address, and no other port of the bootstrap service's host.
+// addresses of all peers with port 0, and may have network.Bootstrap with its port. See Alias for further
+// addresses. Rules affect no other address, and no other port of the bootstrap service's host.
 //
 // Rules combine as in package netns. A partition has no gap while it is replaced. Packets that wait
 // in a queue are lost if any queue of their direction changes. No latency exceeds 4 minutes. If the
@@ -40,10 +40,6 @@ func Set(self string, peers map[string]netip.AddrPort, rules []network.Rule) err
 }
 
 func drops(r network.Rule) bool { return r.Kind == network.Partition || r.Kind == network.Loss }
-
-// Probe says why this process cannot drop packets, and why it cannot delay them; nil if it can.
-// It does not disturb any traffic.
-func Probe() (drop, delay error) { return probeDrops(), checkQueue(network.Latency) }
 
 // explain adds a remedy to an error of the kernel. modules are those that the failed step needs.
 func explain(err error, modules string) error {

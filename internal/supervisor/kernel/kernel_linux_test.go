@@ -161,6 +161,24 @@ func TestStrangers(t *testing.T) {
 	})
 }
 
+// TestFurtherAddress checks that a partition also stops packets from the second address of a peer.
+func TestFurtherAddress(t *testing.T) {
+	t.Parallel()
+	bothFamilies(t, func(t *testing.T, l *lab) {
+		alice, bob := l.hosts["alice"], l.hosts["bob"]
+		l.peers[Alias("alice", alice.spare.String())] = netip.AddrPortFrom(alice.spare, 0)
+		p := alice.sockets(alice.spare, bob, bob.addr)
+		p.ping()
+		must(t, l.set("partition alice | bob"))
+		must(t, p.send([]byte("cut")))
+		must(t, l.set())
+		must(t, p.send([]byte("new")))
+		if got, err := p.await(3); string(got) != "new" {
+			t.Errorf("got %q and error %v, want only the packet after the partition", got, err)
+		}
+	})
+}
+
 func TestShareOfLoss(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, "10.213.0.0")
@@ -229,7 +247,7 @@ func wantError(t *testing.T, err error, want string) {
 func TestWithoutNetem(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, "10.213.0.0")
-	delay := l.hosts["alice"].do(func() error { _, delay := Probe(); return delay })
+	delay := l.tryNetem()
 	if delay == nil {
 		t.Skip("this kernel has netem")
 	}
@@ -248,7 +266,8 @@ func TestWithoutRights(t *testing.T) {
 		must(t, l.hosts[name].do(func() error {
 			var none [2]unix.CapUserData // only this thread loses its capabilities
 			err := unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &none[0])
-			drop, delay = Probe()
+			lacks := Probe(true)
+			drop, delay = lacks[network.Partition], lacks[network.Latency]
 			return err
 		}))
 	}

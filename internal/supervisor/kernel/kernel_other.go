@@ -19,5 +19,5 @@ func Set(_ string, _ map[string]netip.AddrPort, rules []network.Rule) error {
 	return errNotLinux
 }
 
-// Probe says that only Linux can drop and delay packets.
-func Probe() (drop, delay error) { return errNotLinux, errNotLinux }
+// Probe finds nothing, because containers have Linux.
+func Probe(bool) map[network.FaultKind]error { return nil }

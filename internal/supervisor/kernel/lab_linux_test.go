@@ -139,7 +139,7 @@ func newLab(t *testing.T, base string) *lab {
 
 // tryNetem returns an error if the kernel lacks netem.
 func (l *lab) tryNetem() error {
-	return l.hosts["alice"].do(func() error { _, delay := Probe(); return delay })
+	return l.hosts["alice"].do(func() error { return Probe(false)[network.Latency] })
 }
 
 func parse(t *testing.T, texts ...string) (rules []network.Rule) {
@@ -156,7 +156,7 @@ func parse(t *testing.T, texts ...string) (rules []network.Rule) {
 func (l *lab) set(texts ...string) (err error) {
 	rules := parse(l.t, texts...)
 	if slices.ContainsFunc(rules, drops) {
-		need.Provided(l.t, l.hosts[network.Bootstrap].do(probeDrops))
+		need.Provided(l.t, l.hosts[network.Bootstrap].do(func() error { return Probe(false)[network.Loss] }))
 	}
 	for _, name := range names {
 		err = errors.Join(err, l.hosts[name].do(func() error { return Set(name, l.peers, rules) }))

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -42,11 +43,17 @@ type shape struct {
 // shapes has the shapes of both directions.
 type shapes struct{ sent, received []shape }
 
+// links returns the faults to the peer with a key, and from it. The key may be an Alias.
+func links(rules []network.Rule, self, key string) (to, from flow.Link) {
+	name, _, _ := strings.Cut(key, "/")
+	return flow.Between(rules, self, name), flow.Between(rules, name, self)
+}
+
 // dropShapes returns the packets that self drops. It drops its own packets only on their way to the
 // bootstrap service. TCP does not tell the program about that.
 func dropShapes(self string, peers map[string]netip.AddrPort, rules []network.Rule) (s shapes) {
 	for _, name := range slices.Sorted(maps.Keys(peers)) {
-		to, from := flow.Between(rules, self, name), flow.Between(rules, name, self)
+		to, from := links(rules, self, name)
 		if name == network.Bootstrap {
 			s.addService(peers[name], to[flow.RPC], from[flow.RPC])
 		} else {
@@ -59,7 +66,7 @@ func dropShapes(self string, peers map[string]netip.AddrPort, rules []network.Ru
 // queueShapes returns the packets that wait in the queues of self.
 func queueShapes(self string, peers map[string]netip.AddrPort, rules []network.Rule) (s shapes) {
 	for _, name := range slices.Sorted(maps.Keys(peers)) {
-		to, from := flow.Between(rules, self, name), flow.Between(rules, name, self)
+		to, from := links(rules, self, name)
 		var copies flow.Link
 		for lane := range to {
 			copies[lane].Duplicate = from[lane].Duplicate
@@ -108,7 +115,7 @@ func peerShapes(host netip.Addr, link flow.Link) (all []shape) {
 func checkAddresses(self string, peers map[string]netip.AddrPort, rules []network.Rule) error {
 	names := slices.Sorted(maps.Keys(peers))
 	for _, other := range names {
-		if flow.Between(rules, self, other) == (flow.Link{}) && flow.Between(rules, other, self) == (flow.Link{}) {
+		if to, from := links(rules, self, other); to == (flow.Link{}) && from == (flow.Link{}) {
 			continue
 		}
 		for _, name := range []string{self, other} {

@@ -249,7 +249,10 @@ type Hello struct {
 	Files   string   `protobuf:"bytes,10,opt,name=files,proto3" json:"files,omitempty"`
 	Secrets *Secrets `protobuf:"bytes,11,opt,name=secrets,proto3" json:"secrets,omitempty"`
 	// Whether PutFile knows the fields mode, folder and for_peer. Older supervisors ignore them.
-	TakesCopies   bool `protobuf:"varint,12,opt,name=takes_copies,json=takesCopies,proto3" json:"takes_copies,omitempty"`
+	TakesCopies bool `protobuf:"varint,12,opt,name=takes_copies,json=takesCopies,proto3" json:"takes_copies,omitempty"`
+	// In a container: its host name, and further addresses at which the others reach it, such as for IPv6.
+	Hostname      string   `protobuf:"bytes,13,opt,name=hostname,proto3" json:"hostname,omitempty"`
+	OtherHosts    []string `protobuf:"bytes,14,rep,name=other_hosts,json=otherHosts,proto3" json:"other_hosts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -366,6 +369,20 @@ func (x *Hello) GetTakesCopies() bool {
 		return x.TakesCopies
 	}
 	return false
+}
+
+func (x *Hello) GetHostname() string {
+	if x != nil {
+		return x.Hostname
+	}
+	return ""
+}
+
+func (x *Hello) GetOtherHosts() []string {
+	if x != nil {
+		return x.OtherHosts
+	}
+	return nil
 }
 
 // Secrets has the paths of files on the machine. Each may be empty.
@@ -1049,7 +1066,9 @@ func (*WipeRequest) Descriptor() ([]byte, []int) {
 }
 
 type WipeResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Whether all files of the container are as they were at SetPeers.
+	Whole         bool `protobuf:"varint,1,opt,name=whole,proto3" json:"whole,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1084,15 +1103,29 @@ func (*WipeResponse) Descriptor() ([]byte, []int) {
 	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{14}
 }
 
+func (x *WipeResponse) GetWhole() bool {
+	if x != nil {
+		return x.Whole
+	}
+	return false
+}
+
 type SetPeersRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// IP addresses by name.
 	Peers map[string]string `protobuf:"bytes,1,rep,name=peers,proto3" json:"peers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// host:port of the bootstrap service.
+	// host:port of the bootstrap service, or empty if the programs do not use it.
 	Bootstrap string `protobuf:"bytes,2,opt,name=bootstrap,proto3" json:"bootstrap,omitempty"`
 	// Whether the kernel will make faults, and all programs must be able to look up the names. That needs
 	// a container with root and NET_ADMIN.
-	Kernel        bool `protobuf:"varint,3,opt,name=kernel,proto3" json:"kernel,omitempty"`
+	Kernel bool `protobuf:"varint,3,opt,name=kernel,proto3" json:"kernel,omitempty"`
+	// The peer of each address in Hello.other_hosts, and of each host name that is not the name of its peer.
+	OtherHosts map[string]string `protobuf:"bytes,4,rep,name=other_hosts,json=otherHosts,proto3" json:"other_hosts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Hostnames  map[string]string `protobuf:"bytes,5,rep,name=hostnames,proto3" json:"hostnames,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Set if programs must run as they would in a container of their own. That needs root.
+	Image *Image `protobuf:"bytes,6,opt,name=image,proto3" json:"image,omitempty"`
+	// Whether Wipe may follow. A supervisor in a container then notes all files.
+	WillWipe      bool `protobuf:"varint,7,opt,name=will_wipe,json=willWipe,proto3" json:"will_wipe,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1148,10 +1181,42 @@ func (x *SetPeersRequest) GetKernel() bool {
 	return false
 }
 
+func (x *SetPeersRequest) GetOtherHosts() map[string]string {
+	if x != nil {
+		return x.OtherHosts
+	}
+	return nil
+}
+
+func (x *SetPeersRequest) GetHostnames() map[string]string {
+	if x != nil {
+		return x.Hostnames
+	}
+	return nil
+}
+
+func (x *SetPeersRequest) GetImage() *Image {
+	if x != nil {
+		return x.Image
+	}
+	return nil
+}
+
+func (x *SetPeersRequest) GetWillWipe() bool {
+	if x != nil {
+		return x.WillWipe
+	}
+	return false
+}
+
 type SetPeersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Why the kernel cannot delay packets, or empty.
-	CannotDelay   string `protobuf:"bytes,1,opt,name=cannot_delay,json=cannotDelay,proto3" json:"cannot_delay,omitempty"`
+	// Why the kernel cannot delay packets, or empty. Older supervisors set only this field.
+	CannotDelay string `protobuf:"bytes,1,opt,name=cannot_delay,json=cannotDelay,proto3" json:"cannot_delay,omitempty"`
+	// The reason for each kind of fault that the kernel cannot make, such as "loss".
+	Lacks map[string]string `protobuf:"bytes,2,rep,name=lacks,proto3" json:"lacks,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Whether it has used SetPeersRequest.image.
+	RunsImage     bool `protobuf:"varint,3,opt,name=runs_image,json=runsImage,proto3" json:"runs_image,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1193,6 +1258,83 @@ func (x *SetPeersResponse) GetCannotDelay() string {
 	return ""
 }
 
+func (x *SetPeersResponse) GetLacks() map[string]string {
+	if x != nil {
+		return x.Lacks
+	}
+	return nil
+}
+
+func (x *SetPeersResponse) GetRunsImage() bool {
+	if x != nil {
+		return x.RunsImage
+	}
+	return false
+}
+
+// Image has the settings of an image that do not reach the supervisor by themselves.
+type Image struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in a Dockerfile. The defaults are root and SIGTERM.
+	User       string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	StopSignal string `protobuf:"bytes,2,opt,name=stop_signal,json=stopSignal,proto3" json:"stop_signal,omitempty"`
+	// The file that "peerlab note-user" has written. It replaces user.
+	UserFile      string `protobuf:"bytes,3,opt,name=user_file,json=userFile,proto3" json:"user_file,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Image) Reset() {
+	*x = Image{}
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Image) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Image) ProtoMessage() {}
+
+func (x *Image) ProtoReflect() protoreflect.Message {
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Image.ProtoReflect.Descriptor instead.
+func (*Image) Descriptor() ([]byte, []int) {
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *Image) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *Image) GetStopSignal() string {
+	if x != nil {
+		return x.StopSignal
+	}
+	return ""
+}
+
+func (x *Image) GetUserFile() string {
+	if x != nil {
+		return x.UserFile
+	}
+	return ""
+}
+
 type SetFaultsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// As in the console, such as "partition alice | bob".
@@ -1203,7 +1345,7 @@ type SetFaultsRequest struct {
 
 func (x *SetFaultsRequest) Reset() {
 	*x = SetFaultsRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1215,7 +1357,7 @@ func (x *SetFaultsRequest) String() string {
 func (*SetFaultsRequest) ProtoMessage() {}
 
 func (x *SetFaultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1228,7 +1370,7 @@ func (x *SetFaultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFaultsRequest.ProtoReflect.Descriptor instead.
 func (*SetFaultsRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{17}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetFaultsRequest) GetRules() []string {
@@ -1246,7 +1388,7 @@ type SetFaultsResponse struct {
 
 func (x *SetFaultsResponse) Reset() {
 	*x = SetFaultsResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1258,7 +1400,7 @@ func (x *SetFaultsResponse) String() string {
 func (*SetFaultsResponse) ProtoMessage() {}
 
 func (x *SetFaultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1271,7 +1413,7 @@ func (x *SetFaultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFaultsResponse.ProtoReflect.Descriptor instead.
 func (*SetFaultsResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{18}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{19}
 }
 
 var File_peerlab_supervisor_v1_supervisor_proto protoreflect.FileDescriptor
@@ -1283,7 +1425,7 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x05hello\x18\x01 \x01(\v2\x1c.peerlab.supervisor.v1.HelloR\x05hello\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\"%\n" +
 	"\x0fConnectResponse\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data\"\xc2\x02\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\"\xff\x02\n" +
 	"\x05Hello\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02os\x18\x02 \x01(\tR\x02os\x12\x12\n" +
@@ -1299,7 +1441,10 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x05files\x18\n" +
 	" \x01(\tR\x05files\x128\n" +
 	"\asecrets\x18\v \x01(\v2\x1e.peerlab.supervisor.v1.SecretsR\asecrets\x12!\n" +
-	"\ftakes_copies\x18\f \x01(\bR\vtakesCopies\"\x88\x01\n" +
+	"\ftakes_copies\x18\f \x01(\bR\vtakesCopies\x12\x1a\n" +
+	"\bhostname\x18\r \x01(\tR\bhostname\x12\x1f\n" +
+	"\vother_hosts\x18\x0e \x03(\tR\n" +
+	"otherHosts\"\x88\x01\n" +
 	"\aSecrets\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x12\n" +
 	"\x04cert\x18\x02 \x01(\tR\x04cert\x12\x10\n" +
@@ -1339,18 +1484,42 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x06folder\x18\x04 \x01(\bR\x06folder\x12\x19\n" +
 	"\bfor_peer\x18\x05 \x01(\bR\aforPeer\"\x11\n" +
 	"\x0fPutFileResponse\"\r\n" +
-	"\vWipeRequest\"\x0e\n" +
-	"\fWipeResponse\"\xca\x01\n" +
+	"\vWipeRequest\"$\n" +
+	"\fWipeResponse\x12\x14\n" +
+	"\x05whole\x18\x01 \x01(\bR\x05whole\"\xc6\x04\n" +
 	"\x0fSetPeersRequest\x12G\n" +
 	"\x05peers\x18\x01 \x03(\v21.peerlab.supervisor.v1.SetPeersRequest.PeersEntryR\x05peers\x12\x1c\n" +
 	"\tbootstrap\x18\x02 \x01(\tR\tbootstrap\x12\x16\n" +
-	"\x06kernel\x18\x03 \x01(\bR\x06kernel\x1a8\n" +
+	"\x06kernel\x18\x03 \x01(\bR\x06kernel\x12W\n" +
+	"\vother_hosts\x18\x04 \x03(\v26.peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntryR\n" +
+	"otherHosts\x12S\n" +
+	"\thostnames\x18\x05 \x03(\v25.peerlab.supervisor.v1.SetPeersRequest.HostnamesEntryR\thostnames\x122\n" +
+	"\x05image\x18\x06 \x01(\v2\x1c.peerlab.supervisor.v1.ImageR\x05image\x12\x1b\n" +
+	"\twill_wipe\x18\a \x01(\bR\bwillWipe\x1a8\n" +
 	"\n" +
 	"PeersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"5\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +
+	"\x0fOtherHostsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a<\n" +
+	"\x0eHostnamesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd8\x01\n" +
 	"\x10SetPeersResponse\x12!\n" +
-	"\fcannot_delay\x18\x01 \x01(\tR\vcannotDelay\"(\n" +
+	"\fcannot_delay\x18\x01 \x01(\tR\vcannotDelay\x12H\n" +
+	"\x05lacks\x18\x02 \x03(\v22.peerlab.supervisor.v1.SetPeersResponse.LacksEntryR\x05lacks\x12\x1d\n" +
+	"\n" +
+	"runs_image\x18\x03 \x01(\bR\trunsImage\x1a8\n" +
+	"\n" +
+	"LacksEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"Y\n" +
+	"\x05Image\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1f\n" +
+	"\vstop_signal\x18\x02 \x01(\tR\n" +
+	"stopSignal\x12\x1b\n" +
+	"\tuser_file\x18\x03 \x01(\tR\buserFile\"(\n" +
 	"\x10SetFaultsRequest\x12\x14\n" +
 	"\x05rules\x18\x01 \x03(\tR\x05rules\"\x13\n" +
 	"\x11SetFaultsResponse*S\n" +
@@ -1389,7 +1558,7 @@ func file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP() []byte {
 }
 
 var file_peerlab_supervisor_v1_supervisor_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_peerlab_supervisor_v1_supervisor_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_peerlab_supervisor_v1_supervisor_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_peerlab_supervisor_v1_supervisor_proto_goTypes = []any{
 	(Role)(0),                 // 0: peerlab.supervisor.v1.Role
 	(Signal)(0),               // 1: peerlab.supervisor.v1.Signal
@@ -1410,9 +1579,13 @@ var file_peerlab_supervisor_v1_supervisor_proto_goTypes = []any{
 	(*WipeResponse)(nil),      // 16: peerlab.supervisor.v1.WipeResponse
 	(*SetPeersRequest)(nil),   // 17: peerlab.supervisor.v1.SetPeersRequest
 	(*SetPeersResponse)(nil),  // 18: peerlab.supervisor.v1.SetPeersResponse
-	(*SetFaultsRequest)(nil),  // 19: peerlab.supervisor.v1.SetFaultsRequest
-	(*SetFaultsResponse)(nil), // 20: peerlab.supervisor.v1.SetFaultsResponse
-	nil,                       // 21: peerlab.supervisor.v1.SetPeersRequest.PeersEntry
+	(*Image)(nil),             // 19: peerlab.supervisor.v1.Image
+	(*SetFaultsRequest)(nil),  // 20: peerlab.supervisor.v1.SetFaultsRequest
+	(*SetFaultsResponse)(nil), // 21: peerlab.supervisor.v1.SetFaultsResponse
+	nil,                       // 22: peerlab.supervisor.v1.SetPeersRequest.PeersEntry
+	nil,                       // 23: peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
+	nil,                       // 24: peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
+	nil,                       // 25: peerlab.supervisor.v1.SetPeersResponse.LacksEntry
 }
 var file_peerlab_supervisor_v1_supervisor_proto_depIdxs = []int32{
 	4,  // 0: peerlab.supervisor.v1.ConnectRequest.hello:type_name -> peerlab.supervisor.v1.Hello
@@ -1420,28 +1593,32 @@ var file_peerlab_supervisor_v1_supervisor_proto_depIdxs = []int32{
 	7,  // 2: peerlab.supervisor.v1.ExecRequest.start:type_name -> peerlab.supervisor.v1.Start
 	0,  // 3: peerlab.supervisor.v1.Start.role:type_name -> peerlab.supervisor.v1.Role
 	1,  // 4: peerlab.supervisor.v1.SignalRequest.signal:type_name -> peerlab.supervisor.v1.Signal
-	21, // 5: peerlab.supervisor.v1.SetPeersRequest.peers:type_name -> peerlab.supervisor.v1.SetPeersRequest.PeersEntry
-	2,  // 6: peerlab.supervisor.v1.SupervisorService.Connect:input_type -> peerlab.supervisor.v1.ConnectRequest
-	6,  // 7: peerlab.supervisor.v1.MachineService.Exec:input_type -> peerlab.supervisor.v1.ExecRequest
-	9,  // 8: peerlab.supervisor.v1.MachineService.Signal:input_type -> peerlab.supervisor.v1.SignalRequest
-	11, // 9: peerlab.supervisor.v1.MachineService.Dial:input_type -> peerlab.supervisor.v1.DialRequest
-	13, // 10: peerlab.supervisor.v1.MachineService.PutFile:input_type -> peerlab.supervisor.v1.PutFileRequest
-	15, // 11: peerlab.supervisor.v1.MachineService.Wipe:input_type -> peerlab.supervisor.v1.WipeRequest
-	17, // 12: peerlab.supervisor.v1.MachineService.SetPeers:input_type -> peerlab.supervisor.v1.SetPeersRequest
-	19, // 13: peerlab.supervisor.v1.MachineService.SetFaults:input_type -> peerlab.supervisor.v1.SetFaultsRequest
-	3,  // 14: peerlab.supervisor.v1.SupervisorService.Connect:output_type -> peerlab.supervisor.v1.ConnectResponse
-	8,  // 15: peerlab.supervisor.v1.MachineService.Exec:output_type -> peerlab.supervisor.v1.ExecResponse
-	10, // 16: peerlab.supervisor.v1.MachineService.Signal:output_type -> peerlab.supervisor.v1.SignalResponse
-	12, // 17: peerlab.supervisor.v1.MachineService.Dial:output_type -> peerlab.supervisor.v1.DialResponse
-	14, // 18: peerlab.supervisor.v1.MachineService.PutFile:output_type -> peerlab.supervisor.v1.PutFileResponse
-	16, // 19: peerlab.supervisor.v1.MachineService.Wipe:output_type -> peerlab.supervisor.v1.WipeResponse
-	18, // 20: peerlab.supervisor.v1.MachineService.SetPeers:output_type -> peerlab.supervisor.v1.SetPeersResponse
-	20, // 21: peerlab.supervisor.v1.MachineService.SetFaults:output_type -> peerlab.supervisor.v1.SetFaultsResponse
-	14, // [14:22] is the sub-list for method output_type
-	6,  // [6:14] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	22, // 5: peerlab.supervisor.v1.SetPeersRequest.peers:type_name -> peerlab.supervisor.v1.SetPeersRequest.PeersEntry
+	23, // 6: peerlab.supervisor.v1.SetPeersRequest.other_hosts:type_name -> peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
+	24, // 7: peerlab.supervisor.v1.SetPeersRequest.hostnames:type_name -> peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
+	19, // 8: peerlab.supervisor.v1.SetPeersRequest.image:type_name -> peerlab.supervisor.v1.Image
+	25, // 9: peerlab.supervisor.v1.SetPeersResponse.lacks:type_name -> peerlab.supervisor.v1.SetPeersResponse.LacksEntry
+	2,  // 10: peerlab.supervisor.v1.SupervisorService.Connect:input_type -> peerlab.supervisor.v1.ConnectRequest
+	6,  // 11: peerlab.supervisor.v1.MachineService.Exec:input_type -> peerlab.supervisor.v1.ExecRequest
+	9,  // 12: peerlab.supervisor.v1.MachineService.Signal:input_type -> peerlab.supervisor.v1.SignalRequest
+	11, // 13: peerlab.supervisor.v1.MachineService.Dial:input_type -> peerlab.supervisor.v1.DialRequest
+	13, // 14: peerlab.supervisor.v1.MachineService.PutFile:input_type -> peerlab.supervisor.v1.PutFileRequest
+	15, // 15: peerlab.supervisor.v1.MachineService.Wipe:input_type -> peerlab.supervisor.v1.WipeRequest
+	17, // 16: peerlab.supervisor.v1.MachineService.SetPeers:input_type -> peerlab.supervisor.v1.SetPeersRequest
+	20, // 17: peerlab.supervisor.v1.MachineService.SetFaults:input_type -> peerlab.supervisor.v1.SetFaultsRequest
+	3,  // 18: peerlab.supervisor.v1.SupervisorService.Connect:output_type -> peerlab.supervisor.v1.ConnectResponse
+	8,  // 19: peerlab.supervisor.v1.MachineService.Exec:output_type -> peerlab.supervisor.v1.ExecResponse
+	10, // 20: peerlab.supervisor.v1.MachineService.Signal:output_type -> peerlab.supervisor.v1.SignalResponse
+	12, // 21: peerlab.supervisor.v1.MachineService.Dial:output_type -> peerlab.supervisor.v1.DialResponse
+	14, // 22: peerlab.supervisor.v1.MachineService.PutFile:output_type -> peerlab.supervisor.v1.PutFileResponse
+	16, // 23: peerlab.supervisor.v1.MachineService.Wipe:output_type -> peerlab.supervisor.v1.WipeResponse
+	18, // 24: peerlab.supervisor.v1.MachineService.SetPeers:output_type -> peerlab.supervisor.v1.SetPeersResponse
+	21, // 25: peerlab.supervisor.v1.MachineService.SetFaults:output_type -> peerlab.supervisor.v1.SetFaultsResponse
+	18, // [18:26] is the sub-list for method output_type
+	10, // [10:18] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_peerlab_supervisor_v1_supervisor_proto_init() }
@@ -1461,7 +1638,7 @@ func file_peerlab_supervisor_v1_supervisor_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peerlab_supervisor_v1_supervisor_proto_rawDesc), len(file_peerlab_supervisor_v1_supervisor_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   20,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -1,0 +1,90 @@
+package supervisor
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+// This file lets programs reach the other peers by their names.
+
+const hostsFile = "/etc/hosts"
+
+// keepHosts lets all programs look up names, until the run is over. addresses has the host of each name.
+func (m *machine) keepHosts(addresses map[string]string) error {
+	lines := []byte("\n")
+	for _, name := range slices.Sorted(maps.Keys(addresses)) {
+		lines = fmt.Appendln(lines, addresses[name], name)
+	}
+	if err := addHosts(lines); err != nil {
+		return fmt.Errorf("add the names of the peers: %w", err)
+	}
+	m.processes.Go(func() {
+		for { // kubelet writes the file anew whenever a container of the pod starts
+			select {
+			case <-m.closing:
+				return
+			case <-time.After(100 * time.Millisecond):
+				_ = addHosts(lines) // the next round tries again
+			}
+		}
+	})
+	return nil
+}
+
+// addHosts appends lines to the hosts file, unless it has them.
+func addHosts(lines []byte) error {
+	if text, _ := os.ReadFile(hostsFile); bytes.Contains(text, lines) {
+		return nil
+	}
+	file, err := os.OpenFile(hostsFile, os.O_APPEND|os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(lines)
+	return errors.Join(err, file.Close())
+}
+
+// withoutProxy returns the variables that keep requests to peers away from a proxy, which cannot know them. The
+// docker command gives each container the proxies of its configuration.
+func withoutProxy(addresses map[string]string) (env []string) {
+	hasProxy := slices.ContainsFunc([]string{"http_proxy", "https_proxy", "all_proxy"}, func(name string) bool {
+		return os.Getenv(name)+os.Getenv(strings.ToUpper(name)) != ""
+	})
+	if !hasProxy {
+		return nil
+	}
+	direct := slices.Concat(slices.Sorted(maps.Keys(addresses)), slices.Compact(slices.Sorted(maps.Values(addresses))))
+	for _, pair := range [][2]string{{"no_proxy", "NO_PROXY"}, {"NO_PROXY", "no_proxy"}} {
+		if before := cmp.Or(os.Getenv(pair[0]), os.Getenv(pair[1])); before != "*" {
+			env = append(env, pair[0]+"="+strings.TrimPrefix(before+","+strings.Join(direct, ","), ","))
+		}
+	}
+	return env
+}
+
+// otherAddresses returns the further addresses of the network interface that has a host, such as that for IPv6.
+func otherAddresses(host string) (others []string) {
+	links, _ := net.Interfaces() // none after an error
+	for _, link := range links {
+		var all []string
+		addrs, _ := link.Addrs()
+		for _, a := range addrs {
+			if p, err := netip.ParsePrefix(a.String()); err == nil && p.Addr().IsGlobalUnicast() {
+				all = append(all, p.Addr().String())
+			}
+		}
+		if at := slices.Index(all, host); at >= 0 {
+			return slices.Delete(all, at, at+1)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,31 @@
+package snapshot
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// ownVolume matches the source of a volume that ends with its container: Docker and containerd give that of an
+// image a random name, and peerlab's manifest has the other two.
+var ownVolume = regexp.MustCompile(`/[0-9a-f]{64}(/_data)?$|/kubernetes\.io~empty-dir/(tmp|data)$`)
+
+// parseMounts reports for each mount point whether it belongs to the container. See proc_pid_mountinfo(5).
+func parseMounts(text string) (own map[string]bool) {
+	own = map[string]bool{}
+	for line := range strings.Lines(text) {
+		if f := strings.Fields(line); len(f) > 4 {
+			source, point := f[3], unescape(f[4])
+			own[point] = point == "/" || ownVolume.MatchString(source)
+		}
+	}
+	return own
+}
+
+// unescape replaces the octal numbers that stand for blanks and backslashes.
+func unescape(path string) string {
+	return regexp.MustCompile(`\\[0-3][0-7]{2}`).ReplaceAllStringFunc(path, func(octal string) string {
+		b, _ := strconv.ParseUint(octal[1:], 8, 8) // the pattern allows only bytes
+		return string([]byte{byte(b)})
+	})
+}

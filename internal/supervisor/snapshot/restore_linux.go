@@ -1,0 +1,90 @@
+package snapshot
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+)
+
+// Restore deletes all new files, and brings back those that were changed or deleted. No program may run.
+func (s *Snapshot) Restore() error {
+	err := s.walk(func(path string, now *file) error {
+		if old := s.files[path]; old != nil && old.sameContent(now) {
+			return nil
+		}
+		if err := s.remove(path); err != nil || !now.mode.IsDir() {
+			return err
+		}
+		return fs.SkipDir
+	})
+	for i := 0; i < len(s.order) && err == nil; i++ {
+		err = s.bringBack(s.order[i])
+	}
+	return err
+}
+
+// sameContent compares files as make and rsync do. A change of the owner alone is no reason to need a copy.
+func (f *file) sameContent(o *file) bool {
+	return f.mode.Type() == o.mode.Type() && f.size == o.size && f.changed.Equal(o.changed) && f.target == o.target
+}
+
+// remove deletes a file or a folder, unless a mount is inside.
+func (s *Snapshot) remove(path string) error {
+	for other := range s.enters {
+		if strings.HasPrefix(other, path+"/") {
+			return fmt.Errorf("cannot delete %s, because it has %s", path, other)
+		}
+	}
+	return os.RemoveAll(path)
+}
+
+// bringBack makes a file if it is missing, and gives it its first owner and mode.
+func (s *Snapshot) bringBack(path string) error {
+	old := s.files[path]
+	now, err := describe(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		if err = s.create(path, old); err == nil {
+			now, err = describe(path)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	// Only root can give a file away. A new owner takes bits such as setuid from the mode.
+	moves := (now.owner != old.owner || now.group != old.group) && os.Geteuid() == 0
+	if moves {
+		err = os.Lchown(path, old.owner, old.group)
+	}
+	if err == nil && old.target == "" && (moves || now.mode != old.mode) {
+		err = os.Chmod(path, old.mode)
+	}
+	return err
+}
+
+func (s *Snapshot) create(path string, f *file) error {
+	switch {
+	case f.mode.IsDir():
+		return os.Mkdir(path, 0o700)
+	case f.target != "":
+		return os.Symlink(f.target, path)
+	case !f.mode.IsRegular():
+		return nil // nobody listens at an old socket or pipe
+	case f.at < 0:
+		return fmt.Errorf("the peer has changed %s of its image, and there is no copy of it: "+
+			"peerlab keeps %d MiB of the smallest files", path, maxCopies>>20)
+	}
+	in, err := os.Open(s.copies)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = in.Close() }()
+	out, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = io.CopyN(out, io.NewSectionReader(in, f.at, f.size), f.size)
+	return errors.Join(err, out.Close(), os.Chtimes(path, f.changed, f.changed))
+}

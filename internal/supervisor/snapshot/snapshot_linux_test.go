@@ -1,0 +1,96 @@
+package snapshot
+
+import (
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// shell runs a script in a folder, and returns its output.
+func shell(t *testing.T, folder, script string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
+	cmd.Dir = folder
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v: %s", script, err, out)
+	}
+	return string(out)
+}
+
+// takeOf returns the snapshot of a new folder with some files. Its folder "mount" belongs to the user.
+func takeOf(t *testing.T, budget int64) *Snapshot {
+	t.Helper()
+	s := &Snapshot{root: t.TempDir(), copies: filepath.Join(t.TempDir(), "copies")}
+	s.enters = map[string]bool{s.root + "/mount": false}
+	shell(t, s.root, "mkdir -p data/empty mount; echo 1 >data/small; echo 0123456789 >large; ln -s large link; chmod 700 data")
+	if err := s.take(budget); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestRestore(t *testing.T) {
+	t.Parallel()
+	const list = `find . -printf '%p %M %l\n' | sort; cat data/small large`
+	s := takeOf(t, 100)
+	want := shell(t, s.root, list)
+	for _, change := range []string{
+		"echo 2 >data/small; echo new >data/empty/new; mkdir -p a/b", "rm -r data large link", "chmod 777 data large",
+		"rm -r data; echo >data; rm large; mkdir large; ln -sf data link", "mv large data/small", "mv data other; ln -s other data",
+	} {
+		shell(t, s.root, change)
+		if err := s.Restore(); err != nil {
+			t.Fatalf("%s: %v", change, err)
+		}
+		if d := cmp.Diff(want, shell(t, s.root, list)); d != "" {
+			t.Errorf("%s (-want +got):\n%s", change, d)
+		}
+	}
+}
+
+func TestFilesOfTheUserStay(t *testing.T) {
+	t.Parallel()
+	s := takeOf(t, 100)
+	shell(t, s.root, "echo mine >mount/file; ln -s mount door")
+	if err := s.Restore(); err != nil {
+		t.Fatal(err)
+	}
+	shell(t, s.root, "test -e mount/file; test ! -e door")
+}
+
+func TestChangeWithoutACopy(t *testing.T) {
+	t.Parallel()
+	s := takeOf(t, 5)
+	shell(t, s.root, "echo >>data/small")
+	if err := s.Restore(); err != nil {
+		t.Fatal(err)
+	}
+	shell(t, s.root, "echo >>large")
+	if err := s.Restore(); err == nil || !strings.Contains(err.Error(), "no copy") {
+		t.Errorf("got error %v, want one about the missing copy", err)
+	}
+}
+
+func TestParseMounts(t *testing.T) {
+	t.Parallel()
+	id := strings.Repeat("0f", 32)
+	got := parseMounts(`1 0 0:1 / / rw
+		2 1 0:2 / /proc rw
+		3 1 8:1 /var/lib/docker/volumes/` + id + `/_data /my\040data rw
+		4 1 8:1 /var/lib/docker/volumes/named/_data /named rw
+		5 1 8:1 /var/lib/docker/containers/` + id + `/hosts /etc/hosts rw
+		6 1 8:1 /var/lib/containerd/containers/` + id + `/volumes/` + id + ` /volume rw
+		7 1 8:1 /pods/1/volumes/kubernetes.io~empty-dir/tmp /tmp rw
+		8 1 8:1 /pods/1/volumes/kubernetes.io~empty-dir/sidecar /shared rw`)
+	want := map[string]bool{
+		"/": true, "/my data": true, "/volume": true, "/tmp": true,
+		"/proc": false, "/named": false, "/etc/hosts": false, "/shared": false,
+	}
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("(-want +got):\n%s", d)
+	}
+}

@@ -1,0 +1,14 @@
+//go:build !linux
+
+package snapshot
+
+import "errors"
+
+// Snapshot needs Linux.
+type Snapshot struct{}
+
+// Take fails.
+func Take(string, ...string) (*Snapshot, error) { return nil, errors.ErrUnsupported }
+
+// Restore fails.
+func (*Snapshot) Restore() error { return errors.ErrUnsupported }

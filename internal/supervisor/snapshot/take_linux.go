@@ -1,0 +1,153 @@
+package snapshot
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// maxCopies limits the bytes that a snapshot copies. Large images have mostly programs, which nobody changes.
+const maxCopies = 256 << 20
+
+// Snapshot is the state of the files below a folder.
+type Snapshot struct {
+	root   string
+	enters map[string]bool // whether a path is part of the snapshot; other paths are
+	files  map[string]*file
+	order  []string // the keys of files, each folder before what it has
+	copies string   // a file with the contents, one after the other
+}
+
+// file is the state of a file, a folder or a link.
+type file struct {
+	mode         fs.FileMode
+	owner, group int
+	size         int64
+	changed      time.Time
+	target       string // of a link
+	at           int64  // its place in the copies, or -1
+}
+
+// Take notes the files of this container, except for some paths. It saves their contents in the file copies,
+// which must be below one of those paths.
+func Take(copies string, skip ...string) (*Snapshot, error) {
+	mounts, err := os.ReadFile("/proc/self/mountinfo")
+	if err != nil {
+		return nil, err
+	}
+	s := &Snapshot{root: "/", enters: parseMounts(string(mounts)), copies: copies}
+	for _, path := range skip {
+		s.enters[path] = false
+	}
+	return s, s.take(maxCopies)
+}
+
+func (s *Snapshot) take(budget int64) error {
+	s.files = map[string]*file{}
+	err := s.walk(func(path string, f *file) error {
+		s.files[path], s.order = f, append(s.order, path)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return s.copyFiles(budget)
+}
+
+// walk visits all files that are part of the snapshot. It leaves out what this process may not read.
+func (s *Snapshot) walk(visit func(path string, f *file) error) error {
+	return filepath.WalkDir(s.root, func(path string, entry fs.DirEntry, err error) error {
+		if enters, listed := s.enters[path]; listed && !enters {
+			return skip(entry)
+		}
+		var f *file
+		if err == nil {
+			f, err = describe(path)
+		}
+		if errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist) {
+			return skip(entry)
+		}
+		if err != nil {
+			return err
+		}
+		return visit(path, f)
+	})
+}
+
+// skip returns the result with which a walk leaves out one entry.
+func skip(entry fs.DirEntry) error {
+	if entry != nil && entry.IsDir() {
+		return fs.SkipDir
+	}
+	return nil
+}
+
+func describe(path string) (*file, error) {
+	info, err := os.Lstat(path)
+	if err != nil {
+		return nil, err
+	}
+	stat := info.Sys().(*syscall.Stat_t) //nolint:forcetypeassert // on Linux
+	f := &file{mode: info.Mode(), owner: int(stat.Uid), group: int(stat.Gid), at: -1}
+	switch f.mode.Type() {
+	case 0:
+		f.size, f.changed = info.Size(), info.ModTime()
+	case fs.ModeSymlink:
+		f.target, err = os.Readlink(path)
+	}
+	return f, err
+}
+
+// copyFiles saves the files that a program could change, the most likely first, as far as they fit in a budget.
+func (s *Snapshot) copyFiles(budget int64) error {
+	paths := slices.DeleteFunc(slices.Clone(s.order), func(path string) bool {
+		writable := func(path string) bool { return unix.Access(path, unix.W_OK) == nil }
+		return !s.files[path].mode.IsRegular() || !writable(path) && !writable(filepath.Dir(path))
+	})
+	slices.SortStableFunc(paths, func(a, b string) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(s.files[a].size, s.files[b].size))
+	})
+	out, err := os.OpenFile(s.copies, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	var used int64
+	for _, path := range paths {
+		f := s.files[path]
+		if used+f.size > budget {
+			continue
+		}
+		if appendFile(out, used, path, f.size) == nil { // otherwise, Restore tells if it matters
+			f.at, used = used, used+f.size
+		}
+	}
+	return out.Close()
+}
+
+// rank is 1 in the folders for programs, and 0 elsewhere.
+func rank(path string) int {
+	top, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+	if slices.Contains([]string{"usr", "bin", "sbin", "lib", "lib64"}, top) {
+		return 1
+	}
+	return 0
+}
+
+func appendFile(out *os.File, at int64, path string, size int64) error {
+	in, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = in.Close() }()
+	_, err = io.CopyN(io.NewOffsetWriter(out, at), in, size)
+	return err
+}
