@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // DefaultStartTimeout limits the start of a peer, unless the options set another limit.
@@ -16,7 +18,24 @@ const DefaultStartTimeout = 30 * time.Second
 
 // Start starts peers and waits until all take commands. The first failure ends the wait.
 func (c *Crew) Start(ctx context.Context, names []string) error {
-	return c.startWithin(ctx, names, c.opt.StartTimeout)
+	for len(names) > 0 {
+		first := c.first(names)
+		if err := c.startWithin(ctx, first, c.opt.StartTimeout); err != nil {
+			return err
+		}
+		names = record.Without(names, first)
+	}
+	return nil
+}
+
+// first returns those of some peers that wait for none of the others. Options.After must have no circle.
+func (c *Crew) first(names []string) []string {
+	if c.opt.After == nil {
+		return names
+	}
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return slices.ContainsFunc(c.opt.After(name), func(other string) bool { return slices.Contains(names, other) })
+	})
 }
 
 func (c *Crew) startWithin(ctx context.Context, names []string, limit time.Duration) error {
@@ -129,7 +148,13 @@ func (c *Crew) launch(ctx context.Context, name string) (*instance, error) {
 	}
 	i := c.newInstance(p) // before Start, because the peer may attach before Start returns
 	c.mu.Unlock()
-	process, err := c.opt.Program.Start(ctx, name, overheard{p.machine, c, i})
+	start := func(ctx context.Context) (Process, error) {
+		return c.opt.Program.Start(ctx, name, overheard{p.machine, c, i})
+	}
+	process, err := start(ctx)
+	if err == nil && c.opt.Respawn != nil && c.opt.Respawn(name) > 0 {
+		process = c.respawn(i, process, c.opt.Respawn(name), start)
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err != nil {

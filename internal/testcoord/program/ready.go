@@ -21,7 +21,7 @@ const (
 	readyPatience = 2 * time.Second
 )
 
-// Within returns the time limit of a start, or 0 if no line "ready" sets one.
+// Within returns the time limit that the spec itself gives a start, or 0 if no line "ready" sets one.
 func (s *Spec) Within() (sum time.Duration) {
 	if !slices.ContainsFunc(s.Ready, func(p Probe) bool { return p.Within > 0 }) {
 		return 0
@@ -34,9 +34,10 @@ func (s *Spec) Within() (sum time.Duration) {
 
 // Ready waits until each line "ready" has passed. The time limit of a line begins after the line before it.
 func (b *base) Ready(ctx context.Context, name string, m crew.Machine) error {
-	for _, p := range b.spec.Ready {
+	probes := b.of(name).Ready
+	for _, p := range probes {
 		limited, stop := ctx, func() {}
-		if p.Within > 0 && len(b.spec.Ready) > 1 { // ctx has the limit of a single line
+		if p.Within > 0 && (len(probes) > 1 || p.Within < b.Within()) { // otherwise, ctx has this limit
 			limited, stop = context.WithTimeout(ctx, p.Within)
 		}
 		err := b.await(limited, name, m, p.Action)

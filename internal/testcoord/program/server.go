@@ -14,7 +14,7 @@ func (server) Attaches() bool { return false }
 
 func (s server) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
 	c := crew.Command{Role: crew.Daemon}
-	if !s.spec.MayBeNode() {
+	if !s.spec.MayBeNode() || s.of(name).HasImage() {
 		return s.start(ctx, name, m, c)
 	}
 	var input io.Closer // stays open, because the program may be a node, which ends with its input

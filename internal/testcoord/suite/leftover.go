@@ -24,9 +24,14 @@ var (
 // "--dbfilename dump.rdb". The name then means a path in the peer's folder, in all lines. local is the file
 // or folder of that name next to the suite.
 func (p *parser) isOwnData(name, local string) bool {
-	s := p.suite.Program
 	base := strings.Trim(path.Base(words.BeforeVariables(name)), "-_.0123456789") // of ./data1 and ./data/$SELF
-	settings := slices.Concat(s.Start, s.Env)
+	var settings []string
+	for _, s := range p.suite.Program.All() {
+		settings = slices.Concat(settings, s.Start, s.ImageArgs, s.Env)
+		for _, v := range s.Versions {
+			settings = append(settings, v.Start...)
+		}
+	}
 	for i, word := range settings {
 		setting, value, joined := strings.Cut(word, "=")
 		if !joined && i > 0 && strings.HasPrefix(settings[i-1], "-") && !strings.Contains(settings[i-1], "=") {

@@ -82,6 +82,7 @@ func (p *parser) chaosAt(a *Chaos, l words.Line) (rest words.Line, err error) {
 	a.hasAt = true
 	p.atEnd(l, func() error { return p.enoughTargets(a, l.Col(1)) })
 	a.At, err = p.Names.Select(who)
+	p.selected = &a.At
 	return rest, err
 }
 

@@ -73,9 +73,7 @@ func (s *Suite) parse(text string) (forget func(), err error) {
 	p.bytes, p.suite.Lines = 0, 0 // the limits apply to each text
 	clear(p.scripts)              // their files may have changed
 	p.readText([]byte(text))
-	for _, check := range p.finally {
-		check()
-	}
+	p.runChecks()
 	if len(p.errs) > 0 {
 		err = p.errs
 	}

@@ -56,7 +56,7 @@ var runners = []Runner{
 	{Name: "sim", Virtual: true, Can: []Ability{CanKill, CanTear, CanStall, CanRestart, CanAdd, CanFreeze, CanClock, CanDisk, CanBootstrap, CanExecute, CanNode, CanEnv}},
 }
 
-var local = []Ability{CanService, CanNode, CanServer, CanKill, CanRestart, CanAdd, CanFreeze, CanDisk, CanBootstrap, CanExecute, CanLog, CanCommand, CanEnv, CanFiles}
+var local = []Ability{CanService, CanNode, CanServer, CanKill, CanRestart, CanAdd, CanFreeze, CanDisk, CanBootstrap, CanExecute, CanLog, CanCommand, CanEnv, CanFiles, CanUpgrade}
 
 // parse parses a suite that includes no files.
 func parse(file, src string) (*Suite, error) {

@@ -61,7 +61,7 @@ func (p *parser) nextToSuite(l words.Line, i int, folder string) string {
 		return text
 	}
 	whole, _ := filepath.Abs(filepath.Join(p.folder(), name)) // without a working folder, nothing is found
-	paths := slices.DeleteFunc(pathsOf(whole, p.Names.Peers), isAbsent)
+	paths := slices.DeleteFunc(pathsOf(whole, p.Names.Peers, p.scope.has), isAbsent)
 	if len(paths) == 0 {
 		return text
 	}
@@ -110,13 +110,13 @@ func isExplicit(name string) bool {
 // copied gets a note, because the word may only happen to be the name of a file.
 func (p *parser) copies(l words.Line, whole, name string) (all []Copy) {
 	peers := p.Names.Peers
-	if words.BeforeVariables(whole) == whole {
+	if words.BeforeVariables(whole) == whole && !p.scope.isPart() {
 		peers = []string{""}
 	}
 	for i, peer := range peers {
 		from, _ := atPeer(whole, peer, i)
 		as, _ := atPeer(name, peer, i)
-		if isAbsent(from) {
+		if isAbsent(from) || !p.scope.has(peer) {
 			continue
 		}
 		entries, err := List(from, path.Clean(as))

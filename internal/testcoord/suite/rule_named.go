@@ -94,6 +94,7 @@ func (p *parser) findRule(l words.Line) (expect.Probe, error) {
 	case declared != nil && declared.check == nil: // its own line has the error
 		return expect.Probe{}, nil
 	case declared != nil:
+		p.checkHasCommand(l, p.nameOf(declared.command))
 		probe, _ := p.probes().SuiteRule(name, declared.command, declared.check)
 		return probe, nil
 	case found:

@@ -31,6 +31,7 @@ func (p *parser) commandWorkload(l words.Line) (any, error) {
 		}
 		w.At, p.step.Peers = *p.step.Peers, nil // the peers need not run when the step begins
 	}
+	p.selected = &w.At
 	var err error
 	if w.Jobs, err = words.Check(l, p.jobs); err == nil {
 		err = p.checkRepeats(l)

@@ -96,6 +96,7 @@ func (e *engine) list(ctx context.Context, labeled string, kinds ...string) (thi
 // remove removes all things of a run, and gives up its claim. After an error, the file stays, so that
 // the next run tries again.
 func (e *engine) remove(ctx context.Context, c claim) error {
+	e.leave(ctx, c)
 	things, err := e.list(ctx, c.labeled(), kinds...)
 	for _, kind := range kinds {
 		var names []string

@@ -27,7 +27,7 @@ const (
 	firstPause, lastPause = 500 * time.Millisecond, 10 * time.Second
 	// describeWithin and linesShown limit the description of a container.
 	describeWithin, linesShown = 20 * time.Second, 12
-	// unprivileged is the user and group of all programs but servers, as in pods.
+	// unprivileged is the user and group of all programs but servers and images of the suite, as in pods.
 	unprivileged = "65532:65532"
 )
 
@@ -36,10 +36,11 @@ var unanswered = regexp.MustCompile(`^$|error: coordinator \S+: `)
 
 // containers are the supervised.Places of a run. The owner of the claim removes them.
 type containers struct {
-	engine            *engine
-	claim             claim
-	job               *runner.Job
-	image, supervisor string
+	engine     *engine
+	claim      claim
+	job        *runner.Job
+	imageOf    func(peer string) string
+	supervisor string
 	// advice says what to do if containers cannot reach the coordinator.
 	advice string
 	stop   func() // ends watch; set by Open
@@ -72,14 +73,16 @@ func (c *containers) nameOf(peer string) string { return c.claim.name + "-" + pe
 func (c *containers) create(name, mountOption string) []string {
 	return []string{
 		"container", "create", "--name", name, "--label", c.claim.labeled(), "--pull=never",
-		"--entrypoint", sharedFolder + "/" + supervisorName, "--mount",
-		fmt.Sprintf("type=volume,src=%s,dst=%s,volume-nocopy,volume-label=%s%s",
-			c.claim.name, sharedFolder, c.claim.labeled(), mountOption),
+		"--entrypoint", sharedFolder + "/" + supervisorName,
+		"--mount", fmt.Sprintf("type=volume,src=%s,dst=%s,volume-nocopy%s", c.claim.name, sharedFolder, mountOption),
 	}
 }
 
 // share fills the volume of the run. Only a container can receive files, but it need not run.
 func (c *containers) share(ctx context.Context, secrets map[string][]byte) error {
+	if len(c.job.Suite.Peers) == 0 {
+		return nil
+	}
 	supervisor, err := os.Open(c.supervisor)
 	if err != nil {
 		return err
@@ -89,7 +92,10 @@ func (c *containers) share(ctx context.Context, secrets map[string][]byte) error
 	if err != nil {
 		return err
 	}
-	create := append(c.create(c.claim.name, ""), "--network=none", "--", c.image)
+	if err := c.engine.change(ctx, nil, "volume", "create", "--label", c.claim.labeled(), c.claim.name); err != nil {
+		return err
+	}
+	create := append(c.create(c.claim.name, ""), "--network=none", "--", c.imageOf(c.job.Suite.Peers[0]))
 	if err := c.engine.change(ctx, nil, create...); err != nil {
 		return err
 	}
@@ -99,15 +105,17 @@ func (c *containers) share(ctx context.Context, secrets map[string][]byte) error
 // start starts the container of the peer with an index.
 func (c *containers) start(ctx context.Context, index int, peer string, args []string) error {
 	rights := []string{"--user", unprivileged, "--cap-drop=ALL", "--security-opt=no-new-privileges"}
-	if c.job.Suite.Program.IsServer() {
+	if own := c.job.Suite.Program.Of(peer); own.IsServer() {
 		rights = []string{"--user=0:0", "--cap-add=NET_ADMIN"}
+	} else if own.HasImage() { // the supervisor changes to its USER
+		rights = []string{"--user=0:0"}
 	}
 	// The peer's name may not lead to its address, for example if it is "localhost". No peer can have
 	// the name of this host, which begins with a digit.
 	name, host := c.nameOf(peer), strconv.Itoa(index)+"-peerlab"
 	err := c.engine.change(ctx, nil, slices.Concat(c.create(name, ",readonly"), rights, []string{
 		"--network", c.claim.name, "--hostname", peer, "--network-alias", peer, "--network-alias", host,
-		"--init=false", "--no-healthcheck", "--", c.image,
+		"--init=false", "--no-healthcheck", "--", c.imageOf(peer),
 		"peer", "--name", peer, "--listen", host + ":7800", "--gossip", host + ":7946", "--data", dataFolder,
 	}, args)...)
 	if err == nil {

@@ -2,7 +2,9 @@ package docker
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"runtime"
 	"strings"
@@ -26,16 +28,41 @@ func TestWindowsContainers(t *testing.T) {
 
 func TestFetch(t *testing.T) {
 	t.Parallel()
+	pulled := false
 	e := &engine{run: func(_ context.Context, c call) (string, error) {
-		if c.args[0] == "pull" && c.args[len(c.args)-1] == "redis:7" {
-			return "", nil
+		if c.args[len(c.args)-1] == "redis:7" && (pulled || c.args[0] == "pull") {
+			pulled = true
+			return `{"User": "redis"}`, nil
 		}
 		return "", errors.New("manifest unknown")
 	}}
-	if err := e.fetch(t.Context(), "redis:7", t.Logf); err != nil {
-		t.Error(err)
+	if c, err := e.fetch(t.Context(), "redis:7", t.Logf); err != nil || c.User != "redis" {
+		t.Errorf("got %+v and error %v, want the user redis", c, err)
 	}
-	wantUsage(t, e.fetch(t.Context(), "redis:77", t.Logf), "--image redis:77: cannot pull")
+	_, err := e.fetch(t.Context(), "redis:77", t.Logf)
+	wantUsage(t, err, "image redis:77: cannot pull")
+}
+
+func TestPodmanAsDocker(t *testing.T) {
+	t.Parallel()
+	e := &engine{run: func(context.Context, call) (string, error) { return "podman version 4.3.1", nil }}
+	wantUsage(t, e.connect(t.Context()), "podman, which is not supported")
+}
+
+func TestHealthCheck(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		`{"Healthcheck": {"Test": ["NONE"]}}`:                                     "[] 0s",
+		`{"Healthcheck": {"Test": ["CMD", "ping", "-q"]}}`:                        `["ping" "-q"] 1m30s`,
+		`{"Healthcheck": {"Test": ["CMD-SHELL", "a b"], "Interval": 1000000000}}`: `["/bin/sh" "-c" "a b"] 30s`,
+		`{"Healthcheck": {"Test": ["CMD", "a"], "StartPeriod": 60000000000}}`:     `["a"] 2m30s`,
+	} {
+		var c config
+		err := json.Unmarshal([]byte(text), &c)
+		if got := fmt.Sprintf("%q %s", c.settings().Health, c.settings().HealthWithin); got != want || err != nil {
+			t.Errorf("%s: got %s and error %v, want %s", text, got, err, want)
+		}
+	}
 }
 
 func TestWrongSupervisor(t *testing.T) {

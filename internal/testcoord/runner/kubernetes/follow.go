@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -16,6 +17,9 @@ import (
 )
 
 const lookEvery = 2 * time.Second
+
+// indexKey names the annotation or label with the index of a pod's peer.
+const indexKey = "batch.kubernetes.io/job-completion-index"
 
 // follow checks the pods regularly until ctx ends. note receives a description of each new problem,
 // and ended the fate of each pod that has ended.
@@ -64,9 +68,11 @@ func (j *job) newProblems() (lines []string) {
 // until another pod replaces it.
 func (j *job) look(ctx context.Context) error {
 	var answer bytes.Buffer
-	err := j.cluster.run(ctx, nil, &answer, "get", "pods",
-		"--selector=batch.kubernetes.io/controller-uid="+j.uid, "--output=json")
-	if err != nil {
+	selector := "batch.kubernetes.io/controller-uid=" + j.uid
+	if j.apart {
+		selector = runLabel + "=" + j.name
+	}
+	if err := j.cluster.run(ctx, nil, &answer, "get", "pods", "--selector="+selector, "--output=json"); err != nil {
 		return err
 	}
 	var list struct{ Items []pod }
@@ -75,13 +81,13 @@ func (j *job) look(ctx context.Context) error {
 	}
 	pods, refusal := map[int]pod{}, ""
 	for _, p := range list.Items {
-		i, err := strconv.Atoi(p.Metadata.Annotations["batch.kubernetes.io/job-completion-index"])
+		i, err := strconv.Atoi(cmp.Or(p.Metadata.Annotations[indexKey], p.Metadata.Labels[indexKey]))
 		if err == nil && p.Metadata.CreationTimestamp >= pods[i].Metadata.CreationTimestamp {
 			pods[i] = p
 		}
 	}
 	if len(pods) < len(j.peers) {
-		refusal = j.findRefusal(ctx)
+		refusal = j.findRefusal(ctx, pods)
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -106,11 +112,19 @@ func (j *job) look(ctx context.Context) error {
 // for too much.
 var aboutRights = regexp.MustCompile(`(?i)PodSecurity|security context|NET_ADMIN|capabilit|runAs|as.(non.?)?root`)
 
-// findRefusal returns why the cluster refuses to create pods, or "".
-func (j *job) findRefusal(ctx context.Context) string {
+// findRefusal returns why the cluster refuses to create the first pod that is missing, or "".
+func (j *job) findRefusal(ctx context.Context, pods map[int]pod) string {
+	maker := "uid=" + j.uid
+	if j.apart {
+		missing := 0
+		for pods[missing].Metadata.Name != "" {
+			missing++
+		}
+		maker = "name=" + jobName(j.name, missing)
+	}
 	var answer bytes.Buffer
 	err := j.cluster.run(ctx, nil, &answer, "get", "events",
-		"--field-selector=reason=FailedCreate,involvedObject.uid="+j.uid,
+		"--field-selector=reason=FailedCreate,involvedObject."+maker,
 		"--output=jsonpath={.items[-1:].reason}: {.items[-1:].message}")
 	if err != nil {
 		return "" // there is no event, or this user may not read events

@@ -12,10 +12,10 @@ const container = "peer"
 // pod is the state of a pod as kubectl prints it. It is empty if the cluster has made no pod yet.
 type pod struct {
 	Metadata struct {
-		Name              string
-		CreationTimestamp string // in UTC, so that it can be compared as text
-		DeletionTimestamp string
-		Annotations       map[string]string
+		Name                string
+		CreationTimestamp   string // in UTC, so that it can be compared as text
+		DeletionTimestamp   string
+		Annotations, Labels map[string]string
 	}
 	Spec   struct{ NodeName string }
 	Status struct {
@@ -74,7 +74,7 @@ const (
 )
 
 // noRights explains a cluster that refuses the pods of servers.
-const noRights = "the cluster refuses its pod, because a server needs the user root and the capability NET_ADMIN; " +
+const noRights = "the cluster refuses its pod, because a server needs the user root and the capability NET_ADMIN, and an image needs root; " +
 	"choose a --namespace that allows them, such as one with the label pod-security.kubernetes.io/enforce=privileged, " +
 	"or use --runner docker or netns"
 

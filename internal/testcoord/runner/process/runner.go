@@ -18,6 +18,7 @@ import (
 var Can = []suite.Ability{
 	suite.CanService, suite.CanNode, suite.CanServer, suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanDisk,
 	suite.CanBootstrap, suite.CanExecute, suite.CanLog, suite.CanCommand, suite.CanEnv, suite.CanFiles, suite.CanAdd,
+	suite.CanUpgrade,
 }
 
 // Runner runs all peers on the loopback address.

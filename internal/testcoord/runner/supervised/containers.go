@@ -23,7 +23,7 @@ var Anywhere = []suite.Ability{
 }
 
 // Can lists the abilities of pods and containers, whose network a supervisor may change.
-var Can = slices.Concat(Anywhere, suite.NetworkFaults)
+var Can = slices.Concat(Anywhere, suite.NetworkFaults, []suite.Ability{suite.CanUpgrade, suite.CanImage})
 
 // Containers has what the runners of pods and of containers share.
 type Containers struct {
@@ -34,7 +34,7 @@ type Containers struct {
 // Flags registers the flags.
 func (c *Containers) Flags(f *pflag.FlagSet) {
 	c.Remote.Flags(f)
-	f.StringVar(&c.Image, "image", "", "container image of the peers")
+	f.StringVar(&c.Image, "image", "", "container image of the peers, unless the suite names one")
 }
 
 // Find returns an error if a program is missing that does not come from the image.

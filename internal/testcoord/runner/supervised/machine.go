@@ -12,6 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/supervisor"
 	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/record"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
@@ -27,8 +28,8 @@ type machine struct {
 	pipe   net.Conn
 
 	// prepare sets these fields.
-	cannotDelay string
-	paths       map[string]string // on the machine, by the path in the suite
+	prepared *supervisorv1.SetPeersResponse
+	paths    map[string]string // on the machine, by the path in the suite
 }
 
 func (m *machine) Addresses() crew.Addresses {
@@ -50,8 +51,16 @@ func (m *machine) Addresses() crew.Addresses {
 func (m *machine) Wipe() error {
 	ctx, stop := context.WithTimeout(m.all.run, answerWithin)
 	defer stop()
-	if _, err := m.client.Wipe(ctx, &supervisorv1.WipeRequest{}); err != nil {
+	answer, err := m.client.Wipe(ctx, &supervisorv1.WipeRequest{})
+	if err != nil {
 		return reason(err)
+	}
+	if m.hello.GetHostname() != "" && !answer.GetWhole() { // it is a container
+		const why = "keeps its files outside of $DIR, because the supervisor is not the first process of its container"
+		if m.image() != nil {
+			return fmt.Errorf("%s %s", m.name, why)
+		}
+		m.all.job.Book.Write(record.Change{Note: m.name + " " + why})
 	}
 	return m.all.files.sendCopies(m.all.run, m)
 }

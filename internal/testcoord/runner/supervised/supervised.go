@@ -6,7 +6,6 @@ package supervised
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -40,6 +39,7 @@ type Places interface {
 func Run(ctx context.Context, j *runner.Job, l lab.Lab, places Places, within time.Duration) error {
 	all := newMachines(j, places, within)
 	defer all.end()
+	all.images = l.Images
 	l.Machines, l.Await, l.Lacks = all, all.await, all.lacks
 	l.Register = func(s grpc.ServiceRegistrar) { supervisorv1.RegisterSupervisorServiceServer(s, all) }
 	if j.Suite.Program.IsServer() && j.Suite.Can(suite.CanPartition) {
@@ -54,6 +54,7 @@ type machines struct {
 	job    *runner.Job
 	places Places
 	within time.Duration
+	images map[string]lab.Image
 	kernel bool // whether the kernels of the machines make the faults
 	files  *files
 	byName map[string]*machine
@@ -148,23 +149,6 @@ func (all *machines) describe(names ...string) (lines []string) {
 	return lines
 }
 
-// prepare gives each machine the addresses of all, and the files of the suite.
-func (all *machines) prepare(ctx context.Context) error {
-	request := &supervisorv1.SetPeersRequest{Peers: map[string]string{}, Bootstrap: all.bootstrap, Kernel: all.kernel}
-	for name, m := range all.byName {
-		request.Peers[name] = m.hello.GetHost()
-	}
-	return all.each(func(m *machine) error {
-		answer, err := m.client.SetPeers(ctx, request)
-		if err != nil {
-			return reason(err)
-		}
-		m.cannotDelay = answer.GetCannotDelay()
-		m.noteMissingCopies()
-		return all.files.send(ctx, m)
-	})
-}
-
 // each calls do for all machines at the same time, and returns the first error.
 func (all *machines) each(do func(*machine) error) error {
 	var first error
@@ -176,16 +160,6 @@ func (all *machines) each(do func(*machine) error) error {
 		return nil
 	})
 	return first
-}
-
-// lacks returns an error for an ability that the kernel of a machine takes away.
-func (all *machines) lacks(a suite.Ability) error {
-	for _, m := range all.byName {
-		if a == suite.CanDelay && m.cannotDelay != "" {
-			return errors.New(m.cannotDelay)
-		}
-	}
-	return nil
 }
 
 // Set replaces the faults in the kernels of all machines.

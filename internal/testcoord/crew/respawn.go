@@ -1,0 +1,162 @@
+package crew
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// respawning is a Process that starts its program again when it ends by itself, as a service manager does. The
+// peer counts as up meanwhile, so its commands fail as those of real clients would.
+type respawning struct {
+	crew  *Crew
+	of    *instance
+	pause time.Duration
+	start starter
+	asked context.Context // ends when a signal asks the program to end
+	ask   context.CancelFunc
+	done  chan struct{}
+
+	mu      sync.Mutex
+	current Process // guarded by mu, like the fields below
+	history history
+	frozen  bool
+	failed  string // why it could not start again
+}
+
+// starter starts the program of a peer. The context limits only the start.
+type starter func(context.Context) (Process, error)
+
+// history describes the starts of a respawning process.
+type history struct {
+	runs    bool
+	since   time.Duration // the latest start
+	longest time.Duration // of the starts that are over
+	deaths  int
+	last    string // the status of the latest death
+}
+
+// respawn keeps a started program running.
+func (c *Crew) respawn(i *instance, first Process, pause time.Duration, start starter) Process {
+	r := &respawning{
+		crew: c, of: i, pause: pause, start: start, done: make(chan struct{}),
+		current: first, history: history{runs: true, since: c.Now()},
+	}
+	r.asked, r.ask = context.WithCancel(context.Background())
+	c.group.Go(func() {
+		defer close(r.done)
+		for p := first; p != nil; p = r.next() {
+			<-p.Done()
+			r.ended(p)
+		}
+	})
+	return r
+}
+
+// ended records the end of one start.
+func (r *respawning) ended(p Process) {
+	now, died, status := r.crew.Now(), r.asked.Err() == nil, cmp.Or(p.Status(), "exit status 0")
+	if died {
+		r.crew.note("%s ended by itself at %s (%s), and starts again after %s",
+			r.of.Peer, record.Seconds(now), status, command.Duration(r.pause))
+		r.record(status, true)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	h := &r.history
+	h.runs, h.longest = false, max(h.longest, now-h.since)
+	if died {
+		h.deaths, h.last = h.deaths+1, status
+	}
+}
+
+// record records the begin or the end of the pause after a death.
+func (r *respawning) record(status string, active bool) {
+	r.crew.mu.Lock()
+	defer r.crew.mu.Unlock()
+	r.crew.addFault(r.of, event.MachineFault(event.Respawn, r.of.Peer, "after "+status, active))
+}
+
+// next starts the program after the pause, once the peer is not frozen. It returns nil if the peer must end.
+func (r *respawning) next() Process {
+	for waits := true; waits; {
+		if within(r.asked.Done(), r.pause) {
+			return nil
+		}
+		r.mu.Lock()
+		waits = r.frozen
+		r.mu.Unlock()
+	}
+	_, h := r.state()
+	r.record(h.last, false)
+	p, err := r.start(context.WithoutCancel(r.asked)) // without the lock, because the crew holds its own while it freezes
+	r.mu.Lock()
+	if err != nil {
+		r.failed = fmt.Sprintf("%s, and it did not start again: %v", h.last, err)
+		r.mu.Unlock()
+		return nil
+	}
+	r.current, r.history.runs, r.history.since = p, true, r.crew.Now()
+	if r.frozen { // signals during the start have missed it
+		_ = p.Signal(Freeze) // fails if it has ended
+	}
+	r.mu.Unlock()
+	if r.asked.Err() != nil {
+		_ = p.Signal(Kill)
+	}
+	return p
+}
+
+// state returns the latest start, and the history up to it.
+func (r *respawning) state() (Process, history) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.current, r.history
+}
+
+func (r *respawning) Done() <-chan struct{} { return r.done }
+
+func (r *respawning) Status() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return cmp.Or(r.failed, r.current.Status())
+}
+
+func (r *respawning) Tail(n int) []string {
+	p, _ := r.state()
+	return p.Tail(n)
+}
+
+// Signal also works during the pause: it cancels the next start, or holds it back.
+func (r *respawning) Signal(s Signal) (err error) {
+	if s == Freeze || s == Thaw {
+		r.mu.Lock()
+		r.frozen, err = s == Freeze, r.current.Signal(s)
+		r.mu.Unlock()
+	} else {
+		r.ask()
+		p, _ := r.state()
+		err = p.Signal(s)
+	}
+	if errors.Is(err, os.ErrProcessDone) {
+		return nil
+	}
+	return err
+}
+
+// Stall implements Staller. A stall ends with its start.
+func (r *respawning) Stall(s Stall, paused func(site string)) (end func()) {
+	p, _ := r.state()
+	if staller, ok := p.(Staller); ok {
+		return staller.Stall(s, paused)
+	}
+	return func() {}
+}

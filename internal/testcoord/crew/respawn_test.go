@@ -1,0 +1,96 @@
+package crew
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/testcoord/record"
+)
+
+// mortal is a Program that needs a second to be ready. Its starts end by themselves after their times in lives.
+type mortal struct {
+	lives []time.Duration // the last one repeats
+	began time.Time
+
+	mu     sync.Mutex
+	starts []string
+}
+
+func (*mortal) Attaches() bool                          { return false }
+func (*mortal) Commands(string, Machine) *command.Table { return &command.Table{} }
+func (*mortal) Ready(ctx context.Context, _ string, _ Machine) error {
+	return sleep.For(ctx, time.Second)
+}
+
+func (m *mortal) Start(_ context.Context, name string, _ Machine) (Process, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	ctx, end := context.WithTimeout(context.Background(), m.lives[min(len(m.starts), len(m.lives)-1)])
+	m.starts = append(m.starts, fmt.Sprint(name, "@", time.Since(m.began)))
+	return life{ctx, end}, nil
+}
+
+type life struct {
+	context.Context //nolint:containedctx // it is the process
+	end             context.CancelFunc
+}
+
+func (life) Status() string    { return "exit status 1" }
+func (life) Tail(int) []string { return nil }
+func (l life) Signal(s Signal) error {
+	if s != Freeze && s != Thaw {
+		l.end()
+	}
+	return nil
+}
+
+// live runs peers for some time, and returns their starts and the record.
+func live(t *testing.T, names []string, opt Options, length time.Duration, lives ...time.Duration) (string, *record.Run) {
+	t.Helper()
+	m, book := &mortal{lives: lives, began: time.Now()}, record.New(record.Run{})
+	opt.Book, opt.Program, opt.Machine = book, m, func(string) Machine { return Bare{} }
+	c := New(names, opt)
+	if err := c.Start(t.Context(), names); err != nil {
+		t.Fatal(err)
+	}
+	c.ReportDeaths()
+	_ = sleep.For(t.Context(), length)
+	c.AwaitSteady(t.Context())
+	c.Close()
+	return strings.Join(m.starts, " "), book.Run()
+}
+
+func TestAfter(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		after := map[string][]string{"proxy": {"api"}, "api": {"db"}}
+		opt := Options{After: func(name string) []string { return after[name] }}
+		if got, _ := live(t, []string{"proxy", "api", "db"}, opt, 0, time.Hour); got != "db@0s api@1s proxy@2s" {
+			t.Errorf("got the starts %s, want each after the other", got)
+		}
+	})
+}
+
+func TestRespawn(t *testing.T) {
+	t.Parallel()
+	opt := Options{Respawn: func(string) time.Duration { return time.Second }}
+	synctest.Test(t, func(t *testing.T) {
+		starts, run := live(t, []string{"a"}, opt, 3*time.Second, 2*time.Second, 2*time.Second, time.Hour)
+		if starts != "a@0s a@3s a@6s" || len(run.Problems) > 0 {
+			t.Errorf("got the starts %s and the problems %v, want three starts and no problem", starts, run.Problems)
+		}
+	})
+	synctest.Test(t, func(t *testing.T) {
+		_, run := live(t, []string{"a"}, opt, 3*time.Second, 2*time.Second)
+		if len(run.Problems) != 1 || !strings.HasPrefix(run.Problems[0].Text, "a does not stay up for 10s") {
+			t.Errorf("got the problems %v, want one about a crash loop", run.Problems)
+		}
+	})
+}

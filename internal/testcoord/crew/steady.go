@@ -1,0 +1,93 @@
+package crew
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/sleep"
+)
+
+const (
+	// steady is how long a program must run to count as staying up. Docker uses the same time.
+	steady = 10 * time.Second
+	// crashLoop is the number of deaths that fail a peer which has never stayed up, if the run cannot wait for it.
+	crashLoop = 3
+)
+
+// AwaitSteady waits until each peer that has respawned stays up and is ready. It reports the others, so that
+// Options.Respawn cannot hide a program that keeps crashing.
+func (c *Crew) AwaitSteady(ctx context.Context) {
+	if c.opt.Respawn == nil {
+		return
+	}
+	names := c.Names()
+	errs := make([]error, len(names))
+	var waiting sync.WaitGroup
+	for n, name := range names {
+		if c.historyOf(name).deaths > 0 {
+			waiting.Go(func() { errs[n] = c.awaitSteady(ctx, c.instanceOf(name)) })
+		}
+	}
+	waiting.Wait()
+	for n, name := range names {
+		if errs[n] != nil && ctx.Err() == nil {
+			h := c.historyOf(name)
+			text := fmt.Sprintf("%s %v; it has ended by itself %s, last with %s", name, errs[n], command.Counted(h.deaths, "time"), h.last)
+			c.problem(text, c.tail(c.instanceOf(name).process), c.Now(), name)
+		}
+	}
+}
+
+// historyOf adds up the histories of all instances of a peer.
+func (c *Crew) historyOf(name string) (sum history) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, i := range c.instances {
+		r, ok := i.process.(*respawning)
+		if !ok || i.peer.Name != name {
+			continue
+		}
+		_, h := r.state()
+		if h.runs {
+			h.longest = max(h.longest, c.Now()-h.since)
+		}
+		sum.deaths, sum.longest, sum.last = sum.deaths+h.deaths, max(sum.longest, h.longest), cmp.Or(h.last, sum.last)
+	}
+	return sum
+}
+
+// awaitSteady returns what keeps the latest instance of a peer from counting as up.
+func (c *Crew) awaitSteady(ctx context.Context, i *instance) error {
+	name, unsteady := i.peer.Name, fmt.Errorf("does not stay up for %s", command.Duration(steady))
+	r, ok := i.process.(*respawning)
+	if !ok || !c.Awake(name) {
+		if h := c.historyOf(name); h.deaths >= crashLoop && h.longest < steady {
+			return unsteady
+		}
+		return nil
+	}
+	ctx, stop := context.WithTimeout(ctx, r.pause+steady+c.opt.StartTimeout)
+	defer stop()
+	for {
+		if p, h := r.state(); h.runs && c.Now()-h.since >= steady {
+			var err error
+			if h.deaths > 0 { // the crew has seen only the first start become ready
+				err = c.opt.Program.Ready(ctx, name, i.peer.machine)
+			}
+			switch {
+			case isClosed(p.Done()):
+			case err != nil:
+				return fmt.Errorf("is not ready again (%w)", err)
+			default:
+				return nil
+			}
+		}
+		if isClosed(i.ended) || sleep.For(ctx, 100*time.Millisecond) != nil {
+			return unsteady
+		}
+	}
+}

@@ -1,0 +1,35 @@
+package program
+
+import (
+	"slices"
+	"time"
+)
+
+// Image has the settings of a container image, as far as the runner knows them.
+type Image struct {
+	Entrypoint, Cmd []string
+	// Health is the command of HEALTHCHECK, and HealthWithin the time until it must pass.
+	Health       []string
+	HealthWithin time.Duration
+	// User and StopSignal are as in a Dockerfile. If the runner cannot see the user, UserFile is the file
+	// in which the supervisor finds it.
+	User, UserFile, StopSignal string
+}
+
+// Command returns what the image runs. Arguments replace its CMD.
+func (i Image) Command(args []string) []string {
+	if len(args) == 0 {
+		args = i.Cmd
+	}
+	return slices.Concat(i.Entrypoint, args)
+}
+
+// fill gives the spec of a peer what its suite leaves to the image.
+func (s *Spec) fill(i Image) {
+	if len(s.Start) == 0 {
+		s.Start = i.Command(s.ImageArgs)
+	}
+	if len(s.Ready) == 0 && len(i.Health) > 0 && s.IsServer() {
+		s.Ready = []Probe{{Action: Action{Line: i.Health}, Within: i.HealthWithin}}
+	}
+}

@@ -1,0 +1,109 @@
+package program
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Part is what a block "for" says about some peers.
+type Part struct {
+	Peers []string
+	Spec  *Spec
+}
+
+// Of returns the spec of one peer: the general lines, replaced by those of its parts in their order.
+// Variables of the environment add up, and commands and versions replace those of the same name.
+func (s *Spec) Of(peer string) *Spec {
+	own := *s
+	own.Parts = nil
+	for _, part := range s.Parts {
+		if slices.Contains(part.Peers, peer) {
+			own.take(part.Spec)
+		}
+	}
+	return &own
+}
+
+// take adds the lines of a part. It changes no slice that s shares with another spec.
+func (s *Spec) take(part *Spec) {
+	if len(part.Start)+len(part.ImageArgs) > 0 {
+		s.Start = part.Start
+	}
+	if part.Image != "" {
+		s.Image, s.ImageArgs = part.Image, part.ImageArgs
+	}
+	if len(part.Ready) > 0 {
+		s.Ready = part.Ready
+	}
+	s.StopSignal, s.Respawn = cmp.Or(part.StopSignal, s.StopSignal), cmp.Or(part.Respawn, s.Respawn)
+	s.Env, s.After = slices.Concat(s.Env, part.Env), slices.Concat(s.After, part.After)
+	s.Commands = replace(s.Commands, part.Commands, func(c Command) string { return c.Name })
+	s.Versions = replace(s.Versions, part.Versions, func(v Version) string { return v.Name })
+}
+
+// replace returns the new things, after the old ones that have other names.
+func replace[T any](old, new []T, name func(T) string) []T {
+	kept := slices.DeleteFunc(slices.Clone(old), func(o T) bool {
+		return slices.ContainsFunc(new, func(n T) bool { return name(n) == name(o) })
+	})
+	return append(kept, new...)
+}
+
+// All returns the general spec, and those of its parts.
+func (s *Spec) All() []*Spec {
+	all := []*Spec{s}
+	for _, part := range s.Parts {
+		all = append(all, part.Spec)
+	}
+	return all
+}
+
+// Any reports whether the general spec or that of a part has a property.
+func (s *Spec) Any(has func(*Spec) bool) bool { return slices.ContainsFunc(s.All(), has) }
+
+// AllCommands returns one command for each name that any peer has.
+func (s *Spec) AllCommands() (all []Command) {
+	for _, one := range s.All() {
+		all = replace(all, one.Commands, func(c Command) string { return c.Name })
+	}
+	return all
+}
+
+// AllEnv returns the variables of the environment that any peer gets.
+func (s *Spec) AllEnv() (all Line) {
+	for _, one := range s.All() {
+		all = append(all, one.Env...)
+	}
+	return all
+}
+
+// NamesProgram reports whether the spec itself has a line "program" or "image".
+func (s *Spec) NamesProgram() bool { return len(s.Start) > 0 || s.HasImage() }
+
+// HasImage reports whether the spec itself has a line "image".
+func (s *Spec) HasImage() bool { return s.Image != "" }
+
+// HasCommand reports whether the spec itself defines a command.
+func (s *Spec) HasCommand(name string) bool {
+	return slices.ContainsFunc(s.Commands, func(c Command) bool { return c.Name == name })
+}
+
+// Version returns the program of a version that the spec itself has, or nil.
+func (s *Spec) Version(name string) Line {
+	for _, v := range s.Versions {
+		if v.Name == name {
+			return v.Start
+		}
+	}
+	return nil
+}
+
+// Runs reports whether the spec itself starts a file, at first or as a version.
+func (s *Spec) Runs(file string) bool {
+	inVersion := slices.ContainsFunc(s.Versions, func(v Version) bool { return v.Start[0] == file })
+	return inVersion || len(s.Start) > 0 && s.Start[0] == file
+}
+
+// TakesNewPeers reports whether a peer that the suite does not know can run. Nodes get the names of all at
+// their start, and other peers need the general program.
+func (s *Spec) TakesNewPeers() bool { return s.Kind == Own || s.Kind != Node && len(s.Start) > 0 }

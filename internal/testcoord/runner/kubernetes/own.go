@@ -1,0 +1,66 @@
+package kubernetes
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"text/template"
+)
+
+// This file gives each peer a Job of its own. The pods of one Job cannot have different images, and an Indexed
+// Job chooses their host names.
+
+// ownJob describes the Job of one peer.
+type ownJob struct {
+	Name     string // of the Job
+	Index    int    // of the peer in the suite
+	Hostname string // "" if no pod can have the name of the peer
+	Image    bool   // whether the suite names the image, so that the program runs as its USER
+}
+
+// runLabel has the name of the first Job at all pods of a run whose peers have their own Jobs.
+const runLabel = "peerlab.example/run"
+
+// userFile is where an init container notes the USER of an image.
+const userFile = "/.peerlab/user"
+
+var hostname = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
+
+// jobName returns the name of a peer's own Job. The first has the name of the run.
+func jobName(run string, index int) string {
+	if index == 0 {
+		return run
+	}
+	return fmt.Sprintf("%s-%d", run, index)
+}
+
+// of returns the values for the own Job of a peer.
+func (v *values) of(index int) *values {
+	own, peer := *v, v.Peers[index]
+	own.ProgramImage = cmp.Or(v.images[peer], v.ProgramImage)
+	own.Own = &ownJob{
+		Name: jobName(v.Name, index), Index: index, Hostname: hostname.FindString(peer), Image: v.images[peer] != "",
+	}
+	return &own
+}
+
+// needsOwnJobs reports whether the peers are servers or have images, and the manifest knows such Jobs.
+func (v *values) needsOwnJobs(manifest *template.Template) bool {
+	if len(v.Peers) == 0 || !v.Server && len(v.images) == 0 {
+		return false
+	}
+	shared := v.of(0)
+	shared.Own = nil
+	return !sameText(manifest, v.of(0), shared)
+}
+
+// ownJobs is like objects, but adds the Jobs of all further peers to the other objects.
+func ownJobs(manifest *template.Template, run *values) (first object, others []object, err error) {
+	first, others, err = objects(manifest, run.of(0))
+	for i := 1; i < len(run.Peers) && err == nil; i++ {
+		var job object
+		job, _, err = objects(manifest, run.of(i))
+		others = append(others, job)
+	}
+	return first, others, err
+}

@@ -1,0 +1,77 @@
+package supervised
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"google.golang.org/protobuf/proto"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// prepare gives each machine the addresses of all, the settings of its image, and the files of the suite.
+func (all *machines) prepare(ctx context.Context) error {
+	shared := all.peers()
+	return all.each(func(m *machine) (err error) {
+		request := proto.CloneOf(shared)
+		request.Image = m.image()
+		if m.prepared, err = m.client.SetPeers(ctx, request); err != nil {
+			return reason(err)
+		}
+		if request.GetImage() != nil && !m.prepared.GetRunsImage() {
+			return errors.New(`its supervisor is an older peerlab, which does not know the line "image"; use this version there`)
+		}
+		m.noteMissingCopies()
+		return all.files.send(ctx, m)
+	})
+}
+
+// peers returns the part of the request that is the same for all machines.
+func (all *machines) peers() *supervisorv1.SetPeersRequest {
+	r := &supervisorv1.SetPeersRequest{
+		Peers: map[string]string{}, OtherHosts: map[string]string{}, Hostnames: map[string]string{},
+		Kernel: all.kernel, WillWipe: all.job.Suite.Renews,
+	}
+	if all.job.Suite.Program.UsesBootstrap() {
+		r.Bootstrap = all.bootstrap
+	}
+	for name, m := range all.byName {
+		r.Peers[name] = m.hello.GetHost()
+		if hostname := m.hello.GetHostname(); hostname != "" && hostname != name {
+			r.Hostnames[hostname] = name
+		}
+		for _, host := range m.hello.GetOtherHosts() {
+			r.OtherHosts[host] = name
+		}
+	}
+	return r
+}
+
+// image returns the settings for a peer that runs an image of the suite, or nil.
+func (m *machine) image() *supervisorv1.Image {
+	own := m.all.job.Suite.Program.Of(m.name)
+	image, ok := m.all.images[own.Image]
+	if !ok {
+		return nil
+	}
+	return &supervisorv1.Image{User: image.User, UserFile: image.UserFile, StopSignal: cmp.Or(own.StopSignal, image.StopSignal)}
+}
+
+// lacks returns an error for a kind of fault that the kernel of a machine cannot make.
+func (all *machines) lacks(kind network.FaultKind) error {
+	for _, name := range all.job.Suite.Peers {
+		answer := all.byName[name].prepared
+		why := answer.GetLacks()[string(kind)]
+		if suite.AbilityFor(kind) == suite.CanDelay {
+			why = cmp.Or(why, answer.GetCannotDelay())
+		}
+		if why != "" {
+			return errors.New(command.Clean(why))
+		}
+	}
+	return nil
+}

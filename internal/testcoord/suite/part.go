@@ -1,0 +1,148 @@
+package suite
+
+import (
+	"slices"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// This file has the block "for", which gives some peers their own program.
+
+func init() {
+	kinds["for"] = &kind{
+		header: true, block: true, args: 1, example: "for alice,bob", parse: (*parser).readPart, table: "programs",
+		rows: []row{{"for WHO … end", "has lines of this table for [some peers](languages.md#several-programs)"}},
+	}
+}
+
+// scope has the general lines about programs, or those of one block "for".
+type scope struct {
+	spec      *program.Spec
+	lines     map[string]int // of the keywords that it may have once
+	used      bool           // whether it has a line
+	lastReady place          // the latest line "ready"
+
+	who   words.Line // the peers of a block; empty for the general lines
+	peers []string   // valid once all lines are parsed
+}
+
+func newScope(spec *program.Spec) *scope { return &scope{spec: spec, lines: map[string]int{}} }
+
+func (s *scope) isPart() bool { return len(s.who.Words) > 0 }
+
+// has reports whether the lines are for a peer.
+func (s *scope) has(peer string) bool { return !s.isPart() || slices.Contains(s.peers, peer) }
+
+// once returns an error if the scope already has a line with this keyword.
+func (s *scope) once(l words.Line) error {
+	if before, ok := s.lines[l.First()]; ok {
+		return words.Wrong(l.Col(0), "", "%s is already set in line %d", l.First(), before)
+	}
+	s.lines[l.First()] = l.No
+	return nil
+}
+
+// readPart parses a block "for" up to its end.
+func (p *parser) readPart(l words.Line) (any, error) {
+	if len(p.blocks) > 0 {
+		return nil, words.Wrong(l.Col(0), "", `"for" belongs in the header, outside of all blocks`)
+	}
+	part, general, errs := newScope(&program.Spec{}), p.scope, len(p.errs)
+	part.who = l.After(1)
+	at, file, from := len(general.spec.Parts), p.file, slices.Clone(p.from)
+	general.spec.Parts = append(general.spec.Parts, program.Part{Spec: part.spec})
+	p.first = append(p.first, func() {
+		p.file, p.from = file, from
+		var err error
+		part.peers, err = p.mentioned(part.who)
+		general.spec.Parts[at].Peers = part.peers
+		p.report(l, err)
+	})
+	p.scope = part
+	ended := p.body(p.step, 1, "")
+	p.scope = general
+	switch {
+	case p.stopped || len(p.errs) > errs:
+	case !ended:
+		p.report(l, words.Wrong(l.Col(0), "", "this for has no end"))
+	case !part.used:
+		p.report(l, words.Wrong(l.Col(0), "", "this for is empty"))
+	}
+	return nil, nil
+}
+
+// mentioned returns the peers of names and groups. All peers of the suite must be known.
+func (p *parser) mentioned(l words.Line) (peers []string, err error) {
+	for _, w := range l.Words {
+		found, err := p.Names.Mentioned(w.Text, w.Col)
+		if err != nil {
+			return nil, err
+		}
+		if slices.Contains(found, "all") {
+			return nil, words.Wrong(w.Col, "", `name peers or groups here; lines outside of "for" are for all peers`)
+		}
+		peers = append(peers, record.Without(found, peers)...)
+	}
+	return peers, nil
+}
+
+// checkInPart returns an error for a line that a block "for" cannot have.
+func (p *parser) checkInPart(l words.Line) error {
+	if k := kinds[l.First()]; !p.scope.isPart() || l.Is(0, "end") || k != nil && k.program && !l.Words[0].Quoted {
+		return nil
+	}
+	allowed := slices.DeleteFunc(firstWords(), func(word string) bool { return !kinds[word].program })
+	return words.Wrong(l.Col(0), command.Nearest(l.First(), allowed),
+		`a block "for" has only the lines %s, and then "end"`, command.List(allowed))
+}
+
+// lacking returns the first of some peers whose spec lacks a property, or "".
+func (p *parser) lacking(peers []string, has func(*program.Spec) bool) string {
+	for _, peer := range peers {
+		if !has(p.suite.Program.Of(peer)) {
+			return peer
+		}
+	}
+	return ""
+}
+
+// peersInScope returns the peers that the current line is for. All peers of the suite must be known.
+func (p *parser) peersInScope() []string {
+	if p.scope.isPart() {
+		return p.scope.peers
+	}
+	return p.Names.Peers
+}
+
+// checkSelected calls check at the end, with the peers that the current line has selected. It does nothing if
+// only the run knows them.
+func (p *parser) checkSelected(l words.Line, check func(peers []string) error) {
+	who, added := p.selected, p.suite.Added
+	if who == nil || !who.Known() || who.V.Others || p.finished || p.skipped() {
+		return
+	}
+	p.atEnd(l, func() error {
+		later := record.Without(p.suite.Added, added)
+		return check(who.V.Of(record.Without(p.Names.Peers, later)))
+	})
+}
+
+// checkHasCommand reports a command of the suite that a selected peer lacks.
+func (p *parser) checkHasCommand(l words.Line, name string) {
+	has := func(s *program.Spec) bool { return s.HasCommand(name) }
+	if has(p.suite.Program) || !p.suite.Program.Any(has) {
+		return
+	}
+	p.checkSelected(l, func(peers []string) error {
+		peer := p.lacking(peers, has)
+		if peer == "" || p.refused[place{p.file, l.No}] { // the parser may try a command in several forms
+			return nil
+		}
+		p.refused[place{p.file, l.No}] = true
+		owners := slices.DeleteFunc(slices.Clone(p.Names.Peers), func(name string) bool { return !has(p.suite.Program.Of(name)) })
+		return words.Wrong(l.Col(0), "", "%s has no command %q; it is only for %s", peer, name, record.JoinFirst(owners, 5, ", "))
+	})
+}

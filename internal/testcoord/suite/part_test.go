@@ -1,0 +1,123 @@
+package suite
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"peerlab.example/peerlab/internal/testcoord/program"
+)
+
+// parseFor parses a suite for a runner. It also knows two runners with images.
+func parseFor(runner, src string) (*Suite, error) {
+	containers := slices.Concat(local, NetworkFaults, []Ability{CanOwnPorts, CanImage})
+	all := append(slices.Clone(runners),
+		Runner{Name: "pods", Can: containers}, Runner{Name: "docker", Can: append(slices.Clone(containers), CanReadImage)})
+	return Parse("x.lab", []byte(src), Options{Table: table(), Runners: all, Runner: runner})
+}
+
+func TestLinesForSomePeers(t *testing.T) {
+	t.Parallel()
+	s, err := parseFor("netns", `program relay
+		env A = 1
+		ready ping
+		command get = get-a
+		command put = put-a
+		peers r c1 c2
+		group clients = c1 c2
+		for clients
+			program client
+			env B = 2
+			command get = get-b
+			after r
+		end
+		for c2
+			ready pong
+			respawn 1s
+		end`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for peer, want := range map[string]string{
+		"r":  "relay [A=1] ping [get-a put-a] [] 0s",
+		"c1": "client [A=1 B=2] ping [put-a get-b] [r] 0s",
+		"c2": "client [A=1 B=2] pong [put-a get-b] [r] 1s",
+	} {
+		own := s.Program.Of(peer)
+		var commands []program.Line
+		for _, c := range own.Commands {
+			commands = append(commands, c.Line)
+		}
+		got := fmt.Sprintf("%s %s %s %s %s %s", own.Start, []string(own.Env), own.Ready[0].Line, commands, own.After, own.Respawn)
+		if got != want {
+			t.Errorf("%s: got %s, want %s", peer, got, want)
+		}
+	}
+}
+
+func TestWrongLinesForSomePeers(t *testing.T) {
+	t.Parallel()
+	const header = "program a\nready b\npeers alice bob\n"
+	const onlyBob = header + "for bob\ncommand get key = c\ncommand put key value = c\nprogram v2 = d\nend\n"
+	for src, want := range map[string]string{
+		header + "for bob\nenv A = b":                                      "this for has no end",
+		header + "for bob\nend":                                            "this for is empty",
+		header + "for bbo\nenv A = b\nend":                                 `"bob"`,
+		header + "for all\nenv A = b\nend":                                 "are for all peers",
+		header + "for bob\nlab kill bob\nend":                              `a block "for" has only the lines`,
+		header + "lab kill bob\nfor bob\nenv A = b\nend":                   "before the first step",
+		header + "after bob":                                               "say who waits",
+		header + "for bob\nafter bob\nend":                                 "bob after bob",
+		header + "for bob\nafter alice\nend\nfor alice\nafter bob\nend":    "no peer can be the first",
+		header + "for bob\nafter carol\nend\nlab add carol":                `which only "lab add" starts`,
+		header + "respawn 1ms":                                             "at least 100ms",
+		header + "stopsignal SIGINT":                                       `needs a line "image"`,
+		header + "program new = b":                                         `other than "new"`,
+		header + "program v2 = b\nprogram v2 = c":                          "already a program",
+		header + "lab restart bob as v2":                                   "the name of a program",
+		onlyBob + "lab restart all as v2":                                  `alice has no program "v2"`,
+		onlyBob + "alice get k":                                            `alice has no command "get"; it is only for bob`,
+		onlyBob + "! all get k":                                            `alice has no command "get"`,
+		onlyBob + "retry any get k":                                        `alice has no command "get"`,
+		onlyBob + "workload register read get write put":                   `alice has no command "get"`,
+		onlyBob + "command get = c":                                        "give it as many",
+		"peers alice bob\nfor bob\nprogram a\nready b\nend":                "alice has no program or image",
+		"program a\npeers bob\nrespawn 1s\nbob call read":                  "only a server can respawn",
+		"program a $COORDINATOR\npeers alice bob\nfor bob\nprogram b\nend": "cannot mix kinds",
+	} {
+		if _, err := parseFor("netns", src); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got error %v, want %q", src, err, want)
+		}
+	}
+	if _, err := parseFor("netns", onlyBob+"bob get k\nworkload register read get write put at bob\nlab restart bob as v2"); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestImages checks what each runner says about an image, in an error or a note.
+func TestImages(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ runner, src, want string }{
+		{"docker", "image a --fast", ""},
+		{"docker", "image a --fast\nprogram b", "write these arguments there"},
+		{"docker", "image a\nimage b", "already set in line 1"},
+		{"docker", "image a\nstopsignal STOP", "SIGINT"},
+		{"pods", "image a", "ENTRYPOINT and CMD"},
+		{"pods", "image a\nprogram b\nready c", "cannot see the STOPSIGNAL"},
+		{"pods", "image a\nprogram b\nstopsignal int", "cannot see the HEALTHCHECK"},
+		{"pods", "image a\nprogram b\nstopsignal int\nready c", ""},
+		{"netns", "image a", "run a container image"},
+		{"netns", "image a\nprogram b", "runs no images"},
+	} {
+		var got string
+		if s, err := parseFor(tt.runner, tt.src+"\nlab kill bob"); err != nil {
+			got = err.Error()
+		} else {
+			got = strings.Join(s.Notes, "\n")
+		}
+		if !strings.Contains(got, tt.want) || tt.want == "" && got != "" {
+			t.Errorf("%q with %s: got %q, want %q", tt.src, tt.runner, got, tt.want)
+		}
+	}
+}

@@ -1,0 +1,117 @@
+package suite
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// chooseKind decides from the lines so far what the peers are, and which commands they have.
+func (p *parser) chooseKind(l words.Line) error {
+	s := p.suite.Program
+	switch {
+	case !s.Any((*program.Spec).NamesProgram):
+		s.Kind = program.Own
+	case s.Gets(program.VarCoordinator):
+		s.Kind = program.Service
+	case s.OnlyServer():
+		s.Kind = program.Server
+	default:
+		s.Kind = program.Node
+	}
+	table, err := command.New(s.Specs()...)
+	if err != nil {
+		own := p.scope.spec
+		own.Commands = own.Commands[:len(own.Commands)-1] // so that later lines do not report it again
+		return words.Wrong(l.Col(1), "", "%s", err)
+	}
+	p.Blind = nil
+	if s.Kind == program.Own || s.Kind == program.Service {
+		table = withOthers(table, p.builtIn)
+	} else {
+		p.Blind = withoutMembers(s)
+		table.Moved = map[string]string{"call": "only a node has this command, and the lines ready and command make a program a server"}
+	}
+	p.Table, p.Commands = table, table
+	return nil
+}
+
+// withoutMembers returns expect.Env.Blind for a program that has no peer of peerlab inside.
+func withoutMembers(s *program.Spec) map[string]string {
+	const noMembers, noRoster = "only peerlab's own program and services have members", "the program does not get $BOOTSTRAP"
+	blind := map[string]string{"members": noMembers, "views-agree": noMembers, "no-false-death": noMembers}
+	blind["custom"] = "only peerlab's own program and services have events of their own"
+	if !s.Gets(program.VarBootstrap) {
+		blind["roster"], blind["roster-bounded"] = noRoster, noRoster
+	}
+	return blind
+}
+
+// withOthers returns the commands of a suite together with those of a peer. The suite's hide all others
+// that begin with the same word.
+func withOthers(own, others *command.Table) *command.Table {
+	specs := command.Each(own.Specs(), func(s *app.Spec) app.Spec { return *s })
+	hidden := func(name string) bool {
+		first, _, _ := strings.Cut(name, " ")
+		return own.Lookup(first) != nil || own.Lookup(strings.ReplaceAll(name, " ", "")) != nil
+	}
+	for _, s := range others.Specs() {
+		if !hidden(s.Name) {
+			specs = append(specs, *s)
+			specs[len(specs)-1].Aliases = slices.DeleteFunc(slices.Clone(s.Aliases), hidden)
+		}
+	}
+	all, _ := command.New(specs...) // both tables are valid, and share no name
+	all.Metrics, all.Models, all.Rules, all.Moved = others.Metrics, others.Models, others.Rules, others.Moved
+	return all
+}
+
+// settleAtEnd checks the programs of all peers, at the first line that names one.
+func (p *parser) settleAtEnd(l words.Line) {
+	if p.settled {
+		return
+	}
+	p.settled = true
+	p.atEnd(l, func() error {
+		p.settleKind()
+		return cmp.Or(p.checkSameKind(l.Col(0)), p.checkFit(l.Col(0)))
+	})
+}
+
+// checkSameKind returns an error if the peers have different kinds of program.
+func (p *parser) checkSameKind(col int) error {
+	const why = "a suite cannot mix kinds of program, because their faults and commands take different ways"
+	if len(p.errs) > 0 {
+		return nil // a wrong line may have named the program
+	}
+	if peer := p.lacking(p.Names.Peers, (*program.Spec).NamesProgram); peer != "" {
+		return words.Wrong(col, "", "%s has no program or image, so it would run peerlab's own; %s", peer, why)
+	}
+	if s := p.suite.Program; s.Kind == program.Node && s.ImageCommand {
+		return words.Wrong(col, "", `an image without a line "program" is a server, but other peers are nodes; %s`, why)
+	}
+	if p.suite.Program.Kind != program.Service || len(p.suite.Program.Parts) == 0 {
+		return nil
+	}
+	if peer := p.lacking(p.Names.Peers, func(s *program.Spec) bool { return s.Gets(program.VarCoordinator) }); peer != "" {
+		return words.Wrong(col, "", "%s does not get $COORDINATOR, but other peers are services; %s", peer, why)
+	}
+	return nil
+}
+
+// settleKind makes a program without ready and commands a server, if the suite asks nothing of it and
+// the runner can run it as one. Nothing then says that it speaks Maelstrom's protocol.
+func (p *parser) settleKind() {
+	r, _ := p.runner()
+	s := p.suite.Program
+	listens := slices.Contains(r.Can, CanServer) && s.Gets(program.VarPort)
+	mayListen := slices.Contains(r.Can, CanOwnPorts)
+	if s.Kind == program.Node && !p.asked && (listens || mayListen) {
+		s.Kind, p.Table = program.Server, &command.Table{} // without "call" for later lines
+	}
+}

@@ -1,0 +1,88 @@
+package suite
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// This file has the lines that say when a program starts.
+
+func init() {
+	programKind("after", 1, "after db", (*parser).after,
+		row{"after WHO", "in a block `for`, waits for these peers to be ready whenever they start together"})
+	programKind("respawn", 1, "respawn 1s", (*parser).respawn,
+		row{"respawn D", "starts a server again that has ended by itself, after this pause"})
+}
+
+func (p *parser) after(l words.Line) error {
+	if !p.scope.isPart() {
+		return words.Wrong(l.Col(0), "", `say who waits: put this line between "for WHO" and "end"`)
+	}
+	s := p.scope.spec
+	p.needAtEnd(l, CanAdd)
+	p.atEnd(l, func() error {
+		others, err := p.mentioned(l.After(1))
+		s.After = append(s.After, others...)
+		return cmp.Or(err, p.checkOrder(l, others))
+	})
+	return nil
+}
+
+// checkOrder returns an error if the peers of the scope would wait forever for others.
+func (p *parser) checkOrder(l words.Line, others []string) error {
+	for _, peer := range p.scope.peers {
+		for _, other := range others {
+			if slices.Contains(p.suite.Added, other) && !slices.Contains(p.suite.Added, peer) {
+				return words.Wrong(l.Col(1), "", `%s cannot wait for %s, which only "lab add" starts`, peer, other)
+			}
+		}
+		if circle := p.waitsFor(peer, peer, map[string]bool{}); circle != nil {
+			p.scope.spec.After = nil // so that later lines do not report it again
+			return words.Wrong(l.Col(1), "", "no peer can be the first: %s after %s", peer, strings.Join(circle, " after "))
+		}
+	}
+	return nil
+}
+
+// waitsFor returns the peers through which one peer waits for another, or nil if it does not.
+func (p *parser) waitsFor(peer, goal string, seen map[string]bool) []string {
+	for _, next := range p.suite.Program.Of(peer).After {
+		if next == goal {
+			return []string{goal}
+		}
+		if seen[next] {
+			continue
+		}
+		seen[next] = true
+		if rest := p.waitsFor(next, goal, seen); rest != nil {
+			return slices.Insert(rest, 0, next)
+		}
+	}
+	return nil
+}
+
+// shortestPause keeps a program that ends at once from filling the report.
+const shortestPause = 100 * time.Millisecond
+
+func (p *parser) respawn(l words.Line) error {
+	pause, err := l.Duration(1)
+	if err = cmp.Or(err, l.Ends(2), p.scope.once(l)); err != nil {
+		return err
+	}
+	if pause.V < shortestPause {
+		return words.Wrong(l.Col(1), "", "the pause must be at least %s, with no variable but a param", shortestPause)
+	}
+	p.scope.spec.Respawn = pause.V
+	p.atLast(l, func() error {
+		if kind := p.suite.Program.Kind; kind != program.Server {
+			return words.Wrong(l.Col(0), "", "only a server can respawn, because the coordinator has a session with each start of %s", kind)
+		}
+		return nil
+	})
+	return nil
+}
