@@ -32,7 +32,7 @@ func TestDocker(t *testing.T) {
 	t.Run("runs", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T){
 			"matrix": e.matrix, "names": e.names, "errors": e.errors, "desktop": e.desktop,
-			"built": e.built, "maelstrom": e.maelstrom, "explore": e.explore,
+			"built": e.built, "maelstrom": e.maelstrom, "explore": e.explore, "images": e.images,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -118,6 +118,19 @@ func (e *engine) examples(t *testing.T) {
 			exits(t, e.run(t, "peerlab", image(t), "../../examples/"+file), 0, `(?m)^PASS`)
 		})
 	}
+}
+
+// images runs suites that name their images, so they need no --image.
+func (e *engine) images(t *testing.T) {
+	run := func(image, file string) *exec.Cmd {
+		return e.Command(t.Context(), "peerlab", "coordinator", "run", "--runner", "docker", "--set", "image="+image, file)
+	}
+	exits(t, run(e.SettingsImage(t), "../sandbox/testdata/settings.lab"), 0, `(?m)^PASS`)
+	exits(t, run(e.PostgresImage(t), "../../examples/programs/postgres.lab"), 0, `(?m)^PASS`)
+
+	released := write(t, "released.lab", "program /app/serve\ncommand sh = sh -c\npeers bob\nbob sh 'test -e serve'\n")
+	exits(t, e.run(t, "peerlab", e.SettingsImage(t), released), 1,
+		"--image does not use the HEALTHCHECK, STOPSIGNAL, USER and WORKDIR .*: image registry.example/settings:1")
 }
 
 // names runs peers whose names are unusual for hosts, in two runs at once.

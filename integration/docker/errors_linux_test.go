@@ -23,7 +23,7 @@ func (e *engine) errors(t *testing.T) {
 	t.Run("no image", func(t *testing.T) {
 		exits(t, e.run(t, "peerlab", "registry.example/none:1", file), 3,
 			"pulling the image registry.example/none:1", "cannot reach the registry of the image")
-		exits(t, e.run(t, "peerlab", "No Name", file), 2, "--image No Name: cannot pull this image")
+		exits(t, e.run(t, "peerlab", "No Name", file), 2, "image No Name: cannot pull this image")
 	})
 	t.Run("Ctrl-C during the start", func(t *testing.T) {
 		const interrupt = `case "$*" in "container create "*" peer "*) kill -INT $PPID ;; esac`

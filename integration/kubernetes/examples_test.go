@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"strings"
 	"testing"
 
 	"peerlab.example/peerlab/integration/sandbox"
@@ -12,6 +13,8 @@ const examples = "../../examples/"
 // exampleSubtests returns a subtest for each example that a busy node does not disturb.
 func exampleSubtests(c *sandbox.Cluster) []subtest {
 	return []subtest{
+		{"example-postgres", "privileged", tidy(imagePasses(examples+"programs/postgres.lab", c.PostgresImage))},
+		{"image-settings", "privileged", tidy(imagePasses("../sandbox/testdata/settings.lab", c.SettingsImage))},
 		{"example-etcd", "privileged", examplePasses("programs/etcd.lab", c.EtcdImage)},
 		{"example-redis", "privileged", examplePasses("programs/redis.lab", c.RedisImage)},
 	}
@@ -35,6 +38,17 @@ func examplePasses(suite string, image func(testing.TB) string) func(*testing.T,
 			args = append(args, "--program-image", image(t))
 		}
 		startCoordinator(t, c, "peerlab", namespace, args...).ends(t, 0, "PASS ")
+	}
+}
+
+// imagePasses returns a subtest for a suite that has the name of its image as a param. It adds the
+// settings that a cluster does not tell.
+func imagePasses(suite string, image func(testing.TB) string) func(*testing.T, *sandbox.Cluster, string) {
+	return func(t *testing.T, c *sandbox.Cluster, namespace string) {
+		stated := strings.NewReplacer("# Kubernetes needs: ", "", "image $image second", "program ./serve second")
+		file := write(t, "image.lab", stated.Replace(read(t, suite)))
+		startCoordinator(t, c, "peerlab", namespace, "--image", c.PeerlabImage(t), "--set", "image="+image(t), file).
+			ends(t, 0, "PASS ")
 	}
 }
 

@@ -24,16 +24,22 @@ func archive(name string, contents Contents) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	layer, err := pack(files, "tmp")
+	type object = map[string]any
+	folders, volumes := []tar.Header{{Name: "tmp", Mode: 0o1777}}, object{}
+	for _, folder := range contents.Volumes {
+		folders, volumes[folder] = append(folders, tar.Header{Name: folder[1:], Mode: 0o700, Uid: 999, Gid: 999}), object{}
+	}
+	layer, err := pack(files, folders...)
 	if err != nil {
 		return nil, err
 	}
-	type object = map[string]any
 	config, configErr := json.Marshal(object{
 		"os": "linux", "architecture": runtime.GOARCH,
 		"config": object{
-			"Entrypoint": contents.Entrypoint, "User": contents.User,
-			"Env": append([]string{"PATH=/bin"}, contents.Env...),
+			"Entrypoint": contents.Entrypoint, "Cmd": contents.Cmd, "User": contents.User,
+			"WorkingDir": contents.WorkingDir, "StopSignal": contents.StopSignal, "Volumes": volumes,
+			"Healthcheck": object{"Test": contents.Healthcheck},
+			"Env":         append([]string{"PATH=/bin"}, contents.Env...),
 		},
 		"rootfs": object{"type": "layers", "diff_ids": []string{fmt.Sprintf("sha256:%x", sha256.Sum256(layer))}},
 	})
@@ -61,6 +67,9 @@ func (c Contents) read() (map[string][]byte, error) {
 		}
 	}
 	files := map[string][]byte{}
+	for target, text := range c.Texts {
+		files[target[1:]] = []byte(text)
+	}
 	for target, source := range sources {
 		data, err := os.ReadFile(source)
 		if err != nil {
@@ -93,22 +102,28 @@ func libraries(file string) (paths []string) {
 	return paths
 }
 
-// pack returns a tar archive with files that all users can run, and folders that all can write to.
-func pack(files map[string][]byte, writable ...string) ([]byte, error) {
+// pack returns a tar archive with files that all users can run, and some further folders.
+func pack(files map[string][]byte, further ...tar.Header) ([]byte, error) {
 	var packed bytes.Buffer
 	w := tar.NewWriter(&packed)
-	folders := map[string]int64{}
-	for name, data := range files {
-		packed.Grow(len(data) + 1<<20)
+	folders := map[string]tar.Header{}
+	addAbove := func(name string) {
 		for folder := path.Dir(name); folder != "."; folder = path.Dir(folder) {
-			folders[folder] = 0o755
+			folders[folder] = tar.Header{Mode: 0o755}
 		}
 	}
-	for _, folder := range writable {
-		folders[folder] = 0o1777
+	for name, data := range files {
+		packed.Grow(len(data) + 1<<20)
+		addAbove(name)
+	}
+	for _, folder := range further {
+		addAbove(folder.Name)
+		folders[folder.Name] = folder
 	}
 	for _, name := range slices.Sorted(maps.Keys(folders)) {
-		if err := w.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: name + "/", Mode: folders[name]}); err != nil {
+		folder := folders[name]
+		folder.Typeflag, folder.Name = tar.TypeDir, name+"/"
+		if err := w.WriteHeader(&folder); err != nil {
 			return nil, err
 		}
 	}

@@ -4,9 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"os/exec"
-	"path/filepath"
-	"strings"
 	"sync"
 	"testing"
 
@@ -21,10 +18,15 @@ type Contents struct {
 	// Programs are names in the PATH of the test, or paths. They go to /bin.
 	Programs []string
 	// Files maps paths in the image to files of this machine.
-	Files      map[string]string
-	Entrypoint []string
-	Env        []string
-	User       string // root if empty
+	Files map[string]string
+	// Texts maps paths in the image to their contents.
+	Texts map[string]string
+	// Volumes are folders that belong to the user with the ID 999.
+	Volumes []string
+
+	// These fields are as in a Dockerfile.
+	Entrypoint, Cmd, Healthcheck, Env []string
+	User, WorkingDir, StopSignal      string
 }
 
 // Image makes an image from files of this machine, with the shared libraries that they need. It
@@ -55,45 +57,6 @@ func (s *Sandbox) peerlabContents() Contents {
 		Files:      map[string]string{"/peerlab": s.Peerlab()},
 		Entrypoint: []string{"/peerlab"}, Env: []string{"HOME=/tmp"}, User: Unprivileged,
 	}
-}
-
-// RedisImage returns an image with redis-server and redis-cli, and no other program.
-func (s *Sandbox) RedisImage(t testing.TB) string {
-	t.Helper()
-	return s.once(t, "registry.example/redis:1", Contents{
-		Programs: []string{"redis-server", "redis-cli"}, Entrypoint: []string{"redis-server"},
-	})
-}
-
-// EtcdImage returns an image with etcd, etcdctl and sh.
-func (s *Sandbox) EtcdImage(t testing.TB) string {
-	t.Helper()
-	return s.once(t, "registry.example/etcd:1", Contents{
-		Programs: []string{"etcd", "etcdctl", "sh"}, Entrypoint: []string{"etcd"},
-	})
-}
-
-// listModules prints the interpreter, and the files that it needs for the modules of a small node.
-const listModules = `import json, os, sys, threading, time, encodings.ascii, encodings.utf_8
-print(os.path.realpath(sys.executable))
-for module in list(sys.modules.values()):
-    print(getattr(module, "__file__", None) or "")`
-
-// PythonImage returns an image with /usr/bin/env, and python3 with json, threading and time.
-func (s *Sandbox) PythonImage(t testing.TB) string {
-	t.Helper()
-	need.Programs(t, "python3")
-	output, err := exec.Command("python3", "-I", "-S", "-c", listModules).Output()
-	check(t, err)
-	paths := strings.Fields(string(output))
-	files := map[string]string{"/bin/python3": paths[0], "/usr/bin/env": "/usr/bin/env"}
-	for _, path := range paths[1:] {
-		files[path] = path
-	}
-	return s.once(t, "registry.example/python:1", Contents{
-		Files: files, Entrypoint: []string{"python3"},
-		Env: []string{"PYTHONHOME=" + filepath.Dir(filepath.Dir(paths[0]))},
-	})
 }
 
 // once is like Image, but loads each name only once.

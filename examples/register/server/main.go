@@ -29,13 +29,15 @@ func main() {
 	members := flag.String("members", "", "file with the addresses of all members")
 	reads := flag.String("reads", "majority", `"local" is faster, and wrong`)
 	synced := flag.Bool("sync", true, "false is faster, and wrong")
+	file := flag.String("file", "entries.json", "file with the entries")
+	old := flag.String("old", "", "file of an earlier version, which is read until the new one exists")
 	flag.Parse()
 	addresses, err := os.ReadFile(*members)
 	if err != nil {
 		log.Fatal(err)
 	}
 	s := &server{name: os.Getenv("NAME"), members: strings.Fields(string(addresses)), local: *reads == "local"}
-	if s.store, err = open(*synced); err != nil {
+	if s.store, err = open(*file, *old, *synced); err != nil {
 		log.Fatal(err)
 	}
 	http.HandleFunc("GET /health", func(http.ResponseWriter, *http.Request) {})

@@ -26,17 +26,19 @@ func newer(a, b entry) entry {
 
 // store has the entries of one member, in memory and in a file.
 type store struct {
+	file   string
 	synced bool
 
 	mu      sync.Mutex
 	entries map[string]entry
 }
 
-const file = "entries.json"
-
-func open(synced bool) (*store, error) {
-	s := &store{synced: synced, entries: map[string]entry{}}
+func open(file, old string, synced bool) (*store, error) {
+	s := &store{file: file, synced: synced, entries: map[string]entry{}}
 	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		text, err = os.ReadFile(old)
+	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
 	}
@@ -62,10 +64,10 @@ func (s *store) merge(key string, e entry) (entry, error) {
 // save replaces the file, so that a loss of power leaves either the old entries or the new ones.
 func (s *store) save(entries map[string]entry) error {
 	text, _ := json.Marshal(entries) // cannot fail
-	if err := cmp.Or(os.WriteFile(file+".new", text, 0o600), s.sync(file+".new")); err != nil {
+	if err := cmp.Or(os.WriteFile(s.file+".new", text, 0o600), s.sync(s.file+".new")); err != nil {
 		return err
 	}
-	return cmp.Or(os.Rename(file+".new", file), s.sync("."))
+	return cmp.Or(os.Rename(s.file+".new", s.file), s.sync("."))
 }
 
 func (s *store) sync(path string) error {
