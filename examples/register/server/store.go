@@ -36,7 +36,7 @@ type store struct {
 func open(file, old string, synced bool) (*store, error) {
 	s := &store{file: file, synced: synced, entries: map[string]entry{}}
 	text, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) && old != "" {
 		text, err = os.ReadFile(old)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
