@@ -85,6 +85,8 @@ func TestWrongLinesForSomePeers(t *testing.T) {
 		"peers alice bob\nfor bob\nprogram a\nready b\nend":                "alice has no program or image",
 		"program a\npeers bob\nrespawn 1s\nbob call read":                  "only a server can respawn",
 		"program a $COORDINATOR\npeers alice bob\nfor bob\nprogram b\nend": "cannot mix kinds",
+		"program a $COORDINATOR\nprogram v2 = b\npeers bob":                "only some versions",
+		"program a\nprogram v2 = b $COORDINATOR\npeers bob":                "only some versions",
 	} {
 		if _, err := parseFor("netns", src); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got error %v, want %q", src, err, want)

@@ -95,13 +95,23 @@ func (p *parser) checkSameKind(col int) error {
 	if s := p.suite.Program; s.Kind == program.Node && s.ImageCommand {
 		return words.Wrong(col, "", `an image without a line "program" is a server, but other peers are nodes; %s`, why)
 	}
-	if p.suite.Program.Kind != program.Service || len(p.suite.Program.Parts) == 0 {
+	if p.suite.Program.Kind != program.Service {
 		return nil
 	}
 	if peer := p.lacking(p.Names.Peers, func(s *program.Spec) bool { return s.Gets(program.VarCoordinator) }); peer != "" {
 		return words.Wrong(col, "", "%s does not get $COORDINATOR, but other peers are services; %s", peer, why)
 	}
+	if peer := p.lacking(p.Names.Peers, isAlwaysService); peer != "" {
+		return words.Wrong(col, "", "only some versions of the program of %s get $COORDINATOR; %s", peer, why)
+	}
 	return nil
+}
+
+// isAlwaysService reports whether the first program of a peer and all its versions get $COORDINATOR.
+func isAlwaysService(s *program.Spec) bool {
+	const v = program.VarCoordinator
+	lacks := func(version program.Version) bool { return !version.Start.Has(v) }
+	return s.Env.Has(v) || (s.Start.Has(v) || s.ImageArgs.Has(v)) && !slices.ContainsFunc(s.Versions, lacks)
 }
 
 // settleKind makes a program without ready and commands a server, if the suite asks nothing of it and
