@@ -11,12 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/sleep"
 )
 
-const (
-	// steady is how long a program must run to count as staying up. Docker uses the same time.
-	steady = 10 * time.Second
-	// crashLoop is the number of deaths that fail a peer which has never stayed up, if the run cannot wait for it.
-	crashLoop = 3
-)
+// steady is how long a program must run to count as staying up. Docker uses the same time.
+const steady = 10 * time.Second
 
 // AwaitSteady waits until each peer that has respawned stays up and is ready. It reports the others, so that
 // Options.Respawn cannot hide a program that keeps crashing.
@@ -65,7 +61,7 @@ func (c *Crew) awaitSteady(ctx context.Context, i *instance) error {
 	name, unsteady := i.peer.Name, fmt.Errorf("does not stay up for %s", command.Duration(steady))
 	r, ok := i.process.(*respawning)
 	if !ok || !c.Awake(name) {
-		if h := c.historyOf(name); h.deaths >= crashLoop && h.longest < steady {
+		if c.historyOf(name).longest < steady { // the run cannot wait for it
 			return unsteady
 		}
 		return nil

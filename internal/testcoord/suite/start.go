@@ -71,7 +71,7 @@ const shortestPause = 100 * time.Millisecond
 
 func (p *parser) respawn(l words.Line) error {
 	pause, err := l.Duration(1)
-	if err = cmp.Or(err, l.Ends(2), p.scope.once(l)); err != nil {
+	if err := cmp.Or(err, l.Ends(2), p.scope.once(l)); err != nil {
 		return err
 	}
 	if pause.V < shortestPause {
