@@ -6,13 +6,19 @@ import (
 	"strings"
 )
 
-// ownVolume matches the source of a volume that ends with its container: Docker and containerd give that of an
-// image a random name, and peerlab's manifest has the other two.
-var ownVolume = regexp.MustCompile(`/[0-9a-f]{64}(/_data)?$|/kubernetes\.io~empty-dir/(tmp|data)$`)
+// These match the source of a volume that ends with its container. Docker and containerd give that of an image
+// a random name, and peerlab's manifest has the other two.
+var (
+	dockerVolume = regexp.MustCompile(`/volumes/[0-9a-f]{64}/_data$`)
+	podVolume    = regexp.MustCompile(`/containers/[0-9a-f]{64}/volumes/[0-9a-f]{64}$|/kubernetes\.io~empty-dir/(tmp|data)$`)
+)
 
 // parseMounts reports for each mount point whether it belongs to the container. See proc_pid_mountinfo(5).
 func parseMounts(text string) (own map[string]bool) {
-	own = map[string]bool{}
+	own, ownVolume := map[string]bool{}, dockerVolume
+	if strings.Contains(text, "/etc-hosts /etc/hosts ") { // a pod; a volume of Docker may hold the files of its node
+		ownVolume = podVolume
+	}
 	for line := range strings.Lines(text) {
 		if f := strings.Fields(line); len(f) > 4 {
 			source, point := f[3], unescape(f[4])

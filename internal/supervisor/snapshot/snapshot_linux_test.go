@@ -1,8 +1,10 @@
 package snapshot
 
 import (
+	"maps"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -78,19 +80,20 @@ func TestChangeWithoutACopy(t *testing.T) {
 func TestParseMounts(t *testing.T) {
 	t.Parallel()
 	id := strings.Repeat("0f", 32)
-	got := parseMounts(`1 0 0:1 / / rw
+	mounts := `1 0 0:1 / / rw
 		2 1 0:2 / /proc rw
 		3 1 8:1 /var/lib/docker/volumes/` + id + `/_data /my\040data rw
 		4 1 8:1 /var/lib/docker/volumes/named/_data /named rw
-		5 1 8:1 /var/lib/docker/containers/` + id + `/hosts /etc/hosts rw
+		5 1 8:1 /disks/` + id + ` /disk rw
 		6 1 8:1 /var/lib/containerd/containers/` + id + `/volumes/` + id + ` /volume rw
 		7 1 8:1 /pods/1/volumes/kubernetes.io~empty-dir/tmp /tmp rw
-		8 1 8:1 /pods/1/volumes/kubernetes.io~empty-dir/sidecar /shared rw`)
-	want := map[string]bool{
-		"/": true, "/my data": true, "/volume": true, "/tmp": true,
-		"/proc": false, "/named": false, "/etc/hosts": false, "/shared": false,
-	}
-	if d := cmp.Diff(want, got); d != "" {
-		t.Errorf("(-want +got):\n%s", d)
+		8 1 8:1 /pods/1/volumes/kubernetes.io~empty-dir/sidecar /shared rw
+		9 1 8:1 `
+	for hosts, want := range map[string][]string{"/containers/1/hosts": {"/", "/my data"}, "/pods/1/etc-hosts": {"/", "/tmp", "/volume"}} {
+		own := parseMounts(mounts + hosts + " /etc/hosts rw")
+		maps.DeleteFunc(own, func(_ string, is bool) bool { return !is })
+		if got := slices.Sorted(maps.Keys(own)); !slices.Equal(got, want) {
+			t.Errorf("with %s: got %q, want %q", hosts, got, want)
+		}
 	}
 }

@@ -21,7 +21,7 @@ const maxCopies = 256 << 20
 // Snapshot is the state of the files below a folder.
 type Snapshot struct {
 	root   string
-	enters map[string]bool // whether a path is part of the snapshot; other paths are
+	enters map[string]bool // false for the paths that the snapshot skips
 	files  map[string]*file
 	order  []string // the keys of files, each folder before what it has
 	copies string   // a file with the contents, one after the other

@@ -55,9 +55,9 @@ func (m *machine) Wipe() error {
 	if err != nil {
 		return reason(err)
 	}
-	if m.hello.GetHostname() != "" && !answer.GetWhole() { // it is a container
-		const why = "keeps its files outside of $DIR, because the supervisor is not the first process of its container"
-		if m.image() != nil {
+	if m.all.images != nil && !answer.GetWhole() { // only the runners of containers have images
+		const why = "keeps its files outside of $DIR, because the supervisor is an older peerlab, or not the first process of its container"
+		if m.image() != nil || m.all.kernel && m.hello.GetHostname() == "" {
 			return fmt.Errorf("%s %s", m.name, why)
 		}
 		m.all.job.Book.Write(record.Change{Note: m.name + " " + why})
