@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// These match the source of a volume that ends with its container. Docker and containerd give that of an image
-// a random name, and peerlab's manifest has the other two.
+// These patterns match the sources of volumes that end with their container. Docker and containerd
+// give an image's volumes random names. peerlab's manifest adds the volumes tmp and data.
 var (
 	dockerVolume = regexp.MustCompile(`/volumes/[0-9a-f]{64}/_data$`)
 	podVolume    = regexp.MustCompile(`/containers/[0-9a-f]{64}/volumes/[0-9a-f]{64}$|/kubernetes\.io~empty-dir/(tmp|data)$`)

@@ -58,7 +58,7 @@ func (s *Spec) All() []*Spec {
 	return all
 }
 
-// Any reports whether the general spec or that of a part has a property.
+// Any reports whether the general spec or any part has a property.
 func (s *Spec) Any(has func(*Spec) bool) bool { return slices.ContainsFunc(s.All(), has) }
 
 // AllCommands returns one command for each name that any peer has.
