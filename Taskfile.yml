@@ -32,7 +32,7 @@ tasks:
 
   test:race:
     desc: Run all tests with the race detector, which needs a C compiler
-    cmd: go test -race ./...
+    cmd: go test -race -cpu 1 ./... # .ci/parts explains -cpu
 
   test:chord:
     desc: Run the tests of examples/chord
