@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -46,7 +47,7 @@ func examplePasses(suite string, image func(testing.TB) string) func(*testing.T,
 func imagePasses(suite string, image func(testing.TB) string) func(*testing.T, *sandbox.Cluster, string) {
 	return func(t *testing.T, c *sandbox.Cluster, namespace string) {
 		stated := strings.NewReplacer("# Kubernetes needs: ", "", "image   $image second", "program /app/serve second")
-		file := write(t, "image.lab", stated.Replace(read(t, suite)))
+		file := write(t, filepath.Base(suite), stated.Replace(read(t, suite)))
 		startCoordinator(t, c, "peerlab", namespace, "--image", c.PeerlabImage(t), "--set", "image="+image(t), file).
 			ends(t, 0, "PASS ")
 	}

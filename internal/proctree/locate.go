@@ -56,7 +56,8 @@ func Explain(file string, err error) error {
 		}
 		return fmt.Errorf("there is no program %s", file)
 	case errors.Is(err, fs.ErrPermission):
-		if info, err := os.Stat(file); errors.Is(err, fs.ErrPermission) || err == nil && info.Mode()&0o111 != 0 && !info.IsDir() {
+		info, hidden := os.Stat(file)
+		if errors.Is(hidden, fs.ErrPermission) || hidden == nil && info.Mode()&0o111 != 0 && !info.IsDir() {
 			return &DeniedError{file, os.Getuid()}
 		}
 		return fmt.Errorf("%s is not executable; run: chmod +x %[1]s", file)

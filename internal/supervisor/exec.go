@@ -46,6 +46,9 @@ func (m *machine) Exec(stream supervisorv1.MachineService_ExecServer) error {
 	if err != nil {
 		return err
 	}
+	if err := m.noteSentFiles(); err != nil {
+		return err
+	}
 	s := first.GetStart()
 	cmd, err := m.command(s)
 	if err != nil {
@@ -127,12 +130,9 @@ func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 	case restricted:
 		return nil, forbidden("run %s", line[0])
 	}
-	folder, i := m.Hello.GetFolder(), m.settings()
-	if i != nil {
+	folder := m.Hello.GetFolder()
+	if i := m.settings(); i != nil {
 		folder = i.folder
-		if err := os.Chdir(folder); err != nil { // for Locate; Wipe may have made the folder anew
-			return nil, err
-		}
 	}
 	file, err := proctree.Locate(line[0])
 	if err != nil {

@@ -53,16 +53,16 @@ func addHosts(lines []byte) error {
 	return errors.Join(err, file.Close())
 }
 
-// withoutProxy returns the variables that keep requests to peers away from a proxy, which cannot know them. The
-// docker command gives each container the proxies of its configuration.
-func withoutProxy(addresses map[string]string) (env []string) {
+// withoutProxy returns the variables that keep requests to some hosts away from a proxy, which cannot know
+// them. The docker command gives each container the proxies of its configuration.
+func withoutProxy(hosts []string) (env []string) {
 	hasProxy := slices.ContainsFunc([]string{"http_proxy", "https_proxy", "all_proxy"}, func(name string) bool {
 		return os.Getenv(name)+os.Getenv(strings.ToUpper(name)) != ""
 	})
 	if !hasProxy {
 		return nil
 	}
-	direct := slices.Concat(slices.Sorted(maps.Keys(addresses)), slices.Compact(slices.Sorted(maps.Values(addresses))))
+	direct := slices.Compact(slices.Sorted(slices.Values(hosts)))
 	for _, pair := range [][2]string{{"no_proxy", "NO_PROXY"}, {"NO_PROXY", "no_proxy"}} {
 		if before := cmp.Or(os.Getenv(pair[0]), os.Getenv(pair[1])); before != "*" {
 			env = append(env, pair[0]+"="+strings.TrimPrefix(before+","+strings.Join(direct, ","), ","))
@@ -71,14 +71,14 @@ func withoutProxy(addresses map[string]string) (env []string) {
 	return env
 }
 
-// otherAddresses returns the further addresses of the network interface that has a host, such as that for IPv6.
+// otherAddresses returns the further addresses of the network interface that has a host, such as those for IPv6.
 func otherAddresses(host string) (others []string) {
 	links, _ := net.Interfaces() // none after an error
 	for _, link := range links {
 		var all []string
 		addrs, _ := link.Addrs()
 		for _, a := range addrs {
-			if p, err := netip.ParsePrefix(a.String()); err == nil && p.Addr().IsGlobalUnicast() {
+			if p, err := netip.ParsePrefix(a.String()); err == nil && !p.Addr().IsLoopback() {
 				all = append(all, p.Addr().String())
 			}
 		}

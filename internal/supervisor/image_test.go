@@ -27,8 +27,8 @@ func TestWithoutProxy(t *testing.T) {
 	for name, value := range map[string]string{"HTTP_PROXY": "http://proxy.example", "no_proxy": "", "NO_PROXY": "localhost"} {
 		t.Setenv(name, value)
 	}
-	got := withoutProxy(map[string]string{"alice": "10.0.0.2"})
-	if want := []string{"no_proxy=localhost,alice,10.0.0.2", "NO_PROXY=localhost,alice,10.0.0.2"}; !slices.Equal(got, want) {
+	got := withoutProxy([]string{"alice", "10.0.0.2"})
+	if want := []string{"no_proxy=localhost,10.0.0.2,alice", "NO_PROXY=localhost,10.0.0.2,alice"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -76,7 +77,11 @@ func (m *machine) prepareContainer(r *supervisorv1.SetPeersRequest) (err error) 
 		names[hostname] = r.GetPeers()[peer]
 	}
 	maps.Copy(names, r.GetPeers())
-	m.direct = withoutProxy(names)
+	hosts := slices.Collect(maps.Keys(names))
+	for _, at := range m.peers {
+		hosts = append(hosts, at.Addr().String())
+	}
+	m.direct = withoutProxy(hosts)
 	if r.GetKernel() || r.GetImage() != nil {
 		err = m.keepHosts(names)
 	}
@@ -86,7 +91,7 @@ func (m *machine) prepareContainer(r *supervisorv1.SetPeersRequest) (err error) 
 		makeDataFolder()
 	}
 	if err == nil && r.GetWillWipe() {
-		m.snapshot, err = m.takeSnapshot()
+		m.first, err = m.takeSnapshots()
 	}
 	return err
 }

@@ -21,7 +21,6 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"peerlab.example/peerlab/internal/proctree"
-	"peerlab.example/peerlab/internal/supervisor/snapshot"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
@@ -61,9 +60,9 @@ type machine struct {
 	kernel bool                      // guarded by mu; whether it makes faults
 
 	// SetPeers may set these fields. They are guarded by mu.
-	image    *image
-	snapshot *snapshot.Snapshot
-	direct   []string // variables that keep requests to peers away from proxies
+	image  *image
+	first  *snapshots
+	direct []string // variables that keep requests to peers away from proxies
 }
 
 // settings returns the settings of the image, or nil if programs run without them.

@@ -5,6 +5,6 @@
 //	…
 //	err = s.Restore()
 //
-// It covers the root file system, the volumes of the image, and those that peerlab gives a pod. It never touches
-// other mounts, because they belong to the user.
+// It covers the root file system, /dev/shm, the volumes of the image, and those that peerlab gives a pod. It
+// never touches other mounts, because they belong to the user.
 package snapshot

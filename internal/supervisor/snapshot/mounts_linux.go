@@ -13,16 +13,23 @@ var (
 	podVolume    = regexp.MustCompile(`/containers/[0-9a-f]{64}/volumes/[0-9a-f]{64}$|/kubernetes\.io~empty-dir/(tmp|data)$`)
 )
 
+// These patterns match the shared memory that an engine gives a container or a pod. A pod can also have that
+// of its node, which has another name or size.
+var (
+	dockerMemory = regexp.MustCompile(` / /dev/shm .* - tmpfs shm `)
+	podMemory    = regexp.MustCompile(` / /dev/shm .* - tmpfs shm .*\bsize=65536k`)
+)
+
 // parseMounts reports for each mount point whether it belongs to the container. See proc_pid_mountinfo(5).
 func parseMounts(text string) (own map[string]bool) {
-	own, ownVolume := map[string]bool{}, dockerVolume
+	own, ownVolume, ownMemory := map[string]bool{}, dockerVolume, dockerMemory
 	if strings.Contains(text, "/etc-hosts /etc/hosts ") { // a pod; a volume of Docker may hold the files of its node
-		ownVolume = podVolume
+		ownVolume, ownMemory = podVolume, podMemory
 	}
 	for line := range strings.Lines(text) {
 		if f := strings.Fields(line); len(f) > 4 {
 			source, point := f[3], unescape(f[4])
-			own[point] = point == "/" || ownVolume.MatchString(source)
+			own[point] = point == "/" || ownVolume.MatchString(source) || ownMemory.MatchString(line)
 		}
 	}
 	return own

@@ -23,32 +23,34 @@ func shell(t *testing.T, folder, script string) string {
 	return string(out)
 }
 
-// takeOf returns the snapshot of a new folder with some files. Its folder "mount" belongs to the user.
-func takeOf(t *testing.T, budget int64) *Snapshot {
+// takeOf returns the snapshot of a new folder with some files. Its folder "mount" belongs to the user,
+// except for "mount/own".
+func takeOf(t *testing.T, budget int64) (s *Snapshot, root string) {
 	t.Helper()
-	s := &Snapshot{root: t.TempDir(), copies: filepath.Join(t.TempDir(), "copies")}
-	s.enters = map[string]bool{s.root + "/mount": false}
-	shell(t, s.root, "mkdir -p data/empty mount; echo 1 >data/small; echo 0123456789 >large; ln -s large link; chmod 700 data")
+	s, root = &Snapshot{copies: filepath.Join(t.TempDir(), "copies")}, t.TempDir()
+	s.enters = map[string]bool{root: true, root + "/mount": false, root + "/mount/own": true}
+	shell(t, root, "mkdir -p data/empty mount/own; echo 1 >data/small; echo 0123456789 >large; ln -s large link; chmod 700 data")
 	if err := s.take(budget); err != nil {
 		t.Fatal(err)
 	}
-	return s
+	return s, root
 }
 
 func TestRestore(t *testing.T) {
 	t.Parallel()
 	const list = `find . -printf '%p %M %l\n' | sort; cat data/small large`
-	s := takeOf(t, 100)
-	want := shell(t, s.root, list)
+	s, root := takeOf(t, 100)
+	want := shell(t, root, list)
 	for _, change := range []string{
 		"echo 2 >data/small; echo new >data/empty/new; mkdir -p a/b", "rm -r data large link", "chmod 777 data large",
 		"rm -r data; echo >data; rm large; mkdir large; ln -sf data link", "mv large data/small", "mv data other; ln -s other data",
+		"echo >mount/own/new",
 	} {
-		shell(t, s.root, change)
+		shell(t, root, change)
 		if err := s.Restore(); err != nil {
 			t.Fatalf("%s: %v", change, err)
 		}
-		if d := cmp.Diff(want, shell(t, s.root, list)); d != "" {
+		if d := cmp.Diff(want, shell(t, root, list)); d != "" {
 			t.Errorf("%s (-want +got):\n%s", change, d)
 		}
 	}
@@ -56,22 +58,22 @@ func TestRestore(t *testing.T) {
 
 func TestFilesOfTheUserStay(t *testing.T) {
 	t.Parallel()
-	s := takeOf(t, 100)
-	shell(t, s.root, "echo mine >mount/file; ln -s mount door")
+	s, root := takeOf(t, 100)
+	shell(t, root, "echo mine >mount/file; ln -s mount door")
 	if err := s.Restore(); err != nil {
 		t.Fatal(err)
 	}
-	shell(t, s.root, "test -e mount/file; test ! -e door")
+	shell(t, root, "test -e mount/file; test ! -e door")
 }
 
 func TestChangeWithoutACopy(t *testing.T) {
 	t.Parallel()
-	s := takeOf(t, 5)
-	shell(t, s.root, "echo >>data/small")
+	s, root := takeOf(t, 5)
+	shell(t, root, "echo >>data/small")
 	if err := s.Restore(); err != nil {
 		t.Fatal(err)
 	}
-	shell(t, s.root, "echo >>large")
+	shell(t, root, "echo >>large")
 	if err := s.Restore(); err == nil || !strings.Contains(err.Error(), "no copy") {
 		t.Errorf("got error %v, want one about the missing copy", err)
 	}
@@ -88,8 +90,12 @@ func TestParseMounts(t *testing.T) {
 		6 1 8:1 /var/lib/containerd/containers/` + id + `/volumes/` + id + ` /volume rw
 		7 1 8:1 /pods/1/volumes/kubernetes.io~empty-dir/tmp /tmp rw
 		8 1 8:1 /pods/1/volumes/kubernetes.io~empty-dir/sidecar /shared rw
-		9 1 8:1 `
-	for hosts, want := range map[string][]string{"/containers/1/hosts": {"/", "/my data"}, "/pods/1/etc-hosts": {"/", "/tmp", "/volume"}} {
+		9 1 0:3 / /dev/shm rw - tmpfs shm rw,size=8000000k
+		10 1 8:1 `
+	for hosts, want := range map[string][]string{
+		"/containers/1/hosts": {"/", "/dev/shm", "/my data"},
+		"/pods/1/etc-hosts":   {"/", "/tmp", "/volume"}, // it has the shared memory of its node
+	} {
 		own := parseMounts(mounts + hosts + " /etc/hosts rw")
 		maps.DeleteFunc(own, func(_ string, is bool) bool { return !is })
 		if got := slices.Sorted(maps.Keys(own)); !slices.Equal(got, want) {

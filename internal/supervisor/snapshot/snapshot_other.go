@@ -10,5 +10,8 @@ type Snapshot struct{}
 // Take fails.
 func Take(string, ...string) (*Snapshot, error) { return nil, errors.ErrUnsupported }
 
+// TakeFolder fails.
+func TakeFolder(string, string) (*Snapshot, error) { return nil, errors.ErrUnsupported }
+
 // Restore fails.
 func (*Snapshot) Restore() error { return errors.ErrUnsupported }

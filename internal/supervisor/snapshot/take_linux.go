@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,10 +19,9 @@ import (
 // maxCopies limits the bytes that a snapshot copies. Large images have mostly programs, which nobody changes.
 const maxCopies = 256 << 20
 
-// Snapshot is the state of the files below a folder.
+// Snapshot is the state of the files below some folders.
 type Snapshot struct {
-	root   string
-	enters map[string]bool // false for the paths that the snapshot skips
+	enters map[string]bool // true for those folders, and false for the paths that the snapshot skips
 	files  map[string]*file
 	order  []string // the keys of files, each folder before what it has
 	copies string   // a file with the contents, one after the other
@@ -44,10 +44,16 @@ func Take(copies string, skip ...string) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Snapshot{root: "/", enters: parseMounts(string(mounts)), copies: copies}
+	s := &Snapshot{enters: parseMounts(string(mounts)), copies: copies}
 	for _, path := range skip {
 		s.enters[path] = false
 	}
+	return s, s.take(maxCopies)
+}
+
+// TakeFolder is like Take for one folder, which must not have the file copies.
+func TakeFolder(copies, folder string) (*Snapshot, error) {
+	s := &Snapshot{enters: map[string]bool{folder: true}, copies: copies}
 	return s, s.take(maxCopies)
 }
 
@@ -65,8 +71,21 @@ func (s *Snapshot) take(budget int64) error {
 
 // walk visits all files that are part of the snapshot. It leaves out what this process may not read.
 func (s *Snapshot) walk(visit func(path string, f *file) error) error {
-	return filepath.WalkDir(s.root, func(path string, entry fs.DirEntry, err error) error {
-		if enters, listed := s.enters[path]; listed && !enters {
+	for _, root := range slices.Sorted(maps.Keys(s.enters)) {
+		if !s.enters[root] {
+			continue
+		}
+		if err := s.walkFolder(root, visit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// walkFolder is like walk for one key of enters. It does not enter the others.
+func (s *Snapshot) walkFolder(root string, visit func(path string, f *file) error) error {
+	return filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if _, listed := s.enters[path]; listed && path != root {
 			return skip(entry)
 		}
 		var f *file

@@ -94,3 +94,26 @@ func TestRespawn(t *testing.T) {
 		}
 	})
 }
+
+func TestKillHidesNoCrashLoop(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		book := record.New(record.Run{})
+		c := New([]string{"a"}, Options{
+			Book: book, Program: &mortal{lives: []time.Duration{2 * time.Second}},
+			Machine: func(string) Machine { return Bare{} }, Respawn: func(string) time.Duration { return time.Second },
+		})
+		defer c.Close()
+		if err := c.Start(t.Context(), []string{"a"}); err != nil {
+			t.Fatal(err)
+		}
+		_ = sleep.For(t.Context(), time.Minute)
+		if err := c.KillProcess(t.Context(), []string{"a"}); err != nil {
+			t.Fatal(err)
+		}
+		c.AwaitSteady(t.Context())
+		if got := book.Run().Problems; len(got) != 1 || !strings.HasPrefix(got[0].Text, "a does not stay up") {
+			t.Errorf("got the problems %v, want one about a crash loop", got)
+		}
+	})
+}

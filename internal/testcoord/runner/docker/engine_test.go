@@ -45,8 +45,10 @@ func TestFetch(t *testing.T) {
 
 func TestPodmanAsDocker(t *testing.T) {
 	t.Parallel()
-	e := &engine{run: func(context.Context, call) (string, error) { return "podman version 4.3.1", nil }}
-	wantUsage(t, e.connect(t.Context()), "podman, which is not supported")
+	for _, version := range []string{"podman version 4.3.1", "docker version 4.3.1"} { // Docker begins with a capital
+		e := &engine{run: func(context.Context, call) (string, error) { return version, nil }}
+		wantUsage(t, e.connect(t.Context()), "podman, which is not supported")
+	}
 }
 
 func TestHealthCheck(t *testing.T) {

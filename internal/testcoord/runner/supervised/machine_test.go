@@ -315,3 +315,25 @@ func TestLastLineOfInputArrivesAlone(t *testing.T) {
 		t.Errorf("the first read got %q, want the first line but not the last", out.String())
 	}
 }
+
+func TestSharedAddressBelongsToNoPeer(t *testing.T) {
+	t.Parallel()
+	all := newLab(t, "")
+	all.byName = map[string]*machine{
+		"alice": {hello: &supervisorv1.Hello{OtherHosts: []string{"fe80::1", "fe80::a"}}},
+		"bob":   {hello: &supervisorv1.Hello{OtherHosts: []string{"fe80::1"}}},
+	}
+	if got := all.peers().GetOtherHosts(); len(got) != 1 || got["fe80::a"] != "alice" {
+		t.Errorf("got the further addresses %v, want only fe80::a of alice", got)
+	}
+}
+
+func TestWipeOfAContainerMustBeWhole(t *testing.T) {
+	t.Parallel()
+	all := newLab(t, "")
+	m := supervise(t.Context(), t, all, false) // it takes no snapshot, like an older peerlab
+	all.images, all.kernel = map[string]lab.Image{}, true
+	if err := m.Wipe(); err == nil || !strings.Contains(err.Error(), "alice keeps its files") {
+		t.Errorf("got error %v, want one about the files that stay", err)
+	}
+}

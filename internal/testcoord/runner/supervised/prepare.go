@@ -39,14 +39,21 @@ func (all *machines) peers() *supervisorv1.SetPeersRequest {
 	if all.job.Suite.Program.UsesBootstrap() {
 		r.Bootstrap = all.bootstrap
 	}
+	var shared []string // some networks give all pods the same link-local address, which reaches no other pod
 	for name, m := range all.byName {
 		r.Peers[name] = m.hello.GetHost()
 		if hostname := m.hello.GetHostname(); hostname != "" && hostname != name {
 			r.Hostnames[hostname] = name
 		}
 		for _, host := range m.hello.GetOtherHosts() {
+			if _, taken := r.OtherHosts[host]; taken {
+				shared = append(shared, host)
+			}
 			r.OtherHosts[host] = name
 		}
+	}
+	for _, host := range shared {
+		delete(r.OtherHosts, host)
 	}
 	return r
 }
