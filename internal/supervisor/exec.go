@@ -217,6 +217,9 @@ func plugInput(cmd *exec.Cmd, stream supervisorv1.MachineService_ExecServer) (un
 // start starts a process, which ends with the run at the latest.
 func (m *machine) start(cmd *exec.Cmd, s *supervisorv1.Start) (uint64, *proctree.Tree, error) {
 	opt := proctree.Options{Mode: modes[s.GetRole()]}
+	if opt.Mode == proctree.Client {
+		opt.Spare = &m.spare
+	}
 	if cmd.Dir != "" { // peerlab's own program stays in its process group, and starts faster without a keeper
 		opt.Itself = m.Itself
 	}

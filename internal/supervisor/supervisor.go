@@ -52,6 +52,7 @@ type machine struct {
 	Config
 	closing   chan struct{} // closed when the run is over
 	processes sync.WaitGroup
+	spare     proctree.Spare // the keepers for clients
 
 	mu     sync.Mutex
 	lastID uint64                    // guarded by mu
@@ -115,5 +116,6 @@ func serve(c Config, conn net.Conn) (stop func()) {
 		server.Stop()
 		serving.Wait()
 		m.processes.Wait()
+		m.spare.Close()
 	}
 }

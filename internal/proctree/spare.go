@@ -1,0 +1,40 @@
+package proctree
+
+import "sync"
+
+// Spare has keepers whose trees are gone. To use one again costs much less than to start one. The zero value
+// is empty, and nil stays empty. It is safe for concurrent use.
+type Spare struct {
+	mu   sync.Mutex
+	idle []*link // guarded by mu
+}
+
+func (s *Spare) put(l *link) {
+	if s == nil {
+		l.close()
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.idle = append(s.idle, l)
+}
+
+// take returns nil if there is no keeper.
+func (s *Spare) take() (l *link) {
+	if s == nil {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if last := len(s.idle) - 1; last >= 0 {
+		l, s.idle = s.idle[last], s.idle[:last]
+	}
+	return l
+}
+
+// Close ends the keepers. Call it after all trees are gone.
+func (s *Spare) Close() {
+	for l := s.take(); l != nil; l = s.take() {
+		l.close()
+	}
+}
