@@ -69,6 +69,7 @@ const (
 	DeferReturn = "runtime.deferreturn"
 	Sigpanic    = "runtime.sigpanic"
 	Goexit      = "runtime.goexit" // the outermost call of each goroutine
+	Start       = "runtime.rt0_go" // the only function with addresses of 32 bits
 )
 
 // InRuntime reports whether the linker's name of a function belongs to the runtime.
@@ -90,6 +91,9 @@ const (
 	// cmd/link/internal/ld.
 	FirstUnused = 4096
 	EndOfUnused = 4096 + 8192
+	// UnusedPerFunction is how many bytes the linker leaves free for each function at the beginning of the
+	// memory, as if its code were there. Check: assignAddress there, and address in cmd/link/internal/ld.
+	UnusedPerFunction = 16
 	// MainPath precedes the import path of the main package. Check: infoStart in
 	// cmd/go/internal/modload, and BuildInfo.String in runtime/debug.
 	MainPath = "\xc1\x07\xe6\xd6\x18\xe6path\t"

@@ -1,0 +1,92 @@
+package wasm
+
+import (
+	"bytes"
+	"encoding/gob"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"peerlab.example/peerlab/internal/atomicfile"
+)
+
+// This file hands a core from one version of a program to the next. Each version has a hard link to it, so
+// the cache can delete the folder of any version.
+
+// DropCore makes Module return no more cores, which run about a tenth slower than other code.
+func (c *Cache) DropCore() { c.noCore = true }
+
+// fromCore is like Module, but it returns nil if no core fits. It prefers the core of this version or of the
+// latest one, because wazero has compiled that already.
+func (c *Cache) fromCore() (module, rest []byte) {
+	if len(c.used) == 0 || c.list == "" || c.noCore {
+		return nil, nil
+	}
+	own, latest := filepath.Dir(c.code), c.list+"-latest"
+	writable := atomicfile.Try(own) == nil
+	module, rest = c.coreIn(own, writable)
+	if previous, err := os.ReadFile(latest); err == nil && rest == nil && writable {
+		if module, rest = c.coreIn(string(previous), writable); rest != nil {
+			adopt(string(previous), own)
+		}
+	}
+	if rest == nil && writable {
+		module, rest = c.makeCore(own)
+	}
+	if rest != nil {
+		_ = os.WriteFile(latest, []byte(own), 0o600)
+	}
+	return module, rest
+}
+
+func coreFile(dir string) string { return filepath.Join(dir, fmt.Sprint("core-", codeVersion)) }
+
+// coreIn is like fromCore for the core in a folder. A stale one fits only if it cannot be replaced.
+func (c *Cache) coreIn(dir string, replaceable bool) (module, rest []byte) {
+	var k core
+	if gob.NewDecoder(bytes.NewReader(c.read(coreFile(dir)))).Decode(&k) != nil || c.Stale() && replaceable {
+		return nil, nil
+	}
+	return k.Module, k.rest(c.module)
+}
+
+// makeCore is like fromCore for a new core, which it saves in a folder.
+func (c *Cache) makeCore(dir string) (module, rest []byte) {
+	k := c.module.newCore(c.used)
+	if k == nil {
+		return nil, nil
+	}
+	if rest = k.rest(c.module); rest != nil {
+		var b bytes.Buffer
+		_ = gob.NewEncoder(&b).Encode(k) // cannot fail
+		c.basis = len(c.used)
+		_ = c.write(coreFile(dir), b.Bytes())
+	}
+	return k.Module, rest
+}
+
+// adopt links the core in a folder and its compiled code into another. wazero does not tell the name of that
+// code, but it is the first larger file that wazero wrote after the core.
+func adopt(from, to string) {
+	core, err := os.Stat(coreFile(from))
+	if err != nil {
+		return
+	}
+	var first fs.FileInfo
+	var compiled string
+	files, _ := fs.Glob(os.DirFS(from), "*/*") // fails only for a wrong pattern
+	for _, file := range files {
+		info, err := os.Stat(filepath.Join(from, file))
+		if err != nil || filepath.Ext(file) == ".tmp" || info.Size() < core.Size() || info.ModTime().Before(core.ModTime()) {
+			continue
+		}
+		if first == nil || info.ModTime().Before(first.ModTime()) {
+			first, compiled = info, file
+		}
+	}
+	_ = os.Link(coreFile(from), coreFile(to))
+	if first != nil {
+		_ = os.Link(filepath.Join(from, compiled), filepath.Join(to, compiled))
+	}
+}

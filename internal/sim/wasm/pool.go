@@ -1,0 +1,144 @@
+package wasm
+
+import (
+	"crypto/sha256"
+	"slices"
+
+	"peerlab.example/peerlab/internal/sim/goabi"
+)
+
+// The functions of a core read all addresses from a pool, so their code fits many versions of a program.
+// Each function has a slot for each address in its code, and then one for its own address.
+const (
+	poolBegin = endOfMarks
+	slot      = 4 // bytes
+)
+
+// Gap returns how many bytes at the beginning of the memory the program does not use. They have the marks
+// and the pool.
+func (m *Module) Gap() int {
+	gap := goabi.UnusedPerFunction * len(m.bodies)
+	for _, d := range m.data {
+		gap = min(gap, d.at)
+	}
+	return max(endOfMarks, gap)
+}
+
+// placeMask selects the bits of a code address that name a place in its function.
+const placeMask = 1<<goabi.PlaceBits - 1
+
+// entry returns the address of function n, as Go's runtime knows it.
+func entry(n int) int { return (goabi.FirstEntry + n) << goabi.PlaceBits }
+
+// returnsTo reports whether an instruction is an address in function n.
+func returnsTo(n int, i instruction) bool { return i.op == opConst64 && i.arg&^placeMask == entry(n) }
+
+// mayMove reports whether an instruction of function n looks like the address of data or of a function. A
+// mistake only costs time. After opExtend, a constant is an offset, whose value tidy needs.
+func (m *Module) mayMove(n int, before byte, i instruction) bool {
+	constant := i.op == opConst64 && before != opExtend || i.op == opConst && m.names[n] == goabi.Start
+	isData, isEntry := i.arg < entry(0), i.arg < 1<<32 && i.arg&placeMask == 0
+	return constant && i.arg >= 1<<16 && (isData || isEntry)
+}
+
+// outline separates a function from its place in one version of a program.
+type outline struct {
+	form      [sha256.Size]byte // a checksum of all but the addresses
+	addresses []int
+	calls     []int // the functions that it calls directly
+}
+
+// outline returns the outline of function n. place has the number in the core of each function, or -1.
+func (m *Module) outline(n int, place []int) (o outline) {
+	r := &reader{rest: m.bodies[n]}
+	r.locals()
+	w := append(make(writer, 0, len(m.bodies[n])), r.since(m.bodies[n])...)
+	w.number(m.types[len(m.imports)+n])
+	for before := byte(0); len(r.rest) > 0; {
+		from := r.rest
+		i := instruction{op: r.byte()}
+		i.arg = r.argument(i.op)
+		switch callee := i.arg - len(m.imports); { // three operations that no real code has stand for what moves
+		case returnsTo(n, i):
+			w.with(opJump, i.arg&placeMask)
+		case m.mayMove(n, before, i):
+			if !slices.Contains(o.addresses, i.arg) {
+				o.addresses = append(o.addresses, i.arg)
+			}
+			w.op(opBase)
+			w.with(i.op, slices.Index(o.addresses, i.arg))
+		case i.op == opCall && callee >= 0 && callee < len(place):
+			w.with(opRaw, place[callee]+1)
+			o.calls = append(o.calls, callee)
+		default:
+			w.op(r.since(from)...)
+		}
+		before = i.op
+	}
+	o.form = sha256.Sum256(w)
+	return o
+}
+
+// pooled returns function n, which reads its addresses from the slots at pool. It returns nil if the
+// function has an unknown instruction.
+func (m *Module) pooled(n int, addresses []int, pool int) []byte {
+	r := &reader{rest: m.tidy(m.bodies[n])}
+	locals, groups, variables := r.locals()
+	code := m.instructions(r)
+	if r.failed {
+		return nil
+	}
+	zero := m.signatures[m.types[len(m.imports)+n]].params + variables // a new variable, like self
+	self := zero + 1
+	var w writer
+	read := func(i int) {
+		w.with(opGet, zero)
+		w.op(opLoadHalf64, 2)
+		w.number(pool + slot*i)
+	}
+	w.number(groups + 2)
+	w.op(locals...)
+	w.op(1, i32, 1, i64)
+	if len(addresses) > 0 || slices.ContainsFunc(code, func(i instruction) bool { return returnsTo(n, i) }) {
+		read(len(addresses)) // the last slot, so wazero checks no bounds for the others
+		w.with(opSet, self)
+	}
+	for k, i := range code {
+		switch {
+		case returnsTo(n, i):
+			w.with(opGet, self)
+			w.signed(opConst64, i.arg&placeMask)
+			w.op(opAdd64)
+		case m.mayMove(n, code[max(k-1, 0)].op, i):
+			at := slices.Index(addresses, i.arg)
+			if at < 0 {
+				return nil
+			}
+			read(at)
+			if i.op == opConst {
+				w.op(opWrap)
+			}
+		case i.op == opEnd && k < len(code)-1 && len(addresses) > 0: // see join
+			w.op(opEnd)
+			w.with(opGet, zero)
+			w.with(opSet, zero)
+		default:
+			w.op(i.raw...)
+		}
+	}
+	return w
+}
+
+// pooledStub is like stub, but the slot at pool has the address of the function.
+func pooledStub(load, pool int) []byte {
+	const index = 1 // the variable with its place in the table
+	w := writer{1, 1, i32, opGet, localPC, opConst, 0, opLoadShort, 1}
+	w.number(pool + goabi.PlaceBits/8)
+	w.op(opTee, index)
+	w.constant(goabi.FirstEntry)
+	w.op(opSub)
+	w.constant(-1) // LoadSize
+	w.with(opCall, load)
+	w.op(opDrop, opGet, index, opCallIndirect, ordinary, 0, opEnd)
+	return w
+}
