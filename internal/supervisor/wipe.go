@@ -71,11 +71,15 @@ func (m *machine) Wipe(context.Context, *supervisorv1.WipeRequest) (*supervisorv
 			tree.Close()
 		}
 	}
-	errs := []error{os.RemoveAll(m.Memory()), os.RemoveAll(m.Hello.GetFolder())}
+	remove := os.RemoveAll
+	if m.Container {
+		remove = snapshot.RemoveAll
+	}
+	errs := []error{remove(m.Memory()), remove(m.Hello.GetFolder())}
 	entries, _ := os.ReadDir(m.Data) // there may be no such folder
 	for _, e := range entries {
 		if path := filepath.Join(m.Data, e.Name()); path != m.State {
-			errs = append(errs, os.RemoveAll(path))
+			errs = append(errs, remove(path))
 		}
 	}
 	if first != nil {

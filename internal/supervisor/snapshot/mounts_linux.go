@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -14,11 +15,17 @@ var (
 )
 
 // These patterns match the shared memory that an engine gives a container or a pod. A pod can also have that
-// of its node, which has another name or size.
+// of its node, which has another name or size unless the node is a container itself.
 var (
 	dockerMemory = regexp.MustCompile(` / /dev/shm .* - tmpfs shm `)
 	podMemory    = regexp.MustCompile(` / /dev/shm .* - tmpfs shm .*\bsize=65536k`)
 )
+
+// readMounts is parseMounts for this process.
+func readMounts() (own map[string]bool, err error) {
+	text, err := os.ReadFile("/proc/self/mountinfo")
+	return parseMounts(string(text)), err
+}
 
 // parseMounts reports for each mount point whether it belongs to the container. See proc_pid_mountinfo(5).
 func parseMounts(text string) (own map[string]bool) {

@@ -6,11 +6,26 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 )
 
 // Restore deletes all new files, and brings back those that were changed or deleted. No program may run.
 func (s *Snapshot) Restore() error {
+	mounts, err := readMounts()
+	if err != nil {
+		return err
+	}
+	return s.restore(mounts)
+}
+
+// restore is Restore with the present mount points.
+func (s *Snapshot) restore(mounts map[string]bool) error {
+	for point := range mounts {
+		if _, listed := s.enters[point]; !listed && s.covers(point) { // its files would look like new ones
+			return fmt.Errorf("cannot restore the files, because the peer has moved or added the mount %s", point)
+		}
+	}
 	err := s.walk(func(path string, now *file) error {
 		if old := s.files[path]; old != nil && old.sameContent(now) {
 			return nil
@@ -26,6 +41,16 @@ func (s *Snapshot) Restore() error {
 	return err
 }
 
+// covers reports whether a walk would reach an absolute path.
+func (s *Snapshot) covers(path string) bool {
+	for {
+		if enters, listed := s.enters[path]; listed || path == "/" {
+			return enters
+		}
+		path = filepath.Dir(path)
+	}
+}
+
 // sameContent compares files as make and rsync do. A change of the owner alone is no reason to need a copy.
 func (f *file) sameContent(o *file) bool {
 	return f.mode.Type() == o.mode.Type() && f.size == o.size && f.changed.Equal(o.changed) && f.target == o.target
@@ -36,6 +61,31 @@ func (s *Snapshot) remove(path string) error {
 	for other := range s.enters {
 		if strings.HasPrefix(other, path+"/") {
 			return fmt.Errorf("cannot delete %s, because it has %s", path, other)
+		}
+	}
+	return os.RemoveAll(path)
+}
+
+// RemoveAll is like [os.RemoveAll] for an absolute path in a container, but leaves the mounts of the user.
+func RemoveAll(path string) error {
+	mounts, err := readMounts()
+	if err != nil {
+		return err
+	}
+	return removeAround(path, mounts)
+}
+
+func removeAround(path string, mounts map[string]bool) error {
+	if own, listed := mounts[path]; listed && !own {
+		return nil
+	}
+	for point, own := range mounts {
+		if !own && strings.HasPrefix(point, path+"/") {
+			entries, err := os.ReadDir(path)
+			for _, e := range entries {
+				err = errors.Join(err, removeAround(filepath.Join(path, e.Name()), mounts))
+			}
+			return err
 		}
 	}
 	return os.RemoveAll(path)

@@ -66,6 +66,30 @@ func TestFilesOfTheUserStay(t *testing.T) {
 	shell(t, root, "test -e mount/file; test ! -e door")
 }
 
+func TestMovedMountStays(t *testing.T) {
+	t.Parallel()
+	s, root := takeOf(t, 100)
+	if err := s.restore(map[string]bool{"/elsewhere": false, root + "/mount/inner": false}); err != nil {
+		t.Fatal(err)
+	}
+	shell(t, root, "mkdir -p old/mount; echo mine >old/mount/file")
+	err := s.restore(map[string]bool{root + "/old/mount": false})
+	if err == nil || !strings.Contains(err.Error(), "/old/mount") {
+		t.Errorf("got error %v, want one about the mount", err)
+	}
+	shell(t, root, "test -e old/mount/file")
+}
+
+func TestRemoveAroundAMount(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	shell(t, root, "mkdir -p a/mount b; touch a/mount/file a/file b/file")
+	if err := removeAround(root, map[string]bool{root + "/a/mount": false}); err != nil {
+		t.Fatal(err)
+	}
+	shell(t, root, "test -e a/mount/file; test ! -e a/file; test ! -e b")
+}
+
 func TestChangeWithoutACopy(t *testing.T) {
 	t.Parallel()
 	s, root := takeOf(t, 5)

@@ -2,7 +2,10 @@
 
 package snapshot
 
-import "errors"
+import (
+	"errors"
+	"os"
+)
 
 // Snapshot needs Linux.
 type Snapshot struct{}
@@ -12,6 +15,9 @@ func Take(string, ...string) (*Snapshot, error) { return nil, errors.ErrUnsuppor
 
 // TakeFolder fails.
 func TakeFolder(string, string) (*Snapshot, error) { return nil, errors.ErrUnsupported }
+
+// RemoveAll is [os.RemoveAll].
+func RemoveAll(path string) error { return os.RemoveAll(path) }
 
 // Restore fails.
 func (*Snapshot) Restore() error { return errors.ErrUnsupported }

@@ -40,11 +40,11 @@ type file struct {
 // Take notes the files of this container, except for some paths. It saves their contents in the file copies,
 // which must be below one of those paths.
 func Take(copies string, skip ...string) (*Snapshot, error) {
-	mounts, err := os.ReadFile("/proc/self/mountinfo")
+	mounts, err := readMounts()
 	if err != nil {
 		return nil, err
 	}
-	s := &Snapshot{enters: parseMounts(string(mounts)), copies: copies}
+	s := &Snapshot{enters: mounts, copies: copies}
 	for _, path := range skip {
 		s.enters[path] = false
 	}
