@@ -34,9 +34,6 @@ func (m *machine) SetPeers(_ context.Context, r *supervisorv1.SetPeersRequest) (
 	if r.GetKernel() {
 		_, withService := peers[network.Bootstrap]
 		for kind, lack := range kernel.Probe(withService) {
-			if errors.Is(lack, os.ErrPermission) { // chaos would pass without any fault of the network
-				return nil, lack
-			}
 			answer.Lacks[string(kind)] = lack.Error()
 		}
 	}

@@ -15,6 +15,7 @@ import (
 
 // Probe returns the reason for each kind of fault that this process cannot make. withService is set if faults
 // must also reach the bootstrap service. Probe does not disturb any traffic, and must not overlap with Set.
+// If this process lacks the rights, the reason ends with the text of os.ErrPermission.
 func Probe(withService bool) map[network.FaultKind]error {
 	detour := probeDetour()
 	var service error

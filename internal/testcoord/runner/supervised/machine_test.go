@@ -337,3 +337,16 @@ func TestWipeOfAContainerMustBeWhole(t *testing.T) {
 		t.Errorf("got error %v, want one about the files that stay", err)
 	}
 }
+
+func TestLackOfRights(t *testing.T) {
+	t.Parallel()
+	all := newLab(t, "")
+	lacks := map[string]string{"loss": "no module", "partition": "need root: " + os.ErrPermission.Error()}
+	all.byName["alice"].prepared = &supervisorv1.SetPeersResponse{Lacks: lacks}
+	if err := all.lacks("partition"); !errors.Is(err, os.ErrPermission) || err.Error() != lacks["partition"] {
+		t.Errorf("without rights: got %v", err)
+	}
+	if err := all.lacks("loss"); err == nil || errors.Is(err, os.ErrPermission) {
+		t.Errorf("without a module: got %v", err)
+	}
+}

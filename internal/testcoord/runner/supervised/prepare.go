@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"os"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -68,13 +71,17 @@ func (m *machine) image() *supervisorv1.Image {
 	return &supervisorv1.Image{User: image.User, UserFile: image.UserFile, StopSignal: cmp.Or(own.StopSignal, image.StopSignal)}
 }
 
-// lacks returns an error for a kind of fault that the kernel of a machine cannot make.
+// lacks returns an error for a kind of fault that the kernel of a machine cannot make. It wraps
+// os.ErrPermission if the supervisor lacks the rights.
 func (all *machines) lacks(kind network.FaultKind) error {
 	for _, name := range all.job.Suite.Peers {
 		answer := all.byName[name].prepared
 		why := answer.GetLacks()[string(kind)]
 		if suite.AbilityFor(kind) == suite.CanDelay {
 			why = cmp.Or(why, answer.GetCannotDelay())
+		}
+		if denied, ok := strings.CutSuffix(command.Clean(why), os.ErrPermission.Error()); ok { // see kernel.Probe
+			return fmt.Errorf("%s%w", denied, os.ErrPermission)
 		}
 		if why != "" {
 			return errors.New(command.Clean(why))
