@@ -106,6 +106,7 @@ func TestKeywordOrName(t *testing.T) {
 		"program sleep 1h\n\n# the peers\npeers a\n":       "a: ",
 		"program ./a\nready redis-cli ping\nready = 1\n":   ": command()",
 		"program ./a\ncommand get = b\nenv get\n":          "env: command()",
+		"for = 1s\nrepeat 2\nfor = 2s\nend\na init\n":      "a: command() repeat(command()) command()",
 		"env A = b\nenv init\n":                            "env: command()",
 		"a init\nsometimes a event lost\n":                 "a: command() sometimes()",
 		"w = a\na init\nsometimes $w event lost\n":         "a: command() command() sometimes()",
