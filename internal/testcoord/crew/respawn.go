@@ -28,7 +28,6 @@ type respawning struct {
 	mu      sync.Mutex
 	current Process // guarded by mu, like the fields below
 	history history
-	frozen  bool
 	failed  string // why it could not start again
 }
 
@@ -38,10 +37,24 @@ type starter func(context.Context) (Process, error)
 // history describes the starts of a respawning process.
 type history struct {
 	runs    bool
-	since   time.Duration // the latest start
+	frozen  bool
+	since   time.Duration // the latest start, freeze or thaw
+	before  time.Duration // how long the latest start ran until then
 	longest time.Duration // of the starts that are over
 	deaths  int
 	last    string // the status of the latest death
+}
+
+// uptime returns how long the latest start has run, or 0 if it is over. A frozen program cannot crash, so
+// that time does not count.
+func (h history) uptime(now time.Duration) time.Duration {
+	switch {
+	case !h.runs:
+		return 0
+	case h.frozen:
+		return h.before
+	}
+	return h.before + now - h.since
 }
 
 // respawn keeps a started program running.
@@ -72,7 +85,8 @@ func (r *respawning) ended(p Process) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	h := &r.history
-	h.runs, h.longest = false, max(h.longest, now-h.since)
+	h.longest = max(h.longest, h.uptime(now))
+	h.runs = false
 	if died {
 		h.deaths, h.last = h.deaths+1, status
 	}
@@ -92,7 +106,7 @@ func (r *respawning) next() Process {
 			return nil
 		}
 		r.mu.Lock()
-		waits = r.frozen
+		waits = r.history.frozen
 		r.mu.Unlock()
 	}
 	_, h := r.state()
@@ -104,8 +118,9 @@ func (r *respawning) next() Process {
 		r.mu.Unlock()
 		return nil
 	}
-	r.current, r.history.runs, r.history.since = p, true, r.crew.Now()
-	if r.frozen { // signals during the start have missed it
+	r.current = p
+	r.history.runs, r.history.since, r.history.before = true, r.crew.Now(), 0
+	if r.history.frozen { // signals during the start have missed it
 		_ = p.Signal(Freeze) // fails if it has ended
 	}
 	r.mu.Unlock()
@@ -139,7 +154,10 @@ func (r *respawning) Tail(n int) []string {
 func (r *respawning) Signal(s Signal) (err error) {
 	if s == Freeze || s == Thaw {
 		r.mu.Lock()
-		r.frozen, err = s == Freeze, r.current.Signal(s)
+		h, now := &r.history, r.crew.Now()
+		h.before = h.uptime(now)
+		h.since, h.frozen = now, s == Freeze
+		err = r.current.Signal(s)
 		r.mu.Unlock()
 	} else {
 		r.ask()

@@ -2,6 +2,7 @@ package crew
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -32,21 +33,42 @@ func (*mortal) Ready(ctx context.Context, _ string, _ Machine) error {
 func (m *mortal) Start(_ context.Context, name string, _ Machine) (Process, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	ctx, end := context.WithTimeout(context.Background(), m.lives[min(len(m.starts), len(m.lives)-1)])
+	l := life{make(chan Signal), make(chan struct{})}
+	go l.run(m.lives[min(len(m.starts), len(m.lives)-1)])
 	m.starts = append(m.starts, fmt.Sprint(name, "@", time.Since(m.began)))
-	return life{ctx, end}, nil
+	return l, nil
 }
 
+// life is a process that ends after some time. That time stands still while it is frozen.
 type life struct {
-	context.Context //nolint:containedctx // it is the process
-	end             context.CancelFunc
+	signals chan Signal
+	done    chan struct{}
 }
 
-func (life) Status() string    { return "exit status 1" }
-func (life) Tail(int) []string { return nil }
+func (l life) run(left time.Duration) {
+	defer close(l.done)
+	for s := Thaw; s == Thaw || s == Freeze; {
+		if s == Freeze {
+			s = <-l.signals
+			continue
+		}
+		began := time.Now()
+		select {
+		case s = <-l.signals:
+			left -= time.Since(began)
+		case <-time.After(left):
+			return
+		}
+	}
+}
+
+func (l life) Done() <-chan struct{} { return l.done }
+func (life) Status() string          { return "exit status 1" }
+func (life) Tail(int) []string       { return nil }
 func (l life) Signal(s Signal) error {
-	if s != Freeze && s != Thaw {
-		l.end()
+	select {
+	case l.signals <- s:
+	case <-l.done:
 	}
 	return nil
 }
@@ -95,25 +117,40 @@ func TestRespawn(t *testing.T) {
 	})
 }
 
-func TestKillHidesNoCrashLoop(t *testing.T) {
+func TestFaultsHideNoCrashLoop(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		book := record.New(record.Run{})
-		c := New([]string{"a"}, Options{
-			Book: book, Program: &mortal{lives: []time.Duration{2 * time.Second}},
-			Machine: func(string) Machine { return Bare{} }, Respawn: func(string) time.Duration { return time.Second },
+	a := []string{"a"}
+	for name, tt := range map[string]struct {
+		first time.Duration // the life of the first start; later ones last 2 s
+		steps func(context.Context, *Crew) error
+	}{
+		"a kill": {2 * time.Second, func(ctx context.Context, c *Crew) error { return c.KillProcess(ctx, a) }},
+		"a freeze": {2 * time.Second, func(ctx context.Context, c *Crew) error {
+			return errors.Join(c.Freeze(ctx, a), sleep.For(ctx, time.Minute))
+		}},
+		"a freeze and a thaw": {2 * time.Second, func(ctx context.Context, c *Crew) error {
+			return errors.Join(c.Freeze(ctx, a), sleep.For(ctx, time.Minute), c.Thaw(ctx, a))
+		}},
+		"a steady version before it": {time.Hour, func(ctx context.Context, c *Crew) error {
+			c.NoteVersion(a, "v2")
+			return errors.Join(c.Restart(ctx, a), sleep.For(ctx, time.Minute), c.KillProcess(ctx, a))
+		}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			book := record.New(record.Run{})
+			c := New(a, Options{
+				Book: book, Program: &mortal{lives: []time.Duration{tt.first, 2 * time.Second}},
+				Machine: func(string) Machine { return Bare{} }, Respawn: func(string) time.Duration { return time.Second },
+			})
+			defer c.Close()
+			ctx := t.Context()
+			if err := errors.Join(c.Start(ctx, a), sleep.For(ctx, time.Minute), tt.steps(ctx, c)); err != nil {
+				t.Fatalf("%s: %v", name, err)
+			}
+			c.AwaitSteady(ctx)
+			if got := book.Run().Problems; len(got) != 1 || !strings.HasPrefix(got[0].Text, "a does not stay up") {
+				t.Errorf("%s: got the problems %v, want one about a crash loop", name, got)
+			}
 		})
-		defer c.Close()
-		if err := c.Start(t.Context(), []string{"a"}); err != nil {
-			t.Fatal(err)
-		}
-		_ = sleep.For(t.Context(), time.Minute)
-		if err := c.KillProcess(t.Context(), []string{"a"}); err != nil {
-			t.Fatal(err)
-		}
-		c.AwaitSteady(t.Context())
-		if got := book.Run().Problems; len(got) != 1 || !strings.HasPrefix(got[0].Text, "a does not stay up") {
-			t.Errorf("got the problems %v, want one about a crash loop", got)
-		}
-	})
+	}
 }

@@ -38,20 +38,32 @@ func (c *Crew) AwaitSteady(ctx context.Context) {
 	}
 }
 
-// historyOf adds up the histories of all instances of a peer.
+// NoteVersion records that some peers run another program from their next start on.
+func (c *Crew) NoteVersion(names []string, version string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, name := range names {
+		c.peers[name].version = version
+	}
+}
+
+// historyOf adds up the histories of all instances of a peer. The uptime of one version does not excuse the
+// deaths of a later one.
 func (c *Crew) historyOf(name string) (sum history) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	longest := map[string]time.Duration{} // by version
 	for _, i := range c.instances {
 		r, ok := i.process.(*respawning)
 		if !ok || i.peer.Name != name {
 			continue
 		}
 		_, h := r.state()
-		if h.runs {
-			h.longest = max(h.longest, c.Now()-h.since)
+		longest[i.version] = max(longest[i.version], h.longest, h.uptime(c.Now()))
+		if h.deaths > 0 {
+			sum.longest = 0
 		}
-		sum.deaths, sum.longest, sum.last = sum.deaths+h.deaths, max(sum.longest, h.longest), cmp.Or(h.last, sum.last)
+		sum.deaths, sum.longest, sum.last = sum.deaths+h.deaths, max(sum.longest, longest[i.version]), cmp.Or(h.last, sum.last)
 	}
 	return sum
 }
@@ -69,7 +81,7 @@ func (c *Crew) awaitSteady(ctx context.Context, i *instance) error {
 	ctx, stop := context.WithTimeout(ctx, r.pause+steady+c.opt.StartTimeout)
 	defer stop()
 	for {
-		if p, h := r.state(); h.runs && c.Now()-h.since >= steady {
+		if p, h := r.state(); h.uptime(c.Now()) >= steady {
 			var err error
 			if h.deaths > 0 { // the crew has seen only the first start become ready
 				err = c.opt.Program.Ready(ctx, name, i.peer.machine)
