@@ -136,6 +136,9 @@ func (p *parser) checkHasCommand(l words.Line, name string) {
 	if has(p.suite.Program) || !p.suite.Program.Any(has) {
 		return
 	}
+	if l.No == 0 { // a workload or a rule has made up the line
+		l = p.current
+	}
 	p.checkSelected(l, func(peers []string) error {
 		peer := p.lacking(peers, has)
 		if peer == "" || p.refused[place{p.file, l.No}] { // the parser may try a command in several forms

@@ -80,7 +80,7 @@ func TestWrongLinesForSomePeers(t *testing.T) {
 		onlyBob + "alice get k":                                            `alice has no command "get"; it is only for bob`,
 		onlyBob + "! all get k":                                            `alice has no command "get"`,
 		onlyBob + "retry any get k":                                        `alice has no command "get"`,
-		onlyBob + "workload register read get write put":                   `alice has no command "get"`,
+		onlyBob + "workload register read get write put":                   `x.lab:9:1: alice has no command "get"`,
 		onlyBob + "command get = c":                                        "give it as many",
 		"peers alice bob\nfor bob\nprogram a\nready b\nend":                "alice has no program or image",
 		"program a\npeers bob\nrespawn 1s\nbob call read":                  "only a server can respawn",
