@@ -51,7 +51,7 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	}
 	earlier := b.labeled(anyVersion, t.kind())
 	if earlier == "" || o.Helper == "" {
-		b.announce(s, o.Note)
+		defer b.announce(ctx, s, o.Note)()
 	}
 	p, err := b.keep(ctx, s, t, earlier)
 	if err != nil {

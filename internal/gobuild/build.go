@@ -8,6 +8,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/sleep"
 )
 
 // Source says what to build.
@@ -151,11 +154,13 @@ func (s Source) vars(goFlags string) string {
 func (s Source) mayLackVars() bool { return s.binary != nil && s.binary.trimmed() && !s.helper }
 
 // announce says a note before a build, and warns if the build may lack values that its binary has.
-func (b Builder) announce(s Source, note string) {
+// It then shows progress until done is called.
+func (b Builder) announce(ctx context.Context, s Source, note string) (done func()) {
 	b.say("%s", note)
 	if s.mayLackVars() {
 		b.say("a binary built with -trimpath does not record its -ldflags; to keep values from -X, put them in GOFLAGS")
 	}
+	return sleep.Remind(ctx, func(waited time.Duration) { b.say("still building, after %s", waited) })
 }
 
 // Cached builds a program into the cache. At the first build of this source, it says the note.
@@ -163,7 +168,7 @@ func (b Builder) Cached(ctx context.Context, s Source, t Target, note string) (*
 	label := fmt.Sprintln(s.Dir, s.Package, s.Tags, s.mayLackVars(), t.OS, t.Arch)
 	earlier := b.labeled(label, t.kind())
 	if earlier == "" {
-		b.announce(s, note)
+		defer b.announce(ctx, s, note)()
 	}
 	built, err := b.keep(ctx, s, t, earlier)
 	if err == nil {
