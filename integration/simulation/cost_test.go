@@ -51,7 +51,8 @@ func newVersion(b *testing.B, prefix, source string) *version {
 	if err := os.CopyFS(v.source, os.DirFS(source)); err != nil {
 		b.Fatal(err)
 	}
-	v.change(b) // fills all caches
+	v.change(b) // fills the caches
+	v.change(b) // only the second version of a program makes a core
 	return v
 }
 
