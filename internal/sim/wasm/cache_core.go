@@ -14,7 +14,7 @@ import (
 // This file hands a core from one version of a program to the next. Each version has a hard link to it, so
 // the cache can delete the folder of any version.
 
-// DropCore makes Module return no more cores, which run about a tenth slower than other code.
+// DropCore makes Module return no more cores, which run about 15 % slower than other code.
 func (c *Cache) DropCore() { c.noCore = true }
 
 // fromCore is like Module, but it returns nil if no core fits. It prefers the core of this version or of the
