@@ -44,7 +44,7 @@ const (
 
 // BenchmarkIdle measures the resources of idle processes that know 19 others: peers with the chat,
 // and serf agents. Both groups run at the same time with the profile lan. It reports the median
-// resident memory in MB, and the median processor time in milliseconds per second.
+// resident and private memory in MB, and the median processor time in milliseconds per second.
 func BenchmarkIdle(b *testing.B) {
 	peerlab, serf := program.Peerlab(b), buildSerf(b)
 	for b.Loop() {
@@ -64,23 +64,25 @@ func compareIdle(b *testing.B, peerlab, serf string) {
 	before := map[*exec.Cmd]float64{}
 	for _, cmds := range groups {
 		for _, cmd := range cmds {
-			before[cmd], _ = usage(b, cmd)
+			before[cmd], _, _ = usage(b, cmd)
 		}
 	}
 	<-time.After(idleTime)
 	for name, cmds := range groups {
-		var processor, memory []float64
+		var processor, memory, own []float64
 		for _, cmd := range cmds {
-			ms, mb := usage(b, cmd)
+			ms, mb, private := usage(b, cmd)
+			own = append(own, private)
 			processor, memory = append(processor, (ms-before[cmd])/idleTime.Seconds()), append(memory, mb)
 		}
 		b.ReportMetric(median(processor), name+"-ms/s")
 		b.ReportMetric(median(memory), name+"-MB")
+		b.ReportMetric(median(own), name+"-private-MB")
 	}
 }
 
-// usage returns the processor time of a process in milliseconds, and its resident memory in MB.
-func usage(b *testing.B, cmd *exec.Cmd) (ms, mb float64) {
+// usage returns the processor time of a process in milliseconds, and its resident and private memory in MB.
+func usage(b *testing.B, cmd *exec.Cmd) (ms, mb, private float64) {
 	b.Helper()
 	proc := fmt.Sprintf("/proc/%d/", cmd.Process.Pid)
 	stat, err := os.ReadFile(proc + "stat")
@@ -98,7 +100,11 @@ func usage(b *testing.B, cmd *exec.Cmd) (ms, mb float64) {
 	if _, err := fmt.Sscan(fields[11]+" "+fields[12]+" "+resident, &user, &system, &kb); err != nil {
 		b.Fatal(err)
 	}
-	return (user + system) * 10, kb / 1024
+	_, anonymous, _ := strings.Cut(string(status), "RssAnon:")
+	if _, err := fmt.Sscan(anonymous, &private); err != nil {
+		b.Fatal(err)
+	}
+	return (user + system) * 10, kb / 1024, private / 1024
 }
 
 func median(values []float64) float64 {

@@ -70,10 +70,10 @@ func socketPair(flags int) (a, b *os.File, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	return os.NewFile(uintptr(pair[0]), "keeper"), os.NewFile(uintptr(pair[1]), "parent"), nil //nolint:gosec // not negative
+	return os.NewFile(uintptr(pair[0]), "keeper"), os.NewFile(uintptr(pair[1]), "parent"), nil
 }
 
-//nolint:gosec // the numbers of files are small
+// sendFiles sends the standard input and the two outputs of the next program.
 func (l *link) sendFiles(files []*os.File) error {
 	var numbers []int
 	for _, f := range files {
