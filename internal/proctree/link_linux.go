@@ -21,7 +21,7 @@ type link struct {
 	reports     *gob.Decoder
 }
 
-// findKeeper returns a spare keeper or a new one, which has got the standard files for its next program.
+// findKeeper takes a spare keeper or starts one, and sends it the standard files of the program.
 func findKeeper(opt Options, files []*os.File) (*link, error) {
 	for l := opt.Spare.take(); l != nil; l = opt.Spare.take() {
 		if l.sendFiles(files) == nil {

@@ -2,8 +2,8 @@ package proctree
 
 import "sync"
 
-// Spare has keepers whose trees are gone. To use one again costs much less than to start one. The zero value
-// is empty, and nil stays empty. It is safe for concurrent use.
+// Spare holds idle keepers for later trees, because starting a keeper is slow. The zero value is
+// ready to use. A nil Spare ends each keeper that it gets. It is safe for concurrent use.
 type Spare struct {
 	mu   sync.Mutex
 	idle []*link // guarded by mu
