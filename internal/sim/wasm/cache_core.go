@@ -17,8 +17,15 @@ import (
 // DropCore makes Module return no more cores, which run about 15 % slower than other code.
 func (c *Cache) DropCore() { c.noCore = true }
 
-// fromCore is like Module, but it returns nil if no core fits. It prefers the core of this version or of the
-// latest one, because wazero has compiled that already.
+// DeleteCore is like DropCore, for a core that does not compile. It also keeps later versions from
+// using that core, because they would inherit its damaged code.
+func (c *Cache) DeleteCore() {
+	c.DropCore()
+	_ = os.Remove(coreFile(filepath.Dir(c.code)))
+}
+
+// fromCore is like Module, but it returns nil if no core fits. It prefers the core of this version
+// or of the latest one, because wazero has compiled that already.
 func (c *Cache) fromCore() (module, rest []byte) {
 	if len(c.used) == 0 || c.list == "" || c.noCore {
 		return nil, nil
@@ -42,7 +49,8 @@ func (c *Cache) fromCore() (module, rest []byte) {
 
 func coreFile(dir string) string { return filepath.Join(dir, fmt.Sprint("core-", codeVersion)) }
 
-// coreIn is like fromCore for the core in a folder. A stale one fits only if it cannot be replaced.
+// coreIn returns the core in a folder, and the rest for this version. rest is nil if the core is
+// missing or does not fit, or if it is stale and replaceable.
 func (c *Cache) coreIn(dir string, replaceable bool) (module, rest []byte) {
 	var k core
 	if gob.NewDecoder(bytes.NewReader(c.read(coreFile(dir)))).Decode(&k) != nil || c.Stale() && replaceable {
@@ -51,7 +59,7 @@ func (c *Cache) coreIn(dir string, replaceable bool) (module, rest []byte) {
 	return k.Module, k.rest(c.module)
 }
 
-// makeCore is like fromCore for a new core, which it saves in a folder.
+// makeCore makes a new core and saves it in a folder. rest is nil if the program is not fit for one.
 func (c *Cache) makeCore(dir string) (module, rest []byte) {
 	k := c.module.newCore(c.used)
 	if k == nil {
@@ -66,8 +74,9 @@ func (c *Cache) makeCore(dir string) (module, rest []byte) {
 	return k.Module, rest
 }
 
-// adopt links the core in a folder and its compiled code into another. wazero does not tell the name of that
-// code, but it is the first larger file that wazero wrote after the core.
+// adopt links a core and its compiled code into another folder. wazero does not tell the name of
+// that code, so adopt takes the oldest file that is newer and larger than the core. A wrong guess
+// only costs time, because wazero names its files after a checksum of the module.
 func adopt(from, to string) {
 	core, err := os.Stat(coreFile(from))
 	if err != nil {

@@ -33,8 +33,9 @@ func entry(n int) int { return (goabi.FirstEntry + n) << goabi.PlaceBits }
 // returnsTo reports whether an instruction is an address in function n.
 func returnsTo(n int, i instruction) bool { return i.op == opConst64 && i.arg&^placeMask == entry(n) }
 
-// mayMove reports whether an instruction of function n looks like the address of data or of a function. A
-// mistake only costs time. After opExtend, a constant is an offset, whose value tidy needs.
+// mayMove reports whether an instruction of function n looks like the address of data or of a
+// function. A mistake only costs time, because each version fills the pool with its own values.
+// A constant after opExtend stays in the code: it is an offset, and tidy needs its value.
 func (m *Module) mayMove(n int, before byte, i instruction) bool {
 	constant := i.op == opConst64 && before != opExtend || i.op == opConst && m.names[n] == goabi.Start
 	isData, isEntry := i.arg < entry(0), i.arg < 1<<32 && i.arg&placeMask == 0
@@ -54,11 +55,13 @@ func (m *Module) outline(n int, place []int) (o outline) {
 	r.locals()
 	w := append(make(writer, 0, len(m.bodies[n])), r.since(m.bodies[n])...)
 	w.number(m.types[len(m.imports)+n])
+	// The checksum has a placeholder for each value that may move. Each begins with opJump, opBase or
+	// opRaw, which no real code has.
 	for before := byte(0); len(r.rest) > 0; {
 		from := r.rest
 		i := instruction{op: r.byte()}
 		i.arg = r.argument(i.op)
-		switch callee := i.arg - len(m.imports); { // three operations that no real code has stand for what moves
+		switch callee := i.arg - len(m.imports); {
 		case returnsTo(n, i):
 			w.with(opJump, i.arg&placeMask)
 		case m.mayMove(n, before, i):
@@ -88,7 +91,8 @@ func (m *Module) pooled(n int, addresses []int, pool int) []byte {
 	if r.failed {
 		return nil
 	}
-	zero := m.signatures[m.types[len(m.imports)+n]].params + variables // a new variable, like self
+	// The function gets two more variables: zero is always 0, and self has its address.
+	zero := m.signatures[m.types[len(m.imports)+n]].params + variables
 	self := zero + 1
 	var w writer
 	read := func(i int) {
