@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -97,10 +98,13 @@ func (v *version) run(b *testing.B, name string, args ...string) time.Duration {
 	return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 }
 
+// cacheSize counts a file with several hard links once.
 func (v *version) cacheSize() (sum int64) {
+	seen := map[uint64]bool{}
 	_ = filepath.WalkDir(v.cache, func(path string, _ fs.DirEntry, _ error) error {
-		if info, err := os.Lstat(path); err == nil {
-			sum += info.Size()
+		var stat syscall.Stat_t
+		if syscall.Lstat(path, &stat) == nil && !seen[stat.Ino] {
+			sum, seen[stat.Ino] = sum+stat.Size, true
 		}
 		return nil
 	})
