@@ -10,12 +10,12 @@ import (
 // The functions of a core read all addresses from a pool, so their code fits many versions of a program.
 // Each function has a slot for each address in its code, and then one for its own address.
 const (
-	poolBegin = endOfMarks
+	poolBegin = firstMark // a core leaves no marks
 	slot      = 4 // bytes
 )
 
 // Gap returns how many bytes at the beginning of the memory the program does not use. They have the marks
-// and the pool.
+// or the pool.
 func (m *Module) Gap() int {
 	gap := goabi.UnusedPerFunction * len(m.bodies)
 	for _, d := range m.data {
@@ -39,7 +39,8 @@ func returnsTo(n int, i instruction) bool { return i.op == opConst64 && i.arg&^p
 func (m *Module) mayMove(n int, before byte, i instruction) bool {
 	constant := i.op == opConst64 && before != opExtend || i.op == opConst && m.names[n] == goabi.Start
 	isData, isEntry := i.arg < entry(0), i.arg < 1<<32 && i.arg&placeMask == 0
-	return constant && i.arg >= 1<<16 && (isData || isEntry)
+	lowest := min(1<<16, goabi.UnusedPerFunction*len(m.bodies)) // a small program has its first data below 64 KiB
+	return constant && i.arg >= lowest && (isData || isEntry)
 }
 
 // outline separates a function from its place in one version of a program.
