@@ -11,7 +11,7 @@ import (
 // Each function has a slot for each address in its code, and then one for its own address.
 const (
 	poolBegin = firstMark // a core leaves no marks
-	slot      = 4 // bytes
+	slot      = 4         // bytes
 )
 
 // Gap returns how many bytes at the beginning of the memory the program does not use. They have the marks
