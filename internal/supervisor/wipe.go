@@ -17,7 +17,7 @@ import (
 // snapshots have the files of a container as its first program finds them.
 type snapshots struct {
 	image *snapshot.Snapshot
-	// sent has the files of the suite. They arrive after SetPeers, so the first call takes it.
+	// sent returns the snapshot of the suite's files. Its first call takes it, because they arrive after SetPeers.
 	sent func() (*snapshot.Snapshot, error)
 }
 
