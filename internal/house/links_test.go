@@ -10,7 +10,7 @@ import (
 )
 
 var (
-	codeBlock = regexp.MustCompile("(?s)```.*?```")
+	codeBlock = regexp.MustCompile("(?m)^ *```(?s:.*?)\n *```$")
 	link      = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	heading   = regexp.MustCompile(`(?m)^#+ (.*)$`)
 	dropped   = regexp.MustCompile(`[^\pL\pN _-]`) // from a heading, for its anchor
