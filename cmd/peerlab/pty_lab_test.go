@@ -18,9 +18,9 @@ func TestLab(t *testing.T) {
 	lab.See("alice, bob and carol are running")
 	lab.Until("a prompt", atPrompt("lab", ""))
 	lab.Send("alice msg hello\r")
-	lab.See("bob carol | <alice> hello")
+	lab.Until("the message at both", showsNews("<alice> hello", "bob", "carol"))
 	lab.Send("lab partition alice | bob carol\r")
-	lab.See("bob carol | lost alice")
+	lab.Until("the loss at both", showsNews("lost alice", "bob", "carol"))
 	lab.See("alice | lost bob")
 	lab.Send("expect alice within 20s members lost = 2\r")
 	lab.See("\nok")
@@ -50,6 +50,19 @@ func TestLab(t *testing.T) {
 	}
 	lab.Send("\x04")
 	lab.Ends(0)
+}
+
+// showsNews returns a test for a screen on which each of the peers has this news. Peers share a line only
+// if their news arrive together, which depends on the scheduler.
+func showsNews(text string, peers ...string) func(screen string) bool {
+	return func(screen string) bool {
+		for _, peer := range peers {
+			if !regexp.MustCompile(` ` + peer + `[a-z ]* \| ` + regexp.QuoteMeta(text)).MatchString(screen) {
+				return false
+			}
+		}
+		return true
+	}
 }
 
 // TestLabOfOwnProgram checks the lab of a program with its own application. It reports a crashed peer at
