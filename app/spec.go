@@ -16,6 +16,8 @@ type Spec struct {
 	Name string
 	// Aliases are other names, with one or two words.
 	Aliases []string
+	// OldNames work like Aliases, but help and completion leave them out.
+	OldNames []string
 	// Group is the heading in help. The default is the first word of Name.
 	Group string
 	// Summary is one line in lower case, without a full stop. Required.

@@ -46,7 +46,7 @@ func (c *Chat) Commands() []app.Spec {
 			Run:     c.talk,
 		},
 		{
-			Name: "chat members", Aliases: []string{"chat memberlist"},
+			Name: "chat members", OldNames: []string{"chat memberlist"},
 			Summary: "list the other members of the chat",
 			Detail:  "QUEUED counts messages that the member has not acknowledged yet.",
 			Run:     c.command(c.members),
@@ -60,7 +60,7 @@ func (c *Chat) Commands() []app.Spec {
 			Run:     c.command(ping),
 		},
 		{
-			Name: "chat member-ping", Aliases: []string{"chat memberping", "ping"},
+			Name: "chat member-ping", Aliases: []string{"ping"}, OldNames: []string{"chat memberping"},
 			Summary: "measure the round trip to one member of the chat; no answer is an error",
 			Example: "chat member-ping bob",
 			Params:  []app.Param{nameParam},

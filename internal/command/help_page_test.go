@@ -19,8 +19,7 @@ const helpHead = `# Console commands
 These are all commands of a peer with the chat. They work in its console, in scripts and suites, and in the Exec RPC.
 This page is generated from the table of commands: ` + "`task generate`" + `.
 
-A name can begin with a slash, and a name of two words can be one word: ` + "`/memberlist`" + `
-is ` + "`member list`" + `. Put a word with spaces in quotes. In scripts and suites, a # begins a comment.
+Put a word with spaces in quotes. In scripts and suites, a # begins a comment.
 `
 
 func TestHelpPageIsUpToDate(t *testing.T) {

@@ -32,15 +32,15 @@ type commands struct {
 	runtime   *Runtime
 	table     *Table
 	group, of string
-	alias     string // another name of the group, or ""
+	alias     string // the old name of the group, or ""
 }
 
 // spec gives a command its names, such as "config show" and "showconfig".
 func (c commands) spec(word string, s app.Spec) app.Spec {
 	s.Name, s.Group = c.group+" "+word, c.group
-	s.Aliases = []string{word + c.group}
+	s.OldNames = []string{word + c.group}
 	if c.alias != "" {
-		s.Aliases = []string{c.alias + " " + word}
+		s.OldNames = []string{c.alias + " " + word}
 	}
 	return s
 }

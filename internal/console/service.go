@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -134,8 +135,8 @@ func (s *Service) Complete(_ context.Context, req *consolev1.CompleteRequest) (*
 func (s *Service) Commands(context.Context, *consolev1.CommandsRequest) (*consolev1.CommandsResponse, error) {
 	return &consolev1.CommandsResponse{Commands: command.Each(s.table().Specs(), func(c *app.Spec) *consolev1.Command {
 		return &consolev1.Command{
-			Name: c.Name, Aliases: c.Aliases, Summary: c.Summary, Synopsis: command.Synopsis(c), Example: c.Example,
-			Rest: rest[command.FreeText(c)],
+			Name: c.Name, Aliases: slices.Concat(c.Aliases, c.OldNames), Summary: c.Summary,
+			Synopsis: command.Synopsis(c), Example: c.Example, Rest: rest[command.FreeText(c)],
 		}
 	})}, nil
 }

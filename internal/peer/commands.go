@@ -78,12 +78,12 @@ func (p *Peer) appCommands(h *host, own []app.Spec) []app.Spec {
 	name := h.app.Name()
 	// "join" is the old name of "start". An application may use it for a command of its own.
 	join := []string{name + " join"}
-	if slices.ContainsFunc(own, func(s app.Spec) bool { return s.Name == join[0] || slices.Contains(s.Aliases, join[0]) }) {
+	if slices.ContainsFunc(own, func(s app.Spec) bool { return slices.Contains(command.Spellings(&s), join[0]) }) {
 		join = nil
 	}
 	return []app.Spec{
 		{
-			Name: name + " start", Aliases: join,
+			Name: name + " start", OldNames: join,
 			Summary: "start the " + name + " and announce it to the other members",
 			Detail:  "The peer must be in a group (see init). Starting it again does nothing.",
 			Run: p.exclusive(func(ctx context.Context, env *app.Env, _ app.Args) (any, error) {
@@ -93,7 +93,7 @@ func (p *Peer) appCommands(h *host, own []app.Spec) []app.Spec {
 			}),
 		},
 		{
-			Name: name + " stop", Aliases: []string{name + " leave"},
+			Name: name + " stop", OldNames: []string{name + " leave"},
 			Summary: "stop the " + name + "; the peer stays a member",
 			Run:     p.exclusive(func(ctx context.Context, _ *app.Env, _ app.Args) (any, error) { return nil, h.halt(ctx) }),
 		},

@@ -77,14 +77,14 @@ func (p *Peer) rosterPlace() []app.Spec {
 func (p *Peer) rosterViews() []app.Spec {
 	return []app.Spec{
 		{
-			Name: "bootstrap list", Aliases: []string{"bootstrap", "bootstrappeers"},
+			Name: "bootstrap list", Aliases: []string{"bootstrap"}, OldNames: []string{"bootstrappeers"},
 			Summary: "show the current roster of the bootstrap service",
 			Run: p.calling(func(ctx context.Context) (rosterAnswer, error) {
 				return p.deps.Bootstrap.List(ctx, &bootstrapv1.ListRequest{Group: p.cfg.Group})
 			}),
 		},
 		{
-			Name: "bootstrap local", Aliases: []string{"bootstrap locallist", "bootstraplistlocal"},
+			Name: "bootstrap local", OldNames: []string{"bootstrap locallist", "bootstraplistlocal"},
 			Summary: "show the roster as this peer last saw it",
 			Run: func(context.Context, *app.Env, app.Args) (any, error) {
 				r := p.now().roster

@@ -14,7 +14,7 @@ import (
 func (p *Peer) memberSteps() []app.Spec {
 	return []app.Spec{
 		{
-			Name: "member configure", Aliases: []string{"memberlist configure"},
+			Name: "member configure", OldNames: []string{"memberlist configure"},
 			Summary: "show or change the gossip profile and individual timings",
 			Detail: "A setting is FIELD=VALUE, such as probe-interval=200ms, and changes one timing of the profile.\n" +
 				"memberlist's own names work too: ProbeInterval 200ms. Before member create, BindPort 7946 sets the gossip port.\n" +
@@ -30,7 +30,7 @@ func (p *Peer) memberSteps() []app.Spec {
 			Run:   p.memberConfigure,
 		},
 		{
-			Name: "member create", Aliases: []string{"memberlist create"},
+			Name: "member create", OldNames: []string{"memberlist create"},
 			Summary: "open the gossip port",
 			Run: p.exclusive(func(ctx context.Context, env *app.Env, _ app.Args) (any, error) {
 				err := p.create(ctx, sayTo(env))
@@ -38,7 +38,7 @@ func (p *Peer) memberSteps() []app.Spec {
 			}),
 		},
 		{
-			Name: "member start", Aliases: []string{"memberlist start"},
+			Name: "member start", OldNames: []string{"memberlist start"},
 			Summary: "start membership on the port that member create opened",
 			Run: p.exclusive(func(ctx context.Context, env *app.Env, _ app.Args) (any, error) {
 				err := p.start(ctx, sayTo(env))
@@ -46,14 +46,14 @@ func (p *Peer) memberSteps() []app.Spec {
 			}),
 		},
 		{
-			Name: "member join", Aliases: []string{"memberlist join"},
+			Name: "member join", OldNames: []string{"memberlist join"},
 			Summary: "join the members in the roster, or at these gossip addresses",
 			Example: "member join 127.0.0.1:7946",
 			Params:  []app.Param{{Name: "addr", Kind: app.HostPort, Optional: true, Repeated: true}},
 			Run:     p.exclusive(p.memberJoin),
 		},
 		{
-			Name: "member update", Aliases: []string{"memberlist update"},
+			Name: "member update", OldNames: []string{"memberlist update"},
 			Summary: "announce this peer's address and applications again",
 			Detail: "The peer announces changes by itself. With WAIT, such as 2s, the command waits until gossip has sent the\n" +
 				"announcement, and fails if that takes longer.",
@@ -66,7 +66,7 @@ func (p *Peer) memberSteps() []app.Spec {
 func (p *Peer) memberEnds() []app.Spec {
 	return []app.Spec{
 		{
-			Name: "member leave", Aliases: []string{"memberlist leave"},
+			Name: "member leave", OldNames: []string{"memberlist leave"},
 			Summary: "stop the applications and leave the group; init joins again",
 			Detail: "If another step is running, such as an init that waits for the bootstrap service, it stops first. If there is no time\n" +
 				"for the goodbye to reach every member, the command says so. The others may then report this peer as lost.",
@@ -78,14 +78,14 @@ func (p *Peer) memberEnds() []app.Spec {
 			Run: p.memberLeave,
 		},
 		{
-			Name: "member shutdown", Aliases: []string{"memberlist shutdown", "member delete", "memberlist delete"},
+			Name: "member shutdown", OldNames: []string{"memberlist shutdown", "member delete", "memberlist delete"},
 			Summary: "stop the applications and leave the group without a goodbye, as in a crash; init joins again",
 			Detail: "If another step is running, it stops first. This peer forgets its members and the replicated data. The others report\n" +
 				"it as lost. It keeps its place in the roster until the lease ends.",
 			Run: p.memberShutdown,
 		},
 		{
-			Name: "member shutdown-transport", Aliases: []string{"memberlist shutdown-transport", "memberlist shutdowntransport"},
+			Name: "member shutdown-transport", OldNames: []string{"memberlist shutdown-transport", "memberlist shutdowntransport"},
 			Summary: "close only the gossip sockets, to see how this peer and the others react",
 			Detail:  "Membership keeps running but receives nothing. To recover, run member leave or member shutdown, and then init.",
 			Run:     p.exclusive(p.memberShutdownTransport),

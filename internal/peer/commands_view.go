@@ -17,9 +17,10 @@ import (
 func (p *Peer) memberViews() []app.Spec {
 	return []app.Spec{
 		{
-			Name: "member list", Aliases: []string{"members", "memberlist members", "memberlist list", "showmemberlist"}, Everyday: true,
-			Summary: "list the members that this peer knows, oldest first",
-			Example: "member list --state alive",
+			Name: "member list", Aliases: []string{"members"}, Everyday: true,
+			OldNames: []string{"memberlist members", "memberlist list", "showmemberlist"},
+			Summary:  "list the members that this peer knows, oldest first",
+			Example:  "member list --state alive",
 			Flags: []app.Flag{{
 				Name: "state", Kind: app.Enum, Summary: "only members in this state",
 				Values: []string{string(app.Alive), string(app.Suspect), string(app.Left), string(app.Lost)},
@@ -35,12 +36,12 @@ func (p *Peer) memberViews() []app.Spec {
 			},
 		},
 		{
-			Name: "member count", Aliases: []string{"memberlist count"},
+			Name: "member count", OldNames: []string{"memberlist count"},
 			Summary: "count the members that are alive, including this one",
 			Run:     func(context.Context, *app.Env, app.Args) (any, error) { return p.count(isAlive), nil },
 		},
 		{
-			Name: "member info", Aliases: []string{"memberlist info"},
+			Name: "member info", OldNames: []string{"memberlist info"},
 			Summary: "show details of a member, or of this peer",
 			Example: "member info bob",
 			Params:  []app.Param{{Name: "name", Kind: app.MemberName, Optional: true}},
@@ -58,7 +59,7 @@ func (p *Peer) memberViews() []app.Spec {
 func (p *Peer) selfViews() []app.Spec {
 	return []app.Spec{
 		{
-			Name: "member local", Aliases: []string{"memberlist local", "memberlist localnode", "localnode"},
+			Name: "member local", OldNames: []string{"memberlist local", "memberlist localnode", "localnode"},
 			Summary: "show this peer's state, name and addresses",
 			Run: func(context.Context, *app.Env, app.Args) (any, error) {
 				self := p.self()
@@ -70,7 +71,7 @@ func (p *Peer) selfViews() []app.Spec {
 			},
 		},
 		{
-			Name: "member health", Aliases: []string{"memberlist health", "memberlist healthscore"},
+			Name: "member health", OldNames: []string{"memberlist health", "memberlist healthscore"},
 			Summary: "show the health and the load of this peer's gossip",
 			Detail:  "SCORE 0 is healthy. With each point, this peer waits longer before it suspects others, because the fault may be its own.",
 			Run: func(context.Context, *app.Env, app.Args) (any, error) {

@@ -62,8 +62,10 @@ func withOthers(own, others *command.Table) *command.Table {
 	}
 	for _, s := range others.Specs() {
 		if !hidden(s.Name) {
-			specs = append(specs, *s)
-			specs[len(specs)-1].Aliases = slices.DeleteFunc(slices.Clone(s.Aliases), hidden)
+			kept := *s
+			kept.Aliases = slices.DeleteFunc(slices.Clone(s.Aliases), hidden)
+			kept.OldNames = slices.DeleteFunc(slices.Clone(s.OldNames), hidden)
+			specs = append(specs, kept)
 		}
 	}
 	all, _ := command.New(specs...) // both tables are valid, and share no name
