@@ -18,6 +18,10 @@ import (
 func (p *Prompt) Complete(ctx context.Context, line string, cursor int) (offers []app.Suggestion, start int) {
 	head := line[:cursor]
 	first, rest, more := strings.Cut(head, " ")
+	if whole := p.suite.WithLab(head); more && whole != head {
+		offers, start = p.Complete(ctx, whole, len(whole))
+		return offers, start - (len(whole) - len(head))
+	}
 	if first == "save" && more {
 		return console.CompleteFiles(rest), len(first) + 1
 	}
@@ -41,6 +45,9 @@ func (p *Prompt) Complete(ctx context.Context, line string, cursor int) (offers 
 		if from == 0 && name != "" && strings.HasPrefix(name, head) {
 			offers = append(offers, app.Suggestion{Text: name, Description: p.words[name].about})
 		}
+	}
+	if len(offers) == 0 && !more && from == 0 {
+		offers, _ = p.suite.Complete("lab "+head, known)
 	}
 	return command.Distinct(offers), from + start
 }

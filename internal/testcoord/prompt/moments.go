@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sleep"
 	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
@@ -50,20 +51,20 @@ func (m *moments) addWords() {
 	sought := []string{"KIND", "disagreement"}
 	forms := map[string][]string{"next": sought, "prev": sought, "watch": {"WHO COMMAND"}}
 	for _, w := range []struct {
-		name, about string
-		run         func(string) (string, error)
+		name, usage, about string
+		run                func(string) (string, error)
 	}{
-		{"at", "at 1.7s: goes to a time", m.at},
-		{"next", "next lost, next message from=alice, next disagreement: goes to such an event", m.next},
-		{"prev", "the same backwards", m.prev},
-		{"step", "goes to the next event", m.next},
-		{"why", "explains the latest failure, with times to go to", m.why},
-		{"watch", "watch alice member count: lists the changes of an answer in the whole run", m.watch},
-		{"go", "lets the time go on from here, in another future; so does a line that changes something", m.goOn},
-		{"back", "returns from another future to the run", m.back},
+		{"at", "1.7s", "goes to a time", m.at},
+		{"next", "[KIND [TEST…]]", "goes to a later event, such as lost, message from=alice, or disagreement", m.next},
+		{"prev", "[KIND [TEST…]]", "goes to an earlier event", m.prev},
+		{"step", "", "goes to the next event", m.next},
+		{"why", "", "explains the latest failure, with times to go to", m.why},
+		{"watch", "PEER COMMAND", "lists the changes of an answer in the whole run", m.watch},
+		{"go", "", "lets the time pass from here, in another future; so does a line that changes something", m.goOn},
+		{"back", "", "returns from another future to the run", m.back},
 	} {
 		m.prompt.words[w.name] = word{
-			about: w.about, args: true, forms: forms[w.name],
+			usage: w.usage, about: w.about, args: true, forms: forms[w.name],
 			run: func(_ *Prompt, _ context.Context, text string) (string, error) { return w.run(text) },
 		}
 	}
@@ -120,6 +121,7 @@ func Seconds(t time.Duration) string { return fmt.Sprintf("%.4fs", t.Seconds()) 
 // jump goes to a time of the run. In another future, it only goes forward.
 func (m *moments) jump(t time.Duration) error {
 	defer m.arrive()
+	defer m.remind()()
 	if !m.future {
 		err := m.run.At(t)
 		if err == nil {
@@ -131,6 +133,17 @@ func (m *moments) jump(t time.Duration) error {
 		return fmt.Errorf("this is another future, at %s already; back returns to the run", Seconds(m.run.Now))
 	}
 	return m.run.Go(t)
+}
+
+// remind regularly tells the user that a replay goes on, until stop is called.
+func (m *moments) remind() (stop func()) {
+	out := m.prompt.cfg.Err
+	if m.prompt.out != nil {
+		out = m.prompt.out.Aside()
+	}
+	return sleep.Remind(context.Background(), func(waited time.Duration) {
+		_, _ = fmt.Fprintf(out, "still replaying, after %s\n", waited)
+	})
 }
 
 func (m *moments) at(text string) (string, error) {

@@ -106,6 +106,7 @@ func (m *moments) watch(line string) (string, error) {
 		}
 	}
 	times = append(times, m.run.End)
+	defer m.remind()()
 	answers, err := m.run.Watch(line, times, still)
 	if err != nil {
 		return "", err

@@ -93,7 +93,8 @@ const endOfInput = "/quit"
 // word is a word of a prompt that is not part of the suite language.
 type word struct {
 	about string
-	args  bool // whether text can follow
+	usage string // the text that can follow, for help
+	args  bool   // whether text can follow
 	// optional is set if that text is only peers or a flag at first, and may be missing. Peers and
 	// variables can have the name of such a word.
 	optional bool
@@ -175,13 +176,13 @@ func (p *Prompt) Lacks(text string) bool {
 	if own, _, is := p.word(text); is {
 		return own.args && !own.optional && !strings.Contains(text, " ")
 	}
-	return p.suite.Lacks(text)
+	return p.suite.Lacks(p.suite.WithLab(text))
 }
 
 // Execute implements console.Language.
 func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o command.Outcome) {
 	typed := strings.TrimSpace(text)
-	text, to := p.cutPipe(typed)
+	text, to := p.cutPipe(p.suite.WithLab(typed))
 	own, rest, is := p.word(text)
 	switch {
 	case text == endOfInput || is && own.run == nil:

@@ -4,35 +4,31 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/record"
-	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // commonWords are the words that every prompt has.
 func commonWords() map[string]word {
 	return map[string]word{
 		"view": {
-			about: "shows the states that rules read, and what each peer believes about the others; view --watch keeps that current",
-			args:  true, optional: true, forms: []string{"--watch"}, run: (*Prompt).viewOrWatch,
+			usage: "[--watch]", about: "shows the states that rules read, and what each peer believes about the others",
+			args: true, optional: true, forms: []string{"--watch"}, run: (*Prompt).viewOrWatch,
 		},
 		"events": {
-			about: "events [WHO] [KIND [TEST…]]: lists events; traced messages only with a KIND, such as sent",
-			args:  true, optional: true, forms: []string{"[WHO] KIND"}, run: (*Prompt).events,
+			usage: "[WHO] [KIND [TEST…]]", about: "lists what has happened; traced messages need a KIND, such as sent",
+			args: true, optional: true, forms: []string{"[WHO] KIND"}, run: (*Prompt).events,
 		},
 		"logs": {
-			about: "logs [WHO]: lists log lines and standard error; try logs | grep TEXT",
-			args:  true, optional: true, forms: []string{"WHO"}, run: (*Prompt).logs,
+			usage: "[WHO] [| grep TEXT]", about: "lists log lines and standard error",
+			args: true, optional: true, forms: []string{"WHO"}, run: (*Prompt).logs,
 		},
 		"why":  {about: "explains the latest failure", run: (*Prompt).why},
-		"save": {about: "save FILE.lab: writes the lines that passed as a suite, and runs it", args: true, run: (*Prompt).save},
-		"help": {about: "help lab, help expect: more about these lines", args: true, run: (*Prompt).help},
+		"save": {usage: "FILE.lab", about: "writes the lines that passed as a suite, and runs it", args: true, run: (*Prompt).save},
+		"help": {usage: "[WORD]", about: "explains the lines with a word, such as lab or expect", args: true, run: (*Prompt).help},
 		"quit": {about: "ends all peers, like Ctrl-D"}, "exit": {},
 	}
 }
@@ -109,34 +105,4 @@ func (p *Prompt) why(context.Context, string) (string, error) {
 		return "nothing has failed", nil
 	}
 	return strings.Join(append([]string{p.failure.Text}, p.failure.Explained()...), "\n  "), nil
-}
-
-func (p *Prompt) help(_ context.Context, about string) (string, error) {
-	text := ""
-	row := func(line, meaning string) { text += fmt.Sprintf("  %-34s %s\n", line, meaning) }
-	if about == "" {
-		name := p.suite.Peers[0]
-		for _, c := range p.suite.Program.Specs() {
-			row(name+" "+c.Example, c.Summary)
-		}
-		if kind := p.suite.Program.Kind; kind == program.Own || kind == program.Service {
-			row(name+" COMMAND", "runs a command at a peer; "+name+" help lists them")
-		}
-		row("lab …, expect …", "breaks the network, checks something: every line of suites works")
-		for _, w := range slices.Sorted(maps.Keys(p.words)) {
-			if p.words[w].about != "" {
-				row(w, p.words[w].about)
-			}
-		}
-		return text, nil
-	}
-	for _, f := range suite.Forms() {
-		if slices.Contains(strings.Fields(f.Line), about) {
-			row(f.Line, f.Meaning)
-		}
-	}
-	if text == "" {
-		return "", fmt.Errorf("no line has the word %q; try help lab", about)
-	}
-	return text, nil
 }

@@ -36,3 +36,16 @@ func (s *Suite) TakesPipe(line string) bool {
 	free, _, known := s.parser.Table.Free(l.Words)
 	return known && free == len(l.Words)
 }
+
+// WithLab adds the word "lab" to a typed line that begins with one of its actions, such as "kill bob".
+// A peer, a group or a variable with the name of the action wins.
+func (s *Suite) WithLab(line string) string {
+	typed := strings.Fields(line)
+	if len(typed) == 0 || labKinds[typed[0]] == nil {
+		return line
+	}
+	if assigns := len(typed) > 1 && typed[1] == "="; assigns || s.parser.declares(typed[0]) {
+		return line
+	}
+	return "lab " + line
+}

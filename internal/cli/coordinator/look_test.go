@@ -1,0 +1,29 @@
+package coordinator
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/record"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+func TestLongReplayShowsProgress(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var got []string
+		book := record.New(record.Run{})
+		stop := showReplay(t.Context(), book, func(format string, args ...any) { got = append(got, fmt.Sprintf(format, args...)) })
+		time.Sleep(15 * time.Second)
+		book.Write(record.Change{Event: &record.Event{At: 42 * time.Second, Event: &eventv1.Event{}}})
+		time.Sleep(10 * time.Second)
+		stop()
+		want := []string{"still replaying, after 10s; the latest event is at 0s", "still replaying, after 20s; the latest event is at 42s"}
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}

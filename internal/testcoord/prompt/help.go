@@ -1,0 +1,81 @@
+package prompt
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"peerlab.example/peerlab/internal/console"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+const (
+	// helpWidth is the width of the help, unless the terminal is narrower.
+	helpWidth = 100
+	// helpIndent is the column of the meanings.
+	helpIndent = 32
+)
+
+// help lists the words of the prompt, or else the lines that have a word.
+func (p *Prompt) help(_ context.Context, about string) (string, error) {
+	forms := p.overview()
+	if about != "" {
+		forms = slices.DeleteFunc(slices.Concat(suite.Forms(), p.ownForms()), func(f suite.Form) bool {
+			return !slices.Contains(strings.Fields(f.Line), about)
+		})
+	}
+	if len(forms) == 0 {
+		return "", fmt.Errorf("no line has the word %q; try help lab", about)
+	}
+	width := helpWidth
+	if p.out != nil {
+		_, columns := p.out.Terminal().Size()
+		width = min(width, columns)
+	}
+	return helpTable(forms, width), nil
+}
+
+// overview returns the lines that a new user needs.
+func (p *Prompt) overview() (forms []suite.Form) {
+	row := func(line, meaning string) { forms = append(forms, suite.Form{Line: line, Meaning: meaning}) }
+	name := p.suite.Peers[0]
+	for _, c := range p.suite.Program.Specs() {
+		row(name+" "+c.Example, c.Summary)
+	}
+	if kind := p.suite.Program.Kind; kind == program.Own || kind == program.Service {
+		row(name+" COMMAND", "runs a command at a peer")
+		row(name+" help", "lists these commands")
+	}
+	row("partition …, kill …, heal", "cause and end faults; help lab lists more")
+	row("expect …", "checks something; all other lines of suites work, too")
+	return append(forms, p.ownForms()...)
+}
+
+// ownForms describes the prompt's own words.
+func (p *Prompt) ownForms() (forms []suite.Form) {
+	for _, name := range slices.Sorted(maps.Keys(p.words)) {
+		if w := p.words[name]; w.about != "" {
+			forms = append(forms, suite.Form{Line: strings.TrimSpace(name + " " + w.usage), Meaning: w.about})
+		}
+	}
+	return forms
+}
+
+// helpTable puts each meaning beside its line, or below it if the line is long.
+func helpTable(forms []suite.Form, width int) string {
+	var b strings.Builder
+	indent := strings.Repeat(" ", min(helpIndent, width/2))
+	for _, f := range forms {
+		line, meaning := "  "+f.Line, console.Wrap(indent+f.Meaning, width)
+		if used := utf8.RuneCountInString(line); used+2 <= len(indent) {
+			b.WriteString(line + meaning[used:] + "\n")
+		} else {
+			b.WriteString(line + "\n" + meaning + "\n")
+		}
+	}
+	return b.String()
+}

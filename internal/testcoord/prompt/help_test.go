@@ -1,0 +1,67 @@
+package prompt
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+func TestHelpKeepsItsIndent(t *testing.T) {
+	t.Parallel()
+	got := helpTable([]suite.Form{
+		{Line: "expect …", Meaning: "waits until something is true"},
+		{Line: "lab restart WHO as new", Meaning: "deletes its files"},
+	}, 40)
+	const want = `
+  expect …          waits until
+                    something is true
+  lab restart WHO as new
+                    deletes its files
+`
+	if "\n"+got != want {
+		t.Errorf("got\n%swant%s", got, want)
+	}
+}
+
+func TestHelpRepeatsNoWord(t *testing.T) {
+	t.Parallel()
+	p, _, _ := opened(t, "alice")
+	(&moments{prompt: p}).addWords()
+	for name, w := range p.words {
+		if slices.Contains(strings.Fields(w.usage+" "+w.about), name) {
+			t.Errorf("the help of %s repeats that word: %s", name, w.about)
+		}
+	}
+}
+
+func TestActionsWithoutLab(t *testing.T) {
+	t.Parallel()
+	for typed, want := range map[string]string{
+		"partition alice | bob": "lab partition alice | bob",
+		"heal":                  "lab heal",
+		"lab heal":              "lab heal",
+		"kill status":           "kill status", // a peer
+		"stop status":           "stop status", // a group
+		"loss = 3":              "loss = 3",
+	} {
+		p, place, _ := opened(t, "alice bob kill\ngroup stop = bob")
+		p.Execute(t.Context(), typed, nil)
+		if !slices.Equal(place.lines, []string{want}) || !slices.Contains(p.kept, want) {
+			t.Errorf("%s: ran %q and kept %q for save, want %q", typed, place.lines, p.kept, want)
+		}
+	}
+}
+
+func TestCompletionWithoutLab(t *testing.T) {
+	t.Parallel()
+	p, _, _ := opened(t, "alice bob")
+	for typed, want := range map[string]string{"kil": "kill", "kill b": "kill bob", "heal alice b": "heal alice bob"} {
+		offers, start := p.Complete(t.Context(), typed, len(typed))
+		if !slices.ContainsFunc(offers, func(o app.Suggestion) bool { return typed[:start]+o.Text == want }) {
+			t.Errorf("%s: got %v from column %d, want %q", typed, offers, start, want)
+		}
+	}
+}
