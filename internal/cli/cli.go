@@ -88,13 +88,14 @@ func newRoot(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:   cmdline.ProgramName(),
 		Short: "a lab for peer-to-peer systems",
-		Long: cmdline.ProgramName() + " is a lab for peer-to-peer systems. It has three parts:\n\n" +
-			"  bootstrap     a service that gives new peers a few live addresses to join through\n" +
-			"  peer          a member of a group, which runs an application and has a console\n" +
-			"  coordinator   runs test suites: it starts peers, gives them commands and checks the results",
+		Long: cmdline.ProgramName() + " is a lab for peer-to-peer systems.\n\n" +
+			"Peers find each other, and you look inside them. You say what must hold, and the lab tries to break\n" +
+			"it with crashes and faults of the network: on processes, in containers or in a simulation. It tests\n" +
+			"programs in any language. Then the same code goes to production.",
 		Example: "  peerlab bootstrap\n" +
 			"  peerlab peer --bootstrap 127.0.0.1:7700 --name alice\n" +
-			"  peerlab coordinator run examples/first.lab",
+			"  peerlab coordinator run examples/chaos.lab\n" +
+			"  peerlab coordinator explore --seeds 1..20 examples/chaos.lab",
 		Version:       daemon.VersionLine(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -111,6 +112,11 @@ func newRoot(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			c.Short = "print a completion script for your shell"
 		}
 	}
+	cmdline.GroupCommands(root, "Peers find each other", "bootstrap", "peer")
+	cmdline.GroupCommands(root, "Look inside them", "console", "lab")
+	cmdline.GroupCommands(root, "Say what must hold, and try to break it", "coordinator", "maelstrom", "new", "supervise")
+	cmdline.GroupCommands(root, "Go to production", "certs")
+	cmdline.GroupCommands(root, "This program", "completion", "version")
 	cmdline.NameProgram(root)
 	return root
 }

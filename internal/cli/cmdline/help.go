@@ -3,6 +3,7 @@ package cmdline
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,6 +30,27 @@ func GroupFlags(cmd *cobra.Command, heading string) {
 	})
 }
 
+// Everyday is the heading of the flags that people need most. It comes before all others.
+const Everyday = "every day"
+
+// MoveFlags puts the flags with these names under a heading.
+func MoveFlags(flags *pflag.FlagSet, heading string, names ...string) {
+	for _, name := range names {
+		flags.Lookup(name).Annotations = Heading(heading)
+	}
+}
+
+// GroupCommands puts the subcommands with these names under a heading. Headings appear in the order
+// of the calls.
+func GroupCommands(parent *cobra.Command, heading string, names ...string) {
+	parent.AddGroup(&cobra.Group{ID: heading, Title: heading})
+	for _, c := range parent.Commands() {
+		if slices.Contains(names, c.Name()) {
+			c.GroupID = heading
+		}
+	}
+}
+
 // UsageFunc returns the function that prints the usage of a command.
 func UsageFunc(std Stdio) func(*cobra.Command) error {
 	width := helpWidth
@@ -47,19 +69,27 @@ func UsageFunc(std Stdio) func(*cobra.Command) error {
 		if cmd.HasExample() {
 			_, _ = fmt.Fprintf(w, "\nExamples:\n%s\n", cmd.Example)
 		}
-		if cmd.HasAvailableSubCommands() {
-			_, _ = fmt.Fprintln(w, "\nCommands:")
-			for _, c := range cmd.Commands() {
-				if c.IsAvailableCommand() {
-					_, _ = fmt.Fprintf(w, "  %-*s  %s\n", c.NamePadding(), c.Name(), c.Short)
-				}
-			}
+		for _, group := range cmd.Groups() {
+			writeCommands(w, cmd, group)
 		}
+		writeCommands(w, cmd, &cobra.Group{Title: "Commands"})
 		writeFlags(w, cmd.Flags(), width)
 		if cmd.HasAvailableSubCommands() {
 			_, _ = fmt.Fprintf(w, "\nUse \"%s COMMAND --help\" for the flags of a command.\n", Invocation(cmd))
 		}
 		return nil
+	}
+}
+
+func writeCommands(w io.Writer, parent *cobra.Command, group *cobra.Group) {
+	var rows strings.Builder
+	for _, c := range parent.Commands() {
+		if c.IsAvailableCommand() && c.GroupID == group.ID {
+			fmt.Fprintf(&rows, "  %-*s  %s\n", c.NamePadding(), c.Name(), c.Short)
+		}
+	}
+	if rows.Len() > 0 {
+		_, _ = fmt.Fprintf(w, "\n%s:\n%s", group.Title, &rows)
 	}
 }
 
@@ -79,6 +109,9 @@ func writeFlags(w io.Writer, flags *pflag.FlagSet, width int) {
 		}
 		groups[heading].AddFlag(f)
 	})
+	if i := slices.Index(headings, Everyday); i > 0 {
+		headings = slices.Concat([]string{Everyday}, headings[:i], headings[i+1:])
+	}
 	for _, heading := range headings {
 		title := strings.ToUpper(heading[:1]) + heading[1:]
 		if len(headings) == 1 {

@@ -59,6 +59,7 @@ func New(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		RunE:        t.test,
 	}
 	t.addFlags(cmd.Flags())
+	cmdline.GroupFlags(cmd, "test")
 	t.run.AddFlags(cmd.Flags())
 	root.AddCommand(cmd, newServe(std), newExplore(std, apps))
 	return root
