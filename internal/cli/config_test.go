@@ -17,7 +17,7 @@ import (
 	"peerlab.example/peerlab/internal/workbench"
 )
 
-var update = flag.Bool("update", false, "write the tables in docs/configuration.md anew")
+var update = flag.Bool("update", false, "write the generated parts of docs/ anew")
 
 func chatOnly() []func() app.App { return []func() app.App{func() app.App { return chat.New() }} }
 

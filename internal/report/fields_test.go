@@ -41,10 +41,10 @@ func fieldsOf(path string, t reflect.Type) []string {
 	return out
 }
 
-// TestDocsNameAllFields checks that the table in docs/reports.md lists exactly the fields of a run.
+// TestDocsNameAllFields checks that the table in docs/formats.md lists exactly the fields of a run.
 func TestDocsNameAllFields(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../docs/reports.md")
+	text, err := os.ReadFile("../../docs/formats.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,6 +60,6 @@ func TestDocsNameAllFields(t *testing.T) {
 	slices.Sort(got)
 	slices.Sort(want)
 	if d := cmp.Diff(want, got); d != "" {
-		t.Errorf("the table of run.json in docs/reports.md (-missing +unknown):\n%s", d)
+		t.Errorf("the table of run.json in docs/formats.md (-missing +unknown):\n%s", d)
 	}
 }

@@ -139,10 +139,10 @@ func CommonFields(level string, components ...string) []config.Field {
 	}
 	security := []config.Field{
 		{Key: "token-file", Kind: app.File, Summary: "file with the secret of the lab, which protects calls and encrypts gossip"},
-		{Key: "tls-cert", Kind: app.File, Summary: "PEM certificate of this node"},
+		{Key: "tls-cert", Kind: app.File, Summary: "PEM certificate of this process"},
 		{Key: "tls-key", Kind: app.File, Summary: "PEM key of tls-cert"},
-		{Key: "tls-ca", Kind: app.File, Summary: "PEM certificates that verify other nodes; servers then require client certificates"},
-		{Key: "tls-ca-key", Kind: app.File, Summary: "PEM key of the first certificate in tls-ca; a node without a certificate then makes one"},
+		{Key: "tls-ca", Kind: app.File, Summary: "PEM certificates that verify the other side; servers then require client certificates"},
+		{Key: "tls-ca-key", Kind: app.File, Summary: "PEM key of the first certificate in tls-ca; a process without a certificate then makes one"},
 		{Key: "insecure", Kind: app.Bool, Default: "false", Summary: "allow addresses that other machines can reach without TLS and a token"},
 	}
 	if len(components) > 0 {

@@ -1,0 +1,175 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/config"
+	"peerlab.example/peerlab/internal/workbench"
+)
+
+const commandsHead = `# The command line
+
+These are all commands of peerlab, and of a program with [your application](applications.md).
+` + "`--help`" + ` after a command also shows examples. For the commands inside a peer, see
+[console commands](../HELP.md).
+
+<!-- task generate writes this page. -->
+`
+
+func TestCommandsPageIsUpToDate(t *testing.T) {
+	t.Parallel()
+	const path = "../../docs/commands.md"
+	want := commandsPage()
+	if *update {
+		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	got, err := os.ReadFile(path)
+	if d := cmp.Diff(want, string(got)); err != nil || d != "" {
+		t.Errorf("the page is out of date (error %v); run task generate (-want +got):\n%s", err, d)
+	}
+}
+
+// commandsPage lists all commands. It explains each flag once, and links to that place from other commands.
+func commandsPage() string {
+	explained := map[string]string{} // for the name and usage of each flag, a link to its explanation
+	for _, table := range []*config.Table{workbench.Settings(chatOnly()), bootstrapSettings()} {
+		for _, f := range table.Fields() {
+			explained[f.Key+f.Usage()] = "the [settings](configuration.md)"
+		}
+	}
+	all := slices.DeleteFunc(allCommands(newRoot(cmdline.Stdio{}, chatOnly())), func(c *cobra.Command) bool {
+		return c.Parent().Name() == "completion" || c.HasSubCommands() && c.Name() != "completion"
+	})
+	flags := map[*cobra.Command]string{}
+	for _, first := range []bool{true, false} { // readers look for shared flags at run and test
+		for _, c := range all {
+			if first == (c.Name() == "run" || c.Name() == "test") {
+				flags[c] = flagsOf(c, explained)
+			}
+		}
+	}
+	index, sections := "\n| command | use it to |\n| --- | --- |\n", ""
+	for _, c := range all {
+		index += fmt.Sprintf("| %s | %s |\n", linkTo(c), c.Short)
+		sections += fmt.Sprintf("\n## %s\n\n`%s`\n%s", c.CommandPath(), c.UseLine(), flags[c])
+	}
+	return commandsHead + index + sections
+}
+
+func linkTo(c *cobra.Command) string {
+	path := c.CommandPath()
+	return fmt.Sprintf("[`%s`](#%s)", strings.TrimPrefix(path, "peerlab "), strings.ReplaceAll(path, " ", "-"))
+}
+
+// flagsOf describes the flags of a command, and adds the new ones to explained.
+func flagsOf(c *cobra.Command, explained map[string]string) (text string) {
+	var links []string
+	shared := map[string][]string{} // by link
+	c.Flags().VisitAll(func(f *pflag.Flag) {
+		switch link := explained[f.Name+f.Usage]; {
+		case f.Hidden:
+		case link == "":
+			explained[f.Name+f.Usage] = linkTo(c)
+			text += flagRow(f)
+		default:
+			if shared[link] == nil {
+				links = append(links, link)
+			}
+			shared[link] = append(shared[link], "`--"+f.Name+"`")
+		}
+	})
+	if text != "" {
+		text = "\n| flag | meaning |\n| --- | --- |\n" + text
+	}
+	for _, link := range links {
+		text += fmt.Sprintf("\nAs in %s: %s.\n", link, strings.Join(shared[link], ", "))
+	}
+	return text
+}
+
+func flagRow(f *pflag.Flag) string {
+	value, usage := pflag.UnquoteUsage(f)
+	name := strings.TrimSpace("--" + f.Name + " " + value)
+	if f.Shorthand != "" {
+		name = "-" + f.Shorthand + ", " + name
+	}
+	if f.Name == "jobs" {
+		usage += " (default the number of CPUs)"
+	} else if !slices.Contains([]string{"", "0", "0s", "false", "[]"}, f.DefValue) {
+		usage += " (default `" + f.DefValue + "`)"
+	}
+	if runners, only := strings.CutPrefix(strings.Join(f.Annotations["group"], ""), "with --runner "); only {
+		usage = "with " + runners + ": " + usage
+	}
+	return fmt.Sprintf("| `%s` | %s |\n", name, strings.ReplaceAll(usage, "|", `\|`))
+}
+
+func TestHelpBeginsWithWhatPeopleNeed(t *testing.T) {
+	t.Parallel()
+	for _, args := range [][]string{{"--help"}, {"coordinator", "--help"}} {
+		if help := succeeds(t, args...); strings.Contains(help, "\nCommands:") || !strings.Contains(help, "\nSay what must hold") {
+			t.Errorf("%q: each command must be in a group:\n%s", args, help)
+		}
+	}
+	for _, name := range []string{"run", "explore"} {
+		_, rest, _ := strings.Cut(succeeds(t, "coordinator", name, "--help"), "\nExamples:")
+		if first := strings.Split(rest, "\n\n")[1]; !strings.HasPrefix(first, "Every day:") || !strings.Contains(first, "--runner") {
+			t.Errorf("%s: the first flags are:\n%s", name, first)
+		}
+	}
+}
+
+// TestOldFlags checks that old flags stand only on the page about updating. Scripts test that they work.
+func TestOldFlags(t *testing.T) {
+	t.Parallel()
+	texts := manualPages(t)
+	for _, name := range []string{"run", "explore"} {
+		texts["the help of "+name] = succeeds(t, "coordinator", name, "--help")
+		texts["the completion of "+name] = succeeds(t, cobra.ShellCompRequestCmd, "coordinator", name, "--")
+	}
+	for place, text := range texts {
+		for _, flag := range []string{"--netns", "--faults", "--longest"} {
+			if got, want := strings.Contains(text, flag), strings.HasSuffix(place, "updating.md"); got != want {
+				t.Errorf("%s has %s: got %v, want %v", place, flag, got, want)
+			}
+		}
+	}
+}
+
+// TestOldNames checks that the old names of console commands work, and that only one page lists them.
+func TestOldNames(t *testing.T) {
+	t.Parallel()
+	table, err := workbench.Table(chatOnly())
+	page, errPage := os.ReadFile("../../docs/updating.md")
+	if err != nil || errPage != nil || !slices.Contains(table.Lookup("ping").OldNames, "chat memberping") {
+		t.Fatalf("got errors %v and %v, or ping has lost its old name", err, errPage)
+	}
+	for _, s := range table.Specs() {
+		for _, old := range s.OldNames {
+			offers, start := table.Complete(old, len(old), command.Live{})
+			switch regular := old == strings.Replace(s.Name, "member ", "memberlist ", 1); {
+			case table.Lookup(old) != s:
+				t.Errorf("%q does not work", old)
+			case strings.Contains(command.Describe(s), old):
+				t.Errorf("the help has %q", old)
+			case slices.ContainsFunc(offers, func(o app.Suggestion) bool { return old[:start]+o.Text == old }):
+				t.Errorf("completion offers %q", old)
+			case !regular && !strings.Contains(string(page), "`"+old+"`"):
+				t.Errorf("docs/updating.md lacks %q", old)
+			}
+		}
+	}
+}

@@ -1,0 +1,140 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
+	"testing"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+var (
+	codeBlock = regexp.MustCompile("(?ms)^ *```(\\w*)[^\n]*\n(.*?)^ *```$")
+	suiteLine = regexp.MustCompile(`(?m)^(peers|program|all|lab|expect|invariant|workload) `)
+	peersLine = regexp.MustCompile(`(?m)^peers `)
+)
+
+// TestSuitesInTheManual runs "coordinator check" on each block of the language "lab".
+func TestSuitesInTheManual(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("the programs in the manual have no .exe")
+	}
+	dir := t.TempDir()
+	for _, name := range []string{"server", "server-1", "server-2", "redis-cli", "python3", "ring.jq"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\ntrue\n"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+	if mistakesIn(t, dir, "alice   kv fetch colour\n") == "" {
+		t.Error("an unknown command is no mistake")
+	}
+	count := 0
+	for page, text := range manualPages(t) {
+		for _, block := range codeBlock.FindAllStringSubmatch(text, -1) {
+			switch language, lines := block[1], block[2]; {
+			case language == "lab":
+				count++
+				if mistakes := mistakesIn(t, dir, lines); mistakes != "" {
+					t.Errorf("%s:\n%s\n%s", page, lines, mistakes)
+				}
+			case language == "" || language == "text" && suiteLine.MatchString(lines):
+				t.Errorf("%s: name the language of this block; for suites, it is lab:\n%s", page, lines)
+			}
+		}
+	}
+	if count < 30 {
+		t.Errorf("found only %d suites", count)
+	}
+}
+
+// manualPages returns the texts of the manual by their paths.
+func manualPages(t *testing.T) map[string]string {
+	t.Helper()
+	pages := map[string]string{}
+	for _, pattern := range []string{"*.md", "docs/*.md", "examples/*.md"} {
+		paths, _ := filepath.Glob("../../" + pattern) // fails only for a wrong pattern
+		for _, path := range paths {
+			text, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			pages[path] = string(text)
+		}
+	}
+	return pages
+}
+
+// mistakesIn checks a suite or a part of one, and returns its mistakes.
+func mistakesIn(t *testing.T, dir, lines string) string {
+	t.Helper()
+	if formatted := string(suite.Format([]byte(lines))); formatted != lines {
+		return "fmt writes:\n" + formatted
+	}
+	if !peersLine.MatchString(lines) {
+		lines = "peers alice bob carol dave p[1..9]\n" + lines
+	}
+	file := filepath.Join(dir, "page.lab")
+	if err := os.WriteFile(file, []byte(lines), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	apps := append(chatOnly(), func() app.App { return readersApp{} })
+	for _, runner := range runnersFor(lines) {
+		var out bytes.Buffer
+		args := []string{"coordinator", "check", "--runner", runner, file}
+		if Run(t.Context(), args, cmdline.Stdio{Out: &out, Err: &out}, apps) != 0 {
+			return "with --runner " + runner + ": " + out.String()
+		}
+	}
+	return ""
+}
+
+// runnersFor returns the runners with which a reader may expect a suite to work.
+func runnersFor(lines string) []string {
+	has := func(word string) bool { return strings.Contains(lines, word+" ") }
+	switch {
+	case has("behind"):
+		return []string{"sim"}
+	case has("program"), has("image"):
+		return []string{"docker"}
+	}
+	return []string{"process", "sim", "docker"}
+}
+
+// readersApp has the commands, metrics and rules that the manual assumes in the reader's application.
+// It never starts.
+type readersApp struct{ app.App }
+
+func (readersApp) Name() string { return "lease" }
+
+func (readersApp) Commands() (specs []app.Spec) {
+	for name, params := range map[string][]string{
+		"kv get": {"key"}, "kv set": {"key", "value"}, "kv bootstrap": nil,
+		"tags add": {"value"}, "tags list": nil, "role": nil, "successor": nil,
+	} {
+		s := app.Spec{Name: name, Summary: name, Run: func(context.Context, *app.Env, app.Args) (any, error) { return nil, app.ErrNotStarted }}
+		for _, param := range params {
+			s.Params = append(s.Params, app.Param{Name: param, Kind: app.Text})
+		}
+		specs = append(specs, s)
+	}
+	return specs
+}
+
+func (readersApp) Metrics() []app.Metric {
+	return []app.Metric{{Name: "leader", Help: "1 at the leader"}}
+}
+
+func (readersApp) Measure() []app.Sample { return nil }
+
+func (readersApp) Rules() map[string]app.Rule {
+	rule := app.NewRule("successor", func(map[string]string) error { return nil })
+	return map[string]app.Rule{"one-ring": rule, "live-successors": rule}
+}
