@@ -83,7 +83,7 @@ func (m *merging) check(s *shardFile) error {
 	case s.Format < 1 || share.Number < 1 || share.Number > share.Of || !s.consistent():
 		return errors.New("this is no result of a shard")
 	case s.Origin.Suite != m.want.Suite:
-		return errors.New("it is from another suite; merge with the same path and text, and the same --set, --faults, --latency and --fast")
+		return errors.New("it is from another suite; merge with the same path and text, and the same flags, such as --set, --latency and --fast")
 	case s.Origin.Build != m.want.Build:
 		return errors.New("it is from another build; use the same peerlab, Go and programs for all shards and for the merge")
 	case share.Of != first.Share.Of || s.For != first.For || s.Last != first.Last || s.First != first.First && !newSeeds:
