@@ -114,7 +114,7 @@ func Line(e *eventv1.Event) string {
 	out := Kind(e)
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		v := fields[name]
-		if v == "" || v == "0" {
+		if v == "" || v == "0" && e.GetCustom() == nil { // an application sets only the fields that it means
 			continue
 		}
 		if strings.ContainsFunc(v, func(r rune) bool { return !unicode.IsPrint(r) || unicode.IsSpace(r) || r == '"' }) {

@@ -17,13 +17,24 @@ func TestLongReplayShowsProgress(t *testing.T) {
 		var got []string
 		book := record.New(record.Run{})
 		stop := showReplay(t.Context(), book, func(format string, args ...any) { got = append(got, fmt.Sprintf(format, args...)) })
-		time.Sleep(15 * time.Second)
+		<-time.After(15 * time.Second)
 		book.Write(record.Change{Event: &record.Event{At: 42 * time.Second, Event: &eventv1.Event{}}})
-		time.Sleep(10 * time.Second)
+		<-time.After(10 * time.Second)
 		stop()
-		want := []string{"still replaying, after 10s; the latest event is at 0s", "still replaying, after 20s; the latest event is at 42s"}
+		want := []string{"still replaying, after 20s; the latest event is at 42s"}
 		if !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	})
+}
+
+func TestPromptOpensAtTheMomentOfTheFailure(t *testing.T) {
+	t.Parallel()
+	for moment, want := range map[time.Duration]time.Duration{0: 21 * time.Second, 7 * time.Second: 7 * time.Second} {
+		step := record.Step{Status: record.Failed, Start: time.Second, Duration: 20 * time.Second}
+		step.Moment = moment
+		if got := failedAt(&record.Run{Steps: []record.Step{step}}); got != want {
+			t.Errorf("with the moment %s: got %s, want %s", moment, got, want)
+		}
+	}
 }

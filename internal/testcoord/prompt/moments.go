@@ -121,7 +121,7 @@ func Seconds(t time.Duration) string { return fmt.Sprintf("%.4fs", t.Seconds()) 
 // jump goes to a time of the run. In another future, it only goes forward.
 func (m *moments) jump(t time.Duration) error {
 	defer m.arrive()
-	defer m.remind()()
+	defer m.remind("going to " + Seconds(t))()
 	if !m.future {
 		err := m.run.At(t)
 		if err == nil {
@@ -135,14 +135,14 @@ func (m *moments) jump(t time.Duration) error {
 	return m.run.Go(t)
 }
 
-// remind regularly tells the user that a replay goes on, until stop is called.
-func (m *moments) remind() (stop func()) {
+// remind regularly tells the user what a long replay is doing, until stop is called.
+func (m *moments) remind(doing string) (stop func()) {
 	out := m.prompt.cfg.Err
 	if m.prompt.out != nil {
 		out = m.prompt.out.Aside()
 	}
 	return sleep.Remind(context.Background(), func(waited time.Duration) {
-		_, _ = fmt.Fprintf(out, "still replaying, after %s\n", waited)
+		_, _ = fmt.Fprintf(out, "still %s, after %s\n", doing, waited)
 	})
 }
 
@@ -213,7 +213,7 @@ func (m *moments) Run(ctx context.Context, text string) (passed bool, err error)
 	now, before := m.asked, len(m.run.Record().Events)
 	a, err := m.run.Ask(ctx, text, limit)
 	if errors.Is(err, sim.ErrNeedsTime) && !m.future {
-		return false, cmp.Or(m.jump(now), fmt.Errorf("this needs time, which stands still at %s; go lets it go on", Seconds(now)))
+		return false, cmp.Or(m.jump(now), needsTime(m.run.Run, now))
 	}
 	for _, s := range a.Steps {
 		m.prompt.Follow(record.Change{Step: &s})

@@ -27,6 +27,21 @@ func (m *moments) find(text string) ([]record.Event, error) {
 	return matching(run, match), nil
 }
 
+// needsTime returns the error for a line that cannot end while the time stands still. It names the peers
+// that are down, because during chaos, a command waits until its peer is back.
+func needsTime(run *record.Run, now time.Duration) error {
+	h := run.Until(run.Duration)
+	down := slices.DeleteFunc(slices.Clone(run.Peers), func(peer string) bool {
+		_, running := h.LifeAt(peer, now)
+		return running
+	})
+	err := fmt.Errorf("this needs time, which stands still at %s; go lets it go on", Seconds(now))
+	if len(down) > 0 {
+		return fmt.Errorf("%w. Not running now: %s", err, record.JoinFirst(down, 5, ", "))
+	}
+	return err
+}
+
 // departs reports whether a line has changed something. events is the record of a moment, and those from
 // the index first on came during the line. Events that the run itself has at about that time do not count.
 func departs(run *record.Run, events []record.Event, first int) bool {
@@ -106,7 +121,7 @@ func (m *moments) watch(line string) (string, error) {
 		}
 	}
 	times = append(times, m.run.End)
-	defer m.remind()()
+	defer m.remind("watching " + peer)()
 	answers, err := m.run.Watch(line, times, still)
 	if err != nil {
 		return "", err

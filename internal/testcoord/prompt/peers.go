@@ -18,7 +18,7 @@ import (
 // lines.
 func (p *Prompt) Join(c *suite.Coordinator, bootstrap string, tell func(record.Change)) {
 	p.peers, p.place = c, c.Live(tell)
-	p.words["peers"] = word{about: "shows the commands that open their consoles", run: func(*Prompt, context.Context, string) (string, error) {
+	p.words["peers"] = word{about: "shows how to open each peer's console", run: func(*Prompt, context.Context, string) (string, error) {
 		return p.consoles() + "  bootstrap  " + bootstrap, nil
 	}}
 }
