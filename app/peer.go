@@ -38,7 +38,7 @@ type Peer interface {
 	Dial(m Member) (grpc.ClientConnInterface, error)
 	// Post queues a message for the same application at a member, and never waits. There, the
 	// application's Receive is called once for each message, in the order of the calls of Post and
-	// Send. Messages wait while the member cannot be reached.
+	// Send. Messages wait while the member cannot be reached. The member can be this peer itself.
 	//
 	// If Post returns an error, the message was refused: ErrFull if 4096 messages or 4 MiB already
 	// wait for the member, ErrGone, ErrNotStarted, or an error for more than MaxSend bytes.

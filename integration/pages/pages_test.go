@@ -14,6 +14,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/need"
 )
 
 func TestApplications(t *testing.T) {
@@ -32,6 +35,16 @@ func TestTutorial(t *testing.T) {
 		"--fast --seeds 1..200", "--fast --seeds 1..8")
 	r := read(t, "../../docs/tutorial.md", quicker.Replace, likeAnySeed)
 	if r.commands < 5 || r.files < 2 {
+		t.Errorf("found only %d commands and %d files", r.commands, r.files)
+	}
+}
+
+// TestServers is not parallel, because its runs are real, and the other tests keep all CPUs busy.
+func TestServers(t *testing.T) {
+	need.Programs(t, "python3")
+	adapt := strings.NewReplacer("peerlab ", program.Peerlab(t)+" ", "1..20", "1..4")
+	r := read(t, "../../docs/servers.md", adapt.Replace, likeAnySeed)
+	if r.commands < 2 || r.files < 3 {
 		t.Errorf("found only %d commands and %d files", r.commands, r.files)
 	}
 }

@@ -21,7 +21,7 @@ import (
 const commandsHead = `# The command line
 
 These are all commands of peerlab, and of a program with [your application](applications.md).
-` + "`--help`" + ` after a command also shows examples. For the commands inside a peer, see
+` + "`--help`" + ` after a command also shows examples and exit codes. For the commands inside a peer, see
 [console commands](../HELP.md).
 
 <!-- task generate writes this page. -->
@@ -64,14 +64,26 @@ func commandsPage() string {
 	index, sections := "\n| command | use it to |\n| --- | --- |\n", ""
 	for _, c := range all {
 		index += fmt.Sprintf("| %s | %s |\n", linkTo(c), c.Short)
-		sections += fmt.Sprintf("\n## %s\n\n`%s`\n%s", c.CommandPath(), c.UseLine(), flags[c])
+		sections += fmt.Sprintf("\n## %s\n\n%#q\n\n%s\n%s", c.CommandPath(), c.UseLine(), about(c), flags[c])
 	}
 	return commandsHead + index + sections
 }
 
+// about returns the first paragraph of the help of a command.
+func about(c *cobra.Command) string {
+	if c.HasSubCommands() {
+		return "Add one of: " + strings.Join(command.Each(c.Commands(), (*cobra.Command).Name), ", ") + "."
+	}
+	if c.Long == "" {
+		return "Use it to " + c.Short + "."
+	}
+	first, _, _ := strings.Cut(c.Long, "\n\n")
+	return first
+}
+
 func linkTo(c *cobra.Command) string {
 	path := c.CommandPath()
-	return fmt.Sprintf("[`%s`](#%s)", strings.TrimPrefix(path, "peerlab "), strings.ReplaceAll(path, " ", "-"))
+	return fmt.Sprintf("[%#q](#%s)", strings.TrimPrefix(path, "peerlab "), strings.ReplaceAll(path, " ", "-"))
 }
 
 // flagsOf describes the flags of a command, and adds the new ones to explained.
@@ -107,14 +119,14 @@ func flagRow(f *pflag.Flag) string {
 		name = "-" + f.Shorthand + ", " + name
 	}
 	if f.Name == "jobs" {
-		usage += " (default the number of CPUs)"
+		usage += " (default one simulation for each CPU)"
 	} else if !slices.Contains([]string{"", "0", "0s", "false", "[]"}, f.DefValue) {
 		usage += " (default `" + f.DefValue + "`)"
 	}
 	if runners, only := strings.CutPrefix(strings.Join(f.Annotations["group"], ""), "with --runner "); only {
 		usage = "with " + runners + ": " + usage
 	}
-	return fmt.Sprintf("| `%s` | %s |\n", name, strings.ReplaceAll(usage, "|", `\|`))
+	return fmt.Sprintf("| %#q | %s |\n", name, strings.ReplaceAll(usage, "|", `\|`))
 }
 
 func TestHelpBeginsWithWhatPeopleNeed(t *testing.T) {
@@ -154,8 +166,12 @@ func TestOldNames(t *testing.T) {
 	t.Parallel()
 	table, err := workbench.Table(chatOnly())
 	page, errPage := os.ReadFile("../../docs/updating.md")
-	if err != nil || errPage != nil || !slices.Contains(table.Lookup("ping").OldNames, "chat memberping") {
-		t.Fatalf("got errors %v and %v, or ping has lost its old name", err, errPage)
+	if err != nil || errPage != nil {
+		t.Fatal(err, errPage)
+	}
+	const released = 35
+	if all := slices.Concat(command.Each(table.Specs(), func(s *app.Spec) []string { return s.OldNames })...); len(all) < released {
+		t.Errorf("releases have %d old names, but only %d are left: %q", released, len(all), all)
 	}
 	for _, s := range table.Specs() {
 		for _, old := range s.OldNames {

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
-	"strings"
 	"testing"
 
 	"peerlab.example/peerlab/app"
@@ -16,7 +15,7 @@ import (
 )
 
 var (
-	codeBlock = regexp.MustCompile("(?ms)^ *```(\\w*)[^\n]*\n(.*?)^ *```$")
+	codeBlock = regexp.MustCompile("(?m)^ *```(\\w*).*\n((?:.*\n)*?) *```$")
 	suiteLine = regexp.MustCompile(`(?m)^(peers|program|all|lab|expect|invariant|workload) `)
 	peersLine = regexp.MustCompile(`(?m)^peers `)
 )
@@ -27,7 +26,7 @@ func TestSuitesInTheManual(t *testing.T) {
 		t.Skip("the programs in the manual have no .exe")
 	}
 	dir := t.TempDir()
-	for _, name := range []string{"server", "server-1", "server-2", "redis-cli", "python3", "ring.jq"} {
+	for _, name := range []string{"server", "server-1", "server-2", "redis-cli", "python3", "server.py", "ring.jq"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\ntrue\n"), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -59,7 +58,7 @@ func TestSuitesInTheManual(t *testing.T) {
 func manualPages(t *testing.T) map[string]string {
 	t.Helper()
 	pages := map[string]string{}
-	for _, pattern := range []string{"*.md", "docs/*.md", "examples/*.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "examples/*.md", "examples/*/*.md"} {
 		paths, _ := filepath.Glob("../../" + pattern) // fails only for a wrong pattern
 		for _, path := range paths {
 			text, err := os.ReadFile(path)
@@ -98,7 +97,7 @@ func mistakesIn(t *testing.T, dir, lines string) string {
 
 // runnersFor returns the runners with which a reader may expect a suite to work.
 func runnersFor(lines string) []string {
-	has := func(word string) bool { return strings.Contains(lines, word+" ") }
+	has := func(word string) bool { return regexp.MustCompile(`(?m)^ *` + word + ` `).MatchString(lines) }
 	switch {
 	case has("behind"):
 		return []string{"sim"}
