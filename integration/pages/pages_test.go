@@ -42,7 +42,7 @@ func TestTutorial(t *testing.T) {
 // TestServers is not parallel, because its runs are real, and the other tests keep all CPUs busy.
 func TestServers(t *testing.T) {
 	need.Programs(t, "python3")
-	adapt := strings.NewReplacer("peerlab ", program.Peerlab(t)+" ", "1..20", "1..4")
+	adapt := strings.NewReplacer("peerlab ", program.Peerlab(t)+" ", "1..20", "1..4 --jobs 2")
 	r := read(t, "../../docs/servers.md", adapt.Replace, likeAnySeed)
 	if r.commands < 2 || r.files < 3 {
 		t.Errorf("found only %d commands and %d files", r.commands, r.files)

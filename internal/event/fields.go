@@ -104,8 +104,8 @@ func ReplaceInvalid(e *eventv1.Event) {
 	}
 }
 
-// Line returns an event as one line for people: its kind and the fields that are not empty or 0.
-// Text with special characters is quoted.
+// Line returns an event as one line for people: its kind and the fields that are not empty.
+// Only events of applications show fields that are 0. Text with special characters is quoted.
 func Line(e *eventv1.Event) string {
 	fields := Fields(e)
 	if e.GetFault() != nil { // the rule says what the other fields say
@@ -114,7 +114,7 @@ func Line(e *eventv1.Event) string {
 	out := Kind(e)
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		v := fields[name]
-		if v == "" || v == "0" && e.GetCustom() == nil { // an application sets only the fields that it means
+		if v == "" || v == "0" && e.GetCustom() == nil {
 			continue
 		}
 		if strings.ContainsFunc(v, func(r rune) bool { return !unicode.IsPrint(r) || unicode.IsSpace(r) || r == '"' }) {

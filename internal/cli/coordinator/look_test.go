@@ -30,7 +30,7 @@ func TestLongReplayShowsProgress(t *testing.T) {
 
 func TestPromptOpensAtTheMomentOfTheFailure(t *testing.T) {
 	t.Parallel()
-	for moment, want := range map[time.Duration]time.Duration{0: 21 * time.Second, 7 * time.Second: 7 * time.Second} {
+	for moment, want := range map[time.Duration]time.Duration{0: 21 * time.Second, time.Second: 1000200 * time.Microsecond} {
 		step := record.Step{Status: record.Failed, Start: time.Second, Duration: 20 * time.Second}
 		step.Moment = moment
 		if got := failedAt(&record.Run{Steps: []record.Step{step}}); got != want {

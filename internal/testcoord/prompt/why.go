@@ -43,9 +43,9 @@ func explain(run *record.Run, s record.Step) []string {
 		}
 		return fmt.Sprintf("%-12s %s", when, command.Clean(text))
 	}
-	end := s.Start + s.Duration
+	failed := cmp.Or(s.Moment, s.Start+s.Duration)
 	s.Text = s.Name()
-	out := []string{line(&end, s.Summary())}
+	out := []string{line(&failed, s.Summary())}
 	for _, p := range s.Parts {
 		out = append(out, line(p.At, "because "+p.Text))
 	}
