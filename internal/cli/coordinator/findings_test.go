@@ -18,6 +18,7 @@ func TestCautions(t *testing.T) {
 		{fault: "kill bob", power: true},
 		{fault: "kill bob process"},
 		{fault: "freeze bob"},
+		{fault: "kill bob", confirmed: 5, tried: 5, luck: true},
 		{fault: "kill bob", confirmed: 1, tried: 5, luck: true},
 	} {
 		f := exploreFlags{explore: explore.Config{Real: c.tried > 0}}

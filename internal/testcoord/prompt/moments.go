@@ -119,7 +119,7 @@ const (
 func Seconds(t time.Duration) string { return fmt.Sprintf("%.4fs", t.Seconds()) }
 
 // FailureTime returns the time at which a prompt shows the failure of a step. That can be long before the
-// end of the step, because a workload judges its answers only then.
+// end of the step, because a workload judges its answers only when it ends.
 func FailureTime(s record.Step) time.Duration {
 	if s.Moment == 0 {
 		return s.Start + s.Duration
