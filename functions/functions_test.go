@@ -18,8 +18,8 @@ import (
 	"peerlab.example/peerlab/internal/bootstrap/gateway"
 	"peerlab.example/peerlab/internal/bootstrap/store/storetest"
 	"peerlab.example/peerlab/internal/daemon"
-	"peerlab.example/peerlab/internal/need"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testkit/need"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 

@@ -10,12 +10,12 @@ import (
 
 	"peerlab.example/peerlab"
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/gobuild"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/guest"
 	"peerlab.example/peerlab/internal/sim/host"
 	"peerlab.example/peerlab/internal/sim/wasm"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
 // warnOnce lets only the first test warn of an unknown version of Go.

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/record"
-	"peerlab.example/peerlab/internal/testcoord/terminal"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/report/terminal"
 )
 
 // report makes a subtest of each section, and fails t if the run failed. err says why the run ended

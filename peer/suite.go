@@ -10,7 +10,7 @@ import (
 
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/testcoord/agent"
+	"peerlab.example/peerlab/internal/peer/agent"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 

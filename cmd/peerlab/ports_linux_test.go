@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"peerlab.example/peerlab/internal/need"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // TestNoFreePort runs a suite in a network namespace with too few ports.

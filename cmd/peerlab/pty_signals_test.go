@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"peerlab.example/peerlab/internal/need"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 func TestSignalsAtTerminal(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	runrecord "peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
-	runrecord "peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // stepRounds is the number of timed steps of each kind. It is enough for a 99th percentile.

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/term"
 
-	"peerlab.example/peerlab/internal/need"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // tmux is a tmux server with one window, in which a shell command runs.

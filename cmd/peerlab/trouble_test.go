@@ -8,7 +8,7 @@ import (
 	"peerlab.example/peerlab"
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
-	"peerlab.example/peerlab/internal/notes"
+	"peerlab.example/peerlab/internal/testkit/notes"
 )
 
 // troubled runs peerlab with the applications trouble and notes in addition to the chat.

@@ -5,8 +5,8 @@ import (
 	"io"
 	"testing"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // BenchmarkPage measures the size of a page with 100 peers and 100,000 events, and the time to

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // partition returns a run of five peers with a short partition, a kill, and a failed expectation.

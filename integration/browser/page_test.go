@@ -10,8 +10,8 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report/reporttest"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 const letters = `[...document.querySelectorAll("#matrix tbody tr")].map(r => [...r.cells].slice(1).map(c => c.textContent).join("")).join(" ")`

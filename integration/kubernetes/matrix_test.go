@@ -55,7 +55,7 @@ func (m member) delay(t *testing.T, c *sandbox.Cluster, namespace string) {
 
 // released uses the manifest of earlier releases, with a flag, variables and a volume of the user.
 func (m member) released(t *testing.T, c *sandbox.Cluster, namespace string) {
-	manifest := write(t, "peers.yaml", edit(t, read(t, "../../internal/testcoord/runner/kubernetes/testdata/released.yaml"),
+	manifest := write(t, "peers.yaml", edit(t, read(t, "../../internal/runner/kubernetes/testdata/released.yaml"),
 		"- --data=/data\n", "- --data=/data\n            - --log-format=json\n",
 		"env:\n", "env:\n            - {name: COLOUR, value: blue}\n            - {name: NOTE, value: /mine/name}\n",
 		"volumeMounts:\n", "volumeMounts:\n            - {name: mine, mountPath: /mine}\n",

@@ -16,8 +16,8 @@ import (
 
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/internal/cli/coordinator"
-	"peerlab.example/peerlab/internal/testcoord/runner/attach"
-	"peerlab.example/peerlab/internal/testcoord/runner/sim"
+	"peerlab.example/peerlab/internal/runner/attach"
+	"peerlab.example/peerlab/internal/runner/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 

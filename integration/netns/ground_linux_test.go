@@ -13,9 +13,9 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/membership"
-	"peerlab.example/peerlab/internal/need"
-	"peerlab.example/peerlab/internal/netns"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/system/netns"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // A ground is a network for scenarios: either namespaces with faults from the kernel, or loopback

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/integration/program"
-	"peerlab.example/peerlab/internal/need"
-	"peerlab.example/peerlab/internal/netns"
+	"peerlab.example/peerlab/internal/system/netns"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 func TestNamespaces(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/integration/program"
-	"peerlab.example/peerlab/internal/need"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // user runs commands as an ordinary user, in a folder with peerlab.

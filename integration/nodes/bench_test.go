@@ -6,7 +6,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"peerlab.example/peerlab/internal/maelstrom"
+	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 )
 
 // BenchmarkEcho measures a request to a node in Python and its answer: once over the node's pipes

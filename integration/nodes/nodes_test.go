@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/integration/program"
-	"peerlab.example/peerlab/internal/need"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // run runs a command, and returns its output and exit code.

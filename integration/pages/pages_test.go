@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/integration/program"
-	"peerlab.example/peerlab/internal/need"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 func TestApplications(t *testing.T) {

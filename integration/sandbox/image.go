@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"peerlab.example/peerlab/internal/need"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // Unprivileged is the user and group of the Dockerfile's images.

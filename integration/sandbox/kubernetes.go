@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"peerlab.example/peerlab/internal/need"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // Server is the URL of a cluster's API server.

@@ -23,7 +23,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/integration/program"
-	"peerlab.example/peerlab/internal/need"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // Address is the address of the node or of the engine's host. Only commands inside, pods and

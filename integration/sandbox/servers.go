@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"peerlab.example/peerlab/internal/need"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // This file has images like those that people ship.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // BenchmarkIdle measures idle peers with the profile lan: the virtual seconds per real second, and

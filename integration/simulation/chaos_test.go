@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 

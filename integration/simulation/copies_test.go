@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/host"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // TestCopiedBeginning runs a suite three times in one process. The last run continues from a copy of

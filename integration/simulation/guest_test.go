@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -183,7 +183,7 @@ func TestHangingCommand(t *testing.T) {
 // files are reproducible.
 func TestFiles(t *testing.T) {
 	t.Parallel()
-	notes, err := os.ReadFile("../../internal/notes/testdata/notes.lab")
+	notes, err := os.ReadFile("../../internal/testkit/notes/testdata/notes.lab")
 	if err != nil {
 		t.Fatal(err)
 	}

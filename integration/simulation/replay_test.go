@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // TestReplay looks at several moments of a run, and checks that the run continues in the same way.

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/internal/bootstrap"
-	"peerlab.example/peerlab/internal/property"
+	"peerlab.example/peerlab/internal/testkit/property"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 

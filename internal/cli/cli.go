@@ -19,7 +19,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/daemon"
-	"peerlab.example/peerlab/internal/proctree"
+	"peerlab.example/peerlab/internal/system/proctree"
 )
 
 // narrow makes go-runewidth count "…" and "─" as one column in Chinese, Japanese and Korean locales,

@@ -15,7 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/config"
-	"peerlab.example/peerlab/internal/workbench"
+	"peerlab.example/peerlab/internal/peer/workbench"
 )
 
 const commandsHead = `# The command line

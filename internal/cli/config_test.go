@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/chat"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/config"
-	"peerlab.example/peerlab/internal/workbench"
+	"peerlab.example/peerlab/internal/peer/workbench"
 )
 
 var update = flag.Bool("update", false, "write the generated parts of docs/ anew")

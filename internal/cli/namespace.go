@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
-	"peerlab.example/peerlab/internal/netns"
+	"peerlab.example/peerlab/internal/system/netns"
 )
 
 // enterNamespace runs a command with --runner netns in a user namespace, unless this process has the

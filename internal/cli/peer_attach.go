@@ -11,9 +11,9 @@ import (
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/sleep"
-	"peerlab.example/peerlab/internal/testcoord/agent"
+	"peerlab.example/peerlab/internal/peer/agent"
 	faultv1 "peerlab.example/peerlab/proto/peerlab/fault/v1"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )

@@ -13,10 +13,10 @@ import (
 
 	"github.com/gofrs/flock"
 
-	"peerlab.example/peerlab/internal/atomicfile"
 	"peerlab.example/peerlab/internal/console"
+	"peerlab.example/peerlab/internal/lib/atomicfile"
+	"peerlab.example/peerlab/internal/lib/textfile"
 	"peerlab.example/peerlab/internal/peer"
-	"peerlab.example/peerlab/internal/textfile"
 )
 
 // stateDir creates and returns the user's folder for the state of peerlab. It follows the XDG Base

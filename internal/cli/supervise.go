@@ -19,10 +19,10 @@ import (
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/proctree"
-	"peerlab.example/peerlab/internal/sleep"
-	"peerlab.example/peerlab/internal/supervisor"
+	"peerlab.example/peerlab/internal/system/proctree"
+	"peerlab.example/peerlab/internal/system/supervisor"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )

@@ -14,7 +14,7 @@ import (
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/config"
-	"peerlab.example/peerlab/internal/workbench"
+	"peerlab.example/peerlab/internal/peer/workbench"
 )
 
 // stderrOf runs an invalid command line and returns its errors.

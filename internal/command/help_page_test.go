@@ -9,7 +9,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
-	"peerlab.example/peerlab/internal/workbench"
+	"peerlab.example/peerlab/internal/peer/workbench"
 )
 
 var update = flag.Bool("update", false, "write HELP.md anew")

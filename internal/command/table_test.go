@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/property"
+	"peerlab.example/peerlab/internal/testkit/property"
 )
 
 func do(f func(env *app.Env, args app.Args) (any, error)) func(context.Context, *app.Env, app.Args) (any, error) {

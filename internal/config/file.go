@@ -14,8 +14,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/atomicfile"
-	"peerlab.example/peerlab/internal/textfile"
+	"peerlab.example/peerlab/internal/lib/atomicfile"
+	"peerlab.example/peerlab/internal/lib/textfile"
 )
 
 // Each configuration file begins with "version: 1". The number changes with the format.

@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/property"
+	"peerlab.example/peerlab/internal/testkit/property"
 )
 
 // drawSettings returns random settings for one source.

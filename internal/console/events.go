@@ -13,7 +13,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
-	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 

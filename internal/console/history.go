@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/atomicfile"
-	"peerlab.example/peerlab/internal/textfile"
+	"peerlab.example/peerlab/internal/lib/atomicfile"
+	"peerlab.example/peerlab/internal/lib/textfile"
 )
 
 // NewHistory keeps the newest historyCap lines of the file. It shortens the file if there are more

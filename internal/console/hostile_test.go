@@ -18,7 +18,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	consolev1 "peerlab.example/peerlab/proto/peerlab/console/v1"
 )
 

@@ -10,7 +10,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/workbench"
+	"peerlab.example/peerlab/internal/peer/workbench"
 )
 
 // TestOffersAreValid completes the commands of a peer word by word, and checks that the parser

@@ -12,7 +12,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/textfile"
+	"peerlab.example/peerlab/internal/lib/textfile"
 )
 
 // maxScriptLine is the longest line of a script in bytes.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"peerlab.example/peerlab/internal/need"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // killedScript is the environment variable with the script that TestShellHelper runs.

@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"peerlab.example/peerlab/internal/property"
+	"peerlab.example/peerlab/internal/testkit/property"
 )
 
 func TestWrap(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"peerlab.example/peerlab/internal/atomicfile"
-	"peerlab.example/peerlab/internal/textfile"
+	"peerlab.example/peerlab/internal/lib/atomicfile"
+	"peerlab.example/peerlab/internal/lib/textfile"
 )
 
 // caName is the name of the files of the CA.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
 // checkEvery is the time between two checks. A check that takes longer than checkTimeout fails.

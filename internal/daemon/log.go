@@ -12,7 +12,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"peerlab.example/peerlab/internal/textfile"
+	"peerlab.example/peerlab/internal/lib/textfile"
 )
 
 // tailLines is how many lines of the log are kept for "log tail".

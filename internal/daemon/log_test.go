@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"peerlab.example/peerlab/internal/textfile"
+	"peerlab.example/peerlab/internal/lib/textfile"
 )
 
 // smallDisk fails when it is full.

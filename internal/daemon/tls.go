@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 
-	"peerlab.example/peerlab/internal/textfile"
+	"peerlab.example/peerlab/internal/lib/textfile"
 )
 
 // certificates are the TLS configurations in use. They are immutable.

@@ -20,7 +20,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"peerlab.example/peerlab/internal/textfile"
+	"peerlab.example/peerlab/internal/lib/textfile"
 )
 
 // minToken is the length of the shortest token, in bytes.

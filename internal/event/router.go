@@ -3,7 +3,7 @@ package event
 import (
 	"net/netip"
 
-	"peerlab.example/peerlab/internal/nat"
+	"peerlab.example/peerlab/internal/network/nat"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/property"
+	"peerlab.example/peerlab/internal/testkit/property"
 )
 
 func TestFutureStamps(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/property"
+	"peerlab.example/peerlab/internal/testkit/property"
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"google.golang.org/protobuf/proto"
 
-	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/rs/zerolog"
 
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/sleep"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
 const (

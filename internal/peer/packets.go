@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/sleep"
 )
 
 // packets is the socket that the applications of a peer share. It has the same port as gRPC, so all

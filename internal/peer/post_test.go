@@ -17,7 +17,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/property"
+	"peerlab.example/peerlab/internal/testkit/property"
 	appv1 "peerlab.example/peerlab/proto/peerlab/app/v1"
 )
 

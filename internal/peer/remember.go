@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
 const (

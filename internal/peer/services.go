@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/sleep"
 )
 
 // endpoint identifies a listener or packet socket of an application. In host.open, all connections

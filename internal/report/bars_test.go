@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 func TestBarsShowTheOrder(t *testing.T) {

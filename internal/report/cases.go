@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // casesOf converts results of a run to test cases for CI tools. The section of a case is its group.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // ciFiles has the templates of the reports for CI tools. Jenkins and GitLab read junit.xml. It has

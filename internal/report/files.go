@@ -14,9 +14,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"peerlab.example/peerlab/internal/atomicfile"
-	"peerlab.example/peerlab/internal/testcoord/record"
-	"peerlab.example/peerlab/internal/textfile"
+	"peerlab.example/peerlab/internal/lib/atomicfile"
+	"peerlab.example/peerlab/internal/lib/textfile"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // Names of the files of a report.

@@ -13,9 +13,9 @@ import (
 
 	"golang.org/x/net/html"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
 	"peerlab.example/peerlab/internal/report/reporttest"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // markup returns the elements and attribute names of a page. It fails the test if the page has

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // FileIndex is the name of the page that lists several runs, next to the folders of their reports.

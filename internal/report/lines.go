@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // Log lines have their own room in a page, so that they never displace other events.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // Shown is the live page of a run on a Site. It never waits for readers. It is safe for concurrent

@@ -3,7 +3,7 @@ package report
 import (
 	"slices"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // poll is a command that a peer ran one or more times in a row. It has the first start, and the last result.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // TestRoundsInReports checks that reports show which round of a step has failed.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // keptPages is the maximum number of pages of ended runs. Each may take 5 MB.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // serveSite serves a site on the loopback interface.

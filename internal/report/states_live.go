@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // liveSample is the number of a subject's readings in which a live page looks for clocks and counters.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // The maximum numbers of operations and truths in a page.

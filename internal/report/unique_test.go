@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // TestNamesInJUnitAreUnique checks the pairs of class and name by which CI tools know a test.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // TestReportsExplainFailures checks that the page and the reports for CI show the cause of a

@@ -15,7 +15,7 @@
 // # Packages
 //
 //   - guest builds guests. Its folder overlay and its edits change Go's standard library, so that
-//     net, os and the runtime use a machine. Package internal/gobuild runs the go command for it.
+//     net, os and the runtime use a machine. Package internal/system/gobuild runs the go command for it.
 //   - wasm rewrites a guest, so that it compiles sooner and runs faster.
 //   - goabi lists what these packages assume about Go, and what to check after a new release.
 //   - machine has the world and all host functions. It knows nothing of suites.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // Look is a Task for a worker that has kept a run. The worker has one open moment, which stays from

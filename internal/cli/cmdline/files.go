@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"peerlab.example/peerlab/internal/atomicfile"
+	"peerlab.example/peerlab/internal/lib/atomicfile"
 )
 
 // ReplaceFile replaces the content of a file completely or not at all. It follows symbolic links

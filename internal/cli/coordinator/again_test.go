@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
-	"peerlab.example/peerlab/internal/testcoord/runner"
+	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 

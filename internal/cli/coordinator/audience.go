@@ -20,11 +20,11 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
-	"peerlab.example/peerlab/internal/sleep"
-	"peerlab.example/peerlab/internal/testcoord/record"
-	"peerlab.example/peerlab/internal/testcoord/terminal"
+	"peerlab.example/peerlab/internal/report/terminal"
 )
 
 // audience shows the running suites of a session, on the terminal and in browsers.

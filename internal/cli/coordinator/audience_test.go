@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 func TestAudience(t *testing.T) {

@@ -11,13 +11,13 @@ import (
 	"github.com/spf13/pflag"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/atomicfile"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/atomicfile"
+	"peerlab.example/peerlab/internal/lib/textfile"
+	"peerlab.example/peerlab/internal/peer/workbench"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
-	"peerlab.example/peerlab/internal/textfile"
-	"peerlab.example/peerlab/internal/workbench"
 )
 
 // modes has the flags that change the abilities of a runner, with its name.

@@ -12,12 +12,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
-	"peerlab.example/peerlab/internal/explore"
+	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/runner/kubernetes"
+	runnersim "peerlab.example/peerlab/internal/runner/sim"
+	"peerlab.example/peerlab/internal/runner/supervised"
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/record"
-	"peerlab.example/peerlab/internal/testcoord/runner/kubernetes"
-	runnersim "peerlab.example/peerlab/internal/testcoord/runner/sim"
-	"peerlab.example/peerlab/internal/testcoord/runner/supervised"
 )
 
 // This file simulates the shards of a search in the pods of a cluster.

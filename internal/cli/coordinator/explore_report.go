@@ -13,9 +13,9 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/daemon"
-	"peerlab.example/peerlab/internal/explore"
+	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
-	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 

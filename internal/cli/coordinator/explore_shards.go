@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
-	"peerlab.example/peerlab/internal/explore"
+	"peerlab.example/peerlab/internal/experiment/explore"
 )
 
 // This file splits a search into shards, and merges their results.

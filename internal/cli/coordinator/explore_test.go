@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
-	"peerlab.example/peerlab/internal/explore"
+	"peerlab.example/peerlab/internal/experiment/explore"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"peerlab.example/peerlab/internal/explore"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/record"
 )
 
 func TestCautions(t *testing.T) {

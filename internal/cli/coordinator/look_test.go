@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 

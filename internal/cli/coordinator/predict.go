@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/experiment/predict"
 	"peerlab.example/peerlab/internal/membership"
-	"peerlab.example/peerlab/internal/predict"
 )
 
 type predictFlags struct {

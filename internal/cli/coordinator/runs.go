@@ -16,14 +16,14 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/cli/prompt"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/membership"
-	"peerlab.example/peerlab/internal/testcoord/prompt"
-	"peerlab.example/peerlab/internal/testcoord/record"
-	"peerlab.example/peerlab/internal/testcoord/runner"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/report/terminal"
+	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
-	"peerlab.example/peerlab/internal/testcoord/terminal"
 )
 
 // runs runs the suites of a plan, and collects the results.

@@ -10,8 +10,8 @@ import (
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/record"
-	"peerlab.example/peerlab/internal/testcoord/runner"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 

@@ -14,8 +14,8 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/cli/coordinator"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/gobuild"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
 // exploreCommand is the command "maelstrom explore", which explores the suite of "maelstrom test".

@@ -15,7 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/cli/coordinator"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/workload"
+	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
 // Exit codes of "maelstrom test", in addition to 0 and 1. They are those of Maelstrom.

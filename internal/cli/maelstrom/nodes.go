@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"peerlab.example/peerlab/internal/lib/textfile"
 	"peerlab.example/peerlab/internal/testcoord/words"
-	"peerlab.example/peerlab/internal/textfile"
 )
 
 // nodeFlags are the flags that name the nodes.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/report"
-	"peerlab.example/peerlab/internal/workload"
+	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
 // storePages is the path of a store. As an http.Handler, it shows the runs and their files. It follows

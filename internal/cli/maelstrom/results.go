@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/record"
-	"peerlab.example/peerlab/internal/workload"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
 // results are a run in the terms of Maelstrom.

@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"peerlab.example/peerlab/internal/atomicfile"
 	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/lib/atomicfile"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // The names in a store are those of Maelstrom.

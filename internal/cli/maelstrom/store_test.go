@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 var storeNoon = time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)

@@ -14,8 +14,8 @@ import (
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/runner/docker"
-	"peerlab.example/peerlab/internal/workload"
+	"peerlab.example/peerlab/internal/runner/docker"
+	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
 // suite returns the suite for the flags.

@@ -8,7 +8,7 @@ import (
 	prompt "github.com/c-bata/go-prompt"
 	"pgregory.net/rapid"
 
-	"peerlab.example/peerlab/internal/property"
+	"peerlab.example/peerlab/internal/testkit/property"
 )
 
 // at returns an editor for text with its cursor at the |.

@@ -8,7 +8,7 @@ import (
 	runewidth "github.com/mattn/go-runewidth"
 	"pgregory.net/rapid"
 
-	"peerlab.example/peerlab/internal/property"
+	"peerlab.example/peerlab/internal/testkit/property"
 )
 
 func TestArrange(t *testing.T) {

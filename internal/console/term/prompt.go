@@ -16,7 +16,7 @@ import (
 	runewidth "github.com/mattn/go-runewidth"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
 const (

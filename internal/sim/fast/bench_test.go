@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // idling is a suite whose peers only gossip, with the profile lan. withChat and membersOnly are its

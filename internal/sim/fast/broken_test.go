@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // brittle is an application with commands that break a simulation or are unusual.

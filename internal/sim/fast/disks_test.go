@@ -10,17 +10,17 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/disk"
-	"peerlab.example/peerlab/internal/notes"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/system/disk"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/notes"
 )
 
 // TestFilesOfApplications runs a suite with files on the real disk.
 func TestFilesOfApplications(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
-	src, err := os.ReadFile("../../notes/testdata/notes.lab")
+	src, err := os.ReadFile("../../testkit/notes/testdata/notes.lab")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // painter emits the variable COLOUR when it starts.

@@ -10,10 +10,10 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
+	"peerlab.example/peerlab/internal/peer/workbench"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
-	"peerlab.example/peerlab/internal/workbench"
 )
 
 func apps() []func() app.App { return []func() app.App{func() app.App { return chat.New() }} }

@@ -7,7 +7,7 @@
 //  1. Add it to Releases.
 //  2. For each "Check" below, compare the named source in the folders GOROOT/src of the new and the
 //     previous release. Tests notice many changes, but not all.
-//  3. Run go test ./internal/sim/... ./internal/gobuild ./internal/command with the oldest and the
+//  3. Run go test ./internal/sim/... ./internal/system/gobuild ./internal/command with the oldest and the
 //     newest release.
 //  4. Name the new version in README.md.
 package goabi

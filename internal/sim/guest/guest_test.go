@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"peerlab.example/peerlab/internal/gobuild"
-	"peerlab.example/peerlab/internal/need"
+	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 const tiny = "tiny.example/tiny"

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"peerlab.example/peerlab/internal/gobuild"
-	"peerlab.example/peerlab/internal/sockaddr"
+	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/system/gobuild/sockaddr"
 )
 
 // port builds a program whose packages may not know wasip1. A package that does not build gets the

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/atomicfile"
-	"peerlab.example/peerlab/internal/gobuild"
+	"peerlab.example/peerlab/internal/lib/atomicfile"
+	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
 // pkg is a package, as "go list" describes it for Linux.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"peerlab.example/peerlab/internal/gobuild"
+	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
 // library is an old module without a go.mod file. None of its packages builds for wasip1 as it is.

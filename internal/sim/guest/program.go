@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"peerlab.example/peerlab/internal/gobuild"
+	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
 // machines returns the target for programs that run on machines. The port keeps its memory in the folder

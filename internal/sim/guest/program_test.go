@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"peerlab.example/peerlab/internal/gobuild"
+	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
 // TestProgram checks that a binary is built from its present source, with its tags and its flags -X, and

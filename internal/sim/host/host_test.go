@@ -14,8 +14,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // These tests use guests of a few bytes. See integration/simulation for tests with real guests.

@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // TestLittleAddressSpace leaves a worker 2 GiB. That is no failure of a suite, so it is no BrokenError.

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/machine"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // tracing returns a lab of alice and bob without programs, whose run began after one second.

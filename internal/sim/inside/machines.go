@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/nat"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/network/nat"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"

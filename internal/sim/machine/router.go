@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 
-	"peerlab.example/peerlab/internal/nat"
+	"peerlab.example/peerlab/internal/network/nat"
 )
 
 // This file has routers with NAT, and what they do to packets. router_stream.go has their

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"time"
 
-	"peerlab.example/peerlab/internal/nat"
+	"peerlab.example/peerlab/internal/network/nat"
 )
 
 // translation is what a router knows about a connection. Only the end behind the router has one.

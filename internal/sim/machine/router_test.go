@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"peerlab.example/peerlab/internal/nat"
+	"peerlab.example/peerlab/internal/network/nat"
 )
 
 var spared = netip.MustParseAddr("10.255.0.1")

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/property"
+	"peerlab.example/peerlab/internal/testkit/property"
 )
 
 // step is something that happens in a run of arrivals.

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"peerlab.example/peerlab/internal/atomicfile"
+	"peerlab.example/peerlab/internal/lib/atomicfile"
 )
 
 // This file hands a core from one version of a program to the next. Each version has a hard link to it, so

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/nat"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/network/nat"
 )
 
 // mostNamed is the largest number of peers that a fault names. Their names must fit into a line.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/nat"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/network/nat"
 )
 
 // Kind is a kind of fault, as suites write it.

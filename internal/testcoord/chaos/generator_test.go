@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/property"
+	"peerlab.example/peerlab/internal/testkit/property"
 )
 
 func anyone(Kind, string) bool { return true }

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // Names returns the names of all peers, also of those that Add has not started yet. The caller must

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
 // A peer is away while a fault that ends by itself has killed or frozen it. It stays one of "all", and

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/nat"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/network/nat"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // Facts returns what came before a failure at some peers: the faults, and the flows that routers had

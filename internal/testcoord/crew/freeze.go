@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/event"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // Freeze pauses the processes of peers.

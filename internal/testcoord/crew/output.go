@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // tailMost is the number of bytes to keep of each peer's output. It must be small, because the

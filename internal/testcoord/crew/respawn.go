@@ -11,7 +11,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // respawning is a Process that starts its program again when it ends by itself, as a service manager does. The

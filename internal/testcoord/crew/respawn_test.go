@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/sleep"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // mortal is a Program that needs a second to be ready. Its starts end by themselves after their times in lives.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"peerlab.example/peerlab/internal/event"
-	"peerlab.example/peerlab/internal/nat"
+	"peerlab.example/peerlab/internal/network/nat"
 )
 
 // Routers are the routers of a run.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // stackShown limits the lines of the stack that a peer sends for a command.

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // DefaultStartTimeout limits the start of a peer, unless the options set another limit.

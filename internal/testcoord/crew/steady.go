@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
 // steady is how long a program must run to count as staying up. Docker uses the same time.

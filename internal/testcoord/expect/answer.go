@@ -1,6 +1,6 @@
 package expect
 
-import "peerlab.example/peerlab/internal/testcoord/record"
+import "peerlab.example/peerlab/internal/record"
 
 // asking is a predicate about the answer to a command that the coordinator repeats.
 type asking interface {

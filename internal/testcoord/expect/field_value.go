@@ -10,8 +10,8 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
-	"peerlab.example/peerlab/internal/nat"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/network/nat"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 

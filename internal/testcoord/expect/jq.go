@@ -10,7 +10,7 @@ import (
 
 	"github.com/itchyny/gojq"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // mostSteps limits the work of an expression. A limit of time would not do, because virtual time stands

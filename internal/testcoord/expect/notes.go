@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // openTest is a test that no parser can check, because programs choose their fields, views and logs.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // Probe is what a rule looks at in one peer: a condition if the rule counts peers, or a value if the

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // reason is a cause, or empty if the cause is unknown. If several reasons have the same root,

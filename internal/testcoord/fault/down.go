@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // downtime knows which peers are down, and when the others came back. A peer is down if it does not run,

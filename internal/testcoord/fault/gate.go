@@ -4,9 +4,9 @@ import (
 	"context"
 	"math/rand/v2"
 
-	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // Gate lets faults begin between the steps of a suite that was not written for them. It keeps them out of

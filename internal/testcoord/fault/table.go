@@ -13,11 +13,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"peerlab.example/peerlab/internal/nat"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/sleep"
+	"peerlab.example/peerlab/internal/network/nat"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // Crew is what a Table needs of the peers. Package crew describes the methods.

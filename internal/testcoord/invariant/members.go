@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // slack is the longest delay before the coordinator notices that a process has ended or left. Other

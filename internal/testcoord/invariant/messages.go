@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/event"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // promises lists, for each invariant about messages, the ways of traced messages that promise it. All

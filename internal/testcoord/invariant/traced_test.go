@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/event"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // tracedMess returns a run in which alice's messages are reordered, doubled and lost.

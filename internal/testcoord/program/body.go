@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"peerlab.example/peerlab/internal/maelstrom"
+	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 

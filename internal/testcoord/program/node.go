@@ -11,10 +11,10 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
-	"peerlab.example/peerlab/internal/maelstrom"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 

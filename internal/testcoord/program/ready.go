@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // serverWith returns a machine whose server needs some time to end. probe is the nth call of ready.

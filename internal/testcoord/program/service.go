@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"peerlab.example/peerlab/internal/daemon"
-	"peerlab.example/peerlab/internal/testcoord/agent"
+	"peerlab.example/peerlab/internal/peer/agent"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 

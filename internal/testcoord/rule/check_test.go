@@ -7,8 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 func TestFunctionThatHangs(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 func TestFailureKeepsItsReadings(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // Peers is what a Judge needs of the crew. Package crew describes the methods.

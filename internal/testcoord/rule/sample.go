@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // sample evaluates a probe at a peer. It returns when ctx ends, even if the peer has not answered. If unless

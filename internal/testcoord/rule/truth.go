@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // This file records when the conditions of rules were true, and the evidence against a rule.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // TestChaosOfOnePeer checks that chaos breaks only links that exist.

@@ -10,8 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/fault"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // runSeed runs a suite that must pass.

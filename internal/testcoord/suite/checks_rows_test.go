@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/workload"
+	"peerlab.example/peerlab/internal/testcoord/workload"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 

@@ -4,9 +4,9 @@ import (
 	"context"
 	"sync"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/invariant"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // ending has the lines that wait for the end of the steps: first those of the suite, and then those that

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // topic is what a line is about.

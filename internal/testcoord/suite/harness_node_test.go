@@ -9,8 +9,8 @@ import (
 	"maps"
 	"slices"
 
-	"peerlab.example/peerlab/internal/maelstrom"
 	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 )
 
 // object is a JSON object.

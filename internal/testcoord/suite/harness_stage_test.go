@@ -11,10 +11,10 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
-	"peerlab.example/peerlab/internal/testcoord/agent"
+	"peerlab.example/peerlab/internal/peer/agent"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/program"
-	"peerlab.example/peerlab/internal/testcoord/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )

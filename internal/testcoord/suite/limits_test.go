@@ -10,9 +10,9 @@ import (
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/property"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/testkit/property"
 )
 
 // absence is a time in which a fault has taken a peer down.

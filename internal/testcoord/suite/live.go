@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // Live runs lines that people type while a suite runs, as if the suite continued with them. Only one

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // TestLive checks the lines that people type while a suite runs.

@@ -1,6 +1,6 @@
 package suite
 
-import "peerlab.example/peerlab/internal/testcoord/record"
+import "peerlab.example/peerlab/internal/record"
 
 // noteMisfits points out tests of events that could never hold, such as those of a misspelled field.
 func (c *Coordinator) noteMisfits() {

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/program"
-	"peerlab.example/peerlab/internal/testcoord/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 

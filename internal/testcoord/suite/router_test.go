@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"peerlab.example/peerlab/internal/nat"
+	"peerlab.example/peerlab/internal/network/nat"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // ruleCase is a suite for alice, bob and carol, with " / " between its lines. It must pass if want is

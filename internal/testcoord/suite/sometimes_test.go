@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // TestSometimes checks that the step passes in any case, and records whether a peer saw it.

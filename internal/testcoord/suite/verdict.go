@@ -3,8 +3,8 @@ package suite
 import (
 	"slices"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
-	"peerlab.example/peerlab/internal/testcoord/record"
 )
 
 // decide makes a verdict the result of the step.

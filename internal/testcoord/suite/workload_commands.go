@@ -6,7 +6,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/words"
-	"peerlab.example/peerlab/internal/workload"
+	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
 // CommandWorkload is "workload register …" or "workload set …".

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"peerlab.example/peerlab/internal/sleep"
-	"peerlab.example/peerlab/internal/testcoord/record"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // failingFrom refuses the requests that match, from the hundredth on.

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"sync"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 	"peerlab.example/peerlab/internal/testcoord/program"
-	"peerlab.example/peerlab/internal/testcoord/record"
-	"peerlab.example/peerlab/internal/workload"
+	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
 // loads has the workloads of a run.

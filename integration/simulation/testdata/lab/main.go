@@ -10,7 +10,7 @@ import (
 	"peerlab.example/peerlab"
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
-	"peerlab.example/peerlab/internal/notes"
+	"peerlab.example/peerlab/internal/testkit/notes"
 )
 
 func main() {

@@ -17,8 +17,8 @@ import (
 
 	"peerlab.example/peerlab/internal/bootstrap"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/sleep"
 )
 
 const (

@@ -1,0 +1,90 @@
+package prompt
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/console"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Complete implements console.Language.
+func (p *Prompt) Complete(ctx context.Context, line string, cursor int) (offers []app.Suggestion, start int) {
+	head := line[:cursor]
+	first, rest, more := strings.Cut(head, " ")
+	if whole := p.suite.WithLab(head); more && whole != head {
+		offers, start = p.Complete(ctx, whole, len(whole))
+		return offers, start - (len(whole) - len(head))
+	}
+	if first == "save" && more {
+		return console.CompleteFiles(rest), len(first) + 1
+	}
+	known := p.running(ctx)
+	if _, noName := p.suite.Select(first); more && p.words[first].args && noName != nil {
+		known.Forms = []suite.Form{}
+		for _, form := range p.words[first].forms {
+			known.Forms = append(known.Forms, suite.Form{Line: first + " " + form})
+		}
+	}
+	from := strings.LastIndexByte(head, '\n') + 1
+	offers, start = p.suite.Complete(head[from:], known)
+	if head[from:from+start] == "lab heal " {
+		for _, fault := range *p.faults.Load() {
+			if _, id, found := strings.Cut(fault, " as "); found && strings.HasPrefix(id, head[from+start:]) {
+				offers = append(offers, app.Suggestion{Text: id, Description: fault})
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.words)) {
+		if from == 0 && name != "" && strings.HasPrefix(name, head) {
+			offers = append(offers, app.Suggestion{Text: name, Description: p.words[name].about})
+		}
+	}
+	if len(offers) == 0 && !more && from == 0 {
+		offers, _ = p.suite.Complete("lab "+head, known)
+	}
+	return command.Distinct(offers), from + start
+}
+
+// running returns what the run knows for completion.
+func (p *Prompt) running(ctx context.Context) suite.Running {
+	run := p.place.Record()
+	states := map[string]string{}
+	for _, l := range run.Lives {
+		states[l.Peer] = cmp.Or(string(l.State), "ended")
+	}
+	if m, is := p.place.(*moments); is {
+		run = m.run.Run // "next" also finds later events
+	}
+	return suite.Running{
+		State: func(peer string) string { return cmp.Or(states[peer], "not started") },
+		Kinds: func() (offers []app.Suggestion) {
+			counts := map[string]int{}
+			for _, e := range run.Events {
+				if kind := e.GetCustom().GetKind(); kind != "" {
+					counts[kind]++
+				}
+			}
+			for _, kind := range slices.Sorted(maps.Keys(counts)) {
+				if command.Clean(kind) == kind {
+					about := command.Counted(counts[kind], "event") + " of the application"
+					offers = append(offers, app.Suggestion{Text: command.Quote(kind), Description: about})
+				}
+			}
+			return offers
+		},
+		Ask: func(peer, line string) ([]app.Suggestion, int) {
+			if p.peers == nil || p.cfg.Offers == nil || states[peer] != string(record.Up) {
+				return nil, 0
+			}
+			addr, _ := p.peers.Where(peer)
+			return p.cfg.Offers(ctx, addr, line)
+		},
+	}
+}

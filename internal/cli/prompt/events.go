@@ -1,0 +1,130 @@
+package prompt
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// linesListed is how many of the latest events or log lines a terminal shows without a pipe.
+const linesListed = 40
+
+// traced reports whether the lab has recorded an event by itself. There can be very many of them.
+func traced(e record.Event) bool { return event.TracedVia(e.Event) != "" || e.Overheard() }
+
+// matcher parses a text such as "message from=alice". Its result also matches traced events.
+func matcher(run *record.Run, text string) (func(record.Event) bool, error) {
+	names := words.NewNames()
+	names.Peers = run.Peers
+	l := words.Line{No: 1, Src: "event " + text}
+	if err := l.Split(nil); err != nil {
+		return nil, err
+	}
+	want, err := expect.ReadEach(&expect.Env{Names: names}, l.After(1))
+	if err != nil {
+		return nil, err
+	}
+	want.Logged = false
+	return func(e record.Event) bool { return want.Matches(e.Event) }, nil
+}
+
+// matching returns the matching events of a run in the order of their times.
+func matching(run *record.Run, match func(record.Event) bool) []record.Event {
+	found := slices.DeleteFunc(slices.Clone(run.Events), func(e record.Event) bool { return !match(e) })
+	slices.SortStableFunc(found, func(a, b record.Event) int { return cmp.Compare(a.At, b.At) })
+	return found
+}
+
+// past returns what has happened so far, with the latest lines of long logs, which a record gets only at
+// the end of its run.
+func (p *Prompt) past() *record.Run {
+	if m, is := p.place.(*moments); is && !m.future {
+		run := *m.run.Run
+		run.Events = matching(&run, func(e record.Event) bool { return e.At <= m.run.Now })
+		return &run
+	}
+	run := p.place.Record()
+	if p.peers != nil {
+		lines, left := p.peers.PendingLines()
+		run.Events = slices.Concat(run.Events, lines)
+		if left > 0 {
+			counts := map[string]uint64{crew.LeftOutLines: left}
+			maps.Copy(counts, run.LeftOut)
+			run.LeftOut = counts
+		}
+	}
+	return run
+}
+
+// events is the word "events [WHO] [KIND [TEST…]]".
+func (p *Prompt) events(_ context.Context, text string) (string, error) {
+	run := p.past()
+	first, rest, _ := strings.Cut(text, " ")
+	peers, err := p.suite.Select(first)
+	if err == nil {
+		text = strings.TrimSpace(rest)
+	}
+	match := func(e record.Event) bool {
+		return e.GetCommand() == nil && !traced(e) || e.GetNetTrace().GetRouter() != ""
+	}
+	if text != "" {
+		if match, err = matcher(run, text); err != nil {
+			return "", err
+		}
+	}
+	found := matching(run, func(e record.Event) bool {
+		return (peers == nil || slices.Contains(peers, e.GetNode())) && match(e)
+	})
+	if p.piped() {
+		return p.list(run, command.Each(found, record.Event.String), "event"), nil
+	}
+	folded := command.Each(record.FoldPolling(found), func(e record.Polled) string { return e.String() + e.Repeats() })
+	return p.list(run, folded, "event"), nil
+}
+
+// logs is the word "logs [WHO]".
+func (p *Prompt) logs(_ context.Context, who string) (string, error) {
+	peers, err := p.suite.Select(cmp.Or(strings.Join(strings.Fields(who), ","), "all"))
+	if err != nil {
+		return "", err
+	}
+	run := p.past()
+	found := matching(run, func(e record.Event) bool { return e.GetLogLine() != nil && slices.Contains(peers, e.GetNode()) })
+	return p.list(run, command.Each(found, func(e record.Event) string {
+		text := e.GetLogLine().GetText()
+		if level := e.GetLogLine().GetLevel(); level != "" {
+			text = level + " " + text
+		}
+		return fmt.Sprintf("%.3fs %s: %s", e.At.Seconds(), e.GetNode(), text)
+	}), "log line"), nil
+}
+
+// list returns the lines that were found, and says what is missing. A pipe gets only the lines.
+func (p *Prompt) list(run *record.Run, found []string, noun string) string {
+	found = command.Each(found, command.Clean)
+	if p.piped() {
+		return strings.Join(found, "\n")
+	}
+	var lines []string
+	if earlier := len(found) - linesListed; earlier > 0 && p.out != nil {
+		lines, found = []string{"… " + command.Counted(earlier, "earlier "+noun) + "; add | less to see all"}, found[earlier:]
+	}
+	lines = append(lines, found...)
+	if len(found) == 0 {
+		lines = []string{"no such " + noun + " so far"}
+	}
+	for _, what := range slices.Sorted(maps.Keys(run.LeftOut)) {
+		lines = append(lines, fmt.Sprintf("note: the record had no room for %d %s", run.LeftOut[what], what))
+	}
+	return strings.Join(lines, "\n")
+}

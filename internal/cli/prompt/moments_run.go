@@ -1,0 +1,142 @@
+package prompt
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// find returns the matching events of the run.
+func (m *moments) find(text string) ([]record.Event, error) {
+	run := m.run.Run
+	if text == "disagreement" {
+		return disagreements(run), nil
+	}
+	if text == "" {
+		return matching(run, func(e record.Event) bool { return e.GetCommand() == nil && e.GetLogLine() == nil }), nil
+	}
+	match, err := matcher(run, text)
+	if err != nil {
+		return nil, err
+	}
+	return matching(run, match), nil
+}
+
+// needsTime returns the error for a line that cannot end while the time stands still. It names the peers
+// that are down, because during chaos, a command waits until its peer is back.
+func needsTime(run *record.Run, now time.Duration) error {
+	h := run.Until(run.Duration)
+	down := slices.DeleteFunc(slices.Clone(run.Peers), func(peer string) bool {
+		_, running := h.LifeAt(peer, now)
+		return running
+	})
+	err := fmt.Errorf("this needs time, which stands still at %s; go lets it go on", Seconds(now))
+	if len(down) > 0 {
+		return fmt.Errorf("%w. Not running now: %s", err, record.JoinFirst(down, 5, ", "))
+	}
+	return err
+}
+
+// departs reports whether a line has changed something. events is the record of a moment, and those from
+// the index first on came during the line. Events that the run itself has at about that time do not count.
+func departs(run *record.Run, events []record.Event, first int) bool {
+	for _, e := range events[first:] {
+		if e.GetCommand() == nil && !traced(e) && occurrences(events, e) > occurrences(run.Events, e) {
+			return true
+		}
+	}
+	return false
+}
+
+// occurrences counts the events that say the same as e, until shortly after it.
+func occurrences(events []record.Event, e record.Event) (n int) {
+	line := event.Line(e.Event)
+	for _, other := range events {
+		if other.At <= e.At+still && other.GetNode() == e.GetNode() && event.Line(other.Event) == line {
+			n++
+		}
+	}
+	return n
+}
+
+// disagreements returns the events after which running peers begin to differ about the state of a member.
+func disagreements(run *record.Run) []record.Event {
+	var out []record.Event
+	views, lives, before := map[string]record.Members{}, map[string]int{}, false
+	h := run.Until(run.Duration)
+	for _, e := range run.Events {
+		viewer := e.GetNode()
+		if views[viewer] == nil || lives[viewer] != e.Life {
+			views[viewer], lives[viewer] = record.Members{}, e.Life
+		}
+		views[viewer].Take(e)
+		if about, _ := record.MemberOf(e.Event); about == nil {
+			continue
+		}
+		now := differ(h, e.At, views)
+		if now && !before {
+			out = append(out, e)
+		}
+		before = now
+	}
+	return out
+}
+
+func differ(h *record.History, at time.Duration, views map[string]record.Members) bool {
+	for _, name := range h.Peers {
+		states := map[app.State]bool{}
+		for viewer, members := range views {
+			if _, running := h.LifeAt(viewer, at); running && len(members) > 0 {
+				states[members[name].State] = true
+			}
+		}
+		if len(states) > 1 {
+			return true
+		}
+	}
+	return false
+}
+
+// watch asks a question at each event of its peer, and returns the answers that differ from the one before.
+func (m *moments) watch(line string) (string, error) {
+	peer, _, _ := strings.Cut(line, " ")
+	if !slices.Contains(m.run.Run.Peers, peer) {
+		return "", fmt.Errorf("%q is not a peer; for example: watch %s member count", peer, m.run.Run.Peers[0])
+	}
+	times := []time.Duration{0}
+	for _, e := range m.run.Run.Events {
+		t := e.At + instant
+		if e.GetNode() != peer || traced(e) || t >= m.run.End {
+			continue
+		}
+		if last := len(times) - 1; last > 0 && t < times[last]+time.Millisecond {
+			times[last] = t // one question for events that come together
+		} else {
+			times = append(times, t)
+		}
+	}
+	times = append(times, m.run.End)
+	defer m.remind("watching " + peer)()
+	answers, err := m.run.Watch(line, times, still)
+	if err != nil {
+		return "", err
+	}
+	var out []string
+	last := ""
+	for i, a := range answers {
+		text := ""
+		for _, s := range a.Steps {
+			text = strings.Join(append(s.Lines(), s.Err), "\n")
+		}
+		if text != last {
+			out = append(out, fmt.Sprintf("%s  %s", Seconds(times[i]), strings.ReplaceAll(strings.TrimSpace(text), "\n", "\n         ")))
+		}
+		last = text
+	}
+	return strings.Join(out, "\n"), nil
+}

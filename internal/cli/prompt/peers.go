@@ -1,0 +1,157 @@
+package prompt
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/console"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Join connects the prompt with running peers, for Lab, Keep and Step. tell receives the steps of its
+// lines.
+func (p *Prompt) Join(c *suite.Coordinator, bootstrap string, tell func(record.Change)) {
+	p.peers, p.place = c, c.Live(tell)
+	p.words["peers"] = word{about: "shows how to open each peer's console", run: func(*Prompt, context.Context, string) (string, error) {
+		return p.consoles() + "  bootstrap  " + bootstrap, nil
+	}}
+}
+
+// Lab suggests some commands of the applications, and runs lines until the user ends the prompt.
+func (p *Prompt) Lab(ctx context.Context, apps []func() app.App) error {
+	defer sleep.Repeat(ctx, newsEvery, func(context.Context) { p.peers.ReportDeaths() })()
+	p.welcome(apps)
+	_, err := p.take(ctx)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.over, p.echo = true, true
+	if p.out != nil { // from here on, only invariants and cleanup blocks decide the exit code
+		p.out = nil
+		p.bad.Store(false)
+	}
+	return err
+}
+
+// Keep lists the peers of a failed run, and runs lines until the user ends the prompt. Without an
+// editor, it only waits until ctx ends.
+func (p *Prompt) Keep(ctx context.Context) {
+	until := "Ctrl-C"
+	if p.out != nil {
+		until = "Ctrl-D"
+	}
+	peers, _ := p.words["peers"].run(p, ctx, "")
+	_, _ = fmt.Fprintf(p.cfg.Out, "\nthe peers keep running until %s, and cleanup waits\n%s\n", until, peers)
+	if p.out == nil {
+		<-ctx.Done()
+	} else {
+		_, _ = p.take(ctx) // the interruption is a normal end
+	}
+}
+
+// Choice is how the user wants a paused run to go on.
+type Choice int
+
+// The results of Step.
+const (
+	Next     Choice = iota // run one step
+	Continue               // run all remaining steps
+	Quit                   // end the run
+)
+
+// Step shows the next step of the suite, and runs lines until the user chooses how to go on.
+func (p *Prompt) Step(ctx context.Context, next record.Step) (Choice, error) {
+	place := strings.TrimPrefix(fmt.Sprintf("%s:%d", command.Clean(next.File), next.Line), ":")
+	_, _ = fmt.Fprintf(p.cfg.Out, "next %12s  %s\n", place, command.Clean(next.Text))
+	last, err := p.take(ctx)
+	switch last {
+	case "continue", "c", endOfInput:
+		return Continue, err
+	case "quit", "exit", "q":
+		return Quit, err
+	}
+	return Next, err
+}
+
+// addStepWords adds the words that end a pause.
+func (p *Prompt) addStepWords() {
+	p.name = "step"
+	delete(p.words, "save")
+	for _, w := range []string{"", "n", "c", "q"} {
+		p.words[w] = word{}
+	}
+	p.words["next"] = word{about: "runs this step, like Enter"}
+	p.words["continue"] = word{about: "runs all remaining steps without pauses"}
+}
+
+// consoles lists the peers with the commands that open their consoles.
+func (p *Prompt) consoles() string {
+	var b strings.Builder
+	for _, name := range p.peers.Names() {
+		addr, status := p.peers.Where(name)
+		open := []string{"console", command.Clean(addr)}
+		state := console.Executable() + " " + command.ShellWords(append(open, p.cfg.ConsoleFlags...)...)
+		switch {
+		case !status.Up:
+			state = command.Clean(status.Why)
+		case addr == "":
+			state = status.Why + "; " + p.suite.Program.Kind.String() + " has no console"
+		case status.Frozen:
+			state = "is frozen, and does not answer: " + state
+		}
+		fmt.Fprintf(&b, "  %-9s  %s\n", name, state) // as wide as "bootstrap"
+	}
+	return b.String()
+}
+
+// welcome shows new users what they can try.
+func (p *Prompt) welcome(apps []func() app.App) {
+	names := p.suite.Peers
+	switch {
+	case p.cfg.JSON:
+		p.write(map[string][]string{"peers": names})
+		return
+	case p.out == nil:
+		return
+	}
+	_, _ = fmt.Fprintln(p.cfg.Out, suggestions(p.suite, apps)+"\nTab completes, help shows more, and Ctrl-D ends everything.")
+}
+
+// suggestions returns some lines that work with the program and the runner of a suite.
+func suggestions(s *suite.Suite, apps []func() app.App) string {
+	names, kind := s.Peers, s.Program.Kind
+	text := command.List(names) + " are running. Try:\n\n"
+	if len(names) == 1 || len(names) > 10 {
+		text = command.Counted(len(names), "peer") + " joined. Try:\n\n"
+	}
+	row := func(line, meaning string) { text += fmt.Sprintf("  %-38s %s\n", line, meaning) }
+	offer := func(commands []app.Spec) {
+		for _, c := range commands[:min(len(commands), 2)] {
+			row(names[0]+" "+c.Example, c.Summary)
+		}
+	}
+	offer(s.Program.Specs())
+	if kind == program.Own {
+		for _, a := range apps {
+			offer(a().Commands())
+		}
+	}
+	breaks := s.Can(suite.CanPartition)
+	if breaks && len(names) > 1 {
+		row("lab partition "+names[0]+" | "+strings.Join(names[1:min(len(names), 4)], " "), "break the network, and wait a moment")
+	}
+	if kind == program.Own || kind == program.Service {
+		row("view", "see who believes what")
+		row(fmt.Sprintf("expect all members alive = %d", len(names)), "check something; why explains a failure")
+	}
+	if breaks {
+		row("lab heal", "repair the network")
+	}
+	row("save my.lab", "make a test of it")
+	return text
+}

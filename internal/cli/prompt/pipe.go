@@ -1,0 +1,76 @@
+package prompt
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/console"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// pipe takes the result of a line to a shell command.
+type pipe struct {
+	from, shell string   // the text before and after the |
+	lines       []string // the output of the line's step; guarded by Prompt.mu
+}
+
+// cutPipe returns a line without its pipe. The pipe is nil if there is none: the | of "lab partition"
+// and of a message belong to their lines.
+func (p *Prompt) cutPipe(text string) (line string, to *pipe) {
+	typed, _ := command.SplitScript(text, nil) // the line reports its mistakes when it runs
+	i := slices.IndexFunc(typed, func(w command.Word) bool { return w.Raw == "|" })
+	if i < 1 || i == len(typed)-1 || strings.Contains(text, "\n") {
+		return text, nil
+	}
+	line = strings.TrimSpace(text[:typed[i].Col-1])
+	own, _, is := p.word(line)
+	if is && (own.run == nil || typed[0].Raw == "save") || !is && !p.suite.TakesPipe(line) {
+		return text, nil
+	}
+	return line, &pipe{from: line, shell: strings.TrimSpace(text[typed[i].Col:])}
+}
+
+// piped reports whether the running line has a pipe.
+func (p *Prompt) piped() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.answer != nil && p.answer.pipe != nil
+}
+
+// take keeps the output of the pipe's own step if it has passed, and reports whether it did so. The
+// pipe may be nil.
+func (to *pipe) take(s record.Step) bool {
+	if to == nil || s.Status != record.Passed || s.Text != command.Clean(to.from) {
+		return false
+	}
+	to.lines = append(to.lines, s.Lines()...)
+	return true
+}
+
+// feed runs a pipe with the output of its step, or with what a word of the prompt said. It returns the
+// output of the shell command, unless that could use the terminal.
+func (p *Prompt) feed(ctx context.Context, to *pipe, said string) (string, error) {
+	p.mu.Lock()
+	lines := slices.AppendSeq(to.lines, strings.Lines(said))
+	p.news.held = true
+	p.mu.Unlock()
+	defer func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.news.held = false
+	}()
+	var input []byte
+	for _, line := range lines {
+		input = append(input, command.Clean(strings.TrimSuffix(line, "\n"))+"\n"...)
+	}
+	if p.out != nil {
+		s := console.NewSession(console.SessionConfig{Output: p.out, Interactive: true})
+		return "", s.Pipe(ctx, to.shell, input, p.out.Command())
+	}
+	var out strings.Builder
+	s := console.NewSession(console.SessionConfig{Output: console.NewOutput(p.cfg.Out, p.cfg.Err)})
+	err := s.Pipe(ctx, to.shell, input, &out)
+	return out.String(), err
+}

@@ -1,0 +1,251 @@
+package prompt
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/console"
+	"peerlab.example/peerlab/internal/console/term"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// place is where the lines of a prompt run, such as a lab with running peers.
+type place interface {
+	// Run runs a line or a block of the suite language, and reports whether it passed. If the text has
+	// mistakes, nothing runs, and the error is of type suite.Errors.
+	Run(ctx context.Context, text string) (passed bool, err error)
+	// Record returns what has happened so far. Its duration is the current time.
+	Record() *record.Run
+	// Waiting returns what the running line waits for.
+	Waiting() []string
+	// Close waits for lines in the background, and reports whether they passed. If cut is set, it
+	// interrupts them.
+	Close(cut bool) bool
+}
+
+// Config says how a prompt talks to its user.
+type Config struct {
+	Out, Err io.Writer
+	// Editor is set if a person types at the terminal of this process, with completion and history.
+	Editor, Color bool
+	// Lines has the input without Editor. Typed is set if a terminal has already shown these lines.
+	Lines <-chan string
+	Typed bool
+	// ReadError returns why Lines was closed before the end of the input, or nil. It may be nil.
+	ReadError func() error
+	// JSON makes the prompt write an object for each line and each piece of news.
+	JSON bool
+	// Echo shows the steps of the suite, which run before the prompt opens.
+	Echo bool
+	// Stepping prepares the prompt for Step.
+	Stepping bool
+	// ConsoleFlags are the flags that the console of a peer needs.
+	ConsoleFlags []string
+	// Offers completes a command at the peer with this address. It may be nil.
+	Offers func(ctx context.Context, addr, line string) (offers []app.Suggestion, start int)
+	// WriteFile writes the suites of the word "save".
+	WriteFile func(path string, content []byte) error
+}
+
+// Prompt runs the lines of a person or a program, and shows the results and the news.
+type Prompt struct {
+	cfg   Config
+	job   *runner.Job
+	suite *suite.Suite // the names and commands that lines can use
+	place place
+	peers *suite.Coordinator // nil before Join
+	name  string
+	words map[string]word // the prompt's own words, in addition to those of suites
+	out   *console.Output // nil without Config.Editor
+	last  string          // the word that ended the prompt; endOfInput after the last line
+
+	saved []string // the files that save wrote
+	kept  []string // the lines that passed
+	seen  seen
+
+	faults atomic.Pointer[[]string] // the active ones; set by take
+	bad    atomic.Bool              // whether a line has failed, or a peer has died
+
+	mu      sync.Mutex
+	open    bool         // guarded by mu, like all below; whether to show news
+	echo    bool         // whether to show each step before its result
+	over    bool         // whether the user has ended the lab
+	answer  *answer      // to the running line
+	failure *record.Step // the latest one
+	news    news
+}
+
+// endOfInput is what package term passes to Execute for Ctrl-D.
+const endOfInput = "/quit"
+
+// word is a word of a prompt that is not part of the suite language.
+type word struct {
+	about string
+	usage string // the text that can follow, for help
+	args  bool   // whether text can follow
+	// optional is set if that text is only peers or a flag at first, and may be missing. Peers and
+	// variables can have the name of such a word.
+	optional bool
+	// forms describe the text for completion, like the manual of suites: "[WHO] [KIND]".
+	forms []string
+	// run returns the answer. It is nil if the word ends the prompt.
+	run func(p *Prompt, ctx context.Context, text string) (string, error)
+}
+
+// New returns a prompt for the peers of a job. It starts nothing.
+func New(cfg Config, job *runner.Job) *Prompt {
+	p := &Prompt{cfg: cfg, job: job, suite: job.Suite, name: "lab", words: commonWords(), echo: cfg.Echo}
+	if cfg.Editor {
+		p.out = console.NewOutput(cfg.Out, cfg.Err)
+	}
+	if cfg.Stepping {
+		p.addStepWords()
+	}
+	return p
+}
+
+// Failed reports whether a line has failed or a peer has died, and nobody has seen it in the editor.
+func (p *Prompt) Failed() bool { return p.bad.Load() && p.out == nil }
+
+// Close interrupts the lines that run in the background, and waits for them.
+func (p *Prompt) Close() {
+	if p.place != nil {
+		p.place.Close(true)
+	}
+}
+
+// take runs lines until one of them ends the prompt, or the input ends. It returns that line.
+func (p *Prompt) take(ctx context.Context) (last string, err error) {
+	p.mu.Lock()
+	p.open, p.news.items = true, nil
+	p.mu.Unlock()
+	p.seen.mark(p.place.Record())
+	p.seeFaults()
+	defer func() {
+		if !p.cfg.Stepping {
+			p.place.Close(p.out != nil || p.last != endOfInput)
+		}
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.tell(0)
+		p.open = false
+	}()
+	defer sleep.Repeat(ctx, newsEvery, func(context.Context) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.tell(newsEvery)
+	})()
+	p.last = endOfInput
+	if p.out != nil {
+		s := console.NewSession(console.SessionConfig{Output: p.out, Language: p, Interactive: true})
+		defer s.Close()
+		s.History = console.NewHistory("")
+		err = term.Run(ctx, s, p.lead, p.cfg.Color)
+		return p.last, err
+	}
+	err = p.read(ctx)
+	return p.last, err
+}
+
+// lead returns the text before typed lines, and whether a fault is active.
+func (p *Prompt) lead() (text string, alarm bool) {
+	n := len(*p.faults.Load())
+	if n == 0 {
+		return p.name + "> ", false
+	}
+	return fmt.Sprintf("%s (%s)> ", p.name, command.Counted(n, "fault")), true
+}
+
+// Unfinished implements console.Language.
+func (p *Prompt) Unfinished(text string) bool { return p.suite.Unfinished(text) }
+
+// Lacks implements console.Language.
+func (p *Prompt) Lacks(text string) bool {
+	if own, _, is := p.word(text); is {
+		return own.args && !own.optional && !strings.Contains(text, " ")
+	}
+	return p.suite.Lacks(p.suite.WithLab(text))
+}
+
+// Execute implements console.Language.
+func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o command.Outcome) {
+	typed := strings.TrimSpace(text)
+	text, to := p.cutPipe(p.suite.WithLab(typed))
+	own, rest, is := p.word(text)
+	switch {
+	case text == endOfInput || is && own.run == nil:
+		p.last = text
+		return command.Outcome{Quit: true}
+	case text == "" || strings.HasPrefix(text, "#"):
+		return o
+	}
+	p.mu.Lock()
+	p.answer, p.echo = &answer{Line: typed, pipe: to}, strings.Contains(text, "\n")
+	p.mu.Unlock()
+	passed, err, said := false, error(nil), ""
+	if is {
+		said, err = own.run(p, ctx, rest)
+		passed = err == nil
+	} else {
+		before := p.seen.notice(p.place.Record(), text)
+		if passed, err = p.run(ctx, text); passed {
+			p.kept = append(append(p.kept, before...), text)
+			p.seen.mark(p.place.Record())
+			said = p.hint(text)
+		}
+	}
+	if passed && to != nil {
+		said, err = p.feed(ctx, to, said)
+		passed = err == nil
+	}
+	p.seeFaults()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.tell(0)
+	if said != "" {
+		p.print(strings.Split(strings.TrimRight(said, "\n"), "\n")...)
+	}
+	if err != nil {
+		p.wrong(err)
+	}
+	if p.answer.OK = passed; p.cfg.JSON {
+		p.write(p.answer)
+	}
+	p.answer = nil
+	if !passed {
+		p.bad.Store(true)
+	}
+	_, broke := errors.AsType[*sim.BrokenError](err) // nothing is left of the place
+	return command.Outcome{Err: ctx.Err(), Quit: broke}
+}
+
+// run runs a line of the suite language. After a while, it shows for whom the line waits.
+func (p *Prompt) run(ctx context.Context, text string) (passed bool, err error) {
+	if p.out != nil {
+		t, began, shown := p.out.Terminal(), time.Now(), false
+		stop := sleep.Repeat(ctx, 200*time.Millisecond, func(context.Context) {
+			if took := time.Since(began); took > 500*time.Millisecond {
+				t.Block([]string{fmt.Sprintf("  %.1fs  waits for %s; Ctrl-C stops this line", took.Seconds(), record.JoinFirst(p.place.Waiting(), 3, ", "))})
+				shown = true
+			}
+		})
+		defer func() {
+			if stop(); shown {
+				t.Block([]string{})
+			}
+		}()
+	}
+	return p.place.Run(ctx, text)
+}

@@ -1,0 +1,146 @@
+package prompt
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// answer describes the result of a line to programs.
+type answer struct {
+	Line  string        `json:"line,omitempty"`
+	OK    bool          `json:"ok"`
+	Error string        `json:"error,omitempty"`
+	Text  []string      `json:"text,omitempty"`
+	Steps []record.Step `json:"steps,omitempty"`
+
+	pipe *pipe // nil if the line has none
+}
+
+// wrong shows the mistakes of a line. The caller holds mu.
+func (p *Prompt) wrong(err error) {
+	mistakes, _ := errors.AsType[suite.Errors](err)
+	texts := command.Each(mistakes, func(m *suite.Error) string { return m.Mistake.Error() })
+	if len(mistakes) == 0 {
+		texts = []string{err.Error()}
+	}
+	if p.cfg.JSON {
+		p.answer.Error = strings.Join(texts, "; ")
+		return
+	}
+	for i, text := range texts {
+		if len(mistakes) > 0 && mistakes[i].Source != "" && (mistakes[i].Col > 1 || len(texts) > 1) {
+			p.print(strings.Split(mistakes[i].Excerpt(), "\n")...)
+		}
+		p.print("error: " + text)
+	}
+}
+
+// print shows lines. For programs, they become part of the answer. The caller holds mu.
+func (p *Prompt) print(lines ...string) {
+	for _, line := range lines {
+		switch line = command.Clean(line); {
+		case p.cfg.JSON && p.answer != nil:
+			p.answer.Text = append(p.answer.Text, line)
+		case p.cfg.JSON:
+			p.write(map[string]string{"text": line})
+		case p.out != nil:
+			_, _ = fmt.Fprintln(p.out.Command(), line)
+		default:
+			_, _ = fmt.Fprintln(p.cfg.Out, line)
+		}
+	}
+}
+
+func (p *Prompt) write(v any) {
+	e := json.NewEncoder(p.cfg.Out)
+	e.SetEscapeHTML(false)
+	_ = e.Encode(v) // package cli reports failed writes
+}
+
+// Follow shows a change of the run.
+func (p *Prompt) Follow(c record.Change) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch {
+	case c.Event != nil:
+		p.hear(*c.Event)
+	case c.Step != nil:
+		p.step(*c.Step)
+	case c.Invariant != nil:
+		s := c.Invariant.Step()
+		if p.echo && !p.cfg.JSON {
+			p.print("> " + s.Text)
+		}
+		p.step(s)
+	case c.Measure != nil && !c.Measure.Rate: // the step of a rate shows it
+		p.print(c.Measure.String())
+	case c.Problem != nil:
+		p.bad.Store(true)
+		p.failure = new(c.Problem.Step())
+		if p.cfg.JSON {
+			p.write(answer{Error: c.Problem.Text, Text: p.failure.Explained()})
+		} else {
+			p.print(append([]string{"FAIL  " + c.Problem.Text}, p.failure.Explained()...)...)
+		}
+	case c.Note != "":
+		p.print("note: " + c.Note)
+	}
+}
+
+// step shows a step. The caller holds mu.
+func (p *Prompt) step(s record.Step) {
+	failed := s.Status == record.Failed
+	if failed {
+		p.failure = &s
+		p.bad.Store(true)
+	}
+	if s.Status == record.Running && p.echo && !p.cfg.JSON {
+		p.print("> " + strings.Repeat("  ", s.Depth) + s.Name())
+	}
+	if s.Status == record.Running || s.Status == record.Skipped || !failed && !p.open && !p.echo {
+		return
+	}
+	p.tell(0) // what happened before the result comes first
+	if p.answer != nil && p.answer.pipe.take(s) {
+		return
+	}
+	background := strings.HasSuffix(strings.Join(strings.Fields(s.Text), " "), " &")
+	if failed && background && !p.cfg.JSON {
+		p.print("> " + s.Name()) // other lines may have run meanwhile
+	}
+	switch judges := s.Kind == "expect" || s.Kind == "invariant"; {
+	case p.cfg.JSON && p.answer != nil && !background:
+		p.answer.Steps = append(p.answer.Steps, s)
+	case p.cfg.JSON:
+		p.write(answer{Line: s.Text, OK: !failed, Steps: []record.Step{s}})
+	case failed:
+		p.print("FAIL  " + s.Err)
+		for _, cause := range s.Causes {
+			p.print("      " + cause)
+		}
+		details := record.Stack(s.Details)
+		if p.over { // nobody can ask why
+			details = s.Details
+		}
+		for _, line := range details {
+			p.print("      " + line)
+		}
+		if !p.over && len(s.Explained()) > len(s.Causes)+len(details) {
+			p.print(`      "why" shows more`)
+		}
+	default:
+		p.print(s.Lines()...)
+		if judges && s.Duration > 100*time.Millisecond {
+			p.print("ok    after " + command.Duration(s.Duration))
+		} else if judges {
+			p.print("ok")
+		}
+	}
+}

@@ -1,0 +1,84 @@
+package prompt
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+)
+
+const (
+	// In each period, a prompt shows stormAfter events of each of stormKinds kinds, and counts the rest.
+	stormPeriod = 5 * time.Second
+	stormAfter  = 10
+	stormKinds  = 10
+)
+
+// storms keeps the events of applications from flooding a prompt. Each kind has a limit of its own, so
+// that a rare event stands out among frequent ones.
+type storms struct {
+	began time.Time         // of the period
+	kinds map[string]*storm // "" stands for all kinds that found no place
+}
+
+// storm is one kind of events in a period.
+type storm struct {
+	events int             // in this period
+	room   int             // how many of them may be shown
+	hidden int             // since the latest sum
+	peers  map[string]bool // of the hidden events
+	at     time.Duration   // of the latest one
+}
+
+// admit reports whether to show an event of an application. Otherwise it counts the event.
+func (s *storms) admit(e record.Event) bool {
+	if len(s.kinds) == 0 {
+		s.began, s.kinds = time.Now(), map[string]*storm{}
+	}
+	kind := e.GetCustom().GetKind()
+	if s.kinds[kind] == nil && len(s.kinds) >= stormKinds {
+		kind = ""
+	}
+	k := s.kinds[kind]
+	if k == nil {
+		k = &storm{room: stormAfter, peers: map[string]bool{}}
+		s.kinds[kind] = k
+	}
+	if k.events++; k.events <= k.room {
+		return true
+	}
+	k.hidden++
+	k.peers[e.GetNode()], k.at = true, e.At
+	return false
+}
+
+// sum returns an item for each kind with hidden events, at the end of a period or if now is set. A kind
+// that was frequent in one period is only counted in the next.
+func (s *storms) sum(now bool) (sums []item) {
+	over := time.Since(s.began) >= stormPeriod
+	if !over && !now {
+		return nil
+	}
+	for _, kind := range slices.Sorted(maps.Keys(s.kinds)) {
+		k := s.kinds[kind]
+		if k.hidden > 0 {
+			text := "… " + command.Counted(k.hidden, "more event")
+			if kind != "" {
+				text += " " + command.Quote(kind)
+			}
+			sums = append(sums, item{At: k.at, Peers: slices.Sorted(maps.Keys(k.peers)), Text: text + `; "events" lists them`})
+			k.hidden, k.peers = 0, map[string]bool{}
+		}
+		if over && k.events <= stormAfter {
+			delete(s.kinds, kind)
+		} else if over {
+			k.events, k.room = 0, 0
+		}
+	}
+	if over {
+		s.began = time.Now()
+	}
+	return sums
+}

@@ -1,0 +1,42 @@
+package prompt
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/sleep"
+)
+
+// viewEvery is the time between two pictures of "view --watch".
+const viewEvery = 500 * time.Millisecond
+
+// viewOrWatch is the word "view [--watch]".
+func (p *Prompt) viewOrWatch(ctx context.Context, flag string) (string, error) {
+	_, replay := p.place.(*moments)
+	switch {
+	case flag == "":
+		return p.view(ctx, "")
+	case flag != "--watch":
+		return "", fmt.Errorf("unexpected %q; write view, or view --watch", flag)
+	case replay:
+		return "", errors.New("the time stands still here, so the view stays as it is; try next disagreement")
+	case p.out == nil || p.piped():
+		return "", errors.New("view --watch needs a terminal, and takes no pipe; use view")
+	}
+	screen := p.out.Terminal()
+	defer screen.Block(nil)
+	for {
+		picture, err := p.view(ctx, "")
+		if err != nil {
+			return "", err
+		}
+		screen.Block(command.Each(strings.Split(picture+"Ctrl-C ends the watch", "\n"), command.Clean))
+		if sleep.For(ctx, viewEvery) != nil {
+			return "", nil //nolint:nilerr // the user has ended it
+		}
+	}
+}

@@ -1,0 +1,153 @@
+package prompt
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// why walks from the failures to their origins.
+func (m *moments) why(string) (string, error) {
+	run := m.run.Run
+	failures := run.Failures()
+	m.prompt.mu.Lock()
+	typed := m.prompt.failure
+	m.prompt.mu.Unlock()
+	if typed != nil && (typed.Kind == "expect" || typed.Kind == "retry" || typed.Kind == "workload") { // other lines fail for obvious reasons
+		run, failures = m.Record(), []record.Step{*typed}
+	}
+	var out []string
+	for _, s := range failures {
+		out = append(out, explain(run, s)...)
+	}
+	if len(out) == 0 {
+		return "", errors.New("nothing has failed in this run")
+	}
+	return strings.Join(out, "\n"), nil
+}
+
+// explain returns a failure, its causes, and what happened before it.
+func explain(run *record.Run, s record.Step) []string {
+	line := func(at *time.Duration, text string) string {
+		when := ""
+		if at != nil {
+			when = "at " + Seconds(*at)
+		}
+		return fmt.Sprintf("%-12s %s", when, command.Clean(text))
+	}
+	failed := cmp.Or(s.Moment, s.Start+s.Duration)
+	s.Text = s.Name()
+	out := []string{line(&failed, s.Summary())}
+	for _, p := range s.Parts {
+		out = append(out, line(p.At, "because "+p.Text))
+	}
+	timeline := run.Timeline(s.Explanation)
+	if left := timeline.LeftOut(); left != "" {
+		out = append(out, line(nil, "note    "+left))
+	}
+	for _, p := range trail(run, s.Explanation, timeline) {
+		out = append(out, line(p.At, p.Text))
+	}
+	for _, state := range timeline.States {
+		out = append(out, line(nil, "state   "+state))
+	}
+	if s.Hint != "" {
+		out = append(out, line(nil, "help: "+s.Hint))
+	}
+	return out
+}
+
+// A trail shows only the latest things of each sort.
+const (
+	trailDropped = 5
+	trailProof   = 12
+)
+
+func latest[T any](all []T, n int) []T { return all[max(0, len(all)-n):] }
+
+// trail returns, in the order of time, the faults and the changes before a failure, the last dropped
+// messages of the peers that failed, and the proof.
+func trail(run *record.Run, failure record.Explanation, timeline record.Timeline) (out []record.Part) {
+	add := func(at time.Duration, sort, text string) {
+		out = append(out, record.Part{At: &at, Text: fmt.Sprintf("%-7s %s", sort, text)})
+	}
+	peers, end, proof := failure.Peers, failure.Moment, cmp.Or(failure.Evidence, &record.Evidence{})
+	for _, e := range timeline.Faults {
+		add(e.From, "fault", e.Until(Seconds))
+	}
+	for _, c := range timeline.Changes {
+		add(*c.At, "change", c.Text)
+	}
+	if failure.LastChange != nil {
+		add(failure.Focus(), "last", "change: "+failure.LastChange.Text)
+	}
+	isGossip := gossipOf(run)
+	var dropped, carried []record.Event
+	for _, e := range run.Events {
+		m := cmp.Or(e.GetMessage(), e.GetDropped())
+		from, to := dropEnds(e)
+		switch {
+		case e.At > end, !failure.AboutMembers && isGossip(e):
+		case m != nil && len(proof.Events) == 0 && slices.Contains(proof.Messages, m.GetId()):
+			carried = append(carried, e)
+		case from != "" && (len(peers) == 0 || slices.Contains(peers, from) || slices.Contains(peers, to)):
+			dropped = append(dropped, e)
+		}
+	}
+	for _, e := range latest(dropped, trailDropped) {
+		add(e.At, "dropped", describeDrop(e))
+	}
+	for _, e := range latest(slices.Concat(carried, proof.Events), trailProof) {
+		add(e.At, "proof", e.GetNode()+": "+record.Shorten(event.Line(e.Event)))
+	}
+	for _, o := range latest(proof.Operations, trailProof) {
+		add(o.Start, "proof", o.String())
+	}
+	slices.SortStableFunc(out, func(a, b record.Part) int { return cmp.Compare(*a.At, *b.At) })
+	return out
+}
+
+// gossipOf returns a test for the lost packets of peerlab's own gossip: those to the port of a member. An
+// application's packets take that port too, but they have events of their own. Routers' drops always matter.
+func gossipOf(run *record.Run) func(record.Event) bool {
+	ports := map[uint32]bool{}
+	for _, e := range run.Events {
+		if addr, err := netip.ParseAddrPort(e.GetJoined().GetAddr()); err == nil {
+			ports[uint32(addr.Port())] = true
+		}
+	}
+	return func(e record.Event) bool {
+		t := e.GetNetTrace()
+		return t.GetProtocol() == "udp" && t.GetRouter() == "" && ports[t.GetPort()]
+	}
+}
+
+// dropEnds returns the sender and the receiver of a message or of packets that did not arrive. They are
+// empty for other events.
+func dropEnds(e record.Event) (from, to string) {
+	if m := e.GetDropped(); m != nil {
+		return cmp.Or(m.GetFrom(), e.GetNode()), m.GetTo()
+	}
+	if t := e.GetNetTrace(); t.GetFault() != "" || t.GetRouter() != "" {
+		return t.GetFrom(), t.GetTo()
+	}
+	return "", ""
+}
+
+func describeDrop(e record.Event) string {
+	from, to := dropEnds(e)
+	m, t := e.GetDropped(), e.GetNetTrace()
+	if drop, ok := event.DropOf(t); ok {
+		return drop.String()
+	}
+	what := cmp.Or(t.GetProtocol(), record.Shorten(m.GetText()), "a message")
+	return fmt.Sprintf("%s → %s: %s (%s)", from, to, what, cmp.Or(t.GetFault(), m.GetFault(), m.GetReason()))
+}

@@ -1,0 +1,108 @@
+package prompt
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// commonWords are the words that every prompt has.
+func commonWords() map[string]word {
+	return map[string]word{
+		"view": {
+			usage: "[--watch]", about: "shows the states that rules read, and what each peer believes about the others",
+			args: true, optional: true, forms: []string{"--watch"}, run: (*Prompt).viewOrWatch,
+		},
+		"events": {
+			usage: "[WHO] [KIND [TEST…]]", about: "lists what has happened; traced messages need a KIND, such as sent",
+			args: true, optional: true, forms: []string{"[WHO] KIND"}, run: (*Prompt).events,
+		},
+		"logs": {
+			usage: "[WHO] [| grep TEXT]", about: "lists log lines and standard error",
+			args: true, optional: true, forms: []string{"WHO"}, run: (*Prompt).logs,
+		},
+		"why":  {about: "explains the latest failure", run: (*Prompt).why},
+		"save": {usage: "FILE.lab", about: "writes the lines that passed as a suite, and runs it", args: true, run: (*Prompt).save},
+		"help": {usage: "[WORD]", about: "explains the lines with a word, such as lab or expect", args: true, run: (*Prompt).help},
+		"quit": {about: "ends all peers, like Ctrl-D"}, "exit": {},
+	}
+}
+
+// word returns the prompt's own word at the start of a line, and the text after it.
+func (p *Prompt) word(line string) (own word, rest string, is bool) {
+	first, rest, _ := strings.Cut(line, " ")
+	rest = strings.TrimSpace(rest)
+	own, is = p.words[first]
+	if second, _, _ := strings.Cut(rest, " "); own.optional && rest != "" && !strings.HasPrefix(rest, "--") {
+		_, noName := p.suite.Select(first)
+		_, noPeers := p.suite.Select(second)
+		is = second != "=" && (noName != nil || noPeers == nil)
+	}
+	return own, rest, is && (rest == "" || own.args)
+}
+
+// hint returns advice after a line that has passed, or "".
+func (p *Prompt) hint(line string) string {
+	typed := strings.Fields(command.CutComment(line))
+	if len(typed) < 3 || typed[0] != "lab" || typed[1] != "restart" || !p.suite.NeedsInit() {
+		return ""
+	}
+	who := strings.ReplaceAll(strings.TrimSuffix(strings.Join(typed[2:], " "), " as new"), " ", ",")
+	if _, err := p.suite.Select(who); err != nil {
+		who = "WHO" // the line has chosen them, as with "any"
+	}
+	return fmt.Sprintf("hint: after a restart, %q joins again", who+" init")
+}
+
+// view returns a table with a row for each peer, and the active faults.
+func (p *Prompt) view(context.Context, string) (string, error) {
+	run := p.place.Record()
+	now := run.Duration
+	h := run.Until(now)
+	var out strings.Builder
+	for _, subject := range run.Subjects() {
+		if !record.NamesMembers(subject) { // the table has them
+			lines := command.Each(run.States(subject, now).Lines(run.Peers, nil), command.Clean)
+			_, _ = fmt.Fprintf(&out, "%s, as last read by a rule:\n  %s\n", command.Clean(subject), strings.Join(lines, "\n  "))
+		}
+	}
+	t := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(t, "\t"+strings.Join(run.Peers, "\t"))
+	for _, viewer := range run.Peers {
+		life, running := h.LifeAt(viewer, now)
+		row, members := viewer, h.MembersAt(viewer, now)
+		for _, name := range run.Peers {
+			switch {
+			case !running:
+				row += "\t"
+			case name == viewer:
+				row += "\t" + string(life.State)
+			default:
+				row += "\t" + cmp.Or(string(members[name].State), "?")
+			}
+		}
+		if !running {
+			row = viewer + "\t(" + cmp.Or(life.End, "not started") + ")"
+		}
+		_, _ = fmt.Fprintln(t, row)
+	}
+	_ = t.Flush() // a Builder takes everything
+	for _, rule := range h.Episodes().Rules() {
+		_, _ = fmt.Fprintln(&out, "fault: "+rule)
+	}
+	return out.String(), nil
+}
+
+func (p *Prompt) why(context.Context, string) (string, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.failure == nil {
+		return "nothing has failed", nil
+	}
+	return strings.Join(append([]string{p.failure.Text}, p.failure.Explained()...), "\n  "), nil
+}

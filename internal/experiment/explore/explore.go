@@ -1,0 +1,291 @@
+// Package explore searches for seeds with which a suite fails. It runs many simulations, groups the
+// failures by the step that failed first, and collects durations from the runs that passed.
+//
+// If a run with "lab chaos" fails, it replaces that line with the faults that the failure needs.
+// The idea comes from QuickCheck (Claessen and
+// Hughes, ICFP 2000). Faults are removed as in delta debugging (Zeller).
+package explore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Config describes an exploration.
+type Config struct {
+	// Spec is the simulation, without a seed, and Suite its parsed suite.
+	Spec  sim.Spec
+	Suite *suite.Suite
+	// First and Last are the first and the last seed.
+	First, Last uint64
+	// Share selects a part of these seeds. Run then leaves the shrinking, and the checks over all runs, to Merge.
+	Share Share
+	// For is the time after which no further seed begins, or 0. Seeds that have begun always run to their end,
+	// because stopping a slow run could hide a hang.
+	For time.Duration
+	// AtLeast is the seed up to which the search goes on, even if that time is over.
+	AtLeast uint64
+	// Shrink is the time limit for shrinking all failures. If it is 0, they are not shrunk.
+	Shrink time.Duration
+	// Jobs is the number of runs at the same time.
+	Jobs int
+	// Real is set if Run starts real peers, and takes only the seed and the sources from its spec. Such runs do
+	// not repeat; see real.go.
+	Real bool
+	// UntilFailure ends the search at the first failure.
+	UntilFailure bool
+	// Chaos is a line "lab chaos … between steps" that is added to the suite, or "".
+	Chaos string
+	// Head returns the first lines of a shrunk suite, such as a comment and the seed.
+	Head func(seed uint64) []string
+	Run  Runner
+	// Status receives the progress after each run, Found each new group of failures, and Searched the
+	// findings before they are shrunk. They are called one at a time, and Searched only if there is work left.
+	Status   func(text string)
+	Found    func(*Group)
+	Searched func(*Findings)
+}
+
+// Runner runs a simulation. If the simulation breaks, it returns a sim.BrokenError, and the run counts as
+// failed. If it returns another error and no failure, the exploration ends.
+type Runner func(context.Context, *sim.Spec) (*record.Run, error)
+
+type explorer struct {
+	cfg   Config
+	text  *text
+	began time.Time
+	slots chan struct{} // has an element for each run that is under way
+
+	mu        sync.Mutex
+	begun     uint64    // guarded by mu; the number of seeds that have begun
+	found     Findings  // guarded by mu
+	durations []*spread // guarded by mu; from the runs that passed
+}
+
+// errFound ends a search that needs only one failure.
+var errFound = errors.New("a run failed")
+
+// Run explores. When ctx ends, it returns the findings so far, and the cause as an error. Any other
+// error means that a run could not start.
+func Run(ctx context.Context, cfg Config) (*Findings, error) {
+	e := newExplorer(cfg)
+	err := e.search(ctx)
+	if cfg.Share.Of > 0 {
+		e.sort()
+		e.found.shard = e.shard()
+		e.found.Sometimes, e.found.void = nil, 0
+	} else {
+		e.finish(ctx, err == nil) // after an error, further runs would not start either
+	}
+	return &e.found, errors.Join(err, context.Cause(ctx))
+}
+
+func newExplorer(cfg Config) *explorer {
+	return &explorer{
+		cfg: cfg, text: newText(cfg.Suite, cfg.Spec.Sources[0], cfg.Chaos),
+		began: time.Now(), slots: make(chan struct{}, max(1, cfg.Jobs)),
+	}
+}
+
+// finish completes the findings after the search.
+func (e *explorer) finish(ctx context.Context, shrink bool) {
+	e.sort()
+	limit := e.cfg.Shrink
+	if !shrink {
+		limit = 0
+	}
+	e.shrinkAll(ctx, limit)
+	if e.cfg.Real {
+		e.confirmAll(ctx)
+	}
+}
+
+// search runs the seeds. An error means that a run could not start.
+func (e *explorer) search(ctx context.Context) error {
+	runs, searching := errgroup.WithContext(ctx)
+	for range max(1, e.cfg.Jobs) {
+		runs.Go(func() (err error) {
+			for err == nil && searching.Err() == nil {
+				seed, ok := e.nextSeed()
+				if !ok {
+					break
+				}
+				err = e.try(searching, seed)
+			}
+			return err
+		})
+	}
+	err := runs.Wait()
+	ran := uint64(e.found.Runs) //nolint:gosec // not negative
+	e.found.Complete = ran == e.seeds() || err == nil && ctx.Err() == nil
+	if !e.found.Complete {
+		e.found.Sometimes = nil
+	}
+	e.found.First, e.found.Last = e.seed(0), e.reached()
+	if errors.Is(err, errFound) {
+		return nil
+	}
+	return err
+}
+
+// nextSeed returns the next seed to run. ok is false after the last seed, or when the time is over.
+func (e *explorer) nextSeed() (seed uint64, ok bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	late := e.cfg.For > 0 && e.begun > 0 && e.reached() >= e.cfg.AtLeast && time.Since(e.began) >= e.cfg.For
+	if late || e.begun == e.seeds() {
+		return 0, false
+	}
+	e.begun++
+	return e.seed(e.begun - 1), true
+}
+
+// seed returns the nth seed of the search, counted from 0.
+func (e *explorer) seed(n uint64) uint64 { return e.cfg.Share.seed(e.cfg.First, n) }
+
+// reached returns the last seed that has begun, or else the first.
+func (e *explorer) reached() uint64 { return e.seed(max(e.begun, 1) - 1) }
+
+// seeds returns the number of seeds in the search.
+func (e *explorer) seeds() uint64 { return e.cfg.Share.count(e.cfg.First, e.cfg.Last) }
+
+// sort puts the findings in order, and computes the percentiles of the durations.
+func (e *explorer) sort() {
+	for _, g := range slices.Concat(e.found.Groups, e.found.Unjudged) {
+		slices.Sort(g.Seeds)
+	}
+	slices.SortFunc(e.found.Groups, func(a, b *Group) int {
+		return cmp.Or(len(b.Seeds)-len(a.Seeds), cmp.Compare(a.Seeds[0], b.Seeds[0]))
+	})
+	for _, s := range e.durations {
+		if d := s.summary(); d.Count > 0 && (d.Rate || d.Max >= float64(time.Millisecond)) {
+			e.found.Durations = append(e.found.Durations, d)
+		}
+	}
+}
+
+// progress describes the search so far. The lock is held.
+func (e *explorer) progress() string {
+	if e.cfg.For > 0 {
+		left := max(0, e.cfg.For-time.Since(e.began)).Round(time.Second)
+		return fmt.Sprintf("%s, %d failed, %s left", command.Counted(e.found.Runs, "seed"), e.found.Failed, left)
+	}
+	return fmt.Sprintf("%d of %d seeds, %d failed", e.found.Runs, e.seeds(), e.found.Failed)
+}
+
+// searched returns the text that the search runs.
+func (e *explorer) searched() variant {
+	if e.cfg.Chaos != "" {
+		return e.text.drawn()
+	}
+	return variant{src: e.cfg.Spec.Sources[0]}
+}
+
+// try runs one seed. An error ends the search.
+func (e *explorer) try(ctx context.Context, seed uint64) error {
+	v := e.searched()
+	nth := seed - e.cfg.First
+	if e.cfg.For > 0 { // each shard may have its own first seed, so it counts only its own runs
+		nth /= max(e.cfg.Share.Of, 1)
+	}
+	run, failure, err := e.run(ctx, seed, v, sim.Abruptly(nth))
+	if ctx.Err() != nil && (failure == nil || run != nil && run.Interrupted) { // it was cut short
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.found.Runs++
+	switch {
+	case failure == nil:
+		e.measure(run)
+	case failure.Result == record.Empty:
+		if run.OK() {
+			e.measure(run)
+		} else {
+			e.found.void++
+		}
+		e.found.Empty++
+		join(&e.found.Unjudged, seed, failure)
+	case failure.Result == record.Undecided:
+		e.found.Undecided++
+		e.addFailure(&e.found.Unjudged, seed, failure, run, v)
+	default:
+		e.found.Failed++
+		e.addFailure(&e.found.Groups, seed, failure, run, v)
+	}
+	if run != nil {
+		e.found.count(run)
+		e.found.Virtual += run.Duration
+	}
+	e.cfg.Status(e.progress())
+	if e.found.Failed > 0 && e.cfg.UntilFailure {
+		return errFound
+	}
+	return nil
+}
+
+// run simulates a variant of the suite. If something has not held, failure is a new group for it. The
+// error says why the run could not start.
+func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool) (run *record.Run, failure *Group, err error) {
+	e.slots <- struct{}{}
+	defer func() { <-e.slots }()
+	if ctx.Err() != nil {
+		return nil, nil, context.Cause(ctx)
+	}
+	spec := e.cfg.Spec
+	spec.Abrupt = abrupt
+	spec.Seed, spec.Sources = seed, slices.Concat([][]byte{v.src}, spec.Sources[1:]) // included files stay the same
+	run, err = e.cfg.Run(ctx, &spec)
+	if broke, ok := errors.AsType[*sim.BrokenError](err); ok {
+		stacks := strings.Split(broke.Stacks, "\n")
+		return run, &Group{
+			What: broke.Why, Text: broke.Why, Result: record.Broken, key: broke.Why,
+			Sample: Sample{Why: "the simulation broke", Details: stacks, Run: run},
+		}, nil
+	}
+	if run == nil || !run.Over {
+		return nil, nil, err
+	}
+	for i := range run.Steps {
+		if s := &run.Steps[i]; s.File == "" {
+			s.Line = v.origin(s.Line)
+		}
+	}
+	for i := range run.Invariants {
+		if at := &run.Invariants[i].Place; at.File == "" {
+			at.Line = v.origin(at.Line)
+		}
+	}
+	failure = firstFailure(run, e.cfg.Suite.File)
+	if failure != nil && (err == nil || failure.Result != record.Empty) { // a search can pass with Empty runs
+		return run, failure, nil
+	}
+	return run, nil, err // a run that has ended with an error has not passed
+}
+
+// addFailure adds the failure of a run to its group, and keeps its faults for shrinking. The lock is held.
+func (e *explorer) addFailure(groups *[]*Group, seed uint64, f *Group, run *record.Run, v variant) {
+	g := join(groups, seed, f)
+	if g == f {
+		e.cfg.Found(g)
+	}
+	if run != nil {
+		g.keep(drawn{seed, e.text.random(run, v), f.at})
+	}
+}

@@ -1,0 +1,185 @@
+package explore
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Findings are the results of an exploration.
+type Findings struct {
+	// First and Last are the first and the last seed that have begun. Complete is set unless a failure, an error
+	// or an interruption has ended the search early.
+	First, Last uint64
+	Complete    bool
+	// Runs is the number of seeds that ran, and Failed the number of those that failed.
+	Runs, Failed int
+	// Groups are the failures, the most frequent first.
+	Groups []*Group
+	// Empty and Undecided are the numbers of runs in which nothing was broken, but a check had that
+	// result. Unjudged groups them by that check.
+	Empty, Undecided int
+	Unjudged         []*Group
+	// Sometimes has the lines "sometimes …" of the suite. It is empty if the search ended early.
+	Sometimes []*Sometimes
+	// Durations are the measured values and the waiting times of all runs that passed.
+	Durations []Duration
+	// Virtual is the total virtual time of all simulations.
+	Virtual time.Duration
+
+	shard *shardFile // nil unless the search had a Share
+	void  int        // the number of Empty runs that have failed for that reason; some invariants may be Empty
+}
+
+// OK reports whether the exploration has passed. Some runs may have had nothing to judge, but not all.
+// An undecided run may hide a failure, so it does not pass.
+func (f *Findings) OK() bool {
+	return f.Failed == 0 && f.Undecided == 0 && f.Never() == 0 && (f.void == 0 || f.void < f.Runs)
+}
+
+// Failures returns the groups that keep the exploration from passing.
+func (f *Findings) Failures() []*Group {
+	allVoid := f.void > 0 && f.void == f.Runs
+	return slices.DeleteFunc(slices.Concat(f.Groups, f.Unjudged), func(g *Group) bool { return g.Result == record.Empty && !allVoid })
+}
+
+// Starved reports whether a fifth of the runs or more had nothing to judge. If all had, the likely reason is a
+// check that does not fit the suite, and not the faults of a seed.
+func (f *Findings) Starved() bool { return f.Empty < f.Runs && 5*f.Empty >= f.Runs }
+
+// Never returns how many lines "sometimes …" were true in no run.
+func (f *Findings) Never() (n int) {
+	for _, s := range f.Sometimes {
+		if s.Runs == 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// Sometimes is a line "sometimes …", and the number of runs in which it was true.
+type Sometimes struct {
+	record.Place
+	Text string `json:"text"`
+	Runs int    `json:"runs"`
+}
+
+// count notes which lines "sometimes …" were true in a run.
+func (f *Findings) count(r *record.Run) {
+	counted := map[*Sometimes]bool{} // a line may run several times
+	for _, s := range r.Steps {
+		if s.Kind != "sometimes" || s.Status == record.Skipped && s.Err != "" { // a condition skips it in every run
+			continue
+		}
+		line := f.sometimes(record.Place{File: cmp.Or(s.File, r.File), Line: s.Line}, s.Text)
+		if s.Seen && !counted[line] {
+			counted[line] = true
+			line.Runs++
+		}
+	}
+}
+
+// sometimes returns a line of Sometimes, which may be new.
+func (f *Findings) sometimes(at record.Place, text string) *Sometimes {
+	i := slices.IndexFunc(f.Sometimes, func(s *Sometimes) bool { return s.Place == at && s.Text == text })
+	if i < 0 {
+		i = len(f.Sometimes)
+		f.Sometimes = append(f.Sometimes, &Sometimes{Place: at, Text: text})
+	}
+	return f.Sometimes[i]
+}
+
+// Group is a group of runs with the same first failure.
+type Group struct {
+	// Text is the step, invariant or problem that failed first. A problem has no Place. What has both for people.
+	record.Place
+	Text, What string
+	// Sample is the shrunk run, or else the one with the smallest seed.
+	Sample
+	Seeds []uint64
+	// Result is never Held.
+	Result record.Result
+	// Shrunk is nil if the failure had no random faults, or if its check had nothing to judge.
+	Shrunk *Shrunk
+
+	least uint64        // the smallest seed
+	key   string        // tells failures apart, also in variants of the suite
+	at    time.Duration // when the first run failed
+	runs  []drawn       // those with which shrinking may begin, the best first
+}
+
+// Sample is one run of a group.
+type Sample struct {
+	// Why and Details explain its failure.
+	Why     string
+	Details []string
+	// Run has the numbers of the lines in the original suite. If the simulation broke, it is not over. After
+	// Merge, it may be nil.
+	Run *record.Run
+}
+
+// join adds the failure of a seed to its group, and returns that group. If there is none, f becomes it.
+func join(groups *[]*Group, seed uint64, f *Group) *Group {
+	f.Seeds, f.least = []uint64{seed}, seed
+	return joinGroup(groups, f)
+}
+
+// joinGroup is like join for a group with any number of seeds.
+func joinGroup(groups *[]*Group, f *Group) *Group {
+	i := slices.IndexFunc(*groups, func(g *Group) bool { return g.key == f.key })
+	if i < 0 {
+		*groups = append(*groups, f)
+		return f
+	}
+	g := (*groups)[i]
+	if f.least < g.least {
+		g.Sample, g.least = f.Sample, f.least
+	}
+	g.Seeds = append(g.Seeds, f.Seeds...)
+	return g
+}
+
+// firstFailure returns a new group for a run in which something has not held, or nil. A check without a
+// verdict counts only if nothing is broken. file is the main file of the suite.
+func firstFailure(r *record.Run, file string) *Group {
+	empty := slices.DeleteFunc(r.Results(), func(s record.Step) bool { return s.Result != record.Empty || !s.Outside() })
+	all := append(r.Failures(), empty...) // some invariants do not fail the run if they are Empty
+	for _, result := range []record.Result{record.Broken, record.Undecided, record.Empty} {
+		for _, s := range all {
+			if resultOf(s) == result {
+				return newGroup(r, s, file)
+			}
+		}
+	}
+	return nil
+}
+
+// resultOf returns the result of a failure. A failure without a verdict, such as a command, is Broken.
+func resultOf(s record.Step) record.Result {
+	if s.Result == record.Empty || s.Result == record.Undecided {
+		return s.Result
+	}
+	return record.Broken
+}
+
+func newGroup(r *record.Run, s record.Step, file string) *Group {
+	result := resultOf(s)
+	g := &Group{Text: s.Text, What: s.Text, key: s.Text, Result: result, at: s.Start + s.Duration}
+	g.Sample = Sample{Details: s.Explained(), Run: r}
+	if s.Err != s.Text { // problems have no further reason
+		g.Why = s.Err
+	}
+	if s.Line > 0 {
+		g.Place = record.Place{File: cmp.Or(s.File, file), Line: s.Line}
+		g.key = fmt.Sprintf("%s:%d: ", g.File, g.Line)
+		g.What = g.key + s.Text
+	}
+	g.key += string(result)
+	if result != record.Broken {
+		g.What += " has no verdict"
+	}
+	return g
+}

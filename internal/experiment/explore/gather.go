@@ -1,0 +1,149 @@
+package explore
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Gathering is a search whose shards run on other machines. It keeps one result for each shard, so no seed
+// counts twice if a shard is repeated. It is safe for concurrent use.
+type Gathering struct {
+	probe string
+
+	mu      sync.Mutex
+	e       *explorer         // guarded by mu; its findings only count the runs, for the progress
+	started bool              // guarded by mu; whether a shard has begun
+	shards  []gathered        // guarded by mu
+	known   map[string]uint64 // guarded by mu; by key, a seed of each failure that Config.Found has received
+}
+
+// gathered is what all attempts at one shard have reported.
+type gathered struct {
+	best    shardFile
+	reached uint64 // a new attempt must get this far, or it could miss a failure that was already found
+}
+
+// Gather splits a search into shards. It runs the first seed, which each machine must repeat exactly.
+func Gather(ctx context.Context, cfg Config, shards int) (*Gathering, error) {
+	g := &Gathering{e: newExplorer(cfg), shards: make([]gathered, shards), known: map[string]uint64{}}
+	var err error
+	g.probe, err = g.e.probe(ctx)
+	return g, err
+}
+
+// Task returns the task for a new attempt at a shard, counted from 0. Config.For begins with the first task.
+func (g *Gathering) Task(index int) *Task {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	e, c := g.e, &g.e.cfg
+	if !g.started {
+		g.started, e.began = true, time.Now()
+	}
+	t := &Task{
+		Spec: c.Spec, ChaosLines: slices.Sorted(maps.Keys(e.text.chaos)), File: c.Suite.File, Peers: c.Suite.Peers,
+		First: c.First, Last: c.Last, Share: g.share(index), For: c.For, Spent: time.Since(e.began),
+		AtLeast: g.shards[index].reached, Probe: g.probe,
+	}
+	t.Spec.Sources = slices.Concat([][]byte{e.searched().src}, c.Spec.Sources[1:])
+	return t
+}
+
+func (g *Gathering) share(index int) Share {
+	return Share{Number: uint64(index) + 1, Of: uint64(len(g.shards))} //nolint:gosec // not negative
+}
+
+// Follow reads what Task.Do writes. It returns nil when the shard is complete. After an error of the reader,
+// the shard can be repeated. Pass any other error to Finish.
+func (g *Gathering) Follow(index int, results io.Reader) error {
+	for decoder := json.NewDecoder(results); ; {
+		var s shardFile
+		if err := decoder.Decode(&s); err != nil {
+			return err
+		}
+		if s.Format != shardFormat || s.Share != g.share(index) || !s.consistent() {
+			return errors.New("its peerlab has sent a result that this one cannot read")
+		}
+		if err := g.add(&g.shards[index], &s); err != nil || s.Complete {
+			return err
+		}
+	}
+}
+
+// add notes a result of a shard. While a repeated shard catches up, the result of the lost attempt stays.
+func (g *Gathering) add(to *gathered, s *shardFile) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	found, cfg := &g.e.found, &g.e.cfg
+	to.reached = max(to.reached, s.Reached)
+	if s.Complete || s.Runs > to.best.Runs || s.failed() > to.best.failed() {
+		found.Runs += s.Runs - to.best.Runs
+		found.Failed += s.failed() - to.best.failed()
+		to.best = *s
+	}
+	for _, group := range s.Groups {
+		if group.Result != record.Empty && g.known[group.Key] == 0 {
+			g.known[group.Key] = group.Seeds[0]
+			cfg.Found(group.group())
+		}
+	}
+	cfg.Status(fmt.Sprintf("%s; %d of %s done", g.e.progress(), g.complete(), command.Counted(len(g.shards), "shard")))
+	if found.Failed > 0 && cfg.UntilFailure {
+		return errFound
+	}
+	return nil
+}
+
+// complete returns the number of complete shards. The lock is held.
+func (g *Gathering) complete() (n int) {
+	for i := range g.shards {
+		if g.shards[i].best.Complete {
+			n++
+		}
+	}
+	return n
+}
+
+// Finish is like Run after its search. ended says why the shards have ended early, or is nil. Call Finish after
+// all calls of Follow have returned.
+func (g *Gathering) Finish(ctx context.Context, ended error) (*Findings, error) {
+	m := newMerging(g.e.cfg, Origin{})
+	m.found.First, m.found.Last = m.cfg.First, m.cfg.First
+	m.found.Complete = ended == nil || g.complete() == len(g.shards)
+	for i := range g.shards {
+		s := &g.shards[i].best
+		if !m.found.Complete {
+			m.add(s)
+		} else if err := m.take(fmt.Sprint("shard ", i+1), s); err != nil {
+			return nil, fmt.Errorf("shard %d: %w", i+1, err)
+		}
+	}
+	if !m.found.Complete {
+		m.found.Sometimes = nil
+	}
+	if errors.Is(ended, errFound) {
+		ended = nil
+	}
+	m.end(ctx, ended == nil)
+	return &m.found, errors.Join(ended, context.Cause(ctx), g.checkKnown(&m.found))
+}
+
+// checkKnown returns an error if only a lost attempt has seen a failure. The search must not pass then.
+func (g *Gathering) checkKnown(found *Findings) error {
+	groups := slices.Concat(found.Groups, found.Unjudged)
+	for _, key := range slices.Sorted(maps.Keys(g.known)) {
+		if !slices.ContainsFunc(groups, func(group *Group) bool { return group.key == key }) {
+			return fmt.Errorf("seed %d has failed only on a machine that was then lost; try it with --seeds %[1]d..%[1]d", g.known[key])
+		}
+	}
+	return nil
+}

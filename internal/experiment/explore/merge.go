@@ -1,0 +1,171 @@
+package explore
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"slices"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Merge reads the files of all shards of a search, one at a time. It judges them together, and shrinks each kind
+// of failure. The seeds of cfg do not matter. If the files are not one whole search of want, the findings are nil.
+func Merge(ctx context.Context, cfg Config, want Origin, files []string) (*Findings, error) {
+	m := newMerging(cfg, want)
+	for _, file := range files {
+		if err := m.read(file); err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+	}
+	if err := m.checkWhole(); err != nil {
+		return nil, err
+	}
+	m.found.Complete = true
+	m.end(ctx, true)
+	return &m.found, context.Cause(ctx)
+}
+
+type merging struct {
+	*explorer
+	want  Origin
+	first *shardFile        // the others must fit it
+	files map[uint64]string // by the number of their share
+}
+
+func newMerging(cfg Config, want Origin) *merging {
+	return &merging{explorer: newExplorer(cfg), want: want, files: map[uint64]string{}}
+}
+
+// end completes the findings after the last shard.
+func (m *merging) end(ctx context.Context, shrink bool) {
+	m.finish(ctx, shrink)
+	for _, g := range m.found.Failures() {
+		m.addRun(ctx, g)
+	}
+}
+
+func (m *merging) read(file string) error {
+	data, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	s := &shardFile{}
+	if err := json.Unmarshal(data, s); err != nil {
+		return fmt.Errorf("this is no whole result of a shard (%w); run that shard again", err)
+	}
+	return m.take(file, s)
+}
+
+// take adds a whole shard, which comes from a file with this name.
+func (m *merging) take(file string, s *shardFile) error {
+	if m.first == nil {
+		m.first, m.found.First = s, s.First
+	}
+	if err := m.check(s); err != nil {
+		return err
+	}
+	m.files[s.Share.Number] = file
+	m.add(s)
+	return nil
+}
+
+// check returns an error if a shard does not belong to the search, or is not whole.
+func (m *merging) check(s *shardFile) error {
+	share, first := s.Share, m.first
+	newSeeds := s.For > 0 && s.Last == math.MaxInt64 // each shard has drawn its first seed
+	switch {
+	case s.Format > shardFormat:
+		return fmt.Errorf("it has format %d, and this peerlab reads %d; merge with the peerlab that wrote it", s.Format, shardFormat)
+	case s.Format < 1 || share.Number < 1 || share.Number > share.Of || !s.consistent():
+		return errors.New("this is no result of a shard")
+	case s.Origin.Suite != m.want.Suite:
+		return errors.New("it is from another suite; merge with the same path and text, and the same flags, such as --set, --latency and --fast")
+	case s.Origin.Build != m.want.Build:
+		return errors.New("it is from another build; use the same peerlab, Go and programs for all shards and for the merge")
+	case share.Of != first.Share.Of || s.For != first.For || s.Last != first.Last || s.First != first.First && !newSeeds:
+		return fmt.Errorf("it has other --seeds, another --for or another number of shards than %s", m.files[first.Share.Number])
+	case m.files[share.Number] != "":
+		return fmt.Errorf("shard %d/%d is also in %s; keep only one of them", share.Number, share.Of, m.files[share.Number])
+	case !s.Complete || s.For == 0 && uint64(s.Runs) != share.count(s.First, s.Last): //nolint:gosec // consistent has checked it
+		return fmt.Errorf("shard %d/%d has ended early; run it again", share.Number, share.Of)
+	}
+	return nil
+}
+
+// consistent reports whether the lists and numbers of a file fit together.
+func (s *shardFile) consistent() bool {
+	seeds := 0
+	for _, g := range s.Groups {
+		if len(g.Seeds) == 0 {
+			return false
+		}
+		seeds += len(g.Seeds)
+	}
+	return seeds <= s.Runs && s.Void <= s.Runs && !slices.Contains(s.Sometimes, nil) && !slices.Contains(s.Durations, nil)
+}
+
+func (m *merging) checkWhole() error {
+	if m.first == nil {
+		return errors.New("there is no result of a shard")
+	}
+	of := m.first.Share.Of
+	for n := uint64(1); n <= of; n++ {
+		if m.files[n] == "" {
+			return fmt.Errorf("only %d of %d shards have a result; the first that is missing is %d/%[2]d", len(m.files), of, n)
+		}
+	}
+	if m.found.Runs == 0 {
+		return errors.New("no shard has run a seed")
+	}
+	return nil
+}
+
+func (m *merging) add(s *shardFile) {
+	f := &m.found
+	f.Runs, f.void, f.Virtual = f.Runs+s.Runs, f.void+s.Void, f.Virtual+s.Virtual
+	if s.Runs > 0 {
+		f.First, f.Last = min(f.First, s.First), max(f.Last, s.Reached)
+	}
+	for _, g := range s.Groups {
+		m.addGroup(g)
+	}
+	for _, line := range s.Sometimes {
+		f.sometimes(line.Place, line.Text).Runs += line.Runs
+	}
+	for _, d := range s.Durations {
+		all := m.spreadOf(d.Name, d.Rate)
+		for value, n := range d.Counts {
+			all.Counts[value] += n
+		}
+	}
+}
+
+func (m *merging) addGroup(s shardGroup) {
+	groups, count := &m.found.Groups, &m.found.Failed
+	switch s.Result {
+	case record.Empty:
+		groups, count = &m.found.Unjudged, &m.found.Empty
+	case record.Undecided:
+		groups, count = &m.found.Unjudged, &m.found.Undecided
+	default:
+	}
+	*count += len(s.Seeds)
+	g := joinGroup(groups, s.group())
+	for _, run := range s.Runs {
+		g.keep(run)
+	}
+}
+
+// addRun repeats the first seed of a failure, unless shrinking has left a run. Files of shards have none.
+func (m *merging) addRun(ctx context.Context, g *Group) {
+	if g.Run != nil {
+		return
+	}
+	if run, failure, _ := m.run(ctx, g.least, m.searched(), false); ctx.Err() == nil && g.shownBy(run, failure) {
+		g.Sample = failure.Sample
+	}
+}

@@ -1,0 +1,79 @@
+package explore
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Real runs do not repeat. So a candidate gets a few tries, and the result gets some more runs, which show how
+// often it fails. Real runs mostly wait, so they go side by side.
+
+const (
+	realTries     = 3
+	confirmations = 5
+)
+
+// attempt runs a candidate. It returns a run with the failure of the group, or else any other.
+func (s *shrinking) attempt(ctx context.Context, v variant) (run *record.Run, failure *Group) {
+	if !s.cfg.Real {
+		run, failure, _ = s.run(ctx, s.Seed, v, false)
+		return run, failure
+	}
+	trying, stop := context.WithCancel(ctx)
+	defer stop()
+	s.sideBySide(trying, realTries, s.Seed, v, func(r *record.Run, f *Group) {
+		if run, failure = r, f; s.group.shownBy(r, f) {
+			stop()
+		}
+	})
+	if run == nil { // no try could start, so the candidate may still fail
+		s.Unfinished = true
+	}
+	return run, failure
+}
+
+// shownBy reports whether a run has the failure of the group, within the limits of its faults.
+func (g *Group) shownBy(run *record.Run, failure *Group) bool {
+	return failure != nil && failure.key == g.key && !beyondLimits(run)
+}
+
+// sideBySide runs a variant several times. It calls ended for one run at a time, until ctx ends. It leaves out
+// the runs that could not start.
+func (e *explorer) sideBySide(ctx context.Context, times int, seed uint64, v variant, ended func(*record.Run, *Group)) {
+	var all sync.WaitGroup
+	for range times {
+		all.Go(func() {
+			run, failure, _ := e.run(ctx, seed, v, false)
+			e.mu.Lock()
+			defer e.mu.Unlock()
+			if run != nil && ctx.Err() == nil {
+				ended(run, failure)
+			}
+		})
+	}
+	all.Wait()
+}
+
+// confirmAll counts how often each shrunk suite fails. The run that has chosen it does not count.
+func (e *explorer) confirmAll(ctx context.Context) {
+	var all sync.WaitGroup
+	for _, g := range slices.Concat(e.found.Groups, e.found.Unjudged) {
+		s := g.Shrunk
+		if s == nil || !s.Repeats || len(s.Faults) == 0 {
+			continue
+		}
+		all.Go(func() {
+			e.sideBySide(ctx, confirmations, s.Seed, s.failed, func(run *record.Run, failure *Group) {
+				if s.Tried++; g.shownBy(run, failure) {
+					s.Confirmed++
+				}
+				e.cfg.Status(fmt.Sprintf("seed %d: the shrunk suite has failed in %d of %d runs", s.Origin, s.Confirmed, s.Tried))
+			})
+		})
+	}
+	all.Wait()
+}

@@ -1,0 +1,160 @@
+package explore
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// This file has the ways to make a list of faults smaller.
+
+// test reports whether the suite still fails with some faults.
+type test func(context.Context, []record.TimedFault) bool
+
+// fewer returns fewer faults with which the suite still fails.
+func fewer(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+	var longest time.Duration
+	for _, f := range faults {
+		longest = max(longest, f.For)
+	}
+	return merge(ctx, removeMildest(ctx, faults, fails), longest, fails)
+}
+
+// milder returns shorter and simpler faults with which the suite still fails.
+func milder(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+	return simplify(ctx, untear(ctx, spare(ctx, faults, fails), fails), fails)
+}
+
+// removeMildest is like remove, but begins with the faults that are least likely to matter. That saves runs.
+func removeMildest(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+	order := make([]int, len(faults))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(severity(faults[b]), severity(faults[a])) })
+	only := func(some []int) (kept []record.TimedFault) {
+		for _, i := range slices.Sorted(slices.Values(some)) {
+			kept = append(kept, faults[i])
+		}
+		return kept
+	}
+	return only(remove(ctx, order, func(ctx context.Context, some []int) bool { return fails(ctx, only(some)) }))
+}
+
+// severity guesses how likely a fault is to matter, from 0 to 1.
+func severity(f record.TimedFault) float64 {
+	length := min(1, f.For.Seconds())
+	switch kind, _, _ := strings.Cut(f.What, " "); kind {
+	case "kill", "router":
+		return 1
+	case "loss":
+		return 0.4 * length
+	case "duplicate", "reorder":
+		return 0.1 * length
+	}
+	return length
+}
+
+// remove removes items while the suite still fails, large parts and the last items first. One always remains.
+// Unless ctx ends, no single item of the result can be removed.
+func remove[T any](ctx context.Context, items []T, fails func(context.Context, []T) bool) []T {
+	for size := (len(items) + 1) / 2; size > 0; {
+		before := len(items)
+		for to := len(items); to > 0 && len(items) > 1; to -= size {
+			if fewer := slices.Delete(slices.Clone(items), max(0, to-size), to); len(fewer) > 0 && fails(ctx, fewer) {
+				items = fewer
+			}
+		}
+		if size > 1 || len(items) == before {
+			size = min(size/2, (len(items)+1)/2)
+		}
+	}
+	return items
+}
+
+// mostSimplified is the largest number of faults that are worth the runs of merge, spare and simplify.
+const mostSimplified = 10
+
+// merge lets one fault last for the time of itself and its neighbour, and removes that one, while the suite still
+// fails. No fault gets longer than longest, because the program may not have to survive that.
+func merge(ctx context.Context, faults []record.TimedFault, longest time.Duration, fails test) []record.TimedFault {
+	for i := 0; i+1 < len(faults) && len(faults) <= mostSimplified; i++ {
+		a, b := faults[i], faults[i+1]
+		length := max(a.For, b.At+b.For-a.At)
+		if a.Line != b.Line || length > longest {
+			continue
+		}
+		for _, f := range []record.TimedFault{a, b} {
+			if f.For == 0 { // what happens to a router has no length
+				continue
+			}
+			f.At, f.For = a.At, length
+			if fewer := slices.Replace(slices.Clone(faults), i, i+2, f); fails(ctx, fewer) {
+				return merge(ctx, fewer, longest, fails)
+			}
+		}
+	}
+	return faults
+}
+
+// spare removes peers from kills and freezes, while the suite still fails.
+func spare(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+	for i := 0; i < len(faults) && len(faults) <= mostSimplified; i++ {
+		w := strings.Fields(faults[i].What)
+		if len(w) < 2 || w[0] != "kill" && w[0] != "freeze" {
+			continue
+		}
+		remove(ctx, strings.Split(w[1], ","), func(ctx context.Context, peers []string) bool {
+			other := slices.Clone(faults)
+			w[1] = strings.Join(peers, ",")
+			if other[i].What = strings.Join(w, " "); !fails(ctx, other) {
+				return false
+			}
+			faults = other
+			return true
+		})
+	}
+	return faults
+}
+
+// untear replaces torn kills with plain ones, while the suite still fails.
+func untear(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+	for i, f := range faults {
+		if w := strings.Fields(f.What); len(w) == 3 && w[0] == "kill" && w[2] == "torn" {
+			other := slices.Clone(faults)
+			if other[i].What = strings.Join(w[:2], " "); fails(ctx, other) {
+				faults = other
+			}
+		}
+	}
+	return faults
+}
+
+// simplify shortens faults and rounds their times, while the suite still fails.
+func simplify(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+	try := func(i int, at, length time.Duration) bool {
+		other := slices.Clone(faults)
+		if other[i].At, other[i].For = at, length; other[i] != faults[i] && !fails(ctx, other) {
+			return false
+		}
+		faults = other
+		return true
+	}
+	for i := 0; i < len(faults) && len(faults) <= mostSimplified; i++ {
+		for half := faults[i].For / 2; half >= 10*time.Millisecond; half = faults[i].For / 2 {
+			if !try(i, faults[i].At, half.Truncate(10*time.Millisecond)) {
+				break
+			}
+		}
+		for _, unit := range []time.Duration{100 * time.Millisecond, time.Millisecond} {
+			if try(i, faults[i].At.Round(unit), faults[i].For) {
+				break
+			}
+		}
+	}
+	return faults
+}

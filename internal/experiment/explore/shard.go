@@ -1,0 +1,109 @@
+package explore
+
+import (
+	"encoding/json"
+	"io"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Share is one of several parts of a search, counted from 1. It has the seeds that leave the same remainder as
+// Number when they are divided by Of. The zero value has all seeds.
+type Share struct {
+	Number uint64 `json:"number"`
+	Of     uint64 `json:"of"`
+}
+
+// seed returns the nth seed of the share from first on, counted from 0.
+func (s Share) seed(first, n uint64) uint64 {
+	of := max(s.Of, 1)
+	return first + (s.Number+of-first%of)%of + n*of
+}
+
+// count returns the number of its seeds from first to last.
+func (s Share) count(first, last uint64) uint64 {
+	if s.seed(first, 0) > last {
+		return 0
+	}
+	return (last-s.seed(first, 0))/max(s.Of, 1) + 1
+}
+
+// Origin has the checksums of all that must be equal in the shards of one search.
+type Origin struct {
+	Suite string `json:"suite"` // with its path, params and flags
+	Build string `json:"build"`
+}
+
+// shardFormat grows when a field of shardFile changes its meaning or is removed.
+const shardFormat = 1
+
+// shardFile is the result of a Share.
+type shardFile struct {
+	Format int    `json:"shard_format"`
+	Origin Origin `json:"origin"`
+	Share  Share  `json:"share"`
+	// First and Last are the seeds of the whole search. If it had a time, some of them have not run.
+	First    uint64        `json:"first_seed"`
+	Last     uint64        `json:"last_seed"`
+	For      time.Duration `json:"for_ns"`
+	Reached  uint64        `json:"reached_seed"`
+	Complete bool          `json:"complete"`
+
+	Runs      int           `json:"runs"`
+	Void      int           `json:"void"`
+	Virtual   time.Duration `json:"virtual_ns"`
+	Groups    []shardGroup  `json:"groups"`
+	Sometimes []*Sometimes  `json:"sometimes"`
+	Durations []*spread     `json:"durations"`
+}
+
+// shardGroup is a Group in a shardFile.
+type shardGroup struct {
+	record.Place
+	Key     string        `json:"key"`
+	Text    string        `json:"text"`
+	What    string        `json:"what"`
+	Result  record.Result `json:"result"`
+	Why     string        `json:"why"`
+	Details []string      `json:"details"`
+	Seeds   []uint64      `json:"seeds"`
+	Runs    []drawn       `json:"runs"`
+}
+
+func (s *shardGroup) group() *Group {
+	return &Group{
+		Place: s.Place, Text: s.Text, What: s.What, Sample: Sample{Why: s.Why, Details: s.Details},
+		Seeds: slices.Sorted(slices.Values(s.Seeds)), Result: s.Result, key: s.Key, least: slices.Min(s.Seeds),
+	}
+}
+
+// failed returns the number of seeds in which something was broken.
+func (s *shardFile) failed() (n int) {
+	for _, g := range s.Groups {
+		if g.Result == record.Broken {
+			n += len(g.Seeds)
+		}
+	}
+	return n
+}
+
+// shard returns the findings so far. During the search, the lock is held.
+func (e *explorer) shard() *shardFile {
+	f := &e.found
+	s := &shardFile{
+		Format: shardFormat, Share: e.cfg.Share, First: e.cfg.First, Last: e.cfg.Last, For: e.cfg.For, Reached: e.reached(),
+		Complete: f.Complete, Runs: f.Runs, Void: f.void, Virtual: f.Virtual, Sometimes: f.Sometimes, Durations: e.durations,
+	}
+	for _, g := range slices.Concat(f.Groups, f.Unjudged) {
+		s.Groups = append(s.Groups, shardGroup{g.Place, g.key, g.Text, g.What, g.Result, g.Why, g.Details, g.Seeds, g.runs})
+	}
+	return s
+}
+
+// WriteShard writes the findings of a search with a Share, for Merge.
+func (f *Findings) WriteShard(w io.Writer, from Origin) error {
+	f.shard.Origin = from
+	return json.NewEncoder(w).Encode(f.shard)
+}

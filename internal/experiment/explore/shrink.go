@@ -1,0 +1,232 @@
+package explore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Shrunk is the result of shrinking a failure.
+type Shrunk struct {
+	// Seed is the seed with which Faults show the failure. It may be outside the range of the search.
+	Seed uint64
+	// Origin is the seed with which shrinking began, and From the number of its random faults.
+	Origin uint64
+	From   int
+	// Faults are those that the failure needs. There are none if it also happens without faults.
+	Faults []record.TimedFault
+	// File is the suite with these faults as plain lines. Repeats is set if a run of it has failed
+	// in the same way.
+	File    []byte
+	Repeats bool
+	// Unfinished is set if shrinking has ended early, or never began.
+	Unfinished bool
+	// Confirmed of Tried further runs of File have failed in the same way. Only real runs set them.
+	Confirmed, Tried int
+
+	failed variant // File, if it Repeats
+}
+
+// seedsTried is how many seeds of a group may be tried until plain lines repeat the failure.
+const seedsTried = 3
+
+// drawn is what shrinking needs to know about a run that failed.
+type drawn struct {
+	Seed   uint64              `json:"seed"`
+	Faults []record.TimedFault `json:"faults"`
+	Failed time.Duration       `json:"failed_ns"` // the time of the failure, or 0 if it is unknown
+}
+
+// keep remembers a run if it is among those with the fewest faults.
+func (g *Group) keep(run drawn) {
+	g.runs = append(g.runs, run)
+	slices.SortFunc(g.runs, func(a, b drawn) int { return cmp.Or(a.early()-b.early(), cmp.Compare(a.Seed, b.Seed)) })
+	g.runs = g.runs[:min(len(g.runs), seedsTried)]
+}
+
+// early returns the number of faults that began before the failure.
+func (d drawn) early() (n int) {
+	for _, f := range d.Faults {
+		if f.At < d.Failed || d.Failed == 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// shrinkAll shrinks the failures side by side, for a limited time.
+func (e *explorer) shrinkAll(ctx context.Context, limit time.Duration) {
+	ctx, stop := context.WithTimeout(ctx, limit)
+	defer stop()
+	groups := slices.DeleteFunc(slices.Concat(e.found.Groups, e.found.Unjudged), func(g *Group) bool {
+		return len(g.runs) == 0 || len(g.runs[0].Faults) == 0
+	})
+	if len(groups) > 0 && ctx.Err() == nil {
+		e.cfg.Searched(&e.found)
+	}
+	var work errgroup.Group
+	work.SetLimit(max(1, e.cfg.Jobs))
+	for _, g := range groups {
+		work.Go(func() error {
+			if e.shrink(ctx, g); g.Shrunk != nil {
+				g.Shrunk.Unfinished = g.Shrunk.Unfinished || ctx.Err() != nil
+			}
+			return nil
+		})
+	}
+	_ = work.Wait()
+}
+
+// shrink replaces the random faults of a group's failure with as few plain lines as possible. It begins with
+// the seed that has the fewest.
+func (e *explorer) shrink(ctx context.Context, g *Group) {
+	for _, run := range g.runs {
+		seed := run.Seed
+		if len(run.Faults) == 0 {
+			return
+		}
+		s := &shrinking{explorer: e, group: g, passed: map[string]bool{}}
+		s.Shrunk = Shrunk{Seed: seed, Origin: seed, From: len(run.Faults), Faults: run.Faults, File: s.variant(seed, run.Faults).src}
+		repeats := s.fails(ctx, nil) || s.failsEarly(ctx, run) || s.fails(ctx, run.Faults)
+		if repeats || g.Shrunk == nil {
+			g.Shrunk = &s.Shrunk
+		}
+		if repeats {
+			fewer(ctx, s.Faults, s.fails)
+			if e.cfg.Real { // shorter faults would only make the failure rarer
+				spare(ctx, s.Faults, s.fails)
+				return
+			}
+			s.tryOtherSeeds(ctx)
+			milder(ctx, s.Faults, s.fails)
+			return
+		}
+	}
+}
+
+// shrinking is the work on one seed. Shrunk is the latest run that failed.
+type shrinking struct {
+	*explorer
+	Shrunk
+	group *Group
+	limit time.Duration // see chaosLine.block
+	runs  int
+	// passed has the texts that did not show the failure, so that none runs twice.
+	passed map[string]bool
+}
+
+func (s *shrinking) variant(seed uint64, faults []record.TimedFault) variant {
+	return s.text.plain(s.cfg.Head(seed), faults, s.limit)
+}
+
+// failsEarly tries the faults up to the time of the failure. If that is enough, all later runs are short.
+func (s *shrinking) failsEarly(ctx context.Context, run drawn) bool {
+	s.limit = run.Failed.Truncate(time.Second) + time.Second
+	var early []record.TimedFault
+	for _, f := range run.Faults {
+		if f.At < run.Failed {
+			f.For = min(f.For, (s.limit-f.At).Truncate(100*time.Millisecond)+100*time.Millisecond)
+			early = append(early, f)
+		}
+	}
+	if len(early) > 0 && s.fails(ctx, early) {
+		return true
+	}
+	s.limit = 0
+	return false
+}
+
+// tryOtherSeeds tries the last few faults alone, with other seeds. One seed often needs the early faults only
+// to get the right timing, which another seed may have by chance.
+func (s *shrinking) tryOtherSeeds(ctx context.Context) {
+	const (
+		tries    = 24
+		mostKept = 4
+		apart    = 1_000_000 // so that these are not the seeds of other failures
+	)
+	for try := 1; try <= tries && len(s.Faults) > 2; try++ {
+		kept := 1 + try%min(mostKept, len(s.Faults)-1)
+		// An early beginning makes the run short, and a different one meets other phases of the program's timers.
+		begin := time.Second + time.Duration(try)*130*time.Millisecond
+		last, earlier := moveEarlier(s.Faults[len(s.Faults)-kept:], begin)
+		restore := s.save()
+		s.Seed = s.Origin + uint64(try)*apart
+		if s.limit > 0 {
+			s.limit = (s.limit - earlier).Truncate(time.Second) + 2*time.Second
+		}
+		// A seed that also fails without faults shows nothing about them.
+		if s.fails(ctx, last) && !s.fails(ctx, nil) && ctx.Err() == nil {
+			fewer(ctx, s.Faults, s.fails)
+		} else {
+			restore()
+		}
+	}
+}
+
+// save returns a function that goes back to the present result.
+func (s *shrinking) save() (restore func()) {
+	shrunk, limit, sample := s.Shrunk, s.limit, s.group.Sample
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.Shrunk, s.limit, s.group.Sample = shrunk, limit, sample
+	}
+}
+
+// moveEarlier returns a copy of some faults in which the first begins no later than begin.
+func moveEarlier(faults []record.TimedFault, begin time.Duration) (moved []record.TimedFault, by time.Duration) {
+	first := slices.MinFunc(faults, func(a, b record.TimedFault) int { return cmp.Compare(a.At, b.At) })
+	by = max(0, first.At-begin)
+	for _, f := range faults {
+		f.At -= by
+		moved = append(moved, f)
+	}
+	return moved, by
+}
+
+// fails reports whether the suite still fails in the same way with some faults.
+func (s *shrinking) fails(ctx context.Context, faults []record.TimedFault) bool {
+	const repairs = 2
+	return s.failsWithinLimits(ctx, faults, repairs)
+}
+
+// failsWithinLimits does not count a run in which limits have refused faults. As states differ a little from
+// run to run, that is common with "keeping". It then tries again without these faults, a few times.
+func (s *shrinking) failsWithinLimits(ctx context.Context, faults []record.TimedFault, repairs int) bool {
+	v := s.variant(s.Seed, faults)
+	if ctx.Err() != nil || s.passed[string(v.src)] {
+		return false
+	}
+	run, f := s.attempt(ctx, v)
+	s.mu.Lock()
+	s.runs++
+	s.cfg.Status(fmt.Sprintf("seed %d: removing faults, run %d; faults left: %d", s.Origin, s.runs, len(s.Faults)))
+	s.mu.Unlock()
+	same := ctx.Err() == nil && f != nil && f.key == s.group.key
+	if beyondLimits(run) {
+		promising := same || run.Count().Skipped > 0 // the step that matters may not have run
+		return promising && repairs > 0 && s.failsWithinLimits(ctx, s.text.random(run, v), repairs-1)
+	}
+	if !same {
+		s.passed[string(v.src)] = true
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.group.Sample = f.Sample
+	s.Faults, s.File, s.Repeats, s.failed = faults, v.src, true, v
+	return true
+}
+
+// beyondLimits reports whether a block "faults" has left out a fault that would have broken a limit.
+func beyondLimits(r *record.Run) bool {
+	return r != nil && slices.ContainsFunc(r.Steps, func(s record.Step) bool {
+		return s.Kind == "faults" && s.Result == record.Undecided
+	})
+}

@@ -1,0 +1,99 @@
+package explore
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Task is a shard for another machine. That machine cannot parse the suite, because it may lack its commands.
+type Task struct {
+	// Spec has the text to search, with all its chaos. ChaosLines are the numbers of these lines.
+	Spec       sim.Spec
+	ChaosLines []int
+	// File and Peers are those of the suite.
+	File  string
+	Peers []string
+
+	// For these fields, see Config. Spent is the part of For that is over.
+	First, Last, AtLeast uint64
+	Share                Share
+	For, Spent           time.Duration
+	// Probe is the checksum of the run of the seed First, or "" if its simulation broke.
+	Probe string
+}
+
+// reportEvery is the shortest time between two results of a Task, unless there is a new kind of failure.
+const reportEvery = time.Second
+
+// errOtherRuns is returned if a machine cannot repeat a run of the machine that has sent it a Task.
+var errOtherRuns = errors.New("its peerlab simulates the same seed differently")
+
+// Do runs the seeds of the task. It writes its results so far to out from time to time, for Gathering.Follow.
+func (t *Task) Do(ctx context.Context, jobs int, run Runner, out io.Writer) error {
+	e := t.explorer(jobs, run)
+	got, err := e.probe(ctx)
+	if err != nil {
+		return err
+	}
+	if got != t.Probe {
+		return errOtherRuns
+	}
+	results := json.NewEncoder(out)
+	var reported time.Time
+	e.cfg.Found = func(*Group) { reported = time.Time{} }
+	e.cfg.Status = func(string) {
+		if time.Since(reported) >= reportEvery {
+			reported = time.Now()
+			_ = results.Encode(e.shard()) // the last result has the same error
+		}
+	}
+	e.began = time.Now().Add(-t.Spent)
+	if err := cmp.Or(e.search(ctx), context.Cause(ctx)); err != nil {
+		return err
+	}
+	return results.Encode(e.shard())
+}
+
+// explorer returns an explorer that can search, but not shrink.
+func (t *Task) explorer(jobs int, run Runner) *explorer {
+	e := newExplorer(Config{
+		Spec: t.Spec, Suite: &suite.Suite{File: t.File}, First: t.First, Last: t.Last, Share: t.Share, For: t.For,
+		AtLeast: t.AtLeast, Jobs: jobs, Run: run,
+	})
+	for _, number := range t.ChaosLines {
+		e.text.chaos[number] = &chaosLine{}
+	}
+	return e
+}
+
+// probe returns a checksum of the run of the first seed, or "" if its simulation breaks.
+func (e *explorer) probe(ctx context.Context) (string, error) {
+	run, _, err := e.run(ctx, e.cfg.First, e.searched(), false)
+	if err := cmp.Or(context.Cause(ctx), err); err != nil || run == nil || !run.Over {
+		return "", err
+	}
+	return checksum(run), nil
+}
+
+// checksum covers all times of a run. Almost any difference in a simulation changes them.
+func checksum(run *record.Run) string {
+	sum := sha256.New()
+	for _, s := range run.Steps {
+		_, _ = fmt.Fprintln(sum, s.Line, s.Status, s.Start, s.Duration)
+	}
+	for _, e := range run.Events {
+		_, _ = fmt.Fprintln(sum, e.At)
+	}
+	_, _ = fmt.Fprintln(sum, run.Duration)
+	return fmt.Sprintf("%x", sum.Sum(nil))
+}

@@ -1,0 +1,118 @@
+package explore
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// text is the main file of a suite, from which variants are made.
+type text struct {
+	lines []string
+	chaos map[int]*chaosLine // by number
+}
+
+// chaosLine is a line "lab chaos".
+type chaosLine struct {
+	suite.Span
+	before     string // its indentation and conditions
+	background bool
+}
+
+// block returns the lines that replace it, with the same limits. If limit is not 0, steps wait no
+// longer than that for them.
+func (l *chaosLine) block(faults []record.TimedFault, limit time.Duration) []string {
+	span := l.Typed
+	switch {
+	case l.background && !l.Between:
+		span += " &"
+	case limit > 0 && limit < l.For.V:
+		span = fmt.Sprint("for ", limit)
+	}
+	if l.Spelled != "" {
+		span = l.Spelled + " " + span
+	}
+	indent := l.before[:len(l.before)-len(strings.TrimLeft(l.before, " \t"))]
+	lines := []string{l.before + "faults  " + span}
+	for _, f := range faults {
+		lines = append(lines, indent+"  lab     "+strings.TrimPrefix(f.String(), "lab "))
+	}
+	return append(lines, indent+"end")
+}
+
+// beforeLab matches the indentation and the conditions of a line.
+var beforeLab = regexp.MustCompile(`^\s*(\[[^\]]*\]\s*)*`)
+
+// newText returns the text of a suite. added is a line "lab chaos … between steps" for its end, or "".
+func newText(s *suite.Suite, src []byte, added string) *text {
+	whole := strings.TrimSuffix(strings.TrimPrefix(string(src), "\ufeff"), "\n")
+	t := &text{lines: strings.Split(whole, "\n"), chaos: map[int]*chaosLine{}}
+	for _, step := range s.Chaos {
+		if a, ok := step.Action.(*suite.Chaos); ok && step.File == "" {
+			t.chaos[step.Line] = &chaosLine{a.Span, beforeLab.FindString(t.lines[step.Line-1]), step.Background}
+		}
+	}
+	if added != "" {
+		t.lines = append(t.lines, "", added)
+		t.chaos[len(t.lines)] = &chaosLine{Span: suite.Span{Between: true, Typed: "between steps"}}
+	}
+	return t
+}
+
+// random returns the faults that the lines "lab chaos" of the text have caused in a run of a variant.
+func (t *text) random(r *record.Run, v variant) (faults []record.TimedFault) {
+	for _, f := range r.TimedFaults {
+		if f.Line = v.origin(f.Line); f.File == "" && t.chaos[f.Line] != nil {
+			faults = append(faults, f)
+		}
+	}
+	return faults
+}
+
+// variant is a text that a simulation runs.
+type variant struct {
+	src []byte
+	// origins has the number of each line in the suite, or 0. It is nil if the lines are the same.
+	origins []int
+}
+
+func (v *variant) add(origin int, lines ...string) {
+	for _, line := range lines {
+		v.src, v.origins = append(append(v.src, line...), '\n'), append(v.origins, origin)
+	}
+}
+
+// origin returns the line of the suite from which a line comes.
+func (v *variant) origin(line int) int {
+	if line < 1 || line > len(v.origins) {
+		return line
+	}
+	return v.origins[line-1]
+}
+
+// drawn returns the text with its lines "lab chaos".
+func (t *text) drawn() (v variant) {
+	for i, line := range t.lines {
+		v.add(i+1, line)
+	}
+	return v
+}
+
+// plain is like drawn, but begins with head, and replaces each line "lab chaos" with a block that has its faults.
+func (t *text) plain(head []string, faults []record.TimedFault, limit time.Duration) (v variant) {
+	v.add(0, head...)
+	for i, line := range t.lines {
+		if l := t.chaos[i+1]; l != nil {
+			own := slices.DeleteFunc(slices.Clone(faults), func(f record.TimedFault) bool { return f.Line != i+1 })
+			v.add(i+1, l.block(own, limit)...)
+		} else {
+			v.add(i+1, line)
+		}
+	}
+	return v
+}

@@ -1,0 +1,163 @@
+// Package terminal shows the progress of a run on a terminal.
+package terminal
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Screen prints a run line by line. It removes control characters from the texts of peers and
+// files.
+type Screen struct {
+	out   io.Writer
+	color bool
+	mu    sync.Mutex // held while several lines are written, to keep them together
+}
+
+// New returns a screen that writes to out.
+func New(out io.Writer, color bool) *Screen { return &Screen{out: out, color: color} }
+
+const (
+	green  = "32"
+	red    = "31"
+	yellow = "33"
+	bold   = "1"
+	dim    = "2"
+)
+
+func (s *Screen) paint(code, text string) string {
+	if !s.color {
+		return text
+	}
+	return "\x1b[" + code + "m" + text + "\x1b[0m"
+}
+
+func (s *Screen) line(format string, args ...any) { _, _ = fmt.Fprintf(s.out, format+"\n", args...) }
+
+// Follow prints a change of the run.
+func (s *Screen) Follow(c record.Change) {
+	if c.Event != nil || c.Life != nil || c.Operation != nil || c.Truth != nil || c.Reading != nil || c.Watch != nil {
+		return // before locking, because a slow terminal may hold the lock
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case c.Say != "":
+		s.line("%s", command.Clean(c.Say))
+	case c.Note != "":
+		s.line("%s %s", s.paint(yellow, "note"), command.Clean(c.Note))
+	case c.Section != nil:
+		s.line("%s", s.paint(bold, "== "+command.Clean(c.Section.Title)))
+	case c.Block != nil:
+		block := *c.Block
+		if block.Err == "" {
+			block.Status = ""
+		}
+		s.step(block, "")
+	case c.Step != nil && c.Step.Status != record.Running && (c.Step.Status != record.Skipped || c.Step.Err != ""):
+		s.step(*c.Step, command.Duration(c.Step.Duration))
+	case c.Invariant != nil:
+		s.step(c.Invariant.Step(), command.Duration(c.Invariant.Duration))
+	case c.Problem != nil:
+		s.line("%s %s", s.paint(red, "FAIL"), command.Clean(c.Problem.Text))
+		for _, l := range c.Problem.Lines() {
+			s.line("%s%s", indent, command.Clean(l))
+		}
+		for _, l := range c.Problem.Details {
+			s.line("     | %s", command.Clean(l))
+		}
+	}
+}
+
+const indent = "              "
+
+// words has the text and the colour for each result of a step.
+var words = map[record.Status][2]string{record.Passed: {"ok", green}, record.Failed: {"FAIL", red}, record.Skipped: {"skip", yellow}}
+
+// step prints a step, such as "ok   12ms  3  alice init", and its details below it. The first line of
+// a block has no time, and has a result only if the block is skipped.
+func (s *Screen) step(step record.Step, took string) {
+	word := words[step.Status]
+	in := strings.Repeat("  ", step.Depth)
+	s.line("%s %7s %s  %s%s", s.paint(word[1], fmt.Sprintf("%-4s", word[0])), took, place(step), in, s.text(step))
+	if step.Err != "" {
+		s.line("%s%s%s", indent, in, s.paint(word[1], command.Clean(step.Err)))
+	}
+	for _, l := range step.Explained() {
+		s.line("%s%s%s", indent, in, command.Clean(l))
+	}
+}
+
+func (s *Screen) text(step record.Step) string {
+	if step.Round == "" {
+		return command.Clean(step.Text)
+	}
+	return command.Clean(step.Text) + "  " + s.paint(dim, "("+step.Round+")")
+}
+
+// place returns the line number, and the file if it was included.
+func place(step record.Step) string {
+	if step.File == "" {
+		return fmt.Sprintf("%4d", step.Line)
+	}
+	return fmt.Sprintf("%s:%d", command.Clean(step.File), step.Line)
+}
+
+// Summary prints the result of a run.
+func (s *Screen) Summary(r *record.Run) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, section := range r.Sections {
+		s.line("%s", s.paint(dim, fmt.Sprintf("     %7s       section %s", command.Duration(section.Duration), command.Clean(section.Title))))
+	}
+	for _, m := range r.Measures {
+		word, code := "    ", dim
+		if len(m.Samples) == 0 {
+			word, code = "warn", yellow
+		}
+		s.line("%s", s.paint(code, word+"               measure "+command.Clean(m.String())))
+	}
+	s.prototype(r)
+	word, code := "PASS", green
+	if !r.OK() {
+		word, code = "FAIL", red
+	}
+	counts := r.Count().String()
+	if r.Interrupted {
+		counts += ", interrupted"
+	}
+	s.line("%s %s  %s, %s, %.1fs", s.paint(code, word), command.Clean(r.Suite), command.Counted(len(r.Peers), "peer"), counts, r.Duration.Seconds())
+}
+
+// prototype prints the summary of a suite with test filters: first the commands, then the filters.
+func (s *Screen) prototype(r *record.Run) {
+	verdicts := map[record.Status]string{
+		record.Passed: s.paint(green, "OK"), record.Failed: s.paint(red, "FAILED"), record.Skipped: s.paint(yellow, "SKIPPED"),
+	}
+	var lines []string
+	var filters []record.Step
+	for _, step := range r.Steps {
+		if step.Filter == "" {
+			lines = append(lines, fmt.Sprintf("command  %s  %s", command.Clean(step.Text), verdicts[step.Status]))
+		} else {
+			filters = append(filters, step)
+		}
+	}
+	if len(filters) == 0 {
+		return
+	}
+	slices.SortFunc(filters, func(a, b record.Step) int { // because they end in any order
+		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Filter, b.Filter))
+	})
+	for _, step := range filters {
+		lines = append(lines, fmt.Sprintf("event  %s  %s", step.Filter, verdicts[step.Status]))
+	}
+	s.line("%s", strings.Join(lines, "\n"))
+}

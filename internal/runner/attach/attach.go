@@ -1,0 +1,121 @@
+// Package attach runs suites with peers that people start by hand, on this machine or on others.
+// People can also start a supervisor for each peer.
+package attach
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/runner/supervised"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Runner waits until people have started the peers.
+type Runner struct {
+	*runner.Remote
+	supervised bool
+	// bound has the addresses and the group of the first run. Later runs use them again, so that
+	// people can use the same commands.
+	bound lab.Plan
+}
+
+// About describes the runner.
+func (r *Runner) About() suite.Runner { return About(r.supervised) }
+
+// About describes the runner whose people start supervisors, or else the peers themselves.
+func About(supervisors bool) suite.Runner {
+	if supervisors {
+		const why = "because the machines belong to people"
+		return suite.Runner{Name: "attach", Can: slices.Clone(supervised.Anywhere), Why: map[suite.Ability]string{"": why}}
+	}
+	why := map[suite.Ability]string{"": "because the coordinator does not start its peers"}
+	for _, a := range supervised.Anywhere {
+		why[a] = why[""] + " without --supervised"
+	}
+	return suite.Runner{Name: "attach", Can: []suite.Ability{suite.CanBootstrap}, Why: why}
+}
+
+// Flags registers the flags of the runner.
+func (r *Runner) Flags(f *pflag.FlagSet) {
+	r.Remote.Flags(f)
+	f.BoolVar(&r.supervised, "supervised", false,
+		"wait for \"peerlab supervise\" on each machine, which can also kill and restart its peer")
+}
+
+// Find accepts every program, because the owner of a machine may name another one.
+func (*Runner) Find(*suite.Suite, string) error { return nil }
+
+// Check returns an error if the flags contradict each other.
+func (r *Runner) Check(s *runner.Setup) error {
+	if s.Parallel > 1 {
+		return &runner.UsageError{Err: errors.New("--parallel does not work with --runner attach, because peers attach to one run at a time; use --repeat")}
+	}
+	if err := r.Remote.Check(s); err != nil || r.Advertise == "" {
+		return err
+	}
+	if strings.Contains(r.Advertise, ":") && net.ParseIP(r.Advertise) == nil {
+		return &runner.UsageError{Err: fmt.Errorf("--advertise %s: give a host name or an IP address without a port; peers use the port of --listen", r.Advertise)}
+	}
+	if host, port, err := net.SplitHostPort(s.Listen); err == nil && host != "" && host != r.Advertise && !net.ParseIP(host).IsUnspecified() {
+		return &runner.UsageError{Err: fmt.Errorf("--advertise %s: peers would not reach the coordinator there, because --listen is %s: add --listen 0.0.0.0:%s",
+			r.Advertise, s.Listen, port)}
+	}
+	return nil
+}
+
+// Run runs a suite.
+func (r *Runner) Run(ctx context.Context, j *runner.Job) error {
+	l := lab.Lab{
+		Runner: "attach", Group: r.bound.Group, Service: r.Bootstrap, Reach: r.Reach,
+		Coordinator: lab.Place{Listen: r.bound.Bound},
+		Bootstrap:   lab.Place{Listen: cmp.Or(r.bound.Own, net.JoinHostPort(network.HostOf(j.Listen), "0"))},
+	}
+	if r.supervised {
+		return supervised.Run(ctx, j, l, &supervisors{job: j, runner: r}, r.Timeout)
+	}
+	l.Machines, l.Invite, l.StartTimeout = machines{j, r}, invite, r.Timeout
+	return l.Run(ctx, j)
+}
+
+// invite returns the command that runs this program with some arguments.
+func invite(args []string) string {
+	return command.ShellWords(append([]string{os.Args[0]}, args...)...)
+}
+
+// machines are those of people. The coordinator can do nothing with them.
+type machines struct {
+	job    *runner.Job
+	runner *Runner
+}
+
+func (machines) Machine(string) crew.Machine { return crew.Bare{} }
+
+func (m machines) Open(_ context.Context, a lab.Plan) error {
+	m.runner.bound = a
+	text := addresses(a)
+	if !net.ParseIP(network.HostOf(a.Coordinator)).IsLoopback() {
+		text += "each peer needs an address that the others can reach: add --listen ADDRESS:0 --gossip ADDRESS:0\n"
+	}
+	_, err := io.WriteString(m.job.Out, text)
+	return err
+}
+
+func addresses(p lab.Plan) string {
+	return fmt.Sprintf("coordinator on %s, bootstrap service %s\n", p.Coordinator, p.Bootstrap)
+}
+
+func (machines) Close(context.Context, bool) error { return nil }

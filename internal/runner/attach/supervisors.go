@@ -1,0 +1,45 @@
+package attach
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+)
+
+// supervisors are those that people start. It implements supervised.Places.
+type supervisors struct {
+	job    *runner.Job
+	runner *Runner
+}
+
+// Open prints the commands for the first few peers.
+func (s *supervisors) Open(_ context.Context, p lab.Plan, _ func(name, why string)) error {
+	const shown = 10
+	s.runner.bound = p
+	peers := s.job.Suite.Peers
+	text := addresses(p) + fmt.Sprintf("waiting for %s, for at most %s\n",
+		command.Counted(len(peers), "supervisor"), command.Duration(s.runner.Timeout))
+	for _, name := range peers[:min(len(peers), shown)] {
+		text += "  " + s.command(name) + "\n"
+	}
+	if len(s.job.Suite.Programs()) > 0 {
+		text += "add -- PROGRAM to each, or --allow-all to let the suite run its programs and commands there\n"
+	}
+	_, err := fmt.Fprint(s.job.Out, text)
+	return err
+}
+
+func (s *supervisors) command(name string) string {
+	p := s.runner.bound
+	return invite(slices.Concat([]string{"supervise", "--name", name, "--coordinator", p.Coordinator}, p.SecurityArgs))
+}
+
+func (s *supervisors) Describe(name string) []string {
+	return []string{"the command for its supervisor: " + s.command(name)}
+}
+
+func (*supervisors) Close(context.Context, bool) error { return nil }

@@ -1,0 +1,180 @@
+package docker
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/runner/supervised"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+)
+
+const (
+	// atOnce is the number of containers that start at the same time.
+	atOnce = 6
+	// firstPause and lastPause limit the growing time between two looks at the containers. Later on,
+	// the coordinator notices ends by itself, because it loses a connection.
+	firstPause, lastPause = 500 * time.Millisecond, 10 * time.Second
+	// describeWithin and linesShown limit the description of a container.
+	describeWithin, linesShown = 20 * time.Second, 12
+	// unprivileged is the user and group of all programs but servers and images of the suite, as in pods.
+	unprivileged = "65532:65532"
+)
+
+// unanswered matches the output of a supervisor that waits for the coordinator, or has given up.
+var unanswered = regexp.MustCompile(`^$|error: coordinator \S+: `)
+
+// containers are the supervised.Places of a run. The owner of the claim removes them.
+type containers struct {
+	engine     *engine
+	claim      claim
+	job        *runner.Job
+	imageOf    func(peer string) string
+	supervisor string
+	// advice says what to do if containers cannot reach the coordinator.
+	advice string
+	stop   func() // ends watch; set by Open
+}
+
+// Open starts a container for each peer.
+func (c *containers) Open(ctx context.Context, p lab.Plan, ended func(name, why string)) error {
+	secrets, args := supervised.Launch(c.job, p, sharedFolder)
+	if err := c.share(ctx, secrets); err != nil {
+		return err
+	}
+	starting, startCtx := errgroup.WithContext(ctx)
+	starting.SetLimit(atOnce)
+	for i, peer := range c.job.Suite.Peers {
+		starting.Go(func() error { return c.start(startCtx, i, peer, args) })
+	}
+	if err := starting.Wait(); err != nil {
+		return err
+	}
+	count := command.Counted(len(c.job.Suite.Peers), "container")
+	_, _ = fmt.Fprintf(c.job.Out, "network %s: %s, coordinator at %s\n", c.claim.name, count, p.Coordinator)
+	c.stop = sleep.Background(ctx, func(ctx context.Context) { c.watch(ctx, ended) })
+	return nil
+}
+
+// nameOf returns the name of a peer's container. Docker allows all characters of peers' names.
+func (c *containers) nameOf(peer string) string { return c.claim.name + "-" + peer }
+
+// create returns the arguments that create a container with the volume of the run.
+func (c *containers) create(name, mountOption string) []string {
+	return []string{
+		"container", "create", "--name", name, "--label", c.claim.labeled(), "--pull=never",
+		"--entrypoint", sharedFolder + "/" + supervisorName,
+		"--mount", fmt.Sprintf("type=volume,src=%s,dst=%s,volume-nocopy%s", c.claim.name, sharedFolder, mountOption),
+	}
+}
+
+// share fills the volume of the run. Only a container can receive files, but it need not run.
+func (c *containers) share(ctx context.Context, secrets map[string][]byte) error {
+	if len(c.job.Suite.Peers) == 0 {
+		return nil
+	}
+	supervisor, err := os.Open(c.supervisor)
+	if err != nil {
+		return err
+	}
+	defer supervisor.Close()
+	archive, err := sharedArchive(supervisor, secrets)
+	if err != nil {
+		return err
+	}
+	if err := c.engine.change(ctx, nil, "volume", "create", "--label", c.claim.labeled(), c.claim.name); err != nil {
+		return err
+	}
+	create := append(c.create(c.claim.name, ""), "--network=none", "--", c.imageOf(c.job.Suite.Peers[0]))
+	if err := c.engine.change(ctx, nil, create...); err != nil {
+		return err
+	}
+	return c.engine.change(ctx, archive, "container", "cp", "-", c.claim.name+":"+sharedFolder)
+}
+
+// start starts the container of the peer with an index.
+func (c *containers) start(ctx context.Context, index int, peer string, args []string) error {
+	rights := []string{"--user", unprivileged, "--cap-drop=ALL", "--security-opt=no-new-privileges"}
+	if own := c.job.Suite.Program.Of(peer); own.IsServer() {
+		rights = []string{"--user=0:0", "--cap-add=NET_ADMIN"}
+	} else if own.HasImage() { // the supervisor changes to its USER
+		rights = []string{"--user=0:0"}
+	}
+	// The peer's name may not lead to its address, for example if it is "localhost". No peer can have
+	// the name of this host, which begins with a digit.
+	name, host := c.nameOf(peer), strconv.Itoa(index)+"-peerlab"
+	err := c.engine.change(ctx, nil, slices.Concat(c.create(name, ",readonly"), rights, []string{
+		"--network", c.claim.name, "--hostname", peer, "--network-alias", peer, "--network-alias", host,
+		"--init=false", "--no-healthcheck", "--", c.imageOf(peer),
+		"peer", "--name", peer, "--listen", host + ":7800", "--gossip", host + ":7946", "--data", dataFolder,
+	}, args)...)
+	if err == nil {
+		err = c.engine.change(ctx, dataArchive(), "container", "cp", "-", name+":/")
+	}
+	if err == nil {
+		err = c.engine.change(ctx, nil, "container", "start", name)
+	}
+	return err
+}
+
+// watch reports each container that ends, until ctx ends. It asks repeatedly, because a waiting docker
+// command would outlive a killed coordinator.
+func (c *containers) watch(ctx context.Context, ended func(name, why string)) {
+	running := slices.Clone(c.job.Suite.Peers)
+	for pause := firstPause; sleep.For(ctx, pause) == nil; pause = min(pause+pause/4, lastPause) {
+		things, err := c.engine.list(ctx, c.claim.labeled(), "container")
+		if err != nil {
+			continue // the containers may be fine
+		}
+		running = slices.DeleteFunc(running, func(peer string) bool {
+			_, over := c.statusOf(things, peer)
+			if over {
+				ended(peer, "its container no longer runs")
+			}
+			return over
+		})
+	}
+}
+
+// statusOf describes the container of a peer, and reports whether it has ended.
+func (c *containers) statusOf(things []thing, peer string) (status string, over bool) {
+	name := c.nameOf(peer)
+	at := slices.IndexFunc(things, func(t thing) bool { return t.name == name })
+	if at < 0 {
+		return "container " + name + ": removed", true
+	}
+	t := things[at]
+	return "container " + name + ": " + strings.ToLower(t.status), t.state == "exited" || t.state == "dead"
+}
+
+// Describe returns the status and the last lines of a peer's container.
+func (c *containers) Describe(peer string) (described []string) {
+	ctx, cancel := context.WithTimeout(context.Background(), describeWithin)
+	defer cancel()
+	if things, err := c.engine.list(ctx, c.claim.labeled(), "container"); err == nil {
+		status, _ := c.statusOf(things, peer)
+		described = []string{status}
+	}
+	logs := call{args: []string{"container", "logs", "--tail", strconv.Itoa(linesShown), c.nameOf(peer)}, merged: true}
+	out, _ := c.engine.call(ctx, logs) // some logging drivers keep no lines
+	if described = append(described, lines(out)...); unanswered.MatchString(out) {
+		described = append(described, c.advice)
+	}
+	return described
+}
+
+// Close stops watching the containers.
+func (c *containers) Close(context.Context, bool) error {
+	c.stop()
+	return nil
+}

@@ -1,0 +1,161 @@
+// Package docker runs suites with a container for each peer, on a network of their own. It uses the
+// user's docker command, so it works with every engine and login that this command supports.
+//
+// The first process of each container is this program as a supervisor. See package supervised.
+package docker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+
+	"github.com/spf13/pflag"
+
+	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/runner/supervised"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Name is the name of the runner.
+const Name = "docker"
+
+// Runner starts each peer in a container.
+type Runner struct {
+	*supervised.Containers
+	supervisorFlag string
+
+	preparing  sync.Mutex // held by prepare, which sets the fields below
+	engine     *engine
+	claims     string // the folder with the files of claims, or ""
+	supervisor string
+	configs    map[string]config // by image; fetchImages adds to it
+	release    func()            // lets the cache delete the supervisor
+}
+
+// About describes the runner.
+func (*Runner) About() suite.Runner {
+	return suite.Runner{
+		Name: Name, Can: append(slices.Clone(supervised.Can), suite.CanReadImage),
+		Why: map[suite.Ability]string{"": "because its peers run in containers"},
+	}
+}
+
+// Flags registers the flags of the runner.
+func (r *Runner) Flags(f *pflag.FlagSet) {
+	r.Containers.Flags(f)
+	f.StringVar(&r.supervisorFlag, "supervisor", "",
+		"`FILE` with this program as a static Linux binary (default: itself, or built when first needed)")
+}
+
+// Check returns an error if the flags contradict each other. Without --insecure, it also creates
+// certificates, and a token if the user has not set one.
+func (r *Runner) Check(s *runner.Setup) error {
+	_, port, _ := net.SplitHostPort(r.Advertise) // it may have none
+	switch {
+	case r.Bootstrap != "" && !s.Secrets.Insecure:
+		return usage("--bootstrap with --runner docker needs --insecure, " +
+			"because that service does not have the certificates of this run")
+	case s.Parallel > 1 && port != "":
+		return usage("--parallel needs ports for each run: use no port in --advertise")
+	}
+	if err := r.Remote.Check(s); err != nil {
+		return err
+	}
+	return supervised.Protect(s)
+}
+
+// prepare does what all runs share, unless an earlier run has done it.
+func (r *Runner) prepare(ctx context.Context, s *runner.Setup) (err error) {
+	r.preparing.Lock()
+	defer r.preparing.Unlock()
+	if r.engine != nil {
+		return nil
+	}
+	e := &engine{run: runDocker}
+	if err := e.connect(ctx); err != nil {
+		return err
+	}
+	if e.podman && !s.ListenSet && r.Advertise == "" {
+		return usage("the engine is podman, which is not supported, unless --listen has an address that its containers reach")
+	}
+	r.claims, r.configs = claimsFolder(), map[string]config{}
+	if err := e.sweep(ctx, r.claims, s.Say); err != nil {
+		return err
+	}
+	if r.supervisor, r.release, err = findSupervisor(ctx, r.supervisorFlag, e.arch, s.Say); err == nil {
+		r.engine = e
+	}
+	return err
+}
+
+// Run runs a suite.
+func (r *Runner) Run(ctx context.Context, j *runner.Job) error {
+	if r.Image == "" && len(supervised.WithoutImage(j.Suite)) > 0 {
+		return usage(`--runner docker needs --image or a line "image" in the suite: a Linux image with its programs, ` +
+			"such as redis:7, or any image for Go programs")
+	}
+	if err := r.prepare(ctx, j.Setup); err != nil {
+		return err
+	}
+	images, err := r.fetchImages(ctx, j.Suite, j.Say)
+	if err != nil {
+		return err
+	}
+	supervised.NoteUnusedFlag(j, "--image", r.Image)
+	err = r.run(ctx, j, images)
+	if hint := r.unusedSettings(j.Suite); hint != "" && supervised.HasFailed(ctx, j) {
+		_, _ = fmt.Fprintln(j.Out, hint)
+	}
+	return err
+}
+
+// run runs a suite on a network of its own.
+func (r *Runner) run(ctx context.Context, j *runner.Job, images map[string]lab.Image) (err error) {
+	c := newClaim(r.claims, r.engine.now())
+	defer func() { err = errors.Join(err, r.engine.remove(context.WithoutCancel(ctx), c)) }()
+	gateway, err := r.engine.createNetwork(ctx, c)
+	if err == nil && gateway == "" && r.engine.own != "" && choosesNoAddress(j.Setup, r.Advertise) {
+		gateway, err = r.engine.join(ctx, c)
+	}
+	if err != nil {
+		return err
+	}
+	listen, advertise, err := route(j.Setup, r.Advertise, gateway)
+	if err != nil {
+		return err
+	}
+	remote := &runner.Remote{Advertise: advertise}
+	if j, err = certified(j, network.HostOf(listen), network.HostOf(remote.Reach(listen, true))); err != nil {
+		return err
+	}
+	places := &containers{
+		engine: r.engine, claim: c, job: j, supervisor: r.supervisor, advice: adviceFor(gateway),
+		imageOf: func(peer string) string { return r.imageOf(j.Suite, peer) },
+	}
+	return supervised.Run(ctx, j, lab.Lab{
+		Runner: Name, Images: images, Service: r.Bootstrap, Reach: remote.Reach, Near: true,
+		Coordinator: lab.Place{Listen: listen}, Bootstrap: lab.Place{Listen: net.JoinHostPort(network.HostOf(listen), "0")},
+	}, places, r.Timeout)
+}
+
+// certified returns a copy of a job whose certificate is valid for some hosts. They are only known
+// when the network of the run exists.
+func certified(j *runner.Job, hosts ...string) (_ *runner.Job, err error) {
+	job, setup := *j, *j.Setup
+	job.Setup, setup.Secrets.Hosts = &setup, hosts
+	setup.Security, err = daemon.LoadSecurity(setup.Secrets)
+	return &job, err
+}
+
+// Close lets the cache delete the supervisor.
+func (r *Runner) Close() {
+	if r.release != nil {
+		r.release()
+	}
+}

@@ -1,0 +1,144 @@
+package docker
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os/exec"
+	"regexp"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/runner"
+)
+
+// answerWithin limits all commands except "pull".
+const answerWithin = 2 * time.Minute
+
+// sayFunc is runner.Setup.Say.
+type sayFunc = func(format string, args ...any)
+
+// engine is the container engine that the docker command finds.
+type engine struct {
+	// run runs the docker command, and returns its standard output.
+	run func(ctx context.Context, c call) (string, error)
+	// arch is the engine's GOARCH, and ahead is how far its clock is ahead of ours. Both are set by
+	// connect.
+	arch  string
+	ahead time.Duration
+	// podman is set for that engine, and own is the result of ownContainer. Both are set by connect.
+	podman bool
+	own    string
+}
+
+// call is one use of the docker command.
+type call struct {
+	args  []string
+	input io.Reader
+	// merged adds standard error to the output. sheltered keeps Ctrl-C from the command.
+	merged, sheltered bool
+}
+
+// runDocker runs the user's docker command. Its errors have what the command has said.
+func runDocker(ctx context.Context, c call) (string, error) {
+	var out, complaint bytes.Buffer
+	cmd := exec.CommandContext(ctx, "docker", c.args...) //nolint:gosec // the user's docker, with arguments of ours
+	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = c.input, &out, &complaint, 10*time.Second
+	if c.merged {
+		cmd.Stderr = &out
+	}
+	if c.sheltered {
+		shelter(cmd)
+	}
+	err := cmd.Run()
+	said := strings.Join(strings.Fields(complaint.String()), " ")
+	switch {
+	case err == nil:
+		return strings.TrimSpace(out.String()), nil
+	case ctx.Err() != nil:
+		return "", context.Cause(ctx)
+	case said != "":
+		said = strings.TrimPrefix(said, "Error response from daemon: ")
+		return "", errors.New(command.Clean(strings.TrimSuffix(said, ".")))
+	}
+	return "", err
+}
+
+func (e *engine) call(ctx context.Context, c call) (string, error) {
+	late := fmt.Errorf("no answer within %s", answerWithin)
+	ctx, cancel := context.WithTimeoutCause(ctx, answerWithin, late)
+	defer cancel()
+	return e.run(ctx, c)
+}
+
+// ask runs a command that changes nothing.
+func (e *engine) ask(ctx context.Context, args ...string) (string, error) {
+	return e.call(ctx, call{args: args})
+}
+
+// change runs a command that creates or removes something. Once it has begun, nothing interrupts it,
+// because the engine would finish the work anyway, perhaps after the cleanup.
+func (e *engine) change(ctx context.Context, input io.Reader, args ...string) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	if _, err := e.call(context.WithoutCancel(ctx), call{args: args, input: input, sheltered: true}); err != nil {
+		return fmt.Errorf("docker %s %s: %w", args[0], args[1], err)
+	}
+	return nil
+}
+
+// now returns the time of the engine, which all its users agree on.
+func (e *engine) now() time.Time { return time.Now().Add(e.ahead) }
+
+// connect checks that the engine answers, and that it runs Linux containers.
+func (e *engine) connect(ctx context.Context) error {
+	// Under the name docker, podman prints that in lower case. The next command reports errors.
+	if client, _ := e.ask(ctx, "--version"); strings.HasPrefix(client, "podman") || strings.HasPrefix(client, "docker version") {
+		return usage(`the command "docker" is podman, which is not supported; use Docker, or --runner netns`)
+	}
+	out, err := e.ask(ctx, "version", "--format", "{{with .Server}}{{.Os}}/{{.Arch}}/{{range .Components}}{{.Name}}{{end}}{{end}}")
+	if err != nil {
+		return unreachable(err)
+	}
+	system, rest, _ := strings.Cut(out, "/")
+	arch, parts, _ := strings.Cut(rest, "/")
+	if system != "linux" {
+		return usage("the Docker engine runs containers for %q; switch it to Linux containers", system)
+	}
+	if out, err = e.ask(ctx, "info", "--format", "{{.SystemTime}}"); err != nil {
+		return unreachable(err)
+	}
+	now, err := time.Parse(time.RFC3339Nano, out)
+	if err != nil {
+		return fmt.Errorf("read the clock of the Docker engine: %w", err)
+	}
+	e.arch, e.ahead = arch, time.Until(now)
+	e.podman, e.own = strings.Contains(parts, "Podman"), e.ownContainer(ctx)
+	return nil
+}
+
+// unreachable explains why the docker command got no answer from an engine.
+func unreachable(err error) error {
+	if errors.Is(err, exec.ErrNotFound) {
+		return usage("--runner docker needs the command \"docker\", which is not in PATH; " +
+			"get it from https://docs.docker.com/get-started/get-docker/")
+	}
+	advice := `start Docker, or choose an engine with DOCKER_HOST or "docker context use"`
+	if regexp.MustCompile(`(?i)permission denied|access is denied`).MatchString(err.Error()) {
+		advice = `this user may not use it: join the group that owns its socket (usually "docker"), and log in again`
+	}
+	return fmt.Errorf("%w the Docker engine; %s\ndocker says: %w", runner.ErrUnreachable, advice, err)
+}
+
+// lines returns the lines of a text that are not empty.
+func lines(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
+}
+
+func usage(format string, args ...any) error {
+	return &runner.UsageError{Err: fmt.Errorf(format, args...)}
+}

@@ -1,0 +1,136 @@
+package docker
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/runner/supervised"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// config is the part "Config" in the output of "docker image inspect".
+type config struct {
+	Entrypoint, Cmd, Shell       []string
+	User, WorkingDir, StopSignal string
+	Healthcheck                  struct {
+		Test                  []string
+		Interval, StartPeriod time.Duration
+		Retries               int
+	}
+}
+
+// settings returns what a run needs of the image.
+func (c config) settings() lab.Image {
+	i := lab.Image{Entrypoint: c.Entrypoint, Cmd: c.Cmd, User: c.User, StopSignal: c.StopSignal}
+	check, shell := c.Healthcheck, c.Shell
+	if len(shell) == 0 {
+		shell = []string{"/bin/sh", "-c"}
+	}
+	switch {
+	case len(check.Test) < 2: // "NONE"
+		return i
+	case check.Test[0] == "CMD-SHELL":
+		i.Health = slices.Concat(shell, check.Test[1:])
+	default:
+		i.Health = check.Test[1:]
+	}
+	// Docker waits this long before it calls a container unhealthy. Its short limits are for one container.
+	const interval, retries = 30 * time.Second, 3
+	i.HealthWithin = max(interval, check.StartPeriod+cmp.Or(check.Interval, interval)*time.Duration(cmp.Or(check.Retries, retries)))
+	return i
+}
+
+// unused names the settings that only a line "image" uses. ownCommand is set if the suite names a program.
+func (c config) unused(ownCommand bool) (names []string) {
+	for name, set := range map[string]bool{
+		"ENTRYPOINT": len(c.Entrypoint) > 0 && !ownCommand, "CMD": len(c.Cmd) > 0 && !ownCommand,
+		"USER": c.User != "", "WORKDIR": c.WorkingDir != "" && c.WorkingDir != "/", "STOPSIGNAL": c.StopSignal != "",
+		"HEALTHCHECK": len(c.Healthcheck.Test) > 1,
+	} {
+		if set {
+			names = append(names, name)
+		}
+	}
+	return slices.Sorted(slices.Values(names))
+}
+
+// fetch returns the configuration of an image. It pulls the image if the engine does not have it.
+func (e *engine) fetch(ctx context.Context, image string, say sayFunc) (c config, err error) {
+	inspect := []string{"image", "inspect", "--format", "{{json .Config}}", "--", image}
+	out, err := e.ask(ctx, inspect...)
+	if err != nil {
+		if err := e.pull(ctx, image, say); err != nil {
+			return c, err
+		}
+		out, err = e.ask(ctx, inspect...)
+	}
+	if err == nil {
+		err = json.Unmarshal([]byte(out), &c)
+	}
+	if err != nil {
+		return c, fmt.Errorf("docker image inspect %s: %w", image, err)
+	}
+	return c, nil
+}
+
+func (e *engine) pull(ctx context.Context, image string, say sayFunc) error {
+	say("pulling the image %s, which the Docker engine does not have", image)
+	_, err := e.run(ctx, call{args: []string{"pull", "--quiet", "--", image}})
+	switch {
+	case err == nil || ctx.Err() != nil:
+		return err
+	case regexp.MustCompile(`(?i)dial tcp|timeout`).MatchString(err.Error()):
+		return fmt.Errorf("%w the registry of the image %s; check its name and the network, or build or load the image"+
+			"\ndocker says: %w", runner.ErrUnreachable, image, err)
+	}
+	return usage("image %s: cannot pull this image; check its name, or use \"docker login\"\ndocker says: %w", image, err)
+}
+
+// fetchImages fetches the images of a suite, and returns those that its lines name.
+func (r *Runner) fetchImages(ctx context.Context, of *suite.Suite, say sayFunc) (map[string]lab.Image, error) {
+	r.preparing.Lock()
+	defer r.preparing.Unlock()
+	named := map[string]lab.Image{}
+	for _, peer := range of.Peers {
+		own, name := of.Program.Of(peer), r.imageOf(of, peer)
+		if _, known := r.configs[name]; !known {
+			c, err := r.engine.fetch(ctx, name, say)
+			if err != nil {
+				return nil, err
+			}
+			r.configs[name] = c
+		}
+		if !own.HasImage() {
+			continue
+		}
+		named[name] = r.configs[name].settings()
+		if len(own.Start)+len(named[name].Command(own.ImageArgs)) == 0 {
+			return nil, usage(`the image %s has no ENTRYPOINT or CMD; add a line "program"`, name)
+		}
+	}
+	return named, nil
+}
+
+// imageOf returns the image of a peer, or "" if it has none.
+func (r *Runner) imageOf(of *suite.Suite, peer string) string {
+	return cmp.Or(of.Program.Of(peer).Image, r.Image)
+}
+
+// unusedSettings returns a hint for a failed run that has ignored settings of --image, or "".
+func (r *Runner) unusedSettings(of *suite.Suite) string {
+	r.preparing.Lock()
+	defer r.preparing.Unlock()
+	unused := r.configs[r.Image].unused(!of.NeedsInit())
+	if len(unused) == 0 || !supervised.MayNeedImageLine(of) {
+		return ""
+	}
+	return supervised.ImageHint("--image", command.List(unused), r.Image)
+}

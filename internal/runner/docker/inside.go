@@ -1,0 +1,54 @@
+package docker
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"regexp"
+
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/runner"
+)
+
+// This file is for a coordinator in a container that has the socket of its engine, as in CI.
+
+// containerID matches the mount through which a container gets its host name.
+var containerID = regexp.MustCompile(`/([0-9a-f]{64})/hostname /etc/hostname `)
+
+// ownContainer returns the ID of the container in which this process runs, or "" unless the engine has it.
+func (e *engine) ownContainer(ctx context.Context) string {
+	mounts, _ := os.ReadFile("/proc/self/mountinfo") // only Linux has it
+	found := containerID.FindSubmatch(mounts)
+	if found == nil {
+		return ""
+	}
+	id, _ := e.ask(ctx, "container", "inspect", "--format", "{{.Id}}", string(found[1])) // "" after an error
+	return id
+}
+
+// choosesNoAddress reports whether the flags leave it to the runner how containers reach the coordinator.
+func choosesNoAddress(s *runner.Setup, advertise string) bool {
+	host := network.HostOf(s.Listen)
+	return advertise == "" && (!s.ListenSet || host == "" || net.ParseIP(host).IsUnspecified())
+}
+
+// join connects the container of this process to the network of a run, and returns its address there.
+func (e *engine) join(ctx context.Context, c claim) (string, error) {
+	if err := e.change(ctx, nil, "network", "connect", c.name, e.own); err != nil {
+		return "", fmt.Errorf("the coordinator runs in a container, which must join the network of the run: %w", err)
+	}
+	format := fmt.Sprintf("{{(index .NetworkSettings.Networks %q).IPAddress}}", c.name)
+	address, err := e.ask(ctx, "container", "inspect", "--format", format, e.own)
+	if err != nil {
+		return "", fmt.Errorf("docker container inspect: %w", err)
+	}
+	return address, nil
+}
+
+// leave undoes join, because the engine removes no network that has a container.
+func (e *engine) leave(ctx context.Context, c claim) {
+	if e.own != "" {
+		_ = e.change(ctx, nil, "network", "disconnect", c.name, e.own) // fails if it has not joined
+	}
+}

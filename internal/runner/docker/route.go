@@ -1,0 +1,78 @@
+package docker
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strings"
+
+	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/runner"
+)
+
+// desktopHost is the name under which engines in a virtual machine offer the loopback address of the
+// computer.
+const desktopHost = "host.docker.internal"
+
+// createNetwork creates the network of a run. It returns the address that this machine has in it, or
+// "" if the engine is in another network namespace or on another computer.
+func (e *engine) createNetwork(ctx context.Context, c claim) (gateway string, err error) {
+	if err := e.change(ctx, nil, "network", "create", "--driver=bridge", "--label", c.labeled(), c.name); err != nil {
+		if strings.Contains(err.Error(), "address pool") {
+			err = fmt.Errorf("%w; each run needs a network, so lower --parallel, or remove unused networks", err)
+		}
+		return "", err
+	}
+	id, err := e.ask(ctx, "network", "inspect", "--format", "{{.Id}}", c.name)
+	if err != nil {
+		return "", fmt.Errorf("docker network inspect: %w", err)
+	}
+	return addressOf(fmt.Sprintf("br-%.12s", id)), nil
+}
+
+// addressOf returns the IPv4 address of an interface of this machine, or "". The name of the bridge is
+// better proof than its address, which another engine on this machine may use as well.
+func addressOf(bridge string) string {
+	link, err := net.InterfaceByName(bridge)
+	if err != nil {
+		return ""
+	}
+	addrs, _ := link.Addrs() // none after an error
+	for _, a := range addrs {
+		if n, ok := a.(*net.IPNet); ok && n.IP.To4() != nil {
+			return n.IP.String()
+		}
+	}
+	return ""
+}
+
+// route returns the address at which the coordinator listens, and the value for --advertise. gateway is
+// the result of createNetwork.
+func route(s *runner.Setup, advertise, gateway string) (listen, host string, err error) {
+	listen = s.Listen
+	if !s.ListenSet && gateway != "" {
+		listen = net.JoinHostPort(gateway, "0")
+	}
+	bound := network.HostOf(listen)
+	switch {
+	case advertise != "":
+		return listen, advertise, nil
+	case daemon.LoopbackHost(bound) && gateway != "":
+		return "", "", usage("--listen %s: containers cannot reach a loopback address; leave the flag out", listen)
+	case daemon.LoopbackHost(bound):
+		return listen, desktopHost, nil
+	case bound == "" || net.ParseIP(bound).IsUnspecified():
+		return listen, gateway, nil
+	}
+	return listen, bound, nil
+}
+
+// adviceFor says what to do if containers cannot reach the coordinator.
+func adviceFor(gateway string) string {
+	if gateway != "" {
+		return "if this computer has a firewall, let it accept TCP from Docker's networks"
+	}
+	return "if the engine is rootless or on another computer, add --listen with an address of this computer " +
+		"that containers can reach, and --advertise if they know it by another one"
+}

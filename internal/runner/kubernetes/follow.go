@@ -1,0 +1,133 @@
+package kubernetes
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
+)
+
+const lookEvery = 2 * time.Second
+
+// indexKey names the annotation or label with the index of a pod's peer.
+const indexKey = "batch.kubernetes.io/job-completion-index"
+
+// follow checks the pods regularly until ctx ends. note receives a description of each new problem,
+// and ended the fate of each pod that has ended.
+func (j *job) follow(ctx context.Context, note func(string), ended func(name, why string)) {
+	lastError := ""
+	for ctx.Err() == nil {
+		if err := j.look(ctx); err != nil && ctx.Err() == nil && err.Error() != lastError {
+			lastError = err.Error()
+			note("the pods cannot be watched: " + lastError)
+		}
+		for _, line := range j.newProblems() {
+			note(line)
+		}
+		for _, p := range j.peers {
+			select {
+			case <-p.ended:
+			default:
+				if now := p.lastSeen().situation(); now.ended {
+					close(p.ended)
+					ended(p.name, now.text)
+				}
+			}
+		}
+		_ = sleep.For(ctx, lookEvery) // the loop ends with ctx
+	}
+}
+
+// newProblems describes the problems that were not reported yet. Peers with the same problem share
+// a line.
+func (j *job) newProblems() (lines []string) {
+	affected := map[string][]string{} // names of peers, by text
+	for _, p := range j.peers {
+		now := p.lastSeen().situation()
+		if now.problem != "" && now.problem != completed && now.problem != p.reported {
+			affected[now.text] = append(affected[now.text], p.name)
+		}
+		p.reported = now.problem
+	}
+	for _, text := range slices.Sorted(maps.Keys(affected)) {
+		lines = append(lines, record.JoinFirst(affected[text], 5, ", ")+": "+text)
+	}
+	return lines
+}
+
+// look reads the state of all pods. A pod that has ended keeps its state, even if it is deleted later,
+// until another pod replaces it.
+func (j *job) look(ctx context.Context) error {
+	var answer bytes.Buffer
+	selector := "batch.kubernetes.io/controller-uid=" + j.uid
+	if j.apart {
+		selector = runLabel + "=" + j.name
+	}
+	if err := j.cluster.run(ctx, nil, &answer, "get", "pods", "--selector="+selector, "--output=json"); err != nil {
+		return err
+	}
+	var list struct{ Items []pod }
+	if err := json.Unmarshal(answer.Bytes(), &list); err != nil {
+		return fmt.Errorf("kubectl get pods: %w", err)
+	}
+	pods, refusal := map[int]pod{}, ""
+	for _, p := range list.Items {
+		i, err := strconv.Atoi(cmp.Or(p.Metadata.Annotations[indexKey], p.Metadata.Labels[indexKey]))
+		if err == nil && p.Metadata.CreationTimestamp >= pods[i].Metadata.CreationTimestamp {
+			pods[i] = p
+		}
+	}
+	if len(pods) < len(j.peers) {
+		refusal = j.findRefusal(ctx, pods)
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for i, p := range j.peers {
+		now, exists := pods[i]
+		switch {
+		case j.replaces && exists && now.Metadata.CreationTimestamp > p.pod.Metadata.CreationTimestamp:
+			p.pod = now
+		case p.pod.situation().ended:
+		case exists:
+			p.pod = now
+		case p.pod.Metadata.Name != "":
+			p.pod.deleted = true
+		default:
+			p.pod.refusal, p.pod.lacksRights = refusal, j.server && aboutRights.MatchString(refusal)
+		}
+	}
+	return nil
+}
+
+// aboutRights matches the refusals of Pod Security, of OpenShift and of common policies, if a pod asks
+// for too much.
+var aboutRights = regexp.MustCompile(`(?i)PodSecurity|security context|NET_ADMIN|capabilit|runAs|as.(non.?)?root`)
+
+// findRefusal returns why the cluster refuses to create the first pod that is missing, or "".
+func (j *job) findRefusal(ctx context.Context, pods map[int]pod) string {
+	maker := "uid=" + j.uid
+	if j.apart {
+		missing := 0
+		for pods[missing].Metadata.Name != "" {
+			missing++
+		}
+		maker = "name=" + jobName(j.name, missing)
+	}
+	var answer bytes.Buffer
+	err := j.cluster.run(ctx, nil, &answer, "get", "events",
+		"--field-selector=reason=FailedCreate,involvedObject."+maker,
+		"--output=jsonpath={.items[-1:].reason}: {.items[-1:].message}")
+	if err != nil {
+		return "" // there is no event, or this user may not read events
+	}
+	return explained("the job cannot make its pods", answer.String())
+}

@@ -1,0 +1,128 @@
+// Package kubernetes runs suites in a Kubernetes cluster, with a pod for each peer. It uses the
+// user's kubectl, so it works with every cluster and login that kubectl supports.
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os/exec"
+	"text/template"
+
+	"github.com/spf13/pflag"
+
+	"peerlab.example/peerlab/internal/lib/textfile"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/runner/supervised"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Runner starts the peers as pods of a Job.
+type Runner struct {
+	*supervised.Containers
+	cluster         cluster
+	programImage    string
+	manifestFile    string
+	bootstrapListen string
+	manifest        *template.Template // set by Check
+}
+
+// About describes the runner.
+func (*Runner) About() suite.Runner {
+	return suite.Runner{
+		Name: "kubernetes", Can: supervised.Can,
+		Why: map[suite.Ability]string{
+			"":                 "because its peers run in pods",
+			suite.CanReadImage: `so add a line "program" with both, such as: program docker-entrypoint.sh postgres`,
+		},
+	}
+}
+
+// Flags registers the flags of the runner.
+func (r *Runner) Flags(f *pflag.FlagSet) {
+	r.Containers.Flags(f)
+	f.StringVar(&r.programImage, "program-image", "",
+		"container image in which the program runs, such as redis:7 (default the same as --image)")
+	f.StringVar(&r.manifestFile, "manifest", "", "template of the job in `FILE` (default what \"peerlab coordinator manifest\" prints)")
+	f.StringVar(&r.cluster.Namespace, "namespace", "", "namespace of the job (default from the context)")
+	f.StringVar(&r.cluster.Kubeconfig, "kubeconfig", "", "find the cluster in `FILE` (default as for kubectl)")
+	f.StringVar(&r.cluster.Context, "context", "", "context in the kubeconfig (default the current one)")
+	f.StringVar(&r.bootstrapListen, "bootstrap-listen", "", "listen for the bootstrap service at `host:port` (default a free port on the host of --listen)")
+}
+
+// Check returns an error if the flags contradict each other. Without --insecure, it also creates
+// certificates for the run, and a token if the user has not set one.
+func (r *Runner) Check(s *runner.Setup) error { return r.check(s, "--runner kubernetes") }
+
+// check is Check for the flag that asks for pods.
+func (r *Runner) check(s *runner.Setup, flag string) error {
+	usage := func(text string) error { return &runner.UsageError{Err: errors.New(text)} }
+	switch {
+	case r.Image == "" && r.manifestFile == "":
+		return usage(flag + " needs --image: a container image whose entry point is peerlab")
+	case r.Bootstrap != "" && !s.Secrets.Insecure:
+		return usage("--bootstrap with --runner kubernetes needs --insecure, because that service does not have the certificates of this run")
+	case r.Bootstrap != "" && r.bootstrapListen != "":
+		return usage("--bootstrap and --bootstrap-listen cannot be combined")
+	case s.Parallel > 1 && (fixedPort(r.bootstrapListen) || fixedPort(r.Advertise)):
+		return usage("--parallel needs ports for each run: use port 0 in --bootstrap-listen, and no port in --advertise")
+	case r.Advertise == "" && !s.ListenSet:
+		return usage(flag + " needs --listen with an address that pods can reach, such as 0.0.0.0:7700, or --advertise")
+	}
+	if err := r.Remote.Check(s); err != nil {
+		return err
+	}
+	hosts := []string{network.HostOf(s.Listen), network.HostOf(r.bootstrapListen), network.HostOf(r.Reach(s.Listen, true))}
+	if err := supervised.Protect(s, append(hosts, runner.OwnAddress())...); err != nil {
+		return err
+	}
+	if _, err := exec.LookPath("kubectl"); err != nil {
+		return &runner.UsageError{Err: fmt.Errorf("pods need kubectl 1.29 or newer: %w; get it from https://kubernetes.io/docs/tasks/tools/", err)}
+	}
+	if err := r.readManifest(); err != nil {
+		return &runner.UsageError{Err: fmt.Errorf("--manifest: %w", err)}
+	}
+	return nil
+}
+
+func (r *Runner) readManifest() (err error) {
+	text := []byte(DefaultManifest)
+	if r.manifestFile != "" {
+		if text, err = textfile.Read(r.manifestFile); err != nil {
+			return err
+		}
+	}
+	r.manifest, err = parseManifest(cmp.Or(r.manifestFile, "manifest"), string(text))
+	return err
+}
+
+// fixedPort reports whether addr has a port other than 0.
+func fixedPort(addr string) bool {
+	_, port, err := net.SplitHostPort(addr)
+	return err == nil && port != "0"
+}
+
+// Run runs a suite.
+func (r *Runner) Run(ctx context.Context, j *runner.Job) error {
+	bootstrap := lab.Place{Listen: r.bootstrapListen, Flag: "--bootstrap-listen"}
+	if r.bootstrapListen == "" {
+		bootstrap = lab.Place{Listen: net.JoinHostPort(network.HostOf(j.Listen), "0")}
+	}
+	l := lab.Lab{Runner: "kubernetes", Bootstrap: bootstrap, Service: r.Bootstrap, Reach: r.Reach, Near: true}
+	l.Images = map[string]lab.Image{}
+	for _, s := range j.Suite.Program.All() {
+		if s.HasImage() {
+			l.Images[s.Image] = lab.Image{UserFile: userFile}
+		}
+	}
+	supervised.NoteUnusedFlag(j, "--program-image", r.programImage)
+	err := supervised.Run(ctx, j, l, &pods{runner: r, run: j}, r.Timeout)
+	if r.programImage != "" && supervised.MayNeedImageLine(j.Suite) && supervised.HasFailed(ctx, j) {
+		_, _ = fmt.Fprintln(j.Out, supervised.ImageHint("--program-image", "USER and WORKDIR", r.programImage))
+	}
+	return err
+}

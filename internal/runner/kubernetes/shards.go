@@ -1,0 +1,92 @@
+package kubernetes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/runner/supervised"
+)
+
+// Search is a search whose shards run in pods.
+type Search struct {
+	// Title is that of the suite.
+	Title  string
+	Shards int
+	// For is the time of the search, or 0.
+	For time.Duration
+	// Work runs a shard. It is called again if its pod is lost.
+	Work supervised.Work
+	// Say receives the name of the Job, and the problems of its pods.
+	Say func(format string, args ...any)
+}
+
+// searchWithin limits the Job of a search beyond Search.For, in case it is never deleted.
+const searchWithin = 7 * 24 * time.Hour
+
+// CheckSearch is like Check, for RunSearch.
+func (r *Runner) CheckSearch(s *runner.Setup) error { return r.check(s, "--pods") }
+
+// RunSearch runs the shards as an Indexed Job, and then deletes it. The cluster replaces pods that are lost.
+func (r *Runner) RunSearch(ctx context.Context, setup *runner.Setup, s Search) (err error) {
+	v := &values{
+		Name: newName(s.Title), Suite: s.Title, Image: r.Image, Search: true, DeadlineSeconds: int((s.For + searchWithin).Seconds()),
+	}
+	for n := range s.Shards {
+		v.Peers = append(v.Peers, fmt.Sprint("shard-", n+1))
+	}
+	workers := supervised.NewWorkers(v.Peers, s.Work)
+	bound, err := workers.Start(ctx, setup)
+	defer func() { err = errors.Join(err, workers.Close()) }()
+	if err != nil {
+		return err
+	}
+	addr := r.Reach(bound, true)
+	v.Files, v.Args = workers.Launch(addr, folder)
+	j, err := r.launch(ctx, v)
+	if err != nil {
+		return err
+	}
+	s.Say("%s", j.welcome(addr))
+	stop := j.followShards(ctx, workers, s.Say)
+	missing, err := workers.Wait(r.Timeout)
+	stop()
+	if len(missing) > 0 {
+		err = j.explain(err, missing[0])
+	}
+	if left := j.close(ctx); left != nil { // the results are still true, and the cluster cleans up later
+		s.Say("cannot delete the job %s: %v", j.name, left)
+	}
+	return err
+}
+
+// followShards reports the problems of the pods, until stop is called. If a supervisor ends with an error before
+// any has attached, its replacement would do the same, so the search fails.
+func (j *job) followShards(ctx context.Context, workers *supervised.Workers, say func(string, ...any)) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var following sync.WaitGroup
+	following.Go(func() {
+		j.follow(ctx, func(line string) { say("%s", command.Clean(line)) }, func(name, why string) {
+			if j.peer(name).lastSeen().situation().problem == failedItself && !workers.Attached() {
+				workers.Fail(j.explain(fmt.Errorf("%s ended before it attached: %s", name, why), name))
+			}
+		})
+	})
+	return func() {
+		cancel()
+		following.Wait()
+	}
+}
+
+// explain adds the state and the last lines of a pod to an error.
+func (j *job) explain(err error, name string) error {
+	lines := command.Each(j.describe(j.peer(name).lastSeen()), func(line string) string {
+		return name + " | " + command.Clean(line)
+	})
+	return fmt.Errorf("%w\n%s", err, strings.Join(lines, "\n"))
+}

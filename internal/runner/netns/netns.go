@@ -1,0 +1,94 @@
+// Package netns supplies machines with a network namespace each, so that the kernel can make the
+// faults. It needs Linux, and root or a user namespace.
+package netns
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"sync"
+
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/runner/process"
+	"peerlab.example/peerlab/internal/system/netns"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Runner starts each peer in its own network namespace.
+type Runner struct{ process.Runner }
+
+// About describes the runner.
+func (Runner) About() suite.Runner {
+	own := []suite.Ability{suite.CanOwnPorts, suite.CanRoute}
+	return suite.Runner{Name: "netns", Can: slices.Concat(process.Can, suite.NetworkFaults, own)}
+}
+
+// Check returns an error if the flags contradict each other. It allows servers without encryption,
+// because only root, the user and the peers of the run can reach the namespaces.
+func (Runner) Check(s *runner.Setup) error {
+	if s.ListenSet {
+		return &runner.UsageError{Err: errors.New("--listen does not work with --runner netns, which chooses the address")}
+	}
+	if s.Secrets.CertFile == "" || s.Secrets.TokenFile == "" {
+		s.Secrets.Insecure = true
+	}
+	return nil
+}
+
+// probe tests the kernel only if necessary.
+var probe = sync.OnceValue(func() netns.Lacks { return netns.Probe(context.Background()) })
+
+var checkRouters = sync.OnceValue(func() error { return netns.CheckRouters(context.Background()) })
+
+// Lacks returns an error for the faults that this kernel cannot make.
+func (r Runner) Lacks(a suite.Ability) error {
+	switch a {
+	case suite.CanLose:
+		return probe().Loss
+	case suite.CanDelay:
+		return probe().Delay
+	case suite.CanRoute:
+		return checkRouters()
+	}
+	return r.Runner.Lacks(a)
+}
+
+// Run runs a suite.
+func (Runner) Run(ctx context.Context, j *runner.Job) (err error) {
+	spaces, err := netns.New(j.Suite.Peers, j.Log)
+	if err != nil {
+		return &runner.UsageError{Err: err}
+	}
+	routers := &routers{spaces: spaces}
+	spaces.AddRouters(j.Suite.Routers, routers.report)
+	if err := spaces.Start(ctx); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, spaces.Close()) }()
+	at := func(n network.Network, addr netip.Addr) lab.Place {
+		return lab.Place{Network: n, Listen: net.JoinHostPort(addr.String(), "0")}
+	}
+	return lab.Lab{
+		Runner: "netns", Machines: process.NewMachines(j, namespaces{spaces}), Faults: spaces,
+		Routers: routers, Join: routers.join,
+		Coordinator: at(spaces.HubNetwork(), spaces.HubAddr()), Bootstrap: at(spaces.Network(network.Bootstrap), spaces.Addr(network.Bootstrap)),
+	}.Run(ctx, j)
+}
+
+// port is $PORT of every machine.
+const port = 8080
+
+// namespaces is the process.Network of this runner.
+type namespaces struct{ *netns.Namespaces }
+
+func (n namespaces) Addresses(name string) crew.Addresses {
+	host := n.Addr(name).String()
+	at := func(port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
+	return crew.Addresses{Host: host, Port: port, Listen: at(netns.RPCPort), Gossip: at(netns.GossipPort)}
+}

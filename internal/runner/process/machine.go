@@ -1,0 +1,172 @@
+package process
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/system/disk"
+	"peerlab.example/peerlab/internal/system/proctree"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Network connects the machines of a run.
+type Network interface {
+	// Addresses returns the addresses of a peer, without its folders.
+	Addresses(name string) crew.Addresses
+	// Command changes a command so that it runs in the network of a peer.
+	Command(name string, cmd *exec.Cmd) (*exec.Cmd, error)
+	// Dial is crew.Machine.Dial for a peer.
+	Dial(ctx context.Context, name, addr string) (net.Conn, error)
+}
+
+// Machines are the machines of one run.
+type Machines struct {
+	job     *runner.Job
+	network Network
+
+	closing   chan struct{} // closed by Close
+	processes sync.WaitGroup
+
+	// Open sets these fields.
+	folder *runFolder
+	suites string                     // the folder of the suite
+	built  map[string]string          // the programs that were built, by the path of their source
+	spare  map[string]*proctree.Spare // the keepers for the clients of each peer
+	data   sync.Map                   // the folder of each peer, as a string
+	disks  disk.Disks                 // used only if the suite breaks disks
+}
+
+// NewMachines returns the machines of a run.
+func NewMachines(j *runner.Job, n Network) *Machines {
+	return &Machines{
+		job: j, network: n, closing: make(chan struct{}),
+		built: map[string]string{}, spare: map[string]*proctree.Spare{},
+	}
+}
+
+// Open makes the folders, and builds the programs that are Go source.
+func (all *Machines) Open(ctx context.Context, p lab.Plan) (err error) {
+	if all.job.Verbose {
+		_, _ = fmt.Fprintf(all.job.Out, "coordinator listens on %s\n", p.Bound)
+	}
+	if all.suites, err = filepath.Abs(filepath.Dir(all.job.Suite.File)); err != nil {
+		return fmt.Errorf("the suite's folder: %w", err)
+	}
+	programs := all.job.Suite.Programs()
+	if all.folder, err = newRunFolder(len(programs) > 0); err != nil {
+		return err
+	}
+	for _, name := range all.job.Suite.Peers {
+		all.spare[name] = &proctree.Spare{}
+		err = cmp.Or(err, all.makeFolder(name, len(programs) > 0))
+	}
+	if err == nil {
+		err = all.build(ctx, programs)
+	}
+	if err != nil {
+		return errors.Join(err, all.Close(ctx, false))
+	}
+	return nil
+}
+
+// makeFolder makes the folder of a peer. If programs work in it, a disk must have a real path.
+func (all *Machines) makeFolder(name string, working bool) (err error) {
+	dir := all.folder.of(name, "data")
+	switch {
+	case !slices.Contains(all.job.Suite.Needs, suite.CanDisk):
+	case working:
+		if dir, err = all.disks.Mount(name, dir); err != nil {
+			return fmt.Errorf("disk of %s: %w", name, err)
+		}
+	default:
+		dir = all.disks.Dir(name, dir)
+	}
+	all.data.Store(name, dir)
+	return all.fill(name, dir)
+}
+
+// Close kills the processes that are left, and deletes the files of the peers.
+func (all *Machines) Close(context.Context, bool) error {
+	close(all.closing)
+	all.processes.Wait()
+	for _, spare := range all.spare {
+		spare.Close()
+	}
+	return errors.Join(all.disks.Close(), all.folder.close())
+}
+
+// Machine returns the machine of a peer.
+func (all *Machines) Machine(name string) crew.Machine { return &machine{all, name} }
+
+// machine is a folder and its processes.
+type machine struct {
+	*Machines
+	name string
+}
+
+// dir returns the folder of the peer, or "" before Open.
+func (m *machine) dir() string {
+	stored, _ := m.data.Load(m.name)
+	dir, _ := stored.(string)
+	return dir
+}
+
+func (m *machine) Addresses() crew.Addresses {
+	at := m.network.Addresses(m.name)
+	at.Folder, at.Memory, at.Logs = m.dir(), m.folder.of(m.name, "memory"), m.suites
+	return at
+}
+
+func (m *machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) {
+	cmd, err := m.command(c)
+	if err != nil {
+		return nil, err
+	}
+	file := cmd.Path
+	p, err := m.start(cmd, c)
+	if err != nil {
+		return nil, proctree.Explain(file, err)
+	}
+	return p, nil
+}
+
+// command returns a command for this system. Programs of the suite work in the peer's folder.
+func (m *machine) command(c crew.Command) (cmd *exec.Cmd, err error) {
+	if c.File == "" {
+		cmd, err = m.job.Itself(c.Args...)
+	} else if c.File, err = proctree.Locate(cmp.Or(m.built[c.File], c.File)); err == nil {
+		cmd = proctree.Command(c.File, c.Args...)
+		cmd.Dir = m.dir()
+	}
+	if err == nil {
+		cmd.Env = append(cmd.Environ(), c.Env...)
+	}
+	return cmd, err
+}
+
+func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	return m.network.Dial(ctx, m.name, addr)
+}
+
+func (m *machine) SetDisk(state string) error { return m.disks.Set(m.name, state) }
+
+func (*machine) SetClock(time.Duration) error { return errors.ErrUnsupported }
+
+func (m *machine) Wipe() error {
+	if slices.Contains(m.job.Suite.Needs, suite.CanDisk) {
+		_ = m.disks.Set(m.name, "ok") // fails if the disk is an ordinary one
+	}
+	return errors.Join(m.fill(m.name, m.dir()), os.RemoveAll(m.folder.of(m.name, "memory")))
+}

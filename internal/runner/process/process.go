@@ -1,0 +1,79 @@
+package process
+
+import (
+	"io"
+	"os"
+	"os/exec"
+
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/system/proctree"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+)
+
+var (
+	modes = map[crew.Role]proctree.Mode{
+		crew.Foreground: proctree.Foreground, crew.Daemon: proctree.Daemon, crew.Client: proctree.Client,
+	}
+	signals = map[crew.Signal]proctree.Signal{
+		crew.Terminate: proctree.Terminate, crew.Kill: proctree.Kill, crew.Freeze: proctree.Freeze, crew.Thaw: proctree.Thaw,
+	}
+)
+
+// start starts a process, which ends with the run at the latest.
+func (m *machine) start(cmd *exec.Cmd, c crew.Command) (*process, error) {
+	out, err := m.job.Output(m.name, c)
+	if err != nil {
+		return nil, err
+	}
+	tree, err := m.startTree(cmd, c, out)
+	if err != nil {
+		out.Close()
+		return nil, err
+	}
+	m.processes.Go(func() {
+		select {
+		case <-tree.Gone():
+		case <-m.closing:
+			tree.Close()
+		}
+		out.Close()
+	})
+	return &process{tree, out}, nil
+}
+
+// startTree starts a process whose output goes to out, except the standard output if c has a writer
+// for it.
+func (m *machine) startTree(cmd *exec.Cmd, c crew.Command, out io.Writer) (*proctree.Tree, error) {
+	cmd.Stdout, cmd.Stderr = c.Stdout, out
+	if c.Connect != nil {
+		r, w, err := os.Pipe()
+		if err != nil {
+			return nil, err
+		}
+		defer func() { _ = r.Close() }()
+		cmd.Stdin, cmd.Stdout = r, c.Connect(proctree.NewStdin(w))
+	}
+	if cmd.Stdout == nil {
+		cmd.Stdout = out
+	}
+	if c.Stderr != nil {
+		cmd.Stderr = io.MultiWriter(out, c.Stderr)
+	}
+	opt := proctree.Options{Mode: modes[c.Role]}
+	opt.Enter = func(cmd *exec.Cmd) (*exec.Cmd, error) { return m.network.Command(m.name, cmd) }
+	if c.Role == crew.Client {
+		opt.Spare = m.spare[m.name]
+	}
+	if c.File != "" { // this program stays in its process group, and starts faster without a keeper
+		opt.Itself = m.job.Itself
+	}
+	return proctree.Start(cmd, opt)
+}
+
+// process is a started program with the end of its output.
+type process struct {
+	*proctree.Tree
+	*runner.Output
+}
+
+func (p *process) Signal(s crew.Signal) error { return p.Tree.Signal(signals[s]) }

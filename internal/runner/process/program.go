@@ -1,0 +1,39 @@
+package process
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"runtime"
+	"strings"
+
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Find returns an error if this system has no such program, or cannot build it.
+func (Runner) Find(of *suite.Suite, path string) error { return runner.Find(of, path) }
+
+// build builds the programs that are Go source.
+func (all *Machines) build(ctx context.Context, programs []string) error {
+	for _, path := range programs {
+		if !runner.IsSource(all.job.Suite, path) || all.built[path] != "" {
+			continue
+		}
+		source, err := filepath.Abs(path)
+		if err != nil {
+			return err
+		}
+		name := strings.TrimSuffix(filepath.Base(source), ".go")
+		if runtime.GOOS == "windows" {
+			name += ".exe"
+		}
+		file := all.folder.of(fmt.Sprint(",built", len(all.built)), name) // no peer has this name
+		if err := all.job.Build(ctx, path, gobuild.Target{}, file); err != nil {
+			return err
+		}
+		all.built[path] = file
+	}
+	return nil
+}

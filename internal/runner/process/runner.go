@@ -1,0 +1,59 @@
+// Package process supplies machines that are folders and processes of this system.
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/system/disk"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Can lists the abilities of machines that are folders and processes.
+var Can = []suite.Ability{
+	suite.CanService, suite.CanNode, suite.CanServer, suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanDisk,
+	suite.CanBootstrap, suite.CanExecute, suite.CanLog, suite.CanCommand, suite.CanEnv, suite.CanFiles, suite.CanAdd,
+	suite.CanUpgrade,
+}
+
+// Runner runs all peers on the loopback address.
+type Runner struct{ runner.Plain }
+
+// About describes the runner.
+func (Runner) About() suite.Runner {
+	return suite.Runner{Name: "process", Can: slices.Clone(Can), Why: map[suite.Ability]string{
+		suite.CanOwnPorts: "because each needs a network of its own, unless it listens on $PORT",
+	}}
+}
+
+// Lacks returns an error if this system cannot break disks or freeze processes.
+func (Runner) Lacks(a suite.Ability) error {
+	switch {
+	case a == suite.CanDisk:
+		return disk.Check()
+	case a == suite.CanFreeze && runtime.GOOS == "windows":
+		return errors.New("a process cannot be frozen on Windows")
+	}
+	return nil
+}
+
+// Run runs a suite.
+func (Runner) Run(ctx context.Context, j *runner.Job) error {
+	network, err := newLoopback(j.Suite.Peers)
+	if err != nil {
+		return fmt.Errorf("find ports for the peers: %w", err)
+	}
+	machines := NewMachines(j, network)
+	grow := func(name string) error {
+		if err := network.add(name); err != nil {
+			return err
+		}
+		return machines.makeFolder(name, len(j.Suite.Programs()) > 0)
+	}
+	return lab.Lab{Runner: "process", Machines: machines, Grow: grow}.Run(ctx, j)
+}

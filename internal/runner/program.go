@@ -1,0 +1,55 @@
+package runner
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/system/proctree"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Find returns an error if this system has no such program, or cannot build it.
+func Find(of *suite.Suite, path string) error {
+	if !IsSource(of, path) {
+		_, err := proctree.Locate(path)
+		return err
+	}
+	if _, err := exec.LookPath("go"); err != nil {
+		if gobuild.IsImport(path) {
+			return fmt.Errorf("there is no file %s, and an import path needs the command go: %w", path, err)
+		}
+		return fmt.Errorf("%s is Go source, and building it needs the command go: %w", path, err)
+	}
+	_, err := gobuild.Find(context.Background(), path, of.Near())
+	return err
+}
+
+// IsSource reports whether a program of a suite must be built. A name without a folder is in PATH.
+func IsSource(of *suite.Suite, path string) bool {
+	return strings.ContainsRune(path, filepath.Separator) && suite.IsSource(path) || IsNear(of, path) && gobuild.IsImport(path)
+}
+
+// IsNear reports whether a suite names a program by a path that is relative to the suite.
+func IsNear(of *suite.Suite, path string) bool {
+	return slices.ContainsFunc(of.Files(), func(f suite.File) bool { return f.Near && slices.Contains(f.Paths, path) })
+}
+
+// Build builds a program of the job's suite into a file. See IsSource.
+func (j *Job) Build(ctx context.Context, path string, t gobuild.Target, file string) error {
+	source, err := gobuild.Find(ctx, path, j.Suite.Near())
+	if err == nil {
+		err = gobuild.Builder{Say: j.Say}.Build(ctx, source, t, file)
+	}
+	switch {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case err != nil:
+		return &UsageError{Err: fmt.Errorf("build %s: %w", path, err)}
+	}
+	return nil
+}

@@ -1,0 +1,204 @@
+// Package runner has the common parts of all runners. A runner supplies the machines of a run: local
+// folders with processes, network namespaces, pods, simulated machines, or those of people. It knows
+// nothing of the program that runs on them. Each runner has a subfolder here, with its flags.
+//
+// To add a runner, add a subfolder and a row in the table in internal/cli/coordinator.
+package runner
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os/exec"
+	"time"
+
+	"github.com/rs/zerolog"
+	"github.com/spf13/pflag"
+
+	"peerlab.example/peerlab/internal/bootstrap/dial"
+	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Runner supplies the machines of runs.
+type Runner interface {
+	// About returns the runner's name and abilities.
+	About() suite.Runner
+	// Flags registers the flags that only work with this runner.
+	Flags(f *pflag.FlagSet)
+	// Check returns an error if flags contradict each other. It may change the security settings.
+	Check(s *Setup) error
+	// Lacks returns an error if this system or the flags take away an ability that About lists.
+	Lacks(a suite.Ability) error
+	// Find returns an error if the machines cannot run a program that a suite names.
+	Find(of *suite.Suite, path string) error
+	// Run runs a suite. If it cannot start anything, it returns an error and does not end the
+	// record.
+	Run(ctx context.Context, j *Job) error
+	// Again returns the flags for repeating a run, and whether they repeat it exactly.
+	Again() (flags []string, exact bool)
+	// Close releases the resources that runs share.
+	Close()
+}
+
+// Plain has default methods for runners to embed.
+type Plain struct{}
+
+// Flags adds no flags.
+func (Plain) Flags(*pflag.FlagSet) {}
+
+// Check accepts all flags.
+func (Plain) Check(*Setup) error { return nil }
+
+// Lacks takes no ability away.
+func (Plain) Lacks(suite.Ability) error { return nil }
+
+// Find finds no program.
+func (Plain) Find(*suite.Suite, string) error { return errors.ErrUnsupported }
+
+// Again returns no flags.
+func (Plain) Again() (flags []string, exact bool) { return nil, false }
+
+// Close does nothing.
+func (Plain) Close() {}
+
+// Setup has the settings that all runs of a session share.
+type Setup struct {
+	// Listen is the address for peers. ListenSet is set if the user chose it.
+	Listen    string
+	ListenSet bool
+	// Parallel is the number of concurrent runs.
+	Parallel int
+	// Secrets are the security settings. Security is loaded from them after Check.
+	Secrets  daemon.SecurityConfig
+	Security *daemon.Security
+	// Suites has the options for parsing suites.
+	Suites suite.Options
+	// Verbose keeps the output of passed commands. KeepGoing continues after a failed step.
+	// KeepEvents limits the stored events of each peer.
+	Verbose, KeepGoing bool
+	KeepEvents         int
+	// ShowsEvents is set if a report, a page or a prompt has the events of a run. Otherwise, a run traces
+	// messages only for its suite.
+	ShowsEvents bool
+	// Timeout is the time limit for suites that do not set one. StepTimeout limits each command.
+	Timeout, StepTimeout time.Duration
+	// ByHand is the flag that lets the user inspect the run, such as "--keep", or "" if none is set.
+	ByHand string
+	// Itself returns a command that runs this program with the given arguments.
+	Itself func(args ...string) (*exec.Cmd, error)
+	// Echo receives what programs write to standard error, and Messages what they send to each other
+	// and to clients. Both may be nil.
+	Echo, Messages io.Writer
+	// Say tells the user about slow preparations, such as building the guest of the simulation.
+	Say func(format string, args ...any)
+	Log zerolog.Logger
+}
+
+// Job is one run of one suite.
+type Job struct {
+	*Setup
+	Suite *suite.Suite
+	Seed  uint64
+	// Book collects the record of the run.
+	Book *record.Book
+	// Logs is an existing folder for the output of the peers, or "" if it is not saved.
+	Logs string
+	// Out receives messages for the user, such as the addresses of servers.
+	Out io.Writer
+	// Join receives the coordinator and the address of its bootstrap service before the run begins.
+	// See suite.RunOptions for Keep, Before and Late. All four may be nil.
+	Join   func(c *suite.Coordinator, bootstrap string)
+	Keep   func(context.Context) bool
+	Before func(context.Context, record.Step) error
+	Late   func() (*suite.Suite, error)
+}
+
+// UsageError reports invalid flags, or a runner that cannot run the suite.
+type UsageError struct{ Err error }
+
+func (e *UsageError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *UsageError) Unwrap() error { return e.Err }
+
+// ErrUnreachable begins the error for a service that cannot be reached.
+var ErrUnreachable = errors.New("cannot reach")
+
+// Remote holds the flags of runners whose peers are on other machines.
+type Remote struct {
+	Plain
+	// Timeout is how long to wait for the peers.
+	Timeout time.Duration
+	// Bootstrap is the address of an existing bootstrap service, or "" to start one.
+	Bootstrap string
+	// Advertise is the host name or address at which peers can reach this machine.
+	Advertise string
+}
+
+// Flags registers the flags.
+func (r *Remote) Flags(f *pflag.FlagSet) {
+	f.DurationVar(&r.Timeout, "attach-timeout", 5*time.Minute, "how long to wait for attached peers and pods")
+	f.StringVar(&r.Bootstrap, "bootstrap", "", "bootstrap service for attached peers and pods, such as `host:port` (default: start one)")
+	f.StringVar(&r.Advertise, "advertise", "", "`host` of this machine for attached peers and pods, if --listen is 0.0.0.0")
+}
+
+// Check returns an error if a flag is invalid.
+func (r *Remote) Check(*Setup) error {
+	if r.Timeout <= 0 {
+		return &UsageError{fmt.Errorf("--attach-timeout %s: must be more than 0", r.Timeout)}
+	}
+	if err := dial.Check(r.Bootstrap); err != nil {
+		return &UsageError{fmt.Errorf("--bootstrap: %w", err)}
+	}
+	return nil
+}
+
+// Lacks keeps suites from controlling an existing bootstrap service.
+func (r *Remote) Lacks(a suite.Ability) error {
+	if a == suite.CanBootstrap && r.Bootstrap != "" {
+		return fmt.Errorf("this run cannot %s: the coordinator did not start it", a)
+	}
+	return nil
+}
+
+// Reach returns the address at which other machines can reach a server that is bound to addr. A port
+// in Advertise is used only for the coordinator.
+func (r *Remote) Reach(addr string, coordinator bool) string {
+	host, port, _ := net.SplitHostPort(addr)
+	advertised, _, err := net.SplitHostPort(r.Advertise)
+	switch ip := net.ParseIP(host); {
+	case r.Advertise != "" && err != nil: // it has no port
+		host = r.Advertise
+	case r.Advertise != "" && coordinator:
+		return r.Advertise
+	case r.Advertise != "":
+		host = advertised
+	case ip != nil && ip.IsUnspecified():
+		host = cmp.Or(OwnAddress(), host)
+	}
+	return net.JoinHostPort(host, port)
+}
+
+// OwnAddress returns an address at which other machines may reach this machine, preferably IPv4. It
+// returns "" if the machine has only loopback addresses.
+func OwnAddress() string {
+	addrs, err := net.InterfaceAddrs()
+	if err != nil {
+		return ""
+	}
+	found := ""
+	for _, a := range addrs {
+		if n, ok := a.(*net.IPNet); ok && n.IP.IsGlobalUnicast() {
+			if n.IP.To4() != nil {
+				return n.IP.String()
+			}
+			found = cmp.Or(found, n.IP.String())
+		}
+	}
+	return found
+}

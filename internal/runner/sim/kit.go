@@ -1,0 +1,47 @@
+package sim
+
+import (
+	"context"
+	"os/exec"
+	"path/filepath"
+
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/sim"
+)
+
+// Kit has all that a computer without Go needs for the exact runs of a spec.
+type Kit struct {
+	// Guest is the path of the guest. For the other fields, see sim.Spec.
+	Guest    string
+	Programs map[string]string
+	Files    []sim.File
+}
+
+// Kit builds the kit for a spec. Its files stay until Close. Fast runs have no kit.
+func (s *Simulator) Kit(ctx context.Context, setup *runner.Setup, spec sim.Spec) (*Kit, error) {
+	if err := s.Prepare(ctx, setup, &spec); err != nil {
+		return nil, err
+	}
+	return &Kit{Guest: s.made.File, Programs: spec.Programs, Files: spec.Files}, nil
+}
+
+// Send returns the kit on another computer. send copies a file into a folder of its own there, and returns its path.
+func (k *Kit) Send(send func(file string) (string, error)) (_ *Kit, err error) {
+	there := &Kit{Programs: map[string]string{}, Files: k.Files}
+	if there.Guest, err = send(k.Guest); err != nil {
+		return nil, err
+	}
+	for name, file := range k.Programs {
+		if there.Programs[name], err = send(file); err != nil {
+			return nil, err
+		}
+	}
+	return there, nil
+}
+
+// Open completes a spec, and returns the pool that runs it. For itself, see runner.Setup.
+func (k *Kit) Open(spec *sim.Spec, itself func(args ...string) (*exec.Cmd, error)) *sim.Pool {
+	spec.Programs, spec.Files = k.Programs, k.Files
+	compiled := filepath.Join(filepath.Dir(k.Guest), "compiled")
+	return sim.NewPool(func() (*exec.Cmd, error) { return itself("coordinator", Worker, k.Guest, compiled) })
+}

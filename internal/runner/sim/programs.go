@@ -1,0 +1,170 @@
+package sim
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/lib/atomicfile"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/guest"
+	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// move gives the programs and files of a suite their paths on machines, such as /suite/1/server. The
+// paths on this computer must not affect the run.
+func move(spec *sim.Spec, of *suite.Suite) {
+	home, _ := filepath.Abs(of.Near()) // without a working folder, the suite could not be read
+	var folders []string
+	moved := map[string]string{}
+	for _, f := range of.Files() {
+		onMachine := func(file string) string { return file } // a name in PATH
+		switch whole, _ := filepath.Abs(f.Name); {
+		case f.Folder == "":
+		case f.Program && isInside(home, whole): // such as "program .", whose Folder depends on the working folder
+			levels := strings.Count(home[len(whole):], string(filepath.Separator))
+			onMachine = func(string) string { return fmt.Sprint("/bin/main", levels) }
+		default:
+			folder, _ := filepath.Abs(f.Folder)
+			if !slices.Contains(folders, folder) {
+				folders = append(folders, folder)
+			}
+			number := fmt.Sprint(slices.Index(folders, folder) + 1)
+			onMachine = func(file string) string {
+				whole, _ := filepath.Abs(file)
+				name, _ := filepath.Rel(folder, whole)
+				return path.Join("/suite", number, filepath.ToSlash(name))
+			}
+		}
+		moved[f.Name] = onMachine(f.Name)
+		for _, file := range f.Paths {
+			named := sim.Named{Path: onMachine(file), From: file, Near: home, Program: f.Program}
+			if f.Program {
+				named.From = unwrap(of, file)
+			}
+			spec.Named = append(spec.Named, named)
+		}
+	}
+	for _, c := range of.Copies {
+		top := c.Entries[0]
+		spec.Named = append(spec.Named, sim.Named{Path: path.Join(sim.DataFolder, top.Name), From: top.From, Peer: c.Peer})
+	}
+	spec.Program = of.Program.Move(moved)
+}
+
+// unwrap returns the folder of a node in Go if its suite names a script there, such as ./run, that
+// starts it. Otherwise it returns path. The script of a server or a client may add arguments, so the
+// folder cannot stand for it.
+func unwrap(of *suite.Suite, path string) string {
+	mayBeNode := of.Program.MayBeNode() && len(of.Programs()) == 1
+	if dir := filepath.Dir(path); mayBeNode && filepath.Ext(path) == "" && suite.IsSource(dir) {
+		if text, _ := os.ReadFile(path); bytes.HasPrefix(text, []byte("#!")) {
+			return dir
+		}
+	}
+	return path
+}
+
+// isInside reports whether a folder is another one, or below it.
+func isInside(folder, other string) bool {
+	return strings.HasPrefix(folder+string(filepath.Separator), other+string(filepath.Separator))
+}
+
+// Prepare builds the guest and the programs that the suite of a spec names, and reads its files.
+func (s *Simulator) Prepare(ctx context.Context, setup *runner.Setup, spec *sim.Spec) (err error) {
+	if err := s.Open(ctx, setup); err != nil {
+		return err
+	}
+	spec.Programs, spec.Files = map[string]string{}, nil
+	for _, f := range spec.Named {
+		if f.Program {
+			spec.Programs[f.Path], err = s.program(ctx, setup, f)
+		} else {
+			spec.Files, err = appendFiles(spec.Files, f)
+		}
+		if err != nil {
+			return &runner.UsageError{Err: err}
+		}
+	}
+	return nil
+}
+
+// Sum returns a checksum of the guest, and of the programs and files of a spec. Runs of the spec are the same on
+// all computers with this sum. For fast runs, this program stands for the guest.
+func (s *Simulator) Sum(ctx context.Context, setup *runner.Setup, spec sim.Spec) (string, error) {
+	if err := s.Prepare(ctx, setup, &spec); err != nil {
+		return "", err
+	}
+	own, err := os.Executable()
+	if s.made != nil {
+		own, err = s.made.File, nil
+	}
+	if err != nil {
+		return "", err
+	}
+	programs, sums := []string{own}, ""
+	for _, name := range slices.Sorted(maps.Keys(spec.Programs)) {
+		programs = append(programs, spec.Programs[name])
+	}
+	for _, file := range programs {
+		data, err := os.ReadFile(file)
+		if err != nil {
+			return "", err
+		}
+		sums += gobuild.Sum(data)
+	}
+	for _, f := range spec.Files {
+		const umask = 0o077 // these bits differ between checkouts
+		sums += fmt.Sprintln(f.Peer, f.Path, f.Mode&^umask, gobuild.Sum(f.Data))
+	}
+	return gobuild.Sum([]byte(sums)), nil
+}
+
+// appendFiles reads a file, or a folder with all that it has.
+func appendFiles(files []sim.File, f sim.Named) ([]sim.File, error) {
+	entries, err := suite.List(f.From, f.Path)
+	for i := 0; i < len(entries) && err == nil; i++ {
+		file := sim.File{Peer: f.Peer, Path: entries[i].Name, Mode: entries[i].Mode}
+		if !file.Mode.IsDir() {
+			file.Data, err = os.ReadFile(entries[i].From)
+		}
+		files = append(files, file)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", f.From, atomicfile.Reason(err))
+	}
+	return files, nil
+}
+
+// program returns the file with a program of a suite, built for machines.
+func (s *Simulator) program(ctx context.Context, setup *runner.Setup, f sim.Named) (string, error) {
+	s.opening.Lock()
+	defer s.opening.Unlock()
+	if s.programs[f.From] != "" {
+		return s.programs[f.From], nil
+	}
+	b, err := newBuilder(setup)
+	if err != nil {
+		return "", err
+	}
+	g, err := guest.Program(ctx, b, f.From, f.Near)
+	if err != nil {
+		return "", err
+	}
+	s.programs[f.From] = g.File
+	s.hold(setup, g)
+	return g.File, nil
+}
+
+func newBuilder(setup *runner.Setup) (gobuild.Builder, error) {
+	cache, err := gobuild.CacheFolder()
+	return gobuild.Builder{Cache: cache, Say: setup.Say}, err
+}

@@ -1,0 +1,86 @@
+package sim
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// project returns a folder with the folder app, which has a program in Go, a script and a file.
+func project(t *testing.T) string {
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, "app"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for name, text := range map[string]string{"main.go": "package main", "run": "#!/bin/sh", "a.conf": ""} {
+		if err := os.WriteFile(filepath.Join(dir, "app", name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+// moved returns the spec of a suite with a header.
+func moved(t *testing.T, file, header string) *sim.Spec {
+	t.Helper()
+	options := suite.Options{Table: &command.Table{}, Runners: []suite.Runner{About(false)}, Runner: sim.RunnerName}
+	of, err := suite.Parse(file, []byte(header+"\npeers alice\nlab sleep 1s\n"), options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	spec := &sim.Spec{}
+	move(spec, of)
+	return spec
+}
+
+func TestWorkingFolderDoesNotMatter(t *testing.T) {
+	dir := project(t)
+	for from, file := range map[string]string{".": "app/a.lab", "app": "a.lab"} {
+		t.Chdir(filepath.Join(dir, from))
+		got := moved(t, filepath.FromSlash(file), "program . a.conf -c=./a.conf").Program.Start.String()
+		if want := "/bin/main0 a.conf -c=/suite/1/a.conf"; got != want {
+			t.Errorf("%s: got %q, want %q", file, got, want)
+		}
+	}
+}
+
+func TestScriptStandsOnlyForNodes(t *testing.T) {
+	file := filepath.Join(project(t), "app", "a.lab")
+	for header, want := range map[string]string{"program ./run": "app", "program ./run\nready GET http://localhost/": "run"} {
+		if got := filepath.Base(moved(t, file, header).Named[0].From); got != want {
+			t.Errorf("%q: got %s, want %s", header, got, want)
+		}
+	}
+}
+
+func TestSumOfFiles(t *testing.T) {
+	file := filepath.Join(project(t), "app", "run")
+	sum := func(peer string, mode os.FileMode) string {
+		s := &Simulator{fast: true}
+		defer s.Close()
+		if err := os.Chmod(file, mode); err != nil {
+			t.Fatal(err)
+		}
+		spec := sim.Spec{Named: []sim.Named{{Path: "/data/run", From: file, Peer: peer}}}
+		sum, err := s.Sum(t.Context(), &runner.Setup{Say: t.Logf}, spec)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return sum
+	}
+	first := sum("alice", 0o644)
+	if sum("alice", 0o664) != first {
+		t.Error("the umask changes the sum")
+	}
+	if sum("alice", 0o444) == first {
+		t.Error("a read-only file has the same sum")
+	}
+	if sum("bob", 0o644) == first {
+		t.Error("a file of another peer has the same sum")
+	}
+}

@@ -1,0 +1,43 @@
+package sim
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/sim/goabi"
+	"peerlab.example/peerlab/internal/sim/guest"
+)
+
+func TestWarnsOnceOfUnknownGo(t *testing.T) {
+	t.Parallel()
+	var s Simulator
+	var said []string
+	setup := &runner.Setup{Say: func(format string, args ...any) { said = append(said, fmt.Sprintf(format, args...)) }}
+	for _, release := range []string{goabi.Releases[0], "go1.99.0", "go1.99.0"} {
+		section := fmt.Sprintf("\x09producers\x01\x08language\x01\x02Go%c%s", len(release), release)
+		module := fmt.Appendf(nil, "\x00asm\x01\x00\x00\x00\x00%c%s", len(section), section)
+		file := filepath.Join(t.TempDir(), "guest.wasm")
+		if err := os.WriteFile(file, module, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		s.hold(setup, &guest.Guest{File: file})
+	}
+	if len(said) != 1 || !strings.Contains(said[0], "go1.99.0") {
+		t.Errorf("got %q, want one warning about go1.99.0", said)
+	}
+}
+
+func TestIncompleteRunFails(t *testing.T) {
+	t.Parallel()
+	book := record.New(record.Run{})
+	endRecord(book, errors.New("too little address space"), false)
+	if run := book.Run(); !run.Over || len(run.Problems) != 1 {
+		t.Errorf("got over %t and the problems %v, want a run that is over with one problem", run.Over, run.Problems)
+	}
+}

@@ -1,0 +1,112 @@
+package supervised
+
+import (
+	"context"
+	"errors"
+	"net"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/system/supervisor"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// answerWithin is how long a supervisor may take to answer, before it counts as lost.
+const answerWithin = time.Minute
+
+var errLost = errors.New("its supervisor is lost")
+
+// reason returns the error of a call in plain words.
+func reason(err error) error {
+	switch s := status.Convert(err); s.Code() {
+	case codes.OK:
+		return nil
+	case codes.Unavailable:
+		return errLost
+	default:
+		return errors.New(command.Clean(s.Message()))
+	}
+}
+
+// Connect implements SupervisorService.
+func (all *machines) Connect(stream supervisorv1.SupervisorService_ConnectServer) error {
+	first, err := stream.Recv()
+	if err != nil {
+		return err
+	}
+	name := first.GetHello().GetName()
+	m := all.byName[name]
+	if m == nil {
+		return status.Errorf(codes.NotFound, "there is no peer %q; the suite has %s",
+			record.Shorten(command.Clean(name)), record.JoinFirst(all.job.Suite.Peers, 10, ", "))
+	}
+	near, far := net.Pipe()
+	conn, err := clientOf(far)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }()
+	if err := m.attach(first.GetHello(), conn, near); err != nil {
+		return err
+	}
+	defer m.leave()
+	defer context.AfterFunc(all.run, m.disconnect)()
+	_ = stream.Send(&supervisorv1.ConnectResponse{}) // accepts it; if this fails, Relay ends at once
+	conn.Connect()
+	supervisor.Relay(near, func(b []byte) error { return stream.Send(&supervisorv1.ConnectResponse{Data: b}) }, stream.Recv)
+	return nil
+}
+
+// clientOf returns a client for the other end of a connection, which is as secure as the stream that
+// carries it.
+func clientOf(conn net.Conn) (*grpc.ClientConn, error) {
+	return grpc.NewClient("passthrough:///supervisor",
+		grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithContextDialer(func(context.Context, string) (net.Conn, error) { return conn, nil }),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: answerWithin}),
+		grpc.WithIdleTimeout(0), // there is no second connection
+	)
+}
+
+// attach gives a machine its supervisor.
+func (m *machine) attach(hello *supervisorv1.Hello, conn *grpc.ClientConn, pipe net.Conn) error {
+	m.all.mu.Lock()
+	defer m.all.mu.Unlock()
+	switch {
+	case m.all.run.Err() != nil:
+		return status.Error(codes.Unavailable, "the run is over")
+	case m.pipe != nil:
+		return status.Errorf(codes.AlreadyExists, "peer %q already has a supervisor", m.name)
+	}
+	m.hello, m.client, m.pipe = hello, supervisorv1.NewMachineServiceClient(conn), pipe
+	select {
+	case m.all.arrived <- struct{}{}:
+	default:
+	}
+	return nil
+}
+
+// leave makes room for another supervisor, unless the run has begun.
+func (m *machine) leave() {
+	m.all.mu.Lock()
+	defer m.all.mu.Unlock()
+	if !m.all.begun {
+		m.hello, m.client, m.pipe = nil, nil, nil
+	}
+}
+
+// disconnect ends the stream of the supervisor, which then ends too.
+func (m *machine) disconnect() {
+	m.all.mu.Lock()
+	defer m.all.mu.Unlock()
+	if m.pipe != nil {
+		_ = m.pipe.Close() // never fails
+	}
+}

@@ -1,0 +1,94 @@
+package supervised
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Anywhere lists the abilities of all machines with a supervisor.
+var Anywhere = []suite.Ability{
+	suite.CanService, suite.CanNode, suite.CanServer, suite.CanOwnPorts,
+	suite.CanKill, suite.CanRestart, suite.CanAdd, suite.CanFreeze,
+	suite.CanBootstrap, suite.CanExecute, suite.CanCommand, suite.CanEnv, suite.CanFiles,
+}
+
+// Can lists the abilities of pods and containers, whose network a supervisor may change.
+var Can = slices.Concat(Anywhere, suite.NetworkFaults, []suite.Ability{suite.CanUpgrade, suite.CanImage})
+
+// Containers has what the runners of pods and of containers share.
+type Containers struct {
+	*runner.Remote
+	Image string
+}
+
+// Flags registers the flags.
+func (c *Containers) Flags(f *pflag.FlagSet) {
+	c.Remote.Flags(f)
+	f.StringVar(&c.Image, "image", "", "container image of the peers, unless the suite names one")
+}
+
+// Find returns an error if a program is missing that does not come from the image.
+func (*Containers) Find(of *suite.Suite, path string) error {
+	if !isSent(of, path) {
+		return nil
+	}
+	return runner.Find(of, path)
+}
+
+// Protect gives a run its own CA, and a token unless the user has set one. With --insecure, it does
+// nothing. hosts are the names and addresses at which peers reach the coordinator's machine.
+func Protect(s *runner.Setup, hosts ...string) (err error) {
+	secrets := &s.Secrets
+	switch {
+	case secrets.CertFile != "" || secrets.CAFile != "" || secrets.CAKeyFile != "":
+		return &runner.UsageError{Err: errors.New("--tls-… does not work with pods and containers, " +
+			"because each run makes its own certificates for them; leave it out, or turn TLS off with --insecure")}
+	case secrets.Insecure:
+		return nil
+	case secrets.TokenFile == "":
+		secrets.Token = rand.Text()
+	}
+	secrets.Hosts = hosts
+	if secrets.CA, secrets.CAKey, err = daemon.NewCA(); err != nil {
+		return fmt.Errorf("make certificates for the run: %w", err)
+	}
+	return nil
+}
+
+// attachWithin is how long a supervisor waits until the network of its container works.
+const attachWithin = time.Minute
+
+// Launch returns the secrets of a run, as files for a folder in each container, and the flags of
+// "peerlab peer" that make it the supervisor there. Each also needs its name, addresses and --data.
+func Launch(j *runner.Job, p lab.Plan, folder string) (files map[string][]byte, args []string) {
+	files, secrets := secretFiles(j.Setup, folder)
+	return files, append(p.SharedArgs(secrets, attachWithin), "--supervise")
+}
+
+// secretFiles returns the secrets of a run as files, and their paths in a folder.
+func secretFiles(s *runner.Setup, folder string) (files map[string][]byte, paths daemon.SecurityConfig) {
+	files = map[string][]byte{}
+	add := func(file string, content []byte) string {
+		if len(content) == 0 {
+			return ""
+		}
+		files[file] = content
+		return folder + "/" + file
+	}
+	return files, daemon.SecurityConfig{
+		TokenFile: add("token", []byte(s.Security.Token())),
+		CAFile:    add("ca.crt", s.Secrets.CA),
+		CAKeyFile: add("ca.key", s.Secrets.CAKey),
+		Insecure:  len(s.Secrets.CA) == 0,
+	}
+}

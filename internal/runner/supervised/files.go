@@ -1,0 +1,190 @@
+package supervised
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"peerlab.example/peerlab/internal/lib/atomicfile"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// isSent reports whether machines get a program from the coordinator. They have their own for names in
+// PATH and for paths that the suite spells as absolute, except those of Go source.
+func isSent(of *suite.Suite, program string) bool {
+	return runner.IsSource(of, program) || runner.IsNear(of, program)
+}
+
+// files sends the programs and files of a suite to machines. It is safe for concurrent use.
+type files struct {
+	list []file
+
+	mu       sync.Mutex
+	contents map[[2]string]content // guarded by mu; by path, and for Go source by system
+}
+
+// file is a program, another file or a folder of a suite.
+type file struct {
+	path, name      string // on this computer, and relative to the supervisor's folder for files
+	program, source bool
+}
+
+type content struct {
+	data []byte
+	err  error
+}
+
+// newFiles gives the files of each folder a folder of their own on machines.
+func newFiles(of *suite.Suite) *files {
+	all := &files{contents: map[[2]string]content{}}
+	var folders []string
+	for _, f := range of.Files() {
+		for _, local := range f.Paths {
+			listed := slices.ContainsFunc(all.list, func(o file) bool { return o.path == local })
+			if listed || f.Program && !isSent(of, local) {
+				continue
+			}
+			whole, _ := filepath.Abs(local) // without a working folder, the suite could not be read
+			if !slices.Contains(folders, filepath.Dir(whole)) {
+				folders = append(folders, filepath.Dir(whole))
+			}
+			name := path.Join(fmt.Sprint(slices.Index(folders, filepath.Dir(whole))+1), filepath.Base(whole))
+			all.list = append(all.list, file{local, name, f.Program, f.Program && runner.IsSource(of, local)})
+		}
+	}
+	return all
+}
+
+// send sends all files to a machine, unless its supervisor takes none.
+func (all *files) send(ctx context.Context, m *machine) error {
+	if m.hello.GetRestricted() {
+		return nil
+	}
+	m.paths = map[string]string{}
+	sent := map[string]bool{} // a suite can name a file in two ways
+	for _, f := range all.list {
+		if f.source && m.hello.GetOs() == "windows" {
+			f.name += ".exe"
+		}
+		if m.paths[f.path] = m.hello.GetFiles() + "/" + f.name; sent[f.name] {
+			continue
+		}
+		sent[f.name] = true
+		entries, err := f.entries()
+		for i := 0; i < len(entries) && err == nil; i++ {
+			err = all.put(ctx, m, entries[i], f.source, false)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return all.sendCopies(ctx, m)
+}
+
+// entries returns the file itself, and all that a folder has. A program gets the supervisor's default mode.
+func (f file) entries() ([]suite.Entry, error) {
+	if f.program {
+		return []suite.Entry{{Name: f.name, From: f.path}}, nil
+	}
+	entries, err := suite.List(f.path, f.name)
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", f.path, err)
+	}
+	return entries, nil
+}
+
+// sendCopies fills the empty folder of a peer, unless its supervisor takes no copies.
+func (all *files) sendCopies(ctx context.Context, m *machine) error {
+	if !m.hello.GetTakesCopies() {
+		return nil
+	}
+	for _, e := range m.all.job.Suite.CopiesOf(m.name) {
+		if err := all.put(ctx, m, e, false, true); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// noteMissingCopies tells the user if the supervisor does not take the copies of its peer.
+func (m *machine) noteMissingCopies() {
+	copies := m.all.job.Suite.CopiesOf(m.name)
+	if len(copies) == 0 || m.hello.GetTakesCopies() {
+		return
+	}
+	why := "is an older peerlab; update it, or write ./" + copies[0].Name
+	if m.hello.GetRestricted() {
+		why = "lacks --allow-all"
+	}
+	note := fmt.Sprintf("%s gets no copy of %s, because its supervisor %s", m.name, copies[0].Name, why)
+	m.all.job.Book.Write(record.Change{Note: note})
+}
+
+// put sends one file, or makes a folder. source is set for Go source, and forPeer for the peer's folder.
+func (all *files) put(ctx context.Context, m *machine, e suite.Entry, source, forPeer bool) (err error) {
+	const most = 1 << 20 // below gRPC's limit for a message
+	var data []byte
+	if !e.Mode.IsDir() {
+		if data, err = all.read(ctx, file{path: e.From, source: source}, m); err != nil {
+			return err
+		}
+	} else if !m.hello.GetTakesCopies() { // it would make a file; the files inside make the folder
+		return nil
+	}
+	for at := 0; at == 0 || at < len(data); at += most {
+		request := &supervisorv1.PutFileRequest{
+			Name: e.Name, Data: data[at:min(at+most, len(data))], Folder: e.Mode.IsDir(), ForPeer: forPeer,
+		}
+		if at+most >= len(data) { // only now, because the mode may forbid writing
+			request.Mode = uint32(e.Mode.Perm())
+		}
+		if _, err := m.client.PutFile(ctx, request); err != nil {
+			return fmt.Errorf("send %s: %w", e.From, reason(err))
+		}
+	}
+	return nil
+}
+
+// read returns the content of a file for a machine. Go source is built once for each system.
+func (all *files) read(ctx context.Context, f file, m *machine) ([]byte, error) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	key := [2]string{f.path}
+	if f.source {
+		key[1] = m.hello.GetOs() + "/" + m.hello.GetArch()
+	}
+	c, ok := all.contents[key]
+	switch {
+	case ok:
+	case f.source:
+		c.data, c.err = m.build(ctx, f.path)
+	default:
+		if c.data, c.err = os.ReadFile(f.path); c.err != nil {
+			c.err = fmt.Errorf("read %s: %w", f.path, atomicfile.Reason(c.err))
+		}
+	}
+	all.contents[key] = c
+	return c.data, c.err
+}
+
+// build returns a program that needs nothing from the image of a machine.
+func (m *machine) build(ctx context.Context, source string) ([]byte, error) {
+	dir, err := os.MkdirTemp("", "peerlab-build-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	out := filepath.Join(dir, "program")
+	if err := m.all.job.Build(ctx, source, gobuild.Target{OS: m.hello.GetOs(), Arch: m.hello.GetArch()}, out); err != nil {
+		return nil, err
+	}
+	return os.ReadFile(out)
+}

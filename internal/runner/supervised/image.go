@@ -1,0 +1,42 @@
+package supervised
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// WithoutImage returns the peers for which the suite has no line "image". Flags name theirs.
+func WithoutImage(of *suite.Suite) []string {
+	return slices.DeleteFunc(slices.Clone(of.Peers), func(peer string) bool { return of.Program.Of(peer).HasImage() })
+}
+
+// NoteUnusedFlag tells the user if a flag names an image that no peer runs.
+func NoteUnusedFlag(j *runner.Job, flag, image string) {
+	runs := func(peer string) bool { return j.Suite.Program.Of(peer).Image == image }
+	if image != "" && len(WithoutImage(j.Suite)) == 0 && !slices.ContainsFunc(j.Suite.Peers, runs) {
+		j.Book.Write(record.Change{Note: fmt.Sprintf("%s %s has no effect, because the suite names the image of each peer", flag, image)})
+	}
+}
+
+// MayNeedImageLine reports whether a suite may have been meant for the program in the image of a flag. A suite
+// for peerlab's own program hints at that with a line "ready" or "command".
+func MayNeedImageLine(of *suite.Suite) bool {
+	return len(WithoutImage(of)) > 0 && (!of.NeedsInit() || of.Program.HasActions())
+}
+
+// ImageHint returns the advice for a failed run in which a flag has ignored some settings of an image.
+func ImageHint(flag, settings, image string) string {
+	return fmt.Sprintf("help: %s does not use the %s of the image; if the program needs that, add this line to the suite: image %s",
+		flag, settings, image)
+}
+
+// HasFailed reports whether peers of a job have run, and the run has failed without an interruption.
+func HasFailed(ctx context.Context, j *runner.Job) bool {
+	run := j.Book.Run()
+	return ctx.Err() == nil && len(run.Lives) > 0 && !run.OK()
+}

@@ -1,0 +1,99 @@
+package supervised
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/system/supervisor"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// machine is a supervisor at the other end of a stream.
+type machine struct {
+	crew.Bare
+	all  *machines
+	name string
+
+	// These fields are nil without a supervisor. all.mu guards them, and they stay once the run has begun.
+	hello  *supervisorv1.Hello
+	client supervisorv1.MachineServiceClient
+	pipe   net.Conn
+
+	// prepare sets these fields.
+	prepared *supervisorv1.SetPeersResponse
+	paths    map[string]string // on the machine, by the path in the suite
+}
+
+func (m *machine) Addresses() crew.Addresses {
+	m.all.mu.Lock()
+	defer m.all.mu.Unlock()
+	if m.pipe == nil {
+		return crew.Addresses{}
+	}
+	h, s := m.hello, m.hello.GetSecrets()
+	return crew.Addresses{
+		Host: h.GetHost(), Port: int(h.GetPort()), Listen: h.GetListen(), Gossip: h.GetGossip(), Folder: h.GetFolder(),
+		Secrets: &daemon.SecurityConfig{
+			TokenFile: s.GetToken(), CertFile: s.GetCert(), KeyFile: s.GetKey(), CAFile: s.GetCa(), CAKeyFile: s.GetCaKey(),
+			Insecure: s.GetInsecure(),
+		},
+	}
+}
+
+func (m *machine) Wipe() error {
+	ctx, stop := context.WithTimeout(m.all.run, answerWithin)
+	defer stop()
+	answer, err := m.client.Wipe(ctx, &supervisorv1.WipeRequest{})
+	if err != nil {
+		return reason(err)
+	}
+	if m.all.images != nil && !answer.GetWhole() { // only the runners of containers have images
+		const why = "keeps its files outside of $DIR, because the supervisor is an older peerlab, or not the first process of its container"
+		if m.image() != nil || m.all.kernel && m.hello.GetHostname() == "" {
+			return fmt.Errorf("%s %s", m.name, why)
+		}
+		m.all.job.Book.Write(record.Change{Note: m.name + " " + why})
+	}
+	return m.all.files.sendCopies(m.all.run, m)
+}
+
+func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	open, end := context.WithCancel(m.all.run)
+	defer context.AfterFunc(ctx, end)() // ctx limits only the attempt
+	stream, err := m.client.Dial(open)
+	if err == nil {
+		_ = stream.Send(&supervisorv1.DialRequest{Address: addr}) // Recv returns the reason of a failure
+		_, err = stream.Recv()
+	}
+	if err != nil {
+		end()
+		return nil, dialError(addr, err)
+	}
+	near, far := net.Pipe()
+	go func() { // until the run ends; package http may still dial while Close waits
+		defer end()
+		supervisor.Relay(far, func(b []byte) error { return stream.Send(&supervisorv1.DialRequest{Data: b}) }, stream.Recv)
+	}()
+	context.AfterFunc(open, func() { _ = far.Close() })
+	return near, nil
+}
+
+// dialError words a failure as package net does.
+func dialError(addr string, err error) error {
+	if status.Code(err) == codes.PermissionDenied {
+		return fmt.Errorf("%w: %w", crew.ErrNotRun, reason(err))
+	}
+	failed := &net.OpError{Op: "dial", Net: "tcp", Err: reason(err)}
+	if to, err := netip.ParseAddrPort(addr); err == nil {
+		failed.Addr = net.TCPAddrFromAddrPort(to)
+	}
+	return failed
+}

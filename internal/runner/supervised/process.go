@@ -1,0 +1,171 @@
+package supervised
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"os"
+	"strings"
+	"sync"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+var (
+	roles = map[crew.Role]supervisorv1.Role{
+		crew.Foreground: supervisorv1.Role_ROLE_FOREGROUND,
+		crew.Daemon:     supervisorv1.Role_ROLE_DAEMON,
+		crew.Client:     supervisorv1.Role_ROLE_CLIENT,
+	}
+	signals = map[crew.Signal]supervisorv1.Signal{
+		crew.Terminate: supervisorv1.Signal_SIGNAL_TERMINATE,
+		crew.Kill:      supervisorv1.Signal_SIGNAL_KILL,
+		crew.Freeze:    supervisorv1.Signal_SIGNAL_FREEZE,
+		crew.Thaw:      supervisorv1.Signal_SIGNAL_THAW,
+	}
+)
+
+// Exec starts a process, which ends with the run at the latest.
+func (m *machine) Exec(ctx context.Context, c crew.Command) (_ crew.Process, err error) {
+	log, err := m.all.job.Output(m.name, c)
+	if err != nil {
+		return nil, err
+	}
+	running, end := context.WithCancel(m.all.run)
+	defer func() {
+		if err != nil {
+			end()
+			log.Close()
+		}
+	}()
+	defer context.AfterFunc(ctx, end)() // ctx limits only the start
+	stream, err := m.client.Exec(running)
+	if err != nil {
+		return nil, reason(err)
+	}
+	stdin := &input{stream: stream}
+	stdin.mu.Lock() // input must follow the start
+	if c.Connect != nil {
+		c.Stdout = c.Connect(stdin)
+	}
+	_ = stream.Send(&supervisorv1.ExecRequest{Start: &supervisorv1.Start{ // Recv returns the reason of a failure
+		File: m.moved(c.File), Args: command.Each(c.Args, m.moved), Env: command.Each(c.Env, m.moved), Role: roles[c.Role],
+		Input: c.Connect != nil, Output: c.Stdout != nil,
+	}})
+	stdin.mu.Unlock()
+	first, err := stream.Recv()
+	if err != nil {
+		return nil, reason(err)
+	}
+	p := &process{Output: log, machine: m, id: first.GetId(), done: make(chan struct{})}
+	m.all.streams.Go(func() {
+		p.status = follow(stream, c.Stdout, io.MultiWriter(log, cmp.Or(c.Stderr, io.Discard)))
+		end()
+		log.Close()
+		close(p.done)
+	})
+	return p, nil
+}
+
+// moved returns a word with the path on the machine, if the word or its part after "=" is a file of the suite.
+func (m *machine) moved(word string) string {
+	if name, path, _ := strings.Cut(word, "="); m.paths[path] != "" {
+		return name + "=" + m.paths[path]
+	}
+	return cmp.Or(m.paths[word], word)
+}
+
+// follow passes on the output of a process, and returns its status.
+func follow(stream supervisorv1.MachineService_ExecClient, stdout, log io.Writer) string {
+	for {
+		r, err := stream.Recv()
+		if err != nil {
+			return errLost.Error()
+		}
+		switch what := r.GetWhat().(type) {
+		case *supervisorv1.ExecResponse_Status:
+			return command.Clean(what.Status)
+		case *supervisorv1.ExecResponse_Log:
+			_, _ = log.Write(what.Log) // the process goes on without a reader
+		case *supervisorv1.ExecResponse_Output:
+			_, _ = cmp.Or(stdout, io.Discard).Write(what.Output)
+		}
+	}
+}
+
+// input is the standard input of a process.
+type input struct {
+	mu     sync.Mutex // held while a request is sent
+	stream supervisorv1.MachineService_ExecClient
+}
+
+func (in *input) Write(b []byte) (int, error) {
+	const most = 1 << 20 // below gRPC's limit for a message
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for at := 0; at < len(b); at += most {
+		if err := in.stream.Send(&supervisorv1.ExecRequest{Input: b[at:min(at+most, len(b))]}); err != nil {
+			return at, io.ErrClosedPipe
+		}
+	}
+	return len(b), nil
+}
+
+// Close does nothing while a write waits for the process. That write fails when the process ends.
+func (in *input) Close() error {
+	if !in.mu.TryLock() {
+		return nil
+	}
+	defer in.mu.Unlock()
+	return in.stream.CloseSend()
+}
+
+// process is a process on a machine, with the end of its output.
+type process struct {
+	*runner.Output
+	machine *machine
+	id      uint64
+	done    chan struct{}
+	status  string // valid when done is closed
+}
+
+func (p *process) Done() <-chan struct{} { return p.done }
+func (p *process) Status() string        { return p.status }
+
+// Signal gives up a supervisor that does not answer, so that nobody waits for its processes.
+func (p *process) Signal(s crew.Signal) error {
+	ctx, stop := context.WithTimeout(p.machine.all.run, answerWithin)
+	defer stop()
+	_, err := p.machine.client.Signal(ctx, &supervisorv1.SignalRequest{Id: p.id, Signal: signals[s]})
+	switch {
+	case status.Code(err) == codes.NotFound:
+		if s == crew.Kill { // the crew freezes and thaws with a lock that the last output needs
+			<-p.done // its status is on the way
+		}
+		return os.ErrProcessDone
+	case ctx.Err() != nil:
+		p.machine.disconnect()
+		return errLost
+	}
+	return reason(err)
+}
+
+// Tail adds the state of the place after the loss of its supervisor.
+func (p *process) Tail(n int) []string {
+	select {
+	case <-p.done:
+		if p.status == errLost.Error() {
+			if state := p.machine.all.places.Describe(p.machine.name); len(state) > 0 {
+				return append(state[:1:1], p.Output.Tail(n)...)
+			}
+		}
+	default:
+	}
+	return p.Output.Tail(n)
+}

@@ -1,0 +1,177 @@
+// Package supervised supplies machines that are supervisors at the other end of a stream: in pods, in
+// containers, or on the computers of people. A runner only makes the places for them.
+//
+//	err := supervised.Run(ctx, job, lab.Lab{Runner: "docker"}, containers, time.Minute)
+package supervised
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// Places makes the pods or containers of a run.
+type Places interface {
+	// Open makes a place with a supervisor for each of Suite.Peers. It need not wait for them. Until Close,
+	// it calls ended when a place has ended, or will never begin.
+	Open(ctx context.Context, p lab.Plan, ended func(name, why string)) error
+	// Describe returns the state and the last lines of a place whose supervisor is missing or lost.
+	Describe(name string) []string
+	// Close is called after the run, unless Open has failed. The supervisors have been told to end.
+	Close(ctx context.Context, failed bool) error
+}
+
+// Run runs a suite. l has the addresses of the run. within limits the wait for the supervisors.
+func Run(ctx context.Context, j *runner.Job, l lab.Lab, places Places, within time.Duration) error {
+	all := newMachines(j, places, within)
+	defer all.end()
+	all.images = l.Images
+	l.Machines, l.Await, l.Lacks = all, all.await, all.lacks
+	l.Register = func(s grpc.ServiceRegistrar) { supervisorv1.RegisterSupervisorServiceServer(s, all) }
+	if j.Suite.Program.IsServer() && j.Suite.Can(suite.CanPartition) {
+		l.Faults, all.kernel = all, true
+	}
+	return l.Run(ctx, j)
+}
+
+// machines implements lab.Machines, crew.Faults and SupervisorService.
+type machines struct {
+	supervisorv1.UnimplementedSupervisorServiceServer
+	job    *runner.Job
+	places Places
+	within time.Duration
+	images map[string]lab.Image
+	kernel bool // whether the kernels of the machines make the faults
+	files  *files
+	byName map[string]*machine
+	failed chan ending // the first place that has ended
+
+	arrived chan struct{} // signals that a supervisor has attached
+	mu      sync.Mutex
+	begun   bool // guarded by mu; set once all supervisors are there at the same time
+
+	run       context.Context // ends with Close
+	end       context.CancelFunc
+	streams   sync.WaitGroup
+	bootstrap string // set by Open
+}
+
+func newMachines(j *runner.Job, places Places, within time.Duration) *machines {
+	all := &machines{
+		job: j, places: places, within: within, files: newFiles(j.Suite), byName: map[string]*machine{},
+		failed: make(chan ending, 1), arrived: make(chan struct{}, 1),
+	}
+	for _, name := range j.Suite.Peers {
+		all.byName[name] = &machine{all: all, name: name}
+	}
+	all.run, all.end = context.WithCancel(context.Background())
+	return all
+}
+
+// ending says why the place of a peer has ended.
+type ending struct{ name, why string }
+
+func (all *machines) Machine(name string) crew.Machine { return all.byName[name] }
+
+func (all *machines) Open(ctx context.Context, p lab.Plan) error {
+	all.bootstrap = p.Bootstrap
+	return all.places.Open(ctx, p, all.ended)
+}
+
+// ended notes the end of a place.
+func (all *machines) ended(name, why string) {
+	select {
+	case all.failed <- ending{name, why}:
+	default:
+	}
+	all.byName[name].disconnect()
+}
+
+func (all *machines) Close(ctx context.Context, failed bool) error {
+	all.end()
+	all.streams.Wait()
+	return all.places.Close(ctx, failed)
+}
+
+// await waits for all supervisors, and prepares their machines.
+func (all *machines) await(ctx context.Context) error {
+	late := time.NewTimer(all.within)
+	defer late.Stop()
+	for len(all.begin()) > 0 {
+		select {
+		case <-all.arrived:
+		case e := <-all.failed:
+			return &crew.Failure{Msg: e.name + " ended before it attached: " + e.why, Details: all.describe(e.name)}
+		case <-late.C:
+			if missing := all.begin(); len(missing) > 0 {
+				msg := fmt.Sprintf("not attached within %s: %s", command.Duration(all.within), strings.Join(missing, ", "))
+				return &crew.Failure{Msg: msg, Details: all.describe(missing...)}
+			}
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return all.prepare(ctx)
+}
+
+// begin begins the run if all supervisors are there. Otherwise, it returns the peers that have none.
+func (all *machines) begin() (missing []string) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	attached := func(name string) bool { return all.byName[name].pipe != nil }
+	missing = slices.DeleteFunc(slices.Clone(all.job.Suite.Peers), attached)
+	all.begun = len(missing) == 0
+	return missing
+}
+
+// describe returns the state of the first few of some places.
+func (all *machines) describe(names ...string) (lines []string) {
+	const most = 5
+	for _, name := range names[:min(len(names), most)] {
+		for _, line := range all.places.Describe(name) {
+			lines = append(lines, name+" | "+command.Clean(line))
+		}
+	}
+	return lines
+}
+
+// each calls do for all machines at the same time, and returns the first error.
+func (all *machines) each(do func(*machine) error) error {
+	var first error
+	var once sync.Once
+	_ = crew.Each(all.job.Suite.Peers, func(name string) error {
+		if err := do(all.byName[name]); err != nil {
+			once.Do(func() { first = fmt.Errorf("%s: %w", name, err) })
+		}
+		return nil
+	})
+	return first
+}
+
+// Set replaces the faults in the kernels of all machines.
+func (all *machines) Set(ctx context.Context, rules []network.Rule) error {
+	if all.run.Err() != nil {
+		return fmt.Errorf("the run is over: %w", net.ErrClosed)
+	}
+	ctx, stop := context.WithTimeout(ctx, answerWithin)
+	defer stop()
+	request := &supervisorv1.SetFaultsRequest{Rules: command.Each(rules, network.Rule.String)}
+	return all.each(func(m *machine) error {
+		_, err := m.client.SetFaults(ctx, request)
+		return reason(err)
+	})
+}

@@ -1,0 +1,80 @@
+package supervised
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"path"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// itself is the path of the supervisor's own program.
+const itself = "/proc/self/exe"
+
+// Worker is the supervisor of a container on Linux, while it does a part of a job.
+type Worker struct {
+	machine machine
+	files   *files
+	sent    int // the number of files
+}
+
+// Send copies a file into a new folder on the worker, and returns its path there.
+func (w *Worker) Send(ctx context.Context, file string) (string, error) {
+	w.sent++
+	name := path.Join(strconv.Itoa(w.sent), filepath.Base(file))
+	err := w.files.put(ctx, &w.machine, suite.Entry{Name: name, From: file}, false, false)
+	return path.Join(w.machine.hello.GetFiles(), name), err
+}
+
+// RunItself runs the peerlab of the worker with some input, until read returns. read receives its output, and
+// must know where that ends. If the process ends earlier, read gets an error, never io.EOF.
+func (w *Worker) RunItself(ctx context.Context, args []string, in []byte, read func(io.Reader) error) error {
+	var following sync.WaitGroup
+	defer following.Wait()
+	ctx, kill := context.WithCancel(ctx)
+	defer kill()
+	stream, err := w.machine.client.Exec(ctx)
+	if err != nil {
+		return reason(err)
+	}
+	_ = stream.Send(&supervisorv1.ExecRequest{Start: &supervisorv1.Start{ // Recv returns the reason of a failure
+		File: itself, Args: args, Role: supervisorv1.Role_ROLE_CLIENT, Input: true, Output: true,
+	}})
+	if _, err := stream.Recv(); err != nil {
+		return reason(err)
+	}
+	_, _ = (&input{stream: stream}).Write(in) // fails only if the process or the worker has ended
+	out, sink := io.Pipe()
+	defer func() { _ = out.Close() }()
+	following.Go(func() {
+		var log strings.Builder
+		status := follow(stream, sink, &log)
+		sink.CloseWithError(endError(status, log.String()))
+	})
+	return read(out)
+}
+
+// endError returns the error for a process that has ended too early. A signal comes from outside, such as from
+// a node without memory, so another worker may do better.
+func endError(status, log string) error {
+	if status == errLost.Error() || strings.HasPrefix(status, "signal") {
+		return errLost
+	}
+	const linesShown = 10
+	log = strings.ReplaceAll(log, path.Base(itself)+": error: ", "") // peerlab begins its errors with its name
+	lines := record.FirstLines(strings.Split(strings.TrimSpace(log), "\n"), linesShown)
+	return &ExitError{fmt.Sprintf("%s: %s", status, strings.Join(command.Each(lines, command.Clean), "\n"))}
+}
+
+// ExitError is returned if the process of a Worker has ended by itself.
+type ExitError struct{ text string }
+
+func (e *ExitError) Error() string { return e.text }

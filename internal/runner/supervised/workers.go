@@ -1,0 +1,209 @@
+package supervised
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/system/supervisor"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// Work does one part of a job on a worker. index counts from 0. If the worker is lost, Work must return its error.
+type Work func(ctx context.Context, index int, w *Worker) error
+
+// Workers gives each part of a job to the supervisor with its name. Unlike the machine of a peer, a worker may
+// come late, and another one may replace it. A supervisor exits with 0 when its part is done.
+type Workers struct {
+	supervisorv1.UnimplementedSupervisorServiceServer
+	names []string
+	work  Work
+	files *files
+
+	// Start sets these fields. The cause of job is the first error.
+	setup  *runner.Setup
+	server *daemon.Server
+	job    context.Context
+	end    context.CancelCauseFunc
+
+	working sync.WaitGroup
+	changed chan struct{} // signals a change of parts
+	mu      sync.Mutex
+	parts   []part // guarded by mu
+}
+
+// part is the state of one part of a job.
+type part int
+
+const (
+	notBegun part = iota
+	underWay
+	lost
+	finished
+)
+
+// NewWorkers returns the workers for a job with these parts.
+func NewWorkers(names []string, work Work) *Workers {
+	return &Workers{
+		names: names, work: work, files: &files{contents: map[[2]string]content{}},
+		changed: make(chan struct{}, 1), parts: make([]part, len(names)),
+	}
+}
+
+// Start listens for supervisors, and returns the address. Call Close, even after an error.
+func (all *Workers) Start(ctx context.Context, s *runner.Setup) (addr string, err error) {
+	all.setup = s
+	all.job, all.end = context.WithCancelCause(ctx)
+	all.server = lab.NewServer(s, network.System())
+	supervisorv1.RegisterSupervisorServiceServer(all.server, all)
+	if err := all.server.Start(ctx, s.Listen); err != nil {
+		return "", fmt.Errorf("coordinator: %w", err)
+	}
+	all.server.SetServing(true)
+	return all.server.Addr(), nil
+}
+
+// Launch is like the function Launch. The supervisors reach this machine at addr.
+func (all *Workers) Launch(addr, folder string) (files map[string][]byte, args []string) {
+	files, secrets := secretFiles(all.setup, folder)
+	args = []string{"--supervise", "--coordinator", addr, "--coordinator-timeout", attachWithin.String()}
+	return files, append(args, lab.SecurityArgs(secrets)...)
+}
+
+// Close ends the job, and waits for all calls of its Work.
+func (all *Workers) Close() error {
+	all.mu.Lock()
+	all.end(nil)
+	all.mu.Unlock()
+	all.working.Wait()
+	return all.server.Close()
+}
+
+// Fail ends the job with an error.
+func (all *Workers) Fail(err error) { all.end(err) }
+
+// Attached reports whether any supervisor has attached so far.
+func (all *Workers) Attached() bool {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return slices.ContainsFunc(all.parts, func(p part) bool { return p != notBegun })
+}
+
+// Wait waits until all parts are done, or one has an error. If no supervisor works for the time within, it gives
+// up, and returns the names of the missing parts.
+func (all *Workers) Wait(within time.Duration) (missing []string, err error) {
+	for {
+		missing, idle := all.missing()
+		if len(missing) == 0 {
+			return nil, nil
+		}
+		var late <-chan time.Time
+		if idle {
+			late = time.After(within)
+		}
+		select {
+		case <-all.changed:
+		case <-all.job.Done():
+			return nil, context.Cause(all.job)
+		case <-late:
+			return missing, fmt.Errorf("not attached within %s: %s", command.Duration(within), record.JoinFirst(missing, 10, ", "))
+		}
+	}
+}
+
+// missing returns the parts that are not finished, and whether none of them is under way.
+func (all *Workers) missing() (names []string, idle bool) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	for i, p := range all.parts {
+		if p != finished {
+			names = append(names, all.names[i])
+		}
+	}
+	return names, !slices.Contains(all.parts, underWay)
+}
+
+// Connect implements SupervisorService.
+func (all *Workers) Connect(stream supervisorv1.SupervisorService_ConnectServer) error {
+	first, err := stream.Recv()
+	if err != nil {
+		return err
+	}
+	near, far := net.Pipe()
+	conn, err := clientOf(far)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }()
+	w := &Worker{files: all.files, machine: machine{hello: first.GetHello(), client: supervisorv1.NewMachineServiceClient(conn), pipe: near}}
+	answer, err := all.begin(w)
+	if err != nil {
+		return err
+	}
+	_ = stream.Send(&supervisorv1.ConnectResponse{}) // accepts it; if this fails, Relay ends at once
+	supervisor.Relay(near, func(b []byte) error { return stream.Send(&supervisorv1.ConnectResponse{Data: b}) }, stream.Recv)
+	return <-answer
+}
+
+// begin starts the work of a supervisor, and closes its connection afterwards. answer then receives the error
+// with which the supervisor must end.
+func (all *Workers) begin(w *Worker) (answer chan error, err error) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	name := w.machine.hello.GetName()
+	index := slices.Index(all.names, name)
+	answer = make(chan error, 1)
+	switch {
+	case index < 0:
+		return nil, status.Errorf(codes.NotFound, "there is no part %q", record.Shorten(command.Clean(name)))
+	case all.parts[index] == underWay: // the new one tries again, until the old one counts as lost
+		return nil, status.Errorf(codes.Unavailable, "%s still has a supervisor", name)
+	case all.parts[index] == finished || all.job.Err() != nil:
+		answer <- w.machine.pipe.Close()
+		return answer, nil
+	}
+	all.set(index, underWay)
+	all.working.Go(func() {
+		answer <- all.finish(index, all.work(all.job, index, w))
+		_ = w.machine.pipe.Close() // never fails
+	})
+	return answer, nil
+}
+
+// finish notes the result of an attempt, and returns the error for its supervisor.
+func (all *Workers) finish(index int, err error) error {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	switch {
+	case err == nil:
+		all.set(index, finished)
+	case errors.Is(err, errLost):
+		all.set(index, lost)
+		return status.Error(codes.Aborted, "another supervisor must repeat this part")
+	default:
+		all.end(fmt.Errorf("%s: %w", all.names[index], err))
+	}
+	return nil
+}
+
+// set changes the state of a part. The lock is held.
+func (all *Workers) set(index int, p part) {
+	all.parts[index] = p
+	select {
+	case all.changed <- struct{}{}:
+	default:
+	}
+}

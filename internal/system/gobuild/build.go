@@ -1,0 +1,208 @@
+package gobuild
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/sleep"
+)
+
+// Source says what to build.
+type Source struct {
+	Dir     string // the working folder of the go command
+	Package string // its argument: ".", an import path, or the name of a file
+	Tests   bool   // build the tests of the package
+	Tags    string // with commas; without them, those of GOFLAGS apply
+
+	file   string  // the file by which a suite has named the package, or ""
+	binary *Binary // what was built from the source, or nil; the build gets its flags -X
+	own    bool    // the build gets the modules and settings of the binary, too
+	helper bool    // Package is another program from the binary's modules
+}
+
+// Target says what a program is built for. The zero value is this system.
+type Target struct {
+	// OS and Arch are GOOS and GOARCH. If they are set, the program needs no shared library.
+	OS, Arch string
+	Tags     string   // more build tags
+	Link     string   // flags of the linker, which replace all in GOFLAGS but -X
+	Flags    []string // more flags of the go command
+	// Compile is called instead of Job.Build, unless it is nil.
+	Compile func(context.Context, *Job) error
+}
+
+// Builder builds programs. It is safe for concurrent use, also by several processes.
+type Builder struct {
+	// Cache is the folder for built programs and their compiled code. The least recently used ones are
+	// deleted. The folder may be read-only if it has everything that is needed. Build does not use it.
+	Cache string
+	// Say tells the user about slow steps and surprises. It may be nil.
+	Say func(format string, args ...any)
+}
+
+func (b Builder) say(format string, args ...any) {
+	if b.Say != nil {
+		b.Say(format, args...)
+	}
+}
+
+// Job is one build.
+type Job struct {
+	Go
+	Package string
+	Tests   bool
+	Tags    string   // all build tags, with commas
+	Flags   []string // choose the source; for "go list", too
+	Tmp     string   // a folder that is deleted after the build
+
+	build []string // further flags of the build
+	out   string
+}
+
+// Build runs the go command that builds the program, with more flags.
+func (j *Job) Build(ctx context.Context, flags ...string) error {
+	command := []string{"build"}
+	if j.Tests {
+		command = []string{"test", "-c", "-vet=off"}
+	}
+	_, err := j.Run(ctx, nil, slices.Concat(command, j.Flags, j.build, flags, []string{"-o", j.out, j.Package})...)
+	return err
+}
+
+// Build builds a program into a file. An earlier build in that file stays if it is up to date.
+func (b Builder) Build(ctx context.Context, s Source, t Target, file string) error {
+	file, err := filepath.Abs(file)
+	if err != nil {
+		return err
+	}
+	err = s.build(ctx, t, file)
+	if err == nil || s.file == "" || ctx.Err() != nil {
+		return err
+	}
+	// The other files in the folder may have nothing to do with the program, as for "go run main.go".
+	// What builds for this system decides, so that all targets get the same program.
+	if t.OS != "" && s.build(ctx, Target{}, os.DevNull) == nil {
+		return err
+	}
+	s.Package = s.file
+	if s.build(ctx, t, file) != nil {
+		return err
+	}
+	b.say("the package in %s does not build, so the program is only %s:\n%v", s.Dir, s.file, err)
+	return nil
+}
+
+func (s Source) build(ctx context.Context, t Target, file string) error {
+	return s.withJob(ctx, t, func(j *Job) error {
+		j.out = file
+		if t.Compile != nil {
+			return t.Compile(ctx, j)
+		}
+		return j.Build(ctx)
+	})
+}
+
+// withJob finds the toolchain, puts the flags together, and calls do.
+func (s Source) withJob(ctx context.Context, t Target, do func(*Job) error) error {
+	g, err := findGo(ctx, s.Dir)
+	if err != nil {
+		return err
+	}
+	j := &Job{Go: *g, Package: s.Package, Tests: s.Tests}
+	if j.Tmp, err = os.MkdirTemp("", "peerlab-build-"); err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(j.Tmp) }()
+	ldflags := strings.TrimSpace(t.Link + " " + s.vars(g.goFlags))
+	if !s.own {
+		j.build = []string{"-buildmode=exe"} // refuses a package that is no program
+	} else if err := j.imitate(ctx, s.binary); err != nil {
+		return err
+	}
+	if t.OS != "" {
+		j.buildFor(t.OS, t.Arch)
+	}
+	j.Tags = strings.Trim(cmp.Or(s.Tags, flagIn(j.goFlags, "tags"))+","+t.Tags, ",")
+	if s.Tags != "" || t.Tags != "" {
+		j.Flags = append(j.Flags, "-tags="+j.Tags)
+	}
+	if t.Link != "" || s.binary != nil {
+		j.build = append(j.build, "-ldflags="+ldflags)
+	}
+	j.build = append(j.build, t.Flags...)
+	return do(j)
+}
+
+// vars returns the linker's flags -X for a source: those that its binary records, or those in GOFLAGS.
+func (s Source) vars(goFlags string) string {
+	switch {
+	case s.helper:
+		return ""
+	case s.binary != nil && !s.binary.trimmed():
+		return varsOf(s.binary.Setting("-ldflags"))
+	}
+	return varsOf(flagIn(goFlags, "ldflags"))
+}
+
+// mayLackVars reports whether the build may lose flags -X, because -trimpath kept them out of the binary.
+func (s Source) mayLackVars() bool { return s.binary != nil && s.binary.trimmed() && !s.helper }
+
+// announce says a note before a build, and warns if the build may lack values that its binary has.
+// It then shows progress until done is called.
+func (b Builder) announce(ctx context.Context, s Source, note string) (done func()) {
+	b.say("%s", note)
+	if s.mayLackVars() {
+		b.say("a binary built with -trimpath does not record its -ldflags; to keep values from -X, put them in GOFLAGS")
+	}
+	return sleep.Remind(ctx, func(waited time.Duration) { b.say("still building, after %s", waited) })
+}
+
+// Cached builds a program into the cache. At the first build of this source, it says the note.
+func (b Builder) Cached(ctx context.Context, s Source, t Target, note string) (*Built, error) {
+	label := fmt.Sprintln(s.Dir, s.Package, s.Tags, s.mayLackVars(), t.OS, t.Arch)
+	earlier := b.labeled(label, t.kind())
+	if earlier == "" {
+		defer b.announce(ctx, s, note)()
+	}
+	built, err := b.keep(ctx, s, t, earlier)
+	if err == nil {
+		b.label(built, label, "")
+	}
+	return built, err
+}
+
+// keep builds a program, and files it under its build ID. earlier is the file of an earlier build, or "".
+func (b Builder) keep(ctx context.Context, s Source, t Target, earlier string) (*Built, error) {
+	tmp, err := os.MkdirTemp("", "peerlab-built-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.RemoveAll(tmp) }()
+	out := filepath.Join(tmp, t.kind().file)
+	reuse(earlier, out)
+	if err := b.Build(ctx, s, t, out); err != nil {
+		return nil, err
+	}
+	id, err := identity(out)
+	if err != nil {
+		return nil, err
+	}
+	return b.Put(ctx, t, id, func() ([]byte, error) { return os.ReadFile(out) })
+}
+
+// reuse puts an earlier build in the place of the next one. The go command keeps it if nothing that it is
+// made from has changed, and saves linking. Otherwise it puts a new file there.
+func reuse(earlier, out string) {
+	if os.Link(earlier, out) == nil {
+		return
+	}
+	if data, err := os.ReadFile(earlier); err == nil && os.WriteFile(out, data, 0o600) != nil {
+		_ = os.Remove(out) // the go command looks only at the beginning of the file
+	}
+}

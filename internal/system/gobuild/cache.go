@@ -1,0 +1,195 @@
+package gobuild
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"peerlab.example/peerlab/internal/lib/atomicfile"
+)
+
+// The cache has a folder for each program. The folder's name is a prefix and a checksum of the program.
+type kind struct{ prefix, file string }
+
+var (
+	module = kind{"wasm-", "guest.wasm"} // package sim/host knows this prefix, and compiledFolder
+	native = kind{"host-", "host.exe"}   // Windows needs this ending
+)
+
+const compiledFolder = "compiled" // next to a module
+
+func (t Target) kind() kind {
+	if t.Arch == "wasm" {
+		return module
+	}
+	return native
+}
+
+// These files are only there to be locked.
+const (
+	usedLock   = "used" // in a folder; shared by all processes that need the folder
+	folderLock = "lock" // held while a folder is created or deleted
+	lockEvery  = 20 * time.Millisecond
+)
+
+// CacheFolder returns the user's folder for Builder.Cache.
+func CacheFolder() (string, error) {
+	dir, err := os.UserCacheDir()
+	if err != nil {
+		return "", fmt.Errorf("find a folder for the cache of the simulation: %w; set XDG_CACHE_HOME", err)
+	}
+	return filepath.Join(dir, "peerlab", "simulation"), nil
+}
+
+// Sum returns the first 24 digits of the SHA-256 checksum of data.
+func Sum(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data))[:24] }
+
+// buildID matches the checksums that the go command writes into the first idWithin bytes of a program.
+var buildID = regexp.MustCompile(`[\w-]{20}(/[\w-]{20}){3}`)
+
+const idWithin = 32 << 10
+
+// identity returns a checksum of a program from the go command, usually without reading all of it.
+func identity(program string) (string, error) {
+	file, err := os.Open(program)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = file.Close() }()
+	head, err := io.ReadAll(io.LimitReader(file, idWithin))
+	if id := buildID.Find(head); id != nil || err != nil {
+		return Sum(id), err
+	}
+	rest, err := io.ReadAll(file)
+	return Sum(append(head, rest...)), err
+}
+
+// unwritable adds advice to an error about writing the cache.
+func unwritable(err error) error {
+	return fmt.Errorf("cache of the simulation: %w; to use another folder, set XDG_CACHE_HOME", err)
+}
+
+// lock waits for a lock of the whole cache. If locking fails, as in a read-only cache, it returns
+// without the lock.
+func (b Builder) lock(ctx context.Context, name string) (unlock func()) {
+	_ = os.MkdirAll(b.Cache, 0o700)
+	lock := flock.New(filepath.Join(b.Cache, name))
+	_, _ = lock.TryLockContext(ctx, lockEvery)
+	return func() { _ = lock.Close() }
+}
+
+// Built is a program in the cache. No process deletes it before Close is called.
+type Built struct {
+	File string
+
+	builder Builder
+	used    *flock.Flock
+}
+
+func (p *Built) dir() string { return filepath.Dir(p.File) }
+
+// touch marks the program as used now. That may fail in a read-only cache.
+func (p *Built) touch() { _ = os.Chtimes(p.dir(), time.Time{}, time.Now()) }
+
+// Close lets the cache delete the program when it needs room.
+func (p *Built) Close() {
+	p.touch()
+	_ = p.used.Close()
+	p.builder.prune(context.Background(), cacheLimit)
+}
+
+// hold keeps the folder of a file in the cache, and creates the folder if necessary.
+func (b Builder) hold(ctx context.Context, file string) (*Built, error) {
+	defer b.lock(ctx, folderLock)()
+	p := &Built{File: file, builder: b, used: flock.New(filepath.Join(filepath.Dir(file), usedLock))}
+	if err := os.MkdirAll(p.dir(), 0o700); err != nil {
+		return nil, unwritable(err)
+	}
+	_, _ = p.used.TryRLock() // may fail in a read-only cache
+	p.touch()
+	return p, nil
+}
+
+// Put returns the program with a checksum. If the cache does not have it, read returns its content.
+func (b Builder) Put(ctx context.Context, t Target, sum string, read func() ([]byte, error)) (*Built, error) {
+	p, err := b.hold(ctx, filepath.Join(b.Cache, t.kind().prefix+sum, t.kind().file))
+	if err != nil || exists(p.File) {
+		return p, err
+	}
+	data, err := read()
+	if err == nil {
+		// On Windows this fails if another process was quicker, and already runs the program.
+		if failed := atomicfile.Write(p.File, 0o700, true, data); failed != nil && !exists(p.File) {
+			err = unwritable(failed)
+		}
+	}
+	if err != nil {
+		p.Close()
+		return nil, err
+	}
+	b.prune(ctx, cacheLimit)
+	return p, nil
+}
+
+// label moves the label with a key to a program, and gives it a text. If that fails, later runs are only
+// slower.
+func (b Builder) label(p *Built, key, text string) {
+	for _, e := range b.entries() {
+		if e.dir != p.dir() {
+			_ = os.Remove(labelFile(e.dir, key))
+		}
+	}
+	_ = atomicfile.Write(labelFile(p.dir(), key), 0o600, false, []byte(text))
+}
+
+func labelFile(dir, key string) string { return filepath.Join(dir, "label-"+Sum([]byte(key))) }
+
+// labeled returns the file of the program with a label, or "".
+func (b Builder) labeled(key string, k kind) string {
+	for _, e := range b.entries() {
+		if file := filepath.Join(e.dir, k.file); exists(labelFile(e.dir, key)) && exists(file) {
+			return file
+		}
+	}
+	return ""
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// Compiled returns the folder for the compiled code of a WebAssembly module. If the code is not there
+// yet, Compiled makes room for it, and says the note, because compiling takes time.
+func (p *Built) Compiled(ctx context.Context, note string) (string, error) {
+	dir := filepath.Join(p.dir(), compiledFolder)
+	if compiled(dir) {
+		return dir, nil
+	}
+	// Check now whether the folder is writable, and not after a minute of compiling.
+	err := os.MkdirAll(dir, 0o700)
+	if err == nil {
+		err = atomicfile.Try(dir)
+	}
+	if err != nil {
+		return "", unwritable(err)
+	}
+	p.builder.prune(ctx, cacheLimit)
+	p.builder.say("%s", note)
+	return dir, nil
+}
+
+// compiled reports whether a folder has compiled code. Interrupted compiles leave only .tmp files.
+func compiled(dir string) bool {
+	files, _ := fs.Glob(os.DirFS(dir), "*/*") // fails only for a wrong pattern
+	return slices.ContainsFunc(files, func(file string) bool { return filepath.Ext(file) != ".tmp" })
+}

@@ -1,0 +1,153 @@
+package gobuild
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/system/gobuild/sockaddr"
+)
+
+// CompleteTag is the build tag of programs with everything that runs the machines of a simulation. What
+// such a program builds from its own source does not get the tag.
+const CompleteTag = "peerlab_guest"
+
+// Self returns the running program.
+func Self() *Binary {
+	b := &Binary{}
+	b.file, _ = os.Executable() // without it, Builder.Again fails
+	if b.info, _ = debug.ReadBuildInfo(); b.info != nil {
+		b.Program = strings.TrimSuffix(b.info.Path, ".test") // the path of a test binary ends in .test
+	}
+	return b
+}
+
+// SourceError is returned if a program cannot build itself again, because Go or its source is missing.
+type SourceError struct{ Err error }
+
+func (e *SourceError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *SourceError) Unwrap() error { return e.Err }
+
+// Source returns the source of the main package with an import path. If that is in the module of the
+// binary, it is built like the binary: from the same modules, with the same tags and flags -X.
+func (b *Binary) Source(ctx context.Context, program string) (Source, error) {
+	if program == "" || program == looseFiles {
+		const unknown = "the import path of this program is unknown; build it by its import path, not from files"
+		return Source{}, &SourceError{errors.New(unknown)}
+	}
+	if _, err := exec.LookPath("go"); err != nil {
+		return Source{}, &SourceError{errors.New("there is no Go to build it with; install Go")}
+	}
+	own := &Binary{file: b.file, Program: program}
+	if b.info != nil && strings.HasPrefix(program+"/", b.info.Main.Path+"/") {
+		own.info = b.info
+	}
+	root := own.module(ctx, filepath.Dir(b.file), ".")
+	if root == "" {
+		return Source{}, &SourceError{own.notFound("after a build with -trimpath, or if the source has moved, " +
+			"the working folder must be in the module of " + program)}
+	}
+	tags := slices.DeleteFunc(strings.Split(own.Setting("-tags"), ","), func(tag string) bool { return tag == CompleteTag })
+	return Source{Dir: root, Package: program, Tags: strings.Join(tags, ","), binary: own, own: true}, nil
+}
+
+// imitate makes a job use the modules and settings that a binary was built with. These can differ from
+// the go.mod file and from GOFLAGS, for example after "go build -modfile".
+func (j *Job) imitate(ctx context.Context, b *Binary) error {
+	replace, vendored, err := j.modulesOf(ctx, b)
+	if err != nil {
+		return err
+	}
+	// The go command must ignore a vendor folder, which does not match the changed go.mod file.
+	j.Work, j.goFlags = "off", "-mod=readonly"
+	// With the settings of the binary, Go's cache has most packages already.
+	j.Env = append(j.Env, "GOWORK=off", "GOFLAGS="+j.goFlags,
+		"GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH, "CGO_ENABLED="+b.Setting("CGO_ENABLED"))
+	j.build = []string{"-buildvcs=false", fmt.Sprint("-trimpath=", b.trimmed())}
+	if vendored {
+		j.Flags = []string{"-mod=vendor"}
+		return nil
+	}
+	mod, err := copyMod(j.Dir, j.Tmp)
+	if err != nil {
+		return err
+	}
+	j.Flags = []string{"-mod=mod", "-modfile=" + mod}
+	_, err = j.Run(ctx, nil, slices.Concat([]string{"mod", "edit", "-fmt"}, replace, []string{mod})...)
+	return err
+}
+
+// modulesOf returns the arguments for "go mod edit" that choose the modules of a binary. vendored is set
+// if they came from the folder vendor, which may have other source than the modules.
+func (g *Go) modulesOf(ctx context.Context, b *Binary) (replace []string, vendored bool, err error) {
+	if b.info == nil {
+		return nil, false, nil
+	}
+	deps := b.info.Deps
+	if b.info.Main.Sum != "" || b.info.Main.Replace != nil { // the module in g.Dir only uses the program
+		deps = append(slices.Clone(deps), &b.info.Main)
+	}
+	for _, dep := range deps {
+		by := dep
+		if dep.Replace != nil {
+			by = dep.Replace
+		}
+		with := by.Path + "@" + by.Version
+		switch {
+		case dep.Path == sockaddr.Module:
+			continue
+		case by.Version == "(devel)":
+			if with, err = g.folderOf(ctx, by); err != nil {
+				return nil, false, err
+			}
+		case by.Sum == "":
+			vendored = true
+		}
+		replace = append(replace, "-replace="+dep.Path+"="+with)
+	}
+	return replace, vendored, nil
+}
+
+// folderOf returns the folder of a module without a version. It is a replacement with a path, or a
+// module of a workspace. Paths begin at the workspace if there is one.
+func (g *Go) folderOf(ctx context.Context, m *debug.Module) (string, error) {
+	switch relative := strings.HasPrefix(m.Path, "."); {
+	case filepath.IsAbs(m.Path):
+		return m.Path, nil
+	case relative && filepath.IsAbs(g.Work):
+		return filepath.Join(filepath.Dir(g.Work), m.Path), nil
+	case relative:
+		return filepath.Join(g.Dir, m.Path), nil
+	}
+	out, _ := g.Run(ctx, nil, "list", "-m", "-f={{.Dir}}", m.Path) // without output, there is no such folder
+	dir := strings.TrimSpace(string(out))
+	if dir == "" {
+		return "", &SourceError{fmt.Errorf("this program was built in a workspace with the module %s, "+
+			"which is not there; run the program in that workspace", m.Path)}
+	}
+	return dir, nil
+}
+
+// copyMod copies the go.mod file of the module at root into dir, and returns the path of the copy.
+func copyMod(root, dir string) (string, error) {
+	mod, err := os.ReadFile(filepath.Join(root, "go.mod"))
+	if err != nil {
+		return "", err
+	}
+	sums, err := os.ReadFile(filepath.Join(root, "go.sum"))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a module without dependencies has no go.sum
+		return "", err
+	}
+	path := filepath.Join(dir, "own.mod")
+	return path, errors.Join(os.WriteFile(path, mod, 0o600), os.WriteFile(filepath.Join(dir, "own.sum"), sums, 0o600))
+}

@@ -1,0 +1,39 @@
+package netns
+
+import (
+	"encoding/binary"
+	"net/netip"
+
+	"peerlab.example/peerlab/internal/network/nat"
+)
+
+// passage describes a packet of UDP or TCP that the router of p has logged with a prefix. It returns
+// false if the packet is not between two peers.
+func (l *Namespaces) passage(p *peer, prefix string, packet []byte) (nat.Passage, bool) {
+	const shortestHeader, protocolTCP = 20, 6 // RFC 791
+	if len(packet) < shortestHeader {
+		return nat.Passage{}, false
+	}
+	ports := 4 * int(packet[0]&0xf)
+	if len(packet) < ports+4 {
+		return nat.Passage{}, false
+	}
+	from, to := netip.AddrFrom4([4]byte(packet[12:])), netip.AddrFrom4([4]byte(packet[16:]))
+	passage := nat.Passage{
+		Router: p.name, From: l.owner(from), To: l.owner(to), TCP: packet[9] == protocolTCP,
+		Address: netip.AddrPortFrom(to, binary.BigEndian.Uint16(packet[ports+2:])),
+	}
+	if prefix != "in" {
+		passage.Why = nat.Reason(prefix)
+	}
+	return passage, passage.From != "" && passage.To != ""
+}
+
+// owner returns the name of the peer with this private or public address, or "".
+func (l *Namespaces) owner(ip netip.Addr) string {
+	host := binary.BigEndian.Uint16(ip.AsSlice()[2:])
+	if i := int(host) - 2; i >= 0 && i < len(l.order) { // see addr
+		return l.order[i].name
+	}
+	return ""
+}

@@ -1,0 +1,127 @@
+package netns
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"slices"
+
+	"peerlab.example/peerlab/internal/network/nat"
+)
+
+// publicRoute returns the ip command with which the hub finds a public address of the peer's router.
+func (p *peer) publicRoute(moves int) string {
+	return fmt.Sprintf("route replace %s via %s dev br0", nat.PublicAddr(addr(p.index), moves), addr(p.index))
+}
+
+// publicGateway returns the ip command that sends packets for public addresses to the hub.
+func publicGateway(dev string) string {
+	return fmt.Sprintf("route add %s via %s dev %s", nat.PublicAddrs, addr(-1), dev)
+}
+
+// buildRouters starts all routers, after build has linked their namespaces to the hub.
+func (l *Namespaces) buildRouters(ctx context.Context) error {
+	if len(l.routed) == 0 {
+		return nil
+	}
+	if _, err := find("nft"); err != nil {
+		return fmt.Errorf("routers: %w", err)
+	}
+	err := l.routePublicAddrs(ctx)
+	for _, p := range l.routed {
+		if err == nil {
+			err = l.buildRouter(ctx, p)
+		}
+	}
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	return &MissingError{
+		What: "nftables with NAT for routers", Err: err,
+		Helps: "the kernel needs the modules nf_tables, nft_ct, nft_nat, nft_chain_nat, nft_log, nft_reject_ipv4 " +
+			"and nfnetlink_log; a container needs --privileged, to write to /proc/sys",
+	}
+}
+
+// routePublicAddrs makes the hub forward packets to routers. It silently drops those for unused addresses.
+func (l *Namespaces) routePublicAddrs(ctx context.Context) error {
+	routes := []string{fmt.Sprint("route add blackhole ", nat.PublicAddrs)}
+	for _, p := range l.routed {
+		routes = append(routes, p.publicRoute(0))
+	}
+	if err := batch(ctx, "ip", l.hub, routes); err != nil {
+		return err
+	}
+	return sysctl(l.hub, map[string]int{
+		"ipv4/conf/br0/forwarding": 1, "ipv4/conf/br0/send_redirects": 0, "ipv4/conf/all/send_redirects": 0,
+	})
+}
+
+// buildRouter links a peer to its router, and starts the router.
+func (l *Namespaces) buildRouter(ctx context.Context, p *peer) error {
+	ns := l.routerNamespace(p)
+	if err := batch(ctx, "ip", ns, l.routerLinks(p)); err != nil {
+		return err
+	}
+	// The peer is set up like any other, but finds all its neighbours at the router.
+	neighbours := l.neighbours("eth0", p.index, func(int) string { return lanHardware })
+	lines := slices.Concat(p.link(), neighbours, []string{publicGateway("eth0")})
+	if err := batch(ctx, "ip", l.Namespace(p.name), lines); err != nil {
+		return err
+	}
+	if err := l.loadRules(ctx, p, 0); err != nil {
+		return err
+	}
+	if err := configureRouter(ns, p.router.Idle); err != nil {
+		return err
+	}
+	var err error
+	p.router.log, err = readLog(ns, l.log, func(prefix string, packet []byte) {
+		if passage, ok := l.passage(p, prefix, packet); ok {
+			p.router.report(passage)
+		}
+	})
+	return err
+}
+
+// lanHardware is the MAC address of each router's link to its peer.
+const lanHardware = "02:00:00:00:00:01"
+
+// routerLinks returns the ip commands that set up the network inside the namespace of a peer's router.
+func (l *Namespaces) routerLinks(p *peer) []string {
+	own, mac := addr(p.index), hardware(p.index)
+	add := fmt.Sprintf("link add lan address %s type veth peer name eth0 netns %s", lanHardware, l.Namespace(p.name))
+	return slices.Concat([]string{add}, withoutIPv6("lan"), withoutIPv6("wan"), []string{
+		"link set lo up", // without any address, the kernel refuses all gateways
+		"link set lan up",
+		fmt.Sprintf("route add %s dev lan", own),
+		fmt.Sprintf("neigh replace %s lladdr %s dev lan nud permanent", own, mac),
+		fmt.Sprintf("link set wan address %s up", mac),
+		fmt.Sprintf("route add %s dev wan", netip.PrefixFrom(own, 16).Masked()),
+		publicGateway("wan"),
+	}, l.neighbours("wan", p.index, hardware))
+}
+
+// closeRouters ends the reports of all routers, and waits for the last one.
+func (l *Namespaces) closeRouters() (err error) {
+	for _, p := range l.routed {
+		if p.router.log != nil {
+			err = errors.Join(err, p.router.log.Close())
+		}
+	}
+	return err
+}
+
+// sysctl changes settings in /proc/sys/net for one namespace.
+func sysctl(ns string, settings map[string]int) error {
+	return inside(ns, func() error {
+		for name, value := range settings {
+			if err := os.WriteFile("/proc/sys/net/"+name, fmt.Append(nil, value), 0); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,119 @@
+package supervisor
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/user"
+	"strconv"
+	"strings"
+
+	"peerlab.example/peerlab/internal/system/proctree"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// image has the settings with which programs run as they would in a container of their own.
+type image struct {
+	account
+	folder string // the WORKDIR
+	stop   int    // the number of the STOPSIGNAL
+}
+
+// account is the USER of an image.
+type account struct {
+	proctree.User
+	Home string
+}
+
+// newImage looks up the settings of an image in its container.
+func newImage(asked *supervisorv1.Image) (i *image, err error) {
+	i = &image{}
+	if i.folder, err = os.Getwd(); err != nil {
+		return nil, err
+	}
+	if i.stop, err = proctree.SignalNumber(cmp.Or(asked.GetStopSignal(), "SIGTERM")); err != nil {
+		return nil, fmt.Errorf("the STOPSIGNAL of the image: %w", err)
+	}
+	if file := asked.GetUserFile(); file != "" {
+		i.account, err = readAccount(file)
+	} else {
+		i.account, err = findAccount(cmp.Or(asked.GetUser(), "0"))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the USER of the image: %w", err)
+	}
+	if root, _ := findAccount("0"); os.Getenv("HOME") != root.Home { // the image or the manifest has set it
+		i.Home = os.Getenv("HOME")
+	}
+	return i, nil
+}
+
+// findAccount looks up "USER" or "USER:GROUP" as engines do. A number needs no entry in /etc/passwd.
+func findAccount(text string) (account, error) {
+	name, group, _ := strings.Cut(text, ":")
+	u, err := user.Lookup(name)
+	if isNumber(name) {
+		if u, err = user.LookupId(name); err != nil {
+			u, err = &user.User{Uid: name, Gid: "0"}, nil
+		}
+	}
+	if err != nil {
+		return account{}, err
+	}
+	a := account{User: proctree.User{ID: number(u.Uid), Group: number(u.Gid)}, Home: cmp.Or(u.HomeDir, "/")}
+	switch {
+	case group == "":
+		others, _ := u.GroupIds() // none without /etc/group
+		for _, id := range others {
+			a.Groups = append(a.Groups, number(id))
+		}
+	case isNumber(group):
+		a.Group = number(group)
+	default:
+		g, err := user.LookupGroup(group)
+		if err != nil {
+			return account{}, err
+		}
+		a.Group = number(g.Gid)
+	}
+	return a, nil
+}
+
+func isNumber(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
+
+func number(text string) int {
+	n, _ := strconv.Atoi(text) // the callers have only digits
+	return n
+}
+
+// NoteUser saves the user of this process, for Image.user_file. An init container calls it, because a cluster
+// does not tell the USER of an image.
+func NoteUser(file string) error {
+	groups, err := os.Getgroups()
+	if err != nil {
+		return err
+	}
+	text, err := json.Marshal(account{proctree.User{ID: os.Getuid(), Group: os.Getgid(), Groups: groups}, os.Getenv("HOME")})
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, text, 0o644) //nolint:gosec // no secret
+}
+
+func readAccount(file string) (a account, err error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return a, err
+	}
+	err = json.Unmarshal(text, &a)
+	return a, err
+}
+
+// give makes the user of the image the owner of a file. Without an image, it does nothing.
+func (i *image) give(path string) error {
+	if i == nil {
+		return nil
+	}
+	return os.Lchown(path, i.ID, i.Group)
+}

@@ -1,0 +1,63 @@
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/system/supervisor/kernel"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// SetFaults implements MachineService.
+func (m *machine) SetFaults(_ context.Context, r *supervisorv1.SetFaultsRequest) (*supervisorv1.SetFaultsResponse, error) {
+	rules := make([]network.Rule, len(r.GetRules()))
+	for i, text := range r.GetRules() {
+		var err error
+		if rules[i], err = network.ParseRule(text); err != nil {
+			return nil, status.Errorf(codes.InvalidArgument, "%s: %v", text, err)
+		}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.kernel {
+		return nil, status.Error(codes.FailedPrecondition, "its kernel makes no faults")
+	}
+	return &supervisorv1.SetFaultsResponse{}, kernel.Set(m.Hello.GetName(), m.peers, rules)
+}
+
+// Dial implements MachineService.
+func (m *machine) Dial(stream supervisorv1.MachineService_DialServer) error {
+	first, err := stream.Recv()
+	if err != nil {
+		return err
+	}
+	host, port, err := net.SplitHostPort(first.GetAddress())
+	if err != nil {
+		return err
+	}
+	m.mu.Lock()
+	if peer, ok := m.peers[host]; ok {
+		host = peer.Addr().String()
+	}
+	m.mu.Unlock()
+	own := host == m.Hello.GetHost() || strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
+	if !own && m.Hello.GetRestricted() {
+		return forbidden("connect to other machines, such as %s", host)
+	}
+	conn, err := new(net.Dialer).DialContext(stream.Context(), "tcp", net.JoinHostPort(host, port))
+	if failed, ok := errors.AsType[*net.OpError](err); ok {
+		return status.Error(codes.Aborted, failed.Err.Error()) // the coordinator adds the address
+	}
+	if err != nil {
+		return err
+	}
+	_ = stream.Send(&supervisorv1.DialResponse{}) // if this fails, Relay ends at once
+	Relay(conn, func(b []byte) error { return stream.Send(&supervisorv1.DialResponse{Data: b}) }, stream.Recv)
+	return nil
+}

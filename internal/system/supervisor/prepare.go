@@ -1,0 +1,102 @@
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/system/supervisor/kernel"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// SetPeers implements MachineService.
+func (m *machine) SetPeers(_ context.Context, r *supervisorv1.SetPeersRequest) (*supervisorv1.SetPeersResponse, error) {
+	if !m.Container && (r.GetKernel() || r.GetImage() != nil) {
+		return nil, status.Error(codes.PermissionDenied, "its supervisor changes the network and the user only in a container")
+	}
+	peers, err := addressesOf(r)
+	if err != nil {
+		return nil, err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.peers, m.kernel = peers, r.GetKernel()
+	answer := &supervisorv1.SetPeersResponse{RunsImage: r.GetImage() != nil, Lacks: map[string]string{}}
+	if r.GetKernel() {
+		_, withService := peers[network.Bootstrap]
+		for kind, lack := range kernel.Probe(withService) {
+			answer.Lacks[string(kind)] = lack.Error()
+		}
+	}
+	if m.Container {
+		err = m.prepareContainer(r)
+	}
+	return answer, err
+}
+
+// addressesOf returns the addresses for kernel.Set.
+func addressesOf(r *supervisorv1.SetPeersRequest) (map[string]netip.AddrPort, error) {
+	hosts := maps.Clone(r.GetPeers())
+	for host, name := range r.GetOtherHosts() {
+		if _, known := hosts[name]; known {
+			hosts[kernel.Alias(name, host)] = host
+		}
+	}
+	peers := map[string]netip.AddrPort{}
+	for name, host := range hosts {
+		ip, err := netip.ParseAddr(host)
+		if err != nil {
+			return nil, status.Errorf(codes.InvalidArgument, "address of %s: %v", name, err)
+		}
+		peers[name] = netip.AddrPortFrom(ip, 0)
+	}
+	if r.GetKernel() && r.GetBootstrap() != "" {
+		if at, err := net.ResolveTCPAddr("tcp", r.GetBootstrap()); err == nil { // fails for a URL or a list
+			peers[network.Bootstrap] = netip.AddrPortFrom(at.AddrPort().Addr().Unmap(), at.AddrPort().Port())
+		}
+	}
+	return peers, nil
+}
+
+// prepareContainer makes the container ready for its first program. The caller holds the lock.
+func (m *machine) prepareContainer(r *supervisorv1.SetPeersRequest) (err error) {
+	names := map[string]string{}
+	for hostname, peer := range r.GetHostnames() {
+		names[hostname] = r.GetPeers()[peer]
+	}
+	maps.Copy(names, r.GetPeers())
+	hosts := slices.Collect(maps.Keys(names))
+	for _, at := range m.peers {
+		hosts = append(hosts, at.Addr().String())
+	}
+	m.direct = withoutProxy(hosts)
+	if r.GetKernel() || r.GetImage() != nil {
+		err = m.keepHosts(names)
+	}
+	if err == nil && r.GetImage() != nil {
+		m.image, err = newImage(r.GetImage())
+	} else if err == nil && r.GetKernel() {
+		makeDataFolder()
+	}
+	if err == nil && r.GetWillWipe() {
+		m.first, err = m.takeSnapshots()
+	}
+	return err
+}
+
+// makeDataFolder gives a server the folder /data, unless its image has one. Suites for pods rely on it.
+func makeDataFolder() {
+	const folder = "/data"
+	if err := os.Mkdir(folder, forAll); !errors.Is(err, fs.ErrExist) {
+		_ = os.Chmod(folder, 0o777) //nolint:gosec // for any user; fails if the image is read-only
+	}
+}

@@ -1,0 +1,121 @@
+// Package supervisor makes a pod, a container or somebody's computer a machine of a run. A supervisor
+// calls the coordinator, and starts and signals processes for it. So it needs no open port, and its
+// address and files outlive restarts of the peer. Package runner/supervised is the other side.
+//
+//	err := supervisor.Run(ctx, conn, supervisor.Config{Hello: hello, State: dir, Itself: itself})
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/netip"
+	"os"
+	"os/exec"
+	"runtime"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/keepalive"
+
+	"peerlab.example/peerlab/internal/system/proctree"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// Config configures a supervisor.
+type Config struct {
+	// Hello describes the machine. Run adds the system, and the folder for files.
+	Hello *supervisorv1.Hello
+	// State is a folder for the supervisor's own files.
+	State string
+	// Data is the folder of peerlab's own program, unless that is the one in Hello. State may be inside it.
+	Data string
+	// Container is set if the machine exists only for this run, so that its network may be changed.
+	Container bool
+	// Program is the peer's program, or empty. Without arguments, it gets those of the suite.
+	Program []string
+	// Own returns the arguments of peerlab's own program, given those that the coordinator asks for.
+	Own func(asked []string) []string
+	// Itself returns a command that runs this program.
+	Itself func(args ...string) (*exec.Cmd, error)
+	// Log receives a copy of the output of the peer's program.
+	Log io.Writer
+	// Attached is called when the coordinator has accepted the supervisor.
+	Attached func()
+}
+
+// machine implements MachineService.
+type machine struct {
+	supervisorv1.UnimplementedMachineServiceServer
+	Config
+	closing   chan struct{} // closed when the run is over
+	processes sync.WaitGroup
+	spare     proctree.Spare // the keepers for clients
+
+	mu     sync.Mutex
+	lastID uint64                    // guarded by mu
+	trees  map[uint64]*proctree.Tree // guarded by mu
+	peers  map[string]netip.AddrPort // guarded by mu; see kernel.Set
+	kernel bool                      // guarded by mu; whether it makes faults
+
+	// SetPeers may set these fields. They are guarded by mu.
+	image  *image
+	first  *snapshots
+	direct []string // variables that keep requests to peers away from proxies
+}
+
+// settings returns the settings of the image, or nil if programs run without them.
+func (m *machine) settings() *image {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.image
+}
+
+// Run obeys the coordinator until the run ends, the coordinator is lost, or ctx ends. Then it kills all
+// processes that it has started. An error is one of gRPC.
+func Run(ctx context.Context, coordinator grpc.ClientConnInterface, c Config) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	stream, err := supervisorv1.NewSupervisorServiceClient(coordinator).Connect(ctx)
+	if err != nil {
+		return err
+	}
+	c.Hello.Os, c.Hello.Arch, c.Hello.Files = runtime.GOOS, runtime.GOARCH, c.files()
+	c.Hello.TakesCopies = !c.Hello.GetRestricted()
+	if c.Container {
+		c.Hello.Hostname, _ = os.Hostname() // "" after an error
+		c.Hello.OtherHosts = otherAddresses(c.Hello.GetHost())
+	}
+	_ = stream.Send(&supervisorv1.ConnectRequest{Hello: c.Hello}) // Recv returns the reason of a failure
+	if _, err := stream.Recv(); err != nil {
+		return err
+	}
+	c.Attached()
+	near, far := net.Pipe()
+	defer serve(c, far)()
+	received := Relay(near, func(b []byte) error { return stream.Send(&supervisorv1.ConnectRequest{Data: b}) }, stream.Recv)
+	_ = stream.CloseSend() // never fails
+	if err := <-received; !errors.Is(err, io.EOF) {
+		return err
+	}
+	return nil
+}
+
+// serve serves MachineService on one connection, until stop is called.
+func serve(c Config, conn net.Conn) (stop func()) {
+	m := &machine{Config: c, closing: make(chan struct{}), trees: map[uint64]*proctree.Tree{}}
+	pings := keepalive.EnforcementPolicy{MinTime: time.Second, PermitWithoutStream: true}
+	server := grpc.NewServer(grpc.WaitForHandlers(true), grpc.KeepaliveEnforcementPolicy(pings))
+	supervisorv1.RegisterMachineServiceServer(server, m)
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = server.Serve(newListener(conn)) }) // ends with Stop
+	return func() {
+		close(m.closing)
+		server.Stop()
+		serving.Wait()
+		m.processes.Wait()
+		m.spare.Close()
+	}
+}

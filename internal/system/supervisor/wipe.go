@@ -1,0 +1,92 @@
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"peerlab.example/peerlab/internal/system/supervisor/snapshot"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// snapshots have the files of a container as its first program finds them.
+type snapshots struct {
+	image *snapshot.Snapshot
+	// sent returns the snapshot of the suite's files. Its first call takes it, because they arrive after SetPeers.
+	sent func() (*snapshot.Snapshot, error)
+}
+
+// takeSnapshots notes the files of the container. It returns nil unless this program has the container for itself,
+// because Wipe would otherwise delete the files of others.
+func (m *machine) takeSnapshots() (*snapshots, error) {
+	if !m.Container || !ownsContainer() {
+		return nil, nil
+	}
+	if err := os.MkdirAll(m.State, forAll); err != nil {
+		return nil, err
+	}
+	s, err := snapshot.Take(filepath.Join(m.State, "snapshot"), m.State)
+	if err != nil {
+		return nil, fmt.Errorf("note the files of the container: %w", err)
+	}
+	return &snapshots{image: s, sent: sync.OnceValues(func() (*snapshot.Snapshot, error) {
+		return snapshot.TakeFolder(filepath.Join(m.State, "snapshot-suite"), m.files())
+	})}, nil
+}
+
+// noteSentFiles completes the snapshots, if there are any. Call it before a program can change those files.
+func (m *machine) noteSentFiles() error {
+	m.mu.Lock()
+	first := m.first
+	m.mu.Unlock()
+	if first == nil {
+		return nil
+	}
+	if _, err := first.sent(); err != nil {
+		return fmt.Errorf("note the files of the suite: %w", err)
+	}
+	return nil
+}
+
+func (s *snapshots) restore() error {
+	sent, err := s.sent()
+	if err != nil {
+		return err
+	}
+	return errors.Join(s.image.Restore(), sent.Restore())
+}
+
+// Wipe implements MachineService.
+func (m *machine) Wipe(context.Context, *supervisorv1.WipeRequest) (*supervisorv1.WipeResponse, error) {
+	m.mu.Lock()
+	first, left := m.first, slices.Collect(maps.Values(m.trees))
+	m.mu.Unlock()
+	if first != nil {
+		for _, tree := range left { // what commands have started
+			tree.Close()
+		}
+	}
+	remove := os.RemoveAll
+	if m.Container {
+		remove = snapshot.RemoveAll
+	}
+	errs := []error{remove(m.Memory()), remove(m.Hello.GetFolder())}
+	entries, _ := os.ReadDir(m.Data) // there may be no such folder
+	for _, e := range entries {
+		if path := filepath.Join(m.Data, e.Name()); path != m.State {
+			errs = append(errs, remove(path))
+		}
+	}
+	if first != nil {
+		errs = append(errs, first.restore())
+	}
+	if i := m.settings(); i != nil { // programs are looked up from this folder, which may be a new one now
+		errs = append(errs, os.Chdir(i.folder))
+	}
+	return &supervisorv1.WipeResponse{Whole: first != nil}, errors.Join(errs...)
+}

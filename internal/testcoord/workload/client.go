@@ -1,0 +1,145 @@
+package workload
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/maelstrom"
+)
+
+// client sends requests to one node.
+type client struct {
+	*run
+	thread  int
+	process int // changes after each request with an unknown outcome
+	node    string
+	conn    *maelstrom.Client
+	offsets offsets // of the workload kafka: the next offset of each key
+}
+
+// doNext runs the next operation of the workload.
+func (c *client) doNext() {
+	c.mu.Lock()
+	o := c.load.next(c)
+	c.mu.Unlock()
+	c.do(o)
+}
+
+// do runs an operation, and adds it to the history.
+func (c *client) do(o *operation) {
+	o.Peer, o.process = c.node, c.process
+	c.add(o, func() {
+		o.Start = c.tick()
+		c.load.perform(c, o)
+		o.End, o.Line = c.tick(), maelstrom.JSON(o.request)
+		if o.Passed() && len(o.answer) > 0 {
+			o.Result = new(maelstrom.JSON(o.answer))
+		}
+	})
+	if o.Outcome == record.OutcomeUnknown {
+		c.renew()
+	}
+}
+
+// renew replaces the client by a new one, because an answer to the old one may still come.
+func (c *client) renew() {
+	c.run.mu.Lock()
+	c.process = c.processes
+	c.processes++
+	c.run.mu.Unlock()
+	c.conn.Close()
+	c.conn, c.offsets = c.wire.Client(), offsets{}
+}
+
+// patience is how long clients wait for an answer.
+const patience = 5 * time.Second
+
+// call sends the request of an operation to the client's node, and decides its outcome.
+func (c *client) call(o *operation) {
+	limit := patience
+	if c.Name == "lin-kv" {
+		limit = max(time.Second, 10*c.Latency)
+	}
+	ctx, stop := context.WithTimeout(context.Background(), limit)
+	defer stop()
+	var err error
+	o.answer, err = c.conn.Call(ctx, c.node, o.request)
+	if refusal, ok := err.(*maelstrom.Error); ok { //nolint:errorlint // Call does not wrap it
+		o.Outcome, o.Err, o.refusal = c.refused(o, refusal), err.Error(), refusal
+		return
+	}
+	o.Outcome = record.OutcomeOK
+	if err == nil {
+		err = o.checkFields()
+	}
+	if err != nil {
+		c.reject(o, err, "%s: %v. Maelstrom refuses this")
+	} else if o.value != nil && !c.decode(o) {
+		c.reject(o, fmt.Errorf("the field %q of %s_ok has a wrong form: %.60s", o.field, o.Type, o.answer[o.field]), "%s: %v")
+	}
+}
+
+// decode reads the field of the answer, and reports whether it has the right form. As in Maelstrom,
+// null can be an empty list, but no number or object.
+func (c *client) decode(o *operation) bool {
+	switch o.value.(type) {
+	case *json.RawMessage, *[]int:
+	default:
+		if string(o.answer[o.field]) == "null" {
+			return c.wire.Tolerates(c.node, fmt.Errorf("the field %q of %s_ok is null", o.field, o.Type))
+		}
+	}
+	return json.Unmarshal(o.answer[o.field], o.value) == nil
+}
+
+// timedOut reports whether an error is Maelstrom's error 0, which a missing answer causes.
+func timedOut(err error) bool {
+	refused, ok := errors.AsType[*maelstrom.Error](err)
+	return ok && refused.Code == 0
+}
+
+// refused returns the outcome of a request that a node has refused, or did not answer.
+func (r *run) refused(o *operation, err *maelstrom.Error) record.Outcome {
+	switch r.Name {
+	case "g-set", "g-counter", "pn-counter":
+		return record.OutcomeUnknown
+	case "broadcast", "lin-kv":
+		if o.isRead() {
+			return record.OutcomeFailed
+		}
+	}
+	if err.Definite() {
+		return record.OutcomeFailed
+	}
+	return record.OutcomeUnknown
+}
+
+// reject notes that an answer is wrong. The note has the name of the node and the error.
+func (c *client) reject(o *operation, err error, note string) {
+	o.Outcome, o.Err = record.OutcomeUnknown, err.Error()
+	c.wire.Tell(note, c.node, err)
+}
+
+// checkFields returns an error unless the answer has exactly the right field.
+func (o *operation) checkFields() error {
+	if o.field != "" && o.answer[o.field] == nil {
+		return fmt.Errorf("%s_ok needs the field %q", o.Type, o.field)
+	}
+	for _, name := range slices.Sorted(maps.Keys(o.answer)) {
+		if name == o.field {
+			continue
+		}
+		hint := ""
+		if o.request[name] != nil {
+			hint = ", which belongs to the request. Do not use the request as the answer"
+		}
+		return fmt.Errorf("%s_ok has an extra field %q%s", o.Type, name, hint)
+	}
+	return nil
+}

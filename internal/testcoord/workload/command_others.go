@@ -1,0 +1,90 @@
+package workload
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/invariant"
+)
+
+// This file adds the writes of other steps to the history of the workload Register.
+
+// otherWrites returns the commands of the run that may write to a key during the workload, although they
+// are not its own. They ran beside it, or ran before it and have an unknown outcome.
+func (w *commandRegister) otherWrites() (others []record.Operation) {
+	own := map[string]bool{}
+	for _, o := range w.ops {
+		own[o.Line] = true
+	}
+	write, _, _ := strings.Cut(w.Commands["write"], "$")
+	cas, _, _ := strings.Cut(cmp.Or(w.Commands["cas"], write), "$")
+	for _, o := range w.lab.Record().Operations {
+		writes := strings.HasPrefix(o.Line, write) || strings.HasPrefix(o.Line, cas)
+		if writes && !own[o.Line] && o.Outcome != record.OutcomeFailed && len(w.ops) > 0 && (!o.Passed() || o.End >= w.ops[0].Start) {
+			others = append(others, o)
+		}
+	}
+	return others
+}
+
+// mayWrite returns those of the other writes that may be for a key. Another workload shows its key just
+// as this one does.
+func (w *commandRegister) mayWrite(key int, others []record.Operation) []record.Operation {
+	const mark = -1
+	write, _, _ := strings.Cut(w.Commands.Line("write", key, mark, mark), strconv.Itoa(mark))
+	cas, _, _ := strings.Cut(cmp.Or(w.Commands.Line("cas", key, mark, mark), write), strconv.Itoa(mark))
+	return slices.DeleteFunc(slices.Clone(others), func(o record.Operation) bool {
+		return o.Workload > 0 && !strings.HasPrefix(o.Line, write) && !strings.HasPrefix(o.Line, cas)
+	})
+}
+
+// registerOf returns the operations on a key for the checker.
+func registerOf(ops []*operation, others []record.Operation) (history []invariant.Operation) {
+	late := map[string]string{} // by the result of a read: the value of another command that it has
+	for _, o := range ops {
+		a := invariant.Operation{Operation: o.Operation, Write: !o.isRead(), Value: strconv.Itoa(o.number("value"))}
+		switch n, isRead := got[int](o); {
+		case o.refused():
+			continue
+		case o.Type == "cas":
+			a.Old = strconv.Itoa(o.number("from"))
+		case isRead && n != 0:
+			a.Value = strconv.Itoa(n)
+		case isRead:
+			if _, known := late[o.result()]; !known {
+				late[o.result()] = writtenBy(others, o.result())
+			}
+			a.Value = cmp.Or(late[o.result()], "the value from before")
+		}
+		history = append(history, a)
+	}
+	for _, o := range others {
+		o.Start, o.End, o.Outcome = o.Start-record.Skew, 0, record.OutcomeUnknown // it may be for another key
+		history = append(history, invariant.Operation{Operation: o, Write: true, Value: lastWord(o.Line)})
+	}
+	return history
+}
+
+// writtenBy returns the value that one of the commands has written, if a result has it, or "".
+func writtenBy(commands []record.Operation, result string) string {
+	has := wordsOf(field(result, "value"))
+	for _, o := range commands {
+		if value := lastWord(o.Line); slices.Contains(has, value) {
+			return value
+		}
+	}
+	return ""
+}
+
+// lastWord returns the end of a command, which is its value if it is a write.
+func lastWord(line string) string {
+	all := wordsOf(line)
+	return all[len(all)-1] // the name of the command is a word
+}
+
+func wordsOf(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" \n\"'=:,{}[]", r) })
+}

@@ -1,0 +1,220 @@
+package workload
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/invariant"
+)
+
+// commandRegister is the workload Register. It writes each value only once, so a read shows which write
+// it saw, and the check can leave out failed writes that nobody saw.
+type commandRegister struct {
+	*commandRun
+	recent map[int][2]int // guarded by mu; the latest two values that each key was known to have
+}
+
+func (w *commandRegister) next(roll, key, value int) *operation {
+	old := w.recent[key][0]
+	if roll >= 94 { // this compare-and-set should say no
+		old = cmp.Or(w.recent[key][1], old)
+	}
+	switch {
+	case roll < 50:
+		return readKey(key)
+	case roll < 75 || w.Commands["cas"] == "" || old == 0:
+		return ask("write", fields{"key": key, "value": value})
+	}
+	return ask("cas", fields{"key": key, "from": old, "value": value})
+}
+
+// understand leaves the value of a read at 0 if it is none of the workload's.
+func (w *commandRegister) understand(o *operation, result string) {
+	value := o.number("value")
+	switch o.Type {
+	case "read":
+		if all := slices.Compact(w.own(field(result, "value"))); len(all) == 1 {
+			value, o.value = all[0], &all[0]
+		}
+	case "cas":
+		switch o.reply = replyOf(result); o.reply {
+		case no:
+			return
+		case unclear:
+			o.Outcome, o.Err = record.OutcomeUnknown, fmt.Sprintf("the result %q is neither true nor false", record.Shorten(result))
+			return
+		case silent:
+			o.Outcome = "" // see decideSilentSwaps
+		}
+	}
+	if key := o.number("key"); value != 0 && !slices.Contains(new(w.recent[key])[:], value) {
+		w.recent[key] = [2]int{value, w.recent[key][0]}
+	}
+}
+
+// refused reports whether the operation is a compare-and-set that has said no.
+func (o *operation) refused() bool { return o.reply == no }
+
+func (w *commandRegister) check(ctx context.Context) record.Verdict {
+	silent := w.readAgain(ctx)
+	return w.judgeRecovery(w.checkOrder(), silent)
+}
+
+// byKey returns the operations on each key.
+func (w *commandRegister) byKey() [][]*operation {
+	all := make([][]*operation, w.KeyCount())
+	for _, o := range w.ops {
+		all[o.number("key")-1] = append(all[o.number("key")-1], o)
+	}
+	return all
+}
+
+// readAgain reads some of the written keys that nobody was seen to answer in the end. It returns the last
+// reads of such a key if nobody does.
+func (w *commandRegister) readAgain(ctx context.Context) []*operation {
+	const most = 5
+	var keys []int
+	changed := lastChange(w.faults())
+	for i, ops := range w.byKey() {
+		written := slices.ContainsFunc(ops, func(o *operation) bool { return o.Type == "write" && o.Passed() })
+		reads := slices.DeleteFunc(ops, func(o *operation) bool { return !o.isRead() })
+		if written && len(keys) < most && !w.stillAnswers(reads, changed) {
+			keys = append(keys, i+1)
+		}
+	}
+	return w.probe(ctx, func() (silent []*operation) {
+		rounds := map[int][]*operation{} // by key
+		var all []*operation
+		for _, key := range keys {
+			for _, peer := range w.Peers {
+				o := readKey(key)
+				o.Peer, rounds[key], all = peer, append(rounds[key], o), append(all, o)
+			}
+		}
+		w.doAll(ctx, all)
+		if keys = slices.DeleteFunc(keys, func(key int) bool { return unanswered(rounds[key]) == nil }); len(keys) > 0 {
+			return rounds[keys[0]]
+		}
+		return nil
+	})
+}
+
+func readKey(key int) *operation { return askFor[int]("", "read", fields{"key": key}) }
+
+// checkOrder checks that each key is linearizable.
+func (w *commandRegister) checkOrder() record.Verdict {
+	byKey, all := w.byKey(), w.otherWrites()
+	var givenUp error
+	var histories [][]invariant.Operation
+	for i, ops := range byKey {
+		others := w.mayWrite(i+1, all)
+		histories = append(histories, registerOf(ops, others))
+		wrong, err := invariant.CheckOrder(histories[i])
+		if givenUp = cmp.Or(givenUp, err); wrong == nil && len(others) == 0 {
+			wrong = wrongRefusal(ops)
+		}
+		if wrong != nil {
+			return w.explain(wrong, ops)
+		}
+	}
+	if givenUp != nil {
+		return record.Undecided.Verdict("%v; use a lower rate or concurrency, or more keys", givenUp)
+	}
+	if found, ok := w.neverPassed("write", "read"); ok {
+		return found
+	}
+	if !slices.ContainsFunc(byKey, readsAfterWrite) {
+		return nothing(w.firstError("read"), "no read succeeded after a write, so there is nothing to judge")
+	}
+	const enough = 20 // so that bad luck does not explain it
+	swapped := func(o *operation) bool { return o.Type == "cas" && o.Passed() && !o.refused() }
+	if swaps := testedSwaps(w.ops); len(swaps) >= enough && !slices.ContainsFunc(w.ops, swapped) {
+		return nothing([]string{swaps[0].String()}, "no cas succeeded, so it cannot be judged")
+	}
+	return record.Held.Verdict("%s, all linearizable%s", command.Counted(len(byKey), "key"), little(invariant.Overlap(histories...)))
+}
+
+// testedSwaps returns each compare-and-set whose peer performed the latest write that it got. The others
+// may have failed because of a fault.
+func testedSwaps(ops []*operation) (swaps []*operation) {
+	writable := map[string]bool{}
+	for _, o := range ops {
+		switch {
+		case o.Type == "write":
+			writable[o.Peer] = o.Passed()
+		case o.Type == "cas" && writable[o.Peer]:
+			swaps = append(swaps, o)
+		}
+	}
+	return swaps
+}
+
+// readsAfterWrite reports whether a read of a key has returned a value of the workload.
+func readsAfterWrite(ops []*operation) bool {
+	return slices.ContainsFunc(ops, func(o *operation) bool { n, _ := got[int](o); return n != 0 })
+}
+
+// decideSilentSwaps decides and records each compare-and-set without a result. That means yes if a read
+// saw the value of one, and the command never says yes in another way. Only the end can show that.
+func (r *commandRun) decideSilentSwaps() {
+	seen, saysYes := map[int]bool{}, false
+	var quiet []*operation
+	for _, o := range r.ops {
+		if n, ok := got[int](o); ok {
+			seen[n] = true
+		}
+		if saysYes = saysYes || o.reply == yes; o.reply == silent {
+			quiet = append(quiet, o)
+		}
+	}
+	meansYes := !saysYes && slices.ContainsFunc(quiet, func(o *operation) bool { return seen[o.number("value")] })
+	for _, o := range quiet {
+		if o.Outcome = record.OutcomeOK; !meansYes {
+			o.Outcome, o.Err = record.OutcomeUnknown, "it has no result"
+		}
+		r.write(o)
+	}
+}
+
+// wrongRefusal looks for a compare-and-set that said no while the key certainly had its old value.
+func wrongRefusal(ops []*operation) *record.Violation {
+	writes := slices.DeleteFunc(slices.Clone(ops), func(o *operation) bool {
+		return o.Type == "read" || o.Outcome == record.OutcomeFailed || o.refused()
+	})
+	for _, o := range ops {
+		if !o.refused() {
+			continue
+		}
+		i := slices.IndexFunc(writes, func(w *operation) bool { return w.number("value") == o.number("from") })
+		if i < 0 || !writes[i].Passed() || writes[i].to > o.from {
+			continue
+		}
+		between := func(w *operation) bool {
+			return w != writes[i] && w.from < o.to && (!w.Passed() || w.to > writes[i].from)
+		}
+		if !slices.ContainsFunc(writes, between) {
+			text := fmt.Sprintf("at %s %s refused %q, although the value was %d", at(o.End), o.Peer, o.Line, o.number("from"))
+			return &record.Violation{Message: text, Operations: []record.Operation{writes[i].Operation, o.Operation}}
+		}
+	}
+	return nil
+}
+
+// explain returns the verdict for a violation on the key of ops.
+func (w *commandRegister) explain(wrong *record.Violation, ops []*operation) record.Verdict {
+	found := violated("a read returned an old value, a write was lost, or two commands changed the value at once",
+		"not linearizable", wrong)
+	last := slices.MaxFunc(wrong.Operations, func(a, b record.Operation) int { return cmp.Compare(a.End, b.End) })
+	for _, o := range ops {
+		denied := !o.isRead() && (o.Outcome == record.OutcomeFailed || o.refused())
+		if denied && last.Result != nil && slices.Contains(w.own(*last.Result), o.number("value")) {
+			found.Details = append(found.Details, "the value is from "+o.String())
+			found.Help = fmt.Sprintf("%q said that it changed nothing, but it did", o.Line)
+		}
+	}
+	return found
+}

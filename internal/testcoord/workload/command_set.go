@@ -1,0 +1,122 @@
+package workload
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// commandSet is the workload Set. In the end, each peer must have all values that a peer has acknowledged
+// or returned.
+type commandSet struct{ *commandRun }
+
+func (w *commandSet) next(roll, key, value int) *operation {
+	if roll < 25 { // reads are rare, because each returns all values
+		return w.read()
+	}
+	return ask("add", fields{"key": key, "value": value})
+}
+
+func (*commandSet) read() *operation { return askFor[[]int]("", "read", fields{"key": 1}) }
+
+func (w *commandSet) understand(o *operation, result string) {
+	if o.isRead() {
+		const nearLimit = 1_000_000 // bytes; the output of a command is cut at about 1 MiB, and is then no JSON
+		o.value, o.cut = new(w.own(result)), len(result) > nearLimit && !json.Valid([]byte(result))
+	}
+}
+
+// check repeats the final reads until no value is missing, or the time for recovery is over.
+func (w *commandSet) check(ctx context.Context) (found record.Verdict) {
+	var reads []*operation
+	w.settle(ctx, func() (final bool) {
+		reads = command.Each(w.Peers, func(peer string) *operation {
+			o := w.read()
+			o.Peer, o.final = peer, true
+			return o
+		})
+		w.doAll(ctx, reads)
+		found, final = w.verdict(reads)
+		return final
+	})
+	return w.judgeRecovery(found, unanswered(reads))
+}
+
+// verdict judges one round of final reads. final is false if waiting may change the result.
+func (w *commandSet) verdict(reads []*operation) (found record.Verdict, final bool) {
+	if v, ok := w.denied(); ok {
+		details := []string{v.add.String(), fmt.Sprintf("%s returned the value at %s", v.known.Peer, at(v.known.End))}
+		return proven(bad("", details, "%q said that it changed nothing, but it did", v.add.Line), v.add, v.known), true
+	}
+	if found, ok := w.neverPassed("add"); ok {
+		return found, true
+	}
+	faults := w.faults()
+	silent, awaited := w.silent(reads, faults)
+	if len(silent) == len(reads) {
+		return nothing(silent, "no final read succeeded, so there is nothing to judge"), false
+	}
+	known := slices.DeleteFunc(slices.Clone(w.values.all), func(v value) bool { return v.known == nil })
+	lost := w.values.missingIn(reads...)
+	if len(lost) > 0 && lost[0].absent.cut {
+		return record.Undecided.Verdict("%q lacks values, but its output is cut at about 1 MiB; use a lower rate or less time",
+			lost[0].absent.Line), true
+	}
+	if len(lost) == 0 {
+		found = record.Held.Verdict("%s, none lost", command.Counted(len(known), "value"))
+	} else {
+		found = w.explain(lost, len(known), reads, faults)
+	}
+	found.Details = append(found.Details, silent...)
+	return found, len(lost) == 0 && !awaited
+}
+
+// denied returns a value that was read although its command said that it had no effect. A value that the
+// first read had, or a read before the command, may be from an earlier run.
+func (w *commandSet) denied() (value, bool) {
+	first := slices.IndexFunc(w.ops, func(o *operation) bool { return o.isRead() && o.Passed() })
+	for _, v := range w.values.all {
+		if v.add.Outcome == record.OutcomeFailed && v.known != nil && v.known != w.ops[first] && !w.values.early[v.number] {
+			return v, true
+		}
+	}
+	return value{}, false
+}
+
+// silent describes the final reads that failed. awaited is set if such a peer runs and has answered a read
+// before, so that it may do so again.
+func (w *commandSet) silent(reads []*operation, faults []fault) (lines []string, awaited bool) {
+	for _, o := range reads {
+		if o.Passed() {
+			continue
+		}
+		lines = append(lines, "not judged: "+o.String())
+		down := slices.ContainsFunc(faults, func(f fault) bool { return !f.Over && f.Down == o.Peer })
+		awaited = awaited || !down && w.values.readers[o.Peer].latest != nil
+	}
+	return lines, awaited
+}
+
+// explain returns the verdict for values that are missing in the final reads.
+func (w *commandSet) explain(lost []value, all int, reads []*operation, faults []fault) record.Verdict {
+	if i := slices.IndexFunc(faults, func(f fault) bool { return blocks(f) && !f.Over }); i >= 0 {
+		return nothing(nil, "%d of %d values are missing, but %q may hold them back; end this fault first",
+			len(lost), all, faults[i].Text)
+	}
+	reads = slices.DeleteFunc(slices.Clone(reads), func(o *operation) bool { return !o.Passed() })
+	s := w.storyOf(lost[0], command.Each(reads, func(o *operation) string { return o.Peer }))
+	help := fmt.Sprintf("%q at %s still lacked it after %s. If the peers need longer, raise the setting recovery",
+		s.absent.Line, strings.Join(s.lack, " "), w.Recovery)
+	ended := func(f fault) bool { return f.Down == s.add.Peer && f.From >= s.add.Start }
+	if len(s.have) == 0 && s.forgot == "" && slices.ContainsFunc(faults, ended) {
+		help = s.add.Peer + " ended before the value was safe. Store or pass on a value before you acknowledge it"
+	} else if s.forgot != "" {
+		help = s.forgot + " removed it. A peer must keep its values when it restarts, and when it merges those of others"
+	}
+	return s.verdict(help, lost, all)
+}

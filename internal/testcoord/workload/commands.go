@@ -1,0 +1,225 @@
+package workload
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// The workloads that send commands.
+const (
+	Register = "register"
+	Set      = "set"
+)
+
+// RunCommands is like Run for the workloads Register and Set. It also returns an error as soon as a peer
+// refuses a command as wrong.
+func RunCommands(ctx context.Context, lab Lab, j Job) (record.Verdict, error) {
+	if err := j.Check(len(j.Peers)); err != nil {
+		return record.Verdict{}, err
+	}
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	chance := rand.New(rand.NewPCG(j.Seed, uint64(j.place)+2)) //nolint:gosec // place is not negative
+	r := &commandRun{
+		history: &history{Job: j, lab: lab, chance: chance, turn: time.Now()},
+		abort:   abort, busy: map[lane]int{}, held: map[lane]bool{}, passed: map[string]bool{},
+	}
+	if j.Name == Register {
+		r.load = &commandRegister{commandRun: r, recent: map[int][2]int{}}
+	} else {
+		r.load, r.values = &commandSet{r}, newValues("value", j.Peers)
+	}
+	r.generate(ctx)
+	r.decideSilentSwaps()
+	if err := context.Cause(ctx); err != nil {
+		return record.Verdict{}, err
+	}
+	found := r.load.check(ctx)
+	return r.judge(found), context.Cause(ctx)
+}
+
+// commandLoad is a workload that sends commands.
+type commandLoad interface {
+	// next returns a request, while the lock is held. roll is a random number from 0 to 99. A request that
+	// writes uses value.
+	next(roll, key, value int) *operation
+	// understand reads the result of a command that has passed, while the lock is held. It may change the
+	// outcome.
+	understand(o *operation, result string)
+	// check judges all operations. It may send more commands.
+	check(ctx context.Context) record.Verdict
+}
+
+// commandRun is one run of a Job.
+type commandRun struct {
+	*history
+	load  commandLoad
+	abort context.CancelCauseFunc
+
+	running int             // guarded by mu; the number of busy clients
+	busy    map[lane]int    // guarded by mu
+	held    map[lane]bool   // guarded by mu; whether a request waits for a frozen peer
+	passed  map[string]bool // guarded by mu; the types of requests that have passed
+}
+
+// lane has the clients of a peer that read, or those that write. So reads go on while writes hang.
+type lane struct {
+	peer  string
+	reads bool
+}
+
+func (o *operation) lane() lane { return lane{o.Peer, o.isRead()} }
+
+// generate sends requests for the time in the settings, and waits for their answers. The time, peer, key
+// and value of each request do not depend on earlier answers, so removing a fault changes few requests.
+func (r *commandRun) generate(ctx context.Context) {
+	limited, stop := context.WithTimeout(ctx, r.Length)
+	defer stop()
+	var clients sync.WaitGroup
+	defer clients.Wait()
+	send := func(o *operation) {
+		if release := r.takeClient(o.lane()); release != nil {
+			clients.Go(func() {
+				defer release()
+				r.do(ctx, o)
+			})
+		}
+	}
+	key := 1
+	for value := r.firstValue(); value < r.firstValue()+valuesEach && limited.Err() == nil; value++ {
+		// Some requests go out together with the previous one, so that even quick commands overlap.
+		if turn := r.nextTurn(); r.chance.IntN(4) > 0 {
+			if !wait(limited, turn) {
+				return
+			}
+			key = 1 + r.chance.IntN(r.KeyCount())
+		}
+		r.mu.Lock()
+		o := r.load.next(r.chance.IntN(100), key, value)
+		o.Peer = r.Peers[r.chance.IntN(len(r.Peers))]
+		r.mu.Unlock()
+		if await := r.hold(o.lane()); await != nil {
+			clients.Go(func() {
+				await(limited)
+				send(o) // it fails if the peer stays frozen
+			})
+		} else {
+			send(o)
+		}
+	}
+}
+
+// hold delays the first read and the first write for a frozen peer. The peer then gets them before it learns
+// what it has missed. await waits until the peer is about to go on, or until ctx ends. It is nil if the
+// request need not wait.
+func (r *commandRun) hold(l lane) (await func(ctx context.Context)) {
+	thawing := r.lab.Thawing(l.peer)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if thawing == nil || r.held[l] {
+		return nil
+	}
+	r.held[l] = true
+	return func(ctx context.Context) {
+		select {
+		case <-thawing:
+		case <-ctx.Done():
+		}
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.held[l] = false
+	}
+}
+
+// takeClient reserves a client. It returns nil if all clients of the lane are busy.
+func (r *commandRun) takeClient(l lane) (release func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	clients, lanes := r.clients(len(r.Peers)), 2*len(r.Peers)
+	if r.running >= clients || r.busy[l]*lanes >= clients {
+		return nil
+	}
+	r.running++
+	r.busy[l]++
+	return func() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.running--
+		r.busy[l]--
+	}
+}
+
+// do runs the command of an operation, and adds it to the history.
+func (r *commandRun) do(ctx context.Context, o *operation) {
+	ctx, stop := context.WithTimeoutCause(ctx, r.Within, fmt.Errorf("not done within %s", r.Within))
+	defer stop()
+	r.add(o, func() {
+		what, wrong := o.Type, false
+		line := r.Commands.Line(what, o.number("key"), o.number("from"), o.number("value"))
+		o.Operation, wrong = r.lab.Try(ctx, o.Peer, line)
+		o.Type = what
+		r.decide(o, wrong)
+	})
+}
+
+// doAll runs operations at the same time.
+func (r *commandRun) doAll(ctx context.Context, ops []*operation) {
+	var all sync.WaitGroup
+	for _, o := range ops {
+		all.Go(func() { r.do(ctx, o) })
+	}
+	all.Wait()
+}
+
+// decide decides the outcome of a command that has ended. wrong is set if the peer has refused its form.
+func (r *commandRun) decide(o *operation, wrong bool) {
+	result := o.result()
+	o.Err = cmp.Or(o.Err, errorIn(o.Type, result))
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch {
+	case o.Err == "":
+		o.Outcome, r.passed[o.Type] = record.OutcomeOK, true
+		r.load.understand(o, result)
+	case wrong && !r.passed[o.Type]:
+		o.Outcome = record.OutcomeFailed
+		r.abort(fmt.Errorf("%s cannot run %q: %s", o.Peer, o.Line, o.Err))
+	case o.isRead() && !wrong && saysMissing(o.Err, r.Missing):
+		o.Outcome, o.Result = record.OutcomeOK, new(absent)
+	case o.isRead() || o.NoEffect:
+		o.Outcome = record.OutcomeFailed
+	default:
+		o.Outcome = record.OutcomeUnknown
+	}
+}
+
+// result returns the result of a command, or "".
+func (o *operation) result() string { return *cmp.Or(o.Result, new("")) }
+
+// own returns the numbers in a text that are in the range of the job's values.
+func (r *commandRun) own(text string) (values []int) {
+	for n := range numbers(text) {
+		if n >= r.firstValue() && n < r.firstValue()+valuesEach {
+			values = append(values, n)
+		}
+	}
+	return values
+}
+
+// neverPassed returns the verdict for a type of request that never succeeded. ok is false if one of each
+// type did.
+func (r *commandRun) neverPassed(types ...string) (found record.Verdict, ok bool) {
+	_, byType := count(r.ops)
+	for _, what := range types {
+		if byType[what].ok() == 0 {
+			return nothing(r.firstError(what), "no %s succeeded, so there is nothing to judge", what), true
+		}
+	}
+	return found, false
+}

@@ -1,0 +1,128 @@
+package workload
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// counter checks that the final value at each node is the sum of all additions. Those with an unknown
+// outcome may count or not.
+type counter struct {
+	*run
+	lowest int // of the additions
+
+	starts []int // what the counter may have been at the start, without the additions in doubt
+	doubt  []int // the additions with an unknown outcome, also of earlier workloads
+}
+
+// IsCounter reports whether the workload uses the only counter of the nodes.
+func (s *Settings) IsCounter() bool { return strings.HasSuffix(s.Name, "-counter") }
+
+// begin finds out where an earlier workload has left the counter. The nodes may have lost that since, so
+// what they say counts, too.
+func (w *counter) begin(context.Context) *record.Verdict {
+	sum, used := 0, false
+	for _, o := range w.lab.Record().Operations {
+		var add struct{ Delta *int }
+		if o.Type != "add" || json.Unmarshal([]byte(o.Line), &add) != nil || add.Delta == nil {
+			continue
+		}
+		used = true
+		sum += w.certain(o, *add.Delta)
+	}
+	if w.starts = []int{sum}; used {
+		w.each(func(c *client) { c.do(askFor[int]("value", "read", nil)) })
+	}
+	for _, o := range w.ops {
+		if n, ok := got[int](o); ok && !slices.Contains(w.starts, n) {
+			w.starts = append(w.starts, n)
+		}
+	}
+	return nil
+}
+
+// certain returns what an addition has certainly added, and keeps it if it is in doubt.
+func (w *counter) certain(o record.Operation, delta int) int {
+	if o.Outcome == record.OutcomeUnknown {
+		w.doubt = append(w.doubt, delta)
+	}
+	if o.Passed() {
+		return delta
+	}
+	return 0
+}
+
+// subsetSums returns a function that reports whether some of the numbers have a sum.
+func subsetSums(numbers []int) func(sum int) bool {
+	least, sums := 0, big.NewInt(1) // bit i is set if least+i is a sum
+	for _, n := range numbers {
+		least += min(n, 0)
+		sums.Or(sums, new(big.Int).Lsh(sums, uint(max(n, -n))))
+	}
+	return func(sum int) bool { return sum-least >= 0 && sums.Bit(sum-least) == 1 }
+}
+
+func (w *counter) next(*client) *operation {
+	if w.chance.IntN(2) == 0 {
+		return askFor[int]("value", "read", nil)
+	}
+	return ask("add", fields{"delta": w.lowest + w.chance.IntN(5-w.lowest)})
+}
+
+func (w *counter) final(_ context.Context, c *client) { c.do(askFor[int]("value", "read", nil)) }
+
+func (w *counter) check() record.Verdict {
+	added := 0
+	for _, o := range w.ops {
+		if o.Type == "add" {
+			added += w.certain(o.Operation, o.number("delta"))
+		}
+	}
+	possible, sum, most := subsetSums(w.doubt), w.starts[len(w.starts)-1]+added, 0
+	var wrong []*operation
+	var details, read []string
+	for _, o := range w.ops[len(w.before):] {
+		count, ok := got[int](o)
+		if !ok {
+			continue
+		}
+		most, read = max(most, count), append(read, o.Peer)
+		line := fmt.Sprintf("%s  counts %d", o.Peer, count)
+		if !slices.ContainsFunc(w.starts, func(start int) bool { return possible(count - start - added) }) {
+			wrong = append(wrong, o)
+			line += fmt.Sprintf(", which is %+d", count-sum)
+		}
+		details = append(details, line)
+	}
+	switch unread := record.Without(w.Peers, read); {
+	case len(wrong) > 0:
+		return proven(bad(w.advice(most > sum), details, "%d of %d final reads are wrong: the sum of all additions is %d",
+			len(wrong), len(details), sum), wrong[0])
+	case len(read) == 0:
+		return nothing(nil, "no final read succeeded")
+	case len(unread) > 0:
+		return record.Held.Verdict("the nodes count %d, but there is no final read of %s", sum, strings.Join(unread, " "))
+	}
+	return record.Held.Verdict("every node counts %d", sum)
+}
+
+// advice says what to change if a sum is wrong.
+func (w *counter) advice(tooHigh bool) string {
+	messages, _ := w.wire.Stats()
+	switch {
+	case messages == 0:
+		return "the nodes never share their sums. Send them to the other nodes, or keep them in the service seq-kv"
+	case tooHigh && w.lowest == 0:
+		return "an addition was counted twice. Repeat a message only if the receiver can recognize it, or share sums"
+	case slices.ContainsFunc(w.wire.Nodes, func(id string) bool { return w.wire.Started(id) > w.ops[0].Start }):
+		return "an addition was lost, perhaps in a restart. Then begin with the sum that a service or another node has"
+	}
+	return "an addition was lost or is not yet known. Repeat compare-and-set until it succeeds. seq-kv may answer reads " +
+		"with old values until the same node writes something new"
+}

@@ -1,0 +1,64 @@
+package workload
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/maelstrom"
+)
+
+// echo checks that each answer repeats the text of its request.
+type echo struct{ *run }
+
+func (w echo) next(*client) *operation {
+	return askFor[json.RawMessage]("echo", "echo", fields{"echo": fmt.Sprint("Please echo ", w.chance.IntN(128))})
+}
+
+func (w echo) check() record.Verdict {
+	for _, o := range w.ops {
+		asked, got := fmt.Sprintf("%q", o.request["echo"]), maelstrom.Text(o.answer["echo"])
+		if !o.Passed() {
+			return proven(bad("", nil, "%s did not echo %s at %s: %s", o.Peer, asked, at(o.Start), o.Err), o)
+		}
+		if asked != got {
+			const help = "the node mixes up requests that arrive at the same time. Keep the data of each request apart"
+			return proven(bad(help, nil, "%s answered %s to %s at %s", o.Peer, got, asked, at(o.Start)), o)
+		}
+	}
+	return record.Held.Verdict("%d answers, all right", len(w.ops))
+}
+
+// uniqueIDs checks that no ID is given out twice.
+type uniqueIDs struct{ *run }
+
+func (uniqueIDs) next(*client) *operation { return askFor[json.RawMessage]("id", "generate", nil) }
+
+func (w uniqueIDs) check() record.Verdict {
+	const examples = 3
+	first, twice := map[string]*operation{}, 0
+	var details []string
+	var pair []*operation // the first with the same ID
+	for _, o := range w.ops {
+		if !o.Passed() {
+			continue
+		}
+		id := maelstrom.Text(o.answer["id"])
+		old := first[id]
+		if old == nil {
+			first[id] = o
+			continue
+		}
+		if pair == nil {
+			pair = []*operation{old, o}
+		}
+		if twice++; twice <= examples {
+			details = append(details, fmt.Sprintf("%s  first from %s at %s, then from %s at %s", id, old.Peer, at(old.Start), o.Peer, at(o.Start)))
+		}
+	}
+	if twice == 0 {
+		return record.Held.Verdict("%d different IDs", len(first))
+	}
+	const help = "an ID needs the name of its node, a number that grows, and something that differs after a restart"
+	return proven(bad(help, details, "%d of %d IDs were given out before", twice, len(first)+twice), pair...)
+}

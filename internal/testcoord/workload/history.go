@@ -1,0 +1,82 @@
+package workload
+
+import (
+	"context"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/sleep"
+)
+
+// history sets the pace of a workload's requests, and keeps their operations.
+type history struct {
+	Job
+	lab Lab
+
+	mu      sync.Mutex
+	chance  *rand.Rand    // guarded by mu
+	turn    time.Time     // guarded by mu; of the latest request
+	moments int           // guarded by mu; the number of starts and ends of operations so far
+	ticked  time.Duration // guarded by mu; see tick
+	ops     []*operation  // guarded by mu; in the order of their starts
+	values  *values       // guarded by mu; nil unless the workload is a set
+	probes  int           // how many operations at the end only ask whether the peers still answer
+}
+
+// nextTurn returns the time of the next request, at the rate of the settings.
+func (h *history) nextTurn() time.Time {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if late := time.Now().Add(-100 * time.Millisecond); h.turn.Before(late) {
+		h.turn = late // do not make up for the time in which all clients were busy
+	}
+	const longest = 1e9 // seconds; more would overflow
+	h.turn = h.turn.Add(time.Duration(min(h.chance.Float64()*2/h.Rate, longest) * float64(time.Second)))
+	return h.turn
+}
+
+// wait waits for a turn. It returns false if ctx ends before that.
+func wait(ctx context.Context, turn time.Time) bool {
+	return sleep.For(ctx, time.Until(turn)) == nil && ctx.Err() == nil
+}
+
+// tick returns the time of the run. Each tick is later than the last, so that even operations at the same
+// virtual time have an order.
+func (h *history) tick() time.Duration {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.ticked = max(h.lab.Now(), h.ticked+1)
+	return h.ticked
+}
+
+// add adds an operation, which lasts as long as perform. perform decides its outcome, or leaves that to
+// a later call of write.
+func (h *history) add(o *operation, perform func()) {
+	h.mu.Lock()
+	o.from = h.moments
+	h.moments++
+	h.ops = append(h.ops, o)
+	if h.values != nil {
+		h.values.begin(o)
+	}
+	h.mu.Unlock()
+	perform()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	o.over, o.to = h.lab.Now(), h.moments
+	h.moments++
+	if h.values != nil {
+		h.values.end(o, h.WholeReads)
+	}
+	if o.Outcome != "" {
+		h.write(o)
+	}
+}
+
+// write records an operation whose outcome is decided. It does not change after that.
+func (h *history) write(o *operation) {
+	o.Workload = h.Line
+	o.Operation = o.Kept()
+	h.lab.Write(o.Operation)
+}

@@ -1,0 +1,102 @@
+package workload
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Lab is the run in which a workload takes place.
+type Lab interface {
+	// Try runs a command at a peer, and does not record it. wrong is set if the peer has no such command,
+	// or refuses its arguments.
+	Try(ctx context.Context, peer, line string) (o record.Operation, wrong bool)
+	// Thawing returns nil unless a peer is frozen. The channel is closed shortly before the peer goes on.
+	Thawing(peer string) <-chan struct{}
+	// Write records an operation.
+	Write(o record.Operation)
+	// Now returns the time of the run, and Record the run so far.
+	Now() time.Duration
+	Record() *record.Run
+	// Changing reports whether the suite may still begin or end a fault. faulty says whether one is active.
+	Changing(faulty bool) bool
+	// Calm holds back faults that would go on as long as the workload does, until release is called.
+	Calm(ctx context.Context) (release func())
+}
+
+// Job is a workload in a run.
+type Job struct {
+	Settings
+	// Commands are set for the workloads Register and Set.
+	Commands Commands
+	Peers    []string
+	// Line is the line of the workload in its suite. Seed determines the requests.
+	Line int
+	Seed uint64
+	// WholeReads records each read of a set with all its values, for another checker.
+	WholeReads bool
+	// Prepared is called when the nodes are ready for the first request. It may be nil.
+	Prepared func()
+
+	place    int // the number of earlier jobs in the run
+	firstKey int // of a job for nodes; no earlier job has used it, or a larger one
+}
+
+// Ranges gives each job of a run its own values, and each job for nodes its own keys. Commands always count
+// their keys from 1, because the suite may have created these.
+type Ranges struct{ jobs, keys int }
+
+// Assign gives a job the next values and keys.
+func (r *Ranges) Assign(j *Job) {
+	j.place, j.firstKey = r.jobs, r.keys
+	r.jobs++
+	r.keys += j.mostKeys()
+}
+
+// valuesEach is the size of the range of values that each job has for itself.
+const valuesEach = 1_000_000
+
+// firstValue returns the smallest value of the job. It is so large that it can be recognized in any text.
+func (j *Job) firstValue() int { return (j.place + 1) * valuesEach }
+
+// mostKeys returns the size of the range of keys that the job needs.
+func (j *Job) mostKeys() int {
+	requests := 2*int(j.Rate*j.Length.Seconds()) + 1000 // far more than the random pauses allow
+	switch {
+	case j.Name == "lin-kv":
+		return requests
+	case j.Name == "kafka" || strings.HasPrefix(j.Name, "txn-"):
+		return j.Keys * (2 + requests*j.MaxTxn/j.MaxWrites)
+	case strings.Contains(j.Commands["read"], Key):
+		return j.KeyCount() + 1
+	}
+	return 0
+}
+
+// KeyCount returns the number of keys that the commands use.
+func (j *Job) KeyCount() int {
+	if j.Name == Register && strings.Contains(j.Commands["read"], Key) {
+		return j.Keys
+	}
+	return 1
+}
+
+// The placeholders in Commands. Each stands for a number.
+const (
+	Key   = "$KEY"
+	Value = "$VALUE"
+	Old   = "$OLD" // the value that a compare-and-set replaces
+)
+
+// Commands has a command line for each type of request: read, write, cas or add.
+type Commands map[string]string
+
+// Line returns the command for a request.
+func (c Commands) Line(what string, key, old, value int) string {
+	line := strings.ReplaceAll(c[what], Key, strconv.Itoa(key))
+	line = strings.ReplaceAll(line, Old, strconv.Itoa(old))
+	return strings.ReplaceAll(line, Value, strconv.Itoa(value))
+}

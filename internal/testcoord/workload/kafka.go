@@ -1,0 +1,321 @@
+package workload
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/maelstrom"
+)
+
+// kafka checks logs: each key has a log of messages, which clients append to and read.
+type kafka struct {
+	*run
+	keys     keys
+	complete atomic.Bool // a client has read all keys to their end in the final phase
+}
+
+// listOffsets asks where to continue. In Maelstrom it is part of another operation, which can do without it.
+const listOffsets = "list_committed_offsets"
+
+// offsets has an offset of each key.
+type offsets map[string]int
+
+// message is a message in the log of a key.
+type message struct{ key, msg string }
+
+// entry is a message with its offset.
+type entry struct {
+	message
+	offset int
+}
+
+// entries are the messages that a poll returned, as {key: [[offset, message], …]}.
+type entries []entry
+
+func (e *entries) UnmarshalJSON(b []byte) error {
+	var logs map[string][][]json.RawMessage
+	if err := json.Unmarshal(b, &logs); err != nil {
+		return err
+	}
+	for _, key := range slices.Sorted(maps.Keys(logs)) {
+		for _, pair := range logs[key] {
+			var offset int
+			if len(pair) != 2 || json.Unmarshal(pair[0], &offset) != nil {
+				return errors.New("an entry must be a pair of an offset and a message")
+			}
+			*e = append(*e, entry{message{key, maelstrom.Text(pair[1])}, offset})
+		}
+	}
+	return nil
+}
+
+func (w *kafka) next(c *client) *operation {
+	key := w.keys.pick(w.chance)
+	switch dice := w.chance.IntN(64); {
+	case dice == 0 || len(c.offsets) == 0 && dice < 20:
+		chosen := []string{strconv.Itoa(key)}
+		for range 3 {
+			chosen = append(chosen, strconv.Itoa(w.keys.pick(w.chance)))
+		}
+		slices.Sort(chosen)
+		return askFor[offsets]("offsets", listOffsets, fields{"keys": slices.Compact(chosen)})
+	case dice < 32:
+		return askFor[entries]("msgs", "poll", nil)
+	}
+	return askFor[int]("offset", "send", fields{"key": strconv.Itoa(key), "msg": w.keys.write(key)})
+}
+
+func (w *kafka) perform(c *client, o *operation) {
+	if o.Type == "poll" {
+		o.request["offsets"] = maps.Clone(c.offsets)
+	}
+	c.call(o)
+	if committed, ok := got[offsets](o); ok { // the client continues there with new keys
+		old := c.offsets
+		c.offsets = offsets{}
+		for _, key := range o.request["keys"].([]string) {
+			c.offsets[key] = max(0, committed[key]) // -1 may mean that there is no commit
+			if at, ok := old[key]; ok {
+				c.offsets[key] = at
+			}
+		}
+	}
+	polled, _ := got[entries](o)
+	top := offsets{}
+	for _, e := range polled {
+		top[e.key] = max(top[e.key], e.offset)
+		c.offsets[e.key] = max(c.offsets[e.key], e.offset+1)
+	}
+	if len(top) == 0 {
+		return
+	}
+	commit := ask("commit_offsets", fields{"offsets": top})
+	if c.call(commit); !commit.Passed() {
+		o.Err = "commit_offsets: " + commit.Err
+	}
+}
+
+// final reads all keys from the beginning with a new client.
+func (w *kafka) final(ctx context.Context, c *client) {
+	c.renew()
+	highest := offsets{}
+	for _, o := range w.before {
+		for _, e := range entriesOf(o) {
+			highest[e.key], c.offsets[e.key] = max(highest[e.key], e.offset), 0
+		}
+	}
+	left := func() (n int) {
+		for key, top := range highest {
+			n += max(0, top+1-c.offsets[key])
+		}
+		return n
+	}
+	for end := time.Now().Add(10 * time.Second); time.Now().Before(end) && ctx.Err() == nil; {
+		before, position := left(), c.offsets
+		c.do(askFor[entries]("msgs", "poll", nil))
+		c.offsets = position // a client that replaces this one continues here
+		switch left() {
+		case 0:
+			w.complete.Store(true)
+			return
+		case before:
+			_ = sleep.For(ctx, 200*time.Millisecond) // the loop ends with ctx
+		}
+	}
+}
+
+// sentBy returns the message of a send.
+func sentBy(o *operation) message {
+	return message{fmt.Sprint(o.request["key"]), fmt.Sprint(o.request["msg"])}
+}
+
+// entriesOf returns the messages whose offset is in the answer to a send or a poll.
+func entriesOf(o *operation) entries {
+	if offset, ok := got[int](o); ok {
+		return entries{{sentBy(o), offset}}
+	}
+	polled, _ := got[entries](o)
+	return polled
+}
+
+// mistakes has examples of each kind of mistake.
+type mistakes map[string][]mistake
+
+// mistake is an operation that shows something wrong.
+type mistake struct {
+	*operation
+	text string
+}
+
+// advice says what to change for each kind of mistake. Those that cause others come first.
+var advice = []struct{ kind, help string }{
+	{"one offset for two messages", "let one node append to each log, one message after the other, or append with compare-and-set"},
+	{"one message at two offsets", "append a message only once, even if you repeat a request to another node"},
+	{"a message that was not sent", "refuse a message only if it is not in the log"},
+	{"polls that go back", "return only messages from the given offset on, in the order of their offsets"},
+	{"polls that skip messages", "return all messages from the given offset on, and none as long as an earlier one is missing"},
+	{"sends that go back", "give each message a higher offset than all before"},
+	{"final polls that timed out", "answer a poll of all keys from offset 0 within the time-out of " + patience.String() +
+		". Read the keys at the same time, or return only the first messages of each"},
+	{"final polls that failed", "answer a poll of all keys from offset 0, also for a new client"},
+	{"commits that all failed", "answer commit_offsets with commit_offsets_ok, and no other fields"},
+	{"lost messages", "return all messages from the given offset on"},
+	{"messages that nobody could read", "store a message where all nodes find it, and confirm it only then"},
+}
+
+func (m mistakes) add(o *operation, kind, format string, args ...any) {
+	m[kind] = append(m[kind], mistake{o, fmt.Sprintf(format, args...)})
+}
+
+func (w *kafka) check() record.Verdict {
+	found, sent := mistakes{}, map[message]*operation{}
+	for _, o := range w.ops {
+		if o.Type == "send" {
+			sent[sentBy(o)] = o
+		}
+	}
+	w.checkOrder(found, w.checkMessages(found, sent))
+	w.checkFinalPolls(found)
+	w.checkCommits(found)
+	if len(found) == 0 {
+		return record.Held.Verdict("%d messages, none lost or out of order", len(sent))
+	}
+	var kinds, details []string
+	var shown []*operation
+	help := ""
+	for _, a := range advice {
+		if examples := found[a.kind]; len(examples) > 0 {
+			kinds = append(kinds, fmt.Sprintf("%s (%d)", a.kind, len(examples)))
+			details = append(details, a.kind+": "+examples[0].text)
+			help, shown = cmp.Or(help, a.help), append(shown, examples[0].operation)
+		}
+	}
+	return proven(bad(help, details, "%s", strings.Join(kinds, ", ")), shown...)
+}
+
+// checkFinalPolls blames missing messages on the final polls if these got no answer.
+func (w *kafka) checkFinalPolls(found mistakes) {
+	const lost, unseen = "lost messages", "messages that nobody could read"
+	if w.complete.Load() || len(found[lost])+len(found[unseen]) == 0 {
+		return
+	}
+	for _, o := range w.ops[len(w.before):] {
+		if o.Passed() {
+			continue
+		}
+		kind := "final polls that failed"
+		if o.refusal != nil && timedOut(o.refusal) {
+			kind = "final polls that timed out"
+		}
+		found.add(o, kind, "%s at %s: %v", o.Peer, at(o.Start), o.Err)
+		delete(found, lost)
+		delete(found, unseen)
+	}
+}
+
+// checkCommits finds nodes that never accept a commit. In Maelstrom, their polls do not count.
+func (w *kafka) checkCommits(found mistakes) {
+	var failed []mistake
+	for _, o := range w.ops {
+		if polled, _ := got[entries](o); len(polled) == 0 {
+			continue
+		}
+		if o.Err == "" {
+			return
+		}
+		failed = append(failed, mistake{o, fmt.Sprintf("%s at %s: %s", o.Peer, at(o.Start), o.Err)})
+	}
+	if len(failed) > 0 {
+		found["commits that all failed"] = failed
+	}
+}
+
+// checkMessages finds messages that were lost, or are in several places, or were read although sending
+// them had failed. It returns the messages of each key by their offsets.
+func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[string]map[int]string {
+	logs, places, polled, last := map[string]map[int]string{}, map[message]int{}, map[message]bool{}, offsets{}
+	for _, o := range w.ops {
+		for _, e := range entriesOf(o) {
+			if logs[e.key] == nil {
+				logs[e.key] = map[int]string{}
+			}
+			if old, ok := logs[e.key][e.offset]; ok && old != e.msg {
+				found.add(o, "one offset for two messages", "offset %d of key %s has %s and, at %s, %s", e.offset, e.key, old, o.Peer, e.msg)
+			}
+			if old, ok := places[e.message]; ok && old != e.offset {
+				found.add(o, "one message at two offsets", "message %s of key %s is at the offsets %d and, at %s, %d", e.msg, e.key, old, o.Peer, e.offset)
+			}
+			logs[e.key][e.offset], places[e.message] = e.msg, e.offset
+			if o.Type == "send" {
+				continue
+			}
+			polled[e.message], last[e.key] = true, max(last[e.key], e.offset)
+			if s := sent[e.message]; s == nil {
+				w.wire.Tell("%s returns messages that nobody has sent, such as %s; Maelstrom overlooks this", o.Peer, e.msg)
+			} else if s.Outcome == record.OutcomeFailed {
+				found.add(o, "a message that was not sent", "%s returned message %s of key %s at %s", o.Peer, e.msg, e.key, at(o.Start))
+			}
+		}
+	}
+	for _, o := range w.ops {
+		for _, e := range entriesOf(o) {
+			if polled[e.message] {
+				continue
+			}
+			kind := "lost messages"
+			if e.offset > last[e.key] {
+				kind = "messages that nobody could read"
+			}
+			found.add(o, kind, "%s gave message %s of key %s the offset %d at %s, but no poll returned it", o.Peer, e.msg, e.key, e.offset, at(o.End))
+		}
+	}
+	return logs
+}
+
+// checkOrder finds clients whose polls or sends go back or skip messages.
+func (w *kafka) checkOrder(found mistakes, logs map[string]map[int]string) {
+	known := map[string][]int{} // the offsets of each key, because there may be gaps
+	for key, log := range logs {
+		known[key] = slices.Sorted(maps.Keys(log))
+	}
+	type position struct {
+		process   int
+		what, key string
+	}
+	last := map[position]int{}
+	ops := slices.SortedFunc(slices.Values(w.ops), func(a, b *operation) int { return cmp.Compare(a.to, b.to) })
+	for _, o := range ops {
+		if keys, ok := o.request["keys"].([]string); ok && o.Outcome != record.OutcomeFailed { // it polls other keys from now on
+			maps.DeleteFunc(last, func(p position, _ int) bool {
+				return p.process == o.process && p.what == "poll" && !slices.Contains(keys, p.key)
+			})
+		}
+		for _, e := range entriesOf(o) {
+			p := position{o.process, o.Type, e.key}
+			old, ok := last[p]
+			last[p] = e.offset
+			from, _ := slices.BinarySearch(known[e.key], old)
+			to, _ := slices.BinarySearch(known[e.key], e.offset)
+			switch skipped := to - from - 1; {
+			case !ok:
+			case skipped < 0 && o.Type == "send":
+				found.add(o, "sends that go back", "%s gave a message of key %s the offset %d after %d", o.Peer, e.key, e.offset, old)
+			case skipped < 0:
+				found.add(o, "polls that go back", "%s returned offset %d of key %s again at %s", o.Peer, e.offset, e.key, at(o.Start))
+			case skipped > 0 && o.Type == "poll":
+				found.add(o, "polls that skip messages", "%s left out %d before offset %d of key %s at %s", o.Peer, skipped, e.offset, e.key, at(o.Start))
+			}
+		}
+	}
+}

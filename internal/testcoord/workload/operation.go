@@ -1,0 +1,75 @@
+package workload
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/maelstrom"
+)
+
+// operation is an operation of the run, with its request and its answer in the form that checkers need.
+type operation struct {
+	record.Operation
+	request fields
+	answer  maelstrom.Answer // of a node
+	refusal *maelstrom.Error // the error of a node, or nil
+	field   string           // the only field of a node's right answer, or "" if it has none
+	value   any              // points to the value in the answer; see got
+	reply   reply            // of a command that is a compare-and-set
+
+	process  int
+	from, to int           // order the starts and ends of all operations
+	over     time.Duration // when the client stopped waiting
+	final    bool          // it is a final read of the workload Set
+	cut      bool          // it is a read of the workload Set, and its result may lack its end
+}
+
+type fields = maelstrom.Body
+
+// ask returns an operation with a request. A right answer has no fields.
+func ask(what string, request fields) *operation {
+	o := &operation{Operation: record.Operation{Type: what}, request: fields{"type": what}}
+	maps.Copy(o.request, request)
+	return o
+}
+
+// askFor returns an operation whose answer must have one field with a value of type T.
+func askFor[T any](field, what string, request fields) *operation {
+	o := ask(what, request)
+	o.field, o.value = field, new(T)
+	return o
+}
+
+// got returns the value in the answer. It returns false if there is no right answer, or if it has no
+// value of type T.
+func got[T any](o *operation) (value T, ok bool) {
+	v, ok := o.value.(*T)
+	if !ok || !o.Passed() {
+		return value, false
+	}
+	return *v, true
+}
+
+// number returns a field of the request, or 0.
+func (o *operation) number(field string) int {
+	n, _ := o.request[field].(int)
+	return n
+}
+
+// answered reports whether the peer has done the request, or has said what a key of lin-kv lacks.
+func (o *operation) answered() bool {
+	swap := o.Type == "cas" && o.refusedWith(maelstrom.KeyDoesNotExist, maelstrom.PreconditionFailed)
+	return o.Passed() || swap || o.missedKey()
+}
+
+// refusedWith reports whether a node has answered with one of these errors.
+func (o *operation) refusedWith(codes ...int) bool {
+	return o.refusal != nil && slices.Contains(codes, o.refusal.Code)
+}
+
+func (o *operation) isRead() bool { return o.Type == "read" }
+
+// stores reports whether the request may change the data.
+func (o *operation) stores() bool { return !o.isRead() && o.Type != "poll" && o.Type != listOffsets }

@@ -1,0 +1,188 @@
+package workload
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/maelstrom"
+)
+
+// This file finds out whether the peers answer again after the faults.
+
+// awaitRepairs waits until the faults that will end have ended. It reports whether it had to wait.
+func (h *history) awaitRepairs(ctx context.Context) (waited bool) {
+	changing := func() bool {
+		if h.lab.Changing(false) {
+			return true
+		}
+		active := slices.DeleteFunc(h.faults(), func(f fault) bool { return f.Over })
+		return slices.ContainsFunc(active, timed) || h.lab.Changing(len(active) > 0)
+	}
+	for changing() && sleep.For(ctx, 250*time.Millisecond) == nil {
+		waited = true
+	}
+	return waited
+}
+
+// settle waits for the end of the faults. Then it repeats a round of requests until that is done, or the
+// time for recovery is over.
+func (h *history) settle(ctx context.Context, round func() (done bool)) {
+	const shortest, longest = 100 * time.Millisecond, 2 * time.Second
+	defer h.lab.Calm(ctx)()
+	var calm time.Duration // since when the faults have not changed
+	for pause := shortest; ; pause = min(2*pause, longest) {
+		if h.awaitRepairs(ctx) || calm == 0 {
+			calm, pause = h.lab.Now(), shortest
+		}
+		began := h.lab.Now()
+		if round() {
+			return
+		}
+		calm = max(calm, lastChange(h.faults()))
+		if began >= calm+h.Recovery || sleep.For(ctx, min(pause, calm+h.Recovery-h.lab.Now())) != nil {
+			return
+		}
+	}
+}
+
+// stillAnswers reports whether some of the operations show that a peer answered at the end of the workload.
+// changed is when a fault last began or ended.
+func (h *history) stillAnswers(ops []*operation, changed time.Duration) bool {
+	since := max(changed, h.ops[len(h.ops)-1].Start-time.Second)
+	failed := map[string]bool{} // by peer
+	for _, o := range slices.Backward(ops) {
+		if o.Start >= since && o.answered() && !failed[o.Peer] {
+			return true
+		}
+		failed[o.Peer] = true
+	}
+	return false
+}
+
+// probe asks the peers until they answer, as long as they can be expected to. ask sends a round of requests,
+// and returns those that show that nobody answers. probe returns these of the last round.
+func (h *history) probe(ctx context.Context, ask func() (silent []*operation)) []*operation {
+	before := len(h.ops)
+	silent := ask()
+	if h.shouldAnswer(silent) {
+		h.settle(ctx, func() bool {
+			if excuse(h.faults()) != "" {
+				return true
+			}
+			silent = ask()
+			return silent == nil
+		})
+	}
+	h.probes = len(h.ops) - before
+	return silent
+}
+
+// unanswered returns a round of requests if nobody has answered any, and otherwise nil.
+func unanswered(round []*operation) []*operation {
+	if slices.ContainsFunc(round, (*operation).answered) {
+		return nil
+	}
+	return round
+}
+
+// acknowledged returns the operations that have stored something.
+func (h *history) acknowledged() []*operation {
+	return slices.DeleteFunc(slices.Clone(h.ops), func(o *operation) bool { return !o.Passed() || o.refused() || !o.stores() })
+}
+
+// stoppedStoring returns the end of a summary if no peer acknowledges writes any more, or "".
+func (h *history) stoppedStoring() string {
+	const enough = 10 // requests in a row
+	n := 0
+	for _, o := range slices.Backward(h.ops) {
+		switch {
+		case !o.stores():
+		case !o.answered():
+			n++
+		case n < enough:
+			return ""
+		default:
+			return fmt.Sprintf("; the %d writes after %s were not acknowledged", n, at(o.End))
+		}
+	}
+	return ""
+}
+
+// shouldAnswer reports whether it is a failure that nobody has answered a round of requests, once the
+// faults are over. If such a request never worked although there were no faults, it may just be wrong.
+func (h *history) shouldAnswer(silent []*operation) bool {
+	if len(silent) == 0 || len(h.acknowledged()) == 0 {
+		return false
+	}
+	worked := func(o *operation) bool { return o.Type == silent[0].Type && o.answered() }
+	return len(h.faults()) > 0 || slices.ContainsFunc(h.ops, worked)
+}
+
+// judgeRecovery replaces a verdict if the system has not recovered. silent is the last round of requests if
+// nobody has answered it, or else nil.
+func (h *history) judgeRecovery(found record.Verdict, silent []*operation) record.Verdict {
+	if found.Result == record.Broken || !h.shouldAnswer(silent) {
+		return found
+	}
+	if active := excuse(h.faults()); active != "" {
+		found.Summary += fmt.Sprintf("; nobody answers in the end, but %q has not ended", active)
+		return found
+	}
+	const most = 10
+	stored, silent := h.acknowledged(), silent[:min(len(silent), most)]
+	shown := append([]*operation{stored[len(stored)-1]}, silent...)
+	help := fmt.Sprintf("the peers had %s without faults. If they need longer, raise the setting recovery", h.Recovery)
+	found = bad(help, command.Each(shown, (*operation).String), "no peer has recovered: after %s, nobody answers",
+		command.Counted(len(stored), "acknowledged request"))
+	found.Evidence = evidence(shown...)
+	return found
+}
+
+// silentPeers names each running peer that has stopped answering, or never has. If the workload has reads,
+// only they count.
+func (h *history) silentPeers() (lines []string) {
+	const enough = 3 // requests in a row, so that chance does not explain it
+	what, hasReads := "request", slices.ContainsFunc(h.ops, (*operation).isRead)
+	if hasReads {
+		what = "read"
+	}
+	last, since := map[string]*operation{}, map[string]int{} // by peer: the last answer, and the requests after it
+	for _, o := range h.ops {
+		switch {
+		case hasReads && !o.isRead():
+		case o.refusedWith(maelstrom.PreconditionFailed, maelstrom.TxnConflict): // another client may have won
+		case o.answered():
+			last[o.Peer], since[o.Peer] = o, 0
+		case o.final, o.over-o.Start >= time.Second: // clients send few requests to a peer that hangs
+			since[o.Peer] += enough
+		default:
+			since[o.Peer]++
+		}
+	}
+	run := h.lab.Record()
+	for _, peer := range h.Peers {
+		switch {
+		case since[peer] < enough || !running(run, peer):
+		case last[peer] == nil:
+			lines = append(lines, fmt.Sprintf("%s answered no %s", peer, what))
+		default:
+			lines = append(lines, fmt.Sprintf("%s answered no %s after %s", peer, what, at(last[peer].End)))
+		}
+	}
+	return lines
+}
+
+// running reports whether the suite has neither ended nor frozen a peer.
+func running(run *record.Run, peer string) bool {
+	for _, l := range slices.Backward(run.Lives) {
+		if l.Peer == peer {
+			return !l.Ended() && l.State != record.Frozen
+		}
+	}
+	return true
+}

@@ -1,0 +1,143 @@
+package workload
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// silence makes the nodes that match ignore all requests between two times.
+func (l *lab) silence(from, to time.Duration, match string) {
+	l.nodes.spoil = func(_ *shared, node string, _, answer object) {
+		if now := l.Now(); now > from && now < to && strings.HasPrefix(node, match) {
+			clear(answer)
+		}
+	}
+}
+
+func TestRecovery(t *testing.T) {
+	t.Parallel()
+	const second = time.Second
+	for what, test := range map[string]struct {
+		prepare func(l *lab)
+		broken  bool
+		want    string
+	}{
+		"nobody answers again": {func(l *lab) { l.kill(2*second, 3*second); l.silence(2*second, time.Hour, "n") }, true, ""},
+		"a fault stays":        {func(l *lab) { l.kill(2*second, 0); l.silence(2*second, time.Hour, "n") }, false, "has not ended"},
+		"a fault ends late":    {func(l *lab) { l.kill(2*second, 60*second); l.silence(2*second, 62*second, "n") }, false, ""},
+	} {
+		for _, name := range []string{"unique-ids", "broadcast", "g-counter", "lin-kv", "txn-list-append"} {
+			t.Run(what+"/"+name, func(t *testing.T) {
+				t.Parallel()
+				withNodes(t, name, nil, func(l *lab) {
+					test.prepare(l)
+					v := l.run(name)
+					right := (v.Result == record.Broken) == test.broken && strings.Contains(v.Summary, test.want)
+					if !right || test.broken != strings.Contains(v.Summary, "no peer has recovered") ||
+						!test.broken && test.want == "" && v.Result != record.Held {
+						t.Errorf("got %s: %s", v.Result, v.Summary)
+					}
+				})
+			})
+		}
+	}
+}
+
+// TestErrorsAreNoRecovery uses errors that right nodes also send now and then.
+func TestErrorsAreNoRecovery(t *testing.T) {
+	t.Parallel()
+	for name, code := range map[string]int{
+		"unique-ids": 22, "broadcast": 20, "g-set": 20, "g-counter": 20, "lin-kv": 30, "txn-list-append": 30,
+	} {
+		withNodes(t, name, nil, func(l *lab) {
+			l.nodes.spoil = func(_ *shared, _ string, _, answer object) {
+				if l.Now() > time.Second {
+					answer["type"], answer["code"] = "error", code
+				}
+			}
+			if v := l.run(name, [2]string{"time-limit", "3"}); !strings.Contains(v.Summary, "no peer has recovered") {
+				t.Errorf("%s with error %d: got %s", name, code, v.Summary)
+			}
+		})
+	}
+}
+
+func TestSilentNodeIsNamed(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"unique-ids", "g-set", "pn-counter", "lin-kv", "kafka", "txn-rw-register"} {
+		withNodes(t, name, nil, func(l *lab) {
+			l.silence(2*time.Second, time.Hour, "n1")
+			v := l.run(name, [2]string{"time-limit", "20"}, [2]string{"rate", "10"})
+			if v.Result != record.Held || !strings.Contains(v.Summary, "; n1 answered no re") {
+				t.Errorf("%s: got %s", name, v.Summary)
+			}
+		})
+	}
+}
+
+// TestSecondWorkload checks that right nodes pass twice, and that the first workload hides no loss.
+func TestSecondWorkload(t *testing.T) {
+	t.Parallel()
+	for _, name := range Names() {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			withNodes(t, name, nil, func(l *lab) {
+				short := [2]string{"time-limit", "2"}
+				for range 2 {
+					if v := l.run(name, short); v.Result != record.Held || len(l.notes) > 0 {
+						t.Fatalf("got %s and the notes %q", v.Summary, l.notes)
+					}
+				}
+				values, sum := len(l.nodes.values), l.nodes.sum
+				if values == 0 && name != "g-counter" {
+					return
+				}
+				l.nodes.spoil = func(s *shared, _ string, _, _ object) { s.values, s.sum = s.values[:values], sum }
+				if v := l.run(name, short); v.Result != record.Broken || v.At == 0 || v.Evidence == nil {
+					t.Errorf("got %+v for nodes that store nothing more", v)
+				}
+			})
+		})
+	}
+}
+
+// TestSuitesOverlookLess checks mistakes that only get a note in the command "maelstrom".
+func TestSuitesOverlookLess(t *testing.T) {
+	t.Parallel()
+	lacks := func(empty string) func(*shared, string, object, object) {
+		return change("read", func(node string, _, answer object) {
+			if node == empty {
+				answer["value"] = nil
+			}
+		})
+	}
+	for _, test := range []struct {
+		name  string
+		spoil func(*shared, string, object, object)
+		want  string
+	}{
+		{"g-set", lacks("n0"), "were lost"},
+		{"g-set", lacks("n1"), "were lost"},
+		{"g-set", lacks("n2"), "were lost"},
+		{"lin-kv", lacks("n1"), `n1 got "no value"`},
+		{"lin-kv", often("value", func(s *shared, old any) any { clear(s.keys); return old }), `got "no value"`},
+		{"txn-rw-register", change("txn", zeroForNull), "nothing that"},
+	} {
+		withNodes(t, test.name, test.spoil, func(l *lab) {
+			l.wire.Lenient = true
+			if v := l.run(test.name); !strings.Contains(v.Summary, test.want) {
+				t.Errorf("%s: got %s, want %s", test.name, v.Summary, test.want)
+			}
+		})
+	}
+}
+
+func TestDifference(t *testing.T) {
+	t.Parallel()
+	if got, want := difference([]int{1, 2, 4}, []int{2, 3, 4, 5}), "4 values; new: 3 5; gone: 1"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,122 @@
+package workload
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/invariant"
+	"peerlab.example/peerlab/internal/testcoord/maelstrom"
+)
+
+// register checks that the operations on each key are linearizable: some order explains all answers.
+type register struct {
+	*run
+	groups map[int]*keyGroup
+	keys   int
+}
+
+// keyGroup has the clients that use a key until enough of them have done so.
+type keyGroup struct {
+	key  int
+	used map[int]bool // by process
+}
+
+func (w *register) next(c *client) *operation {
+	const processes = 20
+	size := 2 * len(w.wire.Nodes)
+	g := w.groups[c.thread/size]
+	if g == nil || len(g.used) >= processes && !g.used[c.process] {
+		g = &keyGroup{w.firstKey + w.keys, map[int]bool{}}
+		w.groups[c.thread/size] = g
+		w.keys++
+	}
+	g.used[c.process] = true
+	switch a, b := w.chance.IntN(5), w.chance.IntN(5); {
+	case c.thread%size < size/2:
+		return askFor[json.RawMessage]("value", "read", fields{"key": g.key})
+	case w.chance.IntN(3) == 0:
+		return ask("write", fields{"key": g.key, "value": a})
+	default:
+		return ask("cas", fields{"key": g.key, "from": a, "to": b})
+	}
+}
+
+// absent is the result of a read if the key does not exist, or if its value is null.
+const absent = "no value"
+
+// perform takes a missing key as the answer to a read. Maelstrom calls that a failure.
+func (w *register) perform(c *client, o *operation) {
+	if c.call(o); o.missedKey() && !w.overlooks() {
+		o.Outcome, o.Result, o.value = record.OutcomeOK, new(absent), nil
+	}
+}
+
+// missedKey reports whether a node has refused a read because the key does not exist.
+func (o *operation) missedKey() bool {
+	return o.isRead() && o.request["key"] != nil && o.refusedWith(maelstrom.KeyDoesNotExist)
+}
+
+// asRegister returns an operation for the checker.
+func (o *operation) asRegister() invariant.Operation {
+	out := invariant.Operation{Operation: o.Operation, Write: !o.isRead(), Name: o.Type}
+	switch value, ok := got[json.RawMessage](o); {
+	case o.Type == "write":
+		out.Value = strconv.Itoa(o.number("value"))
+		out.Name += " value " + out.Value
+	case o.Type == "cas":
+		out.Old, out.Value = strconv.Itoa(o.number("from")), strconv.Itoa(o.number("to"))
+		out.Name += " from " + out.Old + " to " + out.Value
+	case ok && string(value) != "null":
+		out.Value = maelstrom.Text(value)
+	case ok || o.missedKey():
+		out.Value, out.Outcome = absent, record.OutcomeOK
+	}
+	return out
+}
+
+// histories returns the operations on each key. Each begins with the key's lack of a value.
+func (w *register) histories() [][]invariant.Operation {
+	start := record.Operation{Start: -2, End: -1, Outcome: record.OutcomeOK}
+	all := make([][]invariant.Operation, w.keys)
+	for i := range all {
+		all[i] = []invariant.Operation{{Operation: start, Write: true, Value: absent}}
+	}
+	for _, o := range w.ops {
+		i := o.number("key") - w.firstKey
+		all[i] = append(all[i], o.asRegister())
+	}
+	return all
+}
+
+func (w *register) check() record.Verdict {
+	histories, given := w.histories(), 0
+	for i, all := range histories {
+		// Maelstrom ignores reads of a missing key or of null. So a node that forgets everything passes.
+		history := slices.DeleteFunc(slices.Clone(all), func(o invariant.Operation) bool {
+			return w.overlooks() && !o.Write && o.Value == absent
+		})
+		wrong, err := invariant.CheckOrder(history)
+		switch key := w.firstKey + i; {
+		case err != nil:
+			given++
+		case wrong != nil:
+			const shown = 6
+			const help = "a node answered with an old value, or a write was lost. Let one node decide the order, or use lin-kv"
+			found := violated(help, fmt.Sprintf("key %d is not linearizable", key), wrong)
+			found.Details = found.Details[max(0, len(found.Details)-shown):]
+			return found
+		case len(all) > len(history):
+			if gone, _ := invariant.CheckOrder(all); gone != nil {
+				w.wire.Tell("a written value is gone, which Maelstrom overlooks: key %d, %s", key, gone.Message)
+			}
+		}
+	}
+	if given > 0 {
+		return record.Undecided.Verdict("the search for an order was given up for %d of %d keys; use a lower rate", given, w.keys)
+	}
+	return record.Held.Verdict("%s, all linearizable%s", command.Counted(w.keys, "key"), little(invariant.Overlap(histories...)))
+}

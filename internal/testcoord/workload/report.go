@@ -1,0 +1,87 @@
+package workload
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// MustSucceed reports whether Maelstrom demands that a type of request succeeds at least once.
+func MustSucceed(what string) bool { return what != listOffsets }
+
+// report adds what Maelstrom demands to a verdict, and the figures of the messages between nodes.
+// before is their number at the start.
+func (r *run) report(found record.Verdict, before int) record.Verdict {
+	_, byType := count(r.ops)
+	empty := false
+	for _, what := range slices.Sorted(maps.Keys(byType)) {
+		switch {
+		case byType[what].ok() > 0:
+		case !MustSucceed(what):
+			r.wire.Tell("no %s succeeded, which Maelstrom overlooks", what)
+		case found.Result != record.Broken:
+			found, empty = bad("", r.firstError(what), "no %s succeeded", what), true
+		}
+	}
+	if found = r.judge(found); empty { // Maelstrom calls this invalid, but nothing wrong was seen
+		found.Result = record.Empty
+	}
+	for _, id := range r.wire.Nodes {
+		const many = 1000
+		if n := r.wire.Unread(id); n > many && found.Result != record.Held {
+			found.Help = fmt.Sprintf("%s has %d unread messages, because the nodes send too many. "+
+				"Pass on only what is new, and repeat less often", id, n)
+			break
+		}
+	}
+	after, late := r.wire.Stats()
+	if late > 200*time.Millisecond {
+		r.wire.Tell("this machine is too busy for the run: some messages arrived %s late. Use a lower rate or fewer nodes",
+			late.Round(10*time.Millisecond))
+	}
+	perOp := float64(after-before) / float64(max(len(r.ops), 1))
+	found.Details = append(found.Details, fmt.Sprintf("%.2f messages between servers per operation", perOp))
+	if len(r.late) > 0 && found.Result == record.Held {
+		found.Details = append(found.Details, r.spread(perOp)...)
+	}
+	return found
+}
+
+// goals are those of the exercises 3d and 3e of Gossip Glomers.
+var goals = []struct {
+	name            string
+	perOp           float64
+	median, slowest time.Duration
+}{
+	{"3d", 30, 400 * time.Millisecond, 600 * time.Millisecond},
+	{"3e", 20, time.Second, 2 * time.Second},
+}
+
+// spread says how fast values reached all nodes.
+func (r *run) spread(perOp float64) []string {
+	median, slowest := r.late[len(r.late)/2], r.late[len(r.late)-1]
+	times := fmt.Sprintf("after %d ms (median), %d ms (maximum)", median.Milliseconds(), slowest.Milliseconds())
+	if r.partial {
+		return []string{"stable by Maelstrom's measure " + times}
+	}
+	lines := []string{"visible everywhere " + times}
+	if r.Name != "broadcast" || len(r.wire.Nodes) < 25 || r.Latency < 100*time.Millisecond {
+		return lines
+	}
+	var met, missed []string
+	for _, g := range goals {
+		if perOp < g.perOp && median < g.median && slowest < g.slowest {
+			met = append(met, g.name)
+		} else {
+			missed = append(missed, fmt.Sprintf("%s needs less than %g messages, %s and %s", g.name, g.perOp, g.median, g.slowest))
+		}
+	}
+	if len(met) > 0 {
+		lines = append(lines, "meets Gossip Glomers "+strings.Join(met, " and "))
+	}
+	return append(lines, missed...)
+}

@@ -1,0 +1,202 @@
+package workload
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// set sends values to some nodes, and checks that all nodes get to know them. It is the workload
+// broadcast or g-set.
+type set struct {
+	*run
+	request    string // for a new value
+	list       string // the field with all values in the answer to a read
+	sent       int    // guarded by mu
+	neighbours map[string][]string
+	silent     []string // the nodes that did not answer the topology
+}
+
+// newSet returns a set. field is the field of a request that has the new value.
+func newSet(r *run, request, field, list string) *set {
+	r.values = newValues(field, r.Peers)
+	return &set{run: r, request: request, list: list}
+}
+
+func (w *set) next(*client) *operation {
+	if w.chance.IntN(2) == 0 {
+		return w.read()
+	}
+	number := w.firstValue() + w.sent
+	w.sent++
+	w.wire.Follow(number)
+	return ask(w.request, fields{w.values.field: number})
+}
+
+func (w *set) perform(c *client, o *operation) {
+	c.call(o)
+	if list, ok := got[[]int](o); ok {
+		w.warn(o.Peer, list)
+	}
+}
+
+func (w *set) read() *operation { return askFor[[]int](w.list, "read", nil) }
+
+func (w *set) final(_ context.Context, c *client) { c.do(w.read()) }
+
+// finalReads returns the latest final read of each node that answered one.
+func (w *set) finalReads() map[string]*operation {
+	reads := map[string]*operation{}
+	for _, o := range w.ops[len(w.before):] {
+		if o.Passed() {
+			reads[o.Peer] = o
+		}
+	}
+	return reads
+}
+
+func (w *set) check() record.Verdict {
+	final := w.finalReads()
+	if wrong := w.askAgain(final); wrong != nil {
+		return *wrong
+	}
+	values := w.values.all
+	var late []time.Duration
+	var lost []value
+	for _, v := range values {
+		switch {
+		case v.present != nil && v.absent == nil:
+			late = append(late, 0)
+		case v.present != nil && v.absent.from < v.present.from:
+			late = append(late, max(0, v.absent.Start-v.known.End))
+		case v.absent != nil && v.known != nil && v.known.to < v.absent.from:
+			lost = append(lost, v)
+		}
+	}
+	if len(lost) == 0 && !w.overlooks() && w.hadTime() {
+		lost = w.overdue(slices.DeleteFunc(slices.Clone(w.ops), func(o *operation) bool { return final[o.Peer] != o })...)
+	}
+	w.countValues(values, lost, late)
+	switch {
+	case len(lost) > 0:
+		s := w.storyOf(lost[0], w.Peers)
+		return s.verdict(w.advise(s), lost, len(values))
+	case len(late) == 0:
+		return nothing(nil, "no value was read")
+	case len(final) == 0:
+		return nothing(nil, "no final read succeeded")
+	}
+	w.late = slices.Sorted(slices.Values(late))
+	if gaps := w.gaps(final); len(gaps) > 0 {
+		w.partial = true
+		return record.Held.Verdict("%d values, but %s", len(values), strings.Join(gaps, "; "))
+	}
+	return record.Held.Verdict("%d values, none lost", len(values))
+}
+
+// overdue returns the values that a final read lacks, although they were known before it began.
+func (w *set) overdue(reads ...*operation) []value {
+	return slices.DeleteFunc(w.values.missingIn(reads...), func(v value) bool { return v.known.to > v.absent.from })
+}
+
+// hadTime reports whether no fault has hindered the nodes for most of the time of recovery.
+func (w *set) hadTime() bool {
+	since := w.ops[len(w.before)].Start - w.Recovery/2
+	return !slices.ContainsFunc(w.faults(), func(f fault) bool { return hinders(f) && (!f.Over || f.To > since) })
+}
+
+// gaps names the nodes that lack values in the end, or that were not read then. Maelstrom overlooks
+// them, because only the last read of all nodes counts there.
+func (w *set) gaps(final map[string]*operation) (gaps []string) {
+	var unread, lacking []string
+	most, example := 0, 0
+	for _, id := range w.wire.Nodes {
+		if final[id] == nil {
+			unread = append(unread, id)
+		} else if missed := w.overdue(final[id]); len(missed) > 0 {
+			lacking, most, example = append(lacking, id), max(most, len(missed)), missed[0].number
+		}
+	}
+	if len(lacking) > 0 {
+		count := strconv.Itoa(most)
+		if len(lacking) > 1 {
+			count = "up to " + count
+		}
+		gaps = append(gaps, fmt.Sprintf("the final read of %s lacks %s of them", strings.Join(lacking, " "), count))
+		w.wire.Tell("%s lacks values in the end, such as %d. Maelstrom overlooks this unless that node is read last",
+			lacking[len(lacking)-1], example)
+	}
+	if len(unread) > 0 {
+		gaps = append(gaps, "there is no final read of "+strings.Join(unread, " "))
+	}
+	return gaps
+}
+
+// warn tells about values that a node should not have returned.
+func (w *set) warn(node string, list []int) {
+	w.mu.Lock()
+	has := make([]bool, w.sent)
+	w.mu.Unlock()
+	for _, n := range list {
+		switch i := n - w.firstValue(); {
+		case i < 0, i >= len(has) && w.wire.Follows(n): // the suite or another workload may have sent it
+		case i >= len(has):
+			w.wire.Tell("%s returns values that nobody has sent, such as %d; Maelstrom overlooks this", node, n)
+			return
+		case has[i]:
+			w.wire.Tell("%s returns values twice, such as %d; Maelstrom overlooks this", node, n)
+			return
+		default:
+			has[i] = true
+		}
+	}
+}
+
+// noteLargeValues tells about the size of a set's values if no node has returned any.
+func (r *run) noteLargeValues() {
+	if r.values == nil || len(r.values.all) == 0 {
+		return
+	}
+	if !slices.ContainsFunc(r.values.all, func(v value) bool { return v.present != nil }) {
+		r.wire.Tell("no value was read back. They begin at %d, and in Maelstrom at 0; a node must accept any integer", r.firstValue())
+	}
+}
+
+// advise adds the messages with a lost value to its story, and returns what to change.
+func (w *set) advise(s *story) (help string) {
+	help = s.add.Peer + " never sent it to another node. Send each new value to your neighbours"
+	repeated := true
+	for _, hop := range w.wire.Way(s.number) {
+		s.evidence.Messages = append(s.evidence.Messages, strconv.Itoa(hop.ID))
+		missed := slices.Contains(s.lack, hop.Dest)
+		switch {
+		case hop.Lost != "":
+			s.tell(hop.At, "%s → %s was dropped by %s", hop.Src, hop.Dest, hop.Lost)
+			if missed {
+				repeated = false
+				help = hop.Src + " did not repeat it. Send a value again until the neighbour confirms it"
+			}
+			continue
+		case missed:
+			help = hop.Dest + " got it, but did not keep it, or was too slow to read it"
+		case repeated:
+			help = hop.Dest + " did not pass it on. Send each new value to your neighbours"
+		}
+		s.tell(hop.At, "%s → %s was the last message with it", hop.Src, hop.Dest)
+	}
+	if s.forgot != "" {
+		help = s.forgot + " removed it. Add new values to those that the node has, and never replace them"
+	}
+	for _, id := range s.lack {
+		if again := w.wire.Started(id); again > s.known.End {
+			s.tell(again, "%s was restarted", id)
+			return id + " lost its memory. After a restart, ask the neighbours for all values, or keep them in a file"
+		}
+	}
+	return help
+}

@@ -1,0 +1,265 @@
+package workload
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/maelstrom"
+	"peerlab.example/peerlab/internal/testcoord/workload/txn"
+)
+
+// loads has a function for each workload for nodes.
+var loads = map[string]func(*run) load{
+	"echo":       func(r *run) load { return echo{r} },
+	"unique-ids": func(r *run) load { return uniqueIDs{r} },
+	"broadcast":  func(r *run) load { return newSet(r, "broadcast", "message", "messages") },
+	"g-set":      func(r *run) load { return newSet(r, "add", "element", "value") },
+	"g-counter":  func(r *run) load { return &counter{run: r} },
+	"pn-counter": func(r *run) load { return &counter{run: r, lowest: -5} },
+	"lin-kv":     func(r *run) load { return &register{run: r, groups: map[int]*keyGroup{}} },
+	"kafka":      func(r *run) load { return &kafka{run: r, keys: r.newKeys()} },
+	"txn-list-append": func(r *run) load {
+		return &transactions{run: r, write: "append", keys: r.newKeys()}
+	},
+	"txn-rw-register": func(r *run) load {
+		return &transactions{run: r, write: "w", keys: r.newKeys()}
+	},
+}
+
+// Names returns the names of all workloads for nodes.
+func Names() []string { return slices.Sorted(maps.Keys(loads)) }
+
+// Settings describe a run of a workload.
+type Settings struct {
+	Name string
+	// Rate is the number of requests per second, from all clients. Workloads for nodes allow 0.
+	Rate    float64
+	Length  time.Duration
+	Clients string // their number, such as 5, or 2n for two at each node
+	// Latency and Distribution belong to messages between nodes.
+	Latency      time.Duration
+	Distribution string
+	// Recovery is how long the peers may take, after the last request and the faults, to answer and to agree.
+	Recovery time.Duration
+	Topology string
+	// Available is the least share of requests that must succeed, or 0.
+	Available float64
+	// Models are the consistency models that transactions must keep.
+	Models                  []txn.Model
+	Keys, MaxTxn, MaxWrites int
+	// Within is the time limit of each command. Missing is a part of the error with which a command
+	// says that a key has no value, or "".
+	Within  time.Duration
+	Missing string
+}
+
+// clients returns the number of clients.
+func (s *Settings) clients(nodes int) int {
+	number, each := strings.CutSuffix(s.Clients, "n")
+	n, _ := strconv.ParseFloat(number, 64) // all has checked it
+	if !each {
+		nodes = 1
+	}
+	return int(n) * nodes
+}
+
+// Check returns an error if the settings do not fit a number of nodes.
+func (s *Settings) Check(nodes int) error {
+	const most = 10_000 // clients
+	switch {
+	case nodes == 0:
+		return errors.New("a workload needs nodes; before the first step, write: peers n[0..4]")
+	case s.clients(nodes) > most:
+		return fmt.Errorf("concurrency %s means %d clients; the most is %d", s.Clients, s.clients(nodes), most)
+	case s.Rate*s.Length.Seconds() > valuesEach/2:
+		return fmt.Errorf("rate %.0f for %s means %.0f requests; the most is %d. Use a lower rate or less time",
+			s.Rate, s.Length, s.Rate*s.Length.Seconds(), valuesEach/2)
+	case commandDefaults[s.Name] != nil && (s.Length == 0 || s.Within == 0):
+		return errors.New("no command can run in 0s; write, for example: within 5s for 20s")
+	case s.Name == "lin-kv" && s.clients(nodes)%(2*nodes) != 0:
+		return fmt.Errorf("lin-kv needs two clients for each node, or a multiple: set concurrency to 2n, not %s", s.Clients)
+	}
+	return nil
+}
+
+// Setting is one setting as people write it.
+type Setting struct {
+	// Name is the name of the flag. In a suite, it is a word.
+	Name, Default, Help string
+	set                 func(value string) error
+}
+
+// All returns all settings of the workloads for nodes, except the name.
+func All() []Setting { return new(Settings).all() }
+
+// Words returns the names of the settings that this workload has.
+func (s *Settings) Words() []string {
+	return command.Each(s.own(), func(one Setting) string { return one.Name })
+}
+
+// onlyFor has the settings that only some workloads for nodes use, with the beginnings of their names.
+var onlyFor = map[string][]string{
+	"topology": {"broadcast"}, "consistency-models": {"txn-"}, "max-txn-length": {"txn-"},
+	"key-count": {"txn-", "kafka"}, "max-writes-per-key": {"txn-", "kafka"},
+}
+
+// Ignores reports whether a setting has no effect on this workload. As in Maelstrom, that is no mistake.
+func (s *Settings) Ignores(name string) bool {
+	uses := func(prefix string) bool { return strings.HasPrefix(s.Name, prefix) }
+	return loads[s.Name] != nil && onlyFor[name] != nil && !slices.ContainsFunc(onlyFor[name], uses)
+}
+
+// own returns the settings that this workload has.
+func (s *Settings) own() []Setting {
+	defaults := commandDefaults[s.Name]
+	if defaults == nil {
+		return s.all()
+	}
+	var own []Setting
+	for _, one := range append(s.all(),
+		Setting{Name: "within", set: duration(&s.Within)},
+		Setting{Name: "missing", set: func(v string) error { s.Missing = v; return nil }},
+	) {
+		if value, ok := defaults[one.Name]; ok {
+			one.Default = value
+			own = append(own, one)
+		}
+	}
+	return own
+}
+
+// commandDefaults has the settings of the workloads that send commands, with their defaults.
+var commandDefaults = map[string]map[string]string{
+	Register: {
+		"time-limit": "60", "rate": "50", "concurrency": "4n", "availability": "any", "within": "5", "missing": "",
+		"key-count": "3", "recovery": "30",
+	},
+	Set: {
+		"time-limit": "60", "rate": "20", "concurrency": "4n", "availability": "any", "within": "5", "missing": "",
+		"recovery": "30",
+	},
+}
+
+func (s *Settings) all() []Setting {
+	const whole = "a whole number, from 1"
+	return []Setting{
+		{"time-limit", "60", "`seconds` of requests, without the final phase", duration(&s.Length)},
+		{"rate", "5", "requests per second, of all clients", s.setRate},
+		{"concurrency", "1n", "clients; 2n means two for each node", func(v string) error {
+			s.Clients = v
+			return number(new(int), whole)(strings.TrimSuffix(v, "n"))
+		}},
+		{"latency", "0", "mean latency between nodes in `ms`", func(v string) error {
+			if ms, err := strconv.ParseFloat(v, 64); err == nil && ms >= 0 {
+				v += "ms"
+			}
+			return duration(&s.Latency)(v)
+		}},
+		{"latency-dist", "constant", "distribution of the latency, " + strings.Join(maelstrom.Distributions, ", "), oneOf(&s.Distribution, maelstrom.Distributions)},
+		{"topology", "grid", "neighbours in the workload broadcast, " + strings.Join(topologies, ", "), oneOf(&s.Topology, topologies)},
+		{"availability", "any", "least share of requests that succeed: total, or a number such as 0.9", s.setAvailable},
+		{"consistency-models", "strict-serializable", "what transactions must keep", s.setModels},
+		{"key-count", "10", "keys at a time", number(&s.Keys, whole)},
+		{"max-txn-length", "4", "most steps of a transaction", number(&s.MaxTxn, whole)},
+		{"max-writes-per-key", "16", "writes before a key is replaced", number(&s.MaxWrites, whole)},
+		{"recovery", "10", "`seconds` between the last request and the final reads", duration(&s.Recovery)},
+	}
+}
+
+// New returns the default settings of a workload.
+func New(name string) (*Settings, error) {
+	if loads[name] == nil && commandDefaults[name] == nil {
+		return nil, fmt.Errorf("there is no workload %q: use one of %s", name, strings.Join(Names(), ", "))
+	}
+	s := &Settings{Name: name}
+	for _, one := range s.own() {
+		_ = one.set(one.Default) // all defaults are valid
+	}
+	return s, nil
+}
+
+// Set sets the setting with a name.
+func (s *Settings) Set(name, value string) error {
+	for _, one := range s.own() {
+		if one.Name != name {
+			continue
+		}
+		if err := one.set(value); err != nil {
+			return fmt.Errorf("%s %q: %w", name, value, err)
+		}
+		return nil
+	}
+	return fmt.Errorf("the workload %s has no setting %q", s.Name, name)
+}
+
+func oneOf(to *string, values []string) func(string) error {
+	return func(v string) error {
+		if *to = v; !slices.Contains(values, v) {
+			return errors.New("use one of " + strings.Join(values, ", "))
+		}
+		return nil
+	}
+}
+
+func duration(to *time.Duration) func(string) error {
+	return func(v string) (err error) { *to, err = app.ParseDuration(v); return err }
+}
+
+// number reads a number above 0. what describes it for users.
+func number[T int | float64](to *T, what string) func(string) error {
+	return func(v string) error {
+		const most = 1_000_000
+		n, err := strconv.ParseFloat(v, 64)
+		switch *to = T(n); {
+		case n > most:
+			return fmt.Errorf("it must be at most %d", most)
+		case err != nil || n <= 0 || float64(*to) != n:
+			return errors.New("it must be " + what)
+		}
+		return nil
+	}
+}
+
+func (s *Settings) setAvailable(text string) (err error) {
+	share := map[string]string{"any": "0", "total": "1"}[text]
+	s.Available, err = strconv.ParseFloat(cmp.Or(share, text), 64)
+	if err == nil && s.Available >= 0 && s.Available <= 1 {
+		return nil
+	}
+	return errors.New("it must be total, any, or a number from 0 to 1")
+}
+
+func (s *Settings) setRate(text string) error {
+	if commandDefaults[s.Name] != nil {
+		return number(&s.Rate, "a number above 0, such as 10")(text)
+	}
+	if n, err := strconv.ParseFloat(text, 64); err == nil && n == 0 {
+		s.Rate = 0
+		return nil
+	}
+	return number(&s.Rate, "a number from 0, such as 10")(text)
+}
+
+func (s *Settings) setModels(text string) error {
+	const usual = "use a model such as read-uncommitted, read-committed, snapshot-isolation or serializable"
+	known := command.Each(txn.Models(), func(m txn.Model) string { return string(m) })
+	s.Models = nil
+	for _, name := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' }) {
+		if !slices.Contains(known, name) {
+			return fmt.Errorf("unknown consistency model %q%s", name, cmp.Or(command.DidYouMean(name, known), ": "+usual))
+		}
+		s.Models = append(s.Models, txn.Model(name))
+	}
+	if len(s.Models) == 0 {
+		return errors.New(usual)
+	}
+	return nil
+}

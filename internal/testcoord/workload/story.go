@@ -1,0 +1,96 @@
+package workload
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// story tells what happened to a lost value.
+type story struct {
+	value
+	have, lack []string // the peers whose latest read had the value, and those whose did not
+	forgot     string   // a peer that lacks the value and had it before, or ""
+	lines      []storyLine
+	evidence   record.Evidence
+}
+
+type storyLine struct {
+	at   time.Duration
+	text string
+}
+
+// storyOf begins the story of a lost value. The latest reads of the peers say who has it in the end.
+func (h *history) storyOf(v value, peers []string) *story {
+	s := &story{value: v}
+	s.show(v.add)
+	var forgotten *operation // the latest read with it at a peer that lacks it
+	for _, id := range peers {
+		switch latest, with := h.values.readers[id].latest, h.values.lastWith(id, v); {
+		case latest == nil:
+		case latest == with:
+			s.have = append(s.have, id)
+		default:
+			s.lack = append(s.lack, id)
+			if s.show(latest); with != nil {
+				forgotten = later(forgotten, with)
+			}
+		}
+	}
+	name := "it"
+	if h.Commands != nil {
+		name = strconv.Quote(v.add.Line)
+	}
+	if v.add.Passed() {
+		s.tell(v.known.End, "%s acknowledged %s", v.add.Peer, name)
+	} else {
+		s.tell(v.add.Start, "%s did not acknowledge %s", v.add.Peer, name)
+		s.tell(v.known.End, "%s returned it", v.known.Peer)
+		s.show(v.known)
+	}
+	if forgotten != nil {
+		s.tell(forgotten.Start, "%s still had it, and forgot it later", forgotten.Peer)
+		s.forgot = forgotten.Peer
+		s.show(forgotten)
+	}
+	return s
+}
+
+func (s *story) tell(at time.Duration, format string, args ...any) {
+	s.lines = append(s.lines, storyLine{at, fmt.Sprintf(format, args...)})
+}
+
+// show adds an operation to the evidence.
+func (s *story) show(o *operation) {
+	if !slices.Contains(s.evidence.Operations, o.Operation) {
+		s.evidence.Operations = append(s.evidence.Operations, o.Operation)
+	}
+}
+
+// verdict ends the story, which is about the first of the lost values.
+func (s *story) verdict(help string, lost []value, all int) record.Verdict {
+	have, lack := cmp.Or(strings.Join(s.have, " "), "nobody"), strings.Join(s.lack, " ")
+	s.tell(s.absent.Start, "%s had it; %s did not", have, lack)
+	s.show(s.absent)
+	const shown = 10 * time.Millisecond // lines that show the same time keep their order
+	slices.SortStableFunc(s.lines, func(a, b storyLine) int { return cmp.Compare(a.at.Round(shown), b.at.Round(shown)) })
+	details := []string{fmt.Sprintf("value %d", s.number)}
+	for _, l := range s.lines {
+		details = append(details, fmt.Sprintf("%7.2fs  %s", l.at.Seconds(), l.text))
+	}
+	if len(lost) > 1 {
+		others := "also lost:"
+		for _, v := range lost[1:min(len(lost), 6)] {
+			others += fmt.Sprint(" ", v.number)
+		}
+		details = append(details, others)
+	}
+	found := bad(help, details, "%d of %d values were lost", len(lost), all)
+	found.At, found.Evidence = s.absent.End, &s.evidence
+	return found
+}

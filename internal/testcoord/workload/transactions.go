@@ -1,0 +1,113 @@
+package workload
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/workload/txn"
+)
+
+// transactions checks that transactions do not disturb each other more than the consistency models
+// allow.
+type transactions struct {
+	*run
+	write string // the name of a write: append or w
+	keys  keys
+}
+
+func (w *transactions) next(*client) *operation {
+	steps := make([]txn.Step, 1+w.chance.IntN(w.MaxTxn))
+	for i := range steps {
+		key := w.keys.pick(w.chance)
+		steps[i] = txn.Step{F: "r", Key: strconv.Itoa(key)}
+		if w.chance.IntN(2) > 0 {
+			steps[i].F, steps[i].Value = w.write, w.keys.write(key)
+		}
+	}
+	return askFor[json.RawMessage]("txn", "txn", fields{"txn": steps})
+}
+
+// perform checks that the answer belongs to the request.
+func (w *transactions) perform(c *client, o *operation) {
+	c.call(o)
+	if !o.Passed() {
+		return
+	}
+	steps, err := txn.ParseSteps(o.answer["txn"], w.write == "append")
+	if err == nil {
+		err = txn.Match(o.request["txn"].([]txn.Step), steps)
+	}
+	if err != nil {
+		c.reject(o, err, "%s: the answer to a transaction is wrong: %v")
+	}
+	for i, s := range steps {
+		if !w.overlooks() && w.write == "w" && slices.Equal(s.Read, []int{0}) { // no write has this value
+			w.wire.Tell("%s reads 0 from a key without a value; return null", c.node)
+			steps[i].Read = nil
+		}
+	}
+	o.value = &steps
+}
+
+// outcomes translates outcomes for the checker.
+var outcomes = map[record.Outcome]txn.Outcome{
+	record.OutcomeOK: txn.OK, record.OutcomeFailed: txn.Failed, record.OutcomeUnknown: txn.Unknown,
+}
+
+func (w *transactions) check() record.Verdict {
+	history := make([]txn.Txn, len(w.ops))
+	for i, o := range w.ops {
+		steps, ok := got[[]txn.Step](o)
+		if !ok {
+			steps = o.request["txn"].([]txn.Step)
+		}
+		history[i] = txn.Txn{Steps: steps, Outcome: outcomes[o.Outcome], Process: o.process, Start: int64(o.from), End: int64(o.to)}
+	}
+	var kinds, details []string
+	var shown []*operation
+	help := ""
+	for _, f := range txn.Check(history, w.Models...) {
+		if !w.forbids(f) {
+			continue
+		}
+		kinds = append(kinds, fmt.Sprintf("%s (%d)", f.Kind, f.Count))
+		if len(details) == 0 {
+			help, shown = f.Level.Help(), command.Each(f.Txns, func(i int) *operation { return w.ops[i] })
+			details = strings.Split(strings.TrimSpace(txn.Explain(f, history)), "\n")
+		}
+	}
+	for _, m := range w.Models {
+		if note := m.Unchecked(); note != "" {
+			w.wire.Tell("%s", note)
+		}
+	}
+	models := strings.Join(command.Each(w.Models, func(m txn.Model) string { return string(m) }), " or ")
+	switch {
+	case len(history) == 0:
+		return nothing(nil, "no transaction was sent")
+	case len(kinds) == 0:
+		return record.Held.Verdict("%d transactions, nothing that %s forbids", len(history), models)
+	}
+	return proven(bad(help, details, "%s forbids what happened: %s", models, strings.Join(kinds, ", ")), shown...)
+}
+
+// forbids reports whether a finding makes the run invalid. It notes mistakes that Maelstrom accepts.
+func (w *transactions) forbids(f txn.Finding) bool {
+	if f.Kind == "garbage-read" && w.write == "w" && w.overlooks() {
+		w.wire.Tell("%s. Maelstrom overlooks this; return null for a key without a value", f.Text)
+		return false
+	}
+	if slices.ContainsFunc(w.Models, func(m txn.Model) bool { return m.Forbids(f) }) {
+		return true
+	}
+	i := slices.IndexFunc(w.Models, func(m txn.Model) bool { return m.Overlooks(f) })
+	if i >= 0 {
+		w.wire.Tell("%s, which breaks %s; Maelstrom overlooks this: %s (%d)", f.Meaning, w.Models[i], f.Kind, f.Count)
+	}
+	return i >= 0 && !w.overlooks()
+}

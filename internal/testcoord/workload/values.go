@@ -1,0 +1,153 @@
+package workload
+
+import (
+	"slices"
+	"strconv"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// value is what happened to one value of a set.
+type value struct {
+	number int
+	place  int // in values.all
+	add    *operation
+	known  *operation // after it, all reads should have the value; nil if nobody knows it
+	// The latest reads with and without it, by their start.
+	present, absent *operation
+}
+
+// values follows the values of a set while a workload runs. Each read returns all of them, so it keeps
+// only what the read has changed.
+type values struct {
+	field   string // of the requests that add a value
+	all     []value
+	places  map[int]int  // in all, by number
+	early   map[int]bool // the numbers that a read returned before they were sent
+	readers map[string]*reader
+}
+
+// reader is what a peer has returned.
+type reader struct {
+	latest   *operation   // by its start, of the reads that passed
+	with     []*operation // by the place of a value: the latest read that had it, or nil
+	previous []int        // of the read that ended last, sorted
+}
+
+func newValues(field string, peers []string) *values {
+	v := &values{field: field, places: map[int]int{}, early: map[int]bool{}, readers: map[string]*reader{}}
+	for _, peer := range peers {
+		v.readers[peer] = &reader{}
+	}
+	return v
+}
+
+// begin notes the start of an operation.
+func (v *values) begin(o *operation) {
+	if n, ok := o.request[v.field].(int); ok {
+		v.places[n] = len(v.all)
+		v.all = append(v.all, value{number: n, place: len(v.all), add: o})
+	}
+}
+
+// end notes the end of an operation. A read loses its list, and a long result unless whole is set.
+func (v *values) end(o *operation, whole bool) {
+	const long = 500 // bytes
+	if !o.Passed() {
+		return
+	}
+	list, isRead := got[[]int](o)
+	if !isRead {
+		if one := &v.all[v.places[o.number(v.field)]]; one.known == nil {
+			one.known = o
+		}
+		return
+	}
+	r := v.readers[o.Peer]
+	v.see(r, o, list)
+	slices.Sort(list)
+	if !whole && o.Result != nil && len(*o.Result) > long {
+		o.Result, o.Difference = nil, difference(r.previous, list)
+	}
+	r.previous, o.value, o.answer = list, nil, nil
+}
+
+// see notes which values a read has returned.
+func (v *values) see(r *reader, read *operation, list []int) {
+	has := make([]bool, len(v.all))
+	for _, n := range list {
+		if i, sent := v.places[n]; sent {
+			has[i] = true
+		} else {
+			v.early[n] = true
+		}
+	}
+	r.latest = later(r.latest, read)
+	r.with = append(r.with, make([]*operation, len(v.all)-len(r.with))...)
+	for i := range v.all {
+		one := &v.all[i]
+		if !has[i] {
+			one.absent = later(one.absent, read)
+			continue
+		}
+		one.present, r.with[i] = later(one.present, read), later(r.with[i], read)
+		if one.known == nil {
+			one.known = read
+		}
+	}
+}
+
+// later returns the operation that began later. old may be nil.
+func later(old, o *operation) *operation {
+	if old != nil && old.from > o.from {
+		return old
+	}
+	return o
+}
+
+// lastWith returns the latest read of a peer that had a value, or nil.
+func (v *values) lastWith(peer string, one value) *operation {
+	if with := v.readers[peer].with; one.place < len(with) {
+		return with[one.place]
+	}
+	return nil
+}
+
+// missingIn returns the known values that one of the reads lacks. Each read must be the latest of its peer.
+func (v *values) missingIn(reads ...*operation) (missing []value) {
+	for _, one := range v.all {
+		lacks := func(o *operation) bool { return o.Passed() && one.known != nil && v.lastWith(o.Peer, one) != o }
+		if i := slices.IndexFunc(reads, lacks); i >= 0 {
+			one.absent = reads[i]
+			missing = append(missing, one)
+		}
+	}
+	return missing
+}
+
+// difference compares two sorted lists, as in "57 values; new: 1000055 1000056; gone: 1000003".
+func difference(before, after []int) string {
+	const most = 100 // so that a peer whose answers jump back and forth does not fill the record
+	text := command.Counted(len(after), "value")
+	if added := without(after, before); len(added) > 0 {
+		text += "; new: " + record.JoinFirst(added, most, " ")
+	}
+	if gone := without(before, after); len(gone) > 0 {
+		text += "; gone: " + record.JoinFirst(gone, most, " ")
+	}
+	return text
+}
+
+// without returns the numbers of a sorted list that another one lacks.
+func without(all, others []int) (rest []string) {
+	for _, n := range all {
+		for len(others) > 0 && others[0] < n {
+			others = others[1:]
+		}
+		if len(others) == 0 || others[0] != n {
+			rest = append(rest, strconv.Itoa(n))
+		}
+	}
+	return rest
+}

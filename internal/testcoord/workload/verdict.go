@@ -1,0 +1,159 @@
+package workload
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Word returns Maelstrom's word for a result.
+func Word(r record.Result) string {
+	return cmp.Or(map[record.Result]string{record.Held: "valid", record.Broken: "invalid"}[r], "unknown")
+}
+
+// bad returns the verdict for a mistake of the peers.
+func bad(help string, details []string, format string, args ...any) record.Verdict {
+	v := record.Broken.Verdict(format, args...)
+	v.Help, v.Details = help, details
+	return v
+}
+
+// nothing returns the verdict of a workload that had nothing to judge.
+func nothing(details []string, format string, args ...any) record.Verdict {
+	v := record.Empty.Verdict(format, args...)
+	v.Details = details
+	return v
+}
+
+// evidence returns the operations as the record has them, each once.
+func evidence(ops ...*operation) *record.Evidence {
+	e := &record.Evidence{}
+	for _, o := range ops {
+		if !slices.Contains(e.Operations, o.Operation) {
+			e.Operations = append(e.Operations, o.Operation)
+		}
+	}
+	return e
+}
+
+// proven returns a verdict with the operations that show its mistake. It was broken when all had ended.
+func proven(v record.Verdict, ops ...*operation) record.Verdict {
+	v.Evidence = evidence(ops...)
+	for _, o := range ops {
+		v.At = max(v.At, o.over)
+	}
+	return v
+}
+
+// violated returns the verdict for a history that is not linearizable.
+func violated(help, what string, wrong *record.Violation) record.Verdict {
+	v := bad(help, command.Each(wrong.Operations, record.Operation.String), "%s: %s", what, wrong.Message)
+	v.Evidence = wrong.Evidence()
+	for _, o := range wrong.Operations {
+		if o.Passed() {
+			v.At = max(v.At, o.End)
+		}
+	}
+	return v
+}
+
+func at(t time.Duration) string { return fmt.Sprintf("%.3fs", t.Seconds()) }
+
+// tally counts operations.
+type tally struct {
+	all, answered int
+	outcomes      map[record.Outcome]int
+}
+
+func (t tally) ok() int { return t.outcomes[record.OutcomeOK] }
+
+// count counts operations, together and by their types.
+func count(ops []*operation) (sum tally, byType map[string]tally) {
+	add := func(t tally, o *operation) tally {
+		if t.all++; t.outcomes == nil {
+			t.outcomes = map[record.Outcome]int{}
+		}
+		if t.outcomes[o.Outcome]++; o.answered() {
+			t.answered++
+		}
+		return t
+	}
+	byType = map[string]tally{}
+	for _, o := range ops {
+		sum, byType[o.Type] = add(sum, o), add(byType[o.Type], o)
+	}
+	return sum, byType
+}
+
+// judge completes the verdict of a checker with what every workload demands, and with its numbers.
+func (h *history) judge(found record.Verdict) record.Verdict {
+	load, _ := count(h.ops[:len(h.ops)-h.probes])
+	share := float64(load.ok()) / float64(max(load.all, 1))
+	switch {
+	case len(h.ops) == 0 && h.Rate == 0:
+		found.Summary = "nothing was judged, because rate 0 sends no requests"
+	case len(h.ops) == 0:
+		found = nothing(nil, "no request was sent")
+	case found.Result != record.Broken && share < h.Available:
+		found = bad("", h.firstError(""), "only %.2f%% of the requests succeeded, and availability demands %g%%",
+			100*share, 100*h.Available)
+	case found.Result == record.Held:
+		if silent := h.silentPeers(); len(silent) > 0 {
+			found.Summary += "; " + record.JoinFirst(silent, 5, ", ")
+		}
+		found.Summary += h.stoppedStoring() + little(h.fewAnswers())
+	}
+	if found.Result != record.Held {
+		found.Summary = Word(found.Result) + ": " + found.Summary
+	}
+	_, byType := count(h.ops)
+	for _, what := range slices.Sorted(maps.Keys(byType)) {
+		n := byType[what].outcomes
+		found.Details = append(found.Details, fmt.Sprintf("%s: %d ok, %d failed, %d unknown",
+			what, n[record.OutcomeOK], n[record.OutcomeFailed], n[record.OutcomeUnknown]))
+	}
+	found.Basis = h.basis()
+	return found
+}
+
+// little returns the end of a summary that rests on little for a reason, or "" without one.
+func little(reason string) string {
+	if reason == "" {
+		return ""
+	}
+	return "; " + reason + ", so the verdict says little"
+}
+
+// fewAnswers returns the numbers if few requests were answered, of all or of one type. Otherwise it returns "".
+func (h *history) fewAnswers() string {
+	const least, oneIn = 10, 10
+	sum, byType := count(h.ops)
+	if sum.answered < least || sum.answered*oneIn < sum.all {
+		return fmt.Sprintf("only %d of %d requests were answered", sum.answered, sum.all)
+	}
+	for _, what := range slices.Sorted(maps.Keys(byType)) {
+		if t := byType[what]; MustSucceed(what) && t.answered*oneIn < t.all {
+			return fmt.Sprintf("only %d of %d requests %q were answered", t.answered, t.all, what)
+		}
+	}
+	return ""
+}
+
+// firstError returns the first failure of a type of request. what may be empty.
+func (h *history) firstError(what string) []string {
+	for _, o := range h.ops {
+		if !o.Passed() && (what == "" || what == o.Type) {
+			name := o.Type
+			if h.Commands != nil {
+				name = o.Line
+			}
+			return []string{fmt.Sprintf("%s at %s: %s: %s", o.Peer, at(o.Start), name, o.Err)}
+		}
+	}
+	return nil
+}

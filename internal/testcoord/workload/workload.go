@@ -1,0 +1,165 @@
+package workload
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/maelstrom"
+)
+
+// Run sends requests to the nodes of a wire for the time in the settings, and judges the answers. It
+// returns an error if ctx ends before that. The figures may be nil.
+func Run(ctx context.Context, lab Lab, wire *maelstrom.Wire, j Job) (record.Verdict, *record.Figures, error) {
+	if err := j.Check(len(wire.Nodes)); err != nil {
+		return record.Verdict{}, nil, err
+	}
+	r := newRun(lab, wire, j)
+	defer r.each(func(c *client) { c.conn.Close() })
+	if wrong := r.load.begin(ctx); wrong != nil {
+		wrong.Summary = Word(wrong.Result) + ": " + wrong.Summary
+		return *wrong, nil, nil
+	}
+	if j.Prepared != nil {
+		j.Prepared()
+	}
+	before, _ := wire.Stats()
+	r.generate(ctx)
+	silent := r.finish(ctx)
+	r.noteLargeValues()
+	if err := context.Cause(ctx); err != nil {
+		return record.Verdict{}, nil, err
+	}
+	if len(r.clients) < len(r.Peers) { // the nodes without a client may answer
+		silent = nil
+	}
+	return r.report(r.judgeRecovery(r.load.check(), silent), before), r.allFigures(), nil
+}
+
+// load is a workload for nodes.
+type load interface {
+	// begin prepares the nodes. It returns a verdict if the workload cannot go on.
+	begin(ctx context.Context) *record.Verdict
+	// next returns the next request of a client, while the lock is held. perform sends it.
+	next(c *client) *operation
+	perform(c *client, o *operation)
+	// check judges all operations.
+	check() record.Verdict
+}
+
+// finalLoad is a load with a final phase. final is called for each client.
+type finalLoad interface {
+	final(ctx context.Context, c *client)
+}
+
+// run is one run of a workload for nodes.
+type run struct {
+	*history
+	load      load
+	wire      *maelstrom.Wire
+	clients   []*client
+	before    []*operation // those before the final phase
+	processes int          // guarded by mu; the number of clients so far
+
+	figures record.Figures  // at first, the traffic of earlier workloads
+	late    []time.Duration // how long each value took to reach all nodes, sorted
+	partial bool            // some nodes lack values or were not read, so late does not cover all nodes
+}
+
+func newRun(lab Lab, wire *maelstrom.Wire, j Job) *run {
+	j.Peers = wire.Nodes
+	chance := rand.New(rand.NewPCG(j.Seed, uint64(j.place)<<32+1)) //nolint:gosec // place is not negative
+	r := &run{history: &history{Job: j, lab: lab, chance: chance}, wire: wire, processes: j.clients(len(j.Peers))}
+	wire.SetLatency(j.Latency, j.Distribution)
+	if j.place > 0 {
+		r.figures = *r.allFigures()
+	}
+	r.load = loads[j.Name](r)
+	for i := range r.processes {
+		node := j.Peers[i%len(j.Peers)]
+		r.clients = append(r.clients, &client{run: r, thread: i, process: i, node: node, conn: wire.Client(), offsets: offsets{}})
+	}
+	return r
+}
+
+func (r *run) begin(context.Context) *record.Verdict { return nil }
+
+func (r *run) perform(c *client, o *operation) { c.call(o) }
+
+// overlooks reports whether the verdict must overlook the mistakes that Maelstrom does. They then only get
+// a note. That is so for the command "maelstrom", and not for other suites.
+func (r *run) overlooks() bool { return !r.wire.Lenient }
+
+// generate sends requests for the time in the settings, and waits for their answers.
+func (r *run) generate(ctx context.Context) {
+	r.turn = time.Now()
+	limited, stop := context.WithTimeout(ctx, r.Length)
+	defer stop()
+	if r.Rate == 0 {
+		<-limited.Done()
+	}
+	r.each(func(c *client) {
+		for r.Rate > 0 && wait(limited, r.nextTurn()) {
+			c.doNext()
+		}
+	})
+}
+
+// finish runs the final phase, or else makes sure that the nodes still answer. It returns the last round of
+// requests if nobody has answered it.
+func (r *run) finish(ctx context.Context) (silent []*operation) {
+	if f, ok := r.load.(finalLoad); ok {
+		return r.finalPhase(ctx, f)
+	}
+	if len(r.ops) == 0 || ctx.Err() != nil || r.Name == "echo" || r.stillAnswers(r.ops, lastChange(r.faults())) {
+		return nil // echo demands every answer anyway
+	}
+	return r.probe(ctx, func() []*operation {
+		before := len(r.ops)
+		r.each(func(c *client) {
+			if c.thread < len(r.Peers) {
+				c.doNext()
+			}
+		})
+		return unanswered(r.ops[before:])
+	})
+}
+
+// finalPhase waits for the time of recovery, and reads. It does so again if nobody answers, and faults
+// have cut that time short.
+func (r *run) finalPhase(ctx context.Context, f finalLoad) (silent []*operation) {
+	var began time.Duration
+	round := func() (again bool) {
+		began = r.lab.Now()
+		if sleep.For(ctx, r.Recovery) != nil {
+			return false
+		}
+		r.before = slices.Clone(r.ops)
+		r.each(func(c *client) { f.final(ctx, c) })
+		silent = unanswered(r.ops[len(r.before):])
+		return r.shouldAnswer(silent)
+	}
+	if !round() {
+		return silent
+	}
+	defer r.lab.Calm(ctx)()
+	for {
+		r.awaitRepairs(ctx)
+		if faults := r.faults(); lastChange(faults) <= began || excuse(faults) != "" || !round() {
+			return silent
+		}
+	}
+}
+
+// each calls a function for all clients at the same time.
+func (r *run) each(do func(c *client)) {
+	var all sync.WaitGroup
+	for _, c := range r.clients {
+		all.Go(func() { do(c) })
+	}
+	all.Wait()
+}
