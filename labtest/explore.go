@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -81,7 +81,7 @@ func (s Search) check(t *testing.T, of *suite.Suite, spec *sim.Spec, simulate si
 	c := s.limits()
 	c.Suite, c.Spec, c.Jobs, c.UntilFailure, c.Shrink = of, *spec, 1, true, shrinkTime
 	c.Head, c.Status = func(uint64) []string { return nil }, func(string) {}
-	c.Found = func(g *explore.Group) { say("seed %d fails: %s", g.Seeds[0], command.Clean(g.What)) }
+	c.Found = func(g *explore.Group) { say("seed %d fails: %s", g.Seeds[0], phrase.Clean(g.What)) }
 	c.Searched = func(*explore.Findings) { say("shrinking for at most %s", shrinkTime) }
 	c.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
 		book := newBook(of, spec)
@@ -99,20 +99,20 @@ func (s Search) check(t *testing.T, of *suite.Suite, spec *sim.Spec, simulate si
 		found.Sometimes = nil
 	}
 	for _, g := range found.Failures() {
-		t.Error(strings.Join(command.Each(describe(g, t.Name()), command.Clean), "\n"))
+		t.Error(strings.Join(phrase.Each(describe(g, t.Name()), phrase.Clean), "\n"))
 	}
 	for _, line := range found.Sometimes {
 		if line.Runs == 0 {
-			t.Errorf("%s:%d: %s: it was never true", line.File, line.Line, command.Clean(line.Text))
+			t.Errorf("%s:%d: %s: it was never true", line.File, line.Line, phrase.Clean(line.Text))
 		}
 	}
-	t.Logf("%s, %d failed, %d with nothing to judge", command.Counted(found.Runs, "seed"), found.Failed, found.Empty)
+	t.Logf("%s, %d failed, %d with nothing to judge", phrase.Counted(found.Runs, "seed"), found.Failed, found.Empty)
 }
 
 // describe explains a failure, and says how to repeat it.
 func describe(g *explore.Group, test string) []string {
 	const detailsShown = 40
-	lines := append([]string{fmt.Sprintf("seed %d fails: %s", g.Seeds[0], g.What), g.Why}, record.FirstLines(g.Details, detailsShown)...)
+	lines := append([]string{fmt.Sprintf("seed %d fails: %s", g.Seeds[0], g.What), g.Why}, phrase.FirstLines(g.Details, detailsShown)...)
 	switch s := g.Shrunk; {
 	case s == nil:
 	case !s.Repeats:
@@ -121,7 +121,7 @@ func describe(g *explore.Group, test string) []string {
 		lines = append(lines, "also fails without faults")
 	default:
 		lines = append(lines, fmt.Sprintf("with %s instead of %d, this suite fails with -labseed %d:",
-			command.Counted(len(s.Faults), "fault"), s.From, s.Seed))
+			phrase.Counted(len(s.Faults), "fault"), s.From, s.Seed))
 		for line := range strings.Lines(string(s.File)) {
 			lines = append(lines, "    "+strings.TrimRight(line, "\r\n"))
 		}

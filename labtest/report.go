@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report/terminal"
 )
@@ -94,7 +94,7 @@ func goTest(test string, withSeed uint64) string {
 		words = append(words, program)
 	}
 	words = append(words, "-run", onlyTest(test), "-labseed", fmt.Sprint(withSeed))
-	return command.ShellWords(words...)
+	return phrase.ShellWords(words...)
 }
 
 // onlyTest returns the value of -run for one test.

@@ -15,6 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/config"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/peer/workbench"
 )
 
@@ -72,7 +73,7 @@ func commandsPage() string {
 // about returns the first paragraph of the help of a command.
 func about(c *cobra.Command) string {
 	if c.HasSubCommands() {
-		return "Add one of: " + strings.Join(command.Each(c.Commands(), (*cobra.Command).Name), ", ") + "."
+		return "Add one of: " + strings.Join(phrase.Each(c.Commands(), (*cobra.Command).Name), ", ") + "."
 	}
 	if c.Long == "" {
 		return "Use it to " + c.Short + "."
@@ -170,7 +171,7 @@ func TestOldNames(t *testing.T) {
 		t.Fatal(err, errPage)
 	}
 	const released = 35
-	if all := slices.Concat(command.Each(table.Specs(), func(s *app.Spec) []string { return s.OldNames })...); len(all) < released {
+	if all := slices.Concat(phrase.Each(table.Specs(), func(s *app.Spec) []string { return s.OldNames })...); len(all) < released {
 		t.Errorf("releases have %d old names, but only %d are left: %q", released, len(all), all)
 	}
 	for _, s := range table.Specs() {

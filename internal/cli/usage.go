@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -48,14 +49,14 @@ func commandLike(root *cobra.Command, rest []string) string {
 		paths[c.Name()] = cmp.Or(paths[c.Name()], c.CommandPath())
 	}
 	word, args := rest[0], rest[1:]
-	path := cmp.Or(paths[word], paths[command.Nearest(word, slices.Sorted(maps.Keys(paths)))])
+	path := cmp.Or(paths[word], paths[phrase.Nearest(word, slices.Sorted(maps.Keys(paths)))])
 	if slices.Contains(suite.Extensions, strings.ToLower(filepath.Ext(word))) {
 		path, args = paths["run"], rest
 	}
 	if path == "" {
 		return ""
 	}
-	return fmt.Sprintf("; did you mean %q?", strings.TrimSpace(path+" "+command.ShellWords(args...)))
+	return fmt.Sprintf("; did you mean %q?", strings.TrimSpace(path+" "+phrase.ShellWords(args...)))
 }
 
 // unknownFlag suggests a flag of cmd, or else another command with such a flag.
@@ -67,14 +68,14 @@ func unknownFlag(root, cmd *cobra.Command, err *pflag.NotExistError) error {
 	name, _, _ := strings.Cut(strings.TrimLeft(typed, "-"), "=")
 	var own []string
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { own = append(own, f.Name) })
-	if near := command.Nearest(name, own); near != "" {
+	if near := phrase.Nearest(name, own); near != "" {
 		return fmt.Errorf("unknown flag %s; did you mean --%s?", typed, near)
 	}
 	paths := map[string]string{} // for each flag, the path of a command that has it
 	for _, c := range allCommands(root) {
 		c.Flags().VisitAll(func(f *pflag.Flag) { paths[f.Name] = cmp.Or(paths[f.Name], c.CommandPath()) })
 	}
-	if near := command.Nearest(name, slices.Sorted(maps.Keys(paths))); near != "" {
+	if near := phrase.Nearest(name, slices.Sorted(maps.Keys(paths))); near != "" {
 		return fmt.Errorf("unknown flag %s for %q; did you mean \"%s --%s\"?", typed, cmd.CommandPath(), paths[near], near)
 	}
 	return fmt.Errorf("unknown flag %s for %q", typed, cmd.CommandPath())

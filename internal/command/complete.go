@@ -6,6 +6,7 @@ import (
 	"unicode"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Live provides data of the running peer for completion. Its functions must not block, and may be
@@ -164,12 +165,12 @@ func (t *Table) values(spec *app.Spec, at place, prefix string, live Live) []app
 	var out []app.Suggestion
 	switch p.Kind {
 	case app.Enum:
-		out = Each(p.Values, func(v string) app.Suggestion { return app.Suggestion{Text: v} })
+		out = phrase.Each(p.Values, func(v string) app.Suggestion { return app.Suggestion{Text: v} })
 	case app.Bool:
 		out = []app.Suggestion{{Text: "true"}, {Text: "false"}}
 	case app.MemberName:
 		if live.Members != nil && (p.Complete == nil || live.Offline) {
-			out = Each(live.Members(), func(m app.Member) app.Suggestion { return app.Suggestion{Text: m.Name, Description: memberLine(m)} })
+			out = phrase.Each(live.Members(), func(m app.Member) app.Suggestion { return app.Suggestion{Text: m.Name, Description: memberLine(m)} })
 		}
 	case app.File:
 		if live.Files != nil {
@@ -197,7 +198,7 @@ func memberLine(m app.Member) string {
 		line += ", this peer"
 	}
 	if m.RTT > 0 {
-		line += ", " + Duration(m.RTT)
+		line += ", " + phrase.Duration(m.RTT)
 	}
 	return line
 }

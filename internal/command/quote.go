@@ -3,6 +3,8 @@ package command
 import (
 	"strings"
 	"unicode"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // SplitCommands splits a text at each ; and line end outside quotes. After a syntax error, the rest
@@ -38,7 +40,7 @@ func Quote(s string) string {
 }
 
 // Join returns a line that Split reads as the same words. Their columns may differ.
-func Join(words []Word) string { return strings.Join(Each(words, join), " ") }
+func Join(words []Word) string { return strings.Join(phrase.Each(words, join), " ") }
 
 func join(w Word) string {
 	end := strings.IndexAny(w.Text, "=~") + 1 // a quote can begin here
@@ -66,29 +68,4 @@ func source(words []Word) string {
 		b.WriteString(w.Raw)
 	}
 	return b.String()
-}
-
-// unquoted lists the characters that need no quotes in a shell, besides ASCII letters and digits.
-const unquoted = "_./:=,@%+-"
-
-// ShellWords joins words for a POSIX shell, with quotes where necessary.
-func ShellWords(words ...string) string {
-	special := func(r rune) bool {
-		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune(unquoted, r))
-	}
-	out := make([]string, len(words))
-	for i, w := range words {
-		if out[i] = w; w == "" || strings.ContainsFunc(w, special) {
-			out[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(out, " ")
-}
-
-// Operand returns the path of a file in a form that no program takes for a flag.
-func Operand(path string) string {
-	if strings.HasPrefix(path, "-") {
-		return "./" + path
-	}
-	return path
 }

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // This file shortens Go's stack traces to the user's code. The results have no addresses and no
@@ -75,9 +77,9 @@ func usersPart(frames []frame) []frame {
 }
 
 func showFrames(frames []frame) []string {
-	lines := Each(frames[:min(len(frames), framesShown)], frame.String)
+	lines := phrase.Each(frames[:min(len(frames), framesShown)], frame.String)
 	if more := len(frames) - len(lines); more > 0 {
-		lines = append(lines, "… and "+Counted(more, "more call"))
+		lines = append(lines, "… and "+phrase.Counted(more, "more call"))
 	}
 	return lines
 }
@@ -118,9 +120,9 @@ func WaitLines(stacks string) (lines []string) {
 	})
 	for i, w := range waits {
 		if i == waitsShown {
-			return append(lines, "… and "+Counted(len(waits)-i, "more stack"))
+			return append(lines, "… and "+phrase.Counted(len(waits)-i, "more stack"))
 		}
-		text := fmt.Sprintf("%s [%s] at\n  %s", Counted(counts[w], w.who), w.state, w.calls)
+		text := fmt.Sprintf("%s [%s] at\n  %s", phrase.Counted(counts[w], w.who), w.state, w.calls)
 		lines = append(lines, strings.Split(text, "\n")...)
 	}
 	return lines

@@ -296,22 +296,6 @@ func contains(offers []app.Suggestion, text string) bool {
 	return false
 }
 
-func TestNearest(t *testing.T) {
-	t.Parallel()
-	names := []string{"msg", "member list", "quit", "init"}
-	for s, want := range map[string]string{
-		"mesg": "msg", "mgs": "msg", "memberlist": "member list", "qiut": "quit", "x": "", "initialise": "", "": "",
-		"INIT": "init", "Quti": "quit", "send": "msg", "crash": "",
-	} {
-		if got := Nearest(s, names); got != want {
-			t.Errorf("%q: got %q, want %q", s, got, want)
-		}
-	}
-	if Nearest(strings.Repeat("x", 100000), names) != "" {
-		t.Error("found a name that is near a huge word")
-	}
-}
-
 // TestSynopsisOfValues checks that a synopsis lists the values of a parameter only if there are
 // few.
 func TestSynopsisOfValues(t *testing.T) {

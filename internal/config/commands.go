@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Commands returns "config show", "config set", "config save" and "config load".
@@ -48,7 +48,7 @@ func (c commands) spec(word string, s app.Spec) app.Spec {
 // fields offers the keys with their current values.
 func (c commands) fields() []app.Suggestion {
 	values := c.runtime.Values()
-	return command.Each(c.table.fields, func(f Field) app.Suggestion { return app.Suggestion{Text: f.Key, Description: values.Get(f.Key)} })
+	return phrase.Each(c.table.fields, func(f Field) app.Suggestion { return app.Suggestion{Text: f.Key, Description: values.Get(f.Key)} })
 }
 
 // settable offers the keys that can change while the peer runs.

@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Levels is the kind of a field that maps names to levels, such as "chat=debug,peer=info". In a
@@ -132,7 +132,7 @@ func (f Field) canonical(text string) (string, error) {
 		}
 		return zeros.ReplaceAllString(d.String(), "$1"), nil
 	case app.Enum:
-		return text, command.OneOf(text, f.Values)
+		return text, phrase.OneOf(text, f.Values)
 	case Levels:
 		return f.levels(text)
 	default:
@@ -155,13 +155,13 @@ func (f Field) checkLevel(name, level string) error {
 	if name == "" {
 		return errors.New("a name is empty")
 	}
-	if err := command.OneOf(name, f.Names); err != nil {
+	if err := phrase.OneOf(name, f.Names); err != nil {
 		return err
 	}
 	if level == "" {
 		return fmt.Errorf("the level of %s is empty", name)
 	}
-	return command.OneOf(level, f.Values)
+	return phrase.OneOf(level, f.Values)
 }
 
 // ParseLevels turns the value of a Levels field into a map.
@@ -179,7 +179,7 @@ func ParseLevels(value string) map[string]string {
 // FormatLevels turns a map into the value of a Levels field.
 func FormatLevels(levels map[string]string) string {
 	names := slices.Sorted(maps.Keys(levels))
-	return strings.Join(command.Each(names, func(name string) string { return name + "=" + levels[name] }), ",")
+	return strings.Join(phrase.Each(names, func(name string) string { return name + "=" + levels[name] }), ",")
 }
 
 // zeros matches the end of a duration such as 1h0m0s, which is shown as 1h.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Table has all fields of a role. It is immutable.
@@ -36,7 +36,7 @@ func (t *Table) Fields() []Field { return t.fields }
 
 // Keys returns the keys of all fields.
 func (t *Table) Keys() []string {
-	return command.Each(t.fields, func(f Field) string { return f.Key })
+	return phrase.Each(t.fields, func(f Field) string { return f.Key })
 }
 
 func (t *Table) field(key string) (Field, error) {
@@ -45,5 +45,5 @@ func (t *Table) field(key string) (Field, error) {
 			return t.fields[i], nil
 		}
 	}
-	return Field{}, fmt.Errorf("there is no field %q%s", key, command.DidYouMean(key, t.Keys()))
+	return Field{}, fmt.Errorf("there is no field %q%s", key, phrase.DidYouMean(key, t.Keys()))
 }

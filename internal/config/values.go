@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Layer is where a value came from.
@@ -81,7 +81,7 @@ func (t *Table) FromEnvironment(environ []string) (Settings, error) {
 		case known:
 			texts[key] = text
 		case len(name) >= leastTypo:
-			if near := command.DidYouMean(name, slices.Sorted(maps.Keys(keys))); near != "" {
+			if near := phrase.DidYouMean(name, slices.Sorted(maps.Keys(keys))); near != "" {
 				errs = append(errs, fmt.Errorf("%s: there is no such setting%s", name, near))
 			}
 		}

@@ -11,6 +11,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // maxAliases limits how many aliases are expanded in one command.
@@ -91,7 +92,7 @@ func (s *Session) alias(name string) (string, error) {
 	if line, ok := s.aliases[name]; ok {
 		return line, nil
 	}
-	return "", fmt.Errorf("there is no alias %q%s", name, command.DidYouMean(name, slices.Sorted(maps.Keys(s.aliases))))
+	return "", fmt.Errorf("there is no alias %q%s", name, phrase.DidYouMean(name, slices.Sorted(maps.Keys(s.aliases))))
 }
 
 func runUnalias(_ context.Context, f *frame, args app.Args) (any, error) {

@@ -12,6 +12,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
@@ -79,7 +80,7 @@ func (b *Builtins) helping() []app.Spec {
 func (b *Builtins) groupTable() app.Table {
 	t := app.Table{Columns: []string{"group", "commands"}}
 	for _, g := range b.table.Groups() {
-		names := command.Each(b.table.InGroup(g), func(s *app.Spec) string { return strings.TrimPrefix(s.Name, g+" ") })
+		names := phrase.Each(b.table.InGroup(g), func(s *app.Spec) string { return strings.TrimPrefix(s.Name, g+" ") })
 		t.Add(g, strings.Join(names, ", "))
 	}
 	return t
@@ -92,7 +93,7 @@ func (b *Builtins) helpText(name string) (string, error) {
 			"\nhelp COMMAND explains a command, help GROUP lists a group, help " + everything + " lists all.\n" +
 			"Groups: " + strings.Join(b.table.Groups(), ", ") + ".\nTab completes what you type.\n", nil
 	case everything:
-		return strings.Join(command.Each(b.table.Groups(), b.groupText), "\n"), nil
+		return strings.Join(phrase.Each(b.table.Groups(), b.groupText), "\n"), nil
 	}
 	var parts []string
 	if text := b.table.Moved[name]; text != "" {
@@ -110,7 +111,7 @@ func (b *Builtins) helpText(name string) (string, error) {
 		return strings.Join(parts, "\n"), nil
 	}
 	known := append(b.table.Groups(), b.table.Names()...)
-	hint := cmp.Or(command.DidYouMean(name, known), "; help "+everything+" lists them")
+	hint := cmp.Or(phrase.DidYouMean(name, known), "; help "+everything+" lists them")
 	return "", fmt.Errorf("there is no command or group %q%s", name, hint)
 }
 

@@ -89,7 +89,7 @@ func (s *Session) split(line string, always bool) []part {
 
 // separates reports whether a ; between two texts separates commands.
 func (s *Session) separates(before, after string) bool {
-	switch p := s.phraseOf(before); {
+	switch p := s.partsOf(before); {
 	case p.text == app.Raw, len(p.to) > 0 && p.to[0].Raw == "|":
 		return false // the text is for a shell
 	case p.text == app.Text:
@@ -100,22 +100,22 @@ func (s *Session) separates(before, after string) bool {
 
 // isCommandLine reports whether a line begins with a command, or is an assignment.
 func (s *Session) isCommandLine(line string) bool {
-	p := s.phraseOf(line)
+	p := s.partsOf(line)
 	return p.known || p.variable != ""
 }
 
-// phraseOf expands the alias in a line and splits the line into words. It returns no words if the
+// partsOf expands the alias in a line and splits the line into words. It returns no words if the
 // line has a mistake.
-func (s *Session) phraseOf(line string) phrase {
+func (s *Session) partsOf(line string) parts {
 	line, err := s.expandAlias(line)
 	if err != nil {
-		return phrase{}
+		return parts{}
 	}
 	words, err := command.Split(line)
 	if err != nil {
-		return phrase{}
+		return parts{}
 	}
-	return s.phrase(words)
+	return s.parts(words)
 }
 
 // Talking reports whether the prompt is in a conversation. Typed lines are then messages, unless

@@ -10,6 +10,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Complete offers words to insert at cursor, a byte offset in line. It also returns the offset of
@@ -46,7 +47,7 @@ func (s *Session) complete(ctx context.Context, line string, cursor int) (offers
 		offers, start = s.complete(ctx, aliased+line[start:], cursor+grown)
 		return offers, max(0, start-grown)
 	}
-	if len(s.phrase(words).to) > 0 && strings.Trim(words[len(words)-1].Raw, ">") == "" { // > or >>
+	if len(s.parts(words).to) > 0 && strings.Trim(words[len(words)-1].Raw, ">") == "" { // > or >>
 		offers = CompleteFiles(head[start:])
 		for i := range offers {
 			offers[i].Text = command.Quote(offers[i].Text)
@@ -69,7 +70,7 @@ func (s *Session) complete(ctx context.Context, line string, cursor int) (offers
 func (s *Session) offerNames(words []command.Word, last string) []app.Suggestion {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if at := strings.LastIndexByte(last, '$') + 1; at > 0 && !strings.ContainsAny(last, `'"`) && command.Clean(last) == last {
+	if at := strings.LastIndexByte(last, '$') + 1; at > 0 && !strings.ContainsAny(last, `'"`) && phrase.Clean(last) == last {
 		if strings.HasPrefix(last[at:], "{") {
 			return beginning(last, withValues(last[:at]+"{", s.vars, "}"))
 		}
@@ -114,7 +115,7 @@ func (s *Session) innerCommand(head string, start int, words []command.Word) int
 	if parts := s.split(head, false); len(parts) > 1 {
 		return parts[len(parts)-1].at
 	}
-	if p := s.phrase(words); p.variable != "" {
+	if p := s.parts(words); p.variable != "" {
 		if len(p.words) > 0 {
 			return p.words[0].Col - 1
 		}
@@ -139,7 +140,7 @@ func CompleteFiles(prefix string) []app.Suggestion {
 	for _, e := range entries {
 		name := e.Name()
 		switch {
-		case !strings.HasPrefix(name, base), base == "" && strings.HasPrefix(name, "."), command.Clean(name) != name:
+		case !strings.HasPrefix(name, base), base == "" && strings.HasPrefix(name, "."), phrase.Clean(name) != name:
 		case e.IsDir():
 			out = append(out, app.Suggestion{Text: dir + name + "/", Description: "folder"})
 		default:

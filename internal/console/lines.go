@@ -10,6 +10,7 @@ import (
 	runewidth "github.com/mattn/go-runewidth"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // LineWriter splits its input into lines. It breaks lines that are longer than command.MaxOutput.
@@ -101,8 +102,8 @@ func columns(text string) int {
 // cleanLines removes the control characters from all lines of a text. It wraps the lines, unless
 // width is 0.
 func cleanLines(text string, width int) string {
-	clean := func(line string) string { return Wrap(command.Clean(line), width) }
-	return strings.Join(command.Each(strings.Split(text, "\n"), clean), "\n")
+	clean := func(line string) string { return Wrap(phrase.Clean(line), width) }
+	return strings.Join(phrase.Each(strings.Split(text, "\n"), clean), "\n")
 }
 
 // color is the escape sequence "Select Graphic Rendition" (ECMA-48, 8.3.117).
@@ -112,7 +113,7 @@ func cleanKeepingColor(line string) string {
 	texts, colors := color.Split(line, -1), append(color.FindAllString(line, -1), "")
 	var clean strings.Builder // a long line can have many colours
 	for i, text := range texts {
-		clean.WriteString(command.Clean(text) + colors[i])
+		clean.WriteString(phrase.Clean(text) + colors[i])
 	}
 	return clean.String()
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 func TestLineWriterIsBounded(t *testing.T) {
@@ -38,7 +39,7 @@ func TestLongLinesStayOne(t *testing.T) {
 		}
 		_, _ = io.WriteString(w, "next\n")
 	}
-	want := command.Clean(line) + "\nnext\n"
+	want := phrase.Clean(line) + "\nnext\n"
 	if out.String() != want || aside.String() != want {
 		t.Errorf("standard output has %d bytes in %d lines, and standard error has %d bytes; want %d bytes in 2 lines", out.Len(), strings.Count(out.String(), "\n"), aside.Len(), len(want))
 	}

@@ -10,7 +10,7 @@ import (
 
 	xterm "golang.org/x/term"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Terminal is a live prompt. Its methods may be called from any goroutine.
@@ -106,7 +106,7 @@ func (o *Output) Show(line string) {
 // muted. It removes control characters. If a program reads standard output, the line goes to
 // standard error. Println does not wait for a slow prompt.
 func (o *Output) Println(line string) {
-	switch line = command.Clean(line); {
+	switch line = phrase.Clean(line); {
 	case o.muted.Load():
 		o.unseen.Add(1)
 	case o.Terminal() == nil && (o.bare.Load() || !o.outTerminal):
@@ -122,12 +122,12 @@ func (o *Output) Aside() *LineWriter { return newLineWriter(o.Println) }
 // Command returns a writer to standard output for one command. It shows lines when they are
 // complete; Flush shows the rest. Several goroutines may use it.
 func (o *Output) Command() *LineWriter {
-	return newLineWriter(func(line string) { o.result(command.Clean(line), true) })
+	return newLineWriter(func(line string) { o.result(phrase.Clean(line), true) })
 }
 
 // Notes returns a writer to standard error for text that is not a result.
 func (o *Output) Notes() *LineWriter {
-	return newLineWriter(func(line string) { o.note(command.Clean(line), true) })
+	return newLineWriter(func(line string) { o.note(phrase.Clean(line), true) })
 }
 
 // Log returns a writer to standard error for the log. On a terminal, its lines keep colours and
@@ -145,7 +145,7 @@ func (o *Output) Log() io.Writer {
 func (o *Output) ask(prompt string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	_, _ = io.WriteString(o.err, command.Clean(prompt)) // reading fails too if the terminal is gone
+	_, _ = io.WriteString(o.err, phrase.Clean(prompt)) // reading fails too if the terminal is gone
 }
 
 func (o *Output) result(line string, wait bool) {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // RunPlain runs the lines that a person types at a terminal without a line editor, until quit or
@@ -27,7 +27,7 @@ func (s *Session) RunPlain(ctx context.Context, r io.Reader, prompt func() strin
 			o := s.Execute(ctx, next.line, out)
 			out.Flush()
 			if o.Err != nil {
-				fmt.Fprintln(s.Output.Notes(), "error: "+command.Clean(o.Err.Error()))
+				fmt.Fprintln(s.Output.Notes(), "error: "+phrase.Clean(o.Err.Error()))
 			}
 			if o.Quit {
 				return nil

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
@@ -47,7 +47,7 @@ func play() app.Spec {
 				}
 				err := sleep.For(ctx, args.Duration("pause"))
 				if err == nil {
-					fmt.Fprintln(f.out, command.Clean(text))
+					fmt.Fprintln(f.out, phrase.Clean(text))
 				}
 				return err
 			}

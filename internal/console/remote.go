@@ -15,6 +15,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	consolev1 "peerlab.example/peerlab/proto/peerlab/console/v1"
 )
 
@@ -143,7 +144,7 @@ var errTalkative = errors.New("the peer sent too much output")
 
 func outcome(end *consolev1.ExecEnd) command.Outcome {
 	o := command.Outcome{JSON: end.GetResultJson(), Quit: end.GetQuit()}
-	switch msg := command.Clean(end.GetError()); {
+	switch msg := phrase.Clean(end.GetError()); {
 	case msg == "":
 	case end.GetUsage():
 		o.Err = &command.UsageError{Msg: msg}
@@ -163,9 +164,9 @@ func callError(ctx context.Context, err error) error {
 		if _, inner, ok := strings.Cut(text, "Error while dialing: "); ok { // keep only the cause, without gRPC's prefix
 			text = strings.TrimSuffix(inner, `"`)
 		}
-		return errors.New("the peer has ended or cannot be reached: " + command.Clean(text))
+		return errors.New("the peer has ended or cannot be reached: " + phrase.Clean(text))
 	default:
-		return errors.New(command.Clean(s.Message()))
+		return errors.New(phrase.Clean(s.Message()))
 	}
 }
 
@@ -200,8 +201,8 @@ func AskOffers(
 		return nil, cursor, err
 	}
 	for _, s := range answer.GetSuggestions() {
-		if command.Clean(s.GetText()) == s.GetText() {
-			offers = append(offers, app.Suggestion{Text: s.GetText(), Description: command.Clean(s.GetDescription())})
+		if phrase.Clean(s.GetText()) == s.GetText() {
+			offers = append(offers, app.Suggestion{Text: s.GetText(), Description: phrase.Clean(s.GetDescription())})
 		}
 	}
 	return offers, min(int(answer.GetStart()), cursor), nil

@@ -12,6 +12,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/textfile"
 )
 
@@ -130,7 +131,7 @@ func (p *script) failures() error {
 	if p.failed == 0 {
 		return nil
 	}
-	return fmt.Errorf("%s: %s failed", p.name, command.Counted(p.failed, "line"))
+	return fmt.Errorf("%s: %s failed", p.name, phrase.Counted(p.failed, "line"))
 }
 
 // maxDepth limits how deep scripts can execute other scripts. Without it, a script that executes

@@ -15,6 +15,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	consolev1 "peerlab.example/peerlab/proto/peerlab/console/v1"
 )
 
@@ -62,7 +63,7 @@ func (s *Service) Exec(req *consolev1.ExecRequest, stream consolev1.ConsoleServi
 		return status.Errorf(codes.InvalidArgument, "the line is longer than %d bytes", maxRemoteLine)
 	}
 	format := command.Format(cmp.Or(req.GetFormat(), string(command.FormatTable)))
-	if err := command.OneOf(string(format), command.Formats()); err != nil {
+	if err := phrase.OneOf(string(format), command.Formats()); err != nil {
 		return status.Errorf(codes.InvalidArgument, "format: %v", err)
 	}
 	ctx := stream.Context()
@@ -125,7 +126,7 @@ func (s *Service) Complete(_ context.Context, req *consolev1.CompleteRequest) (*
 		return nil, status.Errorf(codes.InvalidArgument, "the line is longer than %d bytes", maxRemoteLine)
 	}
 	offers, start := s.table().Complete(req.GetLine(), int(min(req.GetCursor(), maxRemoteLine)), s.live)
-	suggestions := command.Each(offers, func(o app.Suggestion) *consolev1.Suggestion {
+	suggestions := phrase.Each(offers, func(o app.Suggestion) *consolev1.Suggestion {
 		return &consolev1.Suggestion{Text: strings.ToValidUTF8(o.Text, "\ufffd"), Description: strings.ToValidUTF8(o.Description, "\ufffd")}
 	})
 	return &consolev1.CompleteResponse{Start: uint32(start), Suggestions: suggestions}, nil //nolint:gosec // a position in a line
@@ -133,7 +134,7 @@ func (s *Service) Complete(_ context.Context, req *consolev1.CompleteRequest) (*
 
 // Commands lists the commands for Exec.
 func (s *Service) Commands(context.Context, *consolev1.CommandsRequest) (*consolev1.CommandsResponse, error) {
-	return &consolev1.CommandsResponse{Commands: command.Each(s.table().Specs(), func(c *app.Spec) *consolev1.Command {
+	return &consolev1.CommandsResponse{Commands: phrase.Each(s.table().Specs(), func(c *app.Spec) *consolev1.Command {
 		return &consolev1.Command{
 			Name: c.Name, Aliases: slices.Concat(c.Aliases, c.OldNames), Summary: c.Summary,
 			Synopsis: command.Synopsis(c), Example: c.Example, Rest: rest[command.FreeText(c)],

@@ -15,6 +15,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Engine runs single commands for a Session. Several goroutines may use it at once. A
@@ -97,7 +98,7 @@ func (s *Session) executeOne(ctx context.Context, line string, out io.Writer) co
 	start := time.Now()
 	o := s.run(ctx, st, out)
 	if s.Option("timing") == "on" {
-		s.remark(out, "took "+command.Duration(time.Since(start)))
+		s.remark(out, "took "+phrase.Duration(time.Since(start)))
 	}
 	return o
 }
@@ -225,9 +226,9 @@ var optionValues = map[string][]string{"output": command.Formats(), "timing": on
 func (s *Session) SetOption(name, value string) error {
 	values, ok := optionValues[name]
 	if !ok {
-		return fmt.Errorf("option %w", command.OneOf(name, slices.Sorted(maps.Keys(optionValues))))
+		return fmt.Errorf("option %w", phrase.OneOf(name, slices.Sorted(maps.Keys(optionValues))))
 	}
-	if err := command.OneOf(value, values); err != nil {
+	if err := phrase.OneOf(value, values); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	s.mu.Lock()

@@ -11,6 +11,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // errNoSession is returned by session commands that run outside a console.
@@ -96,7 +97,7 @@ func described(before string, names map[string][]string) []app.Suggestion {
 }
 
 func suggestions(texts []string) []app.Suggestion {
-	return command.Each(texts, func(text string) app.Suggestion { return app.Suggestion{Text: text} })
+	return phrase.Each(texts, func(text string) app.Suggestion { return app.Suggestion{Text: text} })
 }
 
 func runSet(_ context.Context, f *frame, args app.Args) (any, error) {
@@ -137,7 +138,7 @@ func (s *Session) settings() app.Table {
 func knownKinds(kinds []string) error {
 	known := slices.Sorted(maps.Keys(event.Kinds()))
 	for _, kind := range kinds {
-		if near := command.Nearest(kind, known); near != "" && near != kind {
+		if near := phrase.Nearest(kind, known); near != "" && near != kind {
 			return fmt.Errorf("unknown event %q; did you mean %q?", kind, near)
 		}
 	}

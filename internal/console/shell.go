@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // shellGrace is how long background programs of a shell can keep its output open after the shell
@@ -45,7 +45,7 @@ func runShell(ctx context.Context, env *app.Env, script string, timeout time.Dur
 		defer cancel()
 	}
 	cmd := shellCommand(ctx, script)
-	out := newLineWriter(func(line string) { fmt.Fprintln(env.Out, command.Clean(line)) })
+	out := newLineWriter(func(line string) { fmt.Fprintln(env.Out, phrase.Clean(line)) })
 	cmd.Stdout, cmd.Stderr = out, out
 	if f := frameOf(ctx); f != nil {
 		cmd.Env = f.session.environment()

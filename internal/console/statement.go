@@ -9,6 +9,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 type statement struct {
@@ -50,7 +51,7 @@ func (s *Session) parse(line string) (*statement, error) {
 	if err != nil || len(words) == 0 {
 		return nil, err
 	}
-	st, p := &statement{}, s.phrase(words)
+	st, p := &statement{}, s.parts(words)
 	if p.variable != "" {
 		st.target = target{kind: toVariable, what: p.variable}
 		if len(p.words) == 0 {
@@ -76,8 +77,8 @@ func (s *Session) parse(line string) (*statement, error) {
 	return st, s.expand(st, line, p)
 }
 
-// phrase has the parts of a statement: [NAME =] COMMAND [> FILE].
-type phrase struct {
+// parts is a statement in its parts: [NAME =] COMMAND [> FILE].
+type parts struct {
 	variable string         // the NAME of an assignment
 	words    []command.Word // the command or the value
 	to       []command.Word // the |, > or >> after the command, and the words after it
@@ -87,9 +88,9 @@ type phrase struct {
 	known bool
 }
 
-func (s *Session) phrase(words []command.Word) phrase {
+func (s *Session) parts(words []command.Word) parts {
 	table := s.Engine.Commands()
-	p := phrase{words: words}
+	p := parts{words: words}
 	p.free, p.text, p.known = table.Free(words)
 	textAfterName := p.known && p.free == 1 // in "say = x", the = is part of the text
 	if len(words) > 1 && words[1].Raw == "=" && command.IsName(words[0].Raw) && !textAfterName {
@@ -129,7 +130,7 @@ func (s *Session) redirect(st *statement, line string, to []command.Word) error 
 }
 
 // expand sets the line for the engine. It replaces the variables in all words except raw text.
-func (s *Session) expand(st *statement, line string, p phrase) error {
+func (s *Session) expand(st *statement, line string, p parts) error {
 	first, last := p.words[0], p.words[len(p.words)-1]
 	end := last.Col - 1 + len(last.Raw)
 	st.line = strings.Repeat(" ", first.Col-1) + line[first.Col-1:end] // blanks preserve the columns
@@ -160,7 +161,7 @@ func (s *Session) variable(name string) (string, error) {
 	if v, ok := s.vars[name]; ok {
 		return v, nil
 	}
-	if near := command.Nearest(name, slices.Sorted(maps.Keys(s.vars))); near != "" {
+	if near := phrase.Nearest(name, slices.Sorted(maps.Keys(s.vars))); near != "" {
 		return "", fmt.Errorf("unknown variable $%s; did you mean $%s?", name, near)
 	}
 	return "", fmt.Errorf("unknown variable $%s; set %s VALUE creates it, and '$%s' is text", name, name, name)

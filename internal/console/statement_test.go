@@ -62,7 +62,7 @@ func checkWords(t *testing.T, s *Session, typed, line string) {
 		t.Fatalf("the engine cannot read %q: %v", line, err)
 	}
 	words, _ := command.Split(typed) // the session has accepted it
-	p := s.phrase(words)
+	p := s.parts(words)
 	want := p.words
 	for i, w := range want {
 		if p.text == app.Raw && i >= p.free {

@@ -9,6 +9,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // repeated returns the commands that run another command.
@@ -39,7 +40,7 @@ func repeated() []app.Spec {
 				if !f.redirected {
 					to = f.as.To // so that the time appears below the result
 				}
-				f.session.remark(to, "took "+command.Duration(time.Since(start)))
+				f.session.remark(to, "took "+phrase.Duration(time.Since(start)))
 				return nil, ended(o.Quit, o.Err)
 			}),
 		},

@@ -10,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
@@ -124,5 +125,5 @@ func (p *Peer) find(name string) (app.Member, error) {
 	if len(names) == 0 {
 		return app.Member{}, errors.New("this peer is not in a group yet; run init first")
 	}
-	return app.Member{}, fmt.Errorf("no member is called %q%s", name, command.DidYouMean(name, names))
+	return app.Member{}, fmt.Errorf("no member is called %q%s", name, phrase.DidYouMean(name, names))
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/membership"
 )
 
@@ -166,7 +166,7 @@ func (p *Peer) memberShutdownTransport(context.Context, *app.Env, app.Args) (any
 
 func tuningFields() []app.Suggestion {
 	t, _ := membership.Profile("lan") // fails only for unknown profiles
-	return command.Each(t.Fields(), func(f membership.Setting) app.Suggestion {
+	return phrase.Each(t.Fields(), func(f membership.Setting) app.Suggestion {
 		return app.Suggestion{Text: f.Name + "=", Description: "such as " + f.Value()}
 	})
 }

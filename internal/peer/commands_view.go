@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -184,7 +184,7 @@ func (p *Peer) bootstrapStatus(ctx context.Context) string {
 }
 
 func (p *Peer) appsStatus() []string {
-	return command.Each(p.apps, func(h *host) string {
+	return phrase.Each(p.apps, func(h *host) string {
 		if h.isRunning() {
 			return h.app.Name() + " running"
 		}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -62,7 +62,7 @@ func (p *Peer) broadcastCommands() []app.Spec {
 	d := data{peer: p, application: consoleData}
 	key := app.Param{Name: "key", Kind: app.Text, Complete: func() (out []app.Suggestion) {
 		for _, e := range d.Entries() {
-			out = append(out, app.Suggestion{Text: command.Clean(e.Key), Description: command.Clean(string(e.Value))})
+			out = append(out, app.Suggestion{Text: phrase.Clean(e.Key), Description: phrase.Clean(string(e.Value))})
 		}
 		return out
 	}}
@@ -94,7 +94,7 @@ func (p *Peer) broadcastCommands() []app.Spec {
 			Run: func(context.Context, *app.Env, app.Args) (any, error) {
 				t := app.Table{Columns: []string{"key", "value", "by", "written"}}
 				for _, e := range d.Entries() {
-					t.Add(command.Clean(e.Key), command.Clean(string(e.Value)), command.Clean(p.writer(e.Stamp.Node)), e.Stamp.Time())
+					t.Add(phrase.Clean(e.Key), phrase.Clean(string(e.Value)), phrase.Clean(p.writer(e.Stamp.Node)), e.Stamp.Time())
 				}
 				return t, nil
 			},

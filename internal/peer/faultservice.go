@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	faultv1 "peerlab.example/peerlab/proto/peerlab/fault/v1"
 )
@@ -41,8 +41,8 @@ func (s faultService) ListFaults(context.Context, *faultv1.ListFaultsRequest) (*
 	hits := func(h network.FaultHits) *faultv1.Hits {
 		return &faultv1.Hits{From: h.From, To: h.To, Hits: h.Hits, Lost: h.Lost}
 	}
-	return &faultv1.ListFaultsResponse{Faults: command.Each(s.faults.List(), func(f network.FaultStatus) *faultv1.Fault {
-		return &faultv1.Fault{Rule: ruleToProto(f.Rule), Text: f.Rule.String(), LeftNs: int64(f.Left), Hits: command.Each(f.Links, hits)}
+	return &faultv1.ListFaultsResponse{Faults: phrase.Each(s.faults.List(), func(f network.FaultStatus) *faultv1.Fault {
+		return &faultv1.Fault{Rule: ruleToProto(f.Rule), Text: f.Rule.String(), LeftNs: int64(f.Left), Hits: phrase.Each(f.Links, hits)}
 	})}, nil
 }
 
@@ -88,9 +88,9 @@ func ruleFromProto(in *faultv1.Rule) network.Rule {
 	return network.Rule{
 		ID: in.GetId(), Kind: network.FaultKind(word(in.GetKind())), Delay: time.Duration(in.GetDelayNs()), Jitter: time.Duration(in.GetJitterNs()),
 		Percent: in.GetPercent(), BytesPerSecond: in.GetBytesPerSecond(), OneWay: in.GetOneWay(), For: time.Duration(in.GetForNs()),
-		Groups:   command.Each(in.GetGroups(), (*faultv1.Group).GetNames),
-		Except:   command.Each(in.GetExcept(), func(e *faultv1.Link) [2]string { return [2]string{e.GetA(), e.GetB()} }),
-		Channels: command.Each(in.GetChannels(), func(c faultv1.Channel) network.Channel { return network.Channel(word(c)) }),
+		Groups:   phrase.Each(in.GetGroups(), (*faultv1.Group).GetNames),
+		Except:   phrase.Each(in.GetExcept(), func(e *faultv1.Link) [2]string { return [2]string{e.GetA(), e.GetB()} }),
+		Channels: phrase.Each(in.GetChannels(), func(c faultv1.Channel) network.Channel { return network.Channel(word(c)) }),
 	}
 }
 
@@ -98,9 +98,9 @@ func ruleToProto(r network.Rule) *faultv1.Rule {
 	return &faultv1.Rule{
 		Id: r.ID, Kind: faultv1.Kind(faultv1.Kind_value["KIND_"+strings.ToUpper(string(r.Kind))]), DelayNs: int64(r.Delay), JitterNs: int64(r.Jitter),
 		Percent: r.Percent, BytesPerSecond: r.BytesPerSecond, OneWay: r.OneWay, ForNs: int64(r.For),
-		Groups: command.Each(r.Groups, func(names []string) *faultv1.Group { return &faultv1.Group{Names: names} }),
-		Except: command.Each(r.Except, func(e [2]string) *faultv1.Link { return &faultv1.Link{A: e[0], B: e[1]} }),
-		Channels: command.Each(r.Channels, func(c network.Channel) faultv1.Channel {
+		Groups: phrase.Each(r.Groups, func(names []string) *faultv1.Group { return &faultv1.Group{Names: names} }),
+		Except: phrase.Each(r.Except, func(e [2]string) *faultv1.Link { return &faultv1.Link{A: e[0], B: e[1]} }),
+		Channels: phrase.Each(r.Channels, func(c network.Channel) faultv1.Channel {
 			return faultv1.Channel(faultv1.Channel_value["CHANNEL_"+strings.ToUpper(string(c))])
 		}),
 	}

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Difference is a field in which two JSON values differ.
@@ -106,7 +106,7 @@ func (d Difference) String() string {
 	if max(len(from), len(to)) > most && same > before {
 		from, to = append([]rune("…"), from[same-before:]...), append([]rune("…"), to[same-before:]...)
 	}
-	text := fmt.Sprintf("%s %s → %s", Cut(d.Field, most), Cut(string(from), most), Cut(string(to), most))
+	text := fmt.Sprintf("%s %s → %s", phrase.Cut(d.Field, most), phrase.Cut(string(from), most), phrase.Cut(string(to), most))
 	return escaped(strings.TrimPrefix(text, " "))
 }
 
@@ -115,7 +115,7 @@ func (d Difference) String() string {
 func escaped(text string) string {
 	var out strings.Builder
 	for _, r := range text {
-		if command.Clean(string(r)) == string(r) {
+		if phrase.Clean(string(r)) == string(r) {
 			out.WriteRune(r)
 		} else {
 			_, _ = fmt.Fprintf(&out, `\u%04x`, r)
@@ -143,8 +143,8 @@ func isCompound(value string) bool {
 // Quoted returns a short form of an answer for people: a JSON object or list on one line as it is, and other
 // texts in quotes.
 func Quoted(text string) string {
-	if isCompound(text) && command.Clean(text) == text && json.Valid([]byte(text)) {
-		return Shorten(text)
+	if isCompound(text) && phrase.Clean(text) == text && json.Valid([]byte(text)) {
+		return phrase.Shorten(text)
 	}
-	return strconv.Quote(Shorten(text))
+	return strconv.Quote(phrase.Shorten(text))
 }

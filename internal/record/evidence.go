@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Evidence is the part of a run on which the explanation of a failure rests.
@@ -42,8 +42,8 @@ func (e *Evidence) Involved() []string {
 	if e == nil {
 		return nil
 	}
-	asked := command.Each(e.Operations, func(o Operation) string { return o.Peer })
-	return slices.Concat(e.Peers, command.Each(e.Events, Event.GetNode), asked)
+	asked := phrase.Each(e.Operations, func(o Operation) string { return o.Peer })
+	return slices.Concat(e.Peers, phrase.Each(e.Events, Event.GetNode), asked)
 }
 
 // Complete returns when the operations had shown the failure, or 0 if there are none. e may be nil.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Explanation has what the record knows about a failure.
@@ -57,7 +57,7 @@ type Part struct {
 // Lines formats the explanation for people.
 func (e Explanation) Lines() []string {
 	labeled := func(label string, lines []string) []string {
-		return command.Each(lines, func(l string) string { return fmt.Sprintf("%-8s%s", label, l) })
+		return phrase.Each(lines, func(l string) string { return fmt.Sprintf("%-8s%s", label, l) })
 	}
 	before := e.Timeline
 	if len(before) == 0 {
@@ -114,7 +114,7 @@ func (all Faults) Latest() Faults {
 func (all Faults) Lines() (lines []string) {
 	latest := all.Latest()
 	if more := len(all) - len(latest); more > 0 {
-		lines = append(lines, command.Counted(more, "earlier fault")+", and then:")
+		lines = append(lines, phrase.Counted(more, "earlier fault")+", and then:")
 	}
 	for _, e := range latest {
 		lines = append(lines, e.String())
@@ -135,7 +135,7 @@ func (e Episode) what() string {
 		return e.Text + " (" + e.How + ")"
 	}
 	if len(e.Only) > 0 {
-		return e.Text + " at " + JoinFirst(e.Only, 4, ", ")
+		return e.Text + " at " + phrase.JoinFirst(e.Only, 4, ", ")
 	}
 	return e.Text
 }

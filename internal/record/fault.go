@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -137,7 +137,7 @@ func (h *History) only(e Episode) []string {
 	if len(e.Sides) > 0 {
 		return nil
 	}
-	peers := slices.Compact(slices.Sorted(slices.Values(command.Each(e.At, func(f Fault) string { return f.Peer }))))
+	peers := slices.Compact(slices.Sorted(slices.Values(phrase.Each(e.At, func(f Fault) string { return f.Peer }))))
 	for _, peer := range h.Peers {
 		_, has := slices.BinarySearch(peers, peer)
 		if l, running := h.LifeAt(peer, e.From); !has && running && l.ready() <= e.From {

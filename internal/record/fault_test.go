@@ -8,8 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -33,7 +33,7 @@ func TestEpisodes(t *testing.T) {
 	}
 	check := func(end time.Duration, want ...string) {
 		t.Helper()
-		got := command.Each(run.Until(end).Episodes(), func(e Episode) string {
+		got := phrase.Each(run.Until(end).Episodes(), func(e Episode) string {
 			return fmt.Sprintf("%s: %s %s-%s %t %g", e.Kind, e.Text, e.From, e.To, e.Over, e.Network.Percent)
 		})
 		if d := cmp.Diff(want, got); d != "" {

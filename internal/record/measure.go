@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Measure is a duration or a rate that was measured at the peers of a suite.
@@ -50,7 +50,7 @@ func (m Measure) Quantile(part float64) float64 {
 	if len(m.Samples) == 0 {
 		return 0
 	}
-	all := command.Each(m.Samples, func(s Sample) float64 { return s.Value })
+	all := phrase.Each(m.Samples, func(s Sample) float64 { return s.Value })
 	slices.Sort(all)
 	rank := int(math.Ceil(part * float64(len(all))))
 	return all[max(rank, 1)-1]
@@ -59,9 +59,9 @@ func (m Measure) Quantile(part float64) float64 {
 // Format formats a value of the measure for people.
 func (m Measure) Format(value float64) string {
 	if m.Rate {
-		return command.PerSecond(value)
+		return phrase.PerSecond(value)
 	}
-	return command.Duration(time.Duration(value))
+	return phrase.Duration(time.Duration(value))
 }
 
 func (m Measure) String() string {
@@ -84,5 +84,5 @@ func (r *Run) Waits() []Measure {
 		}
 		samples[s.Text] = append(samples[s.Text], Lasting("", s.Start, s.Start+s.Duration))
 	}
-	return command.Each(names, func(name string) Measure { return NewMeasure(name, false, samples[name]) })
+	return phrase.Each(names, func(name string) Measure { return NewMeasure(name, false, samples[name]) })
 }

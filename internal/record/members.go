@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -91,7 +92,7 @@ func (v Members) String() string {
 		if len(names) == 0 {
 			continue
 		}
-		parts = append(parts, fmt.Sprintf("%d %s (%s)", len(names), s, JoinFirst(names, namesShown, " ")))
+		parts = append(parts, fmt.Sprintf("%d %s (%s)", len(names), s, phrase.JoinFirst(names, namesShown, " ")))
 	}
 	if len(parts) == 0 {
 		return "no members"

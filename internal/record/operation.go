@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Outcome is what is known about the effect of an operation.
@@ -70,7 +72,7 @@ const maxResult = 64 << 10
 // Kept returns the operation as a record keeps it: with an outcome, and without long texts.
 func (o Operation) Kept() Operation {
 	o = o.Decided()
-	o.Err, o.NoEffect = Shorten(o.Err), o.Outcome == OutcomeFailed
+	o.Err, o.NoEffect = phrase.Shorten(o.Err), o.Outcome == OutcomeFailed
 	if o.Result != nil && len(*o.Result) > maxResult {
 		o.Result = nil
 		o.Err = cmp.Or(o.Err, fmt.Sprintf("its result is not kept, because it is longer than %d bytes", maxResult))
@@ -98,11 +100,11 @@ func (o Operation) String() string {
 	}
 	switch {
 	case !o.Passed() && o.Err != "":
-		what = " failed: " + Shorten(o.Err)
+		what = " failed: " + phrase.Shorten(o.Err)
 	case o.Result != nil || o.Answer() != "":
-		what = " → " + cmp.Or(Shorten(o.Answer()), `""`)
+		what = " → " + cmp.Or(phrase.Shorten(o.Answer()), `""`)
 	}
-	return fmt.Sprintf("%.3fs–%s %s: %s%s", o.Start.Seconds(), end, o.Peer, Shorten(o.Line), what)
+	return fmt.Sprintf("%.3fs–%s %s: %s%s", o.Start.Seconds(), end, o.Peer, phrase.Shorten(o.Line), what)
 }
 
 // FailedSince returns the peers whose latest command began at a time or later, and has not passed.

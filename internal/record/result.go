@@ -3,6 +3,8 @@ package record
 import (
 	"cmp"
 	"slices"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Results returns the steps that have ended, and then the other results of the run in the form of
@@ -82,7 +84,7 @@ func (i Invariant) Step() Step {
 			s.Details = append(s.Details, "    "+o.String())
 		}
 		for _, e := range v.Proof {
-			s.Details = append(s.Details, "    "+Shorten(e.String()))
+			s.Details = append(s.Details, "    "+phrase.Shorten(e.String()))
 		}
 	}
 	return s

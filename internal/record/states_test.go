@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -28,7 +28,7 @@ func TestDifferencesNameTheFields(t *testing.T) {
 		{`"a\nb"`, `"loading"`, `"a\nb" → "loading"`},
 		{`{"a":1}`, `{broken`, `{"a":1} → {broken`},
 	} {
-		if got := strings.Join(command.Each(Differences(c.from, c.to), Difference.String), "; "); got != c.want {
+		if got := strings.Join(phrase.Each(Differences(c.from, c.to), Difference.String), "; "); got != c.want {
 			t.Errorf("%s to %s: got %s, want %s", c.from, c.to, got, c.want)
 		}
 	}

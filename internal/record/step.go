@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Status is the result of a step.
@@ -156,9 +156,9 @@ func (r *Run) Count() Counts {
 
 // String returns, for example, "9 steps, 2 invariants, 1 failed, 2 skipped".
 func (c Counts) String() string {
-	out := command.Counted(c.Passed+c.Failed+c.Skipped+c.Running, "step")
+	out := phrase.Counted(c.Passed+c.Failed+c.Skipped+c.Running, "step")
 	if invariants := c.Held + c.Violated + c.Unjudged; invariants > 0 {
-		out += ", " + command.Counted(invariants, "invariant")
+		out += ", " + phrase.Counted(invariants, "invariant")
 	}
 	for _, of := range []struct {
 		n    int
@@ -172,40 +172,7 @@ func (c Counts) String() string {
 		out += fmt.Sprintf(", %d with nothing to judge", c.Unjudged)
 	}
 	if c.Problems > 0 {
-		out += ", " + command.Counted(c.Problems, "problem") + " with peers"
+		out += ", " + phrase.Counted(c.Problems, "problem") + " with peers"
 	}
 	return out
-}
-
-// Shorten cuts a text that is too long for a terminal.
-func Shorten(s string) string { return Cut(s, 200) }
-
-// Cut returns at most limit characters of a text, and "…" if it has more.
-func Cut(s string, limit int) string {
-	if r := []rune(s); len(r) > limit {
-		return string(r[:limit]) + "…"
-	}
-	return s
-}
-
-// JoinFirst joins the first n texts and counts the rest, such as "alice, bob and 3 more".
-func JoinFirst(texts []string, n int, separator string) string {
-	out := strings.Join(texts[:min(len(texts), n)], separator)
-	if more := len(texts) - n; more > 0 {
-		out += fmt.Sprintf(" and %d more", more)
-	}
-	return out
-}
-
-// Without returns the names that are not in others.
-func Without(names, others []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(others, name) })
-}
-
-// FirstLines returns the first n lines, and counts the rest.
-func FirstLines(lines []string, n int) []string {
-	if more := len(lines) - n; more > 0 {
-		return append(lines[:n:n], "… and "+command.Counted(more, "more line"))
-	}
-	return lines
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // This file describes readings for people.
@@ -55,15 +55,15 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 
 	count := func(n int, noun string) {
 		if n > 0 {
-			out.leftOut = append(out.leftOut, command.Counted(n, noun))
+			out.leftOut = append(out.leftOut, phrase.Counted(n, noun))
 		}
 	}
 	count(len(faults)-len(out.Faults), "earlier fault")
 	count(len(changes)-len(out.Changes), "earlier change")
 	count(len(states.Latest)-len(peers), "more peer")
 	if len(states.Restless) > 0 {
-		names := command.Each(states.Restless, func(field string) string { return cmp.Or(escaped(Shorten(field)), "the value") })
-		out.leftOut = append(out.leftOut, "the constant changes of "+JoinFirst(names, fieldsShown, ", "))
+		names := phrase.Each(states.Restless, func(field string) string { return cmp.Or(escaped(phrase.Shorten(field)), "the value") })
+		out.leftOut = append(out.leftOut, "the constant changes of "+phrase.JoinFirst(names, fieldsShown, ", "))
 	}
 	return out
 }
@@ -118,7 +118,7 @@ func (t Timeline) Lines() (lines []string) {
 	if left := t.LeftOut(); left != "" {
 		lines = append(lines, "note    "+left)
 	}
-	return append(lines, command.Each(entries, func(p Part) string { return p.Text })...)
+	return append(lines, phrase.Each(entries, func(p Part) string { return p.Text })...)
 }
 
 // LeftOut says what the timeline lacks, or returns "".
@@ -132,11 +132,11 @@ func (t Timeline) LeftOut() string {
 // Lines returns the latest reading of each of all peers. If they are too many, it prefers those of first.
 func (s States) Lines(all, first []string) []string {
 	shown := s.choose(all, first)
-	lines := command.Each(shown, func(peer string) string {
+	lines := phrase.Each(shown, func(peer string) string {
 		return fmt.Sprintf("%-*s  %s", widest(shown), peer, s.Latest[peer].text())
 	})
 	if more := len(s.Latest) - len(shown); more > 0 {
-		lines = append(lines, "… and "+command.Counted(more, "more peer"))
+		lines = append(lines, "… and "+phrase.Counted(more, "more peer"))
 	}
 	return lines
 }
@@ -162,10 +162,10 @@ func widest(names []string) (n int) {
 // text returns the value, or why there is none.
 func (r Reading) text() string {
 	if r.Value == "" {
-		return "no answer: " + Shorten(r.Lack)
+		return "no answer: " + phrase.Shorten(r.Lack)
 	}
 	if more := len([]rune(r.Value)) - valueShown; more > 0 {
-		return fmt.Sprintf("%s (%s)", escaped(Cut(r.Value, valueShown)), command.Counted(more, "more character"))
+		return fmt.Sprintf("%s (%s)", escaped(phrase.Cut(r.Value, valueShown)), phrase.Counted(more, "more character"))
 	}
 	return escaped(r.Value)
 }
@@ -185,7 +185,7 @@ func (s States) changes(peers []string, faults Faults) (out []Part) {
 		if !slices.Contains(peers, t.Peer) || t.Value == "" && faults.silence(t.Peer, t.At) {
 			continue
 		}
-		text := JoinFirst(command.Each(s.Notable(t), Difference.String), fieldsShown, "; ")
+		text := phrase.JoinFirst(phrase.Each(s.Notable(t), Difference.String), fieldsShown, "; ")
 		if t.Value == "" {
 			text = t.text()
 		} else if t.Fresh && (text != "" || lacked[t.Peer]) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // NamesMembers reports whether a command, or the subject of readings, belongs to peerlab's own gossip.
@@ -28,7 +29,7 @@ func (r *Run) LastChange(moment time.Duration, members bool) (last *Part) {
 	}
 	for _, e := range slices.Backward(r.Until(moment).Events) {
 		if about, _ := MemberOf(e.Event); members && about != nil || !members && e.ofApplication() {
-			take(e.At, e.At, e.GetNode()+" logged "+Shorten(event.Line(e.Event)))
+			take(e.At, e.At, e.GetNode()+" logged "+phrase.Shorten(event.Line(e.Event)))
 			break
 		}
 	}
@@ -39,7 +40,7 @@ func (r *Run) LastChange(moment time.Duration, members bool) (last *Part) {
 		states := r.States(subject, moment)
 		for _, t := range slices.Backward(states.Transitions) {
 			if len(states.Notable(t)) > 0 {
-				take(t.At-t.Unread, t.At, t.Peer+" changed its answer to "+Shorten(subject)+t.vague())
+				take(t.At-t.Unread, t.At, t.Peer+" changed its answer to "+phrase.Shorten(subject)+t.vague())
 			}
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 func TestUpgrade(t *testing.T) {
@@ -23,7 +23,7 @@ func TestUpgrade(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.Upgrade()
-	got := command.Each(r.Results(), func(s Step) Result { return s.Result })
+	got := phrase.Each(r.Results(), func(s Step) Result { return s.Result })
 	if want := []Result{"", Empty, Held, Broken, Undecided, Held, Empty, Undecided, Broken}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
 // casesOf converts results of a run to test cases for CI tools. The section of a case is its group.
 func casesOf(r *record.Run, results []record.Step) []record.Step {
-	return command.Each(results, func(s record.Step) record.Step {
+	return phrase.Each(results, func(s record.Step) record.Step {
 		if s.Section != "" && r.Title != "" {
 			s.Section = r.Title + ": " + s.Section
 		}
@@ -36,7 +36,7 @@ func titleOf(r *record.Run) string { return cmp.Or(r.Title, r.Suite, r.File) }
 
 // textOf returns the error of a test case with its details.
 func textOf(c record.Step) string {
-	lines := command.Each(append([]string{c.Err}, c.Explained()...), command.Clean)
+	lines := phrase.Each(append([]string{c.Err}, c.Explained()...), phrase.Clean)
 	return strings.Join(slices.DeleteFunc(lines, func(l string) bool { return l == "" }), "\n")
 }
 

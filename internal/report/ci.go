@@ -12,7 +12,7 @@ import (
 	"text/template"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -36,7 +36,7 @@ type testSuite struct {
 func newTestSuite(r *record.Run) testSuite {
 	type pair struct{ group, name string }
 	seen := map[pair]bool{}
-	return testSuite{r, cmp.Or(r.Suite, r.File), command.Each(casesOf(r, r.Results()), func(s record.Step) record.Step {
+	return testSuite{r, cmp.Or(r.Suite, r.File), phrase.Each(casesOf(r, r.Results()), func(s record.Step) record.Step {
 		name := s.Text
 		for n := 2; seen[pair{s.Section, s.Text}]; n++ {
 			s.Text = fmt.Sprintf("%s (%d)", name, n)
@@ -75,7 +75,7 @@ func WriteJUnit(w io.Writer, runs ...*record.Run) error {
 	all := struct {
 		testSuite
 		Suites []testSuite
-	}{testSuite{Run: &record.Run{}}, command.Each(runs, newTestSuite)}
+	}{testSuite{Run: &record.Run{}}, phrase.Each(runs, newTestSuite)}
 	for _, s := range all.Suites {
 		all.Cases = append(all.Cases, s.Cases...)
 		all.Duration += s.Duration
@@ -118,7 +118,7 @@ func fill(name string, data any) (string, error) {
 	var out strings.Builder
 	t, err := template.New(name).Funcs(template.FuncMap{
 		"exact": exact, "json": jsonText, "tap": tapText, "verdict": verdictOf,
-		"xml":          func(s string) string { return xmlText(command.Clean(s)) },
+		"xml":          func(s string) string { return xmlText(phrase.Clean(s)) },
 		"text":         func(c record.Step) string { return xmlText(textOf(c)) },
 		"next":         func(i int) int { return i + 1 },
 		"seconds":      func(d time.Duration) string { return fmt.Sprintf("%.3f", d.Seconds()) },
@@ -146,11 +146,11 @@ func xmlText(s string) string {
 
 // tapText returns a text as a valid description: one line without directives.
 func tapText(s string) string {
-	return strings.NewReplacer(`\`, `\\`, `#`, `\#`).Replace(command.Clean(s))
+	return strings.NewReplacer(`\`, `\\`, `#`, `\#`).Replace(phrase.Clean(s))
 }
 
 // jsonText returns a text as JSON, which is also valid YAML 1.2.
 func jsonText(s string) string {
-	text, _ := json.Marshal(command.Clean(s)) // strings can always be encoded
+	text, _ := json.Marshal(phrase.Clean(s)) // strings can always be encoded
 	return string(text)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -48,7 +48,7 @@ func failureOf(r *record.Run) *failure {
 	}
 	f := &failure{
 		At: (first.Start + first.Duration).Microseconds(), From: first.Start.Microseconds(),
-		Step: slices.IndexFunc(r.Steps, same), Line: first.Line, Peers: command.Each(first.Peers, short),
+		Step: slices.IndexFunc(r.Steps, same), Line: first.Line, Peers: phrase.Each(first.Peers, short),
 	}
 	e := cmp.Or(first.Evidence, &record.Evidence{})
 	f.Messages, f.Subject, f.Members = e.Messages, short(e.Subject), first.AboutMembers
@@ -71,10 +71,10 @@ func (f *failure) addProof(proof []record.Event) {
 	if len(proof) == 0 {
 		return
 	}
-	f.Events = command.Each(proof, func(e record.Event) eventID {
+	f.Events = phrase.Each(proof, func(e record.Event) eventID {
 		return eventID{short(e.GetNode()), e.GetSeq(), e.At.Microseconds()}
 	})
-	times := command.Each(f.Events, func(e eventID) int64 { return e.At })
+	times := phrase.Each(f.Events, func(e eventID) int64 { return e.At })
 	f.From, f.At = slices.Min(times), slices.Max(times)
 }
 
@@ -82,7 +82,7 @@ func (f *failure) addOperations(ops []record.Operation) {
 	if len(ops) == 0 {
 		return
 	}
-	f.Operations = command.Each(ops, operationOf)
+	f.Operations = phrase.Each(ops, operationOf)
 	f.From, f.At = ops[0].Start.Microseconds(), 0
 	for _, o := range ops {
 		f.From, f.At = min(f.From, o.Start.Microseconds()), max(f.At, o.Start.Microseconds(), o.End.Microseconds())

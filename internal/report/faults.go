@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -48,13 +48,13 @@ func faultsOf(r *record.Run, focus time.Duration) (faults []fault, noRoom int) {
 	all := r.FaultsBefore(math.MaxInt64)
 	room := min(pageFaults, max(2, pageSpans/max(1, len(r.Peers))))
 	kept := thin(all, room, func(e record.Episode) time.Duration { return max(0, e.From-focus, focus-e.To) })
-	names := func(side []string) []string { return command.Each(side, short) }
-	return command.Each(kept, func(e record.Episode) fault {
+	names := func(side []string) []string { return phrase.Each(side, short) }
+	return phrase.Each(kept, func(e record.Episode) fault {
 		return fault{
-			Text: short(e.Text), Kind: short(e.Kind), Sides: command.Each(e.Sides, names), OneWay: e.OneWay,
-			Except: command.Each(e.Network.Except, func(pair [2]string) []string { return names(pair[:]) }),
+			Text: short(e.Text), Kind: short(e.Kind), Sides: phrase.Each(e.Sides, names), OneWay: e.OneWay,
+			Except: phrase.Each(e.Network.Except, func(pair [2]string) []string { return names(pair[:]) }),
 			span:   spanOf("", e.From, e.To, e.Over),
-			At:     command.Each(e.At, func(f record.Fault) span { return spanOf(f.Peer, f.From, f.To, f.Over) }),
+			At:     phrase.Each(e.At, func(f record.Fault) span { return spanOf(f.Peer, f.From, f.To, f.Over) }),
 		}
 	}), len(all) - len(kept)
 }

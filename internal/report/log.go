@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -239,7 +239,7 @@ func bounded(s string) string { return cutTo(s, 1000) }
 
 // cutTo removes control characters from a text, and limits its length to a number of runes.
 func cutTo(s string, most int) string {
-	s = command.Clean(s)
+	s = phrase.Clean(s)
 	if r := []rune(s); len(r) > most {
 		return string(r[:most]) + "…"
 	}

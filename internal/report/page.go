@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -62,8 +62,8 @@ func newRunPage(r *record.Run, log []block, f following) runPage {
 	return runPage{
 		Run: r, following: f, Title: titleOf(r), Failed: casesOf(r, r.Failures()),
 		assets: newAssets(f.Next != "", runData{
-			Peers: command.Each(r.Peers, short), Lives: command.Each(r.Lives, shortLife), Steps: command.Each(r.Steps, shortStep),
-			Sections: command.Each(r.Sections, shortSection), Gossip: r.Gossip, Duration: r.Duration.Microseconds(), Blocks: log, following: f,
+			Peers: phrase.Each(r.Peers, short), Lives: phrase.Each(r.Lives, shortLife), Steps: phrase.Each(r.Steps, shortStep),
+			Sections: phrase.Each(r.Sections, shortSection), Gossip: r.Gossip, Duration: r.Duration.Microseconds(), Blocks: log, following: f,
 			trace: traceOf(r),
 		}, runFiles...),
 	}
@@ -94,9 +94,9 @@ var symbols = map[record.Status]string{record.Passed: "✓", record.Failed: "✗
 const detailsShown = 60
 
 var helpers = template.FuncMap{
-	"took": command.Duration, "at": at, "clean": bounded, "short": short, "counted": command.Counted, "lines": Lines, "barsOf": barsOf,
+	"took": phrase.Duration, "at": at, "clean": bounded, "short": short, "counted": phrase.Counted, "lines": Lines, "barsOf": barsOf,
 	"symbol": func(s record.Status) string { return symbols[s] },
-	"first":  func(lines []string) []string { return record.FirstLines(lines, detailsShown) },
+	"first":  func(lines []string) []string { return phrase.FirstLines(lines, detailsShown) },
 	"label":  func(s string) string { return cutTo(s, 64) }, // as many characters as fit above a chart
 }
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -34,7 +34,7 @@ type subject struct {
 
 func subjectOf(name string, restless []string) subject {
 	restless = restless[:min(len(restless), fieldsMost*changesPer)]
-	return subject{Name: short(name), Members: record.NamesMembers(name), Restless: command.Each(restless, short)}
+	return subject{Name: short(name), Members: record.NamesMembers(name), Restless: phrase.Each(restless, short)}
 }
 
 // restlessOf returns the clocks and counters whose changes would drown others. A value that is nothing but a

@@ -4,7 +4,7 @@ import (
 	"io"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Study has the measures of many runs of a suite. The runs differ in one number, such as the number
@@ -83,9 +83,9 @@ func (p Point) Line(name string) Spread {
 // Shown formats a number of the series.
 func (s *Series) Shown(n float64) string {
 	if s.Rate {
-		return command.PerSecond(n)
+		return phrase.PerSecond(n)
 	}
-	return command.Duration(time.Duration(n * float64(time.Second)))
+	return phrase.Duration(time.Duration(n * float64(time.Second)))
 }
 
 // Names of the files of a study.

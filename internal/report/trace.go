@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -35,18 +35,18 @@ func traceOf(r *record.Run) trace {
 	ops := thin(polls, pageOperations, func(p poll) time.Duration { return max(p.Start-focus, focus-max(p.Start, p.End)) })
 	truths := thin(r.Truths, pageTruths, func(t record.Truth) time.Duration { return max(t.From-focus, focus-t.To) })
 	faults, noRoom := faultsOf(r, focus)
-	t.Operations, t.Truths, t.Faults = command.Each(ops, poll.operation), command.Each(truths, truthOf), faults
+	t.Operations, t.Truths, t.Faults = phrase.Each(ops, poll.operation), phrase.Each(truths, truthOf), faults
 	if n := len(polls) - len(ops); n > 0 {
-		t.NoRoom = append(t.NoRoom, command.Counted(n, "operation"))
+		t.NoRoom = append(t.NoRoom, phrase.Counted(n, "operation"))
 	}
 	if n := len(r.Truths) - len(truths); n > 0 {
-		t.NoRoom = append(t.NoRoom, command.Counted(n, "band"))
+		t.NoRoom = append(t.NoRoom, phrase.Counted(n, "band"))
 	}
 	if noRoom > 0 {
-		t.NoRoom = append(t.NoRoom, command.Counted(noRoom, "fault"))
+		t.NoRoom = append(t.NoRoom, phrase.Counted(noRoom, "fault"))
 	}
 	if t.States, noRoom = statesOf(r, focus); noRoom > 0 {
-		t.NoRoom = append(t.NoRoom, command.Counted(noRoom, "reading"))
+		t.NoRoom = append(t.NoRoom, phrase.Counted(noRoom, "reading"))
 	}
 	for _, what := range slices.Sorted(maps.Keys(r.LeftOut)) {
 		t.LeftOut = append(t.LeftOut, short(fmt.Sprint(r.LeftOut[what], " ", what)))
@@ -60,7 +60,7 @@ func thin[T any](all []T, limit int, distance func(T) time.Duration) []T {
 	if len(all) <= limit {
 		return all
 	}
-	distances := command.Each(all, distance)
+	distances := phrase.Each(all, distance)
 	far := slices.Sorted(slices.Values(distances))[limit/2]
 	every := len(all)/(limit/2) + 1
 	var kept []T

@@ -18,9 +18,9 @@ import (
 	"github.com/spf13/pflag"
 	"golang.org/x/term"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/config"
 	"peerlab.example/peerlab/internal/console"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Stdio are the standard streams of the process.
@@ -81,7 +81,7 @@ func Tell(w io.Writer, err error) int {
 	}
 	for line := range strings.SplitSeq(err.Error(), "\n") { // joined errors have one line each
 		if line != errClosed.Error() {
-			Say(w)("error: %s", command.Clean(console.OwnName(line)))
+			Say(w)("error: %s", phrase.Clean(console.OwnName(line)))
 		}
 	}
 	return cmp.Or(e.Code, Failed)
@@ -182,7 +182,7 @@ func Exclusive(cmd *cobra.Command, names ...string) {
 
 // OneOf refuses a value of a flag that is not in the list.
 func OneOf(flag, value string, values []string) error {
-	if err := command.OneOf(value, values); err != nil {
+	if err := phrase.OneOf(value, values); err != nil {
 		return Wrong(fmt.Errorf("--%s: %w", flag, err))
 	}
 	return nil

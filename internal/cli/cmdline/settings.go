@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/config"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/peer/workbench"
 )
 
@@ -179,7 +179,7 @@ func Tuned(flags *pflag.FlagSet) (map[string]string, error) {
 		case !ok:
 			errs = append(errs, fmt.Errorf("--tune %q: must be NAME=VALUE, such as probe-interval=200ms", text))
 		case !slices.Contains(names, name):
-			hint := cmp.Or(command.DidYouMean(name, names), ": use one of "+strings.Join(names, ", "))
+			hint := cmp.Or(phrase.DidYouMean(name, names), ": use one of "+strings.Join(names, ", "))
 			errs = append(errs, fmt.Errorf("--tune: unknown timing %q%s", name, hint))
 		default:
 			timings[name] = value

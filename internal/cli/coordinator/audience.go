@@ -18,8 +18,8 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/record"
@@ -111,7 +111,7 @@ func (a *audience) look() {
 
 // manyOf returns the status of several parallel runs.
 func manyOf(going []*shownRun, ended, bad int) string {
-	names := command.Each(going, func(s *shownRun) string { return command.Clean(s.name) + " " + terminal.Elapsed(time.Since(s.began)) })
+	names := phrase.Each(going, func(s *shownRun) string { return phrase.Clean(s.name) + " " + terminal.Elapsed(time.Since(s.began)) })
 	return terminal.Join(fmt.Sprintf("%d runs finished, %d failed", ended, bad), fmt.Sprintf("%d running: %s", len(going), strings.Join(names, ", ")))
 }
 

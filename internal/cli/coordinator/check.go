@@ -12,8 +12,8 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/atomicfile"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/textfile"
 	"peerlab.example/peerlab/internal/peer/workbench"
 	"peerlab.example/peerlab/internal/sim"
@@ -54,7 +54,7 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 					err = missing
 					continue
 				}
-				_, _ = fmt.Fprintf(std.Out, "%s: %s, %s\n", s.File, command.Counted(len(s.Peers), "peer"), command.Counted(s.Lines, "step"))
+				_, _ = fmt.Fprintf(std.Out, "%s: %s, %s\n", s.File, phrase.Counted(len(s.Peers), "peer"), phrase.Counted(s.Lines, "step"))
 			}
 			return err
 		},
@@ -110,7 +110,7 @@ func findPrograms(std cmdline.Stdio, r able, suites []*suite.Suite) error {
 	var wrong wrongSuitesError
 	for _, s := range suites {
 		for _, note := range s.Notes {
-			_, _ = fmt.Fprintln(std.Err, "note", command.Clean(note))
+			_, _ = fmt.Fprintln(std.Err, "note", phrase.Clean(note))
 		}
 		find := func(path string) error { return r.Find(s, path) }
 		if missing := s.FindPrograms(find); missing != nil {

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -83,7 +83,7 @@ func newSearchResult(of *suite.Suite, found *explore.Findings, cut bool) *search
 func newSearchFailure(g *explore.Group) *searchFailure {
 	failure := &searchFailure{Place: g.Place, Text: g.Text, Result: g.Result, Error: g.Why, Details: g.Details, Seeds: g.Seeds, group: g}
 	if s := g.Shrunk; s != nil && s.Repeats {
-		faults := append([]string{}, command.Each(s.Faults, record.TimedFault.String)...) // never null
+		faults := append([]string{}, phrase.Each(s.Faults, record.TimedFault.String)...) // never null
 		failure.Shrunk = &searchShrunk{
 			Seed: s.Seed, From: s.From, Faults: faults, Finished: !s.Unfinished, Tried: s.Tried, Confirmed: s.Confirmed,
 		}
@@ -111,10 +111,10 @@ func (r *searchResult) record(runnerName string, began time.Time) *record.Run {
 		}
 		run.Steps = append(run.Steps, s)
 	}
-	runs := command.Counted(r.Runs, "seed")
+	runs := phrase.Counted(r.Runs, "seed")
 	for _, f := range r.Failures {
 		why := fmt.Sprintf("%d of %s: %s", len(f.Seeds), runs, cmp.Or(f.Error, f.Text))
-		add(f.Place, f.Text, why, slices.Concat(f.advice, record.FirstLines(f.Details, detailsShown))...)
+		add(f.Place, f.Text, why, slices.Concat(f.advice, phrase.FirstLines(f.Details, detailsShown))...)
 	}
 	for _, s := range r.Sometimes {
 		if s.Runs == 0 {

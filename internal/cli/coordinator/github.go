@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -77,10 +77,10 @@ func (a *annotations) add(file string, line int, title string, text ...string) {
 	}
 	escape := strings.NewReplacer("%", "%25", ":", "%3A", ",", "%2C").Replace
 	head := fmt.Sprintf("::error file=%s,line=%d,title=%s::",
-		escape(command.Clean(filepath.ToSlash(file))), max(line, 1), escape(command.Clean(record.Shorten(title))))
+		escape(phrase.Clean(filepath.ToSlash(file))), max(line, 1), escape(phrase.Clean(phrase.Shorten(title))))
 	if slices.ContainsFunc(a.lines, func(l string) bool { return strings.HasPrefix(l, head) }) {
 		return
 	}
-	message := strings.Join(command.Each(record.FirstLines(text, detailsShown), command.Clean), "\n")
+	message := strings.Join(phrase.Each(phrase.FirstLines(text, detailsShown), phrase.Clean), "\n")
 	a.lines = append(a.lines, head+strings.NewReplacer("%", "%25", "\n", "%0A").Replace(message)+"\n")
 }

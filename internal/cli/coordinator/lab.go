@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/cli/prompt"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -69,7 +69,7 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	f.addSeed(flags)
 	flags.Func("output", "`FORMAT` of the results: text (default), or json with an object in each line", func(format string) error {
 		f.hands.json = format == "json"
-		return command.OneOf(format, []string{"text", "json"})
+		return phrase.OneOf(format, []string{"text", "json"})
 	})
 	flags.StringVar(&f.ui, "ui", "", "show the run in a browser at this `host:port`; port 0 picks a free one")
 	cmdline.GroupFlags(cmd, "lab")

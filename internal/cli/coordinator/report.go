@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
 )
@@ -53,7 +53,7 @@ func (r *reports) add(run *record.Run, dir, title string) error {
 // printPath prints the path of the page that shows the runs, if one was written.
 func (r *reports) printPath(w io.Writer) {
 	if r.page != "" {
-		_, _ = fmt.Fprintln(w, "report:", command.Clean(filepath.Join(r.dir, r.page)))
+		_, _ = fmt.Fprintln(w, "report:", phrase.Clean(filepath.Join(r.dir, r.page)))
 	}
 }
 
@@ -142,7 +142,7 @@ func newReport(std cmdline.Stdio) *cobra.Command {
 				if err != nil {
 					return cmdline.Wrong(err)
 				}
-				_, _ = fmt.Fprintln(std.Out, "report:", command.Clean(page))
+				_, _ = fmt.Fprintln(std.Out, "report:", phrase.Clean(page))
 			}
 			return nil
 		},

@@ -17,8 +17,8 @@ import (
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/cli/prompt"
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report/terminal"
@@ -75,7 +75,7 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 	title := of.Name + strings.TrimPrefix(r.folders[of], plain(of.Name)) // unique, like the folder
 	if f.rounds() != 1 {
 		title = fmt.Sprintf("%s, round %d", title, round)
-		_, _ = fmt.Fprintf(std.Out, "-- round %d of %s\n", round, command.Clean(of.Name))
+		_, _ = fmt.Fprintf(std.Out, "-- round %d of %s\n", round, phrase.Clean(of.Name))
 	}
 	job := &runner.Job{Setup: &f.Setup, Suite: of, Seed: f.seedOf(of, round), Out: std.Out}
 	if f.logs != "" {
@@ -227,9 +227,9 @@ func (r *runs) summary() {
 	if !r.many || len(r.suites) == 0 {
 		return
 	}
-	_, _ = fmt.Fprintf(r.std.Out, "%d of %s passed\n", r.done-len(r.failed), command.Counted(r.done, "run"))
+	_, _ = fmt.Fprintf(r.std.Out, "%d of %s passed\n", r.done-len(r.failed), phrase.Counted(r.done, "run"))
 	for _, title := range r.failed {
-		_, _ = fmt.Fprintln(r.std.Out, "  failed:", command.Clean(title))
+		_, _ = fmt.Fprintln(r.std.Out, "  failed:", phrase.Clean(title))
 	}
 }
 

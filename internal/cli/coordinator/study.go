@@ -19,9 +19,9 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/experiment/study"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/record"
@@ -133,7 +133,7 @@ func studySuite(ctx context.Context, std cmdline.Stdio, f *studyFlags, apps []fu
 		c.Progress = func(d study.Done) {
 			done.Store(int64(d.Runs))
 			if d.Why != "" {
-				_, _ = fmt.Fprintf(f.std.Out, "%s = %d, seed %d fails: %s\n", c.Param, d.Value, d.Seed, command.Clean(d.Why))
+				_, _ = fmt.Fprintf(f.std.Out, "%s = %d, seed %d fails: %s\n", c.Param, d.Value, d.Seed, phrase.Clean(d.Why))
 			}
 		}
 		stop := sleep.Repeat(ctx, time.Second, func(context.Context) { f.progress(int(done.Load())) })
@@ -163,7 +163,7 @@ const nothingMeasured = "nothing was measured: the suite has no \"measure\" line
 // show prints the tables and writes the files. made is the number of runs.
 func (f *studyFlags) show(s *report.Study, made int) error {
 	if len(s.Series) > 0 {
-		_, _ = fmt.Fprintf(f.std.Out, "gossip profile %s\n\n", command.Clean(s.Profile))
+		_, _ = fmt.Fprintf(f.std.Out, "gossip profile %s\n\n", phrase.Clean(s.Profile))
 	}
 	for i := range s.Series {
 		showSeries(f.std.Out, s, &s.Series[i])
@@ -177,7 +177,7 @@ func (f *studyFlags) show(s *report.Study, made int) error {
 	if err := report.WriteStudy(s, f.dir); err != nil {
 		return err
 	}
-	_, _ = fmt.Fprintf(f.std.Out, "report: %s\n", command.Clean(filepath.Join(f.dir, report.FileStudyPage)))
+	_, _ = fmt.Fprintf(f.std.Out, "report: %s\n", phrase.Clean(filepath.Join(f.dir, report.FileStudyPage)))
 	return nil
 }
 
@@ -187,18 +187,18 @@ func (f *studyFlags) summary(s *report.Study, made int, broken bool) {
 		missing = fmt.Sprintf(", %d did not run", all-made)
 	}
 	_, _ = fmt.Fprintf(f.std.Out, "%s %s  %d of %s passed%s\n",
-		verdict(failed > 0 || broken, made < all), command.Clean(s.Suite), made-failed, command.Counted(made, "run"), missing)
+		verdict(failed > 0 || broken, made < all), phrase.Clean(s.Suite), made-failed, phrase.Counted(made, "run"), missing)
 }
 
 // showSeries prints the table of one measure, with expected values next to measured ones.
 func showSeries(w io.Writer, s *report.Study, series *report.Series) {
-	_, _ = fmt.Fprintf(w, "%s\n", command.Clean(series.Name))
+	_, _ = fmt.Fprintf(w, "%s\n", phrase.Clean(series.Name))
 	expected := map[string]*report.Theory{}
 	for i, t := range series.Theory {
 		expected[t.Of] = &series.Theory[i]
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	head := command.Clean(s.Param)
+	head := phrase.Clean(s.Param)
 	for _, line := range report.Lines() {
 		head += "\t" + line
 		if expected[line] != nil {

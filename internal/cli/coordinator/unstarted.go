@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -93,7 +93,7 @@ func (r *runs) broken(run *record.Run, err error, job *runner.Job, title string)
 	}
 	if r.many { // the session ends with only its first error
 		run.Title = title
-		_, _ = fmt.Fprintf(job.Out, "FAIL %s  %s\n", command.Clean(title), command.Clean(err.Error()))
+		_, _ = fmt.Fprintf(job.Out, "FAIL %s  %s\n", phrase.Clean(title), phrase.Clean(err.Error()))
 	}
 	return run
 }

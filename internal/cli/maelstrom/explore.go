@@ -13,7 +13,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/cli/coordinator"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
@@ -100,5 +100,5 @@ func (*exploreCommand) again(cmd *cobra.Command, args []string, seed uint64) str
 	if len(args) > 0 {
 		words = append(append(words, "--"), args...)
 	}
-	return cmdline.Executable() + " " + command.ShellWords(words...)
+	return cmdline.Executable() + " " + phrase.ShellWords(words...)
 }

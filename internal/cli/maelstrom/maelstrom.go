@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/cli/coordinator"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
@@ -131,5 +131,5 @@ func repeatCommand(cmd *cobra.Command, args []string, seed uint64) string {
 	if len(args) > 0 {
 		words = append(append(words, "--"), args...)
 	}
-	return command.ShellWords(words...)
+	return phrase.ShellWords(words...)
 }

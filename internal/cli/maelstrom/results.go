@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
@@ -30,7 +30,7 @@ func resultsOf(run *record.Run, broken error) *results {
 	if i := slices.IndexFunc(run.Steps, func(s record.Step) bool { return s.Kind == "workload" }); i >= 0 {
 		r.step = run.Steps[i]
 	}
-	r.reasons = command.Each(run.Failures(), record.Step.Summary)
+	r.reasons = phrase.Each(run.Failures(), record.Step.Summary)
 	if broken != nil {
 		r.reasons = slices.Compact(append(r.reasons, broken.Error()))
 	}
@@ -148,7 +148,7 @@ func ednRatio(n, of int) string {
 // ednStrings returns a vector of strings without control characters.
 func ednStrings(texts []string) string {
 	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`)
-	quoted := command.Each(texts, func(s string) string { return `"` + escape.Replace(oneLine(s)) + `"` })
+	quoted := phrase.Each(texts, func(s string) string { return `"` + escape.Replace(oneLine(s)) + `"` })
 	return "[" + strings.Join(quoted, "\n    ") + "]"
 }
 
@@ -158,7 +158,7 @@ func oneLine(s string) string {
 	if len(s) > most {
 		s = strings.ToValidUTF8(s[:most], "") + "…"
 	}
-	return command.Clean(strings.ReplaceAll(strings.ReplaceAll(s, "\t", " "), "\n", " "))
+	return phrase.Clean(strings.ReplaceAll(strings.ReplaceAll(s, "\t", " "), "\n", " "))
 }
 
 // writeHistory writes a line for the start and for the end of each request, in the order of time. The

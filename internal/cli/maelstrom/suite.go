@@ -14,6 +14,7 @@ import (
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/runner/docker"
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
@@ -52,7 +53,7 @@ func (t *testCommand) suite(flags *pflag.FlagSet, args []string) (string, error)
 	if err != nil {
 		return "", err
 	}
-	quoted := func(words ...string) string { return strings.Join(command.Each(words, command.Quote), " ") }
+	quoted := func(words ...string) string { return strings.Join(phrase.Each(words, command.Quote), " ") }
 	out := []string{
 		"program " + quoted(append([]string{bin}, args...)...), "peers   " + strings.Join(names, " "), "", quoted(line...) + " &",
 	}
@@ -79,7 +80,7 @@ var nemeses = []string{"kill", "partition", "pause"}
 
 // checkNemesis returns an error if the flags for faults do not fit a run of this length.
 func (t *testCommand) checkNemesis(length time.Duration) error {
-	t.nemesis = slices.DeleteFunc(command.Each(t.nemesis, strings.TrimSpace), func(k string) bool { return k == "" || k == "none" })
+	t.nemesis = slices.DeleteFunc(phrase.Each(t.nemesis, strings.TrimSpace), func(k string) bool { return k == "" || k == "none" })
 	for _, kind := range t.nemesis {
 		if !slices.Contains(nemeses, kind) {
 			return fmt.Errorf("--nemesis %q: use %s, or several with commas", kind, strings.Join(nemeses, ", "))
@@ -123,6 +124,6 @@ func (t *testCommand) warnOfDashes(flags *pflag.FlagSet, args []string) {
 			right = "-" + name
 		}
 		cmdline.Say(t.std.Err)("warning: %q goes to the node, because it does not begin with a plain dash; type it again as %s",
-			arg, command.Clean(right))
+			arg, phrase.Clean(right))
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/console"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -72,8 +73,8 @@ func (p *Prompt) running(ctx context.Context) suite.Running {
 				}
 			}
 			for _, kind := range slices.Sorted(maps.Keys(counts)) {
-				if command.Clean(kind) == kind {
-					about := command.Counted(counts[kind], "event") + " of the application"
+				if phrase.Clean(kind) == kind {
+					about := phrase.Counted(counts[kind], "event") + " of the application"
 					offers = append(offers, app.Suggestion{Text: command.Quote(kind), Description: about})
 				}
 			}

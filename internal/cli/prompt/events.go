@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/expect"
@@ -86,9 +86,9 @@ func (p *Prompt) events(_ context.Context, text string) (string, error) {
 		return (peers == nil || slices.Contains(peers, e.GetNode())) && match(e)
 	})
 	if p.piped() {
-		return p.list(run, command.Each(found, record.Event.String), "event"), nil
+		return p.list(run, phrase.Each(found, record.Event.String), "event"), nil
 	}
-	folded := command.Each(record.FoldPolling(found), func(e record.Polled) string { return e.String() + e.Repeats() })
+	folded := phrase.Each(record.FoldPolling(found), func(e record.Polled) string { return e.String() + e.Repeats() })
 	return p.list(run, folded, "event"), nil
 }
 
@@ -100,7 +100,7 @@ func (p *Prompt) logs(_ context.Context, who string) (string, error) {
 	}
 	run := p.past()
 	found := matching(run, func(e record.Event) bool { return e.GetLogLine() != nil && slices.Contains(peers, e.GetNode()) })
-	return p.list(run, command.Each(found, func(e record.Event) string {
+	return p.list(run, phrase.Each(found, func(e record.Event) string {
 		text := e.GetLogLine().GetText()
 		if level := e.GetLogLine().GetLevel(); level != "" {
 			text = level + " " + text
@@ -111,13 +111,13 @@ func (p *Prompt) logs(_ context.Context, who string) (string, error) {
 
 // list returns the lines that were found, and says what is missing. A pipe gets only the lines.
 func (p *Prompt) list(run *record.Run, found []string, noun string) string {
-	found = command.Each(found, command.Clean)
+	found = phrase.Each(found, phrase.Clean)
 	if p.piped() {
 		return strings.Join(found, "\n")
 	}
 	var lines []string
 	if earlier := len(found) - linesListed; earlier > 0 && p.out != nil {
-		lines, found = []string{"… " + command.Counted(earlier, "earlier "+noun) + "; add | less to see all"}, found[earlier:]
+		lines, found = []string{"… " + phrase.Counted(earlier, "earlier "+noun) + "; add | less to see all"}, found[earlier:]
 	}
 	lines = append(lines, found...)
 	if len(found) == 0 {

@@ -12,6 +12,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/console"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim"
@@ -216,7 +217,7 @@ func TestCompleteOwnWords(t *testing.T) {
 		"logs ": "alice bob all", "events bob el": "elected", "expect all event el": "elected", "view ": "--watch",
 	} {
 		offers, _ := p.Complete(t.Context(), line, len(line))
-		if got := strings.Join(command.Each(offers, func(o app.Suggestion) string { return o.Text }), " "); got != want {
+		if got := strings.Join(phrase.Each(offers, func(o app.Suggestion) string { return o.Text }), " "); got != want {
 			t.Errorf("%q: got %q, want %q", line, got, want)
 		}
 	}

@@ -8,8 +8,7 @@ import (
 	"io"
 	"strings"
 
-	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // longestInput limits the memory for a line. The parser refuses much shorter ones.
@@ -61,10 +60,10 @@ func (p *Prompt) read(ctx context.Context) error {
 		}
 		huge := len(line) > longestInput
 		if huge {
-			line = record.Shorten(line)
+			line = phrase.Shorten(line)
 		}
 		if more && !p.cfg.JSON && !p.cfg.Typed {
-			_, _ = fmt.Fprintln(p.cfg.Out, lead+command.Clean(line))
+			_, _ = fmt.Fprintln(p.cfg.Out, lead+phrase.Clean(line))
 		}
 		if huge {
 			p.refuse(line, fmt.Errorf("this line is too long: it has more than %d bytes", longestInput))

@@ -8,6 +8,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -37,7 +38,7 @@ func needsTime(run *record.Run, now time.Duration) error {
 	})
 	err := fmt.Errorf("this needs time, which stands still at %s; go lets it go on", Seconds(now))
 	if len(down) > 0 {
-		return fmt.Errorf("%w. Not running now: %s", err, record.JoinFirst(down, 5, ", "))
+		return fmt.Errorf("%w. Not running now: %s", err, phrase.JoinFirst(down, 5, ", "))
 	}
 	return err
 }

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -107,7 +107,7 @@ func (p *Prompt) tell(wait time.Duration) {
 	p.news.items = nil
 	answer := p.answer
 	p.answer = nil // news are no part of it
-	p.print(record.FirstLines(lines, newsShown)...)
+	p.print(phrase.FirstLines(lines, newsShown)...)
 	p.answer = answer
 }
 
@@ -124,7 +124,7 @@ func merge(items []item) []item {
 	}
 	for _, i := range perPeer {
 		slices.Sort(i.about)
-		i.Text += command.List(i.about)
+		i.Text += phrase.List(i.about)
 		at := slices.IndexFunc(out, func(o item) bool { return o.Text == i.Text && !slices.Contains(o.Peers, i.Peers[0]) })
 		if at < 0 {
 			out = append(out, i)

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/console"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/program"
@@ -66,8 +66,8 @@ const (
 
 // Step shows the next step of the suite, and runs lines until the user chooses how to go on.
 func (p *Prompt) Step(ctx context.Context, next record.Step) (Choice, error) {
-	place := strings.TrimPrefix(fmt.Sprintf("%s:%d", command.Clean(next.File), next.Line), ":")
-	_, _ = fmt.Fprintf(p.cfg.Out, "next %12s  %s\n", place, command.Clean(next.Text))
+	place := strings.TrimPrefix(fmt.Sprintf("%s:%d", phrase.Clean(next.File), next.Line), ":")
+	_, _ = fmt.Fprintf(p.cfg.Out, "next %12s  %s\n", place, phrase.Clean(next.Text))
 	last, err := p.take(ctx)
 	switch last {
 	case "continue", "c", endOfInput:
@@ -94,11 +94,11 @@ func (p *Prompt) consoles() string {
 	var b strings.Builder
 	for _, name := range p.peers.Names() {
 		addr, status := p.peers.Where(name)
-		open := []string{"console", command.Clean(addr)}
-		state := console.Executable() + " " + command.ShellWords(append(open, p.cfg.ConsoleFlags...)...)
+		open := []string{"console", phrase.Clean(addr)}
+		state := console.Executable() + " " + phrase.ShellWords(append(open, p.cfg.ConsoleFlags...)...)
 		switch {
 		case !status.Up:
-			state = command.Clean(status.Why)
+			state = phrase.Clean(status.Why)
 		case addr == "":
 			state = status.Why + "; " + p.suite.Program.Kind.String() + " has no console"
 		case status.Frozen:
@@ -125,9 +125,9 @@ func (p *Prompt) welcome(apps []func() app.App) {
 // suggestions returns some lines that work with the program and the runner of a suite.
 func suggestions(s *suite.Suite, apps []func() app.App) string {
 	names, kind := s.Peers, s.Program.Kind
-	text := command.List(names) + " are running. Try:\n\n"
+	text := phrase.List(names) + " are running. Try:\n\n"
 	if len(names) == 1 || len(names) > 10 {
-		text = command.Counted(len(names), "peer") + " joined. Try:\n\n"
+		text = phrase.Counted(len(names), "peer") + " joined. Try:\n\n"
 	}
 	row := func(line, meaning string) { text += fmt.Sprintf("  %-38s %s\n", line, meaning) }
 	offer := func(commands []app.Spec) {

@@ -7,6 +7,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/console"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -42,7 +43,7 @@ func (p *Prompt) piped() bool {
 // take keeps the output of the pipe's own step if it has passed, and reports whether it did so. The
 // pipe may be nil.
 func (to *pipe) take(s record.Step) bool {
-	if to == nil || s.Status != record.Passed || s.Text != command.Clean(to.from) {
+	if to == nil || s.Status != record.Passed || s.Text != phrase.Clean(to.from) {
 		return false
 	}
 	to.lines = append(to.lines, s.Lines()...)
@@ -63,7 +64,7 @@ func (p *Prompt) feed(ctx context.Context, to *pipe, said string) (string, error
 	}()
 	var input []byte
 	for _, line := range lines {
-		input = append(input, command.Clean(strings.TrimSuffix(line, "\n"))+"\n"...)
+		input = append(input, phrase.Clean(strings.TrimSuffix(line, "\n"))+"\n"...)
 	}
 	if p.out != nil {
 		s := console.NewSession(console.SessionConfig{Output: p.out, Interactive: true})

@@ -14,6 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/console"
 	"peerlab.example/peerlab/internal/console/term"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/runner"
@@ -165,7 +166,7 @@ func (p *Prompt) lead() (text string, alarm bool) {
 	if n == 0 {
 		return p.name + "> ", false
 	}
-	return fmt.Sprintf("%s (%s)> ", p.name, command.Counted(n, "fault")), true
+	return fmt.Sprintf("%s (%s)> ", p.name, phrase.Counted(n, "fault")), true
 }
 
 // Unfinished implements console.Language.
@@ -237,7 +238,7 @@ func (p *Prompt) run(ctx context.Context, text string) (passed bool, err error) 
 		t, began, shown := p.out.Terminal(), time.Now(), false
 		stop := sleep.Repeat(ctx, 200*time.Millisecond, func(context.Context) {
 			if took := time.Since(began); took > 500*time.Millisecond {
-				t.Block([]string{fmt.Sprintf("  %.1fs  waits for %s; Ctrl-C stops this line", took.Seconds(), record.JoinFirst(p.place.Waiting(), 3, ", "))})
+				t.Block([]string{fmt.Sprintf("  %.1fs  waits for %s; Ctrl-C stops this line", took.Seconds(), phrase.JoinFirst(p.place.Waiting(), 3, ", "))})
 				shown = true
 			}
 		})

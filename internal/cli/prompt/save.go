@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -29,7 +30,7 @@ func (p *Prompt) save(_ context.Context, typed string) (string, error) {
 		return "", err
 	}
 	p.saved = append(p.saved, file)
-	cmd, err := p.job.Itself("coordinator", "run", "--runner", p.job.Suites.Runner, command.Operand(file))
+	cmd, err := p.job.Itself("coordinator", "run", "--runner", p.job.Suites.Runner, phrase.Operand(file))
 	if err != nil {
 		return "", err
 	}

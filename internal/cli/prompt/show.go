@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -26,7 +26,7 @@ type answer struct {
 // wrong shows the mistakes of a line. The caller holds mu.
 func (p *Prompt) wrong(err error) {
 	mistakes, _ := errors.AsType[suite.Errors](err)
-	texts := command.Each(mistakes, func(m *suite.Error) string { return m.Mistake.Error() })
+	texts := phrase.Each(mistakes, func(m *suite.Error) string { return m.Mistake.Error() })
 	if len(mistakes) == 0 {
 		texts = []string{err.Error()}
 	}
@@ -45,7 +45,7 @@ func (p *Prompt) wrong(err error) {
 // print shows lines. For programs, they become part of the answer. The caller holds mu.
 func (p *Prompt) print(lines ...string) {
 	for _, line := range lines {
-		switch line = command.Clean(line); {
+		switch line = phrase.Clean(line); {
 		case p.cfg.JSON && p.answer != nil:
 			p.answer.Text = append(p.answer.Text, line)
 		case p.cfg.JSON:
@@ -138,7 +138,7 @@ func (p *Prompt) step(s record.Step) {
 	default:
 		p.print(s.Lines()...)
 		if judges && s.Duration > 100*time.Millisecond {
-			p.print("ok    after " + command.Duration(s.Duration))
+			p.print("ok    after " + phrase.Duration(s.Duration))
 		} else if judges {
 			p.print("ok")
 		}

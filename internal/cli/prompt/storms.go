@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -64,7 +65,7 @@ func (s *storms) sum(now bool) (sums []item) {
 	for _, kind := range slices.Sorted(maps.Keys(s.kinds)) {
 		k := s.kinds[kind]
 		if k.hidden > 0 {
-			text := "… " + command.Counted(k.hidden, "more event")
+			text := "… " + phrase.Counted(k.hidden, "more event")
 			if kind != "" {
 				text += " " + command.Quote(kind)
 			}

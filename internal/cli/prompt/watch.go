@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
@@ -34,7 +34,7 @@ func (p *Prompt) viewOrWatch(ctx context.Context, flag string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		screen.Block(command.Each(strings.Split(picture+"Ctrl-C ends the watch", "\n"), command.Clean))
+		screen.Block(phrase.Each(strings.Split(picture+"Ctrl-C ends the watch", "\n"), phrase.Clean))
 		if sleep.For(ctx, viewEvery) != nil {
 			return "", nil //nolint:nilerr // the user has ended it
 		}

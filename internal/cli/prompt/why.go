@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -41,7 +41,7 @@ func explain(run *record.Run, s record.Step) []string {
 		if at != nil {
 			when = "at " + Seconds(*at)
 		}
-		return fmt.Sprintf("%-12s %s", when, command.Clean(text))
+		return fmt.Sprintf("%-12s %s", when, phrase.Clean(text))
 	}
 	failed := cmp.Or(s.Moment, s.Start+s.Duration)
 	s.Text = s.Name()
@@ -106,7 +106,7 @@ func trail(run *record.Run, failure record.Explanation, timeline record.Timeline
 		add(e.At, "dropped", describeDrop(e))
 	}
 	for _, e := range latest(slices.Concat(carried, proof.Events), trailProof) {
-		add(e.At, "proof", e.GetNode()+": "+record.Shorten(event.Line(e.Event)))
+		add(e.At, "proof", e.GetNode()+": "+phrase.Shorten(event.Line(e.Event)))
 	}
 	for _, o := range latest(proof.Operations, trailProof) {
 		add(o.Start, "proof", o.String())
@@ -148,6 +148,6 @@ func describeDrop(e record.Event) string {
 	if drop, ok := event.DropOf(t); ok {
 		return drop.String()
 	}
-	what := cmp.Or(t.GetProtocol(), record.Shorten(m.GetText()), "a message")
+	what := cmp.Or(t.GetProtocol(), phrase.Shorten(m.GetText()), "a message")
 	return fmt.Sprintf("%s → %s: %s (%s)", from, to, what, cmp.Or(t.GetFault(), m.GetFault(), m.GetReason()))
 }

@@ -8,6 +8,7 @@ import (
 	"text/tabwriter"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -67,8 +68,8 @@ func (p *Prompt) view(context.Context, string) (string, error) {
 	var out strings.Builder
 	for _, subject := range run.Subjects() {
 		if !record.NamesMembers(subject) { // the table has them
-			lines := command.Each(run.States(subject, now).Lines(run.Peers, nil), command.Clean)
-			_, _ = fmt.Fprintf(&out, "%s, as last read by a rule:\n  %s\n", command.Clean(subject), strings.Join(lines, "\n  "))
+			lines := phrase.Each(run.States(subject, now).Lines(run.Peers, nil), phrase.Clean)
+			_, _ = fmt.Fprintf(&out, "%s, as last read by a rule:\n  %s\n", phrase.Clean(subject), strings.Join(lines, "\n  "))
 		}
 	}
 	t := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)

@@ -9,7 +9,7 @@ import (
 
 	prompt "github.com/c-bata/go-prompt"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 func TestSplitKeys(t *testing.T) {
@@ -54,7 +54,7 @@ func FuzzSplitKeys(f *testing.F) {
 			t.Fatalf("%q is left at the end", rest)
 		}
 		for _, k := range whole {
-			if k == "" || isText(k) && command.Clean(k) != k {
+			if k == "" || isText(k) && phrase.Clean(k) != k {
 				t.Fatalf("key %q is empty or has control characters; the input is %q", k, data)
 			}
 		}

@@ -10,7 +10,7 @@ import (
 	runewidth "github.com/mattn/go-runewidth"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 const (
@@ -40,8 +40,8 @@ func (f *front) offer() {
 	var offers []app.Suggestion
 	offers, p.start = f.Complete(context.Background(), f.editor.Text(), cursor)
 	for _, o := range offers {
-		if o.Text != "" && command.Clean(o.Text) == o.Text {
-			p.offers = append(p.offers, app.Suggestion{Text: o.Text, Description: command.Clean(o.Description)})
+		if o.Text != "" && phrase.Clean(o.Text) == o.Text {
+			p.offers = append(p.offers, app.Suggestion{Text: o.Text, Description: phrase.Clean(o.Description)})
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 	prompt "github.com/c-bata/go-prompt"
 	runewidth "github.com/mattn/go-runewidth"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
@@ -202,7 +202,7 @@ func (f *front) lead() (text, color string) {
 		return f.search.prompt(), ""
 	}
 	text, alarm := f.prompt()
-	text = command.Clean(text)
+	text = phrase.Clean(text)
 	switch {
 	case !f.color:
 		return text, ""

@@ -18,6 +18,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/console"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Available reports whether Run can work: standard input and output must be a terminal that
@@ -150,13 +151,13 @@ func (f *front) run(ctx context.Context, text string) (quit bool, err error) {
 	out.Flush()
 	switch {
 	case errors.Is(o.Err, command.ErrAbandoned):
-		fmt.Fprintln(out, "interrupted: "+command.Clean(o.Err.Error()))
+		fmt.Fprintln(out, "interrupted: "+phrase.Clean(o.Err.Error()))
 	case o.Err == nil:
 	case ctx.Err() != nil:
 		f.tty.keys = nil // Ctrl-C also drops the lines that were pasted after this one
 		fmt.Fprintln(out, "interrupted")
 	default:
-		fmt.Fprintln(out, "error: "+command.Clean(o.Err.Error()))
+		fmt.Fprintln(out, "error: "+phrase.Clean(o.Err.Error()))
 	}
 	return o.Quit, nil
 }

@@ -18,7 +18,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -181,7 +181,7 @@ func (e *explorer) sort() {
 func (e *explorer) progress() string {
 	if e.cfg.For > 0 {
 		left := max(0, e.cfg.For-time.Since(e.began)).Round(time.Second)
-		return fmt.Sprintf("%s, %d failed, %s left", command.Counted(e.found.Runs, "seed"), e.found.Failed, left)
+		return fmt.Sprintf("%s, %d failed, %s left", phrase.Counted(e.found.Runs, "seed"), e.found.Failed, left)
 	}
 	return fmt.Sprintf("%d of %d seeds, %d failed", e.found.Runs, e.seeds(), e.found.Failed)
 }

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -96,7 +96,7 @@ func (g *Gathering) add(to *gathered, s *shardFile) error {
 			cfg.Found(group.group())
 		}
 	}
-	cfg.Status(fmt.Sprintf("%s; %d of %s done", g.e.progress(), g.complete(), command.Counted(len(g.shards), "shard")))
+	cfg.Status(fmt.Sprintf("%s; %d of %s done", g.e.progress(), g.complete(), phrase.Counted(len(g.shards), "shard")))
 	if found.Failed > 0 && cfg.UntilFailure {
 		return errFound
 	}

@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // defaultTail is how many lines "log tail" shows by default.
@@ -99,7 +99,7 @@ func (l logCommands) tail(_ context.Context, env *app.Env, args app.Args) (any, 
 		n = args.Int("lines")
 	}
 	for _, line := range l.Tail(n, args.String("component")) {
-		if _, err := fmt.Fprintln(env.Out, command.Clean(line)); err != nil {
+		if _, err := fmt.Fprintln(env.Out, phrase.Clean(line)); err != nil {
 			return nil, err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/config"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/peer"
 )
@@ -36,7 +37,7 @@ func Settings(apps []func() app.App) *config.Table {
 
 // Components returns the parts of a peer that can have log levels of their own, sorted.
 func Components(apps []func() app.App) []string {
-	components := append(command.Each(apps, func(a func() app.App) string { return a().Name() }), "membership", "node", "peer")
+	components := append(phrase.Each(apps, func(a func() app.App) string { return a().Name() }), "membership", "node", "peer")
 	slices.Sort(components)
 	return components
 }
@@ -122,7 +123,7 @@ func PeerConfig(v config.Values) peer.Config {
 
 // TimingNames returns the names of the settings that are gossip timings.
 func TimingNames() []string {
-	return command.Each(new(membership.Tuning).Fields(), func(s membership.Setting) string { return s.Name })
+	return phrase.Each(new(membership.Tuning).Fields(), func(s membership.Setting) string { return s.Name })
 }
 
 // CommonFields returns the log and security settings, which every role has. level is the default

@@ -21,6 +21,7 @@ import (
 	"peerlab.example/peerlab/internal/console"
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/peer"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
@@ -105,12 +106,12 @@ func (l *Workbench) Close() error {
 
 // logCommand adds a finished command to the event log.
 func (l *Workbench) logCommand(line string, o command.Outcome, took time.Duration) {
-	e := &eventv1.Command{Line: command.Clean(line), Ok: o.Err == nil, DurationNs: int64(took)}
+	e := &eventv1.Command{Line: phrase.Clean(line), Ok: o.Err == nil, DurationNs: int64(took)}
 	if p, ok := errors.AsType[*command.PanicError](o.Err); ok {
 		l.log.Error().Str("line", e.GetLine()).Str("panic", fmt.Sprint(p.Value)).Bytes("stack", p.Stack).Msg("a command panicked")
 	}
 	if o.Err != nil {
-		e.Error = command.Clean(o.Err.Error())
+		e.Error = phrase.Clean(o.Err.Error())
 	}
 	l.Events.Emit(&eventv1.Event{What: &eventv1.Event_Command{Command: e}})
 }

@@ -13,7 +13,7 @@ import (
 	runewidth "github.com/mattn/go-runewidth"
 	"golang.org/x/term"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -120,7 +120,7 @@ func (s *Line) draw() {
 func Status(r *record.Run, waiting []string) string {
 	waits := ""
 	if len(waiting) > 0 {
-		waits = "waits for " + record.JoinFirst(waiting, 3, ", ")
+		waits = "waits for " + phrase.JoinFirst(waiting, 3, ", ")
 	}
 	return Join(peers(r), waits, doing(r))
 }
@@ -136,9 +136,9 @@ func doing(r *record.Run) string {
 		return r.Phase
 	}
 	last := r.Running[len(r.Running)-1]
-	what := fmt.Sprintf("%d %s", last.Line, command.Clean(last.Text))
+	what := fmt.Sprintf("%d %s", last.Line, phrase.Clean(last.Text))
 	if last.File != "" {
-		what = command.Clean(last.File) + ":" + what
+		what = phrase.Clean(last.File) + ":" + what
 	}
 	if last.Round != "" {
 		what += " (" + last.Round + ")"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -50,11 +50,11 @@ func (s *Screen) Follow(c record.Change) {
 	defer s.mu.Unlock()
 	switch {
 	case c.Say != "":
-		s.line("%s", command.Clean(c.Say))
+		s.line("%s", phrase.Clean(c.Say))
 	case c.Note != "":
-		s.line("%s %s", s.paint(yellow, "note"), command.Clean(c.Note))
+		s.line("%s %s", s.paint(yellow, "note"), phrase.Clean(c.Note))
 	case c.Section != nil:
-		s.line("%s", s.paint(bold, "== "+command.Clean(c.Section.Title)))
+		s.line("%s", s.paint(bold, "== "+phrase.Clean(c.Section.Title)))
 	case c.Block != nil:
 		block := *c.Block
 		if block.Err == "" {
@@ -62,16 +62,16 @@ func (s *Screen) Follow(c record.Change) {
 		}
 		s.step(block, "")
 	case c.Step != nil && c.Step.Status != record.Running && (c.Step.Status != record.Skipped || c.Step.Err != ""):
-		s.step(*c.Step, command.Duration(c.Step.Duration))
+		s.step(*c.Step, phrase.Duration(c.Step.Duration))
 	case c.Invariant != nil:
-		s.step(c.Invariant.Step(), command.Duration(c.Invariant.Duration))
+		s.step(c.Invariant.Step(), phrase.Duration(c.Invariant.Duration))
 	case c.Problem != nil:
-		s.line("%s %s", s.paint(red, "FAIL"), command.Clean(c.Problem.Text))
+		s.line("%s %s", s.paint(red, "FAIL"), phrase.Clean(c.Problem.Text))
 		for _, l := range c.Problem.Lines() {
-			s.line("%s%s", indent, command.Clean(l))
+			s.line("%s%s", indent, phrase.Clean(l))
 		}
 		for _, l := range c.Problem.Details {
-			s.line("     | %s", command.Clean(l))
+			s.line("     | %s", phrase.Clean(l))
 		}
 	}
 }
@@ -88,18 +88,18 @@ func (s *Screen) step(step record.Step, took string) {
 	in := strings.Repeat("  ", step.Depth)
 	s.line("%s %7s %s  %s%s", s.paint(word[1], fmt.Sprintf("%-4s", word[0])), took, place(step), in, s.text(step))
 	if step.Err != "" {
-		s.line("%s%s%s", indent, in, s.paint(word[1], command.Clean(step.Err)))
+		s.line("%s%s%s", indent, in, s.paint(word[1], phrase.Clean(step.Err)))
 	}
 	for _, l := range step.Explained() {
-		s.line("%s%s%s", indent, in, command.Clean(l))
+		s.line("%s%s%s", indent, in, phrase.Clean(l))
 	}
 }
 
 func (s *Screen) text(step record.Step) string {
 	if step.Round == "" {
-		return command.Clean(step.Text)
+		return phrase.Clean(step.Text)
 	}
-	return command.Clean(step.Text) + "  " + s.paint(dim, "("+step.Round+")")
+	return phrase.Clean(step.Text) + "  " + s.paint(dim, "("+step.Round+")")
 }
 
 // place returns the line number, and the file if it was included.
@@ -107,7 +107,7 @@ func place(step record.Step) string {
 	if step.File == "" {
 		return fmt.Sprintf("%4d", step.Line)
 	}
-	return fmt.Sprintf("%s:%d", command.Clean(step.File), step.Line)
+	return fmt.Sprintf("%s:%d", phrase.Clean(step.File), step.Line)
 }
 
 // Summary prints the result of a run.
@@ -115,14 +115,14 @@ func (s *Screen) Summary(r *record.Run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, section := range r.Sections {
-		s.line("%s", s.paint(dim, fmt.Sprintf("     %7s       section %s", command.Duration(section.Duration), command.Clean(section.Title))))
+		s.line("%s", s.paint(dim, fmt.Sprintf("     %7s       section %s", phrase.Duration(section.Duration), phrase.Clean(section.Title))))
 	}
 	for _, m := range r.Measures {
 		word, code := "    ", dim
 		if len(m.Samples) == 0 {
 			word, code = "warn", yellow
 		}
-		s.line("%s", s.paint(code, word+"               measure "+command.Clean(m.String())))
+		s.line("%s", s.paint(code, word+"               measure "+phrase.Clean(m.String())))
 	}
 	s.prototype(r)
 	word, code := "PASS", green
@@ -133,7 +133,7 @@ func (s *Screen) Summary(r *record.Run) {
 	if r.Interrupted {
 		counts += ", interrupted"
 	}
-	s.line("%s %s  %s, %s, %.1fs", s.paint(code, word), command.Clean(r.Suite), command.Counted(len(r.Peers), "peer"), counts, r.Duration.Seconds())
+	s.line("%s %s  %s, %s, %.1fs", s.paint(code, word), phrase.Clean(r.Suite), phrase.Counted(len(r.Peers), "peer"), counts, r.Duration.Seconds())
 }
 
 // prototype prints the summary of a suite with test filters: first the commands, then the filters.
@@ -145,7 +145,7 @@ func (s *Screen) prototype(r *record.Run) {
 	var filters []record.Step
 	for _, step := range r.Steps {
 		if step.Filter == "" {
-			lines = append(lines, fmt.Sprintf("command  %s  %s", command.Clean(step.Text), verdicts[step.Status]))
+			lines = append(lines, fmt.Sprintf("command  %s  %s", phrase.Clean(step.Text), verdicts[step.Status]))
 		} else {
 			filters = append(filters, step)
 		}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/runner/supervised"
@@ -93,7 +93,7 @@ func (r *Runner) Run(ctx context.Context, j *runner.Job) error {
 
 // invite returns the command that runs this program with some arguments.
 func invite(args []string) string {
-	return command.ShellWords(append([]string{os.Args[0]}, args...)...)
+	return phrase.ShellWords(append([]string{os.Args[0]}, args...)...)
 }
 
 // machines are those of people. The coordinator can do nothing with them.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
@@ -22,7 +22,7 @@ func (s *supervisors) Open(_ context.Context, p lab.Plan, _ func(name, why strin
 	s.runner.bound = p
 	peers := s.job.Suite.Peers
 	text := addresses(p) + fmt.Sprintf("waiting for %s, for at most %s\n",
-		command.Counted(len(peers), "supervisor"), command.Duration(s.runner.Timeout))
+		phrase.Counted(len(peers), "supervisor"), phrase.Duration(s.runner.Timeout))
 	for _, name := range peers[:min(len(peers), shown)] {
 		text += "  " + s.command(name) + "\n"
 	}

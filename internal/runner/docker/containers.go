@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/runner/supervised"
@@ -60,7 +60,7 @@ func (c *containers) Open(ctx context.Context, p lab.Plan, ended func(name, why 
 	if err := starting.Wait(); err != nil {
 		return err
 	}
-	count := command.Counted(len(c.job.Suite.Peers), "container")
+	count := phrase.Counted(len(c.job.Suite.Peers), "container")
 	_, _ = fmt.Fprintf(c.job.Out, "network %s: %s, coordinator at %s\n", c.claim.name, count, p.Coordinator)
 	c.stop = sleep.Background(ctx, func(ctx context.Context) { c.watch(ctx, ended) })
 	return nil

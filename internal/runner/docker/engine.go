@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/runner"
 )
 
@@ -62,7 +62,7 @@ func runDocker(ctx context.Context, c call) (string, error) {
 		return "", context.Cause(ctx)
 	case said != "":
 		said = strings.TrimPrefix(said, "Error response from daemon: ")
-		return "", errors.New(command.Clean(strings.TrimSuffix(said, ".")))
+		return "", errors.New(phrase.Clean(strings.TrimSuffix(said, ".")))
 	}
 	return "", err
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/runner/supervised"
 	"peerlab.example/peerlab/internal/testcoord/lab"
@@ -132,5 +132,5 @@ func (r *Runner) unusedSettings(of *suite.Suite) string {
 	if len(unused) == 0 || !supervised.MayNeedImageLine(of) {
 		return ""
 	}
-	return supervised.ImageHint("--image", command.List(unused), r.Image)
+	return supervised.ImageHint("--image", phrase.List(unused), r.Image)
 }

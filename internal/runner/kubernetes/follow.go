@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
-	"peerlab.example/peerlab/internal/record"
 )
 
 const lookEvery = 2 * time.Second
@@ -59,7 +59,7 @@ func (j *job) newProblems() (lines []string) {
 		p.reported = now.problem
 	}
 	for _, text := range slices.Sorted(maps.Keys(affected)) {
-		lines = append(lines, record.JoinFirst(affected[text], 5, ", ")+": "+text)
+		lines = append(lines, phrase.JoinFirst(affected[text], 5, ", ")+": "+text)
 	}
 	return lines
 }

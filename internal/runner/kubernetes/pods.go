@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/runner/supervised"
@@ -134,7 +134,7 @@ func (p *pods) Close(ctx context.Context, failed bool) error {
 		defer stop()
 		_ = p.job.look(bounded) // follow has reported if the pods cannot be watched
 		for _, line := range p.job.newProblems() {
-			_, _ = fmt.Fprintf(p.run.Out, "  %s\n", command.Clean(line))
+			_, _ = fmt.Fprintf(p.run.Out, "  %s\n", phrase.Clean(line))
 		}
 	}
 	return p.job.close(ctx)
@@ -145,7 +145,7 @@ func (p *pods) values(a lab.Plan) *values {
 	of := p.run.Suite
 	files, args := supervised.Launch(p.run, a, folder)
 	images := map[string]string{}
-	for _, peer := range record.Without(of.Peers, supervised.WithoutImage(of)) {
+	for _, peer := range phrase.Without(of.Peers, supervised.WithoutImage(of)) {
 		images[peer] = of.Program.Of(peer).Image
 	}
 	return &values{

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/runner/supervised"
 )
@@ -71,7 +71,7 @@ func (j *job) followShards(ctx context.Context, workers *supervised.Workers, say
 	ctx, cancel := context.WithCancel(ctx)
 	var following sync.WaitGroup
 	following.Go(func() {
-		j.follow(ctx, func(line string) { say("%s", command.Clean(line)) }, func(name, why string) {
+		j.follow(ctx, func(line string) { say("%s", phrase.Clean(line)) }, func(name, why string) {
 			if j.peer(name).lastSeen().situation().problem == failedItself && !workers.Attached() {
 				workers.Fail(j.explain(fmt.Errorf("%s ended before it attached: %s", name, why), name))
 			}
@@ -85,8 +85,8 @@ func (j *job) followShards(ctx context.Context, workers *supervised.Workers, say
 
 // explain adds the state and the last lines of a pod to an error.
 func (j *job) explain(err error, name string) error {
-	lines := command.Each(j.describe(j.peer(name).lastSeen()), func(line string) string {
-		return name + " | " + command.Clean(line)
+	lines := phrase.Each(j.describe(j.peer(name).lastSeen()), func(line string) string {
+		return name + " | " + phrase.Clean(line)
 	})
 	return fmt.Errorf("%w\n%s", err, strings.Join(lines, "\n"))
 }

@@ -15,8 +15,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/atomicfile"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim"
@@ -66,7 +66,7 @@ func (r *Runner) Run(ctx context.Context, j *runner.Job) error {
 	var broke *sim.BrokenError
 	switch {
 	case errors.As(err, &broke):
-		j.Book.Write(record.Change{Problem: &record.Problem{Text: "the simulation broke: " + broke.Why, Details: record.FirstLines(strings.Split(broke.Stacks, "\n"), stackLines)}})
+		j.Book.Write(record.Change{Problem: &record.Problem{Text: "the simulation broke: " + broke.Why, Details: phrase.FirstLines(strings.Split(broke.Stacks, "\n"), stackLines)}})
 		err = nil
 	case err != nil && len(j.Book.Run().Lives) == 0: // nothing has been started
 		return err
@@ -154,7 +154,7 @@ func (s *Simulator) Flags(f *pflag.FlagSet) {
 
 // Check returns an error if a flag is invalid.
 func (s *Simulator) Check() error {
-	err := command.OneOf(s.Latency, sim.Latencies())
+	err := phrase.OneOf(s.Latency, sim.Latencies())
 	switch {
 	case err != nil:
 		return &runner.UsageError{Err: fmt.Errorf("--latency: %w", err)}

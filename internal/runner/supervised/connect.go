@@ -12,8 +12,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
-	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/system/supervisor"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
@@ -31,7 +30,7 @@ func reason(err error) error {
 	case codes.Unavailable:
 		return errLost
 	default:
-		return errors.New(command.Clean(s.Message()))
+		return errors.New(phrase.Clean(s.Message()))
 	}
 }
 
@@ -45,7 +44,7 @@ func (all *machines) Connect(stream supervisorv1.SupervisorService_ConnectServer
 	m := all.byName[name]
 	if m == nil {
 		return status.Errorf(codes.NotFound, "there is no peer %q; the suite has %s",
-			record.Shorten(command.Clean(name)), record.JoinFirst(all.job.Suite.Peers, 10, ", "))
+			phrase.Shorten(phrase.Clean(name)), phrase.JoinFirst(all.job.Suite.Peers, 10, ", "))
 	}
 	near, far := net.Pipe()
 	conn, err := clientOf(far)

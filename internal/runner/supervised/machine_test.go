@@ -22,6 +22,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/peer/agent"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/runner"
@@ -265,7 +266,7 @@ func TestPlaceEndsEarly(t *testing.T) {
 func TestProgramNextToSuiteWithAbsolutePath(t *testing.T) {
 	t.Parallel()
 	all := newLab(t, "program ./note.txt\nready /bin/true")
-	sent := command.Each(newFiles(all.job.Suite).list, func(f file) string { return f.name })
+	sent := phrase.Each(newFiles(all.job.Suite).list, func(f file) string { return f.name })
 	if want := []string{"1/note.txt"}; !slices.Equal(sent, want) {
 		t.Errorf("got the files %q, want %q", sent, want)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
@@ -80,11 +80,11 @@ func (all *machines) lacks(kind network.FaultKind) error {
 		if suite.AbilityFor(kind) == suite.CanDelay {
 			why = cmp.Or(why, answer.GetCannotDelay())
 		}
-		if denied, ok := strings.CutSuffix(command.Clean(why), os.ErrPermission.Error()); ok { // see kernel.Probe
+		if denied, ok := strings.CutSuffix(phrase.Clean(why), os.ErrPermission.Error()); ok { // see kernel.Probe
 			return fmt.Errorf("%s%w", denied, os.ErrPermission)
 		}
 		if why != "" {
-			return errors.New(command.Clean(why))
+			return errors.New(phrase.Clean(why))
 		}
 	}
 	return nil

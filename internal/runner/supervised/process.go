@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
@@ -55,7 +55,7 @@ func (m *machine) Exec(ctx context.Context, c crew.Command) (_ crew.Process, err
 		c.Stdout = c.Connect(stdin)
 	}
 	_ = stream.Send(&supervisorv1.ExecRequest{Start: &supervisorv1.Start{ // Recv returns the reason of a failure
-		File: m.moved(c.File), Args: command.Each(c.Args, m.moved), Env: command.Each(c.Env, m.moved), Role: roles[c.Role],
+		File: m.moved(c.File), Args: phrase.Each(c.Args, m.moved), Env: phrase.Each(c.Env, m.moved), Role: roles[c.Role],
 		Input: c.Connect != nil, Output: c.Stdout != nil,
 	}})
 	stdin.mu.Unlock()
@@ -90,7 +90,7 @@ func follow(stream supervisorv1.MachineService_ExecClient, stdout, log io.Writer
 		}
 		switch what := r.GetWhat().(type) {
 		case *supervisorv1.ExecResponse_Status:
-			return command.Clean(what.Status)
+			return phrase.Clean(what.Status)
 		case *supervisorv1.ExecResponse_Log:
 			_, _ = log.Write(what.Log) // the process goes on without a reader
 		case *supervisorv1.ExecResponse_Output:

@@ -15,7 +15,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/testcoord/crew"
@@ -118,7 +118,7 @@ func (all *machines) await(ctx context.Context) error {
 			return &crew.Failure{Msg: e.name + " ended before it attached: " + e.why, Details: all.describe(e.name)}
 		case <-late.C:
 			if missing := all.begin(); len(missing) > 0 {
-				msg := fmt.Sprintf("not attached within %s: %s", command.Duration(all.within), strings.Join(missing, ", "))
+				msg := fmt.Sprintf("not attached within %s: %s", phrase.Duration(all.within), strings.Join(missing, ", "))
 				return &crew.Failure{Msg: msg, Details: all.describe(missing...)}
 			}
 		case <-ctx.Done():
@@ -143,7 +143,7 @@ func (all *machines) describe(names ...string) (lines []string) {
 	const most = 5
 	for _, name := range names[:min(len(names), most)] {
 		for _, line := range all.places.Describe(name) {
-			lines = append(lines, name+" | "+command.Clean(line))
+			lines = append(lines, name+" | "+phrase.Clean(line))
 		}
 	}
 	return lines
@@ -169,7 +169,7 @@ func (all *machines) Set(ctx context.Context, rules []network.Rule) error {
 	}
 	ctx, stop := context.WithTimeout(ctx, answerWithin)
 	defer stop()
-	request := &supervisorv1.SetFaultsRequest{Rules: command.Each(rules, network.Rule.String)}
+	request := &supervisorv1.SetFaultsRequest{Rules: phrase.Each(rules, network.Rule.String)}
 	return all.each(func(m *machine) error {
 		_, err := m.client.SetFaults(ctx, request)
 		return reason(err)

@@ -10,8 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
@@ -70,8 +69,8 @@ func endError(status, log string) error {
 	}
 	const linesShown = 10
 	log = strings.ReplaceAll(log, path.Base(itself)+": error: ", "") // peerlab begins its errors with its name
-	lines := record.FirstLines(strings.Split(strings.TrimSpace(log), "\n"), linesShown)
-	return &ExitError{fmt.Sprintf("%s: %s", status, strings.Join(command.Each(lines, command.Clean), "\n"))}
+	lines := phrase.FirstLines(strings.Split(strings.TrimSpace(log), "\n"), linesShown)
+	return &ExitError{fmt.Sprintf("%s: %s", status, strings.Join(phrase.Each(lines, phrase.Clean), "\n"))}
 }
 
 // ExitError is returned if the process of a Worker has ended by itself.

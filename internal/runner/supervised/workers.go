@@ -12,10 +12,9 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/system/supervisor"
 	"peerlab.example/peerlab/internal/testcoord/lab"
@@ -119,7 +118,7 @@ func (all *Workers) Wait(within time.Duration) (missing []string, err error) {
 		case <-all.job.Done():
 			return nil, context.Cause(all.job)
 		case <-late:
-			return missing, fmt.Errorf("not attached within %s: %s", command.Duration(within), record.JoinFirst(missing, 10, ", "))
+			return missing, fmt.Errorf("not attached within %s: %s", phrase.Duration(within), phrase.JoinFirst(missing, 10, ", "))
 		}
 	}
 }
@@ -168,7 +167,7 @@ func (all *Workers) begin(w *Worker) (answer chan error, err error) {
 	answer = make(chan error, 1)
 	switch {
 	case index < 0:
-		return nil, status.Errorf(codes.NotFound, "there is no part %q", record.Shorten(command.Clean(name)))
+		return nil, status.Errorf(codes.NotFound, "there is no part %q", phrase.Shorten(phrase.Clean(name)))
 	case all.parts[index] == underWay: // the new one tries again, until the old one counts as lost
 		return nil, status.Errorf(codes.Unavailable, "%s still has a supervisor", name)
 	case all.parts[index] == finished || all.job.Err() != nil:

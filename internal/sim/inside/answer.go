@@ -10,7 +10,7 @@ import (
 	"sync"
 	"syscall"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -53,7 +53,7 @@ func answer(c *suite.Coordinator) {
 // reason returns the mistakes of a line without its place in a file.
 func reason(err error) string {
 	if mistakes, ok := errors.AsType[suite.Errors](err); ok {
-		return strings.Join(command.Each(mistakes, func(m *suite.Error) string { return m.Mistake.Error() }), "; ")
+		return strings.Join(phrase.Each(mistakes, func(m *suite.Error) string { return m.Mistake.Error() }), "; ")
 	}
 	return err.Error()
 }

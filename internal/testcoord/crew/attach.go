@@ -10,7 +10,7 @@ import (
 	grpcpeer "google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
@@ -82,7 +82,7 @@ func (c *Crew) attach(ctx context.Context, hello *testcoordv1.Hello) (*instance,
 	name := hello.GetName()
 	p := c.peers[name]
 	if p == nil {
-		return nil, status.Errorf(codes.NotFound, "there is no peer %q; the suite has %s", record.Shorten(command.Clean(name)), some(c.names))
+		return nil, status.Errorf(codes.NotFound, "there is no peer %q; the suite has %s", phrase.Shorten(phrase.Clean(name)), some(c.names))
 	}
 	i := p.instance
 	switch {
@@ -167,14 +167,14 @@ func (c *Crew) noteRefused(ctx context.Context, hello *testcoordv1.Hello, err er
 	if closed || n > refusalsShown {
 		return
 	}
-	c.note("refused %q from %s: %s", record.Shorten(command.Clean(hello.GetName())), from, status.Convert(err).Message())
+	c.note("refused %q from %s: %s", phrase.Shorten(phrase.Clean(hello.GetName())), from, status.Convert(err).Message())
 	if n == refusalsShown {
 		c.note("further refused peers are not shown")
 	}
 }
 
 func (c *Crew) notAttached(names []string) string {
-	return fmt.Sprintf("not attached within %s: %s", command.Duration(c.opt.StartTimeout), strings.Join(names, ", "))
+	return fmt.Sprintf("not attached within %s: %s", phrase.Duration(c.opt.StartTimeout), strings.Join(names, ", "))
 }
 
 // Gather waits until all machines are there, or until people have started all peers. Until then, such
@@ -193,7 +193,7 @@ func (c *Crew) Gather(ctx context.Context) error {
 		c.say("attached: %s", some(here))
 	}
 	if len(missing) > 0 {
-		c.say("waiting for %s, for at most %s", some(missing), command.Duration(c.opt.StartTimeout))
+		c.say("waiting for %s, for at most %s", some(missing), phrase.Duration(c.opt.StartTimeout))
 		for _, name := range missing[:min(len(missing), namesShown)] {
 			c.say("  %s", c.opt.Invite(name))
 		}
@@ -215,10 +215,10 @@ func (c *Crew) Gather(ctx context.Context) error {
 		if len(missing) > 0 {
 			state = fmt.Sprintf("(%d of %d; waiting for %s)", len(here), len(here)+len(missing), some(missing))
 		}
-		if gone := record.Without(before, here); len(gone) > 0 {
+		if gone := phrase.Without(before, here); len(gone) > 0 {
 			c.say("detached %s %s", some(gone), state)
 		}
-		if came := record.Without(here, before); len(came) > 0 {
+		if came := phrase.Without(here, before); len(came) > 0 {
 			c.say("attached %s %s", some(came), state)
 		}
 	}

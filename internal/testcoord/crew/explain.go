@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network/nat"
 	"peerlab.example/peerlab/internal/record"
 )
@@ -38,7 +38,7 @@ func newestBlocked(flows []nat.Blocked, moment time.Duration, peers []string) []
 			shown = slices.Insert(shown, 0, b)
 		}
 	}
-	return command.Each(shown, func(b nat.Blocked) string {
+	return phrase.Each(shown, func(b nat.Blocked) string {
 		since, last := record.Seconds(b.Since), record.Seconds(b.Last)
 		when := "between " + since + " and " + last
 		if b.Last > moment {

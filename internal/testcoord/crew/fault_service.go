@@ -3,7 +3,7 @@ package crew
 import (
 	"context"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	faultv1 "peerlab.example/peerlab/proto/peerlab/fault/v1"
 )
@@ -20,7 +20,7 @@ func (s FaultService) ListFaults(context.Context, *faultv1.ListFaultsRequest) (*
 	if s.Crew.opt.Faults != nil {
 		active = s.Crew.faults.rules.List()
 	}
-	return &faultv1.ListFaultsResponse{Faults: command.Each(active, func(f network.FaultStatus) *faultv1.Fault {
+	return &faultv1.ListFaultsResponse{Faults: phrase.Each(active, func(f network.FaultStatus) *faultv1.Fault {
 		id := f.Rule.ID
 		f.Rule.ID = ""
 		return &faultv1.Fault{Rule: &faultv1.Rule{Id: id}, Text: f.Rule.String(), LeftNs: int64(f.Left)}

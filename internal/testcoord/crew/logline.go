@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -49,7 +49,7 @@ func (l *LogLines) End() []*eventv1.Event {
 	if text == "" || l.Own && repeatsEvent(level, text) {
 		return nil
 	}
-	text = command.Clean(strings.ReplaceAll(strings.ToValidUTF8(text, "\ufffd"), "\t", "    "))
+	text = phrase.Clean(strings.ReplaceAll(strings.ToValidUTF8(text, "\ufffd"), "\t", "    "))
 	return []*eventv1.Event{{What: &eventv1.Event_LogLine{LogLine: &eventv1.LogLine{Level: level, Text: text}}}}
 }
 

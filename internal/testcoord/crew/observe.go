@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
@@ -50,7 +50,7 @@ func (c *Crew) Observe(names []string, begin func([]*record.Peer) record.Observe
 	}
 	var o record.Observer
 	locked(func() {
-		o = begin(command.Each(names, func(name string) *record.Peer { return &c.peers[name].Peer }))
+		o = begin(phrase.Each(names, func(name string) *record.Peer { return &c.peers[name].Peer }))
 		c.observers[o] = true
 	})
 	return locked, func() { locked(func() { delete(c.observers, o) }) }

@@ -9,8 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // tailMost is the number of bytes to keep of each peer's output. It must be small, because the
@@ -103,11 +102,11 @@ func tail(p Process, n int) []string {
 	}
 	for at, line := range slices.Backward(lines) {
 		if lastWords.MatchString(line) {
-			return record.FirstLines(lines[at:], panicShown)
+			return phrase.FirstLines(lines[at:], panicShown)
 		}
 	}
 	// Call Tail again instead of cutting lines: its first line may say where the process runs.
-	return slices.Concat(command.Each(p.Tail(n), readable)...)
+	return slices.Concat(phrase.Each(p.Tail(n), readable)...)
 }
 
 // cutLine shortens a line that nobody would read to its end.

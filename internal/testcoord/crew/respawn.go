@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -79,7 +79,7 @@ func (r *respawning) ended(p Process) {
 	now, died, status := r.crew.Now(), r.asked.Err() == nil, cmp.Or(p.Status(), "exit status 0")
 	if died {
 		r.crew.note("%s ended by itself at %s (%s), and starts again after %s",
-			r.of.Peer, record.Seconds(now), status, command.Duration(r.pause))
+			r.of.Peer, record.Seconds(now), status, phrase.Duration(r.pause))
 		r.record(status, true)
 	}
 	r.mu.Lock()

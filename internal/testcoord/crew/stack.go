@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -19,7 +20,7 @@ func (k *call) setStack(text string) {
 	if text == "" { // it waits outside of the user's code
 		return
 	}
-	k.stack = command.Each(record.FirstLines(strings.Split(text, "\n"), stackShown), func(line string) string {
+	k.stack = phrase.Each(phrase.FirstLines(strings.Split(text, "\n"), stackShown), func(line string) string {
 		return record.StackLabel + cutLine(line)
 	})
 }
@@ -30,7 +31,7 @@ func (k *call) titledStack() []string {
 		return nil
 	}
 	why := cmp.Or(k.failure(MustPass), "passed")
-	return append([]string{fmt.Sprintf("%s %s: %s", k.peer.Name, record.Shorten(k.line), record.Shorten(why))}, k.stack...)
+	return append([]string{fmt.Sprintf("%s %s: %s", k.peer.Name, phrase.Shorten(k.line), phrase.Shorten(why))}, k.stack...)
 }
 
 // loggedStack matches the field "stack" of a log entry, as text or as JSON.
@@ -51,5 +52,5 @@ func readable(line string) []string {
 		return []string{cutLine(line)}
 	}
 	title := cutLine(strings.Replace(line, field[0], "", 1))
-	return append([]string{title}, command.Each(stack, func(l string) string { return "  " + cutLine(l) })...)
+	return append([]string{title}, phrase.Each(stack, func(l string) string { return "  " + cutLine(l) })...)
 }

@@ -9,8 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // DefaultStartTimeout limits the start of a peer, unless the options set another limit.
@@ -23,7 +22,7 @@ func (c *Crew) Start(ctx context.Context, names []string) error {
 		if err := c.startWithin(ctx, first, c.opt.StartTimeout); err != nil {
 			return err
 		}
-		names = record.Without(names, first)
+		names = phrase.Without(names, first)
 	}
 	return nil
 }
@@ -80,7 +79,7 @@ func (c *Crew) late(names []string, errs []error, limit time.Duration) error {
 		return &Failure{Msg: c.notAttached(missing), Details: details}
 	}
 	return &Failure{
-		Msg:     fmt.Sprintf("not ready within %s: %s", command.Duration(limit), some(missing)),
+		Msg:     fmt.Sprintf("not ready within %s: %s", phrase.Duration(limit), some(missing)),
 		Details: append(details, "help: to give a program more time, write: ready within 2m …"),
 	}
 }

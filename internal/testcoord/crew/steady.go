@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
@@ -32,7 +32,7 @@ func (c *Crew) AwaitSteady(ctx context.Context) {
 	for n, name := range names {
 		if errs[n] != nil && ctx.Err() == nil {
 			h := c.historyOf(name)
-			text := fmt.Sprintf("%s %v; it has ended by itself %s, last with %s", name, errs[n], command.Counted(h.deaths, "time"), h.last)
+			text := fmt.Sprintf("%s %v; it has ended by itself %s, last with %s", name, errs[n], phrase.Counted(h.deaths, "time"), h.last)
 			c.problem(text, c.tail(c.instanceOf(name).process), c.Now(), name)
 		}
 	}
@@ -70,7 +70,7 @@ func (c *Crew) historyOf(name string) (sum history) {
 
 // awaitSteady returns what keeps the latest instance of a peer from counting as up.
 func (c *Crew) awaitSteady(ctx context.Context, i *instance) error {
-	name, unsteady := i.peer.Name, fmt.Errorf("does not stay up for %s", command.Duration(steady))
+	name, unsteady := i.peer.Name, fmt.Errorf("does not stay up for %s", phrase.Duration(steady))
 	r, ok := i.process.(*respawning)
 	if !ok || !c.Awake(name) {
 		if c.historyOf(name).longest < steady { // the run cannot wait for it

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -87,7 +88,7 @@ func (env *Env) addTest(tests []Test, w command.Word, s subject) ([]Test, error)
 		return nil, err
 	}
 	if s.fields != nil && !slices.Contains(s.fields, t.Field) {
-		return nil, words.Wrong(w.Col, command.Nearest(t.Field, s.fields),
+		return nil, words.Wrong(w.Col, phrase.Nearest(t.Field, s.fields),
 			"there is no %s %q here, only %s", s.noun, t.Field, strings.Join(s.fields, ", "))
 	}
 	if w.Open {
@@ -186,5 +187,5 @@ func anyOf(field string, values ...string) string {
 
 // oneOf returns the regular expression that matches just these values.
 func oneOf(values []string) string {
-	return "^(" + strings.Join(command.Each(values, regexp.QuoteMeta), "|") + ")$"
+	return "^(" + strings.Join(phrase.Each(values, regexp.QuoteMeta), "|") + ")$"
 }

@@ -10,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/network/nat"
 	"peerlab.example/peerlab/internal/testcoord/words"
@@ -28,7 +29,7 @@ var fewValues = map[string]map[string][]string{
 	"sent": {"via": vias}, "message": {"via": vias}, "dropped": {"via": vias},
 	"net_trace": {
 		"what": {"opened", "refused", "dropped"}, "protocol": {"tcp", "udp"},
-		"reason": append(command.Each(nat.Reasons, func(r nat.Reason) string { return string(r) }), ""),
+		"reason": append(phrase.Each(nat.Reasons, func(r nat.Reason) string { return string(r) }), ""),
 	},
 	"log_line": {"level": append(slices.Clone(levels), "")},
 	"command":  {"ok": booleans},
@@ -81,7 +82,7 @@ func (t *Test) settle(s subject, col int) error {
 
 // choose finds out which of a few values a test means. Capitals and other spellings make no difference.
 func (t *Test) choose(values []string, col int) error {
-	all := strings.Join(command.Each(values, command.Quote), ", ")
+	all := strings.Join(phrase.Each(values, command.Quote), ", ")
 	is := func(word string) bool { return strings.EqualFold(word, t.Want) }
 	means := is
 	if t.Op == "~" {
@@ -100,7 +101,7 @@ func (t *Test) choose(values []string, col int) error {
 	case t.Field == "level" && (names("fatal") || names("panic")) && !slices.Contains(meant, "error"):
 		return words.Wrong(col, "", "fatal lines and panics have the level error; write: level=error text~(?i)fatal|panic")
 	case len(meant) == 0:
-		return words.Wrong(col, command.Nearest(t.Want, values), "%s is never %q: it is one of %s", t.Field, t.Want, all)
+		return words.Wrong(col, phrase.Nearest(t.Want, values), "%s is never %q: it is one of %s", t.Field, t.Want, all)
 	case t.orders():
 		return t.chooseLevels(meant[0], col)
 	case t.Op == "~":

@@ -10,7 +10,7 @@ import (
 
 	"github.com/itchyny/gojq"
 
-	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // mostSteps limits the work of an expression. A limit of time would not do, because virtual time stands
@@ -83,7 +83,7 @@ func judgeResult(result any) error {
 	}
 	text, _ := gojq.Marshal(result) // it takes every value of gojq
 	return fmt.Errorf("the expression gave %s; it must give true, false, or a text that says what is wrong",
-		record.Shorten(string(text)))
+		phrase.Shorten(string(text)))
 }
 
 // stepLimit is a context that ends after mostSteps calls of Done. gojq calls that before each step.

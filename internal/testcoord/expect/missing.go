@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -42,7 +42,7 @@ func (h *history) noMessage(to string, senders []string, wanted func(sent *event
 	case own > 0:
 		return []reason{fact("%s sent it, and no peer receives its own messages", to)}
 	case sent > 0:
-		return []reason{fact("the other peers sent only %s", command.Counted(sent, "such message"))}
+		return []reason{fact("the other peers sent only %s", phrase.Counted(sent, "such message"))}
 	}
 	// Look only at the chat, because other applications do not log every message.
 	other := last(h.Events, func(e record.Event) bool {
@@ -61,7 +61,7 @@ func (h *history) noMessage(to string, senders []string, wanted func(sent *event
 	return nil
 }
 
-func quoted(text string) string { return strconv.Quote(record.Shorten(text)) }
+func quoted(text string) string { return strconv.Quote(phrase.Shorten(text)) }
 
 func (h *history) undelivered(sent record.Event, to string) reason {
 	from, m := sent.GetNode(), sent.GetSent()

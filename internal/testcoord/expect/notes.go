@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -93,7 +93,7 @@ func (t openTest) wrongField(events []record.Event) string {
 			return ""
 		}
 		if maps.Copy(names, fields); has {
-			other = strconv.Quote(record.Shorten(value))
+			other = strconv.Quote(phrase.Shorten(value))
 		}
 	}
 	switch kind := cmp.Or(t.own, "of an application"); {
@@ -101,7 +101,7 @@ func (t openTest) wrongField(events []record.Event) string {
 		return fmt.Sprintf("no event %s had a %s that the test can compare, only such as %s", kind, t.field, other)
 	case len(names) > 0:
 		const shown = 12
-		only := record.JoinFirst(slices.Sorted(maps.Keys(names)), shown, ", ")
+		only := phrase.JoinFirst(slices.Sorted(maps.Keys(names)), shown, ", ")
 		return fmt.Sprintf("no event %s had a field %q, only %s", kind, t.field, only)
 	}
 	return ""
@@ -115,7 +115,7 @@ func (t openTest) wrongView(events []record.Event) string {
 			views[line.GetView()] = true
 		}
 	}
-	if near := command.Nearest(t.like, slices.Sorted(maps.Keys(views))); near != "" && !views[t.like] {
+	if near := phrase.Nearest(t.like, slices.Sorted(maps.Keys(views))); near != "" && !views[t.like] {
 		return fmt.Sprintf("no line was shown in the view %q, but some in %q", t.like, near)
 	}
 	return ""

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -82,7 +83,7 @@ const ErrorLabel = "error: "
 // Look evaluates the probe at a running peer.
 func (b Probe) Look(p *record.Peer, r record.Reply) Sample {
 	if r.Err != "" {
-		return Sample{Presence: Failed, Seen: ErrorLabel + record.Shorten(r.Err)}
+		return Sample{Presence: Failed, Seen: ErrorLabel + phrase.Shorten(r.Err)}
 	}
 	s := b.look(p, r)
 	if b.state != nil {

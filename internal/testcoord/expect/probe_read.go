@@ -8,6 +8,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -108,7 +109,7 @@ func (r ProbeReader) checkSpelling(l words.Line) error {
 	spec, _ := r.Commands.Find(l.Words)
 	unknown := spec == nil && !r.beginsCommand(l) && r.Check(l) != nil
 	plural := l.Is(0, "metrics") && len(r.Commands.Metrics) > 0
-	if plural || unknown && command.Nearest(l.First(), Names()) != "" {
+	if plural || unknown && phrase.Nearest(l.First(), Names()) != "" {
 		return l.OneOf("a predicate", Names())
 	}
 	return nil
@@ -201,7 +202,7 @@ func (e Event) checkFields(named []command.Word) error {
 	fields, free := event.Kinds()[e.Kind], e.Own || e.Kind == "custom"
 	for _, w := range named {
 		if !free && !w.Open && !slices.Contains(fields, w.Text) {
-			return words.Wrong(w.Col, command.Nearest(w.Text, fields),
+			return words.Wrong(w.Col, phrase.Nearest(w.Text, fields),
 				"there is no field %q here, only %s", w.Text, strings.Join(fields, ", "))
 		}
 	}

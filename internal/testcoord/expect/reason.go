@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -62,5 +62,5 @@ func (r reason) parts() (out []record.Part) {
 }
 
 func (r reason) String() string {
-	return strings.Join(command.Each(r.parts(), func(p record.Part) string { return p.Text }), "; ")
+	return strings.Join(phrase.Each(r.parts(), func(p record.Part) string { return p.Text }), "; ")
 }

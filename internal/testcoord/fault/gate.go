@@ -4,8 +4,8 @@ import (
 	"context"
 	"math/rand/v2"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
-	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
@@ -93,7 +93,7 @@ func (g *Gate) gap(ctx context.Context) (done func(), err error) {
 // spare removes from the result of Table.Free what the steps cannot bear.
 func (g *Gate) spare(free map[chaos.Kind][]string) {
 	for _, k := range []chaos.Kind{chaos.Kill, chaos.Freeze, chaos.Disk, chaos.Clock} {
-		free[k] = record.Without(free[k], g.spared)
+		free[k] = phrase.Without(free[k], g.spared)
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()

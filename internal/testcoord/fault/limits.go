@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
@@ -117,7 +117,7 @@ func (d *decision) allowsRandom(faults ...chaos.Fault) bool {
 		return true
 	}
 	for _, l := range d.limits() {
-		if down := d.down.peers(l.Recovery); len(record.Without(victims, down)) < len(victims) {
+		if down := d.down.peers(l.Recovery); len(phrase.Without(victims, down)) < len(victims) {
 			if d.refusal == "" {
 				d.refuse(l, "already down: %s", down)
 			}
@@ -196,7 +196,7 @@ func (d *decision) keeps(l *Limits, victims []string) bool {
 // survey asks the peers that are up for the rule of some limits, unless this decision has done so.
 func (d *decision) survey(l *Limits) (_ Survey, err error) {
 	if d.surveys[l] == nil {
-		d.surveys[l], err = l.Keeping(d.lasts, record.Without(d.crew.Present(), d.down.peers(l.Recovery)))
+		d.surveys[l], err = l.Keeping(d.lasts, phrase.Without(d.crew.Present(), d.down.peers(l.Recovery)))
 	}
 	return d.surveys[l], cmp.Or(err, context.Cause(d.lasts))
 }
@@ -204,12 +204,12 @@ func (d *decision) survey(l *Limits) (_ Survey, err error) {
 // downWith returns the peers that a limit would count as down, together with some victims.
 func (d *decision) downWith(l *Limits, victims []string) []string {
 	down := d.down.peers(l.Recovery)
-	return append(down, record.Without(victims, down)...)
+	return append(down, phrase.Without(victims, down)...)
 }
 
 func (d *decision) refuse(l *Limits, format string, peers []string) {
 	const shown = 8
 	if d.refusal = l.Text; len(peers) > 0 {
-		d.refusal += ": " + fmt.Sprintf(format, record.JoinFirst(peers, shown, ", "))
+		d.refusal += ": " + fmt.Sprintf(format, phrase.JoinFirst(peers, shown, ", "))
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
@@ -71,9 +72,9 @@ func (d *drawing) draw(due time.Duration, aim string, limits *decision) []chaos.
 	if d.play.Gate != nil {
 		d.play.Gate.spare(free)
 	}
-	spared := record.Without(d.Peers, d.Targets)
+	spared := phrase.Without(d.Peers, d.Targets)
 	for k, names := range free {
-		free[k] = record.Without(names, spared)
+		free[k] = phrase.Without(names, spared)
 	}
 	if !d.Aimed && slices.Contains(spared, aim) {
 		aim = ""

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
@@ -156,5 +156,5 @@ func (t *Table) Pending() bool {
 
 // each calls a function for each peer, and returns all errors.
 func each(names []string, do func(name string) error) error {
-	return errors.Join(command.Each(names, do)...)
+	return errors.Join(phrase.Each(names, do)...)
 }

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 const (
@@ -188,5 +188,5 @@ func (n *Node) maySendAs(src string) bool {
 // excerpt returns the start of a program's output, for a note.
 func excerpt(output []byte) string {
 	const shown = 80 // bytes
-	return command.Clean(string(output[:min(len(output), shown)]))
+	return phrase.Clean(string(output[:min(len(output), shown)]))
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // maxEchoed is the size at which a line without an end is shown.
@@ -43,7 +43,7 @@ func (e *echo) flush() {
 }
 
 func (e *echo) show() {
-	text := command.Clean(strings.TrimRight(string(e.line), "\r\n"))
+	text := phrase.Clean(strings.TrimRight(string(e.line), "\r\n"))
 	_, _ = fmt.Fprintf(e.out, "%s | %s\n", e.name, text) // the node goes on without a reader
 	e.line = e.line[:0]
 }

@@ -13,6 +13,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/words"
@@ -92,7 +93,7 @@ func execute(ctx context.Context, m *machine, params, text, typed string) (strin
 	action := Action{Line: line(text)}
 	if action.Line.IsRequest() {
 		word := func(w string) command.Word { return command.Word{Text: w, Quoted: w != "-H"} }
-		l := words.Line{Words: command.Each(action.Line, word)}
+		l := words.Line{Words: phrase.Each(action.Line, word)}
 		action, _ = ReadRequest(l) // the tests of package suite have the mistakes
 	}
 	s := &Spec{Kind: Server, Env: line("ME={SELF}"), Commands: []Command{{Name: "do", Params: strings.Fields(params), Action: action}}}

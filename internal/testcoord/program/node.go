@@ -11,6 +11,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
@@ -104,7 +105,7 @@ func (n *nodes) Set(ctx context.Context, rules []network.Rule) error {
 // carried records that a node has sent a message to another, and the fault that drops it.
 func (n *nodes) carried(m maelstrom.Message, lost string) {
 	if n.run.Messages != nil {
-		text := command.Clean(string(m.Body))
+		text := phrase.Clean(string(m.Body))
 		if lost != "" {
 			text += "  lost: " + lost
 		}

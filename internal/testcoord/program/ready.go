@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
@@ -81,7 +81,7 @@ func (b *base) await(ctx context.Context, name string, m crew.Machine, a Action)
 			}
 			next.Reset(readyEvery)
 		case <-ctx.Done():
-			return &crew.Failure{Msg: fmt.Sprintf("ready %s: %v", record.Shorten(a.Line.String()), last)}
+			return &crew.Failure{Msg: fmt.Sprintf("ready %s: %v", phrase.Shorten(a.Line.String()), last)}
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"unicode"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -58,7 +58,7 @@ func bindURL(text string, vars escaping, rest []string) (string, error) {
 	path, query, hasQuery := strings.Cut(text, "?")
 	target, wrongPath := words.Expand(path, vars(url.PathEscape))
 	query, wrongQuery := words.Expand(query, vars(url.QueryEscape))
-	segments := strings.Join(command.Each(rest, url.PathEscape), "/")
+	segments := strings.Join(phrase.Each(rest, url.PathEscape), "/")
 	switch {
 	case hasQuery:
 		target += "?" + query + url.QueryEscape(strings.Join(rest, " "))
@@ -124,7 +124,7 @@ func request(ctx context.Context, m crew.Machine, a Action, vars escaping, rest 
 	_, err = io.Copy(body, answer.Body)
 	switch text := body.String(); {
 	case answer.StatusCode >= http.StatusBadRequest:
-		return nil, errors.New(strings.TrimSuffix(command.Clean(answer.Status)+": "+body.shortened(), ": "))
+		return nil, errors.New(strings.TrimSuffix(phrase.Clean(answer.Status)+": "+body.shortened(), ": "))
 	case err != nil:
 		return nil, fmt.Errorf("read the answer: %w", err)
 	case isJSON(text):

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -48,7 +49,7 @@ func ReadRequest(l words.Line) (a Action, err error) {
 		}
 		a.Headers = append(a.Headers, text)
 	}
-	a.Line = append(Line{method, target}, command.Each(body, func(w command.Word) string { return w.Text })...)
+	a.Line = append(Line{method, target}, phrase.Each(body, func(w command.Word) string { return w.Text })...)
 	return a, checkBody(method+" "+l.Words[1].Raw, body)
 }
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
@@ -60,7 +60,7 @@ func differ(samples []expect.Sample) bool {
 }
 
 func peersOf(samples []expect.Sample) []string {
-	return command.Each(samples, func(s expect.Sample) string { return s.Peer })
+	return phrase.Each(samples, func(s expect.Sample) string { return s.Peer })
 }
 
 // doubtful reports whether the answers of the silent peers decide if the rule is met.
@@ -143,7 +143,7 @@ func (r Bounds) describe(against []expect.Sample, when time.Duration) string {
 	case !against[0].True:
 		what = "it was true at too few peers: not at "
 	}
-	return fmt.Sprintf("at %s %s%s", record.Seconds(when), what, shortList(command.Each(against, each)))
+	return fmt.Sprintf("at %s %s%s", record.Seconds(when), what, shortList(phrase.Each(against, each)))
 }
 
 // describeAll describes what each peer has.
@@ -152,8 +152,8 @@ func describeAll(samples []expect.Sample) []string {
 	for _, s := range samples {
 		width = max(width, len(s.Peer))
 	}
-	return record.FirstLines(command.Each(samples, func(s expect.Sample) string {
-		line := fmt.Sprintf("seen    %-*s  %s", width, s.Peer, command.Clean(s.Seen))
+	return phrase.FirstLines(phrase.Each(samples, func(s expect.Sample) string {
+		line := fmt.Sprintf("seen    %-*s  %s", width, s.Peer, phrase.Clean(s.Seen))
 		if s.Presence == expect.Answered {
 			line += ", since " + record.Seconds(s.SeenSince)
 		}
@@ -163,7 +163,7 @@ func describeAll(samples []expect.Sample) []string {
 
 func shortList(texts []string) string {
 	if len(texts) > peersShown {
-		return record.JoinFirst(texts, peersShown, ", ")
+		return phrase.JoinFirst(texts, peersShown, ", ")
 	}
-	return command.List(texts)
+	return phrase.List(texts)
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
@@ -35,7 +36,7 @@ func (e *CheckError) Error() string { return e.Message }
 
 // Details returns the stack as the details of a failure.
 func (e *CheckError) Details() []string {
-	return command.Each(e.Stack, func(line string) string { return record.StackLabel + line })
+	return phrase.Each(e.Stack, func(line string) string { return record.StackLabel + line })
 }
 
 // undecided returns the verdict for an error that keeps a rule from being judged.
@@ -94,7 +95,7 @@ func (c *checker) findingOf(err error) finding {
 	case errors.Is(err, expect.ErrNoResult):
 		c.resultless = true
 	default:
-		return finding{wrong: c.probe.Name + " is broken: " + command.Clean(record.Cut(err.Error(), longestMessage))}
+		return finding{wrong: c.probe.Name + " is broken: " + phrase.Clean(phrase.Cut(err.Error(), longestMessage))}
 	}
 	return finding{}
 }
@@ -122,7 +123,7 @@ func runCheck(ctx context.Context, probe expect.Probe, answers map[string]string
 	defer func() {
 		if p := recover(); p != nil {
 			err = &CheckError{
-				Message: command.Clean(fmt.Sprintf("rule %s panicked: %v", probe.Name, p)),
+				Message: phrase.Clean(fmt.Sprintf("rule %s panicked: %v", probe.Name, p)),
 				Stack:   command.PanicLines(string(debug.Stack())),
 			}
 		}

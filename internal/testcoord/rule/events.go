@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -66,7 +66,7 @@ func (j *Judge) holdTally(ctx context.Context, r *Rule, over <-chan struct{}) re
 	case tooFew != "":
 		return record.Violated([]record.Violation{{Message: "too few peers: " + tooFew, At: j.peers.Now()}})
 	}
-	return record.Verdict{Result: record.Held, Basis: "rests on " + command.Counted(t.events, "event")}
+	return record.Verdict{Result: record.Held, Basis: "rests on " + phrase.Counted(t.events, "event")}
 }
 
 // awaitLeast waits until enough peers have logged the events so far. It returns what is missing, or "".

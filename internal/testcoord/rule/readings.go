@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
@@ -77,7 +77,7 @@ func readingOf(subject string, got expect.Sample, at time.Duration) record.Readi
 	r := record.Reading{Subject: subject, Peer: got.Peer, At: at}
 	switch {
 	case got.State == "":
-		r.Lack = command.Clean(got.Seen)
+		r.Lack = phrase.Clean(got.Seen)
 	case len(got.State) > longestReading:
 		r.Lack = fmt.Sprintf("its answer has more than %d bytes, and is not kept", longestReading)
 	default:

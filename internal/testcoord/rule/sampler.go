@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
@@ -149,7 +149,7 @@ func (s *sampler) distrust() {
 
 // samples returns the latest sample of each peer.
 func (s *sampler) samples() []expect.Sample {
-	return command.Each(s.rule.Peers, func(name string) expect.Sample { return s.peers[name].latest })
+	return phrase.Each(s.rule.Peers, func(name string) expect.Sample { return s.peers[name].latest })
 }
 
 // heardSinceOver reports whether each peer has answered a question since the time was over, unless it is
@@ -289,7 +289,7 @@ func (s *sampler) invalid() error {
 func (s *sampler) unable() error {
 	for _, got := range s.samples() {
 		if got.Invalid && !s.peers[got.Peer].counted {
-			return fmt.Errorf("%s: %s", got.Peer, command.Clean(strings.TrimPrefix(got.Seen, expect.ErrorLabel)))
+			return fmt.Errorf("%s: %s", got.Peer, phrase.Clean(strings.TrimPrefix(got.Seen, expect.ErrorLabel)))
 		}
 	}
 	return nil

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
@@ -88,7 +88,7 @@ func (h *holding) judgeTogether(ctx context.Context) {
 // beyond the rule's time. Answers with a clock are always new, so those from the end of that time then decide.
 func (h *holding) beginning(ctx context.Context) time.Duration {
 	since := slices.MaxFunc(h.samples(), func(a, b expect.Sample) int { return cmp.Compare(a.Since, b.Since) }).Since
-	inTime := command.Each(h.rule.Peers, func(name string) expect.Sample { return h.peers[name].inTime })
+	inTime := phrase.Each(h.rule.Peers, func(name string) expect.Sample { return h.peers[name].inTime })
 	if since > h.last && h.checker.check(ctx, inTime).wrong != "" {
 		return h.last
 	}

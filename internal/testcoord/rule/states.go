@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
@@ -40,7 +40,7 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 	case r.Agree:
 		v = record.Broken.Verdict("the peers do not agree within %s", r.Limit)
 	default:
-		where := cmp.Or(record.JoinFirst(peersOf(filter(samples, isTrue)), peersShown, ", "), "no peer")
+		where := cmp.Or(phrase.JoinFirst(peersOf(filter(samples, isTrue)), peersShown, ", "), "no peer")
 		v = record.Broken.Verdict("not within %s; it is true at %s", r.Limit, where)
 	}
 	if silent := peersOf(filter(samples, isSilent)); len(silent) > 0 {
@@ -242,7 +242,7 @@ func (h *holding) untested() record.Verdict {
 
 // basis says what the verdict Held rests on.
 func (h *holding) basis() string {
-	text := fmt.Sprintf("rests on %d of %s", h.tests, command.Counted(h.rounds, "sample"))
+	text := fmt.Sprintf("rests on %d of %s", h.tests, phrase.Counted(h.rounds, "sample"))
 	never := slices.DeleteFunc(slices.Clone(h.rule.Peers), func(name string) bool { return h.peers[name].counted })
 	if len(never) > 0 {
 		text += "; none has an answer of " + shortList(never)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
@@ -93,7 +94,7 @@ func (t *tally) add(peer string, e record.Event) {
 	for _, name := range append([]string{t.probe.Per}, t.probe.Fields...) {
 		if _, ok := fields[name]; !ok && name != "" {
 			t.lacks = fmt.Sprintf("the event %s has no field %q, only %s",
-				t.probe.Event.Kind, name, command.Clean(strings.Join(slices.Sorted(maps.Keys(fields)), ", ")))
+				t.probe.Event.Kind, name, phrase.Clean(strings.Join(slices.Sorted(maps.Keys(fields)), ", ")))
 			return
 		}
 	}
@@ -111,7 +112,7 @@ func (t *tally) add(peer string, e record.Event) {
 	if l.n++; l.reached.Event == nil && t.probe.Event.Count.Holds(l.n) {
 		l.reached = e
 	}
-	values := command.Each(t.probe.Fields, func(name string) string { return fields[name] })
+	values := phrase.Each(t.probe.Fields, func(name string) string { return fields[name] })
 	l.last = valued{e, strings.Join(values, "\x00")}
 	if len(l.values) == 0 || len(l.values) == 1 && l.values[0].value != l.last.value {
 		l.values = append(l.values, l.last)
@@ -153,7 +154,7 @@ func (t *tally) breaches() []record.Violation {
 // broken returns the verdict of a tally that has breaches.
 func (t *tally) broken() record.Verdict {
 	v := record.Violated(t.breaches())
-	v.Basis = "rests on " + command.Counted(t.events, "event")
+	v.Basis = "rests on " + phrase.Counted(t.events, "event")
 	return v
 }
 
@@ -165,9 +166,9 @@ func (t *tally) trueAt(g *group) []string {
 }
 
 func (t *tally) excess(g *group, peers []string) record.Violation {
-	proof := command.Each(peers, func(peer string) record.Event { return g.of[peer].reached })
+	proof := phrase.Each(peers, func(peer string) record.Event { return g.of[peer].reached })
 	slices.SortStableFunc(proof, byTime)
-	names := command.Each(proof, func(e record.Event) string {
+	names := phrase.Each(proof, func(e record.Event) string {
 		return fmt.Sprintf("%s (at %s)", e.GetNode(), record.Seconds(e.At))
 	})
 	text := fmt.Sprintf("%s logged %s", shortList(names), t.name(g))
@@ -201,12 +202,12 @@ func (t *tally) name(g *group) string {
 }
 
 func field(name, value string) string {
-	return name + "=" + command.Clean(command.Quote(record.Shorten(value)))
+	return name + "=" + phrase.Clean(command.Quote(phrase.Shorten(value)))
 }
 
 func (t *tally) describe(v valued) string {
 	fields := expect.FieldsOf(v.Event.Event)
-	values := command.Each(t.probe.Fields, func(name string) string { return field(name, fields[name]) })
+	values := phrase.Each(t.probe.Fields, func(name string) string { return field(name, fields[name]) })
 	return fmt.Sprintf("%s logged %s (at %s)", v.GetNode(), strings.Join(values, " "), record.Seconds(v.At))
 }
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -26,7 +26,7 @@ func (p *parser) add(l words.Line) (any, error) {
 	}
 	a := &Add{}
 	for _, w := range l.Words[1:] {
-		first := record.Without(p.Names.Peers, p.suite.Added)
+		first := phrase.Without(p.Names.Peers, p.suite.Added)
 		found, err := p.Names.Add(w)
 		if err != nil {
 			return nil, err
@@ -34,8 +34,8 @@ func (p *parser) add(l words.Line) (any, error) {
 		if at := slices.IndexFunc(found, func(name string) bool { return slices.Contains(first, name) }); at >= 0 {
 			return nil, words.Wrong(w.Col, "", "there is already a peer %q; lab add takes a name that no earlier line uses", found[at])
 		}
-		a.Names = append(a.Names, record.Without(found, a.Names)...)
-		p.suite.Added = slices.Concat(p.suite.Added, record.Without(found, p.suite.Added))
+		a.Names = append(a.Names, phrase.Without(found, a.Names)...)
+		p.suite.Added = slices.Concat(p.suite.Added, phrase.Without(found, p.suite.Added))
 	}
 	p.named = true
 	return a, nil
@@ -51,11 +51,11 @@ func (a *Add) run(ctx context.Context, f *flow) error {
 }
 
 // Starting returns the peers that start before the first step.
-func (s *Suite) Starting() []string { return record.Without(s.Peers, s.Added) }
+func (s *Suite) Starting() []string { return phrase.Without(s.Peers, s.Added) }
 
 // prepareAdded gets machines for the peers that typed lines add.
 func (c *Coordinator) prepareAdded() error {
-	for _, name := range record.Without(c.suite.parser.suite.Added, c.Names()) {
+	for _, name := range phrase.Without(c.suite.parser.suite.Added, c.Names()) {
 		switch err := c.Prepare(name); {
 		case errors.Is(err, errors.ErrUnsupported):
 			return fmt.Errorf("this runner or program must know its peers in advance; "+

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/fault"
 )
@@ -24,7 +24,7 @@ func runSeed(t *testing.T, seed uint64, src string) *result {
 	return r
 }
 
-func timedFaults(r *result) []string { return command.Each(r.TimedFaults, record.TimedFault.String) }
+func timedFaults(r *result) []string { return phrase.Each(r.TimedFaults, record.TimedFault.String) }
 
 // lives returns when the processes of a peer ran.
 func lives(r *result, name string) (out []string) {

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/invariant"
@@ -69,9 +69,9 @@ var noChecks = []string{
 // TestEveryWordHasItsChecks fails for a new word, or a new form of a line, until a check covers it.
 func TestEveryWordHasItsChecks(t *testing.T) {
 	t.Parallel()
-	lines := func(rows []row) []string { return command.Each(rows, func(r row) string { return r.line }) }
+	lines := func(rows []row) []string { return phrase.Each(rows, func(r row) string { return r.line }) }
 	needed := lines(ruleRows)
-	for _, word := range record.Without(firstWords(), noChecks) {
+	for _, word := range phrase.Without(firstWords(), noChecks) {
 		if needed = append(needed, lines(kinds[word].rows)...); len(kinds[word].rows) == 0 {
 			needed = append(needed, word)
 		}
@@ -91,10 +91,10 @@ func TestEveryWordHasItsChecks(t *testing.T) {
 	for _, c := range allChecks() {
 		covered = append(covered, c.covers...)
 	}
-	for _, form := range record.Without(needed, covered) {
+	for _, form := range phrase.Without(needed, covered) {
 		t.Errorf("no check covers %q; add one to allChecks, or add its first word to noChecks", form)
 	}
-	for _, form := range record.Without(covered, needed) {
+	for _, form := range phrase.Without(covered, needed) {
 		t.Errorf("a check covers %q, which the language does not have", form)
 	}
 }
@@ -108,7 +108,7 @@ func TestEveryPassHasItsReason(t *testing.T) {
 		size += len(column.cells)
 	}
 	var used []string
-	titles := command.Each(allChecks(), check.title)
+	titles := phrase.Each(allChecks(), check.title)
 	for title, cells := range rows {
 		if len(cells) != size || !slices.Contains(titles, title) {
 			t.Errorf("%q: got %d cells, want %d and a check with this line", title, len(cells), size)
@@ -124,7 +124,7 @@ func TestEveryPassHasItsReason(t *testing.T) {
 			t.Errorf("%q does not notice a wrong value", title)
 		}
 	}
-	for _, n := range record.Without(reasons, used) {
+	for _, n := range phrase.Without(reasons, used) {
 		t.Errorf("no cell has the reason %s", n)
 	}
 }
@@ -181,7 +181,7 @@ func runCell(t *testing.T, c check, s scenario) (o outcome) {
 			t.Error(err)
 		}
 	})
-	letters := command.Each(p.judged, func(lines []int) string { return letterOf(r, lines) })
+	letters := phrase.Each(p.judged, func(lines []int) string { return letterOf(r, lines) })
 	o.letter = strings.Join(slices.Compact(letters), "?")
 	for _, step := range r.Results() {
 		said := strings.Join(append([]string{step.Err}, step.Details...), "\n\t")

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
@@ -41,7 +41,7 @@ var optional = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(
 func choices(placeholder string) (forms []string) {
 	switch placeholder {
 	case "RULE":
-		forms = command.Each(ruleRows, func(r row) string { return strings.Replace(r.line, "VALUE", "AGREED", 1) })
+		forms = phrase.Each(ruleRows, func(r row) string { return strings.Replace(r.line, "VALUE", "AGREED", 1) })
 	case "CONDITION":
 		forms = []string{"PREDICATE", "answer COMMAND"}
 	case "AGREED":

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 func TestComplete(t *testing.T) {
@@ -44,7 +44,7 @@ func TestComplete(t *testing.T) {
 		{"lab nonsense ", ""},
 	} {
 		offers, start := s.Complete(tt.line, Running{})
-		got := strings.Join(command.Each(offers, func(o app.Suggestion) string { return o.Text }), " ")
+		got := strings.Join(phrase.Each(offers, func(o app.Suggestion) string { return o.Text }), " ")
 		if got != tt.want || !strings.HasPrefix(tt.line[start:], tt.line[strings.LastIndex(tt.line, " ")+1:]) {
 			t.Errorf("%q: offered %q in place of %q, want %q", tt.line, got, tt.line[start:], tt.want)
 		}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
@@ -27,7 +27,7 @@ func (c *Coordinator) explain(v record.Verdict, about topic) record.Explanation 
 
 // explainStep explains why the current step has failed. unmet are its expectations, if it has any.
 func (f *flow) explainStep(unmet []expect.Unmet) record.Explanation {
-	peers := append(command.Each(unmet, func(u expect.Unmet) string { return u.Peer }), f.rec.Evidence.Involved()...)
+	peers := append(phrase.Each(unmet, func(u expect.Unmet) string { return u.Peer }), f.rec.Evidence.Involved()...)
 	if len(peers) == 0 {
 		peers = slices.DeleteFunc(f.Record().FailedSince(f.rec.Start), func(p string) bool { return !slices.Contains(f.names, p) })
 	}

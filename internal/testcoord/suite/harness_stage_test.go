@@ -11,6 +11,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/peer/agent"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
@@ -136,13 +137,13 @@ func actorTable(a *actor) *command.Table {
 	spec := func(name string, run func(s *actorState, args []string) (any, error), params ...string) app.Spec {
 		return app.Spec{
 			Name: name, Summary: "for tests", Example: name,
-			Params: command.Each(params, func(name string) app.Param { return app.Param{Name: name, Kind: app.Word} }),
+			Params: phrase.Each(params, func(name string) app.Param { return app.Param{Name: name, Kind: app.Word} }),
 			Run: func(_ context.Context, _ *app.Env, args app.Args) (any, error) {
 				s := a.state.Load()
 				if s == nil && name != "metrics" {
 					return nil, errNoData
 				}
-				return run(s, command.Each(params, args.String))
+				return run(s, phrase.Each(params, args.String))
 			},
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -24,7 +25,7 @@ func TestKeeping(t *testing.T) {
 		all, most := absences(r), 0
 		for _, a := range all {
 			down := downAt(all, a.from, 300*time.Millisecond)
-			if len(record.Without([]string{"a", "b"}, down)) == 0 || len(record.Without([]string{"c", "d"}, down)) == 0 {
+			if len(phrase.Without([]string{"a", "b"}, down)) == 0 || len(phrase.Without([]string{"c", "d"}, down)) == 0 {
 				t.Errorf("seed %d: %v are down at %s", seed, down, a.from)
 			}
 			most = max(most, len(down))

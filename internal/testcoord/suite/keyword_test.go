@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -40,7 +40,7 @@ func freeWords() []string {
 func shape(s *Suite) string {
 	var kindsOf func(steps []*Step) string
 	kindsOf = func(steps []*Step) string {
-		return strings.Join(command.Each(steps, func(s *Step) string { return s.Kind + "(" + kindsOf(s.Body) + ")" }), " ")
+		return strings.Join(phrase.Each(steps, func(s *Step) string { return s.Kind + "(" + kindsOf(s.Body) + ")" }), " ")
 	}
 	return strings.Join(s.Peers, ",") + ": " + kindsOf(s.Steps)
 }
@@ -86,7 +86,7 @@ func TestWordsTakeNoNames(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, word := range freeWords() {
-			if k := kinds[word]; strings.HasPrefix(src, "c = ") && (k == nil || !k.header || command.Nearest(word, words.Reserved) != "") {
+			if k := kinds[word]; strings.HasPrefix(src, "c = ") && (k == nil || !k.header || phrase.Nearest(word, words.Reserved) != "") {
 				continue // without a known command, the line may be a step's keyword, or a reserved word with a typo
 			}
 			if got, err := read(word); err != nil || got != strings.ReplaceAll(plain, "xavier", word) {
@@ -139,7 +139,7 @@ func TestToolsKeepNames(t *testing.T) {
 		}
 		offers := func(line string) []string {
 			found, _ := s.Complete(line, Running{})
-			return command.Each(found, func(o app.Suggestion) string { return o.Text })
+			return phrase.Each(found, func(o app.Suggestion) string { return o.Text })
 		}
 		if d := cmp.Diff(offers("zoe "), offers(word+" ")); d != "" {
 			t.Errorf("offers after %s (-want +got):\n%s", word, d)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/fault"
@@ -57,7 +58,7 @@ func (p *parser) limit(a *Limits, l words.Line) (rest words.Line, err error) {
 	if twice {
 		return l, words.Wrong(l.Col(0), "", "the line already has %q; leave out one of the two", l.Part(0, n/2).Text())
 	}
-	raw := command.Each(l.Words[:n], func(w command.Word) string { return w.Raw })
+	raw := phrase.Each(l.Words[:n], func(w command.Word) string { return w.Raw })
 	a.Spelled = strings.TrimSpace(a.Spelled + " " + strings.Join(raw, " "))
 	return l.After(n), nil
 }
@@ -100,7 +101,7 @@ func (p *parser) enoughTargets(a *Chaos, col int) error {
 	switch names := a.At.V.Of(p.Names.Peers); {
 	case !a.At.Known() || len(p.errs) > 0:
 	case len(names) < max(1, a.At.V.Any):
-		return words.Wrong(col, "", `"at" leaves %s for chaos; name more`, command.Counted(len(names), "peer"))
+		return words.Wrong(col, "", `"at" leaves %s for chaos; name more`, phrase.Counted(len(names), "peer"))
 	case slices.Equal(a.Kinds, []chaos.Kind{chaos.Router}) && len(p.suite.routed(names)) == 0:
 		return words.Wrong(col, "", `"at" allows no fault, because none of these peers has a router`)
 	}

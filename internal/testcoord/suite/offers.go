@@ -8,6 +8,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 	"peerlab.example/peerlab/internal/testcoord/program"
@@ -61,7 +62,7 @@ func (s *Suite) Complete(line string, r Running) (offers []app.Suggestion, start
 					offers, start = append(offers, found...), len(line)-len(text)+at
 				}
 			case literal().MatchString(part):
-				add(command.Each(strings.Split(part, "|"), func(word string) app.Suggestion {
+				add(phrase.Each(strings.Split(part, "|"), func(word string) app.Suggestion {
 					return app.Suggestion{Text: word, Description: cmp.Or(meaning(typed, word), f.Meaning)}
 				}))
 			case part == "NAME" && before > 0 && (typed[before-1] == "keeping" || typed[before-1] == string(satisfy)):
@@ -92,7 +93,7 @@ func (s *Suite) completeCommand(before []string, text string, r Running) (offers
 		return offers, start
 	}
 	return table.Complete(text, len(text), command.Live{Offline: true, Members: func() []app.Member {
-		return command.Each(s.parser.Names.Peers, func(name string) app.Member {
+		return phrase.Each(s.parser.Names.Peers, func(name string) app.Member {
 			return app.Member{Name: name, State: app.State(r.describe(name))}
 		})
 	}})
@@ -102,7 +103,7 @@ func (s *Suite) completeCommand(before []string, text string, r Running) (offers
 func (s *Suite) ruleNames() []app.Suggestion {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(s.parser.rules)), maps.Keys(s.parser.Table.Rules))
 	slices.Sort(names)
-	return command.Each(names, func(name string) app.Suggestion { return app.Suggestion{Text: name, Description: "a rule"} })
+	return phrase.Each(names, func(name string) app.Suggestion { return app.Suggestion{Text: name, Description: "a rule"} })
 }
 
 // describe returns the description of a peer.
@@ -118,21 +119,21 @@ func (s *Suite) values(placeholder string, r Running) []app.Suggestion {
 	texts := expect.Values(placeholder)
 	switch placeholder {
 	case "WHO", "NAMES", "LINKS", "A", "B", "alice":
-		return command.Each(append(s.parser.Names.All(), "all"), func(name string) app.Suggestion {
+		return phrase.Each(append(s.parser.Names.All(), "all"), func(name string) app.Suggestion {
 			if s.parser.Names.Peer(name) {
 				return app.Suggestion{Text: name, Description: r.describe(name)}
 			}
 			peers, _ := s.Select(name)
-			return app.Suggestion{Text: name, Description: command.List(peers)}
+			return app.Suggestion{Text: name, Description: phrase.List(peers)}
 		})
 	case "METRIC":
-		return command.Each(s.parser.Table.Metrics, func(m app.Metric) app.Suggestion {
+		return phrase.Each(s.parser.Table.Metrics, func(m app.Metric) app.Suggestion {
 			return app.Suggestion{Text: m.Name, Description: m.Help}
 		})
 	case "INVARIANT":
 		texts = invariant.Names()
 	}
-	offers := command.Each(texts, func(text string) app.Suggestion {
+	offers := phrase.Each(texts, func(text string) app.Suggestion {
 		return app.Suggestion{Text: text, Description: meaning([]string{placeholder}, text)}
 	})
 	if placeholder == "KIND" && r.Kinds != nil {

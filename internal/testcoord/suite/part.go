@@ -3,8 +3,7 @@ package suite
 import (
 	"slices"
 
-	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -84,7 +83,7 @@ func (p *parser) mentioned(l words.Line) (peers []string, err error) {
 		if slices.Contains(found, "all") {
 			return nil, words.Wrong(w.Col, "", `name peers or groups here; lines outside of "for" are for all peers`)
 		}
-		peers = append(peers, record.Without(found, peers)...)
+		peers = append(peers, phrase.Without(found, peers)...)
 	}
 	return peers, nil
 }
@@ -95,8 +94,8 @@ func (p *parser) checkInPart(l words.Line) error {
 		return nil
 	}
 	allowed := slices.DeleteFunc(firstWords(), func(word string) bool { return !kinds[word].program })
-	return words.Wrong(l.Col(0), command.Nearest(l.First(), allowed),
-		`a block "for" has only the lines %s, and then "end"`, command.List(allowed))
+	return words.Wrong(l.Col(0), phrase.Nearest(l.First(), allowed),
+		`a block "for" has only the lines %s, and then "end"`, phrase.List(allowed))
 }
 
 // lacking returns the first of some peers whose spec lacks a property, or "".
@@ -125,8 +124,8 @@ func (p *parser) checkSelected(l words.Line, check func(peers []string) error) {
 		return
 	}
 	p.atEnd(l, func() error {
-		later := record.Without(p.suite.Added, added)
-		return check(who.V.Of(record.Without(p.Names.Peers, later)))
+		later := phrase.Without(p.suite.Added, added)
+		return check(who.V.Of(phrase.Without(p.Names.Peers, later)))
 	})
 }
 
@@ -146,6 +145,6 @@ func (p *parser) checkHasCommand(l words.Line, name string) {
 		}
 		p.refused[place{p.file, l.No}] = true
 		owners := slices.DeleteFunc(slices.Clone(p.Names.Peers), func(name string) bool { return !has(p.suite.Program.Of(name)) })
-		return words.Wrong(l.Col(0), "", "%s has no command %q; it is only for %s", peer, name, record.JoinFirst(owners, 5, ", "))
+		return words.Wrong(l.Col(0), "", "%s has no command %q; it is only for %s", peer, name, phrase.JoinFirst(owners, 5, ", "))
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -55,7 +56,7 @@ func withoutMembers(s *program.Spec) map[string]string {
 // withOthers returns the commands of a suite together with those of a peer. The suite's hide all others
 // that begin with the same word.
 func withOthers(own, others *command.Table) *command.Table {
-	specs := command.Each(own.Specs(), func(s *app.Spec) app.Spec { return *s })
+	specs := phrase.Each(own.Specs(), func(s *app.Spec) app.Spec { return *s })
 	hidden := func(name string) bool {
 		first, _, _ := strings.Cut(name, " ")
 		return own.Lookup(first) != nil || own.Lookup(strings.ReplaceAll(name, " ", "")) != nil

@@ -6,9 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network/nat"
-	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/program"
@@ -72,7 +71,7 @@ func (p *parser) routedPeers(l words.Line) (peers []string, err error) {
 			}
 		}
 	}
-	added := record.Without(later.Peers, p.Names.Peers)
+	added := phrase.Without(later.Peers, p.Names.Peers)
 	for i, w := range l.Words {
 		if _, err := l.Duration(i); err == nil || w.Text == "idle" && !p.isName("idle") || strings.HasPrefix(w.Text, "!") {
 			return nil, words.Wrong(w.Col, "", "write the peers, and then the idle time: behind home alice bob idle 30s")
@@ -81,7 +80,7 @@ func (p *parser) routedPeers(l words.Line) (peers []string, err error) {
 		if slices.Contains(found, "all") { // later lines may add peers
 			err = words.Wrong(w.Col, "", `name the peers or a group instead of "all"`)
 		}
-		if first := record.Without(found, added); err == nil && len(first) > 0 {
+		if first := phrase.Without(found, added); err == nil && len(first) > 0 {
 			_, err = p.Names.List(strings.Join(first, ","), w.Col)
 		}
 		if err != nil {
@@ -149,7 +148,7 @@ func (p *parser) router(l words.Line) (any, error) {
 	if err := p.suite.needRouter(l.Col(1), which.Of(nil)...); err != nil {
 		return a, err
 	}
-	routed := command.Each(p.suite.Routers, func(r nat.Router) string { return r.Peer })
+	routed := phrase.Each(p.suite.Routers, func(r nat.Router) string { return r.Peer })
 	if len(which.Of(routed)) < max(1, which.Any) {
 		return a, words.Wrong(l.Col(1), "", "too few of these peers have a router")
 	}

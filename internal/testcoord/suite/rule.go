@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/rule"
@@ -91,7 +91,7 @@ func miscount(l words.Line) error {
 		_, notNumber := strconv.Atoi(l.After(i).First())
 		if notNumber == nil && l.Is(i+1, "of") && !isOperator(l.After(i-1)) && !l.Is(i-1, "~") {
 			got := l.Part(0, i).Text()
-			return words.Wrong(l.Col(0), command.Nearest(got, []string{"at most", "at least", "exactly"}),
+			return words.Wrong(l.Col(0), phrase.Nearest(got, []string{"at most", "at least", "exactly"}),
 				"%q does not begin a count; write: at most 1 of all, at least 1 of all, or 1 of all", got)
 		}
 	}
@@ -191,7 +191,7 @@ func (r *Rule) checkSize(col, peers int) error {
 	case r.Form == agree && peers < 2:
 		return words.Wrong(col, "", "agreement needs two peers or more, and this line is about %d", peers)
 	case r.N.V > peers || peers == 0:
-		return words.Wrong(col, "", "this line counts to %d, but is about only %s", r.N.V, command.Counted(peers, "peer"))
+		return words.Wrong(col, "", "this line counts to %d, but is about only %s", r.N.V, phrase.Counted(peers, "peer"))
 	}
 	return nil
 }

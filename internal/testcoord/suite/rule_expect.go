@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/words"
@@ -63,7 +63,7 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 	if err != nil {
 		return err
 	}
-	r.Ended = record.Without(names, f.names)
+	r.Ended = phrase.Without(names, f.names)
 	f.topic = topic{members: e.Probe.V.AboutMembers(), awaits: e.When != expect.Always}
 	f.begun()
 	var found []string
@@ -85,7 +85,7 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 		if err := f.set(e.As, value); err != nil {
 			return err
 		}
-		v.Summary = e.As + " = " + command.Clean(record.Shorten(value))
+		v.Summary = e.As + " = " + phrase.Clean(phrase.Shorten(value))
 	}
 	return f.decide(v)
 }
@@ -98,7 +98,7 @@ func (f *flow) rulePeers() ([]string, error) {
 	case which.Any > 0:
 		return f.names, err
 	case which.Others:
-		return which.Of(record.Without(f.Present(), f.last)), err
+		return which.Of(phrase.Without(f.Present(), f.last)), err
 	}
 	return which.Of(f.Present()), err
 }

@@ -8,6 +8,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
@@ -279,7 +280,7 @@ sometimes 1 of all role = leader
 sometimes 2 of all role = leader
 sometimes all agree on fail
 `, testOptions{}, nil)
-	seen := command.Each(r.Steps, func(s record.Step) bool { return s.Seen || s.Empty })
+	seen := phrase.Each(r.Steps, func(s record.Step) bool { return s.Seen || s.Empty })
 	if err != nil || !r.OK() || !slices.Equal(seen, []bool{false, true, false, false}) {
 		t.Errorf("error %v, seen %v, want only the second step\n%s", err, seen, l.out.String())
 	}

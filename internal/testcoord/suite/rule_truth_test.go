@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -42,7 +42,7 @@ func TestTruths(t *testing.T) {
 			if err != nil || r.OK() {
 				t.Fatalf("want a failure, got the error %v\n%s", err, &l.out)
 			}
-			got := command.Each(r.Truths, func(u record.Truth) string {
+			got := phrase.Each(r.Truths, func(u record.Truth) string {
 				const step = 250 * time.Millisecond
 				return fmt.Sprintf("%d %s: %s %s-%s", u.Line, u.Text, u.Peer, u.From.Round(step), u.To.Round(step))
 			})

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
@@ -25,7 +25,7 @@ sometimes bob output = x
 		t.Fatalf("error %v, want a passed run\n%s", err, l.out.String())
 	}
 	seen := slices.DeleteFunc(slices.Clone(r.Steps), func(s record.Step) bool { return !s.Seen })
-	lines := command.Each(seen, func(s record.Step) int { return s.Line })
+	lines := phrase.Each(seen, func(s record.Step) int { return s.Line })
 	slices.Sort(lines)
 	if !slices.Equal(lines, []int{4, 6}) {
 		t.Errorf("the lines %v were true, want 4 and 6", lines)

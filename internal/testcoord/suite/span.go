@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/fault"
@@ -42,8 +42,8 @@ func (f *flow) play(ctx context.Context, s Span, source fault.Source) error {
 	}
 	played, err := f.faults.Play(ctx, span, source)
 	if n := len(played.Faults); n > 0 {
-		f.Detail("%s, listed with -v", command.Counted(n, "fault"))
-		f.Outputs = []record.Output{{Peer: "fault", Lines: command.Each(played.Faults, record.TimedFault.String), After: 1}}
+		f.Detail("%s, listed with -v", phrase.Counted(n, "fault"))
+		f.Outputs = []record.Output{{Peer: "fault", Lines: phrase.Each(played.Faults, record.TimedFault.String), After: 1}}
 	}
 	faulty, ofRule := errors.AsType[*rule.CheckError](err)
 	switch {
@@ -51,7 +51,7 @@ func (f *flow) play(ctx context.Context, s Span, source fault.Source) error {
 		return &crew.Failure{Msg: faulty.Message, Details: faulty.Details()}
 	case len(played.Beyond) > 0 && (err == nil || ctx.Err() != nil):
 		const shown = 8
-		more := record.FirstLines(played.Beyond[1:], shown)
+		more := phrase.FirstLines(played.Beyond[1:], shown)
 		return f.decide(record.Verdict{Result: record.Undecided, Summary: played.Beyond[0], Details: more})
 	case err != nil:
 	case played.Missed && played.Refused > 0:
@@ -69,7 +69,7 @@ func (f *flow) play(ctx context.Context, s Span, source fault.Source) error {
 	case played.NeverKept != "":
 		return f.decide(record.Empty.Verdict("no peer could go down, because of %s", played.NeverKept))
 	case played.Refused > 0:
-		f.Detail("limits prevented %s, the last by %s", command.Counted(played.Refused, "fault"), played.Refusal)
+		f.Detail("limits prevented %s, the last by %s", phrase.Counted(played.Refused, "fault"), played.Refusal)
 	}
 	return err
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/words"
@@ -49,7 +49,7 @@ func (f *flow) stall(ctx context.Context, stall chaos.Fault) error {
 		}
 	}
 	if len(idle) > 0 {
-		return f.decide(record.Empty.Verdict("it paused no goroutine of %s; %s", command.List(idle), stallNeeds))
+		return f.decide(record.Empty.Verdict("it paused no goroutine of %s; %s", phrase.List(idle), stallNeeds))
 	}
 	return nil
 }

@@ -3,7 +3,7 @@ package suite
 import (
 	"slices"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 	"peerlab.example/peerlab/internal/testcoord/workload"
@@ -108,7 +108,7 @@ func readSetting(s *workload.Settings, l words.Line, i int, others ...string) er
 	name := settingAt(l, i)
 	known := slices.Concat(s.Words(), others, []string{"for"})
 	if !slices.Contains(known, name) && !l.Part(i, i+1).HasVariables() {
-		return words.Wrong(l.Col(i), command.Nearest(name, known), "the workload %s has no setting %q", s.Name, name)
+		return words.Wrong(l.Col(i), phrase.Nearest(name, known), "the workload %s has no setting %q", s.Name, name)
 	}
 	if i+1 == len(l.Words) {
 		return words.Wrong(l.Col(i+1), "", "the value of %s is missing", l.Words[i].Raw)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/words"
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
@@ -117,7 +118,7 @@ func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
 		}
 	}
 	shapes, err := p.shapes(s.Name, given)
-	return command.Each(shapes, func(c workload.Commands) workload.Job { return workload.Job{Settings: *s, Commands: c} }), err
+	return phrase.Each(shapes, func(c workload.Commands) workload.Job { return workload.Job{Settings: *s, Commands: c} }), err
 }
 
 // beside returns the earlier steps that may still run when the current step begins.

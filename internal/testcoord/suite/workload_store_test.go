@@ -12,6 +12,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 )
@@ -76,7 +77,7 @@ func runStore(t *testing.T, steps string, q quirk) (*fakeLab, *result, record.St
 	t.Helper()
 	s := newStore()
 	commands := func(peer string) *command.Table {
-		table, err := command.New(command.Each([]string{"get", "put", "cas", "add", "list"}, func(name string) app.Spec {
+		table, err := command.New(phrase.Each([]string{"get", "put", "cas", "add", "list"}, func(name string) app.Spec {
 			return app.Spec{
 				Name: name, Summary: "for tests", Example: name,
 				Params: []app.Param{{Name: "arg", Kind: app.Word, Optional: true, Repeated: true}},

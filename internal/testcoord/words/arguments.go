@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Word parses word i. If there is no such word, the error says what is missing, such as "a number".
@@ -101,7 +101,7 @@ var Operators = []string{"=", "!=", ">=", "<=", ">", "<"}
 // Operator parses the first word as an operator. example appears in the error.
 func (l Line) Operator(example string) (string, error) {
 	if len(l.Words) == 0 || l.Words[0].Quoted || !slices.Contains(Operators, l.First()) {
-		return "", Wrong(l.Col(0), command.Nearest(l.First(), Operators), "an operator is missing here, with a space on each side: %s (or %s)", example, strings.Join(Operators[1:], ", "))
+		return "", Wrong(l.Col(0), phrase.Nearest(l.First(), Operators), "an operator is missing here, with a space on each side: %s (or %s)", example, strings.Join(Operators[1:], ", "))
 	}
 	return l.First(), nil
 }
@@ -119,7 +119,7 @@ func (l Line) OneOf(what string, values []string) error {
 	if l.Words[0].Open {
 		got = l.Words[0].Raw
 	}
-	return Wrong(l.Col(0), command.Nearest(got, values), "%q is not %s: use one of %s", got, what, strings.Join(values, ", "))
+	return Wrong(l.Col(0), phrase.Nearest(got, values), "%q is not %s: use one of %s", got, what, strings.Join(values, ", "))
 }
 
 // Ends returns an error if the line has a word i.

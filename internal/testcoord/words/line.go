@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Line is one line of a file, or a part of it.
@@ -106,7 +107,7 @@ func (l Line) Bind(vars Vars) (Line, error) {
 
 // Text returns the words with one space between them.
 func (l Line) Text() string {
-	return strings.Join(command.Each(l.Words, func(w command.Word) string { return w.Text }), " ")
+	return strings.Join(phrase.Each(l.Words, func(w command.Word) string { return w.Text }), " ")
 }
 
 // Unquoted is like Text, but has ${NAME} in the place of a run-time variable.
@@ -136,14 +137,14 @@ func (l Line) Shown() Value[string] {
 		return Known("")
 	}
 	last := l.Words[len(l.Words)-1]
-	typed := command.Clean(l.Src[l.Words[0].Col-1 : last.Col-1+len(last.Raw)])
+	typed := phrase.Clean(l.Src[l.Words[0].Col-1 : last.Col-1+len(last.Raw)])
 	return Value[string]{V: typed, read: func(vars Vars) (string, error) {
 		return os.Expand(typed, func(name string) string {
 			value, err := vars(name)
 			if err != nil {
 				return "$" + name
 			}
-			return command.Clean(value)
+			return phrase.Clean(value)
 		}), nil
 	}}
 }

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 )
@@ -45,7 +45,7 @@ func (w *commandRegister) understand(o *operation, result string) {
 		case no:
 			return
 		case unclear:
-			o.Outcome, o.Err = record.OutcomeUnknown, fmt.Sprintf("the result %q is neither true nor false", record.Shorten(result))
+			o.Outcome, o.Err = record.OutcomeUnknown, fmt.Sprintf("the result %q is neither true nor false", phrase.Shorten(result))
 			return
 		case silent:
 			o.Outcome = "" // see decideSilentSwaps
@@ -135,7 +135,7 @@ func (w *commandRegister) checkOrder() record.Verdict {
 	if swaps := testedSwaps(w.ops); len(swaps) >= enough && !slices.ContainsFunc(w.ops, swapped) {
 		return nothing([]string{swaps[0].String()}, "no cas succeeded, so it cannot be judged")
 	}
-	return record.Held.Verdict("%s, all linearizable%s", command.Counted(len(byKey), "key"), little(invariant.Overlap(histories...)))
+	return record.Held.Verdict("%s, all linearizable%s", phrase.Counted(len(byKey), "key"), little(invariant.Overlap(histories...)))
 }
 
 // testedSwaps returns each compare-and-set whose peer performed the latest write that it got. The others

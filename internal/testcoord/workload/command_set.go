@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -35,7 +35,7 @@ func (w *commandSet) understand(o *operation, result string) {
 func (w *commandSet) check(ctx context.Context) (found record.Verdict) {
 	var reads []*operation
 	w.settle(ctx, func() (final bool) {
-		reads = command.Each(w.Peers, func(peer string) *operation {
+		reads = phrase.Each(w.Peers, func(peer string) *operation {
 			o := w.read()
 			o.Peer, o.final = peer, true
 			return o
@@ -68,7 +68,7 @@ func (w *commandSet) verdict(reads []*operation) (found record.Verdict, final bo
 			lost[0].absent.Line), true
 	}
 	if len(lost) == 0 {
-		found = record.Held.Verdict("%s, none lost", command.Counted(len(known), "value"))
+		found = record.Held.Verdict("%s, none lost", phrase.Counted(len(known), "value"))
 	} else {
 		found = w.explain(lost, len(known), reads, faults)
 	}
@@ -109,7 +109,7 @@ func (w *commandSet) explain(lost []value, all int, reads []*operation, faults [
 			len(lost), all, faults[i].Text)
 	}
 	reads = slices.DeleteFunc(slices.Clone(reads), func(o *operation) bool { return !o.Passed() })
-	s := w.storyOf(lost[0], command.Each(reads, func(o *operation) string { return o.Peer }))
+	s := w.storyOf(lost[0], phrase.Each(reads, func(o *operation) string { return o.Peer }))
 	help := fmt.Sprintf("%q at %s still lacked it after %s. If the peers need longer, raise the setting recovery",
 		s.absent.Line, strings.Join(s.lack, " "), w.Recovery)
 	ended := func(f fault) bool { return f.Down == s.add.Peer && f.From >= s.add.Start }

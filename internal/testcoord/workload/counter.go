@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -100,7 +101,7 @@ func (w *counter) check() record.Verdict {
 		}
 		details = append(details, line)
 	}
-	switch unread := record.Without(w.Peers, read); {
+	switch unread := phrase.Without(w.Peers, read); {
 	case len(wrong) > 0:
 		return proven(bad(w.advice(most > sum), details, "%d of %d final reads are wrong: the sum of all additions is %d",
 			len(wrong), len(details), sum), wrong[0])

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/record"
 )
@@ -72,7 +72,7 @@ func (h *history) basis() string {
 			n.faulty++
 		}
 	}
-	text := fmt.Sprintf("rests on %s, %d during faults", command.Counted(answered.all, "operation"), answered.faulty)
+	text := fmt.Sprintf("rests on %s, %d during faults", phrase.Counted(answered.all, "operation"), answered.faulty)
 	if others.all > 0 {
 		text += fmt.Sprintf("; %d more did not succeed, %d during faults", others.all, others.faulty)
 	}

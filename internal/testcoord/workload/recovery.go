@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
@@ -137,8 +137,8 @@ func (h *history) judgeRecovery(found record.Verdict, silent []*operation) recor
 	stored, silent := h.acknowledged(), silent[:min(len(silent), most)]
 	shown := append([]*operation{stored[len(stored)-1]}, silent...)
 	help := fmt.Sprintf("the peers had %s without faults. If they need longer, raise the setting recovery", h.Recovery)
-	found = bad(help, command.Each(shown, (*operation).String), "no peer has recovered: after %s, nobody answers",
-		command.Counted(len(stored), "acknowledged request"))
+	found = bad(help, phrase.Each(shown, (*operation).String), "no peer has recovered: after %s, nobody answers",
+		phrase.Counted(len(stored), "acknowledged request"))
 	found.Evidence = evidence(shown...)
 	return found
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
@@ -118,5 +118,5 @@ func (w *register) check() record.Verdict {
 	if given > 0 {
 		return record.Undecided.Verdict("the search for an order was given up for %d of %d keys; use a lower rate", given, w.keys)
 	}
-	return record.Held.Verdict("%s, all linearizable%s", command.Counted(w.keys, "key"), little(invariant.Overlap(histories...)))
+	return record.Held.Verdict("%s, all linearizable%s", phrase.Counted(w.keys, "key"), little(invariant.Overlap(histories...)))
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 	"peerlab.example/peerlab/internal/testcoord/workload/txn"
 )
@@ -102,7 +102,7 @@ func All() []Setting { return new(Settings).all() }
 
 // Words returns the names of the settings that this workload has.
 func (s *Settings) Words() []string {
-	return command.Each(s.own(), func(one Setting) string { return one.Name })
+	return phrase.Each(s.own(), func(one Setting) string { return one.Name })
 }
 
 // onlyFor has the settings that only some workloads for nodes use, with the beginnings of their names.
@@ -250,11 +250,11 @@ func (s *Settings) setRate(text string) error {
 
 func (s *Settings) setModels(text string) error {
 	const usual = "use a model such as read-uncommitted, read-committed, snapshot-isolation or serializable"
-	known := command.Each(txn.Models(), func(m txn.Model) string { return string(m) })
+	known := phrase.Each(txn.Models(), func(m txn.Model) string { return string(m) })
 	s.Models = nil
 	for _, name := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' }) {
 		if !slices.Contains(known, name) {
-			return fmt.Errorf("unknown consistency model %q%s", name, cmp.Or(command.DidYouMean(name, known), ": "+usual))
+			return fmt.Errorf("unknown consistency model %q%s", name, cmp.Or(phrase.DidYouMean(name, known), ": "+usual))
 		}
 		s.Models = append(s.Models, txn.Model(name))
 	}

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/workload/txn"
 )
@@ -77,7 +77,7 @@ func (w *transactions) check() record.Verdict {
 		}
 		kinds = append(kinds, fmt.Sprintf("%s (%d)", f.Kind, f.Count))
 		if len(details) == 0 {
-			help, shown = f.Level.Help(), command.Each(f.Txns, func(i int) *operation { return w.ops[i] })
+			help, shown = f.Level.Help(), phrase.Each(f.Txns, func(i int) *operation { return w.ops[i] })
 			details = strings.Split(strings.TrimSpace(txn.Explain(f, history)), "\n")
 		}
 	}
@@ -86,7 +86,7 @@ func (w *transactions) check() record.Verdict {
 			w.wire.Tell("%s", note)
 		}
 	}
-	models := strings.Join(command.Each(w.Models, func(m txn.Model) string { return string(m) }), " or ")
+	models := strings.Join(phrase.Each(w.Models, func(m txn.Model) string { return string(m) }), " or ")
 	switch {
 	case len(history) == 0:
 		return nothing(nil, "no transaction was sent")

@@ -4,8 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // value is what happened to one value of a set.
@@ -129,12 +128,12 @@ func (v *values) missingIn(reads ...*operation) (missing []value) {
 // difference compares two sorted lists, as in "57 values; new: 1000055 1000056; gone: 1000003".
 func difference(before, after []int) string {
 	const most = 100 // so that a peer whose answers jump back and forth does not fill the record
-	text := command.Counted(len(after), "value")
+	text := phrase.Counted(len(after), "value")
 	if added := without(after, before); len(added) > 0 {
-		text += "; new: " + record.JoinFirst(added, most, " ")
+		text += "; new: " + phrase.JoinFirst(added, most, " ")
 	}
 	if gone := without(before, after); len(gone) > 0 {
-		text += "; gone: " + record.JoinFirst(gone, most, " ")
+		text += "; gone: " + phrase.JoinFirst(gone, most, " ")
 	}
 	return text
 }

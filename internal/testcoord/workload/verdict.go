@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -52,7 +52,7 @@ func proven(v record.Verdict, ops ...*operation) record.Verdict {
 
 // violated returns the verdict for a history that is not linearizable.
 func violated(help, what string, wrong *record.Violation) record.Verdict {
-	v := bad(help, command.Each(wrong.Operations, record.Operation.String), "%s: %s", what, wrong.Message)
+	v := bad(help, phrase.Each(wrong.Operations, record.Operation.String), "%s: %s", what, wrong.Message)
 	v.Evidence = wrong.Evidence()
 	for _, o := range wrong.Operations {
 		if o.Passed() {
@@ -104,7 +104,7 @@ func (h *history) judge(found record.Verdict) record.Verdict {
 			100*share, 100*h.Available)
 	case found.Result == record.Held:
 		if silent := h.silentPeers(); len(silent) > 0 {
-			found.Summary += "; " + record.JoinFirst(silent, 5, ", ")
+			found.Summary += "; " + phrase.JoinFirst(silent, 5, ", ")
 		}
 		found.Summary += h.stoppedStoring() + little(h.fewAnswers())
 	}

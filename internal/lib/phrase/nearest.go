@@ -1,4 +1,4 @@
-package command
+package phrase
 
 import (
 	"fmt"
@@ -38,25 +38,16 @@ func Nearest(s string, candidates []string) string {
 	}
 	best, found := 3, ""
 	for _, c := range candidates {
-		if d := distance(s, strings.ToLower(c)); d < best && 2*d <= max(len(s), len(c)) {
+		if d := Distance(s, strings.ToLower(c)); d < best && 2*d <= max(len(s), len(c)) {
 			best, found = d, c
 		}
 	}
 	return found
 }
 
-// Near returns the one-word command that is a synonym of word or differs by one letter, or "".
-func (t *Table) Near(word string) string {
-	names := slices.DeleteFunc(t.Names(), func(name string) bool { return strings.Contains(name, " ") })
-	if near := Nearest(word, names); near != "" && (near == Synonyms[word] || distance(word, near) == 1) {
-		return near
-	}
-	return ""
-}
-
-// distance returns the optimal string alignment distance (Damerau 1964): the number of insertions,
+// Distance returns the optimal string alignment distance (Damerau 1964): the number of insertions,
 // deletions, substitutions and swaps of neighbours, in bytes.
-func distance(a, b string) int {
+func Distance(a, b string) int {
 	if len(a) > 64 || len(b) > 64 {
 		return 64
 	}

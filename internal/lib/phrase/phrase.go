@@ -1,0 +1,71 @@
+// Package phrase writes words for people: counts, lists, durations, hints for misspelled names, and
+// text that is safe for a terminal or a shell.
+//
+//	phrase.Counted(2, "peer") + ": " + phrase.List(names) // 2 peers: alice and bob
+package phrase
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Counted returns a number and its noun, such as "1 peer" or "2 peers".
+func Counted(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}
+
+// Duration formats a duration with three significant digits. Measurements are rarely more exact.
+func Duration(d time.Duration) string {
+	for unit := time.Duration(1); unit < time.Second; unit *= 10 {
+		if d < 1000*unit {
+			return d.Round(unit).String()
+		}
+	}
+	return d.Round(time.Second).String()
+}
+
+// PerSecond formats a rate with four significant digits, or more if its integer part is longer.
+func PerSecond(rate float64) string {
+	if rate >= 1000 {
+		return strconv.FormatFloat(rate, 'f', 0, 64) + "/s"
+	}
+	return strconv.FormatFloat(rate, 'g', 4, 64) + "/s"
+}
+
+// List joins names for a sentence, such as "a, b and c".
+func List(names []string) string {
+	last := len(names) - 1
+	if last < 1 {
+		return strings.Join(names, "")
+	}
+	return strings.Join(names[:last], ", ") + " and " + names[last]
+}
+
+// JoinFirst joins the first n texts and counts the rest, such as "alice, bob and 3 more".
+func JoinFirst(texts []string, n int, separator string) string {
+	out := strings.Join(texts[:min(len(texts), n)], separator)
+	if more := len(texts) - n; more > 0 {
+		out += fmt.Sprintf(" and %d more", more)
+	}
+	return out
+}
+
+// Each returns the results of f for all items.
+func Each[A, B any](items []A, f func(A) B) []B {
+	out := make([]B, len(items))
+	for i, item := range items {
+		out[i] = f(item)
+	}
+	return out
+}
+
+// Without returns the names that are not in others.
+func Without(names, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(others, name) })
+}
