@@ -77,7 +77,7 @@ func (s *Session) parse(line string) (*statement, error) {
 	return st, s.expand(st, line, p)
 }
 
-// parts is a statement in its parts: [NAME =] COMMAND [> FILE].
+// parts has the parts of a statement: [NAME =] COMMAND [> FILE].
 type parts struct {
 	variable string         // the NAME of an assignment
 	words    []command.Word // the command or the value

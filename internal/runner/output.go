@@ -9,6 +9,7 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/atomicfile"
 	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
 // Output receives the log of a process, and keeps the end of it.
@@ -20,9 +21,9 @@ type Output struct {
 	once   sync.Once
 }
 
-// Output returns the output for a process of a peer. If the job saves logs, it saves that of the peer's
+// OpenOutput returns the output for a process of a peer. If the job saves logs, it saves that of the peer's
 // program. Call Close after the last write.
-func (j *Job) Output(peer string, c crew.Command) (*Output, error) {
+func OpenOutput(j *lab.Job, peer string, c crew.Command) (*Output, error) {
 	if j.Logs == "" || c.Role == crew.Client {
 		return &Output{copy: c.Log}, nil
 	}

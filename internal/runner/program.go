@@ -10,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/internal/system/gobuild"
 	"peerlab.example/peerlab/internal/system/proctree"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -40,7 +41,7 @@ func IsNear(of *suite.Suite, path string) bool {
 }
 
 // Build builds a program of the job's suite into a file. See IsSource.
-func (j *Job) Build(ctx context.Context, path string, t gobuild.Target, file string) error {
+func Build(ctx context.Context, j *lab.Job, path string, t gobuild.Target, file string) error {
 	source, err := gobuild.Find(ctx, path, j.Suite.Near())
 	if err == nil {
 		err = gobuild.Builder{Say: j.Say}.Build(ctx, source, t, file)

@@ -10,17 +10,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
-	"os/exec"
 	"time"
 
-	"github.com/rs/zerolog"
 	"github.com/spf13/pflag"
 
 	"peerlab.example/peerlab/internal/bootstrap/dial"
-	"peerlab.example/peerlab/internal/daemon"
-	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -31,14 +27,14 @@ type Runner interface {
 	// Flags registers the flags that only work with this runner.
 	Flags(f *pflag.FlagSet)
 	// Check returns an error if flags contradict each other. It may change the security settings.
-	Check(s *Setup) error
+	Check(s *lab.Setup) error
 	// Lacks returns an error if this system or the flags take away an ability that About lists.
 	Lacks(a suite.Ability) error
 	// Find returns an error if the machines cannot run a program that a suite names.
 	Find(of *suite.Suite, path string) error
 	// Run runs a suite. If it cannot start anything, it returns an error and does not end the
 	// record.
-	Run(ctx context.Context, j *Job) error
+	Run(ctx context.Context, j *lab.Job) error
 	// Again returns the flags for repeating a run, and whether they repeat it exactly.
 	Again() (flags []string, exact bool)
 	// Close releases the resources that runs share.
@@ -52,7 +48,7 @@ type Plain struct{}
 func (Plain) Flags(*pflag.FlagSet) {}
 
 // Check accepts all flags.
-func (Plain) Check(*Setup) error { return nil }
+func (Plain) Check(*lab.Setup) error { return nil }
 
 // Lacks takes no ability away.
 func (Plain) Lacks(suite.Ability) error { return nil }
@@ -65,58 +61,6 @@ func (Plain) Again() (flags []string, exact bool) { return nil, false }
 
 // Close does nothing.
 func (Plain) Close() {}
-
-// Setup has the settings that all runs of a session share.
-type Setup struct {
-	// Listen is the address for peers. ListenSet is set if the user chose it.
-	Listen    string
-	ListenSet bool
-	// Parallel is the number of concurrent runs.
-	Parallel int
-	// Secrets are the security settings. Security is loaded from them after Check.
-	Secrets  daemon.SecurityConfig
-	Security *daemon.Security
-	// Suites has the options for parsing suites.
-	Suites suite.Options
-	// Verbose keeps the output of passed commands. KeepGoing continues after a failed step.
-	// KeepEvents limits the stored events of each peer.
-	Verbose, KeepGoing bool
-	KeepEvents         int
-	// ShowsEvents is set if a report, a page or a prompt has the events of a run. Otherwise, a run traces
-	// messages only for its suite.
-	ShowsEvents bool
-	// Timeout is the time limit for suites that do not set one. StepTimeout limits each command.
-	Timeout, StepTimeout time.Duration
-	// ByHand is the flag that lets the user inspect the run, such as "--keep", or "" if none is set.
-	ByHand string
-	// Itself returns a command that runs this program with the given arguments.
-	Itself func(args ...string) (*exec.Cmd, error)
-	// Echo receives what programs write to standard error, and Messages what they send to each other
-	// and to clients. Both may be nil.
-	Echo, Messages io.Writer
-	// Say tells the user about slow preparations, such as building the guest of the simulation.
-	Say func(format string, args ...any)
-	Log zerolog.Logger
-}
-
-// Job is one run of one suite.
-type Job struct {
-	*Setup
-	Suite *suite.Suite
-	Seed  uint64
-	// Book collects the record of the run.
-	Book *record.Book
-	// Logs is an existing folder for the output of the peers, or "" if it is not saved.
-	Logs string
-	// Out receives messages for the user, such as the addresses of servers.
-	Out io.Writer
-	// Join receives the coordinator and the address of its bootstrap service before the run begins.
-	// See suite.RunOptions for Keep, Before and Late. All four may be nil.
-	Join   func(c *suite.Coordinator, bootstrap string)
-	Keep   func(context.Context) bool
-	Before func(context.Context, record.Step) error
-	Late   func() (*suite.Suite, error)
-}
 
 // UsageError reports invalid flags, or a runner that cannot run the suite.
 type UsageError struct{ Err error }
@@ -148,7 +92,7 @@ func (r *Remote) Flags(f *pflag.FlagSet) {
 }
 
 // Check returns an error if a flag is invalid.
-func (r *Remote) Check(*Setup) error {
+func (r *Remote) Check(*lab.Setup) error {
 	if r.Timeout <= 0 {
 		return &UsageError{fmt.Errorf("--attach-timeout %s: must be more than 0", r.Timeout)}
 	}

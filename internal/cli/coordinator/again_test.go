@@ -11,13 +11,14 @@ import (
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // The command that repeats a run must have all flags that affect the run.
 func TestAgain(t *testing.T) {
 	t.Parallel()
-	setup := &runner.Setup{KeepGoing: true, KeepEvents: 50, Verbose: true, Timeout: time.Minute, StepTimeout: time.Second, Suites: suite.Options{Runner: "sim", Params: map[string]string{"n": "4 or so"}}}
+	setup := &lab.Setup{KeepGoing: true, KeepEvents: 50, Verbose: true, Timeout: time.Minute, StepTimeout: time.Second, Suites: suite.Options{Runner: "sim", Params: map[string]string{"n": "4 or so"}}}
 	var s simulating
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	s.Flags(flags)

@@ -15,9 +15,9 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -113,7 +113,7 @@ func (r *realRuns) run(of *suite.Suite) func(context.Context, *sim.Spec) (*recor
 			return nil, err
 		}
 		book := record.New(runHead(variant, r.name, spec.Seed))
-		err = exitOf(r.runner.Run(ctx, &runner.Job{Setup: &r.Setup, Suite: variant, Seed: spec.Seed, Book: book, Out: io.Discard}))
+		err = exitOf(r.runner.Run(ctx, &lab.Job{Setup: &r.Setup, Suite: variant, Seed: spec.Seed, Book: book, Out: io.Discard}))
 		switch run := book.Run(); {
 		case !run.Over || ctx.Err() != nil: // peers may also have got the signal
 			return nil, err

@@ -15,8 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/cli/prompt"
 	"peerlab.example/peerlab/internal/lib/phrase"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -120,7 +120,7 @@ func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src [
 		return err
 	}
 	of := suites[0]
-	job := &runner.Job{Setup: &f.Setup, Suite: of, Seed: f.seedOf(of, 1), Out: s.std.Out}
+	job := &lab.Job{Setup: &f.Setup, Suite: of, Seed: f.seedOf(of, 1), Out: s.std.Out}
 	if f.runner.About().Virtual {
 		return s.look(ctx, job)
 	}

@@ -22,7 +22,7 @@ import (
 	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report/terminal"
-	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -77,7 +77,7 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 		title = fmt.Sprintf("%s, round %d", title, round)
 		_, _ = fmt.Fprintf(std.Out, "-- round %d of %s\n", round, phrase.Clean(of.Name))
 	}
-	job := &runner.Job{Setup: &f.Setup, Suite: of, Seed: f.seedOf(of, round), Out: std.Out}
+	job := &lab.Job{Setup: &f.Setup, Suite: of, Seed: f.seedOf(of, round), Out: std.Out}
 	if f.logs != "" {
 		job.Logs = filepath.Join(f.logs, r.folder(of, round))
 	}
@@ -122,7 +122,7 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 }
 
 // run runs a job, and shows it. The run is nil if nothing was started.
-func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *runner.Job, title string) (*record.Run, error) {
+func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, title string) (*record.Run, error) {
 	if job.Logs != "" {
 		if err := os.MkdirAll(job.Logs, 0o700); err != nil {
 			return nil, cmdline.Wrong(fmt.Errorf("--logs: %w", err))
@@ -178,7 +178,7 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *runner.Job, titl
 }
 
 // head describes a run before it begins.
-func (s *session) head(job *runner.Job) record.Run {
+func (s *session) head(job *lab.Job) record.Run {
 	return runHead(job.Suite, s.flags.name, job.Seed)
 }
 
@@ -234,7 +234,7 @@ func (r *runs) summary() {
 }
 
 // sayCopies tells the user which files next to the suite the peers get.
-func sayCopies(job *runner.Job) {
+func sayCopies(job *lab.Job) {
 	for _, c := range job.Suite.Copies {
 		who, top := cmp.Or(c.Peer, "each peer"), c.Entries[0]
 		job.Book.Write(record.Change{Say: fmt.Sprintf("%s gets a copy of %s as %s", who, top.From, top.Name)})

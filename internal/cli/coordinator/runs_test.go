@@ -12,20 +12,21 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // scripted is a runner that calls a function for each run.
 type scripted struct {
 	runner.Plain
-	run func(context.Context, *runner.Job) error
+	run func(context.Context, *lab.Job) error
 }
 
-func (scripted) About() suite.Runner                            { return suite.Runner{Name: "process"} }
-func (s scripted) Run(ctx context.Context, j *runner.Job) error { return s.run(ctx, j) }
+func (scripted) About() suite.Runner                         { return suite.Runner{Name: "process"} }
+func (s scripted) Run(ctx context.Context, j *lab.Job) error { return s.run(ctx, j) }
 
 // runAll runs the suites in a folder with a scripted runner, and returns the output.
-func runAll(t *testing.T, run func(context.Context, *runner.Job) error, change func(*runFlags), suites ...string) (string, error) {
+func runAll(t *testing.T, run func(context.Context, *lab.Job) error, change func(*runFlags), suites ...string) (string, error) {
 	t.Helper()
 	dir := t.TempDir()
 	for _, name := range suites {
@@ -47,7 +48,7 @@ func runAll(t *testing.T, run func(context.Context, *runner.Job) error, change f
 func TestFailedRun(t *testing.T) {
 	t.Parallel()
 	junit := filepath.Join(t.TempDir(), "junit.xml")
-	out, err := runAll(t, func(_ context.Context, j *runner.Job) error {
+	out, err := runAll(t, func(_ context.Context, j *lab.Job) error {
 		if j.Suite.Name == "bad" {
 			j.Book.Write(record.Change{Step: &record.Step{Line: 2, Text: "lab sleep 1s", Status: record.Passed}})
 			j.Book.Write(record.Change{Problem: &record.Problem{Text: "the simulation broke: panic: no", Details: []string{"goroutine 1"}}})
@@ -80,7 +81,7 @@ func TestRunnerExitCodes(t *testing.T) {
 		{&runner.UsageError{Err: no}, cmdline.Usage}, {fmt.Errorf("%w the cluster: %w", runner.ErrUnreachable, no), cmdline.Unreachable}, {no, 0},
 	} {
 		runs, junit := 0, filepath.Join(t.TempDir(), "junit.xml")
-		_, err := runAll(t, func(context.Context, *runner.Job) error { runs++; return tt.err }, func(f *runFlags) {
+		_, err := runAll(t, func(context.Context, *lab.Job) error { runs++; return tt.err }, func(f *runFlags) {
 			f.repeat, f.reports.junit = 3, junit
 		}, "one", "two")
 		e := cmdline.Exit{}
@@ -98,7 +99,7 @@ func TestRunnerExitCodes(t *testing.T) {
 func TestInterruptedRuns(t *testing.T) {
 	t.Parallel()
 	goodStarted := make(chan struct{})
-	out, _ := runAll(t, func(ctx context.Context, j *runner.Job) error {
+	out, _ := runAll(t, func(ctx context.Context, j *lab.Job) error {
 		if j.Suite.Name == "good" {
 			close(goodStarted)
 			<-ctx.Done()

@@ -11,7 +11,7 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -82,7 +82,7 @@ func (r *runs) addWrong(w wrongSuite, of *suite.Suite) error {
 }
 
 // broken returns the record of a job that ended with an error. run is nil if nothing was started.
-func (r *runs) broken(run *record.Run, err error, job *runner.Job, title string) *record.Run {
+func (r *runs) broken(run *record.Run, err error, job *lab.Job, title string) *record.Run {
 	switch {
 	case run == nil:
 		run = failedBy(record.New(r.head(job)).Run(), cannotStart, err)

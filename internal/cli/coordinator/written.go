@@ -35,7 +35,7 @@ type Run struct {
 	// Rounds is the number of runs. The first that fails is the last.
 	Rounds int
 	Store  Store
-	// Echo and Messages are those of runner.Setup.
+	// Echo and Messages are those of lab.Setup.
 	Echo, Messages io.Writer
 
 	flags runFlags

@@ -14,8 +14,8 @@ import (
 	"peerlab.example/peerlab/internal/console"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -68,7 +68,7 @@ func opened(t *testing.T, peers string) (*Prompt, *recorded, *strings.Builder) {
 		t.Fatal(err)
 	}
 	out, place := &strings.Builder{}, &recorded{run: election()}
-	p := New(Config{Out: out, Err: out}, &runner.Job{Suite: s})
+	p := New(Config{Out: out, Err: out}, &lab.Job{Suite: s})
 	p.place, p.open = place, true
 	p.faults.Store(&[]string{})
 	return p, place, out

@@ -9,7 +9,7 @@ import (
 	"testing/iotest"
 
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -20,7 +20,7 @@ func TestNoInputIsDroppedSilently(t *testing.T) {
 	var out strings.Builder
 	cfg := Config{Out: &out}
 	cfg.Lines, cfg.ReadError = ReadLines(io.MultiReader(strings.NewReader(text), iotest.ErrReader(broken)))
-	p, n := New(cfg, &runner.Job{Suite: &suite.Suite{}}), &notebook{}
+	p, n := New(cfg, &lab.Job{Suite: &suite.Suite{}}), &notebook{}
 	p.place = n
 	if _, err := p.take(t.Context()); !errors.Is(err, broken) || !p.Failed() || !slices.Equal(n.lines, []string{"one", "two"}) {
 		t.Errorf("got %v, failed %t, %d lines", err, p.Failed(), len(n.lines))
@@ -33,7 +33,7 @@ func TestNoInputIsDroppedSilently(t *testing.T) {
 func TestFailuresInTheBackgroundAreObjectsOfTheirOwn(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
-	p := New(Config{Out: &out, JSON: true}, &runner.Job{Suite: &suite.Suite{}})
+	p := New(Config{Out: &out, JSON: true}, &lab.Job{Suite: &suite.Suite{}})
 	p.answer = &answer{Line: "lab sleep 3s"}
 	p.Follow(record.Change{Step: &record.Step{Text: "bob fail &", Status: record.Failed}})
 	p.Follow(record.Change{Problem: &record.Problem{Text: "bob died"}})

@@ -17,8 +17,8 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -63,7 +63,7 @@ type Config struct {
 // Prompt runs the lines of a person or a program, and shows the results and the news.
 type Prompt struct {
 	cfg   Config
-	job   *runner.Job
+	job   *lab.Job
 	suite *suite.Suite // the names and commands that lines can use
 	place place
 	peers *suite.Coordinator // nil before Join
@@ -106,7 +106,7 @@ type word struct {
 }
 
 // New returns a prompt for the peers of a job. It starts nothing.
-func New(cfg Config, job *runner.Job) *Prompt {
+func New(cfg Config, job *lab.Job) *Prompt {
 	p := &Prompt{cfg: cfg, job: job, suite: job.Suite, name: "lab", words: commonWords(), echo: cfg.Echo}
 	if cfg.Editor {
 		p.out = console.NewOutput(cfg.Out, cfg.Err)

@@ -11,7 +11,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -47,7 +47,7 @@ func TestStep(t *testing.T) {
 			}
 			var out strings.Builder
 			n := &notebook{}
-			p := New(Config{Out: &out, Lines: lines, Stepping: true}, &runner.Job{Suite: &suite.Suite{}})
+			p := New(Config{Out: &out, Lines: lines, Stepping: true}, &lab.Job{Suite: &suite.Suite{}})
 			defer p.Close()
 			p.place = n
 			got, err := p.Step(t.Context(), record.Step{Line: 3, Text: "alice init"})

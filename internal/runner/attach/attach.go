@@ -60,7 +60,7 @@ func (r *Runner) Flags(f *pflag.FlagSet) {
 func (*Runner) Find(*suite.Suite, string) error { return nil }
 
 // Check returns an error if the flags contradict each other.
-func (r *Runner) Check(s *runner.Setup) error {
+func (r *Runner) Check(s *lab.Setup) error {
 	if s.Parallel > 1 {
 		return &runner.UsageError{Err: errors.New("--parallel does not work with --runner attach, because peers attach to one run at a time; use --repeat")}
 	}
@@ -78,7 +78,7 @@ func (r *Runner) Check(s *runner.Setup) error {
 }
 
 // Run runs a suite.
-func (r *Runner) Run(ctx context.Context, j *runner.Job) error {
+func (r *Runner) Run(ctx context.Context, j *lab.Job) error {
 	l := lab.Lab{
 		Runner: "attach", Group: r.bound.Group, Service: r.Bootstrap, Reach: r.Reach,
 		Coordinator: lab.Place{Listen: r.bound.Bound},
@@ -98,7 +98,7 @@ func invite(args []string) string {
 
 // machines are those of people. The coordinator can do nothing with them.
 type machines struct {
-	job    *runner.Job
+	job    *lab.Job
 	runner *Runner
 }
 

@@ -6,13 +6,12 @@ import (
 	"slices"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
 // supervisors are those that people start. It implements supervised.Places.
 type supervisors struct {
-	job    *runner.Job
+	job    *lab.Job
 	runner *Runner
 }
 

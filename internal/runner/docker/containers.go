@@ -14,7 +14,6 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/runner/supervised"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
@@ -38,7 +37,7 @@ var unanswered = regexp.MustCompile(`^$|error: coordinator \S+: `)
 type containers struct {
 	engine     *engine
 	claim      claim
-	job        *runner.Job
+	job        *lab.Job
 	imageOf    func(peer string) string
 	supervisor string
 	// advice says what to do if containers cannot reach the coordinator.

@@ -55,7 +55,7 @@ func (r *Runner) Flags(f *pflag.FlagSet) {
 
 // Check returns an error if the flags contradict each other. Without --insecure, it also creates
 // certificates, and a token if the user has not set one.
-func (r *Runner) Check(s *runner.Setup) error {
+func (r *Runner) Check(s *lab.Setup) error {
 	_, port, _ := net.SplitHostPort(r.Advertise) // it may have none
 	switch {
 	case r.Bootstrap != "" && !s.Secrets.Insecure:
@@ -71,7 +71,7 @@ func (r *Runner) Check(s *runner.Setup) error {
 }
 
 // prepare does what all runs share, unless an earlier run has done it.
-func (r *Runner) prepare(ctx context.Context, s *runner.Setup) (err error) {
+func (r *Runner) prepare(ctx context.Context, s *lab.Setup) (err error) {
 	r.preparing.Lock()
 	defer r.preparing.Unlock()
 	if r.engine != nil {
@@ -95,7 +95,7 @@ func (r *Runner) prepare(ctx context.Context, s *runner.Setup) (err error) {
 }
 
 // Run runs a suite.
-func (r *Runner) Run(ctx context.Context, j *runner.Job) error {
+func (r *Runner) Run(ctx context.Context, j *lab.Job) error {
 	if r.Image == "" && len(supervised.WithoutImage(j.Suite)) > 0 {
 		return usage(`--runner docker needs --image or a line "image" in the suite: a Linux image with its programs, ` +
 			"such as redis:7, or any image for Go programs")
@@ -116,7 +116,7 @@ func (r *Runner) Run(ctx context.Context, j *runner.Job) error {
 }
 
 // run runs a suite on a network of its own.
-func (r *Runner) run(ctx context.Context, j *runner.Job, images map[string]lab.Image) (err error) {
+func (r *Runner) run(ctx context.Context, j *lab.Job, images map[string]lab.Image) (err error) {
 	c := newClaim(r.claims, r.engine.now())
 	defer func() { err = errors.Join(err, r.engine.remove(context.WithoutCancel(ctx), c)) }()
 	gateway, err := r.engine.createNetwork(ctx, c)
@@ -146,7 +146,7 @@ func (r *Runner) run(ctx context.Context, j *runner.Job, images map[string]lab.I
 
 // certified returns a copy of a job whose certificate is valid for some hosts. They are only known
 // when the network of the run exists.
-func certified(j *runner.Job, hosts ...string) (_ *runner.Job, err error) {
+func certified(j *lab.Job, hosts ...string) (_ *lab.Job, err error) {
 	job, setup := *j, *j.Setup
 	job.Setup, setup.Secrets.Hosts = &setup, hosts
 	setup.Security, err = daemon.LoadSecurity(setup.Secrets)

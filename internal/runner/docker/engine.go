@@ -18,7 +18,7 @@ import (
 // answerWithin limits all commands except "pull".
 const answerWithin = 2 * time.Minute
 
-// sayFunc is runner.Setup.Say.
+// sayFunc is lab.Setup.Say.
 type sayFunc = func(format string, args ...any)
 
 // engine is the container engine that the docker command finds.

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
 func wantUsage(t *testing.T, err error, text string) {
@@ -94,7 +95,7 @@ func TestRoute(t *testing.T) {
 		{"0.0.0.0:7700", "", "", "0.0.0.0:7700", ""},
 		{"192.0.2.1:0", "", "", "192.0.2.1:0", "192.0.2.1"},
 	} {
-		s := &runner.Setup{Listen: "127.0.0.1:0"}
+		s := &lab.Setup{Listen: "127.0.0.1:0"}
 		if tt.flag != "" {
 			s.Listen, s.ListenSet = tt.flag, true
 		}
@@ -102,6 +103,6 @@ func TestRoute(t *testing.T) {
 			t.Errorf("%+v: got %q, %q and error %v", tt, listen, host, err)
 		}
 	}
-	_, _, err := route(&runner.Setup{Listen: "127.0.0.1:0", ListenSet: true}, "", gateway)
+	_, _, err := route(&lab.Setup{Listen: "127.0.0.1:0", ListenSet: true}, "", gateway)
 	wantUsage(t, err, "cannot reach a loopback address")
 }

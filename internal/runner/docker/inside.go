@@ -8,7 +8,7 @@ import (
 	"regexp"
 
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
 // This file is for a coordinator in a container that has the socket of its engine, as in CI.
@@ -28,7 +28,7 @@ func (e *engine) ownContainer(ctx context.Context) string {
 }
 
 // choosesNoAddress reports whether the flags leave it to the runner how containers reach the coordinator.
-func choosesNoAddress(s *runner.Setup, advertise string) bool {
+func choosesNoAddress(s *lab.Setup, advertise string) bool {
 	host := network.HostOf(s.Listen)
 	return advertise == "" && (!s.ListenSet || host == "" || net.ParseIP(host).IsUnspecified())
 }

@@ -8,7 +8,7 @@ import (
 
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
 // desktopHost is the name under which engines in a virtual machine offer the loopback address of the
@@ -49,7 +49,7 @@ func addressOf(bridge string) string {
 
 // route returns the address at which the coordinator listens, and the value for --advertise. gateway is
 // the result of createNetwork.
-func route(s *runner.Setup, advertise, gateway string) (listen, host string, err error) {
+func route(s *lab.Setup, advertise, gateway string) (listen, host string, err error) {
 	listen = s.Listen
 	if !s.ListenSet && gateway != "" {
 		listen = net.JoinHostPort(gateway, "0")

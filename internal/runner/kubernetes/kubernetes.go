@@ -56,10 +56,10 @@ func (r *Runner) Flags(f *pflag.FlagSet) {
 
 // Check returns an error if the flags contradict each other. Without --insecure, it also creates
 // certificates for the run, and a token if the user has not set one.
-func (r *Runner) Check(s *runner.Setup) error { return r.check(s, "--runner kubernetes") }
+func (r *Runner) Check(s *lab.Setup) error { return r.check(s, "--runner kubernetes") }
 
 // check is Check for the flag that asks for pods.
-func (r *Runner) check(s *runner.Setup, flag string) error {
+func (r *Runner) check(s *lab.Setup, flag string) error {
 	usage := func(text string) error { return &runner.UsageError{Err: errors.New(text)} }
 	switch {
 	case r.Image == "" && r.manifestFile == "":
@@ -107,7 +107,7 @@ func fixedPort(addr string) bool {
 }
 
 // Run runs a suite.
-func (r *Runner) Run(ctx context.Context, j *runner.Job) error {
+func (r *Runner) Run(ctx context.Context, j *lab.Job) error {
 	bootstrap := lab.Place{Listen: r.bootstrapListen, Flag: "--bootstrap-listen"}
 	if r.bootstrapListen == "" {
 		bootstrap = lab.Place{Listen: net.JoinHostPort(network.HostOf(j.Listen), "0")}

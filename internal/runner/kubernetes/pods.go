@@ -32,7 +32,7 @@ const (
 // pods makes the pods of one run. It implements supervised.Places.
 type pods struct {
 	runner *Runner
-	run    *runner.Job
+	run    *lab.Job
 	job    *job // nil before Open
 
 	stop      context.CancelFunc // stops following the job

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/runner/supervised"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
 // Search is a search whose shards run in pods.
@@ -30,10 +30,10 @@ type Search struct {
 const searchWithin = 7 * 24 * time.Hour
 
 // CheckSearch is like Check, for RunSearch.
-func (r *Runner) CheckSearch(s *runner.Setup) error { return r.check(s, "--pods") }
+func (r *Runner) CheckSearch(s *lab.Setup) error { return r.check(s, "--pods") }
 
 // RunSearch runs the shards as an Indexed Job, and then deletes it. The cluster replaces pods that are lost.
-func (r *Runner) RunSearch(ctx context.Context, setup *runner.Setup, s Search) (err error) {
+func (r *Runner) RunSearch(ctx context.Context, setup *lab.Setup, s Search) (err error) {
 	v := &values{
 		Name: newName(s.Title), Suite: s.Title, Image: r.Image, Search: true, DeadlineSeconds: int((s.For + searchWithin).Seconds()),
 	}

@@ -31,7 +31,7 @@ func (Runner) About() suite.Runner {
 
 // Check returns an error if the flags contradict each other. It allows servers without encryption,
 // because only root, the user and the peers of the run can reach the namespaces.
-func (Runner) Check(s *runner.Setup) error {
+func (Runner) Check(s *lab.Setup) error {
 	if s.ListenSet {
 		return &runner.UsageError{Err: errors.New("--listen does not work with --runner netns, which chooses the address")}
 	}
@@ -60,7 +60,7 @@ func (r Runner) Lacks(a suite.Ability) error {
 }
 
 // Run runs a suite.
-func (Runner) Run(ctx context.Context, j *runner.Job) (err error) {
+func (Runner) Run(ctx context.Context, j *lab.Job) (err error) {
 	spaces, err := netns.New(j.Suite.Peers, j.Log)
 	if err != nil {
 		return &runner.UsageError{Err: err}

@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/system/disk"
 	"peerlab.example/peerlab/internal/system/proctree"
 	"peerlab.example/peerlab/internal/testcoord/crew"
@@ -33,7 +32,7 @@ type Network interface {
 
 // Machines are the machines of one run.
 type Machines struct {
-	job     *runner.Job
+	job     *lab.Job
 	network Network
 
 	closing   chan struct{} // closed by Close
@@ -49,7 +48,7 @@ type Machines struct {
 }
 
 // NewMachines returns the machines of a run.
-func NewMachines(j *runner.Job, n Network) *Machines {
+func NewMachines(j *lab.Job, n Network) *Machines {
 	return &Machines{
 		job: j, network: n, closing: make(chan struct{}),
 		built: map[string]string{}, spare: map[string]*proctree.Spare{},

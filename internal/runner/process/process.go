@@ -21,7 +21,7 @@ var (
 
 // start starts a process, which ends with the run at the latest.
 func (m *machine) start(cmd *exec.Cmd, c crew.Command) (*process, error) {
-	out, err := m.job.Output(m.name, c)
+	out, err := runner.OpenOutput(m.job, m.name, c)
 	if err != nil {
 		return nil, err
 	}

@@ -20,8 +20,8 @@ import (
 
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/system/disk"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -56,8 +56,8 @@ func (l *bench) run(ctx context.Context, src string, follow func(record.Change))
 	}
 	l.logs = l.t.TempDir()
 	book := record.New(record.Run{Peers: s.Peers}, follow)
-	err = Runner{}.Run(ctx, &runner.Job{
-		Setup: &runner.Setup{Listen: "127.0.0.1:0", Security: security, Itself: l.itself, Log: zerolog.Nop()},
+	err = Runner{}.Run(ctx, &lab.Job{
+		Setup: &lab.Setup{Listen: "127.0.0.1:0", Security: security, Itself: l.itself, Log: zerolog.Nop()},
 		Suite: s, Book: book, Logs: l.logs, Out: io.Discard,
 	})
 	for _, cmd := range l.cmds {

@@ -30,7 +30,7 @@ func (all *Machines) build(ctx context.Context, programs []string) error {
 			name += ".exe"
 		}
 		file := all.folder.of(fmt.Sprint(",built", len(all.built)), name) // no peer has this name
-		if err := all.job.Build(ctx, path, gobuild.Target{}, file); err != nil {
+		if err := runner.Build(ctx, all.job, path, gobuild.Target{}, file); err != nil {
 			return err
 		}
 		all.built[path] = file

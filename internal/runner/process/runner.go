@@ -43,7 +43,7 @@ func (Runner) Lacks(a suite.Ability) error {
 }
 
 // Run runs a suite.
-func (Runner) Run(ctx context.Context, j *runner.Job) error {
+func (Runner) Run(ctx context.Context, j *lab.Job) error {
 	network, err := newLoopback(j.Suite.Peers)
 	if err != nil {
 		return fmt.Errorf("find ports for the peers: %w", err)

@@ -5,8 +5,8 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
 // Kit has all that a computer without Go needs for the exact runs of a spec.
@@ -18,7 +18,7 @@ type Kit struct {
 }
 
 // Kit builds the kit for a spec. Its files stay until Close. Fast runs have no kit.
-func (s *Simulator) Kit(ctx context.Context, setup *runner.Setup, spec sim.Spec) (*Kit, error) {
+func (s *Simulator) Kit(ctx context.Context, setup *lab.Setup, spec sim.Spec) (*Kit, error) {
 	if err := s.Prepare(ctx, setup, &spec); err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (k *Kit) Send(send func(file string) (string, error)) (_ *Kit, err error) {
 	return there, nil
 }
 
-// Open completes a spec, and returns the pool that runs it. For itself, see runner.Setup.
+// Open completes a spec, and returns the pool that runs it. For itself, see lab.Setup.
 func (k *Kit) Open(spec *sim.Spec, itself func(args ...string) (*exec.Cmd, error)) *sim.Pool {
 	spec.Programs, spec.Files = k.Programs, k.Files
 	compiled := filepath.Join(filepath.Dir(k.Guest), "compiled")

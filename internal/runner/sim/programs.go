@@ -16,6 +16,7 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/guest"
 	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -79,7 +80,7 @@ func isInside(folder, other string) bool {
 }
 
 // Prepare builds the guest and the programs that the suite of a spec names, and reads its files.
-func (s *Simulator) Prepare(ctx context.Context, setup *runner.Setup, spec *sim.Spec) (err error) {
+func (s *Simulator) Prepare(ctx context.Context, setup *lab.Setup, spec *sim.Spec) (err error) {
 	if err := s.Open(ctx, setup); err != nil {
 		return err
 	}
@@ -99,7 +100,7 @@ func (s *Simulator) Prepare(ctx context.Context, setup *runner.Setup, spec *sim.
 
 // Sum returns a checksum of the guest, and of the programs and files of a spec. Runs of the spec are the same on
 // all computers with this sum. For fast runs, this program stands for the guest.
-func (s *Simulator) Sum(ctx context.Context, setup *runner.Setup, spec sim.Spec) (string, error) {
+func (s *Simulator) Sum(ctx context.Context, setup *lab.Setup, spec sim.Spec) (string, error) {
 	if err := s.Prepare(ctx, setup, &spec); err != nil {
 		return "", err
 	}
@@ -145,7 +146,7 @@ func appendFiles(files []sim.File, f sim.Named) ([]sim.File, error) {
 }
 
 // program returns the file with a program of a suite, built for machines.
-func (s *Simulator) program(ctx context.Context, setup *runner.Setup, f sim.Named) (string, error) {
+func (s *Simulator) program(ctx context.Context, setup *lab.Setup, f sim.Named) (string, error) {
 	s.opening.Lock()
 	defer s.opening.Unlock()
 	if s.programs[f.From] != "" {
@@ -164,7 +165,7 @@ func (s *Simulator) program(ctx context.Context, setup *runner.Setup, f sim.Name
 	return g.File, nil
 }
 
-func newBuilder(setup *runner.Setup) (gobuild.Builder, error) {
+func newBuilder(setup *lab.Setup) (gobuild.Builder, error) {
 	cache, err := gobuild.CacheFolder()
 	return gobuild.Builder{Cache: cache, Say: setup.Say}, err
 }

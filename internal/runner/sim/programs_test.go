@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -67,7 +67,7 @@ func TestSumOfFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		spec := sim.Spec{Named: []sim.Named{{Path: "/data/run", From: file, Peer: peer}}}
-		sum, err := s.Sum(t.Context(), &runner.Setup{Say: t.Logf}, spec)
+		sum, err := s.Sum(t.Context(), &lab.Setup{Say: t.Logf}, spec)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,13 +12,13 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // Replay runs a spec, so that people can open the run at any moment. It must be the only run.
-func (s *Simulator) Replay(ctx context.Context, setup *runner.Setup, spec *sim.Spec, book *record.Book) (*sim.Replay, error) {
+func (s *Simulator) Replay(ctx context.Context, setup *lab.Setup, spec *sim.Spec, book *record.Book) (*sim.Replay, error) {
 	if err := s.Prepare(ctx, setup, spec); err != nil {
 		return nil, err
 	}

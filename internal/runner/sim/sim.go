@@ -22,6 +22,7 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/guest"
 	"peerlab.example/peerlab/internal/sim/wasm"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -38,7 +39,7 @@ func (r *Runner) Flags(f *pflag.FlagSet) {
 }
 
 // Check returns an error if the flags contradict each other.
-func (r *Runner) Check(s *runner.Setup) error {
+func (r *Runner) Check(s *lab.Setup) error {
 	wrong := ""
 	switch {
 	case s.ListenSet:
@@ -56,7 +57,7 @@ func (r *Runner) Check(s *runner.Setup) error {
 
 // Run runs a suite. If the simulation breaks or is not reproducible, Run records a problem instead
 // of returning an error, so that there is a report and later suites still run.
-func (r *Runner) Run(ctx context.Context, j *runner.Job) error {
+func (r *Runner) Run(ctx context.Context, j *lab.Job) error {
 	spec := r.Spec(j.Setup, j.Suite)
 	spec.Seed = j.Seed
 	logs, err := r.Simulate(ctx, j.Setup, spec, j.Book)
@@ -92,7 +93,7 @@ func endRecord(book *record.Book, err error, interrupted bool) {
 const stackLines = 1000
 
 // compare runs a spec again, and records a problem if the result differs.
-func (r *Runner) compare(ctx context.Context, j *runner.Job, spec *sim.Spec, logs map[string]string) error {
+func (r *Runner) compare(ctx context.Context, j *lab.Job, spec *sim.Spec, logs map[string]string) error {
 	run := j.Book.Run()
 	again := record.New(record.Run{Suite: run.Suite, Title: run.Title, File: run.File, Seed: run.Seed, Runner: run.Runner, Version: run.Version, Tags: run.Tags, Gossip: run.Gossip, Peers: run.Peers})
 	again.Verbose = j.Book.Verbose
@@ -178,7 +179,7 @@ func (s *Simulator) Again() (flags []string, exact bool) {
 }
 
 // Spec returns the spec of a suite, without a seed.
-func (s *Simulator) Spec(setup *runner.Setup, of *suite.Suite) *sim.Spec {
+func (s *Simulator) Spec(setup *lab.Setup, of *suite.Suite) *sim.Spec {
 	spec := &sim.Spec{
 		Added: of.Added, Routers: of.Routers, Sources: of.Sources, Params: setup.Suites.Params,
 		Runners: setup.Suites.Runners, Latency: s.Latency, Gossip: of.Profile(),
@@ -190,7 +191,7 @@ func (s *Simulator) Spec(setup *runner.Setup, of *suite.Suite) *sim.Spec {
 }
 
 // Simulate runs a spec, and returns the logs of its peers. See sim.Pool.
-func (s *Simulator) Simulate(ctx context.Context, setup *runner.Setup, spec *sim.Spec, book *record.Book) (logs map[string]string, err error) {
+func (s *Simulator) Simulate(ctx context.Context, setup *lab.Setup, spec *sim.Spec, book *record.Book) (logs map[string]string, err error) {
 	if err := s.Prepare(ctx, setup, spec); err != nil {
 		return nil, err
 	}
@@ -202,7 +203,7 @@ const fastLimits = "with --fast, peers share package variables and time.Now, " +
 	"killed peers still run their Stop and keep unsynced data, and faults miss sockets that libraries open"
 
 // Open finds or builds the guest, unless fast runs are used. Simulate calls Open if necessary.
-func (s *Simulator) Open(ctx context.Context, setup *runner.Setup) error {
+func (s *Simulator) Open(ctx context.Context, setup *lab.Setup) error {
 	s.opening.Lock()
 	defer s.opening.Unlock()
 	if s.pool != nil {
@@ -240,7 +241,7 @@ func (s *Simulator) Open(ctx context.Context, setup *runner.Setup) error {
 }
 
 // hold keeps a guest in the cache until Close. It warns of the first guest from an unknown version of Go.
-func (s *Simulator) hold(setup *runner.Setup, g *guest.Guest) {
+func (s *Simulator) hold(setup *lab.Setup, g *guest.Guest) {
 	s.held = append(s.held, g)
 	if warning := wasm.Warning(g.File); warning != "" && !s.warned {
 		setup.Say("%s", warning)

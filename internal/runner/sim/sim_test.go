@@ -9,16 +9,16 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim/goabi"
 	"peerlab.example/peerlab/internal/sim/guest"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
 func TestWarnsOnceOfUnknownGo(t *testing.T) {
 	t.Parallel()
 	var s Simulator
 	var said []string
-	setup := &runner.Setup{Say: func(format string, args ...any) { said = append(said, fmt.Sprintf(format, args...)) }}
+	setup := &lab.Setup{Say: func(format string, args ...any) { said = append(said, fmt.Sprintf(format, args...)) }}
 	for _, release := range []string{goabi.Releases[0], "go1.99.0", "go1.99.0"} {
 		section := fmt.Sprintf("\x09producers\x01\x08language\x01\x02Go%c%s", len(release), release)
 		module := fmt.Appendf(nil, "\x00asm\x01\x00\x00\x00\x00%c%s", len(section), section)

@@ -47,7 +47,7 @@ func (*Containers) Find(of *suite.Suite, path string) error {
 
 // Protect gives a run its own CA, and a token unless the user has set one. With --insecure, it does
 // nothing. hosts are the names and addresses at which peers reach the coordinator's machine.
-func Protect(s *runner.Setup, hosts ...string) (err error) {
+func Protect(s *lab.Setup, hosts ...string) (err error) {
 	secrets := &s.Secrets
 	switch {
 	case secrets.CertFile != "" || secrets.CAFile != "" || secrets.CAKeyFile != "":
@@ -70,13 +70,13 @@ const attachWithin = time.Minute
 
 // Launch returns the secrets of a run, as files for a folder in each container, and the flags of
 // "peerlab peer" that make it the supervisor there. Each also needs its name, addresses and --data.
-func Launch(j *runner.Job, p lab.Plan, folder string) (files map[string][]byte, args []string) {
+func Launch(j *lab.Job, p lab.Plan, folder string) (files map[string][]byte, args []string) {
 	files, secrets := secretFiles(j.Setup, folder)
 	return files, append(p.SharedArgs(secrets, attachWithin), "--supervise")
 }
 
 // secretFiles returns the secrets of a run as files, and their paths in a folder.
-func secretFiles(s *runner.Setup, folder string) (files map[string][]byte, paths daemon.SecurityConfig) {
+func secretFiles(s *lab.Setup, folder string) (files map[string][]byte, paths daemon.SecurityConfig) {
 	files = map[string][]byte{}
 	add := func(file string, content []byte) string {
 		if len(content) == 0 {

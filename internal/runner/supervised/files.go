@@ -183,7 +183,7 @@ func (m *machine) build(ctx context.Context, source string) ([]byte, error) {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	out := filepath.Join(dir, "program")
-	if err := m.all.job.Build(ctx, source, gobuild.Target{OS: m.hello.GetOs(), Arch: m.hello.GetArch()}, out); err != nil {
+	if err := runner.Build(ctx, m.all.job, source, gobuild.Target{OS: m.hello.GetOs(), Arch: m.hello.GetArch()}, out); err != nil {
 		return nil, err
 	}
 	return os.ReadFile(out)

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -16,7 +16,7 @@ func WithoutImage(of *suite.Suite) []string {
 }
 
 // NoteUnusedFlag tells the user if a flag names an image that no peer runs.
-func NoteUnusedFlag(j *runner.Job, flag, image string) {
+func NoteUnusedFlag(j *lab.Job, flag, image string) {
 	runs := func(peer string) bool { return j.Suite.Program.Of(peer).Image == image }
 	if image != "" && len(WithoutImage(j.Suite)) == 0 && !slices.ContainsFunc(j.Suite.Peers, runs) {
 		j.Book.Write(record.Change{Note: fmt.Sprintf("%s %s has no effect, because the suite names the image of each peer", flag, image)})
@@ -36,7 +36,7 @@ func ImageHint(flag, settings, image string) string {
 }
 
 // HasFailed reports whether peers of a job have run, and the run has failed without an interruption.
-func HasFailed(ctx context.Context, j *runner.Job) bool {
+func HasFailed(ctx context.Context, j *lab.Job) bool {
 	run := j.Book.Run()
 	return ctx.Err() == nil && len(run.Lives) > 0 && !run.OK()
 }

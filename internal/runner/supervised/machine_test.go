@@ -25,7 +25,6 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/peer/agent"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/system/supervisor"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
@@ -56,7 +55,7 @@ func newLab(t *testing.T, header string) *machines {
 	if err != nil {
 		t.Fatal(err)
 	}
-	job := &runner.Job{Setup: &runner.Setup{}, Suite: s, Logs: t.TempDir(), Book: record.New(record.Run{})}
+	job := &lab.Job{Setup: &lab.Setup{}, Suite: s, Logs: t.TempDir(), Book: record.New(record.Run{})}
 	all := newMachines(job, nowhere{}, time.Minute)
 	t.Cleanup(func() { _ = all.Close(context.Background(), false) })
 	return all

@@ -33,7 +33,7 @@ var (
 
 // Exec starts a process, which ends with the run at the latest.
 func (m *machine) Exec(ctx context.Context, c crew.Command) (_ crew.Process, err error) {
-	log, err := m.all.job.Output(m.name, c)
+	log, err := runner.OpenOutput(m.all.job, m.name, c)
 	if err != nil {
 		return nil, err
 	}

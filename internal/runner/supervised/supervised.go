@@ -17,7 +17,6 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -36,7 +35,7 @@ type Places interface {
 }
 
 // Run runs a suite. l has the addresses of the run. within limits the wait for the supervisors.
-func Run(ctx context.Context, j *runner.Job, l lab.Lab, places Places, within time.Duration) error {
+func Run(ctx context.Context, j *lab.Job, l lab.Lab, places Places, within time.Duration) error {
 	all := newMachines(j, places, within)
 	defer all.end()
 	all.images = l.Images
@@ -51,7 +50,7 @@ func Run(ctx context.Context, j *runner.Job, l lab.Lab, places Places, within ti
 // machines implements lab.Machines, crew.Faults and SupervisorService.
 type machines struct {
 	supervisorv1.UnimplementedSupervisorServiceServer
-	job    *runner.Job
+	job    *lab.Job
 	places Places
 	within time.Duration
 	images map[string]lab.Image
@@ -70,7 +69,7 @@ type machines struct {
 	bootstrap string // set by Open
 }
 
-func newMachines(j *runner.Job, places Places, within time.Duration) *machines {
+func newMachines(j *lab.Job, places Places, within time.Duration) *machines {
 	all := &machines{
 		job: j, places: places, within: within, files: newFiles(j.Suite), byName: map[string]*machine{},
 		failed: make(chan ending, 1), arrived: make(chan struct{}, 1),

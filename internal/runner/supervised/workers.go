@@ -15,7 +15,6 @@ import (
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/system/supervisor"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
@@ -33,7 +32,7 @@ type Workers struct {
 	files *files
 
 	// Start sets these fields. The cause of job is the first error.
-	setup  *runner.Setup
+	setup  *lab.Setup
 	server *daemon.Server
 	job    context.Context
 	end    context.CancelCauseFunc
@@ -63,7 +62,7 @@ func NewWorkers(names []string, work Work) *Workers {
 }
 
 // Start listens for supervisors, and returns the address. Call Close, even after an error.
-func (all *Workers) Start(ctx context.Context, s *runner.Setup) (addr string, err error) {
+func (all *Workers) Start(ctx context.Context, s *lab.Setup) (addr string, err error) {
 	all.setup = s
 	all.job, all.end = context.WithCancelCause(ctx)
 	all.server = lab.NewServer(s, network.System())

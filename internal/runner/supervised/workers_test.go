@@ -19,8 +19,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"peerlab.example/peerlab/internal/daemon"
-	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/system/supervisor"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
@@ -32,7 +32,7 @@ func startWorkers(t *testing.T, work Work) (all *Workers, attach func(ctx contex
 		t.Fatal(err)
 	}
 	all = NewWorkers([]string{"a", "b"}, work)
-	addr, err := all.Start(t.Context(), &runner.Setup{Listen: "127.0.0.1:0", Security: security})
+	addr, err := all.Start(t.Context(), &lab.Setup{Listen: "127.0.0.1:0", Security: security})
 	t.Cleanup(func() { _ = all.Close() })
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,66 @@
+package lab
+
+import (
+	"context"
+	"io"
+	"os/exec"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Setup has the settings that all runs of a session share.
+type Setup struct {
+	// Listen is the address for peers. ListenSet is set if the user chose it.
+	Listen    string
+	ListenSet bool
+	// Parallel is the number of concurrent runs.
+	Parallel int
+	// Secrets are the security settings. Security is loaded from them after Check.
+	Secrets  daemon.SecurityConfig
+	Security *daemon.Security
+	// Suites has the options for parsing suites.
+	Suites suite.Options
+	// Verbose keeps the output of passed commands. KeepGoing continues after a failed step.
+	// KeepEvents limits the stored events of each peer.
+	Verbose, KeepGoing bool
+	KeepEvents         int
+	// ShowsEvents is set if a report, a page or a prompt has the events of a run. Otherwise, a run traces
+	// messages only for its suite.
+	ShowsEvents bool
+	// Timeout is the time limit for suites that do not set one. StepTimeout limits each command.
+	Timeout, StepTimeout time.Duration
+	// ByHand is the flag that lets the user inspect the run, such as "--keep", or "" if none is set.
+	ByHand string
+	// Itself returns a command that runs this program with the given arguments.
+	Itself func(args ...string) (*exec.Cmd, error)
+	// Echo receives what programs write to standard error, and Messages what they send to each other
+	// and to clients. Both may be nil.
+	Echo, Messages io.Writer
+	// Say tells the user about slow preparations, such as building the guest of the simulation.
+	Say func(format string, args ...any)
+	Log zerolog.Logger
+}
+
+// Job is one run of one suite.
+type Job struct {
+	*Setup
+	Suite *suite.Suite
+	Seed  uint64
+	// Book collects the record of the run.
+	Book *record.Book
+	// Logs is an existing folder for the output of the peers, or "" if it is not saved.
+	Logs string
+	// Out receives messages for the user, such as the addresses of servers.
+	Out io.Writer
+	// Join receives the coordinator and the address of its bootstrap service before the run begins.
+	// See suite.RunOptions for Keep, Before and Late. All four may be nil.
+	Join   func(c *suite.Coordinator, bootstrap string)
+	Keep   func(context.Context) bool
+	Before func(context.Context, record.Step) error
+	Late   func() (*suite.Suite, error)
+}
