@@ -56,26 +56,28 @@ func TestGuards(t *testing.T) {
 	}
 }
 
-func TestAllowed(t *testing.T) {
+func TestCheckImport(t *testing.T) {
 	t.Parallel()
-	stores := []string{"app", "internal/store/*"}
 	tests := []struct {
-		arrows []string
-		short  string
-		want   bool
+		from, to string
+		allowed  bool
 	}{
-		{stores, "app", true},
-		{stores, "internal/store/bolt", true},
-		{stores, "internal/stores", false},
-		{stores, "", false},
-		{[]string{""}, "", true},
-		{[]string{""}, "app", false},
-		{[]string{"*"}, "internal/peer", true},
-		{nil, "app", false},
+		{"internal/sim", "internal/testcoord/suite", true},
+		{"internal/testcoord/suite", "internal/sim", false},
+		{"internal/system/supervisor", "internal/testcoord/crew", false},
+		{"internal/runner/sim", "internal/runner", true},
+		{"cmd/peerlab", "", true},
+		{"internal/cli", "", false},
+		{"internal/lib/phrase", "app", false},
+		{"internal/cli", "internal/simulator", false},
+		{"internal/testcoord/suite", "internal/membership", false},
+		{"internal/testcoord/lab", "internal/peer/workbench", true},
+		{"internal/testcoord/program", "internal/peer/agent", true},
+		{"internal/peer", "internal/testkit/need", false},
 	}
 	for _, test := range tests {
-		if got := allowed(test.arrows, test.short); got != test.want {
-			t.Errorf("allowed(%q, %q) = %v, want %v", test.arrows, test.short, got, test.want)
+		if err := checkImport(test.from, test.to); (err == nil) != test.allowed {
+			t.Errorf("%q imports %q: got %v, want it allowed: %v", test.from, test.to, err, test.allowed)
 		}
 	}
 }
