@@ -19,7 +19,8 @@ type text struct {
 
 // chaosLine is a line "lab chaos".
 type chaosLine struct {
-	suite.Span
+	span       suite.Span
+	limits     string // as the suite spells them
 	before     string // its indentation and conditions
 	background bool
 }
@@ -27,15 +28,15 @@ type chaosLine struct {
 // block returns the lines that replace it, with the same limits. If limit is not 0, steps wait no
 // longer than that for them.
 func (l *chaosLine) block(faults []record.TimedFault, limit time.Duration) []string {
-	span := l.Typed
+	span := l.span.Spelled
 	switch {
-	case l.background && !l.Between:
+	case l.background && !l.span.Between:
 		span += " &"
-	case limit > 0 && limit < l.For.V:
+	case limit > 0 && limit < l.span.For.V:
 		span = fmt.Sprint("for ", limit)
 	}
-	if l.Spelled != "" {
-		span = l.Spelled + " " + span
+	if l.limits != "" {
+		span = l.limits + " " + span
 	}
 	indent := l.before[:len(l.before)-len(strings.TrimLeft(l.before, " \t"))]
 	lines := []string{l.before + "faults  " + span}
@@ -54,12 +55,13 @@ func newText(s *suite.Suite, src []byte, added string) *text {
 	t := &text{lines: strings.Split(whole, "\n"), chaos: map[int]*chaosLine{}}
 	for _, step := range s.Chaos {
 		if a, ok := step.Action.(*suite.Chaos); ok && step.File == "" {
-			t.chaos[step.Line] = &chaosLine{a.Span, beforeLab.FindString(t.lines[step.Line-1]), step.Background}
+			before := beforeLab.FindString(t.lines[step.Line-1])
+			t.chaos[step.Line] = &chaosLine{a.Span, a.Limits.Spelled, before, step.Background}
 		}
 	}
 	if added != "" {
 		t.lines = append(t.lines, "", added)
-		t.chaos[len(t.lines)] = &chaosLine{Span: suite.Span{Between: true, Typed: "between steps"}}
+		t.chaos[len(t.lines)] = &chaosLine{span: suite.Span{Between: true, Spelled: "between steps"}}
 	}
 	return t
 }

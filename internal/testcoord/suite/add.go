@@ -43,9 +43,9 @@ func (p *parser) add(l words.Line) (any, error) {
 
 func (a *Add) run(ctx context.Context, f *flow) error {
 	f.last = a.Names
-	err := f.Crew.Add(ctx, a.Names)
-	if err == nil && f.tell != nil && f.suite.NeedsInit() {
-		f.Detail("to join the others, write: %s init", a.Names[0])
+	err := f.coord.Add(ctx, a.Names)
+	if err == nil && f.tell != nil && f.coord.suite.NeedsInit() {
+		f.trace.Detail("to join the others, write: %s init", a.Names[0])
 	}
 	return err
 }

@@ -54,7 +54,7 @@ func (p *parser) between(s *Span, l words.Line) (words.Line, error) {
 	case p.suite.between != nil:
 		return l, words.Wrong(l.Col(n-2), "", "%s", errTwice(p.suite.between))
 	}
-	s.Between, s.Typed = true, "between steps"
+	s.Between, s.Spelled = true, "between steps"
 	plan := &betweenPlan{step: p.step}
 	p.suite.between = plan
 	p.atEnd(l, func() error {

@@ -22,7 +22,7 @@ func (p *parser) predicateEnd(a *Chaos, l words.Line) int {
 	for end > n && isTimeOption(l, end-2) {
 		end -= 2
 	}
-	limited := a.counts || a.Keeping != nil
+	limited := a.Limits.counts || a.Limits.Keeping != nil
 	for i := n; i < end; i++ {
 		limited = limited || p.isLimit(l.After(i)) && !l.Is(i, "recovery")
 	}

@@ -29,12 +29,12 @@ func (c *Coordinator) explain(v record.Verdict, about topic) record.Explanation 
 func (f *flow) explainStep(unmet []expect.Unmet) record.Explanation {
 	peers := append(phrase.Each(unmet, func(u expect.Unmet) string { return u.Peer }), f.rec.Evidence.Involved()...)
 	if len(peers) == 0 {
-		peers = slices.DeleteFunc(f.Record().FailedSince(f.rec.Start), func(p string) bool { return !slices.Contains(f.names, p) })
+		peers = slices.DeleteFunc(f.coord.Record().FailedSince(f.rec.Start), func(p string) bool { return !slices.Contains(f.names, p) })
 	}
 	if len(peers) == 0 {
 		peers = f.names
 	}
-	return f.explainAt(record.Verdict{At: f.brokenAt, Evidence: f.rec.Evidence}, f.topic, peers, unmet)
+	return f.coord.explainAt(record.Verdict{At: f.brokenAt, Evidence: f.rec.Evidence}, f.topic, peers, unmet)
 }
 
 // explainAt explains a failure at some peers.

@@ -24,8 +24,9 @@ func init() {
 
 // Faults is a block "faults for D" or "faults between steps". It runs as one step.
 type Faults struct {
-	Span
-	List []chaos.Fault
+	Span   Span
+	Limits Limits
+	List   []chaos.Fault
 
 	peers []words.Peers // for each fault; only the whole suite tells who "all" are
 }
@@ -41,16 +42,16 @@ func (p *parser) faults(l words.Line) (any, error) {
 			err, l = a.Span.read(l), l.After(2)
 		case l.Is(0, "at"):
 			err = words.Wrong(l.Col(0), "", `the lines of this block name their peers and times; here, only "at most N down" works`)
-		case a.Typed == "":
+		case a.Span.Spelled == "":
 			err = errEndless(l)
 		default:
 			err = l.Ends(0)
 		}
 	}
-	if err == nil && a.Typed == "" {
+	if err == nil && a.Span.Spelled == "" {
 		err = errEndless(l)
 	}
-	return a, cmp.Or(err, a.complete(l.Col(0)))
+	return a, cmp.Or(err, a.Limits.complete(l.Col(0)))
 }
 
 func errEndless(l words.Line) error {
@@ -67,8 +68,9 @@ func (p *parser) timedFault(l words.Line) error {
 	if err != nil {
 		return err
 	}
-	if !block.Between && block.For.V > 0 && at.V >= block.For.V*time.Duration(p.rounds) && !p.around("repeat") {
-		return words.Wrong(l.Col(n+1), "", "the block is over after %s", block.For.V)
+	span := block.Span
+	if !span.Between && span.For.V > 0 && at.V >= span.For.V*time.Duration(p.rounds) && !p.around("repeat") {
+		return words.Wrong(l.Col(n+1), "", "the block is over after %s", span.For.V)
 	}
 	f, err := p.blockFault(l.Part(1, n))
 	if err != nil {
@@ -132,11 +134,11 @@ func (a *Faults) run(ctx context.Context, f *flow) error {
 	list := slices.Clone(a.List)
 	for i := range list {
 		if k := list[i].Kind; !k.OfNetwork() && k != chaos.Bootstrap {
-			list[i].Peers = a.peers[i].Of(f.Present())
+			list[i].Peers = a.peers[i].Of(f.coord.Present())
 		}
 		if list[i].Kind == chaos.Router {
-			list[i].Peers = f.suite.routed(list[i].Peers)
+			list[i].Peers = f.coord.suite.routed(list[i].Peers)
 		}
 	}
-	return f.play(ctx, a.Span, fault.List(list))
+	return f.play(ctx, a.Span, a.Limits, fault.List(list))
 }

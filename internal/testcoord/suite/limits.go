@@ -90,7 +90,8 @@ func (p *parser) chaosAt(a *Chaos, l words.Line) (rest words.Line, err error) {
 // allowsAFault returns an error if it is known before the run that the limits of chaos allow no fault.
 func (p *parser) allowsAFault(a *Chaos, col int) error {
 	harmless := func(k chaos.Kind) bool { return !k.TakesDown() }
-	if a.counts && a.Most.Known() && a.Most.V == 0 && !slices.ContainsFunc(a.Kinds, harmless) {
+	noneDown := a.Limits.counts && a.Limits.Most.Known() && a.Limits.Most.V == 0
+	if noneDown && !slices.ContainsFunc(a.Kinds, harmless) {
 		return words.Wrong(col, "", `"at most 0 down" allows no fault of these kinds; write "at most 1 down"`)
 	}
 	return nil
@@ -110,7 +111,7 @@ func (p *parser) enoughTargets(a *Chaos, col int) error {
 
 // targets returns the peers that "at WHO" means, or all if the line does not have it.
 func (f *flow) targets(at words.Peers) []string {
-	names := at.Of(f.Present())
+	names := at.Of(f.coord.Present())
 	if at.Any > 0 {
 		return f.choose(names, min(at.Any, len(names)))
 	}
@@ -133,11 +134,11 @@ func (f *flow) limits(a Limits) *fault.Limits {
 	if a.Keeping != nil {
 		vars := f.vars
 		l.Keeping = func(ctx context.Context, names []string) (fault.Survey, error) {
-			probes, err := f.bindProbes(*a.Keeping, names, vars)
+			probes, err := f.coord.bindProbes(*a.Keeping, names, vars)
 			if err != nil {
 				return nil, err
 			}
-			return f.judge.Survey(ctx, names, probes), nil
+			return f.coord.judge.Survey(ctx, names, probes), nil
 		}
 	}
 	return l

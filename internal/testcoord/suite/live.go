@@ -13,9 +13,10 @@ import (
 // Live runs lines that people type while a suite runs, as if the suite continued with them. Only one
 // goroutine may use it.
 type Live struct {
-	*flow
 	// Visiting refuses invariants and cleanup blocks, because the user leaves before the run ends.
 	Visiting bool
+
+	flow *flow
 }
 
 // Live returns a Live. tell receives the steps, which are not part of the record.
@@ -29,29 +30,36 @@ func (c *Coordinator) Live(tell func(record.Change)) Live {
 // nothing runs, and the error is of type Errors. Steps in the background continue when Run returns.
 // Invariants and cleanup blocks have their turn at the end of the run, after RunOptions.Keep.
 func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
-	before, now := *l.suite.parser.suite, l.suite.parser.suite
-	forget, err := l.suite.parse(text)
+	c := l.flow.coord
+	before, now := *c.suite.parser.suite, c.suite.parser.suite
+	forget, err := c.suite.parse(text)
 	if err == nil && l.Visiting && now.forTheEnd() > before.forTheEnd() {
 		err = errors.New("this line needs the end of a run; write it into the suite, or use expect")
 	}
 	if err == nil {
-		err = l.prepareAdded()
+		err = c.prepareAdded()
 	}
 	if err != nil {
 		forget()
 		return false, err
 	}
-	l.reveal()
-	l.expectEnd(context.WithoutCancel(ctx), &before, now, func() {})
-	l.ran.Store(0)
+	c.reveal()
+	c.expectEnd(context.WithoutCancel(ctx), &before, now, func() {})
+	c.ran.Store(0)
 	running, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
-	return l.steps(running, now.Steps), nil
+	return l.flow.steps(running, now.Steps), nil
 }
 
 // Close waits for the steps in the background, and reports whether all passed. If cut is set, it
 // interrupts them.
-func (l Live) Close(cut bool) bool { return len(l.endJobs(cut)) == 0 }
+func (l Live) Close(cut bool) bool { return len(l.flow.endJobs(cut)) == 0 }
+
+// Record returns the run so far.
+func (l Live) Record() *record.Run { return l.flow.coord.Record() }
+
+// Waiting returns what the run is waiting for.
+func (l Live) Waiting() []string { return l.flow.coord.Waiting() }
 
 // Lacks reports whether a word is missing at the end of a line.
 func (s *Suite) Lacks(line string) bool {

@@ -161,7 +161,7 @@ var errUnreachable = errors.New(`no member can reach one behind a router; to go 
 // router. Such a step fails, because all that follows would fail in less obvious ways.
 func (f *flow) joinsBehindRouter() bool {
 	a, ok := f.step.Action.(hasCommand)
-	if !ok || f.suite.Program.Kind != program.Own || !slices.ContainsFunc(f.names, f.suite.hasRouter) {
+	if !ok || f.coord.suite.Program.Kind != program.Own || !slices.ContainsFunc(f.names, f.coord.suite.hasRouter) {
 		return false
 	}
 	return a.command().Mode == crew.MustPass && slices.Contains([]string{"init", "member join"}, a.command().Name)

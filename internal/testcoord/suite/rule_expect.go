@@ -59,7 +59,7 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 	if err != nil {
 		return err
 	}
-	r, err := e.bind(f.Coordinator, f.step.Line, names, f.vars, e.When == expect.Always)
+	r, err := e.bind(f.coord, f.step.Line, names, f.vars, e.When == expect.Always)
 	if err != nil {
 		return err
 	}
@@ -69,9 +69,9 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 	var found []string
 	var v record.Verdict
 	if e.When == expect.Always {
-		v = f.hold(ctx, r)
+		v = f.coord.hold(ctx, r)
 	} else {
-		found, v = f.judge.Await(ctx, r)
+		found, v = f.coord.judge.Await(ctx, r)
 	}
 	switch value := strings.Join(found, ","); {
 	case ctx.Err() != nil:
@@ -82,7 +82,7 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 	case v.Result != record.Held:
 		v.Evidence = cmp.Or(v.Evidence, &record.Evidence{})
 	case e.As != "":
-		if err := f.set(e.As, value); err != nil {
+		if err := f.coord.set(e.As, value); err != nil {
 			return err
 		}
 		v.Summary = e.As + " = " + phrase.Clean(phrase.Shorten(value))
@@ -98,7 +98,7 @@ func (f *flow) rulePeers() ([]string, error) {
 	case which.Any > 0:
 		return f.names, err
 	case which.Others:
-		return which.Of(phrase.Without(f.Present(), f.last)), err
+		return which.Of(phrase.Without(f.coord.Present(), f.last)), err
 	}
-	return which.Of(f.Present()), err
+	return which.Of(f.coord.Present()), err
 }

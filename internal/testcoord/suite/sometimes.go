@@ -66,6 +66,6 @@ func (s *Sometimes) run(ctx context.Context, f *flow) error {
 // noteSeen records whether a line "sometimes" was true.
 func (f *flow) noteSeen(seen bool) {
 	if f.rec.Seen = seen; !seen {
-		f.Detail("not true in this run")
+		f.trace.Detail("not true in this run")
 	}
 }

@@ -14,36 +14,37 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// Span is how long faults go on: "for D" or "between steps". It also has their limits.
+// Span is how long faults go on: "for D" or "between steps".
 type Span struct {
-	Limits
 	For     words.Value[time.Duration]
 	Between bool
-	// Typed has "for D" or "between steps" as the suite spells them.
-	Typed string
+	// Spelled has "for D" or "between steps" as the suite spells them.
+	Spelled string
 }
 
 // read parses "for D".
-func (s *Span) read(l words.Line) (err error) {
-	if s.Typed != "" {
-		return words.Wrong(l.Col(0), "", "the line already says %q", s.Typed)
+func (s *Span) read(l words.Line) error {
+	if s.Spelled != "" {
+		return words.Wrong(l.Col(0), "", "the line already says %q", s.Spelled)
 	}
-	if s.For, err = l.Duration(1); err == nil {
-		s.Typed = "for " + l.Words[1].Raw
+	length, err := l.Duration(1)
+	if err != nil {
+		return err
 	}
-	return err
+	s.For, s.Spelled = length, "for "+l.Words[1].Raw
+	return nil
 }
 
 // play runs a step that begins faults and ends them again.
-func (f *flow) play(ctx context.Context, s Span, source fault.Source) error {
-	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(s.Limits), Begun: f.begun}
+func (f *flow) play(ctx context.Context, s Span, limits Limits, source fault.Source) error {
+	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(limits), Begun: f.begun}
 	if s.Between {
-		span.Gate = f.between.Gate
+		span.Gate = f.coord.between.Gate
 	}
-	played, err := f.faults.Play(ctx, span, source)
+	played, err := f.coord.faults.Play(ctx, span, source)
 	if n := len(played.Faults); n > 0 {
-		f.Detail("%s, listed with -v", phrase.Counted(n, "fault"))
-		f.Outputs = []record.Output{{Peer: "fault", Lines: phrase.Each(played.Faults, record.TimedFault.String), After: 1}}
+		f.trace.Detail("%s, listed with -v", phrase.Counted(n, "fault"))
+		f.trace.Outputs = []record.Output{{Peer: "fault", Lines: phrase.Each(played.Faults, record.TimedFault.String), After: 1}}
 	}
 	faulty, ofRule := errors.AsType[*rule.CheckError](err)
 	switch {
@@ -69,7 +70,7 @@ func (f *flow) play(ctx context.Context, s Span, source fault.Source) error {
 	case played.NeverKept != "":
 		return f.decide(record.Empty.Verdict("no peer could go down, because of %s", played.NeverKept))
 	case played.Refused > 0:
-		f.Detail("limits prevented %s, the last by %s", phrase.Counted(played.Refused, "fault"), played.Refusal)
+		f.trace.Detail("limits prevented %s, the last by %s", phrase.Counted(played.Refused, "fault"), played.Refusal)
 	}
 	return err
 }

@@ -36,14 +36,14 @@ const stallNeeds = "a peer must keep taking locks or syncing files during a stal
 
 // stall runs "lab stall". It ends when each peer has paused a goroutine.
 func (f *flow) stall(ctx context.Context, stall chaos.Fault) error {
-	sites, err := f.faults.Stall(ctx, stall, f.begun)
+	sites, err := f.coord.faults.Stall(ctx, stall, f.begun)
 	if err != nil {
 		return err
 	}
 	var idle []string
 	for _, name := range stall.Peers {
 		if site, ok := sites[name]; ok {
-			f.Detail("%s pauses in %s", name, site)
+			f.trace.Detail("%s pauses in %s", name, site)
 		} else {
 			idle = append(idle, name)
 		}

@@ -21,9 +21,9 @@ func (f *flow) decide(v record.Verdict) error {
 		return &crew.Failure{Msg: v.Summary, Details: details}
 	}
 	if v.Summary != "" {
-		f.Details = append(f.Details, v.Summary)
+		f.trace.Details = append(f.trace.Details, v.Summary)
 	}
-	f.Details = append(f.Details, details...)
+	f.trace.Details = append(f.trace.Details, details...)
 	return nil
 }
 

@@ -39,13 +39,13 @@ func (l *loads) end(job *workload.Job) {
 }
 
 func (w *Workload) run(ctx context.Context, f *flow) error {
-	job := workload.Job{Settings: w.Settings.V, Line: f.step.Line, Seed: f.opt.Seed}
+	job := workload.Job{Settings: w.Settings.V, Line: f.step.Line, Seed: f.coord.opt.Seed}
 	job.Prepared = f.begun // faults must not hit the request "topology"
-	if err := f.loads.begin(&job); err != nil {
+	if err := f.coord.loads.begin(&job); err != nil {
 		return err
 	}
-	defer f.loads.end(&job)
-	v, figures, err := workload.Run(ctx, workloadLab{Coordinator: f.Coordinator}, f.opt.Wire, job)
+	defer f.coord.loads.end(&job)
+	v, figures, err := workload.Run(ctx, workloadLab{Coordinator: f.coord}, f.coord.opt.Wire, job)
 	if err != nil {
 		return err
 	}
@@ -54,25 +54,25 @@ func (w *Workload) run(ctx context.Context, f *flow) error {
 }
 
 func (w *CommandWorkload) run(ctx context.Context, f *flow) (err error) {
-	peers := w.At.V.Of(f.Present()) // also those that are down, because they may return
+	peers := w.At.V.Of(f.coord.Present()) // also those that are down, because they may return
 	if w.At.V.Others || w.At.V.Any > 0 {
 		if peers, err = f.peers(w.At); err != nil {
 			return err
 		}
 	}
 	job := w.choose(ctx, f, peers)
-	job.Peers, job.Line, job.Seed = peers, f.step.Line, f.opt.Seed
-	job.WholeReads = slices.ContainsFunc(f.suite.Invariants, func(i *invariant.Invariant) bool {
+	job.Peers, job.Line, job.Seed = peers, f.step.Line, f.coord.opt.Seed
+	job.WholeReads = slices.ContainsFunc(f.coord.suite.Invariants, func(i *invariant.Invariant) bool {
 		return i.History != nil && i.History.Checks(job.Commands.Line("read", 1, 0, 0))
 	})
-	if err := f.loads.begin(&job); err != nil {
+	if err := f.coord.loads.begin(&job); err != nil {
 		return err
 	}
-	defer f.loads.end(&job)
+	defer f.coord.loads.end(&job)
 	f.begun()
 	found := &stacks{}
-	v, err := workload.RunCommands(ctx, workloadLab{f.Coordinator, found}, job)
-	f.Details = append(f.Details, slices.Concat(found.all...)...)
+	v, err := workload.RunCommands(ctx, workloadLab{f.coord, found}, job)
+	f.trace.Details = append(f.trace.Details, slices.Concat(found.all...)...)
 	if err != nil {
 		return err
 	}
@@ -82,13 +82,13 @@ func (w *CommandWorkload) run(ctx context.Context, f *flow) (err error) {
 // choose returns the first job whose read the peers accept. Only a service can have several.
 func (w *CommandWorkload) choose(ctx context.Context, f *flow, peers []string) workload.Job {
 	jobs := w.Jobs.V
-	if len(jobs) == 1 || f.suite.Program.Kind != program.Service {
+	if len(jobs) == 1 || f.coord.suite.Program.Kind != program.Service {
 		return jobs[0]
 	}
 	for _, job := range jobs {
 		limited, stop := context.WithTimeout(ctx, job.Within)
 		refused := slices.ContainsFunc(peers, func(peer string) bool {
-			done, _ := f.Ask(limited, peer, job.Commands.Line("read", 1, 0, 0)) // a peer that is down refuses nothing
+			done, _ := f.coord.Ask(limited, peer, job.Commands.Line("read", 1, 0, 0)) // a peer that is down refuses nothing
 			return done.GetUsage()
 		})
 		if stop(); !refused {

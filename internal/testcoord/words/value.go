@@ -64,17 +64,29 @@ func (v *Value[T]) set(vars Vars) (err error) {
 func BindAll[A any](action A, vars Vars) (bound A, err error) {
 	out := reflect.New(reflect.TypeOf(action).Elem())
 	out.Elem().Set(reflect.ValueOf(action).Elem())
-	for _, field := range reflect.VisibleFields(out.Elem().Type()) {
-		if !field.IsExported() {
-			continue
-		}
-		if v, ok := out.Elem().FieldByIndex(field.Index).Addr().Interface().(interface{ set(Vars) error }); ok {
-			if err := v.set(vars); err != nil {
-				return bound, err
-			}
-		}
+	if err := bindFields(out.Elem(), vars); err != nil {
+		return bound, err
 	}
 	return out.Interface().(A), nil //nolint:forcetypeassert // it has the type of the action
+}
+
+// bindFields binds a Value, or all Values in the exported fields of a struct, at any depth.
+func bindFields(v reflect.Value, vars Vars) error {
+	if value, ok := v.Addr().Interface().(interface{ set(Vars) error }); ok {
+		return value.set(vars)
+	}
+	if v.Kind() != reflect.Struct {
+		return nil
+	}
+	for i := range v.NumField() {
+		if !v.Type().Field(i).IsExported() {
+			continue
+		}
+		if err := bindFields(v.Field(i), vars); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Read returns the argument in all words of l. If they have run-time variables, it is a template.
