@@ -34,20 +34,6 @@ type Source interface {
 	supply(ctx context.Context, p *play)
 }
 
-// Played is the result of Play.
-type Played struct {
-	Faults []record.TimedFault
-	// Missed is set if faults were wanted, but none has reached anything.
-	Missed bool
-	// Refused counts the faults that limits have prevented. Refusal is the reason for the latest of them.
-	Refused int
-	Refusal string
-	// NeverKept is a refusal by the rule of the span's limits, if that rule has allowed no fault at all.
-	NeverKept string
-	// Beyond describes the faults of a List that were left out, because they would have broken a limit.
-	Beyond []string
-}
-
 // play is a call of Play.
 type play struct {
 	*Table
@@ -61,15 +47,17 @@ type play struct {
 
 	faults  []record.TimedFault
 	wanted  bool        // whether the step promises a fault
+	named   bool        // as in Random
+	stalled bool        // whether one of the faults is a stall
 	reached atomic.Bool // whether a fault has reached anything
-	refused int         // guarded by the lock of the table, like refusal
-	refusal string
-	beyond  []string
+	refused int         // how many faults limits have prevented; guarded by the lock of the table
+	refusal string      // why they prevented the latest one; guarded likewise
+	beyond  []string    // the faults of a List that were left out, because they would have broken a limit
 }
 
 // Play begins the faults of a source, and returns when the span is over and all have ended. If ctx ends, it
 // repairs them at once.
-func (t *Table) Play(ctx context.Context, span Span, source Source) (Played, error) {
+func (t *Table) Play(ctx context.Context, span Span, source Source) (Outcome, error) {
 	p := &play{Table: t, Span: span, start: t.crew.Now(), before: t.spend(span)}
 	p.lasts, p.fail = context.WithCancelCause(ctx)
 	defer p.fail(nil)
@@ -80,10 +68,8 @@ func (t *Table) Play(ctx context.Context, span Span, source Source) (Played, err
 	source.supply(open, p)
 	<-open.Done()
 	p.active.Wait()
-	return Played{
-		Faults: p.faults, Missed: (p.wanted || p.refused > 0) && !p.reached.Load(),
-		Refused: p.refused, Refusal: p.refusal, NeverKept: t.neverKept(span.Limits), Beyond: p.beyond,
-	}, context.Cause(p.lasts)
+	err := context.Cause(p.lasts)
+	return p.outcome(err, ctx.Err() != nil), err
 }
 
 // spend returns how long earlier rounds of a step have lasted, and adds this round.
@@ -177,7 +163,7 @@ func (p *play) causeOne(f chaos.Fault, timed record.TimedFault) {
 			check(end())
 		})
 	case chaos.Stall:
-		f.Rule.ID = idOf(timed)
+		f.Rule.ID, p.stalled = idOf(timed), true
 		end, _ := p.stall(f, func(_, _ string) { p.reached.Store(true) }) // other faults may have killed a peer
 		p.endAfter(f.For, end)
 	default:

@@ -20,8 +20,9 @@ import (
 type Random struct {
 	chaos.Settings
 	Rand *rand.Rand
-	// Targets are the peers that the faults may hit.
+	// Targets are the peers that the faults may hit. Named is set if the line names them, after "at".
 	Targets []string
+	Named   bool
 	// Judged are the tests for the events that the suite judges.
 	Judged []func(*eventv1.Event) bool
 	// OnlyTCP reports whether the peers have sent no packets so far. It may be nil.
@@ -45,7 +46,8 @@ type drawing struct {
 }
 
 func (r Random) supply(ctx context.Context, p *play) {
-	r.Aimed, p.wanted = r.When != nil || r.Where != nil, true
+	r.Aimed = r.When != nil || r.Where != nil
+	p.wanted, p.named = true, r.Named
 	events, stop := p.crew.Listen(r.matters)
 	defer stop()
 	d := &drawing{Random: r, play: p, gen: chaos.New(r.Rand, r.Settings), events: events}

@@ -8,29 +8,31 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
-// Stall begins a stall of the suite, and calls begun. It then waits until each peer has paused a goroutine,
-// or until the stall is over. It returns the sites by peer.
-func (t *Table) Stall(ctx context.Context, f chaos.Fault, begun func()) (sites map[string]string, err error) {
+// beginStall is Begin for a stall.
+func (t *Table) beginStall(ctx context.Context, f chaos.Fault, begun func()) (Outcome, error) {
 	type pause struct{ peer, site string }
 	pauses := make(chan pause, len(f.Peers))
 	f.At = t.crew.Now()
 	end, err := t.stall(f, func(peer, site string) { pauses <- pause{peer, site} })
 	if t.endLater(f.For, end); err != nil {
-		return nil, err
+		return Outcome{}, err
 	}
 	begun()
 	lasts, stop := context.WithTimeout(ctx, f.For)
 	defer stop()
-	sites = map[string]string{}
+	sites := map[string]string{}
 	for range f.Peers {
 		select {
 		case p := <-pauses:
 			sites[p.peer] = p.site
 		case <-lasts.Done():
-			return sites, context.Cause(ctx)
+			if ctx.Err() != nil {
+				return Outcome{}, context.Cause(ctx)
+			}
+			return stallOutcome(f.Peers, sites), nil
 		}
 	}
-	return sites, nil
+	return stallOutcome(f.Peers, sites), nil
 }
 
 // stall begins a stall at each peer of a fault, and returns an error for those that do not run. The key

@@ -1,9 +1,9 @@
-// Package fault begins and ends the faults of a run. A Table has those of the suite's own lines, and
-// those of chaos, so that neither repairs what the other has broken.
+// Package fault begins, ends and judges the faults of a run. A Table has those of the suite's own
+// lines, and those of chaos, so that neither repairs what the other has broken.
 //
 //	t := fault.New(crew, fault.Config{Book: book})
-//	err := t.Begin(ctx, chaos.Fault{Kind: chaos.Disk, Peers: []string{"alice"}, State: "full"})
-//	played, err := t.Play(ctx, fault.Span{Length: 30 * time.Second}, fault.Random{Settings: settings, Rand: random})
+//	out, err := t.Begin(ctx, chaos.Fault{Kind: chaos.Disk, Peers: []string{"alice"}, State: "full"}, begun)
+//	out, err = t.Play(ctx, fault.Span{Length: 30 * time.Second}, fault.Random{Settings: settings, Rand: random})
 package fault
 
 import (
@@ -38,6 +38,7 @@ type Crew interface {
 
 	Fault(ctx context.Context, r network.Rule) error
 	NetworkFaults() []network.FaultStatus
+	Heal(ctx context.Context, links [][2]string) error
 	HealFault(ctx context.Context, id string) error
 	SetDisk(name, state string) error
 	SetClock(name string, ahead time.Duration) error
@@ -89,14 +90,25 @@ func (t *Table) Close() {
 	t.timers.Wait()
 }
 
-// Begin begins a fault of the suite, except a stall. If it has a length, it ends by itself.
-func (t *Table) Begin(ctx context.Context, f chaos.Fault) error {
+// Begin begins a fault of the suite. If it has a length, it ends by itself. A stall takes effect later, so
+// Begin calls begun, and then waits until each peer has paused a goroutine, or until the stall is over.
+func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (Outcome, error) {
+	if f.Kind == chaos.Stall {
+		return t.beginStall(ctx, f, begun)
+	}
 	end, err := t.begin(ctx, f, false)
 	if f.For > 0 && end != nil {
 		t.endLater(f.For, end)
 	}
-	return err
+	return Outcome{}, err
 }
+
+// Heal ends the faults of the network between pairs of peers, also those of Play. Without any links, it
+// ends all of them.
+func (t *Table) Heal(ctx context.Context, links [][2]string) error { return t.crew.Heal(ctx, links) }
+
+// HealFault ends the fault of the network with an ID.
+func (t *Table) HealFault(ctx context.Context, id string) error { return t.crew.HealFault(ctx, id) }
 
 // endLater ends a fault of the suite after its length.
 func (t *Table) endLater(length time.Duration, end func() error) {
@@ -107,8 +119,8 @@ func (t *Table) endLater(length time.Duration, end func() error) {
 	})
 }
 
-// begin begins a fault. end repairs it, and is nil if there is nothing to repair. played is set for the
-// faults of Play.
+// begin begins any fault but a stall. end repairs it, and is nil if there is nothing to repair. played is
+// set for the faults of Play.
 func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func() error, err error) {
 	switch f.Kind {
 	case chaos.Kill:

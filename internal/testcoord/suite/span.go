@@ -3,7 +3,6 @@ package suite
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -46,31 +45,8 @@ func (f *flow) play(ctx context.Context, s Span, limits Limits, source fault.Sou
 		f.trace.Detail("%s, listed with -v", phrase.Counted(n, "fault"))
 		f.trace.Outputs = []record.Output{{Peer: "fault", Lines: phrase.Each(played.Faults, record.TimedFault.String), After: 1}}
 	}
-	faulty, ofRule := errors.AsType[*rule.CheckError](err)
-	switch {
-	case ofRule:
+	if faulty, ofRule := errors.AsType[*rule.CheckError](err); ofRule {
 		return &crew.Failure{Msg: faulty.Message, Details: faulty.Details()}
-	case len(played.Beyond) > 0 && (err == nil || ctx.Err() != nil):
-		const shown = 8
-		more := phrase.FirstLines(played.Beyond[1:], shown)
-		return f.decide(record.Verdict{Result: record.Undecided, Summary: played.Beyond[0], Details: more})
-	case err != nil:
-	case played.Missed && played.Refused > 0:
-		return f.decide(record.Empty.Verdict("it caused no fault, because of %s", played.Refusal))
-	case played.Missed:
-		peers := "its peers"
-		if a, ok := f.step.Action.(*Chaos); ok && a.hasAt {
-			peers = `the peers after "at"`
-		}
-		if slices.ContainsFunc(played.Faults, isStall) {
-			return f.decide(record.Empty.Verdict("it caused no fault: its stalls paused no goroutine; %s", stallNeeds))
-		}
-		return f.decide(record.Empty.Verdict(
-			`it caused no fault: %s were down or ran commands, or what follows "when" never happened`, peers))
-	case played.NeverKept != "":
-		return f.decide(record.Empty.Verdict("no peer could go down, because of %s", played.NeverKept))
-	case played.Refused > 0:
-		f.trace.Detail("limits prevented %s, the last by %s", phrase.Counted(played.Refused, "fault"), played.Refusal)
 	}
-	return err
+	return f.conclude(played, err)
 }

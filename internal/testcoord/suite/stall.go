@@ -1,11 +1,6 @@
 package suite
 
 import (
-	"context"
-	"strings"
-
-	"peerlab.example/peerlab/internal/lib/phrase"
-	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -30,28 +25,3 @@ func (p *parser) stall(l words.Line) (any, error) {
 	}
 	return &Fault{words.Known(chaos.Fault{Kind: chaos.Stall}), length}, p.changed(l.After(1))
 }
-
-// stallNeeds explains why a stall may pause nothing.
-const stallNeeds = "a peer must keep taking locks or syncing files during a stall"
-
-// stall runs "lab stall". It ends when each peer has paused a goroutine.
-func (f *flow) stall(ctx context.Context, stall chaos.Fault) error {
-	sites, err := f.coord.faults.Stall(ctx, stall, f.begun)
-	if err != nil {
-		return err
-	}
-	var idle []string
-	for _, name := range stall.Peers {
-		if site, ok := sites[name]; ok {
-			f.trace.Detail("%s pauses in %s", name, site)
-		} else {
-			idle = append(idle, name)
-		}
-	}
-	if len(idle) > 0 {
-		return f.decide(record.Empty.Verdict("it paused no goroutine of %s; %s", phrase.List(idle), stallNeeds))
-	}
-	return nil
-}
-
-func isStall(f record.TimedFault) bool { return strings.HasPrefix(f.What, string(chaos.Stall)+" ") }

@@ -5,6 +5,7 @@ import (
 
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/fault"
 )
 
 // decide makes a verdict the result of the step.
@@ -25,6 +26,17 @@ func (f *flow) decide(v record.Verdict) error {
 	}
 	f.trace.Details = append(f.trace.Details, details...)
 	return nil
+}
+
+// conclude makes the outcome of faults the result of the step.
+func (f *flow) conclude(out fault.Outcome, err error) error {
+	for _, detail := range out.Details {
+		f.trace.Detail("%s", detail)
+	}
+	if out.Verdict != nil {
+		return f.decide(*out.Verdict)
+	}
+	return err
 }
 
 // decideInvariant records the verdict on the line of an invariant.

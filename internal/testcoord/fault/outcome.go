@@ -1,0 +1,77 @@
+package fault
+
+import (
+	"fmt"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Outcome is what the faults of a step have achieved.
+type Outcome struct {
+	// Faults are those that Play has begun.
+	Faults []record.TimedFault
+	// Details are lines for the report of the step.
+	Details []string
+	// Verdict is nil unless the step fails, because it has done less than its line says. It takes precedence
+	// over an error.
+	Verdict *record.Verdict
+}
+
+// stallNeeds explains why a stall may pause nothing.
+const stallNeeds = "a peer must keep taking locks or syncing files during a stall"
+
+// empty returns the verdict on faults that have put nothing to the test.
+func empty(format string, args ...any) *record.Verdict {
+	return new(record.Empty.Verdict(format, args...))
+}
+
+// outcome judges a play that is over. interrupted is set if the step was ended from outside.
+func (p *play) outcome(err error, interrupted bool) Outcome {
+	out, neverKept := Outcome{Faults: p.faults}, p.neverKept(p.Limits)
+	switch {
+	case len(p.beyond) > 0 && (err == nil || interrupted):
+		const shown = 8
+		more := phrase.FirstLines(p.beyond[1:], shown)
+		out.Verdict = &record.Verdict{Result: record.Undecided, Summary: p.beyond[0], Details: more}
+	case err != nil:
+	case (p.wanted || p.refused > 0) && !p.reached.Load():
+		out.Verdict = p.missed()
+	case neverKept != "":
+		out.Verdict = empty("no peer could go down, because of %s", neverKept)
+	case p.refused > 0:
+		prevented := phrase.Counted(p.refused, "fault")
+		out.Details = []string{fmt.Sprintf("limits prevented %s, the last by %s", prevented, p.refusal)}
+	}
+	return out
+}
+
+// missed returns the verdict on a play in which no fault has reached anything.
+func (p *play) missed() *record.Verdict {
+	peers := "its peers"
+	switch {
+	case p.refused > 0:
+		return empty("it caused no fault, because of %s", p.refusal)
+	case p.stalled:
+		return empty("it caused no fault: its stalls paused no goroutine; %s", stallNeeds)
+	case p.named:
+		peers = `the peers after "at"`
+	}
+	return empty(`it caused no fault: %s were down or ran commands, or what follows "when" never happened`, peers)
+}
+
+// stallOutcome judges a stall of the suite. sites says where its peers have paused.
+func stallOutcome(peers []string, sites map[string]string) (out Outcome) {
+	var idle []string
+	for _, name := range peers {
+		if site, ok := sites[name]; ok {
+			out.Details = append(out.Details, name+" pauses in "+site)
+		} else {
+			idle = append(idle, name)
+		}
+	}
+	if len(idle) > 0 {
+		out.Verdict = empty("it paused no goroutine of %s; %s", phrase.List(idle), stallNeeds)
+	}
+	return out
+}
