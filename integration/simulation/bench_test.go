@@ -32,7 +32,7 @@ func BenchmarkIdle(b *testing.B) {
 				spec := specOf(1, fmt.Sprintf(idling, c.n, c.begin, c.n))
 				spec.Gossip = "lan"
 				book := record.New(record.Run{Peers: peersOf(spec)}, func(c record.Change) {
-					if c.Step != nil && c.Step.Status != record.Running && (c.Step.Kind == "expect" || c.Step.Kind == "lab") {
+					if c.Step != nil && c.Step.Status != record.Running && (c.Step.Kind == record.ExpectStep || c.Step.Kind == record.LabStep) {
 						ends = append(ends, time.Now())
 					}
 				})

@@ -76,7 +76,7 @@ func (r *Run) Waits() []Measure {
 	var names []string
 	samples := map[string][]Sample{}
 	for _, s := range r.Steps {
-		if s.Kind != "expect" || s.Status != Passed {
+		if s.Kind != ExpectStep || s.Status != Passed {
 			continue
 		}
 		if samples[s.Text] == nil {

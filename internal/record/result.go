@@ -40,7 +40,7 @@ func (r *Run) Failures() []Step {
 }
 
 // outside is the kind of a result that is no step of the suite.
-const outside = "outside"
+const outside StepKind = "outside"
 
 // Outside reports whether s is a problem, an invariant or an interruption.
 func (s Step) Outside() bool { return s.Kind == outside }

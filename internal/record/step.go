@@ -20,14 +20,27 @@ const (
 	Running Status = "running"
 )
 
+// StepKind is the keyword at the start of a line, or else CommandStep.
+type StepKind string
+
+// The kinds of steps that readers of a record tell apart.
+const (
+	CommandStep   StepKind = "command"
+	ExpectStep    StepKind = "expect"
+	FaultsStep    StepKind = "faults"
+	LabStep       StepKind = "lab"
+	RetryStep     StepKind = "retry"
+	SometimesStep StepKind = "sometimes"
+	WorkloadStep  StepKind = "workload"
+)
+
 // Step is one line of the suite with its result.
 type Step struct {
 	// File is set if the line is in an included file.
-	File string `json:"file,omitempty"`
-	Line int    `json:"line"`
-	Text string `json:"text"`
-	// Kind is the keyword at the start of the line, such as "expect", or else "command".
-	Kind string `json:"kind,omitempty"`
+	File string   `json:"file,omitempty"`
+	Line int      `json:"line"`
+	Text string   `json:"text"`
+	Kind StepKind `json:"kind,omitempty"`
 	// Depth is the number of enclosing blocks. Round has the rounds of repeats, such as "i=2/3".
 	Depth int    `json:"depth,omitempty"`
 	Round string `json:"round,omitempty"`

@@ -27,7 +27,7 @@ func (s *Step) oldResult() Result {
 	switch {
 	case s.Empty:
 		return Empty
-	case s.Kind != "workload":
+	case s.Kind != WorkloadStep:
 	case s.Status == Passed:
 		return Held
 	case strings.HasPrefix(s.Err, "invalid: "):

@@ -23,7 +23,7 @@ func (p poll) operation() operation {
 // foldPolls joins the attempts of a retry at a peer, as long as they end with the same error or none. Their
 // answers may differ, because they may have a clock in them.
 func foldPolls(r *record.Run) (polls []poll) {
-	retries := slices.DeleteFunc(slices.Clone(r.Steps), func(s record.Step) bool { return s.Kind != "retry" })
+	retries := slices.DeleteFunc(slices.Clone(r.Steps), func(s record.Step) bool { return s.Kind != record.RetryStep })
 	repeats := func(p poll, o record.Operation) bool {
 		during := func(s record.Step) bool { return s.Start <= p.Start && o.Start <= s.Start+s.Duration }
 		return o.Workload == 0 && p.Workload == 0 && o.Line == p.Line && o.Err == p.Err && p.End > 0 && o.End > 0 &&

@@ -108,7 +108,7 @@ func TestFieldsOf(t *testing.T) {
 func TestFoldPolls(t *testing.T) {
 	t.Parallel()
 	const ms = time.Millisecond
-	r := &record.Run{Steps: []record.Step{{Kind: "retry", Start: 5000 * ms, Duration: 1000 * ms}}}
+	r := &record.Run{Steps: []record.Step{{Kind: record.RetryStep, Start: 5000 * ms, Duration: 1000 * ms}}}
 	add := func(at time.Duration, peer, result string, workload int) {
 		r.Operations = append(r.Operations, record.Operation{Peer: peer, Line: "get", Start: at, End: at + ms, Result: &result, Workload: workload})
 	}

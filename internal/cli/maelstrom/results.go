@@ -27,7 +27,7 @@ type results struct {
 // resultsOf returns the results of a run. broken is the error of the runner.
 func resultsOf(run *record.Run, broken error) *results {
 	r := &results{run: run, verdict: record.Broken, finished: run.Over && !run.Interrupted && broken == nil}
-	if i := slices.IndexFunc(run.Steps, func(s record.Step) bool { return s.Kind == "workload" }); i >= 0 {
+	if i := slices.IndexFunc(run.Steps, func(s record.Step) bool { return s.Kind == record.WorkloadStep }); i >= 0 {
 		r.step = run.Steps[i]
 	}
 	r.reasons = phrase.Each(run.Failures(), record.Step.Summary)

@@ -115,7 +115,7 @@ func (p *Prompt) step(s record.Step) {
 	if failed && background && !p.cfg.JSON {
 		p.print("> " + s.Name()) // other lines may have run meanwhile
 	}
-	switch judges := s.Kind == "expect" || s.Kind == "invariant"; {
+	switch judges := s.Kind == record.ExpectStep; {
 	case p.cfg.JSON && p.answer != nil && !background:
 		p.answer.Steps = append(p.answer.Steps, s)
 	case p.cfg.JSON:

@@ -21,7 +21,8 @@ func (m *moments) why(string) (string, error) {
 	m.prompt.mu.Lock()
 	typed := m.prompt.failure
 	m.prompt.mu.Unlock()
-	if typed != nil && (typed.Kind == "expect" || typed.Kind == "retry" || typed.Kind == "workload") { // other lines fail for obvious reasons
+	checks := []record.StepKind{record.ExpectStep, record.RetryStep, record.WorkloadStep}
+	if typed != nil && slices.Contains(checks, typed.Kind) { // other lines fail for obvious reasons
 		run, failures = m.Record(), []record.Step{*typed}
 	}
 	var out []string

@@ -157,7 +157,7 @@ func TestFor(t *testing.T) {
 	cfg := config(t, func(ctx context.Context, seed uint64) (*record.Run, error) {
 		<-time.After(time.Minute)
 		run := passed()
-		run.Steps = []record.Step{{Line: 3, Kind: "sometimes", Text: "sometimes a", Status: record.Passed}}
+		run.Steps = []record.Step{{Line: 3, Kind: record.SometimesStep, Text: "sometimes a", Status: record.Passed}}
 		if seed == 106 {
 			run.Problems = []record.Problem{{Text: "alice died"}}
 		}

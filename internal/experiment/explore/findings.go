@@ -71,7 +71,7 @@ type Sometimes struct {
 func (f *Findings) count(r *record.Run) {
 	counted := map[*Sometimes]bool{} // a line may run several times
 	for _, s := range r.Steps {
-		if s.Kind != "sometimes" || s.Status == record.Skipped && s.Err != "" { // a condition skips it in every run
+		if s.Kind != record.SometimesStep || s.Status == record.Skipped && s.Err != "" { // a condition skips it in every run
 			continue
 		}
 		line := f.sometimes(record.Place{File: cmp.Or(s.File, r.File), Line: s.Line}, s.Text)

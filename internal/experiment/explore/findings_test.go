@@ -16,10 +16,10 @@ func TestSometimes(t *testing.T) {
 		run := passed()
 		run.File = "x.lab"
 		run.Steps = []record.Step{
-			{Line: 3, Kind: "sometimes", Text: "sometimes a", Status: record.Passed, Round: "1/2", Seen: seed > 2},
-			{Line: 3, Kind: "sometimes", Text: "sometimes a", Status: record.Passed, Round: "2/2", Seen: seed > 3},
-			{Line: 5, Kind: "sometimes", Text: "sometimes b", Status: record.Passed},
-			{Line: 6, Kind: "sometimes", Text: "sometimes c", Status: record.Skipped, Err: "not [netns] here"},
+			{Line: 3, Kind: record.SometimesStep, Text: "sometimes a", Status: record.Passed, Round: "1/2", Seen: seed > 2},
+			{Line: 3, Kind: record.SometimesStep, Text: "sometimes a", Status: record.Passed, Round: "2/2", Seen: seed > 3},
+			{Line: 5, Kind: record.SometimesStep, Text: "sometimes b", Status: record.Passed},
+			{Line: 6, Kind: record.SometimesStep, Text: "sometimes c", Status: record.Skipped, Err: "not [netns] here"},
 		}
 		if seed == 6 {
 			run.Problems = []record.Problem{{Text: "alice died"}}

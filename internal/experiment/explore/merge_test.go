@@ -46,8 +46,8 @@ func mixed(t testing.TB) Config {
 		}
 		run := passed()
 		run.Steps = []record.Step{
-			{Line: 2, Kind: "sometimes", Text: "once", Status: record.Passed, Seen: spec.Seed == 13},
-			{Line: 3, Kind: "sometimes", Text: "never", Status: record.Passed, Duration: time.Duration(spec.Seed%1000) * time.Millisecond},
+			{Line: 2, Kind: record.SometimesStep, Text: "once", Status: record.Passed, Seen: spec.Seed == 13},
+			{Line: 3, Kind: record.SometimesStep, Text: "never", Status: record.Passed, Duration: time.Duration(spec.Seed%1000) * time.Millisecond},
 		}
 		if result, ok := map[uint64]record.Result{1: record.Empty, 2: record.Undecided}[spec.Seed%10]; ok {
 			run.Invariants = []record.Invariant{{Result: result}}

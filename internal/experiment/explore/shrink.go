@@ -227,6 +227,6 @@ func (s *shrinking) failsWithinLimits(ctx context.Context, faults []record.Timed
 // beyondLimits reports whether a block "faults" has left out a fault that would have broken a limit.
 func beyondLimits(r *record.Run) bool {
 	return r != nil && slices.ContainsFunc(r.Steps, func(s record.Step) bool {
-		return s.Kind == "faults" && s.Result == record.Undecided
+		return s.Kind == record.FaultsStep && s.Result == record.Undecided
 	})
 }

@@ -252,7 +252,7 @@ func TestShrinkWithinLimits(t *testing.T) {
 	cfg.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
 		run, err := fails(ctx, spec)
 		if src := string(spec.Sources[0]); strings.Contains(src, "kill bob") && !strings.Contains(src, "kill alice") {
-			run.Steps = append(run.Steps, record.Step{Line: 5, Kind: "faults", Status: record.Failed, Result: record.Undecided})
+			run.Steps = append(run.Steps, record.Step{Line: 5, Kind: record.FaultsStep, Status: record.Failed, Result: record.Undecided})
 			run.TimedFaults = nil
 		}
 		return run, err
@@ -272,7 +272,7 @@ func TestShrinkWithoutRefusedFaults(t *testing.T) {
 	cfg.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
 		run, err := fails(ctx, spec)
 		if bytes.Contains(spec.Sources[0], []byte("kill alice")) {
-			run.Steps = append(run.Steps, record.Step{Line: 5, Kind: "faults", Status: record.Failed, Result: record.Undecided})
+			run.Steps = append(run.Steps, record.Step{Line: 5, Kind: record.FaultsStep, Status: record.Failed, Result: record.Undecided})
 			run.TimedFaults = run.TimedFaults[1:]
 			run.TimedFaults[0].Line, run.TimedFaults[1].Line = 5, 5
 		}

@@ -41,9 +41,9 @@ func measured(n int, seed uint64) *record.Run {
 	return &record.Run{
 		Measures: []record.Measure{record.NewMeasure("nothing", false, nil), record.NewMeasure("message", false, news), record.NewMeasure("packets", true, packets)},
 		Steps: []record.Step{
-			{Text: "all init", Kind: "command", Status: record.Passed, Duration: time.Second},
-			{Text: "expect all members alive = $n", Kind: "expect", Status: record.Passed, Duration: time.Duration(n) * time.Second},
-			{Text: "expect at once", Kind: "expect", Status: record.Passed},
+			{Text: "all init", Kind: record.CommandStep, Status: record.Passed, Duration: time.Second},
+			{Text: "expect all members alive = $n", Kind: record.ExpectStep, Status: record.Passed, Duration: time.Duration(n) * time.Second},
+			{Text: "expect at once", Kind: record.ExpectStep, Status: record.Passed},
 		},
 	}
 }

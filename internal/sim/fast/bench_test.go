@@ -70,7 +70,7 @@ type ends struct{ begun, known, settled, slept time.Time }
 func (e *ends) follow(c record.Change) {
 	switch {
 	case c.Step == nil || c.Step.Status == record.Running:
-	case c.Step.Kind == "expect":
+	case c.Step.Kind == record.ExpectStep:
 		e.known = time.Now()
 	case c.Step.Text == "lab sleep 60s":
 		e.settled = time.Now()

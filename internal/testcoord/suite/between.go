@@ -87,7 +87,7 @@ func (b *betweenPlan) expose(s *Suite, peers []string) {
 	open, judged := !s.NeedsInit(), true
 	over := false
 	eachStep(s.Steps, 1, func(step *Step, times int) {
-		if over = over || step == b.last; over || len(step.Body) > 0 || step.Kind == "section" {
+		if over = over || step == b.last; over || len(step.Body) > 0 || step.is(heading) {
 			return
 		}
 		if open && step.Filter == "" {
@@ -116,7 +116,7 @@ func (b *betweenPlan) expose(s *Suite, peers []string) {
 func lastSection(steps []*Step) (last *Step) {
 	sections := 0
 	eachStep(steps, 1, func(s *Step, _ int) {
-		if s.Kind != "section" || s.File != "" {
+		if !s.is(heading) || s.File != "" {
 			return
 		}
 		if sections++; sections > 1 && slices.Contains(steps, s) {

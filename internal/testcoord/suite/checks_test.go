@@ -211,7 +211,7 @@ func letterOf(r *record.Run, lines []int) string {
 			return map[record.Result]string{record.Broken: "B", record.Empty: "E", record.Undecided: "U", "": "F"}[s.Result]
 		case s.Status == record.Skipped:
 			letter = pick(s.Result == record.Empty, "s", "?")
-		case s.Kind == "sometimes" && !s.Seen:
+		case s.Kind == record.SometimesStep && !s.Seen:
 			letter = "M"
 		default:
 			letter = "p"

@@ -13,7 +13,7 @@ import (
 
 func init() {
 	kinds["faults"] = &kind{
-		step: true, block: true, background: true, traits: changesLab | lingers,
+		step: true, background: true, traits: hasBody | listsFaults | changesLab | lingers,
 		args: 2, example: "faults for 30s", parse: (*parser).faults,
 		table: "blocks", rows: []row{
 			{"faults for D", "has lines such as `lab kill bob at 2s for 50ms`, and causes them as [chaos](faults.md#chaos) does"},
@@ -69,7 +69,7 @@ func (p *parser) timedFault(l words.Line) error {
 		return err
 	}
 	span := block.Span
-	if !span.Between && span.For.V > 0 && at.V >= span.For.V*time.Duration(p.rounds) && !p.around("repeat") {
+	if !span.Between && span.For.V > 0 && at.V >= span.For.V*time.Duration(p.rounds) && !p.around(repeats) {
 		return words.Wrong(l.Col(n+1), "", "the block is over after %s", span.For.V)
 	}
 	f, err := p.blockFault(l.Part(1, n))

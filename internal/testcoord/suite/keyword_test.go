@@ -10,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -40,7 +41,7 @@ func freeWords() []string {
 func shape(s *Suite) string {
 	var kindsOf func(steps []*Step) string
 	kindsOf = func(steps []*Step) string {
-		return strings.Join(phrase.Each(steps, func(s *Step) string { return s.Kind + "(" + kindsOf(s.Body) + ")" }), " ")
+		return strings.Join(phrase.Each(steps, func(s *Step) string { return string(s.Kind) + "(" + kindsOf(s.Body) + ")" }), " ")
 	}
 	return strings.Join(s.Peers, ",") + ": " + kindsOf(s.Steps)
 }
@@ -153,6 +154,18 @@ func TestToolsKeepNames(t *testing.T) {
 			if got := string(Format([]byte(strings.ReplaceAll(src, "NAME", word)))); got != want {
 				t.Errorf("formatted %q, want %q", got, want)
 			}
+		}
+	}
+}
+
+// TestKindsOfRecordAreKeywords checks the kinds that readers of a record look for.
+func TestKindsOfRecordAreKeywords(t *testing.T) {
+	t.Parallel()
+	for _, k := range []record.StepKind{
+		record.ExpectStep, record.FaultsStep, record.LabStep, record.RetryStep, record.SometimesStep, record.WorkloadStep,
+	} {
+		if !beginsLine(string(k)) {
+			t.Errorf("no line begins with %q", k)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 	switch {
 	case err != nil:
 		return nil, err
-	case e.As != "" && (e.When == expect.Always || p.step.Background || p.step.Kind != "expect" || e.Probe.V.Per != ""):
+	case e.As != "" && (e.When == expect.Always || p.step.Background || p.step.is(neverFails) || e.Probe.V.Per != ""):
 		return nil, words.Wrong(as, "", `"as" does not work with "always", "sometimes", "per" or "&"`)
 	case e.As != "" && e.Form == satisfy:
 		return nil, words.Wrong(as, "", `"as" does not work with "satisfy", which finds no value`)

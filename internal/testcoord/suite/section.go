@@ -3,7 +3,7 @@ package suite
 import "peerlab.example/peerlab/internal/testcoord/words"
 
 func init() {
-	kinds["section"] = &kind{args: 1, example: `section "the split"`, parse: (*parser).section, table: "lab", rows: []row{
+	kinds["section"] = &kind{traits: heading, args: 1, example: `section "the split"`, parse: (*parser).section, table: "lab", rows: []row{
 		{`section "…"`, "begins a group of steps, and measures its time"},
 	}}
 }
@@ -12,7 +12,7 @@ func init() {
 type Section struct{ Title string }
 
 func (p *parser) section(l words.Line) (any, error) {
-	if p.around("parallel") {
+	if p.around(concurrent) {
 		return nil, words.Wrong(l.Col(0), "", "a section cannot begin in a parallel block, where steps run at the same time")
 	}
 	return &Section{Title: l.After(1).Text()}, nil

@@ -20,7 +20,7 @@ func (p *parser) stall(l words.Line) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if length.Known() && length.V == 0 && !p.inside("faults") {
+	if length.Known() && length.V == 0 && !p.inside(listsFaults) {
 		return nil, words.Wrong(l.Col(len(l.Words)), "", "a stall must end: lab stall alice for 500ms")
 	}
 	return &Fault{words.Known(chaos.Fault{Kind: chaos.Stall}), length}, p.changed(l.After(1))

@@ -6,7 +6,7 @@ import (
 )
 
 // traits say what a step is. Its kind and its parser set them.
-type traits uint8
+type traits uint16
 
 const (
 	usesPeers   traits = 1 << iota // it fails if its peers are away, so it takes turns with chaos
@@ -16,6 +16,14 @@ const (
 	waits                          // it waits for other steps
 	ofRouters                      // its peers must have routers
 	sendsLoad                      // it is a workload
+	neverFails                     // it only records whether something was true
+	heading                        // it begins a section, and does nothing
+
+	hasBody     // it begins a block
+	repeats     // its block has rounds
+	concurrent  // the lines of its block run at the same time
+	listsFaults // the lines of its block are timed faults, and no steps
+	runsLast    // its block runs at the end of the run
 )
 
 // is reports whether the step has any of these traits.

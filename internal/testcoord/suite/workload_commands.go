@@ -133,8 +133,8 @@ func (p *parser) beside() (running []*Step) {
 			case s.Background || all && len(s.Body) == 0:
 				running = append(running, s)
 			case slices.Contains(p.blocks, s):
-				visit(s.Body, s.Kind == "parallel")
-			case all || s.Kind != "parallel": // a parallel block waits for its steps
+				visit(s.Body, s.is(concurrent))
+			case all || !s.is(concurrent): // a parallel block waits for its steps
 				visit(s.Body, all)
 			}
 		}

@@ -103,7 +103,7 @@ func runStore(t *testing.T, steps string, q quirk) (*fakeLab, *result, record.St
 		t.Fatal(err)
 	}
 	for _, step := range slices.Backward(r.Steps) {
-		if step.Kind == "workload" && step.Status != record.Skipped {
+		if step.Kind == record.WorkloadStep && step.Status != record.Skipped {
 			return l, r, step
 		}
 	}
