@@ -26,15 +26,15 @@ func (p *Prompt) Complete(ctx context.Context, line string, cursor int) (offers 
 	if first == "save" && more {
 		return console.CompleteFiles(rest), len(first) + 1
 	}
-	known := p.running(ctx)
+	c := p.completer(ctx)
 	if _, noName := p.suite.Select(first); more && p.words[first].args && noName != nil {
-		known.Forms = []suite.Form{}
+		c.Forms = nil
 		for _, form := range p.words[first].forms {
-			known.Forms = append(known.Forms, suite.Form{Line: first + " " + form})
+			c.Forms = append(c.Forms, suite.Form{Line: first + " " + form})
 		}
 	}
 	from := strings.LastIndexByte(head, '\n') + 1
-	offers, start = p.suite.Complete(head[from:], known)
+	offers, start = c.Complete(head[from:])
 	if head[from:from+start] == "lab heal " {
 		for _, fault := range *p.faults.Load() {
 			if _, id, found := strings.Cut(fault, " as "); found && strings.HasPrefix(id, head[from+start:]) {
@@ -48,13 +48,13 @@ func (p *Prompt) Complete(ctx context.Context, line string, cursor int) (offers 
 		}
 	}
 	if len(offers) == 0 && !more && from == 0 {
-		offers, _ = p.suite.Complete("lab "+head, known)
+		offers, _ = c.Complete("lab " + head)
 	}
 	return command.Distinct(offers), from + start
 }
 
-// running returns what the run knows for completion.
-func (p *Prompt) running(ctx context.Context) suite.Running {
+// completer returns a completer that knows the run.
+func (p *Prompt) completer(ctx context.Context) suite.Completer {
 	run := p.place.Record()
 	states := map[string]string{}
 	for _, l := range run.Lives {
@@ -63,29 +63,32 @@ func (p *Prompt) running(ctx context.Context) suite.Running {
 	if m, is := p.place.(*moments); is {
 		run = m.run.Run // "next" also finds later events
 	}
-	return suite.Running{
-		State: func(peer string) string { return cmp.Or(states[peer], "not started") },
-		Kinds: func() (offers []app.Suggestion) {
-			counts := map[string]int{}
-			for _, e := range run.Events {
-				if kind := e.GetCustom().GetKind(); kind != "" {
-					counts[kind]++
-				}
-			}
-			for _, kind := range slices.Sorted(maps.Keys(counts)) {
-				if phrase.Clean(kind) == kind {
-					about := phrase.Counted(counts[kind], "event") + " of the application"
-					offers = append(offers, app.Suggestion{Text: command.Quote(kind), Description: about})
-				}
-			}
-			return offers
-		},
-		Ask: func(peer, line string) ([]app.Suggestion, int) {
-			if p.peers == nil || p.cfg.Offers == nil || states[peer] != string(record.Up) {
-				return nil, 0
-			}
-			addr, _ := p.peers.Where(peer)
-			return p.cfg.Offers(ctx, addr, line)
-		},
+	c := suite.NewCompleter(p.suite)
+	c.State = func(peer string) string { return cmp.Or(states[peer], "not started") }
+	c.Kinds = func() []app.Suggestion { return customKinds(run.Events) }
+	c.Ask = func(peer, line string) ([]app.Suggestion, int) {
+		if p.peers == nil || p.cfg.Offers == nil || states[peer] != string(record.Up) {
+			return nil, 0
+		}
+		addr, _ := p.peers.Where(peer)
+		return p.cfg.Offers(ctx, addr, line)
 	}
+	return c
+}
+
+// customKinds offers the kinds of the events that applications have emitted.
+func customKinds(events []record.Event) (offers []app.Suggestion) {
+	counts := map[string]int{}
+	for _, e := range events {
+		if kind := e.GetCustom().GetKind(); kind != "" {
+			counts[kind]++
+		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(counts)) {
+		if phrase.Clean(kind) == kind {
+			about := phrase.Counted(counts[kind], "event") + " of the application"
+			offers = append(offers, app.Suggestion{Text: command.Quote(kind), Description: about})
+		}
+	}
+	return offers
 }

@@ -1,7 +1,6 @@
 package suite
 
 import (
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,29 +10,6 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// Form is one form of a line, as the manual describes it.
-type Form struct{ Line, Meaning string }
-
-// Forms returns the forms of all lines that can follow the header of a suite.
-func Forms() []Form {
-	var out []Form
-	for _, of := range []map[string]*kind{kinds, labKinds} {
-		for _, word := range slices.Sorted(maps.Keys(of)) {
-			for _, r := range of[word].rows {
-				for line := range strings.SplitSeq(strings.ReplaceAll(r.line, `\|`, "|"), "`, `") {
-					if !of[word].header {
-						out = append(out, Form{line, link().ReplaceAllString(strings.ReplaceAll(r.meaning, "`", ""), "$1")})
-					}
-				}
-			}
-		}
-	}
-	return out
-}
-
-// link matches a link of the manual, and its text.
-var link = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\[([^\[\]]+)\]\([^()]+\)`) })
-
 // optional matches the innermost optional part of a form.
 var optional = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^| )\[([^\[\]]+)\]`) })
 
@@ -41,7 +17,7 @@ var optional = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(
 func choices(placeholder string) (forms []string) {
 	switch placeholder {
 	case "RULE":
-		forms = phrase.Each(ruleRows, func(r row) string { return strings.Replace(r.line, "VALUE", "AGREED", 1) })
+		forms = phrase.Each(RuleForms(), func(form string) string { return strings.Replace(form, "VALUE", "AGREED", 1) })
 	case "CONDITION":
 		forms = []string{"PREDICATE", "answer COMMAND"}
 	case "AGREED":
@@ -77,21 +53,24 @@ var literal = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`
 
 // next returns the part of a form for the word after the typed ones, or "" if they have another form.
 // For COMMAND, it also returns how many of them come before the command.
-func (s *Suite) next(form, typed []string) (part string, before int) {
+func (c Completer) next(form, typed []string) (part string, before int) {
 	for i, part := range form {
 		switch {
 		case part == "COMMAND", part == "LINKS", i == len(typed):
 			return part, i
 		case literal().MatchString(part) && !slices.Contains(strings.Split(part, "|"), typed[i]),
-			part == "WHO" && (beginsLine(typed[i]) || beginsCount(typed[i])) && !s.parser.declares(typed[i]),
+			part == "WHO" && (slices.Contains(c.Keywords, typed[i]) || beginsCount(typed[i])) && !c.declares(typed[i]),
 			part == "$NAME" && typed[i][0] != '$',
 			part == "N" && !isDigit(typed[i][0]) && typed[i][0] != '$',
-			i == 0 && part != "WHO" && s.parser.declares(typed[i]):
+			i == 0 && part != "WHO" && c.declares(typed[i]):
 			return "", 0
 		}
 	}
 	return "", 0
 }
+
+// declares reports whether the suite has a peer or a group with this name.
+func (c Completer) declares(name string) bool { return c.Names.Peer(name) || c.Names.Group(name) }
 
 func beginsCount(word string) bool { return word == "at" || isDigit(word[0]) }
 

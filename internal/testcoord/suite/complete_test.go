@@ -43,7 +43,7 @@ func TestComplete(t *testing.T) {
 		{"expect $n", "$n"},
 		{"lab nonsense ", ""},
 	} {
-		offers, start := s.Complete(tt.line, Running{})
+		offers, start := NewCompleter(s).Complete(tt.line)
 		got := strings.Join(phrase.Each(offers, func(o app.Suggestion) string { return o.Text }), " ")
 		if got != tt.want || !strings.HasPrefix(tt.line[start:], tt.line[strings.LastIndex(tt.line, " ")+1:]) {
 			t.Errorf("%q: offered %q in place of %q, want %q", tt.line, got, tt.line[start:], tt.want)

@@ -95,7 +95,7 @@ func TestLimitsAreOffered(t *testing.T) {
 		"lab chaos kill at ": "most", "lab chaos at ": "b", "lab chaos kill at a at most 1 ": "down",
 		"faults at most 1 down ": "recovery", "lab chaos kill keeping ": "pairs", "expect all satisfy ": "one-leader",
 	} {
-		offers, _ := s.Complete(line, Running{})
+		offers, _ := NewCompleter(s).Complete(line)
 		if !slices.ContainsFunc(offers, func(o app.Suggestion) bool { return o.Text == want }) {
 			t.Errorf("%q: got %v, want %s among them", line, offers, want)
 		}

@@ -139,7 +139,7 @@ func TestToolsKeepNames(t *testing.T) {
 			t.Fatal(err)
 		}
 		offers := func(line string) []string {
-			found, _ := s.Complete(line, Running{})
+			found, _ := NewCompleter(s).Complete(line)
 			return phrase.Each(found, func(o app.Suggestion) string { return o.Text })
 		}
 		if d := cmp.Diff(offers("zoe "), offers(word+" ")); d != "" {

@@ -15,13 +15,14 @@ func TestOffersHaveOwnDescriptions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := Running{State: func(peer string) string { return peer + " is up" }}
+	c := NewCompleter(s)
+	c.State = func(peer string) string { return peer + " is up" }
 	for _, line := range []string{
 		"", "lab ", "lab bootstrap ", "lab disk alice ", "lab chaos ", "lab kill ", "alice ", "alice tell ", "expect ",
 		"expect at ", "expect all ", "expect all event ", "expect all members ", "expect all members alive ",
 		"expect all agree on ", "expect all output ", "invariant ", "measure m ", "workload ", "retry alice ",
 	} {
-		offers, _ := s.Complete(line, r)
+		offers, _ := c.Complete(line)
 		if len(offers) == 0 {
 			t.Errorf("%q: no offers", line)
 		}
@@ -42,12 +43,13 @@ func TestPeerCompletesArguments(t *testing.T) {
 		t.Fatal(err)
 	}
 	var asked []string
-	r := Running{Ask: func(peer, line string) ([]app.Suggestion, int) {
+	c := NewCompleter(s)
+	c.Ask = func(peer, line string) ([]app.Suggestion, int) {
 		asked = append(asked, peer+": "+line)
 		return []app.Suggestion{{Text: "guest"}}, strings.LastIndexByte(line, ' ') + 1
-	}}
+	}
 	const line = "retry bob within 5s tell g"
-	offers, start := s.Complete(line, r)
+	offers, start := c.Complete(line)
 	if len(offers) != 1 || line[:start]+offers[0].Text != line+"uest" || !slices.Equal(asked, []string{"bob: tell g"}) {
 		t.Errorf("got %v at %d after asking %q, want one question to bob, and his offer", offers, start, asked)
 	}

@@ -1,13 +1,34 @@
 package suite
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
 // This file helps a prompt with the parts of typed lines that suites do not have.
+
+// Vocabulary has the words that the next typed line can use. Callers must not change it.
+type Vocabulary struct {
+	Names    *words.Names
+	Commands *command.Table
+	// These lists are sorted. Rules are those of the suite and of its applications.
+	Keywords, Variables, Rules []string
+}
+
+// Vocabulary returns the words of the suite, and of the lines that were typed since.
+func (s *Suite) Vocabulary() Vocabulary {
+	p := s.parser
+	rules := slices.AppendSeq(slices.Collect(maps.Keys(p.rules)), maps.Keys(p.Table.Rules))
+	slices.Sort(rules)
+	return Vocabulary{
+		Names: p.Names, Commands: p.Table,
+		Keywords: firstWords(), Variables: slices.Sorted(maps.Keys(p.vars)), Rules: rules,
+	}
+}
 
 // Select returns the peers of a list such as "alice,left" or "all".
 func (s *Suite) Select(list string) ([]string, error) {

@@ -1,0 +1,39 @@
+package suite
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+)
+
+// Form is one form of a line, as the manual describes it.
+type Form struct{ Line, Meaning string }
+
+// Forms returns the forms of all lines that can follow the header of a suite.
+func Forms() []Form {
+	var out []Form
+	for _, of := range []map[string]*kind{kinds, labKinds} {
+		for _, word := range slices.Sorted(maps.Keys(of)) {
+			for _, r := range of[word].rows {
+				for line := range strings.SplitSeq(strings.ReplaceAll(r.line, `\|`, "|"), "`, `") {
+					if !of[word].header {
+						out = append(out, Form{line, link().ReplaceAllString(strings.ReplaceAll(r.meaning, "`", ""), "$1")})
+					}
+				}
+			}
+		}
+	}
+	return out
+}
+
+// link matches a link of the manual, and its text.
+var link = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\[([^\[\]]+)\]\([^()]+\)`) })
+
+// RuleForms returns the forms of the placeholder RULE.
+func RuleForms() []string {
+	return phrase.Each(ruleRows, func(r row) string { return r.line })
+}
