@@ -28,13 +28,13 @@ func (p *Prompt) Complete(ctx context.Context, line string, cursor int) (offers 
 	}
 	c := p.completer(ctx)
 	if _, noName := p.suite.Select(first); more && p.words[first].args && noName != nil {
-		c.Forms = nil
+		c.forms = nil
 		for _, form := range p.words[first].forms {
-			c.Forms = append(c.Forms, suite.Form{Line: first + " " + form})
+			c.forms = append(c.forms, suite.Form{Line: first + " " + form})
 		}
 	}
 	from := strings.LastIndexByte(head, '\n') + 1
-	offers, start = c.Complete(head[from:])
+	offers, start = c.complete(head[from:])
 	if head[from:from+start] == "lab heal " {
 		for _, fault := range *p.faults.Load() {
 			if _, id, found := strings.Cut(fault, " as "); found && strings.HasPrefix(id, head[from+start:]) {
@@ -48,13 +48,13 @@ func (p *Prompt) Complete(ctx context.Context, line string, cursor int) (offers 
 		}
 	}
 	if len(offers) == 0 && !more && from == 0 {
-		offers, _ = c.Complete("lab " + head)
+		offers, _ = c.complete("lab " + head)
 	}
 	return command.Distinct(offers), from + start
 }
 
 // completer returns a completer that knows the run.
-func (p *Prompt) completer(ctx context.Context) suite.Completer {
+func (p *Prompt) completer(ctx context.Context) completer {
 	run := p.place.Record()
 	states := map[string]string{}
 	for _, l := range run.Lives {
@@ -63,10 +63,10 @@ func (p *Prompt) completer(ctx context.Context) suite.Completer {
 	if m, is := p.place.(*moments); is {
 		run = m.run.Run // "next" also finds later events
 	}
-	c := suite.NewCompleter(p.suite)
-	c.State = func(peer string) string { return cmp.Or(states[peer], "not started") }
-	c.Kinds = func() []app.Suggestion { return customKinds(run.Events) }
-	c.Ask = func(peer, line string) ([]app.Suggestion, int) {
+	c := newCompleter(p.suite)
+	c.state = func(peer string) string { return cmp.Or(states[peer], "not started") }
+	c.kinds = func() []app.Suggestion { return customKinds(run.Events) }
+	c.ask = func(peer, line string) ([]app.Suggestion, int) {
 		if p.peers == nil || p.cfg.Offers == nil || states[peer] != string(record.Up) {
 			return nil, 0
 		}

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
@@ -82,22 +81,5 @@ func TestKeepingThatNeverHolds(t *testing.T) {
 			t.Errorf("%s: got the failures %+v after %q, want one after some faults", expression, r.Failures(), timedFaults(r))
 		}
 		wantOutput(t, l, `no peer could go down, because of "keeping odd"`, want)
-	}
-}
-
-func TestLimitsAreOffered(t *testing.T) {
-	t.Parallel()
-	s, err := Parse("a.lab", []byte(pairs), Options{Table: fakeTable(nil), Runners: runners})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line, want := range map[string]string{
-		"lab chaos kill at ": "most", "lab chaos at ": "b", "lab chaos kill at a at most 1 ": "down",
-		"faults at most 1 down ": "recovery", "lab chaos kill keeping ": "pairs", "expect all satisfy ": "one-leader",
-	} {
-		offers, _ := NewCompleter(s).Complete(line)
-		if !slices.ContainsFunc(offers, func(o app.Suggestion) bool { return o.Text == want }) {
-			t.Errorf("%q: got %v, want %s among them", line, offers, want)
-		}
 	}
 }

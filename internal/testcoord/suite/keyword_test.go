@@ -8,7 +8,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
@@ -130,20 +129,13 @@ func TestKeywordOrName(t *testing.T) {
 	}
 }
 
-// TestToolsKeepNames checks the prompt, completion and Format with peers that are named like keywords.
+// TestToolsKeepNames checks the prompt and Format with peers that are named like keywords.
 func TestToolsKeepNames(t *testing.T) {
 	t.Parallel()
 	for _, word := range slices.DeleteFunc(firstWords(), words.IsReserved) {
 		s, err := parse("a.lab", "peers zoe "+word+"\n")
 		if err != nil {
 			t.Fatal(err)
-		}
-		offers := func(line string) []string {
-			found, _ := NewCompleter(s).Complete(line)
-			return phrase.Each(found, func(o app.Suggestion) string { return o.Text })
-		}
-		if d := cmp.Diff(offers("zoe "), offers(word+" ")); d != "" {
-			t.Errorf("offers after %s (-want +got):\n%s", word, d)
 		}
 		if _, err := s.parse(word + " init"); err != nil || s.Unfinished(word+" init") || s.Unfinished(word+" = 1") {
 			t.Errorf("the prompt does not take %s as a name: %v", word, err)

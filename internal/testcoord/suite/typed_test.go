@@ -55,3 +55,23 @@ func TestNamesInCommands(t *testing.T) {
 		}
 	}
 }
+
+// TestLacks checks which lines miss a word at their end.
+func TestLacks(t *testing.T) {
+	t.Parallel()
+	s, err := Parse("a.lab", []byte("peers alice bob\n"), Options{Table: chatTable(t), Runners: runners})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line, want := range map[string]bool{
+		"alice": true, "alice member": true, "alice tell bob": true, "lab": true, "lab partition alice": true, "expect": true, "expect alice members": true,
+		"alice member list": false, "lab heal": false, "lab heal lab1": false, "expect alice members alive = 2": false, "lab nonsense": false,
+	} {
+		if got := s.Lacks(line); got != want {
+			t.Errorf("%q: got %v, want %v", line, got, want)
+		}
+	}
+	if s.Lacks("peers dora"); s.parser.Names.Peer("dora") {
+		t.Error("a line that was only checked has declared a peer")
+	}
+}

@@ -1,4 +1,4 @@
-package suite
+package prompt
 
 import (
 	"regexp"
@@ -8,6 +8,7 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // optional matches the innermost optional part of a form.
@@ -17,7 +18,7 @@ var optional = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(
 func choices(placeholder string) (forms []string) {
 	switch placeholder {
 	case "RULE":
-		forms = phrase.Each(RuleForms(), func(form string) string { return strings.Replace(form, "VALUE", "AGREED", 1) })
+		forms = phrase.Each(suite.RuleForms(), func(form string) string { return strings.Replace(form, "VALUE", "AGREED", 1) })
 	case "CONDITION":
 		forms = []string{"PREDICATE", "answer COMMAND"}
 	case "AGREED":
@@ -53,7 +54,7 @@ var literal = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`
 
 // next returns the part of a form for the word after the typed ones, or "" if they have another form.
 // For COMMAND, it also returns how many of them come before the command.
-func (c Completer) next(form, typed []string) (part string, before int) {
+func (c completer) next(form, typed []string) (part string, before int) {
 	for i, part := range form {
 		switch {
 		case part == "COMMAND", part == "LINKS", i == len(typed):
@@ -70,7 +71,7 @@ func (c Completer) next(form, typed []string) (part string, before int) {
 }
 
 // declares reports whether the suite has a peer or a group with this name.
-func (c Completer) declares(name string) bool { return c.Names.Peer(name) || c.Names.Group(name) }
+func (c completer) declares(name string) bool { return c.Names.Peer(name) || c.Names.Group(name) }
 
 func beginsCount(word string) bool { return word == "at" || isDigit(word[0]) }
 

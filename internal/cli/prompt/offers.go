@@ -1,4 +1,4 @@
-package suite
+package prompt
 
 import (
 	"cmp"
@@ -11,36 +11,37 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Completer completes lines of the suite language.
-type Completer struct {
-	Vocabulary
-	Suite *Suite
-	// Forms are those that a line can have.
-	Forms []Form
-	// State describes a peer.
-	State func(peer string) string
-	// Kinds returns the kinds of events that applications have emitted.
-	Kinds func() []app.Suggestion
-	// Ask completes a command at a peer, as its console would.
-	Ask func(peer, line string) (offers []app.Suggestion, start int)
+// completer completes lines of the suite language.
+type completer struct {
+	suite.Vocabulary
+	suite *suite.Suite
+	// forms are those that a line can have.
+	forms []suite.Form
+	// state describes a peer.
+	state func(peer string) string
+	// kinds returns the kinds of events that applications have emitted.
+	kinds func() []app.Suggestion
+	// ask completes a command at a peer, as its console would.
+	ask func(peer, line string) (offers []app.Suggestion, start int)
 }
 
-// NewCompleter returns a completer that knows nothing of a run.
-func NewCompleter(s *Suite) Completer {
-	commands := []Form{{Line: "[!] WHO [within D] COMMAND"}, {Line: "? WHO COMMAND"}}
-	return Completer{
-		Vocabulary: s.Vocabulary(), Suite: s, Forms: append(commands, Forms()...),
-		State: func(string) string { return "a peer" },
-		Kinds: func() []app.Suggestion { return nil },
-		Ask:   func(_, _ string) ([]app.Suggestion, int) { return nil, 0 },
+// newCompleter returns a completer that knows nothing of a run.
+func newCompleter(s *suite.Suite) completer {
+	commands := []suite.Form{{Line: "[!] WHO [within D] COMMAND"}, {Line: "? WHO COMMAND"}}
+	return completer{
+		Vocabulary: s.Vocabulary(), suite: s, forms: append(commands, suite.Forms()...),
+		state: func(string) string { return "a peer" },
+		kinds: func() []app.Suggestion { return nil },
+		ask:   func(_, _ string) ([]app.Suggestion, int) { return nil, 0 },
 	}
 }
 
-// Complete offers words to insert at the end of a line. It also returns the offset of the word that
+// complete offers words to insert at the end of a line. It also returns the offset of the word that
 // an offer replaces.
-func (c Completer) Complete(line string) (offers []app.Suggestion, start int) {
+func (c completer) complete(line string) (offers []app.Suggestion, start int) {
 	start = strings.LastIndexAny(line, " \t") + 1
 	typed, last := strings.Fields(line[:start]), line[start:]
 	add := func(found []app.Suggestion) {
@@ -60,7 +61,7 @@ func (c Completer) Complete(line string) (offers []app.Suggestion, start int) {
 		before int
 	}
 	done := map[place]bool{} // many forms continue alike
-	for _, f := range c.Forms {
+	for _, f := range c.forms {
 		for _, form := range expand(strings.Replace(f.Line, "invariant NAME", "invariant INVARIANT", 1)) {
 			part, before := c.next(strings.Fields(form), typed)
 			switch {
@@ -89,12 +90,12 @@ func (c Completer) Complete(line string) (offers []app.Suggestion, start int) {
 
 // completeCommand completes a command that follows some words. If they name a peer, it knows the
 // arguments best, such as its keys, and a service also knows its commands.
-func (c Completer) completeCommand(before []string, text string) (offers []app.Suggestion, start int) {
-	typed, _ := command.Split(text[:strings.LastIndexByte(text, ' ')+1]) // Complete offers nothing after a mistake
-	if spec, _ := c.Commands.Find(typed); spec != nil || c.Suite.Program.Kind == program.Service {
+func (c completer) completeCommand(before []string, text string) (offers []app.Suggestion, start int) {
+	typed, _ := command.Split(text[:strings.LastIndexByte(text, ' ')+1]) // complete offers nothing after a mistake
+	if spec, _ := c.Commands.Find(typed); spec != nil || c.suite.Program.Kind == program.Service {
 		for _, word := range before {
-			if peers, _ := c.Suite.Select(word); len(peers) > 0 {
-				offers, start = c.Ask(peers[0], text)
+			if peers, _ := c.suite.Select(word); len(peers) > 0 {
+				offers, start = c.ask(peers[0], text)
 				break
 			}
 		}
@@ -104,21 +105,21 @@ func (c Completer) completeCommand(before []string, text string) (offers []app.S
 	}
 	return c.Commands.Complete(text, len(text), command.Live{Offline: true, Members: func() []app.Member {
 		return phrase.Each(c.Names.Peers, func(name string) app.Member {
-			return app.Member{Name: name, State: app.State(c.State(name))}
+			return app.Member{Name: name, State: app.State(c.state(name))}
 		})
 	}})
 }
 
 // values returns the words that can stand for a placeholder of a form.
-func (c Completer) values(placeholder string) []app.Suggestion {
+func (c completer) values(placeholder string) []app.Suggestion {
 	texts := expect.Values(placeholder)
 	switch placeholder {
 	case "WHO", "NAMES", "LINKS", "A", "B", "alice":
 		return phrase.Each(append(c.Names.All(), "all"), func(name string) app.Suggestion {
 			if c.Names.Peer(name) {
-				return app.Suggestion{Text: name, Description: c.State(name)}
+				return app.Suggestion{Text: name, Description: c.state(name)}
 			}
-			peers, _ := c.Suite.Select(name)
+			peers, _ := c.suite.Select(name)
 			return app.Suggestion{Text: name, Description: phrase.List(peers)}
 		})
 	case "METRIC":
@@ -132,7 +133,7 @@ func (c Completer) values(placeholder string) []app.Suggestion {
 		return app.Suggestion{Text: text, Description: meaning([]string{placeholder}, text)}
 	})
 	if placeholder == "KIND" {
-		return append(c.Kinds(), offers...)
+		return append(c.kinds(), offers...)
 	}
 	return offers
 }
