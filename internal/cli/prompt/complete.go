@@ -11,6 +11,7 @@ import (
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/console"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -37,8 +38,9 @@ func (p *Prompt) Complete(ctx context.Context, line string, cursor int) (offers 
 	offers, start = c.complete(head[from:])
 	if head[from:from+start] == "lab heal " {
 		for _, fault := range *p.faults.Load() {
-			if _, id, found := strings.Cut(fault, " as "); found && strings.HasPrefix(id, head[from+start:]) {
-				offers = append(offers, app.Suggestion{Text: id, Description: fault})
+			rule, _ := network.ParseRule(fault) // other faults have no ID
+			if rule.ID != "" && strings.HasPrefix(rule.ID, head[from+start:]) {
+				offers = append(offers, app.Suggestion{Text: rule.ID, Description: fault})
 			}
 		}
 	}

@@ -65,3 +65,13 @@ func TestCompletionWithoutLab(t *testing.T) {
 		}
 	}
 }
+
+func TestHealOffersIDs(t *testing.T) {
+	t.Parallel()
+	p, _, _ := opened(t, "alice bob")
+	p.faults.Store(&[]string{"disk full", "partition alice | bob for 5s as split"})
+	const typed = "heal sp"
+	if offers, _ := p.Complete(t.Context(), typed, len(typed)); len(offers) != 1 || offers[0].Text != "split" {
+		t.Errorf("got %v, want split", offers)
+	}
+}
