@@ -26,6 +26,8 @@ type trace struct {
 	// LeftOut counts what the record lacks. NoRoom counts what only the page lacks.
 	LeftOut []string `json:"leftOut"`
 	NoRoom  []string `json:"noRoom"`
+	// Sampled is set if the page lacks operations.
+	Sampled bool `json:"sampled"`
 }
 
 func traceOf(r *record.Run) trace {
@@ -37,7 +39,7 @@ func traceOf(r *record.Run) trace {
 	faults, noRoom := faultsOf(r, focus)
 	t.Operations, t.Truths, t.Faults = phrase.Each(ops, poll.operation), phrase.Each(truths, truthOf), faults
 	if n := len(polls) - len(ops); n > 0 {
-		t.NoRoom = append(t.NoRoom, phrase.Counted(n, "operation"))
+		t.NoRoom, t.Sampled = append(t.NoRoom, phrase.Counted(n, "operation")), true
 	}
 	if n := len(r.Truths) - len(truths); n > 0 {
 		t.NoRoom = append(t.NoRoom, phrase.Counted(n, "band"))

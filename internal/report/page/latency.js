@@ -114,7 +114,7 @@ function addWorkload(all, line) {
   const failed = all.filter((o) => o.outcome !== "ok");
   const chart = { all, passed, box: el("div", { class: "picture" }), legend: el("ul", { class: "legend" }) };
   const shares = [["successful ones: p50", 0.5], ["p99", 0.99], ["max", 1]].filter(() => passed.length > 0);
-  const sample = (run.noRoom || []).some((what) => what.includes("operation")) ? "a sample of " : "";
+  const sample = run.sampled ? "a sample of " : "";
   const says = [sample + counted(all.length, "operation"), `${number(failed.length)} failed or got no answer`,
     ...shares.map(([name, share]) => `${name} ${took(latencyOf(rankOf(passed, share)))}`)];
   const listed = [...failed.slice(0, 50), ...passed.slice(-20).reverse()]
