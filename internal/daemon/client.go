@@ -127,12 +127,18 @@ func DialOptions(n network.Network, s *Security, silence time.Duration) []grpc.D
 	}
 }
 
-// Reason returns the message of a gRPC error. It removes the words that gRPC puts around the error of
-// a failed connection, and explains the most common mistakes.
-func Reason(err error) string {
+// ErrMayRequireTLS is the cause if a server ends a connection before it says anything.
+var ErrMayRequireTLS = errors.New("the server closed the connection; it may require TLS")
+
+// Reason returns the message of Cause.
+func Reason(err error) string { return Cause(err).Error() }
+
+// Cause returns an error with the message of a gRPC error, and does not wrap it. It removes the words that
+// gRPC puts around the error of a failed connection, and explains the most common mistakes.
+func Cause(err error) error {
 	var s interface{ GRPCStatus() *status.Status }
 	if !errors.As(err, &s) {
-		return err.Error()
+		return errors.New(err.Error())
 	}
 	message := s.GRPCStatus().Message()
 	if _, quoted, ok := strings.Cut(message, "connection error: desc = "); ok {
@@ -142,11 +148,11 @@ func Reason(err error) string {
 	}
 	switch {
 	case strings.Contains(message, "looked like an HTTP/1.1 header"):
-		return "this port speaks HTTP, not gRPC"
+		return errors.New("this port speaks HTTP, not gRPC")
 	case strings.Contains(message, "error reading server preface") && !strings.Contains(message, "tls: "): // EOF or a reset
-		return "the server closed the connection; it may require TLS"
+		return ErrMayRequireTLS
 	}
-	return message
+	return errors.New(message)
 }
 
 // HTTPClient returns a client for one base URL, http or https, that dials through the network. It

@@ -115,5 +115,5 @@ func plain(err error) error {
 	if errors.Is(err, rpctypes.ErrRequestTooLarge) {
 		return fmt.Errorf("%w: %w", bootstrap.ErrTooLarge, err)
 	}
-	return errors.New(daemon.Reason(err))
+	return daemon.Cause(err)
 }
