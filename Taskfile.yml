@@ -16,11 +16,7 @@ tasks:
 
   build:
     desc: Build bin/peerlab, with the guest of the simulation in it
-    cmds:
-      - go run ./internal/sim/guest/pack peerlab.example/peerlab/cmd/peerlab internal/sim/guest/guest.wasm.gz
-      - CGO_ENABLED=0 go build -trimpath -tags peerlab_guest -ldflags='-s -w' -o bin/peerlab ./cmd/peerlab
-      - cmd: test "$(wc -c < bin/peerlab)" -lt 60000000 || { echo 'bin/peerlab has 60 MB or more' >&2; exit 1; }
-        platforms: [linux, darwin]
+    cmd: tools/build
 
   release:
     desc: 'Build the archives of a release in bin/release; one platform: task release -- linux/amd64'
