@@ -20,6 +20,7 @@ import (
 
 	"peerlab.example/peerlab/internal/bootstrap"
 	"peerlab.example/peerlab/internal/bootstrap/gateway"
+	"peerlab.example/peerlab/internal/bootstrap/store/memory"
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
@@ -27,10 +28,14 @@ import (
 
 // Environment variables that configure the function.
 const (
-	EnvStore         = "PEERLAB_STORE"          // firestore://PROJECT/COLLECTION
+	EnvStore         = "PEERLAB_STORE"          // firestore://PROJECT/COLLECTION, or MemoryStore
 	EnvToken         = "PEERLAB_TOKEN"          //nolint:gosec // the name of a variable; callers must send its value
 	EnvOperatorToken = "PEERLAB_OPERATOR_TOKEN" //nolint:gosec // the name of a variable; operators must send its value
 )
+
+// MemoryStore is a value of EnvStore for a first try. The rosters are lost when the process ends,
+// and instances do not share them.
+const MemoryStore = "memory:"
 
 func init() { //nolint:gochecknoinits // the framework finds functions that init registers
 	framework.HTTP("Peerlab", (&function{getenv: os.Getenv}).ServeHTTP)
@@ -77,7 +82,7 @@ func (f *function) start(ctx context.Context) (http.Handler, error) {
 	if err != nil {
 		return misconfigured(EnvToken+" or "+EnvOperatorToken, err)
 	}
-	store, err := openStore(context.WithoutCancel(ctx), f.getenv(EnvStore))
+	store, err := f.store(context.WithoutCancel(ctx))
 	if err != nil {
 		return misconfigured(EnvStore, err)
 	}
@@ -92,4 +97,13 @@ func (f *function) start(ctx context.Context) (http.Handler, error) {
 	}
 	f.handler, err = gateway.NewHandler(conn, gateway.Options{NoStreams: true})
 	return f.handler, err
+}
+
+// store opens the store that EnvStore names.
+func (f *function) store(ctx context.Context) (bootstrap.Store, error) {
+	address := f.getenv(EnvStore)
+	if address == MemoryStore {
+		return memory.New(bootstrap.DefaultMaxGroups), nil
+	}
+	return openStore(ctx, address)
 }

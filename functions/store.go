@@ -55,7 +55,7 @@ func parse(address string) (project, collection, database string, err error) {
 	return m[1], m[2], cmp.Or(m[3], api.DefaultDatabaseID), nil
 }
 
-// CheckStore returns an error unless the function accepts an address in EnvStore.
+// CheckStore returns an error unless address names a collection in Firestore.
 func CheckStore(address string) error {
 	_, _, _, err := parse(address)
 	return err

@@ -1,5 +1,6 @@
 // Local serves peerlab's Cloud Function on this machine, with the same framework as Google:
 //
+//	go run ./cmd/local --store memory:
 //	FIRESTORE_EMULATOR_HOST=127.0.0.1:8080 go run ./cmd/local --store firestore://my-project/labs
 package main
 
@@ -15,20 +16,20 @@ import (
 )
 
 func main() {
-	store := pflag.String("store", os.Getenv(functions.EnvStore), "Firestore collection for the rosters, `firestore://PROJECT/COLLECTION`")
+	store := pflag.String("store", os.Getenv(functions.EnvStore), "the `STORE` of the rosters: memory: or firestore://PROJECT/COLLECTION")
 	port := pflag.Uint16("port", 7780, "listen for HTTP on this port of 127.0.0.1")
 	pflag.Usage = func() {
 		fmt.Fprintf(os.Stderr, `Serves the function on this machine until you press Ctrl-C.
 
-It uses the Firestore emulator at $FIRESTORE_EMULATOR_HOST, or else Google's Firestore with your
-default credentials. Set $%s and $%s to try it with tokens.
+For firestore://, it uses the emulator at $FIRESTORE_EMULATOR_HOST, or else Google's Firestore with
+your default credentials. Set $%s and $%s to try it with tokens.
 
 Flags:
 %s`, functions.EnvToken, functions.EnvOperatorToken, pflag.CommandLine.FlagUsages())
 	}
 	pflag.Parse()
-	if err := functions.CheckStore(*store); err != nil {
-		fail(2, fmt.Errorf("--store: %w", err))
+	if err := functions.CheckStore(*store); err != nil && *store != functions.MemoryStore {
+		fail(2, fmt.Errorf("--store: %w; for a first try, use %s", err, functions.MemoryStore))
 	}
 	for name, value := range map[string]string{functions.EnvStore: *store, "FUNCTION_TARGET": "Peerlab"} {
 		if err := os.Setenv(name, value); err != nil {

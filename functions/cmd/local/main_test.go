@@ -21,8 +21,15 @@ func TestMain(m *testing.M) {
 
 func TestServe(t *testing.T) {
 	t.Parallel()
-	u := url.URL{Scheme: "http", Host: storetest.FreeAddr(t), Path: "/openapi.json"}
-	cmd := exec.Command(os.Args[0], "--store", "firestore://peerlab-test/labs", "--port", u.Port())
+	t.Run("firestore", func(t *testing.T) { serves(t, "firestore://peerlab-test/labs", "/openapi.json") })
+	t.Run("memory", func(t *testing.T) { serves(t, "memory:", "/v1/list") })
+}
+
+// serves starts the program with a store, and checks that it answers at path. No Firestore runs.
+func serves(t *testing.T, store, path string) {
+	t.Helper()
+	u := url.URL{Scheme: "http", Host: storetest.FreeAddr(t), Path: path}
+	cmd := exec.Command(os.Args[0], "--store", store, "--port", u.Port())
 	cmd.Env = append(os.Environ(), "RUN_LOCAL=1", "FIRESTORE_EMULATOR_HOST=127.0.0.1:1")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
