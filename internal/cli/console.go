@@ -144,12 +144,21 @@ func whoIs(ctx context.Context, conn *grpc.ClientConn, addr string) (string, err
 	defer cancel()
 	who, err := nodev1.NewNodeServiceClient(conn).Version(ctx, &nodev1.VersionRequest{})
 	if err != nil {
-		return "", cmdline.Lost(fmt.Errorf("no peer answers at %s: %s", addr, daemon.Reason(err)))
+		return "", cmdline.Lost(fmt.Errorf("no peer answers at %s: %s", addr, whyNoPeer(err)))
 	}
 	if who.GetRole() != "peer" {
 		return "", cmdline.Wrong(fmt.Errorf("%s is the address of a %s, but only peers have a console", addr, who.GetRole()))
 	}
 	return who.GetName(), nil
+}
+
+// whyNoPeer explains the error of the first call. A member's gossip port accepts the connection and
+// closes it. Depending on the moment, the error is then EOF, a reset or a broken pipe.
+func whyNoPeer(err error) string {
+	if daemon.HungUp(err) {
+		return daemon.ErrMayRequireTLS.Error() + `, or this is a gossip port. Use the column RPC of "member list", not ADDRESS`
+	}
+	return daemon.Reason(err)
 }
 
 // promptEnd returns the last characters of a prompt, which differ in a conversation.

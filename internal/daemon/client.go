@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -18,6 +19,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
@@ -153,6 +155,14 @@ func Cause(err error) error {
 		return ErrMayRequireTLS
 	}
 	return errors.New(message)
+}
+
+// hangUp matches the errors of a connection that the other end has closed, on Unix and on Windows.
+var hangUp = regexp.MustCompile(`EOF|broken pipe|connection reset|forcibly closed|connection was aborted`)
+
+// HungUp reports whether a call failed because the server closed the connection without a reason.
+func HungUp(err error) bool {
+	return status.Code(err) == codes.Unavailable && hangUp.MatchString(err.Error())
 }
 
 // HTTPClient returns a client for one base URL, http or https, that dials through the network. It

@@ -145,3 +145,18 @@ func TestReason(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestHungUp(t *testing.T) {
+	t.Parallel()
+	for message, want := range map[string]bool{
+		`connection error: desc = "error reading server preface: EOF"`:          true,
+		"write tcp 127.0.0.1:2->127.0.0.1:1: write: broken pipe":                true,
+		"authentication handshake failed: read: connection reset by peer":       true,
+		"dial tcp 127.0.0.1:1: connect: connection refused":                     false,
+		"error reading server preface: remote error: tls: certificate required": false,
+	} {
+		if got := HungUp(status.Error(codes.Unavailable, message)); got != want {
+			t.Errorf("%s: got %v, want %v", message, got, want)
+		}
+	}
+}
