@@ -16,8 +16,9 @@ import (
 
 var against = flag.String("against", "", "`folder` with another version of peerlab's source, for BenchmarkCost")
 
-// BenchmarkCost measures the CPU time of a seed of whatever-happens.lab, and what a small edit of an
-// application costs until the next result. Versions take turns, so that they meet the same load.
+// BenchmarkCost measures the CPU time of a seed of whatever-happens.lab without its faults, and what
+// a small edit of an application costs until the next result. Versions take turns, so that they meet
+// the same load.
 //
 //	go test -C integration ./simulation -run - -bench Cost -benchtime 3x -timeout 1h -against FOLDER
 func BenchmarkCost(b *testing.B) {
@@ -52,8 +53,9 @@ func newVersion(b *testing.B, prefix, source string) *version {
 	if err := os.CopyFS(v.source, os.DirFS(source)); err != nil {
 		b.Fatal(err)
 	}
-	v.change(b) // fills the caches
-	v.change(b) // only the second version of a program makes a core
+	v.run(b, "sh", "-c", `grep -v '^lab *chaos' examples/whatever-happens.lab > calm.lab`) // chaos differs between versions
+	v.change(b)                                                                            // fills the caches
+	v.change(b)                                                                            // only the second version of a program makes a core
 	return v
 }
 
@@ -79,7 +81,7 @@ func (v *version) change(b *testing.B) time.Duration {
 
 func (v *version) explore(b *testing.B, seeds int) time.Duration {
 	b.Helper()
-	return v.run(b, "./edited", "coordinator", "explore", "--jobs=1", fmt.Sprint("--seeds=1..", seeds), "examples/whatever-happens.lab")
+	return v.run(b, "./edited", "coordinator", "explore", "--jobs=1", fmt.Sprint("--seeds=1..", seeds), "calm.lab")
 }
 
 // run runs a command, and returns the CPU time that it and its children used.
