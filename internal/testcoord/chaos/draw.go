@@ -156,6 +156,7 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 		r.Delay, everywhere = g.length(Latency), 0.1
 		switch {
 		case !g.Real && g.seldom(0.25): // some messages come long after their time-outs, and the others overtake them
+			// A real run may have peers of older releases, which do not know this form.
 			f.For = g.clipped(f.At, g.between(min(time.Second, g.longest()), g.longest()))
 			r.Delay, r.Percent, everywhere = rounded(f.For/2+g.upTo(f.For/2)), pick(g, 10.0, 20, 40), 0.5
 		case g.chance(0.35): // a time in which messages race
