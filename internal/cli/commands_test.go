@@ -55,31 +55,37 @@ func commandsPage() string {
 		return c.Parent().Name() == "completion" || c.HasSubCommands() && c.Name() != "completion"
 	})
 	flags := map[*cobra.Command]string{}
-	for _, first := range []bool{true, false} { // readers look for shared flags at run and test
-		for _, c := range all {
-			if first == (c.Name() == "run" || c.Name() == "test") {
-				flags[c] = flagsOf(c, explained)
-			}
+	var models []*cobra.Command // readers look for shared flags at run and test
+	for _, c := range all {
+		if c.Name() == "run" || c.Name() == "test" {
+			flags[c] = flagsOf(c, nil, explained)
+			models = append(models, c)
+		}
+	}
+	for _, c := range all {
+		if !slices.Contains(models, c) {
+			flags[c] = flagsOf(c, modelOf(c, models), explained)
 		}
 	}
 	index, sections := "\n| command | use it to |\n| --- | --- |\n", ""
 	for _, c := range all {
 		index += fmt.Sprintf("| %s | %s |\n", linkTo(c), c.Short)
-		sections += fmt.Sprintf("\n## %s\n\n%#q\n\n%s\n%s", c.CommandPath(), c.UseLine(), about(c), flags[c])
+		sections += fmt.Sprintf("\n## %s\n\n%#q\n%s%s", c.CommandPath(), c.UseLine(), about(c), flags[c])
 	}
 	return commandsHead + index + sections
 }
 
-// about returns the first paragraph of the help of a command.
+// about returns the first paragraph of the help of a command, if it has one.
 func about(c *cobra.Command) string {
-	if c.HasSubCommands() {
-		return "Add one of: " + strings.Join(phrase.Each(c.Commands(), (*cobra.Command).Name), ", ") + "."
+	if c.Name() == "completion" {
+		return "\nFor bash, add `source <(peerlab completion bash)` to `~/.bashrc`. It needs the package bash-completion.\n" +
+			"`peerlab completion zsh --help` shows the steps for zsh, and likewise for fish and powershell.\n"
 	}
 	if c.Long == "" {
-		return "Use it to " + c.Short + "."
+		return ""
 	}
 	first, _, _ := strings.Cut(c.Long, "\n\n")
-	return first
+	return "\n" + first + "\n"
 }
 
 func linkTo(c *cobra.Command) string {
@@ -87,13 +93,44 @@ func linkTo(c *cobra.Command) string {
 	return fmt.Sprintf("[%#q](#%s)", strings.TrimPrefix(path, "peerlab "), strings.ReplaceAll(path, " ", "-"))
 }
 
-// flagsOf describes the flags of a command, and adds the new ones to explained.
-func flagsOf(c *cobra.Command, explained map[string]string) (text string) {
+// modelOf returns the model of which c has more than two thirds of the flags, or nil.
+func modelOf(c *cobra.Command, models []*cobra.Command) *cobra.Command {
+	for _, model := range models {
+		if has, lacks := compareFlags(c, model); len(has) > 2*len(lacks) {
+			return model
+		}
+	}
+	return nil
+}
+
+// compareFlags sorts the visible flags of model into those that c has, and those that it lacks.
+func compareFlags(c, model *cobra.Command) (has, lacks []string) {
+	model.Flags().VisitAll(func(f *pflag.Flag) {
+		switch own := c.Flags().Lookup(f.Name); {
+		case f.Hidden:
+		case own == nil || own.Hidden:
+			lacks = append(lacks, "`--"+f.Name+"`")
+		default:
+			has = append(has, "`--"+f.Name+"`")
+		}
+	})
+	return has, lacks
+}
+
+// sameFlag reports whether model has a flag with the name and the meaning of f.
+func sameFlag(model *cobra.Command, f *pflag.Flag) bool {
+	other := model.Flags().Lookup(f.Name)
+	return other != nil && !other.Hidden && other.Usage == f.Usage
+}
+
+// flagsOf describes the flags of a command, and adds the new ones to explained. If there is a model,
+// one sentence stands for the flags that c shares with it.
+func flagsOf(c, model *cobra.Command, explained map[string]string) (text string) {
 	var links []string
 	shared := map[string][]string{} // by link
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		switch link := explained[f.Name+f.Usage]; {
-		case f.Hidden:
+		case f.Hidden, model != nil && sameFlag(model, f):
 		case link == "":
 			explained[f.Name+f.Usage] = linkTo(c)
 			text += flagRow(f)
@@ -106,6 +143,13 @@ func flagsOf(c *cobra.Command, explained map[string]string) (text string) {
 	})
 	if text != "" {
 		text = "\n| flag | meaning |\n| --- | --- |\n" + text
+	}
+	if model != nil {
+		text += "\nIt has all flags of " + linkTo(model)
+		if _, lacks := compareFlags(c, model); len(lacks) > 0 {
+			text += ", except " + strings.Join(lacks, ", ")
+		}
+		text += ".\n"
 	}
 	for _, link := range links {
 		text += fmt.Sprintf("\nAs in %s: %s.\n", link, strings.Join(shared[link], ", "))

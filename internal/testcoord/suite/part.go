@@ -13,7 +13,7 @@ import (
 func init() {
 	kinds["for"] = &kind{
 		header: true, traits: hasBody, args: 1, example: "for alice,bob", parse: (*parser).readPart, table: "programs",
-		rows: []row{{"for WHO … end", "has lines of this table for [some peers](languages.md#several-programs)"}},
+		rows: []row{{"for WHO … end", "has lines of this table for [some peers](servers.md#several-programs)"}},
 	}
 }
 

@@ -15,7 +15,7 @@ func init() {
 	kinds["sometimes"] = &kind{
 		step: true, background: true, traits: neverFails, args: 2, example: "sometimes all event lost",
 		parse: (*parser).sometimes, table: "expectations", rows: []row{
-			{"sometimes WHO [within D] PREDICATE", "always passes, but [`explore`](simulation.md#try-many-seeds) fails if no run makes it true at one of WHO"},
+			{"sometimes WHO [within D] PREDICATE", "always passes, but [`explore`](explore.md) fails if no run makes it true at one of WHO"},
 		},
 	}
 }
