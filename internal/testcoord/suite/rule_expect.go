@@ -34,7 +34,10 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 		}
 		p.vars[e.As], l = &variable{}, l.Part(0, n-2)
 	}
-	e.Rule, err = p.readRule(l, limit, p.selectPeers)
+	e.Rule, err = p.readRule(l, limit, func(who words.Line) error {
+		_, err := p.selectPeers(who)
+		return err
+	})
 	switch {
 	case err != nil:
 		return nil, err

@@ -25,7 +25,7 @@ func init() {
 type Sometimes struct{ Expect }
 
 func (p *parser) sometimes(l words.Line) (any, error) {
-	if isRule(l.After(1)) {
+	if splitRule(l.After(1)).isRule() {
 		return p.sometimesRule(l)
 	}
 	e, err := p.expectation(l.After(1), rule.SeenWithin)

@@ -42,6 +42,9 @@ func (l *Line) Split(vars command.Lookup) error {
 // After returns the line without its first n words.
 func (l Line) After(n int) Line { return l.Part(min(n, len(l.Words)), len(l.Words)) }
 
+// Cut returns the first n words, or all if there are fewer, and the rest.
+func (l Line) Cut(n int) (first, rest Line) { return l.Part(0, min(n, len(l.Words))), l.After(n) }
+
 // Part returns the part of the line with the words i to j-1.
 func (l Line) Part(i, j int) Line {
 	l.Words = l.Words[i:j]
