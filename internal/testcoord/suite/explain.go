@@ -1,13 +1,20 @@
 package suite
 
 import (
-	"cmp"
 	"slices"
+	"time"
 
-	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
+
+// failure is what the explanation of a failed step or invariant starts from.
+type failure struct {
+	topic    topic
+	brokenAt time.Duration    // 0 if only the end of the check has shown the failure
+	evidence *record.Evidence // may be nil
+	unmet    []expect.Unmet   // the expectations that have failed
+}
 
 // topic is what a line is about.
 type topic struct {
@@ -15,49 +22,78 @@ type topic struct {
 	awaits  bool // it waits for a state, so it fails long after its cause
 }
 
-// explain explains a verdict that is not Held.
-func (c *Coordinator) explain(v record.Verdict, about topic) record.Explanation {
-	var unmet []expect.Unmet
+// moment returns the best known time of the failure.
+func (fail failure) moment(run *record.Run) time.Duration {
+	if fail.brokenAt != 0 {
+		return fail.brokenAt
+	}
+	if at := fail.evidence.Complete(); at != 0 {
+		return at
+	}
+	return run.Duration
+}
+
+// explainInvariant explains a verdict that is not Held. Its first violation supplies what the verdict lacks.
+func (c *Coordinator) explainInvariant(v record.Verdict, about topic) record.Explanation {
+	fail := failure{topic: about, brokenAt: v.At, evidence: v.Evidence}
 	if len(v.Violations) > 0 {
 		first := v.Violations[0]
-		v.At, v.Evidence, unmet = cmp.Or(v.At, first.At), cmp.Or(v.Evidence, first.Evidence()), expect.Violated(first)
+		fail.unmet = expect.Violated(first)
+		if fail.brokenAt == 0 {
+			fail.brokenAt = first.At
+		}
+		if fail.evidence == nil {
+			fail.evidence = first.Evidence()
+		}
 	}
-	return c.explainAt(v, about, v.Evidence.Involved(), unmet)
+	return c.explain(fail, fail.evidence.Involved())
 }
 
-// explainStep explains why the current step has failed. unmet are its expectations, if it has any.
-func (f *flow) explainStep(unmet []expect.Unmet) record.Explanation {
-	peers := append(phrase.Each(unmet, func(u expect.Unmet) string { return u.Peer }), f.rec.Evidence.Involved()...)
-	if len(peers) == 0 {
-		peers = slices.DeleteFunc(f.coord.Record().FailedSince(f.rec.Start), func(p string) bool { return !slices.Contains(f.names, p) })
+// failedPeers returns the peers at which the current step has failed: those that its check blames,
+// or else those whose commands have failed, or else all its peers.
+func (f *flow) failedPeers() []string {
+	blamed := f.failure.evidence.Involved()
+	for _, u := range f.failure.unmet {
+		blamed = append(blamed, u.Peer)
 	}
-	if len(peers) == 0 {
-		peers = f.names
+	if len(blamed) > 0 {
+		return blamed
 	}
-	return f.coord.explainAt(record.Verdict{At: f.brokenAt, Evidence: f.rec.Evidence}, f.topic, peers, unmet)
+	failed := f.coord.Record().FailedSince(f.rec.Start)
+	failed = slices.DeleteFunc(failed, func(name string) bool { return !slices.Contains(f.names, name) })
+	if len(failed) > 0 {
+		return failed
+	}
+	return f.names
 }
 
-// explainAt explains a failure at some peers.
-func (c *Coordinator) explainAt(v record.Verdict, about topic, peers []string, unmet []expect.Unmet) record.Explanation {
+// explain collects what the record knows about a failure at some peers.
+func (c *Coordinator) explain(fail failure, peers []string) record.Explanation {
 	run := c.Record()
-	moment := cmp.Or(v.At, v.Evidence.Complete(), run.Duration)
+	moment := fail.moment(run)
 	out := c.Facts(run, moment, slices.Compact(slices.Sorted(slices.Values(peers))))
-	out.Evidence, out.AboutMembers = v.Evidence, about.members
-	if about.awaits && v.At == 0 {
-		out.LastChange = run.LastChange(moment, about.members)
+	out.Evidence, out.AboutMembers = fail.evidence, fail.topic.members
+	if fail.topic.awaits && fail.brokenAt == 0 {
+		out.LastChange = run.LastChange(moment, fail.topic.members)
 	}
-	if v.Evidence != nil && v.Evidence.Subject != "" {
-		timeline := run.Timeline(out)
-		if out.Timeline = timeline.Lines(); out.Timeline != nil && c.Missed() > 0 {
-			out.Timeline = append(out.Timeline, "note    faults may be missing, because the run has lost events")
-		}
-		if !v.Evidence.Described {
-			out.States = timeline.States
-		}
+	if fail.evidence != nil && fail.evidence.Subject != "" {
+		c.addTimeline(&out, run)
 	}
-	if len(unmet) > 0 && c.Missed() == 0 { // a missing event could be the cause
-		causes := expect.Explain(run, moment, unmet...)
+	if len(fail.unmet) > 0 && c.Missed() == 0 { // a missing event could be the cause
+		causes := expect.Explain(run, moment, fail.unmet...)
 		out.Causes, out.Parts = causes.Causes, causes.Parts
 	}
 	return out
+}
+
+// addTimeline adds how the states that a rule has judged changed over time.
+func (c *Coordinator) addTimeline(out *record.Explanation, run *record.Run) {
+	timeline := run.Timeline(*out)
+	out.Timeline = timeline.Lines()
+	if out.Timeline != nil && c.Missed() > 0 {
+		out.Timeline = append(out.Timeline, "note    faults may be missing, because the run has lost events")
+	}
+	if !out.Evidence.Described {
+		out.States = timeline.States
+	}
 }

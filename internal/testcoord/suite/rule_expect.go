@@ -67,7 +67,7 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 		return err
 	}
 	r.Ended = phrase.Without(names, f.names)
-	f.topic = topic{members: e.Probe.V.AboutMembers(), awaits: e.When != expect.Always}
+	f.failure.topic = topic{members: e.Probe.V.AboutMembers(), awaits: e.When != expect.Always}
 	f.begun()
 	var found []string
 	var v record.Verdict

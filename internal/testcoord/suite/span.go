@@ -43,10 +43,11 @@ func (f *flow) play(ctx context.Context, s Span, limits Limits, source fault.Sou
 	played, err := f.coord.faults.Play(ctx, span, source)
 	if n := len(played.Faults); n > 0 {
 		f.trace.Detail("%s, listed with -v", phrase.Counted(n, "fault"))
-		f.trace.Outputs = []record.Output{{Peer: "fault", Lines: phrase.Each(played.Faults, record.TimedFault.String), After: 1}}
+		lines := phrase.Each(played.Faults, record.TimedFault.String)
+		f.trace.Outputs = []record.Output{{Peer: "fault", Lines: lines, After: 1}}
 	}
-	if faulty, ofRule := errors.AsType[*rule.CheckError](err); ofRule {
-		return &crew.Failure{Msg: faulty.Message, Details: faulty.Details()}
+	if check, ok := errors.AsType[*rule.CheckError](err); ok { // the function of the rule after "keeping" has failed
+		return &crew.Failure{Msg: check.Message, Details: check.Details()}
 	}
 	return f.conclude(played, err)
 }

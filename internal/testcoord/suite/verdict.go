@@ -18,7 +18,8 @@ func (f *flow) decide(v record.Verdict) error {
 		details = append(details, "help: "+v.Help)
 	}
 	if f.rec.Result = v.Result; v.Result != record.Held {
-		f.rec.Empty, f.rec.Evidence, f.brokenAt = v.Result == record.Empty, v.Evidence, v.At
+		f.rec.Empty, f.rec.Evidence = v.Result == record.Empty, v.Evidence
+		f.failure.brokenAt, f.failure.evidence = v.At, v.Evidence
 		return &crew.Failure{Msg: v.Summary, Details: details}
 	}
 	if v.Summary != "" {
@@ -49,7 +50,7 @@ func (c *Coordinator) decideInvariant(line record.Invariant, v record.Verdict, a
 		line.Err = v.Summary
 	}
 	if line.OK = v.Result == record.Held || v.Result == record.Empty && mayBeEmpty; !line.OK {
-		line.Empty, line.Explanation = v.Result == record.Empty, c.explain(v, about)
+		line.Empty, line.Explanation = v.Result == record.Empty, c.explainInvariant(v, about)
 	}
 	c.opt.Book.Write(record.Change{Invariant: &line})
 }
