@@ -29,7 +29,7 @@ func (j *Judge) awaitTally(ctx context.Context, r *Rule) (found []string, v reco
 		broken := !r.Agree && t.breaches() != nil // peers may come to agree on their latest events
 		return !broken && (why != "" || fragile && now-metAt < SeenWithin)
 	})
-	j.addEventTruths(t)
+	j.recordEvents(t)
 	switch lost := j.lost(r); {
 	case !r.Agree && t.breaches() != nil:
 		return nil, t.broken()
@@ -55,7 +55,7 @@ func (j *Judge) holdTally(ctx context.Context, r *Rule, over <-chan struct{}) re
 	if tooFew == "" {
 		tooFew = j.awaitLeast(ctx, t, r.grace())
 	}
-	j.addEventTruths(t)
+	j.recordEvents(t)
 	switch lost := j.lost(r); {
 	case t.breaches() != nil:
 		return t.broken()

@@ -79,12 +79,12 @@ func (r *Rule) grace() time.Duration {
 
 // Judge judges the rules and expectations of one run. It is safe for concurrent use.
 type Judge struct {
-	peers    Peers
-	book     *record.Book
-	seed     uint64
-	truths   atomic.Int64 // how many truths the rules have found
-	samples  atomic.Int64 // how many samples they have asked for
-	readings *readings
+	peers     Peers
+	book      *record.Book
+	seed      uint64
+	intervals atomic.Int64 // how many intervals the rules have found
+	samples   atomic.Int64 // how many samples they have asked for
+	readings  *readings
 
 	mu    sync.Mutex
 	wakes []chan struct{} // guarded by mu; of the invariants about states

@@ -123,7 +123,7 @@ func (s *sampler) run(ctx context.Context, over <-chan struct{}, each func() boo
 	defer cancel()
 	defer func() {
 		for _, name := range s.rule.Peers {
-			s.endTruth(s.peers[name], s.now())
+			s.endInterval(s.peers[name], s.now())
 		}
 	}()
 	for ; ; s.pause(ctx, over) {
@@ -262,7 +262,7 @@ func (s *sampler) note(got expect.Sample, at time.Duration) {
 	if got.Since = at; s.rule.same(p.known, got) {
 		got.Since = p.known.Since
 	} else if got.Presence != expect.Silent {
-		s.endTruth(p, at-p.took) // the state had ended when the peer was asked
+		s.endInterval(p, at-p.took) // the state had ended when the peer was asked
 	}
 	if got.SeenSince = at; got.Seen == p.known.Seen && got.Life == p.known.Life {
 		got.SeenSince = max(got.Since, p.known.SeenSince) // Seen may show only a part of the value

@@ -138,12 +138,15 @@ func (h *holding) noteDoubt(samples []expect.Sample) bool {
 	return h.doubted >= 0
 }
 
+// followBreak is how long the end of a step or a run waits to see for how long a rule stays broken.
+const followBreak = 250 * time.Millisecond
+
 // goesOn reports whether another round is needed.
 func (h *holding) goesOn() bool {
 	r, now := h.rule, h.now()
 	switch {
 	case h.verdict.Result == record.Broken: // further rounds only show for how long it stays broken
-		lingers := now < h.verdict.At+aftermath && len(filter(h.samples(), isTrue)) > r.Most
+		lingers := now < h.verdict.At+followBreak && len(filter(h.samples(), isTrue)) > r.Most
 		return !r.Agree && (lingers || r.isInvariant() && !h.over)
 	case !h.over:
 		return h.verdict.Result == "" || r.isInvariant()

@@ -12,7 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-func TestTruths(t *testing.T) {
+// TestIntervals checks that the record says when the conditions of rules were true.
+func TestIntervals(t *testing.T) {
 	t.Parallel()
 	const one = "invariant at most 1 of all role = leader\n"
 	for name, c := range map[string]struct {

@@ -1,0 +1,36 @@
+package rule
+
+import (
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+)
+
+// broken returns the verdict for samples that contradict the rule, with its evidence.
+func (s *sampler) broken(against []expect.Sample, at time.Duration) record.Verdict {
+	for _, one := range against {
+		s.peers[one.Peer].breaks = true // so that the record keeps this interval
+	}
+	peers := peersOf(against)
+	proof := s.judge.latestEvents(peers, at)
+	v := record.Violated([]record.Violation{{Message: s.rule.describe(against, at), At: at, Proof: proof}})
+	v.Evidence, v.Details = &record.Evidence{Peers: peers, Events: proof}, describeAll(s.samples())
+	return v
+}
+
+// latestEvents returns the last few events that the applications of the first few peers had logged.
+func (j *Judge) latestEvents(names []string, until time.Duration) (out []record.Event) {
+	const maxPeers, perPeer = 4, 2
+	j.peers.Inspect(names[:min(len(names), maxPeers)], func(p *record.Peer) {
+		most := len(out) + perPeer
+		for _, e := range slices.Backward(p.Events) {
+			if len(out) < most && e.At <= until && e.GetCustom() != nil {
+				out = slices.Insert(out, 0, e)
+			}
+		}
+	})
+	slices.SortStableFunc(out, byTime)
+	return out
+}
