@@ -63,7 +63,11 @@ func source(words []Word) string {
 	for i, w := range words {
 		if i > 0 {
 			before := words[i-1]
-			b.WriteString(strings.Repeat(" ", w.Col-before.Col-len(before.Raw)))
+			blanks := w.Col - before.Col - len(before.Raw)
+			if blanks < 0 { // the word before comes from the value of a variable, which is longer than its name
+				blanks = 1
+			}
+			b.WriteString(strings.Repeat(" ", blanks))
 		}
 		b.WriteString(w.Raw)
 	}

@@ -341,3 +341,12 @@ sometimes at event joined
 		t.Errorf("error %v, want a passed run\n%s", err, l.out.String())
 	}
 }
+
+// TestLongCommandInVariable checks the error for a command that is longer than the variable that holds it.
+func TestLongCommandInVariable(t *testing.T) {
+	t.Parallel()
+	_, err := parse("x.lab", "param c = \"no-such-command\"\nexpect alice answer \"$c\" x = 1")
+	if want := `unknown command "no-such-command"`; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got error %v, want %q", err, want)
+	}
+}
