@@ -5,9 +5,9 @@ import (
 	"io"
 )
 
-// Batch passes the lines of a guest on to Out, but holds events back until another line follows.
-// That saves time, because each write wakes another process. If the guest hangs, its last events
-// are lost.
+// Batch passes the lines of a simulation on to Out, but holds events back until another line follows.
+// That saves time, because each write wakes another process. If the simulation hangs, its last
+// events are lost.
 type Batch struct {
 	Out  io.Writer
 	held []byte

@@ -6,10 +6,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Into returns a function that adds the changes of a simulation to a book. The book keeps its own
-// description of the run, except for the start time. The function adds the suite's folder to the
-// names of included files, because a simulation does not know that folder.
-func Into(book *record.Book) func(record.Change) {
+// AddTo returns a function that adds the changes of a simulation to a book. The book keeps its own
+// description of the run, except for the start time.
+func AddTo(book *record.Book) func(record.Change) {
 	folder := filepath.Dir(book.Run().File)
 	return func(c record.Change) {
 		if c.Begin != nil {
@@ -17,13 +16,18 @@ func Into(book *record.Book) func(record.Change) {
 			head.Start = c.Begin.Start
 			c.Begin = head
 		}
-		for _, s := range []**record.Step{&c.Step, &c.Block} {
-			if *s != nil && (*s).File != "" && !filepath.IsAbs((*s).File) {
-				local := **s
-				local.File = filepath.Join(folder, local.File)
-				*s = &local
-			}
-		}
+		c.Step, c.Block = inFolder(folder, c.Step), inFolder(folder, c.Block)
 		book.Write(c)
 	}
+}
+
+// inFolder adds the suite's folder to the path of an included step, because a simulation does not
+// know that folder. It does not change s, which may be nil.
+func inFolder(folder string, s *record.Step) *record.Step {
+	if s == nil || s.File == "" || filepath.IsAbs(s.File) {
+		return s
+	}
+	local := *s
+	local.File = filepath.Join(folder, s.File)
+	return &local
 }

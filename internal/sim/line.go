@@ -10,12 +10,12 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// line is one line of JSON in the record that the coordinator of a simulation writes. Only one
-// field is set. In this file, the guest is that coordinator, also in a fast run.
+// line is one line of JSON in the output of a simulation. Only one field is set.
+// WriteRun writes these lines, and a Receiver parses them.
 type line struct {
 	Change *record.Change `json:",omitempty"`
 	Event  *packedEvent   `json:",omitempty"`
-	End    *ending        `json:",omitempty"` // the last line
+	End    *result        `json:",omitempty"` // the last line
 }
 
 // packedEvent is an event in protobuf's binary form. A run has many, and their JSON is slow.
@@ -23,6 +23,12 @@ type packedEvent struct {
 	At    time.Duration
 	Life  int
 	Proto []byte
+}
+
+// result has the error of a run, and the logs of its peers.
+type result struct {
+	Err  string
+	Logs map[string]string
 }
 
 // lineOf returns the line for a change.
@@ -35,17 +41,13 @@ func lineOf(c record.Change) line {
 	return line{Change: &c}
 }
 
-// read is the reverse of lineOf.
-func (l *line) read(text []byte) error {
-	if err := json.Unmarshal(text, l); err != nil || l.Event == nil {
-		return err
+// parseLine parses a line. It unpacks an Event into Change.
+func parseLine(text []byte) (line, error) {
+	var l line
+	if err := json.Unmarshal(text, &l); err != nil || l.Event == nil {
+		return l, err
 	}
-	l.Change = &record.Change{Event: &record.Event{At: l.Event.At, Life: l.Event.Life, Event: &eventv1.Event{}}}
-	return proto.Unmarshal(l.Event.Proto, l.Change.Event.Event)
-}
-
-// ending has the results of the function that Guest runs.
-type ending struct {
-	Err  string
-	Logs map[string]string
+	event := &eventv1.Event{}
+	l.Change = &record.Change{Event: &record.Event{At: l.Event.At, Life: l.Event.Life, Event: event}}
+	return l, proto.Unmarshal(l.Event.Proto, event)
 }

@@ -8,44 +8,43 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Reader reads the lines of a guest, and writes the changes to the record of a run.
-type Reader struct {
-	seed  uint64
-	write func(record.Change)
-	end   *ending
+// Receiver is an io.Writer that takes the output of WriteRun, and adds its changes to a book.
+type Receiver struct {
+	seed   uint64 // for errors
+	add    func(record.Change)
+	result *result // nil until the last line
 }
 
-// Send returns the task for a guest, and a Reader for its output.
-func Send(spec *Spec, book *record.Book) (*Task, *Reader) {
-	return &Task{Spec: spec, Peers: book.Run().Peers}, &Reader{seed: spec.Seed, write: Into(book)}
+// NewReceiver returns a Receiver for the simulation of a seed.
+func NewReceiver(seed uint64, book *record.Book) *Receiver {
+	return &Receiver{seed: seed, add: AddTo(book)}
 }
 
-// Write parses complete lines.
-func (r *Reader) Write(b []byte) (int, error) {
-	for text := range bytes.Lines(b) {
-		var l line
-		if err := l.read(text); err != nil {
+// Write takes complete lines.
+func (r *Receiver) Write(lines []byte) (int, error) {
+	for text := range bytes.Lines(lines) {
+		l, err := parseLine(text)
+		if err != nil {
 			return 0, fmt.Errorf("the simulation wrote an invalid line: %w", err)
 		}
 		if l.Change != nil {
-			r.write(*l.Change)
+			r.add(*l.Change)
 		}
-		r.end = l.End
+		r.result = l.End
 	}
-	return len(b), nil
+	return len(lines), nil
 }
 
-// Result returns the logs of the peers after the end of a guest. The error is a BrokenError if the
-// guest ended before its run was complete.
-func (r *Reader) Result(end *Ended) (logs map[string]string, err error) {
-	if end.Err != "" {
+// Result returns the logs of the peers and the error of the run, after the simulation has ended.
+// The error is a BrokenError if it ended before its run was complete.
+func (r *Receiver) Result(end *Ended) (logs map[string]string, err error) {
+	switch {
+	case end.Err != "":
 		return nil, errors.New(end.Err)
-	}
-	if end.Failed || r.end == nil {
+	case end.Failed || r.result == nil:
 		return nil, broken(r.seed, end.Failed, end.Stderr)
+	case r.result.Err != "":
+		return r.result.Logs, errors.New(r.result.Err)
 	}
-	if r.end.Err != "" {
-		err = errors.New(r.end.Err)
-	}
-	return r.end.Logs, err
+	return r.result.Logs, nil
 }

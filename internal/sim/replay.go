@@ -94,8 +94,7 @@ func (r *Replay) look(l *Look) (*Seen, error) {
 	}
 	if text.Len() > 0 {
 		book := record.New(r.head)
-		reader := Reader{write: Into(book)}
-		if _, err := reader.Write(text.Bytes()); err != nil {
+		if _, err := NewReceiver(r.seed, book).Write(text.Bytes()); err != nil {
 			return nil, err
 		}
 		r.here, r.Now = book.Run(), end.Seen.Now.Sub(r.Run.Start)

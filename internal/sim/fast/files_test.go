@@ -28,13 +28,13 @@ func throughGuest(t *testing.T, spec *sim.Spec, head record.Run) *record.Run {
 	t.Helper()
 	book := record.New(head)
 	Bubble(t, func() {
-		_, reader := sim.Send(spec, book)
-		if err := sim.Guest(reader, func(follow func(record.Change)) (map[string]string, error) {
+		receiver := sim.NewReceiver(spec.Seed, book)
+		if err := sim.WriteRun(receiver, func(follow func(record.Change)) (map[string]string, error) {
 			return Run(context.Background(), spec, apps(), follow)
 		}); err != nil {
 			t.Fatal(err)
 		}
-		if logs, err := reader.Result(&sim.Ended{}); err != nil || len(logs) != 1 {
+		if logs, err := receiver.Result(&sim.Ended{}); err != nil || len(logs) != 1 {
 			t.Errorf("%v, logs of %d peers", err, len(logs))
 		}
 	})

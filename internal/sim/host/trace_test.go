@@ -16,8 +16,8 @@ import (
 func tracing(t *testing.T) (*lab, *machine.World, *record.Book) {
 	t.Helper()
 	book := record.New(record.Run{})
-	_, reader := sim.Send(spec(), book)
-	l, w := &lab{peers: []string{"alice", "bob"}, record: reader}, machine.NewWorld(t.Context(), 1)
+	receiver := sim.NewReceiver(spec().Seed, book)
+	l, w := &lab{peers: []string{"alice", "bob"}, record: receiver}, machine.NewWorld(t.Context(), 1)
 	w.Run(time.Second)
 	l.beginTrace(w, `{"Members": true}`)
 	return l, w, book
