@@ -71,7 +71,7 @@ func (c *Client) Call(ctx context.Context, node string, request Body) (Answer, e
 			case id == nil:
 				c.wire.Tell(`%s answered %s without the field "in_reply_to", which must have the "msg_id" of the request`, m.Src, request["type"])
 			case !isInteger(id):
-				c.wire.Tell(`%s answered %s with an "in_reply_to" that is no integer, such as %s`, m.Src, request["type"], excerpt(id))
+				c.wire.Tell("%s answered %s with %v", m.Src, request["type"], SuchAs(`an "in_reply_to" that is no integer`, excerpt(id)))
 			}
 		case <-ctx.Done():
 			return nil, &Error{timeout, "no answer in time"}
@@ -95,7 +95,7 @@ func (a Answer) check(request Body) (Answer, error) {
 		return nil, fmt.Errorf("the answer has the type %q, not %q", kind, want)
 	}
 	if id := a["msg_id"]; id != nil && !isInteger(id) && kind != "init_ok" { // Maelstrom does not check init_ok
-		return nil, fmt.Errorf(`the answer has a "msg_id" that is no integer, such as %s`, excerpt(id))
+		return nil, SuchAs(`the answer has a "msg_id" that is no integer`, excerpt(id))
 	}
 	for _, field := range []string{"type", "msg_id", "in_reply_to"} {
 		delete(a, field)
@@ -107,7 +107,7 @@ func (a Answer) check(request Body) (Answer, error) {
 func (a Answer) refusal() error {
 	code, err := strconv.Atoi(string(a["code"]))
 	if err != nil || code < 0 {
-		return fmt.Errorf("the answer is an error without a valid code and text, such as %s", JSON(a))
+		return SuchAs("the answer is an error without a valid code and text", JSON(a))
 	}
 	refused := &Error{Code: code}
 	if json.Unmarshal(a["text"], &refused.Text) != nil {

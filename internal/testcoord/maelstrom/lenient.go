@@ -43,7 +43,7 @@ func (w *Wire) repairAnswer(node string, a Answer) {
 				continue
 			}
 			for _, written := range slices.Sorted(maps.Keys(a)) {
-				if strings.EqualFold(written, name) && w.Tolerates(node, errors.New("names must be in lower case, such as "+name)) {
+				if strings.EqualFold(written, name) && w.Tolerates(node, SuchAs("names must be in lower case", name)) {
 					a[name] = a[written]
 					delete(a, written)
 				}

@@ -170,8 +170,8 @@ func (n *Node) receive(line []byte) {
 	if err != nil {
 		var repaired bool
 		m, repaired = n.repair(line)
-		if !repaired || !n.wire.Tolerates(n.name, fmt.Errorf("a message is wrong (%w), such as %s", err, excerpt(line))) {
-			n.wire.Tell("%s wrote to stdout what is no message (%v), such as %s", n.name, err, excerpt(line))
+		if !repaired || !n.wire.Tolerates(n.name, SuchAs(fmt.Sprintf("a message is wrong (%v)", err), excerpt(line))) {
+			n.wire.Tell("%s wrote to stdout %v", n.name, SuchAs(fmt.Sprintf("what is no message (%v)", err), excerpt(line)))
 			return
 		}
 	}

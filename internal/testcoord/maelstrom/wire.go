@@ -3,7 +3,6 @@ package maelstrom
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -124,20 +123,6 @@ func (w *Wire) SetRules(rules []network.Rule) {
 	w.rules = slices.Clone(rules)
 	for i := range w.rules {
 		w.rules[i].Channels = nil // there is only one
-	}
-}
-
-// Tell tells the user about a mistake, unless it was told before. An example after ", such as " does
-// not make it another mistake.
-func (w *Wire) Tell(format string, args ...any) {
-	const most = 20
-	text := fmt.Sprintf(format, args...)
-	mistake, _, _ := strings.Cut(text, ", such as ")
-	w.noting.Lock()
-	defer w.noting.Unlock()
-	if !w.noted[mistake] && len(w.noted) < most && w.Note != nil {
-		w.noted[mistake] = true
-		w.Note(text)
 	}
 }
 

@@ -154,6 +154,22 @@ func TestNotes(t *testing.T) {
 	}
 }
 
+// TestTell checks that only the examples of SuchAs are ignored, and not text that looks like them.
+func TestTell(t *testing.T) {
+	t.Parallel()
+	var got []string
+	w := New(Config{Note: func(text string) { got = append(got, text) }})
+	for i := range 2 {
+		w.Tell("n0 has %v", SuchAs("gaps", i))
+		w.Tell("n1 has %v", fmt.Errorf("a list with %w", SuchAs("gaps", i)))
+		w.Tell("n0 says: errors, such as %d", i)
+	}
+	want := []string{"n0 has gaps, such as 0", "n1 has a list with gaps, such as 0", "n0 says: errors, such as 0", "n0 says: errors, such as 1"}
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("-want +got:\n%s", d)
+	}
+}
+
 func TestCallWithoutAnswer(t *testing.T) {
 	t.Parallel()
 	inLab(t, "n0", func(t *testing.T, l *lab) {

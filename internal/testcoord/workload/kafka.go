@@ -262,7 +262,7 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[s
 			}
 			polled[e.message], last[e.key] = true, max(last[e.key], e.offset)
 			if s := sent[e.message]; s == nil {
-				w.wire.Tell("%s returns messages that nobody has sent, such as %s; Maelstrom overlooks this", o.Peer, e.msg)
+				w.wire.Tell("%s returns %v; Maelstrom overlooks this", o.Peer, maelstrom.SuchAs("messages that nobody has sent", e.msg))
 			} else if s.Outcome == record.OutcomeFailed {
 				found.add(o, "a message that was not sent", "%s returned message %s of key %s at %s", o.Peer, e.msg, e.key, at(o.Start))
 			}

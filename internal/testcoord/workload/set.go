@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 )
 
 // set sends values to some nodes, and checks that all nodes get to know them. It is the workload
@@ -128,8 +129,8 @@ func (w *set) gaps(final map[string]*operation) (gaps []string) {
 			count = "up to " + count
 		}
 		gaps = append(gaps, fmt.Sprintf("the final read of %s lacks %s of them", strings.Join(lacking, " "), count))
-		w.wire.Tell("%s lacks values in the end, such as %d. Maelstrom overlooks this unless that node is read last",
-			lacking[len(lacking)-1], example)
+		w.wire.Tell("%s lacks %v. Maelstrom overlooks this unless that node is read last",
+			lacking[len(lacking)-1], maelstrom.SuchAs("values in the end", example))
 	}
 	if len(unread) > 0 {
 		gaps = append(gaps, "there is no final read of "+strings.Join(unread, " "))
@@ -146,10 +147,10 @@ func (w *set) warn(node string, list []int) {
 		switch i := n - w.firstValue(); {
 		case i < 0, i >= len(has) && w.wire.Follows(n): // the suite or another workload may have sent it
 		case i >= len(has):
-			w.wire.Tell("%s returns values that nobody has sent, such as %d; Maelstrom overlooks this", node, n)
+			w.wire.Tell("%s returns %v; Maelstrom overlooks this", node, maelstrom.SuchAs("values that nobody has sent", n))
 			return
 		case has[i]:
-			w.wire.Tell("%s returns values twice, such as %d; Maelstrom overlooks this", node, n)
+			w.wire.Tell("%s returns %v; Maelstrom overlooks this", node, maelstrom.SuchAs("values twice", n))
 			return
 		default:
 			has[i] = true

@@ -1,0 +1,42 @@
+package maelstrom
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// SuchAs returns an error with the text "MISTAKE, such as EXAMPLE". Tell knows its two parts.
+func SuchAs(mistake string, example any) error { return &exampleError{mistake, example} }
+
+type exampleError struct {
+	mistake string
+	example any
+}
+
+func (e *exampleError) Error() string { return fmt.Sprintf("%s, such as %v", e.mistake, e.example) }
+
+// Tell tells the user about a mistake, unless it was told before. If an argument is or wraps an
+// error of SuchAs, another example does not make it another mistake.
+func (w *Wire) Tell(format string, args ...any) {
+	const most = 20
+	mistake := fmt.Sprintf(format, withoutExamples(args)...)
+	w.noting.Lock()
+	defer w.noting.Unlock()
+	if !w.noted[mistake] && len(w.noted) < most && w.Note != nil {
+		w.noted[mistake] = true
+		w.Note(fmt.Sprintf(format, args...))
+	}
+}
+
+// withoutExamples returns a copy of args in which each error of SuchAs is replaced by its mistake.
+func withoutExamples(args []any) []any {
+	args = slices.Clone(args)
+	for i, arg := range args {
+		err, _ := arg.(error)
+		if e, ok := errors.AsType[*exampleError](err); ok {
+			args[i] = e.mistake
+		}
+	}
+	return args
+}
