@@ -16,7 +16,7 @@ import (
 // TestReleasedKeys opens the keys that a released version has written.
 func TestReleasedKeys(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("testdata/released.txt")
+	text, err := os.ReadFile("../../internal/testkit/released/testdata/4cb83130/etcd.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

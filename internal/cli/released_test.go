@@ -15,7 +15,7 @@ import (
 )
 
 // TestReleasedFiles opens one file of each format that a release has written. Users have such files,
-// so every later version must read them. Never change the files in testdata/released.
+// so every later version must read them. Never change the files of a release.
 func TestReleasedFiles(t *testing.T) {
 	t.Parallel()
 	for release, want := range map[string]struct {
@@ -41,7 +41,7 @@ func TestReleasedFiles(t *testing.T) {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
-			if err := os.CopyFS(dir, os.DirFS(filepath.Join("testdata", "released", release))); err != nil {
+			if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "testkit", "released", "testdata", release))); err != nil {
 				t.Fatal(err)
 			}
 			checkReleasedRoster(t, dir, want.revision)
