@@ -2,7 +2,7 @@ package etcd
 
 import (
 	"encoding/base64"
-	"os"
+	"io/fs"
 	"strings"
 	"testing"
 
@@ -10,32 +10,39 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"peerlab.example/peerlab/internal/bootstrap/store/etcd"
+	"peerlab.example/peerlab/internal/testkit/released"
 	etcdv1 "peerlab.example/peerlab/proto/peerlab/etcd/v1" //nolint:staticcheck // deprecated, but public
 )
 
-// TestReleasedKeys opens the keys that a released version has written.
+// TestReleasedKeys opens the keys that releases have written.
 func TestReleasedKeys(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../internal/testkit/released/testdata/4cb83130/etcd.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
 	addr := startServer(t)
 	c := dialEtcd(t, addr)
-	for line := range strings.Lines(string(text)) {
-		key, encoded, _ := strings.Cut(line, " ")
-		value, err := base64.StdEncoding.DecodeString(encoded)
-		if err == nil {
-			_, err = c.Put(t.Context(), key, string(value))
-		}
+	for _, commit := range released.Since("4cb83130") {
+		text, err := fs.ReadFile(released.Files(commit), "etcd.txt")
 		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	s := open(t, etcd.Config{Endpoints: []string{addr}, Prefix: "lab"})
-	for group, want := range map[string]uint64{"demo": 5, "lab": 2, "new": 1} {
-		if r, err := s.Load(t.Context(), group); err != nil || r.GetRevision() != want {
-			t.Errorf("group %s: got %v, %v; want revision %d", group, r, err, want)
+		for line := range strings.Lines(string(text)) {
+			key, encoded, _ := strings.Cut(line, " ")
+			value, err := base64.StdEncoding.DecodeString(encoded)
+			if err == nil {
+				_, err = c.Put(t.Context(), commit+"/"+key, string(value))
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		revisions := map[string]uint64{"lab": 2}
+		if commit == "4cb83130" { // its keys have another group, and the first revision of new groups
+			revisions["demo"], revisions["new"] = 5, 1
+		}
+		s := open(t, etcd.Config{Endpoints: []string{addr}, Prefix: commit + "/lab"})
+		for group, want := range revisions {
+			if r, err := s.Load(t.Context(), group); err != nil || r.GetRevision() != want {
+				t.Errorf("%s, group %s: got %v, %v; want revision %d", commit, group, r, err, want)
+			}
 		}
 	}
 }

@@ -17,16 +17,11 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/testkit/released"
 )
 
 // lastOfProtocol1 is the last commit whose peers use version 1 of the gossip protocol.
 const lastOfProtocol1 = "4de023d"
-
-// releases are the released commits. Their peers work together with those of this version.
-var releases = []string{
-	"7df4f3b9", // sends messages by gRPC
-	"4cb83130", // sends messages as frames
-}
 
 // buildEarlier builds peerlab at an earlier commit.
 func buildEarlier(t *testing.T, commit string) string {
@@ -156,7 +151,7 @@ func TestEarlierVersion(t *testing.T) {
 func TestRollingUpdate(t *testing.T) {
 	t.Parallel()
 	now := program.Peerlab(t)
-	for _, release := range releases {
+	for _, release := range released.Commits {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
 			update(t, buildEarlier(t, release), now)

@@ -12,36 +12,57 @@ import (
 	"peerlab.example/peerlab/internal/bootstrap/store/bolt"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/peer"
+	"peerlab.example/peerlab/internal/testkit/released"
 )
 
-// TestReleasedFiles opens one file of each format that a release has written. Users have such files,
-// so every later version must read them. Never change the files of a release.
+// inReleasedFiles says what the files of each release contain.
+var inReleasedFiles = map[string]struct {
+	revision   uint64 // of the group lab
+	remembered peer.Remembered
+	pages      map[string]string // a text in the page of each saved run, by its folder
+}{
+	"7df4f3b9": {
+		revision:   4,
+		remembered: peer.Remembered{ID: "d8f5e5b7-4ee9-88d9-a098-d1a99f010e8c"},
+		pages:      map[string]string{".": "everyone finds everyone"},
+	},
+	"4cb83130": {
+		revision:   1,
+		remembered: peer.Remembered{ID: "5a720105-6b94-8b0e-8364-6eecb7a640f1", Members: bobAt("127.0.0.1:20946")},
+		pages:      map[string]string{".": "all init", "maelstrom": "none lost"},
+	},
+	"a827a43c": {
+		revision:   1,
+		remembered: peer.Remembered{ID: "3da93e7e-3aca-8faf-a14c-7ef00dcd7bc4", Members: bobAt("127.0.0.1:20946")},
+		pages: map[string]string{
+			".": "all init", "maelstrom": "none lost", "routers": "private address",
+			"trace": `{"text":"partition n0 | n1","kind":"partition","sides":[["n0"],["n1"]],"from":7769150,`,
+		},
+	},
+	"507cfcdb": {
+		revision:   1,
+		remembered: peer.Remembered{Members: bobAt("127.0.0.1:25946")},
+		pages: map[string]string{
+			".": "msg hello", "maelstrom": "none lost", "routers": "private address", "trace": "keeps nothing on disk",
+			"rules": "several leaders", "searched/failure-1": "not within 100ms",
+		},
+	},
+}
+
+func bobAt(addr string) []peer.Acquaintance { return []peer.Acquaintance{{Name: "bob", Addr: addr}} }
+
+// TestReleasedFiles opens the rosters, settings and runs that releases have written.
 func TestReleasedFiles(t *testing.T) {
 	t.Parallel()
-	for release, want := range map[string]struct {
-		revision   uint64 // of the group lab
-		remembered peer.Remembered
-		pages      map[string]string // a text in the page of each saved run, by its folder
-	}{
-		"7df4f3b9": {4, peer.Remembered{ID: "d8f5e5b7-4ee9-88d9-a098-d1a99f010e8c"}, map[string]string{".": "everyone finds everyone"}},
-		"4cb83130": {
-			1,
-			peer.Remembered{ID: "5a720105-6b94-8b0e-8364-6eecb7a640f1", Members: []peer.Acquaintance{{Name: "bob", Addr: "127.0.0.1:20946"}}},
-			map[string]string{".": "all init", "maelstrom": "none lost"},
-		},
-		"a827a43c": {
-			1,
-			peer.Remembered{ID: "3da93e7e-3aca-8faf-a14c-7ef00dcd7bc4", Members: []peer.Acquaintance{{Name: "bob", Addr: "127.0.0.1:20946"}}},
-			map[string]string{
-				".": "all init", "maelstrom": "none lost", "routers": "private address",
-				"trace": `{"text":"partition n0 | n1","kind":"partition","sides":[["n0"],["n1"]],"from":7769150,`,
-			},
-		},
-	} {
-		t.Run(release, func(t *testing.T) {
+	for _, commit := range released.Commits {
+		t.Run(commit, func(t *testing.T) {
 			t.Parallel()
+			want, ok := inReleasedFiles[commit]
+			if !ok {
+				t.Fatal("add this release to inReleasedFiles")
+			}
 			dir := t.TempDir()
-			if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "testkit", "released", "testdata", release))); err != nil {
+			if err := os.CopyFS(dir, released.Files(commit)); err != nil {
 				t.Fatal(err)
 			}
 			checkReleasedRoster(t, dir, want.revision)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testkit/released"
 )
 
 var storeNoon = time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
@@ -127,6 +129,16 @@ func TestStoreWithoutLinks(t *testing.T) {
 	s.End(io.Discard, endedRun(""), nil)
 	if got := latestFile(t, s, fileResults); !strings.Contains(got, "second") || !strings.Contains(notes.String(), "not a link") {
 		t.Errorf("got the notes %q and\n%s\nwant a note, and the old results", notes, got)
+	}
+}
+
+func TestReleasedStores(t *testing.T) {
+	t.Parallel()
+	for _, commit := range released.Since("a827a43c") {
+		store, _ := fs.Sub(released.Files(commit), "runs")
+		if got := storedRuns(store); len(got) != 1 || got[0].Verdict != "valid" {
+			t.Errorf("%s: got %+v, want one valid run", commit, got)
+		}
 	}
 }
 

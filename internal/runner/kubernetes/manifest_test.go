@@ -2,11 +2,15 @@ package kubernetes
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"strings"
 	"testing"
 	"text/template"
+
+	"peerlab.example/peerlab/internal/testkit/released"
 )
 
 func parse(t *testing.T, text string) *template.Template {
@@ -101,7 +105,7 @@ func TestRights(t *testing.T) {
 	}
 }
 
-// TestReleasedManifest checks what the manifest of earlier releases can run.
+// TestReleasedManifest checks what the manifest of the first two releases can run.
 func TestReleasedManifest(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("testdata/released.yaml")
@@ -118,6 +122,24 @@ func TestReleasedManifest(t *testing.T) {
 		}
 		if err := checkManifest(parse(t, DefaultManifest), run); err != nil {
 			t.Errorf("%+v with the default manifest: %v", run, err)
+		}
+	}
+}
+
+// TestLaterManifests checks that the manifests of later releases run every kind of program.
+func TestLaterManifests(t *testing.T) {
+	t.Parallel()
+	for _, commit := range released.Since("a827a43c") {
+		text, err := fs.ReadFile(released.Files(commit), "manifest.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		manifest := parse(t, string(text))
+		for _, run := range []*values{{}, {Server: true}, {ProgramImage: "python"}} {
+			_, _, err := objects(manifest, run)
+			if err := errors.Join(err, checkManifest(manifest, run)); err != nil {
+				t.Errorf("%s, %+v: %v", commit, run, err)
+			}
 		}
 	}
 }

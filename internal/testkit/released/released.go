@@ -1,0 +1,29 @@
+// Package released lists the releases of peerlab, and has files that each of them wrote:
+//
+//	for _, commit := range released.Commits {
+//		text, err := fs.ReadFile(released.Files(commit), "config.yaml")
+//
+// Users have such files, so every later version must read them. Never change them. After a release,
+// add its commit here, and its files to testdata.
+package released
+
+import (
+	"embed"
+	"io/fs"
+	"slices"
+)
+
+// Commits are the releases, oldest first.
+var Commits = []string{"7df4f3b9", "4cb83130", "a827a43c", "507cfcdb"}
+
+//go:embed testdata
+var files embed.FS
+
+// Since returns a release and all later ones.
+func Since(commit string) []string { return Commits[slices.Index(Commits, commit):] }
+
+// Files returns the files that a release wrote.
+func Files(commit string) fs.FS {
+	folder, _ := fs.Sub(files, "testdata/"+commit) // the path is valid
+	return folder
+}
