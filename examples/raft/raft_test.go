@@ -1,7 +1,9 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -57,27 +59,53 @@ func TestChaos(t *testing.T) {
 }
 
 // TestExploreFindsOldReads checks that an exploration finds stale reads from a peer's own copy, and
-// the fault that causes them. Reads through the leader must pass with the same faults.
+// the fault that causes them.
 func TestExploreFindsOldReads(t *testing.T) {
 	t.Parallel()
 	program := program(t)
-	explore := func(args ...string) (string, error) {
-		args = append([]string{"coordinator", "explore", "--faults", "random", "--out", t.TempDir(), "stale.lab"}, args...)
-		out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
-		return string(out), err
-	}
 	// One failure in seven is of another kind, such as a peer that raft ends because its disk is full.
 	const stale = "which no order of"
 	var out string
 	var err error
 	for first := 1; first < 1000 && !strings.Contains(out, stale); first += 100 {
-		out, err = explore("--seeds", fmt.Sprint(first, "..", first+99), "--until-failure")
+		out, err = exploreReads(t, program, "--seeds", fmt.Sprint(first, "..", first+99), "--until-failure")
 	}
 	if err == nil || !strings.Contains(out, stale) || !strings.Contains(out, "written: ") {
 		t.Errorf("%v; want stale reads, and the fault that causes them\n%s", err, out)
 	}
-	// With --fast, no fault reaches the files of raft.
-	if out, err := explore("--fast", "--seeds", "1..20", "--set", "read=get"); err != nil {
-		t.Errorf("reads through the leader: %v; want no failure\n%s", err, out)
+}
+
+// TestLeaderHasNoOldReads checks that reads through the leader are never stale with the same faults.
+// With --fast, no fault reaches the files of raft.
+//
+// Some runs prove nothing. In one of a hundred, alice restarts just before "kv bootstrap", and makes
+// a cluster without a member that she does not know yet. In one of ten, all reads fail. By chance,
+// that happens to more than half of 20 runs about once in 500,000 times.
+func TestLeaderHasNoOldReads(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "search.json")
+	out, _ := exploreReads(t, program(t), "--fast", "--seeds", "1..20", "--set", "read=get", "--shrink", "0", "--json", file)
+	var search struct {
+		Runs, Failed, Empty, Undecided int
+		Failures                       []struct{ Text string }
 	}
+	text, err := os.ReadFile(file)
+	if err == nil {
+		err = json.Unmarshal(text, &search)
+	}
+	if passed := search.Runs - search.Failed - search.Empty - search.Undecided; err != nil || passed < 10 {
+		t.Errorf("%v; %d runs passed, want at least 10\n%s", err, passed, out)
+	}
+	for _, f := range search.Failures {
+		if !strings.HasPrefix(f.Text, "expect") && !strings.HasPrefix(f.Text, "retry") {
+			t.Errorf("%q failed; only steps that wait for the cluster may fail\n%s", f.Text, out)
+		}
+	}
+}
+
+// exploreReads explores stale.lab with random faults.
+func exploreReads(t *testing.T, program string, args ...string) (string, error) {
+	args = append([]string{"coordinator", "explore", "--faults", "random", "--out", t.TempDir(), "stale.lab"}, args...)
+	out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
+	return string(out), err
 }
