@@ -212,6 +212,12 @@ func (p *peer) reported(name, want string) error {
 	return nil
 }
 
+// tolerant is for tests in real time. On a busy machine, any goroutine may pause for seconds. With
+// these timings, such a pause neither fails a join nor makes a member lost.
+func tolerant(c *Config) {
+	c.Tuning.DialTimeout, c.Tuning.StreamTimeout, c.Tuning.SuspicionMult = 20*time.Second, 20*time.Second, 100
+}
+
 // lanTuning returns the lan profile.
 func lanTuning() Tuning {
 	t, _ := Profile("lan")

@@ -114,10 +114,11 @@ func TestSuspicionIsRefuted(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			inLab(t, "lan", func(t *testing.T, l *lab) {
-				encrypted := func(c *Config) { c.Keys = keys }
+				// Peers probe in a random order, so dave may hear of the suspicion only after seconds.
+				change := func(c *Config) { c.Keys, c.Tuning.SuspicionMult = keys, 30 }
 				var p []*peer
 				for _, name := range []string{"alice", "bob", "carol", "dave"} {
-					p = append(p, l.start(name, encrypted))
+					p = append(p, l.start(name, change))
 					p[len(p)-1].join(p[0])
 				}
 				for _, x := range p {

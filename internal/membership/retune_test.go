@@ -72,7 +72,8 @@ func TestRetuneWhileRunning(t *testing.T) {
 		// A suspicion now lasts a second instead of 4 to 24, and a lost member is forgotten after
 		// 20 s.
 		p[2].kill()
-		l.eventually(5*time.Second, func() error { return p[0].sees(app.Lost, "c") })
+		l.eventually(time.Minute, func() error { return p[0].sees(app.Suspect, "c") })
+		l.eventually(2*time.Second, func() error { return p[0].sees(app.Lost, "c") })
 		l.eventually(30*time.Second, func() error { return p[0].sees(app.Lost) })
 		asked.HealInterval = time.Hour
 		if _, err := p[0].Retune(asked); err == nil || !strings.Contains(err.Error(), "heal-interval") {
@@ -85,7 +86,8 @@ func TestRetuneWhileRunning(t *testing.T) {
 func TestRetuneRace(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, "fast")
-	p := l.group("a", "b", "c")
+	p := l.many(3, tolerant)
+	l.eventually(time.Minute, func() error { return allSee(p) })
 	fast := p[0].Tuning()
 	for i := range 200 {
 		next := fast

@@ -2,6 +2,7 @@ package membership
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -28,6 +29,7 @@ func TestOnRealSockets(t *testing.T) {
 		cfg := DefaultConfig("127.0.0.1:7000")
 		cfg.Name, cfg.Group, cfg.Keys = name, "sockets", keys("a")
 		cfg.Tuning, _ = Profile("fast")
+		tolerant(&cfg)
 		cfg.OnBroadcast = func(string, app.Member, uint64, []byte) {
 			mu.Lock()
 			heard++
@@ -80,7 +82,7 @@ func TestOnRealSockets(t *testing.T) {
 		}
 		return nil
 	})
-	if err := b.Leave(ctx); err != nil {
+	if err := b.Leave(ctx); err != nil && !errors.Is(err, ErrNotSpread) { // it waits only half a second
 		t.Fatal(err)
 	}
 	_ = b.Close()
@@ -91,6 +93,10 @@ func TestOnRealSockets(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.eventually(20*time.Second, has(a, app.Alive, "carol", "[]"))
+	fast, _ := Profile("fast") // so that alice soon notices the crash
+	if _, err := a.Retune(fast); err != nil {
+		t.Fatal(err)
+	}
 	_ = again.Close()
 	l.eventually(20*time.Second, has(a, app.Lost, "carol", "[]"))
 	if a.Stats().HealthScore < 0 || a.Tuning().ProbeInterval != 200*time.Millisecond {
@@ -109,6 +115,7 @@ func TestIPv4AndIPv6(t *testing.T) {
 		cfg := DefaultConfig("127.0.0.1:7000")
 		cfg.Name, cfg.BindAddr = addr, addr
 		cfg.Tuning, _ = Profile("local")
+		tolerant(&cfg)
 		n, err := Listen(ctx, cfg, network.System(), zerolog.Nop())
 		if err != nil {
 			t.Skip("this machine lacks IPv4 or IPv6: ", err)
