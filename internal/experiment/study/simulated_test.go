@@ -30,6 +30,10 @@ func apps() []func() app.App { return []func() app.App{func() app.App { return c
 // differ by a factor of three, because three runs give only a rough mean, and because the theory
 // ignores the time of confirmations. A formula with a wrong unit or a wrong power of the number of
 // peers would differ more.
+//
+// The wait for the first probe varies most. Its mean is 1 s, and it exceeds the bound only if the
+// three waits add up to 15 s, which happens less than once in 10,000 times. News can also be a round
+// of gossip early, because all peers gossip at almost the same moment.
 func TestTheoryAndSimulation(t *testing.T) {
 	t.Parallel()
 	const file, most = "../../../examples/scale/scale.lab", 3
@@ -62,7 +66,7 @@ func TestTheoryAndSimulation(t *testing.T) {
 			for _, p := range series.Points {
 				want, ok := theory.At(values, p.Value)
 				got := p.Line(theory.Of).Mean
-				if !ok || got > most*want || got < want/most {
+				if !ok || got > most*want || got+tuning.GossipInterval.Seconds() < want/most {
 					t.Errorf("%s, %s of %d peers: measured %.3g, and predicted %.3g", series.Name, theory.Of, p.Value, got, want)
 				}
 				compared++
