@@ -15,17 +15,18 @@ import (
 	"peerlab.example/peerlab/internal/sim/guest"
 )
 
-// TestProcesses runs the suites with a process for each peer. Up to three run at the same time, and
-// the suite with fifty peers runs alone.
+// TestProcesses runs the suites with a process for each peer. Up to four run at the same time, and
+// the suite with fifty peers runs alone. The seed fixes which faults chaos draws.
 func TestProcesses(t *testing.T) {
 	peerlab := program.Peerlab(t)
 	for _, args := range [][]string{
-		{"--parallel", "3", "--tag", "!large", "testdata/memory.lab", "../../examples"},
+		{"--parallel", "4", "--tag", "!large", "testdata/memory.lab", "../../examples"},
 		{"--parallel", "4", "../../examples/fallacies"},
 		{"../../examples/churn.lab"},
 	} {
 		t.Run(filepath.Base(args[len(args)-1]), func(t *testing.T) {
-			out, err := exec.Command(peerlab, append([]string{"coordinator", "run", "--logs", t.TempDir()}, args...)...).CombinedOutput()
+			run := []string{"coordinator", "run", "--seed", "1", "--logs", t.TempDir()}
+			out, err := exec.Command(peerlab, append(run, args...)...).CombinedOutput()
 			if err != nil || !strings.Contains(string(out), "PASS") {
 				t.Errorf("the suites did not pass: %v\n%s", err, out)
 			}
