@@ -53,9 +53,9 @@ func newVersion(b *testing.B, prefix, source string) *version {
 	if err := os.CopyFS(v.source, os.DirFS(source)); err != nil {
 		b.Fatal(err)
 	}
-	v.run(b, "sh", "-c", `grep -v '^lab *chaos' examples/whatever-happens.lab > calm.lab`) // chaos differs between versions
-	v.change(b)                                                                            // fills the caches
-	v.change(b)                                                                            // only the second version of a program makes a core
+	v.run(b, "sh", "-c", `grep -Ev '^lab +(chaos|sleep 5s)' examples/whatever-happens.lab > calm.lab`)
+	v.change(b) // fills the caches
+	v.change(b) // only the second version of a program makes a core
 	return v
 }
 
