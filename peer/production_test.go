@@ -6,13 +6,13 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http/httptest"
-	"os"
 	"runtime"
 	"strings"
 	"testing"
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 	"peerlab.example/peerlab/peer"
 )
 
@@ -31,11 +31,7 @@ func startAsDocumented(ctx context.Context, host, ip string, myApp app.App) (*pe
 // TestDocumentedCode checks that the manual and the package comment show the code that is tested.
 func TestDocumentedCode(t *testing.T) {
 	code := func(file string) string {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, call, _ := strings.Cut(string(text), "peer.Start(")
+		_, call, _ := strings.Cut(testfile.Read(t, file), "peer.Start(")
 		call, _, _ = strings.Cut(call, "myApp)")
 		return strings.Join(strings.Fields(strings.ReplaceAll(call, "//", "")), " ")
 	}
@@ -62,9 +58,7 @@ func TestDocumentedCodeFormsGroup(t *testing.T) {
 	if _, err := daemon.MakeCerts(daemon.CertsConfig{Dir: ".", Names: []string{"peer"}, Hosts: ips, Days: 1}); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile("token", []byte("sixteen bytes or more"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, "token", "sixteen bytes or more")
 	var all []member
 	var m *mailbox
 	for i, ip := range ips {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 	"peerlab.example/peerlab/peer"
 )
 
@@ -23,9 +24,7 @@ func TestReload(t *testing.T) {
 		if _, err := daemon.MakeCerts(daemon.CertsConfig{Dir: in("certs"), Names: []string{"a", "b"}, Days: 1}); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(in("token"), []byte(token), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, in("token"), token)
 	}
 	open := func(name, first string) (*peer.Peer, *mailbox) {
 		t.Helper()

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 	"peerlab.example/peerlab/peer"
 )
 
@@ -36,9 +36,7 @@ func TestOwnCertificate(t *testing.T) {
 	}
 	dir := t.TempDir()
 	for name, text := range map[string][]byte{"ca.pem": cert, "ca-key.pem": key, "token": []byte("sixteen bytes or more")} {
-		if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(dir, name), text)
 	}
 	open := func(name, host, first string) (*peer.Peer, *mailbox) {
 		m := &mailbox{watcher: newWatcher()}
@@ -67,10 +65,7 @@ func TestWrongToken(t *testing.T) {
 	var first string
 	var peers []*peer.Peer
 	for _, name := range []string{"a", "b"} {
-		token := filepath.Join(t.TempDir(), "token")
-		if err := os.WriteFile(token, []byte(name+": sixteen bytes or more"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		token := testfile.Temp(t, "token", name+": sixteen bytes or more")
 		p, err := peer.Start(t.Context(), peer.Config{Name: name, TokenFile: token, Bootstrap: first, Logger: logger})
 		if err != nil {
 			t.Fatal(err)

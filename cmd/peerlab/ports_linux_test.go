@@ -4,21 +4,18 @@ import (
 	"errors"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 
 	"peerlab.example/peerlab/internal/testkit/need"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // TestNoFreePort runs a suite in a network namespace with too few ports.
 func TestNoFreePort(t *testing.T) {
 	t.Parallel()
-	suite := filepath.Join(t.TempDir(), "two.lab")
-	if err := os.WriteFile(suite, []byte("peers alice bob\nall init\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	suite := testfile.Temp(t, "two.lab", "peers alice bob\nall init\n")
 	for _, test := range []struct {
 		ports string // the first and the last port
 		code  int

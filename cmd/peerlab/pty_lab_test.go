@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // TestLab is the first session of a new user: three peers, a split network, and a suite of it.
@@ -111,10 +113,7 @@ func TestLabCompletion(t *testing.T) {
 // failure.
 func TestStepAndKeep(t *testing.T) {
 	t.Parallel()
-	file := filepath.Join(t.TempDir(), "a.lab")
-	if err := os.WriteFile(file, []byte("alice echo one\nalice echo two\nexpect alice within 1ms members alive = 5\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testfile.Temp(t, "a.lab", "alice echo one\nalice echo two\nexpect alice within 1ms members alive = 5\n")
 	run := atTerminal(t, 40, 100, "peerlab", "coordinator", "run", "--step", file)
 	run.See("next            1  alice echo one\nstep>")
 	run.Send("alice echo by hand\r")
@@ -145,9 +144,7 @@ func TestStepAndKeep(t *testing.T) {
 	run.Send("quit\r")
 	run.Ends(130)
 
-	if err := os.WriteFile(file, []byte("alice echo one\nalice sleep 1h\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, file, "alice echo one\nalice sleep 1h\n")
 	run = atTerminal(t, 40, 100, "peerlab", "coordinator", "run", "--keep", file)
 	run.See("alice echo one")
 	run.Send("\x03")

@@ -4,14 +4,12 @@ package main
 
 import (
 	"flag"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"peerlab.example/peerlab/internal/console/term/ptytest"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 var update = flag.Bool("update", false, "record the session of TestRecordedSession again")
@@ -88,18 +86,7 @@ func TestRecordedSession(t *testing.T) {
 // writes the file.
 func checkRecorded(t *testing.T, file string, change func(old string) string) {
 	t.Helper()
-	old, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	got := change(string(old))
-	if *update {
-		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	} else if d := cmp.Diff(string(old), got); d != "" {
-		t.Errorf("%s differs from the console (-file +now):\n%s", file, d)
-	}
+	testfile.Golden(t, file, change(testfile.Read(t, file)), *update)
 }
 
 // record plays a scene, and returns its lines. The screen still shows earlier scenes, so record

@@ -12,15 +12,14 @@ import (
 	"unicode/utf8"
 
 	"peerlab.example/peerlab/internal/console/term/ptytest"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // runAtTerminal runs a suite on a terminal.
 func runAtTerminal(t *testing.T, cols int, env []string, suite string, args ...string) *ptytest.Terminal {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "one.lab"), []byte(suite), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, filepath.Join(dir, "one.lab"), suite)
 	cmd := exec.Command("peerlab", append([]string{"coordinator", "run", "one.lab"}, args...)...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), homeAt(dir, env...)...)

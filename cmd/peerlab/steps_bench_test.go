@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -12,6 +11,7 @@ import (
 
 	runrecord "peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // stepRounds is the number of timed steps of each kind. It is enough for a 99th percentile.
@@ -75,10 +75,7 @@ func stepsSuite(n int, joined bool) string {
 func runForReport(b *testing.B, path, suite string, flags ...string) *runrecord.Run {
 	b.Helper()
 	dir := b.TempDir()
-	file := filepath.Join(dir, "bench.lab")
-	if err := os.WriteFile(file, []byte(suite), 0o600); err != nil {
-		b.Fatal(err)
-	}
+	file := testfile.Write(b, filepath.Join(dir, "bench.lab"), suite)
 	args := append([]string{"coordinator", "run", "--report", filepath.Join(dir, "report")}, flags...)
 	if out, err := exec.Command(path, append(args, file)...).CombinedOutput(); err != nil {
 		b.Fatalf("%v\n%s", err, out)

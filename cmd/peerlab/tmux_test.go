@@ -16,6 +16,7 @@ import (
 	"golang.org/x/term"
 
 	"peerlab.example/peerlab/internal/testkit/need"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // tmux is a tmux server with one window, in which a shell command runs.
@@ -143,12 +144,8 @@ func TestThroughTmux(t *testing.T) {
 	m.see("written")
 	m.keys("Enter")
 	bob.See("* alice has left")
-	before, err := os.ReadFile(filepath.Join(dir, "before"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	after, err := os.ReadFile(filepath.Join(dir, "after"))
-	if err != nil || string(after) != string(before) {
-		t.Errorf("error %v; the terminal settings were %s before peerlab ran, and are %s after it", err, before, after)
+	before, after := testfile.Read(t, dir, "before"), testfile.Read(t, dir, "after")
+	if after != before {
+		t.Errorf("the terminal settings were %s before peerlab ran, and are %s after it", before, after)
 	}
 }

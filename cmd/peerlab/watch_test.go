@@ -1,13 +1,14 @@
 package main
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // TestRunWatch checks that the suites run again when a file changes, even after a mistake.
@@ -20,9 +21,7 @@ func TestRunWatch(t *testing.T) {
 	dir := t.TempDir()
 	write := func(file, text string) {
 		t.Helper()
-		if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(dir, file), text)
 	}
 	write("a.lab", "alice echo one\n")
 	var output lockedBuffer

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // TestBrowserWatchesARealRun follows a run of real peers on the page, from the first step to the
@@ -19,9 +20,7 @@ func TestBrowserWatchesARealRun(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "one.lab")
 	write := func(suite string) {
 		t.Helper()
-		if err := os.WriteFile(file, []byte(suite), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, file, suite)
 	}
 	// The page first shows the first run, and then changes to the second.
 	write("suite \"the first\"\nalice echo hi\n")

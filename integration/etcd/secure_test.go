@@ -3,8 +3,6 @@ package etcd
 import (
 	"context"
 	"crypto/x509"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -17,6 +15,7 @@ import (
 
 	"peerlab.example/peerlab/internal/bootstrap/store/etcd"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // wantRefused checks that a store cannot be opened. The error must contain the given words, but no
@@ -89,10 +88,7 @@ func TestAuthentication(t *testing.T) {
 // calls must not keep etcd busy with passwords.
 func TestExpiredLogins(t *testing.T) {
 	t.Parallel()
-	key := filepath.Join(t.TempDir(), "key")
-	if err := os.WriteFile(key, []byte("0123456789abcdef0123456789abcdef"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	key := testfile.Temp(t, "key", "0123456789abcdef0123456789abcdef")
 	addr := startServer(t, func(cfg *embed.Config) {
 		cfg.AuthToken = "jwt,sign-method=HS256,ttl=1s,priv-key=" + key
 	})

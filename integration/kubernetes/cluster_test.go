@@ -109,16 +109,6 @@ func read(t *testing.T, path ...string) string {
 	return string(text)
 }
 
-// write puts a file into a new folder, and returns its path.
-func write(t *testing.T, name, text string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), name)
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
 // edit replaces parts of a text. Each pair is an old part and its replacement.
 func edit(t *testing.T, text string, pairs ...string) string {
 	t.Helper()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/integration/sandbox"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // coordinator is a running command of "peerlab coordinator".
@@ -23,7 +24,7 @@ type coordinator struct {
 // coordinate starts a run of a suite with this text.
 func coordinate(t *testing.T, c *sandbox.Cluster, namespace, suite string, args ...string) *coordinator {
 	t.Helper()
-	args = append([]string{"--image", c.PeerlabImage(t), write(t, "one.lab", suite)}, args...)
+	args = append([]string{"--image", c.PeerlabImage(t), testfile.Temp(t, "one.lab", suite)}, args...)
 	return startCoordinator(t, c, "peerlab", namespace, args...)
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/integration/sandbox"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // The images of the sandbox have the names that these manifests use, so the tests change nothing.
@@ -93,9 +94,7 @@ func deployBootstrap(t *testing.T, c *sandbox.Cluster, namespace string) {
 		Programs: []string{"sh", c.Peerlab()}, Env: []string{"HOME=/tmp"}, User: sandbox.Unprivileged,
 	})
 	pod := fmt.Sprintf(peerPod, image, scripts[1]+" -e 'init; bootstrap list'")
-	if err := os.WriteFile(filepath.Join(dir, "peer.yaml"), []byte(pod), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, filepath.Join(dir, "peer.yaml"), pod)
 	paste(t, c, dir, namespace, `kubectl -n NAMESPACE create secret generic peer \
 			--from-file=token --from-file=certs/ca.crt --from-file=certs/ca.key
 		kubectl -n NAMESPACE apply -f peer.yaml`)

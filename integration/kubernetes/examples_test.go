@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/integration/sandbox"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // The suites in this folder must have the same verdict in pods as on other machines.
@@ -47,7 +48,7 @@ func examplePasses(suite string, image func(testing.TB) string) func(*testing.T,
 func imagePasses(suite string, image func(testing.TB) string) func(*testing.T, *sandbox.Cluster, string) {
 	return func(t *testing.T, c *sandbox.Cluster, namespace string) {
 		stated := strings.NewReplacer("# Kubernetes needs: ", "", "image   $image second", "program /app/serve second")
-		file := write(t, filepath.Base(suite), stated.Replace(read(t, suite)))
+		file := testfile.Temp(t, filepath.Base(suite), stated.Replace(read(t, suite)))
 		startCoordinator(t, c, "peerlab", namespace, "--image", c.PeerlabImage(t), "--set", "image="+image(t), file).
 			ends(t, 0, "PASS ")
 	}

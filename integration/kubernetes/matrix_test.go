@@ -7,6 +7,7 @@ import (
 	"peerlab.example/peerlab/integration/matrix"
 	"peerlab.example/peerlab/integration/sandbox"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // member is the program of the matrix, which is also its coordinator.
@@ -55,7 +56,7 @@ func (m member) delay(t *testing.T, c *sandbox.Cluster, namespace string) {
 
 // released uses the manifest of earlier releases, with a flag, variables and a volume of the user.
 func (m member) released(t *testing.T, c *sandbox.Cluster, namespace string) {
-	manifest := write(t, "peers.yaml", edit(t, read(t, "../../internal/runner/kubernetes/testdata/released.yaml"),
+	manifest := testfile.Temp(t, "peers.yaml", edit(t, read(t, "../../internal/runner/kubernetes/testdata/released.yaml"),
 		"- --data=/data\n", "- --data=/data\n            - --log-format=json\n",
 		"env:\n", "env:\n            - {name: COLOUR, value: blue}\n            - {name: NOTE, value: /mine/name}\n",
 		"volumeMounts:\n", "volumeMounts:\n            - {name: mine, mountPath: /mine}\n",
@@ -63,7 +64,7 @@ func (m member) released(t *testing.T, c *sandbox.Cluster, namespace string) {
 			"          downwardAPI: {items: [{path: name, fieldRef: {fieldPath: metadata.name}}]}\n",
 	))
 	run := func(text string, args ...string) *coordinator {
-		return m.coordinate(t, c, namespace, append(args, write(t, "one.lab", text), "--manifest", manifest)...)
+		return m.coordinate(t, c, namespace, append(args, testfile.Temp(t, "one.lab", text), "--manifest", manifest)...)
 	}
 	const advice = ` coordinator manifest", and repeat your changes`
 	run(server).ends(t, 2, "peers.yaml cannot run a server", advice)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/integration/sandbox"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 const (
@@ -31,7 +32,7 @@ func parallel(t *testing.T, c *sandbox.Cluster, namespace string) {
 func explore(t *testing.T, c *sandbox.Cluster, namespace string) {
 	out, err := c.Command(t.Context(), "peerlab", "coordinator", "explore", "--runner", "kubernetes", "--seeds", "1..2",
 		"--listen", sandbox.Address+":0", "--namespace", namespace, "--image", c.PeerlabImage(t),
-		write(t, "one.lab", "peers bob\nbob echo one\nexpect bob output = one\n")).CombinedOutput()
+		testfile.Temp(t, "one.lab", "peers bob\nbob echo one\nexpect bob output = one\n")).CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "PASS one  2 seeds") {
 		t.Errorf("got error %v, want 2 seeds that pass:\n%s", err, out)
 	}
@@ -40,7 +41,7 @@ func explore(t *testing.T, c *sandbox.Cluster, namespace string) {
 // manifest returns the path of an edited default manifest.
 func manifest(t *testing.T, c *sandbox.Cluster, pairs ...string) string {
 	t.Helper()
-	return write(t, "peers.yaml", edit(t, c.Run(t, "peerlab", "coordinator", "manifest"), pairs...))
+	return testfile.Temp(t, "peers.yaml", edit(t, c.Run(t, "peerlab", "coordinator", "manifest"), pairs...))
 }
 
 // unscheduled uses a manifest whose pods fit no node. It also has an extra object, which must be
@@ -173,6 +174,6 @@ func forbidden(t *testing.T, c *sandbox.Cluster, namespace string) {
 	coordinate(t, c, namespace, small, stranger...).ends(t, 0, "PASS small")
 	coordinate(t, c, "nowhere", small).ends(t, 2, `namespaces "nowhere" not found`)
 	coordinate(t, c, namespace, small, "--context", "other").ends(t, 2, "other")
-	gone := write(t, "kubeconfig", edit(t, read(t, c.Kubeconfig()), sandbox.Server, "https://"+sandbox.Address+":1"))
+	gone := testfile.Temp(t, "kubeconfig", edit(t, read(t, c.Kubeconfig()), sandbox.Server, "https://"+sandbox.Address+":1"))
 	coordinate(t, c, namespace, small, "--kubeconfig", gone).ends(t, 3, "cannot reach the cluster")
 }

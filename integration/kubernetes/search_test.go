@@ -9,6 +9,7 @@ import (
 
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/integration/sandbox"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // forgetful has a server in Go that needs a file. It loses the value in some seeds.
@@ -43,10 +44,8 @@ func newSearcher(t *testing.T, c *sandbox.Cluster, namespace string) *searcher {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.file = write(t, "forgetful.lab", edit(t, forgetful, "SERVER", server))
-	if err := os.WriteFile(filepath.Join(filepath.Dir(s.file), "members.txt"), []byte("alice:8080\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	s.file = testfile.Temp(t, "forgetful.lab", edit(t, forgetful, "SERVER", server))
+	testfile.Write(t, filepath.Join(filepath.Dir(s.file), "members.txt"), "alice:8080\n")
 	return s
 }
 

@@ -16,6 +16,7 @@ import (
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/internal/cli/coordinator"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // sources is the folder with the programs, relative to the folder of any integration test.
@@ -76,9 +77,7 @@ func write(t testing.TB, files map[string][]string) string {
 	programs := strings.NewReplacer("MEMBER", "'"+from+"/member'", "PLAIN", "'"+from+"/plain'")
 	for file, lines := range files {
 		text := programs.Replace(strings.Join(lines, "\n"))
-		if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(dir, file), text)
 	}
 	return dir
 }

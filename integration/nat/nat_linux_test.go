@@ -16,6 +16,7 @@ import (
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/internal/system/netns"
 	"peerlab.example/peerlab/internal/testkit/need"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 const (
@@ -159,9 +160,5 @@ func (tt trial) write(t *testing.T, dir string) string {
 	if err != nil || !strings.Contains(string(text), tt.old) {
 		t.Fatalf("%v; want %q in %s", err, tt.old, tt.suite)
 	}
-	path := filepath.Join(dir, tt.name+".lab")
-	if err := os.WriteFile(path, []byte(strings.Replace(string(text), tt.old, tt.new, 1)), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
+	return testfile.Write(t, filepath.Join(dir, tt.name+".lab"), strings.Replace(string(text), tt.old, tt.new, 1))
 }

@@ -16,6 +16,7 @@ import (
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/internal/system/netns"
 	"peerlab.example/peerlab/internal/testkit/need"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 func TestNamespaces(t *testing.T) {
@@ -51,9 +52,7 @@ func TestNamespaces(t *testing.T) {
 // the line of the fault, and no step may run.
 func unsupportedFault(t *testing.T, dir string, run func(...string) *exec.Cmd) {
 	suite := filepath.Join(dir, "rule.lab")
-	if err := os.WriteFile(suite, []byte("peers alice bob\nall init\nlab partition alice | bob\nlab latency 5ms\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, suite, "peers alice bob\nall init\nlab partition alice | bob\nlab latency 5ms\n")
 	out, err := run(suite).CombinedOutput()
 	var exited *exec.ExitError
 	if !errors.As(err, &exited) || exited.ExitCode() != 2 {

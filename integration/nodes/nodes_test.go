@@ -11,6 +11,7 @@ import (
 
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/internal/testkit/need"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // run runs a command, and returns its output and exit code.
@@ -32,11 +33,7 @@ func run(t *testing.T, cmd *exec.Cmd) (out string, code int) {
 func TestVerdicts(t *testing.T) {
 	need.Programs(t, "python3", "node")
 	peerlab := program.Peerlab(t)
-	cases, err := os.ReadFile("testdata/cases.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(cases)) {
+	for line := range strings.Lines(testfile.Read(t, "testdata/cases.txt")) {
 		words := strings.Fields(line)
 		if words[0] == "#" {
 			continue
@@ -129,19 +126,14 @@ func TestFlags(t *testing.T) {
 // The suite names a script that starts the node, and stands for the source next to it.
 func TestSimulated(t *testing.T) {
 	peerlab := program.Peerlab(t, program.Simulates)
-	source, err := os.ReadFile("testdata/g-counter-read-then-write.go")
-	if err != nil {
-		t.Fatal(err)
-	}
+	source := testfile.Read(t, "testdata/g-counter-read-then-write.go")
 	dir := t.TempDir()
 	suite := "program ./run\npeers n[0..2]\nworkload g-counter rate 100 concurrency 2n for 8s\n"
 	for name, text := range map[string]string{
-		"counter.go": strings.TrimPrefix(string(source), "//go:build ignore\n"), "go.mod": "module counter\n\ngo 1.26\n",
+		"counter.go": strings.TrimPrefix(source, "//go:build ignore\n"), "go.mod": "module counter\n\ngo 1.26\n",
 		"run": "#!/bin/sh\nexec go run .\n", "c.lab": suite,
 	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(dir, name), text)
 	}
 	cmd := exec.Command(peerlab, "coordinator", "run", "--runner", "sim", "--seed", "5", "--verify", filepath.Join(dir, "c.lab"))
 	cmd.Dir = "../.." // the simulation needs the source of peerlab

@@ -4,12 +4,12 @@ import (
 	"bufio"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // TestGrpcurl checks that grpcurl, which the manual recommends, can list, describe and call the
@@ -17,10 +17,7 @@ import (
 func TestGrpcurl(t *testing.T) {
 	t.Parallel()
 	peerlab, grpcurl := program.Peerlab(t), buildGrpcurl(t)
-	suite := filepath.Join(t.TempDir(), "sleeps.lab")
-	if err := os.WriteFile(suite, []byte("timeout 1h\nlab sleep 50m\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	suite := testfile.Temp(t, "sleeps.lab", "timeout 1h\nlab sleep 50m\n")
 	boot := serve(t, peerlab, "bootstrap", "--listen", "127.0.0.1:0", "--store", "memory:", "--max-request-bytes", "1024")
 	peer := serve(t, peerlab, "peer", "--bootstrap", boot, "--name", "alice", "--no-console")
 	coordinator := serve(t, peerlab, "coordinator", "run", "--listen", "127.0.0.1:0", "--verbose", suite)

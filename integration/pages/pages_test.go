@@ -17,6 +17,7 @@ import (
 
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/internal/testkit/need"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 func TestApplications(t *testing.T) {
@@ -53,16 +54,13 @@ func TestServers(t *testing.T) {
 // on the page to a pattern.
 func read(t *testing.T, page string, adapt func(string) string, like func(string) *regexp.Regexp) *reader {
 	t.Helper()
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testfile.Read(t, page)
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := &reader{t: t, dir: t.TempDir(), state: t.TempDir(), root: root, adapt: adapt, like: like}
-	blocks := regexp.MustCompile("(?ms)^```(\\w+) ?(\\S*)\n(.*?)^```$").FindAllStringSubmatch(string(text), -1)
+	blocks := regexp.MustCompile("(?ms)^```(\\w+) ?(\\S*)\n(.*?)^```$").FindAllStringSubmatch(text, -1)
 	for _, b := range blocks {
 		switch kind, file, body := b[1], b[2], b[3]; {
 		case kind == "console":
@@ -89,9 +87,7 @@ type reader struct {
 func (r *reader) file(name, text string) {
 	r.t.Helper()
 	r.files++
-	if err := os.WriteFile(filepath.Join(r.dir, name), []byte(text), 0o600); err != nil {
-		r.t.Fatal(err)
-	}
+	testfile.Write(r.t, filepath.Join(r.dir, name), text)
 }
 
 // change replaces the lines of a diff that begin with - by those that begin with +.

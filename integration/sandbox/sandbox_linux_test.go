@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // TestVictim is the process that TestKilled kills. It starts a container and a command, and prints
@@ -32,13 +34,13 @@ func TestVictim(t *testing.T) {
 // next sandbox cleans up.
 func TestKilled(t *testing.T) {
 	first, firstDir := startVictim(t)
-	script := parent(t, strings.TrimSpace(read(t, firstDir, "pid")))
-	firstCgroups := read(t, firstDir, "cgroups")
+	script := parent(t, strings.TrimSpace(testfile.Read(t, firstDir, "pid")))
+	firstCgroups := testfile.Read(t, firstDir, "cgroups")
 	check(t, syscall.Kill(script, syscall.SIGKILL))
 	check(t, first.Kill())
 
 	second, secondDir := startVictim(t)
-	secondCgroups := read(t, secondDir, "cgroups")
+	secondCgroups := testfile.Read(t, secondDir, "cgroups")
 	check(t, second.Kill())
 
 	// The kernel keeps a cgroup while it has a process, and a namespace only that long.
@@ -81,15 +83,8 @@ func startVictim(t *testing.T) (*os.Process, string) {
 // parent returns the ID of a process's parent.
 func parent(t *testing.T, pid string) int {
 	t.Helper()
-	_, rest, _ := strings.Cut(read(t, "/proc", pid, "status"), "\nPPid:")
+	_, rest, _ := strings.Cut(testfile.Read(t, "/proc", pid, "status"), "\nPPid:")
 	id, err := strconv.Atoi(strings.Fields(rest)[0])
 	check(t, err)
 	return id
-}
-
-func read(t *testing.T, path ...string) string {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(path...))
-	check(t, err)
-	return string(text)
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // BenchmarkVersion measures a process that only prints its version. It reports the median wall
@@ -89,18 +90,15 @@ func usage(b *testing.B, cmd *exec.Cmd) (ms, mb, private float64) {
 	if err != nil {
 		b.Skip("needs /proc")
 	}
-	status, err := os.ReadFile(proc + "status")
-	if err != nil {
-		b.Fatal(err)
-	}
+	status := testfile.Read(b, proc+"status")
 	_, numbers, _ := strings.Cut(string(stat), ") ") // skip the name of the program
 	fields := strings.Fields(numbers)
 	var user, system, kb float64 // in hundredths of a second, and in KiB
-	_, resident, _ := strings.Cut(string(status), "VmRSS:")
+	_, resident, _ := strings.Cut(status, "VmRSS:")
 	if _, err := fmt.Sscan(fields[11]+" "+fields[12]+" "+resident, &user, &system, &kb); err != nil {
 		b.Fatal(err)
 	}
-	_, anonymous, _ := strings.Cut(string(status), "RssAnon:")
+	_, anonymous, _ := strings.Cut(status, "RssAnon:")
 	if _, err := fmt.Sscan(anonymous, &private); err != nil {
 		b.Fatal(err)
 	}

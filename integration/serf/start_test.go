@@ -5,7 +5,6 @@ package serf
 import (
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -20,6 +19,7 @@ import (
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
@@ -89,10 +89,7 @@ func startByCoordinator(b *testing.B, peerlab, profile string, join ...string) (
 	expect := fmt.Sprintf("expect all within %s members alive >= %d", patience, count)
 	lines := slices.Concat([]string{"profile " + profile, fmt.Sprintf("peers p[1..%d]", count)}, join, []string{expect, ""})
 	dir := b.TempDir()
-	suite := filepath.Join(dir, "start.lab")
-	if err := os.WriteFile(suite, []byte(strings.Join(lines, "\n")), 0o600); err != nil {
-		b.Fatal(err)
-	}
+	suite := testfile.Write(b, filepath.Join(dir, "start.lab"), strings.Join(lines, "\n"))
 	begin := time.Now()
 	if out, err := exec.Command(peerlab, "coordinator", "run", "--report", dir, suite).CombinedOutput(); err != nil {
 		b.Fatalf("%v\n%s", err, out)

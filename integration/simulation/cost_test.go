@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 var against = flag.String("against", "", "`folder` with another version of peerlab's source, for BenchmarkCost")
@@ -73,9 +75,7 @@ func (v *version) change(b *testing.B) time.Duration {
 	b.Helper()
 	v.edits++
 	line := fmt.Appendf(nil, "package main\n\nfunc init() { println(%d, %d) }\n", v.edits, time.Now().UnixNano())
-	if err := os.WriteFile(filepath.Join(v.source, "cmd", "peerlab", "edit.go"), line, 0o600); err != nil {
-		b.Fatal(err)
-	}
+	testfile.Write(b, filepath.Join(v.source, "cmd", "peerlab", "edit.go"), line)
 	return v.run(b, "go", "build", "-trimpath", "-buildvcs=false", "-o", "edited", "./cmd/peerlab") + v.explore(b, 1)
 }
 

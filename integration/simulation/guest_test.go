@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // specOf returns the spec of a suite with the text src. If the suite includes files, their texts
@@ -183,12 +183,9 @@ func TestHangingCommand(t *testing.T) {
 // files are reproducible.
 func TestFiles(t *testing.T) {
 	t.Parallel()
-	notes, err := os.ReadFile("../../internal/testkit/notes/testdata/notes.lab")
-	if err != nil {
-		t.Fatal(err)
-	}
+	notes := testfile.Read(t, "../../internal/testkit/notes/testdata/notes.lab")
 	for name, src := range map[string]string{
-		"restarts": string(notes),
+		"restarts": notes,
 		"a crash": `peers alice
 alice init
 alice note write synced --sync

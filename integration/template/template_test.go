@@ -2,7 +2,6 @@
 package template
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -10,6 +9,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // TestNew checks that the tests of a new module pass, and that its program can run the suite. Two
@@ -74,8 +74,6 @@ func TestSearch(t *testing.T) { labtest.Explore(t, "*.search", labtest.Search{Se
 		"never.search":   begin + "sometimes alice within 1s event shown",
 		"vacuous.search": "peers alice bob\ninvariant at most 1 of all event shown\nall init",
 	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(dir, name), text)
 	}
 }

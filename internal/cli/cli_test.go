@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // fullDisk is a writer that always fails, like a file on a full disk.
@@ -23,11 +24,7 @@ func TestFailingStandardOutput(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	path := func(name, text string) string {
-		p := filepath.Join(dir, name)
-		if err := os.WriteFile(p, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return p
+		return testfile.Write(t, filepath.Join(dir, name), text)
 	}
 	suite, wrong := path("good.lab", "peers alice\nalice echo hello\n"), path("wrong.lab", "peers alice\nalice ehco hello\n")
 	script := path("lines.txt", "echo one\necho two\n")

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -17,6 +16,7 @@ import (
 	"peerlab.example/peerlab/internal/config"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/peer/workbench"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 const commandsHead = `# The command line
@@ -30,17 +30,7 @@ These are all commands of peerlab, and of a program with [your application](appl
 
 func TestCommandsPageIsUpToDate(t *testing.T) {
 	t.Parallel()
-	const path = "../../docs/commands.md"
-	want := commandsPage()
-	if *update {
-		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	got, err := os.ReadFile(path)
-	if d := cmp.Diff(want, string(got)); err != nil || d != "" {
-		t.Errorf("the page is out of date (error %v); run task generate (-want +got):\n%s", err, d)
-	}
+	testfile.Golden(t, "../../docs/commands.md", commandsPage(), *update)
 }
 
 // commandsPage lists all commands. It explains each flag once, and links to that place from other commands.

@@ -3,7 +3,6 @@ package cli
 import (
 	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/config"
 	"peerlab.example/peerlab/internal/peer/workbench"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 var update = flag.Bool("update", false, "write the generated parts of docs/ anew")
@@ -26,31 +26,20 @@ func chatOnly() []func() app.App { return []func() app.App{func() app.App { retu
 func TestConfigurationPageIsUpToDate(t *testing.T) {
 	t.Parallel()
 	const path = "../../docs/configuration.md"
-	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	page := string(data)
+	page := testfile.Read(t, path)
 	for role, table := range map[string]*config.Table{
 		"peer": workbench.Settings(chatOnly()), "bootstrap": bootstrapSettings(),
 	} {
 		begin := "<!-- begin: settings of peerlab " + role + "; task generate -->\n"
 		head, rest, ok := strings.Cut(page, begin)
-		got, tail, ok2 := strings.Cut(rest, "<!-- end -->")
+		_, tail, ok2 := strings.Cut(rest, "<!-- end -->")
 		if !ok || !ok2 {
 			t.Fatalf("the page has no marks for the settings of %s", role)
 		}
 		want := "\n" + settingsTable(t, table, role == "peer") + "\n"
-		if d := cmp.Diff(want, got); d != "" && !*update {
-			t.Errorf("%s: the page is out of date (-want +got); run task generate:\n%s", role, d)
-		}
 		page = head + begin + want + "<!-- end -->" + tail
 	}
-	if *update && page != string(data) {
-		if err := os.WriteFile(path, []byte(page), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
+	testfile.Golden(t, path, page, *update)
 }
 
 // settingsTable returns a Markdown table of settings. For a peer, the last column says when a setting
@@ -100,20 +89,13 @@ func settingsTable(t *testing.T, table *config.Table, peer bool) string {
 // service in deploy/systemd.
 func TestConfigurationExamples(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/configuration.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, rest, _ := strings.Cut(string(page), "```yaml\n")
+	_, rest, _ := strings.Cut(testfile.Read(t, "../../docs/configuration.md"), "```yaml\n")
 	example, _, ok := strings.Cut(rest, "```")
 	if !ok {
 		t.Fatal("docs/configuration.md has no example")
 	}
-	service, err := os.ReadFile("../../deploy/systemd/bootstrap.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for text, table := range map[string]*config.Table{example: workbench.Settings(chatOnly()), string(service): bootstrapSettings()} {
+	service := testfile.Read(t, "../../deploy/systemd/bootstrap.yaml")
+	for text, table := range map[string]*config.Table{example: workbench.Settings(chatOnly()), service: bootstrapSettings()} {
 		said, err := table.Parse("example", []byte(text))
 		if err == nil {
 			_, err = table.Resolve(said)

@@ -12,6 +12,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 var (
@@ -61,11 +62,7 @@ func manualPages(t *testing.T) map[string]string {
 	for _, pattern := range []string{"*.md", "docs/*.md", "examples/*.md", "examples/*/*.md"} {
 		paths, _ := filepath.Glob("../../" + pattern) // fails only for a wrong pattern
 		for _, path := range paths {
-			text, err := os.ReadFile(path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			pages[path] = string(text)
+			pages[path] = testfile.Read(t, path)
 		}
 	}
 	return pages
@@ -80,10 +77,7 @@ func mistakesIn(t *testing.T, dir, lines string) string {
 	if !peersLine.MatchString(lines) {
 		lines = "peers alice bob carol dave p[1..9]\n" + lines
 	}
-	file := filepath.Join(dir, "page.lab")
-	if err := os.WriteFile(file, []byte(lines), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testfile.Write(t, filepath.Join(dir, "page.lab"), lines)
 	apps := append(chatOnly(), func() app.App { return readersApp{} })
 	for _, runner := range runnersFor(lines) {
 		var out bytes.Buffer

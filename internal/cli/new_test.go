@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // newModule runs "peerlab new" with this checkout as the source.
@@ -24,9 +25,7 @@ func newModule(t *testing.T, args ...string) (code int, output string) {
 func TestNew(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "sync")
-	if err := os.WriteFile(filepath.Join(filepath.Dir(dir), "go.work"), []byte("go 1.26\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, filepath.Join(filepath.Dir(dir), "go.work"), "go 1.26\n")
 	if code, out := newModule(t, dir); code != 0 || !strings.Contains(out, "\n  go work use .\n") {
 		t.Fatalf("exit code %d, want 0 and the step for go.work\n%s", code, out)
 	}

@@ -2,14 +2,12 @@ package command_test
 
 import (
 	"flag"
-	"os"
 	"testing"
-
-	"github.com/google/go-cmp/cmp"
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
 	"peerlab.example/peerlab/internal/peer/workbench"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 var update = flag.Bool("update", false, "write HELP.md anew")
@@ -28,19 +26,5 @@ func TestHelpPageIsUpToDate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := helpHead + table.Markdown()
-	const path = "../../HELP.md"
-	if *update {
-		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	got, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if d := cmp.Diff(want, string(got)); d != "" {
-		t.Errorf("HELP.md is out of date (-want +got); run task generate:\n%s", d)
-	}
+	testfile.Golden(t, "../../HELP.md", helpHead+table.Markdown(), *update)
 }

@@ -16,6 +16,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // timing has fields that depend on each other. While running is set, mode and limit cannot change.
@@ -151,9 +152,7 @@ func TestLoad(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x.yaml")
 	write := func(text string) {
 		t.Helper()
-		if err := os.WriteFile(path, []byte("version: 1\n"+text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, path, "version: 1\n"+text)
 	}
 	l := newLab(t)
 	l.timing.running = true

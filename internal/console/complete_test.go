@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 func TestPanicInCompletion(t *testing.T) {
@@ -27,9 +28,7 @@ func TestCompleteFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir() + "/"
 	for _, name := range []string{"a.txt", "a b.txt", ".hidden", "bad\x1bname"} {
-		if err := os.WriteFile(dir+name, nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, dir+name, "")
 	}
 	if err := os.Mkdir(filepath.Join(dir, "afolder"), 0o700); err != nil {
 		t.Fatal(err)

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -22,6 +20,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 	consolev1 "peerlab.example/peerlab/proto/peerlab/console/v1"
 )
 
@@ -149,10 +148,7 @@ func TestRemoteWithoutPeer(t *testing.T) {
 func TestRemoteRunsLocalFiles(t *testing.T) {
 	t.Parallel()
 	client, _ := dialTest(t)
-	path := filepath.Join(t.TempDir(), "script.txt")
-	if err := os.WriteFile(path, []byte("echo one\nfail\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	path := testfile.Temp(t, "script.txt", "echo one\nfail\n")
 	r := remoteOf(t, client)
 	var out bytes.Buffer
 	o := newTestSession(t, r).Execute(context.Background(), "execute "+path, &out)

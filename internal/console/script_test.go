@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 func TestRunScript(t *testing.T) {
@@ -123,11 +124,7 @@ func TestExecute(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	write := func(name, text string) string {
-		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return path
+		return testfile.Write(t, filepath.Join(dir, name), text)
 	}
 	inner := write("inner.txt", "echo inner\n  member inf bob\n")
 	outer := write("outer.txt", "echo outer\n execute "+inner+"\n")

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // run executes lines in a new session and returns its output and its error.
@@ -151,10 +153,7 @@ func TestScriptsKeepGoing(t *testing.T) {
 	if err := s.RunLines(context.Background(), "-e", "fail; quit", &out); message(err) != "-e: 1 line failed" {
 		t.Error("fail; quit returned", err)
 	}
-	inner := filepath.Join(t.TempDir(), "inner")
-	if err := os.WriteFile(inner, []byte("fail\nquit\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	inner := testfile.Temp(t, "inner", "fail\nquit\n")
 	if err := s.RunLines(context.Background(), "-e", "execute "+inner+"; echo never", &out); message(err) != "-e: 1 line failed" || strings.Contains(out.String(), "never") {
 		t.Errorf("a script that executes fail and quit returned error %v and printed %q", err, out.String())
 	}

@@ -4,14 +4,13 @@ import (
 	"bytes"
 	"context"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // talkingSession returns a console at a prompt, with a command that begins a conversation.
@@ -63,10 +62,7 @@ func TestConversation(t *testing.T) {
 
 func testConversation(t *testing.T, remote bool) {
 	s := talkingSession(t, "say", remote)
-	script := filepath.Join(t.TempDir(), "script")
-	if err := os.WriteFile(script, []byte("echo from a script"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	script := testfile.Temp(t, "script", "echo from a script")
 	do := func(line, want string) {
 		t.Helper()
 		var out bytes.Buffer

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // makeCerts makes certificates in a new folder.
@@ -168,11 +169,7 @@ func TestExistingCerts(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, path := range paths {
-			b, err := os.ReadFile(path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			files[filepath.Base(path)] = string(b)
+			files[filepath.Base(path)] = testfile.Read(t, path)
 		}
 		return files
 	}
@@ -246,7 +243,7 @@ func TestCertsConfigErrors(t *testing.T) {
 		{CertsConfig{Names: []string{"a"}, Days: MaxCertDays + 1}, "days must be"},
 		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: broken}, "needs both files"},
 		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: mixed}, "is not the key of"},
-		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: file(t, "no-folder", "")}, "not a directory"},
+		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: testfile.Temp(t, "no-folder", "")}, "not a directory"},
 	} {
 		dir := tt.c.Dir
 		if dir == "" {
@@ -279,7 +276,7 @@ func TestExpiredCertificate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	old := SecurityConfig{CertFile: file(t, "old.crt", string(cert)), KeyFile: file(t, "old.key", string(key))}
+	old := SecurityConfig{CertFile: testfile.Temp(t, "old.crt", string(cert)), KeyFile: testfile.Temp(t, "old.key", string(key))}
 	for time.Now().Before(ended.Leaf.NotAfter.Add(time.Second)) { // certificates have a resolution of one second
 		<-time.After(50 * time.Millisecond)
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/lib/textfile"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // smallDisk fails when it is full.
@@ -98,12 +99,9 @@ func TestReopen(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]string{path + ".1": "before between", path: "after"} {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := testfile.Read(t, name)
 		for word := range strings.FieldsSeq(want) {
-			if !strings.Contains(string(text), word) {
+			if !strings.Contains(text, word) {
 				t.Errorf("%s lacks %q: %s", name, word, text)
 			}
 		}

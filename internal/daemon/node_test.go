@@ -11,7 +11,6 @@ import (
 	"encoding/pem"
 	"math/big"
 	"net"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -26,6 +25,7 @@ import (
 
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 	nodev1 "peerlab.example/peerlab/proto/peerlab/node/v1"
 )
@@ -102,8 +102,8 @@ func TestServer(t *testing.T) {
 
 func TestTokenRequired(t *testing.T) {
 	t.Parallel()
-	secret := load(t, SecurityConfig{TokenFile: file(t, "token", "a secret of this lab\n")})
-	other := load(t, SecurityConfig{TokenFile: file(t, "token", "another secret of 16\n")})
+	secret := load(t, SecurityConfig{TokenFile: testfile.Temp(t, "token", "a secret of this lab\n")})
+	other := load(t, SecurityConfig{TokenFile: testfile.Temp(t, "token", "another secret of 16\n")})
 	srv, _ := startServer(t, secret)
 	if _, err := version(t, srv.Addr(), secret); err != nil {
 		t.Errorf("with the token: %v", err)
@@ -135,7 +135,7 @@ func TestMutualTLS(t *testing.T) {
 func TestCheckBind(t *testing.T) {
 	t.Parallel()
 	cert, key := selfSigned(t)
-	token := file(t, "token", "a secret of this lab")
+	token := testfile.Temp(t, "token", "a secret of this lab")
 	both := load(t, SecurityConfig{CertFile: cert, KeyFile: key, TokenFile: token})
 	for _, tt := range []struct {
 		name, addr string
@@ -166,16 +166,16 @@ func TestLoadSecurityErrors(t *testing.T) {
 	t.Parallel()
 	cert, _ := selfSigned(t)
 	for want, c := range map[string]SecurityConfig{
-		"16 bytes":               {TokenFile: file(t, "token", "short")},
+		"16 bytes":               {TokenFile: testfile.Temp(t, "token", "short")},
 		"no such f":              {TokenFile: filepath.Join(t.TempDir(), "none")},
 		"both or":                {CertFile: cert},
-		"no PEM":                 {CAFile: file(t, "ca", "nothing")},
-		"key: there is no PEM":   {CertFile: cert, KeyFile: file(t, "key", "nothing")},
-		"starts with -----BEGIN": {CAFile: file(t, "indented", "  -----BEGIN CERTIFICATE-----\n  MII=\n  -----END CERTIFICATE-----\n")},
-		"is 'ß'":                 {TokenFile: file(t, "token", "straße-straße-straße\n")},
-		"is '\\x00":              {TokenFile: file(t, "token", "0123456789\x00abcdef\n")},
-		"has 8":                  {TokenFile: file(t, "token", "a secret of this lab\nand more")},
-		"UTF-16":                 {TokenFile: file(t, "token", "\xff\xfea\x00")},
+		"no PEM":                 {CAFile: testfile.Temp(t, "ca", "nothing")},
+		"key: there is no PEM":   {CertFile: cert, KeyFile: testfile.Temp(t, "key", "nothing")},
+		"starts with -----BEGIN": {CAFile: testfile.Temp(t, "indented", "  -----BEGIN CERTIFICATE-----\n  MII=\n  -----END CERTIFICATE-----\n")},
+		"is 'ß'":                 {TokenFile: testfile.Temp(t, "token", "straße-straße-straße\n")},
+		"is '\\x00":              {TokenFile: testfile.Temp(t, "token", "0123456789\x00abcdef\n")},
+		"has 8":                  {TokenFile: testfile.Temp(t, "token", "a secret of this lab\nand more")},
+		"UTF-16":                 {TokenFile: testfile.Temp(t, "token", "\xff\xfea\x00")},
 	} {
 		if _, err := LoadSecurity(c); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: got %v, want %q in it", c, err, want)
@@ -188,16 +188,13 @@ func TestLoadSecurityErrors(t *testing.T) {
 func TestEditedSecurityFiles(t *testing.T) {
 	t.Parallel()
 	edited := func(path string) string {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return file(t, filepath.Base(path), "\ufeff"+strings.ReplaceAll(strings.TrimSpace(string(text)), "\n", "\r\n"))
+		text := testfile.Read(t, path)
+		return testfile.Temp(t, filepath.Base(path), "\ufeff"+strings.ReplaceAll(strings.TrimSpace(text), "\n", "\r\n"))
 	}
 	cert, key := selfSigned(t)
 	got := load(t, SecurityConfig{
 		CertFile: edited(cert), KeyFile: edited(key), CAFile: edited(cert),
-		TokenFile: edited(file(t, "token", "a secret of this lab\n")),
+		TokenFile: edited(testfile.Temp(t, "token", "a secret of this lab\n")),
 	})
 	if got.Token() != "a secret of this lab" || !got.ServesTLS() || got.ClientTLS() == nil {
 		t.Errorf("got token %q, server %v, client %v; want the token from the file, and TLS for both", got.Token(), got.ServesTLS(), got.ClientTLS())
@@ -235,14 +232,10 @@ func TestLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	log.Info().Msg("not in the file")
-	saved, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
 	if got := out.String(); strings.Contains(got, "not yet") || !strings.Contains(got, `"message":"now"`) {
 		t.Errorf("got output %s, want the line \"now\" but not \"not yet\"", got)
 	}
-	if got := string(saved); !strings.Contains(got, "now") || strings.Contains(got, "not in the file") {
+	if got := testfile.Read(t, path); !strings.Contains(got, "now") || strings.Contains(got, "not in the file") {
 		t.Errorf("got file %s, want the line \"now\" but not \"not in the file\"", got)
 	}
 	if got := l.Tail(1, ""); len(got) != 1 || !strings.Contains(got[0], "not in the file") {
@@ -263,15 +256,6 @@ func load(t *testing.T, c SecurityConfig) *Security {
 		t.Fatal(err)
 	}
 	return s
-}
-
-func file(t *testing.T, name, content string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), name)
-	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
 }
 
 // selfSigned makes a certificate for 127.0.0.1 that is its own CA.
@@ -299,5 +283,5 @@ func selfSigned(t *testing.T) (cert, key string) {
 	encode := func(kind string, b []byte) string {
 		return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: b}))
 	}
-	return file(t, "cert.pem", encode("CERTIFICATE", der)), file(t, "key.pem", encode("EC PRIVATE KEY", keyDER))
+	return testfile.Temp(t, "cert.pem", encode("CERTIFICATE", der)), testfile.Temp(t, "key.pem", encode("EC PRIVATE KEY", keyDER))
 }

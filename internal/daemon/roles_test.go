@@ -16,6 +16,7 @@ import (
 
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 	nodev1 "peerlab.example/peerlab/proto/peerlab/node/v1"
 )
@@ -94,7 +95,7 @@ func TestRoles(t *testing.T) {
 
 func TestOperatorToken(t *testing.T) {
 	t.Parallel()
-	both := load(t, SecurityConfig{Token: labToken, OperatorTokenFile: file(t, "operator", operatorToken+"\n")})
+	both := load(t, SecurityConfig{Token: labToken, OperatorTokenFile: testfile.Temp(t, "operator", operatorToken+"\n")})
 	only := load(t, SecurityConfig{Token: labToken})
 	if both.sends() != labToken || both.Operator().sends() != operatorToken || only.Operator().sends() != labToken {
 		t.Errorf("the tokens sent are %q, %q and %q, want the lab token, the operator token and the lab token", both.sends(), both.Operator().sends(), only.Operator().sends())
@@ -138,7 +139,7 @@ func TestOperatorTokenErrors(t *testing.T) {
 	for want, c := range map[string]SecurityConfig{
 		"everybody would be":     {Token: labToken, OperatorToken: labToken},
 		"operator token: a toke": {OperatorToken: "short"},
-		"operator token file":    {OperatorTokenFile: file(t, "operator", "short")},
+		"operator token file":    {OperatorTokenFile: testfile.Temp(t, "operator", "short")},
 	} {
 		if _, err := LoadSecurity(c); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q in it", err, want)

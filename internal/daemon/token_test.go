@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"crypto/cipher"
-	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -11,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"peerlab.example/peerlab/internal/testkit/testfile"
 	nodev1 "peerlab.example/peerlab/proto/peerlab/node/v1"
 )
 
@@ -33,14 +33,12 @@ func TestReload(t *testing.T) {
 	var paths [2]string
 	var nodes [2]*Security
 	for i := range nodes {
-		paths[i] = file(t, "token", before+"\n")
+		paths[i] = testfile.Temp(t, "token", before+"\n")
 		nodes[i] = load(t, SecurityConfig{TokenFile: paths[i]})
 	}
 	change := func(i int, text string) error {
 		t.Helper()
-		if err := os.WriteFile(paths[i], []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, paths[i], text)
 		return nodes[i].Reload(zerolog.Nop())
 	}
 	srv, _ := startServer(t, nodes[0])

@@ -2,7 +2,6 @@ package report_test
 
 import (
 	"encoding/json"
-	"os"
 	"reflect"
 	"regexp"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // fieldsOf returns the paths of all fields in the JSON of a type, in the syntax of jq.
@@ -44,11 +44,7 @@ func fieldsOf(path string, t reflect.Type) []string {
 // TestDocsNameAllFields checks that the table in docs/formats.md lists exactly the fields of a run.
 func TestDocsNameAllFields(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../docs/formats.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(text), "\n## run.json\n")
+	_, section, _ := strings.Cut(testfile.Read(t, "../../docs/formats.md"), "\n## run.json\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	var got []string
 	for _, row := range regexp.MustCompile("(?m)^\\| (`.*?) \\|").FindAllStringSubmatch(section, -1) {

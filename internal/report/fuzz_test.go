@@ -5,7 +5,6 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // FuzzSavedRun checks that a saved run is either refused with the name of its file, or gives a
@@ -61,9 +61,7 @@ func FuzzSavedRun(f *testing.F) {
 func readFiles(t *testing.T, dir string, run, events []byte) (*record.Run, error) {
 	t.Helper()
 	for name, text := range map[string][]byte{report.FileRun: run, report.FileEvents: events} {
-		if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(dir, name), text)
 	}
 	return report.Read(dir)
 }

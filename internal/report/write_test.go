@@ -14,6 +14,7 @@ import (
 
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -22,19 +23,7 @@ var update = flag.Bool("update", false, "write the files in testdata")
 // golden compares got with a file in testdata, or updates the file if -update is set.
 func golden(t *testing.T, name string, got []byte) {
 	t.Helper()
-	path := filepath.Join("testdata", name)
-	if *update {
-		if err := os.WriteFile(path, got, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if d := cmp.Diff(string(want), string(got)); d != "" {
-		t.Errorf("%s (-want +got; -update writes the file):\n%s", path, d)
-	}
+	testfile.Golden(t, filepath.Join("testdata", name), string(got), *update)
 }
 
 // partition returns a run of five peers with a partition, a kill, and a failed expectation.
@@ -125,9 +114,7 @@ func TestReadErrors(t *testing.T) {
 	if err := report.Write(partition(t), dir); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, report.FileEvents), []byte(`{"atNs":1,"node":"a"}`+"\n{\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, filepath.Join(dir, report.FileEvents), `{"atNs":1,"node":"a"}`+"\n{\n")
 	if _, err := report.Read(dir); err == nil || !strings.Contains(err.Error(), "events.jsonl: line 2") {
 		t.Errorf("got %v, want an error with the file and the line", err)
 	}
@@ -141,9 +128,7 @@ func TestReadErrors(t *testing.T) {
 		`{"format": 2, "suite": 7}`:        "run.json: json: ",
 		`{`:                                "run.json: unexpected end",
 	} {
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, file, text)
 		if _, err := report.Read(file); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}

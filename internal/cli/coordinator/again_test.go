@@ -1,7 +1,6 @@
 package coordinator
 
 import (
-	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // The command that repeats a run must have all flags that affect the run.
@@ -40,9 +40,7 @@ func TestSimulationSources(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	write := func(name, text string) {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(dir, name), text)
 	}
 	write("suite.lab", "peers alice\ninclude part.lab\n")
 	write("part.lab", "alice init\n")

@@ -9,6 +9,7 @@ import (
 
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -53,10 +54,7 @@ func TestEventsOfSeveralRuns(t *testing.T) {
 func TestReportCheck(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	file := filepath.Join(dir, "file")
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testfile.Write(t, filepath.Join(dir, "file"), "")
 	in := func(parts ...string) string { return filepath.Join(append([]string{dir}, parts...)...) }
 	for _, tt := range []struct {
 		reports

@@ -14,6 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // scripted is a runner that calls a function for each run.
@@ -30,9 +31,7 @@ func runAll(t *testing.T, run func(context.Context, *lab.Job) error, change func
 	t.Helper()
 	dir := t.TempDir()
 	for _, name := range suites {
-		if err := os.WriteFile(filepath.Join(dir, name+".lab"), []byte("peers alice\nlab sleep 1s\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(dir, name+".lab"), "peers alice\nlab sleep 1s\n")
 	}
 	f := &runFlags{runner: scripted{run: run}, name: "process", seed: 7, seeded: true, plan: plan{parallel: 1}}
 	if change != nil {

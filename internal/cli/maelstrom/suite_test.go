@@ -2,14 +2,13 @@ package maelstrom
 
 import (
 	"bytes"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/spf13/pflag"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // suiteFor returns the suite for some flags of "maelstrom test", followed by all notes and errors.
@@ -30,10 +29,7 @@ func suiteFor(t *testing.T, args ...string) string {
 
 func TestMaelstromSuite(t *testing.T) {
 	t.Parallel()
-	file := filepath.Join(t.TempDir(), "nodes")
-	if err := os.WriteFile(file, []byte("\ufeffa\r\n\r\n b \r\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testfile.Temp(t, "nodes", "\ufeffa\r\n\r\n b \r\n")
 	for flags, want := range map[string]string{
 		"":           "peers   n1 n2 n3 n4 n5\n",
 		"--nodes n1": "peers   n1\n",

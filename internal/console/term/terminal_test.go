@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 func TestAlarmIsRed(t *testing.T) {
@@ -87,9 +89,7 @@ func TestCapturedScript(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	script, results := filepath.Join(dir, "script"), filepath.Join(dir, "results")
-	if err := os.WriteFile(script, []byte("help all\ngroups | head -1 | tr A-Z a-z\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, script, "help all\ngroups | head -1 | tr A-Z a-z\n")
 	s := start(t, "plain", 10, 80, "PAGER=echo the pager runs; true")
 	s.ready()
 	s.Send("execute " + script + " > " + results + "\r")

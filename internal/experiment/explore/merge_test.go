@@ -12,6 +12,7 @@ import (
 
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 var origin = Origin{Suite: "s", Build: "b"}
@@ -28,9 +29,7 @@ func writeShards(t testing.TB, cfg Config, of uint64) (files []string) {
 			t.Fatalf("shard %d: got error %v and findings %+v", n+1, err, found)
 		}
 		files = append(files, filepath.Join(dir, fmt.Sprint(n+1)))
-		if err := os.WriteFile(files[n], out.Bytes(), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, files[n], out.Bytes())
 	}
 	return files
 }

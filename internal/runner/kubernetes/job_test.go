@@ -3,7 +3,6 @@ package kubernetes
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -11,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 const createdJob = "peerlab-first lab 11-22"
@@ -29,9 +30,7 @@ func podList(statuses ...string) string {
 // answer sets the output of the fake kubectl for a command.
 func answer(t *testing.T, c cluster, command, output string) {
 	t.Helper()
-	if err := os.WriteFile(filepath.Join(c.Kubeconfig, command), []byte(output), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, filepath.Join(c.Kubeconfig, command), output)
 }
 
 // look lets the job read the state of its pods.

@@ -11,6 +11,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 	"go.uber.org/goleak"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // TestMain runs the tests with a fake kubectl in the PATH, which replays recorded output.
@@ -59,9 +61,7 @@ func recorded(t *testing.T, files map[string]string) cluster {
 	t.Helper()
 	folder := t.TempDir()
 	for name, text := range files {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(folder, name), text)
 	}
 	return cluster{Kubeconfig: folder}
 }
@@ -69,9 +69,5 @@ func recorded(t *testing.T, files map[string]string) cluster {
 // calls returns the recorded calls of kubectl, one per line.
 func calls(t *testing.T, c cluster) []string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(c.Kubeconfig, "calls"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return strings.Split(strings.TrimSpace(string(text)), "\n")
+	return strings.Split(strings.TrimSpace(testfile.Read(t, c.Kubeconfig, "calls")), "\n")
 }

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // tool is a script. "detach NAME" leaves a process behind in a session of its own, and writes its ID
@@ -19,9 +21,7 @@ esac
 func TestFaultsReachTheBackground(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "tool"), []byte(tool), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, filepath.Join(dir, "tool"), tool)
 	r, err := (&bench{t: t}).run(t.Context(), strings.ReplaceAll(`program sh DIR/tool detach $SELF
 ready sh DIR/tool state $SELF
 command tool what name = sh DIR/tool
@@ -43,11 +43,7 @@ expect bob output ~ /^[RSD]/
 		t.Fatalf("got error %v and record %+v, want a passed run", err, r)
 	}
 	for _, name := range []string{"bob", "child"} {
-		pid, err := os.ReadFile(filepath.Join(dir, name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := os.Stat("/proc/" + strings.TrimSpace(string(pid))); err == nil {
+		if _, err := os.Stat("/proc/" + strings.TrimSpace(testfile.Read(t, dir, name))); err == nil {
 			t.Errorf("%s outlives the run", name)
 		}
 	}

@@ -9,18 +9,14 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // project returns a folder with the folder app, which has a program in Go, a script and a file.
 func project(t *testing.T) string {
 	dir := t.TempDir()
-	if err := os.Mkdir(filepath.Join(dir, "app"), 0o700); err != nil {
-		t.Fatal(err)
-	}
 	for name, text := range map[string]string{"main.go": "package main", "run": "#!/bin/sh", "a.conf": ""} {
-		if err := os.WriteFile(filepath.Join(dir, "app", name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(dir, "app", name), text)
 	}
 	return dir
 }

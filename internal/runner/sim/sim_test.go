@@ -3,8 +3,6 @@ package sim
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -12,6 +10,7 @@ import (
 	"peerlab.example/peerlab/internal/sim/goabi"
 	"peerlab.example/peerlab/internal/sim/guest"
 	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 func TestWarnsOnceOfUnknownGo(t *testing.T) {
@@ -22,10 +21,7 @@ func TestWarnsOnceOfUnknownGo(t *testing.T) {
 	for _, release := range []string{goabi.Releases[0], "go1.99.0", "go1.99.0"} {
 		section := fmt.Sprintf("\x09producers\x01\x08language\x01\x02Go%c%s", len(release), release)
 		module := fmt.Appendf(nil, "\x00asm\x01\x00\x00\x00\x00%c%s", len(section), section)
-		file := filepath.Join(t.TempDir(), "guest.wasm")
-		if err := os.WriteFile(file, module, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		file := testfile.Temp(t, "guest.wasm", module)
 		s.hold(setup, &guest.Guest{File: file})
 	}
 	if len(said) != 1 || !strings.Contains(said[0], "go1.99.0") {

@@ -29,6 +29,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
@@ -45,9 +46,7 @@ func (nowhere) Close(context.Context, bool) error                            { r
 func newLab(t *testing.T, header string) *machines {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "note.txt"), bytes.Repeat([]byte("x"), 3<<20), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, filepath.Join(dir, "note.txt"), bytes.Repeat([]byte("x"), 3<<20))
 	if err := errors.Join(os.Mkdir(dir+"/conf.d", 0o700), os.WriteFile(dir+"/conf.d/key", []byte("old"), 0o400)); err != nil {
 		t.Fatal(err)
 	}

@@ -6,8 +6,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -21,6 +19,7 @@ import (
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/system/supervisor"
 	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
@@ -50,10 +49,7 @@ func startWorkers(t *testing.T, work Work) (all *Workers, attach func(ctx contex
 
 func TestLostWorkerIsReplaced(t *testing.T) {
 	t.Parallel()
-	file := filepath.Join(t.TempDir(), "note")
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testfile.Temp(t, "note", "")
 	first, lose := context.WithCancel(t.Context())
 	defer lose()
 	attempts := 0

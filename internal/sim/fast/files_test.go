@@ -3,7 +3,6 @@ package fast
 import (
 	"context"
 	"encoding/json"
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -11,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // input returns the input of a guest for a spec.
@@ -55,13 +55,7 @@ func TestGuestInputWithoutPath(t *testing.T) {
 	root := t.TempDir()
 	for _, lab := range []string{"one", "another"} {
 		for name, text := range turning {
-			file := filepath.Join(root, lab, name)
-			if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			testfile.Write(t, filepath.Join(root, lab, name), text)
 		}
 	}
 	var first string

@@ -14,6 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 func apps() []func() app.App { return []func() app.App{func() app.App { return chat.New() }} }
@@ -21,11 +22,7 @@ func apps() []func() app.App { return []func() app.App{func() app.App { return c
 // specOf returns the spec of a suite file.
 func specOf(t testing.TB, file string, params map[string]string) *sim.Spec {
 	t.Helper()
-	src, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return specOfText(t, file, string(src), params)
+	return specOfText(t, file, testfile.Read(t, file), params)
 }
 
 // specOfText returns the spec of a suite with this file name and text.

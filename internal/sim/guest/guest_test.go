@@ -12,6 +12,7 @@ import (
 
 	"peerlab.example/peerlab/internal/system/gobuild"
 	"peerlab.example/peerlab/internal/testkit/need"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 const tiny = "tiny.example/tiny"
@@ -29,24 +30,12 @@ func newModule(t *testing.T, files map[string]string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, []byte("module "+tiny+"\n\ngo 1.24\n"), dir, "go.mod")
-	write(t, []byte("package main\n\nfunc main() {}\n"), dir, "main.go")
+	testfile.Write(t, filepath.Join(dir, "go.mod"), "module "+tiny+"\n\ngo 1.24\n")
+	testfile.Write(t, filepath.Join(dir, "main.go"), "package main\n\nfunc main() {}\n")
 	for name, text := range files {
-		write(t, []byte(text), dir, name)
+		testfile.Write(t, filepath.Join(dir, name), text)
 	}
 	return dir
-}
-
-func write(t *testing.T, data []byte, path ...string) string {
-	t.Helper()
-	file := filepath.Join(path...)
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(file, data, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return file
 }
 
 // goRun runs the go command in a folder.
@@ -111,7 +100,7 @@ func TestInvalidGuestFile(t *testing.T) {
 	t.Parallel()
 	c, _ := cacheOf(t.TempDir())
 	dir := t.TempDir()
-	for _, file := range []string{filepath.Join(dir, "none"), dir, write(t, []byte("\x7fELF"), dir, "program"), write(t, nil, dir, "empty")} {
+	for _, file := range []string{filepath.Join(dir, "none"), dir, testfile.Write(t, filepath.Join(dir, "program"), "\x7fELF"), testfile.Write(t, filepath.Join(dir, "empty"), "")} {
 		c.File = file
 		_, err := Find(t.Context(), c)
 		if wrong := (*FileError)(nil); !errors.As(err, &wrong) {
@@ -122,7 +111,7 @@ func TestInvalidGuestFile(t *testing.T) {
 		t.Errorf("the cache has %v (error %v), want nothing", entries, err)
 	}
 	wasm := []byte("\x00asm, and so on") // which is all that Find checks
-	c.File, c.Tests = write(t, wasm, dir, "guest"), true
+	c.File, c.Tests = testfile.Write(t, filepath.Join(dir, "guest"), wasm), true
 	g, err := Find(t.Context(), c)
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // library is an old module without a go.mod file. None of its packages builds for wasip1 as it is.
@@ -73,15 +74,15 @@ func TestPortTests(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Tests = true
-	write(t, []byte("package main\n\nfunc main() {}\n"), "main.go")
-	write(t, []byte("package main\n\nvar wrong int = \"\"\n"), "main_test.go")
+	testfile.Write(t, "main.go", "package main\n\nfunc main() {}\n")
+	testfile.Write(t, "main_test.go", "package main\n\nvar wrong int = \"\"\n")
 	_, err = moduleOf(t.Context(), s, ownTarget("", false))
 	if err == nil || !strings.Contains(err.Error(), "main_test.go:3") || !strings.Contains(err.Error(), "must build for GOOS=wasip1") {
 		t.Errorf("got %v, want main_test.go:3 and advice about GOOS=wasip1", err)
 	}
-	write(t, []byte("package main\n\nfunc main() { run() }\n"), "main.go")
-	write(t, []byte("package main\n\nfunc run() {}\n"), "main_linux.go")
-	write(t, []byte("package main\n\nimport \"lib.example/lib\"\n\nfunc init() { lib.Print() }\n"), "main_test.go")
+	testfile.Write(t, "main.go", "package main\n\nfunc main() { run() }\n")
+	testfile.Write(t, "main_linux.go", "package main\n\nfunc run() {}\n")
+	testfile.Write(t, "main_test.go", "package main\n\nimport \"lib.example/lib\"\n\nfunc init() { lib.Print() }\n")
 	wasm, err := moduleOf(t.Context(), s, ownTarget("", false))
 	wantTexts(t, wasm, err, "a package without files")
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // TestProgram checks that a binary is built from its present source, with its tags and its flags -X, and
@@ -22,12 +23,12 @@ func TestProgram(t *testing.T) {
 	c, said := cacheOf(t.TempDir())
 	var files []string
 	for _, text := range []string{"the first version", "the first version", "the second version"} {
-		write(t, []byte("package main\n\nfunc main() { print(\""+text+"\") }\n"), dir, "main.go")
+		testfile.Write(t, filepath.Join(dir, "main.go"), "package main\n\nfunc main() { print(\""+text+"\") }\n")
 		g, err := Program(t.Context(), c.Builder, filepath.Join(dir, "bin", "tiny"), ".")
 		if err != nil {
 			t.Fatal(err)
 		}
-		write(t, nil, g.Compiled, "wazero", "whole")
+		testfile.Write(t, filepath.Join(g.Compiled, "wazero", "whole"), "")
 		g.Close()
 		files = append(files, g.File)
 		wasm, err := os.ReadFile(g.File)
@@ -79,10 +80,10 @@ func publish(t *testing.T, proxy, module string, files map[string]string) {
 	}
 	_ = w.Close()
 	dir := filepath.Join(proxy, strings.ReplaceAll(module, "T", "!t"), "@v")
-	write(t, packed.Bytes(), dir, "v1.0.0.zip")
-	write(t, []byte(cmp.Or(files["go.mod"], "module "+module+"\n")), dir, "v1.0.0.mod")
-	write(t, []byte(`{"Version":"v1.0.0"}`), dir, "v1.0.0.info")
-	write(t, []byte("v1.0.0\n"), dir, "list")
+	testfile.Write(t, filepath.Join(dir, "v1.0.0.zip"), packed.Bytes())
+	testfile.Write(t, filepath.Join(dir, "v1.0.0.mod"), cmp.Or(files["go.mod"], "module "+module+"\n"))
+	testfile.Write(t, filepath.Join(dir, "v1.0.0.info"), `{"Version":"v1.0.0"}`)
+	testfile.Write(t, filepath.Join(dir, "list"), "v1.0.0\n")
 }
 
 // TestInstalledVersion checks that a program from "go install" is built from the module cache, even in a

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/sim/goabi"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // goEnv returns a variable of the installed Go.
@@ -50,10 +51,7 @@ func TestChangedStandardLibrary(t *testing.T) {
 	installed, root := goEnv(t, "GOROOT"), t.TempDir()
 	put := func(file, addition string) {
 		text, _ := os.ReadFile(filepath.Join(installed, "src", file)) // TestStandardLibrary reports a missing file
-		path := filepath.Join(root, "src", file)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, append(text, addition...), 0o600)); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(root, "src", file), append(text, addition...))
 	}
 	for _, e := range edits {
 		put(e.file, "")

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // module returns a program of a few bytes, as package machine expects one: with a table, eight
@@ -55,9 +57,7 @@ func TestDamagedCache(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := os.WriteFile(file, damage(bytes.Clone(want)), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			testfile.Write(t, file, damage(bytes.Clone(want)))
 			if _, err := New(t.Context(), write(t, module("")), dir); err != nil {
 				t.Fatal(err)
 			}
@@ -83,9 +83,7 @@ func TestCacheBeyondRepair(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(file, "folder"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(file, "file"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Write(t, filepath.Join(file, "file"), "")
 	if _, err := New(t.Context(), write(t, module("")), dir); err == nil || !strings.Contains(err.Error(), "delete the folder "+dir) {
 		t.Errorf("got error %v, want advice to delete the folder %s", err, dir)
 	}
@@ -99,10 +97,7 @@ func TestInvalidGuest(t *testing.T) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	growing := filepath.Join(dir, "growing.1.tmp")
-	if err := os.WriteFile(growing, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	growing := testfile.Write(t, filepath.Join(dir, "growing.1.tmp"), "")
 	if _, err := New(t.Context(), write(t, strings.Replace(module(""), "\x41", "\x00", 1)), dir); err == nil || strings.Contains(err.Error(), "delete") {
 		t.Errorf("got error %v, want an error that does not blame the cache", err)
 	}

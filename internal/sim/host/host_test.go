@@ -16,6 +16,7 @@ import (
 
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // These tests use guests of a few bytes. See integration/simulation for tests with real guests.
@@ -47,11 +48,7 @@ func poolOf(t *testing.T, file string) *sim.Pool {
 
 func write(t *testing.T, guest string) (file string) {
 	t.Helper()
-	file = filepath.Join(t.TempDir(), "guest.wasm")
-	if err := os.WriteFile(file, []byte(guest), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return file
+	return testfile.Temp(t, "guest.wasm", guest)
 }
 
 func spec() *sim.Spec {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // history is a module, its binary and a cache. Time passes only between its steps.
@@ -35,7 +37,7 @@ func (h *history) pass() {
 
 func (h *history) edit(file, text string) {
 	h.pass()
-	write(h.T, text, h.root, file)
+	testfile.Write(h.T, filepath.Join(h.root, file), text)
 }
 
 func (h *history) build(flags ...string) *Binary {
@@ -85,7 +87,7 @@ func TestEdits(t *testing.T) {
 func TestGoRun(t *testing.T) {
 	t.Parallel()
 	h := newHistory(t, map[string]string{"main.go": prints("first")})
-	kept := write(t, read(t, h.build().file), h.root, strings.Repeat("0f", 32)+"-d", "tiny")
+	kept := testfile.Write(t, filepath.Join(h.root, strings.Repeat("0f", 32)+"-d", "tiny"), testfile.Read(t, h.build().file))
 	own, target := Own{Binary: ReadBinary(kept)}, Target{Tags: "extra", Link: "-s -w"}
 	h.want(own, target, "first", "building")
 	h.edit("extra.go", "//go:build extra\n\npackage main\n\nfunc init() { print(\"extra \") }\n")

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/testkit/need"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 const (
@@ -33,32 +34,11 @@ func newModule(t *testing.T, files map[string]string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, tinyMod, dir, "go.mod")
+	testfile.Write(t, filepath.Join(dir, "go.mod"), tinyMod)
 	for name, text := range files {
-		write(t, text, dir, name)
+		testfile.Write(t, filepath.Join(dir, name), text)
 	}
 	return dir
-}
-
-func write(t *testing.T, text string, path ...string) string {
-	t.Helper()
-	file := filepath.Join(path...)
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return file
-}
-
-func read(t *testing.T, path ...string) string {
-	t.Helper()
-	data, err := os.ReadFile(filepath.Join(path...))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(data)
 }
 
 // prints returns a main package that prints a text.
@@ -143,7 +123,7 @@ func TestOtherToolchain(t *testing.T) {
 	need.Programs(t, "go", "/bin/sh")
 	root := newModule(t, map[string]string{"main.go": prints("built")})
 	real, _ := exec.LookPath("go")
-	older := write(t, "#!/bin/sh\n[ \"$1\" = env ] && exec '"+real+"' \"$@\"\n", t.TempDir(), "go")
+	older := testfile.Temp(t, "go", "#!/bin/sh\n[ \"$1\" = env ] && exec '"+real+"' \"$@\"\n")
 	if err := os.Chmod(older, 0o700); err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 var wasm = []byte("\x00asm, and so on")
@@ -56,11 +58,11 @@ func TestCompilingIsAnnounced(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, "", g.dir(), compiledFolder, "wazero", "half.1.tmp")
+	testfile.Write(t, filepath.Join(g.dir(), compiledFolder, "wazero", "half.1.tmp"), "")
 	if !announced() {
 		t.Error("after a failed compilation, the next one is not announced")
 	}
-	write(t, "", g.dir(), compiledFolder, "wazero", "whole")
+	testfile.Write(t, filepath.Join(g.dir(), compiledFolder, "wazero", "whole"), "")
 	if announced() {
 		t.Error("a compilation is announced for a compiled guest")
 	}
@@ -78,7 +80,7 @@ func TestReadOnlyCache(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, "", g.dir(), compiledFolder, "wazero", "whole")
+	testfile.Write(t, filepath.Join(g.dir(), compiledFolder, "wazero", "whole"), "")
 	protect := func(mode fs.FileMode) {
 		for _, dir := range []string{filepath.Join(g.dir(), compiledFolder), g.dir(), c.Cache} {
 			if err := os.Chmod(dir, mode); err != nil {
@@ -106,7 +108,7 @@ func TestReadOnlyCache(t *testing.T) {
 // TestNoCache checks that the error for a missing cache folder says how to choose another.
 func TestNoCache(t *testing.T) {
 	t.Parallel()
-	c, said := cacheOf(filepath.Join(write(t, "", t.TempDir(), "file"), "cache"))
+	c, said := cacheOf(filepath.Join(testfile.Temp(t, "file", ""), "cache"))
 	_, found := put(t, c, wasm)
 	_, built := c.Again(t.Context(), Own{Binary: Self()}, Target{})
 	for _, err := range []error{found, built} {
@@ -135,7 +137,7 @@ func TestPrune(t *testing.T) {
 		"wasm-new": 0, "host-recent": time.Minute, "wasm-older": 2 * time.Minute, "program-running": time.Hour,
 		"program-old": 3 * time.Hour, "guest-old": 4 * time.Hour, "wasm-held": 5 * time.Hour, "another": 6 * time.Hour,
 	} {
-		write(t, strings.Repeat("x", 100), c.Cache, name, compiledFolder, "wazero", "code")
+		testfile.Write(t, filepath.Join(c.Cache, name, compiledFolder, "wazero", "code"), strings.Repeat("x", 100))
 		setAge(t, filepath.Join(c.Cache, name), age)
 	}
 	check := func(limit int64, want string) {
@@ -162,7 +164,7 @@ func TestPrune(t *testing.T) {
 func TestRoomForCompiledCode(t *testing.T) {
 	t.Parallel()
 	c, _ := cacheOf(t.TempDir())
-	old := write(t, "", c.Cache, "wasm-old", compiledFolder, "wazero", "code")
+	old := testfile.Write(t, filepath.Join(c.Cache, "wasm-old", compiledFolder, "wazero", "code"), "")
 	if err := os.Truncate(old, cacheLimit-2*int64(len(wasm))); err != nil { // takes no room on the disk
 		t.Fatal(err)
 	}
@@ -183,7 +185,7 @@ func TestFullCache(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	other := write(t, "", c.Cache, "guest-of-an-older-release", "code") // counts as in use for hours
+	other := testfile.Write(t, filepath.Join(c.Cache, "guest-of-an-older-release", "code"), "") // counts as in use for hours
 	if err := os.Truncate(other, cacheLimit+1); err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // TestFind checks the ways to name a program, and the errors for wrong names.
@@ -16,8 +18,8 @@ func TestFind(t *testing.T) {
 	}), t.TempDir()
 	goRun(t, root, "build", "-trimpath", "-tags=x,y", "-ldflags=-w", "-o", "kv", "./cmd/kv")
 	goRun(t, root, "build", "-trimpath=false", "-ldflags=-w", "-o", filepath.Join(outside, "loose"), "many/a.go")
-	kv := read(t, root, "kv")
-	far := write(t, kv, outside, "go", "bin", "kv")
+	kv := testfile.Read(t, root, "kv")
+	far := testfile.Write(t, filepath.Join(outside, "go", "bin", "kv"), kv)
 	in := func(path string) string { return filepath.Join(root, path) }
 	ofBinary := Source{Dir: root, Package: "tiny.example/tiny/cmd/kv", Tags: "x,y"}
 	for _, tt := range []struct {
@@ -31,7 +33,7 @@ func TestFind(t *testing.T) {
 		{"a file without its ending", in("many/b"), ".", Source{Dir: in("many"), Package: "b.go"}, ""},
 		{"a binary that is not built", in("cmd/kv/kv"), ".", Source{Dir: in("cmd/kv"), Package: "."}, ""},
 		{"a binary next to another package", in("kv"), ".", ofBinary, ""},
-		{"a binary in bin", write(t, kv, root, "bin", "kv"), ".", ofBinary, ""},
+		{"a binary in bin", testfile.Write(t, filepath.Join(root, "bin", "kv"), kv), ".", ofBinary, ""},
 		{"a suite in the module", far, in("lib"), ofBinary, ""},
 		{"a suite above the module", far, filepath.Dir(root), ofBinary, ""},
 		{"a binary from a file", filepath.Join(outside, "loose"), ".", Source{Dir: in("many"), Package: "a.go"}, ""},
@@ -87,8 +89,8 @@ func TestImportPathAddsNothing(t *testing.T) {
 	files := map[string]string{"dep/go.mod": "module dep.example/dep\n", "dep/main.go": prints("")}
 	files["go.mod"] = tinyMod + "replace dep.example/dep => ./dep\n"
 	root := newModule(t, files)
-	if _, err := Find(t.Context(), root+"/dep.example/dep", "."); err == nil || read(t, root, "go.mod") != files["go.mod"] {
-		t.Errorf("got error %v and this go.mod, want an error and no change:\n%s", err, read(t, root, "go.mod"))
+	if _, err := Find(t.Context(), root+"/dep.example/dep", "."); err == nil || testfile.Read(t, root, "go.mod") != files["go.mod"] {
+		t.Errorf("got error %v and this go.mod, want an error and no change:\n%s", err, testfile.Read(t, root, "go.mod"))
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // dependency returns the files of a module that prints a text.
@@ -54,10 +56,11 @@ func TestOwnSource(t *testing.T) {
 	root, elsewhere := newModule(t, map[string]string{"main.go": prints("tiny")}), t.TempDir()
 	goRun(t, root, "build", "-trimpath=false", "-ldflags=-s -w", "-o", filepath.Join(elsewhere, "plain"))
 	goRun(t, root, "build", "-trimpath", "-ldflags=-w", "-o", "bin/trimmed")
+	lost := testfile.Write(t, filepath.Join(elsewhere, "lost"), testfile.Read(t, root, "bin", "trimmed"))
 	for file, want := range map[string]string{
-		filepath.Join(elsewhere, "plain"):                            root,
-		filepath.Join(root, "bin", "trimmed"):                        root,
-		write(t, read(t, root, "bin", "trimmed"), elsewhere, "lost"): "",
+		filepath.Join(elsewhere, "plain"):     root,
+		filepath.Join(root, "bin", "trimmed"): root,
+		lost:                                  "",
 	} {
 		got, err := ReadBinary(file).Source(t.Context(), tiny)
 		explained := errors.As(err, new(*SourceError)) && strings.Contains(err.Error(), "-trimpath")

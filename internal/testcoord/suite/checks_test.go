@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 	"peerlab.example/peerlab/internal/testcoord/workload"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // checksFile says what each check does in each kind of bad run. People write it, and -update does not, because
@@ -132,15 +132,12 @@ func TestEveryPassHasItsReason(t *testing.T) {
 // readChecks returns the cells of the table by the titles of their rows, and the numbers of the reasons.
 func readChecks(t *testing.T) (rows map[string][]string, reasons []string) {
 	t.Helper()
-	text, err := os.ReadFile(checksFile)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testfile.Read(t, checksFile)
 	rows = map[string][]string{}
-	for _, m := range regexp.MustCompile("(?m)^\\| `(.+)` +\\|(.+)$").FindAllStringSubmatch(string(text), -1) {
+	for _, m := range regexp.MustCompile("(?m)^\\| `(.+)` +\\|(.+)$").FindAllStringSubmatch(text, -1) {
 		rows[m[1]] = append(rows[m[1]], strings.Fields(strings.ReplaceAll(m[2], "|", " "))...)
 	}
-	for _, m := range regexp.MustCompile(`(?m)^(\d+)\. \S`).FindAllStringSubmatch(string(text), -1) {
+	for _, m := range regexp.MustCompile(`(?m)^(\d+)\. \S`).FindAllStringSubmatch(text, -1) {
 		reasons = append(reasons, m[1])
 	}
 	return rows, reasons

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // folderWith returns a folder with files. Each has its name as its content.
@@ -15,10 +17,7 @@ func folderWith(t *testing.T, names string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name := range strings.FieldsSeq(names) {
-		path := filepath.Join(dir, name)
-		if err := cmp.Or(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(name), 0o600)); err != nil {
-			t.Fatal(err)
-		}
+		testfile.Write(t, filepath.Join(dir, name), name)
 	}
 	return dir
 }

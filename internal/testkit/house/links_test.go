@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 var (
@@ -54,11 +56,7 @@ func checkLink(t *testing.T, page, target string) {
 // prose returns a page without its blocks of code.
 func prose(t *testing.T, page string) string {
 	t.Helper()
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return codeBlock.ReplaceAllString(strings.ReplaceAll(string(text), "\r\n", "\n"), "")
+	return codeBlock.ReplaceAllString(strings.ReplaceAll(testfile.Read(t, page), "\r\n", "\n"), "")
 }
 
 // anchors returns the names that GitHub gives the headings of a page.

@@ -17,6 +17,7 @@ import (
 	"peerlab.example/peerlab/internal/bootstrap"
 	"peerlab.example/peerlab/internal/bootstrap/store/bolt"
 	"peerlab.example/peerlab/internal/bootstrap/store/storetest"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -109,10 +110,7 @@ func TestOpenFirstFormat(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Join(t.TempDir(), "bootstrap.db")
-	if err := os.WriteFile(path, old, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	path := testfile.Temp(t, "bootstrap.db", old)
 	s := open(t, path, 0)
 	for group, want := range map[string]struct {
 		peers    uint32
@@ -131,10 +129,7 @@ func TestOpenErrors(t *testing.T) {
 	dir := t.TempDir()
 	held := filepath.Join(dir, "held.db")
 	open(t, held, 0)
-	garbage := filepath.Join(dir, "garbage.db")
-	if err := os.WriteFile(garbage, []byte(strings.Repeat("no database ", 1000)), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	garbage := testfile.Write(t, filepath.Join(dir, "garbage.db"), strings.Repeat("no database ", 1000))
 	put := func(name, bucket, key, value string) string {
 		path := filepath.Join(dir, name)
 		db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: time.Second})

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/bootstrap/store/bolt"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // TestOpenDamaged damages each part of a file in turn. Open reports the damage, or does not need
@@ -43,10 +44,7 @@ func TestOpenDamaged(t *testing.T) {
 	}
 	failed := 0
 	for name, b := range damaged {
-		path := filepath.Join(dir, strings.ReplaceAll(name, " ", "-"))
-		if err := os.WriteFile(path, b, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		path := testfile.Write(t, filepath.Join(dir, strings.ReplaceAll(name, " ", "-")), b)
 		s, err := bolt.Open(path, 0)
 		if err == nil {
 			_ = s.Close()
