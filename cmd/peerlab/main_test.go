@@ -16,12 +16,13 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"peerlab.example/peerlab/internal/testkit/await"
 )
 
 func TestMain(m *testing.M) {
@@ -124,7 +125,7 @@ type nodes map[string]*background
 // background is a process that a script started.
 type background struct {
 	cmd    *exec.Cmd
-	output lockedBuffer
+	output await.Output
 	done   chan struct{} // closed when it has ended
 }
 
@@ -214,25 +215,6 @@ func hangUp(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Fatalf("usage: hangup NAME")
 	}
 	ts.Check(ts.Value(nodesKey{}).(nodes)[args[0]].cmd.Process.Signal(syscall.SIGHUP))
-}
-
-// lockedBuffer is a bytes.Buffer for concurrent use.
-type lockedBuffer struct {
-	mu  sync.Mutex
-	buf []byte
-}
-
-func (b *lockedBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.buf = append(b.buf, p...)
-	return len(p), nil
-}
-
-func (b *lockedBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return string(b.buf)
 }
 
 // exits runs a program and expects an exit code. Scripts can check the program's output with

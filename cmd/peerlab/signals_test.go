@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"peerlab.example/peerlab/internal/testkit/await"
 )
 
 // startIgnoring starts peerlab without a terminal, from a shell that ignores some signals. It
@@ -121,13 +123,8 @@ func TestHangupReopensLog(t *testing.T) {
 
 func waitForFile(t *testing.T, path string) {
 	t.Helper()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for range 3000 { // half a minute
-		if _, err := os.Stat(path); err == nil {
-			return
-		}
-		<-tick.C
-	}
-	t.Fatalf("%s does not appear", path)
+	await.Success(t, 30*time.Second, func() error {
+		_, err := os.Stat(path)
+		return err
+	})
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
+	"peerlab.example/peerlab/internal/testkit/await"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
@@ -24,7 +24,7 @@ func TestRunWatch(t *testing.T) {
 		testfile.Write(t, filepath.Join(dir, file), text)
 	}
 	write("a.lab", "alice echo one\n")
-	var output lockedBuffer
+	var output await.Output
 	cmd := exec.Command(path, "coordinator", "run", "--watch", filepath.Join(dir, "a.lab"))
 	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Start(); err != nil {
@@ -38,15 +38,9 @@ func TestRunWatch(t *testing.T) {
 	defer func() { _ = cmd.Process.Kill() }() // it may have ended
 	see := func(text string, times int) {
 		t.Helper()
-		tick := time.NewTicker(10 * time.Millisecond)
-		defer tick.Stop()
-		for range 3000 {
-			if strings.Count(output.String(), text) >= times {
-				return
-			}
-			<-tick.C
+		if !becomesTrue(func() bool { return strings.Count(output.String(), text) >= times }) {
+			t.Fatalf("%q did not appear %d times:\n%s", text, times, output.String())
 		}
-		t.Fatalf("%q did not appear %d times:\n%s", text, times, output.String())
 	}
 	see("waiting for a file to change", 1)
 	write("a.lab", "alice ech two, which is a mistake\n")

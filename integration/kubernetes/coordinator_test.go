@@ -1,23 +1,22 @@
 package kubernetes
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"peerlab.example/peerlab/integration/sandbox"
+	"peerlab.example/peerlab/internal/testkit/await"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // coordinator is a running command of "peerlab coordinator".
 type coordinator struct {
 	cmd    *exec.Cmd
-	output buffer
+	output await.Output
 	ended  chan struct{}
 }
 
@@ -95,22 +94,4 @@ func (r *coordinator) ends(t *testing.T, code int, texts ...string) {
 		}
 	}
 	t.Log("\n" + output)
-}
-
-// buffer collects the output of a process while other goroutines read it.
-type buffer struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (b *buffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.Write(p)
-}
-
-func (b *buffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.String()
 }

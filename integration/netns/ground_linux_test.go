@@ -15,6 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/system/netns"
+	"peerlab.example/peerlab/internal/testkit/await"
 	"peerlab.example/peerlab/internal/testkit/need"
 )
 
@@ -175,7 +176,7 @@ func startGroup(t *testing.T, g ground, names []string) *group {
 		}
 		if i > 0 {
 			// On a busy machine, the profile's short timeout may require several attempts.
-			eventuallyFor(t, 20*time.Second, func() error {
+			await.Success(t, 20*time.Second, func() error {
 				_, err := n.Join(ctx, []string{s.nodes[0].Addr()})
 				return err
 			})
@@ -222,7 +223,7 @@ func (s *group) view(i int) string {
 func (s *group) see(t *testing.T, want ...string) {
 	t.Helper()
 	since := time.Now()
-	eventuallyFor(t, 40*time.Second, func() error {
+	await.Success(t, 40*time.Second, func() error {
 		for i, name := range s.names {
 			if got := s.view(i); got != want[i] {
 				since = time.Now()
@@ -240,7 +241,7 @@ func (s *group) see(t *testing.T, want ...string) {
 func (s *group) roundTrip(t *testing.T, from, to int, least, most time.Duration) time.Duration {
 	t.Helper()
 	var rtt time.Duration
-	eventuallyFor(t, 40*time.Second, func() error {
+	await.Success(t, 40*time.Second, func() error {
 		for _, m := range s.nodes[from].Members() {
 			if m.Name == s.names[to] {
 				rtt = m.RTT
@@ -252,16 +253,4 @@ func (s *group) roundTrip(t *testing.T, from, to int, least, most time.Duration)
 		return nil
 	})
 	return rtt
-}
-
-// eventuallyFor repeats a check until it passes.
-func eventuallyFor(t *testing.T, limit time.Duration, check func() error) {
-	t.Helper()
-	var err error
-	for end := time.Now().Add(limit); time.Now().Before(end); <-time.After(10 * time.Millisecond) {
-		if err = check(); err == nil {
-			return
-		}
-	}
-	t.Fatal(err)
 }

@@ -7,13 +7,13 @@ import (
 	"net"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/rs/zerolog"
 
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testkit/await"
 )
 
 // Log lines of http.Server get a level, and lose their control characters.
@@ -59,31 +59,13 @@ func TestHTTPLog(t *testing.T) {
 	}
 }
 
-// lockedBuffer is a bytes.Buffer that a server writes to while the test reads.
-type lockedBuffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer // guarded by mu
-}
-
-func (b *lockedBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.b.Write(p)
-}
-
-func (b *lockedBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.b.String()
-}
-
 // A failed TLS handshake is logged with the level debug, so a server with the level error does not
 // log it.
 func TestHTTPServerLogLevel(t *testing.T) {
 	t.Parallel()
 	dir := makeCerts(t, "server")
 	for level, want := range map[string]string{"error": "", "debug": `{"level":"debug","component":"http","time":"`} {
-		var out lockedBuffer
+		var out await.Output
 		logs, err := NewLogs(&out, "json", level, false, false)
 		if err != nil {
 			t.Fatal(err)

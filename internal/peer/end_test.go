@@ -8,6 +8,7 @@ import (
 	"github.com/rs/zerolog"
 	"google.golang.org/grpc"
 
+	"peerlab.example/peerlab/internal/testkit/await"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -42,7 +43,7 @@ func TestQuietEnd(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inLab(t, func(l *testLab) {
-				var log logText
+				var log await.Output
 				test(l, func(_ *Config, d *Deps) { d.Log = zerolog.New(&log).Level(zerolog.WarnLevel) })
 				if log.String() != "" {
 					t.Errorf("the peer warns: %s", &log)

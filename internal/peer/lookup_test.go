@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/testkit/await"
 )
 
 // zone is one name in DNS.
@@ -56,7 +57,7 @@ func (l *testLab) inZone(z *zone, addr string) func(*Config, *Deps) {
 
 func ipOf(addr string) string { return boundIP(addr).String() }
 
-func logTo(log *logText) func(*Config, *Deps) {
+func logTo(log *await.Output) func(*Config, *Deps) {
 	return func(_ *Config, d *Deps) { d.Log = zerolog.New(log).Level(zerolog.WarnLevel) }
 }
 
@@ -136,7 +137,7 @@ func TestPartialAnswer(t *testing.T) {
 func TestErrorsSpeakOfDNS(t *testing.T) {
 	inLab(t, func(l *testLab) {
 		const want = "DNS has no records for dns:shop.test:7946"
-		log := &logText{}
+		log := &await.Output{}
 		alice := l.walker("alice", l.inZone(&zone{}, addrA), logTo(log))
 		for line, want := range map[string]string{"init --min-members 2": want, "bootstrap list": "finds members in DNS"} {
 			if err := alice.run.Execute(context.Background(), line, &app.Env{Out: io.Discard}).Err; err == nil || !strings.Contains(err.Error(), want) {

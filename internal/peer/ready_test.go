@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"peerlab.example/peerlab/internal/testkit/await"
 )
 
 func (p *testPeer) isReady(want bool) {
@@ -36,7 +38,7 @@ func TestReadyAlone(t *testing.T) {
 			inLab(t, func(l *testLab) {
 				l.joined("bob", l.inZone(&zone{}, addrB), inGroup("other"))
 				l.peer("idle", l.inZone(&zone{}, addrC)) // its machine runs, but its gossip port is closed
-				log := &logText{}
+				log := &await.Output{}
 				alice := l.peer("alice", l.inZone(&zone{addrs: test.listed, mute: test.mute}, addrA), logTo(log))
 				if test.cut {
 					do("fault partition", alice)

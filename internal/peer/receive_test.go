@@ -12,13 +12,14 @@ import (
 	"github.com/rs/zerolog"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/testkit/await"
 	appv1 "peerlab.example/peerlab/proto/peerlab/app/v1"
 )
 
 func TestReceivePanics(t *testing.T) {
 	inLab(t, func(l *testLab) {
 		var a, b mail
-		var log logText
+		var log await.Output
 		b.receive = func(_ app.Member, payload []byte) {
 			if string(payload) == "bad" {
 				panic(errors.New("cannot read this"))

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"peerlab.example/peerlab/internal/testkit/await"
 )
 
 // TestStatus checks that the output of status changes when peers join and crash, and when the
@@ -42,7 +44,7 @@ func TestStatus(t *testing.T) {
 // however often the peer tries again.
 func TestOutageIsLoggedOnce(t *testing.T) {
 	inLab(t, func(l *testLab) {
-		var log logText
+		var log await.Output
 		l.joined("alice", func(_ *Config, d *Deps) { d.Log = zerolog.New(&log) })
 		for outage := 1; outage <= 2; outage++ {
 			l.stopService()

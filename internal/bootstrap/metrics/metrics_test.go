@@ -22,6 +22,7 @@ import (
 	"peerlab.example/peerlab/internal/bootstrap/store/memory"
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testkit/await"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -139,7 +140,7 @@ func TestMetrics(t *testing.T) {
 
 	const s = "/peerlab.bootstrap.v1.BootstrapService/"
 	// The server counts a call just after it has answered.
-	if err := eventually(func() error {
+	await.Success(t, 30*time.Second, func() error {
 		return missing(scrape(t, m),
 			`peerlab_grpc_requests_total{code="OK",method="`+s+`Join"} 1`,
 			`peerlab_grpc_requests_total{code="ResourceExhausted",method="`+s+`Join"} 1`,
@@ -154,9 +155,7 @@ func TestMetrics(t *testing.T) {
 			`peerlab_bootstrap_store_seconds_count{operation="swap",result="too_many_groups"} 1`,
 			`peerlab_healthy 1`, `peerlab_build_info{`, `go_goroutines`, `process_open_fds`, `process_max_fds`,
 		)
-	}); err != nil {
-		t.Error(err)
-	}
+	})
 }
 
 func TestRosterMetrics(t *testing.T) {
@@ -189,16 +188,14 @@ func TestRosterMetrics(t *testing.T) {
 			break
 		}
 	}
-	if err := eventually(func() error {
+	await.Success(t, 30*time.Second, func() error {
 		for _, line := range scrape(t, m) {
 			if line == "peerlab_bootstrap_leases_ended_total 1" {
 				return nil
 			}
 		}
 		return fmt.Errorf("peerlab_bootstrap_leases_ended_total is not 1")
-	}); err != nil {
-		t.Error(err)
-	}
+	})
 	wantLines(t, scrape(t, m), "peerlab_bootstrap_groups 1", "peerlab_bootstrap_sweeps_total")
 }
 
@@ -211,20 +208,6 @@ func TestHistogramBuckets(t *testing.T) {
 	const series = `peerlab_bootstrap_store_seconds_bucket{operation="load",result="ok",le=`
 	wantLines(t, scrape(t, m), "# TYPE peerlab_bootstrap_store_seconds histogram",
 		series+`"0.0001"} 0`, series+`"0.00025"} 1`, series+`"0.0025"} 1`, series+`"0.005"} 2`, series+`"5"} 2`, series+`"+Inf"} 3`)
-}
-
-// eventually calls try until it succeeds, for half a minute.
-func eventually(try func() error) error {
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	var err error
-	for range 3000 {
-		if err = try(); err == nil {
-			return nil
-		}
-		<-tick.C
-	}
-	return err
 }
 
 // conflicting is a store whose next swaps fail, as if another writer had come first.

@@ -3,7 +3,6 @@ package guest
 import (
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,23 +11,13 @@ import (
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
-// goEnv returns a variable of the installed Go.
-func goEnv(t *testing.T, name string) string {
-	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "go", "env", name).Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return strings.TrimSpace(string(out))
-}
-
 // TestStandardLibrary checks that the files which the overlay replaces are still those that it was
 // written for.
 func TestStandardLibrary(t *testing.T) {
-	if release := goEnv(t, "GOVERSION"); !goabi.Supports(release) {
+	if release := goRun(t, ".", "env", "GOVERSION"); !goabi.Supports(release) {
 		t.Skipf("%s is not supported; see package goabi", release)
 	}
-	root := goEnv(t, "GOROOT")
+	root := goRun(t, ".", "env", "GOROOT")
 	for _, line := range changedFiles(root) {
 		t.Errorf("%s; see goabi.Replaced", line)
 	}
@@ -48,7 +37,7 @@ func TestStandardLibrary(t *testing.T) {
 
 // TestChangedStandardLibrary changes a copy of the files that the simulation edits or replaces.
 func TestChangedStandardLibrary(t *testing.T) {
-	installed, root := goEnv(t, "GOROOT"), t.TempDir()
+	installed, root := goRun(t, ".", "env", "GOROOT"), t.TempDir()
 	put := func(file, addition string) {
 		text, _ := os.ReadFile(filepath.Join(installed, "src", file)) // TestStandardLibrary reports a missing file
 		testfile.Write(t, filepath.Join(root, "src", file), append(text, addition...))

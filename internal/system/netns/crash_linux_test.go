@@ -18,6 +18,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testkit/await"
 	"peerlab.example/peerlab/internal/testkit/need"
 )
 
@@ -110,18 +111,7 @@ func TestKilledRun(t *testing.T) {
 
 func eventually(t *testing.T, check func() error) {
 	t.Helper()
-	eventuallyFor(t, 10*time.Second, check)
-}
-
-func eventuallyFor(t *testing.T, limit time.Duration, check func() error) {
-	t.Helper()
-	var err error
-	for end := time.Now().Add(limit); time.Now().Before(end); <-time.After(10 * time.Millisecond) {
-		if err = check(); err == nil {
-			return
-		}
-	}
-	t.Fatal(err)
+	await.Success(t, 10*time.Second, check)
 }
 
 // TestStartThatFails checks that nothing is left if a lab cannot be built completely.
