@@ -32,7 +32,6 @@ type goPackage struct {
 	IgnoredFiles []string `json:"IgnoredGoFiles"` // files for other systems
 	TestGoFiles  []string
 	XTestGoFiles []string
-	Imports      []string
 }
 
 // goFile is one parsed Go file.
