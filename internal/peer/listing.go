@@ -3,10 +3,10 @@ package peer
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // listing is what a peer knows from DNS.
@@ -76,13 +76,7 @@ func (a answer) describe(name string) string {
 }
 
 // someOf lists the first addresses, and counts the rest.
-func someOf(addrs []string) string {
-	const most = 3
-	if len(addrs) <= most {
-		return strings.Join(addrs, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(addrs[:most], ", "), len(addrs)-most)
-}
+func someOf(addrs []string) string { return phrase.JoinFirst(addrs, 3, ", ") }
 
 // seedsInDNS returns the addresses that membership tries while it does not know them. Remembered
 // addresses count only until DNS answers, because another deployment may have them by now.

@@ -238,10 +238,4 @@ func short(s string) string   { return cutTo(s, 200) }
 func bounded(s string) string { return cutTo(s, 1000) }
 
 // cutTo removes control characters from a text, and limits its length to a number of runes.
-func cutTo(s string, most int) string {
-	s = phrase.Clean(s)
-	if r := []rune(s); len(r) > most {
-		return string(r[:most]) + "…"
-	}
-	return s
-}
+func cutTo(s string, most int) string { return phrase.Cut(phrase.Clean(s), most) }

@@ -10,6 +10,8 @@ import (
 	spb "google.golang.org/genproto/googleapis/rpc/status"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // refused returns the error in an answer from the service, or from a proxy or platform in front of
@@ -66,4 +68,4 @@ func foreignCode(httpStatus int) codes.Code {
 }
 
 // quoted shortens text from another server and makes it safe to print.
-func quoted(text string) string { return fmt.Sprintf("%q", shortened(text, 200)) }
+func quoted(text string) string { return fmt.Sprintf("%q", phrase.CutBytes(text, 200)) }

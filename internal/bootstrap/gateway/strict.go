@@ -23,6 +23,7 @@ import (
 
 	"peerlab.example/peerlab/internal/bootstrap"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // limitRequestBytes is the name of the setting for Options.MaxRequestBytes.
@@ -144,7 +145,7 @@ func invalidField(object []byte, d protoreflect.MessageDescriptor, prefix string
 				return err
 			}
 		}
-		return bootstrap.InvalidField(path, "must be %s, not %s", expected(f), shortened(string(value), 60))
+		return bootstrap.InvalidField(path, "must be %s, not %s", expected(f), phrase.CutBytes(string(value), 60))
 	}
 	return nil
 }
@@ -175,14 +176,6 @@ func fieldNames(d protoreflect.MessageDescriptor) string {
 		out = append(out, string(d.Fields().Get(i).Name()))
 	}
 	return strings.Join(out, ", ")
-}
-
-// shortened cuts text to a number of bytes.
-func shortened(text string, most int) string {
-	if len(text) > most {
-		return strings.ToValidUTF8(text[:most], "") + "…"
-	}
-	return text
 }
 
 // plain returns the text of a protojson error with normal spaces. protojson varies its spaces, so

@@ -154,10 +154,7 @@ func ednStrings(texts []string) string {
 
 // oneLine makes a text from a node fit for a file with lines and tabs. It cuts long texts.
 func oneLine(s string) string {
-	const most = 500 // bytes
-	if len(s) > most {
-		s = strings.ToValidUTF8(s[:most], "") + "…"
-	}
+	s = phrase.CutBytes(s, 500)
 	return phrase.Clean(strings.ReplaceAll(strings.ReplaceAll(s, "\t", " "), "\n", " "))
 }
 

@@ -33,6 +33,14 @@ func Cut(s string, limit int) string {
 	return s
 }
 
+// CutBytes is like Cut, with a limit in bytes. It leaves no part of a character.
+func CutBytes(s string, limit int) string {
+	if len(s) > limit {
+		return strings.ToValidUTF8(s[:limit], "") + "…"
+	}
+	return s
+}
+
 // FirstLines returns the first n lines, and counts the rest.
 func FirstLines(lines []string, n int) []string {
 	if more := len(lines) - n; more > 0 {

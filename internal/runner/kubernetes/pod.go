@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // container is the name of the container that runs a peer's supervisor.
@@ -147,10 +149,7 @@ func (p pod) String() string {
 // explained appends a message of the cluster to a text, as one line of limited length.
 func explained(text, message string) string {
 	const limit = 400 // bytes; schedulers write long messages about large clusters
-	message = strings.Join(strings.Fields(message), " ")
-	if len(message) > limit {
-		message = strings.ToValidUTF8(message[:limit], "") + "…"
-	}
+	message = phrase.CutBytes(strings.Join(strings.Fields(message), " "), limit)
 	if message == "" {
 		return text
 	}
