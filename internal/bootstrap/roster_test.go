@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"peerlab.example/peerlab/internal/bootstrap"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -40,11 +41,7 @@ func testPeer(id int, name string, joined float64) *bootstrapv1.Peer {
 
 // names returns the names of the entries, in order.
 func names(r *bootstrapv1.Roster) []string {
-	out := []string{}
-	for _, p := range r.GetPeers() {
-		out = append(out, p.GetName())
-	}
-	return out
+	return phrase.Each(r.GetPeers(), (*bootstrapv1.Peer).GetName)
 }
 
 func TestRules(t *testing.T) {

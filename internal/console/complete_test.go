@@ -9,7 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
@@ -44,10 +46,7 @@ func TestCompleteFiles(t *testing.T) {
 		for _, before := range []string{"execute ", "help > "} {
 			line := before + dir + prefix
 			offers, start := b.Complete(context.Background(), line, len(line))
-			var got []string
-			for _, o := range offers {
-				got = append(got, o.Text)
-			}
+			got := phrase.Each(offers, func(o app.Suggestion) string { return o.Text })
 			if start != len(before) || !slices.Equal(got, want) {
 				t.Errorf("%q: offers %q from %d, want %q", line, got, start, want)
 			}
@@ -90,10 +89,7 @@ func TestCompleteAfterFreeText(t *testing.T) {
 	s.aliases = map[string]string{"ml": "member list", "loop": "loop"}
 	const line = "set output member;"
 	offers, _ := s.Complete(context.Background(), line, len(line))
-	var got []string
-	for _, o := range offers {
-		got = append(got, o.Text)
-	}
+	got := phrase.Each(offers, func(o app.Suggestion) string { return o.Text })
 	if !slices.Contains(got, "ml") || slices.Contains(got, "loop") {
 		t.Errorf("got %q, want ml, but not the alias that leads nowhere", got)
 	}

@@ -20,6 +20,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 	consolev1 "peerlab.example/peerlab/proto/peerlab/console/v1"
 )
@@ -186,10 +187,7 @@ func TestRemoteComplete(t *testing.T) {
 			{"mémber", 2, nil, 0},
 		} {
 			offers, start := r.Complete(context.Background(), tc.line, tc.cursor)
-			var texts []string
-			for _, o := range offers {
-				texts = append(texts, o.Text)
-			}
+			texts := phrase.Each(offers, func(o app.Suggestion) string { return o.Text })
 			if tc.line == "" {
 				if len(texts) < 10 || !slices.Contains(texts, "history") || !slices.Contains(texts, "echo") {
 					t.Errorf("offers for an empty line: %q", texts)

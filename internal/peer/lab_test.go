@@ -19,6 +19,7 @@ import (
 	"peerlab.example/peerlab/internal/bootstrap/store/memory"
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/network"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
@@ -191,10 +192,7 @@ func (l *testLab) rosterOf(n int, names ...string) {
 		if err != nil {
 			return err
 		}
-		var got []string
-		for _, e := range r.GetRoster().GetPeers() {
-			got = append(got, e.GetName())
-		}
+		got := phrase.Each(r.GetRoster().GetPeers(), (*bootstrapv1.Peer).GetName)
 		others := slices.ContainsFunc(got, func(name string) bool { return !slices.Contains(names, name) })
 		if len(got) != n || others {
 			return fmt.Errorf("the roster is %v, want %d of %v", got, n, names)

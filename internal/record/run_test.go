@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 func TestCountsInWords(t *testing.T) {
@@ -39,10 +41,7 @@ func TestFirstFailure(t *testing.T) {
 		Problems:    []Problem{{Text: "bob failed", At: 9 * ms}, {Text: "alice died", At: 2 * ms}},
 		Interrupted: true, Duration: 10 * ms,
 	}
-	var got []string
-	for _, s := range r.Failures() {
-		got = append(got, s.Text)
-	}
+	got := phrase.Each(r.Failures(), func(s Step) string { return s.Text })
 	if got, want := strings.Join(got, ", "), "alice died, expect, bob failed, interrupted"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

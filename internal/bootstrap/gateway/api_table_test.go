@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -102,11 +103,7 @@ func changes() []test {
 func wrongPeers() []test {
 	bad := func(p *bootstrapv1.Peer, fields ...string) []step {
 		under := func(prefix string) []string {
-			var out []string
-			for _, f := range fields {
-				out = append(out, prefix+f)
-			}
-			return out
+			return phrase.Each(fields, func(f string) string { return prefix + f })
 		}
 		return []step{
 			{req: &bootstrapv1.JoinRequest{Peer: p}, code: codes.InvalidArgument, fields: under("peer")},

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -28,10 +29,7 @@ func TestDisagreements(t *testing.T) {
 	add("alice", &eventv1.Event{What: &eventv1.Event_Lost{Lost: about("bob")}})
 	add("alice", &eventv1.Event{What: &eventv1.Event_Recovered{Recovered: about("bob")}})
 	add("bob", &eventv1.Event{What: &eventv1.Event_Suspected{Suspected: about("alice")}})
-	var got []time.Duration
-	for _, e := range disagreements(run) {
-		got = append(got, e.At)
-	}
+	got := phrase.Each(disagreements(run), func(e record.Event) time.Duration { return e.At })
 	// At 3 s, bob does not know himself yet.
 	if want := []time.Duration{3 * time.Second, 5 * time.Second, 8 * time.Second}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

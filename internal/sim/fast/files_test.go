@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testkit/testfile"
@@ -76,10 +77,7 @@ func TestGuestInputWithoutPath(t *testing.T) {
 			t.Errorf("%s from %q: a guest gets\n%s\nand not\n%s", tt.file, tt.from, in, first)
 		}
 		run := throughGuest(t, spec, record.Run{File: tt.file})
-		var files []string
-		for _, s := range run.Steps {
-			files = append(files, filepath.ToSlash(s.File))
-		}
+		files := phrase.Each(run.Steps, func(s record.Step) string { return filepath.ToSlash(s.File) })
 		if d := cmp.Diff(tt.want, files); d != "" || !run.OK() || run.Start.IsZero() {
 			t.Errorf("%s from %q: %s", tt.file, tt.from, d)
 		}

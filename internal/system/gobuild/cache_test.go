@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
@@ -143,10 +144,7 @@ func TestPrune(t *testing.T) {
 	check := func(limit int64, want string) {
 		t.Helper()
 		c.prune(t.Context(), limit)
-		var got []string
-		for _, dir := range subfolders(c.Cache) {
-			got = append(got, filepath.Base(dir))
-		}
+		got := phrase.Each(subfolders(c.Cache), filepath.Base)
 		if strings.Join(got, " ") != want {
 			t.Errorf("with %d bytes: got %v, want %v", limit, got, want)
 		}

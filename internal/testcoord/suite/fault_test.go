@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // TestRunnerCannotMakeAFault checks the errors for a runner that can only make partitions.
@@ -31,10 +33,7 @@ end
 	if !errors.As(err, &errs) {
 		t.Fatalf("got error %v, want Errors", err)
 	}
-	var got []string
-	for _, e := range errs {
-		got = append(got, e.Error())
-	}
+	got := phrase.Each(errs, (*Error).Error)
 	const why = ": the kernel lacks it; write [!netns] before the line to skip it there"
 	want := []string{"x.lab:5:9: latency" + why, "x.lab:7:13: loss" + why, "x.lab:8:9: latency" + why, "x.lab:10:11: loss" + why}
 	if d := cmp.Diff(want, got); d != "" {

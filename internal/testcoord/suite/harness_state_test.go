@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -51,12 +52,10 @@ func stateSpecs(p *fakePeer) []app.Spec {
 	}
 	role := func(ctx context.Context, _ *app.Env, _ []string) (any, error) {
 		role, delay := p.state.get()
-		select {
-		case <-time.After(delay):
-			return role, nil
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
+		if err := sleep.For(ctx, delay); err != nil {
+			return nil, err
 		}
+		return role, nil
 	}
 	return []app.Spec{
 		spec("role", role),

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
@@ -66,10 +67,7 @@ func TestFilesNextToSuite(t *testing.T) {
 		}
 		got := strings.ReplaceAll("program "+s.Program.Start.String()+"\nenv "+s.Program.Env.String(), dir, "")
 		got = strings.TrimSuffix(strings.TrimPrefix(got, "program \n"), "\nenv ")
-		var copies []string
-		for _, e := range s.CopiesOf("alice") {
-			copies = append(copies, e.Name)
-		}
+		copies := phrase.Each(s.CopiesOf("alice"), func(e Entry) string { return e.Name })
 		if want := cmp.Or(tt.want, tt.header); got != want || strings.Join(copies, " ") != tt.copies {
 			t.Errorf("got %q with the copies %q, want %q with %q", got, copies, want, tt.copies)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/program"
 )
 
@@ -45,10 +46,7 @@ func TestLinesForSomePeers(t *testing.T) {
 		"c2": "client [A=1 B=2] pong [put-a get-b] [r] 1s",
 	} {
 		own := s.Program.Of(peer)
-		var commands []program.Line
-		for _, c := range own.Commands {
-			commands = append(commands, c.Line)
-		}
+		commands := phrase.Each(own.Commands, func(c program.Command) program.Line { return c.Line })
 		got := fmt.Sprintf("%s %s %s %s %s %s", own.Start, []string(own.Env), own.Ready[0].Line, commands, own.After, own.Respawn)
 		if got != want {
 			t.Errorf("%s: got %s, want %s", peer, got, want)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/program"
 )
 
@@ -95,10 +96,7 @@ func TestSeveralReadyLines(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var probes []program.Line
-		for _, p := range s.Program.Ready {
-			probes = append(probes, p.Line)
-		}
+		probes := phrase.Each(s.Program.Ready, func(p program.Probe) program.Line { return p.Line })
 		if got := fmt.Sprint(probes, s.Program.Within(), len(s.Notes)); got != want {
 			t.Errorf("%q: got the lines, the limit and the number of notes %s, want %s", lines, got, want)
 		}

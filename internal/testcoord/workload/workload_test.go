@@ -2,6 +2,7 @@ package workload
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 	"sync"
 	"testing"
@@ -71,9 +72,7 @@ func (s *shared) answer(node string, request object) object {
 		}
 		out["msgs"] = msgs
 	case "commit_offsets":
-		for key, at := range request["offsets"].(object) {
-			s.marks[key] = at
-		}
+		maps.Copy(s.marks, request["offsets"].(object))
 	case "list_committed_offsets":
 		out["offsets"] = s.marks
 	}

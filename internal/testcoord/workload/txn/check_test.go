@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // parse reads transactions such as "r x 1 2, append y 3". The prefix "-" is for failed ones, and
@@ -160,10 +162,7 @@ func TestKinds(t *testing.T) {
 		{"incompatible-order", []string{"append x 1", "append x 2, append y 1", "append x 3", "r x 1 2 3", "r x 2 1, r y 1"}},
 	} {
 		found := Check(parse(t, test.txns...))
-		var got []string
-		for _, f := range found {
-			got = append(got, f.Kind)
-		}
+		got := phrase.Each(found, func(f Finding) string { return f.Kind })
 		if strings.Join(got, " ") != test.want {
 			t.Errorf("%v: got %v, want %s", test.txns, got, test.want)
 		}
