@@ -2,7 +2,10 @@ module peerlab.example/bugs
 
 go 1.26.0
 
-require peerlab.example/peerlab v0.0.0
+require (
+	peerlab.example/driver v0.0.0
+	peerlab.example/peerlab v0.0.0
+)
 
 require (
 	github.com/VictoriaMetrics/metrics v1.45.0 // indirect
@@ -67,3 +70,5 @@ require (
 )
 
 replace peerlab.example/peerlab => ../..
+
+replace peerlab.example/driver => ../driver

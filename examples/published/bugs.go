@@ -5,7 +5,7 @@ type bug struct {
 	name   string
 	report string
 	fix    string // the argument of --set that chooses the fixed version or setting
-	sign   string // a regular expression that matches the output of a failure with the symptom of this bug
+	sign   string // a regular expression that matches the text, error or details of a failure with this bug
 }
 
 // Symptoms that several bugs share.

@@ -9,6 +9,7 @@ require (
 	github.com/nats-io/nats.go v1.56.0
 	github.com/syndtr/goleveldb v1.0.0
 	github.com/tidwall/buntdb v1.1.2
+	peerlab.example/driver v0.0.0
 )
 
 require (
@@ -42,3 +43,5 @@ require (
 	golang.org/x/exp v0.0.0-20220827204233-334a2380cb91 // indirect
 	golang.org/x/sys v0.48.0 // indirect
 )
+
+replace peerlab.example/driver => ../driver

@@ -8,20 +8,17 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
-	"os/signal"
-	"path/filepath"
-	"slices"
 	"strings"
 	"time"
+
+	"peerlab.example/driver"
 )
 
-var errNotFixed = errors.New("a fixed version has failed like the buggy one")
+const errNotFixed = driver.Verdict("a fixed version has failed like the buggy one")
 
 func main() {
 	var t table
@@ -31,17 +28,9 @@ func main() {
 	flag.DurationVar(&t.shrink, "shrink", 3*time.Minute, "the longest time to shrink a failure")
 	flag.DurationVar(&t.fixed, "fixed", 3*time.Minute, "the CPU time to search in each fixed version")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	err := t.print(ctx, os.Stdout, flag.Args())
-	stop()
-	if err == nil {
-		return
-	}
-	fmt.Fprintln(os.Stderr, "published:", err)
-	if errors.Is(err, errNotFixed) {
-		os.Exit(1)
-	}
-	os.Exit(2)
+	os.Exit(driver.Run("published", func(ctx context.Context, dir string) error {
+		return t.print(ctx, os.Stdout, dir, flag.Args())
+	}))
 }
 
 // table has the settings of a measurement. A limit of 0 leaves out that part.
@@ -51,27 +40,23 @@ type table struct {
 	search, shrink, fixed time.Duration
 }
 
-// print prints a row of Markdown for each named bug, or for all.
-func (t table) print(ctx context.Context, out io.Writer, names []string) error {
+// print prints a row of Markdown for each named bug, or for all. dir is a temporary folder.
+func (t table) print(ctx context.Context, out io.Writer, dir string, names []string) error {
 	chosen, err := choose(names)
 	if err != nil {
 		return err
 	}
+	lab := driver.Lab{Path: t.peerlab, Dir: dir}
 	if t.peerlab == "" {
-		dir, err := os.MkdirTemp("", "published")
-		if err != nil {
-			return err
-		}
-		defer os.RemoveAll(dir)
-		if t.peerlab, err = buildPeerlab(ctx, dir); err != nil {
+		if lab, err = buildPeerlab(ctx, dir); err != nil {
 			return err
 		}
 	}
 	fmt.Fprintln(out, "| bug | found | seeds | CPU | faults | in the fixed version |\n| --- | --- | --- | --- | --- | --- |")
 	var verdict error
 	for _, b := range chosen {
-		r, err := t.measure(ctx, b)
-		if err := errors.Join(err, ctx.Err()); err != nil {
+		r, err := t.measure(ctx, lab, b)
+		if err != nil {
 			return err
 		}
 		fmt.Fprintf(out, "| [%s](%s) | %s |\n", b.name, b.report, strings.Join(r.cells(), " | "))
@@ -83,48 +68,31 @@ func (t table) print(ctx context.Context, out io.Writer, names []string) error {
 }
 
 // measure searches for a bug, shrinks its failure, and searches the fixed version.
-func (t table) measure(ctx context.Context, b bug) (r row, err error) {
-	buggy := lab{t.peerlab, []string{b.name + ".lab"}}
-	if r.buggy, err = buggy.search(ctx, b.sign, t.seeds, t.search); err != nil {
+func (t table) measure(ctx context.Context, lab driver.Lab, b bug) (r row, err error) {
+	buggy, fixed := b.versions(lab)
+	if r.buggy, err = buggy.search(ctx, t.seeds, t.search); err != nil {
 		return r, err
 	}
 	if r.buggy.found && t.shrink > 0 {
-		if r.faults, err = buggy.shrink(ctx, b.sign, r.buggy.seeds, t.shrink); err != nil {
+		if r.faults, err = buggy.shrink(ctx, r.buggy.seeds, t.shrink); err != nil {
 			return r, err
 		}
 	}
-	fixed := lab{t.peerlab, []string{b.name + ".lab", "--set", b.fix}}
-	r.fixed, err = fixed.search(ctx, b.sign, t.seeds, t.fixed)
+	r.fixed, err = fixed.search(ctx, t.seeds, t.fixed)
 	return r, err
 }
 
 // choose returns the named bugs, or all.
 func choose(names []string) ([]bug, error) {
-	if len(names) == 0 {
-		return bugs, nil
-	}
-	var known []string
-	for _, b := range bugs {
-		known = append(known, b.name)
-	}
-	var chosen []bug
-	for _, name := range names {
-		i := slices.Index(known, name)
-		if i < 0 {
-			return nil, fmt.Errorf("there is no bug %q; write flags first, and then some of %s", name, strings.Join(known, ", "))
-		}
-		chosen = append(chosen, bugs[i])
-	}
-	return chosen, nil
+	return driver.Choose("bug", bugs, func(b bug) string { return b.name }, names)
 }
 
-// buildPeerlab builds the peerlab of this checkout into a folder, and returns its path.
-func buildPeerlab(ctx context.Context, dir string) (string, error) {
-	path := filepath.Join(dir, "peerlab.exe") // Windows needs the suffix
+// buildPeerlab builds the peerlab of this checkout into a folder.
+func buildPeerlab(ctx context.Context, dir string) (driver.Lab, error) {
 	// After -trimpath, peerlab would not find its own source from here.
-	cmd := exec.CommandContext(ctx, "go", "build", "-C", "../..", "-trimpath=false", "-o", path, "./cmd/peerlab")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build peerlab, which only works in examples/published of a checkout: %w\n%s", err, out)
+	lab, err := driver.Build(ctx, dir, "../..", "-trimpath=false", "./cmd/peerlab")
+	if err != nil {
+		return lab, fmt.Errorf("build peerlab, which only works in examples/published of a checkout: %w", err)
 	}
-	return path, nil
+	return lab, nil
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func TestPublished(t *testing.T) {
-	peerlab, err := buildPeerlab(t.Context(), t.TempDir())
+	lab, err := buildPeerlab(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -19,7 +19,7 @@ func TestPublished(t *testing.T) {
 		for _, b := range bugs {
 			for _, flags := range [][]string{nil, {"--set", b.fix}} {
 				args := append([]string{"coordinator", "check", "--runner", "sim", b.name + ".lab"}, flags...)
-				if out, err := exec.CommandContext(t.Context(), peerlab, args...).CombinedOutput(); err != nil {
+				if out, err := exec.CommandContext(t.Context(), lab.Path, args...).CombinedOutput(); err != nil {
 					t.Errorf("peerlab %s: %v\n%s", strings.Join(args, " "), err, out)
 				}
 			}
@@ -29,12 +29,11 @@ func TestPublished(t *testing.T) {
 	// Many seeds show this bug, so the search ends early with any build of peerlab.
 	t.Run("the cheapest bug is found, and its fix passes", func(t *testing.T) {
 		b := bugs[0]
-		buggy := lab{peerlab, []string{b.name + ".lab"}}
-		if r, err := buggy.search(t.Context(), b.sign, 300, time.Hour); err != nil || !r.found {
+		buggy, fixed := b.versions(lab)
+		if r, err := buggy.search(t.Context(), 300, time.Hour); err != nil || !r.found {
 			t.Errorf("%s: got %+v and error %v, want to find the bug", b.name, r, err)
 		}
-		fixed := lab{peerlab, []string{b.name + ".lab", "--set", b.fix}}
-		r, err := fixed.search(t.Context(), b.sign, 10, time.Hour)
+		r, err := fixed.search(t.Context(), 10, time.Hour)
 		if err != nil || r.found || len(r.others) > 0 || r.seeds-r.empty < 1 {
 			t.Errorf("%s with %s: got %+v and error %v, want passes and no failure", b.name, b.fix, r, err)
 		}

@@ -3,15 +3,12 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
+
+	"peerlab.example/driver"
 )
 
 // result is what one call of explore found.
@@ -36,44 +33,46 @@ func (r result) String() string {
 	return "-"
 }
 
-// parse takes the figures from the file of "explore --json".
-func parse(data []byte) (result, error) {
-	var file struct {
-		Runs, Failed, Empty int
-		Failures            []struct {
-			Text, Result string
-			Seeds        []int
-			Shrunk       struct{ Faults []string }
+// resultOf takes the figures of a row from a search.
+func resultOf(s driver.Search) result {
+	r := result{runs: s.Runs, failed: s.Failed, empty: s.Empty, cpu: s.CPU}
+	for _, f := range s.Failures {
+		if f.Result != "broken" {
+			continue
 		}
-	}
-	err := json.Unmarshal(data, &file)
-	r := result{runs: file.Runs, failed: file.Failed, empty: file.Empty}
-	for _, f := range file.Failures {
-		if f.Result == "broken" {
-			r.step, r.seeds, r.faults = cmp.Or(r.step, f.Text), append(r.seeds, f.Seeds...), len(f.Shrunk.Faults)
+		r.step, r.seeds = cmp.Or(r.step, f.Text), append(r.seeds, f.Seeds...)
+		if f.Shrunk != nil {
+			r.faults = len(f.Shrunk.Faults)
 		}
 	}
 	slices.Sort(r.seeds)
-	return r, err
+	return r
+}
+
+// args returns the arguments that all searches of a suite have.
+func (b *benchmark) args(suite string) []string {
+	return []string{suite, "--out", b.lab.Dir, "--jobs", strconv.Itoa(b.jobs), fmt.Sprint("--fast=", b.fast)}
 }
 
 // search counts the failures of one twin.
-func (b *benchmark) search(ctx context.Context, suite []byte, twin string, seeds int) (result, error) {
-	flags := []string{"--set", "twin=" + twin, "--seeds", fmt.Sprint("1..", seeds), "--shrink", "0"}
-	if !b.count {
-		flags = append(flags, "--until-failure")
+func (b *benchmark) search(ctx context.Context, suite, twin string) (result, error) {
+	args := append(b.args(suite), "--set", "twin="+twin, "--shrink", "0", fmt.Sprint("--until-failure=", !b.count))
+	s, err := b.lab.Explore(ctx, 1, b.seeds, args...)
+	if err == nil && s.Failed == 0 && s.Verdict != "PASS" {
+		err = fmt.Errorf("no seed of the %s twin has failed, but the search has not passed\n%s", twin, s.Output)
 	}
-	return b.explore(ctx, suite, flags...)
+	return resultOf(s), err
 }
 
 // shrink shrinks the failure of each seed. It returns two medians: the faults that remain, and the CPU seconds.
-func (b *benchmark) shrink(ctx context.Context, suite []byte, seeds []int) (faults, cpu string, err error) {
+func (b *benchmark) shrink(ctx context.Context, suite string, seeds []int) (faults, cpu string, err error) {
 	var counts, seconds []float64
 	for _, seed := range seeds {
-		r, err := b.explore(ctx, suite, "--seeds", fmt.Sprint(seed, "..", seed))
+		s, err := b.lab.Explore(ctx, seed, seed, b.args(suite)...)
 		if err != nil {
 			return "", "", err
 		}
+		r := resultOf(s)
 		if r.failed == 0 {
 			return "", "", fmt.Errorf("seed %d has failed in the search, but not alone", seed)
 		}
@@ -85,32 +84,4 @@ func (b *benchmark) shrink(ctx context.Context, suite []byte, seeds []int) (faul
 func median(values []float64) float64 {
 	slices.Sort(values)
 	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2
-}
-
-// explore runs "coordinator explore" on the text of a suite.
-func (b *benchmark) explore(ctx context.Context, suite []byte, flags ...string) (result, error) {
-	path := filepath.Join(b.dir, "suite.lab")
-	if err := os.WriteFile(path, suite, 0o600); err != nil {
-		return result{}, err
-	}
-	if b.fast {
-		flags = append(flags, "--fast")
-	}
-	saved := filepath.Join(b.dir, "result.json")
-	args := append([]string{"coordinator", "explore", path, "--json", saved, "--jobs", strconv.Itoa(b.jobs)}, flags...)
-	cmd := exec.CommandContext(ctx, b.lab(), args...)
-	cmd.Cancel = func() error { // an interrupted lab removes its temporary files
-		if cmd.Process.Signal(os.Interrupt) != nil {
-			return cmd.Process.Kill()
-		}
-		return nil
-	}
-	output, err := cmd.CombinedOutput()
-	data, _ := os.ReadFile(saved) // parse refuses an empty file
-	r, unreadable := parse(data)
-	if ctx.Err() != nil || unreadable != nil || r.failed == 0 && (err != nil || r.runs == 0) {
-		return r, fmt.Errorf("explore %s: %v\n%s", strings.Join(flags, " "), cmd.ProcessState, output)
-	}
-	r.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime() // on Unix, with its workers
-	return r, nil
 }

@@ -1,16 +1,21 @@
 package main
 
 import (
+	"encoding/json"
 	"reflect"
 	"testing"
+
+	"peerlab.example/driver"
 )
 
-func TestParse(t *testing.T) {
+func TestResultOf(t *testing.T) {
 	t.Parallel()
-	got, err := parse([]byte(`{"runs": 20, "failed": 3, "empty": 1, "failures": [
+	var s driver.Search
+	err := json.Unmarshal([]byte(`{"runs": 20, "failed": 3, "empty": 1, "failures": [
 		{"text": "invariant", "result": "broken", "seeds": [9, 12]},
 		{"text": "expect", "result": "broken", "seeds": [8], "shrunk": {"faults": ["a", "b"]}},
-		{"text": "invariant", "result": "undecided", "seeds": [3]}]}`))
+		{"text": "invariant", "result": "undecided", "seeds": [3]}]}`), &s)
+	got := resultOf(s)
 	want := result{runs: 20, failed: 3, empty: 1, seeds: []int{8, 9, 12}, step: "invariant", faults: 2}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %#v and error %v, want %#v", got, err, want)

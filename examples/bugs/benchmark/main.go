@@ -13,21 +13,18 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
+
+	"peerlab.example/driver"
 )
 
-// The errors that give the exit code 1.
-var (
-	errMissed = errors.New("no seed has shown the bug; try more with --seeds")
-	errTwin   = errors.New("the fixed twin has failed")
+const (
+	errMissed = driver.Verdict("no seed has shown the bug; try more with --seeds")
+	errTwin   = driver.Verdict("the fixed twin has failed")
 )
-
-func isVerdict(err error) bool { return errors.Is(err, errMissed) || errors.Is(err, errTwin) }
 
 // fewest has the least number of lines in a block "faults" that is known to show each bug.
 var fewest = map[string]int{
@@ -43,28 +40,19 @@ func main() {
 	flag.BoolVar(&b.count, "count", true, "count all failing seeds instead of stopping at the first")
 	flag.BoolVar(&b.twins, "twins", true, "also check the fixed twins")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	err := b.run(ctx, os.Stdout, flag.Args())
-	stop()
-	if err == nil {
-		return
-	}
-	fmt.Fprintln(os.Stderr, "benchmark:", err)
-	if isVerdict(err) {
-		os.Exit(1)
-	}
-	os.Exit(2)
+	os.Exit(driver.Run("benchmark", func(ctx context.Context, dir string) error {
+		return b.run(ctx, os.Stdout, dir, flag.Args())
+	}))
 }
 
 type benchmark struct {
 	seeds, shrinks, jobs int
 	fast, count, twins   bool
-	warm                 bool   // whether the simulation is compiled
-	dir                  string // a temporary folder for the lab, and for the suites that it writes
+	lab                  driver.Lab
 }
 
-// run prints a row for each program. Without names, it takes all programs.
-func (b *benchmark) run(ctx context.Context, out io.Writer, names []string) error {
+// run prints a row for each program. Without names, it takes all programs. dir is a temporary folder.
+func (b *benchmark) run(ctx context.Context, out io.Writer, dir string, names []string) error {
 	if b.shrinks < 0 {
 		return fmt.Errorf("--shrink is %d; use 0 or more", b.shrinks)
 	}
@@ -72,19 +60,20 @@ func (b *benchmark) run(ctx context.Context, out io.Writer, names []string) erro
 	if err != nil {
 		return err
 	}
-	if b.dir, err = os.MkdirTemp("", "bugs"); err != nil {
-		return err
+	if b.lab, err = driver.Build(ctx, dir, "."); err != nil {
+		return fmt.Errorf("build the lab: %w", err)
 	}
-	defer os.RemoveAll(b.dir)
-	if output, err := exec.CommandContext(ctx, "go", "build", "-o", b.lab(), ".").CombinedOutput(); err != nil {
-		return fmt.Errorf("build the lab: %w\n%s", err, output)
+	if b.count {
+		if err := b.lab.Warm(ctx, b.args(suites[0])...); err != nil {
+			return err
+		}
 	}
 	fmt.Fprintf(out, row, "PROGRAM", "BUG", "PER CPU MIN", "FAULTS", "FEWEST", "CPU S", "TWIN", "FAILED STEP")
 	var verdict error
 	for _, suite := range suites {
-		name := strings.TrimSuffix(suite, ".lab")
-		switch err := b.measure(ctx, out, name); {
-		case isVerdict(err):
+		name := programOf(suite)
+		switch err := b.measure(ctx, out, suite); {
+		case driver.IsVerdict(err):
 			verdict = errors.Join(verdict, fmt.Errorf("%s: %w", name, err))
 		case err != nil:
 			return fmt.Errorf("%s: %w", name, err)
@@ -96,18 +85,8 @@ func (b *benchmark) run(ctx context.Context, out io.Writer, names []string) erro
 const row = "%-10s  %-16s  %11s  %6s  %6v  %5s  %-16s  %s\n"
 
 // measure prints the row of a program.
-func (b *benchmark) measure(ctx context.Context, out io.Writer, name string) error {
-	suite, err := os.ReadFile(name + ".lab")
-	if err != nil {
-		return err
-	}
-	if b.count && !b.warm { // the first run compiles, which must not count
-		b.warm = true
-		if _, err := b.search(ctx, suite, "buggy", 1); err != nil {
-			return err
-		}
-	}
-	bug, err := b.search(ctx, suite, "buggy", b.seeds)
+func (b *benchmark) measure(ctx context.Context, out io.Writer, suite string) error {
+	bug, err := b.search(ctx, suite, "buggy")
 	if err != nil {
 		return err
 	}
@@ -122,7 +101,7 @@ func (b *benchmark) measure(ctx context.Context, out io.Writer, name string) err
 	}
 	var twin result
 	if b.twins {
-		if twin, err = b.search(ctx, suite, "fixed", b.seeds); err != nil {
+		if twin, err = b.search(ctx, suite, "fixed"); err != nil {
 			return err
 		}
 	}
@@ -130,6 +109,7 @@ func (b *benchmark) measure(ctx context.Context, out io.Writer, name string) err
 	if twin.failed > 0 {
 		step = fmt.Sprintf("%s (twin, seeds %v)", twin.step, twin.seeds)
 	}
+	name := programOf(suite)
 	fmt.Fprintf(out, row, name, bug, rate, faults, fewest[name], cpu, twin, step)
 	switch {
 	case twin.failed > 0:
@@ -140,9 +120,6 @@ func (b *benchmark) measure(ctx context.Context, out io.Writer, name string) err
 	return nil
 }
 
-// lab returns the path of the executable. Windows needs the suffix.
-func (b *benchmark) lab() string { return filepath.Join(b.dir, "bugs.exe") }
-
 // findSuites returns the suites of the named programs, or of all.
 func findSuites(names []string) ([]string, error) {
 	all, _ := filepath.Glob("*.lab")
@@ -150,16 +127,7 @@ func findSuites(names []string) ([]string, error) {
 	if len(all) == 0 {
 		return nil, errors.New("there are no suites here; run this in examples/bugs")
 	}
-	if len(names) == 0 {
-		return all, nil
-	}
-	var suites []string
-	for _, name := range names {
-		if !slices.Contains(all, name+".lab") {
-			known := strings.ReplaceAll(strings.Join(all, ", "), ".lab", "")
-			return nil, fmt.Errorf("there is no program %q; write flags first, and then some of %s", name, known)
-		}
-		suites = append(suites, name+".lab")
-	}
-	return suites, nil
+	return driver.Choose("program", all, programOf, names)
 }
+
+func programOf(suite string) string { return strings.TrimSuffix(suite, ".lab") }

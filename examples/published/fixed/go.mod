@@ -4,6 +4,8 @@ go 1.26.0
 
 replace peerlab.example/published => ../
 
+replace peerlab.example/driver => ../../driver
+
 tool (
 	peerlab.example/published/programs/buntdb
 	peerlab.example/published/programs/goleveldb

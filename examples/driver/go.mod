@@ -1,0 +1,3 @@
+module peerlab.example/driver
+
+go 1.26.0
