@@ -127,7 +127,7 @@ func TestReplicas(t *testing.T) {
 		return l.start("bootstrap", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--store", "etcd://"+members[0].Client+"/lab")
 	}
 	peer := func(name, bootstrap string) *process {
-		return l.start("peer", "--bootstrap", bootstrap, "--name", name, "--no-console", "--profile", "fast", "--listen", "127.0.0.1:0")
+		return l.start("peer", "--bootstrap", bootstrap, "--name", name, "--no-console", "--profile", "local", "--listen", "127.0.0.1:0")
 	}
 	one, two := service(), service()
 	alice := peer("alice", one.addr)
