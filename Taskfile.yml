@@ -126,25 +126,7 @@ tasks:
 
   tidy:
     desc: Tidy the mod files of all modules
-    cmds:
-      - go mod tidy
-      - cd examples/bugs && go mod tidy
-      - cd examples/chord && go mod tidy
-      - cd examples/counter && go mod tidy
-      - cd examples/etcd && go mod tidy
-      - cd examples/findings && go mod tidy
-      - cd examples/gossipsub && go mod tidy
-      - cd examples/nat && go mod tidy
-      - cd examples/nat/libp2p && go mod tidy
-      - cd examples/published && go mod tidy
-      - for mod in examples/published/*/go.mod; do go mod tidy -C "${mod%/go.mod}"; done
-      - cd examples/raft && go mod tidy
-      - cd examples/serf && go mod tidy
-      - cd examples/service && go mod tidy
-      - cd functions && go mod tidy
-      - cd integration && go mod tidy
-      - cd tools && go mod tidy
-      - cd tools/lint && go mod tidy
+    cmd: for mod in $(git ls-files -- go.mod '*/go.mod' ':!*/testdata/*'); do go mod tidy -C "$(dirname "$mod")"; done
 
   ci:
     desc: 'Everything that CI checks; some parts: task ci -- quick'
