@@ -33,9 +33,12 @@ const (
 	EnvOperatorToken = "PEERLAB_OPERATOR_TOKEN" //nolint:gosec // the name of a variable; operators must send its value
 )
 
-// MemoryStore is a value of EnvStore for a first try. The rosters are lost when the process ends,
-// and instances do not share them.
+// MemoryStore is a value of EnvStore for a first try. A deployed function refuses it, because each
+// instance would have its own rosters, and lose them when it ends.
 const MemoryStore = "memory:"
+
+// envService is a variable that Google sets in every deployed function.
+const envService = "K_SERVICE"
 
 func init() { //nolint:gochecknoinits // the framework finds functions that init registers
 	framework.HTTP("Peerlab", (&function{getenv: os.Getenv}).ServeHTTP)
@@ -102,7 +105,7 @@ func (f *function) start(ctx context.Context) (http.Handler, error) {
 // store opens the store that EnvStore names.
 func (f *function) store(ctx context.Context) (bootstrap.Store, error) {
 	address := f.getenv(EnvStore)
-	if address == MemoryStore {
+	if address == MemoryStore && f.getenv(envService) == "" {
 		return memory.New(bootstrap.DefaultMaxGroups), nil
 	}
 	return openStore(ctx, address)

@@ -136,15 +136,17 @@ func TestInstancesShareRosters(t *testing.T) {
 	}
 }
 
-// A function with an invalid setting returns errors that name the setting.
+// A deployed function with an invalid setting returns errors that name the setting.
 func TestWrongSettings(t *testing.T) {
 	t.Parallel()
 	for setting, want := range map[string]string{
 		EnvStore + "=":                     "must be firestore://PROJECT/COLLECTION",
 		EnvStore + "=etcd://127.0.0.1:1/x": "must be firestore://PROJECT/COLLECTION",
+		EnvStore + "=" + MemoryStore:       "must be firestore://PROJECT/COLLECTION",
 		EnvToken + "=short":                "16",
 	} {
-		_, err := bootstrapv1.NewBootstrapServiceClient(dial(t, serve(t, setting), "")).List(t.Context(), &bootstrapv1.ListRequest{})
+		url := serve(t, setting, envService+"=peerlab-bootstrap")
+		_, err := bootstrapv1.NewBootstrapServiceClient(dial(t, url, "")).List(t.Context(), &bootstrapv1.ListRequest{})
 		name, _, _ := strings.Cut(setting, "=")
 		if status.Code(err) != codes.Internal || !strings.Contains(err.Error(), name) || !strings.Contains(err.Error(), want) {
 			t.Errorf("with %s: %v", setting, err)
