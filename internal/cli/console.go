@@ -153,10 +153,10 @@ func whoIs(ctx context.Context, conn *grpc.ClientConn, addr string) (string, err
 }
 
 // whyNoPeer explains the error of the first call. A member's gossip port accepts the connection and
-// closes it. Depending on the moment, the error is then EOF, a reset or a broken pipe.
+// closes it. So do a server that wants TLS and a proxy whose peer has ended, so the cause is unknown.
 func whyNoPeer(err error) string {
 	if daemon.HungUp(err) {
-		return daemon.ErrMayRequireTLS.Error() + `, or this is a gossip port. Use the column RPC of "member list", not ADDRESS`
+		return daemon.ErrMayRequireTLS.Error() + `. If you took the address from "member list", use the column RPC, not ADDRESS`
 	}
 	return daemon.Reason(err)
 }
