@@ -46,9 +46,6 @@ func (p goPackage) short() string {
 	return strings.TrimPrefix(strings.TrimPrefix(p.ImportPath, modulePath), "/")
 }
 
-// generated reports whether the package is generated from protobuf.
-func generated(short string) bool { return strings.HasPrefix(short, "proto/") }
-
 // code parses all files except tests. It includes files for other systems.
 func (p goPackage) code(t *testing.T) []goFile {
 	t.Helper()
