@@ -29,6 +29,7 @@ func TestFaultsBeforeFailures(t *testing.T) {
 		"a rule":              {"alice,bob become leader\nexpect at most 1 of all always 20s answer role = leader &", "alice bob"},
 		"a rule as invariant": {"invariant at most 1 of all answer role = leader\nalice,bob become leader", "alice bob"},
 		"an invariant":        {"invariant no-false-death\nalice accuse bob", "alice bob"},
+		"a step for no peer":  {"bob noop\nlab heal nothing", ""},
 		"a death":             {"lab sleep 1s", "bob"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -45,7 +46,7 @@ func TestFaultsBeforeFailures(t *testing.T) {
 				t.Fatalf("want one failure\n%s", &l.out)
 			}
 			const fault = "freeze carol, from 1.000 s to 2.000 s"
-			if d := cmp.Diff([]string{fault}, failed[0].Faults) + cmp.Diff(strings.Fields(tt.peers), failed[0].Peers); d != "" {
+			if d := cmp.Diff([]string{fault}, failed[0].Faults) + cmp.Diff(tt.peers, strings.Join(failed[0].Peers, " ")); d != "" {
 				t.Errorf("%s\n%s", d, &l.out)
 			}
 			if failed[0].Timeline == nil {

@@ -12,7 +12,7 @@ import (
 
 // begin makes s the current step. It counts as skipped until it runs.
 func (f *flow) begin(s *Step) {
-	f.step, f.trace, f.failure = s, crew.Trace{}, failure{}
+	f.step, f.names, f.trace, f.failure = s, nil, crew.Trace{}, failure{}
 	f.rec = record.Step{
 		File: s.File, Line: s.Line, Text: s.Text, Kind: s.Kind, Filter: s.Filter,
 		Depth: f.depth, Round: f.round, Status: record.Skipped, Start: f.coord.Now(),
