@@ -15,6 +15,7 @@ var core = []string{
 	"internal/chat",
 	"internal/command",
 	"internal/event",
+	"internal/lib/phrase",
 	"internal/membership",
 	"internal/peer",
 }
