@@ -79,8 +79,8 @@ func TestExploreFindsOldReads(t *testing.T) {
 // With --fast, no fault reaches the files of raft.
 //
 // Some runs prove nothing. In one of a hundred, alice restarts just before "kv bootstrap", and makes
-// a cluster without a member that she does not know yet. In one of ten, all reads fail. By chance,
-// that happens to more than half of 20 runs about once in 500,000 times.
+// a cluster without a member that she does not know yet. In one of ten, all reads fail. Chance
+// breaks the bounds of this test about once in 300,000 times.
 func TestLeaderHasNoOldReads(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "search.json")
@@ -93,8 +93,9 @@ func TestLeaderHasNoOldReads(t *testing.T) {
 	if err == nil {
 		err = json.Unmarshal(text, &search)
 	}
-	if passed := search.Runs - search.Failed - search.Empty - search.Undecided; err != nil || passed < 10 {
-		t.Errorf("%v; %d runs passed, want at least 10\n%s", err, passed, out)
+	passed := search.Runs - search.Failed - search.Empty - search.Undecided
+	if err != nil || passed < 10 || search.Failed > 4 {
+		t.Errorf("%v; %d runs passed and %d failed, want at least 10 and at most 4\n%s", err, passed, search.Failed, out)
 	}
 	for _, f := range search.Failures {
 		if !strings.HasPrefix(f.Text, "expect") && !strings.HasPrefix(f.Text, "retry") {

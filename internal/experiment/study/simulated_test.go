@@ -66,7 +66,7 @@ func TestTheoryAndSimulation(t *testing.T) {
 			for _, p := range series.Points {
 				want, ok := theory.At(values, p.Value)
 				got := p.Line(theory.Of).Mean
-				if !ok || got > most*want || got+tuning.GossipInterval.Seconds() < want/most {
+				if !ok || got <= 0 || got > most*want || got+tuning.GossipInterval.Seconds() < want/most {
 					t.Errorf("%s, %s of %d peers: measured %.3g, and predicted %.3g", series.Name, theory.Of, p.Value, got, want)
 				}
 				compared++
