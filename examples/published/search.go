@@ -47,7 +47,7 @@ func (v version) search(ctx context.Context, last int, limit time.Duration) (r r
 	if err := v.lab.Warm(ctx, v.args...); err != nil {
 		return r, err
 	}
-	// A round ends early at another failure, or because a busy machine gives less CPU time than passes.
+	// This may take several rounds: each ends at any failure, and --for does not count CPU time.
 	for !r.found && r.seeds < last && r.cpu < limit {
 		flags := []string{"--until-failure", "--shrink", "0", "--for", (limit - r.cpu).String()}
 		round, err := v.lab.Explore(ctx, r.seeds+1, last, slices.Concat(v.args, flags)...)
