@@ -38,11 +38,21 @@ type Change struct {
 	Problem    *Problem    `json:",omitempty"`
 	Invariant  *Invariant  `json:",omitempty"`
 	Measure    *Measure    `json:",omitempty"`
+	// Gap belongs to no step or invariant. People who watch the run get it as a note.
+	Gap *Gap `json:",omitempty"`
 	// Say and Note are lines for people who watch the run. A Note is printed after the word "note".
 	Say  string `json:",omitempty"`
 	Note string `json:",omitempty"`
 	// End is the end of the run.
 	End *End `json:",omitempty"`
+}
+
+// Noted returns the text of the note or the gap, or "" for other changes.
+func (c Change) Noted() string {
+	if c.Gap != nil {
+		return c.Gap.Text
+	}
+	return c.Note
 }
 
 // End has the data that is known only at the end of a run.
@@ -146,6 +156,8 @@ func (r *Run) apply(c Change) {
 		r.Invariants = append(r.Invariants, *c.Invariant)
 	case c.Measure != nil:
 		r.measure(*c.Measure)
+	case c.Gap != nil:
+		r.Gaps = append(r.Gaps, *c.Gap)
 	case c.End != nil:
 		r.Duration, r.Ready, r.Interrupted, r.Missed = c.End.Duration, c.End.Ready, c.End.Interrupted, c.End.Missed
 		r.Running, r.Phase, r.Over = nil, "", true

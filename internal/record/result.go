@@ -56,7 +56,8 @@ func (s Step) Summary() string {
 // Step returns the problem in the form of a step.
 func (p Problem) Step() Step {
 	return Step{
-		Kind: outside, Text: p.Text, Status: Failed, Start: p.At, Err: p.Text, Details: p.Details, Explanation: p.Explanation,
+		Kind: outside, Text: p.Text, Status: Failed, Start: p.At, Err: p.Text, Details: p.Details,
+		FailureKind: p.FailureKind, Explanation: p.Explanation,
 	}
 }
 
@@ -64,7 +65,8 @@ func (p Problem) Step() Step {
 func (i Invariant) Step() Step {
 	s := Step{
 		Kind: outside, File: i.File, Line: i.Line, Text: cmp.Or(i.Text, "invariant "+i.Name), Section: "invariants", Status: Passed,
-		Start: i.Start, Duration: i.Duration, Err: i.Err, Result: i.Result, Empty: i.Empty, Explanation: i.Explanation,
+		Start: i.Start, Duration: i.Duration, Err: i.Err, Result: i.Result, Empty: i.Empty,
+		FailureKind: i.FailureKind, Gaps: i.Gaps, Explanation: i.Explanation,
 	}
 	if !i.OK {
 		s.Status = Failed

@@ -56,6 +56,8 @@ type Run struct {
 	Readings []Reading `json:"readings,omitempty"`
 	// Watches say when rules were reading.
 	Watches []Watch `json:"watches,omitempty"`
+	// Gaps are those that belong to no step or invariant.
+	Gaps []Gap `json:"gaps,omitempty"`
 	// LeftOut counts what the record had no room for, by a plural such as "log lines".
 	LeftOut map[string]uint64 `json:"left_out,omitempty"`
 	// Missed is the number of events that did not reach the coordinator or were not stored.
@@ -88,8 +90,9 @@ type Section struct {
 
 // Problem is a failure that does not belong to a step, such as a peer that died. It fails the run.
 type Problem struct {
-	Text    string   `json:"text"`
-	Details []string `json:"details,omitempty"`
+	Text        string      `json:"text"`
+	FailureKind FailureKind `json:"failure_kind,omitempty"`
+	Details     []string    `json:"details,omitempty"`
 	// At is the time when it happened.
 	At time.Duration `json:"at_ns,omitempty"`
 	Explanation
@@ -101,6 +104,9 @@ type Invariant struct {
 	Place
 	Text   string `json:"line_text,omitempty"`
 	Result Result `json:"result,omitempty"`
+	// FailureKind and Gaps are as in Step.
+	FailureKind FailureKind `json:"failure_kind,omitempty"`
+	Gaps        []Gap       `json:"gaps,omitempty"`
 	// OK is set unless it fails the run. Some invariants do not if they are Empty.
 	OK bool `json:"ok"`
 	// Basis says what the verdict rests on, such as "rests on 20 results". It may be empty.
@@ -119,6 +125,7 @@ type Invariant struct {
 
 // Violation is one case in which an invariant did not hold.
 type Violation struct {
+	Kind FailureKind `json:"kind,omitempty"`
 	// Message describes the violation with its peers and times.
 	Message string `json:"message"`
 	// At is when it happened. It is 0 if only its operations or the end of the run show it.

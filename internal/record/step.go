@@ -60,6 +60,9 @@ type Step struct {
 	Seen bool `json:"seen,omitempty"`
 	// Result is set if the step has a verdict.
 	Result Result `json:"result,omitempty"`
+	// FailureKind is set only if the step failed. Details has a warning for each of the Gaps.
+	FailureKind FailureKind `json:"failure_kind,omitempty"`
+	Gaps        []Gap       `json:"gaps,omitempty"`
 	// Empty is set if the step failed only because it had nothing to judge.
 	Empty bool `json:"empty,omitempty"`
 	// Figures are set if the step is a workload for nodes, and has a verdict.

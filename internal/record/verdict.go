@@ -18,9 +18,23 @@ const (
 	Undecided Result = "undecided"
 )
 
+// FailureKind tells the failures of one line apart, such as "lost-values" and "no-recovery". It has no peers,
+// numbers or times, so one bug has the same kind in every run. It is empty if a line can fail in only one way.
+type FailureKind string
+
+// Verdict returns the verdict Broken with this kind and a summary.
+func (k FailureKind) Verdict(format string, args ...any) Verdict {
+	v := Broken.Verdict(format, args...)
+	v.Kind = k
+	return v
+}
+
 // Verdict is the judgement of a rule, an invariant or a workload.
 type Verdict struct {
 	Result Result
+	Kind   FailureKind
+	// Gaps are what the check did not see or could not judge. The other fields do not repeat their texts.
+	Gaps []Gap
 	// Summary is one line, such as "13 of 95 values were lost".
 	Summary string
 	// Basis says with numbers what the verdict rests on, and Help what to change. Both may be empty.
@@ -48,7 +62,8 @@ const MostViolations = 20
 func Violated(all []Violation) Verdict {
 	first := all[0]
 	return Verdict{
-		Result: Broken, Summary: first.Message, At: first.At, Violations: all[:min(len(all), MostViolations)], Evidence: first.Evidence(),
+		Result: Broken, Kind: first.Kind, Summary: first.Message, At: first.At,
+		Violations: all[:min(len(all), MostViolations)], Evidence: first.Evidence(),
 	}
 }
 

@@ -89,8 +89,8 @@ func (p *Prompt) Follow(c record.Change) {
 		} else {
 			p.print(append([]string{"FAIL  " + c.Problem.Text}, p.failure.Explained()...)...)
 		}
-	case c.Note != "":
-		p.print("note: " + c.Note)
+	case c.Noted() != "":
+		p.print("note: " + c.Noted())
 	}
 }
 

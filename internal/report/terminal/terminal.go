@@ -51,8 +51,8 @@ func (s *Screen) Follow(c record.Change) {
 	switch {
 	case c.Say != "":
 		s.line("%s", phrase.Clean(c.Say))
-	case c.Note != "":
-		s.line("%s %s", s.paint(yellow, "note"), phrase.Clean(c.Note))
+	case c.Noted() != "":
+		s.line("%s %s", s.paint(yellow, "note"), phrase.Clean(c.Noted()))
 	case c.Section != nil:
 		s.line("%s", s.paint(bold, "== "+phrase.Clean(c.Section.Title)))
 	case c.Block != nil:

@@ -32,7 +32,7 @@ func (f *flow) end(ctx context.Context, err error) bool {
 		s.Err = err.Error()
 	}
 	if detailed, ok := errors.AsType[*crew.Failure](err); ok {
-		s.Details = append(s.Details, detailed.Details...)
+		s.FailureKind, s.Details = detailed.Kind, append(s.Details, detailed.Details...)
 	}
 	if s.Status == record.Failed {
 		s.Explanation = f.coord.explain(f.failure, f.failedPeers())

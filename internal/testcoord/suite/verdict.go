@@ -10,7 +10,8 @@ import (
 
 // decide makes a verdict the result of the step.
 func (f *flow) decide(v record.Verdict) error {
-	details := slices.Clone(v.Details)
+	details := slices.Concat(v.Details, record.Warnings(v.Gaps))
+	f.rec.Gaps = append(f.rec.Gaps, v.Gaps...)
 	if v.Basis != "" {
 		details = append(details, v.Basis)
 	}
@@ -20,7 +21,7 @@ func (f *flow) decide(v record.Verdict) error {
 	if f.rec.Result = v.Result; v.Result != record.Held {
 		f.rec.Empty, f.rec.Evidence = v.Result == record.Empty, v.Evidence
 		f.failure.brokenAt, f.failure.evidence = v.At, v.Evidence
-		return &crew.Failure{Msg: v.Summary, Details: details}
+		return &crew.Failure{Msg: v.Summary, Kind: v.Kind, Details: details}
 	}
 	if v.Summary != "" {
 		f.trace.Details = append(f.trace.Details, v.Summary)
@@ -42,9 +43,11 @@ func (f *flow) conclude(out fault.Outcome, err error) error {
 
 // decideInvariant records the verdict on the line of an invariant.
 func (c *Coordinator) decideInvariant(line record.Invariant, v record.Verdict, about topic, mayBeEmpty bool) {
-	line.Result, line.Basis, line.Details, line.Violations = v.Result, v.Basis, v.Details, v.Violations
+	line.Result, line.FailureKind, line.Gaps = v.Result, v.Kind, v.Gaps
+	line.Basis, line.Violations = v.Basis, v.Violations
+	line.Details = slices.Concat(v.Details, record.Warnings(v.Gaps))
 	if v.Help != "" {
-		line.Details = append(slices.Clone(v.Details), "help: "+v.Help)
+		line.Details = append(line.Details, "help: "+v.Help)
 	}
 	if len(v.Violations) == 0 {
 		line.Err = v.Summary

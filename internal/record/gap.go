@@ -1,0 +1,47 @@
+package record
+
+import (
+	"fmt"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+)
+
+// Gap is something that peerlab did not see or could not judge. It fails nothing, but a pass says less with it.
+type Gap struct {
+	Kind GapKind `json:"kind"`
+	// Peers are the peers that it is about, as far as they are known.
+	Peers []string `json:"peers,omitempty"`
+	// Text describes it with its peers and numbers.
+	Text string `json:"text"`
+}
+
+// GapKind is the sort of a gap. A search groups the gaps of a line by it.
+type GapKind string
+
+// The kinds of gaps.
+const (
+	// Silent means that running peers gave no answer.
+	Silent GapKind = "silent"
+	// Uncompared means that answers or events did not fit the test, or were cut.
+	Uncompared GapKind = "uncompared"
+	// Unconfirmed means that a violation was seen, but could not be proven.
+	Unconfirmed GapKind = "unconfirmed"
+	// Unacknowledged means that the peers stopped taking writes.
+	Unacknowledged GapKind = "unacknowledged"
+	// Thin means that a verdict rests on few answers.
+	Thin GapKind = "thin"
+	// Incomplete means that events did not reach the record.
+	Incomplete GapKind = "incomplete"
+	// Respawned means that a program has ended by itself, and was started again.
+	Respawned GapKind = "respawned"
+)
+
+// At returns a gap of this kind at some peers.
+func (k GapKind) At(peers []string, format string, args ...any) Gap {
+	return Gap{Kind: k, Peers: peers, Text: fmt.Sprintf(format, args...)}
+}
+
+// Warnings returns a line for each gap.
+func Warnings(gaps []Gap) []string {
+	return phrase.Each(gaps, func(g Gap) string { return "warning: " + g.Text })
+}
