@@ -40,8 +40,8 @@ func TestWorkloadsDemandRecovery(t *testing.T) {
 		"one key":            {register, failingFrom(func(r request) bool { return r.args[0] == "k2" }), record.Broken, "get k2"},
 		"set, a peer is out": {"lab kill bob\n" + set + " rate 80", all, record.Empty, `"kill bob" has not ended`},
 		"register, the same": {"lab freeze bob\n" + register, all, record.Held, `"freeze bob" has not ended`},
-		"set, one peer":      {set + restart, carol, record.Held, "none lost; carol answered no read after"},
-		"register, one peer": {register + restart, carol, record.Held, "linearizable; carol answered no read after"},
+		"set, one peer":      {set + restart, carol, record.Held, "warning: carol answered no read after"},
+		"register, one peer": {register + restart, carol, record.Held, "warning: carol answered no read after"},
 		"late":               {register + restart, failingFrom(func(r request) bool { return r.n < 260 }), record.Held, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -133,12 +133,13 @@ func TestWorkloadsSayIfTheyRestOnLittle(t *testing.T) {
 		set + " rate 1":           {nil, "requests were answered, so the verdict says little"},
 		register + " key-count 1": {slow, "pairs of a read and a write overlap, so the verdict says little"},
 	} {
-		if _, _, step := runStore(t, steps, c.quirk); step.Result != record.Held || !strings.Contains(step.Details[0], c.want) {
+		_, _, step := runStore(t, steps, c.quirk)
+		if step.Result != record.Held || !strings.Contains(strings.Join(record.Warnings(step.Gaps), "\n"), c.want) {
 			t.Errorf("%s: got %s %q, want %q", steps, step.Err, step.Details, c.want)
 		}
 	}
-	if _, _, step := runStore(t, register, nil); step.Details[0] != "3 keys, all linearizable" {
-		t.Errorf("got %q for a store that answers at once", step.Details[0])
+	if _, _, step := runStore(t, register, nil); step.Details[0] != "3 keys, all linearizable" || step.Gaps != nil {
+		t.Errorf("got %q for a store that answers at once", step.Details)
 	}
 }
 

@@ -135,7 +135,8 @@ func (w *commandRegister) checkOrder() record.Verdict {
 	if swaps := testedSwaps(w.ops); len(swaps) >= enough && !slices.ContainsFunc(w.ops, swapped) {
 		return nothing([]string{swaps[0].String()}, "no cas succeeded, so it cannot be judged")
 	}
-	return record.Held.Verdict("%s, all linearizable%s", phrase.Counted(len(byKey), "key"), little(invariant.Overlap(histories...)))
+	w.noteThin(invariant.Overlap(histories...))
+	return record.Held.Verdict("%s, all linearizable", phrase.Counted(len(byKey), "key"))
 }
 
 // testedSwaps returns each compare-and-set whose peer performed the latest write that it got. The others

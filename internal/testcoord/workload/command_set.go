@@ -51,7 +51,8 @@ func (w *commandSet) check(ctx context.Context) (found record.Verdict) {
 func (w *commandSet) verdict(reads []*operation) (found record.Verdict, final bool) {
 	if v, ok := w.denied(); ok {
 		details := []string{v.add.String(), fmt.Sprintf("%s returned the value at %s", v.known.Peer, at(v.known.End))}
-		return proven(bad("", details, "%q said that it changed nothing, but it did", v.add.Line), v.add, v.known), true
+		found = bad(deniedWrite, "", details, "%q said that it changed nothing, but it did", v.add.Line)
+		return proven(found, v.add, v.known), true
 	}
 	if found, ok := w.neverPassed("add"); ok {
 		return found, true
@@ -59,7 +60,7 @@ func (w *commandSet) verdict(reads []*operation) (found record.Verdict, final bo
 	faults := w.faults()
 	silent, awaited := w.silent(reads, faults)
 	if len(silent) == len(reads) {
-		return nothing(silent, "no final read succeeded, so there is nothing to judge"), false
+		return nothing(phrase.Each(reads, (*operation).String), "no final read succeeded, so there is nothing to judge"), false
 	}
 	known := slices.DeleteFunc(slices.Clone(w.values.all), func(v value) bool { return v.known == nil })
 	lost := w.values.missingIn(reads...)
@@ -72,7 +73,7 @@ func (w *commandSet) verdict(reads []*operation) (found record.Verdict, final bo
 	} else {
 		found = w.explain(lost, len(known), reads, faults)
 	}
-	found.Details = append(found.Details, silent...)
+	found.Gaps = silent
 	return found, len(lost) == 0 && !awaited
 }
 
@@ -88,18 +89,18 @@ func (w *commandSet) denied() (value, bool) {
 	return value{}, false
 }
 
-// silent describes the final reads that failed. awaited is set if such a peer runs and has answered a read
-// before, so that it may do so again.
-func (w *commandSet) silent(reads []*operation, faults []fault) (lines []string, awaited bool) {
+// silent has a gap for each final read that failed. awaited is set if such a peer runs and has answered a
+// read before, so that it may do so again.
+func (w *commandSet) silent(reads []*operation, faults []fault) (gaps []record.Gap, awaited bool) {
 	for _, o := range reads {
 		if o.Passed() {
 			continue
 		}
-		lines = append(lines, "not judged: "+o.String())
+		gaps = append(gaps, record.Silent.At([]string{o.Peer}, "not judged: %s", o))
 		down := slices.ContainsFunc(faults, func(f fault) bool { return !f.Over && f.Down == o.Peer })
 		awaited = awaited || !down && w.values.readers[o.Peer].latest != nil
 	}
-	return lines, awaited
+	return gaps, awaited
 }
 
 // explain returns the verdict for values that are missing in the final reads.

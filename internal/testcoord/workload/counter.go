@@ -103,12 +103,14 @@ func (w *counter) check() record.Verdict {
 	}
 	switch unread := phrase.Without(w.Peers, read); {
 	case len(wrong) > 0:
-		return proven(bad(w.advice(most > sum), details, "%d of %d final reads are wrong: the sum of all additions is %d",
-			len(wrong), len(details), sum), wrong[0])
+		found := bad(wrongSum, w.advice(most > sum), details,
+			"%d of %d final reads are wrong: the sum of all additions is %d", len(wrong), len(details), sum)
+		return proven(found, wrong[0])
 	case len(read) == 0:
 		return nothing(nil, "no final read succeeded")
 	case len(unread) > 0:
-		return record.Held.Verdict("the nodes count %d, but there is no final read of %s", sum, strings.Join(unread, " "))
+		w.noteUnread(unread)
+		return record.Held.Verdict("the nodes that answered count %d", sum)
 	}
 	return record.Held.Verdict("every node counts %d", sum)
 }

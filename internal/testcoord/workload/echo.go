@@ -19,11 +19,11 @@ func (w echo) check() record.Verdict {
 	for _, o := range w.ops {
 		asked, got := fmt.Sprintf("%q", o.request["echo"]), maelstrom.Text(o.answer["echo"])
 		if !o.Passed() {
-			return proven(bad("", nil, "%s did not echo %s at %s: %s", o.Peer, asked, at(o.Start), o.Err), o)
+			return proven(bad(noAnswer, "", nil, "%s did not echo %s at %s: %s", o.Peer, asked, at(o.Start), o.Err), o)
 		}
 		if asked != got {
 			const help = "the node mixes up requests that arrive at the same time. Keep the data of each request apart"
-			return proven(bad(help, nil, "%s answered %s to %s at %s", o.Peer, got, asked, at(o.Start)), o)
+			return proven(bad(wrongEcho, help, nil, "%s answered %s to %s at %s", o.Peer, got, asked, at(o.Start)), o)
 		}
 	}
 	return record.Held.Verdict("%d answers, all right", len(w.ops))
@@ -60,5 +60,5 @@ func (w uniqueIDs) check() record.Verdict {
 		return record.Held.Verdict("%d different IDs", len(first))
 	}
 	const help = "an ID needs the name of its node, a number that grows, and something that differs after a restart"
-	return proven(bad(help, details, "%d of %d IDs were given out before", twice, len(first)+twice), pair...)
+	return proven(bad(repeatedID, help, details, "%d of %d IDs were given out before", twice, len(first)+twice), pair...)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // history sets the pace of a workload's requests, and keeps their operations.
@@ -22,6 +23,7 @@ type history struct {
 	ops     []*operation  // guarded by mu; in the order of their starts
 	values  *values       // guarded by mu; nil unless the workload is a set
 	probes  int           // how many operations at the end only ask whether the peers still answer
+	gaps    []record.Gap  // of the verdict
 }
 
 // nextTurn returns the time of the next request, at the rate of the settings.

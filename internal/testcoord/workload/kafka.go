@@ -159,19 +159,26 @@ type mistake struct {
 }
 
 // advice says what to change for each kind of mistake. Those that cause others come first.
-var advice = []struct{ kind, help string }{
-	{"one offset for two messages", "let one node append to each log, one message after the other, or append with compare-and-set"},
-	{"one message at two offsets", "append a message only once, even if you repeat a request to another node"},
-	{"a message that was not sent", "refuse a message only if it is not in the log"},
-	{"polls that go back", "return only messages from the given offset on, in the order of their offsets"},
-	{"polls that skip messages", "return all messages from the given offset on, and none as long as an earlier one is missing"},
-	{"sends that go back", "give each message a higher offset than all before"},
-	{"final polls that timed out", "answer a poll of all keys from offset 0 within the time-out of " + patience.String() +
-		". Read the keys at the same time, or return only the first messages of each"},
-	{"final polls that failed", "answer a poll of all keys from offset 0, also for a new client"},
-	{"commits that all failed", "answer commit_offsets with commit_offsets_ok, and no other fields"},
-	{"lost messages", "return all messages from the given offset on"},
-	{"messages that nobody could read", "store a message where all nodes find it, and confirm it only then"},
+var advice = []struct {
+	kind    string
+	failure record.FailureKind
+	help    string
+}{
+	{"one offset for two messages", wrongLog,
+		"let one node append to each log, one message after the other, or append with compare-and-set"},
+	{"one message at two offsets", wrongLog, "append a message only once, even if you repeat a request to another node"},
+	{"a message that was not sent", deniedWrite, "refuse a message only if it is not in the log"},
+	{"polls that go back", wrongLog, "return only messages from the given offset on, in the order of their offsets"},
+	{"polls that skip messages", wrongLog,
+		"return all messages from the given offset on, and none as long as an earlier one is missing"},
+	{"sends that go back", wrongLog, "give each message a higher offset than all before"},
+	{"final polls that timed out", noAnswer,
+		"answer a poll of all keys from offset 0 within the time-out of " + patience.String() +
+			". Read the keys at the same time, or return only the first messages of each"},
+	{"final polls that failed", noAnswer, "answer a poll of all keys from offset 0, also for a new client"},
+	{"commits that all failed", noAnswer, "answer commit_offsets with commit_offsets_ok, and no other fields"},
+	{"lost messages", lostValues, "return all messages from the given offset on"},
+	{"messages that nobody could read", lostValues, "store a message where all nodes find it, and confirm it only then"},
 }
 
 func (m mistakes) add(o *operation, kind, format string, args ...any) {
@@ -193,15 +200,17 @@ func (w *kafka) check() record.Verdict {
 	}
 	var kinds, details []string
 	var shown []*operation
+	var failure record.FailureKind
 	help := ""
 	for _, a := range advice {
 		if examples := found[a.kind]; len(examples) > 0 {
 			kinds = append(kinds, fmt.Sprintf("%s (%d)", a.kind, len(examples)))
 			details = append(details, a.kind+": "+examples[0].text)
-			help, shown = cmp.Or(help, a.help), append(shown, examples[0].operation)
+			failure, help = cmp.Or(failure, a.failure), cmp.Or(help, a.help)
+			shown = append(shown, examples[0].operation)
 		}
 	}
-	return proven(bad(help, details, "%s", strings.Join(kinds, ", ")), shown...)
+	return proven(bad(failure, help, details, "%s", strings.Join(kinds, ", ")), shown...)
 }
 
 // checkFinalPolls blames missing messages on the final polls if these got no answer.

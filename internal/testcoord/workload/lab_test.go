@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -67,7 +68,15 @@ func (l *lab) run(name string, more ...[2]string) record.Verdict {
 	if err != nil {
 		l.t.Fatal(err)
 	}
+	if v.Result == record.Broken && v.Kind == "" {
+		l.t.Errorf("%q has no kind", v.Summary)
+	}
 	return v
+}
+
+// said returns the summary of a verdict, and its warnings.
+func said(v record.Verdict) string {
+	return strings.Join(append([]string{v.Summary}, record.Warnings(v.Gaps)...), "; ")
 }
 
 // withNodes calls test in virtual time, with three nodes for a workload.

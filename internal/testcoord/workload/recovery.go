@@ -95,8 +95,8 @@ func (h *history) acknowledged() []*operation {
 	return slices.DeleteFunc(slices.Clone(h.ops), func(o *operation) bool { return !o.Passed() || o.refused() || !o.stores() })
 }
 
-// stoppedStoring returns the end of a summary if no peer acknowledges writes any more, or "".
-func (h *history) stoppedStoring() string {
+// noteUnacknowledged notes a gap if no peer acknowledges writes any more.
+func (h *history) noteUnacknowledged() {
 	const enough = 10 // requests in a row
 	n := 0
 	for _, o := range slices.Backward(h.ops) {
@@ -105,12 +105,12 @@ func (h *history) stoppedStoring() string {
 		case !o.answered():
 			n++
 		case n < enough:
-			return ""
+			return
 		default:
-			return fmt.Sprintf("; the %d writes after %s were not acknowledged", n, at(o.End))
+			h.note(record.Unacknowledged, nil, "the %d writes after %s were not acknowledged", n, at(o.End))
+			return
 		}
 	}
-	return ""
 }
 
 // shouldAnswer reports whether it is a failure that nobody has answered a round of requests, once the
@@ -130,22 +130,22 @@ func (h *history) judgeRecovery(found record.Verdict, silent []*operation) recor
 		return found
 	}
 	if active := excuse(h.faults()); active != "" {
-		found.Summary += fmt.Sprintf("; nobody answers in the end, but %q has not ended", active)
+		h.note(record.Silent, h.Peers, "nobody answers in the end, but %q has not ended", active)
 		return found
 	}
 	const most = 10
 	stored, silent := h.acknowledged(), silent[:min(len(silent), most)]
 	shown := append([]*operation{stored[len(stored)-1]}, silent...)
 	help := fmt.Sprintf("the peers had %s without faults. If they need longer, raise the setting recovery", h.Recovery)
-	found = bad(help, phrase.Each(shown, (*operation).String), "no peer has recovered: after %s, nobody answers",
-		phrase.Counted(len(stored), "acknowledged request"))
+	found = bad(noRecovery, help, phrase.Each(shown, (*operation).String),
+		"no peer has recovered: after %s, nobody answers", phrase.Counted(len(stored), "acknowledged request"))
 	found.Evidence = evidence(shown...)
 	return found
 }
 
-// silentPeers names each running peer that has stopped answering, or never has. If the workload has reads,
-// only they count.
-func (h *history) silentPeers() (lines []string) {
+// noteSilentPeers notes the running peers that have stopped answering, or never have. If the workload has
+// reads, only they count.
+func (h *history) noteSilentPeers() {
 	const enough = 3 // requests in a row, so that chance does not explain it
 	what, hasReads := "request", slices.ContainsFunc(h.ops, (*operation).isRead)
 	if hasReads {
@@ -165,16 +165,21 @@ func (h *history) silentPeers() (lines []string) {
 		}
 	}
 	run := h.lab.Record()
+	var peers, lines []string
 	for _, peer := range h.Peers {
 		switch {
 		case since[peer] < enough || !running(run, peer):
+			continue
 		case last[peer] == nil:
 			lines = append(lines, fmt.Sprintf("%s answered no %s", peer, what))
 		default:
 			lines = append(lines, fmt.Sprintf("%s answered no %s after %s", peer, what, at(last[peer].End)))
 		}
+		peers = append(peers, peer)
 	}
-	return lines
+	if len(peers) > 0 {
+		h.note(record.Silent, peers, "%s", phrase.JoinFirst(lines, 5, ", "))
+	}
 }
 
 // running reports whether the suite has neither ended nor frozen a peer.

@@ -35,8 +35,8 @@ func TestRecovery(t *testing.T) {
 				withNodes(t, name, nil, func(l *lab) {
 					test.prepare(l)
 					v := l.run(name)
-					right := (v.Result == record.Broken) == test.broken && strings.Contains(v.Summary, test.want)
-					if !right || test.broken != strings.Contains(v.Summary, "no peer has recovered") ||
+					right := (v.Result == record.Broken) == test.broken && strings.Contains(said(v), test.want)
+					if !right || test.broken != (v.Kind == noRecovery) ||
 						!test.broken && test.want == "" && v.Result != record.Held {
 						t.Errorf("got %s: %s", v.Result, v.Summary)
 					}
@@ -71,7 +71,7 @@ func TestSilentNodeIsNamed(t *testing.T) {
 		withNodes(t, name, nil, func(l *lab) {
 			l.silence(2*time.Second, time.Hour, "n1")
 			v := l.run(name, [2]string{"time-limit", "20"}, [2]string{"rate", "10"})
-			if v.Result != record.Held || !strings.Contains(v.Summary, "; n1 answered no re") {
+			if v.Result != record.Held || !strings.Contains(said(v), "warning: n1 answered no re") {
 				t.Errorf("%s: got %s", name, v.Summary)
 			}
 		})

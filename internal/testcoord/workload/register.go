@@ -118,5 +118,6 @@ func (w *register) check() record.Verdict {
 	if given > 0 {
 		return record.Undecided.Verdict("the search for an order was given up for %d of %d keys; use a lower rate", given, w.keys)
 	}
-	return record.Held.Verdict("%s, all linearizable%s", phrase.Counted(w.keys, "key"), little(invariant.Overlap(histories...)))
+	w.noteThin(invariant.Overlap(histories...))
+	return record.Held.Verdict("%s, all linearizable", phrase.Counted(w.keys, "key"))
 }

@@ -2,7 +2,6 @@ package workload
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -93,9 +92,9 @@ func (w *set) check() record.Verdict {
 		return nothing(nil, "no final read succeeded")
 	}
 	w.late = slices.Sorted(slices.Values(late))
-	if gaps := w.gaps(final); len(gaps) > 0 {
+	if w.noteGaps(final); len(w.gaps) > 0 {
 		w.partial = true
-		return record.Held.Verdict("%d values, but %s", len(values), strings.Join(gaps, "; "))
+		return record.Held.Verdict("%d values", len(values))
 	}
 	return record.Held.Verdict("%d values, none lost", len(values))
 }
@@ -111,9 +110,9 @@ func (w *set) hadTime() bool {
 	return !slices.ContainsFunc(w.faults(), func(f fault) bool { return hinders(f) && (!f.Over || f.To > since) })
 }
 
-// gaps names the nodes that lack values in the end, or that were not read then. Maelstrom overlooks
+// noteGaps notes the nodes that lack values in the end, or that were not read then. Maelstrom overlooks
 // them, because only the last read of all nodes counts there.
-func (w *set) gaps(final map[string]*operation) (gaps []string) {
+func (w *set) noteGaps(final map[string]*operation) {
 	var unread, lacking []string
 	most, example := 0, 0
 	for _, id := range w.wire.Nodes {
@@ -128,14 +127,17 @@ func (w *set) gaps(final map[string]*operation) (gaps []string) {
 		if len(lacking) > 1 {
 			count = "up to " + count
 		}
-		gaps = append(gaps, fmt.Sprintf("the final read of %s lacks %s of them", strings.Join(lacking, " "), count))
+		w.note(record.Unconfirmed, lacking, "the final read of %s lacks %s of the values", strings.Join(lacking, " "), count)
 		w.wire.Tell("%s lacks %v. Maelstrom overlooks this unless that node is read last",
 			lacking[len(lacking)-1], maelstrom.SuchAs("values in the end", example))
 	}
 	if len(unread) > 0 {
-		gaps = append(gaps, "there is no final read of "+strings.Join(unread, " "))
+		w.noteUnread(unread)
 	}
-	return gaps
+}
+
+func (r *run) noteUnread(nodes []string) {
+	r.note(record.Silent, nodes, "there is no final read of %s", strings.Join(nodes, " "))
 }
 
 // warn tells about values that a node should not have returned.

@@ -90,7 +90,7 @@ func (s *story) verdict(help string, lost []value, all int) record.Verdict {
 		}
 		details = append(details, others)
 	}
-	found := bad(help, details, "%d of %d values were lost", len(lost), all)
+	found := bad(lostValues, help, details, "%d of %d values were lost", len(lost), all)
 	found.At, found.Evidence = s.absent.End, &s.evidence
 	return found
 }

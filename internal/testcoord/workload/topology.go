@@ -83,7 +83,7 @@ func (w *set) sendTopology(ctx context.Context, conn *maelstrom.Client, node str
 }
 
 func wrongTopology(node string, err error) *record.Verdict {
-	found := bad(`answer topology with only the fields "type": "topology_ok" and "in_reply_to"`, nil,
+	found := bad(noAnswer, `answer topology with only the fields "type": "topology_ok" and "in_reply_to"`, nil,
 		"%s did not accept its topology: %v", node, err)
 	return &found
 }

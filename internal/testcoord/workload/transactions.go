@@ -93,7 +93,8 @@ func (w *transactions) check() record.Verdict {
 	case len(kinds) == 0:
 		return record.Held.Verdict("%d transactions, nothing that %s forbids", len(history), models)
 	}
-	return proven(bad(help, details, "%s forbids what happened: %s", models, strings.Join(kinds, ", ")), shown...)
+	found := bad(anomaly, help, details, "%s forbids what happened: %s", models, strings.Join(kinds, ", "))
+	return proven(found, shown...)
 }
 
 // forbids reports whether a finding makes the run invalid. It notes mistakes that Maelstrom accepts.

@@ -9,6 +9,7 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/invariant"
 )
 
 // Word returns Maelstrom's word for a result.
@@ -16,9 +17,26 @@ func Word(r record.Result) string {
 	return cmp.Or(map[record.Result]string{record.Held: "valid", record.Broken: "invalid"}[r], "unknown")
 }
 
+// The kinds of failures. Workloads also find invariant.NotLinearizable.
+const (
+	lostValues  record.FailureKind = "lost-values"
+	noRecovery  record.FailureKind = "no-recovery"
+	unavailable record.FailureKind = "unavailable"
+	// noAnswer means that a request was not answered, or not in the right form.
+	noAnswer record.FailureKind = "no-answer"
+	// deniedWrite means that a command said that it changed nothing, but it did.
+	deniedWrite record.FailureKind = "denied-write"
+	wrongEcho   record.FailureKind = "wrong-echo"
+	repeatedID  record.FailureKind = "repeated-id"
+	wrongSum    record.FailureKind = "wrong-sum"
+	wrongLog    record.FailureKind = "wrong-log"
+	// anomaly stands for all anomalies of transactions, because one bug shows different ones in each run.
+	anomaly record.FailureKind = "anomaly"
+)
+
 // bad returns the verdict for a mistake of the peers.
-func bad(help string, details []string, format string, args ...any) record.Verdict {
-	v := record.Broken.Verdict(format, args...)
+func bad(kind record.FailureKind, help string, details []string, format string, args ...any) record.Verdict {
+	v := kind.Verdict(format, args...)
 	v.Help, v.Details = help, details
 	return v
 }
@@ -52,7 +70,8 @@ func proven(v record.Verdict, ops ...*operation) record.Verdict {
 
 // violated returns the verdict for a history that is not linearizable.
 func violated(help, what string, wrong *record.Violation) record.Verdict {
-	v := bad(help, phrase.Each(wrong.Operations, record.Operation.String), "%s: %s", what, wrong.Message)
+	details := phrase.Each(wrong.Operations, record.Operation.String)
+	v := bad(invariant.NotLinearizable, help, details, "%s: %s", what, wrong.Message)
 	v.Evidence = wrong.Evidence()
 	for _, o := range wrong.Operations {
 		if o.Passed() {
@@ -100,13 +119,12 @@ func (h *history) judge(found record.Verdict) record.Verdict {
 	case len(h.ops) == 0:
 		found = nothing(nil, "no request was sent")
 	case found.Result != record.Broken && share < h.Available:
-		found = bad("", h.firstError(""), "only %.2f%% of the requests succeeded, and availability demands %g%%",
-			100*share, 100*h.Available)
+		found = bad(unavailable, "", h.firstError(""),
+			"only %.2f%% of the requests succeeded, and availability demands %g%%", 100*share, 100*h.Available)
 	case found.Result == record.Held:
-		if silent := h.silentPeers(); len(silent) > 0 {
-			found.Summary += "; " + phrase.JoinFirst(silent, 5, ", ")
-		}
-		found.Summary += h.stoppedStoring() + little(h.fewAnswers())
+		h.noteSilentPeers()
+		h.noteUnacknowledged()
+		h.noteThin(h.fewAnswers())
 	}
 	if found.Result != record.Held {
 		found.Summary = Word(found.Result) + ": " + found.Summary
@@ -117,16 +135,20 @@ func (h *history) judge(found record.Verdict) record.Verdict {
 		found.Details = append(found.Details, fmt.Sprintf("%s: %d ok, %d failed, %d unknown",
 			what, n[record.OutcomeOK], n[record.OutcomeFailed], n[record.OutcomeUnknown]))
 	}
-	found.Basis = h.basis()
+	found.Basis, found.Gaps = h.basis(), append(found.Gaps, h.gaps...)
 	return found
 }
 
-// little returns the end of a summary that rests on little for a reason, or "" without one.
-func little(reason string) string {
-	if reason == "" {
-		return ""
+// note adds a gap to the verdict of the workload.
+func (h *history) note(kind record.GapKind, peers []string, format string, args ...any) {
+	h.gaps = append(h.gaps, kind.At(peers, format, args...))
+}
+
+// noteThin notes that the verdict rests on little for a reason. It does nothing if that is "".
+func (h *history) noteThin(reason string) {
+	if reason != "" {
+		h.note(record.Thin, nil, "%s, so the verdict says little", reason)
 	}
-	return "; " + reason + ", so the verdict says little"
 }
 
 // fewAnswers returns the numbers if few requests were answered, of all or of one type. Otherwise it returns "".

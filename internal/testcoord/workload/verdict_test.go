@@ -115,7 +115,7 @@ func TestVerdicts(t *testing.T) {
 				more = append(more, [2]string{name, value})
 			}
 			r, notes := judgeNodes(t, test.workload, test.spoil, more...)
-			text := strings.Join(append(notes, r.Summary, r.Help), "\n")
+			text := strings.Join(append(notes, said(r), r.Help), "\n")
 			if r.Result != test.verdict || !strings.Contains(text, test.want) {
 				t.Errorf("got %s and %q, want %s and %q", r.Result, text, test.verdict, test.want)
 			}
@@ -133,7 +133,7 @@ func TestLostAtOneNode(t *testing.T) {
 				answer["messages"] = nil
 			}
 		}))
-		text := strings.Join(append(r.Details, r.Summary), "\n")
+		text := strings.Join(append(r.Details, said(r)), "\n")
 		if !strings.Contains(text, empty) || strings.Contains(text, "none lost") || strings.Contains(text, "everywhere") {
 			t.Errorf("%s has no values: got %s", empty, text)
 		}
