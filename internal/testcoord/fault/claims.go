@@ -90,7 +90,7 @@ func (c *claims) use(ctx context.Context, names []string) (release func(), err e
 func (c *claims) want(name string) (take func(context.Context) (release func(), err error), waits bool) {
 	c.do(func() {
 		c.wanted[name]++
-		waits = c.steps[name] > 0 || c.away[name]
+		waits = c.steps[name] > 0 || c.away[name] || c.wanted[name] > 1
 	})
 	return func(ctx context.Context) (func(), error) {
 		defer c.do(func() { c.wanted[name]-- })

@@ -138,8 +138,8 @@ func (d *decision) insist(faults []chaos.Fault) []chaos.Fault {
 	for _, f := range faults {
 		if len(chaos.Down(all, f)) == 0 {
 			harmless = append(harmless, f)
-		} else if d.lasts.Err() == nil {
-			d.beyond = append(d.beyond, fmt.Sprintf("%q would break %s", d.timed(f), d.refusal))
+		} else {
+			d.leaveOut(&d.beyond, f, "would break "+d.refusal)
 		}
 	}
 	return harmless

@@ -26,15 +26,21 @@ func empty(format string, args ...any) *record.Verdict {
 	return new(record.Empty.Verdict(format, args...))
 }
 
+// leftOut returns the verdict on a List that has left out faults for some reasons.
+func leftOut(result record.Result, reasons []string) *record.Verdict {
+	const shown = 8
+	return &record.Verdict{Result: result, Summary: reasons[0], Details: phrase.FirstLines(reasons[1:], shown)}
+}
+
 // outcome judges a play that is over. interrupted is set if the step was ended from outside.
 func (p *play) outcome(err error, interrupted bool) Outcome {
 	out, neverKept := Outcome{Faults: p.faults}, p.neverKept(p.Limits)
 	switch {
 	case len(p.beyond) > 0 && (err == nil || interrupted):
-		const shown = 8
-		more := phrase.FirstLines(p.beyond[1:], shown)
-		out.Verdict = &record.Verdict{Result: record.Undecided, Summary: p.beyond[0], Details: more}
+		out.Verdict = leftOut(record.Undecided, p.beyond)
 	case err != nil:
+	case len(p.late) > 0:
+		out.Verdict = leftOut(record.Empty, p.late)
 	case (p.wanted || p.refused > 0) && !p.reached.Load():
 		out.Verdict = p.missed()
 	case neverKept != "":

@@ -45,14 +45,19 @@ type play struct {
 	fail   context.CancelCauseFunc
 	active sync.WaitGroup
 
-	faults  []record.TimedFault
+	due     int         // how many faults were due and allowed
+	fixed   bool        // whether the source is a List, which promises each of its faults
 	wanted  bool        // whether the step promises a fault
 	named   bool        // as in Random
 	stalled bool        // whether one of the faults is a stall
 	reached atomic.Bool // whether a fault has reached anything
-	refused int         // how many faults limits have prevented; guarded by the lock of the table
-	refusal string      // why they prevented the latest one; guarded likewise
-	beyond  []string    // the faults of a List that were left out, because they would have broken a limit
+
+	// The lock of the table guards these fields.
+	faults  []record.TimedFault // those that have begun
+	refused int                 // how many faults limits have prevented
+	refusal string              // why they prevented the latest one
+	beyond  []string            // the faults of a List that would have broken a limit
+	late    []string            // the faults of a List that still waited for their peers when the step ended
 }
 
 // Play begins the faults of a source, and returns when the span is over and all have ended. If ctx ends, it
@@ -113,10 +118,26 @@ func (p *play) cause(ctx context.Context, faults func(*decision) []chaos.Fault) 
 	defer release()
 	d.close()
 	for _, f := range allowed {
-		timed := p.timed(f)
-		p.faults, p.wanted = append(p.faults, timed), true
-		p.config.Book.Write(record.Change{TimedFault: &timed})
-		p.causeOne(f, timed)
+		p.due, p.wanted = p.due+1, true
+		p.causeOne(f)
+	}
+}
+
+// list records a fault that begins.
+func (p *play) list(f chaos.Fault) {
+	timed := p.timed(f)
+	p.mu.Lock()
+	p.faults = append(p.faults, timed)
+	p.mu.Unlock()
+	p.config.Book.Write(record.Change{TimedFault: &timed})
+}
+
+// leaveOut notes why a fault of a List has not happened, unless the step was cut short.
+func (p *play) leaveOut(reasons *[]string, f chaos.Fault, why string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.fixed && p.lasts.Err() == nil {
+		*reasons = append(*reasons, fmt.Sprintf("%q %s", p.timed(f), why))
 	}
 }
 
@@ -143,37 +164,35 @@ func (p *play) strike(ctx context.Context, f chaos.Fault) (end func() error, err
 	return end, err
 }
 
-func (p *play) causeOne(f chaos.Fault, timed record.TimedFault) {
-	check := func(err error) {
-		if err != nil {
-			p.fail(fmt.Errorf("%s: %w", timed, err))
-		}
+// check fails the step if a fault has returned an error.
+func (p *play) check(f chaos.Fault, err error) {
+	if err != nil {
+		p.fail(fmt.Errorf("%s: %w", p.timed(f), err))
 	}
+}
+
+func (p *play) causeOne(f chaos.Fault) {
 	ctx := context.WithoutCancel(p.lasts) // a fault that has half begun could not be repaired
 	switch f.Kind {
 	case chaos.Kill, chaos.Freeze:
-		for _, name := range f.Peers {
-			p.inTurn(name, func() { check(p.takeAway(ctx, f, name)) })
-		}
+		p.takeInTurns(ctx, f)
 	case chaos.Bootstrap:
-		p.inTurn(theBootstrap, func() {
-			end, err := p.begin(ctx, f, true)
-			check(err)
-			_ = sleep.For(p.lasts, f.For) // start it in any case
-			check(end())
-		})
+		p.stopBootstrap(ctx, f)
 	case chaos.Stall:
-		f.Rule.ID, p.stalled = idOf(timed), true
+		p.list(f)
+		f.Rule.ID, p.stalled = idOf(p.timed(f)), true
 		end, _ := p.stall(f, func(_, _ string) { p.reached.Store(true) }) // other faults may have killed a peer
 		p.endAfter(f.For, end)
 	default:
-		f.Rule.ID = idOf(timed)
+		p.list(f)
+		withID := f
+		withID.Rule.ID = idOf(p.timed(f))
 		if f.Kind.OfNetwork() || len(f.Peers) > 0 {
 			p.reached.Store(true)
 		}
 		release := p.down.hold(chaos.Down(p.crew.Present(), f))
-		end, err := p.strike(ctx, f)
-		if check(err); end == nil {
+		end, err := p.strike(ctx, withID)
+		if p.check(f, err); end == nil {
 			release()
 			return
 		}
@@ -202,66 +221,11 @@ func (p *play) endAfter(length time.Duration, end func() error) {
 	})
 }
 
-// inTurn calls do in the background, when no step uses a peer. The peer is not hit if a step keeps it to the
-// end, or has ended or frozen it, or if the limits no longer allow it after the wait. It counts as down
-// from now on.
-func (p *play) inTurn(name string, do func()) {
-	take, waits := p.claims.want(name)
-	back := p.down.hold([]string{name})
-	p.active.Go(func() {
-		defer back()
-		open, stop := p.lasts, func() {}
-		if p.Gate == nil {
-			open, stop = context.WithTimeout(p.lasts, max(p.Length-p.elapsed(), Tick))
-		}
-		defer stop()
-		release, err := take(open)
-		if err != nil {
-			return
-		}
-		defer release()
-		if name == theBootstrap || p.crew.Awake(name) && (!waits || p.stillAllows(name)) {
-			p.reached.Store(true)
-			do()
-		}
-	})
-}
-
-// stillAllows decides again about a fault that has waited for its peer.
-func (p *play) stillAllows(name string) bool {
-	d := p.decide()
-	defer d.close()
-	defer p.noteRefusal(d)
-	return d.allows([]string{name})
-}
-
-// takeAway kills or freezes a peer for the length of a fault, and brings it back.
-func (p *play) takeAway(ctx context.Context, f chaos.Fault, name string) error {
-	f.Peers = []string{name}
-	extra := max(0, p.Length-p.elapsed()) // other faults may keep it from becoming ready
-	if f.Kind == chaos.Kill {
-		for _, kind := range []chaos.Kind{chaos.Clock, chaos.Disk} { // many programs do not start without their disk
-			_ = p.remove(ctx, thing{kind, name}, func(l *layer) bool { return l.played })
-		}
-	}
-	defer p.crew.Away(name)()
-	if _, err := p.strike(ctx, f); err != nil {
-		return err
-	}
-	if f.Kind == chaos.Freeze {
-		return p.crew.Resume(p.lasts, name, f.For)
-	}
-	_ = sleep.For(p.lasts, f.For) // bring it back in any case
-	if err := p.crew.Revive(p.lasts, name, extra); err != nil {
-		return err
-	}
-	return p.restoreClock(ctx, name)
-}
-
 // List has faults with fixed times. These go on through the rounds of a step.
 type List []chaos.Fault
 
 func (l List) supply(ctx context.Context, p *play) {
+	p.fixed = true
 	byTime := func(a, b chaos.Fault) int { return cmp.Compare(a.At, b.At) }
 	var moments [][]chaos.Fault // faults with the same time are one decision, as in chaos
 	for _, f := range slices.SortedStableFunc(slices.Values(l), byTime) {

@@ -59,7 +59,7 @@ func (r Random) supply(ctx context.Context, p *play) {
 			return
 		}
 		p.cause(ctx, func(limits *decision) []chaos.Fault { return d.draw(due, aim, limits) })
-		if len(p.faults) == 0 && p.claims.anyAway(r.Targets) { // other faults have taken the peers
+		if p.due == 0 && p.claims.anyAway(r.Targets) { // other faults have taken the peers
 			p.wanted = false
 		}
 	}
@@ -133,7 +133,7 @@ func (d *drawing) awaitTurn(ctx context.Context) (aim string) {
 		ctx, done = p.Gate.untilSomeStep(ctx, d.Rand)
 		defer done()
 	}
-	if d.Real && d.gen.Quiet() && len(p.faults) > 0 && d.When == nil {
+	if d.Real && d.gen.Quiet() && p.due > 0 && d.When == nil {
 		_ = p.claims.allBack(ctx) // the quiet spell begins when all peers are ready
 		d.forgetEvents()
 	}

@@ -112,6 +112,27 @@ end
 	if got, want := lives(r, "alice"), []string{"0s-2s"}; !slices.Equal(got, want) {
 		t.Errorf("alice ran %v, want %v", got, want)
 	}
+	if got, want := timedFaults(r), []string{"lab kill bob at 0s for 1s"}; !slices.Equal(got, want) {
+		t.Errorf("got the faults %q, want %q", got, want)
+	}
+}
+
+// TestKillThatNeverGetsItsTurn checks that only faults which happen are listed, and that a block owes each one.
+func TestKillThatNeverGetsItsTurn(t *testing.T) {
+	t.Parallel()
+	const busy = "peers alice bob\nall init\nalice sleep 20s &\n"
+	l, r, _ := runSuite(t, busy+"faults for 10s\nlab kill all at 1s for 1s\nend\n", testOptions{}, nil)
+	if got, want := timedFaults(r), []string{"lab kill bob at 1s for 1s"}; r.OK() || !slices.Equal(got, want) {
+		t.Errorf("got the faults %q, want %q and a failed run\n%s", got, want, l.out.String())
+	}
+	wantOutput(t, l, `"lab kill alice at 1s for 1s" did not happen`)
+
+	r = runSeed(t, 2, busy+"lab chaos kill,loss at once every 500ms longest 100ms for 10s\nwait\n")
+	for _, f := range timedFaults(r) {
+		if strings.Contains(f, "kill") && strings.Contains(f, "alice") {
+			t.Errorf("chaos lists %q, but alice ran %v", f, lives(r, "alice"))
+		}
+	}
 }
 
 // TestStepsWaitForTheirPeers checks the steps that need a peer, but are no commands.
@@ -168,7 +189,7 @@ func TestChaosWithoutFault(t *testing.T) {
 	for _, lines := range []string{
 		"lab chaos when event message for 10s",
 		"alice sleep 20s &\nlab chaos kill for 10s",
-		"alice sleep 20s &\nfaults for 10s\nlab kill alice at 1s for 1s\nend",
+		"lab kill alice\nfaults for 10s\nlab kill alice at 1s for 1s\nend",
 		"lab kill alice\nlab chaos freeze for 10s",
 	} {
 		l, r, _ := runSuite(t, "peers alice\nall init\n"+lines, testOptions{}, nil)

@@ -185,7 +185,7 @@ wait
 	if got := lives(r, "a"); len(got) != 1 {
 		t.Errorf("a ran %v, want no kill", got)
 	}
-	wantOutput(t, l, "a, b would be down")
+	wantOutput(t, l, `"lab kill a at 1s for 1s" would break`, "a, b would be down")
 }
 
 func TestHintAtLimits(t *testing.T) {

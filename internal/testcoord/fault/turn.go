@@ -1,0 +1,102 @@
+package fault
+
+import (
+	"context"
+
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+)
+
+// This file has the timed faults that take a peer away. They wait until no step uses it.
+
+// takeInTurns kills or freezes each peer of a fault in its turn. The peers that need not wait are listed together.
+func (p *play) takeInTurns(ctx context.Context, f chaos.Fault) {
+	together := f
+	together.Peers = nil
+	for _, name := range f.Peers {
+		one := f
+		one.Peers = []string{name}
+		if p.inTurn(one, name, func() { p.check(one, p.takeAway(ctx, one, name)) }) {
+			together.Peers = append(together.Peers, name)
+		}
+	}
+	if len(together.Peers) > 0 {
+		p.list(together)
+	}
+}
+
+// stopBootstrap stops the bootstrap service for the length of a fault.
+func (p *play) stopBootstrap(ctx context.Context, f chaos.Fault) {
+	atOnce := p.inTurn(f, theBootstrap, func() {
+		end, err := p.begin(ctx, f, true)
+		p.check(f, err)
+		_ = sleep.For(p.lasts, f.For) // start it in any case
+		p.check(f, end())
+	})
+	if atOnce {
+		p.list(f)
+	}
+}
+
+// inTurn calls do in the background, when no step uses a peer. The peer is not hit if a step keeps it to the
+// end, or has ended or frozen it, or if the limits no longer allow it after the wait. It counts as down
+// from now on. If the fault begins at once, the caller lists it.
+func (p *play) inTurn(f chaos.Fault, name string, do func()) (atOnce bool) {
+	awake := func() bool { return name == theBootstrap || p.crew.Awake(name) }
+	take, waits := p.claims.want(name)
+	atOnce = !waits && awake()
+	back := p.down.hold([]string{name})
+	p.active.Go(func() {
+		defer back()
+		open, stop := p.lasts, func() {}
+		if p.Gate == nil {
+			open, stop = context.WithTimeout(p.lasts, max(p.Length-p.elapsed(), Tick))
+		}
+		defer stop()
+		release, err := take(open)
+		if err != nil {
+			p.leaveOut(&p.late, f, "did not happen: a command or another fault kept "+name+" busy until the block ended")
+			return
+		}
+		defer release()
+		if !awake() || waits && name != theBootstrap && !p.stillAllows(f) {
+			return
+		}
+		if !atOnce {
+			p.list(f)
+		}
+		p.reached.Store(true)
+		do()
+	})
+	return atOnce
+}
+
+// stillAllows decides again about a fault that has waited for its peer.
+func (p *play) stillAllows(f chaos.Fault) bool {
+	d := p.decide()
+	defer d.close()
+	defer p.noteRefusal(d)
+	return len(d.insist([]chaos.Fault{f})) > 0
+}
+
+// takeAway kills or freezes a peer for the length of a fault, and brings it back.
+func (p *play) takeAway(ctx context.Context, f chaos.Fault, name string) error {
+	extra := max(0, p.Length-p.elapsed()) // other faults may keep it from becoming ready
+	if f.Kind == chaos.Kill {
+		for _, kind := range []chaos.Kind{chaos.Clock, chaos.Disk} { // many programs do not start without their disk
+			_ = p.remove(ctx, thing{kind, name}, func(l *layer) bool { return l.played })
+		}
+	}
+	defer p.crew.Away(name)()
+	if _, err := p.strike(ctx, f); err != nil {
+		return err
+	}
+	if f.Kind == chaos.Freeze {
+		return p.crew.Resume(p.lasts, name, f.For)
+	}
+	_ = sleep.For(p.lasts, f.For) // bring it back in any case
+	if err := p.crew.Revive(p.lasts, name, extra); err != nil {
+		return err
+	}
+	return p.restoreClock(ctx, name)
+}
