@@ -18,6 +18,8 @@ func CheckAddr(addr string) error {
 		switch ip, ipErr := netip.ParseAddr(strings.Trim(addr, "[]")); {
 		case ipErr == nil && ip.Is6():
 			return fmt.Errorf("%q is not host:port; an IPv6 address needs brackets and a port, as in [::1]:7700", addr)
+		case addr != "" && strings.Trim(addr, "0123456789") == "":
+			return fmt.Errorf("%q is not host:port; add the host, as in 127.0.0.1:%s", addr, addr)
 		case addr != "" && !strings.ContainsAny(addr, ":/ "):
 			return fmt.Errorf("%q is not host:port; add the port, as in %s:7700", addr, addr)
 		}

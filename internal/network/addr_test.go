@@ -18,6 +18,7 @@ func TestCheckAddr(t *testing.T) {
 		{":7700", ""},
 		{"localhost", "add the port, as in localhost:7700"},
 		{"127.0.0.1", "add the port, as in 127.0.0.1:7700"},
+		{"7700", "add the host, as in 127.0.0.1:7700"},
 		{"::1", "brackets and a port, as in [::1]:7700"},
 		{"[::1]", "brackets and a port, as in [::1]:7700"},
 		{"::1:7700", "brackets and a port, as in [::1]:7700"},
