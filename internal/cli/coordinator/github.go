@@ -22,8 +22,8 @@ type annotations struct {
 	lines []string // workflow commands
 }
 
-// mostAnnotations is GitHub's limit for a job.
-const mostAnnotations = 50
+// mostAnnotations is how many errors GitHub keeps for a step. It drops the others without a word.
+const mostAnnotations = 10
 
 // gitHubAnnotations returns nil outside of GitHub Actions.
 func gitHubAnnotations() *annotations {
@@ -42,9 +42,18 @@ func (a *annotations) begin(w io.Writer) (end func()) {
 	token := rand.Text()
 	_, _ = fmt.Fprintf(w, "::stop-commands::%s\n", token)
 	return func() {
-		_, _ = fmt.Fprintf(w, "::%s::\n%s", token, strings.Join(a.lines, ""))
+		_, _ = fmt.Fprintf(w, "::%s::\n%s", token, strings.Join(a.shown(), ""))
 		a.lines = nil
 	}
+}
+
+// shown returns the annotations that GitHub keeps. If there are too many, the last one counts the rest.
+func (a *annotations) shown() []string {
+	if len(a.lines) <= mostAnnotations {
+		return a.lines
+	}
+	first, rest := a.lines[:mostAnnotations-1], a.lines[mostAnnotations-1:]
+	return append(first, fmt.Sprintf("::error::%d more failures are in the log of this step\n", len(rest)))
 }
 
 // addRun annotates the failures of a run.
@@ -67,7 +76,7 @@ func (a *annotations) addWrong(w wrongSuite) {
 
 // add adds an annotation, unless its line has one with this title. line is 0 for the whole file.
 func (a *annotations) add(file string, line int, title string, text ...string) {
-	if a == nil || len(a.lines) == mostAnnotations {
+	if a == nil {
 		return
 	}
 	if abs, err := filepath.Abs(file); err == nil {
