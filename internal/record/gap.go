@@ -9,6 +9,8 @@ import (
 // Gap is something that peerlab did not see or could not judge. It fails nothing, but a pass says less with it.
 type Gap struct {
 	Kind GapKind `json:"kind"`
+	// Topic tells unrelated gaps of one kind and line apart. It is the same in every run, and may be empty.
+	Topic string `json:"topic,omitempty"`
 	// Peers are the peers that it is about, as far as they are known.
 	Peers []string `json:"peers,omitempty"`
 	// Text describes it with its peers and numbers.
@@ -34,11 +36,21 @@ const (
 	Incomplete GapKind = "incomplete"
 	// Respawned means that a program has ended by itself, and was started again.
 	Respawned GapKind = "respawned"
+	// Tolerated means that something was wrong, but fails no check.
+	Tolerated GapKind = "tolerated"
+	// Unapplied means that a peer did not get a fault or a file that the suite asks for.
+	Unapplied GapKind = "unapplied"
 )
 
 // At returns a gap of this kind at some peers.
 func (k GapKind) At(peers []string, format string, args ...any) Gap {
 	return Gap{Kind: k, Peers: peers, Text: fmt.Sprintf(format, args...)}
+}
+
+// About returns the gap with a topic.
+func (g Gap) About(topic string) Gap {
+	g.Topic = topic
+	return g
 }
 
 // Warnings returns a line for each gap.

@@ -124,8 +124,8 @@ func (m *machine) noteMissingCopies() {
 	if m.hello.GetRestricted() {
 		why = "lacks --allow-all"
 	}
-	note := fmt.Sprintf("%s gets no copy of %s, because its supervisor %s", m.name, copies[0].Name, why)
-	m.all.job.Book.Write(record.Change{Note: note})
+	gap := record.Unapplied.At([]string{m.name}, "%s gets no copy of %s, because its supervisor %s", m.name, copies[0].Name, why)
+	m.all.job.Book.Write(record.Change{Gap: new(gap.About("copy"))})
 }
 
 // put sends one file, or makes a folder. source is set for Go source, and forPeer for the peer's folder.

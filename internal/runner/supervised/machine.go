@@ -60,7 +60,7 @@ func (m *machine) Wipe() error {
 		if m.image() != nil || m.all.kernel && m.hello.GetHostname() == "" {
 			return fmt.Errorf("%s %s", m.name, why)
 		}
-		m.all.job.Book.Write(record.Change{Note: m.name + " " + why})
+		m.all.job.Book.Write(record.Change{Gap: new(record.Unapplied.At([]string{m.name}, "%s %s", m.name, why).About("wipe"))})
 	}
 	return m.all.files.sendCopies(m.all.run, m)
 }

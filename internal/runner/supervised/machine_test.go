@@ -149,7 +149,7 @@ func TestOlderSupervisorGetsNoCopies(t *testing.T) {
 	m := all.byName["alice"]
 	m.hello = &supervisorv1.Hello{Name: "alice"}
 	notes := ""
-	all.job.Book = record.New(record.Run{}, func(c record.Change) { notes += c.Note })
+	all.job.Book = record.New(record.Run{}, func(c record.Change) { notes += c.Noted() })
 	m.noteMissingCopies()
 	err := all.files.send(t.Context(), m) // without a client, it cannot send anything
 	if err != nil || !strings.Contains(notes, "older peerlab") {

@@ -110,7 +110,7 @@ func TestGoroutinesLeftBehind(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			note := ""
-			r, err := run(t.Context(), "peers alice bob\nall init\n"+tt.commands+"lab sleep 2m\nexpect all members alive = 2\n", func(c record.Change) { note += c.Note })
+			r, err := run(t.Context(), "peers alice bob\nall init\n"+tt.commands+"lab sleep 2m\nexpect all members alive = 2\n", func(c record.Change) { note += c.Noted() })
 			if err != nil || !r.OK() || note != tt.note {
 				t.Errorf("got the error %v and the note %q, want the note %q", err, note, tt.note)
 			}

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -137,7 +138,7 @@ func (c *Crew) restart(ctx context.Context, names []string, anew bool) error {
 		if !isClosed(i.ended) {
 			err := c.end(i, "stop")
 			if killed, ok := errors.AsType[*killedError](err); ok {
-				c.note("%s", killed)
+				c.warn(record.Tolerated.At([]string{name}, "%s", killed).About("stop"))
 			} else if err != nil {
 				return err
 			}

@@ -103,3 +103,14 @@ func TestLargeEventsAreLimited(t *testing.T) {
 		t.Errorf("%d events are stored and %d dropped, want 3 and 2", len(p.Events), p.dropped)
 	}
 }
+
+func TestMissedEventsAreAGap(t *testing.T) {
+	t.Parallel()
+	book := record.New(record.Run{})
+	c := New([]string{"alice", "bob"}, Options{Book: book})
+	c.peers["bob"].Missed = 3
+	c.Close()
+	if gaps := book.Run().Gaps; len(gaps) != 1 || gaps[0].Kind != record.Incomplete || gaps[0].Peers[0] != "bob" {
+		t.Errorf("got the gaps %v, want only that the events of bob are incomplete", gaps)
+	}
+}

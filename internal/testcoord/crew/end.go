@@ -158,9 +158,18 @@ func (c *Crew) Close() {
 	}
 	c.ReportDeaths() // of peers that died just before they were asked to end
 	for _, name := range c.Names() {
-		if p := c.peer(name); p.dropped > 0 {
-			c.note("%s logged %d more events than the %d that are kept", p.Name, p.dropped, len(p.Events)-p.traced)
-		}
+		c.warnOfMissed(c.peer(name))
+	}
+}
+
+// warnOfMissed records a gap if the record lacks events of a peer.
+func (c *Crew) warnOfMissed(p *peer) {
+	at := []string{p.Name}
+	switch {
+	case p.dropped > 0:
+		c.warn(record.Incomplete.At(at, "%s logged %d more events than the %d that are kept", p.Name, p.dropped, len(p.Events)-p.traced))
+	case p.Missed > 0:
+		c.warn(record.Incomplete.At(at, "%d events of %s were lost on the way to the coordinator", p.Missed, p.Name))
 	}
 }
 

@@ -13,8 +13,8 @@ func TestStrangersAreNoted(t *testing.T) {
 	t.Parallel()
 	var got []string
 	c := New([]string{"alice", "bob"}, Options{Book: record.New(record.Run{}, func(c record.Change) {
-		if c.Note != "" {
-			got = append(got, c.Note)
+		if c.Noted() != "" {
+			got = append(got, c.Noted())
 		}
 	})})
 	sent := Commands{

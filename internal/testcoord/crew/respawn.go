@@ -78,8 +78,8 @@ func (c *Crew) respawn(i *instance, first Process, pause time.Duration, start st
 func (r *respawning) ended(p Process) {
 	now, died, status := r.crew.Now(), r.asked.Err() == nil, cmp.Or(p.Status(), "exit status 0")
 	if died {
-		r.crew.note("%s ended by itself at %s (%s), and starts again after %s",
-			r.of.Peer, record.Seconds(now), status, phrase.Duration(r.pause))
+		r.crew.warn(record.Respawned.At([]string{r.of.Peer}, "%s ended by itself at %s (%s), and starts again after %s",
+			r.of.Peer, record.Seconds(now), status, phrase.Duration(r.pause)))
 		r.record(status, true)
 	}
 	r.mu.Lock()

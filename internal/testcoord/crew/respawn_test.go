@@ -108,6 +108,9 @@ func TestRespawn(t *testing.T) {
 		if starts != "a@0s a@3s a@6s" || len(run.Problems) > 0 {
 			t.Errorf("got the starts %s and the problems %v, want three starts and no problem", starts, run.Problems)
 		}
+		if len(run.Gaps) != 2 || run.Gaps[0].Kind != record.Respawned {
+			t.Errorf("got the gaps %v, want one for each crash", run.Gaps)
+		}
 	})
 	synctest.Test(t, func(t *testing.T) {
 		_, run := live(t, []string{"a"}, opt, 3*time.Second, 2*time.Second)

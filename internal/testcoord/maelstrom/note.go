@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"peerlab.example/peerlab/internal/record"
 )
 
 // SuchAs returns an error with the text "MISTAKE, such as EXAMPLE". Tell knows its two parts.
@@ -25,7 +27,7 @@ func (w *Wire) Tell(format string, args ...any) {
 	defer w.noting.Unlock()
 	if !w.noted[mistake] && len(w.noted) < most && w.Note != nil {
 		w.noted[mistake] = true
-		w.Note(fmt.Sprintf(format, args...))
+		w.Note(record.Tolerated.At(nil, format, args...).About(format))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // Config configures a Wire.
@@ -22,7 +23,7 @@ type Config struct {
 	Lenient bool
 	// Note tells the user what a program does wrong. It is called once for each kind of mistake,
 	// and may be nil.
-	Note func(text string)
+	Note func(record.Gap)
 	// Carried is called for each message, and may be nil. lost is why the message does not arrive,
 	// or "". It must not block.
 	Carried func(m Message, lost string)

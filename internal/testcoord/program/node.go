@@ -32,7 +32,7 @@ func newNodes(b *base) *nodes {
 	n := &nodes{base: b}
 	n.wire = maelstrom.New(maelstrom.Config{
 		Nodes: b.run.Peers, Seed: b.run.Seed, Lenient: !b.spec.Strict, Carried: n.carried, Arrived: n.arrived,
-		Note: func(text string) { b.run.Book.Write(record.Change{Note: text}) },
+		Note: func(gap record.Gap) { b.run.Book.Write(record.Change{Gap: &gap}) },
 	})
 	n.wire.Now = func() time.Duration { return b.run.Now() }
 	return n

@@ -87,7 +87,7 @@ func withNodes(t *testing.T, name string, spoil func(s *shared, node string, req
 		w := maelstrom.New(maelstrom.Config{Nodes: []string{"n0", "n1", "n2"}, Seed: 1})
 		defer w.Close()
 		l := newLab(w)
-		l.t, l.nodes, w.Note = t, s, func(text string) { l.notes = append(l.notes, text) }
+		l.t, l.nodes, w.Note = t, s, func(g record.Gap) { l.notes = append(l.notes, g.Text) }
 		for _, id := range w.Nodes {
 			in, stdin := io.Pipe()
 			stdout := w.Connect(id, stdin)

@@ -143,7 +143,7 @@ func TestLostAtOneNode(t *testing.T) {
 func TestInterruptedTopologyBlamesNobody(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		w := maelstrom.New(maelstrom.Config{Nodes: []string{"n0"}, Note: func(text string) { t.Error(text) }})
+		w := maelstrom.New(maelstrom.Config{Nodes: []string{"n0"}, Note: func(g record.Gap) { t.Error(g.Text) }})
 		s, err := New("broadcast")
 		if err != nil {
 			t.Fatal(err)
