@@ -37,9 +37,14 @@ type Outcome struct {
 	Err error
 	// JSON is the result as one line of JSON, or "" if the command has none.
 	JSON string
+	// Cut is set if the result is a CutText.
+	Cut bool
 	// Quit is set when the command asked to quit. Err is then nil, unless the command also failed.
 	Quit bool
 }
+
+// CutText is the result of a command that has kept only the start of a text. Its last line says so.
+type CutText string
 
 // Usage reports whether the line had a mistake, so that nothing ran.
 func (o Outcome) Usage() bool {
@@ -176,13 +181,19 @@ func run(ctx context.Context, call *Call, env *app.Env, r Rendering) Outcome {
 	if _, err := io.WriteString(r.To, v.value.text); err != nil {
 		return Outcome{Err: fmt.Errorf("write the result: %w", err)}
 	}
-	return Outcome{JSON: v.value.json}
+	return Outcome{JSON: v.value.json, Cut: v.value.cut}
 }
 
 // rendered is the result of a command as text and as JSON.
-type rendered struct{ text, json string }
+type rendered struct {
+	text, json string
+	cut        bool
+}
 
 func render(result any, r Rendering) (out rendered, err error) {
+	if text, ok := result.(CutText); ok {
+		result, out.cut = string(text), true
+	}
 	if r.Quiet {
 		out.json, err = JSON(result)
 		return out, err

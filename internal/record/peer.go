@@ -20,6 +20,7 @@ type Peer struct {
 	Commands            int
 	Ran                 bool
 	Output, Result, Err string
+	Cut                 Cut
 	// Roster is the size of the roster at the bootstrap service, or -1 if it is unknown.
 	Roster int
 }
@@ -40,12 +41,16 @@ type PeerStatus struct {
 // Reply is the answer of a peer to a question of the coordinator. Err is "" if the command passed.
 type Reply struct {
 	Err, Result, Output string
+	Cut                 Cut
 	// Life is the value of Peer.Starts for the process that has answered.
 	Life int
 	// Invalid is set if the peer cannot run the command at all. Watchable is set if it can wait until the
 	// Result changes.
 	Invalid, Watchable bool
 }
+
+// Cut says which parts of an answer were too long. The last line of such a text is a notice in place of the rest.
+type Cut struct{ Output, Result bool }
 
 // Observer follows peers while a run goes on.
 type Observer interface {

@@ -7,6 +7,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
@@ -33,6 +34,7 @@ func (c *Crew) runHere(k *call, line string) {
 		if isClosed(k.ended) {
 			return
 		}
+		k.cut = record.Cut{Output: o.Cut, Result: o.Cut}
 		k.addOutput(strings.ToValidUTF8(out.String(), "\ufffd"))
 		k.end, k.done = c.tick(), &testcoordv1.Done{ResultJson: o.JSON, Usage: o.Usage(), NoEffect: command.NoEffect(o.Err)}
 		if o.Err != nil {

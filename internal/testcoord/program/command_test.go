@@ -48,6 +48,9 @@ func TestOutputIsCleanedAndCut(t *testing.T) {
 		if !utf8.ValidString(got) || len(got) > most || !strings.HasSuffix(got, "more bytes are left out") {
 			t.Errorf("status %q: got %d bytes that end with %q", status, len(got), got[max(0, len(got)-50):])
 		}
+		if want := status == ""; o.Cut != want {
+			t.Errorf("status %q: Cut is %t, want %t", status, o.Cut, want)
+		}
 	}
 }
 

@@ -130,6 +130,6 @@ func request(ctx context.Context, m crew.Machine, a Action, vars escaping, rest 
 	case isJSON(text):
 		return json.RawMessage(text), nil
 	default:
-		return text, nil
+		return body.result(), nil
 	}
 }
