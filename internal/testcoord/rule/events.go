@@ -38,7 +38,7 @@ func (j *Judge) awaitTally(ctx context.Context, r *Rule) (found []string, v reco
 	case !r.Agree && r.Least == 0 && t.untested() != "":
 		return nil, record.Nothing(t.untested())
 	case why != "":
-		return nil, record.Broken.Verdict("not within %s; %s", r.Limit, why)
+		return nil, t.kindOfUnmet().Verdict("not within %s; %s", r.Limit, why)
 	}
 	return t.result(), record.Verdict{Result: record.Held}
 }
@@ -64,7 +64,7 @@ func (j *Judge) holdTally(ctx context.Context, r *Rule, over <-chan struct{}) re
 	case t.untested() != "" && (r.isInvariant() || r.Least == 0):
 		return record.Nothing(t.untested())
 	case tooFew != "":
-		return record.Violated([]record.Violation{{Message: "too few peers: " + tooFew, At: j.peers.Now()}})
+		return record.Violated([]record.Violation{{Kind: tooFewPeers, Message: "too few peers: " + tooFew, At: j.peers.Now()}})
 	}
 	return record.Verdict{Result: record.Held, Basis: "rests on " + phrase.Counted(t.events, "event")}
 }

@@ -15,7 +15,8 @@ func (s *sampler) broken(against []expect.Sample, at time.Duration) record.Verdi
 	}
 	peers := peersOf(against)
 	proof := s.judge.latestEvents(peers, at)
-	v := record.Violated([]record.Violation{{Message: s.rule.describe(against, at), At: at, Proof: proof}})
+	violation := record.Violation{Kind: s.rule.kindOf(against), Message: s.rule.describe(against, at), At: at, Proof: proof}
+	v := record.Violated([]record.Violation{violation})
 	v.Evidence, v.Details = &record.Evidence{Peers: peers, Events: proof}, describeAll(s.samples())
 	return v
 }

@@ -34,14 +34,14 @@ func (j *Judge) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) 
 	case err != nil || c.err != nil:
 		return undecided(cmp.Or(c.err, err))
 	case len(lacking) > 0:
-		v = record.Broken.Verdict("not within %s; there is no answer from %s", r.Limit, shortList(peersOf(lacking)))
+		v = noAnswer.Verdict("not within %s; there is no answer from %s", r.Limit, shortList(peersOf(lacking)))
 		if v.Details = describeAll(lacking); found.wrong != "" {
 			v.Summary += ", and " + found.wrong
 		}
 	case found.right:
 		return record.Verdict{Result: record.Held}
 	case found.wrong != "":
-		v = record.Broken.Verdict("not within %s; %s", r.Limit, found.wrong)
+		v = unsatisfied.Verdict("not within %s; %s", r.Limit, found.wrong)
 	default:
 		v = c.untested()
 	}
@@ -102,7 +102,7 @@ func (h *holding) brokenTogether(why string) record.Verdict {
 	if h.tolerate > 0 {
 		message = fmt.Sprintf("since %s %s", record.Seconds(h.wrongSince), why)
 	}
-	v := record.Violated([]record.Violation{{Message: message, At: at}})
+	v := record.Violated([]record.Violation{{Kind: unsatisfied, Message: message, At: at}})
 	v.Evidence = &record.Evidence{Peers: peers}
 	return v
 }

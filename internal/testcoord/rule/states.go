@@ -26,6 +26,7 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 	}
 	samples := s.samples()
 	present := filter(samples, func(s expect.Sample) bool { return s.Presence != expect.Absent })
+	kind := r.kindOfUnmet(samples)
 	switch lost := j.lost(r); {
 	case err != nil:
 		return nil, record.Undecided.Verdict("%v", err)
@@ -36,15 +37,19 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 	case r.Agree && len(present) < 2, !r.Agree && r.Least == 0 && !s.answered && !r.doubtful(samples):
 		v = record.Nothing("too few peers answered within " + r.Limit.String())
 	case r.Agree && !s.answered:
-		v = record.Broken.Verdict("too few peers have a value within %s", r.Limit)
+		v = kind.Verdict("too few peers have a value within %s", r.Limit)
 	case r.Agree:
-		v = record.Broken.Verdict("the peers do not agree within %s", r.Limit)
+		v = kind.Verdict("the peers do not agree within %s", r.Limit)
 	default:
 		where := cmp.Or(phrase.JoinFirst(peersOf(filter(samples, isTrue)), peersShown, ", "), "no peer")
-		v = record.Broken.Verdict("not within %s; it is true at %s", r.Limit, where)
+		v = kind.Verdict("not within %s; it is true at %s", r.Limit, where)
 	}
-	if silent := peersOf(filter(samples, isSilent)); len(silent) > 0 {
+	switch silent := peersOf(filter(samples, isSilent)); {
+	case len(silent) == 0:
+	case v.Kind == noAnswer: // the silence is the failure
 		v.Summary += "; no answer from " + shortList(silent)
+	default:
+		v.Gaps = append(v.Gaps, record.Silent.At(silent, "no answer from %s", shortList(silent)))
 	}
 	v.Details = describeAll(samples)
 	return nil, v
@@ -103,7 +108,8 @@ func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) 
 	case h.tests == 0:
 		return h.untested()
 	}
-	return record.Verdict{Result: record.Held, Basis: h.basis()}
+	basis := fmt.Sprintf("rests on %d of %s", h.tests, phrase.Counted(h.rounds, "sample"))
+	return record.Verdict{Result: record.Held, Basis: basis, Gaps: h.unheard()}
 }
 
 // judgeRound looks for a violation in the latest samples.
@@ -205,7 +211,7 @@ func (h *holding) valueless() []expect.Sample {
 
 func (h *holding) lack() record.Verdict {
 	peers := peersOf(h.valueless())
-	v := record.Broken.Verdict("there is no value at %s", shortList(peers))
+	v := noAnswer.Verdict("there is no value at %s", shortList(peers))
 	if h.rule.Agree {
 		v.Summary = "the peers do not agree: " + v.Summary
 	}
@@ -217,7 +223,7 @@ func (h *holding) silence() record.Verdict {
 	samples := h.samples()
 	silent := peersOf(filter(samples, isSilent))
 	v := record.Undecided.Verdict("no answer from %s since %s, so this cannot be judged", shortList(silent), record.Seconds(h.doubted))
-	v.Details, v.Evidence = describeAll(samples), &record.Evidence{Peers: silent}
+	v.Kind, v.Details, v.Evidence = noAnswer, describeAll(samples), &record.Evidence{Peers: silent}
 	return v
 }
 
@@ -238,20 +244,21 @@ func (h *holding) untested() record.Verdict {
 	}
 	v := record.Nothing(why)
 	if v.Details = describeAll(h.samples()); !r.isInvariant() && r.Least > 0 {
-		v.Result, v.Summary = record.Broken, why // it had to be true from the start
+		v.Result, v.Kind, v.Summary = record.Broken, tooFewPeers, why // it had to be true from the start
 	}
 	return v
 }
 
-// basis says what the verdict Held rests on.
-func (h *holding) basis() string {
-	text := fmt.Sprintf("rests on %d of %s", h.tests, phrase.Counted(h.rounds, "sample"))
-	never := slices.DeleteFunc(slices.Clone(h.rule.Peers), func(name string) bool { return h.peers[name].counted })
+// unheard returns the gaps for running peers that have never answered, or whose answer is missing at the end.
+func (h *holding) unheard() (gaps []record.Gap) {
+	never := slices.DeleteFunc(slices.Clone(h.rule.Peers), func(name string) bool {
+		return h.peers[name].counted || !h.peers[name].ran
+	})
 	if len(never) > 0 {
-		text += "; none has an answer of " + shortList(never)
+		gaps = append(gaps, record.Silent.At(never, "no sample has an answer of %s", shortList(never)))
 	}
-	if silent := filter(h.samples(), isSilent); h.doubted >= 0 {
-		text += fmt.Sprintf("; no answer from %s since %s", shortList(peersOf(silent)), record.Seconds(h.doubted))
+	if silent := phrase.Without(peersOf(filter(h.samples(), isSilent)), never); len(silent) > 0 && h.doubted >= 0 {
+		gaps = append(gaps, record.Silent.At(silent, "no answer from %s since %s", shortList(silent), record.Seconds(h.doubted)))
 	}
-	return text
+	return gaps
 }

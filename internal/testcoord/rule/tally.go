@@ -172,7 +172,7 @@ func (t *tally) excess(g *group, peers []string) record.Violation {
 		return fmt.Sprintf("%s (at %s)", e.GetNode(), record.Seconds(e.At))
 	})
 	text := fmt.Sprintf("%s logged %s", shortList(names), t.name(g))
-	return record.Violation{Message: text, At: proof[t.Most].At, Proof: proof[:min(len(proof), peersShown)]}
+	return record.Violation{Kind: tooManyPeers, Message: text, At: proof[t.Most].At, Proof: proof[:min(len(proof), peersShown)]}
 }
 
 // conflict returns the first two events of a group in which two peers have different values, if any.
@@ -186,7 +186,7 @@ func (t *tally) conflict(g *group) []record.Violation {
 		for _, a := range all[:i] {
 			if a.value != b.value && a.GetNode() != b.GetNode() {
 				text := fmt.Sprintf("%s: %s, but %s", t.name(g), t.describe(a), t.describe(b))
-				return []record.Violation{{Message: text, At: b.At, Proof: []record.Event{a.Event, b.Event}}}
+				return []record.Violation{{Kind: disagreement, Message: text, At: b.At, Proof: []record.Event{a.Event, b.Event}}}
 			}
 		}
 	}

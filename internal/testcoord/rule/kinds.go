@@ -1,0 +1,55 @@
+package rule
+
+import (
+	"slices"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+)
+
+// The ways in which a rule can fail.
+const (
+	tooManyPeers record.FailureKind = "too-many-peers"
+	tooFewPeers  record.FailureKind = "too-few-peers"
+	falseAtPeer  record.FailureKind = "false-at-a-peer"
+	disagreement record.FailureKind = "disagreement"
+	unsatisfied  record.FailureKind = "unsatisfied"
+	// noAnswer means that a running peer is silent, or that its command fails.
+	noAnswer record.FailureKind = "no-answer"
+)
+
+// kindOf returns how the result of against breaks the rule.
+func (r Bounds) kindOf(against []expect.Sample) record.FailureKind {
+	switch {
+	case r.Agree:
+		return disagreement
+	case r.Each:
+		return falseAtPeer
+	case against[0].True:
+		return tooManyPeers
+	}
+	return tooFewPeers
+}
+
+// kindOfUnmet returns why samples do not meet the rule.
+func (r Bounds) kindOfUnmet(samples []expect.Sample) record.FailureKind {
+	switch against := r.against(samples, forever); {
+	case against != nil:
+		return r.kindOf(against)
+	case r.Agree && !slices.ContainsFunc(samples, isSilent) && r.answered(samples): // some peers lack the value
+		return disagreement
+	}
+	return noAnswer
+}
+
+// kindOfUnmet returns why the events of a tally without breaches do not meet the rule.
+func (t *tally) kindOfUnmet() record.FailureKind {
+	tooMany := func(g *group) bool { return len(t.trueAt(g)) > t.Most }
+	switch {
+	case t.Agree:
+		return disagreement
+	case slices.ContainsFunc(t.groups, tooMany), len(t.groups) == 0 && tooMany(&group{}):
+		return tooManyPeers
+	}
+	return tooFewPeers
+}
