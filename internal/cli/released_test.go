@@ -44,7 +44,7 @@ var inReleasedFiles = map[string]struct {
 		remembered: peer.Remembered{Members: bobAt("127.0.0.1:25946")},
 		pages: map[string]string{
 			".": "msg hello", "maelstrom": "none lost", "routers": "private address", "trace": "keeps nothing on disk",
-			"rules": "several leaders", "searched/failure-1": "not within 100ms",
+			"rules": "several leaders", "searched/failure-1": "not within 100ms", "searched/search-1": "4 of 6 seeds",
 		},
 	},
 }

@@ -31,9 +31,11 @@ const (
 // Write writes all files of a report into dir, and creates dir if necessary. No file is ever
 // incomplete. If a file cannot be written, Write still writes the others.
 func Write(run *record.Run, dir string) error {
+	saved := *run
+	saved.Format = record.Format // only a Book sets it, and some runs have none
 	return writeFiles(dir, map[string]func(io.Writer) error{
 		FileEvents: func(w io.Writer) error { return WriteEvents(w, "", run.Aligned()) },
-		FileRun:    func(w io.Writer) error { return writeJSON(w, run) },
+		FileRun:    func(w io.Writer) error { return writeJSON(w, &saved) },
 		FileJUnit:  func(w io.Writer) error { return WriteJUnit(w, run) },
 		FileTAP:    func(w io.Writer) error { return WriteTAP(w, run) },
 		FilePage:   func(w io.Writer) error { return WritePage(w, run) },
@@ -126,12 +128,20 @@ func readRun(file string) (*record.Run, error) {
 		return nil, fmt.Errorf("%s has format %d, and this peerlab knows %d: use a newer peerlab", file, run.Format, record.Format)
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", file, err)
-	case run.Format == 0:
+	case run.Format == 0 && !namesFormat(text):
 		return nil, fmt.Errorf(`%s has no "format": it is not a run, or is from an older peerlab; run the suite again with --report`, file)
 	}
 	run.Over = true
 	run.Upgrade()
 	return run, nil
+}
+
+// namesFormat reports whether a run has the field "format". A release wrote format 2 as 0 for a search.
+func namesFormat(text []byte) bool {
+	var run struct {
+		Format *int `json:"format"`
+	}
+	return json.Unmarshal(text, &run) == nil && run.Format != nil
 }
 
 // writeFiles writes files into dir, and creates dir if necessary.

@@ -1,0 +1,50 @@
+package coordinator
+
+import (
+	"encoding/json"
+	"io/fs"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/testkit/released"
+)
+
+// Other programs read these files, so each field of a release must keep its name and its type.
+func TestReleasedResultsKeepTheirFields(t *testing.T) {
+	t.Parallel()
+	for _, commit := range released.Since("507cfcdb") {
+		for file, result := range map[string]any{"search/search.json": &searchResult{}, "study/study.json": &report.Study{}} {
+			old, err := fs.ReadFile(released.Files(commit), file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			decode(t, old, result)
+			today, err := json.Marshal(result)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var want, got map[string]any
+			decode(t, old, &want)
+			decode(t, today, &got)
+			if d := cmp.Diff(want, got, ignoreNewFields); d != "" {
+				t.Errorf("%s of %s (-then +today):\n%s", file, commit, d)
+			}
+		}
+	}
+}
+
+// ignoreNewFields ignores the keys that only the second of two maps has.
+var ignoreNewFields = cmp.FilterPath(func(p cmp.Path) bool {
+	old, _ := p.Last().Values()
+	_, inMap := p.Last().(cmp.MapIndex)
+	return inMap && !old.IsValid()
+}, cmp.Ignore())
+
+func decode(t *testing.T, text []byte, to any) {
+	t.Helper()
+	if err := json.Unmarshal(text, to); err != nil {
+		t.Fatal(err)
+	}
+}
