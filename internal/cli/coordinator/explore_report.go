@@ -43,6 +43,7 @@ type searchResult struct {
 
 	Failures  []*searchFailure     `json:"failures"`
 	Sometimes []*explore.Sometimes `json:"sometimes"`
+	explore.Totals
 
 	summary string // the last line of the output
 }
@@ -77,6 +78,7 @@ func newSearchResult(of *suite.Suite, found *explore.Findings, cut bool) *search
 		FirstSeed: found.First, LastSeed: found.Last, Complete: found.Complete,
 		Runs: found.Runs, Failed: found.Failed, Empty: found.Empty, Undecided: found.Undecided,
 		Failures: []*searchFailure{}, Sometimes: append([]*explore.Sometimes{}, found.Sometimes...), // never null
+		Totals: found.Totals,
 	}
 }
 
@@ -92,7 +94,7 @@ func newSearchFailure(g *explore.Group) *searchFailure {
 }
 
 // record returns the search in the form of a run, which all reports understand. Its steps are the kinds of
-// failures, the lines "sometimes …", and the search itself.
+// failures, the lines "sometimes …", the warnings, and the search itself.
 func (r *searchResult) record(runnerName string, began time.Time) *record.Run {
 	run := &record.Run{
 		Suite: r.Suite, File: r.File, Runner: runnerName, Seed: r.FirstSeed, Version: r.Version,
@@ -123,11 +125,14 @@ func (r *searchResult) record(runnerName string, began time.Time) *record.Run {
 			add(s.Place, s.Text, "", fmt.Sprintf("true in %d of %s", s.Runs, runs))
 		}
 	}
+	for _, g := range r.Gaps {
+		add(g.Place, gapTitle(g), "", howOften(g, r.Runs), exampleOf(g))
+	}
 	why := r.Error
 	if r.Verdict == "FAIL" || r.Verdict == "ENDED" {
 		why = cmp.Or(why, r.summary)
 	}
-	add(record.Place{}, "the search", why, r.summary, fmt.Sprintf("seeds %d..%d", r.FirstSeed, r.LastSeed))
+	add(record.Place{}, "the search", why, r.summary, fmt.Sprintf("seeds %d..%d", r.FirstSeed, r.LastSeed), totalsLine(r.Totals))
 	return run
 }
 
@@ -135,6 +140,9 @@ func (r *searchResult) record(runnerName string, began time.Time) *record.Run {
 func (f *exploreFlags) report(r *searchResult) error {
 	run := r.record(f.real.name, f.began)
 	f.github.addRun(run)
+	for _, g := range r.Gaps {
+		f.github.warn(cmp.Or(g.File, r.File), g.Line, gapTitle(g), howOften(g, r.Runs), exampleOf(g))
+	}
 	return f.writeReports(r, run)
 }
 
@@ -146,7 +154,7 @@ func (f *exploreFlags) reportUnstarted(file string, why error) error {
 	}
 	f.github.addWrong(wrong)
 	of := wrongSuitesError{wrong}.standIns()[0]
-	r := newSearchResult(of, &explore.Findings{}, true)
+	r := newSearchResult(of, &explore.Findings{Totals: explore.NoTotals()}, true)
 	r.Error = wrong.err.Error()
 	run := &record.Run{Suite: of.Name, File: of.File, Runner: f.real.name, Start: time.Now()}
 	return f.writeReports(r, failedBy(run, cannotStart, wrong.err))

@@ -25,8 +25,8 @@ func TestExploreVerdict(t *testing.T) {
 		var out bytes.Buffer
 		f := &exploreFlags{explore: explore.Config{Suite: &suite.Suite{Name: "x"}}}
 		f.std.Out = &out
-		if _, err := f.show(&tt.found, tt.cut); err != nil || !strings.HasPrefix(out.String(), tt.want) {
-			t.Errorf("got error %v and output %q, want output that begins with %q", err, out.String(), tt.want)
+		if _, err := f.show(&tt.found, tt.cut); err != nil || !strings.Contains("\n"+out.String(), "\n"+tt.want) {
+			t.Errorf("got error %v and output %q, want a line that begins with %q", err, out.String(), tt.want)
 		}
 	}
 }

@@ -18,11 +18,12 @@ import (
 
 // annotations show failures at their lines on GitHub Actions. A nil pointer does nothing.
 type annotations struct {
-	root  string   // the folder of the repository
-	lines []string // workflow commands
+	root     string   // the folder of the repository
+	lines    []string // workflow commands for errors
+	warnings []string // the same for warnings
 }
 
-// mostAnnotations is how many errors GitHub keeps for a step. It drops the others without a word.
+// mostAnnotations is how many errors, and how many warnings, GitHub keeps for a step. It drops the others without a word.
 const mostAnnotations = 10
 
 // gitHubAnnotations returns nil outside of GitHub Actions.
@@ -42,18 +43,19 @@ func (a *annotations) begin(w io.Writer) (end func()) {
 	token := rand.Text()
 	_, _ = fmt.Fprintf(w, "::stop-commands::%s\n", token)
 	return func() {
-		_, _ = fmt.Fprintf(w, "::%s::\n%s", token, strings.Join(a.shown(), ""))
-		a.lines = nil
+		all := slices.Concat(kept(a.lines, "error", "failures"), kept(a.warnings, "warning", "warnings"))
+		_, _ = fmt.Fprintf(w, "::%s::\n%s", token, strings.Join(all, ""))
+		a.lines, a.warnings = nil, nil
 	}
 }
 
-// shown returns the annotations that GitHub keeps. If there are too many, the last one counts the rest.
-func (a *annotations) shown() []string {
-	if len(a.lines) <= mostAnnotations {
-		return a.lines
+// kept returns the annotations of a level that GitHub keeps. If there are too many, the last one counts the rest.
+func kept(lines []string, level, plural string) []string {
+	if len(lines) <= mostAnnotations {
+		return lines
 	}
-	first, rest := a.lines[:mostAnnotations-1], a.lines[mostAnnotations-1:]
-	return append(first, fmt.Sprintf("::error::%d more failures are in the log of this step\n", len(rest)))
+	first, rest := lines[:mostAnnotations-1], lines[mostAnnotations-1:]
+	return append(first, fmt.Sprintf("::%s::%d more %s are in the log of this step\n", level, len(rest), plural))
 }
 
 // addRun annotates the failures of a run.
@@ -74,22 +76,37 @@ func (a *annotations) addWrong(w wrongSuite) {
 	}
 }
 
-// add adds an annotation, unless its line has one with this title. line is 0 for the whole file.
+// add adds an error, unless its line has one with this title.
 func (a *annotations) add(file string, line int, title string, text ...string) {
 	if a == nil {
 		return
 	}
+	head := a.head("error", file, line, title)
+	if !slices.ContainsFunc(a.lines, func(l string) bool { return strings.HasPrefix(l, head) }) {
+		a.lines = append(a.lines, head+annotationText(text))
+	}
+}
+
+// warn adds a warning.
+func (a *annotations) warn(file string, line int, title string, text ...string) {
+	if a != nil {
+		a.warnings = append(a.warnings, a.head("warning", file, line, title)+annotationText(text))
+	}
+}
+
+// head returns an annotation without its text. line is 0 for the whole file.
+func (a *annotations) head(level, file string, line int, title string) string {
 	if abs, err := filepath.Abs(file); err == nil {
 		if rel, err := filepath.Rel(a.root, abs); err == nil && filepath.IsLocal(rel) {
 			file = rel
 		}
 	}
 	escape := strings.NewReplacer("%", "%25", ":", "%3A", ",", "%2C").Replace
-	head := fmt.Sprintf("::error file=%s,line=%d,title=%s::",
-		escape(phrase.Clean(filepath.ToSlash(file))), max(line, 1), escape(phrase.Clean(phrase.Shorten(title))))
-	if slices.ContainsFunc(a.lines, func(l string) bool { return strings.HasPrefix(l, head) }) {
-		return
-	}
-	message := strings.Join(phrase.Each(phrase.FirstLines(text, detailsShown), phrase.Clean), "\n")
-	a.lines = append(a.lines, head+strings.NewReplacer("%", "%25", "\n", "%0A").Replace(message)+"\n")
+	return fmt.Sprintf("::%s file=%s,line=%d,title=%s::",
+		level, escape(phrase.Clean(filepath.ToSlash(file))), max(line, 1), escape(phrase.Clean(phrase.Shorten(title))))
+}
+
+func annotationText(lines []string) string {
+	text := strings.Join(phrase.Each(phrase.FirstLines(lines, detailsShown), phrase.Clean), "\n")
+	return strings.NewReplacer("%", "%25", "\n", "%0A").Replace(text) + "\n"
 }

@@ -96,7 +96,7 @@ func Run(ctx context.Context, cfg Config) (*Findings, error) {
 func newExplorer(cfg Config) *explorer {
 	return &explorer{
 		cfg: cfg, text: newText(cfg.Suite, cfg.Spec.Sources[0], cfg.Chaos),
-		began: time.Now(), slots: make(chan struct{}, max(1, cfg.Jobs)),
+		began: time.Now(), slots: make(chan struct{}, max(1, cfg.Jobs)), found: Findings{Totals: NoTotals()},
 	}
 }
 
@@ -208,9 +208,11 @@ func (e *explorer) try(ctx context.Context, seed uint64) error {
 	if err != nil {
 		return err
 	}
+	totals := totalsOf(run, seed, e.cfg.Suite.File)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.found.Runs++
+	e.found.Totals.add(totals)
 	switch {
 	case failure == nil:
 		e.measure(run)

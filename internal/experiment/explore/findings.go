@@ -29,6 +29,8 @@ type Findings struct {
 	Durations []Duration
 	// Virtual is the total virtual time of all simulations.
 	Virtual time.Duration
+	// Totals are those of all seeds. The runs of shrinking do not count.
+	Totals Totals
 
 	shard *shardFile // nil unless the search had a Share
 	void  int        // the number of Empty runs that have failed for that reason; some invariants may be Empty

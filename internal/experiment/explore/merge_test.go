@@ -48,6 +48,7 @@ func mixed(t testing.TB) Config {
 			{Line: 2, Kind: record.SometimesStep, Text: "once", Status: record.Passed, Seen: spec.Seed == 13},
 			{Line: 3, Kind: record.SometimesStep, Text: "never", Status: record.Passed, Duration: time.Duration(spec.Seed%1000) * time.Millisecond},
 		}
+		run.Operations, run.Gaps = []record.Operation{{}}, []record.Gap{record.Silent.At(nil, "in %d", spec.Seed)}
 		if result, ok := map[uint64]record.Result{1: record.Empty, 2: record.Undecided}[spec.Seed%10]; ok {
 			run.Invariants = []record.Invariant{{Result: result}}
 		}
@@ -57,7 +58,7 @@ func mixed(t testing.TB) Config {
 }
 
 func describe(f *Findings) string {
-	text := fmt.Sprintln(f.OK(), f.Complete, f.First, f.Last, f.Runs, f.Failed, f.Empty, f.Undecided, f.Never(), f.Durations)
+	text := fmt.Sprintln(f.OK(), f.Complete, f.First, f.Last, f.Runs, f.Failed, f.Empty, f.Undecided, f.Never(), f.Durations, f.Totals)
 	for _, g := range f.Failures() {
 		text += fmt.Sprintln(g.What, g.Why, g.Seeds, g.Run != nil)
 		if g.Shrunk != nil {

@@ -57,6 +57,7 @@ type shardFile struct {
 	Groups    []shardGroup  `json:"groups"`
 	Sometimes []*Sometimes  `json:"sometimes"`
 	Durations []*spread     `json:"durations"`
+	Totals    Totals        `json:"totals"`
 }
 
 // shardGroup is a Group in a shardFile.
@@ -95,6 +96,7 @@ func (e *explorer) shard() *shardFile {
 	s := &shardFile{
 		Format: shardFormat, Share: e.cfg.Share, First: e.cfg.First, Last: e.cfg.Last, For: e.cfg.For, Reached: e.reached(),
 		Complete: f.Complete, Runs: f.Runs, Void: f.void, Virtual: f.Virtual, Sometimes: f.Sometimes, Durations: e.durations,
+		Totals: f.Totals,
 	}
 	for _, g := range slices.Concat(f.Groups, f.Unjudged) {
 		s.Groups = append(s.Groups, shardGroup{g.Place, g.key, g.Text, g.What, g.Result, g.Why, g.Details, g.Seeds, g.runs})

@@ -1,0 +1,64 @@
+package coordinator
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/lib/phrase"
+)
+
+// This file describes what the runs of a search have done, and what they have not seen.
+
+// showTotals prints a warning for each sum of gaps, and then the numbers of faults and operations.
+func (f *exploreFlags) showTotals(found *explore.Findings) {
+	for _, g := range found.Totals.Gaps {
+		about := string(g.Kind)
+		if g.Line > 0 {
+			about = fmt.Sprintf("%s:%d: %s", g.File, g.Line, g.Text)
+		}
+		f.print([]string{fmt.Sprintf("warning: %s: %s", howOften(g, found.Runs), about), "    " + exampleOf(g)})
+	}
+	if found.Runs > 0 {
+		f.print([]string{totalsLine(found.Totals)})
+	}
+}
+
+// howOften returns, for example, "3 of 10 seeds, 15 times".
+func howOften(g explore.GapSum, runs int) string {
+	text := fmt.Sprintf("%d of %s", g.Runs, phrase.Counted(runs, "seed"))
+	if g.Count > g.Runs {
+		text += fmt.Sprintf(", %d times", g.Count)
+	}
+	return text
+}
+
+func exampleOf(g explore.GapSum) string { return fmt.Sprintf("seed %d: %s", g.Seed, g.Example) }
+
+// gapTitle names a sum of gaps in reports. It has no numbers, so that CI tools can compare searches.
+func gapTitle(g explore.GapSum) string {
+	return fmt.Sprintf("warning (%s): %s", g.Kind, cmp.Or(g.Text, "the run"))
+}
+
+// totalsLine returns, for example, "in all: no faults, 12 operations (10 ok, 2 unknown)".
+func totalsLine(t explore.Totals) string {
+	return fmt.Sprintf("in all: %s, %s", breakdown(t.Faults, "fault"), breakdown(t.Operations, "operation"))
+}
+
+// breakdown returns the sum of counts, and then each of them, the largest first.
+func breakdown[K ~string](counts map[K]int, noun string) string {
+	keys := slices.SortedFunc(maps.Keys(counts), func(a, b K) int { return cmp.Or(counts[b]-counts[a], cmp.Compare(a, b)) })
+	sum := 0
+	var parts []string
+	for _, key := range keys {
+		sum += counts[key]
+		parts = append(parts, fmt.Sprintf("%d %s", counts[key], key))
+	}
+	if sum == 0 {
+		return "no " + noun + "s"
+	}
+	return fmt.Sprintf("%s (%s)", phrase.Counted(sum, noun), strings.Join(parts, ", "))
+}

@@ -1,0 +1,97 @@
+package explore
+
+import (
+	"cmp"
+	"slices"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Totals say what the runs of a search have done, and what they have not seen.
+type Totals struct {
+	// Faults counts the faults that the suite has caused, by their kind.
+	Faults map[string]int `json:"faults"`
+	// Operations counts the commands and requests, by their outcome.
+	Operations map[record.Outcome]int `json:"operations"`
+	// Gaps are in the order of their lines.
+	Gaps []GapSum `json:"gaps"`
+}
+
+// GapSum stands for all gaps of one line, kind and topic.
+type GapSum struct {
+	// Place and Text are those of the step or invariant. They are empty for the gaps of a whole run.
+	record.Place
+	Text  string         `json:"text,omitempty"`
+	Kind  record.GapKind `json:"kind"`
+	Topic string         `json:"topic,omitempty"`
+	// Count is the number of gaps, and Runs the number of runs with any.
+	Count int `json:"count"`
+	Runs  int `json:"runs"`
+	// Seed is the smallest seed of these runs, and Example the text of its first gap.
+	Seed    uint64 `json:"seed"`
+	Example string `json:"example"`
+}
+
+// NoTotals returns the totals of no run. Their JSON has no null.
+func NoTotals() Totals {
+	return Totals{Faults: map[string]int{}, Operations: map[record.Outcome]int{}, Gaps: []GapSum{}}
+}
+
+// totalsOf returns the totals of one run, which may be nil. file is the main file of the suite.
+func totalsOf(r *record.Run, seed uint64, file string) Totals {
+	t := NoTotals()
+	if r == nil {
+		return t
+	}
+	for _, e := range r.Until(r.Duration).Episodes() {
+		if e.Kind != record.Death && e.Kind != record.Quit && e.Kind != event.Respawn { // programs cause these
+			t.Faults[e.Kind]++
+		}
+	}
+	for _, o := range r.Operations {
+		t.Operations[o.Decided().Outcome]++
+	}
+	add := func(at record.Place, text string, gaps []record.Gap) {
+		for _, g := range gaps {
+			t.addGap(GapSum{Place: at, Text: text, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
+		}
+	}
+	add(record.Place{}, "", r.Gaps)
+	for _, s := range r.Results() {
+		add(record.Place{File: cmp.Or(s.File, file), Line: s.Line}, s.Text, s.Gaps)
+	}
+	for i := range t.Gaps {
+		t.Gaps[i].Runs = 1
+	}
+	return t
+}
+
+// add adds the totals of other runs. The result does not depend on the order of the calls.
+func (t *Totals) add(other Totals) {
+	for kind, n := range other.Faults {
+		t.Faults[kind] += n
+	}
+	for outcome, n := range other.Operations {
+		t.Operations[outcome] += n
+	}
+	for _, g := range other.Gaps {
+		t.addGap(g)
+	}
+}
+
+func (t *Totals) addGap(g GapSum) {
+	i, known := slices.BinarySearchFunc(t.Gaps, g, func(a, b GapSum) int {
+		return cmp.Or(cmp.Compare(a.File, b.File), a.Line-b.Line, cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Topic, b.Topic))
+	})
+	if !known {
+		t.Gaps = slices.Insert(t.Gaps, i, g)
+		return
+	}
+	sum := &t.Gaps[i]
+	sum.Count += g.Count
+	sum.Runs += g.Runs
+	if g.Seed < sum.Seed {
+		sum.Seed, sum.Example = g.Seed, g.Example
+	}
+}

@@ -1,0 +1,92 @@
+package explore
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testkit/released"
+	"peerlab.example/peerlab/internal/testkit/testfile"
+)
+
+// gappy is a run that passes with a kill, a crash, three operations, and some gaps in even seeds.
+func gappy(_ context.Context, seed uint64) (*record.Run, error) {
+	run := passed()
+	run.Peers, run.Duration = []string{"alice", "bob"}, time.Minute
+	run.Lives = []record.Life{{Peer: "alice", To: time.Second, End: "kill"}, {Peer: "bob", To: time.Second, End: "died"}}
+	run.Operations = []record.Operation{{Outcome: record.OutcomeOK}, {Outcome: record.OutcomeOK}, {Outcome: record.OutcomeUnknown}}
+	if seed%2 == 1 {
+		return run, nil
+	}
+	gaps := func(kind record.GapKind, peer string) []record.Gap {
+		return []record.Gap{kind.At([]string{peer}, "%s in %d", peer, seed)}
+	}
+	run.Steps = []record.Step{
+		{Line: 5, Text: "load", Gaps: gaps(record.Silent, "alice")},
+		{Line: 5, Text: "load", Gaps: gaps(record.Silent, "bob")},
+		{Line: 5, Text: "load", Gaps: gaps(record.Thin, "bob")},
+	}
+	run.Invariants = []record.Invariant{{Place: record.Place{File: "rules.lab", Line: 5}, Text: "rule", OK: true, Gaps: gaps(record.Silent, "bob")}}
+	run.Gaps = []record.Gap{{Kind: record.Tolerated, Topic: fmt.Sprint(seed % 4), Text: "odd"}}
+	return run, nil
+}
+
+func TestTotals(t *testing.T) {
+	t.Parallel()
+	line := record.Place{File: "small.lab", Line: 5}
+	want := Totals{
+		Faults:     map[string]int{record.Kill: 6},
+		Operations: map[record.Outcome]int{record.OutcomeOK: 12, record.OutcomeUnknown: 6},
+		Gaps: []GapSum{
+			{Kind: record.Tolerated, Topic: "0", Count: 1, Runs: 1, Seed: 4, Example: "odd"},
+			{Kind: record.Tolerated, Topic: "2", Count: 2, Runs: 2, Seed: 2, Example: "odd"},
+			{Place: record.Place{File: "rules.lab", Line: 5}, Text: "rule", Kind: record.Silent, Count: 3, Runs: 3, Seed: 2, Example: "bob in 2"},
+			{Place: line, Text: "load", Kind: record.Silent, Count: 6, Runs: 3, Seed: 2, Example: "alice in 2"},
+			{Place: line, Text: "load", Kind: record.Thin, Count: 3, Runs: 3, Seed: 2, Example: "bob in 2"},
+		},
+	}
+	cfg := config(t, gappy)
+	for name, search := range map[string]func() (*Findings, error){
+		"one search": func() (*Findings, error) { return Run(t.Context(), cfg) },
+		"shards":     func() (*Findings, error) { return Merge(t.Context(), cfg, origin, writeShards(t, cfg, 3)) },
+	} {
+		found, err := search()
+		if err != nil || !found.OK() {
+			t.Fatalf("%s: got error %v and findings %+v, want a pass", name, err, found)
+		}
+		if d := cmp.Diff(want, found.Totals); d != "" {
+			t.Errorf("%s (-want +got):\n%s", name, d)
+		}
+	}
+}
+
+// The shards of a release have no totals. Only their checksums keep another build from merging them.
+func TestReleasedShards(t *testing.T) {
+	t.Parallel()
+	for _, commit := range released.Since("507cfcdb") {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, released.Files(commit)); err != nil {
+			t.Fatal(err)
+		}
+		files, _ := filepath.Glob(filepath.Join(dir, "shards", "*.json"))
+		var first shardFile
+		if err := json.Unmarshal([]byte(testfile.Read(t, files[0])), &first); err != nil {
+			t.Fatal(err)
+		}
+		cfg := config(t, gappy)
+		cfg.Shrink = 0
+		if found, err := Merge(t.Context(), cfg, first.Origin, files); err != nil || found.Runs != 6 || found.Failed != 4 {
+			t.Errorf("%s: got error %v and findings %+v, want 4 of 6 seeds to fail", commit, err, found)
+		}
+		if found, err := Merge(t.Context(), cfg, Origin{Suite: first.Origin.Suite, Build: "other"}, files); found != nil {
+			t.Errorf("%s: another build got error %v and findings %+v, want only an error", commit, err, found)
+		}
+	}
+}
