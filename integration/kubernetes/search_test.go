@@ -84,7 +84,7 @@ func search(t *testing.T, c *sandbox.Cluster, namespace string) {
 	if got, want := read(t, out, "pods.json"), read(t, out, "here.json"); got != want {
 		t.Errorf("the result of the pods:\n%s\nthat of one machine:\n%s", got, want)
 	}
-	repeat := regexp.MustCompile(`to repeat this run: (.* --near .*)`).FindStringSubmatch(r.output.String())
+	repeat := regexp.MustCompile(`to repeat this run: (.*\.seed-.*)`).FindStringSubmatch(r.output.String())
 	if repeat == nil {
 		t.Fatal("there is no command that repeats the failure")
 	}

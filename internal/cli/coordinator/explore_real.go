@@ -105,6 +105,7 @@ func (r *realRuns) read(std cmdline.Stdio, apps []func() app.App, file string, s
 // run returns the function that runs the first source of a spec in place of a suite. The record is nil if the
 // run did not finish.
 func (r *realRuns) run(of *suite.Suite) func(context.Context, *sim.Spec) (*record.Run, error) {
+	r.Suites.Folder = of.Folder // variants have the line "paths from" for the folder of --out
 	return func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
 		r.parsing.Lock()
 		variant, err := suite.Parse(of.File, spec.Sources[0], r.Suites)

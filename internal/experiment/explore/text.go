@@ -53,6 +53,9 @@ var beforeLab = regexp.MustCompile(`^\s*(\[[^\]]*\]\s*)*`)
 func newText(s *suite.Suite, src []byte, added string) *text {
 	whole := strings.TrimSuffix(strings.TrimPrefix(string(src), "\ufeff"), "\n")
 	t := &text{lines: strings.Split(whole, "\n"), chaos: map[int]*chaosLine{}}
+	if s.PathsLine > 0 { // Config.Head has the line for the folder of the new suite
+		t.lines[s.PathsLine-1] = ""
+	}
 	for _, step := range s.Chaos {
 		if a, ok := step.Action.(*suite.Chaos); ok && step.File == "" {
 			before := beforeLab.FindString(t.lines[step.Line-1])

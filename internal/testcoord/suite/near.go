@@ -14,7 +14,7 @@ import (
 )
 
 // Near returns the folder from which the main file finds programs and their files.
-func (s *Suite) Near() string { return cmp.Or(s.near, filepath.Dir(s.File)) }
+func (s *Suite) Near() string { return cmp.Or(s.near, s.Folder) }
 
 // folder is like Suite.Near, for the current file.
 func (p *parser) folder() string {

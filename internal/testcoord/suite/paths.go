@@ -1,0 +1,53 @@
+package suite
+
+import (
+	"path/filepath"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+func init() {
+	const example = `paths from "../suites"`
+	kinds["paths"] = &kind{header: true, args: 2, example: example, parse: (*parser).paths, table: "header", rows: []row{
+		{example, "as the first line, lets the relative paths of this file begin in another folder"},
+	}}
+}
+
+func (p *parser) paths(l words.Line) (any, error) {
+	switch {
+	case !l.Is(1, "from"):
+		return nil, words.Wrong(l.Col(1), "from", `"paths" needs the word "from" and a folder`)
+	case len(p.texts) > 1: // earlier lines have already looked for their files
+		return nil, words.Wrong(l.Col(0), "", `"paths" must be the first line of the main file`)
+	}
+	if p.suite.PathsLine = l.No; p.Folder == "" {
+		p.suite.Folder = p.besideFile(l.Words[2].Text)
+	}
+	return nil, l.Ends(3)
+}
+
+// PathsFrom returns the line that lets a file in dir find the files of the suite, or "" if it needs none.
+func (s *Suite) PathsFrom(dir string) string {
+	if len(s.Sources) == 1 && len(s.Files())+len(s.Copies) == 0 {
+		return ""
+	}
+	folder, _ := filepath.Abs(s.Folder) // without a working folder, the suite could not be read
+	dir, _ = filepath.Abs(dir)
+	if withoutLinks(dir) == withoutLinks(folder) {
+		return ""
+	}
+	// After a symbolic link, ".." may lead to another folder.
+	if rel, err := filepath.Rel(dir, folder); err == nil && filepath.Join(withoutLinks(dir), rel) == withoutLinks(folder) {
+		folder = rel
+	}
+	return "paths from " + command.Quote(filepath.ToSlash(folder))
+}
+
+// withoutLinks resolves the symbolic links of a path, if it exists.
+func withoutLinks(path string) string {
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	return path
+}
