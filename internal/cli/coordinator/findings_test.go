@@ -6,6 +6,7 @@ import (
 
 	"peerlab.example/peerlab/internal/experiment/explore"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 func TestCautions(t *testing.T) {
@@ -27,5 +28,14 @@ func TestCautions(t *testing.T) {
 		if strings.Contains(got, "cut the power") != c.power || strings.Contains(got, "can pass with the bug") != c.luck {
 			t.Errorf("%+v: got %q", c, got)
 		}
+	}
+}
+
+// If only named invariants had nothing to judge, longer chaos would not help.
+func TestNoAdviceAboutChaosForNamedInvariants(t *testing.T) {
+	t.Parallel()
+	f := exploreFlags{explore: explore.Config{Suite: &suite.Suite{Chaos: []*suite.Step{{}}}}}
+	if got := f.starvedAdvice(&explore.Findings{Runs: 4, Empty: 3}); strings.Contains(got, "chaos") {
+		t.Errorf("got the advice %q, want none about chaos", got)
 	}
 }

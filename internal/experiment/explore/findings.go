@@ -52,6 +52,10 @@ func (f *Findings) Failures() []*Group {
 // check that does not fit the suite, and not the faults of a seed.
 func (f *Findings) Starved() bool { return f.Empty < f.Runs && 5*f.Empty >= f.Runs }
 
+// Hindered reports whether a check with nothing to judge has failed its run. A named invariant never does. It
+// waits for a calm time or a certain event, so advice about faults does not fit it.
+func (f *Findings) Hindered() bool { return f.void > 0 }
+
 // Never returns how many lines "sometimes …" were true in no run.
 func (f *Findings) Never() (n int) {
 	for _, s := range f.Sometimes {
