@@ -68,8 +68,9 @@ type Book struct {
 	Verbose   bool
 	followers []func(Change)
 
-	mu  sync.Mutex
-	run Run // guarded by mu
+	mu     sync.Mutex
+	run    Run     // guarded by mu
+	faults []Event // guarded by mu; the events of the run that are about faults
 }
 
 // New returns a book for a run. It passes all changes to the followers, possibly concurrently.
@@ -91,6 +92,9 @@ func (b *Book) Write(c Change) {
 	}
 	b.mu.Lock()
 	b.run.apply(c)
+	if c.Event != nil && c.Event.GetFault() != nil {
+		b.faults = append(b.faults, *c.Event)
+	}
 	b.mu.Unlock()
 	b.tell(c)
 }
@@ -108,6 +112,14 @@ func (b *Book) Run() *Run {
 	r := b.run
 	r.Sections, r.Lives, r.Running, r.Measures = slices.Clone(r.Sections), slices.Clone(r.Lives), slices.Clone(r.Running), slices.Clone(r.Measures)
 	return &r // the other slices only grow, so they can be shared
+}
+
+// ActiveFaults returns the faults that have not ended. It does not read the other events of the run.
+func (b *Book) ActiveFaults(now time.Duration) Faults {
+	b.mu.Lock()
+	r := Run{Peers: b.run.Peers, Lives: slices.Clone(b.run.Lives), Events: b.faults}
+	b.mu.Unlock()
+	return r.Until(now).Episodes().Active()
 }
 
 func (r *Run) apply(c Change) {

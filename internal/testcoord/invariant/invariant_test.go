@@ -160,6 +160,10 @@ func TestChecks(t *testing.T) {
 			r.fault(0.5, "alice", "partition alice | bob", true)
 			r.sent(1, "alice", 1, "bob")
 		}, nil},
+		{"a fault is active on another link", "no-silent-loss", func(r *run) {
+			r.fault(0.5, "carol", "partition carol | bootstrap", true)
+			r.sent(1, "alice", 1, "bob")
+		}, []string{"never came to bob"}},
 		{"not delivered after the fault was healed", "no-silent-loss", func(r *run) {
 			r.fault(0.5, "alice", "partition alice | bob", true)
 			r.sent(1, "alice", 1, "bob")
@@ -253,6 +257,11 @@ func TestChecks(t *testing.T) {
 			r.fault(2, "alice", "partition", true)
 			r.lost(5, "alice", "bob", 1)
 		}, nil},
+		{"views may not differ during a mild fault", "views-agree", func(r *run) {
+			r.all(1, "alice", "bob", "carol")
+			r.fault(2, "alice", "bandwidth 1000MB/s", true)
+			r.lost(5, "alice", "bob", 1)
+		}, []string{"alice believes"}},
 		{"views may not differ after a fault was healed", "views-agree", func(r *run) {
 			r.all(1, "alice", "bob", "carol")
 			r.fault(2, "alice", "partition", true)

@@ -53,7 +53,7 @@ func viewsAgree(h *record.History, within time.Duration) (out []record.Violation
 	faults := h.Episodes()
 	times := changes(h, faults)
 	for i, next := range times[1:] {
-		if before := next - 1; next-times[i] > within && !faulty(faults, before) {
+		if before := next - 1; next-times[i] > within && !excused(faults, before, h.Peers...) {
 			found, members := disagreement(h, before)
 			out, judged = append(out, found...), judged+min(members, 1)
 		}

@@ -100,9 +100,9 @@ func noSilentLoss(h *record.History, within time.Duration) (out []record.Violati
 		}
 	}
 	faults := h.Episodes()
-	ranOn := func(peer string, t time.Duration) bool {
+	ranOn := func(peer, other string, t time.Duration) bool {
 		life, running := h.LifeAt(peer, t)
-		return running && life.To-t >= within && !faulty(faults, life.To)
+		return running && life.To-t >= within && !excused(faults, life.To, peer, other)
 	}
 	tracing := tracingLives(h)
 	for _, e := range h.Events {
@@ -113,7 +113,7 @@ func noSilentLoss(h *record.History, within time.Duration) (out []record.Violati
 			}
 			if settled[delivery{to, 0, m.GetApp(), m.GetId()}] {
 				judged++
-			} else if ranOn(from, e.At) && ranOn(to, e.At) {
+			} else if ranOn(from, to, e.At) && ranOn(to, from, e.At) {
 				proof := append([]record.Event{e}, newest(h, to, 2)...)
 				out = append(out, violation(0, proof, "number %d of %s never came to %s, and was not counted as dropped", m.GetSeq(), from, to))
 			}

@@ -21,7 +21,6 @@ type Peers interface {
 	Now() time.Duration
 	EndOf(name string, life int) time.Duration
 	Present() []string
-	NetworkBroken() bool
 	Query(ctx context.Context, name, question, unless string) (reply record.Reply, ok bool)
 	Inspect(names []string, look func(*record.Peer))
 	Observe(names []string, begin func([]*record.Peer) record.Observer) (locked func(do func()), stop func())

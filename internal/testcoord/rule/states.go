@@ -171,35 +171,39 @@ func (h *holding) goesOn() bool {
 // excused reports whether the rule holds although peers are silent at its end. If faults explain that, these
 // peers count as little as frozen ones do.
 func (h *holding) excused() bool {
-	return h.tests > 0 && !h.bounds.lacksAnswers(h.samples()) && h.impaired()
-}
-
-// impaired reports whether faults can keep a right peer from answering: the network is broken, it waits for a
-// frozen peer, or it has no majority.
-func (h *holding) impaired() bool {
-	count := func(names []string, is func(record.PeerStatus) bool) (n int) {
-		h.judge.peers.Inspect(names, func(p *record.Peer) {
-			if is(p.Status) {
-				n++
-			}
-		})
-		return n
+	if h.tests == 0 || h.bounds.lacksAnswers(h.samples()) {
+		return false
 	}
-	frozen := func(s record.PeerStatus) bool { return s.Frozen }
-	gone := func(s record.PeerStatus) bool { return s.Gone }
-	all := h.judge.peers.Present()
-	own := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !slices.Contains(h.rule.Peers, name) })
-	// Exactly half of the rule's peers can still have a majority together with others.
-	ownGone := count(own, gone)
-	noMajority := 2*ownGone > len(own) || 2*ownGone == len(own) && 2*count(all, gone) >= len(all)
-	return noMajority || count(own, frozen) > 0 || h.judge.peers.NetworkBroken()
+	return len(h.unexplained(h.faults(), filter(h.samples(), isSilent))) == 0
 }
 
-// valueless returns the running peers that have had no value since before the end of a rule that needs one of
-// each peer. They get as much time as silent peers. Only a broken network excuses them.
+func (h *holding) faults() record.Faults { return h.judge.book.ActiveFaults(h.now()) }
+
+// unexplained returns the samples of those peers whose silence the faults do not explain.
+func (h *holding) unexplained(faults record.Faults, samples []expect.Sample) []expect.Sample {
+	all := h.judge.peers.Present()
+	asked := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !slices.Contains(h.rule.Peers, name) })
+	return filter(samples, func(s expect.Sample) bool {
+		_, explained := faults.Explain(record.Silence{Peer: s.Peer, Asked: asked, All: all})
+		return !explained
+	})
+}
+
+// valueless returns the peers that lack a value without an excuse. They get as much time as silent peers.
+// Only faults of the network excuse them.
 func (h *holding) valueless() []expect.Sample {
+	lacking := h.withoutValue()
+	if len(lacking) == 0 {
+		return nil
+	}
+	return h.unexplained(h.faults().OfNetwork(), lacking)
+}
+
+// withoutValue returns the running peers that have had no value since before the end of a rule that needs one
+// of each peer.
+func (h *holding) withoutValue() []expect.Sample {
 	r := h.rule
-	if needsAll := r.Named || r.Each || r.Agree && !r.isInvariant(); !needsAll || h.judge.peers.NetworkBroken() {
+	if needsAll := r.Named || r.Each || r.Agree && !r.isInvariant(); !needsAll {
 		return nil
 	}
 	othersHave := r.Agree && h.tests > 0 && slices.ContainsFunc(h.samples(), hasValue)
@@ -259,6 +263,9 @@ func (h *holding) unheard() (gaps []record.Gap) {
 	}
 	if silent := phrase.Without(peersOf(filter(h.samples(), isSilent)), never); len(silent) > 0 && h.doubted >= 0 {
 		gaps = append(gaps, record.Silent.At(silent, "no answer from %s since %s", shortList(silent), record.Seconds(h.doubted)))
+	}
+	if lacking := phrase.Without(peersOf(h.withoutValue()), never); len(lacking) > 0 {
+		gaps = append(gaps, record.Silent.At(lacking, "there is no value at %s in the end", shortList(lacking)))
 	}
 	return gaps
 }

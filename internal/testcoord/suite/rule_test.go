@@ -29,7 +29,9 @@ func runRules(t *testing.T, cases map[string]ruleCase) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			src := "peers alice bob carol\n" + strings.ReplaceAll(tt.src, " / ", "\n") + "\n"
-			l, r, err := runSuite(t, src, testOptions{}, nil)
+			var opt testOptions
+			opt.Faults = &kernel{} // fake peers have no events about faults
+			l, r, err := runSuite(t, src, opt, nil)
 			if err != nil || r.OK() != (tt.want == nil) {
 				t.Fatalf("passed %v, error %v\n%s", r.OK(), err, l.out.String())
 			}
@@ -215,6 +217,8 @@ func TestSilenceIsNoAnswer(t *testing.T) {
 		"cut off":                  {src: one + "lab partition bob | alice / bob dawdle 1h"},
 		"behind a slow network":    {src: one + "lab latency 2s / bob dawdle 1h"},
 		"on an ordinary network":   {src: one + "lab latency 50ms / lab loss 1% / bob dawdle 1h", want: says("no answer from bob")},
+		"beside a cut link":        {src: one + "lab partition alice | carol / bob dawdle 1h", want: says("no answer from bob")},
+		"beside a wide link":       {src: one + "lab bandwidth 1000MB/s / bob dawdle 1h", want: says("no answer from bob")},
 		"waits for a frozen peer":  {src: one + "lab freeze carol / bob dawdle 1h"},
 		"without a majority":       {src: "invariant all agree on role / " + up + "lab sleep 1s / lab kill bob carol / alice dawdle 1h"},
 		"with a majority":          {src: one + "lab kill carol / bob dawdle 1h", want: says("no answer from bob")},

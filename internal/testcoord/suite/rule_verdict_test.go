@@ -19,7 +19,9 @@ func runVerdicts(t *testing.T, cases map[string]verdictCase) {
 	for name, tt := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			l, r, err := runSuite(t, "peers alice bob carol\n"+strings.ReplaceAll(tt.src, " / ", "\n")+"\n", testOptions{}, nil)
+			var opt testOptions
+			opt.Faults = &kernel{} // fake peers have no events about faults
+			l, r, err := runSuite(t, "peers alice bob carol\n"+strings.ReplaceAll(tt.src, " / ", "\n")+"\n", opt, nil)
 			if got := verdictOfRule(r.Run); err != nil || got != tt.want {
 				t.Errorf("got %q and error %v, want %q\n%s", got, err, tt.want, l.out.String())
 			}

@@ -98,7 +98,9 @@ func runStore(t *testing.T, steps string, q quirk) (*fakeLab, *result, record.St
 		}
 		return table
 	}
-	l, r, err := runSuite(t, storeHeader+steps, testOptions{Commands: commands, RunOptions: RunOptions{Seed: 7}}, nil)
+	opt := testOptions{Commands: commands, RunOptions: RunOptions{Seed: 7}}
+	opt.Faults = &kernel{} // fake peers have no events about faults
+	l, r, err := runSuite(t, storeHeader+steps, opt, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,123 @@
+package record
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/network"
+)
+
+// This file alone decides whether faults explain that a right peer does not answer.
+
+// Silence is the lack of answers from a peer.
+type Silence struct {
+	Peer string
+	// Asked are the peers of the check, and All those of the run. Peer may wait for any of the first, and for
+	// a majority of either. Both may be empty.
+	Asked, All []string
+	// Errors is set if errors count as silence, too. A dead peer or a broken disk lets the commands of other
+	// peers fail, but does not let them hang.
+	Errors bool
+}
+
+// Explain returns one of the faults that explain a silence, or false if they do not. All faults count as
+// active.
+func (all Faults) Explain(s Silence) (Episode, bool) {
+	for _, e := range all {
+		awaited := slices.Contains(s.Asked, e.halted()) && (s.Errors || e.Kind == event.Freeze || e.Kind == event.Stall)
+		if awaited || e.Hinders(s.Peer) {
+			return e, true
+		}
+	}
+	// Exactly half of the asked peers can still have a majority together with others.
+	if size, e := all.largestGroup(s.Asked); 2*size < len(s.Asked) {
+		return e, true
+	}
+	size, e := all.largestGroup(s.All)
+	return e, size < len(s.All) && 2*size <= len(s.All)
+}
+
+// Hinders reports whether the fault hits the machine of a peer, or is severe on one of its links.
+func (e Episode) Hinders(peer string) bool {
+	if e.Network.Kind == "" {
+		return e.halted() == peer || e.Kind == event.Clock && e.machine() == peer
+	}
+	if len(e.Sides) == 0 { // it hits all links of some peers, so at least one link of each other peer
+		return severe(e.Network)
+	}
+	return slices.ContainsFunc(slices.Concat(e.Sides...), func(other string) bool { return e.Separates(peer, other) })
+}
+
+// Separates reports whether the fault can keep two peers from talking for seconds.
+func (e Episode) Separates(a, b string) bool {
+	if e.Network.Kind == "" {
+		return e.halted() == a || e.halted() == b
+	}
+	applied := e.Only == nil || slices.Contains(e.Only, a) || slices.Contains(e.Only, b)
+	return applied && severe(e.Network) && (e.Network.Crosses(a, b) || e.Network.Crosses(b, a))
+}
+
+// severe reports whether a rule makes a link worse than those of ordinary networks.
+func severe(r network.Rule) bool {
+	const slow, lossy, narrow = 250 * time.Millisecond, 10, 1e6
+	return r.Kind == network.Partition || r.Kind == network.Latency && r.Delay+r.Jitter >= slow ||
+		r.Kind == network.Loss && r.Percent >= lossy || r.Kind == network.Bandwidth && r.BytesPerSecond < narrow
+}
+
+// halted returns the peer that the fault keeps from working, or "". A program that has ended by itself and
+// waits for its respawn has no such excuse.
+func (e Episode) halted() string {
+	if e.Kind == event.Freeze || e.Kind == event.Stall || e.Kind == event.Disk {
+		return e.machine()
+	}
+	return e.Down
+}
+
+// machine returns the peer of a fault of a machine.
+func (e Episode) machine() string { return e.At[0].Peer }
+
+// largestGroup returns how many of the peers work and all reach each other, and a fault that keeps out another
+// one. It prefers peers with few broken links, so it may miss a larger group.
+func (all Faults) largestGroup(peers []string) (size int, cause Episode) {
+	cuts := all.OfNetwork()
+	broken := map[string]int{} // the number of links, by peer
+	for _, e := range cuts {
+		for _, a := range peers {
+			for _, b := range peers {
+				if e.Separates(a, b) {
+					broken[a]++
+				}
+			}
+		}
+	}
+	peers = slices.Clone(peers)
+	slices.SortStableFunc(peers, func(a, b string) int { return cmp.Compare(broken[a], broken[b]) })
+	var group []string
+	for _, a := range peers {
+		cutsOff := func(e Episode) bool {
+			return slices.ContainsFunc(group, func(b string) bool { return e.Separates(a, b) })
+		}
+		if i := slices.IndexFunc(all, func(e Episode) bool { return e.halted() == a }); i >= 0 {
+			cause = all[i]
+		} else if i := slices.IndexFunc(cuts, cutsOff); i >= 0 {
+			cause = cuts[i]
+		} else {
+			group = append(group, a)
+		}
+	}
+	return len(group), cause
+}
+
+// OfNetwork returns the faults of the network.
+func (all Faults) OfNetwork() Faults {
+	return slices.DeleteFunc(slices.Clone(all), func(e Episode) bool { return e.Network.Kind == "" })
+}
+
+// Active returns the faults that have not ended.
+func (all Faults) Active() Faults {
+	return slices.DeleteFunc(slices.Clone(all), func(e Episode) bool {
+		return e.Over || e.Due > 0 && e.To >= e.Due+time.Second // a frozen peer never reports the end
+	})
+}

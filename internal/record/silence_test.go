@@ -1,0 +1,77 @@
+package record
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// bookWith returns a run of the peers p, a, b and c, in which some faults have begun.
+func bookWith(faults string) *Book {
+	peers := []string{"p", "a", "b", "c"}
+	book := New(Run{Peers: peers})
+	for text := range strings.SplitSeq(faults, "; ") {
+		at := peers
+		switch words := strings.Fields(text); words[0] {
+		case "kill":
+			book.Write(Change{Life: &Life{Peer: words[1], End: "kill"}})
+			continue
+		case "freeze", "stall", "disk", "clock", "respawn":
+			at = words[1:2]
+		}
+		for _, peer := range at {
+			fault := &eventv1.Event_Fault{Fault: &eventv1.Fault{Rule: text, Active: true}}
+			book.Write(Change{Event: &Event{Event: &eventv1.Event{Node: peer, What: fault}}})
+		}
+	}
+	return book
+}
+
+func TestFaultsExplainSilence(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		faults, asked string
+		hang, errors  bool // whether they explain that p hangs, and that it answers with errors
+	}{
+		{"partition p | a", "p", true, true},
+		{"partition a | *", "p", true, true},
+		{"partition a -> p", "p", true, true},
+		{"partition p | bootstrap", "p", true, true},
+		{"partition a | b", "p a b c", false, false},
+		{"partition a | b c", "p", false, false},
+		{"partition a | b | c", "p", true, true},
+		{"partition a | b; kill c", "p", true, true},
+		{"partition p | a for 1s", "p", false, false}, // it is over, although no peer has said so
+		{"latency 200ms", "p", false, false},
+		{"latency 200ms±50ms", "p", true, true},
+		{"latency 1s a <-> b", "p", false, false},
+		{"loss 9%", "p", false, false},
+		{"loss 10%", "p", true, true},
+		{"duplicate 90%", "p", false, false},
+		{"bandwidth 1000MB/s", "p", false, false},
+		{"bandwidth 50KB/s", "p", true, true},
+		{"kill a", "p", false, false},
+		{"kill a", "p a b c", false, true},
+		{"kill a; kill b", "p", true, true},
+		{"freeze a", "p", false, false},
+		{"freeze a", "p a", true, true},
+		{"stall p", "p", true, true},
+		{"disk p full", "p", true, true},
+		{"disk a full", "p", false, false},
+		{"disk a full", "p a", false, true},
+		{"clock p +1h", "p", true, true},
+		{"clock a +1h", "p a", false, false},
+		{"respawn p", "p", false, false},
+	} {
+		faults := bookWith(test.faults).ActiveFaults(time.Minute)
+		s := Silence{Peer: "p", Asked: strings.Fields(test.asked), All: []string{"p", "a", "b", "c"}}
+		_, hang := faults.Explain(s)
+		s.Errors = true
+		cause, errors := faults.Explain(s)
+		if hang != test.hang || errors != test.errors || errors && cause.Text == "" {
+			t.Errorf("got %t, %t and %q for %+v", hang, errors, cause.Text, test)
+		}
+	}
+}
