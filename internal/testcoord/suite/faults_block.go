@@ -15,6 +15,9 @@ func init() {
 	kinds["faults"] = &kind{
 		step: true, background: true, traits: hasBody | listsFaults | changesLab | lingers,
 		args: 2, example: "faults for 30s", parse: (*parser).faults,
+		claims: func(p *parser, l words.Line) bool {
+			return l.Is(1, "for") || l.Is(1, "between") || p.isLimit(l.After(1))
+		},
 		table: "blocks", rows: []row{
 			{"faults for D", "has lines such as `lab kill bob at 2s for 50ms`, and causes them as [chaos](faults.md#chaos) does"},
 			{"faults [at most N down] [recovery D] [keeping NAME] for D", "fails if a fault would break these [limits](faults.md#limits)"},

@@ -10,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -45,23 +46,23 @@ func shape(s *Suite) string {
 	return strings.Join(s.Peers, ",") + ": " + kindsOf(s.Steps)
 }
 
-// TestWordsTakeNoNames checks that a suite means the same with any word of the language as with a
-// plain name.
-func TestWordsTakeNoNames(t *testing.T) {
-	t.Parallel()
-	const uses = "NAME init\n! NAME fail\n? NAME within 1s noop\n[linux] NAME noop &\nwait\nretry NAME noop\n" +
-		"x = NAME member count\nNAME echo $x\nNAME $x\nexpect NAME members alive = 1\nlab partition NAME | zoe\n" +
-		"lab stop NAME\nlab restart NAME\nrepeat 2\nNAME noop\nend\n"
-	commands := table()
-	for _, src := range []string{
-		"peers NAME zoe\n" + uses,
-		"group NAME = yan\n" + uses,
-		"include peers.lab\n" + uses,
+// usesOfName has steps of all kinds for the peer NAME.
+const usesOfName = "NAME init\n! NAME fail\n? NAME within 1s noop\n[linux] NAME noop &\nwait\nretry NAME noop\n" +
+	"x = NAME member count\nNAME echo $x\nNAME $x\nexpect NAME members alive = 1\nlab partition NAME | zoe\n" +
+	"lab stop NAME\nlab restart NAME\nrepeat 2\nNAME noop\nend\n"
+
+// suitesWithName returns suites that use NAME in each way.
+func suitesWithName() []string {
+	const service, server = "program ./service $COORDINATOR\n", "program ./server $PORT\ncommand get key = client\n"
+	return []string{
+		"peers NAME zoe\n" + usesOfName,
+		"group NAME = yan\n" + usesOfName,
+		"include peers.lab\n" + usesOfName,
 		"peers NAME zoe\ninclude steps.lab\n",
 		"include steps.lab\n",
-		"zoe,NAME init\n" + uses,
-		"lab kill NAME\n" + uses,
-		uses,
+		"zoe,NAME init\n" + usesOfName,
+		"lab kill NAME\n" + usesOfName,
+		usesOfName,
 		"NAME within 5s init\n",
 		"NAME !zoe init\n",
 		"d = 1s\nNAME sleep $d &\n",
@@ -71,10 +72,39 @@ func TestWordsTakeNoNames(t *testing.T) {
 		"repeat 3 as NAME\nzoe echo $NAME\nend\n",
 		"c = init\nNAME $c\n",
 		"c = init\nNAMEx $c\n",
-	} {
+		service + "NAME rebuild\n",
+		service + "NAME rebuild\nzoe init\n",
+		service + "NAME rebuild all 5\nNAME within 1s status &\n",
+		service + "quentin init\nNAME rebuild\n! NAME fail\n",
+		service + "! NAME rebuild\n",
+		service + "NAME rebuild\ngroup both = NAME zoe\nboth init\n",
+		service + "include rebuild.lab\nzoe init\n",
+		service + "peers NAME\nNAME rebuild\n",
+		server + "NAME get colour\n",
+		"program ./node\nNAME call read\n",
+	}
+}
+
+// isAmbiguous reports whether a word may be refused as an undeclared name. That depends only on lists
+// that never grow.
+func isAmbiguous(word, src string) bool {
+	unchecked := strings.HasPrefix(src, "c = ") || strings.Contains(src, "$COORDINATOR")
+	old := slices.Contains(asOldAsProgram, word) && (unchecked || strings.HasPrefix(src, "program "))
+	typo := unchecked && phrase.Nearest(word, slices.Concat(words.Reserved, asOldAsProgram)) != ""
+	return !strings.Contains(src, "peers NAME") && (old || typo)
+}
+
+// TestWordsTakeNoNames checks that a suite means the same with any word of the language as with a
+// plain name. The words come from the parser's tables, so it also covers each new one.
+func TestWordsTakeNoNames(t *testing.T) {
+	t.Parallel()
+	commands := table()
+	for _, src := range suitesWithName() {
 		read := func(name string) (string, error) {
 			named := strings.NewReplacer("NAME", name).Replace
-			files := reader(map[string]string{"peers.lab": named("peers NAME zoe\n"), "steps.lab": named(uses)})
+			files := reader(map[string]string{
+				"peers.lab": named("peers NAME zoe\n"), "steps.lab": named(usesOfName), "rebuild.lab": named("NAME rebuild\n"),
+			})
 			s, err := Parse("a.lab", []byte(named(src)), Options{Table: commands, Runners: runners, Read: files})
 			if err != nil {
 				return "", err
@@ -86,12 +116,47 @@ func TestWordsTakeNoNames(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, word := range freeWords() {
-			if k := kinds[word]; strings.HasPrefix(src, "c = ") && (k == nil || !k.header || phrase.Nearest(word, words.Reserved) != "") {
-				continue // without a known command, the line may be a step's keyword, or a reserved word with a typo
+			if isAmbiguous(word, src) {
+				continue
 			}
 			if got, err := read(word); err != nil || got != strings.ReplaceAll(plain, "xavier", word) {
 				t.Errorf("%s in %q: got %q, %v; want it like %q", word, src, got, err, plain)
 			}
+		}
+	}
+}
+
+// TestKeywordsKeepTheirLines is the other direction: in a suite for a service, no keyword becomes a peer.
+// If it fails for a new keyword, set kind.claims.
+func TestKeywordsKeepTheirLines(t *testing.T) {
+	t.Parallel()
+	p := &parser{Options: Options{Table: table()}, suite: &Suite{Program: &program.Spec{Kind: program.Service}}}
+	for word, k := range kinds {
+		l := p.peek(words.Line{Src: k.example})
+		isFree := !words.IsReserved(word) && !slices.Contains(asOldAsProgram, word)
+		if isFree && word != "after" && (k.example == "" || p.mayBeStep(k, l)) { // "after" is only for blocks
+			t.Errorf("%s: the example %q is read as a step", word, k.example)
+		}
+	}
+}
+
+// TestImageOrPeer checks lines that have the form of both.
+func TestImageOrPeer(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ runner, src, peers string }{
+		{"process", "image app\nweb init", "image web"},
+		{"process", "image app:1\nweb init", "web"},
+		{"process", "image app\nstopsignal int\nweb init", "web"},
+		{"process", "image app\nready echo ok\nweb init", "web"},
+		{"process", "image app\ninvariant views-agree\npeers web", "web"},
+		{"docker", "image app\nweb init", "web"},
+		{"docker", "image rebuild\nweb init\nimage status", "image web"},
+	} {
+		s, err := parseFor(tt.runner, "program ./service $COORDINATOR\n"+tt.src)
+		if err != nil {
+			t.Errorf("%q with %s: %v", tt.src, tt.runner, err)
+		} else if got := strings.Join(s.Peers, " "); got != tt.peers {
+			t.Errorf("%q with %s: got the peers %q, want %q", tt.src, tt.runner, got, tt.peers)
 		}
 	}
 }
@@ -121,6 +186,8 @@ func TestKeywordOrName(t *testing.T) {
 	for src, want := range map[string]string{
 		"a init\nready redis-cli ping\n":      "belongs before the first step",
 		service + "a init\nenv A = b\n":       "belongs before the first step",
+		service + "a init\nkill a\n":          `"kill" is an action of lab`,
+		service + "chaos for 1s\n":            `"chaos" is an action of lab`,
 		"peers ready\nready redis-cli ping\n": `"ready" is a name in this suite`,
 	} {
 		if _, err := parse("a.lab", src); err == nil || !strings.Contains(err.Error(), want) {

@@ -17,7 +17,8 @@ import (
 func init() {
 	kinds["behind"] = &kind{
 		header: true, args: 2, example: "behind home alice bob", parse: (*parser).behind,
-		table: "header", rows: []row{
+		claims: func(_ *parser, l words.Line) bool { return slices.Contains(routerKinds, l.After(1).First()) },
+		table:  "header", rows: []row{
 			{`behind none\|open\|home\|strict PEERS [idle D]`, "gives each of these peers a [router](routers.md) with NAT"},
 		},
 	}
@@ -32,11 +33,12 @@ func init() {
 // noRouter is the kind of router that lets a param leave it out.
 const noRouter = "none"
 
+var routerKinds = []string{noRouter, string(nat.Open), string(nat.Home), string(nat.Strict)}
+
 // behind parses "behind KIND PEERS [idle D]".
 func (p *parser) behind(l words.Line) (any, error) {
 	p.needAtEnd(l, CanRoute)
-	names := []string{noRouter, string(nat.Open), string(nat.Home), string(nat.Strict)}
-	if err := l.After(1).OneOf("a kind of router", names); err != nil {
+	if err := l.After(1).OneOf("a kind of router", routerKinds); err != nil {
 		return nil, err
 	}
 	l, idle, err := p.cutIdle(l)
