@@ -41,6 +41,20 @@ func (s *Spec) take(part *Spec) {
 	s.Versions = replace(s.Versions, part.Versions, func(v Version) string { return v.Name })
 }
 
+// Inherits reports whether a peer has its program from a part, but a version from lines before that part.
+func (s *Spec) Inherits(peer, version string) bool {
+	for _, part := range slices.Backward(s.Parts) {
+		switch {
+		case !slices.Contains(part.Peers, peer):
+		case part.Spec.Version(version) != nil:
+			return false
+		case part.Spec.NamesProgram():
+			return true
+		}
+	}
+	return false
+}
+
 // replace returns the new things, after the old ones that have other names.
 func replace[T any](old, new []T, name func(T) string) []T {
 	kept := slices.DeleteFunc(slices.Clone(old), func(o T) bool {

@@ -36,3 +36,6 @@ func isScript(l words.Line, i int) bool {
 	}
 	return false
 }
+
+// isCode reports whether a file has the extension of a script.
+func isCode(file string) bool { return interpreters[filepath.Ext(file)] != nil }

@@ -24,6 +24,7 @@ type scope struct {
 	used      bool           // whether it has a line
 	lastReady place          // the latest line "ready"
 
+	at    place      // the first line of a block
 	who   words.Line // the peers of a block; empty for the general lines
 	peers []string   // valid once all lines are parsed
 }
@@ -50,7 +51,9 @@ func (p *parser) readPart(l words.Line) (any, error) {
 		return nil, words.Wrong(l.Col(0), "", `"for" belongs in the header, outside of all blocks`)
 	}
 	part, general, errs := newScope(&program.Spec{}), p.scope, len(p.errs)
-	part.who = l.After(1)
+	part.at, part.who = place{p.file, l.No}, l.After(1)
+	earlier := p.parts
+	p.parts = append(p.parts, part)
 	at, file, from := len(general.spec.Parts), p.file, slices.Clone(p.from)
 	general.spec.Parts = append(general.spec.Parts, program.Part{Spec: part.spec})
 	p.first = append(p.first, func() {
@@ -58,6 +61,9 @@ func (p *parser) readPart(l words.Line) (any, error) {
 		var err error
 		part.peers, err = p.mentioned(part.who)
 		general.spec.Parts[at].Peers = part.peers
+		for i := 0; i < len(earlier) && err == nil; i++ {
+			err = p.checkOverlap(l, part, earlier[i])
+		}
 		p.report(l, err)
 	})
 	p.scope = part

@@ -95,6 +95,48 @@ func TestWrongLinesForSomePeers(t *testing.T) {
 	}
 }
 
+// TestProgramOfOthers checks that no peer gets another program by accident. Each suite has an error, a note
+// or neither.
+func TestProgramOfOthers(t *testing.T) {
+	t.Parallel()
+	const header = "peers db web cache\nprogram app\nprogram v2 = app2\nready ping\n"
+	block := func(who, lines string) string { return "for " + who + "\n" + lines + "\nend\n" }
+	db := block("db", "program postgres")
+	for _, tt := range []struct{ src, wrong, note string }{
+		{src: db + block("db,web", "program b"), wrong: `replaces the "program" that db has from x.lab:5`},
+		{src: db + block("db,web", "image b --fast"), wrong: `replaces the "program"`},
+		{src: block("db", "image a") + block("db,web", "image b"), wrong: `replaces the "image"`},
+		{src: block("db", "program v3 = a") + block("db,web", "program v3 = b"), wrong: `replaces the "program v3"`},
+		{src: block("db,cache", "program a") + block("db,web", "program b"), note: `replaces the "program" that db has`},
+		{src: block("db", "ready a") + block("db,web", "ready b"), note: `replaces the "ready"`},
+		{src: block("db", "command get = a") + block("db,web", "command get = b"), note: `replaces the "command get"`},
+		{src: block("db,web", "program b") + db},
+		{src: db + block("db", "program b")},
+		{src: db + block("db,web", "program postgres\nenv A = b")},
+
+		{src: db + "lab restart all as v2", wrong: "db has another program than web, but would get the same v2"},
+		{src: db + "lab restart any !web,cache as v2", wrong: "db has another program"},
+		{src: block("db", "image postgres -F") + "lab restart all as v2", wrong: "db has another program"},
+		{src: block("db,web", "program v2 = b") + db + "lab restart all as v2", wrong: "db has another program"},
+		{src: block("db", "program app db.py") + "lab restart all as v2", wrong: "db has another program"},
+		{src: db + "lab restart all !db as v2\nlab restart db as v2\nlab restart all"},
+		{src: block("db", "program app --first") + "lab restart all as v2"},
+		{src: block("db", "program postgres\nprogram v2 = postgres2") + "lab restart all as v2"},
+		{src: db + block("db,web", "program v2 = b") + "lab restart all as v2"},
+	} {
+		var wrong, note string
+		if s, err := parseFor("docker", header+tt.src); err != nil {
+			wrong = err.Error()
+		} else {
+			note = strings.Join(s.Notes, "\n")
+		}
+		has := func(got, want string) bool { return strings.Contains(got, want) && (got == "") == (want == "") }
+		if !has(wrong, tt.wrong) || !has(note, tt.note) {
+			t.Errorf("%q: got the error %q and the note %q, want %q and %q", tt.src, wrong, note, tt.wrong, tt.note)
+		}
+	}
+}
+
 // TestImages checks what each runner says about an image, in an error or a note.
 func TestImages(t *testing.T) {
 	t.Parallel()
