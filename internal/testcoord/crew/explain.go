@@ -59,5 +59,8 @@ func (c *Crew) problem(text string, details []string, at time.Duration, peers ..
 		}
 	}
 	p := record.Problem{Text: text, Details: details, At: at, Explanation: c.Facts(run, at, peers)}
+	if len(p.Faults) == 0 && c.opt.ProgramHint != nil {
+		p.Hint = c.opt.ProgramHint(peers)
+	}
 	c.opt.Book.Write(record.Change{Problem: &p})
 }

@@ -3,6 +3,7 @@ package program
 import (
 	"cmp"
 	"slices"
+	"strings"
 )
 
 // Part is what a block "for" says about some peers.
@@ -37,6 +38,7 @@ func (s *Spec) take(part *Spec) {
 	}
 	s.StopSignal, s.Respawn = cmp.Or(part.StopSignal, s.StopSignal), cmp.Or(part.Respawn, s.Respawn)
 	s.Env, s.After = slices.Concat(s.Env, part.Env), slices.Concat(s.After, part.After)
+	s.Copied = slices.Concat(s.Copied, part.Copied)
 	s.Commands = replace(s.Commands, part.Commands, func(c Command) string { return c.Name })
 	s.Versions = replace(s.Versions, part.Versions, func(v Version) string { return v.Name })
 }
@@ -121,3 +123,20 @@ func (s *Spec) Runs(file string) bool {
 // TakesNewPeers reports whether a peer that the suite does not know can run. Nodes get the names of all at
 // their start, and other peers need the general program.
 func (s *Spec) TakesNewPeers() bool { return s.Kind == Own || s.Kind != Node && len(s.Start) > 0 }
+
+// CopyHint returns the advice for programs that have failed at some peers, or "" if these have no copies.
+func (s *Spec) CopyHint(peers []string) string {
+	var names []string
+	for _, peer := range peers {
+		for _, word := range s.Of(peer).Copied {
+			if name := "./" + (Line{word}).String(); !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return `a file without "./" is a private copy; if the program needs the original or the files next to it, write ` +
+		strings.Join(names, " or ")
+}

@@ -67,6 +67,21 @@ func (f *flow) failedPeers() []string {
 	return f.names
 }
 
+// programHint returns advice if the current step has failed because a program has. Checks and workloads get
+// none after faults, which make commands fail anyway.
+func (f *flow) programHint(e record.Explanation) string {
+	switch f.step.Action.(type) {
+	case *Change, *Add:
+		return f.coord.opt.ProgramHint(e.Peers)
+	case hasCommand:
+	default:
+		if len(e.Faults) > 0 {
+			return ""
+		}
+	}
+	return f.coord.opt.ProgramHint(f.coord.Record().FailedSince(f.rec.Start))
+}
+
 // explain collects what the record knows about a failure at some peers.
 func (c *Coordinator) explain(fail failure, peers []string) record.Explanation {
 	run := c.Record()

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -36,6 +37,7 @@ func (f *flow) end(ctx context.Context, err error) bool {
 	}
 	if s.Status == record.Failed {
 		s.Explanation = f.coord.explain(f.failure, f.failedPeers())
+		s.Hint = cmp.Or(s.Hint, f.programHint(s.Explanation))
 	}
 	f.write(record.Change{Step: s})
 	f.coord.judge.Wake()

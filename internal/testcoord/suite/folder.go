@@ -72,13 +72,8 @@ var include = regexp.MustCompile(`(?im)^[ \t]*[!.@]?(?:include\w*|import)[ \t=:]
 
 // includedBy returns the files that a configuration includes. Programs look for them next to it.
 func includedBy(config Entry) (found []Entry) {
-	const most = 1 << 20 // bytes; a larger file is no configuration
-	if info, err := os.Stat(config.From); err != nil || info.Size() > most {
-		return nil
-	}
-	text, _ := os.ReadFile(config.From) // a folder has none
 	dir := filepath.Dir(config.From)
-	for _, m := range include.FindAllSubmatch(text, -1) {
+	for _, m := range include.FindAllSubmatch(textOf(config.From), -1) {
 		names, _ := fs.Glob(os.DirFS(dir), path.Clean(string(m[1]))) // the pattern has no other sign than *
 		for _, name := range names {
 			if from := filepath.Join(dir, name); isFile(from) {
@@ -88,4 +83,14 @@ func includedBy(config Entry) (found []Entry) {
 		}
 	}
 	return found
+}
+
+// textOf returns the content of a file that may be a configuration or a script, or nil.
+func textOf(file string) []byte {
+	const most = 1 << 20 // bytes
+	if info, err := os.Stat(file); err != nil || info.Size() > most {
+		return nil
+	}
+	text, _ := os.ReadFile(file) // a folder has none
+	return text
 }

@@ -22,7 +22,8 @@ var (
 )
 
 // isScript reports whether word i is the script in a line such as "python3 -u main.py". Like any program,
-// it runs where it is, because it looks for its modules there. Any other word must not reach the user's file.
+// it runs where it is, because it looks for its files there. Any other word must not reach the user's file.
+// The lists need not grow: other scripts get their modules from modulesOf.
 func isScript(l words.Line, i int) bool {
 	script := l.Words[i].Text
 	for at, w := range slices.Backward(l.Words[:i]) {

@@ -75,7 +75,7 @@ func (p *parser) nextToSuite(l words.Line, i int, folder string) string {
 		p.suite.files = append(p.suite.files, File{Name: whole, Paths: paths})
 		return flag + whole
 	}
-	copies := p.copies(l, whole, name)
+	copies, written := p.copies(l, whole, name), name
 	leaves := slices.Contains(strings.Split(name, "/"), "..")
 	if len(copies) > 0 && (leaves || slices.ContainsFunc(copies, p.suite.clashes)) { // the copy cannot have this name
 		name = fmt.Sprintf("copy%d/%s", len(p.suite.Copies), filepath.Base(whole))
@@ -83,6 +83,10 @@ func (p *parser) nextToSuite(l words.Line, i int, folder string) string {
 	}
 	for _, c := range copies {
 		p.suite.addCopy(c)
+		p.suite.addModules(c)
+	}
+	if len(copies) > 0 {
+		p.scope.spec.Copied = append(p.scope.spec.Copied, written)
 	}
 	return flag + folder + name
 }
@@ -97,6 +101,15 @@ func (s *Suite) addCopy(c Copy) {
 	for _, e := range includedBy(c.Entries[0]) {
 		if named := (Copy{c.Peer, []Entry{e}}); !s.clashes(named) {
 			s.addCopy(named)
+		}
+	}
+}
+
+// addModules adds the modules of a script.
+func (s *Suite) addModules(script Copy) {
+	for _, entries := range modulesOf(script.Entries[0]) {
+		if module := (Copy{script.Peer, entries}); !s.clashes(module) {
+			s.addCopy(module)
 		}
 	}
 }

@@ -23,6 +23,36 @@ func folderWith(t *testing.T, names string) string {
 	return dir
 }
 
+// TestModulesOfScript checks that a copied script brings its code, and no data.
+func TestModulesOfScript(t *testing.T) {
+	t.Parallel()
+	dir := folderWith(t, "deep.py pkg/schema.sql unused.py values.log data/old words.js pre.js package.json node_modules/x/index.js")
+	for name, text := range map[string]string{
+		"main.py":         "import os, words\nopen('values.log'); os.mkdir('data')",
+		"words.py":        "from pkg import hello\nimport main",
+		"pkg/__init__.py": "import deep",
+		"main.js":         "require('./words')",
+	} {
+		testfile.Write(t, filepath.Join(dir, name), text)
+	}
+	const python = "main.py words.py pkg pkg/__init__.py pkg/schema.sql deep.py"
+	for line, want := range map[string]string{
+		"python3 -W ignore main.py": python,
+		"setsid python3 main.py":    python,
+		"any-launcher main.py":      python,
+		"python3 main.py":           "",
+		"node -r ./pre.js main.js":  "main.js words.js package.json node_modules node_modules/x node_modules/x/index.js",
+	} {
+		s, err := parse(filepath.Join(dir, "x.lab"), "program "+line+"\npeers alice")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(phrase.Each(s.CopiesOf("alice"), func(e Entry) string { return e.Name }), " "); got != want {
+			t.Errorf("%s: got the copies %q, want %q", line, got, want)
+		}
+	}
+}
+
 // TestFilesNextToSuite checks what words become, and which copies alice gets.
 func TestFilesNextToSuite(t *testing.T) {
 	t.Parallel()
