@@ -19,10 +19,17 @@ func (want AnswerIs) probe() Probe { return want.Probe }
 
 func (want AnswerIs) read(r record.Reply) *Reading {
 	s := want.Probe.Look(nil, r)
-	if s.Presence == Failed {
-		return &Reading{Err: s.Seen}
+	if s.Presence == Failed && !s.hasValue {
+		return &Reading{Err: s.Seen, found: s}
 	}
 	return &Reading{valued: true, found: s}
+}
+
+func (AnswerIs) fit(p *watched) Fit {
+	if p.answer == nil {
+		return Untried
+	}
+	return p.answer.found.Fit
 }
 
 func (AnswerIs) verdict(p *watched) verdict {

@@ -20,6 +20,7 @@ type Check func(ctx context.Context, answers map[string]json.RawMessage) error
 var (
 	ErrNoResult = errors.New("the expression gave no result")
 	ErrEndless  = errors.New("the expression does not end")
+	ErrTooLarge = errors.New("the expression needs too much memory")
 )
 
 // AppRule returns the probe for a rule of an application. Its function gets each result as it is.
@@ -37,13 +38,13 @@ func AppRule(name string, rule app.Rule) Probe {
 }
 
 // SuiteRule parses the command of a rule that a suite declares.
-func (r ProbeReader) SuiteRule(name string, l words.Line, check Check) (Probe, error) {
+func (r ProbeReader) SuiteRule(name string, l words.Line, jq *JQ) (Probe, error) {
 	question, path, err := r.answer(l)
 	if err == nil && path.Text != "" {
 		err = words.Wrong(l.Col(len(l.Words)-2), "", "the expression gets the whole answer; select a part of it there")
 	}
 	probe := answerProbe(question, nil, Path{})
-	probe.Name, probe.Check = name, check
+	probe.Name, probe.Check, probe.Reads = name, jq.check, jq.reads
 	return probe, err
 }
 

@@ -13,12 +13,14 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// mostSteps limits the work of an expression. A limit of time would not do, because virtual time stands
-// still while the coordinator computes.
-const mostSteps = 10_000_000
+// JQ is an expression in jq. The answers are right if all its results are true.
+type JQ struct {
+	query *gojq.Query // with guards
+	reads []string
+}
 
-// CompileJQ returns the Check for an expression in jq. The answers are right if all its results are true.
-func CompileJQ(src string) (Check, error) {
+// ParseJQ returns an error unless an expression can run.
+func ParseJQ(src string) (*JQ, error) {
 	src = strings.TrimPrefix(src, "\ufeff")
 	query, err := gojq.Parse(src)
 	if wrong, ok := errors.AsType[*gojq.ParseError](err); ok && strings.Contains(src, "\n") {
@@ -28,17 +30,28 @@ func CompileJQ(src string) (Check, error) {
 	if err != nil {
 		return nil, err
 	}
-	code, err := gojq.Compile(query)
-	if err != nil {
+	if _, err := gojq.Compile(query); err != nil {
 		return nil, err
 	}
-	return func(ctx context.Context, answers map[string]json.RawMessage) error {
-		input, err := decodeAll(answers)
-		if err != nil {
-			return err
-		}
-		return judgeResults(code.RunWithContext(&stepLimit{Context: ctx}, input))
-	}, nil
+	reads := fieldsRead(query)
+	return &JQ{query: guarded(query), reads: reads}, nil
+}
+
+// check is the Check of the expression.
+func (e *JQ) check(ctx context.Context, answers map[string]json.RawMessage) error {
+	input, err := decodeAll(answers)
+	if err != nil {
+		return err
+	}
+	b := &budget{Context: ctx, room: leastRoom, counted: map[address]any{}}
+	for _, answer := range answers {
+		b.room += roomPerByte * len(answer)
+	}
+	code, err := gojq.Compile(e.query, b.guards()...)
+	if err != nil {
+		return err
+	}
+	return judgeResults(code.RunWithContext(b, input))
 }
 
 // decodeAll returns the answers as gojq needs them. Large integers keep all their digits.
@@ -69,8 +82,10 @@ func judgeResults(results gojq.Iter) error {
 
 func judgeResult(result any) error {
 	switch result := result.(type) {
-	case error:
+	case gojq.ValueError: // from error("…")
 		return fmt.Errorf("jq: %w", result)
+	case error:
+		return JQError{fmt.Errorf("jq: %w", result)}
 	case bool:
 		if result {
 			return nil
@@ -82,28 +97,11 @@ func judgeResult(result any) error {
 		}
 	}
 	text, _ := gojq.Marshal(result) // it takes every value of gojq
-	return fmt.Errorf("the expression gave %s; it must give true, false, or a text that says what is wrong",
-		phrase.Shorten(string(text)))
+	return JQError{fmt.Errorf("the expression gave %s; it must give true, false, or a text that says what is wrong",
+		phrase.Shorten(string(text)))}
 }
 
-// stepLimit is a context that ends after mostSteps calls of Done. gojq calls that before each step.
-type stepLimit struct {
-	context.Context //nolint:containedctx // it is a context
-	steps           int
-}
+// JQError is the error of an expression that has failed, instead of saying that the answers are wrong.
+type JQError struct{ error }
 
-func (s *stepLimit) Done() <-chan struct{} {
-	if s.steps++; s.steps <= mostSteps {
-		return s.Context.Done()
-	}
-	done := make(chan struct{})
-	close(done)
-	return done
-}
-
-func (s *stepLimit) Err() error {
-	if s.steps > mostSteps {
-		return ErrEndless
-	}
-	return s.Context.Err()
-}
+func (e JQError) Unwrap() error { return e.error }

@@ -31,6 +31,8 @@ type Probe struct {
 	// Name and Check are set for a named rule.
 	Name  string
 	Check Check
+	// Reads are the fields that its expression in jq expects in the answers.
+	Reads []string
 	// Subject names the states of the samples in the record. Without it, they have none.
 	Subject string
 	// Partial is set if the samples describe only a part of their states.
@@ -50,7 +52,7 @@ type Presence byte
 const (
 	Silent   Presence = iota // it runs, but has not answered
 	Absent                   // it is dead or frozen
-	Failed                   // it is starting, its command failed, or it has no such value
+	Failed                   // it is starting, its command failed, or it has no value that the condition can compare
 	Answered                 // it has a condition or a value
 )
 
@@ -63,6 +65,8 @@ type Sample struct {
 	// True is the state of a condition. Value is what peers must agree on.
 	True  bool
 	Value string
+	// Fit is Unfit if the condition could not be judged, or if the Value is cut.
+	Fit Fit
 	// Seen describes what the peer has, for people.
 	Seen string
 	// State is the whole answer or the value of the metric, as JSON. It is "" if there is none.
@@ -75,6 +79,13 @@ type Sample struct {
 	Since, SeenSince time.Duration
 	// Number orders the samples of a run by when they were asked for. Look does not set it.
 	Number int64
+
+	hasValue bool // whether the answer has the value that a condition is about
+}
+
+// HasField reports whether an object in the State has a field, even if it stands in a text.
+func (s Sample) HasField(name string) bool {
+	return strings.Contains(s.State, `"`+name+`":`) || strings.Contains(s.State, `\"`+name+`\"`)
 }
 
 // ErrorLabel begins the description of a command that has failed, so that it does not look like an answer.
@@ -133,42 +144,58 @@ func probeOf(want Predicate) Probe {
 		if asks {
 			at.answer = asker.read(r)
 		}
-		if !at.informed() {
-			return Sample{Presence: Failed, Seen: want.seen(at)}
+		s := Sample{Presence: Failed, Fit: fitOf(at), Seen: want.seen(at)}
+		if at.informed() && s.Fit != Unfit {
+			s.Presence, s.True = Answered, want.verdict(at) == yes
 		}
-		return Sample{Presence: Answered, True: want.verdict(at) == yes, Seen: want.seen(at)}
+		return s
 	}
 	return out
 }
 
-// valueProbe returns the probe for a value. If test is not nil, it is a condition on that value.
-func valueProbe(basis Basis, question string, test *Text, get func(*record.Peer, record.Reply) (string, error)) Probe {
-	return Probe{Basis: basis, Question: question, look: func(p *record.Peer, r record.Reply) Sample {
+// valueProbe returns the probe for a value that needs no test.
+func valueProbe(question string, get func(*record.Peer, record.Reply) (string, error)) Probe {
+	return Probe{Basis: State, Question: question, look: func(p *record.Peer, r record.Reply) Sample {
 		value, err := get(p, r)
 		if err != nil {
 			return Sample{Presence: Failed, Seen: err.Error()}
 		}
-		s := Sample{Presence: Answered, Seen: "it has " + record.Quoted(value)}
-		if test == nil {
-			s.Value = value
-		} else {
-			s.True, _ = test.HoldsValue(value) // values that cannot be compared do not match
-			s.Seen = test.Seen(s.Seen, value)
-		}
-		return s
+		return valueSample(value, false)
 	}}
+}
+
+// valueSample returns the sample of a value. One that is cut can still prove that peers differ.
+func valueSample(value string, cut bool) Sample {
+	s := Sample{Presence: Answered, Value: value, Seen: "it has " + record.Quoted(value)}
+	if cut {
+		s.Fit, s.Seen = Unfit, s.Seen+cutNote
+	} else if value != "" && value != "null" { // the peer has not decided yet
+		s.Fit = Compared
+	}
+	return s
+}
+
+// sample returns the sample of a condition on a value.
+func (t Text) sample(value string, cut bool) Sample {
+	s := Sample{Presence: Answered, hasValue: true}
+	if s.True, s.Fit = t.judge(value, cut); s.Fit == Unfit {
+		s.Presence = Failed
+	}
+	s.Seen = t.Seen("it has "+record.Quoted(value)+t.misfit(s.Fit, cut), value)
+	return s
 }
 
 // answerProbe returns the probe for the part of an answer that a path selects. test may be nil.
 func answerProbe(question string, test *Text, path Path) Probe {
-	probe := valueProbe(State, question, test, path.value)
-	probe.Subject, probe.Partial, probe.state = question, path.Text != "", wholeAnswer
-	return probe
+	return Probe{
+		Basis: State, Question: question, Subject: question, Partial: path.Text != "", state: wholeAnswer,
+		look: func(_ *record.Peer, r record.Reply) Sample { return path.sample(r, test) },
+	}
 }
 
 // probe returns the probe for the value of the metric.
 func (m Metric) probe() Probe {
-	probe := valueProbe(State, m.Question(), nil, m.value)
+	probe := valueProbe(m.Question(), m.value)
 	probe.Subject = "metric " + m.Text
 	probe.state = func(r record.Reply) string {
 		value, _ := m.value(nil, r)
@@ -196,7 +223,7 @@ func aliveMembers(p *record.Peer, _ record.Reply) (string, error) {
 
 // value returns the part of an answer that the path selects. Without a path, that is the whole result
 // or else the output.
-func (path Path) value(_ *record.Peer, r record.Reply) (string, error) {
+func (path Path) value(r record.Reply) (string, error) {
 	doc := strings.TrimSpace(record.Plain(r.Result, r.Output))
 	if path.Text == "" {
 		return doc, nil
@@ -208,10 +235,25 @@ func (path Path) value(_ *record.Peer, r record.Reply) (string, error) {
 	return value, err
 }
 
-// lastValue is like value, for the last command of the suite.
-func (path Path) lastValue(p *record.Peer, _ record.Reply) (string, error) {
-	if !p.Ran {
-		return "", errors.New("no command was run")
+// sample returns the sample of the value in an answer. If test is not nil, it is a condition on that value.
+func (path Path) sample(r record.Reply, test *Text) Sample {
+	cut := r.Cut.Result || r.Cut.Output && r.Result == ""
+	value, err := path.value(r)
+	switch {
+	case err != nil && cut:
+		return Sample{Presence: Failed, Fit: Unfit, Seen: err.Error() + cutNote}
+	case err != nil:
+		return Sample{Presence: Failed, Fit: Unfit, Seen: err.Error()}
+	case test != nil:
+		return test.sample(value, cut)
 	}
-	return path.value(p, record.Reply{Result: p.Result, Output: p.Output})
+	return valueSample(value, cut)
+}
+
+// lastSample is like sample, for the last command of the suite.
+func (path Path) lastSample(p *record.Peer, _ record.Reply) Sample {
+	if !p.Ran {
+		return Sample{Presence: Failed, Seen: "no command was run"}
+	}
+	return path.sample(record.Reply{Result: p.Result, Output: p.Output, Cut: p.Cut}, nil)
 }

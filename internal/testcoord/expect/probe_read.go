@@ -60,7 +60,7 @@ func (r ProbeReader) Value(l words.Line) (Probe, error) {
 	case len(l.Words) == 0:
 		return Probe{}, words.Wrong(l.Col(0), "", "a command, a metric or an event is missing: agree on member count")
 	case l.Is(0, "members") && len(l.Words) == 1 && r.Blind["members"] == "":
-		probe := valueProbe(State, "", nil, aliveMembers)
+		probe := valueProbe("", aliveMembers)
 		probe.Flush = flush
 		return probe, nil
 	case r.beginsCommand(l):
@@ -71,7 +71,7 @@ func (r ProbeReader) Value(l words.Line) (Probe, error) {
 		return m.probe(), cmp.Or(err, l.Ends(2))
 	case l.Is(0, "output"), l.Is(0, "json"):
 		rest, path, err := cutPath(l)
-		return valueProbe(Answer, "", nil, path.lastValue), cmp.Or(err, rest.Ends(0))
+		return Probe{Basis: Answer, look: path.lastSample}, cmp.Or(err, rest.Ends(0))
 	}
 	question, path, err := r.answer(l)
 	return answerProbe(question, nil, path), cmp.Or(r.checkSpelling(l), r.checkArguments(l), err)
@@ -86,7 +86,7 @@ func (r ProbeReader) checkArguments(l words.Line) error {
 		second, _ := r.Commands.Find(next.Words)
 		short := i <= name+1 || l.Is(i-1, "output") || l.Is(i-2, "json") // unlike a query in SQL
 		switch {
-		case t.odds == certain, t.advice == timeFirst, t.odds != noTail && (t.Is(0, "per") || second != nil):
+		case t.odds == certain, t.advice == timeFirst, short && t.Is(0, "//"), t.odds != noTail && (t.Is(0, "per") || second != nil):
 			return words.Wrong(t.Col(0), "", "%s", t.doubt("the command in quotes"))
 		case short && len(next.Words) == 1 && (l.Is(i, "~") || slices.Contains(words.Operators, l.Words[i].Raw)):
 			return words.Wrong(t.Col(0), "", "agreement has no value to compare with; write: expect at least 2 of all %s",

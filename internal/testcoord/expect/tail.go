@@ -35,7 +35,32 @@ type tail struct {
 }
 
 // findTail returns the likeliest tail of the value after an operator.
-func findTail(op string, value words.Line) (found tail) {
+func findTail(op string, value words.Line) tail {
+	found := findWords(op, value)
+	if end := semicolon(op, value); end.odds > found.odds {
+		return end
+	}
+	return found
+}
+
+// semicolon returns a ";" at the end of a line as a tail. In a regular expression without slashes, it is text.
+func semicolon(op string, l words.Line) tail {
+	if len(l.Words) == 0 {
+		return tail{}
+	}
+	last := l.Words[len(l.Words)-1]
+	before, found := strings.CutSuffix(last.Raw, ";")
+	text := strings.TrimRight(l.Text(), "; ")
+	closed := strings.HasSuffix(text, "/") || strings.HasSuffix(text, "/i")
+	if !found || before == "" && len(l.Words) == 1 || strings.HasSuffix(before, `\`) || op == "~" && !closed {
+		return tail{}
+	}
+	l.Words = []command.Word{{Text: ";", Raw: ";", Col: last.Col + len(before)}}
+	return tail{l, likely, "a line needs no semicolon"}
+}
+
+// findWords is findTail for tails of whole words.
+func findWords(op string, value words.Line) (found tail) {
 	if len(value.Words) < 2 {
 		return found
 	}
@@ -86,6 +111,8 @@ func tailAt(l words.Line, i int) tail {
 	}
 	word, next := strings.ToLower(t.First()), t.After(1)
 	switch {
+	case word == "//":
+		t.odds, t.advice = likely, "a comment begins with #"
 	case slices.Contains([]string{"and", "or", "&&", "||"}, word) && len(next.Words) > 0:
 		t.odds, t.advice = joins(word, next)
 	case isTime(word, next.First()):

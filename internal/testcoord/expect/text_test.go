@@ -1,6 +1,9 @@
 package expect
 
-import "testing"
+import (
+	"regexp"
+	"testing"
+)
 
 func TestHoldsValue(t *testing.T) {
 	t.Parallel()
@@ -18,6 +21,26 @@ func TestHoldsValue(t *testing.T) {
 	} {
 		if got, _ := (Text{Op: c.op, Want: c.other}).HoldsValue(c.value); got != c.want {
 			t.Errorf("%s %s %s: got %v, want %v", c.value, c.op, c.other, got, c.want)
+		}
+	}
+}
+
+func TestCutText(t *testing.T) {
+	t.Parallel()
+	const got = "one\ntwo\n… 5 more bytes are left out"
+	for _, c := range []struct {
+		op, want string
+		holds    bool
+		fit      Fit
+	}{
+		{"~", "one", true, Compared}, {"~", "(?m)^one$", true, Compared}, {"~", "(?s)one.*", true, Compared},
+		{"~", "three", false, Unfit}, {"~", "bytes", false, Unfit}, {"~", "two$", false, Unfit}, {"~", "^[^x]*$", false, Unfit},
+		{"=", "other", false, Compared}, {"!=", "other", true, Compared},
+		{"=", "one\ntwo", false, Unfit}, {"!=", "one\ntwo\nthree", false, Unfit}, {">", "1", false, Unfit},
+	} {
+		test := Text{Op: c.op, Want: c.want, Match: regexp.MustCompile(c.want)}
+		if holds, fit := test.judge(got, true); holds != c.holds || fit != c.fit {
+			t.Errorf("%s %q: got %t and the fit %d, want %t and %d", c.op, c.want, holds, fit, c.holds, c.fit)
 		}
 	}
 }

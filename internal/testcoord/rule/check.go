@@ -43,7 +43,7 @@ func (e *CheckError) Details() []string {
 func undecided(err error) record.Verdict {
 	v := record.Undecided.Verdict("%v", err)
 	if failed, ok := errors.AsType[*CheckError](err); ok {
-		v.Details = failed.Details()
+		v.Kind, v.Details = ruleFailed, failed.Details()
 	}
 	return v
 }
@@ -53,6 +53,7 @@ func undecided(err error) record.Verdict {
 type finding struct {
 	right bool
 	wrong string
+	kind  record.FailureKind // of wrong
 }
 
 // checker calls the function of a rule. It is not safe for concurrent use.
@@ -92,10 +93,17 @@ func (c *checker) findingOf(err error) finding {
 		c.err = err
 	case errors.Is(err, expect.ErrEndless):
 		c.err = &CheckError{Message: fmt.Sprintf("the expression of rule %s does not end, or needs too many steps", c.probe.Name)}
+	case errors.Is(err, expect.ErrTooLarge):
+		c.err = &CheckError{Message: fmt.Sprintf(
+			"the expression of rule %s needs too much memory; look for a loop that does not end, or a large index", c.probe.Name)}
 	case errors.Is(err, expect.ErrNoResult):
 		c.resultless = true
 	default:
-		return finding{wrong: c.probe.Name + " is broken: " + phrase.Clean(phrase.Cut(err.Error(), longestMessage))}
+		kind := unsatisfied
+		if _, ok := errors.AsType[expect.JQError](err); ok {
+			kind = ruleFailed
+		}
+		return finding{kind: kind, wrong: c.probe.Name + " is broken: " + phrase.Clean(phrase.Cut(err.Error(), longestMessage))}
 	}
 	return finding{}
 }

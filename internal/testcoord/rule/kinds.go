@@ -14,6 +14,8 @@ const (
 	falseAtPeer  record.FailureKind = "false-at-a-peer"
 	disagreement record.FailureKind = "disagreement"
 	unsatisfied  record.FailureKind = "unsatisfied"
+	// ruleFailed means that the function or expression of a named rule has an error of its own.
+	ruleFailed record.FailureKind = "rule-failed"
 	// noAnswer means that a running peer is silent, or that its command fails.
 	noAnswer record.FailureKind = "no-answer"
 )

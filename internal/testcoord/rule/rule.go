@@ -8,6 +8,7 @@ package rule
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -41,6 +42,8 @@ type Rule struct {
 	// Line and Condition describe the rule in the record.
 	Line      int
 	Condition string
+
+	fits fits
 }
 
 // Probes has the probe of each peer. They differ only in their texts, if these use $SELF or $I.
@@ -99,6 +102,8 @@ func NewJudge(peers Peers, book *record.Book, seed uint64) *Judge {
 func (j *Judge) Await(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
 	ctx, stop := context.WithTimeout(ctx, r.Limit)
 	defer stop()
+	r.fits = fits{latestOnly: true, unseen: slices.Clone(r.probe().Reads)}
+	defer r.fits.amend(&v)
 	defer j.watched(r.subject(), j.peers.Now())
 	switch {
 	case r.probe().Basis == expect.Log:
@@ -113,7 +118,9 @@ func (j *Judge) Await(ctx context.Context, r *Rule) (found []string, v record.Ve
 }
 
 // Hold judges a rule that must stay true. If ctx ends early, the verdict rests on the time so far.
-func (j *Judge) Hold(ctx context.Context, r *Rule) record.Verdict {
+func (j *Judge) Hold(ctx context.Context, r *Rule) (v record.Verdict) {
+	r.fits = fits{unseen: slices.Clone(r.probe().Reads)}
+	defer r.fits.amend(&v)
 	over := r.Until
 	if !r.isInvariant() {
 		limited, stop := context.WithTimeout(ctx, r.Limit)
@@ -124,7 +131,7 @@ func (j *Judge) Hold(ctx context.Context, r *Rule) record.Verdict {
 		return j.holdTally(ctx, r, over)
 	}
 	defer j.watched(r.subject(), j.peers.Now())
-	v := j.holdSamples(ctx, r, over)
+	v = j.holdSamples(ctx, r, over)
 	j.readings.explain(&v, r.subject(), r.Probes, r.Peers)
 	return v
 }

@@ -194,6 +194,7 @@ func (s *sampler) round(ctx context.Context) {
 		s.watch(ctx, name)
 	}
 	s.answered = s.answered || s.rule.answered(s.samples())
+	s.rule.fits.addRound(s.samples(), s.rule.Named)
 }
 
 func (s *sampler) ask(ctx context.Context, name string) {

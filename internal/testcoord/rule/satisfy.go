@@ -41,7 +41,7 @@ func (j *Judge) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) 
 	case found.right:
 		return record.Verdict{Result: record.Held}
 	case found.wrong != "":
-		v = unsatisfied.Verdict("not within %s; %s", r.Limit, found.wrong)
+		v = found.kind.Verdict("not within %s; %s", r.Limit, found.wrong)
 	default:
 		v = c.untested()
 	}
@@ -70,7 +70,7 @@ func (h *holding) judgeTogether(ctx context.Context) {
 		h.wrongSince = h.beginning(ctx)
 	}
 	if found.wrong != "" && h.wrongSince <= min(now-h.tolerate, h.last) {
-		suspicion := h.brokenTogether(found.wrong)
+		suspicion := h.brokenTogether(found)
 		if found = h.confirmTogether(ctx, h.checker); found.wrong != "" {
 			h.verdict = suspicion
 			return
@@ -96,13 +96,13 @@ func (h *holding) beginning(ctx context.Context) time.Duration {
 }
 
 // brokenTogether returns the verdict for the latest samples, which the function of the rule has rejected.
-func (h *holding) brokenTogether(why string) record.Verdict {
+func (h *holding) brokenTogether(found finding) record.Verdict {
 	at, peers := h.now(), peersOf(filter(h.samples(), hasAnswered))
-	message := fmt.Sprintf("at %s %s", record.Seconds(at), why)
+	message := fmt.Sprintf("at %s %s", record.Seconds(at), found.wrong)
 	if h.tolerate > 0 {
-		message = fmt.Sprintf("since %s %s", record.Seconds(h.wrongSince), why)
+		message = fmt.Sprintf("since %s %s", record.Seconds(h.wrongSince), found.wrong)
 	}
-	v := record.Violated([]record.Violation{{Kind: unsatisfied, Message: message, At: at}})
+	v := record.Violated([]record.Violation{{Kind: found.kind, Message: message, At: at}})
 	v.Evidence = &record.Evidence{Peers: peers}
 	return v
 }

@@ -73,7 +73,8 @@ func (t *tally) take(peer string, events []record.Event) {
 	}
 	want := t.Probes[peer].Event
 	for _, e := range events[t.read[peer]:] {
-		if want.Matches(e.Event) {
+		fit, seen := want.Fit(e.Event)
+		if t.fits.Add(peer, fit, seen); want.Matches(e.Event) {
 			t.add(peer, e)
 		}
 	}
@@ -95,9 +96,11 @@ func (t *tally) add(peer string, e record.Event) {
 		if _, ok := fields[name]; !ok && name != "" {
 			t.lacks = fmt.Sprintf("the event %s has no field %q, only %s",
 				t.probe.Event.Kind, name, phrase.Clean(strings.Join(slices.Sorted(maps.Keys(fields)), ", ")))
+			t.fits.Add(peer, expect.Unfit, t.lacks)
 			return
 		}
 	}
+	t.fits.Add(peer, expect.Compared, "")
 	t.events++
 	key := fields[t.probe.Per]
 	g := t.byKey[key]

@@ -90,6 +90,12 @@ func TestMeanings(t *testing.T) {
 		{"alice echo a b\nexpect alice output = 'a' b", pass, ""},
 		{"v = a\nexpect $v = a or b", fail, `"or b" is read as text`},
 		{"expect 1 of all answer echo a = a per term", fail, `"per term" is read as text`},
+		{"invariant all answer echo a = a within 1s", fail, `"within 1s" is read as text`},
+		{"expect alice never 1s answer echo a != a;", fail, `";" is read as text; a line needs no semicolon`},
+		{`invariant all answer echo a != "a;"`, pass, ""},
+		{"alice echo a;\nexpect alice output = a;", pass, ""},
+		{"alice echo a\nexpect alice never 1s output ~ &amp;", pass, ""},
+		{"alice echo a\nexpect alice output = a // note", fail, "a comment begins with #"},
 
 		{"expect alice never 1s event elected trem>=3", pass, `note no event elected had a field "trem", only`},
 		{"expect alice never 1s event custom kind=elected trem=$SELF", pass, `had a field "trem"`},
@@ -118,6 +124,25 @@ func TestTagsWithCommas(t *testing.T) {
 	s, err := parse("x.lab", "tags slow,nat, big\npeers alice\n")
 	if err != nil || strings.Join(s.Tags, " ") != "slow nat big" {
 		t.Errorf("got %+v and the error %v, want three tags", s, err)
+	}
+}
+
+// TestTailsThatWouldPass checks that each form refuses a tail with which it could never fail.
+func TestTailsThatWouldPass(t *testing.T) {
+	t.Parallel()
+	for _, line := range []string{
+		"expect all answer role != x", "expect all never 1s answer role = x", "sometimes all answer role != x",
+		"invariant all answer role != x", "invariant all within 1s answer status json role != x",
+		"invariant at most 1 of all answer role = x", "expect 0 of all answer role = x", "expect 2 of all answer role != x",
+		"expect $n of all answer role = x", "expect $n of all answer role != x",
+		"expect alice never 1s output ~ /x/", "expect $n != x", "invariant at most 0 of all event elected role=x",
+	} {
+		for _, tail := range []string{"", ";", " ;", " // note", " within 1s", " or y", " for 2s"} {
+			src := "peers alice bob\nn = 2\n" + line + tail + "\n"
+			if _, err := Parse("x.lab", []byte(src), Options{Table: fakeTable(nil)}); (err == nil) != (tail == "") {
+				t.Errorf("%s%s: got the error %v", line, tail, err)
+			}
+		}
 	}
 }
 

@@ -80,7 +80,7 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case e.Sometimes && v.Result != record.Undecided: // it fails if the peers cannot run its command
-		f.noteSeen(v.Result == record.Held)
+		f.noteSeen(v)
 		return nil
 	case v.Result != record.Held:
 		v.Evidence = cmp.Or(v.Evidence, &record.Evidence{})

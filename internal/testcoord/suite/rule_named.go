@@ -27,7 +27,7 @@ func init() {
 type declaredRule struct {
 	place
 	command words.Line
-	check   expect.Check
+	jq      *expect.JQ
 }
 
 func (p *parser) declareRule(l words.Line) (any, error) {
@@ -52,20 +52,20 @@ func (p *parser) declareRule(l words.Line) (any, error) {
 	case jq+1 < last:
 		return nil, words.Wrong(l.Col(jq+1), "", "jq takes one word and no flags; put the expression in single quotes")
 	}
-	check, err := p.readJQ(l.After(jq))
+	expression, err := p.readJQ(l.After(jq))
 	if err != nil {
 		return nil, err
 	}
-	r.command, r.check = l.Part(3, jq), check
+	r.command, r.jq = l.Part(3, jq), expression
 	p.atEnd(l, func() error { // a later line may define the command
-		_, err := p.probes().SuiteRule(name, r.command, check)
+		_, err := p.probes().SuiteRule(name, r.command, r.jq)
 		return err
 	})
 	return nil, nil
 }
 
 // readJQ compiles the expression in "jq EXPRESSION" or "jq FILE".
-func (p *parser) readJQ(l words.Line) (check expect.Check, err error) {
+func (p *parser) readJQ(l words.Line) (jq *expect.JQ, err error) {
 	src, name := l.Words[1].Text, "jq"
 	if strings.EqualFold(filepath.Ext(src), ".jq") {
 		name = p.besideFile(src)
@@ -73,10 +73,10 @@ func (p *parser) readJQ(l words.Line) (check expect.Check, err error) {
 			return nil, err
 		}
 	}
-	if check, err = expect.CompileJQ(src); err != nil {
+	if jq, err = expect.ParseJQ(src); err != nil {
 		return nil, words.Wrong(l.Col(1), "", "%s: %s", name, err)
 	}
-	return check, nil
+	return jq, nil
 }
 
 // namedRule parses the name of a rule that the suite or an application has.
@@ -91,11 +91,11 @@ func (p *parser) findRule(l words.Line) (expect.Probe, error) {
 	ofApp, found := p.Commands.Rules[name]
 	all := slices.Concat(slices.Sorted(maps.Keys(p.rules)), slices.Sorted(maps.Keys(p.Commands.Rules)))
 	switch {
-	case declared != nil && declared.check == nil: // its own line has the error
+	case declared != nil && declared.jq == nil: // its own line has the error
 		return expect.Probe{}, nil
 	case declared != nil:
 		p.checkHasCommand(l, p.nameOf(declared.command))
-		probe, _ := p.probes().SuiteRule(name, declared.command, declared.check)
+		probe, _ := p.probes().SuiteRule(name, declared.command, declared.jq)
 		return probe, nil
 	case found:
 		return expect.AppRule(name, ofApp), p.checkRuleCommand(l, ofApp.Command)

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -179,7 +180,7 @@ func (p *parser) readClaim(r *Rule, parts ruleParts) (err error) {
 		return p.readProbe(r, l.After(2), p.negatedProbes().Value)
 	case isCondition(l):
 		r.Form = each
-		return p.readProbe(r, l, p.negatedProbes().Condition)
+		return p.readProbe(r, l, p.probes().Condition)
 	case l.Is(0, "agree"):
 		return words.Wrong(l.Col(1), "", `"on" is missing: all agree on member count`)
 	}
@@ -194,6 +195,8 @@ func (p *parser) readCountedClaim(r *Rule, l words.Line) error {
 			"agreement takes no count; name the peers that must agree: all !alice agree on …")
 	case isSatisfy(l):
 		return words.Wrong(l.Col(0), "", "a named rule takes no count; name its peers: all !alice satisfy …")
+	case r.Form == exactly && !r.N.Known(): // it may be 0 or not, so the words must be safe in both cases
+		return cmp.Or(p.readProbe(r, l, p.negatedProbes().Condition), p.readProbe(r, l, p.probes().Condition))
 	case r.Form == atMost, r.Form == exactly && r.N.V == 0:
 		return p.readProbe(r, l, p.negatedProbes().Condition)
 	}

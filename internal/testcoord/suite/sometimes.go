@@ -51,21 +51,27 @@ func (p *parser) sometimesRule(l words.Line) (any, error) {
 }
 
 func (s *Sometimes) run(ctx context.Context, f *flow) error {
-	seen := make([]bool, len(f.names))
+	verdicts := make([]record.Verdict, len(f.names))
 	err := f.each(func(at *flow, i int) error {
 		v, _, err := s.watch(ctx, at, f.names[i:i+1])
-		seen[i] = v.Result == record.Held
+		verdicts[i] = v
 		return cmp.Or(err, context.Cause(ctx))
 	})
 	if err == nil {
-		f.noteSeen(slices.Contains(seen, true))
+		f.noteSeen(verdicts...)
 	}
 	return err
 }
 
-// noteSeen records whether a line "sometimes" was true.
-func (f *flow) noteSeen(seen bool) {
-	if f.rec.Seen = seen; !seen {
+// noteSeen records whether a line "sometimes" was true, which takes one verdict that has held.
+func (f *flow) noteSeen(verdicts ...record.Verdict) {
+	if i := slices.IndexFunc(verdicts, func(v record.Verdict) bool { return v.Result == record.Held }); i >= 0 {
+		f.rec.Seen, verdicts = true, verdicts[i:i+1]
+	} else {
 		f.trace.Detail("not true in this run")
+	}
+	for _, v := range verdicts {
+		f.rec.Gaps = append(f.rec.Gaps, v.Gaps...)
+		f.trace.Details = append(f.trace.Details, record.Warnings(v.Gaps)...)
 	}
 }

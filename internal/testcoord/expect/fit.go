@@ -1,0 +1,77 @@
+package expect
+
+import (
+	"maps"
+	"slices"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Fit says whether a test could compare an answer or an event.
+type Fit byte
+
+// The values of Fit.
+const (
+	Untried  Fit = iota // there was no answer, or the test compares nothing
+	Compared            // the test is true or false
+	Lacking             // the value is left out, which makes the test false
+	Unfit               // the test is neither true nor false: the value is of another sort, or was cut
+)
+
+// fitOf returns how the current answer of a peer fits its predicate.
+func fitOf(p *watched) Fit {
+	if want, ok := p.want.(interface{ fit(p *watched) Fit }); ok {
+		return want.fit(p)
+	}
+	return Untried
+}
+
+// Fits collects how the answers or events of a check fit its test. The zero value is ready for use.
+type Fits struct {
+	compared bool
+	// unfit and lacking describe the latest such answer of each peer.
+	unfit, lacking map[string]string
+}
+
+// Add notes one answer or event. seen describes it.
+func (f *Fits) Add(peer string, fit Fit, seen string) {
+	if f.unfit == nil {
+		f.unfit, f.lacking = map[string]string{}, map[string]string{}
+	}
+	switch fit {
+	case Untried:
+	case Compared:
+		f.compared = true
+	case Lacking:
+		f.lacking[peer] = seen
+	case Unfit:
+		f.unfit[peer] = seen
+	}
+}
+
+// Amend adds a gap to a verdict for what could not be compared. If nothing else could be compared, the
+// check does not pass. Programs leave out values that do not apply, so those are a gap only if no peer had one.
+func (f *Fits) Amend(v *record.Verdict) {
+	switch {
+	case len(f.unfit) > 0:
+		if !f.compared && (v.Result == record.Held || v.Result == record.Empty) {
+			details, gaps := v.Details, v.Gaps
+			*v = record.Nothing("no value could be compared")
+			v.Kind, v.Details, v.Gaps = Uncomparable, details, gaps
+		}
+		v.Gaps = append(v.Gaps, gapOf("not compared at", f.unfit))
+	case len(f.lacking) > 0 && !f.compared && v.Result == record.Held:
+		v.Gaps = append(v.Gaps, gapOf("there was never a value to compare at", f.lacking))
+	}
+}
+
+// gapOf returns a gap at some peers, with what the first has as an example.
+func gapOf(what string, seen map[string]string) record.Gap {
+	peers := slices.Sorted(maps.Keys(seen))
+	example := phrase.Clean(seen[peers[0]])
+	if len(peers) > 1 {
+		example = peers[0] + ": " + example
+	}
+	return record.Uncompared.At(peers, "%s %s (%s)", what, list(peers), example)
+}

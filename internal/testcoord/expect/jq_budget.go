@@ -1,0 +1,112 @@
+package expect
+
+import (
+	"context"
+	"math/big"
+	"reflect"
+)
+
+// These limits are counted, and not measured. So they are the same in each run, whatever else the process does.
+const (
+	// mostSteps limits the work of an expression. A limit of time would not do, because virtual time stands
+	// still while the coordinator computes.
+	mostSteps = 10_000_000
+	// leastRoom limits the bytes of each of its values, and of all that it collects in arrays. Each byte of the
+	// answers adds roomPerByte.
+	leastRoom   = 256 << 20
+	roomPerByte = 16
+)
+
+// The approximate bytes for an element of an array, and for a field of an object.
+const (
+	elementSize = 16
+	fieldSize   = 48
+)
+
+// budget is a context that ends when an expression has had its steps or its room. gojq calls Done before each step.
+type budget struct {
+	context.Context //nolint:containedctx // it is a context
+
+	steps      int
+	room, kept int  // bytes
+	full       bool // whether a guard has found a value too large
+	// counted has the values in kept. It holds on to them, so that no other value gets their address.
+	counted map[address]any
+}
+
+// address identifies a value that several others may share.
+type address struct {
+	start uintptr
+	size  int
+}
+
+func (b *budget) spent() bool { return b.steps > mostSteps || b.full }
+
+func (b *budget) Done() <-chan struct{} {
+	if b.steps++; !b.spent() {
+		return b.Context.Done()
+	}
+	done := make(chan struct{})
+	close(done)
+	return done
+}
+
+func (b *budget) Err() error {
+	switch {
+	case b.full:
+		return ErrTooLarge
+	case b.spent():
+		return ErrEndless
+	}
+	return b.Context.Err()
+}
+
+// keep counts a value that goes into an array, and returns the bytes of all such values.
+func (b *budget) keep(v any) int {
+	b.kept += wholeSize(v, b.room-b.kept, b.counted)
+	return b.kept
+}
+
+// ownSize returns the bytes of a value without the values in it.
+func ownSize(v any) int {
+	switch v := v.(type) {
+	case string:
+		return len(v)
+	case []any:
+		return len(v) * elementSize
+	case map[string]any:
+		return len(v) * fieldSize
+	case *big.Int:
+		return v.BitLen() / 8
+	}
+	return 0
+}
+
+// wholeSize returns the bytes of a value with all that is in it. It stops when they exceed a limit. If counted is
+// not nil, a part that it has counts no more.
+func wholeSize(v any, limit int, counted map[address]any) int {
+	size := ownSize(v)
+	if counted != nil && size > fieldSize { // to remember a smaller one costs more than it has
+		at := address{reflect.ValueOf(v).Pointer(), size}
+		if counted[at] != nil {
+			return 0
+		}
+		counted[at] = v
+	}
+	add := func(part any) {
+		if size <= limit {
+			size += wholeSize(part, limit-size, counted)
+		}
+	}
+	switch v := v.(type) {
+	case []any:
+		for _, part := range v {
+			add(part)
+		}
+	case map[string]any:
+		for _, part := range v {
+			add(part)
+		}
+	}
+	return size
+}

@@ -1,0 +1,128 @@
+package expect
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/itchyny/gojq"
+)
+
+// gojq has no limit for memory, and one of its steps can take gigabytes. So this file puts guards into an
+// expression, at the places where values grow. A guard passes its input on, or ends the budget.
+
+// guardedDefinitions replace operators and functions.
+const guardedDefinitions = `
+	def _guarded_times($b; $a): _guard_repeat($a; $b) | $a * $b | _guard_size;
+	def _guarded_times_to(p; $x): p |= _guarded_times($x; .);
+	def _guarded_plus_to(p; $x): p |= (. + $x | _guard_size);
+	def map(f): [.[] | f | _guard_keep];
+`
+
+// expanders are the functions whose result can be many times larger than the memory of their input.
+var expanders = []string{
+	"add/0", "flatten/0", "flatten/1", "join/1", "tojson/0", "tostring/0", "sub/2", "sub/3", "gsub/2", "gsub/3",
+}
+
+// guarded returns an expression with guards. It changes its argument.
+func guarded(q *gojq.Query) *gojq.Query {
+	eachTarget(q, func(i *gojq.Index) {
+		if i.Start != nil && !i.IsSlice {
+			i.Start = pipe(i.Start, call("_guard_index"))
+		}
+	})
+	eachNode(q, guardTerm)
+	eachNode(q, guardOperator)
+	out, _ := gojq.Parse(guardedDefinitions + ". | _guard_whole") // the tests show that it parses
+	out.Left = q
+	return out
+}
+
+func guardOperator(q *gojq.Query) {
+	var safe *gojq.Query
+	switch q.Op { //nolint:exhaustive // other operators make nothing larger
+	case gojq.OpAdd:
+		safe = pipe(&gojq.Query{Left: q.Left, Op: q.Op, Right: q.Right}, call("_guard_size"))
+	case gojq.OpMul:
+		safe = call("_guarded_times", q.Right, q.Left) // jq evaluates the right side first
+	case gojq.OpUpdateAdd:
+		safe = call("_guarded_plus_to", q.Left, q.Right)
+	case gojq.OpUpdateMul:
+		safe = call("_guarded_times_to", q.Left, q.Right)
+	default:
+		return
+	}
+	safe.FuncDefs = q.FuncDefs
+	*q = *safe
+}
+
+func guardTerm(t *gojq.Term) {
+	name := ""
+	if t.Func != nil {
+		name = fmt.Sprintf("%s/%d", t.Func.Name, len(t.Func.Args))
+	}
+	switch {
+	case t.Array != nil && t.Array.Query != nil && t.Array.Query.Op != gojq.OpComma: // [a, b] may be the state of a loop
+		t.Array.Query = pipe(t.Array.Query, call("_guard_keep"))
+	case name == "setpath/2":
+		t.Func.Args[0] = pipe(t.Func.Args[0], call("_guard_index"))
+	case t.Str != nil && t.Str.Queries != nil:
+		for _, part := range t.Str.Queries {
+			if part.Term.Query != nil {
+				part.Term.Query = pipe(part.Term.Query, call("_guard_whole"))
+			}
+		}
+	case t.Type == gojq.TermTypeFormat || slices.Contains(expanders, name):
+		inner := *t
+		inner.SuffixList = nil
+		safe := pipe(call("_guard_whole"), pipe(&gojq.Query{Term: &inner}, call("_guard_size")))
+		*t = gojq.Term{Type: gojq.TermTypeQuery, Query: safe, SuffixList: t.SuffixList}
+	}
+}
+
+func pipe(left, right *gojq.Query) *gojq.Query {
+	return &gojq.Query{Left: left, Op: gojq.OpPipe, Right: right}
+}
+
+func call(name string, args ...*gojq.Query) *gojq.Query {
+	return &gojq.Query{Term: &gojq.Term{Type: gojq.TermTypeFunc, Func: &gojq.Func{Name: name, Args: args}}}
+}
+
+// guards returns the functions that a guarded expression calls.
+func (b *budget) guards() []gojq.CompilerOption {
+	guard := func(name string, arity int, need func(input any, args []any) float64) gojq.CompilerOption {
+		return gojq.WithFunction(name, arity, arity, func(input any, args []any) any {
+			b.steps-- // this one is not the user's
+			b.full = b.full || need(input, args) > float64(b.room)
+			return input
+		})
+	}
+	return []gojq.CompilerOption{
+		guard("_guard_size", 0, func(v any, _ []any) float64 { return float64(ownSize(v)) }),
+		guard("_guard_whole", 0, func(v any, _ []any) float64 { return float64(wholeSize(v, b.room, nil)) }),
+		guard("_guard_keep", 0, func(v any, _ []any) float64 { return float64(b.keep(v)) }),
+		guard("_guard_index", 0, func(v any, _ []any) float64 { return largestIndex(v) * elementSize }),
+		guard("_guard_repeat", 2, func(_ any, args []any) float64 {
+			return max(repeatedSize(args[0], args[1]), repeatedSize(args[1], args[0]))
+		}),
+	}
+}
+
+// largestIndex returns the largest number in an index or a path.
+func largestIndex(v any) (largest float64) {
+	path, isPath := v.([]any)
+	if !isPath {
+		path = []any{v}
+	}
+	for _, step := range path {
+		n, _ := gojq.ToFloat64(step)
+		largest = max(largest, n)
+	}
+	return largest
+}
+
+// repeatedSize returns the size of text * times, or 0 for other values.
+func repeatedSize(text, times any) float64 {
+	s, _ := text.(string)
+	n, _ := gojq.ToFloat64(times)
+	return float64(len(s)) * n
+}

@@ -1,0 +1,42 @@
+package rule
+
+import (
+	"slices"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+)
+
+// fits follows how the answers or events of a rule fit its test.
+type fits struct {
+	expect.Fits
+	// latestOnly is set if the verdict rests on the last round alone.
+	latestOnly bool
+	// answered is set once a peer has answered. unseen are the fields of Probe.Reads that no answer has had.
+	answered bool
+	unseen   []string
+}
+
+// addRound notes the samples of a round. If a function judges them together, one that is cut spoils all.
+func (f *fits) addRound(samples []expect.Sample, together bool) {
+	if f.latestOnly {
+		f.Fits = expect.Fits{}
+	}
+	spoiled := together && slices.ContainsFunc(samples, func(s expect.Sample) bool { return s.Fit == expect.Unfit })
+	for _, s := range samples {
+		if !spoiled || s.Fit == expect.Unfit {
+			f.Add(s.Peer, s.Fit, s.Seen)
+		}
+		f.answered = f.answered || hasAnswered(s)
+		f.unseen = slices.DeleteFunc(f.unseen, s.HasField)
+	}
+}
+
+// amend adds to a verdict what could not be compared. A field that no answer has may be optional, so it fails nothing.
+func (f *fits) amend(v *record.Verdict) {
+	if f.Amend(v); f.answered && len(f.unseen) > 0 {
+		fields := phrase.Each(f.unseen, record.Quoted)
+		v.Gaps = append(v.Gaps, record.Uncompared.At(nil, "the expression reads %s, which no answer had; jq takes that for null", shortList(fields)))
+	}
+}
