@@ -7,14 +7,20 @@ import (
 	"slices"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// A suspicion must survive mostChecks, or leastChecks if they take longer than checkTime.
+// A suspicion must survive mostChecks, or enoughChecks if they take longer than checkTime. With a slow client,
+// it must last for slowCheckTime instead, and survive fewestChecks.
 const (
-	leastChecks = 24
-	mostChecks  = 100
-	checkTime   = 500 * time.Millisecond
+	mostChecks    = 100
+	enoughChecks  = 24
+	checkTime     = 500 * time.Millisecond
+	fewestChecks  = 3
+	slowCheckTime = 1500 * time.Millisecond
 )
 
 const (
@@ -22,69 +28,153 @@ const (
 	mostTries = 5
 	// missTime is how long a command must fail until its peer no longer takes part in a violation.
 	missTime = time.Second
+	// flushTime is how long the answer to a Flush may take. Rounds do not ask it, so they cannot measure that.
+	flushTime = 500 * time.Millisecond
 )
+
+// suspicions are the violations of a rule that further answers have not confirmed.
+type suspicions struct {
+	// dropped counts all of them, and seen those whose answers may have been true at once.
+	dropped, seen int
+	// first and peers describe the first one that was seen.
+	first string
+	peers []string
+}
+
+func (s *suspicions) drop(seen bool, what string, suspects []expect.Sample) {
+	if s.dropped++; !seen {
+		return
+	}
+	if s.seen++; s.seen == 1 {
+		s.first, s.peers = what, peersOf(suspects)
+	}
+}
+
+func (s *suspicions) gaps() []record.Gap {
+	if s.seen == 0 {
+		return nil
+	}
+	return []record.Gap{record.Unconfirmed.At(s.peers, "a violation was seen %s, but not confirmed: %s",
+		phrase.Counted(s.seen, "time"), s.first)}
+}
 
 // confirm returns the samples that contradict the rule and have been unchanged since a time, or nil.
 //
 // A round alone proves nothing, because peers answer at different moments: a token may move between two
-// answers, and back before the next round. So confirm asks again many times, each time a random half
-// of the suspects, and drops each suspect that changes its answer. If the rule holds, some suspect
-// is not in its state at any moment, and each check finds it with a chance of a half, however the token
-// moves. In a simulation, the checks take almost no time, so they confirm short violations, too.
-func (s *sampler) confirm(ctx context.Context, rule Bounds, since time.Duration) []expect.Sample {
-	start, steady := s.now(), s.samples()
-	against := rule.against(steady, since)
-	if against == nil || rule.Each { // then one answer is proof
-		return against
+// answers, and back before the next round. So confirm asks again many times, and drops each suspect that
+// changes its answer. In a simulation, the checks take almost no time, so they confirm short violations, too.
+func (h *holding) confirm(ctx context.Context, since time.Duration) []expect.Sample {
+	start, steady, rule := h.now(), h.samples(), h.bounds
+	suspects := rule.against(steady, since)
+	if suspects == nil || rule.Each { // then one answer is proof
+		return suspects
 	}
-	probes := maps.Clone(s.rule.Probes)
+	probes := maps.Clone(h.rule.Probes)
 	for name, probe := range probes {
 		probe.Question = cmp.Or(probe.Question, probe.Flush)
 		probes[name] = probe
 	}
-	for n := 0; against != nil && s.checksAgain(n, start); n++ {
-		for _, got := range s.recheck(ctx, s.half(against), probes) {
-			if at := slices.Index(s.rule.Peers, got.Peer); !rule.same(steady[at], got) {
-				steady[at] = expect.Sample{}
-				s.note(got, s.now())
+	against, seen := suspects, h.overlap(suspects, latest(suspects).Since)
+	for n := 0; against != nil && h.checksAgain(n, start); n++ {
+		asked := against
+		if rule.Agree { // so that the trails of dropped suspects have no holes
+			asked = filter(h.samples(), hasValue)
+		}
+		refuted := false
+		for _, got := range h.recheck(ctx, h.choose(ctx, n, start, asked), probes) {
+			if at := slices.Index(h.rule.Peers, got.Peer); !rule.same(steady[at], got) {
+				steady[at], refuted = expect.Sample{}, refuted || hasAnswered(got)
+				h.note(got, h.now())
+			} else {
+				h.follow(got, h.now())
 			}
 		}
 		against = rule.against(steady, since)
+		seen = seen || !refuted || against != nil
+	}
+	if against == nil {
+		h.suspicions.drop(seen, rule.describe(suspects, start), suspects)
 	}
 	return against
-}
-
-// checksAgain reports whether n checks since a time are too few to confirm a suspicion.
-func (s *sampler) checksAgain(n int, start time.Duration) bool {
-	return n < mostChecks && (n < leastChecks || s.now()-start < checkTime)
 }
 
 // confirmTogether is confirm for a named rule. Its function may ignore a part of an answer, such as a clock, so a
 // new answer alone clears nobody. Instead, the function must reject the answers again after each check. Every
 // fourth check asks all peers, because some rules hold only for answers of the same moment.
-func (s *sampler) confirmTogether(ctx context.Context, c *checker) (found finding) {
-	start, view := s.now(), s.samples()
-	for n := 0; n == 0 || found.wrong != "" && s.checksAgain(n, start); n++ {
-		names := s.half(view)
+func (h *holding) confirmTogether(ctx context.Context, what string) (found finding) {
+	start, view := h.now(), h.samples()
+	suspects := filter(view, hasAnswered)
+	seen := h.overlap(suspects, h.wrongSince)
+	for n := 0; n == 0 || found.wrong != "" && h.checksAgain(n, start); n++ {
+		names := h.choose(ctx, n, start, view)
 		if n%4 == 3 {
-			names = s.rule.Peers
+			names = h.rule.Peers
 		}
-		for _, got := range s.recheck(ctx, names, s.rule.Probes) {
-			view[slices.Index(s.rule.Peers, got.Peer)] = got
+		for _, got := range h.recheck(ctx, names, h.rule.Probes) {
+			view[slices.Index(h.rule.Peers, got.Peer)] = got
 		}
-		found = c.check(ctx, view)
+		found = h.checker.check(ctx, view)
+		seen = seen || !found.right
 	}
 	for _, got := range view {
-		s.note(got, s.now())
+		h.note(got, h.now())
+	}
+	if found.wrong == "" {
+		h.suspicions.drop(seen, what, suspects)
 	}
 	return found
+}
+
+// latest returns the sample that has changed last.
+func latest(samples []expect.Sample) expect.Sample {
+	return slices.MaxFunc(samples, func(a, b expect.Sample) int { return cmp.Compare(a.Since, b.Since) })
+}
+
+// overlap reports whether the answers of the suspects may have been true at once, for as long as the rule
+// tolerates. since is when the answer arrived with which the violation began. After a clean handover, the old
+// leader had last answered before the new one was asked.
+func (h *holding) overlap(suspects []expect.Sample, since time.Duration) bool {
+	asked := since - h.peers[latest(suspects).Peer].took
+	return !slices.ContainsFunc(suspects, func(s expect.Sample) bool { return h.peers[s.Peer].heard <= asked+h.tolerate })
+}
+
+// checksAgain reports whether n checks since a time are too few to confirm a suspicion. A few checks can all
+// meet a token by chance. So each suspicion that was dropped makes the next one need another check.
+func (h *holding) checksAgain(n int, start time.Duration) bool {
+	switch took := h.now() - start; {
+	case n >= enoughChecks:
+		return n < mostChecks && took < checkTime
+	case n >= fewestChecks+h.suspicions.dropped:
+		return took < slowCheckTime
+	}
+	return true
+}
+
+// choose returns the suspects to ask in check n since a time.
+//
+// The first check asks all, so that their answers enclose a common moment. Later ones ask a random half. If the
+// rule holds, some suspect is not in its state at any moment, and each check finds it with a chance of a half,
+// however a token moves. A slow client has time for few checks. These ask all, at a random moment.
+func (h *holding) choose(ctx context.Context, n int, start time.Duration, suspects []expect.Sample) []string {
+	if n == 0 {
+		return peersOf(suspects)
+	}
+	if each := (h.now() - start) / time.Duration(n); each*enoughChecks <= slowCheckTime {
+		return h.half(suspects)
+	}
+	_ = sleep.For(ctx, time.Duration(h.chance.Int64N(int64(samplePause)))) // the check notices the end of ctx
+	return peersOf(suspects)
 }
 
 // recheck returns new samples of some peers. It asks a peer again if it has only missed this answer.
 // Otherwise, an occasional error or delay would end every confirmation.
 func (s *sampler) recheck(ctx context.Context, names []string, probes Probes) (out []expect.Sample) {
 	for try := 1; len(names) > 0; try++ {
-		fresh := s.judge.sampleAll(ctx, s.patience(names), names, probes)
+		limit := s.patience(names)
+		if s.rule.probe().Flush != "" {
+			limit = max(limit, flushTime)
+		}
+		fresh := s.judge.sampleAll(ctx, limit, names, probes)
 		names = nil
 		for _, got := range fresh {
 			if try < mostTries && s.missed(got) {

@@ -9,13 +9,13 @@ import (
 )
 
 // broken returns the verdict for samples that contradict the rule, with its evidence.
-func (s *sampler) broken(against []expect.Sample, at time.Duration) record.Verdict {
+func (s *sampler) broken(against []expect.Sample, at time.Duration, message string) record.Verdict {
 	for _, one := range against {
 		s.peers[one.Peer].breaks = true // so that the record keeps this interval
 	}
 	peers := peersOf(against)
 	proof := s.judge.latestEvents(peers, at)
-	violation := record.Violation{Kind: s.rule.kindOf(against), Message: s.rule.describe(against, at), At: at, Proof: proof}
+	violation := record.Violation{Kind: s.rule.kindOf(against), Message: message, At: at, Proof: proof}
 	v := record.Violated([]record.Violation{violation})
 	v.Evidence, v.Details = &record.Evidence{Peers: peers, Events: proof}, describeAll(s.samples())
 	return v

@@ -74,6 +74,8 @@ type sampled struct {
 	asked    time.Duration // when the latest question was sent
 	awaited  time.Duration // when the first question after the latest answer was sent
 	took     time.Duration // how long the latest answer took
+	heard    time.Duration // when known was last seen
+	trail    trail         // only if the peers must agree
 
 	askedIn, heardIn int // the rounds of the latest question, and of the latest one with an answer
 
@@ -246,6 +248,9 @@ func (s *sampler) collect() {
 func (s *sampler) receive(a sampleAnswer) {
 	p := s.peers[a.Peer]
 	p.open, p.took, p.heardIn = false, a.at-p.asked, p.askedIn
+	if hasAnswered(p.latest) && a.Number < p.latest.Number { // a confirmation has overtaken it
+		return
+	}
 	if p.latest.Presence == expect.Silent && p.awaited <= s.last {
 		a.at = min(a.at, s.last) // it was due in the rule's time, and nothing else is known of that
 	}
@@ -256,6 +261,7 @@ func (s *sampler) receive(a sampleAnswer) {
 func (s *sampler) note(got expect.Sample, at time.Duration) {
 	p := s.peers[got.Peer]
 	s.judge.readings.add(s.subject, got, at)
+	s.follow(got, at)
 	if hasAnswered(got) {
 		p.lastLife = got.Life
 	} else if s.rule.Each && got.Presence == expect.Failed { // it breaks the rule, unless the peer is still starting
@@ -275,7 +281,7 @@ func (s *sampler) note(got expect.Sample, at time.Duration) {
 	p.counted = p.counted || got.Presence == expect.Answered
 	p.ran = p.ran || got.Presence != expect.Absent
 	if p.latest = got; got.Presence != expect.Silent {
-		p.known = got
+		p.known, p.heard = got, at
 	}
 }
 

@@ -71,7 +71,7 @@ func (h *holding) judgeTogether(ctx context.Context) {
 	}
 	if found.wrong != "" && h.wrongSince <= min(now-h.tolerate, h.last) {
 		suspicion := h.brokenTogether(found)
-		if found = h.confirmTogether(ctx, h.checker); found.wrong != "" {
+		if found = h.confirmTogether(ctx, suspicion.Summary); found.wrong != "" {
 			h.verdict = suspicion
 			return
 		}
@@ -87,7 +87,7 @@ func (h *holding) judgeTogether(ctx context.Context) {
 // beginning returns since when the function rejects the answers. A silent peer may have delayed the judgement
 // beyond the rule's time. Answers with a clock are always new, so those from the end of that time then decide.
 func (h *holding) beginning(ctx context.Context) time.Duration {
-	since := slices.MaxFunc(h.samples(), func(a, b expect.Sample) int { return cmp.Compare(a.Since, b.Since) }).Since
+	since := latest(h.samples()).Since
 	inTime := phrase.Each(h.rule.Peers, func(name string) expect.Sample { return h.peers[name].inTime })
 	if since > h.last && h.checker.check(ctx, inTime).wrong != "" {
 		return h.last

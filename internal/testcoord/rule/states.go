@@ -40,6 +40,7 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 		v = kind.Verdict("too few peers have a value within %s", r.Limit)
 	case r.Agree:
 		v = kind.Verdict("the peers do not agree within %s", r.Limit)
+		s.explainMoving(&v)
 	default:
 		where := cmp.Or(phrase.JoinFirst(peersOf(filter(samples, isTrue)), peersShown, ", "), "no peer")
 		v = kind.Verdict("not within %s; it is true at %s", r.Limit, where)
@@ -64,6 +65,14 @@ type holding struct {
 	// doubted is since when silent peers decide whether the rule holds. It is negative while they do not.
 	doubted time.Duration
 	verdict record.Verdict // has no result while the rule holds
+
+	suspicions suspicions
+
+	// Only agreement uses these. differed is set once peers had no value in common. In tooFast rounds, the values
+	// at some peers changed too fast to judge.
+	differed  bool
+	tooFast   int
+	tooFastAt []string
 
 	// Only named rules use these. wrongSince is negative unless the function rejects the answers.
 	checker    *checker
@@ -91,10 +100,20 @@ func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) 
 		}
 		return h.checker.err == nil && h.goesOn()
 	})
-	if err = cmp.Or(h.checker.err, err); !r.counts() || r.Most < len(r.Peers) {
+	v := h.conclude(cmp.Or(h.checker.err, err))
+	if h.verdict.Result != record.Broken { // else the suspicions have come true
+		v.Gaps = slices.Concat(v.Gaps, h.uncompared(), h.suspicions.gaps())
+	}
+	return v
+}
+
+// conclude returns the verdict after the last round. err is why the rounds have ended early, or nil.
+func (h *holding) conclude(err error) record.Verdict {
+	r := h.rule
+	if !r.counts() || r.Most < len(r.Peers) {
 		err = cmp.Or(err, h.unable())
 	}
-	switch lost := j.lost(r); {
+	switch lost := h.judge.lost(r); {
 	case lost > 0: // even a violation may be only the effect of that
 		return record.LostEvents(lost)
 	case h.verdict.Result != "":
@@ -120,12 +139,16 @@ func (h *holding) judgeRound(ctx context.Context) {
 	if applies {
 		h.bounds = r.Bounds
 	}
-	if !h.noteDoubt(samples) && (applies || met && !r.isInvariant()) {
-		h.tests++
-	}
-	if against := h.confirm(ctx, h.bounds, min(now-h.tolerate, h.last)); against != nil {
-		h.verdict = h.broken(against, now)
+	tested := !h.noteDoubt(samples) && (applies || met && !r.isInvariant())
+	if against := h.confirm(ctx, min(now-h.tolerate, h.last)); against != nil {
+		h.verdict = h.broken(against, now, r.describe(against, now))
 		return
+	}
+	if r.Agree && applies {
+		tested = h.judgeCourses() && tested
+	}
+	if tested {
+		h.tests++
 	}
 	// Silence is no answer to "at least". Other rules only lose some samples by it.
 	if h.verdict.Result == "" && h.doubted >= 0 && h.bounds.lacksAnswers(samples) && now > h.doubted+h.tolerate+askAgain {
@@ -165,7 +188,8 @@ func (h *holding) goesOn() bool {
 	}
 	// A violation that has begun gets its time to end.
 	begun := h.wrongSince >= 0 || h.bounds.against(h.samples(), now) != nil
-	return h.tolerate > 0 && now <= h.end+h.tolerate+samplePause && begun
+	patience := max(samplePause, h.patience(peersOf(filter(h.samples(), hasAnswered))))
+	return h.tolerate > 0 && now <= h.end+h.tolerate+patience && begun
 }
 
 // excused reports whether the rule holds although peers are silent at its end. If faults explain that, these
@@ -233,10 +257,12 @@ func (h *holding) silence() record.Verdict {
 
 // untested says why no sample has put the rule to the test.
 func (h *holding) untested() record.Verdict {
-	why, r := "it was never true at any peer", h.rule
+	why, help, r := "it was never true at any peer", "", h.rule
 	switch {
 	case h.checker.resultless:
 		return h.checker.untested()
+	case h.differed:
+		why, help = "the peers were never seen with a value in common", movingHelp
 	case r.Agree:
 		why = "no two peers had a value at the same time"
 	case !h.answered:
@@ -247,7 +273,8 @@ func (h *holding) untested() record.Verdict {
 		why = fmt.Sprintf("it was never true at %d peers", r.Least)
 	}
 	v := record.Nothing(why)
-	if v.Details = describeAll(h.samples()); !r.isInvariant() && r.Least > 0 {
+	v.Details, v.Help = describeAll(h.samples()), help
+	if !r.isInvariant() && r.Least > 0 {
 		v.Result, v.Kind, v.Summary = record.Broken, tooFewPeers, why // it had to be true from the start
 	}
 	return v

@@ -91,8 +91,10 @@ func (c *Coordinator) reachEnd(last bool) (cleanup []*Step) {
 	for _, r := range lines.rules {
 		got := <-r.verdict
 		v := got.Verdict
-		if v.Result == record.Held && got.cut != nil && c.Record().OK() { // the run must not pass on a part of its samples
+		unbroken := v.Result == record.Held || v.Result == record.Empty
+		if unbroken && got.cut != nil && c.Record().OK() { // the run must not pass on a part of its samples
 			v = record.Undecided.Verdict("%v", got.cut)
+			v.Gaps = got.Gaps
 		}
 		line := record.Invariant{Name: r.name(), Place: r.Place, Text: r.Text, Start: c.Now()}
 		if v.Result == record.Broken { // so that its consequences come after it

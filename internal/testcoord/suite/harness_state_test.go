@@ -21,18 +21,47 @@ type fakeState struct {
 	role  string        // guarded by mu
 	delay time.Duration // guarded by mu; how long the command role takes
 	asked int           // guarded by mu; how often it has run
+	// moving returns the role of the moment, if it is not nil. It is guarded by mu.
+	moving func() string
 }
 
 func (s *fakeState) set(role string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.role = role
+	s.role, s.moving = role, nil
+}
+
+// move makes the role change with the time. The arguments are FORM PERIOD [LAG [BATCH]]. The number of periods
+// so far replaces the N in FORM, and the form "token" leads in every other period. The peer has each number LAG
+// late, and catches up only once in BATCH.
+func (s *fakeState) move(args []string) (err error) {
+	var d [3]time.Duration
+	for i, arg := range args[1:] {
+		if d[i], err = time.ParseDuration(arg); err != nil {
+			return err
+		}
+	}
+	period, lag, batch := d[0], d[1], d[2]
+	began := time.Now().Truncate(time.Hour).Add(-time.Minute)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.moving = func() string {
+		n := (time.Since(began).Truncate(batch) - lag) / period
+		if args[0] == "token" {
+			return pick(n%2 == 0, "leader", "x")
+		}
+		return strings.ReplaceAll(args[0], "N", fmt.Sprint(int64(n)))
+	}
+	return nil
 }
 
 // get returns the role and the delay. A peer with the role "flicker" leads in 9 of 10 answers.
 func (s *fakeState) get() (role string, delay time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.moving != nil {
+		return s.moving(), s.delay
+	}
 	if s.asked++; s.role == "flicker" && s.asked%10 != 0 {
 		return "leader", s.delay
 	}
@@ -92,6 +121,7 @@ func stateSpecs(p *fakePeer) []app.Spec {
 			time.AfterFunc(after, func() { p.state.set(args[0]) })
 			return nil, err
 		}),
+		spec("move", func(_ context.Context, _ *app.Env, args []string) (any, error) { return nil, p.state.move(args) }),
 		spec("dawdle", func(_ context.Context, _ *app.Env, args []string) (_ any, err error) {
 			p.state.mu.Lock()
 			defer p.state.mu.Unlock()

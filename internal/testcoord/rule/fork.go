@@ -1,0 +1,133 @@
+package rule
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+)
+
+// This file judges agreement on values that keep changing. A peer that lags has the values of the others
+// a little later. A peer that has forked or is stuck has no value in common with them.
+
+const (
+	// counterSteps is how often a number must have grown to be a counter. A hash may grow by chance.
+	counterSteps = 5
+
+	movingHelp = "let the values rest for a moment, or compare a counter, or events with an index: " +
+		"agree on event committed value per index"
+)
+
+// comparison is what the values of the peers show over the grace of a rule.
+type comparison struct {
+	from    time.Duration
+	courses []course // of the peers that have a value
+	// together is set if common values link all of them.
+	together bool
+	// apart is nil, or has one peer and then those that had no link to it for all of the grace.
+	apart []course
+}
+
+// compare compares the peers over the grace before their latest answers.
+func (s *sampler) compare() (c comparison) {
+	valued, until := filter(s.samples(), hasValue), s.now()
+	for _, got := range valued {
+		if p := s.peers[got.Peer]; p.trusted(s.now()) {
+			s.follow(got, s.now())
+		} else {
+			until = min(until, p.heard-p.took)
+		}
+	}
+	c.from = min(until-s.rule.grace(), s.last)
+	c.courses = phrase.Each(valued, func(got expect.Sample) course { return s.peers[got.Peer].trail.course(got, c.from) })
+	if c.together = !differ(valued); c.together {
+		return c
+	}
+	first := c.courses[max(0, slices.IndexFunc(c.courses, func(one course) bool { return one.whole }))]
+	rest := unlinked(first, c.courses)
+	c.together = len(rest) == 0
+	if rest = slices.DeleteFunc(rest, func(one course) bool { return !one.whole }); len(rest) > 0 {
+		c.apart = append([]course{first}, rest...)
+	}
+	return c
+}
+
+// unlinked returns the peers that have no value in common with the first one, not even by way of others.
+func unlinked(first course, all []course) []course {
+	rest := slices.Clone(all)
+	for linked := []course{first}; len(linked) > 0 && len(rest) > 0; linked = linked[1:] {
+		meets, others := linked[0].meets(), []course(nil)
+		for _, one := range rest {
+			if meets(one) {
+				linked = append(linked, one)
+			} else {
+				others = append(others, one)
+			}
+		}
+		rest = others
+	}
+	return rest
+}
+
+// forked returns the samples of the peers that are apart, unless the samples may have missed their common values.
+func (c comparison) forked(grace time.Duration) []expect.Sample {
+	if c.apart == nil {
+		return nil
+	}
+	// Peers that copy from a fast one may each skip other values, so all must be slow enough.
+	followed := !slices.ContainsFunc(c.courses, func(one course) bool { return !one.followed(grace / 2) })
+	first := c.apart[0]
+	proof := []expect.Sample{first.Sample}
+	for _, other := range c.apart[1:] {
+		if followed || !first.moves() || !other.moves() || min(first.steps, other.steps) >= counterSteps {
+			proof = append(proof, other.Sample)
+		}
+	}
+	if len(proof) < 2 {
+		return nil
+	}
+	return proof
+}
+
+func peersOfCourses(all []course) []string {
+	return phrase.Each(all, func(one course) string { return one.Peer })
+}
+
+// judgeCourses looks for a fork in the latest values. It reports whether they show that there is none.
+func (h *holding) judgeCourses() (together bool) {
+	c := h.compare()
+	h.differed = h.differed || !c.together
+	if proof := c.forked(h.rule.grace()); proof != nil {
+		each := phrase.Each(proof, func(s expect.Sample) string { return s.Peer + " had " + record.Quoted(s.Value) })
+		h.verdict = h.broken(proof, h.now(), fmt.Sprintf("at %s %s, and they have had no value in common since %s",
+			record.Seconds(h.now()), shortList(each), record.Seconds(c.from)))
+	} else if c.apart != nil {
+		h.tooFast++
+		h.tooFastAt = append(h.tooFastAt, phrase.Without(peersOfCourses(c.apart), h.tooFastAt)...)
+	}
+	return c.together
+}
+
+// uncompared returns the gap for the rounds in which the values were apart, but changed too fast to judge.
+func (h *holding) uncompared() []record.Gap {
+	if h.tooFast == 0 {
+		return nil
+	}
+	slices.Sort(h.tooFastAt)
+	return []record.Gap{record.Uncompared.At(h.tooFastAt,
+		"in %s, the values at %s changed too fast between answers to tell a lag from a fork",
+		phrase.Counted(h.tooFast, "sample"), shortList(h.tooFastAt))}
+}
+
+// explainMoving adds to the verdict on peers that were never seen to agree that they may only lag.
+func (s *sampler) explainMoving(v *record.Verdict) {
+	c := s.compare()
+	moving := peersOfCourses(slices.DeleteFunc(slices.Clone(c.courses), func(one course) bool { return !one.moves() }))
+	if len(moving) > 0 && c.forked(s.rule.grace()) == nil {
+		v.Help = "end the load before this line, which waits until the values are equal"
+		v.Gaps = append(v.Gaps, record.Uncompared.At(moving, "the values at %s were still changing", shortList(moving)))
+	}
+}
