@@ -20,7 +20,13 @@ type scenario struct {
 	set string
 	// twice uses the check once more, after the first round.
 	twice bool
+	// moves is how often values change, or 0. It applies to wrong values, and to those on which peers must agree.
+	moves time.Duration
+	// slow makes each command take slowClient. If recovers is set, carol is wrong only for wrongFor.
+	slow, recovers bool
 }
+
+const slowClient, wrongFor = 150 * time.Millisecond, 3 * time.Second
 
 // fate is what carol does in a round. Unless it is isRight, she also goes wrong, as far as she still can.
 type fate string
@@ -37,7 +43,7 @@ const (
 
 const inParams, inVariables = "param %s = %s", "%s = %s"
 
-// columns are the ways in which a run can be bad. All but the last have two cells.
+// columns are the ways in which a run can be bad. All but "second" have two cells.
 var columns = []struct {
 	name  string
 	cells []scenario
@@ -51,7 +57,16 @@ var columns = []struct {
 		{first: isWrong, second: isWrong, set: inParams}, {first: isWrong, second: isWrong, set: inVariables},
 	}},
 	{"second", []scenario{{first: isRight, second: isWrong, twice: true}}},
+	{"moving", []scenario{
+		{first: isRight, second: isWrong, moves: slowly}, {first: isRight, second: isWrong, moves: quickly},
+	}},
+	{"slow", []scenario{
+		{first: isWrong, second: isWrong, slow: true}, {first: isRight, second: isWrong, slow: true, recovers: true},
+	}},
 }
+
+// Samples see each value that moves slowly, and few of those that move quickly.
+const slowly, quickly = 300 * time.Millisecond, time.Millisecond
 
 func earlyAndLate(f fate) []scenario {
 	return []scenario{{first: f, second: f}, {first: isRight, second: f}}
@@ -64,11 +79,15 @@ var goodRuns = []scenario{
 	{first: isRight, second: isRight, set: inParams},
 	{first: isRight, second: isRight, set: inVariables},
 	{first: isRight, second: isRight, twice: true},
+	{first: isRight, second: isRight, moves: slowly},
+	{first: isRight, second: isRight, moves: quickly},
+	{first: isRight, second: isRight, slow: true},
 }
 
 // play is the suite of a cell, with what happens outside of it.
 type play struct {
 	check
+	scenario
 	lines []string
 	// judged has the numbers of the lines of the check, for each use that the cell is about.
 	judged [][]int
@@ -97,7 +116,7 @@ func playOf(c check, s scenario) *play {
 
 // newPlay returns a play in which the marked words with some indexes are variables.
 func newPlay(c check, s scenario, variables []int) *play {
-	p := &play{check: c, cues: map[string]func(*stage){}}
+	p := &play{check: c, scenario: s, cues: map[string]func(*stage){}}
 	p.add("peers alice bob carol", "group trio = alice bob carol", c.header)
 	i := -1
 	p.line = marked.ReplaceAllStringFunc(c.line, func(word string) string {
@@ -154,6 +173,12 @@ func (p *play) use(end string) (numbers []int) {
 	return numbers
 }
 
+// state returns the state of a peer that begins to show the sign, or not to show it.
+func (p *play) state(yes bool) *actorState {
+	agrees := strings.Contains(p.line, "agree on")
+	return &actorState{yes: yes, since: time.Now(), moves: pick(agrees || !yes, p.moves, 0)}
+}
+
 // round adds the lines of a round, and its cue.
 func (p *play) round(n int, f fate) {
 	having := pick(f == hasNoData, trio[:2], trio)
@@ -171,9 +196,12 @@ func (p *play) round(n int, f fate) {
 		}
 		for i, name := range having {
 			a, yes := st.actors[name], shows[i] == 'y'
-			if a.state.Store(&actorState{yes, time.Now()}); p.show != nil {
+			if a.state.Store(p.state(yes)); p.show != nil {
 				p.show(a, yes, n)
 			}
+		}
+		if st.slow.Store(p.slow); p.recovers && f == isWrong {
+			time.AfterFunc(wrongFor, func() { st.actors["carol"].state.Store(p.state(p.right[2] == 'y')) })
 		}
 	}
 	for _, name := range pick(f == hangs || f == isKilled, trio[:2], having) {

@@ -160,8 +160,8 @@ func stepChecks() []check {
 			measure, "measure NAME rate METRIC for D [by WHO]"),
 		{line: "[trio] testfilter messagesView [1] [hello]", sign: greetsOnce, right: "yyy", wrong: "yyn", span: theRun},
 		{line: "sometimes [trio] event [voted] choice=[yes]", covers: []string{sometimes}, sign: votes, right: "nny", wrong: "nnn"},
-		{line: "sometimes [trio] metric [leading] = [1]", covers: []string{sometimes}, right: "nny", wrong: "nnn"},
-		{line: "sometimes at least [2] of [trio] answer [role] = [leader]", right: "yny", wrong: "ynn"},
+		{line: "sometimes [trio] within 1s metric [leading] = [1]", covers: []string{sometimes}, right: "nny", wrong: "nnn"},
+		{line: "sometimes at least [2] of [trio] within 1s answer [role] = [leader]", right: "yny", wrong: "ynn"},
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/peer/agent"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
@@ -26,6 +27,7 @@ type stage struct {
 	*Coordinator
 	actors map[string]*actor
 	roster rosterFeed
+	slow   atomic.Bool // whether commands take slowClient
 
 	store  *store
 	mu     sync.Mutex
@@ -54,6 +56,16 @@ type actor struct {
 type actorState struct {
 	yes   bool
 	since time.Time
+	// moves is how often its role and its gauges change, or 0.
+	moves time.Duration
+}
+
+// step returns the number of the value that moves. It is the same at all peers, and 0 if nothing moves.
+func (s *actorState) step() int {
+	if s.moves == 0 {
+		return 0
+	}
+	return 1 + int(time.Since(time.Now().Truncate(time.Hour))/s.moves)
 }
 
 var trio = []string{"alice", "bob", "carol"}
@@ -138,7 +150,10 @@ func actorTable(a *actor) *command.Table {
 		return app.Spec{
 			Name: name, Summary: "for tests", Example: name,
 			Params: phrase.Each(params, func(name string) app.Param { return app.Param{Name: name, Kind: app.Word} }),
-			Run: func(_ context.Context, _ *app.Env, args app.Args) (any, error) {
+			Run: func(ctx context.Context, _ *app.Env, args app.Args) (any, error) {
+				if a.stage.slow.Load() {
+					_ = sleep.For(ctx, slowClient) // nobody waits for the answer if ctx has ended
+				}
 				s := a.state.Load()
 				if s == nil && name != "metrics" {
 					return nil, errNoData
@@ -152,7 +167,9 @@ func actorTable(a *actor) *command.Table {
 			return pick(s.yes, a.stage.store, newStore()).do(name, args), nil
 		}, params...)
 	}
-	role := func(s *actorState) string { return pick(s.yes, "leader", "follower") }
+	role := func(s *actorState) string {
+		return pick(s.yes, "leader", "follower") + pick(s.moves > 0, fmt.Sprint("-", s.step()), "")
+	}
 	t, err := command.New(
 		spec("role", func(s *actorState, _ []string) (any, error) { return role(s), nil }),
 		spec("status", func(s *actorState, _ []string) (any, error) {
@@ -191,7 +208,7 @@ func actorMetric(s *actorState, args []string) (any, error) {
 	case name == "sent_total":
 		t.Add(name, fakeLabels{}, time.Since(s.since).Seconds()*pick(s.yes, 10.0, 1000))
 	default:
-		t.Add(name, fakeLabels{}, pick(s.yes, 1, 0))
+		t.Add(name, fakeLabels{}, pick(s.yes, 1+s.step(), -s.step()))
 	}
 	return t, nil
 }
