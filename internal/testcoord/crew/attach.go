@@ -204,6 +204,7 @@ func (c *Crew) Gather(ctx context.Context) error {
 		case <-late.C:
 			return &Failure{
 				Msg:     c.notAttached(missing),
+				Kind:    notAttached,
 				Details: []string{"start such a peer with: " + c.opt.Invite(missing[0])},
 			}
 		case <-ctx.Done():

@@ -66,19 +66,21 @@ func (e *killedError) Error() string {
 		e.peer, e.after)
 }
 
+func (e *killedError) Unwrap() error { return &Failure{Msg: e.Error(), Kind: didNotEnd} }
+
 // endAttached tells an attached peer to end.
 func (c *Crew) endAttached(i *instance, s *session) error {
 	s.send(&testcoordv1.AttachResponse{What: &testcoordv1.AttachResponse_End{End: &testcoordv1.End{}}})
 	switch {
 	case within(i.ended, endTimeout):
-		return i.failedAtEnd()
+		return c.failedAtEnd(i)
 	case i.process == nil:
 		c.giveUp(i)
-		return fmt.Errorf("%s did not end within %s", i.peer.Name, endTimeout)
+		return &Failure{Msg: fmt.Sprintf("%s did not end within %s", i.peer.Name, endTimeout), Kind: didNotEnd}
 	}
 	endProcess(i.process, killGrace)
 	<-i.ended
-	return fmt.Errorf("%s did not end within %s, and was terminated", i.peer.Name, endTimeout)
+	return &Failure{Msg: fmt.Sprintf("%s did not end within %s, and was terminated", i.peer.Name, endTimeout), Kind: didNotEnd}
 }
 
 // giveUp records the end of a peer whose process belongs to a person.
@@ -101,9 +103,10 @@ func endProcess(p Process, limit time.Duration) (killed bool) {
 
 // failedAtEnd returns an error if a peer has left as requested but its process failed. ReportDeaths
 // reports a peer that died before the request.
-func (i *instance) failedAtEnd() error {
+func (c *Crew) failedAtEnd(i *instance) error {
 	if status := i.exitStatus(); status != "" && i.endedBy != "" {
-		return fmt.Errorf("%s failed while it was leaving (%s): %s", i.peer.Name, i.endedBy, status)
+		msg := fmt.Sprintf("%s failed while it was leaving (%s): %s", i.peer.Name, i.endedBy, status)
+		return &Failure{Msg: msg, Kind: c.crashKind(i.process)}
 	}
 	return nil
 }
@@ -124,24 +127,38 @@ func (c *Crew) endAbruptly(i *instance) {
 	<-i.ended
 }
 
+// crashesNow waits a moment for the end of a server whose last command has failed. A client often notices a crash
+// first, and the crash would go unreported if the server were asked to end.
+func (c *Crew) crashesNow(i *instance) bool {
+	const noticedWithin = 500 * time.Millisecond
+	c.mu.Lock()
+	failed := i.peer.Err != ""
+	c.mu.Unlock()
+	return failed && i.process != nil && !c.opt.Program.Attaches() && within(i.ended, noticedWithin)
+}
+
 // Close ends all peers in parallel, and waits for all goroutines.
 func (c *Crew) Close() {
 	c.mu.Lock()
 	c.closed = true
 	instances, abrupt := slices.Clone(c.instances), c.abrupt
 	c.mu.Unlock()
-	abrupt = abrupt && c.opt.Book.Run().OK()
+	passed := c.opt.Book.Run().OK()
 	errs := make([]error, len(instances))
 	var ending sync.WaitGroup
 	for n, i := range instances {
 		switch {
-		case !isClosed(i.ended) && abrupt && i.process != nil:
+		case !isClosed(i.ended) && abrupt && passed && i.process != nil:
 			ending.Go(func() { c.endAbruptly(i) })
 		case !isClosed(i.ended):
-			ending.Go(func() { errs[n] = c.end(i, "end") })
+			ending.Go(func() {
+				if passed || !c.crashesNow(i) {
+					errs[n] = c.end(i, "end")
+				}
+			})
 		case i.process == nil:
 		case i.endedBy == "quit": // the exit status was not checked yet
-			errs[n] = i.failedAtEnd()
+			errs[n] = c.failedAtEnd(i)
 		default: // the stream was lost, but the process may still run
 			ending.Go(func() { endProcess(i.process, killGrace) })
 		}
@@ -152,8 +169,8 @@ func (c *Crew) Close() {
 	c.endLogs()
 	c.mu.Unlock()
 	for n, err := range errs {
-		if err != nil {
-			c.problem(err.Error(), c.tail(instances[n].process), instances[n].To, instances[n].peer.Name)
+		if i := instances[n]; err != nil {
+			c.problem(Failure{Msg: err.Error(), Kind: KindOf(err), Details: c.tail(i.process)}, i.To, i.peer.Name)
 		}
 	}
 	c.ReportDeaths() // of peers that died just before they were asked to end
@@ -179,10 +196,10 @@ func (c *Crew) ReportStart(err error) {
 	if slices.ContainsFunc(c.opt.Book.Run().Problems, func(p record.Problem) bool { return p.Text == err.Error() }) {
 		return
 	}
-	f := &Failure{Msg: err.Error()}
+	f := &Failure{Msg: err.Error(), Kind: Symptom(err.Error(), c.Names())}
 	errors.As(err, &f)
 	down := c.Select(c.Names(), func(s record.PeerStatus) bool { return s.Wanted && !s.Up })
-	c.problem(f.Msg, f.Details, c.Now(), down...)
+	c.problem(*f, c.Now(), down...)
 }
 
 // ReportDeaths records the peers that ended unexpectedly since the last call. It reports whether
@@ -193,7 +210,8 @@ func (c *Crew) ReportDeaths() bool {
 	c.deaths = nil
 	c.mu.Unlock()
 	for _, i := range deaths {
-		c.problem(i.peer.Name+" "+i.outcome, c.tail(i.process), i.To, i.peer.Name)
+		death := Failure{Msg: i.peer.Name + " " + i.outcome, Kind: c.crashKind(i.process), Details: c.tail(i.process)}
+		c.problem(death, i.To, i.peer.Name)
 	}
 	return len(deaths) > 0
 }

@@ -51,14 +51,14 @@ func newestBlocked(flows []nat.Blocked, moment time.Duration, peers []string) []
 }
 
 // problem records a failure that does not belong to a step. peers are those at which it happened.
-func (c *Crew) problem(text string, details []string, at time.Duration, peers ...string) {
+func (c *Crew) problem(f Failure, at time.Duration, peers ...string) {
 	run := c.opt.Book.Run()
 	for i, l := range run.Lives {
 		if l.To == at && slices.Contains(peers, l.Peer) {
 			run.Lives[i].End = "" // the end of this process is the failure, and not a fault before it
 		}
 	}
-	p := record.Problem{Text: text, Details: details, At: at, Explanation: c.Facts(run, at, peers)}
+	p := record.Problem{Text: f.Msg, FailureKind: f.Kind, Details: f.Details, At: at, Explanation: c.Facts(run, at, peers)}
 	if len(p.Faults) == 0 && c.opt.ProgramHint != nil {
 		p.Hint = c.opt.ProgramHint(peers)
 	}

@@ -42,7 +42,8 @@ type history struct {
 	before  time.Duration // how long the latest start ran until then
 	longest time.Duration // of the starts that are over
 	deaths  int
-	last    string // the status of the latest death
+	last    string  // the status of the latest death
+	dead    Process // its process
 }
 
 // uptime returns how long the latest start has run, or 0 if it is over. A frozen program cannot crash, so
@@ -88,7 +89,7 @@ func (r *respawning) ended(p Process) {
 	h.longest = max(h.longest, h.uptime(now))
 	h.runs = false
 	if died {
-		h.deaths, h.last = h.deaths+1, status
+		h.deaths, h.last, h.dead = h.deaths+1, status, p
 	}
 }
 

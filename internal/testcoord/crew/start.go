@@ -76,10 +76,11 @@ func (c *Crew) late(names []string, errs []error, limit time.Duration) error {
 		}
 	}
 	if !attached {
-		return &Failure{Msg: c.notAttached(missing), Details: details}
+		return &Failure{Msg: c.notAttached(missing), Kind: notAttached, Details: details}
 	}
 	return &Failure{
 		Msg:     fmt.Sprintf("not ready within %s: %s", phrase.Duration(limit), some(missing)),
+		Kind:    notReady,
 		Details: append(details, "help: to give a program more time, write: ready within 2m …"),
 	}
 }
@@ -127,7 +128,7 @@ func (c *Crew) awaitReady(ctx context.Context, i *instance) error {
 		if ctx.Err() != nil {
 			return err
 		}
-		return &Failure{Msg: i.peer.Name + " is not ready: " + err.Error(), Details: c.tail(i.process)}
+		return &Failure{Msg: i.peer.Name + " is not ready: " + err.Error(), Kind: notReady, Details: c.tail(i.process)}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

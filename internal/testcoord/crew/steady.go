@@ -1,7 +1,6 @@
 package crew
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -33,7 +32,8 @@ func (c *Crew) AwaitSteady(ctx context.Context) {
 		if errs[n] != nil && ctx.Err() == nil {
 			h := c.historyOf(name)
 			text := fmt.Sprintf("%s %v; it has ended by itself %s, last with %s", name, errs[n], phrase.Counted(h.deaths, "time"), h.last)
-			c.problem(text, c.tail(c.instanceOf(name).process), c.Now(), name)
+			kind := "respawned-after-" + c.crashKind(h.dead)
+			c.problem(Failure{Msg: text, Kind: kind, Details: c.tail(c.instanceOf(name).process)}, c.Now(), name)
 		}
 	}
 }
@@ -61,9 +61,9 @@ func (c *Crew) historyOf(name string) (sum history) {
 		_, h := r.state()
 		longest[i.version] = max(longest[i.version], h.longest, h.uptime(c.Now()))
 		if h.deaths > 0 {
-			sum.longest = 0
+			sum.longest, sum.last, sum.dead = 0, h.last, h.dead
 		}
-		sum.deaths, sum.longest, sum.last = sum.deaths+h.deaths, max(sum.longest, longest[i.version]), cmp.Or(h.last, sum.last)
+		sum.deaths, sum.longest = sum.deaths+h.deaths, max(sum.longest, longest[i.version])
 	}
 	return sum
 }

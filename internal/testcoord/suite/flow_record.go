@@ -23,6 +23,9 @@ func (f *flow) begin(s *Step) {
 	}
 }
 
+// timeLimit is the kind of a step that the time limit of the suite, or of its cleanup, has cut off.
+const timeLimit record.FailureKind = "time-limit"
+
 // end records the end of the current step, and reports whether it passed.
 func (f *flow) end(ctx context.Context, err error) bool {
 	s := &f.rec
@@ -36,6 +39,9 @@ func (f *flow) end(ctx context.Context, err error) bool {
 		s.FailureKind, s.Details = detailed.Kind, append(s.Details, detailed.Details...)
 	}
 	if s.Status == record.Failed {
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) && s.Result != record.Broken {
+			s.FailureKind = timeLimit
+		}
 		s.Explanation = f.coord.explain(f.failure, f.failedPeers())
 		s.Hint = cmp.Or(s.Hint, f.programHint(s.Explanation))
 	}

@@ -1,0 +1,120 @@
+package crew
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// This file tells crashes apart by the output of the program. In doubt it ignores a line, because a line that
+// has nothing to do with the crash would give one bug many kinds.
+
+var (
+	// goFrame matches a call in a stack of Go, and goRuntime the calls that lead from a mistake to its panic.
+	goFrame   = pattern(`^(\S+)\(.*\)$`)
+	goRuntime = pattern(`^(panic\(|runtime[./]|internal/)`)
+	// rustPanic matches the line before the message. Until Rust 1.72, this line had the message in quotes.
+	rustPanic   = pattern(`^thread '.*panicked at (?:'(.*)', )?(\S+:\d+):\d+:?$`)
+	pythonFrame = pattern(`^  File ".*", line \d+, in (\S+)`)
+	// afterword matches what follows the message of a crash: a stack, a hint, or the comment of a wrapper.
+	afterword  = pattern(`^(\s|$|[})\]]+$|note: |stack backtrace:|Node\.js v|exit status \d|Aborted\b)`)
+	exitStatus = pattern(`^exit status \d+`)
+	// abruptEnd matches the status after a signal, also as a shell passes it on. abort is the one signal that
+	// programs send to themselves, after a message.
+	abruptEnd = pattern(`^signal: |^exit status 1(29|[3-5]\d)$`)
+	abort     = pattern(`^signal: abort|^exit status 134$`)
+)
+
+// reportWithin is how many lines other threads may log after the report of a crash.
+const reportWithin = 5
+
+// crashKind returns the kind for a process that has ended by itself. The process may be nil.
+func (c *Crew) crashKind(p Process) record.FailureKind {
+	if p == nil || !isClosed(p.Done()) {
+		return streamLost
+	}
+	return kindOfCrash(p.Status(), p.Tail(math.MaxInt), c.Names())
+}
+
+// kindOfCrash returns the kind from the message of a crash, or else from its status.
+func kindOfCrash(status string, output, peers []string) record.FailureKind {
+	status = strings.TrimSuffix(status, " (core dumped)")
+	var kind record.FailureKind
+	if status != "" && (!abruptEnd().MatchString(status) || abort().MatchString(status)) {
+		output = phrase.Each(output, func(line string) string {
+			return colors.ReplaceAllString(strings.TrimSuffix(line, "\r"), "")
+		})
+		kind = cmp.Or(GoPanic(output, peers), lastMessage(output, peers))
+	}
+	if exit := exitStatus().FindString(cmp.Or(status, "exit status 0")); exit != "" { // its number matters
+		return cmp.Or(kind, slug(strings.Fields(exit)))
+	}
+	return cmp.Or(kind, Symptom(status, peers))
+}
+
+// GoPanic returns the kind of the last panic or fatal error in the output of a Go program, or "".
+func GoPanic(output, peers []string) record.FailureKind {
+	for at, line := range slices.Backward(output) {
+		if !lastWords.MatchString(line) {
+			continue
+		}
+		kind := Symptom(line, peers)
+		if !strings.HasPrefix(line, "panic: ") { // the first stack may be that of any goroutine
+			return kind
+		}
+		for _, frame := range output[at+1:] {
+			if call := goFrame().FindStringSubmatch(frame); call != nil && !goRuntime().MatchString(frame) {
+				return inPlace(kind, call[1])
+			}
+		}
+		return kind
+	}
+	return ""
+}
+
+// lastMessage returns the kind of the last line. If ordinary entries of a log come last, only a report of
+// Rust or Python just before them counts.
+func lastMessage(output, peers []string) record.FailureKind {
+	entries := 0
+	for at, line := range slices.Backward(output) {
+		if afterword().MatchString(line) {
+			continue
+		}
+		if kind := reportAt(output, at, peers); kind != "" {
+			return kind
+		}
+		level, _ := levelOf(line)
+		ordinary := level != "" && level != "error"
+		if !ordinary && entries == 0 {
+			return Symptom(line, peers)
+		}
+		if entries++; entries > reportWithin {
+			break
+		}
+	}
+	return ""
+}
+
+// reportAt returns a kind if a line is the message of a panic of Rust, or of an exception of Python.
+func reportAt(output []string, at int, peers []string) record.FailureKind {
+	line := output[at]
+	if old := rustPanic().FindStringSubmatch(line); old != nil {
+		return inPlace(Symptom("panic "+old[1], peers), old[2])
+	}
+	for i, before := range slices.Backward(output[:at]) {
+		if rust := rustPanic().FindStringSubmatch(before); rust != nil && rust[1] == "" && i == at-1 {
+			return inPlace(Symptom("panic "+line, peers), rust[2])
+		}
+		if python := pythonFrame().FindStringSubmatch(before); python != nil {
+			return inPlace(Symptom(line, peers), python[1])
+		}
+		if !strings.HasPrefix(before, " ") {
+			break
+		}
+	}
+	return ""
+}

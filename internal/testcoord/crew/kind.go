@@ -1,0 +1,103 @@
+package crew
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// The kinds of failures without a message of the program. Symptom makes the others from such a message.
+const (
+	// Timeout is the kind of a command that did not end in time.
+	Timeout     record.FailureKind = "timeout"
+	peerDown    record.FailureKind = "peer-down"
+	notRun      record.FailureKind = "not-run"
+	didNotFail  record.FailureKind = "did-not-fail"
+	notAttached record.FailureKind = "not-attached"
+	notReady    record.FailureKind = "not-ready"
+	didNotEnd   record.FailureKind = "did-not-end"
+	streamLost  record.FailureKind = "stream-lost"
+)
+
+// KindOf returns the kind of the Failure that an error wraps, or "".
+func KindOf(err error) record.FailureKind {
+	if f, ok := errors.AsType[*Failure](err); ok {
+		return f.Kind
+	}
+	return ""
+}
+
+// pattern compiles an expression when it is first used. Each simulated peer would otherwise do that at its start.
+func pattern(expression string) func() *regexp.Regexp {
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
+}
+
+var (
+	plainWord = pattern(`[\pL\d]+`)
+	// messageField matches a field with a message, in a line of JSON or of keys and values.
+	messageField = pattern(`"?\b(?:msg|message|err|error)(?:=|": ?)"((?:[^"\\]|\\.)*)"`)
+	// enclosed matches text in quotes or brackets, which is usually a value.
+	enclosed = pattern(`"(?:[^"\\]|\\.)*"|\B'[^']*'|\[[^\]]*\]`)
+	// variable matches a number, a path, a field, a long token, the name of a file or a host, and a part of a date.
+	variable = pattern(`[\d/\\=]|\pL{40}|\.[a-z]{1,4}\W*$|` +
+		`^\W*(Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|AM|PM)\W*$`)
+)
+
+// symptomWords limits the words that a kind takes from a message.
+const symptomWords = 12
+
+// Symptom returns a kind for the message of a program. It has the words of the first line that are the same in
+// each run: no peers, numbers, paths or quoted values. It is "" if there are no such words.
+func Symptom(message string, peers []string) record.FailureKind {
+	line, _, _ := strings.Cut(message, "\n")
+	line = messageField().ReplaceAllStringFunc(line, func(field string) string {
+		return " " + strings.ReplaceAll(messageField().FindStringSubmatch(field)[1], `\"`, `"`) + " "
+	})
+	var words []string
+	for word := range strings.FieldsSeq(enclosed().ReplaceAllString(line, " ")) {
+		if !variable().MatchString(word) && !namesPeer(word, peers) {
+			words = append(words, plainWord().FindAllString(word, -1)...)
+		}
+	}
+	return slug(words[:min(len(words), symptomWords)])
+}
+
+// namesPeer reports whether a word such as "bob:" or "data-bob" has the name of a peer in it.
+func namesPeer(word string, peers []string) bool {
+	spaced := func(s string) string { return "-" + string(slug(plainWord().FindAllString(s, -1))) + "-" }
+	whole := spaced(word)
+	return slices.ContainsFunc(peers, func(name string) bool { return strings.Contains(whole, spaced(name)) })
+}
+
+// inPlace returns a kind with the function or the line in which the program has failed. place may be "".
+func inPlace(kind record.FailureKind, place string) record.FailureKind {
+	if words := plainWord().FindAllString(place[strings.LastIndexAny(place, `/\`)+1:], -1); words != nil {
+		return kind + "-in-" + slug(words)
+	}
+	return kind
+}
+
+func slug(words []string) record.FailureKind {
+	return record.FailureKind(strings.ToLower(strings.Join(words, "-")))
+}
+
+// kind returns the kind of a call that does not have the outcome that it should have.
+func (k *call) kind() record.FailureKind {
+	switch {
+	case errors.Is(k.err, ErrNotRun):
+		return notRun
+	case KindOf(k.err) == peerDown:
+		return peerDown
+	case k.err != nil:
+		return Timeout
+	case k.done.GetError() == "":
+		return didNotFail
+	case k.stack != nil: // it has panicked, and the first line ends with the function
+		return inPlace(Symptom(k.done.GetError(), k.peers), k.stack[0][strings.LastIndexByte(k.stack[0], ' ')+1:])
+	}
+	return Symptom("error "+k.done.GetError(), k.peers)
+}
