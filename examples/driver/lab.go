@@ -42,10 +42,10 @@ type Search struct {
 
 // Failure is a group of seeds that have failed in the same way.
 type Failure struct {
-	Text, Result, Error string
-	Details             []string
-	Seeds               []int
-	Shrunk              *Shrunk // nil unless a run has confirmed it
+	Text, Kind, Result, Error string
+	Details                   []string
+	Seeds                     []int
+	Shrunk                    *Shrunk // nil unless a run has confirmed it
 }
 
 // Shrunk has the faults that remain of a failure.

@@ -5,27 +5,33 @@ type bug struct {
 	name   string
 	report string
 	fix    string // the argument of --set that chooses the fixed version or setting
-	sign   string // a regular expression that matches the text, error or details of a failure with this bug
+	signs  []sign // a failure with this bug has one of them
+}
+
+// sign is a symptom of a bug. An empty field matches every failure.
+type sign struct {
+	kind    string // of the failure, as in the JSON of explore
+	message string // a regular expression for a message of the program, in the error or the details
 }
 
 // Symptoms that several bugs share.
-const (
-	differ   = `do not agree within \w+\n`
-	lost     = `values (was|were) lost`
-	noStream = `(?s)no peer has recovered.*stream not found`
+var (
+	differ   = sign{kind: "disagreement"}
+	lost     = sign{kind: "lost-values"}
+	noStream = sign{kind: "no-recovery", message: "stream not found"}
 )
 
 // bugs lists the bugs, cheapest first. Add a bug before you search for it, and keep it if peerlab misses it.
 var bugs = []bug{
-	{"goleveldb-335", "https://github.com/syndtr/goleveldb/issues/335", "module=fixed", `field 'comparer'\): missing`},
-	{"buntdb-71", "https://github.com/tidwall/buntdb/issues/71", "module=fixed", `\d unexpected EOF`},
-	{"raft-wal-31", "https://github.com/hashicorp/raft-wal/issues/31", "module=fixed", `sealed segment has no index block`},
-	{"raft-695", "https://github.com/hashicorp/raft/issues/695", "fastpath=false", differ + "|" + lost},
-	{"raft-697", "https://github.com/hashicorp/raft/issues/697", "keep=10240", differ},
-	{"nats-6888", "https://github.com/nats-io/nats-server/issues/6888", "module=nats-2.15.3", noStream},
-	{"nats-7564", "https://github.com/nats-io/nats-server/issues/7564", "sync=always", lost + "|" + noStream},
-	{"etcd-14370", "https://github.com/etcd-io/etcd/issues/14370", "module=etcd-3.7.5", lost},
-	{"etcd-14685", "https://github.com/etcd-io/etcd/pull/14685", "module=etcd-3.7.5", differ},
-	{"etcd-13766", "https://github.com/etcd-io/etcd/issues/13766", "module=etcd-3.7.5", differ + "|" + lost},
-	{"etcd-20418", "https://github.com/etcd-io/etcd/issues/20418", "module=etcd-3.7.5", `not linearizable`},
+	{"goleveldb-335", "https://github.com/syndtr/goleveldb/issues/335", "module=fixed", []sign{{message: `field 'comparer'\): missing`}}},
+	{"buntdb-71", "https://github.com/tidwall/buntdb/issues/71", "module=fixed", []sign{{message: `\d unexpected EOF`}}},
+	{"raft-wal-31", "https://github.com/hashicorp/raft-wal/issues/31", "module=fixed", []sign{{message: `sealed segment has no index block`}}},
+	{"raft-695", "https://github.com/hashicorp/raft/issues/695", "fastpath=false", []sign{differ, lost}},
+	{"raft-697", "https://github.com/hashicorp/raft/issues/697", "keep=10240", []sign{differ}},
+	{"nats-6888", "https://github.com/nats-io/nats-server/issues/6888", "module=nats-2.15.3", []sign{noStream}},
+	{"nats-7564", "https://github.com/nats-io/nats-server/issues/7564", "sync=always", []sign{lost, noStream}},
+	{"etcd-14370", "https://github.com/etcd-io/etcd/issues/14370", "module=etcd-3.7.5", []sign{lost}},
+	{"etcd-14685", "https://github.com/etcd-io/etcd/pull/14685", "module=etcd-3.7.5", []sign{differ}},
+	{"etcd-13766", "https://github.com/etcd-io/etcd/issues/13766", "module=etcd-3.7.5", []sign{differ, lost}},
+	{"etcd-20418", "https://github.com/etcd-io/etcd/issues/20418", "module=etcd-3.7.5", []sign{{kind: "not-linearizable"}}},
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"peerlab.example/driver"
 )
 
 func TestPublished(t *testing.T) {
@@ -46,6 +48,25 @@ func TestEverySuiteIsListed(t *testing.T) {
 	for _, suite := range suites {
 		if _, err := choose([]string{strings.TrimSuffix(suite, ".lab")}); err != nil && !strings.Contains(suite, ".seed-") {
 			t.Errorf("add %s to bugs.go", suite)
+		}
+	}
+}
+
+func TestShows(t *testing.T) {
+	t.Parallel()
+	v := version{signs: []sign{lost, noStream}}
+	for _, tt := range []struct {
+		failure driver.Failure
+		want    bool
+	}{
+		{driver.Failure{Result: "broken", Kind: "lost-values"}, true},
+		{driver.Failure{Result: "broken", Kind: "no-recovery", Details: []string{"n1 read: stream not found"}}, true},
+		{driver.Failure{Result: "broken", Kind: "no-recovery", Details: []string{"n1 read: timeout"}}, false},
+		{driver.Failure{Result: "broken", Kind: "unavailable", Error: "stream not found"}, false},
+		{driver.Failure{Result: "undecided", Kind: "lost-values"}, false},
+	} {
+		if got := v.shows(tt.failure); got != tt.want {
+			t.Errorf("%+v: got %t, want %t", tt.failure, got, tt.want)
 		}
 	}
 }

@@ -13,21 +13,23 @@ import (
 
 // version is the buggy or the fixed version of a bug.
 type version struct {
-	lab  driver.Lab
-	args []string // the suite, and flags for it
-	sign *regexp.Regexp
+	lab   driver.Lab
+	args  []string // the suite, and flags for it
+	signs []sign
 }
 
 // versions returns the two versions of a bug.
 func (b bug) versions(lab driver.Lab) (buggy, fixed version) {
-	args, sign := []string{b.name + ".lab", "--jobs", "1"}, regexp.MustCompile(b.sign)
-	return version{lab, args, sign}, version{lab, append(args, "--set", b.fix), sign}
+	args := []string{b.name + ".lab", "--jobs", "1"}
+	return version{lab, args, b.signs}, version{lab, append(args, "--set", b.fix), b.signs}
 }
 
-// shows reports whether a failure has the symptom of the bug.
+// shows reports whether a failure has a symptom of the bug.
 func (v version) shows(f driver.Failure) bool {
-	lines := append([]string{f.Text, f.Error}, f.Details...)
-	return f.Result == "broken" && v.sign.MatchString(strings.Join(lines, "\n")+"\n")
+	text := strings.Join(append([]string{f.Error}, f.Details...), "\n")
+	return f.Result == "broken" && slices.ContainsFunc(v.signs, func(s sign) bool {
+		return (s.kind == "" || s.kind == f.Kind) && regexp.MustCompile(s.message).MatchString(text)
+	})
 }
 
 // result is the outcome of a search.
