@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
 // BrokenError is returned for a simulation that panicked, exited or stopped making progress.
 type BrokenError struct {
 	Seed uint64
-	// Why describes the failure. It is the same for all simulations that failed in the same way.
+	// Why describes the failure.
 	Why string
 	// Stacks has the stacks of the simulation's goroutines, if they are known.
 	Stacks string
@@ -19,6 +22,12 @@ type BrokenError struct {
 
 func (e *BrokenError) Error() string {
 	return strings.TrimSuffix(fmt.Sprintf("the simulation broke, with seed %d: %s\n%s", e.Seed, e.Why, e.Stacks), "\n")
+}
+
+// Kind returns the kind of the failure, in a run with these peers.
+func (e *BrokenError) Kind(peers []string) record.FailureKind {
+	_, stacks, _ := strings.Cut(e.Stacks, e.Why) // a panic is followed by its stack
+	return cmp.Or(crew.GoPanic(strings.Split(e.Why+stacks, "\n"), peers), crew.Symptom(e.Why, peers))
 }
 
 const (

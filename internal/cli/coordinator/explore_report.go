@@ -51,13 +51,14 @@ type searchResult struct {
 // searchFailure is one kind of failure.
 type searchFailure struct {
 	record.Place
-	Text    string        `json:"text"`
-	Result  record.Result `json:"result"`
-	Error   string        `json:"error"`
-	Details []string      `json:"details,omitempty"`
-	Seeds   []uint64      `json:"seeds"`
-	Shrunk  *searchShrunk `json:"shrunk,omitempty"`
-	Written string        `json:"written,omitempty"`
+	Text    string             `json:"text"`
+	Kind    record.FailureKind `json:"kind,omitempty"`
+	Result  record.Result      `json:"result"`
+	Error   string             `json:"error"`
+	Details []string           `json:"details,omitempty"`
+	Seeds   []uint64           `json:"seeds"`
+	Shrunk  *searchShrunk      `json:"shrunk,omitempty"`
+	Written string             `json:"written,omitempty"`
 
 	group  *explore.Group
 	advice []string // for people
@@ -83,7 +84,9 @@ func newSearchResult(of *suite.Suite, found *explore.Findings, cut bool) *search
 }
 
 func newSearchFailure(g *explore.Group) *searchFailure {
-	failure := &searchFailure{Place: g.Place, Text: g.Text, Result: g.Result, Error: g.Why, Details: g.Details, Seeds: g.Seeds, group: g}
+	failure := &searchFailure{
+		Place: g.Place, Text: g.Text, Kind: g.Kind, Result: g.Result, Error: g.Why, Details: g.Details, Seeds: g.Seeds, group: g,
+	}
 	if s := g.Shrunk; s != nil && s.Repeats {
 		faults := append([]string{}, phrase.Each(s.Faults, record.TimedFault.String)...) // never null
 		failure.Shrunk = &searchShrunk{
@@ -116,7 +119,7 @@ func (r *searchResult) record(runnerName string, began time.Time) *record.Run {
 	runs := phrase.Counted(r.Runs, "seed")
 	for _, f := range r.Failures {
 		why := fmt.Sprintf("%d of %s: %s", len(f.Seeds), runs, cmp.Or(f.Error, f.Text))
-		add(f.Place, f.Text, why, slices.Concat(f.advice, phrase.FirstLines(f.Details, detailsShown))...)
+		add(f.Place, f.group.WithKind(f.Text), why, slices.Concat(f.advice, phrase.FirstLines(f.Details, detailsShown))...)
 	}
 	for _, s := range r.Sometimes {
 		if s.Runs == 0 {

@@ -1,5 +1,5 @@
 // Package explore searches for seeds with which a suite fails. It runs many simulations, groups the
-// failures by the step that failed first, and collects durations from the runs that passed.
+// failures by the line that failed first and by their kind, and collects durations from the runs that passed.
 //
 // If a run with "lab chaos" fails, it replaces that line with the faults that the failure needs.
 // The idea comes from QuickCheck (Claessen and
@@ -255,11 +255,10 @@ func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool)
 	spec.Seed, spec.Sources = seed, slices.Concat([][]byte{v.src}, spec.Sources[1:]) // included files stay the same
 	run, err = e.cfg.Run(ctx, &spec)
 	if broke, ok := errors.AsType[*sim.BrokenError](err); ok {
-		stacks := strings.Split(broke.Stacks, "\n")
-		return run, &Group{
-			What: broke.Why, Text: broke.Why, Result: record.Broken, key: broke.Why,
-			Sample: Sample{Why: "the simulation broke", Details: stacks, Run: run},
-		}, nil
+		problem := record.Problem{Text: broke.Why, FailureKind: broke.Kind(e.cfg.Suite.Peers)}
+		failure = newGroup(run, problem.Step(), "")
+		failure.Why, failure.Details = "the simulation broke", strings.Split(broke.Stacks, "\n")
+		return run, failure, nil
 	}
 	if run == nil || !run.Over {
 		return nil, nil, err

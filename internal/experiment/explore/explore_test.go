@@ -59,14 +59,14 @@ func TestBroken(t *testing.T) {
 	t.Parallel()
 	found, err := Run(t.Context(), config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
 		if seed%2 == 0 {
-			return nil, &sim.BrokenError{Seed: seed, Why: "panic: no", Stacks: "goroutine 1"}
+			return nil, &sim.BrokenError{Seed: seed, Why: fmt.Sprint("panic: no entry ", seed), Stacks: "goroutine 1"}
 		}
 		return passed(), nil
 	}))
 	if err != nil || found.Runs != 6 || len(found.Groups) != 1 {
 		t.Fatalf("got error %v and findings %+v, want 6 runs and 1 group", err, found)
 	}
-	if g := found.Groups[0]; g.What != "panic: no" || !slices.Equal(g.Seeds, []uint64{2, 4, 6}) {
+	if g := found.Groups[0]; g.What != "panic: no entry 2 (panic-no-entry)" || !slices.Equal(g.Seeds, []uint64{2, 4, 6}) {
 		t.Errorf("got group %+v, want the panic with seeds 2, 4 and 6", g)
 	}
 }

@@ -98,11 +98,12 @@ func (f *Findings) sometimes(at record.Place, text string) *Sometimes {
 	return f.Sometimes[i]
 }
 
-// Group is a group of runs with the same first failure.
+// Group is a group of runs whose first failures have the same line and the same kind.
 type Group struct {
 	// Text is the step, invariant or problem that failed first. A problem has no Place. What has both for people.
 	record.Place
 	Text, What string
+	Kind       record.FailureKind
 	// Sample is the shrunk run, or else the one with the smallest seed.
 	Sample
 	Seeds []uint64
@@ -142,10 +143,19 @@ func joinGroup(groups *[]*Group, f *Group) *Group {
 	}
 	g := (*groups)[i]
 	if f.least < g.least {
-		g.Sample, g.least = f.Sample, f.least
+		g.takeSample(f)
+		g.least = f.least
 	}
 	g.Seeds = append(g.Seeds, f.Seeds...)
 	return g
+}
+
+// takeSample lets a group show the run of another one with the same key.
+func (g *Group) takeSample(from *Group) {
+	g.Sample = from.Sample
+	if g.Line == 0 { // the text of a problem names the peer of its run
+		g.Text, g.What = from.Text, from.What
+	}
 }
 
 // firstFailure returns a new group for a run in which something has not held, or nil. A check without a
@@ -156,11 +166,27 @@ func firstFailure(r *record.Run, file string) *Group {
 	for _, result := range []record.Result{record.Broken, record.Undecided, record.Empty} {
 		for _, s := range all {
 			if resultOf(s) == result {
-				return newGroup(r, s, file)
+				return newGroup(r, crashBehind(r, s), file)
 			}
 		}
 	}
 	return nil
+}
+
+// crashBehind returns a crash just after a failed command, or else that failure. A client often notices a crash before
+// the coordinator does, and its error is the same for all crashes.
+func crashBehind(r *record.Run, failure record.Step) record.Step {
+	const noticedWithin = time.Second
+	if failure.Outside() || failure.Result != "" {
+		return failure
+	}
+	for _, p := range r.Problems {
+		died := slices.ContainsFunc(r.Lives, func(l record.Life) bool { return l.End == "died" && l.To == p.At })
+		if died && p.At <= failure.Start+failure.Duration+noticedWithin {
+			return p.Step()
+		}
+	}
+	return failure
 }
 
 // resultOf returns the result of a failure. A failure without a verdict, such as a command, is Broken.
@@ -173,7 +199,7 @@ func resultOf(s record.Step) record.Result {
 
 func newGroup(r *record.Run, s record.Step, file string) *Group {
 	result := resultOf(s)
-	g := &Group{Text: s.Text, What: s.Text, key: s.Text, Result: result, at: s.Start + s.Duration}
+	g := &Group{Text: s.Text, What: s.Text, Kind: s.FailureKind, Result: result, at: s.Start + s.Duration}
 	g.Sample = Sample{Details: s.Explained(), Run: r}
 	if s.Err != s.Text { // problems have no further reason
 		g.Why = s.Err
@@ -182,10 +208,21 @@ func newGroup(r *record.Run, s record.Step, file string) *Group {
 		g.Place = record.Place{File: cmp.Or(s.File, file), Line: s.Line}
 		g.key = fmt.Sprintf("%s:%d: ", g.File, g.Line)
 		g.What = g.key + s.Text
+	} else if g.Kind == "" {
+		g.key = s.Text
 	}
-	g.key += string(result)
+	g.key += string(result) + " " + string(g.Kind)
 	if result != record.Broken {
 		g.What += " has no verdict"
 	}
+	g.What = g.WithKind(g.What)
 	return g
+}
+
+// WithKind adds the kind to a name of the group, to tell it from the other groups of its line.
+func (g *Group) WithKind(name string) string {
+	if g.Kind == "" {
+		return name
+	}
+	return fmt.Sprintf("%s (%s)", name, g.Kind)
 }

@@ -1,12 +1,17 @@
 package explore
 
 import (
+	"bytes"
 	"context"
+	"fmt"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/sim"
 )
 
 // TestSometimes checks that lines which were never true are found, but only by a complete search.
@@ -43,5 +48,71 @@ func TestStarved(t *testing.T) {
 		if got := (&Findings{Runs: 100, Empty: empty}).Starved(); got != want {
 			t.Errorf("%d of 100 runs with nothing to judge: got %t, want %t", empty, got, want)
 		}
+	}
+}
+
+// groupsOf explores a seed for each run, and describes the groups.
+func groupsOf(t *testing.T, runs ...record.Run) []string {
+	t.Helper()
+	cfg := config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
+		runs[seed-1].Over = true
+		return &runs[seed-1], nil
+	})
+	cfg.Last = uint64(len(runs))
+	found, err := Run(t.Context(), cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return phrase.Each(found.Groups, func(g *Group) string { return fmt.Sprint(g.Seeds, " ", g.What) })
+}
+
+func failedStep(kind record.FailureKind) []record.Step {
+	return []record.Step{{Line: 5, Text: "alice msg hello", Status: record.Failed, FailureKind: kind}}
+}
+
+// crashed returns a run with the crash of a peer.
+func crashed(peer string, at time.Duration, kind record.FailureKind, steps []record.Step) record.Run {
+	return record.Run{
+		Steps: steps, Lives: []record.Life{{Peer: peer, To: at, End: "died"}},
+		Problems: []record.Problem{{Text: peer + " died", At: at, FailureKind: kind}},
+	}
+}
+
+func TestGroupsByKind(t *testing.T) {
+	t.Parallel()
+	got := groupsOf(t,
+		record.Run{Steps: failedStep("timeout")},
+		record.Run{Steps: failedStep("error-eof")},
+		crashed("alice", 0, "panic-gap", nil),
+		crashed("alice", 0, "panic-nil-map", nil),
+		crashed("bob", 0, "panic-gap", nil),
+		crashed("carol", time.Millisecond, "panic-gap", failedStep("error-eof")), // its client was faster
+		crashed("carol", time.Minute, "panic-gap", failedStep("timeout")),
+	)
+	want := []string{
+		"[3 5 6] alice died (panic-gap)",
+		"[1 7] small.lab:5: alice msg hello (timeout)",
+		"[2] small.lab:5: alice msg hello (error-eof)",
+		"[4] alice died (panic-nil-map)",
+	}
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("groups (-want +got):\n%s", d)
+	}
+}
+
+// TestShrinkKeepsTheKind has a line that fails with one kill, and in another way with two.
+func TestShrinkKeepsTheKind(t *testing.T) {
+	t.Parallel()
+	cfg := chaotic(t, func(src []byte) bool { return bytes.Contains(src, []byte("kill")) })
+	fails := cfg.Run
+	cfg.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
+		run, err := fails(ctx, spec)
+		if src := spec.Sources[0]; bytes.Contains(src, []byte("lab chaos")) || bytes.Count(src, []byte("kill")) > 1 {
+			run.Steps[0].FailureKind = "no-recovery"
+		}
+		return run, err
+	}
+	if g := onlyGroup(t, cfg); g.Kind != "no-recovery" || len(g.Shrunk.Faults) != 2 {
+		t.Errorf("got the kind %q with the faults %v, want no-recovery with two", g.Kind, g.Shrunk.Faults)
 	}
 }

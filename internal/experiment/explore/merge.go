@@ -167,6 +167,6 @@ func (m *merging) addRun(ctx context.Context, g *Group) {
 		return
 	}
 	if run, failure, _ := m.run(ctx, g.least, m.searched(), false); ctx.Err() == nil && g.shownBy(run, failure) {
-		g.Sample = failure.Sample
+		g.takeSample(failure)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -67,13 +68,54 @@ func (e *explorer) confirmAll(ctx context.Context) {
 			continue
 		}
 		all.Go(func() {
-			e.sideBySide(ctx, confirmations, s.Seed, s.failed, func(run *record.Run, failure *Group) {
-				if s.Tried++; g.shownBy(run, failure) {
-					s.Confirmed++
-				}
-				e.cfg.Status(fmt.Sprintf("seed %d: the shrunk suite has failed in %d of %d runs", s.Origin, s.Confirmed, s.Tried))
-			})
+			best := e.lastReliable(ctx, g)
+			s.Faults, s.File, s.Confirmed, s.Tried = best.faults, best.src, best.failed, best.tried
+			if best.sample != nil {
+				e.mu.Lock()
+				defer e.mu.Unlock()
+				g.takeSample(best.sample)
+			}
 		})
 	}
 	all.Wait()
+}
+
+// lastReliable returns the last step of shrinking. If the failure is rare there, it returns the last step in
+// which it is clearly more frequent. A failure that was rare from the start has no such step.
+func (e *explorer) lastReliable(ctx context.Context, g *Group) confirmation {
+	steps := g.Shrunk.steps
+	last := e.confirm(ctx, g, steps[len(steps)-1])
+	if last.failed >= confirmations-1 {
+		return last
+	}
+	for _, step := range slices.Backward(steps[:len(steps)-1]) {
+		if earlier := e.confirm(ctx, g, step); earlier.clearlyAbove(last) {
+			return earlier
+		}
+	}
+	return last
+}
+
+// confirmation says how often a candidate has failed in further runs.
+type confirmation struct {
+	candidate
+	failed, tried int
+	sample        *Group // one of these failures, or nil
+}
+
+// clearlyAbove reports whether c fails more often than an unreliable candidate, and hardly by chance.
+func (c confirmation) clearlyAbove(other confirmation) bool {
+	return c.failed == confirmations || c.failed-other.failed > confirmations/2
+}
+
+func (e *explorer) confirm(ctx context.Context, g *Group, of candidate) confirmation {
+	c := confirmation{candidate: of}
+	e.sideBySide(ctx, confirmations, g.Shrunk.Seed, c.variant, func(run *record.Run, failure *Group) {
+		if c.tried++; g.shownBy(run, failure) {
+			c.failed, c.sample = c.failed+1, failure
+		}
+		faults := phrase.Counted(len(c.faults), "fault")
+		e.cfg.Status(fmt.Sprintf("seed %d: the suite with %s has failed in %d of %d runs", g.Shrunk.Origin, faults, c.failed, c.tried))
+	})
+	return c
 }

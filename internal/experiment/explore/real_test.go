@@ -55,3 +55,26 @@ func TestRealUnstarted(t *testing.T) {
 		t.Errorf("got Unfinished %t and Repeats %t, want true and false", s.Unfinished, s.Repeats)
 	}
 }
+
+// TestRealStaysReliable lets a failure be sure with some kills. With fewer, only every third run fails.
+func TestRealStaysReliable(t *testing.T) {
+	t.Parallel()
+	for _, needed := range []int{1, 2, 3} {
+		var chances atomic.Int32
+		cfg := chaotic(t, func(src []byte) bool {
+			kills := bytes.Count(src, []byte("kill"))
+			return kills >= needed || kills > 0 && chances.Add(1)%3 == 0
+		})
+		run := cfg.Run
+		cfg.Real, cfg.Run = true, func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
+			r, err := run(ctx, spec)
+			r.TimedFaults = append(r.TimedFaults, record.TimedFault{Line: 4, What: "kill alice", At: 3200 * time.Millisecond, For: time.Millisecond})
+			return r, err
+		}
+		s := onlyGroup(t, cfg).Shrunk
+		want := map[int]int{1: 1, 2: 2, 3: 4}[needed] // shrinking halves the four kills twice
+		if len(s.Faults) != want || bytes.Count(s.File, []byte("kill")) != want || s.Confirmed != 5 || s.Tried != 5 {
+			t.Errorf("%d of %d runs fail with %v, want 5 of 5 with %d kills; the suite:\n%s", s.Confirmed, s.Tried, s.Faults, want, s.File)
+		}
+	}
+}

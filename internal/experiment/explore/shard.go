@@ -63,19 +63,20 @@ type shardFile struct {
 // shardGroup is a Group in a shardFile.
 type shardGroup struct {
 	record.Place
-	Key     string        `json:"key"`
-	Text    string        `json:"text"`
-	What    string        `json:"what"`
-	Result  record.Result `json:"result"`
-	Why     string        `json:"why"`
-	Details []string      `json:"details"`
-	Seeds   []uint64      `json:"seeds"`
-	Runs    []drawn       `json:"runs"`
+	Key     string             `json:"key"`
+	Text    string             `json:"text"`
+	What    string             `json:"what"`
+	Kind    record.FailureKind `json:"kind,omitempty"`
+	Result  record.Result      `json:"result"`
+	Why     string             `json:"why"`
+	Details []string           `json:"details"`
+	Seeds   []uint64           `json:"seeds"`
+	Runs    []drawn            `json:"runs"`
 }
 
 func (s *shardGroup) group() *Group {
 	return &Group{
-		Place: s.Place, Text: s.Text, What: s.What, Sample: Sample{Why: s.Why, Details: s.Details},
+		Place: s.Place, Text: s.Text, What: s.What, Kind: s.Kind, Sample: Sample{Why: s.Why, Details: s.Details},
 		Seeds: slices.Sorted(slices.Values(s.Seeds)), Result: s.Result, key: s.Key, least: slices.Min(s.Seeds),
 	}
 }
@@ -99,7 +100,7 @@ func (e *explorer) shard() *shardFile {
 		Totals: f.Totals,
 	}
 	for _, g := range slices.Concat(f.Groups, f.Unjudged) {
-		s.Groups = append(s.Groups, shardGroup{g.Place, g.key, g.Text, g.What, g.Result, g.Why, g.Details, g.Seeds, g.runs})
+		s.Groups = append(s.Groups, shardGroup{g.Place, g.key, g.Text, g.What, g.Kind, g.Result, g.Why, g.Details, g.Seeds, g.runs})
 	}
 	return s
 }

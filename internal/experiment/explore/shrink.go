@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -30,7 +31,14 @@ type Shrunk struct {
 	// Confirmed of Tried further runs of File have failed in the same way. Only real runs set them.
 	Confirmed, Tried int
 
-	failed variant // File, if it Repeats
+	// steps has all faults first, and then each candidate that has failed. Only real runs need them.
+	steps []candidate
+}
+
+// candidate is a suite with some of the faults.
+type candidate struct {
+	variant
+	faults []record.TimedFault
 }
 
 // seedsTried is how many seeds of a group may be tried until plain lines repeat the failure.
@@ -92,7 +100,8 @@ func (e *explorer) shrink(ctx context.Context, g *Group) {
 			return
 		}
 		s := &shrinking{explorer: e, group: g, passed: map[string]bool{}}
-		s.Shrunk = Shrunk{Seed: seed, Origin: seed, From: len(run.Faults), Faults: run.Faults, File: s.variant(seed, run.Faults).src}
+		all := candidate{s.variant(seed, run.Faults), run.Faults}
+		s.Shrunk = Shrunk{Seed: seed, Origin: seed, From: len(run.Faults), Faults: run.Faults, File: all.src, steps: []candidate{all}}
 		repeats := s.fails(ctx, nil) || s.failsEarly(ctx, run) || s.fails(ctx, run.Faults)
 		if repeats || g.Shrunk == nil {
 			g.Shrunk = &s.Shrunk
@@ -171,11 +180,12 @@ func (s *shrinking) tryOtherSeeds(ctx context.Context) {
 
 // save returns a function that goes back to the present result.
 func (s *shrinking) save() (restore func()) {
-	shrunk, limit, sample := s.Shrunk, s.limit, s.group.Sample
+	shrunk, limit, group := s.Shrunk, s.limit, *s.group
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.Shrunk, s.limit, s.group.Sample = shrunk, limit, sample
+		s.Shrunk, s.limit = shrunk, limit
+		s.group.takeSample(&group)
 	}
 }
 
@@ -219,8 +229,11 @@ func (s *shrinking) failsWithinLimits(ctx context.Context, faults []record.Timed
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.group.Sample = f.Sample
-	s.Faults, s.File, s.Repeats, s.failed = faults, v.src, true, v
+	s.group.takeSample(f)
+	if s.cfg.Real && !bytes.Equal(v.src, s.File) {
+		s.steps = append(s.steps, candidate{v, faults})
+	}
+	s.Faults, s.File, s.Repeats = faults, v.src, true
 	return true
 }
 

@@ -67,7 +67,10 @@ func (r *Runner) Run(ctx context.Context, j *lab.Job) error {
 	var broke *sim.BrokenError
 	switch {
 	case errors.As(err, &broke):
-		j.Book.Write(record.Change{Problem: &record.Problem{Text: "the simulation broke: " + broke.Why, Details: phrase.FirstLines(strings.Split(broke.Stacks, "\n"), stackLines)}})
+		j.Book.Write(record.Change{Problem: &record.Problem{
+			Text: "the simulation broke: " + broke.Why, FailureKind: broke.Kind(j.Suite.Peers),
+			Details: phrase.FirstLines(strings.Split(broke.Stacks, "\n"), stackLines),
+		}})
 		err = nil
 	case err != nil && len(j.Book.Run().Lives) == 0: // nothing has been started
 		return err
