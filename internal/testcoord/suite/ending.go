@@ -92,7 +92,7 @@ func (c *Coordinator) reachEnd(last bool) (cleanup []*Step) {
 		got := <-r.verdict
 		v := got.Verdict
 		unbroken := v.Result == record.Held || v.Result == record.Empty
-		if unbroken && got.cut != nil && c.Record().OK() { // the run must not pass on a part of its samples
+		if unbroken && got.cut != nil && c.nothingWrong() { // the run must not pass on a part of its samples
 			v = record.Undecided.Verdict("%v", got.cut)
 			v.Gaps = got.Gaps
 		}

@@ -14,6 +14,7 @@ type failure struct {
 	brokenAt time.Duration    // 0 if only the end of the check has shown the failure
 	evidence *record.Evidence // may be nil
 	unmet    []expect.Unmet   // the expectations that have failed
+	final    bool             // it ends the run even if it had nothing to judge, because later steps need its result
 }
 
 // topic is what a line is about.

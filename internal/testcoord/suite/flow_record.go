@@ -26,7 +26,8 @@ func (f *flow) begin(s *Step) {
 // timeLimit is the kind of a step that the time limit of the suite, or of its cleanup, has cut off.
 const timeLimit record.FailureKind = "time-limit"
 
-// end records the end of the current step, and reports whether it passed.
+// end records the end of the current step, and reports whether the run can go on. That is also so after a step
+// with nothing to judge, because later ones may find what is wrong. A typed line must pass.
 func (f *flow) end(ctx context.Context, err error) bool {
 	s := &f.rec
 	s.Duration = f.coord.Now() - s.Start
@@ -47,7 +48,7 @@ func (f *flow) end(ctx context.Context, err error) bool {
 	}
 	f.write(record.Change{Step: s})
 	f.coord.judge.Wake()
-	return err == nil
+	return err == nil || s.Empty && f.tell == nil && !f.failure.final
 }
 
 // statusOf returns the status of a step that has returned err, and the error to show for it. A step counts

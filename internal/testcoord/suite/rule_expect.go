@@ -83,7 +83,10 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 		f.noteSeen(v)
 		return nil
 	case v.Result != record.Held:
-		v.Evidence = cmp.Or(v.Evidence, &record.Evidence{})
+		v.Evidence, f.failure.final = cmp.Or(v.Evidence, &record.Evidence{}), e.As != ""
+		if e.When != expect.Always && e.Probe.V.Basis == expect.Log {
+			v = f.unlessIdle(v)
+		}
 	case e.As != "":
 		if err := f.coord.set(e.As, value); err != nil {
 			return err

@@ -20,6 +20,9 @@ func (f *flow) decide(v record.Verdict) error {
 	}
 	if f.rec.Result = v.Result; v.Result != record.Held {
 		f.rec.Empty, f.rec.Evidence = v.Result == record.Empty, v.Evidence
+		if f.rec.Empty && f.step.is(changesLab|sendsLoad) {
+			f.coord.idle.Store(f.step)
+		}
 		f.failure.brokenAt, f.failure.evidence = v.At, v.Evidence
 		return &crew.Failure{Msg: v.Summary, Kind: v.Kind, Details: details}
 	}
@@ -28,6 +31,23 @@ func (f *flow) decide(v record.Verdict) error {
 	}
 	f.trace.Details = append(f.trace.Details, details...)
 	return nil
+}
+
+// unlessIdle returns the verdict on a step that awaits events. If they lack after faults or a workload that have
+// done nothing, the peers may have had no cause for them. There is then nothing to judge.
+func (f *flow) unlessIdle(v record.Verdict) record.Verdict {
+	idle := f.coord.idle.Load()
+	if idle == nil || v.Result != record.Broken {
+		return v
+	}
+	v.Result, v.Kind = record.Empty, ""
+	v.Gaps = append(v.Gaps, record.Unconfirmed.At(nil, "this may have failed only because %q had no effect", idle.Text))
+	return v
+}
+
+// nothingWrong reports whether nothing has failed so far, except for checks with nothing to judge.
+func (c *Coordinator) nothingWrong() bool {
+	return !slices.ContainsFunc(c.Record().Failures(), func(s record.Step) bool { return !s.Empty })
 }
 
 // conclude makes the outcome of faults the result of the step.
