@@ -163,11 +163,11 @@ func TestWorkloadsFailWrongPrograms(t *testing.T) {
 			"lab freeze bob\nlab thaw bob\n" + set, lagging(time.Hour), "alice bob had it; carol did not", false,
 		},
 		"a fault stays":  {"lab freeze bob\n" + set, lagging(time.Hour), `"freeze bob" may hold them back`, true},
-		"no read":        {register, only("get", fails), "no read succeeded", true},
-		"no write":       {register, only("put", fails), `put k`, true},
+		"no read":        {register, only("get", fails), "no read succeeded", false},
+		"no write":       {register, only("put", fails), `put k`, false},
 		"no cas":         {register, only("cas", fails), "no cas succeeded", true},
-		"no add":         {set, only("add", fails), "no add succeeded", true},
-		"no list":        {set, only("list", fails), "no final read succeeded", true},
+		"no add":         {set, only("add", fails), "no add succeeded", false},
+		"no list":        {set, only("list", fails), "no read succeeded", false},
 		"two on one key": {"repeat 2\n" + set + " &\nend", nil, "two workloads cannot use one key", false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -31,6 +31,20 @@ func (c *client) doNext() {
 	c.do(o)
 }
 
+// doWrite is like doNext, but skips the operations that store nothing. Some clients have no others.
+func (c *client) doWrite() {
+	const tries = 30
+	for range tries {
+		c.mu.Lock()
+		o := c.load.next(c)
+		c.mu.Unlock()
+		if o.stores() {
+			c.do(o)
+			return
+		}
+	}
+}
+
 // do runs an operation, and adds it to the history.
 func (c *client) do(o *operation) {
 	o.Peer, o.process = c.node, c.process

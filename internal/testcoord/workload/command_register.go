@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -27,9 +28,13 @@ func (w *commandRegister) next(roll, key, value int) *operation {
 	case roll < 50:
 		return readKey(key)
 	case roll < 75 || w.Commands["cas"] == "" || old == 0:
-		return ask("write", fields{"key": key, "value": value})
+		return w.store(key, value)
 	}
 	return ask("cas", fields{"key": key, "from": old, "value": value})
+}
+
+func (*commandRegister) store(key, value int) *operation {
+	return ask("write", fields{"key": key, "value": value})
 }
 
 // understand leaves the value of a read at 0 if it is none of the workload's.
@@ -59,9 +64,9 @@ func (w *commandRegister) understand(o *operation, result string) {
 // refused reports whether the operation is a compare-and-set that has said no.
 func (o *operation) refused() bool { return o.reply == no }
 
-func (w *commandRegister) check(ctx context.Context) record.Verdict {
-	silent := w.readAgain(ctx)
-	return w.judgeRecovery(w.checkOrder(), silent)
+func (w *commandRegister) check(ctx context.Context) (found record.Verdict, silent []*operation) {
+	silent = w.readAgain(ctx)
+	return w.checkOrder(), silent
 }
 
 // byKey returns the operations on each key.
@@ -73,8 +78,8 @@ func (w *commandRegister) byKey() [][]*operation {
 	return all
 }
 
-// readAgain reads some of the written keys that nobody was seen to answer in the end. It returns the last
-// reads of such a key if nobody does.
+// readAgain reads some of the written keys that nobody was seen to answer in the end, or after a write. It
+// returns the last reads of such a key if nobody does.
 func (w *commandRegister) readAgain(ctx context.Context) []*operation {
 	const most = 5
 	var keys []int
@@ -82,7 +87,7 @@ func (w *commandRegister) readAgain(ctx context.Context) []*operation {
 	for i, ops := range w.byKey() {
 		written := slices.ContainsFunc(ops, func(o *operation) bool { return o.Type == "write" && o.Passed() })
 		reads := slices.DeleteFunc(ops, func(o *operation) bool { return !o.isRead() })
-		if written && len(keys) < most && !w.stillAnswers(reads, changed) {
+		if written && len(keys) < most && (!w.stillAnswers(reads, changed) || !readsAfterWrite(reads)) {
 			keys = append(keys, i+1)
 		}
 	}
@@ -186,20 +191,29 @@ func wrongRefusal(ops []*operation) *record.Violation {
 	writes := slices.DeleteFunc(slices.Clone(ops), func(o *operation) bool {
 		return o.Type == "read" || o.Outcome == record.OutcomeFailed || o.refused()
 	})
+	// alone has the writes that overlap no earlier one, by value, with the start of the next write.
+	type reign struct {
+		*operation
+		until int
+	}
+	alone, busy := map[int]reign{}, -1 // busy is the latest end so far
+	for i, w := range writes {
+		if !w.Passed() {
+			break // it may take effect at any later time
+		}
+		until := math.MaxInt
+		if i+1 < len(writes) {
+			until = writes[i+1].from
+		}
+		if busy < w.from {
+			alone[w.number("value")] = reign{w, until}
+		}
+		busy = max(busy, w.to)
+	}
 	for _, o := range ops {
-		if !o.refused() {
-			continue
-		}
-		i := slices.IndexFunc(writes, func(w *operation) bool { return w.number("value") == o.number("from") })
-		if i < 0 || !writes[i].Passed() || writes[i].to > o.from {
-			continue
-		}
-		between := func(w *operation) bool {
-			return w != writes[i] && w.from < o.to && (!w.Passed() || w.to > writes[i].from)
-		}
-		if !slices.ContainsFunc(writes, between) {
+		if w, ok := alone[o.number("from")]; ok && o.refused() && w.to < o.from && o.to < w.until {
 			text := fmt.Sprintf("at %s %s refused %q, although the value was %d", at(o.End), o.Peer, o.Line, o.number("from"))
-			return &record.Violation{Message: text, Operations: []record.Operation{writes[i].Operation, o.Operation}}
+			return &record.Violation{Message: text, Operations: []record.Operation{w.Operation, o.Operation}}
 		}
 	}
 	return nil

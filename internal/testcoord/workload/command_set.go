@@ -19,6 +19,10 @@ func (w *commandSet) next(roll, key, value int) *operation {
 	if roll < 25 { // reads are rare, because each returns all values
 		return w.read()
 	}
+	return w.store(key, value)
+}
+
+func (*commandSet) store(key, value int) *operation {
 	return ask("add", fields{"key": key, "value": value})
 }
 
@@ -32,9 +36,9 @@ func (w *commandSet) understand(o *operation, result string) {
 }
 
 // check repeats the final reads until no value is missing, or the time for recovery is over.
-func (w *commandSet) check(ctx context.Context) (found record.Verdict) {
+func (w *commandSet) check(ctx context.Context) (found record.Verdict, silent []*operation) {
 	var reads []*operation
-	w.settle(ctx, func() (final bool) {
+	w.settle(ctx, w.lab.Now(), func() (final bool) {
 		reads = phrase.Each(w.Peers, func(peer string) *operation {
 			o := w.read()
 			o.Peer, o.final = peer, true
@@ -44,7 +48,7 @@ func (w *commandSet) check(ctx context.Context) (found record.Verdict) {
 		found, final = w.verdict(reads)
 		return final
 	})
-	return w.judgeRecovery(found, unanswered(reads))
+	return found, unanswered(reads)
 }
 
 // verdict judges one round of final reads. final is false if waiting may change the result.
@@ -104,12 +108,13 @@ func (w *commandSet) silent(reads []*operation, faults []fault) (gaps []record.G
 }
 
 // explain returns the verdict for values that are missing in the final reads.
-func (w *commandSet) explain(lost []value, all int, reads []*operation, faults []fault) record.Verdict {
-	if i := slices.IndexFunc(faults, func(f fault) bool { return blocks(f) && !f.Over }); i >= 0 {
-		return nothing(nil, "%d of %d values are missing, but %q may hold them back; end this fault first",
-			len(lost), all, faults[i].Text)
-	}
+func (w *commandSet) explain(missing []value, all int, reads []*operation, faults record.Faults) record.Verdict {
 	reads = slices.DeleteFunc(slices.Clone(reads), func(o *operation) bool { return !o.Passed() })
+	lost, holder := w.lostDespite(blocking(faults.Active()), missing, reads)
+	if len(lost) == 0 {
+		return nothing(nil, "%d of %d values are missing, but %q may hold them back; end this fault first",
+			len(missing), all, holder)
+	}
 	s := w.storyOf(lost[0], phrase.Each(reads, func(o *operation) string { return o.Peer }))
 	help := fmt.Sprintf("%q at %s still lacked it after %s. If the peers need longer, raise the setting recovery",
 		s.absent.Line, strings.Join(s.lack, " "), w.Recovery)

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -37,11 +38,27 @@ func RunCommands(ctx context.Context, lab Lab, j Job) (record.Verdict, error) {
 	}
 	r.generate(ctx)
 	r.decideSilentSwaps()
+	r.probeWrites(ctx, func() { r.writeAtAll(ctx) })
 	if err := context.Cause(ctx); err != nil {
 		return record.Verdict{}, err
 	}
-	found := r.load.check(ctx)
+	found := r.judgeRecovery(r.load.check(ctx))
 	return r.judge(found), context.Cause(ctx)
+}
+
+// writeAtAll sends a write to each peer.
+func (r *commandRun) writeAtAll(ctx context.Context) {
+	r.doAll(ctx, phrase.Each(r.Peers, func(peer string) *operation {
+		o := r.load.store(1, r.newValue())
+		o.Peer = peer
+		return o
+	}))
+}
+
+// newValue returns a value that no request has had.
+func (r *commandRun) newValue() int {
+	r.used++
+	return r.firstValue() + r.used - 1
 }
 
 // commandLoad is a workload that sends commands.
@@ -49,11 +66,13 @@ type commandLoad interface {
 	// next returns a request, while the lock is held. roll is a random number from 0 to 99. A request that
 	// writes uses value.
 	next(roll, key, value int) *operation
+	// store returns a request that stores a value.
+	store(key, value int) *operation
 	// understand reads the result of a command that has passed, while the lock is held. It may change the
 	// outcome.
 	understand(o *operation, result string)
-	// check judges all operations. It may send more commands.
-	check(ctx context.Context) record.Verdict
+	// check judges all operations. It may send more reads. silent are the last ones if nobody has answered them.
+	check(ctx context.Context) (found record.Verdict, silent []*operation)
 }
 
 // commandRun is one run of a Job.
@@ -61,6 +80,7 @@ type commandRun struct {
 	*history
 	load  commandLoad
 	abort context.CancelCauseFunc
+	used  int // the number of values so far
 
 	running int             // guarded by mu; the number of busy clients
 	busy    map[lane]int    // guarded by mu
@@ -92,7 +112,7 @@ func (r *commandRun) generate(ctx context.Context) {
 		}
 	}
 	key := 1
-	for value := r.firstValue(); value < r.firstValue()+valuesEach && limited.Err() == nil; value++ {
+	for r.used < valuesEach && limited.Err() == nil {
 		// Some requests go out together with the previous one, so that even quick commands overlap.
 		if turn := r.nextTurn(); r.chance.IntN(4) > 0 {
 			if !wait(limited, turn) {
@@ -101,7 +121,7 @@ func (r *commandRun) generate(ctx context.Context) {
 			key = 1 + r.chance.IntN(r.KeyCount())
 		}
 		r.mu.Lock()
-		o := r.load.next(r.chance.IntN(100), key, value)
+		o := r.load.next(r.chance.IntN(100), key, r.newValue())
 		o.Peer = r.Peers[r.chance.IntN(len(r.Peers))]
 		r.mu.Unlock()
 		if await := r.hold(o.lane()); await != nil {

@@ -19,7 +19,7 @@ type counter struct {
 	lowest int // of the additions
 
 	starts []int // what the counter may have been at the start, without the additions in doubt
-	doubt  []int // the additions with an unknown outcome, also of earlier workloads
+	doubt  []int // the additions of earlier workloads with an unknown outcome
 }
 
 // IsCounter reports whether the workload uses the only counter of the nodes.
@@ -35,7 +35,7 @@ func (w *counter) begin(context.Context) *record.Verdict {
 			continue
 		}
 		used = true
-		sum += w.certain(o, *add.Delta)
+		sum += certain(o, *add.Delta, &w.doubt)
 	}
 	if w.starts = []int{sum}; used {
 		w.each(func(c *client) { c.do(askFor[int]("value", "read", nil)) })
@@ -48,10 +48,10 @@ func (w *counter) begin(context.Context) *record.Verdict {
 	return nil
 }
 
-// certain returns what an addition has certainly added, and keeps it if it is in doubt.
-func (w *counter) certain(o record.Operation, delta int) int {
+// certain returns what an addition has certainly added, and appends it to doubt if that is unknown.
+func certain(o record.Operation, delta int, doubt *[]int) int {
 	if o.Outcome == record.OutcomeUnknown {
-		w.doubt = append(w.doubt, delta)
+		*doubt = append(*doubt, delta)
 	}
 	if o.Passed() {
 		return delta
@@ -78,14 +78,31 @@ func (w *counter) next(*client) *operation {
 
 func (w *counter) final(_ context.Context, c *client) { c.do(askFor[int]("value", "read", nil)) }
 
-func (w *counter) check() record.Verdict {
-	added := 0
+// expected returns the sum of all certain additions, and a function that reports whether a final count is right.
+func (w *counter) expected() (sum int, right func(count int) bool) {
+	added, doubt := 0, slices.Clone(w.doubt)
 	for _, o := range w.ops {
 		if o.Type == "add" {
-			added += w.certain(o.Operation, o.number("delta"))
+			added += certain(o.Operation, o.number("delta"), &doubt)
 		}
 	}
-	possible, sum, most := subsetSums(w.doubt), w.starts[len(w.starts)-1]+added, 0
+	possible := subsetSums(doubt)
+	return w.starts[len(w.starts)-1] + added, func(count int) bool {
+		return slices.ContainsFunc(w.starts, func(start int) bool { return possible(count - start - added) })
+	}
+}
+
+func (w *counter) converged() bool {
+	_, right := w.expected()
+	return !slices.ContainsFunc(w.ops[len(w.before):], func(o *operation) bool {
+		count, ok := got[int](o)
+		return ok && !right(count)
+	})
+}
+
+func (w *counter) check() record.Verdict {
+	sum, right := w.expected()
+	most := 0
 	var wrong []*operation
 	var details, read []string
 	for _, o := range w.ops[len(w.before):] {
@@ -95,7 +112,7 @@ func (w *counter) check() record.Verdict {
 		}
 		most, read = max(most, count), append(read, o.Peer)
 		line := fmt.Sprintf("%s  counts %d", o.Peer, count)
-		if !slices.ContainsFunc(w.starts, func(start int) bool { return possible(count - start - added) }) {
+		if !right(count) {
 			wrong = append(wrong, o)
 			line += fmt.Sprintf(", which is %+d", count-sum)
 		}

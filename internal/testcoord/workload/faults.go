@@ -15,14 +15,18 @@ import (
 type fault = record.Episode
 
 // faults returns the faults of the run so far.
-func (h *history) faults() []fault {
+func (h *history) faults() record.Faults {
 	run := h.lab.Record()
 	return run.Until(run.Duration).Episodes()
 }
 
-// lastChange returns when a fault last began or ended, or 0.
+// lastChange returns when a fault last began or ended, or 0. A program that crashes again and again gains no
+// time by that.
 func lastChange(faults []fault) (at time.Duration) {
 	for _, f := range faults {
+		if f.Kind == event.Respawn {
+			continue
+		}
 		if at = max(at, f.From); f.Over {
 			at = max(at, f.To)
 		}
@@ -30,31 +34,76 @@ func lastChange(faults []fault) (at time.Duration) {
 	return at
 }
 
-// timed reports whether an active fault will end by itself. A frozen peer never reports the end.
-func timed(f fault) bool { return f.Due > 0 && f.To < f.Due+time.Second }
-
-// blocks reports whether a fault keeps a running peer from getting or storing any value.
-func blocks(f fault) bool {
-	if r := f.Network; r.Kind != "" {
-		return r.Kind == network.Partition || r.Kind == network.Loss && r.Percent == 100
-	}
-	return f.Down == "" && f.Kind != event.Clock
+// blocking returns the faults that keep a running peer from getting or storing any value.
+func blocking(faults record.Faults) record.Faults {
+	return slices.DeleteFunc(slices.Clone(faults), func(f fault) bool {
+		r := f.Network
+		passes := r.Kind != "" && r.Kind != network.Partition && (r.Kind != network.Loss || r.Percent < 100)
+		return passes || f.Down != ""
+	})
 }
 
-// hinders reports whether a fault may keep a right system from answering in time.
-func hinders(f fault) bool {
-	r := f.Network
-	mild := r.Kind == network.Duplicate || r.Kind == network.Reorder ||
-		r.Kind == network.Latency && r.Delay <= 50*time.Millisecond || r.Kind == network.Loss && r.Percent <= 5
-	return !mild
+// excuse returns an active fault that explains why no peer answers, or "".
+func (h *history) excuse() string {
+	run, active := h.lab.Record(), h.faults().Active()
+	// If no write has succeeded since a fault began, the peers may depend on whatever it has hit.
+	if stored := h.acknowledged(); len(stored) > 0 {
+		const spreading = time.Second // a fault does not begin at all peers at once
+		for _, f := range active {
+			since := f.From+spreading > stored[len(stored)-1].Start
+			if since && f.Kind != event.Clock && slices.ContainsFunc(run.Peers, f.Hinders) {
+				return f.Text
+			}
+		}
+	}
+	text := ""
+	for _, peer := range h.Peers {
+		f, ok := active.Explain(record.Silence{Peer: peer, Asked: h.Peers, All: run.Peers, Errors: true})
+		if !ok {
+			return ""
+		}
+		text = f.Text
+	}
+	return text
 }
 
-// excuse returns an active fault that hinders the peers, or "".
-func excuse(faults []fault) string {
-	if i := slices.IndexFunc(faults, func(f fault) bool { return !f.Over && hinders(f) }); i >= 0 {
-		return faults[i].Text
+// hinderedSince reports whether a fault has hindered some peer after a time.
+func (h *history) hinderedSince(t time.Duration) bool {
+	return slices.ContainsFunc(h.faults(), func(f fault) bool {
+		return (!f.Over || f.To > t) && slices.ContainsFunc(h.Peers, f.Hinders)
+	})
+}
+
+// lostDespite returns those of the missing values that no active fault holds back. If it leaves out some, it also
+// returns one such fault. reads are the final reads that have passed.
+func (h *history) lostDespite(active record.Faults, missing []value, reads []*operation) (lost []value, holder string) {
+	blocks := blocking(active)
+	for _, v := range missing {
+		var lack []string
+		for _, o := range reads {
+			if h.values.lastWith(o.Peer, v) != o {
+				lack = append(lack, o.Peer)
+			}
+		}
+		// Peers that were not read may pass on a value. If no read has it, only its source can still have it.
+		sources, faults := phrase.Without(h.Peers, lack), active
+		if len(lack) == len(reads) {
+			sources, faults = phrase.Without([]string{v.add.Peer}, lack), blocks
+		}
+		if i := slices.IndexFunc(faults, func(f fault) bool { return separates(f, sources, lack) }); i >= 0 {
+			holder = faults[i].Text
+		} else {
+			lost = append(lost, v)
+		}
 	}
-	return ""
+	return lost, holder
+}
+
+// separates reports whether a fault keeps one of some peers from talking to one of the others.
+func separates(f fault, some, others []string) bool {
+	return slices.ContainsFunc(some, func(a string) bool {
+		return slices.ContainsFunc(others, func(b string) bool { return f.Separates(a, b) })
+	})
 }
 
 // basis says how many operations the verdict rests on, and how many of them ran during faults.

@@ -16,14 +16,15 @@ type history struct {
 	lab Lab
 
 	mu      sync.Mutex
-	chance  *rand.Rand    // guarded by mu
-	turn    time.Time     // guarded by mu; of the latest request
-	moments int           // guarded by mu; the number of starts and ends of operations so far
-	ticked  time.Duration // guarded by mu; see tick
-	ops     []*operation  // guarded by mu; in the order of their starts
-	values  *values       // guarded by mu; nil unless the workload is a set
-	probes  int           // how many operations at the end only ask whether the peers still answer
-	gaps    []record.Gap  // of the verdict
+	chance  *rand.Rand      // guarded by mu
+	turn    time.Time       // guarded by mu; of the latest request
+	moments int             // guarded by mu; the number of starts and ends of operations so far
+	ticked  time.Duration   // guarded by mu; see tick
+	ops     []*operation    // guarded by mu; in the order of their starts
+	values  *values         // guarded by mu; nil unless the workload is a set
+	probing bool            // whether new operations are probes
+	refusal *record.Verdict // nil unless the peers have never taken a write; see probeWrites
+	gaps    []record.Gap    // of the verdict
 }
 
 // nextTurn returns the time of the next request, at the rate of the settings.
@@ -56,7 +57,7 @@ func (h *history) tick() time.Duration {
 // a later call of write.
 func (h *history) add(o *operation, perform func()) {
 	h.mu.Lock()
-	o.from = h.moments
+	o.from, o.probe = h.moments, h.probing
 	h.moments++
 	h.ops = append(h.ops, o)
 	if h.values != nil {

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
@@ -22,7 +22,7 @@ import (
 type kafka struct {
 	*run
 	keys     keys
-	complete atomic.Bool // a client has read all keys to their end in the final phase
+	complete map[string]bool // guarded by mu; the nodes at which the final phase has read all keys to their end
 }
 
 // listOffsets asks where to continue. In Maelstrom it is part of another operation, which can do without it.
@@ -127,13 +127,17 @@ func (w *kafka) final(ctx context.Context, c *client) {
 		c.offsets = position // a client that replaces this one continues here
 		switch left() {
 		case 0:
-			w.complete.Store(true)
+			w.mu.Lock()
+			w.complete[c.node] = true
+			w.mu.Unlock()
 			return
 		case before:
 			_ = sleep.For(ctx, 200*time.Millisecond) // the loop ends with ctx
 		}
 	}
 }
+
+func (w *kafka) converged() bool { return len(w.complete) > 0 }
 
 // sentBy returns the message of a send.
 func sentBy(o *operation) message {
@@ -196,6 +200,9 @@ func (w *kafka) check() record.Verdict {
 	w.checkFinalPolls(found)
 	w.checkCommits(found)
 	if len(found) == 0 {
+		if behind := phrase.Without(w.Peers, slices.Collect(maps.Keys(w.complete))); len(behind) > 0 {
+			w.note(record.Unconfirmed, behind, "the final polls did not get all messages from %s", strings.Join(behind, " "))
+		}
 		return record.Held.Verdict("%d messages, none lost or out of order", len(sent))
 	}
 	var kinds, details []string
@@ -216,7 +223,7 @@ func (w *kafka) check() record.Verdict {
 // checkFinalPolls blames missing messages on the final polls if these got no answer.
 func (w *kafka) checkFinalPolls(found mistakes) {
 	const lost, unseen = "lost messages", "messages that nobody could read"
-	if w.complete.Load() || len(found[lost])+len(found[unseen]) == 0 {
+	if w.converged() || len(found[lost])+len(found[unseen]) == 0 {
 		return
 	}
 	for _, o := range w.ops[len(w.before):] {

@@ -22,6 +22,7 @@ type operation struct {
 	process  int
 	from, to int           // order the starts and ends of all operations
 	over     time.Duration // when the client stopped waiting
+	probe    bool          // it only asks whether the peers answer again
 	final    bool          // it is a final read of the workload Set
 	cut      bool          // it is a read of the workload Set, and its result may lack its end
 }

@@ -20,7 +20,8 @@ func (h *history) awaitRepairs(ctx context.Context) (waited bool) {
 		if h.lab.Changing(false) {
 			return true
 		}
-		active := slices.DeleteFunc(h.faults(), func(f fault) bool { return f.Over })
+		active := h.faults().Active()
+		timed := func(f fault) bool { return f.Due > 0 }
 		return slices.ContainsFunc(active, timed) || h.lab.Changing(len(active) > 0)
 	}
 	for changing() && sleep.For(ctx, 250*time.Millisecond) == nil {
@@ -30,13 +31,12 @@ func (h *history) awaitRepairs(ctx context.Context) (waited bool) {
 }
 
 // settle waits for the end of the faults. Then it repeats a round of requests until that is done, or the
-// time for recovery is over.
-func (h *history) settle(ctx context.Context, round func() (done bool)) {
+// time for recovery is over. That time begins at calm, or when the faults last changed.
+func (h *history) settle(ctx context.Context, calm time.Duration, round func() (done bool)) {
 	const shortest, longest = 100 * time.Millisecond, 2 * time.Second
 	defer h.lab.Calm(ctx)()
-	var calm time.Duration // since when the faults have not changed
 	for pause := shortest; ; pause = min(2*pause, longest) {
-		if h.awaitRepairs(ctx) || calm == 0 {
+		if h.awaitRepairs(ctx) {
 			calm, pause = h.lab.Now(), shortest
 		}
 		began := h.lab.Now()
@@ -67,24 +67,42 @@ func (h *history) stillAnswers(ops []*operation, changed time.Duration) bool {
 // probe asks the peers until they answer, as long as they can be expected to. ask sends a round of requests,
 // and returns those that show that nobody answers. probe returns these of the last round.
 func (h *history) probe(ctx context.Context, ask func() (silent []*operation)) []*operation {
-	before := len(h.ops)
+	h.probing = true
+	defer func() { h.probing = false }()
 	silent := ask()
-	if h.shouldAnswer(silent) {
-		h.settle(ctx, func() bool {
-			if excuse(h.faults()) != "" {
-				return true
-			}
+	if silent != nil {
+		h.settle(ctx, h.lab.Now(), func() bool {
 			silent = ask()
-			return silent == nil
+			return silent == nil || h.excuse() != ""
 		})
 	}
-	h.probes = len(h.ops) - before
 	return silent
+}
+
+// probeWrites repeats a round of writes if the peers have not answered a single one, to tell a late start from a
+// dead system. It sets h.refusal if they still do not, and have no excuse.
+func (h *history) probeWrites(ctx context.Context, round func()) {
+	writes := func(ops []*operation) []*operation {
+		return slices.DeleteFunc(slices.Clone(ops), func(o *operation) bool { return !o.stores() })
+	}
+	if unanswered(writes(h.ops)) == nil || ctx.Err() != nil {
+		return
+	}
+	silent := h.probe(ctx, func() []*operation {
+		before := len(h.ops)
+		round()
+		return unanswered(writes(h.ops[before:]))
+	})
+	// Peers that answer reads may be followers of one that was not asked.
+	followers := unanswered(h.ops) == nil && len(silent) < len(h.lab.Record().Peers)
+	if silent != nil && !followers && h.excuse() == "" {
+		h.refusal = new(h.unrecovered(silent))
+	}
 }
 
 // unanswered returns a round of requests if nobody has answered any, and otherwise nil.
 func unanswered(round []*operation) []*operation {
-	if slices.ContainsFunc(round, (*operation).answered) {
+	if len(round) == 0 || slices.ContainsFunc(round, (*operation).answered) {
 		return nil
 	}
 	return round
@@ -113,32 +131,39 @@ func (h *history) noteUnacknowledged() {
 	}
 }
 
-// shouldAnswer reports whether it is a failure that nobody has answered a round of requests, once the
-// faults are over. If such a request never worked although there were no faults, it may just be wrong.
-func (h *history) shouldAnswer(silent []*operation) bool {
-	if len(silent) == 0 || len(h.acknowledged()) == 0 {
-		return false
-	}
-	worked := func(o *operation) bool { return o.Type == silent[0].Type && o.answered() }
-	return len(h.faults()) > 0 || slices.ContainsFunc(h.ops, worked)
-}
-
 // judgeRecovery replaces a verdict if the system has not recovered. silent is the last round of requests if
 // nobody has answered it, or else nil.
 func (h *history) judgeRecovery(found record.Verdict, silent []*operation) record.Verdict {
-	if found.Result == record.Broken || !h.shouldAnswer(silent) {
+	switch {
+	case found.Result == record.Broken:
+		return found
+	case h.refusal != nil:
+		return *h.refusal
+	case silent == nil:
 		return found
 	}
-	if active := excuse(h.faults()); active != "" {
+	if active := h.excuse(); active != "" {
 		h.note(record.Silent, h.Peers, "nobody answers in the end, but %q has not ended", active)
 		return found
 	}
+	return h.unrecovered(silent)
+}
+
+// unrecovered returns the verdict for a last round of requests that nobody has answered.
+func (h *history) unrecovered(silent []*operation) (found record.Verdict) {
 	const most = 10
-	stored, silent := h.acknowledged(), silent[:min(len(silent), most)]
-	shown := append([]*operation{stored[len(stored)-1]}, silent...)
+	what, stored, shown := silent[0].Type, h.acknowledged(), silent[:min(len(silent), most)]
 	help := fmt.Sprintf("the peers had %s without faults. If they need longer, raise the setting recovery", h.Recovery)
-	found = bad(noRecovery, help, phrase.Each(shown, (*operation).String),
-		"no peer has recovered: after %s, nobody answers", phrase.Counted(len(stored), "acknowledged request"))
+	if _, byType := count(h.ops); len(stored) == 0 || byType[what].answered == 0 {
+		if len(h.faults()) == 0 { // the request may just be wrong
+			help = ""
+		}
+		found = bad(noRecovery, help, h.firstError(what), "no %s succeeded", what)
+	} else {
+		shown = append([]*operation{stored[len(stored)-1]}, shown...)
+		found = bad(noRecovery, help, phrase.Each(shown, (*operation).String),
+			"no peer has recovered: after %s, nobody answers", phrase.Counted(len(stored), "acknowledged request"))
+	}
 	found.Evidence = evidence(shown...)
 	return found
 }

@@ -10,9 +10,40 @@ import (
 
 // silence makes the nodes that match ignore all requests between two times.
 func (l *lab) silence(from, to time.Duration, match string) {
-	l.nodes.spoil = func(_ *shared, node string, _, answer object) {
-		if now := l.Now(); now > from && now < to && strings.HasPrefix(node, match) {
+	l.nodes.spoil = func(_ *shared, node string, request, answer object) {
+		if now := l.Now(); now >= from && now < to && strings.HasPrefix(node, match) && request["type"] != "topology" {
 			clear(answer)
+		}
+	}
+}
+
+// lack makes a node answer reads with an empty field until a time.
+func (l *lab) lack(id, field string, until time.Duration) {
+	l.nodes.spoil = change("read", func(node string, _, answer object) {
+		if node != id || l.Now() >= until {
+			return
+		}
+		if _, isSum := answer[field].(int); isSum {
+			answer[field] = 0
+		} else {
+			answer[field] = nil
+		}
+	})
+}
+
+// TestFinalReadsWaitForTheFaults checks that a node may lack something only as long as a fault lasts.
+func TestFinalReadsWaitForTheFaults(t *testing.T) {
+	t.Parallel()
+	for name, field := range map[string]string{"broadcast": "messages", "g-counter": "value"} {
+		for until, want := range map[time.Duration]record.Result{65 * time.Second: record.Held, time.Hour: record.Broken} {
+			withNodes(t, name, nil, func(l *lab) {
+				l.wire.Lenient = true
+				l.kill(2*time.Second, time.Minute)
+				l.lack("n1", field, until)
+				if v := l.run(name); v.Result != want || v.Gaps != nil {
+					t.Errorf("%s: n1 lacks something for %s: got %s", name, until, said(v))
+				}
+			})
 		}
 	}
 }
@@ -27,6 +58,7 @@ func TestRecovery(t *testing.T) {
 	}{
 		"nobody answers again": {func(l *lab) { l.kill(2*second, 3*second); l.silence(2*second, time.Hour, "n") }, true, ""},
 		"a fault stays":        {func(l *lab) { l.kill(2*second, 0); l.silence(2*second, time.Hour, "n") }, false, "has not ended"},
+		"nobody ever answers":  {func(l *lab) { l.silence(0, time.Hour, "n") }, true, "succeeded"},
 		"a fault ends late":    {func(l *lab) { l.kill(2*second, 60*second); l.silence(2*second, 62*second, "n") }, false, ""},
 	} {
 		for _, name := range []string{"unique-ids", "broadcast", "g-counter", "lin-kv", "txn-list-append"} {
@@ -43,6 +75,19 @@ func TestRecovery(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// TestLateStart uses nodes that answer only after the last request of the workload.
+func TestLateStart(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"unique-ids", "broadcast", "g-counter", "lin-kv", "kafka", "txn-list-append"} {
+		withNodes(t, name, nil, func(l *lab) {
+			l.silence(0, 9*time.Second, "n")
+			if v := l.run(name); v.Result == record.Broken {
+				t.Errorf("%s: got %s", name, v.Summary)
+			}
+		})
 	}
 }
 

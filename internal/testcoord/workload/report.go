@@ -24,7 +24,7 @@ func (r *run) report(found record.Verdict, before int) record.Verdict {
 		case !MustSucceed(what):
 			r.wire.Tell("no %s succeeded, which Maelstrom overlooks", what)
 		case found.Result != record.Broken:
-			found, empty = bad(noAnswer, "", r.firstError(what), "no %s succeeded", what), true
+			found, empty = bad("", "", r.firstError(what), "no %s succeeded", what), true
 		}
 	}
 	if found = r.judge(found); empty { // Maelstrom calls this invalid, but nothing wrong was seen

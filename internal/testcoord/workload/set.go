@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 )
@@ -49,38 +50,31 @@ func (w *set) read() *operation { return askFor[[]int](w.list, "read", nil) }
 
 func (w *set) final(_ context.Context, c *client) { c.do(w.read()) }
 
-// finalReads returns the latest final read of each node that answered one.
-func (w *set) finalReads() map[string]*operation {
-	reads := map[string]*operation{}
-	for _, o := range w.ops[len(w.before):] {
-		if o.Passed() {
-			reads[o.Peer] = o
+// finalReads returns the latest read of each node that has answered the latest round of final reads.
+func (w *set) finalReads() (reads []*operation) {
+	for _, id := range w.Peers {
+		if o := w.values.readers[id].latest; o != nil && slices.Contains(w.ops[len(w.before):], o) {
+			reads = append(reads, o)
 		}
 	}
 	return reads
 }
+
+// overdue returns the values that a final read lacks, although they were known before it began.
+func (w *set) overdue() []value {
+	missing := w.values.missingIn(w.finalReads()...)
+	return slices.DeleteFunc(missing, func(v value) bool { return v.known.to > v.absent.from })
+}
+
+func (w *set) converged() bool { return len(w.overdue()) == 0 }
 
 func (w *set) check() record.Verdict {
 	final := w.finalReads()
 	if wrong := w.askAgain(final); wrong != nil {
 		return *wrong
 	}
-	values := w.values.all
-	var late []time.Duration
-	var lost []value
-	for _, v := range values {
-		switch {
-		case v.present != nil && v.absent == nil:
-			late = append(late, 0)
-		case v.present != nil && v.absent.from < v.present.from:
-			late = append(late, max(0, v.absent.Start-v.known.End))
-		case v.absent != nil && v.known != nil && v.known.to < v.absent.from:
-			lost = append(lost, v)
-		}
-	}
-	if len(lost) == 0 && !w.overlooks() && w.hadTime() {
-		lost = w.overdue(slices.DeleteFunc(slices.Clone(w.ops), func(o *operation) bool { return final[o.Peer] != o })...)
-	}
+	values, late, missing := w.values.all, w.latencies(), w.overdue()
+	lost, holder := w.lostDespite(w.faults().Active(), missing, final)
 	w.countValues(values, lost, late)
 	switch {
 	case len(lost) > 0:
@@ -91,49 +85,32 @@ func (w *set) check() record.Verdict {
 	case len(final) == 0:
 		return nothing(nil, "no final read succeeded")
 	}
-	w.late = slices.Sorted(slices.Values(late))
-	if w.noteGaps(final); len(w.gaps) > 0 {
-		w.partial = true
+	if len(missing) > 0 {
+		w.note(record.Unconfirmed, nil, "%d of %d values are missing at some nodes, but %q may hold them back",
+			len(missing), len(values), holder)
+	}
+	unread := phrase.Without(w.Peers, phrase.Each(final, func(o *operation) string { return o.Peer }))
+	if len(unread) > 0 {
+		w.noteUnread(unread)
+	}
+	w.late, w.partial = slices.Sorted(slices.Values(late)), len(missing)+len(unread) > 0
+	if w.partial {
 		return record.Held.Verdict("%d values", len(values))
 	}
 	return record.Held.Verdict("%d values, none lost", len(values))
 }
 
-// overdue returns the values that a final read lacks, although they were known before it began.
-func (w *set) overdue(reads ...*operation) []value {
-	return slices.DeleteFunc(w.values.missingIn(reads...), func(v value) bool { return v.known.to > v.absent.from })
-}
-
-// hadTime reports whether no fault has hindered the nodes for most of the time of recovery.
-func (w *set) hadTime() bool {
-	since := w.ops[len(w.before)].Start - w.Recovery/2
-	return !slices.ContainsFunc(w.faults(), func(f fault) bool { return hinders(f) && (!f.Over || f.To > since) })
-}
-
-// noteGaps notes the nodes that lack values in the end, or that were not read then. Maelstrom overlooks
-// them, because only the last read of all nodes counts there.
-func (w *set) noteGaps(final map[string]*operation) {
-	var unread, lacking []string
-	most, example := 0, 0
-	for _, id := range w.wire.Nodes {
-		if final[id] == nil {
-			unread = append(unread, id)
-		} else if missed := w.overdue(final[id]); len(missed) > 0 {
-			lacking, most, example = append(lacking, id), max(most, len(missed)), missed[0].number
+// latencies returns how long each stable value took until no read lacked it.
+func (w *set) latencies() (late []time.Duration) {
+	for _, v := range w.values.all {
+		switch {
+		case v.present != nil && v.absent == nil:
+			late = append(late, 0)
+		case v.present != nil && v.absent.from < v.present.from:
+			late = append(late, max(0, v.absent.Start-v.known.End))
 		}
 	}
-	if len(lacking) > 0 {
-		count := strconv.Itoa(most)
-		if len(lacking) > 1 {
-			count = "up to " + count
-		}
-		w.note(record.Unconfirmed, lacking, "the final read of %s lacks %s of the values", strings.Join(lacking, " "), count)
-		w.wire.Tell("%s lacks %v. Maelstrom overlooks this unless that node is read last",
-			lacking[len(lacking)-1], maelstrom.SuchAs("values in the end", example))
-	}
-	if len(unread) > 0 {
-		w.noteUnread(unread)
-	}
+	return late
 }
 
 func (r *run) noteUnread(nodes []string) {

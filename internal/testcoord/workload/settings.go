@@ -25,7 +25,7 @@ var loads = map[string]func(*run) load{
 	"g-counter":  func(r *run) load { return &counter{run: r} },
 	"pn-counter": func(r *run) load { return &counter{run: r, lowest: -5} },
 	"lin-kv":     func(r *run) load { return &register{run: r, groups: map[int]*keyGroup{}} },
-	"kafka":      func(r *run) load { return &kafka{run: r, keys: r.newKeys()} },
+	"kafka":      func(r *run) load { return &kafka{run: r, keys: r.newKeys(), complete: map[string]bool{}} },
 	"txn-list-append": func(r *run) load {
 		return &transactions{run: r, write: "append", keys: r.newKeys()}
 	},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -47,14 +48,15 @@ func (w *set) begin(ctx context.Context) *record.Verdict {
 
 // askAgain repeats the topology for nodes that did not answer it, but answered a final read. It
 // returns a verdict if one of them still does not accept it.
-func (w *set) askAgain(final map[string]*operation) *record.Verdict {
+func (w *set) askAgain(final []*operation) *record.Verdict {
 	if w.wire.Lenient {
 		return nil
 	}
 	conn := w.wire.Client()
 	defer conn.Close()
-	for _, id := range w.silent {
-		if final[id] == nil {
+	for _, read := range final {
+		id := read.Peer
+		if !slices.Contains(w.silent, id) {
 			continue
 		}
 		started := w.wire.Started(id)
@@ -65,7 +67,7 @@ func (w *set) askAgain(final map[string]*operation) *record.Verdict {
 		// The node may have been killed or paused since its read.
 		ctx, stop := context.WithTimeout(context.Background(), patience)
 		_, down := conn.Call(ctx, id, w.read().request)
-		if stop(); down == nil && started == w.wire.Started(id) && started <= final[id].Start {
+		if stop(); down == nil && started == w.wire.Started(id) && started <= read.Start {
 			return wrongTopology(id, err)
 		}
 	}

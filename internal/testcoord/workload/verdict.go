@@ -111,7 +111,7 @@ func count(ops []*operation) (sum tally, byType map[string]tally) {
 
 // judge completes the verdict of a checker with what every workload demands, and with its numbers.
 func (h *history) judge(found record.Verdict) record.Verdict {
-	load, _ := count(h.ops[:len(h.ops)-h.probes])
+	load, _ := count(slices.DeleteFunc(slices.Clone(h.ops), func(o *operation) bool { return o.probe }))
 	share := float64(load.ok()) / float64(max(load.all, 1))
 	switch {
 	case len(h.ops) == 0 && h.Rate == 0:

@@ -74,7 +74,7 @@ var verdicts = map[string]struct {
 		"lin-kv", often("value", func(*shared, any) any { return "1" }), "", record.Broken, "not linearizable",
 	},
 	"null for a sum": {
-		"g-counter", change("read", func(_ string, _, a object) { a["value"] = nil }), "", record.Empty, "invalid: no read succeeded",
+		"g-counter", change("read", func(_ string, _, a object) { a["value"] = nil }), "", record.Broken, "invalid: no read succeeded",
 	},
 	"an extra field in topology_ok": {
 		"broadcast", change("topology", func(_ string, r, a object) { a["topology"] = r["topology"] }), "",
@@ -123,19 +123,21 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// TestLostAtOneNode checks that a node without values is named. The verdict depends on which node is
-// read last, as in Maelstrom.
+// TestLostAtOneNode checks that the verdict does not depend on which node is read last, as it does in Maelstrom.
 func TestLostAtOneNode(t *testing.T) {
 	t.Parallel()
-	for _, empty := range []string{"n0", "n1", "n2"} {
-		r, _ := judgeNodes(t, "broadcast", change("read", func(node string, _, answer object) {
-			if node == empty {
-				answer["messages"] = nil
+	for name, field := range map[string]string{"broadcast": "messages", "g-set": "value"} {
+		for _, empty := range []string{"n0", "n1", "n2"} {
+			for until, want := range map[time.Duration]record.FailureKind{time.Hour: lostValues, 22 * time.Second: ""} {
+				withNodes(t, name, nil, func(l *lab) {
+					l.lack(empty, field, until)
+					v := l.run(name, [2]string{"rate", "10"})
+					named := strings.Contains(strings.Join(v.Details, "\n"), empty+" did not")
+					if v.Kind != want || named != (want != "") || want == "" && (v.Result != record.Held || v.Gaps != nil) {
+						t.Errorf("%s: %s has no values for %s: got %s", name, empty, until, said(v))
+					}
+				})
 			}
-		}))
-		text := strings.Join(append(r.Details, said(r)), "\n")
-		if !strings.Contains(text, empty) || strings.Contains(text, "none lost") || strings.Contains(text, "everywhere") {
-			t.Errorf("%s has no values: got %s", empty, text)
 		}
 	}
 }

@@ -51,9 +51,12 @@ type load interface {
 	check() record.Verdict
 }
 
-// finalLoad is a load with a final phase. final is called for each client.
+// finalLoad is a load with a final phase.
 type finalLoad interface {
+	// final is called for each client, in each round of that phase.
 	final(ctx context.Context, c *client)
+	// converged reports whether the latest round has found all that was stored.
+	converged() bool
 }
 
 // run is one run of a workload for nodes.
@@ -62,7 +65,7 @@ type run struct {
 	load      load
 	wire      *maelstrom.Wire
 	clients   []*client
-	before    []*operation // those before the final phase
+	before    []*operation // those before the latest round of the final phase
 	processes int          // guarded by mu; the number of clients so far
 
 	figures record.Figures  // at first, the traffic of earlier workloads
@@ -112,11 +115,15 @@ func (r *run) generate(ctx context.Context) {
 // finish runs the final phase, or else makes sure that the nodes still answer. It returns the last round of
 // requests if nobody has answered it.
 func (r *run) finish(ctx context.Context) (silent []*operation) {
+	if r.Name == "echo" { // it demands every answer anyway
+		return nil
+	}
+	r.probeWrites(ctx, func() { r.each((*client).doWrite) })
 	if f, ok := r.load.(finalLoad); ok {
 		return r.finalPhase(ctx, f)
 	}
-	if len(r.ops) == 0 || ctx.Err() != nil || r.Name == "echo" || r.stillAnswers(r.ops, lastChange(r.faults())) {
-		return nil // echo demands every answer anyway
+	if len(r.ops) == 0 || ctx.Err() != nil || r.refusal != nil || r.stillAnswers(r.ops, lastChange(r.faults())) {
+		return nil
 	}
 	return r.probe(ctx, func() []*operation {
 		before := len(r.ops)
@@ -129,30 +136,31 @@ func (r *run) finish(ctx context.Context) (silent []*operation) {
 	})
 }
 
-// finalPhase waits for the time of recovery, and reads. It does so again if nobody answers, and faults
-// have cut that time short.
+// finalPhase waits for the time of recovery, and reads. If nobody answers, or if something is missing and faults
+// have cut that time short, it waits for their end and reads again.
 func (r *run) finalPhase(ctx context.Context, f finalLoad) (silent []*operation) {
-	var began time.Duration
-	round := func() (again bool) {
-		began = r.lab.Now()
-		if sleep.For(ctx, r.Recovery) != nil {
-			return false
-		}
+	calm := r.lab.Now()
+	if sleep.For(ctx, r.Recovery) != nil {
+		return nil
+	}
+	round := func() (done bool) {
 		r.before = slices.Clone(r.ops)
 		r.each(func(c *client) { f.final(ctx, c) })
 		silent = unanswered(r.ops[len(r.before):])
-		return r.shouldAnswer(silent)
+		return silent == nil && f.converged()
 	}
-	if !round() {
-		return silent
+	switch {
+	case round():
+		return nil
+	case r.values != nil && r.overlooks() && silent == nil:
+		// Maelstrom passes a slow node of a set unless it is read last. So it gets as much time again.
+		calm = r.lab.Now()
+	case silent == nil && !r.hinderedSince(calm+r.Recovery/2):
+		return nil
 	}
-	defer r.lab.Calm(ctx)()
-	for {
-		r.awaitRepairs(ctx)
-		if faults := r.faults(); lastChange(faults) <= began || excuse(faults) != "" || !round() {
-			return silent
-		}
-	}
+	r.probing = true
+	r.settle(ctx, calm, func() bool { return round() || silent != nil && r.excuse() != "" })
+	return silent
 }
 
 // each calls a function for all clients at the same time.
