@@ -11,10 +11,11 @@ const (
 	// mostSteps limits the work of an expression. A limit of time would not do, because virtual time stands
 	// still while the coordinator computes.
 	mostSteps = 10_000_000
-	// leastRoom limits the bytes of each of its values, and of all that it collects in arrays. Each byte of the
-	// answers adds roomPerByte.
-	leastRoom   = 256 << 20
+	// leastRoom limits the bytes of each of its values. Each byte of the answers adds roomPerByte.
+	leastRoom   = 64 << 20
 	roomPerByte = 16
+	// keptRooms limits all that it collects in arrays, as a multiple of its room.
+	keptRooms = 4
 )
 
 // The approximate bytes for an element of an array, and for a field of an object.
@@ -63,7 +64,7 @@ func (b *budget) Err() error {
 
 // keep counts a value that goes into an array, and returns the bytes of all such values.
 func (b *budget) keep(v any) int {
-	b.kept += wholeSize(v, b.room-b.kept, b.counted)
+	b.kept += wholeSize(v, keptRooms*b.room-b.kept, b.counted)
 	return b.kept
 }
 

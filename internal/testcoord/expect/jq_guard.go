@@ -99,7 +99,7 @@ func (b *budget) guards() []gojq.CompilerOption {
 	return []gojq.CompilerOption{
 		guard("_guard_size", 0, func(v any, _ []any) float64 { return float64(ownSize(v)) }),
 		guard("_guard_whole", 0, func(v any, _ []any) float64 { return float64(wholeSize(v, b.room, nil)) }),
-		guard("_guard_keep", 0, func(v any, _ []any) float64 { return float64(b.keep(v)) }),
+		guard("_guard_keep", 0, func(v any, _ []any) float64 { return float64(b.keep(v)) / keptRooms }),
 		guard("_guard_index", 0, func(v any, _ []any) float64 { return largestIndex(v) * elementSize }),
 		guard("_guard_repeat", 2, func(_ any, args []any) float64 {
 			return max(repeatedSize(args[0], args[1]), repeatedSize(args[1], args[0]))

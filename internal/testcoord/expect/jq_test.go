@@ -75,8 +75,8 @@ func TestGuardsChangeNoResult(t *testing.T) {
 
 func TestRoomGrowsWithAnswers(t *testing.T) {
 	t.Parallel()
-	// The array has 280 MiB when it is written out, which is more than leastRoom.
-	e, err := ParseJQ(`.alice as $s | [range(140) | $s] | try flatten(-1) catch true`)
+	// The array has 80 MiB when it is written out, which is more than leastRoom.
+	e, err := ParseJQ(`.alice as $s | [range(40) | $s] | try flatten(-1) catch true`)
 	if err != nil {
 		t.Fatal(err)
 	}
