@@ -283,7 +283,7 @@ func (h *holding) untested() record.Verdict {
 // unheard returns the gaps for running peers that have never answered, or whose answer is missing at the end.
 func (h *holding) unheard() (gaps []record.Gap) {
 	never := slices.DeleteFunc(slices.Clone(h.rule.Peers), func(name string) bool {
-		return h.peers[name].counted || !h.peers[name].ran
+		return h.peers[name].counted || !h.peers[name].ran || h.rule.fits.HasUnfit(name) // that has its own gap
 	})
 	if len(never) > 0 {
 		gaps = append(gaps, record.Silent.At(never, "no sample has an answer of %s", shortList(never)))

@@ -117,6 +117,14 @@ func TestWhatCannotBeCompared(t *testing.T) {
 	}
 }
 
+func TestUncomparedPeerIsNotSilent(t *testing.T) {
+	t.Parallel()
+	_, out := runWithRoles(t, " // expect at most 0 of all always 1s answer role > 100", "5", "250ms")
+	if got := strings.Count(out, "warning:"); got != 1 {
+		t.Errorf("got %d warnings, want one:\n%s", got, out)
+	}
+}
+
 func TestKindsOfExpectations(t *testing.T) {
 	t.Parallel()
 	const lag, satisfy = " / expect all within 1s answer fussy < 9", " / all become 1 / expect all within 1s satisfy r"
