@@ -111,7 +111,7 @@ var trials = []trial{
 		! alice call late
 		lab clock alice +1h
 		alice call late`},
-	{suite.CanTear, "", `bob call scribble
+	{suite.CanCutPower, suite.NeedsPowerCuts, `bob call scribble
 		lab kill bob process
 		lab restart bob
 		JOIN
@@ -121,8 +121,8 @@ var trials = []trial{
 		lab restart bob
 		JOIN
 		` + reach + `
-		! bob call find-whole
-		` + strings.Repeat(`bob call scribble
+		! bob call find-whole`},
+	{suite.CanTear, "", strings.Repeat(`bob call scribble
 		lab kill bob torn
 		lab restart bob
 		JOIN

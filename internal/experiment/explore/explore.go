@@ -251,7 +251,7 @@ func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool)
 		return nil, nil, context.Cause(ctx)
 	}
 	spec := e.cfg.Spec
-	spec.Abrupt = abrupt
+	spec.Abrupt, spec.ProcessKills = abrupt, v.processKills
 	spec.Seed, spec.Sources = seed, slices.Concat([][]byte{v.src}, spec.Sources[1:]) // included files stay the same
 	run, err = e.cfg.Run(ctx, &spec)
 	if broke, ok := errors.AsType[*sim.BrokenError](err); ok {

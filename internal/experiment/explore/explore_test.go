@@ -12,6 +12,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/peer/workbench"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
@@ -25,15 +26,20 @@ all init
 alice msg hello
 `
 
-// read parses a suite for the simulator.
-func read(t testing.TB, name, src string) *suite.Suite {
+func commands(t testing.TB) *command.Table {
 	t.Helper()
 	table, err := workbench.Table([]func() app.App{func() app.App { return chat.New() }})
 	if err != nil {
 		t.Fatal(err)
 	}
+	return table
+}
+
+// read parses a suite for the simulator.
+func read(t testing.TB, name, src string) *suite.Suite {
+	t.Helper()
 	sim := suite.Runner{Name: "sim", Can: []suite.Ability{suite.CanKill, suite.CanRestart}}
-	s, err := suite.Parse(name, []byte(src), suite.Options{Table: table, Runners: []suite.Runner{sim}, Runner: "sim"})
+	s, err := suite.Parse(name, []byte(src), suite.Options{Table: commands(t), Runners: []suite.Runner{sim}, Runner: "sim"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -114,6 +114,7 @@ func (e *explorer) shrink(ctx context.Context, g *Group) {
 			}
 			s.tryOtherSeeds(ctx)
 			milder(ctx, s.Faults, s.fails)
+			s.dropNeeds(ctx)
 			return
 		}
 	}
@@ -128,10 +129,12 @@ type shrinking struct {
 	runs  int
 	// passed has the texts that did not show the failure, so that none runs twice.
 	passed map[string]bool
+	// anyKill leaves out the line that asks for power cuts.
+	anyKill bool
 }
 
 func (s *shrinking) variant(seed uint64, faults []record.TimedFault) variant {
-	return s.text.plain(s.cfg.Head(seed), faults, s.limit)
+	return s.text.plain(slices.Concat(s.cfg.Head(seed), s.needs(faults)), faults, s.limit)
 }
 
 // failsEarly tries the faults up to the time of the failure. If that is enough, all later runs are short.

@@ -7,14 +7,16 @@ import (
 	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // text is the main file of a suite, from which variants are made.
 type text struct {
-	lines []string
-	chaos map[int]*chaosLine // by number
+	lines  []string
+	chaos  map[int]*chaosLine // by number
+	params []string           // the lines for params of included files that the user has set
 }
 
 // chaosLine is a line "lab chaos".
@@ -56,6 +58,7 @@ func newText(s *suite.Suite, src []byte, added string) *text {
 	if s.PathsLine > 0 { // Config.Head has the line for the folder of the new suite
 		t.lines[s.PathsLine-1] = ""
 	}
+	t.keepSettings(s)
 	for _, step := range s.Chaos {
 		if a, ok := step.Action.(*suite.Chaos); ok && step.File == "" {
 			before := beforeLab.FindString(t.lines[step.Line-1])
@@ -67,6 +70,22 @@ func newText(s *suite.Suite, src []byte, added string) *text {
 		t.chaos[len(t.lines)] = &chaosLine{span: suite.Span{Between: true, Spelled: "between steps"}}
 	}
 	return t
+}
+
+// keepSettings lets variants have the seed and the params of the search, also when they run without its flags.
+func (t *text) keepSettings(s *suite.Suite) {
+	if s.SeedLine > 0 { // Config.Head has the seed
+		t.lines[s.SeedLine-1] = ""
+	}
+	for _, p := range s.Params {
+		switch line := "param   " + p.Name + " = " + command.Quote(p.Value); {
+		case !p.Set:
+		case p.Line > 0:
+			t.lines[p.Line-1] = line
+		default:
+			t.params = append(t.params, line)
+		}
+	}
 }
 
 // random returns the faults that the lines "lab chaos" of the text have caused in a run of a variant.
@@ -84,6 +103,8 @@ type variant struct {
 	src []byte
 	// origins has the number of each line in the suite, or 0. It is nil if the lines are the same.
 	origins []int
+	// processKills is sim.Spec.ProcessKills.
+	processKills bool
 }
 
 func (v *variant) add(origin int, lines ...string) {
@@ -111,6 +132,7 @@ func (t *text) drawn() (v variant) {
 // plain is like drawn, but begins with head, and replaces each line "lab chaos" with a block that has its faults.
 func (t *text) plain(head []string, faults []record.TimedFault, limit time.Duration) (v variant) {
 	v.add(0, head...)
+	v.add(0, t.params...)
 	for i, line := range t.lines {
 		if l := t.chaos[i+1]; l != nil {
 			own := slices.DeleteFunc(slices.Clone(faults), func(f record.TimedFault) bool { return f.Line != i+1 })

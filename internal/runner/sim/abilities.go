@@ -28,11 +28,12 @@ func About(fast bool) suite.Runner {
 		r.Why[suite.CanFiles] = r.Why[""] + "; leave out --fast"
 		r.Why[suite.CanStall] = r.Why[suite.CanFiles]
 		r.Why[suite.CanTear] = "because with --fast its files are real; leave out --fast"
+		r.Why[suite.CanCutPower] = r.Why[suite.CanTear]
 		r.Why[suite.CanRoute] = "because with --fast its sockets are real; leave out --fast"
 	} else {
 		r.Can = slices.Concat(r.Can, suite.NetworkFaults, []suite.Ability{
 			suite.CanService, suite.CanNode, suite.CanServer, suite.CanOwnPorts, suite.CanCommand, suite.CanFiles,
-			suite.CanTear, suite.CanStall, suite.CanRoute, suite.CanUpgrade,
+			suite.CanCutPower, suite.CanTear, suite.CanStall, suite.CanRoute, suite.CanUpgrade,
 		})
 	}
 	return r

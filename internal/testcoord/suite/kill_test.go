@@ -129,3 +129,15 @@ func TestProcessAsValue(t *testing.T) {
 		}
 	}
 }
+
+func TestNeedsPowerCuts(t *testing.T) {
+	t.Parallel()
+	const src = NeedsPowerCuts + "\nlab kill alice"
+	if _, err := parseFor("sim", src); err != nil {
+		t.Error(err)
+	}
+	const want = `the runner "process" cannot cut a peer's power; use --runner sim`
+	if _, err := parseFor("process", src); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got error %v, want %q", err, want)
+	}
+}
