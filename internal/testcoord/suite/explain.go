@@ -73,7 +73,8 @@ func (f *flow) failedPeers() []string {
 func (f *flow) programHint(e record.Explanation) string {
 	switch f.step.Action.(type) {
 	case *Change, *Add:
-		return f.coord.opt.ProgramHint(e.Peers)
+		down := func(s record.PeerStatus) bool { return s.Wanted && !s.Up }
+		return f.coord.opt.ProgramHint(f.coord.Select(f.coord.Names(), down))
 	case hasCommand:
 	default:
 		if len(e.Faults) > 0 {
