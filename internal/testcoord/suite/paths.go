@@ -12,6 +12,7 @@ func init() {
 	kinds["paths"] = &kind{header: true, args: 2, example: example, parse: (*parser).paths, table: "header", rows: []row{
 		{example, "as the first line, lets the relative paths of this file begin in another folder"},
 	}}
+	kinds["paths"].claims = func(_ *parser, l words.Line) bool { return l.Is(1, "from") }
 }
 
 func (p *parser) paths(l words.Line) (any, error) {
