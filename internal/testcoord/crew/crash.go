@@ -106,7 +106,7 @@ func reportAt(output []string, at int, peers []string) record.FailureKind {
 		return inPlace(Symptom("panic "+old[1], peers), old[2])
 	}
 	for i, before := range slices.Backward(output[:at]) {
-		if rust := rustPanic().FindStringSubmatch(before); rust != nil && rust[1] == "" && i == at-1 {
+		if rust := rustPanic().FindStringSubmatch(before); len(rust) > 1 && rust[1] == "" && i == at-1 {
 			return inPlace(Symptom("panic "+line, peers), rust[2])
 		}
 		if python := pythonFrame().FindStringSubmatch(before); python != nil {
