@@ -58,8 +58,8 @@ func (w *commandSet) verdict(reads []*operation) (found record.Verdict, final bo
 		found = bad(deniedWrite, "", details, "%q said that it changed nothing, but it did", v.add.Line)
 		return proven(found, v.add, v.known), true
 	}
-	if found, ok := w.neverPassed("add"); ok {
-		return found, true
+	if found, ok := w.neverPassed("add"); ok { // silent peers get their time, unless the writes have waited for it
+		return found, w.refusal != nil || unanswered(reads) == nil
 	}
 	faults := w.faults()
 	silent, awaited := w.silent(reads, faults)
