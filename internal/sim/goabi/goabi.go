@@ -177,7 +177,8 @@ var Replaced = map[string]string{
 // m.cheaprand64, but never reads it on WebAssembly. Check: runtime/rand.go and internal/chacha8rand.
 //
 // Clock. Package time reads the clock only through time_runtimeNow and time_runtimeNano, and a
-// goroutine may yield there. Check: runtime/time.go.
+// goroutine may yield there. Check: runtime/time.go. The runtime asks the host for the time only in nanotime1
+// and walltime1. Check: runtime/os_wasip1.go.
 //
 // Scheduling. There is one P, no sysmon and no preemption, and schedule picks every goroutine that
 // runs. See guest/overlay/runtime/machine_order.go. Check: schedule, findRunnable, newproc1 and the run

@@ -64,6 +64,11 @@ var edits = []edit{
 	{"syscall/syscall_wasip1.go", "func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) {", // as boltdb/bolt calls it
 		"func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) { if trap == SYS_MADVISE && a3 <= MADV_WILLNEED { return }"},
 
+	// The clock.
+	after("runtime/os_wasip1.go", "func nanotime1() int64 {", "if t := machineNow(); t != 0 { return t }"),
+	after("runtime/os_wasip1.go", "func walltime1() (sec int64, nsec int32) {",
+		"if t := machineNow(); t != 0 { t += lentClock.toWall; return t / 1e9, int32(t % 1e9) }"),
+
 	// Random numbers and the order of goroutines.
 	{"math/rand/rand.go", " runtime.rand\n", " runtime.machineRand\n"},
 	{"math/rand/v2/rand.go", " runtime.rand\n", " runtime.machineRand\n"},

@@ -14,16 +14,21 @@ func hostOrder(seed unsafe.Pointer) int32
 var order struct {
 	seed   uint64 // the host writes it, and again for each new seed; 0 turns this file off
 	stalls uint64 // the host writes it, too: how many stalls wait for a goroutine; see machine_stall.go
-	busy   int64  // switches, system calls and reads of the clock since all goroutines waited
+	pauses int64  // since all goroutines waited
 	burst  int64  // switches and system calls since then, or since the latest pause
-	reads  int64  // of the clock, which busy does not count yet
+	reads  int64  // of the clock since then, or since they caused a pause
 }
 
 const (
 	// burstMost is the number of switches and system calls after which a busy program pauses.
 	burstMost = 128
-	// readsMost is the same for reads of the clock. They take about 50 µs, by which any timer may be late.
-	readsMost = 512
+	// readsMost is the same for reads of the clock. They take just under 50 µs. The host rounds the end of
+	// a pause up to such a step, so the pause adds almost nothing.
+	readsMost = 480
+	// shortPauses is the number of pauses that are as short as possible. They last for 5 s of work.
+	shortPauses = 100_000
+	// pauseGrowth is the time in nanoseconds by which each later pause is longer than the one before.
+	pauseGrowth = 250
 )
 
 func init() {
@@ -58,30 +63,32 @@ func machineNext(pp *p, found *g) *g {
 
 // machinePause is called before each switch. Other machines and the network go on only while this
 // program pauses, and Go pauses only when all goroutines wait. So a busy program pauses here from time
-// to time. The pauses grow, so that a loop around Gosched or time.Now needs few rounds to wait for a
-// long time.
+// to time.
+//
+// A loop that works looks the same as one that waits for a deadline. At first the pauses are short, so
+// work takes about its real time. Later they grow, so a long wait needs few rounds. They grow slowly,
+// because they delay the program's timers.
 //
 //go:yeswritebarrierrec
 func machinePause() {
-	order.busy++
 	order.burst++
 	if order.burst < burstMost || order.seed == 0 || sched.gcwaiting.Load() {
 		return
 	}
 	order.burst = 0
-	ready, delta := netpoll(order.busy / 4) // the host rounds it up, as for any timer
+	order.pauses++
+	ready, delta := netpoll(max(1, (order.pauses-shortPauses)*pauseGrowth))
 	injectglist(&ready)
 	netpollAdjustWaiters(delta)
 }
 
 // machineIdle is called when all goroutines wait.
-func machineIdle() { order.busy, order.burst, order.reads = 0, 0, 0 }
+func machineIdle() { order.pauses, order.burst, order.reads = 0, 0, 0 }
 
 // machineClock is called before package time reads the clock. It makes a program pause that does so
 // again and again. Its other goroutines get their turn, too, as they would by preemption.
 func machineClock() {
 	if order.reads++; order.reads >= readsMost && canSwitch(getg()) {
-		order.busy += order.reads
 		order.burst, order.reads = burstMost, 0
 		goyield()
 	}
@@ -95,7 +102,6 @@ func machineSwitch() {
 	if !canSwitch(gp) {
 		return
 	}
-	order.busy++
 	order.burst++
 	pp := gp.m.p.ptr()
 	others := pp.runqhead != pp.runqtail || !sched.runq.empty()

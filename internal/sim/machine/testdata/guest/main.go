@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -35,7 +36,7 @@ func main() {
 		"lives": lives, "host": host, "signals": signals, "spin": spin, "echo": echo, "idle": idle, "control": control,
 		"ask": ask, "answer": answer, "order": order, "save": save, "found": found,
 		"watchFile": watchFile, "writeAt": writeAt, "lock": lock, "system": system,
-		"loop": loop, "work": work,
+		"loop": loop, "work": work, "repeat": repeat,
 	}[os.Args[1]]()
 }
 
@@ -55,6 +56,16 @@ func spin() {
 	for end := begin.Add(must(time.ParseDuration(os.Args[2]))); time.Now().Before(end); {
 	}
 	say("done")
+}
+
+// repeat (now or yield) calls a function two million times without waiting, and prints the mean time.
+func repeat() {
+	const calls = 2_000_000
+	call := map[string]func(){"now": func() { time.Now() }, "yield": runtime.Gosched}[os.Args[2]]
+	for range calls {
+		call()
+	}
+	fmt.Print(time.Since(begin) / calls)
 }
 
 var maps []map[int]int
