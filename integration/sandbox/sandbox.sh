@@ -118,6 +118,8 @@ isolate_network() {
 without_pulls() { HTTPS_PROXY=http://127.0.0.1:9 HTTP_PROXY=http://127.0.0.1:9 "$@"; }
 
 start_docker() {
+    # The volumes are on a file system of their own, as on a second disk. Containers then see less of their paths.
+    mount --mkdir -t tmpfs tmpfs /var/lib/docker/volumes
     without_pulls start dockerd --host "$DOCKER_HOST" --bip 10.89.0.1/24 \
         --default-address-pool base=10.90.0.0/16,size=24
     await docker version

@@ -9,9 +9,10 @@ import (
 
 // These patterns match the sources of volumes that end with their container. Docker and containerd
 // give an image's volumes random names. peerlab's manifest adds the volumes tmp and data.
+// A source is a path within its file system, and any folder above the random names may have its own.
 var (
-	dockerVolume = regexp.MustCompile(`/volumes/[0-9a-f]{64}/_data$`)
-	podVolume    = regexp.MustCompile(`/containers/[0-9a-f]{64}/volumes/[0-9a-f]{64}$|/kubernetes\.io~empty-dir/(tmp|data)$`)
+	dockerVolume = regexp.MustCompile(`/[0-9a-f]{64}/_data$`)
+	podVolume    = regexp.MustCompile(`/[0-9a-f]{64}/volumes/[0-9a-f]{64}$|/kubernetes\.io~empty-dir/(tmp|data)$`)
 )
 
 // These patterns match the shared memory that an engine gives a container or a pod. A pod can also have that
@@ -21,14 +22,21 @@ var (
 	podMemory    = regexp.MustCompile(` / /dev/shm .* - tmpfs shm .*\bsize=65536k`)
 )
 
+// dockerHostname matches the host name that Docker gives a container, also one of a pod.
+var dockerHostname = regexp.MustCompile(`/containers/[0-9a-f]{64}/hostname /etc/hostname `)
+
 // readMounts is parseMounts for this process.
-func readMounts() (own map[string]bool, err error) {
+func readMounts() (own map[string]bool, unclear []string, err error) {
 	text, err := os.ReadFile("/proc/self/mountinfo")
-	return parseMounts(string(text)), err
+	own, unclear = parseMounts(string(text))
+	return own, unclear, err
 }
 
 // parseMounts reports for each mount point whether it belongs to the container. See proc_pid_mountinfo(5).
-func parseMounts(text string) (own map[string]bool) {
+//
+// If Docker runs a pod, a volume of the image looks the same as one that the manifest mounts from the node.
+// Such mount points are unclear, and not own.
+func parseMounts(text string) (own map[string]bool, unclear []string) {
 	own, ownVolume, ownMemory := map[string]bool{}, dockerVolume, dockerMemory
 	if strings.Contains(text, "/etc-hosts /etc/hosts ") { // a pod; a volume of Docker may hold the files of its node
 		ownVolume, ownMemory = podVolume, podMemory
@@ -37,9 +45,12 @@ func parseMounts(text string) (own map[string]bool) {
 		if f := strings.Fields(line); len(f) > 4 {
 			source, point := f[3], unescape(f[4])
 			own[point] = point == "/" || ownVolume.MatchString(source) || ownMemory.MatchString(line)
+			if !own[point] && dockerVolume.MatchString(source) && dockerHostname.MatchString(text) {
+				unclear = append(unclear, point)
+			}
 		}
 	}
-	return own
+	return own, unclear
 }
 
 // unescape replaces the octal numbers that stand for blanks and backslashes.

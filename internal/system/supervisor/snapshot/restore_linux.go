@@ -5,18 +5,35 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
 // Restore deletes all new files, and brings back those that were changed or deleted. No program may run.
 func (s *Snapshot) Restore() error {
-	mounts, err := readMounts()
+	mounts, _, err := readMounts()
 	if err != nil {
 		return err
 	}
-	return s.restore(mounts)
+	return errors.Join(s.restore(mounts), s.checkWatched())
+}
+
+// checkWatched returns an error if a watched folder has changed.
+func (s *Snapshot) checkWatched() error {
+	for _, point := range slices.Sorted(maps.Keys(s.watched)) {
+		now, err := s.list(point)
+		if err != nil {
+			return err
+		}
+		if !maps.EqualFunc(s.watched[point], now, (*file).sameContent) {
+			return fmt.Errorf("cannot restore the volume %s: Docker runs this pod, so the volume may belong to the node; "+
+				"let the program keep its data in $DIR, or use a cluster with containerd", point)
+		}
+	}
+	return nil
 }
 
 // restore is Restore with the present mount points.
@@ -68,7 +85,7 @@ func (s *Snapshot) remove(path string) error {
 
 // RemoveAll is like [os.RemoveAll] for an absolute path in a container, but leaves the mounts of the user.
 func RemoveAll(path string) error {
-	mounts, err := readMounts()
+	mounts, _, err := readMounts()
 	if err != nil {
 		return err
 	}

@@ -80,6 +80,24 @@ func TestMovedMountStays(t *testing.T) {
 	shell(t, root, "test -e old/mount/file")
 }
 
+func TestWatchedMount(t *testing.T) {
+	t.Parallel()
+	s, root := takeOf(t, 100)
+	shell(t, root, "echo first >mount/file")
+	if err := s.watch([]string{root + "/mount"}); err != nil {
+		t.Fatal(err)
+	}
+	shell(t, root, "echo >data/new; echo >mount/own/new")
+	if err := s.Restore(); err != nil {
+		t.Fatal(err)
+	}
+	shell(t, root, "echo row >mount/new")
+	if err := s.Restore(); err == nil || !strings.Contains(err.Error(), root+"/mount:") {
+		t.Errorf("got error %v, want one about the mount", err)
+	}
+	shell(t, root, "test -e mount/file; test -e mount/new")
+}
+
 func TestRemoveAroundAMount(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
@@ -115,15 +133,32 @@ func TestParseMounts(t *testing.T) {
 		7 1 8:1 /pods/1/volumes/kubernetes.io~empty-dir/tmp /tmp rw
 		8 1 8:1 /pods/1/volumes/kubernetes.io~empty-dir/sidecar /shared rw
 		9 1 0:3 / /dev/shm rw - tmpfs shm rw,size=8000000k
-		10 1 8:1 `
-	for hosts, want := range map[string][]string{
-		"/containers/1/hosts": {"/", "/dev/shm", "/my data"},
-		"/pods/1/etc-hosts":   {"/", "/tmp", "/volume"}, // it has the shared memory of its node
+		10 1 8:2 /` + id + `/_data /data-on-own-disk rw
+		11 1 8:2 /` + id + `/volumes/` + id + ` /volume-on-own-disk rw
+		12 1 8:2 /named/_data /named-on-own-disk rw
+		`
+	for name, test := range map[string]struct {
+		hosts, hostname string
+		own, unclear    []string
+	}{
+		"container": {
+			hosts: "/containers/" + id + "/hosts", hostname: "/containers/" + id + "/hostname",
+			own: []string{"/", "/data-on-own-disk", "/dev/shm", "/my data"},
+		},
+		"pod": { // it has the shared memory of its node
+			hosts: "/pods/1/etc-hosts", hostname: "/sandboxes/" + id + "/hostname",
+			own: []string{"/", "/tmp", "/volume", "/volume-on-own-disk"},
+		},
+		"pod in Docker": {
+			hosts: "/pods/1/etc-hosts", hostname: "/containers/" + id + "/hostname",
+			own: []string{"/", "/tmp", "/volume", "/volume-on-own-disk"}, unclear: []string{"/my data", "/data-on-own-disk"},
+		},
 	} {
-		own := parseMounts(mounts + hosts + " /etc/hosts rw")
+		names := "13 1 8:1 " + test.hosts + " /etc/hosts rw\n14 1 8:1 " + test.hostname + " /etc/hostname rw"
+		own, unclear := parseMounts(mounts + names)
 		maps.DeleteFunc(own, func(_ string, is bool) bool { return !is })
-		if got := slices.Sorted(maps.Keys(own)); !slices.Equal(got, want) {
-			t.Errorf("with %s: got %q, want %q", hosts, got, want)
+		if got := slices.Sorted(maps.Keys(own)); !slices.Equal(got, test.own) || !slices.Equal(unclear, test.unclear) {
+			t.Errorf("%s: got %q and unclear %q, want %q and %q", name, got, unclear, test.own, test.unclear)
 		}
 	}
 }

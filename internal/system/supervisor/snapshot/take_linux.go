@@ -25,6 +25,9 @@ type Snapshot struct {
 	files  map[string]*file
 	order  []string // the keys of files, each folder before what it has
 	copies string   // a file with the contents, one after the other
+
+	// watched has the files of each mount that may belong to the user or to the image; see parseMounts.
+	watched map[string]map[string]*file
 }
 
 // file is the state of a file, a folder or a link.
@@ -40,7 +43,7 @@ type file struct {
 // Take notes the files of this container, except for some paths. It saves their contents in the file copies,
 // which must be below one of those paths.
 func Take(copies string, skip ...string) (*Snapshot, error) {
-	mounts, err := readMounts()
+	mounts, unclear, err := readMounts()
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +51,27 @@ func Take(copies string, skip ...string) (*Snapshot, error) {
 	for _, path := range skip {
 		s.enters[path] = false
 	}
-	return s, s.take(maxCopies)
+	return s, errors.Join(s.watch(unclear), s.take(maxCopies))
+}
+
+// watch notes the files of folders that Restore must not touch. Restore fails if they have changed.
+func (s *Snapshot) watch(folders []string) (err error) {
+	s.watched = map[string]map[string]*file{}
+	for _, folder := range folders {
+		if s.watched[folder], err = s.list(folder); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// list returns the present files of a mount.
+func (s *Snapshot) list(point string) (map[string]*file, error) {
+	files := map[string]*file{}
+	return files, s.walkFolder(point, func(path string, f *file) error {
+		files[path] = f
+		return nil
+	})
 }
 
 // TakeFolder is like Take for one folder, which must not have the file copies.
