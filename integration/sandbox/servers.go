@@ -63,6 +63,7 @@ trap 'echo got SIGUSR1 >> /data/log; exit' USR1
 rm -f /tmp/ready
 sleep 1
 echo "$1 as $(id -u) in $PWD is $COLOUR" >> /data/log
+echo "$HOME" > /tmp/home
 : > /tmp/ready
 sleep 600 & wait
 `
@@ -74,7 +75,7 @@ func (s *Sandbox) SettingsImage(t testing.TB) string {
 		Programs: []string{"sh", "sleep", "id", "cat", "rm", "test"},
 		Texts:    accounts("app", map[string]string{"/app/serve": serve}), Volumes: []string{"/data"},
 		Entrypoint: []string{"./serve"}, Cmd: []string{"first"}, Healthcheck: []string{"CMD-SHELL", "test -e /tmp/ready"},
-		User: "app", WorkingDir: "/app", StopSignal: "SIGUSR1", Env: []string{"COLOUR=blue"},
+		User: "app", WorkingDir: "/app", StopSignal: "SIGUSR1", Env: []string{"COLOUR=blue", "HOME=/root"},
 	})
 }
 

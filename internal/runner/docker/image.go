@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -18,7 +19,7 @@ import (
 
 // config is the part "Config" in the output of "docker image inspect".
 type config struct {
-	Entrypoint, Cmd, Shell       []string
+	Entrypoint, Cmd, Shell, Env  []string
 	User, WorkingDir, StopSignal string
 	Healthcheck                  struct {
 		Test                  []string
@@ -30,6 +31,11 @@ type config struct {
 // settings returns what a run needs of the image.
 func (c config) settings() lab.Image {
 	i := lab.Image{Entrypoint: c.Entrypoint, Cmd: c.Cmd, User: c.User, StopSignal: c.StopSignal}
+	for _, variable := range c.Env {
+		if home, ok := strings.CutPrefix(variable, "HOME="); ok {
+			i.Home = home
+		}
+	}
 	check, shell := c.Healthcheck, c.Shell
 	if len(shell) == 0 {
 		shell = []string{"/bin/sh", "-c"}

@@ -68,7 +68,10 @@ func (m *machine) image() *supervisorv1.Image {
 	if !ok {
 		return nil
 	}
-	return &supervisorv1.Image{User: image.User, UserFile: image.UserFile, StopSignal: cmp.Or(own.StopSignal, image.StopSignal)}
+	return &supervisorv1.Image{
+		User: image.User, UserFile: image.UserFile, Home: image.Home,
+		StopSignal: cmp.Or(own.StopSignal, image.StopSignal),
+	}
 }
 
 // lacks returns an error for a kind of fault that the kernel of a machine cannot make. It wraps

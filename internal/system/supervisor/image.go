@@ -43,7 +43,9 @@ func newImage(asked *supervisorv1.Image) (i *image, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("the USER of the image: %w", err)
 	}
-	if root, _ := findAccount("0"); os.Getenv("HOME") != root.Home { // the image or the manifest has set it
+	i.Home = cmp.Or(asked.GetHome(), i.Home)
+	// This process runs as root, so the engine gives it root's home, unless the image or the manifest sets HOME.
+	if root, _ := findAccount("0"); os.Getenv("HOME") != root.Home {
 		i.Home = os.Getenv("HOME")
 	}
 	return i, nil

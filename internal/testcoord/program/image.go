@@ -14,6 +14,8 @@ type Image struct {
 	// User and StopSignal are as in a Dockerfile. If the runner cannot see the user, UserFile is the file
 	// in which the supervisor finds it.
 	User, UserFile, StopSignal string
+	// Home is the value of ENV HOME, or "".
+	Home string
 }
 
 // Command returns what the image runs. Arguments replace its CMD.

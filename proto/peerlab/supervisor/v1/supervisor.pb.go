@@ -1279,7 +1279,9 @@ type Image struct {
 	User       string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
 	StopSignal string `protobuf:"bytes,2,opt,name=stop_signal,json=stopSignal,proto3" json:"stop_signal,omitempty"`
 	// The file that "peerlab note-user" has written. It replaces user.
-	UserFile      string `protobuf:"bytes,3,opt,name=user_file,json=userFile,proto3" json:"user_file,omitempty"`
+	UserFile string `protobuf:"bytes,3,opt,name=user_file,json=userFile,proto3" json:"user_file,omitempty"`
+	// The image's ENV HOME, or empty if it has none or the runner cannot see it.
+	Home          string `protobuf:"bytes,4,opt,name=home,proto3" json:"home,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1331,6 +1333,13 @@ func (x *Image) GetStopSignal() string {
 func (x *Image) GetUserFile() string {
 	if x != nil {
 		return x.UserFile
+	}
+	return ""
+}
+
+func (x *Image) GetHome() string {
+	if x != nil {
+		return x.Home
 	}
 	return ""
 }
@@ -1514,12 +1523,13 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\n" +
 	"LacksEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"Y\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"m\n" +
 	"\x05Image\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1f\n" +
 	"\vstop_signal\x18\x02 \x01(\tR\n" +
 	"stopSignal\x12\x1b\n" +
-	"\tuser_file\x18\x03 \x01(\tR\buserFile\"(\n" +
+	"\tuser_file\x18\x03 \x01(\tR\buserFile\x12\x12\n" +
+	"\x04home\x18\x04 \x01(\tR\x04home\"(\n" +
 	"\x10SetFaultsRequest\x12\x14\n" +
 	"\x05rules\x18\x01 \x03(\tR\x05rules\"\x13\n" +
 	"\x11SetFaultsResponse*S\n" +
