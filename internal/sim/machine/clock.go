@@ -36,7 +36,7 @@ func (p *Process) lendClock() {
 	}
 }
 
-// takeClock undoes lendClock. Each host function begins with it.
+// takeClock undoes lendClock. Host functions begin with it; see export.
 func (p *Process) takeClock() {
 	if p.clockAt != 0 {
 		lent := p.bytes(p.clockAt, 8)

@@ -12,7 +12,7 @@ import "unsafe"
 func hostClock(clock unsafe.Pointer) int32
 
 // lentClock is the time of the world, in nanoseconds. The host lends it when the program reads its clock,
-// and takes it back at the program's next call.
+// and takes it back at the program's next system call.
 var lentClock struct {
 	now    int64 // 0 while the host has the clock
 	tick   int64 // the time that a read takes
