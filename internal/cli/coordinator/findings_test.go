@@ -5,29 +5,18 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/experiment/explore"
-	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 func TestCautions(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
-		fault            string
-		confirmed, tried int
-		power, luck      bool
-	}{
-		{fault: "kill bob", power: true},
-		{fault: "kill bob process"},
-		{fault: "freeze bob"},
-		{fault: "kill bob", confirmed: 5, tried: 5, luck: true},
-		{fault: "kill bob", confirmed: 1, tried: 5, luck: true},
-	} {
-		f := exploreFlags{explore: explore.Config{Real: c.tried > 0}}
-		shrunk := &explore.Shrunk{Faults: []record.TimedFault{{What: c.fault}}, Confirmed: c.confirmed, Tried: c.tried}
-		got := strings.Join(f.cautions(shrunk), "\n")
-		if strings.Contains(got, "cut the power") != c.power || strings.Contains(got, "can pass with the bug") != c.luck {
-			t.Errorf("%+v: got %q", c, got)
-		}
+	var f exploreFlags
+	if got := f.cautions(&explore.Shrunk{}); got != nil {
+		t.Errorf("after simulations: got %q, want nothing", got)
+	}
+	got := strings.Join(f.cautions(&explore.Shrunk{Confirmed: 1, Tried: 5}), "\n")
+	if !strings.Contains(got, "fails in 1 of 5 runs") || !strings.Contains(got, "can pass with the bug") {
+		t.Errorf("after real runs: got %q", got)
 	}
 }
 
