@@ -76,6 +76,20 @@ func TestGatheredShardsGiveTheSameFindings(t *testing.T) {
 	}
 }
 
+func TestOnePanicAtSeveralPeersIsOneGroup(t *testing.T) {
+	t.Parallel()
+	peers := []string{"alice", "bob"}
+	cfg := config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
+		return nil, &sim.BrokenError{Seed: seed, Why: "panic: no log at " + peers[seed%2]}
+	})
+	cfg.Suite.Peers = peers
+	g := gather(t, cfg, 1)
+	found, err := g.Finish(t.Context(), attempt(t, g, 0, cfg.Run, math.MaxInt))
+	if err != nil || len(found.Groups) != 1 {
+		t.Errorf("got error %v and findings %+v, want one group", err, found)
+	}
+}
+
 // failsOnce returns a config whose seeds take a minute each. Only one of them fails.
 func failsOnce(t *testing.T, failing uint64) Config {
 	t.Helper()

@@ -67,8 +67,8 @@ func (t *Task) Do(ctx context.Context, jobs int, run Runner, out io.Writer) erro
 // explorer returns an explorer that can search, but not shrink.
 func (t *Task) explorer(jobs int, run Runner) *explorer {
 	e := newExplorer(Config{
-		Spec: t.Spec, Suite: &suite.Suite{File: t.File}, First: t.First, Last: t.Last, Share: t.Share, For: t.For,
-		AtLeast: t.AtLeast, Jobs: jobs, Run: run,
+		Spec: t.Spec, Suite: &suite.Suite{File: t.File, Peers: t.Peers}, First: t.First, Last: t.Last, Share: t.Share,
+		For: t.For, AtLeast: t.AtLeast, Jobs: jobs, Run: run,
 	})
 	for _, number := range t.ChaosLines {
 		e.text.chaos[number] = &chaosLine{}
