@@ -124,6 +124,8 @@ func (h *holding) conclude(err error) record.Verdict {
 		return h.silence()
 	case len(h.valueless()) > 0 && (r.Agree || h.answered):
 		return h.lack()
+	case len(h.unexplained(h.faults(), h.valueless())) > 0: // if nobody has answered, any fault may be the reason
+		return h.lack()
 	case h.tests == 0:
 		return h.untested()
 	}
