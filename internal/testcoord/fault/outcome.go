@@ -13,6 +13,8 @@ type Outcome struct {
 	Faults []record.TimedFault
 	// Details are lines for the report of the step.
 	Details []string
+	// Gaps are the faults of a List that did not happen, unless Verdict names them.
+	Gaps []record.Gap
 	// Verdict is nil unless the step fails, because it has done less than its line says. It takes precedence
 	// over an error.
 	Verdict *record.Verdict
@@ -35,6 +37,9 @@ func leftOut(result record.Result, reasons []string) *record.Verdict {
 // outcome judges a play that is over. interrupted is set if the step was ended from outside.
 func (p *play) outcome(err error, interrupted bool) Outcome {
 	out, neverKept := Outcome{Faults: p.faults}, p.neverKept(p.Limits)
+	for _, why := range p.skipped {
+		out.Gaps = append(out.Gaps, record.Gap{Kind: record.Unapplied, Text: why})
+	}
 	switch {
 	case len(p.beyond) > 0 && (err == nil || interrupted):
 		out.Verdict = leftOut(record.Undecided, p.beyond)

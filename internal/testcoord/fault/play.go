@@ -58,6 +58,7 @@ type play struct {
 	refusal string              // why they prevented the latest one
 	beyond  []string            // the faults of a List that would have broken a limit
 	late    []string            // the faults of a List that still waited for their peers when the step ended
+	skipped []string            // the other faults of a List that did not happen
 }
 
 // Play begins the faults of a source, and returns when the span is over and all have ended. If ctx ends, it
@@ -100,12 +101,13 @@ func (p *play) until(ctx context.Context, at time.Duration) error {
 	return cmp.Or(ctx.Err(), sleep.For(ctx, at-p.elapsed()))
 }
 
-// cause begins faults, and ends them in the background. It asks for them only when they can begin.
-func (p *play) cause(ctx context.Context, faults func(*decision) []chaos.Fault) {
+// cause begins faults, and ends them in the background. It asks for them only when they can begin, and reports
+// whether it has asked.
+func (p *play) cause(ctx context.Context, faults func(*decision) []chaos.Fault) (asked bool) {
 	if p.Gate != nil {
 		done, err := p.Gate.gap(ctx)
 		if err != nil {
-			return
+			return false
 		}
 		defer done()
 	}
@@ -121,6 +123,7 @@ func (p *play) cause(ctx context.Context, faults func(*decision) []chaos.Fault) 
 		p.due, p.wanted = p.due+1, true
 		p.causeOne(f)
 	}
+	return true
 }
 
 // list records a fault that begins.
@@ -238,9 +241,11 @@ func (l List) supply(ctx context.Context, p *play) {
 		}
 	}
 	for _, faults := range moments {
-		if p.until(ctx, faults[0].At) != nil && (p.Gate != nil || p.lasts.Err() != nil) {
-			return
+		over := p.until(ctx, faults[0].At) != nil && (p.Gate != nil || p.lasts.Err() != nil)
+		if over || !p.cause(ctx, func(d *decision) []chaos.Fault { return d.insist(faults) }) {
+			for _, f := range faults {
+				p.leaveOut(&p.skipped, f, "did not happen: the steps ended before its turn")
+			}
 		}
-		p.cause(ctx, func(d *decision) []chaos.Fault { return d.insist(faults) })
 	}
 }

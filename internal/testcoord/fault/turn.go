@@ -59,7 +59,11 @@ func (p *play) inTurn(f chaos.Fault, name string, do func()) (atOnce bool) {
 			return
 		}
 		defer release()
-		if !awake() || waits && name != theBootstrap && !p.stillAllows(f) {
+		if !awake() {
+			p.leaveOut(&p.skipped, f, "did not happen: "+name+" was down or frozen")
+			return
+		}
+		if waits && name != theBootstrap && !p.stillAllows(f) {
 			return
 		}
 		if !atOnce {

@@ -135,6 +135,24 @@ func TestKillThatNeverGetsItsTurn(t *testing.T) {
 	}
 }
 
+// TestBlockWarnsOfSkippedFaults has blocks that pass without their kill.
+func TestBlockWarnsOfSkippedFaults(t *testing.T) {
+	t.Parallel()
+	const faults = "\nlab loss 1% at 0s for 1s\nlab kill alice at 5s for 1s\nend\n"
+	for src, want := range map[string]int{
+		"faults for 10s" + faults:                         0,
+		"faults between steps" + faults + "lab sleep 10s": 0,
+		"faults between steps" + faults + "lab sleep 2s":  1,
+		"lab freeze alice\nfaults for 10s" + faults:       1,
+	} {
+		l, r, _ := runSuite(t, "peers alice bob\nall init\n"+src, testOptions{}, nil)
+		got := strings.Count(l.out.String(), `warning: "lab kill alice at 5s for 1s" did not happen`)
+		if !r.OK() || got != want {
+			t.Errorf("%q: got %d warnings, want a pass with %d\n%s", src, got, want, &l.out)
+		}
+	}
+}
+
 // TestStepsWaitForTheirPeers checks the steps that need a peer, but are no commands.
 func TestStepsWaitForTheirPeers(t *testing.T) {
 	t.Parallel()

@@ -71,7 +71,6 @@ func (f *flow) noteSeen(verdicts ...record.Verdict) {
 		f.trace.Detail("not true in this run")
 	}
 	for _, v := range verdicts {
-		f.rec.Gaps = append(f.rec.Gaps, v.Gaps...)
-		f.trace.Details = append(f.trace.Details, record.Warnings(v.Gaps)...)
+		f.warn(v.Gaps)
 	}
 }

@@ -33,6 +33,12 @@ func (f *flow) decide(v record.Verdict) error {
 	return nil
 }
 
+// warn adds gaps to the step, apart from those of its verdict.
+func (f *flow) warn(gaps []record.Gap) {
+	f.rec.Gaps = append(f.rec.Gaps, gaps...)
+	f.trace.Details = append(f.trace.Details, record.Warnings(gaps)...)
+}
+
 // unlessIdle returns the verdict on a step that awaits events. If they lack after faults or a workload that have
 // done nothing, the peers may have had no cause for them. There is then nothing to judge.
 func (f *flow) unlessIdle(v record.Verdict) record.Verdict {
@@ -55,6 +61,7 @@ func (f *flow) conclude(out fault.Outcome, err error) error {
 	for _, detail := range out.Details {
 		f.trace.Detail("%s", detail)
 	}
+	f.warn(out.Gaps)
 	if out.Verdict != nil {
 		return f.decide(*out.Verdict)
 	}
