@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/record"
+	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
 func TestSymptom(t *testing.T) {
@@ -31,6 +32,22 @@ func TestSymptom(t *testing.T) {
 			if got := Symptom(message, []string{"alice", "bob", "n3", "east-wing"}); got != want {
 				t.Errorf("%q: got %q, want %q", message, got, want)
 			}
+		}
+	}
+}
+
+func TestKindOfCommand(t *testing.T) {
+	t.Parallel()
+	for message, want := range map[string]record.FailureKind{
+		`Get "http://bob/": dial tcp 10.0.0.2:80: connect: connection refused`:    hungUp,
+		`Get "http://bob/": read tcp 10.0.0.2:80: read: connection reset by peer`: hungUp,
+		`Post "http://bob/": EOF`: hungUp,
+		"exit status 1: Could not connect to Redis at bob:6379: Connection refused": hungUp,
+		"500 Internal Server Error: load the snapshot: EOF":                         "error-internal-server-error-load-the-snapshot-eof",
+	} {
+		k := call{done: &testcoordv1.Done{Error: message}}
+		if got := k.kind(); got != want {
+			t.Errorf("%q: got %q, want %q", message, got, want)
 		}
 	}
 }

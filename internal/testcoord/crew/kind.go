@@ -21,6 +21,7 @@ const (
 	notReady    record.FailureKind = "not-ready"
 	didNotEnd   record.FailureKind = "did-not-end"
 	streamLost  record.FailureKind = "stream-lost"
+	hungUp      record.FailureKind = "connection-lost"
 )
 
 // KindOf returns the kind of the Failure that an error wraps, or "".
@@ -40,6 +41,8 @@ var (
 	plainWord = pattern(`[\pL\d]+`)
 	// messageField matches a field with a message, in a line of JSON or of keys and values.
 	messageField = pattern(`"?\b(?:msg|message|err|error)(?:=|": ?)"((?:[^"\\]|\\.)*)"`)
+	// hangUp matches the errors with which a client notices that its server is gone. Chance picks one of them.
+	hangUp = pattern(`(?i)^.*(connection refused|connection reset by peer|broken pipe|": EOF)(\n|$)`)
 	// enclosed matches text in quotes or brackets, which is usually a value.
 	enclosed = pattern(`"(?:[^"\\]|\\.)*"|\B'[^']*'|\[[^\]]*\]`)
 	// variable matches a number, a path, a field, a long token, the name of a file or a host, and a part of a date.
@@ -98,6 +101,8 @@ func (k *call) kind() record.FailureKind {
 		return didNotFail
 	case k.stack != nil: // it has panicked, and the first line ends with the function
 		return inPlace(Symptom(k.done.GetError(), k.peers), k.stack[0][strings.LastIndexByte(k.stack[0], ' ')+1:])
+	case hangUp().MatchString(k.done.GetError()):
+		return hungUp
 	}
 	return Symptom("error "+k.done.GetError(), k.peers)
 }
