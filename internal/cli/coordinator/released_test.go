@@ -2,11 +2,16 @@ package coordinator
 
 import (
 	"encoding/json"
+	"errors"
 	"io/fs"
+	"regexp"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"peerlab.example/peerlab/internal/experiment/explore"
 	"peerlab.example/peerlab/internal/report"
 	"peerlab.example/peerlab/internal/testkit/released"
 )
@@ -31,6 +36,31 @@ func TestReleasedResultsKeepTheirFields(t *testing.T) {
 			if d := cmp.Diff(want, got, ignoreNewFields); d != "" {
 				t.Errorf("%s of %s (-then +today):\n%s", file, commit, d)
 			}
+		}
+	}
+}
+
+// CI tools compare searches by the names of their test cases.
+func TestReleasedSearchKeepsItsTestCases(t *testing.T) {
+	t.Parallel()
+	testCase := regexp.MustCompile(`<testcase name="[^"]*" classname="[^"]*"|<(failure|error|system-out)`)
+	for _, commit := range released.Since("507cfcdb") {
+		result, errResult := fs.ReadFile(released.Files(commit), "search/search.json")
+		old, err := fs.ReadFile(released.Files(commit), "search/search.xml")
+		if err := errors.Join(errResult, err); err != nil {
+			t.Fatal(err)
+		}
+		r := searchResult{summary: "FAIL"}
+		decode(t, result, &r)
+		for _, f := range r.Failures {
+			f.group = &explore.Group{Kind: f.Kind}
+		}
+		var today strings.Builder
+		if err := report.WriteJUnit(&today, r.record("sim", time.Now())); err != nil {
+			t.Fatal(err)
+		}
+		if d := cmp.Diff(testCase.FindAllString(string(old), -1), testCase.FindAllString(today.String(), -1)); d != "" {
+			t.Errorf("%s (-then +today):\n%s", commit, d)
 		}
 	}
 }

@@ -142,6 +142,20 @@ func TestReleasedStores(t *testing.T) {
 	}
 }
 
+func TestReleasedHistoryIsServed(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, released.Files("507cfcdb")); err != nil {
+		t.Fatal(err)
+	}
+	const path = "/broadcast/20261228T231908.170Z/history.txt"
+	w := httptest.NewRecorder()
+	storePages(filepath.Join(dir, "runs")).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
+	if got := w.Body.String(); !strings.HasPrefix(got, "n1\t:invoke\t:broadcast\t") {
+		t.Errorf("got status %d and %.100q, want the history", w.Code, got)
+	}
+}
+
 func TestStorePages(t *testing.T) {
 	t.Parallel()
 	s, _ := newTestStore(t)
