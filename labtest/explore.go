@@ -106,6 +106,9 @@ func (s Search) check(t *testing.T, of *suite.Suite, spec *sim.Spec, simulate si
 			t.Errorf("%s:%d: %s: it was never true", line.File, line.Line, phrase.Clean(line.Text))
 		}
 	}
+	for _, g := range found.Totals.Gaps {
+		t.Logf("warning (%s) in %s, such as seed %d: %s", g.Kind, phrase.Counted(g.Runs, "seed"), g.Seed, phrase.Clean(g.Example))
+	}
 	t.Logf("%s, %d failed, %d with nothing to judge", phrase.Counted(found.Runs, "seed"), found.Failed, found.Empty)
 }
 

@@ -33,6 +33,9 @@ type GapSum struct {
 	Example string `json:"example"`
 }
 
+// unjudged is the kind of gap that a search adds for a line with nothing to judge.
+const unjudged record.GapKind = "unjudged"
+
 // NoTotals returns the totals of no run. Their JSON has no null.
 func NoTotals() Totals {
 	return Totals{Faults: map[string]int{}, Operations: map[record.Outcome]int{}, Gaps: []GapSum{}}
@@ -52,14 +55,18 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 	for _, o := range r.Operations {
 		t.Operations[o.Decided().Outcome]++
 	}
-	add := func(at record.Place, text string, gaps []record.Gap) {
+	add := func(at record.Place, text string, gaps ...record.Gap) {
 		for _, g := range gaps {
 			t.addGap(GapSum{Place: at, Text: text, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
 		}
 	}
-	add(record.Place{}, "", r.Gaps)
+	add(record.Place{}, "", r.Gaps...)
 	for _, s := range r.Results() {
-		add(record.Place{File: cmp.Or(s.File, file), Line: s.Line}, s.Text, s.Gaps)
+		at := record.Place{File: cmp.Or(s.File, file), Line: s.Line}
+		add(at, s.Text, s.Gaps...)
+		if s.Result == record.Empty {
+			add(at, s.Text, record.Gap{Kind: unjudged, Text: s.Err})
+		}
 	}
 	for i := range t.Gaps {
 		t.Gaps[i].Runs = 1

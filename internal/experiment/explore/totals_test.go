@@ -67,6 +67,29 @@ func TestTotals(t *testing.T) {
 	}
 }
 
+// A run counts only for its first line with nothing to judge, but the totals have all such lines.
+func TestTotalsOfLinesWithNothingToJudge(t *testing.T) {
+	t.Parallel()
+	found, err := Run(t.Context(), config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
+		run := passed()
+		run.Invariants = []record.Invariant{{Place: record.Place{Line: 2}, Text: "guard", OK: true, Result: record.Empty, Err: "no message"}}
+		if seed > 4 {
+			run.Steps = []record.Step{{Line: 5, Text: "check", Status: record.Failed, Result: record.Empty, Err: "no answer"}}
+		}
+		return run, nil
+	}))
+	if err != nil || !found.OK() {
+		t.Fatalf("got error %v and findings %+v, want a pass", err, found)
+	}
+	want := []GapSum{
+		{Place: record.Place{File: "small.lab", Line: 2}, Text: "guard", Kind: unjudged, Count: 6, Runs: 6, Seed: 1, Example: "no message"},
+		{Place: record.Place{File: "small.lab", Line: 5}, Text: "check", Kind: unjudged, Count: 2, Runs: 2, Seed: 5, Example: "no answer"},
+	}
+	if d := cmp.Diff(want, found.Totals.Gaps); d != "" {
+		t.Errorf("gaps (-want +got):\n%s", d)
+	}
+}
+
 // The shards of a release have no totals. Only their checksums keep another build from merging them.
 func TestReleasedShards(t *testing.T) {
 	t.Parallel()
