@@ -68,8 +68,8 @@ func (f *flow) failedPeers() []string {
 	return f.names
 }
 
-// programHint returns advice if the current step has failed because a program has. Checks and workloads get
-// none after faults, which make commands fail anyway.
+// programHint returns advice if the current step may have failed because of a private copy. Checks and
+// workloads get none after faults, which make commands fail anyway.
 func (f *flow) programHint(e record.Explanation) string {
 	switch f.step.Action.(type) {
 	case *Change, *Add:
@@ -81,7 +81,10 @@ func (f *flow) programHint(e record.Explanation) string {
 			return ""
 		}
 	}
-	return f.coord.opt.ProgramHint(f.coord.Record().FailedSince(f.rec.Start))
+	// A script without its files may only give a wrong answer, and setsid hides its exit code.
+	hasNoScript := func(peer string) bool { return !slices.ContainsFunc(f.coord.suite.Program.Of(peer).Copied, isCode) }
+	withScript := slices.DeleteFunc(slices.Clone(e.Peers), hasNoScript)
+	return f.coord.opt.ProgramHint(append(withScript, f.coord.Record().FailedSince(f.rec.Start)...))
 }
 
 // explain collects what the record knows about a failure at some peers.

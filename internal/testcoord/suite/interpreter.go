@@ -10,7 +10,7 @@ import (
 
 // interpreters has the names of programs that run scripts, by the script's extension.
 var interpreters = map[string][]string{
-	".py": {"python", "pypy", "uv"}, ".rb": {"ruby"}, ".pl": {"perl"}, ".php": {"php"}, ".lua": {"lua"},
+	".py": {"python", "pypy", "uv"}, ".rb": {"ruby"}, ".pl": {"perl"}, ".pm": {"perl"}, ".php": {"php"}, ".lua": {"lua"},
 	".js": javaScript, ".mjs": javaScript, ".cjs": javaScript, ".ts": javaScript,
 	".sh": {"sh", "bash", "dash", "zsh"}, ".jar": {"java"}, ".clj": {"bb", "clojure"}, ".exs": {"elixir"},
 }

@@ -12,59 +12,93 @@ import (
 // A line does not always tell which word is a script: "node -r ./pre.js main.js" runs main.js, and
 // "node --trace-warnings ./gen.js main.js" may overwrite it. So such a file is copied, with its modules.
 
-// nodeFiles are what JavaScript finds next to a script without naming it.
+// nodeFiles are what JavaScript finds near a script without naming it.
 var nodeFiles = []string{"package.json", "node_modules"}
 
-// moduleName matches a word of a script that may name a module. It takes a line "#!/usr/bin/env …" as one
-// word, because a folder "env" may have thousands of files.
-var moduleName = regexp.MustCompile(`^#!.*|[\pL\d_-]+`)
+var (
+	// moduleName matches a word of a script that may name a module. It takes a line "#!/usr/bin/env …" as one
+	// word, because a folder "env" may have thousands of files.
+	moduleName = regexp.MustCompile(`^#!.*|[\pL\d_-]+`)
+	fileName   = regexp.MustCompile(`[\pL\d_.-]+`)
+	// importing matches a statement that loads a module, such as "import app" or "require('./conf.json')".
+	importing = regexp.MustCompile(`(?m)^[ \t]*(import|from \S+ import|source|\.) [^;#\n]*|\brequire\w*[ (]+["'][^"'\n]*`)
+)
 
-// modulesOf returns the files and folders next to a script that have code in its language, and that the script
-// or another of them names. Other files stay behind, because they may be the data of an earlier run.
+// modulesOf returns the code in a script's language that is near it, and that the script or another module
+// names. Other files may be the data of an earlier run, so they come only with an import.
 func modulesOf(script Entry) (found [][]Entry) {
 	if !isCode(script.From) || script.Mode.IsDir() {
 		return nil
 	}
-	dir, language := filepath.Dir(script.From), interpreters[filepath.Ext(script.From)]
-	inLanguage := func(e Entry) bool { return slices.Equal(interpreters[filepath.Ext(e.From)], language) }
-	list := func(name string) []Entry {
-		if from := filepath.Join(dir, name); !isAbsent(from) {
-			if entries, err := List(from, path.Join(path.Dir(script.Name), name)); err == nil {
-				return entries
-			}
-		}
-		return nil // the program reports what is missing
+	language := interpreters[filepath.Ext(script.From)]
+	codeIn := func(entries []Entry) []Entry {
+		isOther := func(e Entry) bool { return !slices.Equal(interpreters[filepath.Ext(e.From)], language) }
+		return slices.DeleteFunc(slices.Clone(entries), isOther)
 	}
-	unnamed := filesByStem(dir)
+	unnamed := map[string][]Entry{} // by the part of their name before the first dot
+	for _, e := range neighbours(script) {
+		if base := path.Base(e.Name); !slices.Contains(nodeFiles, base) {
+			stem, _, _ := strings.Cut(base, ".")
+			unnamed[stem] = append(unnamed[stem], e)
+		} else if slices.Equal(language, javaScript) {
+			found = appendListed(found, e)
+		}
+	}
+	var named [][]Entry
+	imported := map[string]bool{}
 	for code := []Entry{script}; len(code) > 0; code = code[1:] {
-		for _, word := range moduleName.FindAllString(string(textOf(code[0].From)), -1) {
-			for _, name := range unnamed[word] {
-				entries := list(name)
-				if own := slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return !inLanguage(e) }); len(own) > 0 {
-					found, code = append(found, entries), append(code, own...)
-				}
-			}
+		text, known := string(textOf(code[0].From)), len(named)
+		for _, name := range importedBy(text) {
+			imported[name] = true
+		}
+		for _, word := range moduleName.FindAllString(text, -1) {
+			named = appendListed(named, unnamed[word]...)
 			delete(unnamed, word)
 		}
+		code = append(code, codeIn(slices.Concat(named[known:]...))...)
 	}
-	if slices.Equal(language, javaScript) {
-		for _, name := range nodeFiles {
-			if entries := list(name); entries != nil {
-				found = append(found, entries)
-			}
+	for _, entries := range named {
+		top, code := entries[0], codeIn(entries)
+		if imported[path.Base(top.Name)] && (len(code) > 0 || !top.Mode.IsDir()) {
+			found = append(found, entries)
+		} else {
+			found = slices.AppendSeq(found, slices.Chunk(code, 1))
 		}
 	}
 	return found
 }
 
-// filesByStem returns the names in a folder by their part before the first dot. It leaves out nodeFiles.
-func filesByStem(dir string) map[string][]string {
-	names := map[string][]string{}
-	inside, _ := os.ReadDir(dir) // an unreadable folder has no modules
-	for _, e := range inside {
-		if stem, _, _ := strings.Cut(e.Name(), "."); !slices.Contains(nodeFiles, e.Name()) {
-			names[stem] = append(names[stem], e.Name())
-		}
+// importedBy returns the words in the imports of a script. "app.db" may be a file, or a module in the folder "app".
+func importedBy(text string) (names []string) {
+	for _, name := range fileName.FindAllString(strings.Join(importing.FindAllString(text, -1), " "), -1) {
+		stem, _, _ := strings.Cut(name, ".")
+		names = append(names, name, stem)
 	}
 	return names
+}
+
+// neighbours returns the files and folders next to a script. For "src/main.py", it adds those next to "src".
+// They have no mode.
+func neighbours(script Entry) (all []Entry) {
+	for name, from := script.Name, script.From; path.Base(name) == filepath.Base(from) && name != "."; {
+		name, from = path.Dir(name), filepath.Dir(from)
+		inside, _ := os.ReadDir(from) // an unreadable folder has no modules
+		for _, e := range inside {
+			all = append(all, Entry{Name: path.Join(name, e.Name()), From: filepath.Join(from, e.Name())})
+		}
+	}
+	return all
+}
+
+// appendListed appends the result of List for each file that can be copied. The program reports the others.
+func appendListed(lists [][]Entry, files ...Entry) [][]Entry {
+	for _, e := range files {
+		if isAbsent(e.From) {
+			continue
+		}
+		if entries, err := List(e.From, e.Name); err == nil {
+			lists = append(lists, entries)
+		}
+	}
+	return lists
 }

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,28 +27,40 @@ func folderWith(t *testing.T, names string) string {
 // TestModulesOfScript checks that a copied script brings its code, and no data.
 func TestModulesOfScript(t *testing.T) {
 	t.Parallel()
-	dir := folderWith(t, "deep.py pkg/schema.sql unused.py values.log data/old words.js pre.js package.json node_modules/x/index.js")
+	dir := folderWith(t, "deep.py pkg/schema.sql unused.py values.log data/old words.js pre.js package.json node_modules/x/index.js "+
+		"out/make.py out/old.json conf.json state.json lib/shared.js Words.pm vars.env")
 	for name, text := range map[string]string{
 		"main.py":         "import os, words\nopen('values.log'); os.mkdir('data')",
 		"words.py":        "from pkg import hello\nimport main",
 		"pkg/__init__.py": "import deep",
 		"main.js":         "require('./words')",
+		"tool.py":         "os.makedirs('out', exist_ok=True)",
+		"src/app.js":      "require('../conf.json'); require('../lib/shared'); read('state.json')",
+		"main.pl":         "use Words;",
+		"main.sh":         `. "$(dirname "$0")/vars.env"; cat values.log`,
 	} {
 		testfile.Write(t, filepath.Join(dir, name), text)
 	}
 	const python = "main.py words.py pkg pkg/__init__.py pkg/schema.sql deep.py"
+	const node = " package.json node_modules node_modules/x node_modules/x/index.js"
 	for line, want := range map[string]string{
-		"python3 -W ignore main.py": python,
-		"setsid python3 main.py":    python,
-		"any-launcher main.py":      python,
-		"python3 main.py":           "",
-		"node -r ./pre.js main.js":  "main.js words.js package.json node_modules node_modules/x node_modules/x/index.js",
+		"python3 -W ignore main.py":   python,
+		"setsid python3 main.py":      python,
+		"any-launcher main.py":        python,
+		"python3 main.py":             "",
+		"node -r ./pre.js main.js":    "main.js words.js" + node,
+		"setsid node src/app.js":      "src/app.js conf.json lib lib/shared.js" + node,
+		"setsid perl main.pl":         "main.pl Words.pm",
+		"bash -o pipefail main.sh":    "main.sh vars.env",
+		"setsid python3 tool.py":      "tool.py out/make.py",
+		"setsid python3 tool.py out/": "tool.py out out/make.py out/old.json",
 	} {
 		s, err := parse(filepath.Join(dir, "x.lab"), "program "+line+"\npeers alice")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := strings.Join(phrase.Each(s.CopiesOf("alice"), func(e Entry) string { return e.Name }), " "); got != want {
+		got := phrase.Each(s.CopiesOf("alice"), func(e Entry) string { return e.Name })
+		if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(strings.FieldsSeq(want))) {
 			t.Errorf("%s: got the copies %q, want %q", line, got, want)
 		}
 	}
