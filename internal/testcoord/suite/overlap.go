@@ -3,6 +3,8 @@ package suite
 import (
 	"fmt"
 	"maps"
+	"path/filepath"
+	"regexp"
 	"slices"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -21,12 +23,16 @@ func (p *parser) checkOverlap(l words.Line, part, earlier *scope) error {
 	}
 	hidden := len(shared) == len(earlier.peers) && part.at.file == earlier.at.file
 	before, now := settingsOf(earlier.spec), settingsOf(part.spec)
+	if _, ok := before["program"]; !ok && earlier.spec.HasImage() {
+		before["program"] = setting{} // the command of the image, which a suite may mean to replace
+	}
 	for _, name := range slices.Sorted(maps.Keys(now)) {
-		if old, ok := before[name]; !ok || old == now[name] {
+		old, ok := before[name]
+		if !ok || old == now[name] {
 			continue
 		}
 		text := fmt.Sprintf("this block replaces the %q that %s has from %s", name, phrase.JoinFirst(shared, 5, ", "), earlier.at)
-		if hidden && now[name].isProgram {
+		if hidden && old.isProgram {
 			return words.Wrong(l.Col(1), "", "%s; write the block for more peers first", text)
 		}
 		p.note(l, "%s", text)
@@ -64,32 +70,39 @@ func settingsOf(s *program.Spec) map[string]setting {
 // checkUpgrade returns an error if "all", "any" or "others" would give one of these peers a version of
 // another program. A step that names the peer may mean that.
 func (s *Suite) checkUpgrade(who words.Peers, peers []string, version string) error {
-	if len(who.Names) > 0 {
+	peers = s.heirs(peers, version)
+	if len(who.Names) > 0 || len(peers) == 0 {
 		return nil
 	}
-	for _, peer := range peers {
-		if !s.Program.Inherits(peer, version) {
-			continue
-		}
+	from, to := map[string]string{}, map[string]program.Line{}
+	for _, peer := range s.Peers {
 		own := s.Program.Of(peer)
-		for _, other := range s.Peers {
-			theirs := s.Program.Of(other)
-			if identity(theirs) != identity(own) && slices.Equal(theirs.Version(version), own.Version(version)) {
-				return fmt.Errorf(`%s has another program than %s, but would get the same %s; `+
-					`leave it out with !%[1]s, or write "program %[3]s = …" in its block`, peer, other, version)
-			}
+		from[peer], to[peer] = identity(own.Start, own.Image), own.Version(version)
+	}
+	for _, peer := range peers {
+		differs := func(other string) bool { return from[other] != from[peer] && slices.Equal(to[other], to[peer]) }
+		if i := slices.IndexFunc(s.Peers, differs); i >= 0 && from[peer] != identity(to[peer], "") {
+			return fmt.Errorf(`%s has another program than %s, but would get the same %s; `+
+				`leave it out with !%[1]s, or write "program %[3]s = …" in its block`, peer, s.Peers[i], version)
 		}
 	}
 	return nil
 }
 
-// identity returns the script, the file or the image that a peer runs. Its arguments make no other program.
-func identity(s *program.Spec) string {
-	if len(s.Start) == 0 {
-		return s.Image
+// heirs returns the peers whose block has a program, but leaves a version to earlier lines.
+func (s *Suite) heirs(peers []string, version string) []string {
+	return slices.DeleteFunc(slices.Clone(peers), func(peer string) bool { return !s.Program.Inherits(peer, version) })
+}
+
+// versionMark matches what tells the versions of a program apart, as in server-v1.2, old/server and app:latest.
+var versionMark = regexp.MustCompile(`[-_.]?(v?\d+|old|new)[/\\]?|:[^/\\]*$`)
+
+// identity returns the script or the file that a line runs, or else the image. Other arguments or another
+// version make no other program.
+func identity(start program.Line, image string) string {
+	name := image
+	if len(start) > 0 {
+		name = start[max(0, slices.IndexFunc(start, isCode))]
 	}
-	if i := slices.IndexFunc(s.Start, isCode); i >= 0 {
-		return s.Start[i]
-	}
-	return s.Start[0]
+	return filepath.Clean(versionMark.ReplaceAllString(name, ""))
 }

@@ -102,12 +102,14 @@ func TestProgramOfOthers(t *testing.T) {
 	const header = "peers db web cache\nprogram app\nprogram v2 = app2\nready ping\n"
 	block := func(who, lines string) string { return "for " + who + "\n" + lines + "\nend\n" }
 	db := block("db", "program postgres")
+	const replaced = `v2 also replaces the program that a block "for" gives db`
 	for _, tt := range []struct{ src, wrong, note string }{
 		{src: db + block("db,web", "program b"), wrong: `replaces the "program" that db has from x.lab:5`},
 		{src: db + block("db,web", "image b --fast"), wrong: `replaces the "program"`},
 		{src: block("db", "image a") + block("db,web", "image b"), wrong: `replaces the "image"`},
 		{src: block("db", "program v3 = a") + block("db,web", "program v3 = b"), wrong: `replaces the "program v3"`},
 		{src: block("db,cache", "program a") + block("db,web", "program b"), note: `replaces the "program" that db has`},
+		{src: block("db", "image postgres") + block("db,web", "program b"), note: `replaces the "program" that db has`},
 		{src: block("db", "ready a") + block("db,web", "ready b"), note: `replaces the "ready"`},
 		{src: block("db", "command get = a") + block("db,web", "command get = b"), note: `replaces the "command get"`},
 		{src: block("db,web", "program b") + db},
@@ -120,7 +122,11 @@ func TestProgramOfOthers(t *testing.T) {
 		{src: block("db,web", "program v2 = b") + db + "lab restart all as v2", wrong: "db has another program"},
 		{src: block("db", "program app db.py") + "lab restart all as v2", wrong: "db has another program"},
 		{src: db + "lab restart all !db as v2\nlab restart db as v2\nlab restart all"},
-		{src: block("db", "program app --first") + "lab restart all as v2"},
+		{src: db + "group both = db web\nlab restart both as v2", note: replaced},
+		{src: block("db", "program app --first") + "lab restart all as v2", note: replaced},
+		{src: block("db", "program app-v0.9") + "lab restart all as v2", note: replaced},
+		{src: block("db", "program old/app") + "lab restart all as v2", note: replaced},
+		{src: db + "program v3 = postgres --new\nlab restart all as v3", note: "v3 also replaces"},
 		{src: block("db", "program postgres\nprogram v2 = postgres2") + "lab restart all as v2"},
 		{src: db + block("db,web", "program v2 = b") + "lab restart all as v2"},
 	} {
