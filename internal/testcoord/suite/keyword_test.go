@@ -149,6 +149,8 @@ func TestImageOrPeer(t *testing.T) {
 		{"process", "image app\nstopsignal int\nweb init", "web"},
 		{"process", "image app\nready echo ok\nweb init", "web"},
 		{"process", "image app\ninvariant views-agree\npeers web", "web"},
+		{"process", "stopsignal int\nimage app\nweb init", "web"},
+		{"process", "param name = app\nimage $name\nweb init", "web"},
 		{"docker", "image app\nweb init", "web"},
 		{"docker", "image rebuild\nweb init\nimage status", "image web"},
 	} {
