@@ -61,10 +61,11 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 		}
 	}
 	add(record.Place{}, "", r.Gaps...)
+	failed := slices.ContainsFunc(r.Failures(), func(s record.Step) bool { return s.Result != record.Empty })
 	for _, s := range r.Results() {
 		at := record.Place{File: cmp.Or(s.File, file), Line: s.Line}
 		add(at, s.Text, s.Gaps...)
-		if s.Result == record.Empty {
+		if s.Result == record.Empty && !failed { // a failure often leaves later checks nothing to judge
 			add(at, s.Text, record.Gap{Kind: unjudged, Text: s.Err})
 		}
 	}

@@ -67,7 +67,8 @@ func TestTotals(t *testing.T) {
 	}
 }
 
-// A run counts only for its first line with nothing to judge, but the totals have all such lines.
+// A run counts only for its first line with nothing to judge, but the totals have all such lines, unless
+// the run has failed.
 func TestTotalsOfLinesWithNothingToJudge(t *testing.T) {
 	t.Parallel()
 	found, err := Run(t.Context(), config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
@@ -76,13 +77,16 @@ func TestTotalsOfLinesWithNothingToJudge(t *testing.T) {
 		if seed > 4 {
 			run.Steps = []record.Step{{Line: 5, Text: "check", Status: record.Failed, Result: record.Empty, Err: "no answer"}}
 		}
+		if seed == 1 {
+			run.Problems = []record.Problem{{Text: "alice died"}}
+		}
 		return run, nil
 	}))
-	if err != nil || !found.OK() {
-		t.Fatalf("got error %v and findings %+v, want a pass", err, found)
+	if err != nil || found.Failed != 1 {
+		t.Fatalf("got error %v and findings %+v, want one failure", err, found)
 	}
 	want := []GapSum{
-		{Place: record.Place{File: "small.lab", Line: 2}, Text: "guard", Kind: unjudged, Count: 6, Runs: 6, Seed: 1, Example: "no message"},
+		{Place: record.Place{File: "small.lab", Line: 2}, Text: "guard", Kind: unjudged, Count: 5, Runs: 5, Seed: 2, Example: "no message"},
 		{Place: record.Place{File: "small.lab", Line: 5}, Text: "check", Kind: unjudged, Count: 2, Runs: 2, Seed: 5, Example: "no answer"},
 	}
 	if d := cmp.Diff(want, found.Totals.Gaps); d != "" {
