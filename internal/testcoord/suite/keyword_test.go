@@ -189,6 +189,7 @@ func TestKeywordOrName(t *testing.T) {
 		"a init\nready redis-cli ping\n":      "belongs before the first step",
 		service + "a init\nenv A = b\n":       "belongs before the first step",
 		service + "a init\nkill a\n":          `"kill" is an action of lab`,
+		service + "chaos kill for 1s\n":       `"chaos" is an action of lab`,
 		service + "chaos for 1s\n":            `"chaos" is an action of lab`,
 		"peers ready\nready redis-cli ping\n": `"ready" is a name in this suite`,
 	} {
