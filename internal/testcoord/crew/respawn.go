@@ -79,8 +79,11 @@ func (c *Crew) respawn(i *instance, first Process, pause time.Duration, start st
 func (r *respawning) ended(p Process) {
 	now, died, status := r.crew.Now(), r.asked.Err() == nil, cmp.Or(p.Status(), "exit status 0")
 	if died {
-		r.crew.warn(record.Respawned.At([]string{r.of.Peer}, "%s ended by itself at %s (%s), and starts again after %s",
-			r.of.Peer, record.Seconds(now), status, phrase.Duration(r.pause)))
+		kind := r.crew.crashKind(p)
+		gap := record.Respawned.At([]string{r.of.Peer}, "%s ended by itself at %s (%s), and starts again after %s",
+			r.of.Peer, record.Seconds(now), kind, phrase.Duration(r.pause))
+		gap.Topic = string(kind) // so that a frequent crash does not hide a rare one
+		r.crew.warn(gap)
 		r.record(status, true)
 	}
 	r.mu.Lock()

@@ -108,8 +108,8 @@ func TestRespawn(t *testing.T) {
 		if starts != "a@0s a@3s a@6s" || len(run.Problems) > 0 {
 			t.Errorf("got the starts %s and the problems %v, want three starts and no problem", starts, run.Problems)
 		}
-		if len(run.Gaps) != 2 || run.Gaps[0].Kind != record.Respawned {
-			t.Errorf("got the gaps %v, want one for each crash", run.Gaps)
+		if len(run.Gaps) != 2 || run.Gaps[0].Kind != record.Respawned || run.Gaps[0].Topic == "" {
+			t.Errorf("got the gaps %v, want one for each crash, with its kind", run.Gaps)
 		}
 	})
 	synctest.Test(t, func(t *testing.T) {
