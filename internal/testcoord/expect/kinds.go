@@ -6,8 +6,8 @@ import "peerlab.example/peerlab/internal/record"
 const (
 	WrongValue   record.FailureKind = "wrong-value"
 	Uncomparable record.FailureKind = "uncomparable"
-	// noAnswer also stands for a command that fails, because the client of a peer that hangs may give up.
-	noAnswer record.FailureKind = "no-answer"
+	// NoAnswer also stands for a command that fails, because the client of a peer that hangs may give up.
+	NoAnswer record.FailureKind = "no-answer"
 	peerDown record.FailureKind = "peer-down"
 )
 
@@ -17,16 +17,16 @@ func (p *watched) failureKind() record.FailureKind {
 	case fitOf(p) == Unfit:
 		return Uncomparable
 	case !p.informed():
-		return noAnswer
+		return NoAnswer
 	}
 	return WrongValue
 }
 
 // kindOfUnmet returns the kind for all peers at which the predicate is not true, whatever their order.
 func (w *Watch) kindOfUnmet() record.FailureKind {
-	kind := noAnswer
+	kind := NoAnswer
 	for _, p := range w.peers {
-		if own := p.failureKind(); !p.good && own != noAnswer && kind != WrongValue {
+		if own := p.failureKind(); !p.good && own != NoAnswer && kind != WrongValue {
 			kind = own
 		}
 	}

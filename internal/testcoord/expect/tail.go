@@ -111,7 +111,7 @@ func tailAt(l words.Line, i int) tail {
 	}
 	word, next := strings.ToLower(t.First()), t.After(1)
 	switch {
-	case word == "//":
+	case strings.HasPrefix(word, "//"), word == "/*":
 		t.odds, t.advice = likely, "a comment begins with #"
 	case slices.Contains([]string{"and", "or", "&&", "||"}, word) && len(next.Words) > 0:
 		t.odds, t.advice = joins(word, next)

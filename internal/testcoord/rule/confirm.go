@@ -13,13 +13,14 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// A suspicion must survive mostChecks, or enoughChecks if they take longer than checkTime. With a slow client,
-// it must last for slowCheckTime instead, and survive fewestChecks.
+// A suspicion is confirmed at once if it survives mostChecks, or enoughChecks if they take longer than checkTime.
+// A slow client may not have the time for those. A suspicion that lasts for slowCheckTime and survives fewestChecks
+// is then decided at the end of the rule.
 const (
 	mostChecks    = 100
 	enoughChecks  = 24
 	checkTime     = 500 * time.Millisecond
-	fewestChecks  = 3
+	fewestChecks  = 4
 	slowCheckTime = 1500 * time.Millisecond
 )
 
@@ -34,21 +35,36 @@ const (
 
 // suspicions are the violations of a rule that further answers have not confirmed.
 type suspicions struct {
-	// dropped counts all of them, and seen those whose answers may have been true at once.
-	dropped, seen int
-	// first and peers describe the first one that was seen.
+	// seen counts them, and brief those that did not survive fewestChecks.
+	seen, brief int
+	// first and peers describe the first one.
 	first string
 	peers []string
+	// longest is the verdict on the one that has survived the most checks, if it has lasted for slowCheckTime.
+	longest record.Verdict
+	checks  int
 }
 
-func (s *suspicions) drop(seen bool, what string, suspects []expect.Sample) {
-	if s.dropped++; !seen {
-		return
+// drop notes a suspicion that check n has refuted.
+func (s *suspicions) drop(n int, what string, suspects []expect.Sample) {
+	if n <= fewestChecks {
+		s.brief++
 	}
 	if s.seen++; s.seen == 1 {
 		s.first, s.peers = what, peersOf(suspects)
 	}
 }
+
+// survived notes that a suspicion has survived n checks, which took some time.
+func (s *suspicions) survived(n int, took time.Duration, verdict func() record.Verdict) {
+	if n > s.checks && took >= slowCheckTime {
+		s.longest, s.checks = verdict(), n
+	}
+}
+
+// lasted reports whether the longest suspicion is no chance. A few checks can all meet a token that flies between
+// the peers. But such a token also causes many brief suspicions, so each of those demands two more checks.
+func (s *suspicions) lasted() bool { return s.checks >= fewestChecks+2*s.brief }
 
 func (s *suspicions) gaps() []record.Gap {
 	if s.seen == 0 {
@@ -75,7 +91,8 @@ func (h *holding) confirm(ctx context.Context, since time.Duration) []expect.Sam
 		probes[name] = probe
 	}
 	against, seen := suspects, h.overlap(suspects, latest(suspects).Since)
-	for n := 0; against != nil && h.checksAgain(n, start); n++ {
+	n := 0
+	for ; against != nil && h.checksAgain(n, start); n++ {
 		asked := against
 		if rule.Agree { // so that the trails of dropped suspects have no holes
 			asked = filter(h.samples(), hasValue)
@@ -89,11 +106,15 @@ func (h *holding) confirm(ctx context.Context, since time.Duration) []expect.Sam
 				h.follow(got, h.now())
 			}
 		}
-		against = rule.against(steady, since)
+		if against = rule.against(steady, since); against != nil {
+			h.suspicions.survived(n+1, h.now()-start, func() record.Verdict {
+				return h.broken(against, start, rule.describe(against, start))
+			})
+		}
 		seen = seen || !refuted || against != nil
 	}
-	if against == nil {
-		h.suspicions.drop(seen, rule.describe(suspects, start), suspects)
+	if against == nil && seen {
+		h.suspicions.drop(n, rule.describe(suspects, start), suspects)
 	}
 	return against
 }
@@ -101,11 +122,12 @@ func (h *holding) confirm(ctx context.Context, since time.Duration) []expect.Sam
 // confirmTogether is confirm for a named rule. Its function may ignore a part of an answer, such as a clock, so a
 // new answer alone clears nobody. Instead, the function must reject the answers again after each check. Every
 // fourth check asks all peers, because some rules hold only for answers of the same moment.
-func (h *holding) confirmTogether(ctx context.Context, what string) (found finding) {
+func (h *holding) confirmTogether(ctx context.Context, suspicion record.Verdict) (found finding) {
 	start, view := h.now(), h.samples()
 	suspects := filter(view, hasAnswered)
 	seen := h.overlap(suspects, h.wrongSince)
-	for n := 0; n == 0 || found.wrong != "" && h.checksAgain(n, start); n++ {
+	n := 0
+	for ; n == 0 || found.wrong != "" && h.checksAgain(n, start); n++ {
 		names := h.choose(ctx, n, start, view)
 		if n%4 == 3 {
 			names = h.rule.Peers
@@ -113,14 +135,16 @@ func (h *holding) confirmTogether(ctx context.Context, what string) (found findi
 		for _, got := range h.recheck(ctx, names, h.rule.Probes) {
 			view[slices.Index(h.rule.Peers, got.Peer)] = got
 		}
-		found = h.checker.check(ctx, view)
+		if found = h.checker.check(ctx, view); found.wrong != "" {
+			h.suspicions.survived(n+1, h.now()-start, func() record.Verdict { return suspicion })
+		}
 		seen = seen || !found.right
 	}
 	for _, got := range view {
 		h.note(got, h.now())
 	}
-	if found.wrong == "" {
-		h.suspicions.drop(seen, what, suspects)
+	if found.wrong == "" && seen {
+		h.suspicions.drop(n, suspicion.Summary, suspects)
 	}
 	return found
 }
@@ -138,16 +162,9 @@ func (h *holding) overlap(suspects []expect.Sample, since time.Duration) bool {
 	return !slices.ContainsFunc(suspects, func(s expect.Sample) bool { return h.peers[s.Peer].heard <= asked+h.tolerate })
 }
 
-// checksAgain reports whether n checks since a time are too few to confirm a suspicion. A few checks can all
-// meet a token by chance. So each suspicion that was dropped makes the next one need another check.
+// checksAgain reports whether n checks since a time are too few to confirm a suspicion at once.
 func (h *holding) checksAgain(n int, start time.Duration) bool {
-	switch took := h.now() - start; {
-	case n >= enoughChecks:
-		return n < mostChecks && took < checkTime
-	case n >= fewestChecks+h.suspicions.dropped:
-		return took < slowCheckTime
-	}
-	return true
+	return n < mostChecks && (n < enoughChecks || h.now()-start < checkTime)
 }
 
 // choose returns the suspects to ask in check n since a time.

@@ -29,7 +29,9 @@ func (f *fits) addRound(samples []expect.Sample, together bool) {
 			f.Add(s.Peer, s.Fit, s.Seen)
 		}
 		f.answered = f.answered || hasAnswered(s)
-		f.unseen = slices.DeleteFunc(f.unseen, s.HasField)
+		f.unseen = slices.DeleteFunc(f.unseen, func(name string) bool {
+			return s.HasField(name) || name == s.Peer && hasAnswered(s) // the expression finds an answer under that name
+		})
 	}
 }
 

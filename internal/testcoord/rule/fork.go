@@ -35,11 +35,13 @@ type comparison struct {
 func (s *sampler) compare() (c comparison) {
 	valued, until := filter(s.samples(), hasValue), s.now()
 	for _, got := range valued {
-		if p := s.peers[got.Peer]; p.trusted(s.now()) {
-			s.follow(got, s.now())
-		} else {
-			until = min(until, p.heard-p.took)
+		p := s.peers[got.Peer]
+		heard := p.heard
+		if p.trusted(s.now()) { // its watch repeats the command, so news of a change takes as long as an answer
+			heard = max(heard, s.now()-p.took)
+			s.follow(got, heard)
 		}
+		until = min(until, heard-p.took)
 	}
 	c.from = min(until-s.rule.grace(), s.last)
 	c.courses = phrase.Each(valued, func(got expect.Sample) course { return s.peers[got.Peer].trail.course(got, c.from) })

@@ -17,7 +17,7 @@ const (
 	// ruleFailed means that the function or expression of a named rule has an error of its own.
 	ruleFailed record.FailureKind = "rule-failed"
 	// noAnswer means that a running peer is silent, or that its command fails.
-	noAnswer record.FailureKind = "no-answer"
+	noAnswer = expect.NoAnswer
 )
 
 // kindOf returns how the result of against breaks the rule.

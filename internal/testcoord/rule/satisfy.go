@@ -71,7 +71,7 @@ func (h *holding) judgeTogether(ctx context.Context) {
 	}
 	if found.wrong != "" && h.wrongSince <= min(now-h.tolerate, h.last) {
 		suspicion := h.brokenTogether(found)
-		if found = h.confirmTogether(ctx, suspicion.Summary); found.wrong != "" {
+		if found = h.confirmTogether(ctx, suspicion); found.wrong != "" {
 			h.verdict = suspicion
 			return
 		}

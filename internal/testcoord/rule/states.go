@@ -100,6 +100,9 @@ func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) 
 		}
 		return h.checker.err == nil && h.goesOn()
 	})
+	if h.verdict.Result != record.Broken && h.suspicions.lasted() {
+		h.verdict = h.suspicions.longest
+	}
 	v := h.conclude(cmp.Or(h.checker.err, err))
 	if h.verdict.Result != record.Broken { // else the suspicions have come true
 		v.Gaps = slices.Concat(v.Gaps, h.uncompared(), h.suspicions.gaps())
@@ -215,24 +218,19 @@ func (h *holding) unexplained(faults record.Faults, samples []expect.Sample) []e
 	})
 }
 
-// valueless returns the peers that lack a value without an excuse. They get as much time as silent peers.
-// Only faults of the network excuse them.
+// valueless returns the peers that lack a value without an excuse, if the rule needs one of each peer. They get
+// as much time as silent peers. Only faults of the network excuse them.
 func (h *holding) valueless() []expect.Sample {
-	lacking := h.withoutValue()
-	if len(lacking) == 0 {
+	r, lacking := h.rule, h.withoutValue()
+	if needsAll := r.Named || r.Each || r.Agree && !r.isInvariant(); !needsAll || len(lacking) == 0 {
 		return nil
 	}
 	return h.unexplained(h.faults().OfNetwork(), lacking)
 }
 
-// withoutValue returns the running peers that have had no value since before the end of a rule that needs one
-// of each peer.
+// withoutValue returns the running peers that have had no value since before the end of the rule.
 func (h *holding) withoutValue() []expect.Sample {
-	r := h.rule
-	if needsAll := r.Named || r.Each || r.Agree && !r.isInvariant(); !needsAll {
-		return nil
-	}
-	othersHave := r.Agree && h.tests > 0 && slices.ContainsFunc(h.samples(), hasValue)
+	othersHave := h.rule.Agree && h.tests > 0 && slices.ContainsFunc(h.samples(), hasValue)
 	return filter(h.samples(), func(s expect.Sample) bool {
 		empty := hasAnswered(s) && !hasValue(s)
 		return h.judge.runs(s.Peer) && s.Since <= h.last && (s.Presence == expect.Failed || empty && othersHave)
@@ -293,7 +291,8 @@ func (h *holding) unheard() (gaps []record.Gap) {
 	if silent := phrase.Without(peersOf(filter(h.samples(), isSilent)), never); len(silent) > 0 && h.doubted >= 0 {
 		gaps = append(gaps, record.Silent.At(silent, "no answer from %s since %s", shortList(silent), record.Seconds(h.doubted)))
 	}
-	if lacking := phrase.Without(peersOf(h.withoutValue()), never); len(lacking) > 0 {
+	lacking := slices.DeleteFunc(phrase.Without(peersOf(h.withoutValue()), never), h.rule.fits.HasUnfit)
+	if len(lacking) > 0 {
 		gaps = append(gaps, record.Silent.At(lacking, "there is no value at %s in the end", shortList(lacking)))
 	}
 	return gaps

@@ -99,6 +99,8 @@ func TestWhatCannotBeCompared(t *testing.T) {
 		{strings.Replace(leaders, "%s", "role", 1), "leader", "x", passes, ""},
 		{strings.Replace(leaders, "%s", "rolle", 1), "leader", "leader", passesWithGap, `reads "rolle", which no answer had`},
 		{`rule r = status jq 'all(.error == null)' // expect all satisfy r`, "", "", passesWithGap, `"error"`},
+		{`rule r = status jq '.alice.role == .bob.role' // expect all satisfy r`, "", "", passes, ""},
+		{`rule r = status jq '.alice.role != .bbo.role' // expect all satisfy r`, "", "", passesWithGap, `"bbo"`},
 		{`rule r = agree jq 'all(.a | fromjson.b == 1)' // expect all satisfy r`, `{"a": "{\"b\": 1}"}`, `{"a": "{\"b\": 1}"}`, passes, ""},
 
 		{" // expect all agree on agree", long + "a", long + "b", judgesNothing, "which is cut at about 1 MiB"},
