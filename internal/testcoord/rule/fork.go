@@ -37,7 +37,7 @@ func (s *sampler) compare() (c comparison) {
 	for _, got := range valued {
 		p := s.peers[got.Peer]
 		heard := p.heard
-		if p.trusted(s.now()) { // its watch repeats the command, so news of a change takes as long as an answer
+		if p.trusted(s.now()) && !p.open { // its watch repeats the command, so news of a change takes as long as an answer
 			heard = max(heard, s.now()-p.took)
 			s.follow(got, heard)
 		}
@@ -102,15 +102,25 @@ func peersOfCourses(all []course) []string {
 func (h *holding) judgeCourses() (together bool) {
 	c := h.compare()
 	h.differed = h.differed || !c.together
-	if proof := c.forked(h.rule.grace()); proof != nil {
+	switch proof := c.forked(h.rule.grace()); {
+	case slices.ContainsFunc(proof, h.mayHang):
+		h.distrust()
+	case proof != nil:
 		each := phrase.Each(proof, func(s expect.Sample) string { return s.Peer + " had " + record.Quoted(s.Value) })
 		h.verdict = h.broken(proof, h.now(), fmt.Sprintf("at %s %s, and they have had no value in common since %s",
 			record.Seconds(h.now()), shortList(each), record.Seconds(c.from)))
-	} else if c.apart != nil {
+	case c.apart != nil:
 		h.tooFast++
 		h.tooFastAt = append(h.tooFastAt, phrase.Without(peersOfCourses(c.apart), h.tooFastAt)...)
 	}
 	return c.together
+}
+
+// mayHang reports whether only a watch says that a sample is still right. A peer that hangs reports no change
+// either, so it must answer before it counts as stuck.
+func (s *sampler) mayHang(got expect.Sample) bool {
+	p := s.peers[got.Peer]
+	return p.trusted(s.now()) && !p.open && p.heardIn < s.rounds
 }
 
 // uncompared returns the gap for the rounds in which the values were apart, but changed too fast to judge.

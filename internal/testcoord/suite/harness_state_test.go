@@ -55,6 +55,23 @@ func (s *fakeState) move(args []string) (err error) {
 	return nil
 }
 
+// dawdle sets the delay. The arguments are DELAY [AFTER].
+func (s *fakeState) dawdle(args []string) error {
+	delay, err := time.ParseDuration(args[0])
+	set := func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.delay = delay
+	}
+	if len(args) == 1 || err != nil {
+		set()
+		return err
+	}
+	after, err := time.ParseDuration(args[1])
+	time.AfterFunc(after, set)
+	return err
+}
+
 // get returns the role and the delay. A peer with the role "flicker" leads in 9 of 10 answers.
 func (s *fakeState) get() (role string, delay time.Duration) {
 	s.mu.Lock()
@@ -122,11 +139,8 @@ func stateSpecs(p *fakePeer) []app.Spec {
 			return nil, err
 		}),
 		spec("move", func(_ context.Context, _ *app.Env, args []string) (any, error) { return nil, p.state.move(args) }),
-		spec("dawdle", func(_ context.Context, _ *app.Env, args []string) (_ any, err error) {
-			p.state.mu.Lock()
-			defer p.state.mu.Unlock()
-			p.state.delay, err = time.ParseDuration(args[0])
-			return nil, err
+		spec("dawdle", func(_ context.Context, _ *app.Env, args []string) (any, error) {
+			return nil, p.state.dawdle(args)
 		}),
 		spec("emit", func(_ context.Context, _ *app.Env, args []string) (any, error) { // KIND FIELD=VALUE…
 			e := &eventv1.Custom{App: "test", Kind: args[0], Fields: map[string]string{}}

@@ -98,6 +98,9 @@ func TestAgreementOnMovingValues(t *testing.T) {
 		"a lag and a late answer": {
 			same + slow + "bob move hN 500ms 900ms / " + then + "alice,carol dawdle 3s / " + then + "all dawdle 0s" + run, "held",
 		},
+		"one peer hangs for a while": {
+			same + slow + "bob dawdle 2500ms 3100ms / bob dawdle 0s 4s" + run, "held",
+		},
 		"a peer catches up after errors": {
 			"invariant all agree on fussy / all become a / " + then + "bob become broken / alice,carol become c / " + then +
 				"bob become a / bob become b 300ms / bob become c 600ms" + run, "held",
