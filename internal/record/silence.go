@@ -3,6 +3,7 @@ package record
 import (
 	"cmp"
 	"slices"
+	"sync"
 	"time"
 
 	"peerlab.example/peerlab/internal/event"
@@ -11,10 +12,9 @@ import (
 
 // This file alone decides whether faults explain that a right peer does not answer.
 
-// Silence is the lack of answers from a peer.
+// Silence is the lack of answers in a check.
 type Silence struct {
-	Peer string
-	// Asked are the peers of the check, and All those of the run. Peer may wait for any of the first, and for
+	// Asked are the peers of the check, and All those of the run. A peer may wait for any of the first, and for
 	// a majority of either. Both may be empty.
 	Asked, All []string
 	// Errors is set if errors count as silence, too. A dead peer or a broken disk lets the commands of other
@@ -22,21 +22,26 @@ type Silence struct {
 	Errors bool
 }
 
-// Explain returns one of the faults that explain a silence, or false if they do not. All faults count as
-// active.
-func (all Faults) Explain(s Silence) (Episode, bool) {
-	for _, e := range all {
-		awaited := slices.Contains(s.Asked, e.halted()) && (s.Errors || e.Kind == event.Freeze || e.Kind == event.Stall)
-		if awaited || e.Hinders(s.Peer) {
+// Explainer returns a function that finds one of the faults that explain the silence of a peer. It returns false
+// if they do not. All faults count as active.
+func (all Faults) Explainer(s Silence) func(peer string) (Episode, bool) {
+	withoutMajority := sync.OnceValues(func() (Episode, bool) {
+		// Exactly half of the asked peers can still have a majority together with others.
+		if size, e := all.largestGroup(s.Asked); 2*size < len(s.Asked) {
 			return e, true
 		}
+		size, e := all.largestGroup(s.All)
+		return e, size < len(s.All) && 2*size <= len(s.All)
+	})
+	return func(peer string) (Episode, bool) {
+		for _, e := range all {
+			awaited := (s.Errors || e.Kind == event.Freeze || e.Kind == event.Stall) && slices.Contains(s.Asked, e.halted())
+			if awaited || e.Hinders(peer) {
+				return e, true
+			}
+		}
+		return withoutMajority()
 	}
-	// Exactly half of the asked peers can still have a majority together with others.
-	if size, e := all.largestGroup(s.Asked); 2*size < len(s.Asked) {
-		return e, true
-	}
-	size, e := all.largestGroup(s.All)
-	return e, size < len(s.All) && 2*size <= len(s.All)
 }
 
 // Hinders reports whether the fault hits the machine of a peer, or is severe on one of its links.
@@ -47,7 +52,9 @@ func (e Episode) Hinders(peer string) bool {
 	if len(e.Sides) == 0 { // it hits all links of some peers, so at least one link of each other peer
 		return severe(e.Network)
 	}
-	return slices.ContainsFunc(slices.Concat(e.Sides...), func(other string) bool { return e.Separates(peer, other) })
+	named := slices.Concat(e.Sides...)
+	onASide := slices.Contains(named, peer) || slices.Contains(named, network.Others)
+	return onASide && slices.ContainsFunc(named, func(other string) bool { return e.Separates(peer, other) })
 }
 
 // Separates reports whether the fault can keep two peers from talking for seconds.
@@ -84,8 +91,9 @@ func (all Faults) largestGroup(peers []string) (size int, cause Episode) {
 	cuts := all.OfNetwork()
 	broken := map[string]int{} // the number of links, by peer
 	for _, e := range cuts {
-		for _, a := range peers {
-			for _, b := range peers {
+		hit := slices.DeleteFunc(slices.Clone(peers), func(peer string) bool { return !e.Hinders(peer) })
+		for _, a := range hit {
+			for _, b := range hit {
 				if e.Separates(a, b) {
 					broken[a]++
 				}
@@ -97,7 +105,7 @@ func (all Faults) largestGroup(peers []string) (size int, cause Episode) {
 	var group []string
 	for _, a := range peers {
 		cutsOff := func(e Episode) bool {
-			return slices.ContainsFunc(group, func(b string) bool { return e.Separates(a, b) })
+			return broken[a] > 0 && slices.ContainsFunc(group, func(b string) bool { return broken[b] > 0 && e.Separates(a, b) })
 		}
 		if i := slices.IndexFunc(all, func(e Episode) bool { return e.halted() == a }); i >= 0 {
 			cause = all[i]

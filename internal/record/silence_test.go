@@ -1,10 +1,12 @@
 package record
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/network"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -66,12 +68,33 @@ func TestFaultsExplainSilence(t *testing.T) {
 		{"respawn p", "p", false, false},
 	} {
 		faults := bookWith(test.faults).ActiveFaults(time.Minute)
-		s := Silence{Peer: "p", Asked: strings.Fields(test.asked), All: []string{"p", "a", "b", "c"}}
-		_, hang := faults.Explain(s)
+		s := Silence{Asked: strings.Fields(test.asked), All: []string{"p", "a", "b", "c"}}
+		_, hang := faults.Explainer(s)("p")
 		s.Errors = true
-		cause, errors := faults.Explain(s)
+		cause, errors := faults.Explainer(s)("p")
 		if hang != test.hang || errors != test.errors || errors && cause.Text == "" {
 			t.Errorf("got %t, %t and %q for %+v", hang, errors, cause.Text, test)
+		}
+	}
+}
+
+// BenchmarkSilence asks about ten silent peers of a thousand, beside faults that do not reach them.
+func BenchmarkSilence(b *testing.B) {
+	var peers []string
+	for i := range 1000 {
+		peers = append(peers, fmt.Sprint("p", i))
+	}
+	sides := [][]string{peers[:100], peers[100:200]}
+	faults := Faults{
+		{Network: network.Rule{Kind: network.Partition, Groups: sides}, Sides: sides},
+		{Network: network.Rule{Kind: network.Latency, Delay: time.Millisecond}},
+	}
+	for b.Loop() {
+		explain := faults.Explainer(Silence{Asked: peers, All: peers})
+		for _, peer := range peers[990:] {
+			if _, ok := explain(peer); ok {
+				b.Fatal("the faults explain the silence of", peer)
+			}
 		}
 	}
 }

@@ -212,8 +212,9 @@ func (h *holding) faults() record.Faults { return h.judge.book.ActiveFaults(h.no
 func (h *holding) unexplained(faults record.Faults, samples []expect.Sample) []expect.Sample {
 	all := h.judge.peers.Present()
 	asked := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !slices.Contains(h.rule.Peers, name) })
+	explain := faults.Explainer(record.Silence{Asked: asked, All: all})
 	return filter(samples, func(s expect.Sample) bool {
-		_, explained := faults.Explain(record.Silence{Peer: s.Peer, Asked: asked, All: all})
+		_, explained := explain(s.Peer)
 		return !explained
 	})
 }

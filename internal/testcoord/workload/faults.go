@@ -56,9 +56,9 @@ func (h *history) excuse() string {
 			}
 		}
 	}
-	text := ""
+	text, explain := "", active.Explainer(record.Silence{Asked: h.Peers, All: run.Peers, Errors: true})
 	for _, peer := range h.Peers {
-		f, ok := active.Explain(record.Silence{Peer: peer, Asked: h.Peers, All: run.Peers, Errors: true})
+		f, ok := explain(peer)
 		if !ok {
 			return ""
 		}
