@@ -110,10 +110,9 @@ func (w *commandSet) silent(reads []*operation, faults []fault) (gaps []record.G
 // explain returns the verdict for values that are missing in the final reads.
 func (w *commandSet) explain(missing []value, all int, reads []*operation, faults record.Faults) record.Verdict {
 	reads = slices.DeleteFunc(slices.Clone(reads), func(o *operation) bool { return !o.Passed() })
-	lost, holder := w.lostDespite(blocking(faults.Active()), missing, reads)
+	lost, holder := w.lostDespite(missing, reads)
 	if len(lost) == 0 {
-		return nothing(nil, "%d of %d values are missing, but %q may hold them back; end this fault first",
-			len(missing), all, holder)
+		return heldBack(len(missing), all, holder)
 	}
 	s := w.storyOf(lost[0], phrase.Each(reads, func(o *operation) string { return o.Peer }))
 	help := fmt.Sprintf("%q at %s still lacked it after %s. If the peers need longer, raise the setting recovery",

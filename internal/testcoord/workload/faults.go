@@ -76,8 +76,8 @@ func (h *history) hinderedSince(t time.Duration) bool {
 
 // lostDespite returns those of the missing values that no active fault holds back. If it leaves out some, it also
 // returns one such fault. reads are the final reads that have passed.
-func (h *history) lostDespite(active record.Faults, missing []value, reads []*operation) (lost []value, holder string) {
-	blocks := blocking(active)
+func (h *history) lostDespite(missing []value, reads []*operation) (lost []value, holder string) {
+	blocks := blocking(h.faults().Active())
 	for _, v := range missing {
 		var lack []string
 		for _, o := range reads {
@@ -86,17 +86,22 @@ func (h *history) lostDespite(active record.Faults, missing []value, reads []*op
 			}
 		}
 		// Peers that were not read may pass on a value. If no read has it, only its source can still have it.
-		sources, faults := phrase.Without(h.Peers, lack), active
+		sources := phrase.Without(h.Peers, lack)
 		if len(lack) == len(reads) {
-			sources, faults = phrase.Without([]string{v.add.Peer}, lack), blocks
+			sources = phrase.Without([]string{v.add.Peer}, lack)
 		}
-		if i := slices.IndexFunc(faults, func(f fault) bool { return separates(f, sources, lack) }); i >= 0 {
-			holder = faults[i].Text
+		if i := slices.IndexFunc(blocks, func(f fault) bool { return separates(f, sources, lack) }); i >= 0 {
+			holder = blocks[i].Text
 		} else {
 			lost = append(lost, v)
 		}
 	}
 	return lost, holder
+}
+
+// heldBack returns the verdict for missing values that a fault may hold back.
+func heldBack(missing, all int, holder string) record.Verdict {
+	return nothing(nil, "%d of %d values are missing, but %q may hold them back; end this fault first", missing, all, holder)
 }
 
 // separates reports whether a fault keeps one of some peers from talking to one of the others.

@@ -12,6 +12,7 @@ import (
 
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
 // lab is a run with nodes.
@@ -47,6 +48,14 @@ func (l *lab) kill(at, back time.Duration) {
 	time.AfterFunc(at, func() { l.book.Write(record.Change{Life: &record.Life{Peer: "n0", To: at, End: "kill"}}) })
 	if back > 0 {
 		time.AfterFunc(back, func() { l.book.Write(record.Change{Life: &record.Life{Peer: "n0", From: back, State: record.Up}}) })
+	}
+}
+
+// fault records a fault of the network that never ends.
+func (l *lab) fault(rule string) {
+	for _, id := range l.wire.Nodes {
+		fault := &eventv1.Event_Fault{Fault: &eventv1.Fault{Rule: rule, Active: true}}
+		l.book.Write(record.Change{Event: &record.Event{Event: &eventv1.Event{Node: id, What: fault}}})
 	}
 }
 

@@ -48,6 +48,27 @@ func TestFinalReadsWaitForTheFaults(t *testing.T) {
 	}
 }
 
+// TestMissingValuesNeverPass leaves a fault active while n1 lacks all values.
+func TestMissingValuesNeverPass(t *testing.T) {
+	t.Parallel()
+	for fault, want := range map[string]record.Result{
+		"latency 300ms": record.Broken, "loss 20%": record.Broken, "kill n0": record.Broken,
+		"partition n0 | n2": record.Broken, "partition n1 | *": record.Empty,
+	} {
+		withNodes(t, "broadcast", nil, func(l *lab) {
+			if fault == "kill n0" {
+				l.kill(time.Second, 0)
+			} else {
+				l.fault(fault)
+			}
+			l.lack("n1", "messages", time.Hour)
+			if v := l.run("broadcast"); v.Result != want {
+				t.Errorf("%s: got %s, want %s", fault, said(v), want)
+			}
+		})
+	}
+}
+
 func TestRecovery(t *testing.T) {
 	t.Parallel()
 	const second = time.Second

@@ -66,7 +66,8 @@ func (w *set) overdue() []value {
 	return slices.DeleteFunc(missing, func(v value) bool { return v.known.to > v.absent.from })
 }
 
-func (w *set) converged() bool { return len(w.overdue()) == 0 }
+// converged also counts the values that only the latest round has found. They are overdue in the next one.
+func (w *set) converged() bool { return len(w.values.missingIn(w.finalReads()...)) == 0 }
 
 func (w *set) check() record.Verdict {
 	final := w.finalReads()
@@ -74,26 +75,24 @@ func (w *set) check() record.Verdict {
 		return *wrong
 	}
 	values, late, missing := w.values.all, w.latencies(), w.overdue()
-	lost, holder := w.lostDespite(w.faults().Active(), missing, final)
+	lost, holder := w.lostDespite(missing, final)
 	w.countValues(values, lost, late)
 	switch {
 	case len(lost) > 0:
 		s := w.storyOf(lost[0], w.Peers)
 		return s.verdict(w.advise(s), lost, len(values))
+	case len(missing) > 0:
+		return heldBack(len(missing), len(values), holder)
 	case len(late) == 0:
 		return nothing(nil, "no value was read")
 	case len(final) == 0:
 		return nothing(nil, "no final read succeeded")
 	}
-	if len(missing) > 0 {
-		w.note(record.Unconfirmed, nil, "%d of %d values are missing at some nodes, but %q may hold them back",
-			len(missing), len(values), holder)
-	}
 	unread := phrase.Without(w.Peers, phrase.Each(final, func(o *operation) string { return o.Peer }))
 	if len(unread) > 0 {
 		w.noteUnread(unread)
 	}
-	w.late, w.partial = slices.Sorted(slices.Values(late)), len(missing)+len(unread) > 0
+	w.late, w.partial = slices.Sorted(slices.Values(late)), len(unread) > 0
 	if w.partial {
 		return record.Held.Verdict("%d values", len(values))
 	}

@@ -70,7 +70,7 @@ type run struct {
 
 	figures record.Figures  // at first, the traffic of earlier workloads
 	late    []time.Duration // how long each value took to reach all nodes, sorted
-	partial bool            // some nodes lack values or were not read, so late does not cover all nodes
+	partial bool            // some nodes were not read, so late does not cover all nodes
 }
 
 func newRun(lab Lab, wire *maelstrom.Wire, j Job) *run {
