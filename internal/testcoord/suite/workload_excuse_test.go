@@ -20,6 +20,20 @@ func refusing(from, to time.Duration) quirk {
 	}
 }
 
+func TestWritesThatHangGetAWarning(t *testing.T) {
+	t.Parallel()
+	l, _, step := runStore(t, set+" at alice", only("add", func(r request) (any, error) {
+		if r.n < 20 {
+			return r.do()
+		}
+		<-r.ctx.Done()
+		return nil, errBusy
+	}))
+	if len(step.Gaps) != 1 || step.Gaps[0].Kind != record.Unacknowledged {
+		t.Errorf("got the gaps %v\n%s", step.Gaps, &l.out)
+	}
+}
+
 // TestOnlyFaultsThatMatterExcuseAWorkload checks dead stores and lost values, and right stores that had no chance.
 func TestOnlyFaultsThatMatterExcuseAWorkload(t *testing.T) {
 	t.Parallel()

@@ -65,6 +65,9 @@ func (o *operation) answered() bool {
 	return o.Passed() || swap || o.missedKey()
 }
 
+// hung reports whether the client has waited long for the end of the request.
+func (o *operation) hung() bool { return o.over-o.Start >= time.Second }
+
 // refusedWith reports whether a node has answered with one of these errors.
 func (o *operation) refusedWith(codes ...int) bool {
 	return o.refusal != nil && slices.Contains(codes, o.refusal.Code)

@@ -115,14 +115,16 @@ func (h *history) acknowledged() []*operation {
 
 // noteUnacknowledged notes a gap if no peer acknowledges writes any more.
 func (h *history) noteUnacknowledged() {
-	const enough = 10 // requests in a row
-	n := 0
+	const enough, enoughHung = 10, 2 // requests in a row; clients send few requests to a peer that hangs
+	n, hung := 0, 0
 	for _, o := range slices.Backward(h.ops) {
 		switch {
 		case !o.stores():
 		case !o.answered():
-			n++
-		case n < enough:
+			if n++; o.hung() {
+				hung++
+			}
+		case n < enough && hung < enoughHung:
 			return
 		default:
 			h.note(record.Unacknowledged, nil, "the %d writes after %s were not acknowledged", n, at(o.End))
@@ -183,7 +185,7 @@ func (h *history) noteSilentPeers() {
 		case o.refusedWith(maelstrom.PreconditionFailed, maelstrom.TxnConflict): // another client may have won
 		case o.answered():
 			last[o.Peer], since[o.Peer] = o, 0
-		case o.final, o.over-o.Start >= time.Second: // clients send few requests to a peer that hangs
+		case o.final, o.hung(): // clients send few requests to a peer that hangs
 			since[o.Peer] += enough
 		default:
 			since[o.Peer]++
