@@ -69,6 +69,23 @@ func TestMissingValuesNeverPass(t *testing.T) {
 	}
 }
 
+// TestValueThatOnlyTheFinalReadsFind lets n1 lack the last value, which nobody has acknowledged or read before.
+func TestValueThatOnlyTheFinalReadsFind(t *testing.T) {
+	t.Parallel()
+	withNodes(t, "broadcast", nil, func(l *lab) {
+		l.nodes.spoil = func(s *shared, node string, request, answer object) {
+			if now := l.Now(); now > 4*time.Second && now < 6*time.Second {
+				clear(answer)
+			} else if now > 6*time.Second && node == "n1" && request["type"] == "read" {
+				answer["messages"] = s.values[:len(s.values)-1]
+			}
+		}
+		if v := l.run("broadcast"); v.Kind != lostValues {
+			t.Errorf("got %s", said(v))
+		}
+	})
+}
+
 func TestRecovery(t *testing.T) {
 	t.Parallel()
 	const second = time.Second
