@@ -8,14 +8,18 @@ const (
 	Uncomparable record.FailureKind = "uncomparable"
 	// NoAnswer also stands for a command that fails, because the client of a peer that hangs may give up.
 	NoAnswer record.FailureKind = "no-answer"
-	peerDown record.FailureKind = "peer-down"
+	// MissingEvent means that further events could still make the check pass.
+	MissingEvent record.FailureKind = "missing-event"
+	peerDown     record.FailureKind = "peer-down"
 )
 
 // failureKind says why the predicate is not true at a peer.
 func (p *watched) failureKind() record.FailureKind {
-	switch {
+	switch want, counts := p.want.(Event); {
 	case fitOf(p) == Unfit:
 		return Uncomparable
+	case counts && !want.Count.TooMany(p.events):
+		return MissingEvent
 	case !p.informed():
 		return NoAnswer
 	}

@@ -48,10 +48,32 @@ func (r Bounds) kindOfUnmet(samples []expect.Sample) record.FailureKind {
 func (t *tally) kindOfUnmet() record.FailureKind {
 	tooMany := func(g *group) bool { return len(t.trueAt(g)) > t.Most }
 	switch {
-	case t.Agree:
+	case t.Agree && slices.ContainsFunc(t.groups, (*group).differs):
 		return disagreement
+	case t.Agree:
 	case slices.ContainsFunc(t.groups, tooMany), len(t.groups) == 0 && tooMany(&group{}):
 		return tooManyPeers
+	case slices.ContainsFunc(t.groups, t.overshoots):
+		return tooFewPeers
 	}
-	return tooFewPeers
+	return expect.MissingEvent
+}
+
+// differs reports whether the latest events of two peers have different values.
+func (g *group) differs() bool {
+	values := map[string]bool{}
+	for _, l := range g.of {
+		values[l.last.value] = true
+	}
+	return len(values) > 1
+}
+
+// overshoots reports whether a peer has logged more events of a group than the predicate allows.
+func (t *tally) overshoots(g *group) bool {
+	for _, l := range g.of {
+		if t.probe.Event.Count.TooMany(l.n) {
+			return true
+		}
+	}
+	return false
 }

@@ -84,9 +84,6 @@ func (e *ExpectRule) run(ctx context.Context, f *flow) error {
 		return nil
 	case v.Result != record.Held:
 		v.Evidence, f.failure.final = cmp.Or(v.Evidence, &record.Evidence{}), e.As != ""
-		if e.When != expect.Always && e.Probe.V.Basis == expect.Log {
-			v = f.unlessIdle(v)
-		}
 	case e.As != "":
 		if err := f.coord.set(e.As, value); err != nil {
 			return err

@@ -5,11 +5,13 @@ import (
 
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/fault"
 )
 
 // decide makes a verdict the result of the step.
 func (f *flow) decide(v record.Verdict) error {
+	v = f.unlessIdle(v)
 	details := slices.Concat(v.Details, record.Warnings(v.Gaps))
 	f.rec.Gaps = append(f.rec.Gaps, v.Gaps...)
 	if v.Basis != "" {
@@ -39,11 +41,11 @@ func (f *flow) warn(gaps []record.Gap) {
 	f.trace.Details = append(f.trace.Details, record.Warnings(gaps)...)
 }
 
-// unlessIdle returns the verdict on a step that awaits events. If they lack after faults or a workload that have
-// done nothing, the peers may have had no cause for them. There is then nothing to judge.
+// unlessIdle replaces a failure for missing events if earlier faults or a workload have done nothing. The peers may
+// have had no cause for these events, so there is nothing to judge.
 func (f *flow) unlessIdle(v record.Verdict) record.Verdict {
 	idle := f.coord.idle.Load()
-	if idle == nil || v.Result != record.Broken {
+	if idle == nil || v.Kind != expect.MissingEvent {
 		return v
 	}
 	v.Result, v.Kind = record.Empty, ""
