@@ -47,6 +47,9 @@ type Verdict struct {
 	Violations []Violation
 	// Evidence may be nil.
 	Evidence *Evidence
+	// Question is a command that the check has sent, or "". If the result is Empty, it can show whether the peers
+	// answer at all.
+	Question string
 }
 
 // Verdict returns a verdict with this result and a summary.

@@ -50,6 +50,9 @@ func newestBlocked(flows []nat.Blocked, moment time.Duration, peers []string) []
 	})
 }
 
+// Report records a failure at some peers that does not belong to a step, and has happened just now.
+func (c *Crew) Report(f Failure, peers ...string) { c.problem(f, c.Now(), peers...) }
+
 // problem records a failure that does not belong to a step. peers are those at which it happened.
 func (c *Crew) problem(f Failure, at time.Duration, peers ...string) {
 	run := c.opt.Book.Run()

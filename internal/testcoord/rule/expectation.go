@@ -55,6 +55,7 @@ func (j *Judge) Expect(
 		locked(func() { v.Details, unmet = w.Explain(), w.Causes() })
 	}
 	j.readings.explain(&v, w.subject, probes, names)
+	v.Question = probes[names[0]].Question
 	return v, unmet
 }
 

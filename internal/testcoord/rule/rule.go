@@ -114,6 +114,7 @@ func (j *Judge) Await(ctx context.Context, r *Rule) (found []string, v record.Ve
 		found, v = j.awaitSamples(ctx, r)
 	}
 	j.readings.explain(&v, r.subject(), r.Probes, r.Peers)
+	v.Question = r.probe().Question
 	return found, v
 }
 
@@ -133,6 +134,7 @@ func (j *Judge) Hold(ctx context.Context, r *Rule) (v record.Verdict) {
 	defer j.watched(r.subject(), j.peers.Now())
 	v = j.holdSamples(ctx, r, over)
 	j.readings.explain(&v, r.subject(), r.Probes, r.Peers)
+	v.Question = r.probe().Question
 	return v
 }
 

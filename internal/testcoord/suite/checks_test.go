@@ -184,7 +184,7 @@ func runCell(t *testing.T, c check, s scenario) (o outcome) {
 		said := strings.Join(append([]string{step.Err}, step.Details...), "\n\t")
 		if slices.Contains(own, step.Line) {
 			o.namesCarol = o.namesCarol || strings.Contains(said, "carol")
-		} else if step.Status == record.Failed {
+		} else if deadPeers := o.letter == "E" && step.FailureKind == "no-recovery"; step.Status == record.Failed && !deadPeers {
 			o.letter = "?"
 		}
 		if said != "" {

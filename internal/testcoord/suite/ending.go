@@ -2,11 +2,14 @@ package suite
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/invariant"
+	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
 // ending has the lines that wait for the end of the steps: first those of the suite, and then those that
@@ -16,6 +19,8 @@ type ending struct {
 	due     due     // guarded by mu
 	cleanup []*Step // guarded by mu
 	closed  bool    // guarded by mu; whether it takes no more lines
+	// questions are the commands of the checks that had nothing to judge. They are guarded by mu.
+	questions []string
 }
 
 // due has the lines that are not judged yet.
@@ -103,6 +108,30 @@ func (c *Coordinator) reachEnd(last bool) (cleanup []*Step) {
 		c.decideInvariant(line, v, topic{members: r.Probe.V.AboutMembers()}, false)
 	}
 	return cleanup
+}
+
+// noteQuestion keeps the command of a check that had nothing to judge, for askAgain.
+func (e *ending) noteQuestion(v record.Verdict) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if v.Result == record.Empty && v.Question != "" && !slices.Contains(e.questions, v.Question) {
+		e.questions = append(e.questions, v.Question)
+	}
+}
+
+// askAgain records a problem if a check had nothing to judge because the peers are dead. A search would pass that.
+func (c *Coordinator) askAgain(ctx context.Context) {
+	c.ending.mu.Lock()
+	questions := c.ending.questions
+	c.ending.mu.Unlock()
+	for _, line := range questions {
+		if !c.nothingWrong() {
+			return
+		}
+		if v := workload.AskAgain(ctx, workloadLab{c, &stacks{}}, c.Present(), line); v.Result == record.Broken {
+			c.Report(crew.Failure{Msg: v.Summary, Kind: v.Kind, Details: v.Details}, c.Present()...)
+		}
+	}
 }
 
 // takeMeasure records a measure. A rate has its samples from its step, if that has run.

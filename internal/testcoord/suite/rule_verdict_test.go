@@ -57,7 +57,7 @@ func TestKindsAndGapsOfRules(t *testing.T) {
 		"too many, always":    {two + "expect 1 of all always 1s role = leader", "broken too-many-peers"},
 		"too few, always":     {"expect 1 of all always 1s role = leader", "broken too-few-peers"},
 		"too many events":     {"all emit won / expect 1 of all event won", "broken too-many-peers"},
-		"too few events":      {"expect 1 of all event won", "broken too-few-peers"},
+		"too few events":      {"expect 1 of all event won", "broken missing-event"},
 		"false at a peer":     {"invariant all answer role = leader / " + two + "all noop", "broken false-at-a-peer"},
 		"different values":    {two + "carol become x / expect all agree on role", "broken disagreement"},
 		"an empty value":      {two + "expect all agree on role", "broken disagreement"},

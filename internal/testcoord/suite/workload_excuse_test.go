@@ -1,11 +1,14 @@
 package suite
 
 import (
+	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -31,6 +34,49 @@ func TestWritesThatHangGetAWarning(t *testing.T) {
 	}))
 	if len(step.Gaps) != 1 || step.Gaps[0].Kind != record.Unacknowledged {
 		t.Errorf("got the gaps %v\n%s", step.Gaps, &l.out)
+	}
+}
+
+// TestDeadStoreIsMoreThanNothingToJudge uses checks whose commands all fail. Only a dead store gets a problem.
+func TestDeadStoreIsMoreThanNothingToJudge(t *testing.T) {
+	t.Parallel()
+	const never = "expect all never 1s answer get k = x"
+	dead := func(request) (any, error) { return nil, errBusy }
+	follows := func(r request) (any, error) {
+		if r.peer == "alice" && r.name == "add" {
+			return nil, errBusy
+		}
+		return r.do()
+	}
+	for name, c := range map[string]struct {
+		steps string
+		quirk quirk
+		dead  bool
+	}{
+		"never":           {never, dead, true},
+		"a short timeout": {"timeout 5s / " + never, dead, true},
+		"at most":         {"expect at most 1 of all answer get k = x", dead, true},
+		"invariant":       {"invariant all agree on get k / lab sleep 1s", dead, true},
+		"linearizable":    {"invariant linearizable read get write put / ? alice get k", dead, true},
+		"after an excuse": {"lab kill bob / " + set + " / lab restart bob", dead, true},
+		"takes no writes": {set + " at alice", only("add", dead), true},
+
+		"a follower":           {set + " at alice", follows, false},
+		"a late start":         {never, refusing(0, 20*time.Second), false},
+		"a missing key":        {never, func(request) (any, error) { return nil, errors.New("key not found") }, false},
+		"a long fault":         {never + " / lab partition alice | bob for 1h", dead, false},
+		"back after an excuse": {"lab kill bob / " + set + " / lab restart bob", refusing(0, 20*time.Second), false},
+		"a fault stays":        {never + " / lab kill bob carol", dead, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l, r := runAtStore(t, strings.ReplaceAll(c.steps, " / ", "\n"), c.quirk)
+			got := phrase.Each(r.Failures(), func(s record.Step) string { return pick(s.Empty, "empty", string(s.FailureKind)) })
+			slices.Sort(got)
+			if want := pick(c.dead, "empty no-recovery", "empty"); strings.Join(got, " ") != want {
+				t.Errorf("got %q, want %q\n%s", got, want, &l.out)
+			}
+		})
 	}
 }
 

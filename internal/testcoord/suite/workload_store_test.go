@@ -72,8 +72,8 @@ func (s *store) do(name string, args []string) any {
 	return nil
 }
 
-// runStore runs steps with a store, and returns the last step that is a workload. q may be nil.
-func runStore(t *testing.T, steps string, q quirk) (*fakeLab, *result, record.Step) {
+// runAtStore runs steps with a store. q may be nil.
+func runAtStore(t *testing.T, steps string, q quirk) (*fakeLab, *result) {
 	t.Helper()
 	s := newStore()
 	commands := func(peer string) *command.Table {
@@ -104,6 +104,13 @@ func runStore(t *testing.T, steps string, q quirk) (*fakeLab, *result, record.St
 	if err != nil {
 		t.Fatal(err)
 	}
+	return l, r
+}
+
+// runStore is like runAtStore, and also returns the last step that is a workload.
+func runStore(t *testing.T, steps string, q quirk) (*fakeLab, *result, record.Step) {
+	t.Helper()
+	l, r := runAtStore(t, steps, q)
 	for _, step := range slices.Backward(r.Steps) {
 		if step.Kind == record.WorkloadStep && step.Status != record.Skipped {
 			return l, r, step

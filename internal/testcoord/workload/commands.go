@@ -43,6 +43,9 @@ func RunCommands(ctx context.Context, lab Lab, j Job) (record.Verdict, error) {
 		return record.Verdict{}, err
 	}
 	found := r.judgeRecovery(r.load.check(ctx))
+	if r.unheard != nil {
+		found.Question = r.unheard.Line
+	}
 	return r.judge(found), context.Cause(ctx)
 }
 
