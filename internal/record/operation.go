@@ -36,6 +36,8 @@ type Operation struct {
 	Outcome Outcome `json:"outcome,omitempty"`
 	// Result is the result as Plain returns it. It is nil if the command has no result.
 	Result *string `json:"result,omitempty"`
+	// Cut is set if Result lacks its end. Stored runs do not have it.
+	Cut bool `json:"-"`
 	// Difference replaces the result of a long read of a set. It compares it with the peer's previous read.
 	Difference string `json:"difference,omitempty"`
 	// Err is why the command failed, or why its result is unknown. A workload may understand an error as

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 )
@@ -200,14 +201,13 @@ func TestCommandThatHangsNamesItsTimeLimit(t *testing.T) {
 
 func TestCutReadIsNoLoss(t *testing.T) {
 	t.Parallel()
-	_, _, step := runStore(t, "workload set add add read list rate 5 for 1s", func(r request) (any, error) {
-		if r.name == "add" {
-			return r.do()
+	long := strings.Repeat("x", 1<<20)
+	for want, answer := range map[string]any{"is cut at about 1 MiB": command.CutText(long), "values were lost": long} {
+		quirk := rewrite("list", func(any) (any, error) { return answer, nil })
+		_, _, step := runStore(t, "workload set add add read list rate 5 recovery 1s for 1s", quirk)
+		if !strings.Contains(step.Err, want) || (step.Result == record.Broken) != (answer == long) {
+			t.Errorf("got %s: %s, want %q", step.Result, step.Err, want)
 		}
-		return strings.Repeat("x", 1<<20), nil
-	})
-	if step.Result != record.Undecided || !strings.Contains(step.Err, "is cut at about 1 MiB") {
-		t.Errorf("got %s: %s", step.Result, step.Err)
 	}
 }
 

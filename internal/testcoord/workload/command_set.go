@@ -2,7 +2,6 @@ package workload
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,8 +29,7 @@ func (*commandSet) read() *operation { return askFor[[]int]("", "read", fields{"
 
 func (w *commandSet) understand(o *operation, result string) {
 	if o.isRead() {
-		const nearLimit = 1_000_000 // bytes; the output of a command is cut at about 1 MiB, and is then no JSON
-		o.value, o.cut = new(w.own(result)), len(result) > nearLimit && !json.Valid([]byte(result))
+		o.value = new(w.own(result))
 	}
 }
 
@@ -68,7 +66,7 @@ func (w *commandSet) verdict(reads []*operation) (found record.Verdict, final bo
 	}
 	known := slices.DeleteFunc(slices.Clone(w.values.all), func(v value) bool { return v.known == nil })
 	lost := w.values.missingIn(reads...)
-	if len(lost) > 0 && lost[0].absent.cut {
+	if len(lost) > 0 && lost[0].absent.Cut {
 		return record.Undecided.Verdict("%q lacks values, but its output is cut at about 1 MiB; use a lower rate or less time",
 			lost[0].absent.Line), true
 	}

@@ -24,7 +24,6 @@ type operation struct {
 	over     time.Duration // when the client stopped waiting
 	probe    bool          // it only asks whether the peers answer again
 	final    bool          // it is a final read of the workload Set
-	cut      bool          // it is a read of the workload Set, and its result may lack its end
 }
 
 type fields = maelstrom.Body
