@@ -15,7 +15,8 @@ type Fit byte
 const (
 	Untried  Fit = iota // there was no answer, or the test compares nothing
 	Compared            // the test is true or false
-	Lacking             // the value is left out, which makes the test false
+	Near                // likewise, but the value is the text of the test without its end, which may be no text
+	Lacking             // the value is left out, which makes the test false; or it is empty, and peers must agree on it
 	Unfit               // the test is neither true nor false: the value is of another sort, or was cut
 )
 
@@ -30,19 +31,21 @@ func fitOf(p *watched) Fit {
 // Fits collects how the answers or events of a check fit its test. The zero value is ready for use.
 type Fits struct {
 	compared bool
-	// unfit and lacking describe the latest such answer of each peer.
-	unfit, lacking map[string]string
+	// unfit, lacking and near describe the latest such answer of each peer.
+	unfit, lacking, near map[string]string
 }
 
 // Add notes one answer or event. seen describes it.
 func (f *Fits) Add(peer string, fit Fit, seen string) {
 	if f.unfit == nil {
-		f.unfit, f.lacking = map[string]string{}, map[string]string{}
+		f.unfit, f.lacking, f.near = map[string]string{}, map[string]string{}, map[string]string{}
 	}
 	switch fit {
 	case Untried:
 	case Compared:
 		f.compared = true
+	case Near:
+		f.compared, f.near[peer] = true, seen
 	case Lacking:
 		f.lacking[peer] = seen
 	case Unfit:
@@ -69,6 +72,9 @@ func (f *Fits) Amend(v *record.Verdict) {
 		v.Gaps = append(v.Gaps, gapOf("not compared at", f.unfit))
 	case len(f.lacking) > 0 && !f.compared && v.Result == record.Held:
 		v.Gaps = append(v.Gaps, gapOf("there was never a value to compare at", f.lacking))
+	}
+	if len(f.near) > 0 && v.Result == record.Held {
+		v.Gaps = append(v.Gaps, gapOf("only a part of the text fits at", f.near))
 	}
 }
 

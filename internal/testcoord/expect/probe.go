@@ -166,11 +166,11 @@ func valueProbe(question string, get func(*record.Peer, record.Reply) (string, e
 
 // valueSample returns the sample of a value. One that is cut can still prove that peers differ.
 func valueSample(value string, cut bool) Sample {
-	s := Sample{Presence: Answered, Value: value, Seen: "it has " + record.Quoted(value)}
+	s := Sample{Presence: Answered, Value: value, Fit: Compared, Seen: "it has " + record.Quoted(value)}
 	if cut {
 		s.Fit, s.Seen = Unfit, s.Seen+cutNote
-	} else if value != "" && value != "null" { // the peer has not decided yet
-		s.Fit = Compared
+	} else if value == "" || value == "null" { // the peer has not decided yet
+		s.Fit = Lacking
 	}
 	return s
 }

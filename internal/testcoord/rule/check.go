@@ -143,25 +143,3 @@ func runCheck(ctx context.Context, probe expect.Probe, answers map[string]string
 	}
 	err = probe.Check(ctx, raw)
 }
-
-// Survey asks each peer once. The function that it returns judges a named rule by the answers of all but some
-// peers. It returns why the rule does not hold, or "". Its errors are of the type *CheckError.
-func (j *Judge) Survey(ctx context.Context, names []string, probes Probes) func(without []string) (string, error) {
-	samples, c := j.sampleAll(ctx, time.Second, names, probes), &checker{}
-	if len(names) > 0 {
-		c.probe = probes[names[0]]
-	}
-	return func(without []string) (string, error) {
-		rest := filter(samples, func(s expect.Sample) bool { return !slices.Contains(without, s.Peer) })
-		found, silent := c.check(ctx, rest), filter(rest, isSilent)
-		switch {
-		case found.right || found.wrong != "":
-			return found.wrong, nil
-		case len(silent) > 0:
-			return silent[0].Peer + " gives no answer within 1s", c.err
-		case !slices.ContainsFunc(rest, hasAnswered):
-			return "no peer is left", c.err
-		}
-		return expect.ErrNoResult.Error(), c.err
-	}
-}

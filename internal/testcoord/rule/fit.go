@@ -25,7 +25,9 @@ func (f *fits) addRound(samples []expect.Sample, together bool) {
 	}
 	spoiled := together && slices.ContainsFunc(samples, func(s expect.Sample) bool { return s.Fit == expect.Unfit })
 	for _, s := range samples {
-		if !spoiled || s.Fit == expect.Unfit {
+		switch {
+		case together && s.Fit == expect.Lacking: // a function also judges empty answers
+		case !spoiled || s.Fit == expect.Unfit:
 			f.Add(s.Peer, s.Fit, s.Seen)
 		}
 		f.answered = f.answered || hasAnswered(s)

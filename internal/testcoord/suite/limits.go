@@ -12,6 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/fault"
+	"peerlab.example/peerlab/internal/testcoord/rule"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -119,7 +120,7 @@ func (f *flow) targets(at words.Peers) []string {
 }
 
 // limits returns the limits for the table of faults, or nil if the step has none.
-func (f *flow) limits(a Limits) *fault.Limits {
+func (f *flow) limits(a Limits, surveyor *rule.Surveyor) *fault.Limits {
 	if a.Spelled == "" {
 		return nil
 	}
@@ -138,7 +139,7 @@ func (f *flow) limits(a Limits) *fault.Limits {
 			if err != nil {
 				return nil, err
 			}
-			return f.coord.judge.Survey(ctx, names, probes), nil
+			return surveyor.Survey(ctx, names, probes), nil
 		}
 	}
 	return l

@@ -36,7 +36,8 @@ func (s *Span) read(l words.Line) error {
 
 // play runs a step that begins faults and ends them again.
 func (f *flow) play(ctx context.Context, s Span, limits Limits, source fault.Source) error {
-	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(limits), Begun: f.begun}
+	surveyor := f.coord.judge.NewSurveyor()
+	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(limits, surveyor), Begun: f.begun}
 	if s.Between {
 		span.Gate = f.coord.between.Gate
 	}
@@ -49,5 +50,6 @@ func (f *flow) play(ctx context.Context, s Span, limits Limits, source fault.Sou
 	if check, ok := errors.AsType[*rule.CheckError](err); ok { // the function of the rule after "keeping" has failed
 		return &crew.Failure{Msg: check.Message, Details: check.Details()}
 	}
+	f.warn(surveyor.Gaps())
 	return f.conclude(played, err)
 }

@@ -102,6 +102,13 @@ func TestWhatCannotBeCompared(t *testing.T) {
 		{`rule r = status jq '.alice.role == .bob.role' // expect all satisfy r`, "", "", passes, ""},
 		{`rule r = status jq '.alice.role != .bbo.role' // expect all satisfy r`, "", "", passesWithGap, `"bbo"`},
 		{`rule r = agree jq 'all(.a | fromjson.b == 1)' // expect all satisfy r`, `{"a": "{\"b\": 1}"}`, `{"a": "{\"b\": 1}"}`, passes, ""},
+		{`rule r = status jq 'all(.rolle != "x")' // lab chaos freeze at once keeping r for 1s`, "x", "x", passesWithGap, `"rolle"`},
+		{`rule r = status jq 'all(.role == "x")' // lab chaos freeze at once keeping r for 1s`, "x", "x", passes, ""},
+
+		{" // expect all agree on role", "", "", passesWithGap, "never a value"},
+		{" // expect all always 1s agree on role", "", "", passesWithGap, "never a value"},
+		{" // all become x 1s / expect all always 2s agree on role", "", "", passes, ""},
+		{`rule r = role jq 'all(. == "")' // expect all satisfy r`, "", "", passes, ""},
 
 		{" // expect all agree on agree", long + "a", long + "b", judgesNothing, "which is cut at about 1 MiB"},
 		{" // all agree / expect all agree on output", long + "a", long + "b", judgesNothing, ""},
@@ -115,6 +122,29 @@ func TestWhatCannotBeCompared(t *testing.T) {
 	} {
 		if got, out := runWithRoles(t, tt.lines, tt.alice, tt.bob); got != tt.want || !strings.Contains(out, tt.says) {
 			t.Errorf("%s: it %s, want that it %s and says %q\n%.3000s", tt.lines, got, tt.want, tt.says, out)
+		}
+	}
+}
+
+func TestAnswerIsAPartOfTheText(t *testing.T) {
+	t.Parallel()
+	for _, line := range []string{
+		"invariant all answer role != TEXT // ",
+		" // expect all answer role != TEXT",
+		" // expect all never 1s answer role = TEXT",
+		" // expect 0 of all answer status json role = TEXT",
+		" // all status / expect all json role != TEXT",
+		" // all agree / expect all never 1s output = TEXT",
+	} {
+		for text, want := range map[string]checkEnd{
+			"leader,": passesWithGap, "leader; note": passesWithGap, "leader -- note": passesWithGap,
+			"leader#note": passesWithGap, "leader always": passesWithGap, "/leader/": passesWithGap,
+			`"leader, note"`: passes, "leaders": passes, "leader-2": passes, "no leader": passes,
+		} {
+			lines := strings.Replace(line, "TEXT", text, 1)
+			if got, out := runWithRoles(t, lines, "follower", "leader"); got != want {
+				t.Errorf("%s: it %s, want that it %s\n%s", lines, got, want, out)
+			}
 		}
 	}
 }
