@@ -17,8 +17,8 @@ type Silence struct {
 	// Asked are the peers of the check, and All those of the run. A peer may wait for any of the first, and for
 	// a majority of either. Both may be empty.
 	Asked, All []string
-	// Errors is set if errors count as silence, too. A dead peer or a broken disk lets the commands of other
-	// peers fail, but does not let them hang.
+	// Errors is set if errors count as silence, too. A wrong clock, or the death or broken disk of another peer,
+	// lets commands fail, but does not let them hang.
 	Errors bool
 }
 
@@ -36,7 +36,8 @@ func (all Faults) Explainer(s Silence) func(peer string) (Episode, bool) {
 	return func(peer string) (Episode, bool) {
 		for _, e := range all {
 			awaited := (s.Errors || e.Kind == event.Freeze || e.Kind == event.Stall) && slices.Contains(s.Asked, e.halted())
-			if awaited || e.Hinders(peer) {
+			mayRefuse := s.Errors && e.Kind == event.Clock && e.machine() == peer
+			if awaited || mayRefuse || e.Hinders(peer) {
 				return e, true
 			}
 		}
@@ -44,10 +45,10 @@ func (all Faults) Explainer(s Silence) func(peer string) (Episode, bool) {
 	}
 }
 
-// Hinders reports whether the fault hits the machine of a peer, or is severe on one of its links.
+// Hinders reports whether the fault halts a peer, or is severe on one of its links.
 func (e Episode) Hinders(peer string) bool {
 	if e.Network.Kind == "" {
-		return e.halted() == peer || e.Kind == event.Clock && e.machine() == peer
+		return e.halted() == peer
 	}
 	if len(e.Sides) == 0 { // it hits all links of some peers, so at least one link of each other peer
 		return severe(e.Network)

@@ -63,7 +63,7 @@ func TestFaultsExplainSilence(t *testing.T) {
 		{"disk p full", "p", true, true},
 		{"disk a full", "p", false, false},
 		{"disk a full", "p a", false, true},
-		{"clock p +1h", "p", true, true},
+		{"clock p +1h", "p", false, true},
 		{"clock a +1h", "p a", false, false},
 		{"respawn p", "p", false, false},
 	} {
