@@ -72,6 +72,7 @@ func TestKindsAndGapsOfRules(t *testing.T) {
 		"never a value":       {"invariant all agree on role / " + two + "lab sleep 1s", "held silent:carol"},
 		"sometimes, too late": {"all dawdle 200ms / " + one + "sometimes all answer role = leader", "silent:"},
 		"sometimes, a rule":   {"all dawdle 200ms / " + one + "sometimes 1 of all role = leader", "silent:"},
+		"sometimes, one late": {"bob dawdle 200ms / sometimes all answer role = leader", ""},
 		"sometimes, in time":  {one + "sometimes all answer role = x", ""},
 		"excused silence": {
 			"invariant at most 1 of all role = leader / " + one + "lab sleep 1s / lab partition bob | alice / bob dawdle 1h",

@@ -73,7 +73,8 @@ func (f *flow) noteSeen(verdicts ...record.Verdict) {
 	for _, v := range verdicts {
 		f.warn(v.Gaps)
 	}
-	if slices.ContainsFunc(verdicts, func(v record.Verdict) bool { return v.Kind == expect.NoAnswer }) {
+	// Under chaos, some peer is often away. A slow client misses the answers of all.
+	if !slices.ContainsFunc(verdicts, func(v record.Verdict) bool { return v.Kind != expect.NoAnswer }) {
 		f.warn([]record.Gap{record.Silent.At(nil, `some peers gave no answer in time; a slow client needs a longer "within"`)})
 	}
 }

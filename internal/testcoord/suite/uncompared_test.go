@@ -135,6 +135,8 @@ func TestAnswerIsAPartOfTheText(t *testing.T) {
 		" // expect 0 of all answer status json role = TEXT",
 		" // all status / expect all json role != TEXT",
 		" // all agree / expect all never 1s output = TEXT",
+		" // retry all status until json role != TEXT",
+		" // x = bob role / expect $x != TEXT",
 	} {
 		for text, want := range map[string]checkEnd{
 			"leader,": passesWithGap, "leader; note": passesWithGap, "leader -- note": passesWithGap,
