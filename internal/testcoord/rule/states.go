@@ -67,6 +67,7 @@ type holding struct {
 	verdict record.Verdict // has no result while the rule holds
 
 	suspicions suspicions
+	hang       hang
 
 	// Only agreement uses these. differed is set once peers had no value in common. In tooFast rounds, the values
 	// at some peers changed too fast to judge.
@@ -168,6 +169,8 @@ func (h *holding) noteDoubt(samples []expect.Sample) bool {
 		h.doubted = -1
 	case h.doubted < 0:
 		h.doubted = h.now()
+	default:
+		h.noteHang(samples)
 	}
 	return h.doubted >= 0
 }
@@ -291,6 +294,8 @@ func (h *holding) unheard() (gaps []record.Gap) {
 	}
 	if silent := phrase.Without(peersOf(filter(h.samples(), isSilent)), never); len(silent) > 0 && h.doubted >= 0 {
 		gaps = append(gaps, record.Silent.At(silent, "no answer from %s since %s", shortList(silent), record.Seconds(h.doubted)))
+	} else if h.hang.gap != nil {
+		gaps = append(gaps, *h.hang.gap)
 	}
 	lacking := slices.DeleteFunc(phrase.Without(peersOf(h.withoutValue()), never), h.rule.fits.HasUnfit)
 	if len(lacking) > 0 {

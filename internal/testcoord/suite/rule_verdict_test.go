@@ -74,6 +74,19 @@ func TestKindsAndGapsOfRules(t *testing.T) {
 		"sometimes, a rule":   {"all dawdle 200ms / " + one + "sometimes 1 of all role = leader", "silent:"},
 		"sometimes, one late": {"bob dawdle 200ms / sometimes all answer role = leader", ""},
 		"sometimes, in time":  {one + "sometimes all answer role = x", ""},
+		"a restart ends a hang": {
+			"invariant at most 1 of all role = leader / " + one + "lab sleep 1s / bob dawdle 1h / lab sleep 9s / lab kill bob / lab restart bob",
+			"held silent:bob",
+		},
+		"a short hang": {
+			"invariant at most 1 of all role = leader / " + one + "lab sleep 1s / bob dawdle 1h / lab sleep 3s / lab kill bob / lab restart bob",
+			"held",
+		},
+		"a hang during a fault": {
+			"invariant at most 1 of all role = leader / " + one + "lab partition bob | alice for 20s / bob dawdle 1h / " +
+				"lab sleep 22s / lab kill bob / lab restart bob",
+			"held",
+		},
 		"excused silence": {
 			"invariant at most 1 of all role = leader / " + one + "lab sleep 1s / lab partition bob | alice / bob dawdle 1h",
 			"held silent:bob",

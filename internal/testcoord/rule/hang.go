@@ -1,0 +1,36 @@
+package rule
+
+import (
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+)
+
+// hang is a long silence in the middle of a rule. It fails nothing if it ends in time, but a restart also ends
+// a deadlock.
+type hang struct {
+	// checked is when the faults were last looked at, and explained when they last explained the silence.
+	checked, explained time.Duration
+	gap                *record.Gap // for the first such silence, or nil
+}
+
+// noteHang notes if silent peers have kept the rule from being judged for long, although no fault explains that.
+func (h *holding) noteHang(samples []expect.Sample) {
+	const pause = time.Second // explaining is costly with many peers
+	now := h.now()
+	if h.hang.gap != nil || now < max(h.doubted, h.hang.checked)+pause {
+		return
+	}
+	h.hang.checked = now
+	silent := h.unexplained(h.faults(), filter(samples, isSilent))
+	if len(silent) == 0 {
+		h.hang.explained = now
+	}
+	calm := max(h.doubted, h.hang.explained)
+	long := peersOf(filter(silent, func(s expect.Sample) bool { return now > max(calm, h.peers[s.Peer].heard)+askAgain }))
+	if len(long) > 0 {
+		h.hang.gap = new(record.Silent.At(long, "at %s, %s had not answered for more than %s, and no fault explains that",
+			record.Seconds(now), shortList(long), askAgain))
+	}
+}
