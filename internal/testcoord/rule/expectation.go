@@ -1,6 +1,7 @@
 package rule
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -17,6 +18,8 @@ type watching struct {
 	locked  func(do func()) // guards the Watch
 	asking  sync.WaitGroup
 	subject string // of the readings
+	names   []string
+	hang    *record.Gap // guarded like the Watch; for the first long silence, or nil
 }
 
 // Expect waits until an expectation about each of some peers is decided. It calls begun when it has begun
@@ -24,7 +27,7 @@ type watching struct {
 func (j *Judge) Expect(
 	ctx context.Context, e expect.Expectation, names []string, begun func(),
 ) (v record.Verdict, unmet []expect.Unmet) {
-	w := &watching{judge: j}
+	w := &watching{judge: j, names: names}
 	locked, stop := j.peers.Observe(names, func(peers []*record.Peer) record.Observer {
 		w.Watch = expect.NewWatch(e, peers)
 		return w.Watch
@@ -54,6 +57,11 @@ func (j *Judge) Expect(
 	if v = w.decide(ctx, limited); v.Result != record.Held {
 		locked(func() { v.Details, unmet = w.Explain(), w.Causes() })
 	}
+	locked(func() {
+		if v.Result == record.Held && e.When != expect.Within && w.hang != nil {
+			v.Gaps = append(v.Gaps, *w.hang)
+		}
+	})
 	j.readings.explain(&v, w.subject, probes, names)
 	v.Question = probes[names[0]].Question
 	return v, unmet
@@ -86,6 +94,7 @@ func (w *watching) decide(ctx, limited context.Context) (v record.Verdict) {
 
 // ask repeats the question for peer i until limited ends. The last question may last until ctx ends.
 func (w *watching) ask(ctx, limited context.Context, i int, name string, probe expect.Probe) {
+	hung := false // whether the previous question got no answer, and no fault explained that
 	for ; limited.Err() == nil; _ = sleep.For(limited, samplePause) {
 		number := w.judge.samples.Add(1)
 		patient, stop := context.WithTimeout(ctx, askAgain)
@@ -95,6 +104,11 @@ func (w *watching) ask(ctx, limited context.Context, i int, name string, probe e
 		got := w.judge.sampleOf(name, probe, reply, ok)
 		got.Number = number
 		w.judge.readings.add(w.subject, got, w.judge.peers.Now())
+		now, before := w.judge.peers.Now(), hung
+		hung = silent && !w.judge.explainer(w.judge.book.ActiveFaults(now), w.names)(name)
+		if hung && before { // a fault may have ended only just before the first question did
+			w.locked(func() { w.hang = cmp.Or(w.hang, hangGap([]string{name}, now)) })
+		}
 		switch {
 		case ok:
 			w.locked(func() { w.Answer(i, reply) })

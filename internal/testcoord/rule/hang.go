@@ -1,6 +1,7 @@
 package rule
 
 import (
+	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/record"
@@ -30,7 +31,22 @@ func (h *holding) noteHang(samples []expect.Sample) {
 	calm := max(h.doubted, h.hang.explained)
 	long := peersOf(filter(silent, func(s expect.Sample) bool { return now > max(calm, h.peers[s.Peer].heard)+askAgain }))
 	if len(long) > 0 {
-		h.hang.gap = new(record.Silent.At(long, "at %s, %s had not answered for more than %s, and no fault explains that",
-			record.Seconds(now), shortList(long), askAgain))
+		h.hang.gap = hangGap(long, now)
+	}
+}
+
+func hangGap(peers []string, at time.Duration) *record.Gap {
+	return new(record.Silent.At(peers, "at %s, %s had not answered for more than %s, and no fault explains that",
+		record.Seconds(at), shortList(peers), askAgain))
+}
+
+// explainer returns a function that reports whether faults explain the silence of one of the peers of a check.
+func (j *Judge) explainer(faults record.Faults, peers []string) func(peer string) bool {
+	all := j.peers.Present()
+	asked := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !slices.Contains(peers, name) })
+	explain := faults.Explainer(record.Silence{Asked: asked, All: all})
+	return func(peer string) bool {
+		_, explained := explain(peer)
+		return explained
 	}
 }

@@ -213,13 +213,8 @@ func (h *holding) faults() record.Faults { return h.judge.book.ActiveFaults(h.no
 
 // unexplained returns the samples of those peers whose silence the faults do not explain.
 func (h *holding) unexplained(faults record.Faults, samples []expect.Sample) []expect.Sample {
-	all := h.judge.peers.Present()
-	asked := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !slices.Contains(h.rule.Peers, name) })
-	explain := faults.Explainer(record.Silence{Asked: asked, All: all})
-	return filter(samples, func(s expect.Sample) bool {
-		_, explained := explain(s.Peer)
-		return !explained
-	})
+	explains := h.judge.explainer(faults, h.rule.Peers)
+	return filter(samples, func(s expect.Sample) bool { return !explains(s.Peer) })
 }
 
 // valueless returns the peers that lack a value without an excuse, if the rule needs one of each peer. They get

@@ -78,6 +78,13 @@ func TestKindsAndGapsOfRules(t *testing.T) {
 			"invariant at most 1 of all role = leader / " + one + "lab sleep 1s / bob dawdle 1h / lab sleep 9s / lab kill bob / lab restart bob",
 			"held silent:bob",
 		},
+		"a hang ends, never": {
+			"bob dawdle 1h / expect all never 20s answer role = x & / lab sleep 12s / bob dawdle 0s / wait", "held silent:bob",
+		},
+		"a hang during a fault, never": {
+			"lab partition bob | alice for 12s / bob dawdle 1h / expect all never 20s answer role = x & / lab sleep 12s / bob dawdle 0s / wait",
+			"held",
+		},
 		"a short hang": {
 			"invariant at most 1 of all role = leader / " + one + "lab sleep 1s / bob dawdle 1h / lab sleep 3s / lab kill bob / lab restart bob",
 			"held",
