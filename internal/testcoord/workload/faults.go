@@ -51,7 +51,7 @@ func (h *history) excuse() string {
 		const spreading = time.Second // a fault does not begin at all peers at once
 		for _, f := range active {
 			since := f.From+spreading > stored[len(stored)-1].Start
-			if since && f.Kind != event.Clock && slices.ContainsFunc(run.Peers, f.Hinders) {
+			if since && slices.ContainsFunc(run.Peers, f.Hinders) {
 				return f.Text
 			}
 		}
