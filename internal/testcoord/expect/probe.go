@@ -164,7 +164,7 @@ func valueProbe(question string, get func(*record.Peer, record.Reply) (string, e
 	}}
 }
 
-// valueSample returns the sample of a value. One that is cut can still prove that peers differ.
+// valueSample returns the sample of a value. A cut value can still prove that peers differ.
 func valueSample(value string, cut bool) Sample {
 	s := Sample{Presence: Answered, Value: value, Fit: Compared, Seen: "it has " + record.Quoted(value)}
 	if cut {

@@ -34,7 +34,7 @@ func readMounts() (own map[string]bool, unclear []string, err error) {
 
 // parseMounts reports for each mount point whether it belongs to the container. See proc_pid_mountinfo(5).
 //
-// If Docker runs a pod, a volume of the image looks the same as one that the manifest mounts from the node.
+// If Docker runs a pod, the image's volumes look like the folders that the manifest mounts from the node.
 // Such mount points are unclear, and not own.
 func parseMounts(text string) (own map[string]bool, unclear []string) {
 	own, ownVolume, ownMemory := map[string]bool{}, dockerVolume, dockerMemory
