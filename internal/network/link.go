@@ -1,0 +1,91 @@
+package network
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/network/transit"
+)
+
+// Links describes the network of a run without its faults. The zero value has no limits and no
+// latency. Links must not change while a network uses it.
+type Links struct {
+	// Own has the link of each peer that has one.
+	Own map[string]Link `json:",omitempty"`
+	// Between has the ways between groups. If several connect two peers, the last one counts.
+	Between []Distance `json:",omitempty"`
+}
+
+// Link connects one peer to the network.
+type Link struct {
+	// Up and Down are in bytes per second, with the headers of packets. 0 means no limit.
+	Up, Down int64
+	// Latency delays all that the peer sends, and all that it receives.
+	Latency time.Duration
+}
+
+// Distance is the latency between the peers of two groups, in each direction.
+type Distance struct {
+	A, B    map[string]bool
+	Latency time.Duration
+}
+
+// Empty reports whether the links affect nothing.
+func (l Links) Empty() bool { return len(l.Own) == 0 && len(l.Between) == 0 }
+
+// Latency returns the sum of the latencies on the way from one peer to another.
+func (l Links) Latency(from, to string) time.Duration {
+	ends := l.Own[from].Latency + l.Own[to].Latency
+	for _, d := range slices.Backward(l.Between) {
+		if d.A[from] && d.B[to] || d.B[from] && d.A[to] {
+			return ends + d.Latency
+		}
+	}
+	return ends
+}
+
+// Queues returns the queues that data must pass from one peer to another, in order: the uplink, the
+// limits of faults, and the downlink. Channels share a limit if it is in the result for each of them.
+func (l Links) Queues(rules []Rule, from, to string, ch Channel) (queues []transit.Queue) {
+	if up := l.Own[from].Up; up > 0 {
+		queues = append(queues, transit.Queue{Kind: transit.Uplink, BytesPerSecond: up})
+	}
+	queues = append(queues, limits(rules, from, to, ch)...)
+	if down := l.Own[to].Down; down > 0 {
+		queues = append(queues, transit.Queue{Kind: transit.Downlink, BytesPerSecond: down})
+	}
+	return queues
+}
+
+// limits returns the queues of faults. It leaves out a limit if a smaller one has all its channels.
+func limits(rules []Rule, from, to string, ch Channel) (queues []transit.Queue) {
+	covers := func(a, b transit.Queue) bool {
+		return a.BytesPerSecond <= b.BytesPerSecond && a.Channels&b.Channels == b.Channels
+	}
+	for i := range rules {
+		r := &rules[i]
+		if r.Kind != Bandwidth || !r.On(ch) || !r.Crosses(from, to) {
+			continue
+		}
+		q := transit.Queue{Kind: transit.Limit, Channels: r.channelBits(), BytesPerSecond: r.BytesPerSecond, Fault: r.ID}
+		if !slices.ContainsFunc(queues, func(other transit.Queue) bool { return covers(other, q) }) {
+			queues = append(slices.DeleteFunc(queues, func(other transit.Queue) bool { return covers(q, other) }), q)
+		}
+	}
+	slices.SortFunc(queues, func(a, b transit.Queue) int { return cmp.Compare(a.Channels, b.Channels) })
+	return queues
+}
+
+// channelBits returns the value for transit.Queue.Channels.
+func (r *Rule) channelBits() (bits uint8) {
+	for i, name := range channelNames {
+		if r.On(Channel(name)) {
+			bits |= 1 << i
+		}
+	}
+	return bits
+}
+
+// Traffic is what a peer has sent and received.
+type Traffic = transit.Traffic
