@@ -13,6 +13,14 @@ import (
 	"peerlab.example/peerlab/internal/system/netns/flow"
 )
 
+// SetLinks gives the peers their links. Call it once, after Start and before Set.
+func (l *Namespaces) SetLinks(ctx context.Context, links network.Links) error {
+	l.mu.Lock()
+	l.links = links
+	l.mu.Unlock()
+	return l.Set(ctx, nil)
+}
+
 // Set replaces all rules. As on a real network, connections stay open, and TCP sends lost packets
 // again. Rules never affect the traffic of the coordinator. Several rules for a link combine as in
 // package network, except for jitter: the kernel varies the delay once, by up to the sum of the

@@ -43,8 +43,9 @@ type Namespaces struct {
 	routed []*peer          // those behind routers
 
 	mu     sync.Mutex
-	closed bool  // guarded by mu
-	netem  *bool // guarded by mu; whether the kernel has netem, or nil until a rule needs to know
+	closed bool          // guarded by mu
+	links  network.Links // guarded by mu
+	netem  *bool         // guarded by mu; whether the kernel has netem, or nil until a rule needs to know
 }
 
 // peer is the namespace of a peer. It stays the same when the peer restarts.

@@ -28,7 +28,7 @@ func (m *machine) SetFaults(_ context.Context, r *supervisorv1.SetFaultsRequest)
 	if !m.kernel {
 		return nil, status.Error(codes.FailedPrecondition, "its kernel makes no faults")
 	}
-	return &supervisorv1.SetFaultsResponse{}, kernel.Set(m.Hello.GetName(), m.peers, rules)
+	return &supervisorv1.SetFaultsResponse{}, kernel.Set(m.Hello.GetName(), m.peers, network.Links{}, rules)
 }
 
 // Dial implements MachineService.

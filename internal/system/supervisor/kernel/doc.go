@@ -17,5 +17,5 @@
 //		"bob":             netip.MustParseAddrPort("10.0.0.4:0"),
 //		network.Bootstrap: netip.MustParseAddrPort("10.0.0.1:7700"),
 //	}
-//	err := kernel.Set("alice", peers, []network.Rule{{Kind: network.Loss, Percent: 10}})
+//	err := kernel.Set("alice", peers, network.Links{}, []network.Rule{{Kind: network.Loss, Percent: 10}})
 package kernel

@@ -17,7 +17,7 @@ import (
 // Rules combine as in package netns. A partition has no gap while it is replaced. Packets that wait
 // in a queue are lost if any queue of their direction changes. No latency exceeds 4 minutes. If the
 // kernel cannot make some rules, Set makes the others and returns an error. Calls must not overlap.
-func Set(self string, peers map[string]netip.AddrPort, rules []network.Rule) error {
+func Set(self string, peers map[string]netip.AddrPort, _ network.Links, rules []network.Rule) error {
 	if err := checkAddresses(self, peers, rules); err != nil {
 		return err
 	}

@@ -133,7 +133,7 @@ func TestPartitionHasNoGap(t *testing.T) {
 		replaced := make(chan error)
 		lists := [][]network.Rule{parse(t, partition, "loss 1%"), parse(t, partition)}
 		go func() {
-			replaced <- bob.do(func() error { return errors.Join(Set("bob", l.peers, lists[0]), Set("bob", l.peers, lists[1])) })
+			replaced <- bob.do(func() error { return errors.Join(Set("bob", l.peers, network.Links{}, lists[0]), Set("bob", l.peers, network.Links{}, lists[1])) })
 		}()
 		for done := false; !done; {
 			select {

@@ -11,9 +11,9 @@ import (
 
 var errNotLinux = errors.New("network faults for servers need Linux")
 
-// Set fails, unless there are no rules.
-func Set(_ string, _ map[string]netip.AddrPort, rules []network.Rule) error {
-	if len(rules) == 0 {
+// Set fails, unless there are neither links nor rules.
+func Set(_ string, _ map[string]netip.AddrPort, links network.Links, rules []network.Rule) error {
+	if len(rules) == 0 && links.Empty() {
 		return nil
 	}
 	return errNotLinux

@@ -159,7 +159,7 @@ func (l *lab) set(texts ...string) (err error) {
 		need.Provided(l.t, l.hosts[network.Bootstrap].do(func() error { return Probe(false)[network.Loss] }))
 	}
 	for _, name := range names {
-		err = errors.Join(err, l.hosts[name].do(func() error { return Set(name, l.peers, rules) }))
+		err = errors.Join(err, l.hosts[name].do(func() error { return Set(name, l.peers, network.Links{}, rules) }))
 	}
 	return err
 }
