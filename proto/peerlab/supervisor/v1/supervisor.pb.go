@@ -1029,6 +1029,111 @@ func (*PutFileResponse) Descriptor() ([]byte, []int) {
 	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{12}
 }
 
+type CountTrafficRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CountTrafficRequest) Reset() {
+	*x = CountTrafficRequest{}
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CountTrafficRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CountTrafficRequest) ProtoMessage() {}
+
+func (x *CountTrafficRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CountTrafficRequest.ProtoReflect.Descriptor instead.
+func (*CountTrafficRequest) Descriptor() ([]byte, []int) {
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{13}
+}
+
+// CountTrafficResponse counts IP packets, without those of the coordinator. Bytes include the headers.
+type CountTrafficResponse struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	SentBytes       uint64                 `protobuf:"varint,1,opt,name=sent_bytes,json=sentBytes,proto3" json:"sent_bytes,omitempty"`
+	SentPackets     uint64                 `protobuf:"varint,2,opt,name=sent_packets,json=sentPackets,proto3" json:"sent_packets,omitempty"`
+	ReceivedBytes   uint64                 `protobuf:"varint,3,opt,name=received_bytes,json=receivedBytes,proto3" json:"received_bytes,omitempty"`
+	ReceivedPackets uint64                 `protobuf:"varint,4,opt,name=received_packets,json=receivedPackets,proto3" json:"received_packets,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *CountTrafficResponse) Reset() {
+	*x = CountTrafficResponse{}
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CountTrafficResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CountTrafficResponse) ProtoMessage() {}
+
+func (x *CountTrafficResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CountTrafficResponse.ProtoReflect.Descriptor instead.
+func (*CountTrafficResponse) Descriptor() ([]byte, []int) {
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *CountTrafficResponse) GetSentBytes() uint64 {
+	if x != nil {
+		return x.SentBytes
+	}
+	return 0
+}
+
+func (x *CountTrafficResponse) GetSentPackets() uint64 {
+	if x != nil {
+		return x.SentPackets
+	}
+	return 0
+}
+
+func (x *CountTrafficResponse) GetReceivedBytes() uint64 {
+	if x != nil {
+		return x.ReceivedBytes
+	}
+	return 0
+}
+
+func (x *CountTrafficResponse) GetReceivedPackets() uint64 {
+	if x != nil {
+		return x.ReceivedPackets
+	}
+	return 0
+}
+
 type WipeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1037,7 +1142,7 @@ type WipeRequest struct {
 
 func (x *WipeRequest) Reset() {
 	*x = WipeRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[13]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1049,7 +1154,7 @@ func (x *WipeRequest) String() string {
 func (*WipeRequest) ProtoMessage() {}
 
 func (x *WipeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[13]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1062,7 +1167,7 @@ func (x *WipeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WipeRequest.ProtoReflect.Descriptor instead.
 func (*WipeRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{13}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{15}
 }
 
 type WipeResponse struct {
@@ -1075,7 +1180,7 @@ type WipeResponse struct {
 
 func (x *WipeResponse) Reset() {
 	*x = WipeResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[14]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1087,7 +1192,7 @@ func (x *WipeResponse) String() string {
 func (*WipeResponse) ProtoMessage() {}
 
 func (x *WipeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[14]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1100,7 +1205,7 @@ func (x *WipeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WipeResponse.ProtoReflect.Descriptor instead.
 func (*WipeResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{14}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WipeResponse) GetWhole() bool {
@@ -1132,7 +1237,7 @@ type SetPeersRequest struct {
 
 func (x *SetPeersRequest) Reset() {
 	*x = SetPeersRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[15]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1144,7 +1249,7 @@ func (x *SetPeersRequest) String() string {
 func (*SetPeersRequest) ProtoMessage() {}
 
 func (x *SetPeersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[15]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1157,7 +1262,7 @@ func (x *SetPeersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPeersRequest.ProtoReflect.Descriptor instead.
 func (*SetPeersRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{15}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetPeersRequest) GetPeers() map[string]string {
@@ -1223,7 +1328,7 @@ type SetPeersResponse struct {
 
 func (x *SetPeersResponse) Reset() {
 	*x = SetPeersResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[16]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1235,7 +1340,7 @@ func (x *SetPeersResponse) String() string {
 func (*SetPeersResponse) ProtoMessage() {}
 
 func (x *SetPeersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[16]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1248,7 +1353,7 @@ func (x *SetPeersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPeersResponse.ProtoReflect.Descriptor instead.
 func (*SetPeersResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{16}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetPeersResponse) GetCannotDelay() string {
@@ -1288,7 +1393,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1300,7 +1405,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1313,7 +1418,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{17}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Image) GetUser() string {
@@ -1354,7 +1459,7 @@ type SetFaultsRequest struct {
 
 func (x *SetFaultsRequest) Reset() {
 	*x = SetFaultsRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1366,7 +1471,7 @@ func (x *SetFaultsRequest) String() string {
 func (*SetFaultsRequest) ProtoMessage() {}
 
 func (x *SetFaultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1379,7 +1484,7 @@ func (x *SetFaultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFaultsRequest.ProtoReflect.Descriptor instead.
 func (*SetFaultsRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{18}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetFaultsRequest) GetRules() []string {
@@ -1397,7 +1502,7 @@ type SetFaultsResponse struct {
 
 func (x *SetFaultsResponse) Reset() {
 	*x = SetFaultsResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1409,7 +1514,7 @@ func (x *SetFaultsResponse) String() string {
 func (*SetFaultsResponse) ProtoMessage() {}
 
 func (x *SetFaultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1422,7 +1527,7 @@ func (x *SetFaultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFaultsResponse.ProtoReflect.Descriptor instead.
 func (*SetFaultsResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{19}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{21}
 }
 
 var File_peerlab_supervisor_v1_supervisor_proto protoreflect.FileDescriptor
@@ -1492,7 +1597,14 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x04mode\x18\x03 \x01(\rR\x04mode\x12\x16\n" +
 	"\x06folder\x18\x04 \x01(\bR\x06folder\x12\x19\n" +
 	"\bfor_peer\x18\x05 \x01(\bR\aforPeer\"\x11\n" +
-	"\x0fPutFileResponse\"\r\n" +
+	"\x0fPutFileResponse\"\x15\n" +
+	"\x13CountTrafficRequest\"\xaa\x01\n" +
+	"\x14CountTrafficResponse\x12\x1d\n" +
+	"\n" +
+	"sent_bytes\x18\x01 \x01(\x04R\tsentBytes\x12!\n" +
+	"\fsent_packets\x18\x02 \x01(\x04R\vsentPackets\x12%\n" +
+	"\x0ereceived_bytes\x18\x03 \x01(\x04R\rreceivedBytes\x12)\n" +
+	"\x10received_packets\x18\x04 \x01(\x04R\x0freceivedPackets\"\r\n" +
 	"\vWipeRequest\"$\n" +
 	"\fWipeResponse\x12\x14\n" +
 	"\x05whole\x18\x01 \x01(\bR\x05whole\"\xc6\x04\n" +
@@ -1545,7 +1657,7 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\rSIGNAL_FREEZE\x10\x03\x12\x0f\n" +
 	"\vSIGNAL_THAW\x10\x042q\n" +
 	"\x11SupervisorService\x12\\\n" +
-	"\aConnect\x12%.peerlab.supervisor.v1.ConnectRequest\x1a&.peerlab.supervisor.v1.ConnectResponse(\x010\x012\xf9\x04\n" +
+	"\aConnect\x12%.peerlab.supervisor.v1.ConnectRequest\x1a&.peerlab.supervisor.v1.ConnectResponse(\x010\x012\xe2\x05\n" +
 	"\x0eMachineService\x12S\n" +
 	"\x04Exec\x12\".peerlab.supervisor.v1.ExecRequest\x1a#.peerlab.supervisor.v1.ExecResponse(\x010\x01\x12U\n" +
 	"\x06Signal\x12$.peerlab.supervisor.v1.SignalRequest\x1a%.peerlab.supervisor.v1.SignalResponse\x12S\n" +
@@ -1553,7 +1665,8 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\aPutFile\x12%.peerlab.supervisor.v1.PutFileRequest\x1a&.peerlab.supervisor.v1.PutFileResponse\x12O\n" +
 	"\x04Wipe\x12\".peerlab.supervisor.v1.WipeRequest\x1a#.peerlab.supervisor.v1.WipeResponse\x12[\n" +
 	"\bSetPeers\x12&.peerlab.supervisor.v1.SetPeersRequest\x1a'.peerlab.supervisor.v1.SetPeersResponse\x12^\n" +
-	"\tSetFaults\x12'.peerlab.supervisor.v1.SetFaultsRequest\x1a(.peerlab.supervisor.v1.SetFaultsResponseBBZ@peerlab.example/peerlab/proto/peerlab/supervisor/v1;supervisorv1b\x06proto3"
+	"\tSetFaults\x12'.peerlab.supervisor.v1.SetFaultsRequest\x1a(.peerlab.supervisor.v1.SetFaultsResponse\x12g\n" +
+	"\fCountTraffic\x12*.peerlab.supervisor.v1.CountTrafficRequest\x1a+.peerlab.supervisor.v1.CountTrafficResponseBBZ@peerlab.example/peerlab/proto/peerlab/supervisor/v1;supervisorv1b\x06proto3"
 
 var (
 	file_peerlab_supervisor_v1_supervisor_proto_rawDescOnce sync.Once
@@ -1568,34 +1681,36 @@ func file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP() []byte {
 }
 
 var file_peerlab_supervisor_v1_supervisor_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_peerlab_supervisor_v1_supervisor_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_peerlab_supervisor_v1_supervisor_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_peerlab_supervisor_v1_supervisor_proto_goTypes = []any{
-	(Role)(0),                 // 0: peerlab.supervisor.v1.Role
-	(Signal)(0),               // 1: peerlab.supervisor.v1.Signal
-	(*ConnectRequest)(nil),    // 2: peerlab.supervisor.v1.ConnectRequest
-	(*ConnectResponse)(nil),   // 3: peerlab.supervisor.v1.ConnectResponse
-	(*Hello)(nil),             // 4: peerlab.supervisor.v1.Hello
-	(*Secrets)(nil),           // 5: peerlab.supervisor.v1.Secrets
-	(*ExecRequest)(nil),       // 6: peerlab.supervisor.v1.ExecRequest
-	(*Start)(nil),             // 7: peerlab.supervisor.v1.Start
-	(*ExecResponse)(nil),      // 8: peerlab.supervisor.v1.ExecResponse
-	(*SignalRequest)(nil),     // 9: peerlab.supervisor.v1.SignalRequest
-	(*SignalResponse)(nil),    // 10: peerlab.supervisor.v1.SignalResponse
-	(*DialRequest)(nil),       // 11: peerlab.supervisor.v1.DialRequest
-	(*DialResponse)(nil),      // 12: peerlab.supervisor.v1.DialResponse
-	(*PutFileRequest)(nil),    // 13: peerlab.supervisor.v1.PutFileRequest
-	(*PutFileResponse)(nil),   // 14: peerlab.supervisor.v1.PutFileResponse
-	(*WipeRequest)(nil),       // 15: peerlab.supervisor.v1.WipeRequest
-	(*WipeResponse)(nil),      // 16: peerlab.supervisor.v1.WipeResponse
-	(*SetPeersRequest)(nil),   // 17: peerlab.supervisor.v1.SetPeersRequest
-	(*SetPeersResponse)(nil),  // 18: peerlab.supervisor.v1.SetPeersResponse
-	(*Image)(nil),             // 19: peerlab.supervisor.v1.Image
-	(*SetFaultsRequest)(nil),  // 20: peerlab.supervisor.v1.SetFaultsRequest
-	(*SetFaultsResponse)(nil), // 21: peerlab.supervisor.v1.SetFaultsResponse
-	nil,                       // 22: peerlab.supervisor.v1.SetPeersRequest.PeersEntry
-	nil,                       // 23: peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
-	nil,                       // 24: peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
-	nil,                       // 25: peerlab.supervisor.v1.SetPeersResponse.LacksEntry
+	(Role)(0),                    // 0: peerlab.supervisor.v1.Role
+	(Signal)(0),                  // 1: peerlab.supervisor.v1.Signal
+	(*ConnectRequest)(nil),       // 2: peerlab.supervisor.v1.ConnectRequest
+	(*ConnectResponse)(nil),      // 3: peerlab.supervisor.v1.ConnectResponse
+	(*Hello)(nil),                // 4: peerlab.supervisor.v1.Hello
+	(*Secrets)(nil),              // 5: peerlab.supervisor.v1.Secrets
+	(*ExecRequest)(nil),          // 6: peerlab.supervisor.v1.ExecRequest
+	(*Start)(nil),                // 7: peerlab.supervisor.v1.Start
+	(*ExecResponse)(nil),         // 8: peerlab.supervisor.v1.ExecResponse
+	(*SignalRequest)(nil),        // 9: peerlab.supervisor.v1.SignalRequest
+	(*SignalResponse)(nil),       // 10: peerlab.supervisor.v1.SignalResponse
+	(*DialRequest)(nil),          // 11: peerlab.supervisor.v1.DialRequest
+	(*DialResponse)(nil),         // 12: peerlab.supervisor.v1.DialResponse
+	(*PutFileRequest)(nil),       // 13: peerlab.supervisor.v1.PutFileRequest
+	(*PutFileResponse)(nil),      // 14: peerlab.supervisor.v1.PutFileResponse
+	(*CountTrafficRequest)(nil),  // 15: peerlab.supervisor.v1.CountTrafficRequest
+	(*CountTrafficResponse)(nil), // 16: peerlab.supervisor.v1.CountTrafficResponse
+	(*WipeRequest)(nil),          // 17: peerlab.supervisor.v1.WipeRequest
+	(*WipeResponse)(nil),         // 18: peerlab.supervisor.v1.WipeResponse
+	(*SetPeersRequest)(nil),      // 19: peerlab.supervisor.v1.SetPeersRequest
+	(*SetPeersResponse)(nil),     // 20: peerlab.supervisor.v1.SetPeersResponse
+	(*Image)(nil),                // 21: peerlab.supervisor.v1.Image
+	(*SetFaultsRequest)(nil),     // 22: peerlab.supervisor.v1.SetFaultsRequest
+	(*SetFaultsResponse)(nil),    // 23: peerlab.supervisor.v1.SetFaultsResponse
+	nil,                          // 24: peerlab.supervisor.v1.SetPeersRequest.PeersEntry
+	nil,                          // 25: peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
+	nil,                          // 26: peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
+	nil,                          // 27: peerlab.supervisor.v1.SetPeersResponse.LacksEntry
 }
 var file_peerlab_supervisor_v1_supervisor_proto_depIdxs = []int32{
 	4,  // 0: peerlab.supervisor.v1.ConnectRequest.hello:type_name -> peerlab.supervisor.v1.Hello
@@ -1603,29 +1718,31 @@ var file_peerlab_supervisor_v1_supervisor_proto_depIdxs = []int32{
 	7,  // 2: peerlab.supervisor.v1.ExecRequest.start:type_name -> peerlab.supervisor.v1.Start
 	0,  // 3: peerlab.supervisor.v1.Start.role:type_name -> peerlab.supervisor.v1.Role
 	1,  // 4: peerlab.supervisor.v1.SignalRequest.signal:type_name -> peerlab.supervisor.v1.Signal
-	22, // 5: peerlab.supervisor.v1.SetPeersRequest.peers:type_name -> peerlab.supervisor.v1.SetPeersRequest.PeersEntry
-	23, // 6: peerlab.supervisor.v1.SetPeersRequest.other_hosts:type_name -> peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
-	24, // 7: peerlab.supervisor.v1.SetPeersRequest.hostnames:type_name -> peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
-	19, // 8: peerlab.supervisor.v1.SetPeersRequest.image:type_name -> peerlab.supervisor.v1.Image
-	25, // 9: peerlab.supervisor.v1.SetPeersResponse.lacks:type_name -> peerlab.supervisor.v1.SetPeersResponse.LacksEntry
+	24, // 5: peerlab.supervisor.v1.SetPeersRequest.peers:type_name -> peerlab.supervisor.v1.SetPeersRequest.PeersEntry
+	25, // 6: peerlab.supervisor.v1.SetPeersRequest.other_hosts:type_name -> peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
+	26, // 7: peerlab.supervisor.v1.SetPeersRequest.hostnames:type_name -> peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
+	21, // 8: peerlab.supervisor.v1.SetPeersRequest.image:type_name -> peerlab.supervisor.v1.Image
+	27, // 9: peerlab.supervisor.v1.SetPeersResponse.lacks:type_name -> peerlab.supervisor.v1.SetPeersResponse.LacksEntry
 	2,  // 10: peerlab.supervisor.v1.SupervisorService.Connect:input_type -> peerlab.supervisor.v1.ConnectRequest
 	6,  // 11: peerlab.supervisor.v1.MachineService.Exec:input_type -> peerlab.supervisor.v1.ExecRequest
 	9,  // 12: peerlab.supervisor.v1.MachineService.Signal:input_type -> peerlab.supervisor.v1.SignalRequest
 	11, // 13: peerlab.supervisor.v1.MachineService.Dial:input_type -> peerlab.supervisor.v1.DialRequest
 	13, // 14: peerlab.supervisor.v1.MachineService.PutFile:input_type -> peerlab.supervisor.v1.PutFileRequest
-	15, // 15: peerlab.supervisor.v1.MachineService.Wipe:input_type -> peerlab.supervisor.v1.WipeRequest
-	17, // 16: peerlab.supervisor.v1.MachineService.SetPeers:input_type -> peerlab.supervisor.v1.SetPeersRequest
-	20, // 17: peerlab.supervisor.v1.MachineService.SetFaults:input_type -> peerlab.supervisor.v1.SetFaultsRequest
-	3,  // 18: peerlab.supervisor.v1.SupervisorService.Connect:output_type -> peerlab.supervisor.v1.ConnectResponse
-	8,  // 19: peerlab.supervisor.v1.MachineService.Exec:output_type -> peerlab.supervisor.v1.ExecResponse
-	10, // 20: peerlab.supervisor.v1.MachineService.Signal:output_type -> peerlab.supervisor.v1.SignalResponse
-	12, // 21: peerlab.supervisor.v1.MachineService.Dial:output_type -> peerlab.supervisor.v1.DialResponse
-	14, // 22: peerlab.supervisor.v1.MachineService.PutFile:output_type -> peerlab.supervisor.v1.PutFileResponse
-	16, // 23: peerlab.supervisor.v1.MachineService.Wipe:output_type -> peerlab.supervisor.v1.WipeResponse
-	18, // 24: peerlab.supervisor.v1.MachineService.SetPeers:output_type -> peerlab.supervisor.v1.SetPeersResponse
-	21, // 25: peerlab.supervisor.v1.MachineService.SetFaults:output_type -> peerlab.supervisor.v1.SetFaultsResponse
-	18, // [18:26] is the sub-list for method output_type
-	10, // [10:18] is the sub-list for method input_type
+	17, // 15: peerlab.supervisor.v1.MachineService.Wipe:input_type -> peerlab.supervisor.v1.WipeRequest
+	19, // 16: peerlab.supervisor.v1.MachineService.SetPeers:input_type -> peerlab.supervisor.v1.SetPeersRequest
+	22, // 17: peerlab.supervisor.v1.MachineService.SetFaults:input_type -> peerlab.supervisor.v1.SetFaultsRequest
+	15, // 18: peerlab.supervisor.v1.MachineService.CountTraffic:input_type -> peerlab.supervisor.v1.CountTrafficRequest
+	3,  // 19: peerlab.supervisor.v1.SupervisorService.Connect:output_type -> peerlab.supervisor.v1.ConnectResponse
+	8,  // 20: peerlab.supervisor.v1.MachineService.Exec:output_type -> peerlab.supervisor.v1.ExecResponse
+	10, // 21: peerlab.supervisor.v1.MachineService.Signal:output_type -> peerlab.supervisor.v1.SignalResponse
+	12, // 22: peerlab.supervisor.v1.MachineService.Dial:output_type -> peerlab.supervisor.v1.DialResponse
+	14, // 23: peerlab.supervisor.v1.MachineService.PutFile:output_type -> peerlab.supervisor.v1.PutFileResponse
+	18, // 24: peerlab.supervisor.v1.MachineService.Wipe:output_type -> peerlab.supervisor.v1.WipeResponse
+	20, // 25: peerlab.supervisor.v1.MachineService.SetPeers:output_type -> peerlab.supervisor.v1.SetPeersResponse
+	23, // 26: peerlab.supervisor.v1.MachineService.SetFaults:output_type -> peerlab.supervisor.v1.SetFaultsResponse
+	16, // 27: peerlab.supervisor.v1.MachineService.CountTraffic:output_type -> peerlab.supervisor.v1.CountTrafficResponse
+	19, // [19:28] is the sub-list for method output_type
+	10, // [10:19] is the sub-list for method input_type
 	10, // [10:10] is the sub-list for extension type_name
 	10, // [10:10] is the sub-list for extension extendee
 	0,  // [0:10] is the sub-list for field type_name
@@ -1648,7 +1765,7 @@ func file_peerlab_supervisor_v1_supervisor_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peerlab_supervisor_v1_supervisor_proto_rawDesc), len(file_peerlab_supervisor_v1_supervisor_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   24,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -125,13 +125,14 @@ var SupervisorService_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
-	MachineService_Exec_FullMethodName      = "/peerlab.supervisor.v1.MachineService/Exec"
-	MachineService_Signal_FullMethodName    = "/peerlab.supervisor.v1.MachineService/Signal"
-	MachineService_Dial_FullMethodName      = "/peerlab.supervisor.v1.MachineService/Dial"
-	MachineService_PutFile_FullMethodName   = "/peerlab.supervisor.v1.MachineService/PutFile"
-	MachineService_Wipe_FullMethodName      = "/peerlab.supervisor.v1.MachineService/Wipe"
-	MachineService_SetPeers_FullMethodName  = "/peerlab.supervisor.v1.MachineService/SetPeers"
-	MachineService_SetFaults_FullMethodName = "/peerlab.supervisor.v1.MachineService/SetFaults"
+	MachineService_Exec_FullMethodName         = "/peerlab.supervisor.v1.MachineService/Exec"
+	MachineService_Signal_FullMethodName       = "/peerlab.supervisor.v1.MachineService/Signal"
+	MachineService_Dial_FullMethodName         = "/peerlab.supervisor.v1.MachineService/Dial"
+	MachineService_PutFile_FullMethodName      = "/peerlab.supervisor.v1.MachineService/PutFile"
+	MachineService_Wipe_FullMethodName         = "/peerlab.supervisor.v1.MachineService/Wipe"
+	MachineService_SetPeers_FullMethodName     = "/peerlab.supervisor.v1.MachineService/SetPeers"
+	MachineService_SetFaults_FullMethodName    = "/peerlab.supervisor.v1.MachineService/SetFaults"
+	MachineService_CountTraffic_FullMethodName = "/peerlab.supervisor.v1.MachineService/CountTraffic"
 )
 
 // MachineServiceClient is the client API for MachineService service.
@@ -155,6 +156,8 @@ type MachineServiceClient interface {
 	SetPeers(ctx context.Context, in *SetPeersRequest, opts ...grpc.CallOption) (*SetPeersResponse, error)
 	// SetFaults replaces the faults that the kernel makes. It needs SetPeers with kernel before.
 	SetFaults(ctx context.Context, in *SetFaultsRequest, opts ...grpc.CallOption) (*SetFaultsResponse, error)
+	// CountTraffic returns what the kernel has counted since the first call. It needs SetPeers with kernel before.
+	CountTraffic(ctx context.Context, in *CountTrafficRequest, opts ...grpc.CallOption) (*CountTrafficResponse, error)
 }
 
 type machineServiceClient struct {
@@ -241,6 +244,16 @@ func (c *machineServiceClient) SetFaults(ctx context.Context, in *SetFaultsReque
 	return out, nil
 }
 
+func (c *machineServiceClient) CountTraffic(ctx context.Context, in *CountTrafficRequest, opts ...grpc.CallOption) (*CountTrafficResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CountTrafficResponse)
+	err := c.cc.Invoke(ctx, MachineService_CountTraffic_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // MachineServiceServer is the server API for MachineService service.
 // All implementations must embed UnimplementedMachineServiceServer
 // for forward compatibility.
@@ -262,6 +275,8 @@ type MachineServiceServer interface {
 	SetPeers(context.Context, *SetPeersRequest) (*SetPeersResponse, error)
 	// SetFaults replaces the faults that the kernel makes. It needs SetPeers with kernel before.
 	SetFaults(context.Context, *SetFaultsRequest) (*SetFaultsResponse, error)
+	// CountTraffic returns what the kernel has counted since the first call. It needs SetPeers with kernel before.
+	CountTraffic(context.Context, *CountTrafficRequest) (*CountTrafficResponse, error)
 	mustEmbedUnimplementedMachineServiceServer()
 }
 
@@ -292,6 +307,9 @@ func (UnimplementedMachineServiceServer) SetPeers(context.Context, *SetPeersRequ
 }
 func (UnimplementedMachineServiceServer) SetFaults(context.Context, *SetFaultsRequest) (*SetFaultsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetFaults not implemented")
+}
+func (UnimplementedMachineServiceServer) CountTraffic(context.Context, *CountTrafficRequest) (*CountTrafficResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CountTraffic not implemented")
 }
 func (UnimplementedMachineServiceServer) mustEmbedUnimplementedMachineServiceServer() {}
 func (UnimplementedMachineServiceServer) testEmbeddedByValue()                        {}
@@ -418,6 +436,24 @@ func _MachineService_SetFaults_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _MachineService_CountTraffic_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CountTrafficRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MachineServiceServer).CountTraffic(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: MachineService_CountTraffic_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MachineServiceServer).CountTraffic(ctx, req.(*CountTrafficRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // MachineService_ServiceDesc is the grpc.ServiceDesc for MachineService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -444,6 +480,10 @@ var MachineService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SetFaults",
 			Handler:    _MachineService_SetFaults_Handler,
+		},
+		{
+			MethodName: "CountTraffic",
+			Handler:    _MachineService_CountTraffic_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{
