@@ -1134,6 +1134,86 @@ func (x *CountTrafficResponse) GetReceivedPackets() uint64 {
 	return 0
 }
 
+type SetPlugRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Unplugged     bool                   `protobuf:"varint,1,opt,name=unplugged,proto3" json:"unplugged,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetPlugRequest) Reset() {
+	*x = SetPlugRequest{}
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetPlugRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetPlugRequest) ProtoMessage() {}
+
+func (x *SetPlugRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetPlugRequest.ProtoReflect.Descriptor instead.
+func (*SetPlugRequest) Descriptor() ([]byte, []int) {
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *SetPlugRequest) GetUnplugged() bool {
+	if x != nil {
+		return x.Unplugged
+	}
+	return false
+}
+
+type SetPlugResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetPlugResponse) Reset() {
+	*x = SetPlugResponse{}
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetPlugResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetPlugResponse) ProtoMessage() {}
+
+func (x *SetPlugResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetPlugResponse.ProtoReflect.Descriptor instead.
+func (*SetPlugResponse) Descriptor() ([]byte, []int) {
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{16}
+}
+
 type WipeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1142,7 +1222,7 @@ type WipeRequest struct {
 
 func (x *WipeRequest) Reset() {
 	*x = WipeRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[15]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1154,7 +1234,7 @@ func (x *WipeRequest) String() string {
 func (*WipeRequest) ProtoMessage() {}
 
 func (x *WipeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[15]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1247,7 @@ func (x *WipeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WipeRequest.ProtoReflect.Descriptor instead.
 func (*WipeRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{15}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{17}
 }
 
 type WipeResponse struct {
@@ -1180,7 +1260,7 @@ type WipeResponse struct {
 
 func (x *WipeResponse) Reset() {
 	*x = WipeResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[16]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1192,7 +1272,7 @@ func (x *WipeResponse) String() string {
 func (*WipeResponse) ProtoMessage() {}
 
 func (x *WipeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[16]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1205,7 +1285,7 @@ func (x *WipeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WipeResponse.ProtoReflect.Descriptor instead.
 func (*WipeResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{16}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *WipeResponse) GetWhole() bool {
@@ -1237,7 +1317,7 @@ type SetPeersRequest struct {
 
 func (x *SetPeersRequest) Reset() {
 	*x = SetPeersRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1249,7 +1329,7 @@ func (x *SetPeersRequest) String() string {
 func (*SetPeersRequest) ProtoMessage() {}
 
 func (x *SetPeersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1262,7 +1342,7 @@ func (x *SetPeersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPeersRequest.ProtoReflect.Descriptor instead.
 func (*SetPeersRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{17}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SetPeersRequest) GetPeers() map[string]string {
@@ -1328,7 +1408,7 @@ type SetPeersResponse struct {
 
 func (x *SetPeersResponse) Reset() {
 	*x = SetPeersResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1340,7 +1420,7 @@ func (x *SetPeersResponse) String() string {
 func (*SetPeersResponse) ProtoMessage() {}
 
 func (x *SetPeersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1353,7 +1433,7 @@ func (x *SetPeersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPeersResponse.ProtoReflect.Descriptor instead.
 func (*SetPeersResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{18}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetPeersResponse) GetCannotDelay() string {
@@ -1393,7 +1473,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1405,7 +1485,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1418,7 +1498,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{19}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Image) GetUser() string {
@@ -1459,7 +1539,7 @@ type SetFaultsRequest struct {
 
 func (x *SetFaultsRequest) Reset() {
 	*x = SetFaultsRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[20]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1551,7 @@ func (x *SetFaultsRequest) String() string {
 func (*SetFaultsRequest) ProtoMessage() {}
 
 func (x *SetFaultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[20]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1564,7 @@ func (x *SetFaultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFaultsRequest.ProtoReflect.Descriptor instead.
 func (*SetFaultsRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{20}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SetFaultsRequest) GetRules() []string {
@@ -1502,7 +1582,7 @@ type SetFaultsResponse struct {
 
 func (x *SetFaultsResponse) Reset() {
 	*x = SetFaultsResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[21]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1514,7 +1594,7 @@ func (x *SetFaultsResponse) String() string {
 func (*SetFaultsResponse) ProtoMessage() {}
 
 func (x *SetFaultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[21]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1527,7 +1607,7 @@ func (x *SetFaultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFaultsResponse.ProtoReflect.Descriptor instead.
 func (*SetFaultsResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{21}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{23}
 }
 
 var File_peerlab_supervisor_v1_supervisor_proto protoreflect.FileDescriptor
@@ -1604,7 +1684,10 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"sent_bytes\x18\x01 \x01(\x04R\tsentBytes\x12!\n" +
 	"\fsent_packets\x18\x02 \x01(\x04R\vsentPackets\x12%\n" +
 	"\x0ereceived_bytes\x18\x03 \x01(\x04R\rreceivedBytes\x12)\n" +
-	"\x10received_packets\x18\x04 \x01(\x04R\x0freceivedPackets\"\r\n" +
+	"\x10received_packets\x18\x04 \x01(\x04R\x0freceivedPackets\".\n" +
+	"\x0eSetPlugRequest\x12\x1c\n" +
+	"\tunplugged\x18\x01 \x01(\bR\tunplugged\"\x11\n" +
+	"\x0fSetPlugResponse\"\r\n" +
 	"\vWipeRequest\"$\n" +
 	"\fWipeResponse\x12\x14\n" +
 	"\x05whole\x18\x01 \x01(\bR\x05whole\"\xc6\x04\n" +
@@ -1657,7 +1740,7 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\rSIGNAL_FREEZE\x10\x03\x12\x0f\n" +
 	"\vSIGNAL_THAW\x10\x042q\n" +
 	"\x11SupervisorService\x12\\\n" +
-	"\aConnect\x12%.peerlab.supervisor.v1.ConnectRequest\x1a&.peerlab.supervisor.v1.ConnectResponse(\x010\x012\xe2\x05\n" +
+	"\aConnect\x12%.peerlab.supervisor.v1.ConnectRequest\x1a&.peerlab.supervisor.v1.ConnectResponse(\x010\x012\xbc\x06\n" +
 	"\x0eMachineService\x12S\n" +
 	"\x04Exec\x12\".peerlab.supervisor.v1.ExecRequest\x1a#.peerlab.supervisor.v1.ExecResponse(\x010\x01\x12U\n" +
 	"\x06Signal\x12$.peerlab.supervisor.v1.SignalRequest\x1a%.peerlab.supervisor.v1.SignalResponse\x12S\n" +
@@ -1666,7 +1749,8 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x04Wipe\x12\".peerlab.supervisor.v1.WipeRequest\x1a#.peerlab.supervisor.v1.WipeResponse\x12[\n" +
 	"\bSetPeers\x12&.peerlab.supervisor.v1.SetPeersRequest\x1a'.peerlab.supervisor.v1.SetPeersResponse\x12^\n" +
 	"\tSetFaults\x12'.peerlab.supervisor.v1.SetFaultsRequest\x1a(.peerlab.supervisor.v1.SetFaultsResponse\x12g\n" +
-	"\fCountTraffic\x12*.peerlab.supervisor.v1.CountTrafficRequest\x1a+.peerlab.supervisor.v1.CountTrafficResponseBBZ@peerlab.example/peerlab/proto/peerlab/supervisor/v1;supervisorv1b\x06proto3"
+	"\fCountTraffic\x12*.peerlab.supervisor.v1.CountTrafficRequest\x1a+.peerlab.supervisor.v1.CountTrafficResponse\x12X\n" +
+	"\aSetPlug\x12%.peerlab.supervisor.v1.SetPlugRequest\x1a&.peerlab.supervisor.v1.SetPlugResponseBBZ@peerlab.example/peerlab/proto/peerlab/supervisor/v1;supervisorv1b\x06proto3"
 
 var (
 	file_peerlab_supervisor_v1_supervisor_proto_rawDescOnce sync.Once
@@ -1681,7 +1765,7 @@ func file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP() []byte {
 }
 
 var file_peerlab_supervisor_v1_supervisor_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_peerlab_supervisor_v1_supervisor_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_peerlab_supervisor_v1_supervisor_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_peerlab_supervisor_v1_supervisor_proto_goTypes = []any{
 	(Role)(0),                    // 0: peerlab.supervisor.v1.Role
 	(Signal)(0),                  // 1: peerlab.supervisor.v1.Signal
@@ -1700,17 +1784,19 @@ var file_peerlab_supervisor_v1_supervisor_proto_goTypes = []any{
 	(*PutFileResponse)(nil),      // 14: peerlab.supervisor.v1.PutFileResponse
 	(*CountTrafficRequest)(nil),  // 15: peerlab.supervisor.v1.CountTrafficRequest
 	(*CountTrafficResponse)(nil), // 16: peerlab.supervisor.v1.CountTrafficResponse
-	(*WipeRequest)(nil),          // 17: peerlab.supervisor.v1.WipeRequest
-	(*WipeResponse)(nil),         // 18: peerlab.supervisor.v1.WipeResponse
-	(*SetPeersRequest)(nil),      // 19: peerlab.supervisor.v1.SetPeersRequest
-	(*SetPeersResponse)(nil),     // 20: peerlab.supervisor.v1.SetPeersResponse
-	(*Image)(nil),                // 21: peerlab.supervisor.v1.Image
-	(*SetFaultsRequest)(nil),     // 22: peerlab.supervisor.v1.SetFaultsRequest
-	(*SetFaultsResponse)(nil),    // 23: peerlab.supervisor.v1.SetFaultsResponse
-	nil,                          // 24: peerlab.supervisor.v1.SetPeersRequest.PeersEntry
-	nil,                          // 25: peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
-	nil,                          // 26: peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
-	nil,                          // 27: peerlab.supervisor.v1.SetPeersResponse.LacksEntry
+	(*SetPlugRequest)(nil),       // 17: peerlab.supervisor.v1.SetPlugRequest
+	(*SetPlugResponse)(nil),      // 18: peerlab.supervisor.v1.SetPlugResponse
+	(*WipeRequest)(nil),          // 19: peerlab.supervisor.v1.WipeRequest
+	(*WipeResponse)(nil),         // 20: peerlab.supervisor.v1.WipeResponse
+	(*SetPeersRequest)(nil),      // 21: peerlab.supervisor.v1.SetPeersRequest
+	(*SetPeersResponse)(nil),     // 22: peerlab.supervisor.v1.SetPeersResponse
+	(*Image)(nil),                // 23: peerlab.supervisor.v1.Image
+	(*SetFaultsRequest)(nil),     // 24: peerlab.supervisor.v1.SetFaultsRequest
+	(*SetFaultsResponse)(nil),    // 25: peerlab.supervisor.v1.SetFaultsResponse
+	nil,                          // 26: peerlab.supervisor.v1.SetPeersRequest.PeersEntry
+	nil,                          // 27: peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
+	nil,                          // 28: peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
+	nil,                          // 29: peerlab.supervisor.v1.SetPeersResponse.LacksEntry
 }
 var file_peerlab_supervisor_v1_supervisor_proto_depIdxs = []int32{
 	4,  // 0: peerlab.supervisor.v1.ConnectRequest.hello:type_name -> peerlab.supervisor.v1.Hello
@@ -1718,31 +1804,33 @@ var file_peerlab_supervisor_v1_supervisor_proto_depIdxs = []int32{
 	7,  // 2: peerlab.supervisor.v1.ExecRequest.start:type_name -> peerlab.supervisor.v1.Start
 	0,  // 3: peerlab.supervisor.v1.Start.role:type_name -> peerlab.supervisor.v1.Role
 	1,  // 4: peerlab.supervisor.v1.SignalRequest.signal:type_name -> peerlab.supervisor.v1.Signal
-	24, // 5: peerlab.supervisor.v1.SetPeersRequest.peers:type_name -> peerlab.supervisor.v1.SetPeersRequest.PeersEntry
-	25, // 6: peerlab.supervisor.v1.SetPeersRequest.other_hosts:type_name -> peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
-	26, // 7: peerlab.supervisor.v1.SetPeersRequest.hostnames:type_name -> peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
-	21, // 8: peerlab.supervisor.v1.SetPeersRequest.image:type_name -> peerlab.supervisor.v1.Image
-	27, // 9: peerlab.supervisor.v1.SetPeersResponse.lacks:type_name -> peerlab.supervisor.v1.SetPeersResponse.LacksEntry
+	26, // 5: peerlab.supervisor.v1.SetPeersRequest.peers:type_name -> peerlab.supervisor.v1.SetPeersRequest.PeersEntry
+	27, // 6: peerlab.supervisor.v1.SetPeersRequest.other_hosts:type_name -> peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
+	28, // 7: peerlab.supervisor.v1.SetPeersRequest.hostnames:type_name -> peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
+	23, // 8: peerlab.supervisor.v1.SetPeersRequest.image:type_name -> peerlab.supervisor.v1.Image
+	29, // 9: peerlab.supervisor.v1.SetPeersResponse.lacks:type_name -> peerlab.supervisor.v1.SetPeersResponse.LacksEntry
 	2,  // 10: peerlab.supervisor.v1.SupervisorService.Connect:input_type -> peerlab.supervisor.v1.ConnectRequest
 	6,  // 11: peerlab.supervisor.v1.MachineService.Exec:input_type -> peerlab.supervisor.v1.ExecRequest
 	9,  // 12: peerlab.supervisor.v1.MachineService.Signal:input_type -> peerlab.supervisor.v1.SignalRequest
 	11, // 13: peerlab.supervisor.v1.MachineService.Dial:input_type -> peerlab.supervisor.v1.DialRequest
 	13, // 14: peerlab.supervisor.v1.MachineService.PutFile:input_type -> peerlab.supervisor.v1.PutFileRequest
-	17, // 15: peerlab.supervisor.v1.MachineService.Wipe:input_type -> peerlab.supervisor.v1.WipeRequest
-	19, // 16: peerlab.supervisor.v1.MachineService.SetPeers:input_type -> peerlab.supervisor.v1.SetPeersRequest
-	22, // 17: peerlab.supervisor.v1.MachineService.SetFaults:input_type -> peerlab.supervisor.v1.SetFaultsRequest
+	19, // 15: peerlab.supervisor.v1.MachineService.Wipe:input_type -> peerlab.supervisor.v1.WipeRequest
+	21, // 16: peerlab.supervisor.v1.MachineService.SetPeers:input_type -> peerlab.supervisor.v1.SetPeersRequest
+	24, // 17: peerlab.supervisor.v1.MachineService.SetFaults:input_type -> peerlab.supervisor.v1.SetFaultsRequest
 	15, // 18: peerlab.supervisor.v1.MachineService.CountTraffic:input_type -> peerlab.supervisor.v1.CountTrafficRequest
-	3,  // 19: peerlab.supervisor.v1.SupervisorService.Connect:output_type -> peerlab.supervisor.v1.ConnectResponse
-	8,  // 20: peerlab.supervisor.v1.MachineService.Exec:output_type -> peerlab.supervisor.v1.ExecResponse
-	10, // 21: peerlab.supervisor.v1.MachineService.Signal:output_type -> peerlab.supervisor.v1.SignalResponse
-	12, // 22: peerlab.supervisor.v1.MachineService.Dial:output_type -> peerlab.supervisor.v1.DialResponse
-	14, // 23: peerlab.supervisor.v1.MachineService.PutFile:output_type -> peerlab.supervisor.v1.PutFileResponse
-	18, // 24: peerlab.supervisor.v1.MachineService.Wipe:output_type -> peerlab.supervisor.v1.WipeResponse
-	20, // 25: peerlab.supervisor.v1.MachineService.SetPeers:output_type -> peerlab.supervisor.v1.SetPeersResponse
-	23, // 26: peerlab.supervisor.v1.MachineService.SetFaults:output_type -> peerlab.supervisor.v1.SetFaultsResponse
-	16, // 27: peerlab.supervisor.v1.MachineService.CountTraffic:output_type -> peerlab.supervisor.v1.CountTrafficResponse
-	19, // [19:28] is the sub-list for method output_type
-	10, // [10:19] is the sub-list for method input_type
+	17, // 19: peerlab.supervisor.v1.MachineService.SetPlug:input_type -> peerlab.supervisor.v1.SetPlugRequest
+	3,  // 20: peerlab.supervisor.v1.SupervisorService.Connect:output_type -> peerlab.supervisor.v1.ConnectResponse
+	8,  // 21: peerlab.supervisor.v1.MachineService.Exec:output_type -> peerlab.supervisor.v1.ExecResponse
+	10, // 22: peerlab.supervisor.v1.MachineService.Signal:output_type -> peerlab.supervisor.v1.SignalResponse
+	12, // 23: peerlab.supervisor.v1.MachineService.Dial:output_type -> peerlab.supervisor.v1.DialResponse
+	14, // 24: peerlab.supervisor.v1.MachineService.PutFile:output_type -> peerlab.supervisor.v1.PutFileResponse
+	20, // 25: peerlab.supervisor.v1.MachineService.Wipe:output_type -> peerlab.supervisor.v1.WipeResponse
+	22, // 26: peerlab.supervisor.v1.MachineService.SetPeers:output_type -> peerlab.supervisor.v1.SetPeersResponse
+	25, // 27: peerlab.supervisor.v1.MachineService.SetFaults:output_type -> peerlab.supervisor.v1.SetFaultsResponse
+	16, // 28: peerlab.supervisor.v1.MachineService.CountTraffic:output_type -> peerlab.supervisor.v1.CountTrafficResponse
+	18, // 29: peerlab.supervisor.v1.MachineService.SetPlug:output_type -> peerlab.supervisor.v1.SetPlugResponse
+	20, // [20:30] is the sub-list for method output_type
+	10, // [10:20] is the sub-list for method input_type
 	10, // [10:10] is the sub-list for extension type_name
 	10, // [10:10] is the sub-list for extension extendee
 	0,  // [0:10] is the sub-list for field type_name
@@ -1765,7 +1853,7 @@ func file_peerlab_supervisor_v1_supervisor_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peerlab_supervisor_v1_supervisor_proto_rawDesc), len(file_peerlab_supervisor_v1_supervisor_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   26,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

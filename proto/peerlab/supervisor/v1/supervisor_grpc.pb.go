@@ -133,6 +133,7 @@ const (
 	MachineService_SetPeers_FullMethodName     = "/peerlab.supervisor.v1.MachineService/SetPeers"
 	MachineService_SetFaults_FullMethodName    = "/peerlab.supervisor.v1.MachineService/SetFaults"
 	MachineService_CountTraffic_FullMethodName = "/peerlab.supervisor.v1.MachineService/CountTraffic"
+	MachineService_SetPlug_FullMethodName      = "/peerlab.supervisor.v1.MachineService/SetPlug"
 )
 
 // MachineServiceClient is the client API for MachineService service.
@@ -158,6 +159,9 @@ type MachineServiceClient interface {
 	SetFaults(ctx context.Context, in *SetFaultsRequest, opts ...grpc.CallOption) (*SetFaultsResponse, error)
 	// CountTraffic returns what the kernel has counted since the first call. It needs SetPeers with kernel before.
 	CountTraffic(ctx context.Context, in *CountTrafficRequest, opts ...grpc.CallOption) (*CountTrafficResponse, error)
+	// SetPlug makes the machine silent for the other peers and the bootstrap service, or ends that. It has
+	// then forgotten its connections with them. SetPlug needs SetPeers with kernel before.
+	SetPlug(ctx context.Context, in *SetPlugRequest, opts ...grpc.CallOption) (*SetPlugResponse, error)
 }
 
 type machineServiceClient struct {
@@ -254,6 +258,16 @@ func (c *machineServiceClient) CountTraffic(ctx context.Context, in *CountTraffi
 	return out, nil
 }
 
+func (c *machineServiceClient) SetPlug(ctx context.Context, in *SetPlugRequest, opts ...grpc.CallOption) (*SetPlugResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SetPlugResponse)
+	err := c.cc.Invoke(ctx, MachineService_SetPlug_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // MachineServiceServer is the server API for MachineService service.
 // All implementations must embed UnimplementedMachineServiceServer
 // for forward compatibility.
@@ -277,6 +291,9 @@ type MachineServiceServer interface {
 	SetFaults(context.Context, *SetFaultsRequest) (*SetFaultsResponse, error)
 	// CountTraffic returns what the kernel has counted since the first call. It needs SetPeers with kernel before.
 	CountTraffic(context.Context, *CountTrafficRequest) (*CountTrafficResponse, error)
+	// SetPlug makes the machine silent for the other peers and the bootstrap service, or ends that. It has
+	// then forgotten its connections with them. SetPlug needs SetPeers with kernel before.
+	SetPlug(context.Context, *SetPlugRequest) (*SetPlugResponse, error)
 	mustEmbedUnimplementedMachineServiceServer()
 }
 
@@ -310,6 +327,9 @@ func (UnimplementedMachineServiceServer) SetFaults(context.Context, *SetFaultsRe
 }
 func (UnimplementedMachineServiceServer) CountTraffic(context.Context, *CountTrafficRequest) (*CountTrafficResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CountTraffic not implemented")
+}
+func (UnimplementedMachineServiceServer) SetPlug(context.Context, *SetPlugRequest) (*SetPlugResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetPlug not implemented")
 }
 func (UnimplementedMachineServiceServer) mustEmbedUnimplementedMachineServiceServer() {}
 func (UnimplementedMachineServiceServer) testEmbeddedByValue()                        {}
@@ -454,6 +474,24 @@ func _MachineService_CountTraffic_Handler(srv interface{}, ctx context.Context, 
 	return interceptor(ctx, in, info, handler)
 }
 
+func _MachineService_SetPlug_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetPlugRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MachineServiceServer).SetPlug(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: MachineService_SetPlug_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MachineServiceServer).SetPlug(ctx, req.(*SetPlugRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // MachineService_ServiceDesc is the grpc.ServiceDesc for MachineService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -484,6 +522,10 @@ var MachineService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CountTraffic",
 			Handler:    _MachineService_CountTraffic_Handler,
+		},
+		{
+			MethodName: "SetPlug",
+			Handler:    _MachineService_SetPlug_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{
