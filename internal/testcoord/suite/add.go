@@ -56,6 +56,9 @@ func (s *Suite) Starting() []string { return phrase.Without(s.Peers, s.Added) }
 // prepareAdded gets machines for the peers that typed lines add.
 func (c *Coordinator) prepareAdded() error {
 	for _, name := range phrase.Without(c.suite.parser.suite.Added, c.Names()) {
+		if c.suite.linksAll {
+			return fmt.Errorf("all peers get their links before the run; write \"lab add %s\" into the suite", name)
+		}
 		switch err := c.Prepare(name); {
 		case errors.Is(err, errors.ErrUnsupported):
 			return fmt.Errorf("this runner or program must know its peers in advance; "+

@@ -131,6 +131,7 @@ func TestWordsTakeNoNames(t *testing.T) {
 func TestKeywordsKeepTheirLines(t *testing.T) {
 	t.Parallel()
 	p := &parser{Options: Options{Table: table()}, suite: &Suite{Program: &program.Spec{Kind: program.Service}}}
+	p.Names = words.NewNames()
 	for word, k := range kinds {
 		l := p.peek(words.Line{Src: k.example})
 		isFree := !words.IsReserved(word) && !slices.Contains(asOldAsProgram, word)

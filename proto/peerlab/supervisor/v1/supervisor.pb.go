@@ -1310,7 +1310,9 @@ type SetPeersRequest struct {
 	// Set if programs must run as they would in a container of their own. That needs root.
 	Image *Image `protobuf:"bytes,6,opt,name=image,proto3" json:"image,omitempty"`
 	// Whether Wipe may follow. A supervisor in a container then notes all files.
-	WillWipe      bool `protobuf:"varint,7,opt,name=will_wipe,json=willWipe,proto3" json:"will_wipe,omitempty"`
+	WillWipe bool `protobuf:"varint,7,opt,name=will_wipe,json=willWipe,proto3" json:"will_wipe,omitempty"`
+	// The links that the kernel makes from the first SetFaults on, as JSON of network.Links. May be empty.
+	Links         string `protobuf:"bytes,8,opt,name=links,proto3" json:"links,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1394,6 +1396,13 @@ func (x *SetPeersRequest) GetWillWipe() bool {
 	return false
 }
 
+func (x *SetPeersRequest) GetLinks() string {
+	if x != nil {
+		return x.Links
+	}
+	return ""
+}
+
 type SetPeersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Why the kernel cannot delay packets, or empty. Older supervisors set only this field.
@@ -1401,7 +1410,9 @@ type SetPeersResponse struct {
 	// The reason for each kind of fault that the kernel cannot make, such as "loss".
 	Lacks map[string]string `protobuf:"bytes,2,rep,name=lacks,proto3" json:"lacks,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Whether it has used SetPeersRequest.image.
-	RunsImage     bool `protobuf:"varint,3,opt,name=runs_image,json=runsImage,proto3" json:"runs_image,omitempty"`
+	RunsImage bool `protobuf:"varint,3,opt,name=runs_image,json=runsImage,proto3" json:"runs_image,omitempty"`
+	// Whether it has read SetPeersRequest.links.
+	HasLinks      bool `protobuf:"varint,4,opt,name=has_links,json=hasLinks,proto3" json:"has_links,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1453,6 +1464,13 @@ func (x *SetPeersResponse) GetLacks() map[string]string {
 func (x *SetPeersResponse) GetRunsImage() bool {
 	if x != nil {
 		return x.RunsImage
+	}
+	return false
+}
+
+func (x *SetPeersResponse) GetHasLinks() bool {
+	if x != nil {
+		return x.HasLinks
 	}
 	return false
 }
@@ -1690,7 +1708,7 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x0fSetPlugResponse\"\r\n" +
 	"\vWipeRequest\"$\n" +
 	"\fWipeResponse\x12\x14\n" +
-	"\x05whole\x18\x01 \x01(\bR\x05whole\"\xc6\x04\n" +
+	"\x05whole\x18\x01 \x01(\bR\x05whole\"\xdc\x04\n" +
 	"\x0fSetPeersRequest\x12G\n" +
 	"\x05peers\x18\x01 \x03(\v21.peerlab.supervisor.v1.SetPeersRequest.PeersEntryR\x05peers\x12\x1c\n" +
 	"\tbootstrap\x18\x02 \x01(\tR\tbootstrap\x12\x16\n" +
@@ -1699,7 +1717,8 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"otherHosts\x12S\n" +
 	"\thostnames\x18\x05 \x03(\v25.peerlab.supervisor.v1.SetPeersRequest.HostnamesEntryR\thostnames\x122\n" +
 	"\x05image\x18\x06 \x01(\v2\x1c.peerlab.supervisor.v1.ImageR\x05image\x12\x1b\n" +
-	"\twill_wipe\x18\a \x01(\bR\bwillWipe\x1a8\n" +
+	"\twill_wipe\x18\a \x01(\bR\bwillWipe\x12\x14\n" +
+	"\x05links\x18\b \x01(\tR\x05links\x1a8\n" +
 	"\n" +
 	"PeersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -1709,12 +1728,13 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a<\n" +
 	"\x0eHostnamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd8\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf5\x01\n" +
 	"\x10SetPeersResponse\x12!\n" +
 	"\fcannot_delay\x18\x01 \x01(\tR\vcannotDelay\x12H\n" +
 	"\x05lacks\x18\x02 \x03(\v22.peerlab.supervisor.v1.SetPeersResponse.LacksEntryR\x05lacks\x12\x1d\n" +
 	"\n" +
-	"runs_image\x18\x03 \x01(\bR\trunsImage\x1a8\n" +
+	"runs_image\x18\x03 \x01(\bR\trunsImage\x12\x1b\n" +
+	"\thas_links\x18\x04 \x01(\bR\bhasLinks\x1a8\n" +
 	"\n" +
 	"LacksEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

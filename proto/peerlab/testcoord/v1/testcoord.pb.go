@@ -553,7 +553,10 @@ type Run struct {
 	// The coordinator only looks: the result is not repeated as output, and the event log does not tell of the command.
 	Quiet bool `protobuf:"varint,3,opt,name=quiet,proto3" json:"quiet,omitempty"`
 	// The peer may repeat a quiet command, and hold back its answer, for as long as this is its result_json.
-	Unless        string `protobuf:"bytes,4,opt,name=unless,proto3" json:"unless,omitempty"`
+	Unless string `protobuf:"bytes,4,opt,name=unless,proto3" json:"unless,omitempty"`
+	// In place of a line: the links for the peer's own sockets, as JSON of network.Links. The result has
+	// "unaffected", the addresses of its other sockets. An older peer returns no result.
+	Links         string `protobuf:"bytes,5,opt,name=links,proto3" json:"links,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -612,6 +615,13 @@ func (x *Run) GetQuiet() bool {
 func (x *Run) GetUnless() string {
 	if x != nil {
 		return x.Unless
+	}
+	return ""
+}
+
+func (x *Run) GetLinks() string {
+	if x != nil {
+		return x.Links
 	}
 	return ""
 }
@@ -736,12 +746,13 @@ const file_peerlab_testcoord_v1_testcoord_proto_rawDesc = "" +
 	"\x03run\x18\x01 \x01(\v2\x19.peerlab.testcoord.v1.RunH\x00R\x03run\x126\n" +
 	"\x06cancel\x18\x02 \x01(\v2\x1c.peerlab.testcoord.v1.CancelH\x00R\x06cancel\x12-\n" +
 	"\x03end\x18\x03 \x01(\v2\x19.peerlab.testcoord.v1.EndH\x00R\x03endB\x06\n" +
-	"\x04what\"[\n" +
+	"\x04what\"q\n" +
 	"\x03Run\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x04R\x04step\x12\x12\n" +
 	"\x04line\x18\x02 \x01(\tR\x04line\x12\x14\n" +
 	"\x05quiet\x18\x03 \x01(\bR\x05quiet\x12\x16\n" +
-	"\x06unless\x18\x04 \x01(\tR\x06unless\"\x1c\n" +
+	"\x06unless\x18\x04 \x01(\tR\x06unless\x12\x14\n" +
+	"\x05links\x18\x05 \x01(\tR\x05links\"\x1c\n" +
 	"\x06Cancel\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x04R\x04step\"\x05\n" +
 	"\x03End2m\n" +

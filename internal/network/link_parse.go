@@ -1,0 +1,82 @@
+package network
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// LinkSettings are the parts of a Link that a line names. The others are zero.
+type LinkSettings struct {
+	Up, Down int64
+	Latency  *time.Duration
+}
+
+// Apply returns a link with these settings in place of its own.
+func (s LinkSettings) Apply(l Link) Link {
+	return Link{Up: cmp.Or(s.Up, l.Up), Down: cmp.Or(s.Down, l.Down), Latency: *cmp.Or(s.Latency, &l.Latency)}
+}
+
+var linkWords = []string{"up", "down", "latency"}
+
+// IsLinkSetting reports whether a word begins a setting of a link.
+func IsLinkSetting(word string) bool { return slices.Contains(linkWords, word) }
+
+// ParseLinkSettings reads "[up RATE] [down RATE] [latency D]" in any order. Amounts are as in
+// ParseRule. Errors are *RuleError.
+func ParseLinkSettings(text string) (s LinkSettings, err error) {
+	p := &ruleParser{text: text}
+	p.split()
+	for given := map[string]bool{}; len(given) == 0 || len(p.words) > 0; {
+		word := p.next("a setting")
+		if given[word] {
+			p.wrong(p.last.at, "%q is given twice", word)
+		}
+		given[word] = true
+		switch word {
+		case "up":
+			s.Up = p.bandwidth(p.nextAmount("a bandwidth after up"))
+		case "down":
+			s.Down = p.bandwidth(p.nextAmount("a bandwidth after down"))
+		case "latency":
+			s.Latency = new(p.linkLatency(p.nextAmount("a time after latency")))
+		default:
+			p.unlike(linkWords, "%q is not a setting of a link; the settings are %s", word, strings.Join(linkWords, ", "))
+		}
+	}
+	if p.err != nil {
+		p.err.Example = "link alice up 10Mbit/s down 50Mbit/s latency 10ms"
+		return LinkSettings{}, p.err
+	}
+	return s, nil
+}
+
+// longestLinkDelay keeps the three latencies of a way within the 4 minutes that the kernel allows.
+const longestLinkDelay = time.Minute
+
+func (p *ruleParser) linkLatency(text string) time.Duration {
+	delay, err := parseTime(text)
+	switch {
+	case err != nil:
+		p.wrongAmount(text, "a fixed latency", "10ms")
+	case delay < 0 || delay > longestLinkDelay:
+		p.wrong(p.last.at, "latency %s: the latency of a link must be from 0 to 1m", text)
+	}
+	return delay
+}
+
+// Kinds returns the kinds of faults that need the same parts of a kernel as the links do.
+func (l Links) Kinds() (kinds []FaultKind) {
+	limits, delays := false, slices.ContainsFunc(l.Between, func(d Distance) bool { return d.Latency > 0 })
+	for _, own := range l.Own {
+		limits, delays = limits || own.Up > 0 || own.Down > 0, delays || own.Latency > 0
+	}
+	if limits {
+		kinds = append(kinds, Bandwidth)
+	}
+	if delays {
+		kinds = append(kinds, Latency)
+	}
+	return kinds
+}

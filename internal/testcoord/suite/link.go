@@ -1,0 +1,150 @@
+package suite
+
+import (
+	"maps"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+func init() {
+	kinds["link"] = &kind{
+		header: true, args: 1, example: "link alice up 10Mbit/s down 50Mbit/s latency 10ms", parse: (*parser).link,
+		claims: func(p *parser, l words.Line) bool {
+			who, rest := p.cutSettings(l.After(1))
+			_, err := network.ParseLinkSettings(rest.Text())
+			return len(who.Words) > 0 && err == nil
+		},
+		table: "header", rows: []row{
+			{"link WHO [up RATE] [down RATE] [latency D]", "gives each of these peers a [link](network.md) of its own"},
+			{"link WHO <-> WHO latency D", "sets the latency of the way between two groups, in each direction"},
+		},
+	}
+}
+
+// link parses both forms of the line. It finds the peers at the end, because later lines may add some.
+func (p *parser) link(l words.Line) (any, error) {
+	who, rest := p.cutSettings(l.After(1))
+	settings, err := network.ParseLinkSettings(rest.Text())
+	if err != nil {
+		return nil, ruleMistake(rest, err, "")
+	}
+	sides, err := linkSides(who, rest.Col(0))
+	if err != nil {
+		return nil, err
+	}
+	link := settings.Apply(network.Link{})
+	if link.Up > 0 || link.Down > 0 {
+		if len(sides) > 1 {
+			return nil, words.Wrong(rest.Col(0), "", "the way between two groups has only a latency; "+
+				`write "up" and "down" in a line without an arrow, or use the fault "lab bandwidth"`)
+		}
+		p.needAtEnd(l, CanPartition)
+	}
+	if link.Latency > 0 {
+		p.needAtEnd(l, CanDelay)
+	}
+	p.atEnd(l, func() error {
+		if len(sides) == 1 {
+			return p.setOwnLinks(sides[0], settings)
+		}
+		return p.addDistance(sides[0], sides[1], link.Latency)
+	})
+	return nil, nil
+}
+
+// cutSettings cuts the words after "link" before the first setting, even if that is misspelled or
+// incomplete. A peer may have the name of a setting.
+func (p *parser) cutSettings(l words.Line) (who, settings words.Line) {
+	isAmount := func(i int) bool { return strings.IndexAny(l.After(i).First(), ".0123456789") == 0 }
+	for i, w := range l.Words {
+		isName := w.Quoted || p.declares(w.Text)
+		if network.IsLinkSetting(w.Text) && (!isName || isAmount(i+1)) || i > 0 && !isName && isAmount(i+1) || isAmount(i) {
+			return l.Cut(i)
+		}
+	}
+	return l.Cut(len(l.Words))
+}
+
+// linkSides cuts the peers of a line at its arrow, if it has one. end is the column after them.
+func linkSides(who words.Line, end int) ([]words.Line, error) {
+	sides := []words.Line{{No: who.No, Src: who.Src}}
+	add := func(text string, col int) {
+		if last := &sides[len(sides)-1]; text != "" {
+			last.Words = append(last.Words, command.Word{Text: text, Raw: text, Col: col})
+		}
+	}
+	for _, w := range who.Words {
+		before, arrow, after := network.CutArrow(w.Text)
+		add(before, w.Col)
+		switch col := w.Col + len(before); {
+		case arrow == "":
+			continue
+		case arrow != "<->":
+			return nil, words.Wrong(col, "", `a way has one latency for both directions: write <->, or use the fault "lab latency"`)
+		case len(sides) > 1:
+			return nil, words.Wrong(col, "", "a way has two ends; write a line for each pair of groups")
+		case len(sides[0].Words) == 0:
+			return nil, words.Wrong(col, "", "a peer is missing before <->")
+		}
+		sides = append(sides, words.Line{No: who.No, Src: who.Src})
+		add(after, w.Col+len(w.Text)-len(after))
+	}
+	if len(sides[len(sides)-1].Words) == 0 {
+		return nil, words.Wrong(end, "", "a peer is missing before the settings")
+	}
+	return sides, nil
+}
+
+// linkedPeers returns the peers of one side. "all" includes those that "lab add" starts.
+func (p *parser) linkedPeers(side words.Line) (map[string]bool, error) {
+	which, err := p.Names.Select(side)
+	if err != nil {
+		return nil, err
+	}
+	if which.V.Others || which.V.Any > 0 {
+		return nil, words.Wrong(side.Col(0), "", `links exist before the first step, so name peers, a group or "all"`)
+	}
+	p.suite.linksAll = p.suite.linksAll || which.V.All
+	peers := map[string]bool{}
+	for _, name := range which.V.Of(p.Names.Peers) {
+		peers[name] = true
+	}
+	if len(peers) == 0 && len(p.errs) == 0 {
+		return nil, words.Wrong(side.Col(0), "", "%q means no peer of this suite", side.Text())
+	}
+	return peers, nil
+}
+
+func (p *parser) setOwnLinks(who words.Line, settings network.LinkSettings) error {
+	peers, err := p.linkedPeers(who)
+	links := &p.suite.Links
+	if links.Own == nil {
+		links.Own = map[string]network.Link{}
+	}
+	for name := range peers {
+		links.Own[name] = settings.Apply(links.Own[name])
+	}
+	maps.DeleteFunc(links.Own, func(_ string, l network.Link) bool { return l == network.Link{} })
+	return err
+}
+
+func (p *parser) addDistance(a, b words.Line, latency time.Duration) (err error) {
+	d := network.Distance{Latency: latency}
+	if d.A, err = p.linkedPeers(a); err != nil {
+		return err
+	}
+	if d.B, err = p.linkedPeers(b); err != nil {
+		return err
+	}
+	if len(d.A) == 1 && maps.Equal(d.A, d.B) {
+		return words.Wrong(b.Col(0), "", "a way has two ends; name a second peer")
+	}
+	if links := &p.suite.Links; latency > 0 || len(links.Between) > 0 { // 0 only replaces earlier lines
+		links.Between = append(links.Between, d)
+	}
+	return nil
+}
