@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
+	"peerlab.example/peerlab/internal/system/meter"
 	"peerlab.example/peerlab/internal/system/proctree"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
@@ -53,12 +54,15 @@ type machine struct {
 	closing   chan struct{} // closed when the run is over
 	processes sync.WaitGroup
 	spare     proctree.Spare // the keepers for clients
+	// coordinator is the far end of the supervisor's connection.
+	coordinator netip.AddrPort
 
 	mu     sync.Mutex
 	lastID uint64                    // guarded by mu
 	trees  map[uint64]*proctree.Tree // guarded by mu
 	peers  map[string]netip.AddrPort // guarded by mu; see kernel.Set
 	kernel bool                      // guarded by mu; whether it makes faults
+	meter  *meter.Meter              // guarded by mu; nil before CountTraffic
 
 	// SetPeers may set these fields. They are guarded by mu.
 	image  *image
@@ -94,7 +98,7 @@ func Run(ctx context.Context, coordinator grpc.ClientConnInterface, c Config) er
 	}
 	c.Attached()
 	near, far := net.Pipe()
-	defer serve(c, far)()
+	defer serve(c, far, farEnd(stream.Context()))()
 	received := Relay(near, func(b []byte) error { return stream.Send(&supervisorv1.ConnectRequest{Data: b}) }, stream.Recv)
 	_ = stream.CloseSend() // never fails
 	if err := <-received; !errors.Is(err, io.EOF) {
@@ -104,8 +108,8 @@ func Run(ctx context.Context, coordinator grpc.ClientConnInterface, c Config) er
 }
 
 // serve serves MachineService on one connection, until stop is called.
-func serve(c Config, conn net.Conn) (stop func()) {
-	m := &machine{Config: c, closing: make(chan struct{}), trees: map[uint64]*proctree.Tree{}}
+func serve(c Config, conn net.Conn, coordinator netip.AddrPort) (stop func()) {
+	m := &machine{Config: c, coordinator: coordinator, closing: make(chan struct{}), trees: map[uint64]*proctree.Tree{}}
 	pings := keepalive.EnforcementPolicy{MinTime: time.Second, PermitWithoutStream: true}
 	server := grpc.NewServer(grpc.WaitForHandlers(true), grpc.KeepaliveEnforcementPolicy(pings))
 	supervisorv1.RegisterMachineServiceServer(server, m)
@@ -117,5 +121,8 @@ func serve(c Config, conn net.Conn) (stop func()) {
 		serving.Wait()
 		m.processes.Wait()
 		m.spare.Close()
+		if m.meter != nil {
+			_ = m.meter.Close() // it only reads
+		}
 	}
 }
