@@ -14,6 +14,9 @@ func TestClosePartitionedStream(t *testing.T) {
 	inFaultLab(t, func(l *faultLab) {
 		f := l.at(alice)
 		for _, healed := range []bool{true, false} {
+			if !healed && !l.detours { // only a real socket below the faults must be closed at last
+				return
+			}
 			near, far := l.conns(f)
 			set(l.t, f, "partition alice | bob")
 			_, _ = near.Write([]byte("last words"))

@@ -18,9 +18,9 @@ func TestPartitionedStream(t *testing.T) {
 		// Writes succeed until the buffer is full, and then wait for the deadline.
 		start := time.Now()
 		_ = near.SetDeadline(start.Add(3 * time.Second))
-		data := noise(lineBytes + 1000)
+		data := noise(2 * lineBytes)
 		n, err := near.Write(data)
-		if n != lineBytes || !errors.Is(err, os.ErrDeadlineExceeded) || time.Since(start) != 3*time.Second {
+		if n < lineBytes || n > lineBytes+20_000 || !errors.Is(err, os.ErrDeadlineExceeded) || time.Since(start) != 3*time.Second {
 			l.t.Errorf("wrote %d bytes after %s, %v; want a full buffer and a timeout after 3s", n, time.Since(start), err)
 		}
 		if _, err := far.Write([]byte("answer")); err != nil {

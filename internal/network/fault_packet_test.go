@@ -8,27 +8,37 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"peerlab.example/peerlab/internal/network/transit"
 )
 
 // faultLab has peers on a network in memory, each with its own faults.
 type faultLab struct {
-	t      *testing.T
-	memory *Memory
-	byAddr map[string]string // host -> name
+	t       *testing.T
+	memory  *Memory
+	byAddr  map[string]string // host -> name
+	detours bool              // whether Faults takes the network for real sockets
 }
 
-// inFaultLab runs a test in virtual time.
+// inFaultLab runs a test in virtual time, once for each way in which Faults works.
 func inFaultLab(t *testing.T, test func(l *faultLab)) {
 	t.Helper()
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		test(&faultLab{t: t, memory: NewMemory(), byAddr: map[string]string{alice: "alice", bob: "bob", "10.0.0.3": "carol", "10.0.0.9": Bootstrap}})
-	})
+	names := map[string]string{alice: "alice", bob: "bob", "10.0.0.3": "carol", "10.0.0.9": Bootstrap}
+	for name, detours := range map[string]bool{"sockets": true, "memory": false} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { test(&faultLab{t: t, memory: NewMemory(), byAddr: names, detours: detours}) })
+		})
+	}
 }
 
 // at returns the network of the peer on a host, with faults.
 func (l *faultLab) at(ip string) *Faults {
-	f := NewFaults(l.memory.Host(ip), 42)
+	inner := l.memory.Host(ip)
+	if l.detours {
+		inner = struct{ Network }{inner}
+	}
+	f := NewFaults(inner, 42)
 	f.Bind(l.byAddr[ip], func(addr string) string { return l.byAddr[address(addr).host()] }, nil)
 	l.t.Cleanup(func() { _ = f.Close() })
 	return f
@@ -165,7 +175,7 @@ func TestPacketReorder(t *testing.T) {
 		if len(got) != 10000 || late < 380 || late > 570 || status.Links[0].Hits < uint64(late) {
 			l.t.Errorf("%d arrived, %d late; counted %+v", len(got), late, status.Links)
 		}
-		if last := got[len(got)-1].after; last > 10*time.Second+heldBack {
+		if last := got[len(got)-1].after; last > 10*time.Second+transit.HeldBack {
 			l.t.Errorf("the last arrived after %s", last)
 		}
 	})
@@ -174,7 +184,7 @@ func TestPacketReorder(t *testing.T) {
 func TestPacketReorderOfOne(t *testing.T) {
 	inFaultLab(t, func(l *faultLab) {
 		got, _ := l.exchange("reorder 100%", 1, 8, 0)
-		if len(got) != 1 || got[0].after != heldBack {
+		if len(got) != 1 || got[0].after != transit.HeldBack {
 			l.t.Errorf("got %v", got)
 		}
 	})
@@ -224,7 +234,7 @@ func TestPacketBandwidth(t *testing.T) {
 		got, status := l.exchange("bandwidth 100KB/s", 200, 1000, 0)
 		// Each packet takes 10 ms. 64 KiB wait in the queue, one packet is being sent, and the rest
 		// is lost.
-		if want := linkQueue/1000 + 1; len(got) != want {
+		if want := (64<<10)/1000 + 1; len(got) != want {
 			l.t.Errorf("%d arrived, want %d", len(got), want)
 		}
 		for _, a := range got {
@@ -313,7 +323,7 @@ func TestDelayedPacketsLimit(t *testing.T) {
 		a, b := l.socket(f), l.socket(l.at(bob))
 		set(l.t, f, "latency 1h")
 		send(l.t, a, b.LocalAddr(), maxDelayed+7, 8, 0)
-		if got := f.List()[0].Links[0].Lost; got != 7 {
+		if got := f.List()[0].Links[0].Lost; l.detours && got != 7 || !l.detours && got != 0 {
 			l.t.Errorf("%d were lost", got)
 		}
 	})

@@ -2,8 +2,6 @@ package network
 
 import (
 	"cmp"
-	"hash/fnv"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -29,7 +27,7 @@ type FaultStatus struct {
 type FaultHits struct {
 	// From and To are the names of peers, or an address if its peer is unknown.
 	From, To string
-	// Hits counts packets, chunks of streams and dialled connections that the rule affected.
+	// Hits counts packets, segments of streams and dialled connections that the rule affected.
 	Hits uint64
 	// Lost counts packets that the rule dropped.
 	Lost uint64
@@ -47,25 +45,10 @@ type activeRule struct {
 // same reports whether a and b are the same rule, even if HealLink ran in between.
 func (a *activeRule) same(b *activeRule) bool { return a.effects == b.effects }
 
-// effects is the state of a rule.
+// effects counts what a rule has done.
 type effects struct {
-	mu     sync.Mutex
-	random *rand.Rand            // guarded by mu
-	links  map[[2]string]*effect // guarded by mu; the key is {from, to}
-}
-
-// effect is the state of a rule on one link in one direction. The lock of effects guards it.
-type effect struct {
-	FaultHits
-	free time.Time // when the bandwidth allows the next byte
-}
-
-// newEffects returns the state of a new rule. The same seed, peer and rule make the same random
-// choices.
-func newEffects(seed uint64, self, id string) *effects {
-	h := fnv.New64a()
-	_, _ = h.Write([]byte(self + " " + id))
-	return &effects{random: rand.New(rand.NewPCG(seed, h.Sum64())), links: map[[2]string]*effect{}}
+	mu    sync.Mutex
+	links map[[2]string]*FaultHits // guarded by mu; the key is {from, to}
 }
 
 // maxLinks limits the links that a rule remembers, because anybody can send from many addresses.
@@ -80,63 +63,28 @@ func (a *activeRule) status() FaultStatus {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, e := range a.links {
-		if e.Hits > 0 {
-			s.Links = append(s.Links, e.FaultHits)
-		}
+		s.Links = append(s.Links, *e)
 	}
 	slices.SortFunc(s.Links, func(x, y FaultHits) int { return cmp.Or(cmp.Compare(x.From, y.From), cmp.Compare(x.To, y.To)) })
 	return s
 }
 
-// at returns the effect on a link. The caller holds mu.
-func (a *activeRule) at(l link) *effect {
+// count counts a packet or a segment that the rule has affected.
+func (a *activeRule) count(l link, lost bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	if len(a.links) >= maxLinks {
 		l.addr = "more"
 	}
 	from, to := cmp.Or(l.from, l.addr), cmp.Or(l.to, l.addr)
 	e := a.links[[2]string{from, to}]
 	if e == nil {
-		e = &effect{FaultHits: FaultHits{From: from, To: to}}
+		e = &FaultHits{From: from, To: to}
 		a.links[[2]string{from, to}] = e
 	}
-	return e
-}
-
-func (a *activeRule) count(l link, hits, lost uint64) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	e := a.at(l)
-	e.Hits += hits
-	e.Lost += lost
-}
-
-// draw draws what the rule does to a cargo, and counts it if that is anything. See Rule.Way.
-func (a *activeRule) draw(l link, c Cargo) (late time.Duration, copies int) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if late, copies = a.Way().Draw(a.random, c); late > 0 || copies != 1 {
-		a.at(l).Hits++
+	if e.Hits++; lost {
+		e.Lost++
 	}
-	if copies == 0 {
-		a.at(l).Lost++
-	}
-	return late, copies
-}
-
-// pace reserves bandwidth for n bytes and returns the time at which the last byte will have passed,
-// without waiting for it. See Rule.pace for limit.
-func (a *activeRule) pace(l link, n, limit int) (passed time.Time, ok bool) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	e := a.at(l)
-	now := time.Now()
-	wait, ok := a.Rule.pace(e.free.Sub(now), n, limit)
-	if !ok {
-		return time.Time{}, false
-	}
-	e.free = now.Add(wait)
-	e.Hits++ // an idle link still costs transmission time
-	return e.free, true
 }
 
 // on returns the rules that affect a link.

@@ -1,7 +1,6 @@
 package network
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -11,10 +10,12 @@ import (
 )
 
 const (
-	// lineBytes is how many bytes of a connection are in flight in one direction before its writer
+	// lineBytes is how many bytes of a connection can be unsent or unread in one direction before its writer
 	// waits. It is Linux's default limit for the send buffer of a socket (the third value of
 	// net.ipv4.tcp_wmem).
 	lineBytes = 4 << 20
+	// chunkBytes is how many bytes a detour moves at once.
+	chunkBytes = 16 << 10
 	// linger is how long Close keeps sending what was written before. Linux keeps a closed
 	// connection for about as long (tcp_orphan_retries).
 	linger = 100 * time.Second
@@ -22,51 +23,85 @@ const (
 
 // Dial implements Network. If the link is cut, it waits until the cut ends, for at most 30 s.
 func (f *Faults) Dial(ctx context.Context, ch Channel, addr string) (net.Conn, error) {
-	to := address(addr)
-	if len(f.rules.Load().rules) > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, dialTimeout)
-		defer cancel()
-		stop := context.AfterFunc(f.ctx, cancel)
-		defer stop()
-		err := shakeHands(ctx, &faultRoute{f, ch, to, false, firstRetry}, &faultRoute{f, ch, to, true, firstRetry})
-		if err = cmp.Or(err, f.ctx.Err()); err != nil { // Close also lifts the cut, perhaps before it ends ctx
+	route := faultRoute{faults: f, ch: ch, addr: addr}
+	if f.plain() || f.ctx.Err() != nil {
+		return route.dial(ctx)
+	}
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	stop := context.AfterFunc(f.ctx, cancel)
+	defer stop()
+	if f.host == nil {
+		if err := f.carrier.shakeHands(ctx, route); err != nil {
 			return nil, dialError(ctx, string(ch), addr, err)
 		}
 	}
-	conn, err := f.Network.Dial(ctx, ch, addr)
+	conn, err := route.dial(ctx)
+	if err == nil && f.ctx.Err() != nil { // Close also lifts a cut, perhaps before it ends ctx
+		return nil, dialError(ctx, string(ch), addr, errors.Join(f.ctx.Err(), conn.Close()))
+	}
+	return conn, err
+}
+
+// dial opens a connection on the inner network.
+func (r faultRoute) dial(ctx context.Context) (net.Conn, error) {
+	if h := r.faults.host; h != nil {
+		return h.dialWith(ctx, r)
+	}
+	conn, err := r.faults.Network.Dial(ctx, r.ch, r.addr)
 	if err != nil {
 		return nil, err
 	}
-	c := &faultConn{Conn: conn, faults: f}
-	c.out.pipe = &pipe{route: &faultRoute{f, ch, to, false, resend}, room: lineBytes}
-	c.in.pipe = &pipe{route: &faultRoute{f, ch, to, true, resend}, room: lineBytes}
-	if c.in.needed() { // the delay of incoming bytes starts when they arrive, not when they are read
-		c.readAhead(nil, nil)
-	}
-	return c, nil
+	return r.wrap(conn), nil
 }
 
-// faultConn is a connection that this side has dialled. Calls go straight to the connection until a
-// rule affects it. From then on, the bytes pass through a detour.
+// Listen implements Network. Accepted connections pass the peer's link, but have no rules.
+func (f *Faults) Listen(ctx context.Context, addr string) (net.Listener, error) {
+	l, err := f.Network.Listen(ctx, addr)
+	if err != nil || f.host != nil {
+		return l, err
+	}
+	return faultListener{l, f}, nil
+}
+
+type faultListener struct {
+	net.Listener
+	faults *Faults
+}
+
+func (l faultListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return faultRoute{faults: l.faults, ch: RPC, onlyLink: true}.wrap(conn), nil
+}
+
+// wrap returns a connection that takes this route.
+func (r faultRoute) wrap(conn net.Conn) net.Conn {
+	c := &faultConn{Conn: countedConn{conn, &r.faults.traffic}, route: r, faults: r.faults}
+	c.out.pipe, c.in.pipe = r.faults.carrier.newPipes(r, lineBytes)
+	if r.hindered() { // the delay of incoming bytes starts when they arrive, not when they are read
+		c.readAhead(nil, nil)
+	}
+	return c
+}
+
+// faultConn is a real connection. Calls go straight to it until a rule or a link affects it. From
+// then on, the bytes pass through a detour.
 type faultConn struct {
 	net.Conn
+	route   faultRoute
 	faults  *Faults
 	out, in detour
 	closed  atomic.Bool
 }
 
-// detour sends the bytes of one direction of a connection through a pipe. It begins when a rule
-// first affects them, and lasts until the connection is closed. A goroutine moves the bytes between
-// the pipe and the connection.
+// detour sends the bytes of one direction of a connection through a pipe. It lasts until the connection
+// is closed. A goroutine moves the bytes between the pipe and the connection.
 type detour struct {
 	*pipe
 	taken atomic.Bool
-}
-
-func (d *detour) needed() bool {
-	_, _, rules := d.route.(*faultRoute).rules()
-	return len(rules) > 0
 }
 
 // take begins a detour, unless the detour has begun already. It runs move in a new goroutine, for
@@ -91,7 +126,7 @@ func (c *faultConn) take(d *detour, move func()) {
 
 func (c *faultConn) Write(b []byte) (int, error) {
 	if !c.out.taken.Load() {
-		if !c.out.needed() {
+		if !c.route.hindered() {
 			return c.Conn.Write(b)
 		}
 		c.take(&c.out, c.send)
@@ -126,7 +161,7 @@ func (c *faultConn) Read(b []byte) (int, error) {
 		switch {
 		case err != nil && c.closed.Load():
 			return n, net.ErrClosed
-		case !c.in.needed(), errors.Is(err, os.ErrDeadlineExceeded):
+		case !c.route.hindered(), errors.Is(err, os.ErrDeadlineExceeded):
 			return n, err
 		}
 		// A rule was set during this Read. The bytes that it returned are the first ones to delay.
@@ -155,7 +190,7 @@ func (c *faultConn) readAhead(first []byte, err error) {
 
 // Close implements net.Conn. Like a kernel, it still sends what was written before.
 func (c *faultConn) Close() error {
-	sends := c.out.taken.Load() || c.out.needed()
+	sends := c.out.taken.Load() || c.route.hindered()
 	if c.closed.Swap(true) {
 		return net.ErrClosed
 	}
@@ -171,6 +206,14 @@ func (c *faultConn) Close() error {
 	time.AfterFunc(linger, c.abort)
 	_ = c.Conn.SetReadDeadline(time.Unix(1, 0)) // ends a Read; fails if everything is sent already
 	return nil
+}
+
+// CloseWrite is for http.Server; see inboundConn.CloseWrite. It does nothing while bytes may still wait.
+func (c *faultConn) CloseWrite() error {
+	if c.out.taken.Load() {
+		return nil
+	}
+	return closeWrite(c.Conn)
 }
 
 // abort closes the connection without sending what was written.

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"peerlab.example/peerlab/internal/network/transit"
 )
 
 // conns returns both ends of a connection from alice to bob, with the faults of alice.
@@ -161,7 +163,6 @@ func TestStreamLatency(t *testing.T) {
 		if took := time.Since(start); took != 130*time.Millisecond {
 			l.t.Errorf("dialling took %s, want 130ms", took)
 		}
-		// Latency delays a write, not each piece of it: 2 MB take as long as 4 bytes.
 		b := make([]byte, 4)
 		start = time.Now()
 		_, _ = near.Write([]byte("ping"))
@@ -172,8 +173,9 @@ func TestStreamLatency(t *testing.T) {
 		if there != 100*time.Millisecond || time.Since(start) != 130*time.Millisecond || err != nil {
 			l.t.Errorf("one way took %s, the round trip %s, error %v; want 100ms and 130ms", there, time.Since(start), err)
 		}
-		if took := passes(l.t, near, far, noise(2_000_000), 1000, nil); took != 100*time.Millisecond {
-			l.t.Errorf("2 MB took %s, want 100ms", took)
+		// Slow start sends 10, 20 and 40 segments of 1448 bytes.
+		if took := passes(l.t, near, far, noise(100_000), 100_000, nil); took != 360*time.Millisecond {
+			l.t.Errorf("100 kB took %s, want two round trips and one way, 360ms", took)
 		}
 	})
 }
@@ -259,8 +261,8 @@ func TestSmallerBandwidthEnds(t *testing.T) {
 		near, far := l.conns(f)
 		set(l.t, f, "bandwidth 100B/s for 1s")
 		set(l.t, f, "bandwidth 200B/s")
-		if took := passes(l.t, near, far, noise(1000), 1000, nil); took != 5*time.Second {
-			l.t.Errorf("1000 bytes took %s, want 5s", took)
+		if took := passes(l.t, near, far, noise(1000), 1000, nil); took != 5500*time.Millisecond {
+			l.t.Errorf("1000 bytes took %s, want 1s for the first 100, and 4.5s for the others", took)
 		}
 	})
 }
@@ -318,13 +320,13 @@ func TestStreamLoss(t *testing.T) {
 			if _, err := io.ReadFull(far, buf); err != nil {
 				l.t.Fatal(err)
 			}
-			switch took := time.Since(start); {
-			case took == 0:
-			case took%resend == 0:
+			if took := time.Since(start); took > 0 {
 				late++
-			default:
-				l.t.Errorf("a write arrived %s late, which is not a multiple of resend", took)
+				if took%transit.MinTimeout != 0 {
+					l.t.Errorf("a write arrived %s late, which is not a multiple of the timeout", took)
+				}
 			}
+			<-time.After(time.Hour) // so that its acknowledgement has arrived, too
 		}
 		if late < 160 || late > 240 { // 200, with a standard deviation of 13
 			l.t.Errorf("%d of 1000 writes arrived late, want about 200", late)

@@ -114,8 +114,10 @@ func (c *inboundConn) Close() error {
 
 // CloseWrite ends only what this side sends. http.Server uses it, so that clients can read an
 // answer that came before the end of their request.
-func (c *inboundConn) CloseWrite() error {
-	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
+func (c *inboundConn) CloseWrite() error { return closeWrite(c.Conn) }
+
+func closeWrite(c net.Conn) error {
+	if half, ok := c.(interface{ CloseWrite() error }); ok {
 		return half.CloseWrite()
 	}
 	return nil

@@ -45,13 +45,52 @@ func (l Links) Latency(from, to string) time.Duration {
 	return ends
 }
 
+// Outside is the name of the coordinator. Its traffic passes no link, has no faults, and is not counted.
+// No peer can have this name.
+const Outside = ",coordinator"
+
+// Path returns all that data meets on its way from one peer to another. way is the way without links
+// and faults.
+func (l Links) Path(way transit.Way, rules []Rule, from, to string, ch Channel) transit.Path {
+	return l.path(way, affecting(rules, from, to, ch), from, to)
+}
+
 // Queues returns the queues that data must pass from one peer to another, in order: the uplink, the
 // limits of faults, and the downlink. Channels share a limit if it is in the result for each of them.
-func (l Links) Queues(rules []Rule, from, to string, ch Channel) (queues []transit.Queue) {
+func (l Links) Queues(rules []Rule, from, to string, ch Channel) []transit.Queue {
+	return l.queues(affecting(rules, from, to, ch), from, to)
+}
+
+func affecting(rules []Rule, from, to string, ch Channel) (some []*Rule) {
+	for i := range rules {
+		if r := &rules[i]; r.On(ch) && r.Crosses(from, to) {
+			some = append(some, r)
+		}
+	}
+	return some
+}
+
+// path is Path for the rules that affect the way.
+func (l Links) path(way transit.Way, rules []*Rule, from, to string) transit.Path {
+	p := transit.Path{From: from, To: to, Way: way, Local: from == Outside || to == Outside}
+	if p.Local {
+		return p
+	}
+	p.Way.Delay += l.Latency(from, to)
+	p.Queues = l.queues(rules, from, to)
+	for _, r := range rules {
+		if r.Kind != Bandwidth {
+			p.Faults = append(p.Faults, transit.Fault{ID: r.ID, Way: r.Way()})
+		}
+	}
+	return p
+}
+
+func (l Links) queues(rules []*Rule, from, to string) (queues []transit.Queue) {
 	if up := l.Own[from].Up; up > 0 {
 		queues = append(queues, transit.Queue{Kind: transit.Uplink, BytesPerSecond: up})
 	}
-	queues = append(queues, limits(rules, from, to, ch)...)
+	queues = append(queues, limits(rules)...)
 	if down := l.Own[to].Down; down > 0 {
 		queues = append(queues, transit.Queue{Kind: transit.Downlink, BytesPerSecond: down})
 	}
@@ -59,17 +98,13 @@ func (l Links) Queues(rules []Rule, from, to string, ch Channel) (queues []trans
 }
 
 // limits returns the queues of faults. It leaves out a limit if a smaller one has all its channels.
-func limits(rules []Rule, from, to string, ch Channel) (queues []transit.Queue) {
+func limits(rules []*Rule) (queues []transit.Queue) {
 	covers := func(a, b transit.Queue) bool {
 		return a.BytesPerSecond <= b.BytesPerSecond && a.Channels&b.Channels == b.Channels
 	}
-	for i := range rules {
-		r := &rules[i]
-		if r.Kind != Bandwidth || !r.On(ch) || !r.Crosses(from, to) {
-			continue
-		}
+	for _, r := range rules {
 		q := transit.Queue{Kind: transit.Limit, Channels: r.channelBits(), BytesPerSecond: r.BytesPerSecond, Fault: r.ID}
-		if !slices.ContainsFunc(queues, func(other transit.Queue) bool { return covers(other, q) }) {
+		if r.Kind == Bandwidth && !slices.ContainsFunc(queues, func(other transit.Queue) bool { return covers(other, q) }) {
 			queues = append(slices.DeleteFunc(queues, func(other transit.Queue) bool { return covers(q, other) }), q)
 		}
 	}

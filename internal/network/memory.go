@@ -3,19 +3,23 @@ package network
 import (
 	"context"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"sync"
-	"time"
+
+	"peerlab.example/peerlab/internal/network/transit"
 )
 
 // Memory is a network in memory, for tests and for the simulation. Each host has its own address
-// and is a Network. Nothing takes time unless SetWays says so, and all waiting is on channels, so
+// and is a Network. Nothing takes time unless SetWays or SetLinks says so. All waiting is on channels, so
 // Memory runs in virtual time (testing/synctest).
 type Memory struct {
-	ways *ways
+	carrier *Carrier
+	ways    func(from, to string) transit.Way // see SetWays
+	names   func(ip string) string            // see SetLinks
+	links   Links
+	off     map[string]bool // guarded by the lock of carrier; the hosts that are dead without a word
 
-	mu        sync.Mutex
+	mu        sync.Mutex              // may be taken with the lock of carrier held
 	hosts     map[string]*host        // guarded by mu; by IP address
 	lastPort  int                     // guarded by mu; see nextAddr
 	packets   map[address]*packetConn // guarded by mu
@@ -25,13 +29,27 @@ type Memory struct {
 // NewMemory returns a network without hosts.
 func NewMemory() *Memory {
 	return &Memory{
+		carrier: NewCarrier(0, new(sync.Mutex)), off: map[string]bool{},
+		ways: func(_, _ string) transit.Way { return transit.Way{} }, names: func(string) string { return "" },
 		hosts: map[string]*host{}, packets: map[address]*packetConn{}, listeners: map[address]*listener{},
 	}
 }
 
 // Host returns the network as the host with that IP address sees it. After Kill, call Host again
 // for processes that start later.
-func (m *Memory) Host(ip string) Network { return m.host(ip) }
+func (m *Memory) Host(ip string) Network {
+	m.setOff(ip, false)
+	return m.host(ip)
+}
+
+// setOff cuts all ways of a host, or ends that.
+func (m *Memory) setOff(ip string, off bool) {
+	m.carrier.mu.Lock()
+	defer m.carrier.mu.Unlock()
+	if m.off[ip] != off {
+		m.carrier.Review(func() { m.off[ip] = off })
+	}
+}
 
 func (m *Memory) host(ip string) *host {
 	m.mu.Lock()
@@ -61,6 +79,13 @@ func (m *Memory) Kill(ip string) {
 	}
 }
 
+// KillSilently is like Kill, but the host also stops answering until Host is called again. The other ends of
+// its connections learn nothing until they write to the new host, or until their keep-alive gives up.
+func (m *Memory) KillSilently(ip string) {
+	m.setOff(ip, true)
+	m.Kill(ip)
+}
+
 // Freeze stops all processes of a host as far as a network can: their reads, writes, dials and
 // accepts wait until thaw is called. To others the host is silent. Its connections stay open, and
 // its queues still fill.
@@ -76,55 +101,3 @@ type address string
 func (address) Network() string  { return "memory" }
 func (a address) String() string { return string(a) }
 func (a address) host() string   { return HostOf(string(a)) }
-
-// SetWays sets the paths between hosts. For each message, between returns the path from one IP
-// address to another. Random choices depend on the seed and on the order in which the hosts send.
-// Call SetWays before the network is used. Without it, nothing takes any time.
-func (m *Memory) SetWays(seed uint64, between func(from, to string) Way) {
-	m.ways = &ways{between: between, chance: rand.New(rand.NewPCG(seed, 0))}
-}
-
-// ways has the paths of a Memory. If it is nil, nothing takes any time.
-type ways struct {
-	between func(from, to string) Way
-
-	mu     sync.Mutex
-	chance *rand.Rand // guarded by mu
-}
-
-func (w *ways) draw(from, to string, c Cargo) (late time.Duration, copies int) {
-	if w == nil {
-		return 0, 1
-	}
-	way := w.between(from, to)
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return way.Draw(w.chance, c)
-}
-
-// memoryRoute is the route from one host to another. It implements route.
-type memoryRoute struct {
-	ways     *ways
-	from, to string
-}
-
-func (r memoryRoute) depart(c *chunk) {
-	late, _ := r.ways.draw(r.from, r.to, Cargo{Streams, len(c.data), resend})
-	c.due = time.Now().Add(late)
-}
-
-func (memoryRoute) arrive(c *chunk) (wait time.Duration, changed <-chan struct{}) {
-	return time.Until(c.due), nil
-}
-
-// send delivers a packet after its delay.
-func (w *ways) send(from address, data []byte, to *packetConn) {
-	late, copies := w.draw(from.host(), to.addr.host(), Cargo{Channel: Packets})
-	for range copies {
-		if late > 0 {
-			time.AfterFunc(late, func() { to.Put(from, data) })
-		} else {
-			to.Put(from, data)
-		}
-	}
-}

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"peerlab.example/peerlab/internal/network/transit"
 )
 
 // host is the network of the processes that currently run on one host.
@@ -107,12 +109,17 @@ func (h *host) Listen(_ context.Context, addr string) (net.Listener, error) {
 	return l, nil
 }
 
-func (h *host) Dial(ctx context.Context, _ Channel, addr string) (net.Conn, error) {
+func (h *host) Dial(ctx context.Context, ch Channel, addr string) (net.Conn, error) {
+	return h.dialWith(ctx, faultRoute{ch: ch, addr: addr})
+}
+
+// dialWith opens a connection that has the faults of a route.
+func (h *host) dialWith(ctx context.Context, to faultRoute) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	c, err := h.dial(ctx, address(addr))
+	c, err := h.dial(ctx, h.route(to))
 	if err != nil {
-		return nil, dialError(ctx, "memory", addr, err)
+		return nil, dialError(ctx, "memory", to.addr, err)
 	}
 	return c, nil
 }
@@ -127,24 +134,23 @@ func dialError(ctx context.Context, network, addr string, err error) error {
 	return &net.OpError{Op: "dial", Net: network, Addr: address(addr), Err: err}
 }
 
-func (h *host) dial(ctx context.Context, addr address) (*conn, error) {
-	ways := h.memory.ways
-	if _, _, err := net.SplitHostPort(string(addr)); err != nil {
+func (h *host) dial(ctx context.Context, to memoryRoute) (*conn, error) {
+	if _, _, err := net.SplitHostPort(to.faults.addr); err != nil {
 		return nil, err
 	}
 	if err := cmp.Or(h.wait(ctx.Done()), ctx.Err()); err != nil {
 		return nil, err
 	}
-	if err := shakeHands(ctx, memoryRoute{ways, h.ip, addr.host()}, memoryRoute{ways, addr.host(), h.ip}); err != nil {
+	if err := h.memory.carrier.shakeHands(ctx, to); err != nil {
 		return nil, err
 	}
 	for {
-		c, err := h.connect(addr)
+		c, err := h.connect(to)
 		if !errors.Is(err, errBacklogFull) {
 			return c, err
 		}
 		select {
-		case <-time.After(firstRetry):
+		case <-time.After(transit.FirstTimeout):
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
@@ -154,9 +160,9 @@ func (h *host) dial(ctx context.Context, addr address) (*conn, error) {
 // errBacklogFull is the error if a listener has too many connections that it has not accepted.
 var errBacklogFull = errors.New("too many connections wait")
 
-// connect opens a connection to the listener at addr.
-func (h *host) connect(addr address) (*conn, error) {
-	m := h.memory
+// connect opens a connection to the listener at the end of a route.
+func (h *host) connect(to memoryRoute) (*conn, error) {
+	m, addr := h.memory, address(to.faults.addr)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	l := m.listeners[addr]
@@ -168,7 +174,7 @@ func (h *host) connect(addr address) (*conn, error) {
 	case len(l.backlog) == cap(l.backlog):
 		return nil, errBacklogFull
 	}
-	near, far := newConns(h, l.host, h.nextAddr(), addr)
+	near, far := newConns(h, l.host, h.nextAddr(), to)
 	h.open[near], l.host.open[far] = near.reset, far.reset
 	l.backlog <- far
 	return near, nil

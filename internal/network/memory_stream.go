@@ -4,16 +4,19 @@ import (
 	"io"
 	"net"
 	"syscall"
+	"time"
 )
 
 const (
 	// backlog is how many connections wait to be accepted. It is the usual limit of a listening
 	// socket.
 	backlog = 128
-	// window is how many bytes can be in flight in one direction before a writer waits, as with a
-	// small TCP socket. It must not be 0: both ends of a gRPC connection write first, and would
+	// window is how many bytes of one direction can be unsent or unread before a writer waits, as with
+	// a small TCP socket. It must not be 0: both ends of a gRPC connection write first, and would
 	// wait for each other.
 	window = 256 << 10
+	// The keep-alive that Go gives a connection.
+	keepAliveEvery, keepAliveProbes = 15 * time.Second, 9
 )
 
 type listener struct {
@@ -54,10 +57,9 @@ type conn struct {
 	local, remote address
 }
 
-func newConns(from, to *host, local, remote address) (near, far *conn) {
-	ways := from.memory.ways
-	there := &pipe{route: memoryRoute{ways, from.ip, to.ip}, room: window}
-	back := &pipe{route: memoryRoute{ways, to.ip, from.ip}, room: window}
+func newConns(from, to *host, local address, route memoryRoute) (near, far *conn) {
+	remote := address(route.faults.addr)
+	there, back := from.memory.carrier.newPipes(route, window)
 	return &conn{ends{back, there}, from, local, remote}, &conn{ends{there, back}, to, remote, local}
 }
 
@@ -76,21 +78,75 @@ func (c *conn) Write(b []byte) (int, error) {
 	return c.out.write(b)
 }
 
-// Close ends both directions. The other end can still read what was written, and its writes fail.
+// Close ends both directions. The other end can still read what was written. Its writes fail when the
+// end has arrived.
 func (c *conn) Close() error {
-	_ = c.out.end(io.EOF) // fails if the connection is broken or closed
-	c.in.abort(net.ErrClosed, &net.OpError{Op: "write", Net: "memory", Err: syscall.EPIPE})
-	c.host.memory.mu.Lock()
-	defer c.host.memory.mu.Unlock()
+	return c.hangUp(func() {
+		_ = c.out.finish(io.EOF) // fails if the connection is broken
+	})
+}
+
+// hangUp closes this end. tell informs the other one, with the lock of the pipes held.
+func (c *conn) hangUp(tell func()) error {
+	m := c.host.memory
+	m.mu.Lock()
 	delete(c.host.open, c)
+	m.mu.Unlock()
+	m.carrier.mu.Lock()
+	defer m.carrier.mu.Unlock()
+	if c.in.reader.err != nil {
+		return net.ErrClosed
+	}
+	c.in.stopReading()
+	c.out.atEnd = func() { c.in.drop(nil, opError("write", c.local, syscall.EPIPE)) }
+	if c.out.ended {
+		c.out.atEnd()
+	}
+	tell()
 	return nil
 }
 
 // reset ends the connection as if the process at this end had died. The other end loses what it has
 // not read yet.
 func (c *conn) reset() error {
-	c.out.abort(&net.OpError{Op: "read", Net: "memory", Addr: c.local, Err: syscall.ECONNRESET}, net.ErrClosed)
-	return c.Close()
+	return c.hangUp(func() {
+		c.out.drop(nil, net.ErrClosed)
+		if path := c.out.Path(false); c.host.memory.off[c.host.ip] && !path.Local {
+			c.in.atData = c.sendReset
+			c.awaitProbe(keepAliveProbes)
+		} else {
+			c.sendReset()
+		}
+	})
+}
+
+// sendReset tells the other end that this one is gone, unless it is told already. The lock is held.
+func (c *conn) sendReset() {
+	if c.out.last == nil {
+		c.out.sendEnd(opError("read", c.local, syscall.ECONNRESET))
+	}
+}
+
+// awaitProbe plays the keep-alive of the other end, after this one has died without a word.
+func (c *conn) awaitProbe(left int) {
+	m := c.host.memory
+	time.AfterFunc(keepAliveEvery, func() {
+		m.carrier.mu.Lock()
+		defer m.carrier.mu.Unlock()
+		switch {
+		case !m.off[c.host.ip]:
+			c.sendReset()
+		case left > 0:
+			c.awaitProbe(left - 1)
+		default:
+			c.out.drop(opError("read", c.local, syscall.ETIMEDOUT), nil)
+			c.in.drop(nil, opError("write", c.local, syscall.ETIMEDOUT))
+		}
+	})
+}
+
+func opError(op string, addr address, err error) error {
+	return &net.OpError{Op: op, Net: "memory", Addr: addr, Err: err}
 }
 
 func (c *conn) LocalAddr() net.Addr  { return c.local }

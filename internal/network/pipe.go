@@ -1,128 +1,132 @@
 package network
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
-	"math"
+	"io"
 	"net"
-	"os"
-	"sync"
 	"time"
+
+	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// pipe carries data in one direction, in order. Its route decides when the data arrives, so a late
-// chunk also delays those behind it.
+// pipe is one direction of a connection. It keeps the bytes, and its carrier decides when they arrive.
+// The lock of the carrier guards it.
 type pipe struct {
-	route route
-	room  int // how many bytes can be in flight before writers wait
+	monitor
+	carrier      *Carrier
+	transit.Load // its route
+	reverse      *pipe
+	room         int // how many bytes can be unsent or unread before writers wait
 
-	mu             sync.Mutex
-	chunks         []*chunk      // guarded by mu; in flight, the oldest first
-	bytes          int           // guarded by mu; the size of all chunks
-	reader, writer side          // guarded by mu
-	changed        chan struct{} // guarded by mu; closed at the next change; nil if nobody waits
+	stream         transit.Stream // 0 until something is sent
+	data           []byte         // written, and not read yet
+	arrived        int            // how much of data can be read
+	last           error          // what readers get after the data; nil until the end is sent
+	ended          bool           // whether the end has arrived
+	reader, writer side
+
+	// atEnd is called when the end arrives, and atData when bytes do. Both may be nil.
+	atEnd, atData func()
 }
 
-// side is the state of the readers or the writers of a pipe.
-type side struct {
-	err error     // for all further calls; nil while this side is open
-	by  time.Time // the deadline of calls; zero means never
+// newPipes returns both directions of a connection.
+func (c *Carrier) newPipes(route transit.Load, room int) (there, back *pipe) {
+	p := pipe{monitor: monitor{mu: c.mu}, carrier: c, Load: route, room: room}
+	there, back = new(p), new(p)
+	there.reverse, back.reverse, back.Load = back, there, reversed{route}
+	return there, back
 }
 
-// route decides when the chunks of a pipe arrive.
-type route interface {
-	// depart is called when a chunk is written.
-	depart(c *chunk)
-	// arrive returns how long the first chunk still has to wait. If changed is closed earlier, the
-	// pipe asks again.
-	arrive(c *chunk) (wait time.Duration, changed <-chan struct{})
+// reversed is the way back of a route.
+type reversed struct{ route transit.Load }
+
+func (r reversed) Path(back bool) transit.Path { return r.route.Path(!back) }
+
+// Happened implements Cargo.
+func (p *pipe) Happened(o transit.Outcome) {
+	switch {
+	case o.What == transit.Arrived && len(p.data) > 0: // drop may have removed the data
+		if p.arrived += o.Bytes; p.reader.err != nil {
+			p.consume(p.arrived)
+		}
+		if p.atData != nil {
+			p.atData()
+		}
+	case o.What == transit.Ended:
+		if p.ended = true; p.atEnd != nil {
+			p.atEnd()
+		}
+	}
+	p.signal()
 }
-
-// chunk is a piece of the written bytes, a packet, or the end of the stream.
-type chunk struct {
-	data []byte
-	from net.Addr  // the sender of a packet
-	end  error     // the error for readers at this point; nil for data
-	due  time.Time // when it arrives, without delays
-
-	delays []delay // by the faults that still last
-	paced  bool    // whether the delays are now those of bandwidths
-}
-
-// chunkBytes is the size of the largest chunk. With limited bandwidth, bytes arrive in such steps.
-const chunkBytes = 16 << 10
 
 // write sends bytes. It waits while there is no room.
 func (p *pipe) write(b []byte) (written int, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for {
-		if err := p.writer.ended(); err != nil {
+		if err := p.await(&p.writer, func() bool { return len(b) == 0 || p.free() > 0 }); err != nil || len(b) == 0 {
 			return written, err
 		}
-		n := min(len(b)-written, chunkBytes, p.room-p.bytes)
-		if n > 0 {
-			p.add(&chunk{data: bytes.Clone(b[written : written+n])})
-			written += n
-		}
-		if written == len(b) {
+		n := min(len(b), p.free())
+		p.data = append(p.data, b[:n]...)
+		p.send(func(m *transit.Model, now time.Duration) {
+			m.Write(p.stream, n)
+			m.Flush(now, p.stream)
+		})
+		if b, written = b[n:], written+n; len(b) == 0 {
 			return written, nil
-		}
-		if n == 0 {
-			p.wait(&p.writer, never, nil)
 		}
 	}
 }
 
-// add sends a chunk. The lock is held.
-func (p *pipe) add(c *chunk) {
-	p.route.depart(c)
-	p.chunks = append(p.chunks, c)
-	p.bytes += len(c.data)
-	p.signal()
+// free returns how many bytes a writer can add now. A fault on the way gives it the room of a large
+// socket, so that a test can write during a partition and heal it afterwards. The lock is held.
+func (p *pipe) free() int {
+	used := p.arrived + p.carrier.model.Unsent(p.stream)
+	if used >= p.room && len(p.Path(false).Faults) > 0 {
+		return lineBytes - used
+	}
+	return p.room - used
 }
 
-// read returns bytes of the first chunk. It waits until there is one.
+// send opens the stream if necessary, and calls do. The lock is held.
+func (p *pipe) send(do func(m *transit.Model, now time.Duration)) {
+	if p.stream == 0 {
+		p.stream = p.carrier.model.Open(p)
+	}
+	p.carrier.do(func(now time.Duration) { do(p.carrier.model, now) })
+}
+
+// read waits until bytes or the end have arrived.
 func (p *pipe) read(b []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	c, err := p.first()
-	if err != nil {
+	if err := p.await(&p.reader, func() bool { return p.arrived > 0 || p.ended }); err != nil {
 		return 0, err
 	}
-	n := copy(b, c.data)
-	p.drop(n)
+	if p.arrived == 0 {
+		return 0, p.last
+	}
+	n := copy(b, p.data[:p.arrived])
+	p.consume(n)
 	return n, nil
 }
 
-// first waits until the first chunk has arrived. The lock is held.
-func (p *pipe) first() (*chunk, error) {
-	for {
-		if err := p.reader.ended(); err != nil {
-			return nil, err
-		}
-		wait, changed := never, (<-chan struct{})(nil)
-		if len(p.chunks) > 0 {
-			wait, changed = p.route.arrive(p.chunks[0])
-		}
-		if wait <= 0 {
-			return p.chunks[0], p.chunks[0].end
-		}
-		p.wait(&p.reader, wait, changed)
+// consume removes bytes that have arrived. The lock is held.
+func (p *pipe) consume(n int) {
+	if p.data, p.arrived = p.data[n:], p.arrived-n; len(p.data) == 0 {
+		p.data = nil
 	}
+	p.signal()
 }
 
-// drop removes n bytes of the first chunk. The lock is held.
-func (p *pipe) drop(n int) {
-	c := p.chunks[0]
-	if c.data = c.data[n:]; len(c.data) == 0 {
-		p.chunks[0] = nil // free its memory
-		p.chunks = p.chunks[1:]
-	}
-	p.bytes -= n
-	p.signal()
+// stopReading closes the side of the readers. Further bytes are thrown away. The lock is held.
+func (p *pipe) stopReading() {
+	p.reader.err = net.ErrClosed
+	p.consume(p.arrived)
 }
 
 // end closes the side of the writers. Readers get err after everything that was written. If the
@@ -130,67 +134,40 @@ func (p *pipe) drop(n int) {
 func (p *pipe) end(err error) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	return p.finish(err)
+}
+
+// finish is end with the lock held.
+func (p *pipe) finish(err error) error {
 	if p.writer.err != nil {
 		return p.writer.err
 	}
-	p.add(&chunk{end: err})
 	p.writer.err = net.ErrClosed
+	p.sendEnd(err)
 	return nil
 }
 
-// abort closes both sides, and drops everything in flight. A side that has ended keeps its error.
+// sendEnd sends an error for the readers. The lock is held.
+func (p *pipe) sendEnd(err error) {
+	p.last = err
+	p.signal()
+	p.send(func(m *transit.Model, now time.Duration) { m.End(now, p.stream) })
+}
+
+// abort is drop for callers without the lock.
 func (p *pipe) abort(read, write error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.chunks, p.reader.err, p.writer.err = nil, cmp.Or(p.reader.err, read), cmp.Or(p.writer.err, write)
+	p.drop(read, write)
+}
+
+// drop throws away everything that is not read, and closes the sides whose error is not nil. A side that
+// has ended keeps its error. The lock is held.
+func (p *pipe) drop(read, write error) {
+	p.carrier.model.Close(p.stream)
+	p.stream, p.data, p.arrived = 0, nil, 0
+	p.reader.err, p.writer.err = cmp.Or(p.reader.err, read), cmp.Or(p.writer.err, write)
 	p.signal()
-}
-
-// ended returns the error for calls at this side, or nil while it is open. The lock is held.
-func (s *side) ended() error {
-	if s.err == nil && !s.by.IsZero() && !time.Now().Before(s.by) {
-		return os.ErrDeadlineExceeded
-	}
-	return s.err
-}
-
-// limit sets the deadline of a side.
-func (p *pipe) limit(s *side, by time.Time) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s.by = by
-	p.signal()
-	return nil
-}
-
-// wait unlocks the pipe until it changes, until the deadline of the side, or for the given time.
-func (p *pipe) wait(s *side, most time.Duration, changed <-chan struct{}) {
-	if !s.by.IsZero() {
-		most = min(most, time.Until(s.by))
-	}
-	var over <-chan time.Time
-	if most < never { // a timer for never would let virtual time jump by 292 years
-		over = time.After(most)
-	}
-	if p.changed == nil {
-		p.changed = make(chan struct{})
-	}
-	moved := p.changed
-	p.mu.Unlock()
-	defer p.mu.Lock()
-	select {
-	case <-over:
-	case <-moved:
-	case <-changed:
-	}
-}
-
-// signal wakes all readers and writers. The lock is held.
-func (p *pipe) signal() {
-	if p.changed != nil {
-		close(p.changed)
-		p.changed = nil
-	}
 }
 
 // ends are the pipes of a socket. They have the deadlines of net.Conn.
@@ -202,20 +179,19 @@ func (e ends) SetDeadline(t time.Time) error {
 	return errors.Join(e.SetReadDeadline(t), e.SetWriteDeadline(t))
 }
 
-// shakeHands waits for one round trip.
-func shakeHands(ctx context.Context, there, back route) error {
-	for _, r := range []route{there, back} {
-		p := &pipe{route: r, room: 1}
+// shakeHands takes the lock, and waits for the round trip that opens a connection.
+func (c *Carrier) shakeHands(ctx context.Context, route transit.Load) error {
+	there, back := c.newPipes(route, 0)
+	for _, p := range []*pipe{there, back} {
+		c.mu.Lock()
+		p.last = io.EOF
+		c.do(func(now time.Duration) { p.stream = c.model.Knock(now, p) })
+		c.mu.Unlock()
 		stop := context.AfterFunc(ctx, func() { p.abort(ctx.Err(), nil) })
-		_, _ = p.write([]byte{0})
-		_, err := p.read([]byte{0})
-		stop()
-		if err != nil {
+		_, err := p.read(nil)
+		if stop(); !errors.Is(err, io.EOF) {
 			return err
 		}
 	}
 	return nil
 }
-
-// never is the longest duration.
-const never = time.Duration(math.MaxInt64)

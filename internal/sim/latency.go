@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"time"
 
-	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/network/transit"
 )
 
 // Latencies returns the names of the latency profiles. The first is the default.
@@ -29,18 +29,18 @@ var oneWay = [regions][regions]float64{
 const jitter = 0.1
 
 // Ways returns the properties of the links between machines, by address.
-func Ways(latency string) func(from, to netip.Addr) network.Way {
+func Ways(latency string) func(from, to netip.Addr) transit.Way {
 	outside := netip.MustParseAddr(CoordinatorIP)
-	return func(from, to netip.Addr) network.Way {
+	return func(from, to netip.Addr) transit.Way {
 		switch {
 		case from == outside || to == outside:
-			return network.Way{}
+			return transit.Way{}
 		case latency == "wan":
 			delay := time.Duration(oneWay[Number(from)%regions][Number(to)%regions] * float64(time.Millisecond))
-			return network.Way{Delay: delay, Jitter: time.Duration(float64(delay) * jitter)}
+			return transit.Way{Delay: delay, Jitter: time.Duration(float64(delay) * jitter)}
 		case latency == "lossy":
-			return network.Way{Delay: 20 * time.Millisecond, Jitter: 15 * time.Millisecond, Lost: 0.02, Twice: 0.005, Overtaken: 0.01}
+			return transit.Way{Delay: 20 * time.Millisecond, Jitter: 15 * time.Millisecond, Lost: 0.02, Twice: 0.005, Overtaken: 0.01}
 		}
-		return network.Way{Delay: 300 * time.Microsecond, Jitter: 200 * time.Microsecond}
+		return transit.Way{Delay: 300 * time.Microsecond, Jitter: 200 * time.Microsecond}
 	}
 }

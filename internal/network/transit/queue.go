@@ -1,5 +1,11 @@
-// Package transit carries packets and streams through queues.
 package transit
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+)
 
 // Queue is a place where data waits for a limited bandwidth.
 type Queue struct {
@@ -31,3 +37,152 @@ func (q Queue) Room() int64 {
 	}
 	return max(least, q.BytesPerSecond/4)
 }
+
+// flightRank is the place of the latency among the ranks of queues.
+const flightRank = int(Downlink)<<8 - 1
+
+// rank is the place of a queue on a path.
+func (q Queue) rank() int { return int(q.Kind)<<8 | int(q.Channels) }
+
+// queue shares a bandwidth fairly between flows. It is the self-clocked fair queueing of Golestani (1994):
+// a parcel's turn is the number of bytes that each busy flow has sent when the parcel is done. So a flow
+// that sends little hardly waits.
+//
+// Only packets are lost in a queue. A stream stops its window instead; see window.grow.
+type queue struct {
+	key     queueKey
+	serving *parcel
+	waiting []*parcel      // sorted by turn
+	turn    int64          // that of serving
+	last    map[flow]int64 // the turn of the last parcel of each flow
+	bytes   int64          // of the packets, also of the one that it serves
+}
+
+type queueKey struct {
+	pair
+	rank int
+}
+
+// flow is a stream, or the packets between two hosts.
+type flow struct {
+	pair
+	stream Stream
+}
+
+// inQueue is the state of a parcel in its queues.
+type inQueue struct {
+	queue   *queue // nil unless it is in one
+	limit   Queue
+	turn    int64
+	entered time.Duration
+	waited  time.Duration // in all queues so far
+}
+
+func (p *parcel) flow() flow { return flow{p.pair(), p.stream} }
+
+// cost returns the bytes of a parcel for its queue. Only links count headers.
+func (p *parcel) cost() int64 {
+	if p.limit.Kind == Limit {
+		return int64(p.size)
+	}
+	return int64(p.bytesOnWire())
+}
+
+// nextQueue returns the queue that a parcel enters next, unless it flies or arrives first. What a cut
+// drops does not wait for a limit. Acknowledgements never wait, since a fair queue would let them pass.
+func (p *parcel) nextQueue() (Queue, bool) {
+	for _, q := range p.path.Queues {
+		if q.rank() > p.passed && p.kind != isAck && (q.Kind != Limit || !p.path.isCut()) {
+			return q, q.rank() < flightRank || p.passed >= flightRank
+		}
+	}
+	return Queue{}, false
+}
+
+func (m *Model) enterQueue(p *parcel, limit Queue) {
+	key := queueKey{p.pair(), limit.rank()}
+	switch limit.Kind {
+	case Uplink:
+		key.to = ""
+	case Downlink:
+		key.from = ""
+	case Limit:
+	}
+	q := m.queues[key]
+	if q == nil {
+		q = &queue{key: key, last: map[flow]int64{}}
+		m.queues[key] = q
+	}
+	p.passed, p.limit, p.entered = limit.rank(), limit, m.now
+	q.add(p)
+	for p.kind == isPacket && p.queue != nil && q.bytes-p.cost() > limit.Room() {
+		dropped := q.dropLastPacket()
+		m.lose(dropped, Fault{ID: dropped.limit.Fault})
+	}
+	if p.queue != nil && p.cost() > 0 {
+		p.hit(limit.Fault, false)
+	}
+	m.serve(q)
+}
+
+func (q *queue) add(p *parcel) {
+	p.queue, p.turn = q, max(q.turn, q.last[p.flow()])+p.cost()
+	q.last[p.flow()] = p.turn
+	i, _ := slices.BinarySearchFunc(q.waiting, p, func(a, b *parcel) int {
+		return cmp.Or(cmp.Compare(a.turn, b.turn), -1) // behind those with the same turn
+	})
+	q.waiting = slices.Insert(q.waiting, i, p)
+	if p.kind == isPacket {
+		q.bytes += p.cost()
+	}
+}
+
+// release ends a parcel's stay. The caller removes it from serving or waiting.
+func (q *queue) release(p *parcel) {
+	p.queue = nil
+	if p.kind == isPacket {
+		q.bytes -= p.cost()
+	}
+	if q.last[p.flow()] == p.turn {
+		delete(q.last, p.flow())
+	}
+}
+
+// dropLastPacket removes the packet that would wait longest, which is one of the flow that sends most.
+func (q *queue) dropLastPacket() *parcel {
+	i := len(q.waiting) - 1
+	for q.waiting[i].kind != isPacket {
+		i--
+	}
+	p := q.waiting[i]
+	q.waiting = slices.Delete(q.waiting, i, i+1)
+	if q.release(p); p.turn-p.cost() > q.turn { // its flow has an earlier packet here
+		q.last[p.flow()] = p.turn - p.cost()
+	}
+	return p
+}
+
+// serve begins to transmit the next parcel, unless the queue is busy.
+func (m *Model) serve(q *queue) {
+	switch {
+	case q.serving != nil:
+	case len(q.waiting) == 0:
+		delete(m.queues, q.key)
+	default:
+		p := q.waiting[0]
+		q.waiting[0], q.waiting = nil, q.waiting[1:]
+		q.serving, q.turn = p, p.turn
+		m.schedule(p, m.now+seconds(float64(p.cost())/float64(p.limit.BytesPerSecond)))
+	}
+}
+
+func (m *Model) leaveQueue(p *parcel) {
+	q := p.queue
+	q.release(p)
+	q.serving = nil
+	p.waited += m.now - p.entered
+	m.serve(q)
+	m.forward(p)
+}
+
+func seconds(s float64) time.Duration { return time.Duration(math.Round(s * float64(time.Second))) }

@@ -5,3 +5,56 @@ type Traffic struct {
 	SentBytes, SentPackets         uint64
 	ReceivedBytes, ReceivedPackets uint64
 }
+
+// The headers of an IPv4 packet, in bytes. TCP has the option for timestamps.
+const udpHeaders, tcpHeaders = 28, 52
+
+// PacketBytes returns the size of a UDP packet with its headers.
+func PacketBytes(data int) int { return data + udpHeaders }
+
+// SegmentBytes returns how many packets TCP needs for data, and their size with the headers.
+func SegmentBytes(data int) (packets, bytes int) {
+	packets = max(1, (data+mss-1)/mss)
+	return packets, data + packets*tcpHeaders
+}
+
+func (p *parcel) bytesOnWire() uint64 {
+	bytes := p.size + p.packets*tcpHeaders
+	if p.kind == isPacket {
+		bytes = PacketBytes(p.size)
+	}
+	return uint64(bytes) //nolint:gosec // sizes are not negative
+}
+
+// Traffic returns what has left the uplink of a host, and what has come through its downlink.
+func (m *Model) Traffic(host string) Traffic {
+	if t := m.traffic[host]; t != nil {
+		return *t
+	}
+	return Traffic{}
+}
+
+func (m *Model) counters(host string) *Traffic {
+	t := m.traffic[host]
+	if t == nil {
+		t = new(Traffic)
+		m.traffic[host] = t
+	}
+	return t
+}
+
+func (m *Model) countSent(p *parcel) {
+	if p.counted = true; !p.path.Local && !p.path.Copied {
+		t := m.counters(p.path.From)
+		t.SentBytes += p.bytesOnWire()
+		t.SentPackets += uint64(p.packets) //nolint:gosec // at least 1
+	}
+}
+
+func (m *Model) countReceived(p *parcel) {
+	if !p.path.Local {
+		t := m.counters(p.path.To)
+		t.ReceivedBytes += p.bytesOnWire()
+		t.ReceivedPackets += uint64(p.packets) //nolint:gosec // at least 1
+	}
+}

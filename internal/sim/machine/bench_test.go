@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/network/transit"
 )
 
 // crowd starts n machines that do nothing, and lets them boot.
@@ -52,9 +52,9 @@ func BenchmarkMessage(b *testing.B) {
 			l.start(bob, "echo", protocol, addr)
 			l.Run(2 * time.Second)
 			sends := 0
-			l.SetWays(func(netip.Addr, netip.Addr) network.Way {
+			l.SetWays(func(netip.Addr, netip.Addr) transit.Way {
 				sends++
-				return network.Way{Delay: 300 * time.Microsecond}
+				return transit.Way{Delay: 300 * time.Microsecond}
 			})
 			for b.Loop() {
 				for before := sends; sends < before+2; {

@@ -6,6 +6,9 @@ import (
 	"time"
 )
 
+// never is the deadline of a connection that cannot time out.
+const never = 1 << 62
+
 // giveUp is how long Linux tries to deliver the data of a connection.
 const giveUp = 924600 * time.Millisecond
 
@@ -37,16 +40,19 @@ func (s *socket) watch() {
 	}
 	if cut := s.cutByRule() || s.other.unmapped(); cut != s.cut {
 		s.cut, s.unacked, s.heard = cut, 0, s.lastProbe()
+		if cut && w.transit.Busy(s.sending) {
+			s.unacked = w.now
+		}
 	}
 	if at := s.deadline(); at < never {
 		s.alarm = w.at(max(at, w.now), event{kind: alarm, socket: s})
 	}
 }
 
-// cutByRule reports whether a rule stops a connection in at least one direction.
+// cutByRule reports whether a rule, or a machine that is unplugged, stops a connection in at least one direction.
 func (s *socket) cutByRule() bool {
 	w, a, b := s.machine.world, s.local.Addr(), s.remote.Addr()
-	return firstCut(w.rulesOn(a, b, s.channel())) != "" || firstCut(w.rulesOn(b, a, s.channel())) != ""
+	return w.cut(a, b, s.channel()) || w.cut(b, a, s.channel())
 }
 
 // awaitAck notes that this end has data on its way. If the connection is cut, its time limit
@@ -101,7 +107,7 @@ func (s *socket) ring() {
 	case s.unmapped() && s.has(keepAlive):
 		s.passOut() // the router rejects a probe
 	case !s.cut: // the other end has timed out earlier, and rejects a probe
-		s.other.deliver(reset, nil)
+		s.other.abort()
 	case s.deadline() > s.machine.world.now: // data has arrived meanwhile
 		s.watch()
 	default:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/network/transit"
 )
 
 func nameOf(ip netip.Addr) string { return peers[ip] }
@@ -22,7 +23,7 @@ func fault(t *testing.T, w *World, lines ...string) {
 		}
 		rules = append(rules, r)
 	}
-	w.SetRules(nameOf, rules)
+	w.SetRules(rules)
 }
 
 // TestPackets shows which of 100 packets are answered.
@@ -32,10 +33,10 @@ func TestPackets(t *testing.T) {
 		"partition alice -> bob":      "0 answers: ",
 		"partition on streams,rpc":    "100 answers: 0 1 2 3 4 5 6 7 8 9 10 11",
 		"latency 30ms":                "100 answers: 0 1 2 3 4 5 6 7 8 9 10 11",
-		"latency 100ms±50ms":          "100 answers: 2 0 3 4 1 7 5 10 6 13 11 12",
-		"loss 20%":                    "58 answers: 0 1 2 4 7 9 10 11 12 13 15 17",
-		"duplicate 10%":               "126 answers: 0 0 1 2 3 4 4 5 5 5 6 7",
-		"reorder 10%":                 "100 answers: 0 2 5 6 7 10 11 12 3 13 4 14",
+		"latency 100ms±50ms":          "100 answers: 2 1 4 9 6 3 0 5 12 8 13 10",
+		"loss 20%":                    "65 answers: 1 2 3 4 6 7 9 12 14 17 18 19",
+		"duplicate 10%":               "123 answers: 0 0 1 2 3 4 5 6 7 8 9 9",
+		"reorder 10%":                 "100 answers: 0 1 2 3 4 5 7 8 6 9 10 11",
 		"bandwidth 10B/s":             "14 answers: 0 1 2 3 4 5 6 7 8 9 10 11",
 	} {
 		l := newLab(t, 1)
@@ -75,7 +76,7 @@ func TestStreams(t *testing.T) {
 		"latency 30ms":          "60ms: 60ms 60ms 60ms 60ms 60ms",
 		"latency 1s on rpc":     "2s: 2s 2s 2s 2s 2s",
 		"latency 1s on packets": "0s: 0s 0s 0s 0s 0s",
-		"loss 50%":              "0s: 0s 800ms 800ms 600ms 200ms",
+		"loss 50%":              "3s: 1.61s 200ms 200ms 5.22s 200ms",
 		"duplicate 50%":         "0s: 0s 0s 0s 0s 0s",
 		"bandwidth 10B/s":       "0s: 400ms 400ms 400ms 400ms 400ms",
 	} {
@@ -100,7 +101,7 @@ func TestPartition(t *testing.T) {
 		fault(t, l.World, rule)
 		l.start(carol, "stream", "10.0.0.1")
 		l.Run(l.Now() + 10*time.Second)
-		l.SetRules(nil, nil)
+		l.SetRules(nil)
 		l.Run(time.Minute)
 		if got, want := l.took("bob")+", "+l.took("carol"), "0s: 0s 0s 0s 9.5s 0s, 10s: 0s 0s 0s 0s 0s"; got != want {
 			t.Errorf("%s: got %s, want %s", rule, got, want)
@@ -112,8 +113,8 @@ func TestPartition(t *testing.T) {
 func TestWays(t *testing.T) {
 	run := func(rules ...string) string {
 		l := newLab(t, 1)
-		l.SetWays(func(from, to netip.Addr) network.Way {
-			return network.Way{Delay: 100 * time.Millisecond, Jitter: 50 * time.Millisecond, Lost: 0.1}
+		l.SetWays(func(from, to netip.Addr) transit.Way {
+			return transit.Way{Delay: 100 * time.Millisecond, Jitter: 50 * time.Millisecond, Lost: 0.1}
 		})
 		fault(t, l.World, rules...)
 		l.start(alice, "serve")
@@ -138,8 +139,8 @@ func TestWays(t *testing.T) {
 // TestForkWithFaults copies a world with rules, and with data that waits for them to change.
 func TestForkWithFaults(t *testing.T) {
 	l := newLab(t, 1)
-	l.SetWays(func(from, to netip.Addr) network.Way {
-		return network.Way{Delay: 20 * time.Millisecond, Jitter: 10 * time.Millisecond}
+	l.SetWays(func(from, to netip.Addr) transit.Way {
+		return transit.Way{Delay: 20 * time.Millisecond, Jitter: 10 * time.Millisecond}
 	})
 	l.start(alice, "serve")
 	l.start(bob, "stream", "10.0.0.1")
@@ -166,12 +167,13 @@ func TestForkWithFaults(t *testing.T) {
 // TestSecondAddress cuts one of the two addresses of a machine.
 func TestSecondAddress(t *testing.T) {
 	l, second := newLab(t, 1), netip.MustParseAddr("10.0.1.1")
-	l.SetRules(func(ip netip.Addr) string {
+	l.SetLinks(func(ip netip.Addr) string {
 		if ip == second {
 			return "second"
 		}
 		return nameOf(ip)
-	}, []network.Rule{{Kind: network.Partition, Groups: [][]string{{"second"}, {"bob"}}}})
+	}, network.Links{})
+	fault(t, l.World, "partition second | bob")
 	l.Add(Config{Name: "alice", IP: alice, Second: second})
 	l.start(alice, "serve")
 	for _, to := range []netip.Addr{alice, second} {
@@ -190,7 +192,7 @@ func TestSecondAddress(t *testing.T) {
 func TestResetBeforeConnected(t *testing.T) {
 	l := newLab(t, 1)
 	s := &socket{machine: l.at(alice), process: l.start(alice, "idle"), stream: stream{connecting: true}}
-	l.arrive(&event{kind: reset, socket: s})
+	l.arrive(&event{kind: rejected, socket: s})
 	if got := s.status(nil); got != eCONNRESET {
 		t.Errorf("got the error %d, want %d", got, eCONNRESET)
 	}

@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"encoding/binary"
 	"maps"
 	"math/rand/v2"
 	"net/netip"
@@ -17,6 +18,7 @@ type router struct {
 	own, spared netip.Addr // see AddRouter
 	moves       int        // how often it has got a new address
 	resets      int        // how often it has forgotten its mappings
+	choices     uint64     // how often it has chosen a random port
 
 	// ports has the public port of each flow from inside, and mappings the reverse.
 	ports    map[flow]uint16
@@ -114,7 +116,8 @@ func (w *World) choosePort(r *router, private uint16, to netip.AddrPort) uint16 
 		return private
 	}
 	const first = 1024
-	random := rand.New(&w.link(r.own, r.own, "router").random)
+	random := rand.New(rand.NewPCG(w.seed, uint64(binary.BigEndian.Uint32(r.own.AsSlice()))<<32|r.choices))
+	r.choices++
 	for {
 		port := uint16(first + random.IntN(1<<16-first))
 		if m, taken := r.mappings[flow{port, to}]; !taken || !r.recent(m.used, w.now) {

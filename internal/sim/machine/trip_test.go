@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/network/transit"
 	"peerlab.example/peerlab/internal/testkit/property"
 )
 
@@ -34,17 +34,17 @@ func (l *lab) bare(p protocol, local netip.AddrPort) *socket {
 }
 
 // arrivals lets alice connect to bob after the first step, and returns what reaches bob at which time.
-func arrivals(t *testing.T, way network.Way, steps []step) (tcpAt, udpAt []string) {
+func arrivals(t *testing.T, way transit.Way, steps []step) (tcpAt, udpAt []string) {
 	t.Helper()
 	l := newLab(t, 1)
-	l.SetWays(func(_, _ netip.Addr) network.Way { return way })
+	l.SetWays(func(_, _ netip.Addr) transit.Way { return way })
 	from, to := netip.AddrPortFrom(alice, 1), netip.AddrPortFrom(bob, 1)
 	client, listener, sender, receiver := l.bare(tcp, from), l.bare(tcp, to), l.bare(udp, from), l.bare(udp, to)
 	listener.listens = true
 	buffer := make([]byte, window)
 	run := func(until time.Duration) {
-		for len(l.events) > 0 && l.events[len(l.events)-1].at <= int64(until) {
-			l.Run(time.Duration(l.events[len(l.events)-1].at))
+		for at, ok := l.due(); ok && at <= until; at, ok = l.due() {
+			l.Run(at)
 			if server := client.other; server != nil && len(server.in) > 0 {
 				tcpAt = append(tcpAt, fmt.Sprint(server.read(buffer), " at ", l.Now()))
 			}
@@ -86,7 +86,7 @@ func TestFaultOnAnotherLink(t *testing.T) {
 	}
 	own := rules("alice -> bob", "bob -> alice", "alice | bob")
 	others := rules("alice -> carol", "carol -> bob", "carol | *", "except alice bob")
-	way := network.Way{Delay: 50 * time.Millisecond, Jitter: 20 * time.Millisecond, Lost: 0.05}
+	way := transit.Way{Delay: 50 * time.Millisecond, Jitter: 20 * time.Millisecond, Lost: 0.05}
 	property.Check(t, func(r *rapid.T) {
 		lasting := rapid.SliceOfN(rapid.SampledFrom(slow), 0, 3).Draw(r, "lasting faults")
 		calm := []step{{Faults: append([]string{}, lasting...)}}
@@ -126,10 +126,10 @@ func TestChangeOnTheWay(t *testing.T) {
 		{"the latency ends", [][]string{{slow}, {}}, "2s"},
 		{"one of two latencies ends", [][]string{{slow, "latency 1h"}, {slow}}, "4.1s"},
 		{"one of two equal latencies ends", [][]string{{slow, slow}, {slow}}, "4.1s"},
-		{"the smaller bandwidth ends", [][]string{{"bandwidth 1B/s", narrow}, {narrow}}, "6.1s"},
+		{"the smaller bandwidth ends", [][]string{{"bandwidth 1B/s", narrow}, {narrow}}, "6.6s"},
 		{"a cut ends before the arrival", [][]string{{slow}, {slow, cut}, {slow}}, "4.1s"},
-		{"a cut ends after the arrival", [][]string{{slow}, {slow, cut}, nil, nil, {slow}}, "5s"},
-		{"a cut stops the queue of a bandwidth", [][]string{{narrow}, {narrow, cut}, nil, {narrow}}, "8.1s"},
+		{"a cut ends after the arrival", [][]string{{slow}, {slow, cut}, nil, nil, {slow}}, "8.1s"},
+		{"a cut ends while the data waits for a bandwidth", [][]string{{narrow}, {narrow, cut}, nil, {narrow}}, "6.1s"},
 		{"the data is sent during a cut", [][]string{{slow, cut}, {slow}}, "5.1s"},
 	} {
 		steps := []step{{}}
@@ -137,7 +137,7 @@ func TestChangeOnTheWay(t *testing.T) {
 			steps = append(steps, step{After: time.Second, Faults: faults})
 		}
 		steps[1].Send = 10
-		got, _ := arrivals(t, network.Way{Delay: 100 * time.Millisecond}, steps)
+		got, _ := arrivals(t, transit.Way{Delay: 100 * time.Millisecond}, steps)
 		if want := []string{"10 at " + test.want}; !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", test.name, got, want)
 		}
@@ -147,10 +147,10 @@ func TestChangeOnTheWay(t *testing.T) {
 // TestBandwidthAgain checks that a bandwidth begins with an empty queue when it is set again.
 func TestBandwidthAgain(t *testing.T) {
 	narrow := []string{"bandwidth 10B/s"}
-	got, _ := arrivals(t, network.Way{}, []step{
+	got, _ := arrivals(t, transit.Way{Delay: 100 * time.Millisecond}, []step{
 		{}, {time.Second, 100, narrow}, {time.Second, 0, []string{}}, {time.Second, 10, narrow},
 	})
-	if want := []string{"100 at 2s", "10 at 4s"}; !slices.Equal(got, want) {
+	if want := []string{"100 at 2.1s", "10 at 4.1s"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -158,10 +158,10 @@ func TestBandwidthAgain(t *testing.T) {
 // TestBandwidthAfterCut checks that a bandwidth also limits the data that a cut has held back.
 func TestBandwidthAfterCut(t *testing.T) {
 	narrow, cut := []string{"bandwidth 10B/s on rpc"}, []string{"bandwidth 10B/s on rpc", "partition"}
-	got, _ := arrivals(t, network.Way{}, []step{
+	got, _ := arrivals(t, transit.Way{Delay: 100 * time.Millisecond}, []step{
 		{}, {time.Second, 20, narrow}, {0, 20, nil}, {time.Second, 20, cut}, {8 * time.Second, 0, narrow},
 	})
-	if want := []string{"20 at 11s", "20 at 13s", "20 at 15s"}; !slices.Equal(got, want) {
+	if want := []string{"20 at 12.1s", "20 at 14.1s", "20 at 16.1s"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -177,7 +177,8 @@ func TestWritesOfControllerTravelTogether(t *testing.T) {
 	client.write([]byte("one "))
 	client.write([]byte("two"))
 	for len(client.other.in) == 0 {
-		l.Run(time.Duration(l.events[len(l.events)-1].at))
+		at, _ := l.due()
+		l.Run(at)
 	}
 	if got := string(client.other.in); got != "one two" {
 		t.Errorf("the first segment has %q, want both writes", got)

@@ -168,8 +168,7 @@ func (w *Wire) send(m Message) {
 // affect applies the faults to a message between nodes. lost is the fault that drops it. The lock
 // is held.
 func (w *Wire) affect(m Message) (late time.Duration, copies int, lost string) {
-	cargo := network.Cargo{Channel: network.Packets, Size: len(m.Body)}
-	late, copies, by := network.Carry(cargo, m.Src, m.Dest, w.Now(), w.rules, func(r *network.Rule) (*rand.Rand, *time.Duration) {
+	late, copies, by := network.Carry(len(m.Body), m.Src, m.Dest, w.Now(), w.rules, func(r *network.Rule) (*rand.Rand, *time.Duration) {
 		k := [3]string{r.ID, m.Src, m.Dest}
 		if w.free[k] == nil {
 			w.free[k] = new(time.Duration)

@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"peerlab.example/peerlab/internal/network/transit"
 )
 
 // TestWays checks latencies, and that the bytes of a connection stay in order.
@@ -17,11 +18,11 @@ func TestWays(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m := NewMemory()
-		m.SetWays(1, func(from, to string) Way {
+		m.SetWays(1, func(from, to string) transit.Way {
 			if from == "10.0.0.1" {
-				return Way{Delay: 100 * time.Millisecond, Jitter: 90 * time.Millisecond}
+				return transit.Way{Delay: 100 * time.Millisecond, Jitter: 90 * time.Millisecond}
 			}
-			return Way{Delay: 10 * time.Millisecond}
+			return transit.Way{Delay: 10 * time.Millisecond}
 		})
 		must := func(err error) {
 			t.Helper()
@@ -77,8 +78,8 @@ func TestWaysOfPackets(t *testing.T) {
 	scene := func(seed uint64) (got []int) {
 		synctest.Test(t, func(t *testing.T) {
 			m := NewMemory()
-			m.SetWays(seed, func(string, string) Way {
-				return Way{Delay: time.Millisecond, Lost: 0.1, Twice: 0.1, Overtaken: 0.1}
+			m.SetWays(seed, func(string, string) transit.Way {
+				return transit.Way{Delay: time.Millisecond, Lost: 0.1, Twice: 0.1, Overtaken: 0.1}
 			})
 			pa, err := m.Host("10.0.0.1").ListenPacket(t.Context(), "10.0.0.1:1")
 			if err != nil {
@@ -126,20 +127,5 @@ func TestWaysOfPackets(t *testing.T) {
 	}
 	if !slices.Equal(one, two) || slices.Equal(one, other) {
 		t.Error("want equal results for equal seeds, and different results for different seeds")
-	}
-}
-
-func TestLatencyForAShare(t *testing.T) {
-	t.Parallel()
-	rule, chance := Rule{Kind: Latency, Delay: 5 * time.Second, Percent: 10}, rand.New(rand.NewPCG(1, 2))
-	for _, ch := range []Channel{Packets, RPC} {
-		got := map[time.Duration]int{}
-		for range 1000 {
-			late, copies := rule.Way().Draw(chance, Cargo{Channel: ch})
-			got[late] += copies
-		}
-		if late := got[rule.Delay]; late < 50 || late > 150 || got[0]+late != 1000 {
-			t.Errorf("%s: got the delays %v, want about 100 of 5s, and no others", ch, got)
-		}
 	}
 }

@@ -1,0 +1,112 @@
+package network
+
+import (
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/network/transit"
+)
+
+// Carrier runs a transit.Model on the clock of package time, which may be virtual. Its owner holds a lock
+// while it calls the methods. The carrier holds that lock while it calls a Cargo.
+type Carrier struct {
+	mu    *sync.Mutex
+	model *transit.Model
+	begin time.Time
+
+	timer    *time.Timer
+	wakesAt  time.Duration // when timer fires; 0 if it is stopped
+	settling bool
+}
+
+// Cargo is what a Carrier carries.
+type Cargo interface {
+	transit.Load
+	// Happened may send more cargo. It must not block.
+	Happened(transit.Outcome)
+}
+
+// NewCarrier returns a carrier whose random choices depend on the seed.
+func NewCarrier(seed uint64, mu *sync.Mutex) *Carrier {
+	return &Carrier{mu: mu, model: transit.New(seed), begin: time.Now()}
+}
+
+// Send sends a packet with size bytes of data. What takes no time happens before Send returns, unless
+// Cargo.Happened has called it.
+func (c *Carrier) Send(cargo Cargo, size int) {
+	c.do(func(now time.Duration) { c.model.Send(now, cargo, size) })
+}
+
+// Review calls a function that changes paths, and applies the change to the cargo that is under way.
+func (c *Carrier) Review(change func()) {
+	c.do(func(now time.Duration) {
+		change()
+		c.model.Review(now)
+	})
+}
+
+// SetSeed replaces the seed.
+func (c *Carrier) SetSeed(seed uint64) { c.model.SetSeed(seed) }
+
+// Traffic returns what a host has sent and received.
+func (c *Carrier) Traffic(host string) Traffic { return c.model.Traffic(host) }
+
+// do changes the model at the current time.
+func (c *Carrier) do(change func(now time.Duration)) {
+	now := time.Since(c.begin)
+	c.settle(now) // a real timer may be late
+	change(now)
+	c.settle(now)
+}
+
+// settle reports all outcomes up to now, and sets the timer for the next.
+func (c *Carrier) settle(now time.Duration) {
+	if c.settling {
+		return
+	}
+	c.settling = true
+	for o, ok := c.model.Next(now); ok; o, ok = c.model.Next(now) {
+		o.Load.(Cargo).Happened(o) //nolint:forcetypeassert // the model has no other loads
+	}
+	c.settling = false
+	at, ok := c.model.Due()
+	if !ok || c.wakesAt != 0 && c.wakesAt <= at {
+		return
+	}
+	if c.wakesAt = at; c.timer == nil {
+		c.timer = time.AfterFunc(time.Until(c.begin.Add(at)), c.wake)
+	} else {
+		c.timer.Reset(time.Until(c.begin.Add(at)))
+	}
+}
+
+func (c *Carrier) wake() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.wakesAt = 0
+	c.settle(time.Since(c.begin))
+}
+
+// datagram is a packet of a socket.
+type datagram struct {
+	transit.Load
+	deliver func()
+	lostBy  string
+}
+
+func (d *datagram) Happened(o transit.Outcome) {
+	if o.What == transit.Arrived {
+		d.deliver()
+	} else {
+		d.lostBy = o.Fault
+	}
+}
+
+// sendPacket takes the lock, and sends a packet. It returns the ID of the fault that drops it at once, or "".
+func (c *Carrier) sendPacket(route transit.Load, size int, deliver func()) (lostBy string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	d := &datagram{Load: route, deliver: deliver}
+	c.Send(d, size)
+	return d.lostBy
+}

@@ -1,0 +1,83 @@
+package network
+
+import (
+	"io"
+	"net"
+
+	"peerlab.example/peerlab/internal/network/transit"
+)
+
+// SetWays sets the ways between hosts, by their IP addresses. Random choices depend on the seed. Call
+// SetWays before the network is used. Without it, the ways take no time.
+func (m *Memory) SetWays(seed uint64, between func(from, to string) transit.Way) {
+	m.ways = between
+	m.carrier.SetSeed(seed)
+}
+
+// SetLinks adds links to the ways. names returns the name of the peer at an IP address, or Outside. Call
+// SetLinks before the network is used.
+func (m *Memory) SetLinks(names func(ip string) string, links Links) { m.names, m.links = names, links }
+
+// Traffic returns what a host has sent and received since the network began.
+func (m *Memory) Traffic(ip string) Traffic {
+	m.carrier.mu.Lock()
+	defer m.carrier.mu.Unlock()
+	return m.carrier.Traffic(ip)
+}
+
+// memoryRoute is the way from one host to another. It implements transit.Load.
+type memoryRoute struct {
+	memory   *Memory
+	from, to string
+	faults   faultRoute // of the peer that sends the packet, or dials the connection
+}
+
+func (h *host) route(to faultRoute) memoryRoute {
+	return memoryRoute{h.memory, h.ip, HostOf(to.addr), to}
+}
+
+// Path implements transit.Load.
+func (r memoryRoute) Path(back bool) transit.Path {
+	m, from, to := r.memory, r.from, r.to
+	if back {
+		from, to = to, from
+	}
+	links := m.links
+	if from == to {
+		links = Links{}
+	}
+	l, active := r.faults.rules(back)
+	p := r.faults.pathWith(l, active, func(rules []*Rule) transit.Path {
+		return links.path(m.ways(from, to), rules, m.names(from), m.names(to))
+	})
+	p.From, p.To, p.Local = from, to, p.Local || from == to && len(active) == 0
+	if !p.Local && (m.off[from] || m.off[to]) {
+		p.Faults = append(p.Faults, transit.Unplugged)
+	}
+	return p
+}
+
+// abortSlowed ends the connections that the rules of a peer affect. The other ends lose what has not arrived.
+func (m *Memory) abortSlowed(f *Faults) {
+	m.carrier.mu.Lock()
+	defer m.carrier.mu.Unlock()
+	for _, load := range m.carrier.model.Streams() {
+		p, _ := load.(*pipe)
+		route, dials := p.Load.(memoryRoute)
+		if !dials {
+			route, _ = p.reverse.Load.(memoryRoute)
+		}
+		if route.faults.faults == f && route.faults.hindered() && !m.off[route.from] {
+			p.reverse.abandon()
+			p.abandon()
+		}
+	}
+}
+
+// abandon ends a pipe at once, for the reader after what has arrived. The lock is held.
+func (p *pipe) abandon() {
+	p.carrier.model.Close(p.stream)
+	p.data, p.last, p.ended = p.data[:p.arrived], io.EOF, true
+	p.writer.err = net.ErrClosed
+	p.signal()
+}

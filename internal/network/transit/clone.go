@@ -1,0 +1,57 @@
+package transit
+
+import (
+	"maps"
+	"slices"
+)
+
+// Clone returns a copy that goes on in the same way. load returns the copy of a load. Both models
+// share the slices of each Path, which never change.
+func (m *Model) Clone(load func(Load) Load) *Model {
+	n := clone(m)
+	parcels := map[*parcel]*parcel{nil: nil}
+	copyAll := func(all []*parcel) (copies []*parcel) {
+		for _, p := range all {
+			if parcels[p] == nil {
+				parcels[p] = clone(p)
+				parcels[p].load = load(p.load)
+			}
+			copies = append(copies, parcels[p])
+		}
+		return copies
+	}
+	n.agenda, n.outcomes = copyAll(m.agenda), slices.Clone(m.outcomes)
+	for i, o := range n.outcomes {
+		n.outcomes[i].Load = load(o.Load)
+	}
+	n.ways, n.traffic, n.stalled = cloneValues(m.ways), cloneValues(m.traffic), maps.Clone(m.stalled)
+	n.queues, n.streams, n.held = cloneValues(m.queues), cloneValues(m.streams), maps.Clone(m.held)
+	for key, held := range n.held {
+		n.held[key] = copyAll(held)
+	}
+	for _, q := range n.queues {
+		q.serving, q.waiting, q.last = parcels[q.serving], copyAll(q.waiting), maps.Clone(q.last)
+		q.serving.queue = q
+		for _, p := range q.waiting {
+			p.queue = q
+		}
+	}
+	for _, s := range n.streams {
+		s.load, s.timer = load(s.load), parcels[s.timer]
+		s.sent, s.again, s.early = slices.Clone(s.sent), slices.Clone(s.again), maps.Clone(s.early)
+	}
+	return n
+}
+
+func clone[T any](p *T) *T {
+	c := *p
+	return &c
+}
+
+func cloneValues[K comparable, V any](m map[K]*V) map[K]*V {
+	c := make(map[K]*V, len(m))
+	for key, value := range m {
+		c[key] = clone(value)
+	}
+	return c
+}

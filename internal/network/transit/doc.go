@@ -1,0 +1,13 @@
+// Package transit decides when data arrives. It has the queues, latencies and losses of the ways
+// between hosts, and the model of TCP. Both simulations use it, and so do the sockets of a peer.
+//
+// A Model is plain data. It has no clock, no goroutine and no bytes: its owner passes in the time and
+// the sizes, and asks what has happened. So a simulation can copy it, and a run repeats.
+//
+//	m := transit.New(seed)
+//	m.Send(now, packet, 1200) // packet.Path says where it goes
+//	at, _ := m.Due()
+//	for o, ok := m.Next(at); ok; o, ok = m.Next(at) {
+//		// o.Load has arrived, or is lost
+//	}
+package transit

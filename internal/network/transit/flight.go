@@ -1,0 +1,184 @@
+package transit
+
+import (
+	"fmt"
+	"hash/fnv"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// HeldBack is how long a packet waits for another one to overtake it. It is shorter than memberlist's
+// default probe timeout.
+const HeldBack = 100 * time.Millisecond
+
+// inFlight is the state of a parcel between the queues of its sender and those of its receiver.
+type inFlight struct {
+	due    time.Duration // when it would land without faults
+	delays []delay       // by the faults that still last
+	held   bool          // whether it waits to be overtaken
+}
+
+// delay is what one fault adds to a flight.
+type delay struct {
+	by   Fault
+	late time.Duration
+	held bool
+}
+
+// landing returns when a parcel lands, unless it waits for another one.
+func (f *inFlight) landing() time.Duration {
+	at := f.due
+	for _, d := range f.delays {
+		at += d.late
+	}
+	return at
+}
+
+// wayState is what a way, or a fault on it, remembers.
+type wayState struct {
+	random rand.PCG
+	last   time.Duration // when its latest packet is due
+}
+
+type wayKey struct {
+	pair
+	fault string // "" for Path.Way
+}
+
+// SetSeed begins all random numbers again, with another seed.
+func (m *Model) SetSeed(seed uint64) {
+	m.seed = seed
+	for key, w := range m.ways {
+		if w.last > m.now {
+			w.random = m.random(key)
+		} else {
+			delete(m.ways, key)
+		}
+	}
+}
+
+func (m *Model) random(key wayKey) rand.PCG {
+	h := fnv.New64a()
+	_, _ = fmt.Fprintln(h, key.from, key.to, key.fault)
+	return *rand.NewPCG(m.seed, h.Sum64())
+}
+
+func (m *Model) way(key wayKey) *wayState {
+	w := m.ways[key]
+	if w == nil {
+		w = &wayState{random: m.random(key)}
+		m.ways[key] = w
+	}
+	return w
+}
+
+func (m *Model) draw(p *parcel, f Fault) fate {
+	if f.constant() {
+		return fate{late: f.Delay}
+	}
+	return f.draw(rand.New(&m.way(wayKey{p.pair(), f.ID}).random), p.kind == isPacket)
+}
+
+// fly draws the latency and the loss of a parcel.
+func (m *Model) fly(p *parcel) {
+	if by, cut := p.path.Cut(); cut {
+		m.lose(p, by)
+		return
+	}
+	plain := m.draw(p, Fault{Way: p.path.Way})
+	if plain.lost {
+		m.lose(p, Fault{})
+		return
+	}
+	p.passed, p.due, p.held = flightRank, m.now+plain.late, plain.held
+	copies := 1
+	if plain.twice {
+		copies++
+	}
+	for _, f := range p.path.Faults {
+		drawn := m.draw(p, f)
+		if drawn.lost {
+			m.lose(p, f)
+			return
+		}
+		if drawn.twice {
+			copies *= 2
+		}
+		if drawn != (fate{}) {
+			p.hit(f.ID, false)
+			p.delays, p.held = append(p.delays, delay{f, drawn.late, drawn.held}), p.held || drawn.held
+		}
+	}
+	if p.kind == isPacket {
+		m.flyPacket(p, copies)
+	} else {
+		m.schedule(p, m.inOrder(p))
+	}
+}
+
+// inOrder returns when a parcel of a stream lands. A segment never overtakes another one.
+func (m *Model) inOrder(p *parcel) time.Duration {
+	at := max(p.landing(), m.now)
+	if s := m.streams[p.stream]; s != nil && p.kind == isSegment {
+		at = max(at, s.lastLanding)
+		s.lastLanding = at
+	}
+	return at
+}
+
+func (m *Model) flyPacket(p *parcel, copies int) {
+	if p.path.Way.Jitter > 0 {
+		w := m.way(wayKey{pair: p.pair()})
+		p.due = max(p.due, w.last)
+		w.last = p.due
+	}
+	for range copies - 1 {
+		m.takeOff(clone(p))
+	}
+	m.takeOff(p)
+}
+
+// takeOff schedules the landing of a packet. Unless it is held itself, it frees the held packets of its way.
+func (m *Model) takeOff(p *parcel) {
+	m.flying++
+	if p.held {
+		m.held[p.pair()] = append(m.held[p.pair()], p)
+		m.schedule(p, p.landing()+HeldBack)
+		return
+	}
+	m.schedule(p, p.landing())
+	for _, overtaken := range m.held[p.pair()] {
+		m.cancel(overtaken)
+		overtaken.held = false
+		m.schedule(overtaken, min(overtaken.at, max(overtaken.landing(), p.at)))
+	}
+	delete(m.held, p.pair())
+}
+
+// unhold lets a packet stop waiting to be overtaken.
+func (m *Model) unhold(p *parcel) {
+	if !p.held {
+		return
+	}
+	p.held = false
+	m.held[p.pair()] = slices.DeleteFunc(m.held[p.pair()], func(other *parcel) bool { return other == p })
+	if len(m.held[p.pair()]) == 0 {
+		delete(m.held, p.pair())
+	}
+}
+
+// land ends a flight. A cut that has begun meanwhile stops segments, but lets packets arrive.
+func (m *Model) land(p *parcel) {
+	if p.kind == isPacket {
+		m.flying--
+		m.unhold(p)
+	} else if by, cut := p.path.Cut(); cut {
+		m.lose(p, by)
+		return
+	}
+	m.forward(p)
+}
+
+// Flying returns how many packets are late because of a latency. Their number has no limit.
+func (m *Model) Flying() int { return m.flying }

@@ -1,0 +1,100 @@
+package transit
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// Load is a packet, or one direction of a connection.
+type Load interface {
+	// Path returns its way as it is now, or the way back. Call Model.Review when the result changes.
+	Path(back bool) Path
+}
+
+// Path is all that data meets between two hosts.
+type Path struct {
+	// From and To identify the hosts.
+	From, To string
+	// Way is the path without faults. Its jitter does not change the order of packets.
+	Way    Way
+	Faults []Fault
+	// Queues are in the order of their kinds, and of Queue.Channels.
+	Queues []Queue
+	// Local is set if the data is no traffic between peers. It has no slow start, and is not counted.
+	Local bool
+	// Copied is set for each copy of a broadcast, which counts as sent only once.
+	Copied bool
+	// Releases is set if the delay of a packet ends with its fault. That of a stream always does.
+	Releases bool
+	// Hit may be nil. It is called when a fault affects a packet or a segment.
+	Hit func(fault string, lost bool)
+}
+
+// Fault is what one fault does on a path, unless it is a queue. Its ID selects its random numbers.
+type Fault struct {
+	ID string
+	Way
+}
+
+// Unplugged is the fault on all paths of a host that has died without a word.
+var Unplugged = Fault{Way: Way{Lost: 1}}
+
+// Cut returns the first fault that stops everything.
+func (p *Path) Cut() (Fault, bool) {
+	if i := slices.IndexFunc(p.Faults, func(f Fault) bool { return f.Lost >= 1 }); i >= 0 {
+		return p.Faults[i], true
+	}
+	return Fault{}, false
+}
+
+func (p *Path) isCut() bool {
+	_, cut := p.Cut()
+	return cut
+}
+
+// delay returns the latency of most data.
+func (p *Path) delay() time.Duration {
+	sum := p.Way.Delay
+	for _, f := range p.Faults {
+		if f.Delayed == 0 {
+			sum += f.Delay
+		}
+	}
+	return sum
+}
+
+// Way describes how data is delayed and lost.
+type Way struct {
+	// Delay and Jitter are the one-way latency: Delay ± Jitter.
+	Delay, Jitter time.Duration
+	// Delayed is the share of the packets and segments that have this latency. 0 means all.
+	Delayed float64
+	// Lost, Twice and Overtaken are the shares of packets, from 0 to 1, that are lost, arrive twice
+	// or wait for the next packet. Only Lost affects streams.
+	Lost, Twice, Overtaken float64
+}
+
+// fate is what a Way does to one packet or segment.
+type fate struct {
+	late              time.Duration
+	lost, twice, held bool
+}
+
+// constant reports whether a way needs no random numbers.
+func (w Way) constant() bool { return w == Way{Delay: w.Delay} }
+
+func (w Way) draw(chance *rand.Rand, isPacket bool) (f fate) {
+	happens := func(share float64) bool { return share > 0 && chance.Float64() < share }
+	f.late = w.Delay
+	if w.Jitter > 0 {
+		f.late += time.Duration(chance.Int64N(int64(2*w.Jitter)+1)) - w.Jitter
+	}
+	if w.Delayed > 0 && !happens(w.Delayed) {
+		f.late = 0
+	}
+	if f.lost = happens(w.Lost); isPacket && !f.lost {
+		f.twice, f.held = happens(w.Twice), happens(w.Overtaken)
+	}
+	return f
+}

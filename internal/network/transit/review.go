@@ -1,0 +1,120 @@
+package transit
+
+import (
+	"cmp"
+	"container/heap"
+	"maps"
+	"slices"
+	"time"
+)
+
+// Review applies a change of the paths to the data that is under way. A new limit counts for what
+// still waits. The delay by a fault ends with it, and so does the pause of a stream that it has caused.
+func (m *Model) Review(now time.Duration) {
+	m.now = max(m.now, now)
+	var queues []*queue
+	var flights []*parcel
+	for _, p := range slices.SortedFunc(slices.Values(m.agenda), func(a, b *parcel) int { return cmp.Compare(a.order, b.order) }) {
+		switch {
+		case p.queue != nil:
+			queues = append(queues, p.queue)
+		case p.kind != isTimer:
+			flights = append(flights, p)
+		}
+	}
+	m.reviewFlights(flights)
+	var evicted []*parcel
+	for _, q := range queues {
+		evicted = append(evicted, m.reviewQueue(q)...)
+	}
+	for _, p := range evicted {
+		m.forward(p)
+	}
+	for _, id := range slices.Sorted(maps.Keys(m.stalled)) {
+		m.reviewStream(m.streams[id])
+	}
+}
+
+// reviewFlights takes the parcels in the order in which they have left.
+func (m *Model) reviewFlights(flights []*parcel) {
+	for _, p := range flights {
+		if s := m.streams[p.stream]; s != nil {
+			s.lastLanding = 0
+		}
+	}
+	for _, p := range flights {
+		path := p.load.Path(p.kind == isAck)
+		path.From, path.To = p.path.From, p.path.To // which are keys of Model.held
+		p.path = path
+		switch {
+		case p.kind != isPacket:
+			p.endDelays()
+			p.at = m.inOrder(p)
+		case path.Releases && p.endDelays():
+			if !slices.ContainsFunc(p.delays, func(d delay) bool { return d.held }) {
+				m.unhold(p)
+				p.at = max(p.landing(), m.now)
+			} else if p.held {
+				p.at = max(p.landing()+HeldBack, m.now)
+			}
+		}
+	}
+	heap.Init(&m.agenda)
+}
+
+// endDelays removes the delays of faults that have ended, and reports whether there were any.
+func (p *parcel) endDelays() bool {
+	var lasting []delay
+	faults := slices.Clone(p.path.Faults)
+	for _, d := range p.delays {
+		if i := slices.Index(faults, d.by); i >= 0 {
+			lasting = append(lasting, d)
+			faults = slices.Delete(faults, i, i+1) // two faults may be equal
+		}
+	}
+	ended := len(lasting) < len(p.delays)
+	p.delays = lasting
+	return ended
+}
+
+// reviewQueue gives the parcels in a queue its new bandwidth. It returns those that must take other queues.
+func (m *Model) reviewQueue(q *queue) (evicted []*parcel) {
+	first, rate := q.serving, q.serving.limit.BytesPerSecond
+	stays := func(p *parcel) bool {
+		if p.reviewLimit() {
+			return true
+		}
+		q.release(p)
+		evicted = append(evicted, p)
+		return false
+	}
+	if !stays(first) {
+		m.cancel(first)
+		q.serving = nil
+	} else if first.limit.BytesPerSecond != rate {
+		m.cancel(first)
+		left := (first.at - m.now).Seconds() * float64(rate)
+		m.schedule(first, m.now+seconds(left/float64(first.limit.BytesPerSecond)))
+	}
+	q.waiting = slices.DeleteFunc(q.waiting, func(p *parcel) bool { return !stays(p) })
+	m.serve(q)
+	return evicted
+}
+
+// reviewLimit gives a waiting parcel its new path, and reports whether it stays in its queue. If the
+// path has other limits than before, the parcel passes all of them.
+func (p *parcel) reviewLimit() (stays bool) {
+	before := p.path
+	p.path = p.load.Path(false)
+	p.path.From, p.path.To = before.From, before.To // which are keys of the queue
+	sameRank := func(a, b Queue) bool { return a.rank() == b.rank() }
+	if p.limit.Kind == Limit && !slices.EqualFunc(before.Queues, p.path.Queues, sameRank) {
+		p.passed = Queue{Kind: Uplink}.rank()
+		return false
+	}
+	i := slices.IndexFunc(p.path.Queues, func(q Queue) bool { return sameRank(q, p.limit) })
+	if i >= 0 {
+		p.limit = p.path.Queues[i]
+	}
+	return i >= 0
+}

@@ -1,0 +1,273 @@
+package transit
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// This file moves the segments of a stream. tcp_window.go says how many may be under way, and
+// tcp_timer.go what happens if all are lost.
+//
+// The model sees both ends at once, so it needs far less than a TCP stack. An acknowledgement names
+// the segment that has caused it. The sender then knows the fate of all earlier ones, as with SACK and
+// RACK (RFC 8985). A timer runs only if no acknowledgement can come, so none expires too early.
+
+const (
+	// mss is how many bytes of a stream fit into one packet over Ethernet.
+	mss = 1448
+	// burst is the most bytes that travel together, if no packet can be lost.
+	burst = 10 * mss
+	// localWindow is the window on a Path that is Local.
+	localWindow = 256 << 10
+)
+
+// Stream identifies one direction of a connection. No stream is 0. Methods ignore a closed stream.
+type Stream int
+
+// stream counts bytes from 0. Its end counts as one more byte.
+type stream struct {
+	id   Stream
+	load Load
+
+	written, next int       // the bytes so far, and the first that was never sent
+	ends          bool      // whether the end follows the written bytes
+	count         int       // the segments that were sent so far
+	sent          []segment // sent and not acknowledged, the oldest first
+	flight        int       // their bytes
+	again         []span    // lost, and to be sent again
+	underWay      int       // its segments and acknowledgements
+	lastLanding   time.Duration
+	window
+	retry
+
+	arrived int         // the receiver has all bytes before this one
+	early   map[int]int // the spans that it has behind a gap
+}
+
+// span is a range of the bytes of a stream.
+type span struct{ from, to int }
+
+// segment is one transmission of a span.
+type segment struct {
+	span
+	number int
+	sentAt time.Duration
+}
+
+// Open begins a stream.
+func (m *Model) Open(l Load) Stream {
+	m.lastStream++
+	m.streams[m.lastStream] = &stream{id: m.lastStream, load: l, window: newWindow()}
+	return m.lastStream
+}
+
+// Knock sends one of the first two segments of a connection. It is a stream that only ends, and that
+// waits longer before it tries again.
+func (m *Model) Knock(now time.Duration, l Load) Stream {
+	id := m.Open(l)
+	m.streams[id].opening = true
+	m.End(now, id)
+	return id
+}
+
+// Write adds n bytes to a stream. They leave with the next Flush.
+func (m *Model) Write(id Stream, n int) {
+	if s := m.streams[id]; s != nil && !s.ends {
+		s.written += n
+	}
+}
+
+// Flush sends as much of a stream as its window allows. The rest follows by itself.
+func (m *Model) Flush(now time.Duration, id Stream) {
+	if s := m.streams[id]; s != nil {
+		m.now = max(m.now, now)
+		m.pump(s, false)
+	}
+}
+
+// End sends the end of a stream behind its bytes.
+func (m *Model) End(now time.Duration, id Stream) {
+	if s := m.streams[id]; s != nil {
+		s.ends = true
+		m.Flush(now, id)
+	}
+}
+
+// Close forgets a stream. Nothing more of it arrives.
+func (m *Model) Close(id Stream) {
+	if s := m.streams[id]; s != nil {
+		m.stopTimer(s)
+		delete(m.streams, id)
+		delete(m.stalled, id)
+	}
+}
+
+// Unsent returns how many bytes of a stream wait for its window.
+func (m *Model) Unsent(id Stream) int {
+	if s := m.streams[id]; s != nil {
+		return max(0, s.written-s.next)
+	}
+	return 0
+}
+
+// Busy reports whether a stream has something that is not acknowledged.
+func (m *Model) Busy(id Stream) bool {
+	s := m.streams[id]
+	return s != nil && (len(s.sent)+len(s.again) > 0 || s.next < s.written)
+}
+
+// Streams returns the loads of all streams, the oldest first.
+func (m *Model) Streams() (all []Load) {
+	for _, id := range slices.Sorted(maps.Keys(m.streams)) {
+		all = append(all, m.streams[id].load)
+	}
+	return all
+}
+
+// pump sends segments while the window has room. With force, it sends the first one in any case.
+func (m *Model) pump(s *stream, force bool) {
+	if !s.hasMore() {
+		return
+	}
+	path := s.load.Path(false)
+	if len(s.sent) == 0 {
+		s.rest(m.now-s.since, s.timeout())
+		s.since = m.now
+	}
+	for most := segmentSize(&path); s.hasMore(); force = false {
+		room := s.room(s.flight)
+		if path.Local {
+			room = localWindow - s.flight
+		}
+		next := s.nextSpan(min(most, max(mss, room-room%mss)))
+		if next.to-next.from > room && len(s.sent) > 0 && !force {
+			return
+		}
+		if len(s.again) > 0 {
+			s.again = s.again[1:]
+		} else {
+			s.next = next.to
+		}
+		m.transmit(s, next, path)
+	}
+}
+
+func (s *stream) hasMore() bool {
+	return len(s.again) > 0 || s.next < s.written || s.ends && s.next == s.written
+}
+
+// nextSpan returns a lost span, or else at most n new bytes, or else the end.
+func (s *stream) nextSpan(n int) span {
+	if len(s.again) > 0 {
+		return s.again[0]
+	}
+	return span{s.next, s.next + max(1, min(n, s.written-s.next))}
+}
+
+// segmentSize returns how many bytes travel together. As with Linux's segmentation offload, they take
+// about a millisecond of the slowest queue.
+func segmentSize(p *Path) int {
+	if p.Way.Lost > 0 || slices.ContainsFunc(p.Faults, func(f Fault) bool { return f.Lost > 0 }) {
+		return mss
+	}
+	size := int64(burst)
+	for _, q := range p.Queues {
+		size = min(size, q.BytesPerSecond/1000)
+	}
+	return int(max(mss, size-size%mss))
+}
+
+func (m *Model) transmit(s *stream, what span, path Path) {
+	s.count++
+	sent := segment{what, s.count, m.now}
+	s.sent = append(s.sent, sent)
+	s.flight += what.to - what.from
+	s.used = s.flight
+	s.underWay++
+	delete(m.stalled, s.id)
+	size := min(what.to, s.written) - what.from
+	packets, _ := SegmentBytes(size)
+	m.forward(&parcel{kind: isSegment, load: s.load, path: path, stream: s.id, segment: sent, size: size, packets: packets})
+}
+
+// has reports whether the receiver has a span.
+func (s *stream) has(what span) bool { return what.from < s.arrived || s.early[what.from] != 0 }
+
+// receive handles the arrival of a segment.
+func (m *Model) receive(s *stream, p *parcel) {
+	before := s.arrived
+	if got := p.segment; got.from == s.arrived {
+		s.arrived = got.to
+	} else if got.from > s.arrived {
+		if s.early == nil {
+			s.early = map[int]int{}
+		}
+		s.early[got.from] = got.to
+	}
+	for to := s.early[s.arrived]; to != 0; to = s.early[s.arrived] {
+		delete(s.early, s.arrived)
+		s.arrived = to
+	}
+	if n := min(s.arrived, s.written) - before; n > 0 {
+		m.report(Outcome{Load: s.load, What: Arrived, Bytes: n})
+	}
+	if s.arrived > s.written {
+		m.report(Outcome{Load: s.load, What: Ended})
+		m.Close(s.id)
+		return
+	}
+	ack := &parcel{kind: isAck, load: s.load, path: s.load.Path(true), stream: s.id, segment: p.segment}
+	ack.packets, ack.waited = (p.packets+1)/2, p.waited // Linux answers each second packet of a burst
+	m.forward(ack)
+}
+
+// acknowledge handles the arrival of an acknowledgement.
+func (m *Model) acknowledge(s *stream, ack *parcel) {
+	s.underWay--
+	delivered, lost := s.settle(ack.segment.number)
+	if delivered+lost > 0 {
+		s.rtt = m.now - ack.segment.sentAt
+		s.since, s.tries = m.now, 0
+		m.stopTimer(s)
+	}
+	begins := lost > 0 && !s.recovers(s.firstUnacked())
+	if begins {
+		s.shrink(s.next)
+	} else {
+		s.grow(m.now, delivered, s.firstUnacked(), s.rtt, ack.waited)
+	}
+	m.goOn(s, begins)
+}
+
+// settle removes the segments up to a number from those that are sent. The lost ones are sent again.
+func (s *stream) settle(number int) (delivered, lost int) {
+	for len(s.sent) > 0 && s.sent[0].number <= number {
+		what := s.sent[0].span
+		size := what.to - what.from
+		s.sent, s.flight = s.sent[1:], s.flight-size
+		if s.has(what) {
+			delivered += size
+		} else if lost += size; !slices.Contains(s.again, what) {
+			s.again = append(s.again, what)
+		}
+	}
+	return delivered, lost
+}
+
+// firstUnacked returns the first byte that the sender still cares for.
+func (s *stream) firstUnacked() int {
+	if len(s.sent) > 0 {
+		return min(s.arrived, s.sent[0].from)
+	}
+	return s.arrived
+}
+
+// goOn sends what a stream can, and tells its writer.
+func (m *Model) goOn(s *stream, force bool) {
+	before := s.next
+	if m.pump(s, force); s.next > before {
+		m.report(Outcome{Load: s.load, What: Drained})
+	}
+	m.watch(s)
+}

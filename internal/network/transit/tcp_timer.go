@@ -1,0 +1,123 @@
+package transit
+
+import (
+	"slices"
+	"time"
+)
+
+// The time limits of Linux.
+const (
+	// MinTimeout is the least time that TCP waits for a late acknowledgement (TCP_RTO_MIN).
+	MinTimeout = 200 * time.Millisecond
+	// FirstTimeout is how long it waits for the answer to the first segment (RFC 6298).
+	FirstTimeout = time.Second
+
+	maxTimeout = 2 * time.Minute      // TCP_RTO_MAX
+	probeSlack = 2 * time.Millisecond // TCP_TIMEOUT_MIN_US
+)
+
+// retry is what a stream needs to go on when nothing of it is under way any more.
+type retry struct {
+	opening bool          // see Knock
+	rtt     time.Duration // the latest round trip; 0 before the first
+	since   time.Duration // its latest acknowledgement or timeout, or when it became busy
+	tries   int           // the timeouts since the latest acknowledgement
+	probed  int           // the number of its latest probe
+	lostBy  Fault         // the cause of its latest loss
+	timer   *parcel
+}
+
+// timeout returns how long a stream waits before it begins again with one segment.
+func (r *retry) timeout() time.Duration {
+	first := r.rtt + max(MinTimeout, r.rtt)
+	if r.opening {
+		first = FirstTimeout
+	}
+	return min(first<<min(r.tries, 10), maxTimeout)
+}
+
+// probes reports whether the next timer only sends a tail loss probe (RFC 8985), which is sooner.
+func (s *stream) probes() bool {
+	return len(s.sent) > 1 && s.tries == 0 && s.probed < s.sent[0].number && !s.recovers(s.firstUnacked())
+}
+
+func (s *stream) misses() bool {
+	return slices.ContainsFunc(s.sent, func(sent segment) bool { return !s.has(sent.span) })
+}
+
+// lossLasts reports whether the cause of the latest loss is still there.
+func (s *stream) lossLasts(there, back *Path) bool {
+	return s.lostBy == Fault{} || slices.Contains(there.Faults, s.lostBy) || slices.Contains(back.Faults, s.lostBy)
+}
+
+// watch starts the timer of a stream if no acknowledgement can come. During a cut, trying again is
+// useless, and Review lets the stream go on.
+func (m *Model) watch(s *stream) {
+	if s.underWay > 0 || len(s.sent) == 0 {
+		delete(m.stalled, s.id)
+		return
+	}
+	m.stalled[s.id] = true
+	m.stopTimer(s)
+	there, back := s.load.Path(false), s.load.Path(true)
+	if !s.lossLasts(&there, &back) {
+		s.lostBy = Fault{}
+	}
+	if there.isCut() || back.isCut() && !s.misses() {
+		return
+	}
+	if s.rtt == 0 {
+		s.rtt = there.delay() + back.delay() // as the opening has measured it
+	}
+	wait := s.timeout()
+	if s.probes() {
+		wait = min(wait, 2*s.rtt+probeSlack)
+	}
+	s.timer = &parcel{kind: isTimer, load: s.load, stream: s.id}
+	m.schedule(s.timer, max(s.since+wait, m.now))
+}
+
+func (m *Model) stopTimer(s *stream) {
+	if s.timer != nil {
+		m.cancel(s.timer)
+		s.timer = nil
+	}
+}
+
+// timeOut sends one segment, to get an acknowledgement. Unless that is a probe, the window collapses.
+func (m *Model) timeOut(s *stream) {
+	if s.timer = nil; s.underWay > 0 { // a later write may still bring one
+		return
+	}
+	last := s.sent[len(s.sent)-1].span
+	if s.probes() {
+		s.probed = s.count + 1
+	} else {
+		if s.tries == 0 && !s.recovers(s.firstUnacked()) {
+			s.shrink(s.next)
+		}
+		s.size, s.reno, s.recovery = 1, 0, s.next
+		s.tries++
+		s.settle(s.count)
+	}
+	if s.since = m.now; !s.hasMore() {
+		s.again = append(s.again, last)
+	}
+	m.goOn(s, true)
+}
+
+// reviewStream lets a stalled stream go on at once if the fault that has stopped it is over. Linux
+// would wait for its timer, for up to as long again as the fault has lasted.
+func (m *Model) reviewStream(s *stream) {
+	there, back := s.load.Path(false), s.load.Path(true)
+	if s.lossLasts(&there, &back) {
+		if s.timer == nil { // a cut may have ended
+			m.watch(s)
+		}
+		return
+	}
+	m.stopTimer(s)
+	s.settle(s.count)
+	s.size, s.tries = max(s.size, initialWindow), 0
+	m.goOn(s, true)
+}

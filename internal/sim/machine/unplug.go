@@ -1,0 +1,45 @@
+package machine
+
+import (
+	"maps"
+	"slices"
+)
+
+// Unplug makes a machine die without a word: it forgets its connections to other machines, and nothing
+// reaches or leaves it until PlugIn. Call it before Process.Kill, which would close them in good order.
+func (m *Machine) Unplug() {
+	w := m.world
+	var sockets []*socket
+	for _, load := range w.transit.Streams() { // also of sockets that are closed already
+		if t, _ := load.(*trip); t.kind == data {
+			sockets = append(sockets, t.socket)
+		}
+	}
+	for _, p := range w.Processes() {
+		for _, fd := range slices.Sorted(maps.Keys(p.sockets)) {
+			sockets = append(append(sockets, p.sockets[fd]), p.sockets[fd].waiting...)
+		}
+	}
+	w.unplugged[m.IP] = true
+	for _, s := range sockets {
+		if s.machine == m && s.other != nil && s.unplugged() {
+			s.die(eCONNRESET)
+			s.process.poke()
+		}
+	}
+	w.review()
+}
+
+// PlugIn ends Unplug. The machine answers the data and the probes of its old connections with a reset.
+func (m *Machine) PlugIn() {
+	if w := m.world; w.unplugged[m.IP] {
+		delete(w.unplugged, m.IP)
+		w.review()
+	}
+}
+
+// unplugged reports whether this end of a connection needs a machine that is unplugged.
+func (s *socket) unplugged() bool {
+	w := s.machine.world
+	return w.unplugged[s.machine.IP] && !w.path(s.local.Addr(), s.remote.Addr(), s.channel()).Local
+}
