@@ -79,7 +79,7 @@ tasks:
     desc: Run the tests of netem in a kernel of its own, for machines whose kernel lacks it (Linux; user-mode-linux of Debian)
     platforms: [linux]
     cmds:
-      - cd internal/system/supervisor/kernel && ../../../../integration/netns/testdata/uml.sh -test.v -test.run 'TestPaths/netem|TestNetem' {{.CLI_ARGS}}
+      - cd internal/system/kernel && ../../../integration/netns/testdata/uml.sh -test.v -test.run 'TestPaths/netem|TestNetem' {{.CLI_ARGS}}
       - cd integration/netns && testdata/uml.sh -test.v -test.run '^TestSame(Numbers|RoundTrip)$/^kernel$' {{.CLI_ARGS}}
 
   bench:

@@ -25,7 +25,7 @@ mount -t proc proc /proc
 mount -t sysfs sys /sys
 mount -t tmpfs run /run
 for m in lib/crc-ccitt net/ipv6/ipv6 net/llc/llc net/802/stp net/bridge/bridge drivers/net/veth \\
-	net/sched/sch_htb net/sched/cls_u32 net/sched/sch_netem net/sched/sch_ingress net/sched/act_mirred \\
+	net/sched/sch_htb net/sched/cls_bpf net/sched/sch_netem net/sched/sch_ingress net/sched/act_mirred \\
 	drivers/net/ifb lib/libcrc32c net/netfilter/nfnetlink net/netfilter/nf_tables; do
 	[ ! -f $modules/\$m.ko ] || $insmod $modules/\$m.ko
 done

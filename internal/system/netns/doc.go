@@ -1,6 +1,6 @@
 // Package netns runs peers in Linux network namespaces. Each peer has its own network stack and
-// address. The kernel simulates the faults between peers (tc: htb, u32, netem; without netem,
-// nftables for loss). Without namespaces, package network simulates them. Tests compare the two, to
+// address. Package kernel makes the links and the faults between peers.
+// Without namespaces, package network simulates them. Tests compare the two, to
 // check that package network behaves like a real network. Enter lets ordinary users run a lab.
 //
 // A run has a namespace with a bridge, called the hub, and a namespace for each peer. A
@@ -26,6 +26,6 @@
 //	…
 //	err = lab.Set(ctx, []network.Rule{{Kind: network.Partition, Groups: [][]string{{"alice"}, {"bob"}}}})
 //
-// The package changes the kernel with the commands ip, tc and nft, instead of a netlink library. So
+// The package builds the lab with the commands ip and nft, instead of a netlink library. So
 // users can repeat each step by hand, and errors have the kernel's own words.
 package netns

@@ -3,66 +3,17 @@ package netns
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/rs/zerolog"
 
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/system/netns/flow"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
-
-func TestQueues(t *testing.T) {
-	t.Parallel()
-	const begin = `qdisc replace dev eth0 root blackhole
-qdisc replace dev eth0 root handle 1: htb default 2
-class add dev eth0 parent 1: classid 1:1 htb rate 100gbit quantum 60000
-class add dev eth0 parent 1: classid 1:2 htb rate 100gbit quantum 60000
-qdisc add dev eth0 parent 1:2 blackhole`
-	const end = `
-filter add dev eth0 parent 1: protocol all pref 65000 u32 match u32 0 0 flowid 1:1`
-	tests := map[string]struct {
-		shapes []shape
-		lines  string
-	}{
-		"a partition": {[]shape{{1, flow.Everything, flow.Flow{Drop: true}}}, `
-filter add dev eth0 parent 1: protocol ip pref 1 u32 match ip dst 10.213.0.3/32 flowid 1:2`},
-		"latency and loss of packets only": {[]shape{{0, flow.Packets, flow.Flow{Latency: 50 * time.Millisecond, Jitter: 5 * time.Millisecond, Loss: 0.2}}}, `
-class add dev eth0 parent 1: classid 1:10 htb rate 100gbit quantum 60000
-qdisc add dev eth0 parent 1:10 netem limit 66000 delay 50000us 5000us loss random 20.000000%
-filter add dev eth0 parent 1: protocol ip pref 1 u32 match ip dst 10.213.0.2/32 match ip protocol 17 0xff flowid 1:10`},
-		"bandwidth of rpc only": {[]shape{{0, flow.Streams, flow.Flow{}}, {0, flow.RPC, flow.Flow{Bandwidth: 1e6}}}, `
-filter add dev eth0 parent 1: protocol ip pref 1 u32 match ip dst 10.213.0.2/32 match ip protocol 6 0xff match ip dport 7946 0xffff flowid 1:1
-filter add dev eth0 parent 1: protocol ip pref 1 u32 match ip dst 10.213.0.2/32 match ip protocol 6 0xff match ip sport 7946 0xffff flowid 1:1
-class add dev eth0 parent 1: classid 1:11 htb rate 1000000bps quantum 60000
-filter add dev eth0 parent 1: protocol ip pref 2 u32 match ip dst 10.213.0.2/32 match ip protocol 6 0xff flowid 1:11`},
-		"duplicated": {[]shape{{0, flow.Everything, flow.Flow{Duplicate: 0.1}}, {1, flow.Everything, flow.Flow{Duplicate: 0.1}}}, `
-class add dev eth0 parent 1: classid 1:10 htb rate 100gbit quantum 60000
-qdisc add dev eth0 parent 1:10 netem limit 66000 duplicate 10.000000%
-filter add dev eth0 parent 1: protocol ip pref 1 u32 match ip dst 10.213.0.2/32 flowid 1:10
-filter add dev eth0 parent 1: protocol ip pref 2 u32 match ip dst 10.213.0.3/32 flowid 1:10`},
-		"reordered": {[]shape{{0, flow.Everything, flow.Flow{Reorder: 0.05}}}, `
-class add dev eth0 parent 1: classid 1:10 htb rate 100gbit quantum 60000
-qdisc add dev eth0 parent 1:10 netem limit 66000 delay 10000us 0us reorder 95.000000%
-filter add dev eth0 parent 1: protocol ip pref 1 u32 match ip dst 10.213.0.2/32 flowid 1:10`},
-	}
-	l, err := New([]string{"alice"}, zerolog.Nop())
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, tt := range tests {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			if diff := cmp.Diff(begin+tt.lines+end, strings.Join(l.queues("eth0", "dst", tt.shapes), "\n")); diff != "" {
-				t.Error(diff)
-			}
-		})
-	}
-}
 
 // set replaces all rules.
 func set(t *testing.T, l *Namespaces, rules ...string) {
@@ -212,54 +163,6 @@ func TestFaultsThatFail(t *testing.T) {
 	}
 }
 
-func TestShapesOfSeveralFaults(t *testing.T) {
-	t.Parallel()
-	l, err := New([]string{"alice", "bob"}, zerolog.Nop())
-	if err != nil {
-		t.Fatal(err)
-	}
-	rules := parse(t,
-		"latency 1s alice -> bob", "loss 50% alice | bob on packets", "latency 2s±1s alice -> bob on rpc",
-		"loss 50% bob -> alice on packets", "bandwidth 2KB/s bob -> bootstrap", "bandwidth 1KB/s * -> bootstrap except alice bootstrap",
-		"partition bootstrap -> bob", "duplicate 25% bootstrap -> bob", "duplicate 25% alice | bob on packets",
-	)
-	const bootstrap, alice, bob = 0, 1, 2
-	slow := flow.Flow{Latency: time.Second}
-	want := map[string][]shape{
-		"bootstrap": {{bob, flow.Everything, flow.Flow{Drop: true}}},
-		"alice": {
-			{bob, flow.Packets, flow.Flow{Latency: time.Second, Loss: 0.5}}, {bob, flow.Streams, slow},
-			{bob, flow.RPC, flow.Flow{Latency: 3 * time.Second, Jitter: time.Second}},
-		},
-		"bob": {
-			{bootstrap, flow.Everything, flow.Flow{Bandwidth: 1000}}, {alice, flow.Packets, flow.Flow{Loss: 0.75}},
-			{alice, flow.Streams, flow.Flow{}}, {alice, flow.RPC, flow.Flow{}},
-		},
-	}
-	twice := flow.Flow{Duplicate: 0.25}
-	copies := map[string][]shape{
-		"bootstrap": {{bob, flow.Broadcasts, flow.Flow{Bandwidth: 1000}}},
-		"alice":     {{bob, flow.Broadcasts, twice}, {bob, flow.Packets, twice}, {bob, flow.Streams, flow.Flow{}}, {bob, flow.RPC, flow.Flow{}}},
-		"bob": {
-			{bootstrap, flow.Broadcasts, flow.Flow{Drop: true, Duplicate: 0.25}}, {alice, flow.Broadcasts, twice},
-			{bootstrap, flow.Everything, twice}, {alice, flow.Packets, twice}, {alice, flow.Streams, flow.Flow{}}, {alice, flow.RPC, flow.Flow{}},
-		},
-	}
-	for name, want := range want {
-		sent, received := l.shapes(l.peers[name], rules)
-		if err := checkDuplicates(received); err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
-		if diff := cmp.Diff([][]shape{want, copies[name]}, [][]shape{sent, received}, cmp.AllowUnexported(shape{})); diff != "" {
-			t.Errorf("%s: %s", name, diff)
-		}
-	}
-	rules = append(rules, parse(t, "duplicate 10% alice -> bob")...)
-	if _, received := l.shapes(l.peers["bob"], rules); checkDuplicates(received) == nil {
-		t.Error("different percentages of duplicates for one receiver were accepted")
-	}
-}
-
 func TestSetBeforeStart(t *testing.T) {
 	t.Parallel()
 	l, err := New([]string{"a", "b"}, zerolog.Nop())
@@ -268,5 +171,36 @@ func TestSetBeforeStart(t *testing.T) {
 	}
 	if err := l.Set(t.Context(), nil); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("got %v, want net.ErrClosed", err)
+	}
+}
+
+// BenchmarkAllLinks gives 200 peers their links, and then a fault on all links. Each must take less
+// than 10 s.
+func BenchmarkAllLinks(b *testing.B) {
+	need.Kernel[*MissingError](b, Try(b.Context()))
+	var peers []string
+	links := network.Links{Own: map[string]network.Link{}}
+	for i := range 200 {
+		peers = append(peers, fmt.Sprint("p", i))
+		links.Own[peers[i]] = network.Link{Up: 1e6, Down: 5e6}
+	}
+	for b.Loop() {
+		l, _ := New(peers, zerolog.Nop())
+		measure := func(name string, f func() error) {
+			began := time.Now()
+			if err := f(); err != nil {
+				b.Error(err)
+			}
+			b.ReportMetric(time.Since(began).Seconds(), "s/"+name)
+		}
+		measure("start", func() error { return l.Start(b.Context()) })
+		measure("links", func() error { return l.SetLinks(b.Context(), links) })
+		for _, r := range []network.Rule{
+			{Kind: network.Partition}, {Kind: network.Loss, Percent: 1}, {Kind: network.Bandwidth, BytesPerSecond: 1e5},
+		} {
+			measure(string(r.Kind), func() error { return l.Set(b.Context(), []network.Rule{r}) })
+		}
+		measure("heal", func() error { return l.Set(b.Context(), nil) })
+		measure("close", l.Close)
 	}
 }

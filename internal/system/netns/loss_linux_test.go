@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // listenUDP opens port 9000 of a peer, for broadcasts and the multicast group 239.1.2.3, too.
@@ -51,7 +49,6 @@ func arrivals(t *testing.T, l *Namespaces, bob *net.UDPConn, host string, n int)
 func TestFaultsReachBroadcasts(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, "alice", "bob", "carol")
-	need.Programs(t, "nft") // without netem, it loses the packets
 	bob := listenUDP(t, l, "bob")
 	for _, tt := range []struct {
 		rule     string
@@ -76,7 +73,6 @@ func TestFaultsReachBroadcasts(t *testing.T) {
 func TestLossOfTCP(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, "alice", "bob")
-	need.Programs(t, "nft") // without netem, it loses the packets
 	gossip, other := startEcho(t, l, "bob", GossipPort), startEcho(t, l, "bob", RPCPort)
 	for _, tt := range []struct{ channel, lost, free string }{{"streams", gossip, other}, {"rpc", other, gossip}} {
 		set(t, l, "loss 100% alice | bob on "+tt.channel)

@@ -13,14 +13,14 @@ import (
 	"github.com/rs/zerolog"
 
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/system/netns/flow"
+	"peerlab.example/peerlab/internal/system/kernel"
 )
 
 // These are the ports of peers in their namespaces. All peers must use GossipPort, because faults
 // on a single channel use it to recognize gossip.
 const (
-	GossipPort = flow.GossipPort // UDP: packets, TCP: streams
-	RPCPort    = 7800            // TCP; all TCP except gossip counts as rpc
+	GossipPort = kernel.GossipPort // UDP: packets, TCP: streams
+	RPCPort    = 7800              // TCP; all TCP except gossip counts as rpc
 )
 
 // MaxPeers is the maximum number of peers in a lab. A Linux bridge has 1023 ports.
@@ -45,16 +45,14 @@ type Namespaces struct {
 	mu     sync.Mutex
 	closed bool          // guarded by mu
 	links  network.Links // guarded by mu
-	netem  *bool         // guarded by mu; whether the kernel has netem, or nil until a rule needs to know
 }
 
 // peer is the namespace of a peer. It stays the same when the peer restarts.
 type peer struct {
-	name           string
-	index          int     // from 0
-	sent, received []shape // guarded by the lab's mu; the faults in both directions of its link
-	lost           string  // guarded by the lab's mu; its rules of nftables
-	router         *router // nil if it has none
+	name   string
+	index  int           // from 0
+	device kernel.Device // guarded by the lab's mu
+	router *router       // nil if it has none
 }
 
 // port returns the name of the peer's link in the hub.
@@ -141,6 +139,9 @@ func (l *Namespaces) Start(ctx context.Context) error {
 			What: "the right to create them, and the kernel modules bridge and veth", Err: err,
 			Helps: "a container needs --privileged, or --cap-add SYS_ADMIN and NET_ADMIN without the usual seccomp profile",
 		}
+	}
+	if err == nil {
+		err = l.prepareDevices(ctx)
 	}
 	if err != nil {
 		return errors.Join(err, l.Close())

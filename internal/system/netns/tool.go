@@ -25,7 +25,7 @@ func (e *MissingError) Unwrap() error { return e.Err }
 
 // packages names the package of each tool.
 var packages = map[string]string{
-	"ip": "iproute2", "tc": "iproute2 (on Fedora, iproute-tc)", "nft": "nftables",
+	"ip": "iproute2", "nft": "nftables",
 	"unshare": "util-linux", "mount": "mount or util-linux",
 }
 
@@ -40,11 +40,11 @@ func find(tool string) (string, error) {
 	return "", &MissingError{What: "the command " + tool, Err: exec.ErrNotFound, Helps: "install " + packages[tool]}
 }
 
-// toolTimeout limits one call of ip or tc. Calls usually take milliseconds, but the kernel may need
+// toolTimeout limits one call of ip. Calls usually take milliseconds, but the kernel may need
 // a second to delete a namespace.
 const toolTimeout = 30 * time.Second
 
-// batch runs several commands of ip or tc in one process, until the first failure. They run in the
+// batch runs several commands of ip in one process, until the first failure. They run in the
 // namespace ns, or in the namespace of this process if ns is empty.
 func batch(ctx context.Context, tool, ns string, lines []string) error {
 	if len(lines) == 0 {
@@ -67,7 +67,7 @@ func nftables(ctx context.Context, ns, rules string) error {
 	return err
 }
 
-// run runs ip or tc and returns its output.
+// run runs a tool and returns its output.
 func run(ctx context.Context, input, tool string, args ...string) (string, error) {
 	ctx, stop := context.WithTimeout(ctx, toolTimeout)
 	defer stop()
@@ -75,7 +75,7 @@ func run(ctx context.Context, input, tool string, args ...string) (string, error
 	if err != nil {
 		return "", err
 	}
-	cmd := exec.CommandContext(ctx, path, args...) //nolint:gosec // ip or tc, with arguments of this package
+	cmd := exec.CommandContext(ctx, path, args...) //nolint:gosec // ip, with arguments of this package
 	cmd.Stdin = strings.NewReader(input)
 	var out, said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &said

@@ -29,7 +29,7 @@ func permitted() error {
 			Helps: "run it with sudo, or use the command peerlab, which enters a user namespace",
 		}
 	}
-	for _, tool := range []string{"ip", "tc", "unshare", "mount"} {
+	for _, tool := range []string{"ip", "unshare", "mount"} {
 		if _, err := find(tool); err != nil {
 			return err
 		}

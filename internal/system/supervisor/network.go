@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/system/supervisor/kernel"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
@@ -28,7 +27,7 @@ func (m *machine) SetFaults(_ context.Context, r *supervisorv1.SetFaultsRequest)
 	if !m.kernel {
 		return nil, status.Error(codes.FailedPrecondition, "its kernel makes no faults")
 	}
-	return &supervisorv1.SetFaultsResponse{}, kernel.Set(m.Hello.GetName(), m.peers, network.Links{}, rules)
+	return &supervisorv1.SetFaultsResponse{}, m.device.Set(m.Hello.GetName(), m.peers, network.Links{}, rules)
 }
 
 // Dial implements MachineService.

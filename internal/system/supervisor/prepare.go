@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/system/supervisor/kernel"
+	"peerlab.example/peerlab/internal/system/kernel"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
@@ -32,8 +32,9 @@ func (m *machine) SetPeers(_ context.Context, r *supervisorv1.SetPeersRequest) (
 	m.peers, m.kernel = peers, r.GetKernel()
 	answer := &supervisorv1.SetPeersResponse{RunsImage: r.GetImage() != nil, Lacks: map[string]string{}}
 	if r.GetKernel() {
-		_, withService := peers[network.Bootstrap]
-		for kind, lack := range kernel.Probe(withService) {
+		kernel.UseCUBIC()
+		m.device.Prepare(peers[m.Hello.GetName()].Addr())
+		for kind, lack := range kernel.Probe() {
 			answer.Lacks[string(kind)] = lack.Error()
 		}
 	}
@@ -43,7 +44,7 @@ func (m *machine) SetPeers(_ context.Context, r *supervisorv1.SetPeersRequest) (
 	return answer, err
 }
 
-// addressesOf returns the addresses for kernel.Set.
+// addressesOf returns the addresses for kernel.Device.Set.
 func addressesOf(r *supervisorv1.SetPeersRequest) (map[string]netip.AddrPort, error) {
 	hosts := maps.Clone(r.GetPeers())
 	for host, name := range r.GetOtherHosts() {

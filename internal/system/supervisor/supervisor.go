@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
+	"peerlab.example/peerlab/internal/system/kernel"
 	"peerlab.example/peerlab/internal/system/meter"
 	"peerlab.example/peerlab/internal/system/proctree"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
@@ -60,9 +61,10 @@ type machine struct {
 	mu     sync.Mutex
 	lastID uint64                    // guarded by mu
 	trees  map[uint64]*proctree.Tree // guarded by mu
-	peers  map[string]netip.AddrPort // guarded by mu; see kernel.Set
+	peers  map[string]netip.AddrPort // guarded by mu; see kernel.Device.Set
 	kernel bool                      // guarded by mu; whether it makes faults
 	meter  *meter.Meter              // guarded by mu; nil before CountTraffic
+	device kernel.Device             // guarded by mu
 
 	// SetPeers may set these fields. They are guarded by mu.
 	image  *image

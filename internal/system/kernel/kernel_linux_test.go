@@ -9,12 +9,10 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/google/nftables"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/system/netns/flow"
 	"peerlab.example/peerlab/internal/testkit/need"
 )
 
@@ -26,7 +24,7 @@ func (l *lab) paths() map[string]path {
 		"bob>alice packets":   bob.udp(alice),
 		"alice>carol packets": alice.udp(carol),
 	}
-	p["alice>bob streams"], p["bob>alice streams"] = alice.tcp(bob, flow.GossipPort)
+	p["alice>bob streams"], p["bob>alice streams"] = alice.tcp(bob, GossipPort)
 	p["alice>bob rpc"], p["bob>alice rpc"] = alice.tcp(bob, 8080)
 	p["alice>bootstrap"], p["bootstrap>alice"] = alice.tcp(hub, bootstrapPort)
 	p["alice>coordinator"], p["coordinator>alice"] = alice.tcp(hub, coordinatorPort)
@@ -64,35 +62,30 @@ func (l *lab) check(paths map[string]path, held []string) {
 			}
 		}
 	}
-	l.checkClean()
+	l.checkHealed()
 }
 
-// checkClean checks that no peer has a table, a queue or an additional device.
-func (l *lab) checkClean() {
+// checkHealed checks that new sockets meet no faults, and that offloading is on again.
+func (l *lab) checkHealed() {
 	l.t.Helper()
-	for _, name := range names {
-		var left []string
-		must(l.t, l.hosts[name].do(func() error {
-			tables, err1 := new(nftables.Conn).ListTables()
-			queues, err2 := netlink.QdiscList(nil)
-			links, err3 := netlink.LinkList()
-			for _, table := range tables {
-				left = append(left, "table "+table.Name)
+	for i, name := range names {
+		h, next := l.hosts[name], l.hosts[names[(i+1)%len(names)]]
+		for _, p := range []path{h.udp(next), next.udp(h)} {
+			for range 20 {
+				p.ping()
 			}
-			for _, queue := range queues {
-				left = append(left, "queue "+queue.Type())
-			}
-			for _, link := range links {
-				if link.Type() == "ifb" {
-					left = append(left, "device "+link.Attrs().Name)
-				}
-			}
-			return errors.Join(err1, err2, err3)
-		}))
-		if left = slices.DeleteFunc(left, func(s string) bool { return s == "queue noqueue" }); len(left) > 0 {
-			l.t.Errorf("%s still has %q", name, left)
+		}
+		if h.segments() == 1 {
+			l.t.Errorf("%s still sends each segment alone", name)
 		}
 	}
+}
+
+// segments returns how many segments the host may send as one packet.
+func (h *host) segments() uint32 {
+	var link netlink.Link
+	must(h.t, h.do(func() (err error) { link, err = netlink.LinkByName("eth0"); return err }))
+	return link.Attrs().GSOMaxSegs
 }
 
 // TestPaths checks which packets a rule affects. FAULT stands for each way to hold them up.
@@ -133,7 +126,7 @@ func TestPartitionHasNoGap(t *testing.T) {
 		replaced := make(chan error)
 		lists := [][]network.Rule{parse(t, partition, "loss 1%"), parse(t, partition)}
 		go func() {
-			replaced <- bob.do(func() error { return errors.Join(Set("bob", l.peers, network.Links{}, lists[0]), Set("bob", l.peers, network.Links{}, lists[1])) })
+			replaced <- errors.Join(l.setAt("bob", lists[0]), l.setAt("bob", lists[1]))
 		}()
 		for done := false; !done; {
 			select {
@@ -233,7 +226,7 @@ func TestNetemDuplicatesAndReorders(t *testing.T) {
 			t.Error(diff)
 		}
 		must(t, l.set())
-		l.checkClean()
+		l.checkHealed()
 	})
 }
 
@@ -266,15 +259,15 @@ func TestWithoutRights(t *testing.T) {
 		must(t, l.hosts[name].do(func() error {
 			var none [2]unix.CapUserData // only this thread loses its capabilities
 			err := unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &none[0])
-			lacks := Probe(true)
+			lacks := Probe()
 			drop, delay = lacks[network.Partition], lacks[network.Latency]
 			return err
 		}))
 	}
+	must(t, l.set())
 	for _, err := range []error{drop, delay, l.set("partition alice | bob"), l.set("bandwidth 1MB/s")} {
 		wantError(t, err, "root and the capability NET_ADMIN")
 	}
-	must(t, l.set())
 }
 
 func TestForeignQueueStays(t *testing.T) {
@@ -283,29 +276,26 @@ func TestForeignQueueStays(t *testing.T) {
 	alice := l.hosts["alice"]
 	var foreign netlink.Qdisc
 	must(t, alice.do(func() error {
-		dev, err := deviceOf(alice.addr)
-		foreign = htb(dev, 0)
-		return errors.Join(err, netlink.QdiscAdd(foreign))
+		foreign = netlink.NewHtb(netlink.QdiscAttrs{LinkIndex: alice.device.link.Attrs().Index, Parent: netlink.HANDLE_ROOT, Handle: root})
+		return netlink.QdiscAdd(foreign)
 	}))
-	wantError(t, l.set("bandwidth 1MB/s"), "already has a queue for outgoing packets")
-	must(t, l.set())
+	must(t, l.set("bandwidth 1MB/s"))
+	l.links.Own = map[string]network.Link{"alice": {Up: 1e6}}
+	wantError(t, l.set(), "already has a queue for outgoing packets")
 	must(t, alice.do(func() error { return netlink.QdiscDel(foreign) }))
-	l.checkClean()
 }
 
 func TestBadAddresses(t *testing.T) {
 	t.Parallel()
-	l := newLab(t, "10.213.0.0")
 	for _, tt := range []struct{ name, addr, want string }{
 		{"bob", "10.213.0.2:0", "bob and bootstrap share the address 10.213.0.2"},
 		{"bob", "0.0.0.0:0", "the address of bob is unknown"},
-		{network.Bootstrap, "10.213.0.2:0", "the address of bootstrap is unknown"},
 		{"bob", "10.213.0.99:0", "no network interface has the peer's address 10.213.0.99"},
 	} {
-		was := l.peers[tt.name]
+		l := newLab(t, "10.213.0.0")
+		l.hosts["bob"].device = Device{}
 		l.peers[tt.name] = netip.MustParseAddrPort(tt.addr)
 		wantError(t, l.set("bandwidth 1MB/s"), tt.want)
 		must(t, l.set())
-		l.peers[tt.name] = was
 	}
 }

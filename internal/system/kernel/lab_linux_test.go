@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"os"
 	"runtime"
-	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -15,7 +14,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 const bootstrapPort, coordinatorPort = 7700, 7701
@@ -36,6 +34,7 @@ type host struct {
 	// addr is the address in the table of peers. No rule knows the address spare.
 	addr, spare netip.Addr
 	calls       chan func()
+	device      Device
 }
 
 // do runs f in the namespace.
@@ -50,7 +49,7 @@ func newHost(t *testing.T, base netip.Addr, number byte) *host {
 	bytes := base.AsSlice()
 	bytes[len(bytes)-1] = 2 * number
 	addr, _ := netip.AddrFromSlice(bytes)
-	h := &host{t, addr, addr.Next(), make(chan func())}
+	h := &host{t: t, addr: addr, spare: addr.Next(), calls: make(chan func())}
 	go func() {
 		runtime.LockOSThread() // never unlocked, so the thread ends with the goroutine
 		for f := range h.calls {
@@ -99,6 +98,7 @@ type lab struct {
 	t     *testing.T
 	hosts map[string]*host
 	peers map[string]netip.AddrPort
+	links network.Links
 }
 
 var names = []string{"alice", "bob", "carol"}
@@ -120,7 +120,7 @@ func newLab(t *testing.T, base string) *lab {
 		t.Skip("this kernel lacks IPv6")
 	}
 	hub := newHost(t, first, 1)
-	l := &lab{t, map[string]*host{network.Bootstrap: hub}, map[string]netip.AddrPort{}}
+	l := &lab{t: t, hosts: map[string]*host{network.Bootstrap: hub}, peers: map[string]netip.AddrPort{}}
 	l.peers[network.Bootstrap] = netip.AddrPortFrom(hub.addr, bootstrapPort)
 	bridge := &netlink.Bridge{LinkAttrs: netlink.NewLinkAttrs(), MulticastSnooping: new(false)}
 	bridge.Name, bridge.HardwareAddr = "eth0", net.HardwareAddr{2, 0, 0, 0, 0, 1}
@@ -133,13 +133,14 @@ func newLab(t *testing.T, base string) *lab {
 		must(t, h.do(func() error { veth.PeerNamespace = netlink.NsPid(unix.Gettid()); return nil }))
 		must(t, hub.do(func() error { return netlink.LinkAdd(veth) }))
 		must(t, h.do(h.up))
+		must(t, h.do(func() error { UseCUBIC(); h.device.Prepare(h.addr); return nil }))
 	}
 	return l
 }
 
 // tryNetem returns an error if the kernel lacks netem.
 func (l *lab) tryNetem() error {
-	return l.hosts["alice"].do(func() error { return Probe(false)[network.Latency] })
+	return l.hosts["alice"].do(func() error { return checkNetem() })
 }
 
 func parse(t *testing.T, texts ...string) (rules []network.Rule) {
@@ -152,16 +153,18 @@ func parse(t *testing.T, texts ...string) (rules []network.Rule) {
 	return rules
 }
 
-// set gives all peers the rules. It skips the test if they need nftables, and the kernel lacks it.
+// set gives all peers the links and the rules.
 func (l *lab) set(texts ...string) (err error) {
 	rules := parse(l.t, texts...)
-	if slices.ContainsFunc(rules, drops) {
-		need.Provided(l.t, l.hosts[network.Bootstrap].do(func() error { return Probe(false)[network.Loss] }))
-	}
 	for _, name := range names {
-		err = errors.Join(err, l.hosts[name].do(func() error { return Set(name, l.peers, network.Links{}, rules) }))
+		err = errors.Join(err, l.setAt(name, rules))
 	}
 	return err
+}
+
+func (l *lab) setAt(name string, rules []network.Rule) error {
+	h := l.hosts[name]
+	return h.do(func() error { return h.device.Set(name, l.peers, l.links, rules) })
 }
 
 // path is one direction of a TCP connection, or a pair of UDP sockets.

@@ -1,0 +1,29 @@
+//go:build !linux
+
+package kernel
+
+import (
+	"errors"
+	"net/netip"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+type installed struct{}
+
+// Prepare does nothing.
+func (*Device) Prepare(netip.Addr) {}
+
+// Set fails, unless there are neither links nor rules.
+func (*Device) Set(_ string, _ map[string]netip.AddrPort, links network.Links, rules []network.Rule) error {
+	if len(rules) == 0 && links.Empty() {
+		return nil
+	}
+	return errors.New("network faults for servers need Linux")
+}
+
+// Probe finds nothing, because namespaces and containers have Linux.
+func Probe() map[network.FaultKind]error { return nil }
+
+// UseCUBIC does nothing.
+func UseCUBIC() {}

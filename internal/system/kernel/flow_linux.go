@@ -1,0 +1,92 @@
+package kernel
+
+import (
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+// lane is a class of packets that filters tell apart.
+type lane uint32
+
+const (
+	packets    lane = iota // UDP to one receiver
+	broadcasts             // UDP to many, including multicast
+	streams                // TCP from or to GossipPort
+	rpc                    // all other TCP
+	others                 // such as ICMP
+	lanes                  // the number of lanes
+)
+
+func (l lane) tcp() bool { return l == streams || l == rpc }
+
+// channel returns the channel whose queues the lane shares.
+func (l lane) channel() network.Channel {
+	return [lanes]network.Channel{network.Packets, network.Packets, network.Streams, network.RPC, network.Packets}[l]
+}
+
+// obeys reports whether a rule affects the lane. Only rules for all channels affect others.
+func (l lane) obeys(r *network.Rule) bool {
+	return r.On(l.channel()) && (l != others || r.On(network.Streams) && r.On(network.RPC))
+}
+
+// heldBack is the delay of packets that others overtake, if no fault adds latency.
+const heldBack = 10 * time.Millisecond
+
+// delay is what a netem queue does.
+type delay struct{ latency, jitter time.Duration }
+
+// flow has the faults for one lane from one peer to another, except for limits. Its shares are from
+// 0 to 1.
+type flow struct {
+	delay
+	// spared is the share of the packets that have no latency. It is 0 if several latencies add up.
+	spared                   float64
+	loss, duplicate, reorder float64
+}
+
+// crossing returns the rules that affect packets from one peer to another.
+func crossing(rules []network.Rule, from, to string) []network.Rule {
+	return slices.DeleteFunc(slices.Clone(rules), func(r network.Rule) bool { return !r.Crosses(from, to) })
+}
+
+// flowOf combines the rules for a lane.
+func flowOf(rules []network.Rule, l lane) (f flow) {
+	for i := range rules {
+		if l.obeys(&rules[i]) {
+			f.add(&rules[i])
+		}
+	}
+	return f
+}
+
+func (f *flow) add(r *network.Rule) {
+	either := func(a, b float64) float64 { return 1 - (1-a)*(1-b) }
+	switch share := r.Percent / 100; r.Kind {
+	case network.Partition:
+		f.loss = 1
+	case network.Latency:
+		f.spared = 0
+		if share > 0 && f.latency == 0 {
+			f.spared = 1 - share
+		}
+		f.latency, f.jitter = f.latency+r.Delay, f.jitter+r.Jitter
+	case network.Loss:
+		f.loss = either(f.loss, share)
+	case network.Duplicate:
+		f.duplicate = either(f.duplicate, share)
+	case network.Reorder:
+		f.reorder = either(f.reorder, share)
+	case network.Bandwidth: // see network.Links.Queues
+	}
+}
+
+// delayed returns the delay of the flow, and the share of the packets that skip it, and so overtake
+// the others.
+func (f *flow) delayed() (d delay, skip float64) {
+	if f.reorder > 0 && f.delay == (delay{}) {
+		return delay{latency: heldBack}, 1 - f.reorder
+	}
+	return f.delay, max(f.reorder, f.spared)
+}

@@ -1,0 +1,18 @@
+package kernel
+
+// GossipPort is the TCP port of the channel streams. All other TCP counts as rpc, and UDP as packets.
+const GossipPort = 7946
+
+// Device is the network interface of one peer. The zero value is ready to use. Call its methods in
+// the peer's network namespace, one at a time.
+type Device struct {
+	// Name names the interface. If it is empty, the interface is the one with the peer's address.
+	Name string
+	// Ignored has the bits of an IPv4 address that do not tell peers apart.
+	Ignored uint32
+
+	installed //nolint:unused // empty, except on Linux
+}
+
+// Alias returns the key in the peers of Set for a further address of a peer. No name has a slash.
+func Alias(peer, address string) string { return peer + "/" + address }

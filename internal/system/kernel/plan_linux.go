@@ -1,0 +1,249 @@
+package kernel
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/network/transit"
+)
+
+// job is the purpose of a filter. Packets meet the filters of a device in this order.
+type job int
+
+const (
+	drop       job = iota
+	duplicate      // sends a further packet to the ifb device
+	divert         // sends the packet there
+	divertCopy     // sends a copy there, and drops the packet
+	classify       // chooses a leaf in the tree of the ifb device
+	postpone       // chooses a leaf in the tree for the latency behind an uplink
+)
+
+// filter identifies a filter.
+type filter struct {
+	job      job
+	sent, v6 bool
+	group    int // of hostsPerFilter hosts
+}
+
+// plan says what the kernel of one peer must do. It adds the classes to the trees of the device.
+type plan struct {
+	*installed
+	self    string
+	links   network.Links
+	rules   []network.Rule
+	filters map[filter][]entry
+	// offload is false if a fault or a link must see each segment of TCP.
+	offload bool
+}
+
+// remote is an address of another peer.
+type remote struct {
+	name  string
+	addr  netip.AddrPort
+	group int
+}
+
+// service reports whether the host is a bootstrap service that makes no faults.
+func (h remote) service() bool { return h.addr.Port() != 0 }
+
+// choices has what each job does to the packets of each lane.
+type choices [postpone + 1][lanes]choice
+
+var match = result{value: 1}
+
+func (d *Device) plan(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Rule) *plan {
+	p := &plan{installed: &d.installed, self: self, links: links, rules: rules, filters: map[filter][]entry{}, offload: true}
+	for _, t := range p.trees() {
+		t.begin()
+	}
+	var hosts []remote
+	for i, key := range slices.Sorted(maps.Keys(peers)) {
+		name, _, _ := strings.Cut(key, "/") // see Alias
+		if at := peers[key]; name != self && at.IsValid() {
+			h := remote{name, netip.AddrPortFrom(at.Addr().Unmap(), at.Port()), i / hostsPerFilter}
+			p.add(h, false, p.received(h))
+			p.add(h, true, p.sent(h))
+			hosts = append(hosts, h)
+		}
+	}
+	p.add(remote{}, true, p.sentToMany(hosts))
+	return p
+}
+
+// add adds the entries for one direction of a host to the filters.
+func (p *plan) add(h remote, sent bool, all choices) {
+	for j, c := range all {
+		for _, v6 := range []bool{false, true} {
+			if c != [lanes]choice{} && (!h.addr.IsValid() || h.addr.Addr().Is6() == v6) {
+				f := filter{job(j), sent, v6, h.group}
+				p.filters[f] = append(p.filters[f], entry{h.addr, c})
+			}
+		}
+	}
+}
+
+// way returns the queues of one kind of link, and those of faults, for a lane from one peer to another.
+func (p *plan) way(rules []network.Rule, from, to string, l lane, link transit.Kind) way {
+	w := way{lane: l}
+	for _, q := range p.links.Queues(rules, from, to, l.channel()) {
+		if q.Kind == transit.Limit {
+			w.limits = append(w.limits, q)
+		} else if q.Kind == link {
+			w.link = q
+		}
+		p.offload = false
+	}
+	return w
+}
+
+// delayed returns the leaves for a way that also has the latency of its links, and the delay of a flow.
+func (p *plan) delayed(t *tree, w way, f flow) (c choice) {
+	w.delay.latency = p.links.Latency(p.self, w.peer)
+	more, skip := f.delayed()
+	if skip > 0 {
+		c.share, c.some = skip, t.leaf(w)
+	}
+	w.delay = delay{w.delay.latency + more.latency, more.jitter}
+	c.rest = t.leaf(w)
+	return c
+}
+
+// received returns what happens to the packets from a host.
+func (p *plan) received(h remote) (c choices) {
+	rules := crossing(p.rules, h.name, p.self)
+	for l := range lanes {
+		if h.service() && l != rpc {
+			continue
+		}
+		f, w := flowOf(rules, l), p.way(rules, h.name, p.self, l, transit.Downlink)
+		w.peer, w.cut = h.name, f.loss == 1
+		c[drop][l], c[duplicate][l] = chance(f.loss, stolen), chance(f.duplicate, match.value)
+		if h.service() || l == broadcasts {
+			c[classify][l] = p.delayed(&p.in, w, f)
+		} else {
+			c[classify][l].rest = p.in.leaf(w)
+		}
+		if c[classify][l] == (choice{}) {
+			continue
+		}
+		if l.tcp() { // TCP sends less while its packets wait, which keeps the queue short
+			c[divert][l].rest = match
+		} else {
+			c[divertCopy][l].rest = match
+		}
+	}
+	return c
+}
+
+// sent returns what happens to the packets to a host.
+func (p *plan) sent(h remote) (c choices) {
+	rules := crossing(p.rules, p.self, h.name)
+	for l := range lanes {
+		if l == broadcasts || h.service() && l != rpc {
+			continue
+		}
+		f, w := flowOf(rules, l), p.way(rules, p.self, h.name, l, transit.Uplink)
+		w.peer = h.name
+		if f != (flow{}) && f.loss < 1 {
+			p.offload = false
+		}
+		if h.service() {
+			w.cut = f.loss == 1
+		} else {
+			w.limits, f.loss = nil, 0
+		}
+		if w.link.BytesPerSecond > 0 {
+			c[classify][l].rest = p.out.leaf(w)
+			c[postpone][l] = p.delayed(&p.late, way{peer: h.name}, f)
+		} else {
+			c[classify][l] = p.delayed(&p.out, w, f)
+		}
+		if p.diverts(h, l, c[classify][l]) {
+			c[divert][l].rest = match
+			f.loss = 1 - math.Sqrt(1-f.loss) // packets meet the filter before and after the ifb device
+		}
+		c[drop][l] = chance(f.loss, stolen)
+	}
+	return c
+}
+
+// sentToMany returns what happens to outgoing broadcasts. They pass the uplink once. If all receivers
+// have a limit, broadcasts do not leave faster than the highest one.
+func (p *plan) sentToMany(hosts []remote) (c choices) {
+	w := p.way(nil, p.self, "", broadcasts, transit.Uplink)
+	w.peer = network.Others
+	for _, h := range hosts {
+		if h.name == network.Bootstrap {
+			continue
+		}
+		limits := p.way(p.rules, p.self, h.name, broadcasts, transit.Uplink).limits
+		if len(limits) == 0 {
+			w.limits = nil
+			break
+		}
+		if w.limits == nil || limits[0].BytesPerSecond > w.limits[0].BytesPerSecond {
+			w.limits = limits[:1]
+		}
+	}
+	c[classify][broadcasts].rest = p.out.leaf(w)
+	if p.diverts(remote{}, broadcasts, c[classify][broadcasts]) {
+		c[divert][broadcasts].rest = match
+	}
+	return c
+}
+
+// diverts reports whether outgoing packets take the detour through the ifb device. If they have taken it
+// once, they always do. That device marks a packet, so that it skips the next action of a filter. If our
+// filter were gone by then, the packet would skip those of its receiver.
+func (p *plan) diverts(h remote, l lane, leaves choice) bool {
+	key := detour{h.addr, l}
+	p.detours[key] = p.detours[key] || leaves != choice{}
+	return p.detours[key]
+}
+
+type detour struct {
+	to   netip.AddrPort
+	lane lane
+}
+
+// chance returns a value for a share of the packets. The others do not match.
+func chance(share float64, value uint32) choice {
+	if share == 0 {
+		return choice{}
+	}
+	return choice{share: share, some: result{value: value}}
+}
+
+// checkAddresses returns an error if the kernel cannot tell the packets of an affected link from
+// other packets, such as those of the coordinator.
+func checkAddresses(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Rule) error {
+	keys, owners := slices.Sorted(maps.Keys(peers)), map[netip.Addr][]string{}
+	for _, key := range keys {
+		addr := peers[key].Addr().Unmap()
+		owners[addr] = append(owners[addr], key)
+	}
+	for _, other := range keys {
+		name, _, _ := strings.Cut(other, "/")
+		affects := func(r network.Rule) bool { return r.Crosses(self, name) || r.Crosses(name, self) }
+		if name == self || links.Empty() && !slices.ContainsFunc(rules, affects) {
+			continue
+		}
+		for _, key := range []string{self, other} {
+			addr := peers[key].Addr().Unmap()
+			if !addr.IsValid() || addr.IsUnspecified() {
+				return fmt.Errorf("the address of %s is unknown", key)
+			}
+			if twins := owners[addr]; len(twins) > 1 {
+				return fmt.Errorf("%s and %s share the address %s; for network faults, each server needs its own",
+					twins[0], twins[1], addr)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,63 @@
+package kernel
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"net/netip"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+// Probe returns the reason for each kind of fault that this process cannot make. The bandwidth and the
+// latency of links need the same as those faults. Probe tries them on the loopback device, which may
+// lose a packet meanwhile. If this process lacks the rights, the reason ends with the text of
+// os.ErrPermission.
+func Probe() map[network.FaultKind]error {
+	d := Device{Name: "lo"}
+	defer d.remove()
+	peers := map[string]netip.AddrPort{ // no packet has these addresses
+		"a": netip.MustParseAddrPort("192.0.2.1:0"), "b": netip.MustParseAddrPort("192.0.2.2:0"),
+	}
+	try := func(r network.Rule) error {
+		r.Groups, r.OneWay = [][]string{{"b"}, {"a"}}, true
+		return d.Set("a", peers, network.Links{}, []network.Rule{r})
+	}
+	drop := try(network.Rule{Kind: network.Partition})
+	queue := try(network.Rule{Kind: network.Bandwidth, BytesPerSecond: 1})
+	delay := cmp.Or(checkNetem(), queue)
+	lacks := map[network.FaultKind]error{
+		network.Partition: drop, network.Loss: drop, network.Bandwidth: queue,
+		network.Latency: delay, network.Reorder: delay, network.Duplicate: delay, // suites have one ability for these
+	}
+	maps.DeleteFunc(lacks, func(_ network.FaultKind, lack error) bool { return lack == nil })
+	return lacks
+}
+
+// remove undoes what Probe has set.
+func (d *Device) remove() {
+	if d.link != nil {
+		_ = d.setOffload(true)
+		_ = netlink.QdiscDel(hooksOf(d.link))
+	}
+	if d.in.dev != 0 {
+		_ = netlink.LinkDel(&netlink.Ifb{LinkAttrs: netlink.LinkAttrs{Index: d.in.dev}})
+	}
+}
+
+// checkNetem asks for a netem queue without options on the loopback device. That always fails, and the
+// error shows whether the kernel knows the queue.
+func checkNetem() error {
+	attrs := netlink.QdiscAttrs{LinkIndex: 1, Parent: netlink.HANDLE_ROOT, Handle: netlink.MakeHandle(GossipPort, 0)}
+	switch err := netlink.QdiscReplace(&netlink.GenericQdisc{QdiscAttrs: attrs, QdiscType: "netem"}); {
+	case errors.Is(err, unix.EINVAL):
+		return nil
+	case errors.Is(err, unix.ENOENT):
+		return errors.New("this kernel lacks the module sch_netem, which latency, duplicates and reordering need")
+	default:
+		return explain(err, "the module sch_netem")
+	}
+}

@@ -1,0 +1,195 @@
+package kernel
+
+import (
+	"encoding/binary"
+	"math"
+	"math/bits"
+	"net/netip"
+	"slices"
+
+	"golang.org/x/net/bpf"
+	"golang.org/x/sys/unix"
+)
+
+// hostsPerFilter keeps a program below the kernel's limit of 4096 instructions, and its jumps below 256.
+const hostsPerFilter = 64
+
+// result is what a program returns for a packet. The zero value means that the packet does not match.
+type result struct {
+	value uint32
+	// buckets is 0, tcpBuckets or udpBuckets. A hash of the packet, below that number, adds to value.
+	buckets uint32
+}
+
+// The numbers of buckets for the packets on a link. The hash for TCP is that of the connection. The
+// one for UDP is that of the other host, so that its packets stay in order, also with fragments.
+const tcpBuckets, udpBuckets = 128, 32
+
+// choice gives a random share of the packets the result some, and the others the result rest.
+type choice struct {
+	share      float64
+	some, rest result
+}
+
+// entry has the choices for the packets to a host, or from it. If addr has a port, only TCP with
+// that port matches. If addr is invalid, every host matches.
+type entry struct {
+	addr    netip.AddrPort
+	choices [lanes]choice
+}
+
+// code is a part of a program.
+type code = []bpf.Instruction
+
+// ipHeader is the offset at which classic BPF finds the IP header (SKF_NET_OFF), and linkHeader that
+// of Ethernet (SKF_LL_OFF).
+const ipHeader, linkHeader = 1<<32 - 0x100000, 1<<32 - 0x200000
+
+// golden is the factor of Fibonacci hashing.
+const golden = 0x9e3779b1
+
+// program writes the program of a filter. Like the command tc, it expects IP headers without options.
+type program struct {
+	v6, sent bool
+	ignored  uint32 // see Device
+	miss     uint32 // the return value for packets that do not match
+}
+
+// assemble returns the program for some entries.
+func (p program) assemble(entries []entry) ([]bpf.RawInstruction, error) {
+	var kinds []entry // without hosts, so that those with equal choices share their code
+	keys := map[entry][]uint32{}
+	all := slices.Concat(p.loadHost(), p.loadLane())
+	for _, e := range entries {
+		if !e.addr.IsValid() {
+			all = append(all, code{bpf.TXA{}}...)
+			all = append(all, when(bpf.JumpEqual, uint32(broadcasts), p.choose(e.choices[broadcasts])...)...)
+			continue
+		}
+		kind := entry{netip.AddrPortFrom(netip.Addr{}, e.addr.Port()), e.choices}
+		if keys[kind] == nil {
+			kinds = append(kinds, kind)
+		}
+		keys[kind] = append(keys[kind], p.key(e.addr.Addr()))
+	}
+	all = append(all, bpf.LoadScratch{Dst: bpf.RegA})
+	for _, kind := range kinds {
+		for i, key := range keys[kind] {
+			all = append(all, bpf.JumpIf{Val: key, SkipTrue: uint8(len(keys[kind]) - i)}) //nolint:gosec // see hostsPerFilter
+		}
+		body := p.chooseByLane(kind)
+		all = append(append(all, bpf.Jump{Skip: uint32(len(body))}), body...) //nolint:gosec // a length
+	}
+	return bpf.Assemble(append(all, p.ret(result{})...))
+}
+
+// when runs some code only if the register A passes a test.
+func when(test bpf.JumpTest, value uint32, then ...bpf.Instruction) code {
+	return append(code{bpf.JumpIf{Cond: test, Val: value, SkipFalse: uint8(len(then))}}, then...) //nolint:gosec // all are short
+}
+
+func load(offset uint32, size int) bpf.Instruction {
+	return bpf.LoadAbsolute{Off: ipHeader + offset, Size: size}
+}
+
+// offsets returns where the IP header has the protocol, and where it ends.
+func (p program) offsets() (protocol, ports uint32) {
+	if p.v6 {
+		return 6, 40
+	}
+	return 9, 20
+}
+
+// key returns the number by which the program knows a host. For IPv6, it is a hash.
+func (p program) key(host netip.Addr) (key uint32) {
+	for word := range slices.Chunk(host.AsSlice(), 4) {
+		key = key*golden + binary.BigEndian.Uint32(word)
+	}
+	return key &^ p.ignored
+}
+
+// loadHost stores the key of the other host in the first word of memory.
+func (p program) loadHost() code {
+	at, size := uint32(12), uint32(4)
+	if p.v6 {
+		at, size = 8, 16
+	}
+	if p.sent {
+		at += size
+	}
+	c := code{load(at, 4)}
+	for i := uint32(4); i < size; i += 4 {
+		c = append(c, bpf.ALUOpConstant{Op: bpf.ALUOpMul, Val: golden}, bpf.TAX{}, load(at+i, 4), bpf.ALUOpX{Op: bpf.ALUOpAdd})
+	}
+	return append(c, bpf.ALUOpConstant{Op: bpf.ALUOpAnd, Val: ^p.ignored}, bpf.StoreScratch{Src: bpf.RegA})
+}
+
+// loadLane stores the lane of the packet in the register X.
+func (p program) loadLane() code {
+	is := func(l lane) bpf.Instruction { return bpf.LoadConstant{Dst: bpf.RegX, Val: uint32(l)} }
+	protocol, ports := p.offsets()
+	c := code{is(others), load(protocol, 1)}
+	if p.v6 {
+		// Like ARP, the discovery of neighbors always passes. Otherwise senders would get "no route to host".
+		const solicitation, advertisement = 135, 136
+		pass := p.ret(result{})
+		icmp := slices.Concat(code{load(ports, 1)}, when(bpf.JumpEqual, solicitation, pass...),
+			when(bpf.JumpEqual, advertisement, pass...), code{load(protocol, 1)})
+		c = append(c, when(bpf.JumpEqual, unix.IPPROTO_ICMPV6, icmp...)...)
+		c = append(c, when(bpf.JumpEqual, unix.IPPROTO_FRAGMENT, load(ports, 1))...) // its header has the protocol
+	}
+	group := when(bpf.JumpBitsSet, 1, is(broadcasts))
+	udp := slices.Concat(code{is(packets), bpf.LoadAbsolute{Off: linkHeader, Size: 1}}, group, code{load(protocol, 1)})
+	gossip := when(bpf.JumpEqual, GossipPort, is(streams))
+	tcp := slices.Concat(code{is(rpc), load(ports, 2)}, gossip, code{load(ports+2, 2)}, gossip)
+	return slices.Concat(c, when(bpf.JumpEqual, unix.IPPROTO_UDP, udp...), when(bpf.JumpEqual, unix.IPPROTO_TCP, tcp...))
+}
+
+// chooseByLane returns the result for a packet of the entry's host.
+func (p program) chooseByLane(e entry) code {
+	if port := e.addr.Port(); port != 0 {
+		protocol, at := p.offsets()
+		if p.sent {
+			at += 2
+		}
+		pass := p.ret(result{})
+		return slices.Concat(code{load(protocol, 1)}, when(bpf.JumpNotEqual, unix.IPPROTO_TCP, pass...),
+			code{load(at, 2)}, when(bpf.JumpNotEqual, uint32(port), pass...), p.choose(e.choices[rpc]))
+	}
+	c := code{bpf.TXA{}}
+	for l := range others {
+		if e.choices[l] != e.choices[others] {
+			c = append(c, when(bpf.JumpEqual, uint32(l), p.choose(e.choices[l])...)...)
+		}
+	}
+	return append(c, p.choose(e.choices[others])...)
+}
+
+func (p program) choose(c choice) code {
+	switch {
+	case c.share <= 0:
+		return p.ret(c.rest)
+	case c.share >= 1:
+		return p.ret(c.some)
+	}
+	some := when(bpf.JumpLessThan, uint32(c.share*math.MaxUint32), p.ret(c.some)...)
+	return slices.Concat(code{bpf.LoadExtension{Num: bpf.ExtRand}}, some, p.ret(c.rest))
+}
+
+func (p program) ret(r result) code {
+	op := func(op bpf.ALUOp, value uint32) bpf.Instruction { return bpf.ALUOpConstant{Op: op, Val: value} }
+	_, ports := p.offsets()
+	switch {
+	case r.buckets == udpBuckets: // peers have consecutive addresses, so each gets its own bucket
+		return code{bpf.LoadScratch{Dst: bpf.RegA}, op(bpf.ALUOpAnd, udpBuckets-1), op(bpf.ALUOpAdd, r.value), bpf.RetA{}}
+	case r.buckets == tcpBuckets:
+		return code{
+			bpf.LoadScratch{Dst: bpf.RegA}, op(bpf.ALUOpMul, golden), bpf.TAX{}, load(ports, 4), bpf.ALUOpX{Op: bpf.ALUOpAdd},
+			op(bpf.ALUOpMul, golden), op(bpf.ALUOpShiftRight, uint32(bits.LeadingZeros32(tcpBuckets-1))), //nolint:gosec // below 32
+			op(bpf.ALUOpAdd, r.value), bpf.RetA{},
+		}
+	case r.value == 0:
+		return code{bpf.RetConstant{Val: p.miss}}
+	}
+	return code{bpf.RetConstant{Val: r.value}}
+}

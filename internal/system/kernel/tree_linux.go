@@ -1,0 +1,173 @@
+package kernel
+
+import (
+	"errors"
+	"math/bits"
+	"slices"
+
+	"peerlab.example/peerlab/internal/network/transit"
+)
+
+// root is the handle of a tree. Its classes have the next numbers, up to lastClass.
+const root, lastClass uint32 = 1 << 16, 1<<17 - 1
+
+// tree is an htb queue. Packets wait in its leaves, which take turns, and obey all rates above them:
+//
+//	link ─┬─ buckets for TCP and for UDP
+//	      ├─ a leaf for each delay
+//	      └─ one peer ── two of its channels, if they have a limit ── a leaf for each channel and delay
+//
+// A level without a limit is left out, except that each limited peer has a class. So a channel keeps
+// its leaf when its limits change.
+type tree struct {
+	dev     int // the index of its device, or 0 until that has the queue
+	classes []*class
+	byPlace map[place]*class
+	idle    map[uint32][]*class // by parent, the netem leaves that the last plan did not use
+	next    uint32              // the number of IDs that are taken
+}
+
+// place identifies a class.
+type place struct {
+	parent   uint32
+	peer     string
+	channels uint8
+	lane     lane // of a leaf
+	buckets  uint32
+	delay    delay
+}
+
+// class is a class of htb. A class for buckets stands for that many, with consecutive IDs.
+type class struct {
+	place
+	id         uint32
+	want, have settings
+	exists     bool // whether the kernel has the class, with the settings have
+	used       bool // by the current plan
+}
+
+// settings are the properties of a class that can change.
+type settings struct {
+	rate int64 // in bytes per second; 0 means no limit
+	room int64 // the bytes that may wait in a leaf; 0 means as many packets as the kernel likes
+	cut  bool  // whether a partition stops the packets of a leaf
+}
+
+// way describes the packets for which a tree needs a leaf.
+type way struct {
+	peer   string
+	lane   lane
+	link   transit.Queue // the zero value if there is none
+	limits []transit.Queue
+	delay  delay
+	cut    bool
+}
+
+// begin starts a new plan. The classes that it does not use lose their limit, and so release their packets.
+func (t *tree) begin() {
+	t.idle = map[uint32][]*class{}
+	for _, c := range t.classes {
+		if !c.used && c.delay != (delay{}) {
+			t.idle[c.parent] = append(t.idle[c.parent], c)
+		}
+		c.used, c.want.rate, c.want.cut = false, 0, false
+	}
+}
+
+// use adds a class to the plan, and returns its ID.
+func (t *tree) use(at place, s settings) uint32 {
+	c := t.byPlace[at]
+	if c == nil {
+		c = t.add(at)
+	}
+	s.cut = s.cut || c.want.cut // lanes may share a leaf
+	c.used, c.want = true, s
+	return c.id
+}
+
+// add adds a class. Chaos draws ever new delays, so they take over the leaves of old ones.
+func (t *tree) add(at place) (c *class) {
+	if t.byPlace == nil {
+		t.byPlace = map[place]*class{}
+	}
+	idle := t.idle[at.parent]
+	if i := slices.IndexFunc(idle, func(c *class) bool { return !c.used }); i >= 0 && at.delay != (delay{}) {
+		c = idle[i]
+		delete(t.byPlace, c.place)
+		c.place, c.exists = at, false
+	} else {
+		c = &class{place: at, id: root + t.next + 1}
+		t.classes, t.next = append(t.classes, c), t.next+max(at.buckets, 1)
+	}
+	t.byPlace[at] = c
+	return c
+}
+
+// leaf adds the classes for a way to the plan. The result is the zero value if its packets need not wait.
+func (t *tree) leaf(w way) result {
+	at, s := place{parent: root, delay: w.delay}, settings{}
+	if w.link.BytesPerSecond > 0 {
+		at.parent = t.use(place{parent: root}, settings{rate: w.link.BytesPerSecond})
+	}
+	switch {
+	case len(w.limits) > 0:
+		at.parent, s = t.limit(at.parent, w)
+		at.lane = w.lane
+		if w.delay == (delay{}) && !w.lane.tcp() {
+			at.lane = packets
+		}
+	case w.delay != delay{}:
+	case w.link.BytesPerSecond == 0:
+		return result{}
+	case w.lane.tcp():
+		at.buckets = tcpBuckets
+	default:
+		at.buckets, s.room = udpBuckets, w.link.Room()
+	}
+	return result{t.use(at, s), at.buckets}
+}
+
+// limit adds the classes above the leaf of a way with limits. It returns the leaf's parent and settings.
+// If two limits share only one of their two channels, that channel counts only for the smaller one.
+func (t *tree) limit(parent uint32, w way) (uint32, settings) {
+	var byChannels [4]transit.Queue // by their number
+	for _, q := range w.limits {
+		least := &byChannels[bits.OnesCount8(q.Channels)]
+		if least.BytesPerSecond == 0 || q.BytesPerSecond < least.BytesPerSecond {
+			*least = q
+		}
+	}
+	parent = t.use(place{parent: parent, peer: w.peer}, settings{rate: byChannels[3].BytesPerSecond})
+	if two := byChannels[2]; two.BytesPerSecond > 0 {
+		parent = t.use(place{parent: parent, channels: two.Channels}, settings{rate: two.BytesPerSecond})
+	}
+	s := settings{rate: byChannels[1].BytesPerSecond, cut: w.cut}
+	if !w.lane.tcp() {
+		s.room = w.limits[0].Room()
+	}
+	return parent, s
+}
+
+// flush gives the kernel the classes that the plan uses, or else those that it does not.
+func (t *tree) flush(c *conn, used bool) error {
+	if root+t.next > lastClass {
+		return errors.New("a network interface has room for 65535 queues; limit fewer links")
+	}
+	var changed []*class
+	for _, class := range t.classes {
+		if class.used != used || class.exists && class.want == class.have {
+			continue
+		}
+		if class.exists && class.want.cut && !class.have.cut { // the packets that wait are lost, too
+			c.deleteClass(t.dev, class.id)
+			class.exists = false
+		}
+		c.setClass(t.dev, class)
+		changed = append(changed, class)
+	}
+	err := c.flush()
+	for _, class := range changed {
+		class.have, class.exists = class.want, err == nil
+	}
+	return err
+}
