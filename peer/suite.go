@@ -15,15 +15,16 @@ import (
 )
 
 // onMachine adapts the configuration to the machine that a suite's runner has supplied. Settings of the
-// service stay, except for addresses on loopback, which other machines cannot reach.
-func (cfg *Config) onMachine() error {
+// service stay, except for addresses on loopback, which other machines cannot reach. It returns the links
+// of the run.
+func (cfg *Config) onMachine() (links network.Links, err error) {
 	text := os.Getenv(agent.MachineEnv)
 	if cfg.Coordinator == "" || text == "" {
-		return nil
+		return links, nil
 	}
 	var m agent.Machine
 	if err := json.Unmarshal([]byte(text), &m); err != nil {
-		return fmt.Errorf("the variable %s: %w", agent.MachineEnv, err)
+		return links, fmt.Errorf("the variable %s: %w", agent.MachineEnv, err)
 	}
 	for own, given := range map[*string]string{&cfg.Listen: m.Listen, &cfg.Gossip: m.Gossip} {
 		if host := network.HostOf(*own); given != "" && (*own == "" || host == "localhost" || net.ParseIP(host).IsLoopback()) {
@@ -38,7 +39,7 @@ func (cfg *Config) onMachine() error {
 	if cfg.TLSCert == "" && cfg.TLSCA == "" {
 		cfg.TLSCert, cfg.TLSKey, cfg.TLSCA, cfg.TLSCAKey = m.TLSCert, m.TLSKey, m.TLSCA, m.TLSCAKey
 	}
-	return nil
+	return m.Links, nil
 }
 
 // takePart runs the commands of a suite's coordinator until the run is over.
@@ -49,7 +50,9 @@ func (p *Peer) takePart(coordinator string) error {
 	}
 	defer func() { _ = conn.Close() }()
 	hello := &testcoordv1.Hello{Name: p.inner.Name(), Pid: int64(os.Getpid()), Addr: p.Addr(), Version: daemon.VersionLine()}
-	if _, err := agent.Attach(p.attach, testcoordv1.NewCoordinatorServiceClient(conn), hello, p.executor, p.events); err != nil && p.attach.Err() == nil {
+	client := testcoordv1.NewCoordinatorServiceClient(conn)
+	_, err = agent.Attach(p.attach, client, hello, p.executor, p.events, agent.WithLinks(p.inner.SetLinks))
+	if err != nil && p.attach.Err() == nil {
 		return fmt.Errorf("coordinator %s: %s", coordinator, daemon.Reason(err))
 	}
 	return nil

@@ -94,6 +94,7 @@ var trials = []trial{
 		lab bootstrap start
 		retry alice within 2m ASK`},
 	{suite.CanPartition, "", cuts("lab partition alice | bob", "lab heal")},
+	{suite.CanPartition, "link bob down 200KB/s", "lab heal\nalice call tell-much"},
 	{suite.CanLose, "", cuts("lab loss 100% alice <-> bob", "lab heal")},
 	{suite.CanDelay, "", cuts("lab latency 2s alice <-> bob", "lab heal")},
 	{suite.CanFreeze, "", cuts("lab freeze bob", "lab thaw bob")},

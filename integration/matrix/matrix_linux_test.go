@@ -83,8 +83,8 @@ func newMatrix(t *testing.T) *matrix {
 	m := &matrix{member: program.Build(t, "testdata/member", program.Simulates), columns: map[string]*column{}}
 	files := map[string][]string{}
 	for _, s := range subjects {
-		for _, tr := range trials {
-			file := s.name + "." + regexp.MustCompile(`\W+`).ReplaceAllString(string(tr.ability), "-") + ".lab"
+		for i, tr := range trials {
+			file := fmt.Sprintf("%s.%d-%s.lab", s.name, i, regexp.MustCompile(`\W+`).ReplaceAllString(string(tr.ability), "-"))
 			m.cells, files[file] = append(m.cells, cell{s, tr, file}), slices.Concat(s.lines(tr))
 		}
 	}

@@ -82,6 +82,13 @@ func (p *Peer) SkewClock(d time.Duration) {
 	p.deps.Events.Skew(d)
 }
 
+// SetLinks gives the peer's sockets the links of a run. It returns the addresses of other sockets of
+// this process, which the links do not affect.
+func (p *Peer) SetLinks(links network.Links) (unaffected []string) {
+	p.faults.SetLinks(links)
+	return p.faults.Strangers()
+}
+
 func (p *Peer) onFault(r network.Rule, active bool) {
 	p.deps.Events.Emit(&eventv1.Event{What: &eventv1.Event_Fault{Fault: event.NetworkFault(r, active)}})
 	p.log.Info().Str("rule", r.String()).Bool("active", active).Msg("fault")

@@ -19,6 +19,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/network"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
@@ -29,15 +30,20 @@ const (
 	farewell = 2 * time.Second
 )
 
+// An Option changes what Attach does.
+type Option func(*agent)
+
+// WhenAttached calls tell when the coordinator has accepted the peer.
+func WhenAttached(tell func()) Option { return func(a *agent) { a.attached = tell } }
+
 // Attach takes part in a run until the coordinator ends the run or a command tells the peer to
-// quit. It calls attached when the coordinator has accepted the peer. An error means that the
-// coordinator refuses the peer, that ctx has ended, or that the connection is lost. quit reports
-// whether a command told the peer to quit.
+// quit. An error means that the coordinator refuses the peer, that ctx has ended, or that the
+// connection is lost. quit reports whether a command told the peer to quit.
 //
 // All commands have ended when Attach returns. The peer should then leave its group and end, even
 // after an error.
 func Attach(ctx context.Context, client testcoordv1.CoordinatorServiceClient, hello *testcoordv1.Hello,
-	exec *command.Executor, log *event.Log, attached ...func(),
+	exec *command.Executor, log *event.Log, options ...Option,
 ) (quit bool, err error) {
 	streamCtx, giveUp := context.WithCancel(ctx)
 	defer giveUp()
@@ -46,14 +52,17 @@ func Attach(ctx context.Context, client testcoordv1.CoordinatorServiceClient, he
 		return false, fmt.Errorf("attach to the coordinator: %w", err)
 	}
 	a := &agent{stream: stream, exec: exec, log: log, cancels: map[uint64]func(){}, looks: map[string]int{}}
+	for _, set := range options {
+		set(a)
+	}
 	a.work, a.stop = context.WithCancelCause(ctx)
 	defer a.stop(nil)
 	a.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Hello{Hello: hello}})
 	if err := a.admitted(ctx); err != nil {
 		return false, err
 	}
-	for _, tell := range attached {
-		tell()
+	if a.attached != nil {
+		a.attached()
 	}
 	var sending sync.WaitGroup
 	sending.Go(a.sendEvents)
@@ -80,6 +89,9 @@ type agent struct {
 	log    *event.Log
 	work   context.Context // ends when the run is over for this peer
 	stop   context.CancelCauseFunc
+
+	attached func()                       // may be nil
+	setLinks func(network.Links) []string // may be nil; see WithLinks
 
 	sending sync.Mutex // held during each Send
 	running sync.WaitGroup
@@ -184,6 +196,8 @@ func doneOf(o command.Outcome) *testcoordv1.Done {
 func (a *agent) execute(ctx context.Context, r *testcoordv1.Run) command.Outcome {
 	env := &app.Env{Out: output{a, r.GetStep()}, Remote: true}
 	switch {
+	case r.GetLinks() != "":
+		return a.takeLinks(r.GetLinks())
 	case !r.GetQuiet():
 		return a.exec.Execute(ctx, r.GetLine(), env)
 	case r.GetUnless() != "":

@@ -5,6 +5,7 @@ package netns
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"peerlab.example/peerlab/internal/system/netns"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -71,11 +73,16 @@ func (Runner) Run(ctx context.Context, j *lab.Job) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, spaces.Close()) }()
+	if !j.Suite.Links.Empty() && j.Suite.Program.Kind != program.Node { // nodes need nothing of the kernel
+		if err := spaces.SetLinks(ctx, j.Suite.Links); err != nil {
+			return fmt.Errorf("links: %w", err)
+		}
+	}
 	at := func(n network.Network, addr netip.Addr) lab.Place {
 		return lab.Place{Network: n, Listen: net.JoinHostPort(addr.String(), "0")}
 	}
 	return lab.Lab{
-		Runner: "netns", Machines: process.NewMachines(j, namespaces{spaces}), Faults: spaces,
+		Runner: "netns", Machines: process.NewMachines(j, namespaces{spaces}), Faults: spaces, Linked: true,
 		Routers: routers, Join: routers.join,
 		Coordinator: at(spaces.HubNetwork(), spaces.HubAddr()), Bootstrap: at(spaces.Network(network.Bootstrap), spaces.Addr(network.Bootstrap)),
 	}.Run(ctx, j)

@@ -184,7 +184,7 @@ func (s *Simulator) Again() (flags []string, exact bool) {
 // Spec returns the spec of a suite, without a seed.
 func (s *Simulator) Spec(setup *lab.Setup, of *suite.Suite) *sim.Spec {
 	spec := &sim.Spec{
-		Added: of.Added, Routers: of.Routers, Sources: of.Sources, Params: setup.Suites.Params,
+		Added: of.Added, Routers: of.Routers, Links: of.Links, Sources: of.Sources, Params: setup.Suites.Params,
 		Runners: setup.Suites.Runners, Latency: s.Latency, Gossip: of.Profile(),
 		KeepGoing: setup.KeepGoing, KeepEvents: setup.KeepEvents, Timeout: setup.Timeout, StepTimeout: setup.StepTimeout,
 		ShowsEvents: setup.ShowsEvents,

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"reflect"
 	"strings"
 	"sync"
 	"testing"
@@ -23,6 +24,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/peer/agent"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/system/supervisor"
@@ -288,11 +290,12 @@ func TestSupervisorReturnsBeforeTheRun(t *testing.T) {
 func TestRestrictedServiceKeepsItsFolder(t *testing.T) {
 	t.Parallel()
 	m := supervise(t.Context(), t, newLab(t, ""), true, "printenv", agent.MachineEnv)
-	p := start(t, m, crew.Command{File: "x", Env: []string{agent.MachineEnv + `={"Data":"elsewhere","Profile":"wan"}`}})
+	p := start(t, m, crew.Command{File: "x", Env: []string{agent.MachineEnv + `={"Data":"elsewhere","Profile":"wan","Links":{"Own":{"alice":{"Up":1}}}}`}})
 	<-p.Done()
 	var got agent.Machine
 	err := json.Unmarshal([]byte(strings.Join(p.Tail(9), "")), &got)
-	if want := (agent.Machine{Data: m.hello.GetFolder(), Profile: "wan"}); got != want {
+	links := network.Links{Own: map[string]network.Link{"alice": {Up: 1}}}
+	if want := (agent.Machine{Data: m.hello.GetFolder(), Profile: "wan", Links: links}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v (error %v), want %+v", got, err, want)
 	}
 }
@@ -347,5 +350,15 @@ func TestLackOfRights(t *testing.T) {
 	}
 	if err := all.lacks("loss"); err == nil || errors.Is(err, os.ErrPermission) {
 		t.Errorf("without a module: got %v", err)
+	}
+}
+
+func TestLinksNeedTheKernel(t *testing.T) {
+	t.Parallel()
+	all := newLab(t, "link alice up 1MB/s latency 10ms")
+	all.kernel = true
+	all.byName["alice"].prepared = &supervisorv1.SetPeersResponse{Lacks: map[string]string{"latency": "no netem"}}
+	if err, want := all.makeLinks(t.Context()), "the latency of links: no netem"; err == nil || err.Error() != want {
+		t.Errorf("got %v, want %q", err, want)
 	}
 }

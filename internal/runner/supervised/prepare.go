@@ -3,6 +3,7 @@ package supervised
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -28,9 +29,29 @@ func (all *machines) prepare(ctx context.Context) error {
 		if request.GetImage() != nil && !m.prepared.GetRunsImage() {
 			return errors.New(`its supervisor is an older peerlab, which does not know the line "image"; use this version there`)
 		}
+		if request.GetLinks() != "" && !m.prepared.GetHasLinks() {
+			return errors.New(`its supervisor is an older peerlab, which does not know the line "link"; use this version there`)
+		}
 		m.noteMissingCopies()
 		return all.files.send(ctx, m)
 	})
+}
+
+// makeLinks lets the kernels of the prepared machines make the links of the suite.
+func (all *machines) makeLinks(ctx context.Context) error {
+	links := all.job.Suite.Links
+	if !all.kernel || links.Empty() {
+		return nil
+	}
+	for _, kind := range links.Kinds() {
+		if err := all.lacks(kind); err != nil {
+			return fmt.Errorf("the %s of links: %w", kind, err)
+		}
+	}
+	if err := all.Set(ctx, nil); err != nil {
+		return fmt.Errorf("links: %w", err)
+	}
+	return nil
 }
 
 // peers returns the part of the request that is the same for all machines.
@@ -41,6 +62,10 @@ func (all *machines) peers() *supervisorv1.SetPeersRequest {
 	}
 	if all.job.Suite.Program.UsesBootstrap() {
 		r.Bootstrap = all.bootstrap
+	}
+	if links := all.job.Suite.Links; all.kernel && !links.Empty() {
+		text, _ := json.Marshal(links) // cannot fail
+		r.Links = string(text)
 	}
 	var shared []string // some networks give all pods the same link-local address, which reaches no other pod
 	for name, m := range all.byName {

@@ -42,7 +42,7 @@ func Run(ctx context.Context, j *lab.Job, l lab.Lab, places Places, within time.
 	l.Machines, l.Await, l.Lacks = all, all.await, all.lacks
 	l.Register = func(s grpc.ServiceRegistrar) { supervisorv1.RegisterSupervisorServiceServer(s, all) }
 	if j.Suite.Program.IsServer() && j.Suite.Can(suite.CanPartition) {
-		l.Faults, all.kernel = all, true
+		l.Faults, l.Linked, all.kernel = all, true, true
 	}
 	return l.Run(ctx, j)
 }
@@ -124,7 +124,10 @@ func (all *machines) await(ctx context.Context) error {
 			return context.Cause(ctx)
 		}
 	}
-	return all.prepare(ctx)
+	if err := all.prepare(ctx); err != nil {
+		return err
+	}
+	return all.makeLinks(ctx)
 }
 
 // begin begins the run if all supervisors are there. Otherwise, it returns the peers that have none.

@@ -165,7 +165,7 @@ func (m *machine) environment(asked []string) ([]string, error) {
 		own, err := json.Marshal(agent.Machine{
 			Listen: h.GetListen(), Gossip: h.GetGossip(), Data: h.GetFolder(), Profile: wish.Profile,
 			TokenFile: s.GetToken(), TLSCert: s.GetCert(), TLSKey: s.GetKey(), TLSCA: s.GetCa(), TLSCAKey: s.GetCaKey(),
-			Insecure: s.GetInsecure(),
+			Insecure: s.GetInsecure(), Links: wish.Links,
 		})
 		if err != nil {
 			return nil, err

@@ -27,7 +27,7 @@ func (m *machine) SetFaults(_ context.Context, r *supervisorv1.SetFaultsRequest)
 	if !m.kernel {
 		return nil, status.Error(codes.FailedPrecondition, "its kernel makes no faults")
 	}
-	return &supervisorv1.SetFaultsResponse{}, m.device.Set(m.Hello.GetName(), m.peers, network.Links{}, rules)
+	return &supervisorv1.SetFaultsResponse{}, m.device.Set(m.Hello.GetName(), m.peers, m.links, rules)
 }
 
 // Dial implements MachineService.

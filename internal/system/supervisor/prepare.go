@@ -1,7 +1,9 @@
 package supervisor
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"io/fs"
 	"maps"
@@ -27,10 +29,14 @@ func (m *machine) SetPeers(_ context.Context, r *supervisorv1.SetPeersRequest) (
 	if err != nil {
 		return nil, err
 	}
+	var links network.Links
+	if err := json.Unmarshal([]byte(cmp.Or(r.GetLinks(), "{}")), &links); err != nil {
+		return nil, status.Errorf(codes.InvalidArgument, "links: %v", err)
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.peers, m.kernel = peers, r.GetKernel()
-	answer := &supervisorv1.SetPeersResponse{RunsImage: r.GetImage() != nil, Lacks: map[string]string{}}
+	m.peers, m.links, m.kernel = peers, links, r.GetKernel()
+	answer := &supervisorv1.SetPeersResponse{RunsImage: r.GetImage() != nil, HasLinks: true, Lacks: map[string]string{}}
 	if r.GetKernel() {
 		kernel.UseCUBIC()
 		m.device.Prepare(peers[m.Hello.GetName()].Addr())

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
+	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/system/kernel"
 	"peerlab.example/peerlab/internal/system/meter"
 	"peerlab.example/peerlab/internal/system/proctree"
@@ -62,6 +63,7 @@ type machine struct {
 	lastID uint64                    // guarded by mu
 	trees  map[uint64]*proctree.Tree // guarded by mu
 	peers  map[string]netip.AddrPort // guarded by mu; see kernel.Device.Set
+	links  network.Links             // guarded by mu
 	kernel bool                      // guarded by mu; whether it makes faults
 	meter  *meter.Meter              // guarded by mu; nil before CountTraffic
 	device kernel.Device             // guarded by mu

@@ -21,8 +21,8 @@ func TestStrangersAreNoted(t *testing.T) {
 		{peer: c.peers["alice"], done: &testcoordv1.Done{ResultJson: `{"id":"1","unaffected":["127.0.0.1:7000"]}`}},
 		{peer: c.peers["bob"], done: &testcoordv1.Done{ResultJson: `{"id":"1"}`}},
 	}
-	c.faults.noteStrangers(c, sent)
-	c.faults.noteStrangers(c, sent)
+	c.faults.noteStrangers(c, sent, "faults")
+	c.faults.noteStrangers(c, sent, "faults")
 	want := []string{"alice has its own socket at 127.0.0.1:7000, which faults do not affect; --runner netns affects it, too"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got notes %q, want %q", got, want)

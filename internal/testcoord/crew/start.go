@@ -123,6 +123,9 @@ func (c *Crew) awaitReady(ctx context.Context, i *instance) error {
 				return context.Cause(ctx)
 			}
 		}
+		if err := c.giveLinks(ctx, i.peer.Name); err != nil {
+			return err
+		}
 	}
 	if err := c.opt.Program.Ready(ctx, i.peer.Name, i.peer.machine); err != nil {
 		if ctx.Err() != nil {

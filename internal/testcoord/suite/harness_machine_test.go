@@ -22,6 +22,8 @@ type fakeRunner struct {
 	mute map[string]bool
 	// stubborn are the peers whose processes run until they are killed.
 	stubborn map[string]bool
+	// options are for the agents of all peers.
+	options []agent.Option
 	// keep is the size of each peer's event log; 0 means the default.
 	keep int
 	// commands returns the commands that the coordinator runs for a peer. It may be nil.
@@ -82,7 +84,7 @@ func (r *fakeRunner) Start(_ context.Context, name string, _ crew.Machine) (crew
 			return
 		}
 		x := &command.Executor{Table: fakeTable(l.fakePeer)}
-		_, err := agent.Attach(ctx, r.client, &testcoordv1.Hello{Name: name}, x, l.log)
+		_, err := agent.Attach(ctx, r.client, &testcoordv1.Hello{Name: name}, x, l.log, r.options...)
 		if r.stubborn[name] {
 			<-l.killed
 		}

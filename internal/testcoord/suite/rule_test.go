@@ -216,6 +216,7 @@ func TestSilenceIsNoAnswer(t *testing.T) {
 		"a second leader may hide": {src: one + "bob dawdle 1h", want: says("no answer from bob")},
 		"cut off":                  {src: one + "lab partition bob | alice / bob dawdle 1h"},
 		"behind a slow network":    {src: one + "lab latency 2s / bob dawdle 1h"},
+		"behind a slow link":       {src: "link all up 1KB/s latency 2s / " + one + "bob dawdle 1h", want: says("no answer from bob")},
 		"on an ordinary network":   {src: one + "lab latency 50ms / lab loss 1% / bob dawdle 1h", want: says("no answer from bob")},
 		"beside a cut link":        {src: one + "lab partition alice | carol / bob dawdle 1h", want: says("no answer from bob")},
 		"beside a wide link":       {src: one + "lab bandwidth 1000MB/s / bob dawdle 1h", want: says("no answer from bob")},

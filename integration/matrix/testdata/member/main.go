@@ -49,12 +49,12 @@ func (a *application) Start(_ context.Context, p app.Peer) error {
 		Dir:    dir,
 		Now:    p.Clock().Now,
 		Colour: app.Getenv(p, "COLOUR"),
-		Tell: func(ctx context.Context) error {
+		Tell: func(ctx context.Context, text string) error {
 			logger := p.Logger()
 			logger.Warn().Msg("telling bob")
 			for _, m := range p.Members() {
 				if m.Name == "bob" && m.Live() {
-					return p.Send(ctx, m, []byte("hello"))
+					return p.Send(ctx, m, []byte(text))
 				}
 			}
 			return app.ErrGone

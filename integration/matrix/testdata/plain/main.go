@@ -41,8 +41,8 @@ func main() {
 func serve(p *probe.Probe) error {
 	bob := strings.Split(os.Args[2], ",")[1]
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	p.Tell = func(ctx context.Context) error {
-		r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+bob+"/hello", nil)
+	p.Tell = func(ctx context.Context, text string) error {
+		r, _ := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+bob+"/hello", strings.NewReader(text))
 		answer, err := client.Do(r)
 		if err != nil {
 			return err
@@ -54,6 +54,7 @@ func serve(p *probe.Probe) error {
 		var err error
 		switch request := r.URL.Path[1:]; request {
 		case "hello":
+			_, err = io.Copy(io.Discard, r.Body)
 		case "bootstrap":
 			var c net.Conn
 			if c, err = net.Dial("tcp", os.Args[3]); err == nil {
@@ -89,8 +90,8 @@ func (n *node) send(m message) {
 	}
 }
 
-func (n *node) tell(ctx context.Context) error {
-	word, answered := time.Now().String(), make(chan struct{})
+func (n *node) tell(ctx context.Context, text string) error {
+	word, answered := time.Now().String()+text, make(chan struct{})
 	n.waiting.Store(word, answered)
 	n.send(message{"alice", "bob", map[string]any{"type": "echo", "echo": word}})
 	select {

@@ -21,7 +21,7 @@ type Probe struct {
 	Now    func() time.Time
 	Colour string
 	// Tell sends a message to bob, and waits for his answer.
-	Tell func(context.Context) error
+	Tell func(ctx context.Context, text string) error
 
 	sockets    Sockets
 	value      atomic.Value
@@ -52,7 +52,11 @@ func (p *Probe) try(ctx context.Context, request string) error {
 	case "tell":
 		ctx, stop := context.WithTimeout(ctx, time.Second)
 		defer stop()
-		return p.Tell(ctx)
+		return p.Tell(ctx, "hello")
+	case "tell-much":
+		from := time.Now()
+		err := p.Tell(ctx, strings.Repeat("x", 200_000))
+		return errors.Join(err, must(time.Since(from) > time.Second/2, "200 kB took less than half a second"))
 	case "write":
 		return os.WriteFile(filepath.Join(p.Dir, fmt.Sprint(p.files.Add(1))), make([]byte, 64<<10), 0o600)
 	case "scribble":
