@@ -16,6 +16,7 @@ type Carrier struct {
 
 	timer    *time.Timer
 	wakesAt  time.Duration // when timer fires; 0 if it is stopped
+	late     time.Duration // see Late
 	settling bool
 }
 
@@ -51,6 +52,9 @@ func (c *Carrier) SetSeed(seed uint64) { c.model.SetSeed(seed) }
 // Traffic returns what a host has sent and received.
 func (c *Carrier) Traffic(host string) Traffic { return c.model.Traffic(host) }
 
+// Late returns the longest time that cargo was late because the machine was busy.
+func (c *Carrier) Late() time.Duration { return c.late }
+
 // do changes the model at the current time.
 func (c *Carrier) do(change func(now time.Duration)) {
 	now := time.Since(c.begin)
@@ -63,6 +67,9 @@ func (c *Carrier) do(change func(now time.Duration)) {
 func (c *Carrier) settle(now time.Duration) {
 	if c.settling {
 		return
+	}
+	if due, ok := c.model.Due(); ok {
+		c.late = max(c.late, now-due)
 	}
 	c.settling = true
 	for o, ok := c.model.Next(now); ok; o, ok = c.model.Next(now) {

@@ -21,6 +21,8 @@ type Path struct {
 	Faults []Fault
 	// Queues are in the order of their kinds, and of Queue.Channels.
 	Queues []Queue
+	// LinkRoom replaces the Room of the uplink and the downlink, if it is larger.
+	LinkRoom int64
 	// Local is set if the data is no traffic between peers. It has no slow start, and is not counted.
 	Local bool
 	// Copied is set for each copy of a broadcast, which counts as sent only once.

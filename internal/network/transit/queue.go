@@ -115,7 +115,11 @@ func (m *Model) enterQueue(p *parcel, limit Queue) {
 	}
 	p.passed, p.limit, p.entered = limit.rank(), limit, m.now
 	q.add(p)
-	for p.kind == isPacket && p.queue != nil && q.bytes-p.cost() > limit.Room() {
+	room := limit.Room()
+	if limit.Kind != Limit {
+		room = max(room, p.path.LinkRoom)
+	}
+	for p.kind == isPacket && p.queue != nil && q.bytes-p.cost() > room {
 		dropped := q.dropLastPacket()
 		m.lose(dropped, Fault{ID: dropped.limit.Fault})
 	}

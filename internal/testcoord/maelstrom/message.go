@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // Message is a message between nodes, clients and services. On the wire, it is a line of JSON.
@@ -21,8 +20,7 @@ type Message struct {
 	// Duplicate is set for the further copies that a fault makes.
 	Duplicate bool `json:"-"`
 
-	starts bool      // Init has sent it
-	due    time.Time // when a delayed message arrives
+	starts bool // Init has sent it
 }
 
 // Body is the content of a request.

@@ -1,7 +1,6 @@
 package maelstrom
 
 import (
-	"cmp"
 	"encoding/json"
 	"math/rand/v2"
 	"slices"
@@ -19,14 +18,19 @@ type Config struct {
 	Nodes []string
 	// Seed determines latencies, losses and the choices of the services.
 	Seed uint64
+	// Links are those between nodes. They never affect clients and services.
+	Links network.Links
 	// Lenient accepts some messages that Maelstrom refuses, if their meaning is clear. See Tolerates.
 	Lenient bool
 	// Note tells the user what a program does wrong. It is called once for each kind of mistake,
 	// and may be nil.
 	Note func(record.Gap)
-	// Carried is called for each message, and may be nil. lost is why the message does not arrive,
-	// or "". It must not block.
+	// Carried is called for each message, and may be nil. lost is the fault that drops it at
+	// once, or "". It must not block.
 	Carried func(m Message, lost string)
+	// Dropped is called if a message is lost after Carried, and may be nil. fault is "" if a link had no
+	// room for it. It must not block.
+	Dropped func(m Message, fault string)
 	// Arrived is called when a message reaches the place of a node, and may be nil. taken is false if
 	// the node does not run, or reads too slowly. It must not block.
 	Arrived func(m Message, taken bool)
@@ -39,20 +43,19 @@ type Wire struct {
 	Now func() time.Duration
 
 	mu       sync.Mutex
-	sent     int                          // guarded by mu; the ID of the latest message
-	chance   *rand.Rand                   // guarded by mu
-	late     []Message                    // guarded by mu; the next one first
-	nodes    map[string]*Node             // guarded by mu
-	clients  map[string]*Client           // guarded by mu
-	opened   int                          // guarded by mu; the number of clients so far
-	services map[string]service           // guarded by mu
-	latency  func() time.Duration         // guarded by mu; between nodes and services
-	rules    []network.Rule               // guarded by mu
-	free     map[[3]string]*time.Duration // guarded by mu; when a rule's bandwidth allows more, by rule and link
-	servers  int                          // guarded by mu; see Stats
-	received received                     // guarded by mu; see Traffic
-	latest   time.Duration                // guarded by mu; see Stats
-	values   values                       // guarded by mu
+	sent     int                  // guarded by mu; the ID of the latest message
+	chance   *rand.Rand           // guarded by mu
+	carrier  *network.Carrier     // guarded by mu
+	closed   bool                 // guarded by mu
+	nodes    map[string]*Node     // guarded by mu
+	clients  map[string]*Client   // guarded by mu
+	opened   int                  // guarded by mu; the number of clients so far
+	services map[string]service   // guarded by mu
+	latency  func() time.Duration // guarded by mu; between nodes and services
+	rules    []network.Rule       // guarded by mu
+	servers  int                  // guarded by mu; see Stats
+	received received             // guarded by mu; see Traffic
+	values   values               // guarded by mu
 
 	topologies  map[string]Body // guarded by mu; the last request "topology" to each node
 	initialized map[string]bool // guarded by mu; the nodes for which Init was called
@@ -66,9 +69,10 @@ func New(c Config) *Wire {
 	begin := time.Now()
 	w := &Wire{
 		Config: c, Now: func() time.Duration { return time.Since(begin) }, nodes: map[string]*Node{}, clients: map[string]*Client{},
-		latency: func() time.Duration { return 0 }, noted: map[string]bool{}, free: map[[3]string]*time.Duration{}, values: values{},
+		latency: func() time.Duration { return 0 }, noted: map[string]bool{}, values: values{},
 		topologies: map[string]Body{}, initialized: map[string]bool{},
 	}
+	w.carrier = network.NewCarrier(c.Seed, &w.mu)
 	w.SetSeed(c.Seed)
 	return w
 }
@@ -78,6 +82,7 @@ func (w *Wire) SetSeed(seed uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.Seed, w.chance = seed, rand.New(rand.NewPCG(seed, 0))
+	w.carrier.SetSeed(seed)
 	w.services = newServices(w.chance)
 }
 
@@ -85,7 +90,7 @@ func (w *Wire) SetSeed(seed uint64) {
 func (w *Wire) Close() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.late = nil
+	w.closed = true
 	for _, n := range w.nodes {
 		n.close()
 	}
@@ -96,7 +101,7 @@ func (w *Wire) Close() {
 func (w *Wire) Stats() (messages int, late time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.servers, w.latest
+	return w.servers, w.carrier.Late()
 }
 
 // Distributions are the names of the distributions of latencies.
@@ -121,10 +126,13 @@ func (w *Wire) SetLatency(mean time.Duration, distribution string) {
 func (w *Wire) SetRules(rules []network.Rule) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.rules = slices.Clone(rules)
-	for i := range w.rules {
-		w.rules[i].Channels = nil // there is only one
+	rules = slices.Clone(rules)
+	for i := range rules {
+		r := &rules[i]
+		r.ID, r.Channels = "", nil // there is only one channel
+		r.ID = r.String()          // which is how the carrier names the cause of a loss
 	}
+	w.carrier.Review(func() { w.rules = rules })
 }
 
 // isClient reports whether a name belongs to a client that is or was open.
@@ -136,63 +144,15 @@ func (w *Wire) isClient(name string) bool {
 func (w *Wire) send(m Message) {
 	w.sent++
 	m.ID = w.sent
-	late, copies, lost := time.Duration(0), 1, ""
-	if !w.isClient(m.Src) && !w.isClient(m.Dest) {
-		w.servers++
-		late = w.latency()
-		if w.services[m.Src] == nil && w.services[m.Dest] == nil {
-			var more time.Duration
-			more, copies, lost = w.affect(m)
-			late += more
-			w.values.see(m, w.Now(), lost)
-		}
+	f := &flight{wire: w, Message: m}
+	if w.isClient(m.Src) || w.isClient(m.Dest) {
+		f.arrive()
+		return
 	}
-	if w.Carried != nil {
-		w.Carried(m, lost)
-	}
-	for n := range copies {
-		m.Duplicate = n > 0
-		if late == 0 {
-			w.deliver(m)
-			continue
-		}
-		m.due = time.Now().Add(late)
-		i, _ := slices.BinarySearchFunc(w.late, m, func(a, b Message) int {
-			return cmp.Or(a.due.Compare(b.due), -1) // before m if both have the same time
-		})
-		w.late = slices.Insert(w.late, i, m)
-		time.AfterFunc(late, w.deliverDue)
-	}
-}
-
-// affect applies the faults to a message between nodes. lost is the fault that drops it. The lock
-// is held.
-func (w *Wire) affect(m Message) (late time.Duration, copies int, lost string) {
-	late, copies, by := network.Carry(len(m.Body), m.Src, m.Dest, w.Now(), w.rules, func(r *network.Rule) (*rand.Rand, *time.Duration) {
-		k := [3]string{r.ID, m.Src, m.Dest}
-		if w.free[k] == nil {
-			w.free[k] = new(time.Duration)
-		}
-		return w.chance, w.free[k]
-	})
-	if copies == 0 {
-		r := *by
-		r.ID = ""
-		lost = r.String()
-	}
-	return late, copies, lost
-}
-
-// deliverDue delivers the messages whose time has come.
-func (w *Wire) deliverDue() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for len(w.late) > 0 && time.Since(w.late[0].due) >= 0 {
-		next := w.late[0]
-		w.late = w.late[1:]
-		w.latest = max(w.latest, time.Since(next.due))
-		w.deliver(next)
-	}
+	w.servers++
+	f.latency, f.betweenNodes = w.latency(), w.services[m.Src] == nil && w.services[m.Dest] == nil
+	w.carrier.Send(f, len(m.Body))
+	f.announce("")
 }
 
 // deliver hands a message to its receiver. The lock is held.

@@ -14,7 +14,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -52,7 +51,8 @@ func inLab(t *testing.T, names string, test func(t *testing.T, l *lab)) {
 			got := make(chan string, 1000)
 			l.got[name], l.out[name] = got, l.Connect(name, stdin)
 			go func() {
-				for lines := bufio.NewScanner(in); lines.Scan(); {
+				lines := bufio.NewScanner(in)
+				for lines.Buffer(nil, 1<<20); lines.Scan(); {
 					m := parseHeader(lines.Bytes())
 					got <- fmt.Sprintf("%s from %s", m.Body.Type, m.Src)
 				}
@@ -79,14 +79,7 @@ func (l *lab) received(name string) (out []string) {
 func TestFaults(t *testing.T) {
 	t.Parallel()
 	inLab(t, "n0 n1 n2", func(t *testing.T, l *lab) {
-		rule := func(text string) network.Rule {
-			r, err := network.ParseRule(text)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return r
-		}
-		l.SetRules([]network.Rule{rule("partition n0 | n1"), rule("latency 1s n0 -> n2"), rule("duplicate 100% n1 | n2")})
+		l.SetRules(rules(t, "partition n0 | n1", "latency 1s n0 -> n2", "duplicate 100% n1 | n2"))
 		l.write("n0", "n1", "lost")
 		l.write("n0", "n2", "late")
 		l.write("n1", "n2", "twice")

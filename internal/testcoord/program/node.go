@@ -1,6 +1,7 @@
 package program
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -31,7 +32,8 @@ type nodes struct {
 func newNodes(b *base) *nodes {
 	n := &nodes{base: b}
 	n.wire = maelstrom.New(maelstrom.Config{
-		Nodes: b.run.Peers, Seed: b.run.Seed, Lenient: !b.spec.Strict, Carried: n.carried, Arrived: n.arrived,
+		Nodes: b.run.Peers, Seed: b.run.Seed, Links: b.run.Links, Lenient: !b.spec.Strict,
+		Carried: n.carried, Dropped: n.dropped, Arrived: n.arrived,
 		Note: func(gap record.Gap) { b.run.Book.Write(record.Change{Gap: &gap}) },
 	})
 	n.wire.Now = func() time.Duration { return b.run.Now() }
@@ -104,13 +106,7 @@ func (n *nodes) Set(ctx context.Context, rules []network.Rule) error {
 
 // carried records that a node has sent a message to another, and the fault that drops it.
 func (n *nodes) carried(m maelstrom.Message, lost string) {
-	if n.run.Messages != nil {
-		text := phrase.Clean(string(m.Body))
-		if lost != "" {
-			text += "  lost: " + lost
-		}
-		_, _ = fmt.Fprintf(n.run.Messages, "%s → %s  %s\n", m.Src, m.Dest, text)
-	}
+	n.print(m, lost)
 	if !n.betweenNodes(m) {
 		return
 	}
@@ -118,10 +114,35 @@ func (n *nodes) carried(m maelstrom.Message, lost string) {
 	sent.Receivers = []string{m.Dest}
 	n.run.TraceMessage(m.Src, &eventv1.Event{What: &eventv1.Event_Sent{Sent: sent}})
 	if lost != "" {
-		e := describe(m, string(m.Body))
-		e.Reason, e.Fault = lost, lost
-		n.run.Emit(m.Src, &eventv1.Event{What: &eventv1.Event_Dropped{Dropped: e}})
+		n.emitDropped(m, lost, lost)
 	}
+}
+
+// dropped records that a message is lost after it has waited for a bandwidth.
+func (n *nodes) dropped(m maelstrom.Message, fault string) {
+	reason := cmp.Or(fault, "too many messages wait for a link")
+	n.print(m, reason)
+	if n.betweenNodes(m) {
+		n.emitDropped(m, reason, fault)
+	}
+}
+
+func (n *nodes) emitDropped(m maelstrom.Message, reason, fault string) {
+	e := describe(m, string(m.Body))
+	e.Reason, e.Fault = reason, fault
+	n.run.Emit(m.Src, &eventv1.Event{What: &eventv1.Event_Dropped{Dropped: e}})
+}
+
+// print writes a message to Run.Messages. lost may be "".
+func (n *nodes) print(m maelstrom.Message, lost string) {
+	if n.run.Messages == nil {
+		return
+	}
+	text := phrase.Clean(string(m.Body))
+	if lost != "" {
+		text += "  lost: " + lost
+	}
+	_, _ = fmt.Fprintf(n.run.Messages, "%s → %s  %s\n", m.Src, m.Dest, text)
 }
 
 // arrived records the arrival of a message between nodes. Suites can test the whole body of the first copy.

@@ -1,0 +1,81 @@
+package maelstrom
+
+import (
+	"time"
+
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/network/transit"
+)
+
+// linkRoom is how many bytes of messages may wait for a link. It is far more than for packets, because a
+// node cannot know that its link is busy, and expects no loss without a fault.
+const linkRoom = 64 << 20
+
+// flight is a message on its way. It implements network.Cargo. The wire's lock is held for all methods.
+type flight struct {
+	Message
+	wire         *Wire
+	latency      time.Duration // see Wire.SetLatency
+	betweenNodes bool          // whether it meets links and faults
+	announced    bool
+}
+
+// Path implements transit.Load. Each message has its own latency, so it may overtake others.
+func (f *flight) Path(bool) transit.Path {
+	way := transit.Way{Delay: f.latency}
+	if !f.betweenNodes {
+		return transit.Path{From: f.Src, To: f.Dest, Way: way, Local: true}
+	}
+	links := f.wire.Links
+	if f.Src == f.Dest {
+		links = network.Links{}
+	}
+	path := links.Path(way, f.wire.rules, f.Src, f.Dest, network.Packets)
+	path.LinkRoom, path.Local = linkRoom, f.Src == f.Dest
+	return path
+}
+
+// Happened implements network.Cargo.
+func (f *flight) Happened(o transit.Outcome) {
+	switch {
+	case f.wire.closed:
+	case o.What == transit.Arrived:
+		f.arrive()
+	case !f.announced && o.Fault != "":
+		f.announce(o.Fault)
+	default:
+		f.drop(o.Fault)
+	}
+}
+
+// announce reports that the message was sent, unless that was done already. lost may be "".
+func (f *flight) announce(lost string) {
+	if f.announced {
+		return
+	}
+	f.announced = true
+	if f.betweenNodes {
+		f.wire.values.see(f.Message, f.wire.Now(), lost)
+	}
+	if f.wire.Carried != nil {
+		f.wire.Carried(f.Message, lost)
+	}
+}
+
+func (f *flight) arrive() {
+	f.announce("")
+	f.wire.deliver(f.Message)
+	f.Duplicate = true // if it arrives again
+}
+
+func (f *flight) drop(fault string) {
+	f.announce("")
+	if fault == "" {
+		f.wire.Tell("nodes send too much for their links: %d MB of messages wait, and further ones are lost", linkRoom>>20)
+	} else {
+		f.wire.values.see(f.Message, f.wire.Now(), fault)
+	}
+	if f.wire.Dropped != nil {
+		f.wire.Dropped(f.Message, fault)
+	}
+}
