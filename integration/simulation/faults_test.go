@@ -1,8 +1,12 @@
 package simulation
 
 import (
+	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/chat"
+	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/sim"
 )
 
@@ -55,6 +59,41 @@ expect all within 1m members alive = 2
 alice note read
 expect alice output = kept
 `
+
+// links is a suite with links. 100 kB need 0.8 s on the uplink, and a ping passes 20 ms twice.
+const links = `peers alice bob
+profile wan
+link alice up 1Mbit/s latency 20ms
+all init
+expect all within 1m members alive = 2
+lab heal
+alice ping bob
+alice ping bob
+expect alice json rtt ~ /^4[0-4][.m]/
+repeat 20 as i
+  alice msg $i:TEXT
+end
+expect bob never 750ms event message text~^20:
+expect bob within 300ms event message text~^20:
+`
+
+// TestLinks also checks that a run without links does not share its beginning with one that has them.
+func TestLinks(t *testing.T) {
+	t.Parallel()
+	spec := specOf(42, strings.Replace(links, "TEXT", strings.Repeat("x", 5000), 1))
+	parsed, err := spec.Parse([]func() app.App{func() app.App { return chat.New() }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	spec.Gossip = parsed.Profile()
+	for _, given := range []network.Links{{}, {}, parsed.Links} {
+		spec.Links = given
+		r, err := run(t, spec)
+		if err != nil || r.OK() == given.Empty() {
+			t.Errorf("with the links %v: got the error %v and the failures %+v", given, err, r.Failures())
+		}
+	}
+}
 
 // TestFaults runs suites with faults, twice with the same seed.
 func TestFaults(t *testing.T) {

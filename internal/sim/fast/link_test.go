@@ -1,6 +1,7 @@
 package fast
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -16,18 +17,18 @@ func TestLinks(t *testing.T) {
 			"expect " + receivers + " never 6s event message text~^20:\n" +
 			"expect " + receivers + " within 1400ms event message x " + count + "\n"
 	}
-	// A ping passes each latency twice. The profile "lan" adds at most 1 ms.
-	ping := func(from, to, ms string) string {
-		return from + " ping " + to + "\n" + from + " ping " + to + "\n" +
-			"expect " + from + " json rtt >= " + ms + "ms\nexpect " + from + " json rtt < " + ms[:len(ms)-1] + "2ms\n"
+	// A ping passes each latency twice. --latency lan adds at most 1 ms.
+	ping := func(from, to string, ms int) string {
+		const steps = "%[1]s ping %[2]s\n%[1]s ping %[2]s\nexpect %[1]s json rtt ~ /^(%[3]d|%[4]d)[.m]/\n"
+		return fmt.Sprintf(steps, from, to, ms, ms+1) // the first ping opens the connection
 	}
 	for name, src := range map[string]string{
 		"uplink":   "link hub up 1Mbit/s\n" + transfer("hub msg", "p[1..8]", "20"),
 		"downlink": "link hub down 1Mbit/s\n" + transfer("p[1..8] tell hub", "hub", "160"),
 		"latencies add up": "link hub,p1 latency 10ms\nlink hub <-> p[1..2] latency 90ms\n" + joined +
-			ping("hub", "p1", "220") + ping("p2", "hub", "200") + ping("p1", "p2", "20") +
-			"lab latency 5ms\n" + ping("hub", "p1", "230") + "lab heal\n" + ping("hub", "p1", "220") +
-			"lab restart hub\nhub init\nexpect hub within 1m members alive = 9\n" + ping("hub", "p1", "220") +
+			ping("hub", "p1", 220) + ping("p2", "hub", 200) + ping("p1", "p2", 20) +
+			"lab latency 5ms\n" + ping("hub", "p1", 230) + "lab heal\n" + ping("hub", "p1", 220) +
+			"lab restart hub\nhub init\nexpect hub within 1m members alive = 9\n" + ping("hub", "p1", 220) +
 			"expect p1 event fault active=true x 1\n",
 	} {
 		t.Run(name, func(t *testing.T) {
