@@ -18,6 +18,8 @@ const (
 	mss = 1448
 	// burst is the most bytes that travel together, if no packet can be lost.
 	burst = 10 * mss
+	// quickAcks is how many segments a receiver answers one by one at first (TCP_MAX_QUICKACKS).
+	quickAcks = 16
 	// localWindow is the window on a Path that is Local.
 	localWindow = 256 << 10
 )
@@ -43,6 +45,7 @@ type stream struct {
 
 	arrived int         // the receiver has all bytes before this one
 	early   map[int]int // the spans that it has behind a gap
+	owesAck bool        // whether it has left the latest segment unanswered
 }
 
 // span is a range of the bytes of a stream.
@@ -217,9 +220,22 @@ func (m *Model) receive(s *stream, p *parcel) {
 		m.Close(s.id)
 		return
 	}
+	if s.owesAck = s.delaysAck(p.segment, before); s.owesAck {
+		s.underWay--
+		m.watch(s)
+		return
+	}
 	ack := &parcel{kind: isAck, load: s.load, path: s.load.Path(true), stream: s.id, segment: p.segment}
 	ack.packets, ack.waited = (p.packets+1)/2, p.waited // Linux answers each second packet of a burst
 	m.forward(ack)
+}
+
+// delaysAck reports whether the receiver leaves the answer to the next segment. Linux answers only each
+// second full segment, unless there is a gap. So under loss, a small window often gets no answer at all.
+// before is the value of arrived before the segment.
+func (s *stream) delaysAck(got segment, before int) bool {
+	inOrder := got.span == span{before, s.arrived} && len(s.early) == 0
+	return inOrder && got.to-got.from == mss && before >= quickAcks*mss && got.number < s.count && !s.owesAck
 }
 
 // acknowledge handles the arrival of an acknowledgement.

@@ -62,10 +62,11 @@ func (w *window) followCurve(now time.Duration, delivered float64, rtt time.Dura
 	return max(w.size+max(0, target-w.size)*delivered/w.size, w.reno)
 }
 
-// shrink handles a loss. next is the first byte that was never sent.
+// shrink handles a loss. next is the first byte that was never sent. Linux rounds down to whole
+// segments, which takes much from a small window.
 func (w *window) shrink(next int) {
 	w.peak, w.reno, w.recovery = w.size, 0, next
-	w.threshold = max(beta*w.size, 2)
+	w.threshold = max(math.Floor(beta*math.Floor(w.size)), 2)
 	w.size = min(w.size, w.threshold)
 }
 
