@@ -2,7 +2,6 @@ package kernel
 
 import (
 	"errors"
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -175,9 +174,7 @@ func TestFurtherAddress(t *testing.T) {
 func TestShareOfLoss(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, "10.213.0.0")
-	for i := range 200 { // many peers make a large transaction
-		l.peers[fmt.Sprint("p", i)] = netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 214, 0, byte(i)}), 0)
-	}
+	l.addStrangers(200) // they need several filters
 	alice, bob := l.hosts["alice"], l.hosts["bob"]
 	p, got := alice.udp(bob), 0
 	must(t, l.set("loss 50%", "loss 50% on packets"))

@@ -2,6 +2,7 @@ package kernel
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"os"
@@ -136,6 +137,13 @@ func newLab(t *testing.T, base string) *lab {
 		must(t, h.do(func() error { UseCUBIC(); h.device.Prepare(h.addr); return nil }))
 	}
 	return l
+}
+
+// addStrangers adds peers that exist only as addresses.
+func (l *lab) addStrangers(n int) {
+	for i := range n {
+		l.peers[fmt.Sprint("a", i)] = netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 214, 0, byte(i)}), 0)
+	}
 }
 
 // tryNetem returns an error if the kernel lacks netem.

@@ -109,16 +109,19 @@ func TestChannelsShareALimit(t *testing.T) {
 		{"bandwidth 200KB/s alice -> bob", "bandwidth 150KB/s alice -> bob on rpc"},
 		{"bandwidth 1MB/s alice -> bob", "bandwidth 200KB/s alice -> bob on streams,rpc"},
 	} {
-		t.Run(rules[1], func(t *testing.T) {
-			t.Parallel()
-			l := newLab(t, "10.213.0.0")
-			alice, bob := l.hosts["alice"], l.hosts["bob"]
-			l.links.Own = map[string]network.Link{"alice": {Up: 1e7}, "bob": {Down: 1e7}}
-			must(t, l.set(rules...))
-			gossip, _ := alice.tcp(bob, GossipPort)
-			calls, _ := alice.tcp(bob, 8080)
-			share(t, []path{gossip, calls}, alice.udp(bob), 200_000, 200_000)
-		})
+		for _, strangers := range []int{0, 200} {
+			t.Run(fmt.Sprint(rules[1], "/", strangers), func(t *testing.T) {
+				t.Parallel()
+				l := newLab(t, "10.213.0.0")
+				l.addStrangers(strangers)
+				alice, bob := l.hosts["alice"], l.hosts["bob"]
+				l.links.Own = map[string]network.Link{"bob": {Down: 1e7}}
+				must(t, l.set(rules...))
+				gossip, _ := alice.tcp(bob, GossipPort)
+				calls, _ := alice.tcp(bob, 8080)
+				share(t, []path{gossip, calls}, alice.udp(bob), 200_000, 200_000)
+			})
+		}
 	}
 }
 

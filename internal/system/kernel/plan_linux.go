@@ -37,6 +37,7 @@ type plan struct {
 	self    string
 	links   network.Links
 	rules   []network.Rule
+	crowded bool
 	filters map[filter][]entry
 	// offload is false if a fault or a link must see each segment of TCP.
 	offload bool
@@ -58,9 +59,12 @@ type choices [postpone + 1][lanes]choice
 var match = result{value: 1}
 
 func (d *Device) plan(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Rule) *plan {
-	p := &plan{installed: &d.installed, self: self, links: links, rules: rules, filters: map[filter][]entry{}, offload: true}
+	p := &plan{
+		installed: &d.installed, self: self, links: links, rules: rules,
+		crowded: len(peers) >= crowd, filters: map[filter][]entry{}, offload: true,
+	}
 	for _, t := range p.trees() {
-		t.begin()
+		t.begin(len(peers))
 	}
 	var hosts []remote
 	for i, key := range slices.Sorted(maps.Keys(peers)) {
@@ -90,7 +94,8 @@ func (p *plan) add(h remote, sent bool, all choices) {
 
 // way returns the queues of one kind of link, and those of faults, for a lane from one peer to another.
 func (p *plan) way(rules []network.Rule, from, to string, l lane, link transit.Kind) way {
-	w := way{lane: l}
+	onChannel := func(r network.Rule) bool { return r.Kind == network.Bandwidth && !others.obeys(&r) }
+	w := way{lane: l, oneLeaf: p.crowded && !slices.ContainsFunc(rules, onChannel)}
 	for _, q := range p.links.Queues(rules, from, to, l.channel()) {
 		if q.Kind == transit.Limit {
 			w.limits = append(w.limits, q)
@@ -132,7 +137,7 @@ func (p *plan) received(h remote) (c choices) {
 		if c[classify][l] == (choice{}) {
 			continue
 		}
-		if l.tcp() { // TCP sends less while its packets wait, which keeps the queue short
+		if l.tcp() && !h.service() { // TCP sends less while its packets wait, which keeps the queue short
 			c[divert][l].rest = match
 		} else {
 			c[divertCopy][l].rest = match

@@ -17,13 +17,12 @@ const hostsPerFilter = 64
 // result is what a program returns for a packet. The zero value means that the packet does not match.
 type result struct {
 	value uint32
-	// buckets is 0, tcpBuckets or udpBuckets. A hash of the packet, below that number, adds to value.
+	// buckets is 0 or a power of two. A hash of the packet, below that number, adds to value.
 	buckets uint32
+	// tcp is set if the hash is that of the connection. Otherwise it is that of the other host, so that
+	// its packets stay in order, also with fragments.
+	tcp bool
 }
-
-// The numbers of buckets for the packets on a link. The hash for TCP is that of the connection. The
-// one for UDP is that of the other host, so that its packets stay in order, also with fragments.
-const tcpBuckets, udpBuckets = 128, 32
 
 // choice gives a random share of the packets the result some, and the others the result rest.
 type choice struct {
@@ -180,12 +179,12 @@ func (p program) ret(r result) code {
 	op := func(op bpf.ALUOp, value uint32) bpf.Instruction { return bpf.ALUOpConstant{Op: op, Val: value} }
 	_, ports := p.offsets()
 	switch {
-	case r.buckets == udpBuckets: // peers have consecutive addresses, so each gets its own bucket
-		return code{bpf.LoadScratch{Dst: bpf.RegA}, op(bpf.ALUOpAnd, udpBuckets-1), op(bpf.ALUOpAdd, r.value), bpf.RetA{}}
-	case r.buckets == tcpBuckets:
+	case r.buckets > 0 && !r.tcp: // peers have consecutive addresses, so each gets its own bucket
+		return code{bpf.LoadScratch{Dst: bpf.RegA}, op(bpf.ALUOpAnd, r.buckets-1), op(bpf.ALUOpAdd, r.value), bpf.RetA{}}
+	case r.buckets > 0:
 		return code{
 			bpf.LoadScratch{Dst: bpf.RegA}, op(bpf.ALUOpMul, golden), bpf.TAX{}, load(ports, 4), bpf.ALUOpX{Op: bpf.ALUOpAdd},
-			op(bpf.ALUOpMul, golden), op(bpf.ALUOpShiftRight, uint32(bits.LeadingZeros32(tcpBuckets-1))), //nolint:gosec // below 32
+			op(bpf.ALUOpMul, golden), op(bpf.ALUOpShiftRight, uint32(bits.LeadingZeros32(r.buckets-1))), //nolint:gosec // below 32
 			op(bpf.ALUOpAdd, r.value), bpf.RetA{},
 		}
 	case r.value == 0:

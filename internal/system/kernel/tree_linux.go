@@ -11,6 +11,14 @@ import (
 // root is the handle of a tree. Its classes have the next numbers, up to lastClass.
 const root, lastClass uint32 = 1 << 16, 1<<17 - 1
 
+// crowd is the number of peers from which trees have fewer classes. For each new class, Linux searches
+// a list of all classes on the machine, so 10,000 take seconds, and 100,000 many minutes.
+const crowd = 26
+
+// mostBuckets is the number of buckets for TCP on a link. Each doubling of a crowd halves it. UDP has
+// a quarter as many.
+const mostBuckets = 128
+
 // tree is an htb queue. Packets wait in its leaves, which take turns, and obey all rates above them:
 //
 //	link ─┬─ buckets for TCP and for UDP
@@ -25,6 +33,7 @@ type tree struct {
 	byPlace map[place]*class
 	idle    map[uint32][]*class // by parent, the netem leaves that the last plan did not use
 	next    uint32              // the number of IDs that are taken
+	buckets uint32              // for TCP
 }
 
 // place identifies a class.
@@ -61,10 +70,13 @@ type way struct {
 	limits []transit.Queue
 	delay  delay
 	cut    bool
+	// oneLeaf is set if all lanes of the peer have the same limit, and wait in one leaf; see crowd.
+	oneLeaf bool
 }
 
 // begin starts a new plan. The classes that it does not use lose their limit, and so release their packets.
-func (t *tree) begin() {
+func (t *tree) begin(peers int) {
+	t.buckets = max(4, uint32(mostBuckets)>>bits.Len(uint(peers/crowd))) //nolint:gosec // a count
 	t.idle = map[uint32][]*class{}
 	for _, c := range t.classes {
 		if !c.used && c.delay != (delay{}) {
@@ -110,6 +122,9 @@ func (t *tree) leaf(w way) result {
 		at.parent = t.use(place{parent: root}, settings{rate: w.link.BytesPerSecond})
 	}
 	switch {
+	case len(w.limits) > 0 && w.oneLeaf:
+		at.peer, at.lane = w.peer, lanes
+		s = settings{rate: w.limits[0].BytesPerSecond, room: w.limits[0].Room(), cut: w.cut}
 	case len(w.limits) > 0:
 		at.parent, s = t.limit(at.parent, w)
 		at.lane = w.lane
@@ -120,11 +135,11 @@ func (t *tree) leaf(w way) result {
 	case w.link.BytesPerSecond == 0:
 		return result{}
 	case w.lane.tcp():
-		at.buckets = tcpBuckets
+		at.buckets = t.buckets
 	default:
-		at.buckets, s.room = udpBuckets, w.link.Room()
+		at.buckets, s.room = t.buckets/4, w.link.Room()
 	}
-	return result{t.use(at, s), at.buckets}
+	return result{t.use(at, s), at.buckets, at.buckets > 0 && w.lane.tcp()}
 }
 
 // limit adds the classes above the leaf of a way with limits. It returns the leaf's parent and settings.
