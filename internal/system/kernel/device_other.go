@@ -22,6 +22,9 @@ func (*Device) Set(_ string, _ map[string]netip.AddrPort, links network.Links, r
 	return errors.New("network faults for servers need Linux")
 }
 
+// AfterUplink returns t.
+func (*Device) AfterUplink(t network.Traffic) (network.Traffic, error) { return t, nil }
+
 // Probe finds nothing, because namespaces and containers have Linux.
 func Probe() map[network.FaultKind]error { return nil }
 

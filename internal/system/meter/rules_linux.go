@@ -14,18 +14,19 @@ import (
 
 // direction describes the chain for sent or for received packets. Its counter has the same name.
 type direction struct {
-	name     string
-	hook     *nftables.ChainHook
-	priority nftables.ChainPriority
-	device   expr.MetaKey
+	name   string
+	hook   *nftables.ChainHook
+	device expr.MetaKey
 	// far is the place of the other machine among the addresses and the ports of a packet: 0 or 1.
 	far uint32
 }
 
-// Faults drop packets at the priority -450, and the kernel joins fragments at -400.
+// beforeFragments is a priority before the kernel joins fragments.
+const beforeFragments = -450
+
 var (
-	sent     = direction{"sent", nftables.ChainHookOutput, -475, expr.MetaKeyOIFTYPE, 1}
-	received = direction{"received", nftables.ChainHookPrerouting, -425, expr.MetaKeyIIFTYPE, 0}
+	sent     = direction{"sent", nftables.ChainHookOutput, expr.MetaKeyOIFTYPE, 1}
+	received = direction{"received", nftables.ChainHookPrerouting, expr.MetaKeyIIFTYPE, 0}
 )
 
 // cut describes how a packet above the MTU is divided: TCP into segments with time stamps, and UDP into
@@ -65,7 +66,9 @@ func (r ruleset) load() error {
 				return err
 			}
 		}
-		chain := &nftables.Chain{Name: d.name, Type: nftables.ChainTypeFilter, Hooknum: d.hook, Priority: &d.priority}
+		chain := &nftables.Chain{
+			Name: d.name, Type: nftables.ChainTypeFilter, Hooknum: d.hook, Priority: nftables.ChainPriorityRef(beforeFragments),
+		}
 		if err := r.addChain(chain, r.countPackets(d)); err != nil {
 			return err
 		}

@@ -22,10 +22,14 @@ type meteredLab struct {
 
 func startMetered(t *testing.T) meteredLab {
 	t.Helper()
-	l := startRouted(t, nat.Home, nat.DefaultIdle)
+	return withMeters(startRouted(t, nat.Home, nat.DefaultIdle))
+}
+
+func withMeters(l *routedLab) meteredLab {
+	l.t.Helper()
 	meters, err := l.StartMeters()
-	need.Provided(t, err)
-	t.Cleanup(func() { l.must(meters.Close()) })
+	need.Provided(l.t, err)
+	l.t.Cleanup(func() { l.must(meters.Close()) })
 	return meteredLab{l, meters}
 }
 
@@ -87,6 +91,23 @@ func TestDroppedPacketsAreSentButNotReceived(t *testing.T) {
 			l.counted("carol", network.Traffic{ReceivedPackets: 1, ReceivedBytes: 33})
 		})
 	}
+}
+
+func TestFullUplinkSendsOnlyWhatLeavesIt(t *testing.T) {
+	t.Parallel()
+	l := withMeters(&routedLab{Namespaces: startLab(t, "alice", "bob"), t: t})
+	l.must(l.SetLinks(t.Context(), network.Links{Own: map[string]network.Link{"alice": {Up: 100_000}}}))
+	l.socket("alice", 4000).sendMany(l.socket("bob", 4000).addr, 5000, 1000)
+	eventually(t, func() error {
+		alice, err := l.meters.Read(t.Context(), "alice")
+		l.must(err)
+		bob, err := l.meters.Read(t.Context(), "bob")
+		l.must(err)
+		if n := bob.ReceivedPackets; n < 10 || n == 5000 || alice != (network.Traffic{SentPackets: n, SentBytes: 1028 * n}) {
+			return fmt.Errorf("alice has %+v, and bob %+v; want the same part of 5000 packets", alice, bob)
+		}
+		return nil
+	})
 }
 
 func TestMulticastIsSentOnce(t *testing.T) {

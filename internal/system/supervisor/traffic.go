@@ -33,6 +33,9 @@ func (m *machine) CountTraffic(context.Context, *supervisorv1.CountTrafficReques
 		}
 	}
 	t, err := m.meter.Read()
+	if err == nil {
+		t, err = m.device.AfterUplink(t)
+	}
 	return &supervisorv1.CountTrafficResponse{
 		SentBytes: t.SentBytes, SentPackets: t.SentPackets, ReceivedBytes: t.ReceivedBytes, ReceivedPackets: t.ReceivedPackets,
 	}, err
