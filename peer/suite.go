@@ -51,7 +51,8 @@ func (p *Peer) takePart(coordinator string) error {
 	defer func() { _ = conn.Close() }()
 	hello := &testcoordv1.Hello{Name: p.inner.Name(), Pid: int64(os.Getpid()), Addr: p.Addr(), Version: daemon.VersionLine()}
 	client := testcoordv1.NewCoordinatorServiceClient(conn)
-	_, err = agent.Attach(p.attach, client, hello, p.executor, p.events, agent.WithLinks(p.inner.SetLinks))
+	_, err = agent.Attach(p.attach, client, hello, p.executor, p.events,
+		agent.WithLinks(p.inner.SetLinks), agent.WithTraffic(p.inner.Traffic))
 	if err != nil && p.attach.Err() == nil {
 		return fmt.Errorf("coordinator %s: %s", coordinator, daemon.Reason(err))
 	}

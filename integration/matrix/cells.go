@@ -19,7 +19,35 @@ type subject struct {
 	join, bootstrap string
 	// messages is a workload that sends messages, or "".
 	messages string
+	// counts has steps that know the exact traffic, or "" if the program sends in the background.
+	counts string
 }
+
+// The values of subject.counts. A restart sets the counts to 0, after the last connection has closed.
+const (
+	idle = `lab sleep 1s
+		lab restart all
+		expect all always 300ms metric net_sent_packets_total = 0
+		expect all metric net_received_packets_total = 0
+		`
+	nodeCounts = idle + `alice call tell
+		lab partition alice | bob
+		! alice call tell
+		expect alice metric net_sent_packets_total = 2
+		expect all metric net_received_packets_total = 1
+		lab heal`
+	serverCounts = idle + `bob call socket-discard
+		alice call socket-burst-bob
+		expect alice metric net_sent_packets_total = 100
+		expect alice metric net_sent_bytes_total = 102800
+		expect bob metric net_received_packets_total = 100
+		lab partition alice | bob
+		alice call socket-burst-bob
+		expect alice metric net_sent_packets_total = 200
+		expect bob always 300ms metric net_received_bytes_total = 102800
+		expect bob metric net_sent_bytes_total = 0
+		lab heal`
+)
 
 var subjects = []subject{
 	{name: "own", join: "WHO init", bootstrap: "bootstrap list"},
@@ -29,17 +57,17 @@ var subjects = []subject{
 	},
 	{
 		name: "node", spec: program.Spec{Kind: program.Node}, header: "program PLAIN", bootstrap: "call bootstrap",
-		messages: "workload echo for 2s",
+		messages: "workload echo for 2s", counts: nodeCounts,
 	},
 	{
-		name: "server", bootstrap: "call bootstrap",
+		name: "server", bootstrap: "call bootstrap", counts: serverCounts,
 		spec: program.Spec{Kind: program.Server, Start: program.Line{words.Variable(program.VarPort), words.Variable(program.VarBootstrap)}},
 		header: `program PLAIN $HOST:$PORT $PEERS $BOOTSTRAP
 			ready within 2m GET http://$HOST:$PORT/hello
 			command call request = POST http://$HOST:$PORT/$request`,
 	},
 	{
-		name: "fixed-ports", spec: program.Spec{Kind: program.Server}, bootstrap: "call bootstrap",
+		name: "fixed-ports", spec: program.Spec{Kind: program.Server}, bootstrap: "call bootstrap", counts: serverCounts,
 		header: `program PLAIN :8080 alice:8080,bob:8080
 			ready within 2m GET http://localhost:8080/hello
 			command call request = POST http://localhost:8080/$request`,
@@ -93,6 +121,9 @@ var trials = []trial{
 		! alice ASK
 		lab bootstrap start
 		retry alice within 2m ASK`},
+	{suite.CanCount, "", `expect alice metric net_sent_packets_total > 0
+		expect bob metric net_received_bytes_total > 0
+		COUNTS`},
 	{suite.CanPartition, "", cuts("lab partition alice | bob", "lab heal")},
 	{suite.CanPartition, "link bob down 200KB/s", "lab heal\nalice call tell-much"},
 	{suite.CanLose, "", cuts("lab loss 100% alice <-> bob", "lab heal")},
@@ -162,7 +193,7 @@ func (s subject) lines(trials ...trial) (header, steps []string) {
 		}
 	}
 	own := strings.NewReplacer("JOIN", strings.ReplaceAll(s.join, "WHO", "bob"), "CAROL", strings.ReplaceAll(s.join, "WHO", "carol"),
-		"ASK", s.bootstrap, "MESSAGES", s.messages, "\t", "")
+		"ASK", s.bootstrap, "MESSAGES", s.messages, "COUNTS", strings.ReplaceAll(s.counts, "\t", ""), "\t", "")
 	split := func(texts []string) []string {
 		lines := strings.Split(own.Replace(strings.Join(texts, "\n")), "\n")
 		return slices.DeleteFunc(lines, func(line string) bool { return line == "" })

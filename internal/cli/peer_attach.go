@@ -39,7 +39,7 @@ func (l *peerProcess) attach(ctx context.Context) error {
 	until := time.Now().Add(l.flags.coordinatorTimeout)
 	for {
 		_, err = agent.Attach(ctx, testcoordv1.NewCoordinatorServiceClient(conn), hello, l.Executor, l.Events,
-			agent.WhenAttached(tell), agent.WithLinks(l.Peer.SetLinks))
+			agent.WhenAttached(tell), agent.WithLinks(l.Peer.SetLinks), agent.WithTraffic(l.Peer.Traffic))
 		if i := cmdline.Interrupted(ctx); i != nil {
 			return i
 		}

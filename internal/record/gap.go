@@ -32,7 +32,7 @@ const (
 	Unacknowledged GapKind = "unacknowledged"
 	// Thin means that a verdict rests on few answers.
 	Thin GapKind = "thin"
-	// Incomplete means that events did not reach the record.
+	// Incomplete means that events did not reach the record, or that traffic was not counted.
 	Incomplete GapKind = "incomplete"
 	// Respawned means that a program has ended by itself, and was started again.
 	Respawned GapKind = "respawned"

@@ -123,7 +123,7 @@ func (c completer) values(placeholder string) []app.Suggestion {
 			return app.Suggestion{Text: name, Description: phrase.List(peers)}
 		})
 	case "METRIC":
-		return phrase.Each(c.Commands.Metrics, func(m app.Metric) app.Suggestion {
+		return phrase.Each(expect.Metrics(c.Commands), func(m app.Metric) app.Suggestion {
 			return app.Suggestion{Text: m.Name, Description: m.Help}
 		})
 	case "INVARIANT":

@@ -90,8 +90,9 @@ type agent struct {
 	work   context.Context // ends when the run is over for this peer
 	stop   context.CancelCauseFunc
 
-	attached func()                       // may be nil
-	setLinks func(network.Links) []string // may be nil; see WithLinks
+	attached func()                             // may be nil
+	setLinks func(network.Links) []string       // may be nil; see WithLinks
+	count    func() (network.Traffic, []string) // may be nil; see WithTraffic
 
 	sending sync.Mutex // held during each Send
 	running sync.WaitGroup
@@ -198,6 +199,8 @@ func (a *agent) execute(ctx context.Context, r *testcoordv1.Run) command.Outcome
 	switch {
 	case r.GetLinks() != "":
 		return a.takeLinks(r.GetLinks())
+	case r.GetLine() == TrafficQuestion && a.count != nil:
+		return a.traffic()
 	case !r.GetQuiet():
 		return a.exec.Execute(ctx, r.GetLine(), env)
 	case r.GetUnless() != "":

@@ -27,7 +27,7 @@ type Runner struct{ process.Runner }
 
 // About describes the runner.
 func (Runner) About() suite.Runner {
-	own := []suite.Ability{suite.CanOwnPorts, suite.CanRoute}
+	own := []suite.Ability{suite.CanOwnPorts, suite.CanRoute, suite.CanCount}
 	return suite.Runner{Name: "netns", Can: slices.Concat(process.Can, suite.NetworkFaults, own)}
 }
 
@@ -48,7 +48,9 @@ var probe = sync.OnceValue(func() netns.Lacks { return netns.Probe(context.Backg
 
 var checkRouters = sync.OnceValue(func() error { return netns.CheckRouters(context.Background()) })
 
-// Lacks returns an error for the faults that this kernel cannot make.
+var checkMeters = sync.OnceValue(func() error { return netns.CheckMeters(context.Background()) })
+
+// Lacks returns an error for what this kernel cannot do.
 func (r Runner) Lacks(a suite.Ability) error {
 	switch a {
 	case suite.CanLose:
@@ -57,6 +59,8 @@ func (r Runner) Lacks(a suite.Ability) error {
 		return probe().Delay
 	case suite.CanRoute:
 		return checkRouters()
+	case suite.CanCount:
+		return checkMeters()
 	}
 	return r.Runner.Lacks(a)
 }
@@ -78,11 +82,20 @@ func (Runner) Run(ctx context.Context, j *lab.Job) (err error) {
 			return fmt.Errorf("links: %w", err)
 		}
 	}
+	var meter crew.Meter
+	if j.Suite.NeedsMeter() {
+		meters, err := spaces.StartMeters()
+		if err != nil {
+			return err
+		}
+		defer func() { _ = meters.Close() }() // they only read
+		meter = meters.Read
+	}
 	at := func(n network.Network, addr netip.Addr) lab.Place {
 		return lab.Place{Network: n, Listen: net.JoinHostPort(addr.String(), "0")}
 	}
 	return lab.Lab{
-		Runner: "netns", Machines: process.NewMachines(j, namespaces{spaces}), Faults: spaces, Linked: true,
+		Runner: "netns", Machines: process.NewMachines(j, namespaces{spaces}), Faults: spaces, Linked: true, Meter: meter,
 		Routers: routers, Join: routers.join,
 		Coordinator: at(spaces.HubNetwork(), spaces.HubAddr()), Bootstrap: at(spaces.Network(network.Bootstrap), spaces.Addr(network.Bootstrap)),
 	}.Run(ctx, j)

@@ -33,7 +33,7 @@ func About(fast bool) suite.Runner {
 	} else {
 		r.Can = slices.Concat(r.Can, suite.NetworkFaults, []suite.Ability{
 			suite.CanService, suite.CanNode, suite.CanServer, suite.CanOwnPorts, suite.CanCommand, suite.CanFiles,
-			suite.CanCutPower, suite.CanTear, suite.CanStall, suite.CanRoute, suite.CanUpgrade,
+			suite.CanCutPower, suite.CanTear, suite.CanStall, suite.CanRoute, suite.CanUpgrade, suite.CanCount,
 		})
 	}
 	return r

@@ -23,7 +23,7 @@ var Anywhere = []suite.Ability{
 }
 
 // Can lists the abilities of pods and containers, whose network a supervisor may change.
-var Can = slices.Concat(Anywhere, suite.NetworkFaults, []suite.Ability{suite.CanUpgrade, suite.CanImage})
+var Can = slices.Concat(Anywhere, suite.NetworkFaults, []suite.Ability{suite.CanUpgrade, suite.CanImage, suite.CanCount})
 
 // Containers has what the runners of pods and of containers share.
 type Containers struct {

@@ -32,6 +32,9 @@ func (all *machines) prepare(ctx context.Context) error {
 		if request.GetLinks() != "" && !m.prepared.GetHasLinks() {
 			return errors.New(`its supervisor is an older peerlab, which does not know the line "link"; use this version there`)
 		}
+		if err := all.checkMeter(ctx, m.name); err != nil {
+			return err
+		}
 		m.noteMissingCopies()
 		return all.files.send(ctx, m)
 	})

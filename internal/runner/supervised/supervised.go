@@ -44,6 +44,9 @@ func Run(ctx context.Context, j *lab.Job, l lab.Lab, places Places, within time.
 	if j.Suite.Program.IsServer() && j.Suite.Can(suite.CanPartition) {
 		l.Faults, l.Linked, all.kernel = all, true, true
 	}
+	if all.kernel && j.Suite.NeedsMeter() {
+		l.Meter = all.traffic
+	}
 	return l.Run(ctx, j)
 }
 

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"peerlab.example/peerlab/internal/network"
@@ -21,10 +22,11 @@ import (
 // crew.Routers.
 type machines struct {
 	*processes
-	peers []string
+	peers   []string
+	reading sync.Mutex // held while sim.TrafficFile is in use
 }
 
-func newMachines(peers []string) *machines { return &machines{newProcesses(), peers} }
+func newMachines(peers []string) *machines { return &machines{processes: newProcesses(), peers: peers} }
 
 func (*machines) Open(context.Context, lab.Plan) error { return nil }
 func (*machines) Close(context.Context, bool) error    { return nil }
@@ -47,8 +49,16 @@ func (*machines) Reset(_ context.Context, name string, move bool) error {
 }
 
 func (*machines) Blocked() (all []nat.Blocked) {
-	askFile(sim.Blocked, sim.BlockedFile, &all)
+	askFile(sim.Blocked, "", sim.BlockedFile, &all)
 	return all
+}
+
+// traffic is the crew.Meter of the simulation.
+func (all *machines) traffic(_ context.Context, name string) (t network.Traffic, err error) {
+	all.reading.Lock()
+	defer all.reading.Unlock()
+	askFile(sim.Traffic, name, sim.TrafficFile, &t)
+	return t, nil
 }
 
 func (all *machines) logs() map[string]string {
@@ -127,8 +137,8 @@ func (m machine) ask(c sim.Control, args string) error {
 }
 
 // askFile sends a request whose answer the host writes to a file as JSON, and reads that file.
-func askFile(c sim.Control, file string, result any) {
-	ask(c, "", "")
+func askFile(c sim.Control, name, file string, result any) {
+	ask(c, name, "")
 	text, _ := os.ReadFile(file) // the host has just written it
 	_ = json.Unmarshal(text, result)
 }

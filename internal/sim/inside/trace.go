@@ -31,6 +31,6 @@ func trace(c *suite.Coordinator, kind program.Kind) {
 }
 
 func overheard() (events []record.Event) {
-	askFile(sim.Overheard, sim.OverheardFile, &events)
+	askFile(sim.Overheard, "", sim.OverheardFile, &events)
 	return events
 }

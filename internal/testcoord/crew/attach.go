@@ -149,6 +149,9 @@ func (c *Crew) receive(i *instance, m *testcoordv1.AttachRequest) {
 		if k.done = m.GetDone(); k.done.GetQuit() {
 			i.askToEnd("quit")
 		}
+		if k.traffic {
+			c.checkTraffic(k)
+		}
 	}
 	c.settle(i)
 }

@@ -7,12 +7,16 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/peer/agent"
 	"peerlab.example/peerlab/internal/record"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
-// hasCommand reports whether the coordinator runs this line for the peer.
-func (p *peer) hasCommand(line string) bool {
+// runsHere reports whether the coordinator runs this line for a peer.
+func (c *Crew) runsHere(p *peer, line string) bool {
+	if line == agent.TrafficQuestion {
+		return c.opt.Meter != nil
+	}
 	if p.commands == nil {
 		return false
 	}
@@ -28,7 +32,12 @@ func (c *Crew) runHere(k *call, line string) {
 	c.group.Go(func() {
 		defer cancel()
 		var out strings.Builder
-		o := (&command.Executor{Table: k.peer.commands}).Execute(ctx, line, &app.Env{Out: &out, Remote: true})
+		var o command.Outcome
+		if k.traffic && c.opt.Meter != nil {
+			o = c.readMeter(ctx, k.instance)
+		} else {
+			o = (&command.Executor{Table: k.peer.commands}).Execute(ctx, line, &app.Env{Out: &out, Remote: true})
+		}
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if isClosed(k.ended) {

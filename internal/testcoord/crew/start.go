@@ -152,6 +152,7 @@ func (c *Crew) launch(ctx context.Context, name string) (*instance, error) {
 	i := c.newInstance(p) // before Start, because the peer may attach before Start returns
 	c.mu.Unlock()
 	start := func(ctx context.Context) (Process, error) {
+		c.resetTraffic(ctx, i)
 		return c.opt.Program.Start(ctx, name, overheard{p.machine, c, i})
 	}
 	process, err := start(ctx)

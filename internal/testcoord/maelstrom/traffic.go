@@ -1,5 +1,7 @@
 package maelstrom
 
+import "peerlab.example/peerlab/internal/network"
+
 // Traffic counts messages. A message is received when it reaches a client, a service or a node.
 type Traffic struct{ Sent, Received int }
 
@@ -8,6 +10,13 @@ func (w *Wire) Traffic() (clients, servers Traffic) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return Traffic{w.sent - w.servers, w.received.clients}, Traffic{w.servers, w.received.servers}
+}
+
+// TrafficOf counts what a node has exchanged with other nodes. Each message counts as a UDP packet with its body.
+func (w *Wire) TrafficOf(node string) network.Traffic {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.carrier.Traffic(node)
 }
 
 // received counts the messages that were delivered.

@@ -49,6 +49,11 @@ func (n *nodes) Faults(network crew.Faults) crew.Faults {
 	return n
 }
 
+// Meter counts the messages between nodes, and nothing that the machines count.
+func (n *nodes) Meter(crew.Meter) crew.Meter {
+	return func(_ context.Context, name string) (network.Traffic, error) { return n.wire.TrafficOf(name), nil }
+}
+
 func (n *nodes) Close() {
 	n.base.Close()
 	n.wire.Close()

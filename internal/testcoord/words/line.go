@@ -18,6 +18,8 @@ type Line struct {
 	Src string
 	// Words are the words of this part of the line.
 	Words []command.Word
+	// Bound is set by Bind: the line is parsed again while it runs.
+	Bound bool
 }
 
 // Lines splits a file into lines. It removes a byte order mark and carriage returns.
@@ -99,7 +101,7 @@ func (l Line) AtAnyPeer() Line {
 // Bind returns the line with the values of its variables.
 func (l Line) Bind(vars Vars) (Line, error) {
 	var err error
-	l.Words = slices.Clone(l.Words)
+	l.Words, l.Bound = slices.Clone(l.Words), true
 	for i, w := range l.Words {
 		l.Words[i].Open = false
 		text, wrong := Expand(w.Text, vars)

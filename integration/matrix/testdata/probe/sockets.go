@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	port     = ":4000"
-	patience = time.Second
+	port        = ":4000"
+	discardPort = ":4001"
+	patience    = time.Second
 )
 
 // Sockets answers the requests that begin with "socket-". They need no members.
@@ -21,9 +22,10 @@ type Sockets struct {
 	caller  atomic.Value // the address of the latest ping
 	pongs   chan struct{}
 	conn    net.Conn
+	discard net.PacketConn // nobody reads it
 }
 
-// Call answers "listen", "ping-HOST", "ping-back", "dial-HOST" or "ask".
+// Call answers "listen", "ping-HOST", "ping-back", "dial-HOST", "ask", "discard" or "burst-HOST".
 func (s *Sockets) Call(request string) (err error) {
 	switch verb, host, _ := strings.Cut(request, "-"); {
 	case verb == "listen":
@@ -36,6 +38,11 @@ func (s *Sockets) Call(request string) (err error) {
 			return err
 		}
 		return s.ping(to)
+	case verb == "discard":
+		s.discard, err = net.ListenPacket("udp4", discardPort)
+		return err
+	case verb == "burst":
+		return burst(host)
 	case verb == "dial":
 		s.conn, err = net.DialTimeout("tcp4", host+port, patience)
 		return err
@@ -75,6 +82,21 @@ func (s *Sockets) listen() error {
 			_, _ = s.packets.WriteTo([]byte("pong"), from)
 		}
 	}()
+	return nil
+}
+
+// burst sends 100 packets of 1000 bytes to the socket "discard" of a host.
+func burst(host string) error {
+	conn, err := net.Dial("udp4", host+discardPort)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	for range 100 {
+		if _, err := conn.Write(make([]byte, 1000)); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

@@ -1,0 +1,29 @@
+package agent
+
+import (
+	"encoding/json"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/network"
+)
+
+// TrafficQuestion is the line with which the coordinator asks for Traffic. No command can have this name.
+const TrafficQuestion = "(traffic)"
+
+// Traffic is what a peer has sent and received since its start.
+type Traffic struct {
+	network.Traffic
+	// Uncounted has the addresses of sockets whose traffic is missing.
+	Uncounted []string `json:",omitempty"`
+}
+
+// WithTraffic makes the agent answer TrafficQuestion. count also returns Traffic.Uncounted.
+func WithTraffic(count func() (network.Traffic, []string)) Option {
+	return func(a *agent) { a.count = count }
+}
+
+func (a *agent) traffic() command.Outcome {
+	counts, uncounted := a.count()
+	text, err := json.Marshal(Traffic{counts, uncounted})
+	return command.Outcome{JSON: string(text), Err: err}
+}

@@ -1,0 +1,36 @@
+package supervised
+
+import (
+	"context"
+	"errors"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/internal/network"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// traffic is the crew.Meter for servers, whose kernels count.
+func (all *machines) traffic(ctx context.Context, name string) (network.Traffic, error) {
+	ctx, stop := context.WithTimeout(ctx, answerWithin)
+	defer stop()
+	t, err := all.byName[name].client.CountTraffic(ctx, &supervisorv1.CountTrafficRequest{})
+	if status.Code(err) == codes.Unimplemented {
+		return network.Traffic{}, errors.New("its supervisor is an older peerlab, which counts no traffic; use this version there")
+	}
+	return network.Traffic{
+		SentBytes: t.GetSentBytes(), SentPackets: t.GetSentPackets(),
+		ReceivedBytes: t.GetReceivedBytes(), ReceivedPackets: t.GetReceivedPackets(),
+	}, reason(err)
+}
+
+// checkMeter returns an error if a machine cannot count the traffic that the suite needs. At a prompt, only
+// the lines that ask for it fail.
+func (all *machines) checkMeter(ctx context.Context, name string) error {
+	if !all.kernel || !all.job.Suite.NeedsMeter() || all.job.Suites.Prompt {
+		return nil
+	}
+	_, err := all.traffic(ctx, name)
+	return err
+}

@@ -1,0 +1,46 @@
+package expect
+
+import (
+	"encoding/json"
+	"slices"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/peer/agent"
+)
+
+// trafficMetrics are those that the lab counts for every program, in the order of readTraffic.
+var trafficMetrics = []app.Metric{
+	{Name: "net_sent_bytes_total", Help: "bytes that the peer has sent, with headers"},
+	{Name: "net_sent_packets_total", Help: "packets that the peer has sent"},
+	{Name: "net_received_bytes_total", Help: "bytes that have reached the peer, with headers"},
+	{Name: "net_received_packets_total", Help: "packets that have reached the peer"},
+}
+
+// Metrics returns the metrics of peers with these commands, and then those that the lab counts. A metric of
+// an application hides the lab's one of the same name.
+func Metrics(of *command.Table) []app.Metric {
+	all := slices.Clone(of.Metrics)
+	for _, m := range trafficMetrics {
+		if !hasMetric(of.Metrics, m.Name) {
+			all = append(all, m)
+		}
+	}
+	return all
+}
+
+func hasMetric(all []app.Metric, name string) bool { return slices.Contains(metricNames(all), name) }
+
+func metricNames(all []app.Metric) []string {
+	return phrase.Each(all, func(m app.Metric) string { return m.Name })
+}
+
+// readTraffic returns the sample of a metric in an answer to agent.TrafficQuestion.
+func readTraffic(name, result string) ([]sample, error) {
+	var t agent.Traffic
+	err := json.Unmarshal([]byte(result), &t)
+	counts := []uint64{t.SentBytes, t.SentPackets, t.ReceivedBytes, t.ReceivedPackets}
+	count := counts[slices.Index(metricNames(trafficMetrics), name)]
+	return []sample{{Name: name, Value: new(float64(count))}}, err
+}
