@@ -89,19 +89,22 @@ func TestConnectionsShareALink(t *testing.T) {
 			inFaultLab(t, func(l *faultLab) {
 				a, b := l.linked(Links{Own: c.links})
 				var wg sync.WaitGroup
-				start := time.Now()
+				open := make(chan struct{}) // without it, the first transfers would have a head start
 				for range 8 {
 					from, to := l.connect(a, b)
 					if !c.outwards {
 						from, to = to, from
 					}
 					wg.Go(func() {
+						<-open
+						start := time.Now()
 						passes(l.t, from, to, noise(100_000), 100_000, nil)
 						if took := time.Since(start); took < 6400*time.Millisecond || took > 6700*time.Millisecond {
 							l.t.Errorf("a transfer took %s, want 6.4s and the time of its headers", took)
 						}
 					})
 				}
+				close(open)
 				wg.Wait()
 			})
 		})
