@@ -53,7 +53,7 @@ var checkMeters = sync.OnceValue(func() error { return netns.CheckMeters(context
 // Lacks returns an error for what this kernel cannot do.
 func (r Runner) Lacks(a suite.Ability) error {
 	switch a {
-	case suite.CanLose:
+	case suite.CanPartition, suite.CanLose:
 		return probe().Loss
 	case suite.CanDelay:
 		return probe().Delay

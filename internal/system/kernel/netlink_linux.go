@@ -13,7 +13,7 @@ import (
 )
 
 // conn sends requests for traffic control. The library lacks classic BPF and bfifo. It also waits for
-// the answer to each request, whereas a limit on all links of 200 peers takes 80,000 of them.
+// the answer to each request, whereas a limit on all links of 200 peers takes 80,000 requests.
 type conn struct {
 	*socket.Conn
 	waiting []socket.Message

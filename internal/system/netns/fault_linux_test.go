@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
+	"slices"
 	"testing"
 	"time"
 
@@ -174,33 +176,39 @@ func TestSetBeforeStart(t *testing.T) {
 	}
 }
 
-// BenchmarkAllLinks gives 200 peers their links, and then a fault on all links. Each must take less
-// than 10 s.
+// BenchmarkAllLinks measures links, and faults on all links. The goal is 10 s for 200 peers. Bandwidth
+// takes minutes for that many, because each pair needs a class of htb; see crowd in package kernel.
 func BenchmarkAllLinks(b *testing.B) {
 	need.Kernel[*MissingError](b, Try(b.Context()))
-	var peers []string
-	links := network.Links{Own: map[string]network.Link{}}
-	for i := range 200 {
-		peers = append(peers, fmt.Sprint("p", i))
-		links.Own[peers[i]] = network.Link{Up: 1e6, Down: 5e6}
-	}
-	for b.Loop() {
-		l, _ := New(peers, zerolog.Nop())
-		measure := func(name string, f func() error) {
-			began := time.Now()
-			if err := f(); err != nil {
-				b.Error(err)
+	limit := []network.Rule{{Kind: network.Bandwidth, BytesPerSecond: 1e5}}
+	for name, tt := range map[string]struct {
+		peers int
+		link  network.Link
+		rules []network.Rule
+	}{
+		"links/200":     {peers: 200, link: network.Link{Up: 1e6, Down: 5e6}},
+		"partition/200": {peers: 200, rules: []network.Rule{{Kind: network.Partition}}},
+		"loss/200":      {peers: 200, rules: []network.Rule{{Kind: network.Loss, Percent: 1}}},
+		"bandwidth/50":  {peers: 50, rules: limit},
+		"bandwidth/100": {peers: 100, rules: limit},
+	} {
+		b.Run(name, func(b *testing.B) {
+			links := network.Links{Own: map[string]network.Link{}}
+			for i := range tt.peers {
+				links.Own[fmt.Sprint("p", i)] = tt.link
 			}
-			b.ReportMetric(time.Since(began).Seconds(), "s/"+name)
-		}
-		measure("start", func() error { return l.Start(b.Context()) })
-		measure("links", func() error { return l.SetLinks(b.Context(), links) })
-		for _, r := range []network.Rule{
-			{Kind: network.Partition}, {Kind: network.Loss, Percent: 1}, {Kind: network.Bandwidth, BytesPerSecond: 1e5},
-		} {
-			measure(string(r.Kind), func() error { return l.Set(b.Context(), []network.Rule{r}) })
-		}
-		measure("heal", func() error { return l.Set(b.Context(), nil) })
-		measure("close", l.Close)
+			for b.Loop() {
+				b.StopTimer()
+				l, _ := New(slices.Sorted(maps.Keys(links.Own)), zerolog.Nop())
+				err := l.Start(b.Context())
+				b.StartTimer()
+				err = errors.Join(err, l.SetLinks(b.Context(), links), l.Set(b.Context(), tt.rules))
+				b.StopTimer()
+				if err := errors.Join(err, l.Close()); err != nil {
+					b.Fatal(err)
+				}
+				b.StartTimer()
+			}
+		})
 	}
 }

@@ -2,11 +2,13 @@ package netns
 
 import (
 	"io"
+	"net"
 	"net/netip"
 	"slices"
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/network/nat"
 	"peerlab.example/peerlab/internal/testkit/need"
 )
@@ -114,4 +116,24 @@ func TestNetemThroughRouters(t *testing.T) {
 	l.must(err)
 	l.pass(client, server)
 	l.socket("dave", 0).meets(nat.Unasked, alice, atAlice) // the first drop
+}
+
+func TestLinksBehindRouters(t *testing.T) {
+	t.Parallel()
+	l := startRouted(t, nat.Strict, nat.DefaultIdle)
+	l.must(l.SetLinks(t.Context(), network.Links{Own: map[string]network.Link{"alice": {Up: 250_000, Down: 250_000}}}))
+	l.must(l.ResetRouter(t.Context(), "alice", true))
+	set(t, l.Namespaces) // a heal leaves the links
+	alice, carol := l.call(RPCPort)
+	const size = 100_000
+	for _, ends := range [][2]net.Conn{{alice, carol}, {carol, alice}} {
+		began := time.Now()
+		go func() { _, _ = ends[0].Write(make([]byte, size)) }() // ends when the data is read
+		l.must(ends[1].SetReadDeadline(began.Add(patience)))
+		_, err := io.ReadFull(ends[1], make([]byte, size))
+		l.must(err)
+		if took := time.Since(began); took < 350*time.Millisecond {
+			t.Errorf("%d bytes from %s at 250 KB/s took only %s", size, ends[0].LocalAddr(), took)
+		}
+	}
 }
