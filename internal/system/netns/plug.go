@@ -1,0 +1,43 @@
+package netns
+
+import (
+	"context"
+	"net/netip"
+
+	"github.com/rs/zerolog"
+
+	"peerlab.example/peerlab/internal/network/nat"
+	"peerlab.example/peerlab/internal/system/plug"
+)
+
+// Unplug makes a peer's machine silent until PlugIn, for all but the coordinator. Set does not change that.
+func (l *Namespaces) Unplug(name string) error {
+	return inside(l.Namespace(name), func() error { return plug.Out(l.others(name)) })
+}
+
+// PlugIn ends the silence. The machine has forgotten its connections.
+func (l *Namespaces) PlugIn(name string) error {
+	return inside(l.Namespace(name), func() error { return plug.In(l.others(name)) })
+}
+
+// others returns all addresses of the lab, except those of one peer and of the hub.
+func (l *Namespaces) others(name string) []plug.Other {
+	others := []plug.Other{{Net: nat.PublicAddrs}}
+	for _, p := range l.order {
+		if p.name != name {
+			others = append(others, plug.Host(netip.AddrPortFrom(addr(p.index), 0)))
+		}
+	}
+	return others
+}
+
+// CheckUnplug returns an error if this kernel cannot do Unplug. Like Probe, it reports nothing if this
+// machine cannot run a lab at all.
+func CheckUnplug(ctx context.Context) error {
+	l, err := New([]string{"alice"}, zerolog.Nop())
+	if err != nil || l.Start(ctx) != nil {
+		return nil //nolint:nilerr // the run reports it
+	}
+	defer func() { _ = l.Close() }() // the next Sweep removes what is left
+	return l.Unplug("alice")
+}

@@ -1,0 +1,83 @@
+package plug
+
+import (
+	"encoding/binary"
+	"errors"
+	"net/netip"
+	"slices"
+
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
+)
+
+// This file does what "ss --kill" does; see sock_diag(7). The library's SocketDestroy lacks IPv6.
+
+// connected are the states of a socket that has something left to send when its process ends.
+const connected = 1<<unix.BPF_TCP_ESTABLISHED | 1<<unix.BPF_TCP_CLOSE_WAIT |
+	1<<unix.BPF_TCP_FIN_WAIT1 | 1<<unix.BPF_TCP_CLOSING | 1<<unix.BPF_TCP_LAST_ACK
+
+// socket identifies a TCP socket.
+type socket struct {
+	family uint8
+	id     [48]byte // struct inet_diag_sockid
+}
+
+// remote returns the address of the other end.
+func (s socket) remote() netip.AddrPort {
+	addr := netip.AddrFrom16([16]byte(s.id[20:])).Unmap()
+	if s.family == unix.AF_INET {
+		addr = netip.AddrFrom4([4]byte(s.id[20:]))
+	}
+	return netip.AddrPortFrom(addr, binary.BigEndian.Uint16(s.id[2:]))
+}
+
+// request sends a struct inet_diag_req_v2, and returns the answers.
+func (s socket) request(what, flags int) ([][]byte, error) {
+	r := nl.NewNetlinkRequest(what, flags)
+	r.AddRawData(slices.Concat([]byte{s.family, unix.IPPROTO_TCP, 0, 0}, binary.NativeEndian.AppendUint32(nil, connected), s.id[:]))
+	return r.Execute(unix.NETLINK_INET_DIAG, 0)
+}
+
+// abort ends the connection. The socket may be gone already.
+func (s socket) abort() error {
+	_, err := s.request(nl.SOCK_DESTROY, unix.NLM_F_ACK)
+	if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ESTALE) {
+		return nil
+	}
+	return err
+}
+
+// connections returns the connected sockets.
+func connections() (all []socket, err error) {
+	for _, family := range []uint8{unix.AF_INET, unix.AF_INET6} {
+		answers, err := socket{family: family}.request(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
+		if err != nil {
+			return nil, err
+		}
+		for _, a := range answers { // struct inet_diag_msg
+			all = append(all, socket{family, [48]byte(a[4:])})
+		}
+	}
+	return all, nil
+}
+
+// abort ends all connections with the others.
+func abort(others []Other) error {
+	all, err := connections()
+	for _, s := range all {
+		to := s.remote()
+		selects := func(o Other) bool { return o.Net.Contains(to.Addr()) && (o.Port == 0 || o.Port == to.Port()) }
+		if slices.ContainsFunc(others, selects) {
+			err = errors.Join(err, s.abort())
+		}
+	}
+	return err
+}
+
+// checkAbort returns an error if the kernel cannot abort connections. It tries a socket that does not exist.
+func checkAbort() error {
+	if _, err := connections(); err != nil {
+		return err
+	}
+	return socket{family: unix.AF_INET}.abort()
+}

@@ -1,0 +1,13 @@
+//go:build !linux
+
+package plug
+
+import "errors"
+
+var errNotLinux = errors.New("a silent kill needs Linux")
+
+// Out fails.
+func Out([]Other) error { return errNotLinux }
+
+// In fails.
+func In([]Other) error { return errNotLinux }

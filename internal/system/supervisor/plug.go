@@ -1,0 +1,31 @@
+package supervisor
+
+import (
+	"context"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/internal/system/plug"
+	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
+)
+
+// SetPlug implements MachineService.
+func (m *machine) SetPlug(_ context.Context, r *supervisorv1.SetPlugRequest) (*supervisorv1.SetPlugResponse, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.kernel {
+		return nil, status.Error(codes.FailedPrecondition, "its kernel makes no faults")
+	}
+	var others []plug.Other
+	for key, at := range m.peers {
+		if name, _, _ := strings.Cut(key, "/"); name != m.Hello.GetName() { // see kernel.Alias
+			others = append(others, plug.Host(at))
+		}
+	}
+	if r.GetUnplugged() {
+		return &supervisorv1.SetPlugResponse{}, plug.Out(others)
+	}
+	return &supervisorv1.SetPlugResponse{}, plug.In(others)
+}
