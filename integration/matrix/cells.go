@@ -159,6 +159,12 @@ var trials = []trial{
 		lab restart bob
 		JOIN
 		`+reach+"\n", 8) + "bob call find-part"},
+	{suite.CanSilence, "", killConnected("lab kill bob") + `
+		alice call socket-ended
+		` + killConnected("lab kill bob silent\nlab heal") + `
+		! alice call socket-ended
+		! alice call socket-ask
+		alice call socket-ended`},
 	{suite.CanKill, "", "lab kill bob\n! alice call tell"},
 	{suite.CanRoute, "behind home alice", `all call socket-listen
 		! bob call socket-dial-alice
@@ -181,6 +187,13 @@ var trials = []trial{
 // cuts returns the steps for a fault that keeps alice from reaching bob.
 func cuts(fault, repair string) string {
 	return strings.Join([]string{fault, "! alice call tell", repair, reach}, "\n")
+}
+
+// killConnected returns the steps that kill bob while alice has a connection to him, and restart him.
+func killConnected(kill string) string {
+	return strings.Join([]string{
+		"bob call socket-listen", "alice call socket-dial-bob", "alice call socket-ask", kill, "lab restart bob", "JOIN", reach,
+	}, "\n")
 }
 
 // lines returns the header and the steps of a suite with some trials.

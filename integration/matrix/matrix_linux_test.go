@@ -69,6 +69,9 @@ func TestMatrix(t *testing.T) {
 				if len(accepted) == 0 || slices.Contains(elsewhere, c.Name) {
 					continue
 				}
+				if name == "fast" { // the sockets of the probe are real there; package fast has a test of its own
+					accepted = slices.DeleteFunc(accepted, func(tr trial) bool { return tr.ability == suite.CanSilence })
+				}
 				if i := slices.IndexFunc(accepted, trial.alone); i >= 0 {
 					t.Run(s.name+" behind a router", func(t *testing.T) { m.passes(t, c, s, accepted[i:i+1]) })
 				}

@@ -45,6 +45,8 @@ var meanings = map[string]string{
 	"recovery": "how long a peer still counts as down after it is back",
 	"keeping":  "a rule that must hold over the peers that remain",
 	"process":  "kills only the process, so that its writes stay",
+	"torn":     "keeps a random part of the writes that are not synced",
+	"silent":   "leaves its connections half open",
 	"down":     "killed, frozen or cut off",
 	"x":        "how many such events",
 	"&":        "runs in the background",

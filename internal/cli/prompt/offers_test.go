@@ -47,6 +47,8 @@ func TestComplete(t *testing.T) {
 		{"lab partition alice | ", "alice bob left all"},
 		{"lab disk alice ", "full readonly ok"},
 		{"lab kill l", "left"},
+		{"lab kill alice si", "silent"},
+		{"lab kill alice torn si", "silent"},
 		{"expect alice with", "within"},
 		{"expect alice within 5s mem", "members"},
 		{"expect alice members ", "alive suspect left lost include exclude"},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
 // This file has the ways to make a list of faults smaller.
@@ -26,7 +27,7 @@ func fewer(ctx context.Context, faults []record.TimedFault, fails test) []record
 
 // milder returns shorter and simpler faults with which the suite still fails.
 func milder(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
-	return simplify(ctx, untear(ctx, spare(ctx, faults, fails), fails), fails)
+	return simplify(ctx, plainer(ctx, spare(ctx, faults, fails), fails), fails)
 }
 
 // removeMildest is like remove, but begins with the faults that are least likely to matter. That saves runs.
@@ -121,13 +122,15 @@ func spare(ctx context.Context, faults []record.TimedFault, fails test) []record
 	return faults
 }
 
-// untear replaces torn kills with plain ones, while the suite still fails.
-func untear(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
-	for i, f := range faults {
-		if w := strings.Fields(f.What); len(w) == 3 && w[0] == "kill" && w[2] == "torn" {
-			other := slices.Clone(faults)
-			if other[i].What = strings.Join(w[:2], " "); fails(ctx, other) {
-				faults = other
+// plainer removes the words "torn" and "silent" from kills, while the suite still fails.
+func plainer(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+	for i := range faults {
+		for _, word := range []string{chaos.Silent, chaos.Torn} {
+			if rest, ok := killWithout(faults[i], word); ok {
+				other := slices.Clone(faults)
+				if other[i].What = rest; fails(ctx, other) {
+					faults = other
+				}
 			}
 		}
 	}

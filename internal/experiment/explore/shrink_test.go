@@ -79,12 +79,17 @@ func TestMerge(t *testing.T) {
 	}
 }
 
-// TestUntear checks that only the kills that must be torn stay so.
-func TestUntear(t *testing.T) {
+// TestPlainer checks that only the kills that must be torn or silent stay so.
+func TestPlainer(t *testing.T) {
 	t.Parallel()
-	faults := []record.TimedFault{{What: "kill alice,bob torn"}, {What: "kill carol torn"}, {What: "kill torn"}}
-	want := []record.TimedFault{{What: "kill alice,bob"}, faults[1], faults[2]}
-	got := untear(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool { return f[1] == faults[1] })
+	faults := []record.TimedFault{
+		{What: "kill alice,bob torn silent"}, {What: "kill carol torn silent"}, {What: "kill dan torn silent"},
+		{What: "kill torn"}, {What: "kill silent"},
+	}
+	want := []record.TimedFault{{What: "kill alice,bob"}, {What: "kill carol torn"}, {What: "kill dan silent"}, faults[3], faults[4]}
+	got := plainer(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
+		return strings.Contains(f[1].What, "torn") && strings.Contains(f[2].What, "silent")
+	})
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("faults (-want +got):\n%s", d)
 	}

@@ -42,7 +42,7 @@ type Runner struct {
 func (*Runner) About() suite.Runner {
 	return suite.Runner{
 		Name: Name, Can: append(slices.Clone(supervised.Can), suite.CanReadImage),
-		Why: map[suite.Ability]string{"": "because its peers run in containers"},
+		Why: map[suite.Ability]string{"": "because its peers run in containers", suite.CanSilence: supervised.WhyNotSilent},
 	}
 }
 

@@ -37,6 +37,7 @@ func (*Runner) About() suite.Runner {
 		Name: "kubernetes", Can: supervised.Can,
 		Why: map[suite.Ability]string{
 			"":                 "because its peers run in pods",
+			suite.CanSilence:   supervised.WhyNotSilent,
 			suite.CanReadImage: `so add a line "program" with both, such as: program docker-entrypoint.sh postgres`,
 		},
 	}

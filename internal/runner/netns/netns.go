@@ -27,7 +27,7 @@ type Runner struct{ process.Runner }
 
 // About describes the runner.
 func (Runner) About() suite.Runner {
-	own := []suite.Ability{suite.CanOwnPorts, suite.CanRoute, suite.CanCount}
+	own := []suite.Ability{suite.CanOwnPorts, suite.CanRoute, suite.CanCount, suite.CanSilence}
 	return suite.Runner{Name: "netns", Can: slices.Concat(process.Can, suite.NetworkFaults, own)}
 }
 
@@ -50,6 +50,8 @@ var checkRouters = sync.OnceValue(func() error { return netns.CheckRouters(conte
 
 var checkMeters = sync.OnceValue(func() error { return netns.CheckMeters(context.Background()) })
 
+var checkUnplug = sync.OnceValue(func() error { return netns.CheckUnplug(context.Background()) })
+
 // Lacks returns an error for what this kernel cannot do.
 func (r Runner) Lacks(a suite.Ability) error {
 	switch a {
@@ -57,6 +59,8 @@ func (r Runner) Lacks(a suite.Ability) error {
 		return probe().Loss
 	case suite.CanDelay:
 		return probe().Delay
+	case suite.CanSilence:
+		return checkUnplug()
 	case suite.CanRoute:
 		return checkRouters()
 	case suite.CanCount:

@@ -87,3 +87,6 @@ func (l *loopback) Dial(ctx context.Context, name, addr string) (net.Conn, error
 	}
 	return new(net.Dialer).DialContext(ctx, "tcp", addr)
 }
+
+func (*loopback) Unplug(string) error { return errors.ErrUnsupported }
+func (*loopback) PlugIn(string) error { return errors.ErrUnsupported }

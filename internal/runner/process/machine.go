@@ -28,6 +28,9 @@ type Network interface {
 	Command(name string, cmd *exec.Cmd) (*exec.Cmd, error)
 	// Dial is crew.Machine.Dial for a peer.
 	Dial(ctx context.Context, name, addr string) (net.Conn, error)
+	// Unplug and PlugIn are those of crew.Machine for a peer.
+	Unplug(name string) error
+	PlugIn(name string) error
 }
 
 // Machines are the machines of one run.
@@ -158,6 +161,9 @@ func (m *machine) command(c crew.Command) (cmd *exec.Cmd, err error) {
 func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	return m.network.Dial(ctx, m.name, addr)
 }
+
+func (m *machine) Unplug() error { return m.network.Unplug(m.name) }
+func (m *machine) PlugIn() error { return m.network.PlugIn(m.name) }
 
 func (m *machine) SetDisk(state string) error { return m.disks.Set(m.name, state) }
 

@@ -25,6 +25,9 @@ var Anywhere = []suite.Ability{
 // Can lists the abilities of pods and containers, whose network a supervisor may change.
 var Can = slices.Concat(Anywhere, suite.NetworkFaults, []suite.Ability{suite.CanUpgrade, suite.CanImage, suite.CanCount})
 
+// WhyNotSilent explains why pods and containers lack suite.CanSilence for most programs.
+const WhyNotSilent = "because it changes the network of a container only for servers"
+
 // Containers has what the runners of pods and of containers share.
 type Containers struct {
 	*runner.Remote

@@ -2,6 +2,7 @@ package supervised
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -63,6 +64,19 @@ func (m *machine) Wipe() error {
 		m.all.job.Book.Write(record.Change{Gap: new(record.Unapplied.At([]string{m.name}, "%s %s", m.name, why).About("wipe"))})
 	}
 	return m.all.files.sendCopies(m.all.run, m)
+}
+
+func (m *machine) Unplug() error { return m.setPlug(true) }
+func (m *machine) PlugIn() error { return m.setPlug(false) }
+
+func (m *machine) setPlug(unplugged bool) error {
+	ctx, stop := context.WithTimeout(m.all.run, answerWithin)
+	defer stop()
+	_, err := m.client.SetPlug(ctx, &supervisorv1.SetPlugRequest{Unplugged: unplugged})
+	if status.Code(err) == codes.Unimplemented {
+		return errors.New("its supervisor is an older peerlab, which knows no silent kills; use this version there")
+	}
+	return reason(err)
 }
 
 func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {

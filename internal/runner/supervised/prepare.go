@@ -35,6 +35,11 @@ func (all *machines) prepare(ctx context.Context) error {
 		if err := all.checkMeter(ctx, m.name); err != nil {
 			return err
 		}
+		if all.job.Suite.Silences { // try it, so that the run fails before its first step
+			if err := cmp.Or(m.Unplug(), m.PlugIn()); err != nil {
+				return err
+			}
+		}
 		m.noteMissingCopies()
 		return all.files.send(ctx, m)
 	})

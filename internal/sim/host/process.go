@@ -197,7 +197,7 @@ func signalCoordinator(w *machine.World, signal int32) {
 	}
 }
 
-// controlMachine handles the requests for the clock and the disk of a peer.
+// controlMachine handles the requests for the clock, the disk and the plug of a peer.
 func (l *lab) controlMachine(m *machine.Machine, how sim.Control, args string) {
 	switch how {
 	case sim.Skew:
@@ -208,5 +208,9 @@ func (l *lab) controlMachine(m *machine.Machine, how sim.Control, args string) {
 		m.Disk.Fail(sim.MemoryFolder, 0)
 	case sim.Forget:
 		m.SetDisk(l.disk(m.Name))
+	case sim.Unplug:
+		m.Unplug()
+	case sim.PlugIn:
+		m.PlugIn()
 	}
 }

@@ -129,6 +129,8 @@ func (m machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
 func (m machine) SetDisk(state string) error         { return m.ask(sim.Disk, state) }
 func (m machine) SetClock(ahead time.Duration) error { return m.ask(sim.Skew, ahead.String()) }
 func (m machine) Wipe() error                        { return m.ask(sim.Forget, "") }
+func (m machine) Unplug() error                      { return m.ask(sim.Unplug, "") }
+func (m machine) PlugIn() error                      { return m.ask(sim.PlugIn, "") }
 
 // ask returns nil, because the host cannot fail.
 func (m machine) ask(c sim.Control, args string) error {

@@ -15,6 +15,9 @@ const mostNamed = 50
 // tornShare is the share of kills that are torn. The others lose more, which shows a missing sync best.
 const tornShare = 1.0 / 3
 
+// silentShare is the share of kills that are silent. The others are noticed at once, which leaves time for more faults.
+const silentShare = 1.0 / 4
+
 // Draw returns the faults that begin at a time. Usually that is one, and none if none is possible.
 // If aim is not empty, they hit that peer. free has the peers that each kind can hit. If allowed refuses
 // the faults, Draw tries fewer or other peers.
@@ -132,8 +135,9 @@ func (g *Generator) ofMachines(f Fault, peers []string) Fault {
 			n := pick(g, len(peers), 1+g.random.IntN(len(peers)), 1+g.random.IntN(len(peers)))
 			f.Peers = g.sorted(peers[:min(n, mostNamed)])
 		}
-		f.Process = f.Kind == Kill && g.Process
-		f.Torn = f.Kind == Kill && g.Tears && !g.Process && g.chance(tornShare)
+		if f.Kind == Kill {
+			f.Death = g.death()
+		}
 	case Stall:
 		return g.stall(f)
 	case Clock:
@@ -146,6 +150,14 @@ func (g *Generator) ofMachines(f Fault, peers []string) Fault {
 		f.Peers = nil
 	}
 	return f
+}
+
+// death returns the words of a kill.
+func (g *Generator) death() Death {
+	if g.Process {
+		return Death{Process: true}
+	}
+	return Death{Torn: g.Tears && g.chance(tornShare), Silent: g.Silences && g.chance(silentShare)}
 }
 
 // rules completes a fault of the network.

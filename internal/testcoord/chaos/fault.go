@@ -39,7 +39,11 @@ const (
 const (
 	Torn    = "torn"    // they keep a random part of what they have not synced
 	Process = "process" // only their processes end, so they keep all of it
+	Silent  = "silent"  // their connections stay half open, and their machines answer nothing until the restart
 )
+
+// Death says which of these words a kill has. Process excludes the others.
+type Death struct{ Torn, Process, Silent bool }
 
 // Usual are the kinds that every distributed program must survive. All adds those that many right
 // programs assume not to happen.
@@ -68,8 +72,8 @@ type Fault struct {
 	State string
 	// Action is what happens to a router. Such a fault has no length.
 	Action nat.Action
-	// Torn or Process is set for a kill with that word.
-	Torn, Process bool
+	// Death belongs to a kill.
+	Death
 	// At is the time of its beginning, and For its length. Without a length, it lasts until a step repairs it.
 	At, For time.Duration
 }
@@ -84,8 +88,12 @@ func (f Fault) String() string {
 		return "bootstrap stop"
 	case f.Process:
 		return what + " " + Process
+	case f.Torn && f.Silent:
+		return what + " " + Torn + " " + Silent
 	case f.Torn:
 		return what + " " + Torn
+	case f.Silent:
+		return what + " " + Silent
 	case f.Kind == Router:
 		return what + " " + string(f.Action)
 	case f.Kind == Disk:

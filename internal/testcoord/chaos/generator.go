@@ -22,8 +22,8 @@ type Settings struct {
 	Aimed bool
 	// Real is set outside of simulations, where there are few runs and restarts take time.
 	Real bool
-	// Tears is set if kills may be torn, and Process if all of them end only the process.
-	Tears, Process bool
+	// Tears and Silences are set if kills may be torn or silent, and Process if all of them end only the process.
+	Tears, Silences, Process bool
 }
 
 // sparing reports whether there will be few faults in all, so that each must count.

@@ -77,42 +77,6 @@ func (c *Crew) SetClock(name string, ahead time.Duration) error {
 	})
 }
 
-// Kill ends peers without warning. It cuts their power if the machines allow that.
-func (c *Crew) Kill(ctx context.Context, names []string) error {
-	if c.opt.PowerCuts {
-		return c.kill(names, CutPower)
-	}
-	return c.KillProcess(ctx, names)
-}
-
-// KillProcess is like Kill, but ends only the processes. What they have written stays.
-func (c *Crew) KillProcess(_ context.Context, names []string) error { return c.kill(names, Kill) }
-
-// Tear is like Kill, but the disks of the peers keep a random part of what was not synced.
-func (c *Crew) Tear(_ context.Context, names []string) error { return c.kill(names, Tear) }
-
-// killNames are the values of record.Life.Kill.
-var killNames = map[Signal]string{Kill: "process only", CutPower: "power cut", Tear: "torn power cut"}
-
-func (c *Crew) kill(names []string, how Signal) error {
-	if c.opt.Machine == nil {
-		return errors.New("the coordinator cannot kill a peer it did not start")
-	}
-	return c.eachRunning(names, func(i *instance) error {
-		c.faults.mu.Lock() // the peer may be taking a fault of the network
-		c.mu.Lock()
-		i.askToEnd("kill")
-		i.Kill = killNames[how]
-		c.mu.Unlock()
-		c.faults.mu.Unlock()
-		if err := i.process.Signal(how); err != nil && !isClosed(i.process.Done()) {
-			return fmt.Errorf("%s: %w", i.peer.Name, err)
-		}
-		<-i.ended
-		return nil
-	})
-}
-
 // Stop asks peers to leave and end.
 func (c *Crew) Stop(_ context.Context, names []string) error {
 	return c.eachRunning(names, func(i *instance) error { return c.end(i, "stop") })

@@ -26,6 +26,10 @@ type Machine interface {
 	SetClock(ahead time.Duration) error
 	// Wipe repairs the disk, and leaves only the files of the first start. The peer's program must have ended.
 	Wipe() error
+	// Unplug makes the machine silent until PlugIn: other peers get no answer, and do not see its
+	// connections end. Afterwards, it has forgotten them. The coordinator still reaches it.
+	Unplug() error
+	PlugIn() error
 }
 
 // Addresses tell a program where it is.
@@ -138,3 +142,9 @@ func (Bare) SetClock(time.Duration) error { return errors.ErrUnsupported }
 
 // Wipe is not supported.
 func (Bare) Wipe() error { return errors.ErrUnsupported }
+
+// Unplug is not supported.
+func (Bare) Unplug() error { return errors.ErrUnsupported }
+
+// PlugIn is not supported.
+func (Bare) PlugIn() error { return errors.ErrUnsupported }

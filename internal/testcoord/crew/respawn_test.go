@@ -13,6 +13,7 @@ import (
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
 // mortal is a Program that needs a second to be ready. Its starts end by themselves after their times in lives.
@@ -127,7 +128,7 @@ func TestFaultsHideNoCrashLoop(t *testing.T) {
 		first time.Duration // the life of the first start; later ones last 2 s
 		steps func(context.Context, *Crew) error
 	}{
-		"a kill": {2 * time.Second, func(ctx context.Context, c *Crew) error { return c.KillProcess(ctx, a) }},
+		"a kill": {2 * time.Second, func(ctx context.Context, c *Crew) error { return c.Kill(ctx, a, chaos.Death{}) }},
 		"a freeze": {2 * time.Second, func(ctx context.Context, c *Crew) error {
 			return errors.Join(c.Freeze(ctx, a), sleep.For(ctx, time.Minute))
 		}},
@@ -136,7 +137,7 @@ func TestFaultsHideNoCrashLoop(t *testing.T) {
 		}},
 		"a steady version before it": {time.Hour, func(ctx context.Context, c *Crew) error {
 			c.NoteVersion(a, "v2")
-			return errors.Join(c.Restart(ctx, a), sleep.For(ctx, time.Minute), c.KillProcess(ctx, a))
+			return errors.Join(c.Restart(ctx, a), sleep.For(ctx, time.Minute), c.Kill(ctx, a, chaos.Death{}))
 		}},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -92,6 +92,9 @@ func (c *Crew) instanceOf(name string) *instance {
 }
 
 func (c *Crew) startPeer(ctx context.Context, name string) error {
+	if err := c.plugIn(c.peer(name)); err != nil {
+		return fmt.Errorf("start %s: %w", name, err)
+	}
 	i, err := c.launch(ctx, name)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", name, err)

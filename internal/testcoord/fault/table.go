@@ -27,9 +27,7 @@ type Crew interface {
 	Awake(name string) bool
 	Listen(match func(record.Event) bool) (events <-chan record.Event, stop func())
 
-	Kill(ctx context.Context, names []string) error
-	KillProcess(ctx context.Context, names []string) error
-	Tear(ctx context.Context, names []string) error
+	Kill(ctx context.Context, names []string, how chaos.Death) error
 	Freeze(ctx context.Context, names []string) error
 	Stall(name string, key uint64, length time.Duration, paused func(site string)) (end func(), err error)
 	Away(name string) (back func())
@@ -124,13 +122,7 @@ func (t *Table) endLater(length time.Duration, end func() error) {
 func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func() error, err error) {
 	switch f.Kind {
 	case chaos.Kill:
-		switch {
-		case f.Process:
-			return nil, t.crew.KillProcess(ctx, f.Peers)
-		case f.Torn:
-			return nil, t.crew.Tear(ctx, f.Peers)
-		}
-		return nil, t.crew.Kill(ctx, f.Peers)
+		return nil, t.crew.Kill(ctx, f.Peers, f.Death)
 	case chaos.Freeze:
 		return nil, t.crew.Freeze(ctx, f.Peers)
 	case chaos.Router:

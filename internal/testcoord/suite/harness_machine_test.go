@@ -29,7 +29,8 @@ type fakeRunner struct {
 	// commands returns the commands that the coordinator runs for a peer. It may be nil.
 	commands func(peer string) *command.Table
 
-	tears atomic.Int64 // counts the torn kills
+	tears            atomic.Int64 // counts the torn kills
+	unplugs, plugIns atomic.Int64 // count these calls of the machines
 
 	mu    sync.Mutex
 	lives map[string]*fakeLife // guarded by mu
@@ -68,6 +69,16 @@ type fakeMachine struct {
 }
 
 func (fakeMachine) Wipe() error { return nil }
+
+func (m fakeMachine) Unplug() error {
+	m.runner.unplugs.Add(1)
+	return nil
+}
+
+func (m fakeMachine) PlugIn() error {
+	m.runner.plugIns.Add(1)
+	return nil
+}
 
 func (r *fakeRunner) Start(_ context.Context, name string, _ crew.Machine) (crew.Process, error) {
 	ctx, die := context.WithCancel(context.Background())

@@ -54,7 +54,7 @@ func TestChaosTears(t *testing.T) {
 	const head, line = "peers alice bob\n", "lab chaos kill every 2s for 1m"
 	drawn, tears := runTorn(t, "sim", head+line)
 	faults := timedFaults(drawn)
-	if tears == 0 || !slices.ContainsFunc(faults, func(f string) bool { return !strings.Contains(f, " torn at ") }) {
+	if tears == 0 || !slices.ContainsFunc(faults, func(f string) bool { return !strings.Contains(f, " torn ") }) {
 		t.Errorf("got %q, want torn kills and plain ones", faults)
 	}
 	plain, again := runTorn(t, "sim", head+"faults for 1m\n"+strings.Join(faults, "\n")+"\nend")
@@ -66,6 +66,63 @@ func TestChaosTears(t *testing.T) {
 	}
 }
 
+// TestSilent counts how often machines become silent, and how often that ends.
+func TestSilent(t *testing.T) {
+	t.Parallel()
+	for src, want := range map[string][2]int64{
+		"peers alice bob\nlab kill alice\nlab restart alice":                       {0, 0},
+		"peers alice bob\nlab kill alice bob silent\nlab heal":                     {2, 0},
+		"lab kill alice silent\nlab restart alice\nlab restart alice":              {1, 1},
+		"lab kill alice silent\nlab restart alice as new":                          {1, 1},
+		"peers alice\nfaults for 5s\nlab kill alice torn silent at 1s for 1s\nend": {1, 1},
+		"lab kill silent": {0, 0},
+		"lab kill alice silent\nlab restart silent":          {0, 0},
+		"peers alice silent\nlab kill alice silent torn":     {0, 0},
+		"peers alice silent\nlab chaos kill every 1s for 1m": {0, 0},
+	} {
+		if _, got := runSilent(t, "sim", src); got != want {
+			t.Errorf("%q: got %d, want %d", src, got, want)
+		}
+	}
+}
+
+// runSilent runs a suite that must pass, and also returns the number of calls of Unplug and of PlugIn.
+func runSilent(t *testing.T, runner, src string) (r *result, calls [2]int64) {
+	t.Helper()
+	l, r, err := runSuite(t, src, testOptions{RunOptions: RunOptions{Seed: 1, RunnerName: runner}, CheckedFor: runner}, nil)
+	if err != nil || !r.OK() {
+		t.Fatalf("%q: error %v, want a passed run\n%s", src, err, l.out.String())
+	}
+	return r, [2]int64{l.runner.unplugs.Load(), l.runner.plugIns.Load()}
+}
+
+// TestChaosSilences checks that some power cuts of chaos are silent, and that a block repeats them.
+func TestChaosSilences(t *testing.T) {
+	t.Parallel()
+	const head, line = "peers alice bob\n", "lab chaos kill every 2s for 1m"
+	drawn, calls := runSilent(t, "sim", head+line)
+	faults := timedFaults(drawn)
+	if calls[0] == 0 || calls[0] >= int64(len(faults)) || calls[1] != calls[0] {
+		t.Errorf("got the calls %d for %q, want silent kills with their restarts, and plain ones", calls, faults)
+	}
+	if _, again := runSilent(t, "sim", head+"faults for 1m\n"+strings.Join(faults, "\n")+"\nend"); again != calls {
+		t.Errorf("got the calls %d from a block, want %d", again, calls)
+	}
+	for runner, src := range map[string]string{"netns": line, "sim": line + " process"} {
+		if _, calls := runSilent(t, runner, head+src); calls[0] != 0 {
+			t.Errorf("%s with %s: got %d silent kills, want none without power cuts", src, runner, calls[0])
+		}
+	}
+}
+
+func TestSilentNeedsOwnNetworks(t *testing.T) {
+	t.Parallel()
+	const want = `the runner "process" cannot kill a peer silently; write [!process] before the line to skip it there`
+	if _, err := parseFor("process", "lab kill alice silent"); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got error %v, want %q", err, want)
+	}
+}
+
 // TestFailureNamesTheKill checks how each line kills on each runner, by what a later failure says.
 func TestFailureNamesTheKill(t *testing.T) {
 	t.Parallel()
@@ -73,6 +130,10 @@ func TestFailureNamesTheKill(t *testing.T) {
 		{"sim", "lab kill alice", "power cut"},
 		{"sim", "lab kill alice torn", "torn power cut"},
 		{"sim", "lab kill alice process", "process only"},
+		{"sim", "lab kill alice silent", "silent power cut"},
+		{"sim", "lab kill alice silent torn", "silent torn power cut"},
+		{"sim", "lab kill alice torn silent", "silent torn power cut"},
+		{"netns", "lab kill alice silent", "silent"},
 		{"sim", "faults for 5s\nlab kill alice process at 1s for 1s\nend", "process only"},
 		{"sim", "lab chaos kill process at alice for 5s", "process only"},
 		{"process", "lab kill alice", "process only"},
@@ -98,8 +159,10 @@ func TestChaosKillsProcesses(t *testing.T) {
 func TestKillMistakes(t *testing.T) {
 	t.Parallel()
 	for src, want := range map[string]string{
-		"peers alice\nlab kill alice torn process":                     `one of "process" and "torn"`,
-		"peers alice bob\nlab kill alice process bob":                  `one of "process" and "torn"`,
+		"peers alice\nlab kill alice torn process":                     `"process" spares the machine`,
+		"peers alice\nlab kill alice process silent":                   `"process" spares the machine`,
+		"peers alice\nlab kill alice silent silent":                    `already has "silent"`,
+		"peers alice bob\nlab kill alice process bob":                  `write all peers before "process"`,
 		"peers alice\nlab chaos freeze process for 1s":                 "this chaos kills none",
 		"peers alice process\nlab chaos process for 1s":                `no peer or group is named "process"`,
 		"peers alice\nlab chaos when event command process for 1s":     `write "process" before "when"`,

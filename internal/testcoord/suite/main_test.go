@@ -50,10 +50,10 @@ func table() *command.Table {
 // runners stand for the real ones. They have different abilities, so that tests see refusals and advice.
 var runners = []Runner{
 	{Name: "process", Can: local},
-	{Name: "netns", Can: slices.Concat(local, NetworkFaults, []Ability{CanOwnPorts, CanRoute, CanCount})},
+	{Name: "netns", Can: slices.Concat(local, NetworkFaults, []Ability{CanOwnPorts, CanRoute, CanCount, CanSilence})},
 	{Name: "attach", Can: []Ability{CanBootstrap}, Why: map[Ability]string{"": "because the coordinator does not start its peers"}},
 	{Name: "kubernetes", Can: []Ability{CanBootstrap}, Why: map[Ability]string{"": "because its peers run in pods"}},
-	{Name: "sim", Virtual: true, Can: []Ability{CanKill, CanCutPower, CanTear, CanStall, CanRestart, CanAdd, CanFreeze, CanClock, CanDisk, CanBootstrap, CanExecute, CanNode, CanEnv}},
+	{Name: "sim", Virtual: true, Can: []Ability{CanKill, CanCutPower, CanTear, CanSilence, CanStall, CanRestart, CanAdd, CanFreeze, CanClock, CanDisk, CanBootstrap, CanExecute, CanNode, CanEnv}},
 }
 
 var local = []Ability{CanService, CanNode, CanServer, CanKill, CanRestart, CanAdd, CanFreeze, CanDisk, CanBootstrap, CanExecute, CanLog, CanCommand, CanEnv, CanFiles, CanUpgrade}

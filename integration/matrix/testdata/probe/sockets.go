@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -25,7 +26,7 @@ type Sockets struct {
 	discard net.PacketConn // nobody reads it
 }
 
-// Call answers "listen", "ping-HOST", "ping-back", "dial-HOST", "ask", "discard" or "burst-HOST".
+// Call answers "listen", "ping-HOST", "ping-back", "dial-HOST", "ask", "ended", "discard" or "burst-HOST".
 func (s *Sockets) Call(request string) (err error) {
 	switch verb, host, _ := strings.Cut(request, "-"); {
 	case verb == "listen":
@@ -44,8 +45,12 @@ func (s *Sockets) Call(request string) (err error) {
 	case verb == "burst":
 		return burst(host)
 	case verb == "dial":
-		s.conn, err = net.DialTimeout("tcp4", host+port, patience)
+		s.conn, err = (&net.Dialer{Timeout: patience, KeepAlive: -1}).Dial("tcp4", host+port)
 		return err
+	case verb == "ended":
+		_ = s.conn.SetDeadline(time.Now().Add(patience))
+		_, err = s.conn.Read([]byte{0})
+		return must(err != nil && !os.IsTimeout(err), "the connection is open")
 	case verb == "ask":
 		_ = s.conn.SetDeadline(time.Now().Add(30 * patience))
 		if _, err = s.conn.Write([]byte{1}); err == nil {

@@ -1,0 +1,67 @@
+package crew
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+)
+
+// Kill ends peers without warning. It cuts their power if the machines allow that, unless how spares it.
+func (c *Crew) Kill(_ context.Context, names []string, how chaos.Death) error {
+	if c.opt.Machine == nil {
+		return errors.New("the coordinator cannot kill a peer it did not start")
+	}
+	signal := Kill
+	switch {
+	case how.Torn:
+		signal = Tear
+	case c.opt.PowerCuts && !how.Process:
+		signal = CutPower
+	}
+	return c.eachRunning(names, func(i *instance) error {
+		if err := c.kill(i, signal, how.Silent); err != nil {
+			return fmt.Errorf("%s: %w", i.peer.Name, err)
+		}
+		return nil
+	})
+}
+
+// These are the values of record.Life.Kill.
+var (
+	killNames       = map[Signal]string{Kill: "process only", CutPower: "power cut", Tear: "torn power cut"}
+	silentKillNames = map[Signal]string{Kill: "silent", CutPower: "silent power cut", Tear: "silent torn power cut"}
+)
+
+// kill ends an instance, even if its machine fails to become silent.
+func (c *Crew) kill(i *instance, signal Signal, silent bool) (err error) {
+	c.faults.mu.Lock() // the peer may be taking a fault of the network
+	c.mu.Lock()
+	i.askToEnd("kill")
+	if i.Kill = killNames[signal]; silent {
+		i.Kill, i.peer.unplugged = silentKillNames[signal], true
+	}
+	c.mu.Unlock()
+	c.faults.mu.Unlock()
+	if silent {
+		err = i.peer.machine.Unplug()
+	}
+	if err := i.process.Signal(signal); err != nil && !isClosed(i.process.Done()) {
+		return err
+	}
+	<-i.ended
+	return err
+}
+
+// plugIn ends the silence of a peer's machine, if a kill has begun one.
+func (c *Crew) plugIn(p *peer) error {
+	c.mu.Lock()
+	unplugged := p.unplugged
+	p.unplugged = false
+	c.mu.Unlock()
+	if !unplugged {
+		return nil
+	}
+	return p.machine.PlugIn()
+}
