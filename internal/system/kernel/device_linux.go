@@ -111,7 +111,7 @@ func (d *Device) apply(p *plan) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
+	defer func() { _ = c.Close() }()
 	if err := d.setFilters(c, p, drop); err != nil {
 		return explain(fmt.Errorf("drop packets: %w", err), filterModules)
 	}

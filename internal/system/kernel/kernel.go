@@ -11,7 +11,7 @@ type Device struct {
 	// Ignored has the bits of an IPv4 address that do not tell peers apart.
 	Ignored uint32
 
-	installed //nolint:unused // empty, except on Linux
+	installed
 }
 
 // Alias returns the key in the peers of Set for a further address of a peer. No name has a slash.

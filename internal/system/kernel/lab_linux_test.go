@@ -148,7 +148,7 @@ func (l *lab) addStrangers(n int) {
 
 // tryNetem returns an error if the kernel lacks netem.
 func (l *lab) tryNetem() error {
-	return l.hosts["alice"].do(func() error { return checkNetem() })
+	return l.hosts["alice"].do(checkNetem)
 }
 
 func parse(t *testing.T, texts ...string) (rules []network.Rule) {

@@ -129,7 +129,7 @@ func leafQueue(class *class) []*nl.RtAttr {
 		options.AddRtAttr(jitter64, encode(class.delay.jitter))
 		return []*nl.RtAttr{kind("netem"), options}
 	case class.want.room > 0: // the fragments of the largest datagram need a little more
-		room := uint32(min(class.want.room+mtu, math.MaxUint32)) //nolint:gosec // it fits
+		room := uint32(min(class.want.room+mtu, math.MaxUint32))
 		return []*nl.RtAttr{kind("bfifo"), nl.NewRtAttr(nl.TCA_OPTIONS, nl.Uint32Attr(room))}
 	}
 	return nil

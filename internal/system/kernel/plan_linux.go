@@ -192,7 +192,7 @@ func (p *plan) sentToMany(hosts []remote) (c choices) {
 			w.limits = nil
 			break
 		}
-		if w.limits == nil || limits[0].BytesPerSecond > w.limits[0].BytesPerSecond {
+		if len(w.limits) == 0 || limits[0].BytesPerSecond > w.limits[0].BytesPerSecond {
 			w.limits = limits[:1]
 		}
 	}

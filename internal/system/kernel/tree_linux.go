@@ -76,7 +76,7 @@ type way struct {
 
 // begin starts a new plan. The classes that it does not use lose their limit, and so release their packets.
 func (t *tree) begin(peers int) {
-	t.buckets = max(4, uint32(mostBuckets)>>bits.Len(uint(peers/crowd))) //nolint:gosec // a count
+	t.buckets = max(4, uint32(mostBuckets)>>bits.Len(uint(peers/crowd)))
 	t.idle = map[uint32][]*class{}
 	for _, c := range t.classes {
 		if !c.used && c.delay != (delay{}) {
