@@ -18,7 +18,6 @@ import (
 	"peerlab.example/peerlab/internal/system/netns"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
-	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -81,7 +80,7 @@ func (Runner) Run(ctx context.Context, j *lab.Job) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, spaces.Close()) }()
-	if !j.Suite.Links.Empty() && j.Suite.Program.Kind != program.Node { // nodes need nothing of the kernel
+	if !j.Suite.Links.Empty() && j.Suite.UsesSockets() {
 		if err := spaces.SetLinks(ctx, j.Suite.Links); err != nil {
 			return fmt.Errorf("links: %w", err)
 		}
