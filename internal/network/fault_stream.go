@@ -79,7 +79,7 @@ func (l faultListener) Accept() (net.Conn, error) {
 
 // wrap returns a connection that takes this route.
 func (r faultRoute) wrap(conn net.Conn) net.Conn {
-	c := &faultConn{Conn: countedConn{conn, &r.faults.traffic}, route: r, faults: r.faults}
+	c := &faultConn{Conn: conn, route: r, faults: r.faults}
 	c.out.pipe, c.in.pipe = r.faults.carrier.newPipes(r, lineBytes)
 	if r.hindered() { // the delay of incoming bytes starts when they arrive, not when they are read
 		c.readAhead(nil, nil)
@@ -127,7 +127,9 @@ func (c *faultConn) take(d *detour, move func()) {
 func (c *faultConn) Write(b []byte) (int, error) {
 	if !c.out.taken.Load() {
 		if !c.route.hindered() {
-			return c.Conn.Write(b)
+			n, err := c.Conn.Write(b)
+			c.faults.traffic.sent.addStream(n)
+			return n, err
 		}
 		c.take(&c.out, c.send)
 	}
@@ -162,6 +164,7 @@ func (c *faultConn) Read(b []byte) (int, error) {
 		case err != nil && c.closed.Load():
 			return n, net.ErrClosed
 		case !c.route.hindered(), errors.Is(err, os.ErrDeadlineExceeded):
+			c.faults.traffic.received.addStream(n)
 			return n, err
 		}
 		// A rule was set during this Read. The bytes that it returned are the first ones to delay.

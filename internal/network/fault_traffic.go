@@ -1,25 +1,29 @@
 package network
 
 import (
-	"net"
 	"sync/atomic"
 
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
 // Traffic returns what the peer has sent and received. In a Memory, that is the traffic of its host. On
-// real sockets, it counts the data and the headers that Ethernet would need, but no acknowledgements.
+// real sockets, data that needs no detour counts with the headers of Ethernet's packets, but without
+// acknowledgements.
 func (f *Faults) Traffic() Traffic {
 	if f.host != nil {
 		return f.host.memory.Traffic(f.host.ip)
 	}
-	t := &f.traffic
-	return Traffic{
-		SentBytes: t.sent.bytes.Load(), SentPackets: t.sent.packets.Load(),
-		ReceivedBytes: t.received.bytes.Load(), ReceivedPackets: t.received.packets.Load(),
-	}
+	f.carrier.mu.Lock()
+	defer f.carrier.mu.Unlock()
+	t, direct := f.carrier.Traffic(f.names.Load().self), &f.traffic
+	t.SentBytes += direct.sent.bytes.Load()
+	t.SentPackets += direct.sent.packets.Load()
+	t.ReceivedBytes += direct.received.bytes.Load()
+	t.ReceivedPackets += direct.received.packets.Load()
+	return t
 }
 
+// trafficCounter counts the data that does not pass the carrier.
 type trafficCounter struct{ sent, received counter }
 
 type counter struct{ packets, bytes atomic.Uint64 }
@@ -29,26 +33,9 @@ func (c *counter) add(packets, bytes int) {
 	c.bytes.Add(uint64(bytes))     //nolint:gosec // not negative
 }
 
-// countedConn is a real connection that counts its bytes.
-type countedConn struct {
-	net.Conn
-	traffic *trafficCounter
-}
-
-func (c countedConn) Read(b []byte) (int, error) {
-	n, err := c.Conn.Read(b)
+// addStream counts the bytes of one read or write.
+func (c *counter) addStream(n int) {
 	if n > 0 {
-		c.traffic.received.add(transit.SegmentBytes(n))
+		c.add(transit.SegmentBytes(n))
 	}
-	return n, err
 }
-
-func (c countedConn) Write(b []byte) (int, error) {
-	n, err := c.Conn.Write(b)
-	if n > 0 {
-		c.traffic.sent.add(transit.SegmentBytes(n))
-	}
-	return n, err
-}
-
-func (c countedConn) CloseWrite() error { return closeWrite(c.Conn) }
