@@ -116,12 +116,28 @@ func TestChannelsShareALimit(t *testing.T) {
 				l.addStrangers(strangers)
 				alice, bob := l.hosts["alice"], l.hosts["bob"]
 				l.links.Own = map[string]network.Link{"bob": {Down: 1e7}}
-				must(t, l.set(rules...))
+				must(t, l.set(append(slices.Clone(rules), "bandwidth 1MB/s a0 a1 a2 a3 -> bob")...)) // see crowded
 				gossip, _ := alice.tcp(bob, GossipPort)
 				calls, _ := alice.tcp(bob, 8080)
 				share(t, []path{gossip, calls}, alice.udp(bob), 200_000, 200_000)
 			})
 		}
+	}
+}
+
+// TestPacketsPassATransfer checks that a few limits are fair also among many peers.
+func TestPacketsPassATransfer(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, "10.213.0.0")
+	l.addStrangers(200)
+	alice, bob := l.hosts["alice"], l.hosts["bob"]
+	transfer, _ := alice.tcp(bob, 8080)
+	beside := alice.udp(bob)
+	must(t, l.set("bandwidth 2KB/s alice -> bob"))
+	must(t, transfer.send(burstOf(10)...))
+	beside.ping()
+	if got := transfer.arrived(); got == 10_000 {
+		t.Error("the packet has waited for the whole transfer")
 	}
 }
 
@@ -158,6 +174,20 @@ func TestUDPAboveALimitIsLost(t *testing.T) {
 				t.Errorf("%d of 300 packets arrived, want at most %d", got, min(most, 299))
 			}
 		})
+	}
+}
+
+// TestLinksHoldLittle checks the room of all queues, because TCP needs half a minute to fill a large one.
+func TestLinksHoldLittle(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, "10.213.0.0")
+	l.links.Own = map[string]network.Link{"alice": {Up: 125_000, Down: 125_000}}
+	must(t, l.set())
+	in, out := &l.hosts["alice"].device.in, &l.hosts["alice"].device.out
+	for _, c := range slices.Concat(in.classes, out.classes) {
+		if c.parent != root && c.have.room != 64<<10 {
+			t.Errorf("%+v has room for %d bytes, want 64 KiB", c.place, c.have.room)
+		}
 	}
 }
 

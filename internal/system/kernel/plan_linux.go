@@ -61,7 +61,7 @@ var match = result{value: 1}
 func (d *Device) plan(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Rule) *plan {
 	p := &plan{
 		installed: &d.installed, self: self, links: links, rules: rules,
-		crowded: len(peers) >= crowd, filters: map[filter][]entry{}, offload: true,
+		crowded: crowded(self, peers, rules), filters: map[filter][]entry{}, offload: true,
 	}
 	for _, t := range p.trees() {
 		t.begin(len(peers))
@@ -78,6 +78,18 @@ func (d *Device) plan(self string, peers map[string]netip.AddrPort, links networ
 	}
 	p.add(remote{}, true, p.sentToMany(hosts))
 	return p
+}
+
+// crowded reports whether the trees of all peers together would be too large, if each peer had as many
+// limited senders as self.
+func crowded(self string, peers map[string]netip.AddrPort, rules []network.Rule) bool {
+	limited := 0
+	for name := range peers {
+		if slices.ContainsFunc(rules, func(r network.Rule) bool { return r.Kind == network.Bandwidth && r.Crosses(name, self) }) {
+			limited++
+		}
+	}
+	return limited*len(peers) >= crowd*crowd
 }
 
 // add adds the entries for one direction of a host to the filters.

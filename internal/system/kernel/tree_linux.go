@@ -70,7 +70,7 @@ type way struct {
 	limits []transit.Queue
 	delay  delay
 	cut    bool
-	// oneLeaf is set if all lanes of the peer have the same limit, and wait in one leaf; see crowd.
+	// oneLeaf is set if all lanes of the peer have the same limit, and wait in one leaf; see crowded.
 	oneLeaf bool
 }
 
@@ -134,8 +134,8 @@ func (t *tree) leaf(w way) result {
 	case w.delay != delay{}:
 	case w.link.BytesPerSecond == 0:
 		return result{}
-	case w.lane.tcp():
-		at.buckets = t.buckets
+	case w.lane.tcp(): // it fills any room, and what waits still arrives after a partition or a kill
+		at.buckets, s.room = t.buckets, w.link.Room()
 	default:
 		at.buckets, s.room = t.buckets/4, w.link.Room()
 	}
