@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs the tests of the current folder inside user-mode-linux: a kernel that is an ordinary process, and that has
-# all of tc, for machines whose own kernel lacks netem. Arguments go to the test binary.
+# netem, for machines whose own kernel lacks it. Arguments go to the test binary.
 #
 #   cd integration/netns && testdata/uml.sh -test.v -test.run Same
 #
@@ -46,4 +46,4 @@ if ! grep -q '^uml: exit' "$work/log"; then
 	exit 1
 fi
 # What this kernel cannot do is tested nowhere.
-grep -q '^uml: exit 0' "$work/log" && ! grep -q 'not compared:\|task test:netem runs' "$work/log"
+grep -q '^uml: exit 0' "$work/log" && ! grep -q '^ *--- SKIP\|not compared:\|task test:netem runs' "$work/log"
