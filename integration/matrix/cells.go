@@ -125,7 +125,7 @@ var trials = []trial{
 		expect bob metric net_received_bytes_total > 0
 		COUNTS`},
 	{suite.CanPartition, "", cuts("lab partition alice | bob", "lab heal")},
-	{suite.CanPartition, "link bob down 200KB/s", "lab heal\nalice call tell-much"},
+	{suite.CanLimit, "link bob down 200KB/s", "lab heal\nalice call tell-much"},
 	{suite.CanLose, "", cuts("lab loss 100% alice <-> bob", "lab heal")},
 	{suite.CanDelay, "", cuts("lab latency 2s alice <-> bob", "lab heal")},
 	{suite.CanFreeze, "", cuts("lab freeze bob", "lab thaw bob")},

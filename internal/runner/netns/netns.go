@@ -56,6 +56,8 @@ func (r Runner) Lacks(a suite.Ability) error {
 	switch a {
 	case suite.CanPartition, suite.CanLose:
 		return probe().Loss
+	case suite.CanLimit:
+		return probe().Limit
 	case suite.CanDelay:
 		return probe().Delay
 	case suite.CanSilence:

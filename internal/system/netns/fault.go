@@ -75,6 +75,7 @@ func (l *Namespaces) eachPeer(ctx context.Context, f func(*peer) error) error {
 // Lacks says why this machine cannot make some faults. A field is nil if it can.
 type Lacks struct {
 	Loss  error // also partitions
+	Limit error // bandwidth, also that of links
 	Delay error // latency, also that of links, duplicates and reordering
 }
 
@@ -88,7 +89,7 @@ func Probe(ctx context.Context) (lacks Lacks) {
 	defer func() { _ = l.Close() }() // the next Sweep removes what is left
 	_ = inside(l.hub, func() error {
 		found := kernel.Probe()
-		lacks = Lacks{Loss: found[network.Loss], Delay: found[network.Latency]}
+		lacks = Lacks{Loss: found[network.Loss], Limit: found[network.Bandwidth], Delay: found[network.Latency]}
 		return nil
 	})
 	return lacks

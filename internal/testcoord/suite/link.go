@@ -42,7 +42,7 @@ func (p *parser) link(l words.Line) (any, error) {
 			return nil, words.Wrong(rest.Col(0), "", "the way between two groups has only a latency; "+
 				`write "up" and "down" in a line without an arrow, or use the fault "lab bandwidth"`)
 		}
-		p.needAtEnd(l, CanPartition)
+		p.needAtEnd(l, CanLimit)
 	}
 	if link.Latency > 0 {
 		p.needAtEnd(l, CanDelay)

@@ -72,7 +72,7 @@ func TestLinksNeedAbilities(t *testing.T) {
 	const server, node = "program ./server $PORT\npeers a\n", "program ./node\nlink all latency 1ms\na call read\n"
 	noNetem := func(a Ability) error { return map[Ability]error{CanDelay: errors.New("no netem")}[a] }
 	for _, tt := range []struct{ runner, src, want string }{
-		{"process", server + "link a up 1MB/s", `the runner "process" cannot partition or limit the network; use --runner netns`},
+		{"process", server + "link a up 1MB/s", `the runner "process" cannot limit the bandwidth; use --runner netns`},
 		{"process", server + "link a latency 1ms", `the runner "process" cannot delay`},
 		{"netns", server + "link a latency 1ms", "no netem"},
 		{"netns", server + "link a up 1MB/s latency 0ms", ""},
@@ -115,5 +115,18 @@ func TestTypedPeerCannotMissALink(t *testing.T) {
 				t.Errorf("with a link for %s: got the error %v", who, err)
 			}
 		})
+	}
+}
+
+func TestBandwidthNeedsMoreThanPartitions(t *testing.T) {
+	t.Parallel()
+	noIfb := func(a Ability) error { return map[Ability]error{CanLimit: errors.New("no ifb")}[a] }
+	for lines, refused := range map[string]bool{
+		"link a up 1MB/s": true, "lab bandwidth 1MB/s": true, "lab partition a | b\nlab heal": false, "lab chaos for 1s": false,
+	} {
+		_, err := Parse("x.lab", []byte("peers a b\n"+lines), Options{Table: table(), Runners: runners, Runner: "netns", Lacks: noIfb})
+		if (err != nil) != refused || err != nil && !strings.Contains(err.Error(), "no ifb") {
+			t.Errorf("%q: got %v, want a refusal: %t", lines, err, refused)
+		}
 	}
 }
