@@ -46,6 +46,14 @@ func (c *Carrier) Review(change func()) {
 	})
 }
 
+// reviewHost is Review for a change that affects only the paths from and to one host.
+func (c *Carrier) reviewHost(host string, change func()) {
+	c.do(func(now time.Duration) {
+		change()
+		c.model.ReviewHost(now, host)
+	})
+}
+
 // SetSeed replaces the seed.
 func (c *Carrier) SetSeed(seed uint64) { c.model.SetSeed(seed) }
 

@@ -16,8 +16,8 @@ const (
 	lineBytes = 4 << 20
 	// chunkBytes is how many bytes a detour moves at once.
 	chunkBytes = 16 << 10
-	// linger is how long Close keeps sending what was written before. Linux keeps a closed
-	// connection for about as long (tcp_orphan_retries).
+	// linger is how long a closed connection tries in vain to send what was written before. Linux
+	// tries for about as long (tcp_orphan_retries).
 	linger = 100 * time.Second
 )
 
@@ -206,9 +206,21 @@ func (c *faultConn) Close() error {
 		return nil
 	}
 	c.in.abort(net.ErrClosed, net.ErrClosed)
-	time.AfterFunc(linger, c.abort)
+	c.abortWhenStuck(c.out.length())
 	_ = c.Conn.SetReadDeadline(time.Unix(1, 0)) // ends a Read; fails if everything is sent already
 	return nil
+}
+
+// abortWhenStuck aborts a closed connection once it has sent nothing for the time linger. left is how many
+// bytes it has to send now.
+func (c *faultConn) abortWhenStuck(left int) {
+	time.AfterFunc(linger, func() {
+		if now := c.out.length(); now < left {
+			c.abortWhenStuck(now)
+		} else {
+			c.abort()
+		}
+	})
 }
 
 // CloseWrite is for http.Server; see inboundConn.CloseWrite. It does nothing while bytes may still wait.

@@ -111,6 +111,14 @@ func TestConnectionsShareALink(t *testing.T) {
 	}
 }
 
+// The transfer takes much longer than linger.
+func TestClosedConnectionSendsAllOverASlowLink(t *testing.T) {
+	inFaultLab(t, func(l *faultLab) {
+		from, to := l.connect(l.linked(Links{Own: map[string]Link{"alice": {Up: 1000}}}))
+		passes(l.t, from, to, noise(250_000), 250_000, nil)
+	})
+}
+
 // A packet of 1000 bytes takes 100 ms in the uplink, and 10 ms in the downlink.
 func TestPacketPassesLinks(t *testing.T) {
 	inFaultLab(t, func(l *faultLab) {
@@ -160,6 +168,28 @@ func TestKillSilently(t *testing.T) {
 				c.then(m, near)
 				if _, err := io.ReadAll(near); !errors.Is(err, c.want) || time.Since(start) != c.after {
 					t.Errorf("got %v after %s, want %v after %s", err, time.Since(start), c.want, c.after)
+				}
+			})
+		})
+	}
+}
+
+// A dead machine does not send the rest of a connection that its program has closed.
+func TestKillSilentlyWhileClosing(t *testing.T) {
+	for name, kill := range map[string]func(m *Memory, c net.Conn){
+		"closed before":    func(m *Memory, c net.Conn) { _ = c.Close(); m.KillSilently(bob) },
+		"closed meanwhile": func(m *Memory, c net.Conn) { m.setOff(bob, true); _ = c.Close(); m.Kill(bob) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				m := NewMemory()
+				m.SetWays(1, func(_, _ string) transit.Way { return transit.Way{Delay: time.Millisecond} })
+				near, far := pair(t, m)
+				_, _ = far.Write([]byte("under way"))
+				kill(m, far)
+				m.Host(bob)
+				if got, err := io.ReadAll(near); len(got) > 0 || !errors.Is(err, syscall.ECONNRESET) {
+					t.Errorf("got %q and %v, want only a reset", got, err)
 				}
 			})
 		})

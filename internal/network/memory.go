@@ -47,7 +47,7 @@ func (m *Memory) setOff(ip string, off bool) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
 	if m.off[ip] != off {
-		m.carrier.Review(func() { m.off[ip] = off })
+		m.carrier.reviewHost(ip, func() { m.off[ip] = off })
 	}
 }
 
@@ -83,7 +83,20 @@ func (m *Memory) Kill(ip string) {
 // its connections learn nothing until they write to the new host, or until their keep-alive gives up.
 func (m *Memory) KillSilently(ip string) {
 	m.setOff(ip, true)
+	m.forgetClosed(m.host(ip))
 	m.Kill(ip)
+}
+
+// forgetClosed silences the connections that a host has closed, but whose end has not arrived.
+func (m *Memory) forgetClosed(h *host) {
+	m.carrier.mu.Lock()
+	defer m.carrier.mu.Unlock()
+	for _, load := range m.carrier.model.Streams() {
+		p, _ := load.(*pipe)
+		if c := p.closedBy; c != nil && c.host == h && c.unplugged() {
+			c.vanish()
+		}
+	}
 }
 
 // Freeze stops all processes of a host as far as a network can: their reads, writes, dials and

@@ -129,3 +129,16 @@ func TestWaysOfPackets(t *testing.T) {
 		t.Error("want equal results for equal seeds, and different results for different seeds")
 	}
 }
+
+// If the packets arrived at one moment, the socket would have no room for them.
+func TestBurstOfPacketsArrives(t *testing.T) {
+	inFaultLab(t, func(l *faultLab) {
+		l.memory.SetWays(1, func(_, _ string) transit.Way { return transit.Way{Delay: time.Second, Jitter: time.Millisecond} })
+		const count = 3 * maxUnread
+		from, to := l.socket(l.at(alice)), l.socket(l.at(bob))
+		send(l.t, from, to.LocalAddr(), count, 100, 0)
+		if got := numbers(receive(l.t, to, time.Now(), time.Minute)); len(got) != count || !slices.IsSorted(got) {
+			l.t.Errorf("%d packets arrived, want %d in order", len(got), count)
+		}
+	})
+}

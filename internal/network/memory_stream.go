@@ -82,6 +82,7 @@ func (c *conn) Write(b []byte) (int, error) {
 // end has arrived.
 func (c *conn) Close() error {
 	return c.hangUp(func() {
+		c.out.closedBy = c
 		_ = c.out.finish(io.EOF) // fails if the connection is broken
 	})
 }
@@ -102,7 +103,11 @@ func (c *conn) hangUp(tell func()) error {
 	if c.out.ended {
 		c.out.atEnd()
 	}
-	tell()
+	if c.unplugged() {
+		c.vanish()
+	} else {
+		tell()
+	}
 	return nil
 }
 
@@ -111,13 +116,24 @@ func (c *conn) hangUp(tell func()) error {
 func (c *conn) reset() error {
 	return c.hangUp(func() {
 		c.out.drop(nil, net.ErrClosed)
-		if path := c.out.Path(false); c.host.memory.off[c.host.ip] && !path.Local {
-			c.in.atData = c.sendReset
-			c.awaitProbe(keepAliveProbes)
-		} else {
-			c.sendReset()
-		}
+		c.sendReset()
 	})
+}
+
+// unplugged reports whether the host is dead without a word, and the other end does not know. The lock is held.
+func (c *conn) unplugged() bool {
+	return c.host.memory.off[c.host.ip] && !c.out.ended && !c.out.Path(false).Local
+}
+
+// vanish loses all that has not arrived, and tells the other end nothing until that asks. The lock is held.
+func (c *conn) vanish() {
+	p := c.out
+	p.carrier.model.Close(p.stream)
+	p.stream, p.data, p.last, p.closedBy = 0, p.data[:p.arrived], nil, nil
+	p.writer.err = net.ErrClosed
+	p.signal()
+	c.in.atData = c.sendReset
+	c.awaitProbe(keepAliveProbes)
 }
 
 // sendReset tells the other end that this one is gone, unless it is told already. The lock is held.

@@ -26,6 +26,7 @@ type pipe struct {
 	last           error          // what readers get after the data; nil until the end is sent
 	ended          bool           // whether the end has arrived
 	reader, writer side
+	closedBy       *conn // in a Memory, the end that has written and is closed now
 
 	// atEnd is called when the end arrives, and atData when bytes do. Both may be nil.
 	atEnd, atData func()
@@ -113,6 +114,13 @@ func (p *pipe) read(b []byte) (int, error) {
 	n := copy(b, p.data[:p.arrived])
 	p.consume(n)
 	return n, nil
+}
+
+// length returns how many bytes are written, and not read yet.
+func (p *pipe) length() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.data)
 }
 
 // consume removes bytes that have arrived. The lock is held.

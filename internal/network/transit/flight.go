@@ -130,7 +130,7 @@ func (m *Model) inOrder(p *parcel) time.Duration {
 func (m *Model) flyPacket(p *parcel, copies int) {
 	if p.path.Way.Jitter > 0 {
 		w := m.way(wayKey{pair: p.pair()})
-		p.due = max(p.due, w.last)
+		p.due = max(p.due, w.last+1) // not at the same moment, so that the receiver can read in between
 		w.last = p.due
 	}
 	for range copies - 1 {

@@ -21,7 +21,7 @@ type Model struct {
 	traffic map[string]*Traffic
 
 	streams    map[Stream]*stream
-	stalled    map[Stream]bool // the streams that wait for a timer, or for the end of a cut
+	stalled    map[Stream]pair // the streams that wait for a timer, or for the end of a cut
 	lastStream Stream
 }
 
@@ -33,7 +33,7 @@ type pair struct{ from, to string }
 func New(seed uint64) *Model {
 	return &Model{
 		seed: seed, queues: map[queueKey]*queue{}, ways: map[wayKey]*wayState{}, held: map[pair][]*parcel{},
-		traffic: map[string]*Traffic{}, streams: map[Stream]*stream{}, stalled: map[Stream]bool{},
+		traffic: map[string]*Traffic{}, streams: map[Stream]*stream{}, stalled: map[Stream]pair{},
 	}
 }
 

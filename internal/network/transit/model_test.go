@@ -194,6 +194,23 @@ func TestNewLimitAppliesToTheQueue(t *testing.T) {
 	}
 }
 
+func TestReviewHost(t *testing.T) {
+	l := newLab(1, Path{Faults: []Fault{{"cut", Way{Lost: 1}}}})
+	out, in := l.transfer("a", "b", 100), l.transfer("c", "a", 100)
+	l.transfer("b", "c", 100)
+	l.run(time.Second)
+	l.paths = func(from, to string) Path {
+		if from != "a" && to != "a" {
+			t.Errorf("asked for the path from %s to %s", from, to)
+		}
+		return Path{}
+	}
+	l.ReviewHost(l.now, "a")
+	if l.run(0); !out.ended || !in.ended {
+		t.Errorf("the streams have ended: %v and %v, want both", out.ended, in.ended)
+	}
+}
+
 func TestTraffic(t *testing.T) {
 	l := newLab(1, Path{})
 	l.packet("a", "b", 0, 1000)

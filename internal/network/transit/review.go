@@ -3,34 +3,49 @@ package transit
 import (
 	"cmp"
 	"container/heap"
-	"maps"
 	"slices"
 	"time"
 )
 
 // Review applies a change of the paths to the data that is under way. A new limit counts for what
 // still waits. The delay by a fault ends with it, and so does the pause of a stream that it has caused.
-func (m *Model) Review(now time.Duration) {
+func (m *Model) Review(now time.Duration) { m.review(now, func(pair) bool { return true }) }
+
+// ReviewHost is a faster Review, for a change that affects only the paths from and to one host.
+func (m *Model) ReviewHost(now time.Duration, host string) {
+	m.review(now, func(p pair) bool { return p.from == host || p.to == host })
+}
+
+func (m *Model) review(now time.Duration, changed func(pair) bool) {
 	m.now = max(m.now, now)
-	var queues []*queue
-	var flights []*parcel
-	for _, p := range slices.SortedFunc(slices.Values(m.agenda), func(a, b *parcel) int { return cmp.Compare(a.order, b.order) }) {
+	affected := func(p *parcel) bool { return changed(p.pair()) }
+	var served, flights, evicted []*parcel
+	for _, p := range m.agenda {
 		switch {
-		case p.queue != nil:
-			queues = append(queues, p.queue)
-		case p.kind != isTimer:
+		case p.queue != nil && (affected(p) || slices.ContainsFunc(p.queue.waiting, affected)):
+			served = append(served, p)
+		case p.kind != isTimer && affected(p):
 			flights = append(flights, p)
 		}
 	}
+	byOrder := func(a, b *parcel) int { return cmp.Compare(a.order, b.order) }
+	slices.SortFunc(served, byOrder)
+	slices.SortFunc(flights, byOrder)
 	m.reviewFlights(flights)
-	var evicted []*parcel
-	for _, q := range queues {
-		evicted = append(evicted, m.reviewQueue(q)...)
+	for _, p := range served {
+		evicted = append(evicted, m.reviewQueue(p.queue)...)
 	}
 	for _, p := range evicted {
 		m.forward(p)
 	}
-	for _, id := range slices.Sorted(maps.Keys(m.stalled)) {
+	var stalled []Stream
+	for id, hosts := range m.stalled {
+		if changed(hosts) {
+			stalled = append(stalled, id)
+		}
+	}
+	slices.Sort(stalled)
+	for _, id := range stalled {
 		m.reviewStream(m.streams[id])
 	}
 }

@@ -57,9 +57,9 @@ func (m *Model) watch(s *stream) {
 		delete(m.stalled, s.id)
 		return
 	}
-	m.stalled[s.id] = true
 	m.stopTimer(s)
 	there, back := s.load.Path(false), s.load.Path(true)
+	m.stalled[s.id] = pair{there.From, there.To}
 	if !s.lossLasts(&there, &back) {
 		s.lostBy = Fault{}
 	}
