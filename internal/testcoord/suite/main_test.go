@@ -32,7 +32,7 @@ func table() *command.Table {
 		spec("bootstrap list"), spec("bootstrap config", text...), spec("broadcast add", text...), spec("broadcast del", text...), spec("broadcast list"),
 		spec("member leave"), spec("member count"), spec("member list"), spec("member info", app.Param{Name: "name", Kind: app.MemberName}),
 		spec("sleep", app.Param{Name: "time", Kind: app.Duration}), spec("shout", text...), spec("fail"), spec("crash"), spec("panic"), spec("quit"),
-		spec("metrics", app.Param{Name: "name", Kind: app.Word}), local,
+		spec("metrics", app.Param{Name: "name", Kind: app.Word}), spec("tell", text...), local,
 	)
 	if err != nil {
 		panic(err)
