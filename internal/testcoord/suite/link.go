@@ -27,6 +27,9 @@ func init() {
 
 // link parses both forms of the line. It finds the peers at the end, because later lines may add some.
 func (p *parser) link(l words.Line) (any, error) {
+	if p.typed() { // in a file that the prompt includes
+		return nil, words.Wrong(l.Col(0), "", "peers get their links before the run; write this line into a suite, and start with that file")
+	}
 	who, rest := p.cutSettings(l.After(1))
 	settings, err := network.ParseLinkSettings(rest.Text())
 	if err != nil {

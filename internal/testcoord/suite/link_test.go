@@ -130,3 +130,15 @@ func TestBandwidthNeedsMoreThanPartitions(t *testing.T) {
 		}
 	}
 }
+
+func TestPromptCannotIncludeLinks(t *testing.T) {
+	t.Parallel()
+	read := func(string) ([]byte, error) { return []byte("link alice up 1MB/s"), nil }
+	s, err := Parse("x.lab", []byte("peers alice"), Options{Table: table(), Read: read, Prompt: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.parse(`include "links.lab"`); err == nil || !strings.Contains(err.Error(), "before the run") {
+		t.Errorf("got the error %v, want a refusal", err)
+	}
+}
