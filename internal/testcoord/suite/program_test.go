@@ -27,6 +27,12 @@ func TestKindOfProgram(t *testing.T) {
 		{"netns", "program ./a\nn0 call read", program.Node},
 		{"process", "program ./a $PORT\ncommand execute = b\nn0 execute no script", program.Server},
 		{"netns", "program ./a\nlab kill n0", program.Server},
+		{"netns", "program ./a\nlab kill n0 silent", program.Server},
+		{"netns", "program ./a\nexpect n0 metric net_sent_bytes_total > 0", program.Server},
+		{"netns", "peers n0\nprogram ./a\nmeasure up rate net_sent_bytes_total for 1s", program.Server},
+		{"netns", "peers n0\ninvariant all metric net_sent_bytes_total < 9\nprogram ./a", program.Server},
+		{"netns", "peers n0 n1\nprogram ./a\ninvariant all agree on metric net_sent_bytes_total", program.Server},
+		{"netns", "program ./a\nexpect n0 metric net_sent_bytes_total > 0\nn0 call read", program.Node},
 		{"process", "program ./a $PORT\nready ./b\nlab kill n0", program.Server},
 	} {
 		s, err := Parse("x.lab", []byte(tt.src), Options{Table: table(), Runners: runners, Runner: tt.runner})
@@ -34,6 +40,21 @@ func TestKindOfProgram(t *testing.T) {
 			t.Errorf("%q: %v", tt.src, err)
 		} else if s.Program.Kind != tt.want {
 			t.Errorf("%q with %s: got %s, want %s", tt.src, tt.runner, s.Program.Kind, tt.want)
+		}
+	}
+}
+
+// TestAbilitiesWaitForTheKind has programs that only the end of the suite makes servers or nodes.
+func TestAbilitiesWaitForTheKind(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ runner, src, want string }{
+		{"process", "link n0 up 1MB/s\nprogram ./a $PORT", `x.lab:2:1: the runner "process" cannot limit`},
+		{"process", "program ./a $PORT\nlab loss 5%", `x.lab:3:5: for a server, the runner "process" cannot lose`},
+		{"netns", "program ./a\nlab kill n0 silent\nn1 call read", "x.lab:3:13: a suite for a node cannot kill a peer silently"},
+	} {
+		_, err := Parse("x.lab", []byte("peers n0 n1\n"+tt.src), Options{Table: table(), Runners: runners, Runner: tt.runner})
+		if err == nil || !strings.HasPrefix(err.Error(), tt.want) {
+			t.Errorf("%q with %s: got %v, want %s", tt.src, tt.runner, err, tt.want)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 // needTraffic checks a line with a metric that the lab counts. Later lines may still change the kind of program.
 func (p *parser) needTraffic(l words.Line) {
+	p.step.traits |= readsTraffic
 	p.atLast(l, func() error {
 		if p.skipped() {
 			return nil

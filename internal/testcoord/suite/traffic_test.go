@@ -116,10 +116,11 @@ func TestTrafficNeedsARunnerThatCounts(t *testing.T) {
 func TestMachinesCountOnlyIfNeeded(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]bool{
-		"expect alice metric net_sent_bytes_total > 0":               true,
-		"expect alice metric members > 0":                            false,
-		"[sim] expect alice metric net_sent_bytes_total > 0":         false,
-		"program node\nexpect alice metric net_sent_bytes_total > 0": false,
+		"expect alice metric net_sent_bytes_total > 0":                                true,
+		"expect alice metric members > 0":                                             false,
+		"[sim] expect alice metric net_sent_bytes_total > 0":                          false,
+		"program node\nalice call read\nexpect alice metric net_sent_bytes_total > 0": false,
+		"program server\nexpect alice metric net_sent_bytes_total > 0":                true,
 	} {
 		s, err := Parse("test.lab", []byte("peers alice\n"+line), Options{Table: table(), Runners: runners, Runner: "netns"})
 		if err != nil || s.NeedsMeter() != want {
