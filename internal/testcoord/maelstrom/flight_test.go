@@ -56,6 +56,24 @@ func TestNodesShareLinks(t *testing.T) {
 	}
 }
 
+// Each message takes 0.8 s, so two have left when the program ends.
+func TestEndOfANodeEmptiesItsUplink(t *testing.T) {
+	t.Parallel()
+	inLab(t, "n0 n1", func(t *testing.T, l *lab) {
+		l.Links = network.Links{Own: map[string]network.Link{"n0": {Up: 125_000, Latency: time.Second}}}
+		times := l.arrivals()
+		for range 8 {
+			l.writeBig("n0", "n1")
+		}
+		l.after(2 * time.Second)
+		l.Wire.nodes["n0"].Close()
+		l.after(time.Minute)
+		if sent := l.TrafficOf("n0").SentPackets; len(*times) != 2 || sent != 2 {
+			t.Errorf("%d messages were counted, and they arrived at %v; want two", sent, *times)
+		}
+	})
+}
+
 // TestLatenciesAddUp also checks that a message keeps its delay when the fault ends.
 func TestLatenciesAddUp(t *testing.T) {
 	t.Parallel()

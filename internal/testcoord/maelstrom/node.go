@@ -85,6 +85,9 @@ func (n *Node) close() {
 		delete(n.wire.nodes, n.name)
 	}
 	n.closed, n.waiting = true, nil
+	if n.wire.Links.Own[n.name].Up > 0 {
+		n.wire.carrier.Review(func() {}) // see flight.orphaned
+	}
 	_ = n.in.Close() // feed may be writing to it
 	n.changed.Signal()
 }
