@@ -18,12 +18,17 @@ func SegmentBytes(data int) (packets, bytes int) {
 	return packets, data + packets*tcpHeaders
 }
 
-func (p *parcel) bytesOnWire() uint64 {
-	bytes := p.size + p.packets*tcpHeaders
+func (p *parcel) bytesOnWire() int {
 	if p.kind == isPacket {
-		bytes = PacketBytes(p.size)
+		return PacketBytes(p.size)
 	}
-	return uint64(bytes) //nolint:gosec // sizes are not negative
+	return p.size + p.packets*tcpHeaders
+}
+
+// addTo adds a parcel to the counters of one direction.
+func (p *parcel) addTo(packets, bytes *uint64) {
+	*packets += uint64(p.packets)     //nolint:gosec // at least 1
+	*bytes += uint64(p.bytesOnWire()) //nolint:gosec // above 0
 }
 
 // Traffic returns what has left the uplink of a host, and what has come through its downlink.
@@ -46,15 +51,13 @@ func (m *Model) counters(host string) *Traffic {
 func (m *Model) countSent(p *parcel) {
 	if p.counted = true; !p.path.Local && !p.path.Copied {
 		t := m.counters(p.path.From)
-		t.SentBytes += p.bytesOnWire()
-		t.SentPackets += uint64(p.packets) //nolint:gosec // at least 1
+		p.addTo(&t.SentPackets, &t.SentBytes)
 	}
 }
 
 func (m *Model) countReceived(p *parcel) {
 	if !p.path.Local {
 		t := m.counters(p.path.To)
-		t.ReceivedBytes += p.bytesOnWire()
-		t.ReceivedPackets += uint64(p.packets) //nolint:gosec // at least 1
+		p.addTo(&t.ReceivedPackets, &t.ReceivedBytes)
 	}
 }
