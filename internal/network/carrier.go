@@ -54,6 +54,11 @@ func (c *Carrier) reviewHost(host string, change func()) {
 	})
 }
 
+// EmptyUplink forgets the packets that wait for the uplink of a host. The host must have no streams.
+func (c *Carrier) EmptyUplink(host string) {
+	c.do(func(time.Duration) { c.model.EmptyUplink(host) })
+}
+
 // SetSeed replaces the seed.
 func (c *Carrier) SetSeed(seed uint64) { c.model.SetSeed(seed) }
 

@@ -189,4 +189,14 @@ func (m *Model) leaveQueue(p *parcel) {
 	m.forward(p)
 }
 
+// EmptyUplink forgets the packets that wait for the uplink of a host. They have no Outcome, and do not
+// count as sent. The host must have no streams.
+func (m *Model) EmptyUplink(host string) {
+	key := queueKey{pair{from: host}, Queue{Kind: Uplink}.rank()}
+	if q := m.queues[key]; q != nil {
+		m.cancel(q.serving)
+		delete(m.queues, key)
+	}
+}
+
 func seconds(s float64) time.Duration { return time.Duration(math.Round(s * float64(time.Second))) }

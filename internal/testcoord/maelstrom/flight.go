@@ -1,7 +1,6 @@
 package maelstrom
 
 import (
-	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/network"
@@ -16,7 +15,6 @@ const linkRoom = 64 << 20
 type flight struct {
 	Message
 	wire         *Wire
-	sender       *Node         // nil for a service
 	latency      time.Duration // see Wire.SetLatency
 	betweenNodes bool          // whether it meets links and faults
 	announced    bool
@@ -34,16 +32,7 @@ func (f *flight) Path(bool) transit.Path {
 	}
 	path := links.Path(way, f.wire.rules, f.Src, f.Dest, network.Packets)
 	path.LinkRoom, path.Local = linkRoom, f.Src == f.Dest
-	if f.orphaned() { // it leaves the uplink at once, but goes nowhere and is not counted
-		path.Queues = slices.DeleteFunc(path.Queues, func(q transit.Queue) bool { return q.Kind == transit.Uplink })
-		path.Faults, path.Copied = []transit.Fault{transit.Unplugged}, true
-	}
 	return path
-}
-
-// orphaned reports whether the program has ended, so that the message is lost if it still waits for the uplink.
-func (f *flight) orphaned() bool {
-	return f.sender != nil && f.sender.closed && f.wire.Links.Own[f.Src].Up > 0
 }
 
 // Happened implements network.Cargo.
@@ -52,7 +41,6 @@ func (f *flight) Happened(o transit.Outcome) {
 	case f.wire.closed:
 	case o.What == transit.Arrived:
 		f.arrive()
-	case f.orphaned():
 	case !f.announced && o.Fault != "":
 		f.announce(o.Fault)
 	default:

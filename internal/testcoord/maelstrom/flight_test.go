@@ -74,6 +74,24 @@ func TestEndOfANodeEmptiesItsUplink(t *testing.T) {
 	})
 }
 
+func TestEndOfANodeSparesWhatHasLeftItsUplink(t *testing.T) {
+	t.Parallel()
+	inLab(t, "n0 n1", func(t *testing.T, l *lab) {
+		l.Links = network.Links{Own: map[string]network.Link{"n0": {Up: 1e9}}}
+		l.SetRules(rules(t, "bandwidth 10B/s"))
+		times := l.arrivals()
+		for range 8 {
+			l.write("n0", "n1", "slow")
+		}
+		l.after(time.Second)
+		l.Wire.nodes["n0"].Close()
+		l.after(time.Minute)
+		if len(*times) != 8 {
+			t.Errorf("got arrivals at %v, want eight", *times)
+		}
+	})
+}
+
 // TestLatenciesAddUp also checks that a message keeps its delay when the fault ends.
 func TestLatenciesAddUp(t *testing.T) {
 	t.Parallel()

@@ -72,7 +72,7 @@ func (w *Wire) Unread(node string) int {
 	return 0
 }
 
-// Close disconnects the program. Messages that it has not read are lost.
+// Close disconnects the program. Messages that it has not read are lost, and so are those in its uplink.
 func (n *Node) Close() {
 	n.wire.mu.Lock()
 	defer n.wire.mu.Unlock()
@@ -83,11 +83,9 @@ func (n *Node) Close() {
 func (n *Node) close() {
 	if n.wire.nodes[n.name] == n {
 		delete(n.wire.nodes, n.name)
+		n.wire.carrier.EmptyUplink(n.name)
 	}
 	n.closed, n.waiting = true, nil
-	if n.wire.Links.Own[n.name].Up > 0 {
-		n.wire.carrier.Review(func() {}) // see flight.orphaned
-	}
 	_ = n.in.Close() // feed may be writing to it
 	n.changed.Signal()
 }

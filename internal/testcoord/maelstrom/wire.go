@@ -144,7 +144,7 @@ func (w *Wire) isClient(name string) bool {
 func (w *Wire) send(m Message) {
 	w.sent++
 	m.ID = w.sent
-	f := &flight{wire: w, Message: m, sender: w.nodes[m.Src]}
+	f := &flight{wire: w, Message: m}
 	if w.isClient(m.Src) || w.isClient(m.Dest) {
 		f.arrive()
 		return
