@@ -115,6 +115,22 @@ func TestChaosSilences(t *testing.T) {
 	}
 }
 
+// TestChaosSilencesWaitForTheKind has a program that only the end of the suite makes a server or a node.
+func TestChaosSilencesWaitForTheKind(t *testing.T) {
+	t.Parallel()
+	sim := []Runner{{Name: "sim", Can: []Ability{CanNode, CanServer, CanKill, CanRestart, CanCutPower, CanSilence}}}
+	for last, want := range map[string]bool{"": true, "n0 call read": false} {
+		src := "peers n0 n1\nprogram ./a $PORT\nlab chaos kill for 1m\n" + last
+		s, err := Parse("x.lab", []byte(src), Options{Table: table(), Runners: sim, Runner: "sim"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if a, _ := s.Steps[0].Action.(*Chaos); a.silences != want {
+			t.Errorf("%q: got silent kills: %t, want %t", src, a.silences, want)
+		}
+	}
+}
+
 func TestSilentNeedsOwnNetworks(t *testing.T) {
 	t.Parallel()
 	const want = `the runner "process" cannot kill a peer silently; write [!process] before the line to skip it there`
