@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The times of Linux are from integration/calibration. They include the round trip of the opening.
+// The times of Linux are from the table in docs/network.md. They include the round trip of the opening.
 func TestTimesOfLinux(t *testing.T) {
 	for _, c := range []struct {
 		loss        float64
@@ -15,15 +15,15 @@ func TestTimesOfLinux(t *testing.T) {
 		count, size int
 		linux       time.Duration
 	}{
-		{0, 1, 100 * ms, 1, 100_000, 1203 * ms},
-		{0, 1, 20 * ms, 8, 100_000, 6790 * ms},
+		{0, 1, 100 * ms, 1, 100_000, 1200 * ms},
+		{0, 1, 20 * ms, 8, 100_000, 6700 * ms},
 		{0, 50, 20 * ms, 1, 100_000, 150 * ms},
-		{0, 50, 100 * ms, 1, 100_000, 711 * ms},
-		{0, 50, 100 * ms, 1, 10e6, 3090 * ms},
-		{0.01, 50, ms, 1, 10e6, 2140 * ms},
+		{0, 50, 100 * ms, 1, 100_000, 720 * ms},
+		{0, 50, 100 * ms, 1, 10e6, 3100 * ms},
+		{0.01, 50, ms, 1, 10e6, 2100 * ms},
 		{0.01, 50, 100 * ms, 1, 10e6, 101 * time.Second},
-		{0.1, 1, ms, 1, 10e6, 130 * time.Second},
-		{0.1, 50, 100 * ms, 1, 10e6, 540 * time.Second},
+		{0.1, 1, ms, 1, 10e6, 169 * time.Second},
+		{0.1, 50, 100 * ms, 1, 10e6, 495 * time.Second},
 	} {
 		l := newLab(1, Path{Way: Way{Delay: c.latency, Lost: c.loss}, Queues: queues(Uplink, c.mbit*125_000)})
 		for range c.count {
