@@ -45,8 +45,8 @@ func TestSilentKill(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		if got := book.Run().Failures(); len(got) != want {
-			t.Errorf("%s: got the failures %+v, want %d", kill, got, want)
+		if got := book.Run().Failures(); len(got) != want || want > 0 && got[0].Line != 6 {
+			t.Errorf("%s: got the failures %+v, want %d in the last line", kill, got, want)
 		}
 	}
 }
