@@ -12,6 +12,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 func must(t *testing.T, err error) {
@@ -28,9 +30,8 @@ func enter(t *testing.T, addrs ...netip.Addr) {
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		t.Skipf("a network namespace needs root: %v", err)
 	}
-	if err := Out(nil); err != nil {
-		t.Skip(err)
-	}
+	need.Kernel[error](t, checkAbort())
+	need.Provided(t, Out(nil))
 	lo, err := netlink.LinkByName("lo")
 	must(t, err)
 	must(t, netlink.LinkSetUp(lo))
