@@ -59,6 +59,18 @@ func TestAbilitiesWaitForTheKind(t *testing.T) {
 	}
 }
 
+func TestPlainChaosWaitsForTheKind(t *testing.T) {
+	t.Parallel()
+	const src = "peers n0 n1\nprogram ./a $PORT\nlab chaos for 1m"
+	s, err := Parse("x.lab", []byte(src), Options{Table: table(), Runners: runners, Runner: "process"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if a, _ := s.Steps[0].Action.(*Chaos); strings.Join(kindNames(a.Kinds), " ") != "kill freeze" {
+		t.Errorf("got the kinds %v, want none of the network", a.Kinds)
+	}
+}
+
 func TestServerWithoutCommandsAtThePrompt(t *testing.T) {
 	t.Parallel()
 	s, err := Parse("x.lab", []byte("peers n0\nprogram ./a $PORT"), Options{Table: table(), Runners: runners, Runner: "process", Prompt: true})
