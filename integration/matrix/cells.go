@@ -34,18 +34,19 @@ const (
 		lab partition alice | bob
 		! alice call tell
 		expect alice metric net_sent_packets_total = 2
-		expect all metric net_received_packets_total = 1
+		expect alice,bob metric net_received_packets_total = 1
 		lab heal`
-	serverCounts = idle + `bob call socket-discard
-		alice call socket-burst-bob
-		expect alice metric net_sent_packets_total = 100
-		expect alice metric net_sent_bytes_total = 102800
-		expect bob metric net_received_packets_total = 100
+	// The burst goes to alice, because another trial gives bob a downlink.
+	serverCounts = idle + `alice call socket-discard
+		bob call socket-burst-alice
+		expect bob metric net_sent_packets_total = 100
+		expect bob metric net_sent_bytes_total = 102800
+		expect alice metric net_received_packets_total = 100
 		lab partition alice | bob
-		alice call socket-burst-bob
-		expect alice metric net_sent_packets_total = 200
-		expect bob always 300ms metric net_received_bytes_total = 102800
-		expect bob metric net_sent_bytes_total = 0
+		bob call socket-burst-alice
+		expect bob metric net_sent_packets_total = 200
+		expect alice always 300ms metric net_received_bytes_total = 102800
+		expect alice metric net_sent_bytes_total = 0
 		lab heal`
 )
 
