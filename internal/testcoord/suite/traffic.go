@@ -14,7 +14,7 @@ func (p *parser) needTraffic(l words.Line) {
 		if p.skipped() {
 			return nil
 		}
-		return p.need(l.Col(0), CanCount, false)
+		return p.need(l.Col(0), CanCount, p.step.Action != nil)
 	})
 }
 

@@ -93,13 +93,13 @@ func TestTrafficNeedsARunnerThatCounts(t *testing.T) {
 	const (
 		server  = "peers alice\nprogram srv $PORT\nready srv ping\n"
 		sends   = "metric net_sent_bytes_total > 0"
-		refused = `the runner "process" cannot count a peer's traffic; use --runner netns`
+		refused = `the runner "process" cannot count a peer's traffic; try --runner netns or docker, or write [!process]`
 	)
 	for src, want := range map[string]string{
 		server + "expect alice " + sends:                           refused,
 		server + "measure up rate net_sent_bytes_total for 1s":     refused,
 		server + "lab chaos kill when " + sends + " for 1s":        refused,
-		"invariant at most 0 of all " + sends + "\n" + server:      refused,
+		"invariant at most 0 of all " + sends + "\n" + server:      "cannot count a peer's traffic; use --runner netns",
 		server + "[!process] expect alice " + sends:                "",
 		"peers alice\nexpect alice " + sends:                       "",
 		"peers alice\nprogram node\nexpect alice " + sends:         "",
