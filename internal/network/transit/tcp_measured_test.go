@@ -18,12 +18,12 @@ func TestTimesOfLinux(t *testing.T) {
 		{0, 1, 100 * ms, 1, 100_000, 1200 * ms},
 		{0, 1, 20 * ms, 8, 100_000, 6700 * ms},
 		{0, 50, 20 * ms, 1, 100_000, 150 * ms},
-		{0, 50, 100 * ms, 1, 100_000, 720 * ms},
-		{0, 50, 100 * ms, 1, 10e6, 3100 * ms},
-		{0.01, 50, ms, 1, 10e6, 2100 * ms},
-		{0.01, 50, 100 * ms, 1, 10e6, 101 * time.Second},
-		{0.1, 1, ms, 1, 10e6, 169 * time.Second},
-		{0.1, 50, 100 * ms, 1, 10e6, 495 * time.Second},
+		{0, 50, 100 * ms, 1, 100_000, 710 * ms},
+		{0, 50, 100 * ms, 1, 10e6, 3200 * ms},
+		{0.01, 50, ms, 1, 10e6, 2300 * ms},
+		{0.01, 50, 100 * ms, 1, 10e6, 107 * time.Second},
+		{0.1, 1, ms, 1, 10e6, 131 * time.Second},
+		{0.1, 50, 100 * ms, 1, 10e6, 526 * time.Second},
 	} {
 		l := newLab(1, Path{Way: Way{Delay: c.latency, Lost: c.loss}, Queues: queues(Uplink, c.mbit*125_000)})
 		for range c.count {

@@ -191,6 +191,7 @@ func BenchmarkAllLinks(b *testing.B) {
 		"loss/200":      {peers: 200, rules: []network.Rule{{Kind: network.Loss, Percent: 1}}},
 		"bandwidth/50":  {peers: 50, rules: limit},
 		"bandwidth/100": {peers: 100, rules: limit},
+		"bandwidth/200": {peers: 200, rules: limit},
 	} {
 		b.Run(name, func(b *testing.B) {
 			links := network.Links{Own: map[string]network.Link{}}
