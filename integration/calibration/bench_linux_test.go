@@ -30,7 +30,7 @@ import (
 
 var (
 	names = flag.String("cells", "", "measure only the cells that match this `regexp`; names look like 1%/50Mbit/20ms/8x100kB")
-	limit = flag.Duration("limit", 100*time.Second, "cut a transfer short after this time, and repeat a cell no longer")
+	limit = flag.Duration("limit", 100*time.Second, "the time limit for all rounds of a cell")
 	seeds = flag.Int("seeds", 3, "the number of simulations of each cell with loss")
 )
 

@@ -136,7 +136,7 @@ func (c *conn) vanish() {
 	c.awaitProbe(keepAliveProbes)
 }
 
-// sendReset tells the other end that this one is gone, unless it is told already. The lock is held.
+// sendReset tells the other end that this one is gone, unless an end was sent already. The lock is held.
 func (c *conn) sendReset() {
 	if c.out.last == nil {
 		c.out.sendEnd(opError("read", c.local, syscall.ECONNRESET))

@@ -160,7 +160,7 @@ func (m *Model) arrive(p *parcel) {
 	}
 }
 
-// lose ends the way of a parcel. by is the zero Fault if the cause is none.
+// lose drops a parcel. by is the zero Fault if no fault has caused the loss.
 func (m *Model) lose(p *parcel, by Fault) {
 	p.hit(by.ID, p.kind == isPacket)
 	s := m.streams[p.stream]

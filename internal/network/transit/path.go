@@ -27,7 +27,7 @@ type Path struct {
 	Local bool
 	// Copied is set for each copy of a broadcast, which counts as sent only once.
 	Copied bool
-	// Releases is set if the delay of a packet ends with its fault. That of a stream always does.
+	// Releases is set if the delay of a packet ends with its fault. A stream's delay always does.
 	Releases bool
 	// Hit may be nil. It is called when a fault affects a packet or a segment.
 	Hit func(fault string, lost bool)

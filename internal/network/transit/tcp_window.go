@@ -37,7 +37,7 @@ func (w *window) recovers(firstUnacked int) bool { return firstUnacked < w.recov
 
 // grow handles delivered bytes, which have spent a part of their round trip in queues.
 //
-// A window that is not used does not grow. Neither does one that fills its link: then its bytes wait
+// A window grows only while it is used, and until it fills its link. The link is full when bytes wait
 // longer than they fly. Linux ends the growth at that point by losses or by its own short queues.
 func (w *window) grow(now time.Duration, bytes, firstUnacked int, rtt, waited time.Duration) {
 	delivered, used := float64(bytes)/mss, float64(w.used)/mss

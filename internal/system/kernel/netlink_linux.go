@@ -146,7 +146,7 @@ const (
 // kernel redirect a copy, which belongs to no socket.
 const discardChain = 7946
 
-// firstPriority is that of the first filter. Filters with the same priority must have the same protocol.
+// firstPriority is the priority of the first filter. Filters with the same priority must have the same protocol.
 const firstPriority = 7946
 
 // addDiscard adds discardChain for the incoming packets of a device.
