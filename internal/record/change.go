@@ -37,7 +37,9 @@ type Change struct {
 	TimedFault *TimedFault `json:",omitempty"`
 	Problem    *Problem    `json:",omitempty"`
 	Invariant  *Invariant  `json:",omitempty"`
-	Measure    *Measure    `json:",omitempty"`
+	// Measure replaces an earlier one of its name.
+	Measure *Measure `json:",omitempty"`
+	Graph   *Graph   `json:",omitempty"`
 	// Gap belongs to no step or invariant. People who watch the run get it as a note.
 	Gap *Gap `json:",omitempty"`
 	// Say and Note are lines for people who watch the run. A Note is printed after the word "note".
@@ -168,6 +170,8 @@ func (r *Run) apply(c Change) {
 		r.Invariants = append(r.Invariants, *c.Invariant)
 	case c.Measure != nil:
 		r.measure(*c.Measure)
+	case c.Graph != nil:
+		r.Graphs = append(r.Graphs, *c.Graph)
 	case c.Gap != nil:
 		r.Gaps = append(r.Gaps, *c.Gap)
 	case c.End != nil:
@@ -177,15 +181,12 @@ func (r *Run) apply(c Change) {
 	}
 }
 
-// measure adds a measure. If an earlier round has added the same measure, the samples are merged.
 func (r *Run) measure(m Measure) {
-	for i, old := range r.Measures {
-		if old.Name == m.Name {
-			r.Measures[i] = NewMeasure(m.Name, m.Rate, slices.Concat(old.Samples, m.Samples))
-			return
-		}
+	if i := slices.IndexFunc(r.Measures, func(old Measure) bool { return old.Name == m.Name }); i >= 0 {
+		r.Measures[i] = m
+	} else {
+		r.Measures = append(r.Measures, m)
 	}
-	r.Measures = append(r.Measures, m)
 }
 
 func (r *Run) live(l Life) {

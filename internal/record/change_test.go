@@ -67,23 +67,19 @@ func TestLivesAreReplaced(t *testing.T) {
 	}
 }
 
-// TestMeasuresAreMerged checks that a measure inside a repeat collects the samples of all rounds.
-func TestMeasuresAreMerged(t *testing.T) {
+func TestMeasureReplacesItsNamesake(t *testing.T) {
 	t.Parallel()
-	round := func(name string, value float64) Change {
-		m := NewMeasure(name, true, []Sample{{Value: value}})
-		return Change{Measure: &m}
-	}
-	r := write(round("sent", 1), round("heard", 5), round("sent", 3)).Run()
-	if len(r.Measures) != 2 || len(r.Measures[0].Samples) != 2 || r.Measures[0].Max != 3 || r.Measures[1].Max != 5 {
-		t.Errorf("got %+v, want 2 samples of sent and 1 of heard", r.Measures)
+	round := func(name, why string) Change { return Change{Measure: &Measure{Name: name, Why: why}} }
+	r := write(round("sent", "first"), round("heard", ""), round("sent", "second")).Run()
+	if len(r.Measures) != 2 || r.Measures[0].Why != "second" {
+		t.Errorf("got %+v, want the second sent, and heard", r.Measures)
 	}
 }
 
 // TestRunDoesNotChange checks that changes to the book do not affect the earlier results of Run.
 func TestRunDoesNotChange(t *testing.T) {
 	t.Parallel()
-	m := NewMeasure("sent", true, []Sample{{Value: 1}})
+	m := Measure{Name: "sent", Samples: []Sample{{Value: 1}}}
 	changes := []Change{
 		{Section: &Section{Title: "talk"}}, {Step: &Step{Line: 1, Status: Running}}, {Step: &Step{Line: 2, Status: Passed}}, {Life: &Life{Peer: "alice"}},
 		{Event: &Event{Event: &eventv1.Event{}}}, {Problem: &Problem{Text: "bob died"}}, {Invariant: &Invariant{Name: "no-duplicates"}}, {Measure: &m},
@@ -127,7 +123,7 @@ func TestBriefSteps(t *testing.T) {
 
 func TestRunInJSON(t *testing.T) {
 	t.Parallel()
-	m := NewMeasure("sent", false, []Sample{Lasting("alice", ms, 3*ms)})
+	m := Measure{Name: "sent", Samples: []Sample{Lasting("alice", ms, 3*ms), {Value: Never}}, Summary: Summary{Max: Never}}
 	want := New(Run{Suite: "chat", Seed: 1<<64 - 1, Peers: []string{"alice"}, Start: time.Unix(1, 2).UTC()})
 	for _, c := range []Change{
 		{Section: &Section{Title: "talk"}}, {Step: &Step{Line: 1, Text: "all init", Status: Failed, Err: "no", Explanation: Explanation{Causes: []string{"a fault"}}}},

@@ -38,6 +38,8 @@ const (
 	Respawned GapKind = "respawned"
 	// Tolerated means that something was wrong, but fails no check.
 	Tolerated GapKind = "tolerated"
+	// Unmeasured means that a measure has no value for some peers or events.
+	Unmeasured GapKind = "unmeasured"
 	// Unapplied means that a peer did not get a fault or a file that the suite asks for.
 	Unapplied GapKind = "unapplied"
 )

@@ -1,88 +1,137 @@
 package record
 
 import (
+	"encoding/json"
 	"fmt"
 	"math"
-	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// Measure is a duration or a rate that was measured at the peers of a suite.
+// Measure is a named list of numbers with a unit. Package measure computes it. One line of a suite can
+// give several measures, such as "spread" and "spread.reached".
 type Measure struct {
 	Name string `json:"name"`
-	// Rate is set for a rate per second. Other values are durations in nanoseconds.
+	Unit Unit   `json:"unit"`
+	// Rate is set if the unit is PerSecond. Older records have it in place of Unit.
 	Rate bool `json:"rate,omitempty"`
 	// Samples of durations are sorted by To.
 	Samples []Sample `json:"samples"`
 	// Why is why there are no samples, if that is known.
-	Why string  `json:"why,omitempty"`
-	P50 float64 `json:"p50"`
-	P95 float64 `json:"p95"`
-	Max float64 `json:"max"`
+	Why string `json:"why,omitempty"`
+	Summary
+	// Window is set for the delays of a spread. It is the longest delay that still counts as a delivery.
+	Window time.Duration `json:"window_ns,omitempty"`
+	// Gaps say what the samples lack, such as peers without a value.
+	Gaps []Gap `json:"gaps,omitempty"`
 }
 
-// Sample is one measured value.
+// Summary has the statistics of a list of numbers. Quantiles are by the nearest rank. All are 0 if the list
+// is empty.
+type Summary struct {
+	// Count is the length of the list. Missed counts the numbers in it that are Never.
+	Count  int    `json:"count"`
+	Missed int    `json:"missed,omitempty"`
+	Mean   Number `json:"mean"`
+	Min    Number `json:"min"`
+	P50    Number `json:"p50"`
+	P95    Number `json:"p95"`
+	P99    Number `json:"p99"`
+	Max    Number `json:"max"`
+}
+
+// Sample is one measured value. Peer is "" for a value of all peers together.
 type Sample struct {
-	Peer  string        `json:"peer"`
+	Peer string `json:"peer"`
+	// Key names the message or request, if the events have one.
+	Key   string        `json:"key,omitempty"`
 	From  time.Duration `json:"from_ns"`
 	To    time.Duration `json:"to_ns"`
-	Value float64       `json:"value"`
+	Value Number        `json:"value"`
 }
 
 // Lasting returns the sample of a duration.
 func Lasting(peer string, from, to time.Duration) Sample {
-	return Sample{Peer: peer, From: from, To: to, Value: float64(to - from)}
+	return Sample{Peer: peer, From: from, To: to, Value: Number(to - from)}
 }
 
-// NewMeasure returns a measure with the percentiles of its samples.
-func NewMeasure(name string, rate bool, samples []Sample) Measure {
-	m := Measure{Name: name, Rate: rate, Samples: samples}
-	m.P50, m.P95, m.Max = m.Quantile(0.5), m.Quantile(0.95), m.Quantile(1)
-	return m
-}
+// Number is a measured number. JSON has no infinity, so Never is null there.
+type Number float64
 
-// Quantile returns a quantile of the samples by the nearest-rank method: 0.95 returns the 95th
-// percentile. It returns 0 if there are no samples.
-func (m Measure) Quantile(part float64) float64 {
-	if len(m.Samples) == 0 {
-		return 0
+// Never is the delay of something that did not arrive. It is larger than every other Number.
+var Never = Number(math.Inf(1))
+
+// MarshalJSON implements json.Marshaler.
+func (n Number) MarshalJSON() ([]byte, error) {
+	if n == Never {
+		return []byte("null"), nil
 	}
-	all := phrase.Each(m.Samples, func(s Sample) float64 { return s.Value })
-	slices.Sort(all)
-	rank := int(math.Ceil(part * float64(len(all))))
-	return all[max(rank, 1)-1]
+	return json.Marshal(float64(n))
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (n *Number) UnmarshalJSON(text []byte) error {
+	*n = Never
+	return json.Unmarshal(text, (*float64)(n)) // null changes nothing
+}
+
+// Unit is the unit of a measure.
+type Unit string
+
+// The units of measures.
+const (
+	Nanoseconds Unit = "ns"
+	PerSecond   Unit = "1/s"
+	Share       Unit = "share" // from 0 to 1
+	Unitless    Unit = "1"
+)
+
+// Format formats a number for people.
+func (u Unit) Format(n Number) string {
+	switch {
+	case n == Never:
+		return "never"
+	case u == Nanoseconds:
+		return phrase.Duration(time.Duration(n))
+	case u == PerSecond:
+		return phrase.PerSecond(float64(n))
+	case u == Share && n < 1:
+		return digits(min(100*n, 99.99)) + "%" // 100% means all
+	case u == Share:
+		return digits(100*n) + "%"
+	}
+	return digits(n)
+}
+
+// digits formats a number with at least four significant digits.
+func digits(n Number) string {
+	if math.Abs(float64(n)) >= 1000 {
+		return strconv.FormatFloat(float64(n), 'f', 0, 64)
+	}
+	return strconv.FormatFloat(float64(n), 'g', 4, 64)
 }
 
 // Format formats a value of the measure for people.
-func (m Measure) Format(value float64) string {
-	if m.Rate {
-		return phrase.PerSecond(value)
-	}
-	return phrase.Duration(time.Duration(value))
-}
+func (m Measure) Format(n Number) string { return m.Unit.Format(n) }
 
+// String returns the name and the main figures, without the gaps.
 func (m Measure) String() string {
-	if len(m.Samples) == 0 {
+	f := m.Format
+	var figures string
+	switch {
+	case m.Count == 0:
 		return strings.TrimSuffix(m.Name+"  nothing was measured: "+m.Why, ": ")
+	case m.Unit == Share: // the bad end of a share is the low one
+		figures = fmt.Sprintf("p50 %s  min %s  mean %s", f(m.P50), f(m.Min), f(m.Mean))
+	default:
+		figures = fmt.Sprintf("p50 %s  p95 %s  max %s  mean %s", f(m.P50), f(m.P95), f(m.Max), f(m.Mean))
 	}
-	return fmt.Sprintf("%s  p50 %s  p95 %s  max %s  of %d", m.Name, m.Format(m.P50), m.Format(m.P95), m.Format(m.Max), len(m.Samples))
-}
-
-// Waits returns the durations of all expectations that passed, grouped by the text of the step.
-func (r *Run) Waits() []Measure {
-	var names []string
-	samples := map[string][]Sample{}
-	for _, s := range r.Steps {
-		if s.Kind != ExpectStep || s.Status != Passed {
-			continue
-		}
-		if samples[s.Text] == nil {
-			names = append(names, s.Text)
-		}
-		samples[s.Text] = append(samples[s.Text], Lasting("", s.Start, s.Start+s.Duration))
+	text := fmt.Sprintf("%s  %s  of %d", m.Name, figures, m.Count)
+	if m.Missed > 0 {
+		text += fmt.Sprintf(", %d missed", m.Missed)
 	}
-	return phrase.Each(names, func(name string) Measure { return NewMeasure(name, false, samples[name]) })
+	return text
 }

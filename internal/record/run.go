@@ -46,6 +46,8 @@ type Run struct {
 	Measures   []Measure   `json:"measures,omitempty"`
 	Invariants []Invariant `json:"invariants,omitempty"`
 	Lives      []Life      `json:"lives,omitempty"`
+	// Graphs are those of the lines "measure NAME graph", in the order of time.
+	Graphs []Graph `json:"graphs,omitempty"`
 	// Operations are the commands that ran at peers, in the order in which their outcomes were known.
 	Operations []Operation `json:"operations,omitempty"`
 	// TimedFaults are the faults of "lab chaos" and of blocks "faults", in the order of their beginnings.

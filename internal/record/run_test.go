@@ -67,25 +67,6 @@ func TestOutputsAreBetweenDetails(t *testing.T) {
 
 const ms = time.Millisecond
 
-func TestQuantile(t *testing.T) {
-	t.Parallel()
-	m := NewMeasure("late", false, nil)
-	if m.Max != 0 {
-		t.Errorf("without samples, Max is %v, want 0", m.Max)
-	}
-	for i := range 20 {
-		m.Samples = append(m.Samples, Lasting("alice", 0, time.Duration(20-i)*ms))
-	}
-	for part, want := range map[float64]time.Duration{0: 1, 0.5: 10, 0.95: 19, 0.99: 20, 1: 20} {
-		if got := time.Duration(m.Quantile(part)); got != want*ms {
-			t.Errorf("quantile %v is %s, want %s", part, got, want*ms)
-		}
-	}
-	if m = NewMeasure("late", false, m.Samples); m.P50 != float64(10*ms) || m.P95 != float64(19*ms) || m.Max != float64(20*ms) {
-		t.Errorf("got %s, want p50 10ms, p95 19ms and max 20ms", m)
-	}
-}
-
 func TestCount(t *testing.T) {
 	t.Parallel()
 	r := &Run{

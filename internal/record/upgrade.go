@@ -20,6 +20,13 @@ func (r *Run) Upgrade() {
 		i.Result = cmp.Or(i.Result, i.oldResult())
 		i.upgrade()
 	}
+	for i := range r.Measures {
+		m := &r.Measures[i]
+		if m.Rate {
+			m.Unit = PerSecond
+		}
+		m.Unit = cmp.Or(m.Unit, Nanoseconds)
+	}
 }
 
 // oldResult returns "" unless the step is known to have had a verdict.

@@ -131,8 +131,8 @@ func fill(name string, data any) (string, error) {
 }
 
 // exact formats a number of a measure. It keeps all digits of a duration.
-func exact(m record.Measure, n float64) string {
-	if m.Rate {
+func exact(m record.Measure, n record.Number) string {
+	if m.Unit != record.Nanoseconds || n == record.Never {
 		return m.Format(n)
 	}
 	return time.Duration(n).String()

@@ -16,6 +16,7 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/atomicfile"
 	"peerlab.example/peerlab/internal/lib/textfile"
+	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -133,6 +134,9 @@ func readRun(file string) (*record.Run, error) {
 	}
 	run.Over = true
 	run.Upgrade()
+	for i, m := range run.Measures { // earlier releases have stored only a part of the summary
+		run.Measures[i] = measure.Summed(m)
+	}
 	return run, nil
 }
 

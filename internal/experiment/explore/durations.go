@@ -7,14 +7,12 @@ import (
 	"strconv"
 	"time"
 
+	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 )
 
 // Duration is a measure over many runs. It has percentiles, but no samples.
-type Duration struct {
-	record.Measure
-	Count int
-}
+type Duration struct{ record.Measure }
 
 // spread counts how often each value of a measure has occurred. Values are rounded, so that a million runs need
 // little more room than a thousand.
@@ -30,17 +28,20 @@ const digits = 4
 // summary computes the percentiles by the nearest rank, as record.Measure does.
 func (s *spread) summary() Duration {
 	d, counts := Duration{Measure: record.Measure{Name: s.Name, Rate: s.Rate}}, map[float64]int{}
+	if d.Unit = record.Nanoseconds; s.Rate {
+		d.Unit = record.PerSecond
+	}
 	for text, n := range s.Counts {
 		value, _ := strconv.ParseFloat(text, 64) // measure has formatted it
 		counts[value] += n
 		d.Count += n
 	}
 	values := slices.Sorted(maps.Keys(counts))
-	quantile := func(part float64) float64 {
+	quantile := func(part float64) record.Number {
 		rank := int(math.Ceil(part * float64(d.Count)))
 		for _, value := range values {
 			if rank -= counts[value]; rank <= 0 {
-				return value
+				return record.Number(value)
 			}
 		}
 		return 0
@@ -56,12 +57,12 @@ func (e *explorer) measure(r *record.Run) {
 		m.Name = "measure " + m.Name
 		all = append(all, m)
 	}
-	all = append(all, r.Waits()...)
+	all = append(all, measure.Waits(r)...)
 	all = append(all, record.Measure{Name: "the whole run", Samples: []record.Sample{record.Lasting("", 0, lastStep(r))}})
 	for _, m := range all {
 		s := e.spreadOf(m.Name, m.Rate)
 		for _, sample := range m.Samples {
-			s.Counts[strconv.FormatFloat(sample.Value, 'g', digits, 64)]++
+			s.Counts[strconv.FormatFloat(float64(sample.Value), 'g', digits, 64)]++
 		}
 	}
 }

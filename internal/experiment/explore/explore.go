@@ -171,7 +171,7 @@ func (e *explorer) sort() {
 		return cmp.Or(len(b.Seeds)-len(a.Seeds), cmp.Compare(a.Seeds[0], b.Seeds[0]))
 	})
 	for _, s := range e.durations {
-		if d := s.summary(); d.Count > 0 && (d.Rate || d.Max >= float64(time.Millisecond)) {
+		if d := s.summary(); d.Count > 0 && (d.Rate || d.Max >= record.Number(time.Millisecond)) {
 			e.found.Durations = append(e.found.Durations, d)
 		}
 	}

@@ -73,7 +73,7 @@ func TestShardsGiveTheSameFindings(t *testing.T) {
 	cfg := mixed(t)
 	cfg.First, cfg.Last = 5, 44
 	whole, err := Run(t.Context(), cfg)
-	if err != nil || whole.Never() != 1 || len(whole.Failures()) != 2 || whole.Durations[0].Max != float64(44*time.Millisecond) {
+	if err != nil || whole.Never() != 1 || len(whole.Failures()) != 2 || whole.Durations[0].Max != record.Number(44*time.Millisecond) {
 		t.Fatalf("got error %v and the findings:\n%s", err, describe(whole))
 	}
 	for _, of := range []uint64{1, 4, 7, 50} {

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
@@ -115,7 +116,7 @@ const shortestShown = time.Millisecond
 
 // measures returns the measures of a run that have samples, and the waits of its expectations.
 func measures(r *record.Run) []record.Measure {
-	waits := slices.DeleteFunc(r.Waits(), func(m record.Measure) bool { return m.Max < float64(shortestShown) })
+	waits := slices.DeleteFunc(measure.Waits(r), func(m record.Measure) bool { return m.Max < record.Number(shortestShown) })
 	return slices.DeleteFunc(slices.Concat(r.Measures, waits), func(m record.Measure) bool { return len(m.Samples) == 0 })
 }
 
@@ -163,9 +164,9 @@ func (s *studying) point(series *report.Series, value int) report.Point {
 		series.Rate = m.Rate
 		number := func(part float64) float64 {
 			if m.Rate {
-				return m.Quantile(part)
+				return float64(measure.Quantile(measure.Sorted(m.Samples), part))
 			}
-			return time.Duration(m.Quantile(part)).Seconds()
+			return time.Duration(measure.Quantile(measure.Sorted(m.Samples), part)).Seconds()
 		}
 		p.Runs++
 		p.Samples += len(m.Samples)

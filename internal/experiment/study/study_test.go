@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
 
+	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
 	"peerlab.example/peerlab/internal/sim"
@@ -36,10 +37,10 @@ func measured(n int, seed uint64) *record.Run {
 	var news, packets []record.Sample
 	for i := range n {
 		news = append(news, record.Lasting("", time.Second, time.Second*time.Duration(1+int(seed)*i)))
-		packets = append(packets, record.Sample{Value: float64(n)})
+		packets = append(packets, record.Sample{Value: record.Number(n)})
 	}
 	return &record.Run{
-		Measures: []record.Measure{record.NewMeasure("nothing", false, nil), record.NewMeasure("message", false, news), record.NewMeasure("packets", true, packets)},
+		Measures: []record.Measure{measure.New("nothing", record.Nanoseconds, nil), measure.New("message", record.Nanoseconds, news), measure.New("packets", record.PerSecond, packets)},
 		Steps: []record.Step{
 			{Text: "all init", Kind: record.CommandStep, Status: record.Passed, Duration: time.Second},
 			{Text: "expect all members alive = $n", Kind: record.ExpectStep, Status: record.Passed, Duration: time.Duration(n) * time.Second},

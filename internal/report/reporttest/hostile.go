@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -35,7 +36,7 @@ func HostileRun() *record.Run {
 			record.Step{Line: i, Text: s, Section: s, Status: record.Failed, Err: s, Details: []string{s, s}, Explanation: why},
 			record.Step{Line: i, Text: s, Section: s, Status: record.Skipped, Err: s}, record.Step{Line: i, Text: s, File: s, Status: record.Passed, Details: []string{s}})
 		r.Problems = append(r.Problems, record.Problem{Text: s, Details: []string{s}})
-		r.Measures = append(r.Measures, record.NewMeasure(s, i%2 == 0, []record.Sample{record.Lasting(s, 0, ms)}))
+		r.Measures = append(r.Measures, measure.New(s, []record.Unit{record.PerSecond, record.Nanoseconds}[i%2], []record.Sample{record.Lasting(s, 0, ms)}))
 		r.Lives = append(r.Lives, record.Life{Peer: s, To: 5 * ms, End: s})
 		clean := strings.ToValidUTF8(s, "?")
 		proof := record.Event{At: at, Event: &eventv1.Event{Node: clean, Seq: 1, What: &eventv1.Event_Lost{Lost: &eventv1.Member{Peer: clean}}}}

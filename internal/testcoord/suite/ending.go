@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/expect"
@@ -134,11 +135,23 @@ func (c *Coordinator) askAgain(ctx context.Context) {
 	}
 }
 
-// takeMeasure records a measure. A rate has its samples from its step, if that has run.
+// takeMeasure records a measure of events. Of a step that has not run, it records an empty measure.
 func (c *Coordinator) takeMeasure(m *expect.Measure) {
-	out := record.NewMeasure(m.Name, m.Rate, nil)
-	if !m.Rate {
-		out = m.Durations(c.Record())
+	if m.Step {
+		c.addMeasure(measure.New(m.Name, m.Unit, nil))
+	} else {
+		c.addMeasure(m.Durations(c.Record()))
 	}
-	c.opt.Book.Write(record.Change{Measure: &out})
+}
+
+// addMeasure records a measure. If an earlier round has taken it, the record has the samples of both.
+func (c *Coordinator) addMeasure(m record.Measure) {
+	c.ending.mu.Lock()
+	defer c.ending.mu.Unlock()
+	for _, old := range c.opt.Book.Run().Measures {
+		if old.Name == m.Name {
+			m = measure.Extended(old, m)
+		}
+	}
+	c.opt.Book.Write(record.Change{Measure: &m})
 }

@@ -22,6 +22,7 @@ var floors = []string{
 	"internal/testcoord",
 	"internal/system",
 	"internal/report",
+	"internal/measure",
 	"internal/record",
 	"peer",
 	"internal/peer",
@@ -49,7 +50,7 @@ type wall struct {
 
 var walls = []wall{
 	{
-		from:   []string{"internal/testcoord", "internal/system", "internal/report", "internal/record"},
+		from:   []string{"internal/testcoord", "internal/system", "internal/report", "internal/measure", "internal/record"},
 		to:     []string{"internal/peer", "internal/membership", "internal/bootstrap", "internal/chat"},
 		doors:  []string{"internal/testcoord/lab", "internal/peer/agent"},
 		reason: "the coordinator sees peers only through gRPC",

@@ -1,0 +1,23 @@
+package measure
+
+import "peerlab.example/peerlab/internal/record"
+
+// Waits returns the durations of all expectations that passed, grouped by the text of the step.
+func Waits(r *record.Run) []record.Measure {
+	var names []string
+	samples := map[string][]record.Sample{}
+	for _, s := range r.Steps {
+		if s.Kind != record.ExpectStep || s.Status != record.Passed {
+			continue
+		}
+		if samples[s.Text] == nil {
+			names = append(names, s.Text)
+		}
+		samples[s.Text] = append(samples[s.Text], record.Lasting("", s.Start, s.Start+s.Duration))
+	}
+	var all []record.Measure
+	for _, name := range names {
+		all = append(all, New(name, record.Nanoseconds, samples[name]))
+	}
+	return all
+}
