@@ -1,6 +1,7 @@
 package measure
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -14,7 +15,7 @@ func New(name string, unit record.Unit, samples []record.Sample) record.Measure 
 
 // Summed returns a measure with its summary brought up to date.
 func Summed(m record.Measure) record.Measure {
-	m.Rate, m.Summary = m.Unit == record.PerSecond, summarize(Sorted(m.Samples))
+	m.Rate, m.Summary = m.Unit == record.PerSecond, summarize(m.Samples)
 	return m
 }
 
@@ -27,11 +28,13 @@ func Extended(m, later record.Measure) record.Measure {
 	return Summed(later)
 }
 
-// Sorted returns the values of some samples in ascending order.
+// Sorted returns the values of some samples in ascending order, each as often as its weight says.
 func Sorted(samples []record.Sample) []record.Number {
-	values := make([]record.Number, len(samples))
-	for i, s := range samples {
-		values[i] = s.Value
+	values := make([]record.Number, 0, len(samples))
+	for _, s := range samples {
+		for range s.Weight() {
+			values = append(values, s.Value)
+		}
 	}
 	slices.Sort(values)
 	return values
@@ -49,20 +52,30 @@ func rank(part float64, n int) int {
 	return max(int(math.Ceil(part*float64(n)-rounding)), 1)
 }
 
-func summarize(sorted []record.Number) record.Summary {
-	n := len(sorted)
-	if n == 0 {
-		return record.Summary{}
+// summarize does not use Sorted, because a few samples can stand for millions of values.
+func summarize(samples []record.Sample) (out record.Summary) {
+	if len(samples) == 0 {
+		return out
 	}
+	sorted := slices.Clone(samples)
+	slices.SortFunc(sorted, func(a, b record.Sample) int { return cmp.Compare(a.Value, b.Value) })
+	lastRanks := make([]int, len(sorted))
 	var sum record.Number
-	for _, v := range sorted {
-		sum += v
+	for i, s := range sorted {
+		sum += s.Value * record.Number(s.Weight())
+		out.Count += s.Weight()
+		lastRanks[i] = out.Count
+		if s.Value == record.Never {
+			out.Missed += s.Weight()
+		}
 	}
-	finite, _ := slices.BinarySearch(sorted, record.Never)
-	return record.Summary{
-		Count: n, Missed: n - finite, Mean: sum / record.Number(n), Min: sorted[0], Max: sorted[n-1],
-		P50: Quantile(sorted, 0.5), P95: Quantile(sorted, 0.95), P99: Quantile(sorted, 0.99),
+	quantile := func(part float64) record.Number {
+		i, _ := slices.BinarySearch(lastRanks, rank(part, out.Count))
+		return sorted[i].Value
 	}
+	out.Mean, out.Min, out.Max = sum/record.Number(out.Count), quantile(0), quantile(1)
+	out.P50, out.P95, out.P99 = quantile(0.5), quantile(0.95), quantile(0.99)
+	return out
 }
 
 // Statistics are the names of the figures of a summary.

@@ -51,7 +51,12 @@ type Sample struct {
 	From  time.Duration `json:"from_ns"`
 	To    time.Duration `json:"to_ns"`
 	Value Number        `json:"value"`
+	// Times is set if the sample stands for several equal values, such as all paths of one length.
+	Times int `json:"times,omitempty"`
 }
+
+// Weight returns the number of values for which the sample stands.
+func (s Sample) Weight() int { return max(s.Times, 1) }
 
 // Lasting returns the sample of a duration.
 func Lasting(peer string, from, to time.Duration) Sample {
