@@ -849,8 +849,10 @@ func (x *NetTrace) GetAddress() string {
 type LogLine struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Such as "warn". It is empty for plain lines of standard error.
-	Level         string `protobuf:"bytes,1,opt,name=level,proto3" json:"level,omitempty"`
-	Text          string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	Level string `protobuf:"bytes,1,opt,name=level,proto3" json:"level,omitempty"`
+	Text  string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	// The fields of a line of JSON or logfmt whose text is cut. Other lines have them in their text.
+	Fields        map[string]string `protobuf:"bytes,3,rep,name=fields,proto3" json:"fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -897,6 +899,13 @@ func (x *LogLine) GetText() string {
 		return x.Text
 	}
 	return ""
+}
+
+func (x *LogLine) GetFields() map[string]string {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
 }
 
 type Shown struct {
@@ -1536,10 +1545,14 @@ const file_peerlab_event_v1_event_proto_rawDesc = "" +
 	"\x06router\x18\b \x01(\tR\x06router\x12\x16\n" +
 	"\x06reason\x18\t \x01(\tR\x06reason\x12\x18\n" +
 	"\aaddress\x18\n" +
-	" \x01(\tR\aaddress\"3\n" +
+	" \x01(\tR\aaddress\"\xad\x01\n" +
 	"\aLogLine\x12\x14\n" +
 	"\x05level\x18\x01 \x01(\tR\x05level\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"/\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12=\n" +
+	"\x06fields\x18\x03 \x03(\v2%.peerlab.event.v1.LogLine.FieldsEntryR\x06fields\x1a9\n" +
+	"\vFieldsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"/\n" +
 	"\x05Shown\x12\x12\n" +
 	"\x04view\x18\x01 \x01(\tR\x04view\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\"d\n" +
@@ -1601,7 +1614,7 @@ func file_peerlab_event_v1_event_proto_rawDescGZIP() []byte {
 	return file_peerlab_event_v1_event_proto_rawDescData
 }
 
-var file_peerlab_event_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_peerlab_event_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_peerlab_event_v1_event_proto_goTypes = []any{
 	(*WatchEventsRequest)(nil),    // 0: peerlab.event.v1.WatchEventsRequest
 	(*WatchEventsResponse)(nil),   // 1: peerlab.event.v1.WatchEventsResponse
@@ -1618,12 +1631,13 @@ var file_peerlab_event_v1_event_proto_goTypes = []any{
 	(*NetworkFault)(nil),          // 12: peerlab.event.v1.NetworkFault
 	(*Side)(nil),                  // 13: peerlab.event.v1.Side
 	(*Custom)(nil),                // 14: peerlab.event.v1.Custom
-	nil,                           // 15: peerlab.event.v1.Custom.FieldsEntry
-	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
+	nil,                           // 15: peerlab.event.v1.LogLine.FieldsEntry
+	nil,                           // 16: peerlab.event.v1.Custom.FieldsEntry
+	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
 }
 var file_peerlab_event_v1_event_proto_depIdxs = []int32{
 	2,  // 0: peerlab.event.v1.WatchEventsResponse.event:type_name -> peerlab.event.v1.Event
-	16, // 1: peerlab.event.v1.Event.time:type_name -> google.protobuf.Timestamp
+	17, // 1: peerlab.event.v1.Event.time:type_name -> google.protobuf.Timestamp
 	3,  // 2: peerlab.event.v1.Event.joined:type_name -> peerlab.event.v1.Member
 	3,  // 3: peerlab.event.v1.Event.suspected:type_name -> peerlab.event.v1.Member
 	3,  // 4: peerlab.event.v1.Event.recovered:type_name -> peerlab.event.v1.Member
@@ -1641,17 +1655,18 @@ var file_peerlab_event_v1_event_proto_depIdxs = []int32{
 	10, // 16: peerlab.event.v1.Event.data:type_name -> peerlab.event.v1.Data
 	11, // 17: peerlab.event.v1.Event.fault:type_name -> peerlab.event.v1.Fault
 	14, // 18: peerlab.event.v1.Event.custom:type_name -> peerlab.event.v1.Custom
-	13, // 19: peerlab.event.v1.Fault.sides:type_name -> peerlab.event.v1.Side
-	12, // 20: peerlab.event.v1.Fault.network:type_name -> peerlab.event.v1.NetworkFault
-	13, // 21: peerlab.event.v1.NetworkFault.except:type_name -> peerlab.event.v1.Side
-	15, // 22: peerlab.event.v1.Custom.fields:type_name -> peerlab.event.v1.Custom.FieldsEntry
-	0,  // 23: peerlab.event.v1.EventService.WatchEvents:input_type -> peerlab.event.v1.WatchEventsRequest
-	1,  // 24: peerlab.event.v1.EventService.WatchEvents:output_type -> peerlab.event.v1.WatchEventsResponse
-	24, // [24:25] is the sub-list for method output_type
-	23, // [23:24] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	15, // 19: peerlab.event.v1.LogLine.fields:type_name -> peerlab.event.v1.LogLine.FieldsEntry
+	13, // 20: peerlab.event.v1.Fault.sides:type_name -> peerlab.event.v1.Side
+	12, // 21: peerlab.event.v1.Fault.network:type_name -> peerlab.event.v1.NetworkFault
+	13, // 22: peerlab.event.v1.NetworkFault.except:type_name -> peerlab.event.v1.Side
+	16, // 23: peerlab.event.v1.Custom.fields:type_name -> peerlab.event.v1.Custom.FieldsEntry
+	0,  // 24: peerlab.event.v1.EventService.WatchEvents:input_type -> peerlab.event.v1.WatchEventsRequest
+	1,  // 25: peerlab.event.v1.EventService.WatchEvents:output_type -> peerlab.event.v1.WatchEventsResponse
+	25, // [25:26] is the sub-list for method output_type
+	24, // [24:25] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_peerlab_event_v1_event_proto_init() }
@@ -1684,7 +1699,7 @@ func file_peerlab_event_v1_event_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peerlab_event_v1_event_proto_rawDesc), len(file_peerlab_event_v1_event_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
