@@ -81,6 +81,8 @@ type Gossip struct {
 	Profile  string        `json:"profile,omitempty"`
 	Interval time.Duration `json:"interval_ns,omitempty"`
 	Fanout   int           `json:"fanout,omitempty"`
+	// A member of a group of n sends each piece of news RetransmitMult·⌈log10(n+1)⌉ times.
+	RetransmitMult int `json:"retransmit_mult,omitempty"`
 }
 
 // Section is a named group of steps.

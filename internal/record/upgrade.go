@@ -27,6 +27,18 @@ func (r *Run) Upgrade() {
 		}
 		m.Unit = cmp.Or(m.Unit, Nanoseconds)
 	}
+	r.Gossip.upgrade()
+}
+
+// upgrade adds the number that the profile had in the releases that did not store it.
+func (g *Gossip) upgrade() {
+	switch {
+	case g.Fanout == 0 || g.RetransmitMult != 0:
+	case g.Profile == "local":
+		g.RetransmitMult = 2
+	default:
+		g.RetransmitMult = 4
+	}
 }
 
 // oldResult returns "" unless the step is known to have had a verdict.

@@ -192,7 +192,7 @@ func runHead(of *suite.Suite, runnerName string, seed uint64) record.Run {
 func gossipOf(s *suite.Suite) record.Gossip {
 	g := record.Gossip{Profile: s.Profile()}
 	if t, err := membership.Profile(g.Profile); err == nil {
-		g.Interval, g.Fanout = t.GossipInterval, t.GossipNodes
+		g.Interval, g.Fanout, g.RetransmitMult = t.GossipInterval, t.GossipNodes, t.RetransmitMult
 	}
 	return g
 }
