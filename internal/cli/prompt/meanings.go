@@ -39,6 +39,7 @@ var meanings = map[string]string{
 	"from":     "the event at which a duration begins",
 	"to":       "the event at which a duration ends",
 	"rate":     "how fast a number grows",
+	"graph":    "the shape of an overlay",
 	"every":    "the time between faults",
 	"longest":  "the limit for each fault",
 	"when":     "hits peers at which something is true",

@@ -27,6 +27,9 @@ func (c *Crew) ResetRouter(ctx context.Context, name string, action nat.Action) 
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if action == nat.Move {
+		c.peers[name].moves++
+	}
 	if i := c.peers[name].instance; i != nil && !c.closed { // also if the peer is down
 		c.addFault(i, event.MachineFault(event.Router, name, string(action), true))
 		c.addFault(i, event.MachineFault(event.Router, name, string(action), false))

@@ -77,6 +77,12 @@ func (r ProbeReader) Value(l words.Line) (Probe, error) {
 	return answerProbe(question, nil, path), cmp.Or(r.checkSpelling(l), r.checkArguments(l), err)
 }
 
+// Answer parses "COMMAND … [json PATH]".
+func (r ProbeReader) Answer(l words.Line) (Probe, error) {
+	question, path, err := r.answer(l)
+	return answerProbe(question, nil, path), err
+}
+
 // checkArguments returns an error if the command after "agree on" ends with words that are no arguments.
 // Many commands would take them, and all peers would agree on a useless answer.
 func (r ProbeReader) checkArguments(l words.Line) error {

@@ -191,7 +191,7 @@ func (s *sampler) recheck(ctx context.Context, names []string, probes Probes) (o
 		if s.rule.probe().Flush != "" {
 			limit = max(limit, flushTime)
 		}
-		fresh := s.judge.sampleAll(ctx, limit, names, probes)
+		fresh := s.judge.SampleAll(ctx, limit, names, probes)
 		names = nil
 		for _, got := range fresh {
 			if try < mostTries && s.missed(got) {

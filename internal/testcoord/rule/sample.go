@@ -62,8 +62,8 @@ func (j *Judge) runs(name string) (runs bool) {
 	return runs
 }
 
-// sampleAll asks peers at the same time. It does not wait for those that are dead, frozen or starting.
-func (j *Judge) sampleAll(ctx context.Context, limit time.Duration, names []string, probes Probes) []expect.Sample {
+// SampleAll asks peers at the same time. It does not wait for those that are dead, frozen or starting.
+func (j *Judge) SampleAll(ctx context.Context, limit time.Duration, names []string, probes Probes) []expect.Sample {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	out := make([]expect.Sample, len(names))
@@ -80,5 +80,5 @@ func (j *Judge) sampleAll(ctx context.Context, limit time.Duration, names []stri
 // WhereTrue asks each peer once, and returns those at which a condition is true. It leaves out peers that
 // need more than a second to answer.
 func (j *Judge) WhereTrue(ctx context.Context, names []string, probes Probes) []string {
-	return peersOf(filter(j.sampleAll(ctx, time.Second, names, probes), isTrue))
+	return peersOf(filter(j.SampleAll(ctx, time.Second, names, probes), isTrue))
 }

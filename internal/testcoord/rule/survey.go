@@ -24,7 +24,7 @@ func (j *Judge) NewSurveyor() *Surveyor { return &Surveyor{judge: j} }
 // Survey asks each peer once. The function that it returns judges a named rule by the answers of all but some
 // peers. It returns why the rule does not hold, or "". Its errors are of the type *CheckError.
 func (s *Surveyor) Survey(ctx context.Context, names []string, probes Probes) func(without []string) (string, error) {
-	samples, c := s.judge.sampleAll(ctx, time.Second, names, probes), &checker{}
+	samples, c := s.judge.SampleAll(ctx, time.Second, names, probes), &checker{}
 	if len(names) > 0 {
 		c.probe = probes[names[0]]
 		s.note(c.probe, samples)

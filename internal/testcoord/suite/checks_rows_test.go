@@ -158,6 +158,8 @@ func stepChecks() []check {
 			measure, "measure NAME from EVENT to EVENT [by WHO]"),
 		step("measure m# rate [sent_total] for 1s by [trio] / expect measure m# max < [20]", sign{},
 			measure, "measure NAME rate METRIC for D [by WHO]"),
+		step("measure m# graph [view] / expect measure m#.components max = [1]", sign{},
+			measure, "measure NAME graph COMMAND [json PATH]"),
 		{line: "[trio] testfilter messagesView [1] [hello]", sign: greetsOnce, right: "yyy", wrong: "yyn", span: theRun},
 		{line: "sometimes [trio] event [voted] choice=[yes]", covers: []string{sometimes}, sign: votes, right: "nny", wrong: "nnn"},
 		{line: "sometimes [trio] within 1s metric [leading] = [1]", covers: []string{sometimes}, right: "nny", wrong: "nnn"},

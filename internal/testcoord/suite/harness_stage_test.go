@@ -175,6 +175,7 @@ func actorTable(a *actor) *command.Table {
 		spec("status", func(s *actorState, _ []string) (any, error) {
 			return map[string]string{"role": role(s), "clock": time.Now().String(), "call": fmt.Sprint(a.calls.Add(1))}, nil
 		}),
+		spec("view", func(s *actorState, _ []string) (any, error) { return pick(s.yes, trio[:1], nil), nil }),
 		spec("lead", func(s *actorState, _ []string) (any, error) { return nil, pick(s.yes, nil, errFake) }),
 		spec("metrics", actorMetric, "name"),
 		stored("get", "key"), stored("put", "key", "value"), stored("add", "value"), stored("list"),

@@ -50,7 +50,10 @@ func (p *parser) expectMeasure(l words.Line) (any, error) {
 	return e, cmp.Or(err, l.Ends(4))
 }
 
-func (a *ExpectMeasure) run(_ context.Context, f *flow) error {
+func (a *ExpectMeasure) run(ctx context.Context, f *flow) error {
+	if err := f.coord.measuring.await(ctx, a.Measure.Name); err != nil {
+		return err
+	}
 	run := f.coord.Record()
 	var m record.Measure
 	if i := slices.IndexFunc(run.Measures, func(m record.Measure) bool { return m.Name == a.Measure.Name }); i >= 0 {

@@ -41,6 +41,7 @@ func (p *parser) rate(l words.Line) (any, error) {
 	}
 	everyone := words.Known(words.Peers{All: true})
 	p.step.Peers = &everyone
+	p.step.traits |= usesPeers
 	if l = l.After(3); l.Is(0, "by") {
 		l, err = p.selectPeers(l.After(1))
 	}

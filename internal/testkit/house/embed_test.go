@@ -13,6 +13,12 @@ func TestEmbeddedLabIsLight(t *testing.T) {
 	linksNone(t, modulePath, "go.etcd.io/etcd/server/", "cloud.google.com/", "google.golang.org/api/", "k8s.io/")
 }
 
+// TestGonumIsOnlyForTests checks that no package links gonum, against which tests compare the measures.
+func TestGonumIsOnlyForTests(t *testing.T) {
+	t.Parallel()
+	linksNone(t, modulePath+"/...", "gonum.org/")
+}
+
 // TestPeerIsLight checks that a service with a peer inside links no coordinator, simulation, prompt,
 // command line, etcd client or netlink library.
 func TestPeerIsLight(t *testing.T) {

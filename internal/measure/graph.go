@@ -1,0 +1,213 @@
+package measure
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// MaxPathStarts limits the peers from which paths start, so that their cost stays linear in the links.
+const MaxPathStarts = 1000
+
+// View is what a running peer says about an overlay.
+type View struct {
+	Peer string
+	// Neighbours are the names of peers. They may repeat, and include the peer itself.
+	Neighbours []string
+	// Unknown is set if the peer has given no usable answer.
+	Unknown bool
+}
+
+// Overlay has the views of all running peers at one moment. A neighbour without a view is down.
+type Overlay struct {
+	Name  string
+	At    time.Duration
+	Views []View
+	// Seed chooses the peers from which paths start, if there are more than MaxPathStarts.
+	Seed uint64
+	// Gaps say what the views lack. Each measure gets them.
+	Gaps []record.Gap
+}
+
+// GraphPart is one of the measures of a graph.
+type GraphPart struct {
+	// Suffix follows the name of the graph.
+	Suffix string
+	Unit   record.Unit
+
+	take func(*graph) record.Measure
+}
+
+// GraphParts are the measures of a graph.
+var GraphParts = []GraphPart{
+	{".components", record.Unitless, (*graph).components},
+	{".largest", record.Share, (*graph).largest},
+	{".degree", record.Unitless, (*graph).degree},
+	{".indegree", record.Unitless, (*graph).indegree},
+	{".path", record.Unitless, (*graph).path},
+	{".clustering", record.Unitless, (*graph).clustering},
+	{".dead", record.Unitless, (*graph).dead},
+}
+
+// Analyse returns the graph of an overlay, and a measure for each of GraphParts.
+func (o Overlay) Analyse() (record.Graph, []record.Measure) {
+	g := newGraph(o)
+	var all []record.Measure
+	for _, part := range GraphParts {
+		m := record.Measure{Why: "no peer was running"}
+		if len(o.Views) > 0 {
+			m = part.take(g)
+		}
+		m.Name, m.Unit, m.Gaps = o.Name+part.Suffix, part.Unit, slices.Concat(o.Gaps, m.Gaps)
+		all = append(all, Summed(m))
+	}
+	return record.Graph{Name: o.Name, At: o.At, Nodes: g.nodes}, all
+}
+
+// graph numbers the running peers as Views does. The peers that are down follow them.
+type graph struct {
+	Overlay
+	nodes []record.GraphNode
+	links links // between running peers
+	sizes []int // of the components, the largest first
+}
+
+func newGraph(o Overlay) *graph {
+	g := &graph{Overlay: o, links: make(links, len(o.Views))}
+	numbers := map[string]int{}
+	number := func(peer string) int {
+		if _, known := numbers[peer]; !known {
+			numbers[peer] = len(g.nodes)
+			g.nodes = append(g.nodes, record.GraphNode{Peer: peer})
+		}
+		return numbers[peer]
+	}
+	for _, v := range o.Views {
+		number(v.Peer)
+	}
+	for a, v := range o.Views {
+		listed := slices.DeleteFunc(phrase.Each(v.Neighbours, number), func(b int) bool { return b == a })
+		g.nodes[a].Neighbours = sortedSet(listed)
+		for _, b := range g.running(a) {
+			g.links[a], g.links[b] = append(g.links[a], b), append(g.links[b], a)
+		}
+	}
+	g.links = phrase.Each(g.links, sortedSet)
+	g.numberComponents()
+	return g
+}
+
+func sortedSet(numbers []int) []int {
+	slices.Sort(numbers)
+	return slices.Compact(numbers)
+}
+
+// running returns the running peers that a peer lists.
+func (g *graph) running(peer int) []int {
+	listed := g.nodes[peer].Neighbours
+	firstDown, _ := slices.BinarySearch(listed, len(g.Views))
+	return listed[:firstDown]
+}
+
+func (g *graph) numberComponents() {
+	all := g.links.components()
+	slices.SortStableFunc(all, func(a, b []int) int { return cmp.Compare(len(b), len(a)) })
+	for i, peers := range all {
+		g.sizes = append(g.sizes, len(peers))
+		for _, peer := range peers {
+			g.nodes[peer].Component = i + 1
+		}
+	}
+}
+
+func (g *graph) sample(peer string, value float64) record.Sample {
+	return record.Sample{Peer: peer, From: g.At, To: g.At, Value: record.Number(value)}
+}
+
+func (g *graph) components() record.Measure {
+	return record.Measure{Samples: []record.Sample{g.sample("", float64(len(g.sizes)))}}
+}
+
+func (g *graph) largest() record.Measure {
+	return record.Measure{Samples: []record.Sample{g.sample("", float64(g.sizes[0])/float64(len(g.Views)))}}
+}
+
+// ofViews returns a value for each peer whose view is known.
+func (g *graph) ofViews(value func(peer int) float64) (m record.Measure) {
+	for peer, v := range g.Views {
+		if !v.Unknown {
+			m.Samples = append(m.Samples, g.sample(v.Peer, value(peer)))
+		}
+	}
+	return m
+}
+
+func (g *graph) degree() record.Measure {
+	return g.ofViews(func(peer int) float64 { return float64(len(g.running(peer))) })
+}
+
+func (g *graph) dead() record.Measure {
+	return g.ofViews(func(peer int) float64 { return float64(len(g.nodes[peer].Neighbours) - len(g.running(peer))) })
+}
+
+func (g *graph) indegree() (m record.Measure) {
+	m.Samples = phrase.Each(g.Views, func(v View) record.Sample { return g.sample(v.Peer, 0) })
+	for a := range g.Views {
+		for _, b := range g.running(a) {
+			m.Samples[b].Value++
+		}
+	}
+	return m
+}
+
+// clustering is the coefficient of Watts and Strogatz. It is 0 at a peer with fewer than two links.
+func (g *graph) clustering() record.Measure {
+	triangles := g.links.triangles()
+	return g.ofViews(func(peer int) float64 {
+		n := len(g.links[peer])
+		return float64(triangles[peer]) / float64(max(n*(n-1)/2, 1))
+	})
+}
+
+// path has one sample for each length, with the number of ordered pairs that are so far apart.
+func (g *graph) path() (m record.Measure) {
+	n := len(g.Views)
+	starts := rand.New(rand.NewPCG(g.Seed, 0)).Perm(n)[:min(n, MaxPathStarts)]
+	pairs := make([]int, n) // by distance
+	s := g.links.newSearch()
+	for _, start := range starts {
+		for _, peer := range s.from(start, g.sizes[g.nodes[start].Component-1]) {
+			pairs[s.distance[peer]]++
+		}
+	}
+	for length := 1; length < n && pairs[length] > 0; length++ {
+		sample := g.sample("", float64(length))
+		sample.Times = pairs[length]
+		m.Samples = append(m.Samples, sample)
+	}
+	if len(m.Samples) == 0 {
+		m.Why = "no running peers were linked"
+	}
+	m.Gaps = g.pathGaps()
+	return m
+}
+
+func (g *graph) pathGaps() (gaps []record.Gap) {
+	n, apart := len(g.Views), 0
+	for _, size := range g.sizes {
+		apart += size * (n - size)
+	}
+	if apart > 0 {
+		const text = "%d of %d pairs of peers have no path and are left out, because the graph has %d components"
+		gaps = append(gaps, record.Unmeasured.At(nil, text, apart, n*(n-1), len(g.sizes)).About("path"))
+	}
+	if n > MaxPathStarts {
+		const text = "paths start from a sample of %d of the %d peers, so a longer one may exist"
+		gaps = append(gaps, record.Thin.At(nil, text, MaxPathStarts, n).About("path"))
+	}
+	return gaps
+}

@@ -1,0 +1,39 @@
+package crew
+
+import (
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+
+	"peerlab.example/peerlab/internal/network/nat"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// noteAliases keeps the ID and the address with which a peer has joined. The caller holds the lock.
+func (p *peer) noteAliases(e *eventv1.Event) {
+	if m := e.GetJoined(); m.GetPeer() == p.Name {
+		p.aliases = append(p.aliases, m.GetId(), m.GetAddr())
+	}
+}
+
+// Aliases returns what other peers may call a peer: its $HOST:$PORT, the addresses that its router has had, and
+// the IDs and addresses that it has had as a member.
+func (c *Crew) Aliases(name string) []string {
+	c.mu.Lock()
+	p := c.peers[name]
+	all, moves := slices.Clone(p.aliases), p.moves
+	c.mu.Unlock()
+	if p.machine == nil {
+		return all
+	}
+	at := p.machine.Addresses()
+	add := func(host string) { all = append(all, net.JoinHostPort(host, strconv.Itoa(at.Port))) }
+	add(at.Host)
+	if own, err := netip.ParseAddr(at.Host); err == nil && own.Is4() && c.opt.Routers != nil {
+		for n := range moves + 1 {
+			add(nat.PublicAddr(own, n).String())
+		}
+	}
+	return all
+}
