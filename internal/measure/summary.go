@@ -2,6 +2,7 @@ package measure
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 
@@ -57,25 +58,35 @@ func summarize(samples []record.Sample) (out record.Summary) {
 	if len(samples) == 0 {
 		return out
 	}
-	sorted := slices.Clone(samples)
-	slices.SortFunc(sorted, func(a, b record.Sample) int { return cmp.Compare(a.Value, b.Value) })
+	counts := map[record.Number]int{}
+	for _, s := range samples {
+		counts[s.Value] += s.Weight()
+	}
+	sorted := slices.Sorted(maps.Keys(counts))
 	lastRanks := make([]int, len(sorted))
 	var sum record.Number
-	for i, s := range sorted {
-		sum += s.Value * record.Number(s.Weight())
-		out.Count += s.Weight()
+	for i, value := range sorted {
+		sum += value * record.Number(counts[value])
+		out.Count += counts[value]
 		lastRanks[i] = out.Count
-		if s.Value == record.Never {
-			out.Missed += s.Weight()
-		}
 	}
+	out.Missed = counts[record.Never]
 	quantile := func(part float64) record.Number {
 		i, _ := slices.BinarySearch(lastRanks, rank(part, out.Count))
-		return sorted[i].Value
+		return sorted[i]
 	}
 	out.Mean, out.Min, out.Max = sum/record.Number(out.Count), quantile(0), quantile(1)
 	out.P50, out.P95, out.P99 = quantile(0.5), quantile(0.95), quantile(0.99)
 	return out
+}
+
+// Compare is like cmp.Compare, but ignores errors of rounding. For example, 99.9% equals 999 of 1,000.
+func Compare(a, b record.Number) int {
+	const rounding = 1e-12
+	if math.Abs(float64(a-b)) < rounding*math.Abs(float64(a)) {
+		return 0
+	}
+	return cmp.Compare(a, b)
 }
 
 // Statistics are the names of the figures of a summary.

@@ -18,7 +18,6 @@ type Measure struct {
 	Unit Unit   `json:"unit"`
 	// Rate is set if the unit is PerSecond. Older records have it in place of Unit.
 	Rate bool `json:"rate,omitempty"`
-	// Samples of durations are sorted by To.
 	Samples []Sample `json:"samples"`
 	// Why is why there are no samples, if that is known.
 	Why string `json:"why,omitempty"`

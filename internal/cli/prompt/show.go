@@ -81,6 +81,9 @@ func (p *Prompt) Follow(c record.Change) {
 		p.step(s)
 	case c.Measure != nil && !c.Measure.Rate: // the step of a rate shows it
 		p.print(c.Measure.String())
+		for _, warning := range record.Warnings(c.Measure.Gaps) {
+			p.print(warning)
+		}
 	case c.Problem != nil:
 		p.bad.Store(true)
 		p.failure = new(c.Problem.Step())

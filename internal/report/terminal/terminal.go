@@ -123,6 +123,9 @@ func (s *Screen) Summary(r *record.Run) {
 			word, code = "warn", yellow
 		}
 		s.line("%s", s.paint(code, word+"               measure "+phrase.Clean(m.String())))
+		for _, warning := range record.Warnings(m.Gaps) {
+			s.line("%s       %s", indent, s.paint(yellow, phrase.Clean(warning)))
+		}
 	}
 	s.prototype(r)
 	word, code := "PASS", green

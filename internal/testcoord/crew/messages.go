@@ -49,6 +49,7 @@ func (c *Crew) takeMessage(i *instance, e *eventv1.Event) {
 	switch {
 	case m.own.Repeats(e):
 	case m.count >= keepMessages || m.bytes >= keepMessageBytes:
+		c.offer(i, e)
 		c.leaveOutMessages(i.peer, 1)
 	default:
 		m.count, m.bytes = m.count+1, m.bytes+proto.Size(e)

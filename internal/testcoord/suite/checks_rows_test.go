@@ -67,9 +67,10 @@ var (
 			a.stage.roster.sizes <- pick(a.works(), pick(yes, 3, 2), -1)
 		}
 	}}
-	repliesSoon = sign{show: func(a *actor, yes bool, _ int) {
-		a.emit(custom("asked", nil))
-		time.AfterFunc(pick(yes, 10*time.Millisecond, 50*time.Millisecond), func() { a.emit(custom("replied", nil)) })
+	repliesSoon = sign{show: func(a *actor, yes bool, round int) {
+		key, took := strconv.Itoa(round), pick(yes, 10*time.Millisecond, 50*time.Millisecond)
+		a.emit(custom("asked", map[string]string{"key": key}))
+		time.AfterFunc(took, func() { a.emit(custom("replied", map[string]string{"key": key, "took": took.String()})) })
 	}}
 	boundedRoster = sign{show: func(a *actor, yes bool, _ int) {
 		a.emit(&eventv1.Event{What: &eventv1.Event_Roster{Roster: &eventv1.Roster{Size: pick[uint32](yes, 2, 3), MaxPeers: 2}}})
@@ -139,7 +140,7 @@ func stepChecks() []check {
 	const (
 		until     = "retry WHO [within D] COMMAND … until PREDICATE"
 		sometimes = "sometimes WHO [within D] PREDICATE"
-		measure   = "expect measure NAME QUANTILE OP D"
+		measure   = "expect measure NAME STATISTIC OP VALUE"
 	)
 	step := func(line string, s sign, covers ...string) check {
 		return check{line: line, covers: covers, sign: s, right: "yyy", wrong: "yyn"}
@@ -156,6 +157,11 @@ func stepChecks() []check {
 		step("expect [trio] within 1s metric [leading] = [1] & / wait", sign{}, "expect … &"),
 		step("measure m# from [asked] to [replied] by [trio] / expect measure m# max < [20ms]", repliesSoon,
 			measure, "measure NAME from EVENT to EVENT [by WHO]"),
+		step("measure m# from [asked] to [replied] per [key] within [30ms] at origin by [trio] / expect measure m# max < [20ms]", repliesSoon,
+			"measure NAME from EVENT to EVENT per FIELD within D"),
+		step("measure m# of event [replied] [took] by [trio] / expect measure m# max < [20ms]", repliesSoon,
+			"measure NAME of event KIND [TEST…] FIELD [by WHO]"),
+		step("measure m# of metric [leading] by [trio] / expect measure m# min = [1]", sign{}, "measure NAME of VALUE [by WHO]"),
 		step("measure m# rate [sent_total] for 1s by [trio] / expect measure m# max < [20]", sign{},
 			measure, "measure NAME rate METRIC for D [by WHO]"),
 		step("measure m# graph [view] / expect measure m#.components max = [1]", sign{},

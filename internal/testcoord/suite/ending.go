@@ -5,7 +5,6 @@ import (
 	"slices"
 	"sync"
 
-	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/expect"
@@ -58,6 +57,7 @@ func (c *Coordinator) expectEnd(ctx context.Context, before, now *Suite, abort f
 	}
 	e.due.invariants = append(e.due.invariants, now.Invariants[len(before.Invariants):]...)
 	e.due.measures = append(e.due.measures, now.Measures[len(before.Measures):]...)
+	c.spareEvents(now.Measures[len(before.Measures):])
 	e.cleanup = append(e.cleanup, now.Cleanup[len(before.Cleanup):]...)
 	for _, r := range now.Rules[len(before.Rules):] {
 		held := heldRule{r, make(chan struct{}), make(chan ruleVerdict, 1)}
@@ -133,25 +133,4 @@ func (c *Coordinator) askAgain(ctx context.Context) {
 			c.Report(crew.Failure{Msg: v.Summary, Kind: v.Kind, Details: v.Details}, c.Present()...)
 		}
 	}
-}
-
-// takeMeasure records a measure of events. Of a step that has not run, it records an empty measure.
-func (c *Coordinator) takeMeasure(m *expect.Measure) {
-	if m.Step {
-		c.addMeasure(measure.New(m.Name, m.Unit, nil))
-	} else {
-		c.addMeasure(m.Durations(c.Record()))
-	}
-}
-
-// addMeasure records a measure. If an earlier round has taken it, the record has the samples of both.
-func (c *Coordinator) addMeasure(m record.Measure) {
-	c.ending.mu.Lock()
-	defer c.ending.mu.Unlock()
-	for _, old := range c.opt.Book.Run().Measures {
-		if old.Name == m.Name {
-			m = measure.Extended(old, m)
-		}
-	}
-	c.opt.Book.Write(record.Change{Measure: &m})
 }

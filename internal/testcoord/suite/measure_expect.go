@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
+	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
@@ -14,14 +17,20 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// ExpectMeasure is "expect measure NAME QUANTILE OP D".
+// ExpectMeasure is "expect measure NAME STATISTIC OP VALUE".
 type ExpectMeasure struct {
-	Measure  *expect.Measure
-	Quantile string
-	Op       string
-	// Want is a duration in nanoseconds, or a rate.
-	Want  words.Value[float64]
-	Shown words.Value[string]
+	Measure   *expect.Measure
+	Statistic string
+	Op        string
+	Want      words.Value[amount]
+	Shown     words.Value[string]
+}
+
+// amount is what a measure is compared with. A plain number has no unit.
+type amount struct {
+	text  string
+	value record.Number
+	unit  record.Unit
 }
 
 func (p *parser) expectMeasure(l words.Line) (any, error) {
@@ -31,59 +40,116 @@ func (p *parser) expectMeasure(l words.Line) (any, error) {
 	if len(names) == 0 {
 		return nil, words.Wrong(l.Col(0), "", "no line before this defines a measure, such as: measure join from joined to message")
 	}
-	if err := cmp.Or(l.OneOf("a measure of an earlier line", names), l.After(1).OneOf("a quantile", measure.Statistics)); err != nil {
+	if err := cmp.Or(l.OneOf("a measure of an earlier line", names), l.After(1).OneOf("a statistic", measure.Statistics)); err != nil {
 		return nil, err
 	}
-	e.Measure, e.Quantile = p.suite.Measures[slices.Index(names, l.First())], l.Words[1].Text
+	e.Measure, e.Statistic = p.suite.Measures[slices.Index(names, l.First())], l.Words[1].Text
 	var err error
 	if e.Op, err = l.After(2).Operator("expect measure join p95 < 2s"); err != nil {
 		return nil, err
 	}
-	e.Want, err = words.Check(l.After(3), func(l words.Line) (float64, error) {
-		if e.Measure.Unit != record.Nanoseconds {
-			n, err := l.Float(0, false)
-			return n.V, err
+	e.Want, err = words.Word(l, 3, examples[e.Measure.Unit], func(text string) (amount, error) {
+		b := readAmount(text)
+		if d, err := app.ParseDuration(text); err == nil && e.Measure.Unit == record.Nanoseconds { // 2 means 2s
+			b = amount{text, record.Number(d), record.Nanoseconds}
 		}
-		d, err := l.Duration(0)
-		return float64(d.V), err
+		return b, b.check(e.Measure.Unit)
 	})
 	return e, cmp.Or(err, l.Ends(4))
+}
+
+// examples describe the amounts for each unit of a measure.
+var examples = map[record.Unit]string{
+	record.Nanoseconds: "a duration such as 300ms, 1.5s or 2m",
+	record.PerSecond:   "a number such as 3, 0.25 or 1e6",
+	record.Unitless:    "a number such as 3, 0.25 or 1e6",
+	record.Share:       "a share such as 99% or 0.99",
+	"":                 "a number or a duration",
+}
+
+// readAmount parses a number, a percentage or a duration. The value of any other text is NaN.
+func readAmount(text string) amount {
+	digits, percent := strings.CutSuffix(text, "%")
+	n, err := strconv.ParseFloat(digits, 64)
+	d, notTime := app.ParseDuration(text)
+	switch {
+	case err == nil && percent:
+		return amount{text, record.Number(n / 100), record.Share}
+	case err == nil:
+		return amount{text, record.Number(n), ""}
+	case notTime == nil:
+		return amount{text, record.Number(d), record.Nanoseconds}
+	}
+	return amount{text, record.Number(math.NaN()), ""}
+}
+
+// check returns an error unless a measure with this unit can be compared with the amount.
+func (b amount) check(unit record.Unit) error {
+	var fits bool
+	switch unit {
+	case record.Nanoseconds:
+		fits = b.unit == record.Nanoseconds
+	case record.Share:
+		fits = b.unit != record.Nanoseconds && b.value >= 0 && b.value <= 1
+	case record.PerSecond:
+		fits = b.unit == ""
+	case record.Unitless: // such as a clustering, or a share that the program computes
+		fits = b.unit != record.Nanoseconds
+	default:
+		fits = true
+	}
+	if !fits || math.IsNaN(float64(b.value)) {
+		return fmt.Errorf("%q is not %s", b.text, examples[unit])
+	}
+	return nil
 }
 
 func (a *ExpectMeasure) run(ctx context.Context, f *flow) error {
 	if err := f.coord.measuring.await(ctx, a.Measure.Name); err != nil {
 		return err
 	}
-	run := f.coord.Record()
-	var m record.Measure
-	if i := slices.IndexFunc(run.Measures, func(m record.Measure) bool { return m.Name == a.Measure.Name }); i >= 0 {
-		m = run.Measures[i]
+	m, lost := f.coord.measureSoFar(a.Measure)
+	if lost > 0 {
+		return f.decide(record.LostEvents(lost))
 	}
-	if !a.Measure.Step {
-		if missed := f.coord.Missed(); missed > 0 {
-			return f.decide(record.LostEvents(missed))
+	if m.Count > 0 {
+		if err := a.Want.V.check(m.Unit); err != nil {
+			return fmt.Errorf("the measure %s has values such as %s, and %w", m.Name, m.Format(m.Min), err)
 		}
-		m = a.Measure.Durations(run)
 	}
-	if len(m.Samples) == 0 {
+	v := a.judge(m)
+	v.Gaps = m.Gaps
+	return f.decide(v)
+}
+
+func (a *ExpectMeasure) judge(m record.Measure) record.Verdict {
+	wanted := "wanted  " + a.Shown.V
+	if m.Count == 0 {
 		v := expect.MissingEvent.Verdict("%s", strings.TrimSuffix("nothing was measured so far: "+m.Why, ": "))
-		v.Details = []string{"wanted  " + a.Shown.V}
-		return f.decide(v)
+		v.Details = []string{wanted}
+		return v
 	}
-	got := measure.Statistic(m.Summary, a.Quantile)
-	if expect.Compares(a.Op, cmp.Compare(float64(got), a.Want.V)) {
-		v := record.Held.Verdict("%s", m)
-		if lacking := a.Measure.Unmeasured(m); len(lacking) > 0 {
-			v.Basis = "nothing was measured at " + phrase.JoinFirst(lacking, 10, ", ")
+	got := measure.Statistic(m.Summary, a.Statistic)
+	order := measure.Compare(got, a.Want.V.value)
+	if expect.Compares(a.Op, order) {
+		return record.Held.Verdict("%s", m)
+	}
+	v := record.Broken.Verdict("%s is %s", a.Statistic, m.Format(got))
+	v.Details = append([]string{wanted, "seen    " + m.String()}, worst(m, order)...)
+	return v
+}
+
+// worst describes the largest samples of a measure, or the smallest if order is negative.
+func worst(m record.Measure, order int) (lines []string) {
+	const shown = 5
+	samples := slices.Clone(m.Samples)
+	slices.SortStableFunc(samples, func(a, b record.Sample) int { return cmp.Or(order, 1) * cmp.Compare(b.Value, a.Value) })
+	for _, s := range samples[:min(len(samples), shown)] {
+		line := fmt.Sprintf("event   %s  %s, from +%s on", cmp.Or(s.Peer, "all"), m.Format(s.Value), phrase.Duration(s.From))
+		if s.Key != "" {
+			line += ", for " + record.Quoted(s.Key)
 		}
-		return f.decide(v)
+		lines = append(lines, line)
 	}
-	out := record.Broken.Verdict("%s is %s", a.Quantile, m.Format(got))
-	out.Details = []string{"wanted  " + a.Shown.V, "seen    " + m.String()}
-	largest := slices.Clone(m.Samples)
-	slices.SortStableFunc(largest, func(a, b record.Sample) int { return cmp.Compare(b.Value, a.Value) })
-	for _, s := range largest[:min(len(largest), 5)] {
-		out.Details = append(out.Details, fmt.Sprintf("event   %s  %s, from +%s on", s.Peer, m.Format(s.Value), phrase.Duration(s.From)))
-	}
-	return f.decide(out)
+	return lines
 }

@@ -18,7 +18,9 @@ func (p *parser) section(l words.Line) (any, error) {
 	if p.around(concurrent) {
 		return nil, words.Wrong(l.Col(0), "", "a section cannot begin in a parallel block, where steps run at the same time")
 	}
-	return &Section{Title: l.After(1).Text()}, nil
+	title := l.After(1).Text()
+	p.sections = append(p.sections, title)
+	return &Section{Title: title}, nil
 }
 
 // beginSection ends the current section, and begins the next.

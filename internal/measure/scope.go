@@ -1,0 +1,125 @@
+package measure
+
+import (
+	"fmt"
+	"slices"
+	"sort"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Mark is what a measure keeps of an event or an answer. Lists of marks are in the order of time.
+type Mark struct {
+	Peer string
+	At   time.Duration
+	// Text is the key or the value. It is "" if there is none.
+	Text string
+}
+
+// Scope says what a measure covers.
+type Scope struct {
+	Name string
+	// Peers are the peers whose values count. Chosen is set if the suite has named them.
+	Peers  []string
+	Chosen bool
+	// Since is the end of the warm-up. Values that begin before it are left out.
+	Since time.Duration
+	// From and To are the kinds of the events that begin and end a duration, for messages.
+	From, To string
+}
+
+// earliest is how long before its start an end may seem to come. Lines of logs are timed when they are
+// read, so their order between peers is not exact.
+const earliest = 100 * time.Millisecond
+
+// namesShown limits the peers in a message.
+const namesShown = 10
+
+// gaps collects what a measure lacks.
+type gaps []record.Gap
+
+// note adds a gap if n is not 0. n is the first argument of the format.
+func (g *gaps) note(kind record.GapKind, topic string, n int, format string, args ...any) {
+	if n > 0 {
+		*g = append(*g, kind.At(nil, format, append([]any{n}, args...)...).About(topic))
+	}
+}
+
+// noteFieldless counts the events of a kind that lack a field. keyed are those that have it.
+func (g *gaps) noteFieldless(s Scope, kind, field string, all, keyed []Mark) {
+	n := len(since(all, s.Since)) - len(since(keyed, s.Since))
+	g.note(record.Uncompared, kind, n, "left out %d of the %s events, which have no field %s", kind, field)
+}
+
+// Lacking returns a gap with the peers that have no sample. It returns none if all have one.
+func Lacking(peers []string, samples []record.Sample) []record.Gap {
+	measured := map[string]bool{}
+	for _, s := range samples {
+		measured[s.Peer] = true
+	}
+	var lacking []string
+	for _, name := range peers {
+		if !measured[name] {
+			lacking = append(lacking, name)
+		}
+	}
+	if len(lacking) == 0 {
+		return nil
+	}
+	const text = "no value at %d of %s: %s"
+	names := phrase.JoinFirst(lacking, namesShown, ", ")
+	return []record.Gap{record.Unmeasured.At(lacking, text, len(lacking), phrase.Counted(len(peers), "peer"), names).About("peers")}
+}
+
+// noSuch says that there was no event of a kind.
+func noSuch(kind string) string { return fmt.Sprintf("there was no such %s event", kind) }
+
+// whyNoStart says why no event s.From counts, or returns "". keyed are those that have the field.
+func (s Scope) whyNoStart(field string, all, keyed []Mark) string {
+	switch {
+	case len(all) == 0:
+		return noSuch(s.From)
+	case len(keyed) == 0:
+		return fmt.Sprintf("no %s event has a field %s", s.From, field)
+	case len(since(keyed, s.Since)) == 0:
+		return noSuch(s.From) + " after the warm-up"
+	}
+	return ""
+}
+
+func withText(marks []Mark) []Mark {
+	return slices.DeleteFunc(slices.Clone(marks), func(m Mark) bool { return m.Text == "" })
+}
+
+func setOf(names []string) map[string]bool {
+	set := make(map[string]bool, len(names))
+	for _, name := range names {
+		set[name] = true
+	}
+	return set
+}
+
+// since returns the marks at or after a time.
+func since(marks []Mark, t time.Duration) []Mark {
+	return marks[sort.Search(len(marks), func(i int) bool { return marks[i].At >= t }):]
+}
+
+// group splits marks by a property. Each group keeps their order.
+func group[K comparable](marks []Mark, by func(Mark) K) map[K][]Mark {
+	out := map[K][]Mark{}
+	for _, m := range marks {
+		out[by(m)] = append(out[by(m)], m)
+	}
+	return out
+}
+
+func peerOf(m Mark) string { return m.Peer }
+
+func textOf(m Mark) string { return m.Text }
+
+// keyAt is a key at one peer.
+type keyAt struct{ peer, key string }
+
+func keyAtOf(m Mark) keyAt { return keyAt{m.Peer, m.Text} }

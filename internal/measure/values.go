@@ -1,0 +1,84 @@
+package measure
+
+import (
+	"cmp"
+	"encoding/json"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// FieldValues is like Values, for a field of the events s.From. A field whose name ends in _ns has durations.
+func FieldValues(s Scope, field string, marks []Mark) record.Measure {
+	unit := record.Unitless
+	if strings.HasSuffix(field, "_ns") {
+		unit = record.Nanoseconds
+	}
+	keyed := withText(marks)
+	m := Values(s, unit, keyed)
+	switch {
+	case m.Count > 0:
+		lacks := gaps(m.Gaps)
+		lacks.noteFieldless(s, s.From, field, marks, keyed)
+		m.Gaps = lacks
+		if s.Chosen {
+			m.Gaps = append(m.Gaps, Lacking(s.Peers, m.Samples)...)
+		}
+	case m.Why == "":
+		m.Why = cmp.Or(s.whyNoStart(field, marks, keyed), noSuch(s.From)+" at these peers")
+	}
+	return m
+}
+
+// Values returns the numbers in the texts of some marks. unit is that of plain numbers. If the first value is
+// a duration such as "1.5ms", the measure has durations. A list in JSON stands for its length.
+func Values(s Scope, unit record.Unit, marks []Mark) record.Measure {
+	chosen := setOf(s.Peers)
+	m := record.Measure{Name: s.Name, Unit: unit}
+	var unfit []Mark
+	for _, mark := range since(marks, s.Since) {
+		if !chosen[mark.Peer] {
+			continue
+		}
+		value, of := parseValue(mark.Text, unit)
+		if len(m.Samples) == 0 && of != "" {
+			m.Unit = of
+		}
+		if of == m.Unit {
+			m.Samples = append(m.Samples, record.Sample{Peer: mark.Peer, From: mark.At, To: mark.At, Value: value})
+		} else {
+			unfit = append(unfit, mark)
+		}
+	}
+	if len(unfit) > 0 {
+		const text = "left out %d of %d values, such as %s at %s, which is no number like the others"
+		first := unfit[0]
+		gap := record.Uncompared.At([]string{first.Peer}, text, len(unfit), len(unfit)+len(m.Samples), record.Quoted(first.Text), first.Peer)
+		if m.Gaps = []record.Gap{gap}; len(m.Samples) == 0 {
+			m.Gaps, m.Why = nil, "no value is a number; "+first.Peer+" has "+record.Quoted(first.Text)
+		}
+	}
+	return Summed(m)
+}
+
+// largest limits values, so that their sum stays finite.
+const largest = 1e100
+
+// parseValue returns the number in a text with its unit. The unit is "" if there is no number.
+func parseValue(text string, plain record.Unit) (record.Number, record.Unit) {
+	text = strings.TrimSpace(text)
+	if n, err := strconv.ParseFloat(text, 64); err == nil && math.Abs(n) <= largest {
+		return record.Number(n), plain
+	}
+	if d, err := time.ParseDuration(text); err == nil {
+		return record.Number(d), record.Nanoseconds
+	}
+	var list []json.RawMessage
+	if json.Unmarshal([]byte(text), &list) == nil && list != nil {
+		return record.Number(len(list)), record.Unitless
+	}
+	return 0, ""
+}

@@ -1,0 +1,46 @@
+package measure
+
+import (
+	"testing"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+func TestFieldValues(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		field, marks, want, why string
+		gaps                    []string
+	}{
+		{"hops", "a:0:9 a:10:3 b:11:9 a:12:-1.5", "a 3, a -1.5", "", nil},
+		{"took", "a:10:1.5ms a:11:0s", "a 1.5ms, a 0s", "", nil},
+		{"took_ns", "a:10:2000", "a 2µs", "", nil},
+		{"view", `a:10:["x","y"] a:11:[]`, "a 2, a 0", "", nil},
+		{"hops", "a:10:3 a:11:NaN a:12:Inf a:13:2s a:14", "a 3", "", []string{`left out 3 of 4 values, such as "NaN" at a`, "have no field hops"}},
+		{"hops", "a:10:many", "", `no value is a number; a has "many"`, nil},
+		{"hops", "a:10", "", "no deliver event has a field hops", nil},
+		{"hops", "b:10:1", "", "there was no such deliver event at these peers", nil},
+	} {
+		got := FieldValues(Scope{Peers: []string{"a"}, Since: 10 * ms, From: "deliver"}, tt.field, marksOf(tt.marks))
+		if valuesOf(got) != tt.want || got.Why != tt.why {
+			t.Errorf("%s: got %q and %q, want %q and %q", tt.marks, valuesOf(got), got.Why, tt.want, tt.why)
+		}
+		wantGaps(t, got, tt.gaps...)
+	}
+}
+
+func TestCompare(t *testing.T) {
+	t.Parallel()
+	tenth, percent := record.Number(0.1), record.Number(99.9)
+	for _, tt := range []struct {
+		a, b record.Number
+		want int
+	}{
+		{tenth + tenth + tenth, 0.3, 0}, {0.999, percent / 100, 0}, {0.999999, 1, -1}, {0, 0, 0},
+		{record.Never, 1e30, 1}, {60e9 + 1, 60e9, 1},
+	} {
+		if got := Compare(tt.a, tt.b); got != tt.want {
+			t.Errorf("Compare(%v, %v) = %d, want %d", tt.a, tt.b, got, tt.want)
+		}
+	}
+}
