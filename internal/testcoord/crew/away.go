@@ -3,14 +3,13 @@ package crew
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
-// A peer is away while a fault that ends by itself has killed or frozen it. It stays one of "all", and
+// A peer is away while a fault that ends by itself has ended or frozen it. It stays one of "all", and
 // expectations wait for it.
 
 // Resume thaws a peer that is away after a time, or when ctx ends, unless the peer has ended meanwhile. The
@@ -60,14 +59,17 @@ func (c *Crew) Away(name string) (back func()) {
 
 // initOf returns the command init that the latest process of a peer has passed, or "".
 func (c *Crew) initOf(name string) string {
-	since := c.instanceOf(name).From
-	for _, o := range slices.Backward(c.opt.Book.Run().Operations) {
-		word, _, _ := strings.Cut(strings.TrimPrefix(o.Line, "/"), " ")
-		if o.Peer == name && o.Start >= since && word == "init" && o.Passed() {
-			return o.Line
-		}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.peers[name].instance.init
+}
+
+// noteInit remembers a call that has ended, if it is an init that has passed. The caller holds the lock.
+func (k *call) noteInit() {
+	word, _, _ := strings.Cut(strings.TrimPrefix(k.line, "/"), " ")
+	if word == "init" && k.done != nil && k.done.GetError() == "" {
+		k.instance.init = k.line
 	}
-	return ""
 }
 
 // insist repeats a command until it passes.
