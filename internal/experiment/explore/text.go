@@ -19,7 +19,7 @@ type text struct {
 	params []string           // the lines for params of included files that the user has set
 }
 
-// chaosLine is a line "lab chaos".
+// chaosLine is a line "lab chaos" or "lab churn".
 type chaosLine struct {
 	span       suite.Span
 	limits     string // as the suite spells them
@@ -60,10 +60,17 @@ func newText(s *suite.Suite, src []byte, added string) *text {
 	}
 	t.keepSettings(s)
 	for _, step := range s.Chaos {
-		if a, ok := step.Action.(*suite.Chaos); ok && step.File == "" {
-			before := beforeLab.FindString(t.lines[step.Line-1])
-			t.chaos[step.Line] = &chaosLine{a.Span, a.Limits.Spelled, before, step.Background}
+		if step.File != "" {
+			continue
 		}
+		l := &chaosLine{before: beforeLab.FindString(t.lines[step.Line-1]), background: step.Background}
+		switch a := step.Action.(type) {
+		case *suite.Chaos:
+			l.span, l.limits = a.Span, a.Limits.Spelled
+		case *suite.Churn:
+			l.span = a.Span
+		}
+		t.chaos[step.Line] = l
 	}
 	if added != "" {
 		t.lines = append(t.lines, "", added)

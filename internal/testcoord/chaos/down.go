@@ -9,11 +9,11 @@ import (
 // TakesDown reports whether the random faults of this kind take peers down.
 func (k Kind) TakesDown() bool { return k == Kill || k == Freeze || k == Partition }
 
-// Down returns those of all peers that some faults kill, freeze or cut off.
+// Down returns those of all peers that some faults end, freeze or cut off.
 func Down(all []string, faults ...Fault) []string {
 	var down []string
 	for _, f := range faults {
-		if f.Kind == Kill || f.Kind == Freeze {
+		if f.Kind.takesAway() {
 			down = append(down, f.Peers...)
 		} else {
 			down = append(down, CutOff(all, f.Rule)...)
@@ -22,11 +22,14 @@ func Down(all []string, faults ...Fault) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !slices.Contains(down, name) })
 }
 
-// CutOff returns those of all peers that a rule cuts off. Only a partition or a loss of 100% does that, also
-// in one direction or on one channel. It cuts off all its sides but the largest, so the remaining peers
+// Cuts reports whether a rule can cut peers off. Only a partition or a loss of 100% does that, also in one
+// direction or on one channel.
+func Cuts(r network.Rule) bool { return r.Way().Lost >= 1 }
+
+// CutOff returns those of all peers that a rule cuts off: all its sides but the largest, so the remaining peers
 // can all reach each other. Of equal sides, "*" remains, or else the last. A rule without sides cuts off all.
 func CutOff(all []string, r network.Rule) (cut []string) {
-	if r.Way().Lost < 1 {
+	if !Cuts(r) {
 		return nil
 	}
 	named := slices.Concat(r.Groups...)

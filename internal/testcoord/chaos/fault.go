@@ -33,6 +33,9 @@ const (
 	Disk      Kind = "disk"
 	Bootstrap Kind = "bootstrap"
 	Router    Kind = "router"
+
+	// Stop asks a peer to leave and to end. Only churn and blocks have it, so it is not among All.
+	Stop Kind = "stop"
 )
 
 // The words after the peers of a kill.
@@ -54,8 +57,11 @@ var (
 
 // OfNetwork reports whether faults of this kind are rules of the network.
 func (k Kind) OfNetwork() bool {
-	return k != Kill && k != Freeze && k != Stall && k != Clock && k != Disk && k != Bootstrap && k != Router
+	return !k.takesAway() && k != Stall && k != Clock && k != Disk && k != Bootstrap && k != Router
 }
+
+// takesAway reports whether faults of this kind end or freeze their peers.
+func (k Kind) takesAway() bool { return k == Kill || k == Stop || k == Freeze }
 
 // Intact is the State that repairs a disk or starts the bootstrap service.
 const Intact = "ok"
@@ -74,6 +80,8 @@ type Fault struct {
 	Action nat.Action
 	// Death belongs to a kill.
 	Death
+	// AsNew is set if a peer returns without its files, after a kill or a stop with a length.
+	AsNew bool
 	// At is the time of its beginning, and For its length. Without a length, it lasts until a step repairs it.
 	At, For time.Duration
 }
@@ -86,6 +94,9 @@ func (f Fault) String() string {
 		return f.Rule.String()
 	case f.Kind == Bootstrap:
 		return "bootstrap stop"
+	case f.AsNew:
+		f.AsNew = false
+		return f.String() + " as new"
 	case f.Process:
 		return what + " " + Process
 	case f.Torn && f.Silent:

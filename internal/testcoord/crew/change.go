@@ -108,8 +108,7 @@ func (c *Crew) restart(ctx context.Context, names []string, anew bool) error {
 			}
 		}
 		if anew {
-			c.forgetFaults(name)
-			return i.peer.machine.Wipe()
+			return c.Wipe(name)
 		}
 		return nil
 	})
@@ -120,6 +119,12 @@ func (c *Crew) restart(ctx context.Context, names []string, anew bool) error {
 		return err
 	}
 	return c.faults.sendTo(ctx, c, names)
+}
+
+// Wipe makes a peer that has ended forget all members and lose its files.
+func (c *Crew) Wipe(name string) error {
+	c.forgetFaults(name)
+	return c.peer(name).machine.Wipe()
 }
 
 // forgetFaults ends the faults of a peer's own machine. Those of the network remain.

@@ -61,16 +61,10 @@ func newClaims() *claims {
 // use waits until a step can use some peers.
 func (c *claims) use(ctx context.Context, names []string) (release func(), err error) {
 	var taken []string
-	release = func() {
-		c.do(func() {
-			for _, name := range taken {
-				c.steps[name]--
-			}
-		})
-	}
+	release = func() { c.release(taken) }
 	for _, name := range names {
 		err := c.when(ctx, func() bool {
-			if c.away[name] || c.wanted[name] > 0 && c.steps[name] == 0 {
+			if !c.usable(name) {
 				return false
 			}
 			c.steps[name]++
@@ -83,6 +77,41 @@ func (c *claims) use(ctx context.Context, names []string) (release func(), err e
 		taken = append(taken, name)
 	}
 	return release, nil
+}
+
+// useAny waits until a step can use n of some peers, and takes the first of these.
+func (c *claims) useAny(ctx context.Context, names []string, n int) (taken []string, release func(), err error) {
+	err = c.when(ctx, func() bool {
+		var found []string
+		for i := 0; i < len(names) && len(found) < n; i++ {
+			if c.usable(names[i]) {
+				found = append(found, names[i])
+			}
+		}
+		if len(found) < n {
+			return false
+		}
+		for _, name := range found {
+			c.steps[name]++
+		}
+		taken = found
+		return true
+	})
+	return slices.Clone(taken), func() { c.release(taken) }, err
+}
+
+// usable reports whether no fault has a peer, or is about to take it. The caller holds the lock.
+func (c *claims) usable(name string) bool {
+	return !c.away[name] && (c.wanted[name] == 0 || c.steps[name] > 0)
+}
+
+// release ends the use of some peers by a step.
+func (c *claims) release(names []string) {
+	c.do(func() {
+		for _, name := range names {
+			c.steps[name]--
+		}
+	})
 }
 
 // want announces a fault at a peer. The caller must then call take, which waits for its turn. waits is

@@ -32,41 +32,61 @@ type outage struct {
 
 const never = time.Duration(math.MaxInt64)
 
-// observe returns the peers that are down, and when they come back.
-func (d *downtime) observe() map[string]time.Duration {
-	now, all, until := d.crew.Now(), d.crew.Present(), map[string]time.Duration{}
-	for _, active := range d.crew.NetworkFaults() {
-		end := never
-		if active.Left > 0 {
-			end = now + active.Left
-		}
-		for _, name := range chaos.CutOff(all, active.Rule) {
-			until[name] = max(until[name], end)
-		}
-	}
-	for _, name := range all {
+func newDowntime(crew Crew) *downtime {
+	return &downtime{crew: crew, held: map[string]int{}, until: map[string]time.Duration{}, last: map[string]time.Duration{}}
+}
+
+// observe returns those of some peers that are down, and when they come back.
+func (d *downtime) observe(names []string) map[string]time.Duration {
+	cut, until := d.cutOff(), map[string]time.Duration{}
+	for _, name := range names {
 		if !d.crew.Awake(name) {
 			until[name] = never
+		} else if end, is := cut[name]; is {
+			until[name] = end
 		}
 	}
 	return until
 }
 
-// look brings until and last up to date. It must follow each change, because a peer counts as down up to
-// the first look that finds it back. The caller holds the lock.
-func (d *downtime) look() {
-	for name, end := range d.until {
-		d.last[name] = max(d.last[name], min(end, d.crew.Now()))
+// cutOff returns the peers that the network cuts off, and until when.
+func (d *downtime) cutOff() map[string]time.Duration {
+	now, until := d.crew.Now(), map[string]time.Duration{}
+	for _, active := range d.crew.NetworkFaults() {
+		if !chaos.Cuts(active.Rule) { // saves the list of all peers
+			continue
+		}
+		end := never
+		if active.Left > 0 {
+			end = now + active.Left
+		}
+		for _, name := range chaos.CutOff(d.crew.Present(), active.Rule) {
+			until[name] = max(until[name], end)
+		}
 	}
-	d.until = d.observe()
-	for name, n := range d.held {
-		if n > 0 {
+	return until
+}
+
+// look brings until and last up to date for some peers. It must follow each change, because a peer counts as down
+// up to the first look that finds it back. The caller holds the lock.
+func (d *downtime) look(names []string) {
+	seen := d.observe(names)
+	for _, name := range names {
+		if end, was := d.until[name]; was {
+			d.last[name] = max(d.last[name], min(end, d.crew.Now()))
+		}
+		if d.held[name] > 0 {
 			d.until[name] = never
+		} else if end, is := seen[name]; is {
+			d.until[name] = end
+		} else {
+			delete(d.until, name)
 		}
 	}
 }
 
-// hold counts some peers as down, until release is called.
+// hold counts some peers as down, until release is called. It looks only at these, so that its cost does not grow
+// with the run.
 func (d *downtime) hold(names []string) (release func()) {
 	add := func(n int) {
 		d.mu.Lock()
@@ -74,18 +94,26 @@ func (d *downtime) hold(names []string) (release func()) {
 		for _, name := range names {
 			d.held[name] += n
 		}
-		d.look()
+		d.look(names)
 	}
 	add(1)
 	return func() { add(-1) }
+}
+
+// lookAtAll must follow a change that may affect any peer.
+func (d *downtime) lookAtAll() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.look(d.crew.Present())
 }
 
 // peers returns the peers that are down, or have been back for less than recovery.
 func (d *downtime) peers(recovery time.Duration) []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.look()
-	return slices.DeleteFunc(d.crew.Present(), func(name string) bool {
+	all := d.crew.Present()
+	d.look(all)
+	return slices.DeleteFunc(all, func(name string) bool {
 		_, is := d.until[name]
 		last, was := d.last[name]
 		return !is && (!was || d.crew.Now()-last >= recovery)
@@ -96,7 +124,8 @@ func (d *downtime) peers(recovery time.Duration) []string {
 func (d *downtime) noteOutage(at time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	o, n := outage{at, len(d.observe()), len(d.crew.Present())}, len(d.outages)
+	all := d.crew.Present()
+	o, n := outage{at, len(d.observe(all)), len(all)}, len(d.outages)
 	if o.down > max(1, o.of/2) && (n == 0 || o.down > d.outages[n-1].down) {
 		d.outages = append(d.outages, o)
 	}
@@ -104,7 +133,14 @@ func (d *downtime) noteOutage(at time.Duration) {
 
 // Changing announces a step that may take peers down, or bring them back. The named peers count as down
 // until done is called.
-func (t *Table) Changing(names []string) (done func()) { return t.down.hold(names) }
+func (t *Table) Changing(names []string) (done func()) {
+	release := t.down.hold(names)
+	t.down.lookAtAll()
+	return func() {
+		release()
+		t.down.lookAtAll()
+	}
+}
 
 // Hint returns advice for a failure, if faults of Play without limits had taken most peers down before it.
 // Otherwise, it returns "".

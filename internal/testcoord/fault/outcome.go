@@ -50,6 +50,8 @@ func (p *play) outcome(err error, interrupted bool) Outcome {
 		out.Verdict = p.missed()
 	case neverKept != "":
 		out.Verdict = empty("no peer could go down, because of %s", neverKept)
+	case p.churn != nil:
+		p.churn.judge(&out)
 	case p.refused > 0:
 		prevented := phrase.Counted(p.refused, "fault")
 		out.Details = []string{fmt.Sprintf("limits prevented %s, the last by %s", prevented, p.refusal)}
@@ -63,6 +65,8 @@ func (p *play) missed() *record.Verdict {
 	switch {
 	case p.refused > 0:
 		return empty("it caused no fault, because of %s", p.refusal)
+	case p.churn != nil:
+		return p.churn.missed()
 	case p.stalled:
 		return empty("it caused no fault: its stalls paused no goroutine; %s", stallNeeds)
 	case p.named:

@@ -27,8 +27,8 @@ type Span struct {
 	Begun func()
 }
 
-// Source supplies the faults for Play. It is a List or a Random. Both begin their faults in the same way,
-// so that a list can repeat random faults.
+// Source supplies the faults for Play. It is a List, a Random or a Churn. All begin their faults in the
+// same way, so that a list can repeat random faults.
 type Source interface {
 	// supply begins faults until it has no more, or until ctx ends.
 	supply(ctx context.Context, p *play)
@@ -46,10 +46,12 @@ type play struct {
 	active sync.WaitGroup
 
 	due     int         // how many faults were due and allowed
+	waited  int         // how many faults had to wait for their peers
 	fixed   bool        // whether the source is a List, which promises each of its faults
 	wanted  bool        // whether the step promises a fault
 	named   bool        // as in Random
 	stalled bool        // whether one of the faults is a stall
+	churn   *churning   // nil unless the source is a Churn
 	reached atomic.Bool // whether a fault has reached anything
 
 	// The lock of the table guards these fields.
@@ -59,6 +61,9 @@ type play struct {
 	beyond  []string            // the faults of a List that would have broken a limit
 	late    []string            // the faults of a List that still waited for their peers when the step ended
 	skipped []string            // the other faults of a List that did not happen
+	// away is the sum of the seconds for which faults had peers before the end of the span. overtime is the sum of
+	// the seconds by which peers came back later than the lengths of their faults say.
+	away, overtime float64
 }
 
 // Play begins the faults of a source, and returns when the span is over and all have ended. If ctx ends, it
@@ -157,11 +162,12 @@ func (p *play) noteRefusal(d *decision) {
 	}
 }
 
-// strike begins a fault, and notes if most peers are down then.
+// strike begins a fault, and notes if most peers are down then. Churn needs no such note, because its
+// line says how many are.
 func (p *play) strike(ctx context.Context, f chaos.Fault) (end func() error, err error) {
 	at := p.crew.Now()
 	end, err = p.begin(ctx, f, true)
-	if len(p.imposed()) == 0 && len(chaos.Down(p.crew.Present(), f)) > 0 {
+	if p.churn == nil && len(p.imposed()) == 0 && len(chaos.Down(p.crew.Present(), f)) > 0 {
 		p.down.noteOutage(at)
 	}
 	return end, err
@@ -177,7 +183,7 @@ func (p *play) check(f chaos.Fault, err error) {
 func (p *play) causeOne(f chaos.Fault) {
 	ctx := context.WithoutCancel(p.lasts) // a fault that has half begun could not be repaired
 	switch f.Kind {
-	case chaos.Kill, chaos.Freeze:
+	case chaos.Kill, chaos.Stop, chaos.Freeze:
 		p.takeInTurns(ctx, f)
 	case chaos.Bootstrap:
 		p.stopBootstrap(ctx, f)

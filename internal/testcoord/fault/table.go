@@ -28,6 +28,8 @@ type Crew interface {
 	Listen(match func(record.Event) bool) (events <-chan record.Event, stop func())
 
 	Kill(ctx context.Context, names []string, how chaos.Death) error
+	Stop(ctx context.Context, names []string) error
+	Wipe(name string) error
 	Freeze(ctx context.Context, names []string) error
 	Stall(name string, key uint64, length time.Duration, paused func(site string)) (end func(), err error)
 	Away(name string) (back func())
@@ -75,7 +77,7 @@ type Table struct {
 func New(crew Crew, config Config) *Table {
 	t := &Table{
 		crew: crew, config: config, claims: newClaims(), turn: make(chan struct{}, 1),
-		down:   &downtime{crew: crew, held: map[string]int{}, last: map[string]time.Duration{}},
+		down:   newDowntime(crew),
 		stacks: map[thing]*stack{}, spent: map[record.Place]time.Duration{},
 	}
 	t.open, t.close = context.WithCancel(context.Background())
@@ -123,6 +125,8 @@ func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func
 	switch f.Kind {
 	case chaos.Kill:
 		return nil, t.crew.Kill(ctx, f.Peers, f.Death)
+	case chaos.Stop:
+		return nil, t.crew.Stop(ctx, f.Peers)
 	case chaos.Freeze:
 		return nil, t.crew.Freeze(ctx, f.Peers)
 	case chaos.Router:
@@ -146,6 +150,11 @@ func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func
 // Use waits until no fault of Play has some peers. Until release is called, none kills or freezes them.
 func (t *Table) Use(ctx context.Context, names []string) (release func(), err error) {
 	return t.claims.use(ctx, names)
+}
+
+// UseAny is like Use for n of some peers. It takes the first that no fault has, and waits only if there are too few.
+func (t *Table) UseAny(ctx context.Context, names []string, n int) (taken []string, release func(), err error) {
+	return t.claims.useAny(ctx, names, n)
 }
 
 // mostPlayed limits the faults of Play that are active at once. A peer takes only 256.

@@ -2,6 +2,7 @@ package fault
 
 import (
 	"context"
+	"time"
 
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
@@ -9,7 +10,7 @@ import (
 
 // This file has the timed faults that take a peer away. They wait until no step uses it.
 
-// takeInTurns kills or freezes each peer of a fault in its turn. The peers that need not wait are listed together.
+// takeInTurns ends or freezes each peer of a fault in its turn. The peers that need not wait are listed together.
 func (p *play) takeInTurns(ctx context.Context, f chaos.Fault) {
 	together := f
 	together.Peers = nil
@@ -45,7 +46,13 @@ func (p *play) inTurn(f chaos.Fault, name string, do func()) (atOnce bool) {
 	awake := func() bool { return name == theBootstrap || p.crew.Awake(name) }
 	take, waits := p.claims.want(name)
 	atOnce = !waits && awake()
-	back := p.down.hold([]string{name})
+	if waits {
+		p.waited++
+	}
+	back := func() {}
+	if name != theBootstrap {
+		back = p.down.hold([]string{name})
+	}
 	p.active.Go(func() {
 		defer back()
 		open, stop := p.lasts, func() {}
@@ -83,10 +90,11 @@ func (p *play) stillAllows(f chaos.Fault) bool {
 	return len(d.insist([]chaos.Fault{f})) > 0
 }
 
-// takeAway kills or freezes a peer for the length of a fault, and brings it back.
+// takeAway ends or freezes a peer for the length of a fault, and brings it back.
 func (p *play) takeAway(ctx context.Context, f chaos.Fault, name string) error {
-	extra := max(0, p.Length-p.elapsed()) // other faults may keep it from becoming ready
-	if f.Kind == chaos.Kill {
+	began := p.elapsed()
+	extra := max(0, p.Length-began) // other faults may keep it from becoming ready
+	if f.Kind != chaos.Freeze {
 		for _, kind := range []chaos.Kind{chaos.Clock, chaos.Disk} { // many programs do not start without their disk
 			_ = p.remove(ctx, thing{kind, name}, func(l *layer) bool { return l.played })
 		}
@@ -98,9 +106,29 @@ func (p *play) takeAway(ctx context.Context, f chaos.Fault, name string) error {
 	if f.Kind == chaos.Freeze {
 		return p.crew.Resume(p.lasts, name, f.For)
 	}
-	_ = sleep.For(p.lasts, f.For) // bring it back in any case
+	pause := f.For
+	if f.Kind == chaos.Stop { // its goodbye is part of the length
+		pause -= p.elapsed() - began
+	}
+	_ = sleep.For(p.lasts, pause) // bring it back in any case
+	defer p.countAway(began, f.For)
+	if f.AsNew {
+		p.Forget(chaos.Disk, f.Peers)
+		if err := p.crew.Wipe(name); err != nil {
+			return err
+		}
+	}
 	if err := p.crew.Revive(p.lasts, name, extra); err != nil {
 		return err
 	}
 	return p.restoreClock(ctx, name)
+}
+
+// countAway counts a peer that has just come back. Its fault began at a time, and had a length.
+func (p *play) countAway(began, length time.Duration) {
+	now := p.elapsed()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.away += max(0, min(now, p.Length)-began).Seconds()
+	p.overtime += (now - began - length).Seconds()
 }

@@ -112,24 +112,30 @@ func faultTimes(l words.Line) (n int, at, length words.Value[time.Duration], err
 
 // blockFault parses a fault without "lab" and its times, and without its peers.
 func (p *parser) blockFault(l words.Line) (f chaos.Fault, err error) {
-	if f.Kind = chaos.Kind(l.First()); !slices.Contains(chaos.All, f.Kind) {
-		return f, l.OneOf("a fault", kindNames(chaos.All))
+	if err := l.OneOf("a fault", append(kindNames(chaos.All), string(chaos.Stop))); err != nil {
+		return f, err
 	}
+	f.Kind = chaos.Kind(l.First())
 	if err := p.needKind(l.Col(0), f.Kind); err != nil {
 		return f, err
 	}
 	named := p.named
 	defer func() { p.named = named }() // "others" does not depend on this line
+	ends := f.Kind == chaos.Kill || f.Kind == chaos.Stop
+	if n := len(l.Words); ends && n > 2 && l.Is(n-2, "as") && l.Is(n-1, "new") {
+		l, f.AsNew, p.suite.Renews = l.Part(0, n-2), true, true
+	}
 	a, err := p.parseAs(labKinds[l.First()], l)
 	step, ok := a.(*Fault)
 	switch {
-	case err != nil:
+	case err != nil, f.Kind == chaos.Stop:
 		return f, err
 	case !ok || f.Kind == chaos.Bootstrap && step.Fault.V.State == chaos.Intact:
 		return f, words.Wrong(l.Col(1), "stop", "this block can only stop the service")
 	case step.For.V > 0 || step.Fault.V.Rule.For > 0 || step.Fault.V.Rule.ID != "":
 		return f, words.Wrong(l.Col(0), "", `in this block, a fault has one "for" and no "as"`)
 	}
+	step.Fault.V.AsNew = f.AsNew
 	return step.Fault.V, nil
 }
 

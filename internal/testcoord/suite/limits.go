@@ -100,12 +100,19 @@ func (p *parser) allowsAFault(a *Chaos, col int) error {
 
 // enoughTargets returns an error if "at WHO" allows no fault. It needs all peers of the suite.
 func (p *parser) enoughTargets(a *Chaos, col int) error {
-	switch names := a.At.V.Of(p.Names.Peers); {
-	case !a.At.Known() || len(p.errs) > 0:
-	case len(names) < max(1, a.At.V.Any):
-		return words.Wrong(col, "", `"at" leaves %s for chaos; name more`, phrase.Counted(len(names), "peer"))
-	case slices.Equal(a.Kinds, []chaos.Kind{chaos.Router}) && len(p.suite.routed(names)) == 0:
+	if err := p.enoughAt(a.At, "chaos", col); err != nil || !a.At.Known() || len(p.errs) > 0 {
+		return err
+	}
+	if slices.Equal(a.Kinds, []chaos.Kind{chaos.Router}) && len(p.suite.routed(a.At.V.Of(p.Names.Peers))) == 0 {
 		return words.Wrong(col, "", `"at" allows no fault, because none of these peers has a router`)
+	}
+	return nil
+}
+
+// enoughAt returns an error if "at WHO" leaves too few peers for a step. It needs all peers of the suite.
+func (p *parser) enoughAt(at words.Value[words.Peers], step string, col int) error {
+	if n := len(at.V.Of(p.Names.Peers)); at.Known() && len(p.errs) == 0 && n < max(1, at.V.Any) {
+		return words.Wrong(col, "", `"at" leaves %s for %s; name more`, phrase.Counted(n, "peer"), step)
 	}
 	return nil
 }
@@ -114,7 +121,7 @@ func (p *parser) enoughTargets(a *Chaos, col int) error {
 func (f *flow) targets(at words.Peers) []string {
 	names := at.Of(f.coord.Present())
 	if at.Any > 0 {
-		return f.choose(names, min(at.Any, len(names)))
+		return inOrder(f.shuffled(names)[:min(at.Any, len(names))], names)
 	}
 	return names
 }

@@ -22,6 +22,10 @@ func (c *Coordinator) reveal() {
 
 // needsTrace reports whether a line looks at traced messages. Chaos aims its faults at them.
 func (s *Suite) needsTrace() bool {
-	return s.mentions.Extras().Traced || len(s.Chaos) > 0 ||
+	isChaos := func(s *Step) bool {
+		_, ok := s.Action.(*Chaos)
+		return ok
+	}
+	return s.mentions.Extras().Traced || slices.ContainsFunc(s.Chaos, isChaos) ||
 		slices.ContainsFunc(s.Invariants, (*invariant.Invariant).JudgesMessages)
 }

@@ -56,9 +56,11 @@ func (w *Workload) run(ctx context.Context, f *flow) error {
 func (w *CommandWorkload) run(ctx context.Context, f *flow) (err error) {
 	peers := w.At.V.Of(f.coord.Present()) // also those that are down, because they may return
 	if w.At.V.Others || w.At.V.Any > 0 {
-		if peers, err = f.peers(w.At); err != nil {
+		var release func()
+		if peers, release, err = f.peers(ctx, w.At); err != nil {
 			return err
 		}
+		defer release()
 	}
 	job := w.choose(ctx, f, peers)
 	job.Peers, job.Line, job.Seed = peers, f.step.Line, f.coord.opt.Seed

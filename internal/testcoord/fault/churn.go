@@ -1,0 +1,160 @@
+package fault
+
+import (
+	"container/heap"
+	"context"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+)
+
+// Churn is the source that lets peers come and go. Its span must have a length.
+type Churn struct {
+	chaos.Churn
+	Rand    *rand.Rand
+	Targets []string
+	// Departure is the kill or the stop of each peer, without the peer and the times.
+	Departure chaos.Fault
+}
+
+// churning is a Churn during Play. Its schedule depends only on the random numbers. If a peer is back too late, it
+// leaves late and returns on time, so that delays do not add up.
+type churning struct {
+	Churn
+	play    *play
+	next    absences
+	planned float64 // the seconds of all absences so far
+	// These count the departures that did not happen.
+	overdue int // the peer had not come back, or still waited for an earlier departure
+	ended   int // a step had ended or frozen the peer
+}
+
+// absence is the next time at which a peer is down.
+type absence struct {
+	peer     string
+	from, to time.Duration
+	later    *chaos.Absences
+}
+
+// absences is a heap with the earliest absence first.
+type absences []*absence
+
+func (h absences) Len() int           { return len(h) }
+func (h absences) Less(i, j int) bool { return h[i].from < h[j].from }
+func (h absences) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
+func (h *absences) Push(a any)        { *h = append(*h, a.(*absence)) } //nolint:forcetypeassert // it gets no others
+
+func (h *absences) Pop() any {
+	last := (*h)[len(*h)-1]
+	*h = (*h)[:len(*h)-1]
+	return last
+}
+
+// lookAgain is how often a departure that is due looks whether its peer is back.
+const lookAgain = 10 * time.Millisecond
+
+func (c Churn) supply(ctx context.Context, p *play) {
+	run := &churning{Churn: c, play: p}
+	p.wanted, p.churn = true, run
+	for _, name := range c.Targets {
+		own := rand.New(rand.NewPCG(c.Rand.Uint64(), c.Rand.Uint64()))
+		a := &absence{peer: name, later: c.Absences(own, p.Length)}
+		run.advance(a)
+		heap.Push(&run.next, a)
+	}
+	for len(run.next) > 0 && run.next[0].from < p.Length && p.until(ctx, run.next[0].from) == nil {
+		run.begin(run.next[0])
+		heap.Fix(&run.next, 0)
+	}
+}
+
+// advance draws the next absence of a peer. It skips those that are shorter than the precision of faults.
+func (c *churning) advance(a *absence) {
+	for a.from = a.to; a.from == a.to && a.from < c.play.Length; {
+		if a.from, a.to = a.later.Next(); a.from < c.play.Length {
+			a.from, a.to = a.from.Truncate(Tick), a.to.Truncate(Tick)
+		}
+	}
+	c.planned += (a.to - a.from).Seconds()
+}
+
+// begin begins an absence that is due, puts it off, or leaves it out.
+func (c *churning) begin(a *absence) {
+	switch free := c.play.claims.free(a.peer); {
+	case !free && a.from+lookAgain < a.to:
+		a.from += lookAgain
+		return
+	case !free:
+		c.overdue++
+	case !c.play.crew.Awake(a.peer):
+		c.ended++
+	default:
+		f := c.Departure
+		f.Peers, f.At, f.For = []string{a.peer}, a.from, a.to-a.from
+		c.depart(f)
+	}
+	c.advance(a)
+}
+
+// depart begins a departure, if the limits of other lines allow it.
+func (c *churning) depart(f chaos.Fault) {
+	d := c.play.decide()
+	defer d.close()
+	if d.allows(f.Peers) {
+		c.play.causeOne(f)
+	} else {
+		c.play.noteRefusal(d)
+	}
+}
+
+// tolerance is the largest difference between the planned and the real share of time that gets no warning.
+const tolerance = 0.01
+
+// judge compares the run with the schedule. The play must be over.
+func (c *churning) judge(out *Outcome) {
+	p := c.play
+	whole := p.Length.Seconds() * float64(len(c.Targets))
+	got, planned := p.away/whole, c.planned/whole
+	shares := fmt.Sprintf("the peers were away for %.1f%% of the time, and %.1f%% were planned", 100*got, 100*planned)
+	causes := c.leftOut()
+	if p.refused == 0 && c.ended == 0 && math.Abs(got-planned) <= tolerance {
+		out.Details = append([]string{shares}, causes...)
+		return
+	}
+	if p.waited > 0 {
+		causes = append(causes, phrase.Counted(p.waited, "departure")+" waited for commands")
+	}
+	if got > planned {
+		each := time.Duration(p.overtime / float64(len(p.faults)) * float64(time.Second))
+		causes = append(causes, "leaving and restarting kept a peer away for "+phrase.Duration(each)+" longer on average")
+	}
+	text := strings.Join(append([]string{shares}, causes...), "; ")
+	out.Gaps = append(out.Gaps, record.Unapplied.At(nil, "churn did not keep to its schedule: %s", text).About("churn"))
+}
+
+// leftOut says which departures did not happen.
+func (c *churning) leftOut() (lines []string) {
+	add := func(n int, why string) {
+		if n > 0 {
+			lines = append(lines, phrase.Counted(n, "departure")+" did not happen, because "+why)
+		}
+	}
+	add(c.play.refused, "of "+c.play.refusal)
+	add(c.ended, "the peer was down or frozen")
+	add(c.overdue, "the peer was still busy with another fault")
+	return lines
+}
+
+// missed returns the verdict on a churn that has reached no peer.
+func (c *churning) missed() *record.Verdict {
+	if c.planned == 0 {
+		return empty(`no peer left, because none was due within %s; let the churn last longer, or shorten "up"`, c.play.Length)
+	}
+	return empty("no peer left: those that were due were down or ran commands")
+}
