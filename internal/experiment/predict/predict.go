@@ -7,10 +7,11 @@ package predict
 import (
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
+	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/membership"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // Group describes a group of peers.
@@ -58,9 +59,11 @@ func Of(l Group) (Figures, error) {
 	if l.Peers == 1 {
 		return f, nil
 	}
-	f.Known = l.known()
-	n := float64(l.Peers)
-	f.Half, f.Most, f.All = l.when(f.Known, n/2), l.when(f.Known, min(0.99*n, n-0.5)), l.when(f.Known, n-0.5)
+	epidemic := l.epidemic()
+	f.Known = epidemic.Known()
+	f.Half, _ = epidemic.Until(0.5)
+	f.Most, _ = epidemic.Until(0.99)
+	f.All, _ = epidemic.Until(1)
 	f.Suspected, f.Lost = l.suspected(), l.lost()
 	f.LostByAll = f.Lost + f.All
 	if f.All == 0 {
@@ -68,52 +71,16 @@ func Of(l Group) (Figures, error) {
 	}
 	f.FalseSuspicion = l.falseSuspicion()
 	f.Packets = l.packets()
+	n := float64(l.Peers)
 	f.States = 2 * n / l.pushPull().Seconds() // in each interval, a member starts one sync and answers another
 	return f, nil
 }
 
-// known returns the expected number of peers that know a message after each round. In each round, a
-// peer that knows the message sends it to GossipNodes random others, until it has sent the message
-// l.retransmits() times. If i of n peers know the message and s packets are sent in a round, the
-// expected number of peers that learn it is
-//
-//	(n-i)·(1-(1-1/(n-1))^(s·(1-loss)))
-//
-// This is the push epidemic of Demers et al. 1987, except that peers stop sending after some rounds.
-func (l Group) known() []float64 {
-	n := float64(l.Peers)
-	known := []float64{1}
-	learned := []float64{1} // the number of peers that learned the message in each round
-	fanout := math.Min(float64(l.Tuning.GossipNodes), n-1)
-	rounds := int(math.Ceil(l.retransmits() / fanout))
-	for range 10 * (rounds + 10) {
-		var senders float64
-		for _, peers := range learned[max(0, len(learned)-rounds):] {
-			senders += peers
-		}
-		now := known[len(known)-1]
-		learn := (n - now) * (1 - math.Pow(1-1/(n-1), senders*fanout*(1-l.Loss)))
-		learned, known = append(learned, learn), append(known, now+learn)
-		if n-now-learn < 0.01 || senders*fanout < 0.01 {
-			break
-		}
-	}
-	return known
-}
-
-// retransmits returns how often a peer sends a message (retransmitLimit in memberlist).
-func (l Group) retransmits() float64 {
-	return float64(l.Tuning.RetransmitMult) * math.Ceil(math.Log10(float64(l.Peers)+1))
-}
-
-// when returns the time until this many peers know a message, or 0 if gossip does not reach them.
-// On average, the first round begins half an interval after the message.
-func (l Group) when(known []float64, want float64) time.Duration {
-	round := slices.IndexFunc(known, func(n float64) bool { return n >= want })
-	if round < 1 {
-		return 0
-	}
-	return time.Duration((float64(round) - 0.5) * float64(l.Tuning.GossipInterval))
+// epidemic returns the theory of gossip, which the page of a run shows, too.
+func (l Group) epidemic() measure.Epidemic {
+	t := l.Tuning
+	gossip := record.Gossip{Interval: t.GossipInterval, Fanout: t.GossipNodes, RetransmitMult: t.RetransmitMult}
+	return measure.Epidemic{Peers: l.Peers, Gossip: gossip, Loss: l.Loss}
 }
 
 // suspected returns the mean time until the first peer suspects a crashed one. Each of the n-1

@@ -18,67 +18,6 @@ func lan(t *testing.T, n int, loss float64) Group {
 	return Group{Peers: n, Tuning: tuning, Loss: loss}
 }
 
-// TestSpreading compares the formula with the mean of many simulated epidemics.
-func TestSpreading(t *testing.T) {
-	t.Parallel()
-	chance := rand.New(rand.NewPCG(1, 2))
-	for _, l := range []Group{lan(t, 10, 0), lan(t, 100, 0), lan(t, 100, 0.3), lan(t, 300, 0)} {
-		const rounds = 12
-		mean := make([]float64, rounds+1)
-		const games = 300
-		for range games {
-			for i, n := range play(l, rounds, chance) {
-				mean[i] += float64(n) / games
-			}
-		}
-		known := l.known()
-		for round := range min(rounds+1, len(known)) {
-			if off := math.Abs(known[round]-mean[round]) / float64(l.Peers); off > 0.08 {
-				t.Errorf("%d peers, loss %g, round %d: predicted that %.1f peers know the message, simulated %.1f", l.Peers, l.Loss, round, known[round], mean[round])
-			}
-		}
-	}
-}
-
-// play simulates one epidemic, and returns how many peers know the message after each round.
-func play(l Group, rounds int, chance *rand.Rand) []int {
-	// sent has the number of packets that each peer may still send. It is 0 if the peer does not know
-	// the message, and -1 if the peer has stopped sending.
-	sent := make([]int, l.Peers)
-	limit := int(l.retransmits())
-	sent[0] = limit
-	count := 1
-	out := []int{count}
-	for range rounds {
-		var learned []int
-		for i := range sent {
-			for range l.Tuning.GossipNodes {
-				if sent[i] <= 0 {
-					break
-				}
-				if sent[i]--; sent[i] == 0 {
-					sent[i] = -1
-				}
-				to := chance.IntN(l.Peers - 1)
-				if to >= i {
-					to++
-				}
-				if chance.Float64() >= l.Loss {
-					learned = append(learned, to)
-				}
-			}
-		}
-		for _, i := range learned {
-			if sent[i] == 0 {
-				sent[i] = limit
-				count++
-			}
-		}
-		out = append(out, count)
-	}
-	return out
-}
-
 // TestSuspected compares the formula with simulated probes that are not synchronized.
 func TestSuspected(t *testing.T) {
 	t.Parallel()
