@@ -26,7 +26,7 @@ func newGenerator(seed uint64, suite string, peers int) *generator {
 	g := &generator{
 		Run: &record.Run{
 			Format: record.Format, Over: true, Suite: suite, File: "examples/" + suite + ".lab", Seed: seed, Runner: "process", Version: "v0.5.0",
-			Gossip: record.Gossip{Profile: "fast", Interval: 20 * ms, Fanout: 3},
+			Gossip: record.Gossip{Profile: "fast", Interval: 20 * ms, Fanout: 3, RetransmitMult: 4},
 			Start:  time.Date(2026, 11, 2, 14, 2, 0, 0, time.UTC), Ready: 180 * ms,
 		},
 		rng: rand.New(rand.NewPCG(seed, 1)), number: map[string]uint64{},

@@ -218,6 +218,7 @@ func TestBrowserFollowsARun(t *testing.T) {
 	l.Follow(record.Change{Life: &whole.Lives[2]})
 	do(b, chromedp.Poll[bool](`document.querySelectorAll("#diagram .mark-killed").length === 1`))
 	do(b, chromedp.Poll[bool](`document.querySelectorAll("#diagram .band.cut").length === 5`))
+	b.waitFor(`[...document.querySelectorAll("#spread-what option")].some(o => o.text.startsWith("carol lost at 9.4"))`)
 	b.picture("live")
 	if s := eval[string](b, `document.querySelector("#state").textContent`); s != "live" {
 		t.Errorf(`the state of the run is %q, want "live"`, s)

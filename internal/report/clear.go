@@ -3,6 +3,7 @@ package report
 import (
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -63,6 +64,10 @@ func clearRun(dir string) (err error) {
 		FileRun: ownRun, FileEvents: events, FileJUnit: ownJUnit, FileTAP: ownTAP, FilePage: ownPage,
 	} {
 		err = errors.Join(err, removeOwn(filepath.Join(dir, name), own))
+	}
+	graphs, _ := fs.Glob(os.DirFS(dir), "graph-*.dot") // the pattern is valid
+	for _, name := range graphs {
+		err = errors.Join(err, removeOwn(filepath.Join(dir, name), "^"+regexp.QuoteMeta(dotHeader(name))))
 	}
 	return err
 }

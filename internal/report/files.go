@@ -34,13 +34,21 @@ const (
 func Write(run *record.Run, dir string) error {
 	saved := *run
 	saved.Format = record.Format // only a Book sets it, and some runs have none
-	return writeFiles(dir, map[string]func(io.Writer) error{
+	files := map[string]func(io.Writer) error{
 		FileEvents: func(w io.Writer) error { return WriteEvents(w, "", run.Aligned()) },
 		FileRun:    func(w io.Writer) error { return writeJSON(w, &saved) },
 		FileJUnit:  func(w io.Writer) error { return WriteJUnit(w, run) },
 		FileTAP:    func(w io.Writer) error { return WriteTAP(w, run) },
-		FilePage:   func(w io.Writer) error { return WritePage(w, run) },
-	})
+	}
+	maps.Copy(files, pageAndGraphs(run))
+	return writeFiles(dir, files)
+}
+
+// pageAndGraphs returns the page of a run, and the files to which it links.
+func pageAndGraphs(run *record.Run) map[string]func(io.Writer) error {
+	files := dotFiles(run.Graphs)
+	files[FilePage] = func(w io.Writer) error { return WritePage(w, run) }
+	return files
 }
 
 // Read reads a run and its events, if they were saved. path is run.json or its folder.
@@ -64,8 +72,8 @@ func Read(path string) (*record.Run, error) {
 	return run, nil
 }
 
-// Rebuild writes the page of a saved run again, and returns the path of the page. path is
-// run.json or its folder, or a folder with the folders of several runs and their index.
+// Rebuild writes the page and the graphs of a saved run again, and returns the path of the page. path
+// is run.json or its folder, or a folder with the folders of several runs and their index.
 func Rebuild(path string) (page string, err error) {
 	run, err := Read(path)
 	if _, noIndex := os.Stat(filepath.Join(path, FileIndex)); errors.Is(err, fs.ErrNotExist) && noIndex == nil {
@@ -75,9 +83,7 @@ func Rebuild(path string) (page string, err error) {
 		return "", err
 	}
 	dir := filepath.Dir(fileIn(path))
-	return filepath.Join(dir, FilePage), writeFiles(dir, map[string]func(io.Writer) error{
-		FilePage: func(w io.Writer) error { return WritePage(w, run) },
-	})
+	return filepath.Join(dir, FilePage), writeFiles(dir, pageAndGraphs(run))
 }
 
 // rebuildAll writes the pages of all runs in the subfolders of dir again, and their index.

@@ -39,7 +39,7 @@ func encodeRun(r *record.Run) block {
 	}
 	f := failureOf(r)
 	b := encode(others, f.focus(r), f)
-	b.Logs = encodeLogs(lines, f.focus(r))
+	b.Logs, b.News = encodeLogs(lines, f.focus(r)), newsOf(r, others)
 	return b
 }
 

@@ -21,15 +21,16 @@ type Shown struct {
 	*feed
 	site *Site
 
-	epoch    string      // guarded by mu; the prefix of message IDs
-	run      *record.Run // guarded by mu; the run's description, or its result once done is set
-	log      []block     // guarded by mu; the events when the run is done
-	enc      *encoder    // guarded by mu
-	faults   liveFaults  // guarded by mu
-	states   liveStates  // guarded by mu
-	messages []message   // guarded by mu; all messages so far, with the IDs from 1
-	done     bool        // guarded by mu
-	now      string      // guarded by mu; the latest "now" message
+	epoch    string         // guarded by mu; the prefix of message IDs
+	run      *record.Run    // guarded by mu; the run's description, or its result once done is set
+	log      []block        // guarded by mu; the events when the run is done
+	events   []record.Event // guarded by mu; the events until the run is done, for its news
+	enc      *encoder       // guarded by mu
+	faults   liveFaults     // guarded by mu
+	states   liveStates     // guarded by mu
+	messages []message      // guarded by mu; all messages so far, with the IDs from 1
+	done     bool           // guarded by mu
+	now      string         // guarded by mu; the latest "now" message
 }
 
 type message struct {
@@ -55,6 +56,7 @@ func (p *Shown) Follow(c record.Change) {
 	case c.Event != nil && c.Event.GetLogLine() == nil:
 		p.enc.follow(*c.Event)
 		p.faults.follow(c)
+		p.events = append(p.events, *c.Event)
 		p.changed()
 	case c.Reading != nil:
 		p.states.follow(*c.Reading)
@@ -91,7 +93,7 @@ func (p *Shown) Finish(run *record.Run, err error) {
 		result.Problems = append(slices.Clip(run.Problems), record.Problem{Text: err.Error()})
 	}
 	p.run, p.log, p.done, p.now = &result, []block{encodeRun(&result)}, true, ""
-	p.states = liveStates{}
+	p.states, p.events = liveStates{}, nil
 	result.Events = nil // p.log has them in less memory
 	p.tell("done", struct{}{})
 	p.mu.Unlock()
@@ -136,7 +138,8 @@ func (p *Shown) since(epoch string, after int) (messages []message, ok bool) {
 	return p.messages[after:], true
 }
 
-// serveHTTP serves the page and its stream of messages. up is the URL of the list of runs, or "".
+// serveHTTP serves the page, its stream of messages, its news and its graphs. up is the URL of the list
+// of runs, or "".
 func (p *Shown) serveHTTP(w http.ResponseWriter, r *http.Request, path, up string) {
 	switch path {
 	case "/":
@@ -153,9 +156,36 @@ func (p *Shown) serveHTTP(w http.ResponseWriter, r *http.Request, path, up strin
 		servePage(w, "page.html", v.assets, v)
 	case "/events":
 		p.serveStream(w, r)
+	case "/news":
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(p.news())
 	default:
-		http.NotFound(w, r)
+		p.serveDOT(w, r, strings.TrimPrefix(path, "/"))
 	}
+}
+
+// news returns the news so far. Pages ask for it, because each event can change a whole curve.
+func (p *Shown) news() *newsList {
+	p.mu.Lock()
+	sofar, log := *p.run, p.log
+	sofar.Lives, sofar.Events = p.faults.book.Run().Lives, p.events
+	p.mu.Unlock()
+	if log != nil {
+		return log[0].News
+	}
+	return newsOf(&sofar, sofar.Aligned())
+}
+
+func (p *Shown) serveDOT(w http.ResponseWriter, r *http.Request, name string) {
+	p.mu.Lock()
+	write := dotFiles(p.run.Graphs)[name]
+	p.mu.Unlock()
+	if write == nil {
+		http.NotFound(w, r)
+		return
+	}
+	w.Header().Set("Content-Type", "text/vnd.graphviz; charset=utf-8")
+	_ = write(w) // fails only if the browser has gone
 }
 
 // serveStream sends messages to a page. Browsers reconnect with the ID of their last message.

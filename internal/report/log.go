@@ -47,6 +47,8 @@ type block struct {
 	Left int `json:"left"`
 	// Logs has the log lines of a finished run.
 	Logs []peerLog `json:"logs,omitempty"`
+	// News has the news of a finished run.
+	News *newsList `json:"news,omitempty"`
 }
 
 // link is something between two peers: a drop, or what became of a connection. Its numbers are indexes

@@ -20,8 +20,8 @@ import (
 var runFiles = []string{
 	"page.css", "dom.js", "data.js", "axis.js", "faults.js", "rows.js", "lanes.js", "density.js", "diagram.js", "follow.js", "moment.js",
 	"bands.js", "program.js", "legend.js", "gossip.js", "states.js", "json.js", "state.js", "state.css",
-	"beliefs.js", "matrix.js", "spread.js", "curve.js", "steps.js", "list.js", "live.js",
-	"panels.css", "logs.js", "latency.js", "main.js",
+	"beliefs.js", "matrix.js", "plot.js", "news.js", "steps.js", "list.js", "live.js",
+	"panels.css", "logs.js", "latency.js", "measures.css", "layout.js", "graph.js", "measures.js", "main.js",
 }
 
 // runPage is the data for the template, which escapes the texts of peers.
@@ -31,6 +31,7 @@ type runPage struct {
 	following
 	Title  string
 	Failed []record.Step // the test cases that failed
+	Groups []measureGroup
 }
 
 // following has the additional data of a live page.
@@ -46,7 +47,7 @@ type runData struct {
 	Lives    []record.Life    `json:"lives"`
 	Steps    []record.Step    `json:"steps"`
 	Sections []record.Section `json:"sections"`
-	Gossip   record.Gossip    `json:"gossip"`
+	Measures []measureGroup   `json:"measures"`
 	Duration int64            `json:"us"` // microseconds
 	Blocks   []block          `json:"blocks"`
 	trace
@@ -59,11 +60,12 @@ func WritePage(w io.Writer, r *record.Run) error {
 }
 
 func newRunPage(r *record.Run, log []block, f following) runPage {
+	groups := groupsOf(r)
 	return runPage{
-		Run: r, following: f, Title: titleOf(r), Failed: casesOf(r, r.Failures()),
+		Run: r, following: f, Title: titleOf(r), Failed: casesOf(r, r.Failures()), Groups: groups,
 		assets: newAssets(f.Next != "", runData{
 			Peers: phrase.Each(r.Peers, short), Lives: phrase.Each(r.Lives, shortLife), Steps: phrase.Each(r.Steps, shortStep),
-			Sections: phrase.Each(r.Sections, shortSection), Gossip: r.Gossip, Duration: r.Duration.Microseconds(), Blocks: log, following: f,
+			Sections: phrase.Each(r.Sections, shortSection), Measures: groups, Duration: r.Duration.Microseconds(), Blocks: log, following: f,
 			trace: traceOf(r),
 		}, runFiles...),
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -26,12 +27,12 @@ type trace struct {
 	// LeftOut counts what the record lacks. NoRoom counts what only the page lacks.
 	LeftOut []string `json:"leftOut"`
 	NoRoom  []string `json:"noRoom"`
-	// Sampled is set if the page lacks operations.
-	Sampled bool `json:"sampled"`
+	// Latencies has the figures of each workload, by its line. They rest on all its operations.
+	Latencies map[int]latency `json:"latencies"`
 }
 
 func traceOf(r *record.Run) trace {
-	t := trace{Failure: failureOf(r)}
+	t := trace{Failure: failureOf(r), Latencies: latenciesOf(r.Operations)}
 	focus := t.Failure.focus(r)
 	polls := foldPolls(r)
 	ops := thin(polls, pageOperations, func(p poll) time.Duration { return max(p.Start-focus, focus-max(p.Start, p.End)) })
@@ -39,7 +40,7 @@ func traceOf(r *record.Run) trace {
 	faults, noRoom := faultsOf(r, focus)
 	t.Operations, t.Truths, t.Faults = phrase.Each(ops, poll.operation), phrase.Each(truths, truthOf), faults
 	if n := len(polls) - len(ops); n > 0 {
-		t.NoRoom, t.Sampled = append(t.NoRoom, phrase.Counted(n, "operation")), true
+		t.NoRoom = append(t.NoRoom, phrase.Counted(n, "operation"))
 	}
 	if n := len(r.Truths) - len(truths); n > 0 {
 		t.NoRoom = append(t.NoRoom, phrase.Counted(n, "band"))
@@ -101,6 +102,30 @@ func operationOf(o record.Operation) operation {
 		op.To = new(o.End.Microseconds())
 	}
 	return op
+}
+
+// latency counts the operations of a workload, and sums up how long the successful ones took.
+type latency struct {
+	Operations int            `json:"operations"`
+	Passed     record.Summary `json:"passed"`
+}
+
+func latenciesOf(ops []record.Operation) map[int]latency {
+	counts, passed := map[int]int{}, map[int][]record.Sample{}
+	for _, o := range ops {
+		if o.Workload == 0 {
+			continue
+		}
+		counts[o.Workload]++
+		if o.Passed() {
+			passed[o.Workload] = append(passed[o.Workload], record.Lasting(o.Peer, o.Start, o.End))
+		}
+	}
+	out := map[int]latency{}
+	for line, n := range counts {
+		out[line] = latency{n, measure.New("", record.Nanoseconds, passed[line]).Summary}
+	}
+	return out
 }
 
 // truth is a record.Truth for the scripts. Times are microseconds.

@@ -50,11 +50,15 @@ function zoom(factor, time) {
   lookAt(middle - (middle - axis.left) / factor, axis.width / factor);
 }
 
+// roundStep returns the smallest number from rough on that is 1, 2 or 5 times a power of ten.
+function roundStep(rough) {
+  const power = Math.pow(10, Math.floor(Math.log10(rough)));
+  return [1, 2, 5].map((f) => f * power).find((s) => s >= rough) || power * 10;
+}
+
 // ticks returns round times with their labels, about one for each 90 pixels.
 function ticks(from, to, pixels) {
-  const rough = (to - from) / Math.max(pixels / 90, 1);
-  const power = Math.pow(10, Math.floor(Math.log10(rough)));
-  const step = [1, 2, 5, 10].map((f) => f * power).find((s) => s >= rough) || power * 10;
+  const step = roundStep((to - from) / Math.max(pixels / 90, 1));
   const digits = Math.max(0, Math.min(6, 6 - Math.floor(Math.log10(step) + 1e-9)));
   const out = [];
   for (let t = Math.ceil(from / step) * step; t <= to; t += step) {

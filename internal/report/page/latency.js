@@ -5,7 +5,6 @@ const latency = { charts: [] }; // {line, all, passed, box, place}; place moves 
 const latencyOf = (o) => o.to - o.from;
 const hasEnded = (o) => o.to !== null;
 const answerOf = (o) => (o.err ? "failed: " + o.err : hasEnded(o) ? o.result ?? "ok" : "no answer");
-const rankOf = (sorted, share) => sorted[Math.max(Math.ceil(sorted.length * share) - 1, 0)];
 
 // latencyFrame returns the scales of a chart. Latency is logarithmic. Operations without an end have a row above it.
 function latencyFrame({ all, box }) {
@@ -113,10 +112,11 @@ function addWorkload(all, line) {
   const passed = all.filter((o) => o.outcome === "ok").sort((a, b) => latencyOf(a) - latencyOf(b));
   const failed = all.filter((o) => o.outcome !== "ok");
   const chart = { all, passed, box: el("div", { class: "picture" }), legend: el("ul", { class: "legend" }) };
-  const shares = [["successful ones: p50", 0.5], ["p99", 0.99], ["max", 1]].filter(() => passed.length > 0);
-  const sample = run.sampled ? "a sample of " : "";
-  const says = [sample + counted(all.length, "operation"), `${number(failed.length)} failed or got no answer`,
-    ...shares.map(([name, share]) => `${name} ${took(latencyOf(rankOf(passed, share)))}`)];
+  const { operations, passed: figures } = run.latencies[line];
+  const shares = [["successful ones: p50", figures.p50], ["p99", figures.p99], ["max", figures.max]].filter(() => figures.count > 0);
+  const says = [counted(operations, "operation"), `${number(operations - figures.count)} failed or got no answer`,
+    ...shares.map(([name, ns]) => `${name} ${took(ns / 1e3)}`)];
+  if (all.length < operations) says.push(`the chart and the table have a sample of ${number(all.length)}`);
   const listed = [...failed.slice(0, 50), ...passed.slice(-20).reverse()]
     .map((o) => [instant(o.from), hasEnded(o) ? took(latencyOf(o)) : "–", o.peer, o.line, answerOf(o)]);
   $("latency").append(

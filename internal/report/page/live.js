@@ -21,7 +21,7 @@ function followRun(changed) {
       if (at < 0) run.lives.push(l);
       else run.lives[at] = l;
     }
-    moves.known = news.known = rows.known = -1;
+    moves.known = rows.known = -1;
     changed(false);
   });
   source.addEventListener("faults", (e) => {

@@ -1,6 +1,6 @@
 // What is drawn, and when.
 const redraw = later(drawDiagram);
-const drawAll = () => { drawDiagram(); drawState(); drawBeliefs(); drawCurve(); drawLatency(); };
+const drawAll = () => { drawDiagram(); drawState(); drawBeliefs(); drawNews(); drawLatency(); drawMeasures(); };
 const redrawAll = later(drawAll);
 const redrawPanels = later(() => { drawState(); drawLogs(); placeLatency(); });
 const tellTables = later(() => { tellMessages(); tellFaults(); if ($("event-window").checked) drawList(); });
@@ -14,12 +14,13 @@ steer();
 steerFolds();
 steerMoment();
 steerBeliefs();
-steerCurve();
+steerNews();
+steerMeasures();
 steerSteps();
 steerList();
 firstMoment();
 offerKinds();
-drawCurve();
+drawNews();
 drawList();
 followRun((atEnd) => {
   if (axis.whole) lookAtAll();
@@ -27,6 +28,7 @@ followRun((atEnd) => {
   offerGossip();
   offerSubjects();
   offerKinds();
+  askForNews();
   if (list.from === 0) drawList();
   redrawAll();
   tellTables();

@@ -37,6 +37,7 @@ func HostileRun() *record.Run {
 			record.Step{Line: i, Text: s, Section: s, Status: record.Skipped, Err: s}, record.Step{Line: i, Text: s, File: s, Status: record.Passed, Details: []string{s}})
 		r.Problems = append(r.Problems, record.Problem{Text: s, Details: []string{s}})
 		r.Measures = append(r.Measures, measure.New(s, []record.Unit{record.PerSecond, record.Nanoseconds}[i%2], []record.Sample{record.Lasting(s, 0, ms)}))
+		r.Measures, r.Graphs = append(r.Measures, hostileSpread(s)...), append(r.Graphs, hostileGraph(s))
 		r.Lives = append(r.Lives, record.Life{Peer: s, To: 5 * ms, End: s})
 		clean := strings.ToValidUTF8(s, "?")
 		proof := record.Event{At: at, Event: &eventv1.Event{Node: clean, Seq: 1, What: &eventv1.Event_Lost{Lost: &eventv1.Member{Peer: clean}}}}
@@ -57,6 +58,21 @@ func HostileRun() *record.Run {
 		}
 	}
 	return r
+}
+
+// hostileSpread returns a spread with a part.
+func hostileSpread(s string) []record.Measure {
+	samples := []record.Sample{{Peer: s, Key: s, Value: 1}, {Peer: s, Key: s, Value: record.Never}}
+	spread := measure.New("spread "+s, record.Nanoseconds, samples)
+	spread.Window, spread.Gaps = time.Second, []record.Gap{{Text: s}}
+	return []record.Measure{spread, measure.New(spread.Name+".half", record.Unit(s), samples)}
+}
+
+// hostileGraph returns a graph with a link to a running peer, one to a dead peer, and two to no peer.
+func hostileGraph(s string) record.Graph {
+	return record.Graph{Name: s, Nodes: []record.GraphNode{
+		{Peer: s, Component: 1, Neighbours: []int{1, 2, 3, -1}}, {Peer: "up " + s + `\`, Component: 1}, {Peer: `\N ` + s},
+	}}
 }
 
 // hostileReadings uses a text in each part of a reading: as a field, as a value that changes, and in place of JSON.

@@ -1,0 +1,186 @@
+package measure
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// News is something that spread among the peers: a change of a member, or a message for several peers.
+type News struct {
+	// Kind is that of the events by which peers learned it: "joined", "left", "lost" or "message".
+	Kind string
+	// Peer is the member or the sender. Text is the text of a message.
+	Peer, Text string
+	// Cause is when the process of a lost member ended, or when a message was sent. It is nil if unknown.
+	Cause *time.Duration
+	// Knew has a sample for each peer that learned it, in the order of time. All count from the first.
+	Knew []record.Sample
+	// Due is the number of peers that could have learned it.
+	Due int
+}
+
+// Until returns how long it took until a share of the due peers knew, or Never.
+func (n News) Until(share float64) record.Number {
+	if r := rank(share, n.Due); r <= len(n.Knew) {
+		return n.Knew[r-1].Value
+	}
+	return record.Never
+}
+
+// NewsOf returns the news about members, and then the messages. events are those of the run, in the
+// order of time.
+func NewsOf(r *record.Run, events []record.Event) []News {
+	all := append(memberNews(events, newUptimes(r)), messageNews(events)...)
+	for _, n := range all {
+		for i, s := range n.Knew {
+			n.Knew[i] = record.Lasting(s.Peer, n.Knew[0].To, s.To)
+		}
+	}
+	return all
+}
+
+// rumour is news whose events are still being read.
+type rumour struct {
+	News
+	told    map[string]bool
+	dropped int
+}
+
+func (r *rumour) tell(e record.Event) {
+	if r.told == nil {
+		r.told = map[string]bool{}
+	}
+	if !r.told[e.GetNode()] {
+		r.told[e.GetNode()] = true
+		r.Knew = append(r.Knew, record.Sample{Peer: e.GetNode(), To: e.At})
+	}
+}
+
+// memberNews returns the changes of members that several peers could learn. A change is new if a peer
+// reports it again, or if no peer has reported it for a while.
+func memberNews(events []record.Event, up uptimes) (out []News) {
+	const quiet = 30 * time.Second
+	var all []*rumour
+	latest := map[[2]string]*rumour{}
+	for _, e := range events {
+		member := cmp.Or(e.GetJoined(), e.GetLeft(), e.GetLost())
+		if member == nil {
+			continue
+		}
+		key := [2]string{event.Kind(e.Event), member.GetPeer()}
+		r := latest[key]
+		if r == nil || r.told[e.GetNode()] || e.At-r.Knew[len(r.Knew)-1].To > quiet {
+			r = &rumour{News: News{Kind: key[0], Peer: key[1]}}
+			latest[key], all = r, append(all, r)
+		}
+		r.tell(e)
+	}
+	for _, r := range all {
+		if n := r.amongRunning(up); len(n.Knew) > 0 && n.Due > 1 {
+			out = append(out, n)
+		}
+	}
+	return out
+}
+
+// amongRunning completes the news about a member. It is due at the peers that ran when it came up, but
+// not at the member that has gone.
+func (n News) amongRunning(up uptimes) News {
+	start, gone := n.Knew[0].To, n.Kind != "joined"
+	n.Knew = slices.DeleteFunc(n.Knew, func(s record.Sample) bool {
+		return !up.runs(s.Peer, start) || gone && s.Peer == n.Peer
+	})
+	n.Due = up.count(start)
+	if gone && up.runs(n.Peer, start) {
+		n.Due--
+	}
+	for _, l := range up.lives[n.Peer] {
+		if n.Kind == "lost" && l.Ended() && l.To <= start {
+			n.Cause = &l.To
+		}
+	}
+	return n
+}
+
+// messageNews returns the messages that were sent to several peers.
+func messageNews(events []record.Event) (out []News) {
+	var all []*rumour
+	latest := map[[4]string]*rumour{}
+	for _, e := range events {
+		m := cmp.Or(e.GetSent(), e.GetMessage(), e.GetDropped())
+		if m == nil {
+			continue
+		}
+		key := [4]string{m.GetApp(), m.GetId()}
+		if m.GetId() == "" {
+			key[2], key[3] = m.GetFrom(), m.GetText()
+		}
+		r := latest[key]
+		if r == nil || e.GetSent() != nil && r.Cause != nil {
+			r = &rumour{News: News{Kind: "message", Peer: m.GetFrom(), Text: m.GetText()}}
+			latest[key], all = r, append(all, r)
+		}
+		switch {
+		case e.GetDropped() != nil:
+			r.dropped++
+		case e.GetMessage() != nil:
+			r.tell(e)
+		case len(m.GetReceivers()) == 0 && m.GetTo() != "":
+			r.Cause, r.Due = new(e.At), 1
+		default:
+			r.Cause, r.Due = new(e.At), len(m.GetReceivers())
+		}
+	}
+	for _, r := range all {
+		if r.Cause != nil && r.Due != 1 && len(r.Knew)+r.dropped >= 2 {
+			r.Due = max(r.Due, len(r.Knew))
+			out = append(out, r.News)
+		}
+	}
+	return out
+}
+
+// uptimes says when the peers of a run were running.
+type uptimes struct {
+	lives        map[string][]record.Life // of each peer, in the order of time
+	starts, ends []time.Duration          // of all lives, sorted
+}
+
+// newUptimes takes a peer without recorded lives to be always running.
+func newUptimes(r *record.Run) uptimes {
+	recorded := map[string][]record.Life{}
+	for _, l := range r.Lives {
+		recorded[l.Peer] = append(recorded[l.Peer], l)
+	}
+	u := uptimes{lives: map[string][]record.Life{}}
+	for _, peer := range r.Peers {
+		u.lives[peer] = recorded[peer]
+		if recorded[peer] == nil {
+			u.lives[peer] = []record.Life{{}}
+		}
+		for _, l := range u.lives[peer] {
+			u.starts = append(u.starts, l.From)
+			if l.Ended() {
+				u.ends = append(u.ends, l.To)
+			}
+		}
+	}
+	slices.Sort(u.starts)
+	slices.Sort(u.ends)
+	return u
+}
+
+func (u uptimes) runs(peer string, at time.Duration) bool {
+	return slices.ContainsFunc(u.lives[peer], func(l record.Life) bool { return l.From <= at && (!l.Ended() || at <= l.To) })
+}
+
+// count returns how many peers were running.
+func (u uptimes) count(at time.Duration) int {
+	started, _ := slices.BinarySearch(u.starts, at+1)
+	ended, _ := slices.BinarySearch(u.ends, at)
+	return started - ended
+}

@@ -1,0 +1,91 @@
+package report
+
+import (
+	"math/rand/v2"
+	"slices"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// These limits keep a page small and quick. DOT files have the whole graphs.
+const (
+	graphLinks = 60_000  // drawn in one graph, to running peers and again to the others
+	graphsRoom = 250_000 // for the graphs of one name, where a link takes 1 and a peer takes nodeRoom
+	nodeRoom   = 4
+)
+
+// pageGraph is a graph for the scripts. Its lists have an element for each node.
+type pageGraph struct {
+	At         int64    `json:"at"` // microseconds
+	File       string   `json:"file"`
+	Peers      []string `json:"peers"`
+	Component  []int    `json:"component"`
+	Neighbours [][]int  `json:"neighbours"` // a sample, if there are too many
+	graphCounts
+}
+
+type graphCounts struct {
+	Running    int `json:"running"`
+	Components int `json:"components"`
+	Links      int `json:"links"` // to running peers
+	Dead       int `json:"dead"`  // links to the others
+}
+
+func countGraph(g record.Graph) (c graphCounts) {
+	for i, n := range g.Nodes {
+		c.Components = max(c.Components, n.Component)
+		if n.Component > 0 {
+			c.Running++
+		}
+		for _, to := range neighboursOf(g, i) {
+			if g.Nodes[to].Component > 0 {
+				c.Links++
+			} else {
+				c.Dead++
+			}
+		}
+	}
+	return c
+}
+
+// neighboursOf leaves out indexes that are no nodes, which a damaged run.json can have.
+func neighboursOf(g record.Graph, node int) []int {
+	return slices.DeleteFunc(slices.Clone(g.Nodes[node].Neighbours), func(to int) bool { return to < 0 || to >= len(g.Nodes) })
+}
+
+// pageGraphsOf returns those graphs of one name for which a page has room: evenly spaced ones that end
+// with the last, and the one with the most components.
+func pageGraphsOf(all []graphFile) (kept []pageGraph) {
+	counts := make([]graphCounts, len(all))
+	size, worst := 0, len(all)-1
+	for i, g := range slices.Backward(all) {
+		counts[i] = countGraph(g.Graph)
+		size += nodeRoom*len(g.Nodes) + min(counts[i].Links, graphLinks) + min(counts[i].Dead, graphLinks)
+		if counts[i].Components > counts[worst].Components {
+			worst = i
+		}
+	}
+	every := size/graphsRoom + 1
+	for i, g := range all {
+		if i == worst || (len(all)-1-i)%every == 0 {
+			kept = append(kept, pageGraphOf(g, counts[i]))
+		}
+	}
+	return kept
+}
+
+func pageGraphOf(g graphFile, counts graphCounts) pageGraph {
+	chance := rand.New(rand.NewPCG(1, 1)) // the same run gives the same page
+	noRoom := func(to int) bool {
+		if g.Nodes[to].Component > 0 {
+			return chance.IntN(counts.Links) >= graphLinks
+		}
+		return chance.IntN(counts.Dead) >= graphLinks
+	}
+	p := pageGraph{At: g.At.Microseconds(), File: g.file, graphCounts: counts}
+	for i, n := range g.Nodes {
+		p.Peers, p.Component = append(p.Peers, short(n.Peer)), append(p.Component, max(n.Component, 0))
+		p.Neighbours = append(p.Neighbours, slices.DeleteFunc(neighboursOf(g.Graph, i), noRoom))
+	}
+	return p
+}

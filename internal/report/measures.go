@@ -1,0 +1,157 @@
+package report
+
+import (
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/measure"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// These limits make the size of a page independent of the number of samples.
+const (
+	curveSteps    = 300 // of a curve that is drawn
+	tableSteps    = 100 // of one that is only listed
+	histogramBins = 40
+	gapsShown     = 10 // for each group
+)
+
+// measureGroup has all that one name in a suite stands for: a measure, a spread with its parts, or graphs
+// with their parts. The template and the scripts both read it.
+type measureGroup struct {
+	Name     string        `json:"name"`
+	Measures []pageMeasure `json:"measures"`
+	// Graphs are those of AllGraphs for which the page has room.
+	Graphs    []pageGraph `json:"graphs"`
+	AllGraphs int         `json:"allGraphs"`
+}
+
+type pageMeasure struct {
+	Measure record.Measure `json:"-"`
+	Name    string         `json:"name"`
+	// Part is the end of the name of a part, such as ".reached".
+	Part    string      `json:"-"`
+	Meaning string      `json:"meaning"`
+	Unit    record.Unit `json:"unit"`
+	Curve   curve       `json:"curve"`
+	// Histogram is nil for the delays of a spread.
+	Histogram *measure.Histogram `json:"histogram"`
+}
+
+// curve is the share of values up to each value. Of counts all values, and Arrived those that are not Never.
+type curve struct {
+	Points  []curvePoint `json:"points"`
+	Of      int          `json:"of"`
+	Arrived int          `json:"arrived"`
+	End     string       `json:"end"` // the share at which it ends
+}
+
+type curvePoint struct {
+	Value record.Number `json:"v"`
+	Rank  int           `json:"n"`
+	Peer  string        `json:"p"`
+	Key   string        `json:"k,omitempty"`
+}
+
+func curveOf(samples []record.Sample, of, steps int) curve {
+	c := curve{Of: of, Points: phrase.Each(measure.Curve(samples, steps), func(p measure.Point) curvePoint {
+		return curvePoint{p.Value, p.Rank, short(p.Peer), cutTo(p.Key, 64)}
+	})}
+	if len(c.Points) > 0 {
+		c.Arrived = c.Points[len(c.Points)-1].Rank
+	}
+	c.End = record.Share.Format(record.Number(c.Arrived) / record.Number(max(of, 1)))
+	return c
+}
+
+// partMeanings explain the parts to readers who do not know the suite.
+var partMeanings = map[string]string{
+	".reached":    "share of peers that a key reached",
+	".half":       "time until half of the peers had a key",
+	".last":       "time until all peers had a key",
+	".duplicates": "extra copies of a key at a peer",
+	".components": "connected parts",
+	".largest":    "share in the largest component",
+	".degree":     "neighbours that a peer lists",
+	".indegree":   "peers that list a peer",
+	".path":       "length of shortest paths",
+	".clustering": "links among a peer's neighbours",
+	".dead":       "links to peers that are down",
+}
+
+// groupsOf returns the measures and graphs of a run, in the order in which their names first occur.
+func groupsOf(r *record.Run) []measureGroup {
+	var groups []measureGroup
+	indexes, hasParts := map[string]int{}, map[string]bool{}
+	groupOf := func(name string) *measureGroup {
+		if _, ok := indexes[name]; !ok {
+			indexes[name], groups = len(groups), append(groups, measureGroup{Name: short(name)})
+		}
+		return &groups[indexes[name]]
+	}
+	graphs := graphFiles(r.Graphs)
+	series := map[string][]graphFile{}
+	for _, g := range graphs {
+		series[g.Name], hasParts[g.Name] = append(series[g.Name], g), true
+	}
+	for _, m := range r.Measures {
+		hasParts[m.Name] = hasParts[m.Name] || m.Window > 0
+	}
+	for _, m := range r.Measures {
+		name, part := m.Name, ""
+		if dot := strings.LastIndexByte(name, '.'); dot >= 0 && hasParts[name[:dot]] {
+			name, part = name[:dot], name[dot:]
+		}
+		group := groupOf(name)
+		group.Measures = append(group.Measures, pageMeasureOf(m, part))
+	}
+	for _, g := range graphs {
+		if group := groupOf(g.Name); group.Graphs == nil {
+			group.Graphs, group.AllGraphs = pageGraphsOf(series[g.Name]), len(series[g.Name])
+		}
+	}
+	return groups
+}
+
+func pageMeasureOf(m record.Measure, part string) pageMeasure {
+	p := pageMeasure{
+		Measure: m, Name: short(m.Name), Part: short(part), Meaning: partMeanings[part], Unit: record.Unit(short(string(m.Unit))),
+	}
+	if m.Window > 0 {
+		p.Meaning = "delay of each delivery, within " + m.Window.String()
+		p.Curve = curveOf(m.Samples, m.Count, curveSteps)
+	} else {
+		bins := min(max(m.Count, 12), histogramBins)
+		p.Curve, p.Histogram = curveOf(m.Samples, m.Count, tableSteps), new(measure.HistogramOf(m.Samples, bins))
+	}
+	return p
+}
+
+// Figures returns the statistics, in the order of the table's columns.
+func (p pageMeasure) Figures() []string {
+	m := p.Measure
+	return phrase.Each([]record.Number{m.Mean, m.Min, m.P50, m.P95, m.P99, m.Max}, m.Format)
+}
+
+// Gaps returns the first gaps of the group, each once. A gap of only some parts begins with their names.
+func (g measureGroup) Gaps() []string {
+	var texts []string
+	parts := map[string][]string{}
+	for _, m := range g.Measures {
+		for _, gap := range m.Measure.Gaps {
+			if parts[gap.Text] == nil {
+				texts = append(texts, gap.Text)
+			}
+			if !slices.Contains(parts[gap.Text], m.Part) {
+				parts[gap.Text] = append(parts[gap.Text], m.Part)
+			}
+		}
+	}
+	for i, text := range texts {
+		if of := parts[text]; len(of) < len(g.Measures) && !slices.Contains(of, "") {
+			texts[i] = strings.Join(of, ", ") + ": " + text
+		}
+	}
+	return phrase.FirstLines(texts, gapsShown)
+}

@@ -1,0 +1,26 @@
+// The pictures of measures. A spread or a graph has a large one, with those of its parts beside it.
+const measurePlots = []; // functions that draw one picture each
+const drawMeasures = () => measurePlots.forEach((plot) => plot());
+
+const captionOf = (name, meaning) => el("figcaption", null, el("b", null, name), " ", el("span", { class: "quiet" }, meaning));
+
+function measureFigure(m) {
+  const box = el("div", { class: "picture" });
+  const spread = () => plotCurve(box, m.curve, { label: `Share of deliveries over time: ${m.name}`, height: box.clientWidth < 500 ? 260 : 386 });
+  measurePlots.push(m.histogram ? () => plotHistogram(box, m) : spread);
+  return el("figure", { class: m.histogram ? null : "large" },
+    captionOf(m.name, m.histogram ? m.meaning : "share of the peers that have a key, by the time since its start"), box,
+    foldedTable("Values, as a table", () => curveTable(m.curve, "Value", (v) => amount(m.unit, v))));
+}
+
+function steerMeasures() {
+  const singles = [], grids = [];
+  for (const group of run.measures || []) {
+    const figures = (group.measures || []).filter((m) => m.curve.of > (m.histogram ? 1 : 0)).map(measureFigure);
+    if (group.graphs) figures.unshift(graphFigure(group));
+    if (figures.some((f) => f.classList.contains("large"))) grids.push(figures);
+    else singles.push(...figures);
+  }
+  $("measures")?.append(...[...grids, singles].filter((figures) => figures.length > 0).map((figures) => el("div", { class: "figures" }, ...figures)));
+  drawMeasures();
+}
