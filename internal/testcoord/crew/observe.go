@@ -68,3 +68,24 @@ func (c *Crew) EndOf(name string, life int) time.Duration {
 	}
 	return c.Now()
 }
+
+// Uptime is how long the processes of a peer have run, frozen or not.
+type Uptime struct {
+	// Starts is their number. Earlier leaves out the latest one.
+	Starts         int
+	Earlier, Total time.Duration
+}
+
+// Uptime returns the uptime of a peer so far.
+func (c *Crew) Uptime(name string) Uptime {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p := c.peers[name]
+	up := Uptime{Starts: p.Starts, Earlier: p.lived, Total: p.lived}
+	if i := p.instance; i != nil && isClosed(i.ended) {
+		up.Earlier -= i.To - i.From
+	} else if i != nil {
+		up.Total += c.Now() - i.From
+	}
+	return up
+}

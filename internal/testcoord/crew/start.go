@@ -162,6 +162,9 @@ func (c *Crew) launch(ctx context.Context, name string) (*instance, error) {
 	if err == nil && c.opt.Respawn != nil && c.opt.Respawn(name) > 0 {
 		process = c.respawn(i, process, c.opt.Respawn(name), start)
 	}
+	if err != nil {
+		c.endTraffic(p)
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err != nil {

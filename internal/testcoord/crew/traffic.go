@@ -21,15 +21,63 @@ type reading struct {
 	err error
 }
 
+// plus returns r with the growth between two other readings.
+func (r reading) plus(from, to reading) reading {
+	r.SentBytes += to.SentBytes - from.SentBytes
+	r.SentPackets += to.SentPackets - from.SentPackets
+	r.ReceivedBytes += to.ReceivedBytes - from.ReceivedBytes
+	r.ReceivedPackets += to.ReceivedPackets - from.ReceivedPackets
+	r.err = cmp.Or(r.err, from.err, to.err)
+	return r
+}
+
+// totals add up the traffic of a peer's lives, without what its machine counts between them.
+type totals struct {
+	mu      Turn     // also held while the Meter is read, so that the sum never falls
+	ended   reading  // guarded by mu; the sum of the lives that are over
+	atStart *reading // guarded by mu; nil between lives
+}
+
+func (c *Crew) meter(ctx context.Context, p *peer) reading {
+	counts, err := c.opt.Meter(ctx, p.Name)
+	return reading{counts, err}
+}
+
 // resetTraffic makes the counts of an instance begin at 0. An error fails only the questions for them.
 func (c *Crew) resetTraffic(ctx context.Context, i *instance) {
 	if c.opt.Meter == nil {
 		return
 	}
-	counts, err := c.opt.Meter(ctx, i.peer.Name)
+	t := &i.peer.totals
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := c.meter(ctx, i.peer)
+	t.atStart = cmp.Or(t.atStart, &now) // a respawn begins no new life
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	i.atStart = reading{counts, err}
+	i.atStart = now
+}
+
+// endTraffic adds the traffic of a life to the totals, once its process has ended.
+func (c *Crew) endTraffic(p *peer) {
+	t := &p.totals
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.atStart != nil {
+		t.ended, t.atStart = t.ended.plus(*t.atStart, c.meter(context.Background(), p)), nil
+	}
+}
+
+// TotalTraffic returns what a peer has sent and received in all its lives. It needs Options.Meter.
+func (c *Crew) TotalTraffic(ctx context.Context, name string) (network.Traffic, error) {
+	p := c.peer(name)
+	p.totals.mu.Lock()
+	defer p.totals.mu.Unlock()
+	sum := p.totals.ended
+	if start := p.totals.atStart; start != nil {
+		sum = sum.plus(*start, c.meter(ctx, p))
+	}
+	return sum.Traffic, sum.err
 }
 
 // readMeter answers agent.TrafficQuestion in place of a peer.
@@ -37,14 +85,11 @@ func (c *Crew) readMeter(ctx context.Context, i *instance) command.Outcome {
 	c.mu.Lock()
 	start := i.atStart
 	c.mu.Unlock()
-	now, err := c.opt.Meter(ctx, i.peer.Name)
-	if err = cmp.Or(start.err, err); err != nil {
-		return command.Outcome{Err: err}
+	got := reading{}.plus(start, c.meter(ctx, i.peer))
+	if got.err != nil {
+		return command.Outcome{Err: got.err}
 	}
-	text, err := json.Marshal(agent.Traffic{Traffic: network.Traffic{
-		SentBytes: now.SentBytes - start.SentBytes, SentPackets: now.SentPackets - start.SentPackets,
-		ReceivedBytes: now.ReceivedBytes - start.ReceivedBytes, ReceivedPackets: now.ReceivedPackets - start.ReceivedPackets,
-	}})
+	text, err := json.Marshal(agent.Traffic{Traffic: got.Traffic})
 	return command.Outcome{JSON: string(text), Err: err}
 }
 

@@ -7,10 +7,11 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/peer/agent"
 )
 
-// trafficMetrics are those that the lab counts for every program, in the order of readTraffic.
+// trafficMetrics are those that the lab counts for every program, in the order of Metric.In.
 var trafficMetrics = []app.Metric{
 	{Name: "net_sent_bytes_total", Help: "bytes that the peer has sent, with headers"},
 	{Name: "net_sent_packets_total", Help: "packets that the peer has sent"},
@@ -36,11 +37,18 @@ func metricNames(all []app.Metric) []string {
 	return phrase.Each(all, func(m app.Metric) string { return m.Name })
 }
 
-// readTraffic returns the sample of a metric in an answer to agent.TrafficQuestion.
-func readTraffic(name, result string) ([]sample, error) {
+// IsTraffic reports whether the lab counts the metric.
+func (m Metric) IsTraffic() bool { return m.traffic }
+
+// In returns the value of a metric that the lab counts.
+func (m Metric) In(t network.Traffic) float64 {
+	counts := []uint64{t.SentBytes, t.SentPackets, t.ReceivedBytes, t.ReceivedPackets}
+	return float64(counts[slices.Index(metricNames(trafficMetrics), m.Name)])
+}
+
+// readTraffic returns the sample of the metric in an answer to agent.TrafficQuestion.
+func (m Metric) readTraffic(result string) ([]sample, error) {
 	var t agent.Traffic
 	err := json.Unmarshal([]byte(result), &t)
-	counts := []uint64{t.SentBytes, t.SentPackets, t.ReceivedBytes, t.ReceivedPackets}
-	count := counts[slices.Index(metricNames(trafficMetrics), name)]
-	return []sample{{Name: name, Value: new(float64(count))}}, err
+	return []sample{{Name: m.Name, Value: new(m.In(t.Traffic))}}, err
 }

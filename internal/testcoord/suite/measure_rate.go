@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -41,7 +42,6 @@ func (p *parser) rate(l words.Line) (any, error) {
 	}
 	everyone := words.Known(words.Peers{All: true})
 	p.step.Peers = &everyone
-	p.step.traits |= usesPeers
 	if l = l.After(3); l.Is(0, "by") {
 		l, err = p.selectPeers(l.After(1))
 	}
@@ -51,52 +51,112 @@ func (p *parser) rate(l words.Line) (any, error) {
 	return r, err
 }
 
-func (r *Rate) run(ctx context.Context, f *flow) error {
-	samples := make([]record.Sample, len(f.names))
-	err := f.each(func(at *flow, i int) (err error) {
-		samples[i], err = r.runAt(ctx, at, f.names[i])
+// readEvery is the time between the readings of a counter that ends with its process. To read it just before a kill
+// would delay the kill.
+const readEvery = time.Second
+
+func (r *Rate) run(ctx context.Context, f *flow) (err error) {
+	defer f.coord.measuring.begin(r.Name)()
+	if f.names, err = f.ratePeers(); err != nil {
 		return err
+	}
+	counters := make([]*counter, len(f.names))
+	err = f.each(func(_ *flow, i int) error {
+		bound, err := words.BindAll(r, f.varsAt(f.names[i]))
+		if err != nil {
+			return err
+		}
+		counters[i] = &counter{coord: f.coord, peer: f.names[i], metric: bound.Metric.V, length: bound.Length.V}
+		return counters[i].begin(ctx)
 	})
 	if err != nil {
 		return err
 	}
-	m := measure.New(r.Name, record.PerSecond, samples)
+	f.begun()
+	if err := f.each(func(_ *flow, i int) error { return counters[i].follow(ctx) }); err != nil {
+		return err
+	}
+	counters = slices.DeleteFunc(counters, func(c *counter) bool { return f.coord.Uptime(c.peer).Starts == 0 }) // not added yet
+	m := measure.Rate(r.Name, phrase.Each(counters, func(c *counter) *measure.Growth { return c.growth }))
 	f.trace.Detail("%s", m)
 	f.coord.addMeasure(m)
 	return nil
 }
 
-func (r *Rate) runAt(ctx context.Context, f *flow, name string) (out record.Sample, err error) {
-	a, err := words.BindAll(r, f.varsAt(name))
-	if err != nil {
-		return out, err
+// ratePeers is like rulePeers, but "all" also includes the peers that a later step may add.
+func (f *flow) ratePeers() ([]string, error) {
+	if which, err := f.step.Peers.Bind(f.vars); err == nil && which.All && which.Any == 0 {
+		return which.Of(f.coord.Names()), nil
 	}
-	before, from, err := f.metric(ctx, name, a.Metric.V)
-	if err == nil {
-		err = sleep.For(ctx, a.Length.V)
-	}
-	if err != nil {
-		return out, err
-	}
-	after, to, err := f.metric(ctx, name, a.Metric.V)
-	if err == nil && after < before {
-		err = fmt.Errorf("%s started again from 0 at %s during the measurement", a.Metric.V.Name, name)
-	}
-	return record.Sample{Peer: name, From: from, To: to, Value: record.Number((after - before) / (to - from).Seconds())}, err
+	return f.rulePeers()
 }
 
-// metric returns the value of a metric at a peer, and the time of the answer.
-func (f *flow) metric(ctx context.Context, name string, m expect.Metric) (value float64, at time.Duration, err error) {
-	limit := f.coord.opt.StepTimeout
-	ctx, stop := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s has not answered within %s", name, limit))
-	defer stop()
-	done, err := f.coord.Ask(ctx, name, m.Question())
+// counter follows a metric at one peer.
+type counter struct {
+	coord  *Coordinator
+	peer   string
+	metric expect.Metric
+	length time.Duration
+	growth *measure.Growth
+}
+
+// metered reports whether the peer's machine has the count. That outlives processes, so two readings are enough.
+func (c *counter) metered() bool { return c.metric.IsTraffic() && c.coord.opt.Meter != nil }
+
+func (c *counter) begin(ctx context.Context) error {
+	first, err := c.read(ctx)
+	c.growth = measure.NewGrowth(c.peer, first)
+	return err
+}
+
+// follow reads the counter until its time is over.
+func (c *counter) follow(ctx context.Context) error {
+	end := c.coord.Now() + c.length
+	for last := false; !last; {
+		pause := end - c.coord.Now()
+		if last = pause <= readEvery || c.metered(); !last {
+			pause = readEvery
+		}
+		if err := sleep.For(ctx, pause); err != nil {
+			return err
+		}
+		got, err := c.read(ctx)
+		if err != nil && last { // the next reading makes up for any other
+			return err
+		}
+		if !c.growth.Add(got) {
+			return fmt.Errorf("%s has fallen at %s without a restart, so it has no rate", c.metric.Name, c.peer)
+		}
+	}
+	return nil
+}
+
+// read returns an error if the value is unknown, although the peer is awake.
+func (c *counter) read(ctx context.Context) (measure.Reading, error) {
+	if !c.metered() {
+		return c.ask(ctx)
+	}
+	traffic, err := c.coord.TotalTraffic(ctx, c.peer)
 	if err != nil {
-		return 0, 0, err
+		return measure.Reading{}, fmt.Errorf("cannot read the traffic of %s: %w", c.peer, err)
 	}
-	got := m.Read(done.GetError(), done.GetResultJson())
-	if got.Err != "" {
-		err = fmt.Errorf("cannot read the metrics of %s: %s", name, phrase.Clean(got.Err))
+	return measure.Reading{At: c.coord.Now(), Uptime: c.coord.Uptime(c.peer).Total, Known: true, Value: c.metric.In(traffic)}, nil
+}
+
+func (c *counter) ask(ctx context.Context) (measure.Reading, error) {
+	limit := c.coord.opt.StepTimeout
+	ctx, stop := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s has not answered within %s", c.peer, limit))
+	defer stop()
+	life := c.coord.Uptime(c.peer).Starts
+	reply, answered := c.coord.Query(ctx, c.peer, c.metric.Question(), "")
+	up, got := c.coord.Uptime(c.peer), c.metric.Read(reply.Err, reply.Result)
+	r := measure.Reading{At: c.coord.Now(), Uptime: up.Total, Life: up.Starts, Began: up.Earlier, Value: got.Sum}
+	r.Known = answered && got.Err == "" && up.Starts == life
+	switch {
+	case r.Known, up.Starts != life, !c.coord.Awake(c.peer):
+		return r, nil
+	case answered:
+		return r, fmt.Errorf("cannot read the metrics of %s: %s", c.peer, phrase.Clean(got.Err))
 	}
-	return got.Sum, f.coord.Now(), err
+	return r, context.Cause(ctx) // nil if the peer was still starting
 }

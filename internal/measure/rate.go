@@ -1,0 +1,88 @@
+package measure
+
+import (
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Reading is an attempt to read a counter at a peer.
+type Reading struct {
+	// At is the time of the run. Uptime is how long the peer has been up so far, in all its lives.
+	At, Uptime time.Duration
+	// Life changes when the counter begins again at 0. Began is the Uptime of that moment.
+	Life  int
+	Began time.Duration
+	// Known is set if the peer has answered with a Value.
+	Known bool
+	Value float64
+}
+
+// Growth adds up how much a counter has grown at one peer. It leaves out the time after the last value of a life,
+// because nobody knows what the peer has done then.
+type Growth struct {
+	peer          string
+	first, latest Reading
+	base          Reading // the next value is compared with it, if it is Known
+	sum           float64
+	counted       time.Duration
+}
+
+// NewGrowth begins with the first reading at a peer.
+func NewGrowth(peer string, first Reading) *Growth {
+	return &Growth{peer: peer, first: first, latest: first, base: first}
+}
+
+// Add takes the next reading. It returns false if the counter has fallen within a life, and so has no rate.
+func (g *Growth) Add(r Reading) bool {
+	if g.latest = r; r.Life != g.base.Life {
+		g.base = Reading{Life: r.Life, Uptime: r.Began, Known: true}
+	}
+	if !r.Known {
+		return true
+	}
+	if g.base.Known {
+		if r.Value < g.base.Value {
+			return false
+		}
+		g.sum += r.Value - g.base.Value
+		g.counted += r.Uptime - g.base.Uptime
+	}
+	g.base = r
+	return true
+}
+
+// Rate returns the growth per second at each peer.
+func Rate(name string, peers []*Growth) record.Measure {
+	m := record.Measure{Name: name, Unit: record.PerSecond}
+	var without, partial []string
+	var uptime, unread time.Duration
+	for _, g := range peers {
+		if g.counted == 0 {
+			without = append(without, g.peer)
+			continue
+		}
+		value := record.Number(g.sum / g.counted.Seconds())
+		m.Samples = append(m.Samples, record.Sample{Peer: g.peer, From: g.first.At, To: g.latest.At, Value: value})
+		if up := g.latest.Uptime - g.first.Uptime; up > g.counted {
+			partial, uptime, unread = append(partial, g.peer), uptime+up, unread+up-g.counted
+		}
+	}
+	if len(m.Samples) == 0 {
+		m.Why = "no peer was up and awake for long enough"
+	}
+	if len(without) > 0 {
+		const text = "no value for %d of %d peers, which were not up and awake for long enough: %s"
+		m.Gaps = append(m.Gaps, record.Unmeasured.At(without, text, len(without), len(peers), some(without)).About("peers"))
+	}
+	if len(partial) > 0 {
+		const text = "%s of %s of uptime are left out, because a peer cannot be asked once it has ended or frozen: %s"
+		gap := record.Unmeasured.At(partial, text, phrase.Duration(unread), phrase.Duration(uptime), some(partial))
+		m.Gaps = append(m.Gaps, gap.About("uptime"))
+	}
+	return Summed(m)
+}
+
+// some returns a list of peers, shortened if there are many.
+func some(peers []string) string { return phrase.JoinFirst(peers, 10, ", ") }
