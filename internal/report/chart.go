@@ -4,133 +4,224 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // The frame of a chart in the units of its SVG viewBox, as in page/chart.svg.
 const (
-	chartWidth, chartHeight                 = 520, 300
-	frameLeft, frameRight, frameTop, bottom = 62, 506, 34, 238
+	chartWidth                              = 560
+	frameLeft, frameRight, frameTop, bottom = 72, 544, 60, 270
+	neverRoom                               = 26 // at the top of the frame, for figures that are Never
+	legendLeft, legendTop, legendRow        = 16, 324, 19
+	colours                                 = 6 // in page/chart.css
 )
 
-// chart is the data for page/chart.svg, which draws a series. Each line shows the mean of the runs,
-// with whiskers from the lowest run to the highest. Dashed lines show expected numbers.
+// shapes are the SVG paths of dots, from their centres. They tell curves apart without colours.
+var shapes = []string{
+	"m-4 0a4 4 0 1 0 8 0a4 4 0 1 0-8 0z", "m-3.5-3.5h7v7h-7z", "m0-4.8l4.6 8h-9.2z", "m0-5l5 5l-5 5l-5-5z", "m0 4.8l4.6-8h-9.2z",
+}
+
+// chart is the data for page/chart.svg. It has all that a reader needs, so it also works alone.
 type chart struct {
-	*Series
-	*Study
-	Left, Top int     // the position among all charts of the study
-	highest   float64 // the highest number on the y-axis
-	step      float64 // the distance between two marks on the y-axis
+	Title, Subtitle string
+	File            string // the name of its own picture
+	Height          int
+	XName           string
+	Columns, Rows   []mark
+	Curves          []*chartLine
+	// Keys explain hollow dots and dashed lines.
+	Keys []key
+	// Empty is set if no point has a figure.
+	Empty bool
+
+	measure *Studied
+	xs      []float64
+	scale   scale
+	top     float64 // of the scale
 }
 
-// mark is a mark on an axis.
-type mark struct {
-	At    float64
-	Label string
+// chartLine is one statistic along the x axis.
+type chartLine struct {
+	Key          key
+	Colour       int
+	Shape        string
+	Path, Theory string
+	Dots         []dot
+
+	statistic string
+	points    []int // for each value on the x axis, an index of Study.Points
 }
 
-// charts returns the charts of a study for two columns.
-func charts(s *Study) []chart {
-	var out []chart
-	for i := range s.Series {
-		c := chart{Series: &s.Series[i], Study: s, Left: i % 2 * chartWidth, Top: i / 2 * chartHeight}
-		most := 0.0
-		for _, p := range c.Points {
-			most = max(most, p.Least.High, p.Median.High, p.Most.High)
+// key is an entry of the legend.
+type key struct {
+	X, Y float64
+	Text string
+}
+
+// dot is a figure. Bar is the path of its interval. A Hollow dot lacks runs, or rests on runs that broke off.
+type dot struct {
+	X, Y     float64
+	Bar, Tip string
+	Hollow   bool
+}
+
+// charts returns the charts of a measure. With one param, the curves of one chart are statistics. With more,
+// they are the combinations of the other params, and each statistic has a chart.
+func charts(s *Study, m *Studied) (out []*chart) {
+	combinations := len(s.Points) / len(s.Axes[0].Values)
+	newCurve := func(name, statistic string, combination int) *chartLine {
+		c := &chartLine{Key: key{Text: cutTo(name, 70)}, statistic: statistic}
+		for x := range s.Axes[0].Values {
+			c.points = append(c.points, x*combinations+combination)
 		}
-		for _, t := range c.Theory {
-			most = max(most, slices.Max(t.Numbers))
+		return c
+	}
+	if len(s.Axes) == 1 {
+		curves := phrase.Each(m.statistics(), func(statistic string) *chartLine { return newCurve(statistic, statistic, 0) })
+		return []*chart{newChart(s, m, m.Name, curves)}
+	}
+	statistics := m.withTheory("mean")
+	if m.Unit == record.Nanoseconds && !m.single() { // one missed value makes the mean Never
+		statistics = m.withTheory("p50", "p95")
+	}
+	for _, statistic := range statistics {
+		var curves []*chartLine
+		for i, p := range s.Points[:combinations] {
+			curves = append(curves, newCurve(Label(s.Axes[1:], p.Values[1:]), statistic, i))
 		}
-		c.step = roundStep(most / 4)
-		c.highest = max(math.Ceil(most/c.step), 1) * c.step
-		out = append(out, c)
+		out = append(out, newChart(s, m, cutTo(m.Name, 52)+", "+statistic, curves))
 	}
 	return out
 }
 
-// roundStep returns the smallest number that is at least n and is 1, 2 or 5 times a power of ten.
-func roundStep(n float64) float64 {
-	if n <= 0 {
-		return 1
+func newChart(s *Study, m *Studied, title string, curves []*chartLine) *chart {
+	c := &chart{
+		Title: cutTo(title, 58), Subtitle: cutTo(s.Suite, 28) + ": " + s.Basis(), XName: cutTo(s.Axes[0].Name, 50), Curves: curves,
+		Empty: !m.anyCell(func(c Cell) bool { return c.Runs > 0 }), measure: m, top: frameTop,
 	}
-	power := math.Pow(10, math.Floor(math.Log10(n)))
-	for _, by := range []float64{1, 2, 5} {
-		if by*power >= n*(1-1e-9) {
-			return by * power
+	const inset = 36 // between the frame and the first and last value
+	at, logarithmic := positions(s.Axes[0])
+	c.xs = phrase.Each(at, func(part float64) float64 { return toTenth(frameLeft + inset + part*(frameRight-frameLeft-2*inset)) })
+	c.Columns = columns(s.Axes[0], c.xs)
+	if logarithmic {
+		c.XName += " (log scale)"
+	}
+	c.addRows()
+	for i, line := range curves {
+		line.Colour, line.Shape = i%colours, shapes[i%len(shapes)]
+		// Curves are a little apart, so that their intervals do not hide each other.
+		c.draw(s, line, (float64(i)-float64(len(curves)-1)/2)*min(5, 24/float64(len(curves))))
+	}
+	c.addLegend()
+	return c
+}
+
+// addRows chooses the scale of the y axis, and adds its marks.
+func (c *chart) addRows() {
+	var numbers, ends []float64
+	never := false
+	for _, line := range c.Curves {
+		for _, point := range line.points {
+			cell := c.measure.Cells[point]
+			if n, ok := cell.Expected[line.statistic]; ok {
+				numbers = append(numbers, float64(n))
+			}
+			switch e, ok := cell.Figures[line.statistic]; {
+			case !ok:
+			case e.Mean == record.Never:
+				never = true
+			case e.Margin == record.Never:
+				numbers = append(numbers, float64(e.Mean))
+			default:
+				numbers, ends = append(numbers, float64(e.Mean)), append(ends, float64(e.Mean-e.Margin), float64(e.Mean+e.Margin))
+			}
 		}
 	}
-	return 10 * power
-}
-
-// X returns the x-coordinate of a value. The axis is logarithmic, because most expected numbers
-// grow with the logarithm of the value.
-func (c chart) X(value int) float64 {
-	first, last := float64(c.Values[0]), float64(c.Values[len(c.Values)-1])
-	at := 0.5
-	if last > first {
-		at = math.Log(float64(value)/first) / math.Log(last/first)
+	if never {
+		c.top += neverRoom
+		c.Rows = []mark{{frameTop, c.measure.Unit.Format(record.Never)}}
 	}
-	const inset = 16 // space between the frame and the first and last value
-	return toTenth(frameLeft + inset + at*(frameRight-frameLeft-2*inset))
+	c.scale = newScale(c.measure.Unit, numbers, ends)
+	for _, n := range c.scale.marks() {
+		c.Rows = append(c.Rows, mark{c.y(record.Number(n)), c.measure.Unit.Format(record.Number(n))})
+	}
 }
 
-// Y returns the y-coordinate of a number.
-func (c chart) Y(n float64) float64 { return toTenth(bottom - n/c.highest*(bottom-frameTop)) }
+// y returns the y-coordinate of a number. Numbers beyond the scale are at its ends, and Never is above it.
+func (c *chart) y(n record.Number) float64 {
+	if n == record.Never {
+		return frameTop
+	}
+	part := (float64(n) - c.scale.low) / (c.scale.high - c.scale.low)
+	return toTenth(bottom - min(max(part, 0), 1)*(bottom-c.top))
+}
 
 func toTenth(n float64) float64 { return math.Round(n*10) / 10 }
 
-// Rows returns the marks on the y-axis.
-func (c chart) Rows() (rows []mark) {
-	for n := 0.0; n <= c.highest*(1+1e-9); n += c.step {
-		rows = append(rows, mark{c.Y(n), c.Shown(n)})
-	}
-	return rows
-}
-
-// Columns returns the marks on the x-axis. Labels without enough room are empty.
-func (c chart) Columns() (columns []mark) {
-	free := 0.0 // where there is room for the next label
-	for _, v := range c.Values {
-		m := mark{c.X(v), strconv.Itoa(v)}
-		if half := 3.5*float64(len(m.Label)) + 2; m.At-half >= free {
-			free = m.At + half
-		} else {
-			m.Label = ""
-		}
-		columns = append(columns, m)
-	}
-	return columns
-}
-
-// Means returns the mean of a line for each value of the study, or -1 if no run passed.
-func (c chart) Means(line string) []float64 {
-	means := slices.Repeat([]float64{-1}, len(c.Values))
-	for _, p := range c.Points {
-		means[slices.Index(c.Values, p.Value)] = p.Line(line).Mean
-	}
-	return means
-}
-
-// Path returns an SVG path through a number for each value. A negative number makes a gap.
-func (c chart) Path(numbers []float64) string {
-	path, next := "", "M"
-	for i, n := range numbers {
-		if n < 0 {
-			next = "M"
+// draw adds the dots and the paths of a curve, which is moved to the right by shift.
+func (c *chart) draw(s *Study, line *chartLine, shift float64) {
+	var measured, expected pen
+	for i, point := range line.points {
+		cell, x := c.measure.Cells[point], toTenth(c.xs[i]+shift)
+		n, known := cell.Expected[line.statistic]
+		expected.to(x, c.y(n), known)
+		e, known := cell.Figures[line.statistic]
+		measured.to(x, c.y(e.Mean), known && e.Mean != record.Never)
+		if !known {
 			continue
 		}
-		path += fmt.Sprintf("%s%v %v", next, c.X(c.Values[i]), c.Y(n))
-		next = "L"
+		d := dot{X: x, Y: c.y(e.Mean), Hollow: cell.Runs < s.Runs || cell.BrokeOff > 0}
+		d.Tip = fmt.Sprintf("%s: %s %s", Label(s.Axes, s.Points[point].Values), line.statistic, c.measure.figure(cell, line.statistic))
+		if e.Margin != record.Never {
+			d.Bar = fmt.Sprintf("M%v %vV%v", x, c.y(e.Mean-e.Margin), c.y(e.Mean+e.Margin))
+		}
+		line.Dots = append(line.Dots, d)
 	}
-	return path
+	line.Path, line.Theory = measured.path, expected.path
 }
 
-// Expected returns the expected number for a line, or "".
-func (c chart) Expected(line string, value int) string {
-	for _, t := range c.Theory {
-		if n, ok := t.At(c.Values, value); ok && t.Of == line {
-			return c.Shown(n)
-		}
+// pen draws an SVG path that has gaps.
+type pen struct {
+	path string
+	down bool
+}
+
+// to continues the path, or makes a gap if the position is not known.
+func (p *pen) to(x, y float64, known bool) {
+	switch {
+	case known && p.down:
+		p.path += fmt.Sprintf("L%v %v", x, y)
+	case known:
+		p.path += fmt.Sprintf("M%v %vm-4 0h8m-4 0", x, y) // the dash shows a position without neighbours
 	}
-	return ""
+	p.down = known
+}
+
+// addLegend places the keys in rows, and sets the height of the chart.
+func (c *chart) addLegend() {
+	x, y := float64(legendLeft), float64(legendTop)
+	place := func(text string, symbol float64) key {
+		width := symbol + textWidth(text)
+		if x > legendLeft && x+width > frameRight {
+			x, y = legendLeft, y+legendRow
+		}
+		k := key{x, y, text}
+		x += width + 18
+		return k
+	}
+	hollow, theory := false, false
+	for _, line := range c.Curves {
+		line.Key = place(line.Key.Text, 30)
+		hollow = hollow || slices.ContainsFunc(line.Dots, func(d dot) bool { return d.Hollow })
+		theory = theory || line.Theory != ""
+	}
+	if theory {
+		c.Keys = append(c.Keys, place("dashed: expected", 0))
+	}
+	if hollow {
+		c.Keys = append(c.Keys, place("hollow: some runs broke off or have no value", 0))
+	}
+	c.Height = int(y) + legendRow
 }

@@ -20,6 +20,7 @@ const (
 	ownRun    = `^\{\s*"format": \d+,\s*"suite": `
 	ownSearch = `^\{\s*"format": \d+,\s*"verdict": ` // of "coordinator explore"
 	ownPage   = `^<!doctype html>(?s:.*) – peerlab</title>`
+	ownChart  = `^<svg [^>]* class="study">`
 	runFolder = `-\d+$` // the name of the folder of one run among several
 )
 
@@ -74,12 +75,23 @@ func clearRun(dir string) (err error) {
 
 // ClearStudy removes the files of an earlier study from a folder.
 func ClearStudy(dir string) error {
-	page := filepath.Join(dir, FileStudyPage)
+	page, runs, charts := filepath.Join(dir, FileStudyPage), filepath.Join(dir, studyRuns), filepath.Join(dir, studyCharts)
+	err := Clear(runs)
+	entries, _ := os.ReadDir(charts) // there are none after an error
+	for _, e := range entries {
+		err = errors.Join(err, removeOwn(filepath.Join(charts, e.Name()), ownChart))
+	}
+	for _, folder := range []string{runs, charts} {
+		if info, _ := os.Lstat(folder); info != nil && info.IsDir() {
+			_ = os.Remove(folder) // unless it has other files
+		}
+	}
 	if !begins(page, ownPage) {
-		return nil
+		return err
 	}
 	return errors.Join(
-		removeOwn(filepath.Join(dir, FileStudy), `^\{\n  "`), removeOwn(filepath.Join(dir, FileStudySVG), `<svg`), os.Remove(page),
+		err, removeOwn(filepath.Join(dir, FileStudy), `^\{\n  "`), removeOwn(filepath.Join(dir, FileStudySVG), `<svg`),
+		removeOwn(filepath.Join(dir, FileStudyCSV), `^.*,seed,result,measure,`), os.Remove(page),
 	)
 }
 

@@ -96,10 +96,9 @@ var symbols = map[record.Status]string{record.Passed: "✓", record.Failed: "✗
 const detailsShown = 60
 
 var helpers = template.FuncMap{
-	"took": phrase.Duration, "at": at, "clean": bounded, "short": short, "counted": phrase.Counted, "lines": Lines, "barsOf": barsOf,
+	"took": phrase.Duration, "at": at, "clean": bounded, "short": short, "counted": phrase.Counted, "barsOf": barsOf,
 	"symbol": func(s record.Status) string { return symbols[s] },
 	"first":  func(lines []string) []string { return phrase.FirstLines(lines, detailsShown) },
-	"label":  func(s string) string { return cutTo(s, 64) }, // as many characters as fit above a chart
 }
 
 // pageFiles has the parts of the pages. All scripts of a page together are one program.

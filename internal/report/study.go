@@ -1,46 +1,147 @@
 package report
 
 import (
+	"errors"
+	"fmt"
 	"io"
-	"time"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
 
-	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/measure"
+	"peerlab.example/peerlab/internal/record"
 )
 
-// Study has the measures of many runs of a suite. The runs differ in one number, such as the number
-// of peers.
+// StudyFormat grows when a field of Study changes its meaning or is removed.
+const StudyFormat = 1
+
+// Study has the measures of many runs of a suite, for each combination of the values of some params.
+// docs/formats.md describes its fields.
 type Study struct {
-	// Suite is the name of the suite, and File is its path. Param is the name of the number that
-	// varies, and Values has its values in ascending order.
-	Suite  string `json:"suite"`
-	File   string `json:"file"`
-	Param  string `json:"param"`
-	Values []int  `json:"values"`
-	// Runs is the number of runs for each value. Each run has a different seed, starting with Seed.
+	Format int `json:"format"`
+	// Suite is the name of the suite, and File is its path.
+	Suite string `json:"suite"`
+	File  string `json:"file"`
+	// Runs is the number of runs for each point. Each run has a different seed, starting with Seed.
 	Runs int    `json:"runs"`
 	Seed uint64 `json:"seed"`
-	// Profile is the gossip profile. Place describes the network. Version is peerlab's.
-	Profile string   `json:"profile"`
-	Place   string   `json:"network"`
-	Version string   `json:"version,omitempty"`
-	Series  []Series `json:"series"`
-	// Failures describes the runs that failed. Their measures are not in Series.
+	// Profile is the gossip profile, if all points have the same. Place describes the simulated network.
+	// Version is peerlab's.
+	Runner  string `json:"runner"`
+	Profile string `json:"profile"`
+	Place   string `json:"network"`
+	Version string `json:"version,omitempty"`
+	// Axes are the params that vary. The first is the x axis, and the others make curves.
+	Axes []Axis `json:"params"`
+	// Points has all combinations of their values. The last param changes fastest.
+	Points   []Point   `json:"points"`
+	Measures []Studied `json:"measures"`
+	// Failures describes the runs that failed.
 	Failures []string `json:"failures,omitempty"`
+
+	// Param is the name of the first axis. If it is the only one and has whole numbers from 1, Values has
+	// them, and Series has the durations and rates of the runs that passed. Only other programs read these.
+	Param  string   `json:"param"`
+	Values []int    `json:"values"`
+	Series []Series `json:"series"`
+
+	// Trials are all runs that have ended, in the order of their points and seeds.
+	Trials []Trial `json:"-"`
 }
 
-// Series has a measure for each value of a study.
+// Axis is a param with its values.
+type Axis struct {
+	Name   string   `json:"name"`
+	Values []string `json:"values"`
+	// Numbers has the values in ascending order if they have a scale, with durations in seconds.
+	Numbers []float64 `json:"numbers,omitempty"`
+}
+
+// Point is one combination of values.
+type Point struct {
+	// Values has a value for each axis.
+	Values []string `json:"values"`
+	// Runs is the number of runs that have ended. Some of them Failed, and some of those BrokeOff.
+	Runs     int `json:"runs"`
+	Failed   int `json:"failed"`
+	BrokeOff int `json:"broke_off"`
+	// Gaps are those that belong to no measure.
+	Gaps []StudyGap `json:"gaps,omitempty"`
+	// Folder has the report of the run with KeptSeed. It is relative to the study, or "" if no run was kept.
+	Folder   string `json:"folder,omitempty"`
+	KeptSeed uint64 `json:"kept_seed,omitempty"`
+}
+
+// StudyGap stands for the gaps of one kind in the runs of a point.
+type StudyGap struct {
+	// Text is the step or the invariant, or "".
+	Text string         `json:"text,omitempty"`
+	Kind record.GapKind `json:"kind"`
+	// Runs is the number of runs with such a gap. Example is the text of one, in the run of Seed.
+	Runs    int    `json:"runs"`
+	Seed    uint64 `json:"seed"`
+	Example string `json:"example"`
+}
+
+// Studied is a measure, or the waiting time of an expectation, at all points.
+type Studied struct {
+	Name string      `json:"name"`
+	Unit record.Unit `json:"unit"`
+	// Cells has an element for each of Study.Points.
+	Cells []Cell `json:"points"`
+	// Theory describes the expected numbers, by their statistic.
+	Theory map[string]string `json:"theory,omitempty"`
+}
+
+// Cell is a measure at one point.
+type Cell struct {
+	// Runs is the number of runs that have values, and BrokeOff the number of those that broke off.
+	Runs     int `json:"runs"`
+	BrokeOff int `json:"broke_off"`
+	// Count is the number of values in all runs. Missed counts those that are Never.
+	Count  int `json:"count"`
+	Missed int `json:"missed"`
+	// Why is why a run has no values, if that is known.
+	Why string `json:"why,omitempty"`
+	// Figures has each of measure.Statistics, unless Runs is 0. Expected has those that theory gives.
+	Figures  map[string]measure.Estimate `json:"figures,omitempty"`
+	Expected map[string]record.Number    `json:"expected,omitempty"`
+	Gaps     []StudyGap                  `json:"gaps,omitempty"`
+}
+
+// Trial is one run of a study.
+type Trial struct {
+	// Point is an index of Study.Points.
+	Point int
+	Seed  uint64
+	// Failure is the first failure, or "".
+	Failure  string
+	BrokeOff bool
+	// Measures have summaries and gaps, but no samples.
+	Measures []record.Measure
+}
+
+// Measure returns the measure with a name. It has no values if the run has not taken it.
+func (t Trial) Measure(name string) record.Measure {
+	if i := slices.IndexFunc(t.Measures, func(m record.Measure) bool { return m.Name == name }); i >= 0 {
+		return t.Measures[i]
+	}
+	return record.Measure{Name: name}
+}
+
+// Series has a measure for each of Study.Values at which it has samples.
 type Series struct {
 	Name string `json:"name"`
 	// Rate is set for numbers per second. Other numbers are seconds.
-	Rate   bool    `json:"rate,omitempty"`
-	Points []Point `json:"points"`
-	// Theory has the expected numbers, if there are any.
-	Theory []Theory `json:"theory,omitempty"`
+	Rate   bool          `json:"rate,omitempty"`
+	Points []SeriesPoint `json:"points"`
+	Theory []Theory      `json:"theory,omitempty"`
 }
 
-// Point has the measures for one value. Each run has several samples, mostly one per peer. Least
-// summarizes the smallest sample of each run, Median the median, and Most the largest.
-type Point struct {
+// SeriesPoint has a measure for one value. Least summarizes the smallest sample of each run, Median the
+// median, and Most the largest.
+type SeriesPoint struct {
 	Value   int    `json:"value"`
 	Runs    int    `json:"runs"`
 	Samples int    `json:"samples"`
@@ -51,79 +152,108 @@ type Point struct {
 
 // Spread summarizes a number over several runs.
 type Spread struct {
-	Mean float64 `json:"mean"`
-	Low  float64 `json:"low"`
-	High float64 `json:"high"`
+	Mean record.Number `json:"mean"`
+	Low  record.Number `json:"low"`
+	High record.Number `json:"high"`
 }
 
-// The names of the lines in a series.
-const (
-	LineLeast  = "least"
-	LineMedian = "median"
-	LineMost   = "most"
-)
-
-// Theory has the expected numbers for a line.
+// Theory has the expected numbers of a Series.
 type Theory struct {
-	// Of is the measured line to compare with. Name is the source of the theory.
+	// Of is "least", "median" or "most". Name is the source of the theory.
 	Of   string `json:"of"`
 	Name string `json:"name"`
 	// Numbers has a number for each of Study.Values. A negative number means unknown.
 	Numbers []float64 `json:"numbers"`
 }
 
-// Lines returns the names of the lines in a series, the lowest first.
-func Lines() []string { return []string{LineLeast, LineMedian, LineMost} }
-
-// Line returns the spread for a line.
-func (p Point) Line(name string) Spread {
-	return map[string]Spread{LineLeast: p.Least, LineMedian: p.Median, LineMost: p.Most}[name]
-}
-
-// Shown formats a number of the series.
-func (s *Series) Shown(n float64) string {
-	if s.Rate {
-		return phrase.PerSecond(n)
-	}
-	return phrase.Duration(time.Duration(n * float64(time.Second)))
-}
-
-// Names of the files of a study.
+// Names of the files and folders of a study.
 const (
 	FileStudy     = "study.json"
+	FileStudyCSV  = "study.csv"
 	FileStudyPage = "study.html"
 	FileStudySVG  = "study.svg"
+	studyCharts   = "study-charts"
+	studyRuns     = "study-runs"
 )
 
-// WriteStudy writes a study into dir: the numbers, a page, and a picture with all charts.
+// PointFolder returns the folder for the run of a point, relative to the study. It has a number, because values
+// can be any text.
+func PointFolder(point int) string { return fmt.Sprintf("%s/point-%d", studyRuns, point+1) }
+
+// WriteStudy writes a study into dir: the numbers, a page, a picture with all charts, and one for each chart.
 func WriteStudy(s *Study, dir string) error {
-	return writeFiles(dir, map[string]func(io.Writer) error{
-		FileStudyPage: func(w io.Writer) error { return writePage(w, "study.html", newStudyPage(s, "page.css", "chart.css")) },
-		FileStudySVG:  func(w io.Writer) error { return writePage(w, "study.svg", newStudyPage(s, "chart.css")) },
+	page := newStudyPage(s)
+	picture := page
+	picture.assets = newAssets(false, nil, "chart.css")
+	alone := map[string]func(io.Writer) error{}
+	for _, c := range page.Charts {
+		one := studyPage{assets: picture.assets, Charts: []*chart{c}}
+		alone[c.File] = func(w io.Writer) error { return writePage(w, "study.svg", one) }
+	}
+	err := writeFiles(dir, map[string]func(io.Writer) error{
+		FileStudyPage: func(w io.Writer) error { return writePage(w, "study.html", page) },
+		FileStudySVG:  func(w io.Writer) error { return writePage(w, "study.svg", picture) },
 		FileStudy:     func(w io.Writer) error { return writeJSON(w, s) },
+		FileStudyCSV:  s.writeCSV,
 	})
+	if len(alone) == 0 {
+		return err
+	}
+	return errors.Join(err, writeFiles(filepath.Join(dir, studyCharts), alone))
 }
 
 // studyPage is the data for study.html and study.svg.
 type studyPage struct {
 	*Study
 	assets
-	Charts []chart
+	Charts   []*chart
+	Sections []studySection
 }
 
-func newStudyPage(s *Study, styles ...string) studyPage {
-	return studyPage{s, newAssets(false, nil, styles...), charts(s)}
+// studySection is a measure on the page.
+type studySection struct {
+	Table
+	Charts []*chart
 }
 
-// Height returns the height of a picture with all charts.
-func (p studyPage) Height() int { return (len(p.Charts) + 1) / 2 * chartHeight }
+func newStudyPage(s *Study) studyPage {
+	p := studyPage{Study: s, assets: newAssets(false, nil, "page.css", "chart.css")}
+	unsafe, taken := regexp.MustCompile(`[^a-z0-9._-]+`), map[string]bool{}
+	for i := range s.Measures {
+		section := studySection{s.Table(&s.Measures[i]), charts(s, &s.Measures[i])}
+		for _, c := range section.Charts {
+			name := strings.Trim(unsafe.ReplaceAllString(strings.ToLower(cutTo(c.Title, 60)), "-"), ".-")
+			c.File = name + ".svg"
+			for n := 2; taken[c.File] || c.File == ".svg"; n++ {
+				c.File = fmt.Sprintf("%s_%d.svg", name, n)
+			}
+			taken[c.File] = true
+		}
+		p.Charts, p.Sections = append(p.Charts, section.Charts...), append(p.Sections, section)
+	}
+	return p
+}
 
-// At returns the expected number for a value of the study.
-func (t Theory) At(values []int, value int) (float64, bool) {
-	for i, v := range values {
-		if v == value && i < len(t.Numbers) && t.Numbers[i] >= 0 {
-			return t.Numbers[i], true
+// placedChart is a chart with its position in a picture.
+type placedChart struct {
+	*chart
+	Left, Top int
+}
+
+// picture has charts in two columns.
+type picture struct {
+	Width, Height int
+	Charts        []placedChart
+}
+
+// Picture returns the picture with the charts of the page.
+func (p studyPage) Picture() (out picture) {
+	for row := range slices.Chunk(p.Charts, 2) {
+		top := out.Height
+		for i, c := range row {
+			out.Charts = append(out.Charts, placedChart{c, i * chartWidth, top})
+			out.Width, out.Height = max(out.Width, (i+1)*chartWidth), max(out.Height, top+c.Height)
 		}
 	}
-	return 0, false
+	return out
 }

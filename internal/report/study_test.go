@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"encoding/csv"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -10,29 +11,39 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/measure"
+	"peerlab.example/peerlab/internal/record"
 )
 
-// studied returns a study with names that contain markup.
+const evilName = "=</script><script>alert(1)</script>\"><img src=x onerror=alert(1)>\x1b[2J]]>/../x"
+
+// studied returns a study of two params, with names that contain markup. The delay has no value at the third
+// point, and is Never at the fifth.
 func studied() *Study {
-	flat := func(n float64) Spread { return Spread{Mean: n, Low: n / 2, High: n * 2} }
-	point := func(value int, n float64) Point {
-		return Point{Value: value, Runs: 2, Samples: 20, Least: flat(n / 2), Median: flat(n), Most: flat(2 * n)}
+	s := &Study{
+		Suite: evilName, File: evilName, Runs: 2, Seed: 1, Failures: []string{evilName},
+		Axes: []Axis{{"seed", []string{"-1", "20", "500"}, []float64{-1, 20, 500}}, {evilName, []string{"a", evilName}, nil}},
 	}
-	one := func(value int) Point {
-		return Point{Value: value, Runs: 2, Samples: 2, Least: flat(3), Median: flat(3), Most: flat(3)}
+	delay := Studied{Name: evilName, Unit: record.Nanoseconds, Theory: map[string]string{"p50": evilName}}
+	for i, n := range []record.Number{3e8, 4e8, 0, 5e8, record.Never, 6e8} {
+		s.Points = append(s.Points, Point{Values: []string{s.Axes[0].Values[i/2], s.Axes[1].Values[i%2]}, Runs: 2, Folder: PointFolder(i)})
+		c := Cell{Expected: map[string]record.Number{"p50": 2e8}, Gaps: []StudyGap{{Example: evilName}}}
+		if n != 0 {
+			e := measure.OverRuns([]record.Number{n, n + 2e7})
+			c.Runs, c.Count, c.Figures = 2, 20, map[string]measure.Estimate{"p50": e, "p95": e}
+		}
+		delay.Cells = append(delay.Cells, c)
 	}
-	const evil = "</script><script>alert(1)</script>\"><img src=x onerror=alert(1)>\x1b[2J]]>"
-	return &Study{
-		Suite: evil, File: evil, Param: evil, Values: []int{10, 20, 500}, Runs: 2, Seed: 1, Failures: []string{evil},
-		Series: []Series{
-			{Name: evil, Points: []Point{point(10, 0.2), point(20, 0.3), point(500, 1.1)}, Theory: []Theory{
-				{Of: LineMedian, Name: evil, Numbers: []float64{0.25, -1, 1}},
-			}},
-			{Name: "packets", Rate: true, Points: []Point{point(10, 2), point(20, 2000), point(500, 2)}},
-			{Name: "expect something", Points: []Point{one(10), one(20), one(500)}},
-			{Name: "zero", Points: []Point{{Value: 10, Runs: 1, Samples: 1}}},
-		},
-	}
+	delay.Cells[0].BrokeOff = 1
+	s.Measures = []Studied{delay, {Name: "nothing", Unit: record.Share, Cells: make([]Cell, 6)}}
+	taken := measure.New(evilName, record.Nanoseconds, []record.Sample{{Value: -5e8}, {Value: record.Never}})
+	taken.Gaps = []record.Gap{{Text: "@gap"}}
+	s.Trials = []Trial{{Point: 1, Seed: 2, Failure: "-x", BrokeOff: true, Measures: []record.Measure{taken}}}
+	return s
 }
 
 // wellFormed checks that a text is valid XML, and returns the number of elements by name.
@@ -76,39 +87,97 @@ func TestStudyFiles(t *testing.T) {
 		return text
 	}
 	picture := wellFormed(t, read(FileStudySVG))
-	if picture["script"] > 0 || picture["svg"] != 5 || picture["style"] != 1 {
-		t.Errorf("the picture has the elements %v, want 5 svg, 1 style and no script", picture)
+	if picture["script"] > 0 || picture["svg"] != 4 || picture["style"] != 1 {
+		t.Errorf("the picture has the elements %v, want 4 svg, 1 style and no script", picture)
 	}
 	page := string(read(FileStudyPage))
-	for _, want := range []string{"300ms", "2000/s", "least with 10", "dashed: expected", "default-src &#39;none&#39;"} {
+	for _, want := range []string{"310ms ±130ms", "study-runs/point-6/report.html", "dashed: expected", "default-src &#39;none&#39;"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page has no %q", want)
 		}
 	}
 	read(FileStudy)
+	if alone := wellFormed(t, read("study-charts/nothing-mean.svg")); alone["svg"] != 2 || alone["style"] != 1 {
+		t.Errorf("a single chart has the elements %v, want 2 svg and 1 style", alone)
+	}
+	kept := &record.Run{Title: "kept", Steps: []record.Step{{Line: 1, Status: record.Passed}}}
+	err := errors.Join(Write(kept, filepath.Join(dir, PointFolder(0))), ClearStudy(dir))
+	if left, _ := os.ReadDir(dir); err != nil || len(left) > 0 {
+		t.Errorf("clearing has left %v, with the error %v", left, err)
+	}
 }
 
-// TestChart checks the elements of charts: dots and whiskers for each point, and a gap where the
-// theory has no number.
+func TestStudyCSV(t *testing.T) {
+	t.Parallel()
+	var out bytes.Buffer
+	if err := studied().writeCSV(&out); err != nil {
+		t.Fatal(err)
+	}
+	got, err := csv.NewReader(&out).ReadAll()
+	text := "'" + evilName
+	want := [][]string{
+		{"param_seed", text, "seed", "result", "measure", "unit", "count", "missed", "mean", "min", "p50", "p95", "p99", "max", "gaps", "failure"},
+		{"-1", text, "2", "broke off", text, "s", "2", "1", "Inf", "-0.5", "-0.5", "Inf", "Inf", "Inf", "'@gap", "'-x"},
+		{"-1", text, "2", "broke off", "nothing", "share", "0", "0", "", "", "", "", "", "", "", "'-x"},
+	}
+	if d := cmp.Diff(want, got); err != nil || d != "" {
+		t.Error(err, d)
+	}
+	for _, formula := range []string{"+a", "-1+1", "\t1", "\r1"} {
+		if got := asText(formula); got != "'"+formula {
+			t.Errorf("%q stays a formula: %q", formula, got)
+		}
+	}
+}
+
+// A curve has a dot for each figure. Its line passes through no point that is unknown or Never.
 func TestChart(t *testing.T) {
 	t.Parallel()
-	charts := charts(studied())
-	draw := func(i int) string {
-		var out strings.Builder
-		if err := writePage(&out, "chart.svg", charts[i]); err != nil {
-			t.Fatal(err)
-		}
-		return out.String()
+	s := studied()
+	c := charts(s, &s.Measures[0])[0]
+	broken, whole := c.Curves[0], c.Curves[1]
+	if len(broken.Dots) != 2 || strings.Contains(broken.Path, "L") || strings.Count(whole.Path, "L") != 2 || whole.Theory == "" {
+		t.Fatalf("got the curves %+v and %+v", broken, whole)
 	}
-	for i, want := range []struct{ dots, whiskers, theory int }{{9, 9, 1}, {9, 9, 0}, {9, 9, 0}, {3, 3, 0}} {
-		chart := draw(i)
-		count := func(class string) int { return strings.Count(chart, `class="`+class) }
-		if got := wellFormed(t, []byte(chart)); got["circle"] != want.dots || count("whisker") != want.whiskers || count("theory") != want.theory {
-			t.Errorf("%s: %d dots, %d whiskers, %d dashed lines, want %+v\n%s", charts[i].Name, got["circle"], count("whisker"), count("theory"), want, chart)
+	if first, never := broken.Dots[0], broken.Dots[1]; !first.Hollow || first.Bar == "" || never.Bar != "" || c.Rows[0] != (mark{never.Y, "never"}) {
+		t.Errorf("got the dots %+v and the rows %v", broken.Dots, c.Rows)
+	}
+}
+
+func TestPositions(t *testing.T) {
+	t.Parallel()
+	for want, numbers := range map[string][]float64{
+		"[0.00 0.25 0.50 1.00] false": {1, 2, 3, 5},
+		"[0.00 0.33 0.67 1.00] true":  {0, 1, 10, 100},
+		"[0.00 0.25 0.50 1.00] true":  {1, 10, 100, 10000},
+		"[0.00 0.01 0.02 1.00] false": {-1, 0, 1, 99},
+		"[0.00 0.33 0.67 1.00] false": nil,
+	} {
+		at, logarithmic := positions(Axis{Values: make([]string, 4), Numbers: numbers})
+		if got := fmt.Sprintf("%.2f %v", at, logarithmic); got != want {
+			t.Errorf("%v: got %s, want %s", numbers, got, want)
 		}
 	}
-	if path := strings.Split(strings.Split(draw(0), `class="theory median"`)[0], `<path d="`); strings.Count(path[len(path)-1], "M") != 2 {
-		t.Errorf("the line goes through an unknown value:\n%s", path[len(path)-1])
+}
+
+func TestScale(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		unit          record.Unit
+		numbers, ends []float64
+		want          string
+	}{
+		{record.Share, []float64{0.97, 0.99}, []float64{0.96, 1.2}, "[96% 97% 98% 99% 100%]"},
+		{record.Share, []float64{1}, nil, "[0% 20% 40% 60% 80% 100%]"},
+		{record.Unitless, []float64{-3, 2}, nil, "[-3 -2 -1 0 1 2]"},
+		{record.Unitless, []float64{2}, []float64{-50, 54}, "[0 1 2 3]"},
+		{record.Nanoseconds, []float64{170e9}, nil, "[0s 1m0s 2m0s 3m0s]"},
+		{record.PerSecond, nil, nil, "[0/s 0.2/s 0.4/s 0.6/s 0.8/s 1/s]"},
+	} {
+		labels := phrase.Each(newScale(tt.unit, tt.numbers, tt.ends).marks(), func(n float64) string { return tt.unit.Format(record.Number(n)) })
+		if got := fmt.Sprint(labels); got != tt.want {
+			t.Errorf("%v: got %s, want %s", tt.numbers, got, tt.want)
+		}
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/experiment/study"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/runner/kubernetes"
 	runnersim "peerlab.example/peerlab/internal/runner/sim"
@@ -35,12 +36,16 @@ var podFlags = []string{"image", "listen", "advertise", "attach-timeout", "manif
 
 // podTask is the input of shardWorker.
 type podTask struct {
-	Kit  *runnersim.Kit
 	Task *explore.Task
+	// Grid is nil unless the search is a study.
+	Grid *study.Grid
+	// KitOf has an index of Kits for the spec of the search, or for that of each point.
+	Kits  []*runnersim.Kit
+	KitOf []int
 }
 
 // checkPods checks --pods and the flags of the cluster.
-func (f *exploreFlags) checkPods(cmd *cobra.Command) error {
+func (f *searching) checkPods(cmd *cobra.Command) error {
 	flags, r := cmd.Flags(), &f.real
 	if f.pods < 1 || f.pods > mostPods {
 		return cmdline.Wrong(fmt.Errorf("--pods %d: must be between 1 and %d", f.pods, mostPods))
@@ -59,25 +64,25 @@ func (f *exploreFlags) checkPods(cmd *cobra.Command) error {
 }
 
 // cluster returns the runner that has the flags of the cluster.
-func (f *exploreFlags) cluster() *kubernetes.Runner {
+func (f *searching) cluster() *kubernetes.Runner {
 	return f.real.runners[slices.Index(runnerNames(), "kubernetes")].(*kubernetes.Runner) //nolint:forcetypeassert // it has this name
 }
 
 // searchInPods is like explore.Run. Only the shrinking takes place on this machine.
-func (f *exploreFlags) searchInPods(ctx context.Context) (*explore.Findings, error) {
+func (f *searching) searchInPods(ctx context.Context) (*explore.Findings, error) {
 	if _, err := f.real.open(f.std.Err); err != nil {
 		return nil, err
 	}
-	kit, err := f.Kit(ctx, &f.setup, f.explore.Spec)
+	here, err := f.podTask(ctx)
 	if err != nil {
-		return nil, exitOf(err)
+		return nil, err
 	}
 	shards, err := explore.Gather(ctx, f.explore, f.pods)
 	if err != nil {
 		return nil, err
 	}
 	err = f.cluster().RunSearch(ctx, &f.real.Setup, kubernetes.Search{
-		Title: f.explore.Suite.Name, Shards: f.pods, For: f.explore.For, Work: shardWork(kit, shards), Say: cmdline.Say(f.std.Err),
+		Title: f.explore.Suite.Name, Shards: f.pods, For: f.explore.For, Work: shardWork(here, shards), Say: cmdline.Say(f.std.Err),
 	})
 	if _, ok := errors.AsType[*supervised.ExitError](err); ok {
 		err = fmt.Errorf("%w\n%s", err, imageAdvice)
@@ -85,14 +90,39 @@ func (f *exploreFlags) searchInPods(ctx context.Context) (*explore.Findings, err
 	return shards.Finish(ctx, exitOf(err))
 }
 
-// shardWork returns the work that runs one of the shards in a pod.
-func shardWork(kit *runnersim.Kit, shards *explore.Gathering) supervised.Work {
-	return func(ctx context.Context, index int, w *supervised.Worker) error {
-		sent, err := kit.Send(func(file string) (string, error) { return w.Send(ctx, file) })
+// podTask returns the input of all pods, without its Task, and with the paths of this machine.
+func (f *searching) podTask(ctx context.Context) (podTask, error) {
+	specs, indexes := f.builds()
+	t := podTask{Grid: f.grid, KitOf: indexes}
+	for _, spec := range specs {
+		kit, err := f.Kit(ctx, &f.setup, spec)
 		if err != nil {
-			return err
+			return t, exitOf(err)
 		}
-		task, err := json.Marshal(podTask{sent, shards.Task(index)})
+		t.Kits = append(t.Kits, kit)
+	}
+	return t, nil
+}
+
+// shardWork returns the work that runs one of the shards in a pod.
+func shardWork(here podTask, shards *explore.Gathering) supervised.Work {
+	return func(ctx context.Context, index int, w *supervised.Worker) error {
+		there, paths := podTask{Grid: here.Grid, KitOf: here.KitOf}, map[string]string{}
+		sendOnce := func(file string) (_ string, err error) {
+			if paths[file] == "" {
+				paths[file], err = w.Send(ctx, file)
+			}
+			return paths[file], err
+		}
+		for _, kit := range here.Kits {
+			sent, err := kit.Send(sendOnce)
+			if err != nil {
+				return err
+			}
+			there.Kits = append(there.Kits, sent)
+		}
+		there.Task = shards.Task(index)
+		task, err := json.Marshal(there)
 		if err != nil {
 			return err
 		}
@@ -115,15 +145,30 @@ func runShard(ctx context.Context, std cmdline.Stdio) error {
 	if err := json.NewDecoder(std.In).Decode(&in); err != nil {
 		return fmt.Errorf("read the task: %w", err)
 	}
-	if in.Kit == nil || in.Task == nil || len(in.Task.Spec.Sources) == 0 {
+	if len(in.Kits) == 0 || len(in.KitOf) == 0 || in.Task == nil || len(in.Task.Spec.Sources) == 0 {
 		return errors.New("read the task: it is not whole")
 	}
-	t := in.Task
-	pool := in.Kit.Open(&t.Spec, cmdline.Itself)
+	pool := in.Kits[0].Open(cmdline.Itself) // all kits have the same guest
 	defer pool.Close()
-	return t.Do(ctx, runtime.GOMAXPROCS(0), func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
-		book := record.New(record.Run{File: t.File, Peers: t.Peers, Runner: sim.RunnerName, Seed: spec.Seed})
-		_, _, err := pool.Run(ctx, spec, book)
-		return simulated(book, err)
-	}, std.Out)
+	return in.Task.Do(ctx, runtime.GOMAXPROCS(0), in.runner(pool), std.Out)
+}
+
+// runner returns the function that simulates the seeds of the task.
+func (t *podTask) runner(pool *sim.Pool) explore.Runner {
+	with := func(index int, peers []string) explore.Runner {
+		return func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
+			t.Kits[t.KitOf[index]].Complete(spec)
+			book := record.New(record.Run{File: t.Task.File, Peers: peers, Runner: sim.RunnerName, Seed: spec.Seed})
+			_, _, err := pool.Run(ctx, spec, book)
+			return simulated(book, err)
+		}
+	}
+	if t.Grid == nil {
+		return with(0, t.Task.Peers)
+	}
+	var runners []explore.Runner
+	for i, p := range t.Grid.Points {
+		runners = append(runners, with(i, p.Peers))
+	}
+	return t.Grid.Runner(runners)
 }

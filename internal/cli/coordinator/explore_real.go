@@ -21,7 +21,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// realRuns runs the seeds of "explore" with another runner than the simulation.
+// realRuns runs the seeds of a search with another runner than the simulation.
 type realRuns struct {
 	runFlags
 	given   []string   // the flags of the runner that the user has set
@@ -39,11 +39,11 @@ const (
 )
 
 // addFlags adds --runner and the flags of the runners. cmd already has those of the simulation.
-func (r *realRuns) addFlags(cmd *cobra.Command) {
+func (r *realRuns) addFlags(cmd *cobra.Command, heading string) {
 	flags := cmd.Flags()
 	flags.StringVar(&r.name, "runner", sim.RunnerName, "where peers run: sim, process, netns, docker or kubernetes")
 	flags.StringVar(&r.Listen, "listen", defaultListen, "listen for real peers at `host:port`; port 0 picks a free one")
-	cmdline.GroupFlags(cmd, "search")
+	cmdline.GroupFlags(cmd, heading)
 	r.addRunners(cmd, realRunners)
 	r.only["listen"] = realRunners
 	for _, name := range []string{"latency", "fast", "guest"} {
@@ -106,9 +106,10 @@ func (r *realRuns) read(std cmdline.Stdio, apps []func() app.App, file string, s
 // run did not finish.
 func (r *realRuns) run(of *suite.Suite) func(context.Context, *sim.Spec) (*record.Run, error) {
 	r.Suites.Folder = of.Folder // variants have the line "paths from" for the folder of --out
+	options := r.Suites         // a study goes on to read the suite with other params
 	return func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
 		r.parsing.Lock()
-		variant, err := suite.Parse(of.File, spec.Sources[0], r.Suites)
+		variant, err := suite.Parse(of.File, spec.Sources[0], options)
 		r.parsing.Unlock()
 		if err != nil {
 			return nil, err

@@ -21,7 +21,7 @@ func TestExploreFixedPort(t *testing.T) {
 		var f exploreFlags
 		cmd := &cobra.Command{Use: "explore"}
 		f.addFlags(cmd.Flags())
-		f.real.addFlags(cmd)
+		f.real.addFlags(cmd, "search")
 		if err := cmd.ParseFlags(strings.Fields(flags)); err != nil {
 			t.Fatal(err)
 		}

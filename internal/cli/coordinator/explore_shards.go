@@ -26,7 +26,7 @@ import (
 const mostShards = 100_000
 
 // checkShards checks --shard and --merge, and the flags that --pods excludes.
-func (f *exploreFlags) checkShards(flags *pflag.FlagSet) error {
+func (f *searching) checkShards(flags *pflag.FlagSet) error {
 	for _, rule := range []struct {
 		flag, why string
 		excludes  []string
@@ -66,19 +66,23 @@ func (f *exploreFlags) checkShards(flags *pflag.FlagSet) error {
 }
 
 // shardPrefix returns how the files of all shards of a suite begin.
-func shardPrefix(suiteFile string) string {
+func (f *searching) shardPrefix(suiteFile string) string {
 	base := filepath.Base(suiteFile)
-	return strings.TrimSuffix(base, filepath.Ext(base)) + ".shard-"
+	name := strings.TrimSuffix(base, filepath.Ext(base))
+	if f.grid != nil {
+		return name + ".study-shard-"
+	}
+	return name + ".shard-"
 }
 
 // shardFile returns the file for the result of this shard.
-func (f *exploreFlags) shardFile(suiteFile string) string {
+func (f *searching) shardFile(suiteFile string) string {
 	s := f.explore.Share
-	return filepath.Join(cmp.Or(f.out, filepath.Dir(suiteFile)), fmt.Sprintf("%s%d-of-%d.json", shardPrefix(suiteFile), s.Number, s.Of))
+	return filepath.Join(cmp.Or(f.out, filepath.Dir(suiteFile)), fmt.Sprintf("%s%d-of-%d.json", f.shardPrefix(suiteFile), s.Number, s.Of))
 }
 
 // clearShard removes an earlier result of this shard, and checks that a new one can be written.
-func (f *exploreFlags) clearShard(suiteFile string) error {
+func (f *searching) clearShard(suiteFile string) error {
 	if f.shard == "" {
 		return nil
 	}
@@ -90,19 +94,31 @@ func (f *exploreFlags) clearShard(suiteFile string) error {
 }
 
 // origin returns what identifies the search.
-func (f *exploreFlags) origin(ctx context.Context) (explore.Origin, error) {
+func (f *searching) origin(ctx context.Context) (explore.Origin, error) {
 	c := &f.explore
 	_, exact := f.Again()
-	settings, err := json.Marshal([]any{filepath.ToSlash(c.Suite.File), c.Spec, c.Chaos, exact})
+	all := []any{filepath.ToSlash(c.Suite.File), c.Spec, c.Chaos, exact}
+	if f.grid != nil {
+		all = append(all, f.grid)
+	}
+	settings, err := json.Marshal(all)
 	if err != nil {
 		return explore.Origin{}, err
 	}
-	build, err := f.Sum(ctx, &f.setup, c.Spec)
-	return explore.Origin{Suite: fmt.Sprintf("%x", sha256.Sum256(settings)), Build: build}, exitOf(err)
+	origin := explore.Origin{Suite: fmt.Sprintf("%x", sha256.Sum256(settings))}
+	specs, _ := f.builds()
+	for _, spec := range specs {
+		sum, err := f.Sum(ctx, &f.setup, spec)
+		if err != nil {
+			return origin, exitOf(err)
+		}
+		origin.Build += sum
+	}
+	return origin, nil
 }
 
 // find searches, or merges the searches of shards. The findings are nil if neither could begin.
-func (f *exploreFlags) find(ctx context.Context) (*explore.Findings, error) {
+func (f *searching) find(ctx context.Context) (*explore.Findings, error) {
 	switch {
 	case f.pods > 0:
 		return f.searchInPods(ctx)
@@ -128,8 +144,8 @@ func (f *exploreFlags) find(ctx context.Context) (*explore.Findings, error) {
 }
 
 // mergeShards also looks into subfolders, because CI often unpacks the files of each job into one.
-func (f *exploreFlags) mergeShards(ctx context.Context, origin explore.Origin) (*explore.Findings, error) {
-	prefix := shardPrefix(f.explore.Suite.File)
+func (f *searching) mergeShards(ctx context.Context, origin explore.Origin) (*explore.Findings, error) {
+	prefix := f.shardPrefix(f.explore.Suite.File)
 	var files []string
 	err := filepath.WalkDir(f.merge+string(filepath.Separator), func(path string, e fs.DirEntry, err error) error {
 		if err == nil && !e.IsDir() && strings.HasPrefix(e.Name(), prefix) && strings.HasSuffix(e.Name(), ".json") {

@@ -16,7 +16,7 @@ import (
 // showTotals prints a warning for each sum of gaps, and then the numbers of faults and operations.
 func (f *exploreFlags) showTotals(found *explore.Findings) {
 	for _, g := range found.Totals.Gaps {
-		about := string(g.Kind)
+		about := cmp.Or(g.Text, string(g.Kind))
 		if g.Line > 0 {
 			about = fmt.Sprintf("%s:%d: %s", g.File, g.Line, g.Text)
 		}

@@ -23,7 +23,8 @@ func TestCautions(t *testing.T) {
 // If only named invariants had nothing to judge, longer chaos would not help.
 func TestNoAdviceAboutChaosForNamedInvariants(t *testing.T) {
 	t.Parallel()
-	f := exploreFlags{explore: explore.Config{Suite: &suite.Suite{Chaos: []*suite.Step{{}}}}}
+	var f exploreFlags
+	f.explore.Suite = &suite.Suite{Chaos: []*suite.Step{{}}}
 	if got := f.starvedAdvice(&explore.Findings{Runs: 4, Empty: 3}); strings.Contains(got, "chaos") {
 		t.Errorf("got the advice %q, want none about chaos", got)
 	}

@@ -1,15 +1,11 @@
 package coordinator
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"text/tabwriter"
@@ -20,34 +16,30 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/experiment/explore"
 	"peerlab.example/peerlab/internal/experiment/study"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
-	"peerlab.example/peerlab/internal/membership"
-	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
-	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 type studyFlags struct {
-	simulating
-	study study.Config
-	vary  string
-	dir   string
+	searching
+	vary []string
+	dir  string
 }
 
 func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
-	var f studyFlags
+	f := studyFlags{searching: searching{grid: &study.Grid{}}}
 	cmd := &cobra.Command{
 		Use:   "study SUITE",
-		Short: "measure a suite with several values of a param",
-		Long: "Simulates a suite several times for each value of a param, and shows how its measures and waiting\n" +
-			"times change. If the param is the number of peers, measures named message, suspected, lost and\n" +
-			"packets are compared with theory (see \"peerlab coordinator predict\").\n\n" +
+		Short: "measure a suite with several values of its params",
+		Long: "Runs a suite several times for each combination of the values of some params, and shows how its\n" +
+			"measures and waiting times change. The first --vary is the x axis, and the others are curves.\n" +
+			"With any runner except sim, the peers are real, and the default of --jobs is twice as high.\n\n" +
 			"Exit codes: 0 all runs passed, 1 a run failed, 2 the suite or a flag is wrong, 130 Ctrl-C.",
 		Example: "  peerlab coordinator study --vary n=10,20,50,100 --report seen examples/scale/scale.lab\n" +
-			"  peerlab coordinator study --fast --vary n=10,50,100,200,500 --runs 5 --report seen examples/scale/scale.lab",
+			"  peerlab coordinator study --fast --vary n=10,50,200 --vary profile=lan,wan --runs 5 examples/scale/scale.lab",
 		Args: cmdline.Operands(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.dir != "" {
@@ -55,171 +47,186 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 					return cmdline.Wrong(fmt.Errorf("--report: %w", err))
 				}
 			}
-			if err := f.check(); err != nil {
+			if err := f.check(cmd); err != nil {
 				return err
 			}
-			return studySuite(cmd.Context(), std, &f, apps, args[0])
+			if err := f.prepare(std, apps, args[0]); err != nil {
+				return err
+			}
+			return f.withRunner(cmd.Context(), std, f.study)
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.vary, "vary", "", "param to vary and its values, `NAME=V1,V2,…`; whole numbers")
-	flags.IntVar(&f.study.Runs, "runs", 3, "runs per value")
-	flags.Uint64Var(&f.study.Seed, "seed", 1, "seed of the first run with each value; each further run adds 1")
-	flags.StringVar(&f.dir, "report", "", "write a web page, a picture and the data to `FOLDER`")
-	f.add(flags, &f.study.Jobs)
+	flags.SortFlags = false
+	flags.StringArrayVar(&f.vary, "vary", nil, "param to vary and its values, `NAME=V1,V2,…`; repeatable")
+	flags.IntVar(&f.grid.Runs, "runs", 3, "runs for each combination of values")
+	flags.Uint64Var(&f.grid.Seed, "seed", 1, "seed of the first run of each combination; each further run adds 1")
+	flags.StringVar(&f.dir, "report", "", "write a web page, pictures and the data to `FOLDER`")
+	flags.StringVar(&f.shard, "shard", "", "make a share of the runs, such as `3/8`, and write its result for --merge")
+	flags.StringVar(&f.merge, "merge", "", "combine the results of all shards in `FOLDER`")
+	flags.StringVar(&f.out, "out", "", "`FOLDER` for the result of --shard (default the folder of the suite)")
+	f.add(flags, &f.explore.Jobs)
+	f.addPlaces(cmd, "study")
+	cmdline.MoveFlags(flags, cmdline.Everyday, "vary", "runs", "report", "set", "fast", "runner")
+	cmdline.MoveFlags(flags, "on many machines", "out")
 	return cmd
 }
 
-// maxStudyValues limits the number of columns in the picture.
-const maxStudyValues = 50
+// mostStudyRuns is the limit of --runs, as for --repeat.
+const mostStudyRuns = 1_000_000
 
-func (f *studyFlags) check() error {
-	const example = "such as n=10,20,50"
-	c := &f.study
-	name, list, ok := strings.Cut(f.vary, "=")
-	if !ok || name == "" {
-		return cmdline.Wrong(fmt.Errorf("--vary %q: must be NAME=V1,V2,…, %s", f.vary, example))
-	}
-	c.Param = name
-	for word := range strings.SplitSeq(list, ",") {
-		v, err := strconv.Atoi(word)
-		if err != nil || v < 1 {
-			return cmdline.Wrong(fmt.Errorf("--vary %s: %q must be a whole number, 1 or more, %s", f.vary, word, example))
-		}
-		c.Values = append(c.Values, v)
-	}
-	slices.Sort(c.Values)
-	c.Values = slices.Compact(c.Values)
+func (f *studyFlags) check(cmd *cobra.Command) (err error) {
+	g := f.grid
+	g.Axes, err = study.ReadAxes(f.vary)
 	switch {
-	case len(c.Values) > maxStudyValues:
-		return cmdline.Wrong(fmt.Errorf("--vary takes at most %d values, not %d", maxStudyValues, len(c.Values)))
-	case c.Runs < 1 || c.Jobs < 1 || c.Seed < 1:
-		return cmdline.Wrong(errors.New("--runs, --jobs and --seed: must be at least 1"))
-	case f.set[name] != "":
-		return cmdline.Wrong(fmt.Errorf("--set %s=… and --vary %s=… cannot be combined", name, name))
+	case err != nil:
+	case g.Runs < 1 || f.explore.Jobs < 1 || g.Seed < 1:
+		err = errors.New("--runs, --jobs and --seed: must be at least 1")
+	case g.Runs > mostStudyRuns:
+		err = fmt.Errorf("--runs %d: must be at most %d", g.Runs, mostStudyRuns)
+	case f.out != "" && f.shard == "":
+		err = errors.New("--out only works with --shard; for the page and the data, use --report")
+	default:
+		err = f.checkShards(cmd.Flags())
 	}
-	return exitOf(f.Check())
+	if err != nil {
+		return cmdline.Wrong(err)
+	}
+	for _, a := range g.Axes {
+		if _, set := f.set[a.Name]; set {
+			return cmdline.Wrong(fmt.Errorf("--set %s=… and --vary %[1]s=… cannot be combined", a.Name))
+		}
+	}
+	if err := f.Check(); err != nil {
+		return exitOf(err)
+	}
+	return f.checkRunner(cmd)
 }
 
-func studySuite(ctx context.Context, std cmdline.Stdio, f *studyFlags, apps []func() app.App, file string) error {
-	c := &f.study
-	c.Specs = map[int]*sim.Spec{}
-	suites := map[string]*suite.Suite{} // by value of the param, because their peers may differ
-	sized := true                       // the param is the number of peers
-	for _, v := range c.Values {        // parse the suite with each value, to know all mistakes before the first run
+// prepare reads the suite for each point, so that a mistake shows before the first run.
+func (f *studyFlags) prepare(std cmdline.Stdio, apps []func() app.App, file string) error {
+	if err := f.clearShard(file); err != nil {
+		return cmdline.Wrong(err)
+	}
+	g := f.grid
+	var runners []explore.Runner
+	for _, values := range study.Combinations(g.Axes) {
 		set := maps.Clone(f.set)
-		set[c.Param] = strconv.Itoa(v)
-		of, err := f.read(std, apps, file, set)
+		for i, a := range g.Axes {
+			set[a.Name] = values[i]
+		}
+		of, err := f.readSuite(std, apps, file, set)
 		if err != nil {
+			_, _ = fmt.Fprintln(std.Err, "the suite was read with", phrase.Clean(report.Label(g.Axes, values)))
 			return err
 		}
-		suites[set[c.Param]] = of
-		c.Suite, c.Specs[v] = cmp.Or(c.Suite, of), f.Spec(&f.setup, of)
-		c.Specs[v].Farewell = time.Millisecond // a study ignores the records of interrupted runs
-		sized = sized && len(of.Peers) == v
+		spec, run := f.runnable(of)
+		spec.Farewell = time.Millisecond // a study ignores the records of interrupted runs
+		g.Points, runners = append(g.Points, study.Point{Values: values, Spec: spec, Peers: of.Peers, Suite: of}), append(runners, run)
 	}
+	search := g.Search(runners)
+	search.Jobs, search.Share = f.explore.Jobs, f.explore.Share
+	f.explore = search
 	if err := cmdline.CheckFolder("--report", f.dir); err != nil {
 		return cmdline.Wrong(err)
 	}
-	c.Run = func(ctx context.Context, s *sim.Spec) (*record.Run, error) {
-		return f.run(suites[s.Params[c.Param]])(ctx, s)
-	}
-	profile := gossipOf(c.Suite).Profile
-	if tuning, err := membership.Profile(profile); err == nil && sized {
-		c.Tuning = &tuning
-	}
-	return f.during(ctx, std, func(ctx context.Context) (failed bool, err error) {
-		var done atomic.Int64
-		c.Progress = func(d study.Done) {
-			done.Store(int64(d.Runs))
-			if d.Why != "" {
-				_, _ = fmt.Fprintf(f.std.Out, "%s = %d, seed %d fails: %s\n", c.Param, d.Value, d.Seed, phrase.Clean(d.Why))
-			}
-		}
-		stop := sleep.Repeat(ctx, time.Second, func(context.Context) { f.progress(int(done.Load())) })
-		found, err := study.Run(ctx, *c)
-		stop()
-		f.status("")
-		made := int(done.Load())
-		found.Profile, found.Place, found.Version = profile, f.Latency, daemon.VersionLine()
-		err = errors.Join(err, f.show(found, made))
-		f.summary(found, made, err != nil && ctx.Err() == nil)
-		return len(found.Failures) > 0, err
-	})
+	return nil
 }
 
-// progress shows how many runs have finished, and the value of the next one.
-func (f *studyFlags) progress(made int) {
-	c := &f.study
-	if all := len(c.Values) * c.Runs; made < all {
-		f.status(fmt.Sprintf("%d of %d runs finished, now %s = %d", made, all, c.Param, c.Values[made/c.Runs]))
+// study makes the runs, and shows and saves the results.
+func (f *studyFlags) study(ctx context.Context) (failed bool, err error) {
+	kept := &keptRuns{grid: f.grid, dir: f.dir, print: f.print, kept: map[int]explore.Summary{}}
+	elsewhere := f.merge != "" || f.pods > 0
+	if !elsewhere {
+		f.explore.Ran = kept.ran
+	}
+	stop := f.showProgress(ctx)
+	found, err := f.find(ctx)
+	if found != nil && elsewhere {
+		err = errors.Join(err, kept.catchUp(ctx, f.explore, found))
+	}
+	stop()
+	if found == nil {
+		return false, err
+	}
+	s := f.grid.Results(found.Summaries)
+	s.Runner, s.Version = f.real.name, daemon.VersionLine()
+	if !f.real.chosen() {
+		s.Place = f.Latency
+	}
+	if f.shard == "" && found.Runs > 0 { // a shard has only a part of each point
+		f.show(s)
+		err = errors.Join(err, kept.addTo(s), f.write(s))
+	}
+	f.summary(s, found, err != nil && ctx.Err() == nil)
+	return len(s.Failures) > 0, err
+}
+
+// showProgress shows the status of the search each second, because a run can take long.
+func (f *studyFlags) showProgress(ctx context.Context) (stop func()) {
+	var text atomic.Value
+	f.explore.Status = func(now string) { text.Store(now) }
+	text.Store("no run has finished yet")
+	stopRepeating := sleep.Repeat(ctx, time.Second, func(context.Context) { f.status(fmt.Sprint(text.Load())) })
+	return func() {
+		stopRepeating()
+		f.status("")
 	}
 }
 
 // nothingMeasured explains an empty study of a passing suite.
-const nothingMeasured = "nothing was measured: the suite has no \"measure\" line with results, and no expectation that had to wait\n" +
-	"  for example, add: measure join from command line=init to joined"
+var nothingMeasured = []string{
+	`nothing was measured: the suite has no "measure" line, and no expectation that had to wait`,
+	"  for example, add: measure join from command line=init to joined", "",
+}
 
-// show prints the tables and writes the files. made is the number of runs.
-func (f *studyFlags) show(s *report.Study, made int) error {
-	if len(s.Series) > 0 {
-		_, _ = fmt.Fprintf(f.std.Out, "gossip profile %s\n\n", phrase.Clean(s.Profile))
+// show prints the tables.
+func (f *studyFlags) show(s *report.Study) {
+	switch {
+	case len(s.Measures) > 0 && s.Profile != "":
+		f.print([]string{"gossip profile " + s.Profile, s.Basis(), ""})
+	case len(s.Measures) > 0:
+		f.print([]string{s.Basis(), ""})
+	case len(s.Trials) > len(s.Failures):
+		f.print(nothingMeasured)
 	}
-	for i := range s.Series {
-		showSeries(f.std.Out, s, &s.Series[i])
+	for i := range s.Measures {
+		f.showTable(s.Table(&s.Measures[i]))
 	}
-	if len(s.Series) == 0 && made > len(s.Failures) {
-		_, _ = fmt.Fprintln(f.std.Out, nothingMeasured)
+	f.showTable(s.Overview())
+}
+
+func (f *studyFlags) showTable(t report.Table) {
+	f.print([]string{t.Title})
+	w := tabwriter.NewWriter(f.std.Out, 0, 0, 2, ' ', tabwriter.AlignRight)
+	for _, row := range append([][]string{t.Head}, t.Rows...) {
+		_, _ = fmt.Fprintln(w, strings.Join(phrase.Each(row, phrase.Clean), "\t")+"\t")
 	}
-	if f.dir == "" || made == 0 {
+	_ = w.Flush()
+	f.print(append(indent("  ", t.Notes), ""))
+}
+
+// write writes the report, if there is a folder for it.
+func (f *studyFlags) write(s *report.Study) error {
+	if f.dir == "" {
 		return nil
 	}
 	if err := report.WriteStudy(s, f.dir); err != nil {
 		return err
 	}
-	_, _ = fmt.Fprintf(f.std.Out, "report: %s\n", phrase.Clean(filepath.Join(f.dir, report.FileStudyPage)))
+	f.print([]string{"report: " + filepath.Join(f.dir, report.FileStudyPage)})
 	return nil
 }
 
-func (f *studyFlags) summary(s *report.Study, made int, broken bool) {
-	all, failed, missing := len(f.study.Values)*f.study.Runs, len(s.Failures), ""
-	if made < all {
-		missing = fmt.Sprintf(", %d did not run", all-made)
+func (f *studyFlags) summary(s *report.Study, found *explore.Findings, broken bool) {
+	made, failed := len(s.Trials), len(s.Failures)
+	left := f.explore.Share.Count(1, f.grid.Size()) - uint64(found.Runs) //nolint:gosec // not negative
+	word, missing := verdict(failed > 0 || broken, left > 0), ""
+	if word == "PASS" && f.shard != "" { // only the merge can say that
+		word = "SHARD"
 	}
-	_, _ = fmt.Fprintf(f.std.Out, "%s %s  %d of %s passed%s\n",
-		verdict(failed > 0 || broken, made < all), phrase.Clean(s.Suite), made-failed, phrase.Counted(made, "run"), missing)
-}
-
-// showSeries prints the table of one measure, with expected values next to measured ones.
-func showSeries(w io.Writer, s *report.Study, series *report.Series) {
-	_, _ = fmt.Fprintf(w, "%s\n", phrase.Clean(series.Name))
-	expected := map[string]*report.Theory{}
-	for i, t := range series.Theory {
-		expected[t.Of] = &series.Theory[i]
+	if left > 0 {
+		missing = fmt.Sprintf(", %d did not run", left)
 	}
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	head := phrase.Clean(s.Param)
-	for _, line := range report.Lines() {
-		head += "\t" + line
-		if expected[line] != nil {
-			head += "\texpected"
-		}
-	}
-	_, _ = fmt.Fprintln(t, head+"\tsamples\t")
-	for _, p := range series.Points {
-		row := strconv.Itoa(p.Value)
-		for _, line := range report.Lines() {
-			row += "\t" + series.Shown(p.Line(line).Mean)
-			if theory := expected[line]; theory != nil {
-				cell := "-"
-				if n, ok := theory.At(s.Values, p.Value); ok {
-					cell = series.Shown(n)
-				}
-				row += "\t" + cell
-			}
-		}
-		_, _ = fmt.Fprintf(t, "%s\t%d\t\n", row, p.Samples)
-	}
-	_ = t.Flush()
-	_, _ = fmt.Fprintln(w)
+	f.print([]string{fmt.Sprintf("%s %s  %d of %s passed%s", word, s.Suite, made-failed, phrase.Counted(made, "run"), missing)})
 }

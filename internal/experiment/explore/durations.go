@@ -1,80 +1,71 @@
 package explore
 
 import (
-	"maps"
-	"math"
+	"cmp"
 	"slices"
-	"strconv"
 	"time"
 
 	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Duration is a measure over many runs. It has percentiles, but no samples.
-type Duration struct{ record.Measure }
-
-// spread counts how often each value of a measure has occurred. Values are rounded, so that a million runs need
-// little more room than a thousand.
-type spread struct {
-	Name   string         `json:"name"`
-	Rate   bool           `json:"rate,omitempty"`
-	Counts map[string]int `json:"counts"`
+// Duration is a measure or a waiting time over many runs. It has a summary, but no samples.
+type Duration struct {
+	record.Measure
+	// Without is the number of runs in which it had no value.
+	Without int
 }
 
-// digits is the precision of a spread. People see one digit less.
-const digits = 4
+// ShortestWait is the least time that an expectation must have waited in some run to be worth showing.
+const ShortestWait = record.Number(time.Millisecond)
 
-// summary computes the percentiles by the nearest rank, as record.Measure does.
-func (s *spread) summary() Duration {
-	d, counts := Duration{Measure: record.Measure{Name: s.Name, Rate: s.Rate}}, map[float64]int{}
-	if d.Unit = record.Nanoseconds; s.Rate {
-		d.Unit = record.PerSecond
-	}
-	for text, n := range s.Counts {
-		value, _ := strconv.ParseFloat(text, 64) // measure has formatted it
-		counts[value] += n
-		d.Count += n
-	}
-	values := slices.Sorted(maps.Keys(counts))
-	quantile := func(part float64) record.Number {
-		rank := int(math.Ceil(part * float64(d.Count)))
-		for _, value := range values {
-			if rank -= counts[value]; rank <= 0 {
-				return record.Number(value)
-			}
-		}
-		return 0
-	}
-	d.P50, d.P95, d.Max = quantile(0.5), quantile(0.95), quantile(1)
-	return d
+// pooled has the values of a measure or a waiting time from all runs.
+type pooled struct {
+	Name string `json:"name"`
+	// Unit is empty for waiting times. Older shards have only Rate.
+	Unit    record.Unit   `json:"unit,omitempty"`
+	Rate    bool          `json:"rate,omitempty"`
+	Counts  measure.Tally `json:"counts"`
+	Without int           `json:"without,omitempty"`
 }
 
-// measure adds the durations of a run. The lock is held.
+// duration returns the summary. ok is false for a waiting time that is too short to show.
+func (p *pooled) duration() (d Duration, ok bool) {
+	d = Duration{record.Measure{Name: p.Name, Unit: cmp.Or(p.Unit, record.Nanoseconds), Summary: p.Counts.Summary()}, p.Without}
+	return d, p.Unit != "" || d.Max >= ShortestWait
+}
+
+// measure adds the measures and the waiting times of a run. The lock is held.
 func (e *explorer) measure(r *record.Run) {
-	var all []record.Measure
 	for _, m := range r.Measures {
-		m.Name = "measure " + m.Name
-		all = append(all, m)
-	}
-	all = append(all, measure.Waits(r)...)
-	all = append(all, record.Measure{Name: "the whole run", Samples: []record.Sample{record.Lasting("", 0, lastStep(r))}})
-	for _, m := range all {
-		s := e.spreadOf(m.Name, m.Rate)
-		for _, sample := range m.Samples {
-			s.Counts[strconv.FormatFloat(float64(sample.Value), 'g', digits, 64)]++
+		one := &pooled{Name: "measure " + m.Name, Unit: cmp.Or(m.Unit, record.Unitless), Counts: measure.TallyOf(m)}
+		if len(m.Samples) == 0 {
+			one.Without = 1
 		}
+		e.addPooled(one)
+	}
+	whole := measure.New("the whole run", record.Nanoseconds, []record.Sample{record.Lasting("", 0, lastStep(r))})
+	for _, m := range append(measure.Waits(r), whole) {
+		e.addPooled(&pooled{Name: m.Name, Counts: measure.TallyOf(m)})
 	}
 }
 
-// spreadOf returns the spread with a name, which may be new. The lock is held.
-func (e *explorer) spreadOf(name string, rate bool) *spread {
-	i := slices.IndexFunc(e.durations, func(s *spread) bool { return s.Name == name })
+// addPooled adds the values of a run or a shard. The lock is held.
+func (e *explorer) addPooled(p *pooled) {
+	i := slices.IndexFunc(e.durations, func(known *pooled) bool { return known.Name == p.Name })
 	if i < 0 {
 		i = len(e.durations)
-		e.durations = append(e.durations, &spread{Name: name, Rate: rate, Counts: map[string]int{}})
+		e.durations = append(e.durations, &pooled{Name: p.Name, Counts: measure.Tally{}})
 	}
-	return e.durations[i]
+	all := e.durations[i]
+	if len(all.Counts) == 0 { // some measures take their unit from their values
+		all.Unit = p.Unit
+	}
+	if p.Rate {
+		all.Unit = record.PerSecond
+	}
+	all.Counts.Merge(p.Counts)
+	all.Without += p.Without
 }
 
 // lastStep returns when the last step of a run ended. What follows depends on sim.Spec.Abrupt.

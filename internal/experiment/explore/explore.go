@@ -45,6 +45,11 @@ type Config struct {
 	// Real is set if Run starts real peers, and takes only the seed and the sources from its spec. Such runs do
 	// not repeat; see real.go.
 	Real bool
+	// Study is set if the seeds only number the runs of a study, and Run knows their specs. The findings then
+	// have Summaries, and no failure is shrunk or repeated. Ran, which may be nil, receives each run of this
+	// machine. Its calls may overlap.
+	Study bool
+	Ran   func(Summary, *record.Run)
 	// UntilFailure ends the search at the first failure.
 	UntilFailure bool
 	// Chaos is a line "lab chaos … between steps" that is added to the suite, or "".
@@ -72,7 +77,7 @@ type explorer struct {
 	mu        sync.Mutex
 	begun     uint64    // guarded by mu; the number of seeds that have begun
 	found     Findings  // guarded by mu
-	durations []*spread // guarded by mu; from the runs that passed
+	durations []*pooled // guarded by mu; from the runs that passed
 }
 
 // errFound ends a search that needs only one failure.
@@ -103,6 +108,9 @@ func newExplorer(cfg Config) *explorer {
 // finish completes the findings after the search.
 func (e *explorer) finish(ctx context.Context, shrink bool) {
 	e.sort()
+	if e.cfg.Study {
+		return
+	}
 	limit := e.cfg.Shrink
 	if !shrink {
 		limit = 0
@@ -160,7 +168,7 @@ func (e *explorer) seed(n uint64) uint64 { return e.cfg.Share.seed(e.cfg.First, 
 func (e *explorer) reached() uint64 { return e.seed(max(e.begun, 1) - 1) }
 
 // seeds returns the number of seeds in the search.
-func (e *explorer) seeds() uint64 { return e.cfg.Share.count(e.cfg.First, e.cfg.Last) }
+func (e *explorer) seeds() uint64 { return e.cfg.Share.Count(e.cfg.First, e.cfg.Last) }
 
 // sort puts the findings in order, and computes the percentiles of the durations.
 func (e *explorer) sort() {
@@ -170,8 +178,9 @@ func (e *explorer) sort() {
 	slices.SortFunc(e.found.Groups, func(a, b *Group) int {
 		return cmp.Or(len(b.Seeds)-len(a.Seeds), cmp.Compare(a.Seeds[0], b.Seeds[0]))
 	})
-	for _, s := range e.durations {
-		if d := s.summary(); d.Count > 0 && (d.Rate || d.Max >= record.Number(time.Millisecond)) {
+	slices.SortFunc(e.found.Summaries, func(a, b Summary) int { return cmp.Compare(a.Seed, b.Seed) })
+	for _, p := range e.durations {
+		if d, ok := p.duration(); ok {
 			e.found.Durations = append(e.found.Durations, d)
 		}
 	}
@@ -179,6 +188,9 @@ func (e *explorer) sort() {
 
 // progress describes the search so far. The lock is held.
 func (e *explorer) progress() string {
+	if e.cfg.Study {
+		return fmt.Sprintf("%d of %d runs finished, %d failed", e.found.Runs, e.seeds(), e.found.Failed)
+	}
 	if e.cfg.For > 0 {
 		left := max(0, e.cfg.For-time.Since(e.began)).Round(time.Second)
 		return fmt.Sprintf("%s, %d failed, %s left", phrase.Counted(e.found.Runs, "seed"), e.found.Failed, left)
@@ -209,9 +221,17 @@ func (e *explorer) try(ctx context.Context, seed uint64) error {
 		return err
 	}
 	totals := totalsOf(run, seed, e.cfg.Suite.File)
+	var summaries []Summary
+	if e.cfg.Study {
+		summaries = []Summary{summaryOf(seed, run, failure, totals.Gaps)}
+		if e.cfg.Ran != nil {
+			e.cfg.Ran(summaries[0], run)
+		}
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.found.Runs++
+	e.found.Summaries = append(e.found.Summaries, summaries...)
 	e.found.Totals.add(totals)
 	switch {
 	case failure == nil:
@@ -242,6 +262,9 @@ func (e *explorer) try(ctx context.Context, seed uint64) error {
 	return nil
 }
 
+// simulationBroke is the Why of a group whose simulations did not reach the end of the run.
+const simulationBroke = "the simulation broke"
+
 // run simulates a variant of the suite. If something has not held, failure is a new group for it. The
 // error says why the run could not start.
 func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool) (run *record.Run, failure *Group, err error) {
@@ -257,7 +280,7 @@ func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool)
 	if broke, ok := errors.AsType[*sim.BrokenError](err); ok {
 		problem := record.Problem{Text: broke.Why, FailureKind: broke.Kind(e.cfg.Suite.Peers)}
 		failure = newGroup(run, problem.Step(), "")
-		failure.Why, failure.Details = "the simulation broke", strings.Split(broke.Stacks, "\n")
+		failure.Why, failure.Details = simulationBroke, strings.Split(broke.Stacks, "\n")
 		return run, failure, nil
 	}
 	if run == nil || !run.Over {

@@ -27,6 +27,8 @@ type Findings struct {
 	Sometimes []*Sometimes
 	// Durations are the measured values and the waiting times of all runs that passed.
 	Durations []Duration
+	// Summaries has the runs of a study, in the order of their seeds.
+	Summaries []Summary
 	// Virtual is the total virtual time of all simulations.
 	Virtual time.Duration
 	// Totals are those of all seeds. The runs of shrinking do not count.

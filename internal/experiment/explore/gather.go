@@ -52,7 +52,7 @@ func (g *Gathering) Task(index int) *Task {
 	t := &Task{
 		Spec: c.Spec, ChaosLines: slices.Sorted(maps.Keys(e.text.chaos)), File: c.Suite.File, Peers: c.Suite.Peers,
 		First: c.First, Last: c.Last, Share: g.share(index), For: c.For, Spent: time.Since(e.began),
-		AtLeast: g.shards[index].reached, Probe: g.probe,
+		AtLeast: g.shards[index].reached, Study: c.Study, Probe: g.probe,
 	}
 	t.Spec.Sources = slices.Concat([][]byte{e.searched().src}, c.Spec.Sources[1:])
 	return t
@@ -141,7 +141,11 @@ func (g *Gathering) Finish(ctx context.Context, ended error) (*Findings, error) 
 func (g *Gathering) checkKnown(found *Findings) error {
 	groups := slices.Concat(found.Groups, found.Unjudged)
 	for _, key := range slices.Sorted(maps.Keys(g.known)) {
-		if !slices.ContainsFunc(groups, func(group *Group) bool { return group.key == key }) {
+		switch {
+		case slices.ContainsFunc(groups, func(group *Group) bool { return group.key == key }):
+		case g.e.cfg.Study:
+			return errors.New("a run has failed only on a machine that was then lost; run the study again")
+		default:
 			return fmt.Errorf("seed %d has failed only on a machine that was then lost; try it with --seeds %[1]d..%[1]d", g.known[key])
 		}
 	}

@@ -83,14 +83,20 @@ func (m *merging) check(s *shardFile) error {
 	case s.Format < 1 || share.Number < 1 || share.Number > share.Of || !s.consistent():
 		return errors.New("this is no result of a shard")
 	case s.Origin.Suite != m.want.Suite:
-		return errors.New("it is from another suite; merge with the same path and text, and the same flags, such as --set, --latency and --fast")
+		flags := "--set, --latency and --fast"
+		if m.cfg.Study {
+			flags = "--vary, --runs, --seed, " + flags
+		}
+		return errors.New("it is from another suite; merge with the same path and text, and the same flags, such as " + flags)
 	case s.Origin.Build != m.want.Build:
 		return errors.New("it is from another build; use the same peerlab, Go and programs for all shards and for the merge")
+	case m.cfg.Study && !s.summarizes(m.cfg.Last):
+		return errors.New("this is no result of a shard of a study")
 	case share.Of != first.Share.Of || s.For != first.For || s.Last != first.Last || s.First != first.First && !newSeeds:
 		return fmt.Errorf("it has other --seeds, another --for or another number of shards than %s", m.files[first.Share.Number])
 	case m.files[share.Number] != "":
 		return fmt.Errorf("shard %d/%d is also in %s; keep only one of them", share.Number, share.Of, m.files[share.Number])
-	case !s.Complete || s.For == 0 && uint64(s.Runs) != share.count(s.First, s.Last): //nolint:gosec // consistent has checked it
+	case !s.Complete || s.For == 0 && uint64(s.Runs) != share.Count(s.First, s.Last): //nolint:gosec // consistent has checked it
 		return fmt.Errorf("shard %d/%d has ended early; run it again", share.Number, share.Of)
 	}
 	return nil
@@ -106,6 +112,11 @@ func (s *shardFile) consistent() bool {
 		seeds += len(g.Seeds)
 	}
 	return seeds <= s.Runs && s.Void <= s.Runs && !slices.Contains(s.Sometimes, nil) && !slices.Contains(s.Durations, nil)
+}
+
+// summarizes reports whether a file has a summary for each of its runs, with seeds from 1 to last.
+func (s *shardFile) summarizes(last uint64) bool {
+	return len(s.Summaries) == s.Runs && !slices.ContainsFunc(s.Summaries, func(r Summary) bool { return r.Seed < 1 || r.Seed > last })
 }
 
 func (m *merging) checkWhole() error {
@@ -138,11 +149,9 @@ func (m *merging) add(s *shardFile) {
 		f.sometimes(line.Place, line.Text).Runs += line.Runs
 	}
 	for _, d := range s.Durations {
-		all := m.spreadOf(d.Name, d.Rate)
-		for value, n := range d.Counts {
-			all.Counts[value] += n
-		}
+		m.addPooled(d)
 	}
+	f.Summaries = append(f.Summaries, s.Summaries...)
 }
 
 func (m *merging) addGroup(s shardGroup) {
@@ -163,7 +172,7 @@ func (m *merging) addGroup(s shardGroup) {
 
 // addRun repeats the first seed of a failure, unless shrinking has left a run. Files of shards have none.
 func (m *merging) addRun(ctx context.Context, g *Group) {
-	if g.Run != nil {
+	if g.Run != nil || m.cfg.Study {
 		return
 	}
 	if run, failure, _ := m.run(ctx, g.least, m.searched(), false); ctx.Err() == nil && g.shownBy(run, failure) {

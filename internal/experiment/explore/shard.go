@@ -22,8 +22,8 @@ func (s Share) seed(first, n uint64) uint64 {
 	return first + (s.Number+of-first%of)%of + n*of
 }
 
-// count returns the number of its seeds from first to last.
-func (s Share) count(first, last uint64) uint64 {
+// Count returns the number of its seeds from first to last.
+func (s Share) Count(first, last uint64) uint64 {
 	if s.seed(first, 0) > last {
 		return 0
 	}
@@ -56,8 +56,9 @@ type shardFile struct {
 	Virtual   time.Duration `json:"virtual_ns"`
 	Groups    []shardGroup  `json:"groups"`
 	Sometimes []*Sometimes  `json:"sometimes"`
-	Durations []*spread     `json:"durations"`
+	Durations []*pooled     `json:"durations"`
 	Totals    Totals        `json:"totals"`
+	Summaries []Summary     `json:"summaries,omitempty"`
 }
 
 // shardGroup is a Group in a shardFile.
@@ -97,7 +98,7 @@ func (e *explorer) shard() *shardFile {
 	s := &shardFile{
 		Format: shardFormat, Share: e.cfg.Share, First: e.cfg.First, Last: e.cfg.Last, For: e.cfg.For, Reached: e.reached(),
 		Complete: f.Complete, Runs: f.Runs, Void: f.void, Virtual: f.Virtual, Sometimes: f.Sometimes, Durations: e.durations,
-		Totals: f.Totals,
+		Totals: f.Totals, Summaries: f.Summaries,
 	}
 	for _, g := range slices.Concat(f.Groups, f.Unjudged) {
 		s.Groups = append(s.Groups, shardGroup{g.Place, g.key, g.Text, g.What, g.Kind, g.Result, g.Why, g.Details, g.Seeds, g.runs})

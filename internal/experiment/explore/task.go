@@ -28,6 +28,7 @@ type Task struct {
 	First, Last, AtLeast uint64
 	Share                Share
 	For, Spent           time.Duration
+	Study                bool
 	// Probe is the checksum of the run of the seed First, or "" if its simulation broke.
 	Probe string
 }
@@ -68,7 +69,7 @@ func (t *Task) Do(ctx context.Context, jobs int, run Runner, out io.Writer) erro
 func (t *Task) explorer(jobs int, run Runner) *explorer {
 	e := newExplorer(Config{
 		Spec: t.Spec, Suite: &suite.Suite{File: t.File, Peers: t.Peers}, First: t.First, Last: t.Last, Share: t.Share,
-		For: t.For, AtLeast: t.AtLeast, Jobs: jobs, Run: run,
+		For: t.For, AtLeast: t.AtLeast, Study: t.Study, Jobs: jobs, Run: run,
 	})
 	for _, number := range t.ChaosLines {
 		e.text.chaos[number] = &chaosLine{}

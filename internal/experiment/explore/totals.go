@@ -18,13 +18,15 @@ type Totals struct {
 	Gaps []GapSum `json:"gaps"`
 }
 
-// GapSum stands for all gaps of one line, kind and topic.
+// GapSum stands for all gaps of one line or measure, kind and topic.
 type GapSum struct {
 	// Place and Text are those of the step or invariant. They are empty for the gaps of a whole run.
+	// The gaps of a measure have no Place, but its name in Measure.
 	record.Place
-	Text  string         `json:"text,omitempty"`
-	Kind  record.GapKind `json:"kind"`
-	Topic string         `json:"topic,omitempty"`
+	Measure string         `json:"measure,omitempty"`
+	Text    string         `json:"text,omitempty"`
+	Kind    record.GapKind `json:"kind"`
+	Topic   string         `json:"topic,omitempty"`
 	// Count is the number of gaps, and Runs the number of runs with any.
 	Count int `json:"count"`
 	Runs  int `json:"runs"`
@@ -69,6 +71,11 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 			add(at, s.Text, record.Gap{Kind: unjudged, Text: s.Err})
 		}
 	}
+	for _, m := range r.Measures {
+		for _, g := range m.Gaps {
+			t.addGap(GapSum{Measure: m.Name, Text: "measure " + m.Name, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
+		}
+	}
 	for i := range t.Gaps {
 		t.Gaps[i].Runs = 1
 	}
@@ -90,7 +97,10 @@ func (t *Totals) add(other Totals) {
 
 func (t *Totals) addGap(g GapSum) {
 	i, known := slices.BinarySearchFunc(t.Gaps, g, func(a, b GapSum) int {
-		return cmp.Or(cmp.Compare(a.File, b.File), a.Line-b.Line, cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Topic, b.Topic))
+		return cmp.Or(
+			cmp.Compare(a.File, b.File), a.Line-b.Line, cmp.Compare(a.Measure, b.Measure),
+			cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Topic, b.Topic),
+		)
 	})
 	if !known {
 		t.Gaps = slices.Insert(t.Gaps, i, g)

@@ -5,15 +5,13 @@ import (
 	"errors"
 	"os"
 	"os/exec"
-	"strconv"
 	"testing"
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/chat"
-	"peerlab.example/peerlab/internal/peer/workbench"
+	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // guestMode is the argument that turns the test binary into a guest.
@@ -36,38 +34,38 @@ func apps() []func() app.App { return []func() app.App{func() app.App { return c
 // of gossip early, because all peers gossip at almost the same moment.
 func TestTheoryAndSimulation(t *testing.T) {
 	t.Parallel()
-	const file, most = "../../../examples/scale/scale.lab", 3
-	values := []int{10, 20} // with 50 peers, Go's race detector itself sometimes fails: "CHECK failed: tsan_rtl.cpp"
-	tuning := lan(t)
-	specs := map[int]*sim.Spec{}
-	for _, n := range values {
-		specs[n] = scaleOf(t, file, n)
+	const most = 3
+	src, errSrc := os.ReadFile("../../../examples/scale/scale.lab")
+	tuning, err := membership.Profile("lan")
+	if err := errors.Join(errSrc, err); err != nil {
+		t.Fatal(err)
 	}
+	// With 50 peers, Go's race detector itself sometimes fails: "CHECK failed: tsan_rtl.cpp".
+	g := grid(t, string(src), "n=10,20", "window=30s")
+	g.Runs = 3
 	pool := sim.NewPool(itself)
 	pool.Once = true
-	s, err := Run(t.Context(), Config{
-		Suite: &suite.Suite{Name: "scale", File: file}, Param: "n", Values: values, Seed: 1, Runs: 3, Jobs: 1,
-		Specs: specs, Tuning: &tuning,
-		Run: func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
-			book := record.New(record.Run{})
-			_, _, err := pool.Run(ctx, spec, book)
-			if broke := (*sim.BrokenError)(nil); errors.As(err, &broke) {
-				t.Log(broke.Stacks)
-			}
-			return book.Run(), err
-		},
+	s, err := results(t.Context(), g, 1, func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
+		book := record.New(record.Run{})
+		_, _, err := pool.Run(ctx, spec, book)
+		if broke := (*sim.BrokenError)(nil); errors.As(err, &broke) {
+			t.Log(broke.Stacks)
+		}
+		return book.Run(), err
 	})
 	if err != nil || len(s.Failures) > 0 {
 		t.Fatal(err, s.Failures)
 	}
 	compared := 0
-	for _, series := range s.Series {
-		for _, theory := range series.Theory {
-			for _, p := range series.Points {
-				want, ok := theory.At(values, p.Value)
-				got := p.Line(theory.Of).Mean
-				if !ok || got <= 0 || got > most*want || got+tuning.GossipInterval.Seconds() < want/most {
-					t.Errorf("%s, %s of %d peers: measured %.3g, and predicted %.3g", series.Name, theory.Of, p.Value, got, want)
+	for _, m := range s.Measures {
+		early := record.Number(tuning.GossipInterval)
+		if m.Unit != record.Nanoseconds {
+			early = 0
+		}
+		for i, c := range m.Cells {
+			for statistic, want := range c.Expected {
+				if got := c.Figures[statistic].Mean; got <= 0 || got > most*want || got+early < want/most {
+					t.Errorf("%s, %s of %s peers: measured %.3g, and predicted %.3g", m.Name, statistic, s.Points[i].Values[0], got, want)
 				}
 				compared++
 			}
@@ -76,24 +74,4 @@ func TestTheoryAndSimulation(t *testing.T) {
 	if compared != 2*6 {
 		t.Errorf("compared %d numbers, want 12", compared)
 	}
-}
-
-// scaleOf returns the spec of the suite with n peers. Idle traffic is measured for only 30 s.
-func scaleOf(t *testing.T, file string, n int) *sim.Spec {
-	t.Helper()
-	table, err := workbench.Table(apps())
-	if err != nil {
-		t.Fatal(err)
-	}
-	src, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	params := map[string]string{"n": strconv.Itoa(n), "window": "30s"}
-	runners := []suite.Runner{{Name: sim.RunnerName, Can: []suite.Ability{suite.CanKill}}}
-	of, err := suite.Parse(file, src, suite.Options{Table: table, Read: os.ReadFile, Params: params, Runners: runners, Runner: sim.RunnerName})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return &sim.Spec{Sources: of.Sources, Params: params, Runners: runners, Latency: "lan"}
 }

@@ -1,188 +1,152 @@
-// Package study simulates a suite with several values of a param, such as the number of peers. It
-// collects the measures for each value, together with the expected numbers from package predict.
 package study
 
 import (
-	"context"
-	"errors"
-	"fmt"
+	"cmp"
 	"slices"
-	"sync"
-	"time"
 
-	"golang.org/x/sync/errgroup"
-
+	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/measure"
-	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
-	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Config configures a study.
-type Config struct {
-	// Suite is the suite to run. Param is the param that varies, and Values has its values in
-	// ascending order.
-	Suite  *suite.Suite
-	Param  string
-	Values []int
-	// Seed is the seed of the first run for each value. Runs is the number of runs for each value.
-	Seed uint64
-	Runs int
-	// Jobs is the number of concurrent runs.
-	Jobs int
-	// Specs has the simulation for each value, without a seed.
-	Specs map[int]*sim.Spec
-	// Run runs a simulation. A sim.BrokenError counts as a failed run. Any other error ends the
-	// study.
-	Run func(context.Context, *sim.Spec) (*record.Run, error)
-	// Progress is called after each run, but never concurrently. It may be nil.
-	Progress func(done Done)
-	// Tuning has the gossip timings of the suite. If Param is not the number of peers, Tuning is
-	// nil, and the study has no expected numbers.
-	Tuning *membership.Tuning
-}
-
-// Done describes a finished run.
-type Done struct {
-	Value int
-	Seed  uint64
-	Why   string // the first failure, or "" if the run passed
-	// Runs is the number of finished runs, and All is the number of all runs.
-	Runs, All int
-}
-
-// Run runs the study. It returns the results so far even if ctx ends or a run cannot start.
-func Run(ctx context.Context, cfg Config) (*report.Study, error) {
-	s := &studying{cfg: cfg, measures: make(map[int][]record.Measure)}
-	running, untilError := errgroup.WithContext(ctx)
-	running.SetLimit(max(1, cfg.Jobs))
-	for _, value := range cfg.Values { // the smallest first, because they soon have results
-		for i := range cfg.Runs {
-			running.Go(func() error { return s.simulate(untilError, value, cfg.Seed+uint64(i)) }) //nolint:gosec // i is not negative
+// Results returns the study for the runs that have ended, which are in the order of their numbers. Failed runs
+// count like the others, because a suite often fails just where its figures are bad.
+func (g *Grid) Results(runs []explore.Summary) *report.Study {
+	first := g.Points[0].Suite
+	s := &report.Study{
+		Format: report.StudyFormat, Suite: first.Name, File: first.File, Runs: g.Runs, Seed: g.Seed, Profile: g.profile(),
+		Axes: g.Axes, Measures: g.measures(runs),
+	}
+	byPoint := make([][]explore.Summary, len(g.Points))
+	for _, run := range runs {
+		point, _ := g.Locate(run.Seed)
+		byPoint[point] = append(byPoint[point], run)
+		if run.Failure != "" {
+			s.Failures = append(s.Failures, g.Name(run.Seed)+": "+run.Failure)
 		}
 	}
-	err := running.Wait()
-	return s.study(), errors.Join(err, context.Cause(ctx))
+	for point, runs := range byPoint {
+		g.addPoint(s, point, runs)
+	}
+	g.addTheory(s)
+	g.addSeries(s)
+	return s
 }
 
-type studying struct {
-	cfg Config
-
-	mu       sync.Mutex
-	done     int                      // guarded by mu
-	measures map[int][]record.Measure // guarded by mu; of all passed runs, by value
-	failures []string                 // guarded by mu
+// profile returns the gossip profile of all points, or "" if they differ or have none.
+func (g *Grid) profile() string {
+	first := g.Points[0].Suite.Profile()
+	if slices.ContainsFunc(g.Points, func(p Point) bool { return p.Suite.Profile() != first || !gossips(p.Suite) }) {
+		return ""
+	}
+	return first
 }
 
-// simulate runs the suite once. It returns an error if the run could not start.
-func (s *studying) simulate(ctx context.Context, value int, seed uint64) error {
-	if ctx.Err() != nil {
-		return nil
+// measures returns all measures of the suite, and then the expectations that had to wait in some run.
+func (g *Grid) measures(runs []explore.Summary) []report.Studied {
+	all := []report.Studied{}
+	add := func(name string, unit record.Unit, decides bool) {
+		i := slices.IndexFunc(all, func(m report.Studied) bool { return m.Name == name })
+		if i < 0 {
+			all = append(all, report.Studied{Name: name, Unit: cmp.Or(unit, record.Unitless)})
+		} else if decides {
+			all[i].Unit = unit
+		}
 	}
-	spec := *s.cfg.Specs[value]
-	spec.Seed, spec.Abrupt = seed, sim.Abruptly(seed-s.cfg.Seed)
-	run, err := s.cfg.Run(ctx, &spec)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	done := Done{Value: value, Seed: seed, All: len(s.cfg.Values) * s.cfg.Runs}
-	var broke *sim.BrokenError
-	switch {
-	case errors.As(err, &broke):
-		done.Why = "the simulation broke: " + broke.Why
-	case err != nil && ctx.Err() != nil:
-		return nil // interrupted
-	case err != nil:
-		return fmt.Errorf("%s = %d, seed %d: %w", s.cfg.Param, value, seed, err)
-	case run.OK():
-		s.measures[value] = append(s.measures[value], measures(run)...)
-	default:
-		done.Why = run.Failures()[0].Summary()
+	for _, p := range g.Points {
+		for _, m := range p.Suite.Measures {
+			add(m.Name, m.Unit, false)
+		}
 	}
-	s.done++
-	done.Runs = s.done
-	if done.Why != "" {
-		s.failures = append(s.failures, fmt.Sprintf("%s = %d, seed %d: %s", s.cfg.Param, value, seed, done.Why))
-	}
-	if s.cfg.Progress != nil {
-		s.cfg.Progress(done)
-	}
-	return nil
-}
-
-// A study leaves out expectations that passed in less than shortestShown.
-const shortestShown = time.Millisecond
-
-// measures returns the measures of a run that have samples, and the waits of its expectations.
-func measures(r *record.Run) []record.Measure {
-	waits := slices.DeleteFunc(measure.Waits(r), func(m record.Measure) bool { return m.Max < record.Number(shortestShown) })
-	return slices.DeleteFunc(slices.Concat(r.Measures, waits), func(m record.Measure) bool { return len(m.Samples) == 0 })
-}
-
-func (s *studying) study() *report.Study {
-	out := &report.Study{
-		Suite: s.cfg.Suite.Name, File: s.cfg.Suite.File, Param: s.cfg.Param, Values: s.cfg.Values, Runs: s.cfg.Runs, Seed: s.cfg.Seed, Failures: s.failures,
-	}
-	slices.Sort(out.Failures)
-	for _, name := range s.names() {
-		series := report.Series{Name: name}
-		for _, v := range s.cfg.Values {
-			if p := s.point(&series, v); p.Runs > 0 {
-				series.Points = append(series.Points, p)
+	for _, run := range runs {
+		for _, m := range run.Measures {
+			add(m.Name, m.Unit, m.Count > 0) // some measures take their unit from their values
+		}
+		for _, m := range run.Waits {
+			if m.Max >= explore.ShortestWait {
+				add(m.Name, m.Unit, false)
 			}
 		}
-		if s.cfg.Tuning != nil {
-			series.Theory = theory(name, *s.cfg.Tuning, s.cfg.Values)
+	}
+	return all
+}
+
+// addPoint adds the next point, its trials, and a cell for each measure.
+func (g *Grid) addPoint(s *report.Study, point int, runs []explore.Summary) {
+	gaps := explore.SumGaps(runs)
+	p := report.Point{Values: g.Points[point].Values, Runs: len(runs), Gaps: g.gapsOf("", gaps)}
+	trials := phrase.Each(runs, g.trial)
+	for _, t := range trials {
+		if t.Failure != "" {
+			p.Failed++
 		}
-		out.Series = append(out.Series, series)
+		if t.BrokeOff {
+			p.BrokeOff++
+		}
+	}
+	for i := range s.Measures {
+		m := &s.Measures[i]
+		c := cell(m.Name, trials)
+		c.Gaps = g.gapsOf(m.Name, gaps)
+		m.Cells = append(m.Cells, c)
+	}
+	s.Points, s.Trials = append(s.Points, p), append(s.Trials, trials...)
+}
+
+func (g *Grid) trial(run explore.Summary) report.Trial {
+	t := report.Trial{Failure: run.Failure, BrokeOff: run.BrokeOff, Measures: slices.Concat(run.Measures, run.Waits)}
+	t.Point, t.Seed = g.Locate(run.Seed)
+	for i := range run.Measures {
+		m := &t.Measures[i]
+		for _, gap := range run.Gaps {
+			if gap.Measure == m.Name {
+				m.Gaps = append(m.Gaps, record.Gap{Kind: gap.Kind, Topic: gap.Topic, Text: gap.Example})
+			}
+		}
+	}
+	return t
+}
+
+// gapsOf returns the gaps of the measure with a name. With "", it returns those of no measure.
+func (g *Grid) gapsOf(name string, all []explore.GapSum) (out []report.StudyGap) {
+	for _, sum := range all {
+		if sum.Measure != name {
+			continue
+		}
+		gap := report.StudyGap{Kind: sum.Kind, Runs: sum.Runs, Example: sum.Example}
+		_, gap.Seed = g.Locate(sum.Seed)
+		if name == "" {
+			gap.Text = sum.Text
+		}
+		out = append(out, gap)
 	}
 	return out
 }
 
-// names returns the names of all measures, in the order of the suite.
-func (s *studying) names() []string {
-	var names []string
-	for _, v := range s.cfg.Values {
-		for _, m := range s.measures[v] {
-			if !slices.Contains(names, m.Name) {
-				names = append(names, m.Name)
-			}
-		}
-	}
-	return names
-}
-
-// point combines the runs for one value.
-func (s *studying) point(series *report.Series, value int) report.Point {
-	p := report.Point{Value: value}
-	var least, median, most []float64
-	for _, m := range s.measures[value] {
-		if m.Name != series.Name {
+// cell combines a measure of some runs.
+func cell(name string, trials []report.Trial) (c report.Cell) {
+	var summaries []record.Summary
+	for _, t := range trials {
+		m := t.Measure(name)
+		if m.Count == 0 {
+			c.Why = cmp.Or(c.Why, m.Why)
 			continue
 		}
-		series.Rate = m.Rate
-		number := func(part float64) float64 {
-			if m.Rate {
-				return float64(measure.Quantile(measure.Sorted(m.Samples), part))
-			}
-			return time.Duration(measure.Quantile(measure.Sorted(m.Samples), part)).Seconds()
+		summaries = append(summaries, m.Summary)
+		c.Runs, c.Count, c.Missed = c.Runs+1, c.Count+m.Count, c.Missed+m.Missed
+		if t.BrokeOff {
+			c.BrokeOff++
 		}
-		p.Runs++
-		p.Samples += len(m.Samples)
-		least, median, most = append(least, number(0)), append(median, number(0.5)), append(most, number(1))
 	}
-	p.Least, p.Median, p.Most = spread(least), spread(median), spread(most)
-	return p
-}
-
-func spread(numbers []float64) report.Spread {
-	if len(numbers) == 0 {
-		return report.Spread{}
+	if c.Runs == 0 {
+		return c
 	}
-	sum := 0.0
-	for _, n := range numbers {
-		sum += n
+	c.Figures = map[string]measure.Estimate{}
+	for _, statistic := range measure.Statistics {
+		figure := func(s record.Summary) record.Number { return measure.Statistic(s, statistic) }
+		c.Figures[statistic] = measure.OverRuns(phrase.Each(summaries, figure))
 	}
-	return report.Spread{Mean: sum / float64(len(numbers)), Low: slices.Min(numbers), High: slices.Max(numbers)}
+	return c
 }

@@ -6,15 +6,18 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
-	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
 
+	"peerlab.example/peerlab/internal/experiment/explore"
 	"peerlab.example/peerlab/internal/measure"
+	"peerlab.example/peerlab/internal/peer/workbench"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
 	"peerlab.example/peerlab/internal/sim"
@@ -31,6 +34,46 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
+// grid returns the grid of a suite, with two runs for each point.
+func grid(t *testing.T, src string, vary ...string) *Grid {
+	t.Helper()
+	table, errTable := workbench.Table(apps())
+	axes, err := ReadAxes(vary)
+	if err := errors.Join(errTable, err); err != nil {
+		t.Fatal(err)
+	}
+	g := &Grid{Axes: axes, Seed: 1, Runs: 2}
+	runners := []suite.Runner{{Name: sim.RunnerName, Can: []suite.Ability{suite.CanKill}}}
+	for _, values := range Combinations(axes) {
+		params := map[string]string{}
+		for i, a := range axes {
+			params[a.Name] = values[i]
+		}
+		of, err := suite.Parse("scale.lab", []byte(src), suite.Options{Table: table, Params: params, Runners: runners, Runner: sim.RunnerName})
+		if err != nil {
+			t.Fatal(err)
+		}
+		spec := sim.Spec{Sources: of.Sources, Params: params, Runners: runners, Latency: "lan"}
+		g.Points = append(g.Points, Point{Values: values, Spec: spec, Peers: of.Peers, Suite: of})
+	}
+	return g
+}
+
+func results(ctx context.Context, g *Grid, jobs int, run explore.Runner) (*report.Study, error) {
+	search := g.Search(slices.Repeat([]explore.Runner{run}, len(g.Points)))
+	search.Jobs = jobs
+	found, err := explore.Run(ctx, search)
+	return g.Results(found.Summaries), err
+}
+
+const sizes = `param n = 3
+param mode = a
+peers p[1..$n]
+measure news from sent to message
+measure nothing from sent to joined
+all init
+`
+
 // measured returns a run of n peers. News reaches peer i after i × seed seconds, and each peer
 // sends n packets per second.
 func measured(n int, seed uint64) *record.Run {
@@ -40,7 +83,8 @@ func measured(n int, seed uint64) *record.Run {
 		packets = append(packets, record.Sample{Value: record.Number(n)})
 	}
 	return &record.Run{
-		Measures: []record.Measure{measure.New("nothing", record.Nanoseconds, nil), measure.New("message", record.Nanoseconds, news), measure.New("packets", record.PerSecond, packets)},
+		Over:     true,
+		Measures: []record.Measure{measure.New("news", record.Nanoseconds, news), measure.New("packets", record.PerSecond, packets)},
 		Steps: []record.Step{
 			{Text: "all init", Kind: record.CommandStep, Status: record.Passed, Duration: time.Second},
 			{Text: "expect all members alive = $n", Kind: record.ExpectStep, Status: record.Passed, Duration: time.Duration(n) * time.Second},
@@ -49,38 +93,67 @@ func measured(n int, seed uint64) *record.Run {
 	}
 }
 
-func config(run func(n int, seed uint64) (*record.Run, error)) Config {
-	return Config{
-		Suite: &suite.Suite{Name: "scale", File: "scale.lab"}, Param: "n", Values: []int{3, 5}, Seed: 1, Runs: 2, Jobs: 2,
-		Specs: map[int]*sim.Spec{3: {Params: map[string]string{"n": "3"}}, 5: {Params: map[string]string{"n": "5"}}},
-		Run: func(_ context.Context, spec *sim.Spec) (*record.Run, error) {
-			var n int
-			_, _ = fmt.Sscan(spec.Params["n"], &n)
-			return run(n, spec.Seed)
-		},
+// changed returns a runner whose runs come from measured. change may alter them, or return an error.
+func changed(change func(r *record.Run, n int, seed uint64) error) explore.Runner {
+	return func(_ context.Context, spec *sim.Spec) (*record.Run, error) {
+		n, _ := strconv.Atoi(spec.Params["n"])
+		run := measured(n, spec.Seed)
+		if err := change(run, n, spec.Seed); err != nil {
+			return nil, err
+		}
+		return run, nil
 	}
 }
 
+func unchanged(*record.Run, int, uint64) error { return nil }
+
+func checkTable(t *testing.T, table report.Table, want ...string) {
+	t.Helper()
+	var got []string
+	for _, row := range append([][]string{table.Head}, table.Rows...) {
+		got = append(got, strings.Join(row, " | "))
+	}
+	if d := cmp.Diff(want, append(got, table.Notes...)); d != "" {
+		t.Errorf("%s (-want +got):\n%s", table.Title, d)
+	}
+}
+
+// The medians of the two runs with 3 peers are 1 s and 2 s. So their standard error is 0.5 s, and t is 12.7.
 func TestStudy(t *testing.T) {
 	t.Parallel()
-	cfg := config(func(n int, seed uint64) (*record.Run, error) { return measured(n, seed), nil })
-	var told []string
-	cfg.Progress = func(d Done) { told = append(told, fmt.Sprintf("%d of %d", d.Runs, d.All)) }
-	s, err := Run(t.Context(), cfg)
-	if err != nil {
-		t.Fatal(err)
+	s, err := results(t.Context(), grid(t, sizes, "n=5,3", "mode=b,a"), 2, changed(unchanged))
+	if err != nil || len(s.Measures) != 4 || len(s.Trials) != 8 || len(s.Values)+len(s.Series) > 0 {
+		t.Fatalf("got error %v and the study %+v", err, s)
 	}
-	flat := func(n float64) report.Spread { return report.Spread{Mean: n, Low: n, High: n} }
+	checkTable(t, s.Table(&s.Measures[0]),
+		"n | mode | mean | p50 | p95 | max | values | runs",
+		"3 | b | 1.5s ±6.4s | 1.5s ±6.4s | 3s ±13s | 3s ±13s | 6 | 2",
+		"3 | a | 1.5s ±6.4s | 1.5s ±6.4s | 3s ±13s | 3s ±13s | 6 | 2",
+		"5 | b | 3s ±13s | 3s ±13s | 6s ±25s | 6s ±25s | 10 | 2",
+		"5 | a | 3s ±13s | 3s ±13s | 6s ±25s | 6s ±25s | 10 | 2",
+	)
+	checkTable(t, s.Table(&s.Measures[1]),
+		"n | mode | mean | values | runs", "3 | b | - | 0 | 0 of 2", "3 | a | - | 0 | 0 of 2", "5 | b | - | 0 | 0 of 2", "5 | a | - | 0 | 0 of 2",
+	)
+}
+
+func TestSeries(t *testing.T) {
+	t.Parallel()
+	s, err := results(t.Context(), grid(t, sizes, "n=5,3"), 2, changed(unchanged))
+	if err != nil || s.Param != "n" || !slices.Equal(s.Values, []int{3, 5}) {
+		t.Fatalf("got error %v and the study %+v", err, s)
+	}
+	flat := func(n record.Number) report.Spread { return report.Spread{Mean: n, Low: n, High: n} }
 	want := []report.Series{
-		{Name: "message", Points: []report.Point{
+		{Name: "news", Points: []report.SeriesPoint{
 			{Value: 3, Runs: 2, Samples: 6, Median: report.Spread{Mean: 1.5, Low: 1, High: 2}, Most: report.Spread{Mean: 3, Low: 2, High: 4}},
 			{Value: 5, Runs: 2, Samples: 10, Median: report.Spread{Mean: 3, Low: 2, High: 4}, Most: report.Spread{Mean: 6, Low: 4, High: 8}},
 		}},
-		{Name: "packets", Rate: true, Points: []report.Point{
+		{Name: "packets", Rate: true, Points: []report.SeriesPoint{
 			{Value: 3, Runs: 2, Samples: 6, Least: flat(3), Median: flat(3), Most: flat(3)},
 			{Value: 5, Runs: 2, Samples: 10, Least: flat(5), Median: flat(5), Most: flat(5)},
 		}},
-		{Name: "expect all members alive = $n", Points: []report.Point{
+		{Name: "expect all members alive = $n", Points: []report.SeriesPoint{
 			{Value: 3, Runs: 2, Samples: 2, Least: flat(3), Median: flat(3), Most: flat(3)},
 			{Value: 5, Runs: 2, Samples: 2, Least: flat(5), Median: flat(5), Most: flat(5)},
 		}},
@@ -88,83 +161,92 @@ func TestStudy(t *testing.T) {
 	if d := cmp.Diff(want, s.Series); d != "" {
 		t.Error(d)
 	}
-	if d := cmp.Diff([]string{"1 of 4", "2 of 4", "3 of 4", "4 of 4"}, told); d != "" {
-		t.Error(d)
-	}
 }
 
-// Failed runs are listed, and their measures are left out.
+// Failed runs keep their measures, except in Series. The tables say what the figures lack.
 func TestFailedRuns(t *testing.T) {
 	t.Parallel()
-	s, err := Run(t.Context(), config(func(n int, seed uint64) (*record.Run, error) {
-		o := measured(n, seed)
-		if n == 5 && seed == 2 {
-			o.Steps[1].Status, o.Steps[1].Err = record.Failed, "not within 5s"
+	s, err := results(t.Context(), grid(t, sizes, "n=3,5,7"), 1, changed(func(r *record.Run, n int, seed uint64) error {
+		switch {
+		case n == 3 && seed == 2:
+			r.Steps[2].Status, r.Steps[2].Err = record.Failed, "max is never"
+			r.Measures[0].Samples[2].Value = record.Never
+			r.Measures[0] = measure.Summed(r.Measures[0])
+		case n == 5 && seed == 2:
+			r.Steps[0].Status, r.Steps[0].Err = record.Failed, "no"
+			r.Measures[0].Gaps = []record.Gap{record.Unmeasured.At(nil, "p2 has no value")}
+		case n == 7 && seed == 1:
+			return &sim.BrokenError{Seed: seed, Why: "panic: no", Stacks: "goroutine 1"}
 		}
-		return o, nil
+		return nil
 	}))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := s.Series[0].Points[1]; got.Runs != 1 || got.Samples != 5 {
-		t.Errorf("got %+v, want 1 run with 5 samples", got)
-	}
-	if d := cmp.Diff([]string{"n = 5, seed 2: expect all members alive = $n: not within 5s"}, s.Failures); d != "" {
+	checkTable(t, s.Table(&s.Measures[0]),
+		"n | mean | p50 | p95 | max | values | missed | runs",
+		"3 | never in 1 of 2 | 1.5s ±6.4s | never in 1 of 2 | never in 1 of 2 | 6 | 1 | 2",
+		"5 | 3s ±13s | 3s ±13s | 6s ±25s | 6s ±25s | 10 | 0 | 2, 1 broke off",
+		"7 | 6s | 6s | 12s | 12s | 7 | 0 | 1 of 2",
+		"warning: n = 5: 1 run; seed 2: p2 has no value",
+	)
+	checkTable(t, s.Overview(), "n | runs | failed | broke off", "3 | 2 | 1 | 0", "5 | 2 | 1 | 1", "7 | 2 | 1 | 1")
+	want := []string{"n = 3, seed 2: expect at once: max is never", "n = 5, seed 2: all init: no", "n = 7, seed 1: the simulation broke: panic: no"}
+	if d := cmp.Diff(want, s.Failures); d != "" {
 		t.Error(d)
+	}
+	if got := s.Series[0].Points[1]; got.Runs != 1 || got.Samples != 5 {
+		t.Errorf("got %+v in the series, want 1 run with 5 samples", got)
 	}
 }
 
-// A simulation that panics counts as a failed run. The other runs continue.
-func TestBrokenSimulation(t *testing.T) {
+// All points have the same seeds, and their runs go side by side.
+func TestJobsCrossPoints(t *testing.T) {
 	t.Parallel()
-	cfg := config(func(n int, seed uint64) (*record.Run, error) {
-		if n == 5 && seed == 1 {
-			return nil, fmt.Errorf("run: %w", &sim.BrokenError{Seed: seed, Why: "panic: no", Stacks: "goroutine 1"})
+	g := grid(t, sizes, "n=3,4,5")
+	g.Seed = 7
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		s, err := results(t.Context(), g, 6, changed(func(*record.Run, int, uint64) error {
+			<-time.After(time.Minute)
+			return nil
+		}))
+		got := ""
+		for _, trial := range s.Trials {
+			got += fmt.Sprint(trial.Measure("news").Format(trial.Measure("news").Max), " ")
 		}
-		return measured(n, seed), nil
+		if want := "14s 16s 21s 24s 28s 32s "; err != nil || got != want || time.Since(began) != time.Minute {
+			t.Errorf("got error %v and %q after %s, want %q after a minute", err, got, time.Since(began), want)
+		}
 	})
-	var told []Done
-	cfg.Jobs, cfg.Progress = 1, func(d Done) { told = append(told, d) }
-	s, err := Run(t.Context(), cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if d := cmp.Diff([]string{"n = 5, seed 1: the simulation broke: panic: no"}, s.Failures); d != "" {
-		t.Error(d)
-	}
-	if want := (Done{Value: 5, Seed: 1, Why: "the simulation broke: panic: no", Runs: 3, All: 4}); len(told) != 4 || told[2] != want {
-		t.Errorf("got progress %+v, want 4 runs, the third of them %+v", told, want)
-	}
-	if got := s.Series[0].Points; len(got) != 2 || got[0].Runs != 2 || got[1].Runs != 1 {
-		t.Errorf("got points %+v, want 2 runs with 3 peers and 1 run with 5 peers", got)
-	}
 }
 
 // The study ends if a run cannot start, and the error names the run.
 func TestBrokenRun(t *testing.T) {
 	t.Parallel()
-	var mu sync.Mutex
 	runs := 0
-	cfg := config(func(int, uint64) (*record.Run, error) {
-		mu.Lock()
-		defer mu.Unlock()
+	_, err := results(t.Context(), grid(t, sizes, "n=3,5"), 1, changed(func(*record.Run, int, uint64) error {
 		runs++
-		return nil, errors.New("no room")
-	})
-	cfg.Runs, cfg.Jobs = 50, 1
-	if _, err := Run(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), "n = 3, seed 1: no room") || runs != 1 {
+		return errors.New("no room")
+	}))
+	if err == nil || !strings.Contains(err.Error(), "n = 3, seed 1: no room") || runs != 1 {
 		t.Errorf("the study ended after %d runs with error %v, want the error of the first run", runs, err)
 	}
 }
 
-// An interrupted study keeps the measures so far.
+// An interrupted study keeps the measures so far, and all points.
 func TestStopped(t *testing.T) {
 	t.Parallel()
 	ctx, stop := context.WithCancel(t.Context())
-	cfg := config(func(n int, seed uint64) (*record.Run, error) { return measured(n, seed), nil })
-	cfg.Jobs, cfg.Progress = 1, func(Done) { stop() }
-	s, err := Run(ctx, cfg)
-	if !errors.Is(err, context.Canceled) || len(s.Series) != 3 || len(s.Series[0].Points) != 1 {
-		t.Errorf("got error %v and study %+v", err, s)
+	defer stop()
+	s, err := results(ctx, grid(t, sizes, "n=3,5"), 1, changed(func(_ *record.Run, _ int, seed uint64) error {
+		if seed == 2 {
+			stop()
+		}
+		return ctx.Err()
+	}))
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("got error %v", err)
 	}
+	checkTable(t, s.Overview(), "n | runs | failed | broke off", "3 | 1 of 2 | 0 | 0", "5 | 0 of 2 | 0 | 0")
 }

@@ -1,45 +1,110 @@
 package study
 
 import (
-	"cmp"
+	"slices"
+	"strconv"
+	"strings"
 
 	"peerlab.example/peerlab/internal/experiment/predict"
 	"peerlab.example/peerlab/internal/membership"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// formulas maps the name of a measure to the formulas for its expected numbers. Package predict
-// explains them. A formula returns 0 if there is no expected number.
-var formulas = map[string][]struct {
-	of, name string
-	number   func(predict.Figures) float64
-}{
-	"message": {
-		{report.LineMedian, "half of the peers know it, by gossip as a push epidemic (Demers et al. 1987)", func(f predict.Figures) float64 { return f.Half.Seconds() }},
-		{report.LineMost, "all know it, by gossip as a push epidemic (Demers et al. 1987)", func(f predict.Figures) float64 { return f.All.Seconds() }},
-	},
-	"suspected": {
-		{report.LineLeast, "the mean until the first probe of it has failed (SWIM, Das et al. 2002)", func(f predict.Figures) float64 { return f.Suspected.Seconds() }},
-	},
-	"lost": {
-		{report.LineLeast, "until the first suspicion has run out, with confirmations (Lifeguard, Dadgar et al. 2017)", func(f predict.Figures) float64 { return f.Lost.Seconds() }},
-		{report.LineMost, "and until all know it, by gossip", func(f predict.Figures) float64 { return f.LostByAll.Seconds() }},
-	},
-	"packets": {
-		{report.LineMedian, "a ping and an ack in each probe interval (SWIM)", func(f predict.Figures) float64 { return f.Packets }},
-	},
+// formula is the expected number for a statistic of a measure. 0 means unknown. Package predict explains them.
+type formula struct {
+	statistic, name string
+	number          record.Number
 }
 
-// theory predicts a measure for groups of these sizes.
-func theory(measure string, tuning membership.Tuning, peers []int) []report.Theory {
-	var out []report.Theory
-	for _, f := range formulas[measure] {
-		t := report.Theory{Of: f.of, Name: f.name}
-		for _, n := range peers {
-			figures, _ := predict.Of(predict.Group{Peers: n, Tuning: tuning}) // the tuning and the number of peers are valid
-			t.Numbers = append(t.Numbers, cmp.Or(f.number(figures), -1))      // -1 means unknown
-		}
-		out = append(out, t)
+// addTheory adds expected numbers if the x axis is the number of peers.
+func (g *Grid) addTheory(s *report.Study) {
+	if slices.ContainsFunc(g.Points, func(p Point) bool { return p.Values[0] != strconv.Itoa(len(p.Peers)) }) {
+		return
 	}
-	return out
+	for point, p := range g.Points {
+		tuning, err := membership.Profile(p.Suite.Profile())
+		if err != nil || !gossips(p.Suite) {
+			continue
+		}
+		figures, _ := predict.Of(predict.Group{Peers: len(p.Peers), Tuning: tuning}) // all are 0 after an error
+		for _, m := range p.Suite.Measures {
+			i := slices.IndexFunc(s.Measures, func(studied report.Studied) bool { return studied.Name == m.Name })
+			for _, f := range formulas(p.Suite, m, figures) {
+				f.addTo(&s.Measures[i], point)
+			}
+		}
+	}
+}
+
+// gossips reports whether the peers of a suite have peerlab's membership.
+func gossips(of *suite.Suite) bool {
+	return of.Program.Kind == program.Own || of.Program.Kind == program.Service
+}
+
+func (f formula) addTo(m *report.Studied, point int) {
+	if m.Theory == nil {
+		m.Theory = map[string]string{}
+	}
+	m.Theory[f.statistic] = f.name
+	c := &m.Cells[point]
+	if c.Expected == nil {
+		c.Expected = map[string]record.Number{}
+	}
+	if f.number != 0 {
+		c.Expected[f.statistic] = f.number
+	}
+}
+
+// formulas returns those that describe what a measure of a suite measures.
+func formulas(of *suite.Suite, m *expect.Measure, f predict.Figures) []formula {
+	const epidemic = "by gossip as a push epidemic (Demers et al. 1987)"
+	line := commandLine(m.From)
+	switch {
+	case m.Metric == "gossip_packets_sent_total":
+		return []formula{{"p50", "an idle peer sends a ping and an ack in each probe interval (SWIM)", record.Number(f.Packets)}}
+	case m.To.Own:
+	case m.To.Kind == "data" && strings.HasPrefix(line, "broadcast add"):
+		return []formula{
+			{"p50", "half of the peers know it, " + epidemic, record.Number(f.Half)},
+			{"max", "all know it, " + epidemic, record.Number(f.All)},
+		}
+	case m.To.Kind == "suspected" && killFollows(of.Steps, line):
+		return []formula{{"min", "the mean until the first probe of it has failed (SWIM, Das et al. 2002)", record.Number(f.Suspected)}}
+	case m.To.Kind == "lost" && killFollows(of.Steps, line):
+		return []formula{
+			{"min", "until the first suspicion has run out, with confirmations (Lifeguard, Dadgar et al. 2017)", record.Number(f.Lost)},
+			{"max", "and until all know it, by gossip", record.Number(f.LostByAll)},
+		}
+	}
+	return nil
+}
+
+// commandLine returns the line that an event "command line=…" asks for, or "".
+func commandLine(e expect.Event) string {
+	i := slices.IndexFunc(e.Tests, func(t expect.Test) bool { return t.Field == "line" && t.Op == "=" })
+	if e.Kind != "command" || e.Own || i < 0 {
+		return ""
+	}
+	return e.Tests[i].Want
+}
+
+// killFollows reports whether the step after a command is "lab kill". A crash has no event, so a measure of its
+// consequences begins at such a command.
+func killFollows(steps []*suite.Step, line string) bool {
+	for i, s := range steps {
+		if c, ok := s.Action.(*suite.Command); ok && c.Line.V == line && i+1 < len(steps) {
+			next := steps[i+1]
+			if next.Kind == record.LabStep && slices.Index(strings.Fields(next.Text), "kill") == 1 {
+				return true
+			}
+		}
+		if killFollows(s.Body, line) {
+			return true
+		}
+	}
+	return false
 }

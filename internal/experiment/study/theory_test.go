@@ -1,33 +1,68 @@
 package study
 
 import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"testing"
-
-	"peerlab.example/peerlab/internal/membership"
 )
 
-func lan(t *testing.T) membership.Tuning {
-	t.Helper()
-	tuning, err := membership.Profile("lan")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return tuning
-}
+const crashing = `param n = 3
+param m = 1
+param profile = lan
+profile $profile
+peers p[1..$n]
+MEASURE
+all init
+p1 broadcast add news today
+p1 echo early
+lab sleep 1s
+p1 echo now
+lab kill p1
+`
 
-// No formula has a number for a peer that is alone. For larger groups, the number does not fall as
-// the group grows.
-func TestTheory(t *testing.T) {
+// Theory depends on what a measure measures, and never on its name.
+func TestTheoryFitsTheMeasure(t *testing.T) {
 	t.Parallel()
-	for name := range formulas {
-		for _, theory := range theory(name, lan(t), []int{1, 10, 500}) {
-			alone, ten, many := theory.Numbers[0], theory.Numbers[1], theory.Numbers[2]
-			if alone != -1 || ten <= 0 || many < ten {
-				t.Errorf("%s, %s: got %v for 1, 10 and 500 peers, want -1 and then numbers that do not fall", name, theory.Of, theory.Numbers)
-			}
+	for line, want := range map[string]string{
+		`a from command line="broadcast add news today" to data key=news`: "[max p50]",
+		`a from command line="echo now" to suspected peer=p1`:             "[min]",
+		`a from command line="echo now" to lost peer=p1`:                  "[max min]",
+		`a rate gossip_packets_sent_total for 1s`:                         "[p50]",
+		`message from sent to message`:                                    "[]",
+		`message from command line="echo early" to data key=news`:         "[]",
+		`lost from command line="echo early" to lost peer=p1`:             "[]",
+		`lost from suspected peer=p1 to lost peer=p1`:                     "[]",
+		`packets rate gossip_bytes_sent_total for 1s`:                     "[]",
+	} {
+		s := grid(t, strings.Replace(crashing, "MEASURE", "measure "+line, 1), "n=3,5").Results(nil)
+		if got := fmt.Sprint(slices.Sorted(maps.Keys(s.Measures[0].Theory))); got != want {
+			t.Errorf("%s: got theory for %s, want %s", line, got, want)
 		}
 	}
-	if got := theory("bytes", lan(t), []int{10}); got != nil {
-		t.Errorf("the measure bytes has theory: %v", got)
+}
+
+// Each point has the theory of its peers and its profile. A peer that is alone has none.
+func TestTheoryFitsThePoint(t *testing.T) {
+	t.Parallel()
+	src := strings.Replace(crashing, "MEASURE", `measure a from command line="echo now" to suspected`, 1)
+	for vary, want := range map[string]string{
+		"n=1,10 profile=lan,wan": "- - 2s 10s",
+		"m=3,4":                  "- -",
+		"m=1 n=10":               "-",
+	} {
+		m := grid(t, src, strings.Fields(vary)...).Results(nil).Measures[0]
+		var got []string
+		for _, c := range m.Cells {
+			text := "-"
+			if n, ok := c.Expected["min"]; ok {
+				text = m.Unit.Format(n)
+			}
+			got = append(got, text)
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s: got %v, want %s", vary, got, want)
+		}
 	}
 }

@@ -39,9 +39,11 @@ func (k *Kit) Send(send func(file string) (string, error)) (_ *Kit, err error) {
 	return there, nil
 }
 
-// Open completes a spec, and returns the pool that runs it. For itself, see lab.Setup.
-func (k *Kit) Open(spec *sim.Spec, itself func(args ...string) (*exec.Cmd, error)) *sim.Pool {
-	spec.Programs, spec.Files = k.Programs, k.Files
+// Complete adds the programs and files to a spec.
+func (k *Kit) Complete(spec *sim.Spec) { spec.Programs, spec.Files = k.Programs, k.Files }
+
+// Open returns the pool that runs completed specs. For itself, see lab.Setup.
+func (k *Kit) Open(itself func(args ...string) (*exec.Cmd, error)) *sim.Pool {
 	compiled := filepath.Join(filepath.Dir(k.Guest), "compiled")
 	return sim.NewPool(func() (*exec.Cmd, error) { return itself("coordinator", Worker, k.Guest, compiled) })
 }

@@ -1,0 +1,114 @@
+package coordinator
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/experiment/study"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// searching has what "explore" and "study" share: a search, its runner, and its shards or pods.
+type searching struct {
+	simulating
+	real         realRuns
+	explore      explore.Config
+	grid         *study.Grid // nil unless the search is a study
+	out          string
+	shard, merge string
+	pods         int
+}
+
+// addPlaces adds --pods, --near, and the flags of the runners. cmd already has --shard and --merge. Its other flags
+// get the heading.
+func (f *searching) addPlaces(cmd *cobra.Command, heading string) {
+	cmd.Flags().IntVar(&f.pods, "pods", 0, "simulate in this `number` of pods, with the flags of --runner kubernetes")
+	f.real.addNear(cmd.Flags())
+	f.real.addFlags(cmd, heading)
+	cmdline.MoveFlags(cmd.Flags(), "on many machines", "shard", "merge", "pods")
+}
+
+// checkRunner checks the flags that say where the seeds run.
+func (f *searching) checkRunner(cmd *cobra.Command) error {
+	if cmd.Flags().Changed("pods") {
+		return f.checkPods(cmd)
+	}
+	return f.real.check(cmd, &f.explore.Jobs)
+}
+
+// readSuite parses a suite with these params for the chosen runner.
+func (f *searching) readSuite(std cmdline.Stdio, apps []func() app.App, file string, set map[string]string) (*suite.Suite, error) {
+	if f.real.chosen() {
+		return f.real.read(std, apps, file, set)
+	}
+	f.setup.Suites.Near = f.real.Suites.Near
+	return f.read(std, apps, file, set)
+}
+
+// runnable returns the spec of the suite that was read last, and the function that runs it.
+func (f *searching) runnable(of *suite.Suite) (sim.Spec, explore.Runner) {
+	if f.real.chosen() {
+		return sim.Spec{Sources: of.Sources}, f.real.run(of)
+	}
+	return *f.Spec(&f.setup, of), f.run(of)
+}
+
+// specs returns the spec of the search, or those of all points of a study.
+func (f *searching) specs() (all []sim.Spec) {
+	if f.grid == nil {
+		return []sim.Spec{f.explore.Spec}
+	}
+	for _, p := range f.grid.Points {
+		all = append(all, p.Spec)
+	}
+	return all
+}
+
+// builds returns one of the specs for each set of programs and files, and for each spec the index of its set.
+// Most params change neither.
+func (f *searching) builds() (distinct []sim.Spec, indexes []int) {
+	for _, spec := range f.specs() {
+		i := slices.IndexFunc(distinct, func(other sim.Spec) bool { return slices.Equal(other.Named, spec.Named) })
+		if i < 0 {
+			i, distinct = len(distinct), append(distinct, spec)
+		}
+		indexes = append(indexes, i)
+	}
+	return distinct, indexes
+}
+
+// runnerSetup returns the settings of the chosen runner.
+func (f *searching) runnerSetup() *lab.Setup {
+	if f.real.chosen() {
+		return &f.real.Setup
+	}
+	return &f.setup
+}
+
+// withRunner is like simulating.during, for the chosen runner.
+func (f *searching) withRunner(ctx context.Context, std cmdline.Stdio, work func(context.Context) (bool, error)) error {
+	if !f.real.chosen() {
+		return f.during(ctx, std, work)
+	}
+	ctx, stop := cmdline.UntilSignal(ctx, std.Out, nil, nil, false)
+	defer stop()
+	if _, err := f.real.open(std.Err); err != nil {
+		return err
+	}
+	defer f.real.runner.Close()
+	return f.timed(ctx, std, work)
+}
+
+func (f *searching) print(lines []string) {
+	_, _ = fmt.Fprintln(f.std.Out, strings.Join(phrase.Each(lines, phrase.Clean), "\n"))
+}

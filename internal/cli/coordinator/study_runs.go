@@ -1,0 +1,117 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/experiment/study"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/sim"
+)
+
+// keptRuns prints the failures of a study, and saves one whole run of each point: the first that failed, or else
+// the first. It writes a run at once, so that none stays in memory.
+type keptRuns struct {
+	grid  *study.Grid
+	dir   string // of the report, or ""
+	print func(lines []string)
+
+	mu   sync.Mutex
+	kept map[int]explore.Summary // guarded by mu; by point
+	err  error                   // guarded by mu
+}
+
+// ran is explore.Config.Ran.
+func (k *keptRuns) ran(s explore.Summary, run *record.Run) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.printFailure(s)
+	if k.dir != "" && k.prefers(s, k.kept) {
+		k.save(s, run)
+	}
+}
+
+func (k *keptRuns) printFailure(s explore.Summary) {
+	if s.Failure != "" {
+		k.print([]string{k.grid.Name(s.Seed) + " fails: " + s.Failure})
+	}
+}
+
+// prefers reports whether a run should replace the one that its point has so far.
+func (k *keptRuns) prefers(s explore.Summary, soFar map[int]explore.Summary) bool {
+	point, seed := k.grid.Locate(s.Seed)
+	old := soFar[point]
+	if s.Failure == "" {
+		return old.Failure == "" && seed == k.grid.Seed
+	}
+	return old.Failure == "" || s.Seed < old.Seed
+}
+
+// save writes the report of a run. The lock is held.
+func (k *keptRuns) save(s explore.Summary, run *record.Run) {
+	if run == nil {
+		return
+	}
+	whole := *run
+	whole.Title = run.Suite + ", " + k.grid.Name(s.Seed)
+	if s.Failure != "" && (run.OK() || !run.Over) {
+		failedBy(&whole, "the simulation broke", errors.New(s.Failure))
+	}
+	point, _ := k.grid.Locate(s.Seed)
+	if err := report.Write(&whole, filepath.Join(k.dir, report.PointFolder(point))); err != nil {
+		k.err = cmp.Or(k.err, err)
+		return
+	}
+	k.kept[point] = s
+}
+
+// catchUp does the work of ran for runs on other machines. Those send only summaries, so it repeats the runs to keep.
+func (k *keptRuns) catchUp(ctx context.Context, search explore.Config, found *explore.Findings) error {
+	wanted := map[int]explore.Summary{}
+	for _, s := range found.Summaries {
+		k.printFailure(s)
+		if point, _ := k.grid.Locate(s.Seed); k.prefers(s, wanted) {
+			wanted[point] = s
+		}
+	}
+	if k.dir == "" || !found.Complete || ctx.Err() != nil {
+		return nil
+	}
+	points := slices.Sorted(maps.Keys(wanted))
+	run, status := search.Run, search.Status
+	search.Last = uint64(len(points))
+	search.Status = func(text string) { status("repeating a run of each point for the report: " + text) }
+	search.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
+		return run(ctx, &sim.Spec{Seed: wanted[points[spec.Seed-1]].Seed})
+	}
+	search.Ran = func(s explore.Summary, run *record.Run) {
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		s.Seed = wanted[points[s.Seed-1]].Seed
+		k.save(s, run)
+	}
+	if _, err := explore.Run(ctx, search); err != nil {
+		return fmt.Errorf("repeat a run for --report: %w", err)
+	}
+	return nil
+}
+
+// addTo tells the points of a study where their runs are. It returns the first error of saving a run.
+func (k *keptRuns) addTo(s *report.Study) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for point, run := range k.kept {
+		p := &s.Points[point]
+		p.Folder = report.PointFolder(point)
+		_, p.KeptSeed = k.grid.Locate(run.Seed)
+	}
+	return k.err
+}

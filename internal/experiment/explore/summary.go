@@ -1,0 +1,63 @@
+package explore
+
+import (
+	"slices"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/measure"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Summary is what a study keeps of each run.
+type Summary struct {
+	Seed uint64 `json:"seed"`
+	// Failure is the first failure, or "" if the run passed. BrokeOff is set if a failure has left more than
+	// checks undone, so that the measures cover only a part of the suite.
+	Failure  string `json:"failure,omitempty"`
+	BrokeOff bool   `json:"broke_off,omitempty"`
+	// Measures and Waits have no samples and no gaps. Gaps has all gaps of the run.
+	Measures []record.Measure `json:"measures,omitempty"`
+	Waits    []record.Measure `json:"waits,omitempty"`
+	Gaps     []GapSum         `json:"gaps,omitempty"`
+}
+
+// summaryOf returns the summary of a run. If the simulation broke, r is nil or not over, and failure says why.
+func summaryOf(seed uint64, r *record.Run, failure *Group, gaps []GapSum) Summary {
+	s := Summary{Seed: seed, Gaps: gaps}
+	switch {
+	case failure != nil && failure.Why == simulationBroke:
+		s.Failure, s.BrokeOff = simulationBroke+": "+failure.Text, true
+	case !r.OK():
+		s.Failure, s.BrokeOff = r.Failures()[0].Summary(), brokeOff(r)
+	}
+	if r != nil {
+		bare := func(m record.Measure) record.Measure {
+			m.Samples, m.Gaps = nil, nil
+			return m
+		}
+		s.Measures, s.Waits = phrase.Each(r.Measures, bare), phrase.Each(measure.Waits(r), bare)
+	}
+	return s
+}
+
+// brokeOff reports whether a failure has left more than checks undone. A failure within a loop skips its later
+// rounds, and so may a problem, although the record has no steps for them.
+func brokeOff(r *record.Run) bool {
+	if len(r.Problems) > 0 {
+		return true
+	}
+	first := slices.IndexFunc(r.Steps, func(s record.Step) bool { return s.Status == record.Failed && !s.Empty })
+	return first >= 0 && slices.ContainsFunc(r.Steps[first:], func(s record.Step) bool {
+		check := s.Kind == record.ExpectStep || s.Kind == record.SometimesStep || s.Result != ""
+		return s.Status != record.Passed && (!check || s.Round != "")
+	})
+}
+
+// SumGaps returns the gaps of several runs, as in Totals.
+func SumGaps(runs []Summary) []GapSum {
+	var all Totals
+	for _, s := range runs {
+		all.add(Totals{Gaps: s.Gaps})
+	}
+	return all.Gaps
+}

@@ -1,0 +1,72 @@
+// Package study runs a suite with all combinations of the values of some params, and collects its measures. A
+// study is one search of package explore, whose seeds number the runs of all points. So it has the runners, the
+// shards and the pods of a search.
+package study
+
+import (
+	"context"
+	"fmt"
+
+	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Grid has all that decides the runs of a study. Its JSON is enough for a pod.
+type Grid struct {
+	Axes []report.Axis
+	// Points are in the order of Combinations.
+	Points []Point
+	// Each point has Runs runs, with the seeds from Seed on.
+	Seed uint64
+	Runs int
+}
+
+// Point is the suite with one combination of values.
+type Point struct {
+	Values []string
+	// Spec has no seed. Peers are those of Suite, which a pod cannot parse.
+	Spec  sim.Spec
+	Peers []string
+	Suite *suite.Suite `json:"-"`
+}
+
+// Size returns the number of runs. They have the numbers from 1 to Size.
+func (g *Grid) Size() uint64 { return uint64(len(g.Points) * g.Runs) } //nolint:gosec // not negative
+
+// Locate returns the index of a run's point, and its seed.
+func (g *Grid) Locate(number uint64) (point int, seed uint64) {
+	runs := uint64(g.Runs)                                    //nolint:gosec // not negative
+	return int((number - 1) / runs), g.Seed + (number-1)%runs //nolint:gosec // there are few points
+}
+
+// Name returns the name of a run, such as "n = 30, up = 2m, seed 1".
+func (g *Grid) Name(number uint64) string {
+	point, seed := g.Locate(number)
+	return fmt.Sprintf("%s, seed %d", report.Label(g.Axes, g.Points[point].Values), seed)
+}
+
+// Runner returns the runner of the search. runners has one for each point.
+func (g *Grid) Runner(runners []explore.Runner) explore.Runner {
+	return func(ctx context.Context, numbered *sim.Spec) (*record.Run, error) {
+		point, seed := g.Locate(numbered.Seed)
+		spec := g.Points[point].Spec
+		spec.Seed, spec.Abrupt = seed, sim.Abruptly(seed-g.Seed)
+		run, err := runners[point](ctx, &spec)
+		if err != nil {
+			err = fmt.Errorf("%s: %w", g.Name(numbered.Seed), err)
+		}
+		return run, err
+	}
+}
+
+// Search returns the config of the search, without its Jobs, its Share and its callbacks.
+func (g *Grid) Search(runners []explore.Runner) explore.Config {
+	return explore.Config{
+		Study: true, First: 1, Last: g.Size(), Run: g.Runner(runners),
+		Spec: sim.Spec{Sources: g.Points[0].Spec.Sources}, Suite: g.Points[0].Suite,
+		Status: func(string) {}, Found: func(*explore.Group) {},
+	}
+}

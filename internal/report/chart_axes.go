@@ -1,0 +1,132 @@
+package report
+
+import (
+	"math"
+	"slices"
+	"time"
+	"unicode/utf8"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// mark is a mark on an axis.
+type mark struct {
+	At    float64
+	Label string
+}
+
+// textWidth estimates the width of a label.
+func textWidth(text string) float64 { return 6.6 * float64(utf8.RuneCountInString(text)) }
+
+// positions returns where the values of an axis are, from 0 to 1. Words have equal distances. Numbers have the
+// scale, linear or logarithmic, that keeps them further apart.
+func positions(a Axis) (at []float64, logarithmic bool) {
+	if len(a.Values) == 1 {
+		return []float64{0.5}, false
+	}
+	numbers := a.Numbers
+	if numbers == nil {
+		for i := range a.Values {
+			numbers = append(numbers, float64(i))
+		}
+	}
+	linear, closest := normalized(numbers)
+	if numbers[0] < 0 {
+		return linear, false
+	}
+	logs := phrase.Each(numbers, math.Log)
+	if numbers[0] == 0 { // it has no logarithm, so it is one usual step before the next value
+		last := len(logs) - 1
+		logs[0] = logs[1] - max((logs[last]-logs[1])/float64(max(last-1, 1)), 1)
+	}
+	if at, distance := normalized(logs); distance > 1.2*closest {
+		return at, true
+	}
+	return linear, false
+}
+
+// normalized scales ascending numbers to the range from 0 to 1, and returns their smallest distance there.
+func normalized(numbers []float64) (at []float64, closest float64) {
+	first, last := numbers[0], numbers[len(numbers)-1]
+	at, closest = []float64{0}, 1
+	for i, n := range numbers[1:] {
+		at = append(at, (n-first)/(last-first))
+		closest = min(closest, at[i+1]-at[i])
+	}
+	return at, closest
+}
+
+// columns returns the marks on the x axis. Labels without enough room are empty.
+func columns(a Axis, xs []float64) (marks []mark) {
+	free := 0.0 // where there is room for the next label
+	for i, value := range a.Values {
+		m := mark{xs[i], cutTo(shownValue(value), 14)}
+		if half := textWidth(m.Label)/2 + 2; m.At-half >= free {
+			free = m.At + half
+		} else {
+			m.Label = ""
+		}
+		marks = append(marks, m)
+	}
+	return marks
+}
+
+// scale is the y axis. It reaches from low to high in steps.
+type scale struct{ low, high, step float64 }
+
+// newScale returns an axis for some numbers, and for the ends of their intervals as far as these leave the curves
+// enough room. It includes 0, or 100% for shares.
+func newScale(unit record.Unit, numbers, ends []float64) scale {
+	numbers = append(slices.Clone(numbers), 0)
+	if unit == record.Share {
+		numbers[len(numbers)-1] = 1
+	}
+	low, high := slices.Min(numbers), slices.Max(numbers)
+	least, most := low-(high-low)/2, high+(high-low)/2
+	if low >= 0 {
+		least = max(least, 0)
+	}
+	if unit == record.Share {
+		most = high
+	}
+	for _, end := range ends {
+		low, high = max(min(low, end), least), min(max(high, end), most)
+	}
+	switch {
+	case low < high:
+	case unit == record.Nanoseconds:
+		high = float64(time.Second)
+	default:
+		low, high = 0, 1
+	}
+	const steps, rounding = 5, 1e-9
+	step := roundStep((high - low) / steps)
+	if minute := float64(time.Minute); unit == record.Nanoseconds && step > minute/2 {
+		step = minute * max(roundStep((high-low)/steps/minute), 1)
+	}
+	return scale{math.Floor(low/step+rounding) * step, math.Ceil(high/step-rounding) * step, step}
+}
+
+// marks returns the numbers at the steps.
+func (s scale) marks() (numbers []float64) {
+	first := math.Round(s.low / s.step)
+	for i := range int(math.Round((s.high-s.low)/s.step)) + 1 {
+		numbers = append(numbers, (first+float64(i))*s.step)
+	}
+	return numbers
+}
+
+// roundStep returns the smallest number that is at least n and is 1, 2 or 5 times a power of ten.
+func roundStep(n float64) float64 {
+	if n <= 0 {
+		return 1
+	}
+	power := math.Pow(10, math.Floor(math.Log10(n)))
+	for _, by := range []float64{1, 2, 5} {
+		if by*power >= n*(1-1e-9) {
+			return by * power
+		}
+	}
+	return 10 * power
+}

@@ -1,0 +1,80 @@
+package report
+
+import (
+	"cmp"
+	"encoding/csv"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/measure"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// writeCSV writes a row for each run and measure. docs/formats.md describes the columns.
+func (s *Study) writeCSV(w io.Writer) error {
+	head := slices.Concat([]string{"seed", "result", "measure", "unit", "count", "missed"}, measure.Statistics, []string{"gaps", "failure"})
+	for _, a := range slices.Backward(s.Axes) {
+		name := a.Name
+		for slices.Contains(head, name) {
+			name = "param_" + name
+		}
+		head = slices.Insert(head, 0, name)
+	}
+	out := csv.NewWriter(w)
+	write := func(row []string) { _ = out.Write(phrase.Each(row, asText)) } // Error reports a failure
+	write(head)
+	for _, t := range s.Trials {
+		run := append(slices.Clone(s.Points[t.Point].Values), strconv.FormatUint(t.Seed, 10), t.result())
+		for _, m := range s.Measures {
+			write(slices.Concat(run, measureColumns(t.Measure(m.Name), m.Unit), []string{t.Failure}))
+		}
+	}
+	out.Flush()
+	return out.Error()
+}
+
+func (t Trial) result() string {
+	switch {
+	case t.BrokeOff:
+		return "broke off"
+	case t.Failure != "":
+		return "failed"
+	}
+	return "passed"
+}
+
+// measureColumns returns the columns from "measure" to "gaps".
+func measureColumns(m record.Measure, unit record.Unit) []string {
+	per := 1.0
+	if unit == record.Nanoseconds {
+		unit, per = "s", float64(time.Second)
+	}
+	row := []string{m.Name, string(unit), strconv.Itoa(m.Count), strconv.Itoa(m.Missed)}
+	for _, statistic := range measure.Statistics {
+		switch n := measure.Statistic(m.Summary, statistic); {
+		case m.Count == 0:
+			row = append(row, "")
+		case n == record.Never:
+			row = append(row, "Inf")
+		default:
+			row = append(row, strconv.FormatFloat(float64(n)/per, 'f', -1, 64))
+		}
+	}
+	gaps := phrase.Each(m.Gaps, func(g record.Gap) string { return g.Text })
+	return append(row, cmp.Or(strings.Join(gaps, "; "), m.Why))
+}
+
+var plainNumber = regexp.MustCompile(`^[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)
+
+// asText puts an apostrophe before a text that a spreadsheet would take for a formula.
+func asText(cell string) string {
+	if cell != "" && strings.Contains("=+-@\t\r", cell[:1]) && !plainNumber.MatchString(cell) {
+		return "'" + cell
+	}
+	return cell
+}

@@ -1,0 +1,178 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/measure"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Table is a table of a study, for the terminal and the page. It has a row for each point.
+type Table struct {
+	Title string
+	Head  []string
+	Rows  [][]string
+	// Notes say what the figures lack, and where expected numbers come from.
+	Notes []string
+}
+
+// Label names a point, such as "n = 30, up = 2m". values has a value for each axis.
+func Label(axes []Axis, values []string) string {
+	var parts []string
+	for i, a := range axes {
+		parts = append(parts, a.Name+" = "+shownValue(values[i]))
+	}
+	return strings.Join(parts, ", ")
+}
+
+func shownValue(value string) string { return cmp.Or(value, `""`) }
+
+// Basis says what the figures of the study are.
+func (s *Study) Basis() string {
+	if s.Runs == 1 {
+		return "one run for each point, so there are no intervals"
+	}
+	return fmt.Sprintf("means of %d runs, with 95%% intervals", s.Runs)
+}
+
+// newTable returns a table that has only the columns of the params.
+func (s *Study) newTable(title string) Table {
+	t := Table{Title: title, Head: phrase.Each(s.Axes, func(a Axis) string { return a.Name })}
+	for _, p := range s.Points {
+		t.Rows = append(t.Rows, phrase.Each(p.Values, shownValue))
+	}
+	return t
+}
+
+// addColumn adds a column with a text for each point.
+func (t *Table) addColumn(head string, text func(point int) string) {
+	t.Head = append(t.Head, head)
+	for i := range t.Rows {
+		t.Rows[i] = append(t.Rows[i], text(i))
+	}
+}
+
+// Overview returns the table with the runs and the failures of each point.
+func (s *Study) Overview() Table {
+	t := s.newTable("runs")
+	t.addColumn("runs", func(i int) string { return partOf(s.Points[i].Runs, s.Runs) })
+	t.addColumn("failed", func(i int) string { return strconv.Itoa(s.Points[i].Failed) })
+	t.addColumn("broke off", func(i int) string { return strconv.Itoa(s.Points[i].BrokeOff) })
+	t.Notes = s.gapNotes(func(i int) []StudyGap { return s.Points[i].Gaps })
+	return t
+}
+
+// partOf returns "2 of 3", or only "3" for the whole.
+func partOf(n, whole int) string {
+	if n == whole {
+		return strconv.Itoa(n)
+	}
+	return fmt.Sprintf("%d of %d", n, whole)
+}
+
+// Table returns the table of a measure.
+func (s *Study) Table(m *Studied) Table {
+	t := s.newTable(m.Name)
+	for _, statistic := range m.statistics() {
+		t.addColumn(statistic, func(i int) string { return m.figure(m.Cells[i], statistic) })
+		if m.Theory[statistic] != "" {
+			t.addColumn("expected", func(i int) string { return m.expected(m.Cells[i], statistic) })
+			t.Notes = append(t.Notes, fmt.Sprintf("expected %s: %s", statistic, m.Theory[statistic]))
+		}
+	}
+	t.addColumn("values", func(i int) string { return strconv.Itoa(m.Cells[i].Count) })
+	if m.anyCell(func(c Cell) bool { return c.Missed > 0 }) {
+		t.addColumn("missed", func(i int) string { return strconv.Itoa(m.Cells[i].Missed) })
+	}
+	t.addColumn("runs", func(i int) string {
+		text := partOf(m.Cells[i].Runs, s.Runs)
+		if n := m.Cells[i].BrokeOff; n > 0 {
+			text += fmt.Sprintf(", %d broke off", n)
+		}
+		return text
+	})
+	for i, c := range m.Cells {
+		if p := s.Points[i]; c.Why != "" {
+			without := phrase.Counted(p.Runs-c.Runs, "run")
+			t.Notes = append(t.Notes, fmt.Sprintf("%s: nothing was measured in %s: %s", Label(s.Axes, p.Values), without, c.Why))
+		}
+	}
+	t.Notes = append(t.Notes, s.gapNotes(func(i int) []StudyGap { return m.Cells[i].Gaps })...)
+	return t
+}
+
+// gapNotes returns a warning for each gap of each point. Points with the same warning share it.
+func (s *Study) gapNotes(gaps func(point int) []StudyGap) (notes []string) {
+	var order []StudyGap
+	points := map[StudyGap][]string{}
+	for i, p := range s.Points {
+		for _, g := range gaps(i) {
+			if points[g] == nil {
+				order = append(order, g)
+			}
+			points[g] = append(points[g], Label(s.Axes, p.Values))
+		}
+	}
+	for _, g := range order {
+		where := strings.Join(points[g], "; ")
+		if len(points[g]) == len(s.Points) && len(s.Points) > 1 {
+			where = "each point"
+		}
+		what := strings.TrimPrefix(g.Text+": "+g.Example, ": ")
+		notes = append(notes, fmt.Sprintf("warning: %s: %s; seed %d: %s", where, phrase.Counted(g.Runs, "run"), g.Seed, what))
+	}
+	return notes
+}
+
+func (m *Studied) anyCell(test func(Cell) bool) bool { return slices.ContainsFunc(m.Cells, test) }
+
+// single reports whether no run has more than one value, so that all statistics are equal.
+func (m *Studied) single() bool { return !m.anyCell(func(c Cell) bool { return c.Count > c.Runs }) }
+
+// statistics returns the statistics that people see. The files have all.
+func (m *Studied) statistics() []string {
+	switch {
+	case m.single():
+		return m.withTheory("mean")
+	case m.Unit == record.Share: // the bad end of a share is the low one
+		return m.withTheory("mean", "min")
+	}
+	return m.withTheory("mean", "p50", "p95", "max")
+}
+
+// withTheory adds the statistics that theory describes, and returns all in their usual order.
+func (m *Studied) withTheory(statistics ...string) []string {
+	return slices.DeleteFunc(slices.Clone(measure.Statistics), func(name string) bool {
+		return !slices.Contains(statistics, name) && m.Theory[name] == ""
+	})
+}
+
+// figure formats a statistic with its interval.
+func (m *Studied) figure(c Cell, statistic string) string {
+	e := c.Figures[statistic]
+	switch {
+	case c.Runs == 0:
+		return "-"
+	case e.Never > 0 && e.Never < c.Runs:
+		return "never in " + partOf(e.Never, c.Runs)
+	case e.Margin == record.Never:
+		return m.Unit.Format(e.Mean)
+	case float64(e.Margin) <= 1e-9*math.Abs(float64(e.Mean)): // only errors of rounding
+		return m.Unit.Format(e.Mean) + " ±0"
+	}
+	margin, _ := strconv.ParseFloat(fmt.Sprintf("%.2g", e.Margin), 64) // more digits would only be noise
+	return m.Unit.Format(e.Mean) + " ±" + m.Unit.Format(record.Number(margin))
+}
+
+func (m *Studied) expected(c Cell, statistic string) string {
+	if n, ok := c.Expected[statistic]; ok {
+		return m.Unit.Format(n)
+	}
+	return "-"
+}
