@@ -53,3 +53,14 @@ func TestTrace(t *testing.T) {
 		}
 	}
 }
+
+// TestEventsOfLines checks that the events of log lines reach the coordinator, also beyond the limit for lines.
+func TestEventsOfLines(t *testing.T) {
+	t.Parallel()
+	const src = "peers alice\nalice bad deliver\nexpect alice event deliver id=7 x 6100\n"
+	for _, src := range []string{src, src + "expect alice event log_line id=7 x 6100\n"} {
+		if r, err := run(t, specOf(1, src)); err != nil || !r.OK() {
+			t.Errorf("the run failed: error %v, failures %+v", err, r.Failures())
+		}
+	}
+}

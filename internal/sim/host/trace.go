@@ -20,7 +20,7 @@ import (
 
 // trace has what the host overhears of the peers: their output, and the fate of their sockets. The
 // host adds it to the record, so no machine notices it, unless the coordinator asks with
-// sim.Overheard.
+// sim.Reveal. The events that log lines name always go to the coordinator.
 type trace struct {
 	zero    time.Duration // the time of the world at which the run began
 	members bool          // whether the peers have gossip and gRPC of peerlab
@@ -33,7 +33,7 @@ type trace struct {
 
 	ledger nat.Ledger // what has happened at routers
 
-	asked   bool           // after sim.Overheard, the coordinator records the events
+	asked   bool           // after sim.Reveal, the coordinator records all events
 	waiting []record.Event // the events that it has not fetched yet
 }
 
@@ -65,6 +65,7 @@ func (t *trace) clone() trace {
 	c.ledger = t.ledger.Clone()
 	for i := range c.peers {
 		c.peers[i].log, c.peers[i].net = t.peers[i].log.Clone(), t.peers[i].net.Clone()
+		c.peers[i].lines = t.peers[i].lines.Clone()
 	}
 	return c
 }
@@ -105,6 +106,9 @@ func (l *lab) addLines(w *machine.World, peer int, lines []*eventv1.Event) {
 	l.passWindows(w)
 	for _, e := range lines {
 		l.add(w, peer, w.Now(), e, &l.trace.peers[peer].log)
+	}
+	if gap := l.trace.peers[peer].lines.Gap(l.peers[peer]); gap != nil {
+		l.write(record.Change{Gap: gap})
 	}
 }
 
@@ -166,7 +170,7 @@ func (l *lab) add(w *machine.World, peer int, at time.Duration, e *eventv1.Event
 	t := &l.trace
 	e.Node, e.Time = l.peers[peer], timestamppb.New(machine.Epoch.Add(at))
 	taken := record.Event{At: at - t.zero, Life: max(0, t.peers[peer].starts-1), Event: e}
-	if t.asked {
+	if t.asked || event.FromLine(e) {
 		if t.waiting = append(t.waiting, taken); len(t.waiting) == 1 {
 			signalCoordinator(w, sim.MoreOverheard)
 		}
@@ -189,9 +193,14 @@ func (l *lab) endExcerpts() (events []record.Event) {
 
 // handOver handles sim.Overheard.
 func (l *lab) handOver(w *machine.World) {
-	text, _ := json.Marshal(append(l.endExcerpts(), l.trace.waiting...)) // the texts are valid UTF-8
-	l.trace.asked, l.trace.waiting = true, nil
-	w.Machine(coordinatorIP).Disk.WriteFile(sim.OverheardFile, text)
+	writeAnswer(w, sim.OverheardFile, l.trace.waiting)
+	l.trace.waiting = nil
+}
+
+// reveal handles sim.Reveal.
+func (l *lab) reveal(w *machine.World) {
+	writeAnswer(w, sim.RevealedFile, l.endExcerpts())
+	l.trace.asked = true
 }
 
 // endTrace handles sim.EndTrace.

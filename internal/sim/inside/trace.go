@@ -3,6 +3,7 @@ package inside
 import (
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
 
 	"peerlab.example/peerlab/internal/record"
@@ -12,25 +13,30 @@ import (
 )
 
 // trace lets the host record the output and the sockets of the peers. These events pass through the
-// coordinator only if the suite asks for them.
+// coordinator only if the suite asks for them, or if a log line names them.
 func trace(c *suite.Coordinator, kind program.Kind) {
 	members := kind == program.Own || kind == program.Service
+	more := make(chan os.Signal, 1)
+	signal.Notify(more, syscall.Signal(sim.MoreOverheard))
 	askJSON(sim.Trace, "", sim.Tracing{Now: c.Now(), Members: members})
+	var fetching sync.Mutex // keeps the events in order
 	c.OnReveal = func() {
-		more := make(chan os.Signal, 1)
-		signal.Notify(more, syscall.Signal(sim.MoreOverheard))
-		c.Reveal(overheard()...)
-		go func() { // until the machine ends
-			for range more {
-				for _, e := range overheard() {
-					c.Overhear(e.Event)
-				}
-			}
-		}()
+		fetching.Lock()
+		defer fetching.Unlock()
+		c.Reveal(fetch(sim.Reveal, sim.RevealedFile)...)
 	}
+	go func() { // until the machine ends
+		for range more {
+			fetching.Lock()
+			for _, e := range fetch(sim.Overheard, sim.OverheardFile) {
+				c.Overhear(e.Event)
+			}
+			fetching.Unlock()
+		}
+	}()
 }
 
-func overheard() (events []record.Event) {
-	askFile(sim.Overheard, "", sim.OverheardFile, &events)
+func fetch(what sim.Control, file string) (events []record.Event) {
+	askFile(what, "", file, &events)
 	return events
 }

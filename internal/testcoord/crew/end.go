@@ -184,7 +184,10 @@ func (c *Crew) warnOfMissed(p *peer) {
 	at := []string{p.Name}
 	switch {
 	case p.dropped > 0:
-		c.warn(record.Incomplete.At(at, "%s logged %d more events than the %d that are kept", p.Name, p.dropped, len(p.Events)-p.traced))
+		c.warn(record.Incomplete.At(at, "%s logged %d more events than the %d that are kept", p.Name, p.dropped, p.counted()))
+	case p.ofLines.asked.refused > 0:
+		c.warn(record.Incomplete.At(at, "the log lines of %s named %d more events than are kept; --keep-events keeps more",
+			p.Name, p.ofLines.asked.refused))
 	case p.Missed > 0:
 		c.warn(record.Incomplete.At(at, "%d events of %s were lost on the way to the coordinator", p.Missed, p.Name))
 	}

@@ -2,35 +2,52 @@ package crew
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
 // LeftOutLines is the key of log lines in record.Run.LeftOut.
 const LeftOutLines = "log lines"
 
-// lineMost is the number of bytes to keep of a line.
-const lineMost = 1000
+// These limits of a line are in bytes.
+const (
+	lineMost   = 1000    // of its text, and of each value
+	scanMost   = 1 << 20 // in which fields are found
+	fieldsMost = 8 << 10 // of all names and values
+)
 
-// LogLines turns the output of a process into events. It can be copied, and is not safe for
-// concurrent use.
+// LogLines turns the output of a process into events. It is not safe for concurrent use.
 type LogLines struct {
 	// Own is set for peerlab's own program. Its lines that only repeat events are left out.
 	Own bool
 
-	begun string // a line without its end
-	cut   int    // the number of bytes that begun lacks
+	begun  []byte // a line without its end, up to scanMost
+	length int    // of that line so far
+	// lossy is set once a line has lost fields, and warned once Gap has said so.
+	lossy, warned bool
+}
+
+// Clone returns a copy.
+func (l *LogLines) Clone() LogLines {
+	c := *l
+	c.begun = bytes.Clone(l.begun)
+	return c
 }
 
 // Add returns the events of the lines that end in b.
 func (l *LogLines) Add(b []byte) (events []*eventv1.Event) {
 	for line := range bytes.Lines(b) {
 		line, whole := bytes.CutSuffix(line, []byte("\n"))
-		n := min(len(line), lineMost-len(l.begun))
-		l.begun, l.cut = l.begun+string(line[:n]), l.cut+len(line)-n
+		l.begun = append(l.begun, line[:min(len(line), scanMost-len(l.begun))]...)
+		l.length += len(line)
 		if whole {
 			events = append(events, l.End()...)
 		}
@@ -38,19 +55,71 @@ func (l *LogLines) Add(b []byte) (events []*eventv1.Event) {
 	return events
 }
 
-// End returns the event of a line that has begun, if there is one.
+// End returns the events of a line that has begun: a log_line, and the event that the line names, if any.
 func (l *LogLines) End() []*eventv1.Event {
-	text := strings.TrimRight(l.begun, " \t\r")
-	if l.cut > 0 {
-		text += fmt.Sprintf("… (%d more bytes)", l.cut)
-	}
-	l.begun, l.cut = "", 0
+	begun, length := l.begun, l.length
+	l.begun, l.length = nil, 0
+	text := strings.TrimRight(string(begun[:min(length, lineMost)]), " \t\r") + cutMark(length-lineMost)
 	level, text := levelOf(colors.ReplaceAllString(text, ""))
 	if text == "" || l.Own && repeatsEvent(level, text) {
 		return nil
 	}
-	text = phrase.Clean(strings.ReplaceAll(strings.ToValidUTF8(text, "\ufffd"), "\t", "    "))
-	return []*eventv1.Event{{What: &eventv1.Event_LogLine{LogLine: &eventv1.LogLine{Level: level, Text: text}}}}
+	line := &eventv1.LogLine{Level: level, Text: printable(text)}
+	if length > lineMost {
+		whole := printable(colors.ReplaceAllString(string(begun), "")) + cutMark(length-scanMost)
+		all := event.LineFields(&eventv1.LogLine{Level: level, Text: whole})
+		line.Fields = fitting(all)
+		l.lossy = l.lossy || len(line.Fields) < len(all) || length > scanMost && strings.ContainsAny(text, "={")
+	}
+	events := []*eventv1.Event{{What: &eventv1.Event_LogLine{LogLine: line}}}
+	if named := event.OfLine(line); named != nil && (length <= lineMost || len(line.Fields) > 0) {
+		events = append(events, named)
+	}
+	return events
+}
+
+// Gap returns a gap if a line was too long for all its fields, but only once. Otherwise, it returns nil.
+func (l *LogLines) Gap(peer string) *record.Gap {
+	if !l.lossy || l.warned {
+		return nil
+	}
+	l.warned = true
+	return new(record.Incomplete.At([]string{peer},
+		"a log line of %s has lost fields: peerlab reads %d MiB of a line, and keeps %d KiB of its fields",
+		peer, scanMost>>20, fieldsMost>>10).About("long lines"))
+}
+
+// cutMark returns the end of a text that lacks n bytes, or "".
+func cutMark(n int) string {
+	if n <= 0 {
+		return ""
+	}
+	return fmt.Sprintf("… (%d more bytes)", n)
+}
+
+func printable(text string) string { return phrase.Clean(strings.ReplaceAll(text, "\t", "    ")) }
+
+// fitting returns the fields of a long line, as far as there is room. The kind comes first, and nested and
+// long fields come last. The result shares no memory with the line.
+func fitting(all map[string]string) map[string]string {
+	depth := func(name string) int {
+		if name == event.KindField {
+			return -1
+		}
+		return strings.Count(name, ".")
+	}
+	names := slices.SortedFunc(maps.Keys(all), func(a, b string) int {
+		return cmp.Or(depth(a)-depth(b), len(all[a])-len(all[b]), strings.Compare(a, b))
+	})
+	kept, room := map[string]string{}, fieldsMost
+	for _, name := range names {
+		value := all[name]
+		value = strings.ToValidUTF8(value[:min(len(value), lineMost)], "") + cutMark(len(value)-lineMost)
+		if size := len(name) + len(value); size <= room {
+			kept[strings.Clone(name)], room = strings.Clone(value), room-size
+		}
+	}
+	return kept
 }
 
 // repeatsEvent reports whether a line of peerlab's own program comes from the peer itself. An application

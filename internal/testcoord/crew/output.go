@@ -115,5 +115,5 @@ func cutLine(line string) string {
 	if len(line) <= limit {
 		return line
 	}
-	return fmt.Sprintf("%s… (%d more bytes)", strings.ToValidUTF8(line[:limit], ""), len(line)-limit)
+	return strings.ToValidUTF8(line[:limit], "") + cutMark(len(line)-limit)
 }

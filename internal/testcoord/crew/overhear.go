@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -43,13 +44,16 @@ func (c *Crew) addLines(i *instance, lines []*eventv1.Event) {
 	for _, e := range lines {
 		c.overhear(i, e, &i.peer.log)
 	}
+	if gap := i.lines.Gap(i.peer.Name); gap != nil {
+		c.warn(*gap)
+	}
 }
 
-// overhear records an event from outside of a peer. Until Reveal, an excerpt bounds such events. The caller
-// holds the lock.
+// overhear records an event from outside of a peer. Until Reveal, an excerpt bounds such events, except
+// those that log lines name. The caller holds the lock.
 func (c *Crew) overhear(i *instance, e *eventv1.Event, x *record.Excerpt) {
 	e.Node, e.Time = i.peer.Name, cmp.Or(e.GetTime(), timestamppb.Now())
-	if c.revealed {
+	if c.revealed || event.FromLine(e) {
 		c.take(i, e)
 	} else if taken := (record.Event{At: c.Now(), Life: i.n, Event: e}); x.Add(taken) {
 		c.opt.Book.Write(record.Change{Event: &taken})

@@ -84,6 +84,10 @@ func joinTests(l words.Line) words.Line {
 // addTest parses a test, and appends it to the others. If its value has variables, the test is incomplete.
 func (env *Env) addTest(tests []Test, w command.Word, s subject) ([]Test, error) {
 	t, err := splitTest(w, s)
+	if s.name == "log_line" && s.noun == "field" && !isLineField(t.Field) && (t.Field != "x" || w.Quoted) {
+		s.fields = nil // programs choose all other fields of a line
+		t, err = splitTest(w, s)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -1,11 +1,10 @@
 package expect
 
 import (
+	"maps"
 	"slices"
-	"strings"
 	"sync"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -31,6 +30,9 @@ type Mentions struct {
 	extras Extras              // guarded by mu
 	tests  []openTest          // guarded by mu
 	lines  map[openTest]string // guarded by mu; the first line with each test
+	names  []naming            // guarded by mu
+	named  map[naming]bool     // guarded by mu; the same as a set
+	asked  map[string]bool     // guarded by mu; the kinds of programs in the lines, where "" stands for all
 }
 
 func (m *Mentions) add(e Event, l words.Line) {
@@ -41,12 +43,21 @@ func (m *Mentions) add(e Event, l words.Line) {
 	defer m.mu.Unlock()
 	more := e.extras()
 	m.extras = Extras{m.extras.Overheard || more.Overheard, m.extras.Traced || more.Traced}
-	for _, t := range e.openTests() {
-		if m.lines == nil {
-			m.lines = map[openTest]string{}
+	if m.lines == nil {
+		m.lines, m.named, m.asked = map[openTest]string{}, map[naming]bool{}, map[string]bool{}
+	}
+	if e.Own || e.Kind == "custom" && !e.Emitted {
+		m.asked[e.ownKind()] = true
+	}
+	at := Source{l.No, l.Src}
+	for _, n := range e.namings(at) {
+		if !m.named[n] {
+			m.names, m.named[n] = append(m.names, n), true
 		}
+	}
+	for _, t := range e.openTests() {
 		if m.lines[t] == "" {
-			m.tests, m.lines[t] = append(m.tests, t), strings.Join(strings.Fields(command.CutComment(l.Src)), " ")
+			m.tests, m.lines[t] = append(m.tests, t), at.Text()
 		}
 	}
 }
@@ -61,17 +72,31 @@ func (m *Mentions) Extras() Extras {
 	return m.extras
 }
 
+// Asks reports whether a line may need the events of a kind that log lines name.
+func (m *Mentions) Asks(kind string) bool {
+	if m == nil {
+		return false
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.asked[kind] || m.asked[""]
+}
+
 // Mark returns a function that forgets all later lines.
 func (m *Mentions) Mark() (forget func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	extras, tests := m.extras, len(m.tests)
+	extras, tests, names, asked := m.extras, len(m.tests), len(m.names), maps.Clone(m.asked)
 	return func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		for _, t := range m.tests[tests:] {
 			delete(m.lines, t)
 		}
-		m.extras, m.tests = extras, m.tests[:tests]
+		for _, n := range m.names[names:] {
+			delete(m.named, n)
+		}
+		maps.DeleteFunc(m.asked, func(kind string, _ bool) bool { return !asked[kind] })
+		m.extras, m.tests, m.names = extras, m.tests[:tests], m.names[:names]
 	}
 }

@@ -22,12 +22,16 @@ type openTest struct {
 	like string
 }
 
+// ownKind returns the kind of a program that the predicate is about, or "" for any.
+func (e Event) ownKind() string {
+	if e.Own {
+		return e.Kind
+	}
+	return equal(e, "kind")
+}
+
 // openTests returns the tests of the predicate that only a run can check.
 func (e Event) openTests() (out []openTest) {
-	own := equal(e, "kind")
-	if e.Own {
-		own = e.Kind
-	}
 	for _, t := range e.Tests {
 		switch {
 		case e.Kind == "shown" && t.Field == "view" && (t.Op == "=" || t.Op == "!="):
@@ -36,8 +40,10 @@ func (e Event) openTests() (out []openTest) {
 			out = append(out, openTest{kind: e.Kind, field: t.Field})
 		case e.Kind == "log_line" && t.Field == "text" && t.Op == "=":
 			out = append(out, openTest{kind: e.Kind, field: t.Field, like: t.Want})
+		case e.Kind == "log_line" && !isLineField(t.Field):
+			out = append(out, openTest{kind: e.Kind, field: t.Field, like: t.sort()})
 		case e.Kind == "custom" || e.Own && e.Kind != "":
-			out = append(out, openTest{"custom", own, t.Field, t.sort()})
+			out = append(out, openTest{"custom", e.ownKind(), t.Field, t.sort()})
 		}
 	}
 	return out
@@ -67,10 +73,10 @@ func (m *Mentions) Notes(events []record.Event) (notes []string) {
 	defer m.mu.Unlock()
 	for _, t := range m.tests {
 		misfit := t.wrongField
-		switch t.kind {
-		case "shown":
+		switch {
+		case t.kind == "shown":
 			misfit = t.wrongView
-		case "log_line":
+		case t.kind == "log_line" && isLineField(t.field):
 			misfit = t.wrongLine
 		}
 		if why := misfit(events); why != "" {
@@ -80,11 +86,12 @@ func (m *Mentions) Notes(events []record.Event) (notes []string) {
 	return slices.Compact(notes)
 }
 
-// wrongField says why the test did not fit any event. It returns "" if it did, or without such events.
+// wrongField says why the test did not fit any event. It returns "" if it did, or without such events of
+// an application.
 func (t openTest) wrongField(events []record.Event) string {
 	names, other := map[string]string{}, ""
 	for _, e := range events {
-		if own := e.GetCustom(); own == nil || t.own != "" && own.GetKind() != t.own {
+		if !t.isAbout(e) {
 			continue
 		}
 		fields := FieldsOf(e.Event)
@@ -96,15 +103,34 @@ func (t openTest) wrongField(events []record.Event) string {
 			other = strconv.Quote(phrase.Shorten(value))
 		}
 	}
-	switch kind := cmp.Or(t.own, "of an application"); {
+	switch kind := t.subject(); {
 	case other != "":
 		return fmt.Sprintf("no event %s had a %s that the test can compare, only such as %s", kind, t.field, other)
 	case len(names) > 0:
 		const shown = 12
-		only := phrase.JoinFirst(slices.Sorted(maps.Keys(names)), shown, ", ")
+		only := phrase.Clean(phrase.JoinFirst(slices.Sorted(maps.Keys(names)), shown, ", "))
 		return fmt.Sprintf("no event %s had a field %q, only %s", kind, t.field, only)
+	case t.kind == "log_line":
+		return fmt.Sprintf("there was no log line, and so no field %q", t.field)
 	}
 	return ""
+}
+
+// isAbout reports whether an event has the kind of a test for wrongField.
+func (t openTest) isAbout(e record.Event) bool {
+	if t.kind == "log_line" {
+		return e.GetLogLine() != nil
+	}
+	own := e.GetCustom()
+	return own != nil && (t.own == "" || own.GetKind() == t.own)
+}
+
+// subject returns the name of that kind for people.
+func (t openTest) subject() string {
+	if t.kind == "log_line" {
+		return t.kind
+	}
+	return cmp.Or(t.own, "of an application")
 }
 
 // wrongView returns a text if only a view with a similar name has shown lines.

@@ -205,7 +205,7 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 
 // checkFields returns an error unless such events can have these fields.
 func (e Event) checkFields(named []command.Word) error {
-	fields, free := event.Kinds()[e.Kind], e.Own || e.Kind == "custom"
+	fields, free := event.Kinds()[e.Kind], e.Own || e.Kind == "custom" || e.Kind == "log_line"
 	for _, w := range named {
 		if !free && !w.Open && !slices.Contains(fields, w.Text) {
 			return words.Wrong(w.Col, phrase.Nearest(w.Text, fields),

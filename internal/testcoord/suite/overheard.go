@@ -7,8 +7,9 @@ import (
 )
 
 // reveal lets expectations see log lines and the fate of sockets, if a line asks for these events. In all
-// other runs, they cannot change a verdict.
+// other runs, they cannot change a verdict. It also tells the crew which events of log lines it must keep.
 func (c *Coordinator) reveal() {
+	c.AskFor(c.suite.mentions.Asks)
 	if !c.suite.mentions.Extras().Overheard {
 		return
 	}

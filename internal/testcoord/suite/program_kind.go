@@ -46,7 +46,6 @@ func (p *parser) chooseKind(l words.Line) error {
 func withoutMembers(s *program.Spec) map[string]string {
 	const noMembers, noRoster = "only peerlab's own program and services have members", "the program does not get $BOOTSTRAP"
 	blind := map[string]string{"members": noMembers, "views-agree": noMembers, "no-false-death": noMembers}
-	blind["custom"] = "only peerlab's own program and services have events of their own"
 	if !s.Gets(program.VarBootstrap) {
 		blind["roster"], blind["roster-bounded"] = noRoster, noRoster
 	}

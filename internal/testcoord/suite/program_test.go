@@ -163,7 +163,6 @@ func TestWrongPrograms(t *testing.T) {
 		"program a\nn0 msg hello":                             `unknown command "msg"`,
 		"program a\nexpect n0 members lost = 0":               "members has nothing to judge",
 		"invariant views-agree\nprogram a\nready b\npeers n0": "views-agree has nothing to judge",
-		"program a\nexpect n0 never 1s event error":           "write: event log_line text~error",
 		"program a\nexpect n0 roster size = 0":                "does not get $BOOTSTRAP",
 		"program a\nready b\nn0 call read":                    "make a program a server",
 		"ready within 1m":                                     "the line is not complete",

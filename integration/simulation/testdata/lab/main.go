@@ -5,6 +5,7 @@ import (
 	"context"
 	"net"
 	"os"
+	"strings"
 	"time"
 
 	"peerlab.example/peerlab"
@@ -46,6 +47,7 @@ func (bad) Commands() []app.Spec {
 			_, _ = os.Stdout.WriteString("some of it\n")
 			_, _ = stdout.WriteString("more of it\n")
 		}),
+		spec("deliver", func() { _, _ = os.Stdout.WriteString(strings.Repeat("event=deliver id=7\n", 6100)) }),
 		spec("dial", func() { _, _ = net.DialTimeout("tcp", "bob:9", 5*time.Second) }),
 		spec("hang", func() { // stops the whole guest, like a deadlock
 			for {

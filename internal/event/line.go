@@ -1,0 +1,45 @@
+package event
+
+import (
+	"strings"
+
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+const (
+	// KindField is the field in which a log line names its kind of event.
+	KindField = "event"
+	// lineApp is the application of the events that come from log lines.
+	lineApp = "log"
+)
+
+// LineFields returns the fields of a log line in JSON or logfmt, or nil. Do not change the result.
+func LineFields(l *eventv1.LogLine) map[string]string {
+	if kept := l.GetFields(); len(kept) > 0 {
+		return kept
+	}
+	return scanLine(l.GetText(), l.GetLevel() != "")
+}
+
+// OfLine returns the event that a log line names in its field "event", or nil. Like an event of app.Emit, it
+// is never one of peerlab's own, whatever its kind is called.
+func OfLine(l *eventv1.LogLine) *eventv1.Event {
+	if len(l.GetFields()) == 0 && !strings.Contains(l.GetText(), KindField) { // spares most lines the scan
+		return nil
+	}
+	all := LineFields(l)
+	if all[KindField] == "" {
+		return nil
+	}
+	own := &eventv1.Custom{App: lineApp, Kind: all[KindField], Fields: make(map[string]string, len(all))}
+	_, hidden := all["kind"] // then only the field "event" tells a test the kind
+	for name, value := range all {
+		if name != KindField || hidden {
+			own.Fields[name] = value
+		}
+	}
+	return &eventv1.Event{What: &eventv1.Event_Custom{Custom: own}}
+}
+
+// FromLine reports whether an event is a result of OfLine. Those of a peer's own log have a seq.
+func FromLine(e *eventv1.Event) bool { return e.GetSeq() == 0 && e.GetCustom().GetApp() == lineApp }

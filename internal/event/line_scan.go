@@ -1,0 +1,198 @@
+package event
+
+import (
+	"encoding/json"
+	"maps"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// This file finds the fields of a log line. Decoders of JSON and logfmt do not fit: they refuse a line with a
+// prefix, a NaN or a missing end, and take every word of prose for a key.
+
+const (
+	// deepest is the number of nested objects whose fields get names. A deeper object is one value.
+	deepest = 8
+	// longestPrefix limits the name of such an object, which each of its fields repeats.
+	longestPrefix = 200
+)
+
+// scanner reads a line from left to right.
+type scanner struct {
+	rest   string
+	fields map[string]string
+}
+
+// scanLine returns the fields of a line, or nil. They are those of an object of JSON that begins or ends the
+// line, or else its pairs key=value. Pairs may follow a message only if they end the line. A single pair there
+// is taken for prose, unless the line has a level.
+func scanLine(line string, hasLevel bool) map[string]string {
+	if !strings.ContainsAny(line, "={") {
+		return nil
+	}
+	s := scanner{rest: line, fields: map[string]string{}}
+	var (
+		afterWord, endsInPair, triedJSON bool
+		inMessage                        bool // whether a plain word comes before the first pair
+	)
+	for first := true; s.more(); first = false {
+		if s.pair() {
+			inMessage, afterWord, endsInPair = inMessage || afterWord && len(s.fields) == 1, false, true
+			continue
+		}
+		word, _, _ := strings.Cut(s.rest, " ")
+		if at := strings.IndexByte(word, '{'); at >= 0 && !triedJSON && beginsObject(s.rest[at:]) {
+			triedJSON = true
+			inner := scanner{rest: s.rest[at:], fields: map[string]string{}}
+			if inner.object("", 1); first && at == 0 || !inner.more() {
+				maps.Copy(s.fields, inner.fields)
+				return s.fields
+			}
+		}
+		if inMessage {
+			s.fields = map[string]string{}
+		}
+		s.rest, afterWord, endsInPair = s.rest[len(word):], len(s.fields) == 0 && isPlain(word), false
+	}
+	if len(s.fields) > 1 || endsInPair && (hasLevel || !inMessage) {
+		return s.fields
+	}
+	return nil
+}
+
+// isPlain reports whether a word may be part of a sentence, unlike "12:00:00", "INFO", "[main]" or "node:".
+func isPlain(word string) bool {
+	last, _ := utf8.DecodeLastRuneInString(word)
+	return unicode.IsLower(last)
+}
+
+func beginsObject(text string) bool { return strings.HasPrefix(strings.TrimLeft(text[1:], " "), `"`) }
+
+// more skips blanks, and reports whether anything is left.
+func (s *scanner) more() bool {
+	s.rest = strings.TrimLeft(s.rest, " ")
+	return s.rest != ""
+}
+
+// next reports whether a sign follows.
+func (s *scanner) next(sign byte) bool { return s.more() && s.rest[0] == sign }
+
+// skip skips a sign, and reports whether it was there.
+func (s *scanner) skip(sign byte) bool {
+	found := s.next(sign)
+	if found {
+		s.rest = s.rest[1:]
+	}
+	return found
+}
+
+// pair reads key=value if that follows. A prefix such as "INFO:root:" or "[main]" may stick to the key.
+func (s *scanner) pair() bool {
+	end := strings.IndexAny(s.rest, `= "{`)
+	if end < 0 || s.rest[end] != '=' {
+		return false
+	}
+	key := s.rest[strings.LastIndexAny(s.rest[:end], ":]")+1 : end]
+	foreign := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_.-@", r)
+	}
+	if key == "" || key[0] == '-' || strings.ContainsFunc(key, foreign) {
+		return false
+	}
+	s.rest = s.rest[end+1:]
+	s.fields[key], _ = s.value(" ")
+	return true
+}
+
+// object reads an object of JSON. If it is broken, object keeps the fields before that, and returns false.
+func (s *scanner) object(prefix string, depth int) bool {
+	s.skip('{')
+	for !s.skip('}') {
+		if !s.next('"') {
+			return false
+		}
+		key, _ := s.value("")
+		if !s.skip(':') {
+			return false
+		}
+		name := prefix + key
+		if s.next('{') && depth < deepest && len(name) < longestPrefix {
+			if !s.object(name+".", depth+1) {
+				return false
+			}
+		} else if !s.member(name) {
+			return false
+		}
+		s.skip(',')
+	}
+	return true
+}
+
+// member reads the value of a field in JSON, unless the line breaks off in it.
+func (s *scanner) member(name string) bool {
+	value, quoted := s.value(" ,}")
+	if s.rest == "" {
+		return false
+	}
+	if value == "null" && !quoted {
+		value = ""
+	}
+	s.fields[name] = value
+	return true
+}
+
+// value reads a text in quotes, a value in brackets, or else up to one of the signs in ends. Only quotes are
+// removed, so that 007 and 1e3 stay as they are.
+func (s *scanner) value(ends string) (value string, quoted bool) {
+	n := enclosed(s.rest)
+	if quoted = strings.HasPrefix(s.rest, `"`); !quoted {
+		if more := strings.IndexAny(s.rest[n:], ends); more >= 0 {
+			n += more
+		} else {
+			n = len(s.rest)
+		}
+	}
+	if value, s.rest = s.rest[:n], s.rest[n:]; quoted {
+		value = unquote(value)
+	}
+	return value, quoted
+}
+
+// enclosed returns the length of the quotes or brackets with which a text begins, or 0. If they are not
+// closed, it is that of the text.
+func enclosed(text string) int {
+	depth, inQuotes := 0, false
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '"':
+			inQuotes = !inQuotes
+		case inQuotes && c == '\\':
+			i++
+		case inQuotes:
+		case c == '[' || c == '{':
+			depth++
+		case i == 0:
+			return 0
+		case c == ']' || c == '}':
+			depth--
+		}
+		if depth == 0 && !inQuotes {
+			return i + 1
+		}
+	}
+	return len(text)
+}
+
+// unquote returns the text in quotes, with the escapes of JSON or Go. It leaves other escapes as they are.
+func unquote(quoted string) string {
+	text := strings.TrimSuffix(quoted[1:], `"`)
+	if !strings.Contains(text, `\`) || json.Unmarshal([]byte(quoted), &text) == nil {
+		return text
+	}
+	if plain, err := strconv.Unquote(quoted); err == nil {
+		return strings.ToValidUTF8(plain, "\ufffd")
+	}
+	return text
+}

@@ -1,0 +1,82 @@
+package crew
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"peerlab.example/peerlab/internal/record"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// This file limits the events that log lines name. Many programs have a field "event" in every line, so these
+// events take no room from others. The kinds that the suite asks for have a room at each peer. All other kinds
+// share one room, and no check misses them.
+
+// leftOutOfLines is the key in record.Run.LeftOut for events of log lines that no check needs.
+const leftOutOfLines = "events of log lines"
+
+// mostUnkeptKinds limits lineEvents.unkept, because some programs have their whole message in the field "event".
+const mostUnkeptKinds = 1000
+
+// room counts events against a limit.
+type room struct {
+	count, bytes int
+	refused      uint64
+}
+
+// admit counts an event, and reports whether it fits.
+func (r *room) admit(e *eventv1.Event, most int) bool {
+	size := proto.Size(e)
+	if r.refused > 0 || r.count >= most || r.bytes+size > keepBytes {
+		r.refused++
+		return false
+	}
+	r.count, r.bytes = r.count+1, r.bytes+size
+	return true
+}
+
+// lineEvents counts the events that the log lines of a peer have named.
+type lineEvents struct {
+	asked  room
+	stored int               // of all kinds
+	unkept map[string]uint64 // by kind; those that nobody had asked for
+}
+
+// AskFor tells the crew which kinds of events the suite needs from log lines. Call it again when the suite has
+// more lines. asks is called with the lock of the crew.
+func (c *Crew) AskFor(asks func(kind string) bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.asks = asks
+	for _, p := range c.peers {
+		for kind, n := range p.ofLines.unkept {
+			if asks(kind) {
+				p.ofLines.asked.refused += n
+				p.Missed += n
+				delete(p.ofLines.unkept, kind)
+			}
+		}
+	}
+}
+
+// takeFromLine stores an event that a log line has named, if there is room. The caller holds the lock.
+func (c *Crew) takeFromLine(i *instance, e *eventv1.Event) {
+	p, kind := i.peer, e.GetCustom().GetKind()
+	asked := c.asks != nil && c.asks(kind)
+	switch {
+	case asked && p.ofLines.asked.admit(e, c.opt.KeepEvents), !asked && c.unasked.admit(e, c.opt.KeepEvents):
+		p.ofLines.stored++
+		c.add(i, e)
+	case asked:
+		p.Missed++
+		c.offer(i, e)
+		c.notify(p, nil)
+	default:
+		if p.ofLines.unkept == nil {
+			p.ofLines.unkept = map[string]uint64{}
+		}
+		if unkept := p.ofLines.unkept; unkept[kind] > 0 || len(unkept) < mostUnkeptKinds {
+			unkept[kind]++
+		}
+		c.opt.Book.Write(record.Change{LeftOut: map[string]uint64{leftOutOfLines: 1}})
+	}
+}

@@ -1,0 +1,88 @@
+package crew
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// logging returns a crew whose suite asks for the kind "deliver", and a function that lets alice print.
+func logging(keep int) (c *Crew, log func(text string)) {
+	c = New([]string{"alice"}, Options{Book: record.New(record.Run{}), KeepEvents: keep})
+	c.AskFor(func(kind string) bool { return kind == "deliver" })
+	return c, func(text string) { _, _ = overheard{crew: c, instance: c.peers["alice"].instance}.Write([]byte(text)) }
+}
+
+func countKind(c *Crew, kind string) (n int) {
+	for _, e := range c.peers["alice"].Events {
+		if e.GetCustom().GetKind() == kind {
+			n++
+		}
+	}
+	return n
+}
+
+func TestEventsOutlastTheirLines(t *testing.T) {
+	t.Parallel()
+	c, log := logging(0)
+	log(strings.Repeat("event=deliver\n", 6100))
+	if _, left := c.PendingLines(); left != 100 || countKind(c, "deliver") != 6100 {
+		t.Errorf("got %d events and %d lines left out, want 6100 and 100", countKind(c, "deliver"), left)
+	}
+}
+
+func TestChattyLinesTakeNoRoom(t *testing.T) {
+	t.Parallel()
+	c, log := logging(10)
+	log(strings.Repeat("event=tick\n", 25) + strings.Repeat("event=deliver\n", 10))
+	c.Reveal()
+	left := c.opt.Book.Run().LeftOut[leftOutOfLines]
+	if got := countKind(c, "deliver"); got != 10 || left != 15 || c.Missed() != 0 || c.peers["alice"].counted() != 35 {
+		t.Errorf("got %d events, %d left out and %d missed, want 10, 15 and 0", got, left, c.Missed())
+	}
+	c.AskFor(func(string) bool { return true })
+	if c.Missed() != 15 {
+		t.Errorf("a later line needs the ticks, but %d are missed, want 15", c.Missed())
+	}
+}
+
+func TestTooManyEventsOfLinesAreMissed(t *testing.T) {
+	t.Parallel()
+	c, log := logging(10)
+	log(strings.Repeat("event=deliver\n", 12))
+	c.Close()
+	if gaps := c.opt.Book.Run().Gaps; c.Missed() != 2 || len(gaps) != 1 || !strings.Contains(gaps[0].Text, "2 more events") {
+		t.Errorf("got %d missed events and the gaps %v, want 2 and a gap for them", c.Missed(), gaps)
+	}
+}
+
+func TestEventsOfUntidyLines(t *testing.T) {
+	t.Parallel()
+	var nested strings.Builder
+	for i := range 2000 {
+		fmt.Fprintf(&nested, `"k%d":1,`, i)
+	}
+	for name, tt := range map[string]struct {
+		line string
+		gap  bool
+	}{
+		"colours":     {"\x1b[32mINF\x1b[0m got \x1b[36mevent=\x1b[0mdeliver\tid=007\r\n", false},
+		"long":        {`{"body":"` + strings.Repeat("é", 50_000) + `","event":"deliver","id":"007"}` + "\r\n", false},
+		"many fields": {`{"all":{` + nested.String() + `"z":1},"event":"deliver","id":"007"}` + "\n", true},
+		"endless":     {"event=deliver id=007 body=" + strings.Repeat("x", scanMost) + "\n", true},
+	} {
+		c, log := logging(0)
+		for range 2 {
+			log(tt.line[:len(tt.line)/2])
+			log(tt.line[len(tt.line)/2:])
+		}
+		if countKind(c, "deliver") != 2 || c.peers["alice"].Events[0].GetCustom().GetFields()["id"] != "007" {
+			t.Errorf("%s: got %d events, want 2 with the id 007", name, countKind(c, "deliver"))
+		}
+		if gaps := c.opt.Book.Run().Gaps; len(gaps) > 1 || (len(gaps) == 1) != tt.gap {
+			t.Errorf("%s: got the gaps %v, want one: %t", name, gaps, tt.gap)
+		}
+	}
+}

@@ -1,0 +1,164 @@
+package expect
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Source identifies a line of a suite.
+type Source struct {
+	No  int
+	Src string
+}
+
+// Text returns the line without its comment.
+func (s Source) Text() string { return strings.Join(strings.Fields(command.CutComment(s.Src)), " ") }
+
+// naming is a kind of events in a line, or a field of log_line. Programs choose such names, so only a run
+// shows whether one is misspelled.
+type naming struct {
+	Source
+	kind, field string
+}
+
+// Doubt is a name in a line that may not mean what its author wants.
+type Doubt struct {
+	Source
+	Name string
+	// Why says what the run had instead, and Help what to write.
+	Why, Help string
+	// Likely is set if the name is probably misspelled, so that its line must not pass.
+	Likely bool
+}
+
+// namings returns the names in the predicate that Doubts checks. "custom kind=NAME" is beyond doubt.
+func (e Event) namings(at Source) (out []naming) {
+	if e.Kind != "" && e.Kind != "custom" {
+		out = append(out, naming{Source: at, kind: e.Kind})
+	}
+	for _, t := range e.Tests {
+		if e.Kind == "log_line" && !isLineField(t.Field) && nearestLineField(t.Field) != "" {
+			out = append(out, naming{at, e.Kind, t.Field})
+		}
+	}
+	return out
+}
+
+// NearestKind returns the kind of peerlab that a name resembles, or "".
+func NearestKind(name string) string { return phrase.Nearest(name, Values("KIND")) }
+
+// nearestLineField returns the field of every log line that a name resembles, or "".
+func nearestLineField(name string) string { return phrase.Nearest(name, lineFields) }
+
+// Doubts returns the doubtful names in the lines, given the events of a whole run. onlyLines is set if the
+// program has no other way to log its own events than its output.
+func (m *Mentions) Doubts(events []record.Event, onlyLines bool) (doubts []Doubt) {
+	if m == nil {
+		return nil
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	seen, builtIn := ownKindsOf(events), event.Kinds()
+	for _, n := range m.names {
+		var d Doubt
+		switch _, ours := builtIn[n.kind]; {
+		case n.field != "":
+			d = doubtField(n.field, events)
+		case ours:
+			d = seen.doubtOurs(n.kind)
+		default:
+			d = seen.doubtOwn(n.kind, onlyLines)
+		}
+		if d.Source = n.Source; d.Why != "" {
+			doubts = append(doubts, d)
+		}
+	}
+	return doubts
+}
+
+// ownKinds has the kinds of a run that the program has chosen.
+type ownKinds struct {
+	emitted, logged map[string]bool
+	all             []string // sorted
+}
+
+func ownKindsOf(events []record.Event) ownKinds {
+	k := ownKinds{emitted: map[string]bool{}, logged: map[string]bool{}}
+	for _, e := range events {
+		if event.FromLine(e.Event) {
+			k.logged[e.GetCustom().GetKind()] = true
+		} else if own := e.GetCustom(); own != nil {
+			k.emitted[own.GetKind()] = true
+		}
+	}
+	both := maps.Clone(k.emitted)
+	maps.Copy(both, k.logged)
+	k.all = slices.Sorted(maps.Keys(both))
+	return k
+}
+
+// doubtOurs doubts a kind of peerlab if log lines have used its name.
+func (k ownKinds) doubtOurs(kind string) Doubt {
+	if !k.logged[kind] {
+		return Doubt{}
+	}
+	return Doubt{
+		Name: kind, Why: fmt.Sprintf("log lines had event=%s, but that kind means only peerlab's own events", kind),
+		Help: "for the lines, write custom kind=" + kind,
+	}
+}
+
+// doubtOwn doubts a kind of the program. It may rightly never occur, because suites forbid events.
+func (k ownKinds) doubtOwn(kind string, onlyLines bool) Doubt {
+	if k.emitted[kind] && k.logged[kind] {
+		return Doubt{
+			Name: kind, Why: fmt.Sprintf("the events %s came both from app.Emit and from log lines, and all count", kind),
+			Help: `if they are the same, rename the field "event" in the log`,
+		}
+	}
+	if k.emitted[kind] || k.logged[kind] {
+		return Doubt{}
+	}
+	d := Doubt{Name: kind, Why: "no peer logged an event " + kind}
+	const ifRight = "if the name is right and need not occur, write custom kind="
+	switch ours, own := NearestKind(kind), phrase.Nearest(kind, k.all); {
+	case own != "":
+		d.Help, d.Likely = fmt.Sprintf("did you mean %q? %s%s", own, ifRight, kind), onlyLines || ours != ""
+	case ours != "":
+		d.Help, d.Likely = fmt.Sprintf("did you mean %q? %s%s", ours, ifRight, kind), true
+	case onlyLines && len(k.all) == 0:
+		d.Why += `, and no log line had a field "event"`
+		d.Help, d.Likely = fmt.Sprintf("for a word in a line, write log_line text~%s; %s%[1]s", kind, ifRight), true
+	default:
+		return Doubt{}
+	}
+	return d
+}
+
+// doubtField doubts a field that resembles "level" or "text" if no log line had it.
+func doubtField(field string, events []record.Event) Doubt {
+	if slices.ContainsFunc(events, func(e record.Event) bool { return hasLineField(e, field) }) {
+		return Doubt{}
+	}
+	return Doubt{
+		Name: field, Why: fmt.Sprintf("no log line had a field %q", field), Likely: true,
+		Help: fmt.Sprintf("did you mean %q? if the name is right and need not occur, write text~%s", nearestLineField(field), field),
+	}
+}
+
+func hasLineField(e record.Event, field string) bool {
+	line := e.GetLogLine()
+	last := field[strings.LastIndexByte(field, '.')+1:] // JSON has the parts of a nested name apart
+	if line.GetFields() == nil && !strings.Contains(line.GetText(), last) {
+		return false
+	}
+	_, has := event.LineFields(line)[field]
+	return has
+}
