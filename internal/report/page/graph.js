@@ -88,7 +88,7 @@ function pointAtPeers(g, frame, places) {
 }
 
 function plotGraph(box, g, name) {
-  const width = Math.max(box.clientWidth, 200), height = Math.min(width, 420), [picture, pen] = canvas(width, height);
+  const width = Math.max(box.clientWidth, 200), height = Math.min(width, 400), [picture, pen] = canvas(width, height);
   const frame = svg("svg", { width, height, role: "img", "aria-label": `Graph ${name}: ${tellGraph(g)}` });
   g.layout ??= componentsOf(g);
   const places = placeGraph(g, frame, width, height);
