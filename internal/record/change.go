@@ -71,14 +71,22 @@ type Book struct {
 	followers []func(Change)
 
 	mu     sync.Mutex
-	run    Run     // guarded by mu
-	faults []Event // guarded by mu; the events of the run that are about faults
+	run    Run             // guarded by mu
+	faults []Event         // guarded by mu; the events of the run that are about faults
+	lives  map[lifeKey]int // guarded by mu; the indexes in run.Lives
+}
+
+// lifeKey identifies a Life.
+type lifeKey struct {
+	peer string
+	from time.Duration
 }
 
 // New returns a book for a run. It passes all changes to the followers, possibly concurrently.
 func New(head Run, followers ...func(Change)) *Book {
 	head.Format = Format
 	b := &Book{run: head, followers: followers}
+	b.indexLives()
 	b.tell(Change{Begin: &head})
 	return b
 }
@@ -94,7 +102,12 @@ func (b *Book) Write(c Change) {
 	}
 	b.mu.Lock()
 	b.run.apply(c)
-	if c.Event != nil && c.Event.GetFault() != nil {
+	switch {
+	case c.Begin != nil:
+		b.indexLives()
+	case c.Life != nil:
+		b.live(*c.Life)
+	case c.Event != nil && c.Event.GetFault() != nil:
 		b.faults = append(b.faults, *c.Event)
 	}
 	b.mu.Unlock()
@@ -143,8 +156,6 @@ func (r *Run) apply(c Change) {
 			r.Steps = append(r.Steps, *c.Step)
 			r.Duration = max(r.Duration, c.Step.Start+c.Step.Duration)
 		}
-	case c.Life != nil:
-		r.live(*c.Life)
 	case c.Event != nil:
 		r.Events = append(r.Events, *c.Event)
 		r.Duration = max(r.Duration, c.Event.At)
@@ -189,13 +200,22 @@ func (r *Run) measure(m Measure) {
 	}
 }
 
-func (r *Run) live(l Life) {
-	for i, old := range slices.Backward(r.Lives) {
-		if old.Peer == l.Peer && old.From == l.From {
-			r.Lives[i] = l
-			return
-		}
+// indexLives indexes the lives that a run has at its beginning.
+func (b *Book) indexLives() {
+	b.lives = map[lifeKey]int{}
+	for i, l := range b.run.Lives {
+		b.lives[lifeKey{l.Peer, l.From}] = i
 	}
+}
+
+// live adds a life, or replaces its earlier state. The caller holds the lock.
+func (b *Book) live(l Life) {
+	r, key := &b.run, lifeKey{l.Peer, l.From}
+	if i, ok := b.lives[key]; ok {
+		r.Lives[i] = l
+		return
+	}
+	b.lives[key] = len(r.Lives)
 	r.Lives = append(r.Lives, l)
 	if !slices.Contains(r.Peers, l.Peer) { // somebody has added it at a prompt
 		r.Peers = append(slices.Clone(r.Peers), l.Peer)

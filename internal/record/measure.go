@@ -17,7 +17,7 @@ type Measure struct {
 	Name string `json:"name"`
 	Unit Unit   `json:"unit"`
 	// Rate is set if the unit is PerSecond. Older records have it in place of Unit.
-	Rate bool `json:"rate,omitempty"`
+	Rate    bool     `json:"rate,omitempty"`
 	Samples []Sample `json:"samples"`
 	// Why is why there are no samples, if that is known.
 	Why string `json:"why,omitempty"`

@@ -50,7 +50,7 @@ type Run struct {
 	Graphs []Graph `json:"graphs,omitempty"`
 	// Operations are the commands that ran at peers, in the order in which their outcomes were known.
 	Operations []Operation `json:"operations,omitempty"`
-	// TimedFaults are the faults of "lab chaos" and of blocks "faults", in the order of their beginnings.
+	// TimedFaults are the faults of chaos, churn and blocks "faults", in the order of their beginnings.
 	TimedFaults []TimedFault `json:"timed_faults,omitempty"`
 	// Truths say when the conditions of rules were true.
 	Truths []Truth `json:"truths,omitempty"`

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TimedFault is a fault that a line "lab chaos" or a block "faults" has caused.
+// TimedFault is a fault that chaos, churn or a block "faults" has caused.
 type TimedFault struct {
 	// File and Line are those of the step.
 	File string `json:"file,omitempty"`
