@@ -125,6 +125,19 @@ func TestFewestFaultsFirst(t *testing.T) {
 	}
 }
 
+// TestChurnBecomesABlock checks that a line "lab churn" gives way to a valid block with its departures.
+func TestChurnBecomesABlock(t *testing.T) {
+	t.Parallel()
+	const src = "peers alice bob\nall init\nlab churn stop up 5s down 1s as new for 20s &\n"
+	text := newText(read(t, "churn.lab", src), []byte(src), "")
+	run := &record.Run{TimedFaults: []record.TimedFault{{Line: 3, What: "stop bob as new", For: 100 * time.Microsecond}}}
+	got := string(text.plain(nil, text.random(run, text.drawn()), 0).src)
+	const want = "peers alice bob\nall init\nfaults  for 20s &\n  lab     stop bob as new at 0s for 100µs\nend\n"
+	if read(t, "block.lab", got); got != want {
+		t.Errorf("got the suite:\n%s\nwant:\n%s", got, want)
+	}
+}
+
 // TestOtherSeeds lets the seed of the search need all faults. One other seed needs only the last.
 func TestOtherSeeds(t *testing.T) {
 	t.Parallel()

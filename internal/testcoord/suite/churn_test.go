@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"context"
 	"math"
 	"slices"
 	"strings"
@@ -9,6 +10,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -77,6 +81,49 @@ func TestChurnAsBlock(t *testing.T) {
 		if got := drawn.Lives[at].End; got != strings.Fields(want)[0] {
 			t.Errorf("%s: p1 ended by %q", line, got)
 		}
+	}
+}
+
+// TestReturnAsNew checks that peers lose their files only if the line says so.
+func TestReturnAsNew(t *testing.T) {
+	t.Parallel()
+	for src, wipes := range map[string]bool{
+		"lab churn up 2s down 1s for 10s":                                false,
+		"lab churn up 2s down 1s as new for 10s":                         true,
+		"lab churn stop up 2s down 1s as new for 10s":                    true,
+		"faults for 5s\nlab stop alice at 1s for 1s\nend":                false,
+		"faults for 5s\nlab kill alice process as new at 1s for 1s\nend": true,
+	} {
+		l, r, _ := runSuite(t, "peers alice bob\nall init\n"+src+"\n", testOptions{}, nil)
+		want := 0
+		if wipes {
+			want = len(r.TimedFaults)
+		}
+		if got := int(l.runner.wipes.Load()); !r.OK() || got != want || l.suite.Renews != wipes {
+			t.Errorf("%s: got %d wipes and Renews %t, want %d\n%s", src, got, l.suite.Renews, want, l.out.String())
+		}
+	}
+}
+
+// TestChurnWithSlowPeers has peers whose init takes half of their mean time away.
+func TestChurnWithSlowPeers(t *testing.T) {
+	t.Parallel()
+	slowInit := func(string) *command.Table {
+		table, err := command.New(app.Spec{
+			Name: "init", Summary: "for tests", Example: "init",
+			Run: func(ctx context.Context, _ *app.Env, _ app.Args) (any, error) {
+				return nil, sleep.For(ctx, time.Second)
+			},
+		})
+		if err != nil {
+			t.Error(err)
+		}
+		return table
+	}
+	const src = "peers p[1..6]\nall init\nlab churn up 4s down 2s for 60s\n"
+	l, r, _ := runSuite(t, src, testOptions{Commands: slowInit}, nil)
+	if got := gapsOfSteps(r); !r.OK() || len(got) != 1 || !strings.HasSuffix(got[0], "away for 1s longer on average") {
+		t.Errorf("got the gaps %q, want one about restarts of 1s\n%s", got, l.out.String())
 	}
 }
 

@@ -29,8 +29,8 @@ type fakeRunner struct {
 	// commands returns the commands that the coordinator runs for a peer. It may be nil.
 	commands func(peer string) *command.Table
 
-	tears            atomic.Int64 // counts the torn kills
-	unplugs, plugIns atomic.Int64 // count these calls of the machines
+	tears                   atomic.Int64 // counts the torn kills
+	unplugs, plugIns, wipes atomic.Int64 // count these calls of the machines
 
 	mu    sync.Mutex
 	lives map[string]*fakeLife // guarded by mu
@@ -68,7 +68,10 @@ type fakeMachine struct {
 	name   string
 }
 
-func (fakeMachine) Wipe() error { return nil }
+func (m fakeMachine) Wipe() error {
+	m.runner.wipes.Add(1)
+	return nil
+}
 
 func (m fakeMachine) Unplug() error {
 	m.runner.unplugs.Add(1)
