@@ -29,7 +29,7 @@ type Overlay struct {
 	Views []View
 	// Seed chooses the peers from which paths start, if there are more than MaxPathStarts.
 	Seed uint64
-	// Gaps say what the views lack. Each measure gets them.
+	// Gaps say what the views lack. The gaps of each measure begin with them.
 	Gaps []record.Gap
 }
 

@@ -53,14 +53,21 @@ func (g *Growth) Add(r Reading) bool {
 	return true
 }
 
+// Unbroken returns how long the current life has been followed. It is 0 if the latest reading has no value.
+func (g *Growth) Unbroken() time.Duration {
+	if !g.latest.Known {
+		return 0
+	}
+	return g.latest.Uptime - max(g.latest.Began, g.first.Uptime)
+}
+
 // Rate returns the growth per second at each peer.
 func Rate(name string, peers []*Growth) record.Measure {
 	m := record.Measure{Name: name, Unit: record.PerSecond}
-	var without, partial []string
+	var partial []string
 	var uptime, unread time.Duration
 	for _, g := range peers {
 		if g.counted == 0 {
-			without = append(without, g.peer)
 			continue
 		}
 		value := record.Number(g.sum / g.counted.Seconds())
@@ -72,17 +79,12 @@ func Rate(name string, peers []*Growth) record.Measure {
 	if len(m.Samples) == 0 {
 		m.Why = "no peer was up and awake for long enough"
 	}
-	if len(without) > 0 {
-		const text = "no value for %d of %d peers, which were not up and awake for long enough: %s"
-		m.Gaps = append(m.Gaps, record.Unmeasured.At(without, text, len(without), len(peers), some(without)).About("peers"))
-	}
+	m.Gaps = Lacking(phrase.Each(peers, func(g *Growth) string { return g.peer }), m.Samples)
 	if len(partial) > 0 {
 		const text = "%s of %s of uptime are left out, because a peer cannot be asked once it has ended or frozen: %s"
-		gap := record.Unmeasured.At(partial, text, phrase.Duration(unread), phrase.Duration(uptime), some(partial))
+		names := phrase.JoinFirst(partial, namesShown, ", ")
+		gap := record.Unmeasured.At(partial, text, phrase.Duration(unread), phrase.Duration(uptime), names)
 		m.Gaps = append(m.Gaps, gap.About("uptime"))
 	}
 	return Summed(m)
 }
-
-// some returns a list of peers, shortened if there are many.
-func some(peers []string) string { return phrase.JoinFirst(peers, 10, ", ") }

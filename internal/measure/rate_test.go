@@ -35,7 +35,7 @@ func TestRate(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 	want := []string{
-		"no value for 1 of 5 peers, which were not up and awake for long enough: down",
+		"no value at 1 of 5 peers: down",
 		"5s of 12s of uptime are left out, because a peer cannot be asked once it has ended or frozen: twice, thaws",
 	}
 	if got := phrase.Each(m.Gaps, func(g record.Gap) string { return g.Text }); !slices.Equal(got, want) {

@@ -22,11 +22,28 @@ func Summed(m record.Measure) record.Measure {
 
 // Extended returns a measure with the samples and the gaps of a later round.
 func Extended(m, later record.Measure) record.Measure {
-	later.Samples, later.Gaps = slices.Concat(m.Samples, later.Samples), slices.Concat(m.Gaps, later.Gaps)
+	later.Samples, later.Gaps = slices.Concat(m.Samples, later.Samples), joinGaps(m.Gaps, later.Gaps)
 	if len(later.Samples) > 0 {
 		later.Why = ""
 	}
 	return Summed(later)
+}
+
+// joinGaps keeps only the first few gaps of each sort, so that a long repeat does not bury a measure in warnings.
+// The step of each round has all its gaps.
+func joinGaps(earlier, later []record.Gap) []record.Gap {
+	const kept = 3
+	all := slices.Clone(earlier)
+	for _, gap := range later {
+		differs := func(g record.Gap) bool { return g.Kind != gap.Kind || g.Topic != gap.Topic }
+		switch alike := len(slices.DeleteFunc(slices.Clone(earlier), differs)); {
+		case alike < kept:
+			all = append(all, gap)
+		case alike == kept:
+			all = append(all, gap.Kind.At(nil, "later rounds have such gaps, too; see their steps").About(gap.Topic))
+		}
+	}
+	return all
 }
 
 // Sorted returns the values of some samples in ascending order, each as often as its weight says.

@@ -24,13 +24,11 @@ const gapPeers = 10
 
 func (p *parser) graph(l words.Line) (_ any, err error) {
 	g := &Graph{Name: l.Words[1].Text}
-	for _, name := range g.measureNames() {
-		if slices.Contains(p.measureNames(), name) {
-			return nil, words.Wrong(l.Col(1), "", "measure %s is given twice", name)
-		}
-	}
-	for _, part := range measure.GraphParts { // also after a mistake, so that later lines find the names
-		p.suite.Measures = append(p.suite.Measures, &expect.Measure{Name: g.Name + part.Suffix, Unit: part.Unit, Step: true})
+	parts := phrase.Each(measure.GraphParts, func(part measure.GraphPart) *expect.Measure {
+		return &expect.Measure{Name: g.Name + part.Suffix, Unit: part.Unit, Step: true}
+	})
+	if err := p.addMeasures(l, parts...); err != nil { // first, so that later lines find the names after a mistake
+		return nil, err
 	}
 	if l = l.After(3); len(l.Words) == 0 || l.Is(0, "json") && len(l.Words) == 2 {
 		return nil, words.Wrong(l.Col(0), "", "a command that lists the neighbours is missing: measure shape graph overlay view")
@@ -41,13 +39,10 @@ func (p *parser) graph(l words.Line) (_ any, err error) {
 	return g, err
 }
 
-func (g *Graph) measureNames() []string {
-	return phrase.Each(measure.GraphParts, func(part measure.GraphPart) string { return g.Name + part.Suffix })
-}
-
 func (g *Graph) run(ctx context.Context, f *flow) error {
 	c := f.coord
-	defer c.measuring.begin(g.measureNames()...)()
+	names := phrase.Each(measure.GraphParts, func(part measure.GraphPart) string { return g.Name + part.Suffix })
+	defer c.measuring.begin(names...)()
 	overlay := measure.Overlay{Name: g.Name, At: c.Now(), Seed: c.opt.Seed}
 	lives := c.runningLives()
 	running := slices.DeleteFunc(slices.Clone(c.Names()), func(name string) bool { return lives[name] == 0 })
@@ -72,10 +67,13 @@ func (g *Graph) run(ctx context.Context, f *flow) error {
 	overlay.Gaps = views.gaps()
 	graph, measures := overlay.Analyse()
 	c.opt.Book.Write(record.Change{Graph: &graph})
+	gaps := slices.Clone(overlay.Gaps)
 	for _, m := range measures {
 		f.trace.Detail("%s", m)
 		c.addMeasure(m)
+		gaps = append(gaps, m.Gaps[len(overlay.Gaps):]...)
 	}
+	f.warn(gaps)
 	return nil
 }
 

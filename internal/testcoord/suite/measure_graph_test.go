@@ -69,6 +69,18 @@ func TestGraphInARepeat(t *testing.T) {
 	}
 }
 
+func TestGapsOfManyRounds(t *testing.T) {
+	t.Parallel()
+	_, r := mustPass(t, ring+"a,c become $SELF\nrepeat 10\n measure shape graph role\nend\n")
+	const more = "later rounds have such gaps, too; see their steps"
+	if got := measureNamed(t, r, "shape.path").Gaps; len(got) != 4 || got[3].Text != more {
+		t.Errorf("got %+v, want the gaps of three rounds, and %q", got, more)
+	}
+	if got := r.Steps[len(r.Steps)-1].Gaps; len(got) != 1 {
+		t.Errorf("got %+v at the last step, want its gap", got)
+	}
+}
+
 // TestGraphSaysWhatIsMissing spoils the answer of a, which alone links b to the others.
 func TestGraphSaysWhatIsMissing(t *testing.T) {
 	t.Parallel()

@@ -51,22 +51,20 @@ func (p *parser) rate(l words.Line) (any, error) {
 	return r, err
 }
 
-// readEvery is the time between the readings of a counter that ends with its process. To read it just before a kill
-// would delay the kill.
-const readEvery = time.Second
-
 func (r *Rate) run(ctx context.Context, f *flow) (err error) {
 	defer f.coord.measuring.begin(r.Name)()
 	if f.names, err = f.ratePeers(); err != nil {
 		return err
 	}
-	counters := make([]*counter, len(f.names))
+	counters, atRisk := make([]*counter, len(f.names)), f.tell != nil || f.coord.suite.changesLab()
 	err = f.each(func(_ *flow, i int) error {
 		bound, err := words.BindAll(r, f.varsAt(f.names[i]))
 		if err != nil {
 			return err
 		}
-		counters[i] = &counter{coord: f.coord, peer: f.names[i], metric: bound.Metric.V, length: bound.Length.V}
+		counters[i] = &counter{
+			coord: f.coord, peer: f.names[i], metric: bound.Metric.V, length: bound.Length.V, atRisk: atRisk,
+		}
 		return counters[i].begin(ctx)
 	})
 	if err != nil {
@@ -79,6 +77,7 @@ func (r *Rate) run(ctx context.Context, f *flow) (err error) {
 	counters = slices.DeleteFunc(counters, func(c *counter) bool { return f.coord.Uptime(c.peer).Starts == 0 }) // not added yet
 	m := measure.Rate(r.Name, phrase.Each(counters, func(c *counter) *measure.Growth { return c.growth }))
 	f.trace.Detail("%s", m)
+	f.warn(m.Gaps)
 	f.coord.addMeasure(m)
 	return nil
 }
@@ -91,16 +90,27 @@ func (f *flow) ratePeers() ([]string, error) {
 	return f.rulePeers()
 }
 
+// changesLab reports whether the suite has a line that may end or freeze a peer.
+func (s *Suite) changesLab() bool {
+	found := s.between != nil
+	eachStep(slices.Concat(s.Steps, s.Cleanup), 1, func(step *Step, _ int) {
+		_, sleeps := step.Action.(*Sleep)
+		found = found || step.is(changesLab) && !sleeps
+	})
+	return found
+}
+
 // counter follows a metric at one peer.
 type counter struct {
 	coord  *Coordinator
 	peer   string
 	metric expect.Metric
 	length time.Duration
+	atRisk bool // whether the suite may end the peer
 	growth *measure.Growth
 }
 
-// metered reports whether the peer's machine has the count. That outlives processes, so two readings are enough.
+// metered reports whether the peer's machine has the count, which then outlives processes.
 func (c *counter) metered() bool { return c.metric.IsTraffic() && c.coord.opt.Meter != nil }
 
 func (c *counter) begin(ctx context.Context) error {
@@ -113,11 +123,9 @@ func (c *counter) begin(ctx context.Context) error {
 func (c *counter) follow(ctx context.Context) error {
 	end := c.coord.Now() + c.length
 	for last := false; !last; {
-		pause := end - c.coord.Now()
-		if last = pause <= readEvery || c.metered(); !last {
-			pause = readEvery
-		}
-		if err := sleep.For(ctx, pause); err != nil {
+		pause, left := c.pause(), end-c.coord.Now()
+		last = left <= pause
+		if err := sleep.For(ctx, min(pause, left)); err != nil {
 			return err
 		}
 		got, err := c.read(ctx)
@@ -129,6 +137,18 @@ func (c *counter) follow(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// pause returns the time until the next reading. A reading just before a kill would delay the kill, so a life loses
+// what follows its last reading. Pauses grow with the life, so that a long measurement stays cheap.
+func (c *counter) pause() time.Duration {
+	switch {
+	case c.metered():
+		return c.length
+	case c.atRisk:
+		return max(time.Second, c.growth.Unbroken()/10)
+	}
+	return max(time.Second, c.growth.Unbroken()) // only to notice if the counter falls
 }
 
 // read returns an error if the value is unknown, although the peer is awake.

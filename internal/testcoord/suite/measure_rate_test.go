@@ -100,23 +100,45 @@ expect measure heard max = 0
 	wantOutput(t, l, "max is 0.5/s")
 }
 
-// TestRateOfAFallingCounter has a counter that is higher at the end than at the start.
-func TestRateOfAFallingCounter(t *testing.T) {
-	t.Parallel()
-	var readings atomic.Int64
-	falling, err := command.New(app.Spec{
+// runWithCounter runs a suite in which each reading of heard_total asks value, with its number from 1.
+func runWithCounter(t *testing.T, src string, value func(reading int64) int64) (l *fakeLab, r *result, readings int64) {
+	t.Helper()
+	var count atomic.Int64
+	table, err := command.New(app.Spec{
 		Name: "metrics", Summary: "for tests", Example: "metrics x", Params: []app.Param{{Name: "name", Kind: app.Word}},
 		Run: func(context.Context, *app.Env, app.Args) (any, error) {
-			return []object{{"name": "heard_total", "value": readings.Add(1) % 4}}, nil
+			return []object{{"name": "heard_total", "value": value(count.Add(1))}}, nil
 		},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	opt := testOptions{Commands: func(string) *command.Table { return falling }}
-	l, r, err := runSuite(t, "peers alice\nmeasure heard rate heard_total for 5s\n", opt, nil)
-	if err != nil || r.Failed != 1 {
-		t.Fatalf("error %v, want a failed step\n%s", err, l.out.String())
+	l, r, err = runSuite(t, src, testOptions{Commands: func(string) *command.Table { return table }}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l, r, count.Load()
+}
+
+// TestRateOfAFallingCounter has a counter that is higher at the end than at the start.
+func TestRateOfAFallingCounter(t *testing.T) {
+	t.Parallel()
+	l, r, _ := runWithCounter(t, "peers alice\nmeasure heard rate heard_total for 20s\n", func(n int64) int64 { return n % 4 })
+	if r.Failed != 1 {
+		t.Errorf("want a failed step\n%s", l.out.String())
 	}
 	wantOutput(t, l, "heard_total has fallen at alice without a restart, so it has no rate")
+}
+
+func TestLongRateNeedsFewReadings(t *testing.T) {
+	t.Parallel()
+	const rate = "peers alice\nmeasure heard rate heard_total for 1h &\n"
+	seconds := func(int64) int64 { return time.Now().Unix() }
+	if _, _, readings := runWithCounter(t, rate+"lab sleep 50m\n", seconds); readings > 15 {
+		t.Errorf("got %d readings without faults, want at most 15", readings)
+	}
+	_, r, readings := runWithCounter(t, rate+"lab sleep 50m\nlab kill alice\n", seconds)
+	if got := measureNamed(t, r, "heard"); readings > 80 || math.Abs(float64(got.Mean)-1) > 0.001 || len(got.Gaps) != 1 {
+		t.Errorf("got %+v from %d readings, want 1/s and a gap from at most 80", got, readings)
+	}
 }
