@@ -25,6 +25,16 @@ alice   get colour
 expect  alice output = blue
 `
 
+// sizes has a measure that depends on both of its params.
+const sizes = `param   n = 2
+param   pause = 1s
+peers   p[1..$n]
+measure took from command line=init to command line="echo done"
+all     init
+lab     sleep $pause
+all     echo done
+`
+
 // searcher starts searches of the suite forgetful.
 type searcher struct {
 	cluster       *sandbox.Cluster
@@ -72,6 +82,17 @@ func (s *searcher) inPods(t *testing.T, args ...string) *coordinator {
 	return s.explore(t, strings.Join(s.pods, " "), strings.Join(args, " "))
 }
 
+// study checks that pods give a study the same figures as one machine.
+func (s *searcher) study(t *testing.T, out string) {
+	t.Helper()
+	line := s.peerlab + " coordinator study --vary n=2,3 --vary pause=1s,2s " + testfile.Temp(t, "sizes.lab", sizes)
+	s.shell(t, line+" --report "+out+"/here").ends(t, 0, "PASS sizes  12 of 12 runs")
+	s.shell(t, line+" --report "+out+"/pods "+strings.Join(s.pods, " ")).ends(t, 0, "PASS sizes  12 of 12 runs")
+	if got, want := read(t, out, "pods/study.json"), read(t, out, "here/study.json"); got != want {
+		t.Errorf("the study of the pods:\n%s\nthat of one machine:\n%s", got, want)
+	}
+}
+
 // search checks that pods give the same result as one machine, even if one of them is deleted.
 func search(t *testing.T, c *sandbox.Cluster, namespace string) {
 	s, out := newSearcher(t, c, namespace), t.TempDir()
@@ -89,6 +110,8 @@ func search(t *testing.T, c *sandbox.Cluster, namespace string) {
 		t.Fatal("there is no command that repeats the failure")
 	}
 	s.shell(t, repeat[1]).ends(t, 1, "FAIL forgetful.seed-", "alice output = blue")
+
+	s.study(t, out)
 
 	r = s.inPods(t, "--for 1h")
 	r.prints(t, "2 pods attach")

@@ -31,7 +31,7 @@ type chart struct {
 	XName           string
 	Columns, Rows   []mark
 	Curves          []*chartLine
-	// Keys explain hollow dots and dashed lines.
+	// Keys explain hollow dots, dashed lines and cut bars.
 	Keys []key
 	// Empty is set if no point has a figure.
 	Empty bool
@@ -40,6 +40,7 @@ type chart struct {
 	xs      []float64
 	scale   scale
 	top     float64 // of the scale
+	cut     bool    // whether an interval is longer than the scale
 }
 
 // chartLine is one statistic along the x axis.
@@ -144,6 +145,7 @@ func (c *chart) addRows() {
 		c.Rows = []mark{{frameTop, c.measure.Unit.Format(record.Never)}}
 	}
 	c.scale = newScale(c.measure.Unit, numbers, ends)
+	c.cut = slices.ContainsFunc(ends, func(end float64) bool { return c.scale.cuts(c.measure.Unit, end) })
 	for _, n := range c.scale.marks() {
 		c.Rows = append(c.Rows, mark{c.y(record.Number(n)), c.measure.Unit.Format(record.Number(n))})
 	}
@@ -222,6 +224,9 @@ func (c *chart) addLegend() {
 	}
 	if hollow {
 		c.Keys = append(c.Keys, place("hollow: some runs broke off or have no value", 0))
+	}
+	if c.cut {
+		c.Keys = append(c.Keys, place("bars are cut at the frame", 0))
 	}
 	c.Height = int(y) + legendRow
 }

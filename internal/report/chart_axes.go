@@ -1,8 +1,10 @@
 package report
 
 import (
+	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"time"
 	"unicode/utf8"
 
@@ -112,9 +114,15 @@ func newScale(unit record.Unit, numbers, ends []float64) scale {
 func (s scale) marks() (numbers []float64) {
 	first := math.Round(s.low / s.step)
 	for i := range int(math.Round((s.high-s.low)/s.step)) + 1 {
-		numbers = append(numbers, (first+float64(i))*s.step)
+		n, _ := strconv.ParseFloat(fmt.Sprintf("%.12g", (first+float64(i))*s.step), 64) // so that 100% is not a little less
+		numbers = append(numbers, n)
 	}
 	return numbers
+}
+
+// cuts reports whether the end of an interval is beyond the axis. The axis may end at 0, and at 100% for a share.
+func (s scale) cuts(unit record.Unit, end float64) bool {
+	return end < s.low && s.low != 0 || end > s.high && unit != record.Share
 }
 
 // roundStep returns the smallest number that is at least n and is 1, 2 or 5 times a power of ten.

@@ -73,7 +73,7 @@ var plainNumber = regexp.MustCompile(`^[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)
 
 // asText puts an apostrophe before a text that a spreadsheet would take for a formula.
 func asText(cell string) string {
-	if cell != "" && strings.Contains("=+-@\t\r", cell[:1]) && !plainNumber.MatchString(cell) {
+	if cell != "" && strings.ContainsAny(cell[:1], "=+-@\t\r") && !plainNumber.MatchString(cell) {
 		return "'" + cell
 	}
 	return cell

@@ -144,6 +144,17 @@ func TestChart(t *testing.T) {
 	}
 }
 
+func TestChartNamesCutBars(t *testing.T) {
+	t.Parallel()
+	s := studied()
+	before := charts(s, &s.Measures[0])[0].cut
+	s.Measures[0].Cells[1].Figures["p50"] = measure.OverRuns([]record.Number{1e8, 9e8})
+	c := charts(s, &s.Measures[0])[0]
+	if last := c.Keys[len(c.Keys)-1].Text; before || last != "bars are cut at the frame" {
+		t.Errorf("got the last key %q, and a cut with short bars: %v", last, before)
+	}
+}
+
 func TestPositions(t *testing.T) {
 	t.Parallel()
 	for want, numbers := range map[string][]float64{
@@ -168,6 +179,7 @@ func TestScale(t *testing.T) {
 		want          string
 	}{
 		{record.Share, []float64{0.97, 0.99}, []float64{0.96, 1.2}, "[96% 97% 98% 99% 100%]"},
+		{record.Share, []float64{0.9992}, nil, "[99.92% 99.94% 99.96% 99.98% 100%]"},
 		{record.Share, []float64{1}, nil, "[0% 20% 40% 60% 80% 100%]"},
 		{record.Unitless, []float64{-3, 2}, nil, "[-3 -2 -1 0 1 2]"},
 		{record.Unitless, []float64{2}, []float64{-50, 54}, "[0 1 2 3]"},

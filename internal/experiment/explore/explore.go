@@ -188,8 +188,9 @@ func (e *explorer) sort() {
 
 // progress describes the search so far. The lock is held.
 func (e *explorer) progress() string {
-	if e.cfg.Study {
-		return fmt.Sprintf("%d of %d runs finished, %d failed", e.found.Runs, e.seeds(), e.found.Failed)
+	if e.cfg.Study { // as for a single run, a check without a verdict is a failure
+		failed := e.found.Failed + e.found.Undecided + e.found.void
+		return fmt.Sprintf("%d of %d runs finished, %d failed", e.found.Runs, e.seeds(), failed)
 	}
 	if e.cfg.For > 0 {
 		left := max(0, e.cfg.For-time.Since(e.began)).Round(time.Second)
