@@ -4,7 +4,7 @@ const componentColour = (number) => (number <= 1 ? 0 : 1 + ((number - 2) % 5));
 
 const tellGraph = (g) => [counted(g.running, "peer"), counted(g.components, "component"), counted(g.dead, "dead link")].join(", ");
 
-// placeGraph draws the squares of the components into frame, and returns the [x, y, size] of each peer.
+// placeGraph draws the squares of the components into frame, and returns the [x, y, size, square] of each peer.
 function placeGraph(g, frame, width, height) {
   const places = [], margin = 6;
   packSquares(g.layout.map((c) => c.nodes.length), width - 2 * margin, height - 2 * margin).forEach(({ x, y, side }, i) => {
@@ -14,7 +14,7 @@ function placeGraph(g, frame, width, height) {
     if (labelled) frame.append(svg("text", { x: left + 6, y: top + 14, class: "named " + kind }, counted(c.running, "peer")));
     const radius = (inner - head) / 2 - Math.min(inner / 5, g.peers.length <= GRAPH_NAMES ? 26 : 10);
     const size = Math.min(Math.max(inner / 8 / Math.sqrt(c.nodes.length), 0.8), 6);
-    c.places.forEach(([dx, dy], n) => { places[c.nodes[n]] = [left + inner / 2 + dx * radius, top + (inner + head) / 2 + dy * radius, size]; });
+    c.places.forEach(([dx, dy], n) => { places[c.nodes[n]] = [left + inner / 2 + dx * radius, top + (inner + head) / 2 + dy * radius, size, i]; });
   });
   return places;
 }
@@ -46,30 +46,35 @@ function paintLinks(g, pen, places, colours) {
     pen.globalAlpha = Math.min(Math.max(10 / Math.sqrt(counts.get(g.component[from]).length), 0.03), 0.7);
     strokeLink(pen, places[from], places[to], few && !mutual);
   }
-  [pen.strokeStyle, pen.lineWidth, pen.globalAlpha] = [colour("lost"), dead.length > 100 ? 0.9 : 1.4, Math.min(12 / Math.sqrt(dead.length), 1)];
+  [pen.strokeStyle, pen.lineWidth] = [colour("lost"), dead.length > 100 ? 0.9 : 1.4];
   pen.setLineDash(dead.length > 3000 ? [] : [4, 3]); // dashes are slow
-  for (const [from, to] of dead) strokeLink(pen, places[from], places[to], false);
+  for (const [from, to] of dead) {
+    const across = places[from][3] !== places[to][3]; // such a link must not hide the components
+    pen.globalAlpha = Math.min((across ? 3 : 10) / Math.sqrt(dead.length), 1);
+    strokeLink(pen, places[from], places[to], false);
+  }
   pen.setLineDash([]);
   pen.globalAlpha = 1;
 }
 
+// paintPeers paints the rarer kind of peers on top.
 function paintPeers(g, pen, places, colours) {
-  [pen.strokeStyle, pen.lineWidth] = [colour("bg"), 1];
-  places.forEach(([x, y, size], node) => {
+  const down = g.peers.length - g.running, red = colour("lost"), ground = colour("bg");
+  const cross = ([x, y, size], node) => {
+    if (g.component[node] > 0) return;
+    const arm = Math.max(size, down > 100 ? 1.2 : 3.5);
+    [pen.strokeStyle, pen.lineWidth] = [red, arm / 2];
+    pen.stroke(new Path2D(`M${x - arm} ${y - arm}l${2 * arm} ${2 * arm}m0 ${-2 * arm}l${-2 * arm} ${2 * arm}`));
+  };
+  const dot = ([x, y, size], node) => {
     if (g.component[node] === 0) return;
-    pen.fillStyle = colours[componentColour(g.component[node])];
+    [pen.fillStyle, pen.strokeStyle, pen.lineWidth] = [colours[componentColour(g.component[node])], ground, 1];
     pen.beginPath();
     pen.arc(x, y, size, 0, 2 * Math.PI);
     pen.fill();
     if (size > 2) pen.stroke();
-  });
-  const down = places.filter((_, node) => g.component[node] === 0);
-  pen.strokeStyle = colour("lost");
-  for (const [x, y, size] of down) {
-    const arm = Math.max(size, down.length > 100 ? 1.5 : 3.5);
-    pen.lineWidth = arm / 2;
-    pen.stroke(new Path2D(`M${x - arm} ${y - arm}l${2 * arm} ${2 * arm}m0 ${-2 * arm}l${-2 * arm} ${2 * arm}`));
-  }
+  };
+  for (const paint of down > g.running ? [cross, dot] : [dot, cross]) places.forEach(paint);
 }
 
 // pointAtPeers names the peer under the mouse, and marks the links to its neighbours.

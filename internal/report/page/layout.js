@@ -54,17 +54,19 @@ function layOut(adjacent) {
 }
 
 // componentsOf returns {number, running, nodes, places} for each component of a graph, the largest first. A peer that
-// is down lies in the first component that lists it.
+// is down lies in the largest component that lists it.
 function componentsOf({ component, neighbours }) {
-  const home = [...component], adjacent = component.map(() => new Set());
-  neighbours.forEach((others, node) => others.forEach((other) => { home[other] ||= component[node]; }));
+  const home = component.map((number) => number || Infinity), adjacent = component.map(() => new Set());
+  neighbours.forEach((others, node) => {
+    for (const other of others.filter((o) => component[o] === 0)) home[other] = Math.min(home[other], home[node]);
+  });
   neighbours.forEach((others, node) => {
     for (const other of others.filter((o) => o !== node && home[o] === home[node])) {
       adjacent[node].add(other);
       adjacent[other].add(node);
     }
   });
-  return [...Map.groupBy(component.keys(), (node) => home[node] || 1)].sort(([a], [b]) => a - b).map(([number, nodes]) => {
+  return [...Map.groupBy(component.keys(), (node) => (home[node] < Infinity ? home[node] : 1))].sort(([a], [b]) => a - b).map(([number, nodes]) => {
     const local = new Map(nodes.map((node, i) => [node, i]));
     const places = layOut(nodes.map((node) => [...adjacent[node]].map((other) => local.get(other))));
     return { number, nodes, places, running: nodes.filter((node) => component[node] > 0).length };

@@ -37,7 +37,7 @@ function plotCurve(box, curve, { label, height, expected = [] }) {
   const to = Math.max(curve.points.at(-1)?.v ?? 0, expected.at(-1)?.[0] ?? 0) * 1.08 || 1e6;
   const f = plotFrame(box, { label, height, from: 0, to, most: 1 }), end = f.y(curve.arrived / (curve.of || 1));
   for (const share of [0, 0.25, 0.5, 0.75, 1]) f.row(share, amount("share", share));
-  for (const t of multiples(f.stepFor(70), 0, to)) f.column(f.x(t), amount("ns", t));
+  for (const t of multiples(f.stepFor(60), 0, to)) f.column(f.x(t), amount("ns", t));
   const steps = curve.points.map((p) => `H${f.x(Math.max(p.v, 0)).toFixed(1)}V${f.y(p.n / curve.of).toFixed(1)}`);
   const d = `M${f.left} ${f.bottom}${steps.join("")}H${f.right}`, missed = curve.of - curve.arrived;
   if (missed > 0) f.g.append(svg("rect", { x: f.left, y: f.y(1), width: f.right - f.left, height: end - f.y(1), class: "unreached" }));
