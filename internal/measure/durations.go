@@ -60,7 +60,8 @@ func shareIDs(starts map[string][]Mark, ends []Mark) bool {
 // pairByID pairs each end with the starts of its ID. It prefers those of its own peer, since all peers may
 // use the same IDs for their requests.
 func (p *pairing) pairByID(byID map[string][]Mark) {
-	own, answered, keyless := group(p.starts, keyAtOf), map[keyAt]bool{}, 0
+	own, reached := group(p.starts, keyAtOf), map[keyAt]int{}
+	keyless, repeated := 0, 0
 	for _, name := range p.Peers {
 		ends := group(p.ends[name], textOf)
 		keyless += len(since(ends[""], p.Since))
@@ -76,23 +77,38 @@ func (p *pairing) pairByID(byID map[string][]Mark) {
 			if len(starts) == 1 {
 				skew = earliest
 			}
-			for _, v := range pairRepeated(starts, same, skew) {
+			pairs := pairRepeated(starts, same, skew)
+			if len(pairs) == 0 {
+				continue
+			}
+			for _, v := range pairs {
 				p.add(v, end.Text)
-				answered[keyAt{asker, end.Text}] = true
+			}
+			reached[keyAt{asker, end.Text}]++
+			if first := pairs[0]; first.start.At >= p.Since {
+				repeated += len(since(same, first.end.At)) - len(pairs)
 			}
 		}
 	}
-	p.noteUnanswered(answered)
+	p.noteUnanswered(reached)
+	p.gaps.note(record.Unmeasured, "repeated", repeated, "no value for %d of the %s events, which repeat an id at their peer", p.To)
 	p.gaps.note(record.Unmeasured, "ends", keyless, "no value for %d of the %s events, which have no id", p.To)
 }
 
-// noteUnanswered counts the IDs that have no duration. In answered, the peer "" stands for all.
-func (p *pairing) noteUnanswered(answered map[keyAt]bool) {
-	all, open := group(since(p.starts, p.Since), keyAtOf), 0
+// noteUnanswered counts the IDs that have no duration, or fewer than others. reached has the number of peers
+// with a duration for each start. Its peer is "" for a start at another peer.
+func (p *pairing) noteUnanswered(reached map[keyAt]int) {
+	all, ids := group(since(p.starts, p.Since), keyAtOf), map[int]int{} // by the number of peers
+	most := 0
 	for key := range all {
-		if !answered[key] && !answered[keyAt{key: key.key}] {
-			open++
-		}
+		peers := reached[key] + reached[keyAt{key: key.key}]
+		ids[peers]++
+		most = max(most, peers)
+	}
+	open := ids[0]
+	if most > 0 {
+		const text = "%d of the %d ids of %s events have a value at fewer than %d peers, unlike the others"
+		p.gaps.note(record.Unmeasured, "fewer", len(all)-open-ids[most], text, len(all), p.From, most)
 	}
 	p.gaps.note(record.Unmeasured, "starts", open, "no value for %d of the %d ids of %s events", len(all), p.From)
 }
@@ -108,7 +124,7 @@ func (p *pairing) pairByOrder() {
 		}
 		pairs := pairRepeated(starts, p.ends[name], skew)
 		// If overlapped starts get ends of their own, they were no repetitions.
-		if queued := pairQueued(starts, p.ends[name], skew); len(queued) > len(pairs) {
+		if queued := pairQueued(starts, p.ends[name], skew); len(queued) > len(pairs) && !p.Bursts {
 			pairs = queued
 		}
 		if len(pairs) > 0 {

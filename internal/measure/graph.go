@@ -33,17 +33,8 @@ type Overlay struct {
 	Gaps []record.Gap
 }
 
-// GraphPart is one of the measures of a graph.
-type GraphPart struct {
-	// Suffix follows the name of the graph.
-	Suffix string
-	Unit   record.Unit
-
-	take func(*graph) record.Measure
-}
-
 // GraphParts are the measures of a graph.
-var GraphParts = []GraphPart{
+var GraphParts = []Part{
 	{".components", record.Unitless, (*graph).components},
 	{".largest", record.Share, (*graph).largest},
 	{".degree", record.Unitless, (*graph).degree},
@@ -60,7 +51,7 @@ func (o Overlay) Analyse() (record.Graph, []record.Measure) {
 	for _, part := range GraphParts {
 		m := record.Measure{Why: "no peer was running"}
 		if len(o.Views) > 0 {
-			m = part.take(g)
+			m = part.ofGraph(g)
 		}
 		m.Name, m.Unit, m.Gaps = o.Name+part.Suffix, part.Unit, slices.Concat(o.Gaps, m.Gaps)
 		all = append(all, Summed(m))

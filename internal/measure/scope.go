@@ -28,6 +28,16 @@ type Scope struct {
 	Since time.Duration
 	// From and To are the kinds of the events that begin and end a duration, for messages.
 	From, To string
+	// Bursts is set if starts come in bursts, such as a "joined" for each member. They are then no queue of messages.
+	Bursts bool
+}
+
+// Part is one of several measures of a line. Its name is that of the line with the suffix.
+type Part struct {
+	Suffix string
+	Unit   record.Unit
+
+	ofGraph func(*graph) record.Measure // nil for a spread
 }
 
 // earliest is how long before its start an end may seem to come. Lines of logs are timed when they are

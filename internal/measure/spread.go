@@ -27,12 +27,6 @@ const (
 	AtOrigin Due = "origin" // a lookup
 )
 
-// Part is one of several measures of a line. Its name is that of the line with the suffix.
-type Part struct {
-	Suffix string
-	Unit   record.Unit
-}
-
 // The indexes of SpreadParts.
 const (
 	delays = iota
@@ -44,9 +38,11 @@ const (
 
 // SpreadParts are the measures of a Spread.
 var SpreadParts = []Part{
-	delays: {"", record.Nanoseconds}, reached: {".reached", record.Share},
-	half: {".half", record.Nanoseconds}, last: {".last", record.Nanoseconds},
-	duplicates: {".duplicates", record.Unitless},
+	delays:     {Unit: record.Nanoseconds},
+	reached:    {Suffix: ".reached", Unit: record.Share},
+	half:       {Suffix: ".half", Unit: record.Nanoseconds},
+	last:       {Suffix: ".last", Unit: record.Nanoseconds},
+	duplicates: {Suffix: ".duplicates", Unit: record.Unitless},
 }
 
 // Measures returns the SpreadParts of a run so far. The texts of the marks are their keys. Only the first

@@ -22,10 +22,15 @@ func Summed(m record.Measure) record.Measure {
 
 // Extended returns a measure with the samples and the gaps of a later round.
 func Extended(m, later record.Measure) record.Measure {
-	later.Samples, later.Gaps = slices.Concat(m.Samples, later.Samples), joinGaps(m.Gaps, later.Gaps)
-	if len(later.Samples) > 0 {
-		later.Why = ""
+	if len(m.Samples) > 0 && later.Unit != m.Unit {
+		later.Unit, later.Samples, later.Why = m.Unit, nil, cmp.Or(later.Why, "its numbers have another unit")
 	}
+	later.Samples = slices.Concat(m.Samples, later.Samples)
+	if why := cmp.Or(m.Why, later.Why); why != "" && len(later.Samples) > 0 {
+		gap := record.Unmeasured.At(nil, "a round has no value: %s", why).About("round")
+		later.Why, later.Gaps = "", append(slices.Clip(later.Gaps), gap)
+	}
+	later.Gaps = joinGaps(m.Gaps, later.Gaps)
 	return Summed(later)
 }
 

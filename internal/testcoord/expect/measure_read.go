@@ -3,6 +3,7 @@ package expect
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
@@ -132,7 +133,8 @@ func (w *WarmUp) read(l words.Line) error {
 	if l.First() == "" {
 		return words.Wrong(l.Col(0), "", `the warm-up is missing: after 30s, or after "the title of a section"`)
 	}
-	if d, err := app.ParseDuration(l.First()); err == nil && !l.Words[0].Quoted {
+	quoted := l.Words[0].Quoted && !strings.HasPrefix(l.Words[0].Raw, "$")
+	if d, err := app.ParseDuration(l.First()); err == nil && !quoted {
 		w.Length = d
 	} else {
 		w.Section = l.First()

@@ -24,7 +24,7 @@ const gapPeers = 10
 
 func (p *parser) graph(l words.Line) (_ any, err error) {
 	g := &Graph{Name: l.Words[1].Text}
-	parts := phrase.Each(measure.GraphParts, func(part measure.GraphPart) *expect.Measure {
+	parts := phrase.Each(measure.GraphParts, func(part measure.Part) *expect.Measure {
 		return &expect.Measure{Name: g.Name + part.Suffix, Unit: part.Unit, Step: true}
 	})
 	if err := p.addMeasures(l, parts...); err != nil { // first, so that later lines find the names after a mistake
@@ -41,7 +41,7 @@ func (p *parser) graph(l words.Line) (_ any, err error) {
 
 func (g *Graph) run(ctx context.Context, f *flow) error {
 	c := f.coord
-	names := phrase.Each(measure.GraphParts, func(part measure.GraphPart) string { return g.Name + part.Suffix })
+	names := phrase.Each(measure.GraphParts, func(part measure.Part) string { return g.Name + part.Suffix })
 	defer c.measuring.begin(names...)()
 	overlay := measure.Overlay{Name: g.Name, At: c.Now(), Seed: c.opt.Seed}
 	lives := c.runningLives()

@@ -45,10 +45,10 @@ func (p *parser) rate(l words.Line) (any, error) {
 	if l = l.After(3); l.Is(0, "by") {
 		l, err = p.selectPeers(l.After(1))
 	}
-	if err = cmp.Or(err, l.Ends(0)); err == nil {
-		p.suite.Measures = append(p.suite.Measures, &expect.Measure{Name: r.Name, Unit: record.PerSecond, Step: true, Metric: r.Metric.V.Name})
+	if err := cmp.Or(err, l.Ends(0)); err != nil {
+		return nil, err
 	}
-	return r, err
+	return r, p.addMeasures(l, &expect.Measure{Name: r.Name, Unit: record.PerSecond, Step: true, Metric: r.Metric.V.Name})
 }
 
 func (r *Rate) run(ctx context.Context, f *flow) (err error) {

@@ -10,7 +10,7 @@ import (
 
 // isMeasureStep reports whether a line is a measure that a step takes.
 func isMeasureStep(l words.Line) bool {
-	return l.Is(0, "measure") && (l.Is(2, "rate") || l.Is(2, "graph"))
+	return l.Is(0, "measure") && (l.Is(2, "rate") || l.Is(2, "graph") || l.Is(2, "of") && !l.Is(3, "event"))
 }
 
 // measuring has the steps that are taking a measure, so that an expectation can wait for them.
