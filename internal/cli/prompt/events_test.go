@@ -222,3 +222,14 @@ func TestCompleteOwnWords(t *testing.T) {
 		}
 	}
 }
+
+func TestStepsShowTheirOwnMeasures(t *testing.T) {
+	t.Parallel()
+	p, place, out := opened(t, "alice")
+	p.Follow(record.Change{Measure: &record.Measure{Name: "delay"}})
+	place.run.Running = []record.Step{{Text: "measure view of metric members"}}
+	p.Follow(record.Change{Measure: &record.Measure{Name: "view"}})
+	if got, want := out.String(), "delay  nothing was measured\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -20,7 +20,7 @@ var meanings = map[string]string{
 	"^ lab":       "breaks or repairs peers and their network",
 	"^ expect":    "checks something",
 	"^ invariant": "checks something over the whole run",
-	"^ measure":   "measures a duration or a rate",
+	"^ measure":   "measures delays, values, a rate or a graph",
 	"^ workload":  "sends generated requests, and judges the answers",
 
 	"within":   "sets the time limit",

@@ -79,7 +79,7 @@ func (p *Prompt) Follow(c record.Change) {
 			p.print("> " + s.Text)
 		}
 		p.step(s)
-	case c.Measure != nil && !c.Measure.Rate: // the step of a rate shows it
+	case c.Measure != nil && len(p.place.Record().Running) == 0: // a step shows its own
 		p.print(c.Measure.String())
 		for _, warning := range record.Warnings(c.Measure.Gaps) {
 			p.print(warning)

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -117,16 +118,7 @@ func (s *Screen) Summary(r *record.Run) {
 	for _, section := range r.Sections {
 		s.line("%s", s.paint(dim, fmt.Sprintf("     %7s       section %s", phrase.Duration(section.Duration), phrase.Clean(section.Title))))
 	}
-	for _, m := range r.Measures {
-		word, code := "    ", dim
-		if len(m.Samples) == 0 {
-			word, code = "warn", yellow
-		}
-		s.line("%s", s.paint(code, word+"               measure "+phrase.Clean(m.String())))
-		for _, warning := range record.Warnings(m.Gaps) {
-			s.line("%s       %s", indent, s.paint(yellow, phrase.Clean(warning)))
-		}
-	}
+	s.measures(r)
 	s.prototype(r)
 	word, code := "PASS", green
 	if !r.OK() {
@@ -137,6 +129,30 @@ func (s *Screen) Summary(r *record.Run) {
 		counts += ", interrupted"
 	}
 	s.line("%s %s  %s, %s, %.1fs", s.paint(code, word), phrase.Clean(r.Suite), phrase.Counted(len(r.Peers), "peer"), counts, r.Duration.Seconds())
+}
+
+// measures prints the measures with their warnings. The parts of a graph share most of these, so each appears once.
+func (s *Screen) measures(r *record.Run) {
+	shown := map[string]map[string]bool{} // by graph
+	for _, g := range r.Graphs {
+		shown[g.Name] = map[string]bool{}
+	}
+	for _, m := range r.Measures {
+		word, code := "    ", dim
+		if len(m.Samples) == 0 {
+			word, code = "warn", yellow
+		}
+		s.line("%s", s.paint(code, word+"               measure "+phrase.Clean(m.String())))
+		ofGraph := shown[strings.TrimSuffix(m.Name, path.Ext(m.Name))]
+		for _, warning := range record.Warnings(m.Gaps) {
+			if !ofGraph[warning] {
+				s.line("%s       %s", indent, s.paint(yellow, phrase.Clean(warning)))
+			}
+			if ofGraph != nil {
+				ofGraph[warning] = true
+			}
+		}
+	}
 }
 
 // prototype prints the summary of a suite with test filters: first the commands, then the filters.

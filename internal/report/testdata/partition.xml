@@ -26,6 +26,6 @@
     <testcase name="invariant no-false-death" classname="invariants" time="0.000">
       <error message="alice declared carol lost, but carol was running" type="problem">alice declared carol lost, but carol was running&#xA;    2.900s alice: lost peer=carol</error>
     </testcase>
-    <system-out>measure detect: p50 1.42s, p95 1.45s, max 1.45s, of 3&#xA;</system-out>
+    <system-out>measure detect: p50 1.42s, p95 1.45s, max 1.45s, min 1.4s, mean 1.423333333s, of 3&#xA;</system-out>
   </testsuite>
 </testsuites>

@@ -69,6 +69,14 @@ func TestGraphInARepeat(t *testing.T) {
 	}
 }
 
+func TestGraphWarnsOnce(t *testing.T) {
+	t.Parallel()
+	l, _ := mustPass(t, ring+"d become stranger\nmeasure shape graph role\n")
+	if got := strings.Count(l.out.String(), "warning: neighbours of d"); got != 2 {
+		t.Errorf("got %d warnings, want one at the step and one at the end\n%s", got, l.out.String())
+	}
+}
+
 func TestGapsOfManyRounds(t *testing.T) {
 	t.Parallel()
 	_, r := mustPass(t, ring+"a,c become $SELF\nrepeat 10\n measure shape graph role\nend\n")
