@@ -49,13 +49,15 @@ type claims struct {
 	steps  map[string]int  // how many steps use a peer
 	wanted map[string]int  // how many faults wait for it
 	away   map[string]bool // whether a fault has it
+	// awaited counts the faults that allBack waits for.
+	awaited map[string]int
 }
 
 // theBootstrap stands for the bootstrap service in claims. No peer has this name.
 const theBootstrap = "the bootstrap service"
 
 func newClaims() *claims {
-	return &claims{steps: map[string]int{}, wanted: map[string]int{}, away: map[string]bool{}}
+	return &claims{steps: map[string]int{}, wanted: map[string]int{}, away: map[string]bool{}, awaited: map[string]int{}}
 }
 
 // use waits until a step can use some peers.
@@ -148,14 +150,20 @@ func (c *claims) anyAway(names []string) bool {
 	return c.away[theBootstrap] || slices.ContainsFunc(names, func(name string) bool { return c.away[name] })
 }
 
-// allBack waits until no fault has a peer, or is about to take one.
+// await makes allBack wait for a fault that wants a peer, until over is called.
+func (c *claims) await(name string) (over func()) {
+	c.do(func() { c.awaited[name]++ })
+	return func() { c.do(func() { c.awaited[name]-- }) }
+}
+
+// allBack waits until no awaited fault has a peer, or is about to take one.
 func (c *claims) allBack(ctx context.Context) error {
 	return c.when(ctx, func() bool {
-		for name, n := range c.wanted {
+		for name, n := range c.awaited {
 			if n > 0 && c.steps[name] == 0 {
 				return false
 			}
 		}
-		return len(c.away) == 0
+		return true
 	})
 }

@@ -49,11 +49,15 @@ func (p *play) inTurn(f chaos.Fault, name string, do func()) (atOnce bool) {
 	if waits {
 		p.waited++
 	}
-	back := func() {}
+	back, over := func() {}, func() {}
 	if name != theBootstrap {
 		back = p.down.hold([]string{name})
 	}
+	if p.churn == nil { // under churn, there may be no moment at which all peers are back
+		over = p.claims.await(name)
+	}
 	p.active.Go(func() {
+		defer over()
 		defer back()
 		open, stop := p.lasts, func() {}
 		if p.Gate == nil {

@@ -51,6 +51,25 @@ expect all within 1ms members alive = 40
 	}
 }
 
+// TestChurnBesideFaultsBetweenSteps checks that the steps do not wait for a moment without churn.
+func TestChurnBesideFaultsBetweenSteps(t *testing.T) {
+	t.Parallel()
+	r := runSeed(t, 1, `peers p[1..12]
+all init
+faults between steps
+  lab latency 1ms at 1s for 1s
+end
+lab churn up 5s down 5s for 20s &
+repeat 10
+  any echo hi
+  lab sleep 1s
+end
+`)
+	if r.Duration > 21*time.Second {
+		t.Errorf("the run took %s, so the load did not go on beside the churn", r.Duration)
+	}
+}
+
 // TestChurnAsBlock checks that each form of churn repeats with its seed, and as a block.
 func TestChurnAsBlock(t *testing.T) {
 	t.Parallel()
