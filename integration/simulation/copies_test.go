@@ -56,7 +56,7 @@ func TestAbruptEnd(t *testing.T) {
 	}
 	const cleanup = "cleanup\nalice msg bye\nend\n"
 	polite, abrupt := end(src+cleanup, false), end(src+cleanup, true)
-	if !abrupt.OK() || abrupt.Lives[0].End != "kill" || polite.Lives[0].End != "end" {
+	if !abrupt.OK() || abrupt.Lives[0].End != "end" || abrupt.Lives[0].To >= polite.Lives[0].To {
 		t.Errorf("got the ends %+v and %+v, and the failures %v", polite.Lives, abrupt.Lives, abrupt.Failures())
 	}
 	steps := func(r *record.Run) *record.Run {

@@ -118,10 +118,10 @@ func (c *Crew) SkipGoodbye() {
 	c.abrupt = true
 }
 
-// endAbruptly kills a peer at the end of a run.
+// endAbruptly kills a peer at the end of a run. The record must not take that for a fault.
 func (c *Crew) endAbruptly(i *instance) {
 	c.mu.Lock()
-	i.askToEnd("kill")
+	i.askToEnd("end")
 	c.mu.Unlock()
 	_ = i.process.Signal(Kill) // fails if it has just ended
 	<-i.ended
