@@ -47,7 +47,7 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 					return cmdline.Wrong(fmt.Errorf("--report: %w", err))
 				}
 			}
-			if err := f.check(cmd); err != nil {
+			if err := f.check(cmd, cmdline.Say(std.Err)); err != nil {
 				return err
 			}
 			if err := f.prepare(std, apps, args[0]); err != nil {
@@ -75,9 +75,9 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 // mostStudyRuns is the limit of --runs, as for --repeat.
 const mostStudyRuns = 1_000_000
 
-func (f *studyFlags) check(cmd *cobra.Command) (err error) {
+func (f *studyFlags) check(cmd *cobra.Command, say func(string, ...any)) (err error) {
 	g := f.grid
-	g.Axes, err = study.ReadAxes(f.vary)
+	g.Axes, err = study.ReadAxes(f.vary, func(earlier, later string) { say("--vary %s replaces --vary %s", later, earlier) })
 	switch {
 	case err != nil:
 	case g.Runs < 1 || f.explore.Jobs < 1 || g.Seed < 1:

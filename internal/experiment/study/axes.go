@@ -20,25 +20,33 @@ const (
 	mostPoints = 1000
 )
 
-// ReadAxes reads the arguments of --vary. Its errors name that flag.
-func ReadAxes(texts []string) (axes []report.Axis, err error) {
+// ReadAxes reads the arguments of --vary. Its errors name that flag. If a param is given again, the later values
+// replace the earlier ones, as with other flags, and replaced gets both arguments.
+func ReadAxes(texts []string, replaced func(earlier, later string)) (axes []report.Axis, err error) {
 	if len(texts) == 0 {
 		texts = []string{""}
 	}
-	points := 1
+	given := map[string]string{}
 	for _, text := range texts {
 		a, err := readAxis(text)
-		switch points *= len(a.Values); {
+		switch i := slices.IndexFunc(axes, func(other report.Axis) bool { return other.Name == a.Name }); {
 		case err != nil:
 			return nil, fmt.Errorf("--vary %q: %w", text, err)
 		case len(a.Values) > mostValues:
 			return nil, fmt.Errorf("--vary takes at most %d values, not %d", mostValues, len(a.Values))
-		case slices.ContainsFunc(axes, func(other report.Axis) bool { return other.Name == a.Name }):
-			return nil, fmt.Errorf("--vary %s=… is given twice; list all its values in one --vary", a.Name)
-		case points > mostPoints:
+		case i < 0:
+			axes = append(axes, a)
+		case text != given[a.Name]:
+			replaced(given[a.Name], text)
+			axes[i] = a
+		}
+		given[a.Name] = text
+	}
+	points := 1
+	for _, a := range axes {
+		if points *= len(a.Values); points > mostPoints {
 			return nil, fmt.Errorf("--vary gives more than %d combinations; use fewer values, or split the study with --set", mostPoints)
 		}
-		axes = append(axes, a)
 	}
 	return axes, nil
 }

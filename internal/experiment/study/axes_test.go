@@ -20,13 +20,22 @@ func TestReadAxes(t *testing.T) {
 		"mode=tree,flood,":    `["tree" "flood" ""] []`,
 		`who=a\,b,k=v,c:\`:    `["a,b" "k=v" "c:\\"] []`,
 	} {
-		axes, err := ReadAxes([]string{text})
+		axes, err := ReadAxes([]string{text}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if got := fmt.Sprintf("%q %v", axes[0].Values, axes[0].Numbers); got != want {
 			t.Errorf("%s: got %s, want %s", text, got, want)
 		}
+	}
+}
+
+func TestLaterValuesReplaceEarlierOnes(t *testing.T) {
+	t.Parallel()
+	var said []string
+	axes, err := ReadAxes(strings.Fields("n=1 m=a n=2,3 m=a"), func(earlier, later string) { said = append(said, earlier, later) })
+	if got, want := fmt.Sprint(axes, said, err), "[{n [2 3] [2 3]} {m [a] []}] [n=1 n=2,3] <nil>"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
@@ -40,11 +49,10 @@ func TestWrongAxes(t *testing.T) {
 		"n":                                     "must be NAME=",
 		"n=":                                    "must be NAME=",
 		"=1":                                    "must be NAME=",
-		"n=1 m=1 n=2":                           "n=… is given twice",
 		values("n", 51):                         "at most 50 values, not 51",
 		values("n", 40) + " " + values("m", 26): "more than 1000 combinations",
 	} {
-		if _, err := ReadAxes(strings.Fields(texts)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ReadAxes(strings.Fields(texts), nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got error %v, want %q", texts, err, want)
 		}
 	}

@@ -89,7 +89,7 @@ func (g *Grid) addPoint(s *report.Study, point int, runs []explore.Summary) {
 	for i := range s.Measures {
 		m := &s.Measures[i]
 		c := cell(m.Name, trials)
-		c.Gaps = g.gapsOf(m.Name, gaps)
+		c.Gaps = g.gapsOf(g.Points[point].wholeOf(m.Name), gaps)
 		m.Cells = append(m.Cells, c)
 	}
 	s.Points, s.Trials = append(s.Points, p), append(s.Trials, trials...)
@@ -100,13 +100,24 @@ func (g *Grid) trial(run explore.Summary) report.Trial {
 	t.Point, t.Seed = g.Locate(run.Seed)
 	for i := range run.Measures {
 		m := &t.Measures[i]
+		whole := g.Points[t.Point].wholeOf(m.Name)
 		for _, gap := range run.Gaps {
-			if gap.Measure == m.Name {
+			if gap.Measure == whole {
 				m.Gaps = append(m.Gaps, record.Gap{Kind: gap.Kind, Topic: gap.Topic, Text: gap.Example})
 			}
 		}
 	}
 	return t
+}
+
+// wholeOf returns the name under which a run has the gaps of a measure. The parts of a spread share those of the whole.
+func (p Point) wholeOf(name string) string {
+	for _, m := range p.Suite.Measures {
+		if m.Name == name && m.Whole != nil {
+			return m.Whole.Name
+		}
+	}
+	return name
 }
 
 // gapsOf returns the gaps of the measure with a name. With "", it returns those of no measure.

@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 func grid(t *testing.T, src string, vary ...string) *Grid {
 	t.Helper()
 	table, errTable := workbench.Table(apps())
-	axes, err := ReadAxes(vary)
+	axes, err := ReadAxes(vary, nil)
 	if err := errors.Join(errTable, err); err != nil {
 		t.Fatal(err)
 	}
@@ -197,6 +197,26 @@ func TestFailedRuns(t *testing.T) {
 	}
 	if got := s.Series[0].Points[1]; got.Runs != 1 || got.Samples != 5 {
 		t.Errorf("got %+v in the series, want 1 run with 5 samples", got)
+	}
+}
+
+// A run has the gaps of a spread only once, but they hold for all its parts.
+func TestGapsOfASpread(t *testing.T) {
+	t.Parallel()
+	g := grid(t, sizes+"measure spread from publish to deliver per id within 1s\n", "n=3")
+	s, err := results(t.Context(), g, 1, changed(func(r *record.Run, _ int, _ uint64) error {
+		whole := record.Measure{Name: "spread", Unit: record.Nanoseconds, Gaps: []record.Gap{record.Unmeasured.At(nil, "left out 1 of 2 keys")}}
+		r.Measures = append(r.Measures, whole, measure.New("spread.reached", record.Share, []record.Sample{{Value: 1}}))
+		return nil
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkTable(t, s.Table(&s.Measures[3]),
+		"n | mean | values | runs", "3 | 100% ±0 | 2 | 2", "warning: n = 3: 2 runs; seed 1: left out 1 of 2 keys",
+	)
+	if got := s.Trials[0].Measure("spread.reached").Gaps; len(got) != 1 {
+		t.Errorf("got the gaps %v for a run, want that of the spread", got)
 	}
 }
 

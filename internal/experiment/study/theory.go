@@ -12,6 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
 // formula is the expected number for a statistic of a measure. 0 means unknown. Package predict explains them.
@@ -66,7 +67,7 @@ func formulas(of *suite.Suite, m *expect.Measure, f predict.Figures) []formula {
 	switch {
 	case m.Metric == "gossip_packets_sent_total":
 		return []formula{{"p50", "an idle peer sends a ping and an ack in each probe interval (SWIM)", record.Number(f.Packets)}}
-	case m.To.Own:
+	case m.To.Own, leftOut(of, m) > 1: // the formulas are about all peers, apart from the one that begins or crashes
 	case m.To.Kind == "data" && strings.HasPrefix(line, "broadcast add"):
 		return []formula{
 			{"p50", "half of the peers know it, " + epidemic, record.Number(f.Half)},
@@ -81,6 +82,11 @@ func formulas(of *suite.Suite, m *expect.Measure, f predict.Figures) []formula {
 		}
 	}
 	return nil
+}
+
+// leftOut returns the number of peers whose values do not count in a measure.
+func leftOut(of *suite.Suite, m *expect.Measure) int {
+	return len(of.Peers) - len(words.Peers{Names: m.By, Except: m.Except}.Of(of.Peers))
 }
 
 // commandLine returns the line that an event "command line=…" asks for, or "".

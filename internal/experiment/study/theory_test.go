@@ -30,6 +30,8 @@ func TestTheoryFitsTheMeasure(t *testing.T) {
 		`a from command line="echo now" to suspected peer=p1`:             "[min]",
 		`a from command line="echo now" to lost peer=p1`:                  "[max min]",
 		`a rate gossip_packets_sent_total for 1s`:                         "[p50]",
+		`a from command line="echo now" to lost peer=p1 by all !p1`:       "[max min]",
+		`a from command line="echo now" to lost peer=p1 by p2`:            "[]",
 		`message from sent to message`:                                    "[]",
 		`message from command line="echo early" to data key=news`:         "[]",
 		`lost from command line="echo early" to lost peer=p1`:             "[]",
