@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
@@ -64,6 +65,11 @@ func (v *MeasureValue) run(ctx context.Context, f *flow) error {
 	m := measure.Values(measure.Scope{Name: v.Name, Peers: f.names}, record.Unitless, marks)
 	explainLack(&m, f.names, silent)
 	f.coord.addMeasure(m)
+	lives := f.coord.runningLives()
+	if len(marks) == 0 && !slices.ContainsFunc(f.names, func(name string) bool { return lives[name] > 0 }) {
+		f.trace.Detail("%s", m)
+		return nil // churn can take all peers away for a while
+	}
 	if m.Count == 0 {
 		return f.decide(record.Nothing(m.Why))
 	}
