@@ -40,6 +40,11 @@ tasks:
     dir: examples/counter
     cmd: go test ./...
 
+  test:hyparview:
+    desc: Run the tests of examples/hyparview
+    dir: examples/hyparview
+    cmd: go test ./...
+
   test:raft:
     desc: Run the tests of examples/raft, a module of its own too
     dir: examples/raft

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"encoding/csv"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// study runs a study, and returns a function that looks up a mean. point has the values of the varied params.
+func study(t *testing.T, args string) func(measure string, point ...string) float64 {
+	t.Helper()
+	dir := t.TempDir()
+	command := append(strings.Fields("run . coordinator study --fast --runs 1 "+args), "--report", dir)
+	if out, err := exec.CommandContext(t.Context(), "go", command...).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	text, err := os.ReadFile(filepath.Join(dir, "study.csv"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows, err := csv.NewReader(strings.NewReader(string(text))).ReadAll()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return func(measure string, point ...string) float64 {
+		t.Helper()
+		for _, row := range rows {
+			if slices.Equal(row[:len(point)], point) && row[slices.Index(rows[0], "measure")] == measure {
+				if mean, err := strconv.ParseFloat(row[slices.Index(rows[0], "mean")], 64); err == nil {
+					return mean
+				}
+			}
+		}
+		t.Fatalf("%q has no mean of %s in\n%s", point, measure, text)
+		return 0
+	}
+}
+
+// TestTreeSavesCopies compares with Table 1 of the paper on Plumtree. With five neighbours, flooding sends
+// three needless copies to each peer, and the tree none.
+func TestTreeSavesCopies(t *testing.T) {
+	t.Parallel()
+	mean := study(t, "--vary mode=flood,tree calm.lab")
+	if flood, tree := mean("copies", "flood"), mean("copies", "tree"); flood < 2.6 || flood > 3.1 || tree > 0.5 {
+		t.Errorf("got %.2f copies with flooding and %.2f with the tree, want about 3 and 0", flood, tree)
+	}
+}
+
+func TestChurn(t *testing.T) {
+	t.Parallel()
+	mean := study(t, "--vary up=1m --set seconds=30 churn.lab")
+	if reached := mean("spread.reached", "1m"); reached < 0.7 {
+		t.Errorf("got a share of %.2f, want most peers", reached)
+	}
+}
