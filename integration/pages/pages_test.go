@@ -50,6 +50,16 @@ func TestServers(t *testing.T) {
 	}
 }
 
+// TestScale studies smaller groups than the page.
+func TestScale(t *testing.T) {
+	t.Parallel()
+	adapt := strings.NewReplacer("peerlab coordinator", program.Peerlab(t, program.Simulates)+" coordinator",
+		"n=10,30,100 --vary fanout=2,3,4", "n=5,10 --vary fanout=2,3 --runs 2", "--report churn", "--report churn --runs 1")
+	if r := read(t, "../../docs/scale.md", adapt.Replace, likeAnySeed); r.commands < 5 || r.files < 2 {
+		t.Errorf("found only %d commands and %d files", r.commands, r.files)
+	}
+}
+
 // read follows the instructions on a page. adapt may change each command, and like converts its output
 // on the page to a pattern.
 func read(t *testing.T, page string, adapt func(string) string, like func(string) *regexp.Regexp) *reader {
