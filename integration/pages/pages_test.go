@@ -50,11 +50,14 @@ func TestServers(t *testing.T) {
 	}
 }
 
-// TestScale studies smaller groups than the page.
+// TestScale studies smaller groups than the page. It runs peerlab in the checkout, where even a build with
+// -trimpath finds the source of its simulation.
 func TestScale(t *testing.T) {
 	t.Parallel()
-	adapt := strings.NewReplacer("peerlab coordinator", program.Peerlab(t, program.Simulates)+" coordinator",
-		"n=10,30,100 --vary fanout=2,3,4", "n=5,10 --vary fanout=2,3 --runs 2", "--report churn", "--report churn --runs 1")
+	adapt := strings.NewReplacer(
+		"peerlab coordinator", `cd "$PEERLAB" && `+program.Peerlab(t, program.Simulates)+" coordinator",
+		"--report ", `--report "$OLDPWD"/`, " rumour.lab", ` "$OLDPWD"/rumour.lab`,
+		"n=10,30,100 --vary fanout=2,3,4", "n=5,10 --vary fanout=2,3 --runs 2", "rounds=1,3", "rounds=1,3 --runs 1")
 	if r := read(t, "../../docs/scale.md", adapt.Replace, likeAnySeed); r.commands < 5 || r.files < 2 {
 		t.Errorf("found only %d commands and %d files", r.commands, r.files)
 	}
