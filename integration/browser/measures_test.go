@@ -94,3 +94,16 @@ func TestBrowserDrawsMeasures(t *testing.T) {
 		b.quiet(url)
 	}
 }
+
+func TestBrowserKeepsCurveReadableWithLateDelivery(t *testing.T) {
+	run := overlay(10)
+	run.Measures[0].Samples[1].Value = record.Number(20 * time.Second)
+	b := openTab(t, 1400, 900)
+	url := pageOf(t, run)
+	b.open(url)
+	const ticks = `[...document.querySelector("#measures figure").querySelectorAll(".tick")].map(e => e.textContent).join(" ")`
+	if got, want := eval[string](b, ticks), "10ms 100ms 1s 10s"; !strings.HasSuffix(got, want) {
+		t.Errorf("the axes show %q, want the times %q", got, want)
+	}
+	b.quiet(url)
+}

@@ -31,24 +31,37 @@ function plotFrame(box, { label, height, from, to, most, spare = 0 }) {
   return { g, x, y, row, column, stepFor, left, right, bottom };
 }
 
+// timeAxis labels a chart from 0 to `to`, and returns the place of each time. If half of the curve would fall into
+// the first hundredth of the axis, the axis is logarithmic.
+function timeAxis(f, to, curve) {
+  const median = curve.points.find((p) => 2 * p.n >= curve.arrived)?.v ?? 0;
+  if (median <= 0 || median > to / 100) {
+    for (const t of multiples(f.stepFor(60), 0, to)) f.column(f.x(t), amount("ns", t));
+    return (t) => f.x(Math.max(t, 0));
+  }
+  const first = Math.floor(Math.log10(Math.max(curve.points[0].v, median / 100))), last = Math.log10(to);
+  const x = (t) => f.x((to * (Math.log10(Math.max(t, 10 ** first)) - first)) / (last - first));
+  for (const power of multiples(1, first, last)) f.column(x(10 ** power), amount("ns", 10 ** power));
+  return x;
+}
+
 // plotCurve draws the share that has arrived over time. What never arrived stays open above it. expected is a list
 // of [time, share].
 function plotCurve(box, curve, { label, height, expected = [] }) {
   const to = Math.max(curve.points.at(-1)?.v ?? 0, expected.at(-1)?.[0] ?? 0) * 1.08 || 1e6;
   const f = plotFrame(box, { label, height, from: 0, to, most: 1 }), end = f.y(curve.arrived / (curve.of || 1));
   for (const share of [0, 0.25, 0.5, 0.75, 1]) f.row(share, amount("share", share));
-  for (const t of multiples(f.stepFor(60), 0, to)) f.column(f.x(t), amount("ns", t));
-  const steps = curve.points.map((p) => `H${f.x(Math.max(p.v, 0)).toFixed(1)}V${f.y(p.n / curve.of).toFixed(1)}`);
+  const x = timeAxis(f, to, curve), steps = curve.points.map((p) => `H${x(p.v).toFixed(1)}V${f.y(p.n / curve.of).toFixed(1)}`);
   const d = `M${f.left} ${f.bottom}${steps.join("")}H${f.right}`, missed = curve.of - curve.arrived;
   if (missed > 0) f.g.append(svg("rect", { x: f.left, y: f.y(1), width: f.right - f.left, height: end - f.y(1), class: "unreached" }));
   f.g.append(svg("path", { d: d + `V${f.bottom}Z`, class: "reached" }), svg("path", { d, class: "measured" }));
-  if (expected.length > 0) f.g.append(svg("polyline", { points: expected.map(([t, share]) => [f.x(t), f.y(share)]).join(" "), class: "expected" }));
+  if (expected.length > 0) f.g.append(svg("polyline", { points: expected.map(([t, share]) => [x(t), f.y(share)]).join(" "), class: "expected" }));
   f.g.append(svg("text", { x: f.right - 6, y: f.bottom - end > 60 ? f.bottom - 10 : end - 8, "text-anchor": "end", class: "named curve-end" },
     curve.end + " reached", missed > 0 ? svg("tspan", { class: "missed" }, ` (${number(missed)} of ${number(curve.of)} missed)`) : null));
   const tip = svg("title");
   f.g.prepend(tip);
   f.g.addEventListener("mousemove", (e) => {
-    const at = e.clientX - f.g.getBoundingClientRect().left, p = curve.points.findLast((q) => f.x(q.v) <= at);
+    const at = e.clientX - f.g.getBoundingClientRect().left, p = curve.points.findLast((q) => x(q.v) <= at);
     tip.textContent = p ? `${amount("share", p.n / curve.of)} after ${amount("ns", p.v)}` : "";
   });
 }
