@@ -51,18 +51,6 @@ func joinGaps(earlier, later []record.Gap) []record.Gap {
 	return all
 }
 
-// Sorted returns the values of some samples in ascending order, each as often as its weight says.
-func Sorted(samples []record.Sample) []record.Number {
-	values := make([]record.Number, 0, len(samples))
-	for _, s := range samples {
-		for range s.Weight() {
-			values = append(values, s.Value)
-		}
-	}
-	slices.Sort(values)
-	return values
-}
-
 // Quantile returns the smallest of some sorted values that a part of them does not exceed. For example,
 // 0.95 returns the 95th percentile. There must be at least one value.
 func Quantile(sorted []record.Number, part float64) record.Number {
@@ -75,7 +63,7 @@ func rank(part float64, n int) int {
 	return max(int(math.Ceil(part*float64(n)-rounding)), 1)
 }
 
-// summarize does not use Sorted, because a few samples can stand for millions of values.
+// summarize counts equal values, because a few samples can stand for millions of values.
 func summarize(samples []record.Sample) (out record.Summary) {
 	if len(samples) == 0 {
 		return out
