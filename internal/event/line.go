@@ -1,6 +1,7 @@
 package event
 
 import (
+	"maps"
 	"strings"
 
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
@@ -31,13 +32,8 @@ func OfLine(l *eventv1.LogLine) *eventv1.Event {
 	if all[KindField] == "" {
 		return nil
 	}
-	own := &eventv1.Custom{App: lineApp, Kind: all[KindField], Fields: make(map[string]string, len(all))}
-	_, hidden := all["kind"] // then only the field "event" tells a test the kind
-	for name, value := range all {
-		if name != KindField || hidden {
-			own.Fields[name] = value
-		}
-	}
+	own := &eventv1.Custom{App: lineApp, Kind: all[KindField], Fields: maps.Clone(all)}
+	delete(own.Fields, KindField)
 	return &eventv1.Event{What: &eventv1.Event_Custom{Custom: own}}
 }
 

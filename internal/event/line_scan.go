@@ -26,8 +26,8 @@ type scanner struct {
 }
 
 // scanLine returns the fields of a line, or nil. They are those of an object of JSON that begins or ends the
-// line, or else its pairs key=value. Pairs may follow a message only if they end the line. A single pair there
-// is taken for prose, unless the line has a level.
+// line, or else its pairs key=value. A single pair after a message is taken for prose, unless it ends a line
+// that has a level.
 func scanLine(line string, hasLevel bool) map[string]string {
 	if !strings.ContainsAny(line, "={") {
 		return nil
@@ -51,7 +51,7 @@ func scanLine(line string, hasLevel bool) map[string]string {
 				return s.fields
 			}
 		}
-		if inMessage {
+		if inMessage && len(s.fields) == 1 {
 			s.fields = map[string]string{}
 		}
 		s.rest, afterWord, endsInPair = s.rest[len(word):], len(s.fields) == 0 && isPlain(word), false

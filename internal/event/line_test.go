@@ -34,6 +34,7 @@ var scannedLines = map[string]fields{
 	`2030/01/01 12:00:00 stored id=1 to=[a b]`:      {"id": "1", "to": "[a b]"},
 	`event=a again id=1 (late)`:                     {"event": "a", "id": "1"},
 	`msg=got body={"event": "a"}`:                   {"msg": "got", "body": `{"event": "a"}`},
+	`failed event=a error=no route`:                 {"event": "a", "error": "no"},
 	`tried event=a in vain id=1 n=2`:                {"id": "1", "n": "2"},
 
 	`waiting for event=deliver`:          nil,
@@ -63,7 +64,7 @@ func TestOfLine(t *testing.T) {
 		`{"event":"deliver","id":7}`: "deliver id=7",
 		`event=lost peer=bob`:        "lost peer=bob",
 		`{"event":"user came"}`:      "user came",
-		`event=message kind=ping`:    "message event=message kind=ping",
+		`event=message kind=ping`:    "message kind=ping",
 		`{"event":{"action":"a"}}`:   "",
 		`{"event":null,"id":1}`:      "",
 		`msg=event id=1`:             "",

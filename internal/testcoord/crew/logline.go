@@ -68,7 +68,7 @@ func (l *LogLines) End() []*eventv1.Event {
 	if length > lineMost {
 		whole := printable(colors.ReplaceAllString(string(begun), "")) + cutMark(length-scanMost)
 		all := event.LineFields(&eventv1.LogLine{Level: level, Text: whole})
-		line.Fields = fitting(all)
+		line.Level, line.Fields = cmp.Or(level, levels[strings.ToLower(all["level"])]), fitting(all)
 		l.lossy = l.lossy || len(line.Fields) < len(all) || length > scanMost && strings.ContainsAny(text, "={")
 	}
 	events := []*eventv1.Event{{What: &eventv1.Event_LogLine{LogLine: line}}}

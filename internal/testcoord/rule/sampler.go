@@ -117,7 +117,8 @@ func (s *sampler) now() time.Duration { return s.judge.peers.Now() }
 func (s *sampler) run(ctx context.Context, over <-chan struct{}, each func() bool) error {
 	free := s.rule.probe().Question == ""
 	news, stop := s.judge.peers.Listen(func(e record.Event) bool {
-		return free && event.TracedVia(e.Event) == "" || e.GetCustom() != nil || e.GetFault() != nil
+		emitted := e.GetCustom() != nil && !event.FromLine(e.Event) // many servers log each question as an event
+		return free && event.TracedVia(e.Event) == "" || emitted || e.GetFault() != nil
 	})
 	defer stop()
 	s.news = news

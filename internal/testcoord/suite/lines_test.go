@@ -2,11 +2,14 @@ package suite
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/testcoord/crew"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
 // afterLog runs lines after alice has printed a log, and has emitted the events "join" and "voted".
@@ -14,10 +17,10 @@ func afterLog(t *testing.T, lines string) (passed bool, output string) {
 	t.Helper()
 	log := `{"level":"WARN","msg":"stored","size":150,"text":"hidden","peer":{"id":"007"}}
 level=info msg=stored size=50 note="a \"b\""
-{"body":"` + strings.Repeat("x", 2000) + `","msg":"long","size":7}
-event=deliver id=m1 hops=2
+{"body":"` + strings.Repeat("x", 2000) + `","level":"ERROR","msg":"long","size":7}
+event=deliver id=m1 hops=2 kind=eager
 {"event":"deliver","id":"m2","hops":6}
-event=lost peer=bob
+event=lost peer=bob kind=crash
 event=voted
 {"event":"user came"}
 waiting for event=deliver
@@ -38,12 +41,13 @@ func TestEventsAndFieldsOfLogLines(t *testing.T) {
 	for _, line := range []string{
 		"expect alice event log_line msg=stored size>100 x 1",
 		"expect alice event log_line size<100 x 2",
-		"expect alice event log_line msg=long x 1",
+		"expect alice event log_line level=error msg=long x 1",
 		"expect alice event log_line level=warn text~hidden peer.id=007 x 1",
 		`expect alice event log_line note='a "b"' x 1`,
 		"expect alice event log_line text=hidden,b=c x 0",
 		"expect alice event log_line x 9",
 		"expect alice event deliver x 2",
+		"expect alice event deliver kind=eager x 1",
 		"expect alice event deliver hops>=6 id=m2 x 1",
 		"expect alice event custom kind=lost peer=bob x 1",
 		`expect alice event custom kind="user came" x 1`,
@@ -87,5 +91,25 @@ func TestSpellingOfEvents(t *testing.T) {
 		if passed != tt.want || !strings.Contains(out, tt.says) || tt.says == "" && strings.Contains(out, "no peer logged") {
 			t.Errorf("%q: want passed = %t and %q, got:\n%s", tt.lines, tt.want, tt.says, out)
 		}
+	}
+}
+
+// If it did, each question to a server that logs its requests would cause the next one.
+func TestEventOfLogLineCausesNoQuestion(t *testing.T) {
+	t.Parallel()
+	const text = "peers alice\ninvariant all answer echo a = a\nall init\nlab sleep 3s\n"
+	l, _, _ := runSuite(t, text, testOptions{}, func(l *fakeLab, _ context.CancelFunc) {
+		time.Sleep(time.Second)
+		for range 100 {
+			time.Sleep(10 * time.Millisecond)
+			e := event.OfLine(&eventv1.LogLine{Text: "event=request"})
+			e.Node = "alice"
+			l.c.Overhear(e)
+		}
+	})
+	_, basis, _ := strings.Cut(l.out.String(), "rests on ")
+	var samples int
+	if _, err := fmt.Sscan(basis, &samples); err != nil || samples > 45 {
+		t.Errorf("want about 10 samples each second, got:\n%s", l.out.String())
 	}
 }
