@@ -71,6 +71,8 @@ func (n *Names) peers(l Line) (out Peers, err error) {
 			if out.Any, _ = strconv.Atoi(l.Words[i].Text); out.Any < 1 || out.Any > MaxPeers {
 				err = Wrong(l.Col(i), "", "\"any\" needs a number from 1 to %d", MaxPeers)
 			}
+		case text == "any" && strings.IndexAny(l.After(i+1).First(), "0123456789") == 0:
+			err = Wrong(l.Col(i+1), "", "\"any\" needs a whole number of peers, as in \"any 3\", not a share or a formula")
 		case text == "any":
 			out.Any = 1
 		default:
