@@ -71,8 +71,8 @@ func TestCompleteKindsOfEvents(t *testing.T) {
 		var got []string
 		for _, o := range offers {
 			got = append(got, o.Text)
-			if err := knownKinds(strings.Split(strings.TrimPrefix(o.Text, "kind="), ",")); err != nil {
-				t.Errorf("%q: the offer %q is not valid: %v", line, o.Text, err)
+			if note := doubtKinds(strings.Split(strings.TrimPrefix(o.Text, "kind="), ",")); note != "" {
+				t.Errorf("%q: the offer %q is not valid: %s", line, o.Text, note)
 			}
 		}
 		if !slices.Equal(got, want) {

@@ -42,8 +42,9 @@ func TestEventsOnAndOff(t *testing.T) {
 			}
 		}
 		log.Emit(joined("before"))
-		if o := s.Execute(t.Context(), "events on kind=joind", &out); o.Err == nil || !strings.Contains(o.Err.Error(), `did you mean "joined"?`) {
-			t.Errorf("a misspelt kind: got error %v, want a suggestion", o.Err)
+		var note strings.Builder
+		if o := s.Execute(t.Context(), "events on kind=join", &note); o.Err != nil || !strings.Contains(note.String(), `did you mean "joined"?`) {
+			t.Errorf("a kind like one of peerlab's: got error %v and %q, want only a suggestion", o.Err, note.String())
 		}
 		do("events on kind=of-an-application")
 		do("events on kind=joined,left")

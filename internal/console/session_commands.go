@@ -133,16 +133,16 @@ func (s *Session) settings() app.Table {
 	return t
 }
 
-// knownKinds returns an error for misspelt event kinds. Other unknown kinds are allowed, because
-// applications can define their own.
-func knownKinds(kinds []string) error {
+// doubtKinds returns a note if a kind resembles one of peerlab's events, or "". It may still be right,
+// because applications define their own.
+func doubtKinds(kinds []string) string {
 	known := slices.Sorted(maps.Keys(event.Kinds()))
 	for _, kind := range kinds {
 		if near := phrase.Nearest(kind, known); near != "" && near != kind {
-			return fmt.Errorf("unknown event %q; did you mean %q?", kind, near)
+			return fmt.Sprintf("note: only an application can log %q; did you mean %q?", kind, near)
 		}
 	}
-	return nil
+	return ""
 }
 
 func runUnset(_ context.Context, f *frame, args app.Args) (any, error) {
@@ -182,8 +182,8 @@ func runEvents(ctx context.Context, f *frame, args app.Args) (any, error) {
 	for _, word := range args.All("kinds") {
 		kinds = append(kinds, strings.FieldsFunc(strings.TrimPrefix(word, "kind="), func(r rune) bool { return r == ',' })...)
 	}
-	if err := knownKinds(kinds); err != nil {
-		return nil, err
+	if note := doubtKinds(kinds); note != "" {
+		fmt.Fprintln(f.out, note)
 	}
 	return nil, f.session.showEvents(ctx, kinds)
 }
