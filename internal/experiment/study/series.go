@@ -1,6 +1,7 @@
 package study
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -39,6 +40,12 @@ func (g *Grid) addSeries(s *report.Study) {
 	}
 }
 
+// hadTheory has the lines that releases gave a theory by the name of their measure. Readers may expect these
+// entries, so they stay, with unknown numbers where no theory applies.
+var hadTheory = map[string][]string{
+	"message": {"median", "most"}, "suspected": {"least"}, "lost": {"least", "most"}, "packets": {"median"},
+}
+
 // seriesOf returns the series of a measure. It has no points unless that is a duration or a rate.
 func seriesOf(m report.Studied, values []int, passed [][]report.Trial) report.Series {
 	series := report.Series{Name: m.Name, Rate: m.Unit == record.PerSecond}
@@ -58,10 +65,11 @@ func seriesOf(m report.Studied, values []int, passed [][]report.Trial) report.Se
 		}
 	}
 	for _, line := range []struct{ name, statistic string }{{"least", "min"}, {"median", "p50"}, {"most", "max"}} {
-		if m.Theory[line.statistic] == "" {
+		if m.Theory[line.statistic] == "" && !slices.Contains(hadTheory[m.Name], line.name) {
 			continue
 		}
-		t := report.Theory{Of: line.name, Name: m.Theory[line.statistic], Numbers: slices.Repeat([]float64{-1}, len(values))}
+		source := cmp.Or(m.Theory[line.statistic], "no theory describes this measure")
+		t := report.Theory{Of: line.name, Name: source, Numbers: slices.Repeat([]float64{-1}, len(values))}
 		for i, c := range m.Cells {
 			if n, ok := c.Expected[line.statistic]; ok {
 				t.Numbers[i] = float64(n / per)

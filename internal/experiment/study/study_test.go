@@ -152,7 +152,7 @@ func TestSeries(t *testing.T) {
 		{Name: "packets", Rate: true, Points: []report.SeriesPoint{
 			{Value: 3, Runs: 2, Samples: 6, Least: flat(3), Median: flat(3), Most: flat(3)},
 			{Value: 5, Runs: 2, Samples: 10, Least: flat(5), Median: flat(5), Most: flat(5)},
-		}},
+		}, Theory: []report.Theory{{Of: "median", Name: "no theory describes this measure", Numbers: []float64{-1, -1}}}},
 		{Name: "expect all members alive = $n", Points: []report.SeriesPoint{
 			{Value: 3, Runs: 2, Samples: 2, Least: flat(3), Median: flat(3), Most: flat(3)},
 			{Value: 5, Runs: 2, Samples: 2, Least: flat(5), Median: flat(5), Most: flat(5)},
