@@ -57,9 +57,18 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 	for _, o := range r.Operations {
 		t.Operations[o.Decided().Outcome]++
 	}
+	ofMeasures := map[string]bool{} // the steps that take or check a measure repeat these gaps
+	for _, m := range r.Measures {
+		for _, g := range m.Gaps {
+			ofMeasures[g.Text] = true
+			t.addGap(GapSum{Measure: m.Name, Text: "measure " + m.Name, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
+		}
+	}
 	add := func(at record.Place, text string, gaps ...record.Gap) {
 		for _, g := range gaps {
-			t.addGap(GapSum{Place: at, Text: text, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
+			if !ofMeasures[g.Text] {
+				t.addGap(GapSum{Place: at, Text: text, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
+			}
 		}
 	}
 	add(record.Place{}, "", r.Gaps...)
@@ -69,11 +78,6 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 		add(at, s.Text, s.Gaps...)
 		if s.Result == record.Empty && !failed { // a failure often leaves later checks nothing to judge
 			add(at, s.Text, record.Gap{Kind: unjudged, Text: s.Err})
-		}
-	}
-	for _, m := range r.Measures {
-		for _, g := range m.Gaps {
-			t.addGap(GapSum{Measure: m.Name, Text: "measure " + m.Name, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
 		}
 	}
 	for i := range t.Gaps {
