@@ -26,8 +26,8 @@ type scanner struct {
 }
 
 // scanLine returns the fields of a line, or nil. They are those of an object of JSON that begins or ends the
-// line, or else its pairs key=value. A single pair after a message is taken for prose, unless it ends a line
-// that has a level.
+// line, or else its pairs key=value. Pairs after a message may be prose. Without a level, they count only if
+// there are several, and they end the line. With a level, one of the two is enough.
 func scanLine(line string, hasLevel bool) map[string]string {
 	if !strings.ContainsAny(line, "={") {
 		return nil
@@ -56,7 +56,7 @@ func scanLine(line string, hasLevel bool) map[string]string {
 		}
 		s.rest, afterWord, endsInPair = s.rest[len(word):], len(s.fields) == 0 && isPlain(word), false
 	}
-	if len(s.fields) > 1 || endsInPair && (hasLevel || !inMessage) {
+	if several := len(s.fields) > 1; several && endsInPair || (several || endsInPair) && (hasLevel || !inMessage) {
 		return s.fields
 	}
 	return nil

@@ -34,10 +34,10 @@ var scannedLines = map[string]fields{
 	`2030/01/01 12:00:00 stored id=1 to=[a b]`:      {"id": "1", "to": "[a b]"},
 	`event=a again id=1 (late)`:                     {"event": "a", "id": "1"},
 	`msg=got body={"event": "a"}`:                   {"msg": "got", "body": `{"event": "a"}`},
-	`failed event=a error=no route`:                 {"event": "a", "error": "no"},
 	`tried event=a in vain id=1 n=2`:                {"id": "1", "n": "2"},
 
 	`waiting for event=deliver`:          nil,
+	`waiting for event=a id=1 from bob`:  nil,
 	`event=deliver was not seen`:         nil,
 	`expected event=a but got event=b`:   nil,
 	`GET /watch?event=deliver`:           nil,
@@ -55,6 +55,9 @@ func TestLineFields(t *testing.T) {
 	}
 	if got := LineFields(&eventv1.LogLine{Level: "info", Text: "stored size=3"}); got["size"] != "3" {
 		t.Errorf("a line with a level has the fields %v, want its size", got)
+	}
+	if got := LineFields(&eventv1.LogLine{Level: "warn", Text: "failed event=a error=no route"}); got["event"] != "a" {
+		t.Errorf("a line with a level has the fields %v, want its event", got)
 	}
 }
 

@@ -188,5 +188,5 @@ func (p *pairing) whyNoEnd() string {
 	if !slices.ContainsFunc(p.Peers, func(name string) bool { return len(p.ends[name]) > 0 }) {
 		return noSuch(p.To) + where
 	}
-	return fmt.Sprintf("no %s event followed a %s event%s", p.To, p.From, where)
+	return fmt.Sprintf("no %s event followed any %s event%s", p.To, p.From, where)
 }

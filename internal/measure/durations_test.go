@@ -107,7 +107,7 @@ func TestWhyNoDuration(t *testing.T) {
 		{"", "a:1", "there was no such ask event"},
 		{"a:0", "a:1", "there was no such ask event after the warm-up"},
 		{"a:20", "b:30", "there was no such reply event at a"},
-		{"a:20", "a:15", "no reply event followed a ask event at a"},
+		{"a:20", "a:15", "no reply event followed any ask event at a"},
 	} {
 		scope := Scope{Peers: []string{"a"}, Chosen: true, Since: 10 * ms, From: "ask", To: "reply"}
 		if got := Durations(scope, marksOf(tt.starts), marksOf(tt.ends)).Why; got != tt.want {

@@ -27,7 +27,7 @@ func Extended(m, later record.Measure) record.Measure {
 	}
 	later.Samples = slices.Concat(m.Samples, later.Samples)
 	if why := cmp.Or(m.Why, later.Why); why != "" && len(later.Samples) > 0 {
-		gap := record.Unmeasured.At(nil, "a round has no value: %s", why).About("round")
+		gap := record.Unmeasured.At(nil, "at least one round has no value: %s", why).About("round")
 		later.Why, later.Gaps = "", append(slices.Clip(later.Gaps), gap)
 	}
 	later.Gaps = joinGaps(m.Gaps, later.Gaps)

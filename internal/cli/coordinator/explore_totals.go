@@ -15,7 +15,15 @@ import (
 
 // showTotals prints a warning for each sum of gaps, and then the numbers of faults and operations.
 func (f *exploreFlags) showTotals(found *explore.Findings) {
+	shown := map[string]bool{} // all parts of a graph have its gaps
 	for _, g := range found.Totals.Gaps {
+		if g.Measure != "" {
+			whole, _, _ := strings.Cut(g.Measure, ".")
+			if shown[whole+" "+g.Example] {
+				continue
+			}
+			shown[whole+" "+g.Example] = true
+		}
 		about := cmp.Or(g.Text, string(g.Kind))
 		if g.Line > 0 {
 			about = fmt.Sprintf("%s:%d: %s", g.File, g.Line, g.Text)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
@@ -48,6 +47,7 @@ func (v *MeasureValue) run(ctx context.Context, f *flow) error {
 		return err
 	}
 	f.begun()
+	away := f.coord.allAway(f.names)
 	var marks []measure.Mark
 	var silent []expect.Sample
 	for _, s := range f.coord.judge.SampleAll(ctx, f.coord.opt.StepTimeout, f.names, probes) {
@@ -65,10 +65,9 @@ func (v *MeasureValue) run(ctx context.Context, f *flow) error {
 	m := measure.Values(measure.Scope{Name: v.Name, Peers: f.names}, record.Unitless, marks)
 	explainLack(&m, f.names, silent)
 	f.coord.addMeasure(m)
-	lives := f.coord.runningLives()
-	if len(marks) == 0 && !slices.ContainsFunc(f.names, func(name string) bool { return lives[name] > 0 }) {
+	if len(marks) == 0 && (away || f.coord.allAway(f.names)) {
 		f.trace.Detail("%s", m)
-		return nil // churn can take all peers away for a while
+		return nil
 	}
 	if m.Count == 0 {
 		return f.decide(record.Nothing(m.Why))
@@ -78,9 +77,14 @@ func (v *MeasureValue) run(ctx context.Context, f *flow) error {
 	return f.decide(verdict)
 }
 
+// allAway reports whether timed faults have all of some peers for the moment.
+func (c *Coordinator) allAway(names []string) bool {
+	return len(names) > 0 && len(c.Select(names, func(s record.PeerStatus) bool { return !s.Away })) == 0
+}
+
 // explainLack adds to a measure which peers have no value, and what one of them has answered.
 func explainLack(m *record.Measure, asked []string, silent []expect.Sample) {
-	why := "no peer is running"
+	why := "none of its peers is running"
 	if len(silent) > 0 {
 		why = fmt.Sprintf("%s: %s", silent[0].Peer, silent[0].Seen)
 	}
