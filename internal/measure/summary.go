@@ -20,18 +20,26 @@ func Summed(m record.Measure) record.Measure {
 	return m
 }
 
-// Extended returns a measure with the samples and the gaps of a later round.
-func Extended(m, later record.Measure) record.Measure {
+// Joined returns one measure with the samples and the gaps of several rounds.
+func Joined(rounds ...record.Measure) (all record.Measure) {
+	for _, round := range rounds {
+		all = extend(all, round)
+	}
+	return Summed(all)
+}
+
+// extend adds a later round to a measure. It appends to m.Samples, and leaves the summary outdated.
+func extend(m, later record.Measure) record.Measure {
 	if len(m.Samples) > 0 && later.Unit != m.Unit {
 		later.Unit, later.Samples, later.Why = m.Unit, nil, cmp.Or(later.Why, "its numbers have another unit")
 	}
-	later.Samples = slices.Concat(m.Samples, later.Samples)
+	later.Samples = append(m.Samples, later.Samples...)
 	if why := cmp.Or(m.Why, later.Why); why != "" && len(later.Samples) > 0 {
 		gap := record.Unmeasured.At(nil, "at least one round has no value: %s", why).About("round")
 		later.Why, later.Gaps = "", append(slices.Clip(later.Gaps), gap)
 	}
 	later.Gaps = joinGaps(m.Gaps, later.Gaps)
-	return Summed(later)
+	return later
 }
 
 // joinGaps keeps only the first few gaps of each sort, so that a long repeat does not bury a measure in warnings.

@@ -14,7 +14,7 @@ func TestTalliesMerge(t *testing.T) {
 		second := New("", record.Unitless, []record.Sample{{Value: 1}, {Value: last}})
 		tally := TallyOf(first)
 		tally.Merge(TallyOf(second))
-		if got, want := tally.Summary(), Extended(first, second).Summary; got != want {
+		if got, want := tally.Summary(), Joined(first, second).Summary; got != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}

@@ -55,7 +55,7 @@ func TestRoundsWithoutValues(t *testing.T) {
 		{"a:0:soon", "a:1:5ms", "at least one round has no value: no value is a number"},
 		{"a:0:5ms", "a:1:7", "at least one round has no value: its numbers have another unit"},
 	} {
-		got := Extended(round(tt.first), round(tt.second))
+		got := Joined(round(tt.first), round(tt.second))
 		if wantGaps(t, got, tt.gap); valuesOf(got) != "a 5ms" || got.Why != "" {
 			t.Errorf("got %+v, want only 5ms", got)
 		}

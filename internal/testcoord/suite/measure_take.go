@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/expect"
@@ -42,7 +41,7 @@ func (c *Coordinator) measureEvents(m *expect.Measure) (parts []record.Measure, 
 // measureSoFar returns a measure as it is now. A part also has the gaps of the whole.
 func (c *Coordinator) measureSoFar(m *expect.Measure) (got record.Measure, lost uint64) {
 	if m.Step {
-		return findMeasure(c.Record().Measures, m.Name), 0
+		return c.rounds.joined(m.Name), 0
 	}
 	parts, lost := c.measureEvents(cmp.Or(m.Whole, m))
 	got = findMeasure(parts, m.Name)
@@ -61,20 +60,12 @@ func findMeasure(all []record.Measure, name string) record.Measure {
 // takeMeasure records a measure at the end of the steps.
 func (c *Coordinator) takeMeasure(m *expect.Measure) {
 	switch {
-	case m.Step && findMeasure(c.Record().Measures, m.Name).Unit == "":
-		c.addMeasure(record.Measure{Name: m.Name, Unit: cmp.Or(m.Unit, record.Unitless), Why: "its step has not run"})
-	case !m.Step && m.Whole == nil:
+	case m.Step:
+		c.rounds.end(m, c.opt.Book)
+	case m.Whole == nil:
 		parts, _ := c.measureEvents(m)
 		for _, part := range parts {
-			c.addMeasure(part)
+			c.opt.Book.Write(record.Change{Measure: &part})
 		}
 	}
-}
-
-// addMeasure records a measure. If an earlier round has taken it, the record has the samples of both.
-func (c *Coordinator) addMeasure(m record.Measure) {
-	c.ending.mu.Lock()
-	defer c.ending.mu.Unlock()
-	m = measure.Extended(findMeasure(c.opt.Book.Run().Measures, m.Name), m)
-	c.opt.Book.Write(record.Change{Measure: &m})
 }
