@@ -56,7 +56,8 @@ func scanLine(line string, hasLevel bool) map[string]string {
 		}
 		s.rest, afterWord, endsInPair = s.rest[len(word):], len(s.fields) == 0 && isPlain(word), false
 	}
-	if several := len(s.fields) > 1; several && endsInPair || (several || endsInPair) && (hasLevel || !inMessage) {
+	several, maybeProse := len(s.fields) > 1, inMessage && !hasLevel
+	if several && endsInPair || !maybeProse && (several || endsInPair) {
 		return s.fields
 	}
 	return nil

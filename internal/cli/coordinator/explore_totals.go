@@ -9,6 +9,7 @@ import (
 
 	"peerlab.example/peerlab/internal/experiment/explore"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/measure"
 )
 
 // This file describes what the runs of a search have done, and what they have not seen.
@@ -17,12 +18,11 @@ import (
 func (f *exploreFlags) showTotals(found *explore.Findings) {
 	shown := map[string]bool{} // all parts of a graph have its gaps
 	for _, g := range found.Totals.Gaps {
-		if g.Measure != "" {
-			whole, _, _ := strings.Cut(g.Measure, ".")
+		if whole, ok := graphOf(g.Measure); ok {
 			if shown[whole+" "+g.Example] {
 				continue
 			}
-			shown[whole+" "+g.Example] = true
+			shown[whole+" "+g.Example], g.Text = true, "measure "+whole
 		}
 		about := cmp.Or(g.Text, string(g.Kind))
 		if g.Line > 0 {
@@ -33,6 +33,16 @@ func (f *exploreFlags) showTotals(found *explore.Findings) {
 	if found.Runs > 0 {
 		f.print([]string{totalsLine(found.Totals)})
 	}
+}
+
+// graphOf returns the graph to which a measure such as shape.degree belongs.
+func graphOf(name string) (graph string, ok bool) {
+	for _, part := range measure.GraphParts {
+		if graph, ok := strings.CutSuffix(name, part.Suffix); ok {
+			return graph, true
+		}
+	}
+	return "", false
 }
 
 // howOften returns, for example, "3 of 10 seeds, 15 times".

@@ -91,6 +91,7 @@ func (c *Coordinator) reachEnd(last bool) (cleanup []*Step) {
 		line.Duration = c.Now() - line.Start
 		c.decideInvariant(line, v, topic{members: i.AboutMembers()}, i.MayBeEmpty())
 	}
+	c.rounds.end()
 	for _, m := range lines.measures {
 		c.takeMeasure(m)
 	}

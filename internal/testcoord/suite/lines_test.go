@@ -94,7 +94,7 @@ func TestSpellingOfEvents(t *testing.T) {
 	}
 }
 
-// Otherwise, each question to a server that logs its requests would cause the next one.
+// If such an event caused a question, a server that logs its requests would be asked without pause.
 func TestEventOfLogLineCausesNoQuestion(t *testing.T) {
 	t.Parallel()
 	const text = "peers alice\ninvariant all answer echo a = a\nall init\nlab sleep 3s\n"

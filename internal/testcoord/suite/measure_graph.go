@@ -44,7 +44,7 @@ func (g *Graph) run(ctx context.Context, f *flow) error {
 	names := phrase.Each(measure.GraphParts, func(part measure.Part) string { return g.Name + part.Suffix })
 	defer c.measuring.begin(names...)()
 	overlay := measure.Overlay{Name: g.Name, At: c.Now(), Seed: c.opt.Seed}
-	lives := c.runningLives()
+	away, lives := c.away(c.Names()), c.runningLives()
 	running := slices.DeleteFunc(slices.Clone(c.Names()), func(name string) bool { return lives[name] == 0 })
 	probes, err := c.bindProbes(g.Probe, running, f.vars)
 	if err != nil {
@@ -60,6 +60,9 @@ func (g *Graph) run(ctx context.Context, f *flow) error {
 		if s.Presence == expect.Answered || livesNow[s.Peer] == lives[s.Peer] { // otherwise, it went down meanwhile
 			overlay.Views = append(overlay.Views, views.read(s))
 		}
+	}
+	if len(overlay.Views)+len(away)+len(c.away(c.Names())) == 0 {
+		return f.decide(record.Nothing("no peer is running"))
 	}
 	if err := views.useless(len(overlay.Views)); err != nil {
 		return err

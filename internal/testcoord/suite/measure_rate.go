@@ -71,14 +71,18 @@ func (r *Rate) run(ctx context.Context, f *flow) (err error) {
 		return err
 	}
 	f.begun()
+	away := f.coord.away(f.names)
 	if err := f.each(func(_ *flow, i int) error { return counters[i].follow(ctx) }); err != nil {
 		return err
 	}
 	counters = slices.DeleteFunc(counters, func(c *counter) bool { return f.coord.Uptime(c.peer).Starts == 0 }) // not added yet
 	m := measure.Rate(r.Name, phrase.Each(counters, func(c *counter) *measure.Growth { return c.growth }))
+	f.coord.addMeasure(m)
+	if m.Count == 0 && len(away)+len(f.coord.away(f.names)) == 0 {
+		return f.decide(record.Nothing(m.Why))
+	}
 	f.trace.Detail("%s", m)
 	f.warn(m.Gaps)
-	f.coord.addMeasure(m)
 	return nil
 }
 

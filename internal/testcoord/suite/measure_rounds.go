@@ -9,8 +9,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// rounds has what steps have measured, by the name of the measure. The record gets the first round at once, and
-// the others at the end. To write all samples after each round would cost the square of their number.
+// rounds holds the results of measure steps, by name. The record gets the first round at once, and the others
+// at the end. To write all samples after each round would cost the square of their number.
 type rounds struct {
 	mu    sync.Mutex
 	all   map[string][]record.Measure // guarded by mu
@@ -38,11 +38,17 @@ func (r *rounds) joined(name string) record.Measure {
 	return measure.Joined(r.all[name]...)
 }
 
-// end completes a measure in the record.
-func (r *rounds) end(m *expect.Measure, book *record.Book) {
+// end makes later rounds go into the record at once.
+func (r *rounds) end() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.ended = true
+}
+
+// complete writes all rounds of a measure to the record.
+func (r *rounds) complete(m *expect.Measure, book *record.Book) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	switch all := r.all[m.Name]; {
 	case len(all) == 0:
 		empty := record.Measure{Name: m.Name, Unit: cmp.Or(m.Unit, record.Unitless), Why: "its step has not run to its end"}

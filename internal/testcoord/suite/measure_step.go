@@ -5,12 +5,19 @@ import (
 	"slices"
 	"sync"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
 // isMeasureStep reports whether a line is a measure that a step takes.
 func isMeasureStep(l words.Line) bool {
 	return l.Is(0, "measure") && (l.Is(2, "rate") || l.Is(2, "graph") || l.Is(2, "of") && !l.Is(3, "event"))
+}
+
+// away returns those of some peers that churn or chaos has taken for the moment. Only such peers excuse a step
+// that has measured nothing.
+func (c *Coordinator) away(names []string) []string {
+	return c.Select(names, func(s record.PeerStatus) bool { return s.Away })
 }
 
 // measuring has the steps that are taking a measure, so that an expectation can wait for them.

@@ -61,7 +61,7 @@ func findMeasure(all []record.Measure, name string) record.Measure {
 func (c *Coordinator) takeMeasure(m *expect.Measure) {
 	switch {
 	case m.Step:
-		c.rounds.end(m, c.opt.Book)
+		c.rounds.complete(m, c.opt.Book)
 	case m.Whole == nil:
 		parts, _ := c.measureEvents(m)
 		for _, part := range parts {

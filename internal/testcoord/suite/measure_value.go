@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
@@ -47,16 +49,17 @@ func (v *MeasureValue) run(ctx context.Context, f *flow) error {
 		return err
 	}
 	f.begun()
-	away := f.coord.allAway(f.names)
+	away := f.coord.away(f.names)
+	answers := f.coord.judge.SampleAll(ctx, f.coord.opt.StepTimeout, phrase.Without(f.names, away), probes)
+	away = append(away, f.coord.away(f.names)...)
 	var marks []measure.Mark
 	var silent []expect.Sample
-	for _, s := range f.coord.judge.SampleAll(ctx, f.coord.opt.StepTimeout, f.names, probes) {
-		switch s.Presence {
-		case expect.Answered:
+	for _, s := range answers {
+		switch {
+		case s.Presence == expect.Answered:
 			marks = append(marks, measure.Mark{Peer: s.Peer, At: f.coord.Now(), Text: s.Value})
-		case expect.Silent, expect.Failed:
+		case s.Presence != expect.Absent && !slices.Contains(away, s.Peer):
 			silent = append(silent, s)
-		case expect.Absent:
 		}
 	}
 	if ctx.Err() != nil {
@@ -65,7 +68,7 @@ func (v *MeasureValue) run(ctx context.Context, f *flow) error {
 	m := measure.Values(measure.Scope{Name: v.Name, Peers: f.names}, record.Unitless, marks)
 	explainLack(&m, f.names, silent)
 	f.coord.addMeasure(m)
-	if len(marks) == 0 && (away || f.coord.allAway(f.names)) {
+	if len(marks)+len(silent) == 0 && len(away) > 0 {
 		f.trace.Detail("%s", m)
 		return nil
 	}
@@ -75,11 +78,6 @@ func (v *MeasureValue) run(ctx context.Context, f *flow) error {
 	verdict := record.Held.Verdict("%s", m)
 	verdict.Gaps = m.Gaps
 	return f.decide(verdict)
-}
-
-// allAway reports whether timed faults have all of some peers for the moment.
-func (c *Coordinator) allAway(names []string) bool {
-	return len(names) > 0 && len(c.Select(names, func(s record.PeerStatus) bool { return !s.Away })) == 0
 }
 
 // explainLack adds to a measure which peers have no value, and what one of them has answered.
