@@ -61,9 +61,6 @@ func (g *Graph) run(ctx context.Context, f *flow) error {
 			overlay.Views = append(overlay.Views, views.read(s))
 		}
 	}
-	if len(overlay.Views)+len(away)+len(c.away(c.Names())) == 0 {
-		return f.decide(record.Nothing("no peer is running"))
-	}
 	if err := views.useless(len(overlay.Views)); err != nil {
 		return err
 	}
@@ -75,6 +72,9 @@ func (g *Graph) run(ctx context.Context, f *flow) error {
 		f.trace.Detail("%s", m)
 		c.addMeasure(m)
 		gaps = append(gaps, m.Gaps[len(overlay.Gaps):]...)
+	}
+	if len(overlay.Views)+len(away)+len(c.away(c.Names())) == 0 {
+		return f.decide(record.Nothing("no peer is running"))
 	}
 	f.warn(gaps)
 	return nil

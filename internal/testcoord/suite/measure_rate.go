@@ -56,6 +56,7 @@ func (r *Rate) run(ctx context.Context, f *flow) (err error) {
 	if f.names, err = f.ratePeers(); err != nil {
 		return err
 	}
+	away := f.coord.away(f.names)
 	counters, atRisk := make([]*counter, len(f.names)), f.tell != nil || f.coord.suite.changesLab()
 	err = f.each(func(_ *flow, i int) error {
 		bound, err := words.BindAll(r, f.varsAt(f.names[i]))
@@ -71,7 +72,6 @@ func (r *Rate) run(ctx context.Context, f *flow) (err error) {
 		return err
 	}
 	f.begun()
-	away := f.coord.away(f.names)
 	if err := f.each(func(_ *flow, i int) error { return counters[i].follow(ctx) }); err != nil {
 		return err
 	}
