@@ -162,7 +162,7 @@ func (s *scanner) value(ends string) (value string, quoted bool) {
 }
 
 // enclosed returns the length of the quotes or brackets with which a text begins, or 0. If they are not
-// closed, it is that of the text.
+// closed, it returns the length of the text.
 func enclosed(text string) int {
 	depth, inQuotes := 0, false
 	for i := 0; i < len(text); i++ {

@@ -11,7 +11,7 @@ import (
 
 // News is something that spread among the peers: a change of a member, or a message for several peers.
 type News struct {
-	// Kind is that of the events by which peers learned it: "joined", "left", "lost" or "message".
+	// Kind names the events by which peers learned it: "joined", "left", "lost" or "message".
 	Kind string
 	// Peer is the member or the sender. Text is the text of a message.
 	Peer, Text string

@@ -32,7 +32,7 @@ type Scope struct {
 	Bursts bool
 }
 
-// Part is one of several measures of a line. Its name is that of the line with the suffix.
+// Part is one of several measures of a line. Its name is the line's name plus the suffix.
 type Part struct {
 	Suffix string
 	Unit   record.Unit

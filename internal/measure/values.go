@@ -33,7 +33,7 @@ func FieldValues(s Scope, field string, marks []Mark) record.Measure {
 	return m
 }
 
-// Values returns the numbers in the texts of some marks. unit is that of plain numbers. If the first value is
+// Values returns the numbers in the texts of some marks. Plain numbers get this unit. If the first value is
 // a duration such as "1.5ms", the measure has durations. A list in JSON stands for its length.
 func Values(s Scope, unit record.Unit, marks []Mark) record.Measure {
 	chosen := setOf(s.Peers)

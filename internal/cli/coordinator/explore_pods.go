@@ -39,7 +39,7 @@ type podTask struct {
 	Task *explore.Task
 	// Grid is nil unless the search is a study.
 	Grid *study.Grid
-	// KitOf has an index of Kits for the spec of the search, or for that of each point.
+	// KitOf has indexes into Kits: one for a search, or one for each point of a study.
 	Kits  []*runnersim.Kit
 	KitOf []int
 }

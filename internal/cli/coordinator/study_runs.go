@@ -45,7 +45,7 @@ func (k *keptRuns) printFailure(s explore.Summary) {
 	}
 }
 
-// prefers reports whether a run should replace the one that its point has so far.
+// prefers reports whether a run should replace the kept run of its point.
 func (k *keptRuns) prefers(s explore.Summary, soFar map[int]explore.Summary) bool {
 	point, seed := k.grid.Locate(s.Seed)
 	old := soFar[point]

@@ -216,7 +216,7 @@ func TestGapsOfASpread(t *testing.T) {
 		"n | mean | values | runs", "3 | 100% ±0 | 2 | 2", "warning: n = 3: 2 runs; seed 1: left out 1 of 2 keys",
 	)
 	if got := s.Trials[0].Measure("spread.reached").Gaps; len(got) != 1 {
-		t.Errorf("got the gaps %v for a run, want that of the spread", got)
+		t.Errorf("got the gaps %v for a run, want the spread's gap", got)
 	}
 }
 

@@ -67,7 +67,7 @@ func formulas(of *suite.Suite, m *expect.Measure, f predict.Figures) []formula {
 	switch {
 	case m.Metric == "gossip_packets_sent_total":
 		return []formula{{"p50", "an idle peer sends a ping and an ack in each probe interval (SWIM)", record.Number(f.Packets)}}
-	case m.To.Own, leftOut(of, m) > 1: // the formulas are about all peers, apart from the one that begins or crashes
+	case m.To.Own, leftOut(of, m) > 1: // the formulas cover all peers except the sender or the crashed peer
 	case m.To.Kind == "data" && strings.HasPrefix(line, "broadcast add"):
 		return []formula{
 			{"p50", "half of the peers know it, " + epidemic, record.Number(f.Half)},

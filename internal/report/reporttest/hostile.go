@@ -36,7 +36,8 @@ func HostileRun() *record.Run {
 			record.Step{Line: i, Text: s, Section: s, Status: record.Failed, Err: s, Details: []string{s, s}, Explanation: why},
 			record.Step{Line: i, Text: s, Section: s, Status: record.Skipped, Err: s}, record.Step{Line: i, Text: s, File: s, Status: record.Passed, Details: []string{s}})
 		r.Problems = append(r.Problems, record.Problem{Text: s, Details: []string{s}})
-		r.Measures = append(r.Measures, measure.New(s, []record.Unit{record.PerSecond, record.Nanoseconds}[i%2], []record.Sample{record.Lasting(s, 0, ms)}))
+		unit := []record.Unit{record.PerSecond, record.Nanoseconds}[i%2]
+		r.Measures = append(r.Measures, measure.New(s, unit, []record.Sample{record.Lasting(s, 0, ms)}))
 		r.Measures, r.Graphs = append(r.Measures, hostileSpread(s)...), append(r.Graphs, hostileGraph(s))
 		r.Lives = append(r.Lives, record.Life{Peer: s, To: 5 * ms, End: s})
 		clean := strings.ToValidUTF8(s, "?")

@@ -96,7 +96,7 @@ func (c *Coordinator) runningLives() map[string]int {
 type viewReader struct {
 	directory measure.Directory
 	links     int // the entries that name a peer
-	// The peers without an answer, those with one that is no whole list, and those that list strangers.
+	// silent peers gave no answer, and unreadable ones no whole list. strangers have listed unknown peers.
 	silent, unreadable, strangers findings
 }
 
