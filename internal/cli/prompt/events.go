@@ -24,13 +24,11 @@ func traced(e record.Event) bool { return event.TracedVia(e.Event) != "" || e.Ov
 
 // matcher parses a text such as "message from=alice". Its result also matches traced events.
 func matcher(run *record.Run, text string) (func(record.Event) bool, error) {
-	names := words.NewNames()
-	names.Peers = run.Peers
 	l := words.Line{No: 1, Src: "event " + text}
 	if err := l.Split(nil); err != nil {
 		return nil, err
 	}
-	want, err := expect.ReadEach(&expect.Env{Names: names}, l.After(1))
+	want, err := expect.ReadEach(&expect.Env{Names: words.NewNames(run.Peers...)}, l.After(1))
 	if err != nil {
 		return nil, err
 	}

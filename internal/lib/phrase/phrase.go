@@ -67,5 +67,21 @@ func Each[A, B any](items []A, f func(A) B) []B {
 
 // Without returns the names that are not in others.
 func Without(names, others []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(others, name) })
+	return slices.DeleteFunc(slices.Clone(names), In(others))
+}
+
+// Only returns the names that are also in others.
+func Only(names, others []string) []string {
+	wanted := In(others)
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !wanted(name) })
+}
+
+// In returns a function that reports whether a name is in the list. It does not search the list, so it
+// suits a loop over thousands of names.
+func In(names []string) func(name string) bool {
+	set := make(map[string]bool, len(names))
+	for _, name := range names {
+		set[name] = true
+	}
+	return func(name string) bool { return set[name] }
 }

@@ -63,3 +63,11 @@ func TestNearest(t *testing.T) {
 		t.Error("found a name that is near a huge word")
 	}
 }
+
+func TestOnlyAndWithout(t *testing.T) {
+	t.Parallel()
+	all, some := []string{"c", "a", "b"}, []string{"b", "c", "x"}
+	if only, rest := List(Only(all, some)), List(Without(all, some)); only != "c and b" || rest != "a" {
+		t.Errorf("got %q and %q, want the names in their old order", only, rest)
+	}
+}

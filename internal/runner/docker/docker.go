@@ -42,7 +42,8 @@ type Runner struct {
 func (*Runner) About() suite.Runner {
 	return suite.Runner{
 		Name: Name, Can: append(slices.Clone(supervised.Can), suite.CanReadImage),
-		Why: map[suite.Ability]string{"": "because its peers run in containers", suite.CanSilence: supervised.WhyNotSilent},
+		MaxPeers: 1000, // a network of Docker is a Linux bridge, which has 1023 ports
+		Why:      map[suite.Ability]string{"": "because its peers run in containers", suite.CanSilence: supervised.WhyNotSilent},
 	}
 }
 

@@ -27,7 +27,7 @@ type Runner struct{ process.Runner }
 // About describes the runner.
 func (Runner) About() suite.Runner {
 	own := []suite.Ability{suite.CanOwnPorts, suite.CanRoute, suite.CanCount, suite.CanSilence}
-	return suite.Runner{Name: "netns", Can: slices.Concat(process.Can, suite.NetworkFaults, own)}
+	return suite.Runner{Name: "netns", Can: slices.Concat(process.Can, suite.NetworkFaults, own), MaxPeers: netns.MaxPeers}
 }
 
 // Check returns an error if the flags contradict each other. It allows servers without encryption,

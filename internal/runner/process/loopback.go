@@ -27,6 +27,9 @@ type loopback struct {
 // takes one while its program is not running.
 const firstPort, portCount = 10_000, 22_000
 
+// maxPeers leaves some of these ports to other programs.
+const maxPeers = 20_000
+
 // newLoopback finds a free port for each peer.
 func newLoopback(peers []string) (*loopback, error) {
 	l := &loopback{ip: network.Loopback(), ports: map[string]int{}, start: rand.N(portCount)}

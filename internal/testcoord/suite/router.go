@@ -65,7 +65,6 @@ func (p *parser) behind(l words.Line) (any, error) {
 // routedPeers parses the peers of a line "behind". They may be peers that a later "lab add" starts.
 func (p *parser) routedPeers(l words.Line) (peers []string, err error) {
 	later := p.Names.Clone()
-	later.Peers = slices.Clone(later.Peers)
 	for _, next := range p.lines {
 		if next = p.peek(next); next.Is(0, "lab") && next.Is(1, "add") {
 			for _, w := range next.Words[2:] {

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Peers selects the peers of a step. Exactly one of the first four fields is set.
@@ -20,7 +22,7 @@ func (p Peers) Of(all []string) []string {
 	if len(p.Names) > 0 {
 		all = p.Names
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(p.Except, name) })
+	return phrase.Without(all, p.Except)
 }
 
 // Who splits a line after the words that select peers: a list, all, others, any or "any N",
@@ -79,12 +81,13 @@ func (n *Names) peers(l Line) (out Peers, err error) {
 			var found []string
 			found, err = n.List(text, col)
 			out.All = out.All || slices.Contains(found, "all")
-			out.Names = union(out.Names, found...)
+			out.Names = append(out.Names, found...)
 		}
 	}
 	if err == nil && (out.Others || out.Any > 0) && len(out.Names) > 0 {
 		err = Wrong(l.Col(0), "", "\"others\" and \"any\" cannot be combined with other names")
 	}
+	out.Names = distinct(out.Names)
 	if out.All {
 		out.Names = nil
 	}
