@@ -46,7 +46,7 @@ func (v *view) set(e *entry, s app.State) {
 		return
 	}
 	if owner != nil && !owner.listed {
-		delete(v.entries, nodeName(owner.Name, owner.ID))
+		v.remove(nodeName(owner.Name, owner.ID), owner)
 	}
 	v.owners[e.Name] = heir
 	v.report(app.Joined, heir)
@@ -54,25 +54,25 @@ func (v *view) set(e *entry, s app.State) {
 
 // heir returns the youngest incarnation that is alive, or nil.
 func (v *view) heir(name string) (heir *entry) {
-	for _, e := range v.entries {
-		if e.Name == name && e.State == app.Alive && (heir == nil || older(&heir.Member, &e.Member) < 0) {
+	for _, e := range v.names[name] {
+		if e.State == app.Alive && (heir == nil || older(&heir.Member, &e.Member) < 0) {
 			heir = e
 		}
 	}
 	return heir
 }
 
-// announced handles a peer that joined or changed its announcement. hash is the hash of the
-// announcement. The address cannot change, because the ID depends on it.
-func (v *view) announced(node string, m app.Member, hash uint64) {
+// announced handles a peer that joined or changed its announcement. The address cannot change,
+// because the ID depends on it.
+func (v *view) announced(node string, m app.Member, meta string) {
 	v.changed = time.Now()
 	e := v.entries[node]
 	if e == nil {
 		e = &entry{Member: m}
-		v.entries[node] = e
+		v.add(node, e)
 	}
 	joined := !e.listed
-	e.listed, e.hash = true, hash
+	e.listed, e.meta, e.hash = true, meta, hash("%q %q", node, meta)
 	if e.Self || e.State == app.Left { // ignore news about this peer and members that left
 		return
 	}
@@ -97,7 +97,7 @@ func (v *view) dropped(node string) {
 	case e.Self:
 		e.State = app.Left
 	case v.owners[e.Name] != e:
-		delete(v.entries, node)
+		v.remove(node, e)
 	case e.Live():
 		v.set(e, app.Lost)
 	}
@@ -171,7 +171,7 @@ func (v *view) tick() {
 		case e.State == app.Suspect && time.Now().After(e.cleared):
 			v.set(e, app.Alive)
 		case !e.Self && !e.listed && !e.Live() && (age > keep || len(v.entries) > 2*membersMost):
-			delete(v.entries, node)
+			v.remove(node, e)
 			delete(v.owners, e.Name)
 		}
 	}

@@ -34,14 +34,15 @@ func (d delegate) NotifyUpdate(n *memberlist.Node) { d.announced(n) }
 
 func (d delegate) announced(n *memberlist.Node) app.Member {
 	m, _ := decodeMeta(n) // NotifyAlive has checked it
-	name, hash := n.Name, hash("%q %q", n.Name, n.Meta)
-	d.learn(func() { d.view.announced(name, m, hash) })
+	name, meta := n.Name, string(n.Meta)
+	d.learn(func() { d.view.announced(name, m, meta) })
 	return m
 }
 
 // NotifyLeave is called when a peer has left or is lost.
 func (d delegate) NotifyLeave(n *memberlist.Node) {
 	d.listed.Add(-1)
+	d.transport.guard.passedOn.Purge()
 	name := n.Name
 	d.learn(func() { d.view.dropped(name) })
 }
@@ -59,7 +60,7 @@ const membersMost = 5000
 // memberlist would refuse every full sync that has a node with foreign versions.
 func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	d.retune()
-	m, err := decodeMeta(n)
+	m, err := d.decode(n)
 	if v := [6]uint8{n.PMin, n.PMax, n.PCur, n.DMin, n.DMax, n.DCur}; v != versions {
 		err = fmt.Errorf("it uses versions %v of the protocol; the group uses %v", v, versions)
 	}
@@ -74,6 +75,15 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 		d.refuse("a member", err)
 	}
 	return err
+}
+
+// decode is like decodeMeta, but does not check a known announcement again. Each full sync repeats
+// the announcements of all members.
+func (d delegate) decode(n *memberlist.Node) (app.Member, error) {
+	if e := d.view.entry(n.Name); e.listed && e.meta == string(n.Meta) && e.Addr == n.Address() {
+		return e.Member, nil
+	}
+	return decodeMeta(n)
 }
 
 func (d delegate) AckPayload() []byte {

@@ -155,7 +155,7 @@ func (n *Peer) overtaken(m app.Member) {
 	}
 	node := nodeName(m.Name, m.ID)
 	n.emit(n.view.update(func() {
-		n.view.announced(node, m, 0)
+		n.view.announced(node, m, "")
 		n.view.goodbye(m.ID)
 		n.view.dropped(node)
 	}))

@@ -22,6 +22,11 @@ type guard struct {
 	*Peer
 	told   *lru.Cache // the fingerprints of rumours that the view knows; memberlist repeats them
 	intake intake
+
+	// passedOn has the fingerprints of the announcements that memberlist has passed on. It would
+	// decode and ignore each further copy, so the guard drops them. After memberlist has dropped a
+	// member, an old announcement may be news again, so NotifyLeave empties this cache.
+	passedOn *lru.Cache
 }
 
 // toldMost is how many rumours the guard remembers, so that it need not read them again. When 500
@@ -30,7 +35,8 @@ const toldMost = 4096
 
 func newGuard(n *Peer) *guard {
 	told, _ := lru.New(toldMost) // fails only for sizes below 1
-	return &guard{Peer: n, told: told, intake: intake{sizes: make(map[*stream]int)}}
+	passedOn, _ := lru.New(toldMost)
+	return &guard{Peer: n, told: told, passedOn: passedOn, intake: intake{sizes: make(map[*stream]int)}}
 }
 
 // sent reads an outgoing packet.
@@ -39,7 +45,14 @@ func (g *guard) sent(packet []byte) {
 		if len(m) == 0 || m[0] != msgAlive && m[0] != msgSuspect {
 			continue
 		}
-		if repeated, _ := g.told.ContainsOrAdd(fingerprint(m), nil); repeated {
+		key := any(fingerprint(m))
+		if g.passedOn.Contains(key) {
+			continue
+		}
+		if m[0] == msgAlive {
+			g.passedOn.Add(key, nil)
+		}
+		if repeated, _ := g.told.ContainsOrAdd(key, nil); repeated {
 			continue
 		}
 		if r, err := decodeRumour(m); err == nil {
@@ -63,7 +76,11 @@ func (g *guard) admits(m []byte) bool {
 	default:
 		return true
 	}
-	if m[0] == msgAlive && g.told.Contains(fingerprint(m)) {
+	key := any(fingerprint(m))
+	if g.passedOn.Contains(key) {
+		return false
+	}
+	if m[0] == msgAlive && g.told.Contains(key) {
 		return true
 	}
 	r, err := decodeRumour(m)
@@ -76,7 +93,7 @@ func (g *guard) admits(m []byte) bool {
 	}
 	switch {
 	case r.kind == msgAlive:
-		g.told.Add(fingerprint(m), nil)
+		g.told.Add(key, nil)
 		g.learn(func() { g.view.rumour(r) })
 	case r.kind == msgDead && r.From == r.Node:
 		return false // a goodbye counts only with its proof: see goodbyes.go

@@ -260,6 +260,9 @@ func (n *Peer) Number(match func(app.Member) bool) int { return n.view.number(ma
 // lost.
 func (n *Peer) Member(id string) (app.Member, bool) { return n.view.byID(id) }
 
+// Named returns the member that Members lists with that name. Do not change its Apps.
+func (n *Peer) Named(name string) (app.Member, bool) { return n.view.byName(name) }
+
 // Stats returns the current figures.
 func (n *Peer) Stats() Stats {
 	health := 0

@@ -18,6 +18,7 @@ const settled = 10 * time.Second
 // entry is what this peer knows of one incarnation of a member.
 type entry struct {
 	app.Member               // Apps is replaced as a whole, never changed in place
+	meta           string    // the announcement, as decodeMeta has accepted it
 	hash           uint64    // of the announcement
 	listed         bool      // memberlist lists it as alive or suspect
 	alive, suspect uint32    // SWIM incarnations of the newest alive and suspect rumours
@@ -38,6 +39,8 @@ type view struct {
 
 	mu      sync.Mutex
 	entries map[string]*entry // guarded by mu; by memberlist's name
+	ids     index             // guarded by mu; the same entries by ID, which a liar can copy
+	names   index             // guarded by mu; the same entries by the name of their member
 	owners  map[string]*entry // guarded by mu; the incarnation that Members shows for each name
 	list    []app.Member      // guarded by mu; what Members returns; nil when out of date
 	changed time.Time         // guarded by mu; when memberlist last reported a change
@@ -47,7 +50,36 @@ type view struct {
 func newView(self app.Member, tuning func() Tuning) *view {
 	self.Self, self.State = true, app.Alive
 	node, me := nodeName(self.Name, self.ID), &entry{Member: self}
-	return &view{self: node, tuning: tuning, entries: map[string]*entry{node: me}, owners: map[string]*entry{self.Name: me}}
+	v := &view{
+		self: node, tuning: tuning,
+		entries: map[string]*entry{}, ids: index{}, names: index{}, owners: map[string]*entry{self.Name: me},
+	}
+	v.add(node, me)
+	return v
+}
+
+// index has the entries for each key, in the order in which they were added.
+type index map[string][]*entry
+
+func (x index) remove(key string, e *entry) {
+	x[key] = slices.DeleteFunc(x[key], func(other *entry) bool { return other == e })
+	if len(x[key]) == 0 {
+		delete(x, key)
+	}
+}
+
+// add adds a new entry. The lock is held.
+func (v *view) add(node string, e *entry) {
+	v.entries[node] = e
+	v.ids[e.ID] = append(v.ids[e.ID], e)
+	v.names[e.Name] = append(v.names[e.Name], e)
+}
+
+// remove undoes add. The lock is held.
+func (v *view) remove(node string, e *entry) {
+	delete(v.entries, node)
+	v.ids.remove(e.ID, e)
+	v.names.remove(e.Name, e)
 }
 
 // members returns one incarnation of each member, oldest first. All readers share the list.
@@ -55,6 +87,7 @@ func (v *view) members() []app.Member {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.list == nil {
+		v.list = slices.Grow(v.list, len(v.owners))
 		byAge := func(a, b *entry) int { return older(&a.Member, &b.Member) }
 		for _, e := range slices.SortedFunc(maps.Values(v.owners), byAge) {
 			v.list = append(v.list, e.Member)
@@ -103,10 +136,10 @@ func (v *view) entry(node string) entry {
 func (v *view) clocks(node string, ahead int64) (all []int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	for name, e := range v.entries {
-		if name == node {
-			e.ahead = &ahead
-		}
+	if e := v.entries[node]; e != nil {
+		e.ahead = &ahead
+	}
+	for _, e := range v.entries {
 		if e.listed && e.ahead != nil {
 			all = append(all, *e.ahead)
 		}
@@ -132,12 +165,20 @@ func (v *view) byID(id string) (m app.Member, ok bool) {
 	return m, ok
 }
 
-// find returns the entry with that ID, or nil. The lock is held.
+// byName returns a copy of the member that members lists with that name.
+func (v *view) byName(name string) (m app.Member, ok bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if e := v.owners[name]; e != nil {
+		return e.Member, true
+	}
+	return m, false
+}
+
+// find returns the first entry with that ID, or nil. The lock is held.
 func (v *view) find(id string) *entry {
-	for _, e := range v.entries {
-		if e.ID == id {
-			return e
-		}
+	if found := v.ids[id]; len(found) > 0 {
+		return found[0]
 	}
 	return nil
 }
@@ -147,8 +188,8 @@ func (v *view) find(id string) *entry {
 func (v *view) elders(m app.Member, joining bool) (out []app.Member) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	for _, e := range v.entries {
-		if e.Name != m.Name || e.Self || !e.listed || !e.Live() {
+	for _, e := range v.names[m.Name] {
+		if e.Self || !e.listed || !e.Live() {
 			continue
 		}
 		age := time.Since(e.JoinedAt)
@@ -164,20 +205,22 @@ func (v *view) elders(m app.Member, joining bool) (out []app.Member) {
 func (v *view) missing(seeds []string) (addrs []string, live int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	found := make(map[string]bool)
-	addrs = slices.Clone(seeds)
+	wanted := make(map[string]bool)
+	for _, addr := range seeds {
+		wanted[addr] = true
+	}
 	for _, e := range v.entries {
-		switch {
-		case e.Self || e.listed:
-			found[e.Addr] = true
-			live++
-		case e.State == app.Lost:
-			addrs = append(addrs, e.Addr)
+		if !e.Self && !e.listed && e.State == app.Lost {
+			wanted[e.Addr] = true
 		}
 	}
-	addrs = slices.DeleteFunc(addrs, func(a string) bool { return found[a] })
-	slices.Sort(addrs)
-	return slices.Compact(addrs), live
+	for _, e := range v.entries {
+		if e.Self || e.listed {
+			delete(wanted, e.Addr)
+			live++
+		}
+	}
+	return slices.Sorted(maps.Keys(wanted)), live
 }
 
 // lingering returns the nodes that have left, but that memberlist still lists.

@@ -2,6 +2,8 @@ package membership
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -53,8 +55,29 @@ func (s *story) do(step string) {
 	if d := cmp.Diff(s.view.members(), kept); d != "" {
 		s.t.Errorf("after %q, the kept list is out of date (-want +got):\n%s", step, d)
 	}
+	s.checkIndexes(step)
 	for _, e := range events {
 		s.told = append(s.told, string(e.Change)+" "+e.Member.Name+e.Member.Addr[7:8])
+	}
+}
+
+// checkIndexes compares the lookups by ID and by name with the entries and the list.
+func (s *story) checkIndexes(step string) {
+	v := s.view
+	entries := slices.Collect(maps.Values(v.entries))
+	for _, x := range []index{v.ids, v.names} {
+		indexed := slices.Concat(slices.Collect(maps.Values(x))...)
+		missing := slices.ContainsFunc(entries, func(e *entry) bool { return !slices.Contains(indexed, e) })
+		if missing || len(indexed) != len(entries) {
+			s.t.Errorf("after %q, an index has %d entries that differ from the %d of the view", step, len(indexed), len(entries))
+		}
+	}
+	for _, m := range v.members() {
+		withID, _ := v.byID(m.ID)
+		withName, _ := v.byName(m.Name)
+		if d := cmp.Diff([]app.Member{m, m}, []app.Member{withID, withName}); d != "" {
+			s.t.Errorf("after %q, the lookups differ from the list (-want +got):\n%s", step, d)
+		}
 	}
 }
 
@@ -65,10 +88,10 @@ func (s *story) change(v *view, w []string, m app.Member, node string) {
 	}
 	switch w[0] {
 	case "joins":
-		v.announced(node, m, hash("%s", node))
+		v.announced(node, m, "")
 	case "announces":
 		m.RPCAddr = "10.0.0.9:9"
-		v.announced(node, m, hash("%s", m.RPCAddr))
+		v.announced(node, m, m.RPCAddr)
 	case "drops":
 		v.dropped(node)
 	case "answers":
@@ -163,7 +186,7 @@ func TestGoneMembersAreBounded(t *testing.T) {
 	s := newStory(t)
 	for i := range 3 * membersMost {
 		node := fmt.Sprint("ghost~", i)
-		s.view.entries[node] = &entry{Member: app.Member{Name: node, State: app.Lost}, since: time.Now()}
+		s.view.add(node, &entry{Member: app.Member{Name: node, State: app.Lost}, since: time.Now()})
 	}
 	s.view.update(s.view.tick)
 	if got := len(s.view.entries); got != 2*membersMost {
