@@ -154,21 +154,27 @@ func (h *history) acknowledged() []*operation {
 
 // noteUnacknowledged notes a gap if no peer acknowledges writes any more.
 func (h *history) noteUnacknowledged() {
-	const enough, enoughHung = 10, 2 // requests in a row; clients send few requests to a peer that hangs
+	const enough, enoughHung = 10, 2  // requests in a row; clients send few requests to a peer that hangs
+	const together = time.Millisecond // requests that go out together may arrive in any order
+	var last *operation               // the latest write with an answer
+	for _, o := range h.ops {
+		if o.stores() && o.answered() {
+			last = o
+		}
+	}
+	if last == nil {
+		return
+	}
 	n, hung := 0, 0
-	for _, o := range slices.Backward(h.ops) {
-		switch {
-		case !o.stores():
-		case !o.answered():
+	for _, o := range h.ops {
+		if o.stores() && !o.answered() && o.Start >= last.Start-together {
 			if n++; o.hung() {
 				hung++
 			}
-		case n < enough && hung < enoughHung:
-			return
-		default:
-			h.note(record.Unacknowledged, nil, "the %d writes after %s were not acknowledged", n, at(o.End))
-			return
 		}
+	}
+	if n >= enough || hung >= enoughHung {
+		h.note(record.Unacknowledged, nil, "the %d writes after %s were not acknowledged", n, at(last.End))
 	}
 }
 
