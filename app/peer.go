@@ -18,7 +18,8 @@ var ErrNotStarted = errors.New("not started")
 
 // Errors of Peer.Post and Peer.Send.
 var (
-	// ErrGone means that the member has left, was lost, or is not known.
+	// ErrGone means that the member has left, was lost, or is not known. Without membership, it
+	// means that the connection has failed.
 	ErrGone = errors.New("the member is gone")
 	// ErrNotRunning means that the member does not run the application.
 	ErrNotRunning = errors.New("the application does not run there")
@@ -27,6 +28,17 @@ var (
 )
 
 // Peer is what a peer offers its applications. All methods may be called from any goroutine.
+//
+// With the profile none, the peer has no membership, and nobody says who is alive:
+//
+//   - A member's ID is its address, name@ip:port. An application that has learned an ID, for example
+//     from a message, reaches that peer with Member{ID: id}, or with the ID in place of the name. The
+//     addresses of sockets and connections have the ID, too.
+//   - Members returns the few peers that the bootstrap service has named, in the order in which they
+//     came. Each seems to be alive and to run this peer's applications. Observers see no changes.
+//   - Messages do not wait for a member that cannot be reached. They fail with ErrGone when their
+//     connection fails.
+//   - Broadcast and changes of Data return an error.
 type Peer interface {
 	// Self returns this member.
 	Self() Member
@@ -57,8 +69,8 @@ type Peer interface {
 	// Listen returns a listener for a service of the application, such as "raft". Other members
 	// reach it with Connect. When the application stops, its listeners and connections are closed.
 	Listen(service string) (net.Listener, error)
-	// Connect connects to a service of the same application at the member with this name. It waits
-	// for a member that is starting. It gives up when ctx ends, or after 10 s if ctx has no
+	// Connect connects to a service of the same application at the member with this name or ID. It
+	// waits for a member that is starting. It gives up when ctx ends, or after 10 s if ctx has no
 	// deadline. It returns ErrGone, ErrNotRunning, or an error of the network.
 	Connect(ctx context.Context, member, service string) (net.Conn, error)
 	// ListenPacket returns a socket for packets between members. Addresses are of type Addr.
@@ -103,7 +115,7 @@ const (
 
 // Member is a peer, as another peer sees it.
 type Member struct {
-	// ID is a UUID, new for each start of a peer.
+	// ID is a UUID, new for each start of a peer. Without membership, it is name@ip:port.
 	ID string
 	// Name is unique among the live members of a group.
 	Name string

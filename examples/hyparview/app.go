@@ -40,7 +40,7 @@ func (o *overlay) Start(_ context.Context, peer app.Peer) (err error) {
 	s := settings{active: 5, passive: 30, flood: mode == "flood"} // the sizes in the papers
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.node = newNode(o, s, peer.Self().Name, rand.New(rand.NewPCG(rand.Uint64(), 0)))
+	o.node = newNode(o, s, o.conn.LocalAddr().(app.Addr).Member, rand.New(rand.NewPCG(rand.Uint64(), 0)))
 	o.node.start()
 	o.reading.Go(o.read)
 	return nil
@@ -94,14 +94,14 @@ func (o *overlay) after(d time.Duration, do func()) {
 
 func (o *overlay) emit(kind string, fields ...any) { app.Emit(o.peer, kind, fields...) }
 
-// contact returns a random older member, so that all joins together form one tree.
+// contact returns the ID of a random older member, so that all joins together form one tree.
 func (o *overlay) contact() string {
 	members := o.peer.Members()
-	self := slices.IndexFunc(members, func(m app.Member) bool { return m.Name == o.node.name && m.Live() })
+	self := slices.IndexFunc(members, func(m app.Member) bool { return m.Self })
 	if self <= 0 {
 		return ""
 	}
-	return members[rand.IntN(self)].Name
+	return members[rand.IntN(self)].ID
 }
 
 func (o *overlay) Commands() []app.Spec {

@@ -57,6 +57,9 @@ func (*Chat) Name() string { return name }
 // LogsMessages implements app.MessageLogger.
 func (*Chat) LogsMessages() {}
 
+// NeedsMembership tells the peer that the chat cannot run with the profile none.
+func (*Chat) NeedsMembership() {}
+
 // Start implements app.App.
 func (c *Chat) Start(_ context.Context, peer app.Peer) error {
 	c.mu.Lock()

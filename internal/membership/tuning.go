@@ -12,6 +12,9 @@ import (
 
 // Tuning has all timings and factors of membership. Many are settings of memberlist.
 type Tuning struct {
+	// Off is set by the profile none: the peer has no membership, and the timings mean nothing.
+	Off bool
+
 	ProbeInterval    time.Duration // between two probes; each goes to another member
 	ProbeTimeout     time.Duration // of a direct answer; shorter than ProbeInterval
 	IndirectChecks   int           // how many other members probe a member that did not answer
@@ -31,8 +34,11 @@ type Tuning struct {
 	KeepGone         time.Duration // how long the peer lists gone members, and looks for lost ones
 }
 
+// NoMembership is the profile of peers that run their applications without membership.
+const NoMembership = "none"
+
 // Profiles returns the names of the profiles.
-func Profiles() []string { return []string{"lan", "wan", "local", "fast"} }
+func Profiles() []string { return []string{"lan", "wan", "local", "fast", NoMembership} }
 
 // Profile returns the timings of a profile: lan, wan and local as in memberlist (config.go,
 // v0.7.0), or fast for tests.
@@ -47,6 +53,8 @@ func Profile(name string) (Tuning, error) {
 	}
 	switch name {
 	case "lan":
+	case NoMembership:
+		t.Off = true
 	case "wan":
 		t.ProbeInterval, t.ProbeTimeout, t.SuspicionMult = 5*time.Second, 3*time.Second, 6
 		t.GossipInterval, t.GossipNodes, t.GossipToTheDead = 500*time.Millisecond, 4, time.Minute
@@ -157,6 +165,9 @@ func (f Setting) set(value string) error {
 // Validate lists all problems, one per line. If a rule compares two fields, both or neither of them
 // must be able to change while a peer runs. Otherwise, FixTo could break the rule.
 func (t Tuning) Validate() error {
+	if t.Off && t.Name() == "" {
+		return errors.New("the profile none has no gossip, so it has no timings to change; choose another profile")
+	}
 	var errs []error
 	for _, f := range t.Fields() {
 		switch {

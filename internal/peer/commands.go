@@ -3,14 +3,12 @@ package peer
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
@@ -18,11 +16,17 @@ import (
 func (p *Peer) Commands() []app.Spec {
 	specs := slices.Concat(
 		[]app.Spec{p.initCommand(), p.statusCommand(), p.metricsCommand()}, p.bootstrapCommands(),
-		p.memberSteps(), p.memberEnds(), p.memberViews(), p.selfViews(), p.broadcastCommands(), p.faultCommands(),
+		[]app.Spec{p.configureCommand()}, p.forMembers(p.memberSteps()...), p.memberEnds(), p.forMembers(p.shutdownTransportCommand()),
+		p.forMembers(p.memberViews()...), []app.Spec{p.localCommand()}, p.forMembers(p.healthCommand()),
+		p.forMembers(p.broadcastCommands()...), p.faultCommands(),
 	)
 	for _, h := range p.apps {
 		own := h.app.Commands()
-		specs = slices.Concat(specs, p.appCommands(h, own), own)
+		own = slices.Concat(p.appCommands(h, own), own)
+		if h.needsMembership() {
+			own = p.forMembers(own...)
+		}
+		specs = append(specs, own...)
 	}
 	for i := range specs {
 		specs[i].Example = cmp.Or(specs[i].Example, specs[i].Name)
@@ -43,6 +47,9 @@ func (p *Peer) initCommand() app.Spec {
 			{Name: "timeout", Kind: app.Duration, Default: "10s", Summary: "how long to wait for min-members"},
 		},
 		Run: func(ctx context.Context, env *app.Env, args app.Args) (any, error) {
+			if err := p.needsMembership("init --min-members"); err != nil && args.Int("min-members") > 1 {
+				return nil, err
+			}
 			if err := p.Init(ctx, sayTo(env), args.Bool("steps")); err != nil {
 				return nil, err
 			}
@@ -89,8 +96,12 @@ func (p *Peer) appCommands(h *host, own []app.Spec) []app.Spec {
 			Detail:  "The peer must be in a group (see init). Starting it again does nothing.",
 			Run: p.exclusive(func(ctx context.Context, env *app.Env, _ app.Args) (any, error) {
 				err := h.start(ctx, sayTo(env))
-				members := p.count(func(m app.Member) bool { return m.Live() && m.Runs(name) })
-				return app.Record{{Name: "state", Value: name + " started"}, {Name: "members", Value: members}}, err
+				result := app.Record{{Name: "state", Value: name + " started"}}
+				if p.gossips() {
+					members := p.count(func(m app.Member) bool { return m.Live() && m.Runs(name) })
+					result = append(result, app.Field{Name: "members", Value: members})
+				}
+				return result, err
 			}),
 		},
 		{
@@ -111,19 +122,4 @@ func sayTo(env *app.Env) Progress {
 // reached returns the result of a step: the peer's state and more fields.
 func (p *Peer) reached(more ...app.Field) app.Record {
 	return append(app.Record{{Name: "state", Value: p.state()}}, more...)
-}
-
-// find returns the member with this name. It may be gone.
-func (p *Peer) find(name string) (app.Member, error) {
-	var names []string
-	for _, m := range p.Members() {
-		if m.Name == name {
-			return m, nil
-		}
-		names = append(names, m.Name)
-	}
-	if len(names) == 0 {
-		return app.Member{}, errors.New("this peer is not in a group yet; run init first")
-	}
-	return app.Member{}, fmt.Errorf("no member is called %q%s", name, phrase.DidYouMean(name, names))
 }

@@ -36,7 +36,12 @@ func (p *Peer) rosterPlace() []app.Spec {
 			Summary: "register at the bootstrap service, and get the addresses of some members",
 			Detail:  "Retries until the service answers, or until the peer's --bootstrap-timeout. Run member create before it.",
 			Run: p.exclusive(func(ctx context.Context, env *app.Env, _ app.Args) (any, error) {
-				err := p.bootstrapJoin(ctx, sayTo(env))
+				var err error
+				if p.gossips() || p.now().joined {
+					err = p.bootstrapJoin(ctx, sayTo(env))
+				} else {
+					err = p.joinContacts(ctx, sayTo(env))
+				}
 				return rosterTable(p.now().roster), err
 			}),
 		},

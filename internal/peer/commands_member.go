@@ -11,24 +11,28 @@ import (
 	"peerlab.example/peerlab/internal/membership"
 )
 
+func (p *Peer) configureCommand() app.Spec {
+	return app.Spec{
+		Name: "member configure", OldNames: []string{"memberlist configure"},
+		Summary: "show or change the gossip profile and individual timings",
+		Detail: "A setting is FIELD=VALUE, such as probe-interval=200ms, and changes one timing of the profile.\n" +
+			"memberlist's own names work too: ProbeInterval 200ms. Before member create, BindPort 7946 sets the gossip port.\n" +
+			"Profiles: lan and wan for such networks; local for one machine; fast detects a loss in about 1.5 s, for tests.\n" +
+			"With none, the peer runs its applications without membership.\n" +
+			"While membership runs, you can change only these:\n  " +
+			strings.Join(membership.LiveFields(), ", ") + ".\n" +
+			"To change the others, run member leave, member configure and init.",
+		Example: "member configure --profile fast probe-interval=300ms",
+		Params: []app.Param{{
+			Name: "setting", Kind: app.Word, Optional: true, Repeated: true, Complete: tuningFields,
+		}},
+		Flags: []app.Flag{{Name: "profile", Kind: app.Enum, Values: membership.Profiles(), Summary: "start from this profile"}},
+		Run:   p.memberConfigure,
+	}
+}
+
 func (p *Peer) memberSteps() []app.Spec {
 	return []app.Spec{
-		{
-			Name: "member configure", OldNames: []string{"memberlist configure"},
-			Summary: "show or change the gossip profile and individual timings",
-			Detail: "A setting is FIELD=VALUE, such as probe-interval=200ms, and changes one timing of the profile.\n" +
-				"memberlist's own names work too: ProbeInterval 200ms. Before member create, BindPort 7946 sets the gossip port.\n" +
-				"Profiles: lan and wan for such networks; local for one machine; fast detects a loss in about 1.5 s, for tests.\n" +
-				"While membership runs, you can change only these:\n  " +
-				strings.Join(membership.LiveFields(), ", ") + ".\n" +
-				"To change the others, run member leave, member configure and init.",
-			Example: "member configure --profile fast probe-interval=300ms",
-			Params: []app.Param{{
-				Name: "setting", Kind: app.Word, Optional: true, Repeated: true, Complete: tuningFields,
-			}},
-			Flags: []app.Flag{{Name: "profile", Kind: app.Enum, Values: membership.Profiles(), Summary: "start from this profile"}},
-			Run:   p.memberConfigure,
-		},
 		{
 			Name: "member create", OldNames: []string{"memberlist create"},
 			Summary: "open the gossip port",
@@ -84,12 +88,15 @@ func (p *Peer) memberEnds() []app.Spec {
 				"it as lost. It keeps its place in the roster until the lease ends.",
 			Run: p.memberShutdown,
 		},
-		{
-			Name: "member shutdown-transport", OldNames: []string{"memberlist shutdown-transport", "memberlist shutdowntransport"},
-			Summary: "close only the gossip sockets, to see how this peer and the others react",
-			Detail:  "Membership keeps running but receives nothing. To recover, run member leave or member shutdown, and then init.",
-			Run:     p.exclusive(p.memberShutdownTransport),
-		},
+	}
+}
+
+func (p *Peer) shutdownTransportCommand() app.Spec {
+	return app.Spec{
+		Name: "member shutdown-transport", OldNames: []string{"memberlist shutdown-transport", "memberlist shutdowntransport"},
+		Summary: "close only the gossip sockets, to see how this peer and the others react",
+		Detail:  "Membership keeps running but receives nothing. To recover, run member leave or member shutdown, and then init.",
+		Run:     p.exclusive(p.memberShutdownTransport),
 	}
 }
 

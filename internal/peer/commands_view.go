@@ -56,36 +56,37 @@ func (p *Peer) memberViews() []app.Spec {
 	}
 }
 
-func (p *Peer) selfViews() []app.Spec {
-	return []app.Spec{
-		{
-			Name: "member local", OldNames: []string{"memberlist local", "memberlist localnode", "localnode"},
-			Summary: "show this peer's state, name and addresses",
-			Run: func(context.Context, *app.Env, app.Args) (any, error) {
-				self := p.self()
-				return p.reached(
-					app.Field{Name: "name", Value: self.Name}, app.Field{Name: "group", Value: p.cfg.Group},
-					app.Field{Name: "id", Value: self.ID}, app.Field{Name: "gossip", Value: self.Addr},
-					app.Field{Name: "rpc", Value: p.RPCAddr()}, app.Field{Name: "apps", Value: listed(self.Apps)},
-				), nil
-			},
+func (p *Peer) localCommand() app.Spec {
+	return app.Spec{
+		Name: "member local", OldNames: []string{"memberlist local", "memberlist localnode", "localnode"},
+		Summary: "show this peer's state, name and addresses",
+		Run: func(context.Context, *app.Env, app.Args) (any, error) {
+			self := p.self()
+			return p.reached(
+				app.Field{Name: "name", Value: self.Name}, app.Field{Name: "group", Value: p.cfg.Group},
+				app.Field{Name: "id", Value: self.ID}, app.Field{Name: "gossip", Value: self.Addr},
+				app.Field{Name: "rpc", Value: p.RPCAddr()}, app.Field{Name: "apps", Value: listed(self.Apps)},
+			), nil
 		},
-		{
-			Name: "member health", OldNames: []string{"memberlist health", "memberlist healthscore"},
-			Summary: "show the health and the load of this peer's gossip",
-			Detail:  "SCORE 0 is healthy. With each point, this peer waits longer before it suspects others, because the fault may be its own.",
-			Run: func(context.Context, *app.Env, app.Args) (any, error) {
-				m, err := p.running("member health")
-				if err != nil {
-					return nil, err
-				}
-				stats := m.Stats()
-				return app.Record{
-					{Name: "score", Value: stats.HealthScore}, {Name: "queued", Value: stats.Queued}, {Name: "dropped", Value: stats.Dropped},
-					{Name: "syncs", Value: stats.Syncs}, {Name: "heals", Value: stats.Heals}, {Name: "entries", Value: stats.Entries},
-					{Name: "deletions", Value: stats.Tombstones}, {Name: "refused", Value: stats.Refused}, {Name: "strangers", Value: stats.Strangers},
-				}, nil
-			},
+	}
+}
+
+func (p *Peer) healthCommand() app.Spec {
+	return app.Spec{
+		Name: "member health", OldNames: []string{"memberlist health", "memberlist healthscore"},
+		Summary: "show the health and the load of this peer's gossip",
+		Detail:  "SCORE 0 is healthy. With each point, this peer waits longer before it suspects others, because the fault may be its own.",
+		Run: func(context.Context, *app.Env, app.Args) (any, error) {
+			m, err := p.running("member health")
+			if err != nil {
+				return nil, err
+			}
+			stats := m.Stats()
+			return app.Record{
+				{Name: "score", Value: stats.HealthScore}, {Name: "queued", Value: stats.Queued}, {Name: "dropped", Value: stats.Dropped},
+				{Name: "syncs", Value: stats.Syncs}, {Name: "heals", Value: stats.Heals}, {Name: "entries", Value: stats.Entries},
+				{Name: "deletions", Value: stats.Tombstones}, {Name: "refused", Value: stats.Refused}, {Name: "strangers", Value: stats.Strangers},
+			}, nil
 		},
 	}
 }
@@ -96,7 +97,7 @@ func (p *Peer) describe(m app.Member) app.Record {
 		{Name: "address", Value: m.Addr}, {Name: "rpc", Value: m.RPCAddr}, {Name: "apps", Value: listed(m.Apps)},
 		{Name: "joined", Value: m.JoinedAt}, {Name: "rtt", Value: rtt(m)},
 	}
-	if n := p.now().members; m.Self && n != nil {
+	if n := p.now().gossip(); m.Self && n != nil {
 		s := n.Stats()
 		r = append(r, app.Field{Name: "health_score", Value: s.HealthScore},
 			app.Field{Name: "queued_broadcasts", Value: s.Queued}, app.Field{Name: "dropped", Value: s.Dropped})
@@ -148,6 +149,9 @@ func (p *Peer) statusCommand() app.Spec {
 
 // membersStatus counts the members by state, such as "3 alive, 1 lost".
 func (p *Peer) membersStatus() string {
+	if !p.gossips() {
+		return "not known with the profile none; bootstrap local shows the first contacts"
+	}
 	count := map[app.State]int{}
 	for _, m := range p.Members() {
 		count[m.State]++

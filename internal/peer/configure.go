@@ -35,7 +35,11 @@ func (p *Peer) Configure(t membership.Tuning) (needsRestart []string, err error)
 	}
 	p.tune.Lock()
 	defer p.tune.Unlock()
-	if m := p.now().members; m != nil {
+	s := p.now()
+	if s.members != nil && t.Off != p.Tuning().Off {
+		return nil, fmt.Errorf("a change to or from the profile none %s", restart)
+	}
+	if m := s.gossip(); m != nil {
 		if needsRestart, err = m.Retune(t); err != nil {
 			return nil, err
 		}
@@ -44,6 +48,7 @@ func (p *Peer) Configure(t membership.Tuning) (needsRestart []string, err error)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cfg.Tuning = t
+	p.noMembership.Store(t.Off)
 	return needsRestart, nil
 }
 

@@ -23,10 +23,18 @@ type data struct {
 }
 
 func (d data) Set(key string, value []byte) error {
+	if err := d.peer.needsMembership("Data"); err != nil {
+		return err
+	}
 	return d.peer.membership().Set(d.application, key, value)
 }
 
-func (d data) Delete(key string) error { return d.peer.membership().Delete(d.application, key) }
+func (d data) Delete(key string) error {
+	if err := d.peer.needsMembership("Data"); err != nil {
+		return err
+	}
+	return d.peer.membership().Delete(d.application, key)
+}
 
 func (d data) Get(key string) ([]byte, bool) { return d.peer.membership().Get(d.application, key) }
 

@@ -61,6 +61,9 @@ func (p *places) name(addr string) string {
 // note records which member is at an address. If seen is false, note does not replace a member that
 // was seen there.
 func (p *places) note(name, addr string, seen bool) {
+	if at, _ := p.byAddr.Get(addr); at == any(place{name, seen}) {
+		return // without membership, each message comes here
+	}
 	p.noting.Lock()
 	defer p.noting.Unlock()
 	at, _ := p.byAddr.Peek(addr)
@@ -98,7 +101,7 @@ func (p *Peer) onFault(r network.Rule, active bool) {
 // member passes on the news across a partition.
 func (p *Peer) caution(r network.Rule, say Progress) {
 	for _, name := range slices.Concat(r.Groups...) {
-		if _, err := p.find(name); err != nil && p.now().joined && name != network.Others && name != network.Bootstrap {
+		if _, err := p.find(name); err != nil && p.now().joined && p.gossips() && name != network.Others && name != network.Bootstrap {
 			say("note: %v", err)
 		}
 	}
@@ -112,7 +115,7 @@ func (p *Peer) caution(r network.Rule, say Progress) {
 			between = m.Name
 		}
 	}
-	if r.Kind == network.Partition && r.On(network.Packets) && cut != "" && between != "" {
+	if p.gossips() && r.Kind == network.Partition && r.On(network.Packets) && cut != "" && between != "" {
 		say("note: %s may still pass on news between %s and %s, so neither looks lost; to cut off %[3]s, run at every peer: fault partition %[3]s | *",
 			between, p.Name(), cut)
 	}

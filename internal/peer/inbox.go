@@ -71,12 +71,26 @@ func (h *host) beginEpoch(id string, epoch uint64) {
 		return
 	}
 	for old, past := range h.heard {
-		if _, known := h.peer.membership().Member(old); !known || old == id {
+		if old == id || h.mayForget(old, past) {
 			past.dismiss()
 			delete(h.heard, old)
 		}
 	}
 	h.heard[id] = &heard{epoch: epoch, busy: make(chan struct{}, 1)}
+}
+
+// maxHeard is how many senders a peer without membership remembers before it forgets those whose
+// connections have ended.
+const maxHeard = 256
+
+// mayForget reports whether a member will send no message again that the application has. The caller
+// holds mu.
+func (h *host) mayForget(id string, past *heard) bool {
+	if !h.peer.gossips() { // senders never repeat a message
+		return len(h.heard) > maxHeard && past.inbox != nil && past.inbox.connected.Err() != nil
+	}
+	_, known := h.peer.directory().Member(id)
+	return !known
 }
 
 // inbox passes the messages of one connection or gRPC stream to the application.
@@ -179,7 +193,7 @@ func (in *inbox) pass(from app.Member, m *appv1.Message) error {
 	}
 	defer h.yield()
 	past.last = m.GetSeq()
-	h.traceReceived(h.describeLetter(from, app.Member{Name: h.peer.Name()}, m.GetSeq(), m.GetPayload()))
+	h.traceReceived(h.describeLetter(from, app.Member{Name: h.peer.Name()}, in.claim.GetEpoch(), m))
 	if !h.receive(from, m.GetPayload()) {
 		past.failed = append(past.failed[max(0, len(past.failed)-maxQueued):], past.last)
 	}

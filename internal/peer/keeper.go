@@ -24,10 +24,15 @@ import (
 // A peer outside the roster calls only if fewer than max_peers-1+min_refill_candidates live members
 // are older. So at least min_refill_candidates peers ask for a free place. The other members do not
 // call, and may learn late that max_peers has grown.
+//
+// Without membership, nobody knows who is gone or old. A peer outside the roster then calls after a
+// random time of up to idleLeases, so that a free place is soon taken, and thousands of peers do not
+// flood the service. It also calls when an application asks for members, at most once per lease.
 type keeper struct {
 	peer *Peer
 	self *bootstrapv1.Peer
 	wake chan struct{} // holds a value when a place may be free
+	need chan struct{} // holds a value when an application has got members from an old roster
 	stop context.CancelFunc
 	done chan struct{}
 }
@@ -40,7 +45,7 @@ func (p *Peer) startKeeper(self *bootstrapv1.Peer) {
 		return
 	}
 	ctx, cancel := context.WithCancel(p.ctx)
-	k := &keeper{peer: p, self: self, wake: make(chan struct{}, 1), stop: cancel, done: make(chan struct{})}
+	k := &keeper{peer: p, self: self, wake: make(chan struct{}, 1), need: make(chan struct{}, 1), stop: cancel, done: make(chan struct{})}
 	p.keeper = k
 	p.group.Go(func() {
 		defer close(k.done)
@@ -82,20 +87,40 @@ const (
 	contactMost  = 30 * time.Second
 )
 
+// idleLeases is the longest time between two calls of a peer without membership, in leases.
+const idleLeases = 10
+
+// pause returns the time until the next call, if all goes well.
+func (k *keeper) pause(r *bootstrapv1.Roster) time.Duration {
+	lease := r.GetConfig().GetLease().AsDuration()
+	if lease > 0 && !k.peer.gossips() && entryOf(r, k.self.GetId()) == nil {
+		return 1 + rand.N(idleLeases*lease)
+	}
+	return cmp.Or(lease/3, contactMost)
+}
+
 func (k *keeper) run(ctx context.Context) {
 	answered := true
 	for retry := contactFirst; ; {
 		r := k.peer.now().roster
-		wait, lonely := cmp.Or(r.GetConfig().GetLease().AsDuration()/3, contactMost), k.isLonely(r)
+		wait, lonely := k.pause(r), k.isLonely(r)
 		if answered && r != nil && !lonely {
 			retry = contactFirst
 		} else {
 			wait, retry = min(wait, retry), min(2*retry, contactMost)
 		}
+		need := k.need
+		if !answered {
+			need = nil // the pauses must grow
+		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-k.wake:
+		case <-need:
+			if time.Since(k.peer.now().seenAt) < r.GetConfig().GetLease().AsDuration() {
+				continue // it has asked during the last call
+			}
 		case <-time.After(wait - rand.N(wait/10+1)): // keeps peers from calling at the same time
 			if lonely && !k.isLonely(r) {
 				continue // other members have appeared
@@ -126,7 +151,7 @@ func (k *keeper) call(ctx context.Context) error {
 		return p.enroll(ctx, k.self)
 	}
 	candidates := int(r.GetConfig().GetMaxPeers()) - 1 + int(r.GetConfig().GetMinRefillCandidates())
-	if entryOf(r, k.self.GetId()) == nil && p.rank(p.self()) >= candidates {
+	if p.gossips() && entryOf(r, k.self.GetId()) == nil && p.rank(p.self()) >= candidates {
 		return nil
 	}
 	_, err := p.answered(p.deps.Bootstrap.Refill(ctx, &bootstrapv1.RefillRequest{Group: p.cfg.Group, Candidate: k.self}))

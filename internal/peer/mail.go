@@ -62,7 +62,7 @@ func (h *host) openMail(ctx context.Context, to app.Member) (sending, error) {
 	if err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
-	stream, err := appv1.NewAppServiceClient(conn).Deliver(ctx, grpc.WaitForReady(true))
+	stream, err := appv1.NewAppServiceClient(conn).Deliver(ctx, grpc.WaitForReady(h.peer.gossips()))
 	if err != nil {
 		return nil, err
 	}

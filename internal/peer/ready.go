@@ -70,9 +70,9 @@ func (p *Peer) considerFirst(ctx context.Context) error {
 	if !s.joined || s.ready || !a.known {
 		return nil
 	}
-	own := s.members.Addr()
+	own := s.gossip().Addr()
 	for _, addr := range a.others(own) {
-		if err := s.members.Obstacle(ctx, addr); err != nil {
+		if err := s.gossip().Obstacle(ctx, addr); err != nil {
 			return err
 		}
 	}

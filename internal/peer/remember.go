@@ -57,6 +57,9 @@ func (p *Peer) rememberNews() {
 // It drops the addresses of earlier starts once this peer has met a member, because another group
 // may use them by then.
 func (p *Peer) rememberNow() {
+	if !p.gossips() {
+		return
+	}
 	p.saving.Lock()
 	defer p.saving.Unlock()
 	var met []string

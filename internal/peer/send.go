@@ -30,9 +30,13 @@ func (h *host) post(to app.Member, l *letter) (_ *outbox, err error) {
 		return nil, fmt.Errorf("the message has %d bytes; the limit is %d", size, app.MaxSend)
 	}
 	var self app.Member
+	var epoch uint64
 	if h.tracing() {
-		known, _ := h.peer.membership().Member(to.ID) // the caller may have given only the ID
+		known, _ := h.peer.directory().Member(to.ID) // the caller may have given only the ID
 		self, to.Name = h.Self(), cmp.Or(known.Name, to.Name)
+		if !h.peer.gossips() {
+			epoch = h.peer.epoch(self.ID, to.ID)
+		}
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -47,7 +51,7 @@ func (h *host) post(to app.Member, l *letter) (_ *outbox, err error) {
 	}
 	h.lastSeq++
 	l.Seq = h.lastSeq
-	l.traced = h.describeLetter(self, to, l.GetSeq(), l.GetPayload())
+	l.traced = h.describeLetter(self, to, epoch, l.Message)
 	h.traceSent(l.traced)
 	o.queue = append(o.queue, l)
 	o.bytes += size
@@ -106,7 +110,7 @@ func (h *host) Send(ctx context.Context, to app.Member, payload []byte) error {
 
 // silence says why the member may not have answered yet.
 func (o *outbox) silence() string {
-	m, _ := o.peer.membership().Member(o.to)
+	m, _ := o.peer.directory().Member(o.to)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	switch {
@@ -114,6 +118,8 @@ func (o *outbox) silence() string {
 		return "no answer: the member is suspect, so it may be frozen, overloaded or cut off"
 	case o.apart != nil:
 		return o.apart.Error()
+	case !o.peer.gossips():
+		return "no answer: the member may be gone, cut off or slow"
 	}
 	return "no answer: the member is connected and alive, so its application may be slow"
 }

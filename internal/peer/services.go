@@ -132,7 +132,7 @@ func (l *listener) Close() error {
 func (l *listener) Addr() net.Addr { return l.addr }
 
 func (h *host) Listen(service string) (net.Listener, error) {
-	l := newListener(app.Addr{Member: h.peer.Name(), Service: service})
+	l := newListener(h.peer.addrOf(h.Self(), service))
 	l.onClose = func() { h.closed(l) }
 	err := checkWord("service", service)
 	if err == nil {

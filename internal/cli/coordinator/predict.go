@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -13,6 +14,7 @@ import (
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/experiment/predict"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/membership"
 )
 
@@ -52,7 +54,7 @@ func newPredict(std cmdline.Stdio) *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.profile, "profile", "lan", "set of gossip timings: "+strings.Join(membership.Profiles(), ", "))
+	flags.StringVar(&f.profile, "profile", "lan", "set of gossip timings: "+strings.Join(phrase.Without(membership.Profiles(), []string{membership.NoMembership}), ", "))
 	cmdline.AddTune(flags)
 	flags.StringVar(&f.loss, "loss", "0%", "share of lost packets")
 	flags.BoolVar(&f.json, "json", false, "print JSON, with durations in nanoseconds")
@@ -64,6 +66,9 @@ func (f *predictFlags) figures(timings map[string]string, args []string) ([]pred
 	tuning, err := membership.Profile(f.profile)
 	if err != nil {
 		return nil, fmt.Errorf("--profile: %w", err)
+	}
+	if tuning.Off {
+		return nil, errors.New("--profile: the profile none has no gossip to predict; measure your overlay with coordinator study")
 	}
 	for name, value := range timings {
 		if err := tuning.Set(name, value); err != nil {

@@ -191,7 +191,7 @@ func runHead(of *suite.Suite, runnerName string, seed uint64) record.Run {
 
 func gossipOf(s *suite.Suite) record.Gossip {
 	g := record.Gossip{Profile: s.Profile()}
-	if t, err := membership.Profile(g.Profile); err == nil {
+	if t, err := membership.Profile(g.Profile); err == nil && !t.Off {
 		g.Interval, g.Fanout, g.RetransmitMult = t.GossipInterval, t.GossipNodes, t.RetransmitMult
 	}
 	return g

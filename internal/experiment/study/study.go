@@ -38,7 +38,7 @@ func (g *Grid) Results(runs []explore.Summary) *report.Study {
 // profile returns the gossip profile of all points, or "" if they differ or have none.
 func (g *Grid) profile() string {
 	first := g.Points[0].Suite.Profile()
-	if slices.ContainsFunc(g.Points, func(p Point) bool { return p.Suite.Profile() != first || !gossips(p.Suite) }) {
+	if slices.ContainsFunc(g.Points, func(p Point) bool { return p.Suite.Profile() != first || !p.Suite.Program.Gossips() }) {
 		return ""
 	}
 	return first

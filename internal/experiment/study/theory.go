@@ -10,7 +10,6 @@ import (
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
 	"peerlab.example/peerlab/internal/testcoord/expect"
-	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -28,7 +27,7 @@ func (g *Grid) addTheory(s *report.Study) {
 	}
 	for point, p := range g.Points {
 		tuning, err := membership.Profile(p.Suite.Profile())
-		if err != nil || !gossips(p.Suite) {
+		if err != nil || !p.Suite.Program.Gossips() {
 			continue
 		}
 		figures, _ := predict.Of(predict.Group{Peers: len(p.Peers), Tuning: tuning}) // all are 0 after an error
@@ -39,11 +38,6 @@ func (g *Grid) addTheory(s *report.Study) {
 			}
 		}
 	}
-}
-
-// gossips reports whether the peers of a suite have peerlab's membership.
-func gossips(of *suite.Suite) bool {
-	return of.Program.Kind == program.Own || of.Program.Kind == program.Service
 }
 
 func (f formula) addTo(m *report.Studied, point int) {

@@ -76,7 +76,7 @@ func membershipSettings() []config.Field {
 	fields := []config.Field{{
 		Key: "profile", Kind: app.Enum, Values: membership.Profiles(), Default: DefaultProfile,
 		Live: config.WhileStopped, Group: "membership",
-		Summary: "set of gossip timings",
+		Summary: "set of gossip timings; none runs the applications without membership",
 	}}
 	for i, s := range new(membership.Tuning).Fields() {
 		f := config.Field{

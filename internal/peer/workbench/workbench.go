@@ -92,6 +92,7 @@ func New(c Config) (*Workbench, error) {
 	if l.Executor.Table, err = command.New(specs...); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
+	l.Executor.Table.ForMembers = l.Peer.MemberCommands()
 	builtins.Bind(l.Executor.Table)
 	_ = l.Session.SetOption("output", c.Values.Get("output")) // always a valid format
 	return l, nil

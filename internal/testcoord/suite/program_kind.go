@@ -8,6 +8,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/peer"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -31,19 +32,39 @@ func (p *parser) chooseKind(l words.Line) error {
 		own.Commands = own.Commands[:len(own.Commands)-1] // so that later lines do not report it again
 		return words.Wrong(l.Col(1), "", "%s", err)
 	}
-	p.Blind = nil
-	if s.Kind == program.Own || s.Kind == program.Service {
+	p.Blind, p.Foreign = blind(s), !s.HasPeer()
+	if s.HasPeer() {
 		table = withOthers(table, p.builtIn)
 	} else {
-		p.Blind = withoutMembers(s)
 		table.Moved = map[string]string{"call": "only a node has this command, and the lines ready and command make a program a server"}
 	}
 	p.Table, p.Commands = table, table
 	return nil
 }
 
-// withoutMembers returns expect.Env.Blind for a program that has no peer of peerlab inside.
-func withoutMembers(s *program.Spec) map[string]string {
+// noMembership is why a suite with the profile none cannot ask about members.
+const noMembership = `the peers have no membership with "profile none"`
+
+// blind returns expect.Env.Blind for a program.
+func blind(s *program.Spec) map[string]string {
+	switch {
+	case !s.HasPeer():
+		return withoutPeer(s)
+	case s.Gossips():
+		return nil
+	}
+	all := map[string]string{"members": noMembership, "views-agree": noMembership, "no-false-death": noMembership}
+	for _, kind := range []string{"suspected", "recovered", "lost", "updated", "data"} {
+		all["event "+kind] = noMembership
+	}
+	for _, name := range peer.MemberMetrics() {
+		all["metric "+name] = noMembership
+	}
+	return all
+}
+
+// withoutPeer returns expect.Env.Blind for a program that has no peer of peerlab inside.
+func withoutPeer(s *program.Spec) map[string]string {
 	const noMembers, noRoster = "only peerlab's own program and services have members", "the program does not get $BOOTSTRAP"
 	blind := map[string]string{"members": noMembers, "views-agree": noMembers, "no-false-death": noMembers}
 	if !s.Gets(program.VarBootstrap) {
@@ -70,6 +91,7 @@ func withOthers(own, others *command.Table) *command.Table {
 	}
 	all, _ := command.New(specs...) // both tables are valid, and share no name
 	all.Metrics, all.Models, all.Rules, all.Moved = others.Metrics, others.Models, others.Rules, others.Moved
+	all.ForMembers = slices.DeleteFunc(slices.Clone(others.ForMembers), hidden)
 	return all
 }
 

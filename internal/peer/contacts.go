@@ -1,0 +1,165 @@
+package peer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
+)
+
+// directProtocol marks the roster entries of peers without membership. They have the address of gRPC.
+const directProtocol = "peerlab"
+
+// contacts is the directory of a peer without membership. The ID of such a peer is name@ip:port, so
+// a peer that has learned an ID needs to store nothing to reach it. Nobody says who is alive or what
+// runs where, so each peer counts as alive, and as running the same applications as this one.
+type contacts struct {
+	places *places
+
+	mu      sync.Mutex
+	self    app.Member   // guarded by mu
+	members []app.Member // guarded by mu; the peers of the roster, and self; replaced, never changed
+	placed  bool         // guarded by mu; whether the latest roster has this peer
+	earlier []string     // guarded by mu; IDs of the peers that had a place before this peer got one
+}
+
+func newContacts(name, addr string, joinedAt time.Time, places *places) *contacts {
+	self := app.Member{ID: name + "@" + addr, Name: name, RPCAddr: addr, State: app.Alive, JoinedAt: joinedAt, Self: true}
+	return &contacts{places: places, self: self, members: []app.Member{self}}
+}
+
+// joinContacts is all that a peer without membership does to join: it asks the bootstrap service whom
+// to contact. Calling it again does nothing.
+func (p *Peer) joinContacts(ctx context.Context, say Progress) error {
+	if p.now().joined {
+		return nil
+	}
+	if err := p.createContacts(); err != nil {
+		return err
+	}
+	if err := p.register(ctx, say); err != nil {
+		return err
+	}
+	for _, e := range p.now().roster.GetPeers() {
+		if e.GetProtocol() != directProtocol {
+			say("note: the roster lists %s, which has membership; a peer with the profile none ignores it", e.GetName())
+		}
+	}
+	p.mu.Lock()
+	p.started, p.joined, p.ready = true, true, true
+	p.mu.Unlock()
+	p.deps.Events.Emit(memberEvent(app.MemberEvent{Change: app.Joined, Member: p.self()}))
+	return nil
+}
+
+func (p *Peer) createContacts() error {
+	p.tune.Lock()
+	defer p.tune.Unlock()
+	switch {
+	case p.gossips():
+		return errors.New("the profile has changed during init; run init again")
+	case p.dns != nil:
+		return fmt.Errorf("with the profile none, a peer needs the names of its first contacts, which %s cannot give; use a bootstrap service", p.dns.name)
+	}
+	c := newContacts(p.cfg.Name, p.RPCAddr(), p.clock.Now(), p.places)
+	p.places.note(p.cfg.Name, c.self.RPCAddr, true)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.members == nil {
+		p.members = c
+	}
+	return nil
+}
+
+// parseID returns the name and the address in an ID. IDs come from other peers, so they may be any text.
+func parseID(id string) (name, addr string, ok bool) {
+	at := strings.LastIndexByte(id, '@') // names may contain an @
+	if at < 0 {
+		return "", "", false
+	}
+	name, addr = id[:at], id[at+1:]
+	parsed, err := netip.ParseAddrPort(addr)
+	return name, addr, err == nil && parsed.Addr().Zone() == "" && checkName(name) == nil
+}
+
+func (c *contacts) Self() app.Member {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.self
+}
+
+func (c *contacts) Members() []app.Member {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.members
+}
+
+func (c *contacts) Number(match func(app.Member) bool) (n int) {
+	for _, m := range c.Members() {
+		if match(m) {
+			n++
+		}
+	}
+	return n
+}
+
+// Member also notes the member's place, so that faults apply to everything that the peer sends there.
+func (c *contacts) Member(id string) (app.Member, bool) {
+	self := c.Self()
+	if id == self.ID {
+		return self, true
+	}
+	name, addr, ok := parseID(id)
+	if !ok {
+		return app.Member{}, false
+	}
+	c.places.note(name, addr, true)
+	return app.Member{ID: id, Name: name, RPCAddr: addr, State: app.Alive, Apps: self.Apps}, true
+}
+
+func (c *contacts) SetMeta(_ context.Context, apps []string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.self.Apps, c.members = apps, slices.Clone(c.members)
+	for i := range c.members {
+		c.members[i].Apps = apps
+	}
+	return nil
+}
+
+func (*contacts) Close() error { return nil }
+
+// follow makes the peers of a roster the members. They are listed in the order in which they got their
+// places, as far as this peer knows. So only the first peer of a group finds itself first, even if
+// many start at once, or their clocks differ.
+func (c *contacts) follow(r *bootstrapv1.Roster) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var before, after []app.Member
+	var earlier []string
+	placed := slices.ContainsFunc(r.GetPeers(), func(e *bootstrapv1.Peer) bool { return idOf(e) == c.self.ID })
+	for _, e := range r.GetPeers() {
+		if e.GetProtocol() != directProtocol || e.GetName() == c.self.Name { // perhaps from an earlier start
+			continue
+		}
+		m := app.Member{
+			ID: idOf(e), Name: e.GetName(), RPCAddr: entryAddr(e), State: app.Alive, JoinedAt: e.GetJoinedAt().AsTime(), Apps: c.self.Apps,
+		}
+		if placed && c.placed && !slices.Contains(c.earlier, m.ID) {
+			after = append(after, m)
+		} else {
+			before, earlier = append(before, m), append(earlier, m.ID)
+		}
+	}
+	c.members, c.placed, c.earlier = slices.Concat(before, []app.Member{c.self}, after), placed, earlier
+}
+
+// idOf returns the ID of the peer without membership that has this roster entry.
+func idOf(e *bootstrapv1.Peer) string { return e.GetName() + "@" + entryAddr(e) }

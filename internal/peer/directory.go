@@ -1,0 +1,172 @@
+package peer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/membership"
+)
+
+// directory is what a peer knows of its group. It is a *membership.Peer, which knows all members, or
+// with the profile none a *contacts, which knows a few.
+type directory interface {
+	Self() app.Member
+	// Members returns a slice that all callers share.
+	Members() []app.Member
+	// Number counts the Members that match.
+	Number(match func(app.Member) bool) int
+	// Member returns the member with an ID, and false if this peer cannot know where it is.
+	Member(id string) (app.Member, bool)
+	// SetMeta says which applications run here.
+	SetMeta(ctx context.Context, apps []string) error
+	Close() error
+}
+
+// directory returns the peer's directory, which is empty before create.
+func (p *Peer) directory() directory {
+	if d := p.now().members; d != nil {
+		return d
+	}
+	return membership.None
+}
+
+// gossip returns the directory if it is a membership, or else nil.
+func (s stay) gossip() *membership.Peer {
+	m, _ := s.members.(*membership.Peer)
+	return m
+}
+
+// membership returns the peer's membership, or membership.None if it has none now.
+func (p *Peer) membership() *membership.Peer { return cmp.Or(p.now().gossip(), membership.None) }
+
+// Members returns the members that this peer knows, oldest first. There are none before create. All
+// callers share the slice and must not change it.
+func (p *Peer) Members() []app.Member { return p.directory().Members() }
+
+// AskMembers returns a copy of Members for an application or a service. If they come from an old
+// roster, the peer asks the bootstrap service again, so that a later call has newer ones.
+func (p *Peer) AskMembers() []app.Member {
+	if s := p.now(); !p.gossips() && s.keeper != nil && time.Since(s.seenAt) > s.roster.GetConfig().GetLease().AsDuration() {
+		signal(s.keeper.need)
+	}
+	return slices.Clone(p.Members())
+}
+
+// Alive counts the members that are alive or suspected, including this one.
+func (p *Peer) Alive() int { return p.count(app.Member.Live) }
+
+// Suspects counts the members that are suspected.
+func (p *Peer) Suspects() int {
+	return p.count(func(m app.Member) bool { return m.State == app.Suspect })
+}
+
+func (p *Peer) count(match func(app.Member) bool) int { return p.directory().Number(match) }
+
+// self returns this peer as a member. Before create, it has only a name.
+func (p *Peer) self() app.Member {
+	if m := p.now().members; m != nil {
+		return m.Self()
+	}
+	return app.Member{Name: p.cfg.Name, Self: true}
+}
+
+// live returns the member with that ID, or an error if it is gone.
+func (p *Peer) live(id string) (app.Member, error) {
+	m, known := p.directory().Member(id)
+	switch {
+	case !known:
+		return m, fmt.Errorf("%w: its id is unknown", app.ErrGone)
+	case !m.Live():
+		return m, fmt.Errorf("%w: %s", app.ErrGone, m.State)
+	}
+	return m, nil
+}
+
+// lookup returns the member with this ID or name. It may be gone.
+func (p *Peer) lookup(member string) (app.Member, bool) {
+	d := p.directory()
+	if m, known := d.Member(member); known {
+		return m, true
+	}
+	all := d.Members()
+	for i := range all {
+		if all[i].Name == member {
+			return all[i], true
+		}
+	}
+	return app.Member{}, false
+}
+
+// find is like lookup, but says why there is no such member.
+func (p *Peer) find(member string) (app.Member, error) {
+	if m, known := p.lookup(member); known {
+		return m, nil
+	}
+	names := phrase.Each(p.Members(), func(m app.Member) string { return m.Name })
+	switch {
+	case len(names) == 0:
+		return app.Member{}, errors.New("this peer is not in a group yet; run init first")
+	case !p.gossips():
+		return app.Member{}, fmt.Errorf("with the profile none, this peer does not know where %q is; use its ID, such as %s", member, p.self().ID)
+	}
+	return app.Member{}, fmt.Errorf("no member is called %q%s", member, phrase.DidYouMean(member, names))
+}
+
+// addrOf returns the address of a service at a member, as applications see it. Without membership,
+// only an ID says where a member is.
+func (p *Peer) addrOf(m app.Member, service string) app.Addr {
+	if p.gossips() {
+		return app.Addr{Member: m.Name, Service: service}
+	}
+	return app.Addr{Member: m.ID, Service: service}
+}
+
+// gossips reports whether the peer has membership, or will have it after create.
+func (p *Peer) gossips() bool { return !p.noMembership.Load() }
+
+// needsMembership returns an error if the peer has the profile none. what is the subject of the message.
+func (p *Peer) needsMembership(what string) error {
+	if p.gossips() {
+		return nil
+	}
+	return fmt.Errorf("%s needs membership, but this peer has the profile none", what)
+}
+
+// membersOnly is implemented by an application that cannot work without membership, such as the chat.
+// With the profile none, Init does not start it.
+type membersOnly interface{ NeedsMembership() }
+
+func (h *host) needsMembership() bool {
+	_, needs := h.app.(membersOnly)
+	return needs
+}
+
+// canRun reports whether the application works with the peer's profile.
+func (h *host) canRun() bool { return h.peer.gossips() || !h.needsMembership() }
+
+// forMembers makes commands fail while the peer has the profile none.
+func (p *Peer) forMembers(specs ...app.Spec) []app.Spec {
+	specs = slices.Clone(specs)
+	for i, s := range specs {
+		if s.Run == nil {
+			continue // command.New reports it
+		}
+		p.memberCommands = append(p.memberCommands, s.Name)
+		specs[i].Run = func(ctx context.Context, env *app.Env, args app.Args) (any, error) {
+			if err := p.needsMembership(s.Name); err != nil {
+				return nil, err
+			}
+			return s.Run(ctx, env, args)
+		}
+	}
+	return specs
+}
+
+// MemberCommands returns the names of the Commands that need membership. Call Commands first.
+func (p *Peer) MemberCommands() []string { return p.memberCommands }
