@@ -19,7 +19,6 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/daemon"
-	"peerlab.example/peerlab/internal/system/proctree"
 )
 
 // narrow makes go-runewidth count "…" and "─" as one column in Chinese, Japanese and Korean locales,
@@ -33,9 +32,6 @@ var setBuffers = sync.OnceFunc(func() { experimental.SetDefaultBufferPool(daemon
 
 // Run runs one command line, reports its error, and returns the exit code.
 func Run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() app.App) int {
-	if len(args) == 1 && args[0] == proctree.KeeperCommand { // first, because every client of a suite waits for it
-		return cmdline.Tell(std.Err, proctree.Keep())
-	}
 	narrow()
 	setBuffers()
 	out := cmdline.NewOutput(std.Out)

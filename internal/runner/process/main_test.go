@@ -24,7 +24,6 @@ import (
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/peer/agent"
-	"peerlab.example/peerlab/internal/system/proctree"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
@@ -34,12 +33,6 @@ import (
 const peerMode = "PEERLAB_TEST_PEER"
 
 func TestMain(m *testing.M) {
-	if slices.Contains(os.Args, proctree.KeeperCommand) {
-		if err := proctree.Keep(); err != nil {
-			panic(err)
-		}
-		return
-	}
 	mode := os.Getenv(peerMode)
 	if mode == "" {
 		goleak.VerifyTestMain(m)

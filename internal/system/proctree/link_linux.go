@@ -3,22 +3,21 @@ package proctree
 import (
 	"bytes"
 	"cmp"
-	"encoding/gob"
 	"os"
 	"os/exec"
 	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/system/keeper"
 )
 
 // link is the parent's side of a keeper.
 type link struct {
 	cmd         *exec.Cmd
 	complaint   bytes.Buffer // the keeper's standard error
-	conn, files *os.File     // see parentFD
-	orders      *gob.Encoder
-	reports     *gob.Decoder
+	conn, files *os.File     // for orders and reports, and for the standard files of programs
 }
 
 // findKeeper takes a spare keeper or starts one, and sends it the standard files of the program.
@@ -29,7 +28,7 @@ func findKeeper(opt Options, files []*os.File) (*link, error) {
 		}
 		l.close() // somebody has killed it
 	}
-	cmd, err := opt.Itself(KeeperCommand)
+	cmd, err := opt.Itself(keeper.Command)
 	if err == nil {
 		cmd, err = opt.enter(cmd)
 	}
@@ -55,8 +54,9 @@ func startKeeper(cmd *exec.Cmd) (*link, error) {
 		return nil, err
 	}
 	defer func() { _ = theirFiles.Close() }()
-	l := &link{cmd: cmd, conn: conn, files: files, orders: gob.NewEncoder(conn), reports: gob.NewDecoder(conn)}
+	l := &link{cmd: cmd, conn: conn, files: files}
 	cmd.Stderr, cmd.ExtraFiles = &l.complaint, []*os.File{theirConn, theirFiles}
+	cmd.Env = append(cmd.Environ(), "GOMAXPROCS=1") // saves threads and memory; the program has its own variables
 	ownGroup(cmd)
 	if err := cmd.Start(); err != nil {
 		_, _ = conn.Close(), files.Close()
@@ -80,21 +80,6 @@ func (l *link) sendFiles(files []*os.File) error {
 		numbers = append(numbers, int(f.Fd()))
 	}
 	return unix.Sendmsg(int(l.files.Fd()), []byte{0}, unix.UnixRights(numbers...), nil, unix.MSG_NOSIGNAL)
-}
-
-// receiveFiles is the keeper's side of sendFiles.
-func receiveFiles() ([]int, error) {
-	const count, size = 3, 4
-	rights := make([]byte, unix.CmsgSpace(count*size))
-	_, n, flags, _, err := unix.Recvmsg(filesFD, make([]byte, 1), rights, unix.MSG_CMSG_CLOEXEC)
-	if err != nil {
-		return nil, err
-	}
-	messages, err := unix.ParseSocketControlMessage(rights[:n])
-	if err != nil || len(messages) != 1 || flags&unix.MSG_CTRUNC != 0 {
-		return nil, syscall.EBADF
-	}
-	return unix.ParseUnixRights(&messages[0])
 }
 
 // close ends the keeper, and returns how it failed.

@@ -12,9 +12,6 @@ import (
 	"time"
 )
 
-// KeeperCommand is the only argument of a keeper. A program that gets it must call Keep.
-const KeeperCommand = "keep-processes"
-
 // outputDelay is how long the output is read after the end. Other processes may keep it open.
 const outputDelay = time.Second
 

@@ -15,6 +15,8 @@ import (
 
 	"go.uber.org/goleak"
 	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/system/keeper"
 )
 
 // background starts a server as a daemon does: in a new session, and as an orphan. The server
@@ -23,10 +25,6 @@ const background = `(setsid sh -c 'echo $$; exec sleep 600' &); `
 
 func TestMain(m *testing.M) {
 	switch os.Args[len(os.Args)-1] {
-	case KeeperCommand:
-		if err := Keep(); err != nil {
-			panic(err)
-		}
 	case "parent": // starts a daemon, and waits to be killed
 		cmd := exec.Command("sh", "-c", background)
 		cmd.Stdout = os.Stdout
@@ -100,8 +98,9 @@ func readPID(t *testing.T, r io.Reader) (pid int) {
 
 // state returns the state of a process, or "" if it does not exist.
 func state(pid int) string {
-	s, _ := readStat(strconv.Itoa(pid))
-	return s.state
+	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+	_, rest, _ := strings.Cut(string(stat), ") ")
+	return rest[:min(len(rest), 1)]
 }
 
 // watchEnd returns a function that waits until a process has ended.
@@ -204,7 +203,7 @@ func TestFreezeAndKillCatchNewProcesses(t *testing.T) {
 		pids = append(pids, readPID(t, s.out))
 	}
 	for _, pid := range pids {
-		if !stopped(pid) {
+		if !keeper.Stopped(pid) {
 			t.Errorf("process %d runs after Freeze", pid)
 		}
 	}

@@ -8,9 +8,12 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"strconv"
 	"sync"
 	"syscall"
 	"time"
+
+	"peerlab.example/peerlab/internal/system/keeper"
 )
 
 func (t *Tree) start(cmd *exec.Cmd, opt Options) error {
@@ -30,9 +33,15 @@ func (t *Tree) start(cmd *exec.Cmd, opt Options) error {
 		if err := signalGroup(cmd.Process, s); err != nil || s != Freeze {
 			return err
 		}
-		return untilStopped(func() (bool, error) { return stopped(cmd.Process.Pid), nil })
+		return keeper.UntilStopped(func() (bool, error) { return keeper.Stopped(cmd.Process.Pid), nil })
 	}
 	return nil
+}
+
+// hasProc reports whether /proc exists and uses the same process IDs as this process.
+func hasProc() bool {
+	self, err := os.Readlink("/proc/self")
+	return err == nil && self == strconv.Itoa(os.Getpid())
 }
 
 // kept is a tree below a keeper.
@@ -53,12 +62,10 @@ func (t *Tree) startKept(cmd *exec.Cmd, opt Options) error {
 		k.closeOutputs()
 		return fmt.Errorf("start a keeper for %s: %v", cmd.Path, err) //nolint:errorlint // not an error of the program
 	}
-	var r report
-	err := k.keeper.orders.Encode(order{
-		Path: cmd.Path, Dir: cmd.Dir, Args: cmd.Args, Env: cmd.Environ(), Mode: opt.Mode, User: opt.User, Stop: opt.Stop,
-	})
+	var r keeper.Report
+	err := opt.order(cmd).Send(k.keeper.conn)
 	if err == nil {
-		err = k.keeper.reports.Decode(&r)
+		r, err = keeper.ReceiveReport(k.keeper.conn)
 	}
 	if err != nil || r.Errno != 0 {
 		status := k.keeper.close()
@@ -71,6 +78,18 @@ func (t *Tree) startKept(cmd *exec.Cmd, opt Options) error {
 	t.send = k.send
 	go k.watch(t, opt.Spare) // runs until the tree is gone
 	return nil
+}
+
+// order returns the order to start a program.
+func (o Options) order(cmd *exec.Cmd) keeper.Order {
+	order := keeper.Order{
+		Path: cmd.Path, Dir: cmd.Dir, Args: cmd.Args, Env: cmd.Environ(),
+		Daemon: o.Mode == Daemon, Client: o.Mode == Client, Stop: syscall.Signal(o.Stop),
+	}
+	if u := o.User; u != nil {
+		order.User = append([]int{u.ID, u.Group}, u.Groups...)
+	}
+	return order
 }
 
 // connect finds a keeper, and gives it the standard input and output of the program.
@@ -133,8 +152,8 @@ func (k *kept) watch(t *Tree, spare *Spare) {
 	}
 	idle := false
 	for !idle {
-		var r report
-		if k.keeper.reports.Decode(&r) != nil {
+		r, err := keeper.ReceiveReport(k.keeper.conn)
+		if err != nil {
 			break
 		}
 		idle = r.Idle
@@ -160,7 +179,7 @@ func (k *kept) watch(t *Tree, spare *Spare) {
 func (k *kept) send(s Signal) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.gone || k.keeper.orders.Encode(order{Signal: s}) != nil {
+	if k.gone || (keeper.Order{Signal: signals[s]}).Send(k.keeper.conn) != nil {
 		return os.ErrProcessDone
 	}
 	switch text, ok := <-k.answers; {

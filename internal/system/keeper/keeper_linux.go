@@ -1,70 +1,58 @@
-package proctree
+package keeper
 
 import (
-	"encoding/gob"
 	"errors"
-	"fmt"
 	"os"
 	"os/signal"
-	"runtime"
 	"slices"
+	"strconv"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
-
-// A keeper has two sockets to its parent. One carries orders and reports. The other brings the standard
-// input and output of each program, just before its order.
-const parentFD, filesFD = 3, 4
-
-// order tells a keeper to start a program or, if Path is empty, to signal the current tree.
-type order struct {
-	Signal Signal
-
-	Path, Dir string
-	Args, Env []string
-	Mode      Mode
-	User      *User
-	Stop      int
-}
-
-// report is a message of a keeper. One answers each order, and one or two have Done.
-type report struct {
-	Errno syscall.Errno // why the program did not start
-	Done  bool
-	Idle  bool   // no process is left, and the keeper waits for the next program
-	Text  string // the status if Done is set, or else why a signal failed
-}
 
 // keeper is the ancestor of all processes of a tree. It keeps one tree after the other.
 type keeper struct {
-	orders  chan order
-	quit    chan os.Signal
-	reports *gob.Encoder
+	parent      *os.File
+	orders      chan Order
+	quit, ended chan os.Signal // ended receives SIGCHLD
 
 	// These fields belong to the current tree.
-	mode  Mode
-	stop  func() error  // sends Terminate
-	first chan string   // receives the status of the first process
-	empty chan struct{} // closed after that, when no process is left
+	order  Order
+	leader process       // the first process
+	first  chan string   // receives the status of the first process
+	empty  chan struct{} // closed after that, when no process is left
 }
 
-// Keep makes this process a keeper, and returns when its parent needs it no more. The process must exit then.
-func Keep() error {
-	if _, err := unix.GetsockoptInt(parentFD, unix.SOL_SOCKET, unix.SO_TYPE); err != nil {
-		return errors.New(KeeperCommand + " is only for the coordinator, which starts it by itself")
+// init runs on the main thread, which never ends. That matters, because Pdeathsig is sent when the thread
+// that has started a program ends.
+func init() {
+	if len(os.Args) != 2 || os.Args[1] != Command {
+		return
 	}
-	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
-		return fmt.Errorf("adopt orphans: %w", err)
+	if err := run(); err != nil {
+		_, _ = os.Stderr.WriteString("error: " + err.Error() + "\n")
+		os.Exit(1)
 	}
-	runtime.LockOSThread() // Pdeathsig is sent when this thread ends
+	syscall.Exit(0) // with the race detector, os.Exit would wait for a second
+}
+
+// run returns when the parent needs the keeper no more.
+func run() error {
+	const setChildSubreaper = 36 // see prctl(2)
+	if _, err := syscall.GetsockoptInt(parentFD, syscall.SOL_SOCKET, syscall.SO_TYPE); err != nil {
+		return errors.New(Command + " is only for the coordinator, which starts it by itself")
+	}
+	if _, _, errno := syscall.RawSyscall(syscall.SYS_PRCTL, setChildSubreaper, 1, 0); errno != 0 {
+		return os.NewSyscallError("adopt orphans", errno)
+	}
 	syscall.CloseOnExec(parentFD)
 	syscall.CloseOnExec(filesFD)
-	parent := os.NewFile(parentFD, "parent")
-	k := &keeper{orders: make(chan order), quit: make(chan os.Signal, 1), reports: gob.NewEncoder(parent)}
+	k := &keeper{
+		parent: os.NewFile(parentFD, "parent"), orders: make(chan Order), quit: make(chan os.Signal, 1), ended: make(chan os.Signal, 1),
+	}
 	signal.Notify(k.quit, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT)
-	go k.listen(gob.NewDecoder(parent))
+	signal.Notify(k.ended, syscall.SIGCHLD)
+	go k.listen()
 	for {
 		select {
 		case <-k.quit:
@@ -79,10 +67,10 @@ func Keep() error {
 }
 
 // listen passes on the parent's orders. When the connection ends, it tells the keeper to quit.
-func (k *keeper) listen(orders *gob.Decoder) {
+func (k *keeper) listen() {
 	for {
-		var o order
-		if orders.Decode(&o) != nil {
+		o, err := receiveOrder(k.parent)
+		if err != nil {
 			k.quit <- syscall.SIGHUP
 			return
 		}
@@ -91,23 +79,22 @@ func (k *keeper) listen(orders *gob.Decoder) {
 }
 
 // keep runs a tree. It reports whether the keeper can run another.
-func (k *keeper) keep(o order) bool {
+func (k *keeper) keep(o Order) bool {
 	pid, err := o.start()
 	errno, _ := errors.AsType[syscall.Errno](err)
-	k.report(report{Errno: errno})
+	k.report(Report{Errno: errno})
 	if err != nil {
 		return false
 	}
-	first, _ := os.FindProcess(pid) // never fails on Linux
-	defer func() { _ = first.Release() }()
-	k.mode, k.stop = o.Mode, o.stopper(first)
+	started, _ := readStat(strconv.Itoa(pid)) // it exists until reap has waited for it
+	k.order, k.leader = o, process{pid, started.started}
 	k.first, k.empty = make(chan string, 1), make(chan struct{})
 	go k.reap(pid)
 	return k.serve()
 }
 
 // start starts the first process. Its errors are those of system calls.
-func (o order) start() (pid int, err error) {
+func (o Order) start() (pid int, err error) {
 	files, err := receiveFiles()
 	if err != nil {
 		return 0, err
@@ -117,7 +104,7 @@ func (o order) start() (pid int, err error) {
 			_ = syscall.Close(fd) // so the pipes end with the program
 		}
 	}()
-	user := o.User.credential()
+	user := credential(o.User)
 	attr := &syscall.ProcAttr{
 		Dir: o.Dir, Env: o.Env,
 		// In a group of its own, "kill 0" in a script does not reach the keeper.
@@ -126,7 +113,7 @@ func (o order) start() (pid int, err error) {
 	for _, fd := range files {
 		attr.Files = append(attr.Files, uintptr(fd))
 		if user != nil {
-			err = errors.Join(err, givePipe(fd, o.User.ID))
+			err = errors.Join(err, givePipe(fd, o.User[0]))
 		}
 	}
 	if err != nil {
@@ -145,42 +132,39 @@ func givePipe(fd, user int) error {
 }
 
 //nolint:gosec // IDs have 32 bits
-func (u *User) credential() *syscall.Credential {
-	if u == nil {
+func credential(ids []int) *syscall.Credential {
+	if len(ids) < 2 {
 		return nil
 	}
-	c := &syscall.Credential{Uid: uint32(u.ID), Gid: uint32(u.Group)}
-	for _, id := range u.Groups {
+	c := &syscall.Credential{Uid: uint32(ids[0]), Gid: uint32(ids[1])}
+	for _, id := range ids[2:] {
 		c.Groups = append(c.Groups, uint32(id))
 	}
 	return c
 }
 
-// stopper returns the function that asks a tree to end. first is its first process.
-func (o order) stopper(first *os.Process) func() error {
-	if o.Stop == 0 {
-		return func() error { return signalAll(Terminate) }
+// stop asks the tree to end.
+func (k *keeper) stop() error {
+	if k.order.Stop == 0 {
+		return signalAll(syscall.SIGTERM)
 	}
-	return func() error {
-		if err := first.Signal(syscall.Signal(o.Stop)); !errors.Is(err, os.ErrProcessDone) {
-			return err
-		}
-		return nil
-	}
+	return signalEach([]process{k.leader}, k.order.Stop)
 }
 
-func (k *keeper) report(r report) {
-	_ = k.reports.Encode(r) // if the parent has ended, the reader notices it
+func (k *keeper) report(r Report) {
+	_ = r.send(k.parent) // if the parent has ended, the reader notices it
 }
 
-// reap waits for all children, the adopted ones included.
+// reap waits for all children, the adopted ones included. To block in wait4 would take another thread.
 func (k *keeper) reap(first int) {
 	defer close(k.empty)
 	for {
 		var status syscall.WaitStatus
-		switch pid, err := syscall.Wait4(-1, &status, syscall.WALL, nil); {
+		switch pid, err := syscall.Wait4(-1, &status, syscall.WALL|syscall.WNOHANG, nil); {
 		case errors.Is(err, syscall.ECHILD):
 			return
+		case pid == 0:
+			<-k.ended
 		case pid == first:
 			first = 0 // another process may get its ID
 			k.first <- describe(status)
@@ -192,11 +176,11 @@ func (k *keeper) reap(first int) {
 func describe(s syscall.WaitStatus) string {
 	switch {
 	case s.CoreDump():
-		return fmt.Sprintf("signal: %v (core dumped)", s.Signal())
+		return "signal: " + s.Signal().String() + " (core dumped)"
 	case s.Signaled():
-		return fmt.Sprintf("signal: %v", s.Signal())
+		return "signal: " + s.Signal().String()
 	case s.ExitStatus() != 0:
-		return fmt.Sprintf("exit status %d", s.ExitStatus())
+		return "exit status " + strconv.Itoa(s.ExitStatus())
 	}
 	return ""
 }
@@ -211,10 +195,10 @@ func (k *keeper) serve() bool {
 		select {
 		case o := <-k.orders:
 			switch s := o.Signal; s {
-			case Terminate:
+			case syscall.SIGTERM:
 				terminated = true
 				k.answer(k.stop())
-			case Kill:
+			case syscall.SIGKILL:
 				err = k.kill()
 				k.answer(err)
 			default:
@@ -224,17 +208,17 @@ func (k *keeper) serve() bool {
 			err, stays = k.kill(), false
 		case status = <-k.first:
 			empty = k.empty
-			if k.mode == Client {
-				k.report(report{Done: true, Text: status})
-			} else if k.mode == Foreground || status != "" && !terminated {
+			if k.order.Client {
+				k.report(Report{Done: true, Text: status})
+			} else if !k.order.Daemon || status != "" && !terminated {
 				err = k.kill()
 			}
 		case <-empty:
-			k.report(report{Done: true, Idle: stays, Text: status}) // the parent ignores a second status
+			k.report(Report{Done: true, Idle: stays, Text: status}) // the parent ignores a second status
 			return stays
 		}
 		if err != nil {
-			k.report(report{Done: true, Text: err.Error()})
+			k.report(Report{Done: true, Text: err.Error()})
 			return false
 		}
 	}
@@ -242,16 +226,16 @@ func (k *keeper) serve() bool {
 
 func (k *keeper) answer(err error) {
 	if err != nil {
-		k.report(report{Text: err.Error()})
+		k.report(Report{Text: err.Error()})
 	} else {
-		k.report(report{})
+		k.report(Report{})
 	}
 }
 
 // kill kills processes until none is left. It gives up if it lacks the right to kill one.
 func (k *keeper) kill() error {
 	for wait := time.Millisecond; ; wait = min(2*wait, time.Second) {
-		err := signalAll(Kill)
+		err := signalAll(syscall.SIGKILL)
 		select {
 		case <-k.empty:
 			return nil
@@ -264,12 +248,12 @@ func (k *keeper) kill() error {
 }
 
 // signalAll sends a signal to all descendants of this process.
-func signalAll(s Signal) error {
-	if s == Freeze {
+func signalAll(s syscall.Signal) error {
+	if s == syscall.SIGSTOP {
 		return freezeAll()
 	}
 	all, err := descendants()
-	if s == Thaw {
+	if s == syscall.SIGCONT {
 		slices.Reverse(all) // children first, so that no parent sees a stopped child
 	}
 	return errors.Join(err, signalEach(all, s))
@@ -279,14 +263,14 @@ func signalAll(s Signal) error {
 // only those that it has seen stopped.
 func freezeAll() error {
 	var frozen []process
-	return untilStopped(func() (bool, error) {
+	return UntilStopped(func() (bool, error) {
 		all, err := descendants()
 		if err != nil || frozen != nil && slices.Equal(all, frozen) {
 			return true, err
 		}
-		err = signalEach(all, Freeze)
+		err = signalEach(all, syscall.SIGSTOP)
 		frozen = nil
-		if !slices.ContainsFunc(all, func(p process) bool { return !stopped(p.pid) }) {
+		if !slices.ContainsFunc(all, func(p process) bool { return !Stopped(p.pid) }) {
 			frozen = all
 		}
 		return len(all) == 0, err
