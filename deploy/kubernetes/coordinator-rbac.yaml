@@ -21,7 +21,7 @@ rules:
   # The coordinator reads these to explain why pods do not run.
   - apiGroups: [""]
     resources: [pods]
-    verbs: [get, list]
+    verbs: [get, list, watch]
   - apiGroups: [""]
     resources: [events]
     verbs: [list]

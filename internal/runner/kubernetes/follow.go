@@ -16,7 +16,11 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
-const lookEvery = 2 * time.Second
+const (
+	lookEvery = 2 * time.Second
+	// watchEvery is the least time between the starts of two watches. Not every user may watch pods.
+	watchEvery = time.Minute
+)
 
 // indexKey names the annotation or label with the index of a pod's peer.
 const indexKey = "batch.kubernetes.io/job-completion-index"
@@ -25,8 +29,12 @@ const indexKey = "batch.kubernetes.io/job-completion-index"
 // and ended the fate of each pod that has ended.
 func (j *job) follow(ctx context.Context, note func(string), ended func(name, why string)) {
 	lastError := ""
+	w := j.watch(ctx)
+	defer func() { w.close() }()
 	for ctx.Err() == nil {
-		if err := j.look(ctx); err != nil && ctx.Err() == nil && err.Error() != lastError {
+		var err error
+		w, err = j.refresh(ctx, w)
+		if err != nil && ctx.Err() == nil && err.Error() != lastError {
 			lastError = err.Error()
 			note("the pods cannot be watched: " + lastError)
 		}
@@ -64,23 +72,58 @@ func (j *job) newProblems() (lines []string) {
 	return lines
 }
 
-// look reads the state of all pods. A pod that has ended keeps its state, even if it is deleted later,
-// until another pod replaces it.
-func (j *job) look(ctx context.Context) error {
-	var answer bytes.Buffer
+// refresh takes the state of the pods from a watch. It lists them if the watch does not know them all. It
+// returns the watch for the next call.
+func (j *job) refresh(ctx context.Context, w *watch) (*watch, error) {
+	if pods, ok := w.pods(j.awaited()); ok {
+		j.update(ctx, pods)
+		return w, nil
+	}
+	if w.ended() && time.Since(w.began) >= watchEvery {
+		w.close()
+		w = j.watch(ctx)
+	}
+	return w, j.look(ctx)
+}
+
+// awaited returns the names of the pods that have been seen, and have not ended.
+func (j *job) awaited() (names []string) {
+	for _, p := range j.peers {
+		if last := p.lastSeen(); last.Metadata.Name != "" && !last.situation().ended {
+			names = append(names, last.Metadata.Name)
+		}
+	}
+	return names
+}
+
+// getPods returns the arguments with which kubectl lists the pods of the job.
+func (j *job) getPods() []string {
 	selector := "batch.kubernetes.io/controller-uid=" + j.uid
 	if j.apart {
 		selector = runLabel + "=" + j.name
 	}
-	if err := j.cluster.run(ctx, nil, &answer, "get", "pods", "--selector="+selector, "--output=json"); err != nil {
+	return []string{"get", "pods", "--selector=" + selector, "--output=json"}
+}
+
+// look reads the state of all pods.
+func (j *job) look(ctx context.Context) error {
+	var answer bytes.Buffer
+	if err := j.cluster.run(ctx, nil, &answer, j.getPods()...); err != nil {
 		return err
 	}
 	var list struct{ Items []pod }
 	if err := json.Unmarshal(answer.Bytes(), &list); err != nil {
 		return fmt.Errorf("kubectl get pods: %w", err)
 	}
+	j.update(ctx, list.Items)
+	return nil
+}
+
+// update takes the pods that exist now. A pod that has ended keeps its state, even if it is deleted later,
+// until another pod replaces it.
+func (j *job) update(ctx context.Context, all []pod) {
 	pods, refusal := map[int]pod{}, ""
-	for _, p := range list.Items {
+	for _, p := range all {
 		i, err := strconv.Atoi(cmp.Or(p.Metadata.Annotations[indexKey], p.Metadata.Labels[indexKey]))
 		if err == nil && p.Metadata.CreationTimestamp >= pods[i].Metadata.CreationTimestamp {
 			pods[i] = p
@@ -105,7 +148,6 @@ func (j *job) look(ctx context.Context) error {
 			p.pod.refusal, p.pod.lacksRights = refusal, j.server && aboutRights.MatchString(refusal)
 		}
 	}
-	return nil
 }
 
 // aboutRights matches the refusals of Pod Security, of OpenShift and of common policies, if a pod asks

@@ -18,14 +18,19 @@ import (
 // defaults.
 type cluster struct{ Kubeconfig, Context, Namespace string }
 
-// run runs kubectl. If kubectl fails, the error contains its messages.
-func (c cluster) run(ctx context.Context, in io.Reader, out io.Writer, args ...string) error {
+// command returns a call of kubectl for this cluster.
+func (c cluster) command(ctx context.Context, args ...string) *exec.Cmd {
 	for _, flag := range [][2]string{{"--kubeconfig", c.Kubeconfig}, {"--context", c.Context}, {"--namespace", c.Namespace}} {
 		if flag[1] != "" {
 			args = append(args, flag[0]+"="+flag[1])
 		}
 	}
-	cmd := exec.CommandContext(ctx, "kubectl", args...) //nolint:gosec // no shell reads the arguments
+	return exec.CommandContext(ctx, "kubectl", args...) //nolint:gosec // no shell reads the arguments
+}
+
+// run runs kubectl. If kubectl fails, the error contains its messages.
+func (c cluster) run(ctx context.Context, in io.Reader, out io.Writer, args ...string) error {
+	cmd := c.command(ctx, args...)
 	var complaint bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = in, out, &complaint
 	cmd.WaitDelay = time.Second // login plugins may outlive kubectl

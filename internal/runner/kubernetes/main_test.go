@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 	"go.uber.org/goleak"
@@ -28,7 +29,7 @@ func (m leakTest) Run() (code int) {
 // replay is the fake kubectl. Its --kubeconfig is a folder with files such as "create", "get pods"
 // and "logs NAME", which have the output of those commands. If there is a file "create.err", the
 // command "create" prints it to standard error and fails. replay appends its arguments and its
-// input to the file "calls".
+// input to the file "calls". With --watch, the command is "watch" instead of "get".
 func replay() {
 	args := os.Args[1:]
 	folder := ""
@@ -39,6 +40,9 @@ func replay() {
 		}
 		return found
 	})
+	if slices.Contains(args, "--watch") {
+		args[0] = "watch"
+	}
 	input, _ := io.ReadAll(os.Stdin)
 	calls, err := os.OpenFile(filepath.Join(folder, "calls"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -52,6 +56,9 @@ func replay() {
 		}
 		if output, err := os.ReadFile(filepath.Join(folder, name)); err == nil {
 			fmt.Fprint(os.Stdout, string(output))
+			if name == "watch" { // lasts until it is killed, unlike "watch pods"
+				time.Sleep(time.Hour)
+			}
 		}
 	}
 }
