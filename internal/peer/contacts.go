@@ -124,6 +124,15 @@ func (c *contacts) Member(id string) (app.Member, bool) {
 	return app.Member{ID: id, Name: name, RPCAddr: addr, State: app.Alive, Apps: self.Apps}, true
 }
 
+func (c *contacts) Named(name string) (app.Member, bool) {
+	for _, m := range c.Members() {
+		if m.Name == name {
+			return m, true
+		}
+	}
+	return app.Member{}, false
+}
+
 func (c *contacts) SetMeta(_ context.Context, apps []string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -23,6 +23,8 @@ type directory interface {
 	Number(match func(app.Member) bool) int
 	// Member returns the member with an ID, and false if this peer cannot know where it is.
 	Member(id string) (app.Member, bool)
+	// Named returns the one of Members with a name.
+	Named(name string) (app.Member, bool)
 	// SetMeta says which applications run here.
 	SetMeta(ctx context.Context, apps []string) error
 	Close() error
@@ -94,13 +96,7 @@ func (p *Peer) lookup(member string) (app.Member, bool) {
 	if m, known := d.Member(member); known {
 		return m, true
 	}
-	all := d.Members()
-	for i := range all {
-		if all[i].Name == member {
-			return all[i], true
-		}
-	}
-	return app.Member{}, false
+	return d.Named(member)
 }
 
 // find is like lookup, but says why there is no such member.
