@@ -1,26 +1,39 @@
 package sim
 
 import (
-	"bytes"
 	"io"
+	"sync"
 )
 
-// Batch passes the lines of a simulation on to Out, but holds events back until another line follows.
-// That saves time, because each write wakes another process. If the simulation hangs, its last
-// events are lost.
+// Batch passes the lines of a simulation on to Out, but holds events back until another line follows,
+// or until Flush. That saves time, because each write wakes another process. It is safe for
+// concurrent use.
 type Batch struct {
-	Out  io.Writer
-	held []byte
+	Out io.Writer
+
+	mu   sync.Mutex
+	held []byte // guarded by mu
 }
 
-// Write takes complete lines.
+// Write takes complete lines. It ignores errors, as WriteChange does.
 func (b *Batch) Write(lines []byte) (int, error) {
 	const most = 32 << 10
+	b.mu.Lock()
 	b.held = append(b.held, lines...)
-	if len(b.held) < most && bytes.HasPrefix(lines, []byte(`{"Event":`)) {
-		return len(lines), nil
+	due := len(b.held) >= most || len(lines) > 0 && lines[0] != eventMark
+	b.mu.Unlock()
+	if due {
+		b.Flush()
 	}
-	_, err := b.Out.Write(b.held)
-	b.held = b.held[:0]
-	return len(lines), err
+	return len(lines), nil
+}
+
+// Flush passes on the events that wait.
+func (b *Batch) Flush() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.held) > 0 {
+		_, _ = b.Out.Write(b.held)
+		b.held = b.held[:0]
+	}
 }

@@ -1,7 +1,10 @@
 package sim
 
 import (
+	"bytes"
+	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -10,20 +13,20 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// line is one line of JSON in the output of a simulation. Only one field is set.
-// WriteRun writes these lines, and a Receiver parses them.
+// line is one item in the output of a simulation. Only one field is set. WriteRun writes these
+// lines, and a Receiver parses them.
+//
+// Most are JSON with a line break. A run has many events, and their JSON is slow, so an event is
+// binary: eventMark, At (8 bytes), Life (4 bytes), a size (4 bytes), and so many bytes of protobuf.
 type line struct {
 	Change *record.Change `json:",omitempty"`
-	Event  *packedEvent   `json:",omitempty"`
 	End    *result        `json:",omitempty"` // the last line
 }
 
-// packedEvent is an event in protobuf's binary form. A run has many, and their JSON is slow.
-type packedEvent struct {
-	At    time.Duration
-	Life  int
-	Proto []byte
-}
+const (
+	eventMark   = 'E'
+	eventHeader = 1 + 8 + 4 + 4
+)
 
 // result has the error of a run, and the logs of its peers.
 type result struct {
@@ -31,23 +34,36 @@ type result struct {
 	Logs map[string]string
 }
 
-// lineOf returns the line for a change.
-func lineOf(c record.Change) line {
-	if e := c.Event; e != nil {
-		if b, err := (proto.MarshalOptions{Deterministic: true}).Marshal(e.Event); err == nil {
-			return line{Event: &packedEvent{e.At, e.Life, b}}
-		}
+// encodeEvent returns the line for an event.
+func encodeEvent(e *record.Event) ([]byte, error) {
+	const usual = 256 // bytes
+	b, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(make([]byte, eventHeader, usual), e.Event)
+	if err != nil {
+		return nil, err
 	}
-	return line{Change: &c}
+	b[0] = eventMark
+	binary.BigEndian.PutUint64(b[1:], uint64(e.At))                //nolint:gosec // cutLine converts it back
+	binary.BigEndian.PutUint32(b[9:], uint32(e.Life))              //nolint:gosec // a number of restarts
+	binary.BigEndian.PutUint32(b[13:], uint32(len(b)-eventHeader)) //nolint:gosec // protobuf allows 2 GiB
+	return b, nil
 }
 
-// parseLine parses a line. It unpacks an Event into Change.
-func parseLine(text []byte) (line, error) {
-	var l line
-	if err := json.Unmarshal(text, &l); err != nil || l.Event == nil {
-		return l, err
+var errCutOff = errors.New("an event is cut off")
+
+// cutLine parses the first line of b, which is not empty.
+func cutLine(b []byte) (l line, rest []byte, err error) {
+	if b[0] != eventMark {
+		text, rest, _ := bytes.Cut(b, []byte("\n"))
+		err := json.Unmarshal(text, &l)
+		return l, rest, err
 	}
-	event := &eventv1.Event{}
-	l.Change = &record.Change{Event: &record.Event{At: l.Event.At, Life: l.Event.Life, Event: event}}
-	return l, proto.Unmarshal(l.Event.Proto, event)
+	if len(b) < eventHeader {
+		return l, nil, errCutOff
+	}
+	at, life, size := binary.BigEndian.Uint64(b[1:]), binary.BigEndian.Uint32(b[9:]), binary.BigEndian.Uint32(b[13:])
+	if b = b[eventHeader:]; uint64(len(b)) < uint64(size) {
+		return l, nil, errCutOff
+	}
+	e := &record.Event{At: time.Duration(at), Life: int(life), Event: &eventv1.Event{}} //nolint:gosec // see encodeEvent
+	return line{Change: &record.Change{Event: e}}, b[size:], proto.Unmarshal(b[:size], e.Event)
 }

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 
@@ -22,15 +21,15 @@ func NewReceiver(seed uint64, book *record.Book) *Receiver {
 
 // Write takes complete lines.
 func (r *Receiver) Write(lines []byte) (int, error) {
-	for text := range bytes.Lines(lines) {
-		l, err := parseLine(text)
+	for rest := lines; len(rest) > 0; {
+		l, after, err := cutLine(rest)
 		if err != nil {
 			return 0, fmt.Errorf("the simulation wrote an invalid line: %w", err)
 		}
 		if l.Change != nil {
 			r.add(*l.Change)
 		}
-		r.result = l.End
+		r.result, rest = l.End, after
 	}
 	return len(lines), nil
 }

@@ -25,6 +25,13 @@ func WriteRun(out io.Writer, run func(follow func(record.Change)) (map[string]st
 }
 
 // WriteChange writes one change of the record. Call it before WriteRun has written the result.
+// It ignores errors, because a host that stops reading also ends the simulation.
 func WriteChange(out io.Writer, c record.Change) {
-	_ = json.NewEncoder(out).Encode(lineOf(c)) // a host that stops reading also ends the simulation
+	if c.Event != nil {
+		if b, err := encodeEvent(c.Event); err == nil {
+			_, _ = out.Write(b)
+			return
+		}
+	}
+	_ = json.NewEncoder(out).Encode(line{Change: &c})
 }
