@@ -1,6 +1,7 @@
 package matrix
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -21,7 +22,12 @@ type subject struct {
 	messages string
 	// counts has steps that know the exact traffic, or "" if the program sends in the background.
 	counts string
+	// only has the abilities that runs try. If it is nil, they try all.
+	only []suite.Ability
 }
+
+// tries reports whether runs try an ability.
+func (s subject) tries(a suite.Ability) bool { return s.only == nil || slices.Contains(s.only, a) }
 
 // The values of subject.counts. A restart sets the counts to 0, after the last connection has closed.
 const (
@@ -52,6 +58,10 @@ const (
 
 var subjects = []subject{
 	{name: "own", join: "WHO init", bootstrap: "bootstrap list"},
+	{
+		name: "no-membership", spec: program.Spec{Profile: "none"}, join: "WHO init", bootstrap: "bootstrap list",
+		only: []suite.Ability{suite.CanPartition, suite.CanKill},
+	},
 	{
 		name: "service", spec: program.Spec{Kind: program.Service}, bootstrap: "bootstrap list",
 		header: "program MEMBER service $SELF $GROUP $BOOTSTRAP $COORDINATOR",
@@ -199,7 +209,8 @@ func killConnected(kill string) string {
 
 // lines returns the header and the steps of a suite with some trials.
 func (s subject) lines(trials ...trial) (header, steps []string) {
-	header = []string{"peers alice bob", "profile lan", s.header} // with lan, a short fault loses no member
+	profile := cmp.Or(s.spec.Profile, "lan") // with lan, a short fault loses no member
+	header = []string{"peers alice bob", "profile " + profile, s.header}
 	steps = []string{strings.ReplaceAll(s.join, "WHO", "all")}
 	for _, t := range trials {
 		if header, steps = append(header, t.header), append(steps, reach, t.steps); t.alone() {

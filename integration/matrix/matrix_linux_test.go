@@ -222,7 +222,7 @@ func (m *matrix) able(cell cell) (names []string) {
 // accepted returns the trials that check accepts for a subject.
 func (m *matrix) accepted(c *column, s subject) (accepted []trial) {
 	for _, cell := range m.cells {
-		if cell.subject.name == s.name && c.refused[cell.file] == nil {
+		if cell.subject.name == s.name && s.tries(cell.trial.ability) && c.refused[cell.file] == nil {
 			accepted = append(accepted, cell.trial)
 		}
 	}

@@ -54,7 +54,7 @@ func Suite(t testing.TB, runner, program string, include func(suite.Ability) boo
 		t.Fatal(err)
 	}
 	chosen := slices.DeleteFunc(slices.Clone(trials), func(tr trial) bool {
-		return !slices.Contains(can, tr.ability) || !include(tr.ability)
+		return !slices.Contains(can, tr.ability) || !s.tries(tr.ability) || !include(tr.ability)
 	})
 	return filepath.Join(write(t, map[string][]string{"all.lab": slices.Concat(s.lines(chosen...))}), "all.lab")
 }

@@ -128,8 +128,9 @@ func TestFaultsApplyToStrangers(t *testing.T) {
 		carol, dave := l.strangers()
 		c, d := carol.socket("dice"), dave.socket("dice")
 		do("fault partition carol | dave for 1m", carol)
+		_, _ = d.WriteTo([]byte("lost"), c.LocalAddr()) // carol has never heard of dave
+		<-time.After(time.Second)
 		_, _ = c.WriteTo([]byte("lost"), d.LocalAddr())
-		_, _ = d.WriteTo([]byte("lost"), c.LocalAddr())
 		for _, socket := range []net.PacketConn{c, d} {
 			_ = socket.SetReadDeadline(time.Now().Add(time.Second))
 			if _, _, err := socket.ReadFrom(make([]byte, 9)); !errors.Is(err, os.ErrDeadlineExceeded) {

@@ -92,7 +92,6 @@ func New(c Config) (*Workbench, error) {
 	if l.Executor.Table, err = command.New(specs...); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
-	l.Executor.Table.ForMembers = l.Peer.MemberCommands()
 	builtins.Bind(l.Executor.Table)
 	_ = l.Session.SetOption("output", c.Values.Get("output")) // always a valid format
 	return l, nil
@@ -138,6 +137,7 @@ func Table(apps []func() app.App) (*command.Table, error) {
 	}
 	table := l.Executor.Table
 	table.Metrics, table.Models = l.Peer.Metrics(), map[string]map[string]app.Model{}
+	table.MemberCommands, table.MemberMetrics = l.Peer.MemberCommands(), peer.MemberMetrics()
 	for _, a := range apps {
 		a := a()
 		if m, ok := a.(app.Modeler); ok {

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 
 	"peerlab.example/peerlab/internal/network/nat"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
@@ -13,8 +14,17 @@ import (
 // noteAliases keeps the ID and the address with which a peer has joined. The caller holds the lock.
 func (p *peer) noteAliases(e *eventv1.Event) {
 	if m := e.GetJoined(); m.GetPeer() == p.Name {
-		p.aliases = append(p.aliases, m.GetId(), m.GetAddr())
+		p.aliases, p.id = append(p.aliases, m.GetId(), m.GetAddr()), m.GetId()
 	}
+}
+
+// Moved reports whether id is an ID that a peer without membership had before it restarted at another
+// address. Messages to such an ID reach nobody.
+func (c *Crew) Moved(name, id string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p := c.peers[name]
+	return id != p.id && strings.HasPrefix(id, name+"@") && slices.Contains(p.aliases, id)
 }
 
 // Aliases returns what other peers may call a peer: its $HOST:$PORT, the addresses that its router has had, and

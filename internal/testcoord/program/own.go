@@ -14,6 +14,9 @@ import (
 // DefaultProfile is the gossip profile of peerlab's own program, unless the suite sets one.
 const DefaultProfile = "fast"
 
+// NoMembership is the profile of peers that run their applications without membership.
+const NoMembership = "none"
+
 // own is a program made with peerlab.Main. This file is the only place that spells its flags.
 type own struct{ *base }
 

@@ -55,7 +55,7 @@ func (g *Graph) run(ctx context.Context, f *flow) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	views, livesNow := viewReader{directory: measure.NewDirectory(c.Names(), c.Aliases)}, c.runningLives()
+	views, livesNow := viewReader{directory: measure.NewDirectory(c.Names(), c.Aliases), moved: c.Moved}, c.runningLives()
 	for _, s := range answers {
 		if s.Presence == expect.Answered || livesNow[s.Peer] == lives[s.Peer] { // otherwise, it went down meanwhile
 			overlay.Views = append(overlay.Views, views.read(s))
@@ -95,6 +95,7 @@ func (c *Coordinator) runningLives() map[string]int {
 // viewReader turns answers into views, and keeps what it could not use.
 type viewReader struct {
 	directory measure.Directory
+	moved     func(peer, id string) bool
 	links     int // the entries that name a peer
 	// silent peers gave no answer, and unreadable ones no whole list. strangers have listed unknown peers.
 	silent, unreadable, strangers findings
@@ -132,6 +133,11 @@ func (r *viewReader) find(peer string, entries []string) []string {
 	found := phrase.Each(entries, r.directory.Find)
 	if i := slices.Index(found, ""); i >= 0 {
 		r.strangers.add(peer, fmt.Sprintf("it lists %q", phrase.Shorten(entries[i])))
+	}
+	for i, name := range found {
+		if name != "" && r.moved(name, entries[i]) {
+			found[i] = entries[i] // the old ID counts as a peer that is down
+		}
 	}
 	found = slices.DeleteFunc(found, func(name string) bool { return name == "" })
 	r.links += len(found)

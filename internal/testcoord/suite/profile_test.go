@@ -9,7 +9,7 @@ func TestProfileNoneRefusesWhatNeedsMembership(t *testing.T) {
 	t.Parallel()
 	table := chatTable(t)
 	for _, line := range []string{
-		"expect all members 2", "alice members", "alice msg hello", "alice chat start", "alice broadcast add k v",
+		"expect all members alive = 2", "alice members", "alice msg hello", "alice chat start", "alice broadcast add k v",
 		"invariant no-false-death", "invariant views-agree", "invariant at most 0 of all event lost",
 		"expect all never 1s event suspected", "expect all metric gossip_heals_total = 0", "expect all agree on members",
 		"expect all agree on member count", "measure loss from fault to lost", "retry all member count until output = 2",

@@ -8,7 +8,6 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
-	"peerlab.example/peerlab/internal/peer"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -32,7 +31,7 @@ func (p *parser) chooseKind(l words.Line) error {
 		own.Commands = own.Commands[:len(own.Commands)-1] // so that later lines do not report it again
 		return words.Wrong(l.Col(1), "", "%s", err)
 	}
-	p.Blind, p.Foreign = blind(s), !s.HasPeer()
+	p.Blind, p.Foreign = p.blind(), !s.HasPeer()
 	if s.HasPeer() {
 		table = withOthers(table, p.builtIn)
 	} else {
@@ -45,8 +44,9 @@ func (p *parser) chooseKind(l words.Line) error {
 // noMembership is why a suite with the profile none cannot ask about members.
 const noMembership = `the peers have no membership with "profile none"`
 
-// blind returns expect.Env.Blind for a program.
-func blind(s *program.Spec) map[string]string {
+// blind returns expect.Env.Blind for the lines so far.
+func (p *parser) blind() map[string]string {
+	s := p.suite.Program
 	switch {
 	case !s.HasPeer():
 		return withoutPeer(s)
@@ -57,7 +57,7 @@ func blind(s *program.Spec) map[string]string {
 	for _, kind := range []string{"suspected", "recovered", "lost", "updated", "data"} {
 		all["event "+kind] = noMembership
 	}
-	for _, name := range peer.MemberMetrics() {
+	for _, name := range p.builtIn.MemberMetrics {
 		all["metric "+name] = noMembership
 	}
 	return all
@@ -91,7 +91,7 @@ func withOthers(own, others *command.Table) *command.Table {
 	}
 	all, _ := command.New(specs...) // both tables are valid, and share no name
 	all.Metrics, all.Models, all.Rules, all.Moved = others.Metrics, others.Models, others.Rules, others.Moved
-	all.ForMembers = slices.DeleteFunc(slices.Clone(others.ForMembers), hidden)
+	all.MemberCommands = slices.DeleteFunc(slices.Clone(others.MemberCommands), hidden)
 	return all
 }
 
