@@ -40,8 +40,8 @@ type Part struct {
 	ofGraph func(*graph) record.Measure // nil for a spread
 }
 
-// earliest is how long before its start an end may seem to come. Lines of logs are timed when they are
-// read, so their order between peers is not exact.
+// earliest is how long before its start an end may seem to come. Lines without a time of their own are
+// timed when they are read, so their order between peers is not exact.
 const earliest = 100 * time.Millisecond
 
 // namesShown limits the peers in a message.

@@ -72,11 +72,12 @@ type life struct {
 // Aligned returns the events of all peers in the order in which they happened. Because events
 // arrive with different delays, it uses the peers' monotonic clocks. It shifts the clock of each
 // process so that the event with the shortest delay keeps its arrival time. Events that the
-// coordinator has added keep their time. Each message appears once, and has one ID at both ends.
+// coordinator has added keep their time, except lines with a time of their own. Each message
+// appears once, and has one ID at both ends.
 func (r *Run) Aligned() []Event {
 	shifts := map[life]time.Duration{}
 	for _, e := range r.Events {
-		if mono := time.Duration(e.GetMonoNs()); mono != 0 {
+		if mono := time.Duration(e.GetMonoNs()); mono != 0 && !e.ofLine() {
 			of := life{e.GetNode(), e.Life}
 			if shift, known := shifts[of]; !known || e.At-mono < shift {
 				shifts[of] = e.At - mono
@@ -84,14 +85,35 @@ func (r *Run) Aligned() []Event {
 		}
 	}
 	out := withoutRepeats(slices.Clone(r.Events))
+	alignLines(out)
 	for i, e := range out {
-		if mono := time.Duration(e.GetMonoNs()); mono != 0 {
+		if mono := time.Duration(e.GetMonoNs()); mono != 0 && !e.ofLine() {
 			out[i].At = mono + shifts[life{e.GetNode(), e.Life}]
 		}
 	}
 	slices.SortStableFunc(out, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	pairPackets(out)
 	return out
+}
+
+// ofLine reports whether the event is a line of a log, or named by one.
+func (e Event) ofLine() bool { return e.GetLogLine() != nil || event.FromLine(e.Event) }
+
+// alignLines moves lines to the time at which they were written. If that is known, their MonoNs has it, on the
+// clock of the run. Other lines were written before the next line of their process.
+func alignLines(events []Event) {
+	next := map[life]Event{}
+	for i, e := range slices.Backward(events) {
+		if !e.ofLine() {
+			continue
+		}
+		of := life{e.GetNode(), e.Life}
+		if written := time.Duration(e.GetMonoNs()); written != 0 {
+			events[i].At, next[of] = written, e
+		} else if later, ok := next[of]; ok && e.At <= later.At { // an Excerpt stores some lines out of order
+			events[i].At = min(e.At, time.Duration(later.GetMonoNs()))
+		}
+	}
 }
 
 // History is a run up to a given time, prepared for queries about its peers.

@@ -80,7 +80,7 @@ func (r *Runner) Check(s *lab.Setup) error {
 // Run runs a suite.
 func (r *Runner) Run(ctx context.Context, j *lab.Job) error {
 	l := lab.Lab{
-		Runner: "attach", Group: r.bound.Group, Service: r.Bootstrap, Reach: r.Reach,
+		Runner: "attach", Group: r.bound.Group, Service: r.Bootstrap, Reach: r.Reach, Clocks: crew.SeparateClocks,
 		Coordinator: lab.Place{Listen: r.bound.Bound},
 		Bootstrap:   lab.Place{Listen: cmp.Or(r.bound.Own, net.JoinHostPort(network.HostOf(j.Listen), "0"))},
 	}

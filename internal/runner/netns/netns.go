@@ -101,7 +101,7 @@ func (Runner) Run(ctx context.Context, j *lab.Job) (err error) {
 	}
 	return lab.Lab{
 		Runner: "netns", Machines: process.NewMachines(j, namespaces{spaces}), Faults: spaces, Linked: true, Meter: meter,
-		Routers: routers, Join: routers.join,
+		Routers: routers, Join: routers.join, Clocks: crew.SharedClock,
 		Coordinator: at(spaces.HubNetwork(), spaces.HubAddr()), Bootstrap: at(spaces.Network(network.Bootstrap), spaces.Addr(network.Bootstrap)),
 	}.Run(ctx, j)
 }

@@ -10,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/system/disk"
+	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -57,5 +58,5 @@ func (Runner) Run(ctx context.Context, j *lab.Job) error {
 		}
 		return machines.makeFolder(name, len(j.Suite.Programs()) > 0)
 	}
-	return lab.Lab{Runner: "process", Machines: machines, Grow: grow}.Run(ctx, j)
+	return lab.Lab{Runner: "process", Machines: machines, Grow: grow, Clocks: crew.SharedClock}.Run(ctx, j)
 }

@@ -39,7 +39,7 @@ func Run(ctx context.Context, j *lab.Job, l lab.Lab, places Places, within time.
 	all := newMachines(j, places, within)
 	defer all.end()
 	all.images = l.Images
-	l.Machines, l.Await, l.Lacks = all, all.await, all.lacks
+	l.Machines, l.Await, l.Lacks, l.Clocks = all, all.await, all.lacks, crew.SeparateClocks
 	l.Register = func(s grpc.ServiceRegistrar) { supervisorv1.RegisterSupervisorServiceServer(s, all) }
 	if j.Suite.Program.IsServer() && j.Suite.Can(suite.CanPartition) {
 		l.Faults, l.Linked, all.kernel = all, true, true

@@ -3,6 +3,7 @@ package crew
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -41,7 +42,13 @@ func (m overheard) Write(b []byte) (int, error) {
 
 // addLines records lines of a log. The caller holds the lock.
 func (c *Crew) addLines(i *instance, lines []*eventv1.Event) {
+	var written time.Duration // the event that a line names follows that line
 	for _, e := range lines {
+		if line := e.GetLogLine(); line != nil && c.opt.Clocks != SimulatedClocks {
+			wall := time.Now()
+			written = i.stamps.written(line, i.From, wall.Sub(c.start), wall)
+		}
+		e.MonoNs = int64(written) // see record.Run.Aligned
 		c.overhear(i, e, &i.peer.log)
 	}
 	if gap := i.lines.Gap(i.peer.Name); gap != nil {

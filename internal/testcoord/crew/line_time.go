@@ -1,0 +1,95 @@
+package crew
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/record"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// Clocks says how the clocks of the machines relate to the coordinator's.
+type Clocks int
+
+// The kinds of clocks.
+const (
+	// SimulatedClocks are not needed, because lines arrive at once.
+	SimulatedClocks Clocks = iota
+	// SeparateClocks may differ from the coordinator's.
+	SeparateClocks
+	// SharedClock is the coordinator's own.
+	SharedClock
+)
+
+// timeFields are the fields in which loggers put the time of a line. The first that has a time counts.
+var timeFields = []string{"time", "ts", "timestamp", "@timestamp"}
+
+// lineClock finds out when a process has written its lines, which a busy coordinator reads late.
+type lineClock struct {
+	agrees bool          // whether the clock of the process is known not to lag
+	latest time.Duration // the previous result
+}
+
+// written returns the latest time of the run at which a line can have been written, or 0 if the line does not
+// tell. The process began at born. The line was read at now, which is wall by the coordinator's clock. Thus a
+// coarse stamp, or a clock that is ahead, makes nothing worse.
+func (c *lineClock) written(line *eventv1.LogLine, born, now time.Duration, wall time.Time) time.Duration {
+	stamp, step, ok := stampOf(line)
+	if !ok {
+		return 0
+	}
+	late := wall.Sub(stamp)
+	switch {
+	case late.Abs() <= record.Skew:
+		c.agrees = true
+	case late > now-born+step: // before the process began
+		c.agrees = false
+	}
+	if !c.agrees {
+		return 0
+	}
+	c.latest = max(c.latest, now-(max(late, step)-step))
+	return c.latest
+}
+
+// stampOf returns the time that a line names, and the value of its last digit.
+func stampOf(line *eventv1.LogLine) (stamp time.Time, step time.Duration, ok bool) {
+	fields := event.LineFields(line)
+	for _, name := range timeFields {
+		if text := fields[name]; text != "" {
+			if stamp, step, ok = parseStamp(text); ok {
+				break
+			}
+		}
+	}
+	return stamp, step, ok
+}
+
+// parseStamp reads a time as in RFC 3339, or a Unix time in seconds, milliseconds, microseconds or nanoseconds.
+func parseStamp(text string) (stamp time.Time, step time.Duration, ok bool) {
+	whole, fraction, _ := strings.Cut(strings.Replace(text, ",", ".", 1), ".")
+	places := len(fraction) - len(strings.TrimLeft(fraction, "0123456789"))
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700"} {
+		if stamp, err := time.Parse(layout, strings.Replace(text, " ", "T", 1)); err == nil {
+			return stamp, lastDigit(places), true
+		}
+	}
+	const secondDigits, nanoDigits = 10, 19 // from 2001 to 2262
+	digits := whole + fraction
+	nanos, err := strconv.ParseInt((digits + "000000000")[:min(len(digits)+9, nanoDigits)], 10, 64)
+	if err != nil || len(whole) < secondDigits || len(whole) > nanoDigits || (len(whole)-secondDigits)%3 != 0 || places < len(fraction) {
+		return time.Time{}, 0, false
+	}
+	return time.Unix(0, nanos), lastDigit(len(digits) - secondDigits), true
+}
+
+// lastDigit returns the value of a decimal place of a second.
+func lastDigit(place int) time.Duration {
+	step := time.Second
+	for range min(place, 9) {
+		step /= 10
+	}
+	return step
+}
