@@ -29,6 +29,9 @@ func TestMain(m *testing.M) {
 	testscript.Main(tests{m}, map[string]func(){"peerlab": main, "troubled": troubled})
 }
 
+// pressureEnv names the source of the load. Tests set it, so that a busy machine adds no warnings to their output.
+const pressureEnv = "PEERLAB_CPU_PRESSURE"
+
 // tests is a testing.M that prepares the test process. testscript.Main does not call Run in the
 // processes of the commands "peerlab" and "troubled".
 type tests struct{ *testing.M }
@@ -45,6 +48,7 @@ func (m tests) Run() int {
 			signal.Notify(make(chan os.Signal, 1), s)
 		}
 	}
+	_ = os.Setenv(pressureEnv, os.DevNull)
 	return m.M.Run()
 }
 
@@ -76,6 +80,7 @@ func TestScripts(t *testing.T) {
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("XDG_STATE_HOME", filepath.Join(e.WorkDir, "state"))
 			e.Setenv("HOME", e.WorkDir)
+			e.Setenv(pressureEnv, os.DevNull)
 			e.Setenv("REPO", repository())
 			e.Values[nodesKey{}] = nodes{}
 			return nil

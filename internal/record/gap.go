@@ -42,6 +42,8 @@ const (
 	Unmeasured GapKind = "unmeasured"
 	// Unapplied means that a peer did not get a fault or a file that the suite asks for.
 	Unapplied GapKind = "unapplied"
+	// Overloaded means that the machine lacked CPU, which distorts times.
+	Overloaded GapKind = "overloaded"
 )
 
 // At returns a gap of this kind at some peers.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,6 +27,11 @@ type Measure struct {
 	Window time.Duration `json:"window_ns,omitempty"`
 	// Gaps say what the samples lack, such as peers without a value.
 	Gaps []Gap `json:"gaps,omitempty"`
+}
+
+// Overloaded reports whether the measure has a gap of that kind.
+func (m Measure) Overloaded() bool {
+	return slices.ContainsFunc(m.Gaps, func(g Gap) bool { return g.Kind == Overloaded })
 }
 
 // Summary has the statistics of a list of numbers. Quantiles are by the nearest rank. All are 0 if the list

@@ -61,7 +61,8 @@ type key struct {
 	Text string
 }
 
-// dot is a figure. Bar is the path of its interval. A Hollow dot lacks runs, or rests on runs that broke off.
+// dot is a figure. Bar is the path of its interval. A Hollow dot lacks runs, or rests on runs that broke off
+// or were overloaded.
 type dot struct {
 	X, Y     float64
 	Bar, Tip string
@@ -174,7 +175,7 @@ func (c *chart) draw(s *Study, line *chartLine, shift float64) {
 		if !known {
 			continue
 		}
-		d := dot{X: x, Y: c.y(e.Mean), Hollow: cell.Runs < s.Runs || cell.BrokeOff > 0}
+		d := dot{X: x, Y: c.y(e.Mean), Hollow: cell.Runs < s.Runs || cell.BrokeOff > 0 || cell.Overloaded > 0}
 		d.Tip = fmt.Sprintf("%s: %s %s", Label(s.Axes, s.Points[point].Values), line.statistic, c.measure.figure(cell, line.statistic))
 		if e.Margin != record.Never {
 			d.Bar = fmt.Sprintf("M%v %vV%v", x, c.y(e.Mean-e.Margin), c.y(e.Mean+e.Margin))
@@ -222,7 +223,9 @@ func (c *chart) addLegend() {
 	if theory {
 		c.Keys = append(c.Keys, place("dashed: expected", 0))
 	}
-	if hollow {
+	if c.measure.anyCell(func(c Cell) bool { return c.Overloaded > 0 }) {
+		c.Keys = append(c.Keys, place("hollow: some runs were overloaded, broke off or have no value", 0))
+	} else if hollow {
 		c.Keys = append(c.Keys, place("hollow: some runs broke off or have no value", 0))
 	}
 	if c.cut {

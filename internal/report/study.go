@@ -99,6 +99,8 @@ type Cell struct {
 	// Runs is the number of runs that have values, and BrokeOff the number of those that broke off.
 	Runs     int `json:"runs"`
 	BrokeOff int `json:"broke_off"`
+	// Overloaded is the number of those in which the machine lacked CPU.
+	Overloaded int `json:"overloaded,omitempty"`
 	// Count is the number of values in all runs. Missed counts those that are Never.
 	Count  int `json:"count"`
 	Missed int `json:"missed"`

@@ -95,6 +95,9 @@ func (s *Study) Table(m *Studied) Table {
 		if n := m.Cells[i].BrokeOff; n > 0 {
 			text += fmt.Sprintf(", %d broke off", n)
 		}
+		if n := m.Cells[i].Overloaded; n > 0 {
+			text += fmt.Sprintf(", %d overloaded", n)
+		}
 		return text
 	})
 	for i, c := range m.Cells {

@@ -107,6 +107,14 @@ func (g *Grid) trial(run explore.Summary) report.Trial {
 			}
 		}
 	}
+	for _, gap := range run.Gaps {
+		if gap.Kind != record.Overloaded || gap.Measure != "" {
+			continue
+		}
+		for i := len(run.Measures); i < len(t.Measures); i++ { // waits have no gaps of their own
+			t.Measures[i].Gaps = []record.Gap{{Kind: gap.Kind, Text: gap.Example}}
+		}
+	}
 	return t
 }
 
@@ -149,6 +157,9 @@ func cell(name string, trials []report.Trial) (c report.Cell) {
 		c.Runs, c.Count, c.Missed = c.Runs+1, c.Count+m.Count, c.Missed+m.Missed
 		if t.BrokeOff {
 			c.BrokeOff++
+		}
+		if m.Overloaded() {
+			c.Overloaded++
 		}
 	}
 	if c.Runs == 0 {

@@ -270,3 +270,25 @@ func TestStopped(t *testing.T) {
 	}
 	checkTable(t, s.Overview(), "n | runs | failed | broke off", "3 | 1 of 2 | 0 | 0", "5 | 0 of 2 | 0 | 0")
 }
+
+// TestOverloadedRuns checks that a run marks the waits of its point, and a measure only itself.
+func TestOverloadedRuns(t *testing.T) {
+	t.Parallel()
+	s, err := results(t.Context(), grid(t, sizes, "n=3,5"), 1, changed(func(r *record.Run, n int, seed uint64) error {
+		if n == 5 && seed == 1 {
+			r.Gaps = []record.Gap{record.Overloaded.At(nil, "of the run")}
+			r.Measures[0].Gaps = []record.Gap{record.Overloaded.At(nil, "of the news")}
+		}
+		return nil
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, m := range s.Measures {
+		got = append(got, fmt.Sprint(m.Name, " ", m.Cells[0].Overloaded, m.Cells[1].Overloaded))
+	}
+	if d := cmp.Diff([]string{"news 0 1", "nothing 0 0", "packets 0 0", "expect all members alive = $n 0 1"}, got); d != "" {
+		t.Errorf("overloaded runs (-want +got):\n%s", d)
+	}
+}

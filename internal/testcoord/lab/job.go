@@ -38,6 +38,8 @@ type Setup struct {
 	ByHand string
 	// Itself returns a command that runs this program with the given arguments.
 	Itself func(args ...string) (*exec.Cmd, error)
+	// For CPUWait, see suite.RunOptions.
+	CPUWait func() (time.Duration, error)
 	// Echo receives what programs write to standard error, and Messages what they send to each other
 	// and to clients. Both may be nil.
 	Echo, Messages io.Writer

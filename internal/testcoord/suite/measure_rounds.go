@@ -19,6 +19,7 @@ type rounds struct {
 
 // addMeasure keeps what a step has measured.
 func (c *Coordinator) addMeasure(m record.Measure) {
+	m = c.withOverload(m)[0]
 	r := &c.rounds
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -30,7 +30,7 @@ func (c *Coordinator) measureEvents(m *expect.Measure) (parts []record.Measure, 
 	if m.UsesLog() {
 		lost += run.LeftOut[crew.LeftOutLines]
 	}
-	parts = m.Take(run, c.began)
+	parts = c.withOverload(m.Take(run, c.began)...)
 	if lost > 0 {
 		const text = "%d events did not reach the record, and the measure may lack some of them"
 		parts[0].Gaps = append(parts[0].Gaps, record.Incomplete.At(nil, text, lost))

@@ -1,0 +1,93 @@
+package measure
+
+import (
+	"sort"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// The machine lacks CPU between two readings if processes have waited for half of that time. That spoils a
+// period if it covers a quarter of it, and a measure if it spoils enough values to change the p95.
+const (
+	waitingShare = 0.5
+	periodShare  = 0.25
+	valuesShare  = 0.05
+	// shortestOverload is the least that spoils a run. A start or a restart of a few peers takes less.
+	shortestOverload = time.Second
+)
+
+// Overload finds the times at which the machine lacked CPU. It is not safe for concurrent use.
+type Overload struct {
+	at, waited time.Duration // the latest reading
+	read       bool
+	spans      []overloadSpan
+}
+
+// overloadSpan is a time without enough CPU. before is the length of all earlier spans.
+type overloadSpan struct{ from, to, before time.Duration }
+
+// Take takes the next reading of a counter: how long some process has waited for a CPU so far.
+func (o *Overload) Take(at, waited time.Duration) {
+	if o.read && at <= o.at {
+		return
+	}
+	if o.read && float64(waited-o.waited) >= waitingShare*float64(at-o.at) {
+		if last := len(o.spans) - 1; last >= 0 && o.spans[last].to == o.at {
+			o.spans[last].to = at
+		} else {
+			o.spans = append(o.spans, overloadSpan{o.at, at, o.until(o.at)})
+		}
+	}
+	o.at, o.waited, o.read = at, waited, true
+}
+
+// until returns for how long the machine lacked CPU before a time.
+func (o *Overload) until(t time.Duration) time.Duration {
+	n := sort.Search(len(o.spans), func(i int) bool { return o.spans[i].from >= t })
+	if n == 0 {
+		return 0
+	}
+	last := o.spans[n-1]
+	return last.before + min(t, last.to) - last.from
+}
+
+func (o *Overload) spoils(from, to time.Duration) bool {
+	from = min(from, to-1) // a moment counts, too
+	return float64(o.until(to)-o.until(from)) >= periodShare*float64(to-from)
+}
+
+// OfTime reports whether a measure has durations or rates.
+func OfTime(m record.Measure) bool { return m.Unit == record.Nanoseconds || m.Unit == record.PerSecond }
+
+// Gaps returns a gap if the lack of CPU has spoilt a measure of time.
+func (o *Overload) Gaps(m record.Measure) []record.Gap {
+	if !OfTime(m) {
+		return nil
+	}
+	spoilt := 0
+	for _, s := range m.Samples {
+		if s.From == s.To && m.Unit == record.Nanoseconds && s.Value != record.Never { // a program has reported it
+			s.From -= time.Duration(s.Value)
+		}
+		if o.spoils(s.From, s.To) {
+			spoilt += s.Weight()
+		}
+	}
+	if spoilt == 0 || float64(spoilt) < valuesShare*float64(m.Count) {
+		return nil
+	}
+	const text = "the machine lacked CPU during %d of %s, so they also measure the machine"
+	return []record.Gap{record.Overloaded.At(nil, text, spoilt, phrase.Counted(m.Count, "value"))}
+}
+
+// RunGap returns the gap of a run between two times, or nil. With force, any lack of CPU is enough.
+func (o *Overload) RunGap(from, to time.Duration, force bool) *record.Gap {
+	lack := o.until(to) - o.until(from)
+	if !force && (lack < shortestOverload || !o.spoils(from, to)) {
+		return nil
+	}
+	const text = "the machine lacked CPU for %s of %s, which distorts times; use fewer peers, more cores, or --runner sim"
+	return new(record.Overloaded.At(nil, text, phrase.Duration(lack), phrase.Duration(to-from)))
+}
