@@ -24,7 +24,7 @@ func (m *Machine) Unplug() {
 	for _, s := range sockets {
 		if s.machine == m && s.other != nil && s.unplugged() {
 			s.die(eCONNRESET)
-			s.process.poke()
+			s.poke()
 		}
 	}
 	w.review()

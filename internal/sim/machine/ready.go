@@ -1,0 +1,48 @@
+package machine
+
+// Go's runtime names all sockets that goroutines wait for in each call of poll_oneoff, and a
+// coordinator has one for each peer. So a process remembers which sockets had nothing to read, and looks
+// at them again only after a change.
+
+// ready reports whether a socket has something to read, or room to write.
+func (p *Process) ready(fd int32, read bool) bool {
+	if read && p.isDrained(fd) {
+		return false
+	}
+	if f := p.file(uint64(fd)); f != nil && f.kind == pipe {
+		return p.pipeReady(f)
+	}
+	if fd < 2 {
+		fd = p.stdio
+	}
+	s := p.sockets[fd]
+	switch {
+	case fd == signalFD:
+		return len(p.signals) > 0
+	case s == nil || s.err != 0 || s.dead:
+		return true
+	case !read:
+		return !s.connecting && (s.room() > 0 || s.ended)
+	}
+	has := len(s.waiting) > 0 || len(s.queue) > 0 || len(s.in) > 0 || s.eof
+	p.drained[fd-firstSocket-1] = !has
+	return has
+}
+
+func (p *Process) isDrained(fd int32) bool {
+	i := int(fd - firstSocket - 1)
+	return i >= 0 && i < len(p.drained) && p.drained[i]
+}
+
+// changed notes that a socket may have something to read now: data, a connection, an end or an error.
+func (s *socket) changed() {
+	if s.fd > firstSocket { // it has no number before it is accepted
+		s.process.drained[s.fd-firstSocket-1] = false
+	}
+}
+
+// poke is like changed, and also wakes the socket's process.
+func (s *socket) poke() {
+	s.changed()
+	s.process.poke()
+}
