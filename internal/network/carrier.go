@@ -13,10 +13,10 @@ type Carrier struct {
 	mu    *sync.Mutex
 	model *transit.Model
 	begin time.Time
+	pipes map[string][]*pipe // by host, for pipesOf; nil unless a Memory owns the carrier
 
-	timer    *time.Timer
-	wakesAt  time.Duration // when timer fires; 0 if it is stopped
-	late     time.Duration // see Late
+	wakes    []time.Duration // when its timers fire, the earliest last
+	late     time.Duration   // see Late
 	settling bool
 }
 
@@ -89,25 +89,24 @@ func (c *Carrier) settle(now time.Duration) {
 		o.Load.(Cargo).Happened(o) //nolint:forcetypeassert // the model has no other loads
 	}
 	c.settling = false
-	at, ok := c.model.Due()
-	if !ok || c.wakesAt != 0 && c.wakesAt <= at {
-		return
+	for len(c.wakes) > 0 && c.wakes[len(c.wakes)-1] <= now {
+		c.wakes = c.wakes[:len(c.wakes)-1]
 	}
-	if c.wakesAt = at; c.timer == nil {
-		c.timer = time.AfterFunc(time.Until(c.begin.Add(at)), c.wake)
-	} else {
-		c.timer.Reset(time.Until(c.begin.Add(at)))
+	// A timer is never moved to an earlier time, because Go's runtime then visits all timers. In a
+	// simulation, those are the timers of all peers.
+	if at, ok := c.model.Due(); ok && (len(c.wakes) == 0 || at < c.wakes[len(c.wakes)-1]) {
+		c.wakes = append(c.wakes, at)
+		time.AfterFunc(time.Until(c.begin.Add(at)), c.wake)
 	}
 }
 
 func (c *Carrier) wake() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.wakesAt = 0
 	c.settle(time.Since(c.begin))
 }
 
-// datagram is a packet of a socket.
+// datagram is a packet of a real socket.
 type datagram struct {
 	transit.Load
 	deliver func()

@@ -328,3 +328,34 @@ func TestDelayedPacketsLimit(t *testing.T) {
 		}
 	})
 }
+
+func TestSendAndReceive(t *testing.T) {
+	inFaultLab(t, func(l *faultLab) {
+		b := l.at(bob)
+		from, _ := l.socket(l.at(alice)).(PacketSocket)
+		to, _ := l.socket(b).(PacketSocket)
+		send := func(text string) {
+			if _, err := from.Send([]byte(text), to.LocalAddr().String()); err != nil {
+				l.t.Fatal(err)
+			}
+		}
+		got := make(chan string, 3)
+		go func() {
+			for data, _, err := to.Receive(); err == nil; data, _, err = to.Receive() {
+				got <- string(data)
+			}
+		}()
+		set(l.t, b, "partition alice | bob")
+		send("stopped by the receiver")
+		synctest.Wait()
+		b.HealAll()
+		thaw := l.memory.Freeze(bob)
+		send("late")
+		if synctest.Wait(); len(got) > 0 {
+			l.t.Fatalf("got %q during a partition or a freeze", <-got)
+		}
+		if thaw(); <-got != "late" {
+			l.t.Error("got another packet than the one that waited")
+		}
+	})
+}

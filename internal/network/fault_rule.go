@@ -87,8 +87,52 @@ func (a *activeRule) count(l link, lost bool) {
 	}
 }
 
-// on returns the rules that affect a link.
-func (s *ruleSet) on(l link) (rules []*activeRule) {
+// ruleSet are the rules at one time, the oldest first.
+type ruleSet struct {
+	rules []*activeRule
+
+	mu    sync.Mutex
+	found map[link][]*activeRule // guarded by mu; recent results of on; nil if the rules name few peers
+}
+
+// If the rules have more than fewNames names, a ruleSet remembers its results for up to mostFound links.
+const fewNames, mostFound = 64, 256
+
+func newRuleSet(rules []*activeRule) *ruleSet {
+	if len(rules) == 0 {
+		return noRules
+	}
+	s, names := &ruleSet{rules: rules}, 0
+	for _, a := range rules {
+		for _, g := range a.Groups {
+			names += len(g)
+		}
+	}
+	if names > fewNames {
+		s.found = map[link][]*activeRule{}
+	}
+	return s
+}
+
+// on returns the rules that affect a link. Callers must not change the slice.
+func (s *ruleSet) on(l link) []*activeRule {
+	if s.found == nil {
+		return s.search(l)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	rules, known := s.found[l]
+	if !known {
+		if len(s.found) == mostFound {
+			clear(s.found)
+		}
+		rules = s.search(l)
+		s.found[l] = rules
+	}
+	return rules
+}
+
+func (s *ruleSet) search(l link) (rules []*activeRule) {
 	if l.from != "" && l.from == l.to {
 		return nil
 	}

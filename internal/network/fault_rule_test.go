@@ -2,6 +2,7 @@ package network
 
 import (
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -281,5 +282,28 @@ func TestCheckRule(t *testing.T) {
 		if _, err := CheckRule(r); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "column") {
 			t.Errorf("%s: got %v, want %q without a column", r, err, want)
 		}
+	}
+}
+
+// TestRulesWithManyNames asks for more links than a ruleSet remembers, and for each of them twice.
+func TestRulesWithManyNames(t *testing.T) {
+	t.Parallel()
+	groups := make([][]string, 2)
+	for i := range 3 * mostFound {
+		groups[i%2] = append(groups[i%2], fmt.Sprint("p", i))
+	}
+	s := newRuleSet([]*activeRule{{Rule: Rule{Kind: Partition, Groups: groups, OneWay: true, Channels: []Channel{Packets}}}})
+	for i := range 6 * mostFound {
+		other := fmt.Sprint("p", i/2)
+		for l, want := range map[link]int{
+			{from: "p0", to: other, ch: Packets}: i / 2 % 2, {from: other, to: "p0", ch: Packets}: 0, {from: "p0", to: other, ch: RPC}: 0,
+		} {
+			if got := len(s.on(l)); got != want {
+				t.Fatalf("%+v: got %d rules, want %d", l, got, want)
+			}
+		}
+	}
+	if n := len(s.found); n == 0 || n > mostFound {
+		t.Errorf("it remembers %d links, want 1 to %d", n, mostFound)
 	}
 }

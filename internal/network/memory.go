@@ -10,8 +10,8 @@ import (
 )
 
 // Memory is a network in memory, for tests and for the simulation. Each host has its own address
-// and is a Network. Nothing takes time unless SetWays or SetLinks says so. All waiting is on channels, so
-// Memory runs in virtual time (testing/synctest).
+// and is a Network. Nothing takes time unless SetWays or SetLinks says so. All waiting is on channels and
+// conditions, so Memory runs in virtual time (testing/synctest).
 type Memory struct {
 	carrier *Carrier
 	ways    func(from, to string) transit.Way // see SetWays
@@ -28,8 +28,10 @@ type Memory struct {
 
 // NewMemory returns a network without hosts.
 func NewMemory() *Memory {
+	carrier := NewCarrier(0, new(sync.Mutex))
+	carrier.pipes = map[string][]*pipe{}
 	return &Memory{
-		carrier: NewCarrier(0, new(sync.Mutex)), off: map[string]bool{},
+		carrier: carrier, off: map[string]bool{},
 		ways: func(_, _ string) transit.Way { return transit.Way{} }, names: func(string) string { return "" },
 		hosts: map[string]*host{}, packets: map[address]*packetConn{}, listeners: map[address]*listener{},
 	}
@@ -55,11 +57,8 @@ func (m *Memory) host(ip string) *host {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.hosts[ip] == nil {
-		running := make(chan struct{})
-		close(running)
 		h := &host{memory: m, ip: ip, open: map[any]func() error{}}
 		h.alive, h.kill = context.WithCancel(context.Background())
-		h.running.Store(running)
 		m.hosts[ip] = h
 	}
 	return m.hosts[ip]
@@ -91,8 +90,7 @@ func (m *Memory) KillSilently(ip string) {
 func (m *Memory) forgetClosed(h *host) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
-	for _, load := range m.carrier.model.Streams() {
-		p, _ := load.(*pipe)
+	for _, p := range m.carrier.pipesOf(h.ip) {
 		if c := p.closedBy; c != nil && c.host == h && c.unplugged() {
 			c.vanish()
 		}
@@ -103,9 +101,19 @@ func (m *Memory) forgetClosed(h *host) {
 // accepts wait until thaw is called. To others the host is silent. Its connections stay open, and
 // its queues still fill.
 func (m *Memory) Freeze(ip string) (thaw func()) {
-	running := make(chan struct{})
-	m.host(ip).running.Store(running)
-	return sync.OnceFunc(func() { close(running) })
+	h, thawed := m.host(ip), make(chan struct{})
+	h.frozen.Store(&thawed)
+	return sync.OnceFunc(func() {
+		h.frozen.CompareAndSwap(&thawed, nil)
+		close(thawed)
+	})
+}
+
+// AwaitThaw waits while a host is frozen, or until done is closed. n is a result of Memory.Host.
+func AwaitThaw(n Network, done <-chan struct{}) {
+	if h, ok := n.(*host); ok {
+		_ = h.wait(done) // a killed host is not frozen
+	}
 }
 
 // address is a net.Addr of the network in memory.

@@ -20,19 +20,21 @@ type host struct {
 	memory *Memory
 	ip     string
 
-	alive   context.Context // ends with Kill
-	kill    context.CancelFunc
-	open    map[any]func() error // guarded by memory.mu; ends each open socket
-	running atomic.Value         // a chan struct{} that is closed unless the host is frozen
+	alive  context.Context // ends with Kill
+	kill   context.CancelFunc
+	open   map[any]func() error          // guarded by memory.mu; ends each open socket
+	frozen atomic.Pointer[chan struct{}] // nil unless the host is frozen; closed when it thaws
 }
 
 // wait waits while the host is frozen, until done is closed.
 func (h *host) wait(done <-chan struct{}) error {
-	select {
-	case <-h.running.Load().(chan struct{}):
-	case <-done:
-	case <-h.alive.Done():
-		return errKilled
+	if thawed := h.frozen.Load(); thawed != nil {
+		select {
+		case <-*thawed:
+		case <-done:
+		case <-h.alive.Done():
+			return errKilled
+		}
 	}
 	return nil
 }
@@ -91,7 +93,7 @@ func (h *host) ListenPacket(_ context.Context, addr string) (net.PacketConn, err
 	if err != nil {
 		return nil, err
 	}
-	c := &packetConn{PacketQueue: NewPacketQueue(), host: h, addr: a}
+	c := &packetConn{PacketQueue: NewPacketQueue(), host: h, addr: a, from: a}
 	m.packets[a], h.open[c] = c, c.Close
 	return c, nil
 }

@@ -61,8 +61,7 @@ func (r memoryRoute) Path(back bool) transit.Path {
 func (m *Memory) abortSlowed(f *Faults) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
-	for _, load := range m.carrier.model.Streams() {
-		p, _ := load.(*pipe)
+	for _, p := range m.carrier.pipesOf(f.host.ip) {
 		route, dials := p.Load.(memoryRoute)
 		if !dials {
 			route, _ = p.reverse.Load.(memoryRoute)

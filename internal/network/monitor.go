@@ -6,12 +6,15 @@ import (
 	"time"
 )
 
-// monitor lets the readers and writers of a socket wait. They wait on channels, so that virtual time
+// monitor lets the readers and writers of a socket wait. They wait on a sync.Cond, so that virtual time
 // can pass meanwhile.
 type monitor struct {
 	mu      *sync.Mutex
-	changed chan struct{} // guarded by mu; closed at the next change; nil if nobody waits
+	changed sync.Cond
 }
+
+// init sets the lock.
+func (m *monitor) init(mu *sync.Mutex) { m.mu, m.changed.L = mu, mu }
 
 // side is the state of the readers or of the writers.
 type side struct {
@@ -36,29 +39,19 @@ func (m *monitor) await(s *side, ready func() bool) error {
 
 // wait releases the lock until the next change, or until a deadline that may be zero.
 func (m *monitor) wait(deadline time.Time) {
-	var over <-chan time.Time
 	if !deadline.IsZero() {
-		over = time.After(time.Until(deadline))
+		over := time.AfterFunc(time.Until(deadline), func() {
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			m.signal()
+		})
+		defer over.Stop()
 	}
-	if m.changed == nil {
-		m.changed = make(chan struct{})
-	}
-	changed := m.changed
-	m.mu.Unlock()
-	defer m.mu.Lock()
-	select {
-	case <-over:
-	case <-changed:
-	}
+	m.changed.Wait()
 }
 
 // signal wakes all readers and writers. The lock is held.
-func (m *monitor) signal() {
-	if m.changed != nil {
-		close(m.changed)
-		m.changed = nil
-	}
-}
+func (m *monitor) signal() { m.changed.Broadcast() }
 
 // limit sets the deadline of a side.
 func (m *monitor) limit(s *side, by time.Time) error {

@@ -265,3 +265,23 @@ func TestBadAddresses(t *testing.T) {
 		t.Error("dialled an invalid address")
 	}
 }
+
+func TestHostsForgetClosedPipes(t *testing.T) {
+	t.Parallel()
+	m := NewMemory()
+	l, err := m.Host(bob).Listen(t.Context(), ":1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 100 {
+		near, err := m.Host(alice).Dial(t.Context(), RPC, l.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		far, _ := l.Accept()
+		_, _ = near.Close(), far.Close()
+	}
+	if n := len(m.carrier.pipes[alice]); n > 10 {
+		t.Errorf("the host lists %d pipes, but all are closed", n)
+	}
+}

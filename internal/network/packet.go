@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"peerlab.example/peerlab/internal/network/transit"
 )
 
 // maxUnread is how many unread packets a queue holds before it drops new ones. A UDP socket with a
@@ -16,8 +18,9 @@ const maxUnread = 1024
 // and for deadlines. Write deadlines have no effect, because Put never waits.
 type PacketQueue struct {
 	monitor
-	reader  side     // guarded by mu
-	packets []packet // guarded by mu
+	lock    sync.Mutex // is mu
+	reader  side       // guarded by mu
+	packets []packet   // guarded by mu
 }
 
 type packet struct {
@@ -26,7 +29,11 @@ type packet struct {
 }
 
 // NewPacketQueue returns an empty queue.
-func NewPacketQueue() *PacketQueue { return &PacketQueue{monitor: monitor{mu: new(sync.Mutex)}} }
+func NewPacketQueue() *PacketQueue {
+	q := new(PacketQueue)
+	q.init(&q.lock)
+	return q
+}
 
 // Put adds a packet. If there is no room, the packet is lost. The caller must not change data.
 func (q *PacketQueue) Put(from net.Addr, data []byte) {
@@ -47,14 +54,24 @@ func (q *PacketQueue) Full() bool {
 
 // ReadFrom returns the oldest packet. It waits until there is one.
 func (q *PacketQueue) ReadFrom(b []byte) (int, net.Addr, error) {
+	p, err := q.take()
+	return copy(b, p.data), p.from, err
+}
+
+// take is ReadFrom without a copy.
+func (q *PacketQueue) take() (first packet, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if err := q.await(&q.reader, func() bool { return len(q.packets) > 0 }); err != nil {
-		return 0, nil, err
+		return first, err
 	}
-	first := q.packets[0]
-	q.packets[0], q.packets = packet{}, q.packets[1:]
-	return copy(b, first.data), first.from, nil
+	first, q.packets[0] = q.packets[0], packet{}
+	if len(q.packets) == 1 {
+		q.packets = q.packets[:0] // keeps the room for the next
+	} else {
+		q.packets = q.packets[1:]
+	}
+	return first, nil
 }
 
 // SetDeadline is SetReadDeadline.
@@ -87,37 +104,61 @@ type packetConn struct {
 	*PacketQueue
 	host *host
 	addr address
+	from net.Addr // addr, for the packets that it sends
 }
 
 func (c *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
-	n, from, err := c.PacketQueue.ReadFrom(b)
+	p, err := c.take()
+	return copy(b, p.data), p.from, err
+}
+
+func (c *packetConn) take() (packet, error) {
+	p, err := c.PacketQueue.take()
 	if err == nil {
 		err = c.host.wait(nil)
 	}
-	return n, from, err
+	return p, err
 }
 
 // WriteTo never blocks, unless its own host is frozen. As with UDP, a lost packet is no error.
 func (c *packetConn) WriteTo(b []byte, to net.Addr) (int, error) {
-	if _, err := c.sendWith(b, faultRoute{ch: Packets, addr: to.String()}); err != nil {
+	if _, err := c.sendWith(bytes.Clone(b), faultRoute{ch: Packets, addr: to.String()}); err != nil {
 		return 0, err
 	}
 	return len(b), nil
 }
 
-// sendWith sends a packet that has the faults of a route. See PacketSender.Send for the results.
-func (c *packetConn) sendWith(b []byte, to faultRoute) (droppedBy *Rule, err error) {
+// sendWith sends a packet that has the faults of a route. It is otherwise like PacketSocket.Send.
+func (c *packetConn) sendWith(data []byte, to faultRoute) (droppedBy *Rule, err error) {
 	if err := cmp.Or(c.host.wait(nil), c.Err()); err != nil {
 		return nil, err
 	}
-	m, data := c.host.memory, bytes.Clone(b)
-	return to.rule(m.carrier.sendPacket(c.host.route(to), len(data), func() {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		if dest := m.packets[address(to.addr)]; dest != nil {
-			dest.Put(c.addr, data)
-		}
-	})), nil
+	p := &memoryPacket{memoryRoute: c.host.route(to), packet: packet{c.from, data}}
+	carrier := c.host.memory.carrier
+	carrier.mu.Lock()
+	defer carrier.mu.Unlock()
+	carrier.Send(p, len(data))
+	return to.rule(p.lostBy), nil
+}
+
+// memoryPacket is a packet on its way through a Memory.
+type memoryPacket struct {
+	memoryRoute
+	packet packet
+	lostBy string
+}
+
+// Happened implements Cargo.
+func (p *memoryPacket) Happened(o transit.Outcome) {
+	if o.What != transit.Arrived {
+		p.lostBy = o.Fault
+		return
+	}
+	p.memory.mu.Lock()
+	defer p.memory.mu.Unlock()
+	if dest := p.memory.packets[address(p.faults.addr)]; dest != nil {
+		dest.Put(p.packet.from, p.packet.data)
+	}
 }
 
 func (c *packetConn) Close() error {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/network/transit"
@@ -34,10 +35,33 @@ type pipe struct {
 
 // newPipes returns both directions of a connection.
 func (c *Carrier) newPipes(route transit.Load, room int) (there, back *pipe) {
-	p := pipe{monitor: monitor{mu: c.mu}, carrier: c, Load: route, room: room}
-	there, back = new(p), new(p)
-	there.reverse, back.reverse, back.Load = back, there, reversed{route}
+	there = &pipe{carrier: c, Load: route, room: room}
+	back = &pipe{carrier: c, Load: reversed{route}, room: room, reverse: there}
+	there.reverse = back
+	there.init(c.mu)
+	back.init(c.mu)
 	return there, back
+}
+
+// list adds a pipe that has opened a stream to the lists of both its hosts. The lock is held.
+func (c *Carrier) list(p *pipe) {
+	if c.pipes == nil {
+		return
+	}
+	path := p.Path(false)
+	for _, host := range []string{path.From, path.To} {
+		pipes := c.pipes[host]
+		if len(pipes) == cap(pipes) { // forgets the closed ones
+			pipes = c.pipesOf(host)
+			pipes = slices.Grow(pipes, len(pipes))
+		}
+		c.pipes[host] = append(pipes, p)
+	}
+}
+
+// pipesOf returns the pipes from and to a host that have a stream, the oldest first. The lock is held.
+func (c *Carrier) pipesOf(host string) []*pipe {
+	return slices.DeleteFunc(slices.Clone(c.pipes[host]), func(p *pipe) bool { return !c.model.IsOpen(p.stream) })
 }
 
 // reversed is the way back of a route.
@@ -97,6 +121,7 @@ func (p *pipe) free() int {
 func (p *pipe) send(do func(m *transit.Model, now time.Duration)) {
 	if p.stream == 0 {
 		p.stream = p.carrier.model.Open(p)
+		p.carrier.list(p)
 	}
 	p.carrier.do(func(now time.Duration) { do(p.carrier.model, now) })
 }
@@ -194,6 +219,7 @@ func (c *Carrier) shakeHands(ctx context.Context, route transit.Load) error {
 		c.mu.Lock()
 		p.last = io.EOF
 		c.do(func(now time.Duration) { p.stream = c.model.Knock(now, p) })
+		c.list(p)
 		c.mu.Unlock()
 		stop := context.AfterFunc(ctx, func() { p.abort(ctx.Err(), nil) })
 		_, err := p.read(nil)

@@ -20,7 +20,7 @@ func (m *Model) Clone(load func(Load) Load) *Model {
 		}
 		return copies
 	}
-	n.agenda, n.outcomes = copyAll(m.agenda), slices.Clone(m.outcomes)
+	n.agenda, n.outcomes, n.spare = copyAll(m.agenda), append([]Outcome(nil), m.outcomes...), nil
 	for i, o := range n.outcomes {
 		n.outcomes[i].Load = load(o.Load)
 	}

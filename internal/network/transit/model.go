@@ -13,6 +13,7 @@ type Model struct {
 	count    uint64    // the parcels that were scheduled so far
 	agenda   agenda    // the parcels that fly, leave a queue next, or are timers
 	outcomes []Outcome // for Next
+	spare    []*parcel // packets that have arrived, for Send to use again
 
 	queues  map[queueKey]*queue // those that are busy
 	ways    map[wayKey]*wayState
@@ -92,7 +93,18 @@ func (p *parcel) pair() pair { return pair{p.path.From, p.path.To} }
 // Send sends a packet with size bytes of data.
 func (m *Model) Send(now time.Duration, l Load, size int) {
 	m.now = max(m.now, now)
-	m.forward(&parcel{kind: isPacket, load: l, path: l.Path(false), size: size, packets: 1})
+	p := m.newParcel()
+	p.kind, p.load, p.path, p.size, p.packets = isPacket, l, l.Path(false), size, 1
+	m.forward(p)
+}
+
+func (m *Model) newParcel() (p *parcel) {
+	last := len(m.spare) - 1
+	if last < 0 {
+		return new(parcel)
+	}
+	p, m.spare = m.spare[last], m.spare[:last]
+	return p
 }
 
 // Due returns when Next has work to do. ok is false if nothing can happen by itself.
@@ -125,7 +137,11 @@ func (m *Model) Next(now time.Duration) (o Outcome, ok bool) {
 		return o, false
 	}
 	o, m.outcomes[0] = m.outcomes[0], Outcome{}
-	m.outcomes = m.outcomes[1:]
+	if len(m.outcomes) == 1 {
+		m.outcomes = m.outcomes[:0] // keeps the room for the next
+	} else {
+		m.outcomes = m.outcomes[1:]
+	}
 	return o, true
 }
 
@@ -152,6 +168,8 @@ func (m *Model) arrive(p *parcel) {
 	switch s := m.streams[p.stream]; {
 	case p.kind == isPacket:
 		m.report(Outcome{Load: p.load, What: Arrived})
+		*p = parcel{}
+		m.spare = append(m.spare, p)
 	case s == nil: // it was closed meanwhile
 	case p.kind == isSegment:
 		m.receive(s, p)

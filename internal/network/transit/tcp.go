@@ -106,6 +106,9 @@ func (m *Model) Close(id Stream) {
 	}
 }
 
+// IsOpen reports whether a stream has begun, and is not closed.
+func (m *Model) IsOpen(id Stream) bool { return m.streams[id] != nil }
+
 // Unsent returns how many bytes of a stream wait for its window.
 func (m *Model) Unsent(id Stream) int {
 	if s := m.streams[id]; s != nil {
