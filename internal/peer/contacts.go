@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"net/netip"
 	"slices"
 	"strings"
@@ -22,17 +23,21 @@ const directProtocol = "peerlab"
 // runs where, so each peer counts as alive, and as running the same applications as this one.
 type contacts struct {
 	places *places
+	seed   maphash.Seed
 
 	mu      sync.Mutex
 	self    app.Member   // guarded by mu
 	members []app.Member // guarded by mu; the peers of the roster, and self; replaced, never changed
 	placed  bool         // guarded by mu; whether the latest roster has this peer
 	earlier []string     // guarded by mu; IDs of the peers that had a place before this peer got one
+	// noted has the hashes of IDs that Member has checked and noted, because each packet needs two calls.
+	// The address selects the entry, so a new name at an address replaces the old one.
+	noted [64]uint64 // guarded by mu
 }
 
 func newContacts(name, addr string, joinedAt time.Time, places *places) *contacts {
 	self := app.Member{ID: name + "@" + addr, Name: name, RPCAddr: addr, State: app.Alive, JoinedAt: joinedAt, Self: true}
-	return &contacts{places: places, self: self, members: []app.Member{self}}
+	return &contacts{places: places, seed: maphash.MakeSeed(), self: self, members: []app.Member{self}}
 }
 
 // joinContacts is all that a peer without membership does to join: it asks the bootstrap service whom
@@ -112,16 +117,25 @@ func (c *contacts) Number(match func(app.Member) bool) (n int) {
 
 // Member also notes the member's place, so that faults apply to everything that the peer sends there.
 func (c *contacts) Member(id string) (app.Member, bool) {
-	self := c.Self()
-	if id == self.ID {
-		return self, true
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if id == c.self.ID {
+		return c.self, true
 	}
-	name, addr, ok := parseID(id)
-	if !ok {
+	at := strings.LastIndexByte(id, '@') // names may contain an @
+	if at < 0 {
 		return app.Member{}, false
 	}
-	c.places.note(name, addr, true)
-	return app.Member{ID: id, Name: name, RPCAddr: addr, State: app.Alive, Apps: self.Apps}, true
+	name, addr := id[:at], id[at+1:]
+	noted, hash := &c.noted[maphash.String(c.seed, addr)%uint64(len(c.noted))], maphash.String(c.seed, id)
+	if *noted != hash {
+		if _, _, ok := parseID(id); !ok {
+			return app.Member{}, false
+		}
+		c.places.note(name, addr, true)
+		*noted = hash
+	}
+	return app.Member{ID: id, Name: name, RPCAddr: addr, State: app.Alive, Apps: c.self.Apps}, true
 }
 
 func (c *contacts) Named(name string) (app.Member, bool) {

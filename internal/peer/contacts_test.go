@@ -257,3 +257,19 @@ func TestWhatNeedsMembershipIsRefused(t *testing.T) {
 		do("members", alice)
 	})
 }
+
+func TestTheLatestNameAtAnAddressCounts(t *testing.T) {
+	t.Parallel()
+	const addr = "10.0.0.2:1"
+	c := newContacts("alice", "10.0.0.1:1", time.Time{}, newPlaces(""))
+	for _, name := range []string{"bob", "bob", "carol", "bob"} {
+		if _, ok := c.Member(name + "@" + addr); !ok || c.places.name(addr) != name {
+			t.Fatalf("after a message of %s, faults take the address for %q", name, c.places.name(addr))
+		}
+	}
+	for range 2 {
+		if _, ok := c.Member("-bob@" + addr); ok {
+			t.Error("an invalid name was accepted")
+		}
+	}
+}

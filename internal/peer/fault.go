@@ -61,9 +61,6 @@ func (p *places) name(addr string) string {
 // note records which member is at an address. If seen is false, note does not replace a member that
 // was seen there.
 func (p *places) note(name, addr string, seen bool) {
-	if at, _ := p.byAddr.Get(addr); at == any(place{name, seen}) {
-		return // without membership, each message comes here
-	}
 	p.noting.Lock()
 	defer p.noting.Unlock()
 	at, _ := p.byAddr.Peek(addr)
@@ -101,7 +98,10 @@ func (p *Peer) onFault(r network.Rule, active bool) {
 // member passes on the news across a partition.
 func (p *Peer) caution(r network.Rule, say Progress) {
 	for _, name := range slices.Concat(r.Groups...) {
-		if _, err := p.find(name); err != nil && p.now().joined && p.gossips() && name != network.Others && name != network.Bootstrap {
+		if !p.gossips() || !p.now().joined || name == network.Others || name == network.Bootstrap {
+			continue
+		}
+		if _, err := p.find(name); err != nil {
 			say("note: %v", err)
 		}
 	}
