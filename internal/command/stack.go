@@ -141,9 +141,10 @@ func stateOf(stack string) (state, bubble string) {
 
 // AllStacks returns the stacks of all goroutines, up to 16 MiB. It stops the process meanwhile.
 func AllStacks() string {
-	for size := 256 << 10; ; size *= 8 {
+	const most, usual = 16 << 20, 2 << 10 // each attempt visits all goroutines, even if the buffer is full
+	for size := min(256<<10+usual*runtime.NumGoroutine(), most); ; size = min(8*size, most) {
 		buf := make([]byte, size)
-		if n := runtime.Stack(buf, true); n < size || size >= 16<<20 {
+		if n := runtime.Stack(buf, true); n < size || size == most {
 			return string(buf[:n])
 		}
 	}

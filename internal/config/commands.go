@@ -21,9 +21,7 @@ func (r *Runtime) Commands() []app.Spec {
 // parameter "of" describes the fields in help texts, such as "the timings of membership". alias is
 // a second name of the group.
 func (r *Runtime) CommandsFor(group, alias, of string, keys []string) []app.Spec {
-	others := func(f Field) bool { return !slices.Contains(keys, f.Key) }
-	some := &Table{role: r.table.role, fields: slices.DeleteFunc(slices.Clone(r.table.fields), others)}
-	c := commands{runtime: r, table: some, group: group, alias: alias, of: of}
+	c := commands{runtime: r, table: r.table.part(keys), group: group, alias: alias, of: of}
 	return []app.Spec{c.show(), c.save(), c.load()}
 }
 

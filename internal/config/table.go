@@ -3,6 +3,9 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
+	"sync"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
@@ -15,6 +18,7 @@ type Table struct {
 	// check finds values that do not fit together. It joins the errors. Each error begins
 	// with a key.
 	check func(get func(key string) string) error
+	parts sync.Map // see part
 }
 
 // New makes a table of fields. check finds valid values that do not fit together; it may be nil.
@@ -37,6 +41,17 @@ func (t *Table) Fields() []Field { return t.fields }
 // Keys returns the keys of all fields.
 func (t *Table) Keys() []string {
 	return phrase.Each(t.fields, func(f Field) string { return f.Key })
+}
+
+// part returns a table of some fields. Thousands of simulated peers may share a table, and then share its parts.
+func (t *Table) part(keys []string) *Table {
+	name := strings.Join(keys, " ")
+	part, ok := t.parts.Load(name)
+	if !ok {
+		others := func(f Field) bool { return !slices.Contains(keys, f.Key) }
+		part, _ = t.parts.LoadOrStore(name, &Table{role: t.role, fields: slices.DeleteFunc(slices.Clone(t.fields), others)})
+	}
+	return part.(*Table) //nolint:forcetypeassert // parts has nothing else
 }
 
 func (t *Table) field(key string) (Field, error) {

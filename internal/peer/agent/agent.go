@@ -51,7 +51,7 @@ func Attach(ctx context.Context, client testcoordv1.CoordinatorServiceClient, he
 	if err != nil {
 		return false, fmt.Errorf("attach to the coordinator: %w", err)
 	}
-	a := &agent{stream: stream, exec: exec, log: log, cancels: map[uint64]func(){}, looks: map[string]int{}}
+	a := &agent{stream: stream, exec: exec, log: log, cancels: map[uint64]func(){}, looks: map[string]int{}, waitLines: WaitLines}
 	for _, set := range options {
 		set(a)
 	}
@@ -90,9 +90,10 @@ type agent struct {
 	work   context.Context // ends when the run is over for this peer
 	stop   context.CancelCauseFunc
 
-	attached func()                             // may be nil
-	setLinks func(network.Links) []string       // may be nil; see WithLinks
-	count    func() (network.Traffic, []string) // may be nil; see WithTraffic
+	attached  func()                             // may be nil
+	setLinks  func(network.Links) []string       // may be nil; see WithLinks
+	count     func() (network.Traffic, []string) // may be nil; see WithTraffic
+	waitLines func() []string                    // see WithStacks
 
 	sending sync.Mutex // held during each Send
 	running sync.WaitGroup

@@ -20,13 +20,20 @@ const (
 	stuckAfter = time.Second
 )
 
+// WithStacks replaces the function that describes where the user's goroutines wait. It is for peers
+// that share a process.
+func WithStacks(waitLines func() []string) Option { return func(a *agent) { a.waitLines = waitLines } }
+
+// WaitLines describes where the user's goroutines wait.
+func WaitLines() []string { return command.WaitLines(command.AllStacks()) }
+
 // canceller returns a function that cancels a command, and tells the coordinator where the user's
 // goroutines wait. ended is closed when the command has ended.
 func (a *agent) canceller(r *testcoordv1.Run, cancel context.CancelFunc, ended <-chan struct{}) func() {
 	if r.GetQuiet() {
 		return cancel
 	}
-	look := func() { a.sendStack(r, command.WaitLines(command.AllStacks())) }
+	look := func() { a.sendStack(r, a.waitLines()) }
 	return func() {
 		defer cancel()
 		if call, _ := a.exec.Table.Parse(r.GetLine()); call != nil && a.looks[call.Spec.Name] < looksPerCommand {

@@ -78,6 +78,7 @@ func membershipSettings() []config.Field {
 		Live: config.WhileStopped, Group: "membership",
 		Summary: "set of gossip timings; none runs the applications without membership",
 	}}
+	live := membership.LiveFields()
 	for i, s := range new(membership.Tuning).Fields() {
 		f := config.Field{
 			Key: s.Name, Kind: app.Duration, Summary: s.Summary, Live: config.WhileStopped, Group: "membership",
@@ -90,7 +91,7 @@ func membershipSettings() []config.Field {
 		if _, err := strconv.Atoi(s.Value()); err == nil {
 			f.Kind = app.Int
 		}
-		if slices.Contains(membership.LiveFields(), s.Name) {
+		if slices.Contains(live, s.Name) {
 			f.Live = config.Always
 		}
 		fields = append(fields, f)

@@ -1,0 +1,146 @@
+package fast
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"sync"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+
+	"peerlab.example/peerlab/internal/network"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
+)
+
+// Attach implements the client of the coordinator's service with a direct call. The way to the
+// coordinator has no latency and no faults, and a connection of gRPC would need more memory than the peer.
+func (p *process) Attach(ctx context.Context, _ ...grpc.CallOption) (testcoordv1.CoordinatorService_AttachClient, error) {
+	s, end := newStream(ctx, p.host)
+	p.sim.running.Go(func() {
+		defer end()
+		defer context.AfterFunc(p.sim.open, end)()
+		s.finish(p.sim.crew.Attach(coordinatorEnd{stream: s}))
+	})
+	return peerEnd{stream: s}, nil
+}
+
+// stream connects a peer to the coordinator. As on a network, a frozen peer waits when it uses the
+// stream, and the coordinator does not wait for it.
+type stream struct {
+	host     network.Network
+	peer     context.Context // ends when the peer gives up
+	call     context.Context // ends with peer, and when the coordinator has ended the stream
+	requests chan *testcoordv1.AttachRequest
+
+	mu        sync.Mutex
+	changed   sync.Cond
+	header    metadata.MD                   // guarded by mu; nil until the peer is accepted
+	responses []*testcoordv1.AttachResponse // guarded by mu
+	err       error                         // guarded by mu; follows the responses
+}
+
+// newStream returns the stream of a peer on a host. end ends the coordinator's side.
+func newStream(peer context.Context, host network.Network) (s *stream, end func()) {
+	s = &stream{host: host, peer: peer, requests: make(chan *testcoordv1.AttachRequest)}
+	s.changed.L = &s.mu
+	s.call, end = context.WithCancel(peer)
+	return s, end
+}
+
+// finish gives the peer the result of the coordinator's service.
+func (s *stream) finish(err error) { s.change(func() { s.err = cmp.Or(err, io.EOF) }) }
+
+func (s *stream) change(do func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	do()
+	s.changed.Broadcast()
+}
+
+// peerEnd has the methods of a client's stream that package agent uses.
+type peerEnd struct {
+	grpc.ClientStream // nil
+	*stream
+}
+
+func (e peerEnd) Send(m *testcoordv1.AttachRequest) error {
+	network.AwaitThaw(e.host, e.call.Done())
+	if e.call.Err() != nil {
+		return io.EOF
+	}
+	events := m.GetEvents().GetEvents()
+	for i, ev := range events { // the coordinator changes an event of the peer's log, but never its body
+		events[i] = &eventv1.Event{Seq: ev.GetSeq(), Node: ev.GetNode(), Time: ev.GetTime(), MonoNs: ev.GetMonoNs(), What: ev.GetWhat()}
+	}
+	select {
+	case e.requests <- m:
+		return nil
+	case <-e.call.Done():
+		return io.EOF
+	}
+}
+
+func (e peerEnd) CloseSend() error {
+	network.AwaitThaw(e.host, e.call.Done())
+	close(e.requests)
+	return nil
+}
+
+func (e peerEnd) Header() (metadata.MD, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for e.header == nil && e.err == nil {
+		e.changed.Wait()
+	}
+	return e.header, nil
+}
+
+func (e peerEnd) Recv() (m *testcoordv1.AttachResponse, err error) {
+	e.mu.Lock()
+	for len(e.responses) == 0 && e.err == nil {
+		e.changed.Wait()
+	}
+	if len(e.responses) > 0 {
+		m, e.responses = e.responses[0], e.responses[1:]
+	} else {
+		err = e.err
+	}
+	e.mu.Unlock()
+	network.AwaitThaw(e.host, e.peer.Done())
+	if err = cmp.Or(e.peer.Err(), err); err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+// coordinatorEnd has the methods of a server's stream that package crew uses.
+type coordinatorEnd struct {
+	grpc.ServerStream // nil
+	*stream
+}
+
+func (e coordinatorEnd) Context() context.Context { return e.call }
+
+func (e coordinatorEnd) SendHeader(md metadata.MD) error {
+	e.change(func() { e.header = metadata.Join(md) }) // never nil
+	return nil
+}
+
+func (e coordinatorEnd) Send(m *testcoordv1.AttachResponse) error {
+	e.change(func() { e.responses = append(e.responses, m) })
+	return nil
+}
+
+func (e coordinatorEnd) Recv() (*testcoordv1.AttachRequest, error) {
+	select {
+	case m, ok := <-e.requests:
+		if !ok {
+			return nil, io.EOF
+		}
+		return m, nil
+	case <-e.call.Done():
+		return nil, e.call.Err()
+	}
+}
