@@ -143,13 +143,16 @@ func (t *tally) dueAt(w *window) (due []string) {
 	return due
 }
 
+// manyDue is the number of peers above which those without duplicates share one sample.
+const manyDue = 1000
+
 // count adds the samples of a key.
 func (t *tally) count(w *window, due []string) {
 	add := func(part int, peer string, delay, value record.Number) {
 		to := w.At + time.Duration(min(delay, record.Number(t.Window)))
 		t.samples[part] = append(t.samples[part], record.Sample{Peer: peer, Key: w.Text, From: w.At, To: to, Value: value})
 	}
-	all, got := make([]record.Number, len(due)), 0
+	all, got, zeros := make([]record.Number, len(due)), 0, 0
 	for i, name := range due {
 		a, arrived := w.arrivals[name]
 		if all[i] = record.Never; arrived {
@@ -157,7 +160,14 @@ func (t *tally) count(w *window, due []string) {
 			got++
 		}
 		add(delays, name, all[i], all[i])
-		add(duplicates, name, record.Never, record.Number(a.duplicates))
+		if a.duplicates == 0 && len(due) > manyDue {
+			zeros++
+		} else {
+			add(duplicates, name, record.Never, record.Number(a.duplicates))
+		}
+	}
+	if zeros > 0 {
+		t.samples[duplicates] = append(t.samples[duplicates], record.Sample{Key: w.Text, From: w.At, To: w.At + t.Window, Times: zeros})
 	}
 	slices.Sort(all)
 	add(reached, w.Peer, record.Never, record.Number(got)/record.Number(len(due)))

@@ -45,6 +45,19 @@ func TestSpreadParts(t *testing.T) {
 	}
 }
 
+func TestSpreadAmongThousands(t *testing.T) {
+	t.Parallel()
+	peers := []string{"a", "b"}
+	for i := range 1999 {
+		peers = append(peers, "p"+strconv.Itoa(i))
+	}
+	run := calmRun(peers...)
+	m := spreadOver(run, AtOthers).Measures(run, marksOf("a:0:x"), marksOf("b:10:x b:20:x b:30:x p1:10:x"))[duplicates]
+	if len(m.Samples) != 2 || m.Count != 2000 || m.Mean != 0.001 || m.Max != 2 {
+		t.Errorf("got %s in %d samples, want 2000 values in two", m, len(m.Samples))
+	}
+}
+
 func TestSpreadDelays(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Change is one update about a run. Exactly one field is set.
@@ -71,9 +73,10 @@ type Book struct {
 	followers []func(Change)
 
 	mu     sync.Mutex
-	run    Run             // guarded by mu
-	faults []Event         // guarded by mu; the events of the run that are about faults
-	lives  map[lifeKey]int // guarded by mu; the indexes in run.Lives
+	run    Run                    // guarded by mu
+	faults []Event                // guarded by mu; the events of the run that are about faults
+	lives  map[lifeKey]int        // guarded by mu; the indexes in run.Lives
+	began  func(peer string) bool // guarded by mu; whether the run had a peer at its beginning
 }
 
 // lifeKey identifies a Life.
@@ -112,6 +115,15 @@ func (b *Book) Write(c Change) {
 	}
 	b.mu.Unlock()
 	b.tell(c)
+}
+
+// SetSimulated sets Run.Simulated, unless the run is over. That is no change for the followers.
+func (b *Book) SetSimulated(now time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !b.run.Over {
+		b.run.Simulated = now
+	}
 }
 
 func (b *Book) tell(c Change) {
@@ -187,7 +199,7 @@ func (r *Run) apply(c Change) {
 		r.Gaps = append(r.Gaps, *c.Gap)
 	case c.End != nil:
 		r.Duration, r.Ready, r.Interrupted, r.Missed = c.End.Duration, c.End.Ready, c.End.Interrupted, c.End.Missed
-		r.Running, r.Phase, r.Over = nil, "", true
+		r.Running, r.Phase, r.Simulated, r.Over = nil, "", 0, true
 		r.Extend(r.Duration)
 	}
 }
@@ -200,9 +212,9 @@ func (r *Run) measure(m Measure) {
 	}
 }
 
-// indexLives indexes the lives that a run has at its beginning.
+// indexLives indexes the lives and the peers that a run has at its beginning.
 func (b *Book) indexLives() {
-	b.lives = map[lifeKey]int{}
+	b.lives, b.began = map[lifeKey]int{}, phrase.In(b.run.Peers)
 	for i, l := range b.run.Lives {
 		b.lives[lifeKey{l.Peer, l.From}] = i
 	}
@@ -217,7 +229,7 @@ func (b *Book) live(l Life) {
 	}
 	b.lives[key] = len(r.Lives)
 	r.Lives = append(r.Lives, l)
-	if !slices.Contains(r.Peers, l.Peer) { // somebody has added it at a prompt
+	if !b.began(l.Peer) && !slices.Contains(r.Peers, l.Peer) { // somebody has added it at a prompt
 		r.Peers = append(slices.Clone(r.Peers), l.Peer)
 	}
 }

@@ -152,7 +152,7 @@ func (h *History) resumes(e Episode, f Fault) bool {
 	const soon = time.Second
 	lives := h.Lives[f.Peer]
 	lost := func(old Fault) bool { return old.Peer == f.Peer && old.life == f.life-1 && !old.lifted }
-	return f.life < len(lives) && f.From < lives[f.life].ready()+soon && slices.ContainsFunc(e.At, lost)
+	return f.life > 0 && f.life < len(lives) && f.From < lives[f.life].ready()+soon && slices.ContainsFunc(e.At, lost)
 }
 
 // ready is Ready, or From if that is unknown, as in older records.

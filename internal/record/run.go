@@ -71,6 +71,8 @@ type Run struct {
 	Running []Step `json:"-"`
 	// Phase describes what the run is doing when no step is running, such as "starting peers".
 	Phase string `json:"-"`
+	// Simulated is the time of a simulation that goes on, or 0. Unlike Duration, it also grows without events.
+	Simulated time.Duration `json:"-"`
 	// Over is set when the run has ended.
 	Over bool `json:"-"`
 }

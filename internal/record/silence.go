@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 )
 
@@ -33,9 +34,10 @@ func (all Faults) Explainer(s Silence) func(peer string) (Episode, bool) {
 		size, e := all.largestGroup(s.All)
 		return e, size < len(s.All) && 2*size <= len(s.All)
 	})
+	asked := phrase.In(s.Asked)
 	return func(peer string) (Episode, bool) {
 		for _, e := range all {
-			awaited := (s.Errors || e.Kind == event.Freeze || e.Kind == event.Stall) && slices.Contains(s.Asked, e.halted())
+			awaited := (s.Errors || e.Kind == event.Freeze || e.Kind == event.Stall) && asked(e.halted())
 			mayRefuse := s.Errors && e.Kind == event.Clock && e.machine() == peer
 			if awaited || mayRefuse || e.Hinders(peer) {
 				return e, true
@@ -101,6 +103,10 @@ func (all Faults) largestGroup(peers []string) (size int, cause Episode) {
 			}
 		}
 	}
+	halts := map[string]int{} // the first index in all, by peer
+	for i, e := range slices.Backward(all) {
+		halts[e.halted()] = i
+	}
 	peers = slices.Clone(peers)
 	slices.SortStableFunc(peers, func(a, b string) int { return cmp.Compare(broken[a], broken[b]) })
 	var group []string
@@ -108,7 +114,7 @@ func (all Faults) largestGroup(peers []string) (size int, cause Episode) {
 		cutsOff := func(e Episode) bool {
 			return broken[a] > 0 && slices.ContainsFunc(group, func(b string) bool { return broken[b] > 0 && e.Separates(a, b) })
 		}
-		if i := slices.IndexFunc(all, func(e Episode) bool { return e.halted() == a }); i >= 0 {
+		if i, halted := halts[a]; halted {
 			cause = all[i]
 		} else if i := slices.IndexFunc(cuts, cutsOff); i >= 0 {
 			cause = cuts[i]

@@ -41,7 +41,8 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	evidence, faults := cmp.Or(failure.Evidence, &Evidence{}), r.FaultsBefore(failure.Moment)
 	states := r.States(evidence.Subject, failure.Moment)
 	if evidence.Asked != nil {
-		maps.DeleteFunc(states.Latest, func(peer string, _ Reading) bool { return !slices.Contains(evidence.Asked, peer) })
+		asked := phrase.In(evidence.Asked)
+		maps.DeleteFunc(states.Latest, func(peer string, _ Reading) bool { return !asked(peer) })
 	}
 	peers := states.choose(r.Peers, evidence.Peers)
 	changes, most := states.changes(peers, faults), changesShown

@@ -90,7 +90,7 @@ func readOnce() func(path string) ([]byte, error) {
 		if data, known := files[path]; known {
 			return data, nil
 		}
-		data, err := textfile.Read(path)
+		data, err := textfile.ReadUpTo(path, suite.MaxSource)
 		if err == nil {
 			files[path] = data
 		}
@@ -190,7 +190,7 @@ func newFmt(std cmdline.Stdio) *cobra.Command {
 
 // formatFile formats one file. It reports whether formatting changes the file.
 func formatFile(std cmdline.Stdio, file string, write, check bool) (changed bool, err error) {
-	src, err := textfile.Read(file)
+	src, err := textfile.ReadUpTo(file, suite.MaxSource)
 	if err != nil {
 		return false, cmdline.Wrong(fmt.Errorf("suite: %w", err))
 	}

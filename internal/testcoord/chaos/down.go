@@ -3,6 +3,7 @@ package chaos
 import (
 	"slices"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 )
 
@@ -19,7 +20,7 @@ func Down(all []string, faults ...Fault) []string {
 			down = append(down, CutOff(all, f.Rule)...)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !slices.Contains(down, name) })
+	return phrase.Only(all, down)
 }
 
 // Cuts reports whether a rule can cut peers off. Only a partition or a loss of 100% does that, also in one
@@ -37,17 +38,21 @@ func CutOff(all []string, r network.Rule) (cut []string) {
 	others := false // whether largest is "*"
 	for _, group := range r.Groups {
 		rest := group[0] == network.Others
-		side := slices.DeleteFunc(slices.Clone(all), func(name string) bool {
-			return rest && slices.Contains(named, name) || !rest && !slices.Contains(group, name)
-		})
+		side := phrase.Only(all, group)
+		if rest {
+			side = phrase.Without(all, named)
+		}
 		if len(side) > len(largest) || len(side) == len(largest) && !others {
 			largest, others = side, rest
 		}
 	}
-	for _, name := range all {
+	rest := phrase.Without(all, largest)
+	if len(named) > 0 && !slices.Contains(named, network.Others) {
+		rest = phrase.Only(rest, named)
+	}
+	for _, name := range rest {
 		separated := func(other string) bool { return other != name && (r.Crosses(name, other) || r.Crosses(other, name)) }
-		takesPart := len(named) == 0 || slices.Contains(named, name) || slices.Contains(named, network.Others)
-		if takesPart && !slices.Contains(largest, name) && slices.ContainsFunc(all, separated) {
+		if slices.ContainsFunc(largest, separated) || slices.ContainsFunc(rest, separated) {
 			cut = append(cut, name)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/network/nat"
 )
@@ -25,8 +26,11 @@ func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, a
 	if g.stalled != "" {
 		aim, free, g.stalled = g.stalled, map[Kind][]string{Kill: free[Kill]}, ""
 	}
-	possible := func(k Kind, name string) bool {
-		return slices.Contains(free[k], name) && (k != Partition || len(g.Peers) > 1)
+	possible := func(k Kind, names []string) []string {
+		if k == Partition && len(g.Peers) < 2 {
+			return nil
+		}
+		return phrase.Only(names, free[k])
 	}
 	g.planRest(at)
 	peers := g.shuffled(aim)
@@ -34,15 +38,13 @@ func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, a
 	if aim != "" {
 		candidates = peers[:1]
 	}
-	kind, ok := g.kind(func(k Kind) bool {
-		return slices.ContainsFunc(candidates, func(name string) bool { return possible(k, name) })
-	})
+	kind, ok := g.kind(func(k Kind) bool { return len(possible(k, candidates)) > 0 })
 	defer func() { g.drawn++ }()
 	if !ok {
 		return nil
 	}
 	f := Fault{Kind: kind, At: at, For: g.clipped(at, g.length(kind))}
-	peers = slices.DeleteFunc(peers, func(name string) bool { return !possible(kind, name) })
+	peers = possible(kind, peers)
 	var faults []Fault
 	if kind.OfNetwork() {
 		faults = g.rules(f, peers)
@@ -234,8 +236,6 @@ func ring(peers []string) (partitions [][][]string) {
 }
 
 // sorted returns some peers in the order of the suite.
-func (g *Generator) sorted(some []string) []string {
-	return slices.DeleteFunc(slices.Clone(g.Peers), func(name string) bool { return !slices.Contains(some, name) })
-}
+func (g *Generator) sorted(some []string) []string { return phrase.Only(g.Peers, some) }
 
 func pick[T any](g *Generator, choices ...T) T { return choices[g.random.IntN(len(choices))] }

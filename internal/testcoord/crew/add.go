@@ -17,6 +17,9 @@ func (c *Crew) Names() []string {
 	return c.names
 }
 
+// Number returns the place of a peer in Names, from 1.
+func (c *Crew) Number(name string) int { return c.peer(name).number }
+
 // Present is like Names, but leaves out the peers that Add has not started yet.
 func (c *Crew) Present() []string {
 	c.mu.Lock()
@@ -43,6 +46,7 @@ func (c *Crew) Prepare(name string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p.Roster, c.peers[name], c.names = c.roster, p, append(slices.Clone(c.names), name)
+	p.number = len(c.names)
 	return nil
 }
 

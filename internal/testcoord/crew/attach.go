@@ -3,7 +3,6 @@ package crew
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -177,7 +176,7 @@ func (c *Crew) noteRefused(ctx context.Context, hello *testcoordv1.Hello, err er
 }
 
 func (c *Crew) notAttached(names []string) string {
-	return fmt.Sprintf("not attached within %s: %s", phrase.Duration(c.opt.StartTimeout), strings.Join(names, ", "))
+	return fmt.Sprintf("not attached within %s: %s", phrase.Duration(c.opt.StartTimeout), some(names))
 }
 
 // Gather waits until all machines are there, or until people have started all peers. Until then, such

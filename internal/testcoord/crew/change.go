@@ -16,7 +16,7 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// Each calls a function for several peers at the same time, and returns all errors.
+// Each calls a function for several peers at the same time, and returns the first FailuresShown errors.
 func Each(names []string, do func(name string) error) error {
 	errs := make([]error, len(names))
 	var running sync.WaitGroup
@@ -24,6 +24,10 @@ func Each(names []string, do func(name string) error) error {
 		running.Go(func() { errs[i] = do(name) })
 	}
 	running.Wait()
+	errs = slices.DeleteFunc(errs, func(err error) bool { return err == nil })
+	if more := len(errs) - FailuresShown; more > 0 {
+		errs = append(errs[:FailuresShown], fmt.Errorf("… and %d more", more))
+	}
 	return errors.Join(errs...)
 }
 

@@ -7,16 +7,16 @@ import (
 	"sync"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
-const (
-	// endTimeout is how long a peer may take to leave its group and end.
-	endTimeout = 10 * time.Second
-	// killGrace is how long a process may run after SIGTERM. A cancelled command gets the same time.
-	killGrace = 2 * time.Second
-)
+// killGrace is how long a process may run after SIGTERM. A cancelled command gets the same time.
+const killGrace = 2 * time.Second
+
+// endTimeout returns how long a peer may take to leave its group and end.
+func (c *Crew) endTimeout() time.Duration { return time.Duration(c.scale) * 10 * time.Second }
 
 // askToEnd records why a peer is about to end. The caller holds the lock.
 func (i *instance) askToEnd(why string) {
@@ -45,7 +45,7 @@ func (c *Crew) end(i *instance, why string) error {
 	}
 	limit := killGrace // nothing depends on a peer at the end of the run
 	if why == "stop" {
-		limit = max(endTimeout, c.opt.StepTimeout)
+		limit = max(c.endTimeout(), c.opt.StepTimeout)
 	}
 	killed := endProcess(i.process, limit)
 	<-i.ended
@@ -72,15 +72,15 @@ func (e *killedError) Unwrap() error { return &Failure{Msg: e.Error(), Kind: did
 func (c *Crew) endAttached(i *instance, s *session) error {
 	s.send(&testcoordv1.AttachResponse{What: &testcoordv1.AttachResponse_End{End: &testcoordv1.End{}}})
 	switch {
-	case within(i.ended, endTimeout):
+	case within(i.ended, c.endTimeout()):
 		return c.failedAtEnd(i)
 	case i.process == nil:
 		c.giveUp(i)
-		return &Failure{Msg: fmt.Sprintf("%s did not end within %s", i.peer.Name, endTimeout), Kind: didNotEnd}
+		return &Failure{Msg: fmt.Sprintf("%s did not end within %s", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
 	}
 	endProcess(i.process, killGrace)
 	<-i.ended
-	return &Failure{Msg: fmt.Sprintf("%s did not end within %s, and was terminated", i.peer.Name, endTimeout), Kind: didNotEnd}
+	return &Failure{Msg: fmt.Sprintf("%s did not end within %s, and was terminated", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
 }
 
 // giveUp records the end of a peer whose process belongs to a person.
@@ -144,21 +144,20 @@ func (c *Crew) Close() {
 	instances, abrupt := slices.Clone(c.instances), c.abrupt
 	c.mu.Unlock()
 	passed := c.opt.Book.Run().OK()
-	errs := make([]error, len(instances))
 	var ending sync.WaitGroup
-	for n, i := range instances {
+	for _, i := range instances {
 		switch {
 		case !isClosed(i.ended) && abrupt && passed && i.process != nil:
 			ending.Go(func() { c.endAbruptly(i) })
 		case !isClosed(i.ended):
 			ending.Go(func() {
 				if passed || !c.crashesNow(i) {
-					errs[n] = c.end(i, "end")
+					i.endErr = c.end(i, "end")
 				}
 			})
 		case i.process == nil:
 		case i.endedBy == "quit": // the exit status was not checked yet
-			errs[n] = c.failedAtEnd(i)
+			i.endErr = c.failedAtEnd(i)
 		default: // the stream was lost, but the process may still run
 			ending.Go(func() { endProcess(i.process, killGrace) })
 		}
@@ -167,19 +166,34 @@ func (c *Crew) Close() {
 	c.group.Wait() // from here on, nothing changes the instances
 	c.mu.Lock()
 	c.endLogs()
+	c.writeLeftOut()
 	c.mu.Unlock()
-	for n, err := range errs {
-		if i := instances[n]; err != nil {
-			c.problem(Failure{Msg: err.Error(), Kind: KindOf(err), Details: c.tail(i.process)}, i.To, i.peer.Name)
-		}
-	}
+	failed := slices.DeleteFunc(instances, func(i *instance) bool { return i.endErr == nil })
+	c.problems(namesOf(failed), func(n int) (Failure, time.Duration) {
+		i := failed[n]
+		return Failure{Msg: i.endErr.Error(), Kind: KindOf(i.endErr), Details: c.tail(i.process)}, i.To
+	})
 	c.ReportDeaths() // of peers that died just before they were asked to end
-	for _, name := range c.Names() {
+	c.warnOfAllMissed()
+}
+
+func namesOf(instances []*instance) []string {
+	return phrase.Each(instances, func(i *instance) string { return i.peer.Name })
+}
+
+// warnOfAllMissed records a gap for each of the first peers whose events the record lacks, and one for the others.
+func (c *Crew) warnOfAllMissed() {
+	lacking := slices.DeleteFunc(slices.Clone(c.Names()), func(name string) bool { return c.peer(name).Missed == 0 })
+	shown := min(len(lacking), FailuresShown)
+	for _, name := range lacking[:shown] {
 		c.warnOfMissed(c.peer(name))
+	}
+	if others := lacking[shown:]; len(others) > 0 {
+		c.warn(record.Incomplete.At(others, "the record also lacks events of %s", some(others)))
 	}
 }
 
-// warnOfMissed records a gap if the record lacks events of a peer.
+// warnOfMissed records a gap for a peer whose events the record lacks.
 func (c *Crew) warnOfMissed(p *peer) {
 	at := []string{p.Name}
 	switch {
@@ -188,7 +202,7 @@ func (c *Crew) warnOfMissed(p *peer) {
 	case p.ofLines.asked.refused > 0:
 		c.warn(record.Incomplete.At(at, "the log lines of %s named %d more events than are kept; --keep-events keeps more",
 			p.Name, p.ofLines.asked.refused))
-	case p.Missed > 0:
+	default:
 		c.warn(record.Incomplete.At(at, "%d events of %s were lost on the way to the coordinator", p.Missed, p.Name))
 	}
 }
@@ -212,9 +226,9 @@ func (c *Crew) ReportDeaths() bool {
 	deaths := c.deaths
 	c.deaths = nil
 	c.mu.Unlock()
-	for _, i := range deaths {
-		death := Failure{Msg: i.peer.Name + " " + i.outcome, Kind: c.crashKind(i.process), Details: c.tail(i.process)}
-		c.problem(death, i.To, i.peer.Name)
-	}
+	c.problems(namesOf(deaths), func(n int) (Failure, time.Duration) {
+		i := deaths[n]
+		return Failure{Msg: i.peer.Name + " " + i.outcome, Kind: c.crashKind(i.process), Details: c.tail(i.process)}, i.To
+	})
 	return len(deaths) > 0
 }

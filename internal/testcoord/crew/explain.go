@@ -53,11 +53,25 @@ func newestBlocked(flows []nat.Blocked, moment time.Duration, peers []string) []
 // Report records a failure at some peers that does not belong to a step, and has happened just now.
 func (c *Crew) Report(f Failure, peers ...string) { c.problem(f, c.Now(), peers...) }
 
+// problems records the failures of some peers: the first ones each by itself, and all others as one. describe
+// returns the failure of peer n, and its time.
+func (c *Crew) problems(peers []string, describe func(n int) (Failure, time.Duration)) {
+	for n, peer := range peers {
+		f, at := describe(n)
+		if more := len(peers) - n - 1; n == FailuresShown && more > 0 {
+			f.Msg += "; " + phrase.Counted(more, "more peer") + " failed, too"
+			c.problem(f, at, peers[n:]...)
+			return
+		}
+		c.problem(f, at, peer)
+	}
+}
+
 // problem records a failure that does not belong to a step. peers are those at which it happened.
 func (c *Crew) problem(f Failure, at time.Duration, peers ...string) {
-	run := c.opt.Book.Run()
+	run, failed := c.opt.Book.Run(), phrase.In(peers)
 	for i, l := range run.Lives {
-		if l.To == at && slices.Contains(peers, l.Peer) {
+		if l.To == at && failed(l.Peer) {
 			run.Lives[i].End = "" // the end of this process is the failure, and not a fault before it
 		}
 	}

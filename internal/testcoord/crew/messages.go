@@ -1,6 +1,8 @@
 package crew
 
 import (
+	"time"
+
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -10,7 +12,7 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// These limits apply to the traced events about messages of all peers together.
+// These limits apply to the traced events about messages of all peers together. See Options.NeedsTrace.
 const (
 	keepMessages     = 250_000
 	keepMessageBytes = 64 << 20
@@ -20,6 +22,9 @@ const (
 type messages struct {
 	own          record.OwnMessages
 	count, bytes int
+	// leftOut are not in the record yet, which got the previous ones at written.
+	leftOut uint64
+	written time.Duration
 }
 
 // header returns the header of a peer's stream. It tells the peer whether to trace its messages.
@@ -45,10 +50,13 @@ func (c *Crew) TraceMessage(name string, e *eventv1.Event) {
 
 // takeMessage stores a traced event about a message, if there is room. The caller holds the lock.
 func (c *Crew) takeMessage(i *instance, e *eventv1.Event) {
-	m := &c.messages
+	m, scale := &c.messages, 1
+	if c.opt.NeedsTrace {
+		scale = c.scale
+	}
 	switch {
 	case m.own.Repeats(e):
-	case m.count >= keepMessages || m.bytes >= keepMessageBytes:
+	case m.count >= keepMessages*scale || m.bytes/scale >= keepMessageBytes:
 		c.offer(i, e)
 		c.leaveOutMessages(i.peer, 1)
 	default:
@@ -62,6 +70,17 @@ func (c *Crew) takeMessage(i *instance, e *eventv1.Event) {
 // leaveOutMessages counts traced events that are not stored. The caller holds the lock.
 func (c *Crew) leaveOutMessages(p *peer, n uint64) {
 	p.LeftOut += n
-	c.opt.Book.Write(record.Change{LeftOut: map[string]uint64{record.MessageEvents: n}})
+	c.messages.leftOut += n
+	if c.messages.written == 0 || c.Now() > c.messages.written+time.Second { // there may be millions
+		c.writeLeftOut()
+	}
 	c.notify(p, nil)
+}
+
+// writeLeftOut brings the record's count of traced events without room up to date. The caller holds the lock.
+func (c *Crew) writeLeftOut() {
+	if m := &c.messages; m.leftOut > 0 {
+		c.opt.Book.Write(record.Change{LeftOut: map[string]uint64{record.MessageEvents: m.leftOut}})
+		m.leftOut, m.written = 0, c.Now()
+	}
 }

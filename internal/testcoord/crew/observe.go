@@ -3,7 +3,6 @@ package crew
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -61,10 +60,8 @@ func (c *Crew) Observe(names []string, begin func([]*record.Peer) record.Observe
 func (c *Crew) EndOf(name string, life int) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, i := range slices.Backward(c.instances) {
-		if i.peer.Name == name && i.n+1 == life && i.Ended() {
-			return i.To
-		}
+	if lives := c.peers[name].lives; life > 0 && lives[life-1].Ended() {
+		return lives[life-1].To
 	}
 	return c.Now()
 }

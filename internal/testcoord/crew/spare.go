@@ -8,7 +8,7 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// mostSpared limits the events of one Spared.
+// mostSpared limits the events of one Spared, times words.Scale.
 const mostSpared = 1_000_000
 
 // Spared keeps the events that a measure needs, if the record has no room for them.
@@ -39,7 +39,7 @@ func (c *Crew) offer(i *instance, e *eventv1.Event) {
 		case !s.traced && event.TracedVia(e) != "":
 		case !s.match(e):
 			s.judged++
-		case len(s.events) < mostSpared:
+		case len(s.events) < mostSpared*c.scale:
 			s.judged++
 			s.events = append(s.events, record.Event{At: c.Now(), Life: i.n, Event: e})
 		}

@@ -32,9 +32,8 @@ func (c *Crew) first(names []string) []string {
 	if c.opt.After == nil {
 		return names
 	}
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return slices.ContainsFunc(c.opt.After(name), func(other string) bool { return slices.Contains(names, other) })
-	})
+	starts := phrase.In(names)
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.ContainsFunc(c.opt.After(name), starts) })
 }
 
 func (c *Crew) startWithin(ctx context.Context, names []string, limit time.Duration) error {

@@ -3,6 +3,7 @@ package crew
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -28,14 +29,17 @@ func (c *Crew) AwaitSteady(ctx context.Context) {
 		}
 	}
 	waiting.Wait()
-	for n, name := range names {
-		if errs[n] != nil && ctx.Err() == nil {
-			h := c.historyOf(name)
-			text := fmt.Sprintf("%s %v; it has ended by itself %s, last with %s", name, errs[n], phrase.Counted(h.deaths, "time"), h.last)
-			kind := "respawned-after-" + c.crashKind(h.dead)
-			c.problem(Failure{Msg: text, Kind: kind, Details: c.tail(c.instanceOf(name).process)}, c.Now(), name)
-		}
+	if ctx.Err() != nil {
+		return
 	}
+	unsteady := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return errs[c.Number(name)-1] == nil })
+	c.problems(unsteady, func(n int) (Failure, time.Duration) {
+		name := unsteady[n]
+		h, err := c.historyOf(name), errs[c.Number(name)-1]
+		text := fmt.Sprintf("%s %v; it has ended by itself %s, last with %s", name, err, phrase.Counted(h.deaths, "time"), h.last)
+		kind := "respawned-after-" + c.crashKind(h.dead)
+		return Failure{Msg: text, Kind: kind, Details: c.tail(c.instanceOf(name).process)}, c.Now()
+	})
 }
 
 // NoteVersion records that some peers run another program from their next start on.
@@ -53,9 +57,9 @@ func (c *Crew) historyOf(name string) (sum history) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	longest := map[string]time.Duration{} // by version
-	for _, i := range c.instances {
+	for _, i := range c.peers[name].lives {
 		r, ok := i.process.(*respawning)
-		if !ok || i.peer.Name != name {
+		if !ok {
 			continue
 		}
 		_, h := r.state()

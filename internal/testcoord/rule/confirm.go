@@ -99,7 +99,7 @@ func (h *holding) confirm(ctx context.Context, since time.Duration) []expect.Sam
 		}
 		refuted := false
 		for _, got := range h.recheck(ctx, h.choose(ctx, n, start, asked), probes) {
-			if at := slices.Index(h.rule.Peers, got.Peer); !rule.same(steady[at], got) {
+			if at := h.peers[got.Peer].index; !rule.same(steady[at], got) {
 				steady[at], refuted = expect.Sample{}, refuted || hasAnswered(got)
 				h.note(got, h.now())
 			} else {
@@ -133,7 +133,7 @@ func (h *holding) confirmTogether(ctx context.Context, suspicion record.Verdict)
 			names = h.rule.Peers
 		}
 		for _, got := range h.recheck(ctx, names, h.rule.Probes) {
-			view[slices.Index(h.rule.Peers, got.Peer)] = got
+			view[h.peers[got.Peer].index] = got
 		}
 		if found = h.checker.check(ctx, view); found.wrong != "" {
 			h.suspicions.survived(n+1, h.now()-start, func() record.Verdict { return suspicion })

@@ -2,7 +2,6 @@ package rule
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -110,8 +109,9 @@ func (j *Judge) follow(ctx context.Context, t *tally, over <-chan struct{}, each
 func (j *Judge) update(t *tally) {
 	var peers []record.Peer
 	j.peers.Inspect(t.Peers, func(p *record.Peer) { peers = append(peers, *p) }) // events are only appended
+	ended := phrase.In(t.Ended)
 	for _, p := range peers {
-		if t.has(p.Name) || p.Status.Wanted || !slices.Contains(t.Ended, p.Name) {
+		if t.has(p.Name) || p.Status.Wanted || !ended(p.Name) {
 			t.take(p.Name, p.Events)
 		}
 	}

@@ -20,6 +20,21 @@ type watching struct {
 	subject string // of the readings
 	names   []string
 	hang    *record.Gap // guarded like the Watch; for the first long silence, or nil
+
+	explaining sync.Mutex
+	explains   func(peer string) bool // guarded by explaining; may be nil
+	explained  time.Duration          // guarded by explaining; when explains was made
+}
+
+// isExplained reports whether faults explain the silence of a peer. Peers that are silent together share the
+// work, which grows with their number.
+func (w *watching) isExplained(name string, now time.Duration) bool {
+	w.explaining.Lock()
+	defer w.explaining.Unlock()
+	if w.explains == nil || now > w.explained+samplePause {
+		w.explains, w.explained = w.judge.explainer(w.judge.book.ActiveFaults(now), w.names), now
+	}
+	return w.explains(name)
 }
 
 // Expect waits until an expectation about each of some peers is decided. It calls begun when it has begun
@@ -105,7 +120,7 @@ func (w *watching) ask(ctx, limited context.Context, i int, name string, probe e
 		got.Number = number
 		w.judge.readings.add(w.subject, got, w.judge.peers.Now())
 		now, before := w.judge.peers.Now(), hung
-		hung = silent && !w.judge.explainer(w.judge.book.ActiveFaults(now), w.names)(name)
+		hung = silent && !w.isExplained(name, now)
 		if hung && before { // a fault may have ended only just before the first question did
 			w.locked(func() { w.hang = cmp.Or(w.hang, hangGap([]string{name}, now)) })
 		}

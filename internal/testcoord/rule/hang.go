@@ -1,9 +1,9 @@
 package rule
 
 import (
-	"slices"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
@@ -43,8 +43,7 @@ func hangGap(peers []string, at time.Duration) *record.Gap {
 // explainer returns a function that reports whether faults explain the silence of one of the peers of a check.
 func (j *Judge) explainer(faults record.Faults, peers []string) func(peer string) bool {
 	all := j.peers.Present()
-	asked := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !slices.Contains(peers, name) })
-	explain := faults.Explainer(record.Silence{Asked: asked, All: all})
+	explain := faults.Explainer(record.Silence{Asked: phrase.Only(all, peers), All: all})
 	return func(peer string) bool {
 		_, explained := explain(peer)
 		return explained

@@ -63,6 +63,7 @@ type sampler struct {
 
 // sampled is what a sampler knows about a peer.
 type sampled struct {
+	index    int // in the peers of the rule
 	latest   expect.Sample
 	known    expect.Sample // the latest one that is not Silent
 	inTime   expect.Sample // the latest one that began in the rule's time
@@ -104,8 +105,8 @@ func (j *Judge) newSampler(r *Rule) *sampler {
 		subject: r.subject(),
 		answers: make(chan sampleAnswer, len(r.Peers)), changes: make(chan expect.Sample, len(r.Peers)),
 	}
-	for _, name := range r.Peers {
-		s.peers[name] = &sampled{latest: j.unanswered(name)}
+	for i, name := range r.Peers {
+		s.peers[name] = &sampled{index: i, latest: j.unanswered(name)}
 	}
 	return s
 }
@@ -182,11 +183,13 @@ func (s *sampler) round(ctx context.Context) {
 	}
 	waiting, stop := context.WithTimeout(ctx, samplePause)
 	defer stop()
-	for waiting.Err() == nil && slices.ContainsFunc(awaited, func(p *sampled) bool { return p.open }) {
-		select {
-		case a := <-s.answers:
-			s.receive(a)
-		case <-waiting.Done():
+	for _, p := range awaited {
+		for p.open && waiting.Err() == nil {
+			select {
+			case a := <-s.answers:
+				s.receive(a)
+			case <-waiting.Done():
+			}
 		}
 	}
 	for _, name := range s.rule.Peers {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
@@ -30,7 +31,8 @@ func (s *Surveyor) Survey(ctx context.Context, names []string, probes Probes) fu
 		s.note(c.probe, samples)
 	}
 	return func(without []string) (string, error) {
-		rest := filter(samples, func(got expect.Sample) bool { return !slices.Contains(without, got.Peer) })
+		leftOut := phrase.In(without)
+		rest := filter(samples, func(got expect.Sample) bool { return !leftOut(got.Peer) })
 		found, silent := c.check(ctx, rest), filter(rest, isSilent)
 		switch {
 		case found.right || found.wrong != "":

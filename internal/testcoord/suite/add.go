@@ -31,7 +31,7 @@ func (p *parser) add(l words.Line) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		if at := slices.IndexFunc(found, func(name string) bool { return slices.Contains(first, name) }); at >= 0 {
+		if at := slices.IndexFunc(found, phrase.In(first)); at >= 0 {
 			return nil, words.Wrong(w.Col, "", "there is already a peer %q; lab add takes a name that no earlier line uses", found[at])
 		}
 		a.Names = append(a.Names, phrase.Without(found, a.Names)...)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
@@ -60,9 +61,7 @@ func (f *flow) failedPeers() []string {
 	if len(blamed) > 0 {
 		return blamed
 	}
-	failed := f.coord.Record().FailedSince(f.rec.Start)
-	failed = slices.DeleteFunc(failed, func(name string) bool { return !slices.Contains(f.names, name) })
-	if len(failed) > 0 {
+	if failed := phrase.Only(f.coord.Record().FailedSince(f.rec.Start), f.names); len(failed) > 0 {
 		return failed
 	}
 	return f.names

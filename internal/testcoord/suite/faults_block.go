@@ -140,10 +140,10 @@ func (p *parser) blockFault(l words.Line) (f chaos.Fault, err error) {
 }
 
 func (a *Faults) run(ctx context.Context, f *flow) error {
-	list := slices.Clone(a.List)
+	list, present := slices.Clone(a.List), f.coord.Present()
 	for i := range list {
 		if k := list[i].Kind; !k.OfNetwork() && k != chaos.Bootstrap {
-			list[i].Peers = a.peers[i].Of(f.coord.Present())
+			list[i].Peers = a.peers[i].Of(present)
 		}
 		if list[i].Kind == chaos.Router {
 			list[i].Peers = f.coord.suite.routed(list[i].Peers)

@@ -109,7 +109,7 @@ func FuzzFormat(f *testing.F) {
 		if d := cmp.Diff(rawWords(src), rawWords(once)); d != "" {
 			t.Fatalf("formatting changes words (-before +after):\n%s", d)
 		}
-		if len(once) > maxSource || longest(once) > maxLine || longest(src) > maxLine {
+		if len(once) > MaxSource || longest(once) > maxLine || longest(src) > maxLine {
 			return // adding or removing spaces can move a suite across a limit
 		}
 		before, errBefore := parse("x.lab", string(src))

@@ -121,7 +121,7 @@ func (p *parser) enoughAt(at words.Value[words.Peers], step string, col int) err
 func (f *flow) targets(at words.Peers) []string {
 	names := at.Of(f.coord.Present())
 	if at.Any > 0 {
-		return inOrder(f.shuffled(names)[:min(at.Any, len(names))], names)
+		return phrase.Only(names, f.shuffled(names)[:min(at.Any, len(names))])
 	}
 	return names
 }

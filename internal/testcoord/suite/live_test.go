@@ -118,7 +118,7 @@ func TestLimitsApplyToEachTypedLine(t *testing.T) {
 	t.Parallel()
 	s, err := parse("a.lab", "peers alice\n")
 	for i := 0; i <= maxSteps && err == nil; i++ {
-		_, err = s.parse("lab sleep 1s #" + strings.Repeat("x", maxSource/maxSteps))
+		_, err = s.parse("lab sleep 1s #" + strings.Repeat("x", MaxSource/maxSteps))
 	}
 	if err != nil {
 		t.Error(err)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/measure"
@@ -54,11 +53,12 @@ func (v *MeasureValue) run(ctx context.Context, f *flow) error {
 	away = append(away, f.coord.away(f.names)...)
 	var marks []measure.Mark
 	var silent []expect.Sample
+	isAway := phrase.In(away)
 	for _, s := range answers {
 		switch {
 		case s.Presence == expect.Answered:
 			marks = append(marks, measure.Mark{Peer: s.Peer, At: f.coord.Now(), Text: s.Value})
-		case s.Presence != expect.Absent && !slices.Contains(away, s.Peer):
+		case s.Presence != expect.Absent && !isAway(s.Peer):
 			silent = append(silent, s)
 		}
 	}

@@ -3,7 +3,6 @@ package suite
 import (
 	"context"
 	"math"
-	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -125,7 +124,7 @@ func (c *Coordinator) hold(ctx context.Context, r *rule.Rule) record.Verdict {
 func (c *Coordinator) bindProbes(probe words.Value[expect.Probe], names []string, vars words.Vars) (rule.Probes, error) {
 	out := rule.Probes{}
 	for _, name := range names {
-		one, err := probe.Bind(words.AtPeer(name, slices.Index(c.Names(), name)+1, vars))
+		one, err := probe.Bind(words.AtPeer(name, c.Number(name), vars))
 		if err != nil {
 			return nil, err
 		}

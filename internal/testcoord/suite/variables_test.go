@@ -24,7 +24,7 @@ func TestParams(t *testing.T) {
 	if _, err := parse(map[string]string{"n": "many"}); err == nil || !strings.Contains(err.Error(), "x.lab:2:7") {
 		t.Error("the error for n=many does not point to x.lab:2:7:", err)
 	}
-	if _, err := parse(map[string]string{"n": "20000"}); err == nil {
+	if _, err := parse(map[string]string{"n": "60000"}); err == nil {
 		t.Error("too many peers are accepted")
 	}
 }

@@ -1,0 +1,52 @@
+package crew
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/record"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+func numbered(n int) (names []string) {
+	for i := range n {
+		names = append(names, fmt.Sprint("p", i+1))
+	}
+	return names
+}
+
+func TestManyDeathsAreOneProblem(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		_, run := live(t, numbered(100), Options{}, time.Minute, 5*time.Second)
+		if len(run.Problems) != FailuresShown+1 {
+			t.Fatalf("got %d problems", len(run.Problems))
+		}
+		last := run.Problems[FailuresShown]
+		if !strings.HasSuffix(last.Text, "died: exit status 1; 79 more peers failed, too") || len(last.Peers) != 80 {
+			t.Errorf("the last problem is %q, at %d peers", last.Text, len(last.Peers))
+		}
+	})
+}
+
+func TestLimitsGrowWithThePeers(t *testing.T) {
+	t.Parallel()
+	for _, needed := range []bool{false, true} {
+		c := New(numbered(2000), Options{Book: record.New(record.Run{}), Trace: true, NeedsTrace: needed})
+		c.messages.count = keepMessages
+		for range 5 {
+			c.TraceMessage("p1", &eventv1.Event{What: &eventv1.Event_Sent{Sent: &eventv1.Message{Via: event.ViaPacket}}})
+		}
+		run := c.Record()
+		if kept, left := len(run.Events), run.LeftOut[record.MessageEvents]; needed && kept != 5 || !needed && left != 5 {
+			t.Errorf("with NeedsTrace=%v, %d events are kept and %d left out", needed, kept, left)
+		}
+		if c.opt.StartTimeout != time.Minute || c.endTimeout() != 20*time.Second {
+			t.Errorf("the peers get %s to start, and %s to end", c.opt.StartTimeout, c.endTimeout())
+		}
+	}
+}
