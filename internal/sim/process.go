@@ -24,8 +24,9 @@ type process struct {
 	end      func() error // kills it, waits, and returns how it ended
 	cpuTime  func() time.Duration
 
-	progress atomic.Bool // whether there was progress since the last check
-	writing  atomic.Bool // whether run is writing to a record, which may be slow
+	now      atomic.Int64 // the latest message.Now
+	progress atomic.Bool  // whether there was progress since the last check
+	writing  atomic.Bool  // whether run is writing to a record, which may be slow
 }
 
 func start(begin func() (*exec.Cmd, error)) (*process, error) {
@@ -53,11 +54,15 @@ func start(begin func() (*exec.Cmd, error)) (*process, error) {
 
 // run sends a task to the worker, and copies the record of the run until the run has ended.
 func (w *process) run(t *Task, record io.Writer) *Ended {
+	w.now.Store(0)
 	err := w.tasks.Encode(t)
 	for err == nil {
 		var m message
 		if err = w.messages.Decode(&m); err != nil {
 			break
+		}
+		if m.Now > 0 {
+			w.now.Store(int64(m.Now))
 		}
 		if w.stuck = m.Stuck; w.stuck != "" {
 			continue

@@ -5,6 +5,7 @@ import (
 	"encoding/gob"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -29,7 +30,8 @@ type Ended struct {
 // ended.
 type message struct {
 	Output []byte
-	Stuck  string // why there is no progress since the last message; further lines have a stack
+	Stuck  string        // why there is no progress since the last message; further lines have a stack
+	Now    time.Duration // the simulated time, or 0
 	Ended  *Ended
 }
 
@@ -37,7 +39,7 @@ type message struct {
 // input, Work cancels what still runs, and waits a while for the end. Then this process must end.
 func Work(in io.Reader, out io.Writer, run func(context.Context, *Task, Output) *Ended) {
 	ctx, cancel := context.WithCancel(context.Background())
-	o := Output{gob.NewEncoder(out)}
+	o := Output{gob.NewEncoder(out), &atomic.Int64{}}
 	o.send(message{})
 	var running sync.WaitGroup
 	for tasks := gob.NewDecoder(in); ; {
@@ -57,7 +59,13 @@ func Work(in io.Reader, out io.Writer, run func(context.Context, *Task, Output) 
 }
 
 // Output sends the record of a run to the pool.
-type Output struct{ messages *gob.Encoder }
+type Output struct {
+	messages *gob.Encoder
+	now      *atomic.Int64
+}
+
+// SetTime sets the simulated time that Watch reports.
+func (o Output) SetTime(now time.Duration) { o.now.Store(int64(now)) }
 
 // send ignores errors, because this process ends soon if the pool is gone.
 func (o Output) send(m message) { _ = o.messages.Encode(m) }
@@ -87,7 +95,7 @@ func (o Output) Watch(progress func() (steps uint64, why string)) (stop func()) 
 				why = ""
 			}
 			last = steps
-			o.send(message{Stuck: why})
+			o.send(message{Stuck: why, Now: time.Duration(o.now.Load())})
 		}
 	}()
 	return func() { close(done) }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/netip"
 	"os"
@@ -31,6 +32,7 @@ import (
 type audience struct {
 	line *terminal.Line // nil without a terminal
 	site *report.Site   // nil without --ui
+	log  io.Writer      // gets the status now and then, if there is no line; may be nil
 
 	looking sync.Mutex // held while look runs, or a prompt uses the terminal
 
@@ -45,6 +47,7 @@ type shownRun struct {
 	began    time.Time
 	book     *record.Book
 	page     *report.Shown                   // nil without a site
+	steps    int                             // how many had ended at the latest call of audience.tell
 	waiting  atomic.Pointer[func() []string] // returns the peers that the run waits for; may be nil
 }
 
@@ -68,14 +71,51 @@ const lookEvery = 125 * time.Millisecond
 
 // start shows the status of the runs until stop is called.
 func (a *audience) start() (stop func()) {
-	if a.line == nil && a.site == nil {
-		return func() {}
+	endLooks, endLog := func() {}, func() {}
+	if a.line != nil || a.site != nil {
+		endLooks = sleep.Repeat(context.Background(), lookEvery, func(context.Context) { a.look() })
 	}
-	end := sleep.Repeat(context.Background(), lookEvery, func(context.Context) { a.look() })
+	if a.line == nil && a.log != nil {
+		endLog = sleep.Repeat(context.Background(), quietAtMost, func(context.Context) { a.tell() })
+	}
 	return func() {
-		end()
+		endLooks()
+		endLog()
 		a.line.Set("")
 	}
+}
+
+// quietAtMost is the time between lines that show that a long step or run still makes progress.
+const quietAtMost = 30 * time.Second
+
+// tell prints the status of the runs in which no step has ended since its last call.
+func (a *audience) tell() {
+	going := a.running()
+	for _, s := range going {
+		run, name := s.book.Run(), ""
+		if len(going) > 1 {
+			name = phrase.Clean(s.name)
+		}
+		quiet := len(run.Steps) == s.steps && time.Since(s.began) >= quietAtMost/2
+		if status := terminal.Status(run, nil); quiet && status != "" {
+			_, _ = fmt.Fprintln(a.log, terminal.Join(terminal.Elapsed(time.Since(s.began)), name, status))
+		}
+		s.steps = len(run.Steps)
+	}
+}
+
+func (a *audience) running() []*shownRun {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Clone(a.going)
+}
+
+// started returns the share of the peers that have started, if there is exactly one run. Otherwise it returns 0.
+func (a *audience) started() float64 {
+	if going := a.running(); len(going) == 1 {
+		return startedShare(going[0].book.Run())
+	}
+	return 0
 }
 
 // pause removes the status until resume is called.

@@ -44,6 +44,26 @@ func TestAudience(t *testing.T) {
 	})
 }
 
+func TestProgressInALog(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		a := &audience{log: &log}
+		stop := a.start()
+		synctest.Wait()
+		book := a.begin(record.Run{Peers: []string{"alice"}}, "long").book
+		book.Write(record.Change{Life: &record.Life{Peer: "alice", State: record.Up}})
+		book.Write(record.Change{Step: &record.Step{Line: 2, Text: "all init", Status: record.Passed}})
+		book.Write(record.Change{Step: &record.Step{Line: 3, Text: "lab sleep 1m", Status: record.Running}})
+		book.SetSimulated(12 * time.Second)
+		<-time.After(70 * time.Second)
+		stop()
+		if want := "1m00s  (12.0s simulated)  1 alive  3 lab sleep 1m\n"; log.String() != want {
+			t.Errorf("got %q, want %q", &log, want)
+		}
+	})
+}
+
 func TestAudienceWithoutTerminal(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder

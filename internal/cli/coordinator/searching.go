@@ -58,8 +58,10 @@ func (f *searching) readSuite(std cmdline.Stdio, apps []func() app.App, file str
 // runnable returns the spec of the suite that was read last, and the function that runs it.
 func (f *searching) runnable(of *suite.Suite) (sim.Spec, explore.Runner) {
 	if f.real.chosen() {
+		f.needs.add(of, f.real.runner)
 		return sim.Spec{Sources: of.Sources}, f.real.run(of)
 	}
+	f.needs.add(of, &f.Simulator)
 	return *f.Spec(&f.setup, of), f.run(of)
 }
 
@@ -97,6 +99,13 @@ func (f *searching) runnerSetup() *lab.Setup {
 
 // withRunner is like simulating.during, for the chosen runner.
 func (f *searching) withRunner(ctx context.Context, std cmdline.Stdio, work func(context.Context) (bool, error)) error {
+	f.needs.atOnce, f.needs.flag = f.explore.Jobs, "--jobs"
+	if more := f.explore.Last - f.explore.First; more < uint64(f.explore.Jobs) { //nolint:gosec // it is positive
+		f.needs.atOnce = int(more) + 1 //nolint:gosec // less than Jobs
+	}
+	if f.pods > 0 || f.merge != "" {
+		f.needs.atOnce = 1 // to shrink, or for a report
+	}
 	if !f.real.chosen() {
 		return f.during(ctx, std, work)
 	}

@@ -14,6 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/system/memory"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -67,6 +68,9 @@ func (f *runFlags) during(
 	s := &session{flags: f, apps: apps, audience: &audience{}, std: std}
 	if !f.hands.lab {
 		s.audience.line, s.std = newLine(std)
+	}
+	if f.hands.flag() == "" {
+		s.audience.log = s.std.Err
 	}
 	logs, err := f.open(s.std.Err)
 	if err != nil {
@@ -144,7 +148,8 @@ func (s *session) once(ctx context.Context, paths []string) error {
 		r.err = cmp.Or(r.err, r.addWrong(w, standIns[i]))
 	}
 	if len(suites) > 0 {
-		r.runAll(ctx)
+		short := s.guard(suites).during(ctx, r.runAll)
+		r.err = errors.Join(r.err, short)
 	}
 	err = errors.Join(r.err, r.reports.write())
 	defer r.reports.printPath(s.std.Out)                                 // also after Ctrl-C
@@ -159,6 +164,19 @@ func (s *session) once(ctx context.Context, paths []string) error {
 		return cmdline.Exit{Code: cmdline.Failed}
 	}
 	return err
+}
+
+// guard returns the guard for the runs of some suites.
+func (s *session) guard(suites []*suite.Suite) memoryGuard {
+	f := s.flags
+	g := memoryGuard{demand: demand{atOnce: f.parallel, flag: "--parallel"}, free: memory.Free, say: f.Say, started: s.audience.started}
+	if rounds := f.rounds(); rounds > 0 {
+		g.atOnce = min(g.atOnce, min(rounds, g.atOnce)*len(suites))
+	}
+	for _, of := range suites {
+		g.add(of, f.runner)
+	}
+	return g
 }
 
 // parse reads the suites in these files and folders.

@@ -115,14 +115,18 @@ func (s *Line) draw() {
 	_, _ = io.WriteString(s.out, "\r"+text+"\x1b[J") // overwrite the old status, to avoid flicker
 }
 
-// Status describes an unfinished run: its peers, the peers that the run waits for, and the current
-// step.
+// Status describes an unfinished run: its simulated time, its peers, the peers that the run waits for,
+// and the current step.
 func Status(r *record.Run, waiting []string) string {
 	waits := ""
 	if len(waiting) > 0 {
 		waits = "waits for " + phrase.JoinFirst(waiting, 3, ", ")
 	}
-	return Join(peers(r), waits, doing(r))
+	simulated := ""
+	if r.Simulated > 0 {
+		simulated = "(" + Elapsed(r.Simulated) + " simulated)"
+	}
+	return Join(simulated, peers(r), waits, doing(r))
 }
 
 // Join joins the non-empty parts of a status.

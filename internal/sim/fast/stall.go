@@ -4,17 +4,22 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"peerlab.example/peerlab/internal/command"
 )
 
 // stallLooks is after how many looks without progress the stacks are taken. That stops all goroutines, so it
-// happens once in each stall.
+// happens once in each stall. It grows by words.Scale.
 const stallLooks = 4
 
 // progress tells whether the virtual time of a run moves, and otherwise what holds it up.
 type progress struct {
-	now atomic.Uint64
+	patience int                 // see stallLooks
+	show     func(time.Duration) // gets the virtual time at each look
+
+	now     atomic.Int64 // since bubbleStart
+	changes atomic.Int64 // of the record; thousands of peers start in no virtual time
 
 	// Only look uses these.
 	last   uint64
@@ -22,16 +27,24 @@ type progress struct {
 	stacks []string
 }
 
+// bubbleStart is when virtual time begins.
+var bubbleStart = time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC)
+
+// beat notes the virtual time.
+func (p *progress) beat() { p.now.Store(int64(time.Since(bubbleStart))) }
+
 // look is the function for sim.Output.Watch.
-func (p *progress) look() (now uint64, why string) {
-	if now = p.now.Load(); now != p.last {
-		p.last, p.still, p.stacks = now, 0, nil
+func (p *progress) look() (steps uint64, why string) {
+	p.show(time.Duration(p.now.Load()))
+	steps = uint64(p.now.Load() + p.changes.Load()) //nolint:gosec // both are positive
+	if steps != p.last {
+		p.last, p.still, p.stacks = steps, 0, nil
 	}
-	if p.still++; p.still == stallLooks {
+	if p.still++; p.still == p.patience {
 		p.stacks = command.WaitLines(holdingTime(command.AllStacks()))
 	}
 	why = "no progress: a peer or a rule is in an endless loop, or a lock is never released"
-	return now, strings.Join(append([]string{why}, p.stacks...), "\n")
+	return steps, strings.Join(append([]string{why}, p.stacks...), "\n")
 }
 
 // holdingTime returns the stacks of the goroutines that keep virtual time from moving: they run, or wait for a lock.

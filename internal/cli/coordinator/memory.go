@@ -1,0 +1,141 @@
+package coordinator
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/system/memory"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// These are the bytes that peerlab needs besides the user's program. docs/performance.md has the measurements.
+const (
+	fastPeer       = 400e3
+	repeatablePeer = 11e6
+	realPeer       = 7e6
+	// With membership, each peer knows each other, and the record has an event about that.
+	memberPair = 2e3
+)
+
+// demand describes the largest of some runs.
+type demand struct {
+	peers   int
+	bytes   float64 // an estimate
+	cheaper []string
+	// atOnce is the number of runs at the same time, and flag sets it.
+	atOnce int
+	flag   string
+}
+
+// placing is the part of a runner that decides what a peer costs.
+type placing interface {
+	About() suite.Runner
+	Again() (flags []string, exact bool)
+}
+
+// add takes a suite into account.
+func (d *demand) add(of *suite.Suite, r placing) {
+	_, repeatable := r.Again()
+	about, n := r.About(), float64(len(of.Peers))
+	each, cheaper := realPeer, []string{"fewer peers"}
+	switch {
+	case about.Name == "kubernetes" || about.Name == "attach": // the peers are elsewhere
+		each = 0
+	case about.Virtual && !repeatable:
+		each = fastPeer
+	case about.Virtual && of.NeedsInit():
+		each, cheaper = repeatablePeer, append(cheaper, "--fast")
+	case about.Virtual:
+		each = repeatablePeer
+	case of.NeedsInit():
+		cheaper = append(cheaper, "--runner sim --fast")
+	}
+	if of.Program.Gossips() {
+		each, cheaper = each+n*memberPair, append(cheaper, `"profile none"`)
+	}
+	if n*each >= d.bytes {
+		d.peers, d.bytes, d.cheaper = len(of.Peers), n*each, cheaper
+	}
+}
+
+// total returns the estimate for all runs at once.
+func (d *demand) total() float64 { return d.bytes * float64(max(d.atOnce, 1)) }
+
+// String returns the runs, such as "2 runs with 100 peers".
+func (d *demand) String() string {
+	return phrase.Counted(max(d.atOnce, 1), "run") + " with " + phrase.Counted(d.peers, "peer")
+}
+
+func (d *demand) advice() string {
+	ways := d.cheaper
+	if d.atOnce > 1 {
+		ways = append([]string{"a lower " + d.flag}, ways...)
+	}
+	return "try " + strings.Join(ways, ", or ")
+}
+
+// memoryGuard ends runs before the kernel kills them for lack of memory. An estimate may be wrong, so it only causes
+// a warning.
+type memoryGuard struct {
+	demand
+	free func() (bytes int64, known bool)
+	say  func(format string, args ...any)
+	// started returns the share of the peers that have started, or 0 if that is unknown. It may be nil.
+	started func() float64
+}
+
+// during calls work with a context that ends when memory runs short. It then returns an error that says so.
+func (g memoryGuard) during(ctx context.Context, work func(context.Context)) error {
+	room, known := g.free()
+	if !known {
+		work(ctx)
+		return nil
+	}
+	if g.total() > float64(room) {
+		g.say("warning: %s may need %s of memory, and only %s are free; %s", &g.demand, size(g.total()), size(float64(room)), g.advice())
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	verdict := make(chan error)
+	go func() { // ends with ctx
+		var err error
+		if memory.AwaitShortage(ctx, room, g.free) {
+			err = g.shortage(float64(room))
+			cancel(err)
+		}
+		verdict <- err
+	}()
+	work(ctx)
+	cancel(nil)
+	return <-verdict
+}
+
+// shortage returns the error for runs that have used up their room.
+func (g memoryGuard) shortage(room float64) error {
+	need, basis := g.total(), ""
+	if g.started != nil {
+		if share := g.started(); share > 0 && share < 1 {
+			need, basis = max(need, room/share), fmt.Sprintf(" by %.0f%% of the peers", 100*share)
+		}
+	}
+	estimate := "more"
+	if need > room {
+		estimate = "about " + size(need)
+	}
+	const text = "%w: the %s that were free are used up%s; %s would need %s; %s"
+	return fmt.Errorf(text, memory.ErrShort, size(room), basis, &g.demand, estimate, g.advice())
+}
+
+// startedShare returns the share of the peers of a run whose first process has started.
+func startedShare(r *record.Run) float64 {
+	return float64(min(len(r.Lives), len(r.Peers))) / float64(max(len(r.Peers), 1))
+}
+
+func size(bytes float64) string {
+	if bytes < 1e9 {
+		return fmt.Sprintf("%.0f MB", bytes/1e6)
+	}
+	return fmt.Sprintf("%.1f GB", bytes/1e9)
+}

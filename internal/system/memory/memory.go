@@ -1,0 +1,122 @@
+// Package memory tells how much memory is free, and notices when it is about to run out. Only Linux
+// provides the figures.
+//
+//	if free, known := memory.Free(); known && memory.AwaitShortage(ctx, free, memory.Free) {
+//		cancel(memory.ErrShort)
+//	}
+package memory
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/sleep"
+)
+
+// ErrShort is the cause of a context that was cancelled for lack of memory. There is no room for a slow end.
+var ErrShort = errors.New("out of memory")
+
+// AwaitShortage reports whether memory runs short before ctx ends: if it shrinks as it just did, less
+// than a hundredth of room will be free.
+func AwaitShortage(ctx context.Context, room int64, free func() (int64, bool)) bool {
+	const every = 50 * time.Millisecond
+	for before := room; sleep.For(ctx, every) == nil; {
+		now, known := free()
+		if !known {
+			continue
+		}
+		if fall := before - now; fall > 0 && now-fall < room/100 {
+			return true
+		}
+		before = now
+	}
+	return false
+}
+
+// Free returns how many more bytes this process and its children can use, within the limits of the machine
+// and of their cgroups. It includes swap space, and caches that the kernel can drop.
+func Free() (bytes int64, known bool) { return freeIn(os.DirFS("/")) }
+
+func freeIn(root fs.FS) (int64, bool) {
+	kilobytes := table(root, "proc/meminfo")
+	available, known := kilobytes["MemAvailable:"]
+	free := available << 10
+	groups, _ := fs.ReadFile(root, "proc/self/cgroup") // without the file, there are no cgroups
+	for line := range strings.Lines(string(groups)) {
+		switch fields := strings.SplitN(strings.TrimSpace(line), ":", 3); {
+		case len(fields) < 3:
+		case fields[1] == "":
+			free = version2.limit(root, fields[2], free)
+		case slices.Contains(strings.Split(fields[1], ","), "memory"):
+			free = version1.limit(root, fields[2], free)
+		}
+	}
+	return free + kilobytes["SwapFree:"]<<10, known
+}
+
+// cgroups describes the files of one version of cgroups.
+type cgroups struct {
+	mount, max, usage string
+	kernel            string   // the file with the kernel's part of usage, which is mostly caches; may be ""
+	caches            []string // in memory.stat
+}
+
+var (
+	version1 = cgroups{
+		mount: "sys/fs/cgroup/memory", max: "memory.limit_in_bytes", usage: "memory.usage_in_bytes",
+		kernel: "memory.kmem.usage_in_bytes", caches: []string{"total_active_file", "total_inactive_file"},
+	}
+	version2 = cgroups{
+		mount: "sys/fs/cgroup", max: "memory.max", usage: "memory.current",
+		caches: []string{"active_file", "inactive_file", "slab_reclaimable"},
+	}
+)
+
+// limit returns free, or less if a cgroup or one above it has less. A container may see only the topmost.
+func (c cgroups) limit(root fs.FS, group string, free int64) int64 {
+	dir := path.Join(c.mount, group)
+	if most, limited := number(root, path.Join(dir, c.max)); limited {
+		if used, _ := number(root, path.Join(dir, c.usage)); most-used < free {
+			free = min(free, most-used+c.cached(root, dir))
+		}
+	}
+	if above := path.Dir(group); above != group {
+		return c.limit(root, above, free)
+	}
+	return free
+}
+
+func (c cgroups) cached(root fs.FS, dir string) int64 {
+	sum, _ := number(root, path.Join(dir, c.kernel))
+	stat := table(root, path.Join(dir, "memory.stat"))
+	for _, name := range c.caches {
+		sum += stat[name]
+	}
+	return sum
+}
+
+// number reads a file with one number. ok is false if the file is missing, or has a word such as "max".
+func number(root fs.FS, file string) (n int64, ok bool) {
+	text, _ := fs.ReadFile(root, file)
+	n, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
+	return n, err == nil
+}
+
+// table reads a file whose lines begin with a name and a number. A missing file has none.
+func table(root fs.FS, file string) map[string]int64 {
+	text, _ := fs.ReadFile(root, file)
+	numbers := map[string]int64{}
+	for line := range strings.Lines(string(text)) {
+		if fields := strings.Fields(line); len(fields) >= 2 {
+			numbers[fields[0]], _ = strconv.ParseInt(fields[1], 10, 64)
+		}
+	}
+	return numbers
+}
