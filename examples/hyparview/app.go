@@ -17,6 +17,7 @@ import (
 const service = "overlay"
 
 // overlay runs one node at a peer. With MODE=flood in its environment, the node builds no tree.
+// With JOIN_WITHIN=10s, it joins at a random time of its first ten seconds.
 type overlay struct {
 	peer    app.Peer
 	conn    net.PacketConn
@@ -33,11 +34,16 @@ func (o *overlay) Start(_ context.Context, peer app.Peer) (err error) {
 	if mode != "tree" && mode != "flood" {
 		return fmt.Errorf("MODE is %q; use tree or flood", mode)
 	}
+	within, err := time.ParseDuration(cmp.Or(app.Getenv(peer, "JOIN_WITHIN"), "1s"))
+	if err != nil {
+		return fmt.Errorf("JOIN_WITHIN: %w", err)
+	}
 	if o.conn, err = peer.ListenPacket(service); err != nil {
 		return err
 	}
 	o.peer = peer
 	s := settings{active: 5, passive: 30, flood: mode == "flood"} // the sizes in the papers
+	s.joinAfter = rand.IntN(max(1, int(within/period)))
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.node = newNode(o, s, o.conn.LocalAddr().(app.Addr).Member, rand.New(rand.NewPCG(rand.Uint64(), 0)))
@@ -107,7 +113,10 @@ func (o *overlay) contact() string {
 func (o *overlay) Commands() []app.Spec {
 	return []app.Spec{
 		{Name: "overlay view", Summary: "show the active and the passive view", Run: o.view},
-		{Name: "overlay publish", Summary: "broadcast a message, and print its ID", Run: o.publish},
+		{
+			Name: "overlay publish", Summary: "broadcast a message, and print its ID", Run: o.publish,
+			Params: []app.Param{{Name: "id", Kind: app.Text, Optional: true}},
+		},
 	}
 }
 
@@ -116,8 +125,8 @@ func (o *overlay) view(context.Context, *app.Env, app.Args) (view any, err error
 	return view, err
 }
 
-func (o *overlay) publish(context.Context, *app.Env, app.Args) (any, error) {
-	id := fmt.Sprintf("%08x", rand.Uint32())
+func (o *overlay) publish(_ context.Context, _ *app.Env, args app.Args) (any, error) {
+	id := cmp.Or(args.String("id"), fmt.Sprintf("%08x", rand.Uint32()))
 	return id, o.with(func(n *node) { n.broadcast(id) })
 }
 

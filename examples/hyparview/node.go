@@ -28,6 +28,7 @@ type message struct {
 type settings struct {
 	active, passive int  // the sizes of the views
 	flood           bool // no tree: each neighbour gets each broadcast
+	joinAfter       int  // ticks
 }
 
 // node is one participant. view.go has its HyParView, and tree.go its Plumtree.

@@ -51,6 +51,19 @@ func TestTreeSavesCopies(t *testing.T) {
 	}
 }
 
+// TestPapers runs the paper's experiment with 300 peers. The same nodes in a bare event loop have a mean path of
+// 3.85, a clustering of 0.012, and 5 or 6 hops to the last peer.
+func TestPapers(t *testing.T) {
+	t.Parallel()
+	command := strings.Fields("run . coordinator run --runner sim --fast papers.lab")
+	for param := range strings.FieldsSeq("n=300 half=150 path_from=3.7 path_to=4 clustering=0.03 hops_from=4 hops_to=7") {
+		command = append(command, "--set", param)
+	}
+	if out, err := exec.CommandContext(t.Context(), "go", command...).CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
 func TestChurn(t *testing.T) {
 	t.Parallel()
 	mean := study(t, "--vary up=1m --set seconds=30 churn.lab")
