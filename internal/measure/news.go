@@ -34,7 +34,11 @@ func (n News) Until(share float64) record.Number {
 // NewsOf returns the news about members, and then the messages. events are those of the run, in the
 // order of time.
 func NewsOf(r *record.Run, events []record.Event) []News {
-	all := append(memberNews(events, newUptimes(r)), messageNews(events)...)
+	var all []News
+	if !WithoutMembership(r) {
+		all = memberNews(events, newUptimes(r))
+	}
+	all = append(all, messageNews(events)...)
 	for _, n := range all {
 		for i, s := range n.Knew {
 			n.Knew[i] = record.Lasting(s.Peer, n.Knew[0].To, s.To)
@@ -42,6 +46,10 @@ func NewsOf(r *record.Run, events []record.Event) []News {
 	}
 	return all
 }
+
+// WithoutMembership reports whether the peers of a run had the profile none. Each of them then logs only
+// that it has joined or left itself.
+func WithoutMembership(r *record.Run) bool { return r.Gossip.Profile == "none" }
 
 // rumour is news whose events are still being read.
 type rumour struct {

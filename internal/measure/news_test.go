@@ -59,4 +59,8 @@ func TestNews(t *testing.T) {
 	if d := cmp.Diff(want, all); d != "" {
 		t.Errorf("-want +got:\n%s", d)
 	}
+	r.Gossip.Profile = "none"
+	if got := NewsOf(r, r.Events); len(got) != 1 || got[0].Kind != "message" {
+		t.Errorf("got %v without membership, want only the message", got)
+	}
 }

@@ -29,7 +29,7 @@ type contacts struct {
 	self    app.Member   // guarded by mu
 	members []app.Member // guarded by mu; the peers of the roster, and self; replaced, never changed
 	placed  bool         // guarded by mu; whether the latest roster has this peer
-	earlier []string     // guarded by mu; IDs of the peers that had a place before this peer got one
+	earlier []string     // guarded by mu; IDs of the entries that had a place before this peer got one
 	// noted has the hashes of IDs that Member has checked and noted, because each packet needs two calls.
 	// The address selects the entry, so a new name at an address replaces the old one.
 	noted [64]uint64 // guarded by mu
@@ -175,10 +175,10 @@ func (c *contacts) follow(r *bootstrapv1.Roster) {
 		m := app.Member{
 			ID: idOf(e), Name: e.GetName(), RPCAddr: entryAddr(e), State: app.Alive, JoinedAt: e.GetJoinedAt().AsTime(), Apps: c.self.Apps,
 		}
-		if placed && c.placed && !slices.Contains(c.earlier, m.ID) {
+		if placed && c.placed && !slices.Contains(c.earlier, e.GetId()) {
 			after = append(after, m)
 		} else {
-			before, earlier = append(before, m), append(earlier, m.ID)
+			before, earlier = append(before, m), append(earlier, e.GetId())
 		}
 	}
 	c.members, c.placed, c.earlier = slices.Concat(before, []app.Member{c.self}, after), placed, earlier

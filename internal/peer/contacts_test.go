@@ -60,6 +60,20 @@ func TestContactsComeFromTheRoster(t *testing.T) {
 	})
 }
 
+func TestOnePeerIsFirstAfterAllHaveRestartedAtTheirAddresses(t *testing.T) {
+	inLab(t, func(l *testLab) {
+		alice, bob := l.joined("alice", noMembership), l.joined("bob", noMembership)
+		do("member shutdown", alice)
+		do("member shutdown", bob)
+		<-time.After(time.Second)
+		alice.mustInit()
+		bob.mustInit()
+		<-time.After(time.Minute)
+		alice.wantContacts("alice bob")
+		bob.wantContacts("alice bob")
+	})
+}
+
 func TestPeersOutsideTheRosterRarelyCallTheService(t *testing.T) {
 	inLab(t, func(l *testLab) {
 		carol, _ := l.strangers()
@@ -167,9 +181,7 @@ func TestContactsNeedTheToken(t *testing.T) {
 		if _, err := eve.app.peer.Connect(l.t.Context(), dave.self().ID, "echo"); err == nil {
 			t.Error("eve has connected")
 		}
-		if err := eve.app.peer.Send(l.t.Context(), dave.byID(), nil); err == nil {
-			t.Error("eve has sent a message")
-		}
+		wantError(t, eve.app.peer.Send(l.t.Context(), dave.byID(), nil), app.ErrGone, "another token")
 		_, _ = eve.socket("dice").WriteTo([]byte("forged"), dice.LocalAddr())
 		<-time.After(time.Second)
 		wantPacket(t, carol.socket("dice"), dice, "six")

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -50,6 +51,8 @@ type runData struct {
 	Measures []measureGroup   `json:"measures"`
 	Duration int64            `json:"us"` // microseconds
 	Blocks   []block          `json:"blocks"`
+	// NoMembership is set if the peers believe nothing about each other.
+	NoMembership bool `json:"noMembership,omitempty"`
 	trace
 	following
 }
@@ -66,7 +69,7 @@ func newRunPage(r *record.Run, log []block, f following) runPage {
 		assets: newAssets(f.Next != "", runData{
 			Peers: phrase.Each(r.Peers, short), Lives: phrase.Each(r.Lives, shortLife), Steps: phrase.Each(r.Steps, shortStep),
 			Sections: phrase.Each(r.Sections, shortSection), Measures: groups, Duration: r.Duration.Microseconds(), Blocks: log, following: f,
-			trace: traceOf(r),
+			trace: traceOf(r), NoMembership: measure.WithoutMembership(r),
 		}, runFiles...),
 	}
 }

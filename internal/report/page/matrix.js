@@ -104,7 +104,7 @@ function drawStrip() {
 }
 
 function drawBeliefs() {
-  offer("beliefs", log.members && gossip.shown);
+  offer("beliefs", log.members && gossip.shown && !run.noMembership);
   if ($("beliefs").hidden) return;
   const v = viewsAt(moment.t);
   drawStrip();

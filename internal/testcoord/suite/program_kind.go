@@ -57,6 +57,9 @@ func (p *parser) blind() map[string]string {
 	for _, kind := range []string{"suspected", "recovered", "lost", "updated", "data"} {
 		all["event "+kind] = noMembership
 	}
+	for _, kind := range []string{"joined", "left"} {
+		all["event "+kind+" peer"] = noMembership + "; each logs this event only about itself, so leave out the field peer"
+	}
 	for _, name := range p.builtIn.MemberMetrics {
 		all["metric "+name] = noMembership
 	}
