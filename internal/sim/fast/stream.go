@@ -109,7 +109,7 @@ func (e peerEnd) Recv() (m *testcoordv1.AttachResponse, err error) {
 	}
 	e.mu.Unlock()
 	network.AwaitThaw(e.host, e.peer.Done())
-	if err = cmp.Or(e.peer.Err(), err); err != nil {
+	if err := cmp.Or(e.peer.Err(), err); err != nil {
 		return nil, err
 	}
 	return m, nil
