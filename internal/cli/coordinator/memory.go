@@ -11,13 +11,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// These are the bytes that peerlab needs besides the user's program. docs/performance.md has the measurements.
+// These are the bytes that peerlab needs besides the user's program, by the peak of resident memory.
 const (
 	fastPeer       = 400e3
 	repeatablePeer = 11e6
 	realPeer       = 7e6
 	// With membership, each peer knows each other, and the record has an event about that.
-	memberPair = 2e3
+	memberPair = 8e3
 )
 
 // demand describes the largest of some runs.
