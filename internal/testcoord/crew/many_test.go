@@ -1,6 +1,7 @@
 package crew
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -29,6 +30,28 @@ func TestManyDeathsAreOneProblem(t *testing.T) {
 		last := run.Problems[FailuresShown]
 		if !strings.HasSuffix(last.Text, "died: exit status 1; 79 more peers failed, too") || len(last.Peers) != 80 {
 			t.Errorf("the last problem is %q, at %d peers", last.Text, len(last.Peers))
+		}
+	})
+}
+
+// sluggish is a Program whose Start takes a second, whatever becomes of its context.
+type sluggish struct{ *mortal }
+
+func (s sluggish) Start(ctx context.Context, name string, m Machine) (Process, error) {
+	<-time.After(time.Second)
+	return s.mortal.Start(ctx, name, m)
+}
+
+func TestCancelledStartLaunchesNoMore(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		m, names := &mortal{lives: []time.Duration{time.Hour}}, numbered(5*launchesAtOnce)
+		c := New(names, Options{Book: record.New(record.Run{}), Program: sluggish{m}, Machine: func(string) Machine { return Bare{} }})
+		defer c.Close()
+		ctx, stop := context.WithTimeout(t.Context(), 1500*time.Millisecond)
+		defer stop()
+		if err := c.Start(ctx, names); err == nil || len(m.starts) != 2*launchesAtOnce {
+			t.Errorf("got %d processes and the error %v, want those of two rounds, and an error", len(m.starts), err)
 		}
 	})
 }

@@ -143,8 +143,25 @@ func (c *Crew) awaitReady(ctx context.Context, i *instance) error {
 	return nil
 }
 
+// launchesAtOnce limits the peers whose processes are being started. So a run that is cancelled, for example for lack
+// of memory, does not go on to start thousands.
+const launchesAtOnce = 100
+
+// awaitLaunch takes a place in launching, and reports whether it had to wait.
+func (c *Crew) awaitLaunch() (waited bool) {
+	select {
+	case c.launching <- struct{}{}:
+		return false
+	default:
+		c.launching <- struct{}{}
+		return true
+	}
+}
+
 // launch starts the process of a peer, unless people start the peers.
 func (c *Crew) launch(ctx context.Context, name string) (*instance, error) {
+	waited := c.awaitLaunch()
+	defer func() { <-c.launching }()
 	c.mu.Lock()
 	p := c.peers[name]
 	if c.opt.Machine == nil {
@@ -154,6 +171,9 @@ func (c *Crew) launch(ctx context.Context, name string) (*instance, error) {
 	i := c.newInstance(p) // before Start, because the peer may attach before Start returns
 	c.mu.Unlock()
 	start := func(ctx context.Context) (Process, error) {
+		if waited && ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
 		c.resetTraffic(ctx, i)
 		return c.opt.Program.Start(ctx, name, overheard{p.machine, c, i})
 	}
