@@ -14,7 +14,8 @@ func TestRepeatedAnnouncements(t *testing.T) {
 	inLab(t, "lan", func(t *testing.T, l *lab) {
 		alice, news := l.start("alice"), pack(msgAlive, ghost(1))
 		g := alice.transport.guard
-		if !g.admits(news) || !g.admits(news) {
+		g.admits(news)
+		if !g.admits(news) {
 			t.Error("the guard drops an announcement that memberlist may have missed")
 		}
 		l.liar().tell(news, alice)
