@@ -102,13 +102,14 @@ func measure(b *testing.B, line ...string) (c cost) {
 	}
 }
 
-// notePeaks notes the peak memory of a process and of its descendants, in MB.
+// notePeaks notes the peak memory of a process and of its descendants, in MB. It leaves out pages of
+// files, because Linux counts the pages that simulated machines share once for each machine.
 func notePeaks(peaks map[string]float64, pid string) {
 	status, _ := os.ReadFile("/proc/" + pid + "/status") // fails if the process has ended
-	_, rest, _ := strings.Cut(string(status), "VmHWM:")
+	_, rest, _ := strings.Cut(string(status), "RssAnon:")
 	var kib float64
 	if _, err := fmt.Sscan(rest, &kib); err == nil {
-		peaks[pid] = kib * 1024 / 1e6
+		peaks[pid] = max(peaks[pid], kib*1024/1e6)
 	}
 	threads, _ := filepath.Glob("/proc/" + pid + "/task/*/children")
 	for _, file := range threads {
