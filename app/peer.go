@@ -38,6 +38,7 @@ var (
 //     came. Each seems to be alive and to run this peer's applications. Observers see no changes.
 //   - Messages do not wait for a member that cannot be reached. They fail with ErrGone when their
 //     connection fails.
+//   - A connection of Dial is open only while it is in use.
 //   - Broadcast and changes of Data return an error.
 type Peer interface {
 	// Self returns this member.

@@ -228,6 +228,36 @@ func TestIdleConnectionsEnd(t *testing.T) {
 	})
 }
 
+func TestDialedConnectionsEndWhenIdle(t *testing.T) {
+	inLab(t, func(l *testLab) {
+		carol, dave := l.strangers()
+		wantOpen := func(want int) {
+			<-time.After(idleAfter + time.Second)
+			carol.mu.Lock()
+			defer carol.mu.Unlock()
+			if len(carol.conns) != want {
+				t.Errorf("got %d connections, want %d", len(carol.conns), want)
+			}
+		}
+		conn, err := carol.app.peer.Dial(dave.byID())
+		if err != nil {
+			t.Fatal(err)
+		}
+		client := appv1.NewAppServiceClient(conn)
+		for range 2 {
+			ctx, cancel := context.WithCancel(l.t.Context())
+			_, streamErr := client.Deliver(ctx)
+			_, err := client.Confirm(ctx, &appv1.ConfirmRequest{})
+			if err := errors.Join(streamErr, err); err != nil {
+				t.Error(err)
+			}
+			wantOpen(1)
+			cancel()
+			wantOpen(0)
+		}
+	})
+}
+
 // slowStart is an application that takes a second to start.
 type slowStart struct{ recorder }
 
