@@ -26,7 +26,7 @@ func cpuWait() func() (time.Duration, error) {
 
 // readPressure reads the total of the line "some". See https://docs.kernel.org/accounting/psi.html.
 func readPressure(file string) (time.Duration, error) {
-	text, err := os.ReadFile(file) //nolint:gosec // the user's choice
+	text, err := os.ReadFile(file)
 	if err != nil {
 		return 0, err
 	}

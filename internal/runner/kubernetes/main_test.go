@@ -57,7 +57,7 @@ func replay() {
 		if output, err := os.ReadFile(filepath.Join(folder, name)); err == nil {
 			fmt.Fprint(os.Stdout, string(output))
 			if name == "watch" { // lasts until it is killed, unlike "watch pods"
-				time.Sleep(time.Hour)
+				time.Sleep(time.Hour) //nolint:forbidigo // nobody waits for it
 			}
 		}
 	}

@@ -31,7 +31,7 @@ func init() {
 	}
 	if err := run(); err != nil {
 		_, _ = os.Stderr.WriteString("error: " + err.Error() + "\n")
-		os.Exit(1)
+		syscall.Exit(1)
 	}
 	syscall.Exit(0) // with the race detector, os.Exit would wait for a second
 }

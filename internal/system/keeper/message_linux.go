@@ -73,8 +73,7 @@ func ReceiveReport(r io.Reader) (Report, error) {
 		return Report{}, orMalformed(err)
 	}
 	all := lists[0]
-	errno := syscall.Errno(number(all[0])) //nolint:gosec // it was one
-	return Report{Errno: errno, Done: all[1] == "true", Idle: all[2] == "true", Text: all[3]}, nil
+	return Report{Errno: syscall.Errno(number(all[0])), Done: all[1] == "true", Idle: all[2] == "true", Text: all[3]}, nil
 }
 
 func orMalformed(err error) error {

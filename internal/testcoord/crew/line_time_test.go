@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -61,7 +62,7 @@ func TestOwnTimes(t *testing.T) {
 			c := New([]string{"alice"}, Options{Book: record.New(record.Run{}), Clocks: test.clocks})
 			log := overheard{crew: c, instance: c.peers["alice"].instance}
 			for _, stamp := range test.stamps {
-				time.Sleep(10 * time.Second)
+				_ = sleep.For(t.Context(), 10*time.Second)
 				if stamp == "-1" {
 					_, _ = fmt.Fprintln(log, "time=1999-12-31T23:59:55.000Z event=tick")
 				} else {
