@@ -1,8 +1,10 @@
 package report
 
 import (
+	"cmp"
 	"math"
 	"reflect"
+	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -46,8 +48,12 @@ func spanOf(peer string, from, to time.Duration, over bool) span {
 // near the focus.
 func faultsOf(r *record.Run, focus time.Duration) (faults []fault, noRoom int) {
 	all := r.FaultsBefore(math.MaxInt64)
-	room := min(pageFaults, max(2, pageSpans/max(1, len(r.Peers))))
-	kept := thin(all, room, func(e record.Episode) time.Duration { return max(0, e.From-focus, focus-e.To) })
+	distance := func(e record.Episode) time.Duration { return max(0, e.From-focus, focus-e.To) }
+	wide := slices.DeleteFunc(slices.Clone(all), func(e record.Episode) bool { return len(e.At) <= 1 })
+	kept := thin(wide, min(pageFaults/2, max(2, pageSpans/max(1, len(r.Peers)))), distance) // each has a span at many peers
+	narrow := slices.DeleteFunc(slices.Clone(all), func(e record.Episode) bool { return len(e.At) > 1 })
+	kept = append(kept, thin(narrow, pageFaults-len(kept), distance)...)
+	slices.SortStableFunc(kept, func(a, b record.Episode) int { return cmp.Compare(a.From, b.From) })
 	names := func(side []string) []string { return phrase.Each(side, short) }
 	return phrase.Each(kept, func(e record.Episode) fault {
 		return fault{

@@ -101,14 +101,14 @@ function drawFolds(g) {
   }
 }
 
-// livesShown returns the times in which a peer ran.
-function livesShown(name) {
-  const lives = run.lives.filter((l) => l.peer === name);
+// livesShown returns the times in which a peer with these lives ran.
+function livesShown(lives = []) {
   return lives.length ? lives.map((l) => [l.from, l.end ? l.to : span()]) : [[0, span()]];
 }
 
 function drawLanes(g) {
   const small = geo.h < 15, letters = Math.floor((geo.label - 10) / (small ? 5.4 : 6.6));
+  const lives = Map.groupBy(run.lives, (l) => l.peer);
   rows.list.forEach((row, i) => {
     const at = yOf(i), shared = row.names.length > 1;
     const open = () => { for (const name of row.names) rows.apart.add(name); arrange(); redraw(); };
@@ -116,7 +116,7 @@ function drawLanes(g) {
     g.append(titled(svg("text", { x: geo.label - 6, y: at + 4, "text-anchor": "end", class: classes || null, click: shared ? open : null },
       cut(labelOf(row), letters)), cut(row.names.join(" "), 1000)));
     g.append(svg("line", { x1: geo.label, x2: geo.width - 8, y1: at, y2: at, class: "down" }));
-    const ran = row.names.flatMap(livesShown).filter(([from, to]) => inView(from, to))
+    const ran = row.names.flatMap((name) => livesShown(lives.get(name))).filter(([from, to]) => inView(from, to))
       .map(([from, to]) => [Math.max(x(from), geo.label), Math.min(x(to), geo.width - 8)]);
     for (const { item: [from, to] } of gather(ran, ([a, b]) => `${Math.round(a)} ${Math.round(b)}`)) {
       g.append(svg("line", { x1: from, x2: to, y1: at, y2: at, class: "lane" }));

@@ -26,6 +26,9 @@ function springsOf(adjacent) {
   return springs;
 }
 
+// passesFor returns how often each spring is relaxed. With thousands of nodes, nobody sees the last corrections.
+const passesFor = (springs) => (springs < 1e4 ? 200 : springs < 1.5e5 ? 40 : 12);
+
 // layOut returns an [x, y] between -1 and 1 for each node, so that distances resemble hops. It relaxes one spring at a
 // time, by less in each pass: stress minimization by stochastic gradient descent.
 function layOut(adjacent) {
@@ -38,7 +41,7 @@ function layOut(adjacent) {
   }
   const flat = new Int32Array(springs.length * 3); // several times faster to read
   springs.forEach((spring, i) => flat.set(spring, 3 * i));
-  const longest = springs.reduce((most, [, , hops]) => Math.max(most, hops), 1), passes = springs.length < 1e4 ? 200 : 40;
+  const longest = springs.reduce((most, [, , hops]) => Math.max(most, hops), 1), passes = passesFor(springs.length);
   for (let pass = 0; pass < passes; pass++) {
     const force = longest ** 2 * (0.02 / longest ** 2) ** (pass / (passes - 1));
     for (let i = 0; i < flat.length; i += 3) {

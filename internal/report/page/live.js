@@ -16,11 +16,8 @@ function followRun(changed) {
     changed(false);
   });
   source.addEventListener("lives", (e) => {
-    for (const l of livesOf(JSON.parse(e.data))) {
-      const at = run.lives.findIndex((o) => o.peer === l.peer && o.from === l.from);
-      if (at < 0) run.lives.push(l);
-      else run.lives[at] = l;
-    }
+    const all = [...run.lives, ...livesOf(JSON.parse(e.data))];
+    run.lives = [...new Map(all.map((l) => [`${l.from} ${l.peer}`, l])).values()]; // a newer state keeps the place of the older
     moves.known = rows.known = -1;
     changed(false);
   });

@@ -1,5 +1,6 @@
 // The log lines of all peers, side by side at the moment.
 const LINES_SHOWN = 25; // in each column, before and after the moment
+const failedPeers = new Set(run.failure?.peers);
 const logs = {
   // The peers of the first failure come first.
   peers: (run.blocks || []).flatMap((b) => b.logs || []).map((l) => ({ ...l, t: l.t || [] })).sort((a, b) => logRank(a) - logRank(b)),
@@ -8,8 +9,8 @@ const logs = {
 };
 
 function logRank(l) {
-  const i = run.peers.indexOf(l.peer);
-  return (i < 0 ? run.peers.length : i) - ((run.failure?.peers || []).includes(l.peer) ? run.peers.length : 0);
+  const n = run.peers.length;
+  return Math.min(log.laneOf.get(l.peer) ?? n, n) - (failedPeers.has(l.peer) ? n : 0);
 }
 
 // linesUntil returns how many lines of a column are not later than t. Lines have whole microseconds.
