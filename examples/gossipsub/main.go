@@ -4,6 +4,8 @@
 //
 // On port 8080, POST /messages publishes the body, GET /messages lists what has arrived, and GET /peers
 // counts the other peers in the topic.
+//
+// The folder app has gossipsub as an application, for hundreds of peers.
 package main
 
 import (

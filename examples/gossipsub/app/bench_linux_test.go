@@ -9,9 +9,10 @@ import (
 
 var peers = flag.Int("peers", 200, "the number of peers in BenchmarkSpread")
 
-// BenchmarkSpread runs the scenario of spread.lab once on peerlab, and once on simnet.
+// BenchmarkSpread runs the scenario of spread.lab once on peerlab, and once on simnet. Without
+// GOMAXPROCS, peerlab uses one thread, and simnet all.
 //
-//	go test -run '^$' -bench Spread
+//	GOMAXPROCS=2 go test -run '^$' -bench Spread -timeout 1h
 func BenchmarkSpread(b *testing.B) {
 	if cpu, _ := usage(syscall.RUSAGE_CHILDREN); cpu > 0 || b.N > 1 {
 		b.Fatal("the peak of memory counts for the whole process; use -run '^$' -count 1 -benchtime 1x")

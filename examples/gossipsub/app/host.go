@@ -96,7 +96,7 @@ func (s *socket) WriteTo(b []byte, addr net.Addr) (int, error) {
 	return s.PacketConn.WriteTo(b, to)
 }
 
-// Without SetReadBuffer and SetWriteBuffer, quic-go logs a warning.
+// SetReadBuffer and SetWriteBuffer do nothing. Without them, quic-go logs a warning.
 func (*socket) SetReadBuffer(int) error  { return nil }
 func (*socket) SetWriteBuffer(int) error { return nil }
 
