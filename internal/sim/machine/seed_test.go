@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"net/netip"
 	"testing"
 	"time"
 )
@@ -31,6 +32,35 @@ func TestProcessesDrawApart(t *testing.T) {
 	l := newLab(t, 1)
 	if a, b := l.start(alice, "sleep"), l.start(alice, "sleep"); a.random.Uint64() == b.random.Uint64() {
 		t.Error("both have the same random numbers")
+	}
+}
+
+// TestWhatRandomNumbersDependOn compares the numbers of a period with those of a run that differs in one thing.
+func TestWhatRandomNumbersDependOn(t *testing.T) {
+	draw := func(seed uint64, ip netip.Addr, program string, at time.Duration, earlier int) (numbers [9]byte) {
+		l := newLab(t, 0)
+		p := l.at(ip).Start(nil, Command{Args: []string{program}})
+		p.Freeze()
+		_, _ = p.random.Read(make([]byte, earlier))
+		l.SetSeed(seed)
+		l.now = int64(at)
+		p.renew()
+		_, _ = p.random.Read(numbers[:])
+		return numbers
+	}
+	usual := draw(1, alice, "a", time.Second, 0)
+	if draw(1, alice, "a", time.Second+time.Millisecond, 3) != usual {
+		t.Error("the numbers depend on earlier draws, or on the time within the period")
+	}
+	for what, other := range map[string][9]byte{
+		"seed":    draw(2, alice, "a", time.Second, 0),
+		"machine": draw(1, bob, "a", time.Second, 0),
+		"program": draw(1, alice, "b", time.Second, 0),
+		"period":  draw(1, alice, "a", 2*time.Second, 0),
+	} {
+		if other == usual {
+			t.Errorf("another %s has the same numbers", what)
+		}
 	}
 }
 

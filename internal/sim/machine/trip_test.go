@@ -25,7 +25,7 @@ type step struct {
 func (l *lab) bare(p protocol, local netip.AddrPort) *socket {
 	m := l.at(local.Addr())
 	l.lastID++
-	owner := &Process{ID: l.lastID, Machine: m, world: l.World, sockets: map[int32]*socket{}}
+	owner := &Process{ID: l.lastID, Machine: m, world: l.World, sockets: map[int32]*socket{}, lastFD: firstSocket}
 	l.processes[owner.ID] = owner
 	s := &socket{machine: m, protocol: p, options: initialOptions()}
 	owner.open(s)

@@ -1,0 +1,78 @@
+package machine
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"peerlab.example/peerlab/internal/testkit/property"
+)
+
+// TestPollsMissNothing lets things happen to sockets. After each event, a poll must find what it would
+// find if it looked at all sockets anew.
+func TestPollsMissNothing(t *testing.T) {
+	property.Check(t, func(r *rapid.T) {
+		l := newLab(t, 1)
+		from, to := netip.AddrPortFrom(alice, 1), netip.AddrPortFrom(bob, 1)
+		client, listener, sender, receiver := l.bare(tcp, from), l.bare(tcp, to), l.bare(udp, from), l.bare(udp, to)
+		listener.listens = true
+		client.dial(to, false)
+		sender.dial(to, false)
+		sockets := []*socket{client, listener, sender, receiver}
+		poll := func() {
+			for i, s := range sockets {
+				got := s.process.ready(s.fd, true)
+				s.changed()
+				if want := s.process.ready(s.fd, true); got != want {
+					r.Fatalf("at %s, a poll of socket %d says %t, want %t", l.Now(), i, got, want)
+				}
+			}
+		}
+		actions := map[string]func(s *socket){
+			"write": func(s *socket) {
+				if s.protocol == udp {
+					s.sendPacket([]byte("x"), to)
+				} else {
+					s.write([]byte("x"))
+				}
+			},
+			"read": func(s *socket) {
+				s.read(make([]byte, window))
+				for _, c := range s.waiting {
+					s.process.open(c)
+					sockets = append(sockets, c)
+				}
+				s.waiting, s.queue = nil, nil
+			},
+			"stop reading": func(s *socket) { s.process.sockShutdown([]uint64{uint64(s.fd), 1}) },
+			"stop writing": func(s *socket) { s.process.sockShutdown([]uint64{uint64(s.fd), 2}) },
+			"close":        (*socket).close,
+			"time out": func(s *socket) {
+				if s.other != nil {
+					s.die(eTIMEDOUT)
+				}
+			},
+			"unplug":  func(s *socket) { s.machine.Unplug() },
+			"plug in": func(s *socket) { s.machine.PlugIn() },
+			"wait": func(*socket) {
+				until := l.Now() + rapid.SampledFrom([]time.Duration{time.Second, time.Hour}).Draw(r, "time")
+				for at, ok := l.due(); ok && at <= until; at, ok = l.due() {
+					l.Run(at)
+					poll()
+				}
+			},
+		}
+		poll()
+		names := append([]string{"wait", "read", "wait", "write"}, slices.Sorted(maps.Keys(actions))...)
+		for range 30 {
+			if s := sockets[rapid.IntRange(0, len(sockets)-1).Draw(r, "socket")]; !s.closed {
+				actions[rapid.SampledFrom(names).Draw(r, "action")](s)
+				poll()
+			}
+		}
+	})
+}
