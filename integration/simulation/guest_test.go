@@ -133,13 +133,16 @@ func TestPeerEnds(t *testing.T) {
 	}
 }
 
-// TestEndlessLoop checks that the error names a peer that computes forever.
+// TestEndlessLoop checks that the error names a peer that computes forever, and that the record has its last event.
 func TestEndlessLoop(t *testing.T) {
 	t.Parallel()
-	_, err := run(t, specOf(7, "peers alice bob\nbob bad compute\n"))
+	r, err := run(t, specOf(7, "peers alice bob\nbob init\nbob bad compute\n"))
 	if broke, ok := errors.AsType[*sim.BrokenError](err); !ok || broke.Seed != 7 || !strings.Contains(broke.Why, "bob is in an endless loop") ||
 		!strings.Contains(broke.Stacks, "lab/main.go:") {
 		t.Error("want an error that names bob and a place; got:", err)
+	}
+	if !slices.ContainsFunc(r.Events, func(e record.Event) bool { return e.Event.GetCustom().GetKind() == "looping" }) {
+		t.Error("the last event before the loop is lost")
 	}
 }
 

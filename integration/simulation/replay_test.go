@@ -35,8 +35,9 @@ func TestReplay(t *testing.T) {
 		}
 		return "", err
 	}
-	if got, err := ask(3*time.Second, "p1 member list"); err != nil || !regexp.MustCompile(`p5 +alive`).MatchString(got) {
-		t.Errorf("p1 at 3 s: got error %v and %q, want p5 alive", err, got)
+	live := regexp.MustCompile(`p5 +(alive|suspect)`) // with so much loss, any member may be suspect
+	if got, err := ask(3*time.Second, "p1 member list"); err != nil || !live.MatchString(got) {
+		t.Errorf("p1 at 3 s: got error %v and %q, want p5 alive or suspect", err, got)
 	}
 	if got, err := ask(r.End, "p1 member list"); err != nil || !strings.Contains(got, "lost") {
 		t.Errorf("p1 at the end: got error %v and %q, want a lost member", err, got)
@@ -66,7 +67,10 @@ func TestReplay(t *testing.T) {
 	if err := r.At(time.Hour); err == nil || !strings.Contains(err.Error(), "the run ends at") {
 		t.Errorf("a moment after the end: got error %v", err)
 	}
-	if _, err := ask(time.Second, "p1 bad compute"); err == nil || !strings.Contains(err.Error(), "p1 is in an endless loop") {
+	if err := r.At(time.Second); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := r.Ask(t.Context(), "p1 bad compute", time.Second); err == nil || !strings.Contains(err.Error(), "p1 is in an endless loop") {
 		t.Errorf("an endless loop: got error %v", err)
 	}
 }

@@ -15,10 +15,10 @@ import (
 )
 
 func main() {
-	peerlab.Main(func() app.App { return chat.New() }, func() app.App { return bad{} }, func() app.App { return notes.New() })
+	peerlab.Main(func() app.App { return chat.New() }, func() app.App { return &bad{} }, func() app.App { return notes.New() })
 }
 
-type bad struct{}
+type bad struct{ peer app.Peer }
 
 // stdout is the original standard output, from before the start of the simulation.
 var stdout = os.Stdout
@@ -26,9 +26,9 @@ var stdout = os.Stdout
 // sum is only used to keep a loop busy.
 var sum int
 
-func (bad) Name() string { return "bad" }
+func (*bad) Name() string { return "bad" }
 
-func (bad) Commands() []app.Spec {
+func (b *bad) Commands() []app.Spec {
 	spec := func(name string, run func()) app.Spec {
 		return app.Spec{Name: "bad " + name, Group: "bad", Summary: "for tests", Example: "bad " + name, Run: func(context.Context, *app.Env, app.Args) (any, error) {
 			run()
@@ -38,6 +38,8 @@ func (bad) Commands() []app.Spec {
 	return []app.Spec{
 		spec("panic", func() { go func() { panic("this cannot be caught") }() }),
 		spec("compute", func() {
+			app.Emit(b.peer, "looping")
+			<-time.After(100 * time.Millisecond) // until the event has reached the coordinator
 			for {
 				sum++
 			}
@@ -57,6 +59,9 @@ func (bad) Commands() []app.Spec {
 	}
 }
 
-func (bad) Start(context.Context, app.Peer) error { return nil }
+func (b *bad) Start(_ context.Context, p app.Peer) error {
+	b.peer = p
+	return nil
+}
 
-func (bad) Stop(context.Context) error { return nil }
+func (*bad) Stop(context.Context) error { return nil }
