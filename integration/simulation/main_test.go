@@ -32,10 +32,13 @@ var shared = sync.OnceValues(func() (*sim.Pool, error) {
 	return pool, nil
 })
 
-func newPool() *sim.Pool {
+// newPool returns a pool whose workers have these further variables.
+func newPool(env ...string) *sim.Pool {
 	return sim.NewPool(func() (*exec.Cmd, error) {
 		path, err := os.Executable()
-		return exec.Command(path, workerMode, filepath.Join(folder, "guest.wasm"), filepath.Join(folder, "compiled")), err
+		cmd := exec.Command(path, workerMode, filepath.Join(folder, "guest.wasm"), filepath.Join(folder, "compiled"))
+		cmd.Env = append(cmd.Environ(), env...)
+		return cmd, err
 	})
 }
 

@@ -17,7 +17,7 @@ func TestReplay(t *testing.T) {
 	if _, err := shared(); err != nil { // builds the guest
 		t.Fatal(err)
 	}
-	p := newPool()
+	p := newPool("GOMAXPROCS=1") // an endless loop must be named even on one CPU
 	defer p.Close()
 	spec := specOf(1, loss+"lab sleep 20s\nexpect p1 within 1s members alive = 5\n")
 	r, err := p.Replay(t.Context(), spec, record.New(record.Run{Peers: peersOf(spec)}))
