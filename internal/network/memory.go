@@ -109,11 +109,13 @@ func (m *Memory) Freeze(ip string) (thaw func()) {
 	})
 }
 
-// AwaitThaw waits while a host is frozen, or until done is closed. n is a result of Memory.Host.
-func AwaitThaw(n Network, done <-chan struct{}) {
-	if h, ok := n.(*host); ok {
-		_ = h.wait(done) // a killed host is not frozen
+// AwaitThaw waits while a host is frozen, or until done is closed. It fails if the host was killed.
+// n is a result of Memory.Host.
+func AwaitThaw(n Network, done <-chan struct{}) error {
+	if h, ok := n.(*host); ok && (h.wait(done) != nil || h.alive.Err() != nil) {
+		return errKilled
 	}
+	return nil
 }
 
 // address is a net.Addr of the network in memory.

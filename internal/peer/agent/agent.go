@@ -51,7 +51,10 @@ func Attach(ctx context.Context, client testcoordv1.CoordinatorServiceClient, he
 	if err != nil {
 		return false, fmt.Errorf("attach to the coordinator: %w", err)
 	}
-	a := &agent{stream: stream, exec: exec, log: log, cancels: map[uint64]func(){}, looks: map[string]int{}, waitLines: WaitLines}
+	a := &agent{
+		stream: stream, exec: exec, log: log, waitLines: WaitLines,
+		sending: make(chan struct{}, 1), cancels: map[uint64]func(){}, looks: map[string]int{},
+	}
 	for _, set := range options {
 		set(a)
 	}
@@ -95,7 +98,7 @@ type agent struct {
 	count     func() (network.Traffic, []string) // may be nil; see WithTraffic
 	waitLines func() []string                    // see WithStacks
 
-	sending sync.Mutex // held during each Send
+	sending chan struct{} // full during each Send; waiting for a mutex would stop virtual time
 	running sync.WaitGroup
 	looks   map[string]int // only for receive; see looksPerCommand
 
@@ -235,15 +238,15 @@ func (a *agent) sendEvents() {
 			a.log.StopTracing()
 		}
 	}
-	a.sending.Lock()
-	defer a.sending.Unlock()
+	a.sending <- struct{}{}
+	defer func() { <-a.sending }()
 	_ = a.stream.CloseSend()
 }
 
 // send sends a message. It ignores errors, because the receiving goroutine reports them.
 func (a *agent) send(m *testcoordv1.AttachRequest) {
-	a.sending.Lock()
-	defer a.sending.Unlock()
+	a.sending <- struct{}{}
+	defer func() { <-a.sending }()
 	_ = a.stream.Send(m)
 }
 

@@ -29,7 +29,7 @@ func (s *sentText) Send(m *testcoordv1.AttachRequest) error {
 func TestLongOutput(t *testing.T) {
 	t.Parallel()
 	s, want := &sentText{}, strings.Repeat("€", chunk)
-	if n, err := (output{agent: &agent{stream: s}}).Write([]byte(want)); n != len(want) || err != nil {
+	if n, err := (output{agent: &agent{stream: s, sending: make(chan struct{}, 1)}}).Write([]byte(want)); n != len(want) || err != nil {
 		t.Errorf("Write returned %d and %v, want %d", n, err, len(want))
 	}
 	if s.text != want {

@@ -26,8 +26,12 @@ func (p *process) Attach(ctx context.Context, _ ...grpc.CallOption) (testcoordv1
 	return peerEnd{stream: s}, nil
 }
 
-// stream connects a peer to the coordinator. As on a network, a frozen peer waits when it uses the
-// stream, and the coordinator does not wait for it.
+// mostUnsent is how many messages a peer can send before it waits for the coordinator. A frozen peer
+// should not wait, because it may hold a lock, and waiting for that would stop virtual time.
+const mostUnsent = 256
+
+// stream connects a peer to the coordinator. As on a network, no message passes while the peer is
+// frozen or after it was killed, and the coordinator does not wait for it.
 type stream struct {
 	host     network.Network
 	peer     context.Context // ends when the peer gives up
@@ -43,7 +47,7 @@ type stream struct {
 
 // newStream returns the stream of a peer on a host. end ends the coordinator's side.
 func newStream(peer context.Context, host network.Network) (s *stream, end func()) {
-	s = &stream{host: host, peer: peer, requests: make(chan *testcoordv1.AttachRequest)}
+	s = &stream{host: host, peer: peer, requests: make(chan *testcoordv1.AttachRequest, mostUnsent)}
 	s.changed.L = &s.mu
 	s.call, end = context.WithCancel(peer)
 	return s, end
@@ -66,7 +70,6 @@ type peerEnd struct {
 }
 
 func (e peerEnd) Send(m *testcoordv1.AttachRequest) error {
-	network.AwaitThaw(e.host, e.call.Done())
 	if e.call.Err() != nil {
 		return io.EOF
 	}
@@ -83,7 +86,6 @@ func (e peerEnd) Send(m *testcoordv1.AttachRequest) error {
 }
 
 func (e peerEnd) CloseSend() error {
-	network.AwaitThaw(e.host, e.call.Done())
 	close(e.requests)
 	return nil
 }
@@ -108,8 +110,8 @@ func (e peerEnd) Recv() (m *testcoordv1.AttachResponse, err error) {
 		err = e.err
 	}
 	e.mu.Unlock()
-	network.AwaitThaw(e.host, e.peer.Done())
-	if err := cmp.Or(e.peer.Err(), err); err != nil {
+	killed := network.AwaitThaw(e.host, e.peer.Done())
+	if err := cmp.Or(e.peer.Err(), killed, err); err != nil {
 		return nil, err
 	}
 	return m, nil
@@ -136,6 +138,9 @@ func (e coordinatorEnd) Send(m *testcoordv1.AttachResponse) error {
 func (e coordinatorEnd) Recv() (*testcoordv1.AttachRequest, error) {
 	select {
 	case m, ok := <-e.requests:
+		if err := cmp.Or(network.AwaitThaw(e.host, e.call.Done()), e.call.Err()); err != nil {
+			return nil, err
+		}
 		if !ok {
 			return nil, io.EOF
 		}

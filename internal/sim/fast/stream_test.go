@@ -3,6 +3,7 @@ package fast
 import (
 	"context"
 	"io"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -49,6 +50,26 @@ func TestStreamOfAFrozenPeer(t *testing.T) {
 		thaw()
 		both.Wait()
 	})
+}
+
+// TestCommandsEndAtAFrozenPeer checks that virtual time goes on while answers wait, also with more than mostUnsent.
+func TestCommandsEndAtAFrozenPeer(t *testing.T) {
+	t.Parallel()
+	passes(t, specOfText(t, "x.lab", "peers alice\n"+strings.Repeat("alice sleep 1s &\n", mostUnsent+10)+
+		"lab sleep 100ms\nlab freeze alice\nlab sleep 2s\nlab thaw alice\nwait\n", nil))
+}
+
+func TestStreamEndsWithItsHost(t *testing.T) {
+	t.Parallel()
+	const ip = "10.0.0.1"
+	memory := network.NewMemory()
+	s, end := newStream(t.Context(), memory.Host(ip))
+	defer end()
+	memory.Kill(ip)
+	_ = peerEnd{stream: s}.Send(&testcoordv1.AttachRequest{})
+	if _, err := (coordinatorEnd{stream: s}).Recv(); err == nil {
+		t.Error("the coordinator has got a message of a killed host")
+	}
 }
 
 func TestStreamEndsWithItsPeer(t *testing.T) {
