@@ -98,7 +98,7 @@ func (p *Peer) onFault(r network.Rule, active bool) {
 // member passes on the news across a partition.
 func (p *Peer) caution(r network.Rule, say Progress) {
 	for _, name := range slices.Concat(r.Groups...) {
-		if !p.gossips() || !p.now().joined || name == network.Others || name == network.Bootstrap {
+		if !p.gossips() || !p.now().joined || name == network.Others || name == network.Bootstrap || network.IsRange(name) {
 			continue
 		}
 		if _, err := p.find(name); err != nil {

@@ -105,6 +105,9 @@ func (h *History) Episodes() (out Faults) {
 	}
 	for i, e := range out {
 		out[i].Only = h.only(e)
+		for n, side := range e.Sides {
+			e.Sides[n] = network.WithoutRanges(side, h.Peers)
+		}
 	}
 	out = append(out, h.outages()...)
 	slices.SortStableFunc(out, func(a, b Episode) int { return cmp.Compare(a.From, b.From) })

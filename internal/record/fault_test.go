@@ -92,3 +92,14 @@ func TestFaultsBefore(t *testing.T) {
 		t.Errorf("of too many faults, got %q; want 9 lines that begin with %q", got, want)
 	}
 }
+
+func TestSidesOfAnEpisodeHaveNoRanges(t *testing.T) {
+	t.Parallel()
+	run := &Run{Peers: []string{"p1", "p2", "p3"}}
+	if err := json.Unmarshal([]byte(`[{"node":"p1","fault":{"rule":"partition p[1..2] | *","active":true}}]`), &run.Events); err != nil {
+		t.Fatal(err)
+	}
+	if d := cmp.Diff([][]string{{"p1", "p2"}, {"*"}}, run.Until(time.Second).Episodes()[0].Sides); d != "" {
+		t.Error(d)
+	}
+}

@@ -33,12 +33,12 @@ func CutOff(all []string, r network.Rule) (cut []string) {
 	if !Cuts(r) {
 		return nil
 	}
-	named := slices.Concat(r.Groups...)
+	named := network.WithoutRanges(slices.Concat(r.Groups...), all)
 	var largest []string
 	others := false // whether largest is "*"
 	for _, group := range r.Groups {
 		rest := group[0] == network.Others
-		side := phrase.Only(all, group)
+		side := phrase.Only(all, network.WithoutRanges(group, all))
 		if rest {
 			side = phrase.Without(all, named)
 		}

@@ -1,9 +1,11 @@
 package suite
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
@@ -32,5 +34,20 @@ func TestOutputOfManyPeers(t *testing.T) {
 	wantOutput(t, l, " and 10 more\n", "… and 30 more, so it failed at 50 peers", "… and 10 more")
 	if step := r.Steps[1]; len(step.Details) != crew.FailuresShown+1 || len(step.Peers) != 50 {
 		t.Errorf("got %d details, and %d peers of the failure, want the first details and all peers", len(step.Details), len(step.Peers))
+	}
+}
+
+func TestFaultsOfManyPeersHaveRanges(t *testing.T) {
+	t.Parallel()
+	s, err := parse("x.lab", "peers p[1..10000]\nlab partition p[1..5000] | p[5001..10000]\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	fault, _ := s.Steps[0].Action.(*Fault)
+	if got, want := fault.Fault.V.String(), "partition p[1..5000] | p[5001..10000]"; got != want {
+		t.Errorf("got %.60s, want %s", got, want)
+	}
+	if cut := chaos.CutOff(s.Peers, fault.Fault.V.Rule); !slices.Equal(cut, s.Peers[:5000]) {
+		t.Errorf("%d peers are cut off, want the first 5000", len(cut))
 	}
 }
