@@ -14,7 +14,7 @@ import (
 // These are the bytes that peerlab needs besides the user's program, by the peak of resident memory.
 const (
 	fastPeer       = 400e3
-	repeatablePeer = 11e6
+	repeatablePeer = 8e6
 	realPeer       = 7e6
 	// With membership, each peer knows each other, and the record has an event about that.
 	memberPair = 8e3
