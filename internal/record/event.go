@@ -77,7 +77,7 @@ type life struct {
 func (r *Run) Aligned() []Event {
 	shifts := map[life]time.Duration{}
 	for _, e := range r.Events {
-		if mono := time.Duration(e.GetMonoNs()); mono != 0 && !e.ofLine() {
+		if mono := time.Duration(e.GetMonoNs()); mono != 0 && !e.OfLine() {
 			of := life{e.GetNode(), e.Life}
 			if shift, known := shifts[of]; !known || e.At-mono < shift {
 				shifts[of] = e.At - mono
@@ -87,7 +87,7 @@ func (r *Run) Aligned() []Event {
 	out := withoutRepeats(slices.Clone(r.Events))
 	alignLines(out)
 	for i, e := range out {
-		if mono := time.Duration(e.GetMonoNs()); mono != 0 && !e.ofLine() {
+		if mono := time.Duration(e.GetMonoNs()); mono != 0 && !e.OfLine() {
 			out[i].At = mono + shifts[life{e.GetNode(), e.Life}]
 		}
 	}
@@ -96,15 +96,15 @@ func (r *Run) Aligned() []Event {
 	return out
 }
 
-// ofLine reports whether the event is a line of a log, or named by one.
-func (e Event) ofLine() bool { return e.GetLogLine() != nil || event.FromLine(e.Event) }
+// OfLine reports whether the event is a line of a log, or named by one.
+func (e Event) OfLine() bool { return e.GetLogLine() != nil || event.FromLine(e.Event) }
 
 // alignLines moves lines to the time at which they were written. If that is known, their MonoNs has it, on the
 // clock of the run. Other lines were written before the next line of their process.
 func alignLines(events []Event) {
 	next := map[life]Event{}
 	for i, e := range slices.Backward(events) {
-		if !e.ofLine() {
+		if !e.OfLine() {
 			continue
 		}
 		of := life{e.GetNode(), e.Life}

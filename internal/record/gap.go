@@ -26,7 +26,7 @@ const (
 	Silent GapKind = "silent"
 	// Uncompared means that answers or events did not fit the test, or were cut.
 	Uncompared GapKind = "uncompared"
-	// Unconfirmed means that a violation was seen, but could not be proven.
+	// Unconfirmed means that a violation was seen but could not be proven, or that a measure rests on a guess.
 	Unconfirmed GapKind = "unconfirmed"
 	// Unacknowledged means that the peers stopped taking writes.
 	Unacknowledged GapKind = "unacknowledged"

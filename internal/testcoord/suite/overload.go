@@ -26,11 +26,12 @@ func (c *Coordinator) watchLoad() (stop func()) {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
+	read := func() { c.readLoad(func(*measure.Overload) {}) }
+	read() // before the peers start, however busy the machine is
 	var reading sync.WaitGroup
 	reading.Go(func() {
-		for ctx.Err() == nil {
-			c.readLoad(func(*measure.Overload) {})
-			_ = sleep.For(ctx, readLoadEvery) // the loop ends with ctx
+		for sleep.For(ctx, readLoadEvery) == nil {
+			read()
 		}
 	})
 	return func() { cancel(); reading.Wait() }
