@@ -32,10 +32,10 @@ type Peer struct {
 	// A UUID, new for each start of a peer.
 	Id   string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// The gossip address.
+	// The gossip address, or with the protocol "peerlab" the address of gRPC.
 	Host string `protobuf:"bytes,3,opt,name=host,proto3" json:"host,omitempty"`
 	Port uint32 `protobuf:"varint,4,opt,name=port,proto3" json:"port,omitempty"`
-	// How the peer is spoken to; "memberlist" today.
+	// How the peer is spoken to: "memberlist", or "peerlab" for a peer without membership.
 	Protocol string                 `protobuf:"bytes,5,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	JoinedAt *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=joined_at,json=joinedAt,proto3" json:"joined_at,omitempty"`
 	// When the entry is dropped unless it is renewed. Set by the service.
