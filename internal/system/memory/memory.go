@@ -23,19 +23,20 @@ import (
 // ErrShort is the cause of a context that was cancelled for lack of memory. There is no room for a slow end.
 var ErrShort = errors.New("out of memory")
 
-// AwaitShortage reports whether memory runs short before ctx ends: if it shrinks as it just did, less
-// than a hundredth of room will be free.
+// AwaitShortage reports whether memory runs short before ctx ends: less than a hundredth of room is free,
+// or will be at the next look. A single large allocation predicts nothing, so the smaller of the last two falls counts.
 func AwaitShortage(ctx context.Context, room int64, free func() (int64, bool)) bool {
 	const every = 50 * time.Millisecond
-	for before := room; sleep.For(ctx, every) == nil; {
+	for before, earlierFall := room, int64(0); sleep.For(ctx, every) == nil; {
 		now, known := free()
 		if !known {
 			continue
 		}
-		if fall := before - now; fall > 0 && now-fall < room/100 {
+		fall := max(0, before-now)
+		if fall > 0 && now-min(fall, earlierFall) < room/100 {
 			return true
 		}
-		before = now
+		before, earlierFall = now, fall
 	}
 	return false
 }

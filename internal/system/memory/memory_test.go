@@ -59,6 +59,8 @@ func TestAwaitShortage(t *testing.T) {
 		"it fits":              {[]int64{700, 400, 250, 150, 100, 60, 40, 30, 20, 15}, false},
 		"it creeps to the end": {[]int64{700, 400, 250, 150, 100, 60, 40, 30, 20, 15, 13, 11}, true},
 		"it races to the end":  {[]int64{700, 400, 100}, true},
+		"one leap fits":        {[]int64{1000, 990, 400}, false},
+		"one leap to the end":  {[]int64{1000, 5}, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, stop := context.WithTimeout(t.Context(), time.Minute)
