@@ -118,7 +118,7 @@ const (
 type Member struct {
 	// ID is a UUID, new for each start of a peer. Without membership, it is name@ip:port.
 	ID string
-	// Name is unique among the live members of a group.
+	// Name is unique among the live members of a group. Without membership, nobody checks that.
 	Name string
 	// Addr is host:port for gossip.
 	Addr string

@@ -30,6 +30,10 @@ func (p *Peer) answer(w http.ResponseWriter, err error) {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
+	if p.inner.Tuning().Off { // nobody knows who is alive
+		_, _ = fmt.Fprintln(w, "ok")
+		return
+	}
 	_, _ = fmt.Fprintf(w, "ok: %d members\n", p.inner.Alive())
 }
 

@@ -11,4 +11,6 @@
 //	app start  announces an application, and starts it
 //
 // Each step is a command. Init does all remaining steps, and Leave undoes them.
+//
+// With the profile none, a peer has no membership. It only gets the roster, and starts its applications.
 package peer

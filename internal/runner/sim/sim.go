@@ -152,7 +152,7 @@ type Simulator struct {
 // Flags registers the flags.
 func (s *Simulator) Flags(f *pflag.FlagSet) {
 	f.StringVar(&s.Latency, "latency", sim.Latencies()[0], "distance between peers: "+strings.Join(sim.Latencies(), ", "))
-	f.BoolVar(&s.fast, "fast", false, "run hundreds of peers much faster, but not repeatably")
+	f.BoolVar(&s.fast, "fast", false, "run up to thousands of peers much faster, but not repeatably")
 	f.StringVar(&s.guest, "guest", "", "WebAssembly `FILE` of the peers (default: built from this program when first needed)")
 }
 
