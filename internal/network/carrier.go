@@ -76,11 +76,19 @@ func (c *Carrier) do(change func(now time.Duration)) {
 	c.settle(now)
 }
 
-// settle reports all outcomes up to now, and sets the timer for the next.
+// settle reports all outcomes up to now, and sets a timer for the next.
 func (c *Carrier) settle(now time.Duration) {
 	if c.settling {
 		return
 	}
+	if wait, ok := c.report(now); ok {
+		time.AfterFunc(wait, c.wake)
+	}
+}
+
+// report reports all outcomes up to now. If no timer fires in time for the next, the caller must
+// call it again after the wait.
+func (c *Carrier) report(now time.Duration) (wait time.Duration, ok bool) {
 	if due, ok := c.model.Due(); ok {
 		c.late = max(c.late, now-due)
 	}
@@ -94,16 +102,30 @@ func (c *Carrier) settle(now time.Duration) {
 	}
 	// A timer is never moved to an earlier time, because Go's runtime then visits all timers. In a
 	// simulation, those are the timers of all peers.
-	if at, ok := c.model.Due(); ok && (len(c.wakes) == 0 || at < c.wakes[len(c.wakes)-1]) {
-		c.wakes = append(c.wakes, at)
-		time.AfterFunc(time.Until(c.begin.Add(at)), c.wake)
+	at, ok := c.model.Due()
+	if !ok || len(c.wakes) > 0 && c.wakes[len(c.wakes)-1] <= at {
+		return 0, false
 	}
+	c.wakes = append(c.wakes, at)
+	return time.Until(c.begin.Add(at)), true
 }
 
+// wake handles a timer. It sleeps through short waits, because each timer starts a new goroutine,
+// whose stack has to grow.
 func (c *Carrier) wake() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.settle(time.Since(c.begin))
+	for {
+		c.mu.Lock()
+		wait, ok := c.report(time.Since(c.begin))
+		c.mu.Unlock()
+		if !ok {
+			return
+		}
+		if wait > time.Millisecond {
+			time.AfterFunc(wait, c.wake)
+			return
+		}
+		time.Sleep(wait)
+	}
 }
 
 // datagram is a packet of a real socket.

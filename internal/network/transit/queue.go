@@ -54,7 +54,7 @@ type queue struct {
 	serving *parcel
 	waiting []*parcel      // sorted by turn
 	turn    int64          // that of serving
-	last    map[flow]int64 // the turn of the last parcel of each flow
+	last    map[flow]int64 // the turn of the last parcel of each flow that has had to wait
 	bytes   int64          // of the packets, also of the one that it serves
 }
 
@@ -110,7 +110,7 @@ func (m *Model) enterQueue(p *parcel, limit Queue) {
 	}
 	q := m.queues[key]
 	if q == nil {
-		q = &queue{key: key, last: map[flow]int64{}}
+		q = &queue{key: key}
 		m.queues[key] = q
 	}
 	p.passed, p.limit, p.entered = limit.rank(), limit, m.now
@@ -131,7 +131,12 @@ func (m *Model) enterQueue(p *parcel, limit Queue) {
 
 func (q *queue) add(p *parcel) {
 	p.queue, p.turn = q, max(q.turn, q.last[p.flow()])+p.cost()
-	q.last[p.flow()] = p.turn
+	if q.serving != nil { // otherwise q.turn becomes p.turn at once
+		if q.last == nil {
+			q.last = map[flow]int64{}
+		}
+		q.last[p.flow()] = p.turn
+	}
 	i, _ := slices.BinarySearchFunc(q.waiting, p, func(a, b *parcel) int {
 		return cmp.Or(cmp.Compare(a.turn, b.turn), -1) // behind those with the same turn
 	})
