@@ -80,7 +80,7 @@ func WithRanges(names []string) (group []string) {
 	return group
 }
 
-// WithoutRanges replaces each range in a group with those of the peers that it has.
+// WithoutRanges replaces each range in a group with the peers in it.
 func WithoutRanges(group, peers []string) (names []string) {
 	for _, word := range group {
 		if r, ok := parseRange(word); ok {

@@ -93,6 +93,7 @@ func TestParseRuleErrors(t *testing.T) {
 		"duplicate 1% on streams,rpc":   {17, "affects only packets"},
 		"loss 5% except a a":            {18, "two names"},
 		"loss 5% except * a":            {16, "two names"},
+		"loss 5% except p[1..9] a":      {16, "two names"},
 		"loss 5% except a b" + strings.Repeat(" except a b", maxNames/2): {16 + 11*maxNames/2, "at most 4096 names"},
 		"partition $x | b":                   {11, "not a name"},
 		strings.Repeat("x", maxRule+1):       {maxRule + 1, "the limit is"},

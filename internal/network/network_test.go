@@ -281,7 +281,7 @@ func TestHostsForgetClosedPipes(t *testing.T) {
 		far, _ := l.Accept()
 		_, _ = near.Close(), far.Close()
 	}
-	if n := len(m.carrier.pipes[alice]); n > 10 {
-		t.Errorf("the host lists %d pipes, but all are closed", n)
+	if n := len(m.carrier.pipes[alice]); n == 0 || n > 10 {
+		t.Errorf("the host lists %d pipes, want only the latest few", n)
 	}
 }
