@@ -11,7 +11,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// The maximum numbers of faults in a page, and of their spans at single peers.
+// A page has at most pageFaults faults of single peers, and half as many others. pageSpans limits the spans of those.
 const (
 	pageFaults = 5_000
 	pageSpans  = 60_000
@@ -52,7 +52,7 @@ func faultsOf(r *record.Run, focus time.Duration) (faults []fault, noRoom int) {
 	wide := slices.DeleteFunc(slices.Clone(all), func(e record.Episode) bool { return len(e.At) <= 1 })
 	kept := thin(wide, min(pageFaults/2, max(2, pageSpans/max(1, len(r.Peers)))), distance) // each has a span at many peers
 	narrow := slices.DeleteFunc(slices.Clone(all), func(e record.Episode) bool { return len(e.At) > 1 })
-	kept = append(kept, thin(narrow, pageFaults-len(kept), distance)...)
+	kept = append(kept, thin(narrow, pageFaults, distance)...)
 	slices.SortStableFunc(kept, func(a, b record.Episode) int { return cmp.Compare(a.From, b.From) })
 	names := func(side []string) []string { return phrase.Each(side, short) }
 	return phrase.Each(kept, func(e record.Episode) fault {
