@@ -154,6 +154,16 @@ func TestHandlerAndLog(t *testing.T) {
 	}
 }
 
+func TestWithoutMembership(t *testing.T) {
+	p := start(t, peer.Config{Name: "a", Profile: "none"})
+	if got := p.Members(); len(got) != 1 || got[0].ID != "a@"+p.Addr() {
+		t.Errorf("got the members %+v, want only this peer, with its address as its ID", got)
+	}
+	if code, text := p.get("/readyz"); code != 200 || text != "ok\n" {
+		t.Errorf("/readyz: got %d %q, want no number of members", code, text)
+	}
+}
+
 // envReader reads a variable when it starts.
 type envReader struct{ got string }
 
