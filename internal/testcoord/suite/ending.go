@@ -85,7 +85,7 @@ func (c *Coordinator) reachEnd(last bool) (cleanup []*Step) {
 		close(r.stop)
 	}
 	for _, i := range lines.invariants {
-		line, run := record.Invariant{Name: i.Name, Place: i.Place, Text: i.Text, Start: c.Now()}, c.Record()
+		line, run := record.Invariant{Name: i.Name, Place: i.Place, Text: i.Text, Start: c.Now()}, c.RecordToJudge()
 		run.Missed = c.Missed()
 		v := i.Judge(run)
 		line.Duration = c.Now() - line.Start

@@ -20,7 +20,7 @@ func (c *Coordinator) spareEvents(measures []*expect.Measure) {
 
 // measureEvents returns the parts of a measure of events so far, and the number of events that it may lack.
 func (c *Coordinator) measureEvents(m *expect.Measure) (parts []record.Measure, lost uint64) {
-	run := c.Record()
+	run := c.RecordToJudge()
 	if spared, ok := c.spared.Load(m.Name); ok {
 		var more []record.Event
 		if more, lost = spared.(*crew.Spared).Events(); len(more) > 0 { //nolint:forcetypeassert // see spareEvents

@@ -11,7 +11,7 @@ import (
 // noteMisfits points out tests of events that could never hold, such as those of a misspelled field. A line with a
 // name that is likely misspelled had nothing to judge. That fails the run, unless it is incomplete or has failed.
 func (c *Coordinator) noteMisfits(complete bool) {
-	run := c.Record()
+	run := c.RecordToJudge()
 	for _, note := range c.suite.mentions.Notes(run.Events) {
 		c.opt.Book.Write(record.Change{Gap: &record.Gap{Kind: record.Uncompared, Text: note}})
 	}
