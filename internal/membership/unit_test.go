@@ -33,7 +33,7 @@ func TestProfilesAreValid(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 		// Set accepts all values that Fields returns.
-		var copied Tuning
+		copied := Tuning{Off: p.Off}
 		for _, f := range p.Fields() {
 			if f.Summary == "" {
 				t.Errorf("%s has no summary", f.Name)
