@@ -10,11 +10,12 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
 const (
-	// readyEvery is the pause after a failed probe.
+	// readyEvery is the usual pause after a failed probe.
 	readyEvery = 50 * time.Millisecond
 	// readyPatience is how long the first probe may take before another one starts beside it. A probe
 	// may hang because it came too early, or it may just be slow. The time doubles for each such probe.
@@ -58,7 +59,7 @@ func (b *base) await(ctx context.Context, name string, m crew.Machine, a Action)
 	results := make(chan error)
 	next, patience := time.NewTimer(0), readyPatience
 	defer next.Stop()
-	last := errors.New("it did not end")
+	last, began := errors.New("it did not end"), time.Now()
 	for {
 		select {
 		case <-next.C:
@@ -79,7 +80,7 @@ func (b *base) await(ctx context.Context, name string, m crew.Machine, a Action)
 			if ctx.Err() == nil {
 				last, patience = err, max(patience/2, readyPatience)
 			}
-			next.Reset(readyEvery)
+			next.Reset(sleep.Backoff(ctx, readyEvery, time.Since(began)))
 		case <-ctx.Done():
 			return &crew.Failure{Msg: fmt.Sprintf("ready %s: %v", phrase.Shorten(a.Line.String()), last)}
 		}

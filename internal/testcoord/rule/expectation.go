@@ -62,6 +62,13 @@ func (j *Judge) Expect(
 			probes[name] = probe
 		}
 	}
+	var news <-chan record.Event
+	if e.When == expect.Within && len(probes) > 0 {
+		j.lull.end()
+		events, stop := j.peers.Listen(isNews)
+		defer stop()
+		news = events
+	}
 	w.subject = probes.subject(e.Text)
 	defer j.watched(w.subject, j.peers.Now())
 	for i, name := range names {
@@ -69,7 +76,7 @@ func (j *Judge) Expect(
 			w.asking.Go(func() { w.ask(ctx, limited, i, name, probe) })
 		}
 	}
-	if v = w.decide(ctx, limited); v.Result != record.Held {
+	if v = w.decide(ctx, limited, news); v.Result != record.Held {
 		locked(func() { v.Details, unmet = w.Explain(), w.Causes() })
 	}
 	locked(func() {
@@ -83,7 +90,7 @@ func (j *Judge) Expect(
 }
 
 // decide waits until the expectation is decided, or its time is over.
-func (w *watching) decide(ctx, limited context.Context) (v record.Verdict) {
+func (w *watching) decide(ctx, limited context.Context, news <-chan record.Event) (v record.Verdict) {
 	for late := false; ; {
 		var wait time.Duration
 		if w.locked(func() { v, wait = w.State(late) }); v.Result != "" {
@@ -96,6 +103,8 @@ func (w *watching) decide(ctx, limited context.Context) (v record.Verdict) {
 		select {
 		case <-w.Changed:
 		case <-settled:
+		case <-news:
+			w.judge.lull.end()
 		case <-limited.Done():
 			if late = true; w.When != expect.Within {
 				w.asking.Wait() // an open question may be the sign of a peer that hangs
@@ -110,7 +119,8 @@ func (w *watching) decide(ctx, limited context.Context) (v record.Verdict) {
 // ask repeats the question for peer i until limited ends. The last question may last until ctx ends.
 func (w *watching) ask(ctx, limited context.Context, i int, name string, probe expect.Probe) {
 	hung := false // whether the previous question got no answer, and no fault explained that
-	for ; limited.Err() == nil; _ = sleep.For(limited, samplePause) {
+	var latest expect.Sample
+	for rested := false; limited.Err() == nil; rested = w.pause(limited) {
 		number := w.judge.samples.Add(1)
 		patient, stop := context.WithTimeout(ctx, askAgain)
 		reply, ok := w.judge.peers.Query(patient, name, probe.Question, "")
@@ -130,5 +140,31 @@ func (w *watching) ask(ctx, limited context.Context, i int, name string, probe e
 		case silent:
 			w.locked(func() { w.NoAnswer(i) })
 		}
+		if w.When == expect.Within {
+			w.judge.lull.note(latest, got)
+			latest = got
+		}
+		if rested {
+			w.locked(w.Resume)
+		}
 	}
+}
+
+// pause waits until the next question. If it rests in a lull, the latest answer grows too old to be judged with
+// those of other peers. It then suspends the Watch, which the caller resumes after the next question.
+func (w *watching) pause(ctx context.Context) (rested bool) {
+	if sleep.For(ctx, samplePause) != nil || w.When != expect.Within {
+		return false
+	}
+	extra, lullEnded := w.judge.lull.rest(ctx)
+	if extra == 0 {
+		return false
+	}
+	w.locked(w.Suspend)
+	select {
+	case <-ctx.Done():
+	case <-lullEnded:
+	case <-time.After(extra):
+	}
+	return true
 }

@@ -87,6 +87,7 @@ type Judge struct {
 	intervals atomic.Int64 // how many intervals the rules have found
 	samples   atomic.Int64 // how many samples they have asked for
 	readings  *readings
+	lull      lull
 
 	mu    sync.Mutex
 	wakes []chan struct{} // guarded by mu; of the invariants about states
@@ -102,6 +103,7 @@ func NewJudge(peers Peers, book *record.Book, seed uint64) *Judge {
 func (j *Judge) Await(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
 	ctx, stop := context.WithTimeout(ctx, r.Limit)
 	defer stop()
+	j.lull.end()
 	r.fits = fits{latestOnly: true, unseen: slices.Clone(r.probe().Reads)}
 	defer r.fits.amend(&v)
 	defer j.watched(r.subject(), j.peers.Now())
@@ -138,8 +140,9 @@ func (j *Judge) Hold(ctx context.Context, r *Rule) (v record.Verdict) {
 	return v
 }
 
-// Wake makes the invariants take a sample, because a step may have changed a state.
+// Wake makes the invariants take a sample and the waits ask often, because a step may have changed a state.
 func (j *Judge) Wake() {
+	j.lull.end()
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, wake := range j.wakes {

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// samplePause is the longest pause between two rounds. News ends it early, but after a burst of
+	// samplePause is the usual pause between two rounds. News ends it early, but after a burst of
 	// rounds only once in newsPause.
 	samplePause = 100 * time.Millisecond
 	newsPause   = 20 * time.Millisecond
@@ -54,6 +54,8 @@ type sampler struct {
 	over      bool
 	end       time.Duration
 	lastRound int
+	// waits is set if the sampler may rest in a lull. rested is set once it has done so.
+	waits, rested bool
 
 	answers chan sampleAnswer
 	changes chan expect.Sample // the ends of watches
@@ -118,8 +120,7 @@ func (s *sampler) now() time.Duration { return s.judge.peers.Now() }
 func (s *sampler) run(ctx context.Context, over <-chan struct{}, each func() bool) error {
 	free := s.rule.probe().Question == ""
 	news, stop := s.judge.peers.Listen(func(e record.Event) bool {
-		emitted := e.GetCustom() != nil && !event.FromLine(e.Event) // many servers log each question as an event
-		return free && event.TracedVia(e.Event) == "" || emitted || e.GetFault() != nil
+		return free && event.TracedVia(e.Event) == "" || isNews(e)
 	})
 	defer stop()
 	s.news = news
@@ -143,6 +144,21 @@ func (s *sampler) run(ctx context.Context, over <-chan struct{}, each func() boo
 			return err
 		}
 	}
+}
+
+// await is run for a rule that has to become true. It asks less often in a lull.
+func (s *sampler) await(ctx context.Context, each func() bool) error {
+	s.waits = true
+	return s.run(ctx, nil, func() bool { return s.catchesUp() || each() })
+}
+
+// catchesUp reports whether the latest answer of a slow peer is from before a rest, and so too old to be judged
+// with the others.
+func (s *sampler) catchesUp() bool {
+	return s.rested && slices.ContainsFunc(s.rule.Peers, func(name string) bool {
+		p := s.peers[name]
+		return p.open && hasAnswered(p.latest) && s.now()-p.heard > p.took+samplePause
+	})
 }
 
 // distrust makes the next round ask the peers that watch their state, too.
@@ -271,6 +287,9 @@ func (s *sampler) note(got expect.Sample, at time.Duration) {
 	} else if s.rule.Each && got.Presence == expect.Failed { // it breaks the rule, unless the peer is still starting
 		got.True = p.counted && p.lastLife == got.Life && s.judge.runs(got.Peer)
 	}
+	if s.waits {
+		s.judge.lull.note(p.latest, got)
+	}
 	if got.Since = at; s.rule.same(p.known, got) {
 		got.Since = p.known.Since
 	} else if got.Presence != expect.Silent {
@@ -311,16 +330,26 @@ func (s *sampler) unable() error {
 // pause waits for the next round. Its length varies, so that the rounds do not keep step with the timers
 // of a program. Faults, events of applications and wake end it, because states often begin with them.
 func (s *sampler) pause(ctx context.Context, over <-chan struct{}) {
+	var extra time.Duration
+	var lullEnded <-chan struct{}
+	if s.waits && !s.catchesUp() {
+		extra, lullEnded = s.judge.lull.rest(ctx)
+		s.rested = s.rested || extra > 0
+	}
 	select {
 	case <-ctx.Done():
 	case <-over:
-	case <-time.After(samplePause - time.Duration(s.chance.Int64N(int64(samplePause/5)))):
+	case <-lullEnded:
+	case <-time.After(extra + samplePause - time.Duration(s.chance.Int64N(int64(samplePause/5)))):
 	case <-s.wake:
 		s.distrust()
 	case got := <-s.changes:
 		s.changed(got)
 		s.pace.wait(ctx)
-	case <-s.news:
+	case e := <-s.news:
+		if s.waits && isNews(e) {
+			s.judge.lull.end()
+		}
 		s.pace.wait(ctx)
 	}
 	for len(s.news) > 0 {

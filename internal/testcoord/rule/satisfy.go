@@ -21,7 +21,7 @@ func (j *Judge) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) 
 	s, c := j.newSampler(r), &checker{probe: r.probe()}
 	var found finding
 	var lacking []expect.Sample
-	err := s.run(ctx, nil, func() bool {
+	err := s.await(ctx, func() bool {
 		samples := s.samples()
 		found = c.check(ctx, samples)
 		lacking = filter(samples, func(s expect.Sample) bool { return !hasAnswered(s) && s.Presence != expect.Absent })

@@ -17,7 +17,7 @@ import (
 // awaitSamples samples the peers until the rule is met or ctx ends.
 func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
 	s, met := j.newSampler(r), false
-	err := s.run(ctx, nil, func() bool {
+	err := s.await(ctx, func() bool {
 		found, met = r.met(s.samples())
 		return !met
 	})

@@ -124,9 +124,12 @@ func stateSpecs(p *fakePeer) []app.Spec {
 			role, _ := p.state.get()
 			return role, pick(role == "broken", errFake, nil)
 		}),
-		spec("agree", func(_ context.Context, env *app.Env, _ []string) (any, error) {
-			role, _ := p.state.get()
-			_, err := fmt.Fprintln(env.Out, role)
+		spec("agree", func(ctx context.Context, env *app.Env, _ []string) (any, error) {
+			role, err := role(ctx, env, nil)
+			if err != nil {
+				return nil, err
+			}
+			_, err = fmt.Fprintln(env.Out, role)
 			return nil, err
 		}),
 		spec("become", func(_ context.Context, _ *app.Env, args []string) (any, error) { // ROLE [AFTER]

@@ -1,0 +1,59 @@
+package rule
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+)
+
+// lull is the time since the latest step, news or changed answer. Waits ask less often as it goes on.
+// It is safe for concurrent use.
+type lull struct {
+	mu    sync.Mutex
+	since time.Time     // guarded by mu
+	ended chan struct{} // guarded by mu; nil unless a wait rests
+}
+
+// end begins a new lull, and wakes the waits that rest.
+func (l *lull) end() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.ended != nil {
+		close(l.ended)
+	}
+	l.since, l.ended = time.Now(), nil
+}
+
+// note ends the lull if a peer's answer has changed. All errors count as one answer, because their texts often
+// have a port or a time.
+func (l *lull) note(before, got expect.Sample) {
+	same := before.Presence == got.Presence && before.Life == got.Life && before.True == got.True &&
+		before.Value == got.Value && (before.Seen == got.Seen || !hasAnswered(got))
+	if !same {
+		l.end()
+	}
+}
+
+// rest returns how much longer than samplePause a wait may pause, unless ended is closed before.
+func (l *lull) rest(ctx context.Context) (extra time.Duration, ended <-chan struct{}) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if extra = sleep.Backoff(ctx, samplePause, time.Since(l.since)) - samplePause; extra == 0 {
+		return 0, nil
+	}
+	if l.ended == nil {
+		l.ended = make(chan struct{})
+	}
+	return extra, l.ended
+}
+
+// isNews reports whether an event is a fault or comes from app.Emit. States often begin with those.
+func isNews(e record.Event) bool {
+	emitted := e.GetCustom() != nil && !event.FromLine(e.Event) // many servers log each question as an event
+	return emitted || e.GetFault() != nil
+}
