@@ -141,7 +141,7 @@ func (r *Run) Until(end time.Duration) *History {
 		if !l.Ended() || l.To > end {
 			l.To, l.End = end, ""
 		}
-		if l.Ready > end {
+		if l.Ready > end || l.neverReady() && !l.Ended() {
 			l.Ready, l.State = 0, Starting
 		}
 		h.Lives[l.Peer] = append(h.Lives[l.Peer], l)

@@ -158,8 +158,15 @@ func (h *History) resumes(e Episode, f Fault) bool {
 	return f.life > 0 && f.life < len(lives) && f.From < lives[f.life].ready()+soon && slices.ContainsFunc(e.At, lost)
 }
 
-// ready is Ready, or From if that is unknown, as in older records.
-func (l Life) ready() time.Duration { return max(l.From, l.Ready) }
+// ready is Ready, or From if that is unknown, as in older records. It is To if the process never took commands.
+func (l Life) ready() time.Duration {
+	if l.neverReady() {
+		return l.To
+	}
+	return max(l.From, l.Ready)
+}
+
+func (l Life) neverReady() bool { return l.Interrupted == "start" && l.Ready == 0 }
 
 func (h *History) outages() (out []Episode) {
 	kinds := map[string]string{"kill": Kill, "stop": Stop, "quit": Quit, "died": Death}
@@ -167,8 +174,11 @@ func (h *History) outages() (out []Episode) {
 		lives := h.Lives[peer]
 		for i, l := range lives {
 			e := Episode{Kind: kinds[l.End], Text: l.End + " " + peer, How: l.Kill, Down: peer, From: l.To, To: h.End}
-			if e.Kind == Death {
+			switch {
+			case e.Kind == Death:
 				e.Text = "death of " + peer
+			case l.Interrupted != "":
+				e.How += ", during its " + l.Interrupted
 			}
 			if e.Over = i+1 < len(lives) && lives[i+1].State != Starting; e.Over {
 				e.To = lives[i+1].ready()

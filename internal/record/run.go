@@ -158,6 +158,8 @@ type Life struct {
 	End string `json:"end,omitempty"`
 	// Kill tells people how the suite killed it, such as "power cut". Older records lack it.
 	Kill string `json:"kill,omitempty"`
+	// Interrupted is "start" or "stop" if the kill has cut that short.
+	Interrupted string `json:"interrupted,omitempty"`
 }
 
 // State is what a running process is doing.

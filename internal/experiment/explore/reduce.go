@@ -3,6 +3,7 @@ package explore
 import (
 	"cmp"
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -102,11 +103,11 @@ func merge(ctx context.Context, faults []record.TimedFault, longest time.Duratio
 	return faults
 }
 
-// spare removes peers from kills and freezes, while the suite still fails.
+// spare removes peers from kills, stops and freezes, while the suite still fails.
 func spare(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
 	for i := 0; i < len(faults) && len(faults) <= mostSimplified; i++ {
 		w := strings.Fields(faults[i].What)
-		if len(w) < 2 || w[0] != "kill" && w[0] != "freeze" {
+		if len(w) < 2 || !slices.Contains([]string{"kill", "stop", "freeze"}, w[0]) {
 			continue
 		}
 		remove(ctx, strings.Split(w[1], ","), func(ctx context.Context, peers []string) bool {
@@ -122,20 +123,29 @@ func spare(ctx context.Context, faults []record.TimedFault, fails test) []record
 	return faults
 }
 
-// plainer removes the words "torn" and "silent" from kills, while the suite still fails.
+// plainer removes interruptions, "torn" and "silent" from kills, while the suite still fails.
 func plainer(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+	try := func(i int, what string) {
+		other := slices.Clone(faults)
+		if other[i].What = what; fails(ctx, other) {
+			faults = other
+		}
+	}
 	for i := range faults {
+		if rest := interruption.ReplaceAllString(faults[i].What, "$1"); rest != faults[i].What {
+			try(i, rest)
+		}
 		for _, word := range []string{chaos.Silent, chaos.Torn} {
 			if rest, ok := killWithout(faults[i], word); ok {
-				other := slices.Clone(faults)
-				if other[i].What = rest; fails(ctx, other) {
-					faults = other
-				}
+				try(i, rest)
 			}
 		}
 	}
 	return faults
 }
+
+// interruption matches a kill with words such as "20ms into start", up to their end.
+var interruption = regexp.MustCompile(`^(kill .*) \S+ into (?:start|stop)`)
 
 // simplify shortens faults and rounds their times, while the suite still fails.
 func simplify(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {

@@ -8,7 +8,7 @@ import (
 )
 
 // TakesDown reports whether the random faults of this kind take peers down.
-func (k Kind) TakesDown() bool { return k == Kill || k == Freeze || k == Partition }
+func (k Kind) TakesDown() bool { return k.takesAway() || k.Kills() || k == Partition }
 
 // Down returns those of all peers that some faults end, freeze or cut off.
 func Down(all []string, faults ...Fault) []string {

@@ -23,41 +23,69 @@ const silentShare = 1.0 / 4
 // If aim is not empty, they hit that peer. free has the peers that each kind can hit. If allowed refuses
 // the faults, Draw tries fewer or other peers.
 func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, allowed func(...Fault) bool) []Fault {
-	if g.stalled != "" {
-		aim, free, g.stalled = g.stalled, map[Kind][]string{Kill: free[Kill]}, ""
-	}
-	possible := func(k Kind, names []string) []string {
-		if k == Partition && len(g.Peers) < 2 {
-			return nil
-		}
-		return phrase.Only(names, free[k])
-	}
-	g.planRest(at)
-	peers := g.shuffled(aim)
-	candidates := peers
-	if aim != "" {
-		candidates = peers[:1]
-	}
-	kind, ok := g.kind(func(k Kind) bool { return len(possible(k, candidates)) > 0 })
 	defer func() { g.drawn++ }()
-	if !ok {
-		return nil
-	}
-	f := Fault{Kind: kind, At: at, For: g.clipped(at, g.length(kind))}
-	peers = possible(kind, peers)
+	g.planRest(at)
 	var faults []Fault
-	if kind.OfNetwork() {
-		faults = g.rules(f, peers)
+	var peers []string
+	if len(g.planned) > 0 {
+		faults, peers = g.nextPlanned(at, free[Kill])
 	} else {
-		faults = []Fault{g.ofMachines(f, peers)}
+		faults, peers = g.choose(at, aim, free)
 	}
-	if !allowed(faults...) {
+	if len(faults) > 0 && !allowed(faults...) {
 		faults = g.smaller(faults[0], peers, allowed)
 	}
 	if len(faults) > 0 {
 		g.until = max(g.until, at+faults[0].For)
 	}
 	return faults
+}
+
+// plannedKill is a kill that belongs to an earlier fault. No other fault begins before it.
+type plannedKill struct {
+	at    time.Duration
+	peers []string
+}
+
+// nextPlanned returns the next planned kill and its peers, as far as they are free.
+func (g *Generator) nextPlanned(at time.Duration, free []string) (faults []Fault, peers []string) {
+	peers, g.planned = phrase.Only(g.planned[0].peers, free), g.planned[1:]
+	if len(peers) == 0 {
+		return nil, nil
+	}
+	return []Fault{{Kind: Kill, Peers: peers, Death: g.death(), At: at, For: g.clipped(at, g.length(Kill))}}, peers
+}
+
+// choose returns faults of a random kind, and all peers that this kind can hit.
+func (g *Generator) choose(at time.Duration, aim string, free map[Kind][]string) (faults []Fault, peers []string) {
+	possible := func(k Kind, names []string) []string {
+		first := k.Parts()[0]
+		if first == Partition && len(g.Peers) < 2 || k == Outage && !g.fitsOutage(at) {
+			return nil
+		}
+		return slices.DeleteFunc(phrase.Only(names, free[first]), func(name string) bool {
+			return k == Interrupt && len(g.phases(name)) == 0
+		})
+	}
+	peers = g.shuffled(aim)
+	candidates := peers
+	if aim != "" {
+		candidates = peers[:1]
+	}
+	kind, ok := g.kind(func(k Kind) bool { return len(possible(k, candidates)) > 0 })
+	if !ok {
+		return nil, nil
+	}
+	f := Fault{Kind: kind, At: at, For: g.clipped(at, g.length(kind))}
+	switch peers = possible(kind, peers); {
+	case kind == Interrupt:
+		return []Fault{g.interrupt(f, peers)}, peers
+	case kind == Outage:
+		return []Fault{g.outage(f, peers)}, peers
+	case kind.OfNetwork():
+		return g.rules(f, peers), peers
+	}
+	return []Fault{g.ofMachines(f, peers)}, peers
 }
 
 // smaller returns an allowed fault like f, or none. It hits the first peers that it can: one for a
@@ -112,7 +140,7 @@ func (g *Generator) shuffled(first string) []string {
 // had their turn come first.
 func (g *Generator) kind(possible func(Kind) bool) (chosen Kind, ok bool) {
 	total := 0.0
-	for _, k := range g.Kinds {
+	for _, k := range g.kinds {
 		if !possible(k) {
 			continue
 		}
@@ -132,16 +160,12 @@ func (g *Generator) kind(possible func(Kind) bool) (chosen Kind, ok bool) {
 func (g *Generator) ofMachines(f Fault, peers []string) Fault {
 	f.Peers = peers[:1]
 	switch f.Kind {
-	case Kill, Freeze:
-		if !g.Aimed && g.seldom(0.35) { // several, and often all
-			n := pick(g, len(peers), 1+g.random.IntN(len(peers)), 1+g.random.IntN(len(peers)))
-			f.Peers = g.sorted(peers[:min(n, mostNamed)])
-		}
-		if f.Kind == Kill {
+	case Kill, Stop, Freeze:
+		if f.Peers = g.victims(peers); f.Kind == Kill {
 			f.Death = g.death()
 		}
 	case Stall:
-		return g.stall(f)
+		return g.stall(f, peers)
 	case Clock:
 		f.Skew = pick(g, time.Second, 10*time.Second, time.Minute, 10*time.Minute, time.Hour) * pick[time.Duration](g, -1, 1)
 	case Disk:
@@ -152,6 +176,15 @@ func (g *Generator) ofMachines(f Fault, peers []string) Fault {
 		f.Peers = nil
 	}
 	return f
+}
+
+// victims returns the first of some peers, or several, and often all.
+func (g *Generator) victims(peers []string) []string {
+	if g.Aimed || !g.seldom(0.35) {
+		return peers[:1]
+	}
+	n := pick(g, len(peers), 1+g.random.IntN(len(peers)), 1+g.random.IntN(len(peers)))
+	return g.sorted(peers[:min(n, mostNamed)])
 }
 
 // death returns the words of a kill.

@@ -7,6 +7,7 @@
 package chaos
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -27,6 +28,7 @@ const (
 	Bandwidth = Kind(network.Bandwidth)
 
 	Kill      Kind = "kill"
+	Stop      Kind = "stop"
 	Freeze    Kind = "freeze"
 	Stall     Kind = "stall"
 	Clock     Kind = "clock"
@@ -34,8 +36,9 @@ const (
 	Bootstrap Kind = "bootstrap"
 	Router    Kind = "router"
 
-	// Stop asks a peer to leave and to end. Only churn and blocks have it, so it is not among All.
-	Stop Kind = "stop"
+	// These two are made of kills and partitions, so no Fault has them. See Composed.
+	Interrupt Kind = "interrupt"
+	Outage    Kind = "outage"
 )
 
 // The words after the peers of a kill.
@@ -51,13 +54,30 @@ type Death struct{ Torn, Process, Silent bool }
 // Usual are the kinds that every distributed program must survive. All adds those that many right
 // programs assume not to happen.
 var (
-	Usual = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Freeze, Stall, Router}
-	All   = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Freeze, Stall, Bandwidth, Clock, Disk, Bootstrap, Router}
+	Usual = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Stop, Freeze, Stall, Router}
+	All   = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Stop, Freeze, Stall, Bandwidth, Clock, Disk, Bootstrap, Router}
 )
+
+// Composed are the kinds that are made of others. Chaos also draws them if it has all their parts.
+var Composed = []Kind{Interrupt, Outage}
+
+// Parts returns the kinds of the faults that chaos draws for a kind, the first one first.
+func (k Kind) Parts() []Kind {
+	switch k {
+	case Interrupt:
+		return []Kind{Kill}
+	case Outage:
+		return []Kind{Partition, Kill}
+	}
+	return []Kind{k}
+}
+
+// Kills reports whether chaos kills peers for a kind.
+func (k Kind) Kills() bool { return slices.Contains(k.Parts(), Kill) }
 
 // OfNetwork reports whether faults of this kind are rules of the network.
 func (k Kind) OfNetwork() bool {
-	return !k.takesAway() && k != Stall && k != Clock && k != Disk && k != Bootstrap && k != Router
+	return !k.takesAway() && !slices.Contains(Composed, k) && k != Stall && k != Clock && k != Disk && k != Bootstrap && k != Router
 }
 
 // takesAway reports whether faults of this kind end or freeze their peers.
@@ -78,8 +98,9 @@ type Fault struct {
 	State string
 	// Action is what happens to a router. Such a fault has no length.
 	Action nat.Action
-	// Death belongs to a kill.
+	// Death and Interruption belong to a kill.
 	Death
+	Interruption
 	// AsNew is set if a peer returns without its files, after a kill or a stop with a length.
 	AsNew bool
 	// At is the time of its beginning, and For its length. Without a length, it lasts until a step repairs it.
@@ -97,6 +118,10 @@ func (f Fault) String() string {
 	case f.AsNew:
 		f.AsNew = false
 		return f.String() + " as new"
+	case f.Into != "":
+		moment := f.Interruption
+		f.Interruption = Interruption{}
+		return f.String() + " " + moment.words()
 	case f.Process:
 		return what + " " + Process
 	case f.Torn && f.Silent:

@@ -24,6 +24,8 @@ type Settings struct {
 	Real bool
 	// Tears and Silences are set if kills may be torn or silent, and Process if all of them end only the process.
 	Tears, Silences, Process bool
+	// Took returns how long a peer needs for a phase. If it is nil, no kill is an interruption.
+	Took func(peer string, of Phase) time.Duration
 }
 
 // sparing reports whether there will be few faults in all, so that each must count.
@@ -36,8 +38,10 @@ func (s *Settings) sparing() bool { return s.Real || s.Every > 0 }
 type Generator struct {
 	Settings
 	random *rand.Rand
-	// These two stay the same during a run, and differ between seeds.
+	kinds  []Kind // those of the settings, and those that are composed of them
+	// These three stay the same during a run, and differ between seeds.
 	weights map[Kind]float64
+	slow    bool          // whether the faults are few and long, follow no events, and need no rests
 	rare    time.Duration // an event is rare if it has not happened for this long
 
 	burst, drawn int           // how many faults the burst gets, and how many it has
@@ -49,32 +53,24 @@ type Generator struct {
 	seen  map[Event]time.Duration // when each event has last happened
 	actor string                  // the peer that has last done something rare, such as winning an election
 
-	stalled string        // if it is not empty, the next fault is a kill of this peer
-	killAt  time.Duration // when that kill is due
+	planned []plannedKill // the earliest first
 }
-
-// weights say how often each kind is drawn, compared with the others. The rest have minorWeight.
-var weights = map[Kind]float64{Kill: 4, Latency: 2.7, Partition: 2, Freeze: 1.8, Stall: 4, Loss: 0.7, Router: 3}
-
-const minorWeight = 0.5
 
 // New returns a generator.
 func New(random *rand.Rand, s Settings) *Generator {
-	g := &Generator{Settings: s, random: random, seen: map[Event]time.Duration{}, weights: map[Kind]float64{}, count: map[Kind]float64{}}
-	// One kind of fault can hide what another would show: a kill wipes a stale state. So each seed almost
-	// leaves out half of the kinds, as in swarm testing (Groce and others, ISSTA 2012).
-	for _, k := range s.Kinds {
-		if g.weights[k] = cmp.Or(weights[k], minorWeight); !s.sparing() && g.chance(0.5) {
-			g.weights[k] /= 20
-		}
-	}
-	if s.Real { // after a kill, the group needs seconds until it works again
-		g.weights[Kill], g.weights[Partition] = weights[Partition], 2*weights[Kill]
-	}
+	g := &Generator{Settings: s, random: random, seen: map[Event]time.Duration{}, count: map[Kind]float64{}}
+	g.slow = !s.sparing() && !s.Aimed && g.longest() >= slowFrom && g.chance(slowShare)
+	g.weigh()
 	g.rare = g.between(500*time.Millisecond, 8*time.Second)
 	g.Worked(0)
 	return g
 }
+
+// If faults may last for slowFrom, slowShare of the seeds have only a few long ones.
+const (
+	slowFrom  = time.Minute
+	slowShare = 0.5
+)
 
 // DefaultLongest is the least limit for the length of faults. Long chaos has longer ones.
 const DefaultLongest = 3 * time.Second
@@ -88,8 +84,8 @@ func (g *Generator) Quiet() bool { return g.Every == 0 && g.drawn >= g.burst }
 
 // Pause returns the time until the next fault.
 func (g *Generator) Pause(now time.Duration) time.Duration {
-	if g.stalled != "" {
-		return max(0, g.killAt-now)
+	if len(g.planned) > 0 {
+		return max(0, g.planned[0].at-now)
 	}
 	g.planRest(now)
 	pause := g.gap(now)
@@ -109,13 +105,18 @@ func (g *Generator) gap(now time.Duration) time.Duration {
 	if g.Real {
 		g.burst = 1 + g.burst/3
 	}
-	if g.Longest == 0 {
+	quiet := 2 * time.Second
+	switch {
+	case g.slow:
+		g.scale = g.between(g.scale/8, g.scale)
+		quiet = g.scale / 4
+	case g.Longest == 0:
 		g.scale = g.between(min(max(250*time.Millisecond, g.Every), g.scale), g.scale)
 	}
 	if first && g.AtOnce {
 		return 0
 	}
-	pause := cmp.Or(2*g.Every, 2*time.Second)
+	pause := cmp.Or(2*g.Every, quiet)
 	if first && g.Length > 0 { // even short chaos has a fault
 		pause = min(pause, g.Length/4)
 	}
@@ -140,7 +141,10 @@ func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 	if e.Own && (!known || now-last > time.Second) {
 		g.actor = e.Peer
 	}
-	if g.Every > 0 || g.stalled != "" || g.resting(now) || known && now-last <= g.upTo(g.rare) || g.chance(0.5) {
+	if g.Every > 0 || g.slow || len(g.planned) > 0 || g.resting(now) {
+		return "", false
+	}
+	if known && now-last <= g.upTo(g.rare) || g.chance(0.5) {
 		return "", false
 	}
 	if g.chance(0.8) {
@@ -153,7 +157,7 @@ func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 func (g *Generator) length(k Kind) time.Duration {
 	scale, brief := g.scale, 0.15
 	switch {
-	case k == Kill: // mostly back before the others notice
+	case k.Kills() || k == Stop: // mostly back before the others notice
 		brief = 0.75
 	case g.drawn == 0 && g.chance(0.25): // the rest of the burst happens during this fault
 		scale, brief = g.longest(), 0
@@ -184,10 +188,13 @@ func (g *Generator) between(least, most time.Duration) time.Duration {
 }
 
 // rounded returns a time with two digits, so that people can read it. It is at least a millisecond.
-func rounded(d time.Duration) time.Duration {
-	unit := time.Millisecond
+func rounded(d time.Duration) time.Duration { return twoDigits(d, time.Millisecond) }
+
+// twoDigits is like rounded, for a least time that is a power of ten.
+func twoDigits(d, least time.Duration) time.Duration {
+	unit := least
 	for d >= 100*unit {
 		unit *= 10
 	}
-	return max(d.Truncate(unit), time.Millisecond)
+	return max(d.Truncate(unit), least)
 }

@@ -21,6 +21,7 @@ func draw(seed uint64, s Settings, aim string, possible func(Kind, string) bool)
 	for _, k := range All {
 		free[k] = slices.DeleteFunc(slices.Clone(s.Peers), func(name string) bool { return !possible(k, name) })
 	}
+	s.Took = func(string, Phase) time.Duration { return time.Second }
 	g := New(rand.New(rand.NewPCG(seed, 0)), s)
 	for at := g.Pause(0); at < s.Length-time.Millisecond && len(all) < 300; at += g.Pause(at) + 1 {
 		all = append(all, g.Draw(at, aim, free, func(...Fault) bool { return true })...)
@@ -77,6 +78,9 @@ func TestVariety(t *testing.T) {
 	for what, is := range map[string]func(Fault) bool{
 		"a restart at once":     func(f Fault) bool { return f.Kind == Kill && f.For < 10*time.Millisecond },
 		"a kill of all":         func(f Fault) bool { return f.Kind == Kill && len(f.Peers) == 5 },
+		"a stop of several":     func(f Fault) bool { return f.Kind == Stop && len(f.Peers) > 1 },
+		"an early interruption": func(f Fault) bool { return f.Into == Starting && f.After < time.Millisecond },
+		"a late interruption":   func(f Fault) bool { return f.Into == Stopping && f.After > 500*time.Millisecond },
 		"a long freeze":         func(f Fault) bool { return f.Kind == Freeze && f.For > 10*time.Second },
 		"a latency of seconds":  func(f Fault) bool { return f.Rule.Delay > 5*time.Second },
 		"messages that race":    func(f Fault) bool { return f.Rule.Jitter > 0 && f.Rule.Groups == nil },

@@ -26,6 +26,9 @@ func (g *Generator) Worked(now time.Duration) { g.postponeRest(now, afterWork) }
 
 func (g *Generator) postponeRest(now, most time.Duration) {
 	g.restDue = never
+	if g.slow { // its quiet spells are longer than a rest
+		return
+	}
 	if g.Every == 0 && !g.Aimed && g.Length > 0 { // otherwise, the suite has said when it wants faults
 		g.restDue = now + most/2 + g.upTo(most/2)
 	}

@@ -163,6 +163,11 @@ func (c *Crew) noteRefused(ctx context.Context, hello *testcoordv1.Hello, err er
 		from = p.Addr.String()
 	}
 	c.mu.Lock()
+	p := c.peers[hello.GetName()]
+	if p != nil && p.instance != nil && p.instance.Interrupted != "" { // see lateHello
+		c.mu.Unlock()
+		return
+	}
 	c.refused++
 	closed, n := c.closed, c.refused
 	c.mu.Unlock()

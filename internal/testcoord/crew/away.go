@@ -3,10 +3,12 @@ package crew
 import (
 	"context"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // A peer is away while a fault that ends by itself has ended or frozen it. It stays one of "all", and
@@ -37,10 +39,31 @@ func (c *Crew) Revive(ctx context.Context, name string, extra time.Duration) err
 	if err := c.startWithin(patient, []string{name}, c.opt.StartTimeout+extra); err != nil {
 		return err
 	}
-	if err := c.faults.sendTo(patient, c, []string{name}); err != nil || init == "" {
+	return c.rejoin(patient, name, init, extra)
+}
+
+// rejoin gives a peer that has started the active faults, and runs its init, unless that is "".
+func (c *Crew) rejoin(ctx context.Context, name, init string, extra time.Duration) error {
+	if err := c.faults.sendTo(ctx, c, []string{name}); err != nil || init == "" {
 		return err
 	}
-	return c.insist(patient, name, init, c.opt.StepTimeout+extra)
+	return c.insist(ctx, name, init, c.opt.StepTimeout+extra)
+}
+
+// Dismiss is Stop for a peer that will be away. Other faults may keep it from ending well, and no deployment would wait
+// for it. So only a panic is an error, and other trouble gives a warning.
+func (c *Crew) Dismiss(names []string) error { return c.eachRunning(names, c.dismiss) }
+
+func (c *Crew) dismiss(i *instance) error {
+	err := c.end(i, "stop")
+	if err == nil || c.wasKilled(i) {
+		return nil
+	}
+	if i.process != nil && GoPanic(i.process.Tail(math.MaxInt), nil) != "" {
+		return err
+	}
+	c.warn(record.Tolerated.At([]string{i.peer.Name}, "%s", err).About("stop"))
+	return nil
 }
 
 // Away marks a peer as away, until back is called.
@@ -68,7 +91,7 @@ func (c *Crew) initOf(name string) string {
 func (k *call) noteInit() {
 	word, _, _ := strings.Cut(strings.TrimPrefix(k.line, "/"), " ")
 	if word == "init" && k.done != nil && k.done.GetError() == "" {
-		k.instance.init = k.line
+		k.instance.init, k.instance.initTook = k.line, k.end-k.start
 	}
 }
 

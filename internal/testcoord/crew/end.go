@@ -31,7 +31,7 @@ func (c *Crew) end(i *instance, why string) error {
 	c.endStalls(i)
 	c.mu.Lock()
 	i.askToEnd(why)
-	if i.State == record.Frozen {
+	if i.asked = c.Now(); i.State == record.Frozen {
 		_ = c.freeze(i, false) // if this fails, the peer is killed below
 	}
 	session := i.session

@@ -13,19 +13,22 @@ func (c *Crew) Kill(_ context.Context, names []string, how chaos.Death) error {
 	if c.opt.Machine == nil {
 		return errors.New("the coordinator cannot kill a peer it did not start")
 	}
-	signal := Kill
-	switch {
-	case how.Torn:
-		signal = Tear
-	case c.opt.PowerCuts && !how.Process:
-		signal = CutPower
-	}
 	return c.eachRunning(names, func(i *instance) error {
-		if err := c.kill(i, signal, how.Silent); err != nil {
+		if err := c.kill(i, c.signalFor(how), how.Silent); err != nil {
 			return fmt.Errorf("%s: %w", i.peer.Name, err)
 		}
 		return nil
 	})
+}
+
+func (c *Crew) signalFor(how chaos.Death) Signal {
+	switch {
+	case how.Torn:
+		return Tear
+	case c.opt.PowerCuts && !how.Process:
+		return CutPower
+	}
+	return Kill
 }
 
 // These are the values of record.Life.Kill.

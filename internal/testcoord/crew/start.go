@@ -91,13 +91,26 @@ func (c *Crew) instanceOf(name string) *instance {
 }
 
 func (c *Crew) startPeer(ctx context.Context, name string) error {
-	if err := c.plugIn(c.peer(name)); err != nil {
-		return fmt.Errorf("start %s: %w", name, err)
-	}
-	i, err := c.launch(ctx, name)
+	i, err := c.switchOn(ctx, name)
 	if err != nil {
-		return fmt.Errorf("start %s: %w", name, err)
+		return err
 	}
+	return c.awaitStart(ctx, i)
+}
+
+// switchOn plugs in the machine of a peer, and starts its process.
+func (c *Crew) switchOn(ctx context.Context, name string) (i *instance, err error) {
+	if err = c.plugIn(c.peer(name)); err == nil {
+		i, err = c.launch(ctx, name)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("start %s: %w", name, err)
+	}
+	return i, nil
+}
+
+// awaitStart waits until an instance takes commands, or has ended.
+func (c *Crew) awaitStart(ctx context.Context, i *instance) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	c.group.Go(func() {
@@ -107,9 +120,9 @@ func (c *Crew) startPeer(ctx context.Context, name string) error {
 		case <-ctx.Done():
 		}
 	})
-	err = c.awaitReady(ctx, i)
+	err := c.awaitReady(ctx, i)
 	if err != nil && isClosed(i.ended) {
-		return errors.New(name + " " + i.outcome)
+		return errors.New(i.peer.Name + " " + i.outcome)
 	}
 	return err
 }

@@ -92,13 +92,14 @@ func (g *Gate) gap(ctx context.Context) (done func(), err error) {
 
 // spare removes from the result of Table.Free what the steps cannot bear.
 func (g *Gate) spare(free map[chaos.Kind][]string) {
-	for _, k := range []chaos.Kind{chaos.Kill, chaos.Freeze, chaos.Disk, chaos.Clock} {
+	for _, k := range []chaos.Kind{chaos.Kill, chaos.Stop, chaos.Freeze, chaos.Disk, chaos.Clock} {
 		free[k] = phrase.Without(free[k], g.spared)
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.guarded > 0 {
 		delete(free, chaos.Kill)
+		delete(free, chaos.Stop)
 	}
 }
 

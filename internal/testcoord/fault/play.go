@@ -83,6 +83,13 @@ func (t *Table) Play(ctx context.Context, span Span, source Source) (Outcome, er
 	return p.outcome(err, ctx.Err() != nil), err
 }
 
+// Spent returns how long the earlier rounds of a step have lasted. The times of a List include that.
+func (t *Table) Spent(step record.Place) time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.spent[step]
+}
+
 // spend returns how long earlier rounds of a step have lasted, and adds this round.
 func (t *Table) spend(s Span) time.Duration {
 	t.mu.Lock()
@@ -166,7 +173,11 @@ func (p *play) noteRefusal(d *decision) {
 // line says how many are.
 func (p *play) strike(ctx context.Context, f chaos.Fault) (end func() error, err error) {
 	at := p.crew.Now()
-	end, err = p.begin(ctx, f, true)
+	if f.Into == chaos.Stopping {
+		_, err = p.interruptTimed(ctx, f, f.Peers[0])
+	} else {
+		end, err = p.begin(ctx, f, true)
+	}
 	if p.churn == nil && len(p.imposed()) == 0 && len(chaos.Down(p.crew.Present(), f)) > 0 {
 		p.down.noteOutage(at)
 	}

@@ -25,10 +25,13 @@ type Crew interface {
 	Now() time.Duration
 	Present() []string
 	Awake(name string) bool
+	Runs(name string) bool
 	Listen(match func(record.Event) bool) (events <-chan record.Event, stop func())
 
 	Kill(ctx context.Context, names []string, how chaos.Death) error
-	Stop(ctx context.Context, names []string) error
+	Dismiss(names []string) error
+	InterruptStart(ctx context.Context, name string, after time.Duration, how chaos.Death) (hit bool, err error)
+	InterruptStop(name string, after time.Duration, how chaos.Death) (hit bool, err error)
 	Wipe(name string) error
 	Freeze(ctx context.Context, names []string) error
 	Stall(name string, key uint64, length time.Duration, paused func(site string)) (end func(), err error)
@@ -96,6 +99,9 @@ func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (Outcome
 	if f.Kind == chaos.Stall {
 		return t.beginStall(ctx, f, begun)
 	}
+	if f.Into != "" {
+		return t.beginInterruption(ctx, f)
+	}
 	end, err := t.begin(ctx, f, false)
 	if f.For > 0 && end != nil {
 		t.endLater(f.For, end)
@@ -126,7 +132,7 @@ func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func
 	case chaos.Kill:
 		return nil, t.crew.Kill(ctx, f.Peers, f.Death)
 	case chaos.Stop:
-		return nil, t.crew.Stop(ctx, f.Peers)
+		return nil, t.crew.Dismiss(f.Peers)
 	case chaos.Freeze:
 		return nil, t.crew.Freeze(ctx, f.Peers)
 	case chaos.Router:
@@ -174,7 +180,7 @@ func (t *Table) Free() map[chaos.Kind][]string {
 			free[k] = all
 		case k == chaos.Router:
 			free[k] = t.config.Routed
-		case k == chaos.Kill, k == chaos.Freeze, k == chaos.Stall:
+		case k == chaos.Kill, k == chaos.Stop, k == chaos.Freeze, k == chaos.Stall:
 			free[k] = awake
 		case k == chaos.Disk, k == chaos.Clock:
 			free[k] = only(awake, func(name string) bool { return !t.timed(thing{k, name}) })

@@ -111,7 +111,7 @@ func (p *play) takeAway(ctx context.Context, f chaos.Fault, name string) error {
 		return p.crew.Resume(p.lasts, name, f.For)
 	}
 	pause := f.For
-	if f.Kind == chaos.Stop { // its goodbye is part of the length
+	if f.Kind == chaos.Stop || f.Into == chaos.Stopping { // its goodbye is part of the length
 		pause -= p.elapsed() - began
 	}
 	_ = sleep.For(p.lasts, pause) // bring it back in any case
@@ -122,10 +122,20 @@ func (p *play) takeAway(ctx context.Context, f chaos.Fault, name string) error {
 			return err
 		}
 	}
-	if err := p.crew.Revive(p.lasts, name, extra); err != nil {
+	if err := p.bringBack(ctx, f, name, extra); err != nil {
 		return err
 	}
 	return p.restoreClock(ctx, name)
+}
+
+// bringBack starts a peer that a fault has ended. If the fault interrupts that start, a second one follows at once.
+func (p *play) bringBack(ctx context.Context, f chaos.Fault, name string, extra time.Duration) error {
+	if f.Into == chaos.Starting && p.lasts.Err() == nil {
+		if hit, err := p.interruptTimed(ctx, f, name); err != nil || !hit {
+			return err
+		}
+	}
+	return p.crew.Revive(p.lasts, name, extra)
 }
 
 // countAway counts a peer that has just come back. Its fault began at a time, and had a length.

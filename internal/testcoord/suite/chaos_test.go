@@ -11,6 +11,7 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/fault"
 )
 
@@ -59,8 +60,10 @@ expect all within 1ms members alive = 3
 			}
 		}
 	}
-	if len(kinds) != 7 || kinds["disk"] || kinds["clock"] {
-		t.Errorf("got the kinds %v, want the seven usual ones", kinds)
+	for _, k := range chaos.All {
+		if want := slices.Contains(chaos.Usual, k) && k != chaos.Stall && k != chaos.Router; kinds[string(k)] != want {
+			t.Errorf("got %s: %t, want %t", k, !want, want)
+		}
 	}
 }
 

@@ -112,7 +112,7 @@ func faultTimes(l words.Line) (n int, at, length words.Value[time.Duration], err
 
 // blockFault parses a fault without "lab" and its times, and without its peers.
 func (p *parser) blockFault(l words.Line) (f chaos.Fault, err error) {
-	if err := l.OneOf("a fault", append(kindNames(chaos.All), string(chaos.Stop))); err != nil {
+	if err := l.OneOf("a fault", kindNames(chaos.All)); err != nil {
 		return f, err
 	}
 	f.Kind = chaos.Kind(l.First())

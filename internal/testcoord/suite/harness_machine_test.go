@@ -9,6 +9,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/peer/agent"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
@@ -22,6 +23,8 @@ type fakeRunner struct {
 	mute map[string]bool
 	// stubborn are the peers whose processes run until they are killed.
 	stubborn map[string]bool
+	// startTakes is the time until a peer attaches.
+	startTakes time.Duration
 	// options are for the agents of all peers.
 	options []agent.Option
 	// keep is the size of each peer's event log; 0 means the default.
@@ -93,7 +96,7 @@ func (r *fakeRunner) Start(_ context.Context, name string, _ crew.Machine) (crew
 	r.mu.Unlock()
 	go func() {
 		defer close(l.done)
-		if r.mute[name] {
+		if sleep.For(ctx, r.startTakes) != nil || r.mute[name] {
 			<-ctx.Done()
 			return
 		}

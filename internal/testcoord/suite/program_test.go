@@ -66,7 +66,7 @@ func TestPlainChaosWaitsForTheKind(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a, _ := s.Steps[0].Action.(*Chaos); strings.Join(kindNames(a.Kinds), " ") != "kill freeze" {
+	if a, _ := s.Steps[0].Action.(*Chaos); strings.Join(kindNames(a.Kinds), " ") != "kill stop freeze" {
 		t.Errorf("got the kinds %v, want none of the network", a.Kinds)
 	}
 }

@@ -106,11 +106,11 @@ expect bob event fault kind=router active=true x 3`)
 func TestChaosAtRouters(t *testing.T) {
 	t.Parallel()
 	const head = "peers alice bob carol\nbehind home bob\n"
-	drawn, routers := runRouted(t, 1, head+"lab chaos every 1s for 1m")
+	drawn, routers := runRouted(t, 1, head+"lab chaos every 1s for 3m")
 	if seen := slices.Compact(slices.Sorted(slices.Values(routers.resets))); !slices.Equal(seen, []string{"bob false", "bob true"}) {
 		t.Fatalf("got the resets %q, want that only bob's router forgets and moves", routers.resets)
 	}
-	plain, again := runRouted(t, 2, head+"faults for 1m\n"+strings.Join(timedFaults(drawn), "\n")+"\nend")
+	plain, again := runRouted(t, 2, head+"faults for 3m\n"+strings.Join(timedFaults(drawn), "\n")+"\nend")
 	if !drawn.OK() || !plain.OK() || !slices.Equal(again.resets, routers.resets) {
 		t.Errorf("the block gives %q and %v, want %q", again.resets, plain.Failures(), routers.resets)
 	}

@@ -1,0 +1,36 @@
+package chaos
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+// An outage is a split that lasts until the sides have given each other up. Then peers on both sides restart, and
+// have only their files to find the others again. Nothing else happens meanwhile, so an outage is cheap to simulate.
+
+// fitsOutage reports whether an outage can begin at a time.
+func (g *Generator) fitsOutage(at time.Duration) bool {
+	return !g.Aimed && g.Length > 0 && at < g.restDue && g.Length-at >= min(g.longest(), g.Length)/2
+}
+
+// outage completes the partition of an outage, and plans its kills.
+func (g *Generator) outage(f Fault, peers []string) Fault {
+	f.Kind, f.For = Partition, rounded(min(g.longest()/2+g.upTo(g.longest()/2), g.Length-f.At))
+	n := 1 + g.random.IntN(min(max(1, len(peers)/2), mostNamed))
+	f.Rule = network.Rule{Kind: network.Partition, Groups: [][]string{g.sorted(peers[:n]), {network.Others}}}
+
+	restarts := [][]string{peers[:n], peers[n:min(len(peers), n+mostNamed)]}
+	if g.chance(0.5) { // some peers go on running
+		for i, side := range restarts {
+			restarts[i] = side[:min(len(side), 1+g.random.IntN(max(1, len(side))))]
+		}
+	}
+	for _, side := range restarts {
+		g.planned = append(g.planned, plannedKill{f.At + f.For/2 + g.upTo(f.For/2), g.sorted(side)})
+	}
+	slices.SortFunc(g.planned, func(a, b plannedKill) int { return cmp.Compare(a.at, b.at) })
+	return f
+}

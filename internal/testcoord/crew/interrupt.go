@@ -1,0 +1,92 @@
+package crew
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+)
+
+// This file has the kills of peers that are starting or stopping.
+
+// InterruptStart starts a peer that has ended, and kills it after a time. The start includes init, as in Revive.
+// If it is over before that time, the peer goes on running, and hit is false.
+func (c *Crew) InterruptStart(ctx context.Context, name string, after time.Duration, how chaos.Death) (hit bool, err error) {
+	init := c.initOf(name)
+	i, err := c.switchOn(ctx, name)
+	if err != nil {
+		return false, err
+	}
+	c.mu.Lock()
+	i.init = init // for the start after this one
+	c.mu.Unlock()
+	return c.interrupt(i, chaos.Starting, after, how, func() error {
+		if err := c.awaitStart(ctx, i); err != nil {
+			return err
+		}
+		return c.rejoin(ctx, name, init, after)
+	})
+}
+
+// InterruptStop asks a peer to leave and end, and kills it after a time. If it has ended by then, hit is false.
+func (c *Crew) InterruptStop(name string, after time.Duration, how chaos.Death) (hit bool, err error) {
+	err = c.eachRunning([]string{name}, func(i *instance) (err error) {
+		hit, err = c.interrupt(i, chaos.Stopping, after, how, func() error { return c.dismiss(i) })
+		return err
+	})
+	return hit, err
+}
+
+// interrupt calls run, which lasts for a phase of an instance. It kills the instance if that takes longer than a time.
+func (c *Crew) interrupt(i *instance, phase chaos.Phase, after time.Duration, how chaos.Death, run func() error) (hit bool, err error) {
+	var failure error
+	over := make(chan struct{})
+	c.group.Go(func() {
+		defer close(over)
+		failure = run()
+	})
+	if within(over, after) || !c.markInterrupted(i, phase) {
+		<-over
+		return false, failure
+	}
+	err = c.kill(i, c.signalFor(how), how.Silent)
+	<-over // its failure is the effect of the kill
+	return true, err
+}
+
+// markInterrupted announces the kill of an instance, also if it was asked to stop. It reports false if the process
+// has ended.
+func (c *Crew) markInterrupted(i *instance, phase chaos.Phase) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if isClosed(i.ended) || isClosed(i.process.Done()) {
+		return false
+	}
+	i.Interrupted, i.endedBy = string(phase), ""
+	i.askToEnd("kill")
+	return true
+}
+
+// lateHello is how long a peer that was killed before it attached still counts as ending. Its Hello may be on the way,
+// and must not be taken for that of the next start.
+const lateHello = 100 * time.Millisecond
+
+// Took returns how long a peer has last needed for a phase, without the lab's waiting between its start and its init.
+// It guesses the time of the first stop.
+func (c *Crew) Took(name string, phase chaos.Phase) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, i := range slices.Backward(c.peers[name].lives) {
+		switch {
+		case phase == chaos.Starting && isClosed(i.up) && i.Interrupted != string(phase):
+			return i.Ready - i.From + i.initTook
+		case phase == chaos.Stopping && i.End == "stop":
+			return i.To - i.asked
+		}
+	}
+	if phase == chaos.Stopping {
+		return time.Second
+	}
+	return 0
+}

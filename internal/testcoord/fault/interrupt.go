@@ -1,0 +1,59 @@
+package fault
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"golang.org/x/sync/errgroup"
+
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+)
+
+// This file has the kills that cut a start or a stop short.
+
+// beginInterruption is Begin for such a kill. A peer that runs is killed before its start.
+func (t *Table) beginInterruption(ctx context.Context, f chaos.Fault) (Outcome, error) {
+	defer t.Changing(f.Peers)()
+	t.Forget(chaos.Clock, f.Peers)
+	misses := make([]string, len(f.Peers))
+	var all errgroup.Group
+	for i, name := range f.Peers {
+		all.Go(func() (err error) {
+			if f.Into == chaos.Starting && t.crew.Runs(name) {
+				err = t.crew.Kill(ctx, []string{name}, f.Death)
+			}
+			if err == nil {
+				misses[i], err = t.interrupt(ctx, f, name)
+			}
+			return err
+		})
+	}
+	if err := all.Wait(); err != nil || cmp.Or(misses...) == "" {
+		return Outcome{}, err
+	}
+	return Outcome{Verdict: empty("it interrupted nothing: %s; write a shorter time", cmp.Or(misses...))}, nil
+}
+
+// interrupt starts or stops a peer, and kills it meanwhile. If the kill comes too late, miss says so.
+func (t *Table) interrupt(ctx context.Context, f chaos.Fault, name string) (miss string, err error) {
+	var hit bool
+	if f.Into == chaos.Starting {
+		hit, err = t.crew.InterruptStart(ctx, name, f.After, f.Death)
+	} else {
+		hit, err = t.crew.InterruptStop(name, f.After, f.Death)
+	}
+	if hit || err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("the %s of %s took less than %s", f.Into, name, f.After), nil
+}
+
+// interruptTimed is like interrupt for a timed fault. It reports whether the kill came in time.
+func (p *play) interruptTimed(ctx context.Context, f chaos.Fault, name string) (hit bool, err error) {
+	miss, err := p.interrupt(ctx, f, name)
+	if miss != "" {
+		p.leaveOut(&p.skipped, f, "interrupted nothing: "+miss)
+	}
+	return miss == "", err
+}

@@ -1,0 +1,59 @@
+package suite
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/fault"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+const outageExample = "lab outage alice bob | * for 1h"
+
+func init() {
+	labKinds["outage"] = &kind{
+		background: true, traits: lingers, args: 1, example: outageExample, parse: (*parser).outage, table: "faults",
+		rows: []row{{"lab outage LINKS for D", "splits the peers, [restarts them meanwhile](faults.md#outages), and waits until that is over"}},
+	}
+}
+
+// Outage is "lab outage LINKS for D".
+type Outage struct {
+	// Split is the partition, with its length.
+	Split words.Value[network.Rule]
+}
+
+func (p *parser) outage(l words.Line) (any, error) {
+	if err := p.needKind(l.Col(0), chaos.Outage); err != nil {
+		return nil, err
+	}
+	p.suite.CutsPower = true
+	split, err := words.Read(l, func(l words.Line) (network.Rule, error) {
+		l.Words = slices.Clone(l.Words)
+		l.Words[0].Text, l.Words[0].Raw = string(network.Partition), string(network.Partition)
+		rule, err := p.rule(l)
+		if err == nil && (rule.For == 0 || len(rule.Groups) == 0 || rule.ID != "") {
+			err = words.Wrong(l.Col(1), "", `an outage has sides and a length, and no "as": %s`, outageExample)
+		}
+		return rule, err
+	})
+	return &Outage{split}, err
+}
+
+func (a *Outage) run(ctx context.Context, f *flow) error {
+	split, length := a.Split.V, a.Split.V.For
+	split.For = 0
+	peers := f.coord.Present()
+	if named := network.WithoutRanges(slices.Concat(split.Groups...), peers); !slices.Contains(named, network.Others) {
+		peers = phrase.Only(peers, named)
+	}
+	before := f.coord.faults.Spent(f.step.Place)
+	return f.play(ctx, Span{For: words.Known(length)}, Limits{}, fault.List{
+		{Kind: chaos.Partition, Rule: split, At: before, For: length},
+		{Kind: chaos.Kill, Peers: peers, At: before + length/4*3, For: time.Millisecond},
+	})
+}
