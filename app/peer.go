@@ -75,7 +75,8 @@ type Peer interface {
 	// deadline. It returns ErrGone, ErrNotRunning, or an error of the network.
 	Connect(ctx context.Context, member, service string) (net.Conn, error)
 	// ListenPacket returns a socket for packets between members. Addresses are of type Addr.
-	// As with UDP, packets to a member that is gone are lost without an error.
+	// As with UDP, packets to a member that is gone are lost without an error. A write can still
+	// fail, for example if there is no route. The socket then remains usable.
 	ListenPacket(service string) (net.PacketConn, error)
 	// Dir returns a folder for the files of the application, which survives restarts. Use it with
 	// package os, also in simulations. A peer that is killed in a simulation loses what it has not

@@ -22,6 +22,8 @@ type subject struct {
 	messages string
 	// counts has steps that know the exact traffic, or "" if the program sends in the background.
 	counts string
+	// resets has steps that see the reset of a connection. If it is "", memberResets does.
+	resets string
 	// only has the abilities that runs try. If it is nil, they try all.
 	only []suite.Ability
 }
@@ -56,6 +58,21 @@ const (
 		lab heal`
 )
 
+// The values of subject.resets. After the restart, the servers have only one connection.
+const (
+	memberResets = `alice call tell
+		lab reset alice <-> bob on rpc
+		expect alice event fault kind=reset`
+	serverResets = `lab restart all
+		bob call socket-listen
+		alice call socket-dial-bob
+		alice call socket-ask
+		lab reset alice <-> bob
+		alice call socket-ended
+		alice call socket-dial-bob
+		alice call socket-ask`
+)
+
 var subjects = []subject{
 	{name: "own", join: "WHO init", bootstrap: "bootstrap list"},
 	{
@@ -71,14 +88,15 @@ var subjects = []subject{
 		messages: "workload echo for 2s", counts: nodeCounts,
 	},
 	{
-		name: "server", bootstrap: "call bootstrap", counts: serverCounts,
+		name: "server", bootstrap: "call bootstrap", counts: serverCounts, resets: serverResets,
 		spec: program.Spec{Kind: program.Server, Start: program.Line{words.Variable(program.VarPort), words.Variable(program.VarBootstrap)}},
 		header: `program PLAIN $HOST:$PORT $PEERS $BOOTSTRAP
 			ready within 2m GET http://$HOST:$PORT/hello
 			command call request = POST http://$HOST:$PORT/$request`,
 	},
 	{
-		name: "fixed-ports", spec: program.Spec{Kind: program.Server}, bootstrap: "call bootstrap", counts: serverCounts,
+		name: "fixed-ports", spec: program.Spec{Kind: program.Server}, bootstrap: "call bootstrap",
+		counts: serverCounts, resets: serverResets,
 		header: `program PLAIN :8080 alice:8080,bob:8080
 			ready within 2m GET http://localhost:8080/hello
 			command call request = POST http://localhost:8080/$request`,
@@ -139,6 +157,8 @@ var trials = []trial{
 	{suite.CanLimit, "link bob down 200KB/s", "lab heal\nalice call tell-much"},
 	{suite.CanLose, "", cuts("lab loss 100% alice <-> bob", "lab heal")},
 	{suite.CanDelay, "", cuts("lab latency 2s alice <-> bob", "lab heal")},
+	{suite.CanFailSends, "", cuts("lab unreachable alice | bob", "lab heal")},
+	{suite.CanReset, "", "RESETS"},
 	{suite.CanFreeze, "", cuts("lab freeze bob", "lab thaw bob")},
 	{suite.CanStall, "", `bob call lock-often
 		lab stall bob for 2s
@@ -218,6 +238,7 @@ func (s subject) lines(trials ...trial) (header, steps []string) {
 		}
 	}
 	own := strings.NewReplacer("JOIN", strings.ReplaceAll(s.join, "WHO", "bob"), "CAROL", strings.ReplaceAll(s.join, "WHO", "carol"),
+		"RESETS", strings.ReplaceAll(cmp.Or(s.resets, memberResets), "\t", ""),
 		"ASK", s.bootstrap, "MESSAGES", s.messages, "COUNTS", strings.ReplaceAll(s.counts, "\t", ""), "\t", "")
 	split := func(texts []string) []string {
 		lines := strings.Split(own.Replace(strings.Join(texts, "\n")), "\n")

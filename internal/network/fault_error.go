@@ -33,6 +33,9 @@ var ruleExamples = map[FaultKind]string{
 	Duplicate: "duplicate 1%",
 	Reorder:   "reorder 5% on packets",
 	Bandwidth: "bandwidth 1MB/s alice <-> bob",
+
+	Unreachable: "unreachable alice | *",
+	Reset:       "reset alice <-> bob",
 }
 
 // wrong reports a mistake at a byte of the text.

@@ -131,7 +131,7 @@ func anyRule(r *rand.Rand) Rule {
 		rule.Percent = 100 - 100*r.Float64()
 	case Bandwidth:
 		rule.BytesPerSecond = r.Int64N(1<<(1+r.IntN(53))) + 1
-	case Partition:
+	case Partition, Unreachable, Reset:
 	}
 	take := func(n int) []string {
 		out := names[:n:n]

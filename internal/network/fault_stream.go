@@ -21,11 +21,15 @@ const (
 	linger = 100 * time.Second
 )
 
-// Dial implements Network. If the link is cut, it waits until the cut ends, for at most 30 s.
+// Dial implements Network. If the link is cut, it waits until the cut ends, for at most 30 s. If the
+// address is Unreachable, it fails at once.
 func (f *Faults) Dial(ctx context.Context, ch Channel, addr string) (net.Conn, error) {
 	route := faultRoute{faults: f, ch: ch, addr: addr}
 	if f.plain() || f.ctx.Err() != nil {
 		return route.dial(ctx)
+	}
+	if route.refusal() != nil {
+		return nil, dialError(ctx, "tcp", addr, noRoute("connect"))
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -52,7 +56,9 @@ func (r faultRoute) dial(ctx context.Context) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.wrap(conn), nil
+	c := r.wrap(conn)
+	r.faults.dialled.Store(c, time.Now())
+	return c, nil
 }
 
 // Listen implements Network. Accepted connections pass the peer's link, but have no rules.
@@ -78,7 +84,7 @@ func (l faultListener) Accept() (net.Conn, error) {
 }
 
 // wrap returns a connection that takes this route.
-func (r faultRoute) wrap(conn net.Conn) net.Conn {
+func (r faultRoute) wrap(conn net.Conn) *faultConn {
 	c := &faultConn{Conn: conn, route: r, faults: r.faults}
 	c.out.pipe, c.in.pipe = r.faults.carrier.newPipes(r, lineBytes)
 	if r.hindered() { // the delay of incoming bytes starts when they arrive, not when they are read
@@ -95,6 +101,7 @@ type faultConn struct {
 	faults  *Faults
 	out, in detour
 	closed  atomic.Bool
+	broken  atomic.Bool // set by reset
 }
 
 // detour sends the bytes of one direction of a connection through a pipe. It lasts until the connection
@@ -129,6 +136,9 @@ func (c *faultConn) Write(b []byte) (int, error) {
 		if !c.route.hindered() {
 			n, err := c.Conn.Write(b)
 			c.faults.traffic.sent.addStream(n)
+			if err != nil && c.broken.Load() {
+				err = c.resetError("write")
+			}
 			return n, err
 		}
 		c.take(&c.out, c.send)
@@ -159,7 +169,7 @@ func (c *faultConn) send() {
 
 func (c *faultConn) Read(b []byte) (int, error) {
 	if !c.in.taken.Load() {
-		n, err := c.Conn.Read(b)
+		n, err := c.readInner(b)
 		switch {
 		case err != nil && c.closed.Load():
 			return n, net.ErrClosed
@@ -173,6 +183,18 @@ func (c *faultConn) Read(b []byte) (int, error) {
 	return c.in.read(b)
 }
 
+// readInner reads from the real connection, and notices its end.
+func (c *faultConn) readInner(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
+		c.faults.dialled.Delete(c)
+	}
+	if err != nil && c.broken.Load() {
+		err = c.resetError("read")
+	}
+	return n, err
+}
+
 // readAhead starts the detour for incoming bytes. first and err are the results of an earlier Read,
 // if there was one.
 func (c *faultConn) readAhead(first []byte, err error) {
@@ -181,7 +203,7 @@ func (c *faultConn) readAhead(first []byte, err error) {
 		buf := make([]byte, chunkBytes)
 		for err == nil {
 			var n int
-			n, err = c.Conn.Read(buf)
+			n, err = c.readInner(buf)
 			_, _ = c.in.write(buf[:n])
 			if errors.Is(err, os.ErrDeadlineExceeded) && !c.closed.Load() { // the deadline is only for callers of Read
 				err = c.Conn.SetReadDeadline(time.Time{})
@@ -197,6 +219,7 @@ func (c *faultConn) Close() error {
 	if c.closed.Swap(true) {
 		return net.ErrClosed
 	}
+	c.faults.dialled.Delete(c)
 	if sends {
 		c.take(&c.out, c.send)
 		sends = c.out.end(net.ErrClosed) == nil
@@ -234,6 +257,7 @@ func (c *faultConn) CloseWrite() error {
 // abort closes the connection without sending what was written.
 func (c *faultConn) abort() {
 	c.closed.Store(true)
+	c.faults.dialled.Delete(c)
 	c.in.abort(net.ErrClosed, net.ErrClosed)
 	c.out.abort(net.ErrClosed, net.ErrClosed)
 	_ = c.Conn.Close()

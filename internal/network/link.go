@@ -61,6 +61,19 @@ func (l Links) Queues(rules []Rule, from, to string, ch Channel) []transit.Queue
 	return l.queues(affecting(rules, from, to, ch), from, to)
 }
 
+// Refusal returns the rule that makes the sends of one peer to another fail, or nil.
+func Refusal(rules []Rule, from, to string, ch Channel) *Rule {
+	if from == Outside || to == Outside {
+		return nil
+	}
+	for i := range rules {
+		if r := &rules[i]; r.Kind == Unreachable && r.On(ch) && r.Crosses(from, to) {
+			return r
+		}
+	}
+	return nil
+}
+
 func affecting(rules []Rule, from, to string, ch Channel) (some []*Rule) {
 	for i := range rules {
 		if r := &rules[i]; r.On(ch) && r.Crosses(from, to) {

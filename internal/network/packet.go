@@ -133,6 +133,9 @@ func (c *packetConn) sendWith(data []byte, to faultRoute) (droppedBy *Rule, err 
 	if err := cmp.Or(c.host.wait(nil), c.Err()); err != nil {
 		return nil, err
 	}
+	if rule := to.refusal(); rule != nil {
+		return rule, noRoute("sendto")
+	}
 	p := &memoryPacket{memoryRoute: c.host.route(to), packet: packet{c.from, data}}
 	carrier := c.host.memory.carrier
 	carrier.mu.Lock()

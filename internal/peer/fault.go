@@ -115,16 +115,16 @@ func (p *Peer) caution(r network.Rule, say Progress) {
 			between = m.Name
 		}
 	}
-	if p.gossips() && r.Kind == network.Partition && r.On(network.Packets) && cut != "" && between != "" {
-		say("note: %s may still pass on news between %s and %s, so neither looks lost; to cut off %[3]s, run at every peer: fault partition %[3]s | *",
-			between, p.Name(), cut)
+	if p.gossips() && r.Kind.Blocks() && r.On(network.Packets) && cut != "" && between != "" {
+		say("note: %s may still pass on news between %s and %s, so neither looks lost; to cut off %[3]s, run at every peer: fault %s %[3]s | *",
+			between, p.Name(), cut, r.Kind)
 	}
 }
 
 // greetBefore connects to the members whose answers a partition in one direction will block, because
 // a new connection needs both directions.
 func (p *Peer) greetBefore(ctx context.Context, r network.Rule) {
-	if !r.OneWay || r.Kind != network.Partition {
+	if !r.OneWay || !r.Kind.Blocks() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)

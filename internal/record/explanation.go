@@ -124,11 +124,14 @@ func (all Faults) Lines() (lines []string) {
 
 // Until returns the fault without its start, such as "loss 10% at bob, until 2.500 s".
 func (e Episode) Until(format func(time.Duration) string) string {
-	if e.Over && e.Kind != event.Router {
+	if e.Over && !e.instant() {
 		return e.what() + ", until " + format(e.To)
 	}
 	return e.what()
 }
+
+// instant reports whether the fault has no length.
+func (e Episode) instant() bool { return e.Kind == event.Router || e.Kind == event.Reset }
 
 func (e Episode) what() string {
 	if e.How != "" {
@@ -144,7 +147,7 @@ func (e Episode) what() string {
 func (e Episode) String() string {
 	text := e.what()
 	switch {
-	case e.Kind == event.Router: // it has no length
+	case e.instant():
 		return fmt.Sprintf("%s, at %s", text, Seconds(e.From))
 	case e.Over:
 		return fmt.Sprintf("%s, from %s to %s", text, Seconds(e.From), Seconds(e.To))

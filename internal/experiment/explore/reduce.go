@@ -51,7 +51,7 @@ func removeMildest(ctx context.Context, faults []record.TimedFault, fails test) 
 func severity(f record.TimedFault) float64 {
 	length := min(1, f.For.Seconds())
 	switch kind, _, _ := strings.Cut(f.What, " "); kind {
-	case "kill", "stop", "router":
+	case "kill", "stop", "router", "reset":
 		return 1
 	case "loss":
 		return 0.4 * length

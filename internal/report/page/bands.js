@@ -26,28 +26,29 @@ function drawBand(g, name, from, to, kind, words, title) {
 // faultAt says what a fault means for a peer, and returns that with the class of its band.
 function faultAt(fault, name) {
   if (fault.kind === "freeze") return ["band frozen", "frozen"];
-  if (fault.kind !== "partition") return ["band other", fault.text];
+  if (!blocks(fault)) return ["band other", fault.text];
   const names = (test) => run.peers.filter((other) => other !== name && test(other));
   const side = sideOf(fault, name), deaf = fault.oneWay && side === 1;
   const others = names((other) => (deaf ? crosses(fault, other, name) : crosses(fault, name, other)));
   const list = others.length > 5 ? counted(others.length, "peer") : others.join(", ");
-  const words = deaf ? "does not hear " : fault.oneWay ? "cannot reach " : "cut off from ";
+  const words = deaf ? "does not hear " : fault.kind === "unreachable" ? "no route to " : fault.oneWay ? "cannot reach " : "cut off from ";
   return [`band cut side-${side % 3}`, others.length > 0 ? words + list : fault.text];
 }
 
 function drawFaults(g) {
   const seen = rows.faults.filter((s) => inView(s.from, s.to));
   for (const { item: s, n } of gather(seen, (s) => `${rows.at.get(s.name)} ${Math.round(leftX(s.from))} ${Math.round(rightX(s.to))} ${s.fault.text}`)) {
-    if (s.fault.kind === "router") drawReset(g, s);
+    if (s.fault.kind === "router") drawReset(g, s, s.fault.text.split(" ").at(-1));
+    else if (s.fault.kind === "reset") drawReset(g, s, "reset");
     else drawBand(g, s.name, s.from, s.to, ...faultAt(s.fault, s.name), `${s.name}${more(n)}: ${s.fault.text}`);
   }
 }
 
-// drawReset marks the moment at which a router forgets or moves.
-function drawReset(g, { name, from, fault }) {
+// drawReset marks the moment at which a router forgets or moves, or a connection is reset.
+function drawReset(g, { name, from, fault }, word) {
   const top = y(name) - geo.h / 2 + 1;
   g.append(titled(svg("rect", { x: x(from) - 1.5, y: top, width: 3, height: geo.h - 2, class: "reset" }), `${seconds(from)} ${fault.text}`));
-  label(g, x(from) + 4, top + 11, fault.text.split(" ").at(-1), "of-fault");
+  label(g, x(from) + 4, top + 11, word, "of-fault");
 }
 
 // drawDownTimes draws the times between a kill or a crash and the next start, in rows of one peer.

@@ -8,6 +8,11 @@ function sideOf({ sides }, name) {
   return own >= 0 ? own : sides.findIndex((side) => side.includes("*")); // "*" is everybody else
 }
 
+// blocks reports whether a fault lets nothing pass.
+function blocks({ kind }) {
+  return kind === "partition" || kind === "unreachable";
+}
+
 // crosses reports whether a fault of the network lies on the way from one peer to another.
 function crosses(fault, from, to) {
   if (fault.except.some((pair) => pair.includes(from) && pair.includes(to))) return false;
@@ -18,7 +23,7 @@ function crosses(fault, from, to) {
 
 // findLost finds the messages that were sent into a fault and never arrived. Nobody reports the loss of a packet.
 function findLost(spans) {
-  const by = Map.groupBy(spans.filter((s) => s.fault.kind === "partition" || s.fault.kind === "loss"), (s) => s.name);
+  const by = Map.groupBy(spans.filter((s) => blocks(s.fault) || s.fault.kind === "loss"), (s) => s.name);
   const lives = Map.groupBy(run.lives, (l) => l.peer);
   const cause = ({ n, t }, to) => {
     const hit = (s) => s.from <= t && t <= s.to && crosses(s.fault, n, to);

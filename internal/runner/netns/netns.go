@@ -60,6 +60,10 @@ func (r Runner) Lacks(a suite.Ability) error {
 		return probe().Limit
 	case suite.CanDelay:
 		return probe().Delay
+	case suite.CanFailSends:
+		return probe().Route
+	case suite.CanReset:
+		return probe().Reset
 	case suite.CanSilence:
 		return checkUnplug()
 	case suite.CanRoute:
@@ -101,7 +105,7 @@ func (Runner) Run(ctx context.Context, j *lab.Job) (err error) {
 	}
 	return lab.Lab{
 		Runner: "netns", Machines: process.NewMachines(j, namespaces{spaces}), Faults: spaces, Linked: true, Meter: meter,
-		Routers: routers, Join: routers.join, Clocks: crew.SharedClock,
+		Routers: routers, Join: routers.join, Clocks: crew.SharedClock, Reset: spaces.ResetConnection,
 		Coordinator: at(spaces.HubNetwork(), spaces.HubAddr()), Bootstrap: at(spaces.Network(network.Bootstrap), spaces.Addr(network.Bootstrap)),
 	}.Run(ctx, j)
 }

@@ -42,7 +42,7 @@ func Run(ctx context.Context, j *lab.Job, l lab.Lab, places Places, within time.
 	l.Machines, l.Await, l.Lacks, l.Clocks = all, all.await, all.lacks, crew.SeparateClocks
 	l.Register = func(s grpc.ServiceRegistrar) { supervisorv1.RegisterSupervisorServiceServer(s, all) }
 	if j.Suite.Program.IsServer() && j.Suite.Can(suite.CanPartition) {
-		l.Faults, l.Linked, all.kernel = all, true, true
+		l.Faults, l.Reset, l.Linked, all.kernel = all, all.resetConnection, true, true
 	}
 	if all.kernel && j.Suite.NeedsMeter() {
 		l.Meter = all.traffic
@@ -179,4 +179,15 @@ func (all *machines) Set(ctx context.Context, rules []network.Rule) error {
 		_, err := m.client.SetFaults(ctx, request)
 		return reason(err)
 	})
+}
+
+// resetConnection is the crew.Resetter of the kernels.
+func (all *machines) resetConnection(ctx context.Context, name string, r network.Rule, key uint64) (string, error) {
+	if err := all.lacks(network.Reset); err != nil {
+		return "", err
+	}
+	ctx, stop := context.WithTimeout(ctx, answerWithin)
+	defer stop()
+	answer, err := all.byName[name].client.ResetConnection(ctx, &supervisorv1.ResetConnectionRequest{Rule: r.String(), Key: key})
+	return answer.GetOther(), reason(err)
 }

@@ -23,7 +23,7 @@ import (
 type machines struct {
 	*processes
 	peers   []string
-	reading sync.Mutex // held while sim.TrafficFile is in use
+	reading sync.Mutex // held while sim.TrafficFile or sim.PeersFile is in use
 }
 
 func newMachines(peers []string) *machines { return &machines{processes: newProcesses(), peers: peers} }
@@ -59,6 +59,23 @@ func (all *machines) traffic(_ context.Context, name string) (t network.Traffic,
 	defer all.reading.Unlock()
 	askFile(sim.Traffic, name, sim.TrafficFile, &t)
 	return t, nil
+}
+
+// resetConnection is the crew.Resetter of the simulation.
+func (all *machines) resetConnection(_ context.Context, name string, r network.Rule, key uint64) (other string, err error) {
+	all.reading.Lock()
+	defer all.reading.Unlock()
+	askJSON(sim.Reset, name, sim.Resetting{Rule: r, Key: key})
+	readAnswer(sim.PeersFile, &other)
+	return other, nil
+}
+
+// connected returns the peers that have a connection to another one.
+func (all *machines) connected() (names []string) {
+	all.reading.Lock()
+	defer all.reading.Unlock()
+	askFile(sim.Connected, "", sim.PeersFile, &names)
+	return names
 }
 
 func (all *machines) logs() map[string]string {
@@ -141,6 +158,10 @@ func (m machine) ask(c sim.Control, args string) error {
 // askFile sends a request whose answer the host writes to a file as JSON, and reads that file.
 func askFile(c sim.Control, name, file string, result any) {
 	ask(c, name, "")
+	readAnswer(file, result)
+}
+
+func readAnswer(file string, result any) {
 	text, _ := os.ReadFile(file) // the host has just written it
 	_ = json.Unmarshal(text, result)
 }

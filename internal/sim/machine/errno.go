@@ -13,6 +13,7 @@ const (
 	eDESTADDRREQ  = 17
 	eEXIST        = 20
 	eFBIG         = 22
+	eHOSTUNREACH  = 23
 	eINVAL        = 28
 	eIO           = 29
 	eISDIR        = 31

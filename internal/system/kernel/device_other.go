@@ -22,6 +22,9 @@ func (*Device) Set(_ string, _ map[string]netip.AddrPort, links network.Links, r
 	return errors.New("network faults for servers need Linux")
 }
 
+// Set does nothing, because Device.Set fails.
+func (*Routes) Set(string, map[string]netip.AddrPort, []network.Rule) error { return nil }
+
 // AfterUplink returns t.
 func (*Device) AfterUplink(t network.Traffic) (network.Traffic, error) { return t, nil }
 

@@ -6,7 +6,7 @@
 //	sender:   uplink → latency
 //	receiver: partitions and loss → duplicates → limits of faults and downlink
 //
-// So a sender notices no drops, and multicast meets the faults of each receiver, including the
+// So a sender notices no drops, unless Routes takes its route away, and multicast meets the faults of each receiver, including the
 // latency. A bootstrap service outside of the lab makes no faults, so the peer makes those of both
 // directions.
 //

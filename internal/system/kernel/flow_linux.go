@@ -64,7 +64,7 @@ func flowOf(rules []network.Rule, l lane) (f flow) {
 func (f *flow) add(r *network.Rule) {
 	either := func(a, b float64) float64 { return 1 - (1-a)*(1-b) }
 	switch share := r.Percent / 100; r.Kind {
-	case network.Partition:
+	case network.Partition, network.Unreachable:
 		f.loss = 1
 	case network.Latency:
 		f.spared = 0
@@ -78,7 +78,7 @@ func (f *flow) add(r *network.Rule) {
 		f.duplicate = either(f.duplicate, share)
 	case network.Reorder:
 		f.reorder = either(f.reorder, share)
-	case network.Bandwidth: // see network.Links.Queues
+	case network.Bandwidth, network.Reset: // see network.Links.Queues
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/system/plug"
 )
 
 // Probe returns the reason for each kind of fault that this process cannot make. The bandwidth and the
@@ -31,6 +32,7 @@ func Probe() map[network.FaultKind]error {
 	delay := cmp.Or(checkNetem(), queue)
 	lacks := map[network.FaultKind]error{
 		network.Partition: drop, network.Loss: drop, network.Bandwidth: queue,
+		network.Unreachable: cmp.Or(drop, checkRoutes(peers)), network.Reset: plug.CheckReset(),
 		network.Latency: delay, network.Reorder: delay, network.Duplicate: delay, // suites have one ability for these
 	}
 	maps.DeleteFunc(lacks, func(_ network.FaultKind, lack error) bool { return lack == nil })

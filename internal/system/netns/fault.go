@@ -2,6 +2,7 @@ package netns
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -11,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/network/nat"
 	"peerlab.example/peerlab/internal/system/kernel"
 )
 
@@ -31,14 +33,46 @@ func (l *Namespaces) Set(ctx context.Context, rules []network.Rule) error {
 	if l.closed || l.hub == "" {
 		return fmt.Errorf("the lab is not running: %w", net.ErrClosed)
 	}
+	addrs, all := l.ownAddrs(), l.allAddrs()
+	return l.eachPeer(ctx, func(p *peer) error {
+		ns, _ := l.edge(p)
+		return errors.Join(
+			inside(l.Namespace(p.name), func() error { return p.routes.Set(p.name, all, rules) }),
+			inside(ns, func() error { return p.device.Set(p.name, addrs, l.links, rules) }),
+		)
+	})
+}
+
+// ResetConnection resets one connection of a peer, as kernel.Reset does.
+func (l *Namespaces) ResetConnection(_ context.Context, name string, r network.Rule, key uint64) (other string, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	err = inside(l.Namespace(name), func() (err error) {
+		other, err = kernel.Reset(name, l.allAddrs(), r, key)
+		return err
+	})
+	return other, err
+}
+
+// ownAddrs returns the addresses of the peers for package kernel. The caller holds the lock.
+func (l *Namespaces) ownAddrs() map[string]netip.AddrPort {
 	addrs := map[string]netip.AddrPort{}
 	for _, p := range l.order {
 		addrs[p.name] = netip.AddrPortFrom(addr(p.index), 0)
 	}
-	return l.eachPeer(ctx, func(p *peer) error {
-		ns, _ := l.edge(p)
-		return inside(ns, func() error { return p.device.Set(p.name, addrs, l.links, rules) })
-	})
+	return addrs
+}
+
+// allAddrs adds the addresses that routers have had, and those that they get at their next move.
+func (l *Namespaces) allAddrs() map[string]netip.AddrPort {
+	addrs := l.ownAddrs()
+	for _, p := range l.routed {
+		for moves := range p.router.moves + 2 {
+			public := nat.PublicAddr(addr(p.index), moves)
+			addrs[kernel.Alias(p.name, public.String())] = netip.AddrPortFrom(public, 0)
+		}
+	}
+	return addrs
 }
 
 // prepareDevices makes the peers ready for links and faults.
@@ -77,6 +111,8 @@ type Lacks struct {
 	Loss  error // also partitions
 	Limit error // bandwidth, also that of links
 	Delay error // latency, also that of links, duplicates and reordering
+	Route error // sends that fail
+	Reset error
 }
 
 // Probe tries faults in a small lab. It reports nothing if this machine cannot run a lab at all,
@@ -89,7 +125,10 @@ func Probe(ctx context.Context) (lacks Lacks) {
 	defer func() { _ = l.Close() }() // the next Sweep removes what is left
 	_ = inside(l.hub, func() error {
 		found := kernel.Probe()
-		lacks = Lacks{Loss: found[network.Loss], Limit: found[network.Bandwidth], Delay: found[network.Latency]}
+		lacks = Lacks{
+			Loss: found[network.Loss], Limit: found[network.Bandwidth], Delay: found[network.Latency],
+			Route: found[network.Unreachable], Reset: found[network.Reset],
+		}
 		return nil
 	})
 	return lacks

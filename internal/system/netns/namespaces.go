@@ -52,6 +52,7 @@ type peer struct {
 	name   string
 	index  int           // from 0
 	device kernel.Device // guarded by the lab's mu
+	routes kernel.Routes // guarded by the lab's mu
 	router *router       // nil if it has none
 }
 

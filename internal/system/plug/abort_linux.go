@@ -3,7 +3,9 @@ package plug
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"net/netip"
+	"os"
 	"slices"
 
 	"github.com/vishvananda/netlink/nl"
@@ -31,26 +33,26 @@ func (s socket) remote() netip.AddrPort {
 	return netip.AddrPortFrom(addr, binary.BigEndian.Uint16(s.id[2:]))
 }
 
-// request sends a struct inet_diag_req_v2, and returns the answers.
-func (s socket) request(what, flags int) ([][]byte, error) {
+// request sends a struct inet_diag_req_v2 for sockets in some states, and returns the answers.
+func (s socket) request(what, flags int, states uint32) ([][]byte, error) {
 	r := nl.NewNetlinkRequest(what, flags)
-	r.AddRawData(slices.Concat([]byte{s.family, unix.IPPROTO_TCP, 0, 0}, binary.NativeEndian.AppendUint32(nil, connected), s.id[:]))
+	r.AddRawData(slices.Concat([]byte{s.family, unix.IPPROTO_TCP, 0, 0}, binary.NativeEndian.AppendUint32(nil, states), s.id[:]))
 	return r.Execute(unix.NETLINK_INET_DIAG, 0)
 }
 
 // abort ends the connection. The socket may be gone already.
 func (s socket) abort() error {
-	_, err := s.request(nl.SOCK_DESTROY, unix.NLM_F_ACK)
+	_, err := s.request(nl.SOCK_DESTROY, unix.NLM_F_ACK, connected)
 	if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ESTALE) {
 		return nil
 	}
 	return err
 }
 
-// connections returns the connected sockets.
-func connections() (all []socket, err error) {
+// connections returns the sockets in some states.
+func connections(states uint32) (all []socket, err error) {
 	for _, family := range []uint8{unix.AF_INET, unix.AF_INET6} {
-		answers, err := socket{family: family}.request(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
+		answers, err := socket{family: family}.request(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP, states)
 		if err != nil {
 			return nil, err
 		}
@@ -63,7 +65,7 @@ func connections() (all []socket, err error) {
 
 // abort ends all connections with the others.
 func abort(others []Other) error {
-	all, err := connections()
+	all, err := connections(connected)
 	for _, s := range all {
 		to := s.remote()
 		selects := func(o Other) bool { return o.Net.Contains(to.Addr()) && (o.Port == 0 || o.Port == to.Port()) }
@@ -76,8 +78,32 @@ func abort(others []Other) error {
 
 // checkAbort returns an error if the kernel cannot abort connections. It tries a socket that does not exist.
 func checkAbort() error {
-	if _, err := connections(); err != nil {
+	if _, err := connections(connected); err != nil {
 		return err
 	}
 	return socket{family: unix.AF_INET}.abort()
+}
+
+// Established returns the open TCP connections in the namespace of this thread.
+func Established() (open []Socket, err error) {
+	all, err := connections(1 << unix.BPF_TCP_ESTABLISHED)
+	for _, s := range all {
+		abort := func() error { return explainReset(s.abort()) }
+		open = append(open, Socket{LocalPort: binary.BigEndian.Uint16(s.id[:]), Remote: s.remote(), Abort: abort})
+	}
+	return open, explainReset(err)
+}
+
+// CheckReset returns an error if Socket.Abort cannot work. If this process lacks the rights, the error ends with
+// the text of os.ErrPermission.
+func CheckReset() error { return explainReset(checkAbort()) }
+
+func explainReset(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, os.ErrPermission):
+		return fmt.Errorf("a reset needs root and the capability NET_ADMIN: %w", os.ErrPermission)
+	}
+	return fmt.Errorf("a reset needs a kernel with the module tcp_diag, built with CONFIG_INET_DIAG_DESTROY: %w", err)
 }

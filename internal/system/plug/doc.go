@@ -7,6 +7,7 @@
 //	err = plug.In(others)
 //
 // The package has a table of nftables to itself, so network faults begin and end independently.
+// With Established, it also ends single connections.
 package plug
 
 import "net/netip"
@@ -22,4 +23,12 @@ type Other struct {
 func Host(at netip.AddrPort) Other {
 	addr := at.Addr().Unmap()
 	return Other{netip.PrefixFrom(addr, addr.BitLen()), at.Port()}
+}
+
+// Socket is one end of a TCP connection.
+type Socket struct {
+	LocalPort uint16
+	Remote    netip.AddrPort
+	// Abort ends the connection, and sends a reset to the other end. Call it in the socket's namespace.
+	Abort func() error
 }

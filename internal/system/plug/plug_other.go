@@ -11,3 +11,6 @@ func Out([]Other) error { return errNotLinux }
 
 // In fails.
 func In([]Other) error { return errNotLinux }
+
+// Established fails.
+func Established() ([]Socket, error) { return nil, errors.New("a reset needs Linux") }

@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -10,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/system/kernel"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
@@ -27,7 +29,24 @@ func (m *machine) SetFaults(_ context.Context, r *supervisorv1.SetFaultsRequest)
 	if !m.kernel {
 		return nil, status.Error(codes.FailedPrecondition, "its kernel makes no faults")
 	}
-	return &supervisorv1.SetFaultsResponse{}, m.device.Set(m.Hello.GetName(), m.peers, m.links, rules)
+	self := m.Hello.GetName()
+	err := m.routes.Set(self, m.peers, rules)
+	return &supervisorv1.SetFaultsResponse{}, cmp.Or(m.device.Set(self, m.peers, m.links, rules), err)
+}
+
+// ResetConnection implements MachineService.
+func (m *machine) ResetConnection(_ context.Context, r *supervisorv1.ResetConnectionRequest) (*supervisorv1.ResetConnectionResponse, error) {
+	rule, err := network.ParseReset(r.GetRule())
+	if err != nil {
+		return nil, status.Errorf(codes.InvalidArgument, "%s: %v", r.GetRule(), err)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.kernel {
+		return nil, status.Error(codes.FailedPrecondition, "its kernel makes no faults")
+	}
+	other, err := kernel.Reset(m.Hello.GetName(), m.peers, rule, r.GetKey())
+	return &supervisorv1.ResetConnectionResponse{Other: other}, err
 }
 
 // Dial implements MachineService.

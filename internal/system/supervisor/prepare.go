@@ -36,7 +36,9 @@ func (m *machine) SetPeers(_ context.Context, r *supervisorv1.SetPeersRequest) (
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.peers, m.links, m.kernel = peers, links, r.GetKernel()
-	answer := &supervisorv1.SetPeersResponse{RunsImage: r.GetImage() != nil, HasLinks: true, Lacks: map[string]string{}}
+	answer := &supervisorv1.SetPeersResponse{
+		RunsImage: r.GetImage() != nil, HasLinks: true, HasSocketErrors: true, Lacks: map[string]string{},
+	}
 	if r.GetKernel() {
 		kernel.UseCUBIC()
 		m.device.Prepare(peers[m.Hello.GetName()].Addr())

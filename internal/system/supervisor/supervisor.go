@@ -67,6 +67,7 @@ type machine struct {
 	kernel bool                      // guarded by mu; whether it makes faults
 	meter  *meter.Meter              // guarded by mu; nil before CountTraffic
 	device kernel.Device             // guarded by mu
+	routes kernel.Routes             // guarded by mu
 
 	// SetPeers may set these fields. They are guarded by mu.
 	image  *image

@@ -8,7 +8,7 @@ import (
 )
 
 // TakesDown reports whether the random faults of this kind take peers down.
-func (k Kind) TakesDown() bool { return k.takesAway() || k.Kills() || k == Partition }
+func (k Kind) TakesDown() bool { return k.takesAway() || k.Kills() || k.splits() }
 
 // Down returns those of all peers that some faults end, freeze or cut off.
 func Down(all []string, faults ...Fault) []string {
@@ -23,8 +23,8 @@ func Down(all []string, faults ...Fault) []string {
 	return phrase.Only(all, down)
 }
 
-// Cuts reports whether a rule can cut peers off. Only a partition or a loss of 100% does that, also in one
-// direction or on one channel.
+// Cuts reports whether a rule can cut peers off. Only a partition, a missing route or a loss of 100% does
+// that, also in one direction or on one channel.
 func Cuts(r network.Rule) bool { return r.Way().Lost >= 1 }
 
 // CutOff returns those of all peers that a rule cuts off: all its sides but the largest, so the remaining peers

@@ -60,7 +60,7 @@ func (g *Generator) nextPlanned(at time.Duration, free []string) (faults []Fault
 func (g *Generator) choose(at time.Duration, aim string, free map[Kind][]string) (faults []Fault, peers []string) {
 	possible := func(k Kind, names []string) []string {
 		first := k.Parts()[0]
-		if first == Partition && len(g.Peers) < 2 || k == Outage && !g.fitsOutage(at) {
+		if k.NeedsTwoPeers() && len(g.Peers) < 2 || k == Outage && !g.fitsOutage(at) {
 			return nil
 		}
 		return slices.DeleteFunc(phrase.Only(names, free[first]), func(name string) bool {
@@ -97,7 +97,7 @@ func (g *Generator) smaller(f Fault, peers []string, allowed func(...Fault) bool
 	var hit []string
 	for _, name := range peers[:min(len(peers), mostNamed)] {
 		other := f
-		if f.Kind == Partition {
+		if f.Kind.splits() {
 			other.Rule.Groups = [][]string{{name}, {network.Others}}
 		} else {
 			other.Peers = g.sorted(append(hit, name))
@@ -166,6 +166,8 @@ func (g *Generator) ofMachines(f Fault, peers []string) Fault {
 		}
 	case Stall:
 		return g.stall(f, peers)
+	case Reset:
+		return reset(f)
 	case Clock:
 		f.Skew = pick(g, time.Second, 10*time.Second, time.Minute, 10*time.Minute, time.Hour) * pick[time.Duration](g, -1, 1)
 	case Disk:

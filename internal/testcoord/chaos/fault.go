@@ -27,6 +27,10 @@ const (
 	Reorder   = Kind(network.Reorder)
 	Bandwidth = Kind(network.Bandwidth)
 
+	Unreachable = Kind(network.Unreachable)
+	// Reset ends one of the connections that its Rule selects. It has no length.
+	Reset = Kind(network.Reset)
+
 	Kill      Kind = "kill"
 	Stop      Kind = "stop"
 	Freeze    Kind = "freeze"
@@ -54,8 +58,11 @@ type Death struct{ Torn, Process, Silent bool }
 // Usual are the kinds that every distributed program must survive. All adds those that many right
 // programs assume not to happen.
 var (
-	Usual = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Stop, Freeze, Stall, Router}
-	All   = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Stop, Freeze, Stall, Bandwidth, Clock, Disk, Bootstrap, Router}
+	Usual = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Stop, Freeze, Stall, Router, Unreachable, Reset}
+	All   = []Kind{
+		Partition, Latency, Loss, Duplicate, Reorder, Kill, Stop, Freeze, Stall, Bandwidth, Clock, Disk, Bootstrap, Router,
+		Unreachable, Reset,
+	}
 )
 
 // Composed are the kinds that are made of others. Chaos also draws them if it has all their parts.
@@ -77,7 +84,7 @@ func (k Kind) Kills() bool { return slices.Contains(k.Parts(), Kill) }
 
 // OfNetwork reports whether faults of this kind are rules of the network.
 func (k Kind) OfNetwork() bool {
-	return !k.takesAway() && !slices.Contains(Composed, k) && k != Stall && k != Clock && k != Disk && k != Bootstrap && k != Router
+	return slices.Contains(network.FaultKinds(), string(k))
 }
 
 // takesAway reports whether faults of this kind end or freeze their peers.
@@ -111,7 +118,7 @@ type Fault struct {
 func (f Fault) String() string {
 	what := string(f.Kind) + " " + strings.Join(f.Peers, ",")
 	switch {
-	case f.Kind.OfNetwork():
+	case f.Kind.OfNetwork(), f.Kind == Reset:
 		return f.Rule.String()
 	case f.Kind == Bootstrap:
 		return "bootstrap stop"

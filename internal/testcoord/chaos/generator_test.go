@@ -54,7 +54,7 @@ func TestLimits(t *testing.T) {
 			if !slices.Contains(s.Kinds, f.Kind) || slices.Contains(f.Peers, "p1") || len(f.Peers) > mostNamed {
 				t.Fatalf("%s is not allowed", f)
 			}
-			if (f.For > 0) == (f.Kind == Router) || f.At+f.For > s.Length || s.Longest > 0 && max(f.For, f.Rule.Delay) > s.Longest {
+			if (f.For > 0) == (f.Kind == Router || f.Kind == Reset) || f.At+f.For > s.Length || s.Longest > 0 && max(f.For, f.Rule.Delay) > s.Longest {
 				t.Fatalf("%s at %s lasts %s", f, f.At, f.For)
 			}
 			if _, err := network.CheckRule(f.Rule); f.Kind.OfNetwork() && err != nil {

@@ -69,6 +69,8 @@ func (p *play) missed() *record.Verdict {
 		return p.churn.missed()
 	case p.stalled:
 		return empty("it caused no fault: its stalls paused no goroutine; %s", stallNeeds)
+	case p.unconnected:
+		return empty("it caused no fault: its resets found no connection; %s", resetNeeds)
 	case p.named:
 		peers = `the peers after "at"`
 	}

@@ -54,6 +54,8 @@ type play struct {
 	churn   *churning   // nil unless the source is a Churn
 	reached atomic.Bool // whether a fault has reached anything
 
+	unconnected bool // whether a reset has found no connection
+
 	// The lock of the table guards these fields.
 	faults  []record.TimedFault // those that have begun
 	refused int                 // how many faults limits have prevented
@@ -198,6 +200,8 @@ func (p *play) causeOne(f chaos.Fault) {
 		p.takeInTurns(ctx, f)
 	case chaos.Bootstrap:
 		p.stopBootstrap(ctx, f)
+	case chaos.Reset:
+		p.playReset(ctx, f)
 	case chaos.Stall:
 		p.list(f)
 		f.Rule.ID, p.stalled = idOf(p.timed(f)), true

@@ -27,6 +27,8 @@ type Random struct {
 	Judged []func(*eventv1.Event) bool
 	// OnlyTCP reports whether the peers have sent no packets so far. It may be nil.
 	OnlyTCP func() bool
+	// Connected returns the peers that have a connection to another one. It may be nil.
+	Connected func() []string
 	// At most one of these is set. Each fault then hits a peer that has just logged such an event, or one of
 	// the peers that Where returns.
 	When  func(*eventv1.Event) bool
@@ -82,6 +84,7 @@ func (d *drawing) draw(due time.Duration, aim string, limits *decision) []chaos.
 		aim = ""
 	}
 	d.sparePackets(free)
+	d.spareUnconnected(free)
 	limits.spare(free, d.Kinds)
 	faults := d.gen.Draw(due, aim, free, limits.allowsRandom)
 	for i, f := range faults {

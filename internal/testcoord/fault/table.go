@@ -46,11 +46,14 @@ type Crew interface {
 	SetDisk(name, state string) error
 	SetClock(name string, ahead time.Duration) error
 	ResetRouter(ctx context.Context, name string, action nat.Action) error
+	ResetConnection(ctx context.Context, r network.Rule, key uint64) (ends []string, err error)
 }
 
 // Config configures a Table.
 type Config struct {
 	Book *record.Book
+	// Seed returns the seed of the run.
+	Seed func() uint64
 	// Routed are the peers that have a router.
 	Routed []string
 	// Bootstrap stops or starts the bootstrap service.
@@ -73,6 +76,7 @@ type Table struct {
 	mu     sync.Mutex
 	stacks map[thing]*stack               // guarded by mu
 	spent  map[record.Place]time.Duration // guarded by mu; how long Play has run for each line
+	resets map[string]int                 // guarded by mu; how often the suite has had each line "lab reset"
 	limits []*Limits                      // guarded by mu; of the running calls of Play
 }
 
@@ -81,7 +85,7 @@ func New(crew Crew, config Config) *Table {
 	t := &Table{
 		crew: crew, config: config, claims: newClaims(), turn: make(chan struct{}, 1),
 		down:   newDowntime(crew),
-		stacks: map[thing]*stack{}, spent: map[record.Place]time.Duration{},
+		stacks: map[thing]*stack{}, spent: map[record.Place]time.Duration{}, resets: map[string]int{},
 	}
 	t.open, t.close = context.WithCancel(context.Background())
 	return t
@@ -98,6 +102,9 @@ func (t *Table) Close() {
 func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (Outcome, error) {
 	if f.Kind == chaos.Stall {
 		return t.beginStall(ctx, f, begun)
+	}
+	if f.Kind == chaos.Reset {
+		return t.beginReset(ctx, f)
 	}
 	if f.Into != "" {
 		return t.beginInterruption(ctx, f)
@@ -125,7 +132,7 @@ func (t *Table) endLater(length time.Duration, end func() error) {
 	})
 }
 
-// begin begins any fault but a stall. end repairs it, and is nil if there is nothing to repair. played is
+// begin begins any fault but a stall or a reset. end repairs it, and is nil if there is nothing to repair. played is
 // set for the faults of Play.
 func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func() error, err error) {
 	switch f.Kind {
@@ -180,7 +187,7 @@ func (t *Table) Free() map[chaos.Kind][]string {
 			free[k] = all
 		case k == chaos.Router:
 			free[k] = t.config.Routed
-		case k == chaos.Kill, k == chaos.Stop, k == chaos.Freeze, k == chaos.Stall:
+		case k == chaos.Kill, k == chaos.Stop, k == chaos.Freeze, k == chaos.Stall, k == chaos.Reset:
 			free[k] = awake
 		case k == chaos.Disk, k == chaos.Clock:
 			free[k] = only(awake, func(name string) bool { return !t.timed(thing{k, name}) })

@@ -91,13 +91,15 @@ func (p *parser) timedFault(l words.Line) error {
 	return nil
 }
 
-// faultTimes parses "at D for D" at the end of a line, and returns the number of words before it. What
-// happens to a router has no length.
+// faultTimes parses "at D for D" at the end of a line, and returns the number of words before it. A reset,
+// and what happens to a router, have no length.
 func faultTimes(l words.Line) (n int, at, length words.Value[time.Duration], err error) {
 	switch n = len(l.Words) - 4; {
-	case l.Is(0, "lab") && l.Is(1, "router"):
+	case l.Is(0, "lab") && (l.Is(1, "router") || l.Is(1, "reset")):
+		example := map[string]string{"router": "alice forget", "reset": "alice <-> bob"}
 		if n += 2; n < 2 || !l.Is(n, "at") || l.HasVariables() {
-			err = words.Wrong(l.Col(0), "", "in this block, a router has one fixed time: lab router alice forget at 2s")
+			kind := l.Words[1].Text
+			err = words.Wrong(l.Col(0), "", "in this block, a %s has one fixed time: lab %[1]s %s at 2s", kind, example[kind])
 		}
 	case n < 2 || !l.Is(0, "lab") || !l.Is(n, "at") || !l.Is(n+2, "for") || l.HasVariables():
 		err = words.Wrong(l.Col(0), "", "a line of this block is a fault with two fixed times: lab kill alice at 2s for 50ms")

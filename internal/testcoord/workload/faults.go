@@ -38,7 +38,7 @@ func lastChange(faults []fault) (at time.Duration) {
 func blocking(faults record.Faults) record.Faults {
 	return slices.DeleteFunc(slices.Clone(faults), func(f fault) bool {
 		r := f.Network
-		passes := r.Kind != "" && r.Kind != network.Partition && (r.Kind != network.Loss || r.Percent < 100)
+		passes := r.Kind != "" && !r.Kind.Blocks() && (r.Kind != network.Loss || r.Percent < 100)
 		return passes || f.Down != ""
 	})
 }

@@ -33,6 +33,7 @@ const (
 	Kind_KIND_DUPLICATE   Kind = 4
 	Kind_KIND_REORDER     Kind = 5
 	Kind_KIND_BANDWIDTH   Kind = 6
+	Kind_KIND_UNREACHABLE Kind = 7
 )
 
 // Enum value maps for Kind.
@@ -45,6 +46,7 @@ var (
 		4: "KIND_DUPLICATE",
 		5: "KIND_REORDER",
 		6: "KIND_BANDWIDTH",
+		7: "KIND_UNREACHABLE",
 	}
 	Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -54,6 +56,7 @@ var (
 		"KIND_DUPLICATE":   4,
 		"KIND_REORDER":     5,
 		"KIND_BANDWIDTH":   6,
+		"KIND_UNREACHABLE": 7,
 	}
 )
 
@@ -901,7 +904,7 @@ const file_peerlab_fault_v1_fault_proto_rawDesc = "" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x12\n" +
 	"\x04hits\x18\x03 \x01(\x04R\x04hits\x12\x12\n" +
-	"\x04lost\x18\x04 \x01(\x04R\x04lost*\x8b\x01\n" +
+	"\x04lost\x18\x04 \x01(\x04R\x04lost*\xa1\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eKIND_PARTITION\x10\x01\x12\x10\n" +
@@ -909,7 +912,8 @@ const file_peerlab_fault_v1_fault_proto_rawDesc = "" +
 	"\tKIND_LOSS\x10\x03\x12\x12\n" +
 	"\x0eKIND_DUPLICATE\x10\x04\x12\x10\n" +
 	"\fKIND_REORDER\x10\x05\x12\x12\n" +
-	"\x0eKIND_BANDWIDTH\x10\x06*]\n" +
+	"\x0eKIND_BANDWIDTH\x10\x06\x12\x14\n" +
+	"\x10KIND_UNREACHABLE\x10\a*]\n" +
 	"\aChannel\x12\x17\n" +
 	"\x13CHANNEL_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fCHANNEL_PACKETS\x10\x01\x12\x13\n" +

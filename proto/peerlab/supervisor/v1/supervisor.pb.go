@@ -1214,6 +1214,105 @@ func (*SetPlugResponse) Descriptor() ([]byte, []int) {
 	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{16}
 }
 
+type ResetConnectionRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in the console, such as "reset alice <-> bob".
+	Rule string `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
+	// Chooses among several connections.
+	Key           uint64 `protobuf:"varint,2,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResetConnectionRequest) Reset() {
+	*x = ResetConnectionRequest{}
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResetConnectionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResetConnectionRequest) ProtoMessage() {}
+
+func (x *ResetConnectionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResetConnectionRequest.ProtoReflect.Descriptor instead.
+func (*ResetConnectionRequest) Descriptor() ([]byte, []int) {
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ResetConnectionRequest) GetRule() string {
+	if x != nil {
+		return x.Rule
+	}
+	return ""
+}
+
+func (x *ResetConnectionRequest) GetKey() uint64 {
+	if x != nil {
+		return x.Key
+	}
+	return 0
+}
+
+type ResetConnectionResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The peer at the other end, or empty if the rule selects no connection.
+	Other         string `protobuf:"bytes,1,opt,name=other,proto3" json:"other,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResetConnectionResponse) Reset() {
+	*x = ResetConnectionResponse{}
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResetConnectionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResetConnectionResponse) ProtoMessage() {}
+
+func (x *ResetConnectionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResetConnectionResponse.ProtoReflect.Descriptor instead.
+func (*ResetConnectionResponse) Descriptor() ([]byte, []int) {
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *ResetConnectionResponse) GetOther() string {
+	if x != nil {
+		return x.Other
+	}
+	return ""
+}
+
 type WipeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1222,7 +1321,7 @@ type WipeRequest struct {
 
 func (x *WipeRequest) Reset() {
 	*x = WipeRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1234,7 +1333,7 @@ func (x *WipeRequest) String() string {
 func (*WipeRequest) ProtoMessage() {}
 
 func (x *WipeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1247,7 +1346,7 @@ func (x *WipeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WipeRequest.ProtoReflect.Descriptor instead.
 func (*WipeRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{17}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{19}
 }
 
 type WipeResponse struct {
@@ -1260,7 +1359,7 @@ type WipeResponse struct {
 
 func (x *WipeResponse) Reset() {
 	*x = WipeResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1272,7 +1371,7 @@ func (x *WipeResponse) String() string {
 func (*WipeResponse) ProtoMessage() {}
 
 func (x *WipeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1285,7 +1384,7 @@ func (x *WipeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WipeResponse.ProtoReflect.Descriptor instead.
 func (*WipeResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{18}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WipeResponse) GetWhole() bool {
@@ -1319,7 +1418,7 @@ type SetPeersRequest struct {
 
 func (x *SetPeersRequest) Reset() {
 	*x = SetPeersRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1331,7 +1430,7 @@ func (x *SetPeersRequest) String() string {
 func (*SetPeersRequest) ProtoMessage() {}
 
 func (x *SetPeersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1344,7 +1443,7 @@ func (x *SetPeersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPeersRequest.ProtoReflect.Descriptor instead.
 func (*SetPeersRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{19}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetPeersRequest) GetPeers() map[string]string {
@@ -1412,14 +1511,16 @@ type SetPeersResponse struct {
 	// Whether it has used SetPeersRequest.image.
 	RunsImage bool `protobuf:"varint,3,opt,name=runs_image,json=runsImage,proto3" json:"runs_image,omitempty"`
 	// Whether it has read SetPeersRequest.links.
-	HasLinks      bool `protobuf:"varint,4,opt,name=has_links,json=hasLinks,proto3" json:"has_links,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	HasLinks bool `protobuf:"varint,4,opt,name=has_links,json=hasLinks,proto3" json:"has_links,omitempty"`
+	// Whether it knows the faults "unreachable" and "reset".
+	HasSocketErrors bool `protobuf:"varint,5,opt,name=has_socket_errors,json=hasSocketErrors,proto3" json:"has_socket_errors,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *SetPeersResponse) Reset() {
 	*x = SetPeersResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[20]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1431,7 +1532,7 @@ func (x *SetPeersResponse) String() string {
 func (*SetPeersResponse) ProtoMessage() {}
 
 func (x *SetPeersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[20]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1444,7 +1545,7 @@ func (x *SetPeersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPeersResponse.ProtoReflect.Descriptor instead.
 func (*SetPeersResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{20}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SetPeersResponse) GetCannotDelay() string {
@@ -1475,6 +1576,13 @@ func (x *SetPeersResponse) GetHasLinks() bool {
 	return false
 }
 
+func (x *SetPeersResponse) GetHasSocketErrors() bool {
+	if x != nil {
+		return x.HasSocketErrors
+	}
+	return false
+}
+
 // Image has the settings of an image that do not reach the supervisor by themselves.
 type Image struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1491,7 +1599,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[21]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1503,7 +1611,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[21]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1516,7 +1624,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{21}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Image) GetUser() string {
@@ -1557,7 +1665,7 @@ type SetFaultsRequest struct {
 
 func (x *SetFaultsRequest) Reset() {
 	*x = SetFaultsRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[22]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1569,7 +1677,7 @@ func (x *SetFaultsRequest) String() string {
 func (*SetFaultsRequest) ProtoMessage() {}
 
 func (x *SetFaultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[22]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1582,7 +1690,7 @@ func (x *SetFaultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFaultsRequest.ProtoReflect.Descriptor instead.
 func (*SetFaultsRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{22}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SetFaultsRequest) GetRules() []string {
@@ -1600,7 +1708,7 @@ type SetFaultsResponse struct {
 
 func (x *SetFaultsResponse) Reset() {
 	*x = SetFaultsResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[23]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1612,7 +1720,7 @@ func (x *SetFaultsResponse) String() string {
 func (*SetFaultsResponse) ProtoMessage() {}
 
 func (x *SetFaultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[23]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1625,7 +1733,7 @@ func (x *SetFaultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFaultsResponse.ProtoReflect.Descriptor instead.
 func (*SetFaultsResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{23}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{25}
 }
 
 var File_peerlab_supervisor_v1_supervisor_proto protoreflect.FileDescriptor
@@ -1705,7 +1813,12 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x10received_packets\x18\x04 \x01(\x04R\x0freceivedPackets\".\n" +
 	"\x0eSetPlugRequest\x12\x1c\n" +
 	"\tunplugged\x18\x01 \x01(\bR\tunplugged\"\x11\n" +
-	"\x0fSetPlugResponse\"\r\n" +
+	"\x0fSetPlugResponse\">\n" +
+	"\x16ResetConnectionRequest\x12\x12\n" +
+	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\x04R\x03key\"/\n" +
+	"\x17ResetConnectionResponse\x12\x14\n" +
+	"\x05other\x18\x01 \x01(\tR\x05other\"\r\n" +
 	"\vWipeRequest\"$\n" +
 	"\fWipeResponse\x12\x14\n" +
 	"\x05whole\x18\x01 \x01(\bR\x05whole\"\xdc\x04\n" +
@@ -1728,13 +1841,14 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a<\n" +
 	"\x0eHostnamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf5\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa1\x02\n" +
 	"\x10SetPeersResponse\x12!\n" +
 	"\fcannot_delay\x18\x01 \x01(\tR\vcannotDelay\x12H\n" +
 	"\x05lacks\x18\x02 \x03(\v22.peerlab.supervisor.v1.SetPeersResponse.LacksEntryR\x05lacks\x12\x1d\n" +
 	"\n" +
 	"runs_image\x18\x03 \x01(\bR\trunsImage\x12\x1b\n" +
-	"\thas_links\x18\x04 \x01(\bR\bhasLinks\x1a8\n" +
+	"\thas_links\x18\x04 \x01(\bR\bhasLinks\x12*\n" +
+	"\x11has_socket_errors\x18\x05 \x01(\bR\x0fhasSocketErrors\x1a8\n" +
 	"\n" +
 	"LacksEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -1760,7 +1874,7 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\rSIGNAL_FREEZE\x10\x03\x12\x0f\n" +
 	"\vSIGNAL_THAW\x10\x042q\n" +
 	"\x11SupervisorService\x12\\\n" +
-	"\aConnect\x12%.peerlab.supervisor.v1.ConnectRequest\x1a&.peerlab.supervisor.v1.ConnectResponse(\x010\x012\xbc\x06\n" +
+	"\aConnect\x12%.peerlab.supervisor.v1.ConnectRequest\x1a&.peerlab.supervisor.v1.ConnectResponse(\x010\x012\xae\a\n" +
 	"\x0eMachineService\x12S\n" +
 	"\x04Exec\x12\".peerlab.supervisor.v1.ExecRequest\x1a#.peerlab.supervisor.v1.ExecResponse(\x010\x01\x12U\n" +
 	"\x06Signal\x12$.peerlab.supervisor.v1.SignalRequest\x1a%.peerlab.supervisor.v1.SignalResponse\x12S\n" +
@@ -1770,7 +1884,8 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\bSetPeers\x12&.peerlab.supervisor.v1.SetPeersRequest\x1a'.peerlab.supervisor.v1.SetPeersResponse\x12^\n" +
 	"\tSetFaults\x12'.peerlab.supervisor.v1.SetFaultsRequest\x1a(.peerlab.supervisor.v1.SetFaultsResponse\x12g\n" +
 	"\fCountTraffic\x12*.peerlab.supervisor.v1.CountTrafficRequest\x1a+.peerlab.supervisor.v1.CountTrafficResponse\x12X\n" +
-	"\aSetPlug\x12%.peerlab.supervisor.v1.SetPlugRequest\x1a&.peerlab.supervisor.v1.SetPlugResponseBBZ@peerlab.example/peerlab/proto/peerlab/supervisor/v1;supervisorv1b\x06proto3"
+	"\aSetPlug\x12%.peerlab.supervisor.v1.SetPlugRequest\x1a&.peerlab.supervisor.v1.SetPlugResponse\x12p\n" +
+	"\x0fResetConnection\x12-.peerlab.supervisor.v1.ResetConnectionRequest\x1a..peerlab.supervisor.v1.ResetConnectionResponseBBZ@peerlab.example/peerlab/proto/peerlab/supervisor/v1;supervisorv1b\x06proto3"
 
 var (
 	file_peerlab_supervisor_v1_supervisor_proto_rawDescOnce sync.Once
@@ -1785,38 +1900,40 @@ func file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP() []byte {
 }
 
 var file_peerlab_supervisor_v1_supervisor_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_peerlab_supervisor_v1_supervisor_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_peerlab_supervisor_v1_supervisor_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_peerlab_supervisor_v1_supervisor_proto_goTypes = []any{
-	(Role)(0),                    // 0: peerlab.supervisor.v1.Role
-	(Signal)(0),                  // 1: peerlab.supervisor.v1.Signal
-	(*ConnectRequest)(nil),       // 2: peerlab.supervisor.v1.ConnectRequest
-	(*ConnectResponse)(nil),      // 3: peerlab.supervisor.v1.ConnectResponse
-	(*Hello)(nil),                // 4: peerlab.supervisor.v1.Hello
-	(*Secrets)(nil),              // 5: peerlab.supervisor.v1.Secrets
-	(*ExecRequest)(nil),          // 6: peerlab.supervisor.v1.ExecRequest
-	(*Start)(nil),                // 7: peerlab.supervisor.v1.Start
-	(*ExecResponse)(nil),         // 8: peerlab.supervisor.v1.ExecResponse
-	(*SignalRequest)(nil),        // 9: peerlab.supervisor.v1.SignalRequest
-	(*SignalResponse)(nil),       // 10: peerlab.supervisor.v1.SignalResponse
-	(*DialRequest)(nil),          // 11: peerlab.supervisor.v1.DialRequest
-	(*DialResponse)(nil),         // 12: peerlab.supervisor.v1.DialResponse
-	(*PutFileRequest)(nil),       // 13: peerlab.supervisor.v1.PutFileRequest
-	(*PutFileResponse)(nil),      // 14: peerlab.supervisor.v1.PutFileResponse
-	(*CountTrafficRequest)(nil),  // 15: peerlab.supervisor.v1.CountTrafficRequest
-	(*CountTrafficResponse)(nil), // 16: peerlab.supervisor.v1.CountTrafficResponse
-	(*SetPlugRequest)(nil),       // 17: peerlab.supervisor.v1.SetPlugRequest
-	(*SetPlugResponse)(nil),      // 18: peerlab.supervisor.v1.SetPlugResponse
-	(*WipeRequest)(nil),          // 19: peerlab.supervisor.v1.WipeRequest
-	(*WipeResponse)(nil),         // 20: peerlab.supervisor.v1.WipeResponse
-	(*SetPeersRequest)(nil),      // 21: peerlab.supervisor.v1.SetPeersRequest
-	(*SetPeersResponse)(nil),     // 22: peerlab.supervisor.v1.SetPeersResponse
-	(*Image)(nil),                // 23: peerlab.supervisor.v1.Image
-	(*SetFaultsRequest)(nil),     // 24: peerlab.supervisor.v1.SetFaultsRequest
-	(*SetFaultsResponse)(nil),    // 25: peerlab.supervisor.v1.SetFaultsResponse
-	nil,                          // 26: peerlab.supervisor.v1.SetPeersRequest.PeersEntry
-	nil,                          // 27: peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
-	nil,                          // 28: peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
-	nil,                          // 29: peerlab.supervisor.v1.SetPeersResponse.LacksEntry
+	(Role)(0),                       // 0: peerlab.supervisor.v1.Role
+	(Signal)(0),                     // 1: peerlab.supervisor.v1.Signal
+	(*ConnectRequest)(nil),          // 2: peerlab.supervisor.v1.ConnectRequest
+	(*ConnectResponse)(nil),         // 3: peerlab.supervisor.v1.ConnectResponse
+	(*Hello)(nil),                   // 4: peerlab.supervisor.v1.Hello
+	(*Secrets)(nil),                 // 5: peerlab.supervisor.v1.Secrets
+	(*ExecRequest)(nil),             // 6: peerlab.supervisor.v1.ExecRequest
+	(*Start)(nil),                   // 7: peerlab.supervisor.v1.Start
+	(*ExecResponse)(nil),            // 8: peerlab.supervisor.v1.ExecResponse
+	(*SignalRequest)(nil),           // 9: peerlab.supervisor.v1.SignalRequest
+	(*SignalResponse)(nil),          // 10: peerlab.supervisor.v1.SignalResponse
+	(*DialRequest)(nil),             // 11: peerlab.supervisor.v1.DialRequest
+	(*DialResponse)(nil),            // 12: peerlab.supervisor.v1.DialResponse
+	(*PutFileRequest)(nil),          // 13: peerlab.supervisor.v1.PutFileRequest
+	(*PutFileResponse)(nil),         // 14: peerlab.supervisor.v1.PutFileResponse
+	(*CountTrafficRequest)(nil),     // 15: peerlab.supervisor.v1.CountTrafficRequest
+	(*CountTrafficResponse)(nil),    // 16: peerlab.supervisor.v1.CountTrafficResponse
+	(*SetPlugRequest)(nil),          // 17: peerlab.supervisor.v1.SetPlugRequest
+	(*SetPlugResponse)(nil),         // 18: peerlab.supervisor.v1.SetPlugResponse
+	(*ResetConnectionRequest)(nil),  // 19: peerlab.supervisor.v1.ResetConnectionRequest
+	(*ResetConnectionResponse)(nil), // 20: peerlab.supervisor.v1.ResetConnectionResponse
+	(*WipeRequest)(nil),             // 21: peerlab.supervisor.v1.WipeRequest
+	(*WipeResponse)(nil),            // 22: peerlab.supervisor.v1.WipeResponse
+	(*SetPeersRequest)(nil),         // 23: peerlab.supervisor.v1.SetPeersRequest
+	(*SetPeersResponse)(nil),        // 24: peerlab.supervisor.v1.SetPeersResponse
+	(*Image)(nil),                   // 25: peerlab.supervisor.v1.Image
+	(*SetFaultsRequest)(nil),        // 26: peerlab.supervisor.v1.SetFaultsRequest
+	(*SetFaultsResponse)(nil),       // 27: peerlab.supervisor.v1.SetFaultsResponse
+	nil,                             // 28: peerlab.supervisor.v1.SetPeersRequest.PeersEntry
+	nil,                             // 29: peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
+	nil,                             // 30: peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
+	nil,                             // 31: peerlab.supervisor.v1.SetPeersResponse.LacksEntry
 }
 var file_peerlab_supervisor_v1_supervisor_proto_depIdxs = []int32{
 	4,  // 0: peerlab.supervisor.v1.ConnectRequest.hello:type_name -> peerlab.supervisor.v1.Hello
@@ -1824,33 +1941,35 @@ var file_peerlab_supervisor_v1_supervisor_proto_depIdxs = []int32{
 	7,  // 2: peerlab.supervisor.v1.ExecRequest.start:type_name -> peerlab.supervisor.v1.Start
 	0,  // 3: peerlab.supervisor.v1.Start.role:type_name -> peerlab.supervisor.v1.Role
 	1,  // 4: peerlab.supervisor.v1.SignalRequest.signal:type_name -> peerlab.supervisor.v1.Signal
-	26, // 5: peerlab.supervisor.v1.SetPeersRequest.peers:type_name -> peerlab.supervisor.v1.SetPeersRequest.PeersEntry
-	27, // 6: peerlab.supervisor.v1.SetPeersRequest.other_hosts:type_name -> peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
-	28, // 7: peerlab.supervisor.v1.SetPeersRequest.hostnames:type_name -> peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
-	23, // 8: peerlab.supervisor.v1.SetPeersRequest.image:type_name -> peerlab.supervisor.v1.Image
-	29, // 9: peerlab.supervisor.v1.SetPeersResponse.lacks:type_name -> peerlab.supervisor.v1.SetPeersResponse.LacksEntry
+	28, // 5: peerlab.supervisor.v1.SetPeersRequest.peers:type_name -> peerlab.supervisor.v1.SetPeersRequest.PeersEntry
+	29, // 6: peerlab.supervisor.v1.SetPeersRequest.other_hosts:type_name -> peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
+	30, // 7: peerlab.supervisor.v1.SetPeersRequest.hostnames:type_name -> peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
+	25, // 8: peerlab.supervisor.v1.SetPeersRequest.image:type_name -> peerlab.supervisor.v1.Image
+	31, // 9: peerlab.supervisor.v1.SetPeersResponse.lacks:type_name -> peerlab.supervisor.v1.SetPeersResponse.LacksEntry
 	2,  // 10: peerlab.supervisor.v1.SupervisorService.Connect:input_type -> peerlab.supervisor.v1.ConnectRequest
 	6,  // 11: peerlab.supervisor.v1.MachineService.Exec:input_type -> peerlab.supervisor.v1.ExecRequest
 	9,  // 12: peerlab.supervisor.v1.MachineService.Signal:input_type -> peerlab.supervisor.v1.SignalRequest
 	11, // 13: peerlab.supervisor.v1.MachineService.Dial:input_type -> peerlab.supervisor.v1.DialRequest
 	13, // 14: peerlab.supervisor.v1.MachineService.PutFile:input_type -> peerlab.supervisor.v1.PutFileRequest
-	19, // 15: peerlab.supervisor.v1.MachineService.Wipe:input_type -> peerlab.supervisor.v1.WipeRequest
-	21, // 16: peerlab.supervisor.v1.MachineService.SetPeers:input_type -> peerlab.supervisor.v1.SetPeersRequest
-	24, // 17: peerlab.supervisor.v1.MachineService.SetFaults:input_type -> peerlab.supervisor.v1.SetFaultsRequest
+	21, // 15: peerlab.supervisor.v1.MachineService.Wipe:input_type -> peerlab.supervisor.v1.WipeRequest
+	23, // 16: peerlab.supervisor.v1.MachineService.SetPeers:input_type -> peerlab.supervisor.v1.SetPeersRequest
+	26, // 17: peerlab.supervisor.v1.MachineService.SetFaults:input_type -> peerlab.supervisor.v1.SetFaultsRequest
 	15, // 18: peerlab.supervisor.v1.MachineService.CountTraffic:input_type -> peerlab.supervisor.v1.CountTrafficRequest
 	17, // 19: peerlab.supervisor.v1.MachineService.SetPlug:input_type -> peerlab.supervisor.v1.SetPlugRequest
-	3,  // 20: peerlab.supervisor.v1.SupervisorService.Connect:output_type -> peerlab.supervisor.v1.ConnectResponse
-	8,  // 21: peerlab.supervisor.v1.MachineService.Exec:output_type -> peerlab.supervisor.v1.ExecResponse
-	10, // 22: peerlab.supervisor.v1.MachineService.Signal:output_type -> peerlab.supervisor.v1.SignalResponse
-	12, // 23: peerlab.supervisor.v1.MachineService.Dial:output_type -> peerlab.supervisor.v1.DialResponse
-	14, // 24: peerlab.supervisor.v1.MachineService.PutFile:output_type -> peerlab.supervisor.v1.PutFileResponse
-	20, // 25: peerlab.supervisor.v1.MachineService.Wipe:output_type -> peerlab.supervisor.v1.WipeResponse
-	22, // 26: peerlab.supervisor.v1.MachineService.SetPeers:output_type -> peerlab.supervisor.v1.SetPeersResponse
-	25, // 27: peerlab.supervisor.v1.MachineService.SetFaults:output_type -> peerlab.supervisor.v1.SetFaultsResponse
-	16, // 28: peerlab.supervisor.v1.MachineService.CountTraffic:output_type -> peerlab.supervisor.v1.CountTrafficResponse
-	18, // 29: peerlab.supervisor.v1.MachineService.SetPlug:output_type -> peerlab.supervisor.v1.SetPlugResponse
-	20, // [20:30] is the sub-list for method output_type
-	10, // [10:20] is the sub-list for method input_type
+	19, // 20: peerlab.supervisor.v1.MachineService.ResetConnection:input_type -> peerlab.supervisor.v1.ResetConnectionRequest
+	3,  // 21: peerlab.supervisor.v1.SupervisorService.Connect:output_type -> peerlab.supervisor.v1.ConnectResponse
+	8,  // 22: peerlab.supervisor.v1.MachineService.Exec:output_type -> peerlab.supervisor.v1.ExecResponse
+	10, // 23: peerlab.supervisor.v1.MachineService.Signal:output_type -> peerlab.supervisor.v1.SignalResponse
+	12, // 24: peerlab.supervisor.v1.MachineService.Dial:output_type -> peerlab.supervisor.v1.DialResponse
+	14, // 25: peerlab.supervisor.v1.MachineService.PutFile:output_type -> peerlab.supervisor.v1.PutFileResponse
+	22, // 26: peerlab.supervisor.v1.MachineService.Wipe:output_type -> peerlab.supervisor.v1.WipeResponse
+	24, // 27: peerlab.supervisor.v1.MachineService.SetPeers:output_type -> peerlab.supervisor.v1.SetPeersResponse
+	27, // 28: peerlab.supervisor.v1.MachineService.SetFaults:output_type -> peerlab.supervisor.v1.SetFaultsResponse
+	16, // 29: peerlab.supervisor.v1.MachineService.CountTraffic:output_type -> peerlab.supervisor.v1.CountTrafficResponse
+	18, // 30: peerlab.supervisor.v1.MachineService.SetPlug:output_type -> peerlab.supervisor.v1.SetPlugResponse
+	20, // 31: peerlab.supervisor.v1.MachineService.ResetConnection:output_type -> peerlab.supervisor.v1.ResetConnectionResponse
+	21, // [21:32] is the sub-list for method output_type
+	10, // [10:21] is the sub-list for method input_type
 	10, // [10:10] is the sub-list for extension type_name
 	10, // [10:10] is the sub-list for extension extendee
 	0,  // [0:10] is the sub-list for field type_name
@@ -1873,7 +1992,7 @@ func file_peerlab_supervisor_v1_supervisor_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peerlab_supervisor_v1_supervisor_proto_rawDesc), len(file_peerlab_supervisor_v1_supervisor_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   28,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

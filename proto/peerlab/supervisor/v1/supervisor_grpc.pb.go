@@ -125,15 +125,16 @@ var SupervisorService_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
-	MachineService_Exec_FullMethodName         = "/peerlab.supervisor.v1.MachineService/Exec"
-	MachineService_Signal_FullMethodName       = "/peerlab.supervisor.v1.MachineService/Signal"
-	MachineService_Dial_FullMethodName         = "/peerlab.supervisor.v1.MachineService/Dial"
-	MachineService_PutFile_FullMethodName      = "/peerlab.supervisor.v1.MachineService/PutFile"
-	MachineService_Wipe_FullMethodName         = "/peerlab.supervisor.v1.MachineService/Wipe"
-	MachineService_SetPeers_FullMethodName     = "/peerlab.supervisor.v1.MachineService/SetPeers"
-	MachineService_SetFaults_FullMethodName    = "/peerlab.supervisor.v1.MachineService/SetFaults"
-	MachineService_CountTraffic_FullMethodName = "/peerlab.supervisor.v1.MachineService/CountTraffic"
-	MachineService_SetPlug_FullMethodName      = "/peerlab.supervisor.v1.MachineService/SetPlug"
+	MachineService_Exec_FullMethodName            = "/peerlab.supervisor.v1.MachineService/Exec"
+	MachineService_Signal_FullMethodName          = "/peerlab.supervisor.v1.MachineService/Signal"
+	MachineService_Dial_FullMethodName            = "/peerlab.supervisor.v1.MachineService/Dial"
+	MachineService_PutFile_FullMethodName         = "/peerlab.supervisor.v1.MachineService/PutFile"
+	MachineService_Wipe_FullMethodName            = "/peerlab.supervisor.v1.MachineService/Wipe"
+	MachineService_SetPeers_FullMethodName        = "/peerlab.supervisor.v1.MachineService/SetPeers"
+	MachineService_SetFaults_FullMethodName       = "/peerlab.supervisor.v1.MachineService/SetFaults"
+	MachineService_CountTraffic_FullMethodName    = "/peerlab.supervisor.v1.MachineService/CountTraffic"
+	MachineService_SetPlug_FullMethodName         = "/peerlab.supervisor.v1.MachineService/SetPlug"
+	MachineService_ResetConnection_FullMethodName = "/peerlab.supervisor.v1.MachineService/ResetConnection"
 )
 
 // MachineServiceClient is the client API for MachineService service.
@@ -162,6 +163,8 @@ type MachineServiceClient interface {
 	// SetPlug makes the machine silent for the other peers and the bootstrap service, or ends that. It has
 	// then forgotten its connections with them. SetPlug needs SetPeers with kernel before.
 	SetPlug(ctx context.Context, in *SetPlugRequest, opts ...grpc.CallOption) (*SetPlugResponse, error)
+	// ResetConnection resets one connection of the machine. It needs SetPeers with kernel before.
+	ResetConnection(ctx context.Context, in *ResetConnectionRequest, opts ...grpc.CallOption) (*ResetConnectionResponse, error)
 }
 
 type machineServiceClient struct {
@@ -268,6 +271,16 @@ func (c *machineServiceClient) SetPlug(ctx context.Context, in *SetPlugRequest, 
 	return out, nil
 }
 
+func (c *machineServiceClient) ResetConnection(ctx context.Context, in *ResetConnectionRequest, opts ...grpc.CallOption) (*ResetConnectionResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ResetConnectionResponse)
+	err := c.cc.Invoke(ctx, MachineService_ResetConnection_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // MachineServiceServer is the server API for MachineService service.
 // All implementations must embed UnimplementedMachineServiceServer
 // for forward compatibility.
@@ -294,6 +307,8 @@ type MachineServiceServer interface {
 	// SetPlug makes the machine silent for the other peers and the bootstrap service, or ends that. It has
 	// then forgotten its connections with them. SetPlug needs SetPeers with kernel before.
 	SetPlug(context.Context, *SetPlugRequest) (*SetPlugResponse, error)
+	// ResetConnection resets one connection of the machine. It needs SetPeers with kernel before.
+	ResetConnection(context.Context, *ResetConnectionRequest) (*ResetConnectionResponse, error)
 	mustEmbedUnimplementedMachineServiceServer()
 }
 
@@ -330,6 +345,9 @@ func (UnimplementedMachineServiceServer) CountTraffic(context.Context, *CountTra
 }
 func (UnimplementedMachineServiceServer) SetPlug(context.Context, *SetPlugRequest) (*SetPlugResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetPlug not implemented")
+}
+func (UnimplementedMachineServiceServer) ResetConnection(context.Context, *ResetConnectionRequest) (*ResetConnectionResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ResetConnection not implemented")
 }
 func (UnimplementedMachineServiceServer) mustEmbedUnimplementedMachineServiceServer() {}
 func (UnimplementedMachineServiceServer) testEmbeddedByValue()                        {}
@@ -492,6 +510,24 @@ func _MachineService_SetPlug_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _MachineService_ResetConnection_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ResetConnectionRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MachineServiceServer).ResetConnection(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: MachineService_ResetConnection_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MachineServiceServer).ResetConnection(ctx, req.(*ResetConnectionRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // MachineService_ServiceDesc is the grpc.ServiceDesc for MachineService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -526,6 +562,10 @@ var MachineService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SetPlug",
 			Handler:    _MachineService_SetPlug_Handler,
+		},
+		{
+			MethodName: "ResetConnection",
+			Handler:    _MachineService_ResetConnection_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -79,3 +79,37 @@ func lookup() {
 	dns, _ := errors.AsType[*net.DNSError](err)
 	say("%v, %t", err, dns.IsNotFound)
 }
+
+// try (address) sends in all ways, and prints the errors.
+func try() {
+	_, err := must(net.ListenPacket("udp4", ":7000")).WriteTo([]byte("x"), must(net.ResolveUDPAddr("udp", os.Args[2])))
+	say("%v", err)
+	for _, protocol := range []string{"udp", "tcp"} {
+		_, err = net.DialTimeout(protocol, os.Args[2], time.Second)
+		say("%v", err)
+	}
+}
+
+// accept (address) reads each connection until it ends.
+func accept() {
+	for l, i := must(net.Listen("tcp", os.Args[2])), 0; ; i++ {
+		go drain(i, must(l.Accept()))
+	}
+}
+
+// twice (address) keeps two connections open, and opens one again when it ends.
+func twice() {
+	for i := range 2 {
+		c := must(net.Dial("tcp", os.Args[2]))
+		go func() {
+			drain(i, c)
+			drain(i, must(net.Dial("tcp", os.Args[2])))
+		}()
+	}
+	idle()
+}
+
+func drain(number int, c net.Conn) {
+	_, err := io.ReadAll(c)
+	say("%d: %v", number, reason(err))
+}

@@ -1,0 +1,159 @@
+package network
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// ParseReset reads "reset LINKS [except A B]... [on CHANNEL]", with the words of ParseRule. The result
+// only selects connections; see Rule.ResetOne. Errors are *RuleError.
+func ParseReset(text string) (Rule, error) { return parseRule(text, []string{string(Reset)}) }
+
+// checkReset refuses the parts of a rule that have no meaning for a reset.
+func (p *ruleParser) checkReset() {
+	switch r := &p.rule; {
+	case r.Kind != Reset:
+	case len(r.Groups) == 0:
+		p.wrong(len(p.text), "the ends of the connection are missing")
+	case r.OneWay:
+		p.wrong(arrow().FindStringIndex(p.text)[0], "a reset ends both directions")
+	case r.For != 0 || r.ID != "":
+		p.wrong(p.last.at, `a reset does not last, so it takes neither "for" nor "as"`)
+	case slices.Contains(r.Channels, Packets):
+		p.wrong(p.last.at, "packets have no connections; use streams or rpc")
+	}
+}
+
+// Connection is an open connection, as one of its ends sees it.
+type Connection struct {
+	// Other is the name of the other end, or "" if that is unknown.
+	Other   string
+	Channel Channel
+	// Ports are the local port and the remote one. Those that may differ between runs are 0.
+	Ports [2]uint16
+	Reset func() error
+}
+
+// ToPeer reports whether the other end is a peer.
+func (c Connection) ToPeer() bool { return c.Other != "" && c.Other != Outside && c.Other != Bootstrap }
+
+// ResetOne resets one of the connections of the peer self that the rule selects. It returns the name of the
+// other end, or "" if the rule selects none. open has the oldest first.
+//
+// The key decides. Each connection gets its own Lot, so connections to other peers or ports can come and go
+// without changing the order of the rest.
+func (r *Rule) ResetOne(self string, open []Connection, key uint64) (other string, err error) {
+	var chosen *Connection
+	var best uint64
+	older := map[string]int{}
+	for i, c := range open {
+		if c.Other == "" || c.Other == Outside || !r.On(c.Channel) || !r.Crosses(self, c.Other) {
+			continue
+		}
+		alike := fmt.Sprintln(c.Other, c.Channel, c.Ports)
+		if lot := Lot(key, fmt.Sprint(alike, older[alike])); lot >= best {
+			chosen, best = &open[i], lot
+		}
+		older[alike]++
+	}
+	if chosen == nil {
+		return "", nil
+	}
+	return chosen.Other, chosen.Reset()
+}
+
+// Lot returns a random number that depends only on a key and a name.
+func Lot(key uint64, name string) uint64 {
+	sum := sha256.Sum256(append(binary.BigEndian.AppendUint64(nil, key), name...))
+	return binary.BigEndian.Uint64(sum[:])
+}
+
+// Connections returns the open connections that this peer has dialled, the oldest first. After a reset, both
+// ends get ECONNRESET.
+func (f *Faults) Connections() (open []Connection) {
+	resolve := f.names.Load().resolve
+	if f.host != nil {
+		return f.host.memory.connections(f.host.ip, resolve) // the remote port of an accepted one has no name
+	}
+	since := map[*faultConn]time.Time{}
+	for c, at := range f.dialled.Range {
+		since[c.(*faultConn)] = at.(time.Time) //nolint:forcetypeassert // it has no other types
+	}
+	for _, c := range slices.SortedFunc(maps.Keys(since), func(a, b *faultConn) int { return since[a].Compare(since[b]) }) {
+		open = append(open, Connection{Other: resolve(c.route.addr), Channel: c.route.ch, Reset: c.reset})
+	}
+	return open
+}
+
+// reset ends the connection at once, without sending what was written.
+func (c *faultConn) reset() error {
+	c.broken.Store(true)
+	c.faults.dialled.Delete(c)
+	if tcp, ok := c.Conn.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // makes Close send a reset; fails if it is closed already
+	}
+	_ = c.Conn.Close()
+	c.in.abort(c.resetError("read"), c.resetError("read"))
+	c.out.abort(c.resetError("write"), c.resetError("write"))
+	return nil
+}
+
+func (c *faultConn) resetError(op string) error {
+	err := os.NewSyscallError(op, syscall.ECONNRESET)
+	return &net.OpError{Op: op, Net: "tcp", Source: c.LocalAddr(), Addr: c.RemoteAddr(), Err: err}
+}
+
+// Connections returns the open connections of a host. SetLinks has the names. After a reset, both ends get
+// ECONNRESET.
+func (m *Memory) Connections(ip string) []Connection {
+	return m.connections(ip, func(addr string) string { return m.names(HostOf(addr)) })
+}
+
+// connections is Connections with a function that names the other end by its address.
+func (m *Memory) connections(ip string, name func(addr string) string) (open []Connection) {
+	for _, c := range m.established(ip) {
+		route, dials := c.out.Load.(memoryRoute)
+		if !dials {
+			route, _ = c.in.Load.(memoryRoute)
+		}
+		open = append(open, Connection{Other: name(string(c.remote)), Channel: route.faults.ch, Reset: c.resetBoth})
+	}
+	return open
+}
+
+// established returns the connections of a host that neither end has closed, in the order of their addresses.
+func (m *Memory) established(ip string) (conns []*conn) {
+	m.carrier.mu.Lock()
+	defer m.carrier.mu.Unlock()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.hosts[ip] == nil {
+		return nil
+	}
+	for socket := range m.hosts[ip].open {
+		if c, ok := socket.(*conn); ok && c.in.writer.err == nil && c.out.writer.err == nil {
+			conns = append(conns, c)
+		}
+	}
+	slices.SortFunc(conns, func(a, b *conn) int { return cmp.Or(cmp.Compare(a.local, b.local), cmp.Compare(a.remote, b.remote)) })
+	return conns
+}
+
+// resetBoth ends the connection at both ends at once. They lose what they have not read.
+func (c *conn) resetBoth() error {
+	c.in.mu.Lock()
+	defer c.in.mu.Unlock()
+	for p, writer := range map[*pipe]address{c.out: c.local, c.in: c.remote} {
+		p.last, p.ended = opError("read", writer, syscall.ECONNRESET), true
+		p.drop(nil, opError("write", writer, syscall.ECONNRESET))
+	}
+	return nil
+}

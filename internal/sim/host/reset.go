@@ -1,0 +1,29 @@
+package host
+
+import (
+	"encoding/json"
+	"slices"
+
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/machine"
+)
+
+// reset handles sim.Reset.
+func (l *lab) reset(w *machine.World, name, text string) (other string) {
+	var r sim.Resetting
+	_ = json.Unmarshal([]byte(text), &r)                                 // comes from package inside
+	other, _ = r.Rule.ResetOne(name, w.Connections()[l.ip(name)], r.Key) // cannot fail
+	return other
+}
+
+// connected handles sim.Connected.
+func (l *lab) connected(w *machine.World) (names []string) {
+	open := w.Connections()
+	for _, name := range l.peers {
+		if slices.ContainsFunc(open[l.ip(name)], network.Connection.ToPeer) {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,34 @@
+package kernel
+
+import (
+	"net/netip"
+	"strings"
+
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/system/plug"
+)
+
+// Reset is network.Rule.ResetOne for the connections in this network namespace. peers is as in Device.Set.
+// The other end gets ECONNRESET, and this one ECONNABORTED.
+func Reset(self string, peers map[string]netip.AddrPort, r network.Rule, key uint64) (other string, err error) {
+	sockets, err := plug.Established()
+	if err != nil {
+		return "", err
+	}
+	names := map[netip.AddrPort]string{}
+	for key, at := range peers {
+		names[netip.AddrPortFrom(at.Addr().Unmap(), at.Port())], _, _ = strings.Cut(key, "/") // see Alias
+	}
+	var open []network.Connection
+	for _, s := range sockets {
+		c := network.Connection{Other: names[s.Remote], Channel: network.RPC, Reset: s.Abort}
+		if c.Other == "" {
+			c.Other = names[netip.AddrPortFrom(s.Remote.Addr(), 0)]
+		}
+		if s.LocalPort == GossipPort || s.Remote.Port() == GossipPort {
+			c.Channel = network.Streams
+		}
+		open = append(open, c)
+	}
+	return r.ResetOne(self, open, key)
+}

@@ -1,0 +1,116 @@
+package kernel
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"net/netip"
+	"strings"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+const (
+	// deadEnd is the number of a routing table that has only the route "unreachable default".
+	deadEnd = 7946
+	// rulePriority puts the rules before the main table.
+	rulePriority = 100
+)
+
+var (
+	gossipPorts = netlink.NewRulePortRange(GossipPort, GossipPort)
+	lowPorts    = netlink.NewRulePortRange(1, GossipPort-1)
+	highPorts   = netlink.NewRulePortRange(GossipPort+1, 1<<16-2) // the kernel refuses the last port
+)
+
+// selectors has the traffic that rules of the kernel tell apart. The first is all traffic.
+var selectors = []struct {
+	channel  network.Channel
+	protocol int
+	from, to *netlink.RulePortRange
+}{
+	{},
+	{network.Packets, unix.IPPROTO_UDP, nil, nil},
+	{network.Streams, unix.IPPROTO_TCP, nil, gossipPorts},
+	{network.RPC, unix.IPPROTO_TCP, lowPorts, lowPorts},
+	{network.RPC, unix.IPPROTO_TCP, lowPorts, highPorts},
+	{network.RPC, unix.IPPROTO_TCP, highPorts, lowPorts},
+	{network.RPC, unix.IPPROTO_TCP, highPorts, highPorts},
+}
+
+// Set replaces the missing routes of the peer self. Its arguments are those of Device.Set.
+func (r *Routes) Set(self string, peers map[string]netip.AddrPort, rules []network.Rule) error {
+	want := missingRoutes(self, peers, rules)
+	for n := range r.missing {
+		if want[n] {
+			continue
+		}
+		if err := netlink.RuleDel(n.rule()); err != nil {
+			return fmt.Errorf("restore the route to %s: %w", n.to.Addr(), err)
+		}
+		delete(r.missing, n)
+	}
+	for n := range want {
+		if r.missing[n] {
+			continue
+		}
+		if err := cmp.Or(netlink.RouteReplace(n.route()), netlink.RuleAdd(n.rule())); err != nil {
+			return explain(fmt.Errorf("take away the route to %s: %w", n.to.Addr(), err), "CONFIG_IP_MULTIPLE_TABLES")
+		}
+		if r.missing == nil {
+			r.missing = map[noRoute]bool{}
+		}
+		r.missing[n] = true
+	}
+	return nil
+}
+
+// missingRoutes returns the rules that the kernel of a peer needs.
+func missingRoutes(self string, peers map[string]netip.AddrPort, rules []network.Rule) map[noRoute]bool {
+	missing := map[noRoute]bool{}
+	for key, at := range peers {
+		name, _, _ := strings.Cut(key, "/") // see Alias
+		refused := func(ch network.Channel) bool { return network.Refusal(rules, self, name, ch) != nil }
+		to := netip.AddrPortFrom(at.Addr().Unmap(), at.Port())
+		switch {
+		case name == self || !at.IsValid():
+		case to.Port() != 0 && !refused(network.RPC):
+		case to.Port() != 0, refused(network.Packets) && refused(network.Streams) && refused(network.RPC):
+			missing[noRoute{to, 0}] = true
+		default:
+			for i, s := range selectors[1:] {
+				if refused(s.channel) {
+					missing[noRoute{to, i + 1}] = true
+				}
+			}
+		}
+	}
+	return missing
+}
+
+// rule returns the rule for netlink. Each selector has its own priority, so that RuleDel tells them apart.
+func (n noRoute) rule() *netlink.Rule {
+	s, r := selectors[n.traffic], netlink.NewRule()
+	r.Priority, r.Table, r.Dst = rulePriority+n.traffic, deadEnd, netlink.NewIPNet(n.to.Addr().AsSlice())
+	r.IPProto, r.Sport, r.Dport = s.protocol, s.from, s.to
+	if port := n.to.Port(); port != 0 {
+		r.IPProto, r.Dport = unix.IPPROTO_TCP, netlink.NewRulePortRange(port, port)
+	}
+	return r
+}
+
+// route returns the route of deadEnd for the family of the address.
+func (n noRoute) route() *netlink.Route {
+	bits := n.to.Addr().BitLen()
+	everywhere := &net.IPNet{IP: make(net.IP, bits/8), Mask: net.CIDRMask(0, bits)}
+	return &netlink.Route{Table: deadEnd, Type: unix.RTN_UNREACHABLE, Dst: everywhere}
+}
+
+// checkRoutes takes away the route from the peer "a" to the others, and restores it.
+func checkRoutes(peers map[string]netip.AddrPort) error {
+	var r Routes
+	return cmp.Or(r.Set("a", peers, []network.Rule{{Kind: network.Unreachable}}), r.Set("a", peers, nil))
+}

@@ -1,0 +1,90 @@
+package crew
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Resetter is network.Rule.ResetOne for the connections of a peer's machine.
+type Resetter func(ctx context.Context, name string, r network.Rule, key uint64) (other string, err error)
+
+// ResetConnection resets one of the connections that a rule selects, and returns the names of its ends. It returns
+// none if there is no such connection. The key chooses among several.
+func (c *Crew) ResetConnection(ctx context.Context, r network.Rule, key uint64) (ends []string, err error) {
+	reset, ownFaults := c.opt.Reset, c.opt.Reset == nil
+	if ownFaults {
+		reset = c.askToReset
+	}
+	names := c.Select(c.Names(), func(s record.PeerStatus) bool { return s.Up && (!s.Frozen || !ownFaults) })
+	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !r.HasSide(name) })
+	lots := map[string]uint64{}
+	for _, name := range names {
+		lots[name] = network.Lot(key, name)
+	}
+	slices.SortFunc(names, func(a, b string) int { return cmp.Compare(lots[a], lots[b]) })
+	for _, name := range names {
+		other, err := reset(ctx, name, r, key)
+		switch {
+		case err != nil:
+			return nil, fmt.Errorf("%s: %w", name, err)
+		case other == "":
+			continue
+		case !ownFaults: // otherwise, the peer has logged it
+			c.noteReset(name, other)
+		}
+		return []string{min(name, other), max(name, other)}, nil
+	}
+	return nil, nil
+}
+
+// askToReset is the Resetter for peers that make their own faults. The command fails if it finds no connection, or
+// if another fault takes the peer away.
+func (c *Crew) askToReset(ctx context.Context, name string, r network.Rule, _ uint64) (other string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, c.opt.StepTimeout)
+	defer cancel()
+	done, _ := c.Ask(ctx, name, "fault "+r.String())
+	if done.GetUsage() {
+		return "", errOlder(name)
+	}
+	var result struct{ Peer string }
+	_ = json.Unmarshal([]byte(done.GetResultJson()), &result) // nothing if it has failed
+	return result.Peer, nil
+}
+
+// noteReset records a reset at both ends, as a fault without a length.
+func (c *Crew) noteReset(a, b string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, name := range []string{a, b} {
+		if p := c.peers[name]; p != nil && p.instance != nil && !c.closed { // the bootstrap service is no peer
+			c.addFault(p.instance, event.ResetFault(a, b, true))
+			c.addFault(p.instance, event.ResetFault(a, b, false))
+		}
+	}
+}
+
+// CheckFault returns an error if the peers make their own faults, and one of them does not know a kind.
+func (c *Crew) CheckFault(ctx context.Context, kind network.FaultKind) error {
+	if c.opt.Faults != nil || c.opt.Reset != nil { // a simulation with --fast has only this version
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.opt.StepTimeout)
+	defer cancel()
+	return Each(c.Select(c.Names(), func(s record.PeerStatus) bool { return s.Up && !s.Frozen }), func(name string) error {
+		if done, _ := c.Ask(ctx, name, "help fault "+string(kind)); done.GetError() != "" && ctx.Err() == nil {
+			return errOlder(name)
+		}
+		return nil
+	})
+}
+
+func errOlder(name string) error {
+	return fmt.Errorf("%s has an older peerlab, which does not know this fault; use this version there", name)
+}

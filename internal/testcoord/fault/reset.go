@@ -1,0 +1,58 @@
+package fault
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+)
+
+// resetNeeds explains why a reset may find nothing.
+const resetNeeds = "the peers must have a TCP connection open at that moment"
+
+// beginReset is Begin for a reset.
+func (t *Table) beginReset(ctx context.Context, f chaos.Fault) (Outcome, error) {
+	t.mu.Lock()
+	t.resets[f.String()]++
+	id := fmt.Sprintln(f, t.resets[f.String()])
+	t.mu.Unlock()
+	ends, err := t.reset(ctx, f, id)
+	switch {
+	case err != nil:
+		return Outcome{}, err
+	case ends == nil:
+		return Outcome{Verdict: empty("it found no connection; %s", resetNeeds)}, nil
+	}
+	return Outcome{Details: []string{fmt.Sprintf("reset a connection between %s and %s", ends[0], ends[1])}}, nil
+}
+
+// playReset resets a connection, and lists the fault only if it has found one.
+func (p *play) playReset(ctx context.Context, f chaos.Fault) {
+	ends, err := p.reset(ctx, f, idOf(p.timed(f)))
+	if p.check(f, err); ends == nil {
+		p.unconnected = true
+		p.leaveOut(&p.skipped, f, "did not happen: it found no connection")
+		return
+	}
+	p.list(f)
+	p.reached.Store(true)
+}
+
+// reset resets a connection. The seed and the ID choose it, so other faults can be removed.
+func (t *Table) reset(ctx context.Context, f chaos.Fault, id string) (ends []string, err error) {
+	return t.crew.ResetConnection(ctx, f.Rule, network.Lot(t.config.Seed(), id))
+}
+
+// spareUnconnected keeps resets away from the peers that are known to have no connection.
+func (d *drawing) spareUnconnected(free map[chaos.Kind][]string) {
+	if d.Connected == nil || !slices.Contains(d.Kinds, chaos.Reset) {
+		return
+	}
+	free[chaos.Reset] = phrase.Only(free[chaos.Reset], d.Connected())
+	if len(d.Kinds) == 1 && len(free[chaos.Reset]) == 0 {
+		d.play.unconnected = true
+	}
+}
