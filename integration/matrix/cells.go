@@ -24,6 +24,8 @@ type subject struct {
 	counts string
 	// resets has steps that see the reset of a connection. If it is "", memberResets does.
 	resets string
+	// moves has steps in which bob moves, and which show that he is elsewhere. It may be empty.
+	moves string
 	// only has the abilities that runs try. If it is nil, they try all.
 	only []suite.Ability
 }
@@ -89,7 +91,8 @@ var subjects = []subject{
 	},
 	{
 		name: "server", bootstrap: "call bootstrap", counts: serverCounts, resets: serverResets,
-		spec: program.Spec{Kind: program.Server, Start: program.Line{words.Variable(program.VarPort), words.Variable(program.VarBootstrap)}},
+		moves: "lab move bob\n! alice call tell\nlab move bob to bob\n" + reach, // alice keeps his first address
+		spec:  program.Spec{Kind: program.Server, Start: program.Line{words.Variable(program.VarPort), words.Variable(program.VarBootstrap)}},
 		header: `program PLAIN $HOST:$PORT $PEERS $BOOTSTRAP
 			ready within 2m GET http://$HOST:$PORT/hello
 			command call request = POST http://$HOST:$PORT/$request`,
@@ -97,6 +100,7 @@ var subjects = []subject{
 	{
 		name: "fixed-ports", spec: program.Spec{Kind: program.Server}, bootstrap: "call bootstrap",
 		counts: serverCounts, resets: serverResets,
+		moves: "lab move bob\n" + reach + "\n" + cuts("lab partition alice | bob", "lab heal"), // alice uses his name
 		header: `program PLAIN :8080 alice:8080,bob:8080
 			ready within 2m GET http://localhost:8080/hello
 			command call request = POST http://localhost:8080/$request`,
@@ -196,6 +200,12 @@ var trials = []trial{
 		! alice call socket-ended
 		! alice call socket-ask
 		alice call socket-ended`},
+	{suite.CanMove, "", `MOVES
+		lab kill alice
+		lab move bob to alice
+		lab move alice to bob
+		REJOIN
+		` + reach},
 	{suite.CanKill, "", "lab kill bob\n! alice call tell"},
 	{suite.CanRoute, "behind home alice", `all call socket-listen
 		! bob call socket-dial-alice
@@ -239,6 +249,7 @@ func (s subject) lines(trials ...trial) (header, steps []string) {
 	}
 	own := strings.NewReplacer("JOIN", strings.ReplaceAll(s.join, "WHO", "bob"), "CAROL", strings.ReplaceAll(s.join, "WHO", "carol"),
 		"RESETS", strings.ReplaceAll(cmp.Or(s.resets, memberResets), "\t", ""),
+		"REJOIN", strings.ReplaceAll(s.join, "WHO", "all"), "MOVES", s.moves,
 		"ASK", s.bootstrap, "MESSAGES", s.messages, "COUNTS", strings.ReplaceAll(s.counts, "\t", ""), "\t", "")
 	split := func(texts []string) []string {
 		lines := strings.Split(own.Replace(strings.Join(texts, "\n")), "\n")

@@ -18,6 +18,9 @@ type Memory struct {
 	names   func(ip string) string            // see SetLinks
 	links   Links
 	off     map[string]bool // guarded by the lock of carrier; the hosts that are dead without a word
+	// tenants has the first address of the host that has last moved to an address, and moved has the current
+	// address for a first one. The lock of carrier guards both.
+	tenants, moved map[string]string
 
 	mu        sync.Mutex              // may be taken with the lock of carrier held
 	hosts     map[string]*host        // guarded by mu; by IP address
@@ -31,7 +34,7 @@ func NewMemory() *Memory {
 	carrier := NewCarrier(0, new(sync.Mutex))
 	carrier.pipes = map[string][]*pipe{}
 	return &Memory{
-		carrier: carrier, off: map[string]bool{},
+		carrier: carrier, off: map[string]bool{}, tenants: map[string]string{}, moved: map[string]string{},
 		ways: func(_, _ string) transit.Way { return transit.Way{} }, names: func(string) string { return "" },
 		hosts: map[string]*host{}, packets: map[address]*packetConn{}, listeners: map[address]*listener{},
 	}
@@ -49,7 +52,7 @@ func (m *Memory) setOff(ip string, off bool) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
 	if m.off[ip] != off {
-		m.carrier.reviewHost(ip, func() { m.off[ip] = off })
+		m.carrier.reviewHost(m.identify(ip), func() { m.off[ip] = off })
 	}
 }
 
@@ -90,7 +93,7 @@ func (m *Memory) KillSilently(ip string) {
 func (m *Memory) forgetClosed(h *host) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
-	for _, p := range m.carrier.pipesOf(h.ip) {
+	for _, p := range m.carrier.pipesOf(m.identify(h.ip)) {
 		if c := p.closedBy; c != nil && c.host == h && c.unplugged() {
 			c.vanish()
 		}

@@ -18,7 +18,7 @@ func (m *Memory) SetWays(seed uint64, between func(from, to string) transit.Way)
 // SetLinks before the network is used.
 func (m *Memory) SetLinks(names func(ip string) string, links Links) { m.names, m.links = names, links }
 
-// Traffic returns what a host has sent and received since the network began.
+// Traffic returns what the host with this first address has sent and received since the network began.
 func (m *Memory) Traffic(ip string) Traffic {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
@@ -42,16 +42,16 @@ func (r memoryRoute) Path(back bool) transit.Path {
 	if back {
 		from, to = to, from
 	}
-	links := m.links
-	if from == to {
+	links, local, silent := m.links, from == to, m.off[from] || m.off[to] || m.vacant(to)
+	if from, to = m.identify(from), m.identify(to); from == to {
 		links = Links{}
 	}
 	l, active := r.faults.rules(back)
 	p := r.faults.pathWith(l, active, func(rules []*Rule) transit.Path {
 		return links.path(m.ways(from, to), rules, m.names(from), m.names(to))
 	})
-	p.From, p.To, p.Local = from, to, p.Local || from == to && len(active) == 0
-	if !p.Local && (m.off[from] || m.off[to]) {
+	p.From, p.To, p.Local = from, to, p.Local || local && len(active) == 0
+	if !p.Local && silent {
 		p.Faults = append(p.Faults, transit.Unplugged)
 	}
 	return p
@@ -61,7 +61,7 @@ func (r memoryRoute) Path(back bool) transit.Path {
 func (m *Memory) abortSlowed(f *Faults) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
-	for _, p := range m.carrier.pipesOf(f.host.ip) {
+	for _, p := range m.carrier.pipesOf(m.identify(f.host.ip)) {
 		route, dials := p.Load.(memoryRoute)
 		if !dials {
 			route, _ = p.reverse.Load.(memoryRoute)

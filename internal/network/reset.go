@@ -114,7 +114,11 @@ func (c *faultConn) resetError(op string) error {
 // Connections returns the open connections of a host. SetLinks has the names. After a reset, both ends get
 // ECONNRESET.
 func (m *Memory) Connections(ip string) []Connection {
-	return m.connections(ip, func(addr string) string { return m.names(HostOf(addr)) })
+	return m.connections(ip, func(addr string) string {
+		m.carrier.mu.Lock()
+		defer m.carrier.mu.Unlock()
+		return m.names(m.identify(HostOf(addr)))
+	})
 }
 
 // connections is Connections with a function that names the other end by its address.

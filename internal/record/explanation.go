@@ -131,7 +131,9 @@ func (e Episode) Until(format func(time.Duration) string) string {
 }
 
 // instant reports whether the fault has no length.
-func (e Episode) instant() bool { return e.Kind == event.Router || e.Kind == event.Reset }
+func (e Episode) instant() bool {
+	return e.Kind == event.Router || e.Kind == event.Reset || e.Kind == event.Move
+}
 
 func (e Episode) what() string {
 	if e.How != "" {

@@ -50,10 +50,11 @@ func (p *Prompt) word(line string) (own word, rest string, is bool) {
 // hint returns advice after a line that has passed, or "".
 func (p *Prompt) hint(line string) string {
 	typed := strings.Fields(command.CutComment(line))
-	if len(typed) < 3 || typed[0] != "lab" || typed[1] != "restart" || !p.suite.NeedsInit() {
+	if len(typed) < 3 || typed[0] != "lab" || typed[1] != "restart" && typed[1] != "move" || !p.suite.NeedsInit() {
 		return ""
 	}
-	who := strings.ReplaceAll(strings.TrimSuffix(strings.Join(typed[2:], " "), " as new"), " ", ",")
+	who, _, _ := strings.Cut(strings.TrimSuffix(strings.Join(typed[2:], " "), " as new"), " to ")
+	who = strings.ReplaceAll(who, " ", ",")
 	if _, err := p.suite.Select(who); err != nil {
 		who = "WHO" // the line has chosen them, as with "any"
 	}

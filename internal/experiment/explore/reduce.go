@@ -51,7 +51,7 @@ func removeMildest(ctx context.Context, faults []record.TimedFault, fails test) 
 func severity(f record.TimedFault) float64 {
 	length := min(1, f.For.Seconds())
 	switch kind, _, _ := strings.Cut(f.What, " "); kind {
-	case "kill", "stop", "router", "reset":
+	case "kill", "stop", "move", "router", "reset":
 		return 1
 	case "loss":
 		return 0.4 * length
@@ -103,11 +103,11 @@ func merge(ctx context.Context, faults []record.TimedFault, longest time.Duratio
 	return faults
 }
 
-// spare removes peers from kills, stops and freezes, while the suite still fails.
+// spare removes peers from kills, stops, moves and freezes, while the suite still fails.
 func spare(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
 	for i := 0; i < len(faults) && len(faults) <= mostSimplified; i++ {
 		w := strings.Fields(faults[i].What)
-		if len(w) < 2 || !slices.Contains([]string{"kill", "stop", "freeze"}, w[0]) {
+		if len(w) < 2 || !slices.Contains([]string{"kill", "stop", "move", "freeze"}, w[0]) {
 			continue
 		}
 		remove(ctx, strings.Split(w[1], ","), func(ctx context.Context, peers []string) bool {
@@ -123,7 +123,8 @@ func spare(ctx context.Context, faults []record.TimedFault, fails test) []record
 	return faults
 }
 
-// plainer removes interruptions, "torn" and "silent" from kills, while the suite still fails.
+// plainer removes interruptions, "torn", "silent" and moves from kills, and makes moves fresh,
+// while the suite still fails.
 func plainer(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
 	try := func(i int, what string) {
 		other := slices.Clone(faults)
@@ -139,6 +140,12 @@ func plainer(ctx context.Context, faults []record.TimedFault, fails test) []reco
 			if rest, ok := killWithout(faults[i], word); ok {
 				try(i, rest)
 			}
+		}
+		if kill, _, ok := strings.Cut(faults[i].What, " and move"); ok {
+			try(i, kill)
+		}
+		if fresh, _, ok := strings.Cut(faults[i].What, " to "); ok && strings.Contains(fresh, "move") {
+			try(i, fresh)
 		}
 	}
 	return faults

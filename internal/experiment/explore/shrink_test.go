@@ -95,6 +95,21 @@ func TestPlainer(t *testing.T) {
 	}
 }
 
+// TestPlainerMoves checks that a move, and its inherited address, remain only if they matter.
+func TestPlainerMoves(t *testing.T) {
+	t.Parallel()
+	faults := []record.TimedFault{
+		{What: "kill alice torn and move to bob"}, {What: "kill bob and move to alice"}, {What: "move carol to bob"}, {What: "move dan to bob"},
+	}
+	want := []record.TimedFault{{What: "kill alice"}, {What: "kill bob and move"}, {What: "move carol"}, faults[3]}
+	got := plainer(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
+		return strings.Contains(f[1].What, "move") && f[3] == faults[3]
+	})
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("faults (-want +got):\n%s", d)
+	}
+}
+
 // TestSpare checks that only the peers that matter remain in kills and freezes.
 func TestSpare(t *testing.T) {
 	t.Parallel()

@@ -116,6 +116,10 @@ const port = 8080
 // namespaces is the process.Network of this runner.
 type namespaces struct{ *netns.Namespaces }
 
+func (n namespaces) Move(name string, to crew.Address) error {
+	return n.Namespaces.Move(context.Background(), name, to.Peer, to.Round)
+}
+
 func (n namespaces) Addresses(name string) crew.Addresses {
 	host := n.Addr(name).String()
 	at := func(port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }

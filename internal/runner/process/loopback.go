@@ -15,12 +15,14 @@ import (
 
 // loopback is the Network of machines that share the loopback address.
 type loopback struct {
-	ip string
+	ip    string
+	moves bool
 
-	mu    sync.Mutex
-	ports map[string]int // guarded by mu; of each peer
-	start int            // where the search for ports begins
-	tried int            // guarded by mu; the number of ports that it has passed
+	mu     sync.Mutex
+	places map[crew.Address]crew.Addresses // guarded by mu
+	at     map[string]crew.Address         // guarded by mu; of each peer
+	start  int                             // where the search for ports begins
+	tried  int                             // guarded by mu; the number of ports that it has passed
 }
 
 // The ports of peers are below those that systems give to sockets with port 0, so that no connection
@@ -30,37 +32,52 @@ const firstPort, portCount = 10_000, 22_000
 // maxPeers leaves some of these ports to other programs.
 const maxPeers = 20_000
 
-// newLoopback finds a free port for each peer.
-func newLoopback(peers []string) (*loopback, error) {
-	l := &loopback{ip: network.Loopback(), ports: map[string]int{}, start: rand.N(portCount)}
+// newLoopback finds free ports for each peer. moves is set if peers may move.
+func newLoopback(peers []string, moves bool) (*loopback, error) {
+	l := &loopback{
+		ip: network.Loopback(), moves: moves, start: rand.N(portCount),
+		places: map[crew.Address]crew.Addresses{}, at: map[string]crew.Address{},
+	}
 	for _, name := range peers {
-		if err := l.add(name); err != nil {
+		if err := l.Move(name, crew.Address{Peer: name}); err != nil {
 			return nil, err
 		}
 	}
 	return l, nil
 }
 
-// add finds a free port for a peer.
-func (l *loopback) add(name string) error {
+// Move gives a peer the ports of an address. It finds free ones for an address that is new.
+func (l *loopback) Move(name string, to crew.Address) (err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if _, known := l.places[to]; !known {
+		place, gossip := crew.Addresses{Host: l.ip}, 0
+		if place.Port, err = l.freePort(); err == nil && l.moves { // so that a member can inherit that one, too
+			gossip, err = l.freePort()
+			place.Gossip = net.JoinHostPort(l.ip, strconv.Itoa(gossip))
+		}
+		if err != nil {
+			return err
+		}
+		l.places[to] = place
+	}
+	l.at[name] = to
+	return nil
+}
+
+// freePort returns a port that the run has not used yet. The caller holds the lock.
+func (l *loopback) freePort() (int, error) {
 	for l.tried < portCount {
 		l.tried++
 		if port := firstPort + (l.start+l.tried)%portCount; l.isFree(port) {
-			l.ports[name] = port
-			return nil
+			return port, nil
 		}
 	}
-	return errors.New("too few ports are free on " + l.ip)
+	return 0, errors.New("too few ports are free on " + l.ip)
 }
 
 // port returns the port of a peer, or 0.
-func (l *loopback) port(name string) int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.ports[name]
-}
+func (l *loopback) port(name string) int { return l.Addresses(name).Port }
 
 func (l *loopback) isFree(port int) bool {
 	addr := net.JoinHostPort(l.ip, strconv.Itoa(port))
@@ -74,7 +91,9 @@ func (l *loopback) isFree(port int) bool {
 }
 
 func (l *loopback) Addresses(name string) crew.Addresses {
-	return crew.Addresses{Host: l.ip, Port: l.port(name)}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.places[l.at[name]]
 }
 
 func (*loopback) Command(_ string, cmd *exec.Cmd) (*exec.Cmd, error) { return cmd, nil }

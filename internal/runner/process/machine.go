@@ -28,9 +28,10 @@ type Network interface {
 	Command(name string, cmd *exec.Cmd) (*exec.Cmd, error)
 	// Dial is crew.Machine.Dial for a peer.
 	Dial(ctx context.Context, name, addr string) (net.Conn, error)
-	// Unplug and PlugIn are those of crew.Machine for a peer.
+	// Unplug, PlugIn and Move are those of crew.Machine for a peer.
 	Unplug(name string) error
 	PlugIn(name string) error
+	Move(name string, to crew.Address) error
 }
 
 // Machines are the machines of one run.
@@ -164,6 +165,8 @@ func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
 
 func (m *machine) Unplug() error { return m.network.Unplug(m.name) }
 func (m *machine) PlugIn() error { return m.network.PlugIn(m.name) }
+
+func (m *machine) Move(to crew.Address) error { return m.network.Move(m.name, to) }
 
 func (m *machine) SetDisk(state string) error { return m.disks.Set(m.name, state) }
 

@@ -19,7 +19,7 @@ import (
 var Can = []suite.Ability{
 	suite.CanService, suite.CanNode, suite.CanServer, suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanDisk,
 	suite.CanBootstrap, suite.CanExecute, suite.CanLog, suite.CanCommand, suite.CanEnv, suite.CanFiles, suite.CanAdd,
-	suite.CanUpgrade,
+	suite.CanUpgrade, suite.CanMove,
 }
 
 // Runner runs all peers on the loopback address.
@@ -47,13 +47,13 @@ func (Runner) Lacks(a suite.Ability) error {
 
 // Run runs a suite.
 func (Runner) Run(ctx context.Context, j *lab.Job) error {
-	network, err := newLoopback(j.Suite.Peers)
+	network, err := newLoopback(j.Suite.Peers, slices.Contains(j.Suite.Needs, suite.CanMove))
 	if err != nil {
 		return fmt.Errorf("find ports for the peers: %w", err)
 	}
 	machines := NewMachines(j, network)
 	grow := func(name string) error {
-		if err := network.add(name); err != nil {
+		if err := network.Move(name, crew.Address{Peer: name}); err != nil {
 			return err
 		}
 		return machines.makeFolder(name, len(j.Suite.Programs()) > 0)

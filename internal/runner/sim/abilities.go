@@ -19,7 +19,7 @@ func About(fast bool) suite.Runner {
 		Name: sim.RunnerName, Virtual: true,
 		Can: []suite.Ability{
 			suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanClock, suite.CanDisk, suite.CanBootstrap, suite.CanExecute,
-			suite.CanAdd, suite.CanEnv, suite.CanSilence,
+			suite.CanAdd, suite.CanEnv, suite.CanSilence, suite.CanMove,
 		},
 		Why: map[suite.Ability]string{suite.CanLog: "because its files are in memory"},
 	}

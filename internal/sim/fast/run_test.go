@@ -32,7 +32,7 @@ func specOfText(t testing.TB, file, src string, params map[string]string) *sim.S
 	if err != nil {
 		t.Fatal(err)
 	}
-	runners := []suite.Runner{{Name: sim.RunnerName, Can: []suite.Ability{suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanClock, suite.CanBootstrap, suite.CanExecute, suite.CanEnv, suite.CanSilence}}}
+	runners := []suite.Runner{{Name: sim.RunnerName, Can: []suite.Ability{suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanClock, suite.CanBootstrap, suite.CanExecute, suite.CanEnv, suite.CanSilence, suite.CanMove}}}
 	parsed, err := suite.Parse(file, []byte(src), suite.Options{Table: table, Read: os.ReadFile, Params: params, Runners: runners, Runner: sim.RunnerName})
 	if err != nil {
 		t.Fatal(err)

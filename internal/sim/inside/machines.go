@@ -1,6 +1,7 @@
 package inside
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -24,6 +25,7 @@ type machines struct {
 	*processes
 	peers   []string
 	reading sync.Mutex // held while sim.TrafficFile or sim.PeersFile is in use
+	moved   sync.Map   // the crew.Address of each peer that has moved
 }
 
 func newMachines(peers []string) *machines { return &machines{processes: newProcesses(), peers: peers} }
@@ -78,6 +80,13 @@ func (all *machines) connected() (names []string) {
 	return names
 }
 
+// ip returns the current address of a peer.
+func (all *machines) ip(name string) string {
+	at, _ := all.moved.Load(name)
+	a, _ := at.(crew.Address)
+	return sim.IPOf(all.peers, cmp.Or(a, crew.Address{Peer: name}))
+}
+
 func (all *machines) logs() map[string]string {
 	out := map[string]string{}
 	for _, name := range all.peers {
@@ -93,7 +102,7 @@ type machine struct {
 }
 
 func (m machine) Addresses() crew.Addresses {
-	ip := sim.PeerIP(slices.Index(m.all.peers, m.name))
+	ip := m.all.ip(m.name)
 	return crew.Addresses{Host: ip, Port: sim.PeerPort, Listen: ip + ":0", Gossip: ip + ":0", Folder: sim.DataFolder, Memory: sim.MemoryFolder, Logs: "/"}
 }
 
@@ -132,6 +141,9 @@ func (m machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) {
 func (m machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	from := netip.AddrPortFrom(netip.MustParseAddr(m.Addresses().Host), 0)
 	d := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(from)}
+	if host, port, err := net.SplitHostPort(addr); err == nil && slices.Contains(m.all.peers, host) {
+		addr = net.JoinHostPort(m.all.ip(host), port) // Go's resolver notices a move only after some seconds
+	}
 	to, err := netip.ParseAddrPort(addr)
 	if err != nil || to.Addr().Is4() {
 		return d.DialContext(ctx, "tcp", addr)
@@ -148,6 +160,11 @@ func (m machine) SetClock(ahead time.Duration) error { return m.ask(sim.Skew, ah
 func (m machine) Wipe() error                        { return m.ask(sim.Forget, "") }
 func (m machine) Unplug() error                      { return m.ask(sim.Unplug, "") }
 func (m machine) PlugIn() error                      { return m.ask(sim.PlugIn, "") }
+
+func (m machine) Move(to crew.Address) error {
+	m.all.moved.Store(m.name, to)
+	return m.ask(sim.Move, m.all.ip(m.name))
+}
 
 // ask returns nil, because the host cannot fail.
 func (m machine) ask(c sim.Control, args string) error {

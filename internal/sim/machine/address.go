@@ -47,7 +47,7 @@ func (p *Process) writeAddr(at uint64, a netip.AddrPort) {
 // address writes the address of this machine.
 func (p *Process) address(arg []uint64) uint64 {
 	out := arg[0]
-	p.writeAddr(out, netip.AddrPortFrom(p.Machine.IP, 0))
+	p.writeAddr(out, netip.AddrPortFrom(p.Machine.addr, 0))
 	return 0
 }
 
@@ -58,10 +58,10 @@ func forMany(ip netip.Addr) bool {
 
 // at returns the machine that m reaches at an address, or nil.
 func (m *Machine) at(ip netip.Addr) *Machine {
-	if ip.IsLoopback() || ip == m.IP {
+	if ip.IsLoopback() || ip == m.addr {
 		return m
 	}
-	return m.world.machines[ip]
+	return m.world.holder(ip)
 }
 
 // takePort gives a socket its local address. Port 0 means any free port.
@@ -170,7 +170,7 @@ func (s *socket) route(target netip.AddrPort) (from, to netip.AddrPort, errno ui
 	case ip.IsLoopback():
 		own = loopback4
 	default:
-		own = m.IP
+		own = m.addr
 	}
 	return netip.AddrPortFrom(own, s.local.Port()), netip.AddrPortFrom(ip, target.Port()), errno
 }

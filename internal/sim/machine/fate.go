@@ -6,7 +6,7 @@ import "net/netip"
 type Fate struct {
 	What     string // Opened, Refused or Dropped
 	Packet   bool
-	From, To netip.AddrPort // with the addresses of the machines, not of their routers
+	From, To netip.AddrPort // with the first addresses of the machines, not those of their routers
 	Fault    string         // the rule that dropped it, or ""
 }
 
@@ -30,8 +30,8 @@ func (f Fate) Unnamed() bool {
 // tell passes a fate to World.Carried.
 func (w *World) tell(f Fate) {
 	if w.Carried != nil {
-		f.From = netip.AddrPortFrom(w.private(f.From.Addr()), f.From.Port())
-		f.To = netip.AddrPortFrom(w.private(f.To.Addr()), f.To.Port())
+		f.From = netip.AddrPortFrom(w.identify(f.From.Addr()), f.From.Port())
+		f.To = netip.AddrPortFrom(w.identify(f.To.Addr()), f.To.Port())
 		w.Carried(w, f)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// Connections returns the open connections from and to other machines, by the address of their machine. It has
+// Connections returns the open connections from and to other machines, by the first address of their machine. It has
 // the oldest of each process first. SetLinks has the names. After a reset, both ends get ECONNRESET at once.
 func (w *World) Connections() map[netip.Addr][]network.Connection {
 	open := map[netip.Addr][]network.Connection{}
@@ -16,7 +16,7 @@ func (w *World) Connections() map[netip.Addr][]network.Connection {
 		for _, fd := range slices.Sorted(maps.Keys(p.sockets)) {
 			if s := p.sockets[fd]; s.resettable() && s.other.resettable() && s.other.machine != s.machine {
 				open[s.machine.IP] = append(open[s.machine.IP], network.Connection{
-					Other: w.names(w.private(s.remote.Addr())), Channel: s.channel(),
+					Other: w.names(s.other.machine.IP), Channel: s.channel(),
 					Ports: [2]uint16{fixedPort(s.local), fixedPort(s.other.local)}, Reset: s.reset,
 				})
 			}

@@ -51,9 +51,10 @@ func (w *World) AddRouter(own, spared netip.Addr, r nat.Router) {
 	}
 }
 
-// ResetRouter makes the router of a machine forget its mappings. With move, it gets a new address.
+// ResetRouter makes the router of the machine with this first address forget its mappings. With move, it gets
+// a new address.
 func (w *World) ResetRouter(own netip.Addr, move bool) {
-	r := w.router(own)
+	r := w.router(w.Address(own))
 	clear(r.ports)
 	clear(r.mappings)
 	for port := range r.opened {
@@ -191,7 +192,7 @@ func (r *router) admit(from, to netip.AddrPort, p protocol, now int64) (port uin
 // Routed describes a packet at a router. The names From and To of its Passage are empty.
 type Routed struct {
 	nat.Passage
-	// Sender and Receiver are the addresses of their machines.
+	// Sender and Receiver are the first addresses of their machines.
 	Sender, Receiver netip.Addr
 }
 
@@ -199,6 +200,6 @@ type Routed struct {
 func (w *World) routed(r *router, from, to netip.AddrPort, p protocol, why nat.Reason) {
 	if w.Routed != nil {
 		passage := nat.Passage{Router: r.Peer, TCP: p == tcp, Address: to, Why: why}
-		w.Routed(w, Routed{passage, w.private(from.Addr()), w.private(to.Addr())})
+		w.Routed(w, Routed{passage, w.identify(from.Addr()), w.identify(to.Addr())})
 	}
 }

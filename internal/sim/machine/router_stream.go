@@ -21,7 +21,7 @@ func (s *socket) router() *router {
 	if !s.public.IsValid() {
 		return nil
 	}
-	return s.machine.world.router(s.local.Addr())
+	return s.machine.world.router(s.machine.addr)
 }
 
 // source returns the address of this end, as the other end sees it.

@@ -5,7 +5,7 @@ import "net/netip"
 // plugStdio makes the standard input and output of a program a connection to Command.Stdio. The
 // program waits for it as for any other connection.
 func (p *Process) plugStdio() {
-	s := &socket{machine: p.Machine, local: netip.AddrPortFrom(p.Machine.IP, 1), remote: p.Stdio}
+	s := &socket{machine: p.Machine, local: netip.AddrPortFrom(p.Machine.addr, 1), remote: p.Stdio}
 	p.open(s)
 	p.stdio = s.fd
 	for _, f := range p.files[:2] {

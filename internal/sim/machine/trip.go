@@ -26,6 +26,7 @@ func (t *trip) Path(back bool) transit.Path {
 	}
 	switch t.kind {
 	case outgoing:
+		from = w.identify(from)
 		return transit.Path{From: from.String(), Queues: w.links.Queues(nil, w.names(from), "", t.channel)}
 	case broadcast:
 		p := w.path(from, to, t.channel)

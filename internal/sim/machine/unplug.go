@@ -9,25 +9,29 @@ import (
 // reaches or leaves it until PlugIn. Call it before Process.Kill, which would close them in good order.
 func (m *Machine) Unplug() {
 	w := m.world
-	var sockets []*socket
-	for _, load := range w.transit.Streams() { // also of sockets that are closed already
-		if t, _ := load.(*trip); t.kind == data {
-			sockets = append(sockets, t.socket)
-		}
-	}
-	for _, p := range w.Processes() {
-		for _, fd := range slices.Sorted(maps.Keys(p.sockets)) {
-			sockets = append(append(sockets, p.sockets[fd]), p.sockets[fd].waiting...)
-		}
-	}
 	w.unplugged[m.IP] = true
-	for _, s := range sockets {
-		if s.machine == m && s.other != nil && s.unplugged() {
+	for _, s := range m.allSockets() {
+		if s.other != nil && s.unplugged() {
 			s.die(eCONNRESET)
 			s.poke()
 		}
 	}
 	w.review()
+}
+
+// allSockets returns the sockets of a machine, also those that are closed but still send.
+func (m *Machine) allSockets() (sockets []*socket) {
+	for _, load := range m.world.transit.Streams() {
+		if t, _ := load.(*trip); t.kind == data {
+			sockets = append(sockets, t.socket)
+		}
+	}
+	for _, p := range m.world.Processes() {
+		for _, fd := range slices.Sorted(maps.Keys(p.sockets)) {
+			sockets = append(append(sockets, p.sockets[fd]), p.sockets[fd].waiting...)
+		}
+	}
+	return slices.DeleteFunc(sockets, func(s *socket) bool { return s.machine != m })
 }
 
 // PlugIn ends Unplug. The machine answers the data and the probes of its old connections with a reset.

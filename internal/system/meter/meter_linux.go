@@ -16,6 +16,7 @@ import (
 // Meter reads the counters of one network namespace. It is safe for concurrent use, from any namespace.
 type Meter struct {
 	table *nftables.Table
+	rules ruleset
 
 	mu   sync.Mutex
 	conn *nftables.Conn // guarded by mu; nil after Close
@@ -35,12 +36,31 @@ func Start(own netip.Addr, coordinator netip.AddrPort) (*Meter, error) {
 	m := &Meter{conn: conn, table: &nftables.Table{Name: "peerlab-traffic", Family: nftables.TableFamilyINet}}
 	// Without nftables or the rights, a transaction would wait forever for its answers.
 	if _, err = conn.ListTablesOfFamily(m.table.Family); err == nil {
-		err = ruleset{conn, m.table, own, coordinator, mtu}.load()
+		m.rules = ruleset{conn, m.table, own, coordinator, mtu}
+		err = m.rules.load()
 	}
 	if err != nil {
 		return nil, errors.Join(explain(err), m.Close())
 	}
 	return m, nil
+}
+
+// SetOwn tells the meter that its machine has another address. The counts go on.
+func (m *Meter) SetOwn(own netip.Addr) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.conn == nil {
+		return net.ErrClosed
+	}
+	m.rules.own = own
+	for _, d := range []direction{sent, received} {
+		chain := &nftables.Chain{Name: d.name, Table: m.table}
+		m.conn.FlushChain(chain)
+		if err := m.rules.addRules(chain, m.rules.countPackets(d)); err != nil {
+			return explain(err)
+		}
+	}
+	return nil
 }
 
 func explain(err error) error {

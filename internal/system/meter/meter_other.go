@@ -20,5 +20,8 @@ func Start(netip.Addr, netip.AddrPort) (*Meter, error) { return nil, errNotLinux
 // Read fails.
 func (*Meter) Read() (network.Traffic, error) { return network.Traffic{}, errNotLinux }
 
+// SetOwn fails.
+func (*Meter) SetOwn(netip.Addr) error { return errNotLinux }
+
 // Close does nothing.
 func (*Meter) Close() error { return nil }

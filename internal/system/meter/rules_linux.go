@@ -84,6 +84,11 @@ func (r ruleset) addChain(chain *nftables.Chain, rules []rule) error {
 	chain.Table = r.table
 	r.conn.AddObj(&nftables.CounterObj{Table: r.table, Name: chain.Name})
 	r.conn.AddChain(chain)
+	return r.addRules(chain, rules)
+}
+
+// addRules adds rules to a chain, and ends the transaction.
+func (r ruleset) addRules(chain *nftables.Chain, rules []rule) error {
 	for _, exprs := range rules {
 		r.conn.AddRule(&nftables.Rule{Table: r.table, Chain: chain, Exprs: exprs})
 	}

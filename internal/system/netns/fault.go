@@ -33,12 +33,18 @@ func (l *Namespaces) Set(ctx context.Context, rules []network.Rule) error {
 	if l.closed || l.hub == "" {
 		return fmt.Errorf("the lab is not running: %w", net.ErrClosed)
 	}
+	l.rules = rules
+	return l.apply(ctx)
+}
+
+// apply gives the links and the rules to the kernel. The caller holds the lock.
+func (l *Namespaces) apply(ctx context.Context) error {
 	addrs, all := l.ownAddrs(), l.allAddrs()
 	return l.eachPeer(ctx, func(p *peer) error {
 		ns, _ := l.edge(p)
 		return errors.Join(
-			inside(l.Namespace(p.name), func() error { return p.routes.Set(p.name, all, rules) }),
-			inside(ns, func() error { return p.device.Set(p.name, addrs, l.links, rules) }),
+			inside(l.Namespace(p.name), func() error { return p.routes.Set(p.name, all, l.rules) }),
+			inside(ns, func() error { return p.device.Set(p.name, addrs, l.links, l.rules) }),
 		)
 	})
 }
@@ -58,7 +64,7 @@ func (l *Namespaces) ResetConnection(_ context.Context, name string, r network.R
 func (l *Namespaces) ownAddrs() map[string]netip.AddrPort {
 	addrs := map[string]netip.AddrPort{}
 	for _, p := range l.order {
-		addrs[p.name] = netip.AddrPortFrom(addr(p.index), 0)
+		addrs[p.name] = netip.AddrPortFrom(p.addr(), 0)
 	}
 	return addrs
 }
@@ -68,7 +74,7 @@ func (l *Namespaces) allAddrs() map[string]netip.AddrPort {
 	addrs := l.ownAddrs()
 	for _, p := range l.routed {
 		for moves := range p.router.moves + 2 {
-			public := nat.PublicAddr(addr(p.index), moves)
+			public := nat.PublicAddr(p.addr(), moves)
 			addrs[kernel.Alias(p.name, public.String())] = netip.AddrPortFrom(public, 0)
 		}
 	}
@@ -81,7 +87,7 @@ func (l *Namespaces) prepareDevices(ctx context.Context) error {
 		ns, dev := l.edge(p)
 		// All public addresses of a router end like the address of its peer.
 		p.device = kernel.Device{Name: dev, Ignored: 0xffff << 16}
-		if err := inside(ns, func() error { p.device.Prepare(addr(p.index)); return nil }); err != nil {
+		if err := inside(ns, func() error { p.device.Prepare(p.addr()); return nil }); err != nil {
 			return err
 		}
 		return inside(l.Namespace(p.name), func() error { kernel.UseCUBIC(); return nil })

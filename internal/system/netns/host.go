@@ -2,6 +2,7 @@ package netns
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -16,15 +17,18 @@ import (
 // hostsFile returns the path of the file that the peers of a hub see as /etc/hosts.
 func hostsFile(hub string) string { return "/var/run/" + hub + ".hosts" }
 
+// writeHosts writes the file, or overwrites it. Its size never changes, so running programs never find it empty.
 func (l *Namespaces) writeHosts() error {
 	hosts := []byte("127.0.0.1 localhost\n::1 localhost\n")
 	for _, p := range l.order {
-		hosts = fmt.Appendf(hosts, "%s %s\n", addr(p.index), p.name)
+		hosts = fmt.Appendf(hosts, "%-14s %s\n", p.addr(), p.name)
 	}
-	if err := os.WriteFile(hostsFile(l.hub), hosts, 0o600); err != nil {
+	f, err := os.OpenFile(hostsFile(l.hub), os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
 		return err
 	}
-	return os.Chmod(hostsFile(l.hub), 0o644) //nolint:gosec // servers may change to another user
+	_, err = f.Write(hosts)
+	return errors.Join(err, f.Chmod(0o644), f.Close()) // servers may change to another user
 }
 
 // becomeHost is a shell script. Its arguments are a host name, the command mount, a hosts file, and

@@ -13,24 +13,18 @@ import (
 )
 
 // Meters count the traffic of each peer, without that of the coordinator.
-type Meters struct {
-	lab    *Namespaces
-	byName map[string]*meter.Meter
-}
+type Meters struct{ lab *Namespaces }
 
 // StartMeters begins to count. Call it once, after Start.
 func (l *Namespaces) StartMeters() (Meters, error) {
-	all := Meters{l, map[string]*meter.Meter{}}
+	all := Meters{l}
 	for _, p := range l.order[1:] { // without the bootstrap service
-		err := inside(l.Namespace(p.name), func() error {
-			m, err := meter.Start(addr(p.index), netip.AddrPortFrom(l.HubAddr(), 0))
-			if err == nil {
-				all.byName[p.name] = m
-			}
+		err := inside(l.Namespace(p.name), func() (err error) {
+			p.meter, err = meter.Start(p.addr(), netip.AddrPortFrom(l.HubAddr(), 0))
 			return err
 		})
 		if err != nil {
-			return Meters{}, errors.Join(err, all.Close())
+			return all, errors.Join(err, all.Close())
 		}
 	}
 	return all, nil
@@ -38,18 +32,18 @@ func (l *Namespaces) StartMeters() (Meters, error) {
 
 // Read returns what a peer has sent and received.
 func (all Meters) Read(_ context.Context, name string) (t network.Traffic, err error) {
-	l, m := all.lab, all.byName[name]
-	if m == nil {
+	l, p := all.lab, all.lab.peers[name]
+	if p == nil || p.meter == nil {
 		return t, fmt.Errorf("there is no namespace for %q", name)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if t, err = m.Read(); err != nil || l.links.Own[name].Up == 0 {
+	if t, err = p.meter.Read(); err != nil || l.links.Own[name].Up == 0 {
 		return t, err
 	}
-	ns, _ := l.edge(l.peers[name])
+	ns, _ := l.edge(p)
 	err = inside(ns, func() (err error) {
-		t, err = l.peers[name].device.AfterUplink(t)
+		t, err = p.device.AfterUplink(t)
 		return err
 	})
 	return t, err
@@ -57,8 +51,10 @@ func (all Meters) Read(_ context.Context, name string) (t network.Traffic, err e
 
 // Close releases the namespaces.
 func (all Meters) Close() (err error) {
-	for _, m := range all.byName {
-		err = errors.Join(err, m.Close())
+	for _, p := range all.lab.order {
+		if p.meter != nil {
+			err = errors.Join(err, p.meter.Close())
+		}
 	}
 	return err
 }

@@ -8,12 +8,14 @@ import (
 	"net/netip"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/system/kernel"
+	"peerlab.example/peerlab/internal/system/meter"
 )
 
 // These are the ports of peers in their namespaces. All peers must use GossipPort, because faults
@@ -43,23 +45,31 @@ type Namespaces struct {
 	routed []*peer          // those behind routers
 
 	mu     sync.Mutex
-	closed bool          // guarded by mu
-	links  network.Links // guarded by mu
+	closed bool                // guarded by mu
+	links  network.Links       // guarded by mu
+	rules  []network.Rule      // guarded by mu
+	vacant map[netip.Addr]bool // guarded by mu; the addresses that peers have left, and that none has now
 }
 
 // peer is the namespace of a peer. It stays the same when the peer restarts.
 type peer struct {
 	name   string
 	index  int           // from 0
+	moved  atomic.Int32  // its address is that of the index which is greater by this number
 	device kernel.Device // guarded by the lab's mu
 	routes kernel.Routes // guarded by the lab's mu
+	meter  *meter.Meter  // nil before StartMeters
+	silent bool          // guarded by the lab's mu; see Unplug
 	router *router       // nil if it has none
 }
 
 // port returns the name of the peer's link in the hub.
 func (p *peer) port() string { return fmt.Sprintf("p%d", p.index+1) }
 
-// addr returns the address of a peer by its index. The index of the hub is -1. The subnet
+// addr returns the current address of the peer.
+func (p *peer) addr() netip.Addr { return addr(p.index + int(p.moved.Load())) }
+
+// addr returns the first address of a peer by its index. The index of the hub is -1. The subnet
 // 10.213.0.0/16 exists only inside the lab, so several labs can use it, even if the machine's real
 // network has the same addresses.
 func addr(index int) netip.Addr {
@@ -77,12 +87,23 @@ func hardware(index int) string {
 // All namespaces of a machine share one table for addresses that the kernel looks up, with room for
 // 1024 (gc_thresh3 in arp(7)). Permanent entries do not count.
 func (l *Namespaces) neighbours(dev string, self int, mac func(index int) string) (lines []string) {
-	for i := -1; i < len(l.order); i++ {
-		if i != self {
-			lines = append(lines, fmt.Sprintf("neigh replace %s lladdr %s dev %s nud permanent", addr(i), mac(i), dev))
+	if self != -1 {
+		lines = append(lines, neighbour(l.HubAddr(), mac(-1), dev))
+	}
+	for _, p := range l.order {
+		if p.index != self {
+			lines = append(lines, neighbour(p.addr(), mac(p.index), dev))
 		}
 	}
+	for ip := range l.vacant { // the hub drops these packets
+		lines = append(lines, neighbour(ip, mac(-1), dev))
+	}
 	return lines
+}
+
+// neighbour returns the ip command that sets the MAC address for one IP address.
+func neighbour(ip netip.Addr, mac, dev string) string {
+	return fmt.Sprintf("neigh replace %s lladdr %s dev %s nud permanent", ip, mac, dev)
 }
 
 // New returns a lab that does nothing before Start. The bootstrap service gets an additional
@@ -92,7 +113,7 @@ func New(peers []string, log zerolog.Logger) (*Namespaces, error) {
 	if len(peers) > MaxPeers {
 		return nil, fmt.Errorf("%d peers are too many: one bridge connects at most %d", len(peers), MaxPeers)
 	}
-	l := &Namespaces{log: log.With().Str("component", "netns").Logger(), peers: map[string]*peer{}}
+	l := &Namespaces{log: log.With().Str("component", "netns").Logger(), peers: map[string]*peer{}, vacant: map[netip.Addr]bool{}}
 	for i, name := range append([]string{network.Bootstrap}, peers...) {
 		l.peers[name] = &peer{name: name, index: i}
 		l.order = append(l.order, l.peers[name])
@@ -108,7 +129,7 @@ func (l *Namespaces) HubAddr() netip.Addr { return addr(-1) }
 // unknown.
 func (l *Namespaces) Addr(name string) netip.Addr {
 	if p := l.peers[name]; p != nil {
-		return addr(p.index)
+		return p.addr()
 	}
 	return netip.Addr{}
 }
@@ -193,23 +214,32 @@ func (l *Namespaces) build(ctx context.Context) error {
 		if p.router != nil {
 			continue // see buildRouter
 		}
-		lines := append(p.link(), l.neighbours("eth0", p.index, hardware)...)
-		if len(l.routed) > 0 {
-			lines = append(lines, publicGateway("eth0"))
-		}
-		if err := batch(ctx, "ip", l.Namespace(p.name), lines); err != nil {
+		if err := batch(ctx, "ip", l.Namespace(p.name), l.setUp(p)); err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
 	}
 	return nil
 }
 
-// link returns the ip commands that set up the network inside the peer's namespace.
+// setUp returns the ip commands that set up the network inside the peer's namespace.
+func (l *Namespaces) setUp(p *peer) []string {
+	mac := hardware
+	if p.router != nil { // it finds all its neighbours at the router
+		mac = func(int) string { return lanHardware }
+	}
+	lines := append(p.link(), l.neighbours("eth0", p.index, mac)...)
+	if len(l.routed) > 0 {
+		lines = append(lines, publicGateway("eth0"))
+	}
+	return lines
+}
+
+// link returns those of these commands that do not depend on other peers.
 func (p *peer) link() []string {
 	lines := []string{
 		"link set lo up",
 		fmt.Sprintf("link set eth0 address %s", hardware(p.index)),
-		fmt.Sprintf("address add %s/16 broadcast + dev eth0", addr(p.index)),
+		fmt.Sprintf("address add %s/16 broadcast + dev eth0", p.addr()),
 		// Send each packet separately, so that faults can affect it alone.
 		"link set eth0 gso_max_segs 1",
 	}

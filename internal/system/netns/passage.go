@@ -31,9 +31,10 @@ func (l *Namespaces) passage(p *peer, prefix string, packet []byte) (nat.Passage
 
 // owner returns the name of the peer with this private or public address, or "".
 func (l *Namespaces) owner(ip netip.Addr) string {
-	host := binary.BigEndian.Uint16(ip.AsSlice()[2:])
-	if i := int(host) - 2; i >= 0 && i < len(l.order) { // see addr
-		return l.order[i].name
+	for _, p := range l.order {
+		if nat.PublicAddr(p.addr(), 0) == nat.PublicAddr(ip, 0) {
+			return p.name
+		}
 	}
 	return ""
 }

@@ -12,11 +12,22 @@ import (
 
 // Unplug makes a peer's machine silent until PlugIn, for all but the coordinator. Set does not change that.
 func (l *Namespaces) Unplug(name string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.peers[name].silent = true
+	return l.silence(name)
+}
+
+// silence drops the traffic between a peer and the current addresses of the others. The caller holds the lock.
+func (l *Namespaces) silence(name string) error {
 	return inside(l.Namespace(name), func() error { return plug.Out(l.others(name)) })
 }
 
 // PlugIn ends the silence. The machine has forgotten its connections.
 func (l *Namespaces) PlugIn(name string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.peers[name].silent = false
 	return inside(l.Namespace(name), func() error { return plug.In(l.others(name)) })
 }
 
@@ -25,8 +36,11 @@ func (l *Namespaces) others(name string) []plug.Other {
 	others := []plug.Other{{Net: nat.PublicAddrs}}
 	for _, p := range l.order {
 		if p.name != name {
-			others = append(others, plug.Host(netip.AddrPortFrom(addr(p.index), 0)))
+			others = append(others, plug.Host(netip.AddrPortFrom(p.addr(), 0)))
 		}
+	}
+	for ip := range l.vacant {
+		others = append(others, plug.Host(netip.AddrPortFrom(ip, 0)))
 	}
 	return others
 }

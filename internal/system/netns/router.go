@@ -54,16 +54,24 @@ func (l *Namespaces) ResetRouter(ctx context.Context, name string, move bool) er
 	if p == nil || p.router == nil {
 		return fmt.Errorf("%s is not behind a router", name)
 	}
+	if err := l.resetRouter(ctx, p, move); err != nil {
+		return fmt.Errorf("router of %s: %w", name, err)
+	}
+	return nil
+}
+
+// resetRouter is ResetRouter for a caller that holds the lock.
+func (l *Namespaces) resetRouter(ctx context.Context, p *peer, move bool) error {
 	moves := p.router.moves
 	if move {
 		moves++
 		if err := batch(ctx, "ip", l.hub, []string{p.publicRoute(moves)}); err != nil {
-			return fmt.Errorf("router of %s: %w", name, err)
+			return err
 		}
 	}
 	p.router.resets++
 	if err := l.loadRules(ctx, p, moves); err != nil {
-		return fmt.Errorf("router of %s: %w", name, err)
+		return err
 	}
 	p.router.moves = moves
 	return nil

@@ -13,7 +13,7 @@ import (
 
 // publicRoute returns the ip command with which the hub finds a public address of the peer's router.
 func (p *peer) publicRoute(moves int) string {
-	return fmt.Sprintf("route replace %s via %s dev br0", nat.PublicAddr(addr(p.index), moves), addr(p.index))
+	return fmt.Sprintf("route replace %s via %s dev br0", nat.PublicAddr(p.addr(), moves), p.addr())
 }
 
 // publicGateway returns the ip command that sends packets for public addresses to the hub.
@@ -65,10 +65,7 @@ func (l *Namespaces) buildRouter(ctx context.Context, p *peer) error {
 	if err := batch(ctx, "ip", ns, l.routerLinks(p)); err != nil {
 		return err
 	}
-	// The peer is set up like any other, but finds all its neighbours at the router.
-	neighbours := l.neighbours("eth0", p.index, func(int) string { return lanHardware })
-	lines := slices.Concat(p.link(), neighbours, []string{publicGateway("eth0")})
-	if err := batch(ctx, "ip", l.Namespace(p.name), lines); err != nil {
+	if err := batch(ctx, "ip", l.Namespace(p.name), l.setUp(p)); err != nil {
 		return err
 	}
 	if err := l.loadRules(ctx, p, 0); err != nil {
@@ -91,13 +88,13 @@ const lanHardware = "02:00:00:00:00:01"
 
 // routerLinks returns the ip commands that set up the network inside the namespace of a peer's router.
 func (l *Namespaces) routerLinks(p *peer) []string {
-	own, mac := addr(p.index), hardware(p.index)
+	own, mac := p.addr(), hardware(p.index)
 	add := fmt.Sprintf("link add lan address %s type veth peer name eth0 netns %s", lanHardware, l.Namespace(p.name))
 	return slices.Concat([]string{add}, withoutIPv6("lan"), withoutIPv6("wan"), []string{
 		"link set lo up", // without any address, the kernel refuses all gateways
 		"link set lan up",
 		fmt.Sprintf("route add %s dev lan", own),
-		fmt.Sprintf("neigh replace %s lladdr %s dev lan nud permanent", own, mac),
+		neighbour(own, mac, "lan"),
 		fmt.Sprintf("link set wan address %s up", mac),
 		fmt.Sprintf("route add %s dev wan", netip.PrefixFrom(own, 16).Masked()),
 		publicGateway("wan"),

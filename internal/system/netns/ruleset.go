@@ -24,7 +24,7 @@ func (l *Namespaces) loadRules(ctx context.Context, p *peer, moves int) error {
 	if err != nil {
 		return err
 	}
-	r, own := p.router, addr(p.index)
+	r, own := p.router, p.addr()
 	var rules strings.Builder
 	err = t.Execute(&rules, map[string]any{
 		"Open": r.Kind == nat.Open, "Strict": r.Kind == nat.Strict, "Idle": int(r.Idle.Seconds()),

@@ -82,6 +82,8 @@ func (g *Generator) choose(at time.Duration, aim string, free map[Kind][]string)
 		return []Fault{g.interrupt(f, peers)}, peers
 	case kind == Outage:
 		return []Fault{g.outage(f, peers)}, peers
+	case kind == Move:
+		return g.moves(f, peers), peers
 	case kind.OfNetwork():
 		return g.rules(f, peers), peers
 	}

@@ -39,6 +39,8 @@ const (
 	Disk      Kind = "disk"
 	Bootstrap Kind = "bootstrap"
 	Router    Kind = "router"
+	// Move is a kind of chaos, but no Fault has it. It stands for kills and stops with Fault.Moves.
+	Move Kind = "move"
 
 	// These two are made of kills and partitions, so no Fault has them. See Composed.
 	Interrupt Kind = "interrupt"
@@ -61,7 +63,7 @@ var (
 	Usual = []Kind{Partition, Latency, Loss, Duplicate, Reorder, Kill, Stop, Freeze, Stall, Router, Unreachable, Reset}
 	All   = []Kind{
 		Partition, Latency, Loss, Duplicate, Reorder, Kill, Stop, Freeze, Stall, Bandwidth, Clock, Disk, Bootstrap, Router,
-		Unreachable, Reset,
+		Unreachable, Reset, Move,
 	}
 )
 
@@ -88,7 +90,7 @@ func (k Kind) OfNetwork() bool {
 }
 
 // takesAway reports whether faults of this kind end or freeze their peers.
-func (k Kind) takesAway() bool { return k == Kill || k == Stop || k == Freeze }
+func (k Kind) takesAway() bool { return k == Kill || k == Stop || k == Freeze || k == Move }
 
 // Intact is the State that repairs a disk or starts the bootstrap service.
 const Intact = "ok"
@@ -110,6 +112,9 @@ type Fault struct {
 	Interruption
 	// AsNew is set if a peer returns without its files, after a kill or a stop with a length.
 	AsNew bool
+	// Moves is set if it returns at another address then. That is one that the peer To has had, or else a fresh one.
+	Moves bool
+	To    string
 	// At is the time of its beginning, and For its length. Without a length, it lasts until a step repairs it.
 	At, For time.Duration
 }
@@ -125,6 +130,8 @@ func (f Fault) String() string {
 	case f.AsNew:
 		f.AsNew = false
 		return f.String() + " as new"
+	case f.Moves:
+		return f.moveString()
 	case f.Into != "":
 		moment := f.Interruption
 		f.Interruption = Interruption{}

@@ -51,6 +51,7 @@ type Generator struct {
 
 	count map[Kind]float64        // the faults so far
 	seen  map[Event]time.Duration // when each event has last happened
+	moved string                  // the peer that has last left an address
 	actor string                  // the peer that has last done something rare, such as winning an election
 
 	planned []plannedKill // the earliest first

@@ -53,6 +53,7 @@ func (c *Crew) Prepare(name string) error {
 // newPeer returns a peer that has not started.
 func (c *Crew) newPeer(name string, later bool) *peer {
 	p := &peer{Peer: record.Peer{Name: name, Roster: -1}, later: later, totals: totals{mu: NewTurn()}}
+	p.address = Address{Peer: name}
 	if c.opt.Machine != nil {
 		p.machine = c.opt.Machine(name)
 		p.commands = c.opt.Program.Commands(name, p.machine)

@@ -28,7 +28,7 @@ func (c *Crew) Moved(name, id string) bool {
 }
 
 // Aliases returns what other peers may call a peer: its $HOST:$PORT, the addresses that its router has had, and
-// the IDs and addresses that it has had as a member.
+// the IDs and addresses that it has had as a member. After a move, it keeps those that no other peer has inherited.
 func (c *Crew) Aliases(name string) []string {
 	c.mu.Lock()
 	p := c.peers[name]

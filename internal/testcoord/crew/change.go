@@ -88,13 +88,16 @@ func (c *Crew) Stop(_ context.Context, names []string) error {
 
 // Restart ends the peers that are running, and starts all of them.
 func (c *Crew) Restart(ctx context.Context, names []string) error {
-	return c.restart(ctx, names, false)
+	return c.restart(ctx, names, func() error { return nil })
 }
 
 // Renew is like Restart, but the peers forget all members and lose their files.
-func (c *Crew) Renew(ctx context.Context, names []string) error { return c.restart(ctx, names, true) }
+func (c *Crew) Renew(ctx context.Context, names []string) error {
+	return c.restart(ctx, names, func() error { return Each(names, c.Wipe) })
+}
 
-func (c *Crew) restart(ctx context.Context, names []string, anew bool) error {
+// restart calls between when all peers have ended.
+func (c *Crew) restart(ctx context.Context, names []string, between func() error) error {
 	if c.opt.Machine == nil {
 		return errors.New("the coordinator cannot restart a peer it did not start")
 	}
@@ -111,11 +114,11 @@ func (c *Crew) restart(ctx context.Context, names []string, anew bool) error {
 				return err
 			}
 		}
-		if anew {
-			return c.Wipe(name)
-		}
 		return nil
 	})
+	if err == nil {
+		err = between()
+	}
 	if err == nil {
 		err = c.Start(ctx, names)
 	}

@@ -30,7 +30,21 @@ type Machine interface {
 	// connections end. Afterwards, it has forgotten them. The coordinator still reaches it.
 	Unplug() error
 	PlugIn() error
+	// Move gives the machine an address that no other one has. Its name, its faults, its links, its router and
+	// its counts of traffic follow it. The peer's program must have ended.
+	Move(to Address) error
 }
+
+// Address stands for an address of a run. The runner decides which one that is.
+type Address struct {
+	// Peer is the peer that gets it first, and Round counts that peer's fresh addresses. Each peer begins at
+	// its round 0.
+	Peer  string
+	Round int
+}
+
+// Rounds limits Address.Round. After so many fresh addresses, they repeat.
+const Rounds = 60
 
 // Addresses tell a program where it is.
 type Addresses struct {
@@ -148,3 +162,6 @@ func (Bare) Unplug() error { return errors.ErrUnsupported }
 
 // PlugIn is not supported.
 func (Bare) PlugIn() error { return errors.ErrUnsupported }
+
+// Move is not supported.
+func (Bare) Move(Address) error { return errors.ErrUnsupported }

@@ -100,6 +100,7 @@ func (c *Crew) startPeer(ctx context.Context, name string) error {
 
 // switchOn plugs in the machine of a peer, and starts its process.
 func (c *Crew) switchOn(ctx context.Context, name string) (i *instance, err error) {
+	c.occupy(c.peer(name))
 	if err = c.plugIn(c.peer(name)); err == nil {
 		i, err = c.launch(ctx, name)
 	}

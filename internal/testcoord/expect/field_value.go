@@ -36,7 +36,9 @@ var fewValues = map[string]map[string][]string{
 	"data":     {"deleted": booleans},
 	"fault": {
 		"active": booleans, "one_way": booleans,
-		"kind": slices.Concat(networkKinds, []string{event.Freeze, event.Stall, event.Clock, event.Disk, event.Router, event.Reset, event.Respawn}),
+		"kind": slices.Concat(networkKinds, []string{
+			event.Freeze, event.Stall, event.Clock, event.Disk, event.Router, event.Reset, event.Move, event.Respawn,
+		}),
 	},
 
 	"members":                 {"state": States},

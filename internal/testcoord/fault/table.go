@@ -33,6 +33,7 @@ type Crew interface {
 	InterruptStart(ctx context.Context, name string, after time.Duration, how chaos.Death) (hit bool, err error)
 	InterruptStop(name string, after time.Duration, how chaos.Death) (hit bool, err error)
 	Wipe(name string) error
+	Relocate(name, to string) (found bool, err error)
 	Freeze(ctx context.Context, names []string) error
 	Stall(name string, key uint64, length time.Duration, paused func(site string)) (end func(), err error)
 	Away(name string) (back func())
@@ -187,7 +188,7 @@ func (t *Table) Free() map[chaos.Kind][]string {
 			free[k] = all
 		case k == chaos.Router:
 			free[k] = t.config.Routed
-		case k == chaos.Kill, k == chaos.Stop, k == chaos.Freeze, k == chaos.Stall, k == chaos.Reset:
+		case k == chaos.Kill, k == chaos.Stop, k == chaos.Move, k == chaos.Freeze, k == chaos.Stall, k == chaos.Reset:
 			free[k] = awake
 		case k == chaos.Disk, k == chaos.Clock:
 			free[k] = only(awake, func(name string) bool { return !t.timed(thing{k, name}) })

@@ -122,6 +122,9 @@ func (p *play) takeAway(ctx context.Context, f chaos.Fault, name string) error {
 			return err
 		}
 	}
+	if err := p.relocate(f, name); err != nil {
+		return err
+	}
 	if err := p.bringBack(ctx, f, name, extra); err != nil {
 		return err
 	}

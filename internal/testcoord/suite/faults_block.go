@@ -123,9 +123,12 @@ func (p *parser) blockFault(l words.Line) (f chaos.Fault, err error) {
 	}
 	named := p.named
 	defer func() { p.named = named }() // "others" does not depend on this line
-	ends := f.Kind == chaos.Kill || f.Kind == chaos.Stop
+	ends := f.Kind == chaos.Kill || f.Kind == chaos.Stop || f.Kind == chaos.Move
 	if n := len(l.Words); ends && n > 2 && l.Is(n-2, "as") && l.Is(n-1, "new") {
 		l, f.AsNew, p.suite.Renews = l.Part(0, n-2), true, true
+	}
+	if l, err = p.cutMove(&f, l); err != nil {
+		return f, err
 	}
 	a, err := p.parseAs(labKinds[l.First()], l)
 	step, ok := a.(*Fault)
@@ -137,7 +140,7 @@ func (p *parser) blockFault(l words.Line) (f chaos.Fault, err error) {
 	case step.For.V > 0 || step.Fault.V.Rule.For > 0 || step.Fault.V.Rule.ID != "":
 		return f, words.Wrong(l.Col(0), "", `in this block, a fault has one "for" and no "as"`)
 	}
-	step.Fault.V.AsNew = f.AsNew
+	step.Fault.V.AsNew, step.Fault.V.Moves, step.Fault.V.To = f.AsNew, f.Moves, f.To
 	return step.Fault.V, nil
 }
 

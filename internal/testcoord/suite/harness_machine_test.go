@@ -3,6 +3,7 @@ package suite
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -34,6 +35,7 @@ type fakeRunner struct {
 
 	tears                   atomic.Int64 // counts the torn kills
 	unplugs, plugIns, wipes atomic.Int64 // count these calls of the machines
+	hosts                   sync.Map     // the host of each peer that has moved, such as "alice1"
 
 	mu    sync.Mutex
 	lives map[string]*fakeLife // guarded by mu
@@ -74,6 +76,17 @@ type fakeMachine struct {
 func (m fakeMachine) Wipe() error {
 	m.runner.wipes.Add(1)
 	return nil
+}
+
+func (m fakeMachine) Move(to crew.Address) error {
+	m.runner.hosts.Store(m.name, fmt.Sprint(to.Peer, to.Round))
+	return nil
+}
+
+func (m fakeMachine) Addresses() crew.Addresses {
+	stored, _ := m.runner.hosts.Load(m.name)
+	host, _ := stored.(string)
+	return crew.Addresses{Host: host}
 }
 
 func (m fakeMachine) Unplug() error {

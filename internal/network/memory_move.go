@@ -1,0 +1,18 @@
+package network
+
+import "cmp"
+
+// Move gives the host with this first address one that no other host has. Its name, its links and its traffic
+// follow it. Nothing answers at the old address, until a host moves there. The host must have no processes.
+func (m *Memory) Move(first, to string) {
+	m.carrier.mu.Lock()
+	defer m.carrier.mu.Unlock()
+	m.carrier.Review(func() { m.moved[first], m.tenants[to], m.off[to] = to, first, false })
+}
+
+// identify returns the first address of the host that has an address, or has had it last. The lock of the
+// carrier is held.
+func (m *Memory) identify(ip string) string { return cmp.Or(m.tenants[ip], ip) }
+
+// vacant reports whether a host has left an address, and none has it now. The lock of the carrier is held.
+func (m *Memory) vacant(ip string) bool { return cmp.Or(m.moved[m.identify(ip)], ip) != ip }

@@ -1,0 +1,75 @@
+package machine
+
+import (
+	"net/netip"
+
+	"peerlab.example/peerlab/internal/network/nat"
+)
+
+// Move gives a machine an address that no other one has. Nothing answers at the old one, until a machine moves
+// there. Its connections end without a word, but what it has closed in good order still arrives. Its router
+// moves with it.
+func (m *Machine) Move(to netip.Addr) {
+	w := m.world
+	for _, s := range m.allSockets() {
+		connects := s.other != nil || s.connecting
+		lost := !s.closed || w.cut(s.local.Addr(), s.remote.Addr(), s.channel())
+		if connects && lost && s.local.Addr() == m.addr {
+			s.die(eCONNRESET)
+			s.poke()
+		}
+	}
+	if r := w.router(m.addr); r != nil {
+		w.ResetRouter(m.IP, true)
+		delete(w.routers, nat.PublicAddr(m.addr, 0))
+		r.own, w.routers[nat.PublicAddr(to, 0)] = to, r
+	}
+	// The program gets the ports of its first start again, so it may inherit those of another one, too.
+	m.addr, m.free, w.tenants[to] = to, 0, m.IP
+	w.review()
+}
+
+// Address returns the current address of the machine with this first address.
+func (w *World) Address(first netip.Addr) netip.Addr {
+	if m := w.machines[first]; m != nil {
+		return m.addr
+	}
+	return first
+}
+
+// identify returns the first address of the machine that has an address, or has had it last. That may also be the
+// address of its router.
+func (w *World) identify(ip netip.Addr) netip.Addr {
+	ip = w.private(ip)
+	if first, ok := w.tenants[ip]; ok {
+		return first
+	}
+	return ip
+}
+
+// holder returns the machine that has an address now, or nil.
+func (w *World) holder(ip netip.Addr) *Machine {
+	first, ok := w.tenants[ip]
+	if !ok {
+		first = ip
+	}
+	if m := w.machines[first]; m != nil && (ip == m.addr || ip == m.Second) {
+		return m
+	}
+	return nil
+}
+
+// vacant reports whether a machine has left an address, and none has it now.
+func (w *World) vacant(ip netip.Addr) bool {
+	return len(w.tenants) > 0 && w.holder(ip) == nil && w.machines[w.identify(ip)] != nil
+}
+
+// Publish replaces a file at each machine that has it. Programs see a new time of modification.
+func (w *World) Publish(path string, content []byte) {
+	for _, m := range w.machines {
+		if n := m.Disk.find(m.Disk.root, path, true).node; n != nil {
+			m.Disk.WriteFile(path, content)
+			n.modified = max(n.modified+1, m.wallClock())
+		}
+	}
+}

@@ -1,0 +1,92 @@
+package netns
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+
+	"peerlab.example/peerlab/internal/system/kernel"
+)
+
+// roundSize is the distance between the addresses of two rounds of Move. The subnet has room for 63 rounds.
+const roundSize = 1024
+
+// Move gives a peer an address that no other one has. Each peer has a series of addresses, and begins at its
+// round 0. first and round choose one of these.
+//
+// The peer keeps its MAC address, its links, its faults and its counts. Its router moves with it. The hub
+// silently drops the packets for its old address, until a peer moves there.
+func (l *Namespaces) Move(ctx context.Context, name, first string, round int) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.closed || l.hub == "" {
+		return fmt.Errorf("the lab is not running: %w", net.ErrClosed)
+	}
+	p := l.peers[name]
+	old := p.addr()
+	p.moved.Store(int32(l.peers[first].index + round*roundSize - p.index)) //nolint:gosec // within the subnet
+	hub := []string{fmt.Sprint("route add blackhole ", old), neighbour(p.addr(), hardware(p.index), "br0")}
+	if l.vacant[p.addr()] {
+		hub = append(hub, fmt.Sprint("route delete blackhole ", p.addr()))
+	}
+	l.vacant[old] = true
+	delete(l.vacant, p.addr())
+	for _, step := range []func() error{
+		func() error { return batch(ctx, "ip", l.hub, hub) },
+		func() error { return l.readdress(ctx, p, old) },
+		func() error { return l.moveRouter(ctx, p, old) },
+		func() error { return l.apply(ctx) },
+		func() error {
+			return l.eachPeer(ctx, func(other *peer) error { return l.announce(ctx, other, p, old) })
+		},
+		l.writeHosts,
+	} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readdress replaces the address inside the namespace of a peer. With the old one, Linux removes all routes.
+func (l *Namespaces) readdress(ctx context.Context, p *peer, old netip.Addr) error {
+	lines := append([]string{fmt.Sprintf("address delete %s/16 dev eth0", old)}, l.setUp(p)...)
+	if err := batch(ctx, "ip", l.Namespace(p.name), lines); err != nil {
+		return err
+	}
+	if p.meter != nil {
+		if err := p.meter.SetOwn(p.addr()); err != nil {
+			return err
+		}
+	}
+	return inside(l.Namespace(p.name), func() error { kernel.UseCUBIC(); return nil })
+}
+
+// moveRouter makes the router of a peer, if it has one, follow the peer to its new address.
+func (l *Namespaces) moveRouter(ctx context.Context, p *peer, old netip.Addr) error {
+	if p.router == nil {
+		return nil
+	}
+	err := batch(ctx, "ip", l.routerNamespace(p), []string{
+		fmt.Sprintf("route delete %s dev lan", old), fmt.Sprintf("route add %s dev lan", p.addr()),
+		neighbour(p.addr(), hardware(p.index), "lan"),
+	})
+	if err != nil {
+		return err
+	}
+	return l.resetRouter(ctx, p, true)
+}
+
+// announce tells a peer that one has moved, which may be itself.
+func (l *Namespaces) announce(ctx context.Context, p, moved *peer, old netip.Addr) error {
+	ns, dev := l.edge(p)
+	err := batch(ctx, "ip", ns, []string{neighbour(old, hardware(-1), dev), neighbour(moved.addr(), hardware(moved.index), dev)})
+	if err == nil && p.router != nil {
+		err = batch(ctx, "ip", l.Namespace(p.name), []string{neighbour(moved.addr(), lanHardware, "eth0")})
+	}
+	if err == nil && p.silent {
+		err = l.silence(p.name)
+	}
+	return err
+}

@@ -1,0 +1,129 @@
+package crew
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/network"
+)
+
+// residence has the addresses of a peer. Crew.moving guards it, except for arriving, which Crew.mu guards.
+type residence struct {
+	address  Address
+	round    int       // of its latest fresh address
+	had      []Address // where it has run, the latest last
+	arriving bool      // whether it is about to start at its address
+}
+
+// occupy keeps other peers from taking the address of one that starts.
+func (c *Crew) occupy(p *peer) {
+	c.moving.Lock()
+	defer c.moving.Unlock()
+	p.had = append(slices.DeleteFunc(p.had, func(a Address) bool { return a == p.address }), p.address)
+	c.reserve(p)
+}
+
+func (c *Crew) reserve(p *peer) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p.arriving = true
+}
+
+// Move is like Restart, but the peers start at other addresses. See Relocate for to.
+func (c *Crew) Move(ctx context.Context, names []string, to string) error {
+	return c.restart(ctx, names, func() error {
+		for _, name := range names {
+			found, err := c.Relocate(name, to)
+			if err != nil {
+				return err
+			}
+			if !found {
+				return fmt.Errorf("%s has left no address that %s could take; first write: lab stop %[1]s, or lab move %[1]s", to, name)
+			}
+		}
+		return nil
+	})
+}
+
+// Relocate gives a peer that has ended another address for its next start. If to is "", that is a fresh one.
+// Otherwise, it is the latest address of the peer to at which nobody runs. A peer that is down there gets a fresh
+// one. If there is no such address, found is false and nothing changes.
+func (c *Crew) Relocate(name, to string) (found bool, err error) {
+	c.moving.Lock()
+	defer c.moving.Unlock()
+	p := c.peer(name)
+	if to == "" {
+		defer c.reserve(p)
+		return true, c.moveToFresh(p)
+	}
+	former := c.peer(to)
+	if former == nil { // a variable has named it
+		return false, fmt.Errorf("move %s: no peer is named %q", name, to)
+	}
+	for _, a := range slices.Backward(former.had) {
+		holder, inUse := c.holder(a)
+		if inUse || holder == p {
+			continue
+		}
+		defer c.reserve(p)
+		if holder != nil {
+			if err := c.moveToFresh(holder); err != nil {
+				return true, err
+			}
+		}
+		return true, c.moveTo(p, a, ", which "+to+" had")
+	}
+	return false, nil
+}
+
+// holder returns the peer that has an address, or nil. inUse is set if it runs there, or is about to.
+func (c *Crew) holder(a Address) (_ *peer, inUse bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, p := range c.peers {
+		if p.address == a {
+			return p, p.arriving || p.instance == nil || !isClosed(p.instance.ended)
+		}
+	}
+	return nil, false
+}
+
+// moveToFresh gives a peer the next address of its own series. So the moves of other peers do not change it.
+func (c *Crew) moveToFresh(p *peer) error {
+	for range Rounds {
+		p.round = (p.round + 1) % Rounds
+		a := Address{p.Name, p.round}
+		if holder, _ := c.holder(a); holder == nil {
+			return c.moveTo(p, a, "")
+		}
+	}
+	return fmt.Errorf("move %s: other peers have inherited all its %d addresses", p.Name, Rounds)
+}
+
+// moveTo moves the machine of a peer, and records that with a remark.
+func (c *Crew) moveTo(p *peer, a Address, remark string) error {
+	from, known := p.machine.Addresses(), c.Aliases(p.Name)
+	if err := p.machine.Move(a); err != nil {
+		return fmt.Errorf("move %s: %w", p.Name, err)
+	}
+	p.address = a
+	at := p.machine.Addresses()
+	place := at.Host
+	if at.Host == from.Host { // the machines differ only in their ports
+		place = net.JoinHostPort(at.Host, strconv.Itoa(at.Port))
+	}
+	inherited := func(alias string) bool { return alias == place || alias == at.Gossip || network.HostOf(alias) == place }
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p.moves++ // its router moves with it
+	p.aliases = slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.aliases, known))))
+	for _, other := range c.peers {
+		other.aliases = slices.DeleteFunc(other.aliases, inherited)
+	}
+	c.addInstant(p, event.Move, "to "+place+remark)
+	return nil
+}

@@ -1,0 +1,17 @@
+package fault
+
+import "peerlab.example/peerlab/internal/testcoord/chaos"
+
+// relocate gives a peer that is about to return another address, if its fault asks for that. If there is none to
+// inherit, the peer gets a fresh one. So a move still happens when a search has removed the faults before it.
+func (p *play) relocate(f chaos.Fault, name string) error {
+	if !f.Moves {
+		return nil
+	}
+	if found, err := p.crew.Relocate(name, f.To); found || err != nil {
+		return err
+	}
+	p.leaveOut(&p.skipped, f, "gave "+name+" a fresh address: each address that "+f.To+" has had was in use")
+	_, err := p.crew.Relocate(name, "")
+	return err
+}
