@@ -62,10 +62,11 @@ func (c *Crew) askToReset(ctx context.Context, name string, r network.Rule, _ ui
 func (c *Crew) noteReset(a, b string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, name := range []string{a, b} {
-		if p := c.peers[name]; p != nil && p.instance != nil && !c.closed { // the bootstrap service is no peer
-			c.addFault(p.instance, event.ResetFault(a, b, true))
-			c.addFault(p.instance, event.ResetFault(a, b, false))
+	for _, active := range []bool{true, false} { // the times at both ends overlap, so they are one episode
+		for _, name := range []string{a, b} {
+			if p := c.peers[name]; p != nil && p.instance != nil && !c.closed { // the bootstrap service is no peer
+				c.addFault(p.instance, event.ResetFault(a, b, active))
+			}
 		}
 	}
 }
