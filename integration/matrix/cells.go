@@ -168,6 +168,18 @@ var trials = []trial{
 		lab stall bob for 2s
 		lab sleep 4s
 		bob call stalled`},
+	{suite.CanGauge, "", `measure sockets of metric process_open_sockets
+		measure memory of metric process_memory_bytes by alice
+		expect measure sockets within 1m again <= 1x + 20
+		expect bob metric process_open_sockets < 200
+		bob call leak-sockets
+		bob call leak-memory
+		expect bob metric process_open_sockets > 200
+		expect bob metric process_memory_bytes > 32e6
+		expect measure memory within 1m again <= 1x + 16e6`},
+	{suite.CanGoroutines, "", `expect bob metric process_goroutines < 1000
+		bob call leak-goroutines
+		expect bob metric process_goroutines > 1000`},
 	{suite.CanRestart, "", `bob call remember
 		bob call recall
 		lab restart bob

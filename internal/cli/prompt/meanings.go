@@ -39,6 +39,7 @@ var meanings = map[string]string{
 	"from":     "the event at which a duration begins",
 	"to":       "the event that ends a duration, or the peer that had an address",
 	"rate":     "how fast a number grows",
+	"again":    "takes the measure again, and compares each peer with its earlier value",
 	"graph":    "the shape of an overlay",
 	"every":    "the time between faults",
 	"longest":  "the limit for each fault",

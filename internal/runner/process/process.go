@@ -1,6 +1,8 @@
 package process
 
 import (
+	"context"
+	"errors"
 	"io"
 	"os"
 	"os/exec"
@@ -77,3 +79,14 @@ type process struct {
 }
 
 func (p *process) Signal(s crew.Signal) error { return p.Tree.Signal(signals[s]) }
+
+// Read implements crew.Gauged.
+func (p *process) Read(_ context.Context, g crew.Gauge) (uint64, error) {
+	switch g {
+	case crew.Sockets:
+		return p.Sockets()
+	case crew.Memory:
+		return p.Memory()
+	}
+	return 0, errors.ErrUnsupported
+}

@@ -10,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/system/disk"
+	"peerlab.example/peerlab/internal/system/proctree"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -19,7 +20,7 @@ import (
 var Can = []suite.Ability{
 	suite.CanService, suite.CanNode, suite.CanServer, suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanDisk,
 	suite.CanBootstrap, suite.CanExecute, suite.CanLog, suite.CanCommand, suite.CanEnv, suite.CanFiles, suite.CanAdd,
-	suite.CanUpgrade, suite.CanMove,
+	suite.CanUpgrade, suite.CanMove, suite.CanGauge,
 }
 
 // Runner runs all peers on the loopback address.
@@ -34,11 +35,13 @@ func (Runner) About() suite.Runner {
 	}}
 }
 
-// Lacks returns an error if this system cannot break disks or freeze processes.
+// Lacks returns an error if this system cannot break disks, or freeze or read processes.
 func (Runner) Lacks(a suite.Ability) error {
 	switch {
 	case a == suite.CanDisk:
 		return disk.Check()
+	case a == suite.CanGauge:
+		return proctree.CheckUsage()
 	case a == suite.CanFreeze && runtime.GOOS == "windows":
 		return errors.New("a process cannot be frozen on Windows")
 	}

@@ -27,6 +27,8 @@ func About(fast bool) suite.Runner {
 		r.Why[""] = "because with --fast all peers are in one program"
 		r.Why[suite.CanFiles] = r.Why[""] + "; leave out --fast"
 		r.Why[suite.CanStall] = r.Why[suite.CanFiles]
+		r.Why[suite.CanGauge] = r.Why[suite.CanFiles]
+		r.Why[suite.CanGoroutines] = r.Why[suite.CanFiles]
 		r.Why[suite.CanTear] = "because with --fast its files are real; leave out --fast"
 		r.Why[suite.CanCutPower] = r.Why[suite.CanTear]
 		r.Why[suite.CanRoute] = "because with --fast its sockets are real; leave out --fast"
@@ -34,6 +36,7 @@ func About(fast bool) suite.Runner {
 		r.Can = slices.Concat(r.Can, suite.NetworkFaults, []suite.Ability{
 			suite.CanService, suite.CanNode, suite.CanServer, suite.CanOwnPorts, suite.CanCommand, suite.CanFiles,
 			suite.CanCutPower, suite.CanTear, suite.CanStall, suite.CanRoute, suite.CanUpgrade, suite.CanCount,
+			suite.CanGauge, suite.CanGoroutines,
 		})
 	}
 	return r

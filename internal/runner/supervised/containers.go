@@ -23,7 +23,7 @@ var Anywhere = []suite.Ability{
 }
 
 // Can lists the abilities of pods and containers, whose network a supervisor may change.
-var Can = slices.Concat(Anywhere, suite.NetworkFaults, []suite.Ability{suite.CanUpgrade, suite.CanImage, suite.CanCount})
+var Can = slices.Concat(Anywhere, suite.NetworkFaults, []suite.Ability{suite.CanUpgrade, suite.CanImage, suite.CanCount, suite.CanGauge})
 
 // WhyNotSilent explains why pods and containers lack suite.CanSilence for most programs.
 const WhyNotSilent = "because it changes the network of a container only for servers"

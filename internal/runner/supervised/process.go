@@ -3,6 +3,7 @@ package supervised
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"os"
 	"strings"
@@ -28,6 +29,10 @@ var (
 		crew.Kill:      supervisorv1.Signal_SIGNAL_KILL,
 		crew.Freeze:    supervisorv1.Signal_SIGNAL_FREEZE,
 		crew.Thaw:      supervisorv1.Signal_SIGNAL_THAW,
+	}
+	gauges = map[crew.Gauge]supervisorv1.Gauge{
+		crew.Sockets: supervisorv1.Gauge_GAUGE_SOCKETS,
+		crew.Memory:  supervisorv1.Gauge_GAUGE_MEMORY,
 	}
 )
 
@@ -154,6 +159,15 @@ func (p *process) Signal(s crew.Signal) error {
 		return errLost
 	}
 	return reason(err)
+}
+
+// Read implements crew.Gauged.
+func (p *process) Read(ctx context.Context, g crew.Gauge) (uint64, error) {
+	got, err := p.machine.client.ReadGauge(ctx, &supervisorv1.ReadGaugeRequest{Id: p.id, Gauge: gauges[g]})
+	if status.Code(err) == codes.Unimplemented {
+		return 0, errors.New("its supervisor is an older peerlab; use this version there")
+	}
+	return got.GetValue(), reason(err)
 }
 
 // Tail adds the state of the place after the loss of its supervisor.

@@ -188,6 +188,9 @@ var Replaced = map[string]string{
 // callers returns addresses that follow their calls, also for inlined ones. Check: runtime/traceback.go.
 // TestStall notices changes.
 //
+// The live heap. After schedEnableUser(false), only the runtime's goroutines run, and they can finish GC.
+// gcController.heapMarked then has the result. Check: runtime/proc.go and mgc.go. TestUsage notices changes.
+//
 // Virtual time with --fast. synctest.Test accepts a new(testing.T), and panics if goroutines remain.
 // Check: testing/synctest, and testingSynctestTest in testing. The tests of package fast notice changes.
 //

@@ -69,6 +69,11 @@ var edits = []edit{
 	after("runtime/os_wasip1.go", "func walltime1() (sec int64, nsec int32) {",
 		"if t := machineNow(); t != 0 { t += lentClock.toWall; return t / 1e9, int32(t % 1e9) }"),
 
+	// Goroutines and the live heap.
+	before("runtime/netpoll_wasip1.go", "\terrno := poll_oneoff(", "machinePoll();"),
+	before("runtime/proc.go", "\tnow, pollUntil, _ := pp.timers.check(0", "machineWeigh();"),
+	after("runtime/proc.go", "func schedEnableUser(enable bool) {", "if enable && usage.weigh != 0 { return }"),
+
 	// Random numbers and the order of goroutines.
 	{"math/rand/rand.go", " runtime.rand\n", " runtime.machineRand\n"},
 	{"math/rand/v2/rand.go", " runtime.rand\n", " runtime.machineRand\n"},

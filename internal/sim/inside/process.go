@@ -18,6 +18,8 @@ import (
 type processes struct {
 	mu  sync.Mutex
 	run []*process // guarded by mu
+
+	gauging sync.Mutex // held while sim.GaugeFile is in use
 }
 
 func newProcesses() *processes {
@@ -41,13 +43,14 @@ func (ps *processes) start(peer string, s sim.Started, c crew.Command) (*process
 	if id == 0 {
 		return nil, fmt.Errorf("the simulation has no program %s: its name must be known before the run", s.Program)
 	}
-	p := &process{peer: peer, id: strconv.Itoa(int(id)), command: c, done: make(chan struct{})}
+	p := &process{all: ps, peer: peer, id: strconv.Itoa(int(id)), command: c, done: make(chan struct{})}
 	ps.run = append(ps.run, p)
 	return p, nil
 }
 
 // process is one life of a peer, or a client.
 type process struct {
+	all      *processes
 	peer, id string
 	command  crew.Command
 	done     chan struct{}

@@ -36,17 +36,28 @@ func readStat(id string) (s stat, ok bool) {
 	return stat{state: string(fields[0]), parent: parent, started: string(fields[19])}, err == nil
 }
 
+// Descendants returns the IDs of the descendants of a process.
+func Descendants(pid int) (ids []int, err error) {
+	all, err := descendantsOf(pid)
+	for _, p := range all {
+		ids = append(ids, p.pid)
+	}
+	return ids, err
+}
+
 // descendants returns the descendants of this process, parents before their children.
-func descendants() ([]process, error) {
+func descendants() ([]process, error) { return descendantsOf(os.Getpid()) }
+
+func descendantsOf(pid int) ([]process, error) {
 	if !listsChildren() {
 		children, err := searchChildren()
-		return walk(os.Getpid(), children), err
+		return walk(pid, children), err
 	}
 	// A process that ends meanwhile can hide its children, or a sibling. So walk until two results agree.
 	const mostWalks = 4
 	var all, earlier []process
 	for i := 0; i < 2 || i < mostWalks && !slices.Equal(all, earlier); i++ {
-		earlier, all = all, walk(os.Getpid(), listedChildren)
+		earlier, all = all, walk(pid, listedChildren)
 	}
 	return all, nil
 }

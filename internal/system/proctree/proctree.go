@@ -74,6 +74,8 @@ type Tree struct {
 	send       func(Signal) error
 	done, gone chan struct{}
 	status     string // valid when done is closed
+	root       int    // the ID of the keeper, or else of the first process
+	kept       bool   // whether there is a keeper
 }
 
 // Start starts a program. The caller must not use cmd afterwards. Its standard input must be nil or

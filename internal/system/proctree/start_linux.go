@@ -29,6 +29,7 @@ func (t *Tree) start(cmd *exec.Cmd, opt Options) error {
 	if err := t.startGroup(cmd); err != nil {
 		return err
 	}
+	t.root = cmd.Process.Pid
 	t.send = func(s Signal) error {
 		if err := signalGroup(cmd.Process, s); err != nil || s != Freeze {
 			return err
@@ -75,7 +76,7 @@ func (t *Tree) startKept(cmd *exec.Cmd, opt Options) error {
 		}
 		return &fs.PathError{Op: "fork/exec", Path: cmd.Path, Err: r.Errno}
 	}
-	t.send = k.send
+	t.send, t.root, t.kept = k.send, k.keeper.cmd.Process.Pid, true
 	go k.watch(t, opt.Spare) // runs until the tree is gone
 	return nil
 }

@@ -17,6 +17,9 @@ func (c *Crew) runsHere(p *peer, line string) bool {
 	if line == agent.TrafficQuestion {
 		return c.opt.Meter != nil
 	}
+	if isGauge(line) {
+		return true
+	}
 	if p.commands == nil {
 		return false
 	}
@@ -33,9 +36,12 @@ func (c *Crew) runHere(k *call, line string) {
 		defer cancel()
 		var out strings.Builder
 		var o command.Outcome
-		if k.traffic && c.opt.Meter != nil {
+		switch {
+		case k.traffic && c.opt.Meter != nil:
 			o = c.readMeter(ctx, k.instance)
-		} else {
+		case isGauge(line):
+			o = c.answerGauge(ctx, k.instance, Gauge(line))
+		default:
 			o = (&command.Executor{Table: k.peer.commands}).Execute(ctx, line, &app.Env{Out: &out, Remote: true})
 		}
 		c.mu.Lock()

@@ -164,6 +164,8 @@ func stepChecks() []check {
 		step("measure m# of metric [leading] by [trio] / expect measure m# min = [1]", sign{}, "measure NAME of VALUE [by WHO]"),
 		step("measure m# rate [sent_total] for 1s by [trio] / expect measure m# max < [20]", sign{},
 			measure, "measure NAME rate METRIC for D [by WHO]"),
+		step("measure m# rate [sent_total] for 1s by [trio] / expect measure m# within 1s again <= [0x] + [20]", sign{},
+			"expect measure NAME [within D] again <= Nx [+ SLACK]"),
 		step("measure m# graph [view] / expect measure m#.components max = [1]", sign{},
 			measure, "measure NAME graph COMMAND [json PATH]"),
 		{line: "[trio] testfilter messagesView [1] [hello]", sign: greetsOnce, right: "yyy", wrong: "yyn", span: theRun},

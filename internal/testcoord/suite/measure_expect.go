@@ -40,22 +40,34 @@ func (p *parser) expectMeasure(l words.Line) (any, error) {
 	if len(names) == 0 {
 		return nil, words.Wrong(l.Col(0), "", "no line before this defines a measure, such as: measure join from joined to message")
 	}
-	if err := cmp.Or(l.OneOf("a measure of an earlier line", names), l.After(1).OneOf("a statistic", measure.Statistics)); err != nil {
+	if err := l.OneOf("a measure of an earlier line", names); err != nil {
 		return nil, err
 	}
-	e.Measure, e.Statistic = p.suite.Measures[slices.Index(names, l.First())], l.Words[1].Text
+	e.Measure = p.suite.Measures[slices.Index(names, l.First())]
+	if l.Is(1, "again") || l.Is(1, "within") {
+		return p.expectAgain(l, e.Measure, e.Shown)
+	}
+	if err := l.After(1).OneOf("a statistic", measure.Statistics); err != nil {
+		return nil, err
+	}
+	e.Statistic = l.Words[1].Text
 	var err error
 	if e.Op, err = l.After(2).Operator("expect measure join p95 < 2s"); err != nil {
 		return nil, err
 	}
-	e.Want, err = words.Word(l, 3, examples[e.Measure.Unit], func(text string) (amount, error) {
+	e.Want, err = readAmountOf(e.Measure, l, 3)
+	return e, cmp.Or(err, l.Ends(4))
+}
+
+// readAmountOf parses word i as an amount in the unit of a measure.
+func readAmountOf(m *expect.Measure, l words.Line, i int) (words.Value[amount], error) {
+	return words.Word(l, i, examples[m.Unit], func(text string) (amount, error) {
 		b := readAmount(text)
-		if d, err := app.ParseDuration(text); err == nil && e.Measure.Unit == record.Nanoseconds { // 2 means 2s
+		if d, err := app.ParseDuration(text); err == nil && m.Unit == record.Nanoseconds { // 2 means 2s
 			b = amount{text, record.Number(d), record.Nanoseconds}
 		}
-		return b, b.check(e.Measure.Unit)
+		return b, b.check(m.Unit)
 	})
-	return e, cmp.Or(err, l.Ends(4))
 }
 
 // examples describe the amounts for each unit of a measure.
@@ -104,6 +116,14 @@ func (b amount) check(unit record.Unit) error {
 	return nil
 }
 
+// fits is like check, for the unit that the values of a measure have turned out to have.
+func (b amount) fits(m record.Measure) error {
+	if err := b.check(m.Unit); err != nil && m.Count > 0 {
+		return fmt.Errorf("the measure %s has values such as %s, and %w", m.Name, m.Format(m.Min), err)
+	}
+	return nil
+}
+
 func (a *ExpectMeasure) run(ctx context.Context, f *flow) error {
 	if err := f.coord.measuring.await(ctx, a.Measure.Name); err != nil {
 		return err
@@ -112,10 +132,8 @@ func (a *ExpectMeasure) run(ctx context.Context, f *flow) error {
 	if lost > 0 {
 		return f.decide(record.LostEvents(lost))
 	}
-	if m.Count > 0 {
-		if err := a.Want.V.check(m.Unit); err != nil {
-			return fmt.Errorf("the measure %s has values such as %s, and %w", m.Name, m.Format(m.Min), err)
-		}
+	if err := a.Want.V.fits(m); err != nil {
+		return err
 	}
 	v := a.judge(m)
 	v.Gaps = m.Gaps

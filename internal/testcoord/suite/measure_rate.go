@@ -48,6 +48,7 @@ func (p *parser) rate(l words.Line) (any, error) {
 	if err := cmp.Or(err, l.Ends(0)); err != nil {
 		return nil, err
 	}
+	p.repeatable[r.Name] = r
 	return r, p.addMeasures(l, &expect.Measure{Name: r.Name, Unit: record.PerSecond, Step: true, Metric: r.Metric.V.Name})
 }
 
@@ -57,8 +58,28 @@ func (r *Rate) run(ctx context.Context, f *flow) (err error) {
 		return err
 	}
 	away := f.coord.away(f.names)
+	m, err := r.take(ctx, f)
+	if err != nil {
+		return err
+	}
+	f.coord.addMeasure(m)
+	if m.Count == 0 && len(away)+len(f.coord.away(f.names)) == 0 {
+		return f.decide(record.Nothing(m.Why))
+	}
+	f.trace.Detail("%s", m)
+	f.warn(m.Gaps)
+	return nil
+}
+
+func (r *Rate) again(ctx context.Context, f *flow) (record.Measure, []expect.Sample, error) {
+	m, err := r.take(ctx, f)
+	return m, nil, err
+}
+
+// take measures the rate at the peers of the flow.
+func (r *Rate) take(ctx context.Context, f *flow) (record.Measure, error) {
 	counters, atRisk := make([]*counter, len(f.names)), f.tell != nil || f.coord.suite.changesLab()
-	err = f.each(func(_ *flow, i int) error {
+	err := f.each(func(_ *flow, i int) error {
 		bound, err := words.BindAll(r, f.varsAt(f.names[i]))
 		if err != nil {
 			return err
@@ -69,21 +90,14 @@ func (r *Rate) run(ctx context.Context, f *flow) (err error) {
 		return counters[i].begin(ctx)
 	})
 	if err != nil {
-		return err
+		return record.Measure{}, err
 	}
 	f.begun()
 	if err := f.each(func(_ *flow, i int) error { return counters[i].follow(ctx) }); err != nil {
-		return err
+		return record.Measure{}, err
 	}
 	counters = slices.DeleteFunc(counters, func(c *counter) bool { return f.coord.Uptime(c.peer).Starts == 0 }) // not added yet
-	m := measure.Rate(r.Name, phrase.Each(counters, func(c *counter) *measure.Growth { return c.growth }))
-	f.coord.addMeasure(m)
-	if m.Count == 0 && len(away)+len(f.coord.away(f.names)) == 0 {
-		return f.decide(record.Nothing(m.Why))
-	}
-	f.trace.Detail("%s", m)
-	f.warn(m.Gaps)
-	return nil
+	return measure.Rate(r.Name, phrase.Each(counters, func(c *counter) *measure.Growth { return c.growth })), nil
 }
 
 // ratePeers is like rulePeers, but "all" also includes the peers that a later step may add.

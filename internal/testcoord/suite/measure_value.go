@@ -38,37 +38,20 @@ func (p *parser) measureValue(name string, l words.Line) (any, error) {
 		return nil, words.Wrong(l.Col(n-2), "", "this line asks the peers when it runs, so put it below the warm-up")
 	}
 	probe, err := readAndRecheck(p, l, p.probes().Value)
-	return &MeasureValue{Name: name, Probe: probe}, cmp.Or(err, p.addMeasures(l, &expect.Measure{Name: name, Step: true}))
+	v := &MeasureValue{Name: name, Probe: probe}
+	p.repeatable[name] = v
+	return v, cmp.Or(err, p.addMeasures(l, &expect.Measure{Name: name, Step: true}))
 }
 
 func (v *MeasureValue) run(ctx context.Context, f *flow) error {
 	defer f.coord.measuring.begin(v.Name)()
-	probes, err := f.coord.bindProbes(v.Probe, f.names, f.vars)
+	f.begun()
+	m, excused, _, err := v.take(ctx, f)
 	if err != nil {
 		return err
 	}
-	f.begun()
-	away := f.coord.away(f.names)
-	answers := f.coord.judge.SampleAll(ctx, f.coord.opt.StepTimeout, phrase.Without(f.names, away), probes)
-	away = append(away, f.coord.away(f.names)...)
-	var marks []measure.Mark
-	var silent []expect.Sample
-	isAway := phrase.In(away)
-	for _, s := range answers {
-		switch {
-		case s.Presence == expect.Answered:
-			marks = append(marks, measure.Mark{Peer: s.Peer, At: f.coord.Now(), Text: s.Value})
-		case s.Presence != expect.Absent && !isAway(s.Peer):
-			silent = append(silent, s)
-		}
-	}
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	m := measure.Values(measure.Scope{Name: v.Name, Peers: f.names}, record.Unitless, marks)
-	explainLack(&m, f.names, silent)
 	f.coord.addMeasure(m)
-	if len(marks)+len(silent) == 0 && len(away) > 0 {
+	if excused {
 		f.trace.Detail("%s", m)
 		return nil
 	}
@@ -78,6 +61,36 @@ func (v *MeasureValue) run(ctx context.Context, f *flow) error {
 	verdict := record.Held.Verdict("%s", m)
 	verdict.Gaps = m.Gaps
 	return f.decide(verdict)
+}
+
+func (v *MeasureValue) again(ctx context.Context, f *flow) (record.Measure, []expect.Sample, error) {
+	m, _, silent, err := v.take(ctx, f)
+	return m, silent, err
+}
+
+// take asks the peers of the flow. excused is set if faults have taken all of them away. silent has the running
+// peers without an answer.
+func (v *MeasureValue) take(ctx context.Context, f *flow) (m record.Measure, excused bool, silent []expect.Sample, err error) {
+	probes, err := f.coord.bindProbes(v.Probe, f.names, f.vars)
+	if err != nil {
+		return m, false, nil, err
+	}
+	away := f.coord.away(f.names)
+	answers := f.coord.judge.SampleAll(ctx, f.coord.opt.StepTimeout, phrase.Without(f.names, away), probes)
+	away = append(away, f.coord.away(f.names)...)
+	var marks []measure.Mark
+	isAway := phrase.In(away)
+	for _, s := range answers {
+		switch {
+		case s.Presence == expect.Answered:
+			marks = append(marks, measure.Mark{Peer: s.Peer, At: f.coord.Now(), Text: s.Value})
+		case s.Presence != expect.Absent && !isAway(s.Peer):
+			silent = append(silent, s)
+		}
+	}
+	m = measure.Values(measure.Scope{Name: v.Name, Peers: f.names}, record.Unitless, marks)
+	explainLack(&m, f.names, silent)
+	return m, len(marks)+len(silent) == 0 && len(away) > 0, silent, context.Cause(ctx)
 }
 
 // explainLack adds to a measure which peers have no value, and what one of them has answered.

@@ -3,18 +3,23 @@ package suite
 import (
 	"slices"
 
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// needTraffic checks a line with a metric that the lab counts. Later lines may still change the kind of program.
-func (p *parser) needTraffic(l words.Line) {
-	p.step.traits |= readsTraffic
+// gaugeNeeds has the ability for each expect.Metric.Gauge of the lab's metrics. Traffic has no gauge.
+var gaugeNeeds = map[crew.Gauge]Ability{"": CanCount, crew.Sockets: CanGauge, crew.Memory: CanGauge, crew.Goroutines: CanGoroutines}
+
+// needLabMetric checks a line with a metric of the lab. Later lines may still change the kind of program.
+func (p *parser) needLabMetric(l words.Line, m expect.Metric) {
+	p.step.traits |= readsLab
 	p.atLast(l, func() error {
 		if p.skipped() {
 			return nil
 		}
-		return p.need(l.Col(0), CanCount, p.step.Action != nil)
+		return p.need(l.Col(0), gaugeNeeds[m.Gauge()], p.step.Action != nil)
 	})
 }
 

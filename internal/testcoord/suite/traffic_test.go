@@ -141,7 +141,7 @@ func TestApplicationKeepsItsMetricOfTheSameName(t *testing.T) {
 	if got := rate.Metric.V.Question(); got != "metrics net_sent_bytes_total" || s.NeedsMeter() {
 		t.Errorf("got the question %q, want one for the application", got)
 	}
-	if got, want := len(expect.Metrics(own)), len(own.Metrics)+3; got != want {
+	if got, want := len(expect.Metrics(own)), len(own.Metrics)+6; got != want {
 		t.Errorf("got %d metrics, want %d", got, want)
 	}
 }

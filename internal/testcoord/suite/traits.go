@@ -9,16 +9,16 @@ import (
 type traits uint16
 
 const (
-	usesPeers    traits = 1 << iota // it fails if its peers are away, so it takes turns with chaos
-	sparesPeers                     // it leaves its peers in a state that a restart or another fault would change
-	lingers                         // it mainly lets time pass, so faults between steps may begin during it
-	changesLab                      // it belongs to the steps that break and repair the lab
-	waits                           // it waits for other steps
-	ofRouters                       // its peers must have routers
-	sendsLoad                       // it is a workload
-	readsTraffic                    // it judges only what the lab counts, so it asks nothing of its peers
-	neverFails                      // it only records whether something was true
-	heading                         // it begins a section, and does nothing
+	usesPeers   traits = 1 << iota // it fails if its peers are away, so it takes turns with chaos
+	sparesPeers                    // it leaves its peers in a state that a restart or another fault would change
+	lingers                        // it mainly lets time pass, so faults between steps may begin during it
+	changesLab                     // it belongs to the steps that break and repair the lab
+	waits                          // it waits for other steps
+	ofRouters                      // its peers must have routers
+	sendsLoad                      // it is a workload
+	readsLab                       // it judges only what the lab counts or reads, so it asks nothing of its peers
+	neverFails                     // it only records whether something was true
+	heading                        // it begins a section, and does nothing
 
 	hasBody     // it begins a block
 	repeats     // its block has rounds

@@ -40,6 +40,9 @@ func (p *Probe) Call(ctx context.Context, request string) (string, error) {
 	if request, ok := strings.CutPrefix(request, "socket-"); ok {
 		return "", p.sockets.Call(request)
 	}
+	if what, ok := strings.CutPrefix(request, "leak-"); ok {
+		return "", leak(what)
+	}
 	if request == "get" {
 		value, _ := p.value.Load().(string)
 		return value, nil

@@ -133,6 +133,57 @@ func (Signal) EnumDescriptor() ([]byte, []int) {
 	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{1}
 }
 
+type Gauge int32
+
+const (
+	Gauge_GAUGE_UNSPECIFIED Gauge = 0
+	// The open sockets.
+	Gauge_GAUGE_SOCKETS Gauge = 1
+	// The bytes in RAM or swap, without mapped files and shared memory.
+	Gauge_GAUGE_MEMORY Gauge = 2
+)
+
+// Enum value maps for Gauge.
+var (
+	Gauge_name = map[int32]string{
+		0: "GAUGE_UNSPECIFIED",
+		1: "GAUGE_SOCKETS",
+		2: "GAUGE_MEMORY",
+	}
+	Gauge_value = map[string]int32{
+		"GAUGE_UNSPECIFIED": 0,
+		"GAUGE_SOCKETS":     1,
+		"GAUGE_MEMORY":      2,
+	}
+)
+
+func (x Gauge) Enum() *Gauge {
+	p := new(Gauge)
+	*p = x
+	return p
+}
+
+func (x Gauge) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Gauge) Descriptor() protoreflect.EnumDescriptor {
+	return file_peerlab_supervisor_v1_supervisor_proto_enumTypes[2].Descriptor()
+}
+
+func (Gauge) Type() protoreflect.EnumType {
+	return &file_peerlab_supervisor_v1_supervisor_proto_enumTypes[2]
+}
+
+func (x Gauge) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Gauge.Descriptor instead.
+func (Gauge) EnumDescriptor() ([]byte, []int) {
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{2}
+}
+
 type ConnectRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Hello         *Hello                 `protobuf:"bytes,1,opt,name=hello,proto3" json:"hello,omitempty"`
@@ -816,6 +867,102 @@ func (*SignalResponse) Descriptor() ([]byte, []int) {
 	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{8}
 }
 
+type ReadGaugeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Gauge         Gauge                  `protobuf:"varint,2,opt,name=gauge,proto3,enum=peerlab.supervisor.v1.Gauge" json:"gauge,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadGaugeRequest) Reset() {
+	*x = ReadGaugeRequest{}
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadGaugeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadGaugeRequest) ProtoMessage() {}
+
+func (x *ReadGaugeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadGaugeRequest.ProtoReflect.Descriptor instead.
+func (*ReadGaugeRequest) Descriptor() ([]byte, []int) {
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ReadGaugeRequest) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *ReadGaugeRequest) GetGauge() Gauge {
+	if x != nil {
+		return x.Gauge
+	}
+	return Gauge_GAUGE_UNSPECIFIED
+}
+
+type ReadGaugeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Value         uint64                 `protobuf:"varint,1,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadGaugeResponse) Reset() {
+	*x = ReadGaugeResponse{}
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadGaugeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadGaugeResponse) ProtoMessage() {}
+
+func (x *ReadGaugeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadGaugeResponse.ProtoReflect.Descriptor instead.
+func (*ReadGaugeResponse) Descriptor() ([]byte, []int) {
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ReadGaugeResponse) GetValue() uint64 {
+	if x != nil {
+		return x.Value
+	}
+	return 0
+}
+
 type DialRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// host:port, where the host may be the name of a peer.
@@ -827,7 +974,7 @@ type DialRequest struct {
 
 func (x *DialRequest) Reset() {
 	*x = DialRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[9]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -839,7 +986,7 @@ func (x *DialRequest) String() string {
 func (*DialRequest) ProtoMessage() {}
 
 func (x *DialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[9]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -852,7 +999,7 @@ func (x *DialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialRequest.ProtoReflect.Descriptor instead.
 func (*DialRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{9}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *DialRequest) GetAddress() string {
@@ -878,7 +1025,7 @@ type DialResponse struct {
 
 func (x *DialResponse) Reset() {
 	*x = DialResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[10]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +1037,7 @@ func (x *DialResponse) String() string {
 func (*DialResponse) ProtoMessage() {}
 
 func (x *DialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[10]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +1050,7 @@ func (x *DialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialResponse.ProtoReflect.Descriptor instead.
 func (*DialResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{10}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DialResponse) GetData() []byte {
@@ -930,7 +1077,7 @@ type PutFileRequest struct {
 
 func (x *PutFileRequest) Reset() {
 	*x = PutFileRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[11]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -942,7 +1089,7 @@ func (x *PutFileRequest) String() string {
 func (*PutFileRequest) ProtoMessage() {}
 
 func (x *PutFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[11]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -955,7 +1102,7 @@ func (x *PutFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutFileRequest.ProtoReflect.Descriptor instead.
 func (*PutFileRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{11}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PutFileRequest) GetName() string {
@@ -1001,7 +1148,7 @@ type PutFileResponse struct {
 
 func (x *PutFileResponse) Reset() {
 	*x = PutFileResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[12]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1013,7 +1160,7 @@ func (x *PutFileResponse) String() string {
 func (*PutFileResponse) ProtoMessage() {}
 
 func (x *PutFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[12]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1026,7 +1173,7 @@ func (x *PutFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutFileResponse.ProtoReflect.Descriptor instead.
 func (*PutFileResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{12}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{14}
 }
 
 type CountTrafficRequest struct {
@@ -1037,7 +1184,7 @@ type CountTrafficRequest struct {
 
 func (x *CountTrafficRequest) Reset() {
 	*x = CountTrafficRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[13]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1049,7 +1196,7 @@ func (x *CountTrafficRequest) String() string {
 func (*CountTrafficRequest) ProtoMessage() {}
 
 func (x *CountTrafficRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[13]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1062,7 +1209,7 @@ func (x *CountTrafficRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountTrafficRequest.ProtoReflect.Descriptor instead.
 func (*CountTrafficRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{13}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{15}
 }
 
 // CountTrafficResponse counts IP packets, without those of the coordinator. Bytes include the headers.
@@ -1078,7 +1225,7 @@ type CountTrafficResponse struct {
 
 func (x *CountTrafficResponse) Reset() {
 	*x = CountTrafficResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[14]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1090,7 +1237,7 @@ func (x *CountTrafficResponse) String() string {
 func (*CountTrafficResponse) ProtoMessage() {}
 
 func (x *CountTrafficResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[14]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1103,7 +1250,7 @@ func (x *CountTrafficResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountTrafficResponse.ProtoReflect.Descriptor instead.
 func (*CountTrafficResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{14}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CountTrafficResponse) GetSentBytes() uint64 {
@@ -1143,7 +1290,7 @@ type SetPlugRequest struct {
 
 func (x *SetPlugRequest) Reset() {
 	*x = SetPlugRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[15]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1155,7 +1302,7 @@ func (x *SetPlugRequest) String() string {
 func (*SetPlugRequest) ProtoMessage() {}
 
 func (x *SetPlugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[15]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1168,7 +1315,7 @@ func (x *SetPlugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPlugRequest.ProtoReflect.Descriptor instead.
 func (*SetPlugRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{15}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetPlugRequest) GetUnplugged() bool {
@@ -1186,7 +1333,7 @@ type SetPlugResponse struct {
 
 func (x *SetPlugResponse) Reset() {
 	*x = SetPlugResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[16]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1198,7 +1345,7 @@ func (x *SetPlugResponse) String() string {
 func (*SetPlugResponse) ProtoMessage() {}
 
 func (x *SetPlugResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[16]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1211,7 +1358,7 @@ func (x *SetPlugResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPlugResponse.ProtoReflect.Descriptor instead.
 func (*SetPlugResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{16}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{18}
 }
 
 type ResetConnectionRequest struct {
@@ -1226,7 +1373,7 @@ type ResetConnectionRequest struct {
 
 func (x *ResetConnectionRequest) Reset() {
 	*x = ResetConnectionRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1238,7 +1385,7 @@ func (x *ResetConnectionRequest) String() string {
 func (*ResetConnectionRequest) ProtoMessage() {}
 
 func (x *ResetConnectionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[17]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1251,7 +1398,7 @@ func (x *ResetConnectionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetConnectionRequest.ProtoReflect.Descriptor instead.
 func (*ResetConnectionRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{17}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ResetConnectionRequest) GetRule() string {
@@ -1278,7 +1425,7 @@ type ResetConnectionResponse struct {
 
 func (x *ResetConnectionResponse) Reset() {
 	*x = ResetConnectionResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1290,7 +1437,7 @@ func (x *ResetConnectionResponse) String() string {
 func (*ResetConnectionResponse) ProtoMessage() {}
 
 func (x *ResetConnectionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[18]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1303,7 +1450,7 @@ func (x *ResetConnectionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetConnectionResponse.ProtoReflect.Descriptor instead.
 func (*ResetConnectionResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{18}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ResetConnectionResponse) GetOther() string {
@@ -1321,7 +1468,7 @@ type WipeRequest struct {
 
 func (x *WipeRequest) Reset() {
 	*x = WipeRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1333,7 +1480,7 @@ func (x *WipeRequest) String() string {
 func (*WipeRequest) ProtoMessage() {}
 
 func (x *WipeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[19]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1346,7 +1493,7 @@ func (x *WipeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WipeRequest.ProtoReflect.Descriptor instead.
 func (*WipeRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{19}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{21}
 }
 
 type WipeResponse struct {
@@ -1359,7 +1506,7 @@ type WipeResponse struct {
 
 func (x *WipeResponse) Reset() {
 	*x = WipeResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[20]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1371,7 +1518,7 @@ func (x *WipeResponse) String() string {
 func (*WipeResponse) ProtoMessage() {}
 
 func (x *WipeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[20]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1384,7 +1531,7 @@ func (x *WipeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WipeResponse.ProtoReflect.Descriptor instead.
 func (*WipeResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{20}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WipeResponse) GetWhole() bool {
@@ -1418,7 +1565,7 @@ type SetPeersRequest struct {
 
 func (x *SetPeersRequest) Reset() {
 	*x = SetPeersRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[21]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1430,7 +1577,7 @@ func (x *SetPeersRequest) String() string {
 func (*SetPeersRequest) ProtoMessage() {}
 
 func (x *SetPeersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[21]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1443,7 +1590,7 @@ func (x *SetPeersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPeersRequest.ProtoReflect.Descriptor instead.
 func (*SetPeersRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{21}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SetPeersRequest) GetPeers() map[string]string {
@@ -1520,7 +1667,7 @@ type SetPeersResponse struct {
 
 func (x *SetPeersResponse) Reset() {
 	*x = SetPeersResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[22]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1532,7 +1679,7 @@ func (x *SetPeersResponse) String() string {
 func (*SetPeersResponse) ProtoMessage() {}
 
 func (x *SetPeersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[22]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1545,7 +1692,7 @@ func (x *SetPeersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPeersResponse.ProtoReflect.Descriptor instead.
 func (*SetPeersResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{22}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SetPeersResponse) GetCannotDelay() string {
@@ -1599,7 +1746,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[23]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1611,7 +1758,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[23]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1624,7 +1771,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{23}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Image) GetUser() string {
@@ -1665,7 +1812,7 @@ type SetFaultsRequest struct {
 
 func (x *SetFaultsRequest) Reset() {
 	*x = SetFaultsRequest{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[24]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1677,7 +1824,7 @@ func (x *SetFaultsRequest) String() string {
 func (*SetFaultsRequest) ProtoMessage() {}
 
 func (x *SetFaultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[24]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1690,7 +1837,7 @@ func (x *SetFaultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFaultsRequest.ProtoReflect.Descriptor instead.
 func (*SetFaultsRequest) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{24}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SetFaultsRequest) GetRules() []string {
@@ -1708,7 +1855,7 @@ type SetFaultsResponse struct {
 
 func (x *SetFaultsResponse) Reset() {
 	*x = SetFaultsResponse{}
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[25]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1720,7 +1867,7 @@ func (x *SetFaultsResponse) String() string {
 func (*SetFaultsResponse) ProtoMessage() {}
 
 func (x *SetFaultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[25]
+	mi := &file_peerlab_supervisor_v1_supervisor_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1733,7 +1880,7 @@ func (x *SetFaultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFaultsResponse.ProtoReflect.Descriptor instead.
 func (*SetFaultsResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{25}
+	return file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP(), []int{27}
 }
 
 var File_peerlab_supervisor_v1_supervisor_proto protoreflect.FileDescriptor
@@ -1791,7 +1938,12 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\rSignalRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x125\n" +
 	"\x06signal\x18\x02 \x01(\x0e2\x1d.peerlab.supervisor.v1.SignalR\x06signal\"\x10\n" +
-	"\x0eSignalResponse\";\n" +
+	"\x0eSignalResponse\"V\n" +
+	"\x10ReadGaugeRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x122\n" +
+	"\x05gauge\x18\x02 \x01(\x0e2\x1c.peerlab.supervisor.v1.GaugeR\x05gauge\")\n" +
+	"\x11ReadGaugeResponse\x12\x14\n" +
+	"\x05value\x18\x01 \x01(\x04R\x05value\";\n" +
 	"\vDialRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\"\"\n" +
@@ -1872,12 +2024,17 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x10SIGNAL_TERMINATE\x10\x01\x12\x0f\n" +
 	"\vSIGNAL_KILL\x10\x02\x12\x11\n" +
 	"\rSIGNAL_FREEZE\x10\x03\x12\x0f\n" +
-	"\vSIGNAL_THAW\x10\x042q\n" +
+	"\vSIGNAL_THAW\x10\x04*C\n" +
+	"\x05Gauge\x12\x15\n" +
+	"\x11GAUGE_UNSPECIFIED\x10\x00\x12\x11\n" +
+	"\rGAUGE_SOCKETS\x10\x01\x12\x10\n" +
+	"\fGAUGE_MEMORY\x10\x022q\n" +
 	"\x11SupervisorService\x12\\\n" +
-	"\aConnect\x12%.peerlab.supervisor.v1.ConnectRequest\x1a&.peerlab.supervisor.v1.ConnectResponse(\x010\x012\xae\a\n" +
+	"\aConnect\x12%.peerlab.supervisor.v1.ConnectRequest\x1a&.peerlab.supervisor.v1.ConnectResponse(\x010\x012\x8e\b\n" +
 	"\x0eMachineService\x12S\n" +
 	"\x04Exec\x12\".peerlab.supervisor.v1.ExecRequest\x1a#.peerlab.supervisor.v1.ExecResponse(\x010\x01\x12U\n" +
-	"\x06Signal\x12$.peerlab.supervisor.v1.SignalRequest\x1a%.peerlab.supervisor.v1.SignalResponse\x12S\n" +
+	"\x06Signal\x12$.peerlab.supervisor.v1.SignalRequest\x1a%.peerlab.supervisor.v1.SignalResponse\x12^\n" +
+	"\tReadGauge\x12'.peerlab.supervisor.v1.ReadGaugeRequest\x1a(.peerlab.supervisor.v1.ReadGaugeResponse\x12S\n" +
 	"\x04Dial\x12\".peerlab.supervisor.v1.DialRequest\x1a#.peerlab.supervisor.v1.DialResponse(\x010\x01\x12X\n" +
 	"\aPutFile\x12%.peerlab.supervisor.v1.PutFileRequest\x1a&.peerlab.supervisor.v1.PutFileResponse\x12O\n" +
 	"\x04Wipe\x12\".peerlab.supervisor.v1.WipeRequest\x1a#.peerlab.supervisor.v1.WipeResponse\x12[\n" +
@@ -1899,80 +2056,86 @@ func file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP() []byte {
 	return file_peerlab_supervisor_v1_supervisor_proto_rawDescData
 }
 
-var file_peerlab_supervisor_v1_supervisor_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_peerlab_supervisor_v1_supervisor_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_peerlab_supervisor_v1_supervisor_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_peerlab_supervisor_v1_supervisor_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_peerlab_supervisor_v1_supervisor_proto_goTypes = []any{
 	(Role)(0),                       // 0: peerlab.supervisor.v1.Role
 	(Signal)(0),                     // 1: peerlab.supervisor.v1.Signal
-	(*ConnectRequest)(nil),          // 2: peerlab.supervisor.v1.ConnectRequest
-	(*ConnectResponse)(nil),         // 3: peerlab.supervisor.v1.ConnectResponse
-	(*Hello)(nil),                   // 4: peerlab.supervisor.v1.Hello
-	(*Secrets)(nil),                 // 5: peerlab.supervisor.v1.Secrets
-	(*ExecRequest)(nil),             // 6: peerlab.supervisor.v1.ExecRequest
-	(*Start)(nil),                   // 7: peerlab.supervisor.v1.Start
-	(*ExecResponse)(nil),            // 8: peerlab.supervisor.v1.ExecResponse
-	(*SignalRequest)(nil),           // 9: peerlab.supervisor.v1.SignalRequest
-	(*SignalResponse)(nil),          // 10: peerlab.supervisor.v1.SignalResponse
-	(*DialRequest)(nil),             // 11: peerlab.supervisor.v1.DialRequest
-	(*DialResponse)(nil),            // 12: peerlab.supervisor.v1.DialResponse
-	(*PutFileRequest)(nil),          // 13: peerlab.supervisor.v1.PutFileRequest
-	(*PutFileResponse)(nil),         // 14: peerlab.supervisor.v1.PutFileResponse
-	(*CountTrafficRequest)(nil),     // 15: peerlab.supervisor.v1.CountTrafficRequest
-	(*CountTrafficResponse)(nil),    // 16: peerlab.supervisor.v1.CountTrafficResponse
-	(*SetPlugRequest)(nil),          // 17: peerlab.supervisor.v1.SetPlugRequest
-	(*SetPlugResponse)(nil),         // 18: peerlab.supervisor.v1.SetPlugResponse
-	(*ResetConnectionRequest)(nil),  // 19: peerlab.supervisor.v1.ResetConnectionRequest
-	(*ResetConnectionResponse)(nil), // 20: peerlab.supervisor.v1.ResetConnectionResponse
-	(*WipeRequest)(nil),             // 21: peerlab.supervisor.v1.WipeRequest
-	(*WipeResponse)(nil),            // 22: peerlab.supervisor.v1.WipeResponse
-	(*SetPeersRequest)(nil),         // 23: peerlab.supervisor.v1.SetPeersRequest
-	(*SetPeersResponse)(nil),        // 24: peerlab.supervisor.v1.SetPeersResponse
-	(*Image)(nil),                   // 25: peerlab.supervisor.v1.Image
-	(*SetFaultsRequest)(nil),        // 26: peerlab.supervisor.v1.SetFaultsRequest
-	(*SetFaultsResponse)(nil),       // 27: peerlab.supervisor.v1.SetFaultsResponse
-	nil,                             // 28: peerlab.supervisor.v1.SetPeersRequest.PeersEntry
-	nil,                             // 29: peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
-	nil,                             // 30: peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
-	nil,                             // 31: peerlab.supervisor.v1.SetPeersResponse.LacksEntry
+	(Gauge)(0),                      // 2: peerlab.supervisor.v1.Gauge
+	(*ConnectRequest)(nil),          // 3: peerlab.supervisor.v1.ConnectRequest
+	(*ConnectResponse)(nil),         // 4: peerlab.supervisor.v1.ConnectResponse
+	(*Hello)(nil),                   // 5: peerlab.supervisor.v1.Hello
+	(*Secrets)(nil),                 // 6: peerlab.supervisor.v1.Secrets
+	(*ExecRequest)(nil),             // 7: peerlab.supervisor.v1.ExecRequest
+	(*Start)(nil),                   // 8: peerlab.supervisor.v1.Start
+	(*ExecResponse)(nil),            // 9: peerlab.supervisor.v1.ExecResponse
+	(*SignalRequest)(nil),           // 10: peerlab.supervisor.v1.SignalRequest
+	(*SignalResponse)(nil),          // 11: peerlab.supervisor.v1.SignalResponse
+	(*ReadGaugeRequest)(nil),        // 12: peerlab.supervisor.v1.ReadGaugeRequest
+	(*ReadGaugeResponse)(nil),       // 13: peerlab.supervisor.v1.ReadGaugeResponse
+	(*DialRequest)(nil),             // 14: peerlab.supervisor.v1.DialRequest
+	(*DialResponse)(nil),            // 15: peerlab.supervisor.v1.DialResponse
+	(*PutFileRequest)(nil),          // 16: peerlab.supervisor.v1.PutFileRequest
+	(*PutFileResponse)(nil),         // 17: peerlab.supervisor.v1.PutFileResponse
+	(*CountTrafficRequest)(nil),     // 18: peerlab.supervisor.v1.CountTrafficRequest
+	(*CountTrafficResponse)(nil),    // 19: peerlab.supervisor.v1.CountTrafficResponse
+	(*SetPlugRequest)(nil),          // 20: peerlab.supervisor.v1.SetPlugRequest
+	(*SetPlugResponse)(nil),         // 21: peerlab.supervisor.v1.SetPlugResponse
+	(*ResetConnectionRequest)(nil),  // 22: peerlab.supervisor.v1.ResetConnectionRequest
+	(*ResetConnectionResponse)(nil), // 23: peerlab.supervisor.v1.ResetConnectionResponse
+	(*WipeRequest)(nil),             // 24: peerlab.supervisor.v1.WipeRequest
+	(*WipeResponse)(nil),            // 25: peerlab.supervisor.v1.WipeResponse
+	(*SetPeersRequest)(nil),         // 26: peerlab.supervisor.v1.SetPeersRequest
+	(*SetPeersResponse)(nil),        // 27: peerlab.supervisor.v1.SetPeersResponse
+	(*Image)(nil),                   // 28: peerlab.supervisor.v1.Image
+	(*SetFaultsRequest)(nil),        // 29: peerlab.supervisor.v1.SetFaultsRequest
+	(*SetFaultsResponse)(nil),       // 30: peerlab.supervisor.v1.SetFaultsResponse
+	nil,                             // 31: peerlab.supervisor.v1.SetPeersRequest.PeersEntry
+	nil,                             // 32: peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
+	nil,                             // 33: peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
+	nil,                             // 34: peerlab.supervisor.v1.SetPeersResponse.LacksEntry
 }
 var file_peerlab_supervisor_v1_supervisor_proto_depIdxs = []int32{
-	4,  // 0: peerlab.supervisor.v1.ConnectRequest.hello:type_name -> peerlab.supervisor.v1.Hello
-	5,  // 1: peerlab.supervisor.v1.Hello.secrets:type_name -> peerlab.supervisor.v1.Secrets
-	7,  // 2: peerlab.supervisor.v1.ExecRequest.start:type_name -> peerlab.supervisor.v1.Start
+	5,  // 0: peerlab.supervisor.v1.ConnectRequest.hello:type_name -> peerlab.supervisor.v1.Hello
+	6,  // 1: peerlab.supervisor.v1.Hello.secrets:type_name -> peerlab.supervisor.v1.Secrets
+	8,  // 2: peerlab.supervisor.v1.ExecRequest.start:type_name -> peerlab.supervisor.v1.Start
 	0,  // 3: peerlab.supervisor.v1.Start.role:type_name -> peerlab.supervisor.v1.Role
 	1,  // 4: peerlab.supervisor.v1.SignalRequest.signal:type_name -> peerlab.supervisor.v1.Signal
-	28, // 5: peerlab.supervisor.v1.SetPeersRequest.peers:type_name -> peerlab.supervisor.v1.SetPeersRequest.PeersEntry
-	29, // 6: peerlab.supervisor.v1.SetPeersRequest.other_hosts:type_name -> peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
-	30, // 7: peerlab.supervisor.v1.SetPeersRequest.hostnames:type_name -> peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
-	25, // 8: peerlab.supervisor.v1.SetPeersRequest.image:type_name -> peerlab.supervisor.v1.Image
-	31, // 9: peerlab.supervisor.v1.SetPeersResponse.lacks:type_name -> peerlab.supervisor.v1.SetPeersResponse.LacksEntry
-	2,  // 10: peerlab.supervisor.v1.SupervisorService.Connect:input_type -> peerlab.supervisor.v1.ConnectRequest
-	6,  // 11: peerlab.supervisor.v1.MachineService.Exec:input_type -> peerlab.supervisor.v1.ExecRequest
-	9,  // 12: peerlab.supervisor.v1.MachineService.Signal:input_type -> peerlab.supervisor.v1.SignalRequest
-	11, // 13: peerlab.supervisor.v1.MachineService.Dial:input_type -> peerlab.supervisor.v1.DialRequest
-	13, // 14: peerlab.supervisor.v1.MachineService.PutFile:input_type -> peerlab.supervisor.v1.PutFileRequest
-	21, // 15: peerlab.supervisor.v1.MachineService.Wipe:input_type -> peerlab.supervisor.v1.WipeRequest
-	23, // 16: peerlab.supervisor.v1.MachineService.SetPeers:input_type -> peerlab.supervisor.v1.SetPeersRequest
-	26, // 17: peerlab.supervisor.v1.MachineService.SetFaults:input_type -> peerlab.supervisor.v1.SetFaultsRequest
-	15, // 18: peerlab.supervisor.v1.MachineService.CountTraffic:input_type -> peerlab.supervisor.v1.CountTrafficRequest
-	17, // 19: peerlab.supervisor.v1.MachineService.SetPlug:input_type -> peerlab.supervisor.v1.SetPlugRequest
-	19, // 20: peerlab.supervisor.v1.MachineService.ResetConnection:input_type -> peerlab.supervisor.v1.ResetConnectionRequest
-	3,  // 21: peerlab.supervisor.v1.SupervisorService.Connect:output_type -> peerlab.supervisor.v1.ConnectResponse
-	8,  // 22: peerlab.supervisor.v1.MachineService.Exec:output_type -> peerlab.supervisor.v1.ExecResponse
-	10, // 23: peerlab.supervisor.v1.MachineService.Signal:output_type -> peerlab.supervisor.v1.SignalResponse
-	12, // 24: peerlab.supervisor.v1.MachineService.Dial:output_type -> peerlab.supervisor.v1.DialResponse
-	14, // 25: peerlab.supervisor.v1.MachineService.PutFile:output_type -> peerlab.supervisor.v1.PutFileResponse
-	22, // 26: peerlab.supervisor.v1.MachineService.Wipe:output_type -> peerlab.supervisor.v1.WipeResponse
-	24, // 27: peerlab.supervisor.v1.MachineService.SetPeers:output_type -> peerlab.supervisor.v1.SetPeersResponse
-	27, // 28: peerlab.supervisor.v1.MachineService.SetFaults:output_type -> peerlab.supervisor.v1.SetFaultsResponse
-	16, // 29: peerlab.supervisor.v1.MachineService.CountTraffic:output_type -> peerlab.supervisor.v1.CountTrafficResponse
-	18, // 30: peerlab.supervisor.v1.MachineService.SetPlug:output_type -> peerlab.supervisor.v1.SetPlugResponse
-	20, // 31: peerlab.supervisor.v1.MachineService.ResetConnection:output_type -> peerlab.supervisor.v1.ResetConnectionResponse
-	21, // [21:32] is the sub-list for method output_type
-	10, // [10:21] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	2,  // 5: peerlab.supervisor.v1.ReadGaugeRequest.gauge:type_name -> peerlab.supervisor.v1.Gauge
+	31, // 6: peerlab.supervisor.v1.SetPeersRequest.peers:type_name -> peerlab.supervisor.v1.SetPeersRequest.PeersEntry
+	32, // 7: peerlab.supervisor.v1.SetPeersRequest.other_hosts:type_name -> peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
+	33, // 8: peerlab.supervisor.v1.SetPeersRequest.hostnames:type_name -> peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
+	28, // 9: peerlab.supervisor.v1.SetPeersRequest.image:type_name -> peerlab.supervisor.v1.Image
+	34, // 10: peerlab.supervisor.v1.SetPeersResponse.lacks:type_name -> peerlab.supervisor.v1.SetPeersResponse.LacksEntry
+	3,  // 11: peerlab.supervisor.v1.SupervisorService.Connect:input_type -> peerlab.supervisor.v1.ConnectRequest
+	7,  // 12: peerlab.supervisor.v1.MachineService.Exec:input_type -> peerlab.supervisor.v1.ExecRequest
+	10, // 13: peerlab.supervisor.v1.MachineService.Signal:input_type -> peerlab.supervisor.v1.SignalRequest
+	12, // 14: peerlab.supervisor.v1.MachineService.ReadGauge:input_type -> peerlab.supervisor.v1.ReadGaugeRequest
+	14, // 15: peerlab.supervisor.v1.MachineService.Dial:input_type -> peerlab.supervisor.v1.DialRequest
+	16, // 16: peerlab.supervisor.v1.MachineService.PutFile:input_type -> peerlab.supervisor.v1.PutFileRequest
+	24, // 17: peerlab.supervisor.v1.MachineService.Wipe:input_type -> peerlab.supervisor.v1.WipeRequest
+	26, // 18: peerlab.supervisor.v1.MachineService.SetPeers:input_type -> peerlab.supervisor.v1.SetPeersRequest
+	29, // 19: peerlab.supervisor.v1.MachineService.SetFaults:input_type -> peerlab.supervisor.v1.SetFaultsRequest
+	18, // 20: peerlab.supervisor.v1.MachineService.CountTraffic:input_type -> peerlab.supervisor.v1.CountTrafficRequest
+	20, // 21: peerlab.supervisor.v1.MachineService.SetPlug:input_type -> peerlab.supervisor.v1.SetPlugRequest
+	22, // 22: peerlab.supervisor.v1.MachineService.ResetConnection:input_type -> peerlab.supervisor.v1.ResetConnectionRequest
+	4,  // 23: peerlab.supervisor.v1.SupervisorService.Connect:output_type -> peerlab.supervisor.v1.ConnectResponse
+	9,  // 24: peerlab.supervisor.v1.MachineService.Exec:output_type -> peerlab.supervisor.v1.ExecResponse
+	11, // 25: peerlab.supervisor.v1.MachineService.Signal:output_type -> peerlab.supervisor.v1.SignalResponse
+	13, // 26: peerlab.supervisor.v1.MachineService.ReadGauge:output_type -> peerlab.supervisor.v1.ReadGaugeResponse
+	15, // 27: peerlab.supervisor.v1.MachineService.Dial:output_type -> peerlab.supervisor.v1.DialResponse
+	17, // 28: peerlab.supervisor.v1.MachineService.PutFile:output_type -> peerlab.supervisor.v1.PutFileResponse
+	25, // 29: peerlab.supervisor.v1.MachineService.Wipe:output_type -> peerlab.supervisor.v1.WipeResponse
+	27, // 30: peerlab.supervisor.v1.MachineService.SetPeers:output_type -> peerlab.supervisor.v1.SetPeersResponse
+	30, // 31: peerlab.supervisor.v1.MachineService.SetFaults:output_type -> peerlab.supervisor.v1.SetFaultsResponse
+	19, // 32: peerlab.supervisor.v1.MachineService.CountTraffic:output_type -> peerlab.supervisor.v1.CountTrafficResponse
+	21, // 33: peerlab.supervisor.v1.MachineService.SetPlug:output_type -> peerlab.supervisor.v1.SetPlugResponse
+	23, // 34: peerlab.supervisor.v1.MachineService.ResetConnection:output_type -> peerlab.supervisor.v1.ResetConnectionResponse
+	23, // [23:35] is the sub-list for method output_type
+	11, // [11:23] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_peerlab_supervisor_v1_supervisor_proto_init() }
@@ -1991,8 +2154,8 @@ func file_peerlab_supervisor_v1_supervisor_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peerlab_supervisor_v1_supervisor_proto_rawDesc), len(file_peerlab_supervisor_v1_supervisor_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   30,
+			NumEnums:      3,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

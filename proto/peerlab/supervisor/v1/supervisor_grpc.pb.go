@@ -127,6 +127,7 @@ var SupervisorService_ServiceDesc = grpc.ServiceDesc{
 const (
 	MachineService_Exec_FullMethodName            = "/peerlab.supervisor.v1.MachineService/Exec"
 	MachineService_Signal_FullMethodName          = "/peerlab.supervisor.v1.MachineService/Signal"
+	MachineService_ReadGauge_FullMethodName       = "/peerlab.supervisor.v1.MachineService/ReadGauge"
 	MachineService_Dial_FullMethodName            = "/peerlab.supervisor.v1.MachineService/Dial"
 	MachineService_PutFile_FullMethodName         = "/peerlab.supervisor.v1.MachineService/PutFile"
 	MachineService_Wipe_FullMethodName            = "/peerlab.supervisor.v1.MachineService/Wipe"
@@ -148,6 +149,8 @@ type MachineServiceClient interface {
 	Exec(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[ExecRequest, ExecResponse], error)
 	// Signal reaches a process and all that it has started. It returns NOT_FOUND if they have ended.
 	Signal(ctx context.Context, in *SignalRequest, opts ...grpc.CallOption) (*SignalResponse, error)
+	// ReadGauge returns what a process uses, with all that it has started. It works only on Linux.
+	ReadGauge(ctx context.Context, in *ReadGaugeRequest, opts ...grpc.CallOption) (*ReadGaugeResponse, error)
 	// Dial opens a TCP connection. The first request has the address, and the first response is empty.
 	Dial(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[DialRequest, DialResponse], error)
 	// PutFile appends to a file, or makes a folder.
@@ -192,6 +195,16 @@ func (c *machineServiceClient) Signal(ctx context.Context, in *SignalRequest, op
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(SignalResponse)
 	err := c.cc.Invoke(ctx, MachineService_Signal_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *machineServiceClient) ReadGauge(ctx context.Context, in *ReadGaugeRequest, opts ...grpc.CallOption) (*ReadGaugeResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReadGaugeResponse)
+	err := c.cc.Invoke(ctx, MachineService_ReadGauge_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -292,6 +305,8 @@ type MachineServiceServer interface {
 	Exec(grpc.BidiStreamingServer[ExecRequest, ExecResponse]) error
 	// Signal reaches a process and all that it has started. It returns NOT_FOUND if they have ended.
 	Signal(context.Context, *SignalRequest) (*SignalResponse, error)
+	// ReadGauge returns what a process uses, with all that it has started. It works only on Linux.
+	ReadGauge(context.Context, *ReadGaugeRequest) (*ReadGaugeResponse, error)
 	// Dial opens a TCP connection. The first request has the address, and the first response is empty.
 	Dial(grpc.BidiStreamingServer[DialRequest, DialResponse]) error
 	// PutFile appends to a file, or makes a folder.
@@ -324,6 +339,9 @@ func (UnimplementedMachineServiceServer) Exec(grpc.BidiStreamingServer[ExecReque
 }
 func (UnimplementedMachineServiceServer) Signal(context.Context, *SignalRequest) (*SignalResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Signal not implemented")
+}
+func (UnimplementedMachineServiceServer) ReadGauge(context.Context, *ReadGaugeRequest) (*ReadGaugeResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReadGauge not implemented")
 }
 func (UnimplementedMachineServiceServer) Dial(grpc.BidiStreamingServer[DialRequest, DialResponse]) error {
 	return status.Error(codes.Unimplemented, "method Dial not implemented")
@@ -391,6 +409,24 @@ func _MachineService_Signal_Handler(srv interface{}, ctx context.Context, dec fu
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(MachineServiceServer).Signal(ctx, req.(*SignalRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _MachineService_ReadGauge_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReadGaugeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MachineServiceServer).ReadGauge(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: MachineService_ReadGauge_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MachineServiceServer).ReadGauge(ctx, req.(*ReadGaugeRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -538,6 +574,10 @@ var MachineService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Signal",
 			Handler:    _MachineService_Signal_Handler,
+		},
+		{
+			MethodName: "ReadGauge",
+			Handler:    _MachineService_ReadGauge_Handler,
 		},
 		{
 			MethodName: "PutFile",

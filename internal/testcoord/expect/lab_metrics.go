@@ -9,6 +9,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/peer/agent"
+	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
 // trafficMetrics are those that the lab counts for every program, in the order of Metric.In.
@@ -19,11 +20,21 @@ var trafficMetrics = []app.Metric{
 	{Name: "net_received_packets_total", Help: "packets that have reached the peer"},
 }
 
+// gaugeMetrics are those that the lab reads from the process of every program, in the order of gauges.
+var (
+	gaugeMetrics = []app.Metric{
+		{Name: "process_open_sockets", Help: "sockets that the peer's program has open"},
+		{Name: "process_memory_bytes", Help: "the memory of the peer's program"},
+		{Name: "process_goroutines", Help: "goroutines of the peer's program"},
+	}
+	gauges = []crew.Gauge{crew.Sockets, crew.Memory, crew.Goroutines}
+)
+
 // Metrics returns the metrics of peers with these commands, and then those that the lab counts. A metric of
 // an application hides the lab's one of the same name.
 func Metrics(of *command.Table) []app.Metric {
 	all := slices.Clone(of.Metrics)
-	for _, m := range trafficMetrics {
+	for _, m := range slices.Concat(trafficMetrics, gaugeMetrics) {
 		if !hasMetric(of.Metrics, m.Name) {
 			all = append(all, m)
 		}
@@ -37,10 +48,18 @@ func metricNames(all []app.Metric) []string {
 	return phrase.Each(all, func(m app.Metric) string { return m.Name })
 }
 
-// IsTraffic reports whether the lab counts the metric.
-func (m Metric) IsTraffic() bool { return m.traffic }
+// IsTraffic reports whether the metric is the traffic that the lab counts.
+func (m Metric) IsTraffic() bool { return m.ofLab && m.Gauge() == "" }
 
-// In returns the value of a metric that the lab counts.
+// Gauge returns the gauge that the lab reads for the metric, or "".
+func (m Metric) Gauge() crew.Gauge {
+	if i := slices.IndexFunc(gaugeMetrics, func(g app.Metric) bool { return g.Name == m.Name }); m.ofLab && i >= 0 {
+		return gauges[i]
+	}
+	return ""
+}
+
+// In returns the value of a metric of traffic.
 func (m Metric) In(t network.Traffic) float64 {
 	counts := []uint64{t.SentBytes, t.SentPackets, t.ReceivedBytes, t.ReceivedPackets}
 	return float64(counts[slices.Index(metricNames(trafficMetrics), m.Name)])
@@ -51,4 +70,11 @@ func (m Metric) readTraffic(result string) ([]sample, error) {
 	var t agent.Traffic
 	err := json.Unmarshal([]byte(result), &t)
 	return []sample{{Name: m.Name, Value: new(m.In(t.Traffic))}}, err
+}
+
+// readGauge returns the sample of the metric in an answer to its Gauge.
+func (m Metric) readGauge(result string) ([]sample, error) {
+	s := sample{Name: m.Name}
+	err := json.Unmarshal([]byte(result), &s.Value)
+	return []sample{s}, err
 }

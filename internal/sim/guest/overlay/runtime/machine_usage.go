@@ -1,0 +1,42 @@
+//go:build wasip1
+
+// This file is added to Go's package runtime. It lets the host count the goroutines of a program and
+// weigh its heap. See usage.go in package machine, and edits.go for the callers.
+
+package runtime
+
+import "unsafe"
+
+//go:wasmimport machine usage
+//go:noescape
+func hostUsage(usage unsafe.Pointer) int32
+
+//go:wasmimport machine weighed
+func hostWeighed(heap uint64) int32
+
+var usage struct {
+	goroutines uint64 // at the latest poll
+	weigh      uint64 // the host sets it in a copy of the program, which it then throws away
+}
+
+func init() { hostUsage(unsafe.Pointer(&usage)) }
+
+// machinePoll is called before the program waits.
+func machinePoll() { usage.goroutines = uint64(NumGoroutine()) }
+
+// machineWeigh is called whenever the scheduler looks for a goroutine. In a copy, it stops the goroutines of
+// the program for good, and starts a garbage collection.
+//
+//go:yeswritebarrierrec
+func machineWeigh() {
+	if usage.weigh != 0 && !sched.disable.user {
+		schedEnableUser(false)
+		go machineCollect()
+	}
+}
+
+func machineCollect() {
+	clearpools() // a sync.Pool keeps its items for one more collection
+	GC()
+	hostWeighed(gcController.heapMarked)
+}

@@ -1,0 +1,57 @@
+package crew
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"peerlab.example/peerlab/internal/command"
+)
+
+// Gauge is a number that the lab reads from outside of a peer's program. Its value is also the question for
+// Query. No command can have such a name.
+type Gauge string
+
+// The gauges.
+const (
+	Sockets    Gauge = "(sockets)"
+	Memory     Gauge = "(memory)" // in bytes
+	Goroutines Gauge = "(goroutines)"
+)
+
+// Gauged is a Process whose gauges can be read.
+type Gauged interface {
+	// Read returns the value of a gauge, for the process and all that it has started.
+	Read(ctx context.Context, g Gauge) (uint64, error)
+}
+
+func isGauge(line string) bool {
+	return slices.Contains([]Gauge{Sockets, Memory, Goroutines}, Gauge(line))
+}
+
+func readGauge(ctx context.Context, p Process, g Gauge) (uint64, error) {
+	if gauged, ok := p.(Gauged); ok {
+		return gauged.Read(ctx, g)
+	}
+	return 0, errors.ErrUnsupported
+}
+
+// answerGauge answers the question for a gauge in place of a peer.
+func (c *Crew) answerGauge(ctx context.Context, i *instance, g Gauge) command.Outcome {
+	c.mu.Lock()
+	p := i.process
+	c.mu.Unlock()
+	n, err := readGauge(ctx, p, g)
+	if err != nil {
+		return command.Outcome{Err: fmt.Errorf("its process cannot be read: %w", err)}
+	}
+	return command.Outcome{JSON: strconv.FormatUint(n, 10)}
+}
+
+// Read implements Gauged.
+func (r *respawning) Read(ctx context.Context, g Gauge) (uint64, error) {
+	p, _ := r.state()
+	return readGauge(ctx, p, g)
+}

@@ -1,0 +1,179 @@
+package suite
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/measure"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// grown is the kind of failure for a number that is too large, compared with its earlier value.
+const grown record.FailureKind = "grown"
+
+// ExpectAgain is "expect measure NAME [within D] again <= Nx [+ SLACK]". It takes a measure again, and compares
+// the value of each peer with its earlier one.
+type ExpectAgain struct {
+	Name   string
+	Limit  words.Value[time.Duration]
+	Factor words.Value[record.Number]
+	Slack  words.Value[amount]
+	Shown  words.Value[string]
+
+	step repeatable
+}
+
+// repeatable is a step that measures one value at each peer.
+type repeatable interface {
+	// again measures at the peers of the flow, and records nothing. silent has the running peers without an answer.
+	again(ctx context.Context, f *flow) (m record.Measure, silent []expect.Sample, err error)
+}
+
+// expectAgain parses a line from the name of the measure on.
+func (p *parser) expectAgain(l words.Line, m *expect.Measure, shown words.Value[string]) (_ any, err error) {
+	const usage = "expect measure sockets within 1m again <= 2x + 10"
+	e := &ExpectAgain{Name: m.Name, Limit: words.Known(5 * time.Second), Shown: shown, step: p.repeatable[m.Name]}
+	if e.step == nil {
+		return nil, words.Wrong(l.Col(0), "", "%s cannot be taken again; that needs a line such as: "+
+			"measure %[1]s of metric NAME, or measure %[1]s rate NAME for 10s", m.Name)
+	}
+	if l = l.After(1); l.Is(0, "within") {
+		if e.Limit, err = l.Duration(1); err != nil {
+			return nil, err
+		}
+		l = l.After(2)
+	}
+	if !l.Is(0, "again") || !l.Is(1, "<=") {
+		return nil, words.Wrong(l.Col(0), "", `write "again <=" and a multiple of the earlier value: %s`, usage)
+	}
+	if e.Factor, err = words.Word(l, 2, "a multiple such as 2x or 1.5x", readFactor); err != nil {
+		return nil, err
+	}
+	if l = l.After(3); l.Is(0, "+") {
+		e.Slack, err = readAmountOf(m, l, 1)
+		l = l.After(2)
+	}
+	return e, cmp.Or(err, l.Ends(0))
+}
+
+func readFactor(text string) (record.Number, error) {
+	digits, ok := strings.CutSuffix(text, "x")
+	n, err := strconv.ParseFloat(digits, 64)
+	if !ok || err != nil || n < 0 || math.IsNaN(n) || math.IsInf(n, 0) {
+		return 0, fmt.Errorf("%q is not a multiple such as 2x or 1.5x", text)
+	}
+	return record.Number(n), nil
+}
+
+func (a *ExpectAgain) run(ctx context.Context, f *flow) error {
+	if err := f.coord.measuring.await(ctx, a.Name); err != nil {
+		return err
+	}
+	before := f.coord.rounds.joined(a.Name)
+	if before.Count == 0 {
+		return f.decide(record.Nothing(strings.TrimSuffix(a.Name+" has no earlier value: "+before.Why, ": ")))
+	}
+	if err := a.Slack.V.fits(before); err != nil && a.Slack.V.text != "" {
+		return err
+	}
+	f.begun()
+	at := f.inner()
+	defer func() { f.trace.Add(at.trace) }()
+	at.names = phrase.Each(largestOfEach(before), func(s record.Sample) string { return s.Peer })
+	for began := f.coord.Now(); ; {
+		now, silent, err := a.step.again(ctx, at)
+		if err != nil {
+			return err
+		}
+		v, waited := a.judge(before, now, silent), f.coord.Now()-began
+		if v.Result == record.Held || waited >= a.Limit.V {
+			v.Gaps = slices.Concat(before.Gaps, now.Gaps, f.coord.restartedSince(before, now))
+			return f.decide(v)
+		}
+		if err := sleep.For(ctx, min(max(time.Second, waited/4), a.Limit.V-waited)); err != nil {
+			return err
+		}
+	}
+}
+
+// judge compares the new value of each peer with its limit.
+func (a *ExpectAgain) judge(before, now record.Measure, silent []expect.Sample) record.Verdict {
+	if now.Count > 0 && now.Unit != before.Unit {
+		return expect.Uncomparable.Verdict("%s has values such as %s, and had %s", a.Name, now.Format(now.Min), before.Format(before.Min))
+	}
+	earlier, show := byPeer(largestOfEach(before)), before.Format
+	var peers, excess []string
+	for _, s := range now.Samples {
+		was := earlier[s.Peer].Value
+		if most := a.Factor.V*was + a.Slack.V.value; measure.Compare(s.Value, most) > 0 {
+			peers = append(peers, s.Peer)
+			excess = append(excess, fmt.Sprintf("%s has %s, and had %s, which allows %s", s.Peer, show(s.Value), show(was), show(most)))
+		}
+	}
+	var v record.Verdict
+	switch {
+	case len(peers) > 0:
+		v = grown.Verdict("%s has grown: %s", a.Name, excess[0])
+	case len(silent) > 0:
+		peers = phrase.Each(silent, func(s expect.Sample) string { return s.Peer })
+		v = expect.NoAnswer.Verdict("%s has no value: %s", silent[0].Peer, silent[0].Seen)
+	case now.Count == 0:
+		return record.Nothing(now.Why)
+	default:
+		return record.Held.Verdict("%s; the largest was %s", now, show(before.Max))
+	}
+	v.Details, v.Evidence = []string{"wanted  " + a.Shown.V}, &record.Evidence{Peers: peers}
+	if len(excess) > 1 {
+		v.Details = append(v.Details, "seen    "+phrase.JoinFirst(excess[1:], 4, "; "))
+	}
+	return v
+}
+
+// largestOfEach returns the largest sample of each peer, in the order of the measure.
+func largestOfEach(m record.Measure) (largest []record.Sample) {
+	index := map[string]int{}
+	for _, s := range m.Samples {
+		if i, ok := index[s.Peer]; !ok {
+			index[s.Peer], largest = len(largest), append(largest, s)
+		} else if s.Value >= largest[i].Value {
+			largest[i] = s
+		}
+	}
+	return largest
+}
+
+func byPeer(samples []record.Sample) map[string]record.Sample {
+	out := map[string]record.Sample{}
+	for _, s := range samples {
+		out[s.Peer] = s
+	}
+	return out
+}
+
+// restartedSince returns a gap for the peers whose two values come from different processes. A rate has none,
+// because a storm outlives a restart.
+func (c *Coordinator) restartedSince(before, now record.Measure) []record.Gap {
+	var names []string
+	latest := byPeer(before.Samples)
+	for _, s := range now.Samples {
+		since := c.Now() - latest[s.Peer].To
+		if up := c.Uptime(s.Peer); up.Starts > 1 && up.Total-up.Earlier < since {
+			names = append(names, s.Peer)
+		}
+	}
+	if len(names) == 0 || before.Unit == record.PerSecond {
+		return nil
+	}
+	const text = "a restart hides what had leaked before it at %s"
+	return []record.Gap{record.Unmeasured.At(names, text, phrase.JoinFirst(names, 5, ", ")).About("restart")}
+}
