@@ -110,7 +110,8 @@ func (h *History) Episodes() (out Faults) {
 		}
 	}
 	out = append(out, h.outages()...)
-	slices.SortStableFunc(out, func(a, b Episode) int { return cmp.Compare(a.From, b.From) })
+	rank := map[string]int{event.Move: 1} // a peer ends before it moves, which may take no time
+	slices.SortStableFunc(out, func(a, b Episode) int { return cmp.Or(cmp.Compare(a.From, b.From), rank[a.Kind]-rank[b.Kind]) })
 	return out
 }
 

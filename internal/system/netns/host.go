@@ -17,18 +17,18 @@ import (
 // hostsFile returns the path of the file that the peers of a hub see as /etc/hosts.
 func hostsFile(hub string) string { return "/var/run/" + hub + ".hosts" }
 
-// writeHosts writes the file, or overwrites it. Its size never changes, so running programs never find it empty.
+// writeHosts writes the file, or overwrites it in place, so that running programs never find it empty.
 func (l *Namespaces) writeHosts() error {
 	hosts := []byte("127.0.0.1 localhost\n::1 localhost\n")
 	for _, p := range l.order {
-		hosts = fmt.Appendf(hosts, "%-14s %s\n", p.addr(), p.name)
+		hosts = fmt.Appendf(hosts, "%s %s\n", p.addr(), p.name)
 	}
 	f, err := os.OpenFile(hostsFile(l.hub), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
 	_, err = f.Write(hosts)
-	return errors.Join(err, f.Chmod(0o644), f.Close()) // servers may change to another user
+	return errors.Join(err, f.Truncate(int64(len(hosts))), f.Chmod(0o644), f.Close()) // servers may change to another user
 }
 
 // becomeHost is a shell script. Its arguments are a host name, the command mount, a hosts file, and
