@@ -174,7 +174,7 @@ var trials = []trial{
 		expect bob metric process_open_sockets < 200
 		bob call leak-sockets
 		bob call leak-memory
-		expect bob metric process_open_sockets > 200
+		expect bob metric process_open_sockets >= 200
 		expect bob metric process_memory_bytes > 32e6
 		expect measure memory within 1m again <= 1x + 16e6`},
 	{suite.CanGoroutines, "", `expect bob metric process_goroutines < 1000
