@@ -12,7 +12,7 @@ import (
 
 // TestFindings checks that each suite still fails as docs/findings.md says. When a new version of a
 // library corrects a bug, say so there, and remove the suite. A run may miss its bug by chance,
-// so the test tries many seeds.
+// so the test tries many seeds. integration/servers runs the suites whose programs are servers.
 func TestFindings(t *testing.T) {
 	t.Parallel()
 	const fast, processes = "--runner sim --fast", "--runner process"

@@ -19,6 +19,10 @@ func TestExamples(t *testing.T) {
 		{"old reads of etcd", "run --runner sim --seed 1 --until-failure --repeat 50 --set read=peek etcd/chaos.lab", "not linearizable", 1},
 		{"gossipsub", "run --runner sim --seed 1 --until-failure --repeat 50 gossipsub/split.lab", "messages until output ~ /after/\n ", 1},
 		{"small meshes of gossipsub", "run --runner sim --seed 1 --set d=2 gossipsub/split.lab", "\nPASS ", 0},
+		{"a pause in identify", "run --runner sim --seed 1 findings/gossipsub/identify.lab", `it has "0"`, 1},
+		{"a short pause in identify", "run --runner sim --seed 1 --set pause=3s findings/gossipsub/identify.lab", "\nPASS ", 0},
+		{"the snapshot of serf", "run --runner sim --seed 1 findings/serf/snapshot.lab", `p3  {"alive":["p3"],`, 1},
+		{"a flushed snapshot of serf", "run --runner sim --seed 1 --set gap=1s findings/serf/snapshot.lab", "\nPASS ", 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			cmd := exec.CommandContext(t.Context(), peerlab, strings.Fields("coordinator "+tt.args)...)
