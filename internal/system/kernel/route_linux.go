@@ -2,6 +2,7 @@ package kernel
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -57,7 +58,7 @@ func (r *Routes) Set(self string, peers map[string]netip.AddrPort, rules []netwo
 		if r.missing[n] {
 			continue
 		}
-		if err := cmp.Or(netlink.RouteReplace(n.route()), netlink.RuleAdd(n.rule())); err != nil {
+		if err := n.add(); err != nil {
 			return explain(fmt.Errorf("take away the route to %s: %w", n.to.Addr(), err), "CONFIG_IP_MULTIPLE_TABLES")
 		}
 		if r.missing == nil {
@@ -89,6 +90,18 @@ func missingRoutes(self string, peers map[string]netip.AddrPort, rules []network
 		}
 	}
 	return missing
+}
+
+// add gives the rule and its route to the kernel. The rule comes first: a kernel without rules has no further
+// tables, and would replace the default route of the main one.
+func (n noRoute) add() error {
+	if err := netlink.RuleAdd(n.rule()); err != nil {
+		return err
+	}
+	if err := netlink.RouteReplace(n.route()); err != nil {
+		return errors.Join(err, netlink.RuleDel(n.rule()))
+	}
+	return nil
 }
 
 // rule returns the rule for netlink. Each selector has its own priority, so that RuleDel tells them apart.

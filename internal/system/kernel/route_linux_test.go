@@ -43,3 +43,21 @@ func TestRoutesOfContainers(t *testing.T) {
 		}
 	}
 }
+
+// TestNoRouteWithoutItsRule stands in for a kernel without rules, in which the route would replace the default one.
+func TestNoRouteWithoutItsRule(t *testing.T) {
+	t.Parallel()
+	runtime.LockOSThread() // the thread ends with the test
+	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
+		t.Skipf("a network namespace needs root: %v", err)
+	}
+	n := noRoute{to: netip.MustParseAddrPort("10.0.0.1:0")}
+	need.Provided(t, netlink.RuleAdd(n.rule()))
+	if n.add() == nil {
+		t.Fatal("the kernel has taken the rule twice")
+	}
+	routes, err := netlink.RouteListFiltered(netlink.FAMILY_V4, &netlink.Route{Table: deadEnd}, netlink.RT_FILTER_TABLE)
+	if err != nil || len(routes) > 0 {
+		t.Errorf("got the routes %v and the error %v, want neither", routes, err)
+	}
+}
