@@ -3,6 +3,7 @@ package fault
 import (
 	"testing"
 
+	"peerlab.example/peerlab/internal/testcoord/chaos"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -22,5 +23,26 @@ func TestIsWork(t *testing.T) {
 		if got := judging.isWork(e); got != (e == judged) {
 			t.Errorf("%v, if the suite judges events: got %t", e, got)
 		}
+	}
+}
+
+// TestBlindResetIsNotFirst checks chaos on a runner that does not know which peers have connections.
+func TestBlindResetIsNotFirst(t *testing.T) {
+	t.Parallel()
+	mayReset := func(reached bool, kinds ...chaos.Kind) bool {
+		d, free := drawing{play: &play{}}, map[chaos.Kind][]string{chaos.Reset: {"alice"}}
+		d.Kinds = kinds
+		d.play.reached.Store(reached)
+		d.spareUnconnected(free)
+		return len(free[chaos.Reset]) > 0
+	}
+	if mayReset(false, chaos.Usual...) {
+		t.Error("the first fault of plain chaos may be a reset")
+	}
+	if !mayReset(true, chaos.Usual...) {
+		t.Error("a later fault cannot be a reset")
+	}
+	if !mayReset(false, chaos.Reset) {
+		t.Error("chaos that has no other kind cannot reset")
 	}
 }

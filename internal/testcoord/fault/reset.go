@@ -46,13 +46,17 @@ func (t *Table) reset(ctx context.Context, f chaos.Fault, id string) (ends []str
 	return t.crew.ResetConnection(ctx, f.Rule, network.Lot(t.config.Seed(), id))
 }
 
-// spareUnconnected keeps resets away from the peers that are known to have no connection.
+// spareUnconnected keeps resets away from the peers that are known to have no connection. If that is unknown,
+// another kind comes first, because a step fails if its only fault finds nothing.
 func (d *drawing) spareUnconnected(free map[chaos.Kind][]string) {
-	if d.Connected == nil || !slices.Contains(d.Kinds, chaos.Reset) {
-		return
-	}
-	free[chaos.Reset] = phrase.Only(free[chaos.Reset], d.Connected())
-	if len(d.Kinds) == 1 && len(free[chaos.Reset]) == 0 {
-		d.play.unconnected = true
+	switch {
+	case !slices.Contains(d.Kinds, chaos.Reset):
+	case d.Connected != nil:
+		free[chaos.Reset] = phrase.Only(free[chaos.Reset], d.Connected())
+		if len(d.Kinds) == 1 && len(free[chaos.Reset]) == 0 {
+			d.play.unconnected = true
+		}
+	case len(d.Kinds) > 1 && !d.play.reached.Load():
+		delete(free, chaos.Reset)
 	}
 }
