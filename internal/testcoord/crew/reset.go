@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -51,7 +52,7 @@ func (c *Crew) askToReset(ctx context.Context, name string, r network.Rule, _ ui
 	defer cancel()
 	done, _ := c.Ask(ctx, name, "fault "+r.String())
 	if done.GetUsage() {
-		return "", errOlder(name)
+		return "", errOlder
 	}
 	var result struct{ Peer string }
 	_ = json.Unmarshal([]byte(done.GetResultJson()), &result) // nothing if it has failed
@@ -80,12 +81,10 @@ func (c *Crew) CheckFault(ctx context.Context, kind network.FaultKind) error {
 	defer cancel()
 	return Each(c.Select(c.Names(), func(s record.PeerStatus) bool { return s.Up && !s.Frozen }), func(name string) error {
 		if done, _ := c.Ask(ctx, name, "help fault "+string(kind)); done.GetError() != "" && ctx.Err() == nil {
-			return errOlder(name)
+			return fmt.Errorf("%s: %w", name, errOlder)
 		}
 		return nil
 	})
 }
 
-func errOlder(name string) error {
-	return fmt.Errorf("%s has an older peerlab, which does not know this fault; use this version there", name)
-}
+var errOlder = errors.New("it has an older peerlab, which does not know this fault; use this version there")
