@@ -1,10 +1,12 @@
 package suite
 
 import (
+	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
@@ -69,6 +71,22 @@ func TestJudgedEvents(t *testing.T) {
 			t.Errorf("%s: %v", rule, err)
 		} else if got := len(s.judgedEvents()); got != want {
 			t.Errorf("%s: got %d tests, want %d", rule, got, want)
+		}
+	}
+}
+
+// TestChaosWithoutRights checks which kinds plain chaos can do without.
+func TestChaosWithoutRights(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		kinds  string
+		denied network.FaultKind
+		passes bool
+	}{{"usual", network.Reset, true}, {"usual", network.Partition, false}, {"reset,loss", network.Reset, false}} {
+		lacks := func(k network.FaultKind) error { return map[network.FaultKind]error{tt.denied: os.ErrPermission}[k] }
+		opt := testOptions{RunOptions: RunOptions{Seed: 1, Lacks: lacks}}
+		if l, r, _ := runSuite(t, "peers alice bob\nlab chaos "+tt.kinds+" for 10s", opt, nil); r.OK() != tt.passes {
+			t.Errorf("%s, without the right to %s: got\n%s", tt.kinds, tt.denied, l.out.String())
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/fault"
@@ -18,7 +20,9 @@ import (
 // runSeed runs a suite that must pass.
 func runSeed(t *testing.T, seed uint64, src string) *result {
 	t.Helper()
-	l, r, err := runSuite(t, src, testOptions{RunOptions: RunOptions{Seed: seed}, CheckedFor: []string{"sim", ""}[seed%2]}, nil)
+	opt := testOptions{RunOptions: RunOptions{Seed: seed}, CheckedFor: []string{"sim", ""}[seed%2]}
+	opt.Reset = func(context.Context, string, network.Rule, uint64) (string, error) { return network.Bootstrap, nil }
+	l, r, err := runSuite(t, src, opt, nil)
 	if err != nil || !r.OK() {
 		t.Fatalf("seed %d: error %v, want a passed run\n%s", seed, err, l.out.String())
 	}
