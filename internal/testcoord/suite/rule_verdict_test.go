@@ -180,7 +180,7 @@ func TestSlowClient(t *testing.T) {
 					with("200ms") + fmt.Sprintf(overlap, "2500ms") + strings.Repeat(" / "+fmt.Sprintf(overlap, "600ms"), 5),
 					"held unconfirmed:" + r.peers,
 				},
-				"a suspect is killed": {with("200ms") + lead + "bob become leader / lab sleep 700ms / lab kill bob", "held unconfirmed:" + r.peers},
+				"a suspect is killed": {with("200ms") + lead + "bob become leader / lab sleep 850ms / lab kill bob", "held unconfirmed:" + r.peers},
 				"clean handovers":     {with("200ms") + lead + strings.Repeat(handover, 20) + "all noop", "held"},
 				"a token that flies": {
 					with("200ms") + "bob dawdle 263ms / alice move token 7ms / bob move token 7ms 7ms / lab sleep 5m",
