@@ -51,6 +51,7 @@ func TestWhatLongWaitsSee(t *testing.T) {
 	for name, lines := range map[string]string{
 		"a state at the very end":      "all become leader 299.85s\nWAIT",
 		"a brief state after a change": "all become y 196s\n" + briefly + "WAIT",
+		"one slow client":              "alice become leader\nalice dawdle 3s\nbob become leader 299.5s\nWAIT",
 		"a slow client":                "all dawdle 1s\nall become leader 297.5s\nWAIT",
 	} {
 		for _, wait := range longWaits {
