@@ -30,7 +30,7 @@ type ExpectAgain struct {
 	Slack  words.Value[amount]
 	Shown  words.Value[string]
 
-	step repeatable
+	source *Step // its Action is repeatable
 }
 
 // repeatable is a step that measures one value at each peer.
@@ -42,8 +42,8 @@ type repeatable interface {
 // expectAgain parses a line from the name of the measure on.
 func (p *parser) expectAgain(l words.Line, m *expect.Measure, shown words.Value[string]) (_ any, err error) {
 	const usage = "expect measure sockets within 1m again <= 2x + 10"
-	e := &ExpectAgain{Name: m.Name, Limit: words.Known(5 * time.Second), Shown: shown, step: p.repeatable[m.Name]}
-	if e.step == nil {
+	e := &ExpectAgain{Name: m.Name, Limit: words.Known(5 * time.Second), Shown: shown, source: p.repeatable[m.Name]}
+	if e.source == nil {
 		return nil, words.Wrong(l.Col(0), "", "%s cannot be taken again; that needs a line such as: "+
 			"measure %[1]s of metric NAME, or measure %[1]s rate NAME for 10s", m.Name)
 	}
@@ -91,13 +91,13 @@ func (a *ExpectAgain) run(ctx context.Context, f *flow) error {
 	defer func() { f.trace.Add(at.trace) }()
 	at.names = phrase.Each(largestOfEach(before), func(s record.Sample) string { return s.Peer })
 	for began := f.coord.Now(); ; {
-		now, silent, err := a.step.again(ctx, at)
+		now, silent, err := a.source.Action.(repeatable).again(ctx, at)
 		if err != nil {
 			return err
 		}
 		v, waited := a.judge(before, now, silent), f.coord.Now()-began
 		if v.Result == record.Held || waited >= a.Limit.V {
-			v.Gaps = slices.Concat(before.Gaps, now.Gaps, f.coord.restartedSince(before, now))
+			v.Gaps = slices.Concat(before.Gaps, now.Gaps, a.newcomers(f, before), f.coord.restartedSince(before, now))
 			return f.decide(v)
 		}
 		if err := sleep.For(ctx, min(max(time.Second, waited/4), a.Limit.V-waited)); err != nil {
@@ -110,6 +110,9 @@ func (a *ExpectAgain) run(ctx context.Context, f *flow) error {
 func (a *ExpectAgain) judge(before, now record.Measure, silent []expect.Sample) record.Verdict {
 	if now.Count > 0 && now.Unit != before.Unit {
 		return expect.Uncomparable.Verdict("%s has values such as %s, and had %s", a.Name, now.Format(now.Min), before.Format(before.Min))
+	}
+	if i := slices.IndexFunc(now.Gaps, func(g record.Gap) bool { return g.Kind == record.Uncompared }); i >= 0 {
+		return expect.Uncomparable.Verdict("%s: %s", a.Name, now.Gaps[i].Text)
 	}
 	earlier, show := byPeer(largestOfEach(before)), before.Format
 	var peers, excess []string
@@ -158,6 +161,22 @@ func byPeer(samples []record.Sample) map[string]record.Sample {
 		out[s.Peer] = s
 	}
 	return out
+}
+
+// newcomers returns a gap for the peers that a measure of all has not asked, because they were down or not added yet.
+func (a *ExpectAgain) newcomers(f *flow, before record.Measure) []record.Gap {
+	which, err := a.source.Peers.Bind(f.vars)
+	if err != nil || !which.All || which.Any > 0 {
+		return nil
+	}
+	names := phrase.Without(which.Of(f.coord.Present()), phrase.Each(before.Samples, func(s record.Sample) string { return s.Peer }))
+	for _, gap := range before.Gaps {
+		names = phrase.Without(names, gap.Peers)
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []record.Gap{record.Unmeasured.At(names, "no earlier value at %s", phrase.JoinFirst(names, 5, ", ")).About("earlier")}
 }
 
 // restartedSince returns a gap for the peers whose two values come from different processes. A rate has none,

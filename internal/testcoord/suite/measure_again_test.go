@@ -55,6 +55,7 @@ func TestMeasureAgain(t *testing.T) {
 		{"bob become unreadable" + twice, "bob has no value: error: its process cannot be read", expect.NoAnswer},
 		{"lab kill bob" + twice, "warning: no value at 1 of 2 peers: bob", ""},
 		{"lab sleep 1s\nlab restart bob\nbob become 20" + twice, "warning: a restart hides what had leaked before it at bob", ""},
+		{"lab add carol\ncarol become 5" + twice, "warning: no earlier value at carol", ""},
 		{"lab restart bob\nbob become 21" + twice, "bob has 21, and had 10", grown},
 	} {
 		l, r, err := runSuite(t, before+tt.lines, testOptions{}, nil)
@@ -70,6 +71,15 @@ func TestMeasureAgainWithoutPeers(t *testing.T) {
 	const src = "peers alice\nalice become 1\nmeasure m of metric process_goroutines\nlab kill alice\nexpect measure m again <= 2x"
 	if l, r, _ := runSuite(t, src, testOptions{}, nil); r.OK() || !r.Steps[3].Empty {
 		t.Errorf("want a step with nothing to judge\n%s", l.out.String())
+	}
+}
+
+func TestMeasureAgainWithoutANumber(t *testing.T) {
+	t.Parallel()
+	const src = "peers alice bob\nall become 1\nmeasure m of answer role\nbob become lots\nexpect measure m again <= 2x"
+	l, r, _ := runSuite(t, src, testOptions{}, nil)
+	if wantOutput(t, l, `"lots" at bob`); r.OK() {
+		t.Errorf("want a failure\n%s", l.out.String())
 	}
 }
 
@@ -122,5 +132,14 @@ func TestMistakesOfLeakChecks(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s\ngot %v, want %q", line, err, want)
 		}
+	}
+}
+
+func TestLabMetricIsRefusedOnce(t *testing.T) {
+	t.Parallel()
+	const src = "lab add alice\nmeasure g of metric process_goroutines"
+	_, err := Parse("test.lab", []byte(src), Options{Table: table(), Runners: runners, Runner: "process"})
+	if strings.Count(fmt.Sprint(err), "cannot count") != 1 {
+		t.Errorf("got %v, want one refusal", err)
 	}
 }

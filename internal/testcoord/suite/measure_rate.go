@@ -48,7 +48,7 @@ func (p *parser) rate(l words.Line) (any, error) {
 	if err := cmp.Or(err, l.Ends(0)); err != nil {
 		return nil, err
 	}
-	p.repeatable[r.Name] = r
+	p.repeatable[r.Name] = p.step
 	return r, p.addMeasures(l, &expect.Measure{Name: r.Name, Unit: record.PerSecond, Step: true, Metric: r.Metric.V.Name})
 }
 
