@@ -147,7 +147,7 @@ func (g *Generator) kind(possible func(Kind) bool) (chosen Kind, ok bool) {
 			continue
 		}
 		weight := g.weights[k]
-		if g.sparing() {
+		if g.sparing() || g.slow {
 			weight /= math.Pow(1+g.count[k], 2)
 		}
 		if total += weight; g.chance(weight / total) {
@@ -220,6 +220,11 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 		}
 	case Loss, Duplicate, Reorder:
 		r.Percent, everywhere = float64(10*(1+g.random.IntN(8))), 0.5
+	case Unreachable:
+		if g.chance(0.6) { // a pulled cable: only that peer gets errors
+			f.Rule = network.Rule{Kind: r.Kind, Groups: [][]string{peers[:1], {network.Others}}, OneWay: true}
+			return []Fault{f}
+		}
 	case Bandwidth:
 		r.BytesPerSecond = 5000 * (1 + g.random.Int64N(12))
 	default:

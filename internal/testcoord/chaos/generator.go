@@ -10,6 +10,8 @@ import (
 // Settings limit what a Generator draws.
 type Settings struct {
 	Kinds []Kind
+	// Usual is set if the suite has not chosen the kinds one by one.
+	Usual bool
 	Peers []string
 	// Length is how long the chaos lasts, or 0 if that is not known.
 	Length time.Duration

@@ -21,6 +21,7 @@ func draw(seed uint64, s Settings, aim string, possible func(Kind, string) bool)
 	for _, k := range All {
 		free[k] = slices.DeleteFunc(slices.Clone(s.Peers), func(name string) bool { return !possible(k, name) })
 	}
+	s.Usual = slices.Equal(s.Kinds, Usual)
 	s.Took = func(string, Phase) time.Duration { return time.Second }
 	g := New(rand.New(rand.NewPCG(seed, 0)), s)
 	for at := g.Pause(0); at < s.Length-time.Millisecond && len(all) < 300; at += g.Pause(at) + 1 {

@@ -44,9 +44,9 @@ func (g *Generator) phases(peer string) (found []Phase) {
 	return found
 }
 
-// interrupt completes a kill of the first peer during one of its phases.
+// interrupt completes a kill during a phase. The first peer decides the time.
 func (g *Generator) interrupt(f Fault, peers []string) Fault {
-	f.Kind, f.Peers, f.Death = Kill, peers[:1], g.death()
+	f.Kind, f.Peers, f.Death = Kill, g.victims(peers), g.death()
 	phases := g.phases(peers[0])
 	if f.Into = phases[0]; g.chance(0.35) {
 		f.Into = phases[len(phases)-1]
