@@ -93,7 +93,7 @@ func mistakesIn(t *testing.T, dir, lines string) string {
 func runnersFor(lines string) []string {
 	has := func(word string) bool { return regexp.MustCompile(`(?m)^ *` + word + ` `).MatchString(lines) }
 	switch {
-	case has("behind"):
+	case has("behind"), has("lab +move"):
 		return []string{"sim"}
 	case has("program"), has("image"):
 		return []string{"docker"}

@@ -52,7 +52,11 @@ func TestLimits(t *testing.T) {
 			t.Fatal("there is no fault")
 		}
 		for _, f := range faults {
-			if !slices.Contains(s.Kinds, f.Kind) || slices.Contains(f.Peers, "p1") || len(f.Peers) > mostNamed {
+			kind := f.Kind
+			if f.Moves {
+				kind = Move
+			}
+			if !slices.Contains(s.Kinds, kind) || slices.Contains(f.Peers, "p1") || len(f.Peers) > mostNamed {
 				t.Fatalf("%s is not allowed", f)
 			}
 			if (f.For > 0) == (f.Kind == Router || f.Kind == Reset) || f.At+f.For > s.Length || s.Longest > 0 && max(f.For, f.Rule.Delay) > s.Longest {
