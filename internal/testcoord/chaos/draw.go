@@ -27,7 +27,8 @@ func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, a
 	g.planRest(at)
 	var faults []Fault
 	var peers []string
-	if len(g.planned) > 0 {
+	wasPlanned := len(g.planned) > 0
+	if wasPlanned {
 		faults, peers = g.nextPlanned(at, free[Kill])
 	} else {
 		faults, peers = g.choose(at, aim, free)
@@ -37,6 +38,8 @@ func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, a
 	}
 	if len(faults) > 0 {
 		g.until = max(g.until, at+faults[0].For)
+	} else if !wasPlanned {
+		g.planned = nil // they belong to a fault that was refused
 	}
 	return faults
 }

@@ -11,8 +11,12 @@ import (
 // An outage is a split that lasts until the sides have given each other up. Then peers on both sides restart, and
 // have only their files to find the others again. Nothing else happens meanwhile, so an outage is cheap to simulate.
 
-// fitsOutage reports whether an outage can begin at a time.
+// fitsOutage reports whether an outage can begin at a time. With Every, the suite must name the kind, since an
+// outage holds other faults back.
 func (g *Generator) fitsOutage(at time.Duration) bool {
+	if g.Every > 0 && !slices.Contains(g.Kinds, Outage) {
+		return false
+	}
 	return !g.Aimed && g.Length > 0 && at < g.restDue && g.Length-at >= min(g.longest(), g.Length)/2
 }
 

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -38,6 +39,32 @@ func TestOutage(t *testing.T) {
 				t.Errorf("seed %d has %s at %s for %s", seed, f, f.At, f.For)
 			}
 		}
+	}
+}
+
+// TestOutagesKeepToEvery checks that a line gets its number of faults, unless it names outages.
+func TestOutagesKeepToEvery(t *testing.T) {
+	t.Parallel()
+	s := Settings{Kinds: []Kind{Kill, Partition}, Peers: names(3), Length: time.Minute, Every: time.Second}
+	for seed := range uint64(20) {
+		if n := len(draw(seed, s, "", anyone)); n < 45 {
+			t.Errorf("seed %d has %d faults, want about 60", seed, n)
+		}
+	}
+	s.Kinds = []Kind{Outage}
+	if all := draw(1, s, "", anyone); !killsBothSides(all, 15*time.Second) {
+		t.Errorf("got %v, want an outage", all)
+	}
+}
+
+// TestRefusedOutage checks that chaos does not wait for the kills of an outage that a limit has prevented.
+func TestRefusedOutage(t *testing.T) {
+	t.Parallel()
+	g := New(rand.New(rand.NewPCG(1, 0)), Settings{Kinds: []Kind{Outage}, Peers: names(3), Length: time.Minute, Every: time.Second})
+	at := g.Pause(0)
+	faults := g.Draw(at, "", map[Kind][]string{Partition: names(3)}, func(...Fault) bool { return false })
+	if pause := g.Pause(at); len(faults) > 0 || pause > 2*time.Second {
+		t.Errorf("got %v and a pause of %s, want no fault and at most 2s", faults, pause)
 	}
 }
 
