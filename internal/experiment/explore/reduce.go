@@ -136,6 +136,9 @@ func plainer(ctx context.Context, faults []record.TimedFault, fails test) []reco
 		if rest := interruption.ReplaceAllString(faults[i].What, "$1"); rest != faults[i].What {
 			try(i, rest)
 		}
+		if w := strings.Fields(faults[i].What); strings.HasSuffix(faults[i].What, " into stop") {
+			try(i, "stop "+w[1]) // the kill may have come too late
+		}
 		for _, word := range []string{chaos.Silent, chaos.Torn} {
 			if rest, ok := killWithout(faults[i], word); ok {
 				try(i, rest)

@@ -95,6 +95,21 @@ func TestPlainer(t *testing.T) {
 	}
 }
 
+// TestPlainerInterruptions checks that an interruption remains only if neither a kill nor a stop is enough.
+func TestPlainerInterruptions(t *testing.T) {
+	t.Parallel()
+	faults := []record.TimedFault{
+		{What: "kill alice 2ms into start"}, {What: "kill bob torn 1s into stop"}, {What: "kill carol 2ms into stop"},
+	}
+	want := []record.TimedFault{{What: "kill alice"}, {What: "stop bob"}, faults[2]}
+	got := plainer(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
+		return strings.Contains(f[1].What, "stop") && f[2] == faults[2]
+	})
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("faults (-want +got):\n%s", d)
+	}
+}
+
 // TestPlainerMoves checks that a move, and its inherited address, remain only if they matter.
 func TestPlainerMoves(t *testing.T) {
 	t.Parallel()
