@@ -51,15 +51,21 @@ func (c *Crew) rejoin(ctx context.Context, name, init string, extra time.Duratio
 }
 
 // Dismiss is Stop for a peer that will be away. Other faults may keep it from ending well, and no deployment would wait
-// for it. So only a panic is an error, and other trouble gives a warning.
+// for it. So only the panic of a member is an error, and other trouble gives a warning.
 func (c *Crew) Dismiss(names []string) error { return c.eachRunning(names, c.dismiss) }
 
 func (c *Crew) dismiss(i *instance) error {
 	err := c.end(i, "stop")
-	if err == nil || c.wasKilled(i) {
-		return nil
+	var panicked record.FailureKind
+	if i.exitStatus() != "" {
+		panicked = GoPanic(i.process.Tail(math.MaxInt), c.Names())
 	}
-	if i.process != nil && GoPanic(i.process.Tail(math.MaxInt), nil) != "" {
+	switch {
+	case c.wasKilled(i), err == nil && panicked == "":
+		return nil
+	case err == nil: // end does not judge the status of a server
+		err = fmt.Errorf("%s crashed after SIGTERM (%s)", i.peer.Name, panicked)
+	case panicked != "":
 		return err
 	}
 	c.warn(record.Tolerated.At([]string{i.peer.Name}, "%s", err).About("stop"))
