@@ -41,3 +41,13 @@ var bugs = []bug{
 	{"etcd-13766", "https://github.com/etcd-io/etcd/issues/13766", "module=etcd-3.7.5", []sign{differ, lost}},
 	{"etcd-20418", "https://github.com/etcd-io/etcd/issues/20418", "module=etcd-3.7.5", []sign{{kind: "not-linearizable"}}},
 }
+
+// blind lists the bugs whose suites were written from the manuals, before their author read the
+// reports. They show what peerlab finds without hindsight, so do not improve these suites.
+var blind = []bug{
+	{"ckit-85", "https://github.com/grafana/ckit/pull/85", "module=p2p-fixed", []sign{{message: `as (viewer|participant|terminating), but it is (viewer|participant)`}}},
+	{"geth-34881", "https://github.com/ethereum/go-ethereum/issues/34881", "module=p2p-fixed", []sign{{kind: "timeout"}}},
+	{"memberlist-180", "https://github.com/hashicorp/memberlist/issues/180", "module=p2p-fixed", []sign{{message: `as absent, but it is alive`}}}, // confirm it by "incompatible" in the logs
+	{"serf-393", "https://github.com/hashicorp/serf/issues/393", "coalesce=false", []sign{{message: `but its events say absent`}}},
+	{"serf-831", "https://github.com/hashicorp/serf/pull/831", "module=p2p-fixed", []sign{{kind: "timeout"}}},
+}

@@ -1,4 +1,4 @@
-// Command published searches for published bugs, and prints the table of docs/findings.md. Run it in
+// Command published searches for published bugs, and prints the tables of docs/findings.md. Run it in
 // the folder with the suites:
 //
 //	go run . [flags] [BUG…]
@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -52,9 +53,13 @@ func (t table) print(ctx context.Context, out io.Writer, dir string, names []str
 			return err
 		}
 	}
-	fmt.Fprintln(out, "| bug | found | seeds | CPU | faults | in the fixed version |\n| --- | --- | --- | --- | --- | --- |")
 	var verdict error
+	last := ""
 	for _, b := range chosen {
+		if head := b.head(); head != last {
+			fmt.Fprint(out, head)
+			last = head
+		}
 		r, err := t.measure(ctx, lab, b)
 		if err != nil {
 			return err
@@ -65,6 +70,15 @@ func (t table) print(ctx context.Context, out io.Writer, dir string, names []str
 		}
 	}
 	return verdict
+}
+
+// head returns the head of the table that has this bug.
+func (b bug) head() string {
+	const columns = " | found | seeds | CPU | faults | in the fixed version |\n| --- | --- | --- | --- | --- | --- |\n"
+	if slices.ContainsFunc(blind, func(other bug) bool { return other.name == b.name }) {
+		return "\n| bug, with a blind suite" + columns
+	}
+	return "| bug" + columns
 }
 
 // measure searches for a bug, shrinks its failure, and searches the fixed version.
@@ -84,7 +98,7 @@ func (t table) measure(ctx context.Context, lab driver.Lab, b bug) (r row, err e
 
 // choose returns the named bugs, or all.
 func choose(names []string) ([]bug, error) {
-	return driver.Choose("bug", bugs, func(b bug) string { return b.name }, names)
+	return driver.Choose("bug", slices.Concat(bugs, blind), func(b bug) string { return b.name }, names)
 }
 
 // buildPeerlab builds the peerlab of this checkout into a folder.
