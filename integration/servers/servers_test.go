@@ -21,8 +21,12 @@ func TestExamples(t *testing.T) {
 		{"small meshes of gossipsub", "run --runner sim --seed 1 --set d=2 gossipsub/split.lab", "\nPASS ", 0},
 		{"a pause in identify", "run --runner sim --seed 1 findings/gossipsub/identify.lab", `it has "0"`, 1},
 		{"a short pause in identify", "run --runner sim --seed 1 --set pause=3s findings/gossipsub/identify.lab", "\nPASS ", 0},
+		{"a quick return to gossipsub", "run --runner sim --seed 1 findings/gossipsub/return.lab", `p1  output ""`, 1},
+		{"a late return to gossipsub", "run --runner sim --seed 1 --set down=2m findings/gossipsub/return.lab", "\nPASS ", 0},
 		{"the snapshot of serf", "run --runner sim --seed 1 findings/serf/snapshot.lab", `p3  {"alive":["p3"],`, 1},
 		{"a flushed snapshot of serf", "run --runner sim --seed 1 --set gap=1s findings/serf/snapshot.lab", "\nPASS ", 0},
+		{"a quick return to serf", "run --runner sim --seed 1 findings/serf/tags.lab", `"told":{"p1":"new","p2":"old"}`, 1},
+		{"a late return to serf", "run --runner sim --seed 1 --set down=5s findings/serf/tags.lab", "\nPASS ", 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			cmd := exec.CommandContext(t.Context(), peerlab, strings.Fields("coordinator "+tt.args)...)
