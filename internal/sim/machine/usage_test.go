@@ -24,7 +24,7 @@ func TestUsage(t *testing.T) {
 		p.Freeze()
 		l.Run(time.Minute) // its timer is due now, but must not run
 		fork := l.Fork()
-		defer fork.Close()
+		t.Cleanup(fork.Close)
 		for _, p := range []*Process{p, fork.Process(p.ID)} {
 			if p.Sockets() != 3*rounds || p.Goroutines() != 1+5*rounds {
 				t.Errorf("%s: got %d sockets and %d goroutines after %d rounds", mode, p.Sockets(), p.Goroutines(), rounds)

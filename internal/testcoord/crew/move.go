@@ -66,18 +66,22 @@ func (c *Crew) Relocate(name, to string) (found bool, err error) {
 	}
 	for _, a := range slices.Backward(former.had) {
 		holder, inUse := c.holder(a)
-		if inUse || holder == p {
-			continue
+		if !inUse && holder != p {
+			return true, c.inherit(p, a, holder, to)
 		}
-		defer c.reserve(p)
-		if holder != nil {
-			if err := c.moveToFresh(holder); err != nil {
-				return true, err
-			}
-		}
-		return true, c.moveTo(p, a, ", which "+to+" had")
 	}
 	return false, nil
+}
+
+// inherit gives a peer an address that a former one had. Its holder, which may be nil, gets a fresh one.
+func (c *Crew) inherit(p *peer, a Address, holder *peer, former string) error {
+	defer c.reserve(p)
+	if holder != nil {
+		if err := c.moveToFresh(holder); err != nil {
+			return err
+		}
+	}
+	return c.moveTo(p, a, ", which "+former+" had")
 }
 
 // holder returns the peer that has an address, or nil. inUse is set if it runs there, or is about to.
