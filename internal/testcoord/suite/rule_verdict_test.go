@@ -116,9 +116,6 @@ func TestAgreementOnMovingValues(t *testing.T) {
 		"a lag within the limit":  {"invariant all within 3s agree on role / " + slow + "bob move hN 500ms 2500ms" + run, "held"},
 		"a lag beyond the limit":  {same + slow + "bob move hN 500ms 2500ms" + run, fork},
 		"a lag and a pause":       {same + slow + "bob move hN 500ms 600ms / " + then + "lab freeze bob / " + then + "lab thaw bob" + run, "held"},
-		"a lag and a late answer": {
-			same + slow + "bob move hN 500ms 900ms / " + then + "alice,carol dawdle 3s / " + then + "all dawdle 0s" + run, "held",
-		},
 		"one peer hangs for a while": {
 			same + slow + "bob dawdle 2500ms 3100ms / bob dawdle 0s 4s" + run, "held",
 		},
@@ -154,6 +151,27 @@ func TestAgreementOnMovingValues(t *testing.T) {
 		"within, a lag":               {slow + "bob move hN 500ms 200ms / expect all agree on role", "held"},
 		"within, values never equal":  {counts + "bob move N 1ms 33ms / expect all agree on role", fork + " uncompared:alice,bob,carol"},
 	})
+}
+
+// TestLateAnswersAreNoFork has two peers that miss several values, and one that lags. Which values the lab sees depends
+// on the order of equal timers, so it may warn that it could not compare some.
+func TestLateAnswersAreNoFork(t *testing.T) {
+	t.Parallel()
+	var opt testOptions
+	opt.Faults = &kernel{} // fake peers have no events about faults
+	l, r, err := runSuite(t, `peers alice bob carol
+invariant all agree on role
+all move hN 500ms
+bob move hN 500ms 900ms
+lab sleep 3s
+alice,carol dawdle 3s
+lab sleep 3s
+all dawdle 0s
+lab sleep 10s
+`, opt, nil)
+	if got, _, _ := strings.Cut(verdictOfRule(r.Run), " uncompared:"); err != nil || got != "held" {
+		t.Errorf("got %q and error %v, want that the rule holds\n%s", got, err, l.out.String())
+	}
 }
 
 func TestSlowClient(t *testing.T) {
