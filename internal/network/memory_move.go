@@ -2,8 +2,8 @@ package network
 
 import "cmp"
 
-// Move gives the host with this first address one that no other host has. Its name, its links and its traffic
-// follow it. Nothing answers at the old address, until a host moves there. The host must have no processes.
+// Move gives a host an unused address. The host is identified by its first address, and must have no processes.
+// Its name, its links and its traffic follow it. Nothing answers at the old address, until a host moves there.
 func (m *Memory) Move(first, to string) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()

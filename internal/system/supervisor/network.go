@@ -35,7 +35,9 @@ func (m *machine) SetFaults(_ context.Context, r *supervisorv1.SetFaultsRequest)
 }
 
 // ResetConnection implements MachineService.
-func (m *machine) ResetConnection(_ context.Context, r *supervisorv1.ResetConnectionRequest) (*supervisorv1.ResetConnectionResponse, error) {
+func (m *machine) ResetConnection(
+	_ context.Context, r *supervisorv1.ResetConnectionRequest,
+) (*supervisorv1.ResetConnectionResponse, error) {
 	rule, err := network.ParseReset(r.GetRule())
 	if err != nil {
 		return nil, status.Errorf(codes.InvalidArgument, "%s: %v", r.GetRule(), err)
