@@ -37,6 +37,7 @@ type stream struct {
 	peer     context.Context // ends when the peer gives up
 	call     context.Context // ends with peer, and when the coordinator has ended the stream
 	requests chan *testcoordv1.AttachRequest
+	closed   bool // set by CloseSend; as with gRPC, that must not run beside Send
 
 	mu        sync.Mutex
 	changed   sync.Cond
@@ -70,7 +71,7 @@ type peerEnd struct {
 }
 
 func (e peerEnd) Send(m *testcoordv1.AttachRequest) error {
-	if e.call.Err() != nil {
+	if e.closed || e.call.Err() != nil {
 		return io.EOF
 	}
 	events := m.GetEvents().GetEvents()
@@ -86,6 +87,7 @@ func (e peerEnd) Send(m *testcoordv1.AttachRequest) error {
 }
 
 func (e peerEnd) CloseSend() error {
+	e.closed = true
 	close(e.requests)
 	return nil
 }

@@ -72,6 +72,18 @@ func TestStreamEndsWithItsHost(t *testing.T) {
 	}
 }
 
+// TestSendAfterCloseSend has an agent that reports a stuck command just when its peer ends.
+func TestSendAfterCloseSend(t *testing.T) {
+	t.Parallel()
+	s, end := newStream(t.Context(), network.NewMemory().Host("10.0.0.1"))
+	defer end()
+	peer := peerEnd{stream: s}
+	_ = peer.CloseSend()
+	if err := peer.Send(&testcoordv1.AttachRequest{}); err == nil {
+		t.Error("a closed stream has taken a message")
+	}
+}
+
 func TestStreamEndsWithItsPeer(t *testing.T) {
 	t.Parallel()
 	ctx, kill := context.WithCancel(t.Context())
