@@ -3,7 +3,6 @@ package crew
 import (
 	"context"
 	"fmt"
-	"math"
 	"strings"
 	"time"
 
@@ -56,16 +55,10 @@ func (c *Crew) Dismiss(names []string) error { return c.eachRunning(names, c.dis
 
 func (c *Crew) dismiss(i *instance) error {
 	err := c.end(i, "stop")
-	var panicked record.FailureKind
-	if i.exitStatus() != "" {
-		panicked = GoPanic(i.process.Tail(math.MaxInt), c.Names())
-	}
 	switch {
-	case c.wasKilled(i), err == nil && panicked == "":
+	case err == nil, c.wasKilled(i):
 		return nil
-	case err == nil: // end does not judge the status of a server
-		err = fmt.Errorf("%s crashed after SIGTERM (%s)", i.peer.Name, panicked)
-	case panicked != "":
+	case c.panicOf(i) != "":
 		return err
 	}
 	c.warn(record.Tolerated.At([]string{i.peer.Name}, "%s", err).About("stop"))

@@ -29,22 +29,26 @@ type talkativeLife struct {
 
 func (l talkativeLife) Tail(int) []string { return []string{l.line} }
 
-// TestDismissWarnsOfAPanic checks that only a panic counts, since many servers end with an error after SIGTERM.
-func TestDismissWarnsOfAPanic(t *testing.T) {
+// TestStopWarnsOfAPanic checks that only a panic counts, since many servers end with an error after SIGTERM.
+func TestStopWarnsOfAPanic(t *testing.T) {
 	t.Parallel()
-	for line, warns := range map[string]bool{"panic: close of closed channel": true, "goodbye": false} {
-		synctest.Test(t, func(t *testing.T) {
-			names, book := []string{"a"}, record.New(record.Run{})
-			program := talkative{&mortal{lives: []time.Duration{time.Hour}}, line}
-			c := New(names, Options{Book: book, Program: program, Machine: func(string) Machine { return Bare{} }})
-			defer c.Close()
-			if err := c.Start(t.Context(), names); err != nil {
-				t.Fatal(err)
-			}
-			err := c.Dismiss(names)
-			if gaps := fmt.Sprint(book.Run().Gaps); err != nil || strings.Contains(gaps, "a crashed after SIGTERM") != warns {
-				t.Errorf("after %q: got the error %v and the warnings %s", line, err, gaps)
-			}
-		})
+	for _, stop := range []func(*Crew, []string) error{
+		(*Crew).Dismiss, func(c *Crew, names []string) error { return c.Stop(t.Context(), names) },
+	} {
+		for line, warns := range map[string]bool{"panic: close of closed channel": true, "goodbye": false} {
+			synctest.Test(t, func(t *testing.T) {
+				names, book := []string{"a"}, record.New(record.Run{})
+				program := talkative{&mortal{lives: []time.Duration{time.Hour}}, line}
+				c := New(names, Options{Book: book, Program: program, Machine: func(string) Machine { return Bare{} }})
+				defer c.Close()
+				if err := c.Start(t.Context(), names); err != nil {
+					t.Fatal(err)
+				}
+				err := stop(c, names)
+				if gaps := fmt.Sprint(book.Run().Gaps); err != nil || strings.Contains(gaps, "a crashed after SIGTERM") != warns {
+					t.Errorf("after %q: got the error %v and the warnings %s", line, err, gaps)
+				}
+			})
+		}
 	}
 }

@@ -3,6 +3,7 @@ package crew
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -49,10 +50,24 @@ func (c *Crew) end(i *instance, why string) error {
 	}
 	killed := endProcess(i.process, limit)
 	<-i.ended
-	if killed && why == "stop" {
+	if why != "stop" {
+		return nil
+	}
+	if killed {
 		return &killedError{i.peer.Name, limit}
 	}
+	if kind := c.panicOf(i); kind != "" { // a status alone says nothing, since many servers end with an error after SIGTERM
+		c.warn(record.Tolerated.At([]string{i.peer.Name}, "%s crashed after SIGTERM (%s)", i.peer.Name, kind).About("stop"))
+	}
 	return nil
+}
+
+// panicOf returns the kind of the panic with which a process has ended, or "".
+func (c *Crew) panicOf(i *instance) record.FailureKind {
+	if i.exitStatus() == "" {
+		return ""
+	}
+	return GoPanic(i.process.Tail(math.MaxInt), c.Names())
 }
 
 // killedError is returned for a program that had to be killed, because it did not end after SIGTERM.
