@@ -10,8 +10,8 @@ import (
 // Settings limit what a Generator draws.
 type Settings struct {
 	Kinds []Kind
-	// Usual is set if the suite has not chosen the kinds one by one.
-	Usual bool
+	// Named are those of the kinds that the suite has asked for by name.
+	Named []Kind
 	Peers []string
 	// Length is how long the chaos lasts, or 0 if that is not known.
 	Length time.Duration

@@ -21,7 +21,9 @@ func draw(seed uint64, s Settings, aim string, possible func(Kind, string) bool)
 	for _, k := range All {
 		free[k] = slices.DeleteFunc(slices.Clone(s.Peers), func(name string) bool { return !possible(k, name) })
 	}
-	s.Usual = slices.Equal(s.Kinds, Usual)
+	if s.Named == nil && !slices.Equal(s.Kinds, Usual) {
+		s.Named = s.Kinds
+	}
 	s.Took = func(string, Phase) time.Duration { return time.Second }
 	g := New(rand.New(rand.NewPCG(seed, 0)), s)
 	for at := g.Pause(0); at < s.Length-time.Millisecond && len(all) < 300; at += g.Pause(at) + 1 {
@@ -97,6 +99,22 @@ func TestVariety(t *testing.T) {
 		if !slices.ContainsFunc(all, is) {
 			t.Errorf("%d faults lack %s", len(all), what)
 		}
+	}
+}
+
+// TestNamedKindIsNotRare compares "usual" with "usual,stop". A quarter of the seeds should stop peers, or half of them.
+func TestNamedKindIsNotRare(t *testing.T) {
+	t.Parallel()
+	seedsWithStops := func(named ...Kind) (n int) {
+		for seed := range uint64(1000) {
+			if g := New(rand.New(rand.NewPCG(seed, 0)), Settings{Kinds: Usual, Named: named}); g.weights[Stop] == weights[Stop] {
+				n++
+			}
+		}
+		return n
+	}
+	if usual, named := seedsWithStops(), seedsWithStops(Stop); usual < 200 || usual > 300 || named < 450 || named > 550 {
+		t.Errorf("of 1000 seeds, %d have many stops, and %d if the kind is named; want about 250 and 500", usual, named)
 	}
 }
 
