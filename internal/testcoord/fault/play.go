@@ -23,6 +23,8 @@ type Span struct {
 	Gate   *Gate
 	// Limits may be nil.
 	Limits *Limits
+	// Deliberate is set if the step exists to take most peers down. A failure then gets no Hint.
+	Deliberate bool
 	// Begun is called when the times of the faults begin to count.
 	Begun func()
 }
@@ -180,7 +182,7 @@ func (p *play) strike(ctx context.Context, f chaos.Fault) (end func() error, err
 	} else {
 		end, err = p.begin(ctx, f, true)
 	}
-	if p.churn == nil && len(p.imposed()) == 0 && len(chaos.Down(p.crew.Present(), f)) > 0 {
+	if p.churn == nil && !p.Deliberate && len(p.imposed()) == 0 && len(chaos.Down(p.crew.Present(), f)) > 0 {
 		p.down.noteOutage(at)
 	}
 	return end, err

@@ -196,6 +196,7 @@ func TestHintAtLimits(t *testing.T) {
 		"faults for 5s\nlab kill p1,p2 at 1s for 1s\nlab kill p3 at 3s for 1s\nend":            "",
 		"faults at most 5 down for 5s\nlab kill all at 1s for 1s\nend":                         "",
 		"faults for 5s &\nlab kill all at 1s for 1s\nend":                                      "",
+		"lab outage p1 | * for 1m":                                                             "",
 		"lab kill all\nlab restart all":                                                        "",
 	} {
 		l, r, _ := runSuite(t, "peers p[1..5]\nall init\n"+lines+"\np1 fail", testOptions{}, nil)

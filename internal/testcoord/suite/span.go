@@ -38,6 +38,7 @@ func (s *Span) read(l words.Line) error {
 func (f *flow) play(ctx context.Context, s Span, limits Limits, source fault.Source) error {
 	surveyor := f.coord.judge.NewSurveyor()
 	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(limits, surveyor), Begun: f.begun}
+	_, span.Deliberate = f.step.Action.(*Outage)
 	if s.Between {
 		span.Gate = f.coord.between.Gate
 	}
