@@ -6,9 +6,9 @@
 //	sender:   uplink → latency
 //	receiver: partitions and loss → duplicates → limits of faults and downlink
 //
-// So a sender notices no drops, unless Routes takes its route away, and multicast meets the faults of each receiver, including the
-// latency. A bootstrap service outside of the lab makes no faults, so the peer makes those of both
-// directions.
+// So a sender notices no drops, unless Routes takes its route away. Multicast meets the faults of each
+// receiver, including the latency. A bootstrap service outside of the lab makes no faults, so the
+// peer makes those of both directions.
 //
 // Filters, which are programs of classic BPF, choose the packets. The kernel replaces each filter in
 // one step. Packets wait in trees of htb classes, whose leaves are netem queues if they delay. A
