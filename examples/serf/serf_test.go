@@ -14,12 +14,13 @@ func TestSuite(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	for name, flags := range map[string]string{
-		"processes":  "--runner process",
-		"simulation": "--runner sim --seed 1 --verify",
+		"processes":  "serf.lab --runner process",
+		"simulation": "serf.lab --runner sim --seed 1 --verify",
+		"no route":   "testdata/unreachable.lab --runner sim --seed 1",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			args := append([]string{"coordinator", "run", "serf.lab"}, strings.Fields(flags)...)
+			args := append([]string{"coordinator", "run"}, strings.Fields(flags)...)
 			if out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput(); err != nil {
 				t.Errorf("%v\n%s", err, out)
 			}
