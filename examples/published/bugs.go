@@ -21,7 +21,7 @@ var (
 	noStream = sign{kind: "no-recovery", message: "stream not found"}
 )
 
-// bugs lists the bugs, cheapest first. Add a bug before you search for it, and keep it if peerlab misses it.
+// bugs lists the bugs. Add a bug before you search for it, and keep it if peerlab misses it.
 var bugs = []bug{
 	{"goleveldb-335", "https://github.com/syndtr/goleveldb/issues/335", "module=fixed", []sign{{message: `field 'comparer'\): missing`}}},
 	{"buntdb-71", "https://github.com/tidwall/buntdb/issues/71", "module=fixed", []sign{{message: `\d unexpected EOF`}}},

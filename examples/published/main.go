@@ -1,4 +1,4 @@
-// Command published searches for published bugs, and prints the tables of docs/findings.md. Run it in
+// Command published searches for published bugs, and prints the rows of docs/findings.md. Run it in
 // the folder with the suites:
 //
 //	go run . [flags] [BUG…]
