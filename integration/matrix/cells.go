@@ -22,9 +22,11 @@ type subject struct {
 	messages string
 	// counts has steps that know the exact traffic, or "" if the program sends in the background.
 	counts string
-	// resets has steps that see the reset of a connection. If it is "", memberResets does.
+	// resets has steps that see the reset of a connection. If it is "", memberResets sees its event.
 	resets string
-	// moves has steps in which bob moves, and which show that he is elsewhere. It may be empty.
+	// noRoute has a step that sees the error of a send to bob, or "" if the program does not get it.
+	noRoute string
+	// moves has steps in which bob moves, or "". Only those of "server" see that his address has changed.
 	moves string
 	// only has the abilities that runs try. If it is nil, they try all.
 	only []suite.Ability
@@ -90,7 +92,7 @@ var subjects = []subject{
 		messages: "workload echo for 2s", counts: nodeCounts,
 	},
 	{
-		name: "server", bootstrap: "call bootstrap", counts: serverCounts, resets: serverResets,
+		name: "server", bootstrap: "call bootstrap", counts: serverCounts, resets: serverResets, noRoute: "alice call no-route",
 		moves: "lab move bob\n! alice call tell\nlab move bob to bob\n" + reach, // alice keeps his first address
 		spec:  program.Spec{Kind: program.Server, Start: program.Line{words.Variable(program.VarPort), words.Variable(program.VarBootstrap)}},
 		header: `program PLAIN $HOST:$PORT $PEERS $BOOTSTRAP
@@ -99,7 +101,7 @@ var subjects = []subject{
 	},
 	{
 		name: "fixed-ports", spec: program.Spec{Kind: program.Server}, bootstrap: "call bootstrap",
-		counts: serverCounts, resets: serverResets,
+		counts: serverCounts, resets: serverResets, noRoute: "alice call no-route",
 		moves: "lab move bob\n" + reach + "\n" + cuts("lab partition alice | bob", "lab heal"), // alice uses his name
 		header: `program PLAIN :8080 alice:8080,bob:8080
 			ready within 2m GET http://localhost:8080/hello
@@ -161,7 +163,7 @@ var trials = []trial{
 	{suite.CanLimit, "link bob down 200KB/s", "lab heal\nalice call tell-much"},
 	{suite.CanLose, "", cuts("lab loss 100% alice <-> bob", "lab heal")},
 	{suite.CanDelay, "", cuts("lab latency 2s alice <-> bob", "lab heal")},
-	{suite.CanFailSends, "", cuts("lab unreachable alice | bob", "lab heal")},
+	{suite.CanFailSends, "", cuts("lab unreachable alice | bob\nNOROUTE", "lab heal")},
 	{suite.CanReset, "", "RESETS"},
 	{suite.CanFreeze, "", cuts("lab freeze bob", "lab thaw bob")},
 	{suite.CanStall, "", `bob call lock-often
@@ -261,7 +263,7 @@ func (s subject) lines(trials ...trial) (header, steps []string) {
 	}
 	own := strings.NewReplacer("JOIN", strings.ReplaceAll(s.join, "WHO", "bob"), "CAROL", strings.ReplaceAll(s.join, "WHO", "carol"),
 		"RESETS", strings.ReplaceAll(cmp.Or(s.resets, memberResets), "\t", ""),
-		"REJOIN", strings.ReplaceAll(s.join, "WHO", "all"), "MOVES", s.moves,
+		"REJOIN", strings.ReplaceAll(s.join, "WHO", "all"), "MOVES", s.moves, "NOROUTE", s.noRoute,
 		"ASK", s.bootstrap, "MESSAGES", s.messages, "COUNTS", strings.ReplaceAll(s.counts, "\t", ""), "\t", "")
 	split := func(texts []string) []string {
 		lines := strings.Split(own.Replace(strings.Join(texts, "\n")), "\n")

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -56,6 +57,9 @@ func (p *Probe) try(ctx context.Context, request string) error {
 		ctx, stop := context.WithTimeout(ctx, time.Second)
 		defer stop()
 		return p.Tell(ctx, "hello")
+	case "no-route":
+		err := p.try(ctx, "tell")
+		return must(errors.Is(err, syscall.EHOSTUNREACH), fmt.Sprint("a message to bob has ended with: ", err))
 	case "tell-much":
 		from := time.Now()
 		err := p.Tell(ctx, strings.Repeat("x", 200_000))
