@@ -25,7 +25,7 @@ func TestExamples(t *testing.T) {
 		{"a late return to gossipsub", "run --runner sim --seed 1 --set down=2m findings/gossipsub/return.lab", "\nPASS ", 0},
 		{"the snapshot of serf", "run --runner sim --seed 1 findings/serf/snapshot.lab", `p3  {"alive":["p3"],`, 1},
 		{"a flushed snapshot of serf", "run --runner sim --seed 1 --set gap=1s findings/serf/snapshot.lab", "\nPASS ", 0},
-		{"a quick return to serf", "run --runner sim --seed 1 findings/serf/tags.lab", `"told":{"p1":"new","p2":"old"}`, 1},
+		{"a quick return to serf", "run --runner sim --seed 1 findings/serf/tags.lab", `"p2":"new"},"told":{"p1":"new","p2":"old"}`, 1},
 		{"a late return to serf", "run --runner sim --seed 1 --set down=5s findings/serf/tags.lab", "\nPASS ", 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

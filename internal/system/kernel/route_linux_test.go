@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/testkit/need"
 )
 
-// TestRoutesOfContainers has the addresses that package netns lacks. Its namespace has no routes, so
+// TestRoutesOfContainers covers an address with a port, and IPv6. Its namespace has no routes, so
 // the sends that no rule refuses get another error.
 func TestRoutesOfContainers(t *testing.T) {
 	t.Parallel()

@@ -53,7 +53,7 @@ func TestUsage(t *testing.T) {
 	}
 }
 
-// TestUsageOfAnotherUser has the capabilities of root in a container.
+// TestUsageOfAnotherUser reads another user's process without CAP_SYS_PTRACE, like root in a container.
 func TestUsageOfAnotherUser(t *testing.T) {
 	need.Root(t)
 	s := startHoard(t, Options{Itself: itself, User: &User{ID: 65534, Group: 65534}})

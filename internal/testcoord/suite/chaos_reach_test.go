@@ -82,11 +82,18 @@ func TestChaosWithoutRights(t *testing.T) {
 		kinds  string
 		denied network.FaultKind
 		passes bool
-	}{{"usual", network.Reset, true}, {"usual", network.Partition, false}, {"reset,loss", network.Reset, false}} {
+		want   string
+	}{
+		{"usual", network.Reset, true, "without reset: permission denied"},
+		{"usual", network.Partition, false, "partition: permission denied"},
+		{"reset,loss", network.Reset, false, "reset: permission denied"},
+	} {
 		lacks := func(k network.FaultKind) error { return map[network.FaultKind]error{tt.denied: os.ErrPermission}[k] }
 		opt := testOptions{RunOptions: RunOptions{Seed: 1, Lacks: lacks}}
-		if l, r, _ := runSuite(t, "peers alice bob\nlab chaos "+tt.kinds+" for 10s", opt, nil); r.OK() != tt.passes {
+		l, r, _ := runSuite(t, "peers alice bob\nlab chaos "+tt.kinds+" for 10s", opt, nil)
+		if r.OK() != tt.passes {
 			t.Errorf("%s, without the right to %s: got\n%s", tt.kinds, tt.denied, l.out.String())
 		}
+		wantOutput(t, l, tt.want)
 	}
 }

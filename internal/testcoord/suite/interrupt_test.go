@@ -34,6 +34,7 @@ func endings(r *result, name string) (out []string) {
 	return out
 }
 
+// TestInterruptions checks the lives of a peer. One that is killed before it attaches counts as ending for another 100 ms.
 func TestInterruptions(t *testing.T) {
 	t.Parallel()
 	const back = "\nexpect all within 1ms members alive = 2\nlab kill all"
@@ -100,7 +101,7 @@ func TestChaosRepeatsAsBlock(t *testing.T) {
 	}
 }
 
-// TestChaosToleratesAPeerThatDoesNotEnd has a program that passed chaos when that only killed.
+// TestChaosToleratesAPeerThatDoesNotEnd checks that a peer that ignores a stop causes only a warning.
 func TestChaosToleratesAPeerThatDoesNotEnd(t *testing.T) {
 	t.Parallel()
 	r, out := runSlowly(t, "lab chaos stop at bob for 5s\nlab kill bob")
