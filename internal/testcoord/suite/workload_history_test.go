@@ -28,22 +28,29 @@ func TestWorkloadsDemandRecovery(t *testing.T) {
 	const restart = " rate 50 &\nlab sleep 1s\nlab kill bob\nlab restart bob"
 	all := failingFrom(func(request) bool { return true })
 	carol := failingFrom(func(r request) bool { return r.peer == "carol" })
+	gone := only("list", func(r request) (any, error) {
+		if r.n < 30 {
+			return nil, errBusy
+		}
+		return nil, errors.New("the set is gone")
+	})
 	for name, c := range map[string]struct {
 		steps  string
 		quirk  quirk
 		result record.Result
 		want   string
 	}{
-		"set":                {set + restart, all, record.Broken, "invalid: no peer has recovered"},
-		"register":           {register + restart, all, record.Broken, "invalid: no peer has recovered"},
-		"without faults":     {set + " rate 50", all, record.Broken, "no peer has recovered"},
-		"with a mild fault":  {"lab latency 5ms\n" + register, all, record.Broken, "no peer has recovered"},
-		"one key":            {register, failingFrom(func(r request) bool { return r.args[0] == "k2" }), record.Broken, "get k2"},
-		"set, a peer is out": {"lab kill bob\n" + set + " rate 80", all, record.Empty, `"kill bob" has not ended`},
-		"register, the same": {"lab freeze bob\n" + register, all, record.Held, `"freeze bob" has not ended`},
-		"set, one peer":      {set + restart, carol, record.Held, "warning: carol answered no read after"},
-		"register, one peer": {register + restart, carol, record.Held, "warning: carol answered no read after"},
-		"late":               {register + restart, failingFrom(func(r request) bool { return r.n < 260 }), record.Held, ""},
+		"set":                  {set + restart, all, record.Broken, "invalid: no peer has recovered"},
+		"register":             {register + restart, all, record.Broken, "invalid: no peer has recovered"},
+		"the error that stays": {set + restart, gone, record.Broken, "list: the set is gone"},
+		"without faults":       {set + " rate 50", all, record.Broken, "no peer has recovered"},
+		"with a mild fault":    {"lab latency 5ms\n" + register, all, record.Broken, "no peer has recovered"},
+		"one key":              {register, failingFrom(func(r request) bool { return r.args[0] == "k2" }), record.Broken, "get k2"},
+		"set, a peer is out":   {"lab kill bob\n" + set + " rate 80", all, record.Empty, `"kill bob" has not ended`},
+		"register, the same":   {"lab freeze bob\n" + register, all, record.Held, `"freeze bob" has not ended`},
+		"set, one peer":        {set + restart, carol, record.Held, "warning: carol answered no read after"},
+		"register, one peer":   {register + restart, carol, record.Held, "warning: carol answered no read after"},
+		"late":                 {register + restart, failingFrom(func(r request) bool { return r.n < 260 }), record.Held, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

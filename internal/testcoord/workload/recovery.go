@@ -203,10 +203,11 @@ func (h *history) unrecovered(silent []*operation) (found record.Verdict) {
 	what, stored, shown := silent[0].Type, h.acknowledged(), silent[:min(len(silent), most)]
 	help := fmt.Sprintf("the peers had %s without faults. If they need longer, raise the setting recovery", h.Recovery)
 	if _, byType := count(h.ops); len(stored) == 0 || byType[what].answered == 0 {
-		if len(h.faults()) == 0 { // the request may just be wrong
-			help = ""
+		cause := []string{h.errorOf(silent[0])} // earlier errors may come from the faults
+		if len(h.faults()) == 0 {               // the request may just be wrong
+			help, cause = "", h.firstError(what)
 		}
-		found = bad(noRecovery, help, h.firstError(what), "no %s succeeded", what)
+		found = bad(noRecovery, help, cause, "no %s succeeded", what)
 	} else {
 		shown = append([]*operation{stored[len(stored)-1]}, shown...)
 		found = bad(noRecovery, help, phrase.Each(shown, (*operation).String),

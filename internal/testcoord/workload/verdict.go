@@ -170,12 +170,17 @@ func (h *history) fewAnswers() string {
 func (h *history) firstError(what string) []string {
 	for _, o := range h.ops {
 		if !o.Passed() && (what == "" || what == o.Type) {
-			name := o.Type
-			if h.Commands != nil {
-				name = o.Line
-			}
-			return []string{fmt.Sprintf("%s at %s: %s: %s", o.Peer, at(o.Start), name, o.Err)}
+			return []string{h.errorOf(o)}
 		}
 	}
 	return nil
+}
+
+// errorOf describes a request that has failed.
+func (h *history) errorOf(o *operation) string {
+	name := o.Type
+	if h.Commands != nil {
+		name = o.Line
+	}
+	return fmt.Sprintf("%s at %s: %s: %s", o.Peer, at(o.Start), name, o.Err)
 }
