@@ -23,6 +23,8 @@ func TestExamples(t *testing.T) {
 		{"a short pause in identify", "run --runner sim --seed 1 --set pause=3s findings/gossipsub/identify.lab", "\nPASS ", 0},
 		{"a quick return to gossipsub", "run --runner sim --seed 1 findings/gossipsub/return.lab", `p1  output ""`, 1},
 		{"a late return to gossipsub", "run --runner sim --seed 1 --set down=2m findings/gossipsub/return.lab", "\nPASS ", 0},
+		{"islands of a DHT", "run --runner sim --seed 1 findings/kad/islands.lab", `p4  it has "1"`, 1},
+		{"a lone peer of a DHT", "run --runner sim --seed 1 --set side=p3 findings/kad/islands.lab", "\nPASS ", 0},
 		{"the snapshot of serf", "run --runner sim --seed 1 findings/serf/snapshot.lab", `p3  {"alive":["p3"],`, 1},
 		{"a flushed snapshot of serf", "run --runner sim --seed 1 --set gap=1s findings/serf/snapshot.lab", "\nPASS ", 0},
 		{"a quick return to serf", "run --runner sim --seed 1 findings/serf/tags.lab", `"p2":"new"},"told":{"p1":"new","p2":"old"}`, 1},
