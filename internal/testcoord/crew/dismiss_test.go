@@ -11,22 +11,23 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// talkative is a mortal whose processes have printed a line.
+// talkative is a mortal whose processes have printed a line, and end with a status.
 type talkative struct {
 	*mortal
-	line string
+	line, status string
 }
 
 func (p talkative) Start(ctx context.Context, name string, m Machine) (Process, error) {
 	process, err := p.mortal.Start(ctx, name, m)
-	return talkativeLife{process, p.line}, err
+	return talkativeLife{process, p.line, p.status}, err
 }
 
 type talkativeLife struct {
 	Process
-	line string
+	line, status string
 }
 
+func (l talkativeLife) Status() string    { return l.status }
 func (l talkativeLife) Tail(int) []string { return []string{l.line} }
 
 // TestStopWarnsOfAPanic checks that only a panic counts, since many servers end with an error after SIGTERM.
@@ -35,18 +36,25 @@ func TestStopWarnsOfAPanic(t *testing.T) {
 	for _, stop := range []func(*Crew, []string) error{
 		(*Crew).Dismiss, func(c *Crew, names []string) error { return c.Stop(t.Context(), names) },
 	} {
-		for line, warns := range map[string]bool{"panic: close of closed channel": true, "goodbye": false} {
+		for _, tt := range []struct {
+			line, status string
+			warns        bool
+		}{
+			{"panic: close of closed channel", "exit status 2", true},
+			{"goodbye", "exit status 2", false},
+			{"SIGTERM: shutting down", "exit status 143", false},
+		} {
 			synctest.Test(t, func(t *testing.T) {
 				names, book := []string{"a"}, record.New(record.Run{})
-				program := talkative{&mortal{lives: []time.Duration{time.Hour}}, line}
+				program := talkative{&mortal{lives: []time.Duration{time.Hour}}, tt.line, tt.status}
 				c := New(names, Options{Book: book, Program: program, Machine: func(string) Machine { return Bare{} }})
 				defer c.Close()
 				if err := c.Start(t.Context(), names); err != nil {
 					t.Fatal(err)
 				}
 				err := stop(c, names)
-				if gaps := fmt.Sprint(book.Run().Gaps); err != nil || strings.Contains(gaps, "a crashed after SIGTERM") != warns {
-					t.Errorf("after %q: got the error %v and the warnings %s", line, err, gaps)
+				if gaps := fmt.Sprint(book.Run().Gaps); err != nil || strings.Contains(gaps, "a crashed after SIGTERM") != tt.warns {
+					t.Errorf("after %q: got the error %v and the warnings %s", tt.line, err, gaps)
 				}
 			})
 		}
