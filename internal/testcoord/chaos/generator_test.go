@@ -102,7 +102,7 @@ func TestVariety(t *testing.T) {
 	}
 }
 
-// TestNamedKindIsNotRare compares "usual" with "usual,stop". A quarter of the seeds should stop peers, or half of them.
+// TestNamedKindIsNotRare checks that a quarter of the seeds have many stops with "usual", and half of them with "usual,stop".
 func TestNamedKindIsNotRare(t *testing.T) {
 	t.Parallel()
 	seedsWithStops := func(named ...Kind) (n int) {

@@ -86,6 +86,7 @@ func TestChaosWithoutRights(t *testing.T) {
 	}{
 		{"usual", network.Reset, true, "without reset: permission denied"},
 		{"usual", network.Partition, false, "partition: permission denied"},
+		{"usual,reset", network.Reset, false, "reset: permission denied"},
 		{"reset,loss", network.Reset, false, "reset: permission denied"},
 	} {
 		lacks := func(k network.FaultKind) error { return map[network.FaultKind]error{tt.denied: os.ErrPermission}[k] }
@@ -95,5 +96,20 @@ func TestChaosWithoutRights(t *testing.T) {
 			t.Errorf("%s, without the right to %s: got\n%s", tt.kinds, tt.denied, l.out.String())
 		}
 		wantOutput(t, l, tt.want)
+	}
+}
+
+// TestNamingARareKind checks that "usual,stop" stops peers more often than plain chaos does.
+func TestNamingARareKind(t *testing.T) {
+	t.Parallel()
+	stops := func(kinds string) (n int) {
+		for seed := range uint64(10) {
+			faults := timedFaults(runSeed(t, seed, "peers alice bob carol\nlab chaos "+kinds+" every 1s longest 1s for 1m"))
+			n += strings.Count(strings.Join(faults, "\n"), "lab stop ")
+		}
+		return n
+	}
+	if usual, named := stops("usual"), stops("usual,stop"); 4*named < 5*usual {
+		t.Errorf("got %d stops, and %d if the line names them; want clearly more", usual, named)
 	}
 }
