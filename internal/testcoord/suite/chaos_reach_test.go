@@ -109,7 +109,21 @@ func TestNamingARareKind(t *testing.T) {
 		}
 		return n
 	}
-	if usual, named := stops("usual"), stops("usual,stop"); 4*named < 5*usual {
+	if usual, named := stops("usual"), stops("usual,stop"); 4*named <= 5*usual {
 		t.Errorf("got %d stops, and %d if the line names them; want clearly more", usual, named)
+	}
+}
+
+// TestUsualKeepsANamedKind has an application, whose plain chaos has no stalls.
+func TestUsualKeepsANamedKind(t *testing.T) {
+	t.Parallel()
+	for kinds, want := range map[string]bool{"usual": false, "usual,stall": true} {
+		s, err := parseFor("sim", "peers alice bob\nlab chaos "+kinds+" for 10s")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := s.Chaos[0].Action.(*Chaos).Kinds; slices.Contains(got, chaos.Stall) != want {
+			t.Errorf("%s: got the kinds %v; want stalls: %t", kinds, got, want)
+		}
 	}
 }
