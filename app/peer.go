@@ -43,8 +43,8 @@ var (
 type Peer interface {
 	// Self returns this member.
 	Self() Member
-	// Members returns all members that this peer knows, including itself, oldest first. Peers may
-	// disagree about their states.
+	// Members returns all members that this peer knows, including itself, oldest first. With the
+	// profile none, they are in the order of the roster. Peers may disagree about their states.
 	Members() []Member
 	// Dial returns a connection to the gRPC server of a member. All applications share the
 	// connection. It connects in the background, and the peer closes it when the member is gone.

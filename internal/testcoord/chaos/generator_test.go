@@ -102,7 +102,8 @@ func TestVariety(t *testing.T) {
 	}
 }
 
-// TestNamedKindIsNotRare checks that a quarter of the seeds have many stops with "usual", and half of them with "usual,stop".
+// TestNamedKindIsNotRare checks that a quarter of the seeds have many stops with "usual",
+// and half of them with "usual,stop".
 func TestNamedKindIsNotRare(t *testing.T) {
 	t.Parallel()
 	seedsWithStops := func(named ...Kind) (n int) {

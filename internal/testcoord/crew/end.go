@@ -56,7 +56,8 @@ func (c *Crew) end(i *instance, why string) error {
 	if killed {
 		return &killedError{i.peer.Name, limit}
 	}
-	// Many servers end with an error after SIGTERM, and some log "SIGTERM: …". A panic has both its words and its status.
+	// Many servers end with an error after SIGTERM, and some log "SIGTERM: …".
+	// So a panic counts only with its status.
 	if kind := c.panicOf(i); kind != "" && i.exitStatus() == panicStatus {
 		c.warn(record.Tolerated.At([]string{i.peer.Name}, "%s crashed after SIGTERM (%s)", i.peer.Name, kind).About("stop"))
 	}

@@ -34,7 +34,8 @@ func endings(r *result, name string) (out []string) {
 	return out
 }
 
-// TestInterruptions checks the lives of a peer. One that is killed before it attaches counts as ending for another 100 ms.
+// TestInterruptions checks the lives of a peer. If a peer is killed before it attaches,
+// its life lasts 100 ms longer.
 func TestInterruptions(t *testing.T) {
 	t.Parallel()
 	const back = "\nexpect all within 1ms members alive = 2\nlab kill all"
