@@ -72,16 +72,21 @@ func (t *Tree) Sockets() (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	sockets := map[string]bool{}
+	sockets, ended := map[string]bool{}, true
 	for _, pid := range all {
 		folder := fmt.Sprintf("/proc/%d/fd/", pid)
 		err := addSockets(sockets, folder)
 		if errors.Is(err, fs.ErrPermission) {
 			err = asOwner(folder, func() error { return addSockets(sockets, folder) })
 		}
-		if _, runs := memoryOf(pid); err != nil && runs {
+		_, runs := memoryOf(pid)
+		if err != nil && runs {
 			return 0, err
 		}
+		ended = ended && !runs
+	}
+	if ended {
+		return 0, os.ErrProcessDone
 	}
 	return uint64(len(sockets)), nil
 }
