@@ -44,7 +44,7 @@ func (c *Crew) crashKind(p Process) record.FailureKind {
 func kindOfCrash(status string, output, peers []string) record.FailureKind {
 	status = strings.TrimSuffix(status, " (core dumped)")
 	var kind record.FailureKind
-	if status != "" && (!abruptEnd().MatchString(status) || abort().MatchString(status)) {
+	if mayHaveReported(status) {
 		output = phrase.Each(output, func(line string) string {
 			return colors.ReplaceAllString(strings.TrimSuffix(line, "\r"), "")
 		})
@@ -54,6 +54,11 @@ func kindOfCrash(status string, output, peers []string) record.FailureKind {
 		return cmp.Or(kind, slug(strings.Fields(exit)))
 	}
 	return cmp.Or(kind, Symptom(status, peers))
+}
+
+// mayHaveReported reports whether a process with a status has failed, and had the time to say why.
+func mayHaveReported(status string) bool {
+	return status != "" && (!abruptEnd().MatchString(status) || abort().MatchString(status))
 }
 
 // GoPanic returns the kind of the last panic or fatal error in the output of a Go program, or "".

@@ -41,7 +41,11 @@ func TestStopWarnsOfAPanic(t *testing.T) {
 			warns        bool
 		}{
 			{"panic: close of closed channel", "exit status 2", true},
+			{"panic: close of closed channel", "exit status 1", true}, // behind a wrapper
+			{"panic: close of closed channel", "signal: aborted (core dumped)", true},
+			{"panic: recovered long ago", "signal: terminated", false},
 			{"goodbye", "exit status 2", false},
+			{"SIGTERM: shutting down", "exit status 1", false},
 			{"SIGTERM: shutting down", "exit status 143", false},
 		} {
 			synctest.Test(t, func(t *testing.T) {

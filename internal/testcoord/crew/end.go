@@ -56,20 +56,15 @@ func (c *Crew) end(i *instance, why string) error {
 	if killed {
 		return &killedError{i.peer.Name, limit}
 	}
-	// Many servers end with an error after SIGTERM, and some log "SIGTERM: …".
-	// So a panic counts only with its status.
-	if kind := c.panicOf(i); kind != "" && i.exitStatus() == panicStatus {
+	if kind := c.panicOf(i); kind != "" { // many servers end with an error after SIGTERM, so only a panic counts
 		c.warn(record.Tolerated.At([]string{i.peer.Name}, "%s crashed after SIGTERM (%s)", i.peer.Name, kind).About("stop"))
 	}
 	return nil
 }
 
-// panicStatus is how Go ends a process after a panic.
-const panicStatus = "exit status 2"
-
 // panicOf returns the kind of the panic with which a process has ended, or "".
 func (c *Crew) panicOf(i *instance) record.FailureKind {
-	if i.exitStatus() == "" {
+	if !mayHaveReported(i.exitStatus()) {
 		return ""
 	}
 	return GoPanic(i.process.Tail(math.MaxInt), c.Names())

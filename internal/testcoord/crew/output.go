@@ -79,8 +79,9 @@ const (
 	panicShown = 24 // lines of the panic, which begins with the innermost frames
 )
 
-// lastWords matches the line with which Go begins the report of a panic, a fatal error or a signal.
-var lastWords = regexp.MustCompile(`^(panic|fatal error|SIG[A-Z0-9]+): `)
+// lastWords matches the line with which Go begins the report of a panic, a fatal error or a signal. Go reports no
+// SIGTERM, but many servers log "SIGTERM: …".
+var lastWords = regexp.MustCompile(`^(panic|fatal error|SIG(QUIT|ILL|TRAP|ABRT|BUS|FPE|SEGV|STKFLT|EMT|SYS)): `)
 
 // tail returns the output that explains the failure of a process. Programs in other languages get as
 // many lines as a panic, because a stack trace of JavaScript begins with the error.
