@@ -87,6 +87,8 @@ func (c *Crew) attach(ctx context.Context, hello *testcoordv1.Hello) (*instance,
 	switch {
 	case c.closed:
 		return nil, status.Error(codes.Unavailable, "the run is over")
+	case ctx.Err() != nil: // the sender was killed, and i may belong to its next start
+		return nil, status.FromContextError(ctx.Err()).Err()
 	case i == nil || isClosed(i.ended) || i.endedBy != "" || !c.opt.Program.Attaches():
 		return nil, status.Errorf(codes.FailedPrecondition, "peer %q is not expected now", name)
 	case isClosed(i.up):

@@ -3,7 +3,10 @@ package crew
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/record"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
@@ -26,5 +29,33 @@ func TestStrangersAreNoted(t *testing.T) {
 	want := []string{"alice has its own socket at 127.0.0.1:7000, which faults do not affect; --runner netns affects it, too"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got notes %q, want %q", got, want)
+	}
+}
+
+// TestFaultMeetsAStop checks that a peer that ends while it takes a fault is no error, unless it ends by itself.
+func TestFaultMeetsAStop(t *testing.T) {
+	t.Parallel()
+	for _, endedBy := range []string{"stop", "kill", ""} {
+		synctest.Test(t, func(t *testing.T) {
+			c := New([]string{"alice"}, Options{Book: record.New(record.Run{}), StepTimeout: time.Minute})
+			c.mu.Lock()
+			alice := c.newInstance(c.peers["alice"])
+			alice.session = newSession(t.Context())
+			c.instanceUp(alice)
+			c.mu.Unlock()
+			time.AfterFunc(time.Second, func() {
+				c.mu.Lock()
+				defer c.mu.Unlock()
+				alice.askToEnd(endedBy)
+				c.instanceEnded(alice)
+			})
+			rule, err := network.ParseRule("loss 10%")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := c.Fault(t.Context(), rule); (err != nil) != (endedBy == "") {
+				t.Errorf("ended by %q: got the error %v", endedBy, err)
+			}
+		})
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
@@ -39,18 +40,17 @@ var (
 
 // kill ends an instance, even if its machine fails to become silent.
 func (c *Crew) kill(i *instance, signal Signal, silent bool) (err error) {
-	c.faults.mu.Lock() // the peer may be taking a fault of the network
 	c.mu.Lock()
 	i.askToEnd("kill")
 	if i.Kill = killNames[signal]; silent {
 		i.Kill, i.peer.unplugged = silentKillNames[signal], true
 	}
 	c.mu.Unlock()
-	c.faults.mu.Unlock()
 	if silent {
 		err = i.peer.machine.Unplug()
 	}
-	if err := i.process.Signal(signal); err != nil && !isClosed(i.process.Done()) {
+	// A process may have ended a moment before it is done, for example during its stop.
+	if err := i.process.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) && !isClosed(i.process.Done()) {
 		return err
 	}
 	<-i.ended

@@ -98,7 +98,8 @@ type Process interface {
 	// Done is closed when the process has ended. Status then returns how it failed, or "".
 	Done() <-chan struct{}
 	Status() string
-	// Signal reaches the process and all processes that it has started.
+	// Signal reaches the process and all processes that it has started. If they have ended, it may return
+	// os.ErrProcessDone, even before Done is closed.
 	Signal(s Signal) error
 	// Tail returns the last n lines of the output.
 	Tail(n int) []string
