@@ -64,8 +64,7 @@ const (
 
 // The values of subject.resets. After the restart, the servers have only one connection.
 const (
-	memberResets = `alice call tell
-		lab reset alice <-> bob on rpc
+	memberResets = `lab reset alice <-> bob on rpc
 		expect alice event fault kind=reset`
 	serverResets = `lab restart all
 		bob call socket-listen

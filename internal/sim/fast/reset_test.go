@@ -56,7 +56,8 @@ func TestResetNeedsAConnection(t *testing.T) {
 	} {
 		run := passes(t, specOfText(t, "x.lab", twoMembers+talk+line+"\n"+"alice msg again\nexpect bob within 1s event message text=again", nil))
 		got := run.Until(run.Duration).Episodes()
-		if len(got) != 1 || !strings.HasPrefix(got[0].String(), "reset alice <-> bob, at ") {
+		once := len(got) == 1 || len(got) > 1 && strings.Contains(line, "chaos") // it may meet further connections
+		if !once || !strings.HasPrefix(got[0].String(), "reset alice <-> bob, at ") {
 			t.Errorf("%s: got the faults %v, want one reset", line, got)
 		}
 		failures := simulated(t, specOfText(t, "x.lab", twoMembers+line, nil)).Failures()
