@@ -79,8 +79,8 @@ func TestExploreFindsOldReads(t *testing.T) {
 // With --fast, no fault reaches the files of raft.
 //
 // Some runs prove nothing. In one of a hundred, alice restarts just before "kv bootstrap", and makes
-// a cluster without a member that she does not know yet. In one of ten, all reads fail. Chance
-// breaks the bounds of this test about once in 300,000 times.
+// a cluster without a member that she does not know yet. In one of eight, all reads fail. Chance
+// breaks the bounds of this test about once in 100,000 times.
 func TestLeaderHasNoOldReads(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "search.json")
