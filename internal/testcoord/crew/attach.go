@@ -166,7 +166,7 @@ func (c *Crew) noteRefused(ctx context.Context, hello *testcoordv1.Hello, err er
 	}
 	c.mu.Lock()
 	p := c.peers[hello.GetName()]
-	if p != nil && p.instance != nil && p.instance.Interrupted != "" { // see lateHello
+	if ctx.Err() != nil || p != nil && p.instance != nil && p.instance.Interrupted != "" { // see lateHello
 		c.mu.Unlock()
 		return
 	}

@@ -41,11 +41,11 @@ func TestStopWarnsOfAPanic(t *testing.T) {
 			warns        bool
 		}{
 			{"panic: close of closed channel", "exit status 2", true},
-			{"panic: close of closed channel", "exit status 1", true}, // behind a wrapper
 			{"panic: close of closed channel", "signal: aborted (core dumped)", true},
 			{"panic: recovered long ago", "signal: terminated", false},
 			{"goodbye", "exit status 2", false},
-			{"SIGTERM: shutting down", "exit status 1", false},
+			{"fatal error: context canceled", "exit status 1", false},
+			{"SIGTERM: shutting down", "exit status 2", false},
 			{"SIGTERM: shutting down", "exit status 143", false},
 		} {
 			synctest.Test(t, func(t *testing.T) {
@@ -63,4 +63,38 @@ func TestStopWarnsOfAPanic(t *testing.T) {
 			})
 		}
 	}
+}
+
+// deaf is a talkative program that ignores SIGTERM.
+type deaf struct{ talkative }
+
+func (p deaf) Start(ctx context.Context, name string, m Machine) (Process, error) {
+	process, err := p.talkative.Start(ctx, name, m)
+	return deafLife{process}, err
+}
+
+type deafLife struct{ Process }
+
+func (l deafLife) Signal(s Signal) error {
+	if s == Terminate {
+		return nil
+	}
+	return l.Process.Signal(s)
+}
+
+func TestSlowStopIsNoPanic(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		names, book := []string{"a"}, record.New(record.Run{})
+		program := deaf{talkative{&mortal{lives: []time.Duration{time.Hour}}, "SIGTERM: shutting down", "signal: killed"}}
+		c := New(names, Options{Book: book, Program: program, Machine: func(string) Machine { return Bare{} }})
+		defer c.Close()
+		if err := c.Start(t.Context(), names); err != nil {
+			t.Fatal(err)
+		}
+		err := c.Dismiss(names)
+		if gaps := fmt.Sprint(book.Run().Gaps); err != nil || !strings.Contains(gaps, "a did not end within") {
+			t.Errorf("got the error %v and the warnings %s, want only a warning", err, gaps)
+		}
+	})
 }

@@ -56,11 +56,16 @@ func (c *Crew) end(i *instance, why string) error {
 	if killed {
 		return &killedError{i.peer.Name, limit}
 	}
-	if kind := c.panicOf(i); kind != "" { // many servers end with an error after SIGTERM, so only a panic counts
+	// Many servers end with an error after SIGTERM, and some log "fatal error: …".
+	// So a panic counts only with its status.
+	if kind := c.panicOf(i); kind != "" && panicStatus().MatchString(i.exitStatus()) {
 		c.warn(record.Tolerated.At([]string{i.peer.Name}, "%s crashed after SIGTERM (%s)", i.peer.Name, kind).About("stop"))
 	}
 	return nil
 }
+
+// panicStatus matches how Go ends a process after a panic. It aborts with GOTRACEBACK=crash.
+var panicStatus = pattern(`^exit status (2|134)$|^signal: abort`)
 
 // panicOf returns the kind of the panic with which a process has ended, or "".
 func (c *Crew) panicOf(i *instance) record.FailureKind {

@@ -56,6 +56,9 @@ func TestFaultMeetsAStop(t *testing.T) {
 			if err := c.Fault(t.Context(), rule); (err != nil) != (endedBy == "") {
 				t.Errorf("ended by %q: got the error %v", endedBy, err)
 			}
+			if err := c.faults.sendTo(t.Context(), c, c.Names()); err != nil {
+				t.Errorf("ended by %q: got the error %v for a peer that is down", endedBy, err)
+			}
 		})
 	}
 }
