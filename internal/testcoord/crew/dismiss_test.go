@@ -86,7 +86,7 @@ func TestSlowStopIsNoPanic(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		names, book := []string{"a"}, record.New(record.Run{})
-		program := deaf{talkative{&mortal{lives: []time.Duration{time.Hour}}, "SIGTERM: shutting down", "signal: killed"}}
+		program := deaf{talkative{&mortal{lives: []time.Duration{time.Hour}}, "panic: recovered long ago", "signal: killed"}}
 		c := New(names, Options{Book: book, Program: program, Machine: func(string) Machine { return Bare{} }})
 		defer c.Close()
 		if err := c.Start(t.Context(), names); err != nil {

@@ -57,14 +57,14 @@ func (c *Crew) end(i *instance, why string) error {
 		return &killedError{i.peer.Name, limit}
 	}
 	// Many servers end with an error after SIGTERM, and some log "fatal error: …".
-	// So a panic counts only with its status.
+	// So the exit status must also be that of a panic.
 	if kind := c.panicOf(i); kind != "" && panicStatus().MatchString(i.exitStatus()) {
 		c.warn(record.Tolerated.At([]string{i.peer.Name}, "%s crashed after SIGTERM (%s)", i.peer.Name, kind).About("stop"))
 	}
 	return nil
 }
 
-// panicStatus matches how Go ends a process after a panic. It aborts with GOTRACEBACK=crash.
+// panicStatus matches the status after a Go panic: 2, or an abort with GOTRACEBACK=crash.
 var panicStatus = pattern(`^exit status (2|134)$|^signal: abort`)
 
 // panicOf returns the kind of the panic with which a process has ended, or "".

@@ -29,7 +29,8 @@ func (c *Crew) InterruptStart(ctx context.Context, name string, after time.Durat
 	})
 }
 
-// InterruptStop asks a peer to leave and end, and kills it after a time. If it is done by then, hit is false.
+// InterruptStop asks a peer to leave and end, and kills it after a time.
+// If the stop is over by then, hit is false.
 func (c *Crew) InterruptStop(name string, after time.Duration, how chaos.Death) (hit bool, err error) {
 	err = c.eachRunning([]string{name}, func(i *instance) (err error) {
 		hit, err = c.interrupt(i, chaos.Stopping, after, how, func() error { return c.dismiss(i) })
