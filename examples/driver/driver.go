@@ -1,7 +1,7 @@
-// Package driver runs searches for the benchmarks in examples/bugs and examples/published. It
+// Package driver runs searches for the benchmarks in examples/bugs and findings/published. It
 // starts "coordinator explore", and reads the file of --json.
 //
-// It is a module without dependencies, so that it cannot change the versions in examples/published.
+// It is a module without dependencies, so that it cannot change the versions in findings/published.
 package driver
 
 import (

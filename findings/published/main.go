@@ -103,10 +103,9 @@ func choose(names []string) ([]bug, error) {
 
 // buildPeerlab builds the peerlab of this checkout into a folder.
 func buildPeerlab(ctx context.Context, dir string) (driver.Lab, error) {
-	// After -trimpath, peerlab would not find its own source from here.
-	lab, err := driver.Build(ctx, dir, "../..", "-trimpath=false", "./cmd/peerlab")
+	lab, err := driver.Build(ctx, dir, "../..", "./cmd/peerlab")
 	if err != nil {
-		return lab, fmt.Errorf("build peerlab, which only works in examples/published of a checkout: %w", err)
+		return lab, fmt.Errorf("build peerlab, which only works in findings/published of a checkout: %w", err)
 	}
 	return lab, nil
 }

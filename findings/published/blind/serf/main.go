@@ -53,7 +53,7 @@ func main() {
 }
 
 // note puts a member into a view, or takes it out. One that is leaving counts as alive, because it
-// can keep that state for ever: see examples/findings.
+// can keep that state for ever: see findings/new.
 func note(view member.View, m serf.Member) {
 	if m.Status == serf.StatusAlive || m.Status == serf.StatusLeaving {
 		view[m.Name] = m.Tags["tag"]

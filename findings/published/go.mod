@@ -44,4 +44,4 @@ require (
 	golang.org/x/sys v0.48.0 // indirect
 )
 
-replace peerlab.example/driver => ../driver
+replace peerlab.example/driver => ../../examples/driver

@@ -72,7 +72,7 @@ func retryJoin(s *serf.Serf, peer string) {
 }
 
 // alive lists the members that have neither left nor failed. It includes those that are leaving,
-// because a member can keep that state for ever: see examples/findings.
+// because a member can keep that state for ever: see findings/new.
 func alive(s *serf.Serf) (names []string) {
 	for _, m := range s.Members() {
 		if m.Status == serf.StatusAlive || m.Status == serf.StatusLeaving {

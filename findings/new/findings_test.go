@@ -18,7 +18,7 @@ func TestFindings(t *testing.T) {
 	const fast, processes = "--runner sim --fast", "--runner process"
 	for _, tt := range []struct{ program, suite, flags, step, seen string }{
 		{"raft", "raft/full.lab", fast, `expect all output = "milk eggs"`, `output "milk"`},
-		{"../serf", "serf/leaving.lab", fast, "expect all output = ", "dave=leaving"},
+		{"../../examples/serf", "serf/leaving.lab", fast, "expect all output = ", "dave=leaving"},
 		{"alertmanager", "alertmanager/ghost.lab", fast, "expect alice output = 0", `output "1"`},
 		{"wal", "wal/full.lab", "--runner sim", `expect alice output = "one three"`, `output "one two"`},
 		{"raftwal", "raftwal/full.lab", processes, "retry  alice within 3s journal add 1", "segment is sealed"},

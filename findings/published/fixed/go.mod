@@ -4,7 +4,7 @@ go 1.26.0
 
 replace peerlab.example/published => ../
 
-replace peerlab.example/driver => ../../driver
+replace peerlab.example/driver => ../../../examples/driver
 
 tool (
 	peerlab.example/published/programs/buntdb
