@@ -24,11 +24,11 @@ var warnOnce sync.Once
 // repeatably returns a simulator that runs the peers in a guest: this test, built for wasip1.
 func repeatably(t *testing.T, pattern string) simulator {
 	t.Helper()
-	cache, err := gobuild.CacheFolder()
+	builder, err := gobuild.UserBuilder(say)
 	if err != nil {
 		t.Fatalf("labtest: %v", err)
 	}
-	g, err := guest.Find(t.Context(), guest.Config{Builder: gobuild.Builder{Cache: cache, Say: say}, Tests: true})
+	g, err := guest.Find(t.Context(), guest.Config{Builder: builder, Tests: true})
 	if err != nil {
 		t.Fatalf("labtest: %v", err)
 	}

@@ -35,12 +35,12 @@ func findSupervisor(ctx context.Context, named, arch string, say sayFunc) (file 
 
 // buildSupervisor builds this program for Linux, unless the cache has it.
 func buildSupervisor(ctx context.Context, arch string, say sayFunc) (file string, release func(), err error) {
-	cache, err := gobuild.CacheFolder()
+	builder, err := gobuild.UserBuilder(say)
 	if err != nil {
 		return "", nil, err
 	}
 	own := gobuild.Own{Binary: gobuild.Self(), Note: "building this program for linux/" + arch + ", once for this version of it"}
-	built, err := gobuild.Builder{Cache: cache, Say: say}.Again(ctx, own, gobuild.Target{OS: "linux", Arch: arch, Link: "-s -w"})
+	built, err := builder.Again(ctx, own, gobuild.Target{OS: "linux", Arch: arch, Link: "-s -w"})
 	if err != nil {
 		return "", nil, err
 	}

@@ -152,7 +152,7 @@ func (s *Simulator) program(ctx context.Context, setup *lab.Setup, f sim.Named) 
 	if s.programs[f.From] != "" {
 		return s.programs[f.From], nil
 	}
-	b, err := newBuilder(setup)
+	b, err := gobuild.UserBuilder(setup.Say)
 	if err != nil {
 		return "", err
 	}
@@ -163,9 +163,4 @@ func (s *Simulator) program(ctx context.Context, setup *lab.Setup, f sim.Named) 
 	s.programs[f.From] = g.File
 	s.hold(setup, g)
 	return g.File, nil
-}
-
-func newBuilder(setup *lab.Setup) (gobuild.Builder, error) {
-	cache, err := gobuild.CacheFolder()
-	return gobuild.Builder{Cache: cache, Say: setup.Say}, err
 }

@@ -42,6 +42,8 @@ type Builder struct {
 	// Cache is the folder for built programs and their compiled code. The least recently used ones are
 	// deleted. The folder may be read-only if it has everything that is needed. Build does not use it.
 	Cache string
+	// Limit is the size of the cache in bytes. 0 means the default.
+	Limit int64
 	// Say tells the user about slow steps and surprises. It may be nil.
 	Say func(format string, args ...any)
 }

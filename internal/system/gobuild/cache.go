@@ -41,13 +41,14 @@ const (
 	lockEvery  = 20 * time.Millisecond
 )
 
-// CacheFolder returns the user's folder for Builder.Cache.
-func CacheFolder() (string, error) {
+// UserBuilder returns a Builder with the user's cache. For say, see Builder.Say.
+func UserBuilder(say func(format string, args ...any)) (Builder, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
-		return "", fmt.Errorf("find a folder for the cache of the simulation: %w; set XDG_CACHE_HOME", err)
+		return Builder{}, fmt.Errorf("find a folder for the cache of the simulation: %w; set XDG_CACHE_HOME", err)
 	}
-	return filepath.Join(dir, "peerlab", "simulation"), nil
+	limit, err := parseLimit(os.Getenv(limitEnv))
+	return Builder{Cache: filepath.Join(dir, "peerlab", "simulation"), Limit: limit, Say: say}, err
 }
 
 // Sum returns the first 24 digits of the SHA-256 checksum of data.
@@ -104,7 +105,7 @@ func (p *Built) touch() { _ = os.Chtimes(p.dir(), time.Time{}, time.Now()) }
 func (p *Built) Close() {
 	p.touch()
 	_ = p.used.Close()
-	p.builder.prune(context.Background(), cacheLimit)
+	p.builder.prune(context.Background(), p.builder.limit())
 }
 
 // hold keeps the folder of a file in the cache, and creates the folder if necessary.
@@ -136,7 +137,7 @@ func (b Builder) Put(ctx context.Context, t Target, sum string, read func() ([]b
 		p.Close()
 		return nil, err
 	}
-	b.prune(ctx, cacheLimit)
+	b.prune(ctx, b.limit())
 	return p, nil
 }
 
@@ -183,7 +184,7 @@ func (p *Built) Compiled(ctx context.Context, note string) (string, error) {
 	if err != nil {
 		return "", unwritable(err)
 	}
-	p.builder.prune(ctx, cacheLimit)
+	p.builder.prune(ctx, p.builder.limit())
 	p.builder.say("%s", note)
 	return dir, nil
 }

@@ -163,7 +163,7 @@ func TestRoomForCompiledCode(t *testing.T) {
 	t.Parallel()
 	c, _ := cacheOf(t.TempDir())
 	old := testfile.Write(t, filepath.Join(c.Cache, "wasm-old", compiledFolder, "wazero", "code"), "")
-	if err := os.Truncate(old, cacheLimit-2*int64(len(wasm))); err != nil { // takes no room on the disk
+	if err := os.Truncate(old, defaultLimit-2*int64(len(wasm))); err != nil { // takes no room on the disk
 		t.Fatal(err)
 	}
 	g, err := put(t, c, wasm)
@@ -184,7 +184,7 @@ func TestFullCache(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := testfile.Write(t, filepath.Join(c.Cache, "guest-of-an-older-release", "code"), "") // counts as in use for hours
-	if err := os.Truncate(other, cacheLimit+1); err != nil {
+	if err := os.Truncate(other, defaultLimit+1); err != nil {
 		t.Fatal(err)
 	}
 	setAge(t, p.dir(), time.Hour) // a long run
@@ -192,5 +192,29 @@ func TestFullCache(t *testing.T) {
 	p.Close()
 	if !exists(p.File) {
 		t.Error("the program of the latest run is gone")
+	}
+}
+
+func TestLimitFromEnvironment(t *testing.T) {
+	for text, stays := range map[string]bool{"": true, "2": true, "0.5": false} {
+		t.Setenv(limitEnv, text)
+		b, err := UserBuilder(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.Cache = t.TempDir()
+		old := testfile.Write(t, filepath.Join(b.Cache, "host-old", native.file), "")
+		if err := os.Truncate(old, 1e9); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := put(t, b, wasm); err != nil || exists(old) != stays {
+			t.Errorf("limit %q: got error %v; want that a program of 1 GB stays: %t", text, err, stays)
+		}
+	}
+	for _, text := range []string{"0", "-1", "NaN", "20GB"} {
+		t.Setenv(limitEnv, text)
+		if _, err := UserBuilder(nil); err == nil || !strings.Contains(err.Error(), limitEnv) {
+			t.Errorf("limit %q: got %v, want an error that names the variable", text, err)
+		}
 	}
 }

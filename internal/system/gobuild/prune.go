@@ -1,11 +1,14 @@
 package gobuild
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -13,15 +16,29 @@ import (
 )
 
 const (
-	// cacheLimit is the size of the cache in bytes. It leaves room below 1 GB for a new program, which
-	// is written before old ones are deleted.
-	cacheLimit = 880_000_000
+	// defaultLimit is the size of the cache in bytes. A simulated program takes 100 to 400 MB.
+	defaultLimit = 5_000_000_000
+	// limitEnv is the variable that replaces defaultLimit.
+	limitEnv = "PEERLAB_CACHE_GB"
 	// growth is about how many times larger compiled code is than its module.
 	growth = 4
 	// unlockedFor is how long a folder of an older release counts as in use, because these releases
 	// take no locks.
 	unlockedFor = 2 * time.Hour
 )
+
+func (b Builder) limit() int64 { return cmp.Or(b.Limit, defaultLimit) }
+
+// parseLimit converts the value of limitEnv to bytes. It returns 0 if the value is empty.
+func parseLimit(text string) (int64, error) {
+	if text == "" {
+		return 0, nil
+	}
+	if gb, err := strconv.ParseFloat(strings.TrimSpace(text), 64); err == nil && gb >= 0.001 && gb <= 1e6 {
+		return int64(gb * 1e9), nil
+	}
+	return 0, fmt.Errorf("%s=%s: want a positive number of gigabytes, such as 20 or 0.5", limitEnv, text)
+}
 
 // oldPrefixes begin the names of the folders of older releases.
 var oldPrefixes = []string{"program-", "guest-"}
