@@ -47,6 +47,15 @@ var inReleasedFiles = map[string]struct {
 			"rules": "several leaders", "searched/failure-1": "not within 100ms", "searched/search-1": "4 of 6 seeds",
 		},
 	},
+	"7e9205a5": {
+		revision:   1,
+		remembered: peer.Remembered{Members: bobAt("127.0.0.1:25946")},
+		pages: map[string]string{
+			".": "move bob", "maelstrom": "none lost", "routers": "private address", "trace": "keeps nothing on disk",
+			"rules": "several leaders", "searched/failure-1": "not within 100ms", "searched/search-1": "4 of 6 seeds",
+			"faults": "churn did not keep", "measures": "broken.dead", "grid/study-runs/point-4": "spread.reached",
+		},
+	},
 }
 
 func bobAt(addr string) []peer.Acquaintance { return []peer.Acquaintance{{Name: "bob", Addr: addr}} }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testkit/released"
 )
 
 const evilName = "=</script><script>alert(1)</script>\"><img src=x onerror=alert(1)>\x1b[2J]]>/../x"
@@ -126,6 +128,22 @@ func TestStudyCSV(t *testing.T) {
 	for _, formula := range []string{"+a", "-1+1", "\t1", "\r1"} {
 		if got := asText(formula); got != "'"+formula {
 			t.Errorf("%q stays a formula: %q", formula, got)
+		}
+	}
+}
+
+// Other programs read the columns by name.
+func TestStudyCSVKeepsReleasedColumns(t *testing.T) {
+	t.Parallel()
+	for _, commit := range released.Since("7e9205a5") {
+		old, err := fs.ReadFile(released.Files(commit), "grid/study.csv")
+		var today strings.Builder
+		s := &Study{Axes: []Axis{{Name: "n"}, {Name: "delay"}, {Name: "text"}}}
+		if err := errors.Join(err, s.writeCSV(&today)); err != nil {
+			t.Fatal(err)
+		}
+		if want, _, _ := strings.Cut(string(old), "\n"); !strings.HasPrefix(today.String(), want) {
+			t.Errorf("%s: got the columns %s, want %s", commit, &today, want)
 		}
 	}
 }

@@ -20,7 +20,11 @@ import (
 func TestReleasedResultsKeepTheirFields(t *testing.T) {
 	t.Parallel()
 	for _, commit := range released.Since("507cfcdb") {
-		for file, result := range map[string]any{"search/search.json": &searchResult{}, "study/study.json": &report.Study{}} {
+		results := map[string]any{"search/search.json": &searchResult{}, "study/study.json": &report.Study{}}
+		if commit != "507cfcdb" { // it could vary only one parameter
+			results["grid/study.json"] = &report.Study{}
+		}
+		for file, result := range results {
 			old, err := fs.ReadFile(released.Files(commit), file)
 			if err != nil {
 				t.Fatal(err)
