@@ -57,7 +57,7 @@ tasks:
 
   test:findings:
     desc: Check that the bugs in docs/findings.md are still there
-    dir: examples/findings
+    dir: findings/new
     cmd: go test ./...
 
   test:bugs:
@@ -66,8 +66,8 @@ tasks:
     cmd: go test ./...
 
   test:published:
-    desc: Check the suites of examples/published, and find its cheapest bug
-    dir: examples/published
+    desc: Check the suites of findings/published, and find its cheapest bug
+    dir: findings/published
     cmd: go test .
 
   test:functions:
@@ -97,8 +97,8 @@ tasks:
     cmd: go run ./benchmark {{.CLI_ARGS}}
 
   bench:published:
-    desc: 'Search for the bugs in examples/published; some of them: task bench:published -- etcd-14370'
-    dir: examples/published
+    desc: 'Search for the bugs in findings/published; some of them: task bench:published -- etcd-14370'
+    dir: findings/published
     cmd: go run . {{.CLI_ARGS}}
 
   generate:
@@ -134,5 +134,5 @@ tasks:
     cmd: for mod in $(git ls-files -- go.mod '*/go.mod' ':!*/testdata/*'); do go mod tidy -C "$(dirname "$mod")"; done
 
   ci:
-    desc: 'Everything that CI checks; some parts: task ci -- quick'
+    desc: 'What CI checks for each change; fewer or more parts: task ci -- quick, task ci -- all'
     cmd: .ci/run {{.CLI_ARGS}}

@@ -1,10 +1,13 @@
 # Runs the parts of .ci/run side by side, and the README's commands on other systems.
+# At night and for a release, it runs those of ".ci/run all".
 name: ci
 
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '43 1 * * *'
   workflow_call: # before a release
 
 permissions:
@@ -12,7 +15,7 @@ permissions:
 
 # A newer push to the same pull request makes the older run pointless.
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -25,7 +28,9 @@ jobs:
         with:
           persist-credentials: false
       - id: list
-        run: echo "parts=$(.ci/run list | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+        env:
+          TIER: ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && 'all' || '' }}
+        run: echo "parts=$(.ci/run list $TIER | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
 
   # GitHub's machines lack cgroup v1, so the tests of Docker and Kubernetes are skipped here.
   # Each skipped test becomes a warning on the page of the run.

@@ -45,14 +45,11 @@ func subtests(t *testing.T, c *sandbox.Cluster) []subtest {
 	})
 }
 
-// TestKubernetes runs all subtests in one cluster. Some examples have short time limits, which a node
-// cannot keep while it starts many other pods.
+// TestKubernetes runs all subtests of the runner in one cluster.
 func TestKubernetes(t *testing.T) {
 	c := sandbox.Kubernetes(t)
 	runSubtests(t, c, 5, subtests(t, c))
-	runSubtests(t, c, 1, hurriedSubtests(c))
 	runSubtests(t, c, 1, []subtest{{"search", "restricted", tidy(search)}}) // its pods ask for all CPUs
-	t.Run("examples", func(t *testing.T) { ownExamples(t, c) })
 }
 
 // runSubtests runs some subtests at once. That may be more than t.Parallel allows on a small machine,

@@ -12,6 +12,14 @@ import (
 // The suites in this folder must have the same verdict in pods as on other machines.
 const examples = "../../examples/"
 
+// TestExamples runs the examples with short timeouts, which a node cannot meet while it starts many
+// other pods.
+func TestExamples(t *testing.T) {
+	c := sandbox.Kubernetes(t)
+	runSubtests(t, c, 1, hurriedSubtests(c))
+	t.Run("examples", func(t *testing.T) { ownExamples(t, c) })
+}
+
 // exampleSubtests returns a subtest for each example that a busy node does not disturb.
 func exampleSubtests(c *sandbox.Cluster) []subtest {
 	return []subtest{

@@ -113,7 +113,7 @@ func prepare(t testing.TB, load ...string) *Sandbox {
 	s.env = []string{
 		"PATH=" + s.path("bin") + ":" + os.Getenv("PATH"), "HOME=" + s.path("home"), "TMPDIR=" + s.path("tmp"),
 		"KUBECONFIG=" + s.path("kubeconfig"), "DOCKER_HOST=unix://" + s.path("docker.sock"),
-		"GOCACHE=" + values[0], "GOMODCACHE=" + values[1], "GOFLAGS=" + values[2], "GOPROXY=off",
+		"GOCACHE=" + values[0], "GOMODCACHE=" + values[1], "GOFLAGS=" + values[2], "GOPROXY=off", "CGO_ENABLED=0",
 	}
 	return s
 }

@@ -79,6 +79,7 @@ func TestSimulation(t *testing.T) {
 			e.Setenv("XDG_CACHE_HOME", cache)
 			e.Setenv("GOCACHE", strings.TrimSpace(string(goCache)))
 			e.Setenv("GOFLAGS", os.Getenv("GOFLAGS"))
+			e.Setenv("CGO_ENABLED", os.Getenv("CGO_ENABLED"))
 			e.Setenv("REPO", repo)
 			e.Setenv("GUEST", file)
 			return nil
