@@ -78,8 +78,9 @@ func TestSimulation(t *testing.T) {
 			e.Setenv("HOME", e.WorkDir)
 			e.Setenv("XDG_CACHE_HOME", cache)
 			e.Setenv("GOCACHE", strings.TrimSpace(string(goCache)))
-			e.Setenv("GOFLAGS", os.Getenv("GOFLAGS"))
-			e.Setenv("CGO_ENABLED", os.Getenv("CGO_ENABLED"))
+			for _, name := range []string{"GOFLAGS", "CGO_ENABLED", "PEERLAB_CACHE_GB"} {
+				e.Setenv(name, os.Getenv(name))
+			}
 			e.Setenv("REPO", repo)
 			e.Setenv("GUEST", file)
 			return nil

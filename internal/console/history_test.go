@@ -4,12 +4,16 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/internal/testkit/released"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 func TestHistory(t *testing.T) {
@@ -88,5 +92,16 @@ func TestHistoryWithoutFile(t *testing.T) {
 	o := b.Execute(context.Background(), "history tw", &out)
 	if o.Err != nil || out.String() != "NUMBER  LINE\n2       two\n" {
 		t.Errorf("history tw: got error %v and output %q, want only the line two", o.Err, out.String())
+	}
+}
+
+func TestReleasedHistory(t *testing.T) {
+	t.Parallel()
+	for _, commit := range released.Since("7e9205a5") {
+		text, err := fs.ReadFile(released.Files(commit), "history")
+		lines := NewHistory(testfile.Temp(t, "history", string(text))).Lines()
+		if got := strings.Join(lines, "\n") + "\n"; err != nil || got != string(text) {
+			t.Errorf("%s: got %q and error %v, want %q", commit, got, err, text)
+		}
 	}
 }

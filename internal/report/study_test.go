@@ -142,7 +142,7 @@ func TestStudyCSVKeepsReleasedColumns(t *testing.T) {
 		if err := errors.Join(err, s.writeCSV(&today)); err != nil {
 			t.Fatal(err)
 		}
-		if want, _, _ := strings.Cut(string(old), "\n"); !strings.HasPrefix(today.String(), want) {
+		if want, _, _ := strings.Cut(string(old), "\n"); today.String() != want+"\n" {
 			t.Errorf("%s: got the columns %s, want %s", commit, &today, want)
 		}
 	}

@@ -94,7 +94,7 @@ func TestTotalsOfLinesWithNothingToJudge(t *testing.T) {
 	}
 }
 
-// The shards of a release have no totals. Only their checksums keep another build from merging them.
+// Only their checksums keep another build from merging the shards of a release, even those without totals.
 func TestReleasedShards(t *testing.T) {
 	t.Parallel()
 	for _, commit := range released.Since("507cfcdb") {

@@ -37,7 +37,7 @@ func parseLimit(text string) (int64, error) {
 	if gb, err := strconv.ParseFloat(strings.TrimSpace(text), 64); err == nil && gb >= 0.001 && gb <= 1e6 {
 		return int64(gb * 1e9), nil
 	}
-	return 0, fmt.Errorf("%s=%s: want a positive number of gigabytes, such as 20 or 0.5", limitEnv, text)
+	return 0, fmt.Errorf("%s=%s: want a number of gigabytes from 0.001 to a million, such as 20", limitEnv, text)
 }
 
 // oldPrefixes begin the names of the folders of older releases.
