@@ -1,68 +1,65 @@
 package guest
 
-// edit is a small change of a file in the standard library. from must occur exactly once.
-type edit struct{ file, from, to string }
+import "peerlab.example/peerlab/internal/sim/stdlib"
 
-// before and after add code next to a text. Code without a line break keeps the numbers of lines.
-func before(file, text, code string) edit { return edit{file, text, code + text} }
-func after(file, text, code string) edit  { return edit{file, text, text + code} }
+var before, after, change = stdlib.Before, stdlib.After, stdlib.Replace
 
 // edits are the changes that do not need a whole file in the folder overlay.
-var edits = []edit{
+var edits = []stdlib.Edit{
 	// The network.
-	{"net/ipsock_posix.go", `"openbsd", "js", "wasip1":`, `"openbsd", "js":`}, // the host knows what 0.0.0.0 means
+	change("net/ipsock_posix.go", `"openbsd", "js", "wasip1":`, `"openbsd", "js":`), // the host knows what 0.0.0.0 means
 	before("net/dnsclient_unix.go", "\tserverOffset := cfg.serverOffset()", // without a name server
 		`if cfg.err != nil && (r == nil || r.Dial == nil) { return dnsmessage.Parser{}, "", newDNSError(errNoSuchHost, name, "") };`),
-	{"syscall/net_fake.go", "\tAF_INET6\n", "\tAF_INET6 = 10\n"},
-	{"syscall/net_fake.go", "\tIPV6_V6ONLY\n\tSO_ERROR\n", ""},
-	{"syscall/net_wasip1.go", "func GetsockoptInt(", "func _("},
-	{"syscall/net_wasip1.go", "func SetsockoptInt(", "func _("},
-	{"syscall/tables_wasip1.go", "var errorstr = ", "var _ = "},
-	{"syscall/syscall_wasip1.go", "return e == ENOSYS\n", "return e == ENOSYS || e == ENOTSUP\n"},
+	change("syscall/net_fake.go", "\tAF_INET6\n", "\tAF_INET6 = 10\n"),
+	change("syscall/net_fake.go", "\tIPV6_V6ONLY\n\tSO_ERROR\n", ""),
+	change("syscall/net_wasip1.go", "func GetsockoptInt(", "func _("),
+	change("syscall/net_wasip1.go", "func SetsockoptInt(", "func _("),
+	change("syscall/tables_wasip1.go", "var errorstr = ", "var _ = "),
+	change("syscall/syscall_wasip1.go", "return e == ENOSYS\n", "return e == ENOSYS || e == ENOTSUP\n"),
 	after("syscall/fs_wasip1.go", "func Read(fd int, b []byte) (int, error) {", "if fd > lastFile { return readSocket(fd, b) };"),
 	after("syscall/fs_wasip1.go", "func Write(fd int, b []byte) (int, error) {", "if fd > lastFile { return writeSocket(fd, b) };"),
 
 	// Files and signals.
-	{"os/signal/signal.go", "\n\tsignalWaitUntilIdle()\n", "\n"}, // it waits for a loop that our signal_unix.go does not have
-	{"os/stat_wasip1.go", "fs.mode |= 0700", "fs.mode |= modeOf(&fs.sys)"},
-	{"os/stat_wasip1.go", "fs.mode |= 0600", "fs.mode |= modeOf(&fs.sys)"},
-	{"os/exec/lp_wasm.go", "not found in $PATH", "not found: a simulated program cannot start other programs"},
-	{"syscall/fs_wasip1.go", "func setDefaultMode(st *Stat_t) {", "func setDefaultMode(st *Stat_t) { return;"},
-	{"syscall/fs_wasip1.go", "\t\trights,\n\t\tfileRights,\n", "\t\trights,\n\t\tuint64(perm &^ umask),\n"},
-	{"syscall/fs_wasip1.go", "path_create_directory(dirFd, pathPtr, pathLen)", "hostMkdir(dirFd, pathPtr, pathLen, perm&^umask)"},
-	{"syscall/fs_wasip1.go", "var stat Stat_t\n\treturn Stat(path, &stat)", "return chmod(path, mode)"},
-	{"syscall/fs_wasip1.go", "var stat Stat_t\n\treturn Fstat(fd, &stat)", "return errnoErr(hostFchmod(int32(fd), mode))"},
-	{"syscall/fs_wasip1.go", "func Pipe(fd []int) error {", "func Pipe(fd []int) error { return pipe(fd);"},
-	{"syscall/syscall_wasip1.go", "func Umask(mask int) int {", "func Umask(mask int) int { return setUmask(mask);"},
-	{"syscall/syscall_wasip1.go", "func Getpid() int {", "func Getpid() int { return int(hostPid());"},
-	{"syscall/syscall_wasip1.go", "signum Signal) error {", "signum Signal) error { return kill(pid, signum);"},
-	{"syscall/syscall_wasip1.go", "handle uintptr, err error) {", "handle uintptr, err error) { return 0, 0, cannotStart{};"},
-	{"syscall/syscall_wasip1.go", `"abort"`, `"aborted"`},
-	{ // the numbers of Linux
+	change("os/signal/signal.go", "\n\tsignalWaitUntilIdle()\n", "\n"), // it waits for a loop that our signal_unix.go does not have
+	change("os/stat_wasip1.go", "fs.mode |= 0700", "fs.mode |= modeOf(&fs.sys)"),
+	change("os/stat_wasip1.go", "fs.mode |= 0600", "fs.mode |= modeOf(&fs.sys)"),
+	change("os/exec/lp_wasm.go", "not found in $PATH", "not found: a simulated program cannot start other programs"),
+	change("syscall/fs_wasip1.go", "func setDefaultMode(st *Stat_t) {", "func setDefaultMode(st *Stat_t) { return;"),
+	change("syscall/fs_wasip1.go", "\t\trights,\n\t\tfileRights,\n", "\t\trights,\n\t\tuint64(perm &^ umask),\n"),
+	change("syscall/fs_wasip1.go", "path_create_directory(dirFd, pathPtr, pathLen)", "hostMkdir(dirFd, pathPtr, pathLen, perm&^umask)"),
+	change("syscall/fs_wasip1.go", "var stat Stat_t\n\treturn Stat(path, &stat)", "return chmod(path, mode)"),
+	change("syscall/fs_wasip1.go", "var stat Stat_t\n\treturn Fstat(fd, &stat)", "return errnoErr(hostFchmod(int32(fd), mode))"),
+	change("syscall/fs_wasip1.go", "func Pipe(fd []int) error {", "func Pipe(fd []int) error { return pipe(fd);"),
+	change("syscall/syscall_wasip1.go", "func Umask(mask int) int {", "func Umask(mask int) int { return setUmask(mask);"),
+	change("syscall/syscall_wasip1.go", "func Getpid() int {", "func Getpid() int { return int(hostPid());"),
+	change("syscall/syscall_wasip1.go", "signum Signal) error {", "signum Signal) error { return kill(pid, signum);"),
+	change("syscall/syscall_wasip1.go", "handle uintptr, err error) {", "handle uintptr, err error) { return 0, 0, cannotStart{};"),
+	change("syscall/syscall_wasip1.go", `"abort"`, `"aborted"`),
+	change( // the numbers of Linux
 		"syscall/syscall_wasip1.go", "F_GETOWN  = 5\n\tF_SETOWN  = 6\n\tF_GETLK   = 7\n\tF_SETLK   = 8\n\tF_SETLKW  = 9",
 		"F_GETOWN = 9\n\tF_SETOWN = 8\n\tF_GETLK = 5\n\tF_SETLK = 6\n\tF_SETLKW = 7",
-	},
-	{"syscall/syscall_wasip1.go", "F_RDLCK   = 1\n\tF_WRLCK   = 2\n\tF_UNLCK   = 3", "F_RDLCK = 0\n\tF_WRLCK = 1\n\tF_UNLCK = 2"},
-	{
+	),
+	change("syscall/syscall_wasip1.go", "F_RDLCK   = 1\n\tF_WRLCK   = 2\n\tF_UNLCK   = 3", "F_RDLCK = 0\n\tF_WRLCK = 1\n\tF_UNLCK = 2"),
+	change(
 		"internal/syscall/unix/at_wasip1.go", "return errnoErr(path_create_directory(",
 		"return syscall.Mkdirat(dirfd, path, mode); return errnoErr(path_create_directory(",
-	},
-	{
+	),
+	change(
 		"internal/syscall/unix/at_wasip1.go", "// WASI preview 1 doesn't support changing file modes.",
 		"return syscall.Fchmodat(dirfd, path, mode, flags)",
-	},
-	{
+	),
+	change(
 		"time/tzdata/tzdata.go", "func init() {\n\tregisterLoadFromEmbeddedTZData(loadFromEmbeddedTZData)",
 		"func Load(name string) (string, error) {\n\treturn loadFromEmbeddedTZData(name)",
-	},
-	{
+	),
+	change(
 		"time/zoneinfo_read.go", "if loadFromEmbeddedTZData != nil {\n\t\tzoneData, err := loadFromEmbeddedTZData(name)",
 		"{\n\t\tzoneData, err := machineZone(name)",
-	},
+	),
 
 	// What libraries need from Unix.
-	{"syscall/syscall_wasip1.go", "func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) {", // as boltdb/bolt calls it
-		"func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) { if trap == SYS_MADVISE && a3 <= MADV_WILLNEED { return }"},
+	change("syscall/syscall_wasip1.go", "func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) {", // as boltdb/bolt calls it
+		"func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) { if trap == SYS_MADVISE && a3 <= MADV_WILLNEED { return }"),
 
 	// The clock.
 	after("runtime/os_wasip1.go", "func nanotime1() int64 {", "if t := machineNow(); t != 0 { return t }"),
@@ -75,8 +72,8 @@ var edits = []edit{
 	after("runtime/proc.go", "func schedEnableUser(enable bool) {", "if enable && usage.weigh != 0 { return }"),
 
 	// Random numbers and the order of goroutines.
-	{"math/rand/rand.go", " runtime.rand\n", " runtime.machineRand\n"},
-	{"math/rand/v2/rand.go", " runtime.rand\n", " runtime.machineRand\n"},
+	change("math/rand/rand.go", " runtime.rand\n", " runtime.machineRand\n"),
+	change("math/rand/v2/rand.go", " runtime.rand\n", " runtime.machineRand\n"),
 	before("runtime/runtime2.go", "\tcoroarg *coro", "orderState uint64;"),
 	after("runtime/proc.go", "\tnewg.gopc = callerpc", "; newg.orderState = callergp.draw()"),
 	before("runtime/proc.go", "\tgp, otherReady := beforeIdle(", "machineIdle();"),

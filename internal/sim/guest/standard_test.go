@@ -26,7 +26,7 @@ func TestStandardLibrary(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, e := range edits {
-		delete(files, e.file)
+		delete(files, e.File)
 	}
 	for file := range files {
 		if _, err := os.Stat(filepath.Join(root, "src", file)); err == nil && goabi.Replaced[file] == "" {
@@ -43,7 +43,7 @@ func TestChangedStandardLibrary(t *testing.T) {
 		testfile.Write(t, filepath.Join(root, "src", file), append(text, addition...))
 	}
 	for _, e := range edits {
-		put(e.file, "")
+		put(e.File, "")
 	}
 	put("net/net_fake.go", "// A harmless change.\n")
 	if _, err := standardFiles(root); err != nil {
