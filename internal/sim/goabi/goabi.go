@@ -4,7 +4,7 @@
 //
 // To support a new release of Go:
 //
-//  1. Add it to Releases.
+//  1. Add it to Releases, and to editsOf in seeded/edits.go.
 //  2. For each "Check" below, compare the named source in the folders GOROOT/src of the new and the
 //     previous release. Tests notice many changes, but not all.
 //  3. Run go test ./internal/sim/... ./internal/system/gobuild ./internal/command with the oldest and the
@@ -166,7 +166,7 @@ var Replaced = map[string]string{
 
 // The remaining assumptions have no constants.
 //
-// Edits. Each edit in guest/edits.go finds its text exactly once, or the build fails and names it.
+// Edits. Each edit in guest/edits.go and seeded/edits.go finds its text, or the build fails and names it.
 // Check: the code around each edit still means the same.
 //
 // System calls. Package machine has all functions that Go imports from WASI, and none of them reaches
@@ -193,6 +193,14 @@ var Replaced = map[string]string{
 //
 // Virtual time with --fast. synctest.Test accepts a new(testing.T), and panics if goroutines remain.
 // Check: testing/synctest, and testingSynctestTest in testing. The tests of package fast notice changes.
+//
+// Turns with --fast. A goroutine of a bubble blocks only in park_m, and becomes runnable through runqput.
+// seededPark lists the reasons for which it waits for another one. The runtime's own calls of Gosched must
+// keep the turn. Check: runtime/proc.go and synctest.go, waitReason in runtime2.go, and all calls of Gosched.
+//
+// Other nondeterminism with --fast. A new source fails no build, and TestProbe in package seeded tries only
+// the known ones. Check: the uses of cheaprand and runtime.rand, each place where internal/runtime/maps hashes
+// a key, and new packages that show the garbage collector to a program, as weak does.
 //
 // Stack traces. sim/broken.go, sim/fast/bubble.go and command/stack.go parse them. Check: goroutineheader
 // and traceback2 in runtime/traceback.go, and printpanics and fatal in runtime/panic.go.

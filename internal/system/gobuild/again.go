@@ -16,6 +16,8 @@ type Own struct {
 	Tests bool // the binary is a test
 	// Helper is the import path of another program to build from the same modules, or "".
 	Helper string
+	// Unchanged makes it an error if the source has changed since the binary was built.
+	Unchanged bool
 	// Note tells the user that the build begins. Many versions of a binary share a helper, so its note is
 	// said only once.
 	Note string
@@ -28,7 +30,7 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read this program: %w", err)
 	}
-	anyVersion := fmt.Sprintln(o.Program, o.Tests, o.Helper, t.OS, t.Arch)
+	anyVersion := fmt.Sprintln(o.Program, o.Tests, o.Helper, t.OS, t.Arch, t.Tags, t.Flags)
 	vars := Source{binary: o.Binary, helper: o.Helper != ""}.vars(os.Getenv("GOFLAGS"))
 	thisVersion, built := anyVersion+id+vars, builtAt(o.file)
 	if p := b.shortcut(ctx, thisVersion, built, t); p != nil {
@@ -63,6 +65,9 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	case err != nil: // the next run is only slower
 	case edit == "":
 		b.label(p, thisVersion, strings.Join(source.paths(), "\n"))
+	case o.Unchanged:
+		p.Close()
+		return nil, fmt.Errorf("%s; build the program again", edit)
 	case o.Helper == "":
 		b.say("%s, and peers get the newer source; build the program again", edit)
 	}

@@ -53,6 +53,14 @@ func (b *Binary) Setting(key string) string {
 	return ""
 }
 
+// Module returns the path of the main module, or "".
+func (b *Binary) Module() string {
+	if b.info == nil {
+		return ""
+	}
+	return b.info.Main.Path
+}
+
 func (b *Binary) trimmed() bool { return b.Setting("-trimpath") == "true" }
 
 // mainFile returns the path that the file with the function main had during the build. It is "" after a

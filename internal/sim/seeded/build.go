@@ -1,0 +1,58 @@
+package seeded
+
+import (
+	"context"
+	"embed"
+	"fmt"
+	"go/version"
+	"slices"
+	"strings"
+	"testing"
+
+	"peerlab.example/peerlab/internal/sim/goabi"
+	"peerlab.example/peerlab/internal/sim/stdlib"
+	"peerlab.example/peerlab/internal/system/gobuild"
+)
+
+//go:embed overlay
+var overlay embed.FS
+
+// Worker returns this program or test, built again with the overlay. It keeps -race and -cover. With debug,
+// it has what a debugger needs, and its main module is not optimized.
+func Worker(ctx context.Context, b gobuild.Builder, debug bool) (*gobuild.Built, error) {
+	self, t := gobuild.Self(), target()
+	if self.Setting("-race") == "true" {
+		t.Flags = append(t.Flags, "-race")
+	}
+	cover, err := coverFlags(ctx, self)
+	if err != nil {
+		return nil, err
+	}
+	t.Flags = append(t.Flags, cover...)
+	if debug {
+		t.Link, t.Flags = "", append(t.Flags, "-gcflags="+self.Module()+"/...=-N -l")
+	}
+	const note = "building the deterministic worker of --fast, once for this version of the program"
+	return b.Again(ctx, gobuild.Own{Binary: self, Tests: testing.Testing(), Unchanged: true, Note: note}, t)
+}
+
+// target returns the target for programs with the overlay.
+func target() gobuild.Target {
+	return gobuild.Target{Tags: "peerlab_seeded", Link: "-s -w", Compile: compile}
+}
+
+func compile(ctx context.Context, j *gobuild.Job) error {
+	release, _, _ := strings.Cut(j.Version, " ") // a distribution may add its name
+	more, known := editsOf[version.Lang(release)]
+	if !known {
+		return fmt.Errorf("the simulation does not know %s; %s", release, goabi.Advice())
+	}
+	files, err := stdlib.Overlay{Files: overlay, Edits: slices.Concat(edits, more)}.Apply(j.Root)
+	if err != nil {
+		return fmt.Errorf("the simulation does not know %s; %s\n%w", release, goabi.Advice(), err)
+	}
+	if err := stdlib.LinkRoot(j); err != nil {
+		return err
+	}
+	return stdlib.Build(ctx, j, files, nil)
+}

@@ -1,0 +1,70 @@
+//go:build peerlab_seeded
+
+// This file is added to Go's package runtime. It tells debuggers and logs which peer has the turn.
+
+package runtime
+
+import (
+	"internal/stringslite"
+	"unsafe"
+)
+
+// Users name these variables in the conditions of breakpoints. See docs/debugging.md.
+var (
+	Peer    string  // the peer that has the turn, or "" for the coordinator
+	Seconds float64 // the virtual time of the run
+)
+
+// seededEpoch is when the time of a bubble begins, in seconds since 1970.
+const seededEpoch = 946684800
+
+// seededShow sets Peer and Seconds for a goroutine that has the turn.
+func seededShow(gp *g) {
+	if !gp.inRun() {
+		return
+	}
+	// The scheduler allows no write barrier. The group keeps its name alive.
+	*(*[2]uintptr)(unsafe.Pointer(&Peer)) = *(*[2]uintptr)(unsafe.Pointer(&gp.seeded.group.Name))
+	Seconds = float64(gp.bubble.now-seededEpoch*1e9) / 1e9
+}
+
+// SeededPrint gives output to the group of the caller. It returns false if the group takes none.
+//
+//go:noinline
+func SeededPrint(b []byte) bool {
+	gp := getg()
+	if !gp.inRun() || gp.seeded.group.Print == nil {
+		return false
+	}
+	gp.seeded.group.Print(string(b))
+	return true
+}
+
+// seededBuiltin diverts the built-in print and println to SeededPrint. Its functions are variables,
+// because the compiler forbids write barriers in all that the runtime's own prints can call.
+var seededBuiltin struct {
+	begin  func(caller uintptr)
+	end    func()
+	buffer [64 << 10]byte
+}
+
+func seededBeginPrint(caller uintptr) {
+	gp := getg()
+	if gp != gp.m.curg || gp.m.printlock > 0 || gp.writebuf != nil || gp.seeded.group.Print == nil {
+		return
+	}
+	name := funcname(findfunc(caller))
+	for _, own := range [...]string{"runtime.", "internal/", "sync."} { // they report fatal errors
+		if stringslite.HasPrefix(name, own) {
+			return
+		}
+	}
+	gp.seeded.prints, gp.writebuf = true, seededBuiltin.buffer[:0]
+}
+
+func seededEndPrint() {
+	gp := getg()
+	text := gp.writebuf
+	gp.seeded.prints, gp.writebuf = false, nil
+	SeededPrint(text)
+}

@@ -1,0 +1,43 @@
+//go:build peerlab_seeded
+
+// This file is added to Go's package runtime. It has the goroutines that wait for the turn.
+
+package runtime
+
+// seededQueue is a binary heap. It is static, because the scheduler must not allocate. Unused pages
+// cost nothing.
+var seededQueue [1 << 21]seededEntry
+
+type seededEntry struct {
+	priority uint64
+	g        guintptr
+}
+
+func seededPush(e seededEntry) {
+	q, i := &seededQueue, seededRun.ready
+	if i == len(q) {
+		throw("too many runnable goroutines in the simulation")
+	}
+	seededRun.ready++
+	for ; i > 0 && e.priority < q[(i-1)/2].priority; i = (i - 1) / 2 {
+		q[i] = q[(i-1)/2]
+	}
+	q[i] = e
+}
+
+func seededPop() seededEntry {
+	seededRun.ready--
+	q, n, i := &seededQueue, seededRun.ready, 0
+	first, last := q[0], q[n]
+	for child := 1; child < n; i, child = child, 2*child+1 {
+		if child+1 < n && q[child+1].priority < q[child].priority {
+			child++
+		}
+		if last.priority <= q[child].priority {
+			break
+		}
+		q[i] = q[child]
+	}
+	q[i] = last
+	return first
+}

@@ -1,0 +1,44 @@
+//go:build peerlab_seeded
+
+// This file is added to Go's package sync. In a run, a Pool is a stack that the garbage collector never empties.
+// Only the goroutine with the turn uses it.
+
+package sync
+
+import (
+	"internal/race"
+	"runtime"
+)
+
+// seededStack keeps the coordinator from changing what peers find in a pool.
+func (p *Pool) seededStack() *poolChain {
+	if runtime.SeededCoordinates() {
+		return &p.seeded[1]
+	}
+	return &p.seeded[0]
+}
+
+func (p *Pool) seededPut(x any) {
+	if x == nil {
+		return
+	}
+	if race.Enabled {
+		race.ReleaseMerge(poolRaceAddr(x))
+	}
+	race.Disable()
+	p.seededStack().pushHead(x)
+	race.Enable()
+}
+
+func (p *Pool) seededGet() any {
+	race.Disable()
+	x, _ := p.seededStack().popHead()
+	race.Enable()
+	if x == nil && p.New != nil {
+		return p.New()
+	}
+	if x != nil && race.Enabled {
+		race.Acquire(poolRaceAddr(x))
+	}
+	return x
+}

@@ -1,0 +1,71 @@
+package seeded
+
+import (
+	"go/version"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/internal/sim/goabi"
+	"peerlab.example/peerlab/internal/system/gobuild"
+)
+
+// TestProbe runs a program that uses each known source of nondeterminism.
+func TestProbe(t *testing.T) {
+	t.Parallel()
+	if !goabi.Supports(runtime.Version()) {
+		t.Skipf("%s is not supported; see package goabi", runtime.Version())
+	}
+	probe := filepath.Join(t.TempDir(), "probe.exe")
+	dir, _ := filepath.Abs("testdata/probe")
+	if err := (gobuild.Builder{}).Build(t.Context(), gobuild.Source{Dir: dir, Package: "."}, target(), probe); err != nil {
+		t.Fatal(err)
+	}
+	run := func(env string, args ...string) []string {
+		cmd := exec.CommandContext(t.Context(), probe, args...)
+		cmd.Env = append(cmd.Environ(), strings.Fields(env)...)
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		return strings.Split(strings.TrimSpace(string(out)), "\n")
+	}
+
+	first := run("GOMAXPROCS=1", "1")
+	last := len(first) - 1
+	if want := `Disturbed:false} "fmt log\nprintln 1\n"`; !strings.HasSuffix(first[last], want) {
+		t.Errorf("got %s, want %s at its end", first[last], want)
+	}
+	for _, env := range []string{"GOGC=25", "GOGC=50 GOMAXPROCS=2", "GOGC=400 GOMAXPROCS=4", "GODEBUG=asyncpreemptoff=1"} {
+		if d := cmp.Diff(first, run(env, "1")); d != "" {
+			t.Errorf("with %s, the same seed gives another run:\n%s", env, d)
+		}
+	}
+	for i, line := range run("", "2") {
+		if line == first[i] {
+			t.Errorf("another seed gives the same result: %s", line)
+		}
+	}
+	for _, cause := range []string{"socket", "goroutine"} {
+		if got := run("", "1", cause)[last]; !strings.Contains(got, "Disturbed:true") {
+			t.Errorf("a real %s was not noticed: %s", cause, got)
+		}
+	}
+}
+
+func TestEachSupportedGoHasEdits(t *testing.T) {
+	t.Parallel()
+	for _, release := range goabi.Releases {
+		if editsOf[version.Lang(release)] == nil {
+			t.Errorf("editsOf lacks %s", release)
+		}
+	}
+	err := compile(t.Context(), &gobuild.Job{Go: gobuild.Go{Version: "go1.99.1"}})
+	if err == nil || !strings.Contains(err.Error(), goabi.Advice()) {
+		t.Errorf("got %v for an unknown Go, want advice", err)
+	}
+}
