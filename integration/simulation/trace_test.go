@@ -54,6 +54,21 @@ func TestTrace(t *testing.T) {
 	}
 }
 
+// TestDroppedPackets checks that a sender records the packets that a fault drops, as with --fast.
+func TestDroppedPackets(t *testing.T) {
+	t.Parallel()
+	const src = "peers alice bob\nall init\nexpect all members alive = 2\n" +
+		"lab %s\nalice bad packet\nlab heal\nalice bad packet\nlab sleep 1s\n" +
+		"expect alice event dropped via=packet x 1\nexpect alice event dropped via=packet to=bob fault=%[1]q\n"
+	for _, fault := range []string{"partition alice | bob", "loss 100% alice -> bob", "unreachable alice -> bob"} {
+		spec := specOf(1, fmt.Sprintf(src, fault))
+		spec.Runners[0].Can = append(spec.Runners[0].Can, suite.NetworkFaults...)
+		if r, err := run(t, spec); err != nil || !r.OK() {
+			t.Errorf("%s: error %v, failures %+v", fault, err, r.Failures())
+		}
+	}
+}
+
 // TestEventsOfLines checks that the events of log lines reach the coordinator, also beyond the limit for lines.
 func TestEventsOfLines(t *testing.T) {
 	t.Parallel()

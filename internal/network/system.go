@@ -23,6 +23,9 @@ type system struct{}
 const unackedMost = 10 * time.Second
 
 func (system) ListenPacket(ctx context.Context, addr string) (net.PacketConn, error) {
+	if err := CheckReal(); err != nil {
+		return nil, err
+	}
 	var c net.ListenConfig
 	pc, err := c.ListenPacket(ctx, "udp", withLoopback(addr))
 	if u, ok := pc.(*net.UDPConn); ok {
@@ -32,6 +35,9 @@ func (system) ListenPacket(ctx context.Context, addr string) (net.PacketConn, er
 }
 
 func (system) Listen(ctx context.Context, addr string) (net.Listener, error) {
+	if err := CheckReal(); err != nil {
+		return nil, err
+	}
 	c := net.ListenConfig{Control: giveUpUnacked} // accepted connections inherit it
 	c.SetMultipathTCP(false)                      // strangers could not read its options
 	l, err := c.Listen(ctx, "tcp", withLoopback(addr))
@@ -54,6 +60,9 @@ func explainBind(addr string, err error) error {
 }
 
 func (system) Dial(ctx context.Context, _ Channel, addr string) (net.Conn, error) {
+	if err := CheckReal(); err != nil {
+		return nil, err
+	}
 	d := net.Dialer{Control: giveUpUnacked}
 	return d.DialContext(ctx, "tcp", withLoopback(addr))
 }

@@ -90,12 +90,18 @@ const (
 
 func (p *parcel) pair() pair { return pair{p.path.From, p.path.To} }
 
-// Send sends a packet with size bytes of data.
-func (m *Model) Send(now time.Duration, l Load, size int) {
+// Send sends a packet with size bytes of data. It returns the ID of the fault that drops it at once, or "".
+// Next reports that loss, too.
+func (m *Model) Send(now time.Duration, l Load, size int) (lostBy string) {
 	m.now = max(m.now, now)
 	p := m.newParcel()
 	p.kind, p.load, p.path, p.size, p.packets = isPacket, l, l.Path(false), size, 1
+	earlier := len(m.outcomes)
 	m.forward(p)
+	if len(m.outcomes) > earlier && m.outcomes[earlier].What == Lost {
+		return m.outcomes[earlier].Fault
+	}
+	return ""
 }
 
 func (m *Model) newParcel() (p *parcel) {

@@ -51,6 +51,12 @@ func (b *bad) Commands() []app.Spec {
 		}),
 		spec("deliver", func() { _, _ = os.Stdout.WriteString(strings.Repeat("event=deliver id=7\n", 6100)) }),
 		spec("dial", func() { _, _ = net.DialTimeout("tcp", "bob:9", 5*time.Second) }),
+		spec("packet", func() {
+			if conn, err := b.peer.ListenPacket("bad"); err == nil {
+				_, _ = conn.WriteTo([]byte("hello"), app.Addr{Member: "bob", Service: "bad"})
+				_ = conn.Close()
+			}
+		}),
 		spec("hang", func() { // stops the whole guest, like a deadlock
 			for {
 				select {}

@@ -1,0 +1,8 @@
+//go:build !wasip1
+
+package network
+
+// askMachine calls send. A real machine does not tell why it drops a packet.
+func askMachine(_ *faultPacketConn, send func() (*Rule, error)) (droppedBy *Rule, err error) {
+	return send()
+}

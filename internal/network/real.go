@@ -1,0 +1,6 @@
+//go:build !peerlab_seeded
+
+package network
+
+// CheckReal returns an error if this program must not use a real network.
+func CheckReal() error { return nil }
