@@ -75,10 +75,12 @@ func View(content []byte) string {
 
 // trace has the events about messages until a coordinator gets them. They are not part of the log.
 type trace struct {
-	waiting []traced
-	count   int
-	leftOut uint64
-	timer   *time.Timer // ends batchWait; nil if it does not run
+	take     func(*eventv1.Event) // see TraceTo; may be nil
+	discards bool
+	waiting  []traced
+	count    int
+	leftOut  uint64
+	timer    *time.Timer // ends batchWait; nil if it does not run
 }
 
 type traced struct {
@@ -88,6 +90,17 @@ type traced struct {
 
 // StartTracing makes Trace keep events.
 func (l *Log) StartTracing() { l.tracing.Store(true) }
+
+// TraceTo makes Trace pass events to a function instead of keeping them. Call it before the log is used.
+// discards tells whether take ignores all events.
+func (l *Log) TraceTo(take func(*eventv1.Event), discards bool) {
+	l.trace.take, l.trace.discards = take, discards
+	l.StartTracing()
+}
+
+// DiscardsTrace reports whether callers may skip Trace, although Tracing is true. They must still take the
+// same locks, because each lock affects the order of goroutines in a deterministic run.
+func (l *Log) DiscardsTrace() bool { return l.trace.discards }
 
 // StopTracing makes Trace ignore further events.
 func (l *Log) StopTracing() {
@@ -105,6 +118,11 @@ func (l *Log) Tracing() bool { return l.tracing.Load() }
 
 // Trace keeps an event about a message for Reader.Take. Other readers never see it.
 func (l *Log) Trace(e *eventv1.Event) {
+	if l.trace.take != nil {
+		l.stamp(e)
+		l.trace.take(e)
+		return
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.Tracing() {

@@ -154,11 +154,12 @@ func (p *Peer) forMembers(specs ...app.Spec) []app.Spec {
 			continue // command.New reports it
 		}
 		p.memberCommands = append(p.memberCommands, s.Name)
+		name, run := s.Name, s.Run // the closure must not keep the whole spec
 		specs[i].Run = func(ctx context.Context, env *app.Env, args app.Args) (any, error) {
-			if err := p.needsMembership(s.Name); err != nil {
+			if err := p.needsMembership(name); err != nil {
 				return nil, err
 			}
-			return s.Run(ctx, env, args)
+			return run(ctx, env, args)
 		}
 	}
 	return specs

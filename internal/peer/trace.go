@@ -61,7 +61,7 @@ func (h *host) describeBroadcast(from app.Member, to string, seq uint64, payload
 // describePacket describes a packet. Packets carry no number, so the ID is a checksum that both ends
 // know. The sender adds a number, and record.Run.Aligned finds that number for the receiver.
 func (h *host) describePacket(from, to app.Member, service string, payload []byte) *eventv1.Message {
-	if !h.tracing() {
+	if !h.tracing() || h.peer.deps.Events.DiscardsTrace() {
 		return nil
 	}
 	m, table := h.describe(event.ViaPacket, from.Name, to.Name, payload), crc64.MakeTable(crc64.ECMA)

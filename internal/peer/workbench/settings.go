@@ -106,7 +106,11 @@ func Tuning(get func(key string) string) (membership.Tuning, error) {
 		return t, err
 	}
 	for _, s := range t.Fields() {
-		if err := t.Set(s.Name, get(s.Name)); err != nil {
+		value := get(s.Name)
+		if value == s.Value() {
+			continue
+		}
+		if err := t.Set(s.Name, value); err != nil {
 			return t, err
 		}
 	}

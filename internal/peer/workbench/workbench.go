@@ -47,6 +47,8 @@ type Config struct {
 	LogFolder string
 	// NoShell is copied to console.Builtins, which explains it.
 	NoShell string
+	// Commands saves memory if a process has many peers. It may be nil.
+	Commands *command.Shared
 }
 
 // Workbench is one peer with its commands and its console.
@@ -89,7 +91,7 @@ func New(c Config) (*Workbench, error) {
 	})
 	builtins := &console.Builtins{AllowShell: c.Values.Bool("allow-shell"), NoShell: c.NoShell}
 	specs := slices.Concat(l.Peer.Commands(), l.settingCommands(c.Values, c.Logs), builtins.Specs(), logCommands{c.Logs, c.LogFolder}.specs())
-	if l.Executor.Table, err = command.New(specs...); err != nil {
+	if l.Executor.Table, err = c.Commands.New(specs...); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
 	builtins.Bind(l.Executor.Table)

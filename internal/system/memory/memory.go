@@ -27,7 +27,9 @@ var ErrShort = errors.New("out of memory")
 // or will be at the next look. A single large allocation predicts nothing, so the smaller of the last two falls counts.
 func AwaitShortage(ctx context.Context, room int64, free func() (int64, bool)) bool {
 	const every = 50 * time.Millisecond
-	for before, earlierFall := room, int64(0); sleep.For(ctx, every) == nil; {
+	const fastest = 10 // bytes per nanosecond at which memory can fill
+	wait := every
+	for before, earlierFall := room, int64(0); sleep.For(ctx, wait) == nil; {
 		now, known := free()
 		if !known {
 			continue
@@ -36,6 +38,7 @@ func AwaitShortage(ctx context.Context, room int64, free func() (int64, bool)) b
 		if fall > 0 && now-min(fall, earlierFall) < room/100 {
 			return true
 		}
+		wait = max(every, time.Duration(now/2/fastest)) // before half of the free memory can fill
 		before, earlierFall = now, fall
 	}
 	return false

@@ -76,3 +76,23 @@ func TestAwaitShortage(t *testing.T) {
 		})
 	}
 }
+
+// With much free memory, looks are rare. A quick fall must still be noticed in time, and only if it goes on.
+func TestAwaitShortageWithRareLooks(t *testing.T) {
+	t.Parallel()
+	const room, bytesPerNanosecond = 64e9, 8
+	for rest, want := range map[int64]bool{0: true, 2e9: false} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+			defer stop()
+			began, left := time.Now(), int64(room)
+			got := AwaitShortage(ctx, room, func() (int64, bool) {
+				left = max(rest, room-bytesPerNanosecond*int64(time.Since(began)))
+				return left, true
+			})
+			if got != want || left == 0 {
+				t.Errorf("a fall to %d: got %v with %d bytes left, want %v", rest, got, left, want)
+			}
+		})
+	}
+}

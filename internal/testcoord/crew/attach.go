@@ -3,6 +3,7 @@ package crew
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -15,23 +16,40 @@ import (
 )
 
 type session struct {
-	out chan *testcoordv1.AttachResponse
-	ctx context.Context // ends with the stream
-	end context.CancelFunc
+	ctx  context.Context // ends with the stream
+	end  context.CancelFunc
+	more chan struct{} // holds a value when messages may wait
+
+	mu  sync.Mutex
+	out []*testcoordv1.AttachResponse // guarded by mu
 }
 
 func newSession(ctx context.Context) *session {
 	ctx, end := context.WithCancel(ctx)
-	return &session{out: make(chan *testcoordv1.AttachResponse, 1024), ctx: ctx, end: end}
+	return &session{more: make(chan struct{}, 1), ctx: ctx, end: end}
 }
 
 // send queues a message. If a thousand messages are waiting already, it ends the stream.
 func (s *session) send(m *testcoordv1.AttachResponse) {
-	select {
-	case s.out <- m:
-	default:
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.out) >= 1024 {
 		s.end()
+		return
 	}
+	s.out = append(s.out, m)
+	select {
+	case s.more <- struct{}{}:
+	default:
+	}
+}
+
+// take removes the messages that wait, and returns them.
+func (s *session) take() (out []*testcoordv1.AttachResponse) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	out, s.out = s.out, nil
+	return out
 }
 
 // Attach implements the gRPC service. It serves the stream of one peer until it ends.
@@ -64,9 +82,11 @@ func (c *Crew) Attach(stream testcoordv1.CoordinatorService_AttachServer) error 
 	}()
 	for {
 		select {
-		case m := <-i.session.out:
-			if err := stream.Send(m); err != nil {
-				return err
+		case <-i.session.more:
+			for _, m := range i.session.take() {
+				if err := stream.Send(m); err != nil {
+					return err
+				}
 			}
 		case <-i.session.ctx.Done():
 			return nil

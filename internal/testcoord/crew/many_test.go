@@ -60,7 +60,7 @@ func TestLimitsGrowWithThePeers(t *testing.T) {
 	t.Parallel()
 	for _, needed := range []bool{false, true} {
 		c := New(numbered(2000), Options{Book: record.New(record.Run{}), Trace: true, NeedsTrace: needed})
-		c.messages.count = keepMessages
+		c.messages.count = KeepMessages
 		for range 5 {
 			c.TraceMessage("p1", &eventv1.Event{What: &eventv1.Event_Sent{Sent: &eventv1.Message{Via: event.ViaPacket}}})
 		}

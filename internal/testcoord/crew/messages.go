@@ -14,7 +14,7 @@ import (
 
 // These limits apply to the traced events about messages of all peers together. See Options.NeedsTrace.
 const (
-	keepMessages     = 250_000
+	KeepMessages     = 250_000
 	keepMessageBytes = 64 << 20
 )
 
@@ -56,7 +56,7 @@ func (c *Crew) takeMessage(i *instance, e *eventv1.Event) {
 	}
 	switch {
 	case m.own.Repeats(e):
-	case m.count >= keepMessages*scale || m.bytes/scale >= keepMessageBytes:
+	case m.count >= KeepMessages*scale || m.bytes/scale >= keepMessageBytes:
 		c.offer(i, e)
 		c.leaveOutMessages(i.peer, 1)
 	default:

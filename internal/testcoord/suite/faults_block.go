@@ -36,6 +36,7 @@ type Faults struct {
 
 func (p *parser) faults(l words.Line) (any, error) {
 	a := &Faults{}
+	p.suite.hasFaultsBlock = true
 	l, err := p.between(&a.Span, l)
 	for l = l.After(1); len(l.Words) > 0 && err == nil; {
 		switch {

@@ -21,12 +21,13 @@ func (c *Coordinator) reveal() {
 	})
 }
 
-// needsTrace reports whether a line looks at traced messages. Chaos aims its faults at them.
-func (s *Suite) needsTrace() bool {
+// NeedsTrace reports whether a line looks at traced messages. Chaos aims its faults at them, and a
+// block "faults" must give the same events as the chaos from which it was written.
+func (s *Suite) NeedsTrace() bool {
 	isChaos := func(s *Step) bool {
 		_, ok := s.Action.(*Chaos)
 		return ok
 	}
-	return s.mentions.Extras().Traced || slices.ContainsFunc(s.Chaos, isChaos) ||
+	return s.mentions.Extras().Traced || s.hasFaultsBlock || slices.ContainsFunc(s.Chaos, isChaos) ||
 		slices.ContainsFunc(s.Invariants, (*invariant.Invariant).JudgesMessages)
 }
