@@ -197,6 +197,9 @@ func (r *Run) apply(c Change) {
 		r.Graphs = append(r.Graphs, *c.Graph)
 	case c.Gap != nil:
 		r.Gaps = append(r.Gaps, *c.Gap)
+		if c.Gap.Topic == NotDeterministic {
+			r.Settings.Deterministic = false
+		}
 	case c.End != nil:
 		r.Duration, r.Ready, r.Interrupted, r.Missed = c.End.Duration, c.End.Ready, c.End.Interrupted, c.End.Missed
 		r.Running, r.Phase, r.Simulated, r.Over = nil, "", 0, true

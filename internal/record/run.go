@@ -14,6 +14,10 @@ import "time"
 // meaning.
 const Format = 2
 
+// OutputLog is the name of the log with all that the process of a fast simulation has printed. No peer
+// can have this name.
+const OutputLog = "_output"
+
 // Run is one run of a suite. Times are relative to Start, and are nanoseconds in JSON.
 type Run struct {
 	Format int `json:"format"`
@@ -26,9 +30,10 @@ type Run struct {
 	// Seed determined all random choices.
 	Seed uint64 `json:"seed,omitempty"`
 	// Runner is the name of the runner that started the peers. Version is the version of peerlab.
-	Runner  string   `json:"runner,omitempty"`
-	Version string   `json:"version,omitempty"`
-	Tags    []string `json:"tags,omitempty"`
+	Runner   string   `json:"runner,omitempty"`
+	Version  string   `json:"version,omitempty"`
+	Tags     []string `json:"tags,omitempty"`
+	Settings Settings `json:"settings,omitzero"`
 	// Gossip has the gossip settings of the peers.
 	Gossip Gossip `json:"gossip"`
 	// Start is the wall clock time of the start. Ready is the time until all peers had attached.

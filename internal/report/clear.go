@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"peerlab.example/peerlab/internal/record"
 )
 
 // This file removes the results of earlier runs. It recognizes the files of peerlab by their content.
@@ -119,6 +121,9 @@ func clearPeers(dir string) (found bool, err error) {
 		if events := filepath.Join(dir, e.Name()); ok && begins(events, own) {
 			found, err = true, errors.Join(err, removeOwn(filepath.Join(dir, name+".log"), ""), os.Remove(events))
 		}
+	}
+	if found {
+		err = errors.Join(err, removeOwn(filepath.Join(dir, record.OutputLog+".log"), ""))
 	}
 	return found, err
 }

@@ -32,6 +32,8 @@ type Study struct {
 	Profile string `json:"profile"`
 	Place   string `json:"network"`
 	Version string `json:"version,omitempty"`
+	// Settings has only the params that are the same at all points.
+	Settings record.Settings `json:"settings,omitzero"`
 	// Axes are the params that vary. The first is the x axis, and the others make curves.
 	Axes []Axis `json:"params"`
 	// Points has all combinations of their values. The last param changes fastest.

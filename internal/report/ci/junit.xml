@@ -11,6 +11,7 @@
     <properties>
 {{with .File}}      <property name="file" value="{{xml .}}"></property>
 {{end}}{{with .Runner}}      <property name="runner" value="{{xml .}}"></property>
+{{end}}{{range .Settings.List}}      <property name="{{xml .Name}}" value="{{xml .Value}}"></property>
 {{end}}{{with .Version}}      <property name="version" value="{{xml .}}"></property>
 {{end}}      <property name="seed" value="{{.Seed}}"></property>
       <property name="peers" value="{{len .Peers}}"></property>

@@ -1,0 +1,37 @@
+package record
+
+import (
+	"maps"
+	"slices"
+)
+
+// Settings are the choices, besides suite, runner and seed, on which a result is based.
+type Settings struct {
+	// Mode is "default" or "fast" for a simulation, and otherwise empty, as is Latency.
+	Mode    string `json:"mode,omitempty"`
+	Latency string `json:"latency,omitempty"`
+	// Deterministic is set if the simulation can reproduce a seed.
+	Deterministic bool `json:"deterministic,omitempty"`
+	// Params has the values of the suite's parameters, including defaults.
+	Params map[string]string `json:"params,omitempty"`
+}
+
+// NotDeterministic is the topic of a gap that clears Settings.Deterministic for its run.
+const NotDeterministic = "determinism"
+
+// Setting is a setting as people read it.
+type Setting struct{ Name, Value string }
+
+// List returns the settings for a page or a report.
+func (s Settings) List() (all []Setting) {
+	if mode := s.Mode; mode != "" {
+		if !s.Deterministic {
+			mode += ", not deterministic"
+		}
+		all = []Setting{{"mode", mode}, {"latency", s.Latency}}
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Params)) {
+		all = append(all, Setting{"param " + name, s.Params[name]})
+	}
+	return all
+}
