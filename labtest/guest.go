@@ -21,8 +21,8 @@ import (
 // warnOnce lets only the first test warn of an unknown version of Go.
 var warnOnce sync.Once
 
-// repeatably returns a simulator that runs the peers in a guest: this test, built for wasip1.
-func repeatably(t *testing.T, pattern string) simulator {
+// inGuest returns a simulator that runs the peers in a guest: this test, built for wasip1.
+func inGuest(t *testing.T, call string) simulator {
 	t.Helper()
 	builder, err := gobuild.UserBuilder(say)
 	if err != nil {
@@ -40,7 +40,7 @@ func repeatably(t *testing.T, pattern string) simulator {
 	if err != nil {
 		t.Fatalf("labtest: %v", err)
 	}
-	args := []string{"-test.run=" + onlyTest(t.Name()), "--", pattern}
+	args := []string{"-test.run=" + onlyTest(t.Name()), "--", call}
 	return func(ctx context.Context, _ *testing.T, spec *sim.Spec, book *record.Book) error {
 		spec.Args = args
 		_, err := h.Run(ctx, spec, book)
@@ -48,11 +48,26 @@ func repeatably(t *testing.T, pattern string) simulator {
 	}
 }
 
+// calls has the names that nameCall has given in the running tests.
+var calls sync.Map
+
+// nameCall returns the name by which a guest or a worker finds this call of the package. A test may use
+// one pattern with different applications.
+func nameCall(t *testing.T, pattern string) string {
+	for n := 1; ; n++ {
+		name := fmt.Sprint(t.Name(), " ", pattern, " ", n)
+		if _, taken := calls.LoadOrStore(name, true); !taken {
+			t.Cleanup(func() { calls.Delete(name) })
+			return name
+		}
+	}
+}
+
 // inside runs the program that the host of a machine wants, the coordinator or a peer, with these
 // applications. It does not return. If the host wants the applications of another call,
 // inside does nothing.
-func inside(pattern string, apps []func() app.App) {
-	if args := flag.Args(); len(args) > 0 && args[0] == pattern {
+func inside(call string, apps []func() app.App) {
+	if args := flag.Args(); len(args) > 0 && args[0] == call {
 		os.Exit(peerlab.Run(args[1:], apps...)) //nolint:forbidigo // this process is a program, not a test
 	}
 }

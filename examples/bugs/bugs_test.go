@@ -41,7 +41,7 @@ func TestWrittenFaults(t *testing.T) {
 		if err := os.WriteFile(path, []byte(suite), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return run(t, lab, append([]string{"coordinator", "run", "--runner", "sim", "--fast", path}, flags...)...)
+		return run(t, lab, append([]string{"coordinator", "run", "--runner", "sim", "--fast", "--seed=1", path}, flags...)...)
 	}
 	for name, faults := range map[string]int{"index": 1, "tombstone": 1, "ticket": 2, "hints": 3, "ledger": 0, "mirror": 4} {
 		t.Run(name, func(t *testing.T) {
@@ -51,7 +51,7 @@ func TestWrittenFaults(t *testing.T) {
 			}
 			suite := string(text)
 			failure := regexp.MustCompile(fmt.Sprintf(`(?m)^FAIL +\S+ +(%d |\d+ +invariant )`, strings.Count(suite, "\n")))
-			// --fast does not repeat its runs, so a single run may miss the bug.
+			// The order of goroutines depends on the seed, so a single run may miss the bug.
 			if out, code := simulate(t, suite, "--until-failure", "--repeat=50"); code != 1 || !failure.MatchString(out) {
 				t.Errorf("the bug: exit code %d; want a failure of the last step or an invariant\n%s", code, out)
 			}
@@ -68,7 +68,7 @@ func TestWrittenFaults(t *testing.T) {
 	}
 }
 
-// TestBenchmark runs a quick part of the benchmark, in the mode that repeats. Each build has other
+// TestBenchmark runs a quick part of the benchmark, in the default simulation. Each build has other
 // failing seeds, so only a search through many seeds must find a bug.
 func TestBenchmark(t *testing.T) {
 	benchmark := build(t, "./benchmark")

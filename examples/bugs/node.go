@@ -28,7 +28,7 @@ type node[M any] struct {
 	protocol protocol[M]
 
 	// turn is the lock for the fields below and for the protocol. It is a channel, because a
-	// sync.Mutex that is held while time passes would stop the clock of --fast.
+	// sync.Mutex that is held while time passes would stop the clock of --fast --no-build.
 	turn     chan struct{}
 	peer     app.Peer // nil unless the application has started
 	self     string

@@ -10,7 +10,7 @@ import (
 
 func TestRestart(t *testing.T) { labtest.Run(t, "testdata/restart.lab", newChord) }
 
-// TestOriginalBreaks searches many seeds, because --fast does not repeat its runs. About one in six fails.
+// TestOriginalBreaks searches many seeds, because each build has other failing seeds. About one in six fails.
 func TestOriginalBreaks(t *testing.T) {
 	t.Parallel()
 	out, _ := exec.CommandContext(t.Context(), "go", "run", ".", "coordinator", "run", "--runner", "sim", "--fast",

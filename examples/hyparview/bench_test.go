@@ -15,8 +15,9 @@ import (
 
 // BenchmarkCost measures the CPU time and the peak memory of testdata/bench.lab, beside those of a rival:
 //
-//   - fast: with --fast, against the same nodes in TestLoop
-//   - repeatable: without --fast, against a run with it
+//   - fast: with --fast, against the same application in TestFloor
+//   - earlier: with --fast, against the program in the variable EARLIER, such as a build of the last release
+//   - default: without --fast, against a run with it
 //   - membership: with --fast and the profile lan, against the profile none
 //
 // All rows need 12 GB of memory. The second command runs one row.
@@ -32,13 +33,18 @@ func BenchmarkCost(b *testing.B) {
 			return append(line, flags...)
 		}
 	}
-	loop := func(n int) []string { return []string{os.Args[0], "-test.run=^TestLoop$", fmt.Sprint("-nodes=", n)} }
-	fast, repeatable := simulation("--fast"), simulation()
+	floor := func(n int) []string { return []string{os.Args[0], "-test.run=^TestFloor$", fmt.Sprint("-nodes=", n)} }
+	fast, machines := simulation("--fast"), simulation()
 
-	b.Run("fast", func(b *testing.B) { compare(b, fast, loop, 100, 1000, 10000) })
-	b.Run("repeatable", func(b *testing.B) {
-		measure(b, repeatable(2)...) // the first run compiles the guest
-		compare(b, repeatable, fast, 100, 1000)
+	measure(b, fast(2)...) // the first run builds the worker
+	b.Run("fast", func(b *testing.B) { compare(b, fast, floor, 100, 1000, 10000) })
+	if earlier := os.Getenv("EARLIER"); earlier != "" {
+		rival := func(n int) []string { return append([]string{earlier}, fast(n)[1:]...) }
+		b.Run("earlier", func(b *testing.B) { compare(b, fast, rival, 1000) })
+	}
+	b.Run("default", func(b *testing.B) {
+		measure(b, machines(2)...) // the first run compiles the guest
+		compare(b, machines, fast, 100, 1000)
 	})
 	b.Run("membership", func(b *testing.B) { compare(b, simulation("--fast", "--set=profile=lan"), fast, 300) })
 }

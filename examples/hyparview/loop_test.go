@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-var nodes = flag.Int("nodes", 300, "the number of nodes in TestLoop")
+var nodes = flag.Int("nodes", 300, "the number of nodes in TestLoop and TestFloor")
 
-// TestLoop does what testdata/bench.lab does, in a bare event loop. No simulation can need less CPU time.
+// TestLoop does what testdata/bench.lab does, in a bare event loop. It tests the protocol alone.
 func TestLoop(t *testing.T) {
 	l := newLoop(*nodes)
 	l.run(20 * time.Second)

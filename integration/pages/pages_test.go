@@ -28,12 +28,12 @@ func TestApplications(t *testing.T) {
 	}
 }
 
-// TestTutorial searches with --fast, which needs no second build, and checks the fix with few seeds.
+// TestTutorial checks the fix with few seeds.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
 	quicker := strings.NewReplacer(
-		"1..200 --until-failure", "1..5000 --until-failure --fast", // so many seeds cannot all miss the bug
-		"--fast --seeds 1..200", "--fast --seeds 1..8")
+		"1..200 --until-failure", "1..5000 --until-failure", // so many seeds cannot all miss the bug
+		"1..200 rule.lab", "1..8 rule.lab")
 	r := read(t, "../../docs/tutorial.md", quicker.Replace, likeAnySeed)
 	if r.commands < 5 || r.files < 2 {
 		t.Errorf("found only %d commands and %d files", r.commands, r.files)

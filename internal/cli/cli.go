@@ -19,6 +19,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/network"
 )
 
 // narrow makes go-runewidth count "…" and "─" as one column in Chinese, Japanese and Korean locales,
@@ -56,6 +57,9 @@ func run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() ap
 	root := newRoot(std, apps)
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		parsed = true
+		if err := network.CheckReal(); err != nil && !cmd.Hidden { // workers are hidden commands
+			return cmdline.Wrong(err)
+		}
 		if err := enterNamespace(cmd, args); err != nil {
 			return err
 		}

@@ -26,6 +26,9 @@ func (e *BrokenError) Error() string {
 
 // Kind returns the kind of the failure, in a run with these peers.
 func (e *BrokenError) Kind(peers []string) record.FailureKind {
+	if e.Why == dataRace {
+		return "data-race"
+	}
 	_, stacks, _ := strings.Cut(e.Stacks, e.Why) // a panic is followed by its stack
 	return cmp.Or(crew.GoPanic(strings.Split(e.Why+stacks, "\n"), peers), crew.Symptom(e.Why, peers))
 }
@@ -63,14 +66,20 @@ func (s *Stderr) Write(b []byte) (int, error) {
 
 func (s *Stderr) String() string { return string(s.text) }
 
-// panicLine matches the first line of Go's report of a panic, a fatal error or the signal SIGQUIT.
-var panicLine = regexp.MustCompile(`(?m)^(panic|fatal error|SIGQUIT): .*`)
+// panicLine matches the first line of Go's report of a panic, a fatal error, the signal SIGQUIT or a data race.
+var panicLine = regexp.MustCompile(`(?m)^((panic|fatal error|SIGQUIT): .*|` + raceLine + `)`)
+
+// The race detector begins its report with raceLine. dataRace is BrokenError.Why for it.
+const raceLine, dataRace = "WARNING: DATA RACE", "data race"
 
 // broken returns the error for a guest that ended before its run was complete.
 func broken(seed uint64, failed bool, stderr string) *BrokenError {
 	e := &BrokenError{Seed: seed, Why: "it ended with exit code 0 before the run was complete", Stacks: stderr}
 	if failed {
 		e.Why = cmp.Or(strings.TrimSpace(panicLine.FindString(stderr)), "it ended before the run was complete")
+	}
+	if e.Why == raceLine { // earlier output would push the second stack out of a search's report
+		e.Why, e.Stacks = dataRace, stderr[panicLine.FindStringIndex(stderr)[0]:]
 	}
 	return e
 }

@@ -24,7 +24,9 @@
 //   - inside is the coordinator's guest. It runs the suite, and asks the host to start peers and to
 //     set faults. Control lists these requests.
 //   - fast is the worker for --fast. It uses none of the above, but runs all peers as native code
-//     in one process. Its runs cannot be repeated.
+//     in one process.
+//   - seeded builds that worker with a runtime that makes it deterministic.
+//   - stdlib applies the changes that guest and seeded make to the standard library.
 //
 // # One system call
 //

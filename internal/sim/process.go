@@ -1,16 +1,20 @@
 package sim
 
 import (
+	"bufio"
 	"cmp"
 	"encoding/gob"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os/exec"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"peerlab.example/peerlab/internal/record"
 )
 
 // process is a worker of a Pool.
@@ -18,6 +22,7 @@ type process struct {
 	cmd      *exec.Cmd
 	stdin    io.Closer
 	tasks    *gob.Encoder
+	stdout   *bufio.Reader
 	messages *gob.Decoder
 	stderr   Stderr
 	stuck    string       // the latest message.Stuck
@@ -42,7 +47,8 @@ func start(begin func() (*exec.Cmd, error)) (*process, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &process{cmd: cmd, stdin: stdin, tasks: gob.NewEncoder(stdin), messages: gob.NewDecoder(stdout)}
+	w := &process{cmd: cmd, stdin: stdin, tasks: gob.NewEncoder(stdin), stdout: bufio.NewReader(stdout)}
+	w.messages = gob.NewDecoder(w.stdout)
 	cmd.Stderr = &w.stderr
 	w.cpuTime = func() time.Duration { return cpuTime(cmd.Process.Pid) }
 	w.end = sync.OnceValue(func() error {
@@ -50,6 +56,25 @@ func start(begin func() (*exec.Cmd, error)) (*process, error) {
 		return cmd.Wait()
 	})
 	return w, cmd.Start()
+}
+
+// awaitReady skips what a program or a test prints before it becomes a worker.
+func (w *process) awaitReady() error {
+	for {
+		if line, err := w.stdout.ReadString('\n'); err != nil || strings.HasSuffix(line, ready) {
+			return err
+		}
+	}
+}
+
+// addOutput adds the standard error of a worker that has exited to the logs, which may be nil.
+func (w *process) addOutput(logs map[string]string) map[string]string {
+	if w.stderr.String() == "" {
+		return logs
+	}
+	all := map[string]string{record.OutputLog: w.stderr.String()}
+	maps.Copy(all, logs)
+	return all
 }
 
 // run sends a task to the worker, and copies the record of the run until the run has ended.

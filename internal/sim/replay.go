@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
 // Look is a Task for a worker that has kept a run. The worker has one open moment, which stays from
@@ -30,8 +31,8 @@ type Seen struct {
 	Answers  [][]byte  // an Answered for each run of the line, as JSON, or nil if it has not ended
 }
 
-// Replay is a complete run that a worker has kept. It can be opened at any moment. All times count
-// from the start of the run.
+// Replay is a complete run that can be opened at any moment. All times count from the start of the run.
+// A worker with Pool.Once cannot go back, so a new one runs the seed again for each moment.
 type Replay struct {
 	// Run is the record of the run, and End the last moment in which its peers live.
 	Run *record.Run
@@ -40,9 +41,8 @@ type Replay struct {
 	// as it is.
 	Now time.Duration
 
-	seed   uint64
-	every  time.Duration // see Pool.CheckEvery
-	loop   time.Duration // see Pool.LoopAfter
+	pool   *Pool
+	spec   *Spec
 	worker *process
 	head   record.Run
 	here   *record.Run // the record until Now
@@ -51,50 +51,76 @@ type Replay struct {
 // Replay runs a spec, and keeps the run until the pool is closed. The pool must be new, and must
 // not be used for anything else. book must be new, too.
 func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Replay, error) {
-	r := &Replay{seed: spec.Seed, every: p.CheckEvery, loop: p.LoopAfter, head: *book.Run()}
+	r := &Replay{pool: p, spec: spec, head: *book.Run()}
 	spec.Keep = true
-	if _, _, err := p.Run(ctx, spec, book); err != nil {
+	_, end, err := p.run(ctx, spec, book)
+	if err != nil {
 		return nil, err
 	}
-	var err error
-	if r.worker, err = p.take(ctx); err != nil { // the only worker, which has kept the run
-		return nil, err
-	}
-	p.put(r.worker) // so that Close ends it
 	r.Run = book.Run()
-	seen, err := r.look(&Look{At: []time.Time{r.Run.Start}})
-	if err == nil {
-		r.End = r.Run.Duration
-		if !seen.End.IsZero() {
-			r.End = seen.End.Sub(r.Run.Start)
+	seen := end.Seen
+	if !p.Once {
+		if r.worker, err = p.take(ctx); err != nil { // the only worker, which has kept the run
+			return nil, err
+		}
+		p.put(r.worker) // so that Close ends it
+		if seen, err = r.look(&Look{At: []time.Time{r.Run.Start}}); err != nil {
+			return nil, err
 		}
 	}
-	return r, err
+	r.End = r.Run.Duration
+	if !seen.End.IsZero() {
+		r.End = seen.End.Sub(r.Run.Start)
+	}
+	return r, nil
+}
+
+// task returns the task for a Look. If the worker cannot go to its moment, task starts a new one.
+func (r *Replay) task(l *Look) (*Task, error) {
+	if !r.pool.Once || len(l.At) == 0 {
+		return &Task{Look: l}, nil
+	}
+	r.pool.Close()
+	w, err := r.pool.take(context.Background())
+	if err != nil {
+		return nil, err
+	}
+	r.worker = w
+	r.pool.put(w) // so that Close ends it
+	return &Task{Spec: r.spec, Peers: r.Run.Peers, Look: l}, nil
 }
 
 // look sends a Look to the worker. The error is a BrokenError if a peer is in an endless loop.
 // After that, the Replay cannot be used.
 func (r *Replay) look(l *Look) (*Seen, error) {
+	task, err := r.task(l)
+	if err != nil {
+		return nil, err
+	}
 	var text bytes.Buffer
 	var end *Ended
 	over := make(chan struct{})
 	go func() { // ends with the look or with the worker
 		defer close(over)
-		end = r.worker.run(&Task{Look: l}, &text)
+		end = r.worker.run(task, &text)
 	}()
-	ticks := time.NewTicker(r.every)
+	ticks := time.NewTicker(r.pool.CheckEvery)
 	defer ticks.Stop()
-	if r.worker.hangs(ticks.C, over, lookPatience, r.loop) {
+	checks := lookPatience
+	if task.Spec != nil { // the seed runs again
+		checks = patience * words.Scale(len(task.Peers))
+	}
+	if r.worker.hangs(ticks.C, over, checks, r.pool.loopAfter()) {
 		_ = r.worker.end()
 		<-over
-		return nil, r.worker.hung(r.seed)
+		return nil, r.worker.hung(r.spec.Seed)
 	}
 	if end.Failed || end.Err != "" {
 		return nil, errors.New(cmp.Or(end.Err, end.Stderr))
 	}
 	if text.Len() > 0 {
 		book := record.New(r.head)
-		if _, err := NewReceiver(r.seed, book).Write(text.Bytes()); err != nil {
+		if _, err := NewReceiver(r.spec.Seed, book).Write(text.Bytes()); err != nil {
 			return nil, err
 		}
 		r.here, r.Now = book.Run(), end.Seen.Now.Sub(r.Run.Start)
@@ -108,11 +134,14 @@ func (r *Replay) At(t time.Duration) error {
 	if t > r.End+time.Millisecond {
 		return fmt.Errorf("the run ends at %s", r.End.Round(time.Millisecond))
 	}
+	if r.pool.Once {
+		t = max(t, r.Run.Ready)
+	}
 	_, err := r.look(&Look{At: []time.Time{r.Run.Start.Add(min(t, r.End))}})
 	return err
 }
 
-// Go lets the time go on, but not beyond the end of the steps.
+// Go lets the time go on. After the steps, the peers stay up.
 func (r *Replay) Go(until time.Duration) error {
 	_, err := r.look(&Look{Until: r.Run.Start.Add(until)})
 	return err
@@ -147,7 +176,10 @@ func (r *Replay) Ask(ctx context.Context, line string, limit time.Duration) (a A
 }
 
 // Watch runs a line at each of these moments of the run. It does not change Now.
-func (r *Replay) Watch(line string, times []time.Duration, limit time.Duration) ([]Answered, error) {
+func (r *Replay) Watch(ctx context.Context, line string, times []time.Duration, limit time.Duration) ([]Answered, error) {
+	if r.pool.Once {
+		return r.watchByReruns(ctx, line, times, limit)
+	}
 	l := &Look{Line: line, Wait: limit}
 	for _, t := range times {
 		l.At = append(l.At, r.Run.Start.Add(t))
@@ -161,6 +193,25 @@ func (r *Replay) Watch(line string, times []time.Duration, limit time.Duration) 
 		if all[i], err = answered(text); err != nil {
 			return nil, err
 		}
+	}
+	return all, nil
+}
+
+// watchByReruns is Watch with a run for each moment, because a question changes the rest of its run.
+func (r *Replay) watchByReruns(ctx context.Context, line string, times []time.Duration, limit time.Duration) (all []Answered, err error) {
+	other := *r
+	other.pool = NewPool(r.pool.begin)
+	other.pool.Once = true
+	defer other.pool.Close()
+	for _, t := range times {
+		if err := other.At(t); err != nil {
+			return nil, err
+		}
+		a, err := other.Ask(ctx, line, limit)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, a)
 	}
 	return all, nil
 }

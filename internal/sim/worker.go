@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// Task is what a worker does. It runs a spec, or looks at the run that it has kept.
+// Task is what a worker does. It runs a spec, or looks at the run that it has kept. A fast worker
+// keeps no run, so its first Look comes with the spec.
 type Task struct {
 	Spec  *Spec
 	Peers []string // their names
@@ -22,12 +23,14 @@ type Ended struct {
 	Failed bool   // whether the exit code was not 0
 	Stderr string // with the reason if the run failed
 	Err    string // why the worker could not do the task; that says nothing about the suite
-	Seen   *Seen  // the result of a Look
+	Seen   *Seen  // the result of a Look; a fast run always has its field End
 }
 
-// message is sent by a worker. The first message is empty and means that the worker is ready. For
-// each task, the worker then sends the record, messages about its progress, and finally how the run
-// ended.
+// ready is the line with which a worker begins. Messages follow it.
+const ready = "peerlab: the worker is ready\n"
+
+// message is sent by a worker. For each task, it sends the record, messages about its progress, and
+// finally how the run ended.
 type message struct {
 	Output []byte
 	Stuck  string        // why there is no progress since the last message; further lines have a stack
@@ -35,12 +38,16 @@ type message struct {
 	Ended  *Ended
 }
 
+// NumberGobTypes gives the types of a worker's messages their IDs in package gob, which has one counter
+// for the whole process. The IDs of an application's types then do not depend on when a worker first sends.
+func NumberGobTypes() { _ = gob.NewEncoder(io.Discard).Encode(message{}) }
+
 // Work runs the tasks of a Pool with run, which writes the record to its Output. At the end of the
 // input, Work cancels what still runs, and waits a while for the end. Then this process must end.
 func Work(in io.Reader, out io.Writer, run func(context.Context, *Task, Output) *Ended) {
 	ctx, cancel := context.WithCancel(context.Background())
 	o := Output{gob.NewEncoder(out), &atomic.Int64{}}
-	o.send(message{})
+	_, _ = io.WriteString(out, ready) // as in send
 	var running sync.WaitGroup
 	for tasks := gob.NewDecoder(in); ; {
 		t := &Task{}

@@ -36,7 +36,7 @@ func main() {
 	flag.IntVar(&b.seeds, "seeds", 200, "number of seeds for each program")
 	flag.IntVar(&b.shrinks, "shrink", 5, "number of failures to shrink for each program")
 	flag.IntVar(&b.jobs, "jobs", runtime.GOMAXPROCS(0), "number of simulations at the same time")
-	flag.BoolVar(&b.fast, "fast", false, "simulate faster, but not repeatably, and shrink nothing")
+	flag.BoolVar(&b.fast, "fast", false, "simulate with --fast")
 	flag.BoolVar(&b.count, "count", true, "count all failing seeds instead of stopping at the first")
 	flag.BoolVar(&b.twins, "twins", true, "also check the fixed twins")
 	flag.Parse()
@@ -94,7 +94,7 @@ func (b *benchmark) measure(ctx context.Context, out io.Writer, suite string) er
 	if b.count {
 		rate = fmt.Sprintf("%.1f", float64(bug.failed)/bug.cpu.Minutes())
 	}
-	if seeds := bug.seeds[:min(len(bug.seeds), b.shrinks)]; len(seeds) > 0 && !b.fast {
+	if seeds := bug.seeds[:min(len(bug.seeds), b.shrinks)]; len(seeds) > 0 {
 		if faults, cpu, err = b.shrink(ctx, suite, seeds); err != nil {
 			return err
 		}

@@ -33,6 +33,8 @@ type searchResult struct {
 	File    string `json:"file"`
 	Version string `json:"version"`
 
+	Settings record.Settings `json:"settings,omitzero"`
+
 	FirstSeed uint64 `json:"first_seed"`
 	LastSeed  uint64 `json:"last_seed"`
 	Complete  bool   `json:"complete"`
@@ -101,7 +103,7 @@ func newSearchFailure(g *explore.Group) *searchFailure {
 func (r *searchResult) record(runnerName string, began time.Time) *record.Run {
 	run := &record.Run{
 		Suite: r.Suite, File: r.File, Runner: runnerName, Seed: r.FirstSeed, Version: r.Version,
-		Start: began, Duration: time.Since(began), Over: true,
+		Start: began, Duration: time.Since(began), Over: true, Settings: r.Settings,
 	}
 	add := func(at record.Place, text, why string, details ...string) {
 		s := record.Step{Line: at.Line, Text: text}
@@ -187,7 +189,7 @@ func (f *exploreFlags) writePages(r *searchResult, search *record.Run) error {
 	for i, failure := range r.Failures {
 		g, run := failure.group, failure.group.Run
 		if run == nil { // the failure of a shard has not repeated here
-			run = new(runHead(f.explore.Suite, f.real.name, g.Seeds[0]))
+			run = new(runHead(f.explore.Suite, f.chosenRunner(), g.Seeds[0]))
 		}
 		if run.OK() || !run.Over { // for example, the simulation broke
 			run = failedBy(run, g.What, errors.New(strings.Join(reasons(g, len(g.Details)), "\n")))

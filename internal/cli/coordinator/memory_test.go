@@ -17,12 +17,12 @@ import (
 
 // placed is a runner with a name, which may simulate.
 type placed struct {
-	name       string
-	repeatable bool
+	name string
+	flag string
 }
 
 func (p placed) About() suite.Runner     { return suite.Runner{Name: p.name, Virtual: p.name == "sim"} }
-func (p placed) Again() ([]string, bool) { return nil, p.repeatable }
+func (p placed) Again() ([]string, bool) { return []string{p.flag}, true }
 
 func TestDemand(t *testing.T) {
 	t.Parallel()
@@ -36,11 +36,11 @@ func TestDemand(t *testing.T) {
 		bytes   float64
 		advice  string
 	}{
-		{"none", placed{"sim", false}, 1000 * fastPeer, "try fewer peers"},
-		{"lan", placed{"sim", false}, 1000*fastPeer + 1e6*memberPair, `try fewer peers, or "profile none"`},
-		{"none", placed{"sim", true}, 1000 * repeatablePeer, "try fewer peers, or --fast"},
-		{"none", placed{"process", false}, 1000 * realPeer, "try fewer peers, or --runner sim --fast"},
-		{"none", placed{"kubernetes", false}, 0, "try fewer peers"},
+		{"none", placed{"sim", "--fast"}, 1000 * fastPeer, "try fewer peers"},
+		{"lan", placed{"sim", "--fast"}, 1000*fastPeer + 1e6*memberPair, `try fewer peers, or "profile none"`},
+		{"none", placed{"sim", ""}, 1000 * machinePeer, "try fewer peers, or --fast"},
+		{"none", placed{"process", ""}, 1000 * realPeer, "try fewer peers, or --runner sim --fast"},
+		{"none", placed{"kubernetes", ""}, 0, "try fewer peers"},
 	} {
 		var d demand
 		for _, n := range []int{10, 1000} {

@@ -114,7 +114,8 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 		if f.again != nil {
 			hint = "to repeat the random choices: " + f.again(job.Seed)
 		}
-		_, _ = fmt.Fprint(r.std.Out, hint, "\n", lookAgain(f.runner, &f.Setup, of, run))
+		hints := append([]string{hint}, debugAgain(f.runner, &f.Setup, job.Seed, of.File)...)
+		_, _ = fmt.Fprint(r.std.Out, strings.Join(hints, "\n"), "\n", lookAgain(f.runner, &f.Setup, of, run))
 		r.failed = append(r.failed, title)
 		return !f.untilFailure
 	}
@@ -179,14 +180,28 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, title s
 
 // head describes a run before it begins.
 func (s *session) head(job *lab.Job) record.Run {
-	return runHead(job.Suite, s.flags.name, job.Seed)
+	return runHead(job.Suite, s.flags.runner, job.Seed)
 }
 
-func runHead(of *suite.Suite, runnerName string, seed uint64) record.Run {
+func runHead(of *suite.Suite, r placing, seed uint64) record.Run {
 	return record.Run{
-		Suite: of.Name, File: of.File, Tags: of.Tags, Peers: of.Peers, Runner: runnerName, Seed: seed, Version: daemon.VersionLine(),
-		Start: time.Now(), Gossip: gossipOf(of),
+		Suite: of.Name, File: of.File, Tags: of.Tags, Peers: of.Peers, Runner: r.About().Name, Seed: seed, Version: daemon.VersionLine(),
+		Start: time.Now(), Gossip: gossipOf(of), Settings: settingsOf(r, of),
 	}
+}
+
+// settingsOf returns the settings of a suite's runs.
+func settingsOf(r placing, of *suite.Suite) (s record.Settings) {
+	if simulator, is := r.(interface{ Settings() record.Settings }); is {
+		s = simulator.Settings()
+	}
+	if len(of.Params) > 0 {
+		s.Params = map[string]string{}
+	}
+	for _, p := range of.Params {
+		s.Params[p.Name] = p.Value
+	}
+	return s
 }
 
 func gossipOf(s *suite.Suite) record.Gossip {

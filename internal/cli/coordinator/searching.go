@@ -57,11 +57,10 @@ func (f *searching) readSuite(std cmdline.Stdio, apps []func() app.App, file str
 
 // runnable returns the spec of the suite that was read last, and the function that runs it.
 func (f *searching) runnable(of *suite.Suite) (sim.Spec, explore.Runner) {
+	f.needs.add(of, f.chosenRunner())
 	if f.real.chosen() {
-		f.needs.add(of, f.real.runner)
 		return sim.Spec{Sources: of.Sources}, f.real.run(of)
 	}
-	f.needs.add(of, &f.Simulator)
 	return *f.Spec(&f.setup, of), f.run(of)
 }
 
@@ -87,6 +86,14 @@ func (f *searching) builds() (distinct []sim.Spec, indexes []int) {
 		indexes = append(indexes, i)
 	}
 	return distinct, indexes
+}
+
+// chosenRunner returns what runs the seeds.
+func (f *searching) chosenRunner() placing {
+	if f.real.chosen() {
+		return f.real.runner
+	}
+	return &f.Simulator
 }
 
 // runnerSetup returns the settings of the chosen runner.

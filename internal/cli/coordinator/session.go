@@ -14,6 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/lib/sleep"
+	runnersim "peerlab.example/peerlab/internal/runner/sim"
 	"peerlab.example/peerlab/internal/system/memory"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -76,7 +77,7 @@ func (f *runFlags) during(
 	if err != nil {
 		return err
 	}
-	f.ShowsEvents = f.showsEvents()
+	f.ShowsEvents, f.ReadsEvents = f.showsEvents(), f.reports.junit != ""
 	switch {
 	case f.ui != "":
 		err = f.Security.CheckBind("--ui", f.ui)
@@ -140,6 +141,11 @@ func (s *session) once(ctx context.Context, paths []string) error {
 	}
 	if err := f.reports.check(); err != nil {
 		return cmdline.Wrong(err)
+	}
+	if simulated, is := f.runner.(*runnersim.Runner); is && len(suites) > 0 {
+		if err := simulated.Begin(ctx, &f.Setup); err != nil {
+			return cmp.Or(cmdline.Interrupted(ctx), exitOf(err))
+		}
 	}
 	standIns := wrong.standIns()
 	all := slices.Concat(suites, standIns)

@@ -20,6 +20,7 @@ import (
 	"peerlab.example/peerlab/internal/experiment/study"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
 )
 
@@ -109,6 +110,7 @@ func (f *studyFlags) prepare(std cmdline.Stdio, apps []func() app.App, file stri
 		return cmdline.Wrong(err)
 	}
 	g := f.grid
+	f.setup.ReadsEvents = f.dir != ""
 	var runners []explore.Runner
 	for _, values := range study.Combinations(g.Axes) {
 		set := maps.Clone(f.set)
@@ -135,7 +137,7 @@ func (f *studyFlags) prepare(std cmdline.Stdio, apps []func() app.App, file stri
 
 // study makes the runs, and shows and saves the results.
 func (f *studyFlags) study(ctx context.Context) (failed bool, err error) {
-	kept := &keptRuns{grid: f.grid, dir: f.dir, print: f.print, kept: map[int]explore.Summary{}}
+	kept := &keptRuns{grid: f.grid, dir: f.dir, print: f.print, debug: f.debugAgain, kept: map[int]explore.Summary{}}
 	elsewhere := f.merge != "" || f.pods > 0
 	if !elsewhere {
 		f.explore.Ran = kept.ran
@@ -150,7 +152,7 @@ func (f *studyFlags) study(ctx context.Context) (failed bool, err error) {
 		return false, err
 	}
 	s := f.grid.Results(found.Summaries)
-	s.Runner, s.Version = f.real.name, daemon.VersionLine()
+	s.Runner, s.Version, s.Settings = f.real.name, daemon.VersionLine(), f.commonSettings()
 	if !f.real.chosen() {
 		s.Place = f.Latency
 	}
@@ -160,6 +162,23 @@ func (f *studyFlags) study(ctx context.Context) (failed bool, err error) {
 	}
 	f.summary(s, found, err != nil && ctx.Err() == nil)
 	return len(s.Failures) > 0, err
+}
+
+// debugAgain is the function of that name for a run at a point.
+func (f *studyFlags) debugAgain(point int, seed uint64) []string {
+	p, setup := f.grid.Points[point], f.setup
+	setup.Suites.Params = p.Spec.Params
+	return debugAgain(f.chosenRunner(), &setup, seed, p.Suite.File)
+}
+
+// commonSettings returns the settings that all points have.
+func (f *studyFlags) commonSettings() record.Settings {
+	common := settingsOf(f.chosenRunner(), f.grid.Points[0].Suite)
+	for _, point := range f.grid.Points {
+		own := settingsOf(f.chosenRunner(), point.Suite)
+		maps.DeleteFunc(common.Params, func(name, value string) bool { return own.Params[name] != value })
+	}
+	return common
 }
 
 // showProgress shows the status of the search each second, because a run can take long.

@@ -23,6 +23,7 @@ type keptRuns struct {
 	grid  *study.Grid
 	dir   string // of the report, or ""
 	print func(lines []string)
+	debug func(point int, seed uint64) []string // see debugAgain
 
 	mu   sync.Mutex
 	kept map[int]explore.Summary // guarded by mu; by point
@@ -41,7 +42,8 @@ func (k *keptRuns) ran(s explore.Summary, run *record.Run) {
 
 func (k *keptRuns) printFailure(s explore.Summary) {
 	if s.Failure != "" {
-		k.print([]string{k.grid.Name(s.Seed) + " fails: " + s.Failure})
+		hint := indent("  ", k.debug(k.grid.Locate(s.Seed)))
+		k.print(append([]string{k.grid.Name(s.Seed) + " fails: " + s.Failure}, hint...))
 	}
 }
 

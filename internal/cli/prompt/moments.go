@@ -49,7 +49,11 @@ func (p *Prompt) Travel(ctx context.Context) error {
 // addWords adds the words of this place to its prompt.
 func (m *moments) addWords() {
 	sought := []string{"KIND", "disagreement"}
-	forms := map[string][]string{"next": sought, "prev": sought, "watch": {"WHO COMMAND"}}
+	forms := map[string][]string{"next": sought, "prev": sought}
+	m.prompt.words["watch"] = word{
+		usage: "PEER COMMAND", about: "lists the changes of an answer in the whole run", args: true, forms: []string{"WHO COMMAND"},
+		run: func(_ *Prompt, ctx context.Context, text string) (string, error) { return m.watch(ctx, text) },
+	}
 	for _, w := range []struct {
 		name, usage, about string
 		run                func(string) (string, error)
@@ -59,7 +63,6 @@ func (m *moments) addWords() {
 		{"prev", "[KIND [TEST…]]", "goes to an earlier event", m.prev},
 		{"step", "", "goes to the next event", m.next},
 		{"why", "", "explains the latest failure, with times to go to", m.why},
-		{"watch", "PEER COMMAND", "lists the changes of an answer in the whole run", m.watch},
 		{"go", "", "lets the time pass from here, in another future; so does a line that changes something", m.goOn},
 		{"back", "", "returns from another future to the run", m.back},
 	} {

@@ -1,6 +1,7 @@
 package prompt
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -104,7 +105,7 @@ func differ(h *record.History, at time.Duration, views map[string]record.Members
 }
 
 // watch asks a question at each event of its peer, and returns the answers that differ from the one before.
-func (m *moments) watch(line string) (string, error) {
+func (m *moments) watch(ctx context.Context, line string) (string, error) {
 	peer, _, _ := strings.Cut(line, " ")
 	if !slices.Contains(m.run.Run.Peers, peer) {
 		return "", fmt.Errorf("%q is not a peer; for example: watch %s member count", peer, m.run.Run.Peers[0])
@@ -122,8 +123,8 @@ func (m *moments) watch(line string) (string, error) {
 		}
 	}
 	times = append(times, m.run.End)
-	defer m.remind("watching " + peer)()
-	answers, err := m.run.Watch(line, times, still)
+	defer m.remind("watching " + peer + " at " + phrase.Counted(len(times), "moment"))()
+	answers, err := m.run.Watch(ctx, line, times, still)
 	if err != nil {
 		return "", err
 	}

@@ -99,15 +99,12 @@ func (s *Simulator) Prepare(ctx context.Context, setup *lab.Setup, spec *sim.Spe
 }
 
 // Sum returns a checksum of the guest, and of the programs and files of a spec. Runs of the spec are the same on
-// all computers with this sum. For fast runs, this program stands for the guest.
+// all computers with this sum. For fast runs, the worker stands for the guest.
 func (s *Simulator) Sum(ctx context.Context, setup *lab.Setup, spec sim.Spec) (string, error) {
 	if err := s.Prepare(ctx, setup, &spec); err != nil {
 		return "", err
 	}
-	own, err := os.Executable()
-	if s.made != nil {
-		own, err = s.made.File, nil
-	}
+	own, err := s.ownFile()
 	if err != nil {
 		return "", err
 	}
@@ -127,6 +124,17 @@ func (s *Simulator) Sum(ctx context.Context, setup *lab.Setup, spec sim.Spec) (s
 		sums += fmt.Sprintln(f.Peer, f.Path, f.Mode&^umask, gobuild.Sum(f.Data))
 	}
 	return gobuild.Sum([]byte(sums)), nil
+}
+
+// ownFile returns the build of this program that the peers run.
+func (s *Simulator) ownFile() (string, error) {
+	switch {
+	case s.made != nil:
+		return s.made.File, nil
+	case s.worker != nil:
+		return s.worker.File, nil
+	}
+	return os.Executable()
 }
 
 // appendFiles reads a file, or a folder with all that it has.

@@ -30,7 +30,8 @@ func (s *Simulator) Replay(ctx context.Context, setup *lab.Setup, spec *sim.Spec
 func (s *Simulator) Sums(of *suite.Suite) (string, error) {
 	programs, text := sha256.New(), sha256.New()
 	text.Write(bytes.Join(of.Sources, []byte{0}))
-	errs := []error{addFile(programs, s.made.File)}
+	own, err := s.ownFile()
+	errs := []error{err, addFile(programs, own)}
 	s.opening.Lock()
 	defer s.opening.Unlock()
 	spec := &sim.Spec{}

@@ -9,19 +9,23 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"peerlab.example/peerlab/internal/command"
 )
 
 // settle is the virtual time to wait after a run, until the last probes of memberlist have ended.
 const settle = 2 * time.Minute
 
 // Bubble runs a function that calls Run in virtual time, as part of the test t. It returns a note
-// about goroutines that have not ended, or "". It panics if all goroutines wait for each other.
+// about goroutines that have not ended, or "". It panics in case of a deadlock.
 func Bubble(t *testing.T, run func()) (left string) {
 	over, id := false, ""
 	defer func() {
 		switch p := recover(); {
 		case p != nil && over: // synctest panics if goroutines have not ended
-			left = leftBehind(id, stacks())
+			stacks := command.AllStacks()
+			mustNotWaitForLocks(id, stacks)
+			left = leftBehind(id, stacks)
 		case p != nil:
 			panic(p)
 		}
@@ -33,12 +37,6 @@ func Bubble(t *testing.T, run func()) (left string) {
 		over = true
 	})
 	return ""
-}
-
-// stacks returns the stacks of all goroutines.
-func stacks() string {
-	buf := make([]byte, 1<<20)
-	return string(buf[:runtime.Stack(buf, true)])
 }
 
 var (
@@ -61,6 +59,21 @@ func idIn(stack string) string {
 	return ""
 }
 
+// waitsForLock matches the first line of the stack of a goroutine that waits for a mutex.
+var waitsForLock = regexp.MustCompile(`^goroutine \d+ \[sync\.(RW)?Mutex`)
+
+// mustNotWaitForLocks panics if a bubble has ended while goroutines wait for a mutex. That happens only
+// with package seeded: an ordinary bubble would hang.
+func mustNotWaitForLocks(id, stacks string) {
+	waiting := slices.DeleteFunc(strings.Split(stacks, "\n\n"), func(stack string) bool {
+		return idIn(stack) != id || !waitsForLock.MatchString(stack)
+	})
+	if len(waiting) > 0 {
+		lines := command.WaitLines(strings.Join(waiting, "\n\n"))
+		panic("a lock is never released\n" + strings.Join(lines, "\n"))
+	}
+}
+
 // leftBehind describes the goroutines of a bubble that have not ended, and the functions that
 // started them.
 func leftBehind(id, stacks string) string {
@@ -74,5 +87,6 @@ func leftBehind(id, stacks string) string {
 			by = append(by, place[1])
 		}
 	}
+	slices.Sort(by)
 	return fmt.Sprintf("goroutines that still run after their peers ended: %d, started by %s", n, strings.Join(by, ", "))
 }

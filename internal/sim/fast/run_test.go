@@ -166,3 +166,22 @@ expect bob output ~ /ahead/
 		t.Errorf("events of alice are a minute ahead: %v, a minute behind: %v; want both", ahead, behind)
 	}
 }
+
+// In a large suite, "any" chooses within a sample. It must still reach most peers, and find the last one that is up.
+func TestAnyAmongManyPeers(t *testing.T) {
+	t.Parallel()
+	const src = "profile none\npeers p[1..100]\nrepeat 200\nany !p1 echo early\nend\n" +
+		"lab freeze p[2..100]\nrepeat 10\nany echo late\nend\nlab thaw p[2..100]\n"
+	chosen := map[string]map[string]bool{"echo early": {}, "echo late": {}}
+	for _, e := range passes(t, specOfText(t, "x.lab", src, nil)).Events {
+		if peers := chosen[e.GetCommand().GetLine()]; peers != nil {
+			peers[e.GetNode()] = true
+		}
+	}
+	if early := chosen["echo early"]; len(early) < 75 || early["p1"] { // 200 draws among 99 hit 86 on average
+		t.Errorf("got %d peers, want about 86 without p1: %v", len(early), early)
+	}
+	if late := chosen["echo late"]; len(late) != 1 || !late["p1"] {
+		t.Errorf("got %v, want only p1, which is not frozen", late)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/sim/seeded"
 )
 
 // stallLooks is after how many looks without progress the stacks are taken. That stops all goroutines, so it
@@ -44,6 +45,9 @@ func (p *progress) look() (steps uint64, why string) {
 		p.stacks = command.WaitLines(holdingTime(command.AllStacks()))
 	}
 	why = "no progress: a peer or a rule is in an endless loop, or a lock is never released"
+	if seeded.Built {
+		why += "; a loop that waits for another goroutine needs runtime.Gosched, or --no-build"
+	}
 	return steps, strings.Join(append([]string{why}, p.stacks...), "\n")
 }
 

@@ -1,0 +1,143 @@
+// Command probe has an application whose state depends on every detail of a run.
+package main
+
+import (
+	"context"
+	"fmt"
+	"hash/crc32"
+	"log"
+	"math/rand/v2"
+	"net"
+	"os"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab"
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/peer"
+)
+
+var salt uint32
+
+func main() {
+	salt = rand.Uint32()
+	if len(os.Args) == 2 && os.Args[1] == "embedded" {
+		_, err := peer.Start(context.Background(), peer.Config{Name: "alice"})
+		log.Fatal(err)
+	}
+	peerlab.Main(newApp)
+}
+
+func newApp() app.App { return &probe{} }
+
+type probe struct {
+	peer app.Peer
+	conn net.PacketConn
+
+	mu     sync.Mutex
+	digest uint32 // of all packets, with their order and times
+	ticks  int
+}
+
+func (p *probe) Name() string { return "probe" }
+
+func (p *probe) Start(_ context.Context, peer app.Peer) (err error) {
+	p.peer = peer
+	if p.conn, err = peer.ListenPacket("probe"); err != nil {
+		return err
+	}
+	go p.receive()
+	for range 2 {
+		go func() {
+			for p.tick() {
+				time.Sleep(100 * time.Millisecond)
+			}
+		}()
+	}
+	return nil
+}
+
+func (p *probe) Stop(context.Context) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.ticks = -1
+	return p.conn.Close()
+}
+
+// tick sends a packet to each member, in the order of a map. It returns false after Stop.
+func (p *probe) tick() bool {
+	members := map[string]bool{}
+	for _, m := range p.peer.Members() {
+		members[m.ID] = true
+	}
+	for id := range members {
+		_, _ = p.conn.WriteTo(fmt.Append(nil, rand.Uint32()^salt), app.Addr{Member: id, Service: "probe"})
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.ticks >= 0 {
+		p.ticks++
+	}
+	return p.ticks >= 0
+}
+
+func (p *probe) receive() {
+	for buf := make([]byte, 100); ; {
+		n, _, err := p.conn.ReadFrom(buf)
+		if err != nil {
+			return
+		}
+		p.mu.Lock()
+		p.digest = crc32.Update(p.digest, crc32.IEEETable, fmt.Append(buf[:n:n], time.Now().UnixNano()))
+		p.mu.Unlock()
+	}
+}
+
+func (p *probe) Commands() []app.Spec {
+	command := func(name string, run func() any) app.Spec {
+		return app.Spec{Name: "probe " + name, Summary: name, Run: func(context.Context, *app.Env, app.Args) (any, error) {
+			return run(), nil
+		}}
+	}
+	return []app.Spec{
+		command("state", p.state), command("print", p.print), command("race", race), command("socket", socket),
+		command("pid", func() any { return os.Getpid() }),
+		command("lock", func() any { p.mu.Lock(); return nil }),
+		command("deadlock", func() any { go deadlock(); return nil }),
+		command("panic", func() any { go panic("on purpose"); return nil }),
+	}
+}
+
+func (p *probe) state() any {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return fmt.Sprintf("ticks=%d digest=%x", p.ticks, p.digest)
+}
+
+func (p *probe) print() any {
+	dir, _ := p.peer.Dir()
+	fmt.Print("from ")
+	fmt.Println("fmt")
+	log.Println("from log in", dir)
+	return nil
+}
+
+func race() any {
+	n := 0
+	var both sync.WaitGroup
+	both.Go(func() { n++ })
+	both.Go(func() { n-- })
+	both.Wait()
+	return n
+}
+
+func socket() any {
+	c, err := net.ListenPacket("udp", "127.0.0.1:0")
+	return err == nil && c.Close() == nil
+}
+
+func deadlock() {
+	var mu sync.Mutex
+	mu.Lock()
+	mu.Lock()
+}

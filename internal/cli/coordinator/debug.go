@@ -1,0 +1,106 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	runnersim "peerlab.example/peerlab/internal/runner/sim"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+)
+
+// breakpointHint shows the variables of package seeded.
+const breakpointHint = `break FUNCTION if runtime.Peer == %q && runtime.Seconds >= 1.5`
+
+func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
+	f, debugger := &runFlags{}, runnersim.NewDebugger()
+	cmd := &cobra.Command{
+		Use:   "debug SUITE",
+		Short: "replay a seed of --fast under the debugger Delve",
+		Long: "Runs a suite as --fast does, but under Delve. Virtual time stands still at a breakpoint.\n" +
+			"Each failed run with --fast prints such a command. To stop only at one peer, and from a time on:\n\n" +
+			"  " + fmt.Sprintf(breakpointHint, "alice") + "\n\n" +
+			"Exit codes: 0 Delve has exited, 1 Delve or the build failed, 2 the suite or a flag is wrong.",
+		Example: "  peerlab coordinator debug --seed 7 my.lab\n" +
+			"  peerlab coordinator debug --seed 7 --listen 127.0.0.1:2345 my.lab",
+		Args: cmdline.Operands(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			f.parallel, f.seeded = 1, cmd.Flags().Changed("seed")
+			if err := cmp.Or(f.checkPlan(), debugger.Check(), checkLoopback(debugger.Listen)); err != nil {
+				return cmdline.Wrong(err)
+			}
+			f.Suites.Params, f.Itself, f.Say = f.set, cmdline.Itself, cmdline.Say(std.Err)
+			of, err := parseOne(std, apps, debugger, args[0], &f.Suites)
+			if err != nil {
+				return err
+			}
+			defer debugger.Close()
+			return debugJob(cmd.Context(), debugger, &lab.Job{Setup: &f.Setup, Suite: of, Seed: f.seedOf(of, 1)})
+		},
+	}
+	flags := cmd.Flags()
+	flags.SortFlags = false
+	flags.Uint64Var(&f.seed, "seed", 1, "seed of the run; a line \"seed\" replaces the default")
+	flags.StringVar(&debugger.Listen, "listen", "", "wait for an editor at this `host:port` on loopback, instead of opening Delve's prompt")
+	f.set = addSet(flags)
+	f.addNear(flags)
+	debugger.LatencyFlag(flags)
+	f.addLimits(flags)
+	return cmd
+}
+
+// checkLoopback rejects an address that other machines can reach. Delve has neither TLS nor a token.
+func checkLoopback(addr string) error {
+	host, _, _ := net.SplitHostPort(addr)
+	if addr == "" || host == "localhost" || net.ParseIP(host).IsLoopback() {
+		return nil
+	}
+	return fmt.Errorf("--listen %s: must be on loopback, such as 127.0.0.1:2345; from another machine, use an SSH tunnel", addr)
+}
+
+// debugJob runs Delve in the terminal of this process.
+func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) error {
+	dir, err := os.MkdirTemp("", "peerlab-debug-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	building, stop := signal.NotifyContext(ctx, cmdline.Endings...) // later, Ctrl-C is meant for Delve
+	defer stop()
+	dlv, err := debugger.Command(building, job, dir)
+	if err != nil {
+		return exitOf(err)
+	}
+	job.Say("to stop only at one peer, and from a virtual time on: "+breakpointHint, cmp.Or(job.Suite.Peers...))
+	dlv.Stdin, dlv.Stdout, dlv.Stderr = os.Stdin, os.Stdout, os.Stderr
+	terminated, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	if err := dlv.Start(); err != nil {
+		return err
+	}
+	defer context.AfterFunc(terminated, func() { _ = dlv.Process.Signal(syscall.SIGTERM) })()
+	if err := dlv.Wait(); err != nil {
+		return fmt.Errorf("dlv: %w", err)
+	}
+	return nil
+}
+
+// debugAgain returns a line with the command that replays a run under Delve, or no line if the runner
+// cannot do that.
+func debugAgain(r placing, s *lab.Setup, seed uint64, file string) []string {
+	own, exact := r.Again()
+	if !exact || !isFast(r) {
+		return nil
+	}
+	words := append([]string{"coordinator", "debug"}, same(phrase.Without(own, []string{"--fast"}), s, seed)...)
+	return []string{"to debug it: " + commandLine(words, file)}
+}

@@ -1,0 +1,82 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"testing"
+
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/seeded"
+	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+)
+
+const fastLimits = "with --fast, peers share package variables and time.Now, " +
+	"killed peers still run their Stop and keep unsynced data, and faults miss sockets that libraries open"
+
+// openFast makes the pool for fast runs. If the deterministic worker cannot be built, this program takes
+// its place.
+func (s *Simulator) openFast(ctx context.Context, setup *lab.Setup) (err error) {
+	setup.Say("%s", fastLimits)
+	s.worker, err = s.buildWorker(ctx, setup, false)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	if err != nil {
+		setup.Say("runs with --fast are not deterministic: %v", err)
+	}
+	s.pool = FastPool(s.worker, func() (*exec.Cmd, error) { return setup.Itself("coordinator", FastWorker) })
+	return nil
+}
+
+func (s *Simulator) buildWorker(ctx context.Context, setup *lab.Setup, debug bool) (*gobuild.Built, error) {
+	switch {
+	case s.noBuild:
+		return nil, errors.New("--no-build is set")
+	case testing.Testing(): // it may act as several programs
+		return nil, errors.New("this program is a test; use package labtest there")
+	}
+	b, err := gobuild.UserBuilder(setup.Say)
+	if err != nil {
+		return nil, err
+	}
+	return seeded.Worker(ctx, b, debug)
+}
+
+// FastPool returns a pool for fast runs. itself returns the command that makes this program a FastWorker.
+// worker runs in place of this program, unless it is nil.
+func FastPool(worker *gobuild.Built, itself func() (*exec.Cmd, error)) *sim.Pool {
+	pool := sim.NewPool(func() (*exec.Cmd, error) {
+		cmd, err := itself()
+		if err != nil {
+			return nil, err
+		}
+		if worker != nil {
+			cmd.Path, cmd.Env = worker.File, append(cmd.Environ(), sameZone)
+		}
+		cmd.Env = append(cmd.Environ(), raceOptions())
+		return cmd, nil
+	})
+	pool.Once = true
+	return pool
+}
+
+// sameZone lets a seed give the same run in each time zone.
+const sameZone = "TZ=UTC"
+
+// raceOptions returns the variable that makes a worker exit at its first data race.
+func raceOptions() string {
+	return "GORACE=" + os.Getenv("GORACE") + " halt_on_error=1 exitcode=66 log_path=stderr atexit_sleep_ms=0"
+}
+
+// NeedDeterminism returns an error for a flag if a seed does not reproduce its run. Call it after Open.
+func (s *Simulator) NeedDeterminism(flag string) error {
+	if s.Settings().Deterministic {
+		return nil
+	}
+	return &runner.UsageError{Err: fmt.Errorf("%s needs deterministic runs; fix the cause above, or leave out --fast", flag)}
+}

@@ -1,0 +1,51 @@
+package fast
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+
+	"peerlab.example/peerlab/internal/sim/seeded"
+)
+
+// printer takes what the goroutines of a peer write to standard output and standard error.
+type printer struct {
+	mu      sync.Mutex
+	events  io.Writer // guarded by mu; turns the lines of the current life into events; may be nil
+	midLine bool      // guarded by mu
+}
+
+// reset begins the output of a new life.
+func (p *printer) reset(events io.Writer) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.events = events
+}
+
+// take passes text on to events, and returns it with a prefix before each line.
+func (p *printer) take(prefix, text string) (prefixed []byte) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.events != nil {
+		_, _ = io.WriteString(p.events, text)
+	}
+	for line := range strings.Lines(text) {
+		if !p.midLine {
+			prefixed = append(prefixed, prefix...)
+		}
+		prefixed, p.midLine = append(prefixed, line...), !strings.HasSuffix(line, "\n")
+	}
+	return prefixed
+}
+
+// print adds output to the peer's log. It also goes to the standard error of this process, which a
+// debugger shows, and which survives a panic.
+func (p *place) print(text string) {
+	p.sim.own.Do(func() {
+		lines := p.printer.take(fmt.Sprintf("%.4fs %s: ", p.sim.crew.Now().Seconds(), p.name), text)
+		_, _ = p.Write(lines)
+		seeded.Outside(func() { _, _ = os.Stderr.Write(lines) })
+	})
+}

@@ -1,0 +1,34 @@
+package fast
+
+import (
+	"sync/atomic"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// Tracing messages is work for peers, so in a worker, it must not depend on the choice of output. A small
+// run always traces, and so does a suite that needs it. For other runs, that would cost too much. Their
+// peers pass the events to a sideTrace, which the rest of the run cannot notice.
+
+// sideTrace sends traced events to the pool, past the coordinator, if the pool shows events.
+type sideTrace struct {
+	sim   *simulation
+	count atomic.Uint64
+}
+
+// add takes an event of a process.
+func (t *sideTrace) add(p *process, e *eventv1.Event) {
+	if !t.sim.spec.ShowsEvents || p.killed.Load() || t.count.Add(1) > crew.KeepMessages {
+		return
+	}
+	t.sim.follow(record.Change{Event: &record.Event{At: t.sim.crew.Now(), Life: p.life, Event: e}})
+}
+
+// end records how many events had no room.
+func (t *sideTrace) end() {
+	if n := t.count.Load(); n > crew.KeepMessages {
+		t.sim.follow(record.Change{LeftOut: map[string]uint64{record.MessageEvents: n - crew.KeepMessages}})
+	}
+}

@@ -1,0 +1,112 @@
+package fast
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"testing/synctest"
+	"time"
+
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/seeded"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// visit is a run that stands still between the looks of a sim.Replay. It can only go forward.
+type visit struct {
+	progress *progress
+	closed   <-chan struct{} // closed when no more looks come
+	looks    chan *sim.Look
+	seen     chan *sim.Seen
+	over     chan struct{} // closed when the run has ended
+	end      *sim.Ended    // valid when over is closed
+
+	mu     sync.Mutex
+	record []byte // guarded by mu
+}
+
+// startVisit starts the run of a worker, which lasts until ctx ends.
+func startVisit(ctx context.Context, w *worker) *visit {
+	v := &visit{
+		progress: &w.progress, closed: ctx.Done(),
+		looks: make(chan *sim.Look, 1), seen: make(chan *sim.Seen, 1), over: make(chan struct{}),
+	}
+	w.visit = v
+	go func() {
+		defer close(v.over)
+		v.end = w.run(ctx, v)
+	}()
+	return v
+}
+
+// Write appends to the record.
+func (v *visit) Write(lines []byte) (int, error) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.record = append(v.record, lines...)
+	return len(lines), nil
+}
+
+// wait waits a while for the run to delete its files.
+func (v *visit) wait() {
+	select {
+	case <-v.over:
+	case <-time.After(10 * time.Second):
+	}
+}
+
+// look handles a sim.Look, and writes the record up to the open moment.
+func (v *visit) look(l *sim.Look, o sim.Output) *sim.Ended {
+	defer o.Watch(v.progress.look)()
+	select {
+	case v.looks <- l:
+	case <-v.over:
+	}
+	select {
+	case seen := <-v.seen:
+		v.mu.Lock()
+		defer v.mu.Unlock()
+		_, _ = o.Write(v.record)
+		return &sim.Ended{Seen: seen}
+	case <-v.over:
+		return &sim.Ended{Err: cmp.Or(v.end.Stderr, "the run has ended")}
+	}
+}
+
+// next returns the next look, or nil after the last. The run stands still meanwhile.
+func (v *visit) next() (l *sim.Look) {
+	seeded.Outside(func() {
+		select {
+		case l = <-v.looks:
+		case <-v.closed:
+		}
+	})
+	return l
+}
+
+// serve does the work of look inside the run.
+func (v *visit) serve(ctx context.Context, c *suite.Coordinator) {
+	visitor := sync.OnceValue(func() *sim.Visitor { return sim.NewVisitor(c) })
+	var answer chan []byte // of the latest line
+	for l := v.next(); l != nil; l = v.next() {
+		until := l.Until
+		if len(l.At) > 0 {
+			until = l.At[0]
+		}
+		time.Sleep(time.Until(until))
+		if l.Line != "" {
+			answer = make(chan []byte, 1)
+			go func(to chan<- []byte, line string) { to <- visitor().Ask(ctx, line) }(answer, l.Line)
+		}
+		seen := &sim.Seen{Answers: [][]byte{nil}}
+		if l.Wait > 0 {
+			select {
+			case seen.Answers[0] = <-answer:
+			case <-time.After(l.Wait):
+			}
+		}
+		synctest.Wait() // until the events of this moment are in the record
+		seen.Now = time.Now()
+		seeded.Outside(func() { v.seen <- seen })
+	}
+}

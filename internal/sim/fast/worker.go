@@ -1,0 +1,135 @@
+package fast
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"testing"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/seeded"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// OrderLog is the name of a log with a checksum of the order of goroutines, which --verify compares.
+const OrderLog = "_order"
+
+// checkEvery is the interval, in virtual time, between checks whether the run was interrupted.
+const checkEvery = 10 * time.Millisecond
+
+// worker runs the only simulation of its process.
+type worker struct {
+	task     *sim.Task
+	apps     []func() app.App
+	progress progress
+	visit    *visit    // nil unless somebody looks at a moment of the run
+	stepsEnd time.Time // zero until the steps have ended
+}
+
+func newWorker(t *sim.Task, apps []func() app.App, showTime func(time.Duration)) *worker {
+	patience := stallLooks * words.Scale(len(t.Peers))
+	if len(t.Peers) > fewPeers { // a measure alone can compute for seconds
+		patience *= 10
+	}
+	return &worker{task: t, apps: apps, progress: progress{patience: patience, show: showTime}}
+}
+
+// run runs the task, and writes its record to out.
+func (w *worker) run(ctx context.Context, out io.Writer) (end *sim.Ended) {
+	defer func() {
+		if p := recover(); p != nil { // a deadlock
+			end = &sim.Ended{Failed: true, Stderr: fmt.Sprintf("fatal error: %v\n\n%s", p, command.AllStacks())}
+		}
+	}()
+	sim.NumberGobTypes()
+	defer tune(ctx, w.task)()
+	if len(w.task.Peers) > fewPeers && w.visit == nil {
+		batch := &sim.Batch{Out: out}
+		defer sleep.Repeat(ctx, flushEvery, func(context.Context) { batch.Flush() })()
+		out = batch
+	}
+	s := newSimulation(w.task.Spec, w.apps)
+	s.tracesAlways = true
+	// A thousand peers that join at once compute for a minute in one virtual millisecond.
+	s.sent = w.progress.beat
+	err := sim.WriteRun(recordWriter{out, s}, func(follow func(record.Change)) (map[string]string, error) {
+		s.follow = func(c record.Change) {
+			w.progress.changes.Add(1)
+			if w.sends(c) { // in the coordinator's group, so that the choice of output changes nothing for peers
+				s.own.Do(func() { follow(c) })
+			}
+		}
+		return w.simulate(ctx, s)
+	})
+	if err != nil {
+		return &sim.Ended{Failed: true, Stderr: err.Error()}
+	}
+	return &sim.Ended{Seen: &sim.Seen{End: w.stepsEnd}}
+}
+
+// sends reports whether the pool needs a change. The worker has its own record, from which it checks,
+// measures and explains.
+func (w *worker) sends(c record.Change) bool {
+	spec := w.task.Spec
+	return spec.ShowsEvents || spec.ReadsEvents || c.Event == nil || c.Event.GetFault() != nil
+}
+
+// simulate runs a simulation in virtual time. It panics in case of a deadlock. Goroutines that
+// applications have left behind end with the process.
+func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string]string, err error) {
+	run := func() {
+		ctx, cancel := context.WithCancel(context.Background())
+		defer cancel()
+		go func() {
+			for sleep.For(ctx, checkEvery) == nil {
+				w.progress.beat()
+				if outer.Err() != nil {
+					cancel()
+				}
+			}
+		}()
+		s.stepsEnded = func() { w.stepsEnd = time.Now() }
+		if w.visit != nil {
+			s.joined = func(c *suite.Coordinator) { go w.visit.serve(ctx, c) }
+			s.stepsEnded = func() { <-ctx.Done() }
+		}
+		logs, err = s.run(ctx)
+	}
+	left := ""
+	order := seeded.Run(s.own, func() { left = Bubble(new(testing.T), run) })
+	if seeded.Built && logs != nil {
+		logs[OrderLog] = fmt.Sprintf("%d turns, checksum %x", order.Turns, order.Sum)
+	}
+	if order.Disturbed {
+		const text = "this run is not deterministic: a peer has used a real socket or pipe, or a goroutine from before the run; " +
+			"use the sockets of app.Peer, or leave out --fast"
+		s.follow(record.Change{Gap: &record.Gap{Kind: record.Tolerated, Topic: record.NotDeterministic, Text: text}})
+	}
+	if left != "" {
+		s.follow(record.Change{Gap: &record.Gap{Kind: record.Tolerated, Topic: "goroutines", Text: left}})
+	}
+	return logs, err
+}
+
+// recordWriter passes the record of a simulation out of the run.
+type recordWriter struct {
+	out io.Writer
+	sim *simulation
+}
+
+// Write hides the random name of the peers' directory, which errors and logs often have. The binary
+// lines of a record need a replacement of the same length.
+func (w recordWriter) Write(lines []byte) (n int, err error) {
+	if name := []byte(w.sim.rootID); len(name) > 0 && bytes.Contains(lines, name) {
+		lines = bytes.ReplaceAll(lines, name, bytes.Repeat([]byte("0"), len(name)))
+	}
+	seeded.Outside(func() { n, err = w.out.Write(lines) })
+	return n, err
+}

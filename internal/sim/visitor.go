@@ -1,0 +1,57 @@
+package sim
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"strings"
+	"sync"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// Visitor runs the lines of somebody who looks at a moment of a run.
+type Visitor struct {
+	live suite.Live
+
+	mu    sync.Mutex
+	steps []record.Step // guarded by mu; those of the current line
+}
+
+// NewVisitor returns a visitor of a run whose steps have begun.
+func NewVisitor(c *suite.Coordinator) *Visitor {
+	v := &Visitor{}
+	v.live = c.Live(func(c record.Change) {
+		v.mu.Lock()
+		defer v.mu.Unlock()
+		if c.Step != nil && c.Step.Status != record.Running {
+			v.steps = append(v.steps, *c.Step)
+		}
+	})
+	v.live.Visiting = true
+	return v
+}
+
+// Ask runs a line of a suite, and returns an Answered as JSON.
+func (v *Visitor) Ask(ctx context.Context, line string) []byte {
+	passed, err := v.live.Run(ctx, line)
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	a := Answered{Passed: passed, Steps: v.steps}
+	v.steps = nil
+	if err != nil {
+		a.Err = reason(err)
+	}
+	text, _ := json.Marshal(a) // cannot fail
+	return text
+}
+
+// reason returns the mistakes of a line without its place in a file.
+func reason(err error) string {
+	if mistakes, ok := errors.AsType[suite.Errors](err); ok {
+		return strings.Join(phrase.Each(mistakes, func(m *suite.Error) string { return m.Mistake.Error() }), "; ")
+	}
+	return err.Error()
+}

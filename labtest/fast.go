@@ -1,0 +1,47 @@
+package labtest
+
+import (
+	"context"
+	"flag"
+	"os/exec"
+	"runtime"
+	"strings"
+	"testing"
+
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/record"
+	runnersim "peerlab.example/peerlab/internal/runner/sim"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/seeded"
+	"peerlab.example/peerlab/internal/system/gobuild"
+)
+
+// inWorkers returns a simulator that starts a process for each run: this test, built by package seeded.
+func inWorkers(t *testing.T, call string) simulator {
+	t.Helper()
+	builder, err := gobuild.UserBuilder(say)
+	if err != nil {
+		t.Fatalf("labtest: %v", err)
+	}
+	worker, err := seeded.Worker(t.Context(), builder, false)
+	if err == nil {
+		t.Cleanup(worker.Close)
+	} else {
+		say("these runs are not deterministic: %v", err)
+	}
+	args := []string{"-test.run=" + onlyTest(t.Name())}
+	flag.Visit(func(f *flag.Flag) {
+		if !strings.HasPrefix(f.Name, "test.") { // the test's own flags may configure its applications
+			args = append(args, "-"+f.Name+"="+f.Value.String())
+		}
+	})
+	args = append(args, "--", call, "coordinator", runnersim.FastWorker)
+	pool := runnersim.FastPool(worker, func() (*exec.Cmd, error) { return cmdline.Itself(args...) })
+	return func(ctx context.Context, _ *testing.T, spec *sim.Spec, book *record.Book) error {
+		_, _, err := pool.Run(ctx, spec, book)
+		return err
+	}
+}
+
+// isSimulated reports whether this process is a guest or a worker of another test process.
+func isSimulated() bool { return runtime.GOOS == "wasip1" || flag.Arg(2) == runnersim.FastWorker }
