@@ -100,11 +100,15 @@ func TestInterruptedRunHasARecord(t *testing.T) {
 func TestBeatsBetweenChecks(t *testing.T) {
 	t.Parallel()
 	var between atomic.Bool
-	_, err := virtually(t.Context(), spec("peers alice bob\nall init\n"), nil, func(record.Change) {}, func() {
+	task := &sim.Task{Spec: spec("peers alice bob\nall init\n")}
+	s := newSimulation(task.Spec, nil)
+	s.follow = func(record.Change) {}
+	s.sent = func() {
 		if now := time.Now(); !now.Truncate(checkEvery).Equal(now) {
 			between.Store(true)
 		}
-	})
+	}
+	_, err := newWorker(task, nil, nil).simulate(t.Context(), s)
 	if err != nil || !between.Load() {
 		t.Errorf("got error %v, want none, and a beat between two checks", err)
 	}
