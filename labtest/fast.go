@@ -5,7 +5,6 @@ import (
 	"flag"
 	"os/exec"
 	"runtime"
-	"strings"
 	"testing"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
@@ -29,13 +28,7 @@ func inWorkers(t *testing.T, call string) simulator {
 	} else {
 		say("these runs are not deterministic: %v", err)
 	}
-	args := []string{"-test.run=" + onlyTest(t.Name())}
-	flag.Visit(func(f *flag.Flag) {
-		if !strings.HasPrefix(f.Name, "test.") { // the test's own flags may configure its applications
-			args = append(args, "-"+f.Name+"="+f.Value.String())
-		}
-	})
-	args = append(args, "--", call, "coordinator", runnersim.FastWorker)
+	args := append(childArgs(t, call), "coordinator", runnersim.FastWorker)
 	pool := runnersim.FastPool(worker, func() (*exec.Cmd, error) { return cmdline.Itself(args...) })
 	return func(ctx context.Context, _ *testing.T, spec *sim.Spec, book *record.Book) error {
 		_, _, err := pool.Run(ctx, spec, book)

@@ -5,6 +5,8 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -40,12 +42,38 @@ func inGuest(t *testing.T, call string) simulator {
 	if err != nil {
 		t.Fatalf("labtest: %v", err)
 	}
-	args := []string{"-test.run=" + onlyTest(t.Name()), "--", call}
+	args := childArgs(t, call)
 	return func(ctx context.Context, _ *testing.T, spec *sim.Spec, book *record.Book) error {
 		spec.Args = args
 		_, err := h.Run(ctx, spec, book)
 		return err
 	}
+}
+
+// childArgs returns the arguments with which a guest or a worker reaches a call of this package.
+func childArgs(t *testing.T, call string) []string {
+	test := []string{"-test.run=" + onlyTest(t.Name()), fmt.Sprint("-test.short=", testing.Short())}
+	return slices.Concat(test, ownFlags(), []string{"--", call})
+}
+
+// ownFlags returns the flags that the test defines, as they were typed. They may configure its applications.
+func ownFlags() (args []string) {
+	typed := flag.NewFlagSet("", flag.ContinueOnError)
+	flag.VisitAll(func(f *flag.Flag) {
+		define := typed.Func
+		if b, ok := f.Value.(interface{ IsBoolFlag() bool }); ok && b.IsBoolFlag() {
+			define = typed.BoolFunc
+		}
+		define(f.Name, "", func(value string) error {
+			ofLab := slices.Contains([]string{"labseed", "labseeds", "labtime", "labfast"}, f.Name)
+			if !ofLab && !strings.HasPrefix(f.Name, "test.") {
+				args = append(args, "-"+f.Name+"="+value)
+			}
+			return nil
+		})
+	})
+	_ = typed.Parse(os.Args[1:]) // they have been parsed before
+	return args
 }
 
 // calls has the names that nameCall has given in the running tests.

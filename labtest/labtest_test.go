@@ -40,7 +40,7 @@ func TestFailures(t *testing.T) {
 		{"mistake in the suite", "testdata/wrong/mistake.lab", nil, []string{`testdata/wrong/mistake.lab:2:7: unknown command "inti"; did you mean "init"?`}},
 		{"failed step", "testdata/wrong/fails.lab", []string{"-test.v"}, []string{
 			"--- PASS: TestInner/fails/it_works", "--- FAIL: TestInner/fails/it_fails", "--- SKIP: TestInner/fails/it_is_left_out", failure,
-			"go test peerlab.example/peerlab/labtest -run '^TestInner$/^fails$' -labseed 1\n",
+			"go test peerlab.example/peerlab/labtest -run '^TestInner$/^fails$' -labseed 1 ", " -inner=testdata/wrong/fails.lab\n",
 		}},
 		{"failed step outside the selected section", "testdata/wrong/fails.lab", []string{"-test.run=TestInner/fails/works"}, []string{failure}},
 		{"variable that nothing reads", "testdata/wrong/unread.lab", nil, []string{"env MODE had no effect", "--- FAIL: TestInner/unread"}},
