@@ -46,7 +46,7 @@ func sameSyntax(a *app.Spec, b app.Spec) bool {
 		return a.Name == b.Name && a.Kind == b.Kind && a.Short == b.Short && a.Default == b.Default &&
 			slices.Equal(a.Values, b.Values)
 	}
-	return a.Name == b.Name && slices.Equal(a.Aliases, b.Aliases) &&
+	return a.Name == b.Name && a.Local == b.Local && slices.Equal(a.Aliases, b.Aliases) && slices.Equal(a.OldNames, b.OldNames) &&
 		slices.EqualFunc(a.Params, b.Params, sameParam) && slices.EqualFunc(a.Flags, b.Flags, sameFlag)
 }
 

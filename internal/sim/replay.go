@@ -107,8 +107,8 @@ func (r *Replay) look(l *Look) (*Seen, error) {
 	ticks := time.NewTicker(r.pool.CheckEvery)
 	defer ticks.Stop()
 	checks := lookPatience
-	if task.Spec != nil { // the seed runs again
-		checks = patience * words.Scale(len(task.Peers))
+	if r.pool.Once { // the look runs a part of the seed again
+		checks = patience * words.Scale(len(r.Run.Peers))
 	}
 	if r.worker.hangs(ticks.C, over, checks, r.pool.loopAfter()) {
 		_ = r.worker.end()

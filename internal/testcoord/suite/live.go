@@ -36,6 +36,9 @@ func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
 	if err == nil && l.Visiting && now.forTheEnd() > before.forTheEnd() {
 		err = errors.New("this line needs the end of a run; write it into the suite, or use expect")
 	}
+	if err == nil && l.Visiting && !c.opt.Trace && c.suite.mentions.Extras().Traced {
+		err = errors.New("this run is too large to trace messages for the prompt; write the line into the suite")
+	}
 	if err == nil {
 		err = c.prepareAdded()
 	}
