@@ -2,7 +2,7 @@
 // your program runs the bootstrap service, a peer with a console, or the coordinator of tests.
 //
 //	func main() {
-//		peerlab.Main(func() app.App { return mine.New() })
+//		peerlab.Main(app.New("kad", start, app.Func("kad put KEY VALUE", "store a value", (*Node).Put)))
 //	}
 //
 // Package app has the interface of applications, and cmd/peerlab is an example with a chat.

@@ -1,19 +1,17 @@
 // Package app is the interface between a peer and its applications.
 //
-// An application is a small Go value with a name, commands, a start and a stop:
+// An application is a value that each peer starts, and any functions as its commands:
 //
 //	type hello struct{ peer app.Peer }
 //
-//	func (h *hello) Name() string                              { return "hello" }
-//	func (h *hello) Start(_ context.Context, p app.Peer) error { h.peer = p; return nil }
-//	func (h *hello) Stop(context.Context) error                { return nil }
-//	func (h *hello) Commands() []app.Spec {
-//		return []app.Spec{{
-//			Name: "hello", Summary: "greet everybody", Example: "hello",
-//			Run: func(context.Context, *app.Env, app.Args) (any, error) {
-//				return fmt.Sprintf("hello to %d members", len(h.peer.Members())), nil
-//			},
-//		}}
+//	func start(_ context.Context, p app.Peer) (*hello, error) { return &hello{p}, nil }
+//
+//	func (h *hello) greet(ctx context.Context, to app.Member) error {
+//		return h.peer.Send(ctx, to, []byte("hello"))
+//	}
+//
+//	func main() {
+//		peerlab.Main(app.New("hello", start, app.Func("hello greet WHO", "greet a member", (*hello).greet)))
 //	}
 //
 // Its commands work in the console, in scripts and suites, and over RPC. An application never opens
@@ -27,7 +25,7 @@ import (
 	"google.golang.org/grpc"
 )
 
-// App is an application of a peer. Each peer has its own App values.
+// App is an application of a peer. Each peer has its own App values. [New] implements it.
 type App interface {
 	// Name is one lower-case word. The peer adds the commands "NAME start" and "NAME stop".
 	Name() string

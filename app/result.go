@@ -16,6 +16,9 @@ type Table struct {
 // Add appends a row.
 func (t *Table) Add(values ...any) { t.Rows = append(t.Rows, values) }
 
+// List is a result with one value per line. In JSON, it is an array.
+type List []any
+
 // Record is a result with named values, one per line. In JSON, it is an object.
 type Record []Field
 

@@ -10,7 +10,7 @@ import (
 )
 
 // Spec describes a command. The console, completion, help, scripts, suites, HELP.md and the Exec
-// RPC use it.
+// RPC use it. [Func] makes one from any function.
 type Spec struct {
 	// Name is one or two lower-case words. Users may write "member list" or "memberlist".
 	Name string
@@ -37,8 +37,10 @@ type Spec struct {
 	// Local commands use the user's terminal or files. Remote callers and suites cannot run them.
 	Local bool
 	// Run runs the command. It returns when ctx ends. It writes progress to env.Out, never to
-	// os.Stdout. The result is nil, a string, a number, a bool, a Table or a Record.
+	// os.Stdout. The result is nil, a string, a number, a bool, a Table, a Record or a List.
 	Run func(ctx context.Context, env *Env, args Args) (any, error)
+
+	fn *function // set by Func, for Err
 }
 
 // Kind is the kind of an argument. It decides how the argument is checked and completed.
@@ -88,6 +90,8 @@ type Param struct {
 	Complete func() []Suggestion
 	// CompleteAfter is like Complete, and gets the values of the parameters before this one.
 	CompleteAfter func(before []string) []Suggestion
+	// Check rejects a wrong word before the command runs, also when a suite is checked. It may be nil.
+	Check func(word string) error
 }
 
 // Flag is a named argument.
@@ -119,6 +123,8 @@ type Env struct {
 	// Talk starts a conversation at the user's prompt: each typed line becomes the last argument of
 	// command, and /COMMAND runs another command. Talk is nil if there is no prompt.
 	Talk func(command string)
+	// Members is Peer.Members. It is set if the command has a parameter of the kind MemberName.
+	Members func() []Member
 }
 
 // Args are the checked arguments of a call. All methods except Has panic if the Spec has no

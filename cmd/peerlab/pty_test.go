@@ -116,6 +116,19 @@ func TestPeersAtTerminals(t *testing.T) {
 	bob.Ends(0)
 }
 
+func TestFunctionAtTerminal(t *testing.T) {
+	t.Parallel()
+	alice, _ := twoPeers(t, 24, 90)
+	alice.Send("trouble wh")
+	alice.See("show a member's address")
+	alice.Send("\t")
+	alice.See("> trouble where")
+	alice.Send(" b")
+	alice.See("bob  alive")
+	alice.Send("\t\r")
+	alice.See("member   bob\nservice  x")
+}
+
 // 200 messages a second damage neither the input line nor the completion menu below it.
 func TestTypeDuringMessages(t *testing.T) {
 	t.Parallel()

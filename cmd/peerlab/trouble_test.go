@@ -35,6 +35,7 @@ func (*trouble) Stop(context.Context) error { return nil }
 func (a *trouble) Commands() []app.Spec {
 	answers := 0
 	return []app.Spec{
+		app.Func("trouble where WHO", "show a member's address", func(m app.Member) app.Addr { return app.Addr{Member: m.Name, Service: "x"} }),
 		{
 			Name: "trouble panic", Summary: "panic", Example: "trouble panic",
 			Run: func(context.Context, *app.Env, app.Args) (any, error) { panic("it was no mistake") },

@@ -9,6 +9,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
@@ -21,7 +22,7 @@ func (p *Peer) Commands() []app.Spec {
 		p.forMembers(p.broadcastCommands()...), p.faultCommands(),
 	)
 	for _, h := range p.apps {
-		own := h.app.Commands()
+		own := phrase.Each(h.app.Commands(), h.withMembers)
 		own = slices.Concat(p.appCommands(h, own), own)
 		if h.needsMembership() {
 			own = p.forMembers(own...)
@@ -32,6 +33,19 @@ func (p *Peer) Commands() []app.Spec {
 		specs[i].Example = cmp.Or(specs[i].Example, specs[i].Name)
 	}
 	return specs
+}
+
+// withMembers sets Env.Members for a command that needs it.
+func (h *host) withMembers(s app.Spec) app.Spec {
+	run := s.Run
+	if run != nil && slices.ContainsFunc(s.Params, func(p app.Param) bool { return p.Kind == app.MemberName }) {
+		s.Run = func(ctx context.Context, env *app.Env, args app.Args) (any, error) {
+			own := *env
+			own.Members = h.Members
+			return run(ctx, &own, args)
+		}
+	}
+	return s
 }
 
 func (p *Peer) initCommand() app.Spec {
@@ -84,14 +98,15 @@ func isAlive(m app.Member) bool { return m.State == app.Alive }
 // appCommands returns the commands that every application has in addition to its own.
 func (p *Peer) appCommands(h *host, own []app.Spec) []app.Spec {
 	name := h.app.Name()
-	// "join" is the old name of "start". An application may use it for a command of its own.
-	join := []string{name + " join"}
-	if slices.ContainsFunc(own, func(s app.Spec) bool { return slices.Contains(command.Spellings(&s), join[0]) }) {
-		join = nil
+	oldName := func(word string) []string { // an application may use it for a command of its own
+		if slices.ContainsFunc(own, func(s app.Spec) bool { return slices.Contains(command.Spellings(&s), name+" "+word) }) {
+			return nil
+		}
+		return []string{name + " " + word}
 	}
 	return []app.Spec{
 		{
-			Name: name + " start", OldNames: join,
+			Name: name + " start", OldNames: oldName("join"),
 			Summary: "start the " + name + " and announce it to the other members",
 			Detail:  "The peer must be in a group (see init). Starting it again does nothing.",
 			Run: p.exclusive(func(ctx context.Context, env *app.Env, _ app.Args) (any, error) {
@@ -105,7 +120,7 @@ func (p *Peer) appCommands(h *host, own []app.Spec) []app.Spec {
 			}),
 		},
 		{
-			Name: name + " stop", OldNames: []string{name + " leave"},
+			Name: name + " stop", OldNames: oldName("leave"),
 			Summary: "stop the " + name + "; the peer stays a member",
 			Run:     p.exclusive(func(ctx context.Context, _ *app.Env, _ app.Args) (any, error) { return nil, h.halt(ctx) }),
 		},

@@ -1,0 +1,124 @@
+package app
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Methods turns the exported methods of a type into commands, as [Func] would. With the group "raft",
+// LastIndex becomes "raft last-index". of says whose methods they call:
+//
+//	app.Methods("raft", r)                                           // this value
+//	app.Methods("raft", (*raft.Raft)(nil))                           // the value that New starts
+//	app.Methods("raft", func(n *Node) *raft.Raft { return n.raft })  // a part of that value
+//
+// "help raft" shows the signatures, and names the methods that cannot be commands. A method that returns
+// a future, with the method Error() error, waits for it.
+//
+// In a program that calls Methods, the linker keeps the exported methods of all types.
+func Methods(group string, of any) []Spec {
+	source, err := newSource(reflect.ValueOf(of))
+	if err != nil {
+		return []Spec{{Name: group, fn: &function{name: "app.Methods", err: err}}}
+	}
+	var specs []Spec
+	var skipped Record
+	taken := []string{"start", "stop", "close", "skipped"} // the lifecycle belongs to the application
+	for method := range source.of.Methods() {
+		name := commandWord(method.Name)
+		spec := source.command(group+" "+name, method)
+		switch {
+		case !method.IsExported():
+		case name == "" || slices.Contains(taken, name):
+			skipped = append(skipped, Field{method.Name, "the name is not available; choose one with app.Func"})
+		case spec.fn.err != nil:
+			skipped = append(skipped, Field{method.Name, spec.fn.err.Error()})
+		default:
+			specs, taken = append(specs, spec), append(taken, name)
+		}
+	}
+	if len(skipped) > 0 {
+		specs = append(specs, skippedCommand(group, skipped))
+	}
+	return specs
+}
+
+func skippedCommand(group string, skipped Record) Spec {
+	var names []string
+	for _, f := range skipped {
+		names = append(names, f.Name)
+	}
+	summary := "say why these methods are not commands: " + strings.Join(names, ", ")
+	spec := Func(group+" skipped", summary, func() Record { return skipped })
+	spec.Everyday = false
+	return spec
+}
+
+// source finds the value whose methods are called.
+type source struct {
+	of    reflect.Type
+	needs []reflect.Type // the type of the application's value, or nothing
+	get   func(needed []reflect.Value) reflect.Value
+}
+
+func newSource(v reflect.Value) (s source, err error) {
+	switch {
+	case !v.IsValid():
+		return s, errors.New("nil has no type; write (*T)(nil)")
+	case v.Kind() == reflect.Func && v.Type().NumIn() <= 1 && v.Type().NumOut() == 1:
+		s.of, s.needs = v.Type().Out(0), slices.Collect(v.Type().Ins())
+		s.get = func(needed []reflect.Value) reflect.Value { return v.Call(needed)[0] }
+	case v.Kind() == reflect.Pointer && v.IsNil():
+		s.of, s.needs = v.Type(), []reflect.Type{v.Type()}
+		s.get = func(needed []reflect.Value) reflect.Value { return needed[0] }
+	default:
+		s.of, s.get = v.Type(), func([]reflect.Value) reflect.Value { return v }
+	}
+	if s.of.NumMethod() == 0 {
+		return s, fmt.Errorf("%s has no exported methods", s.of)
+	}
+	return s, nil
+}
+
+func (s source) command(name string, method reflect.Method) Spec {
+	signature := method.Type
+	if s.of.Kind() != reflect.Interface { // leave out the receiver
+		signature = reflect.Zero(s.of).Method(method.Index).Type()
+	}
+	in := slices.AppendSeq(slices.Clone(s.needs), signature.Ins())
+	wrapper := reflect.FuncOf(in, slices.Collect(signature.Outs()), signature.IsVariadic())
+	f := &function{name: method.Name, value: reflect.MakeFunc(wrapper, func(in []reflect.Value) []reflect.Value {
+		return call(s.get(in[:len(s.needs)]).Method(method.Index), in[len(s.needs):])
+	})}
+	return f.spec(name, method.Name+strings.TrimPrefix(signature.String(), "func"), paramsOf(signature))
+}
+
+// paramsOf names the arguments after their types, because reflection does not know their names.
+func paramsOf(signature reflect.Type) (params []Param) {
+	count := map[string]int{}
+	for _, t := range argumentTypes(signature) {
+		name := cmp.Or(commandWord(withoutPointers(t).Name()), "value")
+		if count[name]++; count[name] > 1 {
+			name = fmt.Sprint(name, "-", count[name])
+		}
+		params = append(params, Param{Name: name})
+	}
+	return params
+}
+
+// commandWord turns LeaderWithID into leader-with-id. It returns "" if a command cannot have the name.
+func commandWord(name string) string {
+	if !regexp.MustCompile(`^[A-Za-z][A-Za-z0-9]*$`).MatchString(name) {
+		return ""
+	}
+	boundary := regexp.MustCompile(`([a-z0-9])([A-Z])|([A-Z])([A-Z][a-z]{2})`)
+	for boundary.MatchString(name) { // matches can overlap
+		name = boundary.ReplaceAllString(name, "$1$3-$2$4")
+	}
+	return strings.ToLower(name)
+}

@@ -1,0 +1,145 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"reflect"
+	"slices"
+	"sync"
+)
+
+// New returns the constructor of an application, for peerlab.Main and package labtest.
+//
+// start is called each time the application starts at a peer. Its context ends when the application
+// stops. Commands that [Func] or [Methods] has made can take the value that it returns. They may run
+// concurrently. While the application is stopped, all commands return [ErrNotStarted].
+//
+// Stopping cancels the contexts, waits for running commands, and calls the value's method Close, if
+// it has one. Close must end the value's goroutines.
+//
+// T may implement [Receiver], [Observer], [Watcher], [Meter], [Ruler], [Modeler], [Registrar] and
+// [MessageLogger]. Metrics, Rules, Model and Register are called on a zero value before the start, so
+// T must then be a concrete type. Register is called again on each value that starts.
+func New[T any](name string, start func(ctx context.Context, peer Peer) (T, error), commands ...Spec) func() App {
+	of := reflect.TypeFor[T]()
+	startValue := func(ctx context.Context, peer Peer) (reflect.Value, error) {
+		value, err := start(ctx, peer)
+		return reflect.ValueOf(&value).Elem(), err
+	}
+	commands = slices.Clone(commands)
+	for i, c := range commands {
+		if f := c.fn; f != nil && f.err == nil && f.receiver != nil && of.AssignableTo(f.receiver) {
+			commands[i].fn = nil // Spec.Err has nothing left to report
+		}
+	}
+	return func() App { return withMarks(&managed{name: name, of: of, start: startValue, commands: commands}) }
+}
+
+// managed is the App of New.
+type managed struct {
+	name     string
+	of       reflect.Type
+	start    func(context.Context, Peer) (reflect.Value, error)
+	commands []Spec
+
+	mu      sync.Mutex
+	current *instance // guarded by mu; nil while the application is stopped
+}
+
+// instance is an application from one Start to its Stop.
+type instance struct {
+	value    reflect.Value
+	services services
+	ctx      context.Context
+	cancel   context.CancelFunc
+	calls    sync.WaitGroup
+}
+
+func (m *managed) Name() string { return m.name }
+
+func (m *managed) Start(ctx context.Context, peer Peer) error {
+	life, cancel := context.WithCancel(context.Background())
+	detach := context.AfterFunc(ctx, cancel)
+	value, err := m.start(life, peer)
+	inTime := detach()
+	if err != nil {
+		cancel()
+		return err
+	}
+	i := &instance{value: value, services: servicesOf(value.Interface()), ctx: life, cancel: cancel}
+	if !inTime {
+		return errors.Join(context.Cause(ctx), i.close())
+	}
+	m.swap(i)
+	return nil
+}
+
+func (m *managed) Stop(ctx context.Context) error {
+	i := m.swap(nil)
+	if i == nil {
+		return nil
+	}
+	i.cancel()
+	idle := make(chan struct{})
+	go func() { // ends with the last command
+		i.calls.Wait()
+		close(idle)
+	}()
+	select {
+	case <-idle:
+		return i.close()
+	case <-ctx.Done():
+		return errors.Join(fmt.Errorf("wait for running commands: %w", context.Cause(ctx)), i.close())
+	}
+}
+
+func (i *instance) close() error {
+	switch value := i.value.Interface().(type) {
+	case io.Closer:
+		return value.Close()
+	case interface{ Close() }:
+		value.Close()
+	}
+	return nil
+}
+
+func (m *managed) swap(next *instance) (previous *instance) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	previous, m.current = m.current, next
+	return previous
+}
+
+// enter returns the running instance, or nil. Stop waits until the caller has called its calls.Done.
+func (m *managed) enter() *instance {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.current != nil {
+		m.current.calls.Add(1)
+	}
+	return m.current
+}
+
+func (m *managed) Commands() []Spec {
+	specs := slices.Clone(m.commands)
+	for n := range specs {
+		run := specs[n].Run
+		if run == nil {
+			continue // the peer reports it
+		}
+		specs[n].Run = func(ctx context.Context, env *Env, args Args) (any, error) {
+			i := m.enter()
+			if i == nil {
+				return nil, NoEffect(ErrNotStarted)
+			}
+			defer i.calls.Done()
+			ctx, cancel := context.WithCancel(context.WithValue(ctx, valueKey{}, i.value))
+			defer cancel()
+			defer context.AfterFunc(i.ctx, cancel)()
+			return run(ctx, env, args)
+		}
+	}
+	return specs
+}

@@ -1,0 +1,163 @@
+package app
+
+import (
+	"context"
+	"reflect"
+	"slices"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// This file forwards the optional interfaces of an App to the value that New has started.
+
+// withMarks adds the two interfaces whose mere presence changes what a peer does.
+func withMarks(m *managed) App {
+	receives := m.of.Implements(reflect.TypeFor[Receiver]())
+	logs := m.of.Implements(reflect.TypeFor[MessageLogger]())
+	switch {
+	case receives && logs:
+		return struct {
+			receiving
+			MessageLogger
+		}{receiving: receiving{m}}
+	case receives:
+		return receiving{m}
+	case logs:
+		return struct {
+			*managed
+			MessageLogger
+		}{managed: m}
+	}
+	return m
+}
+
+// running returns the value, or nil while the application is stopped.
+func (m *managed) running() any {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.current == nil {
+		return nil
+	}
+	return m.current.value.Interface()
+}
+
+// zero returns a value that has not started, for the methods that only describe the application.
+func (m *managed) zero() any {
+	if m.of.Kind() == reflect.Pointer {
+		return reflect.New(m.of.Elem()).Interface()
+	}
+	return reflect.Zero(m.of).Interface()
+}
+
+type receiving struct{ *managed }
+
+func (r receiving) Receive(from Member, payload []byte) {
+	if value, ok := r.running().(Receiver); ok {
+		value.Receive(from, payload)
+	}
+}
+
+func (m *managed) Observe(e MemberEvent) {
+	if value, ok := m.running().(Observer); ok {
+		value.Observe(e)
+	}
+}
+
+func (m *managed) Changed(e Entry) {
+	if value, ok := m.running().(Watcher); ok {
+		value.Changed(e)
+	}
+}
+
+func (m *managed) Measure() []Sample {
+	if value, ok := m.running().(Meter); ok {
+		return value.Measure()
+	}
+	return nil
+}
+
+func (m *managed) Metrics() []Metric {
+	if value, ok := m.zero().(Meter); ok {
+		return value.Metrics()
+	}
+	return nil
+}
+
+func (m *managed) Rules() map[string]Rule {
+	if value, ok := m.zero().(Ruler); ok {
+		return value.Rules()
+	}
+	return nil
+}
+
+func (m *managed) Model() map[string]Model {
+	if value, ok := m.zero().(Modeler); ok {
+		return value.Model()
+	}
+	return nil
+}
+
+// services collects the gRPC services of a value, by name.
+type services map[string]service
+
+type service struct {
+	desc   grpc.ServiceDesc
+	server any
+}
+
+func (s services) RegisterService(desc *grpc.ServiceDesc, server any) {
+	s[desc.ServiceName] = service{*desc, server}
+}
+
+func servicesOf(value any) services {
+	all := services{}
+	if r, ok := value.(Registrar); ok {
+		r.Register(all)
+	}
+	return all
+}
+
+// Register registers handlers that look for the running value, because a gRPC server cannot replace a service.
+func (m *managed) Register(r grpc.ServiceRegistrar) {
+	for name, s := range servicesOf(m.zero()) {
+		s.desc.Methods, s.desc.Streams = slices.Clone(s.desc.Methods), slices.Clone(s.desc.Streams)
+		for i, method := range s.desc.Methods {
+			s.desc.Methods[i].Handler = m.unaryHandler(name, method.Handler)
+		}
+		for i, stream := range s.desc.Streams {
+			s.desc.Streams[i].Handler = m.streamHandler(name, stream.Handler)
+		}
+		r.RegisterService(&s.desc, nil)
+	}
+}
+
+func (m *managed) unaryHandler(service string, handle grpc.MethodHandler) grpc.MethodHandler {
+	return func(_ any, ctx context.Context, decode func(any) error, intercept grpc.UnaryServerInterceptor) (any, error) {
+		server, err := m.server(service)
+		if err != nil {
+			return nil, err
+		}
+		return handle(server, ctx, decode, intercept)
+	}
+}
+
+func (m *managed) streamHandler(service string, handle grpc.StreamHandler) grpc.StreamHandler {
+	return func(_ any, stream grpc.ServerStream) error {
+		server, err := m.server(service)
+		if err != nil {
+			return err
+		}
+		return handle(server, stream)
+	}
+}
+
+func (m *managed) server(service string) (any, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.current == nil {
+		return nil, status.Error(codes.FailedPrecondition, ErrNotStarted.Error())
+	}
+	return m.current.services[service].server, nil
+}
