@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"peerlab.example/peerlab/app"
@@ -22,44 +21,36 @@ const (
 
 // chord runs one node at a peer. It saves nothing: after a restart, the node joins as a new one.
 type chord struct {
-	node    atomic.Pointer[node] // nil unless the application runs
+	node    *node
 	packets *packets
 	created chan struct{}
-	stop    context.CancelFunc
 	done    sync.WaitGroup
 }
 
-func (*chord) Name() string { return "chord" }
-
-func (c *chord) Start(_ context.Context, peer app.Peer) error {
+func start(ctx context.Context, peer app.Peer) (*chord, error) {
 	name := cmp.Or(app.Getenv(peer, "VARIANT"), "corrected")
 	variant, ok := variants[name]
 	if !ok {
-		return fmt.Errorf("VARIANT is %q; set it to original, checked or corrected", name)
+		return nil, fmt.Errorf("VARIANT is %q; set it to original, checked or corrected", name)
 	}
 	if _, err := parseID(peer.Self().Name); err != nil {
-		return err
+		return nil, err
 	}
 	conn, err := peer.ListenPacket(service)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	c.packets, c.created = newPackets(conn), make(chan struct{}, 1)
-	n := &node{
+	c := &chord{packets: newPackets(conn), created: make(chan struct{}, 1)}
+	c.node = &node{
 		transport: c.packets, name: peer.Self().Name, random: rand.New(rand.NewPCG(rand.Uint64(), 0)),
 		emit: func(step string, fields ...any) { app.Emit(peer, step, fields...) },
 	}
-	c.node.Store(n)
-	ctx, stop := context.WithCancel(context.Background())
-	c.stop = stop
-	c.done.Go(func() { c.packets.serve(n) })
-	c.done.Go(func() { c.run(ctx, peer, variant, n) })
-	return nil
+	c.done.Go(func() { c.packets.serve(c.node) })
+	c.done.Go(func() { c.run(ctx, peer, variant, c.node) })
+	return c, nil
 }
 
-func (c *chord) Stop(context.Context) error {
-	c.node.Store(nil)
-	c.stop()
+func (c *chord) Close() error {
 	defer c.done.Wait()
 	return c.packets.conn.Close()
 }
@@ -101,42 +92,19 @@ func (c *chord) allAnswer(members []app.Member) bool {
 	return true
 }
 
-func (c *chord) Commands() []app.Spec {
-	return []app.Spec{
-		{Name: "chord pointers", Summary: "show the successors and the predecessor", Run: c.show},
-		{
-			Name: "chord create", Summary: "form the first ring; run it at all founders at once",
-			Example: "chord create p1,p3,p5", Run: c.create,
-			Params: []app.Param{{Name: "founders", Kind: app.Word}},
-		},
-	}
-}
-
-func (c *chord) show(context.Context, *app.Env, app.Args) (any, error) {
-	n := c.node.Load()
-	if n == nil {
-		return nil, app.ErrNotStarted
-	}
-	return n.pointers(), nil
-}
-
-func (c *chord) create(_ context.Context, _ *app.Env, args app.Args) (any, error) {
-	n := c.node.Load()
-	if n == nil {
-		return nil, app.ErrNotStarted
-	}
-	founders := strings.Split(args.String("founders"), ",")
+func (c *chord) create(list string) error {
+	founders := strings.Split(list, ",")
 	for _, name := range founders {
 		if _, err := parseID(name); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	slices.SortFunc(founders, compareIDs)
 	founders = slices.Compact(founders)
-	if !slices.Contains(founders, n.name) {
-		return nil, errors.New("this peer is not among the founders")
+	if !slices.Contains(founders, c.node.name) {
+		return errors.New("this peer is not among the founders")
 	}
 	offer(c.created, struct{}{})
-	n.create(founders)
-	return nil, nil
+	c.node.create(founders)
+	return nil
 }

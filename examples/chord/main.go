@@ -10,4 +10,7 @@ import (
 
 func main() { peerlab.Main(newChord) }
 
-func newChord() app.App { return &chord{} }
+var newChord = app.New("chord", start,
+	app.Func("chord pointers", "show the successors and the predecessor", func(c *chord) pointers { return c.node.pointers() }),
+	app.Func("chord create FOUNDERS", "form the first ring, such as p1,p3,p5; run it at all founders at once", (*chord).create),
+)

@@ -24,24 +24,23 @@ type overlay struct {
 	reading sync.WaitGroup
 
 	mu   sync.Mutex
-	node *node // guarded by mu; nil unless the application runs
+	node *node // guarded by mu; nil after Close
 }
 
-func (*overlay) Name() string { return "overlay" }
-
-func (o *overlay) Start(_ context.Context, peer app.Peer) (err error) {
+func start(_ context.Context, peer app.Peer) (*overlay, error) {
 	mode := cmp.Or(app.Getenv(peer, "MODE"), "tree")
 	if mode != "tree" && mode != "flood" {
-		return fmt.Errorf("MODE is %q; use tree or flood", mode)
+		return nil, fmt.Errorf("MODE is %q; use tree or flood", mode)
 	}
 	within, err := time.ParseDuration(cmp.Or(app.Getenv(peer, "JOIN_WITHIN"), "1s"))
 	if err != nil {
-		return fmt.Errorf("JOIN_WITHIN: %w", err)
+		return nil, fmt.Errorf("JOIN_WITHIN: %w", err)
 	}
-	if o.conn, err = peer.ListenPacket(service); err != nil {
-		return err
+	conn, err := peer.ListenPacket(service)
+	if err != nil {
+		return nil, err
 	}
-	o.peer = peer
+	o := &overlay{peer: peer, conn: conn}
 	s := settings{active: 5, passive: 30, flood: mode == "flood"} // the sizes in the papers
 	s.joinAfter = rand.IntN(max(1, int(within/period)))
 	o.mu.Lock()
@@ -49,24 +48,22 @@ func (o *overlay) Start(_ context.Context, peer app.Peer) (err error) {
 	o.node = newNode(o, s, o.conn.LocalAddr().(app.Addr).Member, rand.New(rand.NewPCG(rand.Uint64(), 0)))
 	o.node.start()
 	o.reading.Go(o.read)
-	return nil
+	return o, nil
 }
 
-func (o *overlay) Stop(context.Context) error {
+func (o *overlay) Close() error {
 	o.with(func(*node) { o.node = nil })
 	defer o.reading.Wait()
 	return o.conn.Close()
 }
 
 // with calls do, unless the application has stopped.
-func (o *overlay) with(do func(*node)) error {
+func (o *overlay) with(do func(*node)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.node == nil {
-		return app.ErrNotStarted
+	if o.node != nil {
+		do(o.node)
 	}
-	do(o.node)
-	return nil
 }
 
 func (o *overlay) read() {
@@ -88,14 +85,7 @@ func (o *overlay) send(to string, m message) {
 }
 
 func (o *overlay) after(d time.Duration, do func()) {
-	mine := o.node // a timer must not outlive its node
-	time.AfterFunc(d, func() {
-		o.with(func(n *node) {
-			if n == mine {
-				do()
-			}
-		})
-	})
+	time.AfterFunc(d, func() { o.with(func(*node) { do() }) })
 }
 
 func (o *overlay) emit(kind string, fields ...any) { app.Emit(o.peer, kind, fields...) }
@@ -110,24 +100,15 @@ func (o *overlay) contact() string {
 	return members[rand.IntN(self)].ID
 }
 
-func (o *overlay) Commands() []app.Spec {
-	return []app.Spec{
-		{Name: "overlay view", Summary: "show the active and the passive view", Run: o.view},
-		{
-			Name: "overlay publish", Summary: "broadcast a message, and print its ID", Run: o.publish,
-			Params: []app.Param{{Name: "id", Kind: app.Text, Optional: true}},
-		},
-	}
+func (o *overlay) view() (view struct{ Active, Passive []string }) {
+	o.with(func(n *node) { view.Active, view.Passive = n.names(), slices.Clone(n.spares) })
+	return view
 }
 
-func (o *overlay) view(context.Context, *app.Env, app.Args) (view any, err error) {
-	err = o.with(func(n *node) { view = map[string][]string{"active": n.names(), "passive": slices.Clone(n.spares)} })
-	return view, err
-}
-
-func (o *overlay) publish(_ context.Context, _ *app.Env, args app.Args) (any, error) {
-	id := cmp.Or(args.String("id"), fmt.Sprintf("%08x", rand.Uint32()))
-	return id, o.with(func(n *node) { n.broadcast(id) })
+func (o *overlay) publish(id string) string {
+	id = cmp.Or(id, fmt.Sprintf("%08x", rand.Uint32()))
+	o.with(func(n *node) { n.broadcast(id) })
+	return id
 }
 
 func (*overlay) Metrics() []app.Metric {

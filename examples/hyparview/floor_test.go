@@ -23,13 +23,15 @@ func TestFloor(t *testing.T) {
 	defer runtime.KeepAlive(make([]byte, 64<<20)) // as in package fast
 	synctest.Test(t, func(t *testing.T) {
 		w := &wire{begin: time.Now(), sockets: map[string]*socket{}}
-		all := make([]overlay, *nodes)
+		all := make([]*overlay, *nodes)
 		for i := range all {
 			s := &socket{wire: w, addr: app.Addr{Member: floorID(i), Service: service}, in: make(chan datagram, 64)}
 			w.sockets[floorID(i)] = s
-			if err := all[i].Start(t.Context(), barePeer{socket: s, index: i}); err != nil {
+			o, err := start(t.Context(), barePeer{socket: s, index: i})
+			if err != nil {
 				t.Fatal(err)
 			}
+			all[i] = o
 		}
 		time.Sleep(20 * time.Second)
 		for i := range 40 {
@@ -37,7 +39,7 @@ func TestFloor(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		for i := range all {
-			_ = all[i].Stop(t.Context())
+			_ = all[i].Close()
 		}
 		time.Sleep(time.Minute)
 		if want := 40 * *nodes * 99 / 100; w.delivered < want {

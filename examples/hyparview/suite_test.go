@@ -55,7 +55,7 @@ func TestTreeSavesCopies(t *testing.T) {
 // 3.85, a clustering of 0.012, and 5 or 6 hops to the last peer.
 func TestPapers(t *testing.T) {
 	t.Parallel()
-	command := strings.Fields("run . coordinator run --runner sim --fast papers.lab")
+	command := strings.Fields("run . coordinator run --fast papers.lab")
 	for param := range strings.FieldsSeq("n=300 half=150 path_from=3.7 path_to=4 clustering=0.03 hops_from=4 hops_to=7") {
 		command = append(command, "--set", param)
 	}

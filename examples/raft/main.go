@@ -9,9 +9,7 @@ import (
 	"io"
 	"net"
 	"net/rpc"
-	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -20,11 +18,18 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
-func main() { peerlab.Main(func() app.App { return &kv{} }) }
+func main() {
+	peerlab.Main(app.New("kv", start, append(
+		app.Methods("raft", func(s *server) *raft.Raft { return s.raft }), // try "help raft" and "raft stats"
+		app.Func("kv bootstrap", "make a cluster of all members", (*server).bootstrap),
+		app.Func("kv leader", "show the leader", (*server).leader),
+		app.Func("kv set KEY VALUE", "set a key", (*server).set),
+		app.Func("kv get KEY", "show the value of a key", (*server).get),
+		app.Func("kv peek KEY", "show this peer's copy of a value, which may be old", (*server).peek),
+	)...))
+}
 
-type kv struct{ running atomic.Pointer[server] }
-
-// server has the state between Start and Stop. It implements raft.FSM.
+// server is the application of one peer. It implements raft.FSM.
 type server struct {
 	peer   app.Peer
 	raft   *raft.Raft
@@ -34,34 +39,30 @@ type server struct {
 	values map[string]string // guarded by mu
 }
 
-func (k *kv) Name() string { return "kv" }
-
-func (k *kv) Start(_ context.Context, p app.Peer) error {
+func start(_ context.Context, p app.Peer) (*server, error) {
 	dir, err1 := p.Dir()
 	listener, err2 := p.Listen("raft")
 	calls, err3 := p.Listen("calls")
 	if err := errors.Join(err1, err2, err3); err != nil {
-		return err
+		return nil, err
 	}
 	store, err := openStore(dir, p.Logger())
 	if err != nil {
-		return err
+		return nil, err
 	}
 	s := &server{peer: p, store: store, calls: calls, values: map[string]string{}}
 	cfg := raft.DefaultConfig()
 	cfg.LocalID, cfg.LogOutput, cfg.LogLevel = raft.ServerID(p.Self().Name), p.Logger(), "WARN"
 	transport := raft.NewNetworkTransport(streams{listener, p}, 3, time.Second, p.Logger())
 	if s.raft, err = raft.NewRaft(cfg, s, store, store, store, transport); err != nil {
-		return errors.Join(err, transport.Close(), store.Close())
+		return nil, errors.Join(err, transport.Close(), store.Close())
 	}
 	s.raft.RegisterObserver(raft.NewObserver(nil, false, s.observe))
 	go s.serve()
-	k.running.Store(s)
-	return nil
+	return s, nil
 }
 
-func (k *kv) Stop(context.Context) error {
-	s := k.running.Swap(nil)
+func (s *server) Close() error {
 	return errors.Join(s.calls.Close(), s.raft.Shutdown().Error(), s.store.Close())
 }
 
@@ -123,7 +124,7 @@ func (s *server) Propose(entry []byte, value *string) error {
 
 // propose calls Propose at the leader.
 func (s *server) propose(ctx context.Context, entry ...string) (value string, err error) {
-	_, leader := s.raft.LeaderWithID()
+	leader := s.leader()
 	if leader == "" {
 		return "", app.NoEffect(errors.New("there is no leader"))
 	}
@@ -141,41 +142,28 @@ func (s *server) propose(ctx context.Context, entry ...string) (value string, er
 	return value, err
 }
 
-func (k *kv) Commands() []app.Spec {
-	key, value := app.Param{Name: "key", Kind: app.Word}, app.Param{Name: "value", Kind: app.Word}
-	return []app.Spec{
-		k.command("bootstrap", "make a cluster of all members", func(_ context.Context, s *server, _ app.Args) (any, error) {
-			var c raft.Configuration
-			for _, m := range s.peer.Members() {
-				addr := app.Addr{Member: m.Name, Service: "raft"}
-				c.Servers = append(c.Servers, raft.Server{ID: raft.ServerID(m.Name), Address: raft.ServerAddress(addr.String())})
-			}
-			return nil, s.raft.BootstrapCluster(c).Error()
-		}),
-		k.command("leader", "show the leader", func(_ context.Context, s *server, _ app.Args) (any, error) {
-			_, leader := s.raft.LeaderWithID()
-			return string(leader), nil
-		}),
-		k.command("set", "set a key", func(ctx context.Context, s *server, a app.Args) (any, error) {
-			return s.propose(ctx, a.String("key"), a.String("value"))
-		}, key, value),
-		k.command("get", "show the value of a key", func(ctx context.Context, s *server, a app.Args) (any, error) {
-			return s.propose(ctx, a.String("key"))
-		}, key),
-		k.command("peek", "show this peer's copy of a value, which may be old", func(_ context.Context, s *server, a app.Args) (any, error) {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			return s.values[a.String("key")], nil
-		}, key),
+func (s *server) bootstrap() error {
+	var c raft.Configuration
+	for _, m := range s.peer.Members() {
+		addr := app.Addr{Member: m.Name, Service: "raft"}
+		c.Servers = append(c.Servers, raft.Server{ID: raft.ServerID(m.Name), Address: raft.ServerAddress(addr.String())})
 	}
+	return s.raft.BootstrapCluster(c).Error()
 }
 
-func (k *kv) command(name, summary string, run func(context.Context, *server, app.Args) (any, error), params ...app.Param) app.Spec {
-	example := strings.Join([]string{"kv", name, "colour", "blue"}[:2+len(params)], " ")
-	return app.Spec{Name: "kv " + name, Summary: summary, Example: example, Params: params, Run: func(ctx context.Context, _ *app.Env, a app.Args) (any, error) {
-		if s := k.running.Load(); s != nil {
-			return run(ctx, s, a)
-		}
-		return nil, app.NoEffect(app.ErrNotStarted)
-	}}
+func (s *server) leader() raft.ServerID {
+	_, id := s.raft.LeaderWithID()
+	return id
+}
+
+func (s *server) set(ctx context.Context, key, value string) (string, error) {
+	return s.propose(ctx, key, value)
+}
+
+func (s *server) get(ctx context.Context, key string) (string, error) { return s.propose(ctx, key) }
+
+func (s *server) peek(key string) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.values[key]
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
@@ -17,16 +16,21 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
-func main() { peerlab.Main(func() app.App { return &gossip{} }) }
+func main() {
+	peerlab.Main(app.New("serf", start, append(
+		app.Methods("library", func(g gossip) *serf.Serf { return g.Serf }), // try "help library"
+		app.Func("serf members", "show all members and their states", gossip.members),
+		app.Func("serf event NAME PAYLOAD", "send an event to all members", gossip.event),
+		app.Func("serf query", "show which members answer", gossip.query),
+	)...))
+}
 
-type gossip struct{ running atomic.Pointer[serf.Serf] }
+type gossip struct{ *serf.Serf }
 
-func (g *gossip) Name() string { return "serf" }
-
-func (g *gossip) Start(_ context.Context, p app.Peer) error {
+func start(_ context.Context, p app.Peer) (gossip, error) {
 	t, err := newTransport(p)
 	if err != nil {
-		return err
+		return gossip{}, err
 	}
 	events := make(chan serf.Event, 64)
 	cfg := serf.DefaultConfig()
@@ -35,9 +39,8 @@ func (g *gossip) Start(_ context.Context, p app.Peer) error {
 	cfg.MemberlistConfig.Transport, cfg.MemberlistConfig.LogOutput = t, p.Logger()
 	s, err := serf.Create(cfg)
 	if err != nil {
-		return errors.Join(err, t.Shutdown())
+		return gossip{}, errors.Join(err, t.Shutdown())
 	}
-	g.running.Store(s)
 	go show(p, s, events)
 	var others []string
 	for _, m := range p.Members() {
@@ -46,13 +49,10 @@ func (g *gossip) Start(_ context.Context, p app.Peer) error {
 		}
 	}
 	_, _ = s.Join(others, true) // ignore errors: members that have not started yet will join this one
-	return nil
+	return gossip{s}, nil
 }
 
-func (g *gossip) Stop(context.Context) error {
-	s := g.running.Swap(nil)
-	return errors.Join(s.Leave(), s.Shutdown())
-}
+func (g gossip) Close() error { return errors.Join(g.Leave(), g.Shutdown()) }
 
 // show shows events and answers queries until serf ends.
 func show(p app.Peer, s *serf.Serf, events <-chan serf.Event) {
@@ -75,46 +75,26 @@ func show(p app.Peer, s *serf.Serf, events <-chan serf.Event) {
 	}
 }
 
-func (g *gossip) Commands() []app.Spec {
-	name, payload := app.Param{Name: "name", Kind: app.Word}, app.Param{Name: "payload", Kind: app.Word}
-	return []app.Spec{
-		{Name: "serf members", Summary: "show all members and their states", Example: "serf members",
-			Run: func(context.Context, *app.Env, app.Args) (any, error) {
-				s := g.running.Load()
-				if s == nil {
-					return nil, app.ErrNotStarted
-				}
-				var all []string
-				for _, m := range s.Members() {
-					all = append(all, m.Name+"="+m.Status.String())
-				}
-				slices.Sort(all)
-				return strings.Join(all, " "), nil
-			}},
-		{Name: "serf event", Summary: "send an event to all members", Example: "serf event deploy v1", Params: []app.Param{name, payload},
-			Run: func(_ context.Context, _ *app.Env, a app.Args) (any, error) {
-				s := g.running.Load()
-				if s == nil {
-					return nil, app.ErrNotStarted
-				}
-				return nil, s.UserEvent(a.String("name"), []byte(a.String("payload")), false)
-			}},
-		{Name: "serf query", Summary: "show which members answer", Example: "serf query",
-			Run: func(context.Context, *app.Env, app.Args) (any, error) {
-				s := g.running.Load()
-				if s == nil {
-					return nil, app.ErrNotStarted
-				}
-				r, err := s.Query("who", nil, nil)
-				if err != nil {
-					return nil, err
-				}
-				var names []string
-				for answer := range r.ResponseCh() {
-					names = append(names, answer.From)
-				}
-				slices.Sort(names)
-				return strings.Join(names, " "), nil
-			}},
+func (g gossip) members() string {
+	var all []string
+	for _, m := range g.Members() {
+		all = append(all, m.Name+"="+m.Status.String())
 	}
+	slices.Sort(all)
+	return strings.Join(all, " ")
+}
+
+func (g gossip) event(name string, payload []byte) error { return g.UserEvent(name, payload, false) }
+
+func (g gossip) query() (string, error) {
+	r, err := g.Query("who", nil, nil)
+	if err != nil {
+		return "", err
+	}
+	var names []string
+	for answer := range r.ResponseCh() {
+		names = append(names, answer.From)
+	}
+	slices.Sort(names)
+	return strings.Join(names, " "), nil
 }

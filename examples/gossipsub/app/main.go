@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 	"github.com/libp2p/go-libp2p/core/host"
@@ -21,51 +20,44 @@ import (
 
 func main() { peerlab.Main(newGossipsub) }
 
-func newGossipsub() app.App { return new(gossipsub) }
+var newGossipsub = app.New("gossipsub", start,
+	app.Func("gossipsub address", "print the address of this host", (*node).address),
+	app.Func("gossipsub dial ADDRESS", "connect to a host", (*node).dial),
+	app.Func("gossipsub count", "count the neighbours in the topic", (*node).count),
+	app.Func("gossipsub publish SIZE", "publish a message of so many bytes", (*node).publish),
+)
 
 const (
 	idSize  = 8         // so many bytes at the start of a message identify it in events
 	maxSize = 1_000_000 // gossipsub drops messages of 1 MiB and more
 )
 
-type gossipsub struct {
-	node atomic.Pointer[node] // nil unless the application runs
-}
-
 // node is a host that has joined the topic.
 type node struct {
 	peer    app.Peer
 	host    host.Host
 	topic   *pubsub.Topic
-	cancel  context.CancelFunc
 	reading sync.WaitGroup
 }
 
-func (*gossipsub) Name() string { return "gossipsub" }
-
 // LogsMessages keeps packets out of the trace. They are many, and encrypted.
-func (*gossipsub) LogsMessages() {}
+func (*node) LogsMessages() {}
 
-func (g *gossipsub) Start(_ context.Context, p app.Peer) error {
+func start(ctx context.Context, p app.Peer) (*node, error) {
 	h, err := NewHost(p)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	ctx, cancel := context.WithCancel(context.Background())
 	topic, messages, err := subscribe(ctx, h)
 	if err != nil {
-		cancel()
-		return errors.Join(err, h.Close())
+		return nil, errors.Join(err, h.Close())
 	}
-	n := &node{peer: p, host: h, topic: topic, cancel: cancel}
+	n := &node{peer: p, host: h, topic: topic}
 	n.reading.Go(func() { n.read(ctx, messages) })
-	g.node.Store(n)
-	return nil
+	return n, nil
 }
 
-func (g *gossipsub) Stop(context.Context) error {
-	n := g.node.Swap(nil)
-	n.cancel()
+func (n *node) Close() error {
 	n.reading.Wait()
 	return n.host.Close()
 }
@@ -95,51 +87,21 @@ func (n *node) read(ctx context.Context, messages *pubsub.Subscription) {
 	}
 }
 
-func (g *gossipsub) Commands() []app.Spec {
-	return []app.Spec{
-		{Name: "gossipsub address", Summary: "print the address of this host", Run: g.with((*node).address)},
-		{
-			Name: "gossipsub dial", Summary: "connect to a host", Run: g.with((*node).dial),
-			Params:  []app.Param{{Name: "address", Kind: app.Word}},
-			Example: "gossipsub dial /dns/bob/udp/1/quic-v1/p2p/12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA",
-		},
-		{Name: "gossipsub count", Summary: "count the neighbours in the topic", Run: g.with((*node).count)},
-		{
-			Name: "gossipsub publish", Summary: "publish a message of so many bytes", Run: g.with((*node).publish),
-			Params: []app.Param{{Name: "size", Kind: app.Int}}, Example: "gossipsub publish 1000",
-		},
-	}
-}
+func (n *node) address() string { return fmt.Sprintf("%s/p2p/%s", n.host.Addrs()[0], n.host.ID()) }
 
-// with returns a command that calls run, unless the application has stopped.
-func (g *gossipsub) with(run func(*node, context.Context, app.Args) (any, error)) func(context.Context, *app.Env, app.Args) (any, error) {
-	return func(ctx context.Context, _ *app.Env, args app.Args) (any, error) {
-		n := g.node.Load()
-		if n == nil {
-			return nil, app.ErrNotStarted
-		}
-		return run(n, ctx, args)
-	}
-}
-
-func (n *node) address(context.Context, app.Args) (any, error) {
-	return fmt.Sprintf("%s/p2p/%s", n.host.Addrs()[0], n.host.ID()), nil
-}
-
-func (n *node) dial(ctx context.Context, args app.Args) (any, error) {
-	other, err := peer.AddrInfoFromString(args.String("address"))
+func (n *node) dial(ctx context.Context, address string) error {
+	other, err := peer.AddrInfoFromString(address)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return nil, n.host.Connect(ctx, *other)
+	return n.host.Connect(ctx, *other)
 }
 
-func (n *node) count(context.Context, app.Args) (any, error) { return len(n.topic.ListPeers()), nil }
+func (n *node) count() int { return len(n.topic.ListPeers()) }
 
-func (n *node) publish(ctx context.Context, args app.Args) (any, error) {
-	size := args.Int("size")
+func (n *node) publish(ctx context.Context, size int) (string, error) {
 	if size < idSize || size > maxSize {
-		return nil, fmt.Errorf("the size is %d; use %d to %d", size, idSize, maxSize)
+		return "", fmt.Errorf("the size is %d; use %d to %d", size, idSize, maxSize)
 	}
 	data := make([]byte, size)
 	rand.Read(data[:idSize])
