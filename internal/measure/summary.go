@@ -84,6 +84,9 @@ func summarize(samples []record.Sample) (out record.Summary) {
 	lastRanks := make([]int, len(sorted))
 	var sum record.Number
 	for i, value := range sorted {
+		if value == record.Never && out.Count > 0 {
+			out.MeanSuccessful = sum / record.Number(out.Count)
+		}
 		sum += value * record.Number(counts[value])
 		out.Count += counts[value]
 		lastRanks[i] = out.Count

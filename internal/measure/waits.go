@@ -2,12 +2,12 @@ package measure
 
 import "peerlab.example/peerlab/internal/record"
 
-// Waits returns the durations of all expectations that passed, grouped by the text of the step.
+// Waits returns the durations of all expectations and retries that passed, grouped by the text of the step.
 func Waits(r *record.Run) []record.Measure {
 	var names []string
 	samples := map[string][]record.Sample{}
 	for _, s := range r.Steps {
-		if s.Kind != record.ExpectStep || s.Status != record.Passed {
+		if s.Kind != record.ExpectStep && s.Kind != record.RetryStep || s.Status != record.Passed {
 			continue
 		}
 		if samples[s.Text] == nil {

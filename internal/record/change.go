@@ -20,6 +20,8 @@ type Change struct {
 	SectionEnd *Section `json:",omitempty"`
 	// Block is the first line of a block. It is not a step.
 	Block *Step `json:",omitempty"`
+	// Repeated is the first line of a repeat that has ended, with its status and duration.
+	Repeated *Step `json:",omitempty"`
 	// Step has started if its status is Running. Otherwise it has ended.
 	Step *Step `json:",omitempty"`
 	// Life has started, changed its state, or ended.

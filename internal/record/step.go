@@ -29,6 +29,7 @@ const (
 	ExpectStep    StepKind = "expect"
 	FaultsStep    StepKind = "faults"
 	LabStep       StepKind = "lab"
+	RepeatStep    StepKind = "repeat"
 	RetryStep     StepKind = "retry"
 	SometimesStep StepKind = "sometimes"
 	WorkloadStep  StepKind = "workload"

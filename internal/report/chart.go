@@ -82,7 +82,7 @@ func charts(s *Study, m *Studied) (out []*chart) {
 	}
 	if len(s.Axes) == 1 {
 		curves := phrase.Each(m.statistics(), func(statistic string) *chartLine { return newCurve(statistic, statistic, 0) })
-		return []*chart{newChart(s, m, m.Name, curves)}
+		return []*chart{newChart(s, m, m.Title(m.Name), curves)}
 	}
 	statistics := m.withTheory("mean")
 	if m.Unit == record.Nanoseconds && !m.single() { // one missed value makes the mean Never
@@ -93,7 +93,7 @@ func charts(s *Study, m *Studied) (out []*chart) {
 		for i, p := range s.Points[:combinations] {
 			curves = append(curves, newCurve(Label(s.Axes[1:], p.Values[1:]), statistic, i))
 		}
-		out = append(out, newChart(s, m, cutTo(m.Name, 52)+", "+statistic, curves))
+		out = append(out, newChart(s, m, cutTo(m.Title(m.Name), 52)+", "+statistic, curves))
 	}
 	return out
 }
@@ -148,7 +148,7 @@ func (c *chart) addRows() {
 	c.scale = newScale(c.measure.Unit, numbers, ends)
 	c.cut = slices.ContainsFunc(ends, func(end float64) bool { return c.scale.cuts(c.measure.Unit, end) })
 	for _, n := range c.scale.marks() {
-		c.Rows = append(c.Rows, mark{c.y(record.Number(n)), c.measure.Unit.Format(record.Number(n))})
+		c.Rows = append(c.Rows, mark{c.y(record.Number(n)), c.measure.ChartUnit(c.measure.Unit).Format(record.Number(n))})
 	}
 }
 

@@ -34,6 +34,7 @@ type pageMeasure struct {
 	Part    string      `json:"-"`
 	Meaning string      `json:"meaning"`
 	Unit    record.Unit `json:"unit"`
+	Role    record.Role `json:"role,omitempty"`
 	Curve   curve       `json:"curve"`
 	// Histogram is nil for the delays of a spread.
 	Histogram *measure.Histogram `json:"histogram"`
@@ -99,6 +100,9 @@ func groupsOf(r *record.Run) []measureGroup {
 		hasParts[m.Name] = hasParts[m.Name] || m.Window > 0
 	}
 	for _, m := range r.Measures {
+		if m.Role == record.Detail {
+			continue
+		}
 		name, part := m.Name, ""
 		if dot := strings.LastIndexByte(name, '.'); dot >= 0 && hasParts[name[:dot]] {
 			name, part = name[:dot], name[dot:]
@@ -116,7 +120,8 @@ func groupsOf(r *record.Run) []measureGroup {
 
 func pageMeasureOf(m record.Measure, part string) pageMeasure {
 	p := pageMeasure{
-		Measure: m, Name: short(m.Name), Part: short(part), Meaning: partMeanings[part], Unit: record.Unit(short(string(m.Unit))),
+		Measure: m, Name: short(m.Title(m.Name)), Part: short(part), Meaning: partMeanings[part],
+		Unit: m.ChartUnit(record.Unit(short(string(m.Unit)))), Role: record.Role(short(string(m.Role))),
 	}
 	if m.Window > 0 {
 		p.Meaning = "delay of each delivery, within " + m.Window.String()
@@ -124,6 +129,11 @@ func pageMeasureOf(m record.Measure, part string) pageMeasure {
 	} else {
 		bins := min(max(m.Count, 12), histogramBins)
 		p.Curve, p.Histogram = curveOf(m.Samples, m.Count, tableSteps), new(measure.HistogramOf(m.Samples, bins))
+	}
+	if m.Role == record.Latency {
+		p.Meaning = "within " + m.Window.String() + m.Successful()
+	} else if m.Role == record.SuccessRate {
+		p.Part, p.Meaning = "", ""
 	}
 	return p
 }

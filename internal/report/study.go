@@ -90,6 +90,7 @@ type StudyGap struct {
 type Studied struct {
 	Name string      `json:"name"`
 	Unit record.Unit `json:"unit"`
+	record.Display
 	// Cells has an element for each of Study.Points.
 	Cells []Cell `json:"points"`
 	// Theory describes the expected numbers, by their statistic.
@@ -112,6 +113,14 @@ type Cell struct {
 	Figures  map[string]measure.Estimate `json:"figures,omitempty"`
 	Expected map[string]record.Number    `json:"expected,omitempty"`
 	Gaps     []StudyGap                  `json:"gaps,omitempty"`
+}
+
+// MeanSuccessful is a further key of Cell.Figures for the latency of lookups, unless all have failed.
+const MeanSuccessful = "mean_successful"
+
+// Shown returns the measures that people see.
+func (s *Study) Shown() []Studied {
+	return slices.DeleteFunc(slices.Clone(s.Measures), func(m Studied) bool { return m.Role == record.Detail })
 }
 
 // Trial is one run of a study.
@@ -223,8 +232,8 @@ type studySection struct {
 func newStudyPage(s *Study) studyPage {
 	p := studyPage{Study: s, assets: newAssets(false, nil, "page.css", "chart.css")}
 	unsafe, taken := regexp.MustCompile(`[^a-z0-9._-]+`), map[string]bool{}
-	for i := range s.Measures {
-		section := studySection{s.Table(&s.Measures[i]), charts(s, &s.Measures[i])}
+	for _, m := range s.Shown() {
+		section := studySection{s.Table(&m), charts(s, &m)}
 		for _, c := range section.Charts {
 			name := strings.Trim(unsafe.ReplaceAllString(strings.ToLower(cutTo(c.Title, 60)), "-"), ".-")
 			c.File = name + ".svg"

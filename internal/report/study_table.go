@@ -78,7 +78,10 @@ func partOf(n, whole int) string {
 
 // Table returns the table of a measure.
 func (s *Study) Table(m *Studied) Table {
-	t := s.newTable(m.Name)
+	t := s.newTable(m.Title(m.Name))
+	if m.Role == record.Latency {
+		t.addColumn("mean of successful", func(i int) string { return m.figure(m.Cells[i], MeanSuccessful) })
+	}
 	for _, statistic := range m.statistics() {
 		t.addColumn(statistic, func(i int) string { return m.figure(m.Cells[i], statistic) })
 		if m.Theory[statistic] != "" {
@@ -141,8 +144,10 @@ func (m *Studied) single() bool { return !m.anyCell(func(c Cell) bool { return c
 // statistics returns the statistics that people see. The files have all.
 func (m *Studied) statistics() []string {
 	switch {
-	case m.single():
+	case m.single() || m.Role == record.SuccessRate:
 		return m.withTheory("mean")
+	case m.Role == record.Latency:
+		return m.withTheory("p50", "p95", "max")
 	case m.Unit == record.Share: // the bad end of a share is the low one
 		return m.withTheory("mean", "min")
 	}
@@ -158,9 +163,9 @@ func (m *Studied) withTheory(statistics ...string) []string {
 
 // figure formats a statistic with its interval.
 func (m *Studied) figure(c Cell, statistic string) string {
-	e := c.Figures[statistic]
+	e, known := c.Figures[statistic]
 	switch {
-	case c.Runs == 0:
+	case !known:
 		return "-"
 	case e.Never > 0 && e.Never < c.Runs:
 		return "never in " + partOf(e.Never, c.Runs)

@@ -16,7 +16,7 @@ func AddTo(book *record.Book) func(record.Change) {
 			head.Start = c.Begin.Start
 			c.Begin = head
 		}
-		c.Step, c.Block = inFolder(folder, c.Step), inFolder(folder, c.Block)
+		c.Step, c.Block, c.Repeated = inFolder(folder, c.Step), inFolder(folder, c.Block), inFolder(folder, c.Repeated)
 		book.Write(c)
 	}
 }

@@ -31,6 +31,7 @@ func GroupFlags(cmd *cobra.Command, heading string) {
 }
 
 // Everyday is the heading of the flags that people need most. It comes before all others.
+// --help shows only these, and the command "help" shows all.
 const Everyday = "every day"
 
 // MoveFlags puts the flags with these names under a heading.
@@ -73,7 +74,7 @@ func UsageFunc(std Stdio) func(*cobra.Command) error {
 			writeCommands(w, cmd, group)
 		}
 		writeCommands(w, cmd, &cobra.Group{Title: "Commands"})
-		writeFlags(w, cmd.Flags(), width)
+		writeFlags(w, cmd, width)
 		if cmd.HasAvailableSubCommands() {
 			_, _ = fmt.Fprintf(w, "\nUse \"%s COMMAND --help\" for the flags of a command.\n", Invocation(cmd))
 		}
@@ -93,11 +94,11 @@ func writeCommands(w io.Writer, parent *cobra.Command, group *cobra.Group) {
 	}
 }
 
-func writeFlags(w io.Writer, flags *pflag.FlagSet, width int) {
+func writeFlags(w io.Writer, cmd *cobra.Command, width int) {
 	const other = "other" // flags without a group
 	var headings []string
 	groups := map[string]*pflag.FlagSet{}
-	flags.VisitAll(func(f *pflag.Flag) {
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		heading := other
 		if g := f.Annotations[flagGroup]; len(g) > 0 {
 			heading = g[0]
@@ -109,6 +110,11 @@ func writeFlags(w io.Writer, flags *pflag.FlagSet, width int) {
 		}
 		groups[heading].AddFlag(f)
 	})
+	if everyday := groups[Everyday]; everyday != nil && cmd.Flags().Changed("help") {
+		all := Executable() + " help" + strings.TrimPrefix(Invocation(cmd), Executable())
+		_, _ = fmt.Fprintf(w, "\nEvery day:\n%s\nUse \"%s\" for all flags.\n", everyday.FlagUsagesWrapped(width), all)
+		return
+	}
 	if i := slices.Index(headings, Everyday); i > 0 {
 		headings = slices.Concat([]string{Everyday}, headings[:i], headings[i+1:])
 	}

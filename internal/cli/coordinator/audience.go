@@ -88,7 +88,7 @@ func (a *audience) start() (stop func()) {
 // quietAtMost is the time between lines that show that a long step or run still makes progress.
 const quietAtMost = 30 * time.Second
 
-// tell prints the status of the runs in which no step has ended since its last call.
+// tell prints the status of the runs that have shown no step since its last call.
 func (a *audience) tell() {
 	going := a.running()
 	for _, s := range going {
@@ -96,7 +96,8 @@ func (a *audience) tell() {
 		if len(going) > 1 {
 			name = phrase.Clean(s.name)
 		}
-		quiet := len(run.Steps) == s.steps && time.Since(s.began) >= quietAtMost/2
+		shown := slices.ContainsFunc(run.Steps[min(s.steps, len(run.Steps)):], func(step record.Step) bool { return step.Round == "" })
+		quiet := !shown && time.Since(s.began) >= quietAtMost/2
 		if status := terminal.Status(run, nil); quiet && status != "" {
 			_, _ = fmt.Fprintln(a.log, terminal.Join(terminal.Elapsed(time.Since(s.began)), name, status))
 		}

@@ -38,6 +38,9 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			if err := cmdline.OneOf("runner", opt.Runner, runnerNames()); err != nil {
 				return err
 			}
+			if impliesSim(cmd.Flags()) {
+				opt.Runner = modes["fast"]
+			}
 			for flag, name := range modes {
 				if cmd.Flags().Changed(flag) && opt.Runner != name {
 					return cmdline.Wrong(fmt.Errorf("--%s only works with --runner %s", flag, name))

@@ -14,6 +14,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/cli/prompt"
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/lab"
@@ -27,6 +28,7 @@ var people = []string{"alice", "bob", "carol", "dave", "erin", "frank", "grace",
 func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	f := &runFlags{plan: plan{parallel: 1}}
 	f.hands.lab = true
+	var profile string
 	cmd := &cobra.Command{
 		Use:   "lab [N | NAME… | FILE.lab]",
 		Short: "start some peers, and try things at one prompt",
@@ -40,7 +42,7 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		Example: "  peerlab lab\n  peerlab lab 5\n  peerlab lab left right\n" +
 			"  printf 'alice msg hi\\nexpect bob event message from=alice\\n' | peerlab lab alice bob",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			file, src, err := labSuite(args)
+			file, src, err := labSuite(args, profile)
 			if err != nil {
 				return cmdline.Wrong(err)
 			}
@@ -64,6 +66,7 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
+	flags.StringVar(&profile, "profile", "", "timings of membership, such as lan, or none for an overlay (default fast)")
 	f.set = addSet(flags)
 	f.addNear(flags)
 	f.addSeed(flags)
@@ -82,10 +85,13 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 
 // labSuite returns the file that the arguments of "peerlab lab" name. If they name none, it returns a
 // suite whose peers join.
-func labSuite(args []string) (file string, src []byte, err error) {
+func labSuite(args []string, profile string) (file string, src []byte, err error) {
 	if i := slices.IndexFunc(args, func(arg string) bool { return slices.Contains(suite.Extensions, filepath.Ext(arg)) }); i >= 0 {
 		if len(args) > 1 {
 			return "", nil, fmt.Errorf("a lab has one file, or names of peers: give only %s", args[i])
+		}
+		if profile != "" {
+			return "", nil, fmt.Errorf(`--profile is for a lab without a file; write "profile %s" into %s`, profile, args[i])
 		}
 		return args[i], nil, nil
 	}
@@ -100,7 +106,14 @@ func labSuite(args []string) (file string, src []byte, err error) {
 			names = append(slices.Clone(names), fmt.Sprintf("p[%d..%d]", len(people)+1, n))
 		}
 	}
-	return "lab", fmt.Appendf(nil, "peers %s\n\nall init\nexpect all within 20s members include %s\n", strings.Join(names, " "), strings.Join(names, ",")), nil
+	if profile != "" {
+		src = fmt.Appendf(src, "profile %s\n", command.Quote(profile))
+	}
+	src = fmt.Appendf(src, "peers %s\n\nall init\n", strings.Join(names, " "))
+	if profile != "none" {
+		src = fmt.Appendf(src, "expect all within 20s members include %s\n", strings.Join(names, ","))
+	}
+	return "lab", src, nil
 }
 
 // lab runs a suite, and then the lines of the prompt.

@@ -149,6 +149,8 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, title s
 	job.Book.Verbose = r.flags.Verbose
 	if r.flags.Verbose {
 		sayCopies(job)
+	} else if !r.flags.hands.step {
+		screen.FoldRepeats()
 	}
 	job.Join = func(c *suite.Coordinator, bootstrap string) {
 		waiting := c.Waiting

@@ -209,8 +209,8 @@ func (f *studyFlags) show(s *report.Study) {
 	case len(s.Trials) > len(s.Failures):
 		f.print(nothingMeasured)
 	}
-	for i := range s.Measures {
-		f.showTable(s.Table(&s.Measures[i]))
+	for _, m := range s.Shown() {
+		f.showTable(s.Table(&m))
 	}
 	f.showTable(s.Overview())
 }

@@ -1,8 +1,10 @@
 package prompt
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"peerlab.example/peerlab/app"
@@ -131,8 +133,14 @@ func suggestions(s *suite.Suite, apps []func() app.App) string {
 	}
 	row := func(line, meaning string) { text += fmt.Sprintf("  %-38s %s\n", line, meaning) }
 	offer := func(commands []app.Spec) {
+		line := func(c app.Spec) string { return names[0] + " " + cmp.Or(c.Example, c.Name) }
+		commands = slices.DeleteFunc(slices.Clone(commands), func(c app.Spec) bool { return !s.Accepts(line(c)) })
+		everyday := slices.DeleteFunc(slices.Clone(commands), func(c app.Spec) bool { return !c.Everyday })
+		if len(everyday) > 0 {
+			commands = everyday
+		}
 		for _, c := range commands[:min(len(commands), 2)] {
-			row(names[0]+" "+c.Example, c.Summary)
+			row(line(c), c.Summary)
 		}
 	}
 	offer(s.Program.Specs())
@@ -145,7 +153,7 @@ func suggestions(s *suite.Suite, apps []func() app.App) string {
 	if breaks && len(names) > 1 {
 		row("lab partition "+names[0]+" | "+strings.Join(names[1:min(len(names), 4)], " "), "break the network, and wait a moment")
 	}
-	if kind == program.Own || kind == program.Service {
+	if s.Program.Gossips() {
 		row("view", "see who believes what")
 		row(fmt.Sprintf("expect all members alive = %d", len(names)), "check something; why explains a failure")
 	}

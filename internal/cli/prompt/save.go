@@ -24,7 +24,7 @@ func (p *Prompt) save(_ context.Context, typed string) (string, error) {
 	if _, err := os.Lstat(file); err == nil && !own && !slices.Contains(p.saved, file) {
 		return "", fmt.Errorf("%s already exists; choose another name", file)
 	}
-	lines := slices.Concat(p.kept, p.seen.notice(p.place.Record(), ""))
+	lines := slices.Concat(p.withoutLooks(p.kept), p.seen.notice(p.place.Record(), ""))
 	text := strings.TrimRight(string(p.suite.Sources[0]), "\n") + "\n" + strings.Join(lines, "\n") + "\n"
 	if err := p.cfg.WriteFile(file, suite.Format([]byte(text))); err != nil {
 		return "", err
@@ -40,6 +40,33 @@ func (p *Prompt) save(_ context.Context, typed string) (string, error) {
 		return result, fmt.Errorf("%s is saved, but does not pass", file)
 	}
 	return file + " is saved, and passes:\n" + result[strings.LastIndexByte(result, '\n')+1:], nil
+}
+
+// withoutLooks leaves out the lines that only ask a peer for help or for its status, unless a later line may
+// check the answer.
+func (p *Prompt) withoutLooks(lines []string) (kept []string) {
+	for i, line := range lines {
+		who, typed, _ := strings.Cut(line, " ")
+		call, _ := p.suite.Vocabulary().Commands.Parse(typed)
+		looks := call != nil && (call.Spec.Name == "help" || call.Spec.Name == "status")
+		if _, err := p.suite.Select(who); err != nil || !looks || checksAnswer(lines[i+1:], who) {
+			kept = append(kept, line)
+		}
+	}
+	return kept
+}
+
+// checksAnswer reports whether a line reads an output before some peers run their next command.
+func checksAnswer(lines []string, who string) bool {
+	for _, line := range lines {
+		switch typed := strings.Fields(line); {
+		case slices.Contains(typed, "output") || slices.Contains(typed, "json"):
+			return true
+		case strings.HasPrefix(line, who+" "):
+			return false
+		}
+	}
+	return false
 }
 
 // fileName returns the file that the text after "save" names. Its quotes are optional.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -73,31 +75,32 @@ func (p *Prompt) view(context.Context, string) (string, error) {
 			_, _ = fmt.Fprintf(&out, "%s, as last read by a rule:\n  %s\n", phrase.Clean(subject), strings.Join(lines, "\n  "))
 		}
 	}
+	var about []string // the peers about which each has a belief
 	t := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(t, "\t"+strings.Join(run.Peers, "\t"))
+	if p.suite.Program.Gossips() {
+		about = run.Peers
+		_, _ = fmt.Fprintln(t, "\t"+strings.Join(about, "\t"))
+	}
 	for _, viewer := range run.Peers {
 		life, running := h.LifeAt(viewer, now)
-		row, members := viewer, h.MembersAt(viewer, now)
-		for _, name := range run.Peers {
-			switch {
-			case !running:
-				row += "\t"
-			case name == viewer:
-				row += "\t" + string(life.State)
-			default:
-				row += "\t" + cmp.Or(string(members[name].State), "?")
-			}
+		cells := make([]string, max(len(about), 1))
+		switch {
+		case !running:
+			cells[0] = "(" + cmp.Or(life.End, "not started") + ")"
+		case about == nil:
+			cells[0] = string(life.State)
+		default:
+			members := h.MembersAt(viewer, now)
+			cells = phrase.Each(about, func(name string) string { return cmp.Or(string(members[name].State), "?") })
+			cells[slices.Index(about, viewer)] = string(life.State)
 		}
-		if !running {
-			row = viewer + "\t(" + cmp.Or(life.End, "not started") + ")"
-		}
-		_, _ = fmt.Fprintln(t, row)
+		_, _ = fmt.Fprintln(t, viewer+"\t"+strings.Join(cells, "\t"))
 	}
 	_ = t.Flush() // a Builder takes everything
 	for _, rule := range h.Episodes().Rules() {
 		_, _ = fmt.Fprintln(&out, "fault: "+rule)
 	}
-	return out.String(), nil
+	return regexp.MustCompile(` +\n`).ReplaceAllString(out.String(), "\n"), nil
 }
 
 func (p *Prompt) why(context.Context, string) (string, error) {

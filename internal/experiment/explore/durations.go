@@ -22,6 +22,7 @@ const ShortestWait = record.Number(time.Millisecond)
 // pooled has the values of a measure or a waiting time from all runs.
 type pooled struct {
 	Name string `json:"name"`
+	record.Display
 	// Unit is empty for waiting times. Older shards have only Rate.
 	Unit    record.Unit   `json:"unit,omitempty"`
 	Rate    bool          `json:"rate,omitempty"`
@@ -32,13 +33,14 @@ type pooled struct {
 // duration returns the summary. ok is false for a waiting time that is too short to show.
 func (p *pooled) duration() (d Duration, ok bool) {
 	d = Duration{record.Measure{Name: p.Name, Unit: cmp.Or(p.Unit, record.Nanoseconds), Summary: p.Counts.Summary()}, p.Without}
+	d.Display = p.Display
 	return d, p.Unit != "" || d.Max >= ShortestWait
 }
 
 // measure adds the measures and the waiting times of a run. The lock is held.
 func (e *explorer) measure(r *record.Run) {
 	for _, m := range r.Measures {
-		one := &pooled{Name: "measure " + m.Name, Unit: cmp.Or(m.Unit, record.Unitless), Counts: measure.TallyOf(m)}
+		one := &pooled{Name: "measure " + m.Name, Display: m.Display, Unit: cmp.Or(m.Unit, record.Unitless), Counts: measure.TallyOf(m)}
 		if len(m.Samples) == 0 {
 			one.Without = 1
 		}
@@ -59,7 +61,7 @@ func (e *explorer) addPooled(p *pooled) {
 	}
 	all := e.durations[i]
 	if len(all.Counts) == 0 { // some measures take their unit from their values
-		all.Unit = p.Unit
+		all.Unit, all.Display = p.Unit, p.Display
 	}
 	if p.Rate {
 		all.Unit = record.PerSecond

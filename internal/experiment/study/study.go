@@ -47,26 +47,26 @@ func (g *Grid) profile() string {
 // measures returns all measures of the suite, and then the expectations that had to wait in some run.
 func (g *Grid) measures(runs []explore.Summary) []report.Studied {
 	all := []report.Studied{}
-	add := func(name string, unit record.Unit, decides bool) {
-		i := slices.IndexFunc(all, func(m report.Studied) bool { return m.Name == name })
-		if i < 0 {
-			all = append(all, report.Studied{Name: name, Unit: cmp.Or(unit, record.Unitless)})
-		} else if decides {
-			all[i].Unit = unit
+	add := func(m record.Measure) {
+		studied := report.Studied{Name: m.Name, Unit: cmp.Or(m.Unit, record.Unitless), Display: m.Display}
+		if i := slices.IndexFunc(all, func(known report.Studied) bool { return known.Name == m.Name }); i < 0 {
+			all = append(all, studied)
+		} else if m.Count > 0 { // some measures take their unit from their values
+			all[i] = studied
 		}
 	}
 	for _, p := range g.Points {
 		for _, m := range p.Suite.Measures {
-			add(m.Name, m.Unit, false)
+			add(record.Measure{Name: m.Name, Unit: m.Unit})
 		}
 	}
 	for _, run := range runs {
 		for _, m := range run.Measures {
-			add(m.Name, m.Unit, m.Count > 0) // some measures take their unit from their values
+			add(m)
 		}
 		for _, m := range run.Waits {
 			if m.Max >= explore.ShortestWait {
-				add(m.Name, m.Unit, false)
+				add(m)
 			}
 		}
 	}
@@ -147,6 +147,7 @@ func (g *Grid) gapsOf(name string, all []explore.GapSum) (out []report.StudyGap)
 // cell combines a measure of some runs.
 func cell(name string, trials []report.Trial) (c report.Cell) {
 	var summaries []record.Summary
+	var successful []record.Number
 	for _, t := range trials {
 		m := t.Measure(name)
 		if m.Count == 0 {
@@ -154,6 +155,11 @@ func cell(name string, trials []report.Trial) (c report.Cell) {
 			continue
 		}
 		summaries = append(summaries, m.Summary)
+		if m.Role == record.Latency && m.Missed == 0 {
+			successful = append(successful, m.Mean)
+		} else if m.Role == record.Latency && m.Missed < m.Count {
+			successful = append(successful, m.MeanSuccessful)
+		}
 		c.Runs, c.Count, c.Missed = c.Runs+1, c.Count+m.Count, c.Missed+m.Missed
 		if t.BrokeOff {
 			c.BrokeOff++
@@ -166,6 +172,9 @@ func cell(name string, trials []report.Trial) (c report.Cell) {
 		return c
 	}
 	c.Figures = map[string]measure.Estimate{}
+	if len(successful) > 0 {
+		c.Figures[report.MeanSuccessful] = measure.OverRuns(successful)
+	}
 	for _, statistic := range measure.Statistics {
 		figure := func(s record.Summary) record.Number { return measure.Statistic(s, statistic) }
 		c.Figures[statistic] = measure.OverRuns(phrase.Each(summaries, figure))

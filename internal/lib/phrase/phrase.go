@@ -85,3 +85,21 @@ func In(names []string) func(name string) bool {
 	}
 	return func(name string) bool { return set[name] }
 }
+
+// Ranges lists all names. It writes three or more with consecutive numbers as a range, such as p[1..9].
+func Ranges(names []string) string {
+	var parts []string
+	for len(names) > 0 {
+		stem, n := strings.TrimRight(names[0], "0123456789"), 0
+		first, _ := strconv.Atoi(names[0][len(stem):]) // without a number, n stays 0
+		for n < len(names) && names[n] == stem+strconv.Itoa(first+n) {
+			n++
+		}
+		if n < 3 {
+			parts, names = append(parts, names[0]), names[1:]
+		} else {
+			parts, names = append(parts, fmt.Sprintf("%s[%d..%d]", stem, first, first+n-1)), names[n:]
+		}
+	}
+	return strings.Join(parts, ", ")
+}

@@ -9,12 +9,12 @@ function measureFigure(m) {
   const spread = () => plotCurve(box, m.curve, { label: `Share of deliveries over time: ${m.name}`, height: box.clientWidth < 500 ? 260 : 392 });
   measurePlots.push(m.histogram ? () => plotHistogram(box, m) : spread);
   return el("figure", { class: m.histogram ? null : "large" },
-    captionOf(m.name, m.histogram ? m.meaning : "share of the peers that have a key, by the time since its start"), box,
+    captionOf(m.name, m.histogram || m.role ? m.meaning : "share of the peers that have a key, by the time since its start"), box,
     foldedTable("Values, as a table", () => curveTable(m.curve, "Value", (v) => amount(m.unit, v))));
 }
 
 function figuresOf(group) {
-  const figures = (group.measures || []).filter((m) => m.curve.of > (m.histogram ? 1 : 0)).map(measureFigure);
+  const figures = (group.measures || []).filter((m) => m.role !== "success rate" && m.curve.of > (m.histogram ? 1 : 0)).map(measureFigure);
   return group.graphs ? [graphFigure(group), ...figures] : figures;
 }
 

@@ -5,7 +5,7 @@ const rounded = (n) => (Math.abs(n) >= 1000 ? number(Math.round(n)) : String(Num
 function amount(unit, v) {
   if (v === null) return "never";
   if (unit === "share") return rounded(v < 1 - 1e-9 ? Math.min(100 * v, 99.99) : 100 * v) + "%";
-  if (unit !== "ns") return rounded(v) + (unit === "1/s" ? "/s" : "");
+  if (unit !== "ns") return rounded(v) + (unit === "1/s" ? "/s" : unit === "B/s" ? " B/s" : "");
   const [size, name] = [[1e9, "s"], [1e6, "ms"], [1e3, "µs"]].find(([least]) => Math.abs(v) >= least) || [1, v ? "ns" : ""];
   return rounded(v / size) + name;
 }
@@ -80,9 +80,10 @@ function plotHistogram(box, { name, unit, curve, histogram: { counts, first, wid
   };
   for (const count of multiples(Math.max(roundStep(most / 4), 1), 0, most)) f.row(count, count < 1e5 ? number(count) : count / 1e3 + "k");
   const last = Math.min((exact ? end - 1 : end) * width, unit === "share" ? 1 : Infinity);
-  const room = exact ? 12 + 7 * amount(unit, last).length : 56; // for a label
+  const room = Math.max(12 + 7 * amount(unit, last).length, exact ? 0 : 56); // for a label
   const step = bins.length > 1 ? Math.max(f.stepFor(room), width) : width;
-  for (const v of multiples(step, first * width, last)) f.column(f.x(v), amount(unit, v));
+  const ticks = multiples(step, first * width, last);
+  for (const v of ticks.length > 1 ? ticks : new Set([first * width, last])) f.column(f.x(v), amount(unit, v));
   bins.forEach((count, i) => {
     const from = (first + i) * width, x = f.x(from - shift * width), single = exact || from >= last;
     if (count > 0) bar(x, f.x(from + width) - f.x(from), count, amount(unit, from) + (single ? "" : ` to below ${amount(unit, from + width)}`), "bar");

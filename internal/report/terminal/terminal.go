@@ -20,6 +20,8 @@ type Screen struct {
 	out   io.Writer
 	color bool
 	mu    sync.Mutex // held while several lines are written, to keep them together
+
+	folded *folded // guarded by mu; nil if the screen prints all steps
 }
 
 // New returns a screen that writes to out.
@@ -49,6 +51,12 @@ func (s *Screen) Follow(c record.Change) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.folded == nil || !s.fold(c) {
+		s.show(c)
+	}
+}
+
+func (s *Screen) show(c record.Change) {
 	switch {
 	case c.Say != "":
 		s.line("%s", phrase.Clean(c.Say))
@@ -138,6 +146,9 @@ func (s *Screen) measures(r *record.Run) {
 		shown[g.Name] = map[string]bool{}
 	}
 	for _, m := range r.Measures {
+		if m.Role == record.Detail {
+			continue
+		}
 		word, code := "    ", dim
 		if len(m.Samples) == 0 {
 			word, code = "warn", yellow

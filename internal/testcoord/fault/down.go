@@ -28,6 +28,7 @@ type downtime struct {
 type outage struct {
 	at       time.Duration
 	down, of int
+	how      string // "down", "cut off", or both
 }
 
 const never = time.Duration(math.MaxInt64)
@@ -125,7 +126,13 @@ func (d *downtime) noteOutage(at time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	all := d.crew.Present()
-	o, n := outage{at, len(d.observe(all)), len(all)}, len(d.outages)
+	o, n := outage{at, len(d.observe(all)), len(all), "down or cut off"}, len(d.outages)
+	switch len(slices.DeleteFunc(all, d.crew.Awake)) {
+	case 0:
+		o.how = "cut off"
+	case o.down:
+		o.how = "down"
+	}
 	if o.down > max(1, o.of/2) && (n == 0 || o.down > d.outages[n-1].down) {
 		d.outages = append(d.outages, o)
 	}
@@ -155,8 +162,8 @@ func (t *Table) Hint(failure time.Duration) string {
 		if o.down == o.of {
 			count = fmt.Sprint("all ", o.of)
 		}
-		return fmt.Sprintf(`%s peers were down at %s; if the program need not survive that, limit chaos with `+
-			`"at WHO", "at most N down", "recovery D" or "keeping RULE"`, count, record.Seconds(o.at))
+		return fmt.Sprintf(`%s peers were %s at %s; if the program need not survive that, limit chaos with `+
+			`"at WHO", "at most N down", "recovery D" or "keeping RULE"`, count, o.how, record.Seconds(o.at))
 	}
 	return ""
 }

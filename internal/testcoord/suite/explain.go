@@ -2,6 +2,7 @@ package suite
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -82,8 +83,11 @@ func (f *flow) programHint(e record.Explanation) string {
 	}
 	// A script without its files may only give a wrong answer, and setsid hides its exit code.
 	hasNoScript := func(peer string) bool { return !slices.ContainsFunc(f.coord.suite.Program.Of(peer).Copied, isCode) }
-	withScript := slices.DeleteFunc(slices.Clone(e.Peers), hasNoScript)
-	return f.coord.opt.ProgramHint(append(withScript, f.coord.Record().FailedSince(f.rec.Start)...))
+	suspects := slices.DeleteFunc(slices.Clone(e.Peers), hasNoScript)
+	if said := strings.Join(append(f.rec.Lines(), f.rec.Err), "\n"); strings.Contains(strings.ToLower(said), "file") {
+		suspects = append(suspects, f.coord.Record().FailedSince(f.rec.Start)...)
+	}
+	return f.coord.opt.ProgramHint(suspects)
 }
 
 // explain collects what the record knows about a failure at some peers.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -97,7 +98,9 @@ func (r *Rate) take(ctx context.Context, f *flow) (record.Measure, error) {
 		return record.Measure{}, err
 	}
 	counters = slices.DeleteFunc(counters, func(c *counter) bool { return f.coord.Uptime(c.peer).Starts == 0 }) // not added yet
-	return measure.Rate(r.Name, phrase.Each(counters, func(c *counter) *measure.Growth { return c.growth })), nil
+	m := measure.Rate(r.Name, phrase.Each(counters, func(c *counter) *measure.Growth { return c.growth }))
+	m.Bytes = strings.Contains(r.Metric.V.Name, "_bytes_") // Prometheus puts the unit into the name
+	return m, nil
 }
 
 // ratePeers is like rulePeers, but "all" also includes the peers that a later step may add.

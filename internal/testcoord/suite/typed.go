@@ -30,6 +30,13 @@ func (s *Suite) Vocabulary() Vocabulary {
 	}
 }
 
+// Accepts reports whether a line could be typed next.
+func (s *Suite) Accepts(line string) bool {
+	forget, err := s.parse(line)
+	forget()
+	return err == nil
+}
+
 // Select returns the peers of a list such as "alice,left" or "all".
 func (s *Suite) Select(list string) ([]string, error) {
 	names := s.parser.Names.Clone()
