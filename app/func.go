@@ -23,7 +23,7 @@ import (
 // types that are based on them or point to them:
 //
 //   - string, []byte, bool and numbers
-//   - time.Duration, such as 1.5s
+//   - time.Duration, such as 1.5s; a type that is based on it counts as a number
 //   - an array of bytes, in hexadecimal
 //   - an [encoding.TextUnmarshaler]
 //   - [Member], by its name or ID
@@ -199,7 +199,7 @@ func cutError(out []reflect.Value) ([]reflect.Value, error) {
 	if !last.Type().Implements(errorType) && !last.Type().Implements(reflect.TypeFor[future]()) {
 		return out, nil
 	}
-	if last.IsZero() {
+	if last.IsZero() && last.Kind() != reflect.Struct {
 		return values, nil
 	}
 	if pending, ok := reflect.TypeAssert[future](last); ok {

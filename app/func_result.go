@@ -114,8 +114,21 @@ func (c *converter) convert(v reflect.Value) any {
 // byMethod converts a value whose type says how to show it.
 func (c *converter) byMethod(v reflect.Value) (result any, ok bool) {
 	switch x := v.Addr().Interface().(type) {
-	case *Record, *Table, *time.Duration:
-		return v.Interface(), true
+	case *time.Duration:
+		return *x, true
+	case *Record:
+		record := slices.Clone(*x)
+		for i, f := range record {
+			record[i].Value = c.convert(reflect.ValueOf(f.Value))
+		}
+		return record, true
+	case *Table:
+		table := Table{Columns: x.Columns}
+		for _, row := range x.Rows {
+			cells, _ := c.convert(reflect.ValueOf(row)).(List)
+			table.Add(cells...)
+		}
+		return table, true
 	case json.Marshaler, encoding.TextMarshaler:
 		var raw json.RawMessage
 		raw, c.err = json.Marshal(x)

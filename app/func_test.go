@@ -100,6 +100,7 @@ func TestFunc(t *testing.T) {
 		{"f", func() []*link { return []*link{nil} }, "f", `[{"name":null,"successor":null}]`},
 		{"f", func() *link { return ring }, "f", `{"name":"a","successor":"(cycle)"}`},
 		{"f", func() any { return nested }, "f", `{"self":"(cycle)"}`},
+		{"f", func() app.Record { return app.Record{{Name: "m", Value: nested}} }, "f", `{"m":{"self":"(cycle)"}}`},
 		{"f", func() *link { return endless }, "f", `error: the result is too large`},
 		{"f", func() (*time.Time, int) { return nil, 1 }, "f", `[null,1]`},
 		{"f", func() error { return (*net.AddrError)(nil) }, "f", `error: <nil>`},

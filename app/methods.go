@@ -18,7 +18,7 @@ import (
 //	app.Methods("raft", func(n *Node) *raft.Raft { return n.raft })  // a part of that value
 //
 // "help raft" shows the signatures, and names the methods that cannot be commands. A method that returns
-// a future, with the method Error() error, waits for it.
+// a future, with the method Error() error, waits for it, and shows only its error.
 //
 // In a program that calls Methods, the linker keeps the exported methods of all types.
 func Methods(group string, of any) []Spec {

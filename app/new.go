@@ -59,7 +59,13 @@ type instance struct {
 
 func (m *managed) Name() string { return m.name }
 
+// Package tells the peer which goroutines to show if the application does not stop.
+func (m *managed) Package() string { return withoutPointers(m.of).PkgPath() }
+
 func (m *managed) Start(ctx context.Context, peer Peer) error {
+	if reflect.PointerTo(m.of).NumMethod() > m.of.NumMethod() { // such as Close, which nobody would call
+		return fmt.Errorf("start returns a %s, which lacks the methods of *%[1]s; return a pointer", m.of)
+	}
 	life, cancel := context.WithCancel(context.Background())
 	detach := context.AfterFunc(ctx, cancel)
 	value, err := m.start(life, peer)
@@ -70,7 +76,7 @@ func (m *managed) Start(ctx context.Context, peer Peer) error {
 	}
 	i := &instance{value: value, services: servicesOf(value.Interface()), ctx: life, cancel: cancel}
 	if !inTime {
-		return errors.Join(context.Cause(ctx), i.close())
+		return errors.Join(context.Cause(ctx), i.close(ctx))
 	}
 	m.swap(i)
 	return nil
@@ -89,16 +95,18 @@ func (m *managed) Stop(ctx context.Context) error {
 	}()
 	select {
 	case <-idle:
-		return i.close()
+		return i.close(ctx)
 	case <-ctx.Done():
-		return errors.Join(fmt.Errorf("wait for running commands: %w", context.Cause(ctx)), i.close())
+		return errors.Join(fmt.Errorf("wait for running commands: %w", context.Cause(ctx)), i.close(ctx))
 	}
 }
 
-func (i *instance) close() error {
+func (i *instance) close(ctx context.Context) error {
 	switch value := i.value.Interface().(type) {
 	case io.Closer:
 		return value.Close()
+	case interface{ Close(context.Context) error }:
+		return value.Close(ctx)
 	case interface{ Close() }:
 		value.Close()
 	}

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"go.uber.org/goleak"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/health"
@@ -18,6 +19,8 @@ import (
 
 	"peerlab.example/peerlab/app"
 )
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // diary notes what happens to an application.
 type diary struct{ entries []string }

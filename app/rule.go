@@ -26,7 +26,7 @@ type Rule struct {
 }
 
 // NewRule returns a rule whose function gets the results of the command as values of type S.
-// What a result shows as text, such as a duration, needs a string in S.
+// What a result shows as text, such as a duration or bytes, needs a string in S.
 func NewRule[S any](command string, check func(states map[string]S) error) Rule {
 	return Rule{Command: command, Check: func(raw map[string]json.RawMessage) error {
 		states := make(map[string]S, len(raw))

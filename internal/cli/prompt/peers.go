@@ -133,7 +133,9 @@ func suggestions(s *suite.Suite, apps []func() app.App) string {
 	}
 	row := func(line, meaning string) { text += fmt.Sprintf("  %-38s %s\n", line, meaning) }
 	offer := func(commands []app.Spec) {
-		line := func(c app.Spec) string { return names[0] + " " + cmp.Or(c.Example, c.Name) }
+		line := func(c app.Spec) string { // examples call a member alice
+			return names[0] + " " + strings.ReplaceAll(cmp.Or(c.Example, c.Name), " alice", " "+names[0])
+		}
 		commands = slices.DeleteFunc(slices.Clone(commands), func(c app.Spec) bool { return !s.Accepts(line(c)) })
 		everyday := slices.DeleteFunc(slices.Clone(commands), func(c app.Spec) bool { return !c.Everyday })
 		if len(everyday) > 0 {

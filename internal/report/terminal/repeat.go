@@ -1,6 +1,7 @@
 package terminal
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -12,12 +13,12 @@ import (
 type folded struct {
 	heads  []record.Step // the outermost repeats that run, and have not been shown
 	lines  []record.Change
-	warned map[record.Place]bool // the lines that have shown a warning, or why they are skipped
+	warned map[string]bool // see isNews
 }
 
 // FoldRepeats makes the screen print one line for a repeat that passes. It still prints a round that fails,
 // and the first warning of each line.
-func (s *Screen) FoldRepeats() { s.folded = &folded{warned: map[record.Place]bool{}} }
+func (s *Screen) FoldRepeats() { s.folded = &folded{warned: map[string]bool{}} }
 
 // fold reports whether it has dealt with a change. The caller holds the lock.
 func (s *Screen) fold(c record.Change) bool {
@@ -26,6 +27,9 @@ func (s *Screen) fold(c record.Change) bool {
 	case c.Repeated != nil:
 		s.endRepeat(*c.Repeated)
 		return true
+	case c.Problem != nil && len(f.heads) > 0 && len(f.lines) > 0:
+		s.showRound(stepOf(f.lines[len(f.lines)-1]).Round)
+		return false
 	case step == nil || step.Status == record.Running:
 		return false
 	case step.Round == "":
@@ -38,8 +42,7 @@ func (s *Screen) fold(c record.Change) bool {
 		s.showRound(step.Round)
 		return false
 	}
-	if at := (record.Place{File: step.File, Line: step.Line}); (step.Err != "" || len(step.Gaps) > 0) && !f.warned[at] {
-		f.warned[at] = true
+	if f.isNews(step) {
 		return false
 	}
 	if c.Block != nil {
@@ -47,6 +50,15 @@ func (s *Screen) fold(c record.Change) bool {
 	}
 	f.lines = append(f.lines, c)
 	return true
+}
+
+// isNews reports whether a step has a kind of warning, or a reason to be skipped, that its line has not shown.
+func (f *folded) isNews(step *record.Step) bool {
+	kinds := phrase.Each(step.Gaps, func(g record.Gap) string { return string(g.Kind) + g.Topic })
+	key := fmt.Sprintln(step.File, step.Line, step.Err, kinds)
+	known := f.warned[key]
+	f.warned[key] = true
+	return !known && (step.Err != "" || len(kinds) > 0)
 }
 
 func stepOf(c record.Change) *record.Step {
@@ -65,7 +77,7 @@ func (s *Screen) endRepeat(end record.Step) {
 	case end.Status == record.Passed:
 		f.heads = slices.Delete(f.heads, i, i+1)
 		s.step(end, phrase.Duration(end.Duration))
-	case len(f.lines) > 0: // an invariant or a dead peer has ended it
+	case len(f.lines) > 0: // an invariant or a signal has ended it
 		s.showRound(stepOf(f.lines[len(f.lines)-1]).Round)
 	}
 }

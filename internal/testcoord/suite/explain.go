@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -84,7 +85,7 @@ func (f *flow) programHint(e record.Explanation) string {
 	// A script without its files may only give a wrong answer, and setsid hides its exit code.
 	hasNoScript := func(peer string) bool { return !slices.ContainsFunc(f.coord.suite.Program.Of(peer).Copied, isCode) }
 	suspects := slices.DeleteFunc(slices.Clone(e.Peers), hasNoScript)
-	if said := strings.Join(append(f.rec.Lines(), f.rec.Err), "\n"); strings.Contains(strings.ToLower(said), "file") {
+	if said := strings.Join(append(f.rec.Lines(), f.rec.Err), "\n"); regexp.MustCompile(`(?i)\bfile|not found`).MatchString(said) {
 		suspects = append(suspects, f.coord.Record().FailedSince(f.rec.Start)...)
 	}
 	return f.coord.opt.ProgramHint(suspects)

@@ -192,7 +192,7 @@ func TestHintAtLimits(t *testing.T) {
 	t.Parallel()
 	for lines, want := range map[string]string{
 		"faults for 5s\nlab kill all at 1s for 1s\nend":                                        "all 5 peers were down at 1.000 s",
-		"faults for 5s\nlab freeze p1,p2 at 1s for 2s\nlab partition p3 | * at 2s for 1s\nend": "3 of 5 peers were down at 2.000 s",
+		"faults for 5s\nlab freeze p1,p2 at 1s for 2s\nlab partition p3 | * at 2s for 1s\nend": "3 of 5 peers were down or cut off at 2.000 s",
 		"faults for 5s\nlab kill p1,p2 at 1s for 1s\nlab kill p3 at 3s for 1s\nend":            "",
 		"faults at most 5 down for 5s\nlab kill all at 1s for 1s\nend":                         "",
 		"faults for 5s &\nlab kill all at 1s for 1s\nend":                                      "",
