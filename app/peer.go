@@ -34,8 +34,10 @@ var (
 //   - A member's ID is its address, name@ip:port. An application that has learned an ID, for example
 //     from a message, reaches that peer with Member{ID: id}, or with the ID in place of the name. The
 //     addresses of sockets and connections have the ID, too.
-//   - Members returns the few peers that the bootstrap service has named, in the order in which they
-//     came. Each seems to be alive and to run this peer's applications. Observers see no changes.
+//   - Members returns a few contacts, in the order in which they came. Each seems to be alive and to
+//     run this peer's applications.
+//   - An Observer gets Joined for each new contact, and no other change. That peer may belong to another
+//     part of a partitioned overlay, so contact it.
 //   - Messages do not wait for a member that cannot be reached. They fail with ErrGone when their
 //     connection fails.
 //   - A connection of Dial is open only while it is in use.

@@ -100,6 +100,13 @@ func (o *overlay) contact() string {
 	return members[rand.IntN(self)].ID
 }
 
+// Observe passes on the new contacts of a peer without membership, which have no gossip address.
+func (o *overlay) Observe(e app.MemberEvent) {
+	if e.Member.Addr == "" {
+		o.with(func(n *node) { n.meet(e.Member.ID) })
+	}
+}
+
 func (o *overlay) view() (view struct{ Active, Passive []string }) {
 	o.with(func(n *node) { view.Active, view.Passive = n.names(), slices.Clone(n.spares) })
 	return view

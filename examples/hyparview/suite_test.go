@@ -1,10 +1,12 @@
 package main
 
 import (
+	"bytes"
 	"encoding/csv"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -69,5 +71,19 @@ func TestChurn(t *testing.T) {
 	mean := study(t, "--vary up=1m --set seconds=30 churn.lab")
 	if reached := mean("spread.reached", "1m"); reached < 0.7 {
 		t.Errorf("got a share of %.2f, want most peers", reached)
+	}
+}
+
+// TestServiceFaults runs soak.lab without its sockets, which --fast cannot count.
+func TestServiceFaults(t *testing.T) {
+	t.Parallel()
+	soak, err := os.ReadFile("soak.lab")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), "go", strings.Fields("run . coordinator run --fast --seed 1 outages.lab -")...)
+	cmd.Stdin = bytes.NewReader(regexp.MustCompile(`.*measure sockets.*`).ReplaceAll(soak, nil))
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -23,8 +23,8 @@ import (
 // lastOfProtocol1 is the last commit whose peers use version 1 of the gossip protocol.
 const lastOfProtocol1 = "4de023d"
 
-// buildEarlier builds peerlab at an earlier commit.
-func buildEarlier(t *testing.T, commit string) string {
+// earlierSource returns a directory with the source of an earlier commit.
+func earlierSource(t *testing.T, commit string) string {
 	t.Helper()
 	git := exec.Command("git", "archive", "--output", filepath.Join(t.TempDir(), "source.tar"), commit)
 	git.Dir = "../.."
@@ -35,7 +35,12 @@ func buildEarlier(t *testing.T, commit string) string {
 	if out, err := exec.Command("tar", "-xf", git.Args[3], "-C", source).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	return program.Build(t, filepath.Join(source, "cmd", "peerlab"))
+	return source
+}
+
+func buildEarlier(t *testing.T, commit string) string {
+	t.Helper()
+	return program.Build(t, filepath.Join(earlierSource(t, commit), "cmd", "peerlab"))
 }
 
 // process is a running peer or service.

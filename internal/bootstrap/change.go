@@ -117,6 +117,9 @@ func (s *Service) swap(group string, batch []*request) error {
 			return err
 		}
 		next := base
+		if up := s.up.Load(); up != nil {
+			next = forgive(base, *up, time.Now())
+		}
 		for _, r := range batch {
 			r.before = next
 			next = r.rule(next, r.now)

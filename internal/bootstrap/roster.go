@@ -22,6 +22,13 @@ func DefaultConfig() *bootstrapv1.Config {
 	return &bootstrapv1.Config{MaxPeers: 2, MinRefillCandidates: 2, Lease: durationpb.New(30 * time.Second)}
 }
 
+// DirectProtocol marks the entries of peers without membership. They have the address of gRPC.
+const DirectProtocol = "peerlab"
+
+// directPlaces is the default of max_peers for a group that such a peer founds. Nobody reports the
+// dead entries of these peers, so under churn two places often have no live one.
+const directPlaces = 10
+
 // Join adds p if there is room. A peer with a known ID gets a new lease, and its protocol and
 // labels are replaced. If two entries have the same address, the newer one stays. If joined_at is
 // missing or in the future, it becomes now.
@@ -30,6 +37,9 @@ func DefaultConfig() *bootstrapv1.Config {
 // oldest peer. This prevents an attacker from replacing the entries with false addresses.
 func Join(r *bootstrapv1.Roster, p *bootstrapv1.Peer, now time.Time) *bootstrapv1.Roster {
 	cfg, peers := configOf(r), live(r, now)
+	if r.GetConfig() == nil && p.GetProtocol() == DirectProtocol {
+		cfg.MaxPeers = directPlaces
+	}
 	expires := now.Add(cfg.GetLease().AsDuration())
 	if i := indexID(peers, p.GetId()); i >= 0 {
 		old := peers[i]
@@ -91,6 +101,22 @@ func UpdateConfig(r *bootstrapv1.Roster, set *bootstrapv1.Config, now time.Time)
 // Expire drops the entries whose lease has ended.
 func Expire(r *bootstrapv1.Roster, now time.Time) *bootstrapv1.Roster {
 	return next(r, configOf(r), live(r, now))
+}
+
+// forgive extends the leases that would end within one lease after the service has come up, because peers
+// could not renew them while it was down. A newcomer would take an empty roster for a new group.
+func forgive(r *bootstrapv1.Roster, up, now time.Time) *bootstrapv1.Roster {
+	grace := up.Add(configOf(r).GetLease().AsDuration())
+	if !now.Before(grace) {
+		return r
+	}
+	peers := slices.Clone(r.GetPeers())
+	for i, p := range peers {
+		if joined := p.GetJoinedAt().AsTime(); joined.Before(up) && !p.GetExpiresAt().AsTime().After(now) {
+			peers[i] = entry(p, joined, grace)
+		}
+	}
+	return next(r, configOf(r), peers)
 }
 
 // Held reports whether the roster has an entry with that ID.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -43,6 +44,7 @@ type Service struct {
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
 	tasks  sync.WaitGroup
+	up     atomic.Pointer[time.Time] // since when the service and its store work; nil without Start
 
 	mu      sync.Mutex
 	waiting map[string][]*request // guarded by mu; waiting requests by group; a group has a key while its worker runs
@@ -73,8 +75,12 @@ func OperatorMethods() []string {
 	return []string{bootstrapv1.BootstrapService_Reset_FullMethodName, bootstrapv1.BootstrapService_UpdateConfig_FullMethodName}
 }
 
-// Start begins to drop ended leases in the background.
-func (s *Service) Start() { s.tasks.Go(s.sweep) }
+// Start begins to drop ended leases in the background. Stored peers get one lease from now to
+// renew theirs, so call Start before the first request.
+func (s *Service) Start() {
+	s.up.Store(new(time.Now()))
+	s.tasks.Go(s.sweep)
+}
 
 // Close ends all watches and the background work, and waits for running changes. Calls that read or
 // change a roster still work until the store is closed. Close is idempotent. Call it before you

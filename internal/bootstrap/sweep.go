@@ -38,6 +38,9 @@ func (s *Service) sweepOnce() (next time.Time, err error) {
 		rosters, err = s.store.All(ctx)
 		return err
 	})
+	if err != nil && len(rosters) == 0 { // the store is down, and not just damaged
+		s.up.Store(new(time.Now()))
+	}
 	sizes := make(map[string]int, len(rosters))
 	for _, r := range rosters {
 		if ended(r, now) > 0 {

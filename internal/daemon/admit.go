@@ -42,6 +42,9 @@ func (s *Server) admit(ctx context.Context, call *tap.Info) (context.Context, er
 	if err == nil {
 		err = s.authorize(strings.Join(call.Header.Get("authorization"), ", "), call.FullMethodName)
 	}
+	if err == nil && s.cfg.CheckHeader != nil {
+		err = s.cfg.CheckHeader(call.Header)
+	}
 	if err != nil {
 		s.refused(call.FullMethodName, err)
 	}

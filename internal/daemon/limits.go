@@ -145,6 +145,16 @@ func Exceeded(limit string, wait time.Duration, text string) error {
 	return st.Err()
 }
 
+// RetryAfter returns the wait of an error from Exceeded, or 0.
+func RetryAfter(err error) time.Duration {
+	for _, detail := range status.Convert(err).Details() {
+		if info, ok := detail.(*errdetails.RetryInfo); ok {
+			return info.GetRetryDelay().AsDuration()
+		}
+	}
+	return 0
+}
+
 // maxClients is the maximum number of stored client rates. They take about 1 MB. When another
 // client calls, all rates are cleared. So a sender with more addresses is limited only by the total
 // rate.

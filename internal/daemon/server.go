@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/health"
 	"google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/reflection"
 	"google.golang.org/grpc/status"
 
@@ -49,6 +50,8 @@ type ServerConfig struct {
 	Limits Limits
 	// Observer may be nil.
 	Observer Observer
+	// CheckHeader, if set, can reject an authorized call.
+	CheckHeader func(metadata.MD) error
 	// Before, if set, is called before each call except health checks. It can delay the call.
 	Before func(context.Context)
 }

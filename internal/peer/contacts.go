@@ -1,9 +1,8 @@
 package peer
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"hash/maphash"
 	"net/netip"
 	"slices"
@@ -12,11 +11,9 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/bootstrap"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
-
-// directProtocol marks the roster entries of peers without membership. They have the address of gRPC.
-const directProtocol = "peerlab"
 
 // contacts is the directory of a peer without membership. The ID of such a peer is name@ip:port, so
 // a peer that has learned an ID needs to store nothing to reach it. Nobody says who is alive or what
@@ -38,49 +35,6 @@ type contacts struct {
 func newContacts(name, addr string, joinedAt time.Time, places *places) *contacts {
 	self := app.Member{ID: name + "@" + addr, Name: name, RPCAddr: addr, State: app.Alive, JoinedAt: joinedAt, Self: true}
 	return &contacts{places: places, seed: maphash.MakeSeed(), self: self, members: []app.Member{self}}
-}
-
-// joinContacts is all that a peer without membership does to join: it asks the bootstrap service whom
-// to contact. Calling it again does nothing.
-func (p *Peer) joinContacts(ctx context.Context, say Progress) error {
-	if p.now().joined {
-		return nil
-	}
-	if err := p.createContacts(); err != nil {
-		return err
-	}
-	if err := p.register(ctx, say); err != nil {
-		return err
-	}
-	for _, e := range p.now().roster.GetPeers() {
-		if e.GetProtocol() != directProtocol {
-			say("note: the roster lists %s, which has membership; a peer with the profile none ignores it", e.GetName())
-		}
-	}
-	p.mu.Lock()
-	p.started, p.joined, p.ready = true, true, true
-	p.mu.Unlock()
-	p.deps.Events.Emit(memberEvent(app.MemberEvent{Change: app.Joined, Member: p.self()}))
-	return nil
-}
-
-func (p *Peer) createContacts() error {
-	p.tune.Lock()
-	defer p.tune.Unlock()
-	switch {
-	case p.gossips():
-		return errors.New("the profile has changed during init; run init again")
-	case p.dns != nil:
-		return fmt.Errorf("with the profile none, a peer needs the names of its first contacts, which %s cannot give; use a bootstrap service", p.dns.name)
-	}
-	c := newContacts(p.cfg.Name, p.RPCAddr(), p.clock.Now(), p.places)
-	p.places.note(p.cfg.Name, c.self.RPCAddr, true)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.members == nil {
-		p.members = c
-	}
-	return nil
 }
 
 // parseID returns the name and the address in an ID. IDs come from other peers, so they may be any text.
@@ -159,6 +113,15 @@ func (c *contacts) SetMeta(_ context.Context, apps []string) error {
 
 func (*contacts) Close() error { return nil }
 
+// replace makes some peers the members, oldest first, until there is a roster.
+func (c *contacts) replace(others []app.Member) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.members = append(slices.DeleteFunc(others, func(m app.Member) bool { return m.Self }), c.self)
+	slices.SortFunc(c.members, func(a, b app.Member) int { return cmp.Or(a.JoinedAt.Compare(b.JoinedAt), cmp.Compare(a.ID, b.ID)) })
+	c.members = slices.CompactFunc(c.members, func(a, b app.Member) bool { return a.ID == b.ID })
+}
+
 // follow makes the peers of a roster the members. They are listed in the order in which they got their
 // places, as far as this peer knows. So only the first peer of a group finds itself first, even if
 // many start at once, or their clocks differ.
@@ -169,7 +132,7 @@ func (c *contacts) follow(r *bootstrapv1.Roster) {
 	var earlier []string
 	placed := slices.ContainsFunc(r.GetPeers(), func(e *bootstrapv1.Peer) bool { return idOf(e) == c.self.ID })
 	for _, e := range r.GetPeers() {
-		if e.GetProtocol() != directProtocol || e.GetName() == c.self.Name { // perhaps from an earlier start
+		if e.GetProtocol() != bootstrap.DirectProtocol || e.GetName() == c.self.Name { // perhaps from an earlier start
 			continue
 		}
 		m := app.Member{

@@ -23,7 +23,7 @@ func noMembership(c *Config, _ *Deps) { c.Tuning, _ = membership.Profile(members
 // strangers returns two peers without membership that the roster does not name.
 func (l *testLab) strangers(change ...func(*Config, *Deps)) (carol, dave *testPeer) {
 	change = append(change, noMembership)
-	l.joined("alice", change...)
+	do("bootstrap config --max-peers 2", l.joined("alice", change...))
 	l.joined("bob", change...)
 	return l.joined("carol", change...), l.joined("dave", change...)
 }
@@ -45,6 +45,7 @@ func TestContactsComeFromTheRoster(t *testing.T) {
 		bob.SkewClock(-time.Hour)
 		carol.SkewClock(-time.Hour)
 		alice.mustInit()
+		do("bootstrap config --max-peers 2", alice)
 		bob.mustInit()
 		carol.mustInit()
 		<-time.After(time.Minute)

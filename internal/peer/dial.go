@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
 	"peerlab.example/peerlab/internal/daemon"
 )
@@ -19,9 +20,9 @@ type memberConn struct {
 }
 
 // dial returns a gRPC connection to a member.
-func (p *Peer) dial(addr string) (grpc.ClientConnInterface, error) {
+func (p *Peer) dial(name, addr string) (grpc.ClientConnInterface, error) {
 	if !p.gossips() {
-		return lentConn{p, addr}, nil
+		return lentConn{p, name, addr}, nil
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -66,8 +67,12 @@ func (p *Peer) disconnect(match func(addr string) bool) {
 // lentConn is a connection of a peer without membership. Nobody tells that peer when the other end is gone.
 // So each call borrows the real connection, which is closed after idleAfter without calls.
 type lentConn struct {
-	peer *Peer
-	addr string
+	peer       *Peer
+	name, addr string
+}
+
+func (l lentConn) addressed(ctx context.Context) context.Context {
+	return metadata.AppendToOutgoingContext(ctx, addresseeKey, l.peer.inGroup(l.name))
 }
 
 func (l lentConn) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
@@ -76,7 +81,7 @@ func (l lentConn) Invoke(ctx context.Context, method string, args, reply any, op
 		return err
 	}
 	defer giveBack()
-	return conn.Invoke(ctx, method, args, reply, opts...)
+	return conn.Invoke(l.addressed(ctx), method, args, reply, opts...)
 }
 
 func (l lentConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
@@ -85,7 +90,7 @@ func (l lentConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method s
 		return nil, err
 	}
 	finished := grpc.OnFinish(func(error) { giveBack() })
-	stream, err := conn.NewStream(ctx, desc, method, append([]grpc.CallOption{finished}, opts...)...)
+	stream, err := conn.NewStream(l.addressed(ctx), desc, method, append([]grpc.CallOption{finished}, opts...)...)
 	if err != nil {
 		giveBack()
 	}

@@ -118,7 +118,7 @@ func TestOneConnectionForEachSender(t *testing.T) {
 		defer func() { _ = plain.Close() }()
 		synctest.Wait()
 
-		conn, err := alice.dial(to.RPCAddr)
+		conn, err := alice.dial("", to.RPCAddr)
 		if err != nil {
 			t.Fatal(err)
 		}

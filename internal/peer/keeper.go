@@ -10,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -130,7 +131,12 @@ func (k *keeper) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		if err != nil && answered {
+		if asked := daemon.RetryAfter(err); asked > 0 {
+			_ = sleep.For(ctx, asked) // the next round notices the end of ctx
+		} else if err == nil {
+			k.peer.tellContacts()
+			k.peer.warnOfIgnored(ctx, k.self)
+		} else if answered {
 			k.peer.log.Warn().Str("error", daemon.Reason(err)).Msg("the bootstrap service does not answer; trying again until it does")
 		}
 		answered = err == nil

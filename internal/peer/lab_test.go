@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +36,8 @@ type testLab struct {
 	server  *daemon.Server
 	calls   *callCounter
 	hosts   int
+	store   bootstrap.Store // nil gives the service a new one at each start
+	limits  daemon.Limits
 }
 
 const serviceHost, serviceAddr = "10.0.0.1", "10.0.0.1:7700"
@@ -55,10 +58,10 @@ func inLab(t *testing.T, test func(l *testLab)) {
 }
 
 func (l *testLab) startService() {
-	l.service = bootstrap.NewService(memory.New(10), bootstrap.Options{Log: zerolog.Nop()})
+	l.service = bootstrap.NewService(cmp.Or[bootstrap.Store](l.store, memory.New(10)), bootstrap.Options{Log: zerolog.Nop()})
 	l.calls = &callCounter{BootstrapServiceServer: l.service, refills: map[string]int{}, others: map[string]int{}}
 	l.server = daemon.NewServer(daemon.ServerConfig{
-		Role: "bootstrap", Network: l.network.Host(serviceHost), Security: insecure(l.t), Log: zerolog.Nop(),
+		Role: "bootstrap", Network: l.network.Host(serviceHost), Security: insecure(l.t), Log: zerolog.Nop(), Limits: l.limits,
 	})
 	bootstrapv1.RegisterBootstrapServiceServer(l.server, l.calls)
 	if err := l.server.Start(context.Background(), serviceAddr); err != nil {

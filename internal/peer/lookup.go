@@ -53,6 +53,7 @@ func (p *Peer) lookUp(ctx context.Context, hurry bool) {
 	}
 	if ctx.Err() == nil {
 		p.dns.update(addrs, err, p.Members())
+		p.meetListed(ctx)
 	}
 }
 
@@ -83,11 +84,14 @@ func (p *Peer) keepLooking() {
 		}
 		due = time.Now().Add(lookupMost)
 		p.lookUp(p.ctx, false)
+		p.tellContacts()
 		switch a := p.dns.now(); {
 		case a.err != nil:
 			warn(a.err, "a question to DNS got no answer; trying again later")
 		case len(a.addrs) == 0 && p.Alive() <= 1:
 			warn(nil, "this peer is alone, and "+a.describe(p.dns.name))
+		case !p.gossips() && p.Alive() <= 1 && len(a.others(p.RPCAddr())) > 0:
+			warn(nil, "no peer of this group answers at an address in DNS; with the profile none, name the port of --listen")
 		}
 		if err := p.considerFirst(p.ctx); err != nil {
 			warn(err, "this peer is alone, and cannot join an address that DNS lists")

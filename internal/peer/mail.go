@@ -58,7 +58,7 @@ func (h *host) openMail(ctx context.Context, to app.Member) (sending, error) {
 			return nil, err
 		}
 	}
-	conn, err := h.peer.dial(to.RPCAddr)
+	conn, err := h.peer.dial(to.Name, to.RPCAddr)
 	if err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}

@@ -176,7 +176,7 @@ func (p *testPeer) deliver(from *testPeer, messages ...*appv1.Message) (*appv1.D
 // false sender.
 func (p *testPeer) claim(caller *testPeer, first *appv1.DeliverRequest) (*appv1.DeliverResponse, error) {
 	p.lab.t.Helper()
-	conn, err := caller.dial(p.Addr())
+	conn, err := caller.dial("", p.Addr())
 	if err != nil {
 		p.lab.t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -33,6 +34,8 @@ type life struct {
 	context.Context
 	end    context.CancelFunc // prevents further calls of Receive
 	missed []app.MemberEvent  // changes during Start; only membership's goroutine uses it
+	// contacts are the members that the application knows, if it has started without membership.
+	contacts atomic.Pointer[[]app.Member]
 }
 
 // startReceiving takes the turn and accepts messages. They wait until the caller calls yield.

@@ -23,6 +23,9 @@ func (p *Peer) recall() {
 	if err != nil {
 		p.log.Warn().Err(err).Msg("cannot read the remembered addresses")
 	}
+	p.saving.Lock()
+	p.saved = r
+	p.saving.Unlock()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, m := range r.Members {
@@ -57,11 +60,12 @@ func (p *Peer) rememberNews() {
 // It drops the addresses of earlier starts once this peer has met a member, because another group
 // may use them by then.
 func (p *Peer) rememberNow() {
-	if !p.gossips() {
-		return
-	}
 	p.saving.Lock()
 	defer p.saving.Unlock()
+	if !p.gossips() {
+		p.rememberContacts()
+		return
+	}
 	var met []string
 	for _, m := range p.Members() {
 		if m.Live() && !m.Self {
@@ -79,7 +83,13 @@ func (p *Peer) rememberNow() {
 		now.Members = append(now.Members, Acquaintance{Name: p.places.name(a), Addr: a})
 	}
 	p.mu.Unlock()
-	if p.deps.Memory == nil || now.ID == p.saved.ID && slices.Equal(now.Members, p.saved.Members) {
+	p.save(now)
+}
+
+// save writes to Memory if something has changed. The caller holds saving.
+func (p *Peer) save(now Remembered) {
+	same := now.ID == p.saved.ID && slices.Equal(now.Members, p.saved.Members) && slices.Equal(now.Contacts, p.saved.Contacts)
+	if p.deps.Memory == nil || same {
 		return
 	}
 	if err := p.deps.Memory.Save(now); err != nil {

@@ -58,10 +58,10 @@ func (s *Bootstrap) start(ctx context.Context) (addr string, err error) {
 	service := bootstrap.NewService(s.store, bootstrap.Options{Log: c.Log, Emit: c.Events.Emit})
 	server := daemon.NewServer(c)
 	bootstrapv1.RegisterBootstrapServiceServer(server, service)
+	service.Start()
 	if err := server.Start(ctx, s.addr); err != nil {
 		return "", fmt.Errorf("bootstrap service: %w", errors.Join(err, service.Close()))
 	}
-	service.Start()
 	server.SetServing(true) // an in-memory store is always healthy
 	s.stop = func() error {
 		s.stop = nil

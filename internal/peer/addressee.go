@@ -1,0 +1,141 @@
+package peer
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"hash/crc32"
+	"io"
+	"net"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/network"
+)
+
+// Without membership, an ID outlives its peer, and a stranger may get the address. So all traffic says
+// for whom it is meant, and in which group:
+//
+//   - a plain connection in its hello;
+//   - a gRPC call in the header addresseeKey;
+//   - a packet through its encryption, or without a token in a tag.
+//
+// Peers of 7e9205a5 leave that out, and their traffic is accepted.
+
+const addresseeKey = "peerlab-to-bin"
+
+var errStranger = status.Error(codes.NotFound, "the addressed member no longer runs there")
+
+// inGroup returns what identifies a peer of this group. A group has no spaces.
+func (p *Peer) inGroup(name string) string { return p.cfg.Group + " " + name }
+
+func (p *Peer) checkAddressee(header metadata.MD) error {
+	if to := header.Get(addresseeKey); len(to) > 0 && to[len(to)-1] != p.inGroup(p.Name()) {
+		return errStranger
+	}
+	return nil
+}
+
+// packetTag returns the beginning of a packet for a peer. No other packet begins with 0.
+func (p *Peer) packetTag(name string) []byte {
+	return binary.BigEndian.AppendUint32([]byte{0}, crc32.ChecksumIEEE([]byte(p.inGroup(name))))
+}
+
+// errOldPeer is returned by whoIsAt for a peer of 7e9205a5.
+var errOldPeer = errors.New("the peer is too old to say who it is")
+
+// whoIsAt asks an address for the peer of this group that runs there without membership.
+func (p *Peer) whoIsAt(ctx context.Context, addr string) (app.Member, error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	c, err := p.hail(ctx, network.RPC, app.Member{RPCAddr: addr}, hello{Who: true})
+	if status.Code(err) == codes.PermissionDenied {
+		err = errOldPeer
+	}
+	if err != nil {
+		return app.Member{}, err
+	}
+	context.AfterFunc(ctx, func() { _ = c.Close() })
+	var who identity
+	if err := json.NewDecoder(io.LimitReader(c, maxHello)).Decode(&who); err != nil {
+		return app.Member{}, err
+	}
+	m, err := p.live(who.ID)
+	m.JoinedAt = who.JoinedAt
+	return m, err
+}
+
+// identity is the answer to hello.Who.
+type identity struct {
+	ID       string    `json:"id"`
+	JoinedAt time.Time `json:"joined_at"`
+}
+
+func (p *Peer) sayWho(c net.Conn) error {
+	self := p.self()
+	return errors.Join(json.NewEncoder(c).Encode(identity{self.ID, self.JoinedAt}), c.Close())
+}
+
+// A peer of 7e9205a5 drops a packet with a tag. So a sender asks each receiver whether it is that old,
+// and keeps copies of its packets until it knows. Both are limited, because strangers can invent IDs.
+const mostAsked, mostCopies = 4096, 64
+
+// receiver is what a sender knows about the peer at an address.
+type receiver struct {
+	answered, old bool
+	copies        [][]byte
+}
+
+// tagged returns a packet as its receiver needs it.
+func (p *Peer) tagged(s *packets, to app.Member, text []byte) []byte {
+	if !p.deps.SameBuild && p.knownAsOld(s, to.RPCAddr, text) {
+		return text
+	}
+	return append(p.packetTag(to.Name), text...)
+}
+
+func (p *Peer) knownAsOld(s *packets, addr string, text []byte) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r := s.receivers[addr]
+	if r == nil {
+		if len(s.receivers) == mostAsked || p.ctx.Err() != nil {
+			return false
+		}
+		r = &receiver{}
+		s.receivers[addr] = r
+		p.group.Go(func() { p.askReceiver(s, addr, r) })
+	}
+	if !r.answered && len(r.copies) < mostCopies {
+		r.copies = append(r.copies, text)
+	}
+	return r.old
+}
+
+// askReceiver forgets the answer after a while, because the peer may be replaced.
+func (p *Peer) askReceiver(s *packets, addr string, r *receiver) {
+	_, err := p.whoIsAt(p.ctx, addr)
+	old := errors.Is(err, errOldPeer)
+	s.mu.Lock()
+	copies := r.copies
+	*r = receiver{answered: true, old: old}
+	s.mu.Unlock()
+	valid := idleAfter
+	if old {
+		for _, text := range copies {
+			_, _ = s.Send(text, addr) // packets can be lost
+		}
+	} else if err != nil {
+		valid = time.Second
+	}
+	_ = sleep.For(p.ctx, valid)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.receivers, addr)
+}

@@ -1,0 +1,128 @@
+package peer
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/bootstrap"
+	"peerlab.example/peerlab/internal/lib/phrase"
+)
+
+// This file finds the contacts of a peer without membership: in the roster, in DNS, or in its memory.
+
+// mostContacts limits those from DNS and from memory.
+const mostContacts = 16
+
+// joinContacts is all that a peer without membership does to join: it finds out whom to contact.
+// Calling it again does nothing.
+func (p *Peer) joinContacts(ctx context.Context, say Progress) error {
+	if p.now().joined {
+		return nil
+	}
+	if err := p.createContacts(); err != nil {
+		return err
+	}
+	if err := p.register(ctx, say); err != nil {
+		return err
+	}
+	if p.dns != nil {
+		p.lookUp(ctx, true)
+	}
+	for _, e := range p.now().roster.GetPeers() {
+		if e.GetProtocol() != bootstrap.DirectProtocol {
+			say("note: the roster lists %s, which has membership; a peer with the profile none ignores it", e.GetName())
+		}
+	}
+	p.mu.Lock()
+	p.started, p.joined, p.ready = true, true, true
+	p.mu.Unlock()
+	p.deps.Events.Emit(memberEvent(app.MemberEvent{Change: app.Joined, Member: p.self()}))
+	return nil
+}
+
+func (p *Peer) createContacts() error {
+	p.tune.Lock()
+	defer p.tune.Unlock()
+	if p.gossips() {
+		return errors.New("the profile has changed during init; run init again")
+	}
+	c := newContacts(p.cfg.Name, p.RPCAddr(), p.clock.Now(), p.places)
+	if p.deps.Bootstrap != nil || p.dns != nil {
+		c.replace(p.recallContacts(c))
+	}
+	p.places.note(p.cfg.Name, c.self.RPCAddr, true)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.members == nil {
+		p.members = c
+	}
+	return nil
+}
+
+// recallContacts returns the contacts of the previous start.
+func (p *Peer) recallContacts(c *contacts) (members []app.Member) {
+	p.saving.Lock()
+	defer p.saving.Unlock()
+	for _, id := range p.saved.Contacts {
+		if m, valid := c.Member(id); valid {
+			members = append(members, m)
+		}
+	}
+	return members
+}
+
+// rememberContacts saves the current contacts, and then earlier ones. The caller holds saving.
+func (p *Peer) rememberContacts() {
+	others := slices.DeleteFunc(slices.Clone(p.Members()), func(m app.Member) bool { return m.Self })
+	ids := phrase.Each(others, func(m app.Member) string { return m.ID })
+	ids = append(ids, phrase.Without(p.saved.Contacts, ids)...)
+	now := p.saved
+	now.Contacts = ids[:min(len(ids), mostContacts)]
+	p.save(now)
+}
+
+// meetListed asks the addresses in DNS for their names. All peers ask the same few, so they agree on the
+// oldest. Remembered contacts count only until DNS answers.
+func (p *Peer) meetListed(ctx context.Context) {
+	c, direct := p.directory().(*contacts)
+	listed := p.dns.now()
+	if !direct || !listed.known {
+		return
+	}
+	var found []app.Member
+	for addrs := range slices.Chunk(listed.others(p.RPCAddr()), mostContacts) {
+		found = make([]app.Member, len(addrs))
+		var asking sync.WaitGroup
+		for i, addr := range addrs {
+			asking.Go(func() { found[i], _ = p.whoIsAt(ctx, addr) }) // a peer may not have started yet
+		}
+		asking.Wait()
+		found = slices.DeleteFunc(found, func(m app.Member) bool { return m.ID == "" })
+		if len(found) > 0 {
+			break
+		}
+	}
+	c.replace(found)
+	signal(p.news)
+}
+
+// tellContacts gives Observers the contacts that are new to them. Only one goroutine calls it.
+func (p *Peer) tellContacts() {
+	now := p.Members()
+	for _, h := range p.apps {
+		life := h.life.Load()
+		observer, observes := h.app.(app.Observer)
+		if !observes || life.contacts.Load() == nil {
+			continue
+		}
+		known := *life.contacts.Swap(&now)
+		for _, m := range now {
+			if life.Err() == nil && !slices.ContainsFunc(known, func(k app.Member) bool { return k.ID == m.ID }) {
+				contain(h.Logger, "observe", func() { observer.Observe(app.MemberEvent{Change: app.Joined, Member: m}) })
+			}
+		}
+	}
+}
