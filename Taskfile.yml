@@ -45,6 +45,11 @@ tasks:
     dir: examples/hyparview
     cmd: go test ./...
 
+  test:kademlia:
+    desc: Run the tests of examples/kademlia
+    dir: examples/kademlia
+    cmd: go test ./...
+
   test:raft:
     desc: Run the tests of examples/raft, a module of its own too
     dir: examples/raft

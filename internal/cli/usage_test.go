@@ -144,7 +144,7 @@ func TestHelpHeadings(t *testing.T) {
 		})
 	}
 	var out bytes.Buffer
-	if code := Run(t.Context(), []string{"coordinator", "run", "--help"}, cmdline.Stdio{In: os.Stdin, Out: &out, Err: &out}, nil); code != 0 {
+	if code := Run(t.Context(), []string{"help", "coordinator", "run"}, cmdline.Stdio{In: os.Stdin, Out: &out, Err: &out}, nil); code != 0 {
 		t.Errorf("--help: got exit code %d, want 0", code)
 	}
 	for _, heading := range []string{"Run:", "Peers:", "Reports:", "With --runner sim:", "With --runner kubernetes:"} {

@@ -78,7 +78,7 @@ func clearRun(dir string) (err error) {
 // ClearStudy removes the files of an earlier study from a folder.
 func ClearStudy(dir string) error {
 	page, runs, charts := filepath.Join(dir, FileStudyPage), filepath.Join(dir, studyRuns), filepath.Join(dir, studyCharts)
-	err := Clear(runs)
+	err := errors.Join(Clear(runs), removeOwn(filepath.Join(dir, FileStudyCSV), `^.*,seed,result,measure,`))
 	entries, _ := os.ReadDir(charts) // there are none after an error
 	for _, e := range entries {
 		err = errors.Join(err, removeOwn(filepath.Join(charts, e.Name()), ownChart))
@@ -93,7 +93,7 @@ func ClearStudy(dir string) error {
 	}
 	return errors.Join(
 		err, removeOwn(filepath.Join(dir, FileStudy), `^\{\n  "`), removeOwn(filepath.Join(dir, FileStudySVG), `<svg`),
-		removeOwn(filepath.Join(dir, FileStudyCSV), `^.*,seed,result,measure,`), os.Remove(page),
+		os.Remove(page),
 	)
 }
 

@@ -15,6 +15,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// WriteStudyCSV writes only the CSV file of a study into dir.
+func WriteStudyCSV(s *Study, dir string) error {
+	return writeFiles(dir, map[string]func(io.Writer) error{FileStudyCSV: s.writeCSV})
+}
+
 // writeCSV writes a row for each run and measure. docs/formats.md describes the columns.
 func (s *Study) writeCSV(w io.Writer) error {
 	head := slices.Concat([]string{"seed", "result", "measure", "unit", "count", "missed"}, measure.Statistics, []string{"gaps", "failure"})
@@ -71,10 +76,13 @@ func measureColumns(m record.Measure, unit record.Unit) []string {
 
 var plainNumber = regexp.MustCompile(`^[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)
 
-// asText puts an apostrophe before a text that a spreadsheet would take for a formula.
+// formula matches the start of a formula. In many countries, a spreadsheet also begins a cell after a semicolon.
+var formula = regexp.MustCompile(`(^|[;\t\r\n])([ "]*[-=+@])|^([\t\r])`)
+
+// asText puts an apostrophe before each text that a spreadsheet would take for a formula.
 func asText(cell string) string {
-	if cell != "" && strings.ContainsAny(cell[:1], "=+-@\t\r") && !plainNumber.MatchString(cell) {
-		return "'" + cell
+	if plainNumber.MatchString(cell) {
+		return cell
 	}
-	return cell
+	return formula.ReplaceAllString(cell, "$1'$2$3")
 }

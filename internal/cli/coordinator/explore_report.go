@@ -148,7 +148,7 @@ func (f *exploreFlags) report(r *searchResult) error {
 	for _, g := range r.Gaps {
 		f.github.warn(cmp.Or(g.File, r.File), g.Line, gapTitle(g), howOften(g, r.Runs), exampleOf(g))
 	}
-	return f.writeReports(r, run)
+	return errors.Join(f.writeVerdicts(r, run), f.writePages(r, run))
 }
 
 // reportUnstarted writes the reports of a search that could not begin.
@@ -162,11 +162,11 @@ func (f *exploreFlags) reportUnstarted(file string, why error) error {
 	r := newSearchResult(of, &explore.Findings{Totals: explore.NoTotals()}, true)
 	r.Error = wrong.err.Error()
 	run := &record.Run{Suite: of.Name, File: of.File, Runner: f.real.name, Start: time.Now()}
-	return f.writeReports(r, failedBy(run, cannotStart, wrong.err))
+	return f.writeVerdicts(r, failedBy(run, cannotStart, wrong.err))
 }
 
-// writeReports writes the files that the flags name. search is the same result in the form of a run.
-func (f *exploreFlags) writeReports(r *searchResult, search *record.Run) error {
+// writeVerdicts writes the files that CI reads. search is the same result in the form of a run.
+func (f *exploreFlags) writeVerdicts(r *searchResult, search *record.Run) error {
 	return errors.Join(
 		cmdline.WriteTo("--junit", f.reports.junit, func(w io.Writer) error { return report.WriteJUnit(w, search) }),
 		cmdline.WriteTo("--json", f.reports.json, func(w io.Writer) error {
@@ -174,13 +174,12 @@ func (f *exploreFlags) writeReports(r *searchResult, search *record.Run) error {
 			e.SetIndent("", "  ")
 			return e.Encode(r)
 		}),
-		f.writePages(r, search),
 	)
 }
 
 // writePages writes a page for the search, one for each kind of failure, and their index.
 func (f *exploreFlags) writePages(r *searchResult, search *record.Run) error {
-	pages := reports{dir: f.reports.dir}
+	pages := reports{dir: f.dir}
 	add := func(run *record.Run, folder, title string) error {
 		run.Title = title
 		return pages.add(run, folder, title)

@@ -87,23 +87,31 @@ func (f *runFlags) showsEvents() bool {
 	return cmp.Or(f.reports.dir, f.reports.json, f.logs, f.ui, f.hands.flag()) != "" || f.store != nil
 }
 
-// clearResults removes the results of earlier runs from all files and folders that the flags name.
-func (f *runFlags) clearResults() error { return f.reports.clear(f.logs) }
+// clearVerdicts empties the files that CI reads. An old pass must not survive there, even if no run starts.
+func (f *runFlags) clearVerdicts() error { return emptyResults(f.reports.junit, f.reports.tap) }
 
-// clear removes earlier reports, and the logs in a folder, which may be "". It empties a file instead of
-// removing it, so that links and permissions stay.
-func (r *reports) clear(logs string) (err error) {
-	if r.dir != "" {
-		err = report.Clear(r.dir)
+// clearResults removes all other results of earlier runs. Call it just before the first run.
+func (f *runFlags) clearResults() (err error) {
+	if f.reports.dir != "" {
+		err = report.Clear(f.reports.dir)
 	}
-	if logs != "" {
-		err = errors.Join(err, report.ClearLogs(logs))
+	if f.logs != "" {
+		err = errors.Join(err, report.ClearLogs(f.logs))
 	}
-	for _, file := range []string{r.junit, r.tap, r.json} {
+	return cmp.Or(notCleared(err), emptyResults(f.reports.json))
+}
+
+// emptyResults empties files instead of removing them, so that links and permissions stay.
+func emptyResults(files ...string) (err error) {
+	for _, file := range files {
 		if report.HasResults(file) {
 			err = errors.Join(err, cmdline.ReplaceFile(file, nil))
 		}
 	}
+	return notCleared(err)
+}
+
+func notCleared(err error) error {
 	if err != nil {
 		return cmdline.Wrong(fmt.Errorf("remove the results of an earlier run: %w", err))
 	}

@@ -27,6 +27,9 @@ type searching struct {
 	out          string
 	shard, merge string
 	pods         int
+	dir          string // of --report
+	resume       bool
+	resumed      func([]explore.Summary) // gets the earlier runs of a study; may be nil
 }
 
 // addPlaces adds --pods, --near, and the flags of the runners. cmd already has --shard and --merge. Its other flags

@@ -131,7 +131,7 @@ func (f *runFlags) open(w io.Writer) (*daemon.Logs, error) {
 // once reads the suites, runs them as planned, and writes the reports.
 func (s *session) once(ctx context.Context, paths []string) error {
 	f := s.flags
-	if err := f.clearResults(); err != nil {
+	if err := f.clearVerdicts(); err != nil {
 		return err
 	}
 	defer f.github.begin(s.std.Out)()
@@ -139,7 +139,7 @@ func (s *session) once(ctx context.Context, paths []string) error {
 	if err != nil {
 		return err
 	}
-	if err := f.reports.check(); err != nil {
+	if err := errors.Join(f.reports.check(), cmdline.CheckFolder("--logs", f.logs)); err != nil {
 		return cmdline.Wrong(err)
 	}
 	if simulated, is := f.runner.(*runnersim.Runner); is && len(suites) > 0 {
@@ -150,6 +150,11 @@ func (s *session) once(ctx context.Context, paths []string) error {
 	standIns := wrong.standIns()
 	all := slices.Concat(suites, standIns)
 	r := &runs{session: s, suites: suites, folders: folderNames(all), many: len(all) > 1 || f.rounds() != 1, reports: f.reports}
+	if len(suites) == 0 {
+		r.reports.dir, r.reports.json = "", "" // earlier results stay
+	} else if err := f.clearResults(); err != nil {
+		return err
+	}
 	for i, w := range wrong {
 		r.err = cmp.Or(r.err, r.addWrong(w, standIns[i]))
 	}

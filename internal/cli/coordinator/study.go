@@ -27,7 +27,6 @@ import (
 type studyFlags struct {
 	searching
 	vary []string
-	dir  string
 }
 
 func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
@@ -43,11 +42,6 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			"  peerlab coordinator study --fast --vary n=10,50,200 --vary profile=lan,wan --runs 5 examples/scale/scale.lab",
 		Args: cmdline.Operands(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if f.dir != "" {
-				if err := report.ClearStudy(f.dir); err != nil {
-					return cmdline.Wrong(fmt.Errorf("--report: %w", err))
-				}
-			}
 			if err := f.check(cmd, cmdline.Say(std.Err)); err != nil {
 				return err
 			}
@@ -63,12 +57,13 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	flags.IntVar(&f.grid.Runs, "runs", 3, "runs for each combination of values")
 	flags.Uint64Var(&f.grid.Seed, "seed", 1, "seed of the first run of each combination; each further run adds 1")
 	flags.StringVar(&f.dir, "report", "", "write a web page, pictures and the data to `FOLDER`")
+	f.addResume(flags)
 	flags.StringVar(&f.shard, "shard", "", "make a share of the runs, such as `3/8`, and write its result for --merge")
 	flags.StringVar(&f.merge, "merge", "", "combine the results of all shards in `FOLDER`")
 	flags.StringVar(&f.out, "out", "", "`FOLDER` for the result of --shard (default the folder of the suite)")
 	f.add(flags, &f.explore.Jobs)
 	f.addPlaces(cmd, "study")
-	cmdline.MoveFlags(flags, cmdline.Everyday, "vary", "runs", "report", "set", "fast", "runner")
+	cmdline.MoveFlags(flags, cmdline.Everyday, "vary", "runs", "report", "resume", "set", "fast", "runner")
 	cmdline.MoveFlags(flags, "on many machines", "out")
 	return cmd
 }
@@ -106,9 +101,6 @@ func (f *studyFlags) check(cmd *cobra.Command, say func(string, ...any)) (err er
 
 // prepare reads the suite for each point, so that a mistake shows before the first run.
 func (f *studyFlags) prepare(std cmdline.Stdio, apps []func() app.App, file string) error {
-	if err := f.clearShard(file); err != nil {
-		return cmdline.Wrong(err)
-	}
 	g := f.grid
 	f.setup.ReadsEvents = f.dir != ""
 	var runners []explore.Runner
@@ -129,7 +121,7 @@ func (f *studyFlags) prepare(std cmdline.Stdio, apps []func() app.App, file stri
 	search := g.Search(runners)
 	search.Jobs, search.Share = f.explore.Jobs, f.explore.Share
 	f.explore = search
-	if err := cmdline.CheckFolder("--report", f.dir); err != nil {
+	if err := f.checkOutputs(file); err != nil {
 		return cmdline.Wrong(err)
 	}
 	return nil
@@ -140,10 +132,12 @@ func (f *studyFlags) study(ctx context.Context) (failed bool, err error) {
 	kept := &keptRuns{grid: f.grid, dir: f.dir, print: f.print, debug: f.debugAgain, kept: map[int]explore.Summary{}}
 	elsewhere := f.merge != "" || f.pods > 0
 	if !elsewhere {
-		f.explore.Ran = kept.ran
+		f.explore.Ran, f.resumed = kept.ran, kept.resume
 	}
 	stop := f.showProgress(ctx)
+	stopWriting := sleep.Repeat(ctx, time.Second, func(context.Context) { kept.updateCSV() })
 	found, err := f.find(ctx)
+	stopWriting()
 	if found != nil && elsewhere {
 		err = errors.Join(err, kept.catchUp(ctx, f.explore, found))
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -28,6 +29,9 @@ type keptRuns struct {
 	mu   sync.Mutex
 	kept map[int]explore.Summary // guarded by mu; by point
 	err  error                   // guarded by mu
+	all  []explore.Summary       // guarded by mu; the runs of this machine
+
+	inCSV int // how many of them updateCSV has written
 }
 
 // ran is explore.Config.Ran.
@@ -35,8 +39,38 @@ func (k *keptRuns) ran(s explore.Summary, run *record.Run) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.printFailure(s)
+	k.all = append(k.all, s)
 	if k.dir != "" && k.prefers(s, k.kept) {
 		k.save(s, run)
+	}
+}
+
+// resume takes over the runs of an earlier command, which has saved their reports.
+func (k *keptRuns) resume(earlier []explore.Summary) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.all = slices.Clone(earlier)
+	for _, s := range earlier {
+		k.printFailure(s)
+		point, _ := k.grid.Locate(s.Seed)
+		_, err := os.Stat(filepath.Join(k.dir, report.PointFolder(point), report.FilePage))
+		if err == nil && k.prefers(s, k.kept) {
+			k.kept[point] = s
+		}
+	}
+}
+
+// updateCSV writes the runs so far. After an error, the next call tries again, and so does the end of the study.
+func (k *keptRuns) updateCSV() {
+	k.mu.Lock()
+	runs := k.all
+	k.mu.Unlock()
+	if k.dir == "" || len(runs) == k.inCSV {
+		return
+	}
+	runs = slices.SortedFunc(slices.Values(runs), func(a, b explore.Summary) int { return cmp.Compare(a.Seed, b.Seed) })
+	if report.WriteStudyCSV(k.grid.Results(runs), k.dir) == nil {
+		k.inCSV = len(runs)
 	}
 }
 

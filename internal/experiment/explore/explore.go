@@ -50,6 +50,8 @@ type Config struct {
 	// machine. Its calls may overlap.
 	Study bool
 	Ran   func(Summary, *record.Run)
+	// Journal, which may be nil, gets each run as it ends. The runs that it already has are not made again.
+	Journal *Journal
 	// UntilFailure ends the search at the first failure.
 	UntilFailure bool
 	// Chaos is a line "lab chaos … between steps" that is added to the suite, or "".
@@ -86,12 +88,19 @@ var errFound = errors.New("a run failed")
 // Run explores. When ctx ends, it returns the findings so far, and the cause as an error. Any other
 // error means that a run could not start.
 func Run(ctx context.Context, cfg Config) (*Findings, error) {
-	e := newExplorer(cfg)
+	e := newMerging(cfg, Origin{})
+	if j := cfg.Journal; j != nil {
+		e.cfg.First = j.first
+		e.add(j.earlier)
+	}
+	resumed := e.found.Runs > 0
 	err := e.search(ctx)
 	if cfg.Share.Of > 0 {
 		e.sort()
 		e.found.shard = e.shard()
 		e.found.Sometimes, e.found.void = nil, 0
+	} else if resumed {
+		e.end(ctx, err == nil)
 	} else {
 		e.finish(ctx, err == nil) // after an error, further runs would not start either
 	}
@@ -138,7 +147,7 @@ func (e *explorer) search(ctx context.Context) error {
 	}
 	err := runs.Wait()
 	ran := uint64(e.found.Runs) //nolint:gosec // not negative
-	e.found.Complete = ran == e.seeds() || err == nil && ctx.Err() == nil
+	e.found.Complete = ran == e.seeds() || err == nil && ctx.Err() == nil && !e.hasEnough()
 	if !e.found.Complete {
 		e.found.Sometimes = nil
 	}
@@ -153,13 +162,19 @@ func (e *explorer) search(ctx context.Context) error {
 func (e *explorer) nextSeed() (seed uint64, ok bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	for e.cfg.Journal.has(e.seed(e.begun)) {
+		e.begun++
+	}
 	late := e.cfg.For > 0 && e.begun > 0 && e.reached() >= e.cfg.AtLeast && time.Since(e.began) >= e.cfg.For
-	if late || e.begun == e.seeds() {
+	if late || e.hasEnough() || e.begun == e.seeds() {
 		return 0, false
 	}
 	e.begun++
 	return e.seed(e.begun - 1), true
 }
+
+// hasEnough reports whether a search for one failure has found it. The lock is held.
+func (e *explorer) hasEnough() bool { return e.found.Failed > 0 && e.cfg.UntilFailure }
 
 // seed returns the nth seed of the search, counted from 0.
 func (e *explorer) seed(n uint64) uint64 { return e.cfg.Share.seed(e.cfg.First, n) }
@@ -221,19 +236,42 @@ func (e *explorer) try(ctx context.Context, seed uint64) error {
 	if err != nil {
 		return err
 	}
-	totals := totalsOf(run, seed, e.cfg.Suite.File)
-	var summaries []Summary
+	o := outcome{seed: seed, run: run, failure: failure, totals: totalsOf(run, seed, e.cfg.Suite.File)}
 	if e.cfg.Study {
-		summaries = []Summary{summaryOf(seed, run, failure, totals.Gaps)}
+		o.summaries = []Summary{summaryOf(seed, run, failure, o.totals.Gaps)}
 		if e.cfg.Ran != nil {
-			e.cfg.Ran(summaries[0], run)
+			e.cfg.Ran(o.summaries[0], run)
 		}
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	err = e.save(o)
+	e.count(o)
+	e.cfg.Status(e.progress())
+	if err == nil && e.hasEnough() {
+		return errFound
+	}
+	return err
+}
+
+// outcome is a seed that has run.
+type outcome struct {
+	seed      uint64
+	run       *record.Run // may be nil if the simulation broke
+	failure   *Group      // nil if the run has passed
+	totals    Totals
+	summaries []Summary // one for a study
+}
+
+// count adds a run to the findings. The lock is held.
+func (e *explorer) count(o outcome) {
+	seed, run, failure := o.seed, o.run, o.failure
+	if failure != nil {
+		failure = new(*failure) // it may become a group of the findings
+	}
 	e.found.Runs++
-	e.found.Summaries = append(e.found.Summaries, summaries...)
-	e.found.Totals.add(totals)
+	e.found.Summaries = append(e.found.Summaries, o.summaries...)
+	e.found.Totals.add(o.totals)
 	switch {
 	case failure == nil:
 		e.measure(run)
@@ -247,20 +285,15 @@ func (e *explorer) try(ctx context.Context, seed uint64) error {
 		join(&e.found.Unjudged, seed, failure)
 	case failure.Result == record.Undecided:
 		e.found.Undecided++
-		e.addFailure(&e.found.Unjudged, seed, failure, run, v)
+		e.addFailure(&e.found.Unjudged, seed, failure, run)
 	default:
 		e.found.Failed++
-		e.addFailure(&e.found.Groups, seed, failure, run, v)
+		e.addFailure(&e.found.Groups, seed, failure, run)
 	}
 	if run != nil {
 		e.found.count(run)
 		e.found.Virtual += run.Duration
 	}
-	e.cfg.Status(e.progress())
-	if e.found.Failed > 0 && e.cfg.UntilFailure {
-		return errFound
-	}
-	return nil
 }
 
 // simulationBroke is the Why of a group whose simulations did not reach the end of the run.
@@ -305,12 +338,12 @@ func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool)
 }
 
 // addFailure adds the failure of a run to its group, and keeps its faults for shrinking. The lock is held.
-func (e *explorer) addFailure(groups *[]*Group, seed uint64, f *Group, run *record.Run, v variant) {
+func (e *explorer) addFailure(groups *[]*Group, seed uint64, f *Group, run *record.Run) {
 	g := join(groups, seed, f)
 	if g == f {
 		e.cfg.Found(g)
 	}
 	if run != nil {
-		g.keep(drawn{seed, e.text.random(run, v), f.at})
+		g.keep(drawn{seed, e.text.random(run, e.searched()), f.at})
 	}
 }

@@ -76,23 +76,16 @@ func (m *merging) take(file string, s *shardFile) error {
 // check returns an error if a shard does not belong to the search, or is not whole.
 func (m *merging) check(s *shardFile) error {
 	share, first := s.Share, m.first
-	newSeeds := s.For > 0 && s.Last == math.MaxInt64 // each shard has drawn its first seed
-	switch {
-	case s.Format > shardFormat:
-		return fmt.Errorf("it has format %d, and this peerlab reads %d; merge with the peerlab that wrote it", s.Format, shardFormat)
-	case s.Format < 1 || share.Number < 1 || share.Number > share.Of || !s.consistent():
+	if s.Format <= shardFormat && (s.Format < 1 || share.Number < 1 || share.Number > share.Of || !s.consistent()) {
 		return errors.New("this is no result of a shard")
-	case s.Origin.Suite != m.want.Suite:
-		flags := "--set, --latency and --fast"
-		if m.cfg.Study {
-			flags = "--vary, --runs, --seed, " + flags
-		}
-		return errors.New("it is from another suite; merge with the same path and text, and the same flags, such as " + flags)
-	case s.Origin.Build != m.want.Build:
-		return errors.New("it is from another build; use the same peerlab, Go and programs for all shards and for the merge")
+	}
+	if err := m.checkOrigin(s); err != nil {
+		return err
+	}
+	switch {
 	case m.cfg.Study && !s.summarizes(m.cfg.Last):
 		return errors.New("this is no result of a shard of a study")
-	case share.Of != first.Share.Of || s.For != first.For || s.Last != first.Last || s.First != first.First && !newSeeds:
+	case share.Of != first.Share.Of || s.For != first.For || s.Last != first.Last || s.First != first.First && !s.drewSeeds():
 		return fmt.Errorf("it has other --seeds, another --for or another number of shards than %s", m.files[first.Share.Number])
 	case m.files[share.Number] != "":
 		return fmt.Errorf("shard %d/%d is also in %s; keep only one of them", share.Number, share.Of, m.files[share.Number])
@@ -101,6 +94,26 @@ func (m *merging) check(s *shardFile) error {
 	}
 	return nil
 }
+
+// checkOrigin returns an error if a shard or a journal has another suite, build or set of params.
+func (m *merging) checkOrigin(s *shardFile) error {
+	switch {
+	case s.Format > shardFormat:
+		return fmt.Errorf("it has format %d, and this peerlab reads %d; use the peerlab that wrote it", s.Format, shardFormat)
+	case s.Origin.Suite != m.want.Suite:
+		flags := "--set, --latency and --fast"
+		if m.cfg.Study {
+			flags = "--vary, --runs, --seed, " + flags
+		}
+		return errors.New("it is from another suite; use the same path and text, and the same flags, such as " + flags)
+	case s.Origin.Build != m.want.Build:
+		return errors.New("it is from another build; use the same peerlab, Go and programs for all runs")
+	}
+	return nil
+}
+
+// drewSeeds reports whether the search has chosen its first seed at random.
+func (s *shardFile) drewSeeds() bool { return s.For > 0 && s.Last == math.MaxInt64 }
 
 // consistent reports whether the lists and numbers of a file fit together.
 func (s *shardFile) consistent() bool {

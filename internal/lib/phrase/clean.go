@@ -14,6 +14,8 @@ func Clean(s string) string {
 		switch {
 		case r == '\t' || r == '\n':
 			return ' '
+		case r == '\ufffe' || r == '\uffff': // XML forbids them
+			return unicode.ReplacementChar
 		case unicode.IsControl(r), r == '\u2028', r == '\u2029',
 			r >= '\u202a' && r <= '\u202e', r >= '\u2066' && r <= '\u2069', r == '\u200e', r == '\u200f', r == '\u061c':
 			return -1

@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"math"
 	"os"
 	"path"
 	"slices"
@@ -51,7 +52,7 @@ func Free() (bytes int64, known bool) { return freeIn(os.DirFS("/")) }
 func freeIn(root fs.FS) (int64, bool) {
 	kilobytes := table(root, "proc/meminfo")
 	available, known := kilobytes["MemAvailable:"]
-	free := available << 10
+	free := room{ram: available << 10, swap: kilobytes["SwapFree:"] << 10, both: math.MaxInt64}
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup") // without the file, there are no cgroups
 	for line := range strings.Lines(string(groups)) {
 		switch fields := strings.SplitN(strings.TrimSpace(line), ":", 3); {
@@ -62,8 +63,11 @@ func freeIn(root fs.FS) (int64, bool) {
 			free = version1.limit(root, fields[2], free)
 		}
 	}
-	return free + kilobytes["SwapFree:"]<<10, known
+	return min(free.ram+free.swap, free.both), known
 }
+
+// room has free bytes. Version 2 of cgroups limits swap, and version 1 the sum of both.
+type room struct{ ram, swap, both int64 }
 
 // cgroups describes the files of one version of cgroups.
 type cgroups struct {
@@ -84,12 +88,22 @@ var (
 )
 
 // limit returns free, or less if a cgroup or one above it has less. A container may see only the topmost.
-func (c cgroups) limit(root fs.FS, group string, free int64) int64 {
+func (c cgroups) limit(root fs.FS, group string, free room) room {
 	dir := path.Join(c.mount, group)
-	if most, limited := number(root, path.Join(dir, c.max)); limited {
-		if used, _ := number(root, path.Join(dir, c.usage)); most-used < free {
-			free = min(free, most-used+c.cached(root, dir))
+	left := func(limit, usage string) int64 {
+		most, limited := number(root, path.Join(dir, limit))
+		if !limited {
+			return math.MaxInt64
 		}
+		used, _ := number(root, path.Join(dir, usage))
+		return most - used
+	}
+	if ram := left(c.max, c.usage); ram < free.ram {
+		free.ram = min(free.ram, ram+c.cached(root, dir))
+	}
+	free.swap = min(free.swap, max(0, left("memory.swap.max", "memory.swap.current")))
+	if both := left("memory.memsw.limit_in_bytes", "memory.memsw.usage_in_bytes"); both < free.ram+free.swap {
+		free.both = min(free.both, both+c.cached(root, dir))
 	}
 	if above := path.Dir(group); above != group {
 		return c.limit(root, above, free)

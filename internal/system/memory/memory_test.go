@@ -18,6 +18,14 @@ func TestFree(t *testing.T) {
 	}{
 		"the machine": {nil, 102_400},
 		"swap":        {map[string]string{"proc/meminfo": "MemAvailable: 100 kB\nSwapFree: 50 kB\n"}, 153_600},
+		"swap that a cgroup may not use": {map[string]string{
+			"proc/meminfo": "MemAvailable: 100 kB\nSwapFree: 50 kB\n", "proc/self/cgroup": "0::/\n",
+			"sys/fs/cgroup/memory.max": "900\n", "sys/fs/cgroup/memory.swap.max": "30\n", "sys/fs/cgroup/memory.swap.current": "10\n",
+		}, 920},
+		"the same in version 1": {map[string]string{
+			"proc/meminfo": "MemAvailable: 100 kB\nSwapFree: 50 kB\n", "proc/self/cgroup": "4:memory:/\n",
+			"sys/fs/cgroup/memory/memory.limit_in_bytes": "900\n", "sys/fs/cgroup/memory/memory.memsw.limit_in_bytes": "920\n",
+		}, 920},
 		"the limit of a parent": {map[string]string{
 			"proc/self/cgroup":                 "0::/pod/box\n",
 			"sys/fs/cgroup/pod/box/memory.max": "max\n",

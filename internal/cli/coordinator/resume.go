@@ -1,0 +1,128 @@
+package coordinator
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// This file keeps the journal of a search or a study, from which --resume continues.
+
+func (f *searching) addResume(flags *pflag.FlagSet) {
+	flags.BoolVar(&f.resume, "resume", false, "make only the runs that the journal of --report or --shard lacks")
+}
+
+func (f *searching) checkResume() error {
+	switch {
+	case !f.resume:
+	case f.pods > 0 || f.merge != "":
+		return errors.New("--resume continues the runs of this machine, so it cannot be combined with --pods or --merge")
+	case f.dir == "" && f.shard == "":
+		return errors.New("--resume needs the --report or the --shard of the earlier command, which has kept a journal there")
+	}
+	return nil
+}
+
+// journalFile returns "" if the search has no directory for its results.
+func (f *searching) journalFile() string {
+	switch {
+	case f.shard != "":
+		return strings.TrimSuffix(f.shardFile(f.explore.Suite.File), ".json") + ".journal"
+	case f.dir == "":
+		return ""
+	case f.grid != nil:
+		return filepath.Join(f.dir, "study.journal")
+	}
+	return filepath.Join(f.dir, "search.journal")
+}
+
+// openJournal is the last step before the first run, and the first that touches earlier results.
+func (f *searching) openJournal(origin explore.Origin) (*explore.Journal, error) {
+	file := f.journalFile()
+	if f.resume {
+		journal, err := explore.OpenJournal(file, f.explore, origin)
+		if err == nil {
+			runs, _ := journal.Earlier()
+			f.print([]string{"resuming after " + phrase.Counted(runs, "finished run")})
+			return journal, nil
+		}
+		if !errors.Is(err, fs.ErrNotExist) {
+			return nil, cmdline.Wrong(fmt.Errorf("--resume: %s: %w", file, err))
+		}
+		f.print([]string{"there is no " + file + " yet, so all runs are missing"})
+	}
+	if err := f.clearResults(); err != nil {
+		return nil, err
+	}
+	return explore.CreateJournal(file, f.explore, origin)
+}
+
+// clearResults removes the shard or the report of an earlier command.
+func (f *searching) clearResults() (err error) {
+	switch {
+	case f.shard != "":
+		err = os.Remove(f.shardFile(f.explore.Suite.File))
+	case f.dir == "":
+	case f.grid != nil:
+		err = report.ClearStudy(f.dir)
+	default:
+		err = report.Clear(f.dir)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return notCleared(err)
+}
+
+// realBuild returns the checksum of what real peers run: this program, and the files that the suite names.
+func (f *searching) realBuild() (string, error) {
+	own, err := os.Executable()
+	paths := append(namedFiles(f.explore.Suite), own)
+	if f.grid != nil {
+		for _, p := range f.grid.Points {
+			paths = append(paths, namedFiles(p.Suite)...)
+		}
+	}
+	sum := sha256.New()
+	for _, path := range slices.Compact(slices.Sorted(slices.Values(paths))) {
+		if info, _ := os.Stat(path); info == nil || !info.Mode().IsRegular() {
+			continue // it may exist only in an image
+		}
+		if file, err := os.Open(path); err == nil { // the run reports a file that it cannot read
+			_, _ = io.Copy(sum, file)
+			_ = file.Close()
+		}
+	}
+	return fmt.Sprintf("%x", sum.Sum(nil)), err
+}
+
+// namedFiles returns the programs and the files of a suite. A Go package stands for its source files.
+func namedFiles(of *suite.Suite) (paths []string) {
+	for _, file := range of.Files() {
+		for _, path := range file.Paths {
+			sources, _ := filepath.Glob(filepath.Join(path, "*.go"))
+			inPath, _ := exec.LookPath(path)
+			paths = append(append(paths, cmp.Or(inPath, path)), sources...)
+		}
+	}
+	for _, c := range of.Copies {
+		paths = append(paths, phrase.Each(c.Entries, func(e suite.Entry) string { return e.From })...)
+	}
+	return paths
+}

@@ -1,0 +1,127 @@
+package explore
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"peerlab.example/peerlab/internal/lib/atomicfile"
+)
+
+// Journal is a file with the finished runs of a search. Each line is a shardFile: the first has no
+// runs and identifies the search, and each further one has one run. So resuming is a merge.
+type Journal struct {
+	file  *os.File
+	first uint64 // the first seed of the search
+	// earlier has the runs that the file had when it was opened, and done their seeds.
+	earlier *shardFile
+	done    map[uint64]bool
+	err     error // of the first write that has failed, which may have left half a line
+}
+
+// CreateJournal begins the journal of a search, and replaces an earlier one.
+func CreateJournal(path string, cfg Config, from Origin) (*Journal, error) {
+	head := newExplorer(cfg).shard()
+	head.Origin = from
+	line, err := json.Marshal(head)
+	if err == nil {
+		err = atomicfile.Write(path, 0o600, true, append(line, '\n'))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return OpenJournal(path, cfg, from)
+}
+
+// OpenJournal reads a journal, so that Run continues its search. It rejects that of another search.
+func OpenJournal(path string, cfg Config, want Origin) (*Journal, error) {
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_APPEND, 0)
+	if err != nil {
+		return nil, err
+	}
+	j := &Journal{file: file, done: map[uint64]bool{}}
+	size, err := j.read(newMerging(cfg, want))
+	if err == nil {
+		err = os.Truncate(path, size) // a kill or a full disk can leave half a line
+	}
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return j, nil
+}
+
+// read merges the complete lines, and returns their size.
+func (j *Journal) read(m *merging) (size int64, err error) {
+	lines := bufio.NewReader(j.file)
+	for n := 1; ; n++ {
+		line, err := lines.ReadBytes('\n')
+		var s shardFile
+		switch {
+		case errors.Is(err, io.EOF) && n > 1:
+			j.earlier = m.shard()
+			return size, nil
+		case err != nil:
+			return 0, fmt.Errorf("read line %d: %w", n, err)
+		case json.Unmarshal(line, &s) != nil || n > 1 && !j.isRun(&s, m.cfg):
+			return 0, fmt.Errorf("line %d is damaged; delete it, and its run is made again", n)
+		case n == 1:
+			if err := m.checkHead(&s); err != nil {
+				return 0, err
+			}
+			j.first = s.First
+		case !j.done[s.Reached]:
+			j.done[s.Reached] = true
+			m.add(&s)
+		}
+		size += int64(len(line))
+	}
+}
+
+func (j *Journal) isRun(s *shardFile, cfg Config) bool {
+	return s.Runs == 1 && s.consistent() && s.Reached >= j.first && s.Reached <= cfg.Last && (!cfg.Study || s.summarizes(cfg.Last))
+}
+
+// checkHead returns an error if the first line of a journal belongs to another search.
+func (m *merging) checkHead(s *shardFile) error {
+	if err := m.checkOrigin(s); err != nil {
+		return err
+	}
+	if s.Share != m.cfg.Share || s.Last != m.cfg.Last || s.First != m.cfg.First && !s.drewSeeds() {
+		return errors.New("it has other --seeds")
+	}
+	return nil
+}
+
+// Earlier returns the number of runs that the journal had when it was opened, and for a study their summaries.
+func (j *Journal) Earlier() (runs int, summaries []Summary) {
+	return j.earlier.Runs, j.earlier.Summaries
+}
+
+// Close closes the file.
+func (j *Journal) Close() error { return j.file.Close() }
+
+// has reports whether a seed has run before. j may be nil.
+func (j *Journal) has(seed uint64) bool { return j != nil && j.done[seed] }
+
+// save appends a run to the journal, if there is one. The lock is held.
+func (e *explorer) save(o outcome) error {
+	j := e.cfg.Journal
+	if j == nil {
+		return nil
+	}
+	alone := &explorer{cfg: e.cfg, text: e.text, found: Findings{Totals: NoTotals()}}
+	alone.cfg.Found = func(*Group) {}
+	alone.count(o)
+	line := alone.shard()
+	line.Reached = o.seed
+	if j.err == nil {
+		j.err = errors.Join(json.NewEncoder(j.file).Encode(line), j.file.Sync())
+	}
+	if j.err != nil {
+		return fmt.Errorf("%w; fix that, and continue with --resume", j.err)
+	}
+	return nil
+}
