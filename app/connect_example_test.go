@@ -31,6 +31,7 @@ func ExamplePeer_listen() {
 		fmt.Println(err)
 		return
 	}
+	defer func() { _ = l.Close() }()
 	go serve(l)
 
 	conn, err := peer.Connect(context.Background(), "bob", "echo")
@@ -109,9 +110,15 @@ func (p pair) ListenPacket(string) (net.PacketConn, error) { return pairSocket{p
 
 type pairListener struct{ pair }
 
-func (l pairListener) Accept() (net.Conn, error) { return <-l.conns, nil }
-func (pairListener) Close() error                { return nil }
-func (pairListener) Addr() net.Addr              { return app.Addr{} }
+func (l pairListener) Accept() (net.Conn, error) {
+	if c, open := <-l.conns; open {
+		return c, nil
+	}
+	return nil, net.ErrClosed
+}
+
+func (l pairListener) Close() error { close(l.conns); return nil }
+func (pairListener) Addr() net.Addr { return app.Addr{} }
 
 type pairConn struct {
 	net.Conn

@@ -72,7 +72,7 @@ func showsNews(text string, peers ...string) func(screen string) bool {
 func TestLabOfOwnProgram(t *testing.T) {
 	t.Parallel()
 	lab := atTerminal(t, 60, 100, "troubled", "lab", "2")
-	lab.See("alice trouble panic")
+	lab.See("alice trouble where alice")
 	lab.Until("a prompt", atPrompt("lab", ""))
 	lab.Send("alice trouble crash &\r")
 	lab.See("panic: it was meant")
