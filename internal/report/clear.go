@@ -58,6 +58,14 @@ func Clear(dir string) error {
 	return err
 }
 
+// ClearVerdicts removes only those files of a report that CI reads.
+func ClearVerdicts(dir string) (err error) {
+	for _, sub := range append(runFolders(dir), dir) {
+		err = errors.Join(err, removeOwn(filepath.Join(sub, FileJUnit), ownJUnit), removeOwn(filepath.Join(sub, FileTAP), ownTAP))
+	}
+	return err
+}
+
 func clearRun(dir string) (err error) {
 	events := ownEvents
 	if begins(filepath.Join(dir, FileRun), ownRun) {

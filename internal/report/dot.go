@@ -83,8 +83,7 @@ func (g graphFile) writeDOT(w io.Writer) error {
 	return out.Flush()
 }
 
-// In a label, Graphviz replaces escapes such as \N, and entities such as &lt;. It would copy the last
-// two characters into SVG, which forbids them.
-var dotEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "&", "&amp;", "\ufffe", "?", "\uffff", "?")
+// In a label, Graphviz replaces escapes such as \N, and entities such as &lt;.
+var dotEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "&", "&amp;")
 
 func dotString(s string) string { return `"` + dotEscaper.Replace(short(s)) + `"` }

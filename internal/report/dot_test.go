@@ -102,7 +102,7 @@ func TestHostileTextsInDOT(t *testing.T) {
 	texts = phrase.Each(texts, words)
 	for _, g := range r.Graphs {
 		for _, n := range g.Nodes {
-			want := words(phrase.Shorten(phrase.Clean(strings.ReplaceAll(n.Peer, "\ufffe\uffff", "??"))))
+			want := words(phrase.Shorten(phrase.Clean(n.Peer)))
 			if want != "" && !slices.Contains(texts, want) {
 				t.Errorf("no picture has the name %q", want)
 			}

@@ -88,7 +88,12 @@ func (f *runFlags) showsEvents() bool {
 }
 
 // clearVerdicts empties the files that CI reads. An old pass must not survive there, even if no run starts.
-func (f *runFlags) clearVerdicts() error { return emptyResults(f.reports.junit, f.reports.tap) }
+func (f *runFlags) clearVerdicts() (err error) {
+	if f.reports.dir != "" {
+		err = notCleared(report.ClearVerdicts(f.reports.dir))
+	}
+	return cmp.Or(err, emptyResults(f.reports.junit, f.reports.tap))
+}
 
 // clearResults removes all other results of earlier runs. Call it just before the first run.
 func (f *runFlags) clearResults() (err error) {

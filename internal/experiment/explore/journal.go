@@ -109,7 +109,7 @@ func (j *Journal) has(seed uint64) bool { return j != nil && j.done[seed] }
 // save appends a run to the journal, if there is one. The lock is held.
 func (e *explorer) save(o outcome) error {
 	j := e.cfg.Journal
-	if j == nil {
+	if j == nil || o.failure != nil && o.failure.Why == simulationBroke { // the machine may be the cause
 		return nil
 	}
 	alone := &explorer{cfg: e.cfg, text: e.text, found: Findings{Totals: NoTotals()}}
