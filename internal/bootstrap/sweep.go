@@ -46,6 +46,7 @@ func (s *Service) sweepOnce() (next time.Time, err error) {
 		if ended(r, now) > 0 {
 			after, failed := s.apply(s.ctx, r.GetGroup(), Expire)
 			if failed != nil {
+				s.up.Store(new(time.Now())) // renewals cannot be written either
 				err = errors.Join(err, failed)
 				continue
 			}
