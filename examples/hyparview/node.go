@@ -39,6 +39,7 @@ type node struct {
 	random *rand.Rand
 
 	joined     bool
+	joins      int // how many it has sent
 	ticks      int
 	neighbours []*neighbour // the active view
 	spares     []string     // the passive view
