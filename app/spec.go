@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"io"
 	"strconv"
-	"strings"
 	"time"
+
+	"peerlab.example/peerlab/internal/lib/quantity"
 )
 
 // Spec describes a command. The console, completion, help, scripts, suites, HELP.md and the Exec
@@ -182,11 +183,7 @@ func (a Args) Duration(name string) time.Duration {
 // ParseDuration is like time.ParseDuration, but refuses negative values and allows blanks, as in
 // "5 s". A number without a unit is in seconds.
 func ParseDuration(s string) (time.Duration, error) {
-	withUnit := strings.Join(strings.Fields(s), "")
-	if f, err := strconv.ParseFloat(withUnit, 64); err == nil {
-		withUnit = strconv.FormatFloat(f, 'f', -1, 64) + "s"
-	}
-	d, err := time.ParseDuration(withUnit)
+	d, err := quantity.Duration(s)
 	if err != nil || d < 0 {
 		return 0, fmt.Errorf("%q is not a duration such as 300ms, 1.5s or 2m", s)
 	}

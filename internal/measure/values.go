@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"math"
-	"strconv"
+	"slices"
 	"strings"
-	"time"
 
+	"peerlab.example/peerlab/internal/lib/quantity"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -39,9 +39,13 @@ func Values(s Scope, unit record.Unit, marks []Mark) record.Measure {
 	chosen := setOf(s.Peers)
 	m := record.Measure{Name: s.Name, Unit: unit}
 	var unfit []Mark
+	hasLists := slices.ContainsFunc(marks, func(m Mark) bool { return strings.HasPrefix(m.Text, "[") })
 	for _, mark := range since(marks, s.Since) {
 		if !chosen[mark.Peer] {
 			continue
+		}
+		if hasLists && (mark.Text == "" || mark.Text == "null") { // a nil slice of Go
+			mark.Text = "[]"
 		}
 		value, of := parseValue(mark.Text, unit)
 		if len(m.Samples) == 0 && of != "" {
@@ -70,11 +74,11 @@ const largest = 1e100
 // parseValue returns the number in a text with its unit. The unit is "" if there is no number.
 func parseValue(text string, plain record.Unit) (record.Number, record.Unit) {
 	text = strings.TrimSpace(text)
-	if n, err := strconv.ParseFloat(text, 64); err == nil && math.Abs(n) <= largest {
-		return record.Number(n), plain
-	}
-	if d, err := time.ParseDuration(text); err == nil {
-		return record.Number(d), record.Nanoseconds
+	if q, ok := quantity.Parse(text); ok && math.Abs(q.Value) <= largest {
+		units := [...]record.Unit{
+			quantity.Number: plain, quantity.Time: record.Nanoseconds, quantity.Percentage: record.Share, quantity.Bandwidth: record.PerSecond,
+		}
+		return record.Number(q.Value), units[q.Kind]
 	}
 	var list []json.RawMessage
 	if json.Unmarshal([]byte(text), &list) == nil && list != nil {

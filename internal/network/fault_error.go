@@ -18,6 +18,8 @@ type RuleError struct {
 	// Word is the wrong word if it should have been one of Choices, and empty otherwise.
 	Word    string
 	Choices []string
+	// Zero is set if the only mistake is an amount or a length of 0. The rule is then complete.
+	Zero bool
 }
 
 // Error returns the column, the message and the example.

@@ -66,7 +66,7 @@ func TestParseRuleErrors(t *testing.T) {
 		"latency 100ms±some":            {9, "not a latency"},
 		"latency 10ms±50ms":             {9, "at most the latency"},
 		"loss 10":                       {6, "not a share"},
-		"latency 5s 0%":                 {12, "not a share"},
+		"latency 5s 0%":                 {1, "would do nothing"},
 		"loss 101%":                     {6, "not a share"},
 		"loss NaN%":                     {6, "not a share"},
 		"bandwidth 1MB":                 {11, "not a bandwidth"},

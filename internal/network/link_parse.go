@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"peerlab.example/peerlab/internal/lib/quantity"
 )
 
 // LinkSettings are the parts of a Link that a line names. The others are zero.
@@ -56,7 +58,7 @@ func ParseLinkSettings(text string) (s LinkSettings, err error) {
 const longestLinkDelay = time.Minute
 
 func (p *ruleParser) linkLatency(text string) time.Duration {
-	delay, err := parseTime(text)
+	delay, err := quantity.Duration(text)
 	switch {
 	case err != nil:
 		p.wrongAmount(text, "a fixed latency", "10ms")

@@ -53,7 +53,7 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringArrayVar(&f.vary, "vary", nil, "param to vary and its values, `NAME=V1,V2,…`; repeatable")
+	flags.StringArrayVar(&f.vary, "vary", nil, "param to vary and its values, `NAME=V1,V2,…`, or a range such as 1..3 or 0ms..100ms:20; repeatable")
 	flags.IntVar(&f.grid.Runs, "runs", 3, "runs for each combination of values")
 	flags.Uint64Var(&f.grid.Seed, "seed", 1, "seed of the first run of each combination; each further run adds 1")
 	flags.StringVar(&f.dir, "report", "", "write a web page, pictures and the data to `FOLDER`")

@@ -6,9 +6,11 @@ import (
 	"strings"
 	"sync"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
 // optional matches the innermost optional part of a form.
@@ -76,3 +78,27 @@ func (c completer) declares(name string) bool { return c.Names.Peer(name) || c.N
 func beginsCount(word string) bool { return word == "at" || isDigit(word[0]) }
 
 func isDigit(b byte) bool { return '0' <= b && b <= '9' }
+
+// withOptions replaces each form that ends with OPTIONS by one for each option that can follow the typed words.
+func withOptions(forms []suite.Form, typed []string) (out []suite.Form) {
+	line := words.Line{Words: phrase.Each(typed, func(word string) command.Word { return command.Word{Text: word} })}
+	for _, f := range forms {
+		head, _, found := strings.Cut(f.Line, "OPTIONS")
+		head = strings.TrimSuffix(head, "[")
+		out = append(out, suite.Form{Line: head, Meaning: f.Meaning})
+		if !found {
+			continue
+		}
+		for i, unused := 0, slices.Clone(f.Options); i <= len(typed); i++ {
+			used, n := f.Options.First(line.After(i))
+			if n == 0 && i < len(typed) {
+				continue
+			}
+			for _, o := range unused {
+				out = append(out, suite.Form{Line: head + o.Form, Meaning: strings.ReplaceAll(o.Meaning, "`", "")})
+			}
+			head, unused = head+used.Form+" ", slices.DeleteFunc(unused, func(o words.Option) bool { return o == used })
+		}
+	}
+	return out
+}

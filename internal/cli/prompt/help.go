@@ -28,6 +28,11 @@ func (p *Prompt) help(_ context.Context, about string) (string, error) {
 			return !slices.Contains(strings.Fields(f.Line), about)
 		})
 	}
+	if len(forms) == 1 {
+		for _, o := range forms[0].Options {
+			forms = append(forms, suite.Form{Line: "  " + o.Form, Meaning: o.Meaning})
+		}
+	}
 	if len(forms) == 0 {
 		return "", fmt.Errorf("no line has the word %q; try help lab", about)
 	}

@@ -61,7 +61,7 @@ func (c completer) complete(line string) (offers []app.Suggestion, start int) {
 		before int
 	}
 	done := map[place]bool{} // many forms continue alike
-	for _, f := range c.forms {
+	for _, f := range withOptions(c.forms, typed) {
 		for _, form := range expand(strings.Replace(f.Line, "invariant NAME", "invariant INVARIANT", 1)) {
 			part, before := c.next(strings.Fields(form), typed)
 			switch {

@@ -239,6 +239,9 @@ func (e *explorer) try(ctx context.Context, seed uint64) error {
 	o := outcome{seed: seed, run: run, failure: failure, totals: totalsOf(run, seed, e.cfg.Suite.File)}
 	if e.cfg.Study {
 		o.summaries = []Summary{summaryOf(seed, run, failure, o.totals.Gaps)}
+		if o.summaries[0].Mild != "" {
+			o.failure = nil
+		}
 		if e.cfg.Ran != nil {
 			e.cfg.Ran(o.summaries[0], run)
 		}

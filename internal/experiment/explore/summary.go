@@ -6,6 +6,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/fault"
 )
 
 // Summary is what a study keeps of each run.
@@ -15,6 +16,8 @@ type Summary struct {
 	// checks undone, so that the measures cover only a part of the suite.
 	Failure  string `json:"failure,omitempty"`
 	BrokeOff bool   `json:"broke_off,omitempty"`
+	// Mild replaces Failure if churn was too mild to remove a peer. That is a baseline, unless all runs have it.
+	Mild string `json:"mild,omitempty"`
 	// Measures and Waits have no samples and no gaps. Gaps has all gaps of the run.
 	Measures []record.Measure `json:"measures,omitempty"`
 	Waits    []record.Measure `json:"waits,omitempty"`
@@ -27,6 +30,8 @@ func summaryOf(seed uint64, r *record.Run, failure *Group, gaps []GapSum) Summar
 	switch {
 	case failure != nil && failure.Why == simulationBroke:
 		s.Failure, s.BrokeOff = simulationBroke+": "+failure.Text, true
+	case !r.OK() && !slices.ContainsFunc(r.Failures(), func(f record.Step) bool { return f.FailureKind != fault.MildChurn }):
+		s.Mild = r.Failures()[0].Summary()
 	case !r.OK():
 		s.Failure, s.BrokeOff = r.Failures()[0].Summary(), brokeOff(r)
 	}

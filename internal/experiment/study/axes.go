@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -62,15 +63,44 @@ func readAxis(text string) (a report.Axis, err error) {
 	}
 	a.Name = name
 	for _, match := range listed.FindAllStringSubmatch(list+" ,", -1) {
-		if value := strings.TrimSpace(strings.ReplaceAll(match[1], `\,`, ",")); !slices.Contains(a.Values, value) {
-			a.Values = append(a.Values, value)
+		values, err := expandRange(strings.TrimSpace(strings.ReplaceAll(match[1], `\,`, ",")))
+		if err != nil {
+			return a, err
 		}
+		a.Values = append(a.Values, phrase.Without(values, a.Values)...)
 	}
 	if numbers := scaleOf(a.Values); numbers != nil {
 		slices.SortFunc(a.Values, func(x, y string) int { return cmp.Compare(numbers[x], numbers[y]) })
 		a.Numbers = phrase.Each(a.Values, func(value string) float64 { return numbers[value] })
 	}
 	return a, nil
+}
+
+// valueRange matches FROM..TO and FROM..TO:STEP, with their units.
+var valueRange = regexp.MustCompile(`^(-?[\d.]*\d)([^\d.\\]*)\.\.(-?[\d.]*\d)([^\d.:]*)(?::([\d.]*\d)(\D*))?$`)
+
+// expandRange returns the values of a range, or else the text itself.
+func expandRange(text string) (values []string, err error) {
+	m := valueRange.FindStringSubmatch(text)
+	if m == nil {
+		return []string{strings.ReplaceAll(text, `\..`, "..")}, nil
+	}
+	from, errFrom := strconv.ParseFloat(m[1], 64)
+	to, errTo := strconv.ParseFloat(m[3], 64)
+	step, errStep := strconv.ParseFloat(cmp.Or(m[5], "1"), 64)
+	unit := m[4]
+	switch {
+	case cmp.Or(errFrom, errTo, errStep) != nil || to < from || step == 0 || step > to-from && to > from,
+		cmp.Or(m[2], unit) != unit || cmp.Or(m[6], unit) != unit:
+		return nil, errors.New("a range goes upwards and has one unit, as in 1..3, or with a step 0ms..100ms:20")
+	case (to-from)/step >= mostValues:
+		return nil, fmt.Errorf("it has more than %d values; add a larger step, as in 100..1000:100", mostValues)
+	}
+	const precision = 1e9 // 3 × 0.1 is a little more than 0.3
+	for i := range int((to-from)/step+1/precision) + 1 {
+		values = append(values, strconv.FormatFloat(math.Round((from+float64(i)*step)*precision)/precision, 'f', -1, 64)+unit)
+	}
+	return values, nil
 }
 
 // quantity matches a number and its unit, as in 5% or 10Mbit/s.

@@ -20,7 +20,11 @@ func (g *Grid) Results(runs []explore.Summary) *report.Study {
 		Axes: g.Axes, Measures: g.measures(runs),
 	}
 	byPoint := make([][]explore.Summary, len(g.Points))
+	allMild := uint64(len(runs)) == g.Size() && !slices.ContainsFunc(runs, func(r explore.Summary) bool { return r.Mild == "" })
 	for _, run := range runs {
+		if allMild {
+			run.Failure = run.Mild
+		}
 		point, _ := g.Locate(run.Seed)
 		byPoint[point] = append(byPoint[point], run)
 		if run.Failure != "" {

@@ -9,6 +9,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/quantity"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -16,17 +17,13 @@ import (
 // Test compares a field of an event or a label of a metric, such as from=alice, text~^hi or term>=3.
 type Test struct {
 	Field string
-	Text
+	Comparison
 }
 
 // Holds reports whether the fields pass the test.
 func (t Test) Holds(fields map[string]string) bool {
 	got, ok := fields[t.Field]
-	if t.orders() {
-		good, _ := t.HoldsValue(got) // values that cannot be compared do not match
-		return good
-	}
-	return (ok || t.Op != "~") && t.Text.Holds(got)
+	return (ok || t.Op != "~") && t.Comparison.Holds(got)
 }
 
 // subject is what tests look at: the events of a kind, or the values of a metric.
@@ -72,7 +69,11 @@ func joinTests(l words.Line) words.Line {
 			}
 		}
 		m := testShape().FindStringSubmatch(w.Text)
-		if m != nil && i+1 < len(l.Words) && (spaced || m[3] == "" && Text{Op: m[2]}.orders()) {
+		if m != nil && i+1 < len(l.Words) && (spaced || m[3] == "" && Comparison{Op: m[2]}.orders()) {
+			join()
+		}
+		if m = testShape().FindStringSubmatch(w.Text); m != nil && isNumber(m[3]) && quantity.IsUnit(l.After(i+1).First()) &&
+			strings.ContainsAny(m[2], "<>") && !beginsWithOperator(l, i+2) {
 			join()
 		}
 		out = append(out, w)
@@ -107,7 +108,7 @@ func (env *Env) addTest(tests []Test, w command.Word, s subject) ([]Test, error)
 		return nil, err
 	}
 	for _, o := range tests {
-		if o.Field == t.Field && o.Op == "=" && t.Op == "=" && o.Want != t.Want {
+		if o.Field == t.Field && o.Op == "=" && t.Op == "=" && !o.Comparison.Holds(t.Want) && !t.Comparison.Holds(o.Want) {
 			return nil, words.Wrong(w.Col, "", "all tests must hold, and %s has only one value; to allow both, write %s",
 				t.Field, anyOf(t.Field, o.Want, t.Want))
 		}
@@ -127,7 +128,9 @@ func splitTest(w command.Word, s subject) (t Test, err error) {
 	if m == nil {
 		return t, words.Wrong(w.Col, "", "%q is not a test: write %[2]s=value, %[2]s!=value or %[2]s~regexp", w.Text, s.noun)
 	}
-	t = Test{m[1], Text{Op: m[2], Want: m[3]}}
+	t = Test{m[1], Comparison{Op: m[2], Want: m[3]}}
+	_, typedValue, _ := strings.Cut(w.Raw, t.Field+t.Op)
+	t.Exact = strings.IndexAny(strings.TrimPrefix(typedValue, "="), quotes) == 0 || strings.TrimRight(w.Raw, quotes) != w.Raw
 	// begins reports whether the value begins with a sign that may belong to the operator.
 	begins := func(sign string) bool {
 		return len(t.Want) > 1 && strings.HasPrefix(t.Want, sign) && typed(w, t.Field+t.Op+sign)

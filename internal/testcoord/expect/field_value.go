@@ -71,7 +71,7 @@ func (t *Test) settle(s subject, col int) error {
 	case t.Op == "~":
 	case t.orders() && ours && !number && t.Field != "text" && t.Field != "value":
 		return words.Wrong(col, "", "%s compares numbers, and the field %s has none", t.Op, t.Field)
-	case t.orders() && !isNumber(t.Want) && (number || notTime != nil):
+	case t.orders() && !isNumber(t.Want) && (number || !t.compares(t.Want)):
 		return words.Wrong(col, "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
 	case t.orders() || !number:
 	case notWhole != nil:

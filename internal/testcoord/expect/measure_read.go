@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
@@ -15,17 +15,25 @@ import (
 
 const spreadUsage = "measure spread from publish to deliver per id within 5s"
 
-// The words that may follow the events of a measure.
+// The options that may follow the events of a measure.
 var (
-	valueClauses    = []string{"by", "after"}
-	durationClauses = []string{"per", "within", "at", "by", "after"}
+	// OptBy is also an option of the measures that are steps.
+	OptBy     = words.Option{Form: "by WHO", Meaning: "keeps only the values of these peers"}
+	optAfter  = words.Option{Form: "after D", Meaning: "leaves out a warm-up; D can also be the title of a section"}
+	optPer    = words.Option{Form: "per FIELD", Meaning: "names the field with the key of a broadcast or a lookup"}
+	optWithin = words.Option{Form: "within D", Meaning: "sets how long a key has to arrive"}
+	optDue    = words.Option{Form: "at origin|others", Meaning: "says where it must arrive"}
+
+	valueOptions = words.Options{OptBy, optAfter}
+	// DurationOptions are those of a measure between two events.
+	DurationOptions = words.Options{optPer, optWithin, optDue, OptBy, optAfter}
 )
 
-// ReadDurations parses "measure NAME from EVENT to EVENT" with its clauses.
+// ReadDurations parses "measure NAME from EVENT to EVENT" with its options.
 func ReadDurations(env *Env, l words.Line) (*Measure, error) {
 	from := findWord(l, 2, "from")
 	to := findWord(l, from+2, "to")
-	end := findWord(l, to+2, durationClauses...)
+	end := findWord(l, to+2, DurationOptions.Keywords()...)
 	if from != 2 {
 		return nil, words.Wrong(l.Col(min(2, len(l.Words))), "",
 			`a measure has a name, and then "from", "of", "rate" or "graph": measure delay from sent to message`)
@@ -37,7 +45,7 @@ func ReadDurations(env *Env, l words.Line) (*Measure, error) {
 	var errFrom, errTo error
 	m.From, errFrom = ReadEach(env, l.Part(from+1, to))
 	m.To, errTo = ReadEach(env, l.Part(to+1, end))
-	if err := cmp.Or(errFrom, errTo, m.readClauses(env, l.After(end), durationClauses)); err != nil {
+	if err := cmp.Or(errFrom, errTo, m.readOptions(env, l.After(end), DurationOptions)); err != nil {
 		return nil, err
 	}
 	switch col := l.Col(len(l.Words)); {
@@ -49,9 +57,9 @@ func ReadDurations(env *Env, l words.Line) (*Measure, error) {
 	return m, nil
 }
 
-// ReadFieldValues parses "KIND [TEST…] FIELD" with its clauses, which follows "measure NAME of event".
+// ReadFieldValues parses "KIND [TEST…] FIELD" with its options, which follows "measure NAME of event".
 func ReadFieldValues(env *Env, name string, l words.Line) (*Measure, error) {
-	end := findWord(l, 2, valueClauses...)
+	end := findWord(l, 2, valueOptions.Keywords()...)
 	event := joinTests(l.Part(0, end))
 	var fields []command.Word
 	for i := len(event.Words) - 1; i > 0; i-- {
@@ -65,7 +73,7 @@ func ReadFieldValues(env *Env, name string, l words.Line) (*Measure, error) {
 	m := &Measure{Name: name, Field: fields[0].Text}
 	var err error
 	m.From, err = ReadEach(env, event)
-	return m, cmp.Or(err, m.From.checkFields(fields), m.readClauses(env, l.After(end), valueClauses))
+	return m, cmp.Or(err, m.From.checkFields(fields), m.readOptions(env, l.After(end), valueOptions))
 }
 
 // findWord returns the index of the first of some keywords from word i on, or the length of the line. It
@@ -80,64 +88,33 @@ func findWord(l words.Line, i int, keywords ...string) int {
 	return len(l.Words)
 }
 
-// readClauses parses clauses in any order.
-func (m *Measure) readClauses(env *Env, l words.Line, allowed []string) error {
-	var seen []string
-	for len(l.Words) > 0 {
-		word := l.First()
-		switch {
-		case !slices.Contains(allowed, word):
-			return words.Wrong(l.Col(0), phrase.Nearest(word, allowed), "unexpected %q; this line can go on with %s", word, phrase.List(allowed))
-		case slices.Contains(seen, word):
-			return words.Wrong(l.Col(0), "", "%q is given twice", word)
-		}
-		value, rest := l.After(1).Cut(1)
-		if word == "by" {
-			value, rest = words.Who(l.After(1))
-		}
-		if err := m.readClause(env, word, value); err != nil {
-			return err
-		}
-		seen, l = append(seen, word), rest
+func (m *Measure) readOptions(env *Env, l words.Line, options words.Options) error {
+	given, err := options.Parse(l)
+	var window words.Value[time.Duration]
+	field := given[optPer].After(1)
+	err = cmp.Or(err, given.Duration(optWithin, 1, &window), m.From.checkFields(field.Words), m.To.checkFields(field.Words))
+	m.Field, m.Window, m.Due = cmp.Or(m.Field, field.First()), window.V, measure.Due(given[optDue].After(1).First())
+	if given.Has(optAfter) {
+		m.WarmUp.read(given[optAfter].After(1))
 	}
-	return nil
-}
-
-func (m *Measure) readClause(env *Env, word string, value words.Line) error {
-	switch word {
-	case "per":
-		if m.Field = value.First(); m.Field == "" {
-			return words.Wrong(value.Col(0), "", "a field is missing: %s", spreadUsage)
-		}
-		return cmp.Or(m.From.checkFields(value.Words), m.To.checkFields(value.Words))
-	case "within":
-		window, err := value.Duration(0)
-		m.Window = window.V
+	if err != nil || !given.Has(OptBy) {
 		return err
-	case "at":
-		m.Due = measure.Due(value.First())
-		return value.OneOf("where a key is due", []string{string(measure.AtOrigin), string(measure.AtOthers)})
-	case "after":
-		return m.WarmUp.read(value)
 	}
-	peers, err := env.Names.Select(value)
+	who := given[OptBy].After(1)
+	peers, err := env.Names.Select(who)
 	if peers.V.Others || peers.V.Any > 0 {
-		return words.Wrong(value.Col(0), "", "a measure covers the whole run, so it cannot use \"%s\"", value.First())
+		return words.Wrong(who.Col(0), "", "a measure covers the whole run, so it cannot use \"%s\"", who.First())
 	}
 	m.By, m.Except = peers.V.Names, peers.V.Except
 	return err
 }
 
 // read parses a duration, or the title of a section.
-func (w *WarmUp) read(l words.Line) error {
-	if l.First() == "" {
-		return words.Wrong(l.Col(0), "", `the warm-up is missing: after 30s, or after "the title of a section"`)
-	}
+func (w *WarmUp) read(l words.Line) {
 	quoted := l.Words[0].Quoted && !strings.HasPrefix(l.Words[0].Raw, "$")
 	if d, err := app.ParseDuration(l.First()); err == nil && !quoted {
 		w.Length = d
 	} else {
 		w.Section = l.First()
 	}
-	return nil
 }

@@ -36,7 +36,7 @@ func (e Event) openTests() (out []openTest) {
 		switch {
 		case e.Kind == "shown" && t.Field == "view" && (t.Op == "=" || t.Op == "!="):
 			out = append(out, openTest{kind: e.Kind, field: t.Field, like: t.Want})
-		case e.Kind == "log_line" && t.Field == "level" && !t.Text.Holds(""):
+		case e.Kind == "log_line" && t.Field == "level" && !t.Comparison.Holds(""):
 			out = append(out, openTest{kind: e.Kind, field: t.Field})
 		case e.Kind == "log_line" && t.Field == "text" && t.Op == "=":
 			out = append(out, openTest{kind: e.Kind, field: t.Field, like: t.Want})
@@ -96,7 +96,7 @@ func (t openTest) wrongField(events []record.Event) string {
 		}
 		fields := FieldsOf(e.Event)
 		value, has := fields[t.field]
-		if has && (t.like == "" || Text{Op: "<", Want: t.like}.compares(value)) {
+		if has && (t.like == "" || Comparison{Op: "<", Want: t.like}.compares(value)) {
 			return ""
 		}
 		if maps.Copy(names, fields); has {

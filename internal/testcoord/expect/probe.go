@@ -176,7 +176,7 @@ func valueSample(value string, cut bool) Sample {
 }
 
 // sample returns the sample of a condition on a value.
-func (t Text) sample(value string, cut bool) Sample {
+func (t Comparison) sample(value string, cut bool) Sample {
 	s := Sample{Presence: Answered, hasValue: true}
 	if s.True, s.Fit = t.judge(value, cut); s.Fit == Unfit {
 		s.Presence = Failed
@@ -186,7 +186,7 @@ func (t Text) sample(value string, cut bool) Sample {
 }
 
 // answerProbe returns the probe for the part of an answer that a path selects. test may be nil.
-func answerProbe(question string, test *Text, path Path) Probe {
+func answerProbe(question string, test *Comparison, path Path) Probe {
 	return Probe{
 		Basis: State, Question: question, Subject: question, Partial: path.Text != "", state: wholeAnswer,
 		look: func(_ *record.Peer, r record.Reply) Sample { return path.sample(r, test) },
@@ -231,12 +231,11 @@ func (path Path) value(r record.Reply) (string, error) {
 	if !json.Valid([]byte(doc)) { // the client of a server may print JSON
 		doc = r.Result
 	}
-	value, _, err := find(doc, path)
-	return value, err
+	return find(doc, path)
 }
 
 // sample returns the sample of the value in an answer. If test is not nil, it is a condition on that value.
-func (path Path) sample(r record.Reply, test *Text) Sample {
+func (path Path) sample(r record.Reply, test *Comparison) Sample {
 	cut := r.Cut.Result || r.Cut.Output && r.Result == ""
 	value, err := path.value(r)
 	switch {

@@ -36,12 +36,7 @@ func (r ProbeReader) Condition(l words.Line) (Probe, error) {
 		return Probe{}, words.Wrong(l.Col(len(l.Words)), "",
 			"use a predicate (%s), or compare the answer of a command: answer role = leader", strings.Join(Names(), ", "))
 	}
-	test, err := r.readText(l.After(at), "answer role = leader", inRules)
-	if err == nil && !l.After(at).HasVariables() {
-		if !test.compares(test.Want) {
-			err = words.Wrong(l.Col(at+1), "", "%s compares numbers, and %q is not a number", test.Op, test.Want)
-		}
-	}
+	test, err := r.readComparison(l.After(at), "answer role = leader", inRules)
 	question, path, errAnswer := r.answer(l.Part(0, at))
 	return answerProbe(question, &test, path), cmp.Or(errAnswer, err)
 }

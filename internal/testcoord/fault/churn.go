@@ -151,10 +151,15 @@ func (c *churning) leftOut() (lines []string) {
 	return lines
 }
 
+// MildChurn is the kind of failure of a churn whose schedule has no departure.
+const MildChurn record.FailureKind = "mild-churn"
+
 // missed returns the verdict on a churn that has reached no peer.
 func (c *churning) missed() *record.Verdict {
 	if c.planned == 0 {
-		return empty(`no peer left, because none was due within %s; let the churn last longer, or shorten "up"`, c.play.Length)
+		v := empty(`no peer left, because none was due within %s; let the churn last longer, or shorten "up"`, c.play.Length)
+		v.Kind = MildChurn
+		return v
 	}
 	return empty("no peer left: those that were due were down or ran commands")
 }

@@ -146,12 +146,12 @@ func (t *Table) timed(of thing) bool {
 	return t.stacks[of].timed()
 }
 
-// Pending reports whether a stall is active, or whether any disk or clock, or the bootstrap service, has a
+// Pending reports whether a stall is active, or whether any peer, disk or clock, or the bootstrap service, has a
 // fault that will end by itself.
 func (t *Table) Pending() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.stalls.Load() > 0 || slices.ContainsFunc(slices.Collect(maps.Values(t.stacks)), (*stack).timed)
+	return t.stalls.Load()+t.ending.Load() > 0 || slices.ContainsFunc(slices.Collect(maps.Values(t.stacks)), (*stack).timed)
 }
 
 // each calls a function for each peer, and returns all errors.

@@ -14,7 +14,7 @@ func (t *Table) beginStall(ctx context.Context, f chaos.Fault, begun func()) (Ou
 	pauses := make(chan pause, len(f.Peers))
 	f.At = t.crew.Now()
 	end, err := t.stall(f, func(peer, site string) { pauses <- pause{peer, site} })
-	if t.endLater(f.For, end); err != nil {
+	if t.EndLater(f.For, end); err != nil {
 		return Outcome{}, err
 	}
 	begun()

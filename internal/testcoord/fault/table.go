@@ -7,7 +7,9 @@
 package fault
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -73,6 +75,8 @@ type Table struct {
 	close  context.CancelFunc
 	played atomic.Int64 // the active faults of Play that take no peer away
 	stalls atomic.Int64 // the active stalls
+	ending atomic.Int64 // the peers that restore has yet to bring back
+	zeros  sync.Map     // the IDs of faults of size 0, which the network does not know
 
 	mu     sync.Mutex
 	stacks map[thing]*stack               // guarded by mu
@@ -107,14 +111,46 @@ func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (Outcome
 	if f.Kind == chaos.Reset {
 		return t.beginReset(ctx, f)
 	}
+	if f.Kind == "" { // its size is 0
+		t.zeros.Store(f.Rule.ID, true)
+		return Outcome{}, nil
+	}
+	var out Outcome
+	var end func() error
+	var err error
 	if f.Into != "" {
-		return t.beginInterruption(ctx, f)
+		out, err = t.beginInterruption(ctx, f)
+	} else {
+		end, err = t.begin(ctx, f, false)
 	}
-	end, err := t.begin(ctx, f, false)
-	if f.For > 0 && end != nil {
-		t.endLater(f.For, end)
+	switch {
+	case f.For == 0:
+	case end != nil:
+		t.EndLater(f.For, end)
+	case err == nil && !f.Kind.OfNetwork():
+		for _, name := range f.Peers {
+			t.ending.Add(1)
+			t.EndLater(f.For, func() error { return t.restore(name, f.Kind) })
+		}
 	}
-	return Outcome{}, err
+	return out, err
+}
+
+// restore thaws or restarts a peer at the end of a fault of the suite, unless a step has done that.
+func (t *Table) restore(name string, after chaos.Kind) (err error) {
+	defer t.ending.Add(-1)
+	defer t.Changing(nil)()
+	switch runs := t.crew.Runs(name); {
+	case after == chaos.Freeze && runs && !t.crew.Awake(name):
+		err = t.crew.Resume(t.open, name, 0)
+	case after != chaos.Freeze && !runs:
+		err = cmp.Or(t.crew.Revive(t.open, name, 0), t.restoreClock(t.open, name))
+	}
+	if err != nil && t.open.Err() == nil {
+		problem := record.Problem{Text: fmt.Sprintf("%s has not come back: %v", name, err), At: t.crew.Now()}
+		t.config.Book.Write(record.Change{Problem: &problem})
+	}
+	return err
 }
 
 // Heal ends the faults of the network between pairs of peers, also those of Play. Without any links, it
@@ -122,10 +158,16 @@ func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (Outcome
 func (t *Table) Heal(ctx context.Context, links [][2]string) error { return t.crew.Heal(ctx, links) }
 
 // HealFault ends the fault of the network with an ID.
-func (t *Table) HealFault(ctx context.Context, id string) error { return t.crew.HealFault(ctx, id) }
+func (t *Table) HealFault(ctx context.Context, id string) error {
+	err := t.crew.HealFault(ctx, id)
+	if _, zero := t.zeros.LoadAndDelete(id); zero {
+		return nil
+	}
+	return err
+}
 
-// endLater ends a fault of the suite after its length.
-func (t *Table) endLater(length time.Duration, end func() error) {
+// EndLater ends a fault of the suite after its length.
+func (t *Table) EndLater(length time.Duration, end func() error) {
 	t.timers.Go(func() {
 		if sleep.For(t.open, length) == nil {
 			_ = end() // the peer may have ended

@@ -42,30 +42,25 @@ func errTwice(first *betweenPlan) error {
 	return fmt.Errorf("line %d already adds faults between steps", first.step.Line)
 }
 
-// between parses "between steps" at the end of a line, and returns the line without it.
-func (p *parser) between(s *Span, l words.Line) (words.Line, error) {
-	n := len(l.Words)
-	if n < 3 || !l.Is(n-2, "between") || !l.Is(n-1, "steps") {
-		return l, nil
-	}
+// between plans the faults of a line with the words "between steps".
+func (p *parser) between(l words.Line) error {
 	switch {
 	case len(p.blocks) > 0 || len(p.step.Conditions) > 0 || p.step.Background || p.typed():
-		return l, words.Wrong(l.Col(n-2), "", "these faults are for a whole suite, so the line takes no block, condition, & or prompt")
+		return words.Wrong(l.Col(0), "", "these faults are for a whole suite, so the line takes no block, condition, & or prompt")
 	case p.suite.between != nil:
-		return l, words.Wrong(l.Col(n-2), "", "%s", errTwice(p.suite.between))
+		return words.Wrong(l.Col(0), "", "%s", errTwice(p.suite.between))
 	}
-	s.Between, s.Spelled = true, "between steps"
 	plan := &betweenPlan{step: p.step}
 	p.suite.between = plan
 	p.atEnd(l, func() error {
 		p.suite.Steps = slices.DeleteFunc(p.suite.Steps, func(s *Step) bool { return s == plan.step })
 		if plan.expose(p.suite, p.Names.Peers); plan.steps == 0 && len(p.errs) == 0 {
-			return words.Wrong(l.Col(n-2), "", "%s", errNoPlace)
+			return words.Wrong(l.Col(0), "", "%s", errNoPlace)
 		}
 		plan.step.Background = true
 		return nil
 	})
-	return l.Part(0, n-2), nil
+	return nil
 }
 
 // eachStep calls visit for steps and those in their blocks, with how often they run.

@@ -11,25 +11,28 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// predicateEnd returns the number of words of "when PREDICATE" at the start of a line. Options follow them.
+// cutWhen separates "when PREDICATE" from the other words of chaos.
 //
 // A text without quotes can end like an option: answer x = look at alice. "every", "longest", "for",
 // "at most N down" and "keeping RULE" always end it. "at WHO" and "recovery D" do that only if the line has
 // one of the last two.
-func (p *parser) predicateEnd(a *Chaos, l words.Line) int {
-	n := p.optionsStart(l)
-	end := len(l.Words)
-	for end > n && isTimeOption(l, end-2) {
+func (p *parser) cutWhen(l words.Line) (rest, when words.Line) {
+	start := 0
+	for start < len(l.Words) && !l.Is(start, "when") {
+		_, n := chaosOptions.First(l.After(start))
+		start += max(n, 1)
+	}
+	before, when := l.Cut(start)
+	n, end := p.optionsStart(when), len(when.Words)
+	for end > n && isTimeOption(when, end-2) {
 		end -= 2
 	}
-	limited := a.Limits.counts || a.Limits.Keeping != nil
-	for i := n; i < end; i++ {
-		limited = limited || p.isLimit(l.After(i)) && !l.Is(i, "recovery")
+	l.Words = slices.Concat(before.Words, when.Words[n:])
+	_, given, _ := chaosOptions.Cut(l, nil)
+	if !given.Has(optMost) && !given.Has(optKeeping) && len(bareText(when.Part(0, n).After(1)).Words) > 0 {
+		n, l.Words = end, slices.Concat(before.Words, when.Words[end:])
 	}
-	if limited || len(bareText(l.Part(1, n)).Words) == 0 {
-		return n
-	}
-	return end
+	return l, when.Part(0, n)
 }
 
 // doubtAbout returns a note if the text of a predicate has words that may be meant as an option, or "".
@@ -44,18 +47,13 @@ func doubtAbout(predicate words.Line) string {
 	return ""
 }
 
-// misplacedProcess replaces the error of a predicate that ends with the option "process". In a valid
-// predicate, that word is a value.
-func misplacedProcess(predicate words.Line, err error) error {
-	last := len(predicate.Words) - 1
-	if err != nil && last > 1 && predicate.Is(last, chaos.Process) && !isComparing(predicate.Words[last-1]) {
-		return words.Wrong(predicate.Col(last), "", `write "process" before "when"`)
-	}
-	return err
-}
-
 // optionsStart returns the number of words before those at the end of a line that look like options.
 func (p *parser) optionsStart(l words.Line) int {
+	if n := len(l.Words) - 1; n > 2 && l.Is(n, chaos.Process) && !isComparing(l.Words[n-1]) && !p.isName(chaos.Process) {
+		if start := p.optionsStart(l.Part(0, n)); start < n || len(bareText(l.After(1)).Words) == 0 {
+			return start
+		}
+	}
 	for length := 2; length <= 4 && length < len(l.Words); length++ {
 		n := len(l.Words) - length
 		isValue := isComparing(l.Words[n-1])
@@ -66,22 +64,28 @@ func (p *parser) optionsStart(l words.Line) int {
 	return len(l.Words)
 }
 
-// isTimeOption reports whether word i is "every", "longest" or "for".
 func isTimeOption(l words.Line, i int) bool {
-	return slices.ContainsFunc(chaosOptions, func(word string) bool { return l.Is(i, word) })
+	_, n := words.Options{optEvery, optLongest, optFor, optBetween}.First(l.After(i))
+	return n > 0
 }
 
 // isWholeOption reports whether a line is one valid limit, or "at WHO" with known peers.
 func (p *parser) isWholeOption(l words.Line) bool {
-	if p.isLimit(l) {
-		rest, err := p.limit(&Limits{}, l)
-		return err == nil && len(rest.Words) == 0
+	o, n := chaosOptions.First(l)
+	var err error
+	switch o {
+	case optMost, optKeeping:
+		_, err = p.limits(words.Given{o: l.Part(0, n)})
+	case optRecovery:
+		_, err = l.Duration(1)
+	case optAt:
+		known := p.Names.Clone()
+		known.Closed = true
+		_, err = known.Select(l.Part(1, n))
+	default:
+		return false
 	}
-	who, rest := words.Who(l.After(1))
-	known := p.Names.Clone()
-	known.Closed = true
-	_, err := known.Select(who)
-	return l.Is(0, "at") && !l.Is(1, "once") && err == nil && len(rest.Words) == 0
+	return err == nil && n == len(l.Words)
 }
 
 // bareText returns the text with which a predicate compares an answer, unless it has quotes or slashes.

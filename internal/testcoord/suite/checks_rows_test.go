@@ -156,7 +156,7 @@ func stepChecks() []check {
 		step("x = [carol] role / expect $x ~ [^lead]", sign{}, "expect $NAME ~ /RE/"),
 		step("expect [trio] within 1s metric [leading] = [1] & / wait", sign{}, "expect … &"),
 		step("measure m# from [asked] to [replied] by [trio] / expect measure m# max < [20ms]", repliesSoon,
-			measure, "measure NAME from EVENT to EVENT [by WHO]"),
+			measure, "measure NAME from EVENT to EVENT [OPTIONS]"),
 		step("measure m# from [asked] to [replied] per [key] within [30ms] at origin by [trio] / expect measure m# max < [20ms]", repliesSoon,
 			"measure NAME from EVENT to EVENT per FIELD within D"),
 		step("measure m# of event [replied] [took] by [trio] / expect measure m# max < [20ms]", repliesSoon,

@@ -15,12 +15,11 @@ func init() {
 	kinds["faults"] = &kind{
 		step: true, background: true, traits: hasBody | listsFaults | changesLab | lingers,
 		args: 2, example: "faults for 30s", parse: (*parser).faults,
-		claims: func(p *parser, l words.Line) bool {
-			return l.Is(1, "for") || l.Is(1, "between") || p.isLimit(l.After(1))
+		claims: func(_ *parser, l words.Line) bool {
+			return slices.Contains(faultsOptions.Keywords(), l.After(1).First()) && (!l.Is(1, "at") || l.Is(2, "most"))
 		},
-		table: "blocks", rows: []row{
-			{"faults for D", "has lines such as `lab kill bob at 2s for 50ms`, and causes them as [chaos](faults.md#chaos) does"},
-			{"faults [at most N down] [recovery D] [keeping NAME] for D", "fails if a fault would break these [limits](faults.md#limits)"},
+		table: "blocks", options: faultsOptions, rows: []row{
+			{"faults OPTIONS", "injects lines such as `lab kill bob at 2s for 50ms` as [chaos](faults.md#chaos) does, and fails beyond its [limits](faults.md#limits)"},
 		},
 	}
 }
@@ -37,29 +36,11 @@ type Faults struct {
 func (p *parser) faults(l words.Line) (any, error) {
 	a := &Faults{}
 	p.suite.hasFaultsBlock = true
-	l, err := p.between(&a.Span, l)
-	for l = l.After(1); len(l.Words) > 0 && err == nil; {
-		switch {
-		case p.isLimit(l):
-			l, err = p.limit(&a.Limits, l)
-		case l.Is(0, "for"):
-			err, l = a.Span.read(l), l.After(2)
-		case l.Is(0, "at"):
-			err = words.Wrong(l.Col(0), "", `the lines of this block name their peers and times; here, only "at most N down" works`)
-		case a.Span.Spelled == "":
-			err = errEndless(l)
-		default:
-			err = l.Ends(0)
-		}
+	given, err := faultsOptions.Parse(l.After(1))
+	if err == nil {
+		a.Limits, err = p.limits(given)
 	}
-	if err == nil && a.Span.Spelled == "" {
-		err = errEndless(l)
-	}
-	return a, cmp.Or(err, a.Limits.complete(l.Col(0)))
-}
-
-func errEndless(l words.Line) error {
-	return words.Wrong(l.Col(0), "", "faults must end: faults for 30s")
+	return a, cmp.Or(err, p.span(given, "faults", &a.Span))
 }
 
 // timedFault parses a line of a block "faults", and adds it to the block.
@@ -68,16 +49,17 @@ func (p *parser) timedFault(l words.Line) error {
 	if !ok { // its first line is wrong
 		block = &Faults{}
 	}
-	n, at, length, err := faultTimes(l)
-	if err != nil {
+	rest, given, err := p.cutTimes(l)
+	var at, length words.Value[time.Duration]
+	if err := cmp.Or(err, given.Duration(optAtTime, 0, &at), given.Duration(optFor, 0, &length)); err != nil {
 		return err
 	}
 	span := block.Span
 	if !span.Between && span.For.V > 0 && at.V >= span.For.V*time.Duration(p.rounds) && !p.around(repeats) {
-		return words.Wrong(l.Col(n+1), "", "the block is over after %s", span.For.V)
+		return words.Wrong(given[optAtTime].Col(1), "", "the block is over after %s", span.For.V)
 	}
-	f, err := p.blockFault(l.Part(1, n))
-	if err != nil {
+	f, err := p.blockFault(rest, given)
+	if err != nil || f.Kind == "" || given.Has(optFor) && length.V == 0 {
 		return err
 	}
 	f.At, f.For = at.V, length.V
@@ -92,29 +74,27 @@ func (p *parser) timedFault(l words.Line) error {
 	return nil
 }
 
-// faultTimes parses "at D for D" at the end of a line, and returns the number of words before it. A reset,
+// cutTimes returns a line of the block without "lab", and without the options that only a block has. A reset,
 // and what happens to a router, have no length.
-func faultTimes(l words.Line) (n int, at, length words.Value[time.Duration], err error) {
-	switch n = len(l.Words) - 4; {
-	case l.Is(0, "lab") && (l.Is(1, "router") || l.Is(1, "reset")):
-		example := map[string]string{"router": "alice forget", "reset": "alice <-> bob"}
-		if n += 2; n < 2 || !l.Is(n, "at") || l.HasVariables() {
-			kind := l.Words[1].Text
-			err = words.Wrong(l.Col(0), "", "in this block, a %s has one fixed time: lab %[1]s %s at 2s", kind, example[kind])
-		}
-	case n < 2 || !l.Is(0, "lab") || !l.Is(n, "at") || !l.Is(n+2, "for") || l.HasVariables():
+func (p *parser) cutTimes(l words.Line) (rest words.Line, given words.Given, err error) {
+	verb := l.After(1).First()
+	own := map[string]words.Options{"kill": {optAsNew, optAndMove, optTo}, "stop": {optAsNew}, "move": {optAsNew, optTo}}
+	rest, given, err = append(own[verb], optAtTime, optFor).Cut(l.After(1), p.isName)
+	instant := map[string]string{"router": "alice forget", "reset": "alice <-> bob"}[verb]
+	switch timed := l.Is(0, "lab") && given.Has(optAtTime) && !l.HasVariables(); {
+	case err != nil:
+	case instant != "" && (!timed || given.Has(optFor)):
+		err = words.Wrong(l.Col(0), "", "in this block, a %s has one fixed time: lab %[1]s %s at 2s", verb, instant)
+	case instant == "" && (!timed || !given.Has(optFor)):
 		err = words.Wrong(l.Col(0), "", "a line of this block is a fault with two fixed times: lab kill alice at 2s for 50ms")
-	default:
-		length, err = l.Duration(n + 3)
+	case verb == "kill" && given.Has(optTo) && !given.Has(optAndMove):
+		err = words.Wrong(given[optTo].Col(0), "and move to", "only a peer that moves gets another address")
 	}
-	if err == nil && !slices.Contains([]string{"0", "0s", "0ms"}, l.Words[n+1].Text) { // Duration refuses these
-		at, err = l.Duration(n + 1)
-	}
-	return n, at, length, err
+	return rest, given, err
 }
 
-// blockFault parses a fault without "lab" and its times, and without its peers.
-func (p *parser) blockFault(l words.Line) (f chaos.Fault, err error) {
+// blockFault parses the results of cutTimes. The fault lacks its times and its peers.
+func (p *parser) blockFault(l words.Line, given words.Given) (f chaos.Fault, err error) {
 	if err := l.OneOf("a fault", kindNames(chaos.All)); err != nil {
 		return f, err
 	}
@@ -124,11 +104,15 @@ func (p *parser) blockFault(l words.Line) (f chaos.Fault, err error) {
 	}
 	named := p.named
 	defer func() { p.named = named }() // "others" does not depend on this line
-	ends := f.Kind == chaos.Kill || f.Kind == chaos.Stop || f.Kind == chaos.Move
-	if n := len(l.Words); ends && n > 2 && l.Is(n-2, "as") && l.Is(n-1, "new") {
-		l, f.AsNew, p.suite.Renews = l.Part(0, n-2), true, true
+	to, err := p.formerOwner(given)
+	f.AsNew, f.Moves, f.To = given.Has(optAsNew), given.Has(optAndMove) || f.Kind == chaos.Move, to.V
+	p.suite.Renews = p.suite.Renews || f.AsNew
+	if f.Kind == chaos.Move {
+		f.Kind = chaos.Stop
+	} else if f.Moves {
+		err = cmp.Or(err, p.need(given[optAndMove].Col(1), CanMove, true))
 	}
-	if l, err = p.cutMove(&f, l); err != nil {
+	if err != nil {
 		return f, err
 	}
 	a, err := p.parseAs(labKinds[l.First()], l)
@@ -138,7 +122,7 @@ func (p *parser) blockFault(l words.Line) (f chaos.Fault, err error) {
 		return f, err
 	case !ok || f.Kind == chaos.Bootstrap && step.Fault.V.State == chaos.Intact:
 		return f, words.Wrong(l.Col(1), "stop", "this block can only stop the service")
-	case step.For.V > 0 || step.Fault.V.Rule.For > 0 || step.Fault.V.Rule.ID != "":
+	case step.Fault.V.Rule.ID != "":
 		return f, words.Wrong(l.Col(0), "", `in this block, a fault has one "for" and no "as"`)
 	}
 	step.Fault.V.AsNew, step.Fault.V.Moves, step.Fault.V.To = f.AsNew, f.Moves, f.To

@@ -8,10 +8,15 @@ import (
 	"sync"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
 // Form is one form of a line, as the manual describes it.
-type Form struct{ Line, Meaning string }
+type Form struct {
+	Line, Meaning string
+	// Options are what a last word OPTIONS stands for.
+	Options words.Options
+}
 
 // Forms returns the forms of all lines that can follow the header of a suite.
 func Forms() []Form {
@@ -21,7 +26,7 @@ func Forms() []Form {
 			for _, r := range of[word].rows {
 				for line := range strings.SplitSeq(strings.ReplaceAll(r.line, `\|`, "|"), "`, `") {
 					if !of[word].header {
-						out = append(out, Form{line, link().ReplaceAllString(strings.ReplaceAll(r.meaning, "`", ""), "$1")})
+						out = append(out, Form{line, link().ReplaceAllString(strings.ReplaceAll(r.meaning, "`", ""), "$1"), of[word].options})
 					}
 				}
 			}

@@ -126,10 +126,9 @@ func TestOutageLine(t *testing.T) {
 func TestMistakesOfInterruptionsAndOutages(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"lab kill alice into start":                   "write the peers, a fixed time",
-		"lab kill alice 1s into":                      "write the peers, a fixed time",
-		"lab kill alice 1s into start torn":           "write the peers, a fixed time",
-		"lab kill alice 1s into starting":             `"starting" is not what a kill can interrupt`,
+		"lab kill alice into start":                   "write a fixed time",
+		"lab kill alice 1s into":                      "D into start|stop",
+		"lab kill alice 1s into starting":             "D into start|stop",
 		"lab outage alice | bob":                      "an outage has sides and a length",
 		"lab outage for 1m":                           "an outage has sides and a length",
 		"lab chaos outage when event joined for 1m":   "an outage has its own times",

@@ -146,6 +146,7 @@ func TestImageOrPeer(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ runner, src, peers string }{
 		{"process", "image app\nweb init", "image web"},
+		{"process", "image service\nweb init", "web"},
 		{"process", "image app:1\nweb init", "web"},
 		{"process", "image app\nstopsignal int\nweb init", "web"},
 		{"process", "image app\nready echo ok\nweb init", "web"},

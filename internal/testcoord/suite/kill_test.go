@@ -175,15 +175,12 @@ func TestChaosKillsProcesses(t *testing.T) {
 func TestKillMistakes(t *testing.T) {
 	t.Parallel()
 	for src, want := range map[string]string{
-		"peers alice\nlab kill alice torn process":                     `"process" spares the machine`,
-		"peers alice\nlab kill alice process silent":                   `"process" spares the machine`,
-		"peers alice\nlab kill alice silent silent":                    `already has "silent"`,
-		"peers alice bob\nlab kill alice process bob":                  `write all peers before "process"`,
-		"peers alice\nlab chaos freeze process for 1s":                 "this chaos kills none",
-		"peers alice process\nlab chaos process for 1s":                `no peer or group is named "process"`,
-		"peers alice\nlab chaos when event command process for 1s":     `write "process" before "when"`,
-		"peers alice\nlab chaos when members alive = 1 process for 1s": `write "process" before "when"`,
-		"peers alice\nlab chaos kill,process for 1s":                   `"process" is not a kind of chaos`,
+		"peers alice\nlab kill alice torn process":      `"process" spares the machine`,
+		"peers alice\nlab kill alice process silent":    `"process" spares the machine`,
+		"peers alice\nlab kill alice silent silent":     `already has "silent"`,
+		"peers alice\nlab chaos freeze process for 1s":  "this chaos kills none",
+		"peers alice process\nlab chaos process for 1s": `no peer or group is named "process"`,
+		"peers alice\nlab chaos kill,process for 1s":    `"process" is not a kind of chaos`,
 	} {
 		_, err := Parse("x.lab", []byte(src), Options{Table: chatTable(t), Runners: runners, Runner: "sim"})
 		if err == nil || !strings.Contains(err.Error(), want) {

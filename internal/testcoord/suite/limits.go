@@ -1,13 +1,12 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/expect"
@@ -24,68 +23,45 @@ type Limits struct {
 	// Spelled has these words as the suite spells them, or "".
 	Spelled string
 
-	counts, recovers bool // whether the line has Most and Recovery
+	counts bool // whether the line has Most
 }
 
-// isLimit reports whether the rest of a line begins with a limit. "at most" may also name a peer.
-func (p *parser) isLimit(l words.Line) bool {
-	return l.Is(0, "recovery") || l.Is(0, "keeping") ||
-		l.Is(0, "at") && l.Is(1, "most") && (l.Is(3, "down") || !p.declares("most"))
+// limits parses the limitOptions of a line.
+func (p *parser) limits(given words.Given) (a Limits, err error) {
+	a.Spelled, a.counts = given.Spelled(limitOptions...), given.Has(optMost)
+	if a.counts {
+		a.Most, err = given[optMost].Int(2)
+	}
+	if given.Has(optKeeping) && err == nil {
+		a.Keeping = new(words.Value[expect.Probe])
+		*a.Keeping, err = p.namedRule(given[optKeeping].After(1))
+	}
+	if given.Has(optRecovery) && !a.counts && a.Keeping == nil {
+		err = words.Wrong(given[optRecovery].Col(0), "", `"recovery" alone limits nothing; add "at most 1 down" or "keeping RULE"`)
+	}
+	return a, cmp.Or(err, given.Duration(optRecovery, 0, &a.Recovery))
 }
 
-// limit parses the limit at the start of a line, and returns the rest.
-func (p *parser) limit(a *Limits, l words.Line) (rest words.Line, err error) {
-	n, twice := 2, false
-	switch l.First() {
-	case "recovery":
-		twice, a.recovers = a.recovers, true
-		a.Recovery, err = l.Duration(1)
-	case "keeping":
-		if len(l.Words) < 2 || l.Is(1, "for") {
-			return l, words.Wrong(l.Col(1), "", "the name of a rule is missing: keeping one-ring")
-		}
-		var kept words.Value[expect.Probe]
-		kept, err = p.namedRule(l.Part(1, 2))
-		twice, a.Keeping = a.Keeping != nil, &kept
-	default:
-		n, twice, a.counts = 4, a.counts, true
-		if a.Most, err = l.Int(2); err == nil && !l.Is(3, "down") {
-			err = words.Wrong(l.Col(3), "", `after the number, write "down": at most 1 down`)
-		}
-	}
-	if err != nil {
-		return l, err
-	}
-	if twice {
-		return l, words.Wrong(l.Col(0), "", "the line already has %q; leave out one of the two", l.Part(0, n/2).Text())
-	}
-	raw := phrase.Each(l.Words[:n], func(w command.Word) string { return w.Raw })
-	a.Spelled = strings.TrimSpace(a.Spelled + " " + strings.Join(raw, " "))
-	return l.After(n), nil
-}
-
-// complete returns an error if the limits have a part without a meaning.
-func (a *Limits) complete(col int) error {
-	if a.recovers && !a.counts && a.Keeping == nil {
-		return words.Wrong(col, "", `"recovery" alone limits nothing; add "at most 1 down" or "keeping RULE"`)
-	}
-	return nil
-}
-
-// chaosAt parses "at WHO" at the start of a line, and returns the rest.
-func (p *parser) chaosAt(a *Chaos, l words.Line) (rest words.Line, err error) {
-	who, rest := words.Who(l.After(1))
+// targets parses the "at WHO" of chaos or churn, if the line has it.
+func (p *parser) targets(given words.Given, step string, at *words.Value[words.Peers]) (err error) {
+	l := given[optAt].After(1)
 	switch {
-	case a.hasAt:
-		return l, words.Wrong(l.Col(0), "", "the line already names its peers; write one list: at alice,bob")
-	case len(who.Words) == 0 || who.Is(0, "for") || who.Is(0, "others"):
-		return l, words.Wrong(l.Col(1), "", `after "at", write "once", "most N down", or peers: at alice,bob`)
+	case !given.Has(optAt):
+		return nil
+	case l.Is(0, "most") && !p.declares("most"):
+		return words.Wrong(l.Col(0), "", "write the limit like this: %s", optMost.Form)
+	case l.Is(0, "others"):
+		return words.Wrong(l.Col(0), "", `after "at", name the peers: at alice,bob`)
 	}
-	a.hasAt = true
-	p.atEnd(l, func() error { return p.enoughTargets(a, l.Col(1)) })
-	a.At, err = p.Names.Select(who)
-	p.selected = &a.At
-	return rest, err
+	*at, err = p.Names.Select(l)
+	p.selected = at
+	p.atEnd(l, func() error {
+		if n := len(at.V.Of(p.Names.Peers)); at.Known() && len(p.errs) == 0 && n < max(1, at.V.Any) {
+			return words.Wrong(l.Col(0), "", `"at" leaves %s for %s; name more`, phrase.Counted(n, "peer"), step)
+		}
+		return nil
+	})
+	return err
 }
 
 // allowsAFault returns an error if it is known before the run that the limits of chaos allow no fault.
@@ -98,21 +74,11 @@ func (p *parser) allowsAFault(a *Chaos, col int) error {
 	return nil
 }
 
-// enoughTargets returns an error if "at WHO" allows no fault. It needs all peers of the suite.
-func (p *parser) enoughTargets(a *Chaos, col int) error {
-	if err := p.enoughAt(a.At, "chaos", col); err != nil || !a.At.Known() || len(p.errs) > 0 {
-		return err
-	}
-	if slices.Equal(a.Kinds, []chaos.Kind{chaos.Router}) && len(p.suite.routed(a.At.V.Of(p.Names.Peers))) == 0 {
+// reachesARouter returns an error if "at WHO" allows no fault of routers. It needs all peers of the suite.
+func (p *parser) reachesARouter(a *Chaos, col int) error {
+	onlyRouters := slices.Equal(a.Kinds, []chaos.Kind{chaos.Router})
+	if onlyRouters && a.hasAt && a.At.Known() && len(p.errs) == 0 && len(p.suite.routed(a.At.V.Of(p.Names.Peers))) == 0 {
 		return words.Wrong(col, "", `"at" allows no fault, because none of these peers has a router`)
-	}
-	return nil
-}
-
-// enoughAt returns an error if "at WHO" leaves too few peers for a step. It needs all peers of the suite.
-func (p *parser) enoughAt(at words.Value[words.Peers], step string, col int) error {
-	if n := len(at.V.Of(p.Names.Peers)); at.Known() && len(p.errs) == 0 && n < max(1, at.V.Any) {
-		return words.Wrong(col, "", `"at" leaves %s for %s; name more`, phrase.Counted(n, "peer"), step)
 	}
 	return nil
 }

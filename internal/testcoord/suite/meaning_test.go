@@ -137,7 +137,7 @@ func TestTailsThatWouldPass(t *testing.T) {
 		"expect $n of all answer role = x", "expect $n of all answer role != x",
 		"expect alice never 1s output ~ /x/", "expect $n != x", "invariant at most 0 of all event elected role=x",
 	} {
-		for _, tail := range []string{"", ";", " ;", " // note", " //note", " /* note */", " within 1s", " or y", " for 2s"} {
+		for _, tail := range []string{"", " ;", " // note", " //note", " /* note */", " within 1s", " or y", " for 2s"} {
 			src := "peers alice bob\nn = 2\n" + line + tail + "\n"
 			if _, err := Parse("x.lab", []byte(src), Options{Table: fakeTable(nil)}); (err == nil) != (tail == "") {
 				t.Errorf("%s%s: got the error %v", line, tail, err)

@@ -27,7 +27,8 @@ type ExpectAgain struct {
 	Name   string
 	Limit  words.Value[time.Duration]
 	Factor words.Value[record.Number]
-	Slack  words.Value[amount]
+	Slack  words.Value[string]
+	Unit   record.Unit // of the measure, as its line gives it
 	Shown  words.Value[string]
 
 	source *Step // its Action is repeatable
@@ -42,7 +43,10 @@ type repeatable interface {
 // expectAgain parses a line from the name of the measure on.
 func (p *parser) expectAgain(l words.Line, m *expect.Measure, shown words.Value[string]) (_ any, err error) {
 	const usage = "expect measure sockets within 1m again <= 2x + 10"
-	e := &ExpectAgain{Name: m.Name, Limit: words.Known(5 * time.Second), Shown: shown, source: p.repeatable[m.Name]}
+	e := &ExpectAgain{
+		Name: m.Name, Limit: words.Known(5 * time.Second), Slack: words.Known("0"), Unit: m.Unit,
+		Shown: shown, source: p.repeatable[m.Name],
+	}
 	if e.source == nil {
 		return nil, words.Wrong(l.Col(0), "", "%s cannot be taken again; that needs a line such as: "+
 			"measure %[1]s of metric NAME, or measure %[1]s rate NAME for 10s", m.Name)
@@ -60,7 +64,8 @@ func (p *parser) expectAgain(l words.Line, m *expect.Measure, shown words.Value[
 		return nil, err
 	}
 	if l = l.After(3); l.Is(0, "+") {
-		e.Slack, err = readAmountOf(m, l, 1)
+		l = l.JoinUnit(1)
+		e.Slack, err = p.amount(l.After(1), m.Unit)
 		l = l.After(2)
 	}
 	return e, cmp.Or(err, l.Ends(0))
@@ -83,7 +88,8 @@ func (a *ExpectAgain) run(ctx context.Context, f *flow) error {
 	if before.Count == 0 {
 		return f.decide(record.Nothing(strings.TrimSuffix(a.Name+" has no earlier value: "+before.Why, ": ")))
 	}
-	if err := a.Slack.V.fits(before); err != nil && a.Slack.V.text != "" {
+	slack, err := amountFor(a.Slack.V, before, before.Unit, a.Unit)
+	if err != nil {
 		return err
 	}
 	f.begun()
@@ -95,7 +101,7 @@ func (a *ExpectAgain) run(ctx context.Context, f *flow) error {
 		if err != nil {
 			return err
 		}
-		v, waited := a.judge(before, now, silent), f.coord.Now()-began
+		v, waited := a.judge(before, now, silent, slack), f.coord.Now()-began
 		if v.Result == record.Held || waited >= a.Limit.V {
 			v.Gaps = slices.Concat(before.Gaps, now.Gaps, a.newcomers(f, before), f.coord.restartedSince(before, now))
 			return f.decide(v)
@@ -107,7 +113,7 @@ func (a *ExpectAgain) run(ctx context.Context, f *flow) error {
 }
 
 // judge compares the new value of each peer with its limit.
-func (a *ExpectAgain) judge(before, now record.Measure, silent []expect.Sample) record.Verdict {
+func (a *ExpectAgain) judge(before, now record.Measure, silent []expect.Sample, slack record.Number) record.Verdict {
 	if now.Count > 0 && now.Unit != before.Unit {
 		return expect.Uncomparable.Verdict("%s has values such as %s, and had %s", a.Name, now.Format(now.Min), before.Format(before.Min))
 	}
@@ -118,7 +124,7 @@ func (a *ExpectAgain) judge(before, now record.Measure, silent []expect.Sample) 
 	var peers, excess []string
 	for _, s := range now.Samples {
 		was := earlier[s.Peer].Value
-		if most := a.Factor.V*was + a.Slack.V.value; measure.Compare(s.Value, most) > 0 {
+		if most := a.Factor.V*was + slack; measure.Compare(s.Value, most) > 0 {
 			peers = append(peers, s.Peer)
 			excess = append(excess, fmt.Sprintf("%s has %s, and had %s, which allows %s", s.Peer, show(s.Value), show(was), show(most)))
 		}

@@ -35,18 +35,16 @@ func (p *parser) rate(l words.Line) (any, error) {
 		return nil, err
 	case !r.Metric.V.Grows():
 		return nil, words.Wrong(l.Col(0), "", "%s has no rate, because it can shrink; metrics that end in _total have one", r.Metric.V.Name)
-	case !l.Is(1, "for"):
-		return nil, words.Wrong(l.Col(1), "", "a duration is missing: %s", usage)
 	}
-	if r.Length, err = l.Duration(2); err != nil {
-		return nil, err
+	given, err := words.Options{optFor, expect.OptBy}.Parse(l.After(1))
+	if !given.Has(optFor) {
+		return nil, cmp.Or(err, words.Wrong(l.Col(1), "", "a duration is missing: %s", usage))
 	}
-	everyone := words.Known(words.Peers{All: true})
-	p.step.Peers = &everyone
-	if l = l.After(3); l.Is(0, "by") {
-		l, err = p.selectPeers(l.After(1))
+	p.step.Peers = new(words.Known(words.Peers{All: true}))
+	if given.Has(expect.OptBy) {
+		_, err = p.selectPeers(given[expect.OptBy].After(1))
 	}
-	if err := cmp.Or(err, l.Ends(0)); err != nil {
+	if err := cmp.Or(err, given.Duration(optFor, 1, &r.Length)); err != nil {
 		return nil, err
 	}
 	p.repeatable[r.Name] = p.step

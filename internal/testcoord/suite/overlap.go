@@ -3,8 +3,6 @@ package suite
 import (
 	"fmt"
 	"maps"
-	"path/filepath"
-	"regexp"
 	"slices"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -67,42 +65,7 @@ func settingsOf(s *program.Spec) map[string]setting {
 	return all
 }
 
-// checkUpgrade returns an error if "all", "any" or "others" would give one of these peers a version of
-// another program. A step that names the peer may mean that.
-func (s *Suite) checkUpgrade(who words.Peers, peers []string, version string) error {
-	peers = s.heirs(peers, version)
-	if len(who.Names) > 0 || len(peers) == 0 {
-		return nil
-	}
-	from, to := map[string]string{}, map[string]program.Line{}
-	for _, peer := range s.Peers {
-		own := s.Program.Of(peer)
-		from[peer], to[peer] = identity(own.Start, own.Image), own.Version(version)
-	}
-	for _, peer := range peers {
-		differs := func(other string) bool { return from[other] != from[peer] && slices.Equal(to[other], to[peer]) }
-		if i := slices.IndexFunc(s.Peers, differs); i >= 0 && from[peer] != identity(to[peer], "") {
-			return fmt.Errorf(`%s has another program than %s, but would get the same %s; `+
-				`leave it out with !%[1]s, or write "program %[3]s = …" in its block`, peer, s.Peers[i], version)
-		}
-	}
-	return nil
-}
-
 // heirs returns the peers whose block has a program, but leaves a version to earlier lines.
 func (s *Suite) heirs(peers []string, version string) []string {
 	return slices.DeleteFunc(slices.Clone(peers), func(peer string) bool { return !s.Program.Inherits(peer, version) })
-}
-
-// versionMark matches what tells the versions of a program apart, as in server-v1.2, old/server and app:latest.
-var versionMark = regexp.MustCompile(`[-_.]?(v?\d+|old|new)[/\\]?|:[^/\\]*$`)
-
-// identity returns the script or the file that a line runs, or else the image. Other arguments or another
-// version make no other program.
-func identity(start program.Line, image string) string {
-	name := image
-	if len(start) > 0 {
-		name = start[max(0, slices.IndexFunc(start, isCode))]
-	}
-	return filepath.Clean(versionMark.ReplaceAllString(name, ""))
 }

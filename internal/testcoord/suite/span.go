@@ -3,6 +3,7 @@ package suite
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -21,17 +22,18 @@ type Span struct {
 	Spelled string
 }
 
-// read parses "for D".
-func (s *Span) read(l words.Line) error {
-	if s.Spelled != "" {
-		return words.Wrong(l.Col(0), "", "the line already says %q", s.Spelled)
+// span parses "for D" or "between steps". step is how the line begins.
+func (p *parser) span(given words.Given, step string, s *Span) error {
+	s.Spelled, s.Between = given.Spelled(optFor, optBetween), given.Has(optBetween)
+	switch {
+	case s.Spelled == "":
+		return words.Wrong(p.current.Col(len(p.current.Words)), "", "%s must end: %s for 30s", strings.TrimPrefix(step, "lab "), step)
+	case !s.Between:
+		return given.Duration(optFor, 1, &s.For)
+	case given.Has(optFor):
+		return words.Wrong(given[optFor].Col(0), "", `the line already says "between steps"`)
 	}
-	length, err := l.Duration(1)
-	if err != nil {
-		return err
-	}
-	s.For, s.Spelled = length, "for "+l.Words[1].Raw
-	return nil
+	return p.between(given[optBetween])
 }
 
 // play runs a step that begins faults and ends them again.

@@ -16,11 +16,11 @@ func init() {
 
 // stall parses "stall WHO for D". In a block "faults", the length is cut off already.
 func (p *parser) stall(l words.Line) (any, error) {
-	l, length, err := cutFor(l)
+	l, length, err := p.cutFor(l)
 	if err != nil {
 		return nil, err
 	}
-	if length.Known() && length.V == 0 && !p.inside(listsFaults) {
+	if length == nil && !p.inside(listsFaults) {
 		return nil, words.Wrong(l.Col(len(l.Words)), "", "a stall must end: lab stall alice for 500ms")
 	}
 	return &Fault{words.Known(chaos.Fault{Kind: chaos.Stall}), length}, p.changed(l.After(1))

@@ -90,7 +90,7 @@ func TestWhatCannotBeCompared(t *testing.T) {
 		{" // expect all always 1s answer role < 100", "5", "1s", isBroken, ""},
 		{" // sometimes all answer role > 100", "1s", "2s", passesWithGap, "not true in this run"},
 		{" // sometimes 0 of all answer role > 100", "1s", "2s", passesWithGap, "not true in this run"},
-		{" // all status / expect all never 1s json role > 100", "250", "250", judgesNothing, `role is the text "250"`},
+		{" // all status / expect all never 1s json role > 100", "250", "250", isBroken, "role is 250"},
 		{" // all role / expect all never 1s json role = x", `{"role": "x"}`, "x", judgesNothing, ""},
 		{" // all status / expect all never 1s json error = x", "", "", passesWithGap, "there is no error in"},
 		{" // expect 0 of all metric temperature > 0", "", "", passesWithGap, "never a value"},

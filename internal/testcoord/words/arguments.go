@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/quantity"
 )
 
 // Word parses word i. If there is no such word, the error says what is missing, such as "a number".
@@ -28,14 +30,19 @@ func Word[T any](l Line, i int, missing string, parse func(text string) (T, erro
 }
 
 // Duration parses word i as a duration greater than 0.
-func (l Line) Duration(i int) (Value[time.Duration], error) {
+func (l Line) Duration(i int) (Value[time.Duration], error) { return l.DurationFrom(i, 1) }
+
+// DurationFrom parses word i as a duration of least or more.
+func (l Line) DurationFrom(i int, least time.Duration) (Value[time.Duration], error) {
 	if i < len(l.Words) && l.Part(i, i+1).UsesPeer() {
 		return Value[time.Duration]{}, Wrong(l.Col(i), "", "$SELF and $I do not work in a duration, which is the same for all peers")
 	}
 	return Word(l, i, "a duration such as 300ms, 1.5s or 2m", func(text string) (time.Duration, error) {
 		d, err := app.ParseDuration(text)
-		if err == nil && d == 0 {
+		if err == nil && d == 0 && least > 0 {
 			err = errors.New("a duration must be larger than 0")
+		} else if err == nil && d < least {
+			err = fmt.Errorf("this time must be at least %s", least)
 		}
 		return d, err
 	})
@@ -52,18 +59,17 @@ func (l Line) Int(i int) (Value[int], error) {
 	})
 }
 
-// Float parses word i as a number. If seconds is set, it also accepts a duration.
-func (l Line) Float(i int, seconds bool) (Value[float64], error) {
-	return Word(l, i, "a number", func(text string) (float64, error) {
-		n, err := strconv.ParseFloat(text, 64)
-		if d, notTime := app.ParseDuration(text); err != nil && seconds && notTime == nil {
-			n, err = d.Seconds(), nil
-		}
-		if err != nil || n != n {
-			return 0, fmt.Errorf("%q is not a number such as 3, 0.25 or 1e6", text)
-		}
-		return n, nil
-	})
+// JoinUnit makes one word of a number at i and the unit after it, as in 500 ms.
+func (l Line) JoinUnit(i int) Line {
+	if i+1 >= len(l.Words) || l.Words[i+1].Quoted || !quantity.IsUnit(l.Words[i+1].Text) {
+		return l
+	}
+	w, unit := l.Words[i], l.Words[i+1]
+	if q, ok := quantity.Parse(w.Text); ok && q.Kind == quantity.Number || w.Open {
+		w.Text, w.Raw = w.Text+" "+unit.Text, l.Src[w.Col-1:unit.Col-1]+unit.Raw
+		l.Words = slices.Concat(l.Words[:i], []command.Word{w}, l.Words[i+2:])
+	}
+	return l
 }
 
 // All returns all words as one text.

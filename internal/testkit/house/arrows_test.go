@@ -73,6 +73,7 @@ var walls = []wall{
 	{
 		from:   []string{"app"},
 		to:     []string{"internal"},
+		doors:  []string{"internal/lib/quantity"},
 		reason: "what applications implement does not depend on the rest",
 	},
 	{

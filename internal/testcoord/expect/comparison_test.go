@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestHoldsValue(t *testing.T) {
+func TestCompare(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		value, op, other string
@@ -19,7 +19,7 @@ func TestHoldsValue(t *testing.T) {
 		{"NaN", "<", "5", false},
 		{"NaN", "=", "NaN", true},
 	} {
-		if got, _ := (Text{Op: c.op, Want: c.other}).HoldsValue(c.value); got != c.want {
+		if got, _ := (Comparison{Op: c.op, Want: c.other}).Compare(c.value); got != c.want {
 			t.Errorf("%s %s %s: got %v, want %v", c.value, c.op, c.other, got, c.want)
 		}
 	}
@@ -38,7 +38,7 @@ func TestCutText(t *testing.T) {
 		{"=", "other", false, Compared}, {"!=", "other", true, Compared},
 		{"=", "one\ntwo", false, Unfit}, {"!=", "one\ntwo\nthree", false, Unfit}, {">", "1", false, Unfit},
 	} {
-		test := Text{Op: c.op, Want: c.want, Match: regexp.MustCompile(c.want)}
+		test := Comparison{Op: c.op, Want: c.want, Match: regexp.MustCompile(c.want)}
 		if holds, fit := test.judge(got, true); holds != c.holds || fit != c.fit {
 			t.Errorf("%s %q: got %t and the fit %d, want %t and %d", c.op, c.want, holds, fit, c.holds, c.fit)
 		}

@@ -1,0 +1,187 @@
+package expect
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/quantity"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// Comparison is "OP VALUE" or "~ /RE/", for answers, JSON, fields of events, metrics, measures and variables.
+type Comparison struct {
+	Op   string
+	Want string
+	// Exact is set if Want is in quotes, so that it equals only itself.
+	Exact bool
+	// Match is used instead of Want if Op is "~".
+	Match *regexp.Regexp
+	// Doubt is set if the end of the text looks like another part of the line.
+	Doubt string
+
+	// loose is set if Want has no quotes, and the check passes with every other text.
+	loose bool
+}
+
+// Compare compares quantities by their values, and everything else as text. Texts have no order.
+func (t Comparison) Compare(got string) (bool, error) {
+	if t.Op == "~" {
+		return t.Match.MatchString(got), nil
+	}
+	if order, ok := quantity.Compare(got, t.Want); ok {
+		return t.Accepts(order, got), nil
+	}
+	if t.orders() {
+		return false, fmt.Errorf("%s compares numbers or durations, not %q and %q", t.Op, phrase.Shorten(got), phrase.Shorten(t.Want))
+	}
+	equal := got == t.Want || !t.Exact && got == "null" && t.Want == "[]" // that is how Go encodes a nil slice
+	return t.Op == "=" && equal || t.Op == "!=" && !equal, nil
+}
+
+// Accepts judges a quantity, given its text and the result of comparing its value with that of Want.
+func (t Comparison) Accepts(order int, text string) bool {
+	if t.Exact && !t.orders() {
+		order = cmp.Or(order, strings.Compare(text, t.Want))
+	}
+	return Compares(t.Op, order)
+}
+
+// Holds is false for a value that cannot be compared.
+func (t Comparison) Holds(got string) bool {
+	holds, _ := t.Compare(got)
+	return holds
+}
+
+func (t Comparison) orders() bool { return strings.ContainsAny(t.Op, "<>") }
+
+// compares reports whether Compare can judge a text.
+func (t Comparison) compares(got string) bool {
+	_, err := t.Compare(got)
+	return err == nil
+}
+
+// cutNote ends the description of an answer that was too long.
+const cutNote = ", which is cut at about 1 MiB"
+
+// judge is like Compare, for a text that may be cut.
+func (t Comparison) judge(got string, cut bool) (holds bool, fit Fit) {
+	if cut {
+		return t.judgeCut(got)
+	}
+	holds, err := t.Compare(got)
+	if err != nil {
+		return false, Unfit
+	}
+	return holds, t.fitOfText(got)
+}
+
+// fitOfText returns Near for "leader" if Want is "leader, really" or "/leader/". findTail cannot know each such end.
+func (t Comparison) fitOfText(got string) Fit {
+	end, begins := strings.CutPrefix(t.Want, got)
+	if t.loose && got != "" && (begins && strings.IndexAny(end, " ,;#") == 0 || t.Want == "/"+got+"/") {
+		return Near
+	}
+	return Compared
+}
+
+// Gaps returns the gap of a check that has passed with a value of no peer, if only a part of the text fits.
+func (t Comparison) Gaps(got string) []record.Gap {
+	if t.fitOfText(got) != Near {
+		return nil
+	}
+	return []record.Gap{record.Uncompared.At(nil, "it is %s%s", record.Quoted(got), t.misfit(Near, false))}
+}
+
+// judgeCut judges a text of which only the start is known. That can prove a match or a difference, but neither
+// their absence nor equality.
+func (t Comparison) judgeCut(got string) (holds bool, fit Fit) {
+	start := got[:max(0, strings.LastIndexByte(got, '\n'))] // without the notice
+	switch {
+	case t.Op == "~":
+		// A match that reaches the cut may rest on $ or \b.
+		at := t.Match.FindStringIndex(start)
+		if len(at) > 1 && (at[1] < len(start) || !strings.ContainsAny(t.Match.String(), `$\`)) {
+			return true, Compared
+		}
+	case !t.orders() && !strings.HasPrefix(t.Want, start):
+		return t.Op == "!=", Compared
+	}
+	return false, Unfit
+}
+
+// misfit ends the description of a text that does not fit the test. Otherwise, it is "".
+func (t Comparison) misfit(fit Fit, cut bool) string {
+	switch {
+	case fit == Near:
+		return ", but the line has " + inQuotes(t.Want) + "; put that in quotes if you mean all of it"
+	case fit != Unfit:
+		return ""
+	case cut:
+		return cutNote
+	}
+	return fmt.Sprintf(", which %s cannot compare with %s", t.Op, t.Want)
+}
+
+// Seen returns the description of a text that was compared, with the doubt about the line if there is one.
+func (t Comparison) Seen(description, got string) string {
+	if t.Doubt == "" || t.Holds(got) != (t.Op == "!=") { // the text has the tail
+		return description
+	}
+	return description + "; " + t.Doubt
+}
+
+// ReadComparison parses "OP VALUE" or "~ /RE/". example appears in the error if OP is missing.
+func (env *Env) ReadComparison(l words.Line, example string) (Comparison, error) {
+	return env.readComparison(l, example, likely)
+}
+
+// readComparison is ReadComparison for tails with at least these odds. A tail makes the text differ from the real one.
+// If the check would pass because of that, the line is refused. Otherwise, a failure mentions the tail.
+func (env *Env) readComparison(l words.Line, example string, least odds) (t Comparison, err error) {
+	value := l.After(1)
+	if l.Is(0, "~") && len(l.Words) > 1 {
+		t.Op = "~"
+		t.Match, err = value.Regexp()
+	} else if t.Op, err = l.Operator(example); err == nil {
+		t.Want, t.Exact = value.Text(), slices.ContainsFunc(value.Words, hasQuotes)
+		t.loose = env.passesWithTail(t.Op) && !slices.ContainsFunc(value.Words, func(w command.Word) bool { return w.Quoted })
+	}
+	end := findTail(t.Op, value)
+	switch {
+	case end.odds < least && t.orders() && !value.HasVariables() && !t.compares(t.Want):
+		return t, words.Wrong(value.Col(0), "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
+	case t.Op == "" || end.odds < least:
+		return t, err
+	case t.orders():
+		return t, end.wrong()
+	}
+	t.Doubt = end.doubt(t.Op + " " + inQuotes(value.Unquoted()))
+	mayBeText := t.loose && end.Is(0, ";") && !strings.HasSuffix(t.Want, " ;") // as in SQL; the run notices an answer that lacks only this sign
+	if end.odds == certain || env.passesWithTail(t.Op) && !mayBeText {
+		err = words.Wrong(end.Col(0), "", "%s", t.Doubt)
+	}
+	return t, err
+}
+
+// passesWithTail reports whether a check passes if no real text equals or matches the one after its operator.
+func (env *Env) passesWithTail(op string) bool { return env.negated != (op == "!=") }
+
+// ReadBound parses "OP QUANTITY" for a metric or a measure. With run-time variables, only Op is set.
+func ReadBound(l words.Line, example string) (t Comparison, err error) {
+	l = l.JoinUnit(1)
+	t.Op, err = l.Operator(example)
+	want, errWant := words.Word(l, 1, "a number", func(text string) (string, error) { return text, nil })
+	t.Want, t.Exact = want.V, slices.ContainsFunc(l.Words, hasQuotes)
+	return t, cmp.Or(err, errWant, l.Ends(2))
+}
+
+// quotes are the signs that can open a quote.
+const quotes = `"'“”„‘’‚«»`
+
+func hasQuotes(w command.Word) bool { return strings.IndexAny(w.Raw, quotes) == 0 }

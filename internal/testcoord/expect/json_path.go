@@ -1,0 +1,82 @@
+package expect
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+)
+
+// Path selects a value in JSON. Its steps are field names, indexes such as "[0]", and "[]" for each element.
+type Path struct {
+	Text  string
+	Steps []string
+}
+
+var pathStep = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\.?([A-Za-z_][\w-]*|\[\d{0,6}\])`) })
+
+// readPath parses paths such as ., name, [0].name, a.b[2] and peers[].name.
+func readPath(text string) (Path, error) {
+	p := Path{Text: text}
+	for rest := text; rest != "" && p.Text != "."; {
+		m := pathStep().FindStringSubmatch(rest)
+		if m == nil {
+			return p, fmt.Errorf("%q is not a path like . or [0].name", text)
+		}
+		p.Steps, rest = append(p.Steps, m[1]), rest[len(m[0]):]
+	}
+	return p, nil
+}
+
+// find returns the value at a path in a JSON document. It returns strings without quotes, and other
+// values as JSON.
+func find(doc string, path Path) (value string, err error) {
+	if doc == "" {
+		return "", errors.New("the last command had no result")
+	}
+	raw := follow(json.RawMessage(doc), path.Steps)
+	if raw == nil {
+		return "", fmt.Errorf("there is no %s in %s", path.Text, phrase.Shorten(doc))
+	}
+	if json.Unmarshal(raw, &value) == nil && string(raw) != "null" {
+		return value, nil
+	}
+	return string(raw), nil
+}
+
+// follow returns nil if there is no such value. A table is a list of rows, so a field of a list is a column.
+func follow(raw json.RawMessage, steps []string) json.RawMessage {
+	if raw == nil || len(steps) == 0 {
+		return raw
+	}
+	var list []json.RawMessage
+	isList := json.Unmarshal(raw, &list) == nil // null is an empty list
+	switch step := steps[0]; {
+	case step == "[]" && isList:
+		return followEach(list, steps[1:])
+	case step[0] == '[':
+		if i, err := strconv.Atoi(strings.Trim(step, "[]")); err == nil && i < len(list) {
+			return follow(list[i], steps[1:])
+		}
+		return nil
+	case list != nil:
+		return followEach(list, steps)
+	}
+	var object map[string]json.RawMessage
+	_ = json.Unmarshal(raw, &object) // other values have no fields
+	return follow(object[steps[0]], steps[1:])
+}
+
+func followEach(list []json.RawMessage, steps []string) json.RawMessage {
+	found := phrase.Each(list, func(element json.RawMessage) string { return string(follow(element, steps)) })
+	if slices.Contains(found, "") {
+		return nil
+	}
+	return json.RawMessage("[" + strings.Join(found, ",") + "]")
+}

@@ -1,0 +1,96 @@
+package suite
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/quantity"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+func option(form, meaning string) words.Option { return words.Option{Form: form, Meaning: meaning} }
+
+// The options of faults.
+var (
+	optFor      = option("for D", "sets how long it lasts")
+	optBetween  = option("between steps", "injects faults only between the steps of the whole suite, in place of `for`")
+	optAt       = option("at WHO", "hits only these peers")
+	optAtOnce   = option("at once", "begins the first fault with the step")
+	optEvery    = option("every D", "sets the mean time between faults")
+	optLongest  = option("longest D", "limits the length of each fault")
+	optWhen     = option("when PREDICATE", "hits peers at which this is true")
+	optMost     = option("at most N down", "limits the peers that are killed, frozen or cut off")
+	optRecovery = option("recovery D", "counts a peer as down for this long after it is back")
+	optKeeping  = option("keeping NAME", "needs this rule to hold over the peers that remain")
+	optProcess  = option(chaos.Process, "kills only the process, so that its writes stay")
+	optTorn     = option(chaos.Torn, "keeps a random part of the writes that are not synced")
+	optSilent   = option(chaos.Silent, "leaves the connections half open")
+	optInto     = option("D into start|stop", "starts or stops the peer, and kills it after D")
+	optAsNew    = option("as new", "lets peers return without their files")
+	optTo       = option("to PEER", "takes the address that PEER had")
+	optUp       = option("up D", "sets the mean time for which a peer runs")
+	optDown     = option("down D", "sets the mean time for which it is away")
+	optShape    = option("shape K", "makes these times Weibull; real systems have 0.3 to 0.6")
+	optStop     = option("stop", "lets peers leave gracefully, instead of killing them")
+	optAtTime   = option("at D", "sets when a fault of a block begins")
+	optAndMove  = option("and move", "lets a killed peer return at another address")
+
+	limitOptions  = words.Options{optMost, optRecovery, optKeeping}
+	faultsOptions = words.Options{optFor, optBetween, optMost, optRecovery, optKeeping}
+	chaosOptions  = slices.Concat(faultsOptions, words.Options{optAtOnce, optAt, optEvery, optLongest, optWhen, optProcess})
+	churnOptions  = words.Options{optUp, optDown, optFor, optShape, optAt, optStop, optAsNew}
+	killOptions   = words.Options{optFor, optProcess, optTorn, optSilent, optInto}
+)
+
+// lengthOf parses the "for D" of a fault. It returns nil if the line has none.
+func lengthOf(given words.Given) (length *words.Value[time.Duration], err error) {
+	if given.Has(optFor) {
+		length = new(words.Value[time.Duration])
+	}
+	return length, given.Duration(optFor, 0, length)
+}
+
+// cutFor is like lengthOf for a line without other options, and also returns its other words.
+func (p *parser) cutFor(l words.Line) (words.Line, *words.Value[time.Duration], error) {
+	l, given, errCut := words.Options{optFor}.Cut(l, p.declares)
+	length, err := lengthOf(given)
+	return l, length, cmp.Or(errCut, err)
+}
+
+// beforeTimes has the words that a duration follows, by the first word of a line. "" stands for commands.
+var beforeTimes = map[string]string{
+	"lab":    "for at every longest recovery up down sleep slow latency",
+	"faults": "for recovery", "workload": "for", "measure": "for within after", "timeout": "timeout",
+	"expect": "within never always", "sometimes": "within never always", "invariant": "within", "retry": "within",
+	"cleanup": "within", "parallel": "within", "": "within",
+}
+
+// joinUnits makes one word of each duration such as 500 ms, and notes the durations without a unit.
+// It leaves the commands and the texts of a line alone.
+func (p *parser) joinUnits(l words.Line, keyword string) words.Line {
+	before := strings.Fields(beforeTimes[keyword])
+	for i := 1; i < len(l.Words) && (keyword == "lab" || keyword == "measure" || !isComparing(l.Words[i])); i++ {
+		isTime := slices.Contains(before, l.Words[i-1].Raw)
+		next, _ := p.Table.Find(l.Words[i+1:])
+		if (isTime && next == nil || keyword == "lab") && !p.declares(l.After(i+1).First()) {
+			l = l.JoinUnit(i)
+		}
+		if isTime {
+			p.noteBareNumber(l.After(i))
+		}
+		if spec, _ := p.Table.Find(l.Words[i:]); spec != nil && (keyword == "" || keyword == "retry") {
+			break
+		}
+	}
+	return l
+}
+
+// noteBareNumber warns if the first word is a number that stands for a duration.
+func (p *parser) noteBareNumber(l words.Line) {
+	if q, ok := quantity.Parse(l.First()); ok && q.Kind == quantity.Number && q.Value != 0 {
+		p.note(l, "%s has no unit, so it means seconds; write %[1]ss or %[1]sms", l.First())
+	}
+}

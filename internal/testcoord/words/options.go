@@ -1,0 +1,144 @@
+package words
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
+)
+
+// Option is a part of a line that may stand anywhere after its keyword, such as "at most N down". In
+// its form, a word in capitals stands for a value, and a|b for one of some words. WHO may be several words.
+type Option struct{ Form, Meaning string }
+
+// Options is the table of a keyword. If several options fit, the first counts.
+type Options []Option
+
+// Given has the words of the options that a line has.
+type Given map[Option]Line
+
+// Cut returns the options of a line, and its other words. isName reports whether a word names a peer, and
+// so begins no option that could be a list of peers. It may be nil.
+func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given Given, err error) {
+	rest, given = l, Given{}
+	rest.Words = nil
+	for len(l.Words) > 0 {
+		o, n := all.First(l)
+		word := l.First()
+		if _, err := l.Duration(0); err != nil && n > 0 {
+			word = o.keyword() // it follows the time in "D into start"
+		}
+		name := isName != nil && slices.Contains(all.Keywords(), word) && isName(word)
+		if last, m := all.First(l.After(n - min(n, 1))); n > 1 && last.lasts(l.After(n-1), m) {
+			n = 0 // its value is missing, as in "recovery for 1s"
+		}
+		switch {
+		case name && !o.overrides(l, n), n == 0 && len(all.begunBy(l)) == 0:
+			rest.Words, n = append(rest.Words, l.Words[0]), 1
+		case n == 0:
+			return rest, nil, Wrong(l.Col(0), "", "write %q like this: %s", l.First(), all.begunBy(l))
+		case given.Has(o):
+			return rest, nil, Wrong(l.Col(0), "", "the line already has %q; leave out one of the two", given.Spelled(o))
+		default:
+			given[o] = l.Part(0, n)
+		}
+		l = l.After(n)
+	}
+	return rest, given, nil
+}
+
+// Parse is like Cut, for a line that has only options.
+func (all Options) Parse(l Line) (Given, error) {
+	rest, given, err := all.Cut(l, nil)
+	if len(rest.Words) > 0 {
+		hint := phrase.Nearest(rest.First(), all.Keywords())
+		return nil, Wrong(rest.Col(0), hint, "unexpected %q; the options of this line are: %s", rest.Words[0].Raw, all)
+	}
+	return given, err
+}
+
+// First returns the option with which a line begins, and its number of words. That is 0 if there is none.
+func (all Options) First(l Line) (Option, int) {
+	for _, o := range all {
+		if n := o.length(l); n > 0 {
+			return o, n
+		}
+	}
+	return Option{}, 0
+}
+
+func (o Option) length(l Line) (n int) {
+	for part := range strings.FieldsSeq(o.Form) {
+		switch {
+		case n == len(l.Words):
+			return 0
+		case part == "WHO":
+			who, _ := Who(l.After(n))
+			n += len(who.Words)
+		case isValue(part), canBeKeyword(l.Words[n], n) && slices.Contains(strings.Split(part, "|"), l.Words[n].Text):
+			n++
+		default:
+			return 0
+		}
+	}
+	return n
+}
+
+// overrides reports whether the first n words are this option, although a peer has the name of the first.
+func (o Option) overrides(l Line, n int) bool {
+	if strings.HasSuffix(o.Form, " D") {
+		return o.lasts(l, n)
+	}
+	return n > 1 && isValue(o.Form[len(o.Form)-1:]) && n == len(l.Words)
+}
+
+// lasts reports whether the option ends in a duration, and the first n words do too.
+func (o Option) lasts(l Line, n int) bool {
+	if n == 0 || !strings.HasSuffix(o.Form, " D") {
+		return false
+	}
+	_, err := l.DurationFrom(n-1, 0)
+	return err == nil
+}
+
+// canBeKeyword is false for a word in quotes, and for a param that would begin an option.
+func canBeKeyword(w command.Word, at int) bool { return !w.Quoted || at > 0 && w.Raw[0] == '$' }
+
+func isValue(part string) bool { return part == strings.ToUpper(part) }
+
+// keyword returns the first word of the form that is no value.
+func (o Option) keyword() string { return slices.DeleteFunc(strings.Fields(o.Form), isValue)[0] }
+
+// Keywords returns the words by which the options are known.
+func (all Options) Keywords() []string { return phrase.Each(all, Option.keyword) }
+
+func (all Options) begunBy(l Line) Options {
+	return slices.DeleteFunc(slices.Clone(all), func(o Option) bool { return !l.Is(0, o.keyword()) })
+}
+
+// String lists the forms.
+func (all Options) String() string {
+	return strings.Join(phrase.Each(all, func(o Option) string { return o.Form }), ", ")
+}
+
+// Has reports whether the line has an option.
+func (g Given) Has(o Option) bool { return len(g[o].Words) > 0 }
+
+// Spelled returns those of some options that the line has, as they were typed.
+func (g Given) Spelled(options ...Option) string {
+	var typed []command.Word
+	for _, o := range options {
+		typed = append(typed, g[o].Words...)
+	}
+	return strings.Join(phrase.Each(typed, func(w command.Word) string { return w.Raw }), " ")
+}
+
+// Duration parses the D of an option into to, if the line has the option.
+func (g Given) Duration(o Option, least time.Duration, to *Value[time.Duration]) (err error) {
+	if g.Has(o) {
+		*to, err = g[o].DurationFrom(slices.Index(strings.Fields(o.Form), "D"), least)
+	}
+	return err
+}
