@@ -41,7 +41,7 @@ func (p *parser) add(l words.Line) (any, error) {
 	return a, nil
 }
 
-func (a *Add) run(ctx context.Context, f *flow) error {
+func (f *flow) runAdd(ctx context.Context, a *Add) error {
 	f.last = a.Names
 	err := f.coord.Add(ctx, a.Names)
 	if err == nil && f.tell != nil && f.coord.suite.NeedsInit() {
@@ -55,7 +55,7 @@ func (s *Suite) Starting() []string { return phrase.Without(s.Peers, s.Added) }
 
 // prepareAdded gets machines for the peers that typed lines add.
 func (c *Coordinator) prepareAdded() error {
-	for _, name := range phrase.Without(c.suite.parser.suite.Added, c.Names()) {
+	for _, name := range phrase.Without(c.suite.Current().Added, c.Names()) {
 		if c.suite.linksAll {
 			return fmt.Errorf("all peers get their links before the run; write \"lab add %s\" into the suite", name)
 		}

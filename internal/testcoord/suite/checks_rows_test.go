@@ -180,14 +180,13 @@ func stepChecks() []check {
 func ruleChecks() (all []check) {
 	const count, compare = `[at most\|least] N of WHO [within\|always D] CONDITION`, `WHO [within\|always D] agree on VALUE`
 	for _, f := range []struct {
-		form              ruleForm
 		who, right, wrong string
 	}{
-		{exactly, "[1] of [trio]", "ynn", "yny"}, // too many
-		{exactly, "[2] of [trio]", "yny", "ynn"}, // too few
-		{atMost, "at most [1] of [trio]", "ynn", "yny"},
-		{atLeast, "at least [2] of [trio]", "yny", "ynn"},
-		{agree, "[trio]", "yyy", "yyn"},
+		{"[1] of [trio]", "ynn", "yny"}, // too many
+		{"[2] of [trio]", "yny", "ynn"}, // too few
+		{"at most [1] of [trio]", "ynn", "yny"},
+		{"at least [2] of [trio]", "yny", "ynn"},
+		{"[trio]", "yyy", "yyn"},
 	} {
 		for _, s := range []struct {
 			condition, value string
@@ -199,10 +198,10 @@ func ruleChecks() (all []check) {
 			{"event [voted] choice=[yes]", "event [voted] [choice]", votes},
 			{"event [voted] choice=[yes] per [term]", "event [voted] [choice] per [term]", votes},
 		} {
-			what := pick(f.form == agree, "agree on "+s.value, s.condition)
+			what := pick(f.who == "[trio]", "agree on "+s.value, s.condition)
 			add := func(line, form string, span span) {
 				all = append(all, check{
-					line: line, covers: []string{form, pick(f.form == agree, compare, count)},
+					line: line, covers: []string{form, pick(f.who == "[trio]", compare, count)},
 					sign: s.sign, right: f.right, wrong: f.wrong, span: span,
 				})
 			}

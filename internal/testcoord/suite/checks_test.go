@@ -3,7 +3,6 @@ package suite
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -69,11 +68,10 @@ var noChecks = []string{
 // TestEveryWordHasItsChecks fails for a new word, or a new form of a line, until a check covers it.
 func TestEveryWordHasItsChecks(t *testing.T) {
 	t.Parallel()
-	lines := func(rows []row) []string { return phrase.Each(rows, func(r row) string { return r.line }) }
-	needed := lines(ruleRows)
-	for _, word := range phrase.Without(firstWords(), noChecks) {
-		if needed = append(needed, lines(kinds[word].rows)...); len(kinds[word].rows) == 0 {
-			needed = append(needed, word)
+	needed := RuleForms()
+	for word, forms := range Keywords() {
+		if !slices.Contains(noChecks, word) {
+			needed = append(needed, pick(len(forms) == 0, []string{word}, forms)...)
 		}
 	}
 	for _, word := range expect.Words {
@@ -84,7 +82,7 @@ func TestEveryWordHasItsChecks(t *testing.T) {
 	for _, name := range invariant.Names() {
 		needed = append(needed, "invariant "+name)
 	}
-	for _, name := range slices.AppendSeq(workload.Names(), maps.Keys(requestsOf)) {
+	for _, name := range append(workload.Names(), workload.Register, workload.Set) {
 		needed = append(needed, "workload "+name)
 	}
 	var covered []string

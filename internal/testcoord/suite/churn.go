@@ -65,7 +65,7 @@ func parseShape(text string) (float64, error) {
 		chaos.MinShape, chaos.MaxShape, text)
 }
 
-func (a *Churn) run(ctx context.Context, f *flow) error {
+func (f *flow) runChurn(ctx context.Context, a *Churn) error {
 	return f.play(ctx, a.Span, Limits{}, fault.Churn{
 		Churn: chaos.Churn{Up: a.Up.V, Down: a.Down.V, Shape: a.Shape.V},
 		Rand:  f.random("churn", a.number), Targets: f.targets(a.At.V), Departure: a.departure,

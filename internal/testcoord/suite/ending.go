@@ -44,7 +44,7 @@ type ruleVerdict struct {
 }
 
 // forTheEnd returns the number of invariants and cleanup blocks.
-func (s *Suite) forTheEnd() int { return len(s.Invariants) + len(s.Rules) + len(s.Cleanup) }
+func forTheEnd(s *Suite) int { return len(s.Invariants) + len(s.Rules) + len(s.Cleanup) }
 
 // expectEnd takes the lines that a suite has gained since before. Rules watch the peers from now on. They
 // call abort if they have a mistake that only the peers can find.
@@ -63,7 +63,7 @@ func (c *Coordinator) expectEnd(ctx context.Context, before, now *Suite, abort f
 		held := heldRule{r, make(chan struct{}), make(chan ruleVerdict, 1)}
 		e.due.rules = append(e.due.rules, held)
 		go func() { // reachEnd waits for this goroutine
-			v := r.hold(ctx, c, held.stop)
+			v := c.holdInvariant(ctx, r, held.stop)
 			held.verdict <- ruleVerdict{v, context.Cause(ctx)}
 			if v.Result == record.Undecided {
 				abort()

@@ -129,7 +129,7 @@ func (p *parser) blockFault(l words.Line, given words.Given) (f chaos.Fault, err
 	return step.Fault.V, nil
 }
 
-func (a *Faults) run(ctx context.Context, f *flow) error {
+func (f *flow) runFaults(ctx context.Context, a *Faults) error {
 	list, present := slices.Clone(a.List), f.coord.Present()
 	for i := range list {
 		if k := list[i].Kind; !k.OfNetwork() && k != chaos.Bootstrap {

@@ -42,3 +42,12 @@ var link = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\[(
 func RuleForms() []string {
 	return phrase.Each(ruleRows, func(r row) string { return r.line })
 }
+
+// Keywords returns the words that can begin a line, each with its forms in the manual.
+func Keywords() map[string][]string {
+	forms := map[string][]string{}
+	for _, word := range firstWords() {
+		forms[word] = phrase.Each(kinds[word].rows, func(r row) string { return r.line })
+	}
+	return forms
+}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
 // Live runs lines that people type while a suite runs, as if the suite continued with them. Only one
@@ -31,9 +32,9 @@ func (c *Coordinator) Live(tell func(record.Change)) Live {
 // Invariants and cleanup blocks have their turn at the end of the run, after RunOptions.Keep.
 func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
 	c := l.flow.coord
-	before, now := *c.suite.parser.suite, c.suite.parser.suite
+	before, now := *c.suite.Current(), c.suite.Current()
 	forget, err := c.suite.parse(text)
-	if err == nil && l.Visiting && now.forTheEnd() > before.forTheEnd() {
+	if err == nil && l.Visiting && forTheEnd(now) > forTheEnd(&before) {
 		err = errors.New("this line needs the end of a run; write it into the suite, or use expect")
 	}
 	if err == nil && l.Visiting && !c.opt.Trace && c.suite.mentions.Extras().Traced {
@@ -70,6 +71,15 @@ func (s *Suite) Lacks(line string) bool {
 	forget()
 	mistakes, _ := errors.AsType[Errors](err)
 	return slices.ContainsFunc(mistakes, func(m *Error) bool { return m.Col > len(line) })
+}
+
+// Current returns the suite with the lines that ParseMore has added. Its steps are those of the latest text.
+func (s *Suite) Current() *Suite { return s.parser.suite }
+
+// StepAt returns a line of the suite's files. One that is no step has no action.
+func (s *Suite) StepAt(source expect.Source) (*Step, bool) {
+	step, found := s.parser.written[source]
+	return step, found
 }
 
 // typed reports whether the parser reads lines of Live, and not the file of the suite.

@@ -31,13 +31,7 @@ type ExpectAgain struct {
 	Unit   record.Unit // of the measure, as its line gives it
 	Shown  words.Value[string]
 
-	source *Step // its Action is repeatable
-}
-
-// repeatable is a step that measures one value at each peer.
-type repeatable interface {
-	// again measures at the peers of the flow, and records nothing. silent has the running peers without an answer.
-	again(ctx context.Context, f *flow) (m record.Measure, silent []expect.Sample, err error)
+	source *Step // it measures a value or a rate
 }
 
 // expectAgain parses a line from the name of the measure on.
@@ -80,7 +74,7 @@ func readFactor(text string) (record.Number, error) {
 	return record.Number(n), nil
 }
 
-func (a *ExpectAgain) run(ctx context.Context, f *flow) error {
+func (f *flow) runExpectAgain(ctx context.Context, a *ExpectAgain) error {
 	if err := f.coord.measuring.await(ctx, a.Name); err != nil {
 		return err
 	}
@@ -97,13 +91,13 @@ func (a *ExpectAgain) run(ctx context.Context, f *flow) error {
 	defer func() { f.trace.Add(at.trace) }()
 	at.names = phrase.Each(largestOfEach(before), func(s record.Sample) string { return s.Peer })
 	for began := f.coord.Now(); ; {
-		now, silent, err := a.source.Action.(repeatable).again(ctx, at)
+		now, silent, err := at.measureAgain(ctx, a.source)
 		if err != nil {
 			return err
 		}
-		v, waited := a.judge(before, now, silent, slack), f.coord.Now()-began
+		v, waited := judgeAgain(a, before, now, silent, slack), f.coord.Now()-began
 		if v.Result == record.Held || waited >= a.Limit.V {
-			v.Gaps = slices.Concat(before.Gaps, now.Gaps, a.newcomers(f, before), f.coord.restartedSince(before, now))
+			v.Gaps = slices.Concat(before.Gaps, now.Gaps, f.newcomers(a, before), f.coord.restartedSince(before, now))
 			return f.decide(v)
 		}
 		if err := sleep.For(ctx, min(max(time.Second, waited/4), a.Limit.V-waited)); err != nil {
@@ -112,8 +106,8 @@ func (a *ExpectAgain) run(ctx context.Context, f *flow) error {
 	}
 }
 
-// judge compares the new value of each peer with its limit.
-func (a *ExpectAgain) judge(before, now record.Measure, silent []expect.Sample, slack record.Number) record.Verdict {
+// judgeAgain compares the new value of each peer with its limit.
+func judgeAgain(a *ExpectAgain, before, now record.Measure, silent []expect.Sample, slack record.Number) record.Verdict {
 	if now.Count > 0 && now.Unit != before.Unit {
 		return expect.Uncomparable.Verdict("%s has values such as %s, and had %s", a.Name, now.Format(now.Min), before.Format(before.Min))
 	}
@@ -170,7 +164,7 @@ func byPeer(samples []record.Sample) map[string]record.Sample {
 }
 
 // newcomers returns a gap for the peers that a measure of all has not asked, because they were down or not added yet.
-func (a *ExpectAgain) newcomers(f *flow, before record.Measure) []record.Gap {
+func (f *flow) newcomers(a *ExpectAgain, before record.Measure) []record.Gap {
 	which, err := a.source.Peers.Bind(f.vars)
 	if err != nil || !which.All || which.Any > 0 {
 		return nil
@@ -201,4 +195,15 @@ func (c *Coordinator) restartedSince(before, now record.Measure) []record.Gap {
 	}
 	const text = "a restart hides what had leaked before it at %s"
 	return []record.Gap{record.Unmeasured.At(names, text, phrase.JoinFirst(names, 5, ", ")).About("restart")}
+}
+
+// measureAgain repeats a step at the peers of the flow, and records nothing. silent has the peers without an answer.
+func (f *flow) measureAgain(ctx context.Context, s *Step) (m record.Measure, silent []expect.Sample, err error) {
+	switch a := s.Action.(type) {
+	case *Rate:
+		m, err = f.takeRate(ctx, a)
+	case *MeasureValue:
+		m, _, silent, err = f.takeValue(ctx, a)
+	}
+	return m, silent, err
 }

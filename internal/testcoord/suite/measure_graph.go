@@ -39,7 +39,7 @@ func (p *parser) graph(l words.Line) (_ any, err error) {
 	return g, err
 }
 
-func (g *Graph) run(ctx context.Context, f *flow) error {
+func (f *flow) runGraph(ctx context.Context, g *Graph) error {
 	c := f.coord
 	names := phrase.Each(measure.GraphParts, func(part measure.Part) string { return g.Name + part.Suffix })
 	defer c.measuring.begin(names...)()

@@ -51,13 +51,13 @@ func (p *parser) rate(l words.Line) (any, error) {
 	return r, p.addMeasures(l, &expect.Measure{Name: r.Name, Unit: record.PerSecond, Step: true, Metric: r.Metric.V.Name})
 }
 
-func (r *Rate) run(ctx context.Context, f *flow) (err error) {
+func (f *flow) runRate(ctx context.Context, r *Rate) (err error) {
 	defer f.coord.measuring.begin(r.Name)()
 	if f.names, err = f.ratePeers(); err != nil {
 		return err
 	}
 	away := f.coord.away(f.names)
-	m, err := r.take(ctx, f)
+	m, err := f.takeRate(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -70,13 +70,8 @@ func (r *Rate) run(ctx context.Context, f *flow) (err error) {
 	return nil
 }
 
-func (r *Rate) again(ctx context.Context, f *flow) (record.Measure, []expect.Sample, error) {
-	m, err := r.take(ctx, f)
-	return m, nil, err
-}
-
-// take measures the rate at the peers of the flow.
-func (r *Rate) take(ctx context.Context, f *flow) (record.Measure, error) {
+// takeRate measures the rate at the peers of the flow.
+func (f *flow) takeRate(ctx context.Context, r *Rate) (record.Measure, error) {
 	counters, atRisk := make([]*counter, len(f.names)), f.tell != nil || f.coord.suite.changesLab()
 	err := f.each(func(_ *flow, i int) error {
 		bound, err := words.BindAll(r, f.varsAt(f.names[i]))

@@ -44,7 +44,7 @@ func (p *parser) outage(l words.Line) (any, error) {
 	return &Outage{split}, err
 }
 
-func (a *Outage) run(ctx context.Context, f *flow) error {
+func (f *flow) runOutage(ctx context.Context, a *Outage) error {
 	split, length := a.Split.V, a.Split.V.For
 	split.For = 0
 	peers := f.coord.Present()

@@ -64,8 +64,8 @@ func checkLasting(col int, probe expect.Probe) error {
 	return nil
 }
 
-// bind returns the rule for some peers, with the values of its variables. lasts is set if it must stay true.
-func (r *Rule) bind(c *Coordinator, line int, names []string, vars words.Vars, lasts bool) (*rule.Rule, error) {
+// bindRule returns the rule for some peers, with the values of its variables. lasts is set if it must stay true.
+func (c *Coordinator) bindRule(r *Rule, line int, names []string, vars words.Vars, lasts bool) (*rule.Rule, error) {
 	probes, err := c.bindProbes(r.Probe, names, vars)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func (r *Rule) bind(c *Coordinator, line int, names []string, vars words.Vars, l
 	out := &rule.Rule{
 		Bounds: r.bounds(), Peers: names, Probes: probes, Limit: r.Limit.V, Line: line, Condition: r.Condition,
 	}
-	if r.Form == each { // the judge looks for a peer at which the condition is false
+	if out.Each { // the judge looks for a peer at which the condition is false
 		out.Condition = "not " + r.Condition
 		for name, probe := range probes {
 			probes[name] = probe.Not()

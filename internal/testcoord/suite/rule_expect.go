@@ -57,12 +57,12 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 	return e, err
 }
 
-func (e *ExpectRule) run(ctx context.Context, f *flow) error {
+func (f *flow) runExpectRule(ctx context.Context, e *ExpectRule) error {
 	names, err := f.rulePeers()
 	if err != nil {
 		return err
 	}
-	r, err := e.bind(f.coord, f.step.Line, names, f.vars, e.When == expect.Always)
+	r, err := f.coord.bindRule(&e.Rule, f.step.Line, names, f.vars, e.When == expect.Always)
 	if err != nil {
 		return err
 	}

@@ -50,10 +50,10 @@ func (p *parser) sometimesRule(l words.Line) (any, error) {
 	return e, nil
 }
 
-func (s *Sometimes) run(ctx context.Context, f *flow) error {
+func (f *flow) runSometimes(ctx context.Context, s *Sometimes) error {
 	verdicts := make([]record.Verdict, len(f.names))
 	err := f.each(func(at *flow, i int) error {
-		v, _, err := s.watch(ctx, at, f.names[i:i+1])
+		v, _, err := at.watch(ctx, &s.Expect, f.names[i:i+1])
 		verdicts[i] = v
 		return cmp.Or(err, context.Cause(ctx))
 	})

@@ -38,7 +38,7 @@ func (l *loads) end(job *workload.Job) {
 	l.running = slices.DeleteFunc(l.running, func(other *workload.Job) bool { return other == job })
 }
 
-func (w *Workload) run(ctx context.Context, f *flow) error {
+func (f *flow) runWorkload(ctx context.Context, w *Workload) error {
 	job := workload.Job{Settings: w.Settings.V, Line: f.step.Line, Seed: f.coord.opt.Seed}
 	job.Prepared = f.begun // faults must not hit the request "topology"
 	if err := f.coord.loads.begin(&job); err != nil {
@@ -53,7 +53,7 @@ func (w *Workload) run(ctx context.Context, f *flow) error {
 	return f.decide(v)
 }
 
-func (w *CommandWorkload) run(ctx context.Context, f *flow) (err error) {
+func (f *flow) runCommandWorkload(ctx context.Context, w *CommandWorkload) (err error) {
 	peers := w.At.V.Of(f.coord.Present()) // also those that are down, because they may return
 	if w.At.V.Others || w.At.V.Any > 0 {
 		var release func()
@@ -62,7 +62,7 @@ func (w *CommandWorkload) run(ctx context.Context, f *flow) (err error) {
 		}
 		defer release()
 	}
-	job := w.choose(ctx, f, peers)
+	job := f.chooseJob(ctx, w, peers)
 	job.Peers, job.Line, job.Seed = peers, f.step.Line, f.coord.opt.Seed
 	job.WholeReads = slices.ContainsFunc(f.coord.suite.Invariants, func(i *invariant.Invariant) bool {
 		return i.History != nil && i.History.Checks(job.Commands.Line("read", 1, 0, 0))
@@ -81,8 +81,8 @@ func (w *CommandWorkload) run(ctx context.Context, f *flow) (err error) {
 	return f.decide(v)
 }
 
-// choose returns the first job whose read the peers accept. Only a service can have several.
-func (w *CommandWorkload) choose(ctx context.Context, f *flow, peers []string) workload.Job {
+// chooseJob returns the first job whose read the peers accept. Only a service can have several.
+func (f *flow) chooseJob(ctx context.Context, w *CommandWorkload, peers []string) workload.Job {
 	jobs := w.Jobs.V
 	if len(jobs) == 1 || f.coord.suite.Program.Kind != program.Service {
 		return jobs[0]

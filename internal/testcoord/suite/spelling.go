@@ -18,8 +18,8 @@ func (c *Coordinator) noteMisfits(complete bool) {
 	decides := complete && c.Missed() == 0 && len(run.Failures()) == 0
 	kind := c.suite.Program.Kind
 	for _, d := range c.suite.mentions.Doubts(run.Events, kind == program.Server || kind == program.Node) {
-		switch s, inFile := c.suite.parser.written[d.Source]; {
-		case inFile && s.Action != nil && !s.ranIn(run):
+		switch s, inFile := c.suite.StepAt(d.Source); {
+		case inFile && s.Action != nil && !ranIn(s, run):
 		case inFile && d.Likely && decides && s.Kind != record.SometimesStep:
 			c.failSpelling(s, d)
 		default:
@@ -38,7 +38,7 @@ func (c *Coordinator) failSpelling(s *Step, d expect.Doubt) {
 }
 
 // ranIn reports whether a run has not skipped the step.
-func (s *Step) ranIn(run *record.Run) bool {
+func ranIn(s *Step, run *record.Run) bool {
 	return slices.ContainsFunc(run.Steps, func(r record.Step) bool {
 		return r.File == s.File && r.Line == s.Line && r.Status != record.Skipped
 	})
