@@ -9,19 +9,20 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/interp"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // Visitor runs the lines of somebody who looks at a moment of a run.
 type Visitor struct {
-	live suite.Live
+	live interp.Live
 
 	mu    sync.Mutex
 	steps []record.Step // guarded by mu; those of the current line
 }
 
 // NewVisitor returns a visitor of a run whose steps have begun.
-func NewVisitor(c *suite.Coordinator) *Visitor {
+func NewVisitor(c *interp.Coordinator) *Visitor {
 	v := &Visitor{}
 	v.live = c.Live(func(c record.Change) {
 		v.mu.Lock()

@@ -17,6 +17,7 @@ import (
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/interp"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -143,7 +144,7 @@ func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src [
 	seen := s.audience.begin(s.head(job), of.Name, p.Follow)
 	job.Book = seen.book
 	job.Book.Verbose = true
-	job.Join = func(c *suite.Coordinator, bootstrap string) { p.Join(c, bootstrap, job.Book.Write) }
+	job.Join = func(c *interp.Coordinator, bootstrap string) { p.Join(c, bootstrap, job.Book.Write) }
 	job.Keep = func(ctx context.Context) bool {
 		err = p.Lab(ctx, s.apps)
 		return true

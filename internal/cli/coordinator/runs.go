@@ -22,6 +22,7 @@ import (
 	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report/terminal"
+	"peerlab.example/peerlab/internal/testcoord/interp"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -152,7 +153,7 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, title s
 	} else if !r.flags.hands.step {
 		screen.FoldRepeats()
 	}
-	job.Join = func(c *suite.Coordinator, bootstrap string) {
+	job.Join = func(c *interp.Coordinator, bootstrap string) {
 		waiting := c.Waiting
 		seen.waiting.Store(&waiting)
 		if p != nil {

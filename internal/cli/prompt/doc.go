@@ -7,6 +7,6 @@
 //	p := prompt.New(prompt.Config{Out: os.Stdout, Lines: lines}, job)
 //	defer p.Close()
 //	job.Book = record.New(head, p.Follow)
-//	job.Join = func(c *suite.Coordinator, bootstrap string) { p.Join(c, bootstrap, job.Book.Write) }
+//	job.Join = func(c *interp.Coordinator, bootstrap string) { p.Join(c, bootstrap, job.Book.Write) }
 //	job.Keep = func(ctx context.Context) bool { err = p.Lab(ctx, apps); return true }
 package prompt

@@ -12,13 +12,14 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/interp"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // Join connects the prompt with running peers, for Lab, Keep and Step. tell receives the steps of its
 // lines.
-func (p *Prompt) Join(c *suite.Coordinator, bootstrap string, tell func(record.Change)) {
+func (p *Prompt) Join(c *interp.Coordinator, bootstrap string, tell func(record.Change)) {
 	p.peers, p.place = c, c.Live(tell)
 	p.words["peers"] = word{about: "shows how to open each peer's console", run: func(*Prompt, context.Context, string) (string, error) {
 		return p.consoles() + "  bootstrap  " + bootstrap, nil

@@ -18,6 +18,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/interp"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -66,7 +67,7 @@ type Prompt struct {
 	job   *lab.Job
 	suite *suite.Suite // the names and commands that lines can use
 	place place
-	peers *suite.Coordinator // nil before Join
+	peers *interp.Coordinator // nil before Join
 	name  string
 	words map[string]word // the prompt's own words, in addition to those of suites
 	out   *console.Output // nil without Config.Editor

@@ -9,7 +9,7 @@ import (
 
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/seeded"
-	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testcoord/interp"
 )
 
 // visit is a run that stands still between the looks of a sim.Replay. It can only go forward.
@@ -85,7 +85,7 @@ func (v *visit) next() (l *sim.Look) {
 }
 
 // serve does the work of look inside the run.
-func (v *visit) serve(ctx context.Context, c *suite.Coordinator) {
+func (v *visit) serve(ctx context.Context, c *interp.Coordinator) {
 	visitor := sync.OnceValue(func() *sim.Visitor { return sim.NewVisitor(c) })
 	var answer chan []byte // of the latest line
 	for l := v.next(); l != nil; l = v.next() {

@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/seeded"
-	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testcoord/interp"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -97,7 +97,7 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 		}()
 		s.stepsEnded = func() { w.stepsEnd = time.Now() }
 		if w.visit != nil {
-			s.joined = func(c *suite.Coordinator) { go w.visit.serve(ctx, c) }
+			s.joined = func(c *interp.Coordinator) { go w.visit.serve(ctx, c) }
 			s.stepsEnded = func() { <-ctx.Done() }
 		}
 		logs, err = s.run(ctx)

@@ -7,11 +7,11 @@ import (
 	"syscall"
 
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testcoord/interp"
 )
 
 // answer runs each line that arrives as a sim.Question, and sends the result to the host.
-func answer(c *suite.Coordinator) {
+func answer(c *interp.Coordinator) {
 	asked := make(chan os.Signal, 1)
 	signal.Notify(asked, syscall.Signal(sim.Question))
 	var visitor *sim.Visitor

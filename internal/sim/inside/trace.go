@@ -8,13 +8,13 @@ import (
 
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/interp"
 	"peerlab.example/peerlab/internal/testcoord/program"
-	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // trace lets the host record the output and the sockets of the peers. These events pass through the
 // coordinator only if the suite asks for them, or if a log line names them.
-func trace(c *suite.Coordinator, kind program.Kind) {
+func trace(c *interp.Coordinator, kind program.Kind) {
 	members := kind == program.Own || kind == program.Service
 	more := make(chan os.Signal, 1)
 	signal.Notify(more, syscall.Signal(sim.MoreOverheard))

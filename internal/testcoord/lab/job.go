@@ -10,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/interp"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -40,7 +41,7 @@ type Setup struct {
 	ByHand string
 	// Itself returns a command that runs this program with the given arguments.
 	Itself func(args ...string) (*exec.Cmd, error)
-	// For CPUWait, see suite.RunOptions.
+	// For CPUWait, see interp.RunOptions.
 	CPUWait func() (time.Duration, error)
 	// Echo receives what programs write to standard error, and Messages what they send to each other
 	// and to clients. Both may be nil.
@@ -62,8 +63,8 @@ type Job struct {
 	// Out receives messages for the user, such as the addresses of servers.
 	Out io.Writer
 	// Join receives the coordinator and the address of its bootstrap service before the run begins.
-	// See suite.RunOptions for Keep, Before and Late. All four may be nil.
-	Join   func(c *suite.Coordinator, bootstrap string)
+	// See interp.RunOptions for Keep, Before and Late. All four may be nil.
+	Join   func(c *interp.Coordinator, bootstrap string)
 	Keep   func(context.Context) bool
 	Before func(context.Context, record.Step) error
 	Late   func() (*suite.Suite, error)

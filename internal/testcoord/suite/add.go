@@ -1,9 +1,6 @@
 package suite
 
 import (
-	"context"
-	"errors"
-	"fmt"
 	"slices"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -41,31 +38,5 @@ func (p *parser) add(l words.Line) (any, error) {
 	return a, nil
 }
 
-func (f *flow) runAdd(ctx context.Context, a *Add) error {
-	f.last = a.Names
-	err := f.coord.Add(ctx, a.Names)
-	if err == nil && f.tell != nil && f.coord.suite.NeedsInit() {
-		f.trace.Detail("to join the others, write: %s init", a.Names[0])
-	}
-	return err
-}
-
 // Starting returns the peers that start before the first step.
 func (s *Suite) Starting() []string { return phrase.Without(s.Peers, s.Added) }
-
-// prepareAdded gets machines for the peers that typed lines add.
-func (c *Coordinator) prepareAdded() error {
-	for _, name := range phrase.Without(c.suite.Current().Added, c.Names()) {
-		if c.suite.linksAll {
-			return fmt.Errorf("all peers get their links before the run; write \"lab add %s\" into the suite", name)
-		}
-		switch err := c.Prepare(name); {
-		case errors.Is(err, errors.ErrUnsupported):
-			return fmt.Errorf("this runner or program must know its peers in advance; "+
-				"write \"lab add %s\" into a suite, and start with that file", name)
-		case err != nil:
-			return fmt.Errorf("a machine for %s: %w", name, err)
-		}
-	}
-	return nil
-}

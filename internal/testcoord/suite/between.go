@@ -1,16 +1,13 @@
 package suite
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/expect"
-	"peerlab.example/peerlab/internal/testcoord/fault"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -18,28 +15,29 @@ import (
 // first init to the last of several sections. None begins during a step that has a time limit, and the
 // next step waits until all peers are back. The parser plans them here, and fault.Gate keeps to the plan.
 
-// exposure is how a step takes part in faults between steps.
-type exposure byte
+// Exposure is how a step takes part in faults between steps.
+type Exposure byte
 
+// The exposures.
 const (
-	sheltered exposure = iota // it comes before or after them
-	exposed
-	guarded // a later step expects an event that this step may cause; a killed peer would miss it
+	Sheltered Exposure = iota // it comes before or after them
+	Exposed
+	Guarded // a later step expects an event that this step may cause; a killed peer would miss it
 )
 
-// betweenPlan is what the parser knows about faults between steps.
-type betweenPlan struct {
-	step   *Step    // the line "lab chaos" or the block "faults"
-	last   *Step    // the section at which the faults end, or nil
-	steps  int      // how often exposed steps run
-	spared []string // peers whose state a restart or a fault would change: the suite has stopped or broken a part
+// BetweenPlan is what the parser knows about faults between steps.
+type BetweenPlan struct {
+	Step   *Step    // the line "lab chaos" or the block "faults"
+	Last   *Step    // the section at which the faults end, or nil
+	Steps  int      // how often exposed steps run
+	Spared []string // peers whose state a restart or a fault would change: the suite has stopped or broken a part
 }
 
 // errNoPlace is the mistake of a suite without steps for "between steps".
 var errNoPlace = errors.New("there is no place for faults; they need a step after the first init")
 
-func errTwice(first *betweenPlan) error {
-	return fmt.Errorf("line %d already adds faults between steps", first.step.Line)
+func errTwice(first *BetweenPlan) error {
+	return fmt.Errorf("line %d already adds faults between steps", first.Step.Line)
 }
 
 // between plans the faults of a line with the words "between steps".
@@ -47,17 +45,17 @@ func (p *parser) between(l words.Line) error {
 	switch {
 	case len(p.blocks) > 0 || len(p.step.Conditions) > 0 || p.step.Background || p.typed():
 		return words.Wrong(l.Col(0), "", "these faults are for a whole suite, so the line takes no block, condition, & or prompt")
-	case p.suite.between != nil:
-		return words.Wrong(l.Col(0), "", "%s", errTwice(p.suite.between))
+	case p.suite.Between != nil:
+		return words.Wrong(l.Col(0), "", "%s", errTwice(p.suite.Between))
 	}
-	plan := &betweenPlan{step: p.step}
-	p.suite.between = plan
+	plan := &BetweenPlan{Step: p.step}
+	p.suite.Between = plan
 	p.atEnd(l, func() error {
-		p.suite.Steps = slices.DeleteFunc(p.suite.Steps, func(s *Step) bool { return s == plan.step })
-		if plan.expose(p.suite, p.Names.Peers); plan.steps == 0 && len(p.errs) == 0 {
+		p.suite.Steps = slices.DeleteFunc(p.suite.Steps, func(s *Step) bool { return s == plan.Step })
+		if plan.expose(p.suite, p.Names.Peers); plan.Steps == 0 && len(p.errs) == 0 {
 			return words.Wrong(l.Col(0), "", "%s", errNoPlace)
 		}
-		plan.step.Background = true
+		plan.Step.Background = true
 		return nil
 	})
 	return nil
@@ -76,33 +74,33 @@ func eachStep(steps []*Step, times int, visit func(s *Step, times int)) {
 }
 
 // expose sets the exposure of the steps.
-func (b *betweenPlan) expose(s *Suite, peers []string) {
-	b.last = lastSection(s.Steps)
+func (b *BetweenPlan) expose(s *Suite, peers []string) {
+	b.Last = lastSection(s.Steps)
 	var group []*Step // the steps since the first command after the latest expectation
 	open, judged := !s.NeedsInit(), true
 	over := false
 	eachStep(s.Steps, 1, func(step *Step, times int) {
-		if over = over || step == b.last; over || len(step.Body) > 0 || step.is(heading) {
+		if over = over || step == b.Last; over || len(step.Body) > 0 || step.Is(Heading) {
 			return
 		}
 		if open && step.Filter == "" {
-			step.exposure, b.steps = exposed, b.steps+times
+			step.Exposure, b.Steps = Exposed, b.Steps+times
 			group = append(group, step)
 		}
 		switch a := step.Action.(type) {
-		case hasCommand:
-			if open = open || a.command().Name == "init"; judged {
+		case HasCommand:
+			if open = open || a.Sends().Name == "init"; judged {
 				group, judged = nil, false
 			}
 		case *Expect:
 			if judged = true; expect.BasisOf(a.Predicate.V) == expect.Log && a.When == expect.Within {
 				for _, earlier := range group {
-					earlier.exposure = guarded
+					earlier.Exposure = Guarded
 				}
 			}
 		}
-		if step.is(sparesPeers) {
-			b.spared = append(b.spared, step.Peers.V.Of(peers)...)
+		if step.Is(SparesPeers) {
+			b.Spared = append(b.Spared, step.Peers.V.Of(peers)...)
 		}
 	})
 }
@@ -111,7 +109,7 @@ func (b *betweenPlan) expose(s *Suite, peers []string) {
 func lastSection(steps []*Step) (last *Step) {
 	sections := 0
 	eachStep(steps, 1, func(s *Step, _ int) {
-		if !s.is(heading) || s.File != "" {
+		if !s.Is(Heading) || s.File != "" {
 			return
 		}
 		if sections++; sections > 1 && slices.Contains(steps, s) {
@@ -121,12 +119,12 @@ func lastSection(steps []*Step) (last *Step) {
 	return last
 }
 
-// extraTime returns how much longer the suite may take with the faults.
-func (b *betweenPlan) extraTime() (longest time.Duration) {
+// ExtraTime returns how much longer the suite may take with the faults.
+func (b *BetweenPlan) ExtraTime() (longest time.Duration) {
 	if b == nil {
 		return 0
 	}
-	switch a := b.step.Action.(type) {
+	switch a := b.Step.Action.(type) {
 	case *Chaos:
 		longest = max(a.Longest.V, chaos.DefaultLongest)
 	case *Faults:
@@ -134,44 +132,5 @@ func (b *betweenPlan) extraTime() (longest time.Duration) {
 			longest = max(longest, f.For)
 		}
 	}
-	return time.Duration(min(b.steps+1, 1000)) * longest
-}
-
-// betweenSteps runs a plan. The methods of a nil one do nothing.
-type betweenSteps struct {
-	*betweenPlan
-	*fault.Gate
-	started atomic.Bool
-	start   func() // begins the step of the faults
-	flow    *flow  // runs that step
-}
-
-// newBetween returns the faults between the steps that run with ctx, or nil if the suite has none.
-func (c *Coordinator) newBetween(ctx context.Context) *betweenSteps {
-	plan := c.suite.between
-	if plan == nil {
-		return nil
-	}
-	b := &betweenSteps{betweenPlan: plan, Gate: c.faults.NewGate(plan.steps, plan.spared), flow: c.newFlow(true)}
-	b.start = func() { b.flow.runStep(ctx, plan.step) }
-	return b
-}
-
-// enter lets faults begin before a step. The first exposed step starts them.
-func (b *betweenSteps) enter(ctx context.Context, s *Step) (leave func()) {
-	if b == nil || s.exposure == sheltered {
-		return func() {}
-	}
-	if !b.started.Swap(true) {
-		b.start()
-	}
-	return b.Enter(ctx, s.Background || s.is(lingers), s.exposure == guarded)
-}
-
-// end waits until all faults are over. If cut is set, it repairs them at once.
-func (b *betweenSteps) end(cut bool) {
-	if b != nil {
-		b.Close()
-		b.flow.endJobs(cut)
-	}
+	return time.Duration(min(b.Steps+1, 1000)) * longest
 }

@@ -2,19 +2,17 @@ package suite
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"strconv"
 	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/chaos"
-	"peerlab.example/peerlab/internal/testcoord/fault"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
 func init() {
 	labKinds["churn"] = &kind{
-		needs: CanRestart, background: true, traits: lingers, parse: (*parser).churn, table: "faults",
+		needs: CanRestart, background: true, traits: Lingers, parse: (*parser).churn, table: "faults",
 		options: churnOptions,
 		rows:    []row{{"lab churn OPTIONS", "lets peers [come and go](faults.md#churn); needs `up`, `down` and `for`"}},
 	}
@@ -28,12 +26,12 @@ type Churn struct {
 	// At are the peers that come and go.
 	At words.Value[words.Peers]
 
-	departure chaos.Fault // how each peer leaves and returns
-	number    int         // its index in Suite.Chaos
+	Departure chaos.Fault // how each peer leaves and returns
+	Number    int         // its index in Suite.Chaos
 }
 
 func (p *parser) churn(l words.Line) (any, error) {
-	a := &Churn{Shape: words.Known(1.0), departure: chaos.Fault{Kind: chaos.Kill}, number: len(p.suite.Chaos)}
+	a := &Churn{Shape: words.Known(1.0), Departure: chaos.Fault{Kind: chaos.Kill}, Number: len(p.suite.Chaos)}
 	given, err := churnOptions.Parse(l.After(1))
 	if err != nil {
 		return nil, err
@@ -47,12 +45,12 @@ func (p *parser) churn(l words.Line) (any, error) {
 		a.Shape, err = words.Word(given[optShape], 1, "", parseShape)
 	}
 	if given.Has(optStop) {
-		a.departure.Kind = chaos.Stop
+		a.Departure.Kind = chaos.Stop
 	} else {
 		err = cmp.Or(err, p.need(l.Col(0), CanKill, true))
 	}
-	a.departure.AsNew = given.Has(optAsNew)
-	p.suite.Chaos, p.suite.Renews = append(p.suite.Chaos, p.step), p.suite.Renews || a.departure.AsNew
+	a.Departure.AsNew = given.Has(optAsNew)
+	p.suite.Chaos, p.suite.Renews = append(p.suite.Chaos, p.step), p.suite.Renews || a.Departure.AsNew
 	return a, cmp.Or(err, given.Duration(optUp, time.Millisecond, &a.Up), given.Duration(optDown, time.Millisecond, &a.Down),
 		p.targets(given, "churn", &a.At), p.span(given, "lab churn", &a.Span))
 }
@@ -63,11 +61,4 @@ func parseShape(text string) (float64, error) {
 	}
 	return 0, fmt.Errorf("a shape is a number from %g to %g, not %q; real systems have 0.3 to 0.6, and 1 is exponential",
 		chaos.MinShape, chaos.MaxShape, text)
-}
-
-func (f *flow) runChurn(ctx context.Context, a *Churn) error {
-	return f.play(ctx, a.Span, Limits{}, fault.Churn{
-		Churn: chaos.Churn{Up: a.Up.V, Down: a.Down.V, Shape: a.Shape.V},
-		Rand:  f.random("churn", a.number), Targets: f.targets(a.At.V), Departure: a.departure,
-	})
 }

@@ -2,18 +2,16 @@ package suite
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/chaos"
-	"peerlab.example/peerlab/internal/testcoord/fault"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
 func init() {
 	kinds["faults"] = &kind{
-		step: true, background: true, traits: hasBody | listsFaults | changesLab | lingers,
+		step: true, background: true, traits: HasBody | ListsFaults | ChangesLab | Lingers,
 		args: 2, example: "faults for 30s", parse: (*parser).faults,
 		claims: func(_ *parser, l words.Line) bool {
 			return slices.Contains(faultsOptions.Keywords(), l.After(1).First()) && (!l.Is(1, "at") || l.Is(2, "most"))
@@ -30,7 +28,7 @@ type Faults struct {
 	Limits Limits
 	List   []chaos.Fault
 
-	peers []words.Peers // for each fault; only the whole suite tells who "all" are
+	Peers []words.Peers // for each fault; only the whole suite tells who "all" are
 }
 
 func (p *parser) faults(l words.Line) (any, error) {
@@ -55,7 +53,7 @@ func (p *parser) timedFault(l words.Line) error {
 		return err
 	}
 	span := block.Span
-	if !span.Between && span.For.V > 0 && at.V >= span.For.V*time.Duration(p.rounds) && !p.around(repeats) {
+	if !span.Between && span.For.V > 0 && at.V >= span.For.V*time.Duration(p.rounds) && !p.around(Repeats) {
 		return words.Wrong(given[optAtTime].Col(1), "", "the block is over after %s", span.For.V)
 	}
 	f, err := p.blockFault(rest, given)
@@ -70,7 +68,7 @@ func (p *parser) timedFault(l words.Line) error {
 	if peers.Any > 0 || peers.Others {
 		return words.Wrong(l.Col(2), "", "a line of this block names its peers")
 	}
-	block.List, block.peers = append(block.List, f), append(block.peers, peers)
+	block.List, block.Peers = append(block.List, f), append(block.Peers, peers)
 	return nil
 }
 
@@ -127,17 +125,4 @@ func (p *parser) blockFault(l words.Line, given words.Given) (f chaos.Fault, err
 	}
 	step.Fault.V.AsNew, step.Fault.V.Moves, step.Fault.V.To = f.AsNew, f.Moves, f.To
 	return step.Fault.V, nil
-}
-
-func (f *flow) runFaults(ctx context.Context, a *Faults) error {
-	list, present := slices.Clone(a.List), f.coord.Present()
-	for i := range list {
-		if k := list[i].Kind; !k.OfNetwork() && k != chaos.Bootstrap {
-			list[i].Peers = a.peers[i].Of(present)
-		}
-		if list[i].Kind == chaos.Router {
-			list[i].Peers = f.coord.suite.routed(list[i].Peers)
-		}
-	}
-	return f.play(ctx, a.Span, a.Limits, fault.List(list))
 }

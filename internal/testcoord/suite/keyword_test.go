@@ -209,7 +209,7 @@ func TestToolsKeepNames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.parse(word + " init"); err != nil || s.Unfinished(word+" init") || s.Unfinished(word+" = 1") {
+		if _, err := s.ParseMore(word + " init"); err != nil || s.Unfinished(word+" init") || s.Unfinished(word+" = 1") {
 			t.Errorf("the prompt does not take %s as a name: %v", word, err)
 		}
 		plain := strings.Repeat("x", len(word))

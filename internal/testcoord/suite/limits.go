@@ -2,16 +2,12 @@ package suite
 
 import (
 	"cmp"
-	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/expect"
-	"peerlab.example/peerlab/internal/testcoord/fault"
-	"peerlab.example/peerlab/internal/testcoord/rule"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -23,20 +19,20 @@ type Limits struct {
 	// Spelled has these words as the suite spells them, or "".
 	Spelled string
 
-	counts bool // whether the line has Most
+	Counts bool // whether the line has Most
 }
 
 // limits parses the limitOptions of a line.
 func (p *parser) limits(given words.Given) (a Limits, err error) {
-	a.Spelled, a.counts = given.Spelled(limitOptions...), given.Has(optMost)
-	if a.counts {
+	a.Spelled, a.Counts = given.Spelled(limitOptions...), given.Has(optMost)
+	if a.Counts {
 		a.Most, err = given[optMost].Int(2)
 	}
 	if given.Has(optKeeping) && err == nil {
 		a.Keeping = new(words.Value[expect.Probe])
 		*a.Keeping, err = p.namedRule(given[optKeeping].After(1))
 	}
-	if given.Has(optRecovery) && !a.counts && a.Keeping == nil {
+	if given.Has(optRecovery) && !a.Counts && a.Keeping == nil {
 		err = words.Wrong(given[optRecovery].Col(0), "", `"recovery" alone limits nothing; add "at most 1 down" or "keeping RULE"`)
 	}
 	return a, cmp.Or(err, given.Duration(optRecovery, 0, &a.Recovery))
@@ -67,7 +63,7 @@ func (p *parser) targets(given words.Given, step string, at *words.Value[words.P
 // allowsAFault returns an error if it is known before the run that the limits of chaos allow no fault.
 func (p *parser) allowsAFault(a *Chaos, col int) error {
 	harmless := func(k chaos.Kind) bool { return !k.TakesDown() }
-	noneDown := a.Limits.counts && a.Limits.Most.Known() && a.Limits.Most.V == 0
+	noneDown := a.Limits.Counts && a.Limits.Most.Known() && a.Limits.Most.V == 0
 	if noneDown && !slices.ContainsFunc(a.Kinds, harmless) {
 		return words.Wrong(col, "", `"at most 0 down" allows no fault of these kinds; write "at most 1 down"`)
 	}
@@ -77,43 +73,8 @@ func (p *parser) allowsAFault(a *Chaos, col int) error {
 // reachesARouter returns an error if "at WHO" allows no fault of routers. It needs all peers of the suite.
 func (p *parser) reachesARouter(a *Chaos, col int) error {
 	onlyRouters := slices.Equal(a.Kinds, []chaos.Kind{chaos.Router})
-	if onlyRouters && a.hasAt && a.At.Known() && len(p.errs) == 0 && len(p.suite.routed(a.At.V.Of(p.Names.Peers))) == 0 {
+	if onlyRouters && a.HasAt && a.At.Known() && len(p.errs) == 0 && len(p.suite.Routed(a.At.V.Of(p.Names.Peers))) == 0 {
 		return words.Wrong(col, "", `"at" allows no fault, because none of these peers has a router`)
 	}
 	return nil
-}
-
-// targets returns the peers that "at WHO" means, or all if the line does not have it.
-func (f *flow) targets(at words.Peers) []string {
-	names := at.Of(f.coord.Present())
-	if at.Any > 0 {
-		return phrase.Only(names, f.shuffled(names)[:min(at.Any, len(names))])
-	}
-	return names
-}
-
-// limits returns the limits for the table of faults, or nil if the step has none.
-func (f *flow) limits(a Limits, surveyor *rule.Surveyor) *fault.Limits {
-	if a.Spelled == "" {
-		return nil
-	}
-	text := fmt.Sprintf("%q (line %d)", a.Spelled, f.step.Line)
-	if f.step.File != "" {
-		text = fmt.Sprintf("%q (%s:%d)", a.Spelled, f.step.File, f.step.Line)
-	}
-	l := &fault.Limits{Text: text, Most: fault.AnyNumber, Recovery: a.Recovery.V}
-	if a.counts {
-		l.Most = a.Most.V
-	}
-	if a.Keeping != nil {
-		vars := f.vars
-		l.Keeping = func(ctx context.Context, names []string) (fault.Survey, error) {
-			probes, err := f.coord.bindProbes(*a.Keeping, names, vars)
-			if err != nil {
-				return nil, err
-			}
-			return surveyor.Survey(ctx, names, probes), nil
-		}
-	}
-	return l
 }

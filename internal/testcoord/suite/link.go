@@ -111,7 +111,7 @@ func (p *parser) linkedPeers(side words.Line) (map[string]bool, error) {
 	if which.V.Others || which.V.Any > 0 {
 		return nil, words.Wrong(side.Col(0), "", `links exist before the first step, so name peers, a group or "all"`)
 	}
-	p.suite.linksAll = p.suite.linksAll || which.V.All
+	p.suite.LinksAll = p.suite.LinksAll || which.V.All
 	peers := map[string]bool{}
 	for _, name := range which.V.Of(p.Names.Peers) {
 		peers[name] = true

@@ -4,15 +4,12 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/peer/agent"
-	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
 func TestOwnLinks(t *testing.T) {
@@ -85,39 +82,6 @@ func TestLinksNeedAbilities(t *testing.T) {
 	}
 }
 
-// TestPeersMakeLinks checks what the user learns about peers that cannot make all links.
-func TestPeersMakeLinks(t *testing.T) {
-	t.Parallel()
-	links := network.Links{Own: map[string]network.Link{"alice": {Up: 1000}}}
-	ownSocket := agent.WithLinks(func(network.Links) []string { return []string{"127.0.0.1:7000"} })
-	for want, options := range map[string][]agent.Option{
-		`alice runs an older peerlab, which does not know the line "link"`:      nil,
-		"alice has its own socket at 127.0.0.1:7000, which links do not affect": {ownSocket},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			l := newLab(t, "alice noop", testOptions{RunOptions: RunOptions{Options: crew.Options{Links: links}}})
-			l.runner.options = options
-			if r, _ := l.run(t.Context()); r.OK() != (options != nil) {
-				t.Errorf("%s: the run has passed: %t", want, r.OK())
-			}
-			wantOutput(t, l, want)
-		})
-	}
-}
-
-func TestTypedPeerCannotMissALink(t *testing.T) {
-	t.Parallel()
-	opt := testOptions{}
-	opt.Grow = func(string) error { return nil }
-	for who, refused := range map[string]bool{"all": true, "alice": false} {
-		typing(t, "peers alice\nlink "+who+" up 1MB/s\n", opt, func(_ Live, run func(string) error) {
-			if err := run("lab add bob"); (err != nil) != refused {
-				t.Errorf("with a link for %s: got the error %v", who, err)
-			}
-		})
-	}
-}
-
 func TestBandwidthNeedsMoreThanPartitions(t *testing.T) {
 	t.Parallel()
 	noIfb := func(a Ability) error { return map[Ability]error{CanLimit: errors.New("no ifb")}[a] }
@@ -138,7 +102,7 @@ func TestPromptCannotIncludeLinks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.parse(`include "links.lab"`); err == nil || !strings.Contains(err.Error(), "before the run") {
+	if _, err := s.ParseMore(`include "links.lab"`); err == nil || !strings.Contains(err.Error(), "before the run") {
 		t.Errorf("got the error %v, want a refusal", err)
 	}
 }

@@ -5,18 +5,13 @@ import (
 	"flag"
 	"io/fs"
 	"slices"
-	"testing"
 	"testing/fstest"
-
-	"go.uber.org/goleak"
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 )
 
 var update = flag.Bool("update", false, "write the golden files of testdata")
-
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // table returns commands that do nothing, and some metrics.
 func table() *command.Table {

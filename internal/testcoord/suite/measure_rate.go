@@ -2,15 +2,9 @@ package suite
 
 import (
 	"cmp"
-	"context"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/lib/phrase"
-	"peerlab.example/peerlab/internal/lib/sleep"
-	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/words"
@@ -51,146 +45,12 @@ func (p *parser) rate(l words.Line) (any, error) {
 	return r, p.addMeasures(l, &expect.Measure{Name: r.Name, Unit: record.PerSecond, Step: true, Metric: r.Metric.V.Name})
 }
 
-func (f *flow) runRate(ctx context.Context, r *Rate) (err error) {
-	defer f.coord.measuring.begin(r.Name)()
-	if f.names, err = f.ratePeers(); err != nil {
-		return err
-	}
-	away := f.coord.away(f.names)
-	m, err := f.takeRate(ctx, r)
-	if err != nil {
-		return err
-	}
-	f.coord.addMeasure(m)
-	if m.Count == 0 && len(away)+len(f.coord.away(f.names)) == 0 {
-		return f.decide(record.Nothing(m.Why))
-	}
-	f.trace.Detail("%s", m)
-	f.warn(m.Gaps)
-	return nil
-}
-
-// takeRate measures the rate at the peers of the flow.
-func (f *flow) takeRate(ctx context.Context, r *Rate) (record.Measure, error) {
-	counters, atRisk := make([]*counter, len(f.names)), f.tell != nil || f.coord.suite.changesLab()
-	err := f.each(func(_ *flow, i int) error {
-		bound, err := words.BindAll(r, f.varsAt(f.names[i]))
-		if err != nil {
-			return err
-		}
-		counters[i] = &counter{
-			coord: f.coord, peer: f.names[i], metric: bound.Metric.V, length: bound.Length.V, atRisk: atRisk,
-		}
-		return counters[i].begin(ctx)
-	})
-	if err != nil {
-		return record.Measure{}, err
-	}
-	f.begun()
-	if err := f.each(func(_ *flow, i int) error { return counters[i].follow(ctx) }); err != nil {
-		return record.Measure{}, err
-	}
-	counters = slices.DeleteFunc(counters, func(c *counter) bool { return f.coord.Uptime(c.peer).Starts == 0 }) // not added yet
-	m := measure.Rate(r.Name, phrase.Each(counters, func(c *counter) *measure.Growth { return c.growth }))
-	m.Bytes = strings.Contains(r.Metric.V.Name, "_bytes_") // Prometheus puts the unit into the name
-	return m, nil
-}
-
-// ratePeers is like rulePeers, but "all" also includes the peers that a later step may add.
-func (f *flow) ratePeers() ([]string, error) {
-	if which, err := f.step.Peers.Bind(f.vars); err == nil && which.All && which.Any == 0 {
-		return which.Of(f.coord.Names()), nil
-	}
-	return f.rulePeers()
-}
-
-// changesLab reports whether the suite has a line that may end or freeze a peer.
-func (s *Suite) changesLab() bool {
-	found := s.between != nil
+// ChangesLab reports whether the suite has a line that may end or freeze a peer.
+func (s *Suite) ChangesLab() bool {
+	found := s.Between != nil
 	eachStep(slices.Concat(s.Steps, s.Cleanup), 1, func(step *Step, _ int) {
 		_, sleeps := step.Action.(*Sleep)
-		found = found || step.is(changesLab) && !sleeps
+		found = found || step.Is(ChangesLab) && !sleeps
 	})
 	return found
-}
-
-// counter follows a metric at one peer.
-type counter struct {
-	coord  *Coordinator
-	peer   string
-	metric expect.Metric
-	length time.Duration
-	atRisk bool // whether the suite may end the peer
-	growth *measure.Growth
-}
-
-// metered reports whether the peer's machine has the count, which then outlives processes.
-func (c *counter) metered() bool { return c.metric.IsTraffic() && c.coord.opt.Meter != nil }
-
-func (c *counter) begin(ctx context.Context) error {
-	first, err := c.read(ctx)
-	c.growth = measure.NewGrowth(c.peer, first)
-	return err
-}
-
-// follow reads the counter until its time is over.
-func (c *counter) follow(ctx context.Context) error {
-	end := c.coord.Now() + c.length
-	for last := false; !last; {
-		pause, left := c.pause(), end-c.coord.Now()
-		last = left <= pause
-		if err := sleep.For(ctx, min(pause, left)); err != nil {
-			return err
-		}
-		got, err := c.read(ctx)
-		if err != nil && last { // the next reading makes up for any other
-			return err
-		}
-		if !c.growth.Add(got) {
-			return fmt.Errorf("%s has fallen at %s without a restart, so it has no rate", c.metric.Name, c.peer)
-		}
-	}
-	return nil
-}
-
-// pause returns the time until the next reading. A reading just before a kill would delay the kill, so a life loses
-// what follows its last reading. Pauses grow with the life, so that a long measurement stays cheap.
-func (c *counter) pause() time.Duration {
-	switch {
-	case c.metered():
-		return c.length
-	case c.atRisk:
-		return max(time.Second, c.growth.Unbroken()/10)
-	}
-	return max(time.Second, c.growth.Unbroken()) // only to notice if the counter falls
-}
-
-// read returns an error if the value is unknown, although the peer is awake.
-func (c *counter) read(ctx context.Context) (measure.Reading, error) {
-	if !c.metered() {
-		return c.ask(ctx)
-	}
-	traffic, err := c.coord.TotalTraffic(ctx, c.peer)
-	if err != nil {
-		return measure.Reading{}, fmt.Errorf("cannot read the traffic of %s: %w", c.peer, err)
-	}
-	return measure.Reading{At: c.coord.Now(), Uptime: c.coord.Uptime(c.peer).Total, Known: true, Value: c.metric.In(traffic)}, nil
-}
-
-func (c *counter) ask(ctx context.Context) (measure.Reading, error) {
-	limit := c.coord.opt.StepTimeout
-	ctx, stop := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s has not answered within %s", c.peer, limit))
-	defer stop()
-	life := c.coord.Uptime(c.peer).Starts
-	reply, answered := c.coord.Query(ctx, c.peer, c.metric.Question(), "")
-	up, got := c.coord.Uptime(c.peer), c.metric.Read(reply.Err, reply.Result)
-	r := measure.Reading{At: c.coord.Now(), Uptime: up.Total, Life: up.Starts, Began: up.Earlier, Value: got.Sum}
-	r.Known = answered && got.Err == "" && up.Starts == life
-	switch {
-	case r.Known, up.Starts != life, !c.coord.Awake(c.peer):
-		return r, nil
-	case answered:
-		return r, fmt.Errorf("cannot read the metrics of %s: %s", c.peer, phrase.Clean(got.Err))
-	}
-	return r, context.Cause(ctx) // nil if the peer was still starting
 }

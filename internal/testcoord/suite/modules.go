@@ -27,7 +27,7 @@ var (
 // modulesOf returns the code in a script's language that is near it, and that the script or another module
 // names. Other files may be the data of an earlier run, so they come only with an import.
 func modulesOf(script Entry) (found [][]Entry) {
-	if !isCode(script.From) || script.Mode.IsDir() {
+	if !IsCode(script.From) || script.Mode.IsDir() {
 		return nil
 	}
 	language := interpreters[filepath.Ext(script.From)]

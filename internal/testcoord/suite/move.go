@@ -8,7 +8,7 @@ import (
 
 func init() {
 	labKinds["move"] = &kind{
-		needs: CanMove, traits: usesPeers, args: 1, example: "lab move alice", parse: (*parser).move, table: "lab", rows: []row{
+		needs: CanMove, traits: UsesPeers, args: 1, example: "lab move alice", parse: (*parser).move, table: "lab", rows: []row{
 			{"lab move WHO [to PEER]", "restarts a peer at a [fresh address](faults.md#moves), or at one that PEER had"},
 		},
 	}

@@ -1,14 +1,10 @@
 package suite
 
 import (
-	"context"
 	"slices"
-	"time"
 
-	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
-	"peerlab.example/peerlab/internal/testcoord/fault"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -16,7 +12,7 @@ const outageExample = "lab outage alice bob | * for 1h"
 
 func init() {
 	labKinds["outage"] = &kind{
-		background: true, traits: lingers, args: 1, example: outageExample, parse: (*parser).outage, table: "faults",
+		background: true, traits: Lingers, args: 1, example: outageExample, parse: (*parser).outage, table: "faults",
 		rows: []row{{"lab outage LINKS for D", "splits the peers, [restarts them meanwhile](faults.md#outages), and waits until that is over"}},
 	}
 }
@@ -42,18 +38,4 @@ func (p *parser) outage(l words.Line) (any, error) {
 		return rule, err
 	})
 	return &Outage{split}, err
-}
-
-func (f *flow) runOutage(ctx context.Context, a *Outage) error {
-	split, length := a.Split.V, a.Split.V.For
-	split.For = 0
-	peers := f.coord.Present()
-	if named := network.WithoutRanges(slices.Concat(split.Groups...), peers); !slices.Contains(named, network.Others) {
-		peers = phrase.Only(peers, named)
-	}
-	before := f.coord.faults.Spent(f.step.Place)
-	return f.play(ctx, Span{For: words.Known(length)}, Limits{}, fault.List{
-		{Kind: chaos.Partition, Rule: split, At: before, For: length},
-		{Kind: chaos.Kill, Peers: peers, At: before + length/4*3, For: time.Millisecond},
-	})
 }

@@ -65,7 +65,7 @@ func settingsOf(s *program.Spec) map[string]setting {
 	return all
 }
 
-// heirs returns the peers whose block has a program, but leaves a version to earlier lines.
-func (s *Suite) heirs(peers []string, version string) []string {
+// Heirs returns the peers whose block has a program, but leaves a version to earlier lines.
+func (s *Suite) Heirs(peers []string, version string) []string {
 	return slices.DeleteFunc(slices.Clone(peers), func(peer string) bool { return !s.Program.Inherits(peer, version) })
 }

@@ -12,7 +12,7 @@ import (
 
 func init() {
 	kinds["for"] = &kind{
-		header: true, traits: hasBody, args: 1, example: "for alice,bob", parse: (*parser).readPart, table: "programs",
+		header: true, traits: HasBody, args: 1, example: "for alice,bob", parse: (*parser).readPart, table: "programs",
 		rows: []row{{"for WHO … end", "has lines of this table for [some peers](servers.md#several-programs)"}},
 	}
 }

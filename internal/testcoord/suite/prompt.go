@@ -32,7 +32,7 @@ func (s *Suite) Vocabulary() Vocabulary {
 
 // Accepts reports whether a line could be typed next.
 func (s *Suite) Accepts(line string) bool {
-	forget, err := s.parse(line)
+	forget, err := s.ParseMore(line)
 	forget()
 	return err == nil
 }

@@ -1,7 +1,6 @@
 package suite
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -9,8 +8,6 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network/nat"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
-	"peerlab.example/peerlab/internal/testcoord/crew"
-	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -23,7 +20,7 @@ func init() {
 		},
 	}
 	labKinds["router"] = &kind{
-		needs: CanRoute, traits: ofRouters, args: 2, example: "lab router alice forget", parse: (*parser).router,
+		needs: CanRoute, traits: OfRouters, args: 2, example: "lab router alice forget", parse: (*parser).router,
 		table: "lab", rows: []row{
 			{`lab router WHO forget\|move`, "ends all mappings of a peer's router; `move` also changes its address"},
 		},
@@ -53,7 +50,7 @@ func (p *parser) behind(l words.Line) (any, error) {
 	for _, r.Peer = range peers {
 		switch {
 		case slices.Contains(p.suite.Routers, r): // a file may be included twice
-		case p.suite.hasRouter(r.Peer):
+		case p.suite.HasRouter(r.Peer):
 			return nil, words.Wrong(l.Col(2), "", "%s is already behind another router", r.Peer)
 		default:
 			p.suite.Routers = append(p.suite.Routers, r)
@@ -112,19 +109,20 @@ func (p *parser) cutIdle(l words.Line) (rest words.Line, idle time.Duration, err
 	return l.Part(0, at), d.V, err
 }
 
-func (s *Suite) hasRouter(name string) bool {
+// HasRouter reports whether a peer is behind a router.
+func (s *Suite) HasRouter(name string) bool {
 	return slices.ContainsFunc(s.Routers, func(r nat.Router) bool { return r.Peer == name })
 }
 
-// routed returns those of some peers that have a router.
-func (s *Suite) routed(names []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !s.hasRouter(name) })
+// Routed returns those of some peers that have a router.
+func (s *Suite) Routed(names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !s.HasRouter(name) })
 }
 
-// needRouter returns an error if one of the peers has no router, or if the suite has none at all.
-func (s *Suite) needRouter(col int, names ...string) error {
+// NeedRouter returns an error if one of the peers has no router, or if the suite has none at all.
+func (s *Suite) NeedRouter(col int, names ...string) error {
 	for _, name := range names {
-		if !s.hasRouter(name) {
+		if !s.HasRouter(name) {
 			return words.Wrong(col, "", "%s has no router; before the first step, write: behind home %[1]s", name)
 		}
 	}
@@ -146,7 +144,7 @@ func (p *parser) router(l words.Line) (any, error) {
 		return a, err
 	}
 	which := p.step.Peers.V
-	if err := p.suite.needRouter(l.Col(1), which.Of(nil)...); err != nil {
+	if err := p.suite.NeedRouter(l.Col(1), which.Of(nil)...); err != nil {
 		return a, err
 	}
 	routed := phrase.Each(p.suite.Routers, func(r nat.Router) string { return r.Peer })
@@ -154,16 +152,4 @@ func (p *parser) router(l words.Line) (any, error) {
 		return a, words.Wrong(l.Col(1), "", "too few of these peers have a router")
 	}
 	return a, nil
-}
-
-var errUnreachable = errors.New(`no member can reach one behind a router; to go on anyway, write "?" before the line`)
-
-// joinsBehindRouter reports whether the step must pass, and makes peerlab's own program a member behind a
-// router. Such a step fails, because all that follows would fail in less obvious ways.
-func (f *flow) joinsBehindRouter() bool {
-	a, ok := f.step.Action.(hasCommand)
-	if !ok || f.coord.suite.Program.Kind != program.Own || !slices.ContainsFunc(f.names, f.coord.suite.hasRouter) {
-		return false
-	}
-	return a.command().Mode == crew.MustPass && slices.Contains([]string{"init", "member join"}, a.command().Name)
 }

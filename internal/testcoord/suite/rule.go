@@ -1,12 +1,10 @@
 package suite
 
 import (
-	"context"
 	"math"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
-	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/rule"
 	"peerlab.example/peerlab/internal/testcoord/words"
@@ -45,8 +43,8 @@ const (
 	each    ruleForm = "each"    // WHO CONDITION
 )
 
-// checkSize returns an error if the rule needs more peers than it is about.
-func (r *Rule) checkSize(col, peers int) error {
+// CheckSize returns an error if the rule needs more peers than it is about.
+func (r *Rule) CheckSize(col, peers int) error {
 	switch {
 	case r.Form == agree && peers < 2:
 		return words.Wrong(col, "", "agreement needs two peers or more, and this line is about %d", peers)
@@ -56,45 +54,16 @@ func (r *Rule) checkSize(col, peers int) error {
 	return nil
 }
 
-// checkLasting returns an error if a rule cannot judge a probe over a stretch of time.
-func checkLasting(col int, probe expect.Probe) error {
+// CheckLasting returns an error if a rule cannot judge a probe over a stretch of time.
+func CheckLasting(col int, probe expect.Probe) error {
 	if probe.Basis == expect.Log && !probe.Event.Count.Lasts() {
 		return words.Wrong(col, "", `the number of events only grows, so this rule needs "x >= N" with N from 1`)
 	}
 	return nil
 }
 
-// bindRule returns the rule for some peers, with the values of its variables. lasts is set if it must stay true.
-func (c *Coordinator) bindRule(r *Rule, line int, names []string, vars words.Vars, lasts bool) (*rule.Rule, error) {
-	probes, err := c.bindProbes(r.Probe, names, vars)
-	if err != nil {
-		return nil, err
-	}
-	// The parser cannot make these checks for a line with variables.
-	if lasts {
-		for _, probe := range probes {
-			if err := checkLasting(0, probe); err != nil {
-				return nil, err
-			}
-		}
-	}
-	if err := r.checkSize(0, len(names)); err != nil {
-		return nil, err
-	}
-	out := &rule.Rule{
-		Bounds: r.bounds(), Peers: names, Probes: probes, Limit: r.Limit.V, Line: line, Condition: r.Condition,
-	}
-	if out.Each { // the judge looks for a peer at which the condition is false
-		out.Condition = "not " + r.Condition
-		for name, probe := range probes {
-			probes[name] = probe.Not()
-		}
-	}
-	return out, nil
-}
-
-// bounds returns the form and the count of the rule in the terms of the judge.
-func (r *Rule) bounds() rule.Bounds {
+// Bounds returns the form and the count of the rule in the terms of the judge.
+func (r *Rule) Bounds() rule.Bounds {
 	switch r.Form {
 	case atMost:
 		return rule.Bounds{Most: r.N.V}
@@ -109,26 +78,4 @@ func (r *Rule) bounds() rule.Bounds {
 	default:
 		return rule.Bounds{Least: r.N.V, Most: r.N.V}
 	}
-}
-
-// hold judges a rule that must stay true.
-func (c *Coordinator) hold(ctx context.Context, r *rule.Rule) record.Verdict {
-	v := c.judge.Hold(ctx, r)
-	if len(v.Violations) > 0 { // in virtual time, a rule can break at 0, which in a verdict means no time
-		v.At = max(v.At, time.Nanosecond)
-	}
-	return v
-}
-
-// bindProbes returns the probe of each peer.
-func (c *Coordinator) bindProbes(probe words.Value[expect.Probe], names []string, vars words.Vars) (rule.Probes, error) {
-	out := rule.Probes{}
-	for _, name := range names {
-		one, err := probe.Bind(words.AtPeer(name, c.Number(name), vars))
-		if err != nil {
-			return nil, err
-		}
-		out[name] = one
-	}
-	return out, nil
 }

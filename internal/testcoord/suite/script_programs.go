@@ -38,5 +38,5 @@ func isScript(l words.Line, i int) bool {
 	return false
 }
 
-// isCode reports whether a file has the extension of a script.
-func isCode(file string) bool { return interpreters[filepath.Ext(file)] != nil }
+// IsCode reports whether a file has the extension of a script.
+func IsCode(file string) bool { return interpreters[filepath.Ext(file)] != nil }

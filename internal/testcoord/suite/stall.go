@@ -7,7 +7,7 @@ import (
 
 func init() {
 	labKinds["stall"] = &kind{
-		needs: CanStall, background: true, traits: usesPeers, args: 1, example: "lab stall alice for 500ms",
+		needs: CanStall, background: true, traits: UsesPeers, args: 1, example: "lab stall alice for 500ms",
 		parse: (*parser).stall, table: "lab", rows: []row{
 			{"lab stall WHO for D", "[pauses one goroutine](simulation.md#stalls) before a lock or a sync that the seed picks"},
 		},
@@ -20,7 +20,7 @@ func (p *parser) stall(l words.Line) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if length == nil && !p.inside(listsFaults) {
+	if length == nil && !p.inside(ListsFaults) {
 		return nil, words.Wrong(l.Col(len(l.Words)), "", "a stall must end: lab stall alice for 500ms")
 	}
 	return &Fault{words.Known(chaos.Fault{Kind: chaos.Stall}), length}, p.changed(l.After(1))

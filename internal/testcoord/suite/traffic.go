@@ -14,10 +14,10 @@ var gaugeNeeds = map[crew.Gauge]Ability{"": CanCount, crew.Sockets: CanGauge, cr
 
 // needLabMetric checks a line with a metric of the lab. Later lines may still change the kind of program.
 func (p *parser) needLabMetric(l words.Line, m expect.Metric) {
-	if p.step.is(readsLab) { // readAndRecheck reads a line twice
+	if p.step.Is(ReadsLab) { // readAndRecheck reads a line twice
 		return
 	}
-	p.step.traits |= readsLab
+	p.step.traits |= ReadsLab
 	p.atLast(l, func() error {
 		if p.skipped() {
 			return nil

@@ -1,56 +1,27 @@
 package suite
 
-import (
-	"slices"
-	"sync"
-)
+// Traits say what a step is. Its kind and its parser set them.
+type Traits uint16
 
-// traits say what a step is. Its kind and its parser set them.
-type traits uint16
-
+// The traits of steps and blocks.
 const (
-	usesPeers   traits = 1 << iota // it fails if its peers are away, so it takes turns with chaos
-	sparesPeers                    // it leaves its peers in a state that a restart or another fault would change
-	lingers                        // it mainly lets time pass, so faults between steps may begin during it
-	changesLab                     // it belongs to the steps that break and repair the lab
-	waits                          // it waits for other steps
-	ofRouters                      // its peers must have routers
-	sendsLoad                      // it is a workload
-	readsLab                       // it judges only what the lab counts or reads, so it asks nothing of its peers
-	neverFails                     // it only records whether something was true
-	heading                        // it begins a section, and does nothing
+	UsesPeers   Traits = 1 << iota // it fails if its peers are away, so it takes turns with chaos
+	SparesPeers                    // it leaves its peers in a state that a restart or another fault would change
+	Lingers                        // it mainly lets time pass, so faults between steps may begin during it
+	ChangesLab                     // it belongs to the steps that break and repair the lab
+	Waits                          // it waits for other steps
+	OfRouters                      // its peers must have routers
+	SendsLoad                      // it is a workload
+	ReadsLab                       // it judges only what the lab counts or reads, so it asks nothing of its peers
+	NeverFails                     // it only records whether something was true
+	Heading                        // it begins a section, and does nothing
 
-	hasBody     // it begins a block
-	repeats     // its block has rounds
-	concurrent  // the lines of its block run at the same time
-	listsFaults // the lines of its block are timed faults, and no steps
-	runsLast    // its block runs at the end of the run
+	HasBody     // it begins a block
+	Repeats     // its block has rounds
+	Concurrent  // the lines of its block run at the same time
+	ListsFaults // the lines of its block are timed faults, and no steps
+	RunsLast    // its block runs at the end of the run
 )
 
-// is reports whether the step has any of these traits.
-func (s *Step) is(t traits) bool { return s.traits&t != 0 }
-
-// runningSteps has the steps that run, in the order in which they began.
-type runningSteps struct {
-	mu    sync.Mutex
-	steps []*Step // guarded by mu
-}
-
-// add adds a step until remove is called.
-func (r *runningSteps) add(s *Step) (remove func()) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.steps = append(r.steps, s)
-	return func() {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		at := slices.Index(r.steps, s)
-		r.steps = slices.Delete(r.steps, at, at+1)
-	}
-}
-
-func (r *runningSteps) all() []*Step {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return slices.Clone(r.steps)
-}
+// Is reports whether the step has any of these traits.
+func (s *Step) Is(t Traits) bool { return s.traits&t != 0 }

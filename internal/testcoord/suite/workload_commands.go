@@ -64,7 +64,7 @@ func (p *parser) checkBeside(job workload.Job) error {
 			other.Settings = w.Settings.V
 		}
 		other.Line = s.Line
-		if err := collision(job, other); err != nil {
+		if err := Collision(job, other); err != nil {
 			return err
 		}
 	}
@@ -133,8 +133,8 @@ func (p *parser) beside() (running []*Step) {
 			case s.Background || all && len(s.Body) == 0:
 				running = append(running, s)
 			case slices.Contains(p.blocks, s):
-				visit(s.Body, s.is(concurrent))
-			case all || !s.is(concurrent): // a parallel block waits for its steps
+				visit(s.Body, s.Is(Concurrent))
+			case all || !s.Is(Concurrent): // a parallel block waits for its steps
 				visit(s.Body, all)
 			}
 		}
@@ -143,8 +143,8 @@ func (p *parser) beside() (running []*Step) {
 	return running
 }
 
-// collision returns an error if two workloads use the same key, or the same counter.
-func collision(job, other workload.Job) error {
+// Collision returns an error if two workloads use the same key, or the same counter.
+func Collision(job, other workload.Job) error {
 	if job.IsCounter() && other.IsCounter() {
 		return fmt.Errorf(`the nodes have only one counter, and the workload in line %d also uses it; put "wait" between them`, other.Line)
 	}

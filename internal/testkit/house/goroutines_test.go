@@ -16,9 +16,9 @@ var withoutLeakTest = map[string]string{
 
 	"internal/sim/guest/overlay": "its files become parts of the standard library",
 
-	"internal/peer/agent":      "the tests of internal/testcoord/suite run it, and look for leaks",
-	"internal/testcoord/fault": "the tests of internal/testcoord/suite run it, and look for leaks",
-	"internal/testcoord/rule":  "the tests of internal/testcoord/suite run it, and look for leaks",
+	"internal/peer/agent":      "the tests of internal/testcoord/interp run it, and look for leaks",
+	"internal/testcoord/fault": "the tests of internal/testcoord/interp run it, and look for leaks",
+	"internal/testcoord/rule":  "the tests of internal/testcoord/interp run it, and look for leaks",
 	"cmd/peerlab":              "its tests run the binary as other processes",
 }
 

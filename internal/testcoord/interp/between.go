@@ -1,0 +1,48 @@
+package interp
+
+import (
+	"context"
+	"sync/atomic"
+
+	"peerlab.example/peerlab/internal/testcoord/fault"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// betweenSteps runs a plan. The methods of a nil one do nothing.
+type betweenSteps struct {
+	*suite.BetweenPlan
+	*fault.Gate
+	started atomic.Bool
+	start   func() // begins the step of the faults
+	flow    *flow  // runs that step
+}
+
+// newBetween returns the faults between the steps that run with ctx, or nil if the suite has none.
+func (c *Coordinator) newBetween(ctx context.Context) *betweenSteps {
+	plan := c.suite.Between
+	if plan == nil {
+		return nil
+	}
+	b := &betweenSteps{BetweenPlan: plan, Gate: c.faults.NewGate(plan.Steps, plan.Spared), flow: c.newFlow(true)}
+	b.start = func() { b.flow.runStep(ctx, plan.Step) }
+	return b
+}
+
+// enter lets faults begin before a step. The first exposed step starts them.
+func (b *betweenSteps) enter(ctx context.Context, s *suite.Step) (leave func()) {
+	if b == nil || s.Exposure == suite.Sheltered {
+		return func() {}
+	}
+	if !b.started.Swap(true) {
+		b.start()
+	}
+	return b.Enter(ctx, s.Background || s.Is(suite.Lingers), s.Exposure == suite.Guarded)
+}
+
+// end waits until all faults are over. If cut is set, it repairs them at once.
+func (b *betweenSteps) end(cut bool) {
+	if b != nil {
+		b.Close()
+		b.flow.endJobs(cut)
+	}
+}

@@ -1,0 +1,16 @@
+package interp
+
+import (
+	"context"
+
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/fault"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+func (f *flow) runChurn(ctx context.Context, a *suite.Churn) error {
+	return f.play(ctx, a.Span, suite.Limits{}, fault.Churn{
+		Churn: chaos.Churn{Up: a.Up.V, Down: a.Down.V, Shape: a.Shape.V},
+		Rand:  f.random("churn", a.Number), Targets: f.targets(a.At.V), Departure: a.Departure,
+	})
+}

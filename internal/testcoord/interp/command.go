@@ -1,0 +1,50 @@
+package interp
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+func (f *flow) runCommand(ctx context.Context, c *suite.Command) error {
+	_, err := f.send(ctx, c)
+	return err
+}
+
+// send runs the command at all peers at the same time, and waits for the results.
+func (f *flow) send(ctx context.Context, c *suite.Command) (crew.Commands, error) {
+	lines, err := f.commandLines(c)
+	if err != nil {
+		return nil, err
+	}
+	f.failure.topic.members = record.NamesMembers(c.Name)
+	limit := f.commandLimit(c)
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not done within %s", limit))
+	defer cancel()
+	sent := f.coord.Send(ctx, f.names, lines)
+	f.begun()
+	trace, err := sent.Wait(c.Mode)
+	f.trace.Add(trace)
+	return sent, err
+}
+
+func (f *flow) commandLimit(c *suite.Command) time.Duration {
+	return cmp.Or(c.Within.V, f.coord.opt.StepTimeout)
+}
+
+// commandLines returns the command line for each peer.
+func (f *flow) commandLines(c *suite.Command) ([]string, error) {
+	lines := make([]string, len(f.names))
+	for i, name := range f.names {
+		var err error
+		if lines[i], err = c.Line.Bind(f.varsAt(name)); err != nil {
+			return nil, err
+		}
+	}
+	return lines, nil
+}

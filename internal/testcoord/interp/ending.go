@@ -1,0 +1,138 @@
+package interp
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/invariant"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testcoord/workload"
+)
+
+// ending has the lines that wait for the end of the steps: first those of the suite, and then those that
+// people type.
+type ending struct {
+	mu      sync.Mutex
+	due     due           // guarded by mu
+	cleanup []*suite.Step // guarded by mu
+	closed  bool          // guarded by mu; whether it takes no more lines
+	// questions are the commands of the checks that had nothing to judge. They are guarded by mu.
+	questions []string
+}
+
+// due has the lines that are not judged yet.
+type due struct {
+	invariants []*invariant.Invariant
+	measures   []*expect.Measure
+	rules      []heldRule
+}
+
+// heldRule is an invariant rule that watches the peers.
+type heldRule struct {
+	*suite.InvariantRule
+	stop    chan struct{}
+	verdict chan ruleVerdict
+}
+
+// ruleVerdict is the verdict on a heldRule. cut is why it had to end early, or nil.
+type ruleVerdict struct {
+	record.Verdict
+	cut error
+}
+
+// forTheEnd returns the number of invariants and cleanup blocks.
+func forTheEnd(s *suite.Suite) int { return len(s.Invariants) + len(s.Rules) + len(s.Cleanup) }
+
+// expectEnd takes the lines that a suite has gained since before. Rules watch the peers from now on. They
+// call abort if they have a mistake that only the peers can find.
+func (c *Coordinator) expectEnd(ctx context.Context, before, now *suite.Suite, abort func()) {
+	e := &c.ending
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.closed {
+		return
+	}
+	e.due.invariants = append(e.due.invariants, now.Invariants[len(before.Invariants):]...)
+	e.due.measures = append(e.due.measures, now.Measures[len(before.Measures):]...)
+	c.spareEvents(now.Measures[len(before.Measures):])
+	e.cleanup = append(e.cleanup, now.Cleanup[len(before.Cleanup):]...)
+	for _, r := range now.Rules[len(before.Rules):] {
+		held := heldRule{r, make(chan struct{}), make(chan ruleVerdict, 1)}
+		e.due.rules = append(e.due.rules, held)
+		go func() { // reachEnd waits for this goroutine
+			v := c.holdInvariant(ctx, r, held.stop)
+			held.verdict <- ruleVerdict{v, context.Cause(ctx)}
+			if v.Result == record.Undecided {
+				abort()
+			}
+		}()
+	}
+}
+
+// reachEnd judges the invariants so far and takes the measures, even after a failure. It returns the
+// cleanup blocks. After the last call, typed lines are ignored.
+func (c *Coordinator) reachEnd(last bool) (cleanup []*suite.Step) {
+	e := &c.ending
+	e.mu.Lock()
+	lines, cleanup := e.due, e.cleanup
+	e.due, e.closed = due{}, last
+	e.mu.Unlock()
+
+	for _, r := range lines.rules {
+		close(r.stop)
+	}
+	for _, i := range lines.invariants {
+		line, run := record.Invariant{Name: i.Name, Place: i.Place, Text: i.Text, Start: c.Now()}, c.RecordToJudge()
+		run.Missed = c.Missed()
+		v := i.Judge(run)
+		line.Duration = c.Now() - line.Start
+		c.decideInvariant(line, v, topic{members: i.AboutMembers()}, i.MayBeEmpty())
+	}
+	c.rounds.end()
+	for _, m := range lines.measures {
+		c.takeMeasure(m)
+	}
+	for _, r := range lines.rules {
+		got := <-r.verdict
+		v := got.Verdict
+		unbroken := v.Result == record.Held || v.Result == record.Empty
+		if unbroken && got.cut != nil && c.nothingWrong() { // the run must not pass on a part of its samples
+			v = record.Undecided.Verdict("%v", got.cut)
+			v.Gaps = got.Gaps
+		}
+		line := record.Invariant{Name: r.Name(), Place: r.Place, Text: r.Text, Start: c.Now()}
+		if v.Result == record.Broken { // so that its consequences come after it
+			line.Start = v.At
+		}
+		c.decideInvariant(line, v, topic{members: r.Probe.V.AboutMembers()}, false)
+	}
+	return cleanup
+}
+
+// noteQuestion keeps the command of a check that had nothing to judge, for askAgain.
+func (e *ending) noteQuestion(v record.Verdict) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if v.Result == record.Empty && v.Question != "" && !slices.Contains(e.questions, v.Question) {
+		e.questions = append(e.questions, v.Question)
+	}
+}
+
+// askAgain records a problem if a check had nothing to judge because the peers are dead. A search would pass that.
+func (c *Coordinator) askAgain(ctx context.Context) {
+	c.ending.mu.Lock()
+	questions := c.ending.questions
+	c.ending.mu.Unlock()
+	for _, line := range questions {
+		if !c.nothingWrong() {
+			return
+		}
+		if v := workload.AskAgain(ctx, workloadLab{c, &stacks{}}, c.Present(), line); v.Result == record.Broken {
+			c.Report(crew.Failure{Msg: v.Summary, Kind: v.Kind, Details: v.Details}, c.Present()...)
+		}
+	}
+}

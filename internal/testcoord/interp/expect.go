@@ -1,0 +1,52 @@
+package interp
+
+import (
+	"context"
+	"strconv"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+func (f *flow) runExpect(ctx context.Context, e *suite.Expect) error {
+	f.failure.topic = topic{members: expect.AboutMembers(e.Predicate.V), awaits: e.When == expect.Within}
+	v, unmet, err := f.watch(ctx, e, f.names)
+	if err != nil {
+		return err
+	}
+	f.failure.unmet = unmet
+	if v.Result == record.Undecided && ctx.Err() != nil { // it fails like any step that is cut off
+		return &crew.Failure{Msg: v.Summary, Details: v.Details}
+	}
+	return f.decide(v)
+}
+
+// watch judges the expectation at some peers.
+func (f *flow) watch(ctx context.Context, e *suite.Expect, names []string) (v record.Verdict, unmet []expect.Unmet, err error) {
+	want := expect.Expectation{When: e.When, Limit: e.Limit.V, Text: e.Text.V}
+	for _, name := range names {
+		one, err := e.Predicate.Bind(f.varsAt(name))
+		if err != nil {
+			return v, nil, err
+		}
+		want.Want = append(want.Want, one)
+	}
+	v, unmet = f.coord.judge.Expect(ctx, want, names, f.begun)
+	return v, unmet, nil
+}
+
+func (f *flow) runExpectValue(e *suite.ExpectValue) error {
+	ok, err := e.Want.V.Compare(e.Got.V)
+	if err != nil {
+		return &crew.Failure{Msg: err.Error(), Kind: expect.Uncomparable}
+	}
+	if ok {
+		f.warn(e.Want.V.Gaps(e.Got.V))
+		return nil
+	}
+	msg := e.Want.V.Seen("it is "+strconv.Quote(phrase.Shorten(e.Got.V)), e.Got.V)
+	return &crew.Failure{Msg: msg, Kind: expect.WrongValue, Details: []string{"wanted  " + e.Shown.V}}
+}

@@ -1,0 +1,126 @@
+package interp
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// failure is what the explanation of a failed step or invariant starts from.
+type failure struct {
+	topic    topic
+	brokenAt time.Duration    // 0 if only the end of the check has shown the failure
+	evidence *record.Evidence // may be nil
+	unmet    []expect.Unmet   // the expectations that have failed
+	final    bool             // it ends the run even if it had nothing to judge, because later steps need its result
+}
+
+// topic is what a line is about.
+type topic struct {
+	members bool // it is about members, and not about an application
+	awaits  bool // it waits for a state, so it fails long after its cause
+}
+
+// moment returns the best known time of the failure.
+func (fail failure) moment(run *record.Run) time.Duration {
+	if fail.brokenAt != 0 {
+		return fail.brokenAt
+	}
+	if at := fail.evidence.Complete(); at != 0 {
+		return at
+	}
+	return run.Duration
+}
+
+// explainInvariant explains a verdict that is not Held. Its first violation supplies what the verdict lacks.
+func (c *Coordinator) explainInvariant(v record.Verdict, about topic) record.Explanation {
+	fail := failure{topic: about, brokenAt: v.At, evidence: v.Evidence}
+	if len(v.Violations) > 0 {
+		first := v.Violations[0]
+		fail.unmet = expect.Violated(first)
+		if fail.brokenAt == 0 {
+			fail.brokenAt = first.At
+		}
+		if fail.evidence == nil {
+			fail.evidence = first.Evidence()
+		}
+	}
+	return c.explain(fail, fail.evidence.Involved())
+}
+
+// failedPeers returns the peers at which the current step has failed: those that its check blames,
+// or else those whose commands have failed, or else all its peers.
+func (f *flow) failedPeers() []string {
+	blamed := f.failure.evidence.Involved()
+	for _, u := range f.failure.unmet {
+		blamed = append(blamed, u.Peer)
+	}
+	if len(blamed) > 0 {
+		return blamed
+	}
+	if failed := phrase.Only(f.coord.Record().FailedSince(f.rec.Start), f.names); len(failed) > 0 {
+		return failed
+	}
+	return f.names
+}
+
+// programHint returns advice if the current step may have failed because of a private copy. Checks and
+// workloads get none after faults, which make commands fail anyway.
+func (f *flow) programHint(e record.Explanation) string {
+	switch f.step.Action.(type) {
+	case *suite.Change, *suite.Add:
+		down := func(s record.PeerStatus) bool { return s.Wanted && !s.Up }
+		return f.coord.opt.ProgramHint(f.coord.Select(f.coord.Names(), down))
+	case suite.HasCommand:
+	default:
+		if len(e.Faults) > 0 {
+			return ""
+		}
+	}
+	// A script without its files may only give a wrong answer, and setsid hides its exit code.
+	hasNoScript := func(peer string) bool {
+		return !slices.ContainsFunc(f.coord.suite.Program.Of(peer).Copied, suite.IsCode)
+	}
+	suspects := slices.DeleteFunc(slices.Clone(e.Peers), hasNoScript)
+	if said := strings.Join(append(f.rec.Lines(), f.rec.Err), "\n"); regexp.MustCompile(`(?i)\bfile|not found`).MatchString(said) {
+		suspects = append(suspects, f.coord.Record().FailedSince(f.rec.Start)...)
+	}
+	return f.coord.opt.ProgramHint(suspects)
+}
+
+// explain collects what the record knows about a failure at some peers.
+func (c *Coordinator) explain(fail failure, peers []string) record.Explanation {
+	run := c.Record()
+	moment := fail.moment(run)
+	out := c.Facts(run, moment, slices.Compact(slices.Sorted(slices.Values(peers))))
+	out.Evidence, out.AboutMembers = fail.evidence, fail.topic.members
+	if fail.topic.awaits && fail.brokenAt == 0 {
+		out.LastChange = run.LastChange(moment, fail.topic.members)
+	}
+	if fail.evidence != nil && fail.evidence.Subject != "" {
+		c.addTimeline(&out, run)
+	}
+	if len(fail.unmet) > 0 && c.Missed() == 0 { // a missing event could be the cause
+		causes := expect.Explain(run, moment, fail.unmet...)
+		out.Causes, out.Parts = causes.Causes, causes.Parts
+	}
+	return out
+}
+
+// addTimeline adds how the states that a rule has judged changed over time.
+func (c *Coordinator) addTimeline(out *record.Explanation, run *record.Run) {
+	timeline := run.Timeline(*out)
+	out.Timeline = timeline.Lines()
+	if out.Timeline != nil && c.Missed() > 0 {
+		out.Timeline = append(out.Timeline, "note    faults may be missing, because the run has lost events")
+	}
+	if !out.Evidence.Described {
+		out.States = timeline.States
+	}
+}

@@ -1,0 +1,23 @@
+package interp
+
+import (
+	"context"
+	"slices"
+
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/fault"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+func (f *flow) runFaults(ctx context.Context, a *suite.Faults) error {
+	list, present := slices.Clone(a.List), f.coord.Present()
+	for i := range list {
+		if k := list[i].Kind; !k.OfNetwork() && k != chaos.Bootstrap {
+			list[i].Peers = a.Peers[i].Of(present)
+		}
+		if list[i].Kind == chaos.Router {
+			list[i].Peers = f.coord.suite.Routed(list[i].Peers)
+		}
+	}
+	return f.play(ctx, a.Span, a.Limits, fault.List(list))
+}

@@ -1,0 +1,8 @@
+package interp
+
+import "peerlab.example/peerlab/internal/testcoord/suite"
+
+func (f *flow) runFilters(a *suite.Filters) error {
+	f.trace.Details = append(f.trace.Details, a.List...)
+	return nil
+}

@@ -1,0 +1,216 @@
+package interp
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// flow runs steps in sequence. Each parallel branch and each background step has its own flow.
+type flow struct {
+	coord     *Coordinator
+	vars      words.Vars // the variables, with those of the enclosing blocks
+	last      []string   // the peers of the latest step that named peers
+	depth     int        // the number of enclosing blocks
+	round     string     // the rounds of the enclosing repeats
+	jobs      *[]*job    // the background steps that the flow has not waited for
+	branch    *branch    // the branch of the enclosing parallel block, or nil
+	keepGoing bool
+	tell      func(record.Change) // receives the steps of Live instead of the record; nil for others
+
+	// These fields belong to the current step.
+	step    *suite.Step
+	rec     record.Step // its entry in the record
+	names   []string    // its peers, if it has any
+	trace   crew.Trace  // the details that it shows besides its result
+	failure failure     // what it has noted to explain a failure
+	// begun lets the next steps start while this one continues in the background.
+	begun func()
+}
+
+func (c *Coordinator) newFlow(keepGoing bool) *flow {
+	return &flow{coord: c, vars: c.variable, jobs: &[]*job{}, keepGoing: keepGoing, begun: func() {}}
+}
+
+// inner returns a flow for the steps of a block.
+func (f *flow) inner() *flow {
+	in := *f
+	in.depth++
+	in.trace = crew.Trace{}
+	return &in
+}
+
+// steps runs steps, until the first failure unless KeepGoing is set. It reports whether all passed. Here and
+// in blocks, a step with nothing to judge counts as passed; see end.
+func (f *flow) steps(ctx context.Context, steps []*suite.Step) bool {
+	good := true
+	for i, s := range steps {
+		if f.coord.ran.Load() > f.coord.maxRuns() {
+			return false // do not record the remaining steps
+		}
+		if cutOff(ctx, good) {
+			f.skip(steps[i:])
+			return false
+		}
+		ok := f.runStep(ctx, s)
+		died := f.coord.ReportDeaths()
+		good = good && ok && !died
+		if !good && !f.keepGoing {
+			f.skip(steps[i+1:])
+			return false
+		}
+	}
+	return good
+}
+
+// maxRuns returns how many steps the suite may run.
+func (c *Coordinator) maxRuns() int64 { return int64(suite.MaxRuns * words.Scale(len(c.suite.Peers))) }
+
+// cutOff reports whether to skip the next steps, because ctx has ended.
+func cutOff(ctx context.Context, passed bool) bool {
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return !passed // if all steps so far have passed, the next one must fail with the time limit
+	}
+	return ctx.Err() != nil
+}
+
+// runStep runs a step, a block or the heading of a section, and reports whether it passed.
+func (f *flow) runStep(ctx context.Context, s *suite.Step) bool {
+	f.begin(s)
+	if n, most := f.coord.ran.Add(1), f.coord.maxRuns(); n > most {
+		if n == most+1 { // only one of several branches reports it
+			f.end(ctx, fmt.Errorf("the suite has run %d steps, the maximum", most))
+		}
+		return false
+	}
+	if section, ok := s.Action.(*suite.Section); ok {
+		if between := f.coord.between; between != nil && s == between.Last {
+			between.end(false)
+		}
+		f.coord.beginSection(section.Title)
+		return true
+	}
+	for _, cond := range s.Conditions {
+		if slices.Contains(f.coord.opt.Facts, cond.Name) == cond.Not {
+			f.skipStep("not " + cond.String() + " here")
+			return true
+		}
+	}
+	if len(s.Body) > 0 {
+		return f.runBlock(ctx, s)
+	}
+	return f.runLine(ctx, s)
+}
+
+func (f *flow) runBlock(ctx context.Context, s *suite.Step) bool {
+	f.write(record.Change{Block: &f.rec})
+	switch a := s.Action.(type) {
+	case *suite.Parallel:
+		return f.runParallel(ctx, s.Body)
+	case *suite.Repeat:
+		return f.runRepeat(ctx, a, s.Body)
+	}
+	return f.inner().steps(ctx, s.Body) // a branch or a cleanup
+}
+
+// runLine runs a step without a body. One in the background counts as passed until a "wait".
+func (f *flow) runLine(ctx context.Context, s *suite.Step) bool {
+	if err := f.pause(ctx); err != nil {
+		return f.end(ctx, err)
+	}
+	if err := context.Cause(ctx); err != nil {
+		return f.end(ctx, err)
+	}
+	leave := f.coord.between.enter(ctx, s)
+	f.rec.Start, f.rec.Status = f.coord.Now(), record.Running
+	if s.Background {
+		f.background(ctx, leave)
+		return true
+	}
+	defer leave()
+	f.write(record.Change{Step: &f.rec})
+	return f.end(ctx, f.act(ctx))
+}
+
+// act chooses the peers of the current step, binds its variables, and runs its action.
+func (f *flow) act(ctx context.Context) (err error) {
+	defer f.coord.running.add(f.step)()
+	vars := f.vars
+	if peers := f.step.Peers; peers != nil {
+		names, release, err := f.peers(ctx, *peers)
+		if err != nil {
+			return err
+		}
+		defer release()
+		f.names = names
+		vars = f.varsAt(f.names[0]) // arguments that differ between peers are bound again
+	}
+	a, err := words.BindAll(f.step.Action, vars)
+	if err != nil {
+		return err
+	}
+	if f.step.Is(suite.UsesPeers) {
+		release, err := f.coord.faults.Use(ctx, f.names)
+		if err != nil {
+			return err
+		}
+		defer release()
+	}
+	if f.step.Is(suite.ChangesLab) && !f.step.Is(suite.Lingers) {
+		defer f.coord.faults.Changing(nil)()
+	}
+	err = f.run(ctx, a)
+	if err == nil && f.joinsBehindRouter() {
+		return errUnreachable
+	}
+	return err
+}
+
+// pause calls Options.Before, which can wait for a person.
+func (f *flow) pause(ctx context.Context) error {
+	if f.coord.opt.Before == nil || f.tell != nil {
+		return nil
+	}
+	f.coord.before.Lock()
+	defer f.coord.before.Unlock()
+	if err := context.Cause(ctx); err != nil { // the run ended while another branch was paused
+		return err
+	}
+	return f.coord.opt.Before(ctx, f.rec)
+}
+
+// each calls a function once for each peer of the step, all at the same time. Each call gets its
+// own flow. It returns the first error.
+func (f *flow) each(run func(at *flow, i int) error) error {
+	flows, errs := make([]*flow, len(f.names)), make([]error, len(f.names))
+	var running sync.WaitGroup
+	for i := range f.names {
+		flows[i] = f.inner()
+		running.Go(func() { errs[i] = run(flows[i], i) })
+	}
+	running.Wait()
+	var failed []string
+	for i, at := range flows {
+		if errs[i] != nil {
+			failed = append(failed, f.names[i])
+		}
+		if errs[i] == nil || len(failed) <= crew.FailuresShown {
+			f.trace.Add(at.trace)
+		}
+	}
+	f.trace.NameUnshown(failed)
+	return cmp.Or(errs...)
+}
+
+// varsAt returns the variables, with $SELF and $I for a peer.
+func (f *flow) varsAt(name string) words.Vars {
+	return words.AtPeer(name, f.coord.Number(name), f.vars)
+}

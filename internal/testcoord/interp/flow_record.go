@@ -1,0 +1,109 @@
+package interp
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// This file records how the steps of a flow begin and end.
+
+// begin makes s the current step. It counts as skipped until it runs.
+func (f *flow) begin(s *suite.Step) {
+	f.step, f.names, f.trace, f.failure = s, nil, crew.Trace{}, failure{}
+	f.rec = record.Step{
+		File: s.File, Line: s.Line, Text: s.Text, Kind: s.Kind, Filter: s.Filter,
+		Depth: f.depth, Round: f.round, Status: record.Skipped, Start: f.coord.Now(),
+	}
+	if section := f.coord.section.Load(); section != nil {
+		f.rec.Section = section.Title
+	}
+}
+
+// timeLimit is the kind of a step that the time limit of the suite, or of its cleanup, has cut off.
+const timeLimit record.FailureKind = "time-limit"
+
+// end records the end of the current step, and reports whether the run can go on. That is also so after a step
+// with nothing to judge, because later ones may find what is wrong. A typed line must pass.
+func (f *flow) end(ctx context.Context, err error) bool {
+	s := &f.rec
+	s.Duration = f.coord.Now() - s.Start
+	s.Details, s.Outputs = f.trace.Details, f.trace.Outputs
+	s.Status, err = statusOf(ctx, err)
+	if err != nil {
+		s.Err = err.Error()
+	}
+	if detailed, ok := errors.AsType[*crew.Failure](err); ok {
+		s.FailureKind, s.Details = detailed.Kind, append(s.Details, detailed.Details...)
+	}
+	if s.Status == record.Failed {
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) && s.Result != record.Broken {
+			s.FailureKind = timeLimit
+		}
+		s.Explanation = f.coord.explain(f.failure, f.failedPeers())
+		s.Hint = cmp.Or(s.Hint, f.programHint(s.Explanation))
+	}
+	f.write(record.Change{Step: s})
+	f.coord.judge.Wake()
+	return err == nil || s.Empty && f.tell == nil && !f.failure.final
+}
+
+// statusOf returns the status of a step that has returned err, and the error to show for it. A step counts
+// as skipped if another one is to blame.
+func statusOf(ctx context.Context, err error) (record.Status, error) {
+	interrupted := errors.Is(ctx.Err(), context.Canceled)
+	_, jobFailed := errors.AsType[failedJobs](err)
+	switch {
+	case err == nil:
+		return record.Passed, nil
+	case interrupted && errors.Is(context.Cause(ctx), crew.ErrOther):
+		return record.Skipped, crew.ErrOther
+	case interrupted:
+		return record.Failed, errors.New("interrupted")
+	case jobFailed:
+		return record.Skipped, err
+	}
+	return record.Failed, err
+}
+
+// skip records steps that are skipped after a failure.
+func (f *flow) skip(steps []*suite.Step) {
+	for _, s := range steps {
+		f.begin(s)
+		if section, ok := s.Action.(*suite.Section); ok {
+			f.coord.beginSection(section.Title)
+		} else {
+			f.skipStep("")
+		}
+	}
+}
+
+// skipStep records the current step or block as skipped. why may be empty.
+func (f *flow) skipStep(why string) {
+	f.rec.Err = why
+	if len(f.step.Body) == 0 {
+		f.write(record.Change{Step: &f.rec})
+		return
+	}
+	if why != "" {
+		f.write(record.Change{Block: &f.rec})
+	}
+	f.inner().skip(f.step.Body)
+}
+
+// write adds a change to the record, or passes it to tell.
+func (f *flow) write(c record.Change) {
+	if f.tell == nil {
+		f.coord.opt.Book.Write(c)
+		return
+	}
+	if c.Step != nil {
+		s := *c.Step // a copy, because the flow changes it later
+		c.Step = &s
+	}
+	f.tell(c)
+}

@@ -1,0 +1,153 @@
+package interp
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/measure"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// grown is the kind of failure for a number that is too large, compared with its earlier value.
+const grown record.FailureKind = "grown"
+
+func (f *flow) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) error {
+	if err := f.coord.measuring.await(ctx, a.Name); err != nil {
+		return err
+	}
+	before := f.coord.rounds.joined(a.Name)
+	if before.Count == 0 {
+		return f.decide(record.Nothing(strings.TrimSuffix(a.Name+" has no earlier value: "+before.Why, ": ")))
+	}
+	slack, err := amountFor(a.Slack.V, before, before.Unit, a.Unit)
+	if err != nil {
+		return err
+	}
+	f.begun()
+	at := f.inner()
+	defer func() { f.trace.Add(at.trace) }()
+	at.names = phrase.Each(largestOfEach(before), func(s record.Sample) string { return s.Peer })
+	for began := f.coord.Now(); ; {
+		now, silent, err := at.measureAgain(ctx, a.Source)
+		if err != nil {
+			return err
+		}
+		v, waited := judgeAgain(a, before, now, silent, slack), f.coord.Now()-began
+		if v.Result == record.Held || waited >= a.Limit.V {
+			v.Gaps = slices.Concat(before.Gaps, now.Gaps, f.newcomers(a, before), f.coord.restartedSince(before, now))
+			return f.decide(v)
+		}
+		if err := sleep.For(ctx, min(max(time.Second, waited/4), a.Limit.V-waited)); err != nil {
+			return err
+		}
+	}
+}
+
+// judgeAgain compares the new value of each peer with its limit.
+func judgeAgain(a *suite.ExpectAgain, before, now record.Measure, silent []expect.Sample, slack record.Number) record.Verdict {
+	if now.Count > 0 && now.Unit != before.Unit {
+		return expect.Uncomparable.Verdict("%s has values such as %s, and had %s", a.Name, now.Format(now.Min), before.Format(before.Min))
+	}
+	if i := slices.IndexFunc(now.Gaps, func(g record.Gap) bool { return g.Kind == record.Uncompared }); i >= 0 {
+		return expect.Uncomparable.Verdict("%s: %s", a.Name, now.Gaps[i].Text)
+	}
+	earlier, show := byPeer(largestOfEach(before)), before.Format
+	var peers, excess []string
+	for _, s := range now.Samples {
+		was := earlier[s.Peer].Value
+		if most := a.Factor.V*was + slack; measure.Compare(s.Value, most) > 0 {
+			peers = append(peers, s.Peer)
+			excess = append(excess, fmt.Sprintf("%s has %s, and had %s, which allows %s", s.Peer, show(s.Value), show(was), show(most)))
+		}
+	}
+	var v record.Verdict
+	switch {
+	case len(peers) > 0:
+		v = grown.Verdict("%s has grown: %s", a.Name, excess[0])
+	case len(silent) > 0:
+		peers = phrase.Each(silent, func(s expect.Sample) string { return s.Peer })
+		v = expect.NoAnswer.Verdict("%s has no value: %s", silent[0].Peer, silent[0].Seen)
+	case now.Count == 0:
+		return record.Nothing(now.Why)
+	default:
+		return record.Held.Verdict("%s; the largest was %s", now, show(before.Max))
+	}
+	v.Details, v.Evidence = []string{"wanted  " + a.Shown.V}, &record.Evidence{Peers: peers}
+	if len(excess) > 1 {
+		v.Details = append(v.Details, "seen    "+phrase.JoinFirst(excess[1:], 4, "; "))
+	}
+	return v
+}
+
+// largestOfEach returns the largest sample of each peer, in the order of the measure.
+func largestOfEach(m record.Measure) (largest []record.Sample) {
+	index := map[string]int{}
+	for _, s := range m.Samples {
+		if i, ok := index[s.Peer]; !ok {
+			index[s.Peer], largest = len(largest), append(largest, s)
+		} else if s.Value >= largest[i].Value {
+			largest[i] = s
+		}
+	}
+	return largest
+}
+
+func byPeer(samples []record.Sample) map[string]record.Sample {
+	out := map[string]record.Sample{}
+	for _, s := range samples {
+		out[s.Peer] = s
+	}
+	return out
+}
+
+// newcomers returns a gap for the peers that a measure of all has not asked, because they were down or not added yet.
+func (f *flow) newcomers(a *suite.ExpectAgain, before record.Measure) []record.Gap {
+	which, err := a.Source.Peers.Bind(f.vars)
+	if err != nil || !which.All || which.Any > 0 {
+		return nil
+	}
+	names := phrase.Without(which.Of(f.coord.Present()), phrase.Each(before.Samples, func(s record.Sample) string { return s.Peer }))
+	for _, gap := range before.Gaps {
+		names = phrase.Without(names, gap.Peers)
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []record.Gap{record.Unmeasured.At(names, "no earlier value at %s", phrase.JoinFirst(names, 5, ", ")).About("earlier")}
+}
+
+// restartedSince returns a gap for the peers whose two values come from different processes. A rate has none,
+// because a storm outlives a restart.
+func (c *Coordinator) restartedSince(before, now record.Measure) []record.Gap {
+	var names []string
+	latest := byPeer(before.Samples)
+	for _, s := range now.Samples {
+		since := c.Now() - latest[s.Peer].To
+		if up := c.Uptime(s.Peer); up.Starts > 1 && up.Total-up.Earlier < since {
+			names = append(names, s.Peer)
+		}
+	}
+	if len(names) == 0 || before.Unit == record.PerSecond {
+		return nil
+	}
+	const text = "a restart hides what had leaked before it at %s"
+	return []record.Gap{record.Unmeasured.At(names, text, phrase.JoinFirst(names, 5, ", ")).About("restart")}
+}
+
+// measureAgain repeats a step at the peers of the flow, and records nothing. silent has the peers without an answer.
+func (f *flow) measureAgain(ctx context.Context, s *suite.Step) (m record.Measure, silent []expect.Sample, err error) {
+	switch a := s.Action.(type) {
+	case *suite.Rate:
+		m, err = f.takeRate(ctx, a)
+	case *suite.MeasureValue:
+		m, _, silent, err = f.takeValue(ctx, a)
+	}
+	return m, silent, err
+}

@@ -1,0 +1,152 @@
+package interp
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/measure"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// gapPeers is the number of peers that the text of a gap names.
+const gapPeers = 10
+
+func (f *flow) runGraph(ctx context.Context, g *suite.Graph) error {
+	c := f.coord
+	names := phrase.Each(measure.GraphParts, func(part measure.Part) string { return g.Name + part.Suffix })
+	defer c.measuring.begin(names...)()
+	overlay := measure.Overlay{Name: g.Name, At: c.Now(), Seed: c.opt.Seed}
+	away, lives := c.away(c.Names()), c.runningLives()
+	running := slices.DeleteFunc(slices.Clone(c.Names()), func(name string) bool { return lives[name] == 0 })
+	probes, err := c.bindProbes(g.Probe, running, f.vars)
+	if err != nil {
+		return err
+	}
+	f.begun()
+	answers := c.judge.SampleAll(ctx, c.opt.StepTimeout, running, probes)
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	views, livesNow := viewReader{directory: measure.NewDirectory(c.Names(), c.Aliases), moved: c.Moved}, c.runningLives()
+	for _, s := range answers {
+		if s.Presence == expect.Answered || livesNow[s.Peer] == lives[s.Peer] { // otherwise, it went down meanwhile
+			overlay.Views = append(overlay.Views, views.read(s))
+		}
+	}
+	if err := views.useless(len(overlay.Views)); err != nil {
+		return err
+	}
+	overlay.Gaps = views.gaps()
+	graph, measures := overlay.Analyse()
+	c.opt.Book.Write(record.Change{Graph: &graph})
+	gaps := slices.Clone(overlay.Gaps)
+	for _, m := range measures {
+		f.trace.Detail("%s", m)
+		c.addMeasure(m)
+		gaps = append(gaps, m.Gaps[len(overlay.Gaps):]...)
+	}
+	if len(overlay.Views)+len(away)+len(c.away(c.Names())) == 0 {
+		return f.decide(record.Nothing("no peer is running"))
+	}
+	f.warn(gaps)
+	return nil
+}
+
+// runningLives returns Peer.Starts for each peer that runs. A peer that a fault has killed runs again only after
+// its init.
+func (c *Coordinator) runningLives() map[string]int {
+	lives := map[string]int{}
+	c.Inspect(c.Names(), func(p *record.Peer) {
+		if p.Status.Up && !p.Status.Frozen && !p.Status.Away {
+			lives[p.Name] = p.Starts
+		}
+	})
+	return lives
+}
+
+// viewReader turns answers into views, and keeps what it could not use.
+type viewReader struct {
+	directory measure.Directory
+	moved     func(peer, id string) bool
+	links     int // the entries that name a peer
+	// silent peers gave no answer, and unreadable ones no whole list. strangers have listed unknown peers.
+	silent, unreadable, strangers findings
+}
+
+// findings are peers that have the same trouble. example describes it at the first of them.
+type findings struct {
+	peers   []string
+	example string
+}
+
+func (f *findings) add(peer, trouble string) {
+	if f.peers = append(f.peers, peer); len(f.peers) == 1 {
+		f.example = peer + ": " + phrase.Clean(trouble)
+	}
+}
+
+func (r *viewReader) read(s expect.Sample) measure.View {
+	entries, err := measure.SplitList(s.Value)
+	switch {
+	case s.Fit == expect.Unfit: // it is cut, or lacks the path
+		r.unreadable.add(s.Peer, s.Seen)
+	case s.Presence != expect.Answered:
+		r.silent.add(s.Peer, s.Seen)
+	case err != nil:
+		r.unreadable.add(s.Peer, err.Error())
+	default:
+		return measure.View{Peer: s.Peer, Neighbours: r.find(s.Peer, entries)}
+	}
+	return measure.View{Peer: s.Peer, Unknown: true}
+}
+
+// find returns the peers that the entries in the list of a peer mean.
+func (r *viewReader) find(peer string, entries []string) []string {
+	found := phrase.Each(entries, r.directory.Find)
+	if i := slices.Index(found, ""); i >= 0 {
+		r.strangers.add(peer, fmt.Sprintf("it lists %q", phrase.Shorten(entries[i])))
+	}
+	for i, name := range found {
+		if name != "" && r.moved(name, entries[i]) {
+			found[i] = entries[i] // the old ID counts as a peer that is down
+		}
+	}
+	found = slices.DeleteFunc(found, func(name string) bool { return name == "" })
+	r.links += len(found)
+	return found
+}
+
+// useless returns an error if the answers of the running peers say nothing about the overlay.
+func (r *viewReader) useless(running int) error {
+	var examples []string
+	for _, f := range []findings{r.unreadable, r.silent, r.strangers} {
+		if f.example != "" {
+			examples = append(examples, f.example)
+		}
+	}
+	switch {
+	case running > 0 && len(r.silent.peers)+len(r.unreadable.peers) == running:
+		return &crew.Failure{Msg: "no peer has listed its neighbours", Kind: "no-neighbours", Details: examples}
+	case r.links == 0 && len(r.strangers.peers) > 0:
+		const help = "help: list the names of peers, or their $HOST:$PORT"
+		return &crew.Failure{Msg: "no neighbour is a peer of this run", Kind: "unknown-neighbours", Details: append(examples, help)}
+	}
+	return nil
+}
+
+func (r *viewReader) gaps() (all []record.Gap) {
+	add := func(kind record.GapKind, f findings, format string) {
+		if len(f.peers) > 0 {
+			all = append(all, kind.At(f.peers, format, phrase.JoinFirst(f.peers, gapPeers, ", "), f.example).About("neighbours"))
+		}
+	}
+	add(record.Silent, r.silent, "the links of %s are missing, for lack of an answer (%s)")
+	add(record.Uncompared, r.unreadable, "the links of %s are missing, for lack of a whole list (%s)")
+	add(record.Unmeasured, r.strangers, "neighbours of %s are left out, because they name no single peer of this run (%s)")
+	return all
+}

@@ -1,0 +1,76 @@
+package interp
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/measure"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+func (f *flow) runMeasureValue(ctx context.Context, v *suite.MeasureValue) error {
+	defer f.coord.measuring.begin(v.Name)()
+	f.begun()
+	m, excused, _, err := f.takeValue(ctx, v)
+	if err != nil {
+		return err
+	}
+	f.coord.addMeasure(m)
+	if excused {
+		f.trace.Detail("%s", m)
+		return nil
+	}
+	if m.Count == 0 {
+		return f.decide(record.Nothing(m.Why))
+	}
+	verdict := record.Held.Verdict("%s", m)
+	verdict.Gaps = m.Gaps
+	return f.decide(verdict)
+}
+
+// takeValue asks the peers of the flow. excused is set if faults have taken all of them away. silent has the running
+// peers without an answer.
+func (f *flow) takeValue(ctx context.Context, v *suite.MeasureValue) (m record.Measure, excused bool, silent []expect.Sample, err error) {
+	probes, err := f.coord.bindProbes(v.Probe, f.names, f.vars)
+	if err != nil {
+		return m, false, nil, err
+	}
+	away := f.coord.away(f.names)
+	answers := f.coord.judge.SampleAll(ctx, f.coord.opt.StepTimeout, phrase.Without(f.names, away), probes)
+	away = append(away, f.coord.away(f.names)...)
+	var marks []measure.Mark
+	isAway := phrase.In(away)
+	for _, s := range answers {
+		switch {
+		case s.Presence == expect.Answered:
+			marks = append(marks, measure.Mark{Peer: s.Peer, At: f.coord.Now(), Text: s.Value})
+		case s.Presence != expect.Absent && !isAway(s.Peer):
+			silent = append(silent, s)
+		}
+	}
+	m = measure.Values(measure.Scope{Name: v.Name, Peers: f.names}, record.Unitless, marks)
+	explainLack(&m, f.names, silent)
+	return m, len(marks)+len(silent) == 0 && len(away) > 0, silent, context.Cause(ctx)
+}
+
+// explainLack adds to a measure which peers have no value, and what one of them has answered.
+func explainLack(m *record.Measure, asked []string, silent []expect.Sample) {
+	why := "none of its peers is running"
+	if len(silent) > 0 {
+		why = fmt.Sprintf("%s: %s", silent[0].Peer, silent[0].Seen)
+	}
+	if m.Count == 0 {
+		m.Why = cmp.Or(m.Why, why)
+		return
+	}
+	for _, gap := range measure.Lacking(asked, m.Samples) {
+		if len(silent) > 0 {
+			gap.Text += "; " + why
+		}
+		m.Gaps = append(m.Gaps, gap)
+	}
+}

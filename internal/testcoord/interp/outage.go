@@ -1,0 +1,28 @@
+package interp
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/fault"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+func (f *flow) runOutage(ctx context.Context, a *suite.Outage) error {
+	split, length := a.Split.V, a.Split.V.For
+	split.For = 0
+	peers := f.coord.Present()
+	if named := network.WithoutRanges(slices.Concat(split.Groups...), peers); !slices.Contains(named, network.Others) {
+		peers = phrase.Only(peers, named)
+	}
+	before := f.coord.faults.Spent(f.step.Place)
+	return f.play(ctx, suite.Span{For: words.Known(length)}, suite.Limits{}, fault.List{
+		{Kind: chaos.Partition, Rule: split, At: before, For: length},
+		{Kind: chaos.Kill, Peers: peers, At: before + length/4*3, For: time.Millisecond},
+	})
+}

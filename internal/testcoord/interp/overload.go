@@ -1,0 +1,81 @@
+package interp
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/measure"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// readLoadEvery is the time between two readings of RunOptions.CPUWait.
+const readLoadEvery = 100 * time.Millisecond
+
+// overload knows when the coordinator's machine lacked CPU.
+type overload struct {
+	mu    sync.Mutex
+	times measure.Overload // guarded by mu
+}
+
+// watchLoad reads the load of the machine until stop is called.
+func (c *Coordinator) watchLoad() (stop func()) {
+	if c.opt.CPUWait == nil {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	read := func() { c.readLoad(func(*measure.Overload) {}) }
+	read() // before the peers start, however busy the machine is
+	var reading sync.WaitGroup
+	reading.Go(func() {
+		for sleep.For(ctx, readLoadEvery) == nil {
+			read()
+		}
+	})
+	return func() { cancel(); reading.Wait() }
+}
+
+// readLoad brings the times of overload up to date, and calls use. It does nothing if the load is not known.
+func (c *Coordinator) readLoad(use func(*measure.Overload)) {
+	if c.opt.CPUWait == nil {
+		return
+	}
+	c.overload.mu.Lock()
+	defer c.overload.mu.Unlock()
+	if waited, err := c.opt.CPUWait(); err == nil {
+		c.overload.times.Take(c.Now(), waited)
+	}
+	use(&c.overload.times)
+}
+
+// withOverload adds a gap to the parts of a measure that are about time, if the first lacked CPU.
+func (c *Coordinator) withOverload(parts ...record.Measure) []record.Measure {
+	c.readLoad(func(o *measure.Overload) {
+		gaps := o.Gaps(parts[0])
+		for i, part := range parts {
+			if measure.OfTime(part) {
+				parts[i].Gaps = slices.Concat(part.Gaps, gaps)
+			}
+		}
+	})
+	return parts
+}
+
+// noteOverload gives the run a gap if its steps or one of its measures have lacked CPU. Peers that start together
+// often do, so their start counts only if they did not get ready.
+func (c *Coordinator) noteOverload(ready bool) {
+	var since time.Duration
+	if ready {
+		since = c.began
+	}
+	var gap *record.Gap
+	c.readLoad(func(o *measure.Overload) {
+		marked := slices.ContainsFunc(c.opt.Book.Run().Measures, record.Measure.Overloaded)
+		gap = o.RunGap(since, c.Now(), marked)
+	})
+	if gap != nil {
+		c.opt.Book.Write(record.Change{Gap: gap})
+	}
+}

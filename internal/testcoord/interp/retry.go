@@ -1,0 +1,113 @@
+package interp
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+const retryPause = 100 * time.Millisecond
+
+func (f *flow) runRetry(ctx context.Context, r *suite.Retry) error {
+	lines, err := f.commandLines(&r.Command)
+	if err != nil {
+		return err
+	}
+	f.failure.topic = topic{members: record.NamesMembers(r.Name), awaits: true}
+	want := expect.Expectation{When: expect.Within, Limit: f.commandLimit(&r.Command), Text: r.Text.V, Want: make([]expect.Predicate, len(f.names))}
+	for i, name := range f.names {
+		if want.Want[i], err = r.Until.Bind(f.varsAt(name)); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, want.Limit, fmt.Errorf("not passed within %s", want.Limit))
+	defer cancel()
+	first := f.coord.Send(ctx, f.names, lines)
+	f.begun()
+	answers, stacks := make([]*record.Peer, len(f.names)), make([][]string, len(f.names))
+	err = f.each(func(at *flow, i int) (err error) {
+		answers[i], stacks[i], err = at.retry(ctx, lines[i], first[i:i+1], want.Want[i])
+		if err != nil && len(f.names) > 1 {
+			at.trace.Detail("%v", err)
+		}
+		return err
+	})
+	for i, stack := range stacks {
+		same := func(other []string) bool { return slices.Equal(record.Stack(other), record.Stack(stack)) }
+		if !slices.ContainsFunc(stacks[:i], same) { // many peers often have the same
+			f.trace.Details = append(f.trace.Details, stack...)
+		}
+	}
+	if r.Until.V == nil {
+		return err
+	}
+	w := expect.NewWatch(want, answers)
+	if err == nil {
+		v, _ := w.State(true)
+		f.warn(v.Gaps)
+		return nil
+	}
+	f.failure.unmet = w.Causes()
+	return &crew.Failure{Msg: err.Error(), Kind: crew.KindOf(err), Details: w.Explain()}
+}
+
+// retry waits for the first attempt of a peer. It repeats the command until it passes and want, if
+// it is not nil, is true. It returns the last answer, and the stack of the first attempt that panicked or
+// hung, below a title.
+func (f *flow) retry(
+	ctx context.Context, line string, sent crew.Commands, want expect.Predicate,
+) (answer *record.Peer, stack []string, err error) {
+	var last error = &crew.Failure{Msg: "the first attempt did not end", Kind: crew.Timeout}
+	var slowest, changed time.Duration
+	for n := 1; ; n++ {
+		start := f.coord.Now()
+		trace, err := sent.Wait(crew.MustPass)
+		got, took := sent.Answer(0), f.coord.Now()-start
+		// The time limit often cuts an attempt that would have ended like the others.
+		cut := ctx.Err() != nil && n > 1 && took <= 2*slowest+retryPause
+		if lines := record.Stack(trace.Details); len(lines) > 0 && stack == nil && !cut {
+			stack = append([]string{fmt.Sprintf("%s, attempt %d: %v", got.Name, n, err)}, lines...)
+		}
+		slowest = max(slowest, took)
+		if err == nil && want != nil {
+			if lack := expect.Lacks(got, want); lack != nil {
+				err = &crew.Failure{Msg: lack.Error(), Kind: expect.WrongValue}
+			}
+		}
+		if err == nil {
+			f.trace.Add(trace)
+			f.trace.Detail("%s passed after %s", got.Name, phrase.Counted(n, "attempt"))
+			return got, stack, nil
+		}
+		if ctx.Err() == nil {
+			last = err
+		}
+		if answer == nil || !sameAnswer(answer, got) {
+			changed = start
+		}
+		if ctx.Err() == nil || answer == nil {
+			answer = got
+		}
+		pause := sleep.Backoff(ctx, retryPause, f.coord.Now()-changed)
+		if late := sleep.For(ctx, pause); late != nil {
+			return answer, stack, fmt.Errorf("%s: %w in %s: %w", got.Name, late, phrase.Counted(n, "attempt"), last)
+		}
+		sent = f.coord.Send(ctx, []string{got.Name}, []string{line})
+	}
+}
+
+// sameAnswer reports whether two attempts have the same answer, or have both failed.
+func sameAnswer(a, b *record.Peer) bool {
+	if a.Err != "" || b.Err != "" {
+		return a.Err != "" && b.Err != ""
+	}
+	return a.Output == b.Output && a.Result == b.Result
+}

@@ -1,0 +1,16 @@
+package interp
+
+// reveal lets expectations see log lines and the fate of sockets, if a line asks for these events. In all
+// other runs, they cannot change a verdict. It also tells the crew which events of log lines it must keep.
+func (c *Coordinator) reveal() {
+	c.AskFor(c.suite.Mentions.Asks)
+	if !c.suite.Mentions.Extras().Overheard {
+		return
+	}
+	c.revealing.Do(func() {
+		c.Reveal()
+		if c.OnReveal != nil {
+			c.OnReveal()
+		}
+	})
+}

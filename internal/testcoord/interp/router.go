@@ -1,0 +1,22 @@
+package interp
+
+import (
+	"errors"
+	"slices"
+
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+var errUnreachable = errors.New(`no member can reach one behind a router; to go on anyway, write "?" before the line`)
+
+// joinsBehindRouter reports whether the step must pass, and makes peerlab's own program a member behind a
+// router. Such a step fails, because all that follows would fail in less obvious ways.
+func (f *flow) joinsBehindRouter() bool {
+	a, ok := f.step.Action.(suite.HasCommand)
+	if !ok || f.coord.suite.Program.Kind != program.Own || !slices.ContainsFunc(f.names, f.coord.suite.HasRouter) {
+		return false
+	}
+	return a.Sends().Mode == crew.MustPass && slices.Contains([]string{"init", "member join"}, a.Sends().Name)
+}

@@ -1,0 +1,61 @@
+package interp
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+func (f *flow) runExpectRule(ctx context.Context, e *suite.ExpectRule) error {
+	names, err := f.rulePeers()
+	if err != nil {
+		return err
+	}
+	r, err := f.coord.bindRule(&e.Rule, f.step.Line, names, f.vars, e.When == expect.Always)
+	if err != nil {
+		return err
+	}
+	r.Ended = phrase.Without(names, f.names)
+	f.failure.topic = topic{members: e.Probe.V.AboutMembers(), awaits: e.When != expect.Always}
+	f.begun()
+	var found []string
+	var v record.Verdict
+	if e.When == expect.Always {
+		v = f.coord.hold(ctx, r)
+	} else {
+		found, v = f.coord.judge.Await(ctx, r)
+	}
+	switch value := strings.Join(found, ","); {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case e.Sometimes && v.Result != record.Undecided: // it fails if the peers cannot run its command
+		f.noteSeen(v)
+		return nil
+	case v.Result != record.Held:
+		v.Evidence, f.failure.final = cmp.Or(v.Evidence, &record.Evidence{}), e.As != ""
+	case e.As != "":
+		if err := f.coord.set(e.As, value); err != nil {
+			return err
+		}
+		v.Summary = e.As + " = " + phrase.Clean(phrase.Shorten(value))
+	}
+	return f.decide(v)
+}
+
+// rulePeers returns the peers of the step. Unlike in other steps, "all" and "others" include peers that
+// have ended, because they may return while the step runs.
+func (f *flow) rulePeers() ([]string, error) {
+	which, err := f.step.Peers.Bind(f.vars)
+	switch {
+	case which.Any > 0:
+		return f.names, err
+	case which.Others:
+		return which.Of(phrase.Without(f.coord.Present(), f.last)), err
+	}
+	return which.Of(f.coord.Present()), err
+}

@@ -1,0 +1,246 @@
+package interp
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/fault"
+	"peerlab.example/peerlab/internal/testcoord/maelstrom"
+	"peerlab.example/peerlab/internal/testcoord/rule"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// RunOptions configures a Coordinator.
+type RunOptions struct {
+	crew.Options
+	// RunnerName is the value of $RUNNER. RunnerName and Facts are the conditions that are true,
+	// such as [sim] and [linux].
+	RunnerName string
+	Facts      []string
+	// Seed determines all random choices.
+	Seed uint64
+	// Late may be nil. It is called once the peers have started, and returns what to run instead, with
+	// the same peers. Its Seed and Timeout replace those of RunOptions. Such a run always traces messages,
+	// so that a simulation takes the same course with and without a report.
+	Late func() (*suite.Suite, error)
+	// Wire carries the messages of nodes. It is nil for other programs.
+	Wire *maelstrom.Wire
+	// SetVersion makes a peer run another program from its next start on.
+	SetVersion func(peer, version string) error
+	// Lacks returns an error for a kind of fault that the machines turn out to lack. Chaos then leaves it
+	// out, or fails if its line names it. It may be nil.
+	Lacks func(network.FaultKind) error
+	// OnlyTCP reports whether the machines have sent no UDP packet so far. It is nil if that is not known, or
+	// if duplicates and reordering also affect TCP.
+	OnlyTCP func() bool
+	// Connected returns the peers that have a connection to another one. It may be nil.
+	Connected func() []string
+	// CPUWait returns how long some process of this machine has waited for a CPU so far. It is nil if that
+	// is not known, and in a simulation.
+	CPUWait func() (time.Duration, error)
+	// Control simulates failures of the bootstrap service. It is nil if another program started the
+	// service.
+	Control BootstrapControl
+	// KeepGoing continues after a failed step.
+	KeepGoing bool
+	// Timeout is the time limit for suites that do not set one.
+	Timeout time.Duration
+	// Keep may be nil. It is called after the steps, so that people can use the peers before they
+	// end. It reports whether it let them, which makes an interruption a normal end.
+	Keep func(ctx context.Context) (kept bool)
+	// Before is called before each step, but never concurrently. If it is set, the run has no
+	// time limit. If it returns an error, the step ends with that error. It may be nil.
+	Before func(ctx context.Context, s record.Step) error
+}
+
+// Coordinator runs one suite. It can be used only once.
+type Coordinator struct {
+	*crew.Crew
+	// OnReveal may be set before Run. It is called once, when a line first names log_line or net_trace.
+	OnReveal  func()
+	revealing sync.Once
+
+	suite   *suite.Suite
+	opt     RunOptions
+	vars    sync.Map                       // the values of the variables, by name; all are strings
+	section atomic.Pointer[record.Section] // the current section, or nil
+	ran     atomic.Int64                   // the number of steps that have run so far
+	idle    atomic.Pointer[suite.Step]     // the latest faults or workload that had no effect, or nil
+	before  sync.Mutex                     // held while Options.Before runs
+	running runningSteps
+	faults  *fault.Table
+	judge   *rule.Judge
+	ending  ending
+	rounds  rounds
+	loads   loads
+	spared  sync.Map      // the *crew.Spared of each measure of events, by its name
+	began   time.Duration // when the steps began
+	between *betweenSteps // nil unless the suite has faults between steps
+
+	measuring measuring
+	overload  overload
+}
+
+// New returns a coordinator. It starts nothing.
+func New(s *suite.Suite, opt RunOptions) *Coordinator {
+	opt.StepTimeout = cmp.Or(opt.StepTimeout, 30*time.Second)
+	opt.Facts = append(slices.Clone(opt.Facts), opt.RunnerName)
+	opt.Log = opt.Log.With().Str("component", "testcoord").Logger()
+	opt.NeedsTrace = s.NeedsTrace()
+	opt.Later, opt.Trace = s.Added, opt.Trace || opt.Late != nil || opt.NeedsTrace
+	c := &Coordinator{}
+	opt.Hint = func(failure time.Duration) string { return c.faults.Hint(failure) }
+	opt.ProgramHint = s.Program.CopyHint // a later suite of a simulation has not seen the files
+	c.Crew, c.opt = crew.New(s.Peers, opt.Options), opt
+	c.faults = fault.New(c.Crew, fault.Config{
+		Book: opt.Book, Routed: s.Routed(s.Peers), Bootstrap: c.switchBootstrap, Seed: func() uint64 { return c.opt.Seed },
+	})
+	c.vars.Store(suite.VarRunner, opt.RunnerName)
+	c.use(s)
+	return c
+}
+
+// use makes s the suite to run.
+func (c *Coordinator) use(s *suite.Suite) {
+	c.suite, c.judge = s, rule.NewJudge(c.Crew, c.opt.Book, c.opt.Seed)
+	c.vars.Store(suite.VarSeed, strconv.FormatUint(c.opt.Seed, 10))
+	for _, p := range s.Params {
+		c.vars.Store(p.Name, p.Value)
+	}
+}
+
+// useLate replaces the suite with the result of RunOptions.Late.
+func (c *Coordinator) useLate() error {
+	s, err := c.opt.Late()
+	if err == nil {
+		c.opt.Seed, c.opt.Timeout = s.Seed, s.Timeout
+		c.use(s)
+		c.reveal()
+	}
+	return err
+}
+
+// limited returns a context that ends at the time limit of the suite.
+func (c *Coordinator) limited(ctx context.Context) (context.Context, context.CancelFunc) {
+	limit := cmp.Or(c.suite.Timeout, c.opt.Timeout)
+	if limit <= 0 || c.opt.Before != nil {
+		return ctx, func() {}
+	}
+	limit += c.suite.Between.ExtraTime()
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("the suite was not done within %s", limit))
+}
+
+// Run starts the peers, runs all steps, and ends the peers. It returns an error if a peer does not
+// start or ctx ends, but not if a step fails or the suite reaches its time limit. When Run returns,
+// all its processes and goroutines have ended.
+func (c *Coordinator) Run(ctx context.Context) error {
+	defer c.watchLoad()()
+	c.reveal()
+	err := c.Gather(ctx) // before the time limit begins, because people may have to start the peers
+	work, stop := context.WithCancel(ctx)
+	defer stop()
+	work, cancel := c.limited(work)
+	defer cancel()
+	c.WatchRoster(work)
+	c.phase("starting peers")
+	if err == nil {
+		err = c.Start(work, c.suite.Starting())
+	}
+	if c.opt.Late != nil {
+		err = errors.Join(err, c.useLate())
+		work, cancel = c.limited(work)
+		defer cancel()
+	}
+	c.began = c.Now()
+	end := record.End{Ready: c.began}
+	f := c.newFlow(c.opt.KeepGoing)
+	ready := err == nil
+	if ready {
+		f.runSuite(work)
+		c.NoteUnlinked(ctx)
+		if c.nothingWrong() {
+			c.AwaitSteady(ctx)
+		}
+	} else {
+		if ctx.Err() == nil {
+			c.ReportStart(err)
+		}
+		if ctx.Err() == nil && work.Err() != nil {
+			err = nil // reaching the suite's time limit is a normal failure
+		}
+		f.skip(c.suite.Steps)
+		c.expectEnd(ctx, &suite.Suite{}, &suite.Suite{Invariants: c.suite.Invariants, Measures: c.suite.Measures, Cleanup: c.suite.Cleanup}, nil)
+	}
+	c.endSection()
+	c.phase("checking invariants")
+	c.reachEnd(false)
+	c.noteOverload(ready)
+	c.askAgain(ctx)
+	kept := ready && c.opt.Keep != nil && ctx.Err() == nil && c.opt.Keep(ctx)
+	c.cleanUp(ctx, c.reachEnd(true), ready)
+	c.phase("ending peers")
+	if cause := context.Cause(ctx); cause != nil && !kept {
+		end.Interrupted = true
+		err = cause
+	}
+	c.ReportDeaths()
+	stop()
+	c.faults.Close()
+	c.Close()
+	c.noteMisfits(ready && !end.Interrupted)
+	end.Duration, end.Missed = c.Now(), c.Missed()
+	c.opt.Book.Write(record.Change{End: &end})
+	return err
+}
+
+// runSuite runs all steps, while the rules watch the peers.
+func (f *flow) runSuite(ctx context.Context) {
+	steps, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	f.coord.expectEnd(ctx, &suite.Suite{}, f.coord.suite, func() { abort(crew.ErrOther) })
+	f.coord.between = f.coord.newBetween(steps)
+	cut := !f.steps(steps, f.coord.suite.Steps) && !f.keepGoing
+	f.endJobs(cut)
+	f.coord.between.end(cut)
+	f.coord.ReportDeaths()
+}
+
+func (c *Coordinator) phase(what string) { c.opt.Book.Write(record.Change{Phase: what}) }
+
+// cleanUp runs the cleanup blocks, even after a failure, unless the peers did not start.
+func (c *Coordinator) cleanUp(ctx context.Context, blocks []*suite.Step, ready bool) {
+	f, before := c.newFlow(true), c.opt.Before
+	c.ran.Store(0)     // the cleanup also runs if the suite has reached the limit
+	if before != nil { // an interruption ends the pauses, but not the cleanup
+		c.opt.Before = func(_ context.Context, s record.Step) error {
+			if ctx.Err() == nil {
+				_ = before(ctx, s)
+			}
+			return nil
+		}
+	}
+	for _, s := range blocks {
+		if !ready {
+			f.inner().skip(s.Body)
+			continue
+		}
+		limit := s.Action.(*suite.Cleanup).Within //nolint:forcetypeassert // the suite has no other blocks here
+		if before != nil && ctx.Err() == nil {
+			limit = 24 * time.Hour // for the person who steps through the run
+		}
+		bounded, stop := context.WithTimeoutCause(context.WithoutCancel(ctx), limit, fmt.Errorf("the cleanup was not done within %s", limit))
+		f.runStep(bounded, s)
+		f.endJobs(false)
+		stop()
+	}
+}

@@ -1,0 +1,40 @@
+package interp
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+func (f *flow) runSometimes(ctx context.Context, s *suite.Sometimes) error {
+	verdicts := make([]record.Verdict, len(f.names))
+	err := f.each(func(at *flow, i int) error {
+		v, _, err := at.watch(ctx, &s.Expect, f.names[i:i+1])
+		verdicts[i] = v
+		return cmp.Or(err, context.Cause(ctx))
+	})
+	if err == nil {
+		f.noteSeen(verdicts...)
+	}
+	return err
+}
+
+// noteSeen records whether a line "sometimes" was true, which takes one verdict that has held.
+func (f *flow) noteSeen(verdicts ...record.Verdict) {
+	if i := slices.IndexFunc(verdicts, func(v record.Verdict) bool { return v.Result == record.Held }); i >= 0 {
+		f.rec.Seen, verdicts = true, verdicts[i:i+1]
+	} else {
+		f.trace.Detail("not true in this run")
+	}
+	for _, v := range verdicts {
+		f.warn(v.Gaps)
+	}
+	// Under chaos, some peer is often away. A slow client misses the answers of all.
+	if !slices.ContainsFunc(verdicts, func(v record.Verdict) bool { return v.Kind != expect.NoAnswer }) {
+		f.warn([]record.Gap{record.Silent.At(nil, `some peers gave no answer in time; a slow client needs a longer "within"`)})
+	}
+}

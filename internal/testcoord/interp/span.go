@@ -1,0 +1,34 @@
+package interp
+
+import (
+	"context"
+	"errors"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/fault"
+	"peerlab.example/peerlab/internal/testcoord/rule"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// play runs a step that begins faults and ends them again.
+func (f *flow) play(ctx context.Context, s suite.Span, limits suite.Limits, source fault.Source) error {
+	surveyor := f.coord.judge.NewSurveyor()
+	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(limits, surveyor), Begun: f.begun}
+	_, span.Deliberate = f.step.Action.(*suite.Outage)
+	if s.Between {
+		span.Gate = f.coord.between.Gate
+	}
+	played, err := f.coord.faults.Play(ctx, span, source)
+	if n := len(played.Faults); n > 0 {
+		f.trace.Detail("%s, listed with -v", phrase.Counted(n, "fault"))
+		lines := phrase.Each(played.Faults, record.TimedFault.String)
+		f.trace.Outputs = []record.Output{{Peer: "fault", Lines: lines, After: 1}}
+	}
+	if check, ok := errors.AsType[*rule.CheckError](err); ok { // the function of the rule after "keeping" has failed
+		return &crew.Failure{Msg: check.Message, Details: check.Details()}
+	}
+	f.warn(surveyor.Gaps())
+	return f.conclude(played, err)
+}

@@ -1,0 +1,46 @@
+package interp
+
+import (
+	"slices"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// noteMisfits points out tests of events that could never hold, such as those of a misspelled field. A line with a
+// name that is likely misspelled had nothing to judge. That fails the run, unless it is incomplete or has failed.
+func (c *Coordinator) noteMisfits(complete bool) {
+	run := c.RecordToJudge()
+	for _, note := range c.suite.Mentions.Notes(run.Events) {
+		c.opt.Book.Write(record.Change{Gap: &record.Gap{Kind: record.Uncompared, Text: note}})
+	}
+	decides := complete && c.Missed() == 0 && len(run.Failures()) == 0
+	kind := c.suite.Program.Kind
+	for _, d := range c.suite.Mentions.Doubts(run.Events, kind == program.Server || kind == program.Node) {
+		switch s, inFile := c.suite.StepAt(d.Source); {
+		case inFile && s.Action != nil && !ranIn(s, run):
+		case inFile && d.Likely && decides && s.Kind != record.SometimesStep:
+			c.failSpelling(s, d)
+		default:
+			gap := record.Uncompared.At(nil, "%s: %s; %s", d.Text(), d.Why, d.Help).About(d.Name)
+			c.opt.Book.Write(record.Change{Gap: &gap})
+		}
+	}
+}
+
+// failSpelling records that a line had nothing to judge. A search fails only if that is so in all its runs.
+func (c *Coordinator) failSpelling(s *suite.Step, d expect.Doubt) {
+	v := record.Nothing(d.Why)
+	v.Help, v.Details = d.Help, []string{"in the line: " + s.Text}
+	line := record.Invariant{Name: "spelling", Place: s.Place, Text: "spelling of " + d.Name, Start: c.Now()}
+	c.decideInvariant(line, v, topic{}, false)
+}
+
+// ranIn reports whether a run has not skipped the step.
+func ranIn(s *suite.Step, run *record.Run) bool {
+	return slices.ContainsFunc(run.Steps, func(r record.Step) bool {
+		return r.File == s.File && r.Line == s.Line && r.Status != record.Skipped
+	})
+}

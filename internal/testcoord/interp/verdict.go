@@ -1,0 +1,91 @@
+package interp
+
+import (
+	"slices"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/fault"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// decide makes a verdict the result of the step.
+func (f *flow) decide(v record.Verdict) error {
+	v = f.unlessIdle(v)
+	f.coord.ending.noteQuestion(v)
+	details := slices.Concat(v.Details, record.Warnings(v.Gaps))
+	f.rec.Gaps = append(f.rec.Gaps, v.Gaps...)
+	if v.Basis != "" {
+		details = append(details, v.Basis)
+	}
+	if v.Help != "" {
+		details = append(details, "help: "+v.Help)
+	}
+	if f.rec.Result = v.Result; v.Result != record.Held {
+		f.rec.Empty, f.rec.Evidence = v.Result == record.Empty, v.Evidence
+		if f.rec.Empty && f.step.Is(suite.ChangesLab|suite.SendsLoad) {
+			f.coord.idle.Store(f.step)
+		}
+		f.failure.brokenAt, f.failure.evidence = v.At, v.Evidence
+		return &crew.Failure{Msg: v.Summary, Kind: v.Kind, Details: details}
+	}
+	if v.Summary != "" {
+		f.trace.Details = append(f.trace.Details, v.Summary)
+	}
+	f.trace.Details = append(f.trace.Details, details...)
+	return nil
+}
+
+// warn adds gaps to the step, apart from those of its verdict.
+func (f *flow) warn(gaps []record.Gap) {
+	f.rec.Gaps = append(f.rec.Gaps, gaps...)
+	f.trace.Details = append(f.trace.Details, record.Warnings(gaps)...)
+}
+
+// unlessIdle replaces a failure for missing events if earlier faults or a workload have done nothing. The peers may
+// have had no cause for these events, so there is nothing to judge.
+func (f *flow) unlessIdle(v record.Verdict) record.Verdict {
+	idle := f.coord.idle.Load()
+	if idle == nil || v.Kind != expect.MissingEvent {
+		return v
+	}
+	v.Result, v.Kind = record.Empty, ""
+	v.Gaps = append(v.Gaps, record.Unconfirmed.At(nil, "this may have failed only because %q had no effect", idle.Text))
+	return v
+}
+
+// nothingWrong reports whether nothing has failed so far, except for checks with nothing to judge.
+func (c *Coordinator) nothingWrong() bool {
+	return !slices.ContainsFunc(c.Record().Failures(), func(s record.Step) bool { return !s.Empty })
+}
+
+// conclude makes the outcome of faults the result of the step.
+func (f *flow) conclude(out fault.Outcome, err error) error {
+	for _, detail := range out.Details {
+		f.trace.Detail("%s", detail)
+	}
+	f.warn(out.Gaps)
+	if out.Verdict != nil {
+		return f.decide(*out.Verdict)
+	}
+	return err
+}
+
+// decideInvariant records the verdict on the line of an invariant.
+func (c *Coordinator) decideInvariant(line record.Invariant, v record.Verdict, about topic, mayBeEmpty bool) {
+	c.ending.noteQuestion(v)
+	line.Result, line.FailureKind, line.Gaps = v.Result, v.Kind, v.Gaps
+	line.Basis, line.Violations = v.Basis, v.Violations
+	line.Details = slices.Concat(v.Details, record.Warnings(v.Gaps))
+	if v.Help != "" {
+		line.Details = append(line.Details, "help: "+v.Help)
+	}
+	if len(v.Violations) == 0 {
+		line.Err = v.Summary
+	}
+	if line.OK = v.Result == record.Held || v.Result == record.Empty && mayBeEmpty; !line.OK {
+		line.Empty, line.Explanation = v.Result == record.Empty, c.explainInvariant(v, about)
+	}
+	c.opt.Book.Write(record.Change{Invariant: &line})
+}

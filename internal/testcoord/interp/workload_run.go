@@ -1,0 +1,151 @@
+package interp
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/invariant"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testcoord/workload"
+)
+
+// loads has the workloads of a run.
+type loads struct {
+	mu      sync.Mutex
+	ranges  workload.Ranges // guarded by mu
+	running []*workload.Job // guarded by mu
+}
+
+// begin gives a job its values and keys, unless it collides with one that runs. The caller must call end.
+func (l *loads) begin(job *workload.Job) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.ranges.Assign(job)
+	for _, other := range l.running {
+		if err := suite.Collision(*job, *other); err != nil {
+			return err
+		}
+	}
+	l.running = append(l.running, job)
+	return nil
+}
+
+func (l *loads) end(job *workload.Job) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.running = slices.DeleteFunc(l.running, func(other *workload.Job) bool { return other == job })
+}
+
+func (f *flow) runWorkload(ctx context.Context, w *suite.Workload) error {
+	job := workload.Job{Settings: w.Settings.V, Line: f.step.Line, Seed: f.coord.opt.Seed}
+	job.Prepared = f.begun // faults must not hit the request "topology"
+	if err := f.coord.loads.begin(&job); err != nil {
+		return err
+	}
+	defer f.coord.loads.end(&job)
+	v, figures, err := workload.Run(ctx, workloadLab{Coordinator: f.coord}, f.coord.opt.Wire, job)
+	if err != nil {
+		return err
+	}
+	f.rec.Figures = figures
+	return f.decide(v)
+}
+
+func (f *flow) runCommandWorkload(ctx context.Context, w *suite.CommandWorkload) (err error) {
+	peers := w.At.V.Of(f.coord.Present()) // also those that are down, because they may return
+	if w.At.V.Others || w.At.V.Any > 0 {
+		var release func()
+		if peers, release, err = f.peers(ctx, w.At); err != nil {
+			return err
+		}
+		defer release()
+	}
+	job := f.chooseJob(ctx, w, peers)
+	job.Peers, job.Line, job.Seed = peers, f.step.Line, f.coord.opt.Seed
+	job.WholeReads = slices.ContainsFunc(f.coord.suite.Invariants, func(i *invariant.Invariant) bool {
+		return i.History != nil && i.History.Checks(job.Commands.Line("read", 1, 0, 0))
+	})
+	if err := f.coord.loads.begin(&job); err != nil {
+		return err
+	}
+	defer f.coord.loads.end(&job)
+	f.begun()
+	found := &stacks{}
+	v, err := workload.RunCommands(ctx, workloadLab{f.coord, found}, job)
+	f.trace.Details = append(f.trace.Details, slices.Concat(found.all...)...)
+	if err != nil {
+		return err
+	}
+	return f.decide(v)
+}
+
+// chooseJob returns the first job whose read the peers accept. Only a service can have several.
+func (f *flow) chooseJob(ctx context.Context, w *suite.CommandWorkload, peers []string) workload.Job {
+	jobs := w.Jobs.V
+	if len(jobs) == 1 || f.coord.suite.Program.Kind != program.Service {
+		return jobs[0]
+	}
+	for _, job := range jobs {
+		limited, stop := context.WithTimeout(ctx, job.Within)
+		refused := slices.ContainsFunc(peers, func(peer string) bool {
+			done, _ := f.coord.Ask(limited, peer, job.Commands.Line("read", 1, 0, 0)) // a peer that is down refuses nothing
+			return done.GetUsage()
+		})
+		if stop(); !refused {
+			return job
+		}
+	}
+	return jobs[0] // it fails at once, with the error of a peer
+}
+
+// workloadLab is the run as a workload sees it.
+type workloadLab struct {
+	*Coordinator
+	stacks *stacks // nil for the workloads of nodes
+}
+
+// Try keeps the stack of the command for the step.
+func (l workloadLab) Try(ctx context.Context, name, line string) (o record.Operation, wrong bool) {
+	a := l.Coordinator.Try(ctx, name, line)
+	l.stacks.add(a.Stack)
+	return a.Operation, a.Wrong
+}
+
+func (l workloadLab) Write(o record.Operation) { l.opt.Book.Write(record.Change{Operation: &o}) }
+
+// stacks has the first different stacks of a workload's commands, as in crew.Attempt.
+type stacks struct {
+	mu  sync.Mutex
+	all [][]string // guarded by mu
+}
+
+func (s *stacks) add(stack []string) {
+	const most = 3
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	same := func(other []string) bool { return slices.Equal(other[1:], stack[1:]) }
+	if len(stack) > 0 && len(s.all) < most && !slices.ContainsFunc(s.all, same) {
+		s.all = append(s.all, stack)
+	}
+}
+
+// Changing counts on each step that runs, unless it is a workload or lasts until one has ended.
+func (l workloadLab) Changing(faulty bool) bool {
+	return l.faults.Pending() || slices.ContainsFunc(l.running.all(), func(s *suite.Step) bool {
+		if l.between != nil && s == l.between.Step {
+			return false
+		}
+		return s.Is(suite.ChangesLab) || faulty && !s.Is(suite.Waits|suite.SendsLoad)
+	})
+}
+
+// Calm holds back the faults between steps, as a step with a time limit does.
+func (l workloadLab) Calm(ctx context.Context) (release func()) {
+	if l.between == nil {
+		return func() {}
+	}
+	return l.between.Calm(ctx)
+}
