@@ -44,8 +44,6 @@ func (p *parser) targets(given words.Given, step string, at *words.Value[words.P
 	switch {
 	case !given.Has(optAt):
 		return nil
-	case l.Is(0, "most") && !p.declares("most"):
-		return words.Wrong(l.Col(0), "", "write the limit like this: %s", optMost.Form)
 	case l.Is(0, "others"):
 		return words.Wrong(l.Col(0), "", `after "at", name the peers: at alice,bob`)
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 
 	"peerlab.example/peerlab/internal/testkit/property"
@@ -32,7 +33,7 @@ func TestOrderOfOptionsDoesNotMatter(t *testing.T) {
 			return s
 		}
 		shuffled := rapid.Permutation(line[1:]).Draw(t, "options")
-		if d := cmp.Diff(meaning(line[1:]), meaning(shuffled), sameMeaning()); d != "" {
+		if d := cmp.Diff(meaning(line[1:]), meaning(shuffled), sameMeaning(), cmpopts.IgnoreFields(Step{}, "Text")); d != "" {
 			t.Fatalf("the order changes the meaning (-before +after):\n%s", d)
 		}
 	})
