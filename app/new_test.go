@@ -31,7 +31,7 @@ func (*diary) Register(r grpc.ServiceRegistrar)    { healthv1.RegisterHealthServ
 
 func (d *diary) wait(ctx context.Context) {
 	<-ctx.Done()
-	time.Sleep(time.Second)
+	time.Sleep(time.Second) //nolint:forbidigo // the time is virtual
 	d.entries = append(d.entries, "returned")
 }
 

@@ -39,3 +39,6 @@ func OfLine(l *eventv1.LogLine) *eventv1.Event {
 
 // FromLine reports whether an event is a result of OfLine. Those of a peer's own log have a seq.
 func FromLine(e *eventv1.Event) bool { return e.GetSeq() == 0 && e.GetCustom().GetApp() == lineApp }
+
+// TimeFields are the usual names for the time of a line.
+var TimeFields = []string{"time", "ts", "timestamp", "@timestamp"}

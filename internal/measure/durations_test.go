@@ -2,6 +2,7 @@ package measure
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,10 +30,17 @@ func valuesOf(m record.Measure) string {
 	return strings.Join(phrase.Each(m.Samples, func(s record.Sample) string { return s.Peer + " " + m.Format(s.Value) }), ", ")
 }
 
-// wantGaps checks that a measure has one gap for each of some texts, and no other.
+func durations(s Scope, starts, ends []Mark) record.Measure {
+	return Durations(s, Requests{}, starts, ends).Parts[0]
+}
+
+// wantGaps checks that a measure has one gap or count for each of some texts, and no other.
 func wantGaps(t *testing.T, m record.Measure, want ...string) {
 	t.Helper()
 	got := phrase.Each(m.Gaps, func(g record.Gap) string { return g.Text })
+	for _, what := range slices.Sorted(maps.Keys(m.LeftOut)) {
+		got = append(got, fmt.Sprintf("%s: %d", what, m.LeftOut[what]))
+	}
 	if !slices.EqualFunc(got, want, strings.Contains) {
 		t.Errorf("got the gaps %q, want %q", got, want)
 	}
@@ -40,34 +48,31 @@ func wantGaps(t *testing.T, m record.Measure, want ...string) {
 
 func TestDurations(t *testing.T) {
 	t.Parallel()
-	const noB = "no value at 1 of 2 peers: b"
 	for _, tt := range []struct {
 		name, starts, ends, want string
 		gaps                     []string
 	}{
-		{"one after the other", "a:0 a:30", "a:10 a:50", "a 10ms, a 20ms", []string{noB}},
+		{"one after the other", "a:0 a:30", "a:10 a:50", "a 10ms, a 20ms", nil},
 		{"a receiver uses the starts of others", "a:0", "b:10 b:20", "b 10ms", nil},
 		{"an end may seem a little early", "a:3", "b:0", "b 0s", nil},
 		{"overlapping ones all count", "a:0 a:10 a:20", "b:100 b:110 b:120", "b 100ms, b 100ms, b 100ms", nil},
 		{"a start without an end of its own is a repetition", "a:0 a:10 a:200", "b:30 b:210", "b 30ms, b 10ms",
-			[]string{"no value for 1 of the ask events: they pair by their order"}},
+			[]string{"starts without an end: 1"}},
 		{"ids overtake each other", "a:0:x a:10:y", "b:20:y b:500:x", "b 10ms, b 500ms", nil},
-		{"a lost id takes no other's end", "a:0:x a:100:y", "b:110:y", "b 10ms", []string{"no value for 1 of the 2 ids"}},
-		{"a duplicate has no value", "a:0:x", "b:10:x b:20:x", "b 10ms", []string{"1 of the reply events, which repeat an id"}},
-		{"one peer misses an id", "c:0:x c:100:y", "a:10:x b:20:x a:110:y", "a 10ms, b 20ms, a 10ms",
-			[]string{"1 of the 2 ids of ask events have a value at fewer than 2 peers"}},
+		{"a lost id takes no other's end", "a:0:x a:100:y", "b:110:y", "b 10ms", []string{"starts without an end: 1"}},
+		{"a duplicate has no value", "a:0:x", "b:10:x b:20:x", "b 10ms", []string{"repeated ends: 1"}},
+		{"one peer misses an id", "c:0:x c:100:y", "a:10:x b:20:x a:110:y", "a 10ms, b 20ms, a 10ms", nil},
 		{"another id does not end it", "a:0:x", "b:5:other b:10:x", "b 10ms", nil},
 		{"a retry does not start again", "a:0:x a:100:x", "b:110:x", "b 110ms", nil},
 		{"an id is used again", "a:0:x a:100:x", "b:10:x b:120:x", "b 10ms, b 20ms", nil},
 		{"each peer numbers its own requests", "a:0:1 b:50:1", "b:60:1 a:70:1", "b 10ms, a 70ms", nil},
-		{"a relay starts after its end", "a:0:x b:11:x", "b:10:x", "b 10ms",
-			[]string{"no value at 1 of 2 peers: a"}},
+		{"a relay starts after its end", "a:0:x b:11:x", "b:10:x", "b 10ms", nil},
 		{"from one id to another", "a:0:first", "b:40:last", "b 40ms", nil},
-		{"from an arrival to the reply", "b:1:x a:32:y", "a:0:x b:31:y", "b 30ms", []string{"no value at 1 of 2 peers: a"}},
+		{"from an arrival to the reply", "b:1:x a:32:y", "a:0:x b:31:y", "b 30ms", nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			got := Durations(Scope{Peers: []string{"a", "b"}, From: "ask", To: "reply"}, marksOf(tt.starts), marksOf(tt.ends))
+			got := durations(Scope{Peers: []string{"a", "b"}, From: "ask", To: "reply"}, marksOf(tt.starts), marksOf(tt.ends))
 			if valuesOf(got) != tt.want {
 				t.Errorf("got %s, want %s", valuesOf(got), tt.want)
 			}
@@ -85,7 +90,7 @@ func TestSlowStream(t *testing.T) {
 			starts += fmt.Sprintf(" a:%d:%s", 100*i, id(i))
 			ends += fmt.Sprintf(" b:%d:%s", 100*i+1000, id(i))
 		}
-		got := Durations(Scope{Peers: []string{"b"}}, marksOf(starts), marksOf(ends))
+		got := durations(Scope{Peers: []string{"b"}}, marksOf(starts), marksOf(ends))
 		if got.Count != 50 || got.Min != record.Number(time.Second) || got.Max != got.Min {
 			t.Errorf("got %s, want 50 times 1s", got)
 		}
@@ -94,7 +99,7 @@ func TestSlowStream(t *testing.T) {
 
 func TestDurationsAfterWarmUp(t *testing.T) {
 	t.Parallel()
-	got := Durations(Scope{Peers: []string{"a"}, Since: 50 * ms}, marksOf("a:0 a:70"), marksOf("a:60 a:80"))
+	got := durations(Scope{Peers: []string{"a"}, Since: 50 * ms}, marksOf("a:0 a:70"), marksOf("a:60 a:80"))
 	if valuesOf(got) != "a 10ms" {
 		t.Errorf("got %s, want only the second duration", valuesOf(got))
 	}
@@ -110,7 +115,7 @@ func TestWhyNoDuration(t *testing.T) {
 		{"a:20", "a:15", "no reply event followed any ask event at a"},
 	} {
 		scope := Scope{Peers: []string{"a"}, Chosen: true, Since: 10 * ms, From: "ask", To: "reply"}
-		if got := Durations(scope, marksOf(tt.starts), marksOf(tt.ends)).Why; got != tt.want {
+		if got := durations(scope, marksOf(tt.starts), marksOf(tt.ends)).Why; got != tt.want {
 			t.Errorf("got %q, want %q", got, tt.want)
 		}
 	}

@@ -18,8 +18,6 @@ type View struct {
 	Peer string
 	// Neighbours are the names of peers. They may repeat, and include the peer itself.
 	Neighbours []string
-	// Unknown is set if the peer has given no usable answer.
-	Unknown bool
 }
 
 // Overlay has the views of all running peers at one moment. A neighbour without a view is down.
@@ -29,7 +27,7 @@ type Overlay struct {
 	Views []View
 	// Seed chooses the peers from which paths start, if there are more than MaxPathStarts.
 	Seed uint64
-	// Gaps say what the views lack. The gaps of each measure begin with them.
+	// Gaps say what the views lack. Each measure has them.
 	Gaps []record.Gap
 }
 
@@ -53,7 +51,7 @@ func (o Overlay) Analyse() (record.Graph, []record.Measure) {
 		if len(o.Views) > 0 {
 			m = part.ofGraph(g)
 		}
-		m.Name, m.Unit, m.Gaps = o.Name+part.Suffix, part.Unit, slices.Concat(o.Gaps, m.Gaps)
+		m.Name, m.Unit, m.Gaps = o.Name+part.Suffix, part.Unit, o.Gaps
 		all = append(all, Summed(m))
 	}
 	return record.Graph{Name: o.Name, At: o.At, Nodes: g.nodes}, all
@@ -127,12 +125,10 @@ func (g *graph) largest() record.Measure {
 	return record.Measure{Samples: []record.Sample{g.sample("", float64(g.sizes[0])/float64(len(g.Views)))}}
 }
 
-// ofViews returns a value for each peer whose view is known.
+// ofViews returns a value for each peer.
 func (g *graph) ofViews(value func(peer int) float64) (m record.Measure) {
 	for peer, v := range g.Views {
-		if !v.Unknown {
-			m.Samples = append(m.Samples, g.sample(v.Peer, value(peer)))
-		}
+		m.Samples = append(m.Samples, g.sample(v.Peer, value(peer)))
 	}
 	return m
 }
@@ -169,8 +165,9 @@ func (g *graph) path() (m record.Measure) {
 	n := len(g.Views)
 	starts := rand.New(rand.NewPCG(g.Seed, 0)).Perm(n)[:min(n, MaxPathStarts)]
 	pairs := make([]int, n) // by distance
-	s := g.links.newSearch()
+	s, apart := g.links.newSearch(), 0
 	for _, start := range starts {
+		apart += n - g.sizes[g.nodes[start].Component-1]
 		for _, peer := range s.from(start, g.sizes[g.nodes[start].Component-1]) {
 			pairs[s.distance[peer]]++
 		}
@@ -180,25 +177,14 @@ func (g *graph) path() (m record.Measure) {
 		sample.Times = pairs[length]
 		m.Samples = append(m.Samples, sample)
 	}
+	if apart > 0 {
+		sample := g.sample("", float64(record.Never))
+		sample.Times = apart
+		m.Samples = append(m.Samples, sample)
+	}
 	if len(m.Samples) == 0 {
 		m.Why = "no running peers were linked"
 	}
-	m.Gaps = g.pathGaps()
+	m.LeftOut.Add("starts of paths", n-len(starts))
 	return m
-}
-
-func (g *graph) pathGaps() (gaps []record.Gap) {
-	n, apart := len(g.Views), 0
-	for _, size := range g.sizes {
-		apart += size * (n - size)
-	}
-	if apart > 0 {
-		const text = "%d of %d pairs of peers have no path and are left out, because the graph has %d components"
-		gaps = append(gaps, record.Unmeasured.At(nil, text, apart, n*(n-1), len(g.sizes)).About("path"))
-	}
-	if n > MaxPathStarts {
-		const text = "paths start from a sample of %d of the %d peers, so a longer one may exist"
-		gaps = append(gaps, record.Thin.At(nil, text, MaxPathStarts, n).About("path"))
-	}
-	return gaps
 }

@@ -88,6 +88,12 @@ func (d Directory) Find(entry string) string {
 	return d.hosts[host]
 }
 
+// Spellings returns an entry of a list, its host, and its HOST:PORT.
+func Spellings(entry string) []string {
+	host, port := hostAndPort(entry)
+	return []string{entry, host, net.JoinHostPort(host, port)}
+}
+
 // hostAndPort takes a multiaddr, a URL, or "[USER@]HOST[:PORT]". It returns "" for what is missing.
 func hostAndPort(entry string) (host, port string) {
 	if _, err := netip.ParseAddr(entry); err == nil { // the colons of IPv6 do not begin a port

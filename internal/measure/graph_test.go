@@ -1,7 +1,6 @@
 package measure
 
 import (
-	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -49,7 +48,7 @@ func TestGraphByHand(t *testing.T) {
 		{Peer: "a", Neighbours: []string{"c", "b", "a", "b"}},
 		{Peer: "b", Neighbours: []string{"gone", "c"}},
 		{Peer: "c", Neighbours: []string{"mute"}},
-		{Peer: "mute", Unknown: true},
+		{Peer: "mute"},
 	}})
 	want := record.Graph{Name: "shape", At: 5, Nodes: []record.GraphNode{
 		{Peer: "alone", Neighbours: []int{5}, Component: 2},
@@ -63,16 +62,15 @@ func TestGraphByHand(t *testing.T) {
 		t.Errorf("graph (-want +got):\n%s", diff)
 	}
 	for suffix, want := range map[string][]float64{
-		".components": {2}, ".largest": {0.8}, ".degree": {0, 2, 1, 1}, ".indegree": {0, 0, 1, 2, 1},
-		".path": {1, 2}, ".clustering": {0, 1, 1, 1.0 / 3}, ".dead": {1, 0, 1, 0},
+		".components": {2}, ".largest": {0.8}, ".degree": {0, 2, 1, 1, 0}, ".indegree": {0, 0, 1, 2, 1},
+		".path": {1, 2, float64(record.Never)}, ".clustering": {0, 1, 1, 1.0 / 3, 0}, ".dead": {1, 0, 1, 0, 0},
 	} {
 		if got := figures(got[suffix]); !slices.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v", suffix, got, want)
 		}
 	}
-	const apart = "8 of 20 pairs of peers have no path and are left out, because the graph has 2 components"
-	if p := got[".path"]; p.Count != 12 || p.Mean != 16.0/12 || len(p.Gaps) != 1 || p.Gaps[0].Text != apart {
-		t.Errorf("got %+v, want 8 paths of one link, 4 of two links, and the gap %q", p, apart)
+	if p := got[".path"]; p.Count != 20 || p.Missed != 8 || p.MeanSuccessful != 16.0/12 {
+		t.Errorf("got %+v, want 8 paths of one link, 4 of two links, and 8 pairs without one", p)
 	}
 }
 
@@ -195,10 +193,7 @@ func TestLargeGraphIsSampled(t *testing.T) {
 	if math.Abs(float64(p.Mean)-6.385) > 0.15 || p.Count != MaxPathStarts*(n-1) || got[".clustering"].Mean > 0.002 {
 		t.Errorf("got %s and %s", p, got[".clustering"])
 	}
-	want := fmt.Sprintf("paths start from a sample of %d of the %d peers, so a longer one may exist", MaxPathStarts, n)
-	if len(p.Gaps) != 1 || p.Gaps[0].Text != want {
-		t.Errorf("got the gaps %v, want %q", p.Gaps, want)
-	}
+	wantGaps(t, p, "starts of paths: 9000")
 }
 
 func TestSampleOfPathsRepeats(t *testing.T) {

@@ -1,9 +1,9 @@
 package measure
 
 import (
+	"math"
 	"time"
 
-	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -64,27 +64,19 @@ func (g *Growth) Unbroken() time.Duration {
 // Rate returns the growth per second at each peer.
 func Rate(name string, peers []*Growth) record.Measure {
 	m := record.Measure{Name: name, Unit: record.PerSecond}
-	var partial []string
-	var uptime, unread time.Duration
+	var unread time.Duration // a peer cannot be asked once it has ended or frozen
 	for _, g := range peers {
 		if g.counted == 0 {
 			continue
 		}
 		value := record.Number(g.sum / g.counted.Seconds())
 		m.Samples = append(m.Samples, record.Sample{Peer: g.peer, From: g.first.At, To: g.latest.At, Value: value})
-		if up := g.latest.Uptime - g.first.Uptime; up > g.counted {
-			partial, uptime, unread = append(partial, g.peer), uptime+up, unread+up-g.counted
-		}
+		unread += g.latest.Uptime - g.first.Uptime - g.counted
 	}
 	if len(m.Samples) == 0 {
 		m.Why = "no peer was up and awake for long enough"
 	}
-	m.Gaps = Lacking(phrase.Each(peers, func(g *Growth) string { return g.peer }), m.Samples)
-	if len(partial) > 0 {
-		const text = "%s of %s of uptime are left out, because a peer cannot be asked once it has ended or frozen: %s"
-		names := phrase.JoinFirst(partial, namesShown, ", ")
-		gap := record.Unmeasured.At(partial, text, phrase.Duration(unread), phrase.Duration(uptime), names)
-		m.Gaps = append(m.Gaps, gap.About("uptime"))
-	}
+	m.LeftOut.Add("peers that were down", len(peers)-len(m.Samples))
+	m.LeftOut.Add("unread seconds of uptime", int(math.Ceil(unread.Seconds())))
 	return Summed(m)
 }

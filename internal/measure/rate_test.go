@@ -4,9 +4,6 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"peerlab.example/peerlab/internal/lib/phrase"
-	"peerlab.example/peerlab/internal/record"
 )
 
 // read returns a reading with times in seconds. A negative value is unknown.
@@ -34,13 +31,7 @@ func TestRate(t *testing.T) {
 	if got, want := figures(m), []float64{30.0 / 10, 210.0 / 5, 8.0 / 4, 1.0 / 2}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	want := []string{
-		"no value at 1 of 5 peers: down",
-		"5s of 12s of uptime are left out, because a peer cannot be asked once it has ended or frozen: twice, thaws",
-	}
-	if got := phrase.Each(m.Gaps, func(g record.Gap) string { return g.Text }); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
+	wantGaps(t, m, "peers that were down: 1", "unread seconds of uptime: 5")
 	if peers[0].Add(read(1, 0, 16, 129)) {
 		t.Error("a counter has fallen unnoticed")
 	}

@@ -34,7 +34,7 @@ func TestSpreadParts(t *testing.T) {
 		last:       "a 40ms, b never",
 		duplicates: "b 0, c 2, d 0, e 0, a 0, c 0, d 0, e 0",
 	}
-	got := spreadOver(run, "").Measures(run, starts, ends)
+	got := spreadOver(run, "").Take(run, starts, ends).Parts
 	for i, m := range got {
 		if wantGaps(t, m); valuesOf(m) != want[i] {
 			t.Errorf("%s is %s, want %s", m.Name, valuesOf(m), want[i])
@@ -52,7 +52,7 @@ func TestSpreadAmongThousands(t *testing.T) {
 		peers = append(peers, "p"+strconv.Itoa(i))
 	}
 	run := calmRun(peers...)
-	m := spreadOver(run, AtOthers).Measures(run, marksOf("a:0:x"), marksOf("b:10:x b:20:x b:30:x p1:10:x"))[duplicates]
+	m := spreadOver(run, AtOthers).Take(run, marksOf("a:0:x"), marksOf("b:10:x b:20:x b:30:x p1:10:x")).Parts[duplicates]
 	if len(m.Samples) != 2 || m.Count != 2000 || m.Mean != 0.001 || m.Max != 2 {
 		t.Errorf("got %s in %d samples, want 2000 values in two", m, len(m.Samples))
 	}
@@ -67,12 +67,12 @@ func TestSpreadDelays(t *testing.T) {
 		gaps               []string
 	}{
 		{"nothing arrives", "", "a:0:x", "", "b never", nil},
-		{"a late delivery is missed", "", "a:0:x", "b:201:x", "b never", []string{"1 of the deliver events came after the window"}},
-		{"the end cuts a window short", "", "a:0:x a:801:y", "b:5:x b:802:y", "b 5ms", []string{"left out 1 of 2 keys"}},
+		{"a late delivery is missed", "", "a:0:x", "b:201:x", "b never", []string{"late ends: 1"}},
+		{"the end cuts a window short", "", "a:0:x a:801:y", "b:5:x b:802:y", "b 5ms", []string{"open windows: 1"}},
 		{"a line of a log may be read early", "", "a:50:x", "b:40:x", "b 0s", nil},
-		{"an old delivery does not count", "", "a:500:x", "b:40:x", "b never", []string{"has no earlier publish event"}},
+		{"an old delivery does not count", "", "a:500:x", "b:40:x", "b never", []string{"ends without a start: 1"}},
 		{"a key is used again", "", "a:0:x a:300:x", "b:5:x", "b 5ms, b never", nil},
-		{"a start is repeated", "", "a:0:x a:100:x", "b:110:x", "b 110ms", []string{"repeat a key"}},
+		{"a start is repeated", "", "a:0:x a:100:x", "b:110:x", "b 110ms", []string{"repeated starts: 1"}},
 		{"events lack the field", "", "a:0:x a:1", "b:5:x b:6", "b 5ms", []string{"publish events, which have no field id", "deliver events"}},
 		{"only the origin delivers", "", "a:0:x", "a:0:x", "b never", []string{"broadcasts that reached nobody"}},
 		{"only the origin delivers, later", AtOthers, "a:0:x", "a:50:x", "b never", nil},
@@ -84,7 +84,7 @@ func TestSpreadDelays(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			run := calmRun("a", "b")
-			got := spreadOver(run, tt.due).Measures(run, marksOf(tt.starts), marksOf(tt.ends))[delays]
+			got := spreadOver(run, tt.due).Take(run, marksOf(tt.starts), marksOf(tt.ends)).Parts[delays]
 			if valuesOf(got) != tt.want {
 				t.Errorf("got %s, want %s", valuesOf(got), tt.want)
 			}
@@ -107,7 +107,7 @@ func TestDueOnlyWhereUp(t *testing.T) {
 		record.Life{Peer: "earlier", From: 60 * ms, Ready: 70 * ms, To: time.Second},
 		record.Life{Peer: "later", Ready: ms, To: 301 * ms, End: "kill"},
 	)
-	got := spreadOver(run, "").Measures(run, marksOf("origin:100:x"), marksOf("calm:110:x dies:110:x"))[delays]
+	got := spreadOver(run, "").Take(run, marksOf("origin:100:x"), marksOf("calm:110:x dies:110:x")).Parts[delays]
 	if want := "calm 10ms, earlier never, later never"; valuesOf(got) != want {
 		t.Errorf("got %s, want %s", valuesOf(got), want)
 	}
@@ -120,12 +120,12 @@ func TestWhyNoSpread(t *testing.T) {
 		"":        "there was no such publish event",
 		"a:20":    "no publish event has a field id",
 		"a:0:x":   "there was no such publish event after the warm-up",
-		"a:900:x": "no window has ended; add a step: lab sleep 200ms",
+		"a:900:x": "no window has ended",
 		"a:20:x":  "no key was due at a peer that stayed up",
 	} {
 		s := spreadOver(run, "")
 		s.Since = 10 * ms
-		if got := s.Measures(run, marksOf(starts), nil)[reached].Why; got != want {
+		if got := s.Take(run, marksOf(starts), nil).Parts[reached].Why; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -149,7 +149,7 @@ func BenchmarkSpread(b *testing.B) {
 			}
 			run := calmRun(peers...)
 			for b.Loop() {
-				spreadOver(run, "").Measures(run, starts, ends)
+				spreadOver(run, "").Take(run, starts, ends)
 			}
 			b.ReportMetric(float64(b.Elapsed())/float64(b.N*len(ends)), "ns/delivery")
 		})

@@ -34,12 +34,25 @@ func extend(m, later record.Measure) record.Measure {
 		later.Unit, later.Samples, later.Why = m.Unit, nil, cmp.Or(later.Why, "its numbers have another unit")
 	}
 	later.Samples = append(m.Samples, later.Samples...)
-	if why := cmp.Or(m.Why, later.Why); why != "" && len(later.Samples) > 0 {
-		gap := record.Unmeasured.At(nil, "at least one round has no value: %s", why).About("round")
-		later.Why, later.Gaps = "", append(slices.Clip(later.Gaps), gap)
+	if cmp.Or(m.Why, later.Why) != "" && len(later.Samples) > 0 {
+		later.Why = ""
+		later.LeftOut.Add("rounds without a value", 1)
 	}
+	later.LeftOut = m.LeftOut.Plus(later.LeftOut)
 	later.Gaps = joinGaps(m.Gaps, later.Gaps)
 	return later
+}
+
+// Continued returns a closed measure with that of the later events. ok is false if the two must be taken as one.
+func (t Taken) Continued(later Taken) (_ Taken, ok bool) {
+	if first := later.Parts[0]; !later.Closed || len(first.Gaps) > 0 || first.Count > 0 && first.Unit != t.Parts[0].Unit {
+		return t, false
+	}
+	for i, m := range t.Parts {
+		m.Samples, m.LeftOut = append(m.Samples, later.Parts[i].Samples...), m.LeftOut.Plus(later.Parts[i].LeftOut)
+		later.Parts[i] = Summed(m)
+	}
+	return later, true
 }
 
 // joinGaps keeps only the first few gaps of each sort, so that a long repeat does not bury a measure in warnings.

@@ -167,6 +167,13 @@ func (l Life) ready() time.Duration {
 	return max(l.From, l.Ready)
 }
 
+// UpDuring reports whether the process was up from one time until another, and so owed answers. A frozen or
+// cut-off process is up.
+func (l Life) UpDuring(from, to time.Duration) bool {
+	ready := l.Ready > 0 || l.From == 0 && l.State != Starting // in virtual time, a start can take no time
+	return ready && l.Ready <= from && to <= l.To
+}
+
 func (l Life) neverReady() bool { return l.Interrupted == "start" && l.Ready == 0 }
 
 func (h *History) outages() (out []Episode) {

@@ -30,7 +30,7 @@ const (
 	Unconfirmed GapKind = "unconfirmed"
 	// Unacknowledged means that the peers stopped taking writes.
 	Unacknowledged GapKind = "unacknowledged"
-	// Thin means that a verdict rests on few answers.
+	// Thin means that a verdict rests on few answers. Only older records have it.
 	Thin GapKind = "thin"
 	// Incomplete means that events did not reach the record, or that traffic was not counted.
 	Incomplete GapKind = "incomplete"

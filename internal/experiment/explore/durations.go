@@ -41,7 +41,7 @@ func (p *pooled) duration() (d Duration, ok bool) {
 func (e *explorer) measure(r *record.Run) {
 	for _, m := range r.Measures {
 		one := &pooled{Name: "measure " + m.Name, Display: m.Display, Unit: cmp.Or(m.Unit, record.Unitless), Counts: measure.TallyOf(m)}
-		if len(m.Samples) == 0 {
+		if m.Count == 0 {
 			one.Without = 1
 		}
 		e.addPooled(one)

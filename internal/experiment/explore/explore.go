@@ -95,13 +95,14 @@ func Run(ctx context.Context, cfg Config) (*Findings, error) {
 	}
 	resumed := e.found.Runs > 0
 	err := e.search(ctx)
-	if cfg.Share.Of > 0 {
+	switch {
+	case cfg.Share.Of > 0:
 		e.sort()
 		e.found.shard = e.shard()
 		e.found.Sometimes, e.found.void = nil, 0
-	} else if resumed {
+	case resumed:
 		e.end(ctx, err == nil)
-	} else {
+	default:
 		e.finish(ctx, err == nil) // after an error, further runs would not start either
 	}
 	return &e.found, errors.Join(err, context.Cause(ctx))

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -21,11 +20,14 @@ type Screen struct {
 	color bool
 	mu    sync.Mutex // held while several lines are written, to keep them together
 
-	folded *folded // guarded by mu; nil if the screen prints all steps
+	folded *folded         // guarded by mu; nil if the screen prints all steps
+	warned map[string]bool // guarded by mu; the warnings of this run so far
 }
 
 // New returns a screen that writes to out.
-func New(out io.Writer, color bool) *Screen { return &Screen{out: out, color: color} }
+func New(out io.Writer, color bool) *Screen {
+	return &Screen{out: out, color: color, warned: map[string]bool{}}
+}
 
 const (
 	green  = "32"
@@ -100,8 +102,17 @@ func (s *Screen) step(step record.Step, took string) {
 		s.line("%s%s%s", indent, in, s.paint(word[1], phrase.Clean(step.Err)))
 	}
 	for _, l := range step.Explained() {
-		s.line("%s%s%s", indent, in, phrase.Clean(l))
+		if !slices.Contains(record.Warnings(step.Gaps), l) || s.isNew(l) || step.Status == record.Failed {
+			s.line("%s%s%s", indent, in, phrase.Clean(l))
+		}
 	}
+}
+
+// isNew reports whether the run has a warning for the first time.
+func (s *Screen) isNew(warning string) bool {
+	seen := s.warned[warning]
+	s.warned[warning] = true
+	return !seen
 }
 
 func (s *Screen) text(step record.Step) string {
@@ -127,6 +138,7 @@ func (s *Screen) Summary(r *record.Run) {
 		s.line("%s", s.paint(dim, fmt.Sprintf("     %7s       section %s", phrase.Duration(section.Duration), phrase.Clean(section.Title))))
 	}
 	s.measures(r)
+	clear(s.warned)
 	s.prototype(r)
 	word, code := "PASS", green
 	if !r.OK() {
@@ -139,12 +151,8 @@ func (s *Screen) Summary(r *record.Run) {
 	s.line("%s %s  %s, %s, %.1fs", s.paint(code, word), phrase.Clean(r.Suite), phrase.Counted(len(r.Peers), "peer"), counts, r.Duration.Seconds())
 }
 
-// measures prints the measures with their warnings. The parts of a graph share most of these, so each appears once.
+// measures prints the measures with their warnings.
 func (s *Screen) measures(r *record.Run) {
-	shown := map[string]map[string]bool{} // by graph
-	for _, g := range r.Graphs {
-		shown[g.Name] = map[string]bool{}
-	}
 	for _, m := range r.Measures {
 		if m.Role == record.Detail {
 			continue
@@ -154,13 +162,9 @@ func (s *Screen) measures(r *record.Run) {
 			word, code = "warn", yellow
 		}
 		s.line("%s", s.paint(code, word+"               measure "+phrase.Clean(m.String())))
-		ofGraph := shown[strings.TrimSuffix(m.Name, path.Ext(m.Name))]
 		for _, warning := range record.Warnings(m.Gaps) {
-			if !ofGraph[warning] {
+			if s.isNew(warning) {
 				s.line("%s       %s", indent, s.paint(yellow, phrase.Clean(warning)))
-			}
-			if ofGraph != nil {
-				ofGraph[warning] = true
 			}
 		}
 	}

@@ -18,13 +18,13 @@ func (p *peer) noteAliases(e *eventv1.Event) {
 	}
 }
 
-// Moved reports whether id is an ID that a peer without membership had before it restarted at another
-// address. Messages to such an ID reach nobody.
-func (c *Crew) Moved(name, id string) bool {
+// Moved reports whether an alias of a peer reaches nobody now: an address from before a move, or an ID that it
+// had without membership at another address.
+func (c *Crew) Moved(name, alias string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := c.peers[name]
-	return id != p.id && strings.HasPrefix(id, name+"@") && slices.Contains(p.aliases, id)
+	return slices.Contains(p.left, alias) || alias != p.id && strings.HasPrefix(alias, name+"@") && slices.Contains(p.aliases, alias)
 }
 
 // Aliases returns what other peers may call a peer: its $HOST:$PORT, the addresses that its router has had, and

@@ -23,9 +23,6 @@ const (
 	SharedClock
 )
 
-// timeFields are the fields in which loggers put the time of a line. The first that has a time counts.
-var timeFields = []string{"time", "ts", "timestamp", "@timestamp"}
-
 // lineClock finds out when a process has written its lines, which a busy coordinator reads late.
 type lineClock struct {
 	agrees bool          // whether the clock of the process is known not to lag
@@ -57,7 +54,7 @@ func (c *lineClock) written(line *eventv1.LogLine, born, now time.Duration, wall
 // stampOf returns the time that a line names, and the value of its last digit.
 func stampOf(line *eventv1.LogLine) (stamp time.Time, step time.Duration, ok bool) {
 	fields := event.LineFields(line)
-	for _, name := range timeFields {
+	for _, name := range event.TimeFields {
 		if text := fields[name]; text != "" {
 			if stamp, step, ok = parseStamp(text); ok {
 				break

@@ -125,6 +125,11 @@ func (c *Crew) moveTo(p *peer, a Address, remark string) error {
 	defer c.mu.Unlock()
 	p.moves++ // its router moves with it
 	p.aliases = slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.aliases, known))))
+	old := []string{from.Host}
+	if at.Host == from.Host {
+		old = []string{net.JoinHostPort(from.Host, strconv.Itoa(from.Port)), from.Gossip}
+	}
+	p.left = slices.DeleteFunc(append(p.left, old...), func(alias string) bool { return alias == "" || inherited(alias) })
 	for _, other := range c.peers {
 		other.aliases = slices.DeleteFunc(other.aliases, inherited)
 	}

@@ -72,7 +72,7 @@ func joinTests(l words.Line) words.Line {
 		if m != nil && i+1 < len(l.Words) && (spaced || m[3] == "" && Comparison{Op: m[2]}.orders()) {
 			join()
 		}
-		if m = testShape().FindStringSubmatch(w.Text); m != nil && isNumber(m[3]) && quantity.IsUnit(l.After(i+1).First()) &&
+		if m = testShape().FindStringSubmatch(w.Text); len(m) > 3 && isNumber(m[3]) && quantity.IsUnit(l.After(i+1).First()) &&
 			strings.ContainsAny(m[2], "<>") && !beginsWithOperator(l, i+2) {
 			join()
 		}

@@ -18,6 +18,9 @@ const guardedDefinitions = `
 	def map(f): [.[] | f | _guard_keep];
 `
 
+// timesSteps is how many more steps _guarded_times needs than the operator.
+const timesSteps = 0
+
 // expanders are the functions whose result can be many times larger than the memory of their input.
 var expanders = []string{
 	"add/0", "flatten/0", "flatten/1", "join/1", "tojson/0", "tostring/0", "sub/2", "sub/3", "gsub/2", "gsub/3",
@@ -32,9 +35,21 @@ func guarded(q *gojq.Query) *gojq.Query {
 	})
 	eachNode(q, guardTerm)
 	eachNode(q, guardOperator)
+	eachNode(q, guardRecursion)
 	out, _ := gojq.Parse(guardedDefinitions + ". | _guard_whole") // the tests show that it parses
 	out.Left = q
 	return out
+}
+
+// guardRecursion adds up the values that a recursive function makes, because each level holds on to its own.
+func guardRecursion(def *gojq.FuncDef) {
+	recursive := false
+	eachNode(def.Body, func(f *gojq.Func) { recursive = recursive || f.Name == def.Name && len(f.Args) == len(def.Args) })
+	eachNode(def.Body, func(f *gojq.Func) {
+		if recursive && f.Name == "_guard_size" {
+			f.Name = "_guard_level"
+		}
+	})
 }
 
 func guardOperator(q *gojq.Query) {
@@ -100,8 +115,13 @@ func (b *budget) guards() []gojq.CompilerOption {
 		guard("_guard_size", 0, func(v any, _ []any) float64 { return float64(ownSize(v)) }),
 		guard("_guard_whole", 0, func(v any, _ []any) float64 { return float64(wholeSize(v, b.room, nil)) }),
 		guard("_guard_keep", 0, func(v any, _ []any) float64 { return float64(b.keep(v)) / keptRooms }),
+		guard("_guard_level", 0, func(v any, _ []any) float64 {
+			b.kept += ownSize(v)
+			return float64(max(ownSize(v), b.kept/keptRooms))
+		}),
 		guard("_guard_index", 0, func(v any, _ []any) float64 { return largestIndex(v) * elementSize }),
 		guard("_guard_repeat", 2, func(_ any, args []any) float64 {
+			b.steps -= timesSteps
 			return max(repeatedSize(args[0], args[1]), repeatedSize(args[1], args[0]))
 		}),
 	}

@@ -3,6 +3,7 @@ package expect
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -103,5 +104,35 @@ func TestFieldsRead(t *testing.T) {
 		if got := strings.Join(e.reads, " "); got != want {
 			t.Errorf("%s: got %q, want %q", src, got, want)
 		}
+	}
+}
+
+func TestGuardsCostNoSteps(t *testing.T) {
+	t.Parallel()
+	const values = 1000
+	for _, each := range []string{". * 2", ". + 2", "tostring"} {
+		steps := func(wrap func(*gojq.Query) *gojq.Query) int {
+			q, _ := gojq.Parse(fmt.Sprintf("[range(%d)] | map(%s) | true", values, each))
+			b := &budget{Context: t.Context(), room: leastRoom, counted: map[address]any{}}
+			code, err := gojq.Compile(wrap(q), b.guards()...)
+			if err != nil || judgeResults(code.RunWithContext(b, nil)) != nil {
+				t.Fatalf("%s does not run: %v", each, err)
+			}
+			return b.steps / values
+		}
+		if got, want := steps(guarded), steps(func(q *gojq.Query) *gojq.Query { return q }); got != want {
+			t.Errorf("%s: got %d steps for each value, want %d", each, got, want)
+		}
+	}
+}
+
+func TestEndlessRecursionHasLittleRoom(t *testing.T) {
+	t.Parallel()
+	e, err := ParseJQ(`def ring($seen): ring($seen + [1]); ring([])`)
+	if err == nil {
+		err = e.check(t.Context(), nil)
+	}
+	if !errors.Is(err, ErrTooLarge) {
+		t.Errorf("got %v, want %v", err, ErrTooLarge)
 	}
 }

@@ -48,6 +48,8 @@ func (p *play) outcome(err error, interrupted bool) Outcome {
 		out.Verdict = leftOut(record.Empty, p.late)
 	case (p.wanted || p.refused > 0) && !p.reached.Load():
 		out.Verdict = p.missed()
+	case len(p.skipped) > 0 && !p.reached.Load():
+		out.Gaps, out.Verdict = nil, leftOut(record.Empty, p.skipped)
 	case neverKept != "":
 		out.Verdict = empty("no peer could go down, because of %s", neverKept)
 	case p.churn != nil:

@@ -42,10 +42,11 @@ type play struct {
 	Span
 	start time.Duration // the time of the run at which the step began
 	// before is how long earlier rounds of the step have lasted. The times of faults include it.
-	before time.Duration
-	lasts  context.Context // ends if faults must be repaired early
-	fail   context.CancelCauseFunc
-	active sync.WaitGroup
+	before  time.Duration
+	longest time.Duration   // as in Random, or 0
+	lasts   context.Context // ends if faults must be repaired early
+	fail    context.CancelCauseFunc
+	active  sync.WaitGroup
 
 	due     int         // how many faults were due and allowed
 	waited  int         // how many faults had to wait for their peers
@@ -173,13 +174,19 @@ func (p *play) noteRefusal(d *decision) {
 	}
 }
 
+// stopGrace is the least time for a stop. A member needs some seconds to leave while it is cut off.
+const stopGrace = 5 * time.Second
+
 // strike begins a fault, and notes if most peers are down then. Churn needs no such note, because its
 // line says how many are.
 func (p *play) strike(ctx context.Context, f chaos.Fault) (end func() error, err error) {
 	at := p.crew.Now()
-	if f.Into == chaos.Stopping {
+	switch {
+	case f.Into == chaos.Stopping:
 		_, err = p.interruptTimed(ctx, f, f.Peers[0])
-	} else {
+	case f.Kind == chaos.Stop && p.churn == nil:
+		_, err = p.crew.InterruptStop(f.Peers[0], max(stopGrace, p.longest, f.For), chaos.Death{Process: true})
+	default:
 		end, err = p.begin(ctx, f, true)
 	}
 	if p.churn == nil && !p.Deliberate && len(p.imposed()) == 0 && len(chaos.Down(p.crew.Present(), f)) > 0 {

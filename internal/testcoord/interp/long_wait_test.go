@@ -30,12 +30,17 @@ func runWait(t *testing.T, lines, wait string) (r *result, asked int) {
 	return r, state.asked
 }
 
-func TestLongWaitsAskLessOften(t *testing.T) {
+func paced(wait string) string { return strings.Replace(wait, "5m", "5m every 6s", 1) }
+
+func TestPaceOfWaits(t *testing.T) {
 	t.Parallel()
 	for _, wait := range longWaits {
-		// These are 50 questions in the first 5 s, and 50 ln(60) = 205 later. The end adds about 40.
-		if r, asked := runWait(t, "WAIT", wait); r.OK() || asked < 255 || asked > 320 {
-			t.Errorf("%s: passed %t after %d questions, want a failure after about 295", wait, r.OK(), asked)
+		if r, _ := runWait(t, "all become leader 121s\nall become x 121.25s\nWAIT", wait); !r.OK() {
+			t.Errorf("%s has missed a brief state", wait)
+		}
+		// These are 60 questions in the first 6 s, 40 in the next four minutes, and about 50 near the end.
+		if r, asked := runWait(t, "WAIT", paced(wait)); r.OK() || asked < 130 || asked > 180 {
+			t.Errorf("%s: passed %t after %d questions, want a failure after about 150", wait, r.OK(), asked)
 		}
 	}
 	for _, watch := range []string{"expect all never 1m answer agree = leader", "expect 0 of all always 1m answer agree = leader"} {
@@ -50,33 +55,33 @@ func TestWhatLongWaitsSee(t *testing.T) {
 	const briefly = "all become leader 201s\nall become x 201.25s\n"
 	for name, lines := range map[string]string{
 		"a state at the very end":      "all become leader 299.85s\nWAIT",
-		"a brief state after a change": "all become y 196s\n" + briefly + "WAIT",
+		"a brief state after a change": "all become y 195.2s\n" + briefly + "WAIT",
 		"one slow client":              "alice become leader\nalice dawdle 3s\nbob become leader 299.5s\nWAIT",
 		"a slow client":                "all dawdle 1s\nall become leader 297.5s\nWAIT",
 	} {
 		for _, wait := range longWaits {
-			if r, _ := runWait(t, lines, wait); !r.OK() {
+			if r, _ := runWait(t, lines, paced(wait)); !r.OK() {
 				t.Errorf("%s fails with %s", wait, name)
 			}
 		}
 	}
 	for _, wait := range longWaits[:3] {
-		if r, _ := runWait(t, briefly+"WAIT &\nlab sleep 200.9s\nwait", wait); !r.OK() {
+		if r, _ := runWait(t, briefly+"WAIT &\nlab sleep 200.9s\nwait", paced(wait)); !r.OK() {
 			t.Errorf("%s has missed a brief state after a step", wait)
 		}
 		const handover = "alice dawdle 300ms\nalice become leader\nalice become x 200s\nbob become leader 200.6s\nWAIT"
-		if r, _ := runWait(t, handover, wait); r.OK() {
+		if r, _ := runWait(t, handover, paced(wait)); r.OK() {
 			t.Errorf("%s has passed with an old answer of alice", wait)
 		}
 	}
 }
 
-func TestLongWaitsAreLateByAFiftieth(t *testing.T) {
+func TestLongWaitsAreLateByOnePause(t *testing.T) {
 	t.Parallel()
 	for _, wait := range longWaits {
-		r, _ := runWait(t, "all become leader 200s\nWAIT", wait)
-		if took := r.Steps[1].Duration; !r.OK() || took > 204*time.Second+100*time.Millisecond {
-			t.Errorf("%s: passed %t after %s, want a pass within 204.1s", wait, r.OK(), took)
+		r, _ := runWait(t, "all become leader 200s\nWAIT", paced(wait))
+		if took := r.Steps[1].Duration; !r.OK() || took > 206*time.Second+100*time.Millisecond {
+			t.Errorf("%s: passed %t after %s, want a pass within 206.1s", wait, r.OK(), took)
 		}
 	}
 }

@@ -39,9 +39,13 @@ func (f *flow) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) error {
 		if err != nil {
 			return err
 		}
+		now.LeftOut.Add("peers without an earlier value", f.newcomers(a, before))
 		v, waited := judgeAgain(a, before, now, silent, slack), f.coord.Now()-began
+		if v.Result == record.Held && before.Unit != record.PerSecond { // a storm outlives a restart
+			v = f.coord.despiteRestarts(v, before, now)
+		}
 		if v.Result == record.Held || waited >= a.Limit.V {
-			v.Gaps = slices.Concat(before.Gaps, now.Gaps, f.newcomers(a, before), f.coord.restartedSince(before, now))
+			v.Gaps = slices.Concat(before.Gaps, now.Gaps)
 			return f.decide(v)
 		}
 		if err := sleep.For(ctx, min(max(time.Second, waited/4), a.Limit.V-waited)); err != nil {
@@ -72,7 +76,7 @@ func judgeAgain(a *suite.ExpectAgain, before, now record.Measure, silent []expec
 	case len(peers) > 0:
 		v = grown.Verdict("%s has grown: %s", a.Name, excess[0])
 	case len(silent) > 0:
-		peers = phrase.Each(silent, func(s expect.Sample) string { return s.Peer })
+		peers = phrase.Each(silent, peerOfSample)
 		v = expect.NoAnswer.Verdict("%s has no value: %s", silent[0].Peer, silent[0].Seen)
 	case now.Count == 0:
 		return record.Nothing(now.Why)
@@ -107,38 +111,34 @@ func byPeer(samples []record.Sample) map[string]record.Sample {
 	return out
 }
 
-// newcomers returns a gap for the peers that a measure of all has not asked, because they were down or not added yet.
-func (f *flow) newcomers(a *suite.ExpectAgain, before record.Measure) []record.Gap {
+// newcomers counts the peers that a measure of all has not asked, because they were down or not added yet.
+func (f *flow) newcomers(a *suite.ExpectAgain, before record.Measure) int {
 	which, err := a.Source.Peers.Bind(f.vars)
 	if err != nil || !which.All || which.Any > 0 {
-		return nil
+		return 0
 	}
-	names := phrase.Without(which.Of(f.coord.Present()), phrase.Each(before.Samples, func(s record.Sample) string { return s.Peer }))
-	for _, gap := range before.Gaps {
-		names = phrase.Without(names, gap.Peers)
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	return []record.Gap{record.Unmeasured.At(names, "no earlier value at %s", phrase.JoinFirst(names, 5, ", ")).About("earlier")}
+	return len(phrase.Without(which.Of(f.coord.Present()), phrase.Each(before.Samples, func(s record.Sample) string { return s.Peer })))
 }
 
-// restartedSince returns a gap for the peers whose two values come from different processes. A rate has none,
-// because a storm outlives a restart.
-func (c *Coordinator) restartedSince(before, now record.Measure) []record.Gap {
-	var names []string
-	latest := byPeer(before.Samples)
+// despiteRestarts amends a pass, because a restart ends a leak. There is nothing to judge unless some process has
+// run for a tenth of the time between its two values.
+func (c *Coordinator) despiteRestarts(v record.Verdict, before, now record.Measure) record.Verdict {
+	var restarted []string
+	latest, aged := byPeer(before.Samples), false
 	for _, s := range now.Samples {
-		since := c.Now() - latest[s.Peer].To
-		if up := c.Uptime(s.Peer); up.Starts > 1 && up.Total-up.Earlier < since {
-			names = append(names, s.Peer)
+		up, since := c.Uptime(s.Peer), c.Now()-latest[s.Peer].To
+		age := up.Total - up.Earlier
+		if aged = aged || 10*age >= since; up.Starts > 1 && age < since {
+			restarted = append(restarted, s.Peer)
 		}
 	}
-	if len(names) == 0 || before.Unit == record.PerSecond {
-		return nil
+	if !aged {
+		return record.Nothing("all peers have only just restarted; let them run for longer")
 	}
-	const text = "a restart hides what had leaked before it at %s"
-	return []record.Gap{record.Unmeasured.At(names, text, phrase.JoinFirst(names, 5, ", ")).About("restart")}
+	if len(restarted) > 0 {
+		v.Basis = "a restart hides what had leaked before it at " + phrase.JoinFirst(restarted, 5, ", ")
+	}
+	return v
 }
 
 // measureAgain repeats a step at the peers of the flow, and records nothing. silent has the peers without an answer.

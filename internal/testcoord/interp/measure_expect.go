@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/measure"
@@ -24,10 +25,19 @@ func amountFor(text string, m record.Measure, unit, declared record.Unit) (recor
 }
 
 func (f *flow) runExpectMeasure(ctx context.Context, a *suite.ExpectMeasure) error {
-	if err := f.coord.measuring.await(ctx, a.Measure.Name); err != nil {
+	var bound record.Number
+	limitsDelay := a.Bound.V.Op[0] == '<' && measure.UnitOf(a.Statistic, a.Measure.Unit) == record.Nanoseconds
+	if limitsDelay {
+		bound, _ = suite.Amount(a.Bound.V.Want, record.Nanoseconds, record.Nanoseconds) // amountFor reports a mistake
+	}
+	m, lost, err := f.coord.measureToJudge(ctx, a.Measure, time.Duration(min(bound, record.Number(24*time.Hour))))
+	if err != nil {
 		return err
 	}
-	m, lost := f.coord.measureSoFar(a.Measure)
+	if !limitsDelay && a.Measure.To.Kind != "" && a.Measure.Window == 0 && m.Missed > 0 { // a lost request must not help
+		m.Samples = slices.DeleteFunc(slices.Clone(m.Samples), func(s record.Sample) bool { return s.Value == record.Never })
+		m = measure.Summed(m)
+	}
 	if lost > 0 {
 		return f.decide(record.LostEvents(lost))
 	}
@@ -46,6 +56,9 @@ func judgeMeasure(a *suite.ExpectMeasure, m record.Measure, want record.Number) 
 		v := expect.MissingEvent.Verdict("%s", strings.TrimSuffix("nothing was measured so far: "+m.Why, ": "))
 		v.Details = []string{wanted}
 		return v
+	}
+	if i := slices.IndexFunc(m.Gaps, func(g record.Gap) bool { return g.Kind == record.Silent && g.Topic == "peers" }); i >= 0 {
+		return expect.NoAnswer.Verdict("%s owed a value, and gave no answer", phrase.JoinFirst(m.Gaps[i].Peers, gapPeers, ", "))
 	}
 	got := measure.StatisticNamed(a.Statistic)(m)
 	order := measure.Compare(got, want)

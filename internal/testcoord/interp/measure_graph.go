@@ -44,16 +44,14 @@ func (f *flow) runGraph(ctx context.Context, g *suite.Graph) error {
 	overlay.Gaps = views.gaps()
 	graph, measures := overlay.Analyse()
 	c.opt.Book.Write(record.Change{Graph: &graph})
-	gaps := slices.Clone(overlay.Gaps)
 	for _, m := range measures {
 		f.trace.Detail("%s", m)
 		c.addMeasure(m)
-		gaps = append(gaps, m.Gaps[len(overlay.Gaps):]...)
 	}
 	if len(overlay.Views)+len(away)+len(c.away(c.Names())) == 0 {
 		return f.decide(record.Nothing("no peer is running"))
 	}
-	f.warn(gaps)
+	f.warn(overlay.Gaps)
 	return nil
 }
 
@@ -102,7 +100,7 @@ func (r *viewReader) read(s expect.Sample) measure.View {
 	default:
 		return measure.View{Peer: s.Peer, Neighbours: r.find(s.Peer, entries)}
 	}
-	return measure.View{Peer: s.Peer, Unknown: true}
+	return measure.View{Peer: s.Peer}
 }
 
 // find returns the peers that the entries in the list of a peer mean.
@@ -112,8 +110,8 @@ func (r *viewReader) find(peer string, entries []string) []string {
 		r.strangers.add(peer, fmt.Sprintf("it lists %q", phrase.Shorten(entries[i])))
 	}
 	for i, name := range found {
-		if name != "" && r.moved(name, entries[i]) {
-			found[i] = entries[i] // the old ID counts as a peer that is down
+		if name != "" && slices.ContainsFunc(measure.Spellings(entries[i]), func(alias string) bool { return r.moved(name, alias) }) {
+			found[i] = entries[i] // the old address counts as a peer that is down
 		}
 	}
 	found = slices.DeleteFunc(found, func(name string) bool { return name == "" })
@@ -145,8 +143,8 @@ func (r *viewReader) gaps() (all []record.Gap) {
 			all = append(all, kind.At(f.peers, format, phrase.JoinFirst(f.peers, gapPeers, ", "), f.example).About("neighbours"))
 		}
 	}
-	add(record.Silent, r.silent, "the links of %s are missing, for lack of an answer (%s)")
-	add(record.Uncompared, r.unreadable, "the links of %s are missing, for lack of a whole list (%s)")
-	add(record.Unmeasured, r.strangers, "neighbours of %s are left out, because they name no single peer of this run (%s)")
+	add(record.Silent, r.silent, "the links of %s are missing, for lack of an answer (%s); fix the command, or raise --step-timeout")
+	add(record.Uncompared, r.unreadable, "the links of %s are missing, for lack of a whole list (%s); answer with a list, also if it is empty")
+	add(record.Unmeasured, r.strangers, "neighbours of %s are left out, because they name no single peer of this run (%s); list names or $HOST:$PORT")
 	return all
 }

@@ -2,8 +2,12 @@ package interp
 
 import (
 	"cmp"
+	"context"
 	"slices"
+	"time"
 
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/expect"
@@ -18,35 +22,108 @@ func (c *Coordinator) spareEvents(measures []*expect.Measure) {
 	}
 }
 
-// measureEvents returns the parts of a measure of events so far, and the number of events that it may lack.
-func (c *Coordinator) measureEvents(m *expect.Measure) (parts []record.Measure, lost uint64) {
+// closedMeasure is a measure of the first events of a run, which later ones cannot change.
+type closedMeasure struct {
+	measure.Taken
+	events int
+}
+
+// measureEvents measures the events so far. lost counts those that it may lack.
+func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (t measure.Taken, lost uint64) {
 	run := c.RecordToJudge()
+	run.Lives = c.UpLives(run.Duration)
+	var more []record.Event
 	if spared, ok := c.spared.Load(m.Name); ok {
-		var more []record.Event
-		if more, lost = spared.(*crew.Spared).Events(); len(more) > 0 { //nolint:forcetypeassert // see spareEvents
-			run.Events = slices.Concat(run.Events, more)
-		}
+		more, lost = spared.(*crew.Spared).Events() //nolint:forcetypeassert // see spareEvents
 	}
 	if m.UsesLog() {
 		lost += run.LeftOut[crew.LeftOutLines]
 	}
-	parts = c.withOverload(m.Take(run, c.began)...)
-	if lost > 0 {
-		const text = "%d events did not reach the record, and the measure may lack some of them"
-		parts[0].Gaps = append(parts[0].Gaps, record.Incomplete.At(nil, text, lost))
+	if len(more) > 0 {
+		run.Events = slices.Concat(run.Events, more)
 	}
-	return parts, lost
+	// Real clocks are aligned by all events of a run, and traced messages are paired by them.
+	if len(more) > 0 || m.UsesTraced() || c.opt.Clocks != crew.SimulatedClocks && m.Window > 0 {
+		return m.Take(run, c.began, check), lost
+	}
+	return c.measureNew(m, run, check), lost
 }
 
-// measureSoFar returns a measure as it is now. A part also has the gaps of the whole.
-func (c *Coordinator) measureSoFar(m *expect.Measure) (got record.Measure, lost uint64) {
-	if m.Step {
-		return c.rounds.joined(m.Name), 0
+// measureNew reads only the events since the previous check, if it can. So checks in a repeat cost linear time.
+// While answers are not due yet, the result may have only its Due.
+func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measure.Requests) (t measure.Taken) {
+	stored, _ := c.closed.LoadAndDelete(m.Name) // no other check may append to its samples meanwhile
+	earlier, ok := stored.(closedMeasure)
+	if ok = ok && earlier.events <= len(run.Events); ok {
+		rest := *run
+		rest.Events = run.Events[earlier.events:]
+		if t = m.Take(&rest, c.began, check); t.Due > 0 && run.Duration == check.Until {
+			c.closed.Store(m.Name, earlier)
+			return measure.Taken{Due: t.Due}
+		}
+		t, ok = earlier.Continued(t)
 	}
-	parts, lost := c.measureEvents(cmp.Or(m.Whole, m))
-	got = findMeasure(parts, m.Name)
-	got.Gaps = parts[0].Gaps
-	return got, lost
+	if !ok {
+		t = m.Take(run, c.began, check)
+	}
+	if first := t.Parts[0]; t.Closed && first.Count > 0 && len(first.Gaps) == 0 {
+		c.closed.Store(m.Name, closedMeasure{t, len(run.Events)})
+	}
+	return t
+}
+
+// measureOwed waits until the answers that peers owe now have come or are due, and then measures the events.
+func (c *Coordinator) measureOwed(ctx context.Context, m *expect.Measure, bound time.Duration) ([]record.Measure, uint64, error) {
+	check := measure.Requests{Bound: bound, Until: c.Now()}
+	t, lost := c.measureEvents(m, check)
+	pause := cmp.Or(m.Window, 50*time.Millisecond) // a window also counts duplicates, so it cannot end early
+	for ; t.Due > 0; pause *= 2 {
+		if err := sleep.For(ctx, min(pause, t.Due-c.Now())); err != nil {
+			return nil, 0, err
+		}
+		if t, lost = c.measureEvents(m, check); m.Window > 0 {
+			break // later keys are not owed yet
+		}
+	}
+	return c.withGaps(t, lost), lost, nil
+}
+
+// withGaps returns the parts of a measure with the gaps that the lab has caused.
+func (c *Coordinator) withGaps(t measure.Taken, lost uint64) []record.Measure {
+	parts := c.withOverload(slices.Clone(t.Parts)...)
+	if lost > 0 {
+		const text = "%d events did not reach the record, and the measure may lack some of them; raise --keep-events"
+		parts[0].Gaps = append(parts[0].Gaps, record.Incomplete.At(nil, text, lost))
+	}
+	return parts
+}
+
+// awaitOwed waits for the answers that peers owe after the last step, if the suite has the time for that.
+func (c *Coordinator) awaitOwed(ctx context.Context) {
+	if end, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, end.Add(-time.Second))
+		defer cancel()
+	}
+	for _, m := range c.suite.Measures {
+		if m.To.Kind != "" {
+			_, _, _ = c.measureOwed(ctx, m, 0) // the measure counts what stays open
+		}
+	}
+}
+
+// measureToJudge returns a measure for a check. A part also has the gaps of the whole.
+func (c *Coordinator) measureToJudge(ctx context.Context, m *expect.Measure, bound time.Duration) (got record.Measure, lost uint64, err error) {
+	if m.Step {
+		err = c.measuring.await(ctx, m.Name)
+		return c.rounds.joined(m.Name), 0, err
+	}
+	parts, lost, err := c.measureOwed(ctx, cmp.Or(m.Whole, m), bound)
+	if err == nil {
+		got = findMeasure(parts, m.Name)
+		got.Gaps, got.LeftOut = parts[0].Gaps, parts[0].LeftOut
+	}
+	return got, lost, err
 }
 
 // findMeasure returns an empty measure if none has the name.
@@ -57,14 +134,19 @@ func findMeasure(all []record.Measure, name string) record.Measure {
 	return record.Measure{Name: name}
 }
 
+// mostDetails limits the samples that only repeat those of other parts. Beyond it, the record has just their summary.
+const mostDetails = 10_000
+
 // takeMeasure records a measure at the end of the steps.
 func (c *Coordinator) takeMeasure(m *expect.Measure) {
 	switch {
 	case m.Step:
 		c.rounds.complete(m, c.opt.Book)
 	case m.Whole == nil:
-		parts, _ := c.measureEvents(m)
-		for _, part := range parts {
+		for _, part := range c.withGaps(c.measureEvents(m, measure.Requests{Until: -1})) {
+			if part.Role == record.Detail && part.Count > mostDetails {
+				part.Samples = nil
+			}
 			c.opt.Book.Write(record.Change{Measure: &part})
 		}
 	}

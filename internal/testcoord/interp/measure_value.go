@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/measure"
@@ -53,7 +54,8 @@ func (f *flow) takeValue(ctx context.Context, v *suite.MeasureValue) (m record.M
 		}
 	}
 	m = measure.Values(measure.Scope{Name: v.Name, Peers: f.names}, record.Unitless, marks)
-	explainLack(&m, f.names, silent)
+	m.LeftOut.Add("peers that were down", len(f.names)-len(marks)-len(silent))
+	explainLack(&m, append(phrase.Each(marks, func(m measure.Mark) string { return m.Peer }), phrase.Each(silent, peerOfSample)...), silent)
 	return m, len(marks)+len(silent) == 0 && len(away) > 0, silent, context.Cause(ctx)
 }
 
@@ -71,6 +73,11 @@ func explainLack(m *record.Measure, asked []string, silent []expect.Sample) {
 		if len(silent) > 0 {
 			gap.Text += "; " + why
 		}
+		if slices.ContainsFunc(silent, func(s expect.Sample) bool { return s.Presence == expect.Silent }) {
+			gap.Kind = record.Silent // a check of the measure fails
+		}
 		m.Gaps = append(m.Gaps, gap)
 	}
 }
+
+func peerOfSample(s expect.Sample) string { return s.Peer }

@@ -96,7 +96,7 @@ func (f *flow) retry(
 		if ctx.Err() == nil || answer == nil {
 			answer = got
 		}
-		pause := sleep.Backoff(ctx, retryPause, f.coord.Now()-changed)
+		pause := sleep.Slowed(ctx, retryPause, f.step.Every, f.coord.Now()-changed)
 		if late := sleep.For(ctx, pause); late != nil {
 			return answer, stack, fmt.Errorf("%s: %w in %s: %w", got.Name, late, phrase.Counted(n, "attempt"), last)
 		}

@@ -20,7 +20,7 @@ func (f *flow) runExpectRule(ctx context.Context, e *suite.ExpectRule) error {
 	if err != nil {
 		return err
 	}
-	r.Ended = phrase.Without(names, f.names)
+	r.Ended, r.Every = phrase.Without(names, f.names), f.step.Every
 	f.failure.topic = topic{members: e.Probe.V.AboutMembers(), awaits: e.When != expect.Always}
 	f.begun()
 	var found []string

@@ -84,6 +84,7 @@ type Coordinator struct {
 	rounds  rounds
 	loads   loads
 	spared  sync.Map      // the *crew.Spared of each measure of events, by its name
+	closed  sync.Map      // the closedMeasure of each, too
 	began   time.Duration // when the steps began
 	between *betweenSteps // nil unless the suite has faults between steps
 
@@ -212,6 +213,9 @@ func (f *flow) runSuite(ctx context.Context) {
 	cut := !f.steps(steps, f.coord.suite.Steps) && !f.keepGoing
 	f.endJobs(cut)
 	f.coord.between.end(cut)
+	if !cut {
+		f.coord.awaitOwed(steps)
+	}
 	f.coord.ReportDeaths()
 }
 

@@ -156,7 +156,7 @@ func (w *watching) pause(ctx context.Context) (rested bool) {
 	if sleep.For(ctx, samplePause) != nil || w.When != expect.Within {
 		return false
 	}
-	extra, lullEnded := w.judge.lull.rest(ctx)
+	extra, lullEnded := w.judge.lull.rest(ctx, w.Every)
 	if extra == 0 {
 		return false
 	}

@@ -11,7 +11,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// lull is the time since the latest step, news or changed answer. Waits ask less often as it goes on.
+// lull is the time since the latest step, news or changed answer. Waits with "every" ask less often in it.
 // It is safe for concurrent use.
 type lull struct {
 	mu    sync.Mutex
@@ -40,10 +40,10 @@ func (l *lull) note(before, got expect.Sample) {
 }
 
 // rest returns how much longer than samplePause a wait may pause, unless ended is closed before.
-func (l *lull) rest(ctx context.Context) (extra time.Duration, ended <-chan struct{}) {
+func (l *lull) rest(ctx context.Context, every time.Duration) (extra time.Duration, ended <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if extra = sleep.Backoff(ctx, samplePause, time.Since(l.since)) - samplePause; extra == 0 {
+	if extra = sleep.Slowed(ctx, samplePause, every, time.Since(l.since)) - samplePause; extra == 0 {
 		return 0, nil
 	}
 	if l.ended == nil {

@@ -37,6 +37,8 @@ type Rule struct {
 	// Limit is how long the rule is awaited or must hold. For an invariant, it is how long the rule may be
 	// broken.
 	Limit time.Duration
+	// Every is as in sleep.Slowed.
+	Every time.Duration
 	// Until is nil unless the rule is an invariant, which must hold until this channel is closed.
 	Until <-chan struct{}
 	// Line and Condition describe the rule in the record.

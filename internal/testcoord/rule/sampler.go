@@ -333,7 +333,7 @@ func (s *sampler) pause(ctx context.Context, over <-chan struct{}) {
 	var extra time.Duration
 	var lullEnded <-chan struct{}
 	if s.waits && !s.catchesUp() {
-		extra, lullEnded = s.judge.lull.rest(ctx)
+		extra, lullEnded = s.judge.lull.rest(ctx, s.rule.Every)
 		s.rested = s.rested || extra > 0
 	}
 	select {

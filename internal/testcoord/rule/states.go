@@ -45,12 +45,8 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 		where := cmp.Or(phrase.JoinFirst(peersOf(filter(samples, isTrue)), peersShown, ", "), "no peer")
 		v = kind.Verdict("not within %s; it is true at %s", r.Limit, where)
 	}
-	switch silent := peersOf(filter(samples, isSilent)); {
-	case len(silent) == 0:
-	case v.Kind == noAnswer: // the silence is the failure
+	if silent := peersOf(filter(samples, isSilent)); len(silent) > 0 {
 		v.Summary += "; no answer from " + shortList(silent)
-	default:
-		v.Gaps = append(v.Gaps, record.Silent.At(silent, "no answer from %s", shortList(silent)))
 	}
 	v.Details = describeAll(samples)
 	return nil, v

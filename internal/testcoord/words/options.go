@@ -34,9 +34,6 @@ func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given Given
 		if last, m := all.First(l.After(n - min(n, 1))); n > 1 && last.lasts(l.After(n-1), m) {
 			n = 0 // its value is missing, as in "recovery for 1s"
 		}
-		if o.Form == "at WHO" && l.Is(1, "most") && isName != nil && !isName("most") {
-			n = 0 // "at most N down" is incomplete
-		}
 		switch {
 		case name && !o.overrides(l, n), n == 0 && len(all.begunBy(l)) == 0:
 			rest.Words, n = append(rest.Words, l.Words[0]), 1

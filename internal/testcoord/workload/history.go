@@ -25,6 +25,7 @@ type history struct {
 	probing bool            // whether new operations are probes
 	refusal *record.Verdict // nil unless the peers have never taken a write; see probeWrites
 	gaps    []record.Gap    // of the verdict
+	remarks []string        // for its basis
 	unheard *operation      // a request that nobody has answered in the end, or nil
 }
 

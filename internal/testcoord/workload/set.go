@@ -113,7 +113,7 @@ func (w *set) latencies() (late []time.Duration) {
 }
 
 func (r *run) noteUnread(nodes []string) {
-	r.note(record.Silent, nodes, "there is no final read of %s", strings.Join(nodes, " "))
+	r.remarks = append(r.remarks, "there is no final read of "+strings.Join(nodes, " "))
 }
 
 // warn tells about values that a node should not have returned.

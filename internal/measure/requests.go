@@ -1,0 +1,69 @@
+package measure
+
+import (
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Requests says when a duration owes its end. That needs starts and ends which pair by their IDs at one peer.
+// With the zero value, no end is owed.
+type Requests struct {
+	Run *record.Run
+	// Ended reports whether an event of another kind has ended a request.
+	Ended func(start Mark) bool
+	// Bound is that of the check, or 0. The check began at Until, and waits for no later request.
+	Bound, Until time.Duration
+}
+
+const withoutEnd = "starts without an end"
+
+// unanswered returns the first start of each request that has no duration.
+func (p *pairing) unanswered() (open []Mark) {
+	keyOf := func(peer, id string) keyAt {
+		if p.crosses {
+			peer = ""
+		}
+		return keyAt{peer, id}
+	}
+	ended := make(map[keyAt]time.Duration, len(p.samples)) // the latest end
+	for _, s := range p.samples {
+		key := keyOf(s.Peer, s.Key)
+		ended[key] = max(ended[key], s.To)
+	}
+	chosen, seen := setOf(p.Peers), map[Mark]bool{}
+	for _, start := range withText(since(p.starts, p.Since)) {
+		request := Mark{Peer: start.Peer, Text: start.Text, Life: start.Life}
+		to, has := ended[keyOf(start.Peer, start.Text)]
+		if answered := has && (p.crosses || start.At <= to+record.Skew); !answered && (p.crosses || chosen[start.Peer]) && !seen[request] {
+			open, seen[request] = append(open, start), true
+		}
+	}
+	return open
+}
+
+// judge gives the value Never to the open requests that are overdue. It returns when the others are due, or 0.
+func (p *pairing) judge(open []Mark, owed Requests) (due time.Duration) {
+	if p.crosses || owed.Run == nil || len(open) == 0 {
+		p.leftOut.Add(withoutEnd, len(open))
+		return 0
+	}
+	patience := max(time.Second, owed.Bound)
+	for _, s := range p.samples { // a bound for the mean or the median says nothing about the slowest request
+		patience = max(patience, 2*(s.To-s.From))
+	}
+	lives, excused := livesOf(owed.Run), len(open)
+	for _, start := range open {
+		own, limit := lives[start.Peer], start.At+patience
+		switch {
+		case start.Life >= len(own) || owed.Ended(start):
+		case own[start.Life].UpDuring(start.At, limit):
+			p.samples = append(p.samples, record.Sample{Peer: start.Peer, Key: start.Text, From: start.At, To: limit, Value: record.Never})
+			excused--
+		case !own[start.Life].Ended() && start.At <= owed.Until && limit > owed.Run.Duration:
+			due = limit
+		}
+	}
+	p.leftOut.Add(withoutEnd, excused)
+	return due
+}
