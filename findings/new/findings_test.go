@@ -24,8 +24,8 @@ func TestFindings(t *testing.T) {
 		{"raftwal", "raftwal/full.lab", processes, "retry  alice within 3s journal add 1", "segment is sealed"},
 		{"seaweedfs", "seaweedfs/lost.lab", fast, "expect $new output = blue", `output ""`},
 		{"seaweedfs", "seaweedfs/full.lab", fast, "expect $new output = blue", `output ""`},
-		{"seaweedfs", "seaweedfs/stuck.lab", fast, "retry  $old,$new within 5m kv leader", "there is no leader"},
-		{"seaweedfs", "seaweedfs/behind.lab", fast, "retry  carol within 10m kv leader", "there is no leader"},
+		{"seaweedfs", "seaweedfs/stuck.lab", fast, "retry  $old,$new within 5m every 5s kv leader", "there is no leader"},
+		{"seaweedfs", "seaweedfs/behind.lab", fast, "retry  carol within 10m every 5s kv leader", "there is no leader"},
 	} {
 		t.Run(tt.suite, func(t *testing.T) {
 			t.Parallel()

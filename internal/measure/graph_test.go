@@ -80,7 +80,7 @@ func TestGraphWithoutPeersOrLinks(t *testing.T) {
 		t.Errorf("got %+v, want measures without values", got)
 	}
 	_, got := analyse(numbered(3, func(int) []int { return nil }))
-	if got[".components"].Max != 3 || got[".path"].Count != 0 || got[".path"].Why == "" {
+	if got[".components"].Max != 3 || got[".path"].Missed != 6 {
 		t.Errorf("got %+v, want 3 components and no path", got)
 	}
 }
@@ -107,14 +107,14 @@ func TestGraphAgainstGonum(t *testing.T) {
 			return listed
 		}))
 		for suffix, want := range oracle(directed, undirected) {
-			if diff := cmp.Diff(summaryOf(want), got[suffix].Summary, cmp.Comparer(near)); diff != "" {
+			if diff := cmp.Diff(summaryOf(want), got[suffix].Summary, cmp.Comparer(near), cmpopts.IgnoreFields(record.Summary{}, "Missed", "MeanSuccessful")); diff != "" {
 				t.Errorf("seed %d, %s (-want +got):\n%s", seed, suffix, diff)
 			}
 		}
 	}
 }
 
-func near(a, b record.Number) bool { return math.Abs(float64(a-b)) < 1e-9 }
+func near(a, b record.Number) bool { return a == b || math.Abs(float64(a-b)) < 1e-9 }
 
 // oracle returns the values of the measures according to gonum.
 func oracle(directed *simple.DirectedGraph, g *simple.UndirectedGraph) map[string][]float64 {
@@ -129,7 +129,7 @@ func oracle(directed *simple.DirectedGraph, g *simple.UndirectedGraph) map[strin
 		add(".indegree", float64(directed.To(a.ID()).Len()))
 		add(".clustering", naiveClustering(g, a))
 		for _, b := range nodes {
-			if length := paths.Weight(a.ID(), b.ID()); length > 0 && !math.IsInf(length, 1) {
+			if length := paths.Weight(a.ID(), b.ID()); length > 0 {
 				add(".path", length)
 			}
 		}

@@ -31,7 +31,11 @@ func Joined(rounds ...record.Measure) (all record.Measure) {
 // extend adds a later round to a measure. It appends to m.Samples, and leaves the summary outdated.
 func extend(m, later record.Measure) record.Measure {
 	if len(m.Samples) > 0 && later.Unit != m.Unit {
-		later.Unit, later.Samples, later.Why = m.Unit, nil, cmp.Or(later.Why, "its numbers have another unit")
+		if len(later.Samples) > 0 {
+			gap := record.Uncompared.At(nil, "left out a round whose numbers have another unit; answer in one unit")
+			later.Gaps = append(slices.Clip(later.Gaps), gap.About("round"))
+		}
+		later.Unit, later.Samples = m.Unit, nil
 	}
 	later.Samples = append(m.Samples, later.Samples...)
 	if cmp.Or(m.Why, later.Why) != "" && len(later.Samples) > 0 {

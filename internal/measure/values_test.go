@@ -51,9 +51,9 @@ func TestRoundsWithoutValues(t *testing.T) {
 		return Values(Scope{Peers: []string{"a"}}, record.Unitless, marksOf(marks))
 	}
 	for _, tt := range []struct{ first, second, gap string }{
-		{"a:0:5ms", "a:1:soon", "at least one round has no value: no value is a number"},
-		{"a:0:soon", "a:1:5ms", "at least one round has no value: no value is a number"},
-		{"a:0:5ms", "a:1:7", "at least one round has no value: its numbers have another unit"},
+		{"a:0:5ms", "a:1:soon", "rounds without a value: 1"},
+		{"a:0:soon", "a:1:5ms", "rounds without a value: 1"},
+		{"a:0:5ms", "a:1:7", "numbers have another unit"},
 	} {
 		got := Joined(round(tt.first), round(tt.second))
 		if wantGaps(t, got, tt.gap); valuesOf(got) != "a 5ms" || got.Why != "" {

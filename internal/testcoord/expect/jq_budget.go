@@ -29,6 +29,7 @@ type budget struct {
 	context.Context //nolint:containedctx // it is a context
 
 	steps      int
+	extra      int  // those of the steps that guards have caused
 	room, kept int  // bytes
 	full       bool // whether a guard has found a value too large
 	// counted has the values in kept. It holds on to them, so that no other value gets their address.
@@ -41,7 +42,7 @@ type address struct {
 	size  int
 }
 
-func (b *budget) spent() bool { return b.steps > mostSteps || b.full }
+func (b *budget) spent() bool { return b.steps-b.extra > mostSteps || b.full }
 
 func (b *budget) Done() <-chan struct{} {
 	if b.steps++; !b.spent() {

@@ -19,7 +19,7 @@ const guardedDefinitions = `
 `
 
 // timesSteps is how many more steps _guarded_times needs than the operator.
-const timesSteps = 0
+const timesSteps = 62
 
 // expanders are the functions whose result can be many times larger than the memory of their input.
 var expanders = []string{
@@ -121,7 +121,7 @@ func (b *budget) guards() []gojq.CompilerOption {
 		}),
 		guard("_guard_index", 0, func(v any, _ []any) float64 { return largestIndex(v) * elementSize }),
 		guard("_guard_repeat", 2, func(_ any, args []any) float64 {
-			b.steps -= timesSteps
+			b.extra = min(b.extra+timesSteps, 4*mostSteps) // with a generator as a factor, it needs fewer
 			return max(repeatedSize(args[0], args[1]), repeatedSize(args[1], args[0]))
 		}),
 	}

@@ -42,11 +42,10 @@ type play struct {
 	Span
 	start time.Duration // the time of the run at which the step began
 	// before is how long earlier rounds of the step have lasted. The times of faults include it.
-	before  time.Duration
-	longest time.Duration   // as in Random, or 0
-	lasts   context.Context // ends if faults must be repaired early
-	fail    context.CancelCauseFunc
-	active  sync.WaitGroup
+	before time.Duration
+	lasts  context.Context // ends if faults must be repaired early
+	fail   context.CancelCauseFunc
+	active sync.WaitGroup
 
 	due     int         // how many faults were due and allowed
 	waited  int         // how many faults had to wait for their peers
@@ -185,7 +184,7 @@ func (p *play) strike(ctx context.Context, f chaos.Fault) (end func() error, err
 	case f.Into == chaos.Stopping:
 		_, err = p.interruptTimed(ctx, f, f.Peers[0])
 	case f.Kind == chaos.Stop && p.churn == nil:
-		_, err = p.crew.InterruptStop(f.Peers[0], max(stopGrace, p.longest, f.For), chaos.Death{Process: true})
+		_, err = p.crew.InterruptStop(f.Peers[0], max(stopGrace, p.Length-p.elapsed(), f.For), chaos.Death{Process: true})
 	default:
 		end, err = p.begin(ctx, f, true)
 	}

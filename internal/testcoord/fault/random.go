@@ -49,7 +49,7 @@ type drawing struct {
 
 func (r Random) supply(ctx context.Context, p *play) {
 	r.Aimed = r.When != nil || r.Where != nil
-	p.wanted, p.named, p.longest = true, r.Named, r.Longest
+	p.wanted, p.named = true, r.Named
 	events, stop := p.crew.Listen(r.matters)
 	defer stop()
 	d := &drawing{Random: r, play: p, gen: chaos.New(r.Rand, r.Settings), events: events}

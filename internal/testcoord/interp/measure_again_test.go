@@ -51,9 +51,9 @@ func TestMeasureAgain(t *testing.T) {
 		{"bob become 50\nbob become 20 60.1s\nexpect measure m within 1m again <= 2x", "bob has 50", grown},
 		{"bob become 20" + twice + "\nbob become 21" + twice, "bob has 21, and had 10", grown},
 		{"bob become unreadable" + twice, "bob has no value: error: its process cannot be read", expect.NoAnswer},
-		{"lab kill bob" + twice, "warning: no value at 1 of 2 peers: bob", ""},
-		{"lab sleep 1s\nlab restart bob\nbob become 20" + twice, "warning: a restart hides what had leaked before it at bob", ""},
-		{"lab add carol\ncarol become 5" + twice, "warning: no earlier value at carol", ""},
+		{"lab kill bob" + twice, "peers that were down (1)", ""},
+		{"lab sleep 1s\nlab restart bob\nbob become 20" + twice, "a restart hides what had leaked before it at bob", ""},
+		{"lab add carol\ncarol become 5" + twice, "peers without an earlier value (1)", ""},
 		{"lab restart bob\nbob become 21" + twice, "bob has 21, and had 10", grown},
 	} {
 		l, r, err := runSuite(t, before+tt.lines, testOptions{}, nil)

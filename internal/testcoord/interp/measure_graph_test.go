@@ -79,7 +79,7 @@ func TestGraphWarnsOnce(t *testing.T) {
 
 func TestGapsOfManyRounds(t *testing.T) {
 	t.Parallel()
-	_, r := mustPass(t, ring+"a,c become $SELF\nrepeat 10\n measure shape graph role\nend\n")
+	_, r := mustPass(t, ring+"a become b,zoe\nrepeat 10\n measure shape graph role\nend\n")
 	const more = "later rounds have such gaps, too; see their steps"
 	if got := measureNamed(t, r, "shape.path").Gaps; len(got) != 4 || got[3].Text != more {
 		t.Errorf("got %+v, want the gaps of three rounds, and %q", got, more)
@@ -106,7 +106,7 @@ func TestGraphSaysWhatIsMissing(t *testing.T) {
 			t.Parallel()
 			_, r := mustPass(t, ring+"b become b\n"+test.lines+"\nexpect measure shape.components min = 2\n")
 			for _, m := range r.Measures {
-				if len(m.Gaps) == 0 || m.Gaps[0].Kind != test.kind || m.Gaps[0].Text != test.text {
+				if len(m.Gaps) == 0 || m.Gaps[0].Kind != test.kind || !strings.HasPrefix(m.Gaps[0].Text, test.text) {
 					t.Errorf("%s has the gaps %+v, want %s: %s", m.Name, m.Gaps, test.kind, test.text)
 				}
 			}
@@ -128,8 +128,8 @@ func TestGraphTakesNoCutAnswer(t *testing.T) {
 	}
 	onlyAtA := func(peer string) *command.Table { return pick(peer == "a", long, nil) }
 	l, r, _ := runSuite(t, ring+"measure shape graph role\n", testOptions{Commands: onlyAtA}, nil)
-	if got := measureNamed(t, r, "shape.degree"); got.Count != 3 || len(got.Gaps) != 1 || got.Gaps[0].Kind != record.Uncompared {
-		t.Errorf("got %+v, want no value for a, and a gap\n%s", got, l.out.String())
+	if got := measureNamed(t, r, "shape.degree"); got.Min != 0 || len(got.Gaps) != 1 || got.Gaps[0].Kind != record.Uncompared {
+		t.Errorf("got %+v, want no links for a, and a gap\n%s", got, l.out.String())
 	}
 }
 

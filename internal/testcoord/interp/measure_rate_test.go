@@ -10,20 +10,19 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
-	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/record"
 )
 
-// wantRates checks the values of a measure, and the peers of its gaps.
-func wantRates(t *testing.T, m record.Measure, want map[string]float64, gaps ...[]string) {
+// wantRates checks the values of a measure, and that it counts one peer as down.
+func wantRates(t *testing.T, m record.Measure, want map[string]float64) {
 	t.Helper()
 	differs := func(s record.Sample) bool { return math.Abs(float64(s.Value)-want[s.Peer]) > 1e-6 }
 	if len(m.Samples) != len(want) || slices.ContainsFunc(m.Samples, differs) {
 		t.Errorf("got %+v, want %v", m.Samples, want)
 	}
-	if got := phrase.Each(m.Gaps, func(g record.Gap) []string { return g.Peers }); !slices.EqualFunc(got, gaps, slices.Equal) {
-		t.Errorf("got the gaps %+v, want some at %v", m.Gaps, gaps)
+	if len(m.Gaps) > 0 || m.LeftOut["peers that were down"] != 1 {
+		t.Errorf("got %s with the gaps %+v", m, m.Gaps)
 	}
 }
 
@@ -46,7 +45,7 @@ talker msg two
 talker msg three
 `)
 	want := map[string]float64{"talker": 0, "twice": 3 / 7.5, "ends": 1 / 2.0, "returns": 2 / 5.5, "frozen": 1 / 2.0, "new": 2 / 5.5}
-	wantRates(t, measureNamed(t, r, "heard"), want, []string{"down"}, []string{"twice", "ends", "frozen"})
+	wantRates(t, measureNamed(t, r, "heard"), want)
 }
 
 // TestRateOfAMeter has machines that count 100 bytes in each of the first 4 seconds, and then 1000.
@@ -70,7 +69,7 @@ lab restart twice
 		t.Fatalf("error %v\n%s", err, l.out.String())
 	}
 	want := map[string]float64{"calm": 640, "twice": (50 + 1500) / 2, "ends": 100, "frozen": 640}
-	wantRates(t, measureNamed(t, r, "got"), want, []string{"down"})
+	wantRates(t, measureNamed(t, r, "got"), want)
 }
 
 func TestRateLetsFaultsHappen(t *testing.T) {
@@ -138,7 +137,7 @@ func TestLongRateNeedsFewReadings(t *testing.T) {
 		t.Errorf("got %d readings without faults, want at most 15", readings)
 	}
 	_, r, readings := runWithCounter(t, rate+"lab sleep 50m\nlab kill alice\n", seconds)
-	if got := measureNamed(t, r, "heard"); readings > 80 || math.Abs(float64(got.Mean)-1) > 0.001 || len(got.Gaps) != 1 {
-		t.Errorf("got %+v from %d readings, want 1/s and a gap from at most 80", got, readings)
+	if got := measureNamed(t, r, "heard"); readings > 80 || math.Abs(float64(got.Mean)-1) > 0.001 || len(got.LeftOut) != 1 {
+		t.Errorf("got %+v from %d readings, want 1/s and a count from at most 80", got, readings)
 	}
 }

@@ -102,8 +102,6 @@ section "load"
 alice emit publish id=2
 lab sleep 300ms
 bob emit deliver id=2 hops=4
-lab sleep 1s
-alice emit publish id=3
 expect measure spread p50 = 100ms
 expect measure spread.reached mean = 75%
 expect measure spread.half max = 300ms
@@ -124,8 +122,7 @@ expect measure hops max < 1s
 	}
 	wantOutput(t, l, "mean is never", `event   carol  never, from +2.1s on, for "2"`, "min is 50%",
 		`the measure hops has values such as 4, and "1s" is not a number`,
-		"measure spread  p50 100ms  p95 never  max never  mean never  of 4, 1 missed",
-		"warning: left out 1 of 3 keys, whose window of 1s had not ended")
+		"measure spread  p50 100ms  p95 never  max never  mean never  of 4, 1 missed")
 }
 
 // TestMeasureBeyondTheLimit checks that measures see the events for which the record has no room.
@@ -159,7 +156,7 @@ measure none of metric temperature
 	if err != nil || r.Failed != 2 || r.Measures[0].Count != 4 {
 		t.Fatalf("error %v, result %+v, want 2 failed steps and 4 ages\n%s", err, r, l.out.String())
 	}
-	wantOutput(t, l, "warning: no value at 1 of 2 peers: carol", `no value is a number; alice has "alice"`, "alice: there is no such temperature")
+	wantOutput(t, l, "left out: peers that were down (1)", `no value is a number; alice has "alice"`, "alice: there is no such temperature")
 }
 
 func TestMeasureWhileNobodyRuns(t *testing.T) {
@@ -174,7 +171,7 @@ end
 	if got := measureNamed(t, r, "age"); got.Count == 0 || got.Count == 20 {
 		t.Errorf("got %s, want values in only some rounds", got)
 	}
-	wantOutput(t, l, "warning: at least one round has no value: none of its peers is running")
+	wantOutput(t, l, "rounds without a value (")
 }
 
 func TestMeasureOfDeadPeers(t *testing.T) {

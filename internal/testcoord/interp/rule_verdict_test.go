@@ -63,7 +63,7 @@ func TestKindsAndGapsOfRules(t *testing.T) {
 		"an empty value":      {two + "expect all agree on role", "broken disagreement"},
 		"a named rule":        {two + "expect all satisfy one-leader", "broken unsatisfied"},
 		"silence decides":     {one + "carol dawdle 1h / expect 1 of all role = leader", "broken no-answer"},
-		"silence beside it":   {two + "carol dawdle 1h / expect 1 of all role = leader", "broken too-many-peers silent:carol"},
+		"silence beside it":   {two + "carol dawdle 1h / expect 1 of all role = leader", "broken too-many-peers"},
 		"a peer never heard":  {one + "carol dawdle 1h / expect at least 1 of all always 1s role = leader", "held silent:carol"},
 		"a dead peer":         {one + "lab kill carol / expect at least 1 of all always 1s role = leader", "held"},
 		"errors in the end":   {"invariant at most 1 of all fussy = leader / " + one + late, "held silent:carol"},

@@ -48,7 +48,8 @@ func TestWorkloadsDemandRecovery(t *testing.T) {
 		"one key":              {register, failingFrom(func(r request) bool { return r.args[0] == "k2" }), record.Broken, "get k2"},
 		"set, a peer is out":   {"lab kill bob\n" + set + " rate 80", all, record.Empty, `"kill bob" has not ended`},
 		"register, the same":   {"lab freeze bob\n" + register, all, record.Held, `"freeze bob" has not ended`},
-		"set, one peer":        {set + restart, carol, record.Held, "warning: carol answered no read after"},
+		"set, one peer":        {set + restart, carol, record.Broken, "1 of 3 peers no longer answer"},
+		"no more writes":       {set + restart, failingFrom(func(r request) bool { return r.name == "add" }), record.Broken, "no peer has recovered"},
 		"register, one peer":   {register + restart, carol, record.Held, "warning: carol answered no read after"},
 		"late":                 {register + restart, failingFrom(func(r request) bool { return r.n < 260 }), record.Held, ""},
 	} {
@@ -131,18 +132,16 @@ func TestWorkloadsSayIfTheyRestOnLittle(t *testing.T) {
 		result, err := r.do()
 		return result, errors.Join(err, sleep.For(r.ctx, 4*time.Second))
 	}
-	readOnly := failingFrom(func(r request) bool { return r.name == "add" })
 	for steps, c := range map[string]struct {
 		quirk quirk
 		want  string
 	}{
-		set + " rate 50":          {readOnly, "were not acknowledged"},
 		register:                  {rarely, `requests "read" were answered, so the verdict says little`},
 		set + " rate 1":           {nil, "requests were answered, so the verdict says little"},
 		register + " key-count 1": {slow, "pairs of a read and a write overlap, so the verdict says little"},
 	} {
 		_, _, step := runStore(t, steps, c.quirk)
-		if step.Result != record.Held || !strings.Contains(strings.Join(record.Warnings(step.Gaps), "\n"), c.want) {
+		if step.Result != record.Held || !strings.Contains(strings.Join(step.Details, "\n"), c.want) {
 			t.Errorf("%s: got %s %q, want %q", steps, step.Err, step.Details, c.want)
 		}
 	}

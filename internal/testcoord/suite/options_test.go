@@ -33,7 +33,7 @@ func TestOrderOfOptionsDoesNotMatter(t *testing.T) {
 			return s
 		}
 		shuffled := rapid.Permutation(line[1:]).Draw(t, "options")
-		if d := cmp.Diff(meaning(line[1:]), meaning(shuffled), sameMeaning(), cmpopts.IgnoreFields(Step{}, "Text")); d != "" {
+		if d := cmp.Diff(meaning(line[1:]), meaning(shuffled), sameMeaning(), cmpopts.IgnoreFields(Step{}, "Text"), cmpopts.IgnoreFields(Suite{}, "Mentions")); d != "" {
 			t.Fatalf("the order changes the meaning (-before +after):\n%s", d)
 		}
 	})
