@@ -24,6 +24,19 @@ func TestExamples(t *testing.T) {
 	})
 }
 
+// TestCrashes needs kills between two file operations.
+func TestCrashes(t *testing.T) {
+	var trials []trial
+	for name, params := range map[string]string{
+		"truncate": "way=truncate", "recreate": "way=recreate", "pair": "way=pair",
+		"start": "when=start --set kinds=interrupt", "stop": "when=stop --set kinds=interrupt",
+	} {
+		search := "explore crashes.lab --jobs 1 --seeds 1..20 --until-failure --out " + t.TempDir() + " --set " + params
+		trials = append(trials, trial{name, search, " (before ", 1}, trial{name + ", fixed", search + " --set version=fixed", "\nPASS ", 0})
+	}
+	runTrials(t, "../../examples/crashes", trials)
+}
+
 func TestFindings(t *testing.T) {
 	runTrials(t, "../../findings/new", []trial{
 		{"a pause in identify", "run --runner sim --seed 1 gossipsub/identify.lab", `it has "0"`, 1},

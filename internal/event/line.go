@@ -28,12 +28,22 @@ func OfLine(l *eventv1.LogLine) *eventv1.Event {
 	if len(l.GetFields()) == 0 && !strings.Contains(l.GetText(), KindField) { // spares most lines the scan
 		return nil
 	}
-	all := LineFields(l)
+	all := maps.Clone(LineFields(l))
 	if all[KindField] == "" {
+		for name, value := range LineFields(l) {
+			if inner, nested := strings.CutPrefix(name, "fields."); nested { // as in Rust's tracing
+				all[inner] = value
+				delete(all, name)
+			}
+		}
+	}
+	own := &eventv1.Custom{App: lineApp, Kind: all[KindField], Fields: all}
+	if own.GetKind() == "" {
 		return nil
 	}
-	own := &eventv1.Custom{App: lineApp, Kind: all[KindField], Fields: maps.Clone(all)}
-	delete(own.Fields, KindField)
+	if delete(all, KindField); all["level"] == "" && l.GetLevel() != "" {
+		all["level"] = l.GetLevel()
+	}
 	return &eventv1.Event{What: &eventv1.Event_Custom{Custom: own}}
 }
 

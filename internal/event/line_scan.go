@@ -3,6 +3,7 @@ package event
 import (
 	"encoding/json"
 	"maps"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -89,22 +90,49 @@ func (s *scanner) skip(sign byte) bool {
 	return found
 }
 
-// pair reads key=value if that follows. A prefix such as "INFO:root:" or "[main]" may stick to the key.
+// pair reads key=value if that follows. A prefix such as "INFO:root:" or "[main]" may stick to the first key.
 func (s *scanner) pair() bool {
 	end := strings.IndexAny(s.rest, `= "{`)
 	if end < 0 || s.rest[end] != '=' {
 		return false
 	}
-	key := s.rest[strings.LastIndexAny(s.rest[:end], ":]")+1 : end]
+	key := s.rest[strings.LastIndexByte(s.rest[:end], ']')+1 : end]
+	if len(s.fields) == 0 {
+		key = key[strings.LastIndexByte(key, ':')+1:]
+	}
 	foreign := func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_.-@", r)
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_.-@:", r)
 	}
 	if key == "" || key[0] == '-' || strings.ContainsFunc(key, foreign) {
 		return false
 	}
 	s.rest = s.rest[end+1:]
-	s.fields[key], _ = s.value(" ")
+	s.fields[key] = s.pairValue()
 	return true
+}
+
+var (
+	// pythonText matches a text as Python's repr writes it.
+	pythonText = regexp.MustCompile(`^'((?:[^'\\=]|\\.|=[^'])*=?)'(?: |$)`)
+	// furtherPair matches a key outside of quotes.
+	furtherPair = regexp.MustCompile(`^(?:[^"]|"(?:[^"\\]|\\.)*")*? [\w.@:-]+=`)
+)
+
+// pairValue reads a value of logfmt. Some loggers write [a b] without quotes, and others [10,20). So brackets
+// hold a value together only up to the next pair.
+func (s *scanner) pairValue() (value string) {
+	if strings.HasPrefix(s.rest, "'") {
+		if m := pythonText.FindStringSubmatch(s.rest); m != nil {
+			s.rest = s.rest[len(m[0]):]
+			return m[1]
+		}
+	}
+	if n := enclosed(s.rest); n > 0 && s.rest[0] != '"' && furtherPair.MatchString(s.rest[:n]) {
+		value, s.rest, _ = strings.Cut(s.rest, " ")
+		return value
+	}
+	value, _ = s.value(" ")
+	return value
 }
 
 // object reads an object of JSON. If it is broken, object keeps the fields before that, and returns false.

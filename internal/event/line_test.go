@@ -26,6 +26,9 @@ var scannedLines = map[string]fields{
 	`INFO:root:{"event": "a"}`:                               {"event": "a"},
 	`{main} [n=1] {"event": "a"}`:                            {"event": "a"},
 
+	`a=[10,20) event=b c=(1,2]`:                     {"a": "[10,20)", "event": "b", "c": "(1,2]"},
+	`id=m1 peer:id=p7`:                              {"id": "m1", "peer:id": "p7"},
+	`event='got it' id='m1' a='b`:                   {"event": "got it", "id": "m1", "a": "'b"},
 	`event=deliver`:                                 {"event": "deliver"},
 	`id=007 n=1e3 empty= url=http://a/?b=c`:         {"id": "007", "n": "1e3", "empty": "", "url": "http://a/?b=c"},
 	`msg="not \"sent\" event=a" raw="\x41" p="a\q"`: {"msg": `not "sent" event=a`, "raw": "A", "p": `a\q`},
@@ -64,13 +67,14 @@ func TestLineFields(t *testing.T) {
 func TestOfLine(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		`{"event":"deliver","id":7}`: "deliver id=7",
-		`event=lost peer=bob`:        "lost peer=bob",
-		`{"event":"user came"}`:      "user came",
-		`event=message kind=ping`:    "message kind=ping",
-		`{"event":{"action":"a"}}`:   "",
-		`{"event":null,"id":1}`:      "",
-		`msg=event id=1`:             "",
+		`{"event":"deliver","id":7}`:      "deliver id=7",
+		`{"fields":{"event":"a","id":7}}`: "a id=7",
+		`event=lost peer=bob`:             "lost peer=bob",
+		`{"event":"user came"}`:           "user came",
+		`event=message kind=ping`:         "message kind=ping",
+		`{"event":{"action":"a"}}`:        "",
+		`{"event":null,"id":1}`:           "",
+		`msg=event id=1`:                  "",
 	} {
 		e := OfLine(&eventv1.LogLine{Text: line})
 		if got := Line(e); got != want || FromLine(e) != (want != "") {

@@ -31,7 +31,8 @@ type retry struct {
 func (r *retry) timeout() time.Duration {
 	first := r.rtt + max(MinTimeout, r.rtt)
 	if r.opening {
-		first = FirstTimeout
+		const linear = 4 // net.ipv4.tcp_syn_linear_timeouts, since Linux 6.5
+		return min(FirstTimeout<<min(max(r.tries-linear, 0), 10), maxTimeout)
 	}
 	return min(first<<min(r.tries, 10), maxTimeout)
 }

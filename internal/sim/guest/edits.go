@@ -4,6 +4,8 @@ import "peerlab.example/peerlab/internal/sim/stdlib"
 
 var before, after, change = stdlib.Before, stdlib.After, stdlib.Replace
 
+const atFile = "internal/syscall/unix/at_wasip1.go"
+
 // edits are the changes that do not need a whole file in the folder overlay.
 var edits = []stdlib.Edit{
 	// The network.
@@ -24,7 +26,7 @@ var edits = []stdlib.Edit{
 	change("os/stat_wasip1.go", "fs.mode |= 0700", "fs.mode |= modeOf(&fs.sys)"),
 	change("os/stat_wasip1.go", "fs.mode |= 0600", "fs.mode |= modeOf(&fs.sys)"),
 	change("os/exec/lp_wasm.go", "not found in $PATH", "not found: a simulated program cannot start other programs"),
-	change("syscall/fs_wasip1.go", "func setDefaultMode(st *Stat_t) {", "func setDefaultMode(st *Stat_t) { return;"),
+	change("syscall/fs_wasip1.go", "func setDefaultMode(st *Stat_t) {", "func setDefaultMode(st *Stat_t) { MachineStat(st); return;"),
 	change("syscall/fs_wasip1.go", "\t\trights,\n\t\tfileRights,\n", "\t\trights,\n\t\tuint64(perm &^ umask),\n"),
 	change("syscall/fs_wasip1.go", "path_create_directory(dirFd, pathPtr, pathLen)", "hostMkdir(dirFd, pathPtr, pathLen, perm&^umask)"),
 	change("syscall/fs_wasip1.go", "var stat Stat_t\n\treturn Stat(path, &stat)", "return chmod(path, mode)"),
@@ -41,11 +43,11 @@ var edits = []stdlib.Edit{
 	),
 	change("syscall/syscall_wasip1.go", "F_RDLCK   = 1\n\tF_WRLCK   = 2\n\tF_UNLCK   = 3", "F_RDLCK = 0\n\tF_WRLCK = 1\n\tF_UNLCK = 2"),
 	change(
-		"internal/syscall/unix/at_wasip1.go", "return errnoErr(path_create_directory(",
+		atFile, "return errnoErr(path_create_directory(",
 		"return syscall.Mkdirat(dirfd, path, mode); return errnoErr(path_create_directory(",
 	),
 	change(
-		"internal/syscall/unix/at_wasip1.go", "// WASI preview 1 doesn't support changing file modes.",
+		atFile, "// WASI preview 1 doesn't support changing file modes.",
 		"return syscall.Fchmodat(dirfd, path, mode, flags)",
 	),
 	change(
@@ -57,7 +59,37 @@ var edits = []stdlib.Edit{
 		"{\n\t\tzoneData, err := machineZone(name)",
 	),
 
+	// Where a kill can come between two changes of files.
+	after("syscall/fs_wasip1.go", "pathLen size, openmode int, perm uint32) (int, error) {",
+		"if openmode&(O_CREAT|O_TRUNC) != 0 { MachineChange(MachineOpen) };"),
+	after("syscall/fs_wasip1.go", "return writeSocket(fd, b) };", "if fd > Stderr { MachineChange(MachineWrite) };"),
+	after("syscall/fs_wasip1.go", "func Pwrite(fd int, b []byte, offset int64) (int, error) {", "MachineChange(MachineWrite);"),
+	after("syscall/fs_wasip1.go", "func Ftruncate(fd int, length int64) error {", "MachineChange(MachineTruncate);"),
+	after("syscall/fs_wasip1.go", "func Rename(from, to string) error {", "MachineChange(MachineRename);"),
+	after("syscall/fs_wasip1.go", "func Unlink(path string) error {", "MachineChange(MachineRemove);"),
+	after("syscall/fs_wasip1.go", "func Rmdir(path string) error {", "MachineChange(MachineRemove);"),
+	after("syscall/fs_wasip1.go", "func Mkdir(path string, perm uint32) error {", "MachineChange(MachineMkdir);"),
+	after("syscall/fs_wasip1.go", "func Link(path, link string) error {", "MachineChange(MachineLink);"),
+	after("syscall/fs_wasip1.go", "func Symlink(path, link string) error {", "MachineChange(MachineLink);"),
+	after("syscall/fs_wasip1.go", "func Chmod(path string, mode uint32) error {", "MachineChange(MachineChmod);"),
+	after("syscall/fs_wasip1.go", "func Fchmod(fd int, mode uint32) error {", "MachineChange(MachineChmod);"),
+	after(atFile, "Unlinkat(dirfd int, path string, flags int) error {",
+		"syscall.MachineChange(syscall.MachineRemove);"),
+	after(atFile, "Mkdirat(dirfd int, path string, mode uint32) error {",
+		"syscall.MachineChange(syscall.MachineMkdir);"),
+	after(atFile, "oldpath string, newdirfd int, newpath string, flag int) error {",
+		"syscall.MachineChange(syscall.MachineLink);"),
+	after(atFile, "Symlinkat(oldpath string, newdirfd int, newpath string) error {",
+		"syscall.MachineChange(syscall.MachineLink);"),
+	after(atFile, "Renameat(olddirfd int, oldpath string, newdirfd int, newpath string) error {",
+		"syscall.MachineChange(syscall.MachineRename);"),
+
 	// What libraries need from Unix.
+	after("syscall/fs_wasip1.go", "\tGid uint32", "; Rdev uint64; Blksize, Blocks int64; Atim, Mtim, Ctim Timespec"),
+	after(atFile, "stat *syscall.Stat_t, flags int) error {", "defer syscall.MachineStat(stat);"),
+	after("syscall/syscall_wasip1.go", "\tStime Timeval",
+		"; Maxrss, Ixrss, Idrss, Isrss, Minflt, Majflt, Nswap, Inblock, Oublock, Msgsnd, Msgrcv, Nsignals, Nvcsw, Nivcsw int64"),
+	change("syscall/syscall_wasip1.go", "type SysProcAttr struct", "type _ struct"),
 	change("syscall/syscall_wasip1.go", "func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) {", // as boltdb/bolt calls it
 		"func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) { if trap == SYS_MADVISE && a3 <= MADV_WILLNEED { return }"),
 

@@ -41,6 +41,9 @@ func (t *toolchain) build(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := p.preferLinux(); err != nil {
+		return err
+	}
 	for {
 		replace, err := p.replacements(ctx)
 		if err != nil {
@@ -49,6 +52,7 @@ func (t *toolchain) build(ctx context.Context) error {
 		failed := t.compile(ctx, replace)
 		if failed == nil {
 			known.save()
+			p.nameUnported()
 			return nil
 		}
 		if again, err := p.repair(failed, known); !again || err != nil {

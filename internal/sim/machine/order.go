@@ -29,6 +29,7 @@ func (p *Process) pace() uint64 {
 // keepOrder is the host function "order". Its argument is where the program keeps its pace.
 func (p *Process) keepOrder(arg []uint64) uint64 {
 	p.paceAt = arg[0]
+	p.tellStalls()
 	return p.put(p.paceAt, p.pace())
 }
 

@@ -11,7 +11,7 @@ import (
 // thread can lose its processor there, or wait long for a sync. A stall does that to one goroutine.
 // See overlay/runtime/machine_stall.go for the guest's part.
 
-// Stall describes a pause of one goroutine, before a lock or a sync.
+// Stall describes a pause of one goroutine, before a lock, a sync or a change of a file.
 type Stall struct {
 	// Key selects the site, together with the seed.
 	Key uint64
@@ -20,6 +20,8 @@ type Stall struct {
 	// Attached is set for a program with peerlab in it. Only its main module stalls, because the rest
 	// also carries the commands and events of the test.
 	Attached bool
+	// Writing is set for a start or a stop. Only changes of files pause then, and early ones as likely as late ones.
+	Writing bool
 }
 
 // stall is a Stall that has begun.
@@ -64,15 +66,23 @@ func (p *Process) tellStalls() {
 	}
 }
 
-// visit is the host function "stall". A goroutine has come to a lock or a sync, or has slept there. It
+// calls are those before which a goroutine can stall, by their numbers in the guest.
+var calls = []string{"lock", "sync", "open", "write", "truncate", "rename", "remove", "mkdir", "link", "chmod"}
+
+const firstChange = 2
+
+// visit is the host function "stall". A goroutine has come to a lock, a sync or a change of a file, or has slept there. It
 // gets the time to sleep, or 0 to go on.
 func (p *Process) visit(arg []uint64) uint64 {
-	goroutine, visits, isSync, calls, count, out := arg[0], arg[1], arg[2] != 0, arg[3], arg[4], arg[5]
+	goroutine, visits, call, stack, count, out := arg[0], arg[1], arg[2], arg[3], arg[4], arg[5]
 	now := p.world.now
 	i := slices.IndexFunc(p.stalls, func(s stall) bool { return s.goroutine == goroutine && now < s.end() })
 	if i < 0 {
-		at := p.siteOf(p.bytes(calls, 8*count))
-		i = slices.IndexFunc(p.stalls, func(s stall) bool { return s.takes(p.world, at, visits, isSync) })
+		at := p.siteOf(p.bytes(stack, 8*count))
+		if call >= firstChange && at.text != "" { // os.WriteFile has two such calls
+			at.text, at.hash = at.text+" (before "+calls[call]+")", at.hash+call
+		}
+		i = slices.IndexFunc(p.stalls, func(s stall) bool { return s.takes(p.world, at, visits, call) })
 		if i < 0 {
 			return p.put(out, 0)
 		}
@@ -90,11 +100,11 @@ func (p *Process) visit(arg []uint64) uint64 {
 // Each site draws one lot for the whole stall, so a thousand visits are no better than one. Sites
 // with many earlier visits get worse lots. Nobody knows which sites will come, so the stall takes
 // only the best lots at first, and more and more later.
-func (s stall) takes(w *World, at site, visits uint64, isSync bool) bool {
+func (s stall) takes(w *World, at site, visits, call uint64) bool {
 	const (
 		first     = 1.0 / 64 // the limit for lots at the beginning
 		doublings = 20       // of that limit, until the end
-		syncShare = 0.25     // of the stalls prefer syncs, and the others locks
+		fileShare = 0.4      // of the stalls prefer syncs and changes, and the others locks
 		handicap  = 64       // for the sites of the other sort
 	)
 	if s.goroutine != 0 || w.now >= s.end() || at.text == "" || s.Attached && !at.inMain {
@@ -102,7 +112,10 @@ func (s stall) takes(w *World, at site, visits uint64, isSync bool) bool {
 	}
 	lot := func(of uint64) float64 { return rand.New(rand.NewPCG(w.seed^s.Key, of)).Float64() }
 	score := lot(at.hash) * math.Sqrt(float64(visits))
-	if isSync != (lot(0) < syncShare) {
+	if s.Writing {
+		return call >= firstChange && lot(at.hash) < math.Exp2(-1-3*lot(0)) // from each second site to each sixteenth
+	}
+	if (call > 0) != (lot(0) < fileShare) {
 		score *= handicap
 	}
 	return score < math.Ldexp(first, int(doublings*float64(w.now-s.from)/float64(s.Length)))

@@ -59,9 +59,10 @@ type Job struct {
 	Go
 	Package string
 	Tests   bool
-	Tags    string   // all build tags, with commas
-	Flags   []string // choose the source; for "go list", too
-	Tmp     string   // a folder that is deleted after the build
+	Tags    string                           // all build tags, with commas
+	Flags   []string                         // choose the source; for "go list", too
+	Tmp     string                           // a folder that is deleted after the build
+	Say     func(format string, args ...any) // as in Builder, but never nil
 
 	build []string // further flags of the build
 	out   string
@@ -83,26 +84,26 @@ func (b Builder) Build(ctx context.Context, s Source, t Target, file string) err
 	if err != nil {
 		return err
 	}
-	err = s.build(ctx, t, file)
+	err = b.build(ctx, s, t, file)
 	if err == nil || s.file == "" || ctx.Err() != nil {
 		return err
 	}
 	// The other files in the folder may have nothing to do with the program, as for "go run main.go".
 	// What builds for this system decides, so that all targets get the same program.
-	if t.OS != "" && s.build(ctx, Target{}, os.DevNull) == nil {
+	if t.OS != "" && b.build(ctx, s, Target{}, os.DevNull) == nil {
 		return err
 	}
 	s.Package = s.file
-	if s.build(ctx, t, file) != nil {
+	if b.build(ctx, s, t, file) != nil {
 		return err
 	}
 	b.say("the package in %s does not build, so the program is only %s:\n%v", s.Dir, s.file, err)
 	return nil
 }
 
-func (s Source) build(ctx context.Context, t Target, file string) error {
+func (b Builder) build(ctx context.Context, s Source, t Target, file string) error {
 	return s.withJob(ctx, t, func(j *Job) error {
-		j.out = file
+		j.out, j.Say = file, b.say
 		if t.Compile != nil {
 			return t.Compile(ctx, j)
 		}

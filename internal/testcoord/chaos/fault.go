@@ -52,10 +52,11 @@ const (
 	Torn    = "torn"    // they keep a random part of what they have not synced
 	Process = "process" // only their processes end, so they keep all of it
 	Silent  = "silent"  // their connections stay half open, and their machines answer nothing until the restart
+	Writing = "writing" // in a start or a stop, they get no further than some change of a file
 )
 
-// Death says which of these words a kill has. Process excludes the others.
-type Death struct{ Torn, Process, Silent bool }
+// Death says which of these words a kill has. Process excludes Torn and Silent.
+type Death struct{ Torn, Process, Silent, Writing bool }
 
 // Usual are the kinds that every distributed program must survive. All adds those that many right
 // programs assume not to happen.
@@ -132,6 +133,9 @@ func (f Fault) String() string {
 		return f.String() + " as new"
 	case f.Moves:
 		return f.moveString()
+	case f.Writing:
+		f.Writing = false
+		return f.String() + " " + Writing
 	case f.Into != "":
 		moment := f.Interruption
 		f.Interruption = Interruption{}

@@ -26,6 +26,8 @@ type Settings struct {
 	Real bool
 	// Tears and Silences are set if kills may be torn or silent, and Process if all of them end only the process.
 	Tears, Silences, Process bool
+	// Writes is set if interruptions may be Writing.
+	Writes bool
 	// Took returns how long a peer needs for a phase. If it is nil, no kill is an interruption.
 	Took func(peer string, of Phase) time.Duration
 }

@@ -38,7 +38,7 @@ func (g *Generator) phases(peer string) (found []Phase) {
 		found = append(found, Starting)
 	}
 	stops := slices.Contains(g.Kinds, Stop) || slices.Contains(g.Kinds, Interrupt)
-	if stops && g.Took(peer, Stopping) > soonest {
+	if stops && (g.Writes || g.Took(peer, Stopping) > soonest) {
 		found = append(found, Stopping)
 	}
 	return found
@@ -53,10 +53,15 @@ func (g *Generator) interrupt(f Fault, peers []string) Fault {
 	}
 	// The work on files mostly comes first, and is short. The rest of the time goes into waiting for others.
 	took := g.Took(peers[0], f.Into)
+	instant := took <= soonest // only a change of a file can be interrupted then
+	if instant {
+		took = 100 * soonest
+	}
 	after := g.between(soonest, took)
 	if g.Real || g.chance(0.3) {
 		after = max(soonest, g.upTo(took))
 	}
+	f.Writing = g.Writes && (instant || after%2 == 0)
 	f.After = twoDigits(after, 10*time.Microsecond)
 	return f
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
@@ -92,7 +93,7 @@ func lastMessage(output, peers []string) record.FailureKind {
 		if kind := reportAt(output, at, peers); kind != "" {
 			return kind
 		}
-		level, _ := levelOf(line)
+		level, _ := event.LevelOf(line)
 		ordinary := level != "" && level != "error"
 		if !ordinary && entries == 0 {
 			return Symptom(line, peers)

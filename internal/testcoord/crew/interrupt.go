@@ -3,6 +3,7 @@ package crew
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/chaos"
@@ -42,12 +43,19 @@ func (c *Crew) InterruptStop(name string, after time.Duration, how chaos.Death) 
 // interrupt calls run, which lasts for a phase of an instance. It kills the instance if that takes longer than a time.
 func (c *Crew) interrupt(i *instance, phase chaos.Phase, after time.Duration, how chaos.Death, run func() error) (hit bool, err error) {
 	var failure error
+	var paused atomic.Bool
+	if how.Writing { // the goroutine stays where it is until the kill
+		s := Stall{Key: uint64(after) + uint64(c.Number(i.peer.Name)), Length: after + time.Second, Writing: true} //nolint:gosec // any key will do
+		if end := c.stall(i, s, func(string) { paused.Store(true) }); end != nil {
+			defer end()
+		}
+	}
 	over := make(chan struct{})
 	c.group.Go(func() {
 		defer close(over)
 		failure = run()
 	})
-	if within(over, after) || !c.markInterrupted(i, phase) {
+	if within(over, after) && !paused.Load() || !c.markInterrupted(i, phase) {
 		<-over
 		return false, failure
 	}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -23,6 +24,8 @@ const (
 	scanMost   = 1 << 20 // in which fields are found
 	fieldsMost = 8 << 10 // of all names and values
 )
+
+var colors = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
 // LogLines turns the output of a process into events. It is not safe for concurrent use.
 type LogLines struct {
@@ -60,7 +63,7 @@ func (l *LogLines) End() []*eventv1.Event {
 	begun, length := l.begun, l.length
 	l.begun, l.length = nil, 0
 	text := strings.TrimRight(string(begun[:min(length, lineMost)]), " \t\r") + cutMark(length-lineMost)
-	level, text := levelOf(colors.ReplaceAllString(text, ""))
+	level, text := event.LevelOf(colors.ReplaceAllString(text, ""))
 	if text == "" || l.Own && repeatsEvent(level, text) {
 		return nil
 	}
@@ -68,7 +71,7 @@ func (l *LogLines) End() []*eventv1.Event {
 	if length > lineMost {
 		whole := printable(colors.ReplaceAllString(string(begun), "")) + cutMark(length-scanMost)
 		all := event.LineFields(&eventv1.LogLine{Level: level, Text: whole})
-		line.Level, line.Fields = cmp.Or(level, levels[strings.ToLower(all["level"])]), fitting(all)
+		line.Level, line.Fields = cmp.Or(level, event.LevelIn(all)), fitting(all)
 		l.lossy = l.lossy || len(line.Fields) < len(all) || length > scanMost && strings.ContainsAny(text, "={")
 	}
 	events := []*eventv1.Event{{What: &eventv1.Event_LogLine{LogLine: line}}}

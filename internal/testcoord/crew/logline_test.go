@@ -1,9 +1,17 @@
 package crew
 
 import (
+	"bytes"
+	"io"
+	"log/slog"
+	"os"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/rs/zerolog"
+
+	"peerlab.example/peerlab/internal/event"
 )
 
 func TestLogLines(t *testing.T) {
@@ -58,9 +66,31 @@ func TestLevelsOfOtherPrograms(t *testing.T) {
 		"":      {"12:00:00 no ERROR", "12:00:00 error rate 0", "ERRORS 0", "errors: 0", `{"level":7}`},
 	} {
 		for _, line := range lines {
-			if got, _ := levelOf(line); got != want {
+			if got, _ := event.LevelOf(line); got != want {
 				t.Errorf("%q: got the level %q, want %q", line, got, want)
 			}
+		}
+	}
+}
+
+// TestRealLoggers reads one error of each logger. pino, bunyan and structlog have written those in the file.
+func TestRealLoggers(t *testing.T) {
+	t.Parallel()
+	text, err := os.ReadFile("testdata/loggers.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	out, fields := bytes.NewBuffer(text), []any{"range", "[10,20)", "event", "deliver", "id", "m1"}
+	slog.New(slog.NewTextHandler(out, nil)).Error("late", fields...)
+	slog.New(slog.NewJSONHandler(out, nil)).Error("late", fields...)
+	for _, w := range []io.Writer{out, zerolog.ConsoleWriter{Out: out}} {
+		log := zerolog.New(w)
+		log.Error().Timestamp().Fields(fields).Msg("late")
+	}
+	for text := range bytes.Lines(out.Bytes()) {
+		line := new(LogLines).Add(text)[0].GetLogLine()
+		if got := event.LineFields(line); line.GetLevel() != "error" || got["range"] != "[10,20)" || got["id"] != "m1" {
+			t.Errorf("%q: got the level %q and the fields %q", text, line.GetLevel(), got)
 		}
 	}
 }

@@ -6,10 +6,9 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/event"
-	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// Stall is a pause of one goroutine, before a lock or a sync.
+// Stall is a pause of one goroutine, before a lock, a sync or a change of a file.
 type Stall struct {
 	// Key selects the site, together with the seed.
 	Key uint64
@@ -17,6 +16,8 @@ type Stall struct {
 	Length time.Duration
 	// Attached is set for a program with peerlab in it, which must go on.
 	Attached bool
+	// Writing is set for a start or a stop. Only changes of files pause then, and early ones as likely as late ones.
+	Writing bool
 }
 
 // Staller is a Process whose goroutines can stall.
@@ -28,34 +29,42 @@ type Staller interface {
 // Stall begins a stall at a running peer. When a goroutine pauses, it records a fault and calls paused.
 func (c *Crew) Stall(name string, key uint64, length time.Duration, paused func(site string)) (end func(), err error) {
 	err = c.eachRunning([]string{name}, func(i *instance) error {
-		process, ok := i.process.(Staller)
-		if !ok {
+		if end = c.stall(i, Stall{Key: key, Length: length}, paused); end == nil {
 			return errors.ErrUnsupported
 		}
-		note := func(f *eventv1.Fault) {
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			if !isClosed(i.ended) {
-				c.addFault(i, f)
-			}
-		}
-		where := ""
-		stop := process.Stall(Stall{key, length, c.opt.Program.Attaches()}, func(site string) {
-			where = "in " + site
-			note(event.MachineFault(event.Stall, name, where, true))
-			paused(site)
-		})
-		end = sync.OnceFunc(func() {
-			if stop(); where != "" {
-				note(event.MachineFault(event.Stall, name, where, false))
-			}
-		})
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		i.stalls = append(i.stalls, end)
 		return nil
 	})
 	return end, err
+}
+
+// stall is Stall for an instance. It returns nil if its process cannot stall.
+func (c *Crew) stall(i *instance, s Stall, paused func(site string)) (end func()) {
+	process, ok := i.process.(Staller)
+	if !ok {
+		return nil
+	}
+	where := ""
+	note := func(active bool) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if !isClosed(i.ended) {
+			c.addFault(i, event.MachineFault(event.Stall, i.peer.Name, where, active))
+		}
+	}
+	s.Attached = c.opt.Program.Attaches()
+	stop := process.Stall(s, func(site string) {
+		where = "in " + site
+		note(true)
+		paused(site)
+	})
+	return sync.OnceFunc(func() {
+		if stop(); where != "" {
+			note(false)
+		}
+	})
 }
 
 // endStalls ends the stalls of an instance, which could keep it from ending.

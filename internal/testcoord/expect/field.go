@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/quantity"
 	"peerlab.example/peerlab/internal/network"
@@ -23,6 +24,10 @@ type Test struct {
 // Holds reports whether the fields pass the test.
 func (t Test) Holds(fields map[string]string) bool {
 	got, ok := fields[t.Field]
+	if t.Field == "level" && event.LevelNamed(got) != "" { // it counts as it is spelled, and as what it means
+		spelled, meant := t.Comparison.Holds(got), t.Comparison.Holds(event.LevelNamed(got))
+		return spelled && meant || t.Op != "!=" && (spelled || meant)
+	}
 	return (ok || t.Op != "~") && t.Comparison.Holds(got)
 }
 

@@ -61,6 +61,9 @@ func (t *Test) settle(s subject, col int) error {
 	if values := fewValues[s.name][t.Field]; values != nil && s.fields != nil {
 		return t.choose(values, col)
 	}
+	if t.Field == "level" && t.orders() && !isNumber(t.Want) && event.LevelNamed(t.Want) != "" {
+		return t.chooseLevels(event.LevelNamed(t.Want), col)
+	}
 	ours := s.fields != nil && s.noun == "field"
 	number := ours && slices.Contains(numbers, t.Field)
 	d, notTime := time.ParseDuration(t.Want)

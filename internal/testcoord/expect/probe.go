@@ -206,7 +206,7 @@ func (m Metric) probe() Probe {
 
 // value returns the sum of the metric in the answer to its Question.
 func (m Metric) value(_ *record.Peer, r record.Reply) (string, error) {
-	got := m.Read("", r.Result)
+	got := m.Read(r)
 	if !got.valued {
 		return "", errors.New(cmp.Or(got.Err, "there is no such "+m.Name))
 	}

@@ -21,7 +21,7 @@ type Outcome struct {
 }
 
 // stallNeeds explains why a stall may pause nothing.
-const stallNeeds = "a peer must keep taking locks or syncing files during a stall"
+const stallNeeds = "a peer must keep taking locks or writing files during a stall"
 
 // empty returns the verdict on faults that have put nothing to the test.
 func empty(format string, args ...any) *record.Verdict {

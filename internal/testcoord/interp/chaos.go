@@ -23,7 +23,8 @@ func (f *flow) runChaos(ctx context.Context, a *suite.Chaos) error {
 	}
 	settings := chaos.Settings{
 		Kinds: kinds, Named: a.Named, Peers: f.coord.Present(), Length: a.Span.For.V, Every: a.Every.V, Longest: a.Longest.V,
-		AtOnce: a.AtOnce, Real: a.Real, Tears: a.Tears, Silences: a.Silences, Process: a.Process, Took: f.coord.Took,
+		AtOnce: a.AtOnce, Real: a.Real, Tears: a.Tears, Writes: a.Writes,
+		Silences: a.Silences, Process: a.Process, Took: f.coord.Took,
 	}
 	source := fault.Random{Settings: settings, Rand: f.random("chaos", a.Number), Targets: f.targets(a.At.V), Named: a.HasAt}
 	source.Judged, source.Connected = f.coord.suite.JudgedEvents(), f.coord.opt.Connected

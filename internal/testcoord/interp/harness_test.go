@@ -219,6 +219,7 @@ func fakeTable(p *fakePeer) *command.Table {
 
 // fakeLab is a coordinator with fake peers, for a single run.
 type fakeLab struct {
+	screen *terminal.Screen
 	testcoordv1.UnimplementedCoordinatorServiceServer
 	c      *Coordinator
 	suite  *suite.Suite
@@ -287,6 +288,7 @@ func newLab(t testing.TB, src string, opt testOptions) *fakeLab {
 // open creates the coordinator.
 func (l *fakeLab) open(opt testOptions) {
 	screen := terminal.New(&l.out, opt.Color)
+	l.screen = screen
 	follow := opt.Follow
 	if follow == nil {
 		follow = func(record.Change) {}
@@ -308,7 +310,7 @@ func (l *fakeLab) Attach(stream testcoordv1.CoordinatorService_AttachServer) err
 func (l *fakeLab) run(ctx context.Context) (*result, error) {
 	err := l.c.Run(ctx)
 	r := l.c.opt.Book.Run()
-	terminal.New(&l.out, false).Summary(r)
+	l.screen.Summary(r)
 	n := r.Count()
 	return &result{r, n.Passed + n.Held, n.Failed + n.Violated, n.Skipped}, err
 }

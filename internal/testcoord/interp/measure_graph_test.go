@@ -72,8 +72,8 @@ func TestGraphInARepeat(t *testing.T) {
 func TestGraphWarnsOnce(t *testing.T) {
 	t.Parallel()
 	l, _ := mustPass(t, ring+"d become stranger\nmeasure shape graph role\n")
-	if got := strings.Count(l.out.String(), "warning: neighbours of d"); got != 2 {
-		t.Errorf("got %d warnings, want one at the step and one at the end\n%s", got, l.out.String())
+	if got := strings.Count(l.out.String(), "warning: neighbours of d"); got != 1 {
+		t.Errorf("got %d warnings, want one\n%s", got, l.out.String())
 	}
 }
 

@@ -138,7 +138,7 @@ func (c *counter) ask(ctx context.Context) (measure.Reading, error) {
 	defer stop()
 	life := c.coord.Uptime(c.peer).Starts
 	reply, answered := c.coord.Query(ctx, c.peer, c.metric.Question(), "")
-	up, got := c.coord.Uptime(c.peer), c.metric.Read(reply.Err, reply.Result)
+	up, got := c.coord.Uptime(c.peer), c.metric.Read(reply)
 	r := measure.Reading{At: c.coord.Now(), Uptime: up.Total, Life: up.Starts, Began: up.Earlier, Value: got.Sum}
 	r.Known = answered && got.Err == "" && up.Starts == life
 	switch {

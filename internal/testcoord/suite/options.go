@@ -29,6 +29,7 @@ var (
 	optTorn     = option(chaos.Torn, "keeps a random part of the writes that are not synced")
 	optSilent   = option(chaos.Silent, "leaves the connections half open")
 	optInto     = option("D into start|stop", "starts or stops the peer, and kills it after D")
+	optWriting  = option(chaos.Writing, "with `into`, holds the peer before some change of a file")
 	optAsNew    = option("as new", "lets peers return without their files")
 	optTo       = option("to PEER", "takes the address that PEER had")
 	optUp       = option("up D", "sets the mean time for which a peer runs")
@@ -42,7 +43,7 @@ var (
 	faultsOptions = words.Options{optFor, optBetween, optMost, optRecovery, optKeeping}
 	chaosOptions  = slices.Concat(faultsOptions, words.Options{optAtOnce, optAt, optEvery, optLongest, optWhen, optProcess})
 	churnOptions  = words.Options{optUp, optDown, optFor, optShape, optAt, optStop, optAsNew}
-	killOptions   = words.Options{optFor, optProcess, optTorn, optSilent, optInto}
+	killOptions   = words.Options{optFor, optProcess, optTorn, optSilent, optInto, optWriting}
 )
 
 // lengthOf parses the "for D" of a fault. It returns nil if the line has none.

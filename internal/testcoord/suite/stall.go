@@ -9,7 +9,7 @@ func init() {
 	labKinds["stall"] = &kind{
 		needs: CanStall, background: true, traits: UsesPeers, args: 1, example: "lab stall alice for 500ms",
 		parse: (*parser).stall, table: "lab", rows: []row{
-			{"lab stall WHO for D", "[pauses one goroutine](simulation.md#stalls) before a lock or a sync that the seed picks"},
+			{"lab stall WHO for D", "[pauses one goroutine](simulation.md#stalls) before a lock, a sync or a write that the seed picks"},
 		},
 	}
 }

@@ -11,3 +11,21 @@ func machineSwitch()
 
 //go:linkname machineSync runtime.machineSync
 func machineSync()
+
+//go:linkname machinePlace runtime.machinePlace
+func machinePlace(call int32)
+
+// The calls that change files. See calls in package machine.
+const (
+	MachineOpen = iota + 2
+	MachineWrite
+	MachineTruncate
+	MachineRename
+	MachineRemove
+	MachineMkdir
+	MachineLink
+	MachineChmod
+)
+
+// MachineChange is called before each of them.
+func MachineChange(call int32) { machinePlace(call) }

@@ -27,7 +27,40 @@ type Termios struct {
 	Ispeed, Ospeed             uint32
 }
 
+// MachineStat fills the fields that only Linux has.
+func MachineStat(st *Stat_t) {
+	at := func(ns uint64) Timespec { return NsecToTimespec(int64(ns)) }
+	st.Atim, st.Mtim, st.Ctim = at(st.Atime), at(st.Mtime), at(st.Ctime)
+	st.Blksize, st.Blocks = 4096, int64(st.Size+4095)/4096*8
+}
+
+// SysProcAttr only lets code build: a machine starts no other programs.
+type SysProcAttr struct {
+	Chroot                                               string
+	Credential                                           *Credential
+	Ptrace, Setsid, Setpgid, Setctty, Noctty, Foreground bool
+	GidMappingsEnableSetgroups, UseCgroupFD              bool
+	Ctty, Pgid, CgroupFD                                 int
+	Pdeathsig                                            Signal
+	Cloneflags, Unshareflags                             uintptr
+	UidMappings, GidMappings                             []SysProcIDMap
+	AmbientCaps                                          []uintptr
+	PidFD                                                *int
+}
+
+type Credential struct {
+	Uid, Gid    uint32
+	Groups      []uint32
+	NoSetGroups bool
+}
+
+type SysProcIDMap struct{ ContainerID, HostID, Size int }
+
+type Fsid struct{ X__val [2]int32 }
+
 type Statfs_t struct {
+	Fsid                                Fsid
+	Spare                               [4]int64
 	Type, Bsize, Frsize, Namelen, Flags int64
 	Blocks, Bfree, Bavail, Files, Ffree uint64
 }

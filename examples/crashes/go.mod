@@ -1,0 +1,3 @@
+module peerlab.example/crashes
+
+go 1.26

@@ -1,0 +1,77 @@
+package event
+
+import (
+	"regexp"
+	"strings"
+	"sync"
+)
+
+// levels has the level for each name that logs use.
+var levels = map[string]string{
+	"trc": "trace", "trace": "trace", "dbg": "debug", "debu": "debug", "debug": "debug",
+	"i": "info", "inf": "info", "info": "info", "w": "warn", "wrn": "warn", "warn": "warn", "warning": "warn",
+	"e": "error", "err": "error", "erro": "error", "error": "error", "severe": "error",
+	"f": "error", "ftl": "error", "fata": "error", "fatal": "error", "pnc": "error", "panic": "error",
+	"crit": "error", "critical": "error", "alert": "error", "emerg": "error", "dpanic": "error", "exception": "error",
+	"10": "trace", "20": "debug", "30": "info", "40": "warn", "50": "error", "60": "error", // pino and bunyan
+}
+
+// Parts of levelPlaces.
+const (
+	levelName = `(TRC|TRACE|DBG|DEBUG?|INFO?|WRN|WARN|WARNING|ERR|ERROR?|SEVERE|` +
+		`FTL|FATAL?|PNC|PANIC|CRIT|CRITICAL|ALERT|EMERG)`
+	// lineHead matches the time, the thread and the logger at the start of a line.
+	lineHead = `^(?:[-\d/:.,+TZ \t\[\]|]|\[[^\]]*\]|- \S+ -|,\d{3} [a-z_][\w.]* |UTC|\d[AP]M|[A-Z][a-z]{2} +\d)*?`
+)
+
+var (
+	// ownStart matches the time and the level with which peerlab's own program begins a line.
+	ownStart = regexp.MustCompile(`^\d\d:\d\d:\d\d ([A-Z]{3}) `)
+	// levelPlaces match a level before the message, in the usual formats of other programs.
+	levelPlaces = sync.OnceValue(func() []*regexp.Regexp {
+		return []*regexp.Regexp{
+			regexp.MustCompile(lineHead + levelName + `\b`),
+			regexp.MustCompile(lineHead + `(?i)[\[\t]` + levelName + ` *[\]\t]`),
+			regexp.MustCompile(`^([IWEF])\d{4} \d\d:`), // glog
+			regexp.MustCompile(`(?i)^(warning|error|fatal|panic)(?: error)?: `),
+		}
+	})
+	// looseLevel matches the level in a line that is neither JSON nor logfmt.
+	looseLevel = regexp.MustCompile(`^.{0,60}?\b(?:level|lvl)['"]?[=:] ?['"]?([A-Za-z]+)`)
+)
+
+// levelFields are the usual names for the level of a line.
+var levelFields = []string{"level", "lvl", "levelname", "severity", "log.level", "@level"}
+
+// LevelNamed returns the level that a logger means by a word, or "".
+func LevelNamed(word string) string { return levels[strings.ToLower(word)] }
+
+// LevelOf returns the level of a line, or "", and its text.
+func LevelOf(line string) (level, text string) {
+	if m := ownStart.FindStringSubmatch(line); len(m) > 1 && LevelNamed(m[1]) != "" {
+		return LevelNamed(m[1]), line[len(m[0]):]
+	}
+	for _, place := range levelPlaces() {
+		if m := place.FindStringSubmatch(line); m != nil {
+			return LevelNamed(m[1]), line
+		}
+	}
+	if level = LevelIn(scanLine(line, true)); level == "" {
+		if m := looseLevel.FindStringSubmatch(line); m != nil {
+			level = LevelNamed(m[1])
+		}
+	}
+	return level, line
+}
+
+// LevelIn returns the level among the fields of a line, or "". A number counts only beside a time, because it may
+// also be the level of a tree.
+func LevelIn(fields map[string]string) string {
+	for _, name := range levelFields {
+		word := fields[name]
+		if level := LevelNamed(word); level != "" && (word[0] > '9' || fields["time"] != "") {
+			return level
+		}
+	}
+	return ""
+}

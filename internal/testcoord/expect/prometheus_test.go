@@ -1,0 +1,47 @@
+package expect
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+const page = "# HELP links Open links.\r\n# TYPE links gauge\r\n" + `links{way="in",note="a \"b\", }"} 3 1700000000000
+links{way="out",} 4e0
+links_max 100
+# TYPE lost_total counter
+took_seconds_bucket{le="+Inf"} 9 # {id="a"} 1
+`
+
+func TestPrometheus(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ page, name, label, value, want string }{
+		{page, "links", "", "", "7"},
+		{page, "links", "note", `a "b", }`, "3"},
+		{page, "lost_total", "", "", "0"},
+		{page, "took_seconds_bucket", "le", "+Inf", "9"},
+		{page, "lsot_total", "", "", "no metric lsot_total"},
+		{page, "links", "wya", "in", "no label wya"},
+		{page + "links{way=", "links", "", "", "line 8 is not"},
+		{"<html>", "links", "", "", "line 1 is not"},
+	} {
+		m := Metric{Name: tt.name, OfPage: true}
+		if tt.label != "" {
+			m.Labels = []Test{{tt.label, Comparison{Op: "=", Want: tt.value}}}
+		}
+		if got := m.Read(record.Reply{Output: tt.page}); !strings.Contains(cmp.Or(got.Err, formatFloat(got.Sum)), tt.want) {
+			t.Errorf("%s: got %+v, want %s", tt.name, got, tt.want)
+		}
+	}
+}
+
+func FuzzPrometheus(f *testing.F) {
+	f.Add(page)
+	f.Fuzz(func(t *testing.T, text string) {
+		if all, err := (Metric{Name: "links"}).readPage(text); err == nil && len(all) > strings.Count(text, "links") {
+			t.Errorf("got %d samples", len(all))
+		}
+	})
+}

@@ -1,0 +1,26 @@
+package suite
+
+import (
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+func init() {
+	programKind("metrics", 1, "metrics GET http://localhost:8080/metrics", (*parser).metrics,
+		row{"metrics ACTION", "reads the program's own [metrics](#prometheus), in the text format of Prometheus"})
+	kinds["metrics"].claims = func(_ *parser, l words.Line) bool { return program.Line(textsOf(l.After(1))).IsRequest() }
+}
+
+func (p *parser) metrics(l words.Line) error {
+	if err := p.scope.once(l); err != nil {
+		return err
+	}
+	action, err := p.action(l.After(1), expect.MetricsPage)
+	if err == nil {
+		p.needAtEnd(l, CanCommand)
+		p.suite.used[expect.MetricsPage] = true
+		p.scope.spec.Commands = append(p.scope.spec.Commands, program.Command{Name: expect.MetricsPage, Action: action})
+	}
+	return err
+}
