@@ -30,7 +30,7 @@ func Build(ctx context.Context, dir, source string, args ...string) (Lab, error)
 	return l, nil
 }
 
-// Search is the result of a search. docs/formats.md describes the fields of its file.
+// Search is the result of a search. docs/reference/formats.md describes the fields of its file.
 type Search struct {
 	Verdict, Error      string
 	Runs, Failed, Empty int

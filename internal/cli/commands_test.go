@@ -21,16 +21,16 @@ import (
 
 const commandsHead = `# The command line
 
-These are all commands of peerlab, and of a program with [your application](applications.md).
+These are all commands of peerlab, and of a program with [your application](../applications.md).
 ` + "`--help`" + ` after a command also shows examples and exit codes. For the commands inside a peer, see
-[console commands](../HELP.md).
+[console commands](../../HELP.md).
 
 <!-- task generate writes this page. -->
 `
 
 func TestCommandsPageIsUpToDate(t *testing.T) {
 	t.Parallel()
-	testfile.Golden(t, "../../docs/commands.md", commandsPage(), *update)
+	testfile.Golden(t, "../../docs/reference/commands.md", commandsPage(), *update)
 }
 
 // commandsPage lists all commands. It explains each flag once, and links to that place from other commands.

@@ -21,11 +21,11 @@ var update = flag.Bool("update", false, "write the generated parts of docs/ anew
 
 func chatOnly() []func() app.App { return []func() app.App{func() app.App { return chat.New() }} }
 
-// TestConfigurationPageIsUpToDate compares the tables of settings in docs/configuration.md with the
+// TestConfigurationPageIsUpToDate compares the tables of settings in docs/reference/configuration.md with the
 // code.
 func TestConfigurationPageIsUpToDate(t *testing.T) {
 	t.Parallel()
-	const path = "../../docs/configuration.md"
+	const path = "../../docs/reference/configuration.md"
 	page := testfile.Read(t, path)
 	for role, table := range map[string]*config.Table{
 		"peer": workbench.Settings(chatOnly()), "bootstrap": bootstrapSettings(),
@@ -85,14 +85,14 @@ func settingsTable(t *testing.T, table *config.Table, peer bool) string {
 	return b.String()
 }
 
-// TestConfigurationExamples loads the example from docs/configuration.md, and the settings of the
+// TestConfigurationExamples loads the example from docs/reference/configuration.md, and the settings of the
 // service in deploy/systemd.
 func TestConfigurationExamples(t *testing.T) {
 	t.Parallel()
-	_, rest, _ := strings.Cut(testfile.Read(t, "../../docs/configuration.md"), "```yaml\n")
+	_, rest, _ := strings.Cut(testfile.Read(t, "../../docs/reference/configuration.md"), "```yaml\n")
 	example, _, ok := strings.Cut(rest, "```")
 	if !ok {
-		t.Fatal("docs/configuration.md has no example")
+		t.Fatal("docs/reference/configuration.md has no example")
 	}
 	service := testfile.Read(t, "../../deploy/systemd/bootstrap.yaml")
 	for text, table := range map[string]*config.Table{example: workbench.Settings(chatOnly()), service: bootstrapSettings()} {

@@ -1,6 +1,6 @@
 // Package config describes the settings of a role, such as peer or bootstrap, in a table. Flags,
 // environment variables, configuration files, the commands "config show, set, save, load", their
-// completion and docs/configuration.md all use this table.
+// completion and docs/reference/configuration.md all use this table.
 //
 // A field has a key, such as log-level. It can be set with the flag --log-level, the variable
 // PEERLAB_LOG_LEVEL, and in a file:

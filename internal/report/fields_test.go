@@ -42,10 +42,10 @@ func fieldsOf(path string, t reflect.Type) []string {
 	return out
 }
 
-// TestDocsNameAllFields checks that the table in docs/formats.md lists exactly the fields of a run.
+// TestDocsNameAllFields checks that the table in docs/reference/formats.md lists exactly the fields of a run.
 func TestDocsNameAllFields(t *testing.T) {
 	t.Parallel()
-	_, section, _ := strings.Cut(testfile.Read(t, "../../docs/formats.md"), "\n## run.json\n")
+	_, section, _ := strings.Cut(testfile.Read(t, "../../docs/reference/formats.md"), "\n## run.json\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	var got []string
 	for _, row := range regexp.MustCompile("(?m)^\\| (`.*?) \\|").FindAllStringSubmatch(section, -1) {
@@ -57,6 +57,6 @@ func TestDocsNameAllFields(t *testing.T) {
 	slices.Sort(got)
 	slices.Sort(want)
 	if d := cmp.Diff(want, got); d != "" {
-		t.Errorf("the table of run.json in docs/formats.md (-missing +unknown):\n%s", d)
+		t.Errorf("the table of run.json in docs/reference/formats.md (-missing +unknown):\n%s", d)
 	}
 }

@@ -17,7 +17,7 @@ import (
 const StudyFormat = 1
 
 // Study has the measures of many runs of a suite, for each combination of the values of some params.
-// docs/formats.md describes its fields.
+// docs/reference/formats.md describes its fields.
 type Study struct {
 	Format int `json:"format"`
 	// Suite is the name of the suite, and File is its path.

@@ -20,7 +20,7 @@ func WriteStudyCSV(s *Study, dir string) error {
 	return writeFiles(dir, map[string]func(io.Writer) error{FileStudyCSV: s.writeCSV})
 }
 
-// writeCSV writes a row for each run and measure. docs/formats.md describes the columns.
+// writeCSV writes a row for each run and measure. docs/reference/formats.md describes the columns.
 func (s *Study) writeCSV(w io.Writer) error {
 	head := slices.Concat([]string{"seed", "result", "measure", "unit", "count", "missed"}, measure.Statistics, []string{"gaps", "failure"})
 	for _, a := range slices.Backward(s.Axes) {

@@ -24,7 +24,7 @@ import (
 // searchFormat grows when a field of searchResult changes its meaning or is removed.
 const searchFormat = 1
 
-// searchResult is the file of "explore --json". docs/formats.md describes its fields.
+// searchResult is the file of "explore --json". docs/reference/formats.md describes its fields.
 type searchResult struct {
 	Format  int    `json:"format"`
 	Verdict string `json:"verdict"`

@@ -5,6 +5,6 @@
 // and, if possible, suggestions. The result is a tree of typed steps. If an argument uses variables
 // that are only known during the run, it is a template that gets its value when the step runs.
 //
-// Each kind of step has a file with its type, its parser and its text for docs/suites.md.
+// Each kind of step has a file with its type, its parser and its text for docs/reference/suites.md.
 // See retry.go for an example.
 package suite

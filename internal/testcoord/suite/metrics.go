@@ -8,7 +8,7 @@ import (
 
 func init() {
 	programKind("metrics", 1, "metrics GET http://localhost:8080/metrics", (*parser).metrics,
-		row{"metrics ACTION", "reads the program's own [metrics](#prometheus), in the text format of Prometheus"})
+		row{"metrics ACTION", "reads the program's own [metrics](servers.md#prometheus), in the text format of Prometheus"})
 	kinds["metrics"].claims = func(_ *parser, l words.Line) bool { return program.Line(textsOf(l.After(1))).IsRequest() }
 }
 
