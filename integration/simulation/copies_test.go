@@ -11,7 +11,7 @@ import (
 	"peerlab.example/peerlab/internal/sim/host"
 )
 
-// TestCopiedBeginning runs a suite three times in one process. The last run continues from a copy of
+// TestCopiedBeginning runs a seed three times in one process. The third run continues from a copy of
 // machines that have started for the second one, and must be the same as the first one.
 func TestCopiedBeginning(t *testing.T) {
 	t.Parallel()
@@ -24,7 +24,7 @@ func TestCopiedBeginning(t *testing.T) {
 	}
 	var runs []*record.Run
 	var logs []map[string]string
-	for _, seed := range []uint64{1, 2, 1} {
+	for _, seed := range []uint64{1, 1, 1, 2} {
 		book := record.New(record.Run{Peers: []string{"p1", "p2", "p3", "p4", "p5"}})
 		log, err := h.Run(t.Context(), specOf(seed, loss), book)
 		if err != nil || !book.Run().OK() {
@@ -35,7 +35,7 @@ func TestCopiedBeginning(t *testing.T) {
 	if d := sim.Diff(runs[0], runs[2]); d != "" || !maps.Equal(logs[0], logs[2]) {
 		t.Errorf("a run from a copy is not the same: %s", d)
 	}
-	if sim.Diff(runs[0], runs[1]) == "" {
+	if sim.Diff(runs[0], runs[3]) == "" {
 		t.Error("another seed gave the same run")
 	}
 }

@@ -27,17 +27,17 @@ const (
 var (
 	// ownStart matches the time and the level with which peerlab's own program begins a line.
 	ownStart = regexp.MustCompile(`^\d\d:\d\d:\d\d ([A-Z]{3}) `)
-	// levelPlaces match a level before the message, in the usual formats of other programs.
+	// levelPlaces match the name of the level in the usual formats of other programs.
 	levelPlaces = sync.OnceValue(func() []*regexp.Regexp {
 		return []*regexp.Regexp{
 			regexp.MustCompile(lineHead + levelName + `\b`),
 			regexp.MustCompile(lineHead + `(?i)[\[\t]` + levelName + ` *[\]\t]`),
+			regexp.MustCompile(`^.{0,60}?\b(?:level|lvl)"?[=:] ?"?([A-Za-z]+)`), // a later field may have that name, too
+			regexp.MustCompile(`^\{.*?"(?:level|levelname|severity)": ?"(\w+)`),
 			regexp.MustCompile(`^([IWEF])\d{4} \d\d:`), // glog
 			regexp.MustCompile(`(?i)^(warning|error|fatal|panic)(?: error)?: `),
 		}
 	})
-	// looseLevel matches the level in a line that is neither JSON nor logfmt.
-	looseLevel = regexp.MustCompile(`^.{0,60}?\b(?:level|lvl)['"]?[=:] ?['"]?([A-Za-z]+)`)
 )
 
 // levelFields are the usual names for the level of a line.
@@ -56,12 +56,7 @@ func LevelOf(line string) (level, text string) {
 			return LevelNamed(m[1]), line
 		}
 	}
-	if level = LevelIn(scanLine(line, true)); level == "" {
-		if m := looseLevel.FindStringSubmatch(line); m != nil {
-			level = LevelNamed(m[1])
-		}
-	}
-	return level, line
+	return LevelIn(scanLine(line, true)), line
 }
 
 // LevelIn returns the level among the fields of a line, or "". A number counts only beside a time, because it may

@@ -111,15 +111,11 @@ func (s *scanner) pair() bool {
 	return true
 }
 
-var (
-	// pythonText matches a text as Python's repr writes it.
-	pythonText = regexp.MustCompile(`^'((?:[^'\\=]|\\.|=[^'])*=?)'(?: |$)`)
-	// furtherPair matches a key outside of quotes.
-	furtherPair = regexp.MustCompile(`^(?:[^"]|"(?:[^"\\]|\\.)*")*? [\w.@:-]+=`)
-)
+// pythonText matches a text as Python's repr writes it.
+var pythonText = regexp.MustCompile(`^'((?:[^'\\=]|\\.|=[^'])*=?)'(?: |$)`)
 
 // pairValue reads a value of logfmt. Some loggers write [a b] without quotes, and others [10,20). So brackets
-// hold a value together only up to the next pair.
+// hold words together only if they are closed, and the first word is no such interval.
 func (s *scanner) pairValue() (value string) {
 	if strings.HasPrefix(s.rest, "'") {
 		if m := pythonText.FindStringSubmatch(s.rest); m != nil {
@@ -127,9 +123,13 @@ func (s *scanner) pairValue() (value string) {
 			return m[1]
 		}
 	}
-	if n := enclosed(s.rest); n > 0 && s.rest[0] != '"' && furtherPair.MatchString(s.rest[:n]) {
-		value, s.rest, _ = strings.Cut(s.rest, " ")
-		return value
+	word, after, _ := strings.Cut(s.rest, " ")
+	if n := enclosed(s.rest); n > len(word) && word[0] != '"' {
+		closed := enclosed(s.rest[:n]+" ") == n
+		if !closed || strings.Count(word, ")") > strings.Count(word, "(") {
+			s.rest = after
+			return word
+		}
 	}
 	value, _ = s.value(" ")
 	return value

@@ -135,6 +135,7 @@ func pageMeasureOf(m record.Measure, part string) pageMeasure {
 	} else if m.Role == record.SuccessRate {
 		p.Part, p.Meaning = "", ""
 	}
+	p.Meaning = strings.TrimPrefix(p.Meaning+phrase.Clean(m.NotOwed()), "; ")
 	return p
 }
 

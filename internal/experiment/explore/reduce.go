@@ -136,7 +136,7 @@ func plainer(ctx context.Context, faults []record.TimedFault, fails test) []reco
 		if rest := interruption.ReplaceAllString(faults[i].What, "$1"); rest != faults[i].What {
 			try(i, rest)
 		}
-		if w := strings.Fields(faults[i].What); strings.HasSuffix(faults[i].What, " into stop") {
+		if w := strings.Fields(faults[i].What); strings.HasSuffix(strings.TrimSuffix(faults[i].What, " writing"), " into stop") {
 			try(i, "stop "+w[1]) // the kill may have come too late
 		}
 		for _, word := range []string{chaos.Silent, chaos.Torn} {
@@ -155,7 +155,7 @@ func plainer(ctx context.Context, faults []record.TimedFault, fails test) []reco
 }
 
 // interruption matches a kill with words such as "20ms into start", up to their end.
-var interruption = regexp.MustCompile(`^(kill .*) \S+ into (?:start|stop)`)
+var interruption = regexp.MustCompile(`^(kill .*) \S+ into (?:start|stop)(?: writing)?`)
 
 // simplify shortens faults and rounds their times, while the suite still fails.
 func simplify(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {

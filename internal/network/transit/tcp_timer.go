@@ -27,12 +27,17 @@ type retry struct {
 	timer   *parcel
 }
 
+// SYNTimeout returns how long TCP waits for the answer to a SYN that it has repeated so often.
+func SYNTimeout(tries int) time.Duration {
+	const linear = 4 // net.ipv4.tcp_syn_linear_timeouts, since Linux 6.5
+	return min(FirstTimeout<<min(max(tries-linear, 0), 10), maxTimeout)
+}
+
 // timeout returns how long a stream waits before it begins again with one segment.
 func (r *retry) timeout() time.Duration {
 	first := r.rtt + max(MinTimeout, r.rtt)
 	if r.opening {
-		const linear = 4 // net.ipv4.tcp_syn_linear_timeouts, since Linux 6.5
-		return min(FirstTimeout<<min(max(r.tries-linear, 0), 10), maxTimeout)
+		return SYNTimeout(r.tries)
 	}
 	return min(first<<min(r.tries, 10), maxTimeout)
 }

@@ -13,8 +13,8 @@ import (
 
 // A package with files for "!linux" builds without a port, but not from the code that runs in production.
 
-// needsKernel matches code that may build for a machine, and still fail there.
-var needsKernel = regexp.MustCompile(`"(syscall|unsafe|os/exec|golang.org/x/sys/\w+)"|"/(proc|sys|dev)\b`)
+// needsKernel matches code that may build for a machine, and still fail there. Any library may make system calls.
+var needsKernel = regexp.MustCompile(`"(syscall|unsafe|os/exec|[\w-]+\.[\w.-]+/[^" ]+)"|"/(proc|sys|dev)\b`)
 
 // filesFor returns the files of a package that only one of two systems has.
 func (p *port) filesFor(k *pkg, system, other string) []string {

@@ -55,7 +55,7 @@ func (c *Crew) interrupt(i *instance, phase chaos.Phase, after time.Duration, ho
 		defer close(over)
 		failure = run()
 	})
-	if within(over, after) && !paused.Load() || !c.markInterrupted(i, phase) {
+	if within(over, after) && (failure != nil || !paused.Load()) || !c.markInterrupted(i, phase) {
 		<-over
 		return false, failure
 	}

@@ -1,12 +1,8 @@
 package crew
 
 import (
-	"slices"
-	"time"
-
 	"google.golang.org/protobuf/proto"
 
-	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/record"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -43,9 +39,6 @@ type lineEvents struct {
 	asked  room
 	stored int               // of all kinds
 	unkept map[string]uint64 // by kind; those that nobody had asked for
-	// emitted has the kinds of app.Emit, whose lines are no further events. With each are the lines that have
-	// overtaken its first events, and count in their place.
-	emitted map[string][]*eventv1.Custom
 }
 
 // AskFor tells the crew which kinds of events the suite needs from log lines. Call it again when the suite has
@@ -67,10 +60,10 @@ func (c *Crew) AskFor(asks func(kind string) bool) {
 
 // takeFromLine stores an event that a log line has named, if there is room. The caller holds the lock.
 func (c *Crew) takeFromLine(i *instance, e *eventv1.Event) {
-	p, kind := i.peer, e.GetCustom().GetKind()
-	if _, emits := p.ofLines.emitted[kind]; emits {
+	if i.twins.repeats(e, c.Now()) {
 		return
 	}
+	p, kind := i.peer, e.GetCustom().GetKind()
 	asked := c.asks != nil && c.asks(kind)
 	switch {
 	case asked && p.ofLines.asked.admit(e, c.opt.KeepEvents), !asked && c.unasked.admit(e, c.opt.KeepEvents):
@@ -89,30 +82,4 @@ func (c *Crew) takeFromLine(i *instance, e *eventv1.Event) {
 		}
 		c.opt.Book.Write(record.Change{LeftOut: map[string]uint64{leftOutOfLines: 1}})
 	}
-}
-
-// wasLogged notes an event of app.Emit, and reports whether a line with all its fields has counted for it.
-func (p *peer) wasLogged(own *eventv1.Custom, now time.Duration) bool {
-	lines, known := p.ofLines.emitted[own.GetKind()]
-	for i := len(p.Events) - 1; !known && i >= 0 && p.Events[i].At > now-time.Second; i-- {
-		if e := p.Events[i]; event.FromLine(e.Event) && e.GetCustom().GetKind() == own.GetKind() {
-			lines = append(lines, e.GetCustom())
-		}
-	}
-	twin := slices.IndexFunc(lines, func(line *eventv1.Custom) bool {
-		for name, value := range own.GetFields() {
-			if line.GetFields()[name] != value {
-				return false
-			}
-		}
-		return true
-	})
-	if twin >= 0 {
-		lines = slices.Delete(lines, twin, twin+1)
-	}
-	if p.ofLines.emitted == nil {
-		p.ofLines.emitted = map[string][]*eventv1.Custom{}
-	}
-	p.ofLines.emitted[own.GetKind()] = lines
-	return twin >= 0
 }

@@ -71,7 +71,7 @@ func (w *Watch) expire() record.Verdict {
 
 // onlyDown returns the peers that a fault has ended, if the predicate is true at all others. One must remain.
 func (w *Watch) onlyDown() (names []string) {
-	if w.lasts() {
+	if w.lasts() || !w.OfAll {
 		return nil
 	}
 	remains := false

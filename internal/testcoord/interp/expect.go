@@ -27,6 +27,7 @@ func (f *flow) runExpect(ctx context.Context, e *suite.Expect) error {
 // watch judges the expectation at some peers.
 func (f *flow) watch(ctx context.Context, e *suite.Expect, names []string) (v record.Verdict, unmet []expect.Unmet, err error) {
 	want := expect.Expectation{When: e.When, Limit: e.Limit.V, Every: f.step.Every, Text: e.Text.V}
+	want.OfAll = f.step.Peers.V.All
 	for _, name := range names {
 		one, err := e.Predicate.Bind(f.varsAt(name))
 		if err != nil {

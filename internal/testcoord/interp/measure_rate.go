@@ -1,6 +1,7 @@
 package interp
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -140,12 +141,12 @@ func (c *counter) ask(ctx context.Context) (measure.Reading, error) {
 	reply, answered := c.coord.Query(ctx, c.peer, c.metric.Question(), "")
 	up, got := c.coord.Uptime(c.peer), c.metric.Read(reply)
 	r := measure.Reading{At: c.coord.Now(), Uptime: up.Total, Life: up.Starts, Began: up.Earlier, Value: got.Sum}
-	r.Known = answered && got.Err == "" && up.Starts == life
+	r.Known = answered && got.HasValue() && up.Starts == life
 	switch {
 	case r.Known, up.Starts != life, !c.coord.Awake(c.peer):
 		return r, nil
 	case answered:
-		return r, fmt.Errorf("cannot read the metrics of %s: %s", c.peer, phrase.Clean(got.Err))
+		return r, fmt.Errorf("cannot read the metrics of %s: %s", c.peer, phrase.Clean(cmp.Or(got.Err, "there is no "+c.metric.Text)))
 	}
 	return r, context.Cause(ctx) // nil if the peer was still starting
 }
