@@ -102,7 +102,7 @@ func Compare(value, bound string) (order int, ok bool) {
 		return 0, false
 	}
 	v, ok := Parse(value)
-	if !ok || v.Kind != b.Kind && value != "0" && bound != "0" && (v.Kind != Number || b.Kind != Percentage) {
+	if !ok || v.Kind != b.Kind && v != (Quantity{}) && b != (Quantity{}) && (v.Kind != Number || b.Kind != Percentage) {
 		return 0, false
 	}
 	if v == b { // large whole numbers, such as IDs, may differ all the same

@@ -34,8 +34,8 @@ func (t Comparison) Compare(got string) (bool, error) {
 	if t.Op == "~" {
 		return t.Match.MatchString(got), nil
 	}
-	if order, ok := quantity.Compare(got, t.Want); ok {
-		return t.Accepts(order, got), nil
+	if order, ok := quantity.Compare(got, t.Want); ok && (t.orders() || !t.Exact && !isID(got) && !isID(t.Want)) {
+		return Compares(t.Op, order), nil
 	}
 	if t.orders() {
 		return false, fmt.Errorf("%s compares numbers or durations, not %q and %q", t.Op, phrase.Shorten(got), phrase.Shorten(t.Want))
@@ -44,12 +44,9 @@ func (t Comparison) Compare(got string) (bool, error) {
 	return t.Op == "=" && equal || t.Op == "!=" && !equal, nil
 }
 
-// Accepts judges a quantity, given its text and the result of comparing its value with that of Want.
-func (t Comparison) Accepts(order int, text string) bool {
-	if t.Exact && !t.orders() {
-		order = cmp.Or(order, strings.Compare(text, t.Want))
-	}
-	return Compares(t.Op, order)
+// isID reports whether a text only happens to parse as a number, as 007, 0e12 and inf do.
+func isID(text string) bool {
+	return len(text) > 1 && (text[0] == '0' && strings.Contains("0123456789eEx", text[1:2]) || text[0] > '9')
 }
 
 // Holds is false for a value that cannot be compared.
@@ -177,7 +174,7 @@ func ReadBound(l words.Line, example string) (t Comparison, err error) {
 	l = l.JoinUnit(1)
 	t.Op, err = l.Operator(example)
 	want, errWant := words.Word(l, 1, "a number", func(text string) (string, error) { return text, nil })
-	t.Want, t.Exact = want.V, slices.ContainsFunc(l.Words, hasQuotes)
+	t.Want = want.V
 	return t, cmp.Or(err, errWant, l.Ends(2))
 }
 

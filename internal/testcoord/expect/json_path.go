@@ -50,7 +50,7 @@ func find(doc string, path Path) (value string, err error) {
 	return string(raw), nil
 }
 
-// follow returns nil if there is no such value. A table is a list of rows, so a field of a list is a column.
+// follow returns nil if there is no such value. A table is a list of rows, so [].name is a column.
 func follow(raw json.RawMessage, steps []string) json.RawMessage {
 	if raw == nil || len(steps) == 0 {
 		return raw
@@ -65,8 +65,6 @@ func follow(raw json.RawMessage, steps []string) json.RawMessage {
 			return follow(list[i], steps[1:])
 		}
 		return nil
-	case list != nil:
-		return followEach(list, steps)
 	}
 	var object map[string]json.RawMessage
 	_ = json.Unmarshal(raw, &object) // other values have no fields

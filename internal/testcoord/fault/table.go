@@ -76,6 +76,7 @@ type Table struct {
 	played atomic.Int64 // the active faults of Play that take no peer away
 	stalls atomic.Int64 // the active stalls
 	ending atomic.Int64 // the peers that restore has yet to bring back
+	latest sync.Map     // the *chaos.Fault with which the suite has last ended or frozen each peer
 	zeros  sync.Map     // the IDs of faults of size 0, which the network does not know
 
 	mu     sync.Mutex
@@ -115,6 +116,11 @@ func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (Outcome
 		t.zeros.Store(f.Rule.ID, true)
 		return Outcome{}, nil
 	}
+	if f.Kind == chaos.Kill || f.Kind == chaos.Stop || f.Kind == chaos.Freeze {
+		for _, name := range f.Peers {
+			t.latest.Store(name, &f)
+		}
+	}
 	var out Outcome
 	var end func() error
 	var err error
@@ -130,20 +136,21 @@ func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (Outcome
 	case err == nil && !f.Kind.OfNetwork():
 		for _, name := range f.Peers {
 			t.ending.Add(1)
-			t.EndLater(f.For, func() error { return t.restore(name, f.Kind) })
+			t.EndLater(f.For, func() error { return t.restore(name, &f) })
 		}
 	}
 	return out, err
 }
 
-// restore thaws or restarts a peer at the end of a fault of the suite, unless a step has done that.
-func (t *Table) restore(name string, after chaos.Kind) (err error) {
+// restore thaws or restarts a peer at the end of a fault of the suite, unless a later step has decided otherwise.
+func (t *Table) restore(name string, after *chaos.Fault) (err error) {
 	defer t.ending.Add(-1)
 	defer t.Changing(nil)()
 	switch runs := t.crew.Runs(name); {
-	case after == chaos.Freeze && runs && !t.crew.Awake(name):
+	case !t.latest.CompareAndDelete(name, after):
+	case after.Kind == chaos.Freeze && runs && !t.crew.Awake(name):
 		err = t.crew.Resume(t.open, name, 0)
-	case after != chaos.Freeze && !runs:
+	case after.Kind != chaos.Freeze && !runs:
 		err = cmp.Or(t.crew.Revive(t.open, name, 0), t.restoreClock(t.open, name))
 	}
 	if err != nil && t.open.Err() == nil {
@@ -151,6 +158,13 @@ func (t *Table) restore(name string, after chaos.Kind) (err error) {
 		t.config.Book.Write(record.Change{Problem: &problem})
 	}
 	return err
+}
+
+// KeepDown cancels the return of peers from earlier faults of the suite.
+func (t *Table) KeepDown(names []string) {
+	for _, name := range names {
+		t.latest.Delete(name)
+	}
 }
 
 // Heal ends the faults of the network between pairs of peers, also those of Play. Without any links, it

@@ -31,9 +31,15 @@ func (f *flow) runBootstrap(ctx context.Context, a *suite.Bootstrap) error {
 		if err != nil || length == 0 {
 			return err
 		}
-		defer f.coord.faults.EndLater(length, func() error { return control.Slow(context.WithoutCancel(ctx), 0) })
+		defer f.coord.faults.EndLater(length, func() error {
+			if f.coord.slowed.Load() != a {
+				return nil
+			}
+			return control.Slow(context.WithoutCancel(ctx), 0)
+		})
 		fallthrough
 	default:
+		f.coord.slowed.Store(a)
 		return control.Slow(ctx, a.Delay.V)
 	}
 }

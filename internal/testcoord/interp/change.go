@@ -13,6 +13,7 @@ import (
 func (f *flow) runChange(ctx context.Context, a *suite.Change) error {
 	switch a.Verb.V {
 	case "stop":
+		f.coord.faults.KeepDown(f.names)
 		return f.coord.Stop(ctx, f.names)
 	case "thaw":
 		return f.coord.Thaw(ctx, f.names)

@@ -67,3 +67,16 @@ func TestFaultsEndByThemselves(t *testing.T) {
 		}
 	}
 }
+
+func TestLaterKillOutlastsATimedOne(t *testing.T) {
+	t.Parallel()
+	r := runSeed(t, 1, "peers alice bob\nlab kill alice for 5s\nlab restart alice\nlab kill alice\nlab sleep 9s")
+	if got := lives(r, "alice"); len(got) != 2 {
+		t.Errorf("got the processes %q, want two", got)
+	}
+}
+
+func TestColumnsAndIDs(t *testing.T) {
+	t.Parallel()
+	mustPass(t, "alice member list\nexpect alice json [].name = '[\"alice\",\"bob\"]'\nid = 0e12\nexpect $id != 0e34\n")
+}

@@ -63,7 +63,7 @@ func judgeMeasure(a *suite.ExpectMeasure, m record.Measure, want record.Number) 
 	got := measure.StatisticNamed(a.Statistic)(m)
 	order := measure.Compare(got, want)
 	shown := measure.UnitOf(a.Statistic, m.Unit).Format(got)
-	if a.Bound.V.Accepts(order, shown) {
+	if expect.Compares(a.Bound.V.Op, order) {
 		return record.Held.Verdict("%s", m)
 	}
 	v := record.Broken.Verdict("%s is %s", a.Statistic, shown)

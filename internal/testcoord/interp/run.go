@@ -53,7 +53,7 @@ type RunOptions struct {
 	Control BootstrapControl
 	// KeepGoing continues after a failed step.
 	KeepGoing bool
-	// Timeout is the time limit for suites that do not set one.
+	// Timeout is the timeout for suites that do not set one.
 	Timeout time.Duration
 	// Keep may be nil. It is called after the steps, so that people can use the peers before they
 	// end. It reports whether it let them, which makes an interruption a normal end.
@@ -72,11 +72,12 @@ type Coordinator struct {
 
 	suite   *suite.Suite
 	opt     RunOptions
-	vars    sync.Map                       // the values of the variables, by name; all are strings
-	section atomic.Pointer[record.Section] // the current section, or nil
-	ran     atomic.Int64                   // the number of steps that have run so far
-	idle    atomic.Pointer[suite.Step]     // the latest faults or workload that had no effect, or nil
-	before  sync.Mutex                     // held while Options.Before runs
+	vars    sync.Map                        // the values of the variables, by name; all are strings
+	section atomic.Pointer[record.Section]  // the current section, or nil
+	ran     atomic.Int64                    // the number of steps that have run so far
+	idle    atomic.Pointer[suite.Step]      // the latest faults or workload that had no effect, or nil
+	slowed  atomic.Pointer[suite.Bootstrap] // the latest "lab bootstrap slow"
+	before  sync.Mutex                      // held while Options.Before runs
 	running runningSteps
 	faults  *fault.Table
 	judge   *rule.Judge

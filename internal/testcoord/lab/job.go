@@ -35,7 +35,7 @@ type Setup struct {
 	ShowsEvents bool
 	// ReadsEvents is set if the events are saved, counted or compared after a run, even without ShowsEvents.
 	ReadsEvents bool
-	// Timeout is the time limit for suites that do not set one. StepTimeout limits each command.
+	// Timeout is the timeout for suites that do not set one. StepTimeout limits each command.
 	Timeout, StepTimeout time.Duration
 	// ByHand is the flag that lets the user inspect the run, such as "--keep", or "" if none is set.
 	ByHand string

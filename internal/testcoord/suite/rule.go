@@ -28,7 +28,7 @@ type Rule struct {
 var ruleRows = []row{
 	{`[at most\|least] N of WHO [within\|always D] CONDITION`, "counts peers"},
 	{`WHO [within\|always D] agree on VALUE`, "compares them"},
-	{`WHO [within\|always D] satisfy NAME`, "judges their answers [together](#rules-over-all-peers)"},
+	{`WHO [within\|always D] satisfy NAME`, "checks their answers [together](#rules-over-all-peers)"},
 }
 
 // ruleForm says what a rule asks of its peers.

@@ -50,7 +50,7 @@ type Settings struct {
 	// Recovery is how long the peers may take, after the last request and the faults, to answer and to agree.
 	Recovery time.Duration
 	Topology string
-	// Available is the least share of requests that must succeed, or 0.
+	// Available is the least fraction of requests that must succeed, or 0.
 	Available float64
 	// Models are the consistency models that transactions must keep.
 	Models                  []txn.Model
@@ -165,7 +165,7 @@ func (s *Settings) all() []Setting {
 		}},
 		{"latency-dist", "constant", "distribution of the latency, " + strings.Join(maelstrom.Distributions, ", "), oneOf(&s.Distribution, maelstrom.Distributions)},
 		{"topology", "grid", "neighbours in the workload broadcast, " + strings.Join(topologies, ", "), oneOf(&s.Topology, topologies)},
-		{"availability", "any", "least share of requests that succeed: total, or a number such as 0.9", s.setAvailable},
+		{"availability", "any", "least fraction of requests that succeed: total, or a number such as 0.9", s.setAvailable},
 		{"consistency-models", "strict-serializable", "what transactions must keep", s.setModels},
 		{"key-count", "10", "keys at a time", number(&s.Keys, whole)},
 		{"max-txn-length", "4", "most steps of a transaction", number(&s.MaxTxn, whole)},
