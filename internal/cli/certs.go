@@ -20,7 +20,7 @@ func newCerts(std cmdline.Stdio) *cobra.Command {
 		Use:   "certs NAME…",
 		Short: "make certificates for a lab",
 		Long: "Makes a certificate and a key for each name, NAME.crt and NAME.key, and a CA that signs them if the\n" +
-			"folder has none. Certificates work for servers and clients, on loopback and for the hosts of --host.\n" +
+			"directory has none. Certificates work for servers and clients, on loopback and for the hosts of --host.\n" +
 			"Keep ca.key to yourself: it can make more certificates, and no node needs it.",
 		Example: "  peerlab certs bootstrap alice bob\n" +
 			"  peerlab certs --dir /etc/peerlab --host bootstrap.example,192.0.2.7 bootstrap",
@@ -42,7 +42,7 @@ func newCerts(std cmdline.Stdio) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&c.Dir, "dir", "certs", "write the files to `FOLDER`")
+	f.StringVar(&c.Dir, "dir", "certs", "write the files to `DIR`")
 	f.StringSliceVar(&c.Hosts, "host", nil, "make the certificates valid for these `HOSTS` too: names or IP addresses, separated by commas")
 	f.IntVar(&c.Days, "days", 365, fmt.Sprintf("validity of the certificates in days, up to %d", daemon.MaxCertDays))
 	f.BoolVar(&c.Force, "force", false, "replace existing certificates, but not the CA")

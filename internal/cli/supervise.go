@@ -42,7 +42,7 @@ func newSupervise(std cmdline.Stdio) *cobra.Command {
 		Short: "let a coordinator run a peer on this machine",
 		Long: "Calls a coordinator with --runner attach --supervised, and starts and signals the peer for it.\n" +
 			"The peer is PROGRAM, or else this program. Without ARGUMENTS, PROGRAM gets those of the suite.\n" +
-			"It works in a temporary folder. When the run ends, nothing is left.",
+			"It works in a temporary directory. When the run ends, nothing is left.",
 		Example: "  peerlab supervise --name alice --coordinator 127.0.0.1:7700\n" +
 			"  peerlab supervise --name alice --coordinator 127.0.0.1:7700 -- ./server",
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd.Context(), std, args) },

@@ -44,7 +44,7 @@ func TestSuggestions(t *testing.T) {
 		"--nme alice":                       `did you mean "peerlab peer --name"?`,
 		"bootstrap --gossip 127.0.0.1:1":    `did you mean "peerlab peer --gossip"?`,
 		"bootstrap --seeds 1..3":            `did you mean "peerlab coordinator explore --seeds"?`,
-		"coordinator run":                   `SUITE|FOLDER… is missing; for example: peerlab coordinator run examples/first.lab`,
+		"coordinator run":                   `SUITE|DIR… is missing; for example: peerlab coordinator run examples/first.lab`,
 		"peer alice":                        `unexpected "alice": "peerlab peer" takes flags only`,
 		"peer --name":                       `the value of --name is missing`,
 		"coordinator run --seed -1 x.lab":   `--seed "-1": must be a whole number, 0 or more`,

@@ -109,7 +109,7 @@ func (p *Peer) rosterViews() []app.Spec {
 		{
 			Name:    "bootstrap config",
 			Summary: "show or change the configuration of the group's roster",
-			Detail: "Peers that start during a split find each other only if the roster lists one of them.\n" +
+			Detail: "Peers that start during a partition find each other only if the roster lists one of them.\n" +
 				"A larger --max-peers makes that likely.",
 			Example: "bootstrap config --max-peers 3",
 			Flags: []app.Flag{

@@ -73,17 +73,17 @@ func (p *Peer) memberEnds() []app.Spec {
 			Name: "member leave", OldNames: []string{"memberlist leave"},
 			Summary: "stop the applications and leave the group; init joins again",
 			Detail: "If another step is running, such as an init that waits for the bootstrap service, it stops first. If there is no time\n" +
-				"for the goodbye to reach every member, the command says so. The others may then report this peer as lost.",
+				"to tell every member, the command says so. The others may then report this peer as lost.",
 			Example: "member leave --timeout 2s",
 			Params:  []app.Param{{Name: "limit", Kind: app.Duration, Optional: true}},
 			Flags: []app.Flag{{
-				Name: "timeout", Kind: app.Duration, Default: leaveTimeout.String(), Summary: "the time limit for the whole command; LIMIT does the same",
+				Name: "timeout", Kind: app.Duration, Default: leaveTimeout.String(), Summary: "the timeout for the whole command; LIMIT does the same",
 			}},
 			Run: p.memberLeave,
 		},
 		{
 			Name: "member shutdown", OldNames: []string{"memberlist shutdown", "member delete", "memberlist delete"},
-			Summary: "stop the applications and leave the group without a goodbye, as in a crash; init joins again",
+			Summary: "stop the applications and leave the group without notice, as in a crash; init joins again",
 			Detail: "If another step is running, it stops first. This peer forgets its members and the replicated data. The others report\n" +
 				"it as lost. It keeps its place in the roster until the lease ends.",
 			Run: p.memberShutdown,

@@ -190,7 +190,7 @@ func (s *shownRun) over(err error) {
 func newServe(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	f := runFlags{stay: true}
 	cmd := &cobra.Command{
-		Use:   "serve SUITE|FOLDER…",
+		Use:   "serve SUITE|DIR…",
 		Short: "run suites, and watch them in a browser",
 		Long: "Runs suites like \"peerlab coordinator run\", and shows their reports in a browser while they run. The\n" +
 			"pages stay until Ctrl-C.",

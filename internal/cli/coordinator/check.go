@@ -27,7 +27,7 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	var opt suite.Options
 	runners := newRunners()
 	cmd := &cobra.Command{
-		Use:   "check SUITE|FOLDER…",
+		Use:   "check SUITE|DIR…",
 		Short: "check suites without running them",
 		Long: "Reads suites and the files they include, and reports all mistakes with their positions.\n\n" +
 			"Exit codes: 0 no mistakes, 2 mistakes.",
@@ -159,7 +159,7 @@ func parseSuites(std cmdline.Stdio, apps []func() app.App, r able, files []strin
 func newFmt(std cmdline.Stdio) *cobra.Command {
 	var write, check bool
 	cmd := &cobra.Command{
-		Use:   "fmt SUITE|FOLDER…",
+		Use:   "fmt SUITE|DIR…",
 		Short: "format suites",
 		Long: "Aligns the second column of suites, and prints them. With -w it changes the files; with --check it\n" +
 			"only lists files that would change.\n\n" +

@@ -50,7 +50,7 @@ func New(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test --bin FILE [-- ARGUMENT…]",
 		Short: "test a program with a workload",
-		Long: "Starts a program several times, sends requests to these nodes, and judges the answers. The flags\n" +
+		Long: "Starts a program several times, sends requests to these nodes, and checks the answers. The flags\n" +
 			"are those of \"maelstrom test\". Each run leaves its results in store/latest.\n\n" +
 			"Exit codes: 0 valid, 1 invalid, 2 unknown, 254 a flag is wrong.",
 		Example: "  peerlab maelstrom test -w echo --bin ./echo.py --node-count 1 --time-limit 10\n" +

@@ -38,7 +38,7 @@ type Config struct {
 	For time.Duration
 	// AtLeast is the seed up to which the search goes on, even if that time is over.
 	AtLeast uint64
-	// Shrink is the time limit for shrinking all failures. If it is 0, they are not shrunk.
+	// Shrink is the timeout for shrinking all failures. If it is 0, they are not shrunk.
 	Shrink time.Duration
 	// Jobs is the number of runs at the same time.
 	Jobs int

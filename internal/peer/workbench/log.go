@@ -56,7 +56,7 @@ func (l logCommands) specs() []app.Spec {
 		},
 		{
 			Name: "log on", Local: l.folder == "", Summary: "also append the log to a file", Example: "log on peer.log",
-			Detail: "In a suite, the file is in the suite's folder.",
+			Detail: "In a suite, the file is in the suite's directory.",
 			Params: []app.Param{{Name: "file", Kind: app.File}}, Run: l.on,
 		},
 		{

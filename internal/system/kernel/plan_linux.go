@@ -229,7 +229,7 @@ type detour struct {
 	lane lane
 }
 
-// chance returns a value for a share of the packets. The others do not match.
+// chance returns a value for a percentage of the packets. The others do not match.
 func chance(share float64, value uint32) choice {
 	if share == 0 {
 		return choice{}
