@@ -1,5 +1,6 @@
-// Package peerlab makes a lab for your own peer-to-peer application. Depending on its arguments,
-// your program runs the bootstrap service, a peer with a console, or the coordinator of tests.
+// Package peerlab runs and tests your own peer-to-peer application. Depending on its arguments,
+// your program runs the bootstrap service, a peer with a console, or the test coordinator, which
+// injects faults into real processes or a deterministic simulation.
 //
 //	func main() {
 //		peerlab.Main(app.New("kad", start, app.Func("kad put KEY VALUE", "store a value", (*Node).Put)))

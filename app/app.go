@@ -15,7 +15,7 @@
 //	}
 //
 // Its commands work in the console, in scripts and suites, and over RPC. An application never opens
-// a socket. It sends through its Peer, so that faults and the simulation apply to it too.
+// a socket. It sends through its Peer, so that fault injection and simulation apply to it too.
 package app
 
 import (
@@ -33,12 +33,12 @@ type App interface {
 	// Start and after Stop, each command must return ErrNotStarted.
 	Commands() []Spec
 	// Start begins the application's work. The peer has already joined the group and announced the
-	// application. Start may block until the application is ready. ctx limits only Start, not the
-	// work that Start begins. peer is valid until Stop has returned and Peer.Post has called done
-	// for every message.
+	// application. Start may block until the application is ready. ctx applies only to Start, not
+	// the work that Start begins. peer is valid until Stop has returned and Peer.Post has called
+	// done for every message.
 	Start(ctx context.Context, peer Peer) error
-	// Stop ends the work within ctx and waits for all goroutines. Messages that the App has posted
-	// are still delivered for up to 2 s. Start may be called again afterwards.
+	// Stop shuts down gracefully before ctx is done, and waits for all goroutines. Messages that
+	// the App has posted are still delivered for up to 2 s. Start may be called again afterwards.
 	Stop(ctx context.Context) error
 }
 
@@ -49,7 +49,7 @@ type Registrar interface {
 	Register(grpc.ServiceRegistrar)
 }
 
-// Observer is implemented by an App that follows changes of members. Observe is called from one
+// Observer is implemented by an App that observes membership changes. Observe is called from one
 // goroutine, in order, between Start and Stop. Changes during Start follow when it has returned.
 // Observe must return quickly, because the peer logs the event only after all Apps have observed it.
 type Observer interface {
@@ -102,11 +102,11 @@ type Sample struct {
 	Value  float64
 }
 
-// Modeler is implemented by an App that describes what its commands should do. In a suite, the line
-// "invariant linearizable model NAME" then checks the results of all peers. The invariant holds if
-// the commands, run one after the other in some order, would give the same results. Commands that
-// did not overlap must keep their order. Registers and maps need no Modeler: use "invariant
-// linearizable read COMMAND write COMMAND".
+// Modeler is implemented by an App that has a sequential specification of its commands. In a suite,
+// the line "invariant linearizable model NAME" then checks the results of all peers. The invariant
+// holds if the commands, run one after the other in some order, would give the same results.
+// Commands that did not overlap must keep their order. Registers and maps need no Modeler: use
+// "invariant linearizable read COMMAND write COMMAND".
 type Modeler interface {
 	// Model returns the models of the commands to check, by command name. It is called on an App
 	// that never starts.
@@ -118,7 +118,7 @@ type Modeler interface {
 // means that every result is correct.
 type Model func(state any, args Args) (next, result any)
 
-// Memberlister gives access to memberlist, the library that finds the members. Every Peer
+// Memberlister gives access to hashicorp/memberlist, which provides membership (SWIM). Every Peer
 // implements it.
 //
 // Call only methods that read, such as Members, GetHealthScore and ProtocolVersion, and do not

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Limits of replicated data. Values are small because each one travels in one packet of gossip.
+// Limits of replicated data. Values are small because each one travels in one gossip packet.
 const (
 	// MaxKey is the length of the longest key in bytes.
 	MaxKey = 128
@@ -22,7 +22,7 @@ const (
 
 // Data holds keys and values that all members of the group replicate. Each application has its own.
 //
-// Other members usually see a write in well under a second. There are no votes and no locks: if
+// Other members usually see a write in well under a second. Data is eventually consistent: if
 // several members write a key, the write with the largest Stamp wins everywhere. Members that join
 // late or were unreachable get what they missed.
 //
@@ -33,7 +33,7 @@ type Data interface {
 	// Set copies the value and stores it under the key. A key is printable text. Set returns
 	// ErrNotStarted if the peer is in no group, or an error that names the exceeded limit.
 	Set(key string, value []byte) error
-	// Delete removes the key. An unknown key is no error.
+	// Delete removes the key. An unknown key is not an error.
 	Delete(key string) error
 	// Get returns a copy of the value of the key.
 	Get(key string) (value []byte, ok bool)
@@ -83,7 +83,7 @@ type Clock interface {
 	Stamp() Stamp
 }
 
-// Watcher is implemented by an App that follows its Data. Changed is called from one goroutine, in
+// Watcher is implemented by an App that watches its Data. Changed is called from one goroutine, in
 // order, between Start and Stop. It must not block for long.
 //
 // After Start, Changed is called for all existing entries. Then it is called for each change by

@@ -15,9 +15,9 @@ import (
 //	app.Func("text repeat TEXT N", "repeat a text", strings.Repeat)
 //
 // usage is the name of the command, and then a name in capitals for each argument. [N] is optional,
-// and has its zero value if it is left out. A last TEXT... takes the rest of the line.
+// and has its zero value if it is omitted. A last TEXT... takes the rest of the line.
 //
-// Two parameters of fn have no name in usage. A [context.Context] ends when the command is
+// Two parameters of fn have no name in usage. A [context.Context] is done when the command is
 // cancelled. Within [New], the first other parameter can be the value of the application, so a
 // method expression such as (*Node).Put works. The other parameters may have these types, or
 // types that are based on them or point to them:

@@ -12,12 +12,12 @@ import (
 
 // New returns the constructor of an application, for peerlab.Main and package labtest.
 //
-// start is called each time the application starts at a peer. Its context ends when the application
-// stops. Commands that [Func] or [Methods] has made can take the value that it returns. They may run
-// concurrently. While the application is stopped, all commands return [ErrNotStarted].
+// start is called each time the application starts at a peer. Its context is cancelled when the
+// application stops. Commands that [Func] or [Methods] has made can take the value that it returns.
+// They may run concurrently. While the application is stopped, all commands return [ErrNotStarted].
 //
 // Stopping cancels the contexts, waits for running commands, and calls the value's method Close, if
-// it has one. Close must end the value's goroutines.
+// it has one. Close must stop the value's goroutines.
 //
 // T may implement [Receiver], [Observer], [Watcher], [Meter], [Ruler], [Modeler], [Registrar] and
 // [MessageLogger]. Metrics, Rules, Model and Register are called on a zero value before the start, so

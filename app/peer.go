@@ -29,7 +29,7 @@ var (
 
 // Peer is what a peer offers its applications. All methods may be called from any goroutine.
 //
-// With the profile none, the peer has no membership, and nobody says who is alive:
+// With the profile none, the peer has no membership, and no failure detector:
 //
 //   - A member's ID is its address, name@ip:port. An application that has learned an ID, for example
 //     from a message, reaches that peer with Member{ID: id}, or with the ID in place of the name. The
@@ -55,16 +55,16 @@ type Peer interface {
 	// application's Receive is called once for each message, in the order of the calls of Post and
 	// Send. Messages wait while the member cannot be reached. The member can be this peer itself.
 	//
-	// If Post returns an error, the message was refused: ErrFull if 4096 messages or 4 MiB already
+	// If Post returns an error, the message was rejected: ErrFull if 4096 messages or 4 MiB already
 	// wait for the member, ErrGone, ErrNotStarted, or an error for more than MaxSend bytes.
 	// Otherwise done is called exactly once, from another goroutine, and must not block. Its error
 	// is nil if Receive has returned. Any other error, such as ErrGone or ErrNotRunning, means that
 	// the message may not have been received. done may be nil, which is faster. Do not change payload
 	// after the call.
 	Post(to Member, payload []byte, done func(error)) error
-	// Send is like Post, but waits for the result. It gives up when ctx ends, or after 10 s if ctx
-	// has no deadline. Its error then says what is known about the member. Do not call Send from
-	// Receive or Observe, which must not wait.
+	// Send is like Post, but waits for the result. It gives up when ctx is done, or after 10 s if
+	// ctx has no deadline. Its error then says what is known about the member. Do not call Send
+	// from Receive or Observe, which must not wait.
 	Send(ctx context.Context, to Member, payload []byte) error
 	// Broadcast gossips up to MaxBroadcast bytes to the same application of all members. Each
 	// member receives the message at most once, and messages may arrive in any order.
@@ -73,16 +73,16 @@ type Peer interface {
 	// reach it with Connect. When the application stops, its listeners and connections are closed.
 	Listen(service string) (net.Listener, error)
 	// Connect connects to a service of the same application at the member with this name or ID. It
-	// waits for a member that is starting. It gives up when ctx ends, or after 10 s if ctx has no
-	// deadline. It returns ErrGone, ErrNotRunning, or an error of the network.
+	// waits for a member that is starting. It gives up when ctx is done, or after 10 s if ctx has
+	// no deadline. It returns ErrGone, ErrNotRunning, or a network error.
 	Connect(ctx context.Context, member, service string) (net.Conn, error)
 	// ListenPacket returns a socket for packets between members. Addresses are of type Addr.
 	// As with UDP, packets to a member that is gone are lost without an error. A write can still
 	// fail, for example if there is no route. The socket then remains usable.
 	ListenPacket(service string) (net.PacketConn, error)
-	// Dir returns a folder for the files of the application, which survives restarts. Use it with
-	// package os, also in simulations. A peer that is killed in a simulation loses what it has not
-	// synced. Other applications and other peers have other folders.
+	// Dir returns a directory for the files of the application, which survives restarts. Use it
+	// with package os, also in simulations. A peer that is killed in a simulation loses what it has
+	// not synced. Other applications and other peers have other directories.
 	Dir() (string, error)
 	// Data returns the keys and values that all members replicate for this application.
 	Data() Data
@@ -109,7 +109,8 @@ const MaxSend = 1 << 20
 // State is the state of a member, as another peer sees it.
 type State string
 
-// The states of a member. A member that said goodbye has Left. A member that disappeared is Lost.
+// The states of a member. A member that shut down gracefully has Left. A member that disappeared is
+// Lost.
 const (
 	Alive   State = "alive"
 	Suspect State = "suspect"
@@ -121,7 +122,7 @@ const (
 type Member struct {
 	// ID is a UUID, new for each start of a peer. Without membership, it is name@ip:port.
 	ID string
-	// Name is unique among the live members of a group. Without membership, nobody checks that.
+	// Name is unique among the live members of a group. Without membership, this is not enforced.
 	Name string
 	// Addr is host:port for gossip.
 	Addr string
@@ -152,7 +153,7 @@ const (
 	Suspected Change = "suspected"
 	// Recovered means that a suspected or lost member is alive.
 	Recovered Change = "recovered"
-	// HasLeft means that the member said goodbye.
+	// HasLeft means that the member left gracefully.
 	HasLeft Change = "left"
 	// WasLost means that the member was declared dead.
 	WasLost Change = "lost"

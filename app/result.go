@@ -31,8 +31,9 @@ func (r Record) String() string {
 	return strings.Join(parts, ",")
 }
 
-// NoEffect marks the error of a command that certainly changed nothing, such as a refused write. The
-// invariant "linearizable" ignores such a command. Any other failed command may have taken effect.
+// NoEffect marks the error of a command that certainly changed nothing, such as a rejected write.
+// The invariant "linearizable" ignores such a command. Any other failed command may have taken
+// effect.
 //
 // The mark stays when the error is wrapped. If an error wraps several errors, each of them needs the
 // mark. NoEffect returns nil if err is nil.

@@ -10,7 +10,7 @@ import (
 
 var errNoLeader = errors.New("there is no leader")
 
-// A write is refused before it is sent anywhere, so it certainly changed nothing.
+// A write is rejected before it is sent anywhere, so it certainly changed nothing.
 func ExampleNoEffect() {
 	set := app.Spec{
 		Name: "kv set", Summary: "set a key",

@@ -14,14 +14,15 @@ type Ruler interface {
 	Rules() map[string]Rule
 }
 
-// Rule is a statement about several peers together. NewRule makes one with typed states.
+// Rule is a predicate over the states of several peers. NewRule makes one with typed states.
 type Rule struct {
 	// Command is the line that each peer answers with its state. It must change nothing, and must not
 	// ask other peers.
 	Command string
 	// Check gets the JSON result of each peer, by name, and returns what is wrong with them. It must depend
-	// on nothing else. Peers that are dead or frozen, or at which the command fails, are left out. If the
-	// command still fails at the end, so does the rule: a peer that takes no part should say so in its result.
+	// on nothing else. Peers that are down or frozen, or at which the command fails, are omitted.
+	// If the command still fails at the end, so does the rule: a peer that takes no part should say
+	// so in its result.
 	Check func(states map[string]json.RawMessage) error
 }
 

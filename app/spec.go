@@ -17,7 +17,7 @@ type Spec struct {
 	Name string
 	// Aliases are other names, with one or two words.
 	Aliases []string
-	// OldNames work like Aliases, but help and completion leave them out.
+	// OldNames work like Aliases, but help and completion omit them.
 	OldNames []string
 	// Group is the heading in help. The default is the first word of Name.
 	Group string
@@ -37,7 +37,7 @@ type Spec struct {
 	Flags []Flag
 	// Local commands use the user's terminal or files. Remote callers and suites cannot run them.
 	Local bool
-	// Run runs the command. It returns when ctx ends. It writes progress to env.Out, never to
+	// Run runs the command. It returns when ctx is done. It writes progress to env.Out, never to
 	// os.Stdout. The result is nil, a string, a number, a bool, a Table, a Record or a List.
 	Run func(ctx context.Context, env *Env, args Args) (any, error)
 
@@ -180,7 +180,7 @@ func (a Args) Duration(name string) time.Duration {
 	return d
 }
 
-// ParseDuration is like time.ParseDuration, but refuses negative values and allows blanks, as in
+// ParseDuration is like time.ParseDuration, but rejects negative values and allows spaces, as in
 // "5 s". A number without a unit is in seconds.
 func ParseDuration(s string) (time.Duration, error) {
 	d, err := quantity.Duration(s)

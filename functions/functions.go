@@ -33,8 +33,8 @@ const (
 	EnvOperatorToken = "PEERLAB_OPERATOR_TOKEN" //nolint:gosec // the name of a variable; operators must send its value
 )
 
-// MemoryStore is a value of EnvStore for a first try. A deployed function refuses it, because each
-// instance would have its own rosters, and lose them when it ends.
+// MemoryStore is a value of EnvStore for a first try. A deployed function rejects it, because each
+// instance would have its own rosters, and lose them when it exits.
 const MemoryStore = "memory:"
 
 // envService is a variable that Google sets in every deployed function.

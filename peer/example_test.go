@@ -44,7 +44,7 @@ func ExampleStart() {
 	// <nil>
 }
 
-// A service ends when its peer is no longer in the group.
+// A service exits when its peer is no longer in the group.
 func ExamplePeer() {
 	p, err := peer.Start(context.Background(), peer.Config{Name: "alice"})
 	if err != nil {
@@ -141,7 +141,7 @@ func ExamplePeer_Reload() {
 	}
 }
 
-// Close says goodbye to the group. A second call does nothing.
+// Close leaves the group gracefully. A second call does nothing.
 func ExamplePeer_Close() {
 	p, err := peer.Start(context.Background(), peer.Config{Name: "alice"})
 	if err != nil {

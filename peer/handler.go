@@ -6,7 +6,7 @@ import (
 	"net/http"
 )
 
-// Handler answers three paths. Mount it in your own server.
+// Handler serves three paths. Mount it in your own server.
 //
 //	/metrics   in the text format of Prometheus
 //	/healthz   fails if the peer is not in its group

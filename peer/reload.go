@@ -7,7 +7,7 @@ package peer
 // If the tokens or the certificates cannot be read, Reload returns an error, and the old ones of
 // that kind stay in use.
 //
-// A peer sends the first token in its file and accepts all. So a group changes its token in three
+// A peer sends the first token in its file and accepts all. So a group rotates its token in three
 // steps: append the new token, move it to the first line, and remove the old one. Call Reload at all
 // members after each step. A new CA takes the same steps in Config.TLSCA, and the second step also
 // replaces the certificates.
