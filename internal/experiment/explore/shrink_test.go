@@ -306,7 +306,7 @@ func TestShrinkWithinLimits(t *testing.T) {
 		return run, err
 	}
 	s := onlyGroup(t, cfg).Shrunk
-	if file := string(s.File); len(s.Faults) != 2 || !strings.Contains(file, "faults  recovery 1s at most 1 down for 20s &\n") {
+	if file := string(s.File); len(s.Faults) != 2 || !strings.Contains(file, "faults  at most 1 down recovery 1s for 20s &\n") {
 		t.Errorf("want the limits, and the kills of alice and bob in:\n%s", file)
 	}
 	read(t, "found.lab", string(s.File))

@@ -151,7 +151,7 @@ func (m *machine) command(c crew.Command) (cmd *exec.Cmd, err error) {
 		cmd, err = m.job.Itself(c.Args...)
 	} else if c.File, err = proctree.Locate(cmp.Or(m.built[c.File], c.File)); err == nil {
 		cmd = proctree.Command(c.File, c.Args...)
-		cmd.Dir = m.dir()
+		cmd.Dir, c.Env = m.dir(), proctree.Unbuffered(c.Env)
 	}
 	if err == nil {
 		cmd.Env = append(cmd.Environ(), c.Env...)

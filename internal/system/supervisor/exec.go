@@ -139,7 +139,7 @@ func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 		return nil, err
 	}
 	cmd := proctree.Command(file, line[1:]...)
-	cmd.Dir, cmd.Env = folder, env
+	cmd.Dir, cmd.Env = folder, proctree.Unbuffered(env)
 	return cmd, m.makeFolder()
 }
 
