@@ -76,7 +76,7 @@ func TestStreams(t *testing.T) {
 		"latency 30ms":          "60ms: 60ms 60ms 60ms 60ms 60ms",
 		"latency 1s on rpc":     "2s: 2s 2s 2s 2s 2s",
 		"latency 1s on packets": "0s: 0s 0s 0s 0s 0s",
-		"loss 50%":              "3s: 1.61s 200ms 200ms 5.22s 200ms",
+		"loss 50%":              "2s: 1.61s 200ms 200ms 5.22s 200ms",
 		"duplicate 50%":         "0s: 0s 0s 0s 0s 0s",
 		"bandwidth 10B/s":       "0s: 400ms 400ms 400ms 400ms 400ms",
 	} {

@@ -91,7 +91,7 @@ func isAmbiguous(word, src string) bool {
 	unchecked := strings.HasPrefix(src, "c = ") || strings.Contains(src, "$COORDINATOR")
 	old := slices.Contains(asOldAsProgram, word) && (unchecked || strings.HasPrefix(src, "program "))
 	typo := unchecked && phrase.Nearest(word, slices.Concat(words.Reserved, asOldAsProgram)) != ""
-	return !strings.Contains(src, "peers NAME") && (old || typo)
+	return !strings.Contains(src, "peers NAME") && (old || typo || unchecked && word == "metrics") // that is a command, too
 }
 
 // TestWordsTakeNoNames checks that a suite means the same with any word of the language as with a
