@@ -46,7 +46,7 @@ func (t Comparison) Compare(got string) (bool, error) {
 
 // isID reports whether a text only happens to parse as a number, as 007, 0e12 and inf do.
 func isID(text string) bool {
-	return len(text) > 1 && (text[0] == '0' && strings.Contains("0123456789eEx", text[1:2]) || text[0] > '9')
+	return len(text) > 1 && (text[0] == '0' && strings.ContainsAny(text[1:2], "0123456789eEx") || text[0] > '9')
 }
 
 // Holds is false for a value that cannot be compared.
