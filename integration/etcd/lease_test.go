@@ -27,6 +27,7 @@ func TestLeasesAreSweptOnce(t *testing.T) {
 	var two [2]*bootstrap.Service
 	for i := range two {
 		two[i] = bootstrap.NewService(open(t, cfg), bootstrap.Options{Emit: events.add})
+		two[i].Start() // a later start would renew the leases, and a renewal has no event
 		t.Cleanup(func() { _ = two[i].Close() })
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -42,9 +43,6 @@ func TestLeasesAreSweptOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-	}
-	for _, svc := range two {
-		svc.Start()
 	}
 	store := open(t, cfg)
 	final := make(map[string]uint64)
