@@ -26,7 +26,7 @@ func newServe(std cmdline.Stdio) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "show past runs in a browser",
-		Long: "Shows the runs in the directory \"store\", with their verdicts and files, until Ctrl-C. A host that other\n" +
+		Long: "Shows the runs in the directory \"store\", with verdicts and files, until Ctrl-C. A host that other\n" +
 			"machines can reach needs TLS and a token, or --insecure.",
 		Example:     "  peerlab maelstrom serve\n  peerlab maelstrom serve --port 8081",
 		Args:        cmdline.Operands(0, 0),
