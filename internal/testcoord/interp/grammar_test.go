@@ -70,7 +70,7 @@ func TestFaultsEndByThemselves(t *testing.T) {
 
 func TestLaterKillOutlastsATimedOne(t *testing.T) {
 	t.Parallel()
-	r := runSeed(t, 1, "peers alice bob\nlab kill alice for 5s\nlab restart alice\nlab kill alice\nlab sleep 9s")
+	r := runSeed(t, 1, "peers alice bob\nlab kill alice for 5s\nlab sleep 1s\nlab restart alice\nlab kill alice\nlab sleep 9s")
 	if got := lives(r, "alice"); len(got) != 2 {
 		t.Errorf("got the processes %q, want two", got)
 	}
