@@ -36,6 +36,7 @@ import (
 // tag, or its own in lower case. Durations, bytes and other values with a String method become text.
 // The result is read after fn has returned, so return a copy of data that a lock guards.
 //
+// Help shows an invented example. To replace it, set the spec's Example.
 // If fn does not fit usage, the peer does not start, and reports [Spec.Err].
 func Func(usage, summary string, fn any) Spec {
 	name, params := parseUsage(usage)
@@ -155,6 +156,8 @@ func checkResults(signature reflect.Type) error {
 		switch t := signature.Out(i); {
 		case !isData(t):
 			return fmt.Errorf("a result of type %s cannot be shown", t)
+		case hidesAllFields(t):
+			return fmt.Errorf("a result of type %s would always look empty; export its fields", t)
 		case t == errorType && i < signature.NumOut()-1:
 			return errors.New("the error must be the last result")
 		}

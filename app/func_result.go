@@ -32,6 +32,8 @@ func resultOf(values []reflect.Value) (any, error) {
 		return nil, c.err
 	case len(results) > 1:
 		return results, nil
+	case results[0] == nil: // checks must see this answer, which differs from no result
+		return rawJSON{json.RawMessage("null")}, nil
 	}
 	if rows, ok := results[0].(List); ok {
 		return asTable(rows, reflect.TypeOf(values[0].Interface())), nil
@@ -223,4 +225,15 @@ func fieldsOf(t reflect.Type) (fields []reflect.StructField) {
 		}
 	}
 	return fields
+}
+
+// hidesAllFields reports whether t is a struct, or a collection of structs, with neither a field nor a
+// method that could show its value.
+func hidesAllFields(t reflect.Type) bool {
+	t = withoutPointers(t)
+	hasMethods := func() bool { return reflect.PointerTo(t).NumMethod() > 0 }
+	if slices.Contains([]reflect.Kind{reflect.Slice, reflect.Array, reflect.Map}, t.Kind()) && !hasMethods() {
+		t = withoutPointers(t.Elem())
+	}
+	return t.Kind() == reflect.Struct && t.NumField() > 0 && len(fieldsOf(t)) == 0 && !hasMethods()
 }

@@ -98,6 +98,7 @@ func TestFunc(t *testing.T) {
 		{"f N", strconv.Atoi, "f x", `error: strconv.Atoi`},
 		{"f", func() []contact { return []contact{{Month: 5}} }, "f", `[{"member":"","service":"","rtt":"0s","month":"May"}]`},
 		{"f", func() []*link { return []*link{nil} }, "f", `[{"name":null,"successor":null}]`},
+		{"f", func() *string { return nil }, "f", `null`},
 		{"f", func() *link { return ring }, "f", `{"name":"a","successor":"(cycle)"}`},
 		{"f", func() any { return nested }, "f", `{"self":"(cycle)"}`},
 		{"f", func() app.Record { return app.Record{{Name: "m", Value: nested}} }, "f", `{"m":{"self":"(cycle)"}}`},
@@ -110,6 +111,7 @@ func TestFunc(t *testing.T) {
 		{"f A B C", strings.Repeat, "", `start: command "f": strings.Repeat: it is a func(string, int) string, but`},
 		{"f R", io.ReadAll, "", `start: command "f": io.ReadAll: R: a value of type io.Reader cannot be typed`},
 		{"f D", time.After, "", `start: command "f": time.After: a result of type <-chan time.Time cannot be shown`},
+		{"f", func() []struct{ term int } { return nil }, "", `start: command "f": `},
 		{"f", 7, "", `start: command "f": got int`},
 	} {
 		if got := execute(t, tt.line, app.Func(tt.usage, "test", tt.fn)); !strings.HasPrefix(got, tt.want) {

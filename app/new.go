@@ -22,6 +22,7 @@ import (
 // T may implement [Receiver], [Observer], [Watcher], [Meter], [Ruler], [Modeler], [Registrar] and
 // [MessageLogger]. Metrics, Rules, Model and Register are called on a zero value before the start, so
 // T must then be a concrete type. Register is called again on each value that starts.
+// The counters of each value must start at 0: the peer adds those of the earlier values.
 func New[T any](name string, start func(ctx context.Context, peer Peer) (T, error), commands ...Spec) func() App {
 	of := reflect.TypeFor[T]()
 	startValue := func(ctx context.Context, peer Peer) (reflect.Value, error) {
@@ -29,12 +30,16 @@ func New[T any](name string, start func(ctx context.Context, peer Peer) (T, erro
 		return reflect.ValueOf(&value).Elem(), err
 	}
 	commands = slices.Clone(commands)
+	funcs := map[string]bool{}
 	for i, c := range commands {
+		funcs[c.Name] = c.fn != nil
 		if f := c.fn; f != nil && f.err == nil && f.receiver != nil && of.AssignableTo(f.receiver) {
 			commands[i].fn = nil // Spec.Err has nothing left to report
 		}
 	}
-	return func() App { return withMarks(&managed{name: name, of: of, start: startValue, commands: commands}) }
+	return func() App {
+		return withMarks(&managed{name: name, of: of, start: startValue, commands: commands, funcs: funcs})
+	}
 }
 
 // managed is the App of New.
@@ -43,9 +48,12 @@ type managed struct {
 	of       reflect.Type
 	start    func(context.Context, Peer) (reflect.Value, error)
 	commands []Spec
+	funcs    map[string]bool // the commands that Func or Methods has made
 
 	mu      sync.Mutex
 	current *instance // guarded by mu; nil while the application is stopped
+	metered *instance // guarded by mu; like current, but it stays until keepCounters
+	counted []Sample  // guarded by mu; the counters of the values that have stopped
 }
 
 // instance is an application from one Start to its Stop.
@@ -95,6 +103,7 @@ func (m *managed) Stop(ctx context.Context) error {
 	}()
 	select {
 	case <-idle:
+		m.keepCounters(i.measure())
 		return i.close(ctx)
 	case <-ctx.Done():
 		return errors.Join(fmt.Errorf("wait for running commands: %w", context.Cause(ctx)), i.close(ctx))
@@ -117,6 +126,9 @@ func (m *managed) swap(next *instance) (previous *instance) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	previous, m.current = m.current, next
+	if next != nil {
+		m.metered = next
+	}
 	return previous
 }
 

@@ -2,8 +2,10 @@ package app
 
 import (
 	"context"
+	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -71,8 +73,32 @@ func (m *managed) Changed(e Entry) {
 	}
 }
 
+// Measure may return a counter several times. The peer adds them up.
 func (m *managed) Measure() []Sample {
-	if value, ok := m.running().(Meter); ok {
+	m.mu.Lock()
+	metered, counted := m.metered, m.counted
+	m.mu.Unlock()
+	return slices.Concat(counted, metered.measure())
+}
+
+// keepCounters takes the last samples of a value that stops, because a counter must not fall.
+func (m *managed) keepCounters(last []Sample) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.metered = nil
+	for _, sample := range last {
+		if strings.HasSuffix(sample.Name, "_total") {
+			m.counted = append(m.counted, sample)
+		}
+	}
+}
+
+// measure accepts a nil instance.
+func (i *instance) measure() []Sample {
+	if i == nil {
+		return nil
+	}
+	if value, ok := i.value.Interface().(Meter); ok {
 		return value.Measure()
 	}
 	return nil
@@ -93,10 +119,32 @@ func (m *managed) Rules() map[string]Rule {
 }
 
 func (m *managed) Model() map[string]Model {
-	if value, ok := m.zero().(Modeler); ok {
-		return value.Model()
+	value, ok := m.zero().(Modeler)
+	if !ok {
+		return nil
 	}
-	return nil
+	models := maps.Clone(value.Model())
+	for name, model := range models {
+		if m.funcs[name] && model != nil {
+			models[name] = withFuncResults(model)
+		}
+	}
+	return models
+}
+
+// withFuncResults converts the results of a model like those of a Func, so that equal values compare equal.
+func withFuncResults(model Model) Model {
+	return func(state any, args Args) (next, result any) {
+		next, result = model(state, args)
+		if result == nil {
+			return next, nil
+		}
+		result, err := resultOf([]reflect.Value{reflect.ValueOf(result)})
+		if err != nil {
+			panic(err) // the invariant reports it
+		}
+		return next, result
+	}
 }
 
 // services collects the gRPC services of a value, by name.

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -75,6 +76,47 @@ func TestServicesAnswerWhileTheValueRuns(t *testing.T) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 		_ = a.Start(t.Context(), nil)
+	}
+}
+
+// store has counted one error, and always has the same item.
+type store struct{}
+
+func (store) get() link             { return link{Name: "a"} }
+func (store) Metrics() []app.Metric { return []app.Metric{{Name: "errors_total"}, {Name: "items"}} }
+
+func (store) Measure() []app.Sample {
+	return []app.Sample{{Name: "errors_total", Value: 1}, {Name: "items", Value: 1}}
+}
+
+func (s store) Model() map[string]app.Model {
+	return map[string]app.Model{"get": func(any, app.Args) (any, any) { return nil, s.get() }}
+}
+
+func startStore(t *testing.T) app.App {
+	t.Helper()
+	start := func(context.Context, app.Peer) (store, error) { return store{}, nil }
+	a := app.New("store", start, app.Func("get", "get", store.get))()
+	if err := a.Start(t.Context(), nil); err != nil {
+		t.Fatal(err)
+	}
+	return a
+}
+
+func TestCountersOutliveAStop(t *testing.T) {
+	a := startStore(t)
+	err := a.Stop(t.Context())
+	if got, want := fmt.Sprint(a.(app.Meter).Measure()), "[{errors_total [] 1}]"; err != nil || got != want {
+		t.Errorf("got %s and error %v, want %s", got, err, want)
+	}
+}
+
+func TestAModelEncodesResultsLikeItsFunc(t *testing.T) {
+	a := startStore(t)
+	_, result := a.(app.Modeler).Model()["get"](nil, app.Args{})
+	got, err := command.JSON(result)
+	if want := execute(t, "get", a.Commands()...); err != nil || got != want {
+		t.Errorf("got %s and error %v, want %s", got, err, want)
 	}
 }
 

@@ -22,8 +22,8 @@ func main() { peerlab.Main(newGossipsub) }
 
 var newGossipsub = app.New("gossipsub", start,
 	app.Func("gossipsub address", "print the address of this host", (*node).address),
-	app.Func("gossipsub dial ADDRESS", "connect to a host", (*node).dial),
 	app.Func("gossipsub count", "count the neighbours in the topic", (*node).count),
+	app.Func("gossipsub dial ADDRESS", "connect to a host", (*node).dial),
 	app.Func("gossipsub publish SIZE", "publish a message of so many bytes", (*node).publish),
 )
 
