@@ -138,7 +138,7 @@ func reason(err error, addr string) string {
 	// written when the connection closed.
 	closed := []string{"EOF", "broken pipe", "connection reset by peer"}
 	if slices.ContainsFunc(closed, func(end string) bool { return strings.HasSuffix(text, end) }) {
-		return "it closed the connection; does it run an earlier version of peerlab? This is " + thisVersion()
+		return "it closed the connection; does it have the profile none, or does it run an earlier version of peerlab? This is " + thisVersion()
 	}
 	// A peer that refuses this peer says why. Another program at the address may send any text, so
 	// only printable characters are kept.

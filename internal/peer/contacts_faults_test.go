@@ -68,7 +68,8 @@ func TestPeersWaitAtTheRateLimit(t *testing.T) {
 		l.stopService()
 		l.limits.MaxRate = 1
 		l.startService()
-		alice, began := l.peer("alice"), time.Now()
+		impatient := func(c *Config, _ *Deps) { c.BootstrapTimeout = 100 * time.Millisecond }
+		alice, began := l.peer("alice", impatient), time.Now()
 		for range 5 {
 			do("init", alice)
 			do("member shutdown", alice)

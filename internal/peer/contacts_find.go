@@ -100,7 +100,12 @@ func (p *Peer) meetListed(ctx context.Context) {
 			asking.Go(func() { found[i], _ = p.whoIsAt(ctx, addr) }) // a peer may not have started yet
 		}
 		asking.Wait()
-		found = slices.DeleteFunc(found, func(m app.Member) bool { return m.ID == "" })
+		for _, m := range found {
+			if m.Name == p.Name() && !m.Self {
+				p.warnOfNamesake(m.ID)
+			}
+		}
+		found = slices.DeleteFunc(found, func(m app.Member) bool { return m.ID == "" || m.Name == p.Name() })
 		if len(found) > 0 {
 			break
 		}
