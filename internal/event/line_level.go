@@ -19,9 +19,9 @@ var levels = map[string]string{
 // Parts of levelPlaces.
 const (
 	levelName = `(TRC|TRACE|DBG|DEBUG?|INFO?|WRN|WARN|WARNING|ERR|ERROR?|SEVERE|` +
-		`FTL|FATAL?|PNC|PANIC|CRIT|CRITICAL|ALERT|EMERG)`
+		`FTL|FATAL?|PNC|PANIC|CRIT|CRITICAL|ALERT|EMERG|EXCEPTION|DPANIC)`
 	// lineHead matches the time, the thread and the logger at the start of a line.
-	lineHead = `^(?:[-\d/:.,+TZ \t\[\]|]|\[[^\]]*\]|- \S+ -|,\d{3} [a-z_][\w.]* |UTC|\d[AP]M|[A-Z][a-z]{2} +\d)*?`
+	lineHead = `^(?:[-\d/:.,+TZ \t\[\]|]|\[[^\]]*\]|- \S+ -|,\d{3} [a-z_][\w.]* |UTC|<nil>|\d[AP]M|[A-Z][a-z]{2} +\d)*?`
 )
 
 var (
@@ -50,6 +50,11 @@ func LevelNamed(word string) string { return levels[strings.ToLower(word)] }
 func LevelOf(line string) (level, text string) {
 	if m := ownStart.FindStringSubmatch(line); len(m) > 1 && LevelNamed(m[1]) != "" {
 		return LevelNamed(m[1]), line[len(m[0]):]
+	}
+	if strings.HasPrefix(line, "{") { // the patterns would also find a level in a nested object or a message
+		if level := LevelIn(scanLine(line, true)); level != "" {
+			return level, line
+		}
 	}
 	for _, place := range levelPlaces() {
 		if m := place.FindStringSubmatch(line); m != nil {

@@ -106,9 +106,16 @@ func TestLostAnswerImprovesNothing(t *testing.T) {
 
 func TestRoundTripBeginsAtTheAsker(t *testing.T) {
 	t.Parallel()
-	got := durations(Scope{Peers: []string{"a"}, Chosen: true}, marksOf("a:0:ping b:2000:pong"), marksOf("b:10:ping a:2010:pong"))
-	if got.Max != record.Number(2010*ms) {
-		t.Errorf("got %s, want 2.01s", got)
+	for _, tt := range []struct{ starts, ends, want string }{
+		{"a:0:ping b:2000:pong", "b:10:ping a:2010:pong", "a 2.01s"},
+		{"a:0:ping c:10:x b:2000:y", "a:20:x a:2010:y", "a 20ms, a 2.01s"},
+		{"b:0:x a:100:hi b:2100:y", "a:10:x b:110:hi a:2110:y", "a 10ms, a 10ms"}, // x is no reply
+		{"a:0:hi b:10:x b:100:y", "b:5:hi a:20:x a:2110:y", "a 10ms, a 2.01s"},    // nor is y
+	} {
+		got := durations(Scope{Peers: []string{"a"}, Chosen: true}, marksOf(tt.starts), marksOf(tt.ends))
+		if valuesOf(got) != tt.want {
+			t.Errorf("%s: got %s, want %s", tt.starts, valuesOf(got), tt.want)
+		}
 	}
 }
 

@@ -18,24 +18,23 @@ type Requests struct {
 
 const withoutEnd = "starts without an end"
 
+// requestOf is the same for a start and its retries. A new process may use an ID again.
+func requestOf(start Mark) Mark { return Mark{Peer: start.Peer, Text: start.Text, Life: start.Life} }
+
 // unanswered returns the first start of each request that has no duration.
 func (p *pairing) unanswered() (open []Mark) {
-	keyOf := func(peer, id string) keyAt {
-		if p.crosses {
-			peer = ""
+	arrived := map[string]bool{} // the IDs that have ended at any peer
+	if p.crosses {
+		for request := range p.ended {
+			arrived[request.Text] = true
 		}
-		return keyAt{peer, id}
-	}
-	ended := make(map[keyAt]time.Duration, len(p.samples)) // the latest end
-	for _, s := range p.samples {
-		key := keyOf(s.Peer, s.Key)
-		ended[key] = max(ended[key], s.To)
 	}
 	chosen, seen := setOf(p.Peers), map[Mark]bool{}
 	for _, start := range withText(since(p.starts, p.Since)) {
-		request := Mark{Peer: start.Peer, Text: start.Text, Life: start.Life}
-		to, has := ended[keyOf(start.Peer, start.Text)]
-		if answered := has && (p.crosses || start.At <= to+record.Skew); !answered && (p.crosses || chosen[start.Peer]) && !seen[request] {
+		request := requestOf(start)
+		to, has := p.ended[request]
+		answered := arrived[start.Text] || has && start.At <= to+record.Skew
+		if !answered && (p.crosses || chosen[start.Peer]) && !seen[request] {
 			open, seen[request] = append(open, start), true
 		}
 	}

@@ -17,7 +17,7 @@ var (
 		"min":    func(m record.Measure) record.Number { return m.Min },
 		"median": func(m record.Measure) record.Number { return m.P50 },
 		"max":    func(m record.Measure) record.Number { return m.Max },
-		"count":  func(m record.Measure) record.Number { return record.Number(m.Count) },
+		"count":  func(m record.Measure) record.Number { return record.Number(m.Count - m.Missed) },
 		"sum":    func(m record.Measure) record.Number { return m.Mean * record.Number(m.Count) },
 		"stddev": deviation,
 	}

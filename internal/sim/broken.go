@@ -24,6 +24,11 @@ func (e *BrokenError) Error() string {
 	return strings.TrimSuffix(fmt.Sprintf("the simulation broke, with seed %d: %s\n%s", e.Seed, e.Why, e.Stacks), "\n")
 }
 
+// Crashed reports whether the program has caused the failure, and not perhaps the machine.
+func (e *BrokenError) Crashed() bool {
+	return e.Why == dataRace || panicLine.MatchString(e.Why) && !strings.Contains(e.Why, "out of memory")
+}
+
 // Kind returns the kind of the failure, in a run with these peers.
 func (e *BrokenError) Kind(peers []string) record.FailureKind {
 	if e.Why == dataRace {

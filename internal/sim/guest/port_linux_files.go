@@ -16,15 +16,22 @@ import (
 // needsKernel matches code that may build for a machine, and still fail there. Any library may make system calls.
 var needsKernel = regexp.MustCompile(`"(syscall|unsafe|os/exec|[\w-]+\.[\w.-]+/[^" ]+)"|"/(proc|sys|dev)\b`)
 
-// filesFor returns the files of a package that only one of two systems has.
-func (p *port) filesFor(k *pkg, system, other string) []string {
+// filesFor returns the files of a package that only one of two systems has, on one architecture.
+func (p *port) filesFor(k *pkg, system, other, arch string) []string {
 	has := func(system, name string) bool {
 		c := build.Default
-		c.GOOS, c.GOARCH, c.CgoEnabled, c.BuildTags = system, "wasm", false, strings.Split(p.Tags, ",")
+		c.GOOS, c.GOARCH, c.CgoEnabled, c.BuildTags = system, arch, false, strings.Split(p.Tags, ",")
 		ok, _ := c.MatchFile(k.Dir, name) // the build reports what it cannot read
 		return ok
 	}
 	return slices.DeleteFunc(k.allFiles(), func(name string) bool { return has(other, name) || !has(system, name) })
+}
+
+// linuxFiles returns the files of a package that only Linux has. ofOneCPU is set if they depend on the architecture.
+func (p *port) linuxFiles(k *pkg) (files []string, ofOneCPU bool) {
+	files = p.filesFor(k, "linux", "wasip1", "wasm")
+	differs := func(arch string) bool { return !slices.Equal(files, p.filesFor(k, "linux", "wasip1", arch)) }
+	return files, differs("amd64") || differs("arm64")
 }
 
 // unported returns the packages that lack files for Linux. It leaves out those of peerlab, and what they import.
@@ -36,8 +43,10 @@ func (p *port) unported() (all []*pkg) {
 			for _, path := range k.Imports {
 				ours[path] = true
 			}
-		case k.Module != nil && !p.ported[k] && len(p.filesFor(k, "linux", "wasip1")) > 0:
-			all = append(all, k)
+		case k.Module != nil && !p.ported[k]:
+			if files, ofOneCPU := p.linuxFiles(k); len(files) > 0 || ofOneCPU {
+				all = append(all, k)
+			}
 		}
 	}
 	return all
@@ -50,7 +59,8 @@ func (p *port) preferLinux() error {
 			text, _ := os.ReadFile(filepath.Join(k.Dir, name))
 			return needsKernel.Match(text)
 		}
-		if k.own() && len(p.filesFor(k, "wasip1", "plan9")) == 0 && !slices.ContainsFunc(p.filesFor(k, "linux", "wasip1"), special) {
+		files, ofOneCPU := p.linuxFiles(k)
+		if k.own() && !ofOneCPU && len(p.filesFor(k, "wasip1", "plan9", "wasm")) == 0 && !slices.ContainsFunc(files, special) {
 			if _, err := p.useLinux(k); err != nil {
 				return err
 			}

@@ -64,6 +64,19 @@ func TestPort(t *testing.T) {
 	}
 }
 
+func TestPortPrefersLinux(t *testing.T) {
+	t.Parallel()
+	wasm, err := BuildNear(t.Context(), newModule(t, map[string]string{
+		"go.mod":     "module " + tiny + "\n\ngo 1.24\n",
+		"main.go":    "package main\n\nfunc main() { println(text) }\n",
+		"a_linux.go": "package main\n\nconst text = \"as in production\"\n",
+		"a_other.go": "//go:build !linux\n\npackage main\n\nconst text = \"a fallback\"\n",
+	}))
+	if err != nil || !bytes.Contains(wasm, []byte("as in production")) {
+		t.Errorf("the program lacks its file for Linux (error %v)", err)
+	}
+}
+
 // TestPortTests builds the tests of a package that has to be ported itself, and checks the error for tests
 // that do not compile.
 func TestPortTests(t *testing.T) {

@@ -59,7 +59,7 @@ func (c *Crew) end(i *instance, why string) error {
 	// Many servers end with an error after SIGTERM, and some log "fatal error: …".
 	// So the exit status must also be that of a panic.
 	if kind := c.panicOf(i); kind != "" && panicStatus().MatchString(i.exitStatus()) {
-		c.warn(record.Tolerated.At([]string{i.peer.Name}, "%s crashed after SIGTERM (%s)", i.peer.Name, kind).About("stop"))
+		c.warn(record.Tolerated.At([]string{i.peer.Name}, "%s crashed after SIGTERM (%s); see its log", i.peer.Name, kind).About("stop"))
 	}
 	return nil
 }
@@ -218,12 +218,12 @@ func (c *Crew) warnOfMissed(p *peer) {
 	at := []string{p.Name}
 	switch {
 	case p.dropped > 0:
-		c.warn(record.Incomplete.At(at, "%s logged %d more events than the %d that are kept", p.Name, p.dropped, p.counted()))
+		c.warn(record.Incomplete.At(at, "%s logged %d more events than the %d that are kept; raise --keep-events", p.Name, p.dropped, p.counted()))
 	case p.ofLines.asked.refused > 0:
 		c.warn(record.Incomplete.At(at, "the log lines of %s named %d more events than are kept; --keep-events keeps more",
 			p.Name, p.ofLines.asked.refused))
 	default:
-		c.warn(record.Incomplete.At(at, "%d events of %s were lost on the way to the coordinator", p.Missed, p.Name))
+		c.warn(record.Incomplete.At(at, "%d events of %s were lost on the way to the coordinator; emit fewer", p.Missed, p.Name))
 	}
 }
 

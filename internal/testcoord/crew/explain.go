@@ -59,7 +59,7 @@ func (c *Crew) problems(peers []string, describe func(n int) (Failure, time.Dura
 	for n, peer := range peers {
 		f, at := describe(n)
 		if more := len(peers) - n - 1; n == FailuresShown && more > 0 {
-			f.Msg += "; " + phrase.Counted(more, "more peer") + " failed, too"
+			f.Msg += "; " + phrase.Counted(more, "more peer") + " failed, too: " + phrase.Ranges(peers[n+1:])
 			c.problem(f, at, peers[n:]...)
 			return
 		}

@@ -45,7 +45,8 @@ func (c *Crew) interrupt(i *instance, phase chaos.Phase, after time.Duration, ho
 	var failure error
 	var paused atomic.Bool
 	if how.Writing { // the goroutine stays where it is until the kill
-		s := Stall{Key: uint64(after) + uint64(c.Number(i.peer.Name)), Length: after + time.Second, Writing: true} //nolint:gosec // any key will do
+		key := uint64(after) + uint64(c.Number(i.peer.Name)) //nolint:gosec // any key will do
+		s := Stall{Key: key, Length: after + time.Second, Writing: true}
 		if end := c.stall(i, s, func(string) { paused.Store(true) }); end != nil {
 			defer end()
 		}

@@ -55,6 +55,8 @@ func TestLevelsOfOtherPrograms(t *testing.T) {
 	t.Parallel()
 	for want, lines := range map[string][]string{
 		"error": {
+			`{"level":50,"time":1,"config":{"level":"info"}}`, `{"event": "bad level: quorum", "level": "error"}`,
+			"<nil> ERR late", "2026-12-30 23:03:27 [exception] late",
 			"CRITICAL:root:a", "2030-01-01 12:00:00,123 - app - ERROR - a", "2030/01/01 12:00:00 [error] 12#12: a",
 			"2030-01-01 12:00:00.123 UTC [12] ERROR:  a", "12:00:00.123 [main] ERROR app.Main - a", "ERRO[0000] a",
 			"Jan 01 12:00:00 ERROR a", "E0102 15:04:05.123456 1 main.go:1] a", "2030-01-01T12:00:00Z\terror\ta",

@@ -28,7 +28,7 @@ func TestManyDeathsAreOneProblem(t *testing.T) {
 			t.Fatalf("got %d problems", len(run.Problems))
 		}
 		last := run.Problems[FailuresShown]
-		if !strings.HasSuffix(last.Text, "died: exit status 1; 79 more peers failed, too") || len(last.Peers) != 80 {
+		if !strings.Contains(last.Text, "died: exit status 1; 79 more peers failed, too: p") || len(last.Peers) != 80 {
 			t.Errorf("the last problem is %q, at %d peers", last.Text, len(last.Peers))
 		}
 	})

@@ -34,7 +34,10 @@ func (t Comparison) Compare(got string) (bool, error) {
 	if t.Op == "~" {
 		return t.Match.MatchString(got), nil
 	}
-	if order, ok := quantity.Compare(got, t.Want); ok && (t.orders() || !t.Exact && !isID(got) && !isID(t.Want)) {
+	if t.loose && !strings.HasSuffix(got, ";") { // a stray semicolon must not make the check pass
+		t.Want = strings.TrimSuffix(t.Want, ";")
+	}
+	if order, ok := t.byValue(got); ok {
 		return Compares(t.Op, order), nil
 	}
 	if t.orders() {
@@ -42,6 +45,20 @@ func (t Comparison) Compare(got string) (bool, error) {
 	}
 	equal := got == t.Want || !t.Exact && got == "null" && t.Want == "[]" // that is how Go encodes a nil slice
 	return t.Op == "=" && equal || t.Op == "!=" && !equal, nil
+}
+
+// byValue compares two quantities. ok is false for texts, and for IDs such as 1_12 and 0e12.
+func (t Comparison) byValue(got string) (order int, ok bool) {
+	order, ok = quantity.Compare(got, t.Want)
+	switch {
+	case t.orders():
+		return order, ok
+	case t.Exact, isID(t.Want), strings.Contains(got, "_"), isID(got) && strings.ContainsAny(got, "eEx"):
+		return 0, false
+	case !ok: // equality is symmetric, as in 50% = 0.5
+		return quantity.Compare(t.Want, got)
+	}
+	return order, true
 }
 
 // isID reports whether a text only happens to parse as a number, as 007, 0e12 and inf do.

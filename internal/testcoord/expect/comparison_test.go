@@ -16,6 +16,11 @@ func TestCompare(t *testing.T) {
 		{"0", "<", "1s", true},
 		{"9007199254740993", "=", "9007199254740992", false},
 		{"9007199254740993", ">", "9007199254740992", true},
+		{"05", "=", "5", true},
+		{"7", "=", "007", false},
+		{"1_12", "=", "11_2", false},
+		{"0e12", "=", "0", false},
+		{"50%", "=", "0.5", true},
 		{"NaN", "<", "5", false},
 		{"NaN", "=", "NaN", true},
 	} {
@@ -41,6 +46,16 @@ func TestCutText(t *testing.T) {
 		test := Comparison{Op: c.op, Want: c.want, Match: regexp.MustCompile(c.want)}
 		if holds, fit := test.judge(got, true); holds != c.holds || fit != c.fit {
 			t.Errorf("%s %q: got %t and the fit %d, want %t and %d", c.op, c.want, holds, fit, c.holds, c.fit)
+		}
+	}
+}
+
+func TestAStraySemicolonMakesNoDifference(t *testing.T) {
+	t.Parallel()
+	test := Comparison{Op: "!=", Want: "3;", loose: true}
+	for got, want := range map[string]bool{"3": false, "3;": false, "4": true, "4;": true} {
+		if test.Holds(got) != want {
+			t.Errorf("%s != 3;: want %t", got, want)
 		}
 	}
 }

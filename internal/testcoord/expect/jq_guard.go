@@ -35,21 +35,39 @@ func guarded(q *gojq.Query) *gojq.Query {
 	})
 	eachNode(q, guardTerm)
 	eachNode(q, guardOperator)
-	eachNode(q, guardRecursion)
+	var defs []*gojq.FuncDef
+	eachNode(q, func(def *gojq.FuncDef) { defs = append(defs, def) })
+	for _, def := range defs {
+		guardRecursion(def)
+	}
 	out, _ := gojq.Parse(guardedDefinitions + ". | _guard_whole") // the tests show that it parses
 	out.Left = q
 	return out
 }
 
 // guardRecursion adds up the values that a recursive function makes, because each level holds on to its own.
+// It moves the function into a wrapper, so that the sum begins anew with each call from outside.
 func guardRecursion(def *gojq.FuncDef) {
 	recursive := false
 	eachNode(def.Body, func(f *gojq.Func) { recursive = recursive || f.Name == def.Name && len(f.Args) == len(def.Args) })
+	if !recursive {
+		return
+	}
+	name := &gojq.Query{Term: &gojq.Term{Type: gojq.TermTypeString, Str: &gojq.String{Str: def.Name}}}
 	eachNode(def.Body, func(f *gojq.Func) {
-		if recursive && f.Name == "_guard_size" {
-			f.Name = "_guard_level"
+		if f.Name == "_guard_size" {
+			f.Name, f.Args = "_guard_level", []*gojq.Query{name}
 		}
 	})
+	inner := *def
+	def.Args = nil
+	var args []*gojq.Query
+	for i := range inner.Args {
+		arg := fmt.Sprint("_guarded_arg", i)
+		def.Args, args = append(def.Args, arg), append(args, call(arg))
+	}
+	def.Body = pipe(call("_guard_enter", name), call(def.Name, args...))
+	def.Body.FuncDefs = []*gojq.FuncDef{&inner}
 }
 
 func guardOperator(q *gojq.Query) {
@@ -111,13 +129,18 @@ func (b *budget) guards() []gojq.CompilerOption {
 			return input
 		})
 	}
+	levels := map[any]int{} // the bytes of each recursive function
 	return []gojq.CompilerOption{
 		guard("_guard_size", 0, func(v any, _ []any) float64 { return float64(ownSize(v)) }),
 		guard("_guard_whole", 0, func(v any, _ []any) float64 { return float64(wholeSize(v, b.room, nil)) }),
 		guard("_guard_keep", 0, func(v any, _ []any) float64 { return float64(b.keep(v)) / keptRooms }),
-		guard("_guard_level", 0, func(v any, _ []any) float64 {
-			b.kept += ownSize(v)
-			return float64(max(ownSize(v), b.kept/keptRooms))
+		guard("_guard_enter", 1, func(_ any, name []any) float64 {
+			delete(levels, name[0])
+			return 0
+		}),
+		guard("_guard_level", 1, func(v any, name []any) float64 {
+			levels[name[0]] += ownSize(v)
+			return float64(max(ownSize(v), levels[name[0]]/keptRooms))
 		}),
 		guard("_guard_index", 0, func(v any, _ []any) float64 { return largestIndex(v) * elementSize }),
 		guard("_guard_repeat", 2, func(_ any, args []any) float64 {

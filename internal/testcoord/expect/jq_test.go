@@ -43,6 +43,7 @@ func TestJQRunsOutOfRoom(t *testing.T) {
 		`"x" * 1e8`, `1e8 * "x"`, `{s: "x"} | .s *= 1e8`, `try ("x" * 1e8) catch 1`,
 		`.[1e7] = 1`, `.a[1e7] |= 1`, `.[1e7] += 1`, `setpath(["a", 1e7]; 1)`,
 		shared + `tojson`, shared + `flatten`, shared + `"\(.)"`,
+		`def f($n): if $n == 0 then . else . + [$n] | f($n - 1) end; [] | f(2000)`,
 		`[limit(1e4; [] | recurse(. + [1]))]`, `("x" * 1000) as $s | [range(1e4)] | map($s + "y")`,
 	} {
 		results := runJQ(t, "("+src+") | length", nil)
@@ -60,7 +61,9 @@ func TestGuardsChangeNoResult(t *testing.T) {
 		`def f: 2; f * f + f`, `def f: 2; .o.n += f`, `def map(f): 1; map(2)`, `def add: 5; add`, `.a | map(. * 2)[1]`,
 		`.a | tojson[1:]`, `@base64 "a\(.s)b"`, `.a | @csv`, `{"k\(.s)": 1}`, `setpath(["a", 5]; 1)`, `del(.a[.o.n])`,
 		`[paths]`, `path(.a[1 + 1])`, `.s | gsub("x"; "y" + "z")`, `try (.s * .s) catch .`, `[.a[] | select(. > 1)]`,
+		`def f($n; g): if $n == 0 then g else f($n - 1; g + $n) end; f(1, 2; .o.n)`, `def f: .[]? | (., f); [path(f)]`,
 		// These make much garbage, or share much, but need little room.
+		`def f($n): if $n == 0 then . else . + [$n] | f($n - 1) end; [range(100) | [] | f(50) | length] | min`,
 		`reduce range(300) as $i ([]; . + [$i]) | length`, `reduce range(300) as $i ([[], 0]; [.[0] + [$i], $i]) | .[1]`,
 		`("x" * 1e4) as $s | [range(1000) | $s] | length`,
 	} {

@@ -8,6 +8,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/quantity"
 	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
@@ -61,9 +62,14 @@ func ReadDurations(env *Env, l words.Line) (*Measure, error) {
 func ReadFieldValues(env *Env, name string, l words.Line) (*Measure, error) {
 	end := findWord(l, 2, valueOptions.Keywords()...)
 	event := joinTests(l.Part(0, end))
+	isField := func(w command.Word) bool { return !hasOperator(w) }
+	if end > 2 && quantity.IsUnit(l.Words[end-1].Text) && !slices.ContainsFunc(event.Words[1:], isField) { // a field such as ms
+		event = joinTests(l.Part(0, end-1))
+		event.Words = append(event.Words, l.Words[end-1])
+	}
 	var fields []command.Word
 	for i := len(event.Words) - 1; i > 0; i-- {
-		if w := event.Words[i]; !hasOperator(w) {
+		if w := event.Words[i]; isField(w) {
 			fields, event.Words = append(fields, w), slices.Delete(event.Words, i, i+1)
 		}
 	}

@@ -12,14 +12,18 @@ import (
 type Extras struct {
 	// Overheard stands for log lines and the fate of sockets, and Traced for traced messages.
 	Overheard, Traced bool
+	// CountsTraced is set if traced messages decide a verdict, and do not only explain it.
+	CountsTraced bool
 }
 
 // extras returns what the predicate needs. Traced messages also explain a failure if it does not count
 // them. A kind in a variable may be any.
 func (e Event) extras() Extras {
+	traced := slices.Contains([]string{"", "sent", "message", "dropped"}, e.Kind)
 	return Extras{
-		Overheard: slices.Contains([]string{"", "log_line", "net_trace"}, e.Kind),
-		Traced:    slices.Contains([]string{"", "sent", "message", "dropped"}, e.Kind),
+		Overheard:    slices.Contains([]string{"", "log_line", "net_trace"}, e.Kind),
+		Traced:       traced,
+		CountsTraced: traced && !e.Logged,
 	}
 }
 
@@ -42,7 +46,9 @@ func (m *Mentions) add(e Event, l words.Line) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	more := e.extras()
-	m.extras = Extras{m.extras.Overheard || more.Overheard, m.extras.Traced || more.Traced}
+	m.extras.Overheard = m.extras.Overheard || more.Overheard
+	m.extras.Traced = m.extras.Traced || more.Traced
+	m.extras.CountsTraced = m.extras.CountsTraced || more.CountsTraced
 	if m.lines == nil {
 		m.lines, m.named, m.asked = map[openTest]string{}, map[naming]bool{}, map[string]bool{}
 	}

@@ -38,7 +38,7 @@ func (r ProbeReader) Condition(l words.Line) (Probe, error) {
 	}
 	test, err := r.readComparison(l.After(at), "answer role = leader", inRules)
 	question, path, errAnswer := r.answer(l.Part(0, at))
-	return answerProbe(question, &test, path), cmp.Or(errAnswer, err)
+	return answerProbe(question, &test, path), cmp.Or(errAnswer, err, checkColumn(path, test, l.After(at+1)))
 }
 
 func (r ProbeReader) predicate(l words.Line) (Probe, error) {

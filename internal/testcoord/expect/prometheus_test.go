@@ -37,6 +37,14 @@ func TestPrometheus(t *testing.T) {
 	}
 }
 
+func TestASumWithInfinityHasNoValue(t *testing.T) {
+	t.Parallel()
+	m := Metric{Name: "links", OfPage: true}
+	if got := m.Read(record.Reply{Output: page + `links{way="up"} +Inf`}); got.HasValue() {
+		t.Errorf("got %v", got.Sum)
+	}
+}
+
 func FuzzPrometheus(f *testing.F) {
 	f.Add(page)
 	f.Fuzz(func(t *testing.T, text string) {

@@ -95,15 +95,16 @@ func (w *Watch) onlyDown() (names []string) {
 // failing returns a gap for the running peers whose command fails in the end. That lets "never" pass.
 func (w *Watch) failing() []record.Gap {
 	var names []string
+	why := ""
 	for _, p := range w.peers {
 		if p.answer != nil && p.answer.Err != "" && !p.over && !p.Status.Away && fitOf(p) != Unfit {
-			names = append(names, p.Name)
+			names, why = append(names, p.Name), p.answer.Err
 		}
 	}
 	if len(names) == 0 {
 		return nil
 	}
-	return []record.Gap{record.Silent.At(names, "there is no value at %s in the end; run the command there to see its error", list(names))}
+	return []record.Gap{record.Silent.At(names, "there is no value at %s in the end; fix this error: %s", list(names), why)}
 }
 
 // basis names the peers on which "never" or "always" rests little. It is "" without any.

@@ -136,6 +136,13 @@ func (c *claims) want(name string) (take func(context.Context) (release func(), 
 	}, waits
 }
 
+// reserve makes further steps wait for a peer. It does not wait for those that use it, because they may be
+// waiting for that peer.
+func (c *claims) reserve(name string) (release func()) {
+	c.do(func() { c.wanted[name]++ })
+	return func() { c.do(func() { c.wanted[name]-- }) }
+}
+
 // free reports whether no fault has a peer, or waits for it.
 func (c *claims) free(name string) bool {
 	c.mu.Lock()

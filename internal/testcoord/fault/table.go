@@ -55,8 +55,7 @@ type Crew interface {
 // Config configures a Table.
 type Config struct {
 	Book *record.Book
-	// Seed returns the seed of the run.
-	Seed func() uint64
+	Seed uint64
 	// Routed are the peers that have a router.
 	Routed []string
 	// Bootstrap stops or starts the bootstrap service.
@@ -151,6 +150,7 @@ func (t *Table) restore(name string, after *chaos.Fault) (err error) {
 	case after.Kind == chaos.Freeze && runs && !t.crew.Awake(name):
 		err = t.crew.Resume(t.open, name, 0)
 	case after.Kind != chaos.Freeze && !runs:
+		defer t.claims.reserve(name)()
 		err = cmp.Or(t.crew.Revive(t.open, name, 0), t.restoreClock(t.open, name))
 	}
 	if err != nil && t.open.Err() == nil {
@@ -160,8 +160,8 @@ func (t *Table) restore(name string, after *chaos.Fault) (err error) {
 	return err
 }
 
-// KeepDown cancels the return of peers from earlier faults of the suite.
-func (t *Table) KeepDown(names []string) {
+// CancelRestore cancels the return of peers from earlier faults of the suite.
+func (t *Table) CancelRestore(names []string) {
 	for _, name := range names {
 		t.latest.Delete(name)
 	}

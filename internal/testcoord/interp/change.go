@@ -13,11 +13,13 @@ import (
 func (f *flow) runChange(ctx context.Context, a *suite.Change) error {
 	switch a.Verb.V {
 	case "stop":
-		f.coord.faults.KeepDown(f.names)
+		f.coord.faults.CancelRestore(f.names)
 		return f.coord.Stop(ctx, f.names)
 	case "thaw":
+		f.coord.faults.CancelRestore(f.names)
 		return f.coord.Thaw(ctx, f.names)
 	case "restart":
+		f.coord.faults.CancelRestore(f.names)
 		defer f.coord.faults.Changing(f.names)()
 		f.coord.faults.Forget(chaos.Clock, f.names)
 		if err := f.setVersion(a); err != nil {

@@ -76,6 +76,16 @@ func TestLaterKillOutlastsATimedOne(t *testing.T) {
 	}
 }
 
+func TestAThawEndsATimedFreeze(t *testing.T) {
+	t.Parallel()
+	mustPass(t, "peers alice bob\nlab freeze alice for 5s\nlab thaw alice\nfaults for 12s\nlab freeze alice at 1s for 10s\nend")
+}
+
+func TestAFieldMayBeNamedLikeAUnit(t *testing.T) {
+	t.Parallel()
+	mustPass(t, "measure m of event done size>100 ms\nalice emit done size=200 ms=7\nexpect measure m max = 7")
+}
+
 func TestColumnsAndIDs(t *testing.T) {
 	t.Parallel()
 	mustPass(t, "alice member list\nexpect alice json [].name = '[\"alice\",\"bob\"]'\nid = 0e12\nexpect $id != 0e34\n")

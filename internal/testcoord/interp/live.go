@@ -33,7 +33,7 @@ func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
 	if err == nil && l.Visiting && forTheEnd(now) > forTheEnd(&before) {
 		err = errors.New("this line needs the end of a run; write it into the suite, or use expect")
 	}
-	if err == nil && l.Visiting && !c.opt.Trace && c.suite.Mentions.Extras().Traced {
+	if err == nil && l.Visiting && !c.opt.Trace && c.suite.Mentions.Extras().CountsTraced {
 		err = errors.New("this run is too large to trace messages for the prompt; write the line into the suite")
 	}
 	if err == nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -30,7 +31,7 @@ func (f *flow) runExpectMeasure(ctx context.Context, a *suite.ExpectMeasure) err
 	if limitsDelay {
 		bound, _ = suite.Amount(a.Bound.V.Want, record.Nanoseconds, record.Nanoseconds) // amountFor reports a mistake
 	}
-	m, lost, err := f.coord.measureToJudge(ctx, a.Measure, time.Duration(min(bound, record.Number(24*time.Hour))))
+	m, lost, err := f.measureToJudge(ctx, a.Measure, time.Duration(min(bound, record.Number(24*time.Hour))))
 	if err != nil {
 		return err
 	}
@@ -57,8 +58,12 @@ func judgeMeasure(a *suite.ExpectMeasure, m record.Measure, want record.Number) 
 		v.Details = []string{wanted}
 		return v
 	}
-	if i := slices.IndexFunc(m.Gaps, func(g record.Gap) bool { return g.Kind == record.Silent && g.Topic == "peers" }); i >= 0 {
-		return expect.NoAnswer.Verdict("%s owed a value, and gave no answer", phrase.JoinFirst(m.Gaps[i].Peers, gapPeers, ", "))
+	// A graph lacks the links of a silent peer. That is the worst case, except for an upper bound on their number.
+	limitsLinks := a.Bound.V.Op[0] != '>' && slices.Contains([]string{".dead", ".degree", ".indegree"}, path.Ext(m.Name))
+	for _, g := range m.Gaps {
+		if g.Kind == record.Silent && (g.Topic == "peers" || limitsLinks) {
+			return expect.NoAnswer.Verdict("%s owed a value, and gave no answer", phrase.JoinFirst(g.Peers, gapPeers, ", "))
+		}
 	}
 	got := measure.StatisticNamed(a.Statistic)(m)
 	order := measure.Compare(got, want)

@@ -89,6 +89,14 @@ func TestGapsOfManyRounds(t *testing.T) {
 	}
 }
 
+func TestSilenceHidesNoLinks(t *testing.T) {
+	t.Parallel()
+	const lines = "a become b,c\na dawdle 1h\nmeasure shape graph role\nexpect measure shape.degree max <= 1\n"
+	if l, r, _ := runSuite(t, ring+lines, testOptions{}, nil); r.OK() || !strings.Contains(l.out.String(), "a owed a value") {
+		t.Errorf("want a failure that names a:\n%s", l.out.String())
+	}
+}
+
 // TestGraphSaysWhatIsMissing spoils the answer of a, which alone links b to the others.
 func TestGraphSaysWhatIsMissing(t *testing.T) {
 	t.Parallel()

@@ -73,11 +73,15 @@ func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measu
 }
 
 // measureOwed waits until the answers that peers owe now have come or are due, and then measures the events.
-func (c *Coordinator) measureOwed(ctx context.Context, m *expect.Measure, bound time.Duration) ([]record.Measure, uint64, error) {
+// It calls waiting before it waits.
+func (c *Coordinator) measureOwed(
+	ctx context.Context, m *expect.Measure, bound time.Duration, waiting func(),
+) ([]record.Measure, uint64, error) {
 	check := measure.Requests{Bound: bound, Until: c.Now()}
 	t, lost := c.measureEvents(m, check)
 	pause := cmp.Or(m.Window, 50*time.Millisecond) // a window also counts duplicates, so it cannot end early
 	for ; t.Due > 0; pause *= 2 {
+		waiting()
 		if err := sleep.For(ctx, min(pause, t.Due-c.Now())); err != nil {
 			return nil, 0, err
 		}
@@ -107,18 +111,21 @@ func (c *Coordinator) awaitOwed(ctx context.Context) {
 	}
 	for _, m := range c.suite.Measures {
 		if m.To.Kind != "" {
-			_, _, _ = c.measureOwed(ctx, m, 0) // the measure counts what stays open
+			_, _, _ = c.measureOwed(ctx, m, 0, func() {}) // the measure counts what stays open
 		}
 	}
 }
 
 // measureToJudge returns a measure for a check. A part also has the gaps of the whole.
-func (c *Coordinator) measureToJudge(ctx context.Context, m *expect.Measure, bound time.Duration) (got record.Measure, lost uint64, err error) {
+func (f *flow) measureToJudge(
+	ctx context.Context, m *expect.Measure, bound time.Duration,
+) (got record.Measure, lost uint64, err error) {
+	c := f.coord
 	if m.Step {
 		err = c.measuring.await(ctx, m.Name)
 		return c.rounds.joined(m.Name), 0, err
 	}
-	parts, lost, err := c.measureOwed(ctx, cmp.Or(m.Whole, m), bound)
+	parts, lost, err := c.measureOwed(ctx, cmp.Or(m.Whole, m), bound, f.begun)
 	if err == nil {
 		got = findMeasure(parts, m.Name)
 		got.Gaps, got.LeftOut = parts[0].Gaps, parts[0].LeftOut

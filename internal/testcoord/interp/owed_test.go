@@ -19,6 +19,12 @@ func TestOwedAnswers(t *testing.T) {
 		"measure m from ask to got per id within 5s at others / alice emit ask id=1 / [bob emit got id=1] / expect measure m max < 1s",
 		"measure m from ask to got / alice emit ask id=0 / alice emit hop id=0 / alice emit got id=0 / " + asks +
 			"alice emit hop id=2 / [alice emit got id=2] / expect measure m max < 1s",
+		"measure m from ask to got per id within 5s at others / alice emit ask id=1 / [bob emit got id=1] / expect measure m count = 1",
+		"measure m from ask to got / alice emit ask id=1 / [alice emit got id=1] / lab sleep 1m / lab restart alice / " +
+			"alice emit ask id=1 / alice emit got id=1 / expect measure m max < 1s",
+		"measure m from ask to got / " + asks + "alice emit got id=2 / alice emit queued id=3 / alice emit ask id=3 / " +
+			"[alice emit got id=3] / expect measure m max < 1s",
+		"measure m from ask to got / alice emit ask id=1 / expect measure m max < 1s & / lab sleep 20ms / [alice emit got id=1] / wait",
 		"all become ok / expect all always 1m answer role = ok & / lab sleep 1s / lab restart bob / [bob become ok 5s] / wait",
 		"[alice become ok] / lab kill bob for 1m / expect all within 5s answer role = ok",
 		"all become 1 / measure m of answer role / lab sleep 2m / lab restart all / all become 1 / [lab sleep 1m] / expect measure m again <= 2x",

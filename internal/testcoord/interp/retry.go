@@ -22,7 +22,10 @@ func (f *flow) runRetry(ctx context.Context, r *suite.Retry) error {
 		return err
 	}
 	f.failure.topic = topic{members: record.NamesMembers(r.Name), awaits: true}
-	want := expect.Expectation{When: expect.Within, Limit: f.commandLimit(&r.Command), Text: r.Text.V, Want: make([]expect.Predicate, len(f.names))}
+	want := expect.Expectation{
+		When: expect.Within, Limit: f.commandLimit(&r.Command), Text: r.Text.V,
+		Want: make([]expect.Predicate, len(f.names)),
+	}
 	for i, name := range f.names {
 		if want.Want[i], err = r.Until.Bind(f.varsAt(name)); err != nil {
 			return err

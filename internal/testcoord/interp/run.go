@@ -30,7 +30,7 @@ type RunOptions struct {
 	// Seed determines all random choices.
 	Seed uint64
 	// Late may be nil. It is called once the peers have started, and returns what to run instead, with
-	// the same peers. Its Seed and Timeout replace those of RunOptions. Such a run always traces messages,
+	// the same peers. Its Timeout replaces that of RunOptions. Such a run always traces messages,
 	// so that a simulation takes the same course with and without a report.
 	Late func() (*suite.Suite, error)
 	// Wire carries the messages of nodes. It is nil for other programs.
@@ -105,7 +105,7 @@ func New(s *suite.Suite, opt RunOptions) *Coordinator {
 	opt.ProgramHint = s.Program.CopyHint // a later suite of a simulation has not seen the files
 	c.Crew, c.opt = crew.New(s.Peers, opt.Options), opt
 	c.faults = fault.New(c.Crew, fault.Config{
-		Book: opt.Book, Routed: s.Routed(s.Peers), Bootstrap: c.switchBootstrap, Seed: func() uint64 { return c.opt.Seed },
+		Book: opt.Book, Routed: s.Routed(s.Peers), Bootstrap: c.switchBootstrap, Seed: opt.Seed,
 	})
 	c.vars.Store(suite.VarRunner, opt.RunnerName)
 	c.use(s)
@@ -125,7 +125,7 @@ func (c *Coordinator) use(s *suite.Suite) {
 func (c *Coordinator) useLate() error {
 	s, err := c.opt.Late()
 	if err == nil {
-		c.opt.Seed, c.opt.Timeout = s.Seed, s.Timeout
+		c.opt.Timeout = s.Timeout
 		c.use(s)
 		c.reveal()
 	}

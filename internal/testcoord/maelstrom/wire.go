@@ -73,17 +73,9 @@ func New(c Config) *Wire {
 		topologies: map[string]Body{}, initialized: map[string]bool{},
 	}
 	w.carrier = network.NewCarrier(c.Seed, &w.mu)
-	w.SetSeed(c.Seed)
-	return w
-}
-
-// SetSeed replaces Config.Seed. The services begin again without any data.
-func (w *Wire) SetSeed(seed uint64) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.Seed, w.chance = seed, rand.New(rand.NewPCG(seed, 0))
-	w.carrier.SetSeed(seed)
+	w.chance = rand.New(rand.NewPCG(c.Seed, 0))
 	w.services = newServices(w.chance)
+	return w
 }
 
 // Close stops the wire. Messages that are under way are lost.

@@ -42,7 +42,6 @@ func newNodes(b *base) *nodes {
 
 func (*nodes) Attaches() bool          { return false }
 func (n *nodes) Wire() *maelstrom.Wire { return n.wire }
-func (n *nodes) SetSeed(seed uint64)   { n.wire.SetSeed(seed) }
 
 func (n *nodes) Faults(network crew.Faults) crew.Faults {
 	n.network = network

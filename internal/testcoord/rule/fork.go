@@ -130,7 +130,7 @@ func (h *holding) uncompared() []record.Gap {
 	}
 	slices.Sort(h.tooFastAt)
 	return []record.Gap{record.Uncompared.At(h.tooFastAt,
-		"in %s, the values at %s changed too fast between answers to tell a lag from a fork",
+		"in %s, the values at %s changed too fast between answers to tell a lag from a fork; write less often",
 		phrase.Counted(h.tooFast, "sample"), shortList(h.tooFastAt))}
 }
 

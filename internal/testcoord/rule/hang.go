@@ -36,7 +36,7 @@ func (h *holding) noteHang(samples []expect.Sample) {
 }
 
 func hangGap(peers []string, at time.Duration) *record.Gap {
-	return new(record.Silent.At(peers, "at %s, %s had not answered for more than %s, and no fault explains that",
+	return new(record.Silent.At(peers, "at %s, %s had not answered for more than %s, and no fault explains that; check the log",
 		record.Seconds(at), shortList(peers), askAgain))
 }
 

@@ -281,16 +281,16 @@ func (h *holding) unheard() (gaps []record.Gap) {
 		return h.peers[name].counted || !h.peers[name].ran || h.rule.fits.HasUnfit(name) // that has its own gap
 	})
 	if len(never) > 0 {
-		gaps = append(gaps, record.Silent.At(never, "no sample has an answer of %s", shortList(never)))
+		gaps = append(gaps, record.Silent.At(never, "no sample has an answer of %s; check the log for a hang", shortList(never)))
 	}
 	if silent := phrase.Without(peersOf(filter(h.samples(), isSilent)), never); len(silent) > 0 && h.doubted >= 0 {
-		gaps = append(gaps, record.Silent.At(silent, "no answer from %s since %s", shortList(silent), record.Seconds(h.doubted)))
+		gaps = append(gaps, record.Silent.At(silent, "no answer from %s since %s; check the log for a hang", shortList(silent), record.Seconds(h.doubted)))
 	} else if h.hang.gap != nil {
 		gaps = append(gaps, *h.hang.gap)
 	}
 	lacking := slices.DeleteFunc(phrase.Without(peersOf(h.withoutValue()), never), h.rule.fits.HasUnfit)
 	if len(lacking) > 0 {
-		gaps = append(gaps, record.Silent.At(lacking, "there is no value at %s in the end", shortList(lacking)))
+		gaps = append(gaps, record.Silent.At(lacking, "there is no value at %s in the end; try the command there", shortList(lacking)))
 	}
 	return gaps
 }

@@ -15,7 +15,7 @@ func init() {
 	kinds["needs"] = &kind{
 		header: true, args: 1, example: NeedsPowerCuts, parse: (*parser).needs,
 		claims: func(_ *parser, l words.Line) bool { return l.Is(1, powerCuts) },
-		table:  "header", rows: []row{{NeedsPowerCuts, "refuses to run where a kill is no [power cut](faults.md#kills)"}},
+		table:  "header", rows: []row{{NeedsPowerCuts, "rejects runners on which a kill is not a [power cut](faults.md#kills)"}},
 	}
 }
 

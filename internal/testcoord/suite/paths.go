@@ -10,7 +10,7 @@ import (
 func init() {
 	const example = `paths from "../suites"`
 	kinds["paths"] = &kind{header: true, args: 2, example: example, parse: (*parser).paths, table: "header", rows: []row{
-		{example, "as the first line, lets the relative paths of this file begin in another folder"},
+		{example, "as the first line, lets the relative paths of this file begin in another directory"},
 	}}
 	kinds["paths"].claims = func(_ *parser, l words.Line) bool { return l.Is(1, "from") }
 }

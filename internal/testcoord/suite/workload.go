@@ -13,7 +13,7 @@ func init() {
 	kinds["workload"] = &kind{
 		step: true, background: true, traits: SendsLoad | Lingers, args: 1, needs: CanLoad, parse: (*parser).workload,
 		example: `workload register read "kv get" write "kv set" for 20s`, table: "programs", rows: []row{
-			{"workload NAME [SETTING VALUE]… [for D]", "sends requests to nodes, and judges the answers"},
+			{"workload NAME [SETTING VALUE]… [for D]", "sends requests to nodes, and checks the answers"},
 			{`workload register read "COMMAND" write "COMMAND" [cas "COMMAND"] [at WHO] [for D]`, "checks that keys are linearizable"},
 			{`workload set add "COMMAND" read "COMMAND" [at WHO] [for D]`, "checks that no value is lost"},
 		},

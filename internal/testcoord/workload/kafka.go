@@ -201,7 +201,7 @@ func (w *kafka) check() record.Verdict {
 	w.checkCommits(found)
 	if len(found) == 0 {
 		if behind := phrase.Without(w.Peers, slices.Collect(maps.Keys(w.complete))); len(behind) > 0 {
-			w.note(record.Unconfirmed, behind, "the final polls did not get all messages from %s", strings.Join(behind, " "))
+			w.note(record.Unconfirmed, behind, "the final polls did not get all messages from %s; raise the setting recovery", strings.Join(behind, " "))
 		}
 		return record.Held.Verdict("%d messages, none lost or out of order", len(sent))
 	}
