@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"peerlab.example/peerlab/internal/record"
@@ -49,18 +50,23 @@ func HasResults(path string) bool {
 // other files stay.
 func Clear(dir string) error {
 	err := errors.Join(clearRun(dir), removeOwn(filepath.Join(dir, FileIndex), ownPage))
-	for _, sub := range runFolders(dir) {
-		if begins(filepath.Join(sub, FileRun), ownRun+`.*\n(.*\n)?  "title": `) { // a single run has no title
-			err = errors.Join(err, clearRun(sub))
-			_ = os.Remove(sub) // unless it has other files
-		}
+	for _, sub := range partsOfReport(dir) {
+		err = errors.Join(err, clearRun(sub))
+		_ = os.Remove(sub) // unless it has other files
 	}
 	return err
 }
 
+// partsOfReport returns the directories of a report's runs. A run without a title is a report of its own.
+func partsOfReport(dir string) []string {
+	return slices.DeleteFunc(runFolders(dir), func(sub string) bool {
+		return !begins(filepath.Join(sub, FileRun), ownRun+`.*\n(.*\n)?  "title": `)
+	})
+}
+
 // ClearVerdicts removes only those files of a report that CI reads.
 func ClearVerdicts(dir string) (err error) {
-	for _, sub := range append(runFolders(dir), dir) {
+	for _, sub := range append(partsOfReport(dir), dir) {
 		err = errors.Join(err, removeOwn(filepath.Join(sub, FileJUnit), ownJUnit), removeOwn(filepath.Join(sub, FileTAP), ownTAP))
 	}
 	return err

@@ -179,7 +179,10 @@ func (f *exploreFlags) writeVerdicts(r *searchResult, search *record.Run) error 
 
 // writePages writes a page for the search, one for each kind of failure, and their index.
 func (f *exploreFlags) writePages(r *searchResult, search *record.Run) error {
-	pages := reports{dir: f.dir}
+	if r.Runs == 0 {
+		return nil // earlier results stay
+	}
+	pages, saved := reports{dir: f.dir}, f.savedFailures()
 	add := func(run *record.Run, folder, title string) error {
 		run.Title = title
 		return pages.add(run, folder, title)
@@ -187,6 +190,9 @@ func (f *exploreFlags) writePages(r *searchResult, search *record.Run) error {
 	err := add(search, "search-1", r.Suite+", all seeds")
 	for i, failure := range r.Failures {
 		g, run := failure.group, failure.group.Run
+		for _, seed := range g.Seeds {
+			run = cmp.Or(run, saved[seed])
+		}
 		if run == nil { // the failure of a shard has not repeated here
 			run = new(runHead(f.explore.Suite, f.chosenRunner(), g.Seeds[0]))
 		}

@@ -88,11 +88,15 @@ func (f *runFlags) showsEvents() bool {
 }
 
 // clearVerdicts empties the files that CI reads. An old pass must not survive there, even if no run starts.
-func (f *runFlags) clearVerdicts() (err error) {
-	if f.reports.dir != "" {
-		err = notCleared(report.ClearVerdicts(f.reports.dir))
+func clearVerdicts(dir string, files ...string) (err error) {
+	if dir != "" {
+		err = notCleared(report.ClearVerdicts(dir))
 	}
-	return cmp.Or(err, emptyResults(f.reports.junit, f.reports.tap))
+	return cmp.Or(err, emptyResults(files...))
+}
+
+func (f *runFlags) clearVerdicts() error {
+	return clearVerdicts(f.reports.dir, f.reports.junit, f.reports.tap)
 }
 
 // clearResults removes all other results of earlier runs. Call it just before the first run.

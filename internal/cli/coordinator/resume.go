@@ -18,6 +18,7 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/experiment/explore"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -52,7 +53,6 @@ func (f *searching) journalFile() string {
 	return filepath.Join(f.dir, "search.journal")
 }
 
-// openJournal is the last step before the first run, and the first that touches earlier results.
 func (f *searching) openJournal(origin explore.Origin) (*explore.Journal, error) {
 	file := f.journalFile()
 	if f.resume {
@@ -67,10 +67,7 @@ func (f *searching) openJournal(origin explore.Origin) (*explore.Journal, error)
 		}
 		f.print([]string{"there is no " + file + " yet, so all runs are missing"})
 	}
-	if err := f.clearResults(); err != nil {
-		return nil, err
-	}
-	return explore.CreateJournal(file, f.explore, origin)
+	return explore.NewJournal(file, f.explore, origin, f.clearResults), nil
 }
 
 // clearResults removes the shard or the report of an earlier command.
@@ -88,6 +85,20 @@ func (f *searching) clearResults() (err error) {
 		return nil
 	}
 	return notCleared(err)
+}
+
+// savedFailures returns the failed runs that a resumed search has reported before, by their seeds.
+// With real peers, they may never fail again.
+func (f *searching) savedFailures() map[uint64]*record.Run {
+	saved := map[uint64]*record.Run{}
+	for n := 1; f.resume && f.dir != ""; n++ {
+		run, err := report.Read(filepath.Join(f.dir, fmt.Sprint("failure-", n)))
+		if err != nil {
+			break
+		}
+		saved[run.Seed] = run
+	}
+	return saved
 }
 
 // realBuild returns the checksum of what real peers run: this program, and the files that the suite names.

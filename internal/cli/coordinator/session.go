@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/report"
 	runnersim "peerlab.example/peerlab/internal/runner/sim"
 	"peerlab.example/peerlab/internal/system/memory"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -151,6 +153,10 @@ func (s *session) once(ctx context.Context, paths []string) error {
 	all := slices.Concat(suites, standIns)
 	r := &runs{session: s, suites: suites, folders: folderNames(all), many: len(all) > 1 || f.rounds() != 1, reports: f.reports}
 	if len(suites) == 0 {
+		junit := filepath.Join(r.reports.dir, report.FileJUnit)
+		if _, err := os.Stat(junit); r.reports.dir != "" && err != nil { // a file that is still there is not ours
+			r.reports.junit = cmp.Or(r.reports.junit, junit)
+		}
 		r.reports.dir, r.reports.json = "", "" // earlier results stay
 	} else if err := f.clearResults(); err != nil {
 		return err

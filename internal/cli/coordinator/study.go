@@ -60,7 +60,7 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	f.addResume(flags)
 	flags.StringVar(&f.shard, "shard", "", "make a fraction of the runs, such as `3/8`, and write its result for --merge")
 	flags.StringVar(&f.merge, "merge", "", "combine the results of all shards in `DIR`")
-	flags.StringVar(&f.out, "out", "", "`DIR` for the result of --shard (default that of the suite)")
+	flags.StringVar(&f.out, "out", "", "`DIR` for the result of --shard (default: beside the suite)")
 	f.add(flags, &f.explore.Jobs)
 	f.addPlaces(cmd, "study")
 	cmdline.MoveFlags(flags, cmdline.Everyday, "vary", "runs", "report", "resume", "set", "fast", "runner")
@@ -147,6 +147,7 @@ func (f *studyFlags) study(ctx context.Context) (failed bool, err error) {
 	}
 	s := f.grid.Results(found.Summaries)
 	s.Runner, s.Version, s.Settings = f.real.name, daemon.VersionLine(), f.commonSettings()
+	s.Settings.Deterministic = s.Settings.Deterministic && !found.Totals.Nondeterministic()
 	if !f.real.chosen() {
 		s.Place = f.Latency
 	}

@@ -234,6 +234,9 @@ func (e *explorer) try(ctx context.Context, seed uint64) error {
 	if ctx.Err() != nil && (failure == nil || run != nil && run.Interrupted) { // it was cut short
 		return nil
 	}
+	if err == nil {
+		err = e.cfg.Journal.begin()
+	}
 	if err != nil {
 		return err
 	}
@@ -319,6 +322,7 @@ func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool)
 		problem := record.Problem{Text: broke.Why, FailureKind: broke.Kind(e.cfg.Suite.Peers)}
 		failure = newGroup(run, problem.Step(), "")
 		failure.Why, failure.Details = simulationBroke, strings.Split(broke.Stacks, "\n")
+		failure.transient = !broke.Crashed()
 		return run, failure, nil
 	}
 	if run == nil || !run.Over {

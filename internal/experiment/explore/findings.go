@@ -118,6 +118,8 @@ type Group struct {
 	key   string        // tells failures apart, also in variants of the suite
 	at    time.Duration // when the first run failed
 	runs  []drawn       // those with which shrinking may begin, the best first
+	// transient is set if the machine may be the cause, so that a resumed search runs the seed again.
+	transient bool
 }
 
 // Sample is one run of a group.

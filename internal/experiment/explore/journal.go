@@ -2,11 +2,13 @@ package explore
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"sync"
 
 	"peerlab.example/peerlab/internal/lib/atomicfile"
 )
@@ -14,26 +16,41 @@ import (
 // Journal is a file with the finished runs of a search. Each line is a shardFile: the first has no
 // runs and identifies the search, and each further one has one run. So resuming is a merge.
 type Journal struct {
-	file  *os.File
-	first uint64 // the first seed of the search
+	file   *os.File
+	first  uint64       // the first seed of the search
+	create func() error // nil if the file was there
 	// earlier has the runs that the file had when it was opened, and done their seeds.
 	earlier *shardFile
 	done    map[uint64]bool
 	err     error // of the first write that has failed, which may have left half a line
 }
 
-// CreateJournal begins the journal of a search, and replaces an earlier one.
-func CreateJournal(path string, cfg Config, from Origin) (*Journal, error) {
+// NewJournal returns an empty journal. Only when the first run has finished does it call clearResults, and replace
+// an earlier journal. So a search that cannot start destroys nothing.
+func NewJournal(path string, cfg Config, from Origin, clearResults func() error) *Journal {
 	head := newExplorer(cfg).shard()
 	head.Origin = from
-	line, err := json.Marshal(head)
-	if err == nil {
-		err = atomicfile.Write(path, 0o600, true, append(line, '\n'))
+	j := &Journal{first: head.First, earlier: head}
+	j.create = sync.OnceValue(func() error {
+		line, err := json.Marshal(head)
+		if err := cmp.Or(err, clearResults()); err != nil {
+			return err
+		}
+		if err := atomicfile.Write(path, 0o600, true, append(line, '\n')); err != nil {
+			return err
+		}
+		j.file, err = os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
+		return err
+	})
+	return j
+}
+
+// begin creates the file of a new journal, once. j may be nil.
+func (j *Journal) begin() error {
+	if j == nil || j.create == nil {
+		return nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	return OpenJournal(path, cfg, from)
+	return j.create()
 }
 
 // OpenJournal reads a journal, so that Run continues its search. It rejects that of another search.
@@ -101,7 +118,12 @@ func (j *Journal) Earlier() (runs int, summaries []Summary) {
 }
 
 // Close closes the file.
-func (j *Journal) Close() error { return j.file.Close() }
+func (j *Journal) Close() error {
+	if j.file == nil {
+		return nil
+	}
+	return j.file.Close()
+}
 
 // has reports whether a seed has run before. j may be nil.
 func (j *Journal) has(seed uint64) bool { return j != nil && j.done[seed] }
@@ -109,7 +131,7 @@ func (j *Journal) has(seed uint64) bool { return j != nil && j.done[seed] }
 // save appends a run to the journal, if there is one. The lock is held.
 func (e *explorer) save(o outcome) error {
 	j := e.cfg.Journal
-	if j == nil || o.failure != nil && o.failure.Why == simulationBroke { // the machine may be the cause
+	if j == nil || o.failure != nil && o.failure.transient {
 		return nil
 	}
 	alone := &explorer{cfg: e.cfg, text: e.text, found: Findings{Totals: NoTotals()}}

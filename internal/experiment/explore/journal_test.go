@@ -1,11 +1,14 @@
 package explore
 
 import (
+	"context"
 	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
@@ -25,7 +28,9 @@ func TestResumeFromAnyByte(t *testing.T) {
 		}
 		return describe(found)
 	}
-	want := search(CreateJournal)
+	want := search(func(path string, cfg Config, from Origin) (*Journal, error) {
+		return NewJournal(path, cfg, from, func() error { return nil }), nil
+	})
 	whole := testfile.Read(t, path)
 	for size := len(whole); size > strings.IndexByte(whole, '\n'); size -= 997 {
 		testfile.Write(t, path, whole[:size])
@@ -38,5 +43,33 @@ func TestResumeFromAnyByte(t *testing.T) {
 	}
 	if _, err := OpenJournal(path, cfg, Origin{Suite: "s"}); err == nil || !strings.Contains(err.Error(), "another build") {
 		t.Errorf("got error %v", err)
+	}
+}
+
+func TestJournalOfRunsThatDoNotEnd(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		err     error
+		cleared bool
+		kept    int
+	}{
+		{errors.New("the port is taken"), false, 0},
+		{&sim.BrokenError{Why: "fatal error: out of memory"}, true, 0},
+		{&sim.BrokenError{Why: "panic: boom"}, true, 1},
+	} {
+		path, cfg := filepath.Join(t.TempDir(), "journal"), mixed(t)
+		cleared, kept := false, 0
+		cfg.First, cfg.Last = 1, 1
+		cfg.Run = func(context.Context, *sim.Spec) (*record.Run, error) { return nil, tt.err }
+		cfg.Journal = NewJournal(path, cfg, origin, func() error { cleared = true; return nil })
+		_, _ = Run(t.Context(), cfg)
+		_ = cfg.Journal.Close()
+		if j, err := OpenJournal(path, cfg, origin); err == nil {
+			kept, _ = j.Earlier()
+			_ = j.Close()
+		}
+		if cleared != tt.cleared || kept != tt.kept {
+			t.Errorf("%v: cleared %t and kept %d runs, want %t and %d", tt.err, cleared, kept, tt.cleared, tt.kept)
+		}
 	}
 }

@@ -117,3 +117,8 @@ func (t *Totals) addGap(g GapSum) {
 		sum.Seed, sum.Example = g.Seed, g.Example
 	}
 }
+
+// Nondeterministic reports whether some run has said that it was not deterministic.
+func (t *Totals) Nondeterministic() bool {
+	return slices.ContainsFunc(t.Gaps, func(g GapSum) bool { return g.Topic == record.NotDeterministic })
+}

@@ -82,16 +82,19 @@ func (s *Screen) endRepeat(end record.Step) {
 	}
 }
 
-// showRound prints the lines of a round, and of the rounds around it.
+// showRound prints the lines of a round, and of the rounds around and inside it.
 func (s *Screen) showRound(round string) {
 	f := s.folded
 	for _, head := range f.heads {
 		s.show(record.Change{Block: &head})
 	}
+	var others []record.Change // a step in the background can still fail their rounds
 	for _, c := range f.lines {
-		if strings.HasPrefix(round+" ", stepOf(c).Round+" ") {
+		if own := stepOf(c).Round + " "; strings.HasPrefix(round+" ", own) || strings.HasPrefix(own, round+" ") {
 			s.show(c)
+		} else {
+			others = append(others, c)
 		}
 	}
-	f.heads, f.lines = nil, nil
+	f.heads, f.lines = nil, others
 }

@@ -99,7 +99,7 @@ func (s *Simulator) Prepare(ctx context.Context, setup *lab.Setup, spec *sim.Spe
 }
 
 // Sum returns a checksum of the guest, and of the programs and files of a spec. Runs of the spec are the same on
-// all computers with this sum. For fast runs, the worker stands for the guest.
+// all computers with this sum. For fast runs, this program stands for the guest.
 func (s *Simulator) Sum(ctx context.Context, setup *lab.Setup, spec sim.Spec) (string, error) {
 	if err := s.Prepare(ctx, setup, &spec); err != nil {
 		return "", err
@@ -109,6 +109,9 @@ func (s *Simulator) Sum(ctx context.Context, setup *lab.Setup, spec sim.Spec) (s
 		return "", err
 	}
 	programs, sums := []string{own}, ""
+	if s.worker != nil {
+		sums = "deterministic"
+	}
 	for _, name := range slices.Sorted(maps.Keys(spec.Programs)) {
 		programs = append(programs, spec.Programs[name])
 	}
@@ -126,13 +129,11 @@ func (s *Simulator) Sum(ctx context.Context, setup *lab.Setup, spec sim.Spec) (s
 	return gobuild.Sum([]byte(sums)), nil
 }
 
-// ownFile returns the build of this program that the peers run.
+// ownFile returns the guest, or else this program. The worker of --fast has the same source, but its
+// bytes can differ from one build to the next.
 func (s *Simulator) ownFile() (string, error) {
-	switch {
-	case s.made != nil:
+	if s.made != nil {
 		return s.made.File, nil
-	case s.worker != nil:
-		return s.worker.File, nil
 	}
 	return os.Executable()
 }

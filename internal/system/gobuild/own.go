@@ -71,7 +71,7 @@ func (j *Job) imitate(ctx context.Context, b *Binary) error {
 	// The go command must ignore a vendor folder, which does not match the changed go.mod file.
 	j.Work, j.goFlags = "off", "-mod=readonly"
 	// With the settings of the binary, Go's cache has most packages already.
-	j.Env = append(j.Env, "GOWORK=off", "GOFLAGS="+j.goFlags,
+	j.Env = append(j.Env, "GOWORK=off", "GOFLAGS="+j.goFlags, "GOEXPERIMENT="+b.Setting("GOEXPERIMENT"),
 		"GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH, "CGO_ENABLED="+b.Setting("CGO_ENABLED"))
 	j.build = []string{"-buildvcs=false", fmt.Sprint("-trimpath=", b.trimmed())}
 	if vendored {
