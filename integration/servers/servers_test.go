@@ -46,6 +46,8 @@ func TestFindings(t *testing.T) {
 		{"islands of a DHT", "run --runner sim --seed 1 kad/islands.lab", `p4  it has "1"`, 1},
 		{"a lone peer of a DHT", "run --runner sim --seed 1 --set side=p3 kad/islands.lab", "\nPASS ", 0},
 		{"the ports of Yggdrasil", "run --runner sim --seed 1 --until-failure --repeat 20 yggdrasil/ports.lab", "no answer from p", 1},
+		{"the target of find_node", "run --runner sim --seed 1 dht/target.lab", `it has "false"`, 1},
+		{"the target of get_peers", "run --runner sim --seed 1 --set query=get_peers dht/target.lab", "\nPASS ", 0},
 		{"the snapshot of serf", "run --runner sim --seed 1 serf/snapshot.lab", `p3  {"alive":["p3"],`, 1},
 		{"a flushed snapshot of serf", "run --runner sim --seed 1 --set gap=1s serf/snapshot.lab", "\nPASS ", 0},
 		{"a quick return to serf", "run --runner sim --seed 1 serf/tags.lab", `"p2":"new"},"told":{"p1":"new","p2":"old"}`, 1},
