@@ -25,8 +25,6 @@ const (
 	wrongPorts = `(alice|bob)'s router dropped UDP for 100\..* only between other ports`
 )
 
-var programs = []string{"phone", "ice", "libp2p"}
-
 // A trial is one run of a suite. It must pass, unless it names a step that fails.
 type trial struct {
 	name, suite string
@@ -35,8 +33,6 @@ type trial struct {
 	step, flow  string // regular expressions for the step that fails, and for a blocked flow that it lists
 	newest      bool   // whether that flow must be the last one
 }
-
-func trials() []trial { return slices.Concat(libp2p(), lessons(), ice()) }
 
 // lessons has the three suites, and the changes that their comments propose.
 func lessons() []trial {
@@ -92,18 +88,23 @@ func libp2p() []trial {
 // TestSimulatedRouters only computes, so CI runs it beside the other tests.
 func TestSimulatedRouters(t *testing.T) {
 	peerlab, dir := program.Peerlab(t, program.Simulates), t.TempDir()
-	for _, name := range programs {
+	for _, name := range []string{"phone", "ice", "libp2p"} {
 		source, err := filepath.Abs(filepath.Join(examples, name))
 		if err := errors.Join(err, os.Symlink(source, filepath.Join(dir, name))); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for _, tt := range trials() {
+	for _, tt := range slices.Concat(libp2p(), lessons(), ice()) {
 		t.Run(tt.name, func(t *testing.T) { tt.run(t, peerlab, dir, "--runner sim --seed 1 --verify") })
 	}
 }
 
-func TestKernelRouters(t *testing.T) {
+func TestKernelRouters(t *testing.T) { runInKernel(t, slices.Concat(lessons(), ice()), "phone", "ice") }
+
+// TestKernelLibp2p is a test of its own, because its program takes minutes to build.
+func TestKernelLibp2p(t *testing.T) { runInKernel(t, libp2p(), "libp2p") }
+
+func runInKernel(t *testing.T, trials []trial, programs ...string) {
 	need.Kernel[*netns.MissingError](t, errors.Join(netns.Try(t.Context()), netns.CheckRouters(t.Context())))
 	peerlab, dir := program.Peerlab(t), t.TempDir()
 	for _, name := range programs { // from source, each run would link its program again
@@ -116,7 +117,7 @@ func TestKernelRouters(t *testing.T) {
 	// The runs mostly wait, so more of them run at a time than -parallel would allow.
 	var running sync.WaitGroup
 	places := make(chan struct{}, 8)
-	for _, tt := range trials() {
+	for _, tt := range trials {
 		places <- struct{}{}
 		running.Go(func() {
 			defer func() { <-places }()

@@ -34,6 +34,16 @@ func TestProcesses(t *testing.T) {
 	}
 }
 
+// TestFastExamples runs the suites twice in the deterministic worker of --fast.
+func TestFastExamples(t *testing.T) {
+	const args = "coordinator run --fast --verify --seed 42 --tag !large examples examples/fallacies internal/sim/testdata/sink.lab"
+	cmd := exec.Command(program.Peerlab(t), strings.Fields(args)...)
+	cmd.Dir = "../.."
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
 // TestService tests a service with a peer inside through its HTTP endpoints.
 func TestService(t *testing.T) {
 	if out, err := exec.Command(program.Peerlab(t), "coordinator", "run", "../../examples/service/service.lab").CombinedOutput(); err != nil {
