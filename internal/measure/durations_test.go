@@ -53,6 +53,7 @@ func TestDurations(t *testing.T) {
 		gaps                     []string
 	}{
 		{"one after the other", "a:0 a:30", "a:10 a:50", "a 10ms, a 20ms", nil},
+		{"a peer starts, and never ends", "a:0 b:0", "a:10", "a 10ms", []string{"no value at 1 of 2 peers"}},
 		{"a receiver uses the starts of others", "a:0", "b:10 b:20", "b 10ms", nil},
 		{"an end may seem a little early", "a:3", "b:0", "b 0s", nil},
 		{"overlapping ones all count", "a:0 a:10 a:20", "b:100 b:110 b:120", "b 100ms, b 100ms, b 100ms", nil},
