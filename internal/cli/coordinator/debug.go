@@ -27,7 +27,7 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		Use:   "debug SUITE",
 		Short: "replay a seed of --fast under the debugger Delve",
 		Long: "Runs a suite as --fast does, but under Delve. Virtual time stands still at a breakpoint.\n" +
-			"Each failed run with --fast prints such a command. To stop only at one peer, and from a time on:\n\n" +
+			"Each failed run with --fast prints such a command.\n\nTo stop only at one peer, and from a time on:\n\n" +
 			"  " + fmt.Sprintf(breakpointHint, "alice") + "\n\n" +
 			"Exit codes: 0 Delve has exited, 1 Delve or the build failed, 2 the suite or a flag is wrong.",
 		Example: "  peerlab coordinator debug --seed 7 my.lab\n" +

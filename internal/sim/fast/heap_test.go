@@ -31,7 +31,7 @@ func TestRestartsFreeTheirPeers(t *testing.T) {
 	}
 	each := (heap[1] - heap[0]) / restarts
 	t.Logf("the live heap grows by %d bytes for each restart", each)
-	if each > 20_000 {
-		t.Error("want at most 20 kB")
+	if each > 10_000 {
+		t.Error("want at most 10 kB")
 	}
 }

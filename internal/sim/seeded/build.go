@@ -1,6 +1,7 @@
 package seeded
 
 import (
+	"cmp"
 	"context"
 	"embed"
 	"fmt"
@@ -20,7 +21,7 @@ var overlay embed.FS
 // Worker returns this program or test, built again with the overlay. It keeps -race and -cover. With debug,
 // it has what a debugger needs, and its main module is not optimized.
 func Worker(ctx context.Context, b gobuild.Builder, debug bool) (*gobuild.Built, error) {
-	self, t := gobuild.Self(), target()
+	self, t := gobuild.Self(), target(b.Cache)
 	if self.Setting("-race") == "true" {
 		t.Flags = append(t.Flags, "-race")
 	}
@@ -36,12 +37,13 @@ func Worker(ctx context.Context, b gobuild.Builder, debug bool) (*gobuild.Built,
 	return b.Again(ctx, gobuild.Own{Binary: self, Tests: testing.Testing(), Unchanged: true, Note: note}, t)
 }
 
-// target returns the target for programs with the overlay.
-func target() gobuild.Target {
-	return gobuild.Target{Tags: "peerlab_seeded", Link: "-s -w", Compile: compile}
+// target returns the target for programs with the overlay. cache may be "".
+func target(cache string) gobuild.Target {
+	build := func(ctx context.Context, j *gobuild.Job) error { return compile(ctx, j, cache) }
+	return gobuild.Target{Tags: "peerlab_seeded", Link: "-s -w", Compile: build}
 }
 
-func compile(ctx context.Context, j *gobuild.Job) error {
+func compile(ctx context.Context, j *gobuild.Job, cache string) error {
 	release, _, _ := strings.Cut(j.Version, " ") // a distribution may add its name
 	more, known := editsOf[version.Lang(release)]
 	if !known {
@@ -51,7 +53,7 @@ func compile(ctx context.Context, j *gobuild.Job) error {
 	if err != nil {
 		return fmt.Errorf("the simulation does not know %s; %s\n%w", release, goabi.Advice(), err)
 	}
-	if err := stdlib.LinkRoot(j); err != nil {
+	if err := stdlib.LinkRoot(j, cmp.Or(cache, j.Tmp)); err != nil { // stacks and debuggers need a lasting path
 		return err
 	}
 	return stdlib.Build(ctx, j, files, nil)

@@ -22,7 +22,7 @@ func TestProbe(t *testing.T) {
 	}
 	probe := filepath.Join(t.TempDir(), "probe.exe")
 	dir, _ := filepath.Abs("testdata/probe")
-	if err := (gobuild.Builder{}).Build(t.Context(), gobuild.Source{Dir: dir, Package: "."}, target(), probe); err != nil {
+	if err := (gobuild.Builder{}).Build(t.Context(), gobuild.Source{Dir: dir, Package: "."}, target(""), probe); err != nil {
 		t.Fatal(err)
 	}
 	run := func(env string, args ...string) []string {

@@ -96,14 +96,18 @@ func (o Overlay) Apply(root string) (map[string][]byte, error) {
 }
 
 // LinkRoot prepares a job for Build. The go command refuses to replace files in the module cache, which
-// has the toolchains that it has downloaded. It accepts a symbolic link to such a toolchain.
-func LinkRoot(j *gobuild.Job) error {
+// has the toolchains that it has downloaded. It accepts a symbolic link to such a toolchain, which
+// LinkRoot puts into dir.
+func LinkRoot(j *gobuild.Job, dir string) error {
 	if !j.InModuleCache(j.Root) {
 		return nil
 	}
 	real := j.Root
-	j.Root = filepath.Join(j.Tmp, "go")
-	return os.Symlink(real, j.Root)
+	j.Root = filepath.Join(dir, fmt.Sprintf("go-%.12s", gobuild.Sum([]byte(real))))
+	if err := os.Symlink(real, j.Root); !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return nil
 }
 
 // Build builds a job with the result of Apply. others maps further paths to their replacements.
