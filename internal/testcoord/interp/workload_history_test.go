@@ -43,6 +43,7 @@ func TestWorkloadsDemandRecovery(t *testing.T) {
 		"set":                  {set + restart, all, record.Broken, "invalid: no peer has recovered"},
 		"register":             {register + restart, all, record.Broken, "invalid: no peer has recovered"},
 		"the error that stays": {set + restart, gone, record.Broken, "list: the set is gone"},
+		"reads fail, too":      {set + restart, all, record.Broken, "list: " + errBusy.Error()},
 		"without faults":       {set + " rate 50", all, record.Broken, "no peer has recovered"},
 		"with a mild fault":    {"lab latency 5ms\n" + register, all, record.Broken, "no peer has recovered"},
 		"one key":              {register, failingFrom(func(r request) bool { return r.args[0] == "k2" }), record.Broken, "get k2"},
