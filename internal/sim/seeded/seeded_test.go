@@ -64,7 +64,7 @@ func TestEachSupportedGoHasEdits(t *testing.T) {
 			t.Errorf("editsOf lacks %s", release)
 		}
 	}
-	err := compile(t.Context(), &gobuild.Job{Go: gobuild.Go{Version: "go1.99.1"}})
+	err := compile(t.Context(), &gobuild.Job{Go: gobuild.Go{Version: "go1.99.1"}}, "")
 	if err == nil || !strings.Contains(err.Error(), goabi.Advice()) {
 		t.Errorf("got %v for an unknown Go, want advice", err)
 	}
