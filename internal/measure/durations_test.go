@@ -69,7 +69,7 @@ func TestDurations(t *testing.T) {
 		{"each peer numbers its own requests", "a:0:1 b:50:1", "b:60:1 a:70:1", "b 10ms, a 70ms", nil},
 		{"a relay starts after its end", "a:0:x b:11:x", "b:10:x", "b 10ms", nil},
 		{"from one id to another", "a:0:first", "b:40:last", "b 40ms", nil},
-		{"from an arrival to the reply", "b:1:x a:32:y", "a:0:x b:31:y", "b 30ms", nil},
+		{"from an arrival to the reply", "b:1:x a:32:y", "a:0:x b:31:y", "b 30ms", []string{"no value at 1 of 2 peers"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
