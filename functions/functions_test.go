@@ -157,11 +157,11 @@ func TestWrongSettings(t *testing.T) {
 // curlLine matches a curl command in a page, after a prompt or in back quotes.
 var curlLine = regexp.MustCompile("(?m)^\\$ (curl .*)$|`(curl [^`]*)`")
 
-// The curl commands in docs/functions.md work. The function has a lab token and an operator token.
+// The curl commands in functions/README.md work. The function has a lab token and an operator token.
 func TestCurlInDocs(t *testing.T) {
 	need.Programs(t, "curl")
 	useFirestore(t)
-	page, err := os.ReadFile("../docs/functions.md")
+	page, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}

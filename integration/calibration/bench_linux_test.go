@@ -1,5 +1,5 @@
 // Package calibration compares the simulation's model of TCP with Linux. It runs testdata/transfer with
-// both runners, and prints the table of docs/network.md. It needs root, and wirefilter if the kernel
+// both runners, and prints the table of README.md. It needs root, and wirefilter if the kernel
 // has no netem.
 //
 //	go test -C integration -run '^$' -bench . ./calibration -timeout 30m

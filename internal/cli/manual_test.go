@@ -59,7 +59,7 @@ func TestSuitesInTheManual(t *testing.T) {
 func manualPages(t *testing.T) map[string]string {
 	t.Helper()
 	pages := map[string]string{}
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "examples/*.md", "examples/*/*.md", "findings/*/*.md"} {
+	for _, pattern := range []string{"*.md", "*/*.md", "*/*/*.md"} {
 		paths, _ := filepath.Glob("../../" + pattern) // fails only for a wrong pattern
 		for _, path := range paths {
 			pages[path] = testfile.Read(t, path)

@@ -1,8 +1,3 @@
-// Package runner has the common parts of all runners. A runner supplies the machines of a run: local
-// folders with processes, network namespaces, pods, simulated machines, or those of people. It knows
-// nothing of the program that runs on them. Each runner has a subfolder here, with its flags.
-//
-// To add a runner, add a subfolder and a row in the table in internal/cli/coordinator.
 package runner
 
 import (

@@ -4,7 +4,7 @@
 //	go run ./cmd/deploy deploy --project my-lab-123456 --dry-run
 //	go run ./cmd/deploy --help
 //
-// docs/functions.md explains each step, starting from an empty project.
+// functions/README.md explains each step, starting from an empty project.
 package main
 
 import (

@@ -174,10 +174,10 @@ func TestEarlyMistakes(t *testing.T) {
 	}
 }
 
-// docs/functions.md names only commands and flags that exist.
+// functions/README.md names only commands and flags that exist.
 func TestDocs(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/functions.md")
+	page, err := os.ReadFile("../../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The times of Linux are from the table in docs/network.md. They include the round trip of the opening.
+// The times of Linux are from integration/calibration/README.md. They include the round trip of the opening.
 func TestTimesOfLinux(t *testing.T) {
 	for _, c := range []struct {
 		loss        float64

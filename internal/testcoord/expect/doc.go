@@ -8,4 +8,10 @@
 //
 // The same run always gets the same explanation. If the events show no cause, there is none. The
 // package never blocks, locks or starts goroutines.
+//
+// To add a predicate, copy roster.go, then:
+//
+//  1. Define a [Word] with its name, parser and rows for the manual. List it in [Words].
+//  2. Implement verdict (is it true at a peer?) and seen (what the peer has).
+//  3. Implement matters and explain to describe failures, or embed apart.
 package expect

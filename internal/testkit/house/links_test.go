@@ -22,7 +22,7 @@ var (
 func TestLinks(t *testing.T) {
 	t.Parallel()
 	count := 0
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "examples/*.md", "examples/*/*.md", "findings/*/*.md"} {
+	for _, pattern := range []string{"*.md", "*/*.md", "*/*/*.md"} {
 		pages, _ := filepath.Glob("../../../" + pattern) // fails only for a wrong pattern
 		for _, page := range pages {
 			for _, m := range link.FindAllStringSubmatch(prose(t, page), -1) {
