@@ -177,7 +177,7 @@ func TestSetBeforeStart(t *testing.T) {
 }
 
 // BenchmarkAllLinks measures links, and faults on all links. The goal is 10 s for 200 peers. Bandwidth
-// takes minutes for that many, because each pair needs a class of htb; see crowd in package kernel.
+// takes about twice that, because each pair needs a class of htb; see crowd in package kernel.
 func BenchmarkAllLinks(b *testing.B) {
 	need.Kernel[*MissingError](b, Try(b.Context()))
 	limit := []network.Rule{{Kind: network.Bandwidth, BytesPerSecond: 1e5}}
