@@ -42,7 +42,7 @@ func newConsole(std cmdline.Stdio) *cobra.Command {
 		Use:   "console ADDR",
 		Short: "open the console of a running peer",
 		Long: "Opens a console on the peer at ADDR, the gRPC address that the peer prints when it starts. The peer\n" +
-			"keeps running when the console ends. Without a terminal, commands come from standard input.",
+			"keeps running when the console exits. Without a terminal, commands come from standard input.",
 		Example: "  peerlab console 127.0.0.1:7801\n  peerlab console 127.0.0.1:7801 -e 'member list' --output json",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 {

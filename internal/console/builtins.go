@@ -147,7 +147,7 @@ func prompting() []app.Spec {
 		},
 		{
 			Name: "quit", Aliases: []string{"exit"}, Group: "development", Everyday: true,
-			Summary: "leave the group and end the peer; a remote console ends only itself", Example: "quit",
+			Summary: "leave the group and exit; in a remote console, only the console exits", Example: "quit",
 			Run: func(context.Context, *app.Env, app.Args) (any, error) { return nil, command.ErrQuit },
 		},
 	}

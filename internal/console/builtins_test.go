@@ -16,7 +16,7 @@ func TestBuiltins(t *testing.T) {
 	}{
 		{"help member list", "member list\n  list the members\n\nexample\n  member list\n", ""},
 		{"help memberlist", "member list\n  list the members\n\nexample\n  member list\n", ""},
-		{"help exit", "quit\n  leave the group and end the peer; a remote console ends only itself\n\nexample\n  quit\naliases\n  exit\n", ""},
+		{"help exit", "quit\n  leave the group and exit; in a remote console, only the console exits\n\nexample\n  quit\naliases\n  exit\n", ""},
 		{"help mebmer", "", `there is no command or group "mebmer"; did you mean "member"?`},
 		{"nothing-like-it", "", `unknown command "nothing-like-it"; help lists the commands`},
 		{"member nothing-like-it", "", `unknown command "member nothing-like-it"; help member lists the commands`},

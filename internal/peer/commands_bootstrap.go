@@ -47,7 +47,7 @@ func (p *Peer) rosterPlace() []app.Spec {
 		},
 		{
 			Name:    "bootstrap leave",
-			Summary: "give up this peer's place in the roster",
+			Summary: "give up this peer's slot in the roster",
 			Run: p.exclusive(func(ctx context.Context, _ *app.Env, _ app.Args) (any, error) {
 				p.mu.Lock()
 				k := p.keeper
@@ -62,7 +62,7 @@ func (p *Peer) rosterPlace() []app.Spec {
 		},
 		{
 			Name:    "bootstrap refill",
-			Summary: "ask for a place in the roster",
+			Summary: "ask for a slot in the roster",
 			Detail:  "The service adds this peer if there is room. Peers do this automatically when a peer in the roster is gone.",
 			Run: p.exclusive(p.calling(func(ctx context.Context) (rosterAnswer, error) {
 				self, err := p.rosterEntry()
@@ -114,7 +114,7 @@ func (p *Peer) rosterViews() []app.Spec {
 			Example: "bootstrap config --max-peers 3",
 			Flags: []app.Flag{
 				{Name: "max-peers", Kind: app.Int, Summary: "how many peers the roster holds; a lower value removes the newest peers"},
-				{Name: "min-refill-candidates", Kind: app.Int, Summary: "how many members ask for the place of a peer that is gone"},
+				{Name: "min-refill-candidates", Kind: app.Int, Summary: "how many members ask for the slot of a peer that is gone"},
 				{Name: "lease", Kind: app.Duration, Summary: "how long an entry stays without renewal"},
 			},
 			Run: p.bootstrapConfig,

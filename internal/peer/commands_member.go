@@ -85,7 +85,7 @@ func (p *Peer) memberEnds() []app.Spec {
 			Name: "member shutdown", OldNames: []string{"memberlist shutdown", "member delete", "memberlist delete"},
 			Summary: "stop the applications and leave the group without notice, as in a crash; init joins again",
 			Detail: "If another step is running, it stops first. This peer forgets its members and the replicated data. The others report\n" +
-				"it as lost. It keeps its place in the roster until the lease ends.",
+				"it as lost. It keeps its slot in the roster until the lease ends.",
 			Run: p.memberShutdown,
 		},
 	}

@@ -79,7 +79,7 @@ func (t *testCommand) addFlags(flags *pflag.FlagSet) {
 	flags.BoolVar(&t.stderr, "log-stderr", false, "show what nodes write to standard error")
 	flags.BoolVar(&t.sent, "log-net-send", false, "show all messages")
 	flags.BoolVar(&t.received, "log-net-recv", false, "the same")
-	flags.BoolVar(&t.print, "print-suite", false, "print the suite that this command runs, and end")
+	flags.BoolVar(&t.print, "print-suite", false, "print the suite that this command runs, and exit")
 }
 
 // test runs the command. Its exit codes are those of Maelstrom.

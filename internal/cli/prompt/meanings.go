@@ -101,6 +101,6 @@ var meanings = map[string]string{
 	"INVARIANT no-duplicates":    "no peer gets a message twice",
 	"INVARIANT no-silent-loss":   "each message arrives, or is counted as dropped",
 	"INVARIANT views-agree":      "members see the same members when all is quiet",
-	"INVARIANT roster-bounded":   "the roster never has more peers than places",
+	"INVARIANT roster-bounded":   "the roster never has more peers than slots",
 	"INVARIANT linearizable":     "each read returns the latest written value",
 }

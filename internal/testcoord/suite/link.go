@@ -20,7 +20,7 @@ func init() {
 		},
 		table: "header", rows: []row{
 			{"link WHO [up RATE] [down RATE] [latency D]", "gives each of these peers a [link](network.md) of its own"},
-			{"link WHO <-> WHO latency D", "sets the latency of the way between two groups, in each direction"},
+			{"link WHO <-> WHO latency D", "sets the latency between two groups, in each direction"},
 		},
 	}
 }

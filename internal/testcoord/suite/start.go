@@ -16,7 +16,7 @@ func init() {
 	programKind("after", 1, "after db", (*parser).after,
 		row{"after WHO", "in a block `for`, waits for these peers to be ready whenever they start together"})
 	programKind("respawn", 1, "respawn 1s", (*parser).respawn,
-		row{"respawn D", "starts a server again that has ended by itself, after this pause"})
+		row{"respawn D", "restarts a server that has exited by itself, after this pause"})
 }
 
 func (p *parser) after(l words.Line) error {

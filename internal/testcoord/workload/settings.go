@@ -166,7 +166,7 @@ func (s *Settings) all() []Setting {
 		{"latency-dist", "constant", "distribution of the latency, " + strings.Join(maelstrom.Distributions, ", "), oneOf(&s.Distribution, maelstrom.Distributions)},
 		{"topology", "grid", "neighbours in the workload broadcast, " + strings.Join(topologies, ", "), oneOf(&s.Topology, topologies)},
 		{"availability", "any", "least fraction of requests that succeed: total, or a number such as 0.9", s.setAvailable},
-		{"consistency-models", "strict-serializable", "what transactions must keep", s.setModels},
+		{"consistency-models", "strict-serializable", "what transactions must satisfy", s.setModels},
 		{"key-count", "10", "keys at a time", number(&s.Keys, whole)},
 		{"max-txn-length", "4", "most steps of a transaction", number(&s.MaxTxn, whole)},
 		{"max-writes-per-key", "16", "writes before a key is replaced", number(&s.MaxWrites, whole)},
