@@ -34,7 +34,7 @@ func (g *Generator) weigh() {
 // One kind of fault can hide what another would show: a kill wipes a stale state. So a seed almost leaves out half of
 // the kinds, as in swarm testing (Groce and others, ISSTA 2012), unless it has only few faults. Seeds with only two or
 // three kinds find less: 2.8 instead of 5.2 failures per CPU minute, in 150 seeds each of vote, lease, index and permit
-// of examples/bugs with --fast.
+// of examples/bugs with --fast, in release 7e9205a5.
 func (g *Generator) emphasis(k Kind) float64 {
 	share, rare := occasional[k]
 	rare = rare && !slices.Contains(g.Named, k)
