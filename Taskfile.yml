@@ -23,7 +23,7 @@ tasks:
     cmd: tools/release {{.CLI_ARGS}}
 
   test:
-    desc: Run all tests
+    desc: Run the tests of this module; with TEST_BUILDS=1, also those that build a simulation
     cmd: go test ./...
 
   test:race:

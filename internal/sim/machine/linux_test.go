@@ -13,12 +13,15 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 var probe = sync.OnceValue(compiled("probe"))
 
 // TestProbes runs each probe of testdata/probe on Linux and on a machine, and compares the output.
 func TestProbes(t *testing.T) {
+	need.Builds(t)
 	files, _ := filepath.Glob("testdata/probe/*.go")
 	for _, file := range files {
 		_, _ = os.Stat(file) // so go test knows that it depends on this file

@@ -9,10 +9,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // TestPlaceOfLoop reads the stack of a program that does not pause. That is a data race by design.
 func TestPlaceOfLoop(t *testing.T) {
+	need.Builds(t)
 	programs["guest"]()
 	// Go cannot interrupt the loop: it needs a thread of its own, and would block a garbage collection.
 	defer goruntime.GOMAXPROCS(goruntime.GOMAXPROCS(4))

@@ -12,10 +12,12 @@ import (
 
 	"peerlab.example/peerlab/internal/sim/goabi"
 	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // TestProbe runs a program that uses each known source of nondeterminism.
 func TestProbe(t *testing.T) {
+	need.Builds(t)
 	t.Parallel()
 	if !goabi.Supports(runtime.Version()) {
 		t.Skipf("%s is not supported; see package goabi", runtime.Version())

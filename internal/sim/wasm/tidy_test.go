@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/sim/guest"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // TestPassesApply checks that the passes recognize the code of the installed Go. If they did not, runs
 // would be correct but slow, and no other test would fail.
 func TestPassesApply(t *testing.T) {
+	need.Builds(t)
 	t.Parallel()
 	program, err := guest.BuildNear(t.Context(), "../machine/testdata/guest")
 	if err != nil {

@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 // newModule creates the module tiny with files, and returns its folder.
 func newModule(t *testing.T, files map[string]string) string {
 	t.Helper()
-	need.Programs(t, "go")
+	need.Builds(t)
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
