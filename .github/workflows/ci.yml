@@ -18,6 +18,9 @@ concurrency:
   group: ci-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
+env:
+  TIER: ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && 'all' || 'short' }}
+
 jobs:
   list:
     runs-on: ubuntu-latest
@@ -28,8 +31,6 @@ jobs:
         with:
           persist-credentials: false
       - id: list
-        env:
-          TIER: ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && 'all' || '' }}
         run: echo "parts=$(.ci/run list $TIER | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
 
   # GitHub's machines lack cgroup v1, so the tests of Docker and Kubernetes are skipped here.
@@ -59,7 +60,7 @@ jobs:
         with:
           go-version-file: tools/go.mod # the tools need a newer Go than the other modules
           cache-dependency-path: '**/go.sum'
-      - run: .ci/run ${{ matrix.part }}
+      - run: .ci/run ${{ env.TIER == 'short' && 'short' || '' }} ${{ matrix.part }}
 
   readme:
     strategy:

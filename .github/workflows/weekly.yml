@@ -15,6 +15,7 @@ jobs:
     timeout-minutes: 60
     env:
       RAPID_SEED: '0'
+      TEST_BUILDS: '1'
     steps:
       - uses: actions/checkout@v5
         with:

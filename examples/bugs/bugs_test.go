@@ -71,6 +71,9 @@ func TestWrittenFaults(t *testing.T) {
 // TestBenchmark runs a quick part of the benchmark, in the default simulation. Each build has other
 // failing seeds, so only a search through many seeds must find a bug.
 func TestBenchmark(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it searches for a known bug")
+	}
 	benchmark := build(t, "./benchmark")
 	for _, c := range []struct{ args, want string }{
 		{"--seeds 2 --shrink 0 backup", `backup +(\d of 2 fail +[0-9.]+ .* 2 pass .*exit code 0|2 pass +0.0 .* 2 pass .*backup: no seed has shown the bug.*exit code 1)`},

@@ -12,6 +12,9 @@ func TestRestart(t *testing.T) { labtest.Run(t, "testdata/restart.lab", newChord
 
 // TestOriginalBreaks searches many seeds, because each build has other failing seeds. About one in six fails.
 func TestOriginalBreaks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it searches for a known bug")
+	}
 	t.Parallel()
 	out, _ := exec.CommandContext(t.Context(), "go", "run", ".", "coordinator", "run", "--runner", "sim", "--fast",
 		"--until-failure", "--repeat", "100", "original.lab").CombinedOutput()

@@ -25,9 +25,13 @@ func TestSuite(t *testing.T) {
 	program := program(t)
 	for name, flags := range map[string]string{
 		"processes":  "--runner process",
+		"fast":       "--fast --seed 1 --verify",
 		"simulation": "--runner sim --seed 1 --verify",
 	} {
 		t.Run(name, func(t *testing.T) {
+			if testing.Short() && strings.Contains(flags, "--runner sim") {
+				t.Skip("it builds the default simulation")
+			}
 			t.Parallel()
 			args := append([]string{"coordinator", "run", "kv.lab"}, strings.Fields(flags)...)
 			if out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput(); err != nil {
@@ -40,6 +44,9 @@ func TestSuite(t *testing.T) {
 // TestChaos checks that the workload finds reads from a peer's own copy, and accepts reads through
 // the leader.
 func TestChaos(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it searches for a known bug")
+	}
 	t.Parallel()
 	program := program(t)
 	for _, tt := range []struct{ read, seeds, want string }{
@@ -61,6 +68,9 @@ func TestChaos(t *testing.T) {
 // TestExploreFindsOldReads checks that an exploration finds stale reads from a peer's own copy, and
 // the fault that causes them.
 func TestExploreFindsOldReads(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it searches for a known bug")
+	}
 	t.Parallel()
 	program := program(t)
 	// One failure in seven is of another kind, such as a peer that raft ends because its disk is full.
@@ -82,6 +92,9 @@ func TestExploreFindsOldReads(t *testing.T) {
 // a cluster without a member that she does not know yet. In one of eight, all reads fail. Chance
 // breaks the bounds of this test about once in 100,000 times.
 func TestLeaderHasNoOldReads(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it searches for a known bug")
+	}
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "search.json")
 	out, _ := exploreReads(t, program(t), "--fast", "--seeds", "1..20", "--set", "read=get", "--shrink", "0", "--json", file)

@@ -15,10 +15,14 @@ func TestSuite(t *testing.T) {
 	}
 	for name, flags := range map[string]string{
 		"processes":  "serf.lab --runner process",
+		"fast":       "serf.lab --fast --seed 1 --verify",
 		"simulation": "serf.lab --runner sim --seed 1 --verify",
 		"no route":   "testdata/unreachable.lab --runner sim --seed 1",
 	} {
 		t.Run(name, func(t *testing.T) {
+			if testing.Short() && strings.Contains(flags, "--runner sim") {
+				t.Skip("it builds the default simulation")
+			}
 			t.Parallel()
 			args := append([]string{"coordinator", "run"}, strings.Fields(flags)...)
 			if out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput(); err != nil {

@@ -29,15 +29,17 @@ func run(t *testing.T, cmd *exec.Cmd) (out string, code int) {
 }
 
 // TestVerdicts checks the verdict on each node in testdata. The wrong ones are named after their
-// mistake.
+// mistake. With -short, it runs one node for each workload.
 func TestVerdicts(t *testing.T) {
 	need.Programs(t, "python3", "node")
 	peerlab := program.Peerlab(t)
+	tried := map[string]bool{} // the workloads
 	for line := range strings.Lines(testfile.Read(t, "testdata/cases.txt")) {
 		words := strings.Fields(line)
-		if words[0] == "#" {
+		if words[0] == "#" || testing.Short() && tried[words[3]] {
 			continue
 		}
+		tried[words[3]] = true
 		t.Run(strings.Join(words[1:4], " "), func(t *testing.T) {
 			t.Parallel()
 			bin, err := filepath.Abs(filepath.Join("testdata", words[1]))

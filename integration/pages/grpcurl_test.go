@@ -15,6 +15,9 @@ import (
 // TestGrpcurl checks that grpcurl, which the manual recommends, can list, describe and call the
 // services of every role.
 func TestGrpcurl(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it builds grpcurl")
+	}
 	t.Parallel()
 	peerlab, grpcurl := program.Peerlab(t), buildGrpcurl(t)
 	suite := testfile.Temp(t, "sleeps.lab", "timeout 1h\nlab sleep 50m\n")

@@ -26,6 +26,9 @@ func TestExamples(t *testing.T) {
 
 // TestCrashes needs kills between two file operations.
 func TestCrashes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it searches for a known bug")
+	}
 	var trials []trial
 	for name, params := range map[string]string{
 		"truncate": "way=truncate", "recreate": "way=recreate", "pair": "way=pair",

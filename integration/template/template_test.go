@@ -32,6 +32,9 @@ func TestNew(t *testing.T) {
 		t.Errorf("want %q in\n%s", want, out)
 	}
 	run(dir, "go", "run", ".", "coordinator", "run", "greeter.lab")
+	if testing.Short() { // the rest builds the default simulation
+		return
+	}
 
 	addSearches(t, dir)
 	steps := regexp.MustCompile(`(?m)^ +ok .*`) // including their times

@@ -26,6 +26,9 @@ const lastOfProtocol1 = "4de023d"
 // earlierSource returns a directory with the source of an earlier commit.
 func earlierSource(t *testing.T, commit string) string {
 	t.Helper()
+	if testing.Short() && commit != released.Commits[len(released.Commits)-1] {
+		t.Skip("it builds an old release")
+	}
 	git := exec.Command("git", "archive", "--output", filepath.Join(t.TempDir(), "source.tar"), commit)
 	git.Dir = "../.."
 	if out, err := git.CombinedOutput(); err != nil {
