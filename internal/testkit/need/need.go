@@ -30,6 +30,14 @@ func Root(t testing.TB) {
 	}
 }
 
+// Unix skips the test on Windows. The feature is what the test relies on, such as "signals".
+func Unix(t testing.TB, feature string) {
+	t.Helper()
+	if runtime.GOOS == "windows" {
+		t.Skipf("this test needs the %s of Unix", feature)
+	}
+}
+
 // Provided takes the result of trying something that CI provides. An error skips the test, or fails it
 // in CI as root.
 func Provided(t testing.TB, err error) {

@@ -6,6 +6,7 @@ package testfile
 import (
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -37,6 +38,18 @@ func Write[T string | []byte](t testing.TB, path string, content T) string {
 func Temp[T string | []byte](t testing.TB, name string, content T) string {
 	t.Helper()
 	return Write(t, filepath.Join(t.TempDir(), name), content)
+}
+
+// WantMode checks that a file exists and has these permission bits. Windows has no such bits.
+func WantMode(t testing.TB, path string, want os.FileMode) {
+	t.Helper()
+	info, err := os.Stat(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := info.Mode().Perm(); got != want && runtime.GOOS != "windows" {
+		t.Errorf("%s has mode %v, want %v", path, got, want)
+	}
 }
 
 // Golden checks that a file has the current text. If update is set, it writes the file instead.
