@@ -50,7 +50,7 @@ func lacks(ip string) bool {
 	if err == nil {
 		_ = c.Close()
 	}
-	return errors.Is(err, syscall.EADDRNOTAVAIL) || errors.Is(err, syscall.EAFNOSUPPORT)
+	return isErrno(err, syscall.EADDRNOTAVAIL) || isErrno(err, syscall.EAFNOSUPPORT)
 }
 
 // HostOf returns the host of host:port, or "" for anything else.

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -51,6 +53,9 @@ func networks(t *testing.T, f func(t *testing.T, n Network, ip string)) {
 
 func TestPackets(t *testing.T) {
 	networks(t, func(t *testing.T, n Network, ip string) {
+		if n == System() {
+			need.Unix(t, "datagram truncation")
+		}
 		a, err := n.ListenPacket(t.Context(), ip+":0")
 		if err != nil {
 			t.Fatal(err)
@@ -96,7 +101,7 @@ func TestStreams(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer l.Close()
-		if _, err := n.Listen(t.Context(), l.Addr().String()); !errors.Is(err, syscall.EADDRINUSE) {
+		if _, err := n.Listen(t.Context(), l.Addr().String()); !isErrno(err, syscall.EADDRINUSE) {
 			t.Errorf("listen on a port in use: got %v, want EADDRINUSE", err)
 		}
 		sent := bytes.Repeat([]byte("0123456789"), 1<<17) // more than fits into a buffer
@@ -124,7 +129,7 @@ func TestStreams(t *testing.T) {
 		if _, err := l.Accept(); !errors.Is(err, net.ErrClosed) {
 			t.Errorf("accept after Close: got %v, want net.ErrClosed", err)
 		}
-		if _, err := n.Dial(t.Context(), Streams, l.Addr().String()); !errors.Is(err, syscall.ECONNREFUSED) {
+		if _, err := n.Dial(t.Context(), Streams, l.Addr().String()); !Refused(err) {
 			t.Errorf("dial a closed port: got %v, want ECONNREFUSED", err)
 		}
 	})

@@ -2,7 +2,6 @@ package network
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"sync"
@@ -53,7 +52,7 @@ var systemInbound = sync.OnceValue(func() *inbound { return newInbound(maxDescri
 
 // explainBind explains the error "address already in use" for port 0: all ports are in use.
 func explainBind(addr string, err error) error {
-	if _, port, _ := net.SplitHostPort(addr); port == "0" && errors.Is(err, syscall.EADDRINUSE) {
+	if _, port, _ := net.SplitHostPort(addr); port == "0" && isErrno(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("%w: every port that the system may choose is in use", err)
 	}
 	return err
