@@ -43,12 +43,21 @@ const (
 
 // UserBuilder returns a Builder with the user's cache. For say, see Builder.Say.
 func UserBuilder(say func(format string, args ...any)) (Builder, error) {
-	dir, err := os.UserCacheDir()
+	dir, err := userCacheDir()
 	if err != nil {
 		return Builder{}, fmt.Errorf("find a folder for the cache of the simulation: %w; set XDG_CACHE_HOME", err)
 	}
 	limit, err := parseLimit(os.Getenv(limitEnv))
 	return Builder{Cache: filepath.Join(dir, "peerlab", "simulation"), Limit: limit, Say: say}, err
+}
+
+// userCacheDir is like os.UserCacheDir, but honours XDG_CACHE_HOME on macOS and Windows too. On macOS,
+// only a change of HOME would move the cache otherwise.
+func userCacheDir() (string, error) {
+	if dir := os.Getenv("XDG_CACHE_HOME"); filepath.IsAbs(dir) {
+		return dir, nil
+	}
+	return os.UserCacheDir()
 }
 
 // Sum returns the first 24 digits of the SHA-256 checksum of data.
