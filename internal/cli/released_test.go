@@ -56,6 +56,15 @@ var inReleasedFiles = map[string]struct {
 			"faults": "churn did not keep", "measures": "broken.dead", "grid/study-runs/point-4": "spread.reached",
 		},
 	},
+	"f8c03135": {
+		revision:   1,
+		remembered: peer.Remembered{Members: bobAt("127.0.0.1:25946")},
+		pages: map[string]string{
+			".": "move bob", "maelstrom": "none lost", "routers": "private address", "trace": "keeps nothing on disk",
+			"rules": "several leaders", "searched/failure-1": "not within 100ms", "searched/search-1": "2 of 6 seeds",
+			"faults": "churn did not keep", "measures": "broken.dead", "grid/study-runs/point-4": "spread.reached",
+		},
+	},
 }
 
 func bobAt(addr string) []peer.Acquaintance { return []peer.Acquaintance{{Name: "bob", Addr: addr}} }
@@ -90,6 +99,25 @@ func TestReleasedFiles(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestReleasedContacts opens the contacts that a peer without membership has saved.
+func TestReleasedContacts(t *testing.T) {
+	t.Parallel()
+	want := peer.Remembered{Contacts: []string{"erin@127.0.0.1:25800"}}
+	for _, commit := range released.Since("f8c03135") {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, released.Files(commit)); err != nil {
+			t.Fatal(err)
+		}
+		memory, err := newFileMemory(dir, peer.Config{Group: "overlay", Name: "dave"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := memory.Load(); err != nil || !cmp.Equal(got, want) {
+			t.Errorf("%s: got %+v, %v; want %+v", commit, got, err, want)
+		}
 	}
 }
 
