@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/peer"
 )
 
@@ -73,6 +74,7 @@ func TestRecordsAppear(t *testing.T) {
 // TestErrors checks that the errors of wrong configurations name fields of Config, and that nothing is
 // left behind.
 func TestErrors(t *testing.T) {
+	need.Unix(t, "error messages")
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

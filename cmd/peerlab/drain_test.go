@@ -18,6 +18,7 @@ import (
 
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testkit/need"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -26,6 +27,7 @@ import (
 // the request get their answers, and the exit code is 0.
 func TestDrain(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "signals")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	cmd := exec.Command("peerlab", "bootstrap", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--store", "memory:", "--drain", "1m")

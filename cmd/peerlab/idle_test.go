@@ -10,12 +10,14 @@ import (
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/testkit/need"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
 // TestIdleConnections opens more silent connections than a service has file descriptors.
 func TestIdleConnections(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "resource limits")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	cmd := exec.Command("sh", "-c", "ulimit -n 64 && exec peerlab bootstrap --listen 127.0.0.1:0 --http 127.0.0.1:0 --store file:"+t.TempDir()+"/db")

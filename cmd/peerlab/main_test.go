@@ -2,7 +2,6 @@ package main
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"flag"
@@ -23,6 +22,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"peerlab.example/peerlab/internal/testkit/await"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 func TestMain(m *testing.M) {
@@ -73,6 +73,7 @@ func (m tests) Run() int {
 //	nopeers ADDR        wait until all peers of the coordinator at this address have ended
 func TestScripts(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "shell, signals and error messages")
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata/script",
 		RequireExplicitExec: true,
@@ -246,19 +247,12 @@ func noPeers(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) != 1 {
 		ts.Fatalf("usage: nopeers ADDR")
 	}
+	peer := regexp.MustCompile(`.*--coordinator ` + regexp.QuoteMeta(args[0]) + `\b.*`)
 	left := ""
 	if !becomesTrue(func() bool {
-		lines, err := filepath.Glob("/proc/[0-9]*/cmdline")
-		if err != nil || len(lines) == 0 {
-			ts.Fatalf("no list of processes in /proc: %v", err)
-		}
-		left = ""
-		for _, path := range lines {
-			b, err := os.ReadFile(path)
-			if err == nil && bytes.Contains(b, []byte("--coordinator\x00"+args[0]+"\x00")) {
-				left = path
-			}
-		}
+		processes, err := exec.Command("ps", "-A", "-ww", "-o", "pid,args").Output()
+		ts.Check(err)
+		left = peer.FindString(string(processes))
 		return left == ""
 	}) {
 		ts.Fatalf("a peer of %s is left: %s", args[0], left)

@@ -8,12 +8,14 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/testkit/await"
+	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // TestRunWatch checks that the suites run again when a file changes, even after a mistake.
 func TestRunWatch(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "signals")
 	path, err := exec.LookPath("peerlab")
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
@@ -22,6 +23,7 @@ func (d fullDisk) Write([]byte) (int, error) {
 // An error of standard output is reported once and changes the exit code.
 func TestFailingStandardOutput(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "shell")
 	dir := t.TempDir()
 	path := func(name, text string) string {
 		return testfile.Write(t, filepath.Join(dir, name), text)

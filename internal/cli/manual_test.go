@@ -6,12 +6,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"testing"
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
@@ -23,9 +23,7 @@ var (
 
 // TestSuitesInTheManual runs "coordinator check" on each block of the language "lab".
 func TestSuitesInTheManual(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("the programs in the manual have no .exe")
-	}
+	need.Unix(t, "executable scripts")
 	dir := t.TempDir()
 	for _, name := range []string{"server", "server-1", "server-2", "redis-cli", "python3", "server.py", "ring.jq"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\ntrue\n"), 0o700); err != nil {

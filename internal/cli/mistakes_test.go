@@ -11,10 +11,12 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // TestMistakes runs the command lines of testdata/mistakes.txt.
 func TestMistakes(t *testing.T) {
+	need.Unix(t, "error messages")
 	cases, err := txtar.ParseFile("testdata/mistakes.txt")
 	if err != nil {
 		t.Fatal(err)

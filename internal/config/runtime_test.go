@@ -16,6 +16,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
@@ -192,6 +193,7 @@ func TestLoad(t *testing.T) {
 
 func TestSave(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "symbolic links and file modes")
 	dir := t.TempDir()
 	file := func(name, text string) string {
 		path := filepath.Join(dir, name)

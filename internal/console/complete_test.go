@@ -12,6 +12,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
@@ -28,6 +29,7 @@ func TestPanicInCompletion(t *testing.T) {
 
 func TestCompleteFiles(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "file names")
 	dir := t.TempDir() + "/"
 	for _, name := range []string{"a.txt", "a b.txt", ".hidden", "bad\x1bname"} {
 		testfile.Write(t, dir+name, "")

@@ -32,10 +32,7 @@ func TestHistory(t *testing.T) {
 	if diff := cmp.Diff(want, NewHistory(path).Lines()); diff != "" {
 		t.Errorf("a new History reads other lines from the file (-want +got):\n%s", diff)
 	}
-	info, err := os.Stat(path)
-	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("the file has mode %v (error %v), want 0600", info.Mode(), err)
-	}
+	testfile.WantMode(t, path, 0o600)
 	if got, err := h.Expand(" !es "); got != "esc[2J" || err != nil {
 		t.Errorf("blanks around !es: got %q, %v", got, err)
 	}
@@ -72,9 +69,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	if err != nil || bytes.Count(data, []byte("\n")) != historyCap+1 {
 		t.Errorf("the file has %d lines (error %v), want historyCap + 1", bytes.Count(data, []byte("\n")), err)
 	}
-	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("the file has mode %v (error %v), want 0600", info.Mode(), err)
-	}
+	testfile.WantMode(t, path, 0o600)
 }
 
 func TestHistoryWithoutFile(t *testing.T) {

@@ -19,6 +19,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/testkit/need"
 	consolev1 "peerlab.example/peerlab/proto/peerlab/console/v1"
 )
 
@@ -93,6 +94,7 @@ func TestFreeTextIsNotPiped(t *testing.T) {
 // control characters into its pipes.
 func TestHostilePeerIsBounded(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "shell")
 	s := newTestSession(t, remoteOf(t, &strange{output: strings.Repeat("x", 1<<20), times: 1000}))
 	var out bytes.Buffer
 	if o := s.Execute(context.Background(), "msg", &out); !errors.Is(o.Err, errTalkative) || out.Len() > maxReceived+1<<20 {
@@ -108,6 +110,7 @@ func TestHostilePeerIsBounded(t *testing.T) {
 // TestConcurrentOutput checks that a command may write to a pipe from several goroutines.
 func TestConcurrentOutput(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "shell")
 	table, err := command.New(app.Spec{Name: "many", Summary: "s", Example: "many", Run: func(_ context.Context, env *app.Env, _ app.Args) (any, error) {
 		var writers sync.WaitGroup
 		for range 4 {
@@ -155,6 +158,7 @@ func TestEventsOfHangingPeer(t *testing.T) {
 // it. All other lines go to standard error.
 func TestResultsAlone(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "shell")
 	_, exec := newTestBackend(t)
 	var out, errs bytes.Buffer
 	o := NewOutput(&out, &errs)

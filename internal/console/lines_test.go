@@ -11,6 +11,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 func TestLineWriterIsBounded(t *testing.T) {
@@ -67,6 +68,7 @@ func TestLongLinesAreNotMixed(t *testing.T) {
 // pieces.
 func TestLongShellLine(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "shell")
 	b, _ := newTestBackend(t)
 	var out bytes.Buffer
 	w := NewOutput(&out, io.Discard).Command()

@@ -21,6 +21,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 	consolev1 "peerlab.example/peerlab/proto/peerlab/console/v1"
 )
@@ -317,6 +318,7 @@ func TestRemoteFormats(t *testing.T) {
 // TestRemoteShell checks that remote callers can use the shell only if the operator has allowed it.
 func TestRemoteShell(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "shell")
 	for _, allow := range []bool{false, true} {
 		b := &Builtins{}
 		b.AllowShell = allow

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -166,7 +167,7 @@ func TestExecute(t *testing.T) {
 	if _, o = run("execute " + quit); !o.Quit {
 		t.Errorf("quit in a file does not quit: %+v", o)
 	}
-	if _, o = run("execute " + filepath.Join(dir, "none.txt")); !errors.Is(o.Err, os.ErrNotExist) && !strings.Contains(message(o.Err), "no such file") {
+	if _, o = run("execute " + filepath.Join(dir, "none.txt")); !errors.Is(o.Err, os.ErrNotExist) && !strings.Contains(message(o.Err), syscall.ENOENT.Error()) {
 		t.Errorf("execute with a missing file: error %v", o.Err)
 	}
 	if exec.Table.Lookup("execute") == nil {

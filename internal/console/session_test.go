@@ -6,12 +6,14 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
@@ -26,6 +28,7 @@ func run(t *testing.T, lines ...string) (out string, err error) {
 
 func TestSessionLines(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "shell and /dev/null")
 	for _, tt := range []struct {
 		name, script, out, err string
 	}{
@@ -120,7 +123,7 @@ func TestResultsInFiles(t *testing.T) {
 		return string(b)
 	}
 	for _, step := range []struct{ line, want, err string }{
-		{"fail > $f", "open " + path + ": no such file or directory", "it failed"},
+		{"fail > $f", "open " + path + ": " + syscall.ENOENT.Error(), "it failed"},
 		{"member list > $f", "NAME\nalice\nbob\n", ""},
 		{"member info bob > $f", "name  bob\n", ""},
 		{"fail > $f", "name  bob\n", "it failed"},

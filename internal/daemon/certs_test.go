@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -120,9 +121,10 @@ func TestCertContents(t *testing.T) {
 		if strings.HasSuffix(want, ".key") {
 			mode = 0o600
 		}
-		info, err := os.Stat(filepath.Join(dir, want))
-		if err != nil || written[i] != filepath.Join(dir, want) || info.Mode().Perm() != mode {
-			t.Errorf("%s: wrote %s with mode %v, error %v; want mode 600 for keys and 644 for certificates", want, written[i], info.Mode(), err)
+		path := filepath.Join(dir, want)
+		testfile.WantMode(t, path, mode)
+		if written[i] != path {
+			t.Errorf("wrote %s, want %s", written[i], path)
 		}
 	}
 	if left, err := filepath.Glob(filepath.Join(dir, ".*")); err != nil || len(left) > 0 {
@@ -243,7 +245,7 @@ func TestCertsConfigErrors(t *testing.T) {
 		{CertsConfig{Names: []string{"a"}, Days: MaxCertDays + 1}, "days must be"},
 		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: broken}, "needs both files"},
 		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: mixed}, "is not the key of"},
-		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: testfile.Temp(t, "no-folder", "")}, "not a directory"},
+		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: testfile.Temp(t, "no-folder", "")}, syscall.ENOTDIR.Error()},
 	} {
 		dir := tt.c.Dir
 		if dir == "" {

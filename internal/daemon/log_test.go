@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/lib/textfile"
+	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
@@ -79,6 +80,7 @@ func TestStandardErrorOnAFullDisk(t *testing.T) {
 // Logrotate renames the file, and then asks for a new one.
 func TestReopen(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "rename semantics")
 	l, err := NewLogs(&bytes.Buffer{}, "json", "info", false, false)
 	if err != nil {
 		t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/need"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -76,6 +77,7 @@ func opened(t *testing.T, peers string) (*Prompt, *recorded, *strings.Builder) {
 
 func TestOwnWords(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "shell")
 	for line, want := range map[string]string{
 		"events":                       "5.000s alice: elected term=2",
 		"events bob":                   "no such event so far",

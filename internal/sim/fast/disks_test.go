@@ -19,7 +19,9 @@ import (
 
 // TestFilesOfApplications runs a suite with files on the real disk.
 func TestFilesOfApplications(t *testing.T) {
-	t.Setenv("TMPDIR", t.TempDir())
+	dir := t.TempDir()
+	t.Setenv("TMPDIR", dir)
+	t.Setenv("TMP", dir) // for Windows
 	src, err := os.ReadFile("../../testkit/notes/testdata/notes.lab")
 	if err != nil {
 		t.Fatal(err)

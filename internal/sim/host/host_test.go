@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -58,7 +59,7 @@ func spec() *sim.Spec {
 func TestNoGuest(t *testing.T) {
 	t.Parallel()
 	for file, want := range map[string]string{
-		"nothing.wasm":            "start the simulation: open nothing.wasm: no such file",
+		"nothing.wasm":            "start the simulation: open nothing.wasm: " + syscall.ENOENT.Error(),
 		"host_test.go":            "start the simulation: compile the simulation: the program ",
 		write(t, module("")):      "it ended with exit code 0 before the run was complete",
 		write(t, module("")[:60]): "start the simulation: compile the simulation: ",

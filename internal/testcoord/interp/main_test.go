@@ -3,6 +3,7 @@ package interp
 import (
 	"context"
 	"io/fs"
+	"path/filepath"
 	"slices"
 	"testing"
 	"testing/fstest"
@@ -67,5 +68,5 @@ func reader(files map[string]string) func(string) ([]byte, error) {
 	for name, text := range files {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
-	return func(path string) ([]byte, error) { return fs.ReadFile(fsys, path) }
+	return func(path string) ([]byte, error) { return fs.ReadFile(fsys, filepath.ToSlash(path)) }
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"io/fs"
+	"path/filepath"
 	"slices"
 	"testing/fstest"
 
@@ -64,5 +65,5 @@ func reader(files map[string]string) func(string) ([]byte, error) {
 	for name, text := range files {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
-	return func(path string) ([]byte, error) { return fs.ReadFile(fsys, path) }
+	return func(path string) ([]byte, error) { return fs.ReadFile(fsys, filepath.ToSlash(path)) }
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 func TestParams(t *testing.T) {
@@ -31,6 +33,7 @@ func TestParams(t *testing.T) {
 
 func TestInclude(t *testing.T) {
 	t.Parallel()
+	need.Unix(t, "path separator")
 	files := map[string]string{
 		"lib/start.lab": "suite \"another\"\ntimeout 1h\npeers alice bob\nall init\ninclude \"more.lab\"\n",
 		"lib/more.lab":  "alice noop\n",

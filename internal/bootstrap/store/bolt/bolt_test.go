@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -151,7 +152,7 @@ func TestOpenErrors(t *testing.T) {
 		{"a damaged roster", put("broken.db", "rosters", "lab", "\xff"), `roster of group "lab"`},
 		{"a roster under the name of another group", put("moved.db", "rosters", "lab", ""), `the entry of group "lab" holds the roster of ""`},
 		{"a folder", dir, "is a directory"},
-		{"a path below a file", filepath.Join(garbage, "x.db"), "not a directory"},
+		{"a path below a file", filepath.Join(garbage, "x.db"), syscall.ENOTDIR.Error()},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
