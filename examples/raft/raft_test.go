@@ -93,7 +93,7 @@ func TestExploreFindsOldReads(t *testing.T) {
 // breaks the bounds of this test about once in 100,000 times.
 func TestLeaderHasNoOldReads(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it searches for a known bug")
+		t.Skip("it is the control of a search")
 	}
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "search.json")

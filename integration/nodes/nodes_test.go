@@ -29,17 +29,17 @@ func run(t *testing.T, cmd *exec.Cmd) (out string, code int) {
 }
 
 // TestVerdicts checks the verdict on each node in testdata. The wrong ones are named after their
-// mistake. With -short, it runs one node for each workload.
+// mistake. With -short, it runs one right and one wrong node for each workload.
 func TestVerdicts(t *testing.T) {
 	need.Programs(t, "python3", "node")
 	peerlab := program.Peerlab(t)
-	tried := map[string]bool{} // the workloads
+	tried := map[string]bool{} // by verdict and workload
 	for line := range strings.Lines(testfile.Read(t, "testdata/cases.txt")) {
 		words := strings.Fields(line)
-		if words[0] == "#" || testing.Short() && tried[words[3]] {
+		if words[0] == "#" || testing.Short() && tried[words[0]+words[3]] {
 			continue
 		}
-		tried[words[3]] = true
+		tried[words[0]+words[3]] = true
 		t.Run(strings.Join(words[1:4], " "), func(t *testing.T) {
 			t.Parallel()
 			bin, err := filepath.Abs(filepath.Join("testdata", words[1]))
@@ -152,6 +152,9 @@ func TestServers(t *testing.T) {
 	peerlab := program.Peerlab(t)
 	for _, name := range []string{"redis", "etcd", "etcd-load"} {
 		t.Run(name, func(t *testing.T) {
+			if testing.Short() && name != "redis" {
+				t.Skip("it starts etcd")
+			}
 			out, code := run(t, exec.Command(peerlab, "coordinator", "run", "--runner", "netns", "../../examples/programs/"+name+".lab"))
 			if code != 0 || !strings.Contains(out, "PASS") {
 				t.Errorf("exit code %d:\n%s", code, out)
@@ -165,6 +168,9 @@ func TestServers(t *testing.T) {
 		}
 	})
 	t.Run("old reads of etcd", func(t *testing.T) {
+		if testing.Short() {
+			t.Skip("it starts etcd")
+		}
 		out, code := run(t, exec.Command(peerlab, "coordinator", "run", "--runner", "netns", "--set", "consistency=s",
 			"../../examples/programs/etcd-load.lab"))
 		if code != 1 || !strings.Contains(out, "not linearizable") {

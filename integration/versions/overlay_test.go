@@ -6,14 +6,23 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/testkit/released"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // TestOverlayWithEarlierPeers sends packets without a token, whose format differs from that of 7e9205a5.
 func TestOverlayWithEarlierPeers(t *testing.T) {
 	t.Parallel()
+	for _, release := range released.Since("7e9205a5") {
+		t.Run(release, func(t *testing.T) { mixOverlay(t, release) })
+	}
+}
+
+// mixOverlay runs an overlay of peers of this version and of a release.
+func mixOverlay(t *testing.T, release string) {
+	t.Helper()
 	const example = "../../examples/hyparview"
-	source := filepath.Join(earlierSource(t, "7e9205a5"), "examples", "hyparview")
+	source := filepath.Join(earlierSource(t, release), "examples", "hyparview")
 	for _, name := range []string{"go.mod", "go.sum"} { // with the same dependencies, they are compiled only once
 		testfile.Write(t, filepath.Join(source, name), testfile.Read(t, filepath.Join(example, name)))
 	}

@@ -9,7 +9,7 @@ import (
 // a simulation, which compiles the standard library again and takes minutes.
 func Builds(t testing.TB) {
 	t.Helper()
-	if os.Getenv("TEST_BUILDS") == "" {
+	if _, benchmark := t.(*testing.B); !benchmark && os.Getenv("TEST_BUILDS") == "" {
 		t.Skip("this test builds a simulation; run it with TEST_BUILDS=1")
 	}
 	Programs(t, "go")
