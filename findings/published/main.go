@@ -27,7 +27,8 @@ func main() {
 	flag.IntVar(&t.seeds, "seeds", 10000, "the most seeds for each version")
 	flag.DurationVar(&t.search, "search", 10*time.Minute, "the CPU time to search for each bug")
 	flag.DurationVar(&t.shrink, "shrink", 3*time.Minute, "the longest time to shrink a failure")
-	flag.DurationVar(&t.fixed, "fixed", 3*time.Minute, "the CPU time to search in each fixed version")
+	flag.DurationVar(&t.fixed, "fixed", 3*time.Minute,
+		"the CPU time to search in each fixed version; unless it is 0, that gets at least the seeds that its bug needed")
 	flag.Parse()
 	os.Exit(driver.Run("published", func(ctx context.Context, dir string) error {
 		return t.print(ctx, os.Stdout, dir, flag.Args())
@@ -84,7 +85,7 @@ func (b bug) head() string {
 // measure searches for a bug, shrinks its failure, and searches the fixed version.
 func (t table) measure(ctx context.Context, lab driver.Lab, b bug) (r row, err error) {
 	buggy, fixed := b.versions(lab)
-	if r.buggy, err = buggy.search(ctx, t.seeds, t.search); err != nil {
+	if r.buggy, err = buggy.search(ctx, 0, t.seeds, t.search); err != nil {
 		return r, err
 	}
 	if r.buggy.found && t.shrink > 0 {
@@ -92,7 +93,11 @@ func (t table) measure(ctx context.Context, lab driver.Lab, b bug) (r row, err e
 			return r, err
 		}
 	}
-	r.fixed, err = fixed.search(ctx, t.seeds, t.fixed)
+	needed := 0 // fewer seeds would say nothing about the fix
+	if r.buggy.found {
+		needed = r.buggy.seeds
+	}
+	r.fixed, err = fixed.search(ctx, needed, t.seeds, t.fixed)
 	return r, err
 }
 

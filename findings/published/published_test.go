@@ -32,12 +32,12 @@ func TestPublished(t *testing.T) {
 	t.Run("the cheapest bug is found, and its fix passes", func(t *testing.T) {
 		b := bugs[0]
 		buggy, fixed := b.versions(lab)
-		if r, err := buggy.search(t.Context(), 300, time.Hour); err != nil || !r.found {
+		if r, err := buggy.search(t.Context(), 0, 300, time.Hour); err != nil || !r.found {
 			t.Errorf("%s: got %+v and error %v, want to find the bug", b.name, r, err)
 		}
-		r, err := fixed.search(t.Context(), 10, time.Hour)
-		if err != nil || r.found || len(r.others) > 0 || r.seeds-r.empty < 1 {
-			t.Errorf("%s with %s: got %+v and error %v, want passes and no failure", b.name, b.fix, r, err)
+		r, err := fixed.search(t.Context(), 10, 300, time.Nanosecond)
+		if err != nil || r.found || len(r.others) > 0 || r.seeds != 10 || r.seeds-r.empty < 1 {
+			t.Errorf("%s with %s: got %+v and error %v, want 10 seeds, with passes and no failure", b.name, b.fix, r, err)
 		}
 	})
 }

@@ -42,7 +42,8 @@ type result struct {
 }
 
 // search tries the seeds from 1 to last until one shows the bug, or until it has used limit of CPU time.
-func (v version) search(ctx context.Context, last int, limit time.Duration) (r result, err error) {
+// The first atLeast seeds may exceed the limit, unless that is 0.
+func (v version) search(ctx context.Context, atLeast, last int, limit time.Duration) (r result, err error) {
 	if limit <= 0 {
 		return r, nil
 	}
@@ -50,9 +51,12 @@ func (v version) search(ctx context.Context, last int, limit time.Duration) (r r
 		return r, err
 	}
 	// This may take several rounds: each ends at any failure, and --for does not count CPU time.
-	for !r.found && r.seeds < last && r.cpu < limit {
-		flags := []string{"--until-failure", "--shrink", "0", "--for", (limit - r.cpu).String()}
-		round, err := v.lab.Explore(ctx, r.seeds+1, last, slices.Concat(v.args, flags)...)
+	for !r.found && r.seeds < last && (r.seeds < atLeast || r.cpu < limit) {
+		end, flags := atLeast, []string{"--until-failure", "--shrink", "0"}
+		if r.seeds >= atLeast {
+			end, flags = last, append(flags, "--for", (limit-r.cpu).String())
+		}
+		round, err := v.lab.Explore(ctx, r.seeds+1, end, slices.Concat(v.args, flags)...)
 		if err != nil {
 			return r, err
 		}
