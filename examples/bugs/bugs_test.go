@@ -82,6 +82,12 @@ func TestBenchmark(t *testing.T) {
 			`set +\d+ of \d+ fail .* workload set .*\nticket +\d+ of .*exit code 0`,
 		},
 		{"--seeds 0 --count=false set", `seeds begin at 1.*exit code 2`},
+		{
+			"--raft --fast --first 1001 --budget 1h --seeds 3 local-read",
+			`local-read .* found: seed \d{4}, workload .*found 1 of 1 .*none +packet +5 +3 .*exit code 0`,
+		},
+		{"--raft --fast --budget 1ns --twins=false figure-8", `found 0 of 1 .*exit code 0`},
+		{"--raft figure-9", `there is no mistake "figure-9".*exit code 2`},
 		{"--shrink -1", `use 0 or more.*exit code 2`},
 		{"leash", `there is no program "leash".* lease, .*exit code 2`},
 	} {

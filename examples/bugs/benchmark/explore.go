@@ -54,10 +54,12 @@ func (b *benchmark) args(suite string) []string {
 	return []string{suite, "--out", b.lab.Dir, "--jobs", strconv.Itoa(b.jobs), fmt.Sprint("--fast=", b.fast)}
 }
 
+func (b *benchmark) lastSeed() int { return b.first + b.seeds - 1 }
+
 // search counts the failures of one twin.
 func (b *benchmark) search(ctx context.Context, suite, twin string) (result, error) {
 	args := append(b.args(suite), "--set", "twin="+twin, "--shrink", "0", fmt.Sprint("--until-failure=", !b.count))
-	s, err := b.lab.Explore(ctx, 1, b.seeds, args...)
+	s, err := b.lab.Explore(ctx, b.first, b.lastSeed(), args...)
 	if err == nil && s.Failed == 0 && s.Verdict != "PASS" {
 		err = fmt.Errorf("no seed of the %s twin has failed, but the search has not passed\n%s", twin, s.Output)
 	}

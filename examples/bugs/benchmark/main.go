@@ -2,8 +2,10 @@
 // checks that the twin passes. Run it in the folder with the suites:
 //
 //	go run ./benchmark [flags] [PROGRAM…]
+//	go run ./benchmark --raft [flags] [MISTAKE…]
 //
-// It exits with 1 if a bug is not found or a twin fails, and with 2 if it cannot search.
+// It exits with 1 if a bug is not found or a twin fails, and with 2 if it cannot search. With --raft,
+// a missed mistake only lowers the score.
 package main
 
 import (
@@ -17,6 +19,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 
 	"peerlab.example/driver"
 )
@@ -34,21 +37,29 @@ var fewest = map[string]int{
 func main() {
 	var b benchmark
 	flag.IntVar(&b.seeds, "seeds", 200, "number of seeds for each program")
+	flag.IntVar(&b.first, "first", 1, "the first seed")
 	flag.IntVar(&b.shrinks, "shrink", 5, "number of failures to shrink for each program")
 	flag.IntVar(&b.jobs, "jobs", runtime.GOMAXPROCS(0), "number of simulations at the same time")
 	flag.BoolVar(&b.fast, "fast", false, "simulate with --fast")
 	flag.BoolVar(&b.count, "count", true, "count all failing seeds instead of stopping at the first")
 	flag.BoolVar(&b.twins, "twins", true, "also check the fixed twins")
+	raft := flag.Bool("raft", false, "search for the mistakes in ./raft instead, with one job and without shrinking")
+	flag.DurationVar(&b.budget, "budget", 30*time.Second, "with --raft, the CPU time for each mistake")
 	flag.Parse()
 	os.Exit(driver.Run("benchmark", func(ctx context.Context, dir string) error {
+		if *raft {
+			return b.scoreRaft(ctx, os.Stdout, dir, flag.Args())
+		}
 		return b.run(ctx, os.Stdout, dir, flag.Args())
 	}))
 }
 
 type benchmark struct {
-	seeds, shrinks, jobs int
-	fast, count, twins   bool
-	lab                  driver.Lab
+	first, seeds       int
+	shrinks, jobs      int
+	budget             time.Duration
+	fast, count, twins bool
+	lab                driver.Lab
 }
 
 // run prints a row for each program. Without names, it takes all programs. dir is a temporary folder.
