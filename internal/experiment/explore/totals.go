@@ -14,8 +14,31 @@ type Totals struct {
 	Faults map[string]int `json:"faults"`
 	// Operations counts the commands and requests, by their outcome.
 	Operations map[record.Outcome]int `json:"operations"`
+	// DuringFaults counts the requests of workloads that overlapped one of these faults.
+	DuringFaults RequestCounts `json:"during_faults"`
 	// Gaps are in the order of their lines.
 	Gaps []GapSum `json:"gaps"`
+}
+
+// RequestCounts has a number of requests, and how many of them succeeded.
+type RequestCounts struct {
+	Requests int `json:"requests"`
+	OK       int `json:"ok"`
+}
+
+// requestsDuring counts the requests of workloads that overlapped a fault. If a request has no end, its start decides.
+func requestsDuring(faults record.Faults, operations []record.Operation) (n RequestCounts) {
+	for _, o := range operations {
+		overlaps := func(e record.Episode) bool { return e.During(o.Start, max(o.Start, o.End)) }
+		if o.Workload == 0 || !slices.ContainsFunc(faults, overlaps) {
+			continue
+		}
+		n.Requests++
+		if o.Passed() {
+			n.OK++
+		}
+	}
+	return n
 }
 
 // GapSum stands for all gaps of one line or measure, kind and topic.
@@ -49,11 +72,14 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 	if r == nil {
 		return t
 	}
+	var injected record.Faults
 	for _, e := range r.Until(r.Duration).Episodes() {
 		if e.Kind != record.Death && e.Kind != record.Quit && e.Kind != event.Respawn { // programs cause these
 			t.Faults[e.Kind]++
+			injected = append(injected, e)
 		}
 	}
+	t.DuringFaults = requestsDuring(injected, r.Operations)
 	for _, o := range r.Operations {
 		t.Operations[o.Decided().Outcome]++
 	}
@@ -94,6 +120,8 @@ func (t *Totals) add(other Totals) {
 	for outcome, n := range other.Operations {
 		t.Operations[outcome] += n
 	}
+	t.DuringFaults.Requests += other.DuringFaults.Requests
+	t.DuringFaults.OK += other.DuringFaults.OK
 	for _, g := range other.Gaps {
 		t.addGap(g)
 	}

@@ -16,12 +16,19 @@ import (
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
-// gappy is a run that passes with a kill, a crash, three operations, and some gaps in even seeds.
+// gappy is a run that passes with a kill, a crash, six operations, and some gaps in even seeds.
 func gappy(_ context.Context, seed uint64) (*record.Run, error) {
 	run := passed()
 	run.Peers, run.Duration = []string{"alice", "bob"}, time.Minute
 	run.Lives = []record.Life{{Peer: "alice", To: time.Second, End: "kill"}, {Peer: "bob", To: time.Second, End: "died"}}
-	run.Operations = []record.Operation{{Outcome: record.OutcomeOK}, {Outcome: record.OutcomeOK}, {Outcome: record.OutcomeUnknown}}
+	run.Operations = []record.Operation{
+		{Outcome: record.OutcomeOK, Start: 2 * time.Second, End: 3 * time.Second}, // not of a workload
+		{Outcome: record.OutcomeOK, Workload: 5, End: time.Millisecond},           // before the kill
+		{Outcome: record.OutcomeUnknown, Workload: 5},                             // also before it
+		{Outcome: record.OutcomeOK, Workload: 5, End: 2 * time.Second},
+		{Outcome: record.OutcomeUnknown, Workload: 5, Start: 2 * time.Second},
+		{Outcome: record.OutcomeFailed, Workload: 5, Start: 2 * time.Second, End: 3 * time.Second},
+	}
 	if seed%2 == 1 {
 		return run, nil
 	}
@@ -42,8 +49,9 @@ func TestTotals(t *testing.T) {
 	t.Parallel()
 	line := record.Place{File: "small.lab", Line: 5}
 	want := Totals{
-		Faults:     map[string]int{record.Kill: 6},
-		Operations: map[record.Outcome]int{record.OutcomeOK: 12, record.OutcomeUnknown: 6},
+		Faults:       map[string]int{record.Kill: 6},
+		Operations:   map[record.Outcome]int{record.OutcomeOK: 18, record.OutcomeUnknown: 12, record.OutcomeFailed: 6},
+		DuringFaults: RequestCounts{Requests: 18, OK: 6},
 		Gaps: []GapSum{
 			{Kind: record.Tolerated, Topic: "0", Count: 1, Runs: 1, Seed: 4, Example: "odd"},
 			{Kind: record.Tolerated, Topic: "2", Count: 2, Runs: 2, Seed: 2, Example: "odd"},
