@@ -78,6 +78,7 @@ func (s *server) observe(o *raft.Observation) bool {
 // Apply implements raft.FSM. An entry is either a key to read, or a key with its new value. Reads
 // are also in the log, so that they see all earlier writes.
 func (s *server) Apply(l *raft.Log) any {
+	app.Emit(s.peer, "applied", "index", l.Index, "term", l.Term)
 	var entry []string
 	_ = json.Unmarshal(l.Data, &entry)
 	s.mu.Lock()
