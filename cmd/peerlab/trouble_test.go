@@ -17,7 +17,10 @@ func troubled() {
 }
 
 // trouble is an application that misbehaves on purpose.
-type trouble struct{ peer app.Peer }
+type trouble struct {
+	peer     app.Peer
+	farewell *app.Member // gets a message from Stop
+}
 
 // Name implements app.App.
 func (*trouble) Name() string { return "trouble" }
@@ -29,13 +32,22 @@ func (a *trouble) Start(_ context.Context, p app.Peer) error {
 }
 
 // Stop implements app.App.
-func (*trouble) Stop(context.Context) error { return nil }
+func (a *trouble) Stop(context.Context) error {
+	if a.farewell == nil {
+		return nil
+	}
+	return a.peer.Post(*a.farewell, []byte("bye"), func(error) { panic("it was too late") })
+}
 
 // Commands implements app.App.
 func (a *trouble) Commands() []app.Spec {
 	answers := 0
 	return []app.Spec{
 		app.Func("trouble where WHO", "show a member's address", func(m app.Member) app.Addr { return app.Addr{Member: m.Name, Service: "x"} }),
+		app.Func("trouble upset WHO", "make a member panic in Receive", func(ctx context.Context, m app.Member) error {
+			return a.peer.Send(ctx, m, []byte("upset"))
+		}),
+		app.Func("trouble farewell WHO", "panic in a callback during the shutdown", func(m app.Member) { a.farewell = &m }),
 		{
 			Name: "trouble panic", Summary: "panic", Example: "trouble panic",
 			Run: func(context.Context, *app.Env, app.Args) (any, error) { panic("it was no mistake") },
@@ -113,5 +125,8 @@ func (a *trouble) tell(ctx context.Context, lines int) error {
 
 // Receive implements app.Receiver.
 func (a *trouble) Receive(from app.Member, payload []byte) {
+	if string(payload) == "upset" {
+		panic("upset by " + from.Name)
+	}
 	a.peer.Show("lines", fmt.Sprintf("[%s] %s", from.Name, payload))
 }

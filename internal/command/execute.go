@@ -84,6 +84,8 @@ type Executor struct {
 	Live  Live
 	// Done, if not nil, is called after each line, except empty and quiet ones.
 	Done func(line string, o Outcome, took time.Duration)
+	// Panics receives the panics of commands, also of abandoned ones.
+	Panics Panics
 }
 
 // Commands returns the table.
@@ -110,7 +112,7 @@ func (x *Executor) ExecuteAs(ctx context.Context, line string, env *app.Env, r R
 	}
 	o := Outcome{Err: err}
 	if err == nil {
-		o = run(ctx, call, env, r)
+		o = x.run(ctx, call, env, r)
 	}
 	if x.Done != nil && !r.Quiet {
 		x.Done(line, o, time.Since(start))
@@ -138,10 +140,10 @@ func (x *Executor) Repeat(ctx context.Context, line string, again func(json stri
 		}
 	}
 	env := &app.Env{Out: io.Discard, Remote: true}
-	return run(ctx, &Call{Spec: &repeated, Args: call.Args}, env, Rendering{Quiet: true})
+	return x.run(ctx, &Call{Spec: &repeated, Args: call.Args}, env, Rendering{Quiet: true})
 }
 
-func run(ctx context.Context, call *Call, env *app.Env, r Rendering) Outcome {
+func (x *Executor) run(ctx context.Context, call *Call, env *app.Env, r Rendering) Outcome {
 	if env.Remote && call.Spec.Local {
 		return Outcome{Err: fmt.Errorf("%s works only at the peer's own console", call.Spec.Name)}
 	}
@@ -155,7 +157,7 @@ func run(ctx context.Context, call *Call, env *app.Env, r Rendering) Outcome {
 			return rendered{}, err
 		}
 		return render(result, r)
-	})
+	}, func(p *PanicError) { x.Panics.reportCommand(ctx, call.Spec.Name, p) })
 	var v returned[rendered]
 	select {
 	case v = <-done:
@@ -217,14 +219,16 @@ type returned[T any] struct {
 }
 
 // start runs f in the background and sends its result to a buffered channel. A panic of f becomes an
-// error.
-func start[T any](f func() (T, error)) <-chan returned[T] {
+// error, which panicked gets first.
+func start[T any](f func() (T, error), panicked func(*PanicError)) <-chan returned[T] {
 	done := make(chan returned[T], 1)
 	go func() {
 		var v returned[T]
 		defer func() {
 			if p := recover(); p != nil {
-				v.err = &PanicError{Value: p, Stack: debug.Stack()}
+				err := &PanicError{Value: p, Stack: debug.Stack()}
+				panicked(err)
+				v.err = err
 			}
 			done <- v
 		}()
@@ -246,7 +250,7 @@ func (t *Table) ask(argument string, complete func() []app.Suggestion) []app.Sug
 	answer := start(func() ([]app.Suggestion, error) {
 		defer t.completing.Delete(argument)
 		return complete(), nil
-	})
+	}, func(*PanicError) {})
 	select {
 	case offers := <-answer:
 		return offers.value

@@ -54,6 +54,8 @@ type ServerConfig struct {
 	CheckHeader func(metadata.MD) error
 	// Before, if set, is called before each call except health checks. It can delay the call.
 	Before func(context.Context)
+	// Panicked, if set, is called when a handler has panicked.
+	Panicked func(value string, stack []byte)
 }
 
 // Server is the gRPC server of a daemon. Services are registered before Start.
@@ -235,7 +237,11 @@ func (s *Server) before(ctx context.Context, method string) {
 // recovered is deferred. It logs a panic and sets err, so that the daemon keeps running.
 func (s *Server) recovered(err *error) {
 	if v := recover(); v != nil {
-		s.log.Error().Str("panic", fmt.Sprint(v)).Bytes("stack", debug.Stack()).Msg("a call panicked")
+		value, stack := fmt.Sprint(v), debug.Stack()
+		s.log.Error().Str("panic", value).Bytes("stack", stack).Msg("a call panicked")
+		if s.cfg.Panicked != nil {
+			s.cfg.Panicked(value, stack)
+		}
 		*err = status.Errorf(codes.Internal, "the call panicked: %v", v)
 	}
 }

@@ -126,7 +126,7 @@ func (p *Peer) tellContacts() {
 		known := *life.contacts.Swap(&now)
 		for _, m := range now {
 			if life.Err() == nil && !slices.ContainsFunc(known, func(k app.Member) bool { return k.ID == m.ID }) {
-				contain(h.Logger, "observe", func() { observer.Observe(app.MemberEvent{Change: app.Joined, Member: m}) })
+				h.contain("Observe", func() { observer.Observe(app.MemberEvent{Change: app.Joined, Member: m}) })
 			}
 		}
 	}

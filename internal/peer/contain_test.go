@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -87,11 +88,17 @@ func TestObserveAfterStart(t *testing.T) {
 	})
 }
 
-// TestApplicationPanics checks that a panic in Observe or Changed does not stop the peer's
-// membership.
+// TestApplicationPanics checks that a panic in Observe or Changed is reported, and does not stop
+// the peer's membership.
 func TestApplicationPanics(t *testing.T) {
 	inLab(t, func(l *testLab) {
-		alice := l.joined("alice", func(_ *Config, d *Deps) { d.Apps = []app.App{wild{&recorder{}}} })
+		var panics command.Panics
+		var reported sync.Map
+		panics.Forward(func(p command.Panic) bool {
+			reported.Store(p.Callback, p.Value)
+			return true
+		})
+		alice := l.joined("alice", func(_ *Config, d *Deps) { d.Apps, d.Panics = []app.App{wild{&recorder{}}}, &panics })
 		bob := l.joined("bob")
 		if err := bob.apps[0].Data().Set("key", []byte("value")); err != nil {
 			t.Fatal(err)
@@ -99,6 +106,11 @@ func TestApplicationPanics(t *testing.T) {
 		synctest.Wait()
 		carol := l.joined("carol")
 		<-time.After(10 * time.Second)
+		for callback, want := range map[string]string{"Observe": "observed", "Changed": "changed"} {
+			if got, _ := reported.Load(callback); got != want {
+				t.Errorf("the reported panic of %s is %v, want %q", callback, got, want)
+			}
+		}
 		if n := alice.Alive(); n != 3 {
 			t.Errorf("alice sees %d members, want 3", n)
 		}

@@ -8,11 +8,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rs/zerolog"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -96,7 +96,7 @@ func (h *host) take(ctx context.Context, lock chan struct{}) error {
 
 // receive returns false if Receive panicked.
 func (h *host) receive(from app.Member, payload []byte) (ok bool) {
-	return contain(h.Logger, "receive", func() { h.app.(app.Receiver).Receive(from, payload) })
+	return h.contain("Receive", func() { h.app.(app.Receiver).Receive(from, payload) })
 }
 
 // broadcast passes a broadcast to the application when the application is idle. If maxBroadcasts
@@ -128,13 +128,15 @@ func (h *host) broadcast(from app.Member, seq uint64, payload []byte) {
 	}()
 }
 
-// contain calls an application. If the application panics, contain logs the panic and returns
-// false, so that the peer keeps running.
-func contain(logger func() zerolog.Logger, what string, call func()) (ok bool) {
+// contain calls an application. If the application panics, contain logs and reports the panic, and
+// returns false, so that the peer keeps running.
+func (h *host) contain(callback string, call func()) (ok bool) {
 	defer func() {
 		if !ok {
-			log := logger()
-			log.Error().Str("panic", fmt.Sprint(recover())).Bytes("stack", debug.Stack()).Msg(what + " panicked")
+			p := command.Panic{Callback: callback, Value: fmt.Sprint(recover()), Stack: debug.Stack()}
+			h.peer.deps.Panics.Report(p)
+			log := h.Logger()
+			log.Error().Str("panic", p.Value).Bytes("stack", p.Stack).Msg(callback + " panicked")
 		}
 	}()
 	call()

@@ -83,7 +83,7 @@ func (h *host) outbox(to app.Member) (*outbox, error) {
 func (h *host) Post(to app.Member, payload []byte, done func(error)) error {
 	l := &letter{Message: &appv1.Message{Payload: payload}}
 	if done != nil {
-		l.done = func(err error) { contain(h.Logger, "the function given to Post", func() { done(err) }) }
+		l.done = func(err error) { h.contain("the function given to Post", func() { done(err) }) }
 	}
 	_, err := h.post(to, l)
 	return err

@@ -24,11 +24,12 @@ func (r *Run) Results() []Step {
 }
 
 // Failures returns the results that failed, in the order of their times. Later failures are often
-// only consequences of the first. So the crash of a peer precedes the steps that fail at the same moment.
+// only consequences of the first. So a crash or a panic precedes the steps that fail at the same moment.
 func (r *Run) Failures() []Step {
 	failed := slices.DeleteFunc(r.Results(), func(s Step) bool { return s.Status != Failed })
 	rank := func(s Step) int {
-		if s.Outside() && slices.ContainsFunc(r.Lives, func(l Life) bool { return l.End == "died" && l.To == s.Start }) {
+		died := func(l Life) bool { return l.End == "died" && l.To == s.Start }
+		if s.Outside() && (s.FailureKind.IsPanic() || slices.ContainsFunc(r.Lives, died)) {
 			return 0
 		}
 		return 1

@@ -2,6 +2,7 @@ package record
 
 import (
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -21,6 +22,9 @@ const (
 // FailureKind tells the failures of one line apart, such as "lost-values" and "no-recovery". It has no peers,
 // numbers or times, so one bug has the same kind in every run. It is empty if a line can fail in only one way.
 type FailureKind string
+
+// IsPanic reports whether k is the kind of a problem that is a panic, recovered or not.
+func (k FailureKind) IsPanic() bool { return strings.HasPrefix(string(k), "panic-") }
 
 // Verdict returns the verdict Broken with this kind and a summary.
 func (k FailureKind) Verdict(format string, args ...any) Verdict {

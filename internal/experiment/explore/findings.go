@@ -177,8 +177,8 @@ func firstFailure(r *record.Run, file string) *Group {
 	return nil
 }
 
-// crashBehind returns a crash just after a failed command, or else that failure. A client often notices a crash before
-// the coordinator does, and its error is the same for all crashes.
+// crashBehind returns a crash or a panic just after a failed command, or else that failure. A client often notices
+// it before the coordinator does, and its error is the same for all crashes.
 func crashBehind(r *record.Run, failure record.Step) record.Step {
 	const noticedWithin = time.Second
 	if failure.Outside() || failure.Result != "" {
@@ -186,7 +186,7 @@ func crashBehind(r *record.Run, failure record.Step) record.Step {
 	}
 	for _, p := range r.Problems {
 		died := slices.ContainsFunc(r.Lives, func(l record.Life) bool { return l.End == "died" && l.To == p.At })
-		if died && p.At <= failure.Start+failure.Duration+noticedWithin {
+		if (died || p.FailureKind.IsPanic()) && p.At <= failure.Start+failure.Duration+noticedWithin {
 			return p.Step()
 		}
 	}

@@ -67,6 +67,8 @@ func Attach(ctx context.Context, client testcoordv1.CoordinatorServiceClient, he
 	if a.attached != nil {
 		a.attached()
 	}
+	// In a simulation with --fast, a killed peer runs on for a moment. Its ctx has ended, and its panics do not count.
+	exec.Panics.Forward(func(p command.Panic) bool { return streamCtx.Err() == nil && a.sendPanic(p) })
 	var sending sync.WaitGroup
 	sending.Go(a.sendEvents)
 	context.AfterFunc(a.work, func() { time.AfterFunc(farewell, giveUp) })
@@ -99,6 +101,7 @@ type agent struct {
 	waitLines func() []string                    // see WithStacks
 
 	sending chan struct{} // full during each Send; waiting for a mutex would stop virtual time
+	closed  bool          // guarded by sending; set by CloseSend
 	running sync.WaitGroup
 	looks   map[string]int // only for receive; see looksPerCommand
 
@@ -161,7 +164,7 @@ func (a *agent) run(r *testcoordv1.Run) {
 	a.cancels[step] = a.canceller(r, cancel, ended)
 	a.running.Go(func() {
 		defer cancel()
-		o := a.execute(ctx, r)
+		o := a.execute(command.WithStep(ctx, step), r)
 		close(ended)
 		a.mu.Lock()
 		delete(a.cancels, step)
@@ -240,14 +243,15 @@ func (a *agent) sendEvents() {
 	}
 	a.sending <- struct{}{}
 	defer func() { <-a.sending }()
+	a.closed = true
 	_ = a.stream.CloseSend()
 }
 
-// send sends a message. It ignores errors, because the receiving goroutine reports them.
-func (a *agent) send(m *testcoordv1.AttachRequest) {
+// send sends a message. It returns false if the stream has ended. The receiving goroutine reports why.
+func (a *agent) send(m *testcoordv1.AttachRequest) bool {
 	a.sending <- struct{}{}
 	defer func() { <-a.sending }()
-	_ = a.stream.Send(m)
+	return !a.closed && a.stream.Send(m) == nil
 }
 
 // output sends the output of a command to the coordinator.

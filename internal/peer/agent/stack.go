@@ -69,3 +69,12 @@ func (a *agent) sendStack(r *testcoordv1.Run, lines []string) {
 	stack := &testcoordv1.Output{Step: r.GetStep(), Text: strings.ToValidUTF8(strings.Join(lines, "\n"), "\ufffd")}
 	a.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Stack{Stack: stack}})
 }
+
+// sendPanic tells the coordinator of a panic. It returns false if the stream has ended.
+func (a *agent) sendPanic(p command.Panic) bool {
+	return a.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Panic{Panic: &testcoordv1.Panic{
+		Step: p.Step, Callback: p.Callback,
+		Value: strings.ToValidUTF8(p.Value[:min(len(p.Value), chunk)], "\ufffd"),
+		Stack: strings.ToValidUTF8(strings.Join(command.PanicLines(string(p.Stack)), "\n"), "\ufffd"),
+	}}})
+}

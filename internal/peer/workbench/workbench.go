@@ -80,6 +80,7 @@ func New(c Config) (*Workbench, error) {
 	deps.Bootstrap, deps.Lookup = guide.Service, guide.Lookup
 	live := command.Live{Members: func() []app.Member { return l.Peer.Members() }, Files: console.CompleteFiles}
 	l.Executor = &command.Executor{Live: live, Done: l.logCommand}
+	deps.Panics = &l.Executor.Panics
 	service := console.NewService(l.Executor)
 	l.Peer, err = peer.New(c.Peer, deps, func(r grpc.ServiceRegistrar) { consolev1.RegisterConsoleServiceServer(r, service) })
 	if err != nil {

@@ -161,6 +161,9 @@ func (c *Crew) receive(i *instance, m *testcoordv1.AttachRequest) {
 			k.setStack(m.GetStack().GetText())
 		}
 		return
+	case m.GetPanic() != nil:
+		c.takePanic(i, m.GetPanic())
+		return
 	case m.GetDone() != nil:
 		k := i.calls[m.GetDone().GetStep()]
 		if k == nil {

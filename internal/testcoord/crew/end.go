@@ -239,9 +239,10 @@ func (c *Crew) ReportStart(err error) {
 	c.problem(*f, c.Now(), down...)
 }
 
-// ReportDeaths records the peers that ended unexpectedly since the last call. It reports whether
-// there were any.
+// ReportDeaths records the peers that panicked or ended unexpectedly since the last call. It reports
+// whether there were any.
 func (c *Crew) ReportDeaths() bool {
+	panicked := c.reportPanics()
 	c.mu.Lock()
 	deaths := c.deaths
 	c.deaths = nil
@@ -250,5 +251,5 @@ func (c *Crew) ReportDeaths() bool {
 		i := deaths[n]
 		return Failure{Msg: i.peer.Name + " " + i.outcome, Kind: c.crashKind(i.process), Details: c.tail(i.process)}, i.To
 	})
-	return len(deaths) > 0
+	return panicked || len(deaths) > 0
 }

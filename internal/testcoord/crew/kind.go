@@ -99,8 +99,8 @@ func (k *call) kind() record.FailureKind {
 		return Timeout
 	case k.done.GetError() == "":
 		return didNotFail
-	case k.stack != nil: // it has panicked, and the first line ends with the function
-		return inPlace(Symptom(k.done.GetError(), k.peers), k.stack[0][strings.LastIndexByte(k.stack[0], ' ')+1:])
+	case k.stack != nil: // it has panicked
+		return inPlace(Symptom(k.done.GetError(), k.peers), topFunction(k.stack))
 	case hangUp().MatchString(k.done.GetError()):
 		return hungUp
 	}

@@ -20,7 +20,12 @@ func (k *call) setStack(text string) {
 	if text == "" { // it waits outside of the user's code
 		return
 	}
-	k.stack = phrase.Each(phrase.FirstLines(strings.Split(text, "\n"), stackShown), func(line string) string {
+	k.stack = stackDetails(text)
+}
+
+// stackDetails returns the stack that a peer has sent as details of a failure.
+func stackDetails(text string) []string {
+	return phrase.Each(phrase.FirstLines(strings.Split(text, "\n"), stackShown), func(line string) string {
 		return record.StackLabel + cutLine(line)
 	})
 }

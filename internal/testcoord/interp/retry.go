@@ -79,6 +79,9 @@ func (f *flow) retry(
 		if lines := record.Stack(trace.Details); len(lines) > 0 && stack == nil && !cut {
 			stack = append([]string{fmt.Sprintf("%s, attempt %d: %v", got.Name, n, err)}, lines...)
 		}
+		if err != nil && sent.Panicked() { // a later attempt must not hide it
+			return got, stack, fmt.Errorf("%s: %w", got.Name, err)
+		}
 		slowest = max(slowest, took)
 		if err == nil && want != nil {
 			if lack := expect.Lacks(got, want); lack != nil {

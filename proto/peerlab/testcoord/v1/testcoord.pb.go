@@ -34,6 +34,7 @@ type AttachRequest struct {
 	//	*AttachRequest_Done
 	//	*AttachRequest_Events
 	//	*AttachRequest_Stack
+	//	*AttachRequest_Panic
 	What          isAttachRequest_What `protobuf_oneof:"what"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -121,6 +122,15 @@ func (x *AttachRequest) GetStack() *Output {
 	return nil
 }
 
+func (x *AttachRequest) GetPanic() *Panic {
+	if x != nil {
+		if x, ok := x.What.(*AttachRequest_Panic); ok {
+			return x.Panic
+		}
+	}
+	return nil
+}
+
 type isAttachRequest_What interface {
 	isAttachRequest_What()
 }
@@ -146,6 +156,10 @@ type AttachRequest_Stack struct {
 	Stack *Output `protobuf:"bytes,5,opt,name=stack,proto3,oneof"`
 }
 
+type AttachRequest_Panic struct {
+	Panic *Panic `protobuf:"bytes,6,opt,name=panic,proto3,oneof"`
+}
+
 func (*AttachRequest_Hello) isAttachRequest_What() {}
 
 func (*AttachRequest_Output) isAttachRequest_What() {}
@@ -155,6 +169,8 @@ func (*AttachRequest_Done) isAttachRequest_What() {}
 func (*AttachRequest_Events) isAttachRequest_What() {}
 
 func (*AttachRequest_Stack) isAttachRequest_What() {}
+
+func (*AttachRequest_Panic) isAttachRequest_What() {}
 
 type Hello struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -286,6 +302,78 @@ func (x *Output) GetText() string {
 	return ""
 }
 
+// Panic is a panic of an application from which the peer has recovered.
+type Panic struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The command that panicked, or 0.
+	Step uint64 `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`
+	// What the peer had called, such as "Receive".
+	Callback string `protobuf:"bytes,2,opt,name=callback,proto3" json:"callback,omitempty"`
+	Value    string `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	// A line for each call, the innermost first.
+	Stack         string `protobuf:"bytes,4,opt,name=stack,proto3" json:"stack,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Panic) Reset() {
+	*x = Panic{}
+	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Panic) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Panic) ProtoMessage() {}
+
+func (x *Panic) ProtoReflect() protoreflect.Message {
+	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Panic.ProtoReflect.Descriptor instead.
+func (*Panic) Descriptor() ([]byte, []int) {
+	return file_peerlab_testcoord_v1_testcoord_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Panic) GetStep() uint64 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *Panic) GetCallback() string {
+	if x != nil {
+		return x.Callback
+	}
+	return ""
+}
+
+func (x *Panic) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *Panic) GetStack() string {
+	if x != nil {
+		return x.Stack
+	}
+	return ""
+}
+
 // Done ends a command.
 type Done struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -306,7 +394,7 @@ type Done struct {
 
 func (x *Done) Reset() {
 	*x = Done{}
-	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[3]
+	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -318,7 +406,7 @@ func (x *Done) String() string {
 func (*Done) ProtoMessage() {}
 
 func (x *Done) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[3]
+	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -331,7 +419,7 @@ func (x *Done) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Done.ProtoReflect.Descriptor instead.
 func (*Done) Descriptor() ([]byte, []int) {
-	return file_peerlab_testcoord_v1_testcoord_proto_rawDescGZIP(), []int{3}
+	return file_peerlab_testcoord_v1_testcoord_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Done) GetStep() uint64 {
@@ -397,7 +485,7 @@ type Events struct {
 
 func (x *Events) Reset() {
 	*x = Events{}
-	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[4]
+	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -409,7 +497,7 @@ func (x *Events) String() string {
 func (*Events) ProtoMessage() {}
 
 func (x *Events) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[4]
+	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -422,7 +510,7 @@ func (x *Events) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Events.ProtoReflect.Descriptor instead.
 func (*Events) Descriptor() ([]byte, []int) {
-	return file_peerlab_testcoord_v1_testcoord_proto_rawDescGZIP(), []int{4}
+	return file_peerlab_testcoord_v1_testcoord_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Events) GetEvents() []*v1.Event {
@@ -461,7 +549,7 @@ type AttachResponse struct {
 
 func (x *AttachResponse) Reset() {
 	*x = AttachResponse{}
-	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[5]
+	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -473,7 +561,7 @@ func (x *AttachResponse) String() string {
 func (*AttachResponse) ProtoMessage() {}
 
 func (x *AttachResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[5]
+	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -486,7 +574,7 @@ func (x *AttachResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachResponse.ProtoReflect.Descriptor instead.
 func (*AttachResponse) Descriptor() ([]byte, []int) {
-	return file_peerlab_testcoord_v1_testcoord_proto_rawDescGZIP(), []int{5}
+	return file_peerlab_testcoord_v1_testcoord_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *AttachResponse) GetWhat() isAttachResponse_What {
@@ -563,7 +651,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[6]
+	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -575,7 +663,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[6]
+	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -588,7 +676,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_peerlab_testcoord_v1_testcoord_proto_rawDescGZIP(), []int{6}
+	return file_peerlab_testcoord_v1_testcoord_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Run) GetStep() uint64 {
@@ -636,7 +724,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[7]
+	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -648,7 +736,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[7]
+	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -661,7 +749,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_peerlab_testcoord_v1_testcoord_proto_rawDescGZIP(), []int{7}
+	return file_peerlab_testcoord_v1_testcoord_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Cancel) GetStep() uint64 {
@@ -680,7 +768,7 @@ type End struct {
 
 func (x *End) Reset() {
 	*x = End{}
-	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[8]
+	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -692,7 +780,7 @@ func (x *End) String() string {
 func (*End) ProtoMessage() {}
 
 func (x *End) ProtoReflect() protoreflect.Message {
-	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[8]
+	mi := &file_peerlab_testcoord_v1_testcoord_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -705,20 +793,21 @@ func (x *End) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use End.ProtoReflect.Descriptor instead.
 func (*End) Descriptor() ([]byte, []int) {
-	return file_peerlab_testcoord_v1_testcoord_proto_rawDescGZIP(), []int{8}
+	return file_peerlab_testcoord_v1_testcoord_proto_rawDescGZIP(), []int{9}
 }
 
 var File_peerlab_testcoord_v1_testcoord_proto protoreflect.FileDescriptor
 
 const file_peerlab_testcoord_v1_testcoord_proto_rawDesc = "" +
 	"\n" +
-	"$peerlab/testcoord/v1/testcoord.proto\x12\x14peerlab.testcoord.v1\x1a\x1cpeerlab/event/v1/event.proto\"\xa4\x02\n" +
+	"$peerlab/testcoord/v1/testcoord.proto\x12\x14peerlab.testcoord.v1\x1a\x1cpeerlab/event/v1/event.proto\"\xd9\x02\n" +
 	"\rAttachRequest\x123\n" +
 	"\x05hello\x18\x01 \x01(\v2\x1b.peerlab.testcoord.v1.HelloH\x00R\x05hello\x126\n" +
 	"\x06output\x18\x02 \x01(\v2\x1c.peerlab.testcoord.v1.OutputH\x00R\x06output\x120\n" +
 	"\x04done\x18\x03 \x01(\v2\x1a.peerlab.testcoord.v1.DoneH\x00R\x04done\x126\n" +
 	"\x06events\x18\x04 \x01(\v2\x1c.peerlab.testcoord.v1.EventsH\x00R\x06events\x124\n" +
-	"\x05stack\x18\x05 \x01(\v2\x1c.peerlab.testcoord.v1.OutputH\x00R\x05stackB\x06\n" +
+	"\x05stack\x18\x05 \x01(\v2\x1c.peerlab.testcoord.v1.OutputH\x00R\x05stack\x123\n" +
+	"\x05panic\x18\x06 \x01(\v2\x1b.peerlab.testcoord.v1.PanicH\x00R\x05panicB\x06\n" +
 	"\x04what\"k\n" +
 	"\x05Hello\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
@@ -728,7 +817,12 @@ const file_peerlab_testcoord_v1_testcoord_proto_rawDesc = "" +
 	"\aversion\x18\x05 \x01(\tR\aversion\"0\n" +
 	"\x06Output\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x04R\x04step\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"\xb5\x01\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"c\n" +
+	"\x05Panic\x12\x12\n" +
+	"\x04step\x18\x01 \x01(\x04R\x04step\x12\x1a\n" +
+	"\bcallback\x18\x02 \x01(\tR\bcallback\x12\x14\n" +
+	"\x05value\x18\x03 \x01(\tR\x05value\x12\x14\n" +
+	"\x05stack\x18\x04 \x01(\tR\x05stack\"\xb5\x01\n" +
 	"\x04Done\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x04R\x04step\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x1f\n" +
@@ -771,36 +865,38 @@ func file_peerlab_testcoord_v1_testcoord_proto_rawDescGZIP() []byte {
 	return file_peerlab_testcoord_v1_testcoord_proto_rawDescData
 }
 
-var file_peerlab_testcoord_v1_testcoord_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_peerlab_testcoord_v1_testcoord_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_peerlab_testcoord_v1_testcoord_proto_goTypes = []any{
 	(*AttachRequest)(nil),  // 0: peerlab.testcoord.v1.AttachRequest
 	(*Hello)(nil),          // 1: peerlab.testcoord.v1.Hello
 	(*Output)(nil),         // 2: peerlab.testcoord.v1.Output
-	(*Done)(nil),           // 3: peerlab.testcoord.v1.Done
-	(*Events)(nil),         // 4: peerlab.testcoord.v1.Events
-	(*AttachResponse)(nil), // 5: peerlab.testcoord.v1.AttachResponse
-	(*Run)(nil),            // 6: peerlab.testcoord.v1.Run
-	(*Cancel)(nil),         // 7: peerlab.testcoord.v1.Cancel
-	(*End)(nil),            // 8: peerlab.testcoord.v1.End
-	(*v1.Event)(nil),       // 9: peerlab.event.v1.Event
+	(*Panic)(nil),          // 3: peerlab.testcoord.v1.Panic
+	(*Done)(nil),           // 4: peerlab.testcoord.v1.Done
+	(*Events)(nil),         // 5: peerlab.testcoord.v1.Events
+	(*AttachResponse)(nil), // 6: peerlab.testcoord.v1.AttachResponse
+	(*Run)(nil),            // 7: peerlab.testcoord.v1.Run
+	(*Cancel)(nil),         // 8: peerlab.testcoord.v1.Cancel
+	(*End)(nil),            // 9: peerlab.testcoord.v1.End
+	(*v1.Event)(nil),       // 10: peerlab.event.v1.Event
 }
 var file_peerlab_testcoord_v1_testcoord_proto_depIdxs = []int32{
 	1,  // 0: peerlab.testcoord.v1.AttachRequest.hello:type_name -> peerlab.testcoord.v1.Hello
 	2,  // 1: peerlab.testcoord.v1.AttachRequest.output:type_name -> peerlab.testcoord.v1.Output
-	3,  // 2: peerlab.testcoord.v1.AttachRequest.done:type_name -> peerlab.testcoord.v1.Done
-	4,  // 3: peerlab.testcoord.v1.AttachRequest.events:type_name -> peerlab.testcoord.v1.Events
+	4,  // 2: peerlab.testcoord.v1.AttachRequest.done:type_name -> peerlab.testcoord.v1.Done
+	5,  // 3: peerlab.testcoord.v1.AttachRequest.events:type_name -> peerlab.testcoord.v1.Events
 	2,  // 4: peerlab.testcoord.v1.AttachRequest.stack:type_name -> peerlab.testcoord.v1.Output
-	9,  // 5: peerlab.testcoord.v1.Events.events:type_name -> peerlab.event.v1.Event
-	6,  // 6: peerlab.testcoord.v1.AttachResponse.run:type_name -> peerlab.testcoord.v1.Run
-	7,  // 7: peerlab.testcoord.v1.AttachResponse.cancel:type_name -> peerlab.testcoord.v1.Cancel
-	8,  // 8: peerlab.testcoord.v1.AttachResponse.end:type_name -> peerlab.testcoord.v1.End
-	0,  // 9: peerlab.testcoord.v1.CoordinatorService.Attach:input_type -> peerlab.testcoord.v1.AttachRequest
-	5,  // 10: peerlab.testcoord.v1.CoordinatorService.Attach:output_type -> peerlab.testcoord.v1.AttachResponse
-	10, // [10:11] is the sub-list for method output_type
-	9,  // [9:10] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	3,  // 5: peerlab.testcoord.v1.AttachRequest.panic:type_name -> peerlab.testcoord.v1.Panic
+	10, // 6: peerlab.testcoord.v1.Events.events:type_name -> peerlab.event.v1.Event
+	7,  // 7: peerlab.testcoord.v1.AttachResponse.run:type_name -> peerlab.testcoord.v1.Run
+	8,  // 8: peerlab.testcoord.v1.AttachResponse.cancel:type_name -> peerlab.testcoord.v1.Cancel
+	9,  // 9: peerlab.testcoord.v1.AttachResponse.end:type_name -> peerlab.testcoord.v1.End
+	0,  // 10: peerlab.testcoord.v1.CoordinatorService.Attach:input_type -> peerlab.testcoord.v1.AttachRequest
+	6,  // 11: peerlab.testcoord.v1.CoordinatorService.Attach:output_type -> peerlab.testcoord.v1.AttachResponse
+	11, // [11:12] is the sub-list for method output_type
+	10, // [10:11] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_peerlab_testcoord_v1_testcoord_proto_init() }
@@ -814,8 +910,9 @@ func file_peerlab_testcoord_v1_testcoord_proto_init() {
 		(*AttachRequest_Done)(nil),
 		(*AttachRequest_Events)(nil),
 		(*AttachRequest_Stack)(nil),
+		(*AttachRequest_Panic)(nil),
 	}
-	file_peerlab_testcoord_v1_testcoord_proto_msgTypes[5].OneofWrappers = []any{
+	file_peerlab_testcoord_v1_testcoord_proto_msgTypes[6].OneofWrappers = []any{
 		(*AttachResponse_Run)(nil),
 		(*AttachResponse_Cancel)(nil),
 		(*AttachResponse_End)(nil),
@@ -826,7 +923,7 @@ func file_peerlab_testcoord_v1_testcoord_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peerlab_testcoord_v1_testcoord_proto_rawDesc), len(file_peerlab_testcoord_v1_testcoord_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,60 @@
+package crew
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
+)
+
+// recoveredPanic is a panic of an application that its peer has survived. It fails the run like a crash.
+type recoveredPanic struct {
+	Failure
+	peer string
+	at   time.Duration
+}
+
+// takePanic keeps a panic for ReportDeaths, unless a step waits for the command that panicked. That step
+// decides, because it may expect a failure. The caller holds the lock.
+func (c *Crew) takePanic(i *instance, m *testcoordv1.Panic) {
+	if k := i.calls[m.GetStep()]; k != nil && !k.aside && k.err == nil {
+		k.panicked = true
+		return
+	}
+	p, stack := i.peer, stackDetails(m.GetStack())
+	kind := inPlace(Symptom("panic: "+m.GetValue(), c.names), topFunction(stack))
+	// A broken application may panic at every message.
+	if slices.Contains(p.panicKinds, kind) || len(p.panicKinds) == FailuresShown {
+		return
+	}
+	p.panicKinds = append(p.panicKinds, kind)
+	msg := phrase.Clean(cutLine(fmt.Sprintf("%s panicked in %s: %s", p.Name, m.GetCallback(), m.GetValue())))
+	c.panics = append(c.panics, recoveredPanic{Failure{Msg: msg, Kind: kind, Details: stack}, p.Name, c.Now()})
+}
+
+// reportPanics records the panics since the last call. It reports whether there were any.
+func (c *Crew) reportPanics() bool {
+	c.mu.Lock()
+	panics := c.panics
+	c.panics = nil
+	c.mu.Unlock()
+	peers := phrase.Each(panics, func(p recoveredPanic) string { return p.peer })
+	c.problems(peers, func(n int) (Failure, time.Duration) { return panics[n].Failure, panics[n].at })
+	return len(panics) > 0
+}
+
+// Panicked reports whether one of the commands has panicked. Call it after Wait.
+func (s Commands) Panicked() bool {
+	return slices.ContainsFunc(s, func(k *call) bool { return k.panicked })
+}
+
+// topFunction returns the function in the first line of a panic's stack, or "".
+func topFunction(stack []string) string {
+	if len(stack) == 0 {
+		return ""
+	}
+	return stack[0][strings.LastIndexByte(stack[0], ' ')+1:]
+}
