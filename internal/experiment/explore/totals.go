@@ -26,10 +26,11 @@ type RequestCounts struct {
 	OK       int `json:"ok"`
 }
 
-// requestsDuring counts the requests of workloads that overlapped a fault. If a request has no end, its start decides.
+// requestsDuring counts the requests of workloads that overlapped a fault. A request without an end stays
+// open, so one that a kill has cut off counts too.
 func requestsDuring(faults record.Faults, operations []record.Operation) (n RequestCounts) {
 	for _, o := range operations {
-		overlaps := func(e record.Episode) bool { return e.During(o.Start, max(o.Start, o.End)) }
+		overlaps := func(e record.Episode) bool { return e.During(o.Start, cmp.Or(o.End, e.To)) }
 		if o.Workload == 0 || !slices.ContainsFunc(faults, overlaps) {
 			continue
 		}

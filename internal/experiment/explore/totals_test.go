@@ -24,7 +24,7 @@ func gappy(_ context.Context, seed uint64) (*record.Run, error) {
 	run.Operations = []record.Operation{
 		{Outcome: record.OutcomeOK, Start: 2 * time.Second, End: 3 * time.Second}, // not of a workload
 		{Outcome: record.OutcomeOK, Workload: 5, End: time.Millisecond},           // before the kill
-		{Outcome: record.OutcomeUnknown, Workload: 5},                             // also before it
+		{Outcome: record.OutcomeUnknown, Workload: 5},                             // cut off by it
 		{Outcome: record.OutcomeOK, Workload: 5, End: 2 * time.Second},
 		{Outcome: record.OutcomeUnknown, Workload: 5, Start: 2 * time.Second},
 		{Outcome: record.OutcomeFailed, Workload: 5, Start: 2 * time.Second, End: 3 * time.Second},
@@ -51,7 +51,7 @@ func TestTotals(t *testing.T) {
 	want := Totals{
 		Faults:       map[string]int{record.Kill: 6},
 		Operations:   map[record.Outcome]int{record.OutcomeOK: 18, record.OutcomeUnknown: 12, record.OutcomeFailed: 6},
-		DuringFaults: RequestCounts{Requests: 18, OK: 6},
+		DuringFaults: RequestCounts{Requests: 24, OK: 6},
 		Gaps: []GapSum{
 			{Kind: record.Tolerated, Topic: "0", Count: 1, Runs: 1, Seed: 4, Example: "odd"},
 			{Kind: record.Tolerated, Topic: "2", Count: 2, Runs: 2, Seed: 2, Example: "odd"},
