@@ -88,7 +88,7 @@ func TestRequestsWaitForAFrozenPeer(t *testing.T) {
 // The requests that wait for a frozen peer have failed if it never goes on.
 func TestRequestsForAPeerThatStaysFrozen(t *testing.T) {
 	t.Parallel()
-	const steps = "workload register read get write put rate 10 availability total for 3s &\nlab sleep 2700ms\nlab freeze bob"
+	const steps = "workload register read get write put rate 10 key-count 3 availability total for 3s &\nlab sleep 2700ms\nlab freeze bob"
 	l, _, step := runStore(t, steps, nil)
 	if step.Result != record.Broken || !strings.Contains(step.Err, "availability") {
 		t.Errorf("got %s: %s; want too little availability\n%s", step.Result, step.Err, &l.out)
@@ -146,7 +146,7 @@ func TestWorkloadsSayIfTheyRestOnLittle(t *testing.T) {
 			t.Errorf("%s: got %s %q, want %q", steps, step.Err, step.Details, c.want)
 		}
 	}
-	if _, _, step := runStore(t, register, nil); step.Details[0] != "3 keys, all linearizable" || step.Gaps != nil {
+	if _, _, step := runStore(t, register, nil); !strings.HasPrefix(step.Details[0], "3 keys, all linearizable") || step.Gaps != nil {
 		t.Errorf("got %q for a store that answers at once", step.Details)
 	}
 }

@@ -198,7 +198,7 @@ func TestWorkloadCountsFaults(t *testing.T) {
 func TestWorkloadRequestsRepeat(t *testing.T) {
 	t.Parallel()
 	requests := func(before string) (lines []string) {
-		_, r, _ := runStore(t, before+"workload register read get write put concurrency 20n for 2s", nil)
+		_, r, _ := runStore(t, before+"workload register read get write put concurrency 20n key-count 3 for 2s", nil)
 		for _, o := range r.Operations {
 			if o.Peer == "alice" {
 				lines = append(lines, o.Line)

@@ -17,6 +17,7 @@ import (
 type commandRegister struct {
 	*commandRun
 	recent map[int][2]int // guarded by mu; the latest two values that each key was known to have
+	once   onceKeys
 }
 
 func (w *commandRegister) next(roll, key, value int) *operation {
@@ -27,6 +28,8 @@ func (w *commandRegister) next(roll, key, value int) *operation {
 	switch {
 	case roll < 50:
 		return readKey(key)
+	case w.once.enabled && roll%2 == 0 && (roll < 75 || w.Commands["cas"] == ""):
+		return w.writeOnce("", value)
 	case roll < 75 || w.Commands["cas"] == "" || old == 0:
 		return w.store(key, value)
 	}
@@ -56,7 +59,7 @@ func (w *commandRegister) understand(o *operation, result string) {
 			o.Outcome = "" // see decideSilentSwaps
 		}
 	}
-	if key := o.number("key"); value != 0 && !slices.Contains(new(w.recent[key])[:], value) {
+	if key := o.number("key"); value != 0 && !o.once && !slices.Contains(new(w.recent[key])[:], value) {
 		w.recent[key] = [2]int{value, w.recent[key][0]}
 	}
 }
@@ -66,14 +69,19 @@ func (o *operation) refused() bool { return o.reply == no }
 
 func (w *commandRegister) check(ctx context.Context) (found record.Verdict, silent []*operation) {
 	silent = w.readAgain(ctx)
+	if silent == nil {
+		silent = w.readOnceKeys(ctx)
+	}
 	return w.checkOrder(), silent
 }
 
-// byKey returns the operations on each key.
+// byKey returns the operations on each key, except the write-once keys.
 func (w *commandRegister) byKey() [][]*operation {
 	all := make([][]*operation, w.KeyCount())
 	for _, o := range w.ops {
-		all[o.number("key")-1] = append(all[o.number("key")-1], o)
+		if !o.once {
+			all[o.number("key")-1] = append(all[o.number("key")-1], o)
+		}
 	}
 	return all
 }
@@ -126,6 +134,11 @@ func (w *commandRegister) checkOrder() record.Verdict {
 			return w.explain(wrong, ops)
 		}
 	}
+	onceKeys, wrong := w.checkOnceKeys()
+	if wrong != nil {
+		return violated(`an acknowledged write was lost, or the read is stale. If the store may evict keys, add "key-count 3"`,
+			"not linearizable", wrong)
+	}
 	if givenUp != nil {
 		return record.Undecided.Verdict("%v; use a lower rate or concurrency, or more keys", givenUp)
 	}
@@ -141,7 +154,11 @@ func (w *commandRegister) checkOrder() record.Verdict {
 		return nothing([]string{swaps[0].String()}, "no cas succeeded, so it cannot be judged")
 	}
 	w.noteThin(invariant.Overlap(histories...))
-	return record.Held.Verdict("%s, all linearizable", phrase.Counted(len(byKey), "key"))
+	found := record.Held.Verdict("%s, all linearizable", phrase.Counted(len(byKey), "key"))
+	if onceKeys > 0 {
+		found.Summary += "; " + phrase.Counted(onceKeys, "write-once key") + ", none lost"
+	}
+	return found
 }
 
 // testedSwaps returns each compare-and-set whose peer performed the latest write that it got. The others

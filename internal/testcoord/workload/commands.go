@@ -74,6 +74,8 @@ type commandLoad interface {
 	// understand reads the result of a command that has passed, while the lock is held. It may change the
 	// outcome.
 	understand(o *operation, result string)
+	// followUp lets a client send further requests after one of next has ended.
+	followUp(ctx context.Context, o *operation)
 	// check judges all operations. It may send more reads. silent are the last ones if nobody has answered them.
 	check(ctx context.Context) (found record.Verdict, silent []*operation)
 }
@@ -100,7 +102,7 @@ type lane struct {
 func (o *operation) lane() lane { return lane{o.Peer, o.isRead()} }
 
 // generate sends requests for the time in the settings, and waits for their answers. The time, peer, key
-// and value of each request do not depend on earlier answers, so removing a fault changes few requests.
+// and value of each request hardly depend on earlier answers, so removing a fault changes few requests.
 func (r *commandRun) generate(ctx context.Context) {
 	limited, stop := context.WithTimeout(ctx, r.Length)
 	defer stop()
@@ -111,6 +113,7 @@ func (r *commandRun) generate(ctx context.Context) {
 			clients.Go(func() {
 				defer release()
 				r.do(ctx, o)
+				r.load.followUp(ctx, o)
 			})
 		}
 	}

@@ -59,7 +59,7 @@ func (h *history) tick() time.Duration {
 // a later call of write.
 func (h *history) add(o *operation, perform func()) {
 	h.mu.Lock()
-	o.from, o.probe = h.moments, h.probing
+	o.from, o.probe = h.moments, o.probe || h.probing
 	h.moments++
 	h.ops = append(h.ops, o)
 	if h.values != nil {

@@ -84,6 +84,9 @@ func (j *Job) KeyCount() int {
 	return 1
 }
 
+// mayAddKeys reports whether a register may use write-once keys beyond its KeyCount.
+func (j *Job) mayAddKeys() bool { return j.KeyCount() > 1 && !j.fixedKeys }
+
 // The placeholders in Commands. Each stands for a number.
 const (
 	Key   = "$KEY"

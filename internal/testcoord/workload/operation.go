@@ -22,8 +22,9 @@ type operation struct {
 	process  int
 	from, to int           // order the starts and ends of all operations
 	over     time.Duration // when the client stopped waiting
-	probe    bool          // it only asks whether the peers answer again
-	final    bool          // it is a final read of the workload Set
+	probe    bool          // it is no part of the load, and does not count for availability
+	final    bool          // it is a final read of a set, or of a write-once key
+	once     bool          // it is for a write-once key of the workload Register
 }
 
 type fields = maelstrom.Body

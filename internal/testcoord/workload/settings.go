@@ -59,6 +59,8 @@ type Settings struct {
 	// says that a key has no value, or "".
 	Within  time.Duration
 	Missing string
+
+	fixedKeys bool // whether the suite has set Keys
 }
 
 // clients returns the number of clients.
@@ -195,6 +197,7 @@ func (s *Settings) Set(name, value string) error {
 		if err := one.set(value); err != nil {
 			return fmt.Errorf("%s %q: %w", name, value, err)
 		}
+		s.fixedKeys = s.fixedKeys || name == "key-count"
 		return nil
 	}
 	return fmt.Errorf("the workload %s has no setting %q", s.Name, name)

@@ -1,0 +1,96 @@
+package interp
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/sleep"
+)
+
+// atNewKeys applies a quirk to the requests for write-once keys.
+func atNewKeys(q quirk) quirk {
+	return func(r request) (any, error) {
+		if slices.Contains([]string{"k1", "k2", "k3"}, r.args[0]) {
+			return r.do()
+		}
+		return q(r)
+	}
+}
+
+func TestWriteOnceKeysShowALostWrite(t *testing.T) {
+	t.Parallel()
+	var writes atomic.Int32
+	for want, q := range map[string]quirk{
+		"not linearizable": only("put", func(r request) (any, error) {
+			if writes.Add(1) == 5 {
+				return "ok", nil
+			}
+			return r.do()
+		}),
+		"no peer has recovered": only("get", func(r request) (any, error) {
+			if r.n > 100 {
+				return nil, errors.New("checksum mismatch")
+			}
+			return r.do()
+		}),
+	} {
+		if l, r, _ := runStore(t, register, atNewKeys(q)); r.OK() || !strings.Contains(l.out.String(), want) {
+			t.Errorf("want a failure with %q\n%s", want, &l.out)
+		}
+	}
+}
+
+func TestStoresWithFixedKeysPass(t *testing.T) {
+	t.Parallel()
+	for name, q := range map[string]quirk{
+		"rejects others":   func(request) (any, error) { return nil, errors.New("out of range") },
+		"does not know it": func(request) (any, error) { return nil, errors.New("no such key") },
+		"ignores others":   func(request) (any, error) { return "", nil },
+		"maps others to its own": func(r request) (any, error) {
+			n, _ := strconv.Atoi(r.args[0][1:])
+			r.args[0] = fmt.Sprint("k", 1+n%3)
+			return r.do()
+		},
+	} {
+		l, r, step := runStore(t, register+" availability total", atNewKeys(q))
+		if !r.OK() || step.Gaps != nil || step.Details[0] != "3 keys, all linearizable" {
+			t.Errorf("%s: got %q, want a pass with 3 keys and no warning\n%s", name, step.Details, &l.out)
+		}
+	}
+}
+
+func TestKeyCountAllowsNoOtherKeys(t *testing.T) {
+	t.Parallel()
+	runStore(t, register+" key-count 3", atNewKeys(func(r request) (any, error) {
+		t.Errorf("got a request for %s", r.args[0])
+		return r.do()
+	}))
+}
+
+func TestWriteOnceKeysAreReadAtTheLeaderWithinConcurrency(t *testing.T) {
+	t.Parallel()
+	var busy atomic.Int32
+	slow := atNewKeys(func(r request) (any, error) {
+		defer busy.Add(-1)
+		if n := busy.Add(1); n > 2 {
+			t.Errorf("got %d requests at once, want at most 2", n)
+		}
+		_ = sleep.For(r.ctx, time.Millisecond)
+		return r.do()
+	})
+	l, r, step := runStore(t, register+" rate 200 concurrency 2", func(r request) (any, error) {
+		if r.peer != "carol" {
+			return nil, errBusy
+		}
+		return slow(r)
+	})
+	if !r.OK() || !strings.Contains(step.Details[0], "write-once keys, none lost") {
+		t.Errorf("got %q, want a pass with write-once keys\n%s", step.Details, &l.out)
+	}
+}
