@@ -32,10 +32,11 @@ func TestCrashes(t *testing.T) {
 	var trials []trial
 	for name, params := range map[string]string{
 		"truncate": "way=truncate", "recreate": "way=recreate", "pair": "way=pair",
-		"start": "when=start --set kinds=interrupt", "stop": "when=stop --set kinds=interrupt",
+		"start": "when=start", "stop": "when=stop --set kinds=interrupt",
 	} {
-		search := "explore crashes.lab --jobs 1 --seeds 1..20 --until-failure --out " + t.TempDir() + " --set " + params
-		trials = append(trials, trial{name, search, " (before ", 1}, trial{name + ", fixed", search + " --set version=fixed", "\nPASS ", 0})
+		search := "explore crashes.lab --jobs 1 --until-failure --out " + t.TempDir() + " --set " + params
+		trials = append(trials, trial{name, search + " --seeds 1..200", " (before ", 1},
+			trial{name + ", fixed", search + " --seeds 1..20 --set version=fixed", "\nPASS ", 0})
 	}
 	runTrials(t, "../../examples/crashes", trials)
 }

@@ -38,6 +38,7 @@ func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, a
 	}
 	if len(faults) > 0 {
 		g.until = max(g.until, at+faults[0].For)
+		faults = append(faults, g.renewDelays(at, free[Latency])...)
 	} else if !wasPlanned {
 		g.planned = nil // they belong to a fault that was refused
 	}
@@ -132,7 +133,7 @@ func (g *Generator) clipped(at, length time.Duration) time.Duration {
 func (g *Generator) shuffled(first string) []string {
 	peers := slices.Clone(g.Peers)
 	g.random.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
-	if first == "" && g.chance(0.4) {
+	if first == "" && (g.chance(0.4) || g.brisk() && g.chance(0.6)) {
 		first = g.actor
 	}
 	if i := slices.Index(peers, first); i > 0 {
@@ -209,6 +210,7 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 	case Latency:
 		r.Delay, everywhere = g.length(Latency), 0.1
 		switch {
+		case g.brisk(): // its delays have the forms below
 		case !g.Real && g.seldom(0.25): // some messages come long after their time-outs, and the others overtake them
 			// A real run may have peers of older releases, which do not know this form.
 			f.For = g.clipped(f.At, g.between(min(time.Second, g.longest()), g.longest()))
@@ -251,6 +253,8 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 func (g *Generator) links(peers []string) (sides [][]string, oneWay bool) {
 	sides = [][]string{peers[:1], {network.Others}}
 	switch {
+	case g.brisk() && g.chance(0.75):
+		return sides, false
 	case len(peers) == 1:
 	case g.seldom(0.5):
 		sides[1] = peers[1:2]

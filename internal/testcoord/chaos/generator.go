@@ -37,10 +37,12 @@ func (s *Settings) sparing() bool { return s.Real || s.Every > 0 }
 
 // Generator draws the faults of one run. They come in bursts, with quiet spells in which the program can
 // recover. Each burst has its own time scale, because the time-outs of the program are not known.
+// Brisk seeds have another rhythm; see brisk.go.
 //
 // After a change of its numbers, run the benchmark in examples/bugs with --count.
 type Generator struct {
 	Settings
+	briskStyle
 	random *rand.Rand
 	kinds  []Kind // those of the settings, and those that are composed of them
 	// These three stay the same during a run, and differ between seeds.
@@ -67,6 +69,9 @@ func New(random *rand.Rand, s Settings) *Generator {
 	g.slow = !s.sparing() && !s.Aimed && g.longest() >= slowFrom && g.chance(slowShare)
 	g.weigh()
 	g.rare = g.between(500*time.Millisecond, 8*time.Second)
+	if !g.slow && g.mayBeBrisk() && g.chance(briskFraction) {
+		g.becomeBrisk()
+	}
 	g.Worked(0)
 	return g
 }
@@ -102,6 +107,9 @@ func (g *Generator) Pause(now time.Duration) time.Duration {
 
 // gap is like Pause, but ignores rests.
 func (g *Generator) gap(now time.Duration) time.Duration {
+	if g.brisk() {
+		return g.briskGap(now)
+	}
 	if g.Every == 0 && !g.Quiet() {
 		return g.between(g.scale/100, g.scale)
 	}
@@ -138,7 +146,7 @@ type Event struct {
 	Own bool
 }
 
-// Follows reports whether the next fault follows an event at once, without the rest of its pause. That is
+// Follows reports whether the next fault follows an event after Lag, without the rest of its pause. That is
 // more likely after rare events than after frequent ones. aim is the peer to hit, or "" for any.
 func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 	last, known := g.seen[e]
@@ -148,6 +156,11 @@ func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 	}
 	if g.Every > 0 || g.slow || len(g.planned) > 0 || g.resting(now) {
 		return "", false
+	}
+	// After a pause, even commands and messages are rare. Following them would stop the system again
+	// at its first sign of life.
+	if g.brisk() {
+		return e.Peer, e.Own && (!known || now-last > g.rare) && g.chance(0.7)
 	}
 	if known && now-last <= g.upTo(g.rare) || g.chance(0.5) {
 		return "", false
@@ -164,6 +177,8 @@ func (g *Generator) length(k Kind) time.Duration {
 	switch {
 	case k.Kills() || k == Stop: // mostly back before the others notice
 		brief = 0.75
+	case g.brisk():
+		brief = 0
 	case g.drawn == 0 && g.chance(0.25): // the rest of the burst happens during this fault
 		scale, brief = g.longest(), 0
 	}

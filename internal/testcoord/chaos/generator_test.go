@@ -24,7 +24,9 @@ func draw(seed uint64, s Settings, aim string, possible func(Kind, string) bool)
 	if s.Named == nil && !slices.Equal(s.Kinds, Usual) {
 		s.Named = s.Kinds
 	}
-	s.Took = func(string, Phase) time.Duration { return time.Second }
+	if s.Took == nil {
+		s.Took = func(string, Phase) time.Duration { return time.Second }
+	}
 	g := New(rand.New(rand.NewPCG(seed, 0)), s)
 	for at := g.Pause(0); at < s.Length-time.Millisecond && len(all) < 300; at += g.Pause(at) + 1 {
 		all = append(all, g.Draw(at, aim, free, func(...Fault) bool { return true })...)

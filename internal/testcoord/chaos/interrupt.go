@@ -34,7 +34,7 @@ func (g *Generator) phases(peer string) (found []Phase) {
 	if g.Took == nil {
 		return nil
 	}
-	if g.Took(peer, Starting) > soonest || g.Writes && slices.Contains(g.Kinds, Interrupt) {
+	if g.Writes || g.Took(peer, Starting) > soonest {
 		found = append(found, Starting)
 	}
 	stops := slices.Contains(g.Kinds, Stop) || slices.Contains(g.Kinds, Interrupt)

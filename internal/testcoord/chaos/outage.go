@@ -14,7 +14,7 @@ import (
 // fitsOutage reports whether an outage can begin at a time. With Every, the suite must name the kind, since an
 // outage holds other faults back.
 func (g *Generator) fitsOutage(at time.Duration) bool {
-	if g.Every > 0 && !slices.Contains(g.Kinds, Outage) {
+	if (g.Every > 0 || g.brisk()) && !slices.Contains(g.Kinds, Outage) {
 		return false
 	}
 	return !g.Aimed && g.Length > 0 && at < g.restDue && g.Length-at >= min(g.longest(), g.Length)/2

@@ -16,7 +16,7 @@ const minorWeight = 0.5
 // occasional has the kinds that few bugs need, with the share of the seeds that use them. Such a bug often needs
 // several of these faults. So a few seeds get many, and the others keep their time for the rest.
 // That does not apply to a kind that the suite names.
-var occasional = map[Kind]float64{Stop: 0.25, Interrupt: 0.25, Unreachable: 0.2, Reset: 0.25, Outage: 0.125}
+var occasional = map[Kind]float64{Stop: 0.25, Unreachable: 0.2, Reset: 0.25, Outage: 0.125}
 
 // weigh sets the kinds and their weights for one seed.
 func (g *Generator) weigh() {

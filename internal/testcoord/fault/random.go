@@ -155,6 +155,7 @@ func (d *drawing) awaitTurn(ctx context.Context) (aim string) {
 		own := e.GetCustom()
 		seen := chaos.Event{Peer: e.GetNode(), Kind: cmp.Or(own.GetKind(), event.Kind(e.Event)), Own: own != nil}
 		if aim, ok := d.gen.Follows(p.elapsed(), seen); ok {
+			_ = sleep.For(ctx, d.gen.Lag()) // supply notices the end of ctx
 			return aim
 		}
 	}

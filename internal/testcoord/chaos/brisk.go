@@ -1,0 +1,94 @@
+package chaos
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+// Most bugs of protocols need several changes of roles, with work between them. Bursts of long faults
+// leave little time for either. So a brisk seed has short faults, mostly one after the other, which
+// mostly isolate one peer. The other seeds keep the bursts, which find the bugs of long absences.
+
+// briskFraction is the fraction of brisk seeds.
+const briskFraction = 0.55
+
+// briskStyle has the choices of a brisk seed. It is zero in other seeds.
+type briskStyle struct {
+	pace time.Duration // the length of the longest fault
+	// delays apply to all links all the time, so that other faults meet messages in flight.
+	delays      []network.Rule
+	delaysUntil time.Duration
+}
+
+func (g *Generator) brisk() bool { return g.pace > 0 }
+
+// mayBeBrisk reports whether the suite leaves the rhythm of the faults to chaos.
+func (g *Generator) mayBeBrisk() bool {
+	return !g.sparing() && !g.Aimed && g.Length > 0 && !slices.Contains(g.Named, Outage)
+}
+
+// becomeBrisk makes the choices of a brisk seed. Either its partitions last long enough for a
+// failover, and few restarts wipe the stale state that they leave. Or they are shorter, and alternate
+// with restarts.
+func (g *Generator) becomeBrisk() {
+	span := max(g.Length/2, DefaultLongest)
+	if g.chance(0.5) {
+		g.pace, g.rare = g.between(span/7, span*2/5), span/3
+		g.weights[Partition], g.weights[Kill] = 16, minorWeight
+	} else {
+		g.pace, g.rare = g.between(span/18, span/6), g.upTo(span/15)
+		g.weights[Partition], g.weights[Kill] = 10, 10
+	}
+	g.pace = min(g.pace, cmp.Or(g.Longest, g.pace))
+	g.scale = g.pace
+	if g.chance(0.5) { // messages race
+		g.addDelay(g.between(10*time.Millisecond, 100*time.Millisecond), 0)
+	}
+	if g.chance(0.3) { // single messages come long after their timeouts, while all else flows
+		g.addDelay(g.between(span/20, span/3), pick(g, 2.0, 5, 10))
+	}
+}
+
+func (g *Generator) addDelay(mean time.Duration, percent float64) {
+	mean = rounded(min(mean, g.longest()/2))
+	g.delays = append(g.delays, network.Rule{Kind: network.Latency, Delay: mean, Jitter: mean, Percent: percent})
+}
+
+// renewDelays returns the delays as faults, unless these are still active. free are the peers whose
+// links chaos may slow down.
+func (g *Generator) renewDelays(at time.Duration, free []string) (faults []Fault) {
+	if at < g.delaysUntil || !slices.Contains(g.Kinds, Latency) || len(free) < len(g.Peers) {
+		return nil
+	}
+	length := g.clipped(at, g.longest())
+	g.delaysUntil = at + length
+	for _, rule := range g.delays {
+		faults = append(faults, Fault{Kind: Latency, At: at, For: length, Rule: rule})
+	}
+	return faults
+}
+
+// briskGap returns the time until the next fault.
+func (g *Generator) briskGap(now time.Duration) time.Duration {
+	switch {
+	case g.drawn == 0 && g.AtOnce:
+		return 0
+	case g.drawn == 0: // even short chaos has a fault
+		return g.upTo(min(g.pace, g.Length/4))
+	case g.chance(0.35): // it may overlap the previous one
+		return g.between(g.pace/30, g.pace)
+	}
+	return max(0, g.until-now) + g.upTo(g.pace/4)
+}
+
+// Lag returns the time from an event to the fault that follows it. In a brisk seed, the peer often
+// gets the time to begin its work in a new role.
+func (g *Generator) Lag() time.Duration {
+	if g.brisk() && g.chance(0.4) {
+		return g.between(g.pace/200, g.pace/4)
+	}
+	return 0
+}
