@@ -43,19 +43,25 @@ func start(begin func() (*exec.Cmd, error)) (*process, error) {
 	if err != nil {
 		return nil, err
 	}
-	stdout, err := cmd.StdoutPipe()
+	stdout, workerEnd, err := recordPipe()
 	if err != nil {
 		return nil, err
 	}
+	defer func() { _ = workerEnd.Close() }()
 	w := &process{cmd: cmd, stdin: stdin, tasks: gob.NewEncoder(stdin), stdout: bufio.NewReader(stdout)}
 	w.messages = gob.NewDecoder(w.stdout)
-	cmd.Stderr = &w.stderr
+	cmd.Stdout, cmd.Stderr = workerEnd, &w.stderr
 	w.cpuTime = func() time.Duration { return cpuTime(cmd.Process.Pid) }
 	w.end = sync.OnceValue(func() error {
+		defer func() { _ = stdout.Close() }()
 		_ = cmd.Process.Kill() // fails if it has ended
 		return cmd.Wait()
 	})
-	return w, cmd.Start()
+	if err := cmd.Start(); err != nil {
+		_ = stdout.Close()
+		return nil, err
+	}
+	return w, nil
 }
 
 // awaitReady skips what a program or a test prints before it becomes a worker.

@@ -100,6 +100,8 @@ type agent struct {
 	count     func() (network.Traffic, []string) // may be nil; see WithTraffic
 	waitLines func() []string                    // see WithStacks
 
+	onlyIfStuck func(step uint64) bool // may be nil; see StackOnlyIfStuck
+
 	sending chan struct{} // full during each Send; waiting for a mutex would stop virtual time
 	closed  bool          // guarded by sending; set by CloseSend
 	running sync.WaitGroup

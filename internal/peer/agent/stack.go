@@ -24,6 +24,12 @@ const (
 // that share a process.
 func WithStacks(waitLines func() []string) Option { return func(a *agent) { a.waitLines = waitLines } }
 
+// StackOnlyIfStuck takes a function that reports whether the coordinator discards the stack of a command
+// that ends when it is cancelled. The agent then reads the stacks only after stuckAfter.
+func StackOnlyIfStuck(applies func(step uint64) bool) Option {
+	return func(a *agent) { a.onlyIfStuck = applies }
+}
+
 // WaitLines describes where the user's goroutines wait.
 func WaitLines() []string { return command.WaitLines(command.AllStacks()) }
 
@@ -36,8 +42,7 @@ func (a *agent) canceller(r *testcoordv1.Run, cancel context.CancelFunc, ended <
 	look := func() { a.sendStack(r, a.waitLines()) }
 	return func() {
 		defer cancel()
-		if call, _ := a.exec.Table.Parse(r.GetLine()); call != nil && a.looks[call.Spec.Name] < looksPerCommand {
-			a.looks[call.Spec.Name]++
+		if a.takeEarlyLook(r) {
 			look()
 			return
 		}
@@ -49,6 +54,19 @@ func (a *agent) canceller(r *testcoordv1.Run, cancel context.CancelFunc, ended <
 			}
 		})
 	}
+}
+
+// takeEarlyLook reports whether to read the stacks before a command is cancelled, and counts that look.
+func (a *agent) takeEarlyLook(r *testcoordv1.Run) bool {
+	if a.onlyIfStuck != nil && a.onlyIfStuck(r.GetStep()) {
+		return false
+	}
+	call, _ := a.exec.Table.Parse(r.GetLine())
+	if call == nil || a.looks[call.Spec.Name] >= looksPerCommand {
+		return false
+	}
+	a.looks[call.Spec.Name]++
+	return true
 }
 
 // tellPanic sends the stack of a command that panicked. A quiet command has no step that could show

@@ -21,8 +21,13 @@ import (
 // OrderLog is the name of a log with a checksum of the order of goroutines, which --verify compares.
 const OrderLog = "_order"
 
-// checkEvery is the interval, in virtual time, between checks whether the run was interrupted.
-const checkEvery = 10 * time.Millisecond
+// checkEvery is the interval, in virtual time, between checks whether the run was interrupted. With up to
+// fewPeers, time passes so quickly that checkFewEvery is enough.
+const checkEvery, checkFewEvery = 10 * time.Millisecond, 100 * time.Millisecond
+
+// stackBytes is the initial stack of goroutines in a run with up to fewPeers. Each request starts several
+// goroutines, and growing their stacks would take a tenth of the time.
+const stackBytes = 16 << 10
 
 // worker runs the only simulation of its process.
 type worker struct {
@@ -87,14 +92,7 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 	run := func() {
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
-		go func() {
-			for sleep.For(ctx, checkEvery) == nil {
-				w.progress.beat()
-				if outer.Err() != nil {
-					cancel()
-				}
-			}
-		}()
+		go w.heartbeat(ctx, outer, cancel)
 		s.stepsEnded = func() { w.stepsEnd = time.Now() }
 		if w.visit != nil {
 			s.joined = func(c *interp.Coordinator) { go w.visit.serve(ctx, c) }
@@ -116,6 +114,24 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 		s.follow(record.Change{Gap: &record.Gap{Kind: record.Tolerated, Topic: "goroutines", Text: left}})
 	}
 	return logs, err
+}
+
+// heartbeat shows progress until ctx ends, and calls cancel after outer has ended. It must poll, because
+// outer is from outside of the bubble.
+func (w *worker) heartbeat(ctx, outer context.Context, cancel func()) {
+	few, every := len(w.task.Peers) <= fewPeers, checkEvery
+	if few {
+		every = checkFewEvery
+	}
+	for sleep.For(ctx, every) == nil {
+		w.progress.beat()
+		if few {
+			seeded.StartStacksAt(stackBytes)
+		}
+		if outer.Err() != nil {
+			cancel()
+		}
+	}
 }
 
 // recordWriter passes the record of a simulation out of the run.

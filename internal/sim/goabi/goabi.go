@@ -202,6 +202,9 @@ var Replaced = map[string]string{
 // the known ones. Check: the uses of cheaprand and runtime.rand, each place where internal/runtime/maps hashes
 // a key, and new packages that show the garbage collector to a program, as weak does.
 //
+// Stack sizes with --fast. seeded.StartStacksAt sets a uint32 of the runtime, which may change at any time.
+// Check: startingStackSize in runtime/stack.go and proc.go.
+//
 // Stack traces. sim/broken.go, sim/fast/bubble.go and command/stack.go parse them. Check: goroutineheader
 // and traceback2 in runtime/traceback.go, and printpanics and fatal in runtime/panic.go.
 //

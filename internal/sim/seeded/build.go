@@ -18,6 +18,9 @@ import (
 //go:embed overlay
 var overlay embed.FS
 
+// allowLinkname is the flag of the linker that StartStacksAt needs.
+const allowLinkname = "-checklinkname=0"
+
 // Worker returns this program or test, built again with the overlay. It keeps -race and -cover. With debug,
 // it has what a debugger needs, and its main module is not optimized.
 func Worker(ctx context.Context, b gobuild.Builder, debug bool) (*gobuild.Built, error) {
@@ -31,7 +34,7 @@ func Worker(ctx context.Context, b gobuild.Builder, debug bool) (*gobuild.Built,
 	}
 	t.Flags = append(t.Flags, cover...)
 	if debug {
-		t.Link, t.Flags = "", append(t.Flags, "-gcflags="+self.Module()+"/...=-N -l")
+		t.Link, t.Flags = allowLinkname, append(t.Flags, "-gcflags="+self.Module()+"/...=-N -l")
 	}
 	const note = "building the deterministic worker of --fast, once for this version of the program"
 	return b.Again(ctx, gobuild.Own{Binary: self, Tests: testing.Testing(), Unchanged: true, Note: note}, t)
@@ -40,7 +43,7 @@ func Worker(ctx context.Context, b gobuild.Builder, debug bool) (*gobuild.Built,
 // target returns the target for programs with the overlay. cache may be "".
 func target(cache string) gobuild.Target {
 	build := func(ctx context.Context, j *gobuild.Job) error { return compile(ctx, j, cache) }
-	return gobuild.Target{Tags: "peerlab_seeded", Link: "-s -w", Compile: build}
+	return gobuild.Target{Tags: "peerlab_seeded", Link: "-s -w " + allowLinkname, Compile: build}
 }
 
 func compile(ctx context.Context, j *gobuild.Job, cache string) error {

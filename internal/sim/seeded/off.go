@@ -14,6 +14,9 @@ func Run(_ Group, bubble func()) Order {
 // Outside calls f.
 func Outside(f func()) { f() }
 
+// StartStacksAt does nothing.
+func StartStacksAt(uint32) {}
+
 // Group has no effect.
 type Group struct{}
 

@@ -6,6 +6,7 @@ import (
 	"hash/fnv"
 	"runtime"
 	"time"
+	_ "unsafe" // for go:linkname
 )
 
 // Built reports whether this program has the overlay.
@@ -22,6 +23,12 @@ func Run(g Group, bubble func()) (o Order) {
 // Outside calls f while the run stands still. Use it for the locks and channels that goroutines outside of
 // the run share. f must not start, wake or wait for goroutines of the run.
 func Outside(f func()) { runtime.SeededOutside(f) }
+
+//go:linkname startingStackSize runtime.startingStackSize
+var startingStackSize uint32
+
+// StartStacksAt sets the stack size of new goroutines, a power of two, until the next garbage collection.
+func StartStacksAt(bytes uint32) { startingStackSize = bytes }
 
 // period is how long a peer draws from the same streams, as in package machine. So if a fault is removed
 // from a run, the later random timeouts stay the same.

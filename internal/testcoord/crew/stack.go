@@ -30,6 +30,14 @@ func stackDetails(text string) []string {
 	})
 }
 
+// IsAttempt reports whether Try has sent a running command of a peer. See Attempt.Stack.
+func (c *Crew) IsAttempt(name string, step uint64) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	i := c.peers[name].instance
+	return i != nil && i.calls[step] != nil && i.calls[step].attempt
+}
+
 // titledStack returns the stack below a line with the command and its error, or nil without a stack.
 func (k *call) titledStack() []string {
 	if k.stack == nil {
