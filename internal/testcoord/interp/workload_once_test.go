@@ -94,3 +94,29 @@ func TestWriteOnceKeysAreReadAtTheLeaderWithinConcurrency(t *testing.T) {
 		t.Errorf("got %q, want a pass with write-once keys\n%s", step.Details, &l.out)
 	}
 }
+
+func TestWriteOnceKeysAreReadAtTheirShards(t *testing.T) {
+	t.Parallel()
+	l, r, step := runStore(t, register+" rate 500 recovery 1s", atNewKeys(func(r request) (any, error) {
+		if n, _ := strconv.Atoi(r.args[0][1:]); r.peer != []string{"alice", "bob", "carol"}[n%3] {
+			return "MOVED elsewhere", nil
+		}
+		return r.do()
+	}))
+	if !r.OK() || !strings.Contains(step.Details[0], "write-once keys, none lost") {
+		t.Errorf("got %q, want a pass with write-once keys\n%s", step.Details, &l.out)
+	}
+}
+
+func TestWriteOnceKeysDoNotHideStuckKeys(t *testing.T) {
+	t.Parallel()
+	l, r, _ := runStore(t, register, func(r request) (any, error) {
+		if r.name != "get" && r.n > 100 && len(r.args[0]) == len("k1") {
+			return nil, errBusy
+		}
+		return r.do()
+	})
+	if r.OK() || !strings.Contains(l.out.String(), "no peer has recovered") {
+		t.Errorf("want no recovery\n%s", &l.out)
+	}
+}

@@ -2,8 +2,10 @@ package workload
 
 import (
 	"context"
+	"maps"
 	"slices"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 )
@@ -15,7 +17,7 @@ import (
 // So these writes begin only after a trial has shown that the store can add a key.
 
 // mostTrials allows for trials that fail because of a fault.
-const mostTrials = 5
+const mostTrials = 10
 
 // onceKeys says whether a register uses write-once keys. The lock of its history guards it.
 type onceKeys struct {
@@ -67,64 +69,76 @@ func (w *commandRegister) beginTrial() bool {
 	return true
 }
 
-// onceWrites returns the acknowledged writes to write-once keys.
-func (w *commandRegister) onceWrites() []*operation {
-	return slices.DeleteFunc(w.acknowledged(), func(o *operation) bool { return !o.once || !w.once.enabled })
+// onceWrites returns the acknowledged writes to write-once keys, by key.
+func (w *commandRegister) onceWrites() map[int]*operation {
+	writes := map[int]*operation{}
+	for _, o := range w.acknowledged() {
+		if o.once && w.once.enabled {
+			writes[o.number("key")] = o
+		}
+	}
+	return writes
 }
 
-// readOnceKeys reads each write-once key at some peer. It returns the last reads if no peer answers.
+// readOnceKeys reads each write-once key at some peer. If no peer answers for one, it returns those reads.
 func (w *commandRegister) readOnceKeys(ctx context.Context) []*operation {
-	var keys []int
-	for _, o := range w.onceWrites() {
-		keys = append(keys, o.number("key"))
-	}
-	return w.probe(ctx, func() (failed []*operation) {
-		peers, turn := slices.Clone(w.Peers), 0 // a peer gets no more reads after one has failed
-		for len(keys) > 0 && len(peers) > 0 {
-			reads := make([]*operation, min(len(keys), w.readers(len(peers))))
-			for i := range reads {
-				reads[i] = readOnce(peers[turn%len(peers)], keys[i])
-				reads[i].final = true
-				turn++
+	keys := slices.Sorted(maps.Keys(w.onceWrites()))
+	return w.probe(ctx, func() []*operation {
+		for len(keys) > 0 {
+			first := w.readAt(ctx, w.Peers, slices.Repeat(keys[:1], len(w.Peers)))
+			if unanswered(first) != nil {
+				return first
 			}
-			w.doAll(ctx, reads)
-			keys = keys[len(reads):]
-			for _, o := range slices.DeleteFunc(reads, (*operation).answered) {
-				keys, failed = append(keys, o.number("key")), append(failed, o)
-				peers = slices.DeleteFunc(peers, func(peer string) bool { return peer == o.Peer })
-			}
+			keys = w.readUntilFailure(ctx, withoutFailed(w.Peers, first), keys[1:])
 		}
-		if len(keys) == 0 {
-			return nil
-		}
-		return failed
+		return nil
 	})
 }
 
-// readers returns how many reads some of the peers may get at once; see takeClient.
-func (w *commandRegister) readers(peers int) int {
-	return max(1, w.clients(len(w.Peers))*peers/(2*len(w.Peers)))
+// readUntilFailure reads keys at some peers until each has failed once, and returns the unread keys.
+func (w *commandRegister) readUntilFailure(ctx context.Context, peers []string, keys []int) []int {
+	for len(keys) > 0 && len(peers) > 0 {
+		readers := max(1, w.clients(len(w.Peers))*len(peers)/(2*len(w.Peers))) // as in takeClient
+		reads := w.readAt(ctx, peers, keys[:min(len(keys), readers)])
+		keys, peers = keys[len(reads):], withoutFailed(peers, reads)
+		for _, o := range slices.DeleteFunc(reads, (*operation).answered) {
+			keys = append(keys, o.number("key"))
+		}
+	}
+	return keys
 }
 
-// checkOnceKeys returns how many write-once keys were read, or else the first one that lacks its value.
-func (w *commandRegister) checkOnceKeys() (read int, wrong *record.Violation) {
-	last := map[int]*operation{} // the reads by key
+// readAt deals keys out to peers, and reads them at the same time.
+func (w *commandRegister) readAt(ctx context.Context, peers []string, keys []int) []*operation {
+	reads := make([]*operation, len(keys))
+	for i, key := range keys {
+		reads[i] = readOnce(peers[i%len(peers)], key)
+		reads[i].final = true
+	}
+	w.doAll(ctx, reads)
+	return reads
+}
+
+// withoutFailed returns the peers at which none of the reads has failed.
+func withoutFailed(peers []string, reads []*operation) []string {
+	failed := slices.DeleteFunc(slices.Clone(reads), (*operation).answered)
+	return phrase.Without(peers, phrase.Each(failed, func(o *operation) string { return o.Peer }))
+}
+
+// checkOnceKeys returns how many write-once keys have their values, or else the first one that does not.
+func (w *commandRegister) checkOnceKeys() (int, *record.Violation) {
+	writes, intact := w.onceWrites(), map[int]bool{}
 	for _, o := range w.ops {
-		if o.final && o.Passed() {
-			last[o.number("key")] = o
+		key := o.number("key")
+		switch value, ok := got[int](o); {
+		case !o.final || !ok:
+		case value == key:
+			intact[key] = true
+		default: // CheckOrder never gives up on two operations
+			if wrong, _ := invariant.CheckOrder(registerOf([]*operation{writes[key], o}, nil)); wrong != nil {
+				return 0, wrong
+			}
 		}
 	}
-	for _, write := range w.onceWrites() {
-		key := write.number("key")
-		if last[key] == nil {
-			continue
-		}
-		if value, _ := got[int](last[key]); value != key {
-			wrong, _ = invariant.CheckOrder(registerOf([]*operation{write, last[key]}, nil)) // too short to give up
-		}
-		if wrong != nil {
-			return 0, wrong
-		}
-	}
-	return len(last), nil
+	return len(intact), nil
 }

@@ -84,8 +84,9 @@ func (j *Job) KeyCount() int {
 	return 1
 }
 
-// mayAddKeys reports whether a register may use write-once keys beyond its KeyCount.
-func (j *Job) mayAddKeys() bool { return j.KeyCount() > 1 && !j.fixedKeys }
+// mayAddKeys reports whether a register may use write-once keys beyond its KeyCount. Its keys must
+// be names such as k1, because a bare number may be an index.
+func (j *Job) mayAddKeys() bool { return !j.fixedKeys && strings.Contains(j.Commands["read"], "k"+Key) }
 
 // The placeholders in Commands. Each stands for a number.
 const (
