@@ -39,7 +39,6 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer p.Close() // says goodbye, so that the others do not wait for this instance
 	http.Handle("/peer/", http.StripPrefix("/peer", p.Handler()))
 	http.Handle("/", files)
 	go func() { log.Fatal(http.ListenAndServe(*addr, nil)) }()
@@ -47,6 +46,9 @@ func main() {
 	case <-ctx.Done():
 	case <-p.Done():
 		log.Println("no longer in the group:", p.Err())
+	}
+	if err := p.Close(); err != nil { // it leaves gracefully, so that the others do not wait for this instance
+		log.Fatal(err)
 	}
 }
 
