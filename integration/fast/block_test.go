@@ -34,9 +34,10 @@ func blockRepeatsChaos(t *testing.T, probe string) {
 	}
 }
 
-// eventsOf returns a run with nothing but events. The order of peers within one moment may differ.
+// eventsOf returns a run with nothing but events. It sorts those of one moment, whose order may differ.
 func eventsOf(r *record.Run) *record.Run {
 	return &record.Run{Events: slices.SortedStableFunc(slices.Values(r.Events), func(a, b record.Event) int {
-		return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.GetNode(), b.GetNode()))
+		return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.GetNode(), b.GetNode()),
+			cmp.Compare(a.GetFault().GetRule(), b.GetFault().GetRule()))
 	})}
 }

@@ -12,13 +12,13 @@ import (
 // leave little time for either. So a brisk seed has short faults, mostly one after the other, which
 // mostly isolate one peer. The other seeds keep the bursts, which find the bugs of long absences.
 
-// briskFraction is the fraction of brisk seeds.
+// briskFraction is the fraction of brisk seeds among those that are not slow.
 const briskFraction = 0.55
 
 // briskStyle has the choices of a brisk seed. It is zero in other seeds.
 type briskStyle struct {
-	pace time.Duration // the length of the longest fault
-	// delays apply to all links all the time, so that other faults meet messages in flight.
+	pace time.Duration // the longest time for which a peer is isolated or down
+	// delays are active most of the time, so that other faults meet messages in flight.
 	delays      []network.Rule
 	delaysUntil time.Duration
 }
@@ -47,8 +47,8 @@ func (g *Generator) becomeBrisk() {
 	if g.chance(0.5) { // messages race
 		g.addDelay(g.between(10*time.Millisecond, 100*time.Millisecond), 0)
 	}
-	if g.chance(0.3) { // single messages come long after their timeouts, while all else flows
-		g.addDelay(g.between(span/20, span/3), pick(g, 2.0, 5, 10))
+	if g.chance(0.3) { // some messages of one peer come long after their timeouts
+		g.addDelay(g.between(span/15, span/3), pick(g, 5.0, 10, 20))
 	}
 }
 
@@ -63,9 +63,16 @@ func (g *Generator) renewDelays(at time.Duration, free []string) (faults []Fault
 	if at < g.delaysUntil || !slices.Contains(g.Kinds, Latency) || len(free) < len(g.Peers) {
 		return nil
 	}
-	length := g.clipped(at, g.longest())
+	rest, _ := g.rest()
+	length := g.clipped(at, min(g.longest(), rest-at))
 	g.delaysUntil = at + length
+	if g.Longest > 0 { // renewing them would get around that limit
+		g.delaysUntil = never
+	}
 	for _, rule := range g.delays {
+		if rule.Percent > 0 && len(free) > 1 {
+			rule.Groups = [][]string{g.shuffled("")[:1], {network.Others}}
+		}
 		faults = append(faults, Fault{Kind: Latency, At: at, For: length, Rule: rule})
 	}
 	return faults
@@ -78,17 +85,20 @@ func (g *Generator) briskGap(now time.Duration) time.Duration {
 		return 0
 	case g.drawn == 0: // even short chaos has a fault
 		return g.upTo(min(g.pace, g.Length/4))
-	case g.chance(0.35): // it may overlap the previous one
-		return g.between(g.pace/30, g.pace)
 	}
-	return max(0, g.until-now) + g.upTo(g.pace/4)
+	gap := max(0, g.until-now) + g.upTo(g.pace/4)
+	if g.chance(0.3) { // it may overlap the previous one
+		return min(gap, g.between(g.pace/30, g.pace))
+	}
+	return gap
 }
 
 // Lag returns the time from an event to the fault that follows it. In a brisk seed, the peer often
 // gets the time to begin its work in a new role.
-func (g *Generator) Lag() time.Duration {
+func (g *Generator) Lag(now time.Duration) time.Duration {
 	if g.brisk() && g.chance(0.4) {
-		return g.between(g.pace/200, g.pace/4)
+		rest, _ := g.rest()
+		return min(g.between(g.pace/200, g.pace/4), (min(rest, g.Length)-now)/2)
 	}
 	return 0
 }

@@ -210,7 +210,7 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 	case Latency:
 		r.Delay, everywhere = g.length(Latency), 0.1
 		switch {
-		case g.brisk(): // its delays have the forms below
+		case g.brisk(): // renewDelays injects the next two forms
 		case !g.Real && g.seldom(0.25): // some messages come long after their time-outs, and the others overtake them
 			// A real run may have peers of older releases, which do not know this form.
 			f.For = g.clipped(f.At, g.between(min(time.Second, g.longest()), g.longest()))

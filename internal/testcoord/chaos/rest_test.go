@@ -24,10 +24,8 @@ func storm(seed uint64, works bool) (rested bool) {
 			_, follows = g.Follows(now, Event{Peer: "p0", Kind: now.String()})
 		}
 		if follows || now >= due {
-			for i, f := range g.Draw(now, "", free, func(...Fault) bool { return true }) {
-				if i == 0 { // the delays of a brisk seed go on during a rest
-					until = max(until, now+f.For)
-				}
+			for _, f := range g.Draw(now, "", free, func(...Fault) bool { return true }) {
+				until = max(until, now+f.For)
 			}
 			due = now + g.Pause(now)
 		}

@@ -149,17 +149,35 @@ func (d *drawing) awaitTurn(ctx context.Context) (aim string) {
 	pause, stop := context.WithTimeout(ctx, d.gen.Pause(p.elapsed()))
 	defer stop()
 	for e, ok := d.next(pause); ok; e, ok = d.next(pause) {
-		if d.isWork(e.Event) {
-			d.gen.Worked(p.elapsed())
-		}
-		own := e.GetCustom()
-		seen := chaos.Event{Peer: e.GetNode(), Kind: cmp.Or(own.GetKind(), event.Kind(e.Event)), Own: own != nil}
-		if aim, ok := d.gen.Follows(p.elapsed(), seen); ok {
-			_ = sleep.For(ctx, d.gen.Lag()) // supply notices the end of ctx
+		if aim, follows := d.observe(e); follows {
+			d.lag(ctx)
 			return aim
 		}
 	}
 	return ""
+}
+
+// observe shows an event to the generator, and reports whether the next fault follows it.
+func (d *drawing) observe(e record.Event) (aim string, follows bool) {
+	now, own := d.play.elapsed(), e.GetCustom()
+	if d.isWork(e.Event) {
+		d.gen.Worked(now)
+	}
+	kind := cmp.Or(own.GetKind(), event.Kind(e.Event))
+	return d.gen.Follows(now, chaos.Event{Peer: e.GetNode(), Kind: kind, Own: own != nil})
+}
+
+// lag waits between an event and the fault that follows it. Further events do not change that fault.
+func (d *drawing) lag(ctx context.Context) {
+	length := d.gen.Lag(d.play.elapsed())
+	if length <= 0 {
+		return
+	}
+	ctx, stop := context.WithTimeout(ctx, length)
+	defer stop()
+	for e, ok := d.next(ctx); ok; e, ok = d.next(ctx) {
+		d.observe(e)
+	}
 }
 
 // next returns the next event that matters. ok is false if ctx has ended.
