@@ -64,6 +64,26 @@ lab kill p5
 expect p1 within 1m members lost = 1
 `
 
+// TestDate checks the clocks of the coordinator and of the peers, also after a restart.
+func TestDate(t *testing.T) {
+	t.Parallel()
+	spec := specOf(1, "peers alice\nalice init\nlab kill alice\nlab restart alice\n")
+	spec.Date = time.Date(2027, time.January, 31, 0, 0, 0, 0, time.UTC)
+	got, err := run(t, spec)
+	if err != nil || !got.OK() || len(got.Events) == 0 {
+		t.Fatalf("got error %v, %d events, and the steps %+v", err, len(got.Events), got.Steps)
+	}
+	times := []time.Time{got.Start}
+	for _, e := range got.Events {
+		times = append(times, e.GetTime().AsTime())
+	}
+	for _, at := range times {
+		if !at.Truncate(time.Hour).Equal(spec.Date) {
+			t.Fatalf("got the time %s, want one soon after %s", at, spec.Date)
+		}
+	}
+}
+
 // TestSameSeedSameRun checks that two runs with the same seed have the same record, including all
 // times.
 func TestSameSeedSameRun(t *testing.T) {

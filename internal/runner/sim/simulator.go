@@ -105,7 +105,7 @@ func (s *Simulator) Settings() record.Settings {
 func (s *Simulator) Spec(setup *lab.Setup, of *suite.Suite) *sim.Spec {
 	spec := &sim.Spec{
 		Added: of.Added, Routers: of.Routers, Links: of.Links, Sources: of.Sources, Params: setup.Suites.Params,
-		Runners: setup.Suites.Runners, Latency: s.Latency, Gossip: of.Profile(),
+		Runners: setup.Suites.Runners, Latency: s.Latency, Gossip: of.Profile(), Date: of.Date,
 		KeepGoing: setup.KeepGoing, KeepEvents: setup.KeepEvents, Timeout: setup.Timeout, StepTimeout: setup.StepTimeout,
 		ShowsEvents: setup.ShowsEvents, ReadsEvents: setup.ReadsEvents,
 	}

@@ -37,7 +37,7 @@ func specOfText(t testing.TB, file, src string, params map[string]string) *sim.S
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &sim.Spec{Sources: parsed.Sources, Params: params, Runners: runners, Seed: 1, Latency: "lan", Gossip: "fast"}
+	return &sim.Spec{Sources: parsed.Sources, Date: parsed.Date, Params: params, Runners: runners, Seed: 1, Latency: "lan", Gossip: "fast"}
 }
 
 // simulated runs a simulation in virtual time.

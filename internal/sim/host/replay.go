@@ -45,7 +45,7 @@ func (r *replay) keep(l *lab, w *machine.World) {
 func (r *replay) look(l *sim.Look, out io.Writer) *sim.Ended {
 	seen := &sim.Seen{}
 	if last := r.copies[len(r.copies)-1]; last.over {
-		seen.End = machine.Epoch.Add(last.world.Now())
+		seen.End = last.world.Epoch.Add(last.world.Now())
 	}
 	if len(l.At) > 0 && l.Line != "" {
 		walk := r.copies[0].copy()
@@ -74,7 +74,7 @@ func (r *replay) look(l *sim.Look, out io.Writer) *sim.Ended {
 	if err := r.here.world.Err(); err != nil {
 		return &sim.Ended{Err: err.Error()}
 	}
-	seen.Now = machine.Epoch.Add(r.here.world.Now())
+	seen.Now = r.here.world.Epoch.Add(r.here.world.Now())
 	_, _ = out.Write(r.text.Bytes()[:r.here.before])
 	_, _ = out.Write(r.here.text.Bytes())
 	return &sim.Ended{Seen: seen}
@@ -85,7 +85,7 @@ func (r *replay) look(l *sim.Look, out io.Writer) *sim.Ended {
 func (r *replay) at(t time.Time) *moment {
 	from := r.copies[0]
 	for _, c := range r.copies {
-		if !machine.Epoch.Add(c.world.Now()).After(t) {
+		if !c.world.Epoch.Add(c.world.Now()).After(t) {
 			from = c
 		}
 	}
@@ -116,7 +116,7 @@ func (m *moment) copy() *moment {
 
 // goOn lets the machines run until a time. At the end of the steps, the coordinator waits forever.
 func (m *moment) goOn(t time.Time) {
-	for until := t.Sub(machine.Epoch); m.world.Now() < until && m.world.Run(until); {
+	for until := t.Sub(m.world.Epoch); m.world.Now() < until && m.world.Run(until); {
 	}
 }
 

@@ -168,7 +168,7 @@ func (l *lab) addFlow(w *machine.World, k flow, at time.Duration, count uint32) 
 // add records an event of a peer at a time of the world.
 func (l *lab) add(w *machine.World, peer int, at time.Duration, e *eventv1.Event, x *record.Excerpt) {
 	t := &l.trace
-	e.Node, e.Time = l.peers[peer], timestamppb.New(machine.Epoch.Add(at))
+	e.Node, e.Time = l.peers[peer], timestamppb.New(w.Epoch.Add(at))
 	taken := record.Event{At: at - t.zero, Life: max(0, t.peers[peer].starts-1), Event: e}
 	if t.asked || event.FromLine(e) {
 		if t.waiting = append(t.waiting, taken); len(t.waiting) == 1 {

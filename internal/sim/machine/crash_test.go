@@ -134,7 +134,7 @@ func TestTornData(t *testing.T) {
 		{"replace", 0, 0, "XY", []string{"", "X", "XY", "X_", "_Y", "__", "ab"}},
 	} {
 		got := torn(func() *Disk {
-			d := NewDisk()
+			d := NewDisk(DefaultEpoch)
 			d.WriteFile("a", sectors("ab"))
 			data := &d.root.entries["a"].data
 			data.resize(tt.size * sectorSize)
@@ -179,7 +179,7 @@ func TestTearsDiffer(t *testing.T) {
 	m := newLab(t, 1).at(alice)
 	seen := map[int]bool{}
 	for range 20 {
-		m.Disk = NewDisk()
+		m.Disk = NewDisk(DefaultEpoch)
 		m.Disk.WriteFile("a", nil)
 		m.Disk.root.entries["a"].data.write(bytes.Repeat([]byte("x"), 20*blockSize), 0)
 		m.Tear()

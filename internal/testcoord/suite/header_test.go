@@ -1,0 +1,30 @@
+package suite
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestDate(t *testing.T) {
+	t.Parallel()
+	for header, want := range map[string]string{
+		"":                                 "0001-01-01",
+		"date 2027-01-31":                  "2027-01-31 00:00:00 +0000 UTC",
+		"param d = 2000-01-01\ndate $d":    "2000-01-01 00:00:00",
+		"date 2027-02-30":                  `invalid date "2027-02-30"; write a day from 2000-01-01 to 2199-12-31`,
+		"date 1999-12-31":                  "invalid date",
+		"date 2200-01-01":                  "invalid date",
+		"date 2027-01-31 12:00":            `"12:00"`,
+		"date 2027-01-31\ndate 2027-02-01": "date is already set in line 1",
+	} {
+		var got string
+		if s, err := parse("a.lab", header+"\nalice init\n"); err != nil {
+			got = err.Error()
+		} else {
+			got = s.Date.String()
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%q: got %q, want %q", header, got, want)
+		}
+	}
+}
