@@ -18,6 +18,7 @@ const briskFraction = 0.55
 // briskStyle has the choices of a brisk seed. It is zero in other seeds.
 type briskStyle struct {
 	pace time.Duration // the longest time for which a peer is isolated or down
+	due  time.Duration // when the next fault begins, unless a rest holds it back
 	// delays are active most of the time, so that other faults meet messages in flight.
 	delays      []network.Rule
 	delaysUntil time.Duration
@@ -91,6 +92,15 @@ func (g *Generator) briskGap(now time.Duration) time.Duration {
 		return min(gap, g.between(g.pace/30, g.pace))
 	}
 	return gap
+}
+
+// briskFollows is Follows outside of rests. It ignores commands and messages: after a standstill, they
+// are rare, and following them would stop the system again at its first sign of life.
+func (g *Generator) briskFollows(now time.Duration, e Event, rare bool) (aim string, ok bool) {
+	if e.Own && rare && g.chance(0.7) {
+		return e.Peer, true
+	}
+	return "", now > g.due // work has cancelled the rest for which the fault was waiting
 }
 
 // Lag returns the time from an event to the fault that follows it. In a brisk seed, the peer often

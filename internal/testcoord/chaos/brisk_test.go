@@ -49,7 +49,7 @@ func TestBriskSeedsFollowOnlyOwnEvents(t *testing.T) {
 	followed := map[bool]int{}
 	for _, g := range briskSeeds(Settings{Kinds: Usual, Peers: names(3), Length: time.Minute}) {
 		for _, own := range []bool{false, true} {
-			if _, ok := g.Follows(time.Second, Event{Peer: "p0", Own: own}); ok {
+			if _, ok := g.Follows(0, Event{Peer: "p0", Own: own}); ok {
 				followed[own]++
 			}
 		}

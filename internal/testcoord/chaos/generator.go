@@ -108,7 +108,8 @@ func (g *Generator) Pause(now time.Duration) time.Duration {
 // gap is like Pause, but ignores rests.
 func (g *Generator) gap(now time.Duration) time.Duration {
 	if g.brisk() {
-		return g.briskGap(now)
+		g.due = now + g.briskGap(now)
+		return g.due - now
 	}
 	if g.Every == 0 && !g.Quiet() {
 		return g.between(g.scale/100, g.scale)
@@ -157,10 +158,8 @@ func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 	if g.Every > 0 || g.slow || len(g.planned) > 0 || g.resting(now) {
 		return "", false
 	}
-	// After a pause, even commands and messages are rare. Following them would stop the system again
-	// at its first sign of life.
 	if g.brisk() {
-		return e.Peer, e.Own && (!known || now-last > g.rare) && g.chance(0.7)
+		return g.briskFollows(now, e, !known || now-last > g.rare)
 	}
 	if known && now-last <= g.upTo(g.rare) || g.chance(0.5) {
 		return "", false
