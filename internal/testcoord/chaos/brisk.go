@@ -22,6 +22,8 @@ type briskStyle struct {
 	// delays are active most of the time, so that other faults meet messages in flight.
 	delays      []network.Rule
 	delaysUntil time.Duration
+	// These are the probabilities of the two restarts of planRestart.
+	witnessRestart, healedRestart float64
 }
 
 func (g *Generator) brisk() bool { return g.pace > 0 }
@@ -39,9 +41,11 @@ func (g *Generator) becomeBrisk() {
 	if g.chance(0.5) {
 		g.pace, g.rare = g.between(span/7, span*2/5), span/3
 		g.weights[Partition], g.weights[Kill] = 16, minorWeight
+		g.healedRestart = pick(g, 0, 0.5)
 	} else {
-		g.pace, g.rare = g.between(span/18, span/6), g.upTo(span/15)
-		g.weights[Partition], g.weights[Kill] = 10, 10
+		g.pace, g.rare = g.between(span/15, span/5), g.upTo(span/15)
+		g.weights[Partition], g.weights[Kill] = 10, 8
+		g.witnessRestart = 0.6
 	}
 	g.pace = min(g.pace, cmp.Or(g.Longest, g.pace))
 	g.scale = g.pace
@@ -77,6 +81,21 @@ func (g *Generator) renewDelays(at time.Duration, free []string) (faults []Fault
 		faults = append(faults, Fault{Kind: Latency, At: at, For: length, Rule: rule})
 	}
 	return faults
+}
+
+// planRestart may let a restart follow a fault, at a peer that has just had something to save. That is
+// a witness of the event which the fault follows, or a peer that has caught up after a partition.
+// The fault hits the first of the peers.
+func (g *Generator) planRestart(f Fault, followsEvent bool, peers []string) {
+	if len(g.planned) > 0 || len(peers) < 2 || !slices.Contains(g.Kinds, Kill) {
+		return
+	}
+	switch {
+	case followsEvent && g.chance(g.witnessRestart):
+		g.planned = []plannedKill{{f.At, peers[1:2]}}
+	case f.Kind == Partition && f.At < g.restDue && g.chance(g.healedRestart):
+		g.planned = []plannedKill{{f.At + f.For + g.between(g.pace/10, g.pace/2), g.victims(peers)}}
+	}
 }
 
 // briskGap returns the time until the next fault.

@@ -91,3 +91,23 @@ func TestInterruptNeedsNoNaming(t *testing.T) {
 		t.Errorf("%d of 100 seeds crash a start that takes no time, want at least 15", crashed)
 	}
 }
+
+func TestWitnessRestartsOnlyIfChaosKills(t *testing.T) {
+	t.Parallel()
+	restarts := func(kinds ...Kind) (n int) {
+		free, allowed := map[Kind][]string{Partition: names(3), Kill: names(3)}, func(...Fault) bool { return true }
+		for _, g := range briskSeeds(Settings{Kinds: kinds, Peers: names(3), Length: time.Minute}) {
+			g.Draw(0, "p0", free, allowed)
+			if g.Pause(0) > 0 {
+				continue
+			}
+			if f := g.Draw(0, "", free, allowed)[0]; f.Kind == Kill && !slices.Contains(f.Peers, "p0") {
+				n++
+			}
+		}
+		return n
+	}
+	if with, without := restarts(Partition, Kill), restarts(Partition); with < 15 || without > 0 {
+		t.Errorf("%d seeds restart another peer at once, and %d without the kind kill; want many and none", with, without)
+	}
+}

@@ -38,9 +38,12 @@ func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, a
 	}
 	if len(faults) > 0 {
 		g.until = max(g.until, at+faults[0].For)
-		faults = append(faults, g.renewDelays(at, free[Latency])...)
 	} else if !wasPlanned {
 		g.planned = nil // they belong to a fault that was refused
+	}
+	if len(faults) > 0 && g.brisk() {
+		g.planRestart(faults[0], aim != "", peers)
+		faults = append(faults, g.renewDelays(at, free[Latency])...)
 	}
 	return faults
 }
