@@ -12,6 +12,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // TestScripts runs the scripts in testdata. $SOURCE is a new module with the application in testdata/probe, and
@@ -28,6 +29,8 @@ func TestScripts(t *testing.T) {
 	if err := errors.Join(err, os.CopyFS(source, os.DirFS("testdata/probe"))); err != nil {
 		t.Fatal(err)
 	}
+	testfile.Write(t, filepath.Join(source, "votes", "go.mod"), "module example/votes\n")
+	run(t, source, "go", "mod", "edit", "-require=example/votes@v0.0.0", "-replace=example/votes=./votes")
 	run(t, source, "go", "build", "-ldflags=-w", "-o", "probe")
 	dlv := run(t, "../..", "go", "tool", "-modfile=tools/dlv/go.mod", "-n", "dlv")
 	vars := []string{

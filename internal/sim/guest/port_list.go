@@ -50,8 +50,8 @@ func (k *pkg) sum() string {
 func (t *toolchain) linuxPackages(ctx context.Context) ([]*pkg, error) {
 	args := slices.Concat([]string{"list"}, t.Flags, []string{
 		"-e", "-deps", fmt.Sprint("-test=", t.Tests), "-tags=" + t.Tags + ",purego,noasm",
-		"-json=ImportPath,Name,Dir,Standard,GoFiles,IgnoredGoFiles,Imports,Module", t.Package,
-	})
+		"-json=ImportPath,Name,Dir,Standard,GoFiles,IgnoredGoFiles,Imports,Module",
+	}, t.Package)
 	out, err := t.Run(ctx, []string{"GOOS=linux", "GOARCH=arm64"}, args...)
 	if err != nil {
 		return nil, err

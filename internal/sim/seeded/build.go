@@ -13,6 +13,7 @@ import (
 	"peerlab.example/peerlab/internal/sim/goabi"
 	"peerlab.example/peerlab/internal/sim/stdlib"
 	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/system/gobuild/sockaddr"
 )
 
 //go:embed overlay
@@ -22,7 +23,7 @@ var overlay embed.FS
 const allowLinkname = "-checklinkname=0"
 
 // Worker returns this program or test, built again with the overlay. It keeps -race and -cover. With debug,
-// it has what a debugger needs, and its main module is not optimized.
+// it has what a debugger needs.
 func Worker(ctx context.Context, b gobuild.Builder, debug bool) (*gobuild.Built, error) {
 	self, t := gobuild.Self(), target(b.Cache)
 	if self.Setting("-race") == "true" {
@@ -34,10 +35,22 @@ func Worker(ctx context.Context, b gobuild.Builder, debug bool) (*gobuild.Built,
 	}
 	t.Flags = append(t.Flags, cover...)
 	if debug {
-		t.Link, t.Flags = allowLinkname, append(t.Flags, "-gcflags="+self.Module()+"/...=-N -l")
+		t.Link, t.Flags = allowLinkname, append(t.Flags, debugFlags(self)...)
 	}
 	const note = "building the deterministic worker of --fast, once for this version of the program"
 	return b.Again(ctx, gobuild.Own{Binary: self, Tests: testing.Testing(), Unchanged: true, Note: note}, t)
+}
+
+// debugFlags turns off optimizations in local modules, because a debugger misreads the variables of
+// optimized code. A checkout of peerlab that the program only uses stays optimized, which saves
+// compiling it again.
+func debugFlags(self *gobuild.Binary) (flags []string) {
+	for i, module := range self.LocalModules() {
+		if isMain := i == 0; isMain || module != "peerlab.example/peerlab" && module != sockaddr.Module {
+			flags = append(flags, "-gcflags="+module+"/...=-N -l")
+		}
+	}
+	return flags
 }
 
 // target returns the target for programs with the overlay. cache may be "".

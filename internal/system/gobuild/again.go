@@ -49,7 +49,7 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	}
 	s.Tests = o.Tests
 	if o.Helper != "" {
-		s.Package, s.helper = o.Helper, true
+		s.Package, s.moreFiles, s.helper = o.Helper, nil, true
 	}
 	earlier := b.labeled(anyVersion, t.kind())
 	if earlier == "" || o.Helper == "" {

@@ -2,6 +2,7 @@ package gobuild
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"debug/buildinfo"
 	"debug/gosym"
@@ -53,12 +54,19 @@ func (b *Binary) Setting(key string) string {
 	return ""
 }
 
-// Module returns the path of the main module, or "".
-func (b *Binary) Module() string {
+// LocalModules returns the path of the main module, and those of the modules that come from a
+// directory: replacements, and the modules of a workspace.
+func (b *Binary) LocalModules() []string {
 	if b.info == nil {
-		return ""
+		return nil
 	}
-	return b.info.Main.Path
+	paths := []string{cmp.Or(b.info.Main.Path, looseFiles)}
+	for _, dep := range b.info.Deps {
+		if cmp.Or(dep.Replace, dep).Version == "(devel)" {
+			paths = append(paths, dep.Path)
+		}
+	}
+	return paths
 }
 
 func (b *Binary) trimmed() bool { return b.Setting("-trimpath") == "true" }
@@ -70,7 +78,7 @@ func (b *Binary) mainFile() string {
 		return ""
 	}
 	if table := b.lines(); table != nil {
-		if file, _, _ := table.PCToLine(table.LookupFunc("main.main").Entry); filepath.IsAbs(file) {
+		if file, _ := mainPosition(table); filepath.IsAbs(file) {
 			return filepath.FromSlash(file)
 		}
 	}

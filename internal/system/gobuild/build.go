@@ -20,10 +20,11 @@ type Source struct {
 	Tests   bool   // build the tests of the package
 	Tags    string // with commas; without them, those of GOFLAGS apply
 
-	file   string  // the file by which a suite has named the package, or ""
-	binary *Binary // what was built from the source, or nil; the build gets its flags -X
-	own    bool    // the build gets the modules and settings of the binary, too
-	helper bool    // Package is another program from the binary's modules
+	moreFiles []string // if Package is a file, the others of the program
+	file      string   // the file by which a suite has named the package, or ""
+	binary    *Binary  // what was built from the source, or nil; the build gets its flags -X
+	own       bool     // the build gets the modules and settings of the binary, too
+	helper    bool     // Package is another program from the binary's modules
 }
 
 // Target says what a program is built for. The zero value is this system.
@@ -57,7 +58,7 @@ func (b Builder) say(format string, args ...any) {
 // Job is one build.
 type Job struct {
 	Go
-	Package string
+	Package []string // one package, or its files
 	Tests   bool
 	Tags    string                           // all build tags, with commas
 	Flags   []string                         // choose the source; for "go list", too
@@ -74,7 +75,7 @@ func (j *Job) Build(ctx context.Context, flags ...string) error {
 	if j.Tests {
 		command = []string{"test", "-c", "-vet=off"}
 	}
-	_, err := j.Run(ctx, nil, slices.Concat(command, j.Flags, j.build, flags, []string{"-o", j.out, j.Package})...)
+	_, err := j.Run(ctx, nil, slices.Concat(command, j.Flags, j.build, flags, []string{"-o", j.out}, j.Package)...)
 	return err
 }
 
@@ -117,7 +118,7 @@ func (s Source) withJob(ctx context.Context, t Target, do func(*Job) error) erro
 	if err != nil {
 		return err
 	}
-	j := &Job{Go: *g, Package: s.Package, Tests: s.Tests}
+	j := &Job{Go: *g, Package: append([]string{s.Package}, s.moreFiles...), Tests: s.Tests}
 	if j.Tmp, err = os.MkdirTemp("", "peerlab-build-"); err != nil {
 		return err
 	}

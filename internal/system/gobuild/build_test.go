@@ -112,7 +112,7 @@ func TestFileOfPackage(t *testing.T) {
 }
 
 func refusePackage(_ context.Context, j *Job) error {
-	if j.Package == "." {
+	if j.Package[0] == "." {
 		return errors.New("refused")
 	}
 	return nil

@@ -102,21 +102,28 @@ func sourceFile(file string) (Source, error) {
 
 // goFile is what matters about a Go file for finding a program.
 type goFile struct {
-	inMain  bool // it is in package main
-	main    bool // it has the function main, too
-	ignored bool // it is not a part of the package of its folder
+	inMain      bool // it is in package main
+	main        bool // it has the function main, too
+	ignored     bool // it is not a part of the package of its folder
+	constrained bool // it has a build constraint
+	hasCode     bool // it declares a function, or calls one to set a variable
 }
 
 var (
 	packageMain = regexp.MustCompile(`\bpackage\s+main\b`)
 	funcMain    = regexp.MustCompile(`(?m)(^|;)\s*func\s+main\s*\(`)
+	constraint  = regexp.MustCompile(`(?m)^//go:build `)
+	code        = regexp.MustCompile(`(?m)^(func |var .*=.*\()`)
 	ignoredFile = regexp.MustCompile(`(?m)^//go:build ignore\b`)
 )
 
 func readGo(file string) goFile {
 	text, _ := os.ReadFile(file) // the build reports what it cannot read
 	inMain := packageMain.Match(text)
-	return goFile{inMain, inMain && funcMain.Match(text), ignoredFile.Match(text) || strings.HasSuffix(file, "_test.go")}
+	return goFile{
+		inMain: inMain, main: inMain && funcMain.Match(text), hasCode: code.Match(text),
+		ignored: ignoredFile.Match(text) || strings.HasSuffix(file, "_test.go"), constrained: constraint.Match(text),
+	}
 }
 
 // builtFiles returns the files of the package in a folder.

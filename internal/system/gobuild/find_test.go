@@ -2,6 +2,7 @@ package gobuild
 
 import (
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -45,7 +46,7 @@ func TestFind(t *testing.T) {
 	} {
 		got, err := Find(t.Context(), tt.name, tt.near)
 		got.file, got.binary = "", nil
-		if got != tt.want || (err == nil) != (tt.wrong == "") || err != nil && !strings.Contains(err.Error(), tt.wrong) {
+		if !reflect.DeepEqual(got, tt.want) || (err == nil) != (tt.wrong == "") || err != nil && !strings.Contains(err.Error(), tt.wrong) {
 			t.Errorf("%s: got %v and error %v, want %v and %q", tt.what, got, err, tt.want, tt.wrong)
 		}
 	}
@@ -63,7 +64,7 @@ func TestImportPath(t *testing.T) {
 	})
 	dir := filepath.Join(root, "suites")
 	got, err := Find(t.Context(), dir+"/dep.example/dep/cmd", ".")
-	if want := (Source{Dir: dir, Package: "dep.example/dep/cmd"}); got != want || err != nil {
+	if want := (Source{Dir: dir, Package: "dep.example/dep/cmd"}); !reflect.DeepEqual(got, want) || err != nil {
 		t.Errorf("got %v and error %v, want %v", got, err, want)
 	}
 	for name, want := range map[string]string{

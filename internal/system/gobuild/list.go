@@ -21,7 +21,7 @@ type listing struct {
 // listFiles makes "go list" print a line for each package outside the standard library. It has these
 // fields between tabs: the import path, the folder, the folder of the module, and the files.
 const listFiles = `-f={{define "files"}}{{range .}}	{{.}}{{end}}{{end}}` +
-	`{{if and .Module (not .Standard)}}{{.ImportPath}}	{{.Dir}}	{{.Module.Dir}}` +
+	`{{if and .Dir (not .Standard)}}{{.ImportPath}}	{{.Dir}}	{{with .Module}}{{.Dir}}{{end}}` +
 	`{{template "files" .GoFiles}}{{template "files" .CgoFiles}}{{template "files" .IgnoredGoFiles}}` +
 	`{{template "files" .SFiles}}{{template "files" .EmbedFiles}}{{end}}`
 
@@ -30,7 +30,7 @@ func (s Source) list(ctx context.Context, t Target) (listing, error) {
 	l := listing{folders: map[string]string{}}
 	err := s.withJob(ctx, Target{Tags: t.Tags}, func(j *Job) error {
 		list := []string{"list", "-e", "-deps", fmt.Sprint("-test=", s.Tests), listFiles}
-		args := slices.Concat(list, j.Flags, []string{j.Package})
+		args := slices.Concat(list, j.Flags, j.Package)
 		out, err := j.Run(ctx, nil, args...)
 		if err == nil && t.OS != "" {
 			var more []byte
@@ -52,7 +52,7 @@ func (s Source) list(ctx context.Context, t Target) (listing, error) {
 func (l *listing) add(importPath, dir, moduleDir string, names []string, tests bool) {
 	importPath, _, _ = strings.Cut(importPath, " ") // a package that is built for tests has a second word
 	l.folders[importPath] = dir
-	if moduleDir != "" { // a vendored module has none
+	if moduleDir != "" { // a vendored module has none, nor has a list of files
 		l.files = append(l.files, filepath.Join(moduleDir, "go.mod"))
 	}
 	for _, name := range names {

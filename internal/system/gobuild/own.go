@@ -41,12 +41,24 @@ func (e *SourceError) Unwrap() error { return e.Err }
 // Source returns the source of the main package with an import path. If that is in the module of the
 // binary, it is built like the binary: from the same modules, with the same tags and flags -X.
 func (b *Binary) Source(ctx context.Context, program string) (Source, error) {
-	if program == "" || program == looseFiles {
-		const unknown = "the import path of this program is unknown; build it by its import path, not from files"
-		return Source{}, &SourceError{errors.New(unknown)}
+	if program == "" {
+		return Source{}, &SourceError{errors.New("the import path of this program is unknown; build it in a module")}
 	}
 	if _, err := exec.LookPath("go"); err != nil {
 		return Source{}, &SourceError{errors.New("there is no Go to build it with; install Go")}
+	}
+	s, err := b.findSource(ctx, program)
+	if err != nil {
+		return Source{}, &SourceError{err}
+	}
+	tags := slices.DeleteFunc(strings.Split(s.binary.Setting("-tags"), ","), func(tag string) bool { return tag == CompleteTag })
+	s.Tags, s.own = strings.Join(tags, ","), true
+	return s, nil
+}
+
+func (b *Binary) findSource(ctx context.Context, program string) (Source, error) {
+	if program == looseFiles {
+		return b.looseSource()
 	}
 	own := &Binary{file: b.file, Program: program}
 	if b.info != nil && strings.HasPrefix(program+"/", b.info.Main.Path+"/") {
@@ -54,11 +66,10 @@ func (b *Binary) Source(ctx context.Context, program string) (Source, error) {
 	}
 	root := own.module(ctx, filepath.Dir(b.file), ".")
 	if root == "" {
-		return Source{}, &SourceError{own.notFound("after a build with -trimpath, or if the source has moved, " +
-			"the working folder must be in the module of " + program)}
+		return Source{}, own.notFound("after a build with -trimpath, or if the source has moved, " +
+			"the working folder must be in the module of " + program)
 	}
-	tags := slices.DeleteFunc(strings.Split(own.Setting("-tags"), ","), func(tag string) bool { return tag == CompleteTag })
-	return Source{Dir: root, Package: program, Tags: strings.Join(tags, ","), binary: own, own: true}, nil
+	return Source{Dir: root, Package: program, binary: own}, nil
 }
 
 // imitate makes a job use the modules and settings that a binary was built with. These can differ from

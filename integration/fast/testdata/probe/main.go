@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"example/votes"
+
 	"peerlab.example/peerlab"
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/peer"
@@ -101,6 +103,8 @@ func (p *probe) Commands() []app.Spec {
 	}
 	return []app.Spec{
 		command("state", p.state), command("print", p.print), command("race", race), command("socket", socket),
+		command("seventh", p.inSeventhRound),
+		command("vote", func() any { return votes.Won(7, 8, 9) }),
 		command("pid", func() any { return os.Getpid() }),
 		command("lock", func() any { p.mu.Lock(); return nil }),
 		command("deadlock", func() any { go deadlock(); return nil }),
@@ -112,6 +116,13 @@ func (p *probe) state() any {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return fmt.Sprintf("ticks=%d digest=%x", p.ticks, p.digest)
+}
+
+// inSeventhRound is true for 100 ms, in which the peer has no event.
+func (p *probe) inSeventhRound() any {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.ticks == 14
 }
 
 func (p *probe) print() any {
