@@ -23,12 +23,14 @@ type Look struct {
 	Until time.Time     // lets the open moment run until then
 	Line  string        // is a line of a suite to run, such as "alice member list"
 	Wait  time.Duration // limits the virtual time for the line; without a Line, the latest one goes on
+	Scan  *Scan         // is done on the way to Until
 }
 
 // Seen is the result of a Look.
 type Seen struct {
-	Now, End time.Time // End is when the steps of the run ended; zero if they did not
-	Answers  [][]byte  // an Answered for each run of the line, as JSON, or nil if it has not ended
+	Now, End time.Time   // End is when the steps of the run ended; zero if they did not
+	Answers  [][]byte    // an Answered for each run of the line, as JSON, or nil if it has not ended
+	Changes  []time.Time // when a Scan got another result than ScanEvery before
 }
 
 // Replay is a complete run that can be opened at any moment. All times count from the start of the run.
@@ -173,47 +175,6 @@ func (r *Replay) Ask(ctx context.Context, line string, limit time.Duration) (a A
 			return a, ErrNeedsTime
 		}
 	}
-}
-
-// Watch runs a line at each of these moments of the run. It does not change Now.
-func (r *Replay) Watch(ctx context.Context, line string, times []time.Duration, limit time.Duration) ([]Answered, error) {
-	if r.pool.Once {
-		return r.watchByReruns(ctx, line, times, limit)
-	}
-	l := &Look{Line: line, Wait: limit}
-	for _, t := range times {
-		l.At = append(l.At, r.Run.Start.Add(t))
-	}
-	seen, err := r.look(l)
-	if err != nil {
-		return nil, err
-	}
-	all := make([]Answered, len(times))
-	for i, text := range seen.Answers {
-		if all[i], err = answered(text); err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
-}
-
-// watchByReruns is Watch with a run for each moment, because a question changes the rest of its run.
-func (r *Replay) watchByReruns(ctx context.Context, line string, times []time.Duration, limit time.Duration) (all []Answered, err error) {
-	other := *r
-	other.pool = NewPool(r.pool.begin)
-	other.pool.Once = true
-	defer other.pool.Close()
-	for _, t := range times {
-		if err := other.At(t); err != nil {
-			return nil, err
-		}
-		a, err := other.Ask(ctx, line, limit)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, a)
-	}
-	return all, nil
 }
 
 func answered(text []byte) (a Answered, err error) {

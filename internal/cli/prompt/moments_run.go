@@ -1,10 +1,8 @@
 package prompt
 
 import (
-	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"peerlab.example/peerlab/app"
@@ -102,43 +100,4 @@ func differ(h *record.History, at time.Duration, views map[string]record.Members
 		}
 	}
 	return false
-}
-
-// watch asks a question at each event of its peer, and returns the answers that differ from the one before.
-func (m *moments) watch(ctx context.Context, line string) (string, error) {
-	peer, _, _ := strings.Cut(line, " ")
-	if !slices.Contains(m.run.Run.Peers, peer) {
-		return "", fmt.Errorf("%q is not a peer; for example: watch %s member count", peer, m.run.Run.Peers[0])
-	}
-	times := []time.Duration{0}
-	for _, e := range m.run.Run.Events {
-		t := e.At + instant
-		if e.GetNode() != peer || traced(e) || t >= m.run.End {
-			continue
-		}
-		if last := len(times) - 1; last > 0 && t < times[last]+time.Millisecond {
-			times[last] = t // one question for events that come together
-		} else {
-			times = append(times, t)
-		}
-	}
-	times = append(times, m.run.End)
-	defer m.remind("watching " + peer + " at " + phrase.Counted(len(times), "moment"))()
-	answers, err := m.run.Watch(ctx, line, times, still)
-	if err != nil {
-		return "", err
-	}
-	var out []string
-	last := ""
-	for i, a := range answers {
-		text := ""
-		for _, s := range a.Steps {
-			text = strings.Join(append(s.Lines(), s.Err), "\n")
-		}
-		if text != last {
-			out = append(out, fmt.Sprintf("%s  %s", Seconds(times[i]), strings.ReplaceAll(strings.TrimSpace(text), "\n", "\n         ")))
-		}
-		last = text
-	}
-	return strings.Join(out, "\n"), nil
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/peer"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/seeded"
@@ -29,6 +30,8 @@ type place struct {
 	starts  atomic.Int32
 	// unplugged makes the next kill silent. The network ends the silence when the peer starts.
 	unplugged atomic.Bool
+	// executor runs the commands of the peer. It is nil while the peer is down.
+	executor atomic.Pointer[command.Executor]
 }
 
 func (p *place) Load() (r peer.Remembered, err error) {

@@ -85,20 +85,24 @@ func (v *visit) next() (l *sim.Look) {
 }
 
 // serve does the work of look inside the run.
-func (v *visit) serve(ctx context.Context, c *interp.Coordinator) {
+func (v *visit) serve(ctx context.Context, s *simulation, c *interp.Coordinator) {
 	visitor := sync.OnceValue(func() *sim.Visitor { return sim.NewVisitor(c) })
+	scan := scanner{sim: s}
 	var answer chan []byte // of the latest line
 	for l := v.next(); l != nil; l = v.next() {
 		until := l.Until
 		if len(l.At) > 0 {
 			until = l.At[0]
 		}
+		seen := &sim.Seen{Answers: [][]byte{nil}}
+		if l.Scan != nil {
+			seen.Changes = scan.run(ctx, l.Scan, until)
+		}
 		time.Sleep(time.Until(until))
 		if l.Line != "" {
 			answer = make(chan []byte, 1)
 			go func(to chan<- []byte, line string) { to <- visitor().Ask(ctx, line) }(answer, l.Line)
 		}
-		seen := &sim.Seen{Answers: [][]byte{nil}}
 		if l.Wait > 0 {
 			select {
 			case seen.Answers[0] = <-answer:

@@ -95,7 +95,7 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 		go w.heartbeat(ctx, outer, cancel)
 		s.stepsEnded = func() { w.stepsEnd = time.Now() }
 		if w.visit != nil {
-			s.joined = func(c *interp.Coordinator) { go w.visit.serve(ctx, c) }
+			s.joined = func(c *interp.Coordinator) { go w.visit.serve(ctx, s, c) }
 			s.stepsEnded = func() { <-ctx.Done() }
 		}
 		logs, err = s.run(ctx)

@@ -1,0 +1,143 @@
+package prompt
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/sim"
+)
+
+// A question changes the rest of its run, so each one costs a rerun, or a copy of all machines.
+const (
+	// mostQuestions limits the search for the times of changes. An answer with a clock always changes.
+	mostQuestions = 1000
+	// evenSamples is the number of questions at even distances, if nothing tells when an answer changes.
+	evenSamples = 100
+)
+
+// noAnswer stands for the answer of a peer that is frozen, or down during chaos.
+const noAnswer = "no answer"
+
+// watch lists the changes of an answer in the whole run.
+func (m *moments) watch(ctx context.Context, line string) (string, error) {
+	peer, command, _ := strings.Cut(line, " ")
+	if !slices.Contains(m.run.Run.Peers, peer) {
+		return "", fmt.Errorf("%q is not a peer; for example: watch %s member count", peer, m.run.Run.Peers[0])
+	}
+	defer m.remind("watching " + peer)()
+	seen := samples{}
+	ask := func(times []time.Duration) error { return m.sample(ctx, line, times, seen) }
+	if err := ask(m.eventTimes(peer)); err != nil {
+		return "", err
+	}
+	if len(seen.changes()) == 0 && seen[m.run.End] == noAnswer {
+		return "", fmt.Errorf("%w, but watch needs an answer while the time stands still", sim.ErrNeedsTime)
+	}
+	times, complete, err := m.run.Scan(ctx, peer, command, mostQuestions)
+	if err != nil {
+		return "", err
+	}
+	note := ""
+	if !complete {
+		every := max((m.run.End / evenSamples).Round(sim.ScanEvery), sim.ScanEvery)
+		for t := m.run.Run.Ready; t < m.run.End; t += every {
+			times = append(times, t)
+		}
+		note = "\nan answer that lasted less than " + phrase.Duration(every) + " may be missing"
+	}
+	if err := seen.bisect(times, ask); err != nil {
+		return "", err
+	}
+	return seen.String() + note, nil
+}
+
+// eventTimes returns the first and the last moment of the run, and those after the events of a peer.
+func (m *moments) eventTimes(peer string) []time.Duration {
+	times := []time.Duration{m.run.Run.Ready}
+	for _, e := range m.run.Run.Events {
+		t := e.At + instant
+		if e.GetNode() != peer || traced(e) || t <= times[0] || t >= m.run.End {
+			continue
+		}
+		if last := len(times) - 1; last > 0 && t < times[last]+time.Millisecond {
+			times[last] = t // one question for events that come together
+		} else {
+			times = append(times, t)
+		}
+	}
+	return append(times, m.run.End)
+}
+
+// sample runs a line at some times, and adds its answers to seen.
+func (m *moments) sample(ctx context.Context, line string, times []time.Duration, seen samples) error {
+	answers, err := m.run.Watch(ctx, line, times, still)
+	if err != nil {
+		return err
+	}
+	for i, a := range answers {
+		text := noAnswer
+		for _, s := range a.Steps {
+			text = strings.TrimSpace(strings.Join(append(s.Lines(), s.Err), "\n"))
+		}
+		seen[times[i]] = text
+	}
+	return context.Cause(ctx)
+}
+
+// samples has the answers to one question, by time.
+type samples map[time.Duration]string
+
+// answerChange has the times of two consecutive samples that differ.
+type answerChange struct{ before, after time.Duration }
+
+func (c answerChange) exact() bool { return c.after-c.before <= sim.ScanEvery }
+
+func (s samples) changes() (all []answerChange) {
+	times := slices.Sorted(maps.Keys(s))
+	for i := 1; i < len(times); i++ {
+		if s[times[i-1]] != s[times[i]] {
+			all = append(all, answerChange{times[i-1], times[i]})
+		}
+	}
+	return all
+}
+
+// bisect calls ask to add samples: first at the given times, then between those that differ.
+func (s samples) bisect(times []time.Duration, ask func([]time.Duration) error) error {
+	for left := mostQuestions; left >= 0; left -= len(times) {
+		if len(times) > 0 {
+			if err := ask(times); err != nil {
+				return err
+			}
+		}
+		times = nil
+		for _, c := range s.changes() {
+			if !c.exact() {
+				times = append(times, (c.before+c.after)/2)
+			}
+		}
+		if len(times) == 0 {
+			break
+		}
+	}
+	return nil
+}
+
+// String lists the first answer and each change. A change whose time is unknown has a range.
+func (s samples) String() string {
+	first := slices.Min(slices.Collect(maps.Keys(s)))
+	var lines []string
+	for _, c := range append([]answerChange{{first, first}}, s.changes()...) {
+		when := Seconds(c.after)
+		if !c.exact() {
+			when = Seconds(c.before) + ".." + when
+		}
+		lines = append(lines, when+"  "+strings.ReplaceAll(s[c.after], "\n", "\n         "))
+	}
+	return strings.Join(lines, "\n")
+}

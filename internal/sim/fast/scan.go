@@ -1,0 +1,59 @@
+package fast
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"peerlab.example/peerlab/internal/sim"
+)
+
+// scanner finds out when the result of a command changes. It calls the command directly, in the
+// coordinator's group. A request would wake goroutines of the peer, which changes the rest of the run.
+type scanner struct {
+	sim     *simulation
+	last    string
+	pending chan string // gets the result of a call that has not returned in time, or is nil
+}
+
+// run scans until a time, and returns the times of the calls that had a new result.
+func (s *scanner) run(ctx context.Context, scan *sim.Scan, until time.Time) (changes []time.Time) {
+	for at := time.Now(); at.Before(until); at = at.Add(sim.ScanEvery) {
+		if s.pending == nil {
+			s.pending = make(chan string, 1)
+			go func(to chan<- string) { to <- s.call(ctx, scan) }(s.pending)
+		}
+		time.Sleep(time.Until(at.Add(sim.ScanEvery)))
+		result := "waiting"
+		select {
+		case result = <-s.pending:
+			s.pending = nil
+		default:
+		}
+		if result != s.last {
+			changes = append(changes, at)
+		}
+		s.last = result
+	}
+	return changes
+}
+
+func (s *scanner) call(ctx context.Context, scan *sim.Scan) string {
+	executor := s.sim.places[scan.Peer].executor.Load()
+	if executor == nil {
+		return "down"
+	}
+	ctx, cancel := context.WithTimeout(ctx, 10*sim.ScanEvery) // a killed peer may never release a lock
+	defer cancel()
+	result := make(chan string, 1)
+	outcome := executor.Repeat(ctx, scan.Command, func(json string) bool {
+		result <- json
+		return false
+	})
+	select {
+	case json := <-result:
+		return json
+	default:
+		return fmt.Sprint("error: ", outcome.Err)
+	}
+}

@@ -1,0 +1,91 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+)
+
+// Watch runs a line at each of these moments of the run. It does not change Now. An answer has no
+// steps if the line did not end within the limit.
+func (r *Replay) Watch(ctx context.Context, line string, times []time.Duration, limit time.Duration) ([]Answered, error) {
+	if r.pool.Once {
+		return r.watchByReruns(ctx, line, times, limit)
+	}
+	l := &Look{Line: line, Wait: limit}
+	for _, t := range times {
+		l.At = append(l.At, r.Run.Start.Add(t))
+	}
+	seen, err := r.look(l)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]Answered, len(times))
+	for i, text := range seen.Answers {
+		if all[i], err = answered(text); err != nil && !errors.Is(err, ErrNeedsTime) {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// watchByReruns is Watch with a run for each moment, because a question changes the rest of its run.
+func (r *Replay) watchByReruns(ctx context.Context, line string, times []time.Duration, limit time.Duration) (all []Answered, err error) {
+	other := r.forReruns()
+	defer other.pool.Close()
+	for _, t := range times {
+		if err := other.At(t); err != nil {
+			return nil, err
+		}
+		a, err := other.Ask(ctx, line, limit)
+		if err != nil && !errors.Is(err, ErrNeedsTime) {
+			return nil, err
+		}
+		all = append(all, a)
+	}
+	return all, nil
+}
+
+// forReruns returns a replay of the same run with workers of its own. The caller closes its pool.
+func (r *Replay) forReruns() *Replay {
+	other := *r
+	other.pool = NewPool(r.pool.begin)
+	other.pool.Once = true
+	return &other
+}
+
+// ScanEvery is the virtual time between two calls of a Scan.
+const ScanEvery = time.Millisecond
+
+// Scan is a command that a fast worker calls again and again, inside a peer.
+type Scan struct{ Peer, Command string }
+
+// Scan returns the moments just before and after each change of a command's result, from a single rerun.
+// Only Watch tells the true results, because a command with side effects changes that rerun.
+// ok is false if the simulation is not the fast one, or if there are more than limit moments.
+func (r *Replay) Scan(ctx context.Context, peer, command string, limit int) (times []time.Duration, ok bool, err error) {
+	if !r.pool.Once {
+		return nil, false, nil
+	}
+	other := r.forReruns()
+	defer other.pool.Close()
+	if err := other.At(0); err != nil {
+		return nil, false, err
+	}
+	const most = 20 * time.Second // of virtual time between two checks of ctx
+	for other.Now < r.End {
+		seen, err := other.look(&Look{Scan: &Scan{peer, command}, Until: r.Run.Start.Add(min(other.Now+most, r.End))})
+		if err := errors.Join(err, context.Cause(ctx)); err != nil {
+			return nil, false, err
+		}
+		for _, change := range seen.Changes {
+			t := min(change.Sub(r.Run.Start), r.End)
+			times = append(times, max(t-ScanEvery, r.Run.Ready), t)
+		}
+		if times = slices.Compact(times); len(times) > limit {
+			return nil, false, nil
+		}
+	}
+	return times, true, nil
+}
