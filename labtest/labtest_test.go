@@ -44,6 +44,7 @@ func TestFailures(t *testing.T) {
 		}},
 		{"failed step outside the selected section", "testdata/wrong/fails.lab", []string{"-test.run=TestInner/fails/works"}, []string{failure}},
 		{"variable that nothing reads", "testdata/wrong/unread.lab", nil, []string{"env MODE had no effect", "--- FAIL: TestInner/unread"}},
+		{"regression test with -short", "testdata/wrong/replay.lab", []string{"-test.v", "-test.short"}, []string{"--- SKIP: TestInner/replay"}},
 		{"slow suite with -short", "testdata/wrong/slow.lab", []string{"-test.v", "-test.short"}, []string{"--- SKIP: TestInner/slow"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -51,6 +51,11 @@ func TestNew(t *testing.T) {
 	if out, want := run(dir, "go", "test", "-v", ".", "-run", "TestSearch/calm", "-labseeds", "3"), "3 seeds, 0 failed"; !strings.Contains(out, want) {
 		t.Errorf("want %q in\n%s", want, out)
 	}
+	const regression = "seed 7 replay default\nneeds power-cuts\npeers alice bob\nall init\nlab kill alice torn\n"
+	testfile.Write(t, filepath.Join(dir, "found.lab"), regression)
+	if out, want := run(dir, "go", "test", "-v", ".", "-run", "TestSuites/found"), "7 seeds, 0 failed"; !strings.Contains(out, want) {
+		t.Errorf("want %q in\n%s", want, out)
+	}
 	for suite, want := range map[string]string{
 		"lossy":   `(?s)with 1 fault instead of \d+, .*\n +lab +loss .* -labseed 1\n`,
 		"never":   `it was never true`,

@@ -28,3 +28,23 @@ func TestDate(t *testing.T) {
 		}
 	}
 }
+
+func TestReplay(t *testing.T) {
+	t.Parallel()
+	for _, want := range []Replay{{true, "lan"}, {false, "lan"}, {true, "wan"}} {
+		line := want.SeedLine(7)
+		if s, err := parse("a.lab", line+"\nalice init\n"); err != nil {
+			t.Error(err)
+		} else if s.Seed != 7 || *s.Replay != want {
+			t.Errorf("%s: got seed %d and %+v, want %+v", line, s.Seed, s.Replay, want)
+		}
+	}
+	for rest, want := range map[string]string{
+		"": "not complete", "fast latency": "not complete", "quick": `"quick"`, "fast wan": `"wan"`,
+		"fast latency far": `"far"`, "fast latency wan too": `"too"`,
+	} {
+		if _, err := parse("a.lab", "seed 7 replay "+rest+"\nalice init\n"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got error %v, want %s", rest, err, want)
+		}
+	}
+}

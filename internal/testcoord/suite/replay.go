@@ -1,0 +1,45 @@
+package suite
+
+import (
+	"cmp"
+	"fmt"
+
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// Latencies returns the names of the simulation's latency profiles. The first is the default.
+func Latencies() []string { return []string{"lan", "wan", "lossy"} }
+
+// Replay is the simulation in which the seed of a suite has failed.
+type Replay struct {
+	Fast    bool
+	Latency string // one of Latencies
+}
+
+// SeedLine returns the header line for a seed that has failed in this simulation.
+func (r Replay) SeedLine(seed uint64) string {
+	mode := "default"
+	if r.Fast {
+		mode = "fast"
+	}
+	line := fmt.Sprintf("seed %d replay %s", seed, mode)
+	if r.Latency != Latencies()[0] {
+		line += " latency " + r.Latency
+	}
+	return line
+}
+
+// readReplay parses "replay MODE [latency PROFILE]".
+func readReplay(l words.Line) (*Replay, error) {
+	n := len(l.Words)
+	if n == 1 || n == 3 && l.Is(2, "latency") {
+		return nil, words.Wrong(l.Col(n), "", "the line is not complete; for example: seed 42 replay fast latency wan")
+	}
+	r := &Replay{Fast: l.Is(1, "fast"), Latency: Latencies()[0]}
+	err := l.After(1).OneOf("a simulation", []string{"fast", "default"})
+	if !l.Is(2, "latency") {
+		return r, cmp.Or(err, l.Ends(2))
+	}
+	r.Latency = l.Words[3].Text
+	return r, cmp.Or(err, l.After(3).OneOf("a latency profile", Latencies()), l.Ends(4))
+}

@@ -1,0 +1,70 @@
+package labtest
+
+import (
+	"math"
+	"slices"
+	"testing"
+
+	"peerlab.example/peerlab/internal/experiment/explore"
+	runnersim "peerlab.example/peerlab/internal/runner/sim"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// regression is a suite with a line "seed N replay …", as explore writes it.
+type regression struct {
+	suite.Replay
+	file, call string
+	options    suite.Options
+}
+
+// replayOf returns the simulation that a suite names. It returns nil if there is none, or if the suite
+// has mistakes, which load reports.
+func replayOf(file string, options suite.Options) *suite.Replay {
+	src, err := options.Read(file)
+	if err != nil {
+		return nil
+	}
+	s, err := suite.Parse(file, src, withRunner(options, runnersim.About(false))) // it has the most abilities
+	if err != nil {
+		return nil
+	}
+	return s.Replay
+}
+
+func withRunner(o suite.Options, simulation suite.Runner) suite.Options {
+	o.Runners = slices.Clone(o.Runners)
+	o.Runners[slices.IndexFunc(o.Runners, func(r suite.Runner) bool { return r.Name == sim.RunnerName })] = simulation
+	return o
+}
+
+// run checks the suite in the simulation that it names, unless a flag or a search has chosen one.
+func (r regression) run(t *testing.T, chosen mode, do check) {
+	if testing.Short() {
+		t.Skip("a regression test needs a simulation, whose build takes long")
+	}
+	m, open := defaultSimulation, inGuest
+	if chosen == fastSimulation || chosen == inTest && r.Fast {
+		m, open = fastSimulation, inWorkers
+	}
+	// The suite may have any fault that explore can inject.
+	runner := runnersim.About(m == fastSimulation)
+	others := []suite.Ability{suite.CanService, suite.CanNode, suite.CanServer, suite.CanCommand, suite.CanFiles, suite.CanUpgrade}
+	runner.Can = slices.DeleteFunc(runner.Can, func(a suite.Ability) bool { return slices.Contains(others, a) })
+	for _, a := range others {
+		runner.Why[a] = "because go test has only the applications of the test"
+	}
+	s, spec := load(t, r.file, withRunner(r.options, runner))
+	spec.Latency = r.Latency
+	do(t, s, spec, m, open(t, r.call))
+}
+
+// otherSeeds is how many seeds a regression test tries after its own, because any edit can change the
+// run of a seed. Together they catch, nine times in ten, a bug that shows in a quarter of all runs.
+const otherSeeds = 7
+
+// tryOtherSeeds runs the seeds after that of the spec, until one fails.
+func (e explorer) tryOtherSeeds(t *testing.T) {
+	own := e.spec.Seed % math.MaxInt64 // so that the sums cannot overflow
+	e.search(t, explore.Config{First: own + 1, Last: own + otherSeeds})
+}
