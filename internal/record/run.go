@@ -34,6 +34,8 @@ type Run struct {
 	Version  string   `json:"version,omitempty"`
 	Tags     []string `json:"tags,omitempty"`
 	Settings Settings `json:"settings,omitzero"`
+	// Reproduce has the lines that tell people how to reproduce and debug a failure.
+	Reproduce []string `json:"reproduce,omitempty"`
 	// Gossip has the gossip settings of the peers.
 	Gossip Gossip `json:"gossip"`
 	// Start is the wall clock time of the start. Ready is the time until all peers had attached.

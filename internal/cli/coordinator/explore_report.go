@@ -62,8 +62,9 @@ type searchFailure struct {
 	Shrunk  *searchShrunk      `json:"shrunk,omitempty"`
 	Written string             `json:"written,omitempty"`
 
-	group  *explore.Group
-	advice []string // for people
+	group     *explore.Group
+	advice    []string // for people
+	reproduce []string // the commands among the advice
 }
 
 type searchShrunk struct {
@@ -199,6 +200,7 @@ func (f *exploreFlags) writePages(r *searchResult, search *record.Run) error {
 		if run.OK() || !run.Over { // for example, the simulation broke
 			run = failedBy(run, g.What, errors.New(strings.Join(reasons(g, len(g.Details)), "\n")))
 		}
+		run.Reproduce = failure.reproduce
 		err = cmp.Or(err, add(run, fmt.Sprint("failure-", i+1), fmt.Sprintf("%s, seed %d", r.Suite, run.Seed)))
 	}
 	if err == nil {

@@ -90,6 +90,12 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 	if err != nil && !interrupted {
 		run = r.broken(run, err, job, title)
 	}
+	if err == nil && !run.OK() {
+		run.Reproduce = reproduce(f.runner, &f.Setup, of, job.Seed, failedAt(run))
+		if f.again != nil {
+			run.Reproduce[0] = "to repeat the random choices: " + f.again(job.Seed)
+		}
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	_, _ = r.std.Out.Write(shown.Bytes())
@@ -111,12 +117,7 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 	}
 	r.done++
 	if !run.OK() {
-		hint := again(f.runner, &f.Setup, job.Seed, of.File)
-		if f.again != nil {
-			hint = "to repeat the random choices: " + f.again(job.Seed)
-		}
-		hints := append([]string{hint}, debugAgain(f.runner, &f.Setup, job.Seed, of.File)...)
-		_, _ = fmt.Fprint(r.std.Out, strings.Join(hints, "\n"), "\n", lookAgain(f.runner, &f.Setup, of, run))
+		_, _ = fmt.Fprintln(r.std.Out, strings.Join(run.Reproduce, "\n"))
 		r.failed = append(r.failed, title)
 		return !f.untilFailure
 	}

@@ -58,6 +58,14 @@ func (g *Group) keep(run drawn) {
 	g.runs = g.runs[:min(len(g.runs), seedsTried)]
 }
 
+// FailedAt returns when the failed step of a seed has ended in the search, or 0 if that is unknown.
+func (g *Group) FailedAt(seed uint64) time.Duration {
+	if i := slices.IndexFunc(g.runs, func(d drawn) bool { return d.Seed == seed }); i >= 0 {
+		return g.runs[i].Failed
+	}
+	return 0
+}
+
 // early returns the number of faults that began before the failure.
 func (d drawn) early() (n int) {
 	for _, f := range d.Faults {

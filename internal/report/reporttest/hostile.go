@@ -30,7 +30,7 @@ func HostileRun() *record.Run {
 		why.LastChange, why.Evidence = &record.Part{Text: s, At: &at}, &record.Evidence{Subject: s}
 		r.Readings = append(r.Readings, hostileReadings(s, at)...)
 		r.Peers = append(r.Peers, s)
-		r.Tags = append(r.Tags, s)
+		r.Tags, r.Reproduce = append(r.Tags, s), append(r.Reproduce, s)
 		r.Sections = append(r.Sections, record.Section{Title: s})
 		r.Steps = append(r.Steps,
 			record.Step{Line: i, Text: s, Section: s, Status: record.Failed, Err: s, Details: []string{s, s}, Explanation: why},
