@@ -3,12 +3,14 @@ package fast
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
+	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/sim"
 )
 
-// scanner finds out when the result of a command changes. It calls the command directly, in the
+// scanner finds out when the output of a command changes. It calls the command directly, in the
 // coordinator's group. A request would wake goroutines of the peer, which changes the rest of the run.
 type scanner struct {
 	sim     *simulation
@@ -45,15 +47,9 @@ func (s *scanner) call(ctx context.Context, scan *sim.Scan) string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 10*sim.ScanEvery) // a killed peer may never release a lock
 	defer cancel()
-	result := make(chan string, 1)
-	outcome := executor.Repeat(ctx, scan.Command, func(json string) bool {
-		result <- json
-		return false
-	})
-	select {
-	case json := <-result:
-		return json
-	default:
-		return fmt.Sprint("error: ", outcome.Err)
-	}
+	silent := *executor
+	silent.Done = nil // it would emit an event
+	var out strings.Builder
+	outcome := silent.Execute(ctx, scan.Command, &app.Env{Out: &out, Remote: true})
+	return fmt.Sprintln(out.String(), outcome.Err)
 }

@@ -103,7 +103,7 @@ func (p *probe) Commands() []app.Spec {
 	}
 	return []app.Spec{
 		command("state", p.state), command("print", p.print), command("race", race), command("socket", socket),
-		command("seventh", p.inSeventhRound),
+		{Name: "probe seventh", Summary: "seventh", Run: p.inSeventhRound},
 		command("vote", func() any { return votes.Won(7, 8, 9) }),
 		command("pid", func() any { return os.Getpid() }),
 		command("lock", func() any { p.mu.Lock(); return nil }),
@@ -118,11 +118,13 @@ func (p *probe) state() any {
 	return fmt.Sprintf("ticks=%d digest=%x", p.ticks, p.digest)
 }
 
-// inSeventhRound is true for 100 ms, in which the peer has no event.
-func (p *probe) inSeventhRound() any {
+// inSeventhRound prints true for 100 ms, in which the peer has no event.
+func (p *probe) inSeventhRound(_ context.Context, env *app.Env, _ app.Args) (any, error) {
 	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.ticks == 14
+	ticks := p.ticks
+	p.mu.Unlock()
+	_, err := fmt.Fprintln(env.Out, ticks == 14)
+	return nil, err
 }
 
 func (p *probe) print() any {
