@@ -77,8 +77,8 @@ var panicLine = regexp.MustCompile(`(?m)^((panic|fatal error|SIGQUIT): .*|` + ra
 // The race detector begins its report with raceLine. dataRace is BrokenError.Why for it.
 const raceLine, dataRace = "WARNING: DATA RACE", "data race"
 
-// Stalled returns the error for a run without progress. After its first line, why may have stacks.
-func Stalled(seed uint64, why string) *BrokenError {
+// NoProgress returns the error for a run without progress. After its first line, why may have stacks.
+func NoProgress(seed uint64, why string) *BrokenError {
 	first, stacks, _ := strings.Cut(why, "\n")
 	return &BrokenError{Seed: seed, Why: first, Stacks: stacks}
 }

@@ -153,7 +153,7 @@ func (w *process) hangs(ticks <-chan time.Time, over <-chan struct{}, patience i
 // hung returns the error for a worker that was ended because it hangs.
 func (w *process) hung(seed uint64) *BrokenError {
 	const outputLines = 10
-	e := Stalled(seed, cmp.Or(w.stuck, "no progress: a program may be in an endless loop"))
+	e := NoProgress(seed, cmp.Or(w.stuck, "no progress: a program may be in an endless loop"))
 	output := strings.Split(w.stderr.String(), "\n")
 	e.Stacks = strings.TrimSpace(e.Stacks + "\n" + strings.Join(output[max(0, len(output)-outputLines):], "\n"))
 	return e

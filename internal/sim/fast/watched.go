@@ -15,7 +15,7 @@ import (
 func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book *record.Book, slow func(why string)) error {
 	w := newWorker(&sim.Task{Spec: spec, Peers: book.Run().Peers}, apps, func(time.Duration) {})
 	var stalled error
-	w.progress.standstill = func(why string) { stalled = sim.Stalled(spec.Seed, why) }
+	w.progress.standstill = func(why string) { stalled = sim.NoProgress(spec.Seed, why) }
 	s, add := newSimulation(spec, apps), sim.AddTo(book)
 	s.sent = w.progress.beat
 	s.follow = func(c record.Change) {

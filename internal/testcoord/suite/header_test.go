@@ -11,9 +11,9 @@ func TestDate(t *testing.T) {
 		"":                                 "0001-01-01",
 		"date 2027-01-31":                  "2027-01-31 00:00:00 +0000 UTC",
 		"param d = 2000-01-01\ndate $d":    "2000-01-01 00:00:00",
-		"date 2027-02-30":                  `invalid date "2027-02-30"; write a day from 2000-01-01 to 2199-12-31`,
+		"date 2027-02-30":                  `invalid date "2027-02-30"; write a day from 2000-01-01 to 2149-12-31`,
 		"date 1999-12-31":                  "invalid date",
-		"date 2200-01-01":                  "invalid date",
+		"date 2150-01-01":                  "invalid date",
 		"date 2027-01-31 12:00":            `"12:00"`,
 		"date 2027-01-31\ndate 2027-02-01": "date is already set in line 1",
 	} {
