@@ -30,7 +30,6 @@ func inWorkers(t *testing.T, call string) simulator {
 	}
 	args := append(childArgs(t, call), "coordinator", runnersim.FastWorker)
 	pool := runnersim.FastPool(worker, func() (*exec.Cmd, error) { return cmdline.Itself(args...) })
-	pool.Slow = func(why string) { say("%s", why) }
 	return func(ctx context.Context, _ *testing.T, spec *sim.Spec, book *record.Book) error {
 		_, _, err := pool.Run(ctx, spec, book)
 		return err

@@ -77,12 +77,6 @@ var panicLine = regexp.MustCompile(`(?m)^((panic|fatal error|SIGQUIT): .*|` + ra
 // The race detector begins its report with raceLine. dataRace is BrokenError.Why for it.
 const raceLine, dataRace = "WARNING: DATA RACE", "data race"
 
-// NoProgress returns the error for a run without progress. After its first line, why may have stacks.
-func NoProgress(seed uint64, why string) *BrokenError {
-	first, stacks, _ := strings.Cut(why, "\n")
-	return &BrokenError{Seed: seed, Why: first, Stacks: stacks}
-}
-
 // broken returns the error for a guest that ended before its run was complete.
 func broken(seed uint64, failed bool, stderr string) *BrokenError {
 	e := &BrokenError{Seed: seed, Why: "it ended with exit code 0 before the run was complete", Stacks: stderr}

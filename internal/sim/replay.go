@@ -62,7 +62,7 @@ func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Repl
 	r.Run = book.Run()
 	seen := end.Seen
 	if !p.Once {
-		if r.worker, err = p.take(ctx, spec); err != nil { // the only worker, which has kept the run
+		if r.worker, err = p.take(ctx); err != nil { // the only worker, which has kept the run
 			return nil, err
 		}
 		p.put(r.worker) // so that Close ends it
@@ -83,7 +83,7 @@ func (r *Replay) task(l *Look) (*Task, error) {
 		return &Task{Look: l}, nil
 	}
 	r.pool.Close()
-	w, err := r.pool.take(context.Background(), r.spec)
+	w, err := r.pool.take(context.Background())
 	if err != nil {
 		return nil, err
 	}
@@ -108,12 +108,11 @@ func (r *Replay) look(l *Look) (*Seen, error) {
 	}()
 	ticks := time.NewTicker(r.pool.CheckEvery)
 	defer ticks.Stop()
-	checks, loop := lookPatience, r.pool.loopAfter()
+	checks := lookPatience
 	if r.pool.Once { // the look runs a part of the seed again
-		scale := words.Scale(len(r.Run.Peers))
-		checks, loop = patience*scale, loop*time.Duration(scale)
+		checks = patience * words.Scale(len(r.Run.Peers))
 	}
-	if r.worker.hangs(ticks.C, over, checks, loop) {
+	if r.worker.hangs(ticks.C, over, checks, r.pool.loopAfter()) {
 		_ = r.worker.end()
 		<-over
 		return nil, r.worker.hung(r.spec.Seed)

@@ -23,7 +23,9 @@ func Bubble(t *testing.T, run func()) (left string) {
 	defer func() {
 		switch p := recover(); {
 		case p != nil && over: // synctest panics if goroutines have not ended
-			left = leftBehind(id, command.AllStacks())
+			stacks := command.AllStacks()
+			mustNotWaitForLocks(id, stacks)
+			left = leftBehind(id, stacks)
 		case p != nil:
 			panic(p)
 		}
@@ -55,6 +57,21 @@ func idIn(stack string) string {
 		return m[1]
 	}
 	return ""
+}
+
+// waitsForLock matches the first line of the stack of a goroutine that waits for a mutex.
+var waitsForLock = regexp.MustCompile(`^goroutine \d+ \[sync\.(RW)?Mutex`)
+
+// mustNotWaitForLocks panics if a bubble has ended while goroutines wait for a mutex. That happens only
+// with package seeded: an ordinary bubble would hang.
+func mustNotWaitForLocks(id, stacks string) {
+	waiting := slices.DeleteFunc(strings.Split(stacks, "\n\n"), func(stack string) bool {
+		return idIn(stack) != id || !waitsForLock.MatchString(stack)
+	})
+	if len(waiting) > 0 {
+		lines := command.WaitLines(strings.Join(waiting, "\n\n"))
+		panic("a lock is never released\n" + strings.Join(lines, "\n"))
+	}
 }
 
 // leftBehind describes the goroutines of a bubble that have not ended, and the functions that

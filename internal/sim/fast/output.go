@@ -40,15 +40,12 @@ func (p *printer) take(prefix, text string) (prefixed []byte) {
 	return prefixed
 }
 
-// Print adds output to the peer's log. It also goes to the standard error of this process, which a
+// print adds output to the peer's log. It also goes to the standard error of this process, which a
 // debugger shows, and which survives a panic.
-func (p *process) Print(text string) {
-	if p.Dead() {
-		return
-	}
+func (p *place) print(text string) {
 	p.sim.own.Do(func() {
 		lines := p.printer.take(fmt.Sprintf("%.4fs %s: ", p.sim.crew.Now().Seconds(), p.name), text)
-		_, _ = p.place.Write(lines)
+		_, _ = p.Write(lines)
 		seeded.Outside(func() { _, _ = os.Stderr.Write(lines) })
 	})
 }

@@ -90,8 +90,6 @@ func (w *worker) sends(c record.Change) bool {
 // applications have left behind end with the process.
 func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string]string, err error) {
 	run := func() {
-		awaitDate(s.spec.Date)
-		w.progress.begin()
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
 		go w.heartbeat(ctx, outer, cancel)
@@ -102,20 +100,18 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 		}
 		logs, err = s.run(ctx)
 	}
-	if !seeded.Built {
-		if left := Bubble(new(testing.T), run); left != "" {
-			s.follow(record.Change{Gap: &record.Gap{Kind: record.Tolerated, Topic: "goroutines", Text: left}})
-		}
-		return logs, err
-	}
-	order := seeded.Run(s.own, run)
-	if logs != nil {
+	left := ""
+	order := seeded.Run(s.own, func() { left = Bubble(new(testing.T), run) })
+	if seeded.Built && logs != nil {
 		logs[OrderLog] = fmt.Sprintf("%d turns, checksum %x", order.Turns, order.Sum)
 	}
 	if order.Disturbed {
-		const text = "this run is not deterministic: a peer has used a real socket, " +
-			"or has waited for a subprocess or a system call; app.Peer has simulated sockets"
+		const text = "this run is not deterministic: a peer has used a real socket or pipe, or a goroutine from before the run; " +
+			"use the sockets of app.Peer, or leave out --fast"
 		s.follow(record.Change{Gap: &record.Gap{Kind: record.Tolerated, Topic: record.NotDeterministic, Text: text}})
+	}
+	if left != "" {
+		s.follow(record.Change{Gap: &record.Gap{Kind: record.Tolerated, Topic: "goroutines", Text: left}})
 	}
 	return logs, err
 }
