@@ -185,3 +185,11 @@ func TestAnyAmongManyPeers(t *testing.T) {
 		t.Errorf("got %v, want only p1, which is not frozen", late)
 	}
 }
+
+func TestDateSetsTheClock(t *testing.T) {
+	t.Parallel()
+	r := passes(t, specOfText(t, "date.lab", "date 2027-01-31\nalice init\n", nil))
+	if got := r.Events[0].GetTime().AsTime().Format(time.DateOnly); got != "2027-01-31" {
+		t.Errorf("the first event is from %s, want 2027-01-31", got)
+	}
+}

@@ -19,7 +19,8 @@ type progress struct {
 	patience int                 // see stallLooks
 	show     func(time.Duration) // gets the virtual time at each look
 
-	now     atomic.Int64 // since bubbleStart
+	start   time.Time    // of the run, in virtual time
+	now     atomic.Int64 // since start
 	changes atomic.Int64 // of the record; thousands of peers start in no virtual time
 
 	// Only look uses these.
@@ -28,11 +29,8 @@ type progress struct {
 	stacks []string
 }
 
-// bubbleStart is when virtual time begins.
-var bubbleStart = time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC)
-
 // beat notes the virtual time.
-func (p *progress) beat() { p.now.Store(int64(time.Since(bubbleStart))) }
+func (p *progress) beat() { p.now.Store(int64(time.Since(p.start))) }
 
 // look is the function for sim.Output.Watch.
 func (p *progress) look() (steps uint64, why string) {

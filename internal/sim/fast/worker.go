@@ -90,6 +90,8 @@ func (w *worker) sends(c record.Change) bool {
 // applications have left behind end with the process.
 func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string]string, err error) {
 	run := func() {
+		awaitDate(s.spec.Date)
+		w.progress.start = time.Now()
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
 		go w.heartbeat(ctx, outer, cancel)
