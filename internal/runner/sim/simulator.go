@@ -58,12 +58,12 @@ func (s *Simulator) Flags(f *pflag.FlagSet) {
 
 // LatencyFlag registers only --latency.
 func (s *Simulator) LatencyFlag(f *pflag.FlagSet) {
-	f.StringVar(&s.Latency, "latency", sim.Latencies()[0], "distance between peers: "+strings.Join(sim.Latencies(), ", "))
+	f.StringVar(&s.Latency, "latency", suite.Latencies()[0], "distance between peers: "+strings.Join(suite.Latencies(), ", "))
 }
 
 // Check returns an error if a flag is invalid.
 func (s *Simulator) Check() error {
-	err := phrase.OneOf(s.Latency, sim.Latencies())
+	err := phrase.OneOf(s.Latency, suite.Latencies())
 	switch {
 	case err != nil:
 		return &runner.UsageError{Err: fmt.Errorf("--latency: %w", err)}
@@ -78,7 +78,7 @@ func (s *Simulator) Check() error {
 // Again returns the flags for repeating a run. For fast runs, exact is only known after Open.
 func (s *Simulator) Again() (flags []string, exact bool) {
 	var out []string
-	if s.Latency != sim.Latencies()[0] {
+	if s.Latency != suite.Latencies()[0] {
 		out = append(out, "--latency", s.Latency)
 	}
 	if s.guest != "" {
