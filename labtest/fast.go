@@ -16,7 +16,27 @@ import (
 )
 
 // inWorkers returns a simulator that starts a process for each run: this test, built by package seeded.
+// If that build fails, it starts the test as it is.
 func inWorkers(t *testing.T, call string) simulator {
+	t.Helper()
+	worker, err := buildWorker(t)
+	if err != nil {
+		say("these runs are not deterministic: %v", err)
+	}
+	return inPool(t, call, worker)
+}
+
+// inSeededWorkers is like inWorkers, but ends the test if the build fails.
+func inSeededWorkers(t *testing.T, call string) simulator {
+	t.Helper()
+	worker, err := buildWorker(t)
+	if err != nil {
+		t.Fatalf("labtest: cannot replay the seed of this suite (-short skips it): %v", err)
+	}
+	return inPool(t, call, worker)
+}
+
+func buildWorker(t *testing.T) (*gobuild.Built, error) {
 	t.Helper()
 	builder, err := gobuild.UserBuilder(say)
 	if err != nil {
@@ -25,9 +45,12 @@ func inWorkers(t *testing.T, call string) simulator {
 	worker, err := seeded.Worker(t.Context(), builder, false)
 	if err == nil {
 		t.Cleanup(worker.Close)
-	} else {
-		say("these runs are not deterministic: %v", err)
 	}
+	return worker, err
+}
+
+// inPool returns a simulator that starts a worker for each run, or this test if worker is nil.
+func inPool(t *testing.T, call string, worker *gobuild.Built) simulator {
 	args := append(childArgs(t, call), "coordinator", runnersim.FastWorker)
 	pool := runnersim.FastPool(worker, func() (*exec.Cmd, error) { return cmdline.Itself(args...) })
 	return func(ctx context.Context, _ *testing.T, spec *sim.Spec, book *record.Book) error {

@@ -59,3 +59,12 @@ func TestFailures(t *testing.T) {
 		})
 	}
 }
+
+func TestRegressionTestFailsWithoutItsWorker(t *testing.T) {
+	t.Parallel()
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestInner$", "-inner=testdata/wrong/replay_fast.lab")
+	cmd.Env = append(cmd.Environ(), "PATH="+t.TempDir(), "XDG_CACHE_HOME="+t.TempDir()) // no Go, and no earlier build
+	if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), "cannot replay the seed") {
+		t.Errorf("got error %v, want a failure that names the replay:\n%s", err, out)
+	}
+}

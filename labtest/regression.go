@@ -45,7 +45,7 @@ func (r regression) run(t *testing.T, chosen mode, do check) {
 	}
 	m, open := defaultSimulation, inGuest
 	if chosen == fastSimulation || chosen == inTest && r.Fast {
-		m, open = fastSimulation, inWorkers
+		m, open = fastSimulation, inSeededWorkers
 	}
 	// The suite may have any fault that explore can inject.
 	runner := runnersim.About(m == fastSimulation)
@@ -63,7 +63,7 @@ func (r regression) run(t *testing.T, chosen mode, do check) {
 // run of a seed. Together they catch, nine times in ten, a bug that shows in a quarter of all runs.
 const otherSeeds = 7
 
-// tryOtherSeeds runs the seeds after that of the spec, until one fails.
+// tryOtherSeeds runs the suite with the next seeds, and stops at the first failure.
 func (e explorer) tryOtherSeeds(t *testing.T) {
 	own := e.spec.Seed % math.MaxInt64 // so that the sums cannot overflow
 	e.search(t, explore.Config{First: own + 1, Last: own + otherSeeds})
