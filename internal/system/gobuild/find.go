@@ -102,18 +102,14 @@ func sourceFile(file string) (Source, error) {
 
 // goFile is what matters about a Go file for finding a program.
 type goFile struct {
-	inMain      bool // it is in package main
-	main        bool // it has the function main, too
-	ignored     bool // it is not a part of the package of its folder
-	constrained bool // it has a build constraint
-	hasCode     bool // it declares a function, or calls one to set a variable
+	inMain  bool // it is in package main
+	main    bool // it has the function main, too
+	ignored bool // it is not a part of the package of its folder
 }
 
 var (
 	packageMain = regexp.MustCompile(`\bpackage\s+main\b`)
 	funcMain    = regexp.MustCompile(`(?m)(^|;)\s*func\s+main\s*\(`)
-	constraint  = regexp.MustCompile(`(?m)^//go:build `)
-	code        = regexp.MustCompile(`(?m)^(func |var .*=.*\()`)
 	ignoredFile = regexp.MustCompile(`(?m)^//go:build ignore\b`)
 )
 
@@ -121,8 +117,8 @@ func readGo(file string) goFile {
 	text, _ := os.ReadFile(file) // the build reports what it cannot read
 	inMain := packageMain.Match(text)
 	return goFile{
-		inMain: inMain, main: inMain && funcMain.Match(text), hasCode: code.Match(text),
-		ignored: ignoredFile.Match(text) || strings.HasSuffix(file, "_test.go"), constrained: constraint.Match(text),
+		inMain: inMain, main: inMain && funcMain.Match(text),
+		ignored: ignoredFile.Match(text) || strings.HasSuffix(file, "_test.go"),
 	}
 }
 

@@ -22,9 +22,12 @@ func (b *Binary) looseSource() (Source, error) {
 	if root == "" {
 		return Source{}, errors.New("the files of this program are in no module" + advice)
 	}
+	if file := uncertainFile(dir, names); file != "" {
+		return Source{}, errors.New("cannot tell whether this program was built with " + file + advice)
+	}
 	inRoot, _ := filepath.Rel(root, dir) // both are absolute
 	var files []string
-	for _, name := range slices.Concat(names, filesWithoutCode(dir, names)) {
+	for _, name := range names {
 		files = append(files, filepath.Join(inRoot, name))
 	}
 	slices.Sort(files)
@@ -61,18 +64,11 @@ func mainPosition(table *gosym.Table) (file string, line int) {
 	return file, line
 }
 
-// filesWithoutCode returns the other files of a package if they only declare types, constants or imports.
-// Those leave no trace in a binary. If one of them has code, the user has left it out, so the program
-// is not the whole package.
-func filesWithoutCode(dir string, withCode []string) (names []string) {
-	for _, file := range goFiles(dir) {
-		switch f, name := readGo(file), filepath.Base(file); {
-		case f.ignored, f.constrained, !f.inMain, slices.Contains(withCode, name):
-		case f.hasCode:
-			return nil
-		default:
-			names = append(names, name)
-		}
-	}
-	return names
+// uncertainFile returns a file that may be part of the program although the line table lacks it, or "".
+// A blank import, for example, changes a program and leaves no trace of its file.
+func uncertainFile(dir string, withCode []string) string {
+	return first(goFiles(dir), func(file string) bool {
+		f := readGo(file) // with a function main of its own, it is another program
+		return f.inMain && !f.main && !strings.HasSuffix(file, "_test.go") && !slices.Contains(withCode, filepath.Base(file))
+	})
 }

@@ -15,15 +15,12 @@ func TestLooseFiles(t *testing.T) {
 	files["go.mod"] = tinyMod + "require dep.example/dep v1.0.0\n\nreplace dep.example/dep => ./dep\n"
 	files["main.go"] = "package main\n\nimport \"dep.example/dep\"\n\nfunc main() { dep.Print() }\n"
 	files["more.go"] = "package main\n\nfunc init() { print(\"more, \") }\n"
-	files["imports.go"] = "package main\n\nimport _ \"" + tiny + "/driver\"\n"
-	files["tools.go"] = "//go:build tools\n\npackage main\n\nimport _ \"missing.example/tool\"\n"
-	files["driver/driver.go"] = "package driver\n\nfunc init() { print(\"a driver, \") }\n"
+	files["generate.go"] = prints("a generator")
 	files["cmd/main.go"] = prints("another program")
 	h := newHistory(t, files)
 	for args, want := range map[string]string{
-		"-trimpath=false main.go":              "it has a module",
-		"-trimpath=false cmd/main.go":          "another program",
-		"-trimpath imports.go main.go more.go": "a driver, more, it has a module",
+		"-trimpath=false cmd/main.go":     "another program",
+		"-trimpath=false main.go more.go": "more, it has a module",
 	} {
 		h.want(Own{Binary: h.build(strings.Fields(args)...), Unchanged: true}, stripped, want, "building")
 	}
@@ -31,10 +28,15 @@ func TestLooseFiles(t *testing.T) {
 		t.Errorf("got %s and error %v, which is another main.go", filepath.Join(s.Dir, s.Package), err)
 	}
 
-	own := Own{Binary: h.build("-trimpath", "main.go")}
+	own := Own{Binary: h.build("-trimpath", "more.go", "main.go")}
 	if got, want := own.LocalModules(), []string{looseFiles, "dep.example/dep"}; !slices.Equal(got, want) {
 		t.Errorf("got the local modules %q, want %q", got, want)
 	}
 	h.edit("main.go", strings.Replace(files["main.go"], "dep.Print()", `dep.Print(); print("!")`, 1))
-	h.want(own, stripped, "it has a module!", "main.go is newer than this program")
+	h.want(own, stripped, "more, it has a module!", "main.go is newer than this program")
+
+	h.edit("imports.go", "package main\n\nimport _ \"time/tzdata\"\n")
+	if _, err := own.Source(t.Context(), looseFiles); err == nil || !strings.Contains(err.Error(), "imports.go") {
+		t.Errorf("got error %v, want one that names the file without code", err)
+	}
 }
