@@ -25,7 +25,7 @@ const noAnswer = "no answer"
 
 // watch lists the changes of an answer in the whole run.
 func (m *moments) watch(ctx context.Context, line string) (string, error) {
-	peer, command, _ := strings.Cut(line, " ")
+	peer, _, _ := strings.Cut(line, " ")
 	if !slices.Contains(m.run.Run.Peers, peer) {
 		return "", fmt.Errorf("%q is not a peer; for example: watch %s member count", peer, m.run.Run.Peers[0])
 	}
@@ -38,7 +38,7 @@ func (m *moments) watch(ctx context.Context, line string) (string, error) {
 	if len(seen.changes()) == 0 && seen[m.run.End] == noAnswer {
 		return "", fmt.Errorf("%w, but watch needs an answer while the time stands still", sim.ErrNeedsTime)
 	}
-	times, complete, err := m.run.Scan(ctx, peer, command, mostQuestions)
+	times, complete, err := m.scan(ctx, peer, line)
 	if err != nil {
 		return "", err
 	}
@@ -54,6 +54,15 @@ func (m *moments) watch(ctx context.Context, line string) (string, error) {
 		return "", err
 	}
 	return seen.String() + note, nil
+}
+
+// scan returns the moments around each change of a line's answer. ok is false if the line cannot be scanned.
+func (m *moments) scan(ctx context.Context, peer, line string) (times []time.Duration, ok bool, err error) {
+	command, ok := m.prompt.suite.ConsoleLine(peer, line)
+	if !ok {
+		return nil, false, nil
+	}
+	return m.run.Scan(ctx, peer, command, mostQuestions)
 }
 
 // eventTimes returns the first and the last moment of the run, and those after the events of a peer.
