@@ -3,6 +3,7 @@ package record
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
@@ -91,4 +92,21 @@ func (i Invariant) Step() Step {
 		}
 	}
 	return s
+}
+
+// FailureTime returns the time at which a prompt shows the first failure, or 0 if it is unknown. That can
+// be long before the end of the step, because a workload checks its answers only when it ends. r may be nil.
+func (r *Run) FailureTime() time.Duration {
+	const margin = 200 * time.Microsecond // an event takes a moment to reach the record, and printed times are rounded
+	if r == nil {
+		return 0
+	}
+	switch failures := r.Failures(); {
+	case len(failures) == 0:
+		return 0
+	case failures[0].Moment != 0:
+		return failures[0].Moment + margin
+	default:
+		return failures[0].Start + failures[0].Duration
+	}
 }

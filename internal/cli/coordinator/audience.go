@@ -171,8 +171,10 @@ func (a *audience) begin(head record.Run, name string, followers ...func(record.
 	return s
 }
 
-func (s *shownRun) over(err error) {
+// over shows the end of the run. For reproduce, see record.Run.
+func (s *shownRun) over(err error, reproduce ...string) {
 	run := s.book.Run()
+	run.Reproduce = reproduce
 	if s.page != nil {
 		s.page.Finish(run, err)
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -27,5 +28,15 @@ func TestNoAdviceAboutChaosForNamedInvariants(t *testing.T) {
 	f.explore.Suite = &suite.Suite{Chaos: []*suite.Step{{}}}
 	if got := f.starvedAdvice(&explore.Findings{Runs: 4, Empty: 3}); strings.Contains(got, "chaos") {
 		t.Errorf("got the advice %q, want none about chaos", got)
+	}
+}
+
+func TestInconclusiveSearchSaysHowToRepeatIt(t *testing.T) {
+	t.Parallel()
+	var f exploreFlags
+	f.explore.Suite, f.explore.Real = &suite.Suite{File: "a.lab"}, true
+	failure := newSearchFailure(&explore.Group{Result: record.Empty, Seeds: []uint64{7}})
+	if err := f.addAdvice(failure); err != nil || !strings.Contains(strings.Join(failure.advice, "\n"), "--seed 7") {
+		t.Errorf("got error %v and the advice %q, want a command with --seed 7", err, failure.advice)
 	}
 }

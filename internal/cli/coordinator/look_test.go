@@ -33,7 +33,7 @@ func TestPromptOpensAtTheMomentOfTheFailure(t *testing.T) {
 	for moment, want := range map[time.Duration]time.Duration{0: 21 * time.Second, time.Second: 1000200 * time.Microsecond} {
 		step := record.Step{Status: record.Failed, Start: time.Second, Duration: 20 * time.Second}
 		step.Moment = moment
-		if got := failedAt(&record.Run{Steps: []record.Step{step}}); got != want {
+		if got := (&record.Run{Steps: []record.Step{step}}).FailureTime(); got != want {
 			t.Errorf("with the moment %s: got %s, want %s", moment, got, want)
 		}
 	}

@@ -90,12 +90,6 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 	if err != nil && !interrupted {
 		run = r.broken(run, err, job, title)
 	}
-	if err == nil && !run.OK() {
-		run.Reproduce = reproduce(f.runner, &f.Setup, of, job.Seed, failedAt(run))
-		if f.again != nil {
-			run.Reproduce[0] = "to repeat the random choices: " + f.again(job.Seed)
-		}
-	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	_, _ = r.std.Out.Write(shown.Bytes())
@@ -110,6 +104,9 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 		return false
 	}
 	f.github.addRun(run)
+	for _, line := range run.Reproduce {
+		_, _ = fmt.Fprintln(r.std.Out, line)
+	}
 	if err != nil {
 		r.done, r.failed = r.done+1, append(r.failed, title)
 		r.givenUp.Store(of, true)
@@ -117,7 +114,6 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 	}
 	r.done++
 	if !run.OK() {
-		_, _ = fmt.Fprintln(r.std.Out, strings.Join(run.Reproduce, "\n"))
 		r.failed = append(r.failed, title)
 		return !f.untilFailure
 	}
@@ -175,11 +171,23 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, title s
 	if run.Over && r.flags.logs != "" {
 		err = errors.Join(err, writeEventLogs(job.Logs, run))
 	}
-	seen.over(err)
+	if interrupted := err != nil && ctx.Err() != nil; run.Over && !interrupted && (err != nil || !run.OK()) {
+		run.Reproduce = r.reproduce(job, run)
+	}
+	seen.over(err, run.Reproduce...)
 	if !run.Over {
 		return nil, err
 	}
 	return run, err
+}
+
+// reproduce returns the lines with the commands that repeat and debug the run of a job.
+func (r *runs) reproduce(job *lab.Job, run *record.Run) []string {
+	lines := reproduce(r.flags.runner, job.Setup, job.Suite, job.Seed, run.FailureTime())
+	if again := r.flags.again; again != nil {
+		lines[0] = "to repeat the random choices: " + again(job.Seed)
+	}
+	return lines
 }
 
 // head describes a run before it begins.

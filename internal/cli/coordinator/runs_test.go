@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/report"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -111,5 +113,30 @@ func TestInterruptedRuns(t *testing.T) {
 	}, func(f *runFlags) { f.plan = plan{parallel: 2, untilFailure: true, repeat: 1} }, "bad", "good")
 	if want := "0 of 1 run passed"; !strings.Contains(out, want) {
 		t.Errorf("no %q in\n%s", want, out)
+	}
+}
+
+func TestRunWithAnErrorSaysHowToRepeatIt(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "a.lab")
+	testfile.Write(t, file, "peers alice\nlab sleep 1s\n")
+	run := func(_ context.Context, j *lab.Job) error {
+		j.Book.Write(record.Change{End: &record.End{}})
+		return errors.New("no")
+	}
+	f := &runFlags{runner: scripted{run: run}, name: "process", seed: 7, seeded: true, plan: plan{parallel: 1}}
+	f.reports.dir = t.TempDir()
+	var out strings.Builder
+	s := &session{flags: f, std: cmdline.Stdio{Out: &out, Err: &out}, audience: &audience{site: report.NewSite()}}
+	if err := s.once(t.Context(), []string{file}); err == nil {
+		t.Error("the session has passed")
+	}
+	served := httptest.NewRecorder()
+	s.audience.site.ServeHTTP(served, httptest.NewRequestWithContext(t.Context(), "GET", "/runs/1/", nil))
+	written := testfile.Read(t, filepath.Join(f.reports.dir, "report.html"))
+	for name, text := range map[string]string{"output": out.String(), "served page": served.Body.String(), "report": written} {
+		if !strings.Contains(text, "add --seed 7") {
+			t.Errorf("the %s does not say how to repeat the run", name)
+		}
 	}
 }

@@ -121,15 +121,6 @@ const (
 // Seconds formats a time so that the word "at" understands it.
 func Seconds(t time.Duration) string { return fmt.Sprintf("%.4fs", t.Seconds()) }
 
-// FailureTime returns the time at which a prompt shows the failure of a step. That can be long before the
-// end of the step, because a workload judges its answers only when it ends.
-func FailureTime(s record.Step) time.Duration {
-	if s.Moment == 0 {
-		return s.Start + s.Duration
-	}
-	return s.Moment + 2*instant // one for the record, and one because Seconds may round down
-}
-
 // jump goes to a time of the run. In another future, it only goes forward.
 func (m *moments) jump(t time.Duration) error {
 	defer m.arrive()

@@ -352,6 +352,6 @@ func (e *explorer) addFailure(groups *[]*Group, seed uint64, f *Group, run *reco
 		e.cfg.Found(g)
 	}
 	if run != nil {
-		g.keep(drawn{seed, e.text.random(run, e.searched()), f.at})
+		g.keep(drawn{seed, e.text.random(run, e.searched()), f.at, run.FailureTime()})
 	}
 }

@@ -116,3 +116,19 @@ func TestShrinkKeepsTheKind(t *testing.T) {
 		t.Errorf("got the kind %q with the faults %v, want no-recovery with two", g.Kind, g.Shrunk.Faults)
 	}
 }
+
+func TestGroupKeepsTheMomentOfAFailure(t *testing.T) {
+	t.Parallel()
+	step := record.Step{Line: 2, Status: record.Failed, Duration: time.Minute}
+	step.Moment = time.Second
+	cfg, run := mixed(t), passed()
+	cfg.First, cfg.Last, run.Steps = 1, 1, []record.Step{step}
+	cfg.Run = func(context.Context, *sim.Spec) (*record.Run, error) { return run, nil }
+	found, err := Run(t.Context(), cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := found.Groups[0].FailedAt(1), run.FailureTime(); got != want {
+		t.Errorf("got %s, want %s, as after a single run", got, want)
+	}
+}

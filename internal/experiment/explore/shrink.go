@@ -48,7 +48,8 @@ const seedsTried = 3
 type drawn struct {
 	Seed   uint64              `json:"seed"`
 	Faults []record.TimedFault `json:"faults"`
-	Failed time.Duration       `json:"failed_ns"` // the time of the failure, or 0 if it is unknown
+	Failed time.Duration       `json:"failed_ns"`            // the time of the failure, or 0 if it is unknown
+	LookAt time.Duration       `json:"look_at_ns,omitempty"` // see record.Run.FailureTime
 }
 
 // keep remembers a run if it is among those with the fewest faults.
@@ -58,10 +59,10 @@ func (g *Group) keep(run drawn) {
 	g.runs = g.runs[:min(len(g.runs), seedsTried)]
 }
 
-// FailedAt returns when the failed step of a seed has ended in the search, or 0 if that is unknown.
+// FailedAt returns the FailureTime of a seed's run in the search, or 0 if that is unknown.
 func (g *Group) FailedAt(seed uint64) time.Duration {
 	if i := slices.IndexFunc(g.runs, func(d drawn) bool { return d.Seed == seed }); i >= 0 {
-		return g.runs[i].Failed
+		return g.runs[i].LookAt
 	}
 	return 0
 }
@@ -162,8 +163,8 @@ func (s *shrinking) failsEarly(ctx context.Context, run drawn) bool {
 	return false
 }
 
-// tryOtherSeeds tries the last few faults alone, with other seeds. One seed often needs the early faults only
-// to get the right timing, which another seed may have by chance.
+// tryOtherSeeds keeps only the last few faults, and looks for another seed that fails with them.
+// The earlier faults often just shift the timing, and another seed may have that timing without them.
 func (s *shrinking) tryOtherSeeds(ctx context.Context) {
 	const (
 		tries    = 24
