@@ -15,7 +15,7 @@ func TestSuite(t *testing.T) {
 	}
 	for name, flags := range map[string]string{
 		"processes":  "serf.lab --runner process",
-		"fast":       "serf.lab --fast --seed 1", // its slow shutdown logs goroutine IDs, which --verify rejects
+		"fast":       "serf.lab --fast --seed 1 --verify",
 		"simulation": "serf.lab --runner sim --seed 1 --verify",
 		"no route":   "testdata/unreachable.lab --runner sim --seed 1",
 	} {

@@ -68,12 +68,13 @@ func framesOf(stack string) (frames []frame) {
 	return frames
 }
 
-// usersPart returns the frames from the first to the last one of the user.
-func usersPart(frames []frame) []frame {
-	for len(frames) > 0 && !frames[len(frames)-1].users() {
+// usersPart returns the frames from the first to the last one of the user, or of these packages.
+func usersPart(frames []frame, packages ...string) []frame {
+	users := func(f frame) bool { return f.users() || f.in(packages...) }
+	for len(frames) > 0 && !users(frames[len(frames)-1]) {
 		frames = frames[:len(frames)-1]
 	}
-	return frames[max(0, slices.IndexFunc(frames, frame.users)):]
+	return frames[max(0, slices.IndexFunc(frames, users)):]
 }
 
 func showFrames(frames []frame) []string {
@@ -96,8 +97,8 @@ func PanicLines(stack string) []string {
 }
 
 // WaitLines says where the user's goroutines are in these stacks. Commands come first, and equal
-// stacks appear once.
-func WaitLines(stacks string) (lines []string) {
+// stacks appear once. The given packages count as the user's, too.
+func WaitLines(stacks string, packages ...string) (lines []string) {
 	type wait struct{ who, state, calls string }
 	counts := map[wait]int{}
 	all := strings.Split(stacks, "\n\n")
@@ -105,7 +106,7 @@ func WaitLines(stacks string) (lines []string) {
 	for _, stack := range all {
 		frames := framesOf(stack)
 		state, bubble := stateOf(stack)
-		users := usersPart(frames)
+		users := usersPart(frames, packages...)
 		if len(users) == 0 || users[0].function == "main.main" || bubble != ownBubble {
 			continue
 		}

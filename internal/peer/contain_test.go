@@ -3,6 +3,7 @@ package peer
 import (
 	"bytes"
 	"context"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -143,6 +144,9 @@ func TestCloseLimitsStop(t *testing.T) {
 		synctest.Wait()
 		if !strings.Contains(log.String(), "peer.stuck.Stop") {
 			t.Errorf("the log has no stack of the method Stop:\n%s", &log)
+		}
+		if regexp.MustCompile(`goroutine \d|0x`).Match(log.Bytes()) {
+			t.Errorf("the log has goroutine IDs or addresses, which differ between runs:\n%s", &log)
 		}
 		if took := time.Since(start); took > 2*leaveTimeout {
 			t.Errorf("the peer took %s to close, want at most %s", took, 2*leaveTimeout)

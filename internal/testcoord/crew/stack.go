@@ -57,9 +57,14 @@ func readable(line string) []string {
 		return []string{cutLine(line)}
 	}
 	text, _ := strconv.Unquote(field[1]) // without a text, there are no lines
-	stack := command.WaitLines(text)
-	if strings.Contains(text, "\npanic(") {
+	var stack []string
+	switch {
+	case strings.Contains(text, "\npanic("):
 		stack = command.PanicLines(text)
+	case strings.Contains(text, "\n\t"):
+		stack = command.WaitLines(text)
+	case text != "": // the peer has shortened it
+		stack = phrase.FirstLines(strings.Split(text, "\n"), stackShown)
 	}
 	if len(stack) == 0 {
 		return []string{cutLine(line)}
