@@ -39,10 +39,7 @@ func newArgument(p *Param, t reflect.Type, variadic bool) (*argument, error) {
 		return a, nil
 	}
 	p.Kind = cmp.Or(a.kind, Word)
-	p.Check = func(word string) error {
-		_, err := a.parse(word)
-		return err
-	}
+	p.Check = a.check
 	return a, nil
 }
 
@@ -71,14 +68,16 @@ func (a *argument) input(_ context.Context, env *Env, args Args) (reflect.Value,
 	return values.Index(0), nil
 }
 
-// parse recovers from a panic of the type's own methods, because a line is parsed outside of its command.
-func (a *argument) parse(word string) (value reflect.Value, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("parsing %q panicked: %v", word, p)
-		}
-	}()
-	value = reflect.New(a.of).Elem()
+// check accepts a word at which the type's own methods panic, because it runs outside of the command,
+// also in the coordinator. The command then parses the word again, and its peer reports the panic.
+func (a *argument) check(word string) error {
+	defer func() { _ = recover() }()
+	_, err := a.parse(word)
+	return err
+}
+
+func (a *argument) parse(word string) (reflect.Value, error) {
+	value := reflect.New(a.of).Elem()
 	return value, a.set(value, word)
 }
 

@@ -83,7 +83,7 @@ func TestFunc(t *testing.T) {
 		{"f ID", same[[2]byte], "f 0aff", `"0aff"`},
 		{"f IP", same[netip.Addr], "f ::1", `"::1"`},
 		{"f N", same[*big.Int], "f 123456789012345678901", `123456789012345678901`},
-		{"f X", same[fragile], "f x", `usage: f: X: parsing "x" panicked`},
+		{"f X", same[fragile], "f x", `error: the command panicked: broken`},
 		{"f WHO", func(m app.Member) []string { return m.Apps }, "f bob", `["notes"]`},
 		{"f WHO", same[app.Member], "f eve", `error: WHO: this peer knows no member "eve"`},
 		{"f N...", func(_ context.Context, n ...int) []int { return n }, "f 1 2", `[1,2]`},
