@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"peerlab.example/peerlab"
@@ -42,12 +43,15 @@ func (a *trouble) Stop(context.Context) error {
 // Commands implements app.App.
 func (a *trouble) Commands() []app.Spec {
 	answers := 0
+	fixed := map[string]*atomic.Int64{"k1": {}, "k2": {}, "k3": {}}
 	return []app.Spec{
 		app.Func("trouble where WHO", "show a member's address", func(m app.Member) app.Addr { return app.Addr{Member: m.Name, Service: "x"} }),
 		app.Func("trouble upset WHO", "make a member panic in Receive", func(ctx context.Context, m app.Member) error {
 			return a.peer.Send(ctx, m, []byte("upset"))
 		}),
 		app.Func("trouble farewell WHO", "panic in a callback during the shutdown", func(m app.Member) { a.farewell = &m }),
+		app.Func("trouble fetch KEY", "read one of three keys, or panic", func(key string) int64 { return fixed[key].Load() }),
+		app.Func("trouble keep KEY VALUE", "write one of three keys, or panic", func(key string, n int64) { fixed[key].Store(n) }),
 		{
 			Name: "trouble panic", Summary: "panic", Example: "trouble panic",
 			Run: func(context.Context, *app.Env, app.Args) (any, error) { panic("it was no mistake") },

@@ -108,8 +108,8 @@ type workloadLab struct {
 }
 
 // Try keeps the stack of the command for the step.
-func (l workloadLab) Try(ctx context.Context, name, line string) (o record.Operation, wrong bool) {
-	a := l.Coordinator.Try(ctx, name, line)
+func (l workloadLab) Try(ctx context.Context, name, line string, mayPanic bool) (o record.Operation, wrong bool) {
+	a := l.Coordinator.Try(ctx, name, line, mayPanic)
 	l.stacks.add(a.Stack)
 	return a.Operation, a.Wrong
 }

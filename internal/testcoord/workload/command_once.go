@@ -13,7 +13,7 @@ import (
 // The next write to a key hides that an earlier one was lost. So the workload Register sends some
 // writes to write-once keys, and reads these at the end. The number of such a key is its value.
 //
-// A store may have a fixed set of keys, and reject or ignore others, or map them to its own.
+// A store may have a fixed set of keys, and reject others, ignore them, panic, or map them to its own.
 // So these writes begin only after a trial has shown that the store can add a key.
 
 // mostTrials allows for trials that fail because of a fault.
@@ -43,7 +43,7 @@ func (w *commandRegister) followUp(ctx context.Context, write *operation) {
 		return
 	}
 	returns := func(o *operation, want int) bool {
-		o.probe = true
+		o.probe, o.mayPanic = true, true
 		w.do(ctx, o)
 		value, _ := got[int](o)
 		return o.Passed() && value == want
@@ -125,7 +125,8 @@ func withoutFailed(peers []string, reads []*operation) []string {
 	return phrase.Without(peers, phrase.Each(failed, func(o *operation) string { return o.Peer }))
 }
 
-// checkOnceKeys returns how many write-once keys have their values, or else the first one that does not.
+// checkOnceKeys checks that the final read of each write-once key returned the written value.
+// It returns the number of correct keys, or the first violation.
 func (w *commandRegister) checkOnceKeys() (int, *record.Violation) {
 	writes, intact := w.onceWrites(), map[int]bool{}
 	for _, o := range w.ops {

@@ -188,7 +188,7 @@ func (r *commandRun) do(ctx context.Context, o *operation) {
 	r.add(o, func() {
 		what, wrong := o.Type, false
 		line := r.Commands.Line(what, o.number("key"), o.number("from"), o.number("value"))
-		o.Operation, wrong = r.lab.Try(ctx, o.Peer, line)
+		o.Operation, wrong = r.lab.Try(ctx, o.Peer, line, o.mayPanic)
 		o.Type = what
 		r.decide(o, wrong)
 	})

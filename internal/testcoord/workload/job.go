@@ -12,8 +12,8 @@ import (
 // Lab is the run in which a workload takes place.
 type Lab interface {
 	// Try runs a command at a peer, and does not record it. wrong is set if the peer has no such command,
-	// or refuses its arguments.
-	Try(ctx context.Context, peer, line string) (o record.Operation, wrong bool)
+	// or refuses its arguments. With mayPanic, a panic fails only the command, and not the run.
+	Try(ctx context.Context, peer, line string, mayPanic bool) (o record.Operation, wrong bool)
 	// Thawing returns nil unless a peer is frozen. The channel is closed shortly before the peer goes on.
 	Thawing(peer string) <-chan struct{}
 	// Write records an operation.
