@@ -53,6 +53,7 @@ func buildWorker(t *testing.T) (*gobuild.Built, error) {
 func inPool(t *testing.T, call string, worker *gobuild.Built) simulator {
 	args := append(childArgs(t, call), "coordinator", runnersim.FastWorker)
 	pool := runnersim.FastPool(worker, func() (*exec.Cmd, error) { return cmdline.Itself(args...) })
+	pool.Slow = func(why string) { say("%s", why) }
 	return func(ctx context.Context, _ *testing.T, spec *sim.Spec, book *record.Book) error {
 		_, _, err := pool.Run(ctx, spec, book)
 		return err

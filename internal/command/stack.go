@@ -129,6 +129,26 @@ func WaitLines(stacks string, packages ...string) (lines []string) {
 	return lines
 }
 
+// StackLines describes at most two different ones of these stacks, with the calls in libraries. Stacks with
+// the user's code come first.
+func StackLines(stacks []string) []string {
+	var users, others []string
+	for _, stack := range stacks {
+		frames := slices.DeleteFunc(framesOf(stack), func(f frame) bool { return f.in("runtime", "internal") })
+		list := &others
+		if first := slices.IndexFunc(frames, frame.users); first >= 0 {
+			list, frames = &users, frames[max(0, first-framesShown/2):first+len(usersPart(frames))]
+		}
+		state, _ := stateOf(stack)
+		text := fmt.Sprintf("goroutine [%s] at\n  %s", state, strings.Join(showFrames(frames), "\n  "))
+		if !slices.Contains(*list, text) {
+			*list = append(*list, text)
+		}
+	}
+	all := slices.Concat(users, others)
+	return strings.Split(strings.Join(all[:min(len(all), 2)], "\n"), "\n")
+}
+
 // stateOf parses a line such as "goroutine 7 [select (durable), 2 minutes, synctest bubble 3]:".
 // Labels of pprof may follow the bracket. A process may run several simulations, each in its own bubble.
 func stateOf(stack string) (state, bubble string) {

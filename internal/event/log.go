@@ -26,6 +26,7 @@ const keepBytes = 32 << 20
 type Log struct {
 	node  string
 	keep  int
+	now   func() time.Time
 	start time.Time
 	skew  atomic.Int64 // nanoseconds
 
@@ -41,8 +42,11 @@ type Log struct {
 
 // New returns an empty log for the named node. It keeps the newest events, up to keep.
 func New(node string, keep int) *Log {
-	return &Log{node: node, keep: keep, start: time.Now(), more: make(chan struct{})}
+	return &Log{node: node, keep: keep, now: time.Now, start: time.Now(), more: make(chan struct{})}
 }
+
+// SetClock replaces time.Now. Call it before the first event.
+func (l *Log) SetClock(now func() time.Time) { l.now, l.start = now, now() }
 
 // Emit adds an event. The log fills in seq, node and times, and owns e from then on.
 func (l *Log) Emit(e *eventv1.Event) {
@@ -63,7 +67,7 @@ func (l *Log) Emit(e *eventv1.Event) {
 
 // stamp fills in node and times. The caller holds the lock, so that seqs and times have the same order.
 func (l *Log) stamp(e *eventv1.Event) {
-	now := time.Now()
+	now := l.now()
 	e.Node = l.node
 	e.Time = timestamppb.New(now.Add(time.Duration(l.skew.Load())))
 	e.MonoNs = int64(now.Sub(l.start))

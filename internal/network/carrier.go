@@ -12,6 +12,8 @@ import (
 type Carrier struct {
 	mu    *sync.Mutex
 	model *transit.Model
+	now   func() time.Time // see Memory.SetClock, as for after
+	after func(time.Duration, func())
 	begin time.Time
 	pipes map[string][]*pipe // by host, for pipesOf; nil unless a Memory owns the carrier
 
@@ -29,7 +31,8 @@ type Cargo interface {
 
 // NewCarrier returns a carrier whose random choices depend on the seed.
 func NewCarrier(seed uint64, mu *sync.Mutex) *Carrier {
-	return &Carrier{mu: mu, model: transit.New(seed), begin: time.Now()}
+	after := func(d time.Duration, f func()) { time.AfterFunc(d, f) }
+	return &Carrier{mu: mu, model: transit.New(seed), now: time.Now, after: after, begin: time.Now()}
 }
 
 // Send sends a packet with size bytes of data. What takes no time happens before Send returns, unless
@@ -70,7 +73,7 @@ func (c *Carrier) Late() time.Duration { return c.late }
 
 // do changes the model at the current time.
 func (c *Carrier) do(change func(now time.Duration)) {
-	now := time.Since(c.begin)
+	now := c.now().Sub(c.begin)
 	c.settle(now) // a real timer may be late
 	change(now)
 	c.settle(now)
@@ -82,7 +85,7 @@ func (c *Carrier) settle(now time.Duration) {
 		return
 	}
 	if wait, ok := c.report(now); ok {
-		time.AfterFunc(wait, c.wake)
+		c.after(wait, c.wake)
 	}
 }
 
@@ -107,7 +110,7 @@ func (c *Carrier) report(now time.Duration) (wait time.Duration, ok bool) {
 		return 0, false
 	}
 	c.wakes = append(c.wakes, at)
-	return time.Until(c.begin.Add(at)), true
+	return c.begin.Add(at).Sub(c.now()), true
 }
 
 // wake handles a timer. It sleeps through short waits, because each timer starts a new goroutine,
@@ -115,13 +118,13 @@ func (c *Carrier) report(now time.Duration) (wait time.Duration, ok bool) {
 func (c *Carrier) wake() {
 	for {
 		c.mu.Lock()
-		wait, ok := c.report(time.Since(c.begin))
+		wait, ok := c.report(c.now().Sub(c.begin))
 		c.mu.Unlock()
 		if !ok {
 			return
 		}
 		if wait > time.Millisecond {
-			time.AfterFunc(wait, c.wake)
+			c.after(wait, c.wake)
 			return
 		}
 		time.Sleep(wait)

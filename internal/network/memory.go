@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"peerlab.example/peerlab/internal/network/transit"
 )
@@ -38,6 +39,12 @@ func NewMemory() *Memory {
 		ways: func(_, _ string) transit.Way { return transit.Way{} }, names: func(string) string { return "" },
 		hosts: map[string]*host{}, packets: map[address]*packetConn{}, listeners: map[address]*listener{},
 	}
+}
+
+// SetClock replaces time.Now and time.AfterFunc for the data under way, which must not depend on the clock
+// or the life of its sender. Call it before the network is used.
+func (m *Memory) SetClock(now func() time.Time, after func(time.Duration, func())) {
+	m.carrier.now, m.carrier.after, m.carrier.begin = now, after, now()
 }
 
 // Host returns the network as the host with that IP address sees it. After Kill, call Host again

@@ -146,7 +146,7 @@ func (c *conn) sendReset() {
 // awaitProbe plays the keep-alive of the other end, after this one has died without a word.
 func (c *conn) awaitProbe(left int) {
 	m := c.host.memory
-	time.AfterFunc(keepAliveEvery, func() {
+	m.carrier.after(keepAliveEvery, func() {
 		m.carrier.mu.Lock()
 		defer m.carrier.mu.Unlock()
 		switch {

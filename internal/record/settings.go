@@ -30,6 +30,9 @@ func (s Settings) List() (all []Setting) {
 		}
 		all = []Setting{{"mode", mode}, {"latency", s.Latency}}
 	}
+	if s.Mode == "fast" {
+		all = append(all, Setting{"limits", "shared package variables, no power loss"})
+	}
 	for _, name := range slices.Sorted(maps.Keys(s.Params)) {
 		all = append(all, Setting{"param " + name, s.Params[name]})
 	}

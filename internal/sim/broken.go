@@ -71,11 +71,17 @@ func (s *Stderr) Write(b []byte) (int, error) {
 
 func (s *Stderr) String() string { return string(s.text) }
 
-// panicLine matches the first line of Go's report of a panic, a fatal error, the signal SIGQUIT or a data race.
-var panicLine = regexp.MustCompile(`(?m)^((panic|fatal error|SIGQUIT): .*|` + raceLine + `)`)
+// panicLine matches the first line of Go's report of a panic, a fatal error or a data race.
+var panicLine = regexp.MustCompile(`(?m)^((panic|fatal error): .*|` + raceLine + `)`)
 
 // The race detector begins its report with raceLine. dataRace is BrokenError.Why for it.
 const raceLine, dataRace = "WARNING: DATA RACE", "data race"
+
+// NoProgress returns the error for a run without progress. After its first line, why may have stacks.
+func NoProgress(seed uint64, why string) *BrokenError {
+	first, stacks, _ := strings.Cut(why, "\n")
+	return &BrokenError{Seed: seed, Why: first, Stacks: stacks}
+}
 
 // broken returns the error for a guest that ended before its run was complete.
 func broken(seed uint64, failed bool, stderr string) *BrokenError {

@@ -28,17 +28,20 @@ type process struct {
 	stuck    string       // the latest message.Stuck
 	end      func() error // kills it, waits, and returns how it ended
 	cpuTime  func() time.Duration
+	slow     func(why string) // see Pool.Slow; may be nil
 
 	now      atomic.Int64 // the latest message.Now
 	progress atomic.Bool  // whether there was progress since the last check
+	stalled  atomic.Bool  // whether stuck has stacks
 	writing  atomic.Bool  // whether run is writing to a record, which may be slow
 }
 
-func start(begin func() (*exec.Cmd, error)) (*process, error) {
+func start(begin func() (*exec.Cmd, error), env ...string) (*process, error) {
 	cmd, err := begin()
 	if err != nil {
 		return nil, err
 	}
+	cmd.Env = append(cmd.Environ(), env...)
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err
@@ -95,7 +98,7 @@ func (w *process) run(t *Task, record io.Writer) *Ended {
 		if m.Now > 0 {
 			w.now.Store(int64(m.Now))
 		}
-		if w.stuck = m.Stuck; w.stuck != "" {
+		if w.noteStuck(m.Stuck); w.stuck != "" {
 			continue
 		}
 		w.progress.Store(true)
@@ -103,11 +106,22 @@ func (w *process) run(t *Task, record io.Writer) *Ended {
 		_, err = record.Write(m.Output)
 		w.writing.Store(false)
 		if m.Ended != nil {
+			if m.Ended.Stalled {
+				_ = w.end()
+			}
 			return m.Ended
 		}
 	}
 	how := w.end()
 	return &Ended{Failed: how != nil, Stderr: fmt.Sprintf("%s\n%v", w.stderr.String(), errors.Join(err, how))}
+}
+
+func (w *process) noteStuck(why string) {
+	w.stuck = why
+	explained := strings.Contains(why, "\n")
+	if w.stalled.Store(explained); explained && w.slow != nil {
+		w.slow(why)
+	}
 }
 
 // hangs waits until over is closed, and then returns false. It returns true earlier if the worker
@@ -138,6 +152,9 @@ func (w *process) hangs(ticks <-chan time.Time, over <-chan struct{}, patience i
 
 // hung returns the error for a worker that was ended because it hangs.
 func (w *process) hung(seed uint64) *BrokenError {
-	why, stack, _ := strings.Cut(cmp.Or(w.stuck, "no progress: a program may be in an endless loop"), "\n")
-	return &BrokenError{Seed: seed, Why: why, Stacks: strings.TrimSpace(stack + "\n" + w.stderr.String())}
+	const outputLines = 10
+	e := NoProgress(seed, cmp.Or(w.stuck, "no progress: a program may be in an endless loop"))
+	output := strings.Split(w.stderr.String(), "\n")
+	e.Stacks = strings.TrimSpace(e.Stacks + "\n" + strings.Join(output[max(0, len(output)-outputLines):], "\n"))
+	return e
 }

@@ -40,6 +40,8 @@ func (r *Receiver) Result(end *Ended) (logs map[string]string, err error) {
 	switch {
 	case end.Err != "":
 		return nil, errors.New(end.Err)
+	case end.Stalled:
+		return nil, NoProgress(r.seed, end.Stderr)
 	case end.Failed || r.result == nil:
 		return nil, broken(r.seed, end.Failed, end.Stderr)
 	case r.result.Err != "":

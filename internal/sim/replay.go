@@ -62,7 +62,7 @@ func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Repl
 	r.Run = book.Run()
 	seen := end.Seen
 	if !p.Once {
-		if r.worker, err = p.take(ctx); err != nil { // the only worker, which has kept the run
+		if r.worker, err = p.take(ctx, spec); err != nil { // the only worker, which has kept the run
 			return nil, err
 		}
 		p.put(r.worker) // so that Close ends it
@@ -83,7 +83,7 @@ func (r *Replay) task(l *Look) (*Task, error) {
 		return &Task{Look: l}, nil
 	}
 	r.pool.Close()
-	w, err := r.pool.take(context.Background())
+	w, err := r.pool.take(context.Background(), r.spec)
 	if err != nil {
 		return nil, err
 	}
@@ -108,11 +108,12 @@ func (r *Replay) look(l *Look) (*Seen, error) {
 	}()
 	ticks := time.NewTicker(r.pool.CheckEvery)
 	defer ticks.Stop()
-	checks := lookPatience
+	checks, loop := lookPatience, r.pool.loopAfter()
 	if r.pool.Once { // the look runs a part of the seed again
-		checks = patience * words.Scale(len(r.Run.Peers))
+		scale := words.Scale(len(r.Run.Peers))
+		checks, loop = patience*scale, loop*time.Duration(scale)
 	}
-	if r.worker.hangs(ticks.C, over, checks, r.pool.loopAfter()) {
+	if r.worker.hangs(ticks.C, over, checks, loop) {
 		_ = r.worker.end()
 		<-over
 		return nil, r.worker.hung(r.spec.Seed)

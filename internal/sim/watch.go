@@ -51,7 +51,7 @@ func (r *Replay) watchByReruns(ctx context.Context, line string, times []time.Du
 func (r *Replay) forReruns() *Replay {
 	other := *r
 	other.pool = NewPool(r.pool.begin)
-	other.pool.Once = true
+	other.pool.Once, other.pool.Env = true, r.pool.Env
 	return &other
 }
 

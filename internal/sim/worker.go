@@ -19,11 +19,12 @@ type Task struct {
 
 // Ended says how the run of a task ended.
 type Ended struct {
-	Memory int    // the largest memory of all machines together, in bytes
-	Failed bool   // whether the exit code was not 0
-	Stderr string // with the reason if the run failed
-	Err    string // why the worker could not do the task; that says nothing about the suite
-	Seen   *Seen  // the result of a Look; a fast run always has its field End
+	Memory  int    // the largest memory of all machines together, in bytes
+	Failed  bool   // whether the exit code was not 0
+	Stderr  string // with the reason if the run failed
+	Err     string // why the worker could not do the task; that says nothing about the suite
+	Stalled bool   // the run stands still forever; Stderr is like message.Stuck
+	Seen    *Seen  // the result of a Look; a fast run always has its field End
 }
 
 // ready is the line with which a worker begins. Messages follow it.
@@ -74,6 +75,14 @@ type Output struct {
 // SetTime sets the simulated time that Watch reports.
 func (o Output) SetTime(now time.Duration) { o.now.Store(int64(now)) }
 
+// GiveUp ends a run that stands still forever. why is as for Watch. The pool then kills this process.
+func (o Output) GiveUp(why string) {
+	o.send(message{Ended: &Ended{Failed: true, Stalled: true, Stderr: why}})
+}
+
+// LookEvery is how often Watch looks for progress.
+const LookEvery = checkEvery / 2
+
 // send ignores errors, because this process ends soon if the pool is gone.
 func (o Output) send(m message) { _ = o.messages.Encode(m) }
 
@@ -88,7 +97,7 @@ func (o Output) Write(b []byte) (int, error) {
 // that is normal. The pool must decide when to give up, because garbage collection stops this whole
 // process while a machine is in an endless loop.
 func (o Output) Watch(progress func() (steps uint64, why string)) (stop func()) {
-	done, ticks := make(chan struct{}), time.NewTicker(checkEvery/2)
+	done, ticks := make(chan struct{}), time.NewTicker(LookEvery)
 	go func() {
 		defer ticks.Stop()
 		for last, _ := progress(); ; {

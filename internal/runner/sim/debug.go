@@ -18,6 +18,7 @@ import (
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/fast"
+	"peerlab.example/peerlab/internal/sim/seeded"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
@@ -65,6 +66,7 @@ func (d *Debugger) Command(ctx context.Context, j *lab.Job, dir string) (*exec.C
 	}
 	cmd.Path, cmd.Args = dlv, slices.Concat([]string{dlv, "exec"}, mode, []string{d.worker.File, "--"}, cmd.Args[1:])
 	cmd.Env = append(cmd.Environ(), sameZone, raceOptions(), "TMPDIR="+dir) // Delve may kill the worker before it cleans up
+	cmd.Env = append(cmd.Env, sameExecutable(), seeded.DateEnv(spec.Date))
 	return cmd, nil
 }
 

@@ -15,13 +15,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
-const fastLimits = "with --fast, peers share package variables and time.Now, " +
-	"killed peers still run their Stop and keep unsynced data, and faults miss sockets that libraries open"
-
 // openFast makes the pool for fast runs. If the deterministic worker cannot be built, this program takes
 // its place.
 func (s *Simulator) openFast(ctx context.Context, setup *lab.Setup) (err error) {
-	setup.Say("%s", fastLimits)
 	s.worker, err = s.buildWorker(ctx, setup, false)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -30,6 +26,7 @@ func (s *Simulator) openFast(ctx context.Context, setup *lab.Setup) (err error) 
 		setup.Say("runs with --fast are not deterministic: %v", err)
 	}
 	s.pool = FastPool(s.worker, func() (*exec.Cmd, error) { return setup.Itself("coordinator", FastWorker) })
+	s.pool.Slow = func(why string) { setup.Say("%s", why) }
 	return nil
 }
 
@@ -56,13 +53,20 @@ func FastPool(worker *gobuild.Built, itself func() (*exec.Cmd, error)) *sim.Pool
 			return nil, err
 		}
 		if worker != nil {
-			cmd.Path, cmd.Env = worker.File, append(cmd.Environ(), sameZone)
+			cmd.Path, cmd.Env = worker.File, append(cmd.Environ(), sameZone, sameExecutable())
 		}
 		cmd.Env = append(cmd.Environ(), raceOptions())
 		return cmd, nil
 	})
 	pool.Once = true
+	pool.Env = func(spec *sim.Spec) []string { return []string{seeded.DateEnv(spec.Date)} }
 	return pool
+}
+
+// sameExecutable returns the variable with which a worker finds the files beside this program.
+func sameExecutable() string {
+	path, _ := os.Executable() // after an error, the worker uses its own
+	return seeded.ExecutableVariable + "=" + path
 }
 
 // sameZone lets a seed give the same run in each time zone.

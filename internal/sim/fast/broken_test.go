@@ -77,16 +77,13 @@ func TestBroken(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ command, why, where string }{
 		{"crash", "panic: not today", "fast.crash"},
-		{"stick", "no progress: a peer or a rule is in an endless loop, or a lock is never released", "stick"},
+		{"stick", "no progress: virtual time stands still while a goroutine waits for a lock", "stick"},
 		{"end0", "it ended with exit code 0 before the run was complete", ""},
 		{"end3", "it ended before the run was complete", "exit status 3"},
 	} {
 		t.Run(tt.command, func(t *testing.T) {
 			t.Parallel()
 			p, book := poolOf(itself), record.New(record.Run{})
-			if tt.command == "stick" { // other runs must not count as stuck on a busy machine
-				p.CheckEvery = 40 * time.Millisecond
-			}
 			// During the sleep, virtual time advances, so the goroutine of crash has certainly run.
 			_, _, err := p.Run(t.Context(), spec("peers alice\nalice echo before\nalice "+tt.command+"\nlab sleep 1s\n"), book)
 			r := book.Run()

@@ -16,16 +16,14 @@ import (
 // settle is the virtual time to wait after a run, until the last probes of memberlist have ended.
 const settle = 2 * time.Minute
 
-// Bubble runs a function that calls Run in virtual time, as part of the test t. It returns a note
+// runInBubble runs a simulation in virtual time, as part of the test t. It returns a note
 // about goroutines that have not ended, or "". It panics in case of a deadlock.
-func Bubble(t *testing.T, run func()) (left string) {
+func runInBubble(t *testing.T, run func()) (left string) {
 	over, id := false, ""
 	defer func() {
 		switch p := recover(); {
 		case p != nil && over: // synctest panics if goroutines have not ended
-			stacks := command.AllStacks()
-			mustNotWaitForLocks(id, stacks)
-			left = leftBehind(id, stacks)
+			left = leftBehind(id, command.AllStacks())
 		case p != nil:
 			panic(p)
 		}
@@ -57,21 +55,6 @@ func idIn(stack string) string {
 		return m[1]
 	}
 	return ""
-}
-
-// waitsForLock matches the first line of the stack of a goroutine that waits for a mutex.
-var waitsForLock = regexp.MustCompile(`^goroutine \d+ \[sync\.(RW)?Mutex`)
-
-// mustNotWaitForLocks panics if a bubble has ended while goroutines wait for a mutex. That happens only
-// with package seeded: an ordinary bubble would hang.
-func mustNotWaitForLocks(id, stacks string) {
-	waiting := slices.DeleteFunc(strings.Split(stacks, "\n\n"), func(stack string) bool {
-		return idIn(stack) != id || !waitsForLock.MatchString(stack)
-	})
-	if len(waiting) > 0 {
-		lines := command.WaitLines(strings.Join(waiting, "\n\n"))
-		panic("a lock is never released\n" + strings.Join(lines, "\n"))
-	}
 }
 
 // leftBehind describes the goroutines of a bubble that have not ended, and the functions that

@@ -1,7 +1,6 @@
 package fast
 
 import (
-	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -29,8 +28,8 @@ func TestFilesOfApplications(t *testing.T) {
 	runners := []suite.Runner{{Name: sim.RunnerName, Can: []suite.Ability{suite.CanKill, suite.CanRestart}}}
 	spec := &sim.Spec{Sources: [][]byte{src}, Runners: runners, Seed: 1, Latency: "lan", Gossip: "fast"}
 	book := record.New(record.Run{})
-	Bubble(t, func() {
-		if _, err := Run(context.Background(), spec, []func() app.App{func() app.App { return notes.New() }}, book.Write); err != nil {
+	runInBubble(t, func() {
+		if _, err := runSpec(spec, []func() app.App{func() app.App { return notes.New() }}, book.Write); err != nil {
 			t.Error(err)
 		}
 	})

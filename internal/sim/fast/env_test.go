@@ -35,8 +35,8 @@ func TestEnv(t *testing.T) {
 			text := tt.header + "\npeers alice bob\nall init\n" + expect + "lab restart bob\nbob init\n" + expect
 			spec, book := specOfText(t, "x.lab", text, nil), record.New(record.Run{})
 			var err error
-			Bubble(t, func() {
-				_, err = Run(context.Background(), spec, []func() app.App{func() app.App { return painter{} }}, book.Write)
+			runInBubble(t, func() {
+				_, err = runSpec(spec, []func() app.App{func() app.App { return painter{} }}, book.Write)
 			})
 			if (err == nil) != (tt.wantErr == "") || !strings.Contains(fmt.Sprint(err), tt.wantErr) {
 				t.Errorf("got the error %v, want %q", err, tt.wantErr)
@@ -63,8 +63,8 @@ func TestUnreadEnvInFailedRun(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			spec, book := specOfText(t, "x.lab", "env SIZE = 3\npeers alice\n"+tt.steps, nil), record.New(record.Run{})
 			var err error
-			Bubble(t, func() {
-				_, err = Run(context.Background(), spec, []func() app.App{func() app.App { return painter{} }}, book.Write)
+			runInBubble(t, func() {
+				_, err = runSpec(spec, []func() app.App{func() app.App { return painter{} }}, book.Write)
 			})
 			if run := book.Run(); (err != nil) != tt.refused || run.Over == tt.refused || run.OK() {
 				t.Errorf("got the error %v, and a record with Over %v and OK %v", err, run.Over, run.OK())

@@ -1,7 +1,6 @@
 package fast
 
 import (
-	"context"
 	"encoding/json"
 	"path/filepath"
 	"testing"
@@ -28,10 +27,10 @@ func input(t *testing.T, spec *sim.Spec) string {
 func throughGuest(t *testing.T, spec *sim.Spec, head record.Run) *record.Run {
 	t.Helper()
 	book := record.New(head)
-	Bubble(t, func() {
+	runInBubble(t, func() {
 		receiver := sim.NewReceiver(spec.Seed, book)
 		if err := sim.WriteRun(receiver, func(follow func(record.Change)) (map[string]string, error) {
-			return Run(context.Background(), spec, apps(), follow)
+			return runSpec(spec, apps(), follow)
 		}); err != nil {
 			t.Fatal(err)
 		}

@@ -1,7 +1,6 @@
 package fast
 
 import (
-	"context"
 	"fmt"
 	"runtime"
 	"testing"
@@ -15,8 +14,8 @@ func TestRestartsFreeTheirPeers(t *testing.T) {
 	const src = "profile none\npeers p[1..20]\nall init\nrepeat 2\nrepeat %d\nlab restart p3\np3 init\nend\nlab sleep 1m\nend\n"
 	spec := specOfText(t, "x.lab", fmt.Sprintf(src, restarts), nil)
 	var heap []int64
-	Bubble(t, func() {
-		_, _ = Run(context.Background(), spec, apps(), func(c record.Change) {
+	runInBubble(t, func() {
+		_, _ = runSpec(spec, apps(), func(c record.Change) {
 			if c.Step != nil && c.Step.Text == "lab sleep 1m" && c.Step.Status == record.Passed {
 				var m runtime.MemStats
 				runtime.GC()

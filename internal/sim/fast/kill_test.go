@@ -40,8 +40,8 @@ func TestSilentKill(t *testing.T) {
 	for kill, want := range map[string]int{"lab kill bob": 0, "lab kill bob silent": 1} {
 		text := "peers alice bob\nprofile lan\nbob init\nalice init\n" + kill + "\nexpect alice within 1s event ended\n"
 		spec, book := specOfText(t, "x.lab", text, nil), record.New(record.Run{})
-		Bubble(t, func() {
-			if _, err := Run(context.Background(), spec, []func() app.App{func() app.App { return waiter{} }}, book.Write); err != nil {
+		runInBubble(t, func() {
+			if _, err := runSpec(spec, []func() app.App{func() app.App { return waiter{} }}, book.Write); err != nil {
 				t.Error(err)
 			}
 		})

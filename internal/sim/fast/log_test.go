@@ -27,8 +27,8 @@ func (talker) Start(_ context.Context, p app.Peer) error {
 func talked(t *testing.T, steps string) *record.Run {
 	t.Helper()
 	spec, book := specOfText(t, "x.lab", "peers alice\n"+steps, nil), record.New(record.Run{})
-	Bubble(t, func() {
-		if _, err := Run(context.Background(), spec, []func() app.App{func() app.App { return talker{} }}, book.Write); err != nil {
+	runInBubble(t, func() {
+		if _, err := runSpec(spec, []func() app.App{func() app.App { return talker{} }}, book.Write); err != nil {
 			t.Error(err)
 		}
 	})

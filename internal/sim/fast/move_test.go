@@ -1,7 +1,6 @@
 package fast
 
 import (
-	"context"
 	"testing"
 
 	"peerlab.example/peerlab/internal/record"
@@ -33,8 +32,8 @@ expect all within 1m event joined peer=carol addr=10.0.4.3:7946
 expect carol metric net_received_packets_total > 0
 `
 	spec, book := specOfText(t, "x.lab", text, nil), record.New(record.Run{})
-	Bubble(t, func() {
-		if _, err := Run(context.Background(), spec, apps(), book.Write); err != nil {
+	runInBubble(t, func() {
+		if _, err := runSpec(spec, apps(), book.Write); err != nil {
 			t.Error(err)
 		}
 	})

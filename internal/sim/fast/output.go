@@ -40,12 +40,15 @@ func (p *printer) take(prefix, text string) (prefixed []byte) {
 	return prefixed
 }
 
-// print adds output to the peer's log. It also goes to the standard error of this process, which a
+// Print adds output to the peer's log. It also goes to the standard error of this process, which a
 // debugger shows, and which survives a panic.
-func (p *place) print(text string) {
+func (p *process) Print(text string) {
+	if p.Dead() {
+		return
+	}
 	p.sim.own.Do(func() {
 		lines := p.printer.take(fmt.Sprintf("%.4fs %s: ", p.sim.crew.Now().Seconds(), p.name), text)
-		_, _ = p.Write(lines)
+		_, _ = p.place.Write(lines)
 		seeded.Outside(func() { _, _ = os.Stderr.Write(lines) })
 	})
 }

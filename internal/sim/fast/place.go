@@ -15,17 +15,18 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// place is the machine of a peer. It is also the peer.Memory, which replaces a state file.
+// place is the machine of a peer. It has the peer.Memory, which replaces a state file.
 type place struct {
 	crew.Bare
 	crew.OutputTail
 	sim     *simulation
 	name    string
-	last    atomic.Pointer[peer.Peer]
-	first   string                 // its first address, which identifies it
-	moved   atomic.Pointer[string] // its address after a move
+	last    atomic.Pointer[process]
+	member  atomic.Pointer[peer.Peer] // of last
+	disk    atomic.Pointer[string]    // its state, after SetDisk
+	first   string                    // its first address, which identifies it
+	moved   atomic.Pointer[string]    // its address after a move
 	kept    atomic.Pointer[peer.Remembered]
-	group   seeded.Group
 	printer printer
 	starts  atomic.Int32
 	// unplugged makes the next kill silent. The network ends the silence when the peer starts.
@@ -39,11 +40,6 @@ func (p *place) Load() (r peer.Remembered, err error) {
 		r = *kept
 	}
 	return r, nil
-}
-
-func (p *place) Save(r peer.Remembered) error {
-	p.kept.Store(&r)
-	return nil
 }
 
 // ip returns its current address.
@@ -67,10 +63,29 @@ func (p *place) Move(to crew.Address) error {
 	return nil
 }
 
-func (p *place) SetDisk(state string) error { return p.sim.disks.Set(p.name, state) }
+func (p *place) SetDisk(state string) error {
+	p.awaitReaped() // a killed peer may still have open files
+	err := p.sim.disks.Set(p.name, state)
+	if err == nil {
+		p.disk.Store(&state)
+	}
+	return err
+}
+
+// awaitReaped waits for the cleanup after the peer's last life, if that is over.
+func (p *place) awaitReaped() {
+	if last := p.last.Load(); last != nil && last.Dead() {
+		<-last.reaped
+	}
+}
 
 func (p *place) SetClock(ahead time.Duration) error {
-	p.last.Load().SkewClock(ahead)
+	p.sim.limits.skewed.Store(true)
+	if seeded.Built {
+		p.last.Load().group.SetSkew(ahead)
+	} else {
+		p.member.Load().SkewClock(ahead)
+	}
 	return nil
 }
 
@@ -85,6 +100,7 @@ func (p *place) PlugIn() error {
 }
 
 func (p *place) Wipe() error {
+	p.awaitReaped()
 	p.kept.Store(nil)
 	if p.sim.breaksDisks() {
 		_ = p.SetDisk("ok") // fails if the disk is an ordinary one

@@ -44,8 +44,8 @@ func specOfText(t testing.TB, file, src string, params map[string]string) *sim.S
 func simulated(t *testing.T, spec *sim.Spec) *record.Run {
 	t.Helper()
 	book := record.New(record.Run{})
-	Bubble(t, func() {
-		if _, err := Run(context.Background(), spec, apps(), book.Write); err != nil {
+	runInBubble(t, func() {
+		if _, err := runSpec(spec, apps(), book.Write); err != nil {
 			t.Error(err)
 		}
 	})
@@ -131,7 +131,7 @@ func TestDistanceIsFelt(t *testing.T) {
 	}
 	spec := specOfText(t, "x.lab", "peers alice\nalice init\n", nil)
 	spec.Latency = "moon"
-	if _, err := Run(context.Background(), spec, apps(), func(record.Change) {}); err == nil || !strings.Contains(err.Error(), "lan, wan, lossy") {
+	if _, err := runSpec(spec, apps(), func(record.Change) {}); err == nil || !strings.Contains(err.Error(), "lan, wan, lossy") {
 		t.Errorf("got error %v, want the names of all latency profiles", err)
 	}
 }
@@ -186,10 +186,9 @@ func TestAnyAmongManyPeers(t *testing.T) {
 	}
 }
 
-func TestDateSetsTheClock(t *testing.T) {
-	t.Parallel()
-	r := passes(t, specOfText(t, "date.lab", "date 2027-01-31\nalice init\n", nil))
-	if got := r.Events[0].GetTime().AsTime().Format(time.DateOnly); got != "2027-01-31" {
-		t.Errorf("the first event is from %s, want 2027-01-31", got)
-	}
+// runSpec runs a spec in the caller's bubble.
+func runSpec(spec *sim.Spec, apps []func() app.App, follow func(record.Change)) (logs map[string]string, err error) {
+	s := newSimulation(spec, apps)
+	s.follow = follow
+	return s.run(context.Background())
 }

@@ -1,6 +1,9 @@
 package fast
 
 import (
+	"cmp"
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -10,50 +13,105 @@ import (
 	"peerlab.example/peerlab/internal/sim/seeded"
 )
 
-// stallLooks is after how many looks without progress the stacks are taken. That stops all goroutines, so it
-// happens once in each stall. It grows by words.Scale.
-const stallLooks = 4
+// stallLooks is the number of looks without progress between two samples of the stacks. The second sample
+// explains the stall. Each stops all goroutines, so the number grows by words.Scale.
+const stallLooks = 8
 
 // progress tells whether the virtual time of a run moves, and otherwise what holds it up.
+//
+// Elapsed time alone never ends a run here, because a long computation or a busy computer looks the same
+// as an endless loop. A standstill is a stall in which no goroutine can run.
 type progress struct {
-	patience int                 // see stallLooks
-	show     func(time.Duration) // gets the virtual time at each look
+	patience   int                 // see stallLooks
+	show       func(time.Duration) // gets the virtual time at each look
+	standstill func(why string)    // ends the run
 
-	start   time.Time    // of the run, in virtual time
-	now     atomic.Int64 // since start
-	changes atomic.Int64 // of the record; thousands of peers start in no virtual time
+	start   time.Time              // set before the first beat
+	bubble  atomic.Pointer[string] // see bubbleID
+	now     atomic.Int64           // since start
+	changes atomic.Int64           // of the record; thousands of peers start in no virtual time
 
 	// Only look uses these.
-	last   uint64
-	still  int
-	stacks []string
+	last    uint64
+	still   int
+	blocked bool // in the latest sample
+	why     string
+}
+
+// begin is called by the run.
+func (p *progress) begin() {
+	p.start = seeded.Now()
+	seeded.Outside(func() { p.bubble.Store(new(bubbleID())) })
 }
 
 // beat notes the virtual time.
-func (p *progress) beat() { p.now.Store(int64(time.Since(p.start))) }
+func (p *progress) beat() { p.now.Store(int64(seeded.Now().Sub(p.start))) }
 
 // look is the function for sim.Output.Watch.
 func (p *progress) look() (steps uint64, why string) {
 	p.show(time.Duration(p.now.Load()))
 	steps = uint64(p.now.Load() + p.changes.Load()) //nolint:gosec // both are positive
 	if steps != p.last {
-		p.last, p.still, p.stacks = steps, 0, nil
+		p.last, p.still, p.blocked, p.why = steps, 0, false, ""
 	}
-	if p.still++; p.still == p.patience {
-		p.stacks = command.WaitLines(holdingTime(command.AllStacks()))
+	if p.still++; p.still%p.patience == 0 {
+		p.sample(command.AllStacks())
 	}
-	why = "no progress: a peer or a rule is in an endless loop, or a lock is never released"
-	if seeded.Built {
-		why += "; a loop that waits for another goroutine needs runtime.Gosched, or --no-build"
-	}
-	return steps, strings.Join(append([]string{why}, p.stacks...), "\n")
+	return steps, cmp.Or(p.why, "no progress: virtual time stands still")
 }
 
-// holdingTime returns the stacks of the goroutines that keep virtual time from moving: they run, or wait for a lock.
-func holdingTime(stacks string) string {
-	all := slices.DeleteFunc(strings.Split(stacks, "\n\n"), func(stack string) bool {
+const (
+	blockedAdvice = "help: only the deterministic worker lets time pass during such a wait; " +
+		"add -labseed 1 -labfast to go test, or use --fast without --no-build"
+	busyAdvice = "help: if this loop waits for a timer or another goroutine, add a time.Sleep to it"
+)
+
+// sample looks at the stacks of a run that makes no progress.
+func (p *progress) sample(stacks string) {
+	all := strings.Split(stacks, "\n\n")[1:] // the first is the caller
+	holders, who := holdingTime(all, *cmp.Or(p.bubble.Load(), new(string)))
+	wasBlocked := p.blocked
+	p.blocked = !seeded.Built && len(holders) > 0 &&
+		!slices.ContainsFunc(all, runs.MatchString) && !slices.ContainsFunc(holders, mayContinue)
+	explain := func(what, advice string) string {
+		head := fmt.Sprintf("no progress: virtual time stands still while %s %s", who, what)
+		return strings.Join(slices.Concat([]string{head}, command.StackLines(holders), []string{advice}), "\n")
+	}
+	switch {
+	case p.blocked && wasBlocked:
+		p.standstill(explain("waits for a lock, a package's channel or a real socket", blockedAdvice))
+	case p.still == p.patience:
+	case seeded.Built || slices.ContainsFunc(holders, runs.MatchString):
+		p.why = explain("computes", busyAdvice)
+	default:
+		p.why = explain("waits", blockedAdvice)
+	}
+}
+
+// These match the stack of a goroutine.
+var (
+	runs      = regexp.MustCompile(`^goroutine \d+ \[(running|runnable|preempted|GC assist)`)
+	waitsInGo = regexp.MustCompile(`^goroutine \d+ \[(sync\.|chan |select)`)
+	listens   = regexp.MustCompile(`\ninternal/poll\.\(\*FD\)\.(Accept|ReadFrom|ReadMsg)`)
+)
+
+// mayContinue reports whether a goroutine may go on without another one, for example after a subprocess.
+func mayContinue(stack string) bool {
+	return !waitsInGo.MatchString(stack) && !listens.MatchString(stack)
+}
+
+// holdingTime returns the stacks of the goroutines that keep the time of a bubble from moving, and whose they are.
+func holdingTime(stacks []string, bubble string) (holders []string, who string) {
+	id, peer := seeded.Holder()
+	for _, stack := range stacks {
 		first, _, _ := strings.Cut(stack, "\n")
-		return idIn(stack) == "" || strings.Contains(first, "(durable)")
-	})
-	return strings.Join(all, "\n\n")
+		holds := bubble != "" && idIn(first) == bubble && !strings.Contains(first, "(durable)")
+		if seeded.Built {
+			holds = strings.HasPrefix(first, fmt.Sprintf("goroutine %d ", id))
+		}
+		if holds {
+			holders = append(holders, stack)
+		}
+	}
+	return holders, cmp.Or(peer, "a goroutine")
 }

@@ -5,16 +5,30 @@ import (
 	"testing"
 )
 
-func TestHoldingTime(t *testing.T) {
+func TestOnlyABlockedRunIsAStandstill(t *testing.T) {
 	t.Parallel()
-	const (
-		outside = "goroutine 1 [running]:\nmain.main()"
-		waits   = "goroutine 7 [select (durable), synctest bubble 1]:\nmain.idle()"
-		spins   = "goroutine 8 [runnable, synctest bubble 1]:\nmain.spin()"
-		locks   = "goroutine 9 [sync.Mutex.Lock, synctest bubble 1]:\nmain.lock()"
-	)
-	got := holdingTime(strings.Join([]string{outside, waits, spins, locks}, "\n\n"))
-	if want := spins + "\n\n" + locks; got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
+	stack := func(state, function string) string {
+		return "\n\ngoroutine 7 [" + state + "]:\n" + function + "()\n\texample.com/lib@v1.0.0/lib.go:1"
+	}
+	always := "goroutine 1 [running]:" + stack("select (durable), synctest bubble 1", "lib.idle") +
+		stack("sync.Mutex.Lock, synctest bubble 1", "lib.lock")
+	for more, want := range map[string]bool{
+		"": true,
+		stack("IO wait, synctest bubble 1", "internal/poll.(*FD).Accept"): true,
+		stack("IO wait, synctest bubble 1", "internal/poll.(*FD).Read"):   false,
+		stack("syscall, synctest bubble 1", "os.(*Process).Wait"):         false,
+		stack("runnable, synctest bubble 1", "lib.compute"):               false,
+		stack("runnable", "lib.workerOfInit"):                             false,
+	} {
+		verdict := ""
+		p := progress{patience: 1, standstill: func(why string) { verdict = why }}
+		p.bubble.Store(new("1"))
+		for p.still = 1; p.still <= 2; p.still++ {
+			p.sample(always + more)
+		}
+		why := verdict + p.why
+		if got := verdict != ""; got != want || !strings.Contains(why, "lib.lock") || strings.Contains(why, "lib.idle") {
+			t.Errorf("with %q: got standstill %t, want %t, and only goroutines that hold time in\n%s", more, got, want, why)
+		}
 	}
 }

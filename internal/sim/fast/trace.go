@@ -20,10 +20,12 @@ type sideTrace struct {
 
 // add takes an event of a process.
 func (t *sideTrace) add(p *process, e *eventv1.Event) {
-	if !t.sim.spec.ShowsEvents || p.killed.Load() || t.count.Add(1) > crew.KeepMessages {
+	if !t.sim.spec.ShowsEvents || p.Dead() || t.count.Add(1) > crew.KeepMessages {
 		return
 	}
-	t.sim.follow(record.Change{Event: &record.Event{At: t.sim.crew.Now(), Life: p.life, Event: e}})
+	t.sim.own.Do(func() { // a peer's read of the clock would take time
+		t.sim.follow(record.Change{Event: &record.Event{At: t.sim.crew.Now(), Life: p.life, Event: e}})
+	})
 }
 
 // end records how many events had no room.

@@ -29,6 +29,9 @@ const checkEvery, checkFewEvery = 10 * time.Millisecond, 100 * time.Millisecond
 // goroutines, and growing their stacks would take a tenth of the time.
 const stackBytes = 16 << 10
 
+// With more than manyPeers, a measure alone can compute for seconds, and so does reading all stacks.
+const manyPeers = 1000
+
 // worker runs the only simulation of its process.
 type worker struct {
 	task     *sim.Task
@@ -40,7 +43,7 @@ type worker struct {
 
 func newWorker(t *sim.Task, apps []func() app.App, showTime func(time.Duration)) *worker {
 	patience := stallLooks * words.Scale(len(t.Peers))
-	if len(t.Peers) > fewPeers { // a measure alone can compute for seconds
+	if len(t.Peers) > manyPeers {
 		patience *= 10
 	}
 	return &worker{task: t, apps: apps, progress: progress{patience: patience, show: showTime}}
@@ -90,8 +93,10 @@ func (w *worker) sends(c record.Change) bool {
 // applications have left behind end with the process.
 func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string]string, err error) {
 	run := func() {
-		awaitDate(s.spec.Date)
-		w.progress.start = time.Now()
+		if !seeded.Built { // see seeded.DateEnv
+			time.Sleep(time.Until(s.spec.Date))
+		}
+		w.progress.begin()
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
 		go w.heartbeat(ctx, outer, cancel)
@@ -102,18 +107,20 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 		}
 		logs, err = s.run(ctx)
 	}
-	left := ""
-	order := seeded.Run(s.own, func() { left = Bubble(new(testing.T), run) })
-	if seeded.Built && logs != nil {
+	if !seeded.Built {
+		if left := runInBubble(new(testing.T), run); left != "" {
+			s.follow(record.Change{Gap: &record.Gap{Kind: record.Tolerated, Topic: "goroutines", Text: left}})
+		}
+		return logs, err
+	}
+	order := seeded.Run(s.own, run)
+	if logs != nil {
 		logs[OrderLog] = fmt.Sprintf("%d turns, checksum %x", order.Turns, order.Sum)
 	}
 	if order.Disturbed {
-		const text = "this run is not deterministic: a peer has used a real socket or pipe, or a goroutine from before the run; " +
-			"use the sockets of app.Peer, or leave out --fast"
+		const text = "this run is not deterministic: a peer has used a real socket, " +
+			"or has waited for a subprocess or a system call; app.Peer has simulated sockets"
 		s.follow(record.Change{Gap: &record.Gap{Kind: record.Tolerated, Topic: record.NotDeterministic, Text: text}})
-	}
-	if left != "" {
-		s.follow(record.Change{Gap: &record.Gap{Kind: record.Tolerated, Topic: "goroutines", Text: left}})
 	}
 	return logs, err
 }

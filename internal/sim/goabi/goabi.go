@@ -198,6 +198,10 @@ var Replaced = map[string]string{
 // seededPark lists the reasons for which it waits for another one. The runtime's own calls of Gosched must
 // keep the turn. Check: runtime/proc.go and synctest.go, waitReason in runtime2.go, and all calls of Gosched.
 //
+// The whole program with --fast. seededClockLoop runs timers as synctestRun does. A system call passes through
+// reentersyscall and exitsyscall. Check: those functions, new uses of g.bubble, and new packages that start
+// a goroutine which waits for the runtime, as os/signal does.
+//
 // Other nondeterminism with --fast. A new source fails no build, and TestProbe in package seeded tries only
 // the known ones. Check: the uses of cheaprand and runtime.rand, each place where internal/runtime/maps hashes
 // a key, and new packages that show the garbage collector to a program, as weak does.
@@ -205,7 +209,7 @@ var Replaced = map[string]string{
 // Stack sizes with --fast. seeded.StartStacksAt sets a uint32 of the runtime, which may change at any time.
 // Check: startingStackSize in runtime/stack.go and proc.go.
 //
-// Stack traces. sim/broken.go, sim/fast/bubble.go and command/stack.go parse them. Check: goroutineheader
+// Stack traces. sim/broken.go, sim/fast and command/stack.go parse them. Check: goroutineheader
 // and traceback2 in runtime/traceback.go, and printpanics and fatal in runtime/panic.go.
 //
 // The go command. Packages guest and gobuild read its error messages, and the build ID near the

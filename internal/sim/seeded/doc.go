@@ -1,10 +1,11 @@
-// Package seeded makes a bubble of testing/synctest deterministic in native code. Worker builds a program
+// Package seeded runs a native program deterministically and in virtual time. Worker builds a program
 // with an overlay of Go's runtime, in which a seed decides the order of goroutines and all random
 // numbers. In other programs, the functions of this package only call their arguments.
 //
-//	order := seeded.Run(seeded.Coordinator(seed), func() {
-//		synctest.Test(t, func(*testing.T) { seeded.Peer(seed, "alice", nil).Do(startAlice) })
-//	})
+//	defer seeded.Suspend()()
+//	order := seeded.Run(seeded.Coordinator(seed), func() { seeded.Peer(seed, "alice").Do(startAlice) })
+//
+// The whole program takes part, from its first init function on. Code that needs real time calls Suspend.
 //
 // Go's scheduler and garbage collector stay nondeterministic, but the program cannot see them. Read
 // overlay/runtime/seeded_turn.go first, and then edits.go. testdata/probe tries each known source of
@@ -17,12 +18,50 @@
 // and with that tag, package network opens no real socket.
 package seeded
 
+import (
+	"fmt"
+	"time"
+)
+
+// ExecutableVariable names the environment variable with the result of os.Executable in a worker.
+const ExecutableVariable = "PEERLAB_WORKER_OF"
+
+// DateEnv returns the environment variable that starts the clock of a worker at a date, so that init
+// functions see it, too. The zero date stands for the start of the year 2000.
+func DateEnv(date time.Time) string {
+	const prefix = "PEERLAB_WORKER_DATE=" // see seededStart
+	if date.IsZero() {
+		return prefix
+	}
+	return fmt.Sprint(prefix, date.UnixNano())
+}
+
+// Now is time.Now without the nanoseconds that reads of the clock take. It does not affect the run.
+func Now() (t time.Time) {
+	Outside(func() { t = time.Now() })
+	return t
+}
+
+// System is the operating system of a group. The group's goroutines call it.
+type System interface {
+	// Print gets what they write to standard output and standard error.
+	Print(text string)
+	// Exit is called by os.Exit. If it returns, the whole program exits.
+	Exit(code int)
+	// Own gets a function that closes a new real socket, or kills a new subprocess.
+	Own(release func() error)
+	// Dead reports whether a panic stops only its goroutine.
+	Dead() bool
+	// Discards reports whether package os must not change a file.
+	Discards(path string) bool
+}
+
 // Order describes the order in which the goroutines of a run have taken turns.
 type Order struct {
 	Turns uint64
 	// Sum is a checksum of who had each turn, and when.
 	Sum uint64
-	// Disturbed is set if the run has opened a real socket, or if something outside of it has woken one
-	// of its goroutines. Such a run is not deterministic.
+	// Disturbed is set if the run has opened a real socket, has blocked in a system call, or if
+	// something outside of it has woken one of its goroutines. Such a run is not deterministic.
 	Disturbed bool
 }

@@ -5,13 +5,41 @@ import "peerlab.example/peerlab/internal/sim/stdlib"
 var before, after, change = stdlib.Before, stdlib.After, stdlib.Replace
 
 const (
-	proc    = "runtime/proc.go"
-	timers  = "runtime/time.go"
-	mapsDir = "internal/runtime/maps/"
+	proc     = "runtime/proc.go"
+	timers   = "runtime/time.go"
+	bubble   = "runtime/synctest.go"
+	chans    = "runtime/chan.go"
+	contexts = "context/context.go"
+	signals  = "os/signal/signal.go"
+	mapsDir  = "internal/runtime/maps/"
 )
 
 // edits connect the standard library to the files in the directory overlay.
 var edits = []stdlib.Edit{
+	// One bubble for the whole program.
+	before(proc, "\tlast := lastmoduledatap", "seededStart();"),
+	change(proc, "\tif gp.bubble != nil {\n\t\tsystemstack(", "\tif gp.bubble != nil && gp.bubble != &seededBubble {\n\t\tsystemstack("),
+	after(bubble, "changegstatus(gp *g, oldval, newval uint32) {", notOurBubble),
+	after(bubble, "incActive() {", notOurBubble),
+	after(bubble, "decActive() {", notOurBubble),
+	after(bubble, "func synctest_isInBubble() bool {", "if getg().seeded.member { return false }"),
+	after(bubble, "func synctestWait() {", "if SeededInside() { seededSettle(); return }"),
+	after(bubble, "func synctestRun(f func()) {", "defer SeededSuspend().Resume()"),
+	change(chans, "if b := getg().bubble; b != nil {", "if b := getg().bubble; b == &seededBubble { seededMakeChan(c) } else {"),
+	change(timers, "c.bubble", "c.timerBubble()").Times(3),
+	after("runtime/sema.go", "if s.g.bubble != nil", " && !s.g.seeded.member").Times(2),
+
+	// These start goroutines that wait for the runtime.
+	importRuntime(signals, "signal"),
+	after(signals, "func Notify(c chan<- os.Signal, sig ...os.Signal) {", suspend),
+	after(signals, "func Stop(c chan<- os.Signal) {", suspend),
+	after(signals, "func cancel(sigs []os.Signal, action func(int)) {", suspend),
+	after("runtime/pprof/pprof.go", "func StartCPUProfile(w io.Writer) error {", suspend),
+	after("runtime/pprof/pprof.go", "func StopCPUProfile() {", suspend),
+	importRuntime("runtime/trace/trace.go", "trace"),
+	after("runtime/trace/trace.go", "func Start(w io.Writer) error {", suspend),
+	after("runtime/trace/trace.go", "func Stop() {", suspend),
+
 	// Turns.
 	after("runtime/runtime2.go", "\tbubble  *synctestBubble", "; seeded seededG"),
 	before(proc, "\tnewg.trackingSeq = uint8(", "seededBirth(newg, callergp, parked);"),
@@ -21,7 +49,7 @@ var edits = []stdlib.Edit{
 	after(proc, "\n\tif bubble != nil {\n\t\tbubble.decActive()\n\t}", "; if passes { seededPass(nil, true) }"),
 	after(proc, "\tmcall(park_m)", "; seededWoken(gp)"),
 	after(proc, "func goexit0(gp *g) {", "if gp.seeded.member { seededPass(nil, true) }"),
-	after(proc, "func Gosched() {", "if SeededInside() { mcall(seededYield); return }"),
+	after(proc, "func Gosched() {", "if SeededInside() { seededPoll(seededYieldCost); mcall(seededYield); return }"),
 	change(proc, "\tGosched()", "\tmcall(gosched_m)").Times(2), // the runtime's own calls keep the turn
 	change("runtime/mgc.go", "\tGosched()", "\tmcall(gosched_m)").Times(4),
 	change("runtime/sigqueue.go", "\tGosched()", "\tmcall(gosched_m)").Times(2),
@@ -29,21 +57,48 @@ var edits = []stdlib.Edit{
 		"if SeededInside() { semacquire1(addr, false, semaBlockProfile, 0, waitReasonIOWait); return }"),
 
 	// Locks.
-	after("sync/mutex.go", "func (m *Mutex) Lock() {", "seededLock()"), // RWMutex.Lock calls it, too
-	after("sync/once.go", "func (o *Once) doSlow(f func()) {", "defer seededOnce()()"),
-	after("sync/rwmutex.go", "func (rw *RWMutex) RLock() {", "seededLock()"),
+	after("sync/mutex.go", "func (m *Mutex) Lock() {", "m.seededLock()"), // RWMutex.Lock calls it, too
+	after("sync/once.go", "func (o *Once) doSlow(f func()) {", "defer o.seededBegin().End()"),
+	after("sync/once.go", "\tm    Mutex", "; shared bool"),
+	after("sync/oncefunc.go", "\tf: f,", "once: Once{shared: seededShares()},").Times(3),
+	change("sync/mutex.go", "m.mu.TryLock()", "seededLocked(m.mu.TryLock())"),
+	after("sync/mutex.go", "\tm.mu.Unlock()", "; seededUnlock()"),
+	after("sync/rwmutex.go", "if rw.readerCount.CompareAndSwap(c, c+1) {", "seededLocked(true)"),
+	after("sync/rwmutex.go", "\t\trw.rUnlockSlow(r)\n\t}", "; seededUnlock()"),
+	after("sync/rwmutex.go", "func (rw *RWMutex) RLock() {", "rw.w.seededLock()"),
 	after("runtime/sema.go", "func internal_sync_nanotime() int64 {", "if gp := getg(); gp.inRun() { return gp.bubble.now }"),
-	change("runtime/synctest.go", "gp.waitreason.isIdleInSynctest()", "seededIdle(gp)").Times(2),
+
+	// Channels, contexts and atomic variables: who holds a semaphore, and who polls.
+	after(chans, "\telemsize uint16", "; shared, semaphore bool"),
+	before(chans, "\t\tif sgp.isSelect {", "if seededSkips(sgp) { continue };"),
+	after(chans, "func chansend1(c *hchan, elem unsafe.Pointer) {", "seededSlot(c, 1)"),
+	after(chans, "func chanrecv1(c *hchan, elem unsafe.Pointer) {", "seededSlot(c, -1)"),
+	after(chans, "\tchansend(c, elem, true, sys.GetCallerPC())", "; seededSlotDone(c)"),
+	after(chans, "\tchanrecv(c, elem, true)", "; seededSlotDone(c)"),
+	after(chans, "func send(c *hchan, sg *sudog, ep unsafe.Pointer, unlockf func(), skip int) {", "seededAdopt(c, sg.g)"),
+	change(chans, "chansend(c, elem, false, sys.GetCallerPC())", "seededTried(c, 1, chansend(c, elem, false, sys.GetCallerPC()))"),
+	change(chans, "return chanrecv(c, elem, false)", "ok, received := chanrecv(c, elem, false); return seededTried(c, -1, ok), received"),
+	before("runtime/select.go", "\tgopark(selparkcommit,", "gp.seeded.selects = true;"),
+	before("runtime/select.go", "\treturn casi, recvOK", "seededSelected(scases, casi, nsends);"),
+	importRuntime(contexts, "context"),
+	after(contexts, "func (c *cancelCtx) Err() error {", "runtime.SeededPoll()"),
+	after(contexts, "type afterFuncCtx struct {", "group *runtime.SeededGroup"),
+	after(contexts, "a := &afterFuncCtx{", "group: runtime.SeededOwner(),"),
+	change(contexts, "go a.f()", "runtime.SeededIn(a.group, func() { go a.f() })"),
+	change("sync/atomic/type.go", "{ return Load", "{ seededLoad(); return Load").Times(6),
 
 	// Timers and the clock.
 	after(timers, "\trand    uint32", "; group *SeededGroup"),
-	after(timers, "\tt := new(timeTimer)", "; if gp := getg(); gp.inRun() { t.group, t.rand = gp.seeded.group, seededTie() }"),
+	after(timers, "\tt := new(timeTimer)", "; if gp := getg(); gp.inRun() { t.group, t.rand = gp.owner(), seededTie() }"),
 	change(timers, "t.rand = cheaprand()", "if t.group == nil { t.rand = seededTie() }"), // for Sleep
 	change(timers, "tw.timer.rand < other.timer.rand", "tw.rank() < other.rank()"),
 	after(timers, "\t\tgp.bubble = bubble", "; seededFire(gp, t)"),
 	after(timers, "\t\tgp.bubble = nil", "; gp.seeded.member = false"),
 	change(timers, "if gp.preemptStop {", "if gp.preemptStop && !gp.seeded.member {"),
-	after(timers, "func time_runtimeNow() (sec int64, nsec int32, mono int64) {", "if getg().initializes() { return seededEpoch, 0, 0 }"),
+	after(timers, "func time_runtimeNow() (sec int64, nsec int32, mono int64) {", "if getg().seeded.member { return seededNow() }"),
+	change(timers, "gp.sleepWhen = when", "gp.sleepWhen = seededDeadline(when)"),
+	change(timers, "t.modify(when, period, f, arg, 0)", "t.modify(seededDeadline(when), period, f, arg, 0)"),
+	change(timers, "return t.reset(when, period)", "seededAdoptTimer(&t.timer); return t.reset(seededDeadline(when), period)"),
 
 	// Random numbers.
 	change("runtime/select.go", "cheaprandn(uint32(norder + 1))", "seededSelect() % uint32(norder+1)"),
@@ -56,8 +111,8 @@ var edits = []stdlib.Edit{
 	after("crypto/internal/sysrand/rand.go", "\t\"os\"", `; "runtime"`),
 	after("crypto/internal/sysrand/rand.go", "func Read(b []byte) {", "if runtime.SeededRead(b) { return }"),
 
-	// What a program sees before the run, and of the machine.
-	after("testing/testing.go", "func tRunner(t *T, fn func(t *T)) {", "runtime.SeededTest()"),
+	// What a program sees of the machine.
+	after("os/executable.go", "func Executable() (string, error) {", `if path := Getenv("`+ExecutableVariable+`"); path != "" { return path, nil }`),
 	after("runtime/debug.go", "func NumCPU() int {", "return 4"),
 
 	// Hashes.
@@ -71,19 +126,49 @@ var edits = []stdlib.Edit{
 	after("runtime/mheap.go", "case _KindSpecialBubble", ", _KindSpecialIdentity"),
 
 	// What else shows the garbage collector to a program.
-	after("sync/pool.go", "\tnoCopy noCopy", "; seeded [2]poolChain"),
+	after("sync/pool.go", "\tnoCopy noCopy", "; seeded [3]poolChain"),
 	after("sync/pool.go", "func (p *Pool) Put(x any) {", "if runtime.SeededInside() { p.seededPut(x); return }"),
 	after("sync/pool.go", "func (p *Pool) Get() any {", "if runtime.SeededInside() { return p.seededGet() }"),
 	after("runtime/mfinal.go", "func SetFinalizer(obj any, finalizer any) {", "if finalizer != nil && SeededInside() { return }"),
 	after("runtime/mcleanup.go", "cleanup func(S), arg S) Cleanup {", "if SeededInside() { return Cleanup{} }"),
 	before("runtime/mheap.go", "\treturn unsafe.Pointer(getOrAddWeakHandle(p))", "seededKeep(p);"),
 
-	// Output and real sockets.
-	after("os/file.go", "func (f *File) Write(b []byte) (n int, err error) {",
-		`if f != nil && f.file != nil && (f.name == "/dev/stdout" || f.name == "/dev/stderr") && runtime.SeededPrint(b) { return len(b), nil }`),
+	// What a group does as a process.
+	after("os/proc.go", "func Exit(code int) {", "if s := runtime.SeededSystemOfCaller(); s != nil { s.Exit(code) }"),
+	before("runtime/panic.go", "\tpreprintpanics(&p)", "seededPanic();"),
+	change("runtime/traceback.go", "bubble.id)", "seededShownID(gp))"),
+	after("os/file.go", "func (f *File) Write(b []byte) (n int, err error) {", "if f.seededWrite(b) { return len(b), nil }"),
+	after("os/file.go", "func (f *File) WriteAt(b []byte, off int64) (n int, err error) {", "if f.seededDiscards() { return len(b), nil }"),
+	after("os/file.go", "func (f *File) ReadFrom(r io.Reader) (n int64, err error) {", "if f.seededDiscards() { return genericReadFrom(f, r) }"),
+	after("os/file_posix.go", "func (f *File) Truncate(size int64) error {", "if f.seededDiscards() { return nil }"),
+	after("os/file.go", "func OpenFile(name string, flag int, perm FileMode) (*File, error) {",
+		"if flag&(O_WRONLY|O_RDWR|O_CREATE|O_TRUNC) != 0 && seededDiscards(name) { return nil, ErrPermission }"),
+	after("os/root_openat.go", "func (r *root) incref() error {", "if seededDiscards(r.name) { return ErrPermission }"),
+	after("os/file_posix.go", "func (f *File) chmod(mode FileMode) error {", "if f.seededDiscards() { return nil }"),
+	after("os/file_posix.go", "func chmod(name string, mode FileMode) error {", discardName),
+	after("os/file_unix.go", "ink(oldname, newname string) error {", "if seededDiscards(newname) { return nil }").Times(2),
+	after("os/file.go", "func Mkdir(name string, perm FileMode) error {", discardName),
+	after("os/file.go", "func Rename(oldpath, newpath string) error {", "if seededDiscards(oldpath) || seededDiscards(newpath) { return nil }"),
+	after("os/path.go", "func RemoveAll(path string) error {", "if seededDiscards(path) { return nil }"),
+	after("os/file_unix.go", "func Remove(name string) error {", discardName),
+	after("os/file_unix.go", "func Truncate(name string, size int64) error {", discardName),
+	after("os/file_windows.go", "func Remove(name string) error {", discardName),
 	after("runtime/print.go", "\t\"unsafe\"", `; "internal/runtime/sys"`),
 	after("runtime/print.go", "func printlock() {", "if gp := getg(); gp.inRun() { seededBuiltin.begin(sys.GetCallerPC()) }"),
 	after("runtime/print.go", "\t\tunlock(&debuglock)", "; if getg().seeded.prints { seededBuiltin.end() }"),
+
+	// Real sockets, pipes and subprocesses.
+	after(proc, "func reentersyscall(pc, sp, bp uintptr) {", "seededEnterCall()"),
+	after(proc, "\t\tgp.throwsplit = false", "; seededExitCall(gp)"),
+	after(proc, "syscalltick++\n\tgp.throwsplit = false", "; seededExitCall(gp)"),
+	before("runtime/netpoll.go", "\t\tgopark(netpollblockcommit,", "seededAwaitIO(pd);"),
+	before("runtime/netpoll.go", "\told := gpp.Swap(pdNil)", "getg().seeded.idleAt = 0;"),
+	change("os/exec.go", "return startProcess(name, argv, attr)", "return seededStarted(startProcess(name, argv, attr))"),
+	before("os/exec.go", "\treturn p.wait()", "defer runtime.SeededChildren(-1);"),
+	after("os/exec/exec.go", "func (c *Cmd) Wait() error {", // the subprocess waits for the goroutine that copies its input
+		"if _, direct := c.Stdin.(*os.File); c.Stdin != nil && !direct { runtime.SeededDisturb() }"),
+	after("net/fd_posix.go", "func (fd *netFD) setAddr(laddr, raddr Addr) {",
+		"if s := runtime.SeededSystemOfCaller(); s != nil && !runtime.SeededShares() { s.Own(fd.pfd.Close) }"),
 	after("net/sock_posix.go", "\t\"os\"", `; "runtime"`),
 	before("net/sock_posix.go", "\ts, err := sysSocket(", "runtime.SeededSocket();"),
 }
@@ -108,7 +193,14 @@ var editsOf = map[string][]stdlib.Edit{
 	},
 }
 
+func importRuntime(file, pkg string) stdlib.Edit {
+	return after(file, "\npackage "+pkg, `; import "runtime"`)
+}
+
 const (
+	notOurBubble = "if bubble == &seededBubble { return }"
+	suspend      = "defer runtime.SeededSuspend().Resume()"
+	discardName  = "if seededDiscards(name) { return nil }"
 	assignParams = "(typ *abi.MapType, m *Map, key unsafe.Pointer) unsafe.Pointer {"
 	hashWord     = "hashKey(typ, abi.NoEscape(unsafe.Pointer(&key)),"
 	// fixedKeys also selects Go's portable hash function, which does not depend on the processor.

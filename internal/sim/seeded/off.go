@@ -2,14 +2,22 @@
 
 package seeded
 
+import "time"
+
 // Built reports whether this program has the overlay. on.go explains the other names.
 const Built = false
 
-// Run calls bubble.
-func Run(_ Group, bubble func()) Order {
-	bubble()
+// Suspend does nothing.
+func Suspend() (resume func()) { return func() {} }
+
+// Run calls f.
+func Run(_ Group, f func()) Order {
+	f()
 	return Order{}
 }
+
+// Holder knows no goroutine.
+func Holder() (goroutine uint64, peer string) { return 0, "" }
 
 // Outside calls f.
 func Outside(f func()) { f() }
@@ -21,10 +29,25 @@ func StartStacksAt(uint32) {}
 type Group struct{}
 
 // Peer returns a Group.
-func Peer(uint64, string, func(string)) Group { return Group{} }
+func Peer(uint64, string) Group { return Group{} }
 
 // Coordinator returns a Group.
 func Coordinator(uint64) Group { return Group{} }
+
+// Network returns a Group.
+func Network(uint64) Group { return Group{} }
+
+// Next returns a Group.
+func (Group) Next(System) Group { return Group{} }
+
+// SetSkew does nothing.
+func (Group) SetSkew(time.Duration) {}
+
+// SetFrozen does nothing.
+func (Group) SetFrozen(bool) {}
+
+// End does nothing.
+func (Group) End() {}
 
 // Do calls f.
 func (Group) Do(f func()) { f() }

@@ -5,6 +5,7 @@ package seeded
 import (
 	"hash/fnv"
 	"runtime"
+	"testing/synctest"
 	"time"
 	_ "unsafe" // for go:linkname
 )
@@ -12,13 +13,21 @@ import (
 // Built reports whether this program has the overlay.
 const Built = true
 
-// Run calls bubble in a group. That function must run one bubble.
-func Run(g Group, bubble func()) (o Order) {
-	runtime.SeededBegin()
-	defer func() { o.Turns, o.Sum, o.Disturbed = runtime.SeededEnd() }()
-	g.Do(bubble)
+// Suspend stops the rest of the program, and moves the caller into real time, until it calls resume. The
+// goroutines that it starts meanwhile stay in real time.
+func Suspend() (resume func()) {
+	synctest.Wait() // so that goroutines of init do not contend with those in real time
+	return runtime.SeededSuspend().Resume
+}
+
+// Run continues a suspended program, while it calls f in a group and in virtual time.
+func Run(g Group, f func()) (o Order) {
+	o.Turns, o.Sum, o.Disturbed = runtime.SeededRun(g.state, f)
 	return o
 }
+
+// Holder returns the ID of the goroutine that has the turn, and its peer. Any goroutine may call it.
+func Holder() (goroutine uint64, peer string) { return runtime.SeededHolder() }
 
 // Outside calls f while the run stands still. Use it for the locks and channels that goroutines outside of
 // the run share. f must not start, wake or wait for goroutines of the run.
@@ -37,20 +46,36 @@ const period = 100 * time.Millisecond
 // Group stands for a process. Its random numbers do not depend on what other groups draw.
 type Group struct{ state *runtime.SeededGroup }
 
-// Peer returns the group for all lives of a peer. The seed shuffles its goroutines. output gets what they
-// print, and may be nil.
-func Peer(seed uint64, name string, output func(text string)) Group {
+// Peer returns the group of a peer. The seed shuffles its goroutines.
+func Peer(seed uint64, name string) Group {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(name))
 	const spread = 0x9e3779b97f4a7c15 // so that similar seeds and similar names do not cancel out
-	return Group{&runtime.SeededGroup{Name: name, Print: output, Seed: h.Sum64() + seed*spread, Period: int64(period)}}
+	return Group{&runtime.SeededGroup{Name: name, Seed: h.Sum64() + seed*spread, Period: int64(period)}}
 }
 
 // Coordinator returns a group whose goroutines run before those of peers, in the order in which they
 // became runnable. So peers cannot tell whether chaos or a block "faults" injects a fault.
 func Coordinator(seed uint64) Group {
-	return Group{&runtime.SeededGroup{Seed: seed, Period: 1, Coordinates: true}}
+	return Group{&runtime.SeededGroup{Seed: seed, Period: 1, Coordinates: true, Exact: true}}
 }
+
+// Network returns a group for the timers of the network, which must outlive the peer that has set them.
+func Network(seed uint64) Group {
+	return Group{&runtime.SeededGroup{Seed: seed, Period: int64(period), Exact: true}}
+}
+
+// Next returns the group for the next life of a peer, which continues its random numbers.
+func (g Group) Next(s System) Group { return Group{g.state.Next(s)} }
+
+// SetSkew sets how far time.Now is ahead. Timers and the monotonic clock do not change.
+func (g Group) SetSkew(ahead time.Duration) { g.state.SetSkew(int64(ahead)) }
+
+// SetFrozen stops the group's goroutines, or continues them.
+func (g Group) SetFrozen(frozen bool) { g.state.SetFrozen(frozen) }
+
+// End stops the group's goroutines forever. One that holds a lock first runs until it has released it.
+func (g Group) End() { g.state.End() }
 
 // Do calls f with the random numbers of the group. The goroutines that f starts belong to the group, and
 // so do theirs. What a peer does in the coordinator's group does not change its later random numbers.

@@ -1,12 +1,14 @@
 package seeded
 
 import (
+	"fmt"
 	"go/version"
 	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -14,6 +16,12 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild"
 	"peerlab.example/peerlab/internal/testkit/need"
 )
+
+// checks has the checks in testdata/probe/checks.go, and whether they disturb a run.
+var checks = map[string]bool{
+	"program": false, "clock": false, "polling": false, "freeze": false, "end": false, "shared": false, "dead": false,
+	"subprocesses": true, "sockets": true,
+}
 
 // TestProbe runs a program that uses each known source of nondeterminism.
 func TestProbe(t *testing.T) {
@@ -56,6 +64,20 @@ func TestProbe(t *testing.T) {
 		if got := run("", "1", cause)[last]; !strings.Contains(got, "Disturbed:true") {
 			t.Errorf("a real %s was not noticed: %s", cause, got)
 		}
+	}
+	env := DateEnv(time.Date(2027, time.January, 31, 0, 0, 0, 0, time.UTC)) + " " + ExecutableVariable + "=original"
+	for check, disturbed := range checks {
+		t.Run(check, func(t *testing.T) {
+			if disturbed {
+				need.Unix(t, "programs")
+			}
+			cmd := exec.CommandContext(t.Context(), probe, check)
+			cmd.Dir, cmd.Env = t.TempDir(), append(cmd.Environ(), strings.Fields(env+" GOMAXPROCS=1")...)
+			got, err := cmd.CombinedOutput()
+			if want := fmt.Sprintln("disturbed:", disturbed); err != nil || string(got) != want {
+				t.Errorf("got %v, want %s%s", err, want, got)
+			}
+		})
 	}
 }
 

@@ -107,7 +107,7 @@ func (p *probe) Commands() []app.Spec {
 		command("vote", func() any { return votes.Won(7, 8, 9) }),
 		command("pid", func() any { return os.Getpid() }),
 		command("lock", func() any { p.mu.Lock(); return nil }),
-		command("deadlock", func() any { go deadlock(); return nil }),
+		command("fatal", func() any { log.Fatal("on purpose"); return nil }),
 		command("panic", func() any { go panic("on purpose"); return nil }),
 	}
 }
@@ -147,10 +147,4 @@ func race() any {
 func socket() any {
 	c, err := net.ListenPacket("udp", "127.0.0.1:0")
 	return err == nil && c.Close() == nil
-}
-
-func deadlock() {
-	var mu sync.Mutex
-	mu.Lock()
-	mu.Lock()
 }

@@ -15,9 +15,6 @@ var (
 	Seconds float64 // the virtual time of the run
 )
 
-// seededEpoch is when the time of a bubble begins, in seconds since 1970.
-const seededEpoch = 946684800
-
 // seededShow sets Peer and Seconds for a goroutine that has the turn.
 func seededShow(gp *g) {
 	if !gp.inRun() {
@@ -25,19 +22,30 @@ func seededShow(gp *g) {
 	}
 	// The scheduler allows no write barrier. The group keeps its name alive.
 	*(*[2]uintptr)(unsafe.Pointer(&Peer)) = *(*[2]uintptr)(unsafe.Pointer(&gp.seeded.group.Name))
-	Seconds = float64(gp.bubble.now-seededEpoch*1e9) / 1e9
+	Seconds = float64(gp.bubble.now-max(seededRun.start, seededEpoch)) / 1e9
 }
 
 // SeededPrint gives output to the group of the caller. It returns false if the group takes none.
 //
 //go:noinline
 func SeededPrint(b []byte) bool {
-	gp := getg()
-	if !gp.inRun() || gp.seeded.group.Print == nil {
-		return false
+	system := SeededSystemOfCaller()
+	if system != nil {
+		system.Print(string(b))
 	}
-	gp.seeded.group.Print(string(b))
-	return true
+	return system != nil
+}
+
+// SeededHolder returns the goroutine that has the turn, and the name of its group.
+//
+//go:noinline
+func SeededHolder() (goid uint64, name string) {
+	if gp := seededRun.holder.ptr(); gp != nil {
+		if group := gp.seeded.group; group != nil {
+			return gp.goid, group.Name
+		}
+	}
+	return 0, ""
 }
 
 // seededBuiltin diverts the built-in print and println to SeededPrint. Its functions are variables,
@@ -50,7 +58,7 @@ var seededBuiltin struct {
 
 func seededBeginPrint(caller uintptr) {
 	gp := getg()
-	if gp != gp.m.curg || gp.m.printlock > 0 || gp.writebuf != nil || gp.seeded.group.Print == nil {
+	if gp != gp.m.curg || gp.m.printlock > 0 || gp.writebuf != nil || gp.seeded.group.system == nil {
 		return
 	}
 	name := funcname(findfunc(caller))

@@ -73,7 +73,7 @@ func seededIdentity(p unsafe.Pointer, insert bool) (id uint64) {
 		lock(&mheap_.speciallock)
 		s := (*specialBubble)(mheap_.specialBubbleAlloc.alloc())
 		unlock(&mheap_.speciallock)
-		if gp := getg(); gp.inRun() || gp.initializes() {
+		if gp := getg(); gp.inRun() {
 			id = gp.draw(seededIdentities)
 		} else {
 			id = uint64(uintptr(p))
@@ -96,7 +96,7 @@ type seededLink struct {
 }
 
 func seededKeep(p unsafe.Pointer) {
-	if gp := getg(); gp.inRun() || gp.initializes() {
+	if getg().inRun() {
 		seededKept = &seededLink{p, seededKept}
 	}
 }

@@ -21,56 +21,26 @@ const (
 	seededStreams
 )
 
-// SeededGroup has the random numbers of what would be one process. Goroutines and timers inherit their group.
-type SeededGroup struct {
-	Name string
-	// Print gets what the group writes to standard output and standard error. It may be nil.
-	Print func(text string)
-	Seed  uint64
-	// Period is after how many nanoseconds the streams begin anew, from Seed and the time.
-	Period int64
-	// Coordinates is set if the group is not under test. Its goroutines run before all others, first
-	// in, first out. Their selects, timers and maps do not depend on the seed or on each other, so
-	// one more goroutine does not reorder the rest.
-	Coordinates bool
-
-	origins [64]struct { // see seededG.origin
-		period  int64
-		streams [seededStreams]uint64
-	}
-}
-
 // SeededState is the part of a goroutine that is reset whenever it is woken.
 type SeededState struct {
 	streams [seededWakes]uint64
-	hidden  bool // see SeededHide
+	hidden  bool // see SeededOnce
 }
-
-// SeededHide keeps the caller from yielding at locks, until it blocks or calls SeededRestore.
-//
-//go:noinline
-func SeededHide() SeededState {
-	r := &getg().seeded
-	saved := r.SeededState
-	r.hidden = true
-	return saved
-}
-
-// SeededRestore undoes what the caller has drawn from its own streams since SeededHide.
-//
-//go:noinline
-func SeededRestore(saved SeededState) { getg().seeded.SeededState = saved }
 
 // SeededIn calls f with the random numbers of a group. The goroutines and timers that f starts belong to
 // that group. The caller's own numbers stay as they are.
 func SeededIn(group *SeededGroup, f func()) {
 	gp := getg()
+	if group == nil || !gp.seeded.member {
+		f()
+		return
+	}
 	r, saved := &gp.seeded, gp.seeded
 	defer func() {
 		*r = saved
 		seededShow(gp)
 	}()
-	r.group, r.origin, r.coordinates = group, 0, r.coordinates || group.Coordinates
+	r.group, r.origin, r.shares, r.coordinates = group, 0, false, r.coordinates || group.Coordinates
 	seededShow(gp)
 	f()
 }
@@ -86,25 +56,11 @@ func seededOrigin(pc uintptr) uint8 {
 	return uint8(seededMix(hash) % uint64(len(SeededGroup{}.origins)))
 }
 
-// seededAtInit has the streams of the goroutines that initialize the program.
-var seededAtInit [seededStreams]uint64
-
-// initializes reports whether gp runs init, main or a test before the run. What these draw, or read
-// from the clock, lasts into the run.
-//
-//go:nosplit
-func (gp *g) initializes() bool { return !seededRun.begun && (gp.goid == 1 || gp.seeded.tests) }
-
-// SeededTest is called by the goroutine of a test.
-//
-//go:noinline
-func SeededTest() { getg().seeded.tests = true }
-
 // seedsMap reports whether runtime.rand must act as seededMapRand. The compiler calls it for maps on
 // the stack. The runtime also calls it to start a thread, but holds a lock then.
 //
 //go:nosplit
-func (gp *g) seedsMap() bool { return gp.m.locks == 0 && (gp.inRun() || gp.initializes()) }
+func (gp *g) seedsMap() bool { return gp.m.locks == 0 && gp.inRun() }
 
 // seededNext and seededMix are SplitMix64.
 //
@@ -124,10 +80,7 @@ func seededMix(x uint64) uint64 {
 //go:nosplit
 func (gp *g) draw(stream int) uint64 {
 	group := gp.seeded.group
-	if group == nil {
-		return seededNext(&seededAtInit[stream])
-	}
-	if group.Coordinates && stream == seededMaps {
+	if stream == seededMaps && (group.Coordinates || !seededRun.begun) {
 		return 1
 	}
 	if !gp.seeded.coordinates && uint(stream) < seededWakes {
@@ -146,9 +99,9 @@ func (gp *g) draw(stream int) uint64 {
 
 // seededRenew begins the streams of a goroutine that is new, or was woken.
 func seededRenew(gp *g) {
-	gp.seeded.hidden = false
+	gp.seeded.hidden, gp.seeded.polls = false, seededPolls{}
 	var seed uint64
-	if !gp.seeded.coordinates && gp != gp.bubble.root {
+	if !gp.seeded.coordinates {
 		seed = gp.draw(seededWakes)
 	}
 	for i := range gp.seeded.streams {
@@ -211,7 +164,7 @@ func seededMapRand() uint64 {
 
 //go:linkname seededRand
 func seededRand() uint64 {
-	if gp := getg(); gp.inRun() || gp.initializes() {
+	if gp := getg(); gp.inRun() {
 		return gp.draw(seededProgram)
 	}
 	return rand()
@@ -219,7 +172,7 @@ func seededRand() uint64 {
 
 //go:linkname seededTempRand
 func seededTempRand() uint64 {
-	if gp := getg(); gp.inRun() {
+	if gp := getg(); gp.inRun() && seededRun.begun {
 		return gp.draw(seededTemp)
 	}
 	return uint64(cheaprand())
@@ -228,7 +181,7 @@ func seededTempRand() uint64 {
 // SeededRead fills b for crypto/rand, unless the system must do that.
 func SeededRead(b []byte) bool {
 	gp := getg()
-	if !gp.inRun() && !gp.initializes() {
+	if !gp.inRun() {
 		return false
 	}
 	for i := range b {

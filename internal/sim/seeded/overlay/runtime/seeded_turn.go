@@ -1,10 +1,10 @@
 //go:build peerlab_seeded
 
-// This file is added to Go's package runtime. It lets the goroutines of one synctest bubble take turns.
+// This file is added to Go's package runtime. It lets the goroutines of the program take turns.
 //
 // Go's scheduler sees only the goroutine that has the turn. The others that could run are in a queue of our own.
-// The turn passes only where the program itself blocks, yields, takes a lock, or ends a goroutine. So
-// preemption, garbage collection and system calls can delay a run, but cannot change it.
+// The turn passes only where the program itself blocks, yields, polls, takes a lock, or ends a goroutine.
+// So preemption, garbage collection and system calls can delay a run, but cannot change it.
 
 package runtime
 
@@ -13,7 +13,7 @@ type seededG struct {
 	member  bool // of the run
 	outside bool // in SeededOutside
 	waits   bool // for the turn, or for something else and then the turn
-	tests   bool // it runs a test
+	settles bool // in synctest.Wait
 	prints  bool // in the built-in print or println
 
 	coordinates bool // it acts for a group with Coordinates
@@ -21,46 +21,41 @@ type seededG struct {
 	origin uint8
 	group  *SeededGroup
 	SeededState
+	polls seededPolls
+
+	// See mayRun and seeded_shared.go.
+	locks       int32      // the mutexes that it holds or waits for
+	mutexes     [4]uintptr // the first of them
+	service     bool       // see startsServices
+	slots       int32      // its sends to shared semaphores, less its receives
+	semaphore   *hchan     // the first of them
+	selects     bool       // in a select
+	contends    bool       // it waits for a mutex
+	interrupted bool       // it has given up the turn without asking for that
+	shares      bool       // in a Once of all groups
+
+	// See seeded_real.go.
+	call   uint64
+	idleAt int64
 }
 
 // seededRun is the only run of this process.
 var seededRun struct {
-	lock  mutex
-	begun bool
-	taken bool // a goroutine has the turn
-	ready int  // the length of seededQueue
+	lock   mutex
+	begun  bool     // SeededRun has been called
+	start  int64    // the time of that
+	holder guintptr // has had the latest turn
+	ready  int      // the length of seededQueue
 
 	queued uint64 // counts the turns of the coordinator, to keep their order
 	timers uint32 // the same for its timers
 
-	turns, sum uint64 // see SeededEnd
-	disturbed  bool   // see SeededEnd
+	turns, sum uint64 // see SeededRun
+	disturbed  bool   // see SeededRun
 }
 
 // seededYieldOneIn is how rarely a goroutine yields before a lock. That exposes atomicity violations.
 const seededYieldOneIn = 16
-
-// SeededBegin makes the caller's next bubble deterministic. That bubble must run inside SeededIn.
-func SeededBegin() {
-	seededBuiltin.begin, seededBuiltin.end = seededBeginPrint, seededEndPrint
-	seededRun.begun, seededRun.taken, getg().seeded.member = true, true, true
-}
-
-// SeededEnd follows the bubble. It returns the number of turns, a checksum of their order, and whether
-// the run has opened a socket, or something outside of it has woken one of its goroutines.
-func SeededEnd() (turns, sum uint64, disturbed bool) {
-	getg().seeded.member = false
-	return seededRun.turns, seededRun.sum, seededRun.disturbed
-}
-
-// SeededSocket is called before a socket is opened.
-//
-//go:noinline
-func SeededSocket() {
-	if getg().inRun() {
-		seededRun.disturbed = true
-	}
-}
 
 // SeededOutside calls f as if it were a system call: it keeps the turn, and draws no numbers from the seed.
 // f must not start, wake or wait for goroutines of the run.
@@ -76,10 +71,18 @@ func SeededOutside(f func()) {
 //go:noinline
 func SeededInside() bool { return getg().inRun() }
 
-// SeededCoordinates reports whether the caller is in a group with Coordinates.
+// SeededRole returns 0 for a peer, 1 for the coordinator, and 2 for init, main and what they have started.
 //
 //go:noinline
-func SeededCoordinates() bool { return getg().seeded.group.Coordinates }
+func SeededRole() int {
+	switch group := getg().seeded.group; {
+	case group.Coordinates:
+		return 1
+	case group == &seededShared:
+		return 2
+	}
+	return 0
+}
 
 // inRun is false, too, while a goroutine helps the garbage collector, which takes it out of its bubble.
 //
@@ -89,24 +92,45 @@ func (gp *g) inRun() bool { return gp.seeded.member && gp.bubble != nil && !gp.s
 // SeededLock is called before a mutex is locked.
 //
 //go:noinline
-func SeededLock() {
+func SeededLock(mutex uintptr) {
 	gp := getg()
-	mayYield := gp.inRun() && !gp.seeded.coordinates && !gp.seeded.hidden && gp == gp.m.curg && gp.m.locks == 0
-	if !mayYield || gp.draw(seededOrder)%seededYieldOneIn != 0 {
+	if !gp.inRun() {
 		return
 	}
-	if seededRun.ready > 0 {
-		mcall(seededYield)
-	} else {
-		seededPriority(gp) // its later numbers must not depend on whether others could run
+	r := &gp.seeded
+	if !r.coordinates && gp == gp.m.curg && gp.m.locks == 0 {
+		seededCheck(gp)
+		seededPoll(seededCheckCost)
+		if seededRun.begun && !r.hidden && gp.draw(seededOrder)%seededYieldOneIn == 0 {
+			seededInterrupt(gp)
+		}
 	}
+	r.addLock(mutex)
+}
+
+func seededInterrupt(gp *g) {
+	if seededRun.ready == 0 {
+		seededPriority(gp) // its later numbers must not depend on whether others could run
+		return
+	}
+	gp.seeded.interrupted = true
+	mcall(seededYield)
+	gp.seeded.interrupted = false
+}
+
+// seededSettle is synctest.Wait. Any number of goroutines may call it.
+func seededSettle() {
+	r := &getg().seeded
+	r.settles = true
+	mcall(seededYield)
+	r.settles = false
 }
 
 // seededPriority returns the place of a goroutine in the queue. The least runs first.
 func seededPriority(gp *g) uint64 {
 	switch {
-	case gp == gp.bubble.root:
-		return 0
+	case gp.seeded.settles:
+		return 1<<64 - 1
 	case gp.seeded.coordinates:
 		seededRun.queued++
 		return seededRun.queued
@@ -119,8 +143,8 @@ func seededBirth(child, parent *g, parked bool) {
 	child.seeded = seededG{}
 	if child.bubble != nil && parent.seeded.member {
 		child.seeded.member, child.seeded.waits = true, !parked
-		child.seeded.group, child.seeded.coordinates = parent.seeded.group, parent.seeded.group.Coordinates
-		child.seeded.origin = seededOrigin(child.gopc)
+		child.seeded.group, child.seeded.coordinates = parent.owner(), parent.owner().Coordinates
+		child.seeded.origin, child.seeded.service = seededOrigin(child.gopc), parent.seeded.startsServices()
 		if parked {
 			seededRenew(child)
 		}
@@ -133,21 +157,17 @@ func seededPark(gp *g) bool {
 		return false
 	}
 	w := gp.waitreason
+	gp.seeded.contends = w.isMutexWait()
 	gp.seeded.waits = w.isIdleInSynctest() || w.isMutexWait() || w == waitReasonSyncWaitGroupWait ||
 		w == waitReasonChanReceive || w == waitReasonChanSend || w == waitReasonSelect || w == waitReasonIOWait
 	return gp.seeded.waits
-}
-
-// seededIdle lets virtual time move while a goroutine waits for a mutex. Its owner may be asleep.
-func seededIdle(gp *g) bool {
-	return gp.waitreason.isIdleInSynctest() || gp.seeded.waits && gp.waitreason.isMutexWait()
 }
 
 // seededReady queues a runnable goroutine, if the run itself has woken it. Others end up in seededWoken.
 func seededReady(gp *g) bool {
 	g0 := getg()
 	byTimer, byMember := g0.seeded.member, g0.m.curg != nil && g0.m.curg.seeded.member
-	if !byTimer && !byMember && gp.waitreason != waitReasonSynctestRun && gp.waitreason != waitReasonSynctestWait {
+	if !byTimer && !byMember {
 		return false
 	}
 	seededRenew(gp)
@@ -161,6 +181,7 @@ func seededWoken(gp *g) {
 		seededRun.disturbed = true
 		mcall(seededYield)
 	}
+	gp.seeded.contends = false
 }
 
 // seededYield queues the running goroutine.
@@ -180,29 +201,40 @@ func seededYield(gp *g) {
 	schedule()
 }
 
-// seededPass queues a goroutine unless it is nil, and ends the current turn if asked to. If nobody has the
-// turn then, it begins the next one.
+// seededPass queues a goroutine unless it is nil. With end, it also begins the next turn.
 func seededPass(ready *g, end bool) {
-	r := &seededRun
+	r, clock := &seededRun, seededBubble.root
 	var next seededEntry
 	lock(&r.lock)
-	if ready != nil {
+	if ready != nil && ready != clock {
 		seededPush(seededEntry{seededPriority(ready), ready.guintptr()})
 	}
-	if end || !r.taken {
-		if r.taken = r.ready > 0; r.taken {
-			next = seededPop()
-		}
+	if end {
+		next = seededChoose()
 	}
 	unlock(&r.lock)
 	gp := next.g.ptr()
 	if gp == nil {
 		return
 	}
-	if gp != gp.bubble.root { // it only moves the clock
+	if gp != clock {
 		r.turns, r.sum = r.turns+1, seededMix(r.sum^next.priority)+uint64(gp.bubble.now)+uint64(gp.seeded.origin)
+		r.holder = next.g
 		seededShow(gp)
 	}
 	gp.seeded.waits = false
 	runqput(getg().m.p.ptr(), gp, false)
+}
+
+// seededChoose takes the next goroutine from the queue. If none may run, it returns seededClockLoop.
+func seededChoose() seededEntry {
+	for seededRun.ready > 0 && !(seededQueue[0].g.ptr().seeded.settles && seededTimerDue()) {
+		next := seededPop()
+		gp := next.g.ptr()
+		if gp.mayRun() {
+			return next
+		}
+		gp.seeded.group.stopped.pushBack(gp)
+	}
+	return seededEntry{g: seededBubble.root.guintptr()}
 }

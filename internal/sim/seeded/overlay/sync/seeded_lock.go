@@ -1,16 +1,20 @@
 //go:build peerlab_seeded
 
-// This file is added to Go's package sync.
+// This file is added to Go's package sync. See runtime/seeded_shared.go.
 
 package sync
 
-import "runtime"
+import (
+	"runtime"
+	"unsafe"
+)
 
-func seededLock() { runtime.SeededLock() }
+func (m *Mutex) seededLock() { runtime.SeededLock(uintptr(unsafe.Pointer(m))) }
 
-// seededOnce hides the work of a Once from the run, until end is called. So it does not matter which
-// goroutine is the first to fill a cache that the peers and the coordinator share.
-func seededOnce() (end func()) {
-	saved := runtime.SeededHide()
-	return func() { runtime.SeededRestore(saved) }
+func seededLocked(ok bool) bool { return runtime.SeededLocked(ok) }
+func seededUnlock()             { runtime.SeededUnlock() }
+func seededShares() bool        { return runtime.SeededShares() }
+
+func (o *Once) seededBegin() runtime.SeededOnceState {
+	return runtime.SeededOnce(unsafe.Pointer(o), o.shared)
 }

@@ -10,13 +10,8 @@ import (
 	"runtime"
 )
 
-// seededStack keeps the coordinator from changing what peers find in a pool.
-func (p *Pool) seededStack() *poolChain {
-	if runtime.SeededCoordinates() {
-		return &p.seeded[1]
-	}
-	return &p.seeded[0]
-}
+// seededStack keeps main and the coordinator from changing what peers find in a pool.
+func (p *Pool) seededStack() *poolChain { return &p.seeded[runtime.SeededRole()] }
 
 func (p *Pool) seededPut(x any) {
 	if x == nil {
@@ -26,13 +21,17 @@ func (p *Pool) seededPut(x any) {
 		race.ReleaseMerge(poolRaceAddr(x))
 	}
 	race.Disable()
+	runtime_procPin() // so that its atomic loads keep the turn
 	p.seededStack().pushHead(x)
+	runtime_procUnpin()
 	race.Enable()
 }
 
 func (p *Pool) seededGet() any {
 	race.Disable()
+	runtime_procPin()
 	x, _ := p.seededStack().popHead()
+	runtime_procUnpin()
 	race.Enable()
 	if x == nil && p.New != nil {
 		return p.New()

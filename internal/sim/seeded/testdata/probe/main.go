@@ -15,7 +15,6 @@ import (
 	"runtime"
 	"strconv"
 	"sync"
-	"testing"
 	"testing/synctest"
 	"time"
 	"weak"
@@ -117,6 +116,12 @@ var probes = []struct {
 			see(i)
 		}
 	}},
+	{"polls", func(i int, see func(int)) {
+		for start := time.Now(); i < 3 && time.Since(start) < 100*time.Microsecond; {
+		}
+		see(i + time.Now().Nanosecond())
+	}},
+	{"init", func(i int, see func(int)) { jobs <- func() { see(i + rand.Int() + int(ticks.Load())) } }},
 	{"files", func(i int, see func(int)) { _, _ = os.ReadDir("."); see(i) }},
 	{"threads", func(i int, see func(int)) {
 		if i == 0 {
@@ -156,6 +161,11 @@ func visit[K comparable](m map[K]int, see func(int)) {
 
 func main() {
 	seed, _ := strconv.ParseUint(os.Args[1], 10, 64)
+	defer seeded.Suspend()()
+	if check := checks[os.Args[1]]; check != nil {
+		fmt.Println("disturbed:", seeded.Run(seeded.Coordinator(1), check).Disturbed)
+		return
+	}
 	go func() { // disturbs the heap and the scheduler
 		for range time.Tick(time.Millisecond) {
 			pool.Put(new(len(fmt.Sprint(make([]int, rand.N(100))))))
@@ -167,37 +177,35 @@ func main() {
 	}()
 	var mu sync.Mutex
 	var garbage []*int
-	var printed string
+	p := newProcess(seed)
 	sums := make([]int, len(probes))
-	order := seeded.Run(seeded.Peer(seed, "probe", func(text string) { printed += text }), func() {
-		synctest.Test(new(testing.T), func(*testing.T) {
-			var all sync.WaitGroup
-			fmt.Print("fmt ")
-			log.New(os.Stderr, "", 0).Print("log")
-			println("println", 1)
-			if len(os.Args) > 2 {
-				disturb[os.Args[2]]()
+	order := seeded.Run(p.Group, func() {
+		var all sync.WaitGroup
+		fmt.Print("fmt ")
+		log.New(os.Stderr, "", 0).Print("log")
+		println("println", 1)
+		if len(os.Args) > 2 {
+			disturb[os.Args[2]]()
+		}
+		for p, probe := range probes {
+			for i := range 30 {
+				all.Go(func() {
+					for range 10 {
+						probe.run(i, func(n int) {
+							mu.Lock()
+							defer mu.Unlock()
+							sums[p], garbage = sums[p]*1000003+n, make([]*int, 100)
+						})
+					}
+				})
 			}
-			for p, probe := range probes {
-				for i := range 30 {
-					all.Go(func() {
-						for range 10 {
-							probe.run(i, func(n int) {
-								mu.Lock()
-								defer mu.Unlock()
-								sums[p], garbage = sums[p]*1000003+n, make([]*int, 100)
-							})
-						}
-					})
-				}
-			}
-			all.Wait()
-			synctest.Wait()
-		})
+		}
+		all.Wait()
+		synctest.Wait()
 	})
 	runtime.KeepAlive(garbage)
 	for p, probe := range probes {
 		fmt.Printf("%s %x\n", probe.name, uint64(sums[p]))
 	}
-	fmt.Printf("%+v %q\n", order, printed)
+	fmt.Printf("%+v %q\n", order, p.printed)
 }

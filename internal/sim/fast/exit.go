@@ -1,0 +1,151 @@
+package fast
+
+import (
+	"fmt"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing/synctest"
+	"time"
+
+	"peerlab.example/peerlab/internal/peer"
+	"peerlab.example/peerlab/internal/sim/seeded"
+)
+
+// Nothing that a peer does after its kill may be seen. Otherwise a buffer that Close flushes would hide
+// a lost write. But peers share this process, so a killed one must still release its memory, and what it
+// holds in package variables. So a kill cuts off its network and output, saves its files, lets it stop, ends
+// its remaining goroutines, and restores the files.
+
+// A killed peer counts as down after at most killTakes. Its restart waits up to stopTimeout for it to stop.
+const killTakes, stopTimeout = time.Millisecond, 10 * time.Second
+
+const statusKilled = "signal: killed"
+
+// kill ends the process at once, with a status. The caller is in the coordinator's group.
+func (p *process) kill(status string) {
+	if p.dead.Swap(true) {
+		return
+	}
+	p.status = status
+	p.files, p.filesErr = p.saveFiles()
+	if status == statusKilled && !p.terminated.Load() && p.files.hasData() {
+		p.sim.limits.killedWithFiles.Store(true)
+	}
+	if p.unplugged.Load() {
+		p.sim.network.KillSilently(p.at.Host)
+	} else {
+		p.sim.network.Kill(p.at.Host)
+	}
+	p.releaseOwned()
+	p.group.SetFrozen(false)
+	p.stop(nil)
+	close(p.killed)
+}
+
+// reap waits for the end of the process, and cleans up after it.
+func (p *process) reap() {
+	defer close(p.reaped)
+	select {
+	case <-p.stopped:
+	case <-p.killed:
+	}
+	if !p.dead.Swap(true) {
+		p.status = p.ownStatus
+		p.releaseOwned()
+		p.endGoroutines()
+		close(p.done)
+		return
+	}
+	<-p.killed
+	p.awaitStop(killTakes)
+	close(p.done)
+	p.awaitStop(stopTimeout)
+	p.endGoroutines()
+	if p.filesErr == nil {
+		p.filesErr = p.restoreFiles(p.files)
+	}
+	p.files = nil
+}
+
+func (p *process) awaitStop(timeout time.Duration) {
+	select {
+	case <-p.stopped:
+	case <-time.After(timeout):
+	}
+}
+
+func (p *process) endGoroutines() {
+	if seeded.Built {
+		synctest.Wait() // most are about to return, which frees their memory
+	}
+	p.ended.Store(true)
+	p.group.End()
+}
+
+// explainHang logs where a peer waits that is killed because it ignores crew.Terminate.
+func (p *process) explainHang() {
+	if lines := p.sim.stacks.waitLines(); len(lines) > 0 {
+		_, _ = fmt.Fprintf(p.place, "%s does not exit:\n%s\n", p.name, strings.Join(lines, "\n"))
+	}
+}
+
+// Exit implements seeded.System.
+func (p *process) Exit(code int) {
+	if !p.started.Load() { // the caller is a goroutine of the coordinator
+		return
+	}
+	status := ""
+	if code != 0 {
+		status = fmt.Sprint("exit status ", code)
+	}
+	p.sim.own.Do(func() { p.kill(status) })
+	runtime.Goexit() // deferred calls release locks
+}
+
+// Dead implements seeded.System.
+func (p *process) Dead() bool { return p.dead.Load() }
+
+// Discards implements seeded.System. While a killed peer stops, it may change the files that will be restored.
+func (p *process) Discards(path string) bool {
+	if !p.Dead() {
+		return false
+	}
+	return p.ended.Load() || !strings.HasPrefix(path, p.at.Folder+string(filepath.Separator))
+}
+
+// Own implements seeded.System.
+func (p *process) Own(release func() error) {
+	p.mu.Lock()
+	p.owned = append(p.owned, release)
+	p.mu.Unlock()
+	if p.Dead() {
+		_ = release()
+	}
+}
+
+// releaseOwned closes the real sockets of the process, and kills its subprocesses.
+func (p *process) releaseOwned() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, release := range p.owned {
+		go func() { _ = release() }() // Close waits for the socket's readers; it fails if the peer has called it
+	}
+	p.owned = nil
+}
+
+// Write is the standard output and standard error of peerlab's own code.
+func (p *process) Write(b []byte) (int, error) {
+	if p.Dead() {
+		return len(b), nil
+	}
+	return p.out.Write(b)
+}
+
+// Save implements peer.Memory.
+func (p *process) Save(r peer.Remembered) error {
+	if !p.Dead() {
+		p.kept.Store(&r)
+	}
+	return nil
+}

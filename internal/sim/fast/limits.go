@@ -1,0 +1,31 @@
+package fast
+
+import (
+	"sync/atomic"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/sim/seeded"
+)
+
+// faultLimits notes the faults of a run that were weaker than in the default simulation.
+type faultLimits struct{ killedWithFiles, skewed, froze atomic.Bool }
+
+// report adds them to the record.
+func (l *faultLimits) report(follow func(record.Change)) {
+	if l.killedWithFiles.Load() {
+		follow(record.Change{Note: "no power loss: killed peers kept their unsynced data"})
+	}
+	if seeded.Built {
+		return
+	}
+	unapplied := func(topic, text string) {
+		const advice = "; that needs the deterministic worker (in go test, add -labseed 1 -labfast)"
+		follow(record.Change{Gap: &record.Gap{Kind: record.Unapplied, Topic: topic, Text: text + advice}})
+	}
+	if l.skewed.Load() {
+		unapplied("clock", "a clock fault changed Peer.Clock, but not time.Now")
+	}
+	if l.froze.Load() {
+		unapplied("freeze", "a freeze stopped a peer's network, but not its timers")
+	}
+}

@@ -1,0 +1,152 @@
+package fast
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"syscall"
+	"testing/synctest"
+	"time"
+
+	"peerlab.example/peerlab/internal/sim/seeded"
+)
+
+// A peer's next life gets copies of its files. So the descriptors, file locks and memory mappings that
+// an earlier life has left open refer to deleted files.
+
+// snapshot is a copy of a directory tree in memory. A directory comes before its entries.
+type snapshot []savedFile
+
+type savedFile struct {
+	fs.FileInfo
+	path   string
+	target string           // of a symbolic link
+	chunks map[int64][]byte // of a regular file, by offset; the rest is zeros
+}
+
+// saveFiles copies the peer's directory, if it has one.
+func (p *place) saveFiles() (snapshot, error) {
+	dir := p.sim.dir(p.name)
+	if _, err := os.Lstat(dir); err == nil && !seeded.Built {
+		p.sim.saving <- struct{}{} // only one goroutine may call Wait
+		defer func() { <-p.sim.saving }()
+		synctest.Wait() // the others must not write meanwhile
+	}
+	return takeSnapshot(dir)
+}
+
+// restoreFiles replaces the peer's files by the result of saveFiles.
+func (p *place) restoreFiles(files snapshot) (err error) {
+	if state := p.disk.Load(); state != nil {
+		_ = p.sim.disks.Set(p.name, "ok") // if this fails, so does restore
+		defer func() { err = errors.Join(err, p.sim.disks.Set(p.name, *state)) }()
+	}
+	return files.restore(p.sim.dir(p.name))
+}
+
+func takeSnapshot(dir string) (s snapshot, err error) {
+	err = filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+		f := savedFile{FileInfo: info, path: path}
+		switch {
+		case err != nil:
+		case info.Mode().IsRegular():
+			f.chunks, err = readChunks(path, info.Size())
+		case info.Mode()&fs.ModeSymlink != 0:
+			f.target, err = os.Readlink(path)
+		}
+		switch {
+		case err == nil:
+			s = append(s, f)
+		case !errors.Is(err, fs.ErrNotExist):
+			return err
+		}
+		return nil
+	})
+	return s, err
+}
+
+func (s snapshot) hasData() bool {
+	return slices.ContainsFunc(s, func(f savedFile) bool { return len(f.chunks) > 0 })
+}
+
+// restore keeps the directories, sockets and pipes of the snapshot, and replaces everything else in dir.
+func (s snapshot) restore(dir string) error {
+	keep := map[string]bool{}
+	for _, f := range s {
+		keep[f.path] = !f.Mode().IsRegular() && f.target == ""
+	}
+	_ = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error {
+		if !keep[path] {
+			_ = os.RemoveAll(path) // Windows cannot remove an open file, so write overwrites it
+		}
+		return nil
+	})
+	for _, f := range s {
+		if err := f.write(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f savedFile) write() error {
+	switch {
+	case f.IsDir():
+		return os.MkdirAll(f.path, f.Mode())
+	case f.target != "":
+		return os.Symlink(f.target, f.path)
+	case !f.Mode().IsRegular():
+		return nil
+	}
+	out, err := os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, f.Mode())
+	if err != nil {
+		return err
+	}
+	for at, chunk := range f.chunks {
+		_, errWrite := out.WriteAt(chunk, at)
+		err = cmp.Or(err, errWrite)
+	}
+	return cmp.Or(err, out.Truncate(f.Size()), out.Close(), os.Chtimes(f.path, time.Time{}, f.ModTime()))
+}
+
+// readChunks skips holes and zeros, because some databases map sparse files of gigabytes.
+func readChunks(path string, size int64) (map[int64][]byte, error) {
+	if size == 0 { // Windows cannot open a lock file that is in use
+		return map[int64][]byte{}, nil
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }()
+	chunks, buf := map[int64][]byte{}, make([]byte, min(size, 64<<10))
+	for at := int64(0); at < size; at = nextData(f, at+int64(len(buf)), size) {
+		n, err := f.ReadAt(buf, at)
+		if err != nil && !errors.Is(err, io.EOF) {
+			return nil, err
+		}
+		if bytes.Count(buf[:n], []byte{0}) < n {
+			chunks[at] = bytes.Clone(buf[:n])
+		}
+	}
+	return chunks, nil
+}
+
+// nextData skips a hole at an offset, if the system can tell.
+func nextData(f *os.File, at, size int64) int64 {
+	const seekData = 3
+	if runtime.GOOS != "linux" || at >= size {
+		return at
+	}
+	next, err := f.Seek(at, seekData)
+	if errors.Is(err, syscall.ENXIO) {
+		return size
+	}
+	return max(at, next)
+}

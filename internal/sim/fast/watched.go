@@ -1,0 +1,44 @@
+package fast
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/sim"
+)
+
+// RunWatched runs a spec in this process and in virtual time, and writes its record to a book. After a
+// standstill, it returns a sim.BrokenError, and the run's goroutines stay blocked. slow gets the
+// explanation of the first other stall.
+func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book *record.Book, slow func(why string)) error {
+	w := newWorker(&sim.Task{Spec: spec, Peers: book.Run().Peers}, apps, func(time.Duration) {})
+	var stalled error
+	w.progress.standstill = func(why string) { stalled = sim.NoProgress(spec.Seed, why) }
+	s, add := newSimulation(spec, apps), sim.AddTo(book)
+	s.sent = w.progress.beat
+	s.follow = func(c record.Change) {
+		w.progress.changes.Add(1)
+		add(c)
+	}
+	result := make(chan error, 1)
+	go func() {
+		err := errors.New("data race") // synctest.Test then ends this goroutine
+		defer func() { result <- err }()
+		_, err = w.simulate(ctx, s)
+	}()
+	for told := false; stalled == nil; {
+		select {
+		case err := <-result:
+			return err
+		case <-time.After(sim.LookEvery):
+		}
+		if w.progress.look(); w.progress.why != "" && !told {
+			slow(w.progress.why)
+			told = true
+		}
+	}
+	return stalled
+}
