@@ -18,6 +18,7 @@ import (
 // its remaining goroutines, and restores the files.
 
 // A killed peer counts as down after at most killTakes. Its restart waits up to stopTimeout for it to stop.
+// The seeded runtime fits that time into another killTakes, so that a slow Stop cannot prevent a quick restart.
 const killTakes, stopTimeout = time.Millisecond, 10 * time.Second
 
 const statusKilled = "signal: killed"
@@ -58,9 +59,14 @@ func (p *process) reap() {
 		return
 	}
 	<-p.killed
-	p.awaitStop(killTakes)
+	stopped := p.awaitStop(killTakes)
 	close(p.done)
-	p.awaitStop(stopTimeout)
+	if seeded.Built && !stopped {
+		p.group.Hurry(int64(stopTimeout / killTakes))
+		p.awaitStop(killTakes)
+	} else {
+		p.awaitStop(stopTimeout)
+	}
 	p.endGoroutines()
 	if p.filesErr == nil {
 		p.filesErr = p.restoreFiles(p.files)
@@ -68,10 +74,12 @@ func (p *process) reap() {
 	p.files = nil
 }
 
-func (p *process) awaitStop(timeout time.Duration) {
+func (p *process) awaitStop(timeout time.Duration) (stopped bool) {
 	select {
 	case <-p.stopped:
+		return true
 	case <-time.After(timeout):
+		return false
 	}
 }
 
@@ -135,11 +143,12 @@ func (p *process) releaseOwned() {
 }
 
 // Write is the standard output and standard error of peerlab's own code.
-func (p *process) Write(b []byte) (int, error) {
+func (p *process) Write(b []byte) (n int, err error) {
 	if p.Dead() {
 		return len(b), nil
 	}
-	return p.out.Write(b)
+	p.sim.own.Do(func() { n, err = p.out.Write(b) }) // log events have the coordinator's time
+	return n, err
 }
 
 // Save implements peer.Memory.

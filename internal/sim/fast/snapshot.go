@@ -57,6 +57,9 @@ func takeSnapshot(dir string) (s snapshot, err error) {
 		case err != nil:
 		case info.Mode().IsRegular():
 			f.chunks, err = readChunks(path, info.Size())
+			if runtime.GOOS == "windows" { // it cannot read what a peer has locked
+				err = nil
+			}
 		case info.Mode()&fs.ModeSymlink != 0:
 			f.target, err = os.Readlink(path)
 		}
@@ -75,11 +78,11 @@ func (s snapshot) hasData() bool {
 	return slices.ContainsFunc(s, func(f savedFile) bool { return len(f.chunks) > 0 })
 }
 
-// restore keeps the directories, sockets and pipes of the snapshot, and replaces everything else in dir.
+// restore replaces the contents of dir. Entries without saved data, such as directories and sockets, stay.
 func (s snapshot) restore(dir string) error {
 	keep := map[string]bool{}
 	for _, f := range s {
-		keep[f.path] = !f.Mode().IsRegular() && f.target == ""
+		keep[f.path] = f.chunks == nil && f.target == ""
 	}
 	_ = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error {
 		if !keep[path] {
@@ -101,7 +104,7 @@ func (f savedFile) write() error {
 		return os.MkdirAll(f.path, f.Mode())
 	case f.target != "":
 		return os.Symlink(f.target, f.path)
-	case !f.Mode().IsRegular():
+	case f.chunks == nil:
 		return nil
 	}
 	out, err := os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, f.Mode())
@@ -117,9 +120,6 @@ func (f savedFile) write() error {
 
 // readChunks skips holes and zeros, because some databases map sparse files of gigabytes.
 func readChunks(path string, size int64) (map[int64][]byte, error) {
-	if size == 0 { // Windows cannot open a lock file that is in use
-		return map[int64][]byte{}, nil
-	}
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -140,8 +140,8 @@ func readChunks(path string, size int64) (map[int64][]byte, error) {
 
 // nextData skips a hole at an offset, if the system can tell.
 func nextData(f *os.File, at, size int64) int64 {
-	const seekData = 3
-	if runtime.GOOS != "linux" || at >= size {
+	seekData, known := map[string]int{"linux": 3, "darwin": 4}[runtime.GOOS]
+	if !known || at >= size {
 		return at
 	}
 	next, err := f.Seek(at, seekData)

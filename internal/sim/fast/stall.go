@@ -71,7 +71,7 @@ func (p *progress) sample(stacks string) {
 	all := strings.Split(stacks, "\n\n")[1:] // the first is the caller
 	holders, who := holdingTime(all, *cmp.Or(p.bubble.Load(), new(string)))
 	wasBlocked := p.blocked
-	p.blocked = !seeded.Built && len(holders) > 0 &&
+	p.blocked = !seeded.Built && len(holders) > 0 && !worksOutside.MatchString(stacks) &&
 		!slices.ContainsFunc(all, runs.MatchString) && !slices.ContainsFunc(holders, mayContinue)
 	explain := func(what, advice string) string {
 		head := fmt.Sprintf("no progress: virtual time stands still while %s %s", who, what)
@@ -94,6 +94,9 @@ var (
 	waitsInGo = regexp.MustCompile(`^goroutine \d+ \[(sync\.|chan |select)`)
 	listens   = regexp.MustCompile(`\ninternal/poll\.\(\*FD\)\.(Accept|ReadFrom|ReadMsg)`)
 )
+
+// worksOutside matches a wait for a subprocess, as in a parallel test that builds a program while it holds a lock.
+var worksOutside = regexp.MustCompile(`\nos\.\(\*Process\)\.Wait`)
 
 // mayContinue reports whether a goroutine may go on without another one, for example after a subprocess.
 func mayContinue(stack string) bool {

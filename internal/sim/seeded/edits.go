@@ -11,6 +11,7 @@ const (
 	chans    = "runtime/chan.go"
 	contexts = "context/context.go"
 	signals  = "os/signal/signal.go"
+	recorder = "runtime/trace/flightrecorder.go"
 	mapsDir  = "internal/runtime/maps/"
 )
 
@@ -39,6 +40,10 @@ var edits = []stdlib.Edit{
 	importRuntime("runtime/trace/trace.go", "trace"),
 	after("runtime/trace/trace.go", "func Start(w io.Writer) error {", suspend),
 	after("runtime/trace/trace.go", "func Stop() {", suspend),
+	importRuntime(recorder, "trace"),
+	after(recorder, "func (fr *FlightRecorder) Start() error {", suspend),
+	after(recorder, "func (fr *FlightRecorder) Stop() {", suspend),
+	after(recorder, "func (fr *FlightRecorder) WriteTo(w io.Writer) (n int64, err error) {", suspend),
 
 	// Turns.
 	after("runtime/runtime2.go", "\tbubble  *synctestBubble", "; seeded seededG"),
@@ -161,6 +166,7 @@ var edits = []stdlib.Edit{
 	after(proc, "func reentersyscall(pc, sp, bp uintptr) {", "seededEnterCall()"),
 	after(proc, "\t\tgp.throwsplit = false", "; seededExitCall(gp)"),
 	after(proc, "syscalltick++\n\tgp.throwsplit = false", "; seededExitCall(gp)"),
+	after("runtime/netpoll.go", "func poll_runtime_pollReset(pd *pollDesc, mode int) int {", "if mode == 'w' { seededRequest() }"),
 	before("runtime/netpoll.go", "\t\tgopark(netpollblockcommit,", "seededAwaitIO(pd);"),
 	before("runtime/netpoll.go", "\told := gpp.Swap(pdNil)", "getg().seeded.idleAt = 0;"),
 	change("os/exec.go", "return startProcess(name, argv, attr)", "return seededStarted(startProcess(name, argv, attr))"),

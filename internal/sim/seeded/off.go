@@ -46,6 +46,9 @@ func (Group) SetSkew(time.Duration) {}
 // SetFrozen does nothing.
 func (Group) SetFrozen(bool) {}
 
+// Hurry does nothing.
+func (Group) Hurry(int64) {}
+
 // End does nothing.
 func (Group) End() {}
 

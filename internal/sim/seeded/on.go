@@ -74,6 +74,9 @@ func (g Group) SetSkew(ahead time.Duration) { g.state.SetSkew(int64(ahead)) }
 // SetFrozen stops the group's goroutines, or continues them.
 func (g Group) SetFrozen(frozen bool) { g.state.SetFrozen(frozen) }
 
+// Hurry shortens the group's sleeps and timeouts by a factor, until End is called.
+func (g Group) Hurry(factor int64) { g.state.Hurry(factor) }
+
 // End stops the group's goroutines forever. One that holds a lock first runs until it has released it.
 func (g Group) End() { g.state.End() }
 

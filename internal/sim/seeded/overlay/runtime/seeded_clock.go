@@ -77,6 +77,9 @@ func seededDeadline(when int64) int64 {
 	if !getg().takesTime() || when <= now {
 		return when
 	}
+	if speed := getg().seeded.group.speed; speed > 0 {
+		when = now + (when-now)/speed
+	}
 	return max(when, now+((when-now+seededClock.lead)/grid+1)*grid) // the sum may overflow
 }
 

@@ -20,6 +20,7 @@ type SeededGroup struct {
 
 	system        SeededSystem // may be nil
 	skew          int64
+	speed         int64 // see Hurry; may be 0
 	children      int
 	frozen, ended bool
 	stopped       gQueue // the goroutines that could run if it were not frozen
@@ -71,10 +72,27 @@ func (group *SeededGroup) SetFrozen(frozen bool) {
 	}
 }
 
+// Hurry shortens the group's sleeps and timeouts by a factor, until End is called.
+//
+//go:noinline
+func (group *SeededGroup) Hurry(factor int64) {
+	group.speed = factor
+	now := seededBubble.now
+	for _, entry := range seededBubble.timers.heap { // reset only marks them
+		t, owner := entry.timer, entry.timer.group
+		if sleeper, ok := t.arg.(*g); ok {
+			owner = sleeper.seeded.group
+		}
+		if owner == group && t.when > now {
+			t.reset(now+(t.when-now)/factor+1, t.period)
+		}
+	}
+}
+
 // End stops the group's goroutines forever.
 //
 //go:noinline
-func (group *SeededGroup) End() { group.ended = true }
+func (group *SeededGroup) End() { group.ended, group.speed = true, 0 }
 
 // mayRun reports whether a goroutine may have the turn. Other groups may need its locks, so it first
 // releases those. In a frozen group, it does so only if that needs no timer and no message.

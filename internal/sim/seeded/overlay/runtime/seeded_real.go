@@ -16,8 +16,9 @@ const seededListenerIdle, seededConnectionIdle = 100e6, 10e9
 
 // Except for call, seededReal belongs to the goroutine with the turn.
 var seededReal struct {
-	waits []seededWait
-	slept int64 // real time that virtual time has not followed yet
+	waits     []seededWait
+	slept     int64 // real time that virtual time has not followed yet
+	busyUntil int64 // the real time until which the latest write can get an answer
 
 	calls, polled uint64        // the number of system calls, now and at the latest netpoll
 	call          atomic.Uint64 // the number of the call that has the turn, or 0
@@ -29,11 +30,19 @@ type seededWait struct {
 	gp      *g
 	idleAt  int64 // in real time
 	listens bool
+	inRun   bool // it began in the run, and not in init or main
 }
 
 func seededAddWait(gp *g, idleAt int64, listens bool) {
 	gp.seeded.idleAt = idleAt
-	seededReal.waits = append(seededReal.waits, seededWait{gp, idleAt, listens})
+	seededReal.waits = append(seededReal.waits, seededWait{gp, idleAt, listens, seededRun.begun})
+}
+
+// seededRequest is called before a write to a socket or a pipe, whose idle reader may now get an answer.
+func seededRequest() {
+	if getg().inRun() && seededRun.begun {
+		seededReal.busyUntil = nanotime() + seededConnectionIdle
+	}
 }
 
 // seededAwaitIO is called before a goroutine waits in the poller.
@@ -68,7 +77,8 @@ func (w seededWait) expectsAnswer(now int64) bool {
 	group, status := w.gp.seeded.group, readgstatus(w.gp)&^_Gscan
 	answered := status != _Gwaiting && status != _Gsyscall                         // it is on its way to the queue
 	hasChild := group.children > 0 && (group != &seededShared || !seededRun.begun) // main may have started a server
-	return !group.frozen && !group.ended && (answered || now < w.idleAt || hasChild && !w.listens)
+	fresh := now < w.idleAt && w.inRun == seededRun.begun
+	return !group.frozen && !group.ended && (answered || fresh || !w.listens && (hasChild || now < seededReal.busyUntil))
 }
 
 // seededExpectsAnswer also forgets the waits that are over.

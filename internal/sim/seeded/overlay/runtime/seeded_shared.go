@@ -105,7 +105,7 @@ func seededMakeChan(c *hchan) {
 // ended. Otherwise the worker of a peer's last life would take a job from that of the next.
 func seededSkips(s *sudog) bool {
 	r := &s.g.seeded
-	return r.member && r.group.ended && s.c.get().shared && !r.isNeeded()
+	return r.member && r.group.ended && s.c.get().shared && !r.isNeeded() && !r.lazy
 }
 
 func (r *seededG) countSlot(c *hchan, change int32) {
@@ -173,7 +173,7 @@ func seededAdoptTimer(t *timer) {
 // seededAdopt is called when a waiting goroutine gets a value. If its group has ended, it is the idle
 // worker of a shared pool, and now works for the sending peer.
 func seededAdopt(c *hchan, receiver *g) {
-	if r, gp := &receiver.seeded, getg(); r.member && r.group.ended && c.elemsize > 1 {
+	if r, gp := &receiver.seeded, getg(); r.member && r.group.ended && (c.elemsize > 1 || r.lazy && c.shared) {
 		if gp.inRun() && gp == gp.m.curg && gp.seeded.group.system != nil {
 			r.group = gp.seeded.group
 		}

@@ -27,6 +27,7 @@ type seededG struct {
 	locks       int32      // the mutexes that it holds or waits for
 	mutexes     [4]uintptr // the first of them
 	service     bool       // see startsServices
+	lazy        bool       // a Once has started it
 	slots       int32      // its sends to shared semaphores, less its receives
 	semaphore   *hchan     // the first of them
 	selects     bool       // in a select
@@ -145,6 +146,7 @@ func seededBirth(child, parent *g, parked bool) {
 		child.seeded.member, child.seeded.waits = true, !parked
 		child.seeded.group, child.seeded.coordinates = parent.owner(), parent.owner().Coordinates
 		child.seeded.origin, child.seeded.service = seededOrigin(child.gopc), parent.seeded.startsServices()
+		child.seeded.lazy = parent.seeded.hidden
 		if parked {
 			seededRenew(child)
 		}

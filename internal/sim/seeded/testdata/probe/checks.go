@@ -23,7 +23,7 @@ import (
 // checks run as the coordinator, and panic if a group does not behave as a process.
 var checks = map[string]func(){
 	"program": inPeer(checkProgram), "clock": checkClock, "polling": inPeer(checkPolling), "freeze": checkFreeze,
-	"end": checkEnd, "shared": checkShared, "dead": checkDead,
+	"hurry": checkHurry, "end": checkEnd, "shared": checkShared, "dead": checkDead,
 	"subprocesses": inPeer(checkSubprocesses), "sockets": inPeer(checkSockets),
 }
 
@@ -180,6 +180,16 @@ func checkFreeze() {
 	must(!grows(n), "timers stop, even under a lock")
 	p.SetFrozen(false)
 	must(grows(n), "timers go on")
+}
+
+func checkHurry() {
+	p, start := newProcess(1), time.Now()
+	time.AfterFunc(time.Millisecond, func() { p.Hurry(3600) })
+	p.run(func() {
+		time.Sleep(time.Hour)
+		<-time.After(time.Hour)
+	})
+	must(time.Since(start).Round(time.Second) == 2*time.Second, "old and new waits are shorter")
 }
 
 func checkEnd() {
