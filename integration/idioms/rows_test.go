@@ -52,6 +52,7 @@ var idioms = []row{
 	{name: "kill-ends-output", steps: onlyNewLifeIsSeen("later-output", "a")},
 	{name: "kill-ends-packets", header: two, steps: joined + "b p watch-packets; " + onlyNewLifeIsSeen("later-packet b", "b")},
 	{name: "kill-ends-worker", steps: "a p serve old; a p ask" + kill + "a p serve new; repeat 3; a p ask; expect a output = new; end"},
+	{name: "exit-frees-file-lock", steps: "a p flock; lab restart a; a init; a p flock"},
 	{name: "kill-frees-file-lock", steps: "a p flock; ! a p flock" + kill + "a p flock"},
 	{name: "kill-frees-mutex", steps: "a p hold-mutex 1s" + kill + "a p mutex"},
 	{name: "kill-frees-mutex-held-long", steps: "a p hold-mutex 1h" + kill + "a p mutex"},

@@ -5,11 +5,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/network/transit"
-	"peerlab.example/peerlab/internal/testcoord/suite"
 )
-
-// Latencies returns the names of the latency profiles. The first is the default.
-func Latencies() []string { return suite.Latencies() }
 
 // regions is the number of regions in the profile "wan": the east and the west of the United
 // States, Europe, South America, and south-east Asia. Hosts are assigned to the regions in turn.

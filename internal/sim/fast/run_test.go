@@ -119,7 +119,7 @@ func TestThereIsNoShell(t *testing.T) {
 func TestDistanceIsFelt(t *testing.T) {
 	t.Parallel()
 	took := map[string]time.Duration{}
-	for _, latency := range sim.Latencies() {
+	for _, latency := range suite.Latencies() {
 		spec := specOfText(t, "x.lab", "peers p[1..6]\nall init\nexpect all within 30s members alive = 6\np1 msg hello\nexpect p2,p3,p4,p5,p6 within 30s event message from=p1\n", nil)
 		spec.Latency = latency
 		if run := passes(t, spec); len(run.Steps) > 0 {

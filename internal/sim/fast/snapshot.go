@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -16,9 +17,6 @@ import (
 
 	"peerlab.example/peerlab/internal/sim/seeded"
 )
-
-// A peer's next life gets copies of its files. So the descriptors, file locks and memory mappings that
-// an earlier life has left open refer to deleted files.
 
 // snapshot is a copy of a directory tree in memory. A directory comes before its entries.
 type snapshot []savedFile
@@ -78,15 +76,17 @@ func (s snapshot) hasData() bool {
 	return slices.ContainsFunc(s, func(f savedFile) bool { return len(f.chunks) > 0 })
 }
 
-// restore replaces the contents of dir. Entries without saved data, such as directories and sockets, stay.
+// restore undoes the changes in dir. A locked file is replaced, so that the lock of an earlier life stays
+// with a deleted file. Others keep their inodes, because a logger in a package variable may have one open.
 func (s snapshot) restore(dir string) error {
-	keep := map[string]bool{}
+	types := map[string]fs.FileMode{}
 	for _, f := range s {
-		keep[f.path] = f.chunks == nil && f.target == ""
+		types[f.path] = f.Mode().Type()
 	}
-	_ = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error {
-		if !keep[path] {
-			_ = os.RemoveAll(path) // Windows cannot remove an open file, so write overwrites it
+	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		kind, saved := types[path]
+		if err == nil && (!saved || kind != e.Type() || kind == fs.ModeSymlink || kind.IsRegular() && isLocked(path)) {
+			_ = os.RemoveAll(path) // Windows cannot remove an open file
 		}
 		return nil
 	})
@@ -98,13 +98,22 @@ func (s snapshot) restore(dir string) error {
 	return nil
 }
 
+// isUnchanged compares the contents, because writes to a memory mapping need not change the time of a file.
+func (f savedFile) isUnchanged() bool {
+	if info, err := os.Lstat(f.path); err != nil || info.Size() != f.Size() {
+		return false
+	}
+	chunks, err := readChunks(f.path, f.Size())
+	return err == nil && maps.EqualFunc(chunks, f.chunks, bytes.Equal)
+}
+
 func (f savedFile) write() error {
 	switch {
 	case f.IsDir():
 		return os.MkdirAll(f.path, f.Mode())
 	case f.target != "":
 		return os.Symlink(f.target, f.path)
-	case f.chunks == nil:
+	case f.chunks == nil || f.isUnchanged():
 		return nil
 	}
 	out, err := os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, f.Mode())
