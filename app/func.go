@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+
+	"peerlab.example/peerlab/internal/valuetext"
 )
 
 // Func turns any function into a command:
@@ -25,15 +27,20 @@ import (
 //   - string, []byte, bool and numbers
 //   - time.Duration, such as 1.5s; a type that is based on it counts as a number
 //   - an array of bytes, in hexadecimal
+//   - an integer with a String method, also by its name
+//   - url.URL
 //   - an [encoding.TextUnmarshaler]
 //   - [Member], by its name or ID
 //   - a struct, slice, map or any, as JSON in single quotes
 //
-// A variadic parameter takes all remaining words.
+// A variadic parameter takes all remaining words. If its values cannot be typed, as with functional
+// options, it stays empty and has no name in usage.
 //
 // fn may return any values, and an error at the end. A struct or a map becomes a [Record], a slice of
-// structs a [Table], and another slice or several values a [List]. A field has the name of its json
-// tag, or its own in lower case. Durations, bytes and other values with a String method become text.
+// structs a [Table], and another slice, an iterator or several values a [List]. A field has the name of
+// its json tag, or its own in lower case. Unexported fields appear too, unless their tag is json:"-".
+// Durations, bytes and other values with a String method become text.
+// A result can be the argument of another command: see "Values as text" in docs/applications.md.
 // The result is read after fn has returned, so return a copy of data that a lock guards.
 //
 // Help shows an invented example. To replace it, set the spec's Example.
@@ -88,6 +95,7 @@ type function struct {
 	name     string
 	receiver reflect.Type // the type as which it takes the value of the application, or nil
 	inputs   []input      // one for each parameter
+	method   bool         // Methods has made it
 	err      error        // why it cannot be a command
 }
 
@@ -117,6 +125,8 @@ func (f *function) bind(s *Spec) error {
 		switch t := signature.In(i); {
 		case t == contextType:
 			f.inputs = append(f.inputs, contextInput)
+		case i == signature.NumIn()-1 && hasOptions(signature):
+			f.inputs = append(f.inputs, func(context.Context, *Env, Args) (reflect.Value, error) { return reflect.Zero(t), nil })
 		case unnamed == 1 && f.receiver == nil:
 			f.inputs, f.receiver = append(f.inputs, valueInput), t
 		default:
@@ -131,9 +141,22 @@ func (f *function) bind(s *Spec) error {
 	return nil
 }
 
-// argumentTypes returns the parameters of a function, without contexts.
+// argumentTypes returns the parameters of a function, without contexts and options.
 func argumentTypes(signature reflect.Type) []reflect.Type {
-	return slices.DeleteFunc(slices.Collect(signature.Ins()), func(t reflect.Type) bool { return t == contextType })
+	types := slices.Collect(signature.Ins())
+	if hasOptions(signature) {
+		types = types[:len(types)-1]
+	}
+	return slices.DeleteFunc(types, func(t reflect.Type) bool { return t == contextType })
+}
+
+// hasOptions reports whether a function has a variadic parameter whose values cannot be typed.
+func hasOptions(signature reflect.Type) bool {
+	if !signature.IsVariadic() {
+		return false
+	}
+	_, ok := valuetext.Example(signature.In(signature.NumIn() - 1).Elem())
+	return !ok
 }
 
 func contextInput(ctx context.Context, _ *Env, _ Args) (reflect.Value, error) {
@@ -154,10 +177,8 @@ func valueInput(ctx context.Context, _ *Env, _ Args) (reflect.Value, error) {
 func checkResults(signature reflect.Type) error {
 	for i := range signature.NumOut() {
 		switch t := signature.Out(i); {
-		case !isData(t):
+		case !valuetext.CanFormat(t):
 			return fmt.Errorf("a result of type %s cannot be shown", t)
-		case hidesAllFields(t):
-			return fmt.Errorf("a result of type %s would always look empty; export its fields", t)
 		case t == errorType && i < signature.NumOut()-1:
 			return errors.New("the error must be the last result")
 		}

@@ -3,23 +3,20 @@ package app
 import (
 	"cmp"
 	"context"
-	"encoding"
-	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
+
+	"peerlab.example/peerlab/internal/valuetext"
 )
 
 // argument turns the words of a command into the value of one parameter of a Func.
 type argument struct {
-	syntax
 	name     string
+	kind     Kind
+	example  string
 	of       reflect.Type // for a variadic parameter, the type of its elements
 	variadic bool
 }
@@ -29,16 +26,22 @@ func newArgument(p *Param, t reflect.Type, variadic bool) (*argument, error) {
 	if variadic {
 		t, p.Optional, p.Repeated = t.Elem(), true, true
 	}
-	a := &argument{syntax: syntaxOf(t), name: p.Name, of: t, variadic: variadic}
-	if a.set == nil {
+	example, ok := valuetext.Example(t)
+	if !ok {
 		return nil, fmt.Errorf("%s: a value of type %s cannot be typed", strings.ToUpper(p.Name), t)
 	}
-	a.example = cmp.Or(a.example, p.Name)
+	a := &argument{name: p.Name, kind: Word, example: cmp.Or(example, p.Name), of: t, variadic: variadic}
+	switch base := valuetext.WithoutPointers(t); {
+	case base.Kind() == reflect.Struct && base.ConvertibleTo(reflect.TypeFor[Member]()):
+		a.kind, a.example = MemberName, "alice"
+	case base.Kind() == reflect.Bool && example != "": // without one, the type parses itself
+		a.kind = Bool
+	}
 	if p.Repeated && !variadic {
 		p.Kind = Text
 		return a, nil
 	}
-	p.Kind = cmp.Or(a.kind, Word)
+	p.Kind = a.kind
 	p.Check = a.check
 	return a, nil
 }
@@ -77,143 +80,13 @@ func (a *argument) check(word string) error {
 }
 
 func (a *argument) parse(word string) (reflect.Value, error) {
-	value := reflect.New(a.of).Elem()
-	return value, a.set(value, word)
-}
-
-// syntax says how people type the values of a type.
-type syntax struct {
-	set     func(v reflect.Value, word string) error // nil if they cannot
-	kind    Kind                                     // the default is Word
-	example string                                   // the default is the name of the argument
-}
-
-func syntaxOf(t reflect.Type) syntax {
-	zero, kind := reflect.Zero(t), t.Kind()
-	switch {
-	case kind == reflect.Struct && t.ConvertibleTo(reflect.TypeFor[Member]()): // only a running peer can look it up
-		return syntax{set: func(reflect.Value, string) error { return nil }, kind: MemberName, example: "alice"}
-	case t == reflect.TypeFor[time.Duration]():
-		return syntax{set: setDuration, example: "1s"}
-	case reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]()):
-		return syntax{set: setText}
-	case kind == reflect.String || kind == reflect.Slice && hasBytes(t):
-		return syntax{set: setString}
-	case kind == reflect.Bool:
-		return syntax{set: setBool, kind: Bool, example: "true"}
-	case zero.CanInt():
-		return syntax{set: setInt, example: "1"}
-	case zero.CanUint():
-		return syntax{set: setUint, example: "1"}
-	case zero.CanFloat():
-		return syntax{set: setFloat, example: "1"}
-	case kind == reflect.Array && hasBytes(t):
-		return syntax{set: setHex, example: strings.Repeat("00", t.Len())}
-	case kind == reflect.Pointer:
-		return syntaxOf(t.Elem()).forPointer()
+	if a.kind != MemberName {
+		return valuetext.Parse(word, a.of)
 	}
-	return jsonSyntax(t)
-}
-
-func hasBytes(t reflect.Type) bool { return t.Elem() == reflect.TypeFor[byte]() }
-
-func jsonSyntax(t reflect.Type) syntax {
-	switch kind := t.Kind(); {
-	case (kind == reflect.Slice || kind == reflect.Array) && isData(t.Elem()):
-		return syntax{set: setJSON, example: "[]"}
-	case kind == reflect.Map && isData(t.Elem()), len(fieldsOf(t)) > 0, kind == reflect.Interface && t.NumMethod() == 0,
-		reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()):
-		return syntax{set: setJSON, example: "{}"}
+	if a.of.Kind() == reflect.Pointer { // only a running peer can look the member up
+		return reflect.New(a.of.Elem()), nil
 	}
-	return syntax{}
-}
-
-func (s syntax) forPointer() syntax {
-	if set := s.set; set != nil {
-		s.set = func(v reflect.Value, word string) error {
-			v.Set(reflect.New(v.Type().Elem()))
-			return set(v.Elem(), word)
-		}
-	}
-	return s
-}
-
-func setString(v reflect.Value, word string) error {
-	v.Set(reflect.ValueOf(word).Convert(v.Type()))
-	return nil
-}
-
-func setText(v reflect.Value, word string) error {
-	u, _ := reflect.TypeAssert[encoding.TextUnmarshaler](v.Addr())
-	return u.UnmarshalText([]byte(word))
-}
-
-func setDuration(v reflect.Value, word string) error {
-	d, err := time.ParseDuration(word) // it may be negative
-	if err != nil {
-		d, err = ParseDuration(word)
-	}
-	v.SetInt(int64(d))
-	return err
-}
-
-func setBool(v reflect.Value, word string) error {
-	b, err := strconv.ParseBool(word)
-	if err != nil {
-		return fmt.Errorf("%q is not true or false", word)
-	}
-	v.SetBool(b)
-	return nil
-}
-
-func setInt(v reflect.Value, word string) error {
-	n, err := strconv.ParseInt(word, 10, v.Type().Bits())
-	if err != nil {
-		most := int64(math.MaxInt64) >> (64 - v.Type().Bits())
-		return fmt.Errorf("%q is not a whole number from %d to %d", word, -most-1, most)
-	}
-	v.SetInt(n)
-	return nil
-}
-
-func setUint(v reflect.Value, word string) error {
-	n, err := strconv.ParseUint(word, 10, v.Type().Bits())
-	if err != nil {
-		return fmt.Errorf("%q is not a whole number from 0 to %d", word, uint64(math.MaxUint64)>>(64-v.Type().Bits()))
-	}
-	v.SetUint(n)
-	return nil
-}
-
-func setFloat(v reflect.Value, word string) error {
-	n, err := strconv.ParseFloat(word, v.Type().Bits())
-	if err != nil {
-		return fmt.Errorf("%q is not a number that fits a %s", word, v.Kind())
-	}
-	v.SetFloat(n)
-	return nil
-}
-
-func setHex(v reflect.Value, word string) error {
-	b, err := hex.DecodeString(word)
-	if err != nil || len(b) != v.Len() {
-		return fmt.Errorf("%q does not have %d hexadecimal digits", word, 2*v.Len())
-	}
-	copy(v.Bytes(), b)
-	return nil
-}
-
-func setJSON(v reflect.Value, word string) error {
-	var plain any
-	if err := json.Unmarshal([]byte(word), &plain); err != nil {
-		return fmt.Errorf(`%w; write JSON in single quotes, as in '{"name": "alice"}'`, err)
-	}
-	if list, ok := plain.([]any); ok && v.Kind() == reflect.Array && len(list) > v.Len() {
-		return fmt.Errorf("the list has %d elements, but only %d fit", len(list), v.Len())
-	}
-	decoder := json.NewDecoder(strings.NewReader(word))
-	decoder.DisallowUnknownFields()
-	return decoder.Decode(v.Addr().Interface())
+	return reflect.New(a.of).Elem(), nil
 }
 
 // setMember looks up a name or an ID. If several members had the name, it takes the newest.

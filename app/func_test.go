@@ -9,6 +9,7 @@ import (
 	"math/big"
 	"net"
 	"net/netip"
+	"net/url"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -50,6 +51,10 @@ type (
 		Month  time.Month
 		Secret string `json:"-"`
 		Done   chan int
+	}
+	vote struct {
+		For  string
+		term int //nolint:unused // set by reflection
 	}
 	fragile struct{}
 	pending struct{ err error }
@@ -111,7 +116,12 @@ func TestFunc(t *testing.T) {
 		{"f A B C", strings.Repeat, "", `start: command "f": strings.Repeat: it is a func(string, int) string, but`},
 		{"f R", io.ReadAll, "", `start: command "f": io.ReadAll: R: a value of type io.Reader cannot be typed`},
 		{"f D", time.After, "", `start: command "f": time.After: a result of type <-chan time.Time cannot be shown`},
-		{"f", func() []struct{ term int } { return nil }, "", `start: command "f": `},
+		{"f", func() []struct{ term int } { return []struct{ term int }{{1}} }, "f", `[{"term":1}]`},
+		{"f V", same[[]vote], `f '[{"for":"a"},{"term":2}]'`, `[{"for":"a","term":null},{"for":"","term":2}]`},
+		{"f B", func(b []byte) bool { return string(b) == "\xff\x01" }, "f bytes(hex:ff01)", `true`},
+		{"f KEY", func(key string, _ ...func(*link)) string { return key }, "f k", `"k"`},
+		{"f TEXT...", strings.FieldsSeq, "f a b", `["a","b"]`},
+		{"f URL", (*url.URL).Hostname, "f http://a/b", `"a"`},
 		{"f", 7, "", `start: command "f": got int`},
 	} {
 		if got := execute(t, tt.line, app.Func(tt.usage, "test", tt.fn)); !strings.HasPrefix(got, tt.want) {
@@ -128,11 +138,24 @@ func TestMethods(t *testing.T) {
 		if err := a.Start(t.Context(), nil); err != nil {
 			t.Fatal(err)
 		}
-		for _, step := range [][2]string{{"b write-string c", "1"}, {"b string", `"abc"`}, {"b skipped", `{"ReadFrom":"READER: `}} {
+		for _, step := range [][2]string{{"b write-string c", "1"}, {"b string", `"abc"`}, {"b skipped", `{"ReadFrom":"READER: a value of type io.Reader cannot be typed; call it with eval`},
+			{"b read-from", `usage: unknown command "b read-from"; "b skipped" says`}} {
 			if got := execute(t, step[0], a.Commands()...); !strings.HasPrefix(got, step[1]) {
 				t.Errorf("%T, %s: got %s, want %s", of, step[0], got, step[1])
 			}
 		}
+	}
+}
+
+func TestCommandReplacesMethod(t *testing.T) {
+	t.Parallel()
+	start := func(context.Context, app.Peer) (int, error) { return 7, nil }
+	a := app.New("b", start, append(app.Methods("b", new(bytes.Buffer)), app.Func("b len", "test", same[int]))...)()
+	if err := a.Start(t.Context(), nil); err != nil {
+		t.Fatal(err)
+	}
+	if got := execute(t, "b len", a.Commands()...); got != "7" {
+		t.Errorf("got %s, want 7", got)
 	}
 }
 

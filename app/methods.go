@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"peerlab.example/peerlab/internal/valuetext"
 )
 
 // Methods turns the exported methods of a type into commands, as [Func] would. With the group "raft",
@@ -19,6 +21,7 @@ import (
 //
 // "help raft" shows the signatures, and names the methods that cannot be commands. A method that returns
 // a future, with the method Error() error, waits for it, and shows only its error.
+// Within [New], another command with the same name replaces a method.
 //
 // In a program that calls Methods, the linker keeps the exported methods of all types.
 func Methods(group string, of any) []Spec {
@@ -35,9 +38,9 @@ func Methods(group string, of any) []Spec {
 		switch {
 		case !method.IsExported():
 		case name == "" || slices.Contains(taken, name):
-			skipped = append(skipped, Field{method.Name, "the name is not available; choose one with app.Func"})
+			skipped = append(skipped, Field{method.Name, "the name is not available; choose one with app.Func, or " + useEval})
 		case spec.fn.err != nil:
-			skipped = append(skipped, Field{method.Name, spec.fn.err.Error()})
+			skipped = append(skipped, Field{method.Name, spec.fn.err.Error() + "; " + useEval})
 		default:
 			specs, taken = append(specs, spec), append(taken, name)
 		}
@@ -46,6 +49,20 @@ func Methods(group string, of any) []Spec {
 		specs = append(specs, skippedCommand(group, skipped))
 	}
 	return specs
+}
+
+const useEval = "call it with eval (package app/eval)"
+
+// withoutReplacedMethods returns a copy of specs in which a method gives way to another command with its name.
+func withoutReplacedMethods(specs []Spec) []Spec {
+	isMethod := func(s Spec) bool { return s.fn != nil && s.fn.method }
+	var taken []string
+	for _, s := range specs {
+		if !isMethod(s) {
+			taken = slices.Concat(taken, []string{s.Name}, s.Aliases, s.OldNames)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(specs), func(s Spec) bool { return isMethod(s) && slices.Contains(taken, s.Name) })
 }
 
 func skippedCommand(group string, skipped Record) Spec {
@@ -92,7 +109,7 @@ func (s source) command(name string, method reflect.Method) Spec {
 	}
 	in := slices.AppendSeq(slices.Clone(s.needs), signature.Ins())
 	wrapper := reflect.FuncOf(in, slices.Collect(signature.Outs()), signature.IsVariadic())
-	f := &function{name: method.Name, value: reflect.MakeFunc(wrapper, func(in []reflect.Value) []reflect.Value {
+	f := &function{name: method.Name, method: true, value: reflect.MakeFunc(wrapper, func(in []reflect.Value) []reflect.Value {
 		return call(s.get(in[:len(s.needs)]).Method(method.Index), in[len(s.needs):])
 	})}
 	return f.spec(name, method.Name+strings.TrimPrefix(signature.String(), "func"), paramsOf(signature))
@@ -102,7 +119,7 @@ func (s source) command(name string, method reflect.Method) Spec {
 func paramsOf(signature reflect.Type) (params []Param) {
 	count := map[string]int{}
 	for _, t := range argumentTypes(signature) {
-		name := cmp.Or(commandWord(withoutPointers(t).Name()), "value")
+		name := cmp.Or(commandWord(valuetext.WithoutPointers(t).Name()), "value")
 		if count[name]++; count[name] > 1 {
 			name = fmt.Sprint(name, "-", count[name])
 		}

@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+
+	"peerlab.example/peerlab/internal/valuetext"
 )
 
 // New returns the constructor of an application, for peerlab.Main and package labtest.
@@ -29,7 +31,7 @@ func New[T any](name string, start func(ctx context.Context, peer Peer) (T, erro
 		value, err := start(ctx, peer)
 		return reflect.ValueOf(&value).Elem(), err
 	}
-	commands = slices.Clone(commands)
+	commands = withoutReplacedMethods(commands)
 	funcs := map[string]bool{}
 	for i, c := range commands {
 		funcs[c.Name] = c.fn != nil
@@ -68,7 +70,7 @@ type instance struct {
 func (m *managed) Name() string { return m.name }
 
 // Package tells the peer which goroutines to show if the application does not stop.
-func (m *managed) Package() string { return withoutPointers(m.of).PkgPath() }
+func (m *managed) Package() string { return valuetext.WithoutPointers(m.of).PkgPath() }
 
 func (m *managed) Start(ctx context.Context, peer Peer) error {
 	if reflect.PointerTo(m.of).NumMethod() > m.of.NumMethod() { // such as Close, which nobody would call

@@ -10,6 +10,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/valuetext"
 )
 
 // Probe is what a rule looks at in one peer: a condition if the rule counts peers, or a value if the
@@ -167,9 +168,12 @@ func valueProbe(question string, get func(*record.Peer, record.Reply) (string, e
 // valueSample returns the sample of a value. A cut value can still prove that peers differ.
 func valueSample(value string, cut bool) Sample {
 	s := Sample{Presence: Answered, Value: value, Fit: Compared, Seen: "it has " + record.Quoted(value)}
-	if cut {
+	switch {
+	case cut:
 		s.Fit, s.Seen = Unfit, s.Seen+cutNote
-	} else if value == "" || value == "null" { // the peer has not decided yet
+	case valuetext.Incomplete(value):
+		s.Fit, s.Seen = Unfit, s.Seen+", of which a part is not shown; compare a field, or return a copy of the data"
+	case value == "" || value == "null": // the peer has not decided yet
 		s.Fit = Lacking
 	}
 	return s

@@ -37,6 +37,7 @@ var floors = []string{
 	"internal/network",
 	"internal/testkit",
 	"app",
+	"internal/valuetext",
 	"proto",
 	"internal/lib",
 }
@@ -73,7 +74,7 @@ var walls = []wall{
 	{
 		from:   []string{"app"},
 		to:     []string{"internal"},
-		doors:  []string{"internal/lib/quantity"},
+		doors:  []string{"internal/lib/quantity", "internal/valuetext"},
 		reason: "what applications implement does not depend on the rest",
 	},
 	{

@@ -18,6 +18,7 @@ var core = []string{
 	"internal/lib/phrase",
 	"internal/membership",
 	"internal/peer",
+	"internal/valuetext",
 }
 
 // outside lists the packages that core packages must not import, because they access files,

@@ -1,0 +1,80 @@
+package valuetext
+
+import (
+	"encoding/base64"
+	"encoding/hex"
+	"fmt"
+	"reflect"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Bytes and strings stand for themselves, with two escapes: bytes(hex:ff01) for binary data, and
+// bytes(blue) for bytes that JSON would read as base64. An escape counts only around content that
+// needs it, so that all other input stays literal. Content that looks like an escape needs one.
+
+func hasBytes(t reflect.Type) bool { return t.Elem() == reflect.TypeFor[byte]() }
+
+func formatString(s string) string {
+	if stringNeedsHex(s) {
+		return hexEscape(s)
+	}
+	return s
+}
+
+func parseString(word string) string {
+	if s, ok := cutHexEscape(word); ok && stringNeedsHex(s) {
+		return s
+	}
+	return word
+}
+
+func stringNeedsHex(s string) bool { return !utf8.ValidString(s) || parseString(s) != s }
+
+func formatBytes(s string, at position) string {
+	switch {
+	case bytesNeedHex(s):
+		return hexEscape(s)
+	case at == inJSON && isBase64(s):
+		return "bytes(" + s + ")"
+	}
+	return s
+}
+
+func parseBytes(word string) string {
+	if s, ok := cutHexEscape(word); ok && bytesNeedHex(s) {
+		return s
+	}
+	if s, ok := cutEscape(word, "bytes("); ok && isBase64(s) {
+		return s
+	}
+	return word
+}
+
+func bytesNeedHex(s string) bool {
+	invisible := func(r rune) bool { return unicode.IsControl(r) && !strings.ContainsRune("\t\n\r", r) }
+	return !utf8.ValidString(s) || strings.ContainsFunc(s, invisible) || parseBytes(s) != s
+}
+
+func isBase64(s string) bool {
+	_, err := base64.StdEncoding.DecodeString(s)
+	return s != "" && err == nil
+}
+
+func hexEscape(s string) string { return fmt.Sprintf("bytes(hex:%x)", s) }
+
+func cutHexEscape(word string) (string, bool) {
+	digits, ok := cutEscape(word, "bytes(hex:")
+	if !ok {
+		return "", false
+	}
+	b, err := hex.DecodeString(digits)
+	return string(b), err == nil
+}
+
+func cutEscape(word, prefix string) (string, bool) {
+	rest, opened := strings.CutPrefix(word, prefix)
+	content, closed := strings.CutSuffix(rest, ")")
+	return content, opened && closed
+}

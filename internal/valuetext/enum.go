@@ -1,0 +1,101 @@
+package valuetext
+
+import (
+	"fmt"
+	"reflect"
+	"regexp"
+	"strconv"
+	"time"
+)
+
+// maxEnum limits the search for a name. Reflection cannot list the constants of a type.
+const maxEnum = 1024
+
+// enums caches the names of integer types that have a String method.
+type enums map[reflect.Type]*enumNames
+
+type enumNames struct {
+	lowest map[string]int // the first number with each name
+	next   int            // the first number that has not been tried
+}
+
+var lastNumber = regexp.MustCompile(`(-?\d+)\D*$`)
+
+func isInteger(v reflect.Value) bool { return v.CanInt() || v.CanUint() }
+
+// format returns the name of v. If that also means another value, it adds the number: unknown(7).
+func (e enums) format(v reflect.Value) string {
+	name, ok := nameOf(v)
+	if !ok {
+		return digitsAfter(v, 0)
+	}
+	other := reflect.New(v.Type()).Elem()
+	var ambiguous bool
+	if setInteger(other, name) == nil || e.set(other, name) {
+		ambiguous = !other.Equal(v)
+	} else { // such as a rounded size
+		ambiguous = setIfNamed(other, digitsAfter(v, 1), name) || setIfNamed(other, digitsAfter(v, -1), name)
+	}
+	if ambiguous {
+		return name + "(" + digitsAfter(v, 0) + ")"
+	}
+	return name
+}
+
+// set looks for the value that prints as word. It changes v even if there is none.
+func (e enums) set(v reflect.Value, word string) bool {
+	names := e[v.Type()]
+	if names == nil {
+		names = &enumNames{lowest: map[string]int{}}
+		e[v.Type()] = names
+	}
+	for ; ; names.next++ {
+		if n, found := names.lowest[word]; found {
+			return setInteger(v, strconv.Itoa(n)) == nil
+		}
+		if names.next > maxEnum || setInteger(v, strconv.Itoa(names.next)) != nil {
+			return setFromDigits(v, word)
+		}
+		name, ok := nameOf(v)
+		if _, found := names.lowest[name]; ok && !found {
+			names.lowest[name] = names.next
+		}
+	}
+}
+
+// setFromDigits tries the numbers that word contains, as in node-5000, 1f3a or 1.5s.
+func setFromDigits(v reflect.Value, word string) bool {
+	if match := lastNumber.FindStringSubmatch(word); match != nil {
+		if setIfNamed(v, match[1], word) || match[1][0] == '-' && setIfNamed(v, match[1][1:], word) {
+			return true
+		}
+	}
+	if n, err := strconv.ParseUint(word, 16, 64); err == nil && setIfNamed(v, fmt.Sprint(n), word) {
+		return true
+	}
+	d, err := time.ParseDuration(word)
+	return err == nil && setIfNamed(v, fmt.Sprint(int64(d)), word)
+}
+
+func setIfNamed(v reflect.Value, digits, word string) bool {
+	if setInteger(v, digits) != nil {
+		return false
+	}
+	name, ok := nameOf(v)
+	return ok && (word == name || word == name+"("+digits+")")
+}
+
+// nameOf calls String, which often panics for a number that is no constant.
+func nameOf(v reflect.Value) (name string, ok bool) {
+	defer func() { _ = recover() }()
+	s, _ := reflect.TypeAssert[fmt.Stringer](v.Addr())
+	return s.String(), true
+}
+
+// digitsAfter returns v+step in decimal.
+func digitsAfter(v reflect.Value, step int64) string {
+	if v.CanInt() {
+		return strconv.FormatInt(v.Int()+step, 10)
+	}
+	return strconv.FormatUint(v.Uint()+uint64(step), 10) //nolint:gosec // a negative step wraps around, and subtracts
+}

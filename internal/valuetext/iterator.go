@@ -1,0 +1,54 @@
+package valuetext
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"reflect"
+)
+
+const (
+	maxShown = 1000    // further elements are only counted and hashed
+	maxRead  = 100_000 // an iterator may never end
+)
+
+func isIterator(t reflect.Type) bool { return t.Kind() == reflect.Func && (t.CanSeq() || t.CanSeq2()) }
+
+func (c *converter) convertIterator(v reflect.Value) []any {
+	list := []any{}
+	if v.IsNil() {
+		return list
+	}
+	read, incomplete, rest := 0, false, sha256.New()
+	yield := func(values []reflect.Value) []reflect.Value {
+		element := c.convertYielded(values)
+		if read++; read <= maxShown {
+			list = append(list, element)
+		} else {
+			text := jsonOf(element)
+			fmt.Fprintln(rest, text)
+			incomplete = read > maxRead || c.count > maxValues/2 || Incomplete(text)
+		}
+		return []reflect.Value{reflect.ValueOf(c.err == nil && !incomplete)}
+	}
+	v.Call([]reflect.Value{reflect.MakeFunc(v.Type().In(0), yield)})
+	switch {
+	case incomplete:
+		return append(list, Object{{notShown, "more elements"}})
+	case read > maxShown:
+		return append(list, Object{{"(more)", read - maxShown}, {"sha256", fmt.Sprintf("%x", rest.Sum(nil))}})
+	}
+	return list
+}
+
+// convertYielded returns an element or a pair. A yielded error fails the conversion.
+func (c *converter) convertYielded(values []reflect.Value) any {
+	first := c.convert(values[0], inJSON)
+	switch {
+	case len(values) == 1:
+	case values[1].Type() != reflect.TypeFor[error]():
+		return []any{first, c.convert(values[1], inJSON)}
+	case !values[1].IsNil():
+		c.err, _ = reflect.TypeAssert[error](values[1])
+	}
+	return first
+}
