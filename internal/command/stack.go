@@ -96,6 +96,9 @@ func PanicLines(stack string) []string {
 	return showFrames(frames)
 }
 
+// CallLines returns a line for each call in a stack. Unlike the stack, they have no IDs and addresses.
+func CallLines(stack string) []string { return phrase.Each(framesOf(stack), frame.String) }
+
 // WaitLines says where the user's goroutines are in these stacks. Commands come first, and equal
 // stacks appear once. The given packages count as the user's, too.
 func WaitLines(stacks string, packages ...string) (lines []string) {

@@ -111,7 +111,7 @@ func (l *Workbench) Close() error {
 func (l *Workbench) logCommand(line string, o command.Outcome, took time.Duration) {
 	e := &eventv1.Command{Line: phrase.Clean(line), Ok: o.Err == nil, DurationNs: int64(took)}
 	if p, ok := errors.AsType[*command.PanicError](o.Err); ok {
-		stack := strings.Join(command.PanicLines(string(p.Stack)), "\n")
+		stack := strings.Join(command.CallLines(string(p.Stack)), "\n")
 		l.log.Error().Str("line", e.GetLine()).Str("panic", fmt.Sprint(p.Value)).Str("stack", stack).Msg("a command panicked")
 	}
 	if o.Err != nil {

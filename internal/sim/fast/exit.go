@@ -69,7 +69,8 @@ func (p *process) reap() {
 	}
 	p.endGoroutines()
 	if p.filesErr == nil {
-		p.filesErr = p.restoreFiles(p.files)
+		// Without the seeded runtime, its goroutines go on, and may write to any open file.
+		p.filesErr = p.restoreFiles(p.files, func(path string) bool { return !seeded.Built || isLocked(path) })
 	}
 	p.files = nil
 }

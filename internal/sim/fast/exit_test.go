@@ -84,7 +84,7 @@ func TestSnapshotUndoesLaterChanges(t *testing.T) {
 	errTruncate := f.Truncate(1 << 20)
 	saved, errSave := takeSnapshot(dir)
 	errChange := errors.Join(f.Truncate(1), os.MkdirAll(filepath.Join(dir, "new", "inner"), 0o700))
-	if err := errors.Join(errCreate, errWrite, errTruncate, errSave, errChange, saved.restore(dir), f.Close()); err != nil {
+	if err := errors.Join(errCreate, errWrite, errTruncate, errSave, errChange, saved.restore(dir, isLocked), f.Close()); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := os.ReadFile(f.Name()); !bytes.Equal(got, want) {

@@ -40,12 +40,12 @@ func (p *place) saveFiles() (snapshot, error) {
 }
 
 // restoreFiles replaces the peer's files by the result of saveFiles.
-func (p *place) restoreFiles(files snapshot) (err error) {
+func (p *place) restoreFiles(files snapshot, inUse func(path string) bool) (err error) {
 	if state := p.disk.Load(); state != nil {
 		_ = p.sim.disks.Set(p.name, "ok") // if this fails, so does restore
 		defer func() { err = errors.Join(err, p.sim.disks.Set(p.name, *state)) }()
 	}
-	return files.restore(p.sim.dir(p.name))
+	return files.restore(p.sim.dir(p.name), inUse)
 }
 
 func takeSnapshot(dir string) (s snapshot, err error) {
@@ -76,16 +76,16 @@ func (s snapshot) hasData() bool {
 	return slices.ContainsFunc(s, func(f savedFile) bool { return len(f.chunks) > 0 })
 }
 
-// restore undoes the changes in dir. A locked file is replaced, so that the lock of an earlier life stays
+// restore undoes the changes in dir. A file that is in use is replaced, so that an earlier life is left
 // with a deleted file. Others keep their inodes, because a logger in a package variable may have one open.
-func (s snapshot) restore(dir string) error {
-	types := map[string]fs.FileMode{}
+func (s snapshot) restore(dir string, inUse func(path string) bool) error {
+	modes := map[string]fs.FileMode{}
 	for _, f := range s {
-		types[f.path] = f.Mode().Type()
+		modes[f.path] = f.Mode()
 	}
-	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-		kind, saved := types[path]
-		if err == nil && (!saved || kind != e.Type() || kind == fs.ModeSymlink || kind.IsRegular() && isLocked(path)) {
+	_ = filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+		mode, saved := modes[path]
+		if err == nil && (!saved || mode != info.Mode() || mode.Type() == fs.ModeSymlink || mode.IsRegular() && inUse(path)) {
 			_ = os.RemoveAll(path) // Windows cannot remove an open file
 		}
 		return nil

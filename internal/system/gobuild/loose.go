@@ -3,6 +3,9 @@ package gobuild
 import (
 	"debug/gosym"
 	"errors"
+	"go/build"
+	"go/parser"
+	"go/token"
 	"os"
 	"path"
 	"path/filepath"
@@ -69,6 +72,13 @@ func mainPosition(table *gosym.Table) (file string, line int) {
 func uncertainFile(dir string, withCode []string) string {
 	return first(goFiles(dir), func(file string) bool {
 		f := readGo(file) // with a function main of its own, it is another program
-		return f.inMain && !f.main && !strings.HasSuffix(file, "_test.go") && !slices.Contains(withCode, filepath.Base(file))
+		return f.inMain && !f.main && !f.ignored && !slices.Contains(withCode, filepath.Base(file)) && declares(file)
 	})
+}
+
+// declares reports whether a file is for this system, and has more than comments.
+func declares(file string) bool {
+	matches, _ := build.Default.MatchFile(filepath.Split(file))
+	parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
+	return matches && err == nil && len(parsed.Decls) > 0
 }

@@ -15,6 +15,7 @@ func TestLooseFiles(t *testing.T) {
 	files["go.mod"] = tinyMod + "require dep.example/dep v1.0.0\n\nreplace dep.example/dep => ./dep\n"
 	files["main.go"] = "package main\n\nimport \"dep.example/dep\"\n\nfunc main() { dep.Print() }\n"
 	files["more.go"] = "package main\n\nfunc init() { print(\"more, \") }\n"
+	files["doc.go"], files["x_plan9.go"] = "package main\n", "package main\n\nconst x = 1\n"
 	files["generate.go"] = prints("a generator")
 	files["cmd/main.go"] = prints("another program")
 	h := newHistory(t, files)

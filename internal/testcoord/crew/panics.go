@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
@@ -21,6 +22,11 @@ type recoveredPanic struct {
 // decides, because it may expect a failure. The caller holds the lock.
 func (c *Crew) takePanic(i *instance, m *testcoordv1.Panic) {
 	if slices.Contains(c.mayPanic, m.GetStep()) { // also if the call was abandoned, as during a freeze
+		if !c.toldOfPanic {
+			c.toldOfPanic = true
+			text := "%s panicked at a new key (%s); if its keys are fixed, add \"key-count 3\" to the workload"
+			c.warn(record.Tolerated.At([]string{i.peer.Name}, text, i.peer.Name, phrase.Clean(cutLine(m.GetValue()))).About("panic"))
+		}
 		return
 	}
 	if k := i.calls[m.GetStep()]; k != nil && !k.aside && k.err == nil {
