@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"reflect"
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -13,6 +14,22 @@ import (
 // Bytes and strings stand for themselves, with two escapes: bytes(hex:ff01) for binary data, and
 // bytes(blue) for bytes that JSON would read as base64. An escape counts only around content that
 // needs it, so that all other input stays literal. Content that looks like an escape needs one.
+
+var escape = regexp.MustCompile(`bytes\([^()]+\)`)
+
+// WithoutEscapes spells the bytes in a text as people write them in checks: as text, or else in hexadecimal.
+func WithoutEscapes(text string) string {
+	if !strings.Contains(text, "bytes(") {
+		return text
+	}
+	return escape.ReplaceAllStringFunc(text, func(word string) string {
+		content := parseBytes(word)
+		if utf8.ValidString(content) {
+			return content
+		}
+		return hex.EncodeToString([]byte(content))
+	})
+}
 
 func hasBytes(t reflect.Type) bool { return t.Elem() == reflect.TypeFor[byte]() }
 

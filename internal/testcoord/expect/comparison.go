@@ -12,6 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/quantity"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
+	"peerlab.example/peerlab/internal/valuetext"
 )
 
 // Comparison is "OP VALUE" or "~ /RE/", for answers, JSON, fields of events, metrics, measures and variables.
@@ -32,8 +33,9 @@ type Comparison struct {
 // Compare compares quantities by their values, and everything else as text. Texts have no order.
 func (t Comparison) Compare(got string) (bool, error) {
 	if t.Op == "~" {
-		return t.Match.MatchString(got), nil
+		return t.Match.MatchString(got) || t.Match.MatchString(valuetext.WithoutEscapes(got)), nil
 	}
+	got, t.Want = valuetext.WithoutEscapes(got), valuetext.WithoutEscapes(t.Want)
 	if t.loose && !strings.HasSuffix(got, ";") { // a stray semicolon must not make the check pass
 		t.Want = strings.TrimSuffix(t.Want, ";")
 	}

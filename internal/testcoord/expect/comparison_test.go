@@ -59,3 +59,14 @@ func TestAStraySemicolonMakesNoDifference(t *testing.T) {
 		}
 	}
 }
+
+func TestBytesEqualTheirPlainSpelling(t *testing.T) {
+	t.Parallel()
+	for got, plain := range map[string]string{"bytes(blue)": "blue", "bytes(hex:ff01)": "ff01", `["bytes(blue)"]`: `["blue"]`} {
+		for want, equal := range map[string]bool{got: true, plain: true, "pink": false} {
+			if (Comparison{Op: "=", Want: want}).Holds(got) != equal || (Comparison{Op: "!=", Want: want}).Holds(got) == equal {
+				t.Errorf("%s and %s: want equal to be %t", got, want, equal)
+			}
+		}
+	}
+}
