@@ -3,6 +3,7 @@ package valuetext
 import (
 	"encoding/base64"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"regexp"
@@ -17,37 +18,50 @@ import (
 
 var escape = regexp.MustCompile(`bytes\([^()]+\)`)
 
-// WithoutEscapes spells the bytes in a text as people write them in checks: as text, or else in hexadecimal.
+// WithoutEscapes spells the bytes in a text as people write them in checks: as text, or else in
+// hexadecimal. JSON stays valid.
 func WithoutEscapes(text string) string {
 	if !strings.Contains(text, "bytes(") {
 		return text
 	}
+	isJSON := json.Valid([]byte(text))
 	return escape.ReplaceAllStringFunc(text, func(word string) string {
-		content := parseBytes(word)
-		if utf8.ValidString(content) {
-			return content
+		if !isJSON {
+			return plainBytes(word)
 		}
-		return hex.EncodeToString([]byte(content))
+		inner, _ := unquote([]byte(`"` + word + `"`))
+		if plain := plainBytes(inner); plain != inner {
+			quoted := jsonOf(plain)
+			return quoted[1 : len(quoted)-1]
+		}
+		return word
 	})
+}
+
+func plainBytes(word string) string {
+	content := parseBytes(word)
+	if content == word || utf8.ValidString(content) {
+		return content
+	}
+	return hex.EncodeToString([]byte(content))
+}
+
+// SameSpelling prepares a result and an expected text for a comparison. An escape in want means exactly its bytes.
+func SameSpelling(got, want string) (string, string) {
+	if WithoutEscapes(want) == want {
+		return WithoutEscapes(got), want
+	}
+	return parseBytes(got), parseBytes(want)
 }
 
 func hasBytes(t reflect.Type) bool { return t.Elem() == reflect.TypeFor[byte]() }
 
 func formatString(s string) string {
-	if stringNeedsHex(s) {
+	if !utf8.ValidString(s) || parseBytes(s) != s {
 		return hexEscape(s)
 	}
 	return s
 }
-
-func parseString(word string) string {
-	if s, ok := cutHexEscape(word); ok && stringNeedsHex(s) {
-		return s
-	}
-	return word
-}
-
-func stringNeedsHex(s string) bool { return !utf8.ValidString(s) || parseString(s) != s }
 
 func formatBytes(s string, at position) string {
 	switch {

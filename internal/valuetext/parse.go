@@ -41,6 +41,7 @@ func setWord(v reflect.Value, word string) error {
 	v.SetZero()
 	switch pointer := v.Addr().Interface(); { // the other forms that Format prints
 	case t.Kind() == reflect.Pointer && word == "null":
+	case plainBytes(word) != word && set(v, plainBytes(word)) == nil: // such as a hash for an array
 	case implements[json.Unmarshaler](t) && word != "null" && json.Unmarshal([]byte(word), pointer) == nil:
 	case implements[json.Unmarshaler](t) && json.Unmarshal([]byte(jsonOf(word)), pointer) == nil:
 	case !isInteger(v) || !implements[fmt.Stringer](t) || hasCodec(t) || t == reflect.TypeFor[time.Duration]():
@@ -104,11 +105,7 @@ func allocate(pointer reflect.Value) reflect.Value {
 }
 
 func setString(v reflect.Value, word string) error {
-	if v.Kind() == reflect.String {
-		v.SetString(parseString(word))
-	} else {
-		v.SetBytes([]byte(parseBytes(word)))
-	}
+	v.Set(reflect.ValueOf(parseBytes(word)).Convert(v.Type()))
 	return nil
 }
 
@@ -117,7 +114,7 @@ func setAny(v reflect.Value, word string) error {
 	if json.Valid([]byte(word)) || strings.IndexAny(strings.TrimSpace(word), `{["`) == 0 {
 		return setJSON(v, word)
 	}
-	v.Set(reflect.ValueOf(parseString(word)))
+	v.Set(reflect.ValueOf(parseBytes(word)))
 	return nil
 }
 

@@ -123,6 +123,9 @@ func TestParse(t *testing.T) {
 		parses(t, literal, []byte(literal))
 	}
 	parses(t, "1", role(1))
+	parses(t, "bytes(hex:ff01)", [2]byte{0xff, 1})
+	parses(t, "bytes(1234)", 1234)
+	parses(t, `["bytes(blue)"]`, []string{"blue"})
 	parses(t, `[1, 9007199254740993]`, []any{1.0, int64(9007199254740993)})
 	parses(t, `["http://a/b"]`, []*url.URL{{Scheme: "http", Host: "a", Path: "/b"}})
 	for text, of := range map[string]any{"king": role(0), `{"ttl":"x"}`: entry{}, `{"seen":{}}`: server{}, `{"[]":1}`: map[any]int{}} {

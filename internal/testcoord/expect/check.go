@@ -10,6 +10,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/words"
+	"peerlab.example/peerlab/internal/valuetext"
 )
 
 // Check is the function of a named rule. It gets the answers of several peers as JSON, and returns what is
@@ -23,14 +24,14 @@ var (
 	ErrTooLarge = errors.New("the expression needs too much memory")
 )
 
-// AppRule returns the probe for a rule of an application. Its function gets each result as it is.
+// AppRule returns the probe for a rule of an application. Its function gets each result as JSON.
 func AppRule(name string, rule app.Rule) Probe {
 	probe := answerProbe(rule.Command, nil, Path{})
 	probe.state = func(r record.Reply) string {
 		if r.Result == "" && r.Output != "" {
 			return quoteJSON(record.Plain("", r.Output))
 		}
-		return asJSON(r.Result, "null")
+		return asJSON(valuetext.WithoutEscapes(r.Result), "null")
 	}
 	probe.Name = name
 	probe.Check = func(_ context.Context, answers map[string]json.RawMessage) error { return rule.Check(answers) }
@@ -50,7 +51,7 @@ func (r ProbeReader) SuiteRule(name string, l words.Line, jq *JQ) (Probe, error)
 
 // wholeAnswer returns an answer as JSON. A text that is JSON counts as that, because servers print their answers.
 func wholeAnswer(r record.Reply) string {
-	text := strings.TrimSpace(record.Plain(r.Result, r.Output))
+	text := strings.TrimSpace(record.Plain(valuetext.WithoutEscapes(r.Result), r.Output))
 	return asJSON(text, quoteJSON(text))
 }
 

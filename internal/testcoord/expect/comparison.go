@@ -33,9 +33,15 @@ type Comparison struct {
 // Compare compares quantities by their values, and everything else as text. Texts have no order.
 func (t Comparison) Compare(got string) (bool, error) {
 	if t.Op == "~" {
-		return t.Match.MatchString(got) || t.Match.MatchString(valuetext.WithoutEscapes(got)), nil
+		if !strings.Contains(t.Match.String(), "bytes") { // /^b/ must not match bytes(pink)
+			got = valuetext.WithoutEscapes(got)
+		}
+		return t.Match.MatchString(got), nil
 	}
-	got, t.Want = valuetext.WithoutEscapes(got), valuetext.WithoutEscapes(t.Want)
+	if got == t.Want && valuetext.Incomplete(got) {
+		return false, fmt.Errorf("a part of %s is not shown; compare a field", phrase.Shorten(got))
+	}
+	got, t.Want = valuetext.SameSpelling(got, t.Want)
 	if t.loose && !strings.HasSuffix(got, ";") { // a stray semicolon must not make the check pass
 		t.Want = strings.TrimSuffix(t.Want, ";")
 	}

@@ -70,3 +70,18 @@ func TestBytesEqualTheirPlainSpelling(t *testing.T) {
 		}
 	}
 }
+
+func TestSpellingMakesNoComparisonPass(t *testing.T) {
+	t.Parallel()
+	for got, c := range map[string]Comparison{
+		"ff01":                {Op: "=", Want: "bytes(hex:ff01)"},
+		"bytes(hex:ff01)":     {Op: "=", Want: "bytes(ff01)"},
+		"bytes(pink)":         {Op: "~", Match: regexp.MustCompile("^b")},
+		`["bytes(hex:01)"]`:   {Op: "!=", Want: `["\u0001"]`},
+		`{"(not shown)":"T"}`: {Op: "=", Want: `{"(not shown)":"T"}`},
+	} {
+		if c.Holds(got) {
+			t.Errorf("%s passes %+v", got, c)
+		}
+	}
+}

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"peerlab.example/peerlab/internal/valuetext"
 )
 
 // This file reads what commands return. Their results have no fixed form.
@@ -15,7 +17,7 @@ import (
 // numbers returns the whole numbers in a text. 1000001.0 and 1.000001e+06 are such numbers, too.
 func numbers(text string) iter.Seq[int] {
 	return func(yield func(int) bool) {
-		for rest := text; ; {
+		for rest := valuetext.WithoutEscapes(text); ; {
 			start := strings.IndexAny(rest, digits)
 			if start < 0 {
 				return
