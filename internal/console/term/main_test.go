@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -146,6 +147,10 @@ func (h *helperPeer) specs() []app.Spec {
 			Run: do(func(context.Context, *app.Env, app.Args) { panic("crashed") })},
 		{Name: "die", Summary: "panic at the prompt", Example: "die",
 			Run: do(func(context.Context, *app.Env, app.Args) { h.panic.Store(true) })},
+		{Name: "go-panic", Summary: "panic in another goroutine", Example: "go-panic",
+			Run: do(func(context.Context, *app.Env, app.Args) { go func() { panic("exploded") }() })},
+		{Name: "unlock", Summary: "cause a fatal error", Example: "unlock",
+			Run: do(func(context.Context, *app.Env, app.Args) { new(sync.Mutex).Unlock() })},
 		{Name: "later", Summary: "log a line soon, at the prompt", Example: "later",
 			Run: do(func(context.Context, *app.Env, app.Args) {
 				time.AfterFunc(100*time.Millisecond, func() {

@@ -46,7 +46,7 @@ func InBackground(file *os.File) bool {
 func KeepRunning() { signal.Ignore(syscall.SIGTSTP, syscall.SIGTTIN, syscall.SIGTTOU) }
 
 // Run reads lines at a prompt and runs them, until quit or Ctrl-D on an empty line. When ctx ends,
-// Run returns its cause. Run restores the terminal, even after a panic. SIGINT clears the line, or
+// Run returns its cause. Run restores the terminal, even after a crash. SIGINT clears the line, or
 // cancels the running command. Run calls KeepRunning.
 //
 // The session needs a History, and its standard output must be the terminal. Without color, the
@@ -58,6 +58,9 @@ func Run(ctx context.Context, s *console.Session, prompt Prompt, color bool) (er
 		return fmt.Errorf("prompt: %w", err)
 	}
 	defer func() { err = errors.Join(err, tty.Close()) }()
+	if stop, err := tty.restoreOnCrash(); err == nil { // the prompt also works without sh and stty
+		defer stop()
+	}
 	f := &front{Session: s, prompt: prompt, color: color, talk: console.NewHistory(""), tty: tty, signals: make(chan os.Signal, 8)}
 	signal.Notify(f.signals, os.Interrupt, syscall.SIGWINCH, syscall.SIGCONT)
 	defer signal.Stop(f.signals)

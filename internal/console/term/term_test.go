@@ -210,6 +210,26 @@ func TestPanicRestoresTerminal(t *testing.T) {
 	s.See("goroutine")
 }
 
+// TestCrashRestoresTerminal checks crashes that run no deferred call. The modes must be back when the
+// process exits, also after an earlier Ctrl-C.
+func TestCrashRestoresTerminal(t *testing.T) {
+	t.Parallel()
+	for line, report := range map[string]string{"go-panic": "panic: exploded", "unlock": "fatal error: sync"} {
+		s := start(t, "plain", 24, 80)
+		s.ready()
+		s.Send("wait\r")
+		s.See("\nwaiting")
+		s.Send("\x03")
+		s.ready()
+		s.Send(line + "\r")
+		s.Ends(2)
+		s.See(report)
+		s.UntilOutput("the end of bracketed paste", func(out string) bool {
+			return strings.LastIndex(out, pasteOff) > strings.LastIndex(out, pasteOn)
+		})
+	}
+}
+
 func TestPaste(t *testing.T) {
 	t.Parallel()
 	s := start(t, "plain", 24, 80)
