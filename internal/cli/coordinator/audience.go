@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/netip"
 	"os"
@@ -211,6 +212,8 @@ func (s *session) startUI(ctx context.Context) (stop func() error, err error) {
 		return nil, err
 	}
 	s.audience.site, s.url = site, server.URL()+"/"
+	_, port, _ := net.SplitHostPort(server.Addr())
+	f.ui = net.JoinHostPort(network.HostOf(f.ui), port) // see handover
 	_, _ = fmt.Fprintf(s.std.Out, "runs are shown on %s: %s\n", server.Addr(), s.url)
 	return func() error {
 		site.Close()

@@ -139,7 +139,9 @@ func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src [
 		return s.look(ctx, job)
 	}
 	cfg := s.promptConfig(std)
-	cfg.Echo = src == nil
+	own := newLabProgram(f.Suites.Table)
+	defer own.close()
+	cfg.Echo, cfg.Program, f.Itself = src == nil, own, own.itself
 	p := prompt.New(cfg, job)
 	seen := s.audience.begin(s.head(job), of.Name, p.Follow)
 	job.Book = seen.book

@@ -4,19 +4,17 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/daemon"
-	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/report"
 	runnersim "peerlab.example/peerlab/internal/runner/sim"
+	"peerlab.example/peerlab/internal/system/gobuild"
 	"peerlab.example/peerlab/internal/system/memory"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -48,14 +46,16 @@ type session struct {
 	url      string // of the pages; empty without --ui
 	// seen has a stamp for each file that the suites of this round have read or tried to read.
 	seen map[string]string
+	// programs has the Go source that these suites name. Only --watch sets it.
+	programs gobuild.Snapshot
 }
 
 // runSuites runs the suites in these files and folders as planned.
 func runSuites(ctx context.Context, std cmdline.Stdio, f *runFlags, apps []func() app.App, paths []string) error {
+	if f.watch {
+		return watchSuites(ctx, std, f, apps, paths)
+	}
 	return f.during(ctx, std, apps, func(ctx context.Context, s *session) error {
-		if f.watch {
-			return s.watch(ctx, paths)
-		}
 		err := s.once(ctx, paths)
 		if f.stay {
 			err = s.stay(ctx, err)
@@ -141,6 +141,9 @@ func (s *session) once(ctx context.Context, paths []string) error {
 	if err != nil {
 		return err
 	}
+	if f.watch {
+		s.watchPrograms(ctx, suites)
+	}
 	if err := errors.Join(f.reports.check(), cmdline.CheckFolder("--logs", f.logs)); err != nil {
 		return cmdline.Wrong(err)
 	}
@@ -213,36 +216,4 @@ func (s *session) parse(paths []string) (suites []*suite.Suite, err error) {
 		return read(file)
 	}
 	return parseSuites(s.std, s.apps, f.runner, files, &f.Suites)
-}
-
-// watchEvery is the time between checks for changed files.
-const watchEvery = 300 * time.Millisecond
-
-// watch runs the suites now and after each change of a file that they read, until ctx ends. It
-// prints errors and continues.
-func (s *session) watch(ctx context.Context, paths []string) error {
-	for {
-		before := stamp(paths...)
-		err := s.once(ctx, paths)
-		if i := cmdline.Interrupted(ctx); i != nil {
-			return i
-		}
-		cmdline.Tell(s.std.Err, err)
-		_, _ = fmt.Fprintln(s.std.Out, "waiting for a file to change; stop with Ctrl-C")
-		for stamp(paths...) == before && !s.changed() {
-			if sleep.For(ctx, watchEvery) != nil {
-				return cmdline.Interrupted(ctx)
-			}
-		}
-	}
-}
-
-// changed reports whether a file has changed since the suites read it.
-func (s *session) changed() bool {
-	for file, old := range s.seen {
-		if stamp(file) != old {
-			return true
-		}
-	}
-	return false
 }

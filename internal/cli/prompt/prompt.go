@@ -59,6 +59,8 @@ type Config struct {
 	Offers func(ctx context.Context, addr, line string) (offers []app.Suggestion, start int)
 	// WriteFile writes the suites of the word "save".
 	WriteFile func(path string, content []byte) error
+	// Program is for the word "reload". It may be nil.
+	Program Program
 }
 
 // Prompt runs the lines of a person or a program, and shows the results and the news.
@@ -76,6 +78,8 @@ type Prompt struct {
 	saved []string // the files that save wrote
 	kept  []string // the lines that passed
 	seen  seen
+
+	commands []*command.Table // for each life in the record; see learnCommands
 
 	faults atomic.Pointer[[]string] // the active ones; set by take
 	bad    atomic.Bool              // whether a line has failed, or a peer has died
@@ -100,6 +104,8 @@ type word struct {
 	// optional is set if that text is only peers or a flag at first, and may be missing. Peers and
 	// variables can have the name of such a word.
 	optional bool
+	// yields is set if each valid line for a peer or a group with this name wins over the word.
+	yields bool
 	// forms describe the text for completion, like the manual of suites: "[WHO] [KIND]".
 	forms []string
 	// run returns the answer. It is nil if the word ends the prompt.
@@ -109,6 +115,7 @@ type word struct {
 // New returns a prompt for the peers of a job. It starts nothing.
 func New(cfg Config, job *lab.Job) *Prompt {
 	p := &Prompt{cfg: cfg, job: job, suite: job.Suite, name: "lab", words: commonWords(), echo: cfg.Echo}
+	p.words["reload"] = reloadWord(cfg.Program != nil)
 	if cfg.Editor {
 		p.out = console.NewOutput(cfg.Out, cfg.Err)
 	}
@@ -135,6 +142,7 @@ func (p *Prompt) take(ctx context.Context) (last string, err error) {
 	p.mu.Unlock()
 	p.seen.mark(p.place.Record())
 	p.seeFaults()
+	p.learnCommands(ctx)
 	defer func() {
 		if !p.cfg.Stepping {
 			p.place.Close(p.out != nil || p.last != endOfInput)
@@ -213,6 +221,7 @@ func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 		passed = err == nil
 	}
 	p.seeFaults()
+	p.learnCommands(ctx)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.tell(0)

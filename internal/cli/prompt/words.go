@@ -44,7 +44,7 @@ func (p *Prompt) word(line string) (own word, rest string, is bool) {
 	if second, _, _ := strings.Cut(rest, " "); own.optional && rest != "" && !strings.HasPrefix(rest, "--") {
 		_, noName := p.suite.Select(first)
 		_, noPeers := p.suite.Select(second)
-		is = second != "=" && (noName != nil || noPeers == nil)
+		is = second != "=" && (noName != nil || noPeers == nil && (!own.yields || !p.suite.Accepts(line)))
 	}
 	return own, rest, is && (rest == "" || own.args)
 }

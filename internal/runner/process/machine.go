@@ -81,6 +81,7 @@ func (all *Machines) Open(ctx context.Context, p lab.Plan) (err error) {
 	if err != nil {
 		return errors.Join(err, all.Close(ctx, false))
 	}
+	all.job.Rebuild = all.rebuild
 	return nil
 }
 

@@ -68,4 +68,7 @@ type Job struct {
 	Keep   func(context.Context) bool
 	Before func(context.Context, record.Step) error
 	Late   func() (*suite.Suite, error)
+	// Rebuild builds the suite's programs again, for later starts. It is set during the run, and only
+	// by machines that start peerlab's own program with Itself.
+	Rebuild func(context.Context) error
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -28,6 +29,31 @@ func (s *Suite) Vocabulary() Vocabulary {
 		Names: p.Names, Commands: p.Table,
 		Keywords: firstWords(), Variables: slices.Sorted(maps.Keys(p.vars)), Rules: rules,
 	}
+}
+
+// SetCommands lets later lines use the commands of these versions of peerlab's own program, and the
+// metrics of the first. If two have the same command, the first wins. Rules and models stay, because
+// they are code of this process.
+func (s *Suite) SetCommands(versions []*command.Table) {
+	p := s.parser
+	if len(versions) == 1 && versions[0] == p.builtIn {
+		return
+	}
+	var specs []app.Spec
+	for i, version := range versions {
+		for _, spec := range version.Specs() {
+			if !slices.ContainsFunc(versions[:i], func(t *command.Table) bool { return t.Lookup(spec.Name) != nil }) {
+				specs = append(specs, *spec)
+			}
+		}
+	}
+	all, _ := command.New(specs...) // the first also wins an alias
+	old := p.builtIn
+	all.Metrics, all.Models, all.Rules, all.Moved = versions[0].Metrics, old.Models, old.Rules, old.Moved
+	all.MemberCommands, all.MemberMetrics = old.MemberCommands, old.MemberMetrics
+	own, _ := command.New(s.Program.Specs()...) // chooseKind has checked them
+	table := withOthers(own, all)
+	p.builtIn, p.Table, p.Commands = all, table, table
 }
 
 // Accepts reports whether a line could be typed next.

@@ -1,0 +1,191 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"testing"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// This file implements --watch. The coordinator contains the commands and rules of its applications,
+// so an edit of its own source needs a new process. The first process then only builds: it runs each
+// new version with the same arguments, and that version exits with exitEdited at the next edit.
+const (
+	exitEdited = 75
+	// handoverEnv is the variable that names the file with the handover.
+	handoverEnv = "WATCH_HANDOVER_OF_PEERLAB"
+	// watchEvery is the time between checks for changed files.
+	watchEvery = 300 * time.Millisecond
+	// stockProgram has no code of the user, who need not have its source.
+	stockProgram = "peerlab.example/peerlab/cmd/peerlab"
+)
+
+// errEdited is returned when the source of this program has changed.
+var errEdited error = cmdline.Exit{Code: exitEdited}
+
+// handover is what a new version gets from the first process.
+type handover struct {
+	Source gobuild.Snapshot // from before the build
+	UI     string           // --ui, with the port that browsers already use
+}
+
+// watchSuites runs the suites now and after each change, until a signal.
+func watchSuites(ctx context.Context, std cmdline.Stdio, f *runFlags, apps []func() app.App, paths []string) error {
+	h := handover{Source: gobuild.Snapshot{}}
+	watch := func(ctx context.Context, s *session) error { return s.watch(ctx, paths, h.Source) }
+	if file := os.Getenv(handoverEnv); file != "" {
+		data, err := os.ReadFile(file) //nolint:gosec // the parent process names it
+		if err := cmp.Or(err, json.Unmarshal(data, &h), os.Unsetenv(handoverEnv)); err != nil {
+			return fmt.Errorf("--watch: %w", err)
+		}
+		f.ui = h.UI
+		return f.during(ctx, std, apps, watch)
+	}
+	builds, err := ownRebuilder(ctx)
+	if err == nil {
+		defer builds.Close()
+		h.Source.Add(ctx, builds.Source)
+	} else if gobuild.Self().Program != stockProgram {
+		cmdline.Say(std.Err)("--watch cannot rebuild this program: %v", err)
+	}
+	err = f.during(ctx, std, apps, watch)
+	for errors.Is(err, errEdited) {
+		var next *exec.Cmd
+		if next, err = f.nextVersion(ctx, std, builds); err == nil {
+			err = runInPlace(next, f.hands.flag() != "" && f.hands.typed())
+		}
+	}
+	return err
+}
+
+func ownRebuilder(ctx context.Context) (*gobuild.Rebuilder, error) {
+	if testing.Testing() { // it may act as several programs
+		return nil, errors.New("this program is a test")
+	}
+	return gobuild.Self().Rebuilder(ctx)
+}
+
+// watch runs the suites now and after each change of a file that they use, until ctx ends or the own
+// source changes. It prints errors and continues.
+func (s *session) watch(ctx context.Context, paths []string, own gobuild.Snapshot) error {
+	for !own.Changed() {
+		before := stamp(paths...)
+		s.programs = gobuild.Snapshot{}
+		err := s.once(ctx, paths)
+		changed := func() bool { return stamp(paths...) != before || s.changed() || own.Changed() }
+		if !awaitChange(ctx, s.std, err, changed) {
+			return cmdline.Interrupted(ctx)
+		}
+	}
+	return errEdited
+}
+
+// watchPrograms notes the state of the suites' programs that are Go source. Each run builds them.
+func (s *session) watchPrograms(ctx context.Context, suites []*suite.Suite) {
+	added := map[string]bool{}
+	for _, of := range suites {
+		for _, path := range of.Programs() {
+			if added[path] || !runner.IsSource(of, path) {
+				continue
+			}
+			added[path] = true
+			if source, err := gobuild.Find(ctx, path, of.Near()); err == nil { // the run reports the error
+				s.programs.Add(ctx, source)
+			}
+		}
+	}
+}
+
+// changed reports whether a file has changed since the suites read it.
+func (s *session) changed() bool {
+	for file, old := range s.seen {
+		if stamp(file) != old {
+			return true
+		}
+	}
+	return s.programs.Changed()
+}
+
+// awaitChange prints the error of a round, and waits for a change. It returns false if ctx ends.
+func awaitChange(ctx context.Context, std cmdline.Stdio, err error, changed func() bool) bool {
+	if ctx.Err() != nil {
+		return false
+	}
+	cmdline.Tell(std.Err, err)
+	_, _ = fmt.Fprintln(std.Out, "waiting for a file to change; stop with Ctrl-C")
+	for !changed() {
+		if sleep.For(ctx, watchEvery) != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// nextVersion builds this program, and returns the command that continues the watch. After an error,
+// it waits for the next edit.
+func (f *runFlags) nextVersion(ctx context.Context, std cmdline.Stdio, builds *gobuild.Rebuilder) (*exec.Cmd, error) {
+	ctx, stop := cmdline.UntilSignal(ctx, std.Out, nil, nil, false)
+	defer stop()
+	cmd := &exec.Cmd{Args: os.Args, Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
+	for {
+		cmdline.Say(std.Err)("building, because the source has changed")
+		h := handover{Source: gobuild.Snapshot{}, UI: f.ui}
+		h.Source.Add(ctx, builds.Source)
+		err := builds.Build(ctx, func(file string) error {
+			if _, err := commandsOf(ctx, file); err != nil { // a panic at the start must not end the watch
+				return err
+			}
+			cmd.Path, cmd.Env = file, append(os.Environ(), handoverEnv+"="+file+".json")
+			data, err := json.Marshal(h)
+			return cmp.Or(err, os.WriteFile(file+".json", data, 0o600))
+		})
+		if err == nil && ctx.Err() == nil {
+			return cmd, nil
+		}
+		if !awaitChange(ctx, std, errors.Join(err, f.clearVerdicts()), h.Source.Changed) {
+			return nil, cmp.Or(cmdline.Interrupted(ctx), ctx.Err())
+		}
+	}
+}
+
+// runInPlace runs a command, passes signals on, and returns its exit. A command with a prompt gets
+// Ctrl-C only from the terminal, or it would act on it twice.
+func runInPlace(cmd *exec.Cmd, prompt bool) error {
+	signals, exited := make(chan os.Signal, 1), make(chan error)
+	for _, s := range cmdline.Endings {
+		if !signal.Ignored(s) {
+			signal.Notify(signals, s)
+		}
+	}
+	defer signal.Stop(signals)
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	go func() { exited <- cmd.Wait() }()
+	for {
+		select {
+		case s := <-signals:
+			if s != os.Interrupt || !prompt {
+				_ = cmd.Process.Signal(s) // it may have exited
+			}
+		case err := <-exited:
+			if code := cmd.ProcessState.ExitCode(); code > 0 {
+				return cmdline.Exit{Code: code}
+			}
+			return err
+		}
+	}
+}

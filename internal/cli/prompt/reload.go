@@ -1,0 +1,120 @@
+package prompt
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/program"
+)
+
+// Program is peerlab's own program, whose source people edit while a lab runs.
+type Program interface {
+	// Build builds the source. If that succeeds, each peer gets the result at its next start.
+	Build(ctx context.Context) error
+	// Commands returns the commands of a peer that starts now. Each version has one table.
+	Commands(ctx context.Context) *command.Table
+}
+
+// reloadWord returns the word "reload". Help lists it only if the prompt has a program.
+func reloadWord(listed bool) word {
+	w := word{usage: "[WHO]", args: true, optional: true, yields: true, forms: []string{"WHO"}, run: (*Prompt).reload}
+	if listed {
+		w.about = "builds the source, and restarts the peers one by one with their files"
+	}
+	return w
+}
+
+func (p *Prompt) reload(ctx context.Context, who string) (string, error) {
+	if p.cfg.Program == nil || p.job.Rebuild == nil {
+		return "", errors.New(`"reload" works only in "lab" with --runner process or netns; quit, build and start again`)
+	}
+	names, err := p.toReload(who)
+	if err != nil {
+		return "", err
+	}
+	err = p.job.Rebuild(ctx)
+	if err == nil && p.suite.Program.Kind == program.Own {
+		err = p.cfg.Program.Build(ctx)
+	}
+	if err != nil {
+		return err.Error(), errors.New("the build failed; the peers keep running")
+	}
+	p.kept = append(p.kept, p.seen.notice(p.place.Record(), "")...)
+	defer func() { p.seen.mark(p.place.Record()) }()
+	for _, name := range names {
+		if passed, err := p.restart(ctx, name); !passed {
+			return "", cmp.Or(err, fmt.Errorf("the reload stopped at %s; fix the cause, and reload again", name))
+		}
+	}
+	said := "reloaded " + phrase.List(names)
+	if hasChecks(p.suite.Vocabulary().Commands) {
+		said += "\nnote: if you have edited a rule or a model, start the lab again"
+	}
+	return said, nil
+}
+
+// hasChecks reports whether an application has a rule or a model. These run in this process.
+func hasChecks(t *command.Table) bool {
+	n := len(t.Rules)
+	for _, models := range t.Models {
+		n += len(models)
+	}
+	return n > 0
+}
+
+// toReload returns the peers that the text after "reload" means. As in a suite, "all" includes peers
+// that have crashed, but none that a line has ended.
+func (p *Prompt) toReload(who string) ([]string, error) {
+	who = strings.Join(strings.Fields(strings.ReplaceAll(command.CutComment(who), ",", " ")), ",")
+	if who != "" && who != "all" {
+		return p.suite.Select(who)
+	}
+	names := p.peers.Select(p.peers.Names(), func(s record.PeerStatus) bool { return s.Wanted })
+	if len(names) == 0 {
+		return nil, fmt.Errorf("all peers are down; name those to start, as in: reload %s", p.suite.Peers[0])
+	}
+	return names, nil
+}
+
+// restart restarts a peer, and repeats its init. A saved suite gets these lines, because later ones
+// may rely on the fresh state.
+func (p *Prompt) restart(ctx context.Context, name string) (passed bool, err error) {
+	lines := []string{"lab restart " + name}
+	if p.suite.NeedsInit() {
+		lines = append(lines, name+" "+cmp.Or(p.peers.LatestInit(name), "init"))
+	}
+	for _, line := range lines {
+		if passed, err := p.run(ctx, line); !passed {
+			return false, err
+		}
+		p.kept = append(p.kept, line)
+	}
+	return true, nil
+}
+
+// learnCommands tells the parser the commands of the peers that have started since the last call.
+func (p *Prompt) learnCommands(ctx context.Context) {
+	if p.cfg.Program == nil || p.job.Rebuild == nil || p.suite.Program.Kind != program.Own {
+		return
+	}
+	lives := p.place.Record().Lives
+	if len(lives) == len(p.commands) {
+		return
+	}
+	latest := p.cfg.Program.Commands(ctx)
+	p.commands = append(p.commands, slices.Repeat([]*command.Table{latest}, len(lives)-len(p.commands))...)
+	inUse := []*command.Table{latest}
+	for i, table := range slices.Backward(p.commands) {
+		if !lives[i].Ended() && !slices.Contains(inUse, table) {
+			inUse = append(inUse, table)
+		}
+	}
+	p.suite.SetCommands(inUse)
+}

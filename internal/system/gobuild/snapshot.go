@@ -1,0 +1,48 @@
+package gobuild
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Snapshot has the state of the files and directories of sources, by path.
+type Snapshot map[string]string
+
+// Add adds the part of a source that people can edit. The source need not compile.
+func (shot Snapshot) Add(ctx context.Context, s Source) {
+	l, _ := s.list(ctx, Target{}) // a build reports the error; its fix is in go.mod or go.sum
+	paths := l.paths()
+	if root := first(above(s.Dir), hasModule); root != "" {
+		paths = append(paths, filepath.Join(root, "go.mod"), filepath.Join(root, "go.sum"))
+	}
+	for _, path := range paths {
+		shot[path] = stateOf(path)
+	}
+}
+
+// Changed reports whether a source was edited since it was added.
+func (shot Snapshot) Changed() bool {
+	for path, old := range shot {
+		if stateOf(path) != old {
+			return true
+		}
+	}
+	return false
+}
+
+// stateOf describes a directory only by its Go files, because runs may write their output there.
+func stateOf(path string) string {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return ""
+	case info.IsDir():
+		isTest := func(file string) bool { return strings.HasSuffix(file, "_test.go") }
+		return fmt.Sprint(slices.DeleteFunc(goFiles(path), isTest))
+	}
+	return fmt.Sprint(info.ModTime().UnixNano(), info.Size())
+}
