@@ -8,10 +8,22 @@ import (
 )
 
 // resultOf converts the values that a Func has returned into the result of a command.
-func resultOf(values []reflect.Value) (any, error) {
+func resultOf(values []reflect.Value) (any, error) { return resultWith(valuetext.Tree, values) }
+
+// ResultOf converts values into the result of a command, as [Func] does. They may be handles that other
+// goroutines use, so it omits the maps that a lock guards.
+func ResultOf(values ...any) (any, error) {
+	reflected := make([]reflect.Value, len(values))
+	for i, v := range values {
+		reflected[i] = reflect.ValueOf(v)
+	}
+	return resultWith(valuetext.SharedTree, reflected)
+}
+
+func resultWith(treeOf func(reflect.Value, valuetext.Custom) (any, error), values []reflect.Value) (any, error) {
 	var results List
 	for _, v := range values {
-		tree, err := valuetext.Tree(v, convertResult)
+		tree, err := treeOf(v, convertResult)
 		if err != nil {
 			return nil, err
 		}

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"peerlab.example/peerlab/internal/valuetext"
 )
@@ -38,6 +39,9 @@ func New[T any](name string, start func(ctx context.Context, peer Peer) (T, erro
 		if f := c.fn; f != nil && f.err == nil && f.receiver != nil && of.AssignableTo(f.receiver) {
 			commands[i].fn = nil // Spec.Err has nothing left to report
 		}
+		if c.opener != nil && of.AssignableTo(c.opener.needs) {
+			commands[i].fn = nil
+		}
 	}
 	return func() App {
 		return withMarks(&managed{name: name, of: of, start: startValue, commands: commands, funcs: funcs})
@@ -65,6 +69,10 @@ type instance struct {
 	ctx      context.Context
 	cancel   context.CancelFunc
 	calls    sync.WaitGroup
+	peer     Peer
+
+	interpreters map[string]Interpreter // by command
+	ranCode      atomic.Bool
 }
 
 func (m *managed) Name() string { return m.name }
@@ -84,10 +92,11 @@ func (m *managed) Start(ctx context.Context, peer Peer) error {
 		cancel()
 		return err
 	}
-	i := &instance{value: value, services: servicesOf(value.Interface()), ctx: life, cancel: cancel}
+	i := &instance{value: value, services: servicesOf(value.Interface()), ctx: life, cancel: cancel, peer: peer}
 	if !inTime {
 		return errors.Join(context.Cause(ctx), i.close(ctx))
 	}
+	i.openInterpreters(m.commands)
 	m.swap(i)
 	return nil
 }
@@ -106,6 +115,9 @@ func (m *managed) Stop(ctx context.Context) error {
 	select {
 	case <-idle:
 		m.keepCounters(i.measure())
+		if i.ranCode.Load() {
+			return i.closeOrAbandon(ctx)
+		}
 		return i.close(ctx)
 	case <-ctx.Done():
 		return errors.Join(fmt.Errorf("wait for running commands: %w", context.Cause(ctx)), i.close(ctx))
@@ -147,6 +159,9 @@ func (m *managed) enter() *instance {
 func (m *managed) Commands() []Spec {
 	specs := slices.Clone(m.commands)
 	for n := range specs {
+		if specs[n].opener != nil {
+			specs[n] = m.withInterpreter(specs[n])
+		}
 		run := specs[n].Run
 		if run == nil {
 			continue // the peer reports it

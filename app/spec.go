@@ -41,7 +41,8 @@ type Spec struct {
 	// os.Stdout. The result is nil, a string, a number, a bool, a Table, a Record or a List.
 	Run func(ctx context.Context, env *Env, args Args) (any, error)
 
-	fn *function // set by Func, for Err
+	fn     *function          // set by Func, for Err
+	opener *interpreterOpener // set by Interpreted
 }
 
 // Kind is the kind of an argument. It decides how the argument is checked and completed.
@@ -73,6 +74,9 @@ const (
 	Line Kind = "line"
 	// Raw is the rest of the line as typed, with quotes and $. Only the last Param may be Raw.
 	Raw Kind = "raw"
+	// Code is the rest of the line as Go code. It must be the only argument. Outside its strings, $NAME
+	// becomes a string literal. Remote callers need the peer's --allow-shell. See package eval.
+	Code Kind = "code"
 )
 
 // Param is a positional argument.
@@ -91,6 +95,8 @@ type Param struct {
 	Complete func() []Suggestion
 	// CompleteAfter is like Complete, and gets the values of the parameters before this one.
 	CompleteAfter func(before []string) []Suggestion
+	// CompleteCode gets the Code before the cursor. An offer replaces the text from the offset start on.
+	CompleteCode func(code string) (offers []Suggestion, start int)
 	// Check rejects a wrong word before the command runs, also when a suite is checked. It may be nil.
 	Check func(word string) error
 }

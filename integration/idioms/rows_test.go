@@ -27,6 +27,10 @@ var idioms = []row{
 	{name: "init-worker", steps: writesInBothLives("init-worker")},
 	{name: "init-ticker", steps: "a p init-ticker" + kill + "a p init-ticker"},
 
+	{name: "eval", header: two, steps: `all eval c := make(chan string);t := after("1ms", func() { c <- $SELF + " #$x" }); ` +
+		`all eval n.Write("data", <-c); b p read data; expect b output = 'b #$x'; expect all agree on eval len(n.Read("data"))`},
+	{name: "eval-recursion", steps: "! a eval f := func() { f() };f(); a eval x := 1" + kill + "! a eval x"},
+
 	{name: "signal", steps: "a p signal"},
 	{name: "idle-listener", steps: "a p listen"},
 	{name: "subprocess-input", steps: "a p upper hello; expect a output = HELLO"},

@@ -163,6 +163,9 @@ func whyNoPeer(err error) string {
 
 // promptEnd returns the last characters of a prompt, which differ in a conversation.
 func promptEnd(s *console.Session) string {
+	if name := s.CodeMode(); name != "" {
+		return " " + name + "> "
+	}
 	if s.Talking() {
 		return " talk> "
 	}

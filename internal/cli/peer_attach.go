@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/network"
@@ -35,6 +36,9 @@ func (l *peerProcess) attach(ctx context.Context) error {
 	tell := func() {
 		attached = true
 		_, _ = fmt.Fprintf(l.output.Command(), "peer %s serves gRPC on %s, attached to the coordinator at %s\n", l.Peer.Name(), l.Peer.RPCAddr(), addr)
+	}
+	if os.Getenv(agent.TrustEnv) == "1" {
+		ctx = command.WithTrust(ctx)
 	}
 	until := time.Now().Add(l.flags.coordinatorTimeout)
 	for {

@@ -105,13 +105,15 @@ func findFlag(spec *app.Spec, text string) *app.Flag {
 func isRest(p app.Param) bool { return p.Repeated && p.Kind == app.Text || takesLine(p) }
 
 // takesLine reports whether a parameter takes the rest of the line as one value.
-func takesLine(p app.Param) bool { return p.Kind == app.Line || p.Kind == app.Raw }
+func takesLine(p app.Param) bool {
+	return p.Kind == app.Line || p.Kind == app.Raw || p.Kind == app.Code
+}
 
-// FreeText returns the kind of the argument that takes the rest of the line as text: app.Text or
-// app.Raw. It returns "" if the command has none.
+// FreeText returns the kind of the argument that takes the rest of the line as text: app.Text,
+// app.Raw or app.Code. It returns "" if the command has none.
 func FreeText(s *app.Spec) app.Kind {
 	for _, p := range s.Params {
-		if p.Kind == app.Raw || p.Kind == app.Text && p.Repeated {
+		if p.Kind == app.Raw || p.Kind == app.Code || p.Kind == app.Text && p.Repeated {
 			return p.Kind
 		}
 	}

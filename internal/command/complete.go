@@ -24,6 +24,11 @@ type Live struct {
 // of the word that an offer replaces. Everyday commands come first. Parse accepts every offer. If
 // the completer of an application panics or takes more than 100 ms, its offers are missing.
 func (t *Table) Complete(line string, cursor int, live Live) (offers []app.Suggestion, start int) {
+	head := line[:max(0, min(cursor, len(line)))]
+	if before, from, found := t.Syntax().CodeAtEnd(head); found {
+		spec, _ := t.Find(before)
+		return t.completeCode(spec, head, from)
+	}
 	words, prefix, start, err := splitAt(line, cursor)
 	if err != nil {
 		return nil, start

@@ -82,6 +82,8 @@ type Executor struct {
 	// Table and Live must be set before the first line runs.
 	Table *Table
 	Live  Live
+	// AllowCode lets all remote callers run commands that take code. See also WithTrust.
+	AllowCode bool
 	// Done, if not nil, is called after each line, except empty and quiet ones.
 	Done func(line string, o Outcome, took time.Duration)
 	// Panics receives the panics of commands, also of abandoned ones.
@@ -113,6 +115,9 @@ func (x *Executor) ExecuteAs(ctx context.Context, line string, env *app.Env, r R
 	o := Outcome{Err: err}
 	if err == nil {
 		o = x.run(ctx, call, env, r)
+	}
+	if at, ok := errors.AsType[codeError](o.Err); ok && env.Out != nil && !r.Quiet {
+		fmt.Fprintln(env.Out, at.Excerpt())
 	}
 	if x.Done != nil && !r.Quiet {
 		x.Done(line, o, time.Since(start))
@@ -146,6 +151,9 @@ func (x *Executor) Repeat(ctx context.Context, line string, again func(json stri
 func (x *Executor) run(ctx context.Context, call *Call, env *app.Env, r Rendering) Outcome {
 	if env.Remote && call.Spec.Local {
 		return Outcome{Err: fmt.Errorf("%s works only at the peer's own console", call.Spec.Name)}
+	}
+	if err := x.guardCode(ctx, call.Spec, env); err != nil {
+		return Outcome{Err: err}
 	}
 	out := NewBounded(env.Out, MaxOutput)
 	defer out.close()

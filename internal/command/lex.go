@@ -21,6 +21,10 @@ type Word struct {
 	// Open is set if variables in the word have no value yet. ParseWords then does not check the
 	// word.
 	Open bool
+	// Bound is set if the word was Open, and has got its values.
+	Bound bool
+	// Code is set for Go code. The lexer leaves its variables to ExpandCode.
+	Code bool
 }
 
 // Lookup returns the value of a variable. Its error is shown to the user.
@@ -30,8 +34,11 @@ type Lookup func(name string) (string, error)
 // after = or ~, so that "it's" needs no quotes. Single quotes keep their text unchanged. In double
 // quotes, \" \\ \$ \n and \t are escapes. Quoted text may have several lines. Typographic quotes
 // such as “ ” and « » work like straight ones.
-func Split(line string) ([]Word, error) {
-	return (&lexer{line: line}).split()
+func Split(line string) ([]Word, error) { return Syntax(nil).Split(line) }
+
+// Split is like the function Split, for lines that may have code.
+func (s Syntax) Split(line string) ([]Word, error) {
+	return (&lexer{line: line, syntax: s}).split()
 }
 
 // SplitVars is like Split, and replaces $NAME and ${NAME} by the values of variables, except
@@ -44,13 +51,21 @@ func SplitVars(line string, lookup Lookup) ([]Word, error) {
 // SplitScript is like SplitVars, for scripts and suites: a # at the start of a word begins a
 // comment. If lookup is nil, $ has no meaning.
 func SplitScript(line string, lookup Lookup) ([]Word, error) {
-	return (&lexer{line: line, comments: true, lookup: lookup}).split()
+	return Syntax(nil).SplitScript(line, lookup)
+}
+
+// SplitScript is like the function SplitScript, for lines that may have code.
+func (s Syntax) SplitScript(line string, lookup Lookup) ([]Word, error) {
+	return (&lexer{line: line, syntax: s, comments: true, lookup: lookup}).split()
 }
 
 // CutComment returns the line without its comment. If the line has a syntax error, it stays
 // unchanged.
-func CutComment(line string) string {
-	l := lexer{line: line, comments: true}
+func CutComment(line string) string { return Syntax(nil).CutComment(line) }
+
+// CutComment is like the function CutComment, for lines that may have code.
+func (s Syntax) CutComment(line string) string {
+	l := lexer{line: line, syntax: s, comments: true, commands: s.HasCode(line)}
 	if _, err := l.split(); err != nil {
 		return line
 	}
@@ -59,17 +74,18 @@ func CutComment(line string) string {
 
 // Unfinished reports whether the next line continues this one. It does if a quote is open, or if
 // the line ends with an unescaped \.
-func Unfinished(line string) bool {
+func (s Syntax) Unfinished(line string) bool {
 	if n := len(line) - len(strings.TrimRight(line, `\`)); n%2 == 1 {
 		return true
 	}
-	l := lexer{line: line}
+	l := lexer{line: line, syntax: s, commands: s.HasCode(line)}
 	_, _ = l.split()
 	return l.open
 }
 
 type lexer struct {
 	line     string
+	syntax   Syntax
 	comments bool
 	commands bool   // whether ; and line ends separate commands
 	lookup   Lookup // nil if $ has no meaning
@@ -87,10 +103,11 @@ func (l *lexer) split() (words []Word, err error) {
 			return nil, wrongAt(i, "this is not valid UTF-8 text")
 		}
 	}
+	first := 0 // the first word of the current command
 	for l.pos < len(l.line) {
 		r, n := utf8.DecodeRuneInString(l.line[l.pos:])
 		if l.commands && (r == ';' || r == '\n') {
-			l.ends = append(l.ends, l.pos)
+			l.ends, first = append(l.ends, l.pos), len(words)
 		}
 		if l.separates(r) {
 			l.pos += n
@@ -98,6 +115,12 @@ func (l *lexer) split() (words []Word, err error) {
 		}
 		if l.comments && r == '#' {
 			break
+		}
+		if l.syntax != nil && len(words) > first && !words[len(words)-1].Code {
+			if extent := l.syntax(words[first:]); extent != NoCode && strings.TrimSpace(l.line[l.pos:]) != "--help" {
+				words = append(words, l.code(extent, words[len(words)-1].Raw))
+				continue
+			}
 		}
 		w, err := l.word()
 		if err != nil {

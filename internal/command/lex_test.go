@@ -116,7 +116,7 @@ func TestSplitCommands(t *testing.T) {
 		";;":                     {"", "", ""},
 		"a\u00a0'b;c'\u3000;d":   {"a\u00a0'b;c'\u3000", "d"},
 	} {
-		if d := cmp.Diff(want, SplitCommands(s)); d != "" {
+		if d := cmp.Diff(want, Syntax(nil).SplitCommands(s)); d != "" {
 			t.Errorf("%q (-want +got):\n%s", s, d)
 		}
 	}
@@ -135,7 +135,7 @@ func TestQuoteIsReadBack(t *testing.T) {
 				t.Fatalf("Quote(%q) = %s, but Split reads it in a line as %v, error %v", s, Quote(s), words, err)
 			}
 		}
-		if n := len(SplitCommands(Quote(s))); n != 1 {
+		if n := len(Syntax(nil).SplitCommands(Quote(s))); n != 1 {
 			t.Fatalf("SplitCommands splits the quoted text %s into %d commands, want 1", Quote(s), n)
 		}
 	})

@@ -9,8 +9,8 @@ import (
 
 // SplitCommands splits a text at each ; and line end outside quotes. After a syntax error, the rest
 // of the text belongs to the last command.
-func SplitCommands(text string) []string {
-	l := lexer{line: text, commands: true}
+func (s Syntax) SplitCommands(text string) []string {
+	l := lexer{line: text, syntax: s, commands: true}
 	_, _ = l.split()
 	var out []string
 	start := 0
@@ -43,6 +43,9 @@ func Quote(s string) string {
 func Join(words []Word) string { return strings.Join(phrase.Each(words, join), " ") }
 
 func join(w Word) string {
+	if w.Code {
+		return w.Text
+	}
 	end := strings.IndexAny(w.Text, "=~") + 1 // a quote can begin here
 	if end == 0 {
 		end = len(w.Text)

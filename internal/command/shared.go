@@ -27,7 +27,7 @@ func (s *Shared) New(specs ...app.Spec) (*Table, error) {
 	defer s.mu.Unlock()
 	if s.first != nil && slices.EqualFunc(s.first.specs, specs, sameSyntax) {
 		runs := phrase.Each(specs, func(spec app.Spec) runFunc { return spec.Run })
-		return &Table{specs: s.first.specs, byName: s.first.byName, runs: runs}, nil
+		return &Table{specs: s.first.specs, byName: s.first.byName, runs: runs, hasCode: s.first.hasCode}, nil
 	}
 	t, err := New(specs...)
 	if err == nil {

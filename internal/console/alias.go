@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
@@ -40,7 +39,7 @@ func (s *Session) expandWith(aliases map[string]string, line string) (string, er
 			}
 			from += inner
 		}
-		words, err := command.Split(line[from:])
+		words, err := s.syntax().Split(line[from:])
 		if err != nil || len(words) == 0 {
 			return line, nil // the caller finds the mistake
 		}

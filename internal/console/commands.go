@@ -17,7 +17,11 @@ func (s *Session) Unfinished(text string) bool {
 	if s.Language != nil {
 		return s.Language.Unfinished(text)
 	}
-	return !s.isMessage(text) && !isComment(text) && command.Unfinished(text)
+	if to := s.CodeMode(); to != "" {
+		line, _ := InCodeMode(to, text)
+		return s.syntax().Unfinished(line)
+	}
+	return !s.isMessage(text) && !isComment(text) && s.syntax().Unfinished(text)
 }
 
 // Lacks reports whether an argument is missing at the end of a command.
@@ -27,7 +31,7 @@ func (s *Session) Lacks(text string) bool {
 	}
 	_, err := s.Engine.Commands().Parse(text)
 	usage, wrong := errors.AsType[*command.UsageError](err)
-	return wrong && usage.Col > len(text)
+	return wrong && usage.Cause == nil && s.CodeMode() == "" && usage.Col > len(text)
 }
 
 // isComment reports whether a typed text is a comment, such as a line pasted from a script. After a
@@ -43,6 +47,9 @@ func (s *Session) Execute(ctx context.Context, text string, out io.Writer) comma
 		return s.Language.Execute(ctx, text, out)
 	}
 	if frameOf(ctx) == nil { // typed at the prompt, and not part of a script
+		if to := s.CodeMode(); to != "" {
+			return s.executeCode(ctx, to, text, out)
+		}
 		if to := s.talkingTo(); to != "" {
 			return s.converse(ctx, to, text, out)
 		}
@@ -76,7 +83,7 @@ type part struct {
 func (s *Session) split(line string, always bool) []part {
 	var out []part
 	at := 0
-	for _, text := range command.SplitCommands(line) {
+	for _, text := range s.syntax().SplitCommands(line) {
 		if n := len(out); n > 0 && line[at-1] == ';' && !always && !s.separates(out[n-1].text, text) {
 			out[n-1].text += ";" + text
 		} else {
@@ -92,6 +99,8 @@ func (s *Session) separates(before, after string) bool {
 	switch p := s.partsOf(before); {
 	case p.text == app.Raw, len(p.to) > 0 && p.to[0].Raw == "|":
 		return false // the text is for a shell
+	case p.text == app.Code: // after an alias, which the lexer does not know
+		return s.partsOf(after).text == app.Code
 	case p.text == app.Text:
 		return strings.TrimSpace(after) == "" || s.isCommandLine(after)
 	}
@@ -111,7 +120,7 @@ func (s *Session) partsOf(line string) parts {
 	if err != nil {
 		return parts{}
 	}
-	words, err := command.Split(line)
+	words, err := s.syntax().Split(line)
 	if err != nil {
 		return parts{}
 	}
@@ -135,6 +144,12 @@ func (s *Session) talkingTo() string {
 // talk implements app.Env.Talk.
 func (f *frame) talk(command string) {
 	f.session.talk.Store(command)
+	if f.session.takesCode(command) {
+		if f.session.Interactive {
+			fmt.Fprintln(f.out, CodeModeHelp)
+		}
+		return
+	}
 	fmt.Fprintln(f.out, "Each line you type is sent now. Commands begin with /, such as /help.\n/quit or Ctrl-D ends the conversation.")
 }
 

@@ -52,7 +52,7 @@ func TestSplitIntoCommands(t *testing.T) {
 		if d := cmp.Diff(tc.want, texts(false)); d != "" {
 			t.Errorf("%q (-want +got):\n%s", tc.line, d)
 		}
-		if d := cmp.Diff(command.SplitCommands(tc.line), texts(true)); d != "" {
+		if d := cmp.Diff(command.Syntax(nil).SplitCommands(tc.line), texts(true)); d != "" {
 			t.Errorf("%q in -e (-want +got):\n%s", tc.line, d)
 		}
 	}

@@ -20,6 +20,11 @@ func (s *Session) Complete(ctx context.Context, line string, cursor int) (offers
 	if s.Language != nil {
 		return s.Language.Complete(ctx, line, cursor)
 	}
+	if to := s.CodeMode(); to != "" {
+		head, _ := InCodeMode(to, line[:cursor])
+		offers, start = s.complete(ctx, head, len(head))
+		return offers, max(0, cursor-len(head)+start)
+	}
 	if s.isMessage(line) {
 		return nil, cursor
 	}
@@ -29,7 +34,7 @@ func (s *Session) Complete(ctx context.Context, line string, cursor int) (offers
 func (s *Session) complete(ctx context.Context, line string, cursor int) (offers []app.Suggestion, start int) {
 	head := line[:cursor]
 	start = strings.LastIndexByte(head, ' ') + 1
-	words, err := command.Split(head[:start])
+	words, err := s.syntax().Split(head[:start])
 	if err != nil {
 		return nil, cursor
 	}

@@ -77,6 +77,9 @@ func specOf(c *consolev1.Command) app.Spec {
 		s.Params = append(s.Params, rest)
 	case consolev1.Rest_REST_RAW:
 		rest.Kind = app.Raw
+		if c.GetCode() {
+			rest.Kind = app.Code
+		}
 		s.Params = append(s.Params, rest)
 	case consolev1.Rest_REST_WORDS, consolev1.Rest_REST_UNSPECIFIED:
 	}
@@ -89,7 +92,7 @@ func (r *Remote) Commands() *command.Table { return r.table }
 // isHere reports whether the command of a line runs in this process. Help runs at the peer, which
 // can describe all commands.
 func (r *Remote) isHere(line string) bool {
-	words, err := command.Split(line)
+	words, err := r.table.Syntax().Split(line)
 	if err != nil {
 		return false
 	}

@@ -70,6 +70,7 @@ func (s *Session) script(name string, out io.Writer) *script {
 func (p *script) run(ctx context.Context, r io.Reader) (quit bool, err error) {
 	done := make(chan struct{})
 	defer close(done)
+	defer p.session.ownCodeMode()()
 	lines := readLines(r, done)
 	for n := 1; ; n++ {
 		select {
@@ -95,7 +96,11 @@ func (p *script) line(ctx context.Context, n int, line string) (quit bool, err e
 			return false, err
 		}
 	}
-	for _, c := range p.session.split(command.CutComment(line), p.everywhere) {
+	parts := []part{{text: line}}
+	if p.session.CodeMode() == "" {
+		parts = p.session.split(p.session.syntax().CutComment(line), p.everywhere)
+	}
+	for _, c := range parts {
 		if strings.TrimSpace(c.text) == "" {
 			continue
 		}
@@ -105,7 +110,7 @@ func (p *script) line(ctx context.Context, n int, line string) (quit bool, err e
 		if ctx.Err() != nil {
 			return false, fmt.Errorf("%s: %w", p.name, context.Cause(ctx))
 		}
-		o := p.session.executeOne(ctx, c.text, p.out)
+		o := p.execute(ctx, c.text)
 		flush(p.out)
 		if o.Err != nil {
 			err := p.wrong(n, c.at+column(c.text, o.Err), o.Err)
@@ -120,6 +125,13 @@ func (p *script) line(ctx context.Context, n int, line string) (quit bool, err e
 		}
 	}
 	return false, nil
+}
+
+func (p *script) execute(ctx context.Context, text string) command.Outcome {
+	if to := p.session.CodeMode(); to != "" {
+		return p.session.executeCode(ctx, to, text, p.out)
+	}
+	return p.session.executeOne(ctx, text, p.out)
 }
 
 func (p *script) wrong(line, col int, err error) error {

@@ -137,13 +137,14 @@ func (s *Service) Commands(context.Context, *consolev1.CommandsRequest) (*consol
 	return &consolev1.CommandsResponse{Commands: phrase.Each(s.table().Specs(), func(c *app.Spec) *consolev1.Command {
 		return &consolev1.Command{
 			Name: c.Name, Aliases: slices.Concat(c.Aliases, c.OldNames), Summary: c.Summary,
-			Synopsis: command.Synopsis(c), Example: c.Example, Rest: rest[command.FreeText(c)],
+			Synopsis: command.Synopsis(c), Example: c.Example, Rest: rest[command.FreeText(c)], Code: command.TakesCode(c),
 		}
 	})}, nil
 }
 
 var rest = map[app.Kind]consolev1.Rest{
 	"": consolev1.Rest_REST_WORDS, app.Text: consolev1.Rest_REST_TEXT, app.Raw: consolev1.Rest_REST_RAW,
+	app.Code: consolev1.Rest_REST_RAW, // older consoles then expand no variables in it
 }
 
 // sendText sends the output of a command as valid UTF-8.

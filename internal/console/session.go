@@ -144,7 +144,7 @@ type frame struct {
 // execute runs a command in this frame.
 func (f *frame) execute(ctx context.Context, line string) command.Outcome {
 	env := &app.Env{Out: f.out}
-	if f.session.Interactive {
+	if f.session.Interactive || f.session.takesCode(strings.TrimSpace(line)) {
 		env.Talk = f.talk
 	}
 	return f.session.Engine.ExecuteAs(context.WithValue(ctx, frameKey{}, f), line, env, f.as)
@@ -187,7 +187,7 @@ func (s *Session) run(ctx context.Context, st *statement, out io.Writer) command
 	if usage, ok := errors.AsType[*command.UsageError](o.Err); ok {
 		usage.Col = st.column(usage.Col)
 		for word := range strings.FieldsSeq(st.line) { // such as list|grep, which is one word
-			if at := strings.IndexAny(word, "|>"); at >= 0 && strings.Trim(word, "|>") != "" && strings.Contains(usage.Msg, word) {
+			if at := strings.IndexAny(word, "|>"); at >= 0 && strings.Trim(word, "|>") != "" && usage.Cause == nil && strings.Contains(usage.Msg, word) {
 				*usage = command.UsageError{Col: usage.Col, Msg: fmt.Sprintf("put blanks around the %c in %q", word[at], word)}
 			}
 		}

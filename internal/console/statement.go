@@ -47,7 +47,7 @@ func (s *Session) read(line string) (*statement, error) {
 }
 
 func (s *Session) parse(line string) (*statement, error) {
-	words, err := command.Split(line)
+	words, err := s.syntax().Split(line)
 	if err != nil || len(words) == 0 {
 		return nil, err
 	}
@@ -135,8 +135,16 @@ func (s *Session) expand(st *statement, line string, p parts) error {
 	end := last.Col - 1 + len(last.Raw)
 	st.line = strings.Repeat(" ", first.Col-1) + line[first.Col-1:end] // blanks preserve the columns
 	raw := end
-	if p.text == app.Raw {
+	if p.text == app.Raw || p.text == app.Code {
 		raw = p.words[p.free].Col - 1
+	}
+	rest := line[raw:end]
+	if last.Code && p.text == app.Code {
+		code, err := command.ExpandCode(last, s.literal)
+		if err != nil {
+			return err
+		}
+		st.line, rest = st.line[:raw]+code, code
 	}
 	if !strings.Contains(st.line[:raw], "$") {
 		return nil
@@ -151,7 +159,10 @@ func (s *Session) expand(st *statement, line string, p parts) error {
 		st.line += command.Join([]command.Word{w}) + " "
 	}
 	st.moved = append(st.moved, moved{now: len(st.line) + 1, typed: raw + 1})
-	st.line = strings.TrimSpace(st.line + line[raw:end])
+	st.line = strings.TrimSpace(st.line + rest)
+	if _, _, found := s.syntax().CodeAtEnd(st.line); found && !last.Code {
+		return command.IndirectCode(first.Col)
+	}
 	return nil
 }
 

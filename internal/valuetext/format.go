@@ -66,6 +66,14 @@ func Tree(v reflect.Value, custom Custom) (any, error) {
 	return tree, c.err
 }
 
+// SharedTree is like Tree. As for Format, v may be a handle that other goroutines use.
+func SharedTree(v reflect.Value, custom Custom) (any, error) {
+	c := newConverter()
+	c.custom, c.shared = custom, true
+	tree := c.convert(v, asWord)
+	return tree, c.err
+}
+
 func wordOf(tree any) string {
 	switch tree.(type) {
 	case string, time.Duration:

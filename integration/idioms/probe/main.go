@@ -6,12 +6,17 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"time"
 
 	"peerlab.example/peerlab"
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/app/eval"
 )
 
-func main() { peerlab.Main(app.New("p", start, app.Methods("p", (*node)(nil))...)) }
+func main() {
+	code := eval.Command(func(n *node) map[string]any { return map[string]any{"n": n, "after": time.AfterFunc} })
+	peerlab.Main(app.New("p", start, append(app.Methods("p", (*node)(nil)), code)...))
+}
 
 // node is one life of a peer. Each exported method is a command: InitWorker is "p init-worker".
 type node struct {

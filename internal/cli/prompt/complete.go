@@ -16,12 +16,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Complete implements console.Language.
-func (p *Prompt) Complete(ctx context.Context, line string, cursor int) (offers []app.Suggestion, start int) {
-	head := line[:cursor]
+// completeWords completes the text before the cursor, which does not end in code.
+func (p *Prompt) completeWords(ctx context.Context, head string) (offers []app.Suggestion, start int) {
 	first, rest, more := strings.Cut(head, " ")
 	if whole := p.suite.WithLab(head); more && whole != head {
-		offers, start = p.Complete(ctx, whole, len(whole))
+		offers, start = p.completeWords(ctx, whole)
 		return offers, start - (len(whole) - len(head))
 	}
 	if first == "save" && more {

@@ -91,7 +91,7 @@ func (c completer) complete(line string) (offers []app.Suggestion, start int) {
 // completeCommand completes a command that follows some words. If they name a peer, it knows the
 // arguments best, such as its keys, and a service also knows its commands.
 func (c completer) completeCommand(before []string, text string) (offers []app.Suggestion, start int) {
-	typed, _ := command.Split(text[:strings.LastIndexByte(text, ' ')+1]) // complete offers nothing after a mistake
+	typed, _ := c.Commands.Syntax().Split(text[:strings.LastIndexByte(text, ' ')+1]) // complete offers nothing after a mistake
 	if spec, _ := c.Commands.Find(typed); spec != nil || c.suite.Program.Kind == program.Service {
 		for _, word := range before {
 			if peers, _ := c.suite.Select(word); len(peers) > 0 {

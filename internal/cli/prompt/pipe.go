@@ -20,7 +20,7 @@ type pipe struct {
 // cutPipe returns a line without its pipe. The pipe is nil if there is none: the | of "lab partition"
 // and of a message belong to their lines.
 func (p *Prompt) cutPipe(text string) (line string, to *pipe) {
-	typed, _ := command.SplitScript(text, nil) // the line reports its mistakes when it runs
+	typed, _ := p.suite.Syntax().SplitScript(text, nil) // the line reports its mistakes when it runs
 	i := slices.IndexFunc(typed, func(w command.Word) bool { return w.Raw == "|" })
 	if i < 1 || i == len(typed)-1 || strings.Contains(text, "\n") {
 		return text, nil

@@ -75,6 +75,8 @@ type Prompt struct {
 	out   *console.Output // nil without Config.Editor
 	last  string          // the word that ended the prompt; endOfInput after the last line
 
+	codeMode string // the start of each line, such as "alice eval"; see applyCodeMode
+
 	saved []string // the files that save wrote
 	kept  []string // the lines that passed
 	seen  seen
@@ -172,6 +174,9 @@ func (p *Prompt) take(ctx context.Context) (last string, err error) {
 // lead returns the text before typed lines, and whether a fault is active.
 func (p *Prompt) lead() (text string, alarm bool) {
 	n := len(*p.faults.Load())
+	if p.codeMode != "" {
+		return p.codeMode + "> ", n > 0
+	}
 	if n == 0 {
 		return p.name + "> ", false
 	}
@@ -179,19 +184,19 @@ func (p *Prompt) lead() (text string, alarm bool) {
 }
 
 // Unfinished implements console.Language.
-func (p *Prompt) Unfinished(text string) bool { return p.suite.Unfinished(text) }
+func (p *Prompt) Unfinished(text string) bool { return p.codeMode == "" && p.suite.Unfinished(text) }
 
 // Lacks implements console.Language.
 func (p *Prompt) Lacks(text string) bool {
 	if own, _, is := p.word(text); is {
 		return own.args && !own.optional && !strings.Contains(text, " ")
 	}
-	return p.suite.Lacks(p.suite.WithLab(text))
+	return p.codeMode == "" && p.suite.Lacks(p.suite.WithLab(text))
 }
 
 // Execute implements console.Language.
 func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o command.Outcome) {
-	typed := strings.TrimSpace(text)
+	typed := p.applyCodeMode(strings.TrimSpace(text))
 	text, to := p.cutPipe(p.suite.WithLab(typed))
 	own, rest, is := p.word(text)
 	switch {
@@ -202,7 +207,7 @@ func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 		return o
 	}
 	p.mu.Lock()
-	p.answer, p.echo = &answer{Line: typed, pipe: to}, strings.Contains(text, "\n")
+	p.answer, p.echo = &answer{Line: typed, pipe: to, hasCode: p.suite.Syntax().HasCode(text)}, strings.Contains(text, "\n")
 	p.mu.Unlock()
 	passed, err, said := false, error(nil), ""
 	if is {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,7 +21,8 @@ type answer struct {
 	Text  []string      `json:"text,omitempty"`
 	Steps []record.Step `json:"steps,omitempty"`
 
-	pipe *pipe // nil if the line has none
+	pipe    *pipe // nil if the line has none
+	hasCode bool
 }
 
 // wrong shows the mistakes of a line. The caller holds mu.
@@ -131,6 +133,9 @@ func (p *Prompt) step(s record.Step) {
 		details := record.Stack(s.Details)
 		if p.over { // nobody can ask why
 			details = s.Details
+		}
+		if p.answer != nil && p.answer.hasCode { // its output has the caret
+			details = slices.Concat(s.Lines(), details)
 		}
 		for _, line := range details {
 			p.print("      " + line)

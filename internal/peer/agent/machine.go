@@ -6,6 +6,10 @@ import "peerlab.example/peerlab/internal/network"
 // does not begin with PEERLAB_, because those are settings of "peerlab peer".
 const MachineEnv = "LAB_MACHINE"
 
+// TrustEnv is set to 1 for a peer that its coordinator has started on the same computer, or in a
+// simulation. That coordinator may run code there. It is no flag, because older peers would reject one.
+const TrustEnv = "LAB_TRUST_COORDINATOR"
+
 // Machine has the settings that a service's peer needs on its machine of a run. The fields are empty
 // if the run has no wish. All but Links are those of peer.Config.
 type Machine struct {

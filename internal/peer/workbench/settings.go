@@ -26,7 +26,7 @@ func Settings(apps []func() app.App) *config.Table {
 	components := Components(apps)
 	console := group("console", []config.Field{
 		{Key: "no-console", Kind: app.Bool, Default: "false", Summary: "run without a console until a signal comes"},
-		{Key: "allow-shell", Kind: app.Bool, Default: "false", Summary: "let remote consoles and coordinators run shell commands here"},
+		{Key: "allow-shell", Kind: app.Bool, Default: "false", Summary: "let remote consoles and coordinators run shell commands and eval here"},
 	})
 	fields := slices.Concat(identitySettings(), membershipSettings(), CommonFields("warn", components...), LookFields(), console)
 	return config.New("peerlab peer", fields, func(get func(string) string) error {

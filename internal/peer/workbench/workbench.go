@@ -79,7 +79,7 @@ func New(c Config) (*Workbench, error) {
 	l.Bootstrap, l.hangUp = guide.Service, guide.Close
 	deps.Bootstrap, deps.Lookup = guide.Service, guide.Lookup
 	live := command.Live{Members: func() []app.Member { return l.Peer.Members() }, Files: console.CompleteFiles}
-	l.Executor = &command.Executor{Live: live, Done: l.logCommand}
+	l.Executor = &command.Executor{Live: live, Done: l.logCommand, AllowCode: c.Values.Bool("allow-shell")}
 	deps.Panics = &l.Executor.Panics
 	service := console.NewService(l.Executor)
 	l.Peer, err = peer.New(c.Peer, deps, func(r grpc.ServiceRegistrar) { consolev1.RegisterConsoleServiceServer(r, service) })

@@ -48,7 +48,7 @@ func (s *scanner) call(ctx context.Context, scan *sim.Scan) string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 10*sim.ScanEvery) // a killed peer may never release a lock
 	defer cancel()
-	silent := command.Executor{Table: executor.Table} // that of the peer would emit an event
+	silent := command.Executor{Table: executor.Table, AllowCode: true} // that of the peer would emit an event
 	var out strings.Builder
 	outcome := silent.Execute(ctx, scan.Command, &app.Env{Out: &out, Remote: true})
 	return fmt.Sprintln(out.String(), outcome.Err)

@@ -103,7 +103,10 @@ type machine struct {
 
 func (m machine) Addresses() crew.Addresses {
 	ip := m.all.ip(m.name)
-	return crew.Addresses{Host: ip, Port: sim.PeerPort, Listen: ip + ":0", Gossip: ip + ":0", Folder: sim.DataFolder, Memory: sim.MemoryFolder, Logs: "/"}
+	return crew.Addresses{
+		Host: ip, Port: sim.PeerPort, Listen: ip + ":0", Gossip: ip + ":0",
+		Folder: sim.DataFolder, Memory: sim.MemoryFolder, Logs: "/", Local: true,
+	}
 }
 
 // Exec starts a process. If c.Connect is set for a node, its standard input and output are a

@@ -57,6 +57,8 @@ type Addresses struct {
 	// Folder is on the disk that SetDisk breaks. Memory is a folder that never breaks. Logs is
 	// where "log on" may write.
 	Folder, Memory, Logs string
+	// Local is set if the machine is simulated, or is the computer of the coordinator.
+	Local bool
 	// Secrets has the files of the machine with the run's secrets. If it is nil, those of the coordinator work.
 	Secrets *daemon.SecurityConfig
 }

@@ -128,7 +128,7 @@ func (r ProbeReader) answer(l words.Line) (question string, path Path, err error
 		return "", path, err
 	}
 	if len(l.Words) > 0 && l.Words[0].Quoted && !l.Words[0].Open {
-		inner, err := command.Split(l.First())
+		inner, err := r.Commands.SplitWord(l.Words[0])
 		if err != nil {
 			return "", path, words.Wrong(col, "", "%s", err)
 		}

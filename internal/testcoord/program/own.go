@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/daemon"
+	"peerlab.example/peerlab/internal/peer/agent"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
@@ -27,7 +28,11 @@ func (o own) Start(ctx context.Context, name string, m crew.Machine) (crew.Proce
 	args := slices.Concat(PeerArgs(o.spec, o.run, name), logArgs, flags(
 		"--listen", at.Listen, "--gossip", at.Gossip, "--memory", at.Memory, "--data", at.Folder, "--log-folder", at.Logs,
 	))
-	return o.start(ctx, name, m, crew.Command{Args: args})
+	c := crew.Command{Args: args}
+	if at.Local {
+		c.Env = []string{agent.TrustEnv + "=1"}
+	}
+	return o.start(ctx, name, m, c)
 }
 
 var logArgs = []string{"--log-level", "info", "--log-format", "console", "--color", "never"}

@@ -111,7 +111,7 @@ func (p *parser) findRule(l words.Line) (expect.Probe, error) {
 // checkRuleCommand returns an error if the peers cannot run the command of an application's rule, which l names.
 func (p *parser) checkRuleCommand(l words.Line, text string) error {
 	line := words.Line{Src: text}
-	err := line.Split(nil)
+	err := line.SplitWith(p.Table.Syntax(), nil)
 	if err == nil && len(line.Words) > 0 {
 		err = p.check(line)
 	}

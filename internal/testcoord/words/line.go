@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"peerlab.example/peerlab/internal/command"
@@ -32,13 +33,33 @@ func Lines(src []byte) []Line {
 }
 
 // Split splits the line into words.
-func (l *Line) Split(vars command.Lookup) error {
+func (l *Line) Split(vars command.Lookup) error { return l.SplitWith(nil, vars) }
+
+// SplitWith is like Split, for a line that may have code. There, variables become string literals.
+func (l *Line) SplitWith(syntax command.Syntax, vars command.Lookup) error {
 	var err error
-	l.Words, err = command.SplitScript(l.Src, vars)
+	l.Words, err = syntax.SplitScript(l.Src, vars)
 	for i, w := range l.Words {
-		l.Words[i].Open = strings.Contains(w.Text, openVar)
+		if w.Code && vars != nil && err == nil {
+			w.Text, err = expandCode(w, vars)
+		}
+		l.Words[i].Text, l.Words[i].Open = w.Text, strings.Contains(w.Text, openVar)
 	}
 	return err
+}
+
+// expandCode quotes the values of params. Bind does the same for the other variables.
+func expandCode(w command.Word, vars command.Lookup) (string, error) {
+	if at := strings.Index(w.Raw, openVar); at >= 0 {
+		return "", Wrong(w.Col+at, "", "control character in the line")
+	}
+	return command.ExpandCode(w, func(name string) (string, error) {
+		value, err := vars(name)
+		if value != Variable(name) {
+			value = strconv.Quote(value)
+		}
+		return value, err
+	})
 }
 
 // After returns the line without its first n words.
@@ -103,8 +124,14 @@ func (l Line) Bind(vars Vars) (Line, error) {
 	var err error
 	l.Words, l.Bound = slices.Clone(l.Words), true
 	for i, w := range l.Words {
-		l.Words[i].Open = false
-		text, wrong := Expand(w.Text, vars)
+		l.Words[i].Open, l.Words[i].Bound = false, w.Open || w.Bound
+		text, wrong := Expand(w.Text, func(name string) (string, error) {
+			value, err := vars(name)
+			if w.Code {
+				value = strconv.Quote(value)
+			}
+			return value, err
+		})
 		l.Words[i].Text, err = text, cmp.Or(err, wrong)
 	}
 	return l, err

@@ -13,6 +13,15 @@ func TestEmbeddedLabIsLight(t *testing.T) {
 	linksNone(t, modulePath, "go.etcd.io/etcd/server/", "cloud.google.com/", "google.golang.org/api/", "k8s.io/")
 }
 
+// TestEvalIsOptional checks that only programs that import package eval have the command. It lets users
+// run code, and makes the linker keep all exported methods.
+func TestEvalIsOptional(t *testing.T) {
+	t.Parallel()
+	for _, core := range []string{"", "/app", "/peer", "/labtest", "/cmd/...", "/internal/..."} {
+		linksNone(t, modulePath+core, modulePath+"/app/eval")
+	}
+}
+
 // TestGonumIsOnlyForTests checks that no package links gonum, against which tests compare the measures.
 func TestGonumIsOnlyForTests(t *testing.T) {
 	t.Parallel()

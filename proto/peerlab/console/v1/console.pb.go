@@ -588,7 +588,9 @@ type Command struct {
 	Synopsis string                 `protobuf:"bytes,4,opt,name=synopsis,proto3" json:"synopsis,omitempty"`
 	Example  string                 `protobuf:"bytes,5,opt,name=example,proto3" json:"example,omitempty"`
 	// What the last argument takes.
-	Rest          Rest `protobuf:"varint,6,opt,name=rest,proto3,enum=peerlab.console.v1.Rest" json:"rest,omitempty"`
+	Rest Rest `protobuf:"varint,6,opt,name=rest,proto3,enum=peerlab.console.v1.Rest" json:"rest,omitempty"`
+	// The rest is Go code, which has its own quotes.
+	Code          bool `protobuf:"varint,7,opt,name=code,proto3" json:"code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -665,6 +667,13 @@ func (x *Command) GetRest() Rest {
 	return Rest_REST_UNSPECIFIED
 }
 
+func (x *Command) GetCode() bool {
+	if x != nil {
+		return x.Code
+	}
+	return false
+}
+
 var File_peerlab_console_v1_console_proto protoreflect.FileDescriptor
 
 const file_peerlab_console_v1_console_proto_rawDesc = "" +
@@ -701,14 +710,15 @@ const file_peerlab_console_v1_console_proto_rawDesc = "" +
 	"\vdescription\x18\x02 \x01(\tR\vdescription\"\x11\n" +
 	"\x0fCommandsRequest\"K\n" +
 	"\x10CommandsResponse\x127\n" +
-	"\bcommands\x18\x01 \x03(\v2\x1b.peerlab.console.v1.CommandR\bcommands\"\xb5\x01\n" +
+	"\bcommands\x18\x01 \x03(\v2\x1b.peerlab.console.v1.CommandR\bcommands\"\xc9\x01\n" +
 	"\aCommand\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaliases\x18\x02 \x03(\tR\aaliases\x12\x18\n" +
 	"\asummary\x18\x03 \x01(\tR\asummary\x12\x1a\n" +
 	"\bsynopsis\x18\x04 \x01(\tR\bsynopsis\x12\x18\n" +
 	"\aexample\x18\x05 \x01(\tR\aexample\x12,\n" +
-	"\x04rest\x18\x06 \x01(\x0e2\x18.peerlab.console.v1.RestR\x04rest*I\n" +
+	"\x04rest\x18\x06 \x01(\x0e2\x18.peerlab.console.v1.RestR\x04rest\x12\x12\n" +
+	"\x04code\x18\a \x01(\bR\x04code*I\n" +
 	"\x04Rest\x12\x14\n" +
 	"\x10REST_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +

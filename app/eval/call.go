@@ -1,0 +1,174 @@
+package eval
+
+import (
+	"go/ast"
+	"reflect"
+	"slices"
+)
+
+// call returns the results for count variables. If there is none for a last error, that fails the code.
+func (f *frame) call(e *ast.CallExpr, count int) []value {
+	results := f.allResults(e)
+	last := len(results) - 1
+	if last < 0 || count == len(results) || !isError(typeOf(results[last])) {
+		return results
+	}
+	if err, _ := reflect.TypeAssert[error](results[last]); !results[last].IsNil() {
+		defer f.locatePanic(e)
+		f.unlocked(func() { _ = err.Error() }) // an error that holds a nil pointer must panic here
+		panic(failure{err})
+	}
+	return results[:last]
+}
+
+func (f *frame) allResults(e *ast.CallExpr) (results []value) {
+	at := e.Fun
+	if method, ok := at.(*ast.SelectorExpr); ok {
+		at = method.Sel
+	}
+	defer f.locatePanic(at)
+	if _, shadowed := f.find(e.Fun); !shadowed && builtins[nameOf(e.Fun)] != "" {
+		return f.builtin(e)
+	}
+	if f.isType(e.Fun) {
+		t := f.resolveType(e.Fun, nil)
+		return []value{f.conversion(e, f.expression(f.onlyArgument(e), t), t)}
+	}
+	fn := snapshot(f.concrete(e.Fun))
+	if c, ok := as[*closure](fn); ok {
+		return f.callClosure(e, c)
+	}
+	switch {
+	case fn.Kind() != reflect.Func:
+		panic(f.errorf(at, "cannot call %s", describe(fn)))
+	case fn.IsNil():
+		panic(f.errorf(at, "%s is nil", f.text(e.Fun)))
+	}
+	args, call := f.arguments(e, fn.Type()), fn.Call
+	if fn.Type().IsVariadic() {
+		call = fn.CallSlice
+	}
+	f.checkAborted()
+	f.unlocked(func() { results = call(args) })
+	if f.line.gone && f.life.Err() == nil && len(results) > 0 && isHandle(results[0]) {
+		f.keepLate(e, results[0])
+	}
+	f.checkAborted()
+	return results
+}
+
+func isError(t reflect.Type) bool { return t.Implements(errorType) && canBeNil(t) }
+
+func isHandle(v value) bool {
+	return !isError(v.Type()) && dynamic(v).Kind() == reflect.Pointer && !dynamic(v).IsNil()
+}
+
+func (f *frame) onlyArgument(e *ast.CallExpr) ast.Expr {
+	if len(e.Args) != 1 || e.Ellipsis.IsValid() {
+		panic(f.errorf(e, "%s needs one argument", f.text(e.Fun)))
+	}
+	return e.Args[0]
+}
+
+// operands evaluates the arguments of a call, also in the form f(g()). params are their types, if known.
+func (f *frame) operands(e *ast.CallExpr, params []reflect.Type) []value {
+	if len(e.Args) == 1 {
+		if inner, ok := ast.Unparen(e.Args[0]).(*ast.CallExpr); ok {
+			values := f.call(inner, max(1, len(params)))
+			if len(values) == 0 {
+				panic(f.errorf(inner, "%s returns no value", f.text(inner)))
+			}
+			return values
+		}
+	}
+	return f.list(e.Args, func(i int) reflect.Type {
+		if i < len(params) {
+			return params[i]
+		}
+		return nil
+	})
+}
+
+// arguments returns one value for each parameter, also for a variadic one and for an omitted context.
+func (f *frame) arguments(e *ast.CallExpr, t reflect.Type) (args []value) {
+	params := slices.Collect(t.Ins())
+	packs := t.IsVariadic() && !e.Ellipsis.IsValid()
+	if packs {
+		params = params[:len(params)-1]
+	} else if e.Ellipsis.IsValid() && !t.IsVariadic() {
+		panic(f.errorf(e, "cannot use ... with a %s", typeText(t)))
+	}
+	written := params
+	if len(e.Args) < len(params) {
+		written = slices.DeleteFunc(slices.Clone(params), func(p reflect.Type) bool { return p == contextType })
+	}
+	given, used := f.operands(e, written), 0
+	position := func() ast.Node { return e.Args[min(used, len(e.Args)-1)] }
+	for _, param := range params {
+		switch {
+		case param == contextType && (used == len(given) || !isContext(given[used], len(given) >= len(params))):
+			args = append(args, f.context())
+		case used == len(given):
+			panic(f.errorf(&ast.Ident{NamePos: e.Rparen}, "not enough arguments for %s", typeText(t)))
+		default:
+			args = append(args, f.convert(position(), given[used], param))
+			used++
+		}
+	}
+	if packs {
+		rest := reflect.Zero(t.In(len(params)))
+		for ; used < len(given); used++ {
+			rest = reflect.Append(rest, f.convert(position(), given[used], rest.Type().Elem()))
+		}
+		args = append(args, rest)
+	}
+	if used < len(given) {
+		panic(f.errorf(position(), "too many arguments for %s", typeText(t)))
+	}
+	return args
+}
+
+func isContext(v value, mayBeNil bool) bool {
+	if v = dynamic(v); !v.IsValid() {
+		return mayBeNil
+	}
+	return v.Type().Implements(contextType)
+}
+
+// builtins has the signatures of the built-in functions.
+var builtins = map[string]string{
+	"len": "func(v) int", "print": "func(...any)", "make": "func(chan T, size) chan T", "close": "func(chan T)",
+}
+
+func (f *frame) builtin(e *ast.CallExpr) []value {
+	if e.Ellipsis.IsValid() {
+		panic(f.errorf(e, "cannot use ... with %s", f.text(e.Fun)))
+	}
+	switch nameOf(e.Fun) {
+	case "print":
+		f.print(e, f.operands(e, nil))
+	case "close":
+		f.channel(f.onlyArgument(e), reflect.SendDir).Close()
+	case "make":
+		return []value{f.makeChannel(e)}
+	case "len":
+		x := f.concrete(f.onlyArgument(e))
+		if x.Kind() != reflect.Map && x.Kind() != reflect.Chan {
+			x = f.sequence(e.Args[0], x)
+		}
+		return []value{valueOf(x.Len())}
+	}
+	return nil
+}
+
+func (f *frame) makeChannel(e *ast.CallExpr) value {
+	if len(e.Args) == 1 || len(e.Args) == 2 {
+		if t, size := f.resolveType(e.Args[0], nil), 0; t.Kind() == reflect.Chan {
+			if len(e.Args) == 2 {
+				size = f.index(e.Args[1], maxElements(t.Elem()))
+			}
+			return reflect.MakeChan(t, size)
+		}
+	}
+	panic(f.errorf(e, "make is only for channels; write a literal, such as map[string]int{} or [64]byte{}[:]"))
+}

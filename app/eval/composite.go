@@ -1,0 +1,94 @@
+package eval
+
+import (
+	"go/ast"
+	"reflect"
+)
+
+// maxBytes limits one allocation, so that a mistyped size does not end the process.
+const maxBytes = 64 << 20
+
+func maxElements(of reflect.Type) int { return int(maxBytes / max(1, of.Size())) }
+
+// composite evaluates a literal. t is its type if the literal names none, and otherwise a hint.
+func (f *frame) composite(e *ast.CompositeLit, t reflect.Type) value {
+	if array, ok := e.Type.(*ast.ArrayType); ok {
+		if _, counted := array.Len.(*ast.Ellipsis); counted {
+			of := f.resolveType(array.Elt, nil)
+			elements := f.sliceLiteral(e, of, maxElements(of))
+			return elements.Convert(reflect.ArrayOf(elements.Len(), of))
+		}
+	}
+	switch {
+	case e.Type != nil:
+		t = f.resolveType(e.Type, t)
+	case t == nil:
+		panic(f.errorf(e, "this literal needs a type"))
+	case t.Kind() == reflect.Pointer && t.Elem().Kind() != reflect.Pointer:
+		return f.composite(e, t.Elem()).Addr()
+	}
+	v := reflect.New(t).Elem()
+	switch t.Kind() {
+	case reflect.Struct:
+		f.fillStruct(e, v)
+	case reflect.Slice:
+		v.Set(f.sliceLiteral(e, t.Elem(), maxElements(t.Elem())))
+	case reflect.Array:
+		reflect.Copy(v, f.sliceLiteral(e, t.Elem(), t.Len()))
+	case reflect.Map:
+		v.Set(reflect.MakeMap(t))
+		for _, element := range e.Elts {
+			pair := f.pair(element)
+			v.SetMapIndex(f.typed(pair.Key, t.Key()), f.typed(pair.Value, t.Elem()))
+		}
+	default:
+		panic(f.errorf(e, "%s is not a struct, a slice, an array or a map", t))
+	}
+	return v
+}
+
+func (f *frame) pair(e ast.Expr) *ast.KeyValueExpr {
+	pair, ok := e.(*ast.KeyValueExpr)
+	if !ok {
+		panic(f.errorf(e, "missing key or field name; write: KEY: VALUE"))
+	}
+	return pair
+}
+
+func (f *frame) fillStruct(e *ast.CompositeLit, v value) {
+	given := map[string]bool{}
+	for i, element := range e.Elts {
+		if _, keyed := e.Elts[0].(*ast.KeyValueExpr); !keyed && len(e.Elts) == v.NumField() && v.Field(i).CanSet() {
+			v.Field(i).Set(f.typed(element, v.Field(i).Type()))
+			continue
+		}
+		pair := f.pair(element)
+		name, ok := pair.Key.(*ast.Ident)
+		if !ok || given[name.Name] {
+			panic(f.errorf(pair, "invalid or duplicate field name %s", f.text(pair.Key)))
+		}
+		given[name.Name] = true
+		field := v.FieldByIndex(f.fieldIndex(v.Type(), name))
+		field.Set(f.typed(pair.Value, field.Type()))
+	}
+}
+
+func (f *frame) sliceLiteral(e *ast.CompositeLit, of reflect.Type, limit int) value {
+	elements, next, length := map[int]value{}, 0, 0
+	for _, element := range e.Elts {
+		if pair, ok := element.(*ast.KeyValueExpr); ok {
+			next, element = f.index(pair.Key, limit), pair.Value
+		}
+		if next >= limit || elements[next].IsValid() {
+			panic(f.errorf(element, "index %d is out of range, or a duplicate", next))
+		}
+		elements[next] = f.typed(element, of)
+		next++
+		length = max(length, next)
+	}
+	slice := reflect.MakeSlice(reflect.SliceOf(of), length, length)
+	for i, v := range elements {
+		slice.Index(i).Set(v)
+	}
+	return slice
+}

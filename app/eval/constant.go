@@ -1,0 +1,103 @@
+package eval
+
+import (
+	"cmp"
+	"go/ast"
+	"go/constant"
+	"go/token"
+	"math"
+	"reflect"
+)
+
+// maxConstantBits is the precision of integer constants, as in Go's compiler.
+const maxConstantBits = 512
+
+// constValue is a constant. Its arithmetic is exact, and an overflow is an error.
+type constValue struct {
+	exact constant.Value
+	of    reflect.Type // the default type, unless typed is set
+	typed bool
+}
+
+func untyped(c constant.Value, defaultType string) value {
+	return valueOf(constValue{exact: c, of: basicTypes[defaultType]})
+}
+
+func isUntyped(v value) bool {
+	c, ok := as[constValue](v)
+	return ok && !c.typed
+}
+
+func isInteger(t reflect.Type) bool { return t.Kind() >= reflect.Int && t.Kind() <= reflect.Uintptr }
+func isNumber(t reflect.Type) bool  { return t.Kind() >= reflect.Int && t.Kind() <= reflect.Float64 }
+
+var literalTypes = map[token.Token]string{token.INT: "int", token.CHAR: "rune", token.FLOAT: "float64", token.STRING: "string"}
+
+func (f *frame) basicLiteral(e *ast.BasicLit) value {
+	return f.checked(e, constValue{exact: constant.MakeFromLiteral(e.Value, e.Kind, 0), of: basicTypes[literalTypes[e.Kind]]})
+}
+
+// represent returns the constant as a t, if that changes it by no more than the rounding of a float.
+func (c constValue) represent(t reflect.Type) (v value, ok bool) {
+	switch v = reflect.New(t).Elem(); {
+	case !isNumber(c.of) && c.of.Kind() == t.Kind():
+		return valueOf(constant.Val(c.exact)).Convert(t), true
+	case !isNumber(c.of):
+	case v.CanInt():
+		n, exact := constant.Int64Val(constant.ToInt(c.exact))
+		v.SetInt(n)
+		ok = exact && !v.OverflowInt(n)
+	case v.CanUint():
+		n, exact := constant.Uint64Val(constant.ToInt(c.exact))
+		v.SetUint(n)
+		ok = exact && !v.OverflowUint(n)
+	case v.CanFloat():
+		x, _ := constant.Float64Val(c.exact)
+		v.SetFloat(x)
+		ok = !math.IsInf(v.Float(), 0)
+	}
+	return snapshot(v), ok
+}
+
+// checked returns a constant that fits its type.
+func (f *frame) checked(at ast.Node, c constValue) value {
+	if kind := c.exact.Kind(); kind == constant.Unknown || kind == constant.Int && constant.BitLen(c.exact) > maxConstantBits {
+		panic(f.errorf(at, "constant overflow"))
+	}
+	if c.typed {
+		switch v, ok := c.represent(c.of); {
+		case !ok:
+			panic(f.errorf(at, "the constant %s does not fit into %s", c.exact, c.of))
+		case v.CanFloat():
+			c.exact = constant.MakeFloat64(v.Float())
+		default:
+			c.exact = constant.ToInt(c.exact)
+		}
+	}
+	return valueOf(c)
+}
+
+// fold applies an operator other than a shift to two numbers.
+func (f *frame) fold(at ast.Node, op token.Token, x, y constValue) value {
+	result := x
+	if y.typed || !x.typed && cmp.Less(x.of.Kind(), y.of.Kind()) { // int < rune < float64
+		result = y
+	}
+	if x.typed && x.of != result.of {
+		panic(f.errorf(at, "mismatched types %s and %s", x.of, y.of))
+	}
+	x, _ = as[constValue](f.checked(at, constValue{x.exact, result.of, result.typed}))
+	y, _ = as[constValue](f.checked(at, constValue{y.exact, result.of, result.typed}))
+	if isComparison(op) {
+		return untyped(constant.MakeBool(constant.Compare(x.exact, op, y.exact)), "bool")
+	}
+	f.checkOperator(at, op, result.of)
+	if (op == token.QUO || op == token.REM) && constant.Sign(y.exact) == 0 {
+		panic(f.errorf(at, "division by zero"))
+	}
+	if op == token.QUO && isInteger(result.of) {
+		op = token.QUO_ASSIGN // how go/constant spells the division of integers
+	}
+	result.exact = constant.BinaryOp(x.exact, op, y.exact)
+	return f.checked(at, result)
+}

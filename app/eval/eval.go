@@ -1,0 +1,79 @@
+// Package eval runs Go at the prompt of a peer, on the live values of an application:
+//
+//	alice> eval tx := db.Begin(true)
+//	alice> eval tx.CreateBucket("b").Put("k", "v")
+//	alice> eval tx.Commit()
+//
+// The command is as powerful as a shell, so remote callers need the peer's --allow-shell.
+// docs/reference/eval.md has the grammar, and how it differs from Go.
+//
+// In a program that calls [Command], the linker keeps the exported methods of all types.
+package eval
+
+import (
+	"context"
+	"reflect"
+	"sync"
+
+	"peerlab.example/peerlab/app"
+)
+
+// Command returns the command "eval", for [app.New]. After each start of the application, variables
+// names the values and functions that code can use. A name may have a package, as "raft.Voter" has.
+//
+// If two applications of a program have the command, change the Name and Example of one.
+func Command[T any](variables func(T) map[string]any) app.Spec {
+	spec := app.Spec{
+		Name: "eval", Everyday: true,
+		Summary: "run Go code on the values of the application",
+		Detail: "Tab completes variables, fields and methods. Without CODE, each following line is Go.\n" +
+			"Variables last until the application stops. A returned error fails the line, unless you assign it.\n" +
+			"You may omit a context argument, and the types of a function literal.\n" +
+			"Remote consoles can use it only if the peer was started with --allow-shell.",
+		Example: `eval n := len("abc"); n * 2`,
+		Params:  []app.Param{{Name: "code", Kind: app.Code, Optional: true, Check: checkSyntax}},
+	}
+	return app.Interpreted(spec, func(ctx context.Context, peer app.Peer, value T) app.Interpreter {
+		return newInterpreter(ctx, variables(value), func(text string) { peer.Show("eval", text) })
+	})
+}
+
+// value is an operand. Apart from the values of Go, it can hold a constValue or a *closure, which get
+// their types from where they go. The zero value is the untyped nil.
+type value = reflect.Value
+
+// interpreter has the variables of one running application.
+type interpreter struct {
+	life context.Context   // ends when the application stops
+	show func(text string) // prints outside a line
+
+	// mu is held while typed code runs, except in calls, in channel operations and between the rounds
+	// of a loop. So concurrent callbacks cannot corrupt a map, which would end the process.
+	mu       sync.Mutex
+	globals  map[string]value
+	types    typeIndex
+	lines    map[string]*line // by the ID of the goroutine that runs them
+	calls    int              // the running function literals
+	printing int              // the goroutines that read values without mu; see awaitPrinting
+}
+
+func newInterpreter(life context.Context, variables map[string]any, show func(string)) *interpreter {
+	in := &interpreter{life: life, show: show, globals: map[string]value{}, lines: map[string]*line{}}
+	in.types = typeIndex{map[string][]reflect.Type{}, map[reflect.Type]bool{}}
+	for name, v := range variables {
+		if v == nil {
+			in.globals[name] = reflect.New(anyType).Elem()
+		} else {
+			in.globals[name] = variableOf(reflect.ValueOf(v))
+		}
+		in.types.add(in.globals[name].Type())
+	}
+	return in
+}
+
+// unlocked lets other typed code run during do.
+func (in *interpreter) unlocked(do func()) {
+	in.mu.Unlock()
+	defer in.mu.Lock()
+	do()
+}

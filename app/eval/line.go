@@ -1,0 +1,171 @@
+package eval
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"go/ast"
+	"io"
+	"runtime"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/valuetext"
+)
+
+// line is a running command, or a callback that a library calls outside of any.
+type line struct {
+	// ctx ends if the line is interrupted, or a callback fails it. After a normal end, a library that
+	// has got ctx keeps it until the application stops, so that a watch or a stream stays open.
+	ctx     context.Context
+	abort   context.CancelCauseFunc
+	ctxUsed bool
+	out     io.Writer // nil outside a command
+	depth   int       // the nested calls of function literals
+	ended   bool
+	gone    bool // whether the caller has stopped waiting
+
+	passedBy *line // for a callback, the line that gave it to the library
+}
+
+// waits reports whether the user is waiting for the line.
+func (l *line) waits() bool { return l.out != nil && !l.ended && !l.gone }
+
+// beginLine makes a line for this goroutine.
+func (in *interpreter) beginLine(out io.Writer) (l *line, end func()) {
+	l = &line{out: out}
+	l.ctx, l.abort = context.WithCancelCause(in.life)
+	id := goroutineID()
+	in.lines[id] = l
+	return l, func() {
+		delete(in.lines, id)
+		if l.ended = true; !l.ctxUsed {
+			l.abort(nil)
+		}
+	}
+}
+
+// goroutineID tells which line has caused a callback, because libraries pass on nothing else. When a
+// tree calls the comparison from an earlier line, a panic must fail the line that inserts.
+func goroutineID() string {
+	var stack [32]byte
+	return strings.Fields(string(stack[:runtime.Stack(stack[:], false)]))[1] // "goroutine 7 [running]"
+}
+
+// Run returns the value of the last statement. It returns when ctx ends, even if a call is blocked.
+func (in *interpreter) Run(ctx context.Context, env *app.Env, code string) (any, error) {
+	body, err := parse(code)
+	if err != nil {
+		return nil, app.NoEffect(err)
+	}
+	var result any
+	begun, done := make(chan *line, 1), make(chan error, 1)
+	go func() { // ends with the line, or with its blocked call
+		err := errors.New("a call has ended the goroutine")
+		defer func() { done <- err }()
+		in.mu.Lock()
+		defer in.mu.Unlock()
+		l, end := in.beginLine(env.Out)
+		defer end()
+		begun <- l
+		f := &frame{interpreter: in, line: l, code: code, topLevel: true}
+		err = f.catch(body, func() { result = f.result(body) })
+	}()
+	l := <-begun
+	select {
+	case err := <-done:
+		return result, err
+	case <-ctx.Done():
+		in.mu.Lock()
+		defer in.mu.Unlock()
+		l.gone = true
+		l.abort(context.Cause(ctx))
+		return nil, context.Cause(ctx)
+	}
+}
+
+func (f *frame) result(body *ast.BlockStmt) (result any) {
+	values, _ := f.statements(body.List)
+	if len(values) > 0 {
+		f.read(body.List[len(body.List)-1], values, func(values []any) (err error) {
+			result, err = app.ResultOf(values...)
+			return err
+		})
+	}
+	f.checkAborted()
+	return result
+}
+
+func (f *frame) checkAborted() {
+	if err := context.Cause(f.line.ctx); err != nil {
+		panic(failure{err})
+	}
+}
+
+// keepLate saves the result of an interrupted call. It may be a transaction, which somebody must end.
+func (f *frame) keepLate(call *ast.CallExpr, result value) {
+	name := "late"
+	for n := 2; f.globals[name].IsValid(); n++ {
+		name = fmt.Sprint("late", n)
+	}
+	f.globals[name] = variableOf(result)
+	f.unlocked(func() {
+		f.show(fmt.Sprintf("eval: the interrupted %s has returned; its result is in the variable %s", f.text(call), name))
+	})
+}
+
+func (f *frame) print(call ast.Node, values []value) {
+	var out io.Writer
+	if l := cmp.Or(f.line.passedBy, f.line); l.waits() {
+		out = l.out
+	}
+	f.read(call, values, func(values []any) (err error) {
+		words := make([]string, len(values))
+		for i, v := range values {
+			if words[i], err = valuetext.Format(valueOf(v)); err != nil {
+				return err
+			}
+		}
+		for text := range strings.SplitSeq(strings.Join(words, " "), "\n") {
+			if out == nil {
+				f.show(text)
+			} else {
+				fmt.Fprintln(out, phrase.Clean(text))
+			}
+		}
+		return nil
+	})
+}
+
+// read passes values to a function that prints them. That runs unlocked, because it calls methods.
+func (f *frame) read(at ast.Node, values []value, do func([]any) error) {
+	defer f.locatePanic(at)
+	plain := make([]any, len(values))
+	for i, v := range values {
+		if c, ok := as[*closure](v); ok {
+			v = valueOf(c.home.text(c.literal))
+		}
+		plain[i] = f.convert(at, v, anyType).Interface()
+	}
+	f.printing++
+	defer func() { f.printing-- }()
+	var err error
+	if f.unlocked(func() { err = do(plain) }); err != nil {
+		panic(failure{err})
+	}
+}
+
+// awaitPrinting waits until a map can be written. It gives up, because a String method or an iterator
+// may be waiting for this very code.
+func (f *frame) awaitPrinting(at ast.Node) {
+	for deadline := time.Now().Add(5 * time.Second); f.printing > 0; {
+		if time.Now().After(deadline) {
+			panic(f.errorf(at, "cannot write to a map while a value is being printed"))
+		}
+		f.unlocked(func() { time.Sleep(time.Millisecond) })
+		f.checkAborted()
+	}
+}

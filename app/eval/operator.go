@@ -1,0 +1,227 @@
+package eval
+
+import (
+	"cmp"
+	"go/ast"
+	"go/constant"
+	"go/token"
+	"math"
+	"reflect"
+)
+
+func isComparison(op token.Token) bool { return op.Precedence() == token.EQL.Precedence() }
+func isShift(op token.Token) bool      { return op == token.SHL || op == token.SHR }
+
+func (f *frame) unary(e *ast.UnaryExpr, hint reflect.Type) value {
+	switch e.Op {
+	case token.ARROW:
+		return f.values(e, 1)[0]
+	case token.NOT:
+		return valueOf(!f.condition(e.X))
+	case token.AND:
+		if v := f.expression(e.X, hint); v.CanAddr() {
+			return v.Addr()
+		}
+		panic(f.errorf(e, "cannot take the address of %s; first assign it to a variable", f.text(e.X)))
+	}
+	x := dynamic(f.expression(e.X, hint))
+	t := typeOf(x)
+	if !isNumber(t) || e.Op == token.TILDE || e.Op == token.XOR && !isInteger(t) {
+		panic(f.errorf(e, "operator %s is not defined on %s", e.Op, describe(x)))
+	}
+	switch c, isConstant := as[constValue](x); {
+	case isConstant:
+		var unsignedBits uint
+		if e.Op == token.XOR && reflect.Zero(t).CanUint() {
+			unsignedBits = 8 * uint(t.Size())
+		}
+		c.exact = constant.UnaryOp(e.Op, c.exact, unsignedBits)
+		return f.checked(e, c)
+	case e.Op == token.SUB:
+		return calculate(token.MUL, x, valueOf(-1).Convert(t))
+	case e.Op == token.XOR:
+		return calculate(token.XOR, x, valueOf(-1).Convert(t))
+	}
+	return snapshot(x)
+}
+
+func (f *frame) binary(e *ast.BinaryExpr, hint reflect.Type) value {
+	switch {
+	case e.Op == token.LAND:
+		return valueOf(f.condition(e.X) && f.condition(e.Y))
+	case e.Op == token.LOR:
+		return valueOf(f.condition(e.X) || f.condition(e.Y))
+	case isComparison(e.Op):
+		hint = nil
+	}
+	x, right := f.expression(e.X, hint), hint
+	if isShift(e.Op) {
+		right = nil
+	} else if !isUntyped(x) {
+		right = typeOf(x)
+	}
+	return f.operate(&ast.Ident{NamePos: e.OpPos}, e.Op, x, f.expression(e.Y, right), hint)
+}
+
+func (f *frame) operate(at ast.Node, op token.Token, x, y value, hint reflect.Type) value {
+	defer f.locatePanic(at)
+	a, xConstant := as[constValue](x)
+	b, yConstant := as[constValue](y)
+	switch {
+	case isShift(op):
+		return f.shift(at, op, dynamic(x), y, hint)
+	case xConstant && yConstant && isNumber(a.of) && isNumber(b.of):
+		return f.fold(at, op, a, b)
+	case op == token.EQL || op == token.NEQ:
+		return valueOf(f.equal(at, x, y) == (op == token.EQL))
+	}
+	x, y = f.sameType(at, dynamic(x), dynamic(y))
+	f.checkOperator(at, op, x.Type())
+	if x.Kind() == reflect.String && x.Len()+y.Len() > maxBytes {
+		panic(f.errorf(at, "the string is longer than %d MiB", maxBytes>>20))
+	}
+	result := calculate(op, x, y)
+	if xConstant && yConstant && result.Kind() == reflect.String {
+		return untyped(constant.MakeString(result.String()), "string")
+	}
+	return result
+}
+
+func (f *frame) checkOperator(at ast.Node, op token.Token, t reflect.Type) {
+	ordered := op == token.ADD || isComparison(op)
+	arithmetic := ordered || op == token.SUB || op == token.MUL || op == token.QUO
+	if defined := isInteger(t) || isNumber(t) && arithmetic || t.Kind() == reflect.String && ordered; !defined {
+		panic(f.errorf(at, "operator %s is not defined on %s", op, typeText(t)))
+	}
+}
+
+func (f *frame) equal(at ast.Node, x, y value) bool {
+	if !x.IsValid() {
+		x, y = y, x
+	}
+	if !y.IsValid() && x.IsValid() && canBeNil(x.Type()) {
+		return x.IsNil()
+	}
+	x, y = f.sameType(at, x, y)
+	if !x.Type().Comparable() {
+		panic(f.errorf(at, "%s can only be compared to nil", typeText(x.Type())))
+	}
+	return x.Equal(y)
+}
+
+// sameType converts one operand to the type of the other. A string constant can also stand for a named
+// number, such as a duration.
+func (f *frame) sameType(at ast.Node, x, y value) (value, value) {
+	adapts := func(v, other value) bool {
+		t := typeOf(other)
+		named := isNumber(t) && t.PkgPath() != ""
+		return v.IsValid() && other.IsValid() && (assignable(v, t) || isUntyped(v) && named)
+	}
+	t := typeOf(x)
+	if isUntyped(x) || !adapts(y, x) {
+		if t = typeOf(y); !adapts(x, y) || isUntyped(y) && !isUntyped(x) {
+			panic(f.errorf(at, "mismatched operands: %s and %s", describe(x), describe(y)))
+		}
+	}
+	return f.convert(at, x, t), f.convert(at, y, t)
+}
+
+// count returns an index or the count of a shift.
+func (f *frame) count(at ast.Node, v value) int {
+	if isUntyped(v) {
+		v = f.convert(at, v, basicTypes["int"])
+	}
+	switch v = f.withDefaultType(at, dynamic(v)); {
+	case v.CanUint():
+		return int(min(v.Uint(), math.MaxInt)) //nolint:gosec // min prevents the overflow
+	case v.CanInt() && v.Int() >= 0:
+		return int(min(v.Int(), math.MaxInt))
+	}
+	panic(f.errorf(at, "this must be an integer that is not negative"))
+}
+
+func (f *frame) shift(at ast.Node, op token.Token, x, y value, hint reflect.Type) value {
+	n := uint(min(f.count(at, y), maxConstantBits+1)) //nolint:gosec // not negative
+	c, xConstant := as[constValue](x)
+	if _, yConstant := as[constValue](y); xConstant && yConstant && isInteger(c.of) {
+		c.exact = constant.Shift(c.exact, op, n)
+		return f.checked(at, c)
+	}
+	if isUntyped(x) && hint != nil && isNumber(hint) { // the 1 of 1<<n has the type of the result
+		x = f.convert(at, x, hint)
+	}
+	x = f.withDefaultType(at, x)
+	f.checkOperator(at, op, x.Type())
+	if x.CanInt() {
+		return valueOf(shifted(op, x.Int(), n)).Convert(x.Type())
+	}
+	return valueOf(shifted(op, x.Uint(), n)).Convert(x.Type())
+}
+
+func shifted[T int64 | uint64](op token.Token, x T, n uint) T {
+	if op == token.SHL {
+		return x << n
+	}
+	return x >> n
+}
+
+// calculate works with 64 bits. The conversion of the result wraps around, as the narrow type would.
+func calculate(op token.Token, x, y value) value {
+	var result any
+	switch {
+	case x.CanInt():
+		result = integerResult(op, x.Int(), y.Int())
+	case x.CanUint():
+		result = integerResult(op, x.Uint(), y.Uint())
+	case x.CanFloat():
+		result = numberResult(op, x.Float(), y.Float())
+	default:
+		result = orderedResult(op, x.String(), y.String())
+	}
+	if isComparison(op) {
+		return valueOf(result)
+	}
+	return valueOf(result).Convert(x.Type())
+}
+
+func integerResult[T int64 | uint64](op token.Token, x, y T) any {
+	switch op {
+	case token.REM:
+		return x % y
+	case token.AND:
+		return x & y
+	case token.OR:
+		return x | y
+	case token.XOR:
+		return x ^ y
+	case token.AND_NOT:
+		return x &^ y
+	}
+	return numberResult(op, x, y)
+}
+
+func numberResult[T int64 | uint64 | float64](op token.Token, x, y T) any {
+	switch op {
+	case token.SUB:
+		return x - y
+	case token.MUL:
+		return x * y
+	case token.QUO:
+		return x / y
+	}
+	return orderedResult(op, x, y)
+}
+
+func orderedResult[T cmp.Ordered](op token.Token, x, y T) any {
+	switch op {
+	case token.LSS:
+		return x < y
+	case token.LEQ:
+		return x <= y
+	case token.GTR:
+		return x > y
+	case token.GEQ:
+		return x >= y
+	}
+	return x + y
+}

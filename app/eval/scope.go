@@ -1,0 +1,150 @@
+package eval
+
+import (
+	"go/ast"
+	"go/constant"
+	"maps"
+	"reflect"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+)
+
+// frame is a block that runs.
+type frame struct {
+	*interpreter
+	line      *line
+	code      string       // the text that positions refer to
+	topLevel  bool         // whether := defines globals
+	locals    *local       // the latest one
+	outer     *local       // the latest one outside this block
+	signature reflect.Type // of the function literal; nil if it has no types, or there is none
+}
+
+// local is an element of a list, so that a closure sees only the variables before it.
+type local struct {
+	name     string
+	variable value
+	previous *local
+}
+
+func (f *frame) newBlock() *frame {
+	inner := *f
+	inner.topLevel, inner.outer = false, f.locals
+	return &inner
+}
+
+func (f *frame) define(name string, v value) {
+	switch {
+	case name == "_":
+	case f.topLevel:
+		f.types.add(typeOf(dynamic(v)))
+		f.types.add(v.Type())
+		f.globals[name] = variableOf(v)
+	default:
+		f.locals = &local{name, variableOf(v), f.locals}
+	}
+}
+
+// findLocal looks at the variables after stop.
+func (f *frame) findLocal(name string, stop *local) value {
+	for l := f.locals; l != stop; l = l.previous {
+		if l.name == name {
+			return l.variable
+		}
+	}
+	return value{}
+}
+
+func (f *frame) findInBlock(name string) value {
+	if f.topLevel {
+		return f.globals[name]
+	}
+	return f.findLocal(name, f.outer)
+}
+
+var durations = map[string]time.Duration{
+	"time.Nanosecond": time.Nanosecond, "time.Microsecond": time.Microsecond, "time.Millisecond": time.Millisecond,
+	"time.Second": time.Second, "time.Minute": time.Minute, "time.Hour": time.Hour,
+}
+
+// find returns the variable or constant that NAME or PACKAGE.NAME stands for.
+func (f *frame) find(e ast.Expr) (v value, found bool) {
+	name := nameOf(e)
+	if v = f.findLocal(name, nil); v.IsValid() {
+		return v, true
+	}
+	if v, found = f.globals[name]; found {
+		return v, true
+	}
+	if d, ok := durations[name]; ok {
+		return valueOf(constValue{constant.MakeInt64(int64(d)), reflect.TypeOf(d), true}), true
+	}
+	switch name {
+	case "true", "false":
+		return untyped(constant.MakeBool(name == "true"), "bool"), true
+	case "ctx":
+		return f.context(), true
+	}
+	return value{}, name == "nil"
+}
+
+func (f *frame) context() value {
+	f.line.ctxUsed = true
+	return valueOf(f.line.ctx).Convert(contextType)
+}
+
+// nameOf returns NAME, PACKAGE.NAME or "".
+func nameOf(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.Ident:
+		return e.Name
+	case *ast.SelectorExpr:
+		if pkg, ok := e.X.(*ast.Ident); ok {
+			return pkg.Name + "." + e.Sel.Name
+		}
+	}
+	return ""
+}
+
+func (f *frame) undefined(e ast.Expr) failure {
+	name, names := nameOf(e), slices.Sorted(maps.Keys(f.globals))
+	if hint := phrase.DidYouMean(name, names); hint != "" && len(name) > 2 {
+		return f.errorf(e, "undefined: %s%s", name, hint)
+	}
+	return f.errorf(e, "undefined: %s; code can use only its own variables and the names in eval.Command", name)
+}
+
+func valueOf(v any) value { return reflect.ValueOf(v) }
+
+// variableOf returns a copy that has an address.
+func variableOf(v value) value {
+	variable := reflect.New(v.Type()).Elem()
+	variable.Set(v)
+	return variable
+}
+
+// snapshot returns a copy that later assignments do not change.
+func snapshot(v value) value {
+	if v.CanAddr() {
+		return v.Convert(v.Type())
+	}
+	return v
+}
+
+// as returns v if its type is exactly T.
+func as[T any](v value) (t T, ok bool) {
+	if !v.IsValid() || v.Type() != reflect.TypeFor[T]() {
+		return t, false
+	}
+	return reflect.TypeAssert[T](v)
+}
+
+// dynamic returns the value inside an interface.
+func dynamic(v value) value {
+	if v.Kind() == reflect.Interface {
+		return v.Elem()
+	}
+	return v
+}

@@ -1,0 +1,144 @@
+package eval
+
+import (
+	"go/ast"
+	"go/token"
+	"reflect"
+)
+
+// noJump is what a statement returns in place of token.RETURN, token.BREAK or token.CONTINUE.
+const noJump = token.ILLEGAL
+
+// statements returns the values of a return statement, or else of the last statement.
+func (f *frame) statements(list []ast.Stmt) (values []value, jump token.Token) {
+	for _, s := range list {
+		if values, jump = f.statement(s); jump != noJump {
+			break
+		}
+	}
+	return values, jump
+}
+
+func (f *frame) statement(s ast.Stmt) ([]value, token.Token) {
+	defer f.locatePanic(s)
+	switch s := s.(type) {
+	case *ast.ExprStmt:
+		return f.values(s.X, anyCount), noJump
+	case *ast.AssignStmt:
+		f.assignment(s)
+	case *ast.IncDecStmt:
+		op := token.ADD
+		if s.Tok == token.DEC {
+			op = token.SUB
+		}
+		f.update(s.X, op, &ast.BasicLit{ValuePos: s.TokPos, Kind: token.INT, Value: "1"})
+	case *ast.SendStmt:
+		channel := f.channel(s.Chan, reflect.SendDir)
+		v := f.typed(s.Value, channel.Type().Elem())
+		f.await(reflect.SelectCase{Dir: reflect.SelectSend, Chan: channel, Send: v})
+	case *ast.BlockStmt:
+		return f.newBlock().statements(s.List)
+	case *ast.IfStmt:
+		inner := f.newBlock()
+		inner.statement(s.Init)
+		if inner.condition(s.Cond) {
+			return inner.statement(s.Body)
+		}
+		return inner.statement(s.Else)
+	case *ast.RangeStmt:
+		return f.loop(s)
+	case *ast.BranchStmt:
+		return nil, s.Tok
+	case *ast.ReturnStmt:
+		return f.returned(s), token.RETURN
+	}
+	return nil, noJump
+}
+
+func (f *frame) condition(e ast.Expr) bool {
+	v := f.concrete(e)
+	if v.Kind() != reflect.Bool {
+		panic(f.errorf(e, "cannot use %s as a condition", describe(v)))
+	}
+	return v.Bool()
+}
+
+func (f *frame) loop(s *ast.RangeStmt) (results []value, jump token.Token) {
+	var names []ast.Expr
+	for _, name := range []ast.Expr{s.Key, s.Value} {
+		if name != nil {
+			names = append(names, name)
+		}
+	}
+	f.iterate(s.X, func(elements ...value) bool {
+		if len(names) > len(elements) {
+			panic(f.errorf(names[len(elements)], "too many variables for a range over %s", f.text(s.X)))
+		}
+		inner := f.newBlock()
+		inner.store(inner.targets(names, s.Tok), elements)
+		results, jump = inner.statement(s.Body)
+		f.unlocked(func() {})
+		f.checkAborted()
+		return jump != token.RETURN && jump != token.BREAK
+	})
+	if jump != token.RETURN {
+		return nil, noJump
+	}
+	return results, jump
+}
+
+func (f *frame) iterate(e ast.Expr, round func(...value) bool) {
+	switch x := snapshot(f.concrete(e)); {
+	case x.Kind() == reflect.Chan:
+		for {
+			if v, ok := f.receive(x); !ok || !round(v) {
+				return
+			}
+		}
+	case x.Kind() == reflect.Func && (x.Type().CanSeq() || x.Type().CanSeq2()):
+		f.callIterator(e, x, round)
+	case x.Type().CanSeq2():
+		x.Seq2()(func(k, v value) bool { return round(k, v) })
+	case x.Type().CanSeq():
+		x.Seq()(func(v value) bool { return round(v) })
+	default:
+		panic(f.errorf(e, "cannot range over %s", describe(x)))
+	}
+}
+
+func (f *frame) callIterator(at ast.Node, iterator value, round func(...value) bool) {
+	var err error
+	more := true
+	yield := reflect.MakeFunc(iterator.Type().In(0), func(elements []value) []value {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		if more && err == nil {
+			err = f.catch(at, func() { more = round(elements...) })
+		}
+		return []value{valueOf(more && err == nil)}
+	})
+	f.unlocked(func() { iterator.Call([]value{yield}) })
+	if more = false; err != nil {
+		panic(failure{err})
+	}
+}
+
+func (f *frame) channel(e ast.Expr, dir reflect.ChanDir) value {
+	v := snapshot(f.concrete(e))
+	if v.Kind() != reflect.Chan || v.Type().ChanDir()&dir == 0 {
+		panic(f.errorf(e, "cannot use %s as a %s", describe(v), dir))
+	}
+	return v
+}
+
+func (f *frame) receive(channel value) (value, bool) {
+	return f.await(reflect.SelectCase{Dir: reflect.SelectRecv, Chan: channel})
+}
+
+func (f *frame) await(operation reflect.SelectCase) (v value, ok bool) {
+	f.checkAborted()
+	aborted := reflect.SelectCase{Dir: reflect.SelectRecv, Chan: valueOf(f.line.ctx.Done())}
+	f.unlocked(func() { _, v, ok = reflect.Select([]reflect.SelectCase{operation, aborted}) })
+	f.checkAborted()
+	return v, ok
+}

@@ -1,0 +1,90 @@
+package eval
+
+import (
+	"errors"
+	"go/ast"
+	"go/parser"
+	"go/scanner"
+	"go/token"
+)
+
+// wrapper makes statements an expression, for the parser.
+const wrapper = "func(){"
+
+// maxNesting and maxDepth keep the stack far below the size at which Go ends the process.
+const maxNesting, maxDepth = 100, 500
+
+// maxCalls limits the running function literals of all goroutines.
+const maxCalls = 20_000
+
+func offsetOf(pos token.Pos) int { return int(pos) - 1 - len(wrapper) }
+
+func checkSyntax(code string) error {
+	_, err := parse(code)
+	return err
+}
+
+// parse rejects all that is outside the grammar, so that no part of such a line runs.
+func parse(code string) (*ast.BlockStmt, error) {
+	parsed, err := parser.ParseExprFrom(token.NewFileSet(), "", wrapper+code+"\n}", parser.SkipObjectResolution)
+	if list, ok := errors.AsType[scanner.ErrorList](err); ok {
+		e := &codeError{code, list[0].Pos.Offset - len(wrapper), "syntax error: " + list[0].Msg}
+		if e.offset >= len(code) {
+			e.message = "syntax error: unexpected end of the code"
+		}
+		return nil, e
+	}
+	function, ok := parsed.(*ast.FuncLit)
+	if !ok {
+		return nil, &codeError{code, 0, "syntax error: unmatched }"}
+	}
+	ast.PreorderStack(function.Body, nil, func(n ast.Node, parents []ast.Node) bool {
+		if why := unsupported(n, parents); why != "" && err == nil {
+			err = &codeError{code, offsetOf(n.Pos()), why}
+		}
+		return err == nil
+	})
+	return function.Body, err
+}
+
+// unsupported returns why a node is outside the grammar, or "".
+func unsupported(n ast.Node, parents []ast.Node) string {
+	if len(parents) > maxNesting {
+		return "the code is nested too deeply"
+	}
+	switch n := n.(type) {
+	case *ast.DeclStmt:
+		return "declarations are not supported; write: x := VALUE"
+	case *ast.ForStmt:
+		return `"for" needs "range"; write: for i := range 10 { … }`
+	case *ast.SwitchStmt, *ast.TypeSwitchStmt:
+		return `"switch" is not supported; use "if"`
+	case *ast.GoStmt, *ast.DeferStmt, *ast.SelectStmt, *ast.LabeledStmt:
+		return "this statement is not supported; write a function in the application, and pass it to eval.Command"
+	case *ast.TypeAssertExpr:
+		return "type assertions are not supported; omit this one, because eval uses the dynamic type"
+	case *ast.IndexListExpr:
+		return "type arguments are not supported; pass the instantiated function to eval.Command"
+	case *ast.BranchStmt:
+		if n.Label != nil || n.Tok != token.BREAK && n.Tok != token.CONTINUE || !inLoop(parents) {
+			return `only "break" and "continue" are supported, in a loop and without a label`
+		}
+	case *ast.BasicLit:
+		if n.Kind == token.IMAG {
+			return "complex numbers are not supported"
+		}
+	}
+	return ""
+}
+
+func inLoop(parents []ast.Node) (inside bool) {
+	for _, parent := range parents {
+		switch parent.(type) {
+		case *ast.RangeStmt:
+			inside = true
+		case *ast.FuncLit:
+			inside = false
+		}
+	}
+	return inside
+}

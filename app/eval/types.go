@@ -1,0 +1,203 @@
+package eval
+
+import (
+	"context"
+	"go/ast"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+)
+
+var (
+	anyType     = reflect.TypeFor[any]()
+	errorType   = reflect.TypeFor[error]()
+	contextType = reflect.TypeFor[context.Context]()
+)
+
+var basicTypes = func() map[string]reflect.Type {
+	types := map[string]reflect.Type{
+		"any": anyType, "error": errorType, "byte": reflect.TypeFor[byte](), "rune": reflect.TypeFor[rune](),
+	}
+	for _, zero := range []any{
+		false, "", 0, int8(0), int16(0), int32(0), int64(0), float32(0), 0.0, time.Duration(0),
+		uint(0), uint8(0), uint16(0), uint32(0), uint64(0), uintptr(0),
+	} {
+		types[reflect.TypeOf(zero).String()] = reflect.TypeOf(zero)
+	}
+	return types
+}()
+
+// typeIndex has the named types that the variables lead to. There are no imports to find them by.
+type typeIndex struct {
+	byName  map[string][]reflect.Type
+	visited map[reflect.Type]bool
+}
+
+func (x *typeIndex) add(t reflect.Type) {
+	if x.visited[t] {
+		return
+	}
+	x.visited[t] = true
+	if t.PkgPath() != "" {
+		x.byName[t.String()] = append(x.byName[t.String()], t)
+	}
+	for _, part := range slices.AppendSeq(partsOf(t), maps.Values(membersOf(t))) {
+		x.add(part)
+	}
+}
+
+// partsOf returns the types in the spelling of t.
+func partsOf(t reflect.Type) []reflect.Type {
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Chan:
+		return []reflect.Type{t.Elem()}
+	case reflect.Map:
+		return []reflect.Type{t.Elem(), t.Key()}
+	case reflect.Func:
+		return slices.AppendSeq(slices.Collect(t.Ins()), t.Outs())
+	}
+	return nil
+}
+
+func pointee(t reflect.Type) reflect.Type {
+	if t.Kind() == reflect.Pointer {
+		return t.Elem()
+	}
+	return t
+}
+
+func fieldsOf(t reflect.Type) map[string]reflect.Type {
+	fields := map[string]reflect.Type{}
+	if t = pointee(t); t.Kind() == reflect.Struct {
+		for _, field := range reflect.VisibleFields(t) {
+			if field.IsExported() {
+				fields[field.Name] = field.Type
+			}
+		}
+	}
+	return fields
+}
+
+// membersOf returns the exported fields and methods of a variable. Methods have no receiver.
+func membersOf(t reflect.Type) map[string]reflect.Type {
+	members := fieldsOf(t)
+	if t.Kind() != reflect.Interface && t.Kind() != reflect.Pointer {
+		t = reflect.PointerTo(t)
+	}
+	for m := range t.Methods() {
+		if t.Kind() != reflect.Interface {
+			members[m.Name] = reflect.Zero(t).Method(m.Index).Type()
+		} else if m.IsExported() {
+			members[m.Name] = m.Type
+		}
+	}
+	return members
+}
+
+// signatureOf returns a function type without its name, and any other type unchanged.
+func signatureOf(t reflect.Type) reflect.Type {
+	if t.Kind() != reflect.Func {
+		return t
+	}
+	return reflect.FuncOf(slices.Collect(t.Ins()), slices.Collect(t.Outs()), t.IsVariadic())
+}
+
+func typeText(t reflect.Type) string {
+	return strings.NewReplacer("[]uint8", "[]byte", "interface {}", "any", "*eval.closure", "func").Replace(t.String())
+}
+
+// isType tells a conversion from a call. A variable may have the name of a package.
+func (f *frame) isType(e ast.Expr) bool {
+	if _, found := f.find(e); found {
+		return false
+	}
+	switch e := e.(type) {
+	case *ast.ParenExpr:
+		return f.isType(e.X)
+	case *ast.StarExpr:
+		return f.isType(e.X)
+	case *ast.ArrayType, *ast.MapType, *ast.ChanType, *ast.FuncType, *ast.InterfaceType:
+		return true
+	case *ast.SelectorExpr:
+		if f.types.byName[nameOf(e)] != nil {
+			x, found := f.find(e.X)
+			return !found || membersOf(typeOf(dynamic(x)))[e.Sel.Name] == nil
+		}
+	}
+	return basicTypes[nameOf(e)] != nil
+}
+
+var channelDirs = map[ast.ChanDir]reflect.ChanDir{
+	ast.SEND: reflect.SendDir, ast.RECV: reflect.RecvDir, ast.SEND | ast.RECV: reflect.BothDir,
+}
+
+// resolveType returns the type that e spells. hint may be nil.
+func (f *frame) resolveType(e ast.Expr, hint reflect.Type) reflect.Type {
+	switch e := e.(type) {
+	case *ast.Ident, *ast.SelectorExpr, *ast.IndexExpr:
+		return f.namedType(e, hint)
+	case *ast.ParenExpr:
+		return f.resolveType(e.X, hint)
+	case *ast.StarExpr:
+		return reflect.PointerTo(f.resolveType(e.X, hint))
+	case *ast.Ellipsis:
+		return reflect.SliceOf(f.resolveType(e.Elt, hint))
+	case *ast.MapType:
+		return reflect.MapOf(f.resolveType(e.Key, nil), f.resolveType(e.Value, hint))
+	case *ast.ChanType:
+		return reflect.ChanOf(channelDirs[e.Dir], f.resolveType(e.Value, hint))
+	case *ast.ArrayType:
+		of := f.resolveType(e.Elt, hint)
+		if e.Len == nil {
+			return reflect.SliceOf(of)
+		}
+		if _, isNumber := e.Len.(*ast.BasicLit); !isNumber {
+			panic(f.errorf(e.Len, "write the length of an array as a number"))
+		}
+		return reflect.ArrayOf(f.index(e.Len, maxElements(of)), of)
+	case *ast.FuncType:
+		resolve := func(p parameter) reflect.Type { return f.resolveType(p.of, nil) }
+		in, variadic := parametersOf(e.Params), false
+		if len(in) > 0 {
+			_, variadic = in[len(in)-1].of.(*ast.Ellipsis)
+		}
+		return reflect.FuncOf(phrase.Each(in, resolve), phrase.Each(parametersOf(e.Results), resolve), variadic)
+	case *ast.InterfaceType:
+		if e.Methods.NumFields() == 0 {
+			return anyType
+		}
+	case *ast.StructType:
+		if e.Fields.NumFields() == 0 {
+			return reflect.TypeFor[struct{}]()
+		}
+	}
+	panic(f.errorf(e, "this type is not supported; declare it in the application"))
+}
+
+// namedType lets hint decide if a name is ambiguous, or has another package, as bolt.Tx has for bbolt.Tx.
+func (f *frame) namedType(e ast.Expr, hint reflect.Type) reflect.Type {
+	name := f.text(e)
+	if t := basicTypes[name]; t != nil {
+		return t
+	}
+	found := slices.Concat(f.types.byName[name], f.types.byName["main."+name])
+	for hint != nil && hint.Name() == "" && len(partsOf(hint)) > 0 {
+		hint = partsOf(hint)[0]
+	}
+	switch {
+	case len(found) == 1:
+		return found[0]
+	case slices.Contains(found, hint), len(found) == 0 && hint != nil && strings.HasSuffix("."+name, "."+hint.Name()):
+		return hint
+	case len(found) > 1:
+		panic(f.errorf(e, "several packages have a type %s; use it directly in an argument or a field", name))
+	}
+	if near := phrase.DidYouMean(name, slices.Sorted(maps.Keys(f.types.byName))); near != "" {
+		panic(f.errorf(e, "unknown type %s%s", name, near))
+	}
+	panic(f.errorf(e, "unknown type %s; pass a value of it to eval.Command", name))
+}

@@ -1,0 +1,51 @@
+package prompt
+
+import (
+	"context"
+	"strings"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/console"
+)
+
+// applyCodeMode returns the line to run for a typed text, or "". A line such as "alice eval" begins a
+// mode in which each line is code for that command.
+func (p *Prompt) applyCodeMode(text string) string {
+	if p.codeMode != "" && text != "" && text[0] != '#' {
+		line, leave := console.InCodeMode(p.codeMode, text)
+		if text = line; leave {
+			p.codeMode = ""
+			return ""
+		}
+	}
+	syntax := p.suite.Syntax()
+	before, start, found := syntax.CodeAtEnd(text + " ")
+	if !found || start <= len(text) || syntax(before) != command.CodeRest || p.cfg.JSON || !p.suite.Accepts(text) {
+		return text
+	}
+	p.codeMode = text
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.print(console.CodeModeHelp)
+	return ""
+}
+
+// Complete implements console.Language.
+func (p *Prompt) Complete(ctx context.Context, line string, cursor int) (offers []app.Suggestion, start int) {
+	head := line[:cursor]
+	if p.codeMode != "" {
+		head, _ = console.InCodeMode(p.codeMode, head)
+	}
+	last := head[strings.LastIndexByte(head, '\n')+1:]
+	before, _, _ := p.suite.Syntax().CodeAtEnd(last)
+	for i, w := range before {
+		if p.suite.Vocabulary().Commands.CodeFollows(before[i:]) {
+			text := last[w.Col-1:]
+			offers, start = p.completer(ctx).completeCommand(strings.Fields(last[:w.Col-1]), text)
+			return offers, max(0, cursor-len(text)+start)
+		}
+	}
+	offers, start = p.completeWords(ctx, head)
+	return offers, max(0, cursor-len(head)+start)
+}

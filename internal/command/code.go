@@ -1,0 +1,234 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"peerlab.example/peerlab/app"
+)
+
+// This file handles arguments of the kind app.Code. Go has its own quotes, so the lexer must know
+// where code begins. It returns the code as one word, and the parser accepts only such a word. So
+// words that were put together from variables never run as code.
+
+// CodeExtent says how much of a line is Go code.
+type CodeExtent int
+
+// The extents of code.
+const (
+	NoCode   CodeExtent = iota
+	CodeWord            // up to the first blank outside brackets
+	CodeRest            // the rest of the command
+)
+
+// Syntax says whether code follows the first words of a command. A nil Syntax finds no code.
+type Syntax func(before []Word) CodeExtent
+
+// TakesCode reports whether the argument of a command is Go code. spec may be nil.
+func TakesCode(spec *app.Spec) bool {
+	return spec != nil && len(spec.Params) == 1 && spec.Params[0].Kind == app.Code
+}
+
+// CodeFollows reports whether the next word would begin code.
+func (t *Table) CodeFollows(words []Word) bool {
+	if !t.hasCode {
+		return false
+	}
+	spec, n := t.Find(words)
+	if spec == nil || TakesCode(spec) {
+		return spec != nil && n == len(words)
+	}
+	if last := len(spec.Params) - 1; last < 0 || spec.Params[last].Kind != app.Line {
+		return false
+	}
+	_, at := arguments(spec, words[n:])
+	return t.CodeFollows(at.begun)
+}
+
+// Syntax returns the syntax of "[NAME =] COMMAND". It is nil if no command takes code.
+func (t *Table) Syntax() Syntax {
+	if t == nil || !t.hasCode {
+		return nil
+	}
+	return func(before []Word) CodeExtent {
+		if t.CodeFollows(before) || len(before) > 2 && before[1].Raw == "=" && t.CodeFollows(before[2:]) {
+			return CodeRest
+		}
+		return NoCode
+	}
+}
+
+// SplitWord splits a command that a suite has in quotes. If variables have added to it, it has no code.
+func (t *Table) SplitWord(w Word) ([]Word, error) {
+	if w.Bound {
+		return Split(w.Text)
+	}
+	return t.Syntax().Split(w.Text)
+}
+
+// HasCode reports whether one of the commands in a text has code.
+func (s Syntax) HasCode(text string) bool {
+	if s == nil {
+		return false
+	}
+	words, _ := (&lexer{line: text, syntax: s, comments: true, commands: true}).split()
+	return slices.ContainsFunc(words, func(w Word) bool { return w.Code })
+}
+
+// CodeAtEnd returns the offset of the code with which an unfinished line ends, and the words before it.
+func (s Syntax) CodeAtEnd(line string) (before []Word, start int, found bool) {
+	if s == nil {
+		return nil, 0, false
+	}
+	words, _ := s.Split(line + "x") // the code may be empty so far
+	if n := len(words) - 1; n > 0 && words[n].Code {
+		return words[:n], words[n].Col - 1, true
+	}
+	return nil, 0, false
+}
+
+// goText matches a string, a rune or a comment of Go, even if it is not closed.
+var goText = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(?:"(?:\\.|[^"\n])*"?|'(?:\\.|[^'\n])*'?|//.*|(?s:/\*.*?(?:\*/|$))|` + "`[^`]*`?)")
+})
+
+// outsideText yields the offset of each byte outside strings, runes and comments, and how many
+// brackets are open after it.
+func outsideText(code string) iter.Seq2[int, int] {
+	return func(yield func(at, depth int) bool) {
+		for at, depth := 0, 0; at < len(code); at++ {
+			switch code[at] {
+			case '(', '[', '{':
+				depth++
+			case ')', ']', '}':
+				depth--
+			case '"', '\'', '`', '/':
+				if text := goText().FindString(code[at:]); text != "" {
+					at += len(text) - 1
+					continue
+				}
+			}
+			if !yield(at, depth) {
+				return
+			}
+		}
+	}
+}
+
+// code reads the code after the command name. It leaves only what cannot be Go: a # comment, a last &,
+// and a ; before the same command.
+func (l *lexer) code(extent CodeExtent, name string) Word {
+	code, open := l.line[l.pos:], false
+	for at, depth := range outsideText(code) {
+		c, after := code[at], code[at+1:]
+		blank := c == ' ' || c == '\t'
+		separator := c == '\n' || c == ';' && strings.HasPrefix(strings.TrimLeft(after, " "), name+" ")
+		open = depth > 0
+		if blank && l.comments && endsStep(after) || !open && (blank && extent == CodeWord || separator && l.commands) {
+			code = code[:at]
+			break
+		}
+	}
+	first, _, _ := strings.Cut(code, "\n")
+	l.open = open && strings.HasSuffix(strings.TrimSpace(first), "{") // other open brackets are mistakes
+	code = strings.TrimRightFunc(code, isBlank)
+	w := Word{Text: code, Raw: code, Col: l.pos + 1, Quoted: true, Code: true}
+	l.pos += len(code)
+	return w
+}
+
+// endsStep reports whether the rest of a line is a comment, a & or both.
+func endsStep(rest string) bool {
+	if after, background := strings.CutPrefix(rest, "&"); background {
+		rest = strings.TrimSpace(after)
+	}
+	return rest == "" || rest[0] == '#'
+}
+
+// ExpandCode replaces $NAME and ${NAME} outside the strings and comments of code. literal must return
+// a string literal of Go, so that a value stays data.
+func ExpandCode(w Word, literal Lookup) (string, error) {
+	l := lexer{line: strings.Repeat(" ", w.Col-1) + w.Raw, pos: w.Col - 1, lookup: literal}
+	for at := range outsideText(l.line) {
+		if l.line[at] != '$' {
+			continue
+		}
+		l.text.WriteString(l.line[l.pos:at])
+		l.pos = at
+		if err := l.variable(); err != nil {
+			return "", err
+		}
+	}
+	return l.text.String() + l.line[l.pos:], nil
+}
+
+// IndirectCode returns the error for code that comes from variables.
+func IndirectCode(col int) error {
+	return &UsageError{Col: col, Msg: "Go code must follow the name of its command, and neither can come from a variable"}
+}
+
+// codeError is an error at a position in code.
+type codeError interface {
+	error
+	// Offset is in bytes from the start of the code.
+	Offset() int
+	// Excerpt returns two lines: the code, and a caret.
+	Excerpt() string
+}
+
+// takeCode is take for code.
+func (p *parser) takeCode(a argument) error {
+	w := a.words[0]
+	switch {
+	case !w.Code:
+		return IndirectCode(w.Col)
+	case len(a.words) > 1:
+		return &UsageError{Col: a.words[1].Col, Msg: "the code ends at the first blank here; put it in parentheses"}
+	case a.param.Check != nil && !w.Open:
+		if err := a.param.Check(w.Text); err != nil {
+			if at, ok := errors.AsType[codeError](err); ok && w.Text == w.Raw {
+				w.Col += at.Offset()
+			}
+			return &UsageError{Col: w.Col, Msg: err.Error(), Cause: err}
+		}
+	}
+	p.values[a.param.Name], p.set[a.param.Name] = []string{w.Text}, true
+	return nil
+}
+
+// completeCode completes the code that begins at the offset from.
+func (t *Table) completeCode(spec *app.Spec, line string, from int) ([]app.Suggestion, int) {
+	if !TakesCode(spec) || spec.Params[0].CompleteCode == nil {
+		return nil, len(line)
+	}
+	var start int // valid only if there are offers, because ask may give up
+	offers := t.ask(spec.Name, func() (offers []app.Suggestion) {
+		offers, start = spec.Params[0].CompleteCode(line[from:])
+		return offers
+	})
+	if len(offers) == 0 {
+		return nil, len(line)
+	}
+	return offers, from + start
+}
+
+type trustKey struct{}
+
+// WithTrust returns a context whose commands may run code. It is for the coordinator that has started
+// the peer, and so can run any program there anyway.
+func WithTrust(ctx context.Context) context.Context { return context.WithValue(ctx, trustKey{}, true) }
+
+// guardCode returns an error if a command takes code, and the caller must not run any.
+func (x *Executor) guardCode(ctx context.Context, spec *app.Spec, env *app.Env) error {
+	if !TakesCode(spec) || !env.Remote || x.AllowCode || ctx.Value(trustKey{}) != nil {
+		return nil
+	}
+	return app.NoEffect(fmt.Errorf("remote callers cannot use %s, because it is as powerful as a shell; "+
+		"to allow it, start the peer with --allow-shell", spec.Name))
+}

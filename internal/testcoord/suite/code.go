@@ -1,0 +1,51 @@
+package suite
+
+import (
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// Syntax says where the lines of the suite have Go code.
+func (s *Suite) Syntax() command.Syntax { return s.parser.syntax() }
+
+func (p *parser) syntax() command.Syntax {
+	if p.Table.Syntax() == nil {
+		return nil
+	}
+	return p.codeAfter
+}
+
+// codeAfter implements command.Syntax. In a command, code takes the rest of the line. In a check, it is
+// one word, because a comparison may follow.
+func (p *parser) codeAfter(before []command.Word) command.CodeExtent {
+	l := words.Line{Words: before}
+	for len(l.Words) > 0 && strings.HasPrefix(l.Words[0].Raw, "[") {
+		l = l.After(1)
+	}
+	name := len(l.Words) - 1 // where the name of the command begins
+	if name > 1 && p.Table.CodeFollows(l.Words[name-1:]) {
+		name--
+	}
+	if name < 1 || !p.Table.CodeFollows(l.Words[name:]) {
+		return command.NoCode
+	}
+	l = l.Part(0, name)
+	switch k := kinds[l.First()]; {
+	case l.Is(1, "="):
+		l = l.After(2)
+	case l.Is(0, "!"), l.Is(0, "?"):
+		l = l.After(1)
+	case k == nil || p.declares(l.First()):
+	case k.program, l.Is(0, "section"), l.Is(0, "expect") && slices.ContainsFunc(l.Words, isComparing):
+		return command.NoCode
+	default:
+		return command.CodeWord
+	}
+	if _, rest := words.Who(l); len(rest.Words) == 0 || rest.Is(0, "within") && p.nameOf(rest.After(2)) == "" {
+		return command.CodeRest
+	}
+	return command.NoCode
+}
