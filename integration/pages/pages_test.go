@@ -67,24 +67,35 @@ func TestScale(t *testing.T) {
 // on the page to a pattern.
 func read(t *testing.T, page string, adapt func(string) string, like func(string) *regexp.Regexp) *reader {
 	t.Helper()
-	text := testfile.Read(t, page)
+	r := newReader(t, adapt, like)
+	r.follow(page, r.console)
+	return r
+}
+
+func newReader(t *testing.T, adapt func(string) string, like func(string) *regexp.Regexp) *reader {
+	t.Helper()
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &reader{t: t, dir: t.TempDir(), state: t.TempDir(), root: root, adapt: adapt, like: like}
+	return &reader{t: t, dir: t.TempDir(), state: t.TempDir(), root: root, adapt: adapt, like: like}
+}
+
+// follow writes the files of a page, and passes its console blocks to a function.
+func (r *reader) follow(page string, console func(block string)) {
+	r.t.Helper()
+	text := testfile.Read(r.t, page)
 	blocks := regexp.MustCompile("(?ms)^```(\\w+) ?(\\S*)\n(.*?)^```$").FindAllStringSubmatch(text, -1)
 	for _, b := range blocks {
 		switch kind, file, body := b[1], b[2], b[3]; {
 		case kind == "console":
-			r.console(body)
+			console(body)
 		case kind == "diff":
 			r.change(file, body)
 		case file != "":
 			r.file(file, body)
 		}
 	}
-	return r
 }
 
 // reader follows the instructions on a page.
@@ -130,13 +141,17 @@ func (r *reader) console(block string) {
 	}
 }
 
-func (r *reader) run(command, want string) {
-	r.t.Helper()
-	r.commands++
+func (r *reader) command(command string) *exec.Cmd {
 	cmd := exec.CommandContext(r.t.Context(), "sh", "-c", command)
 	cmd.Dir = r.dir
 	cmd.Env = append(os.Environ(), "PEERLAB="+r.root, "XDG_STATE_HOME="+r.state, "GOWORK=off")
-	out, err := cmd.CombinedOutput()
+	return cmd
+}
+
+func (r *reader) run(command, want string) {
+	r.t.Helper()
+	r.commands++
+	out, err := r.command(command).CombinedOutput()
 	if pattern := r.like(want); !pattern.Match(append(bytes.TrimRight(out, "\n"), '\n')) {
 		r.t.Fatalf("$ %s (%v)\n%s\nthe page says\n%s", command, err, out, want)
 	}
