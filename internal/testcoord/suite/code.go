@@ -9,7 +9,12 @@ import (
 )
 
 // Syntax says where the lines of the suite have Go code.
-func (s *Suite) Syntax() command.Syntax { return s.parser.syntax() }
+func (s *Suite) Syntax() command.Syntax {
+	if s.parser == nil { // it does not come from Parse
+		return nil
+	}
+	return s.parser.syntax()
+}
 
 func (p *parser) syntax() command.Syntax {
 	if p.Table.Syntax() == nil {
