@@ -38,7 +38,7 @@ import (
 //
 // fn may return any values, and an error at the end. A struct or a map becomes a [Record], a slice of
 // structs a [Table], and another slice, an iterator or several values a [List]. A field has the name of
-// its json tag, or its own in lower case. A struct without exported fields shows its unexported ones.
+// its json tag, or its own in lower case. Unexported fields appear too, unless their tag is json:"-".
 // Durations, bytes and other values with a String method become text.
 // A result can be the argument of another command: see "Values as text" in docs/applications.md.
 // The result is read after fn has returned, so return a copy of data that a lock guards.

@@ -52,11 +52,9 @@ type (
 		Secret string `json:"-"`
 		Done   chan int
 	}
-	Ballot struct{ term int }
-	vote   struct {
-		For string
-		Ballot
-		secret string
+	vote struct {
+		For  string
+		term int //nolint:unused // set by reflection
 	}
 	fragile struct{}
 	pending struct{ err error }
@@ -119,7 +117,7 @@ func TestFunc(t *testing.T) {
 		{"f R", io.ReadAll, "", `start: command "f": io.ReadAll: R: a value of type io.Reader cannot be typed`},
 		{"f D", time.After, "", `start: command "f": time.After: a result of type <-chan time.Time cannot be shown`},
 		{"f", func() []struct{ term int } { return []struct{ term int }{{1}} }, "f", `[{"term":1}]`},
-		{"f", func() []vote { return []vote{{For: "a", secret: "x"}, {Ballot: Ballot{2}}} }, "f", `[{"for":"a","term":null},{"for":"","term":2}]`},
+		{"f V", same[[]vote], `f '[{"for":"a"},{"term":2}]'`, `[{"for":"a","term":null},{"for":"","term":2}]`},
 		{"f B", func(b []byte) bool { return string(b) == "\xff\x01" }, "f bytes(hex:ff01)", `true`},
 		{"f KEY", func(key string, _ ...func(*link)) string { return key }, "f k", `"k"`},
 		{"f TEXT...", strings.FieldsSeq, "f a b", `["a","b"]`},

@@ -32,9 +32,8 @@ const (
 
 // converter turns Go values into trees.
 type converter struct {
-	custom    Custom
-	shared    bool // other goroutines may write even the exported fields
-	allFields bool // see privateFields
+	custom Custom
+	shared bool // other goroutines may write even the exported fields
 
 	path         map[reference]bool // the pointers, maps and slices that lead to the current value
 	private      bool               // an unexported field leads to it

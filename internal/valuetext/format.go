@@ -45,7 +45,7 @@ func Format(v reflect.Value) (text string, err error) {
 		}
 	}()
 	c := newConverter()
-	c.shared, c.allFields = true, true
+	c.shared = true
 	tree := c.convert(v, asWord)
 	if c.err != nil {
 		return "", c.err
@@ -57,8 +57,7 @@ func Format(v reflect.Value) (text string, err error) {
 type Custom func(pointer any, convert func(any) any) (tree any, ok bool)
 
 // Tree is like Format, but returns a tree of Object, []any, Raw, strings, durations, numbers, bools
-// and nil. It reads all exported fields without locks, omits the unexported fields beside them, and
-// does not recover from panics.
+// and nil. It reads all exported fields without locks, and does not recover from panics.
 func Tree(v reflect.Value, custom Custom) (any, error) {
 	c := newConverter()
 	c.custom = custom

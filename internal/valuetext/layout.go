@@ -14,7 +14,6 @@ import (
 type layout struct {
 	public  []reflect.StructField
 	private []reflect.StructField // unexported or shadowed
-	opaque  []reflect.StructField // those of private that are all the content of the struct, or of an exported part
 	locks   []reflect.StructField
 	handle  bool // other goroutines may write the fields, and no single mutex stops them
 }
@@ -59,9 +58,6 @@ func (l *layout) addPrivate(t reflect.Type, index []int, outer []reflect.Type) {
 				f.Name += "_"
 			}
 			l.private = append(l.private, f)
-			if len(l.public) == 0 || len(Fields(t)) == 0 && outer[0].Field(f.Index[0]).IsExported() {
-				l.opaque = append(l.opaque, f)
-			}
 		}
 	}
 }

@@ -23,7 +23,7 @@ func (c *converter) convertStruct(v reflect.Value, at position) Object {
 		object = append(object, Field{f.Name, c.convert(value, at)})
 	}
 	c.inHandle = outer
-	if len(c.privateFields(l)) == 0 || c.err != nil {
+	if len(l.private) == 0 || c.err != nil {
 		return object
 	}
 	if l.handle || outer && len(l.locks) == 0 { // we cannot know what guards the fields
@@ -36,15 +36,6 @@ func (c *converter) convertStruct(v reflect.Value, at position) Object {
 	return append(object, private...)
 }
 
-// privateFields returns the unexported fields to show. Beside exported fields, they are often caches,
-// secrets, or maps that another goroutine writes, so the result of a command omits them.
-func (c *converter) privateFields(l *layout) []reflect.StructField {
-	if c.allFields || c.private {
-		return l.private
-	}
-	return l.opaque
-}
-
 // convertPrivate reads the unexported fields, under the struct's mutex if it has one.
 // Beside exported fields, it omits the empty ones.
 func (c *converter) convertPrivate(v reflect.Value, l *layout, at position) (object Object, ok bool) {
@@ -55,9 +46,9 @@ func (c *converter) convertPrivate(v reflect.Value, l *layout, at position) (obj
 		}
 		defer mutex.Unlock()
 	}
-	fields, outer := c.privateFields(l), c.private
+	outer := c.private
 	c.private = true
-	for _, f := range fields {
+	for _, f := range l.private {
 		value, err := v.FieldByIndexErr(f.Index)
 		if err == nil && (len(l.public) == 0 || !isEmpty(value)) {
 			object = append(object, Field{f.Name, c.convert(accessible(value), at)})
