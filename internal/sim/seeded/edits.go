@@ -101,6 +101,7 @@ var edits = []stdlib.Edit{
 	after(timers, "\t\tgp.bubble = nil", "; gp.seeded.member = false"),
 	change(timers, "if gp.preemptStop {", "if gp.preemptStop && !gp.seeded.member {"),
 	after(timers, "func time_runtimeNow() (sec int64, nsec int32, mono int64) {", "if getg().seeded.member { return seededNow() }"),
+	after(timers, "next = t.when + t.period*(1+delay/t.period)", "; next = t.group.hurried(next)"),
 	change(timers, "gp.sleepWhen = when", "gp.sleepWhen = seededDeadline(when)"),
 	change(timers, "t.modify(when, period, f, arg, 0)", "t.modify(seededDeadline(when), period, f, arg, 0)"),
 	change(timers, "return t.reset(when, period)", "seededAdoptTimer(&t.timer); return t.reset(seededDeadline(when), period)"),

@@ -77,9 +77,7 @@ func seededDeadline(when int64) int64 {
 	if !getg().takesTime() || when <= now {
 		return when
 	}
-	if speed := getg().seeded.group.speed; speed > 0 {
-		when = now + (when-now)/speed
-	}
+	when = getg().seeded.group.hurried(when)
 	return max(when, now+((when-now+seededClock.lead)/grid+1)*grid) // the sum may overflow
 }
 

@@ -77,16 +77,23 @@ func (group *SeededGroup) SetFrozen(frozen bool) {
 //go:noinline
 func (group *SeededGroup) Hurry(factor int64) {
 	group.speed = factor
-	now := seededBubble.now
 	for _, entry := range seededBubble.timers.heap { // reset only marks them
 		t, owner := entry.timer, entry.timer.group
 		if sleeper, ok := t.arg.(*g); ok {
 			owner = sleeper.seeded.group
 		}
-		if owner == group && t.when > now {
-			t.reset(now+(t.when-now)/factor+1, t.period)
+		if owner == group && t.when > seededBubble.now {
+			t.reset(group.hurried(t.when), t.period)
 		}
 	}
+}
+
+// hurried returns the time for a timer of the group, which may be nil.
+func (group *SeededGroup) hurried(when int64) int64 {
+	if group == nil || group.speed == 0 || when <= seededBubble.now {
+		return when
+	}
+	return seededBubble.now + (when-seededBubble.now)/group.speed + 1
 }
 
 // End stops the group's goroutines forever.

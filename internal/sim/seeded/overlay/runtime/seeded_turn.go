@@ -145,8 +145,10 @@ func seededBirth(child, parent *g, parked bool) {
 	if child.bubble != nil && parent.seeded.member {
 		child.seeded.member, child.seeded.waits = true, !parked
 		child.seeded.group, child.seeded.coordinates = parent.owner(), parent.owner().Coordinates
-		child.seeded.origin, child.seeded.service = seededOrigin(child.gopc), parent.seeded.startsServices()
-		child.seeded.lazy = parent.seeded.hidden
+		child.seeded.service, child.seeded.lazy = parent.seeded.startsServices(), parent.seeded.hidden
+		if seededRun.begun { // before, a test must draw the same numbers as main, so that it can replay a run
+			child.seeded.origin = seededOrigin(child.gopc)
+		}
 		if parked {
 			seededRenew(child)
 		}

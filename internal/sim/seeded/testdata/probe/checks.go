@@ -187,9 +187,11 @@ func checkHurry() {
 	time.AfterFunc(time.Millisecond, func() { p.Hurry(3600) })
 	p.run(func() {
 		time.Sleep(time.Hour)
-		<-time.After(time.Hour)
+		ticks := time.Tick(time.Hour)
+		<-ticks
+		<-ticks
 	})
-	must(time.Since(start).Round(time.Second) == 2*time.Second, "old and new waits are shorter")
+	must(time.Since(start).Round(time.Second) == 3*time.Second, "old and new waits are shorter")
 }
 
 func checkEnd() {
