@@ -40,12 +40,18 @@ var errEdited error = cmdline.Exit{Code: exitEdited}
 type handover struct {
 	Source gobuild.Snapshot // from before the build
 	UI     string           // --ui, with the port that browsers already use
+	Parent int              // the ID of the first process; 0 in that process
+}
+
+// isOver reports whether this version must exit: its source has changed, or the first process was killed.
+func (h *handover) isOver() bool {
+	return h.Source.Changed() || h.Parent != 0 && h.Parent != os.Getppid()
 }
 
 // watchSuites runs the suites now and after each change, until a signal.
 func watchSuites(ctx context.Context, std cmdline.Stdio, f *runFlags, apps []func() app.App, paths []string) error {
 	h := handover{Source: gobuild.Snapshot{}}
-	watch := func(ctx context.Context, s *session) error { return s.watch(ctx, paths, h.Source) }
+	watch := func(ctx context.Context, s *session) error { return s.watch(ctx, paths, h.isOver) }
 	if file := os.Getenv(handoverEnv); file != "" {
 		data, err := os.ReadFile(file) //nolint:gosec // the parent process names it
 		if err := cmp.Or(err, json.Unmarshal(data, &h), os.Unsetenv(handoverEnv)); err != nil {
@@ -78,14 +84,14 @@ func ownRebuilder(ctx context.Context) (*gobuild.Rebuilder, error) {
 	return gobuild.Self().Rebuilder(ctx)
 }
 
-// watch runs the suites now and after each change of a file that they use, until ctx ends or the own
-// source changes. It prints errors and continues.
-func (s *session) watch(ctx context.Context, paths []string, own gobuild.Snapshot) error {
-	for !own.Changed() {
+// watch runs the suites now and after each change of a file that they use, until ctx ends or this
+// version is over. It prints errors and continues.
+func (s *session) watch(ctx context.Context, paths []string, isOver func() bool) error {
+	for !isOver() {
 		before := stamp(paths...)
 		s.programs = gobuild.Snapshot{}
 		err := s.once(ctx, paths)
-		changed := func() bool { return stamp(paths...) != before || s.changed() || own.Changed() }
+		changed := func() bool { return stamp(paths...) != before || s.changed() || isOver() }
 		if !awaitChange(ctx, s.std, err, changed) {
 			return cmdline.Interrupted(ctx)
 		}
@@ -142,7 +148,7 @@ func (f *runFlags) nextVersion(ctx context.Context, std cmdline.Stdio, builds *g
 	cmd := &exec.Cmd{Args: os.Args, Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
 	for {
 		cmdline.Say(std.Err)("building, because the source has changed")
-		h := handover{Source: gobuild.Snapshot{}, UI: f.ui}
+		h := handover{Source: gobuild.Snapshot{}, UI: f.ui, Parent: os.Getpid()}
 		h.Source.Add(ctx, builds.Source)
 		err := builds.Build(ctx, func(file string) error {
 			if _, err := commandsOf(ctx, file); err != nil { // a panic at the start must not end the watch
