@@ -79,9 +79,12 @@ func (m *managed) withInterpreter(spec Spec) Spec {
 // closeAfterCode limits how long Stop waits for Close if typed code has run.
 const closeAfterCode = 3 * time.Second
 
-// closeOrAbandon is like close, but gives up. Typed code may have left a transaction open, for which
-// Close would wait forever.
+// closeOrAbandon is like close, but gives up if typed code has run. That may have left a transaction
+// open, for which Close would wait forever.
 func (i *instance) closeOrAbandon(ctx context.Context) error {
+	if !i.ranCode.Load() {
+		return i.close(ctx)
+	}
 	outcome := make(chan func() error, 1)
 	go func() { // ends with Close
 		defer func() {
@@ -95,8 +98,6 @@ func (i *instance) closeOrAbandon(ctx context.Context) error {
 	select {
 	case result := <-outcome:
 		return result()
-	case <-ctx.Done():
-		return fmt.Errorf("wait for Close: %w", context.Cause(ctx))
 	case <-time.After(closeAfterCode):
 		log := i.peer.Logger()
 		log.Warn().Msgf("Close has not returned after %v, and is abandoned; end the transactions of eval before you stop",

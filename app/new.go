@@ -115,12 +115,9 @@ func (m *managed) Stop(ctx context.Context) error {
 	select {
 	case <-idle:
 		m.keepCounters(i.measure())
-		if i.ranCode.Load() {
-			return i.closeOrAbandon(ctx)
-		}
-		return i.close(ctx)
+		return i.closeOrAbandon(ctx)
 	case <-ctx.Done():
-		return errors.Join(fmt.Errorf("wait for running commands: %w", context.Cause(ctx)), i.close(ctx))
+		return errors.Join(fmt.Errorf("wait for running commands: %w", context.Cause(ctx)), i.closeOrAbandon(ctx))
 	}
 }
 
