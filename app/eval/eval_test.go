@@ -49,6 +49,8 @@ var answers = [][2]string{
 	{`err := update(func(tx) { eof(); print(1) }); err == io.EOF`, `true`},
 	{`c := make(chan int, 2); c <- 1; close(c); for v := range c { print(v) }; v, ok := <-c; ok`, "1\nfalse"},
 	{`keep() == ctx && keep(1) == keep(ctx, 1, 2)`, `true`},
+	{`words := all([]string{}); words`, `[]`},
+	{`make(chan int)`, `{"(not shown)":"chan int"}`},
 	{`return name("bob"), int("12")`, `["bob",12]`},
 }
 
@@ -64,6 +66,8 @@ var mistakes = [][2]string{
 	{`x := ‸y`, `undefined: y`},
 	{`‸os.Getpid()`, `undefined: os.Getpid`},
 	{`item.‸Nme`, `did you mean "Name"?`},
+	{`‸item.Get`, `is a func() int; add parentheses`},
+	{`f := func() {}; ‸f`, `add parentheses`},
 	{`item.‸counter`, `no exported field`},
 	{`‸item.Next.Name`, `nil pointer`},
 	{`item.Next.‸Add(1)`, `nil pointer`},

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"go/ast"
 	"io"
+	"reflect"
 	"runtime"
 	"strings"
 	"time"
@@ -90,13 +91,31 @@ func (in *interpreter) Run(ctx context.Context, env *app.Env, code string) (any,
 func (f *frame) result(body *ast.BlockStmt) (result any) {
 	values, _ := f.statements(body.List)
 	if len(values) > 0 {
-		f.read(body.List[len(body.List)-1], values, func(values []any) (err error) {
+		last := body.List[len(body.List)-1]
+		f.rejectUncalled(last, values[0])
+		f.read(last, values, func(values []any) (err error) {
 			result, err = app.ResultOf(values...)
 			return err
 		})
 	}
 	f.checkAborted()
 	return result
+}
+
+// rejectUncalled fails a line such as "tx.Commit", which would otherwise pass and do nothing.
+func (f *frame) rejectUncalled(s ast.Stmt, result value) {
+	e, ok := s.(*ast.ExprStmt)
+	if !ok {
+		return
+	}
+	if _, isCall := ast.Unparen(e.X).(*ast.CallExpr); isCall {
+		return
+	}
+	_, isLiteral := as[*closure](result)
+	t := typeOf(result)
+	if isLiteral || t.Kind() == reflect.Func && !t.CanSeq() && !t.CanSeq2() {
+		panic(f.errorf(s, "%s is a %s; add parentheses to call it", f.text(s), typeText(signatureOf(t))))
+	}
 }
 
 func (f *frame) checkAborted() {

@@ -113,7 +113,8 @@ func (f *frame) undefined(e ast.Expr) failure {
 	if hint := phrase.DidYouMean(name, names); hint != "" && len(name) > 2 {
 		return f.errorf(e, "undefined: %s%s", name, hint)
 	}
-	return f.errorf(e, "undefined: %s; code can use only its own variables and the names in eval.Command", name)
+	return f.errorf(e, "undefined: %s; code can use its variables, the names in eval.Command, "+
+		"and ctx, print, len, make and close", name)
 }
 
 func valueOf(v any) value { return reflect.ValueOf(v) }

@@ -149,7 +149,7 @@ func (c *converter) byKind(v reflect.Value, at position) any {
 		return formatString(v.String())
 	case isIterator(t) && at == asWord:
 		return c.convertIterator(v)
-	case isIterator(t):
+	case isIterator(t), !isData(t) && c.shared:
 		return Object{{notShown, t.String()}}
 	case !isData(t):
 		return t.String()

@@ -109,7 +109,7 @@ func TestFormat(t *testing.T) {
 		`{"1":2,"1 (2)":3}`:                 map[any]int{1: 3, "1": 2},
 		`[[0,"a"]]`:                         slices.All([]string{"a"}),
 		`error: EOF`:                        func(yield func(int, error) bool) { yield(0, io.EOF) },
-		`chan int`:                          make(chan int),
+		`{"(not shown)":"chan int"}`:        make(chan int),
 	} {
 		if got := format(v); got != want {
 			t.Errorf("got %s, want %s", got, want)

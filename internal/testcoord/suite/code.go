@@ -3,6 +3,7 @@ package suite
 import (
 	"slices"
 	"strings"
+	"unicode"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/words"
@@ -53,4 +54,24 @@ func (p *parser) codeAfter(before []command.Word) command.CodeExtent {
 		return command.CodeRest
 	}
 	return command.NoCode
+}
+
+// checkValueAfterCode rejects a check such as "answer eval err != nil". It reads as Go, but compares
+// the result with the text "nil", and so would always pass.
+func checkValueAfterCode(l words.Line) error {
+	for i, w := range l.Words {
+		if !w.Code || i+2 >= len(l.Words) {
+			continue
+		}
+		op, value := l.Words[i+1].Raw, l.Words[i+2].Raw
+		isName := strings.IndexFunc(value, unicode.IsLetter) == 0 && !slices.Contains([]string{"true", "false", "null"}, value)
+		switch {
+		case op == "==":
+			return words.Wrong(l.Col(i+1), "", "== is outside the code; write =, or: (%s == %s) = true", w.Raw, value)
+		case op == "!=" && isName:
+			return words.Wrong(l.Col(i+2), "", "%s is outside the code; put it in quotes if it is text, or write: (%s != %s) = true",
+				value, w.Raw, value)
+		}
+	}
+	return nil
 }
