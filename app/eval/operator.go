@@ -133,7 +133,7 @@ func (f *frame) count(at ast.Node, v value) int {
 	}
 	switch v = f.withDefaultType(at, dynamic(v)); {
 	case v.CanUint():
-		return int(min(v.Uint(), math.MaxInt)) //nolint:gosec // min prevents the overflow
+		return int(min(v.Uint(), math.MaxInt))
 	case v.CanInt() && v.Int() >= 0:
 		return int(min(v.Int(), math.MaxInt))
 	}
@@ -141,7 +141,7 @@ func (f *frame) count(at ast.Node, v value) int {
 }
 
 func (f *frame) shift(at ast.Node, op token.Token, x, y value, hint reflect.Type) value {
-	n := uint(min(f.count(at, y), maxConstantBits+1)) //nolint:gosec // not negative
+	n := uint(min(f.count(at, y), maxConstantBits+1))
 	c, xConstant := as[constValue](x)
 	if _, yConstant := as[constValue](y); xConstant && yConstant && isInteger(c.of) {
 		c.exact = constant.Shift(c.exact, op, n)

@@ -53,7 +53,7 @@ func watchSuites(ctx context.Context, std cmdline.Stdio, f *runFlags, apps []fun
 	h := handover{Source: gobuild.Snapshot{}}
 	watch := func(ctx context.Context, s *session) error { return s.watch(ctx, paths, h.isOver) }
 	if file := os.Getenv(handoverEnv); file != "" {
-		data, err := os.ReadFile(file) //nolint:gosec // the parent process names it
+		data, err := os.ReadFile(file)
 		if err := cmp.Or(err, json.Unmarshal(data, &h), os.Unsetenv(handoverEnv)); err != nil {
 			return fmt.Errorf("--watch: %w", err)
 		}
