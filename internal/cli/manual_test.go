@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/app/eval"
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 	"peerlab.example/peerlab/internal/testkit/need"
@@ -76,7 +77,9 @@ func mistakesIn(t *testing.T, dir, lines string) string {
 		lines = "peers alice bob carol dave p[1..9]\n" + lines
 	}
 	file := testfile.Write(t, filepath.Join(dir, "page.lab"), lines)
-	apps := append(chatOnly(), func() app.App { return readersApp{} })
+	withEval := app.New("library", func(context.Context, app.Peer) (*int, error) { return new(int), nil },
+		eval.Command(func(*int) map[string]any { return nil }))
+	apps := append(chatOnly(), func() app.App { return readersApp{} }, withEval)
 	for _, runner := range runnersFor(lines) {
 		var out bytes.Buffer
 		args := []string{"coordinator", "check", "--runner", runner, file}
