@@ -67,6 +67,7 @@ var mistakes = [][2]string{
 	{`‸os.Getpid()`, `undefined: os.Getpid`},
 	{`item.‸Nme`, `did you mean "Name"?`},
 	{`‸item.Get`, `is a func() int; add parentheses`},
+	{`if true { ‸item.Get }; 1`, `add parentheses`},
 	{`f := func() {}; ‸f`, `add parentheses`},
 	{`item.‸counter`, `no exported field`},
 	{`‸item.Next.Name`, `nil pointer`},

@@ -92,7 +92,6 @@ func (f *frame) result(body *ast.BlockStmt) (result any) {
 	values, _ := f.statements(body.List)
 	if len(values) > 0 {
 		last := body.List[len(body.List)-1]
-		f.rejectUncalled(last, values[0])
 		f.read(last, values, func(values []any) (err error) {
 			result, err = app.ResultOf(values...)
 			return err
@@ -102,15 +101,12 @@ func (f *frame) result(body *ast.BlockStmt) (result any) {
 	return result
 }
 
-// rejectUncalled fails a line such as "tx.Commit", which would otherwise pass and do nothing.
-func (f *frame) rejectUncalled(s ast.Stmt, result value) {
-	e, ok := s.(*ast.ExprStmt)
-	if !ok {
+// rejectUncalled fails a statement such as "tx.Commit", which would otherwise pass and do nothing.
+func (f *frame) rejectUncalled(s *ast.ExprStmt, values []value) {
+	if _, isCall := ast.Unparen(s.X).(*ast.CallExpr); isCall || len(values) == 0 {
 		return
 	}
-	if _, isCall := ast.Unparen(e.X).(*ast.CallExpr); isCall {
-		return
-	}
+	result := values[0]
 	_, isLiteral := as[*closure](result)
 	t := typeOf(result)
 	if isLiteral || t.Kind() == reflect.Func && !t.CanSeq() && !t.CanSeq2() {

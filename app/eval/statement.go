@@ -23,7 +23,9 @@ func (f *frame) statement(s ast.Stmt) ([]value, token.Token) {
 	defer f.locatePanic(s)
 	switch s := s.(type) {
 	case *ast.ExprStmt:
-		return f.values(s.X, anyCount), noJump
+		values := f.values(s.X, anyCount)
+		f.rejectUncalled(s, values)
+		return values, noJump
 	case *ast.AssignStmt:
 		f.assignment(s)
 	case *ast.IncDecStmt:
