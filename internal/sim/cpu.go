@@ -3,22 +3,32 @@ package sim
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
 )
 
-// cpuTime returns the CPU time that a process has used. It returns 0 on systems other than Linux.
+// cpuTime returns the CPU time that a process and its children have used. It returns 0 on systems other
+// than Linux.
 func cpuTime(pid int) (sum time.Duration) {
-	const user, system, unit = 11, 12, 10 * time.Millisecond // fields after the name; see proc_pid_stat(5)
+	const first, last, unit = 11, 14, 10 * time.Millisecond // utime to cstime, after the name; see proc_pid_stat(5)
 	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-	if len(fields) <= system {
+	if len(fields) <= last {
 		return 0
 	}
-	for _, field := range []string{fields[user], fields[system]} {
+	for _, field := range fields[first : last+1] {
 		n, _ := strconv.Atoi(field)
 		sum += time.Duration(n) * unit
+	}
+	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
+	for _, list := range lists {
+		children, _ := os.ReadFile(list)
+		for child := range strings.FieldsSeq(string(children)) {
+			id, _ := strconv.Atoi(child)
+			sum += cpuTime(id)
+		}
 	}
 	return sum
 }

@@ -1,17 +1,36 @@
 package guest
 
-import "peerlab.example/peerlab/internal/sim/stdlib"
+import (
+	"slices"
+
+	"peerlab.example/peerlab/internal/sim/stdlib"
+)
 
 var before, after, change = stdlib.Before, stdlib.After, stdlib.Replace
 
 const atFile = "internal/syscall/unix/at_wasip1.go"
 
-// edits are the changes that do not need a whole file in the folder overlay.
-var edits = []stdlib.Edit{
-	// The network.
-	change("net/ipsock_posix.go", `"openbsd", "js", "wasip1":`, `"openbsd", "js":`), // the host knows what 0.0.0.0 means
+const cannotStart = "not found: a simulated program cannot start other programs"
+
+// machineEdits are for both engines.
+var machineEdits = []stdlib.Edit{
 	before("net/dnsclient_unix.go", "\tserverOffset := cfg.serverOffset()", // without a name server
 		`if cfg.err != nil && (r == nil || r.Dial == nil) { return dnsmessage.Parser{}, "", newDNSError(errNoSuchHost, name, "") };`),
+	change("os/signal/signal.go", "\n\tsignalWaitUntilIdle()\n", "\n"), // it waits for a loop that our signal_unix.go does not have
+	change(
+		"time/tzdata/tzdata.go", "func init() {\n\tregisterLoadFromEmbeddedTZData(loadFromEmbeddedTZData)",
+		"func Load(name string) (string, error) {\n\treturn loadFromEmbeddedTZData(name)",
+	),
+	change(
+		"time/zoneinfo_read.go", "if loadFromEmbeddedTZData != nil {\n\t\tzoneData, err := loadFromEmbeddedTZData(name)",
+		"{\n\t\tzoneData, err := machineZone(name)",
+	),
+}
+
+// edits are the changes for WebAssembly that do not need a whole file in the directory overlay.
+var edits = slices.Concat(machineEdits, []stdlib.Edit{
+	// The network.
+	change("net/ipsock_posix.go", `"openbsd", "js", "wasip1":`, `"openbsd", "js":`), // the host knows what 0.0.0.0 means
 	change("syscall/net_fake.go", "\tAF_INET6\n", "\tAF_INET6 = 10\n"),
 	change("syscall/net_fake.go", "\tIPV6_V6ONLY\n\tSO_ERROR\n", ""),
 	change("syscall/net_wasip1.go", "func GetsockoptInt(", "func _("),
@@ -22,10 +41,9 @@ var edits = []stdlib.Edit{
 	after("syscall/fs_wasip1.go", "func Write(fd int, b []byte) (int, error) {", "if fd > lastFile { return writeSocket(fd, b) };"),
 
 	// Files and signals.
-	change("os/signal/signal.go", "\n\tsignalWaitUntilIdle()\n", "\n"), // it waits for a loop that our signal_unix.go does not have
 	change("os/stat_wasip1.go", "fs.mode |= 0700", "fs.mode |= modeOf(&fs.sys)"),
 	change("os/stat_wasip1.go", "fs.mode |= 0600", "fs.mode |= modeOf(&fs.sys)"),
-	change("os/exec/lp_wasm.go", "not found in $PATH", "not found: a simulated program cannot start other programs"),
+	change("os/exec/lp_wasm.go", "not found in $PATH", cannotStart),
 	change("syscall/fs_wasip1.go", "func setDefaultMode(st *Stat_t) {", "func setDefaultMode(st *Stat_t) { MachineStat(st); return;"),
 	change("syscall/fs_wasip1.go", "\t\trights,\n\t\tfileRights,\n", "\t\trights,\n\t\tuint64(perm &^ umask),\n"),
 	change("syscall/fs_wasip1.go", "path_create_directory(dirFd, pathPtr, pathLen)", "hostMkdir(dirFd, pathPtr, pathLen, perm&^umask)"),
@@ -49,14 +67,6 @@ var edits = []stdlib.Edit{
 	change(
 		atFile, "// WASI preview 1 doesn't support changing file modes.",
 		"return syscall.Fchmodat(dirfd, path, mode, flags)",
-	),
-	change(
-		"time/tzdata/tzdata.go", "func init() {\n\tregisterLoadFromEmbeddedTZData(loadFromEmbeddedTZData)",
-		"func Load(name string) (string, error) {\n\treturn loadFromEmbeddedTZData(name)",
-	),
-	change(
-		"time/zoneinfo_read.go", "if loadFromEmbeddedTZData != nil {\n\t\tzoneData, err := loadFromEmbeddedTZData(name)",
-		"{\n\t\tzoneData, err := machineZone(name)",
 	),
 
 	// Where a kill can come between two changes of files.
@@ -121,4 +131,4 @@ var edits = []stdlib.Edit{
 	after("syscall/fs_wasip1.go", "func Fsync(fd int) error {", "machineSync()"),
 	after("sync/mutex.go", "func (m *Mutex) Lock() {", "machineLock()"), // RWMutex.Lock calls it, too
 	after("sync/rwmutex.go", "func (rw *RWMutex) RLock() {", "machineLock()"),
-}
+})

@@ -21,7 +21,7 @@ func gauge(w *machine.World, name string, g crew.Gauge) sim.Gauged {
 	case g == crew.Sockets:
 		return sim.Gauged{Value: p.Sockets()}
 	case g == crew.Goroutines:
-		return sim.Gauged{Value: p.Goroutines()}
+		return sim.Gauged{Value: p.Usage.Goroutines}
 	}
 	heap, err := p.LiveHeap()
 	if err != nil {

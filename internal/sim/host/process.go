@@ -11,8 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tetratelabs/wazero/sys"
-
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/machine"
 	"peerlab.example/peerlab/internal/testcoord/crew"
@@ -176,8 +174,8 @@ func (l *lab) ended(w *machine.World, from *machine.Process) {
 		return
 	}
 	status := int32(0)
-	if exit, ok := errors.AsType[*sys.ExitError](from.Exit); ok {
-		status = int32(exit.ExitCode()) //nolint:gosec // an exit code
+	if exit, ok := errors.AsType[machine.ExitCode](from.Exit); ok {
+		status = int32(exit)
 	} else if from.Exit != nil { // the host has ended it, so its output lacks the reason
 		l.wrote(w, from, fmt.Appendf(nil, "fatal error: %v\n", from.Exit), true)
 		status = 2 // as after a panic

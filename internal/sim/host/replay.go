@@ -30,6 +30,9 @@ func (r *replay) keep(l *lab, w *machine.World) {
 	}
 	if n > 1 && (n+1)*(len(l.peers)+1) > mostMachines { // keep every second one
 		r.every *= 2
+		for i := 1; i < n; i += 2 {
+			r.copies[i].world.Close()
+		}
 		for i := range (n + 1) / 2 {
 			r.copies[i] = r.copies[2*i]
 		}
@@ -39,6 +42,18 @@ func (r *replay) keep(l *lab, w *machine.World) {
 	c := (&moment{lab: l, world: w, before: r.text.Len()}).copy()
 	c.over = l.over
 	r.copies = append(r.copies, c)
+}
+
+// close frees all machines of a replay, which may be nil.
+func (r *replay) close() {
+	if r == nil {
+		return
+	}
+	for _, m := range append(r.copies, r.here) {
+		if m != nil {
+			m.world.Close()
+		}
+	}
 }
 
 // look handles a sim.Look, and writes the record up to the open moment.

@@ -3,8 +3,6 @@ package inside
 import (
 	"context"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/interp"
@@ -13,7 +11,7 @@ import (
 // answer runs each line that arrives as a sim.Question, and sends the result to the host.
 func answer(c *interp.Coordinator) {
 	asked := make(chan os.Signal, 1)
-	signal.Notify(asked, syscall.Signal(sim.Question))
+	notify(asked, sim.Question)
 	var visitor *sim.Visitor
 	for range asked {
 		if visitor == nil {

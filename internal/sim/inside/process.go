@@ -4,11 +4,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"slices"
 	"strconv"
 	"sync"
-	"syscall"
 
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/crew"
@@ -24,7 +22,7 @@ type processes struct {
 
 func newProcesses() *processes {
 	ps, ended := &processes{}, make(chan os.Signal, 1)
-	signal.Notify(ended, syscall.Signal(sim.ProcessEnded))
+	notify(ended, sim.ProcessEnded)
 	go func() { // until the coordinator ends
 		for range ended {
 			ps.mu.Lock()

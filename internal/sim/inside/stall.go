@@ -3,7 +3,6 @@ package inside
 import (
 	"os"
 	"os/signal"
-	"syscall"
 
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/crew"
@@ -12,7 +11,7 @@ import (
 // Stall implements crew.Staller.
 func (p *process) Stall(s crew.Stall, paused func(site string)) (end func()) {
 	news, done := make(chan os.Signal, 1), make(chan struct{})
-	signal.Notify(news, syscall.Signal(sim.Stalled))
+	notify(news, sim.Stalled)
 	askJSON(sim.BeginStall, p.id, s)
 	go func() {
 		defer close(done)

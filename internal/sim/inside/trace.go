@@ -2,9 +2,7 @@ package inside
 
 import (
 	"os"
-	"os/signal"
 	"sync"
-	"syscall"
 
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
@@ -17,7 +15,7 @@ import (
 func trace(c *interp.Coordinator, kind program.Kind) {
 	members := kind == program.Own || kind == program.Service
 	more := make(chan os.Signal, 1)
-	signal.Notify(more, syscall.Signal(sim.MoreOverheard))
+	notify(more, sim.MoreOverheard)
 	askJSON(sim.Trace, "", sim.Tracing{Now: c.Now(), Members: members})
 	var fetching sync.Mutex // keeps the events in order
 	c.OnReveal = func() {

@@ -1,13 +1,9 @@
 package machine
 
 import (
-	"encoding/binary"
 	"net/netip"
 	"slices"
 )
-
-// addrSize is the size of an address in the program's memory: IPv6 and port, big-endian.
-const addrSize = 18
 
 var (
 	loopback4         = netip.AddrFrom4([4]byte{127, 0, 0, 1})
@@ -16,40 +12,23 @@ var (
 	limitedBroadcast  = netip.AddrFrom4([4]byte{255, 255, 255, 255})
 )
 
-// protocol is a kind of socket, with the numbers of overlay/net. Each protocol has its own ports.
-type protocol uint8
+// Protocol is a kind of socket. Each protocol has its own ports.
+type Protocol uint8
 
+// The protocols.
 const (
-	tcp protocol = iota
-	udp
-	unixStream // overlay/net turns paths into loopback addresses
+	TCP Protocol = iota
+	UDP
+	Unix // streams; an engine turns their paths into loopback addresses
 )
 
 type port struct {
-	protocol protocol
+	protocol Protocol
 	number   uint16
 }
 
-func (p *Process) readAddr(at uint64) netip.AddrPort {
-	b := p.bytes(at, addrSize)
-	return netip.AddrPortFrom(netip.AddrFrom16([16]byte(b)).Unmap(), binary.BigEndian.Uint16(b[16:]))
-}
-
-func (p *Process) writeAddr(at uint64, a netip.AddrPort) {
-	if at == 0 {
-		return
-	}
-	b, ip := p.bytes(at, addrSize), a.Addr().As16()
-	copy(b, ip[:])
-	binary.BigEndian.PutUint16(b[16:], a.Port())
-}
-
-// address writes the address of this machine.
-func (p *Process) address(arg []uint64) uint64 {
-	out := arg[0]
-	p.writeAddr(out, netip.AddrPortFrom(p.Machine.addr, 0))
-	return 0
-}
+// Address returns the current address of the machine.
+func (m *Machine) Address() netip.Addr { return m.addr }
 
 // forMany reports whether an address is for a broadcast or for multicast.
 func forMany(ip netip.Addr) bool {
@@ -65,15 +44,15 @@ func (m *Machine) at(ip netip.Addr) *Machine {
 }
 
 // takePort gives a socket its local address. Port 0 means any free port.
-func (s *socket) takePort(local netip.AddrPort) (errno uint64) {
+func (s *Socket) takePort(local netip.AddrPort) (errno Errno) {
 	m, ip, number := s.machine, local.Addr(), local.Port()
 	if !ip.IsUnspecified() && !forMany(ip) && m.at(ip) != m {
-		return eADDRNOTAVAIL
+		return EADDRNOTAVAIL
 	}
 	const freePorts = 1<<16 - firstFreePort
 	for tries := 0; number == 0; tries++ {
 		if tries == freePorts {
-			return eADDRINUSE
+			return EADDRINUSE
 		}
 		m.free++
 		if next := firstFreePort + m.free%freePorts; m.ports[port{s.protocol, next}] == nil {
@@ -83,28 +62,29 @@ func (s *socket) takePort(local netip.AddrPort) (errno uint64) {
 	s.local = netip.AddrPortFrom(ip, number)
 	at := port{s.protocol, number}
 	if slices.ContainsFunc(m.ports[at], s.clashes) {
-		return eADDRINUSE
+		s.local = netip.AddrPort{}
+		return EADDRINUSE
 	}
 	m.ports[at] = append(m.ports[at], s)
 	return 0
 }
 
-func (s *socket) releasePort() {
+func (s *Socket) releasePort() {
 	ports, at := s.machine.ports, port{s.protocol, s.local.Port()}
-	if ports[at] = slices.DeleteFunc(ports[at], func(o *socket) bool { return o == s }); len(ports[at]) == 0 {
+	if ports[at] = slices.DeleteFunc(ports[at], func(o *Socket) bool { return o == s }); len(ports[at]) == 0 {
 		delete(ports, at)
 	}
 }
 
 // clashes reports whether s cannot share its port with a socket that has it already.
-func (s *socket) clashes(owner *socket) bool {
+func (s *Socket) clashes(owner *Socket) bool {
 	both := func(o option) bool { return s.has(o) && owner.has(o) }
 	overlap := s.covers(owner.local.Addr()) || owner.covers(s.local.Addr())
 	return overlap && !both(reusePort) && (owner.listens || !both(reuseAddress))
 }
 
 // covers reports whether a socket gets what is sent to an address of its machine.
-func (s *socket) covers(ip netip.Addr) bool {
+func (s *Socket) covers(ip netip.Addr) bool {
 	switch own := s.local.Addr(); own {
 	case netip.IPv4Unspecified():
 		return ip.Is4()
@@ -117,9 +97,9 @@ func (s *socket) covers(ip netip.Addr) bool {
 
 // fit returns how well the addresses of a socket match a packet or a new connection for its port.
 // The highest number wins, and 0 is no match.
-func (s *socket) fit(from, to netip.AddrPort) int {
+func (s *Socket) fit(from, to netip.AddrPort) int {
 	switch {
-	case !s.covers(to.Addr()) || s.protocol != udp && !s.listens:
+	case !s.covers(to.Addr()) || s.protocol != UDP && !s.listens:
 		return 0
 	case s.remote == from:
 		return 3
@@ -133,8 +113,8 @@ func (s *socket) fit(from, to netip.AddrPort) int {
 
 // find returns the socket of a machine that gets a packet or a new connection, or nil. If sockets
 // share a port, each sender always reaches the same one.
-func (m *Machine) find(p protocol, from, to netip.AddrPort) *socket {
-	best, most := make([]*socket, 0, 4), 1
+func (m *Machine) find(p Protocol, from, to netip.AddrPort) *Socket {
+	best, most := make([]*Socket, 0, 4), 1
 	for _, s := range m.ports[port{p, to.Port()}] {
 		if fit := s.fit(from, to); fit > most {
 			best, most = append(best[:0], s), fit
@@ -149,7 +129,7 @@ func (m *Machine) find(p protocol, from, to netip.AddrPort) *socket {
 }
 
 // route returns the addresses with which a socket sends to a target.
-func (s *socket) route(target netip.AddrPort) (from, to netip.AddrPort, errno uint64) {
+func (s *Socket) route(target netip.AddrPort) (from, to netip.AddrPort, errno Errno) {
 	m, own, ip := s.machine, s.local.Addr(), target.Addr()
 	switch ip {
 	case netip.IPv4Unspecified():
@@ -158,12 +138,12 @@ func (s *socket) route(target netip.AddrPort) (from, to netip.AddrPort, errno ui
 		ip = netip.IPv6Loopback()
 	}
 	switch {
-	case ip.Is6() && !ip.IsLoopback(), ip.Is4() && own.Is6() && !s.covers(ip), forMany(ip) && s.protocol == tcp:
-		errno = eNETUNREACH
-	case forMany(ip) && !ip.IsMulticast() && s.protocol == udp && !s.has(mayBroadcast):
-		errno = eACCES
+	case ip.Is6() && !ip.IsLoopback(), ip.Is4() && own.Is6() && !s.covers(ip), forMany(ip) && s.protocol == TCP:
+		errno = ENETUNREACH
+	case forMany(ip) && !ip.IsMulticast() && s.protocol == UDP && !s.has(mayBroadcast):
+		errno = EACCES
 	case own.IsLoopback() && m.at(ip) != m && !forMany(ip):
-		errno = eINVAL
+		errno = EINVAL
 	case !own.IsUnspecified() && !forMany(own):
 	case ip.Is6():
 		own = ip

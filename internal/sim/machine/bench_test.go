@@ -24,7 +24,7 @@ func BenchmarkStart(b *testing.B) {
 	crowd(b, 1).Close()
 	for b.Loop() {
 		l := crowd(b, 1)
-		b.ReportMetric(float64(l.Processes()[0].Memory())/1e6, "MB")
+		b.ReportMetric(float64(l.Processes()[0].Usage.Memory)/1e6, "MB")
 		l.Close()
 	}
 }

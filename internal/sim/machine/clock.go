@@ -1,46 +1,52 @@
 package machine
 
-import "encoding/binary"
+import (
+	"math/rand/v2"
+	"time"
+)
 
-// tick is the time in nanoseconds that passes when a program reads its clock. A program that reads
-// it often also pauses; see machineClock in overlay/runtime/machine_order.go.
-const tick = 50
+// A program decides the order of its goroutines. This file gives it the seed for that, and lets system
+// calls and timers take time. None of it applies to a process with Command.Controls, which is not under test.
 
-func (p *Process) clockTimeGet(arg []uint64) uint64 {
-	const realtime = 0
-	clock, out := arg[0], arg[2]
-	if !p.Controls || !p.waited { // Go's runtime does not start at the time 0
-		p.world.now += tick
+const (
+	// callLeast is the least time of a system call. Depending on its pace, a process needs up to twice
+	// as long.
+	callLeast = 500 * time.Nanosecond
+	// slack is how late a timer may be, as on Linux. Timers that end within it are due together.
+	slack = 50 * time.Microsecond
+)
+
+// Pace returns the random number for the order and timing of a process. It is 0 if the seed must
+// not change them.
+func (p *Process) Pace() uint64 {
+	if p.Controls {
+		return 0
 	}
-	p.lendClock()
-	t := p.world.now
-	if clock == realtime {
-		t = p.Machine.wallClock()
-	}
-	return p.put(out, uint64(t))
+	return max(1, rand.NewPCG(p.world.seed^uint64(p.began/period)<<32, p.Machine.number^uint64(p.slot)<<48).Uint64())
 }
 
-// keepClock is the host function "clock". Its argument is the address of lentClock in
-// overlay/runtime/machine_clock.go.
-func (p *Process) keepClock(arg []uint64) uint64 {
-	if !p.Controls { // its reads take no time
-		p.clockAt = arg[0]
+// CallTime returns the nanoseconds that a system call takes. Output to the terminal should take none.
+func (p *Process) CallTime() int64 {
+	if p.Controls {
+		return 0
 	}
-	return 0
+	return int64(callLeast) + int64(p.Pace()%uint64(callLeast))
 }
 
-// lendClock lets the program advance the time by itself. Nothing else runs until it calls the host again.
-func (p *Process) lendClock() {
-	if p.clockAt != 0 {
-		p.put(p.clockAt, uint64(p.world.now), tick, uint64(p.Machine.wallClock()-p.world.now))
-	}
-}
+// Now returns the nanoseconds since World.Epoch.
+func (p *Process) Now() int64 { return p.world.now }
 
-// takeClock undoes lendClock. Host functions begin with it; see export.
-func (p *Process) takeClock() {
-	if p.clockAt != 0 {
-		lent := p.bytes(p.clockAt, 8)
-		p.world.now = max(p.world.now, int64(binary.LittleEndian.Uint64(lent)))
-		clear(lent)
+// AdvanceTo moves the time forward while the process computes. Nothing else happens until it pauses.
+func (p *Process) AdvanceTo(now int64) { p.world.now = max(p.world.now, now) }
+
+// TimerEnd returns the end of a timer that is set now. It rounds up to a step of slack, so a small
+// change in the work of a process seldom changes when it wakes up.
+func (p *Process) TimerEnd(timeout int64) int64 {
+	const forever = 1 << 62 // more could overflow
+	end, pace := p.world.now+min(timeout, forever), p.Pace()
+	if timeout == 0 || pace == 0 {
+		return end
 	}
+	phase := int64(pace >> 32)
+	return end + int64(slack) - 1 - (end+phase)%int64(slack)
 }

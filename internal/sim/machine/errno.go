@@ -1,39 +1,42 @@
 package machine
 
-// Numbers of WASI errors.
+// Errno is the error of a system call, or 0.
+type Errno int
+
+// The errors, with the numbers of Linux.
 const (
-	eACCES        = 2
-	eADDRINUSE    = 3
-	eADDRNOTAVAIL = 4
-	eAGAIN        = 6
-	eBADF         = 8
-	eBUSY         = 10
-	eCONNREFUSED  = 14
-	eCONNRESET    = 15
-	eDESTADDRREQ  = 17
-	eEXIST        = 20
-	eFBIG         = 22
-	eHOSTUNREACH  = 23
-	eINVAL        = 28
-	eIO           = 29
-	eISDIR        = 31
-	eLOOP         = 32
-	eMSGSIZE      = 35
-	eNAMETOOLONG  = 37
-	eNETUNREACH   = 40
-	eNODEV        = 43
-	eNOENT        = 44
-	eNOPROTOOPT   = 50
-	eNOSPC        = 51
-	eNOSYS        = 52
-	eNOTCONN      = 53
-	eNOTDIR       = 54
-	eNOTEMPTY     = 55
-	eNOTSOCK      = 57
-	ePERM         = 63
-	ePIPE         = 64
-	eROFS         = 69
-	eSPIPE        = 70
-	eSRCH         = 71
-	eTIMEDOUT     = 73
+	EACCES        Errno = 13
+	EADDRINUSE    Errno = 98
+	EADDRNOTAVAIL Errno = 99
+	EAGAIN        Errno = 11
+	EBADF         Errno = 9
+	EBUSY         Errno = 16
+	ECONNREFUSED  Errno = 111
+	ECONNRESET    Errno = 104
+	EDESTADDRREQ  Errno = 89
+	EEXIST        Errno = 17
+	EFBIG         Errno = 27
+	EHOSTUNREACH  Errno = 113
+	EINVAL        Errno = 22
+	EIO           Errno = 5
+	EISDIR        Errno = 21
+	ELOOP         Errno = 40
+	EMSGSIZE      Errno = 90
+	ENAMETOOLONG  Errno = 36
+	ENETUNREACH   Errno = 101
+	ENODEV        Errno = 19
+	ENOENT        Errno = 2
+	ENOPROTOOPT   Errno = 92
+	ENOSPC        Errno = 28
+	ENOSYS        Errno = 38
+	ENOTCONN      Errno = 107
+	ENOTDIR       Errno = 20
+	ENOTEMPTY     Errno = 39
+	ENOTSOCK      Errno = 88
+	EPERM         Errno = 1
+	EPIPE         Errno = 32
+	EROFS         Errno = 30
+	ESPIPE        Errno = 29
+	ESRCH         Errno = 3
+	ETIMEDOUT     Errno = 110
 )

@@ -31,7 +31,7 @@ func (w *World) watchAll() {
 }
 
 // watch sets or cancels the alarm of a connection. Call it when its state has changed.
-func (s *socket) watch() {
+func (s *Socket) watch() {
 	w := s.machine.world
 	w.cancel(s.alarm)
 	s.alarm = nil
@@ -50,14 +50,14 @@ func (s *socket) watch() {
 }
 
 // cutByRule reports whether a rule, or a machine that is unplugged, stops a connection in at least one direction.
-func (s *socket) cutByRule() bool {
+func (s *Socket) cutByRule() bool {
 	w, a, b := s.machine.world, s.local.Addr(), s.remote.Addr()
 	return w.cut(a, b, s.channel()) || w.cut(b, a, s.channel())
 }
 
 // awaitAck notes that this end has data on its way. If the connection is cut, its time limit
 // begins.
-func (s *socket) awaitAck() {
+func (s *Socket) awaitAck() {
 	if s.cut && s.unacked == 0 {
 		s.unacked = s.machine.world.now
 		s.watch()
@@ -65,7 +65,7 @@ func (s *socket) awaitAck() {
 }
 
 // lastProbe returns when a healthy connection has last heard of its other end.
-func (s *socket) lastProbe() int64 {
+func (s *Socket) lastProbe() int64 {
 	if !s.has(keepAlive) {
 		return s.heard
 	}
@@ -73,12 +73,12 @@ func (s *socket) lastProbe() int64 {
 	return now - (now-s.heard)%s.duration(keepIdle, time.Second)
 }
 
-func (s *socket) duration(o option, unit time.Duration) int64 {
+func (s *Socket) duration(o option, unit time.Duration) int64 {
 	return int64(s.options[o]) * int64(unit)
 }
 
 // deadline returns when a connection notices that its other end is out of reach or gone.
-func (s *socket) deadline() int64 {
+func (s *Socket) deadline() int64 {
 	idle, interval := s.duration(keepIdle, time.Second), s.duration(keepInterval, time.Second)
 	limit := s.duration(userTimeout, time.Millisecond)
 	switch {
@@ -101,7 +101,7 @@ func (s *socket) deadline() int64 {
 }
 
 // ring handles the alarm of a connection.
-func (s *socket) ring() {
+func (s *Socket) ring() {
 	s.alarm = nil
 	switch {
 	case s.unmapped() && s.has(keepAlive):
@@ -111,7 +111,7 @@ func (s *socket) ring() {
 	case s.deadline() > s.machine.world.now: // data has arrived meanwhile
 		s.watch()
 	default:
-		s.die(eTIMEDOUT)
+		s.die(ETIMEDOUT)
 		s.other.watch()
 	}
 }

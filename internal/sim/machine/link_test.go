@@ -191,9 +191,9 @@ func TestSecondAddress(t *testing.T) {
 // look at the socket again and again.
 func TestResetBeforeConnected(t *testing.T) {
 	l := newLab(t, 1)
-	s := &socket{machine: l.at(alice), process: l.start(alice, "idle"), stream: stream{connecting: true}}
+	s := &Socket{machine: l.at(alice), process: l.start(alice, "idle"), stream: stream{connecting: true}}
 	l.arrive(&event{kind: rejected, socket: s})
-	if got := s.status(nil); got != eCONNRESET {
-		t.Errorf("got the error %d, want %d", got, eCONNRESET)
+	if got := s.Status(); got != ECONNRESET {
+		t.Errorf("got the error %d, want %d", got, ECONNRESET)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -17,15 +16,9 @@ import (
 	"peerlab.example/peerlab/internal/testkit/need"
 )
 
-var probe = sync.OnceValue(compiled("probe"))
-
 // TestProbes runs each probe of testdata/probe on Linux and on a machine, and compares the output.
 func TestProbes(t *testing.T) {
 	need.Builds(t)
-	files, _ := filepath.Glob("testdata/probe/*.go")
-	for _, file := range files {
-		_, _ = os.Stat(file) // so go test knows that it depends on this file
-	}
 	native := filepath.Join(t.TempDir(), "probe")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", native, "./testdata/probe").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -35,6 +28,9 @@ func TestProbes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name := range strings.FieldsSeq(string(names)) {
+		if strings.HasPrefix(name, "linux") && !Engine.Native {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			got := probeMachine(t, name)
 			if want := probeLinux(t, native, name); got != want {
@@ -76,7 +72,7 @@ func probeMachine(t *testing.T, name string) string {
 	l := newLab(t, 1)
 	m := l.at(alice)
 	m.Disk.WriteFile("/etc/hosts", []byte("127.0.0.1 localhost\n"))
-	m.Start(probe(), Command{Args: []string{"probe", name}})
+	m.Start(Engine.Program("probe"), Command{Args: []string{"probe", name}})
 	l.Run(time.Millisecond)
 	fork, forked := l.Fork(), bytes.NewBufferString(l.out.String())
 	defer fork.Close()

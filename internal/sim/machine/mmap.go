@@ -1,94 +1,96 @@
 package machine
 
-import (
-	"fmt"
-	"slices"
-)
+import "slices"
 
-// mapping is a part of a program's memory that shows a file. WebAssembly cannot share pages, so it
-// is a copy, which showFiles brings up to date whenever the program continues after a system call.
-type mapping struct {
-	inode   *inode
-	at      uint64   // the address
-	size    int64    // of the memory
-	claimed int64    // the size that the program has asked for, which may be more
-	offset  int64    // in the file; a multiple of blockSize
+// PageSize is the size of the pieces in which a mapping is copied.
+const PageSize = blockSize
+
+// Mapping is a part of a program's memory that shows a file. It is a copy: the engine calls Show
+// whenever the program continues, and Store before anything uses a file that the program may have changed.
+type Mapping struct {
+	File         *File
+	At           uint64 // where the engine has the memory, which begins with zeros
+	Offset, Size int64  // the part of the file; Offset is a multiple of PageSize
+
 	shown   []string // the blocks that are in the memory
 	changes uint64   // content.changes when those blocks were copied
 }
 
-// mappingFunctions has the host functions of overlay/syscall/machine_mmap.go.
-var mappingFunctions = map[string]function{
-	"mmap":   {"iiiII", onFile((*Process).mmap)},
-	"munmap": {"i", (*Process).munmap},
-}
-
-// mmap begins a mapping. The guest provides the memory for it, filled with zeros.
-func (p *Process) mmap(f *file, arg []uint64) uint64 {
-	at, size, claimed, offset := arg[1], arg[2], arg[3], arg[4]
+// CheckMap returns the error of mmap for a file.
+func (f *File) CheckMap() Errno {
 	switch {
-	case f.rights&rightRead == 0:
-		return eACCES
+	case f.Flags&Read == 0:
+		return EACCES
 	case f.kind != regular:
-		return eNODEV
+		return ENODEV
 	}
-	p.mappings = append(p.mappings, mapping{
-		inode: f.inode, at: at, size: int64(size), claimed: int64(claimed), offset: int64(offset),
-		changes: f.data.changes - 1,
-	})
 	return 0
 }
 
-// munmap ends a mapping.
-func (p *Process) munmap(arg []uint64) uint64 {
-	at := arg[0]
-	p.mappings = slices.DeleteFunc(p.mappings, func(m mapping) bool { return m.at == at })
-	return 0
+// Map begins a mapping. The file must have passed CheckMap.
+func (p *Process) Map(m Mapping) {
+	m.Clear()
+	p.mappings = append(p.mappings, &m)
 }
 
-// showFiles copies the changes of files to their mappings. It fails if a file has outgrown its
-// memory.
-func (p *Process) showFiles() error {
-	for i := range p.mappings {
-		m := &p.mappings[i]
-		data := &m.inode.data
-		if m.changes == data.changes {
-			continue
-		}
-		if min(data.size-m.offset, m.claimed) > m.size {
-			return fmt.Errorf("a mapped file has grown to %d MiB, for which the simulation has no room; let the program map less at a time", data.size>>20)
-		}
-		count := int64(len(data.blocks))
-		first := min(m.offset/blockSize, count)
-		m.show(p.bytes(m.at, uint64(m.size)), data.blocks[first:min(first+(m.size+blockSize-1)/blockSize, count)])
-		m.changes = data.changes
-	}
-	return nil
+// Unmap ends a mapping.
+func (p *Process) Unmap(at uint64) {
+	p.mappings = slices.DeleteFunc(p.mappings, func(m *Mapping) bool { return m.At == at })
 }
 
-// show copies the blocks that differ from those in the memory. Comparing a block with itself is
-// fast.
-func (m *mapping) show(memory []byte, blocks []string) {
-	if more := len(blocks) - len(m.shown); more > 0 {
-		m.shown = append(m.shown, make([]string, more)...)
+// Mappings returns the mappings of a process.
+func (p *Process) Mappings() []*Mapping { return p.mappings }
+
+// Clear notes that the memory has only zeros.
+func (m *Mapping) Clear() { m.shown, m.changes = nil, m.File.data.changes-1 }
+
+// Show calls write for each page that has changed in the file. Zeros at the end of a page are missing.
+func (m *Mapping) Show(write func(at int64, page string)) {
+	data, first := &m.File.data, m.Offset/blockSize
+	if m.changes == data.changes {
+		return
 	}
+	m.grow(min(int64(len(data.blocks))-first, (m.Size+blockSize-1)/blockSize))
 	for i, old := range m.shown {
-		block := ""
-		if i < len(blocks) {
-			block = blocks[i]
-		}
-		if block != old {
-			page := memory[i*blockSize : min((i+1)*blockSize, len(memory))]
-			clear(page[copy(page, block):])
+		block := data.block(first + int64(i))
+		if block != old { // comparing a block with itself is fast
+			write(int64(i)*blockSize, block)
 		}
 		m.shown[i] = block
 	}
+	m.changes = data.changes
 }
 
-func (f fork) mappings(all []mapping) []mapping {
-	all = slices.Clone(all)
-	for i, m := range all {
-		all[i].inode, all[i].shown = f.inode(m.inode), slices.Clone(m.shown)
+// Store copies a page of the memory to the file, if the program has changed it.
+func (m *Mapping) Store(at int64, page []byte) {
+	data, i := &m.File.data, at/blockSize
+	page = page[:max(0, min(blockSize, data.size-m.Offset-at))]
+	m.grow(i + 1)
+	known := min(len(m.shown[i]), len(page))
+	if string(page[:known]) != m.shown[i][:known] || string(page[known:]) != zeros[known:len(page)] {
+		data.write(page, m.Offset+at)
+		m.shown[i] = data.block(m.Offset/blockSize + i)
 	}
-	return all
+}
+
+func (m *Mapping) grow(blocks int64) {
+	if more := int(blocks) - len(m.shown); more > 0 {
+		m.shown = append(m.shown, make([]string, more)...)
+	}
+}
+
+// flush lets others see what a process has written to its mappings.
+func (p *Process) flush() {
+	if len(p.mappings) > 0 && !p.Usage.Weighs {
+		p.instance.Flush()
+	}
+}
+
+func cloneMappings(all []*Mapping, copyOf func(*inode) *inode) (copies []*Mapping) {
+	for _, m := range all {
+		c := clone(m)
+		c.File, c.shown = &File{inode: copyOf(m.File.inode)}, slices.Clone(m.shown)
+		copies = append(copies, c)
+	}
+	return copies
 }

@@ -15,7 +15,7 @@ func (m *Machine) Move(to netip.Addr) {
 		connects := s.other != nil || s.connecting
 		lost := !s.closed || w.cut(s.local.Addr(), s.remote.Addr(), s.channel())
 		if connects && lost && s.local.Addr() == m.addr {
-			s.die(eCONNRESET)
+			s.die(ECONNRESET)
 			s.poke()
 		}
 	}
@@ -69,7 +69,7 @@ func (w *World) Publish(path string, content []byte) {
 	for _, m := range w.machines {
 		if n := m.Disk.find(m.Disk.root, path, true).node; n != nil {
 			m.Disk.WriteFile(path, content)
-			n.modified = max(n.modified+1, m.wallClock())
+			n.modified = max(n.modified+1, m.WallClock())
 		}
 	}
 }

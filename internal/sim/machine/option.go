@@ -71,28 +71,27 @@ func initialOptions() (o options) {
 	return o
 }
 
-func (s *socket) has(o option) bool { return s.options[o] != 0 }
+func (s *Socket) has(o option) bool { return s.options[o] != 0 }
 
 // findOption returns the index of an option, or -1 if the socket has no such option.
-func (s *socket) findOption(level, name int32) int {
-	if level == levelTCP && s.protocol != tcp {
+func (s *Socket) findOption(level, name int32) int {
+	if level == levelTCP && s.protocol != TCP {
 		return -1
 	}
 	return slices.IndexFunc(optionRules[:], func(r optionRule) bool { return r.level == level && r.name == name })
 }
 
-// setOption is setsockopt.
-func (s *socket) setOption(arg []uint64) uint64 {
-	level, name, value := int32(arg[1]), int32(arg[2]), int32(arg[3])
+// SetOption is setsockopt.
+func (s *Socket) SetOption(level, name, value int32) Errno {
 	i := s.findOption(level, name)
 	if i < 0 {
-		return eNOPROTOOPT
+		return ENOPROTOOPT
 	}
 	switch r := optionRules[i]; {
 	case r.most == 0:
 		value = int32(min(uint32(value), 1))
 	case value < r.least || value > r.most:
-		return eINVAL
+		return EINVAL
 	case r.initial == bufferSize:
 		value = 2 * min(value, math.MaxInt32/2) // as Linux reports it
 	}
@@ -101,37 +100,31 @@ func (s *socket) setOption(arg []uint64) uint64 {
 	return 0
 }
 
-// getOption is getsockopt.
-func (s *socket) getOption(arg []uint64) uint64 {
-	const soType, soError = 3, 4
-	const sockStream, sockDgram = 1, 2
-	level, name, out := int32(arg[1]), int32(arg[2]), arg[3]
+// Option is getsockopt. For SO_ERROR, see TakeError.
+func (s *Socket) Option(level, name int32) (int32, Errno) {
+	const soType, sockStream, sockDgram = 3, 1, 2
 	switch i := s.findOption(level, name); {
 	case i >= 0:
-		return s.process.put32(out, int(s.options[i]))
-	case level == levelSocket && name == soError:
-		return s.process.put32(out, int(s.takeError()))
-	case level == levelSocket && name == soType && s.protocol == udp:
-		return s.process.put32(out, sockDgram)
+		return s.options[i], 0
+	case level == levelSocket && name == soType && s.protocol == UDP:
+		return sockDgram, 0
 	case level == levelSocket && name == soType:
-		return s.process.put32(out, sockStream)
+		return sockStream, 0
 	}
-	return eNOPROTOOPT
+	return 0, ENOPROTOOPT
 }
 
-// join joins or leaves a multicast group.
-func (s *socket) join(arg []uint64) uint64 {
-	address, joins := arg[1], arg[2] != 0
-	group := netip.AddrFrom4([4]byte(s.process.bytes(address, 4)))
+// Join joins or leaves a multicast group.
+func (s *Socket) Join(group netip.Addr, joins bool) Errno {
 	switch i := slices.Index(s.groups, group); {
 	case !group.IsMulticast():
-		return eINVAL
+		return EINVAL
 	case joins && i >= 0:
-		return eADDRINUSE
+		return EADDRINUSE
 	case joins:
 		s.groups = append(s.groups, group)
 	case i < 0:
-		return eADDRNOTAVAIL
+		return EADDRNOTAVAIL
 	default:
 		s.groups = slices.Delete(s.groups, i, i+1)
 	}

@@ -46,7 +46,7 @@ func TestLogKeepsOrder(t *testing.T) {
 func TestControllerKeepsOrder(t *testing.T) {
 	run := func(seed uint64) string {
 		l := newLab(t, seed)
-		l.at(alice).Start(programs["guest"](), Command{Args: []string{"alice", "order"}, Controls: true})
+		l.at(alice).Start(Engine.Program("guest"), Command{Args: []string{"alice", "order"}, Controls: true})
 		l.Run(time.Minute)
 		return l.out.String()
 	}

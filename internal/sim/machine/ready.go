@@ -1,15 +1,15 @@
 package machine
 
-// Go's runtime names all sockets that goroutines wait for in each call of poll_oneoff, and a
+// An engine asks about all sockets that goroutines wait for whenever a process wakes up, and a
 // coordinator has one for each peer. So a process remembers which sockets had nothing to read, and looks
 // at them again only after a change.
 
-// ready reports whether a socket has something to read, or room to write.
-func (p *Process) ready(fd int32, read bool) bool {
+// Ready reports whether a socket has something to read, or room to write.
+func (p *Process) Ready(fd int32, read bool) bool {
 	if read && p.isDrained(fd) {
 		return false
 	}
-	if f := p.file(uint64(fd)); f != nil && f.kind == pipe {
+	if f := p.File(fd); f != nil && f.kind == pipe {
 		return p.pipeReady(f)
 	}
 	if fd < 2 {
@@ -17,7 +17,7 @@ func (p *Process) ready(fd int32, read bool) bool {
 	}
 	s := p.sockets[fd]
 	switch {
-	case fd == signalFD:
+	case fd == SignalFD:
 		return len(p.signals) > 0
 	case s == nil || s.err != 0 || s.dead:
 		return true
@@ -35,14 +35,14 @@ func (p *Process) isDrained(fd int32) bool {
 }
 
 // changed notes that a socket may have something to read now: data, a connection, an end or an error.
-func (s *socket) changed() {
+func (s *Socket) changed() {
 	if s.fd > firstSocket { // it has no number before it is accepted
 		s.process.drained[s.fd-firstSocket-1] = false
 	}
 }
 
 // poke is like changed, and also wakes the socket's process.
-func (s *socket) poke() {
+func (s *Socket) poke() {
 	s.changed()
 	s.process.poke()
 }

@@ -18,29 +18,29 @@ func TestPollsMissNothing(t *testing.T) {
 	property.Check(t, func(r *rapid.T) {
 		l := newLab(t, 1)
 		from, to := netip.AddrPortFrom(alice, 1), netip.AddrPortFrom(bob, 1)
-		client, listener, sender, receiver := l.bare(tcp, from), l.bare(tcp, to), l.bare(udp, from), l.bare(udp, to)
+		client, listener, sender, receiver := l.bare(TCP, from), l.bare(TCP, to), l.bare(UDP, from), l.bare(UDP, to)
 		listener.listens = true
-		client.dial(to, false)
-		sender.dial(to, false)
-		sockets := []*socket{client, listener, sender, receiver}
+		client.dial(to)
+		sender.dial(to)
+		sockets := []*Socket{client, listener, sender, receiver}
 		poll := func() {
 			for i, s := range sockets {
-				got := s.process.ready(s.fd, true)
+				got := s.process.Ready(s.fd, true)
 				s.changed()
-				if want := s.process.ready(s.fd, true); got != want {
+				if want := s.process.Ready(s.fd, true); got != want {
 					r.Fatalf("at %s, a poll of socket %d says %t, want %t", l.Now(), i, got, want)
 				}
 			}
 		}
-		actions := map[string]func(s *socket){
-			"write": func(s *socket) {
-				if s.protocol == udp {
+		actions := map[string]func(s *Socket){
+			"write": func(s *Socket) {
+				if s.protocol == UDP {
 					s.sendPacket([]byte("x"), to)
 				} else {
 					s.write([]byte("x"))
 				}
 			},
-			"read": func(s *socket) {
+			"read": func(s *Socket) {
 				s.read(make([]byte, window))
 				for _, c := range s.waiting {
 					s.process.open(c)
@@ -48,17 +48,17 @@ func TestPollsMissNothing(t *testing.T) {
 				}
 				s.waiting, s.queue = nil, nil
 			},
-			"stop reading": func(s *socket) { s.process.sockShutdown([]uint64{uint64(s.fd), 1}) },
-			"stop writing": func(s *socket) { s.process.sockShutdown([]uint64{uint64(s.fd), 2}) },
-			"close":        (*socket).close,
-			"time out": func(s *socket) {
+			"stop reading": func(s *Socket) { s.Shutdown(true, false) },
+			"stop writing": func(s *Socket) { s.Shutdown(false, true) },
+			"close":        (*Socket).close,
+			"time out": func(s *Socket) {
 				if s.other != nil {
-					s.die(eTIMEDOUT)
+					s.die(ETIMEDOUT)
 				}
 			},
-			"unplug":  func(s *socket) { s.machine.Unplug() },
-			"plug in": func(s *socket) { s.machine.PlugIn() },
-			"wait": func(*socket) {
+			"unplug":  func(s *Socket) { s.machine.Unplug() },
+			"plug in": func(s *Socket) { s.machine.PlugIn() },
+			"wait": func(*Socket) {
 				until := l.Now() + rapid.SampledFrom([]time.Duration{time.Second, time.Hour}).Draw(r, "time")
 				for at, ok := l.due(); ok && at <= until; at, ok = l.due() {
 					l.Run(at)

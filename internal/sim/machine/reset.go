@@ -27,7 +27,7 @@ func (w *World) Connections() map[netip.Addr][]network.Connection {
 
 // resettable reports whether this end of a connection is open. The sockets that the coordinator has on other
 // machines belong to commands, and do not count.
-func (s *socket) resettable() bool {
+func (s *Socket) resettable() bool {
 	return s.other != nil && !s.connecting && !s.closed && !s.dead && s.machine == s.process.Machine
 }
 
@@ -40,8 +40,8 @@ func fixedPort(at netip.AddrPort) uint16 {
 }
 
 // reset gives both ends a reset, as a firewall between them would. It cannot fail.
-func (s *socket) reset() error {
-	for _, end := range []*socket{s, s.other} {
+func (s *Socket) reset() error {
+	for _, end := range []*Socket{s, s.other} {
 		end.takeReset()
 		end.poke()
 	}

@@ -150,7 +150,7 @@ func (w *World) leave(from, to netip.AddrPort) netip.AddrPort {
 
 // enter takes a packet or a new connection in through the router of its receiver. It returns the
 // private address, or false if the router drops it.
-func (w *World) enter(from, to netip.AddrPort, p protocol) (netip.AddrPort, bool) {
+func (w *World) enter(from, to netip.AddrPort, p Protocol) (netip.AddrPort, bool) {
 	r := w.routerBetween(to.Addr(), from.Addr())
 	if r == nil {
 		return to, true
@@ -164,7 +164,7 @@ func (w *World) enter(from, to netip.AddrPort, p protocol) (netip.AddrPort, bool
 }
 
 // admit returns the private port for a packet from outside, or why the router drops it.
-func (r *router) admit(from, to netip.AddrPort, p protocol, now int64) (port uint16, why nat.Reason) {
+func (r *router) admit(from, to netip.AddrPort, p Protocol, now int64) (port uint16, why nat.Reason) {
 	outside := flow{to.Port(), from}
 	m, mapped := r.mappings[outside]
 	used, open := r.opened[to.Port()]
@@ -173,7 +173,7 @@ func (r *router) admit(from, to netip.AddrPort, p protocol, now int64) (port uin
 		return 0, nat.Private
 	case to != r.public(to.Port()):
 		return 0, nat.Moved
-	case p == tcp:
+	case p == TCP:
 		return 0, nat.Incoming
 	case open && r.recent(used, now):
 		r.opened[to.Port()] = now
@@ -197,9 +197,9 @@ type Routed struct {
 }
 
 // routed reports a packet to World.Routed. why is "" if the packet has passed.
-func (w *World) routed(r *router, from, to netip.AddrPort, p protocol, why nat.Reason) {
+func (w *World) routed(r *router, from, to netip.AddrPort, p Protocol, why nat.Reason) {
 	if w.Routed != nil {
-		passage := nat.Passage{Router: r.Peer, TCP: p == tcp, Address: to, Why: why}
+		passage := nat.Passage{Router: r.Peer, TCP: p == TCP, Address: to, Why: why}
 		w.Routed(w, Routed{passage, w.identify(from.Addr()), w.identify(to.Addr())})
 	}
 }

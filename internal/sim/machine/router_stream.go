@@ -17,7 +17,7 @@ type translation struct {
 }
 
 // router returns the router that translates this end of a connection, or nil.
-func (s *socket) router() *router {
+func (s *Socket) router() *router {
 	if !s.public.IsValid() {
 		return nil
 	}
@@ -25,7 +25,7 @@ func (s *socket) router() *router {
 }
 
 // source returns the address of this end, as the other end sees it.
-func (s *socket) source() netip.AddrPort {
+func (s *Socket) source() netip.AddrPort {
 	if s.public.IsValid() {
 		return s.public
 	}
@@ -33,7 +33,7 @@ func (s *socket) source() netip.AddrPort {
 }
 
 // translate makes a mapping for a new connection that leaves through a router.
-func (s *socket) translate() {
+func (s *Socket) translate() {
 	w := s.machine.world
 	r := w.routerBetween(s.local.Addr(), s.remote.Addr())
 	if r == nil || s.other != nil {
@@ -46,28 +46,28 @@ func (s *socket) translate() {
 }
 
 // unmapped reports whether this end is behind a router that no longer knows the connection.
-func (s *socket) unmapped() bool {
+func (s *Socket) unmapped() bool {
 	r := s.router()
 	return r != nil && (s.idle || s.resets != r.resets)
 }
 
 // established reports a new connection through a router, and starts the idle timer of its mapping.
-func (s *socket) established() {
+func (s *Socket) established() {
 	if r := s.router(); r != nil && s.other != nil && !s.unmapped() {
 		w := s.machine.world
-		w.routed(r, s.remote, s.public, tcp, "")
+		w.routed(r, s.remote, s.public, TCP, "")
 		s.used = w.now
 		s.expire()
 	}
 }
 
 // expire ends the mapping if it is idle. Otherwise, it schedules the next check.
-func (s *socket) expire() {
+func (s *Socket) expire() {
 	w, r := s.machine.world, s.router()
 	if s.unmapped() || s.dead || s.closed && (s.other.closed || s.other.dead) {
 		return
 	}
-	for _, end := range []*socket{s, s.other} { // probes are not sent, but calculated
+	for _, end := range []*Socket{s, s.other} { // probes are not sent, but calculated
 		if !end.closed && !end.dead && (end == s || !end.cut) {
 			s.used = max(s.used, end.lastProbe())
 		}
@@ -82,19 +82,19 @@ func (s *socket) expire() {
 
 // passOut reports whether a segment of this end gets past its router. If not, the router answers
 // with a reset.
-func (s *socket) passOut() bool {
+func (s *Socket) passOut() bool {
 	w := s.machine.world
 	if !s.unmapped() {
 		s.used = w.now
 		return true
 	}
-	w.routed(s.router(), s.local, s.remote, tcp, nat.Ended)
+	w.routed(s.router(), s.local, s.remote, TCP, nat.Ended)
 	w.at(w.now+int64(10*time.Microsecond), event{kind: rejected, socket: s})
 	return false
 }
 
 // passIn reports whether a segment for this end gets past its router.
-func (s *socket) passIn() bool {
+func (s *Socket) passIn() bool {
 	if !s.unmapped() {
 		s.used = s.machine.world.now
 		return true
@@ -103,6 +103,6 @@ func (s *socket) passIn() bool {
 	if s.public != r.public(s.public.Port()) {
 		why = nat.Moved
 	}
-	s.machine.world.routed(r, s.remote, s.public, tcp, why)
+	s.machine.world.routed(r, s.remote, s.public, TCP, why)
 	return false
 }

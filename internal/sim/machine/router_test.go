@@ -43,7 +43,7 @@ func TestRouterMapsAndFilters(t *testing.T) {
 			check := func(what string, w *World, from, to netip.AddrPort, want nat.Reason) {
 				t.Helper()
 				*drops = nil
-				got, ok := w.enter(from, to, udp)
+				got, ok := w.enter(from, to, UDP)
 				if ok != (want == "") || ok && got != own || !ok && !slices.Equal(*drops, []nat.Reason{want}) {
 					t.Errorf("%s: got %s, %t and the drops %q, want %q", what, got, ok, *drops, want)
 				}

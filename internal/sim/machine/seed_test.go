@@ -44,7 +44,7 @@ func TestWhatRandomNumbersDependOn(t *testing.T) {
 		_, _ = p.random.Read(make([]byte, earlier))
 		l.SetSeed(seed)
 		l.now = int64(at)
-		p.renew()
+		p.Renew()
 		_, _ = p.random.Read(numbers[:])
 		return numbers
 	}
@@ -67,7 +67,7 @@ func TestWhatRandomNumbersDependOn(t *testing.T) {
 // TestControllerTakesNoTime lets a controller wake up, read its clock and print a line.
 func TestControllerTakesNoTime(t *testing.T) {
 	l := newLab(t, 1)
-	p := l.at(alice).Start(programs["guest"](), Command{Args: []string{"alice", "sleep"}, Controls: true})
+	p := l.at(alice).Start(Engine.Program("guest"), Command{Args: []string{"alice", "sleep"}, Controls: true})
 	l.Run(time.Millisecond)
 	due := time.Duration(p.timer.at)
 	if l.Run(due); l.Now() != due || l.out.Len() == 0 {
@@ -81,6 +81,6 @@ func (w *World) SetSeed(seed uint64) {
 	w.seed = seed
 	w.transit.SetSeed(seed)
 	for _, p := range w.processes {
-		p.seedRandom(-1) // no period begins then, so renew does its work
+		p.seedRandom(-1) // no period begins then, so Renew does its work
 	}
 }

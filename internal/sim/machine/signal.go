@@ -1,29 +1,21 @@
 package machine
 
-// signalFunctions has the host functions for signals in overlay/os/signal and overlay/syscall.
-var signalFunctions = map[string]function{
-	"signal": {"", (*Process).nextSignal},
-	"want":   {"ii", (*Process).wantSignal},
-	"pid":    {"", func(p *Process, _ []uint64) uint64 { return uint64(p.pid()) }},
-	"kill":   {"ii", (*Process).sendSignal},
-}
-
-// Signals, with their numbers in wasip1.
+// Signals, with the numbers of Linux.
 const (
 	sighup, sigint, sigquit, sigill, sigtrap, sigabrt, sigbus, sigfpe = 1, 2, 3, 4, 5, 6, 7, 8
-	sigsegv, sigterm, sigcont, sigstop, sigsys                        = 11, 15, 17, 18, 30
+	sigsegv, sigterm, sigcont, sigstop, sigsys                        = 11, 15, 18, 19, 31
 
 	lastSignal = 64
 )
 
-// What a program does with a signal; see Process.wants.
+// What a program does with a signal; it ignores the signal for any other value.
 const byDefault, notify = 0, 1
 
 // firstPID avoids low IDs such as 1, which programs may treat as special.
 const firstPID = 100
 
-// pid returns the ID that the program sees.
-func (p *Process) pid() int32 { return firstPID + p.ID }
+// PID returns the ID that the program sees.
+func (p *Process) PID() int32 { return firstPID + p.ID }
 
 // Signal sends a signal, such as 15 for SIGTERM. Without a handler, it ends the program or is
 // ignored, as for a Go program on Linux.
@@ -37,7 +29,7 @@ func (p *Process) Signal(s int32) {
 	}
 	switch {
 	case p.diesOf(s):
-		p.kill(uint32(s))
+		p.kill(s)
 	case p.wants[s] == notify:
 		p.signals = append(p.signals, s)
 		p.poke()
@@ -52,40 +44,33 @@ func (p *Process) diesOf(s int32) bool {
 	return s == sigkill
 }
 
-// sendSignal sends a signal to a process on the same machine. Each process is alone in its group.
-// The host cannot end a process while it runs. So if the signal ends the sender, sendSignal returns
-// an exit code, and the guest exits with it.
-func (p *Process) sendSignal(arg []uint64) uint64 {
-	pid, s, to := int32(arg[0]), int32(arg[1]), p
+// SendSignal sends a signal to a process on the same machine. Each process is alone in its group.
+// If the signal is fatal to the sender, the engine must end it with KilledBy.
+func (p *Process) SendSignal(pid, s int32) (fatal bool, errno Errno) {
+	to := p
 	if pid != 0 {
 		to = p.world.Process(max(pid, -pid) - firstPID)
 	}
 	switch {
 	case s > lastSignal:
-		return eINVAL
+		return false, EINVAL
 	case to == nil || to.Machine != p.Machine:
-		return eSRCH
+		return false, ESRCH
 	case to == p && p.diesOf(s):
-		return 128 + uint64(s)
+		return true, 0
 	case s != 0: // 0 only asks whether the process exists
 		to.Signal(s)
 	}
-	return 0
+	return false, 0
 }
 
-// wantSignal notes what the program does with a signal.
-func (p *Process) wantSignal(arg []uint64) uint64 {
-	signal, how := int32(arg[0]), int32(arg[1])
-	p.wants[signal] = how
-	return 0
-}
+// WantSignal notes what the program does with a signal: 0 is the default, 1 receives it, and 2 ignores it.
+func (p *Process) WantSignal(s, how int32) { p.wants[s] = how }
 
-// nextSignal returns the oldest signal that the program has not received, or 0.
-func (p *Process) nextSignal([]uint64) uint64 {
-	if len(p.signals) == 0 {
-		return 0
+// NextSignal returns the oldest signal that the program has not received, or 0.
+func (p *Process) NextSignal() (s int32) {
+	if len(p.signals) > 0 {
+		s, p.signals = p.signals[0], p.signals[1:]
 	}
-	s := p.signals[0]
-	p.signals = p.signals[1:]
-	return uint64(s)
+	return s
 }

@@ -4,48 +4,21 @@ import (
 	"hash/fnv"
 	"slices"
 	"strings"
-
-	"peerlab.example/peerlab/internal/sim/goabi"
 )
 
-// site is where a goroutine can stall: its innermost calls outside of the standard library. One call
+// Site is where a goroutine can stall: its innermost calls outside of the standard library. One call
 // would not do, because many programs take all their locks in one function.
-type site struct {
+type Site struct {
 	text   string // such as "store/db.go:21 < store/main.go:49"; empty if there is no such call
 	hash   uint64 // of text
 	inMain bool   // whether the innermost call is in the main module, and not in peerlab
 }
 
-// sites has the sites of a program that are known so far. Copies of a process share it.
-type sites struct {
-	table   int // see findFunctions
-	byCalls map[string]site
-}
-
-// siteOf returns the site for the return addresses of a goroutine.
-func (p *Process) siteOf(calls view) site {
-	mem := p.bytes(0, uint64(p.Memory()))
-	if p.sites == nil {
-		p.sites = &sites{findFunctions(mem), map[string]site{}}
-	}
-	at, ok := p.sites.byCalls[string(calls)]
-	if !ok {
-		table := functionsAt(mem, p.sites.table)
-		var lines []string
-		for i := 0; i < len(calls); i += goabi.ReturnAddress {
-			lines = append(lines, table.line(calls.u64(i)-1))
-		}
-		at = newSite(lines)
-		p.sites.byCalls[string(calls)] = at
-	}
-	return at
-}
-
-// newSite returns the site for the lines of some calls. Their files begin with import paths.
-func newSite(lines []string) site {
+// NewSite returns the site for the lines of some calls. Their files begin with import paths.
+func NewSite(lines []string) Site {
 	const most = 4
 	if lines = slices.DeleteFunc(lines, isStandard); len(lines) == 0 {
-		return site{}
+		return Site{}
 	}
 	inMain := !strings.Contains(lines[0], "@") && !strings.HasPrefix(lines[0], "peerlab.example/peerlab/internal/") &&
 		!strings.HasPrefix(lines[0], "peerlab.example/peerlab/peer/")
@@ -56,7 +29,7 @@ func newSite(lines []string) site {
 	}
 	text, h := strings.Join(short, " < "), fnv.New64a()
 	_, _ = h.Write([]byte(text)) // never fails
-	return site{text, h.Sum64(), inMain}
+	return Site{text, h.Sum64(), inMain}
 }
 
 // standard has the folders of the standard library whose code takes locks, or calls other code. The lack

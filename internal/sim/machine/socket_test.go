@@ -133,7 +133,7 @@ func TestDialAsAnotherMachine(t *testing.T) {
 		l.start(alice, "greet", ":7000")
 		l.Run(time.Second)
 		args := append([]string{"carol", "visit"}, strings.Fields(c.args)...)
-		l.at(carol).Start(programs["guest"](), Command{Args: args, Controls: c.controls})
+		l.at(carol).Start(Engine.Program("guest"), Command{Args: args, Controls: c.controls})
 		l.Run(time.Minute)
 		if !bytes.HasSuffix(l.out.Bytes(), []byte(c.want+"\n")) {
 			t.Errorf("%s with %s: got %q, want %q", c.args, c.rule, &l.out, c.want)

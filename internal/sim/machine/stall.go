@@ -9,7 +9,6 @@ import (
 
 // Computing takes no time here, so nothing happens between two free locks. On a real machine, a
 // thread can lose its processor there, or wait long for a sync. A stall does that to one goroutine.
-// See overlay/runtime/machine_stall.go for the guest's part.
 
 // Stall describes a pause of one goroutine, before a lock, a sync or a change of a file.
 type Stall struct {
@@ -53,46 +52,59 @@ func (p *Process) StalledAt(key uint64) string {
 	return ""
 }
 
-// tellStalls tells the guest how many stalls wait for a goroutine. Without any, it does not call visit.
-func (p *Process) tellStalls() {
-	waiting := uint64(0)
-	for _, s := range p.stalls {
-		if s.goroutine == 0 && p.world.now < s.end() {
-			waiting++
-		}
-	}
-	if p.paceAt != 0 {
-		p.put(p.paceAt+8, waiting)
-	}
+// Stalls describes the stalls of a process that wait for a goroutine.
+type Stalls struct {
+	// Count is their number. Without any, a program need not call Visit.
+	Count uint64
+	// If Visit has let a goroutine pass, it does so again at the same site and with more visits, while
+	// Version stays the same and the time is before Until.
+	Version uint64
+	Until   int64
 }
 
-// calls are those before which a goroutine can stall, by their numbers in the guest.
-var calls = []string{"lock", "sync", "open", "write", "truncate", "rename", "remove", "mkdir", "link", "chmod"}
+// Stalls returns the stalls that wait for a goroutine.
+func (p *Process) Stalls() Stalls {
+	all, now := Stalls{Until: never}, p.world.now
+	for _, s := range p.stalls {
+		if length := int64(s.Length); s.goroutine == 0 && now < s.end() {
+			nextDoubling := s.from + (int64(s.doubled(now))+1)*length/doublings
+			all = Stalls{all.Count + 1, all.Version*31 + s.Key + uint64(s.from), min(all.Until, nextDoubling-1)}
+		}
+	}
+	return all
+}
+
+// StallCalls are the calls before which a goroutine can stall.
+var StallCalls = []string{"lock", "sync", "open", "write", "truncate", "rename", "remove", "mkdir", "link", "chmod"}
 
 const firstChange = 2
 
-// visit is the host function "stall". A goroutine has come to a lock, a sync or a change of a file, or has slept there. It
-// gets the time to sleep, or 0 to go on.
-func (p *Process) visit(arg []uint64) uint64 {
-	goroutine, visits, call, stack, count, out := arg[0], arg[1], arg[2], arg[3], arg[4], arg[5]
+// Visit is called when a goroutine comes to a site, or has slept there. visits says how often goroutines
+// have come there, and call is an index of StallCalls. Visit returns the nanoseconds to sleep, or 0 to go on.
+func (p *Process) Visit(goroutine uint64, at Site, visits, call uint64) int64 {
 	now := p.world.now
 	i := slices.IndexFunc(p.stalls, func(s stall) bool { return s.goroutine == goroutine && now < s.end() })
 	if i < 0 {
-		at := p.siteOf(p.bytes(stack, 8*count))
 		if call >= firstChange && at.text != "" { // os.WriteFile has two such calls
-			at.text, at.hash = at.text+" (before "+calls[call]+")", at.hash+call
+			at.text, at.hash = at.text+" (before "+StallCalls[call]+")", at.hash+call
 		}
 		i = slices.IndexFunc(p.stalls, func(s stall) bool { return s.takes(p.world, at, visits, call) })
 		if i < 0 {
-			return p.put(out, 0)
+			return 0
 		}
 		p.stalls[i].goroutine, p.stalls[i].site = goroutine, at.text
-		p.tellStalls()
 		if p.world.Stalled != nil {
 			p.world.Stalled(p.world)
 		}
 	}
-	return p.put(out, uint64(min(p.stalls[i].end()-now, int64(stallStep))))
+	return min(p.stalls[i].end()-now, int64(stallStep))
+}
+
+// doublings is how often the limit for lots doubles during a stall.
+const doublings = 20
+
+func (s stall) doubled(now int64) int {
+	return int(doublings * float64(now-s.from) / float64(s.Length))
 }
 
 // takes reports whether the stall pauses a goroutine that comes to a site now.
@@ -100,10 +112,9 @@ func (p *Process) visit(arg []uint64) uint64 {
 // Each site draws one lot for the whole stall, so a thousand visits are no better than one. Sites
 // with many earlier visits get worse lots. Nobody knows which sites will come, so the stall takes
 // only the best lots at first, and more and more later.
-func (s stall) takes(w *World, at site, visits, call uint64) bool {
+func (s stall) takes(w *World, at Site, visits, call uint64) bool {
 	const (
 		first     = 1.0 / 64 // the limit for lots at the beginning
-		doublings = 20       // of that limit, until the end
 		fileShare = 0.4      // of the stalls prefer syncs and changes, and the others locks
 		handicap  = 64       // for the sites of the other sort
 	)
@@ -118,5 +129,5 @@ func (s stall) takes(w *World, at site, visits, call uint64) bool {
 	if (call > 0) != (lot(0) < fileShare) {
 		score *= handicap
 	}
-	return score < math.Ldexp(first, int(doublings*float64(w.now-s.from)/float64(s.Length)))
+	return score < math.Ldexp(first, s.doubled(w.now))
 }

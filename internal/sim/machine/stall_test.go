@@ -58,7 +58,7 @@ func TestStallEndsEarly(t *testing.T) {
 }
 
 func TestNewSite(t *testing.T) {
-	for calls, want := range map[string]site{
+	for calls, want := range map[string]Site{
 		"sync/mutex.go:45 net/http/server.go:1":                      {},
 		"sync/mutex.go:45 log/log.go:1 store/db/db.go:2 ./main.go:3": {text: "db/db.go:2 < main.go:3", inMain: true},
 		"sync/pool.go:1 regexp/exec.go:1 strings/replace.go:1":       {},
@@ -66,7 +66,7 @@ func TestNewSite(t *testing.T) {
 		"peerlab.example/peerlab/internal/event/log.go:1":            {text: "event/log.go:1"},
 		"a.go:1 a.go:2 a.go:3 a.go:4 a.go:5":                         {text: "a.go:1 < a.go:2 < a.go:3 < a.go:4", inMain: true},
 	} {
-		if got := newSite(strings.Fields(calls)); got.text != want.text || got.inMain != want.inMain {
+		if got := NewSite(strings.Fields(calls)); got.text != want.text || got.inMain != want.inMain {
 			t.Errorf("%s: got %+v, want %+v", calls, got, want)
 		}
 	}

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/tetratelabs/wazero/sys"
 )
 
 func TestLocksOfTwoProcesses(t *testing.T) {
@@ -26,7 +24,7 @@ func TestLocksOfTwoProcesses(t *testing.T) {
 
 func TestOpenInput(t *testing.T) {
 	l := newLab(t, 1)
-	p := l.at(alice).Start(programs["guest"](), Command{Args: []string{"alice", "answer"}, OpenInput: true})
+	p := l.at(alice).Start(Engine.Program("guest"), Command{Args: []string{"alice", "answer"}, OpenInput: true})
 	l.Run(time.Second)
 	if l.want(t); !p.Running() {
 		t.Errorf("got %v, want a program that waits for its input", p.Exit)
@@ -42,9 +40,13 @@ func TestSystem(t *testing.T) {
 	l.start(bob, "idle")
 	l.Run(time.Second)
 	const cannot = "executable file not found: a simulated program cannot start other programs"
+	why := "a simulated program cannot start other programs"
+	if Engine.Native {
+		why = "function not implemented"
+	}
 	l.want(t, "out", "err", "0s alice: peer", `0s alice: exec: "ls": `+cannot,
-		"0s alice: fork/exec /bin/ls: a simulated program cannot start other programs", "0s alice: no such process")
-	if exit, ok := errors.AsType[*sys.ExitError](p.Exit); !ok || exit.ExitCode() != 128+sigterm {
+		"0s alice: fork/exec /bin/ls: "+why, "0s alice: no such process")
+	if exit, ok := errors.AsType[ExitCode](p.Exit); !ok || exit != 128+sigterm {
 		t.Errorf("got %v, want an end by SIGTERM", p.Exit)
 	}
 }

@@ -1,73 +1,42 @@
 package machine
 
-import "encoding/binary"
-
-// This file reads and writes open files.
-
-func (p *Process) fdRead(f *file, arg []uint64) uint64 {
-	list, count, out := arg[1], arg[2], arg[3]
-	return p.transfer(f, rightRead, buffers{list, count}, nil, out)
-}
-
-func (p *Process) fdWrite(f *file, arg []uint64) uint64 {
-	list, count, out := arg[1], arg[2], arg[3]
-	return p.transfer(f, rightWrite, buffers{list, count}, nil, out)
-}
-
-func (p *Process) fdPread(f *file, arg []uint64) uint64 {
-	list, count, offset, out := arg[1], arg[2], arg[3], arg[4]
-	return p.transfer(f, rightRead, buffers{list, count}, &offset, out)
-}
-
-func (p *Process) fdPwrite(f *file, arg []uint64) uint64 {
-	list, count, offset, out := arg[1], arg[2], arg[3], arg[4]
-	return p.transfer(f, rightWrite, buffers{list, count}, &offset, out)
-}
-
-// buffers is a list in the guest's memory. Each entry has an address and a size of 32 bits.
-type buffers struct{ at, count uint64 }
-
-// transfer reads or writes, as right says, and puts the number of bytes at out. If offset is nil,
-// it begins where the latest transfer ended.
-func (p *Process) transfer(f *file, right uint64, all buffers, offset *uint64, out uint64) uint64 {
-	do := (*Process).read
-	if right == rightWrite {
-		do = (*Process).write
+// Read reads from an open file. If offset is nil, it begins where the latest read or write ended.
+func (p *Process) Read(f *File, b []byte, offset *int64) (int, Errno) {
+	if f.kind == folder {
+		return 0, EISDIR
 	}
+	return f.transfer(Read, offset, func(at int64) (int, Errno) { return p.read(f, b, at) })
+}
+
+// Write is the counterpart of Read.
+func (p *Process) Write(f *File, b []byte, offset *int64) (int, Errno) {
+	return f.transfer(Write, offset, func(at int64) (int, Errno) { return p.write(f, b, at) })
+}
+
+func (f *File) transfer(access Flags, offset *int64, do func(at int64) (int, Errno)) (int, Errno) {
+	at := f.at
 	switch {
-	case f.kind == folder && right == rightRead:
-		return eISDIR
-	case f.rights&right == 0:
-		return eBADF
+	case f.Flags&access == 0:
+		return 0, EBADF
 	case offset != nil && f.kind == pipe:
-		return eSPIPE
-	}
-	at, sum := f.at, 0
-	if offset != nil {
-		at = int64(*offset)
-	} else if right == rightWrite && f.flags&flagAppend != 0 {
+		return 0, ESPIPE
+	case offset != nil && *offset < 0:
+		return 0, EINVAL
+	case offset != nil:
+		return do(*offset)
+	case access == Write && f.Flags&Append != 0:
 		at = f.data.size
 	}
-	if at < 0 {
-		return eINVAL
+	n, errno := do(at)
+	if errno == 0 {
+		f.at = at + int64(n)
 	}
-	for list := p.bytes(all.at, 8*all.count); len(list) > 0; list = list[8:] {
-		b := p.bytes(uint64(binary.LittleEndian.Uint32(list)), uint64(binary.LittleEndian.Uint32(list[4:])))
-		n, errno := do(p, f, b, at+int64(sum))
-		if errno != 0 {
-			return errno
-		}
-		sum += n
-	}
-	if offset == nil {
-		f.at = at + int64(sum)
-	}
-	return p.put32(out, sum)
+	return n, errno
 }
 
-func (p *Process) read(f *file, b []byte, at int64) (int, uint64) {
+func (p *Process) read(f *File, b []byte, at int64) (int, Errno) {
 	if s := p.stdioOf(f); s != nil {
-		return result(s.read(b))
+		return s.read(b)
 	}
 	switch f.kind {
 	case pipe:
@@ -76,15 +45,15 @@ func (p *Process) read(f *file, b []byte, at int64) (int, uint64) {
 		clear(b)
 		return len(b), 0
 	case devRandom:
-		_, _ = p.random.Read(b) // never fails
+		p.Random(b)
 		return len(b), 0
 	}
 	return f.data.read(b, at), f.fails(Broken)
 }
 
-func (p *Process) write(f *file, b []byte, at int64) (int, uint64) {
+func (p *Process) write(f *File, b []byte, at int64) (int, Errno) {
 	if s := p.stdioOf(f); s != nil {
-		return result(s.write(b))
+		return s.write(b)
 	}
 	switch {
 	case f.kind == terminal:
@@ -99,15 +68,15 @@ func (p *Process) write(f *file, b []byte, at int64) (int, uint64) {
 	case len(b) == 0:
 		return 0, 0 // and the file does not grow to this offset
 	case at > largest:
-		return 0, eFBIG
+		return 0, EFBIG
 	}
-	errno := p.resize(f, max(f.data.size, at+int64(len(b))))
+	errno := p.Resize(f, max(f.data.size, at+int64(len(b))))
 	if errno != 0 {
 		return 0, errno
 	}
 	f.data.write(b, at)
-	if f.flags&(flagDsync|flagSync) != 0 {
-		errno = p.fdSync(f, nil)
+	if f.Flags&Synced != 0 {
+		errno = p.Sync(f)
 	}
 	return len(b), errno
 }

@@ -22,12 +22,12 @@ type step struct {
 }
 
 // bare returns a socket of a process that has no program.
-func (l *lab) bare(p protocol, local netip.AddrPort) *socket {
+func (l *lab) bare(p Protocol, local netip.AddrPort) *Socket {
 	m := l.at(local.Addr())
 	l.lastID++
-	owner := &Process{ID: l.lastID, Machine: m, world: l.World, sockets: map[int32]*socket{}, lastFD: firstSocket}
+	owner := &Process{ID: l.lastID, Machine: m, world: l.World, sockets: map[int32]*Socket{}, lastFD: firstSocket}
 	l.processes[owner.ID] = owner
-	s := &socket{machine: m, protocol: p, options: initialOptions()}
+	s := &Socket{machine: m, protocol: p, options: initialOptions()}
 	owner.open(s)
 	s.takePort(local)
 	return s
@@ -39,14 +39,15 @@ func arrivals(t *testing.T, way transit.Way, steps []step) (tcpAt, udpAt []strin
 	l := newLab(t, 1)
 	l.SetWays(func(_, _ netip.Addr) transit.Way { return way })
 	from, to := netip.AddrPortFrom(alice, 1), netip.AddrPortFrom(bob, 1)
-	client, listener, sender, receiver := l.bare(tcp, from), l.bare(tcp, to), l.bare(udp, from), l.bare(udp, to)
+	client, listener, sender, receiver := l.bare(TCP, from), l.bare(TCP, to), l.bare(UDP, from), l.bare(UDP, to)
 	listener.listens = true
 	buffer := make([]byte, window)
 	run := func(until time.Duration) {
 		for at, ok := l.due(); ok && at <= until; at, ok = l.due() {
 			l.Run(at)
 			if server := client.other; server != nil && len(server.in) > 0 {
-				tcpAt = append(tcpAt, fmt.Sprint(server.read(buffer), " at ", l.Now()))
+				n, _ := server.read(buffer)
+				tcpAt = append(tcpAt, fmt.Sprint(n, " at ", l.Now()))
 			}
 			for _, p := range receiver.queue {
 				udpAt = append(udpAt, fmt.Sprint(len(p.data), " at ", l.Now()))
@@ -61,7 +62,7 @@ func arrivals(t *testing.T, way transit.Way, steps []step) (tcpAt, udpAt []strin
 			fault(t, l.World, s.Faults...)
 		}
 		if i == 0 {
-			client.dial(to, false)
+			client.dial(to)
 		}
 		if s.Send > 0 {
 			client.write(buffer[:s.Send]) // fails until bob has answered
@@ -170,9 +171,9 @@ func TestBandwidthAfterCut(t *testing.T) {
 func TestWritesOfControllerTravelTogether(t *testing.T) {
 	l := newLab(t, 1)
 	to := netip.AddrPortFrom(bob, 1)
-	client, listener := l.bare(tcp, netip.AddrPortFrom(alice, 1)), l.bare(tcp, to)
+	client, listener := l.bare(TCP, netip.AddrPortFrom(alice, 1)), l.bare(TCP, to)
 	listener.listens, client.process.Controls = true, true
-	client.dial(to, false)
+	client.dial(to)
 	l.Run(10 * time.Millisecond)
 	client.write([]byte("one "))
 	client.write([]byte("two"))

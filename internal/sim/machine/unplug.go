@@ -12,7 +12,7 @@ func (m *Machine) Unplug() {
 	w.unplugged[m.IP] = true
 	for _, s := range m.allSockets() {
 		if s.other != nil && s.unplugged() {
-			s.die(eCONNRESET)
+			s.die(ECONNRESET)
 			s.poke()
 		}
 	}
@@ -20,7 +20,7 @@ func (m *Machine) Unplug() {
 }
 
 // allSockets returns the sockets of a machine, also those that are closed but still send.
-func (m *Machine) allSockets() (sockets []*socket) {
+func (m *Machine) allSockets() (sockets []*Socket) {
 	for _, load := range m.world.transit.Streams() {
 		if t, _ := load.(*trip); t.kind == data {
 			sockets = append(sockets, t.socket)
@@ -31,7 +31,7 @@ func (m *Machine) allSockets() (sockets []*socket) {
 			sockets = append(append(sockets, p.sockets[fd]), p.sockets[fd].waiting...)
 		}
 	}
-	return slices.DeleteFunc(sockets, func(s *socket) bool { return s.machine != m })
+	return slices.DeleteFunc(sockets, func(s *Socket) bool { return s.machine != m })
 }
 
 // PlugIn ends Unplug. The machine answers the data and the probes of its old connections with a reset.
@@ -43,7 +43,7 @@ func (m *Machine) PlugIn() {
 }
 
 // unplugged reports whether this end of a connection needs a machine that is unplugged.
-func (s *socket) unplugged() bool {
+func (s *Socket) unplugged() bool {
 	w := s.machine.world
 	return w.unplugged[s.machine.IP] && !w.path(s.local.Addr(), s.remote.Addr(), s.channel()).Local
 }

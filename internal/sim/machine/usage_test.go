@@ -26,8 +26,8 @@ func TestUsage(t *testing.T) {
 		fork := l.Fork()
 		t.Cleanup(fork.Close)
 		for _, p := range []*Process{p, fork.Process(p.ID)} {
-			if p.Sockets() != 3*rounds || p.Goroutines() != 1+5*rounds {
-				t.Errorf("%s: got %d sockets and %d goroutines after %d rounds", mode, p.Sockets(), p.Goroutines(), rounds)
+			if p.Sockets() != 3*rounds || p.Usage.Goroutines != 1+5*rounds {
+				t.Errorf("%s: got %d sockets and %d goroutines after %d rounds", mode, p.Sockets(), p.Usage.Goroutines, rounds)
 			}
 			if rest := liveHeap(t, p) - before - int(rounds<<20); rest < -1<<10 || rest > 100<<10 {
 				t.Errorf("%s: the heap has grown by %d MiB and %d bytes, want less than 100 KiB more", mode, rounds, rest)

@@ -59,15 +59,25 @@ func target(cache string) gobuild.Target {
 	return gobuild.Target{Tags: "peerlab_seeded", Link: "-s -w " + allowLinkname, Compile: build}
 }
 
-func compile(ctx context.Context, j *gobuild.Job, cache string) error {
+// Files returns the changed files of the standard library, after further edits. These must start the
+// runtime, as workerEdits do.
+func Files(j *gobuild.Job, further ...stdlib.Edit) (map[string][]byte, error) {
 	release, _, _ := strings.Cut(j.Version, " ") // a distribution may add its name
 	more, known := editsOf[version.Lang(release)]
 	if !known {
-		return fmt.Errorf("the simulation does not know %s; %s", release, goabi.Advice())
+		return nil, fmt.Errorf("the simulation does not know %s; %s", release, goabi.Advice())
 	}
-	files, err := stdlib.Overlay{Files: overlay, Edits: slices.Concat(edits, more)}.Apply(j.Root)
+	files, err := stdlib.Overlay{Files: overlay, Edits: slices.Concat(edits, more, further)}.Apply(j.Root)
 	if err != nil {
-		return fmt.Errorf("the simulation does not know %s; %s\n%w", release, goabi.Advice(), err)
+		return nil, fmt.Errorf("the simulation does not know %s; %s\n%w", release, goabi.Advice(), err)
+	}
+	return files, nil
+}
+
+func compile(ctx context.Context, j *gobuild.Job, cache string) error {
+	files, err := Files(j, workerEdits...)
+	if err != nil {
+		return err
 	}
 	if err := stdlib.LinkRoot(j, cmp.Or(cache, j.Tmp)); err != nil { // stacks and debuggers need a lasting path
 		return err

@@ -18,7 +18,6 @@ const (
 // edits connect the standard library to the files in the directory overlay.
 var edits = []stdlib.Edit{
 	// One bubble for the whole program.
-	before(proc, "\tlast := lastmoduledatap", "seededStart();"),
 	change(proc, "\tif gp.bubble != nil {\n\t\tsystemstack(", "\tif gp.bubble != nil && gp.bubble != &seededBubble {\n\t\tsystemstack("),
 	after(bubble, "changegstatus(gp *g, oldval, newval uint32) {", notOurBubble),
 	after(bubble, "incActive() {", notOurBubble),
@@ -29,21 +28,6 @@ var edits = []stdlib.Edit{
 	change(chans, "if b := getg().bubble; b != nil {", "if b := getg().bubble; b == &seededBubble { seededMakeChan(c) } else {"),
 	change(timers, "c.bubble", "c.timerBubble()").Times(3),
 	after("runtime/sema.go", "if s.g.bubble != nil", " && !s.g.seeded.member").Times(2),
-
-	// These start goroutines that wait for the runtime.
-	importRuntime(signals, "signal"),
-	after(signals, "func Notify(c chan<- os.Signal, sig ...os.Signal) {", suspend),
-	after(signals, "func Stop(c chan<- os.Signal) {", suspend),
-	after(signals, "func cancel(sigs []os.Signal, action func(int)) {", suspend),
-	after("runtime/pprof/pprof.go", "func StartCPUProfile(w io.Writer) error {", suspend),
-	after("runtime/pprof/pprof.go", "func StopCPUProfile() {", suspend),
-	importRuntime("runtime/trace/trace.go", "trace"),
-	after("runtime/trace/trace.go", "func Start(w io.Writer) error {", suspend),
-	after("runtime/trace/trace.go", "func Stop() {", suspend),
-	importRuntime(recorder, "trace"),
-	after(recorder, "func (fr *FlightRecorder) Start() error {", suspend),
-	after(recorder, "func (fr *FlightRecorder) Stop() {", suspend),
-	after(recorder, "func (fr *FlightRecorder) WriteTo(w io.Writer) (n int64, err error) {", suspend),
 
 	// Turns.
 	after("runtime/runtime2.go", "\tbubble  *synctestBubble", "; seeded seededG"),
@@ -118,7 +102,6 @@ var edits = []stdlib.Edit{
 	after("crypto/internal/sysrand/rand.go", "func Read(b []byte) {", "if runtime.SeededRead(b) { return }"),
 
 	// What a program sees of the machine.
-	after("os/executable.go", "func Executable() (string, error) {", `if path := Getenv("`+ExecutableVariable+`"); path != "" { return path, nil }`),
 	after("runtime/debug.go", "func NumCPU() int {", "return 4"),
 
 	// Hashes.
@@ -138,6 +121,27 @@ var edits = []stdlib.Edit{
 	after("runtime/mfinal.go", "func SetFinalizer(obj any, finalizer any) {", "if finalizer != nil && SeededInside() { return }"),
 	after("runtime/mcleanup.go", "cleanup func(S), arg S) Cleanup {", "if SeededInside() { return Cleanup{} }"),
 	before("runtime/mheap.go", "\treturn unsafe.Pointer(getOrAddWeakHandle(p))", "seededKeep(p);"),
+}
+
+// workerEdits are for a process that has many groups, and the real kernel.
+var workerEdits = []stdlib.Edit{
+	before(proc, "\tlast := lastmoduledatap", "seededStart();"),
+	after("os/executable.go", "func Executable() (string, error) {", `if path := Getenv("`+ExecutableVariable+`"); path != "" { return path, nil }`),
+
+	// These start goroutines that wait for the runtime.
+	importRuntime(signals, "signal"),
+	after(signals, "func Notify(c chan<- os.Signal, sig ...os.Signal) {", suspend),
+	after(signals, "func Stop(c chan<- os.Signal) {", suspend),
+	after(signals, "func cancel(sigs []os.Signal, action func(int)) {", suspend),
+	after("runtime/pprof/pprof.go", "func StartCPUProfile(w io.Writer) error {", suspend),
+	after("runtime/pprof/pprof.go", "func StopCPUProfile() {", suspend),
+	importRuntime("runtime/trace/trace.go", "trace"),
+	after("runtime/trace/trace.go", "func Start(w io.Writer) error {", suspend),
+	after("runtime/trace/trace.go", "func Stop() {", suspend),
+	importRuntime(recorder, "trace"),
+	after(recorder, "func (fr *FlightRecorder) Start() error {", suspend),
+	after(recorder, "func (fr *FlightRecorder) Stop() {", suspend),
+	after(recorder, "func (fr *FlightRecorder) WriteTo(w io.Writer) (n int64, err error) {", suspend),
 
 	// What a group does as a process.
 	after("os/proc.go", "func Exit(code int) {", "if s := runtime.SeededSystemOfCaller(); s != nil { s.Exit(code) }"),

@@ -68,12 +68,14 @@ type Overlay struct {
 	// directory "overlay" are ignored.
 	Files fs.FS
 	Edits []Edit
+	Base  map[string][]byte // the result of another overlay, or nil
 }
 
 // Apply returns the changed files for the GOROOT root, by paths such as "net/net_fake.go". The error has
 // a line for each edit that does not apply.
 func (o Overlay) Apply(root string) (map[string][]byte, error) {
 	files := map[string][]byte{}
+	maps.Copy(files, o.Base)
 	err := fs.WalkDir(o.Files, "overlay", func(path string, d fs.DirEntry, err error) error {
 		if file := strings.TrimPrefix(path, "overlay/"); err == nil && !d.IsDir() && strings.Contains(file, "/") {
 			files[file], err = fs.ReadFile(o.Files, path)

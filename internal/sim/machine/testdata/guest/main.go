@@ -240,9 +240,6 @@ func signals() {
 	os.Exit(3)
 }
 
-//go:wasmimport machine control
-func hostControl(op int32, name, args string) int32
-
 // control asks the host to start another machine, and to kill it.
 func control() {
 	say("%d", hostControl(0, "lives", ""))

@@ -1,3 +1,5 @@
+//go:build !peerlab_native
+
 package main
 
 import (

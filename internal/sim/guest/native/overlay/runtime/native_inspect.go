@@ -1,0 +1,77 @@
+//go:build peerlab_native
+
+// This file is added to Go's package runtime. It shows the program to the host and to Go's tools,
+// without any effect on the run.
+
+package runtime
+
+import "unsafe"
+
+// nativeObey carries out Header.Order. Only OrderBreak returns.
+func nativeObey() {
+	gp, h := getg(), nativeHeader()
+	order := h.Order
+	if order == 0 {
+		return
+	}
+	h.Order = 0
+	if order == OrderBreak {
+		seededShow(gp)
+		Breakpoint()
+		return
+	}
+	gp.seeded.outside = true
+	if raceenabled {
+		raceacquire(unsafe.Pointer(&nativeBurst))
+	}
+	if order == OrderExit {
+		runExitHooks(0)
+	} else {
+		nativeAsk(SysWeighed, &[6]uint64{nativeWeigh()})
+	}
+	exit(0)
+}
+
+// nativePools has a function for each sync.Pool, which empties it.
+var nativePools *nativePool
+
+type nativePool struct {
+	empty func()
+	next  *nativePool
+}
+
+// NativeAddPool adds to nativePools.
+//
+//go:noinline
+func NativeAddPool(empty func()) { nativePools = &nativePool{empty, nativePools} }
+
+// nativeWeigh returns the live heap, without what only the seeded runtime keeps alive.
+func nativeWeigh() uint64 {
+	for seededKept = nil; nativePools != nil; nativePools = nativePools.next {
+		nativePools.empty()
+	}
+	GC()
+	return gcController.heapMarked
+}
+
+// NativeCover gives the host the content of the two files of coverage.
+//
+//go:noinline
+func NativeCover(hash, meta, counters []byte) {
+	at := func(b []byte) uint64 { return uint64(uintptr(unsafe.Pointer(unsafe.SliceData(b)))) }
+	nativeAsk(SysCover, &[6]uint64{at(hash), at(meta), uint64(len(meta)), at(counters), uint64(len(counters))})
+}
+
+// nativeShowStack describes the goroutine that a signal has interrupted, as sigprof would find it.
+func nativeShowStack(c *sigctxt, gp *g) {
+	var u unwinder
+	var pcs [10]uintptr
+	if caller := gp.m.curg; gp.m.incgo && caller != nil {
+		u.initAt(caller.syscallpc, caller.syscallsp, 0, caller, unwindSilentErrors)
+	} else {
+		u.initAt(c.sigpc(), c.sigsp(), 0, gp, unwindSilentErrors|unwindTrap|unwindJumpStack)
+	}
+	if n := tracebackPCs(&u, 0, pcs[:]); n > 0 {
+		nativeDescribe(nativeHeader().Stack[:], pcs[:n])
+	}
+}

@@ -1,0 +1,91 @@
+package guest
+
+import (
+	"fmt"
+
+	"peerlab.example/peerlab/internal/sim/native/wire"
+	"peerlab.example/peerlab/internal/sim/stdlib"
+)
+
+const (
+	proc       = "runtime/proc.go"
+	netpoll    = "runtime/netpoll.go"
+	epoll      = "runtime/netpoll_epoll.go"
+	syscalls   = "syscall/syscall_linux.go"
+	interfaces = "net/interface_linux.go"
+	signals    = "os/signal/signal_unix.go"
+	coverage   = "internal/coverage/cfile/emit.go"
+)
+
+// nativeEdits connect the standard library of package seeded to the files in native/overlay.
+var nativeEdits = []stdlib.Edit{
+	// One thread, as in WebAssembly.
+	change(proc, `haveSysmon = GOARCH != "wasm"`, "haveSysmon = false"),
+	before(proc, "\tif procresize(procs) != nil {", "procs = 1;"),
+	change(proc, "\tdefaultGOMAXPROCSInit()", ""),
+	after(proc, "func wakep() {", "return;"),
+	after(proc, "func startTemplateThread() {", "return;"),
+	after(proc, "ockOSThread() {", "return;").Times(6),
+	change("runtime/debug.go", `GOARCH == "wasm" && n > 1`, "n > 1"),
+	after("runtime/cgroup_linux.go", "func defaultGOMAXPROCS(ncpu int32) int32 {", "return 1;"),
+	after("runtime/mgcscavenge.go", "func (s *scavengerState) wake() {", "return;"),
+	before("runtime/cgocall.go", "\tcb(frame)", "defer nativeLeaveCallback(nativeEnterCallback());"),
+	after("runtime/pprof/pprof.go", "func StartCPUProfile(w io.Writer) error {", `return fmt.Errorf("`+needsThread+`");`),
+	after("runtime/trace.go", "func StartTrace() error {", `return errorString("`+needsThread+`");`),
+
+	// Turns.
+	after("runtime/os_linux.go", "func osinit() {", "nativeOpen();"),
+	before(proc, "\tlast := lastmoduledatap", "nativeStart();"),
+	before(proc, "\tfn := main_main", "nativeMain();"),
+	after("runtime/seeded_turn.go", "func seededChoose() seededEntry {",
+		"if nativeBusy() { return seededEntry{g: seededBubble.root.guintptr()} }"),
+	before("sync/seeded_lock.go", "runtime.SeededLock(", "runtime.NativeVisit(0);"),
+
+	// The clock and random numbers. The garbage collector has them too, so even addresses repeat.
+	change("runtime/seeded_clock.go", "seededClock.lead++", "seededBubble.now++"),
+	change("runtime/time_nofake.go", "return nanotime1()", "return seededBubble.now"),
+	after("runtime/vdso_linux.go", "func vdsoauxv(tag, val uintptr) {", "return;"),
+	change("runtime/rand.go", "globalRand.state.Init(*seed)", "globalRand.state.Init([32]byte{1})"),
+
+	// The poller.
+	after(netpoll, "func netpollGenericInit() {", "return;"),
+	after(netpoll, "\tpd.self = pd", "; pd.rt.isFake, pd.wt.isFake = true, true"),
+	before(netpoll, "\t\tgopark(netpollblockcommit,", "nativeAwaitIO(pd, mode);"),
+	after(epoll, "func netpollopen(fd uintptr, pd *pollDesc) uintptr {", "return 0;"),
+	after(epoll, "func netpollclose(fd uintptr) uintptr {", "return 0;"),
+	after(epoll, "func netpollBreak() {", "return;"),
+	change("os/file_unix.go", "pollable := kind == kindOpenFile || ", "pollable := "),
+
+	// System calls. golang.org/x/sys/unix jumps to these functions. All other calls raise SIGSYS.
+	change(syscalls, "r1, r2, errno = linux.Syscall6(", "_ = linux.Syscall6; r1, r2, errno = runtime.NativeSyscall("),
+	change(syscalls, "= runtime_doAllThreadsSyscall(", "= runtime.NativeSyscall(").Times(2),
+	change(syscalls, "\truntime_entersyscall()\n", "\n").Times(2),
+	change(syscalls, "\truntime_exitsyscall()\n", "\n").Times(2),
+	after("runtime/signal_unix.go", "\tmp := gsignal.m\n\tc := &sigctxt{info, ctxt}", "; if nativeSignal(sig, c, gp) { return }"),
+	before("runtime/time_nofake.go", "\treturn write1(fd, p, n)",
+		"if nativeShared != 0 { return int32(nativeAsk(nrWrite, &[6]uint64{uint64(fd), uint64(uintptr(p)), uint64(n)})) };"),
+	after("syscall/exec_unix.go", "func forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error) {",
+		"_, _, err = RawSyscall(SYS_EXECVE, 0, 0, 0); return 0, err;"),
+	change("os/exec/lp_unix.go", "not found in $PATH", cannotStart),
+	after(interfaces, `import "unsafe"`, `; import "syscall"`),
+	after(interfaces, "func hostAddress(addr unsafe.Pointer) int32", hostCall(wire.SysAddress, "addr", "0")),
+	change(interfaces, "var own hostAddr", "var own [4]byte"),
+	change(interfaces, "own.ip()", "own[:]"),
+	after(signals, "func hostSignal() int32", hostCall(wire.SysSignal, "0", "0")),
+	after(signals, "func hostWant(signal, how int32) int32", hostCall(wire.SysWant, "signal", "how")),
+
+	// The heap and coverage.
+	before("runtime/mem_linux.go", "\t// Disable huge pages if the GODEBUG", `if vmaName == "heap" { nativeGrown(v, n) }`),
+	after("runtime/cgocall.go", "\tKeepAlive(mp)", "; nativeObey()"),
+	change("sync/pool.go", "seeded [3]poolChain", "native *poolChain"),
+	change("sync/seeded_pool.go", "return &p.seeded[runtime.SeededRole()]", "_ = runtime.SeededRole; return p.nativeStack()"),
+	after(coverage, "func emitMetaData() {", "return;"),
+	after(coverage, "func emitCounterData() {", "runtime.SeededOutside(nativeEmit); return;"),
+}
+
+const needsThread = "a simulated machine has no thread for a profile or a trace; use --runner process"
+
+// hostCall returns the body of a function that calls the host.
+func hostCall(trap int, a, b string) string {
+	return fmt.Sprintf("{ r, _, _ := syscall.RawSyscall(%d, uintptr(%s), uintptr(%s), 0); return int32(r) }", trap, a, b)
+}

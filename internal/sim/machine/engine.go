@@ -1,0 +1,60 @@
+package machine
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+)
+
+// Program is something that any number of machines can run.
+type Program interface {
+	// Instance returns the program for a new process. It starts nothing.
+	Instance(*Process) Instance
+}
+
+// Instance is the part of a process that belongs to its engine.
+type Instance interface {
+	// Run runs the program until it ends, and returns Process.Exit. It calls Process.Pause whenever the
+	// program waits, and returns at once if that reports a kill.
+	Run() error
+	// Fork copies an instance that waits, for a copy of its process. Run then continues that wait.
+	Fork(*Process) Instance
+	// Flush passes what the program has written to mapped files on to Mapping.Store.
+	Flush()
+	// Stack returns the calls of the running goroutine, or "" if they are not known yet. Another
+	// goroutine calls it, at any time.
+	Stack() string
+	// Close frees an instance that does not run.
+	Close()
+}
+
+// ExitCode is Process.Exit for a program that has failed.
+type ExitCode int32
+
+func (c ExitCode) Error() string { return fmt.Sprint("exit status ", int32(c)) }
+
+// KilledBy returns the exit code that a shell shows after a signal.
+func KilledBy(signal int32) ExitCode { return ExitCode(128 + signal) }
+
+// Context returns the context of the world.
+func (p *Process) Context() context.Context { return p.world.ctx }
+
+// Abort stops the world, because this computer cannot run the process. See World.Err.
+func (p *Process) Abort(err error) { p.world.err = cmp.Or(p.world.err, err) }
+
+// Lacks calls World.Lacked, and returns ENOSYS.
+func (p *Process) Lacks(call string) Errno {
+	if w := p.world; w.Lacked != nil {
+		w.Lacked(w, p, call)
+	}
+	return ENOSYS
+}
+
+// Control passes a request of the coordinator to World.Control. Other processes get -1.
+func (p *Process) Control(op int32, name, args string) (answer int32) {
+	if !p.Controls {
+		return -1
+	}
+	p.Unwatched(func() { answer = p.world.Control(p.world, op, name, args) })
+	return answer
+}

@@ -1,0 +1,119 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/sim/native/wire"
+)
+
+// args are the arguments of a system call.
+type args = [6]uint64
+
+// handler does a system call. An error is a negative result, or a panic from check.
+type handler = func(*instance, args) int64
+
+// handlers has all system calls, by their numbers.
+var handlers = func() (all [wire.SysControl + 1]handler) {
+	tables := []map[int]handler{hostCalls, systemCalls, descriptorCalls, fileCalls, pathCalls, socketCalls, mappingCalls}
+	for _, table := range tables {
+		for trap, h := range table {
+			all[trap] = h
+		}
+	}
+	return all
+}()
+
+func (p *instance) call(trap uint64, a args) (r int64) {
+	defer func() {
+		switch failure := recover().(type) {
+		case nil:
+		case failedCall:
+			r = -int64(failure)
+		default:
+			panic(failure)
+		}
+	}()
+	p.child.Next = wire.DoReturn
+	if trap >= uint64(len(handlers)) || handlers[trap] == nil {
+		return status(p.Lacks(callName(trap)))
+	}
+	return handlers[trap](p, a)
+}
+
+// errno has the two types for the errors of Linux.
+type errno interface{ machine.Errno | unix.Errno }
+
+type failedCall int64
+
+// check ends the system call if there is an error. Nearly each argument can be wrong, so returning these
+// errors would hide what the calls do.
+func check[E errno](e E) {
+	if e != 0 {
+		panic(failedCall(e))
+	}
+}
+
+// require is check for a condition.
+func require(ok bool, otherwise unix.Errno) {
+	if !ok {
+		check(otherwise)
+	}
+}
+
+func status[E errno](e E) int64 { return -int64(e) }
+
+func result[N int | int32 | int64](n N, e machine.Errno) int64 {
+	if e != 0 {
+		return status(e)
+	}
+	return int64(n)
+}
+
+// errorOf returns the error in the result of a real system call, or nil.
+func errorOf(r int64) error {
+	if r < 0 {
+		return unix.Errno(-r)
+	}
+	return nil
+}
+
+// always returns a handler with a fixed result.
+func always(r int64) handler { return func(*instance, args) int64 { return r } }
+
+// retry makes the guest repeat a call that would block.
+func (p *instance) retry() int64 {
+	const pause = 2e6 // nanoseconds
+	p.child.Next = wire.DoAgain
+	return pause
+}
+
+// kinds is wire.Header.Kinds.
+var kinds = func() (all [512]uint8) {
+	for name, traps := range map[string][]int{
+		"sync":     {unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC},
+		"open":     {unix.SYS_OPENAT},
+		"write":    {unix.SYS_WRITE, unix.SYS_PWRITE64},
+		"truncate": {unix.SYS_FTRUNCATE, unix.SYS_TRUNCATE},
+		"rename":   {unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2},
+		"remove":   {unix.SYS_UNLINKAT},
+		"mkdir":    {unix.SYS_MKDIRAT},
+		"link":     {unix.SYS_LINKAT, unix.SYS_SYMLINKAT},
+		"chmod":    {unix.SYS_FCHMOD, unix.SYS_FCHMODAT},
+	} {
+		for _, trap := range traps {
+			all[trap] = uint8(slices.Index(machine.StallCalls, name)) | wire.KindSwitches
+		}
+	}
+	for _, trap := range []int{
+		unix.SYS_READ, unix.SYS_PREAD64, unix.SYS_RECVFROM, unix.SYS_RECVMSG, unix.SYS_RECVMMSG, unix.SYS_ACCEPT4,
+		unix.SYS_WRITEV, unix.SYS_SENDTO, unix.SYS_SENDMSG, unix.SYS_SENDMMSG, unix.SYS_NEWFSTATAT,
+	} {
+		all[trap] = wire.KindSwitches
+	}
+	return all
+}()

@@ -1,0 +1,135 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/lib/atomicfile"
+	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/sim/native/wire"
+)
+
+// hostCalls has the system calls that Linux does not have.
+var hostCalls = map[int]handler{
+	wire.SysBegin:     (*instance).sysBegin,
+	wire.SysWait:      (*instance).sysWait,
+	wire.SysSleep:     (*instance).sysSleep,
+	wire.SysNothing:   always(0),
+	wire.SysStall:     (*instance).sysStall,
+	wire.SysCover:     (*instance).sysCover,
+	wire.SysDroppedBy: (*instance).sysDroppedBy,
+	wire.SysControl:   (*instance).sysControl,
+	wire.SysSignal:    func(p *instance, _ args) int64 { return int64(p.NextSignal()) },
+	wire.SysWant:      func(p *instance, a args) int64 { p.WantSignal(int32(a[0]), int32(a[1])); return 0 },
+	wire.SysAddress:   func(p *instance, a args) int64 { return store(p, a[0], p.Machine.Address().As4()) },
+}
+
+func (p *instance) sysBegin(a args) int64 {
+	c, trusted, hasC := &p.child, a[0], a[1] != 0
+	p.must("process_vm_readv", errorOf(status(c.move(unix.SYS_PROCESS_VM_READV, p.scratch(1), trusted))))
+	p.must("install a seccomp filter", c.confine(trusted))
+	if hasC {
+		p.must("hide the real clock from C", c.disableVDSO())
+	}
+	return 0
+}
+
+// sysStall returns -1 if it needs the lines of the stack.
+func (p *instance) sysStall(a args) int64 {
+	goroutine, visits, call, stack, described := a[0], a[1], a[2], a[3], a[4] != 0
+	if described {
+		var lines []string
+		for call := range strings.Lines(unix.ByteSliceToString(p.child.Text[:])) {
+			_, line, _ := strings.Cut(strings.TrimSpace(call), " at ")
+			lines = append(lines, line)
+		}
+		p.sites[stack] = machine.NewSite(lines)
+	}
+	if at, known := p.sites[stack]; known {
+		return p.Visit(goroutine, at, visits, call)
+	}
+	return -1
+}
+
+func (p *instance) sysDroppedBy(a args) int64 {
+	port, to, room := uint16(a[0]), a[1], int(a[2])
+	text := p.DroppedBy(port, room)
+	p.poke(to, text[:min(room, len(text))])
+	return int64(len(text))
+}
+
+func (p *instance) sysControl(a args) int64 {
+	name := string(p.bytes(a[1], a[2]))
+	return int64(uint32(p.Control(int32(a[0]), name, string(p.bytes(a[3], a[4])))))
+}
+
+// order gives the guest its last job. If it waits in C, it must first get back to Go. All system calls
+// fail on that way, so the world does not notice it.
+func (p *instance) order(order uint64) {
+	const callsMost = 10_000
+	c := &p.child
+	defer c.reap()
+	c.Order = order
+	for range callsMost {
+		if c.Next, c.Result = wire.DoReturn, status(unix.EIO); !c.turn() {
+			return
+		}
+		switch c.Trap {
+		case wire.SysWeighed:
+			p.Usage.Heap = c.Arg[0]
+		case wire.SysCover:
+			p.call(c.Trap, c.Arg)
+		}
+	}
+}
+
+// sysCover writes the files that "go tool covdata" reads.
+func (p *instance) sysCover(a args) int64 {
+	if p.program.CoverDir == "" {
+		return 0
+	}
+	hash := load[[16]byte](p, a[0])
+	meta := filepath.Join(p.program.CoverDir, fmt.Sprintf("covmeta.%x", hash))
+	counters := filepath.Join(p.program.CoverDir, fmt.Sprintf("covcounters.%x.%d.%d", hash, p.child.pid, rand.Int64()))
+	_, err := os.Stat(meta)
+	if err != nil {
+		err = atomicfile.Write(meta, 0o644, false, p.bytes(a[1], a[2]))
+	}
+	if err := cmp.Or(err, atomicfile.Write(counters, 0o644, false, p.bytes(a[3], a[4]))); err != nil {
+		p.Abort(fmt.Errorf("write coverage to GOCOVERDIR: %w", err))
+	}
+	return 0
+}
+
+// With raceOptions, a program exits with raceExitCode at its first data race.
+const raceOptions, raceExitCode = "halt_on_error=1 exitcode=66 log_path=stderr atexit_sleep_ms=0", 66
+
+// noteRace gets all writes to the descriptor 2, wherever that leads, and keeps the report of a data race.
+func (p *instance) noteRace(b []byte) {
+	const most = 1 << 20
+	if (p.report != nil || bytes.HasPrefix(b, []byte("WARNING: DATA RACE"))) && len(p.report) < most {
+		p.report = append(p.report, b...)
+	}
+}
+
+// Stack asks the guest for its stack, and returns the answer to the previous question.
+func (p *instance) Stack() string {
+	c := &p.child
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.pid == 0 || !c.confined.Load() { // before that, the signal would kill it
+		return ""
+	}
+	stack := unix.ByteSliceToString(c.Stack[:])
+	_ = unix.Kill(c.pid, wire.StackSignal)
+	return strings.TrimSpace(stack)
+}

@@ -1,0 +1,112 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/sim/native/wire"
+)
+
+// systemCalls has the calls about the process, its machine and the time.
+var systemCalls = map[int]handler{
+	unix.SYS_GETPID:  (*instance).getpid,
+	unix.SYS_GETTID:  (*instance).getpid,
+	unix.SYS_GETPGRP: (*instance).getpid,
+	unix.SYS_GETPPID: always(1),
+	unix.SYS_GETUID:  always(machine.Owner),
+	unix.SYS_GETEUID: always(machine.Owner),
+	unix.SYS_GETGID:  always(machine.Owner),
+	unix.SYS_GETEGID: always(machine.Owner),
+
+	unix.SYS_KILL:       func(p *instance, a args) int64 { return p.kill(a[0], a[1]) },
+	unix.SYS_TGKILL:     func(p *instance, a args) int64 { return p.kill(a[0], a[2]) },
+	unix.SYS_EXIT_GROUP: func(p *instance, a args) int64 { p.exitWith(int(uint8(a[0]))); return 0 },
+	unix.SYS_PIDFD_OPEN: always(status(unix.ENOSYS)), // Go then uses kill
+
+	unix.SYS_UNAME:     (*instance).uname,
+	unix.SYS_GETRANDOM: (*instance).getrandom,
+	unix.SYS_GETRLIMIT: fill(1, limit),
+	unix.SYS_PRLIMIT64: fill(3, limit),
+	unix.SYS_GETRUSAGE: fill(1, unix.Rusage{}),
+	unix.SYS_SYSINFO:   fill(0, unix.Sysinfo_t{Totalram: 8 << 30, Freeram: 4 << 30, Unit: 1, Procs: 1}),
+	unix.SYS_GETCPU:    fill(0, uint32(0)),
+
+	unix.SYS_TIME:            (*instance).time,
+	unix.SYS_GETTIMEOFDAY:    (*instance).gettimeofday,
+	unix.SYS_CLOCK_GETTIME:   (*instance).clockGettime,
+	unix.SYS_CLOCK_NANOSLEEP: (*instance).clockNanosleep,
+	unix.SYS_NANOSLEEP:       func(p *instance, a args) int64 { return p.clockNanosleep(args{2: a[0]}) },
+
+	// These have no effect that a simulated program could see.
+	unix.SYS_RT_SIGPROCMASK: fill(2, uint64(0)),
+	unix.SYS_GETGROUPS:      always(0),
+	unix.SYS_SETRLIMIT:      always(0),
+	unix.SYS_SETPRIORITY:    always(0),
+	unix.SYS_SCHED_YIELD:    always(0),
+}
+
+// limit is what programs see for each resource. Nothing enforces it.
+var limit = unix.Rlimit{Cur: 1 << 30, Max: 1 << 30}
+
+// fill returns a handler that writes a value to the address in an argument.
+func fill[T any](arg int, v T) handler {
+	return func(p *instance, a args) int64 { return store(p, a[arg], v) }
+}
+
+func (p *instance) getpid(args) int64 { return int64(p.PID()) }
+
+func (p *instance) kill(pid, signal uint64) int64 {
+	fatal, errno := p.SendSignal(int32(pid), int32(signal))
+	if fatal {
+		p.end(machine.KilledBy(int32(signal)))
+	}
+	return status(errno)
+}
+
+func (p *instance) uname(a args) int64 {
+	var u unix.Utsname
+	copy(u.Sysname[:], "Linux")
+	copy(u.Release[:], "5.0.0") // so that programs try few new calls
+	copy(u.Machine[:], "x86_64")
+	copy(u.Nodename[:], p.Machine.Name)
+	return store(p, a[0], u)
+}
+
+func (p *instance) getrandom(a args) int64 {
+	b := p.scratch(a[1])
+	p.Random(b)
+	p.poke(a[0], b)
+	return int64(len(b))
+}
+
+func (p *instance) clock(id uint64) int64 {
+	if id == unix.CLOCK_REALTIME || id == unix.CLOCK_REALTIME_COARSE {
+		return p.Machine.WallClock()
+	}
+	return p.Now()
+}
+
+func (p *instance) time(a args) int64 {
+	seconds := p.Machine.WallClock() / 1e9
+	store(p, a[0], seconds)
+	return seconds
+}
+
+func (p *instance) gettimeofday(a args) int64 {
+	return store(p, a[0], unix.NsecToTimeval(p.Machine.WallClock()))
+}
+
+func (p *instance) clockGettime(a args) int64 {
+	return store(p, a[1], unix.NsecToTimespec(p.clock(a[0])))
+}
+
+func (p *instance) clockNanosleep(a args) int64 {
+	length := unix.TimespecToNsec(load[unix.Timespec](p, a[2]))
+	if a[1]&unix.TIMER_ABSTIME != 0 {
+		length -= p.clock(a[0])
+	}
+	p.child.Next = wire.DoSleep
+	return max(length, 1)
+}

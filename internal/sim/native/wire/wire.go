@@ -1,0 +1,88 @@
+package wire
+
+// The real files of a guest. Each side writes a zero byte to a pipe when its turn ends. Before the
+// first one, OutFD also carries the errors of the dynamic loader.
+const (
+	OutFD = 2 + iota
+	InFD
+	SharedFD
+)
+
+// HeaderAt is the address of the Header in a guest.
+const HeaderAt = 0x6000_0000_0000
+
+// StackSignal makes a guest fill Header.Stack. It is SIGUSR1.
+const StackSignal = 10
+
+// Header is the beginning of SharedFD. Except for Stack, only the side that has the turn uses it.
+type Header struct {
+	Now int64 // the time of the world; the guest advances it, too
+
+	// The guest's system call, and the answer.
+	Trap   uint64
+	Arg    [6]uint64
+	Next   uint64 // such as DoReturn
+	Result int64
+	Order  uint64 // such as OrderExit, or 0
+
+	ToWall   int64 // what the wall clock is ahead of Now
+	CallTime int64 // the duration of a system call; 0 for the coordinator
+	Seed     uint64
+	HugeFrom uint64   // the heap has huge pages beyond this size
+	Stalls   struct { // see machine.Stalls
+		Count, Version uint64
+		Until          int64
+	}
+	Kinds [512]uint8 // by the number of the system call
+
+	// Waits has the waits that have begun since the last call. After SysWait, it has those that are over.
+	WaitCount uint64
+	Waits     [64]FileWait
+
+	Paths       [SharedFD + 1][40]byte // the files of the copy, for DoFork
+	Text, Stack [8 << 10]byte          // both end with a zero byte
+}
+
+// FileWait says that a goroutine waits for a file or a socket.
+type FileWait struct {
+	Desc     uint64 // the address of a pollDesc
+	FD, Mode int32  // Mode is 'r' or 'w'
+}
+
+// The values of Header.Next.
+const (
+	DoReturn = iota // return Result
+	DoAgain         // sleep for Result, and repeat the call
+	DoSleep         // sleep for Result, and return 0
+	DoKernel        // pass Trap and Arg to the real kernel, set Result, and wait for another answer
+	DoFork          // copy the process, set Result to its ID, and wait for another answer
+)
+
+// The values of Header.Order. A guest obeys as soon as it is back in Go code.
+const (
+	OrderExit  = 1 + iota // call SysCover if there is coverage, and exit
+	OrderWeigh            // collect the garbage, and call SysWeighed
+	OrderBreak            // stop in the debugger
+)
+
+// The bits of Header.Kinds.
+const (
+	KindStall    = 15 // a goroutine can stall here; the index in machine.StallCalls
+	KindSwitches = 16 // other goroutines may run before and after it
+)
+
+// The system calls that Linux does not have.
+const (
+	SysBegin     = 1000 + iota // the address of the only code that may call the kernel; whether there is C
+	SysWait                    // nanoseconds, or -1; goroutines; bytes of memory
+	SysSleep                   // nanoseconds, for which the whole process stands still
+	SysNothing                 // empties Waits
+	SysStall                   // goroutine, visits, call, hash of the stack; whether Text has that stack
+	SysWeighed                 // bytes of the live heap
+	SysCover                   // hash; metadata and counters, each with its size
+	SysSignal                  // see overlay/os/signal
+	SysWant                    // the same
+	SysAddress                 // see overlay/net/interface_stub.go
+	SysDroppedBy               // see package network
+	SysControl                 // see package inside
+)

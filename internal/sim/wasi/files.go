@@ -1,0 +1,148 @@
+package wasi
+
+import (
+	"encoding/binary"
+	"io"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+)
+
+// fileFunctions has the functions of WASI preview 1 for open files that Go uses.
+var fileFunctions = map[string]function{
+	"fd_read":              {"iiii", transfer((*machine.Process).Read, false)},
+	"fd_write":             {"iiii", transfer((*machine.Process).Write, false)},
+	"fd_pread":             {"iiiIi", transfer((*machine.Process).Read, true)},
+	"fd_pwrite":            {"iiiIi", transfer((*machine.Process).Write, true)},
+	"fd_seek":              {"iIii", onFile((*instance).fdSeek)},
+	"fd_sync":              {"i", onFile((*instance).fdSync)},
+	"fd_close":             {"i", (*instance).fdClose},
+	"fd_readdir":           {"iiiIi", onFile((*instance).fdReaddir)},
+	"fd_fdstat_get":        {"ii", onFile((*instance).fdFdstatGet)},
+	"fd_fdstat_set_flags":  {"ii", onFile((*instance).fdFdstatSetFlags)},
+	"fd_filestat_get":      {"ii", onFile((*instance).fdFilestatGet)},
+	"fd_filestat_set_size": {"iI", onFile((*instance).fdFilestatSetSize)},
+	"fd_prestat_get":       {"ii", (*instance).fdPrestatGet},
+	"fd_prestat_dir_name":  {"iii", (*instance).fdPrestatDirName},
+}
+
+// flagBits has the meaning of each bit in a set of WASI's flags.
+type flagBits []machine.Flags
+
+var (
+	rights    = flagBits{1: machine.Read, 6: machine.Write}
+	fdFlags   = flagBits{machine.Append, machine.Synced, machine.Nonblock, 4: machine.Synced}
+	openFlags = flagBits{machine.Create, machine.Directory, machine.Exclusive, machine.Truncate}
+)
+
+func (bits flagBits) decode(set uint64) (flags machine.Flags) {
+	for i, flag := range bits {
+		if set&(1<<i) != 0 {
+			flags |= flag
+		}
+	}
+	return flags
+}
+
+func (bits flagBits) encode(flags machine.Flags) (set uint64) {
+	for i, flag := range bits {
+		if flags&flag != 0 {
+			set |= 1 << i
+		}
+	}
+	return set
+}
+
+var fileTypes = map[uint64]uint64{machine.TypeDevice: 2, machine.TypeDir: 3, machine.TypeRegular: 4, machine.TypeSymlink: 7}
+
+// onFile returns a host function whose first parameter is the number of a file. It passes that file
+// to do, with all parameters.
+func onFile(do func(*instance, *machine.File, []uint64) uint64) func(*instance, []uint64) uint64 {
+	return func(p *instance, arg []uint64) uint64 {
+		if f := p.File(int32(arg[0])); f != nil {
+			return do(p, f, arg)
+		}
+		return errnos[machine.EBADF]
+	}
+}
+
+type readOrWrite func(*machine.Process, *machine.File, []byte, *int64) (int, machine.Errno)
+
+// transfer returns a host function that reads or writes the first buffer of a list. Go passes only one.
+func transfer(do readOrWrite, hasOffset bool) func(*instance, []uint64) uint64 {
+	return onFile(func(p *instance, f *machine.File, arg []uint64) uint64 {
+		list, out := view(p.bytes(arg[1], 8)), arg[3]
+		var offset *int64
+		if hasOffset {
+			offset, out = new(int64(arg[3])), arg[4]
+		}
+		n, errno := do(p.Process, f, p.bytes(uint64(list.u32(0)), uint64(list.u32(4))), offset)
+		return p.put32(out, n, errno)
+	})
+}
+
+func (p *instance) fdSync(f *machine.File, _ []uint64) uint64 { return errnos[p.Sync(f)] }
+func (p *instance) fdClose(arg []uint64) uint64               { return errnos[p.Process.Close(int32(arg[0]))] }
+
+func (p *instance) fdSeek(f *machine.File, arg []uint64) uint64 {
+	offset, whence, out := int64(arg[1]), arg[2], arg[3]
+	at, errno := f.SetOffset(offset, whence)
+	p.put(out, uint64(at))
+	return errnos[errno]
+}
+
+// fdReaddir writes the entries of a directory until the buffer is full. The last entry may be cut off.
+// The program then calls again, with the number of the last complete entry.
+func (p *instance) fdReaddir(f *machine.File, arg []uint64) uint64 {
+	buffer, size, first, out := arg[1], arg[2], int64(arg[3]), arg[4]
+	if f.Stat().Type == machine.TypeDir {
+		f.SetOffset(first, io.SeekStart)
+	}
+	var list []byte
+	errno := f.ReadDir(func(name string, s machine.Stat, next int64) bool {
+		for _, v := range []uint64{uint64(next), s.Inode, uint64(len(name)) | fileTypes[s.Type]<<32} {
+			list = binary.LittleEndian.AppendUint64(list, v)
+		}
+		list = append(list, name...)
+		return len(list) < int(size)
+	})
+	return p.put32(out, copy(p.bytes(buffer, size), list), errno)
+}
+
+func (p *instance) fdFdstatGet(f *machine.File, arg []uint64) uint64 {
+	out := arg[1]
+	return p.put(out, fileTypes[f.Stat().Type]|fdFlags.encode(f.Flags)<<16, rights.encode(f.Flags), rights.encode(f.Flags))
+}
+
+func (*instance) fdFdstatSetFlags(f *machine.File, arg []uint64) uint64 {
+	f.Flags = f.Flags&(machine.Read|machine.Write) | fdFlags.decode(arg[1])
+	return 0
+}
+
+func (p *instance) fdFilestatGet(f *machine.File, arg []uint64) uint64 { return p.stat(f, arg[1]) }
+
+func (p *instance) fdFilestatSetSize(f *machine.File, arg []uint64) uint64 {
+	return errnos[p.Resize(f, int64(arg[1]))]
+}
+
+// fdPrestatGet and fdPrestatDirName tell a program that starts which open file is the root directory.
+func (p *instance) fdPrestatGet(arg []uint64) uint64 {
+	fd, out := arg[0], arg[1]
+	if fd != machine.RootFD {
+		return errnos[machine.EBADF]
+	}
+	return p.put(out, uint64(len("/"))<<32)
+}
+
+func (p *instance) fdPrestatDirName(arg []uint64) uint64 {
+	buffer, size := arg[1], arg[2]
+	copy(p.bytes(buffer, size), "/")
+	return 0
+}
+
+// stat fills a syscall.Stat_t, which has the mode and the owner after the fields of WASI.
+func (p *instance) stat(f *machine.File, out uint64) uint64 {
+	const userAndGroup = machine.Owner | machine.Owner<<32
+	s := f.Stat()
+	t := uint64(s.Modified)
+	return p.put(out, 0, s.Inode, fileTypes[s.Type], 1, uint64(s.Size), t, t, t, s.Type|s.Mode, userAndGroup)
+}

@@ -1,0 +1,151 @@
+package wasi
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"maps"
+	"slices"
+	"sync/atomic"
+
+	"github.com/tetratelabs/wazero"
+	"github.com/tetratelabs/wazero/api"
+	"github.com/tetratelabs/wazero/experimental"
+	"github.com/tetratelabs/wazero/sys"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+)
+
+// instance implements machine.Instance.
+type instance struct {
+	*machine.Process
+	state
+	from    *snapshot          // where to continue, or nil
+	module  api.Module         // nil until it runs
+	watched atomic.Value       // has the module for Stack
+	parts   map[int]api.Module // see load
+}
+
+// state is the part of an instance that Fork copies.
+type state struct {
+	program *Program
+	poll    [4]uint64        // the parameters of the current call of poll_oneoff
+	until   int64            // when that call ends; see wait
+	claimed map[uint64]int64 // by the address of a mapping, the size that the program has asked for
+	sites   *sites           // nil until the first stall
+
+	// Where the program keeps the variables that it shares with the host, or 0. See runtimeFunctions.
+	paceAt, clockAt, usageAt uint64
+	numbers                  []region
+}
+
+// region is a part of a program's memory.
+type region struct{ at, size uint64 }
+
+// Instance implements machine.Program.
+func (p *Program) Instance(of *machine.Process) machine.Instance {
+	return &instance{Process: of, state: state{program: p, claimed: map[uint64]int64{}}}
+}
+
+func (p *instance) Run() error {
+	c := wazero.NewModuleConfig().WithName("").WithArgs(p.Args...).WithStartFunctions()
+	for _, k := range slices.Sorted(maps.Keys(p.Env)) {
+		c = c.WithEnv(k, p.Env[k])
+	}
+	first := p.program.image
+	if p.from != nil {
+		first = p.from.memory
+	}
+	memory, err := first.reserve()
+	if err != nil {
+		p.Abort(err)
+		return err
+	}
+	defer memory.release()
+	p.parts = map[int]api.Module{}
+	defer p.unload()
+	allocate := experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory { return memory })
+	ctx := p.learning(experimental.WithMemoryAllocator(context.WithValue(p.Context(), instanceKey{}, p), allocate))
+	code := p.program.compiled()
+	module, err := p.program.runtime.InstantiateModule(ctx, code.module, c)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = module.Close(p.Context()) }()
+	if code.rest != nil {
+		if err := p.add(restKey, code.rest, module); err != nil {
+			return err
+		}
+	}
+	p.module = module
+	p.watched.Store(module)
+	if p.from != nil {
+		return exitOf(p.proceed(ctx))
+	}
+	_, err = module.ExportedFunction("_start").Call(ctx)
+	return exitOf(err)
+}
+
+func exitOf(err error) error {
+	switch exit, ok := errors.AsType[*sys.ExitError](err); {
+	case !ok:
+		return err
+	case exit.ExitCode() != 0:
+		return machine.ExitCode(exit.ExitCode())
+	}
+	return nil
+}
+
+// pollOneoff waits until a socket is ready or a timer ends. Only here do other processes run.
+func (p *instance) pollOneoff(arg []uint64) uint64 {
+	p.Usage.Memory = len(p.memory())
+	if p.usageAt != 0 {
+		p.Usage.Goroutines = binary.LittleEndian.Uint64(p.bytes(p.usageAt, 8))
+	}
+	p.poll, p.until = [4]uint64(arg), -1
+	if !p.wait() {
+		panic(sys.NewExitError(0)) // wazero drops the stack, and nothing of the program runs again
+	}
+	return 0
+}
+
+// wait does the work of poll_oneoff. The layout of subscriptions and events is in the specification
+// of WASI preview 1. p.until is when the first timer ends, or negative if that is not known yet. wait
+// returns false if the process was killed.
+func (p *instance) wait() bool {
+	const subSize, eventSize = 48, 32
+	const clock = 0
+	in, out, count, foundAt := p.poll[0], p.poll[1], p.poll[2], p.poll[3]
+	found := 0
+	report := func(sub []byte) {
+		e := p.bytes(out+uint64(found)*eventSize, eventSize)
+		clear(e)
+		copy(e[:8], sub[:8]) // the user data
+		e[10] = sub[8]       // the type
+		found++
+	}
+	scan := func() {
+		subs := p.bytes(in, count*subSize)
+		for ; len(subs) > 0; subs = subs[subSize:] {
+			if subs[8] == clock {
+				if p.until < 0 {
+					p.until = p.TimerEnd(int64(binary.LittleEndian.Uint64(subs[24:])))
+				}
+				if p.Now() >= p.until {
+					report(subs)
+				}
+			} else if p.Ready(int32(binary.LittleEndian.Uint32(subs[16:])), subs[8] == 1) {
+				report(subs)
+			}
+		}
+	}
+	for scan(); found == 0; scan() {
+		if !p.Pause(p.until) {
+			return false
+		}
+	}
+	p.renewRandom()
+	p.tellOrder()
+	p.put32(foundAt, found, 0)
+	return true
+}

@@ -1,0 +1,6 @@
+//go:build !linux
+
+package wasi
+
+// useHugePages does nothing on this system.
+func useHugePages() {}

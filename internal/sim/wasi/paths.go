@@ -1,0 +1,86 @@
+package wasi
+
+import "peerlab.example/peerlab/internal/sim/machine"
+
+// pathFunctions has the functions of WASI preview 1 for paths.
+var pathFunctions = map[string]function{
+	"path_open":               {"iiiiiIIii", (*instance).pathOpen},
+	"path_symlink":            {"iiiii", (*instance).pathSymlink},
+	"path_link":               {"iiiiiii", (*instance).pathLink},
+	"path_readlink":           {"iiiiii", (*instance).pathReadlink},
+	"path_rename":             {"iiiiii", (*instance).pathRename},
+	"path_unlink_file":        {"iii", (*instance).pathUnlinkFile},
+	"path_remove_directory":   {"iii", (*instance).pathRemoveDirectory},
+	"path_filestat_get":       {"iiiii", onPath((*instance).pathFilestatGet)},
+	"path_filestat_set_times": {"iiiiIIi", onPath((*instance).pathFilestatSetTimes)},
+}
+
+// symlinkFollow is the flag of WASI that follows a link at the end of a path.
+const symlinkFollow = 1
+
+// path reads a path from the guest's memory. dir is the open directory where it begins.
+func (p *instance) path(dir, name, size uint64) machine.Path {
+	return machine.Path{Dir: int32(dir), Name: string(p.bytes(name, size))}
+}
+
+// onPath is like onFile, for a host function whose first four parameters are a path.
+func onPath(do func(*instance, *machine.File, []uint64) uint64) func(*instance, []uint64) uint64 {
+	return func(p *instance, arg []uint64) uint64 {
+		path, lookup := p.path(arg[0], arg[2], arg[3]), arg[1]
+		f, errno := p.Find(path, lookup&symlinkFollow != 0)
+		if errno != 0 {
+			return errnos[errno]
+		}
+		return do(p, f, arg)
+	}
+}
+
+// pathOpen differs from WASI in one parameter: the guest passes the mode of a new file instead of
+// the rights to inherit.
+func (p *instance) pathOpen(arg []uint64) uint64 {
+	path, lookup, mode, out := p.path(arg[0], arg[2], arg[3]), arg[1], arg[6], arg[8]
+	how := openFlags.decode(arg[4]) | rights.decode(arg[5]) | fdFlags.decode(arg[7])
+	if lookup&symlinkFollow == 0 {
+		how |= machine.NoFollow
+	}
+	fd, errno := p.Open(path, how, mode)
+	return p.put32(out, int(fd), errno)
+}
+
+func (p *instance) pathSymlink(arg []uint64) uint64 {
+	return errnos[p.Symlink(string(p.bytes(arg[0], arg[1])), p.path(arg[2], arg[3], arg[4]))]
+}
+
+func (p *instance) pathReadlink(arg []uint64) uint64 {
+	path, buffer, out := p.path(arg[0], arg[1], arg[2]), p.bytes(arg[3], arg[4]), arg[5]
+	target, errno := p.Readlink(path)
+	return p.put32(out, copy(buffer, target), errno)
+}
+
+func (p *instance) pathLink(arg []uint64) uint64 {
+	return errnos[p.Link(p.path(arg[0], arg[2], arg[3]), p.path(arg[4], arg[5], arg[6]))]
+}
+
+func (p *instance) pathRename(arg []uint64) uint64 {
+	return errnos[p.Rename(p.path(arg[0], arg[1], arg[2]), p.path(arg[3], arg[4], arg[5]))]
+}
+
+func (p *instance) pathUnlinkFile(arg []uint64) uint64 {
+	return errnos[p.Remove(p.path(arg[0], arg[1], arg[2]), false)]
+}
+
+func (p *instance) pathRemoveDirectory(arg []uint64) uint64 {
+	return errnos[p.Remove(p.path(arg[0], arg[1], arg[2]), true)]
+}
+
+func (p *instance) pathFilestatGet(f *machine.File, arg []uint64) uint64 { return p.stat(f, arg[4]) }
+
+// pathFilestatSetTimes ignores the time of the latest access.
+func (p *instance) pathFilestatSetTimes(f *machine.File, arg []uint64) uint64 {
+	const modifiedGiven = 4
+	modified, flags := int64(arg[5]), arg[6]
+	if flags&modifiedGiven == 0 {
+		modified = p.Machine.WallClock()
+	}
+	return errnos[f.SetModified(modified)]
+}

@@ -1,0 +1,156 @@
+package wasi
+
+import (
+	"encoding/binary"
+
+	"github.com/tetratelabs/wazero/sys"
+
+	"peerlab.example/peerlab/internal/sim/goabi"
+	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/sim/wasm"
+)
+
+// runtimeFunctions has the host functions of overlay/runtime, and that of package inside. With the first
+// four, the guest says where it keeps variables that the host reads or writes.
+var runtimeFunctions = map[string]function{
+	"random":  {"ii", (*instance).keepRandom},
+	"order":   {"i", (*instance).keepOrder},
+	"clock":   {"i", (*instance).keepClock},
+	"usage":   {"i", (*instance).keepUsage},
+	"weighed": {"I", (*instance).weighed},
+	"stall":   {"IIiiii", (*instance).stall},
+	"control": {"iiiii", (*instance).control},
+}
+
+// tick is the time in nanoseconds that passes when a program reads its clock. A program that reads
+// it often also pauses; see machineClock in overlay/runtime/machine_order.go.
+const tick = 50
+
+func (p *instance) clockTimeGet(arg []uint64) uint64 {
+	const realtime = 0
+	clock, out := arg[0], arg[2]
+	if !p.Controls || !p.Begun() { // Go's runtime does not start at the time 0
+		p.AdvanceTo(p.Now() + tick)
+	}
+	p.lendClock()
+	if clock == realtime {
+		return p.put(out, uint64(p.Machine.WallClock()))
+	}
+	return p.put(out, uint64(p.Now()))
+}
+
+func (p *instance) keepClock(arg []uint64) uint64 {
+	if !p.Controls { // its reads take no time
+		p.clockAt = arg[0]
+	}
+	return 0
+}
+
+// lendClock lets the program advance the time by itself. Nothing else runs until it calls the host again.
+func (p *instance) lendClock() {
+	if p.clockAt != 0 {
+		p.put(p.clockAt, uint64(p.Now()), tick, uint64(p.Machine.WallClock()-p.Now()))
+	}
+}
+
+// takeClock undoes lendClock. Host functions begin with it; see export.
+func (p *instance) takeClock() {
+	if p.clockAt != 0 {
+		lent := p.bytes(p.clockAt, 8)
+		p.AdvanceTo(int64(binary.LittleEndian.Uint64(lent)))
+		clear(lent)
+	}
+}
+
+func (p *instance) randomGet(arg []uint64) uint64 {
+	buffer, size := arg[0], arg[1]
+	if size == wasm.LoadSize { // a stub asks for its function, and passes the number as buffer
+		p.load(int(buffer))
+	} else {
+		p.Random(p.bytes(buffer, size))
+	}
+	return 0
+}
+
+func (p *instance) keepRandom(arg []uint64) uint64 {
+	p.numbers = append(p.numbers, region{at: arg[0], size: arg[1]})
+	return 0
+}
+
+// renewRandom replaces the random numbers that Go's runtime has in memory, in each period.
+func (p *instance) renewRandom() {
+	if p.Renew() {
+		for _, r := range p.numbers {
+			p.Random(p.bytes(r.at, r.size))
+		}
+	}
+}
+
+func (p *instance) keepOrder(arg []uint64) uint64 {
+	p.paceAt = arg[0]
+	p.tellOrder()
+	return 0
+}
+
+// tellOrder gives the guest its pace, and the number of stalls that wait for a goroutine.
+func (p *instance) tellOrder() {
+	if p.paceAt != 0 {
+		p.put(p.paceAt, p.Pace(), p.Stalls().Count)
+	}
+}
+
+func (p *instance) stall(arg []uint64) uint64 {
+	goroutine, visits, call, stack, count, out := arg[0], arg[1], arg[2], arg[3], arg[4], arg[5]
+	pause := p.Visit(goroutine, p.siteOf(p.bytes(stack, 8*count)), visits, call)
+	if pause > 0 {
+		p.tellOrder()
+	}
+	return p.put(out, uint64(pause))
+}
+
+// sites has the sites of a program that are known so far. Copies of a process share it.
+type sites struct {
+	table   int // see findFunctions
+	byCalls map[string]machine.Site
+}
+
+// siteOf returns the site for the return addresses of a goroutine.
+func (p *instance) siteOf(calls view) machine.Site {
+	if p.sites == nil {
+		p.sites = &sites{findFunctions(p.memory()), map[string]machine.Site{}}
+	}
+	at, ok := p.sites.byCalls[string(calls)]
+	if !ok {
+		table := functionsAt(p.memory(), p.sites.table)
+		var lines []string
+		for i := 0; i < len(calls); i += goabi.ReturnAddress {
+			lines = append(lines, table.line(calls.u64(i)-1))
+		}
+		at = machine.NewSite(lines)
+		p.sites.byCalls[string(calls)] = at
+	}
+	return at
+}
+
+func (p *instance) keepUsage(arg []uint64) uint64 {
+	p.usageAt = arg[0]
+	return 0
+}
+
+// beginWeighing ends the wait of a copy, and tells it to collect its garbage.
+func (p *instance) beginWeighing() {
+	foundAt := p.poll[3]
+	p.put32(foundAt, 0, 0)
+	p.put(p.usageAt+8, 1)
+}
+
+// weighed ends that copy.
+func (p *instance) weighed(arg []uint64) uint64 {
+	p.Usage.Heap = arg[0]
+	panic(sys.NewExitError(0))
+}
+
+func (p *instance) control(arg []uint64) uint64 {
+	op, name, args := int32(arg[0]), p.bytes(arg[1], arg[2]), p.bytes(arg[3], arg[4])
+	return uint64(uint32(p.Control(op, string(name), string(args))))
+}

@@ -1,0 +1,151 @@
+package wasi
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"runtime/debug"
+	"sort"
+	"strings"
+
+	"github.com/tetratelabs/wazero/api"
+
+	"peerlab.example/peerlab/internal/sim/goabi"
+	"peerlab.example/peerlab/internal/sim/wasm"
+)
+
+// Go's code for WebAssembly has no program counter that the host could read. But each call puts its
+// return address on the goroutine's stack in linear memory, and the runtime's table of functions is in
+// that memory, too. An address is the number of a function, followed by the place in that function.
+
+const placeMask = 1<<goabi.PlaceBits - 1
+
+// Stack returns the calls of the goroutine that runs, the innermost first, or "" if it finds none.
+// The innermost function is missing if it has not called another one yet.
+//
+// The program may run meanwhile, and may even end and free its memory. So any read can fail.
+func (p *instance) Stack() (stack string) {
+	module, ok := p.watched.Load().(api.Module)
+	if !ok {
+		return ""
+	}
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() { _ = recover() }()
+	const (
+		attempts  = 100  // the stack may change while it is read
+		frameMost = 4096 // bytes in which to look for the first return address
+	)
+	all, _ := module.Memory().Read(0, module.Memory().Size())
+	mem, table := view(all), functionsAt(all, findFunctions(all))
+	for range attempts {
+		sp := int(uint32(module.ExportedGlobal(wasm.GlobalName(goabi.GlobalSP)).Get()))
+		g := int(uint32(module.ExportedGlobal(wasm.GlobalName(goabi.GlobalG)).Get()))
+		end := mem.u64(g + goabi.StackEnd)
+		// The latest call of the running function has left its return address below the stack pointer.
+		for at := sp - goabi.ReturnAddress; at < min(end, sp+frameMost); at += 8 {
+			calls, ok := table.unwind(mem, at, end)
+			if ok && len(calls) == 0 { // the goroutine is still in its first function
+				return table.place(mem.u64(g + goabi.SavedPC))
+			}
+			if ok {
+				return strings.Join(calls, "\n")
+			}
+		}
+	}
+	return ""
+}
+
+// view reads a part of a program's memory.
+type view []byte
+
+func (v view) u32(at int) int { return int(binary.LittleEndian.Uint32(v[at:])) }
+func (v view) u64(at int) int { return int(binary.LittleEndian.Uint64(v[at:])) }
+
+func (v view) text(at int) string { return string(v[at : at+bytes.IndexByte(v[at:], 0)]) }
+
+// number reads a varint, and moves v behind it.
+func (v *view) number() int {
+	x, n := binary.Uvarint(*v)
+	*v = (*v)[n:]
+	return int(x)
+}
+
+// functions has the parts of the table that runtime.pcHeader describes.
+type functions struct {
+	count                             int
+	names, units, files, values, list view
+}
+
+// findFunctions returns the address of the table, or -1 if the memory has none in the format of Go 1.20
+// and later.
+func findFunctions(mem view) int { return bytes.Index(mem, []byte(goabi.TableMagic)) }
+
+func functionsAt(mem view, at int) functions {
+	header := mem[at:]
+	part := func(i int) view { return header[header.u64(goabi.TableParts+8*i):] }
+	return functions{header.u64(goabi.TableCount), part(0), part(1), part(2), part(3), part(4)}
+}
+
+// find returns the runtime._func for an address, or nil.
+func (t functions) find(pc int) view {
+	i, ok := sort.Find(t.count, func(i int) int { return pc>>goabi.PlaceBits - t.list.u32(8*i) })
+	if !ok {
+		return nil
+	}
+	return t.list[t.list.u32(8*i+4):]
+}
+
+// value looks an address up in a table of its function, as runtime.pcvalue does. It returns -1 if the
+// address is not in the table.
+func (t functions) value(pc, field int) int {
+	offset := t.find(pc).u32(field)
+	steps, value := t.values[offset:], -1
+	for end := 0; offset != 0; {
+		change := steps.number()
+		if change == 0 && end > 0 {
+			break
+		}
+		value += change>>1 ^ -(change & 1)
+		if end += steps.number(); pc&placeMask < end {
+			return value
+		}
+	}
+	return -1
+}
+
+// place returns the function, file and line of an address.
+func (t functions) place(pc int) string {
+	return t.names.text(t.find(pc).u32(goabi.FuncName)) + " at " + t.line(pc)
+}
+
+// line returns the file and line of an address, such as "net/dial.go:12".
+func (t functions) line(pc int) string {
+	file := t.files.text(t.units.u32(4 * (t.find(pc).u32(goabi.FuncUnit) + t.value(pc, goabi.FuncFile))))
+	return fmt.Sprintf("%s:%d", file, t.value(pc, goabi.FuncLine))
+}
+
+// unwind follows return addresses from at to the end of a stack, and returns the innermost calls. It
+// returns false if they do not lead there, which means that at has no return address.
+func (t functions) unwind(mem view, at, end int) (calls []string, ok bool) {
+	const most, margin = 10, 64 // the stack begins a few words before its end
+	var returns []int
+	for at < end {
+		pc := mem.u64(at)
+		f := t.find(pc)
+		if f == nil || pc&placeMask == 0 {
+			break
+		}
+		if t.names.text(f.u32(goabi.FuncName)) == goabi.Goexit && end-at <= margin {
+			for _, pc := range returns[:min(len(returns), most)] {
+				calls = append(calls, t.place(pc-1))
+			}
+			return calls, true
+		}
+		frame := t.value(pc, goabi.FuncFrame)
+		if frame < 0 {
+			break
+		}
+		returns, at = append(returns, pc), at+goabi.ReturnAddress+frame
+	}
+	return nil, false
+}

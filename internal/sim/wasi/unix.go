@@ -1,0 +1,110 @@
+package wasi
+
+import (
+	"fmt"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+)
+
+// unixFunctions has the host functions of overlay/syscall and overlay/os/signal, for what WASI lacks.
+var unixFunctions = map[string]function{
+	"mkdir":     {"iiii", (*instance).mkdir},
+	"chmod":     {"iiiii", onPath((*instance).chmod)},
+	"fchmod":    {"ii", onFile((*instance).fchmod)},
+	"lock":      {"iii", onFile((*instance).lock)},
+	"find_lock": {"iiii", onFile((*instance).findLock)},
+	"pipe":      {"i", (*instance).pipe},
+	"mmap":      {"iiiII", onFile((*instance).mmap)},
+	"munmap":    {"i", (*instance).munmap},
+	"signal":    {"", (*instance).nextSignal},
+	"want":      {"ii", (*instance).wantSignal},
+	"pid":       {"", (*instance).pid},
+	"kill":      {"ii", (*instance).kill},
+}
+
+func (p *instance) mkdir(arg []uint64) uint64 {
+	return errnos[p.Mkdir(p.path(arg[0], arg[1], arg[2]), arg[3])]
+}
+
+func (*instance) chmod(f *machine.File, arg []uint64) uint64  { return errnos[f.Chmod(arg[4])] }
+func (*instance) fchmod(f *machine.File, arg []uint64) uint64 { return errnos[f.Chmod(arg[1])] }
+
+func (p *instance) lock(f *machine.File, arg []uint64) uint64 {
+	family, lockType := arg[1], arg[2]
+	return errnos[p.Lock(f, family, lockType)]
+}
+
+func (p *instance) findLock(f *machine.File, arg []uint64) uint64 {
+	family, lockType, out := arg[1], arg[2], arg[3]
+	found, pid, errno := p.FindLock(f, family, lockType)
+	p.put(out, found, uint64(pid))
+	return errnos[errno]
+}
+
+func (p *instance) pipe(arg []uint64) uint64 {
+	r, w := p.Pipe()
+	return p.put(arg[0], uint64(r), uint64(w))
+}
+
+// mmap begins a mapping. The guest provides the memory for it, which may be less than it has claimed.
+func (p *instance) mmap(f *machine.File, arg []uint64) uint64 {
+	at, size, claimed, offset := arg[1], int64(arg[2]), int64(arg[3]), int64(arg[4])
+	errno := f.CheckMap()
+	if errno == 0 {
+		p.claimed[at] = claimed
+		p.Map(machine.Mapping{File: f, At: at, Offset: offset, Size: size})
+	}
+	return errnos[errno]
+}
+
+func (p *instance) munmap(arg []uint64) uint64 {
+	delete(p.claimed, arg[0])
+	p.Unmap(arg[0])
+	return 0
+}
+
+// showFiles copies the changes of files to their mappings. It fails if a file has outgrown its memory.
+func (p *instance) showFiles() error {
+	for _, m := range p.Mappings() {
+		if size := m.File.Stat().Size; size-m.Offset > m.Size && p.claimed[m.At] > m.Size {
+			return fmt.Errorf("a mapped file has grown to %d MiB, for which the simulation has no room; "+
+				"let the program map less at a time, or use --fast on Linux", size>>20)
+		}
+		m.Show(func(at int64, block string) {
+			page := p.bytes(m.At+uint64(at), uint64(min(machine.PageSize, m.Size-at)))
+			clear(page[copy(page, block):])
+		})
+	}
+	return nil
+}
+
+// Flush does nothing, because a guest cannot map a file for writing.
+func (*instance) Flush() {}
+
+// rotateSignal converts the number of a signal: with 1 from wasip1 to Linux, and with -1 back. wasip1 lacks
+// the signal 16 of Linux, so the next 15 have lower numbers.
+func rotateSignal(s, by int32) int32 {
+	if s < 16 || s >= 32 {
+		return s
+	}
+	return 16 + (s+by)%16
+}
+
+func (p *instance) pid([]uint64) uint64        { return uint64(p.PID()) }
+func (p *instance) nextSignal([]uint64) uint64 { return uint64(rotateSignal(p.NextSignal(), -1)) }
+
+func (p *instance) wantSignal(arg []uint64) uint64 {
+	signal, how := int32(arg[0]), int32(arg[1])
+	p.WantSignal(rotateSignal(signal, 1), how)
+	return 0
+}
+
+// kill returns an exit code if the signal ends the sender. The guest then exits with it.
+func (p *instance) kill(arg []uint64) uint64 {
+	pid, signal := int32(arg[0]), rotateSignal(int32(arg[1]), 1)
+	fatal, errno := p.SendSignal(pid, signal)
+	if fatal {
+		return uint64(machine.KilledBy(signal))
+	}
+	return errnos[errno]
+}
