@@ -59,6 +59,8 @@ var nativeEdits = []stdlib.Edit{
 	// System calls. golang.org/x/sys/unix jumps to these functions. All other calls raise SIGSYS.
 	change(syscalls, "r1, r2, errno = linux.Syscall6(", "_ = linux.Syscall6; r1, r2, errno = runtime.NativeSyscall("),
 	change(syscalls, "= runtime_doAllThreadsSyscall(", "= runtime.NativeSyscall(").Times(2),
+	after("runtime/os_linux.go", "func fcntl(fd, cmd, arg int32) (ret int32, errno int32) {", "if getg().seeded.member { "+
+		"r, _, e := NativeSyscall(linux.SYS_FCNTL, uintptr(fd), uintptr(cmd), uintptr(arg), 0, 0, 0); return int32(r), int32(e) }"),
 	change(syscalls, "\truntime_entersyscall()\n", "\n").Times(2),
 	change(syscalls, "\truntime_exitsyscall()\n", "\n").Times(2),
 	after("runtime/signal_unix.go", "\tmp := gsignal.m\n\tc := &sigctxt{info, ctxt}", "; if nativeSignal(sig, c, gp) { return }"),

@@ -1,0 +1,89 @@
+// Tools has small programs for the tests of package native. The first argument selects one.
+package main
+
+import (
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"os"
+	"strconv"
+	"sync"
+	"syscall"
+	"time"
+	"unsafe"
+)
+
+func main() {
+	map[string]func(){"escape": escape, "lack": lack, "work": work, "race": race, "loop": loop, "panic": crash}[os.Args[1]]()
+}
+
+// raw has an instruction SYSCALL of its own.
+//
+//go:uintptrescapes
+func raw(trap, a, b, c uintptr) int
+
+// escape tries to open and to remove a real file, and to connect to a real port on loopback.
+func escape() {
+	path, _ := syscall.BytePtrFromString(os.Args[2])
+	port, _ := strconv.Atoi(os.Args[3])
+	addr := [16]byte{syscall.AF_INET, 0, byte(port >> 8), byte(port), 127, 0, 0, 1}
+	fd := uintptr(raw(syscall.SYS_SOCKET, syscall.AF_INET, syscall.SOCK_STREAM, 0))
+	fmt.Println(syscall.Errno(-raw(syscall.SYS_OPEN, uintptr(unsafe.Pointer(path)), syscall.O_RDWR|syscall.O_TRUNC, 0)))
+	fmt.Println(syscall.Errno(-raw(syscall.SYS_UNLINK, uintptr(unsafe.Pointer(path)), 0, 0)))
+	fmt.Println(syscall.Errno(-raw(syscall.SYS_CONNECT, fd, uintptr(unsafe.Pointer(&addr)), uintptr(len(addr)))))
+}
+
+func lack() { fmt.Println(syscall.InotifyInit1(0)) }
+
+// work prints what depends on the order of goroutines, on maps, on random numbers and on the clock.
+func work() {
+	l, _ := net.Listen("tcp", ":1")
+	f, _ := os.Create("file")
+	var mu sync.Mutex
+	last := map[*[]byte]int{}
+	for id := range 4 {
+		out, _ := net.Dial("tcp", "127.0.0.1:1")
+		in, _ := l.Accept()
+		go io.Copy(in, in)
+		go func() {
+			for range 100 {
+				garbage := make([]byte, 1+rand.IntN(100<<10))
+				out.Write(garbage[:1])
+				out.Read(garbage)
+				mu.Lock()
+				last[&garbage] = id
+				for other, by := range last {
+					fmt.Println(id, by, len(*other), time.Now().UnixNano())
+					if len(last) > 20 {
+						delete(last, other)
+					}
+					break
+				}
+				mu.Unlock()
+				f.Sync()
+			}
+		}()
+	}
+	select {}
+}
+
+var count int
+
+func first()  { count++ }
+func second() { count++ }
+
+func race() {
+	go first()
+	go second()
+	time.Sleep(time.Second)
+}
+
+func loop() {
+	fmt.Println("looping")
+	for {
+		count++
+	}
+}
+
+func crash() { *(*int)(nil) = 1 }

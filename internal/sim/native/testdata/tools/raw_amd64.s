@@ -1,0 +1,10 @@
+#include "textflag.h"
+
+TEXT ·raw(SB), NOSPLIT, $0-40
+	MOVQ trap+0(FP), AX
+	MOVQ a+8(FP), DI
+	MOVQ b+16(FP), SI
+	MOVQ c+24(FP), DX
+	SYSCALL
+	MOVQ AX, ret+32(FP)
+	RET

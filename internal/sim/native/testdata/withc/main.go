@@ -1,0 +1,33 @@
+// Withc makes system calls in C. The first argument selects them.
+package main
+
+// void look(void); void save(void); int call(int);
+import "C"
+
+import (
+	"fmt"
+	"os"
+	"sync"
+	"time"
+)
+
+func main() {
+	switch os.Args[1] {
+	case "look":
+		C.look()
+	case "save":
+		C.save()
+	case "callbacks":
+		var all sync.WaitGroup
+		results := make([]C.int, 5)
+		for i := range results {
+			all.Go(func() { results[i] = C.call(C.int(i)) })
+			time.Sleep(time.Millisecond)
+		}
+		all.Wait()
+		fmt.Println(results)
+	}
+}
+
+//export back
+func back(C.int) { time.Sleep(time.Second) }
