@@ -5,6 +5,7 @@ import (
 	"flag"
 	"os/exec"
 	"runtime"
+	"strings"
 	"testing"
 
 	"peerlab.example/peerlab/internal/cli/cmdline"
@@ -40,7 +41,7 @@ func buildWorker(t *testing.T) (*gobuild.Built, error) {
 	t.Helper()
 	builder, err := gobuild.UserBuilder(say)
 	if err != nil {
-		t.Fatalf("labtest: %v", err)
+		return nil, err
 	}
 	worker, err := seeded.Worker(t.Context(), builder, false)
 	if err == nil {
@@ -61,4 +62,7 @@ func inPool(t *testing.T, call string, worker *gobuild.Built) simulator {
 }
 
 // isSimulated reports whether this process is a guest or a worker of another test process.
-func isSimulated() bool { return runtime.GOOS == "wasip1" || flag.Arg(2) == runnersim.FastWorker }
+func isSimulated() bool {
+	isGuest := runtime.GOOS == "wasip1" || strings.Contains(gobuild.Self().Setting("-tags"), "peerlab_native")
+	return isGuest || flag.Arg(2) == runnersim.FastWorker
+}

@@ -23,18 +23,26 @@ import (
 // warnOnce lets only the first test warn of an unknown version of Go.
 var warnOnce sync.Once
 
-// inGuest returns a simulator that runs the peers in a guest: this test, built for wasip1.
-func inGuest(t *testing.T, call string) simulator {
+// findGuest returns this test, built for machines. It ends the test if that fails.
+func findGuest(t *testing.T, c guest.Config) *guest.Guest {
 	t.Helper()
 	builder, err := gobuild.UserBuilder(say)
 	if err != nil {
 		t.Fatalf("labtest: %v", err)
 	}
-	g, err := guest.Find(t.Context(), guest.Config{Builder: builder, Tests: true})
+	c.Builder, c.Tests = builder, true
+	g, err := guest.Find(t.Context(), c)
 	if err != nil {
 		t.Fatalf("labtest: %v", err)
 	}
 	t.Cleanup(g.Close)
+	return g
+}
+
+// inGuest returns a simulator that runs the peers in a guest: this test, built for wasip1.
+func inGuest(t *testing.T, call string) simulator {
+	t.Helper()
+	g := findGuest(t, guest.Config{})
 	if warning := wasm.Warning(g.File); warning != "" {
 		warnOnce.Do(func() { say("%s", warning) })
 	}

@@ -2,12 +2,10 @@ package labtest
 
 import (
 	"math"
-	"slices"
 	"testing"
 
 	"peerlab.example/peerlab/internal/experiment/explore"
 	runnersim "peerlab.example/peerlab/internal/runner/sim"
-	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -33,8 +31,7 @@ func replayOf(file string, options suite.Options) *suite.Replay {
 }
 
 func withRunner(o suite.Options, simulation suite.Runner) suite.Options {
-	o.Runners = slices.Clone(o.Runners)
-	o.Runners[slices.IndexFunc(o.Runners, func(r suite.Runner) bool { return r.Name == sim.RunnerName })] = simulation
+	o.Runners = runnersim.Among(o.Runners, simulation)
 	return o
 }
 
@@ -43,18 +40,14 @@ func (r regression) run(t *testing.T, chosen mode, do check) {
 	if testing.Short() {
 		t.Skip("a regression test needs a simulation, whose build takes long")
 	}
-	m, open := defaultSimulation, inGuest
+	m, open, runner := defaultSimulation, inGuest, machines()
 	if chosen == fastSimulation || chosen == inTest && r.Fast {
-		m, open = fastSimulation, inSeededWorkers
+		m, open, runner = fastSimulation, inSeededWorkers, runnersim.About(true)
 	}
-	// The suite may have any fault that explore can inject.
-	runner := runnersim.About(m == fastSimulation)
-	others := []suite.Ability{suite.CanService, suite.CanNode, suite.CanServer, suite.CanCommand, suite.CanFiles, suite.CanUpgrade}
-	runner.Can = slices.DeleteFunc(runner.Can, func(a suite.Ability) bool { return slices.Contains(others, a) })
-	for _, a := range others {
-		runner.Why[a] = "because go test has only the applications of the test"
+	s, spec := load(t, r.file, withRunner(r.options, runner), m)
+	if s.Native {
+		open = onNativeMachines
 	}
-	s, spec := load(t, r.file, withRunner(r.options, runner))
 	spec.Latency = r.Latency
 	do(t, s, spec, m, open(t, r.call))
 }

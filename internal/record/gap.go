@@ -44,6 +44,8 @@ const (
 	Unapplied GapKind = "unapplied"
 	// Overloaded means that the machine lacked CPU, which distorts times.
 	Overloaded GapKind = "overloaded"
+	// Unsupported means that a program of a failed run has made a system call that the simulation lacks.
+	Unsupported GapKind = "unsupported"
 )
 
 // At returns a gap of this kind at some peers.

@@ -10,11 +10,16 @@ type Settings struct {
 	// Mode is "default" or "fast" for a simulation, and otherwise empty, as is Latency.
 	Mode    string `json:"mode,omitempty"`
 	Latency string `json:"latency,omitempty"`
+	// Engine is NativeMachines, or empty for the usual engine of the mode.
+	Engine string `json:"engine,omitempty"`
 	// Deterministic is set if the simulation can reproduce a seed.
 	Deterministic bool `json:"deterministic,omitempty"`
 	// Params has the values of the suite's parameters, including defaults.
 	Params map[string]string `json:"params,omitempty"`
 }
+
+// NativeMachines is Settings.Engine for a suite that needs machines in the mode "fast".
+const NativeMachines = "native machines"
 
 // NotDeterministic is the topic of a gap that clears Settings.Deterministic for its run.
 const NotDeterministic = "determinism"
@@ -30,7 +35,9 @@ func (s Settings) List() (all []Setting) {
 		}
 		all = []Setting{{"mode", mode}, {"latency", s.Latency}}
 	}
-	if s.Mode == "fast" {
+	if s.Engine != "" {
+		all = append(all, Setting{"engine", s.Engine})
+	} else if s.Mode == "fast" {
 		all = append(all, Setting{"limits", "shared package variables, no power loss"})
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Params)) {

@@ -77,6 +77,11 @@ var panicLine = regexp.MustCompile(`(?m)^((panic|fatal error): .*|` + raceLine +
 // The race detector begins its report with raceLine. dataRace is BrokenError.Why for it.
 const raceLine, dataRace = "WARNING: DATA RACE", "data race"
 
+// RaceIn returns Ended.Stderr for the report of a data race in a process.
+func RaceIn(process, report string) string {
+	return raceLine + " in " + process + strings.TrimPrefix(report, raceLine)
+}
+
 // NoProgress returns the error for a run without progress. After its first line, why may have stacks.
 func NoProgress(seed uint64, why string) *BrokenError {
 	first, stacks, _ := strings.Cut(why, "\n")

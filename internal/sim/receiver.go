@@ -10,13 +10,14 @@ import (
 // Receiver is an io.Writer that takes the output of WriteRun, and adds its changes to a book.
 type Receiver struct {
 	seed   uint64 // for errors
+	book   *record.Book
 	add    func(record.Change)
 	result *result // nil until the last line
 }
 
 // NewReceiver returns a Receiver for the simulation of a seed.
 func NewReceiver(seed uint64, book *record.Book) *Receiver {
-	return &Receiver{seed: seed, add: AddTo(book)}
+	return &Receiver{seed: seed, book: book, add: AddTo(book)}
 }
 
 // Write takes complete lines.
@@ -37,6 +38,14 @@ func (r *Receiver) Write(lines []byte) (int, error) {
 // Result returns the logs of the peers and the error of the run, after the simulation has ended.
 // The error is a BrokenError if it ended before its run was complete.
 func (r *Receiver) Result(end *Ended) (logs map[string]string, err error) {
+	logs, err = r.outcome(end)
+	if len(end.Lacked) > 0 && (err != nil || !r.book.Run().OK()) {
+		addLacked(r.book, end.Lacked)
+	}
+	return logs, err
+}
+
+func (r *Receiver) outcome(end *Ended) (logs map[string]string, err error) {
 	switch {
 	case end.Err != "":
 		return nil, errors.New(end.Err)

@@ -19,12 +19,13 @@ type Task struct {
 
 // Ended says how the run of a task ended.
 type Ended struct {
-	Memory  int    // the largest memory of all machines together, in bytes
-	Failed  bool   // whether the exit code was not 0
-	Stderr  string // with the reason if the run failed
-	Err     string // why the worker could not do the task; that says nothing about the suite
-	Stalled bool   // the run stands still forever; Stderr is like message.Stuck
-	Seen    *Seen  // the result of a Look; a fast run always has its field End
+	Memory  int          // the largest memory of all machines together, in bytes
+	Failed  bool         // whether the exit code was not 0
+	Stderr  string       // with the reason if the run failed
+	Err     string       // why the worker could not do the task; that says nothing about the suite
+	Stalled bool         // the run stands still forever; Stderr is like message.Stuck
+	Lacked  []LackedCall // in the order of their first use
+	Seen    *Seen        // the result of a Look; a fast run always has its field End
 }
 
 // ready is the line with which a worker begins. Messages follow it.

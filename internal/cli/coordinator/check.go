@@ -108,6 +108,11 @@ type able interface {
 	Find(of *suite.Suite, path string) error
 }
 
+// suiteParser is a runner whose abilities depend on the suite.
+type suiteParser interface {
+	Parse(file string, src []byte, opt suite.Options) (*suite.Suite, error)
+}
+
 // findPrograms prints the programs of the suites that a runner cannot find, and the suites' notes.
 func findPrograms(std cmdline.Stdio, r able, suites []*suite.Suite) error {
 	var wrong wrongSuitesError
@@ -136,6 +141,10 @@ func parseSuites(std cmdline.Stdio, apps []func() app.App, r able, files []strin
 	if opt.Read == nil {
 		opt.Read = readOnce()
 	}
+	parse := suite.Parse
+	if own, is := r.(suiteParser); is {
+		parse = own.Parse
+	}
 	var suites []*suite.Suite
 	var wrong wrongSuitesError
 	for _, file := range files {
@@ -145,7 +154,7 @@ func parseSuites(std cmdline.Stdio, apps []func() app.App, r able, files []strin
 			wrong = append(wrong, wrongSuite{file, err})
 			continue
 		}
-		one, err := suite.Parse(file, src, *opt)
+		one, err := parse(file, src, *opt)
 		if err != nil {
 			_, _ = fmt.Fprintln(std.Err, err)
 			wrong = append(wrong, wrongSuite{file, err})

@@ -13,6 +13,7 @@ import (
 	"peerlab.example/peerlab/internal/experiment/explore"
 	"peerlab.example/peerlab/internal/experiment/study"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -117,7 +118,7 @@ func (f *searching) withRunner(ctx context.Context, std cmdline.Stdio, work func
 		f.needs.atOnce = 1 // to shrink, or for a report
 	}
 	if !f.real.chosen() {
-		return f.during(ctx, std, work)
+		return f.during(ctx, std, &f.specs()[0], work)
 	}
 	ctx, stop := cmdline.UntilSignal(ctx, std.Out, nil, nil, false)
 	defer stop()
@@ -126,6 +127,13 @@ func (f *searching) withRunner(ctx context.Context, std cmdline.Stdio, work func
 	}
 	defer f.real.runner.Close()
 	return f.timed(ctx, std, work)
+}
+
+// printEngine names an engine that the suite has chosen.
+func (f *searching) printEngine(s record.Settings) {
+	if s.Engine != "" {
+		f.print([]string{"engine: " + s.Engine})
+	}
 }
 
 func (f *searching) print(lines []string) {

@@ -148,7 +148,7 @@ func (s *session) once(ctx context.Context, paths []string) error {
 		return cmdline.Wrong(err)
 	}
 	if simulated, is := f.runner.(*runnersim.Runner); is && len(suites) > 0 {
-		if err := simulated.Begin(ctx, &f.Setup); err != nil {
+		if err := simulated.Begin(ctx, &f.Setup, suites); err != nil {
 			return cmp.Or(cmdline.Interrupted(ctx), exitOf(err))
 		}
 	}

@@ -22,6 +22,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 type studyFlags struct {
@@ -114,6 +115,10 @@ func (f *studyFlags) prepare(std cmdline.Stdio, apps []func() app.App, file stri
 			_, _ = fmt.Fprintln(std.Err, "the suite was read with", phrase.Clean(report.Label(g.Axes, values)))
 			return err
 		}
+		if len(g.Points) > 0 && of.Native != g.Points[0].Suite.Native {
+			const text = "%s needs machines only for some values, and results of two engines are not comparable; add the line %q"
+			return cmdline.Wrong(fmt.Errorf(text, file, suite.NeedsMachines))
+		}
 		spec, run := f.runnable(of)
 		spec.Farewell = time.Millisecond // a study ignores the records of interrupted runs
 		g.Points, runners = append(g.Points, study.Point{Values: values, Spec: spec, Peers: of.Peers, Suite: of}), append(runners, run)
@@ -155,6 +160,7 @@ func (f *studyFlags) study(ctx context.Context) (failed bool, err error) {
 		f.show(s)
 		err = errors.Join(err, kept.addTo(s), f.write(s))
 	}
+	f.printEngine(s.Settings)
 	f.summary(s, found, err != nil && ctx.Err() == nil)
 	return len(s.Failures) > 0, err
 }

@@ -143,7 +143,7 @@ type shrinking struct {
 }
 
 func (s *shrinking) variant(seed uint64, faults []record.TimedFault) variant {
-	return s.text.plain(slices.Concat(s.cfg.Head(seed), s.needs(faults)), faults, s.limit)
+	return s.text.plain(slices.Concat(s.cfg.Head(seed), s.sameEngine(), s.needs(faults)), faults, s.limit)
 }
 
 // failsEarly tries the faults up to the time of the failure. If that is enough, all later runs are short.

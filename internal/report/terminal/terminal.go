@@ -140,6 +140,9 @@ func (s *Screen) Summary(r *record.Run) {
 	s.measures(r)
 	clear(s.warned)
 	s.prototype(r)
+	if r.Settings.Engine != "" {
+		s.line("%s", s.paint(dim, "engine: "+phrase.Clean(r.Settings.Engine)))
+	}
 	word, code := "PASS", green
 	if !r.OK() {
 		word, code = "FAIL", red

@@ -15,19 +15,20 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
-// openFast makes the pool for fast runs. If the deterministic worker cannot be built, this program takes
-// its place.
-func (s *Simulator) openFast(ctx context.Context, setup *lab.Setup) (err error) {
+// openFast makes the pool for runs in one process. If the deterministic worker cannot be built, this
+// program takes its place.
+func (s *Simulator) openFast(ctx context.Context, setup *lab.Setup) (pool *sim.Pool, err error) {
 	s.worker, err = s.buildWorker(ctx, setup, false)
 	if ctx.Err() != nil {
-		return context.Cause(ctx)
+		return nil, context.Cause(ctx)
 	}
 	if err != nil {
+		s.unseeded = true
 		setup.Say("runs with --fast are not deterministic: %v", err)
 	}
-	s.pool = FastPool(s.worker, func() (*exec.Cmd, error) { return setup.Itself("coordinator", FastWorker) })
-	s.pool.Slow = func(why string) { setup.Say("%s", why) }
-	return nil
+	pool = FastPool(s.worker, func() (*exec.Cmd, error) { return setup.Itself("coordinator", FastWorker) })
+	pool.Slow = func(why string) { setup.Say("%s", why) }
+	return pool, nil
 }
 
 func (s *Simulator) buildWorker(ctx context.Context, setup *lab.Setup, debug bool) (*gobuild.Built, error) {
@@ -79,7 +80,7 @@ func raceOptions() string {
 
 // NeedDeterminism returns an error for a flag if a seed does not reproduce its run. Call it after Open.
 func (s *Simulator) NeedDeterminism(flag string) error {
-	if s.Settings().Deterministic {
+	if !s.unseeded {
 		return nil
 	}
 	return &runner.UsageError{Err: fmt.Errorf("%s needs deterministic runs; fix the cause above, or leave out --fast", flag)}

@@ -81,7 +81,7 @@ func isInside(folder, other string) bool {
 
 // Prepare builds the guest and the programs that the suite of a spec names, and reads its files.
 func (s *Simulator) Prepare(ctx context.Context, setup *lab.Setup, spec *sim.Spec) (err error) {
-	if err := s.Open(ctx, setup); err != nil {
+	if err := s.Open(ctx, setup, spec); err != nil {
 		return err
 	}
 	spec.Programs, spec.Files = map[string]string{}, nil
@@ -99,12 +99,12 @@ func (s *Simulator) Prepare(ctx context.Context, setup *lab.Setup, spec *sim.Spe
 }
 
 // Sum returns a checksum of the guest, and of the programs and files of a spec. Runs of the spec are the same on
-// all computers with this sum. For fast runs, this program stands for the guest.
+// all computers with this sum. For runs in one process, this program stands for the guest.
 func (s *Simulator) Sum(ctx context.Context, setup *lab.Setup, spec sim.Spec) (string, error) {
 	if err := s.Prepare(ctx, setup, &spec); err != nil {
 		return "", err
 	}
-	own, err := s.ownFile()
+	own, err := s.ownFile(&spec)
 	if err != nil {
 		return "", err
 	}
@@ -131,9 +131,9 @@ func (s *Simulator) Sum(ctx context.Context, setup *lab.Setup, spec sim.Spec) (s
 
 // ownFile returns the guest, or else this program. The worker of --fast has the same source, but its
 // bytes can differ from one build to the next.
-func (s *Simulator) ownFile() (string, error) {
-	if s.made != nil {
-		return s.made.File, nil
+func (s *Simulator) ownFile(spec *sim.Spec) (string, error) {
+	if g := s.engineOf(spec).guest; g != nil {
+		return g.File, nil
 	}
 	return os.Executable()
 }
@@ -165,7 +165,11 @@ func (s *Simulator) program(ctx context.Context, setup *lab.Setup, f sim.Named) 
 	if err != nil {
 		return "", err
 	}
-	g, err := guest.Program(ctx, b, f.From, f.Near)
+	build := guest.Program
+	if s.fast {
+		build = guest.NativeProgram
+	}
+	g, err := build(ctx, b, f.From, f.Near)
 	if err != nil {
 		return "", err
 	}

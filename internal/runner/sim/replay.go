@@ -22,7 +22,7 @@ func (s *Simulator) Replay(ctx context.Context, setup *lab.Setup, spec *sim.Spec
 	if err := s.Prepare(ctx, setup, spec); err != nil {
 		return nil, err
 	}
-	return s.pool.Replay(ctx, spec, book)
+	return s.engineOf(spec).pool.Replay(ctx, spec, book)
 }
 
 // Sums returns short checksums of the programs and of a suite with its files, such as "1f0c22ab-90aa417d".
@@ -30,12 +30,12 @@ func (s *Simulator) Replay(ctx context.Context, setup *lab.Setup, spec *sim.Spec
 func (s *Simulator) Sums(of *suite.Suite) (string, error) {
 	programs, text := sha256.New(), sha256.New()
 	text.Write(bytes.Join(of.Sources, []byte{0}))
-	own, err := s.ownFile()
+	spec := &sim.Spec{Native: of.Native}
+	move(spec, of)
+	own, err := s.ownFile(spec)
 	errs := []error{err, addFile(programs, own)}
 	s.opening.Lock()
 	defer s.opening.Unlock()
-	spec := &sim.Spec{}
-	move(spec, of)
 	for _, f := range spec.Named {
 		if f.Program {
 			errs = append(errs, addFile(programs, s.programs[f.From]))

@@ -4,20 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/spf13/pflag"
 
-	"peerlab.example/peerlab/internal/lib/atomicfile"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/guest"
-	"peerlab.example/peerlab/internal/sim/wasm"
 	"peerlab.example/peerlab/internal/system/gobuild"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -39,19 +35,19 @@ type Simulator struct {
 	noBuild bool
 	guest   string
 
-	opening  sync.Mutex        // held by Open
-	programs map[string]string // guarded by opening; see program
-	pool     *sim.Pool         // set by Open, like made, which is nil for fast runs
-	made     *guest.Guest
-	worker   *gobuild.Built // set by Open if fast runs are deterministic
-	held     []*guest.Guest // guarded by opening; all that must stay in the cache
-	warned   bool           // guarded by opening; see hold
+	opening  sync.Mutex           // held by Open
+	programs map[string]string    // guarded by opening; see program
+	engines  map[engineKey]engine // guarded by opening
+	held     []*guest.Guest       // guarded by opening; all that must stay in the cache
+	warned   bool                 // guarded by opening; see hold
+	worker   *gobuild.Built       // set by Open if runs in one process are deterministic
+	unseeded bool                 // set by Open if they are not
 }
 
 // Flags registers the flags.
 func (s *Simulator) Flags(f *pflag.FlagSet) {
 	s.LatencyFlag(f)
-	f.BoolVar(&s.fast, "fast", false, "run applications natively in one process: much faster, but without power loss")
+	f.BoolVar(&s.fast, "fast", false, "run native code: in one process without power loss, or on machines if the suite needs them")
 	f.BoolVar(&s.noBuild, "no-build", false, "with --fast, start without building its worker; runs are then not deterministic")
 	f.StringVar(&s.guest, "guest", "", "WebAssembly `FILE` of the peers (default: built from this program when first needed)")
 }
@@ -90,12 +86,15 @@ func (s *Simulator) Again() (flags []string, exact bool) {
 	if s.noBuild {
 		out = append(out, "--no-build")
 	}
-	return out, s.Settings().Deterministic
+	return out, !s.unseeded
 }
 
-// Settings describes the simulation for its results. Call it after Open.
-func (s *Simulator) Settings() record.Settings {
-	if s.fast {
+// Settings describes the simulation of a suite for its results. Call it after Open.
+func (s *Simulator) Settings(of *suite.Suite) record.Settings {
+	switch {
+	case of.Native:
+		return record.Settings{Mode: "fast", Engine: record.NativeMachines, Latency: s.Latency, Deterministic: true}
+	case s.fast:
 		return record.Settings{Mode: "fast", Latency: s.Latency, Deterministic: s.worker != nil}
 	}
 	return record.Settings{Mode: "default", Latency: s.Latency, Deterministic: true}
@@ -109,6 +108,9 @@ func (s *Simulator) Spec(setup *lab.Setup, of *suite.Suite) *sim.Spec {
 		KeepGoing: setup.KeepGoing, KeepEvents: setup.KeepEvents, Timeout: setup.Timeout, StepTimeout: setup.StepTimeout,
 		ShowsEvents: setup.ShowsEvents, ReadsEvents: setup.ReadsEvents,
 	}
+	if of.Native {
+		spec.Native, spec.Runners = true, Among(spec.Runners, About(false))
+	}
 	move(spec, of)
 	return spec
 }
@@ -118,58 +120,14 @@ func (s *Simulator) Simulate(ctx context.Context, setup *lab.Setup, spec *sim.Sp
 	if err := s.Prepare(ctx, setup, spec); err != nil {
 		return nil, err
 	}
-	logs, _, err = s.pool.Run(ctx, spec, book)
+	logs, _, err = s.engineOf(spec).pool.Run(ctx, spec, book)
 	return logs, err
-}
-
-// Open finds or builds the guest, or the worker of fast runs. Simulate calls Open if necessary.
-func (s *Simulator) Open(ctx context.Context, setup *lab.Setup) error {
-	s.opening.Lock()
-	defer s.opening.Unlock()
-	if s.pool != nil {
-		return nil
-	}
-	s.programs = map[string]string{}
-	if s.fast {
-		return s.openFast(ctx, setup)
-	}
-	b, err := gobuild.UserBuilder(setup.Say)
-	if err != nil {
-		return err
-	}
-	g, err := guest.Find(ctx, guest.Config{Builder: b, File: s.guest})
-	if wrong := (*guest.FileError)(nil); errors.As(err, &wrong) {
-		return &runner.UsageError{Err: fmt.Errorf("--guest %s: %w", s.guest, atomicfile.Reason(wrong.Err))}
-	}
-	if err != nil {
-		return err
-	}
-	s.made = g
-	s.hold(setup, g)
-	s.pool = sim.NewPool(func() (*exec.Cmd, error) {
-		cmd, err := setup.Itself("coordinator", Worker, g.File, g.Compiled)
-		if err == nil && g.Host != "" {
-			cmd.Path = g.Host
-		}
-		return cmd, err
-	})
-	s.pool.Compiling = func(waited time.Duration) { setup.Say("still compiling, after %s", waited) }
-	return nil
-}
-
-// hold keeps a guest in the cache until Close. It warns of the first guest from an unknown version of Go.
-func (s *Simulator) hold(setup *lab.Setup, g *guest.Guest) {
-	s.held = append(s.held, g)
-	if warning := wasm.Warning(g.File); warning != "" && !s.warned {
-		setup.Say("%s", warning)
-		s.warned = true
-	}
 }
 
 // Close ends the worker processes. Call it after all runs have ended.
 func (s *Simulator) Close() {
-	if s.pool != nil {
-		s.pool.Close()
+	for _, e := range s.engines {
+		e.pool.Close()
 	}
 	if s.worker != nil {
 		s.worker.Close()

@@ -14,7 +14,7 @@ import (
 // What users can do if something does not build for machines.
 const (
 	applicationsWayOut = "run the suite with --fast or --runner netns instead"
-	programsWayOut     = "run the suite with --runner process instead, or with --runner netns if a server has fixed ports"
+	programsWayOut     = "run the suite with --fast on Linux, with --runner process, or with --runner netns if a server has fixed ports"
 )
 
 // failure is a package that does not build, and the output of the go command about it.

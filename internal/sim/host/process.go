@@ -13,6 +13,7 @@ import (
 
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/sim/native"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
@@ -23,6 +24,8 @@ const coordinatorID = 1
 type processes struct {
 	started map[int32]process           // by ID, until the coordinator has learned of the end
 	logs    map[string]*crew.OutputTail // the output of each peer, from all its lives
+	lacked  []sim.LackedCall
+	race    string // the first data race; see sim.RaceIn
 }
 
 // process is the program of a peer, or a client.
@@ -36,7 +39,7 @@ type process struct {
 const outputMost = 16 << 20
 
 func (ps processes) clone() processes {
-	c := processes{map[int32]process{}, map[string]*crew.OutputTail{}}
+	c := processes{map[int32]process{}, map[string]*crew.OutputTail{}, slices.Clip(ps.lacked), ps.race}
 	for id, p := range ps.started {
 		p.stdout, p.stderr = slices.Clip(p.stdout), slices.Clip(p.stderr) // so that appending copies them
 		c.started[id] = p
@@ -167,8 +170,32 @@ func (l *lab) wrote(w *machine.World, from *machine.Process, b []byte, stderr bo
 	}
 }
 
+// noteLacked remembers a system call that the engine lacks. The coordinator does not learn of it.
+func (l *lab) noteLacked(_ *machine.World, from *machine.Process, call string) {
+	c := sim.LackedCall{Peer: from.Machine.Name, Call: call}
+	if from.ID != coordinatorID && !slices.Contains(l.lacked, c) {
+		l.lacked = append(l.lacked, c)
+	}
+}
+
+// noteRace ends the run if a process has ended with a data race. The coordinator would tolerate that of
+// a client, or of a peer that shuts down.
+func (l *lab) noteRace(w *machine.World, from *machine.Process) {
+	race, is := errors.AsType[*native.RaceError](from.Exit)
+	if !is || l.race != "" {
+		return
+	}
+	who := from.Machine.Name
+	if l.started[from.ID].client {
+		who = "a client of " + who
+	}
+	l.race = sim.RaceIn(who, race.Report)
+	w.Pause()
+}
+
 // ended tells the coordinator that a process has ended. The end of the coordinator ends the run.
 func (l *lab) ended(w *machine.World, from *machine.Process) {
+	l.noteRace(w, from)
 	if from.ID == coordinatorID {
 		w.Pause()
 		return

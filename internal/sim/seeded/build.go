@@ -26,19 +26,25 @@ const allowLinkname = "-checklinkname=0"
 // it has what a debugger needs.
 func Worker(ctx context.Context, b gobuild.Builder, debug bool) (*gobuild.Built, error) {
 	self, t := gobuild.Self(), target(b.Cache)
-	if self.Setting("-race") == "true" {
-		t.Flags = append(t.Flags, "-race")
-	}
-	cover, err := coverFlags(ctx, self)
+	flags, err := Instrumentation(ctx, self)
 	if err != nil {
 		return nil, err
 	}
-	t.Flags = append(t.Flags, cover...)
+	t.Flags = append(t.Flags, flags...)
 	if debug {
 		t.Link, t.Flags = allowLinkname, append(t.Flags, debugFlags(self)...)
 	}
 	const note = "building the deterministic worker of --fast, once for this version of the program"
 	return b.Again(ctx, gobuild.Own{Binary: self, Tests: testing.Testing(), Unchanged: true, Note: note}, t)
+}
+
+// Instrumentation returns the build flags that keep -race and -cover of the running program.
+func Instrumentation(ctx context.Context, self *gobuild.Binary) ([]string, error) {
+	flags, err := coverFlags(ctx, self)
+	if self.Setting("-race") == "true" {
+		flags = append(flags, "-race")
+	}
+	return flags, err
 }
 
 // debugFlags turns off optimizations in local modules, because a debugger misreads the variables of

@@ -27,6 +27,9 @@ type Source struct {
 	helper    bool     // Package is another program from the binary's modules
 }
 
+// Setting is Binary.Setting for the binary by which the source was found. Without one, it returns "".
+func (s Source) Setting(key string) string { return cmp.Or(s.binary, &Binary{}).Setting(key) }
+
 // Target says what a program is built for. The zero value is this system.
 type Target struct {
 	// OS and Arch are GOOS and GOARCH. If they are set, the program needs no shared library.
@@ -169,7 +172,7 @@ func (b Builder) announce(ctx context.Context, s Source, note string) (done func
 
 // Cached builds a program into the cache. At the first build of this source, it says the note.
 func (b Builder) Cached(ctx context.Context, s Source, t Target, note string) (*Built, error) {
-	label := fmt.Sprintln(s.Dir, s.Package, s.Tags, s.mayLackVars(), t.OS, t.Arch)
+	label := fmt.Sprintln(s.Dir, s.Package, s.Tags, s.mayLackVars(), t.OS, t.Arch, t.Tags, t.Link, t.Flags, os.Getenv("GOFLAGS"))
 	earlier := b.labeled(label, t.kind())
 	if earlier == "" {
 		defer b.announce(ctx, s, note)()

@@ -6,23 +6,30 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-const powerCuts = "power-cuts"
+const powerCuts, machines = "power-cuts", "machines"
 
 // NeedsPowerCuts is the header line of a suite that proves nothing if a kill only ends a process.
 const NeedsPowerCuts = "needs " + powerCuts
 
+// NeedsMachines is the header line of a suite whose peers must not share a process.
+const NeedsMachines = "needs " + machines
+
 func init() {
 	kinds["needs"] = &kind{
 		header: true, args: 1, example: NeedsPowerCuts, parse: (*parser).needs,
+		// A service always has machines, so there "needs machines" stays a command for the peer "needs".
 		claims: func(_ *parser, l words.Line) bool { return l.Is(1, powerCuts) },
-		table:  "header", rows: []row{{NeedsPowerCuts, "rejects runners on which a kill is not a [power cut](faults.md#kills)"}},
+		table:  "header", rows: []row{
+			{NeedsPowerCuts, "rejects runners on which a kill is not a [power cut](faults.md#kills)"},
+			{NeedsMachines, "gives each peer its own process, sockets and disk, also [with `--fast`](simulation.md)"},
+		},
 	}
 }
 
 func (p *parser) needs(l words.Line) (any, error) {
-	err := cmp.Or(l.After(1).OneOf("what a suite can need", []string{powerCuts}), l.Ends(2))
+	err := cmp.Or(l.After(1).OneOf("what a suite can need", []string{powerCuts, machines}), l.Ends(2))
 	if err == nil {
-		p.needAtEnd(l, CanCutPower)
+		p.needAtEnd(l, map[string]Ability{powerCuts: CanCutPower, machines: CanIsolate}[l.Words[1].Text])
 	}
 	return nil, err
 }

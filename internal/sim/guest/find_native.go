@@ -1,0 +1,77 @@
+package guest
+
+import (
+	"context"
+	"fmt"
+
+	"peerlab.example/peerlab/internal/sim/seeded"
+	"peerlab.example/peerlab/internal/system/gobuild"
+)
+
+// findNative is Find for Config.Native. Such a guest is never embedded.
+func (c Config) findNative(ctx context.Context, self *gobuild.Binary) (*Guest, error) {
+	target := NativeTarget()
+	target.Tags += ",grpcnotrace" // as in ownTarget
+	if c.Instrumented {
+		flags, err := seeded.Instrumentation(ctx, self)
+		if err != nil {
+			return nil, err
+		}
+		target.Flags = append(target.Flags, flags...)
+	}
+	own := gobuild.Own{Binary: self, Tests: c.Tests, Note: "building the guest of native machines" + onlyOnce}
+	built, err := c.Again(ctx, own, target)
+	if err != nil {
+		return nil, c.cannotBuildNative(err)
+	}
+	g := &Guest{File: built.File, held: []*gobuild.Built{built}}
+	if !complete || c.Tests {
+		host, err := c.buildHost(ctx, self)
+		if err != nil {
+			g.Close()
+			return nil, c.cannotBuildNative(err)
+		}
+		g.Host, g.held = host.File, append(g.held, host)
+	}
+	return g, nil
+}
+
+func (c Config) cannotBuildNative(err error) error {
+	if lacksSource(err) && !c.Tests {
+		err = fmt.Errorf("%w; or leave out --fast", err)
+	}
+	return fmt.Errorf("the suite needs machines, and this program cannot be built for native ones: %w", err)
+}
+
+// NativeProgram is like Program, for native machines. GOFLAGS applies, and a binary keeps cgo, -race and -cover.
+func NativeProgram(ctx context.Context, b gobuild.Builder, name, near string) (*Guest, error) {
+	s, err := gobuild.Find(ctx, name, near)
+	if err != nil {
+		return nil, err
+	}
+	if gobuild.IsImport(name) {
+		name = s.Package
+	}
+	note := fmt.Sprintf("building %s for native machines, from the source in %s", name, s.Dir)
+	built, err := b.Cached(ctx, s, nativeTargetOf(s), note)
+	if err != nil {
+		return nil, fmt.Errorf("build %s for native machines: %w", name, err)
+	}
+	return &Guest{File: built.File, held: []*gobuild.Built{built}}, nil
+}
+
+func nativeTargetOf(s gobuild.Source) gobuild.Target {
+	t := NativeTarget()
+	for _, flag := range []string{"-race", "-cover"} {
+		if s.Setting(flag) == "true" {
+			t.Flags = append(t.Flags, flag)
+		}
+	}
+	if compile := t.Compile; s.Setting("CGO_ENABLED") == "1" {
+		t.Compile = func(ctx context.Context, j *gobuild.Job) error {
+			j.Env = append(j.Env, "CGO_ENABLED=1")
+			return compile(ctx, j)
+		}
+	}
+	return t
+}
