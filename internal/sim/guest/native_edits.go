@@ -30,6 +30,8 @@ var nativeEdits = []stdlib.Edit{
 	after("runtime/cgroup_linux.go", "func defaultGOMAXPROCS(ncpu int32) int32 {", "return 1;"),
 	after("runtime/mgcscavenge.go", "func (s *scavengerState) wake() {", "return;"),
 	before("runtime/cgocall.go", "\tcb(frame)", "defer nativeLeaveCallback(nativeEnterCallback());"),
+	after("runtime/cgocall.go", "\tKeepAlive(mp)", "; nativeBackFromC()"),
+	after("runtime/debugcall.go", "func debugCallCheck(pc uintptr) string {", `return "a simulated machine cannot call functions";`),
 	after("runtime/pprof/pprof.go", "func StartCPUProfile(w io.Writer) error {", `return fmt.Errorf("`+needsThread+`");`),
 	after("runtime/trace.go", "func StartTrace() error {", `return errorString("`+needsThread+`");`),
 
@@ -42,7 +44,7 @@ var nativeEdits = []stdlib.Edit{
 	before("sync/seeded_lock.go", "runtime.SeededLock(", "runtime.NativeVisit(0);"),
 
 	// The clock and random numbers. The garbage collector has them too, so even addresses repeat.
-	change("runtime/seeded_clock.go", "seededClock.lead++", "seededBubble.now++"),
+	change("runtime/seeded_clock.go", "seededClock.lead++", "nativeAdvance(1)"),
 	change("runtime/time_nofake.go", "return nanotime1()", "return seededBubble.now"),
 	after("runtime/vdso_linux.go", "func vdsoauxv(tag, val uintptr) {", "return;"),
 	change("runtime/rand.go", "globalRand.state.Init(*seed)", "globalRand.state.Init([32]byte{1})"),
@@ -64,6 +66,7 @@ var nativeEdits = []stdlib.Edit{
 	change(syscalls, "\truntime_entersyscall()\n", "\n").Times(2),
 	change(syscalls, "\truntime_exitsyscall()\n", "\n").Times(2),
 	after("runtime/signal_unix.go", "\tmp := gsignal.m\n\tc := &sigctxt{info, ctxt}", "; if nativeSignal(sig, c, gp) { return }"),
+	after("runtime/os_linux.go", "\tsigfillset(&sa.sa_mask)", "; sa.sa_mask &^= 1 << (_SIGSYS - 1)"),
 	before("runtime/time_nofake.go", "\treturn write1(fd, p, n)",
 		"if nativeShared != 0 { return int32(nativeAsk(nrWrite, &[6]uint64{uint64(fd), uint64(uintptr(p)), uint64(n)})) };"),
 	after("syscall/exec_unix.go", "func forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error) {",
@@ -78,9 +81,9 @@ var nativeEdits = []stdlib.Edit{
 
 	// The heap and coverage.
 	before("runtime/mem_linux.go", "\t// Disable huge pages if the GODEBUG", `if vmaName == "heap" { nativeGrown(v, n) }`),
-	after("runtime/cgocall.go", "\tKeepAlive(mp)", "; nativeObey()"),
 	change("sync/pool.go", "seeded [3]poolChain", "native *poolChain"),
 	change("sync/seeded_pool.go", "return &p.seeded[runtime.SeededRole()]", "_ = runtime.SeededRole; return p.nativeStack()"),
+	change(coverage, "capturedOsArgs = captureOsArgs()", ""), // at a kill, reading them can be a data race
 	after(coverage, "func emitMetaData() {", "return;"),
 	after(coverage, "func emitCounterData() {", "runtime.SeededOutside(nativeEmit); return;"),
 }

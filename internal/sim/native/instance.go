@@ -87,7 +87,6 @@ func (p *instance) Run() error {
 		p.answer(p.wait())
 	}
 	for !p.exited {
-		p.AdvanceTo(c.Now)
 		p.takeWaits()
 		p.answer(p.call(c.Trap, c.Arg))
 	}
@@ -128,7 +127,8 @@ func (p *instance) answer(result int64) {
 	}
 	c := &p.child
 	c.Result, c.Now, c.ToWall, c.Stalls = result, p.Now(), p.Machine.WallClock()-p.Now(), p.Stalls()
-	if c.turn() {
+	runs := c.turn()
+	if p.AdvanceTo(c.Now); runs {
 		return
 	}
 	switch status := c.reap(); {

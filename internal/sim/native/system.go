@@ -3,6 +3,8 @@
 package native
 
 import (
+	"fmt"
+
 	"golang.org/x/sys/unix"
 
 	"peerlab.example/peerlab/internal/sim/machine"
@@ -37,10 +39,12 @@ var systemCalls = map[int]handler{
 	unix.SYS_GETTIMEOFDAY:    (*instance).gettimeofday,
 	unix.SYS_CLOCK_GETTIME:   (*instance).clockGettime,
 	unix.SYS_CLOCK_NANOSLEEP: (*instance).clockNanosleep,
+	unix.SYS_FUTEX:           (*instance).futex,
 	unix.SYS_NANOSLEEP:       func(p *instance, a args) int64 { return p.clockNanosleep(args{2: a[0]}) },
 
 	// These have no effect that a simulated program could see.
 	unix.SYS_RT_SIGPROCMASK: fill(2, uint64(0)),
+	unix.SYS_RT_SIGACTION:   fill(2, [4]uint64{}),
 	unix.SYS_GETGROUPS:      always(0),
 	unix.SYS_SETRLIMIT:      always(0),
 	unix.SYS_SETPRIORITY:    always(0),
@@ -109,4 +113,24 @@ func (p *instance) clockNanosleep(a args) int64 {
 	}
 	p.child.Next = wire.DoSleep
 	return max(length, 1)
+}
+
+// futex lets C wait for a lock or a condition. It polls the word, so a wake-up has nothing to do.
+func (p *instance) futex(a args) int64 {
+	const wait, wake, waitUntil, private, realtime = 0, 1, 9, 128, 256
+	word, op, value, deadline, now := a[0], uint32(a[1])&^(private|realtime), uint32(a[2]), a[3], p.Now()
+	if a[1]&realtime != 0 {
+		now = p.Machine.WallClock()
+	}
+	switch {
+	case op == wake:
+		return 0
+	case op != waitUntil && (op != wait || deadline != 0):
+		return status(p.Lacks(fmt.Sprint("futex with the operation ", op)))
+	case load[uint32](p, word) != value:
+		return status(unix.EAGAIN)
+	case deadline != 0 && now >= unix.TimespecToNsec(load[unix.Timespec](p, deadline)):
+		return status(unix.ETIMEDOUT)
+	}
+	return p.retry()
 }

@@ -1,5 +1,6 @@
 #include <fcntl.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -38,4 +39,13 @@ int call(int n) {
 	volatile int kept = n;
 	back(n);
 	return kept;
+}
+
+static sem_t posted;
+
+void post(void) { sem_post(&posted); }
+
+int await(void) {
+	struct timespec deadline = {time(NULL) + 10};
+	return sem_timedwait(&posted, &deadline);
 }

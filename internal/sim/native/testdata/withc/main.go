@@ -1,12 +1,13 @@
 // Withc makes system calls in C. The first argument selects them.
 package main
 
-// void look(void); void save(void); int call(int);
+// void look(void); void save(void); int call(int); void post(void); int await(void);
 import "C"
 
 import (
 	"fmt"
 	"os"
+	"runtime"
 	"sync"
 	"time"
 )
@@ -17,6 +18,12 @@ func main() {
 		C.look()
 	case "save":
 		C.save()
+	case "wait":
+		begin := time.Now()
+		time.AfterFunc(time.Second, func() { runtime.GC(); C.post() })
+		for range 2 {
+			fmt.Println(C.await(), time.Since(begin).Round(time.Second))
+		}
 	case "callbacks":
 		var all sync.WaitGroup
 		results := make([]C.int, 5)

@@ -45,12 +45,18 @@ func nativeOpen() {
 	seededBubble.now = nativeHeader().Now + seededEpoch
 }
 
+// nativeAdvance moves the time. The host must see that even if the program exits without another call.
+func nativeAdvance(by int64) {
+	seededBubble.now += by
+	nativeHeader().Now += by
+}
+
 // nativeAsk gives the turn to the host, and returns its answer. The stack does not move meanwhile.
 //
 //go:nosplit
 func nativeAsk(trap uint64, arg *[6]uint64) int64 {
 	h, b := nativeHeader(), uintptr(unsafe.Pointer(&nativeByte))
-	h.Trap, h.Arg, h.Now = trap, *arg, seededBubble.now-seededEpoch
+	h.Trap, h.Arg = trap, *arg
 	for {
 		nativeKernel(nrWrite, OutFD, b, 1, 0, 0, 0)
 		n := int64(-_EINTR)
@@ -113,7 +119,7 @@ func nativeCall(old stack, trap uint64, arg [6]uint64) (r int64) {
 	logs := trap == nrWrite && arg[0] <= 2 // one more line in a log must change little
 	timed := gp.takesTime() && !logs
 	if timed {
-		seededBubble.now += h.CallTime
+		nativeAdvance(h.CallTime)
 		nativeSwitch(gp, kind)
 		if kind&KindStall != 0 {
 			NativeVisit(kind & KindStall)
@@ -157,59 +163,3 @@ func nativeKind(trap uint64, arg *[6]uint64) uint8 {
 
 // nativeSyncTime returns as many nanoseconds as an SSD needs for a sync.
 func nativeSyncTime(gp *g) int64 { return 100e3 + int64(gp.draw(seededOrder)%400e3) }
-
-// nativeSignal handles the signals of seccomp and of the host, and reports whether sig is one of them.
-func nativeSignal(sig uint32, c *sigctxt, gp *g) bool {
-	switch sig {
-	case _SIGSYS:
-		c.regs().rax = uint64(nativeTrapped(c.rax(), &[6]uint64{c.rdi(), c.rsi(), c.rdx(), c.r10(), c.r8(), c.r9()}))
-	case StackSignal:
-		nativeShowStack(c, gp)
-	default:
-		return false
-	}
-	return true
-}
-
-// nativeTrapped does a system call of C or of assembly. No other goroutine can run meanwhile, so a wait
-// stops the whole process. Only calls of C take time, because the others may come from the garbage
-// collector or the race detector, which must not change the run.
-func nativeTrapped(trap uint64, arg *[6]uint64) int64 {
-	h, mp := nativeHeader(), getg().m
-	if mp.incgo && h.CallTime != 0 && mp.curg.inRun() {
-		seededBubble.now += h.CallTime
-		if nativeKind(trap, arg)&KindStall == nativeSyncCall {
-			nativeAsk(SysSleep, &[6]uint64{uint64(nativeSyncTime(mp.curg))})
-		}
-	}
-	for {
-		r := nativeAsk(trap, arg)
-		next := h.Next
-		if next == DoReturn {
-			return r
-		}
-		if r = nativeAsk(SysSleep, &[6]uint64{uint64(r)}); next == DoSleep {
-			return r
-		}
-	}
-}
-
-// nativeCallbacks is the number of calls from C to Go that have not returned.
-var nativeCallbacks int
-
-// nativeEnterCallback is called when C calls Go. C may hold a lock, so the goroutine yields only if it must.
-func nativeEnterCallback() (depth int, wasHidden bool) {
-	r := &getg().seeded
-	wasHidden, r.hidden = r.hidden, true
-	nativeCallbacks++
-	return nativeCallbacks, wasHidden
-}
-
-// nativeLeaveCallback waits for later callbacks, because all goroutines share one stack for C.
-func nativeLeaveCallback(depth int, wasHidden bool) {
-	for nativeCallbacks > depth {
-		timeSleep(1e6)
-	}
-	getg().seeded.hidden = wasHidden
-	nativeCallbacks--
-}

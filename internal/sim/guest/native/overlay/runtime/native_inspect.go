@@ -5,7 +5,10 @@
 
 package runtime
 
-import "unsafe"
+import (
+	"internal/abi"
+	"unsafe"
+)
 
 // nativeObey carries out Header.Order. Only OrderBreak returns.
 func nativeObey() {
@@ -32,23 +35,28 @@ func nativeObey() {
 	exit(0)
 }
 
-// nativePools has a function for each sync.Pool, which empties it.
+// nativePools lists the stack of each sync.Pool.
 var nativePools *nativePool
 
 type nativePool struct {
-	empty func()
+	stack unsafe.Pointer // a weak pointer
+	empty func(stack unsafe.Pointer)
 	next  *nativePool
 }
 
 // NativeAddPool adds to nativePools.
 //
 //go:noinline
-func NativeAddPool(empty func()) { nativePools = &nativePool{empty, nativePools} }
+func NativeAddPool(stack unsafe.Pointer, empty func(unsafe.Pointer)) {
+	nativePools = &nativePool{unsafe.Pointer(getOrAddWeakHandle(abi.Escape(stack))), empty, nativePools}
+}
 
 // nativeWeigh returns the live heap, without what only the seeded runtime keeps alive.
 func nativeWeigh() uint64 {
 	for seededKept = nil; nativePools != nil; nativePools = nativePools.next {
-		nativePools.empty()
+		if stack := internal_weak_runtime_makeStrongFromWeak(nativePools.stack); stack != nil {
+			nativePools.empty(stack)
+		}
 	}
 	GC()
 	return gcController.heapMarked

@@ -55,7 +55,8 @@ func nativeBusy() bool {
 
 // nativeSwitch may let other goroutines run before or after a system call.
 func nativeSwitch(gp *g, kind uint8) {
-	if nativeBusy() {
+	const patience = 64 // for a goroutine that should not yield
+	if nativeBusy() && (!gp.seeded.hidden || nativeBurst >= patience*nativeBurstMost) {
 		mcall(seededYield)
 	} else if kind&KindSwitches != 0 && !gp.seeded.hidden && gp.draw(seededOrder)%4 == 0 {
 		seededInterrupt(gp)

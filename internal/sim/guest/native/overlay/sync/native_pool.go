@@ -4,15 +4,16 @@
 
 package sync
 
-import "runtime"
+import (
+	"runtime"
+	"unsafe"
+)
 
-// nativeStack takes the place of seededStack. The stack is an object of its own, so that the runtime's
-// list does not keep the owner of the pool alive.
+// nativeStack takes the place of seededStack.
 func (p *Pool) nativeStack() *poolChain {
 	if p.native == nil {
-		stack := new(poolChain)
-		p.native = stack
-		runtime.NativeAddPool(func() { *stack = poolChain{} })
+		p.native = new(poolChain)
+		runtime.NativeAddPool(unsafe.Pointer(p.native), func(stack unsafe.Pointer) { *(*poolChain)(stack) = poolChain{} })
 	}
 	return p.native
 }
