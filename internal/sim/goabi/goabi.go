@@ -128,7 +128,7 @@ const (
 	PollResult = ReturnAddress + 4*8
 )
 
-// The stack of an endless loop, which package machine reads from outside. The numbers are the offsets
+// The stack of an endless loop, which package wasi reads from outside. The numbers are the offsets
 // of fields.
 //
 // Check: g and _func in runtime/runtime2.go; pcHeader, functab and step in runtime/symtab.go.
@@ -166,10 +166,10 @@ var Replaced = map[string]string{
 
 // The remaining assumptions have no constants.
 //
-// Edits. Each edit in guest/edits.go and seeded/edits.go finds its text, or the build fails and names it.
+// Edits. Each edit in guest/*edits.go and seeded/edits.go finds its text, or the build fails and names it.
 // Check: the code around each edit still means the same.
 //
-// System calls. Package machine has all functions that Go imports from WASI, and none of them reaches
+// System calls. Package wasi has all functions that Go imports from WASI, and none of them reaches
 // the real clock, disk or random numbers. Check: go:wasmimport in runtime, syscall and internal.
 //
 // Random numbers. The runtime draws only from m.chacha8 and m.cheaprand, which
@@ -205,6 +205,10 @@ var Replaced = map[string]string{
 // Other nondeterminism with --fast. A new source fails no build, and TestProbe in package seeded tries only
 // the known ones. Check: the uses of cheaprand and runtime.rand, each place where internal/runtime/maps hashes
 // a key, and new packages that show the garbage collector to a program, as weak does.
+//
+// Native machines. A guest starts no second thread. Only linux.Syscall6 reaches the real kernel, within its
+// first 32 bytes, and the runtime passes it no descriptor of the program. Check: the callers of newm, and of
+// package internal/runtime/syscall/linux. The host names the files of coverage. Check: internal/coverage/defs.go.
 //
 // Stack sizes with --fast. seeded.StartStacksAt sets a uint32 of the runtime, which may change at any time.
 // Check: startingStackSize in runtime/stack.go and proc.go.
