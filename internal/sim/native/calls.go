@@ -96,14 +96,14 @@ func (p *instance) retry() int64 {
 var kinds = func() (all [512]uint8) {
 	for name, traps := range map[string][]int{
 		"sync":     {unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC},
-		"open":     {unix.SYS_OPENAT},
-		"write":    {unix.SYS_WRITE, unix.SYS_PWRITE64},
-		"truncate": {unix.SYS_FTRUNCATE, unix.SYS_TRUNCATE},
-		"rename":   {unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2},
-		"remove":   {unix.SYS_UNLINKAT},
-		"mkdir":    {unix.SYS_MKDIRAT},
-		"link":     {unix.SYS_LINKAT, unix.SYS_SYMLINKAT},
-		"chmod":    {unix.SYS_FCHMOD, unix.SYS_FCHMODAT},
+		"open":     {unix.SYS_OPENAT, unix.SYS_OPEN},
+		"write":    {unix.SYS_WRITE, unix.SYS_PWRITE64, unix.SYS_PWRITEV},
+		"truncate": {unix.SYS_FTRUNCATE, unix.SYS_TRUNCATE, unix.SYS_FALLOCATE},
+		"rename":   {unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2, unix.SYS_RENAME},
+		"remove":   {unix.SYS_UNLINKAT, unix.SYS_UNLINK, unix.SYS_RMDIR},
+		"mkdir":    {unix.SYS_MKDIRAT, unix.SYS_MKDIR},
+		"link":     {unix.SYS_LINKAT, unix.SYS_SYMLINKAT, unix.SYS_LINK, unix.SYS_SYMLINK},
+		"chmod":    {unix.SYS_FCHMOD, unix.SYS_FCHMODAT, unix.SYS_CHMOD},
 	} {
 		for _, trap := range traps {
 			all[trap] = uint8(slices.Index(machine.StallCalls, name)) | wire.KindSwitches
@@ -114,6 +114,10 @@ var kinds = func() (all [512]uint8) {
 		unix.SYS_WRITEV, unix.SYS_SENDTO, unix.SYS_SENDMSG, unix.SYS_SENDMMSG, unix.SYS_NEWFSTATAT,
 	} {
 		all[trap] = wire.KindSwitches
+	}
+	// How often an allocator makes these calls depends on the addresses that it gets.
+	for _, trap := range []int{unix.SYS_MMAP, unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE} {
+		all[trap] = wire.KindFree
 	}
 	return all
 }()

@@ -69,6 +69,7 @@ const (
 const (
 	KindStall    = 15 // a goroutine can stall here; the index in machine.StallCalls
 	KindSwitches = 16 // other goroutines may run before and after it
+	KindFree     = 32 // it takes no time
 )
 
 // The system calls that Linux does not have.

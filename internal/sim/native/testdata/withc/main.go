@@ -26,9 +26,9 @@ func main() {
 		}
 	case "callbacks":
 		var all sync.WaitGroup
-		results := make([]C.int, 5)
-		for i := range results {
-			all.Go(func() { results[i] = C.call(C.int(i)) })
+		var results []C.int
+		for i := range 5 {
+			all.Go(func() { n := C.call(C.int(i)); results = append(results, n) })
 			time.Sleep(time.Millisecond)
 		}
 		all.Wait()
@@ -37,4 +37,4 @@ func main() {
 }
 
 //export back
-func back(C.int) { time.Sleep(time.Second) }
+func back(C.int) { time.Sleep(time.Second); runtime.GC() }

@@ -116,8 +116,7 @@ func NativeSyscall(trap, a, b, c, d, e, f uintptr) (r1, r2, errno uintptr) {
 //go:noinline
 func nativeCall(old stack, trap uint64, arg [6]uint64) (r int64) {
 	gp, h, kind := getg(), nativeHeader(), nativeKind(trap, &arg)
-	logs := trap == nrWrite && arg[0] <= 2 // one more line in a log must change little
-	timed := gp.takesTime() && !logs
+	timed := gp.takesTime() && kind != KindFree
 	if timed {
 		nativeAdvance(h.CallTime)
 		nativeSwitch(gp, kind)
@@ -150,11 +149,13 @@ func nativeCall(old stack, trap uint64, arg [6]uint64) (r int64) {
 
 // nativeKind returns the bits of Header.Kinds. Only calls that change a file can stall.
 func nativeKind(trap uint64, arg *[6]uint64) uint8 {
-	const firstSocket = 1 << 20
+	const firstSocket, changes = 1 << 20, _O_CREAT | _O_TRUNC
 	switch kinds := &nativeHeader().Kinds; {
 	case trap >= uint64(len(kinds)):
 		return 0
-	case trap == nrOpenat && arg[2]&(_O_CREAT|_O_TRUNC) == 0, trap == nrWrite && arg[0] >= firstSocket:
+	case trap == nrWrite && arg[0] <= 2: // one more line in a log must change little
+		return KindFree
+	case trap == nrOpen && arg[1]&changes == 0, trap == nrOpenat && arg[2]&changes == 0, trap == nrWrite && arg[0] >= firstSocket:
 		return KindSwitches
 	default:
 		return kinds[trap]

@@ -32,10 +32,10 @@ func nativeTrapped(r *sigcontext, mp *m) {
 	const instructionSize = 2
 	h, trap, arg := nativeHeader(), r.rax, &[6]uint64{r.rdi, r.rsi, r.rdx, r.r10, r.r8, r.r9}
 	inC := mp.incgo && h.CallTime != 0 && mp.curg.inRun()
-	if inC {
+	if kind := nativeKind(trap, arg); inC && kind != KindFree {
 		nativeAdvance(h.CallTime)
 		nativeBurst++
-		if nativeKind(trap, arg)&KindStall == nativeSyncCall {
+		if kind&KindStall == nativeSyncCall {
 			nativeAsk(SysSleep, &[6]uint64{uint64(nativeSyncTime(mp.curg))})
 		}
 	}
@@ -72,19 +72,44 @@ func nativeBackFromC() {
 // nativeCallbacks is the number of calls from C to Go that have not returned.
 var nativeCallbacks int
 
-// nativeEnterCallback is called when C calls Go. C may hold a lock, so the goroutine yields only if it must.
-func nativeEnterCallback() (depth int, wasHidden bool) {
+// nativeStack is a system stack that the thread does not use now.
+type nativeStack struct {
+	stack stack
+	sp    uintptr
+	next  *nativeStack // in nativeSpareStacks
+}
+
+var nativeSpareStacks *nativeStack
+
+// swap exchanges a stack with that of the thread.
+func (s *nativeStack) swap() {
+	g0 := getg().m.g0
+	s.stack, s.sp, g0.stack, g0.sched.sp = g0.stack, g0.sched.sp, s.stack, s.sp
+	g0.stackguard0, g0.stackguard1 = g0.stack.lo+stackGuard, g0.stack.lo+stackGuard
+}
+
+// nativeEnterCallback is called when C calls Go. The goroutine keeps the system stack with its frames of C,
+// and the thread gets another one. C may hold a lock, so the goroutine yields only if it must.
+func nativeEnterCallback() (kept *nativeStack, wasHidden bool) {
+	const size, margin = 8 << 20, 1024
+	if nativeSpareStacks == nil {
+		at, errno := mmap(nil, size, _PROT_READ|_PROT_WRITE, _MAP_ANON|_MAP_PRIVATE, -1, 0)
+		if errno != 0 {
+			throw("out of memory")
+		}
+		nativeSpareStacks = &nativeStack{stack: stack{uintptr(at), uintptr(at) + size}, sp: uintptr(at) + size - margin}
+	}
+	kept, nativeSpareStacks = nativeSpareStacks, nativeSpareStacks.next
+	kept.swap()
 	r := &getg().seeded
 	wasHidden, r.hidden = r.hidden, true
 	nativeCallbacks++
-	return nativeCallbacks, wasHidden
+	return kept, wasHidden
 }
 
-// nativeLeaveCallback waits for later callbacks, because all goroutines share one stack for C.
-func nativeLeaveCallback(depth int, wasHidden bool) {
-	for nativeCallbacks > depth {
-		timeSleep(1e6)
-	}
+func nativeLeaveCallback(kept *nativeStack, wasHidden bool) {
+	kept.swap()
+	kept.next, nativeSpareStacks = nativeSpareStacks, kept
 	getg().seeded.hidden = wasHidden
 	nativeCallbacks--
 }

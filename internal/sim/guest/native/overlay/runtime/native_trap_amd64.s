@@ -2,45 +2,29 @@
 
 #include "textflag.h"
 
+#define REGISTERS(DO) \
+	DO(MOVQ, R11, 24); DO(MOVQ, AX, 32); DO(MOVQ, BX, 40); DO(MOVQ, CX, 48); \
+	DO(MOVQ, DX, 56); DO(MOVQ, SI, 64); DO(MOVQ, DI, 72); DO(MOVQ, BP, 80); \
+	DO(MOVQ, R8, 88); DO(MOVQ, R9, 96); DO(MOVQ, R10, 104); DO(MOVQ, R12, 112); \
+	DO(MOVQ, R13, 120); DO(MOVQ, R14, 128); DO(MOVQ, R15, 136); \
+	DO(MOVUPS, X0, 144); DO(MOVUPS, X1, 160); DO(MOVUPS, X2, 176); DO(MOVUPS, X3, 192); \
+	DO(MOVUPS, X4, 208); DO(MOVUPS, X5, 224); DO(MOVUPS, X6, 240); DO(MOVUPS, X7, 256); \
+	DO(MOVUPS, X8, 272); DO(MOVUPS, X9, 288); DO(MOVUPS, X10, 304); DO(MOVUPS, X11, 320); \
+	DO(MOVUPS, X12, 336); DO(MOVUPS, X13, 352); DO(MOVUPS, X14, 368); DO(MOVUPS, X15, 384);
+
+#define SAVE(move, register, at) move register, at(SP)
+#define RESTORE(move, register, at) move at(SP), register
+
 // See native_trap.go. The interrupted C function owns its registers, and 128 bytes below its stack.
 TEXT ·nativeSleepInC(SB), NOSPLIT|NOFRAME, $0-0
-	SUBQ $288, SP
-	MOVQ R11, 24(SP)
-	MOVQ BX, 32(SP)
-	MOVQ AX, 40(SP)
-	MOVQ CX, 48(SP)
-	MOVQ DX, 56(SP)
-	MOVQ SI, 64(SP)
-	MOVQ DI, 72(SP)
-	MOVQ R8, 80(SP)
-	MOVQ R9, 88(SP)
-	MOVQ R10, 96(SP)
-	MOVQ BP, 104(SP)
-	MOVQ R12, 112(SP)
-	MOVQ R13, 120(SP)
-	MOVQ R14, 128(SP)
-	MOVQ R15, 136(SP)
-
+	SUBQ $528, SP
+	REGISTERS(SAVE)
 	MOVQ $·nativeSleep<ABIInternal>(SB), AX
 	MOVQ AX, 0(SP)
 	LEAQ 24(SP), AX
 	MOVQ AX, 8(SP)
 	MOVQ $0, 16(SP)
 	CALL ·cgocallback(SB)
-
-	MOVQ 32(SP), BX
-	MOVQ 40(SP), AX
-	MOVQ 48(SP), CX
-	MOVQ 56(SP), DX
-	MOVQ 64(SP), SI
-	MOVQ 72(SP), DI
-	MOVQ 80(SP), R8
-	MOVQ 88(SP), R9
-	MOVQ 96(SP), R10
-	MOVQ 104(SP), BP
-	MOVQ 112(SP), R12
-	MOVQ 120(SP), R13
-	MOVQ 128(SP), R14
-	MOVQ 136(SP), R15
-	ADDQ $288, SP
+	REGISTERS(RESTORE)
+	ADDQ $528, SP
 	JMP  CX
