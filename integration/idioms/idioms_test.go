@@ -19,6 +19,8 @@ import (
 
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/sim/native"
+	"peerlab.example/peerlab/internal/testcoord/suite"
 	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
@@ -27,6 +29,7 @@ import (
 type column struct {
 	name    string
 	flags   []string
+	needs   string            // a header line for all rows
 	rejects map[string]string // by row, a regular expression for why the suite does not start
 	fails   map[string]string // by row, a regular expression for why it fails
 	slow    []string          // the rows that -short leaves out
@@ -41,6 +44,14 @@ var columns = []column{
 		name: "fast", flags: []string{"--fast"},
 		fails: map[string]string{
 			"kill-frees-mutex-held-long": `(?s)^a p mutex: not done within .*globals\.go`, // package variables survive a restart
+		},
+	},
+	{
+		name: "native", flags: []string{"--fast"}, needs: suite.NeedsMachines,
+		fails: map[string]string{
+			"subprocess-input":   "a simulated program cannot start other programs",
+			"subprocess-output":  "a simulated program cannot start other programs",
+			"file-beside-binary": "asset.txt: no such file",
 		},
 	},
 	{
@@ -70,6 +81,9 @@ func TestIdioms(t *testing.T) {
 
 // test runs all rows that -run selects in one command, because a simulation takes seconds to start.
 func (c column) test(t *testing.T, probe string, rows []row) {
+	if err := native.Check(); err != nil && c.needs != "" {
+		t.Skip(err)
+	}
 	var suites []string
 	var failures map[string]string
 	for _, r := range rows {
@@ -78,10 +92,10 @@ func (c column) test(t *testing.T, probe string, rows []row) {
 		}
 		t.Run(r.name, func(t *testing.T) {
 			if want, rejected := c.rejects[r.name]; rejected {
-				compare(t, c.run(t, probe, r.write(t)), want)
+				compare(t, c.run(t, probe, r.write(t, c.needs)), want)
 				return
 			}
-			suites = append(suites, r.write(t))
+			suites = append(suites, r.write(t, c.needs))
 			t.Parallel() // waits until c.test has returned
 			got, ran := failures[r.name]
 			if !ran {
@@ -138,7 +152,7 @@ func readFailures(t *testing.T, dir string) map[string]string {
 }
 
 // write writes the suite, and returns its path.
-func (r row) write(t *testing.T) string {
+func (r row) write(t *testing.T, needs string) string {
 	t.Helper()
 	const day = 24 * time.Hour
 	dir, now := t.TempDir(), time.Now().UTC()
@@ -149,7 +163,7 @@ func (r row) write(t *testing.T) string {
 		"$VALID", certificate(t, now.Add(-2*day), now.Add(day)),
 		"$EXPIRED", certificate(t, now.Add(-3*day), now.Add(-2*day)),
 	).Replace(cmp.Or(r.header, "peers a") + "; profile local; all init; " + r.steps + "\n")
-	return testfile.Write(t, filepath.Join(dir, r.name+".lab"), text)
+	return testfile.Write(t, filepath.Join(dir, r.name+".lab"), needs+"\n"+text)
 }
 
 // certificate returns a self-signed certificate in hexadecimal DER.

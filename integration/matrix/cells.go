@@ -181,6 +181,7 @@ var trials = []trial{
 	{suite.CanGoroutines, "", `expect bob metric process_goroutines < 1000
 		bob call leak-goroutines
 		expect bob metric process_goroutines > 1000`},
+	{suite.CanIsolate, suite.NeedsMachines, "alice call remember\n! bob call recall"},
 	{suite.CanRestart, "", `bob call remember
 		bob call recall
 		lab restart bob

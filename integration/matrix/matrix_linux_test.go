@@ -18,6 +18,7 @@ import (
 	"peerlab.example/peerlab/internal/cli/coordinator"
 	"peerlab.example/peerlab/internal/runner/attach"
 	"peerlab.example/peerlab/internal/runner/sim"
+	"peerlab.example/peerlab/internal/sim/native"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -69,8 +70,11 @@ func TestMatrix(t *testing.T) {
 				if len(accepted) == 0 || slices.Contains(elsewhere, c.Name) {
 					continue
 				}
-				if name == "fast" { // the sockets of the probe are real there; package fast has a test of its own
-					accepted = slices.DeleteFunc(accepted, func(tr trial) bool { return tr.ability == suite.CanSilence })
+				if shared := inOneProcess(s, accepted); name == "fast" && len(shared) > 0 {
+					t.Run(s.name+" in one process", func(t *testing.T) { m.passes(t, c, s, shared) })
+				}
+				if name == "fast" && (testing.Short() || native.Check() != nil) { // native machines need further builds
+					continue
 				}
 				if i := slices.IndexFunc(accepted, trial.alone); i >= 0 {
 					t.Run(s.name+" behind a router", func(t *testing.T) { m.passes(t, c, s, accepted[i:i+1]) })
@@ -79,6 +83,16 @@ func TestMatrix(t *testing.T) {
 			}
 		})
 	}
+}
+
+// inOneProcess returns the trials for which --fast needs no machines. It leaves out silent kills, because the
+// sockets of the probe are real there; package fast has a test of its own.
+func inOneProcess(s subject, accepted []trial) []trial {
+	can, _ := suite.Abilities(&s.spec, sim.About(true)) // none after an error
+	return slices.DeleteFunc(slices.Clone(accepted), func(tr trial) bool {
+		needsRoot := tr.ability == suite.CanDisk && os.Geteuid() != 0
+		return !slices.Contains(can, tr.ability) || tr.ability == suite.CanSilence || needsRoot
+	})
 }
 
 // newMatrix builds the programs, writes all cells, and checks them with each runner.
@@ -94,7 +108,7 @@ func newMatrix(t *testing.T) *matrix {
 	for _, r := range coordinator.Runners() {
 		m.columns[r.Name] = &column{Runner: r, flags: []string{"--runner", r.Name}}
 	}
-	m.columns["fast"] = &column{Runner: sim.About(true), flags: []string{"--runner", "sim", "--fast"}}
+	m.columns["fast"] = &column{Runner: sim.About(native.Check() != nil), flags: []string{"--runner", "sim", "--fast"}}
 	m.columns["supervised"] = &column{Runner: attach.About(true), flags: []string{"--runner", "attach", "--supervised"}}
 	for _, c := range m.columns {
 		c.refused = m.refusals(t, files, "check", c.flags...)

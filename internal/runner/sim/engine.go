@@ -15,7 +15,6 @@ import (
 	"peerlab.example/peerlab/internal/sim/wasm"
 	"peerlab.example/peerlab/internal/system/gobuild"
 	"peerlab.example/peerlab/internal/testcoord/lab"
-	"peerlab.example/peerlab/internal/testcoord/program"
 )
 
 // engine runs the specs that need the same build of this program.
@@ -28,7 +27,7 @@ type engine struct {
 type engineKey struct{ native, instrumented bool }
 
 func keyOf(spec *sim.Spec) engineKey {
-	return engineKey{spec.Native, spec.Native && spec.Program.Kind == program.Own}
+	return engineKey{spec.Native, spec.Native && spec.PeersRunGuest()}
 }
 
 // engineOf returns the engine of a spec. Before Open, its fields are nil.

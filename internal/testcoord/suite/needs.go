@@ -17,11 +17,10 @@ const NeedsMachines = "needs " + machines
 func init() {
 	kinds["needs"] = &kind{
 		header: true, args: 1, example: NeedsPowerCuts, parse: (*parser).needs,
-		// A service always has machines, so there "needs machines" stays a command for the peer "needs".
-		claims: func(_ *parser, l words.Line) bool { return l.Is(1, powerCuts) },
+		claims: func(_ *parser, l words.Line) bool { return l.Is(1, powerCuts) || l.Is(1, machines) },
 		table:  "header", rows: []row{
 			{NeedsPowerCuts, "rejects runners on which a kill is not a [power cut](faults.md#kills)"},
-			{NeedsMachines, "gives each peer its own process, sockets and disk, also [with `--fast`](simulation.md)"},
+			{NeedsMachines, "gives each peer its own process, sockets and disk, also [with `--fast`](simulation.md#two-modes)"},
 		},
 	}
 }

@@ -105,6 +105,7 @@ func (p *probe) Commands() []app.Spec {
 		command("state", p.state), command("print", p.print), command("race", race), command("socket", socket),
 		{Name: "probe seventh", Summary: "seventh", Run: p.inSeventhRound},
 		command("vote", func() any { return votes.Won(7, 8, 9) }),
+		command("count", count),
 		command("pid", func() any { return os.Getpid() }),
 		command("lock", func() any { p.mu.Lock(); return nil }),
 		command("fatal", func() any { log.Fatal("on purpose"); return nil }),
@@ -147,4 +148,11 @@ func race() any {
 func socket() any {
 	c, err := net.ListenPacket("udp", "127.0.0.1:0")
 	return err == nil && c.Close() == nil
+}
+
+var calls int
+
+func count() any {
+	calls++
+	return calls
 }

@@ -18,3 +18,5 @@ func TestRun(t *testing.T) {
 func TestSearch(t *testing.T) {
 	labtest.ExploreFast(t, os.Getenv("SUITE"), labtest.Search{Seeds: 2}, newApp)
 }
+
+func TestMachines(t *testing.T) { labtest.Run(t, "machines.lab", newApp) }
