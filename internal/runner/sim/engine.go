@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
+	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/atomicfile"
@@ -46,17 +48,27 @@ func (s *Simulator) Open(ctx context.Context, setup *lab.Setup, spec *sim.Spec) 
 	}
 	key := keyOf(spec)
 	e, open := s.engines[key]
-	switch {
-	case open:
-	case s.fast && !key.native:
+	if open {
+		return nil
+	}
+	if s.fast && spec.PeersRunGuest() && ignoresRaceFlag() {
+		setup.Say("-race in GOFLAGS does not reach the peers, which run this program; build it with -race")
+	}
+	if s.fast && !key.native {
 		e.pool, err = s.openFast(ctx, setup)
-	default:
+	} else {
 		e, err = s.openMachines(ctx, setup, key)
 	}
 	if err == nil {
 		s.engines[key] = e
 	}
 	return err
+}
+
+// ignoresRaceFlag reports whether GOFLAGS asks for a race detector that this program lacks.
+// Its guest and its worker are built like the program itself.
+func ignoresRaceFlag() bool {
+	return slices.Contains(strings.Fields(os.Getenv("GOFLAGS")), "-race") && gobuild.Self().Setting("-race") != "true"
 }
 
 func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key engineKey) (engine, error) {

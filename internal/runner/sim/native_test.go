@@ -8,6 +8,8 @@ import (
 
 	"peerlab.example/peerlab/internal/peer/workbench"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -54,6 +56,21 @@ func TestFastRejects(t *testing.T) {
 		_, err := s.Parse("x.lab", []byte(src), fastOptions(t))
 		if err == nil || strings.Contains(fmt.Sprint(err), "leave out --fast") != advises {
 			t.Errorf("%q: got the error %v, want advice to leave out --fast: %t", src, err, advises)
+		}
+	}
+}
+
+func TestWarnsOfIgnoredRaceFlag(t *testing.T) {
+	for flags, want := range map[string]bool{"-trimpath -race": gobuild.Self().Setting("-race") == "", "-race=false": false} {
+		t.Setenv("GOFLAGS", flags)
+		said := ""
+		s, setup := &Simulator{fast: true, noBuild: true}, &lab.Setup{Say: func(format string, _ ...any) { said += format }}
+		if err := s.Open(t.Context(), setup, &sim.Spec{}); err != nil {
+			t.Fatal(err)
+		}
+		s.Close()
+		if strings.Contains(said, "build it with -race") != want {
+			t.Errorf("GOFLAGS=%s: got %q, want a warning: %t", flags, said, want)
 		}
 	}
 }

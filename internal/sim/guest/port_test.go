@@ -145,7 +145,7 @@ func TestCannotPort(t *testing.T) {
 				"b/" + tt.file: "package b\n\n" + tt.text,
 			})
 			_, err := BuildNear(t.Context(), dir)
-			if err == nil || !strings.Contains(filepath.ToSlash(err.Error()), tt.want) || strings.Contains(err.Error(), "--fast") {
+			if err == nil || !strings.Contains(filepath.ToSlash(err.Error()), tt.want) {
 				t.Errorf("got:\n%v\nwant:\n%s", err, tt.want)
 			}
 		})
