@@ -81,7 +81,6 @@ func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) e
 		return exitOf(err)
 	}
 	job.Say("to stop only at one peer, and from a virtual time on: "+breakpointHint, cmp.Or(job.Suite.Peers...))
-	dlv.Stdin, dlv.Stdout, dlv.Stderr = os.Stdin, os.Stdout, os.Stderr
 	terminated, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	if err := dlv.Start(); err != nil {

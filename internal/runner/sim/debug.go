@@ -1,10 +1,7 @@
 package sim
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"encoding/gob"
 	"errors"
 	"fmt"
 	"os"
@@ -17,16 +14,12 @@ import (
 	"peerlab.example/peerlab/internal/report/terminal"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/delve"
 	"peerlab.example/peerlab/internal/sim/fast"
+	"peerlab.example/peerlab/internal/sim/guest"
 	"peerlab.example/peerlab/internal/sim/seeded"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
-
-// debugged is the file that tells a worker under a debugger what to run.
-type debugged struct {
-	Task        sim.Task
-	Suite, File string
-}
 
 // Debugger runs fast simulations under Delve.
 type Debugger struct {
@@ -36,24 +29,27 @@ type Debugger struct {
 }
 
 // NewDebugger returns a debugger. Call its LatencyFlag next.
-func NewDebugger() *Debugger { return &Debugger{Simulator: Simulator{fast: true}} }
+func NewDebugger() *Debugger {
+	return &Debugger{Simulator: Simulator{fast: true, sources: guest.Sources{}}}
+}
 
-// Command returns the command that runs a job under Delve. It keeps its files in dir. Call Close after use.
+// Command returns the command that runs a job under Delve, in the terminal of this process. It keeps its
+// files in dir. Call Close after use.
 func (d *Debugger) Command(ctx context.Context, j *lab.Job, dir string) (*exec.Cmd, error) {
 	dlv, err := exec.LookPath("dlv")
 	if err != nil {
 		const advice = "there is no dlv in PATH; install Delve: go install github.com/go-delve/delve/cmd/dlv@latest"
 		return nil, &runner.UsageError{Err: errors.New(advice)}
 	}
-	if d.worker, err = d.buildWorker(ctx, j.Setup, true); err != nil {
-		return nil, fmt.Errorf("build the worker for the debugger: %w", err)
-	}
 	spec := d.Spec(j.Setup, j.Suite)
 	spec.Seed = j.Seed
-	var task bytes.Buffer
+	task := &delve.Task{Task: sim.Task{Spec: spec, Peers: j.Suite.Peers}, Suite: j.Suite.Name, File: j.Suite.File}
+	worker, err := d.build(ctx, j.Setup, task)
+	if err != nil {
+		return nil, err
+	}
 	file := filepath.Join(dir, "task")
-	err = gob.NewEncoder(&task).Encode(debugged{sim.Task{Spec: spec, Peers: j.Suite.Peers}, j.Suite.Name, j.Suite.File})
-	if err := cmp.Or(err, os.WriteFile(file, task.Bytes(), 0o600)); err != nil {
+	if err := task.Write(file); err != nil {
 		return nil, err
 	}
 	cmd, err := j.Itself("coordinator", DebugWorker, file)
@@ -64,24 +60,38 @@ func (d *Debugger) Command(ctx context.Context, j *lab.Job, dir string) (*exec.C
 	if d.Listen != "" {
 		mode = []string{"--headless", "--listen", d.Listen}
 	}
-	cmd.Path, cmd.Args = dlv, slices.Concat([]string{dlv, "exec"}, mode, []string{d.worker.File, "--"}, cmd.Args[1:])
+	cmd.Path, cmd.Args = dlv, slices.Concat([]string{dlv, "exec"}, mode, []string{worker, "--"}, cmd.Args[1:])
 	cmd.Env = append(cmd.Environ(), sameZone, raceOptions(), "TMPDIR="+dir) // Delve may kill the worker before it cleans up
 	cmd.Env = append(cmd.Env, sameExecutable(), seeded.DateEnv(spec.Date))
-	return cmd, nil
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	if !spec.Native {
+		return cmd, nil
+	}
+	if d.Listen != "" {
+		j.Say(`Ctrl-C ends Delve; to find the sources, VS Code needs "substitutePath": %s`, d.sources.JSON())
+	}
+	return cmd, delve.Follow(cmd, d.Listen != "", dir, d.sources.JSON())
+}
+
+// build completes a task, and returns the program that runs it.
+func (d *Debugger) build(ctx context.Context, setup *lab.Setup, task *delve.Task) (worker string, err error) {
+	if !task.Spec.Native {
+		if d.worker, err = d.buildWorker(ctx, setup, true); err != nil {
+			return "", fmt.Errorf("build the worker for the debugger: %w", err)
+		}
+		return d.worker.File, nil
+	}
+	if err := d.Prepare(ctx, setup, task.Spec); err != nil {
+		return "", err
+	}
+	g := d.engineOf(task.Spec).guest
+	task.Guest = g.File
+	return g.Host, nil
 }
 
 // RunDebugged runs the file that Debugger.Command has written, and shows the run on a screen.
 func RunDebugged(ctx context.Context, file string, apps []func() app.App, screen *terminal.Screen) (passed bool, err error) {
-	var d debugged
-	task, err := os.ReadFile(file)
-	if err := cmp.Or(err, gob.NewDecoder(bytes.NewReader(task)).Decode(&d)); err != nil {
-		return false, err
-	}
-	head := record.Run{Suite: d.Suite, File: d.File, Peers: d.Task.Peers, Runner: sim.RunnerName, Seed: d.Task.Spec.Seed}
-	book := record.New(head, screen.Follow)
-	if err := fast.Debug(ctx, &d.Task, apps, book); err != nil {
-		return false, err
-	}
-	screen.Summary(book.Run())
-	return book.Run().OK(), nil
+	return delve.Run(file, screen, func(t *delve.Task, book *record.Book) error {
+		return fast.Debug(ctx, &t.Task, apps, book)
+	})
 }

@@ -76,7 +76,9 @@ func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key engi
 	if err != nil {
 		return engine{}, err
 	}
-	g, err := guest.Find(ctx, guest.Config{Builder: b, File: s.guest, Native: key.native, Instrumented: key.instrumented})
+	g, err := guest.Find(ctx, guest.Config{
+		Builder: b, File: s.guest, Native: key.native, Instrumented: key.instrumented, Debug: s.sources,
+	})
 	if wrong := (*guest.FileError)(nil); errors.As(err, &wrong) {
 		err = &runner.UsageError{Err: fmt.Errorf("--guest %s: %w", s.guest, atomicfile.Reason(wrong.Err))}
 	}

@@ -165,11 +165,12 @@ func (s *Simulator) program(ctx context.Context, setup *lab.Setup, f sim.Named) 
 	if err != nil {
 		return "", err
 	}
-	build := guest.Program
+	var g *guest.Guest
 	if s.fast {
-		build = guest.NativeProgram
+		g, err = guest.NativeProgram(ctx, b, f.From, f.Near, s.sources)
+	} else {
+		g, err = guest.Program(ctx, b, f.From, f.Near)
 	}
-	g, err := build(ctx, b, f.From, f.Near)
 	if err != nil {
 		return "", err
 	}

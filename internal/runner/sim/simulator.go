@@ -34,6 +34,7 @@ type Simulator struct {
 	fast    bool
 	noBuild bool
 	guest   string
+	sources guest.Sources // nil except in a Debugger
 
 	opening  sync.Mutex           // held by Open
 	programs map[string]string    // guarded by opening; see program

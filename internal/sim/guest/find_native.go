@@ -20,12 +20,12 @@ func (c Config) findNative(ctx context.Context, self *gobuild.Binary) (*Guest, e
 		target.Flags = append(target.Flags, flags...)
 	}
 	own := gobuild.Own{Binary: self, Tests: c.Tests, Note: "building the guest of native machines" + onlyOnce}
-	built, err := c.Again(ctx, own, target)
+	built, err := c.buildOwn(ctx, own, target)
 	if err != nil {
 		return nil, c.cannotBuildNative(err)
 	}
 	g := &Guest{File: built.File, held: []*gobuild.Built{built}}
-	if !complete || c.Tests {
+	if !complete || c.Tests || c.Debug != nil {
 		host, err := c.buildHost(ctx, self)
 		if err != nil {
 			g.Close()
@@ -44,7 +44,8 @@ func (c Config) cannotBuildNative(err error) error {
 }
 
 // NativeProgram is like Program, for native machines. GOFLAGS applies, and a binary keeps cgo, -race and -cover.
-func NativeProgram(ctx context.Context, b gobuild.Builder, name, near string) (*Guest, error) {
+// For debug, see Config.Debug.
+func NativeProgram(ctx context.Context, b gobuild.Builder, name, near string, debug Sources) (*Guest, error) {
 	s, err := gobuild.Find(ctx, name, near)
 	if err != nil {
 		return nil, err
@@ -53,7 +54,7 @@ func NativeProgram(ctx context.Context, b gobuild.Builder, name, near string) (*
 		name = s.Package
 	}
 	note := fmt.Sprintf("building %s for native machines, from the source in %s", name, s.Dir)
-	built, err := b.Cached(ctx, s, nativeTargetOf(s), note)
+	built, err := b.Cached(ctx, s, debug.debuggable(nativeTargetOf(s)), note)
 	if err != nil {
 		return nil, fmt.Errorf("build %s for native machines: %w", name, err)
 	}

@@ -79,6 +79,7 @@ func (l *lab) start(w *machine.World, name, text string) int32 {
 	}
 	m := l.machine(w, name)
 	if !s.Client {
+		program = l.debugged(program)
 		m.SetClock(0)
 		if i, ok := l.traced(m.IP); ok {
 			l.trace.peers[i].starts++

@@ -30,6 +30,7 @@ type child struct {
 	buffer []byte     // see scratch
 
 	confined atomic.Bool // it has the seccomp filter, and the handlers of its signals
+	debugger *Debugger   // nil for a copy
 }
 
 // open makes the files of a child.
@@ -87,6 +88,7 @@ func (c *child) start(file string, args, env []string) (printed []byte, err erro
 	started := make(chan error)
 	jobs <- func() {
 		sys := &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL} // Ctrl-C is not for guests
+		sys.Cloneflags = c.cloneFlags()
 		pid, err := syscall.ForkExec(file, args, &syscall.ProcAttr{Env: env, Files: c.guestFiles(), Sys: sys})
 		c.setPID(pid)
 		started <- err

@@ -16,6 +16,19 @@ type Program struct {
 	File string
 	// CoverDir is the real directory for the coverage of each process, or "".
 	CoverDir string
+	// Debugger is set if a debugger of this process may follow the program.
+	Debugger *Debugger
+}
+
+// Debugger keeps the real processes of ended guests, which never get another turn. Delve cannot set a
+// breakpoint at a line once a process with that line has exited.
+type Debugger struct{ ended []func() }
+
+// Close kills those processes.
+func (d *Debugger) Close() {
+	for _, kill := range d.ended {
+		kill()
+	}
 }
 
 // RaceError is machine.Process.Exit after a data race.

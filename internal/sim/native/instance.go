@@ -43,7 +43,7 @@ type state struct {
 
 // Instance implements machine.Program.
 func (p *Program) Instance(of *machine.Process) machine.Instance {
-	return &instance{Process: of, state: state{
+	return &instance{Process: of, child: child{debugger: p.Debugger}, state: state{
 		program: p, cwd: cmp.Or(of.Env["PWD"], "/"), umask: 0o022, descriptors: standardDescriptors(of),
 		sites: map[uint64]machine.Site{},
 	}}
@@ -153,6 +153,10 @@ func (p *instance) exitWith(code int) {
 }
 
 func (p *instance) Close() {
+	if d := p.child.debugger; d != nil {
+		d.ended = append(d.ended, p.child.close)
+		return
+	}
 	if p.ran && p.program.CoverDir != "" && p.child.pid != 0 {
 		p.order(wire.OrderExit)
 	}

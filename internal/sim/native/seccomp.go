@@ -100,7 +100,7 @@ func restrictThread() error {
 // confine lets a guest install guestFilter.
 func (c *child) confine(trusted uint64) error {
 	const at = wire.HeaderAt + uint64(unsafe.Offsetof(c.Header.Text))
-	f := guestFilter(uint32(trusted))
+	f := append(c.debugFilter(), guestFilter(uint32(trusted))...)
 	text := append(c.Text[:0], bytesOf(&[2]uint64{uint64(len(f)), at + unix.SizeofSockFprog})...)
 	for i := range f {
 		text = append(text, bytesOf(&f[i])...)

@@ -48,15 +48,20 @@ func Instrumentation(ctx context.Context, self *gobuild.Binary) ([]string, error
 }
 
 // debugFlags turns off optimizations in local modules, because a debugger misreads the variables of
-// optimized code. A checkout of peerlab that the program only uses stays optimized, which saves
-// compiling it again.
+// optimized code.
 func debugFlags(self *gobuild.Binary) (flags []string) {
 	for i, module := range self.LocalModules() {
-		if isMain := i == 0; isMain || module != "peerlab.example/peerlab" && module != sockaddr.Module {
+		if isMain := i == 0; isMain || !StaysOptimized(module) {
 			flags = append(flags, "-gcflags="+module+"/...=-N -l")
 		}
 	}
 	return flags
+}
+
+// StaysOptimized reports whether a local module is part of peerlab. A program that only uses it need not
+// compile it again for a debugger.
+func StaysOptimized(module string) bool {
+	return module == "peerlab.example/peerlab" || module == sockaddr.Module
 }
 
 // target returns the target for programs with the overlay. cache may be "".

@@ -1,0 +1,47 @@
+package delve
+
+import (
+	"cmp"
+	_ "embed"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+)
+
+//go:embed follow.star
+var script string
+
+// Follow makes a command "dlv exec" follow the peers of native machines. It keeps its files in dir.
+// sources is the result of guest.Sources.JSON.
+func Follow(dlv *exec.Cmd, headless bool, dir, sources string) error {
+	file, commands := filepath.Join(dir, "follow.star"), filepath.Join(dir, "init")
+	flag := "--init=" + commands
+	if headless { // a server takes no script, so a first client runs it
+		dlv.Stdin = nil // so that Ctrl-C reaches the server, which outlasts its clients
+		dlv.Stdout = &serverOutput{to: dlv.Stdout, client: exec.Command(dlv.Path, "connect", flag)}
+		flag = "--accept-multiclient"
+	}
+	dlv.Args = append([]string{dlv.Path, "exec", flag}, dlv.Args[2:]...)
+	return cmp.Or(os.WriteFile(file, []byte("SOURCES = "+sources+"\n"+script), 0o600),
+		os.WriteFile(commands, []byte("source "+file+"\n"), 0o600))
+}
+
+// serverOutput holds back the first line of a server, which ends with its address, until client has run.
+type serverOutput struct {
+	to     io.Writer
+	client *exec.Cmd
+}
+
+func (o *serverOutput) Write(b []byte) (int, error) {
+	if addr, ok := strings.CutPrefix(string(b), "API server listening at: "); ok {
+		o.client.Args = append(o.client.Args, strings.TrimSpace(addr))
+		o.client.Stdin, o.client.Stderr = strings.NewReader("exit\nno\n"), os.Stderr // do not kill the server
+		if err := o.client.Run(); err != nil {
+			_, _ = fmt.Fprintln(os.Stderr, "Delve does not follow the peers: dlv connect:", err)
+		}
+	}
+	return o.to.Write(b)
+}

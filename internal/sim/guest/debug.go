@@ -1,0 +1,78 @@
+package guest
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/sim/seeded"
+	"peerlab.example/peerlab/internal/system/gobuild"
+)
+
+// Sources maps the prefixes of the paths that -trimpath leaves in programs to real directories.
+type Sources map[string]string
+
+// JSON returns the sources as VS Code's substitutePath. A path appears before its prefixes.
+func (s Sources) JSON() string {
+	var rules []map[string]string
+	for _, trimmed := range slices.Backward(slices.Sorted(maps.Keys(s))) {
+		rules = append(rules, map[string]string{"from": s[trimmed], "to": trimmed})
+	}
+	text, _ := json.Marshal(rules) // cannot fail
+	return string(text)
+}
+
+// listModules prints the module of each package, and whether that package is only a dependency.
+const listModules = "-f={{with .Module}}{{.Path}}\t{{with .Version}}@{{.}}{{end}}\t{{.Dir}}\t{{$.DepOnly}}{{end}}"
+
+// debuggable returns a native target with symbols, whose builds add to s. It turns off optimizations in
+// the program's module and in local ones. If s is nil, it changes nothing.
+func (s Sources) debuggable(t gobuild.Target) gobuild.Target {
+	if s == nil {
+		return t
+	}
+	compile := t.Compile
+	t.Link = "-compressdwarf=false" // Delve reads the symbols again for each process
+	t.Compile = func(ctx context.Context, j *gobuild.Job) error {
+		out, err := j.Run(ctx, nil, slices.Concat([]string{"list", "-e", "-deps", listModules}, j.Flags, j.Package)...)
+		if err != nil {
+			return err
+		}
+		s[""] = filepath.Join(j.Root, "src")
+		if strings.HasSuffix(j.Package[0], ".go") { // files have no module
+			s["."], j.Flags = j.Dir, append(j.Flags, "-gcflags=-N -l")
+		}
+		for _, line := range slices.Compact(slices.Sorted(strings.Lines(string(out)))) {
+			fields := strings.Split(strings.TrimSpace(line), "\t")
+			module, trimmed, dir, isMain := fields[0], fields[0]+fields[1], fields[2], fields[3] == "false"
+			if dir == "" { // it is vendored
+				continue
+			}
+			if isMain || !j.InModuleCache(dir) && !seeded.StaysOptimized(module) {
+				j.Flags = append(j.Flags, "-gcflags="+module+"/...=-N -l")
+			}
+			if dir == filepath.Join(j.Modules, trimmed) { // one rule serves all such modules of a domain
+				trimmed, _, _ = strings.Cut(trimmed, "/")
+				dir = filepath.Join(j.Modules, trimmed)
+			}
+			s[trimmed] = dir
+		}
+		return compile(ctx, j)
+	}
+	return t
+}
+
+// buildOwn builds a native guest. For a debugger, it takes no shortcut, because only a build finds the sources.
+func (c Config) buildOwn(ctx context.Context, own gobuild.Own, t gobuild.Target) (*gobuild.Built, error) {
+	if c.Debug == nil || !c.Instrumented {
+		return c.Again(ctx, own, t)
+	}
+	source, err := own.Source(ctx, own.Program)
+	if err != nil {
+		return nil, err
+	}
+	return c.Cached(ctx, source, c.Debug.debuggable(t), own.Note)
+}

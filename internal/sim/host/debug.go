@@ -1,0 +1,31 @@
+package host
+
+import (
+	"context"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/sim/native"
+)
+
+// Debug runs a spec on native machines, for a debugger that follows the children of this process. It
+// sees the peers, but neither clients nor the coordinator. Nothing watches the real time.
+func Debug(ctx context.Context, guest string, spec *sim.Spec, book *record.Book) error {
+	h, err := New(ctx, guest, "")
+	if err != nil {
+		return err
+	}
+	h.debugger = &native.Debugger{}
+	defer h.debugger.Close()
+	_, err = h.Run(ctx, spec, book)
+	return err
+}
+
+// debugged returns the program of a peer, which a debugger may follow.
+func (l *lab) debugged(p machine.Program) machine.Program {
+	if plain, ok := p.(*native.Program); ok && l.debugger != nil {
+		return &native.Program{File: plain.File, Debugger: l.debugger}
+	}
+	return p
+}

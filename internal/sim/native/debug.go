@@ -1,0 +1,21 @@
+//go:build linux && amd64
+
+package native
+
+import "golang.org/x/sys/unix"
+
+// cloneFlags hides a process from a debugger of the host, which would load the symbols of each one.
+func (c *child) cloneFlags() uintptr {
+	if c.debugger == nil {
+		return unix.CLONE_UNTRACED
+	}
+	return 0
+}
+
+// debugFilter goes before guestFilter. It keeps a guest from exiting by itself; see Debugger.
+func (c *child) debugFilter() filter {
+	if c.debugger == nil {
+		return nil
+	}
+	return onCalls(toHost, unix.SYS_EXIT_GROUP)
+}
