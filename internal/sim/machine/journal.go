@@ -57,6 +57,24 @@ func (d *Disk) commit(count int) {
 func (d *Disk) sync(n *inode) {
 	n.data.least = n.data.size
 	n.synced.set(n.data)
+	d.syncNames(n)
+}
+
+// syncRange is like sync for the size and some blocks of a file.
+func (d *Disk) syncRange(n *inode, from, to int64) {
+	n.synced.resize(min(n.synced.size, n.data.least))
+	n.synced.resize(n.data.size)
+	n.data.least = n.data.size
+	if more := len(n.data.blocks) - len(n.synced.blocks); more > 0 {
+		n.synced.blocks = append(n.synced.blocks, make([]string, more)...)
+	}
+	for i := from / blockSize; i < min(to/blockSize, int64(len(n.synced.blocks))); i++ {
+		n.synced.blocks[i] = n.data.block(i)
+	}
+	d.syncNames(n)
+}
+
+func (d *Disk) syncNames(n *inode) {
 	for i, m := range slices.Backward(d.journal) {
 		if m.from.folder == n || m.to.folder == n || n.within(m.node) {
 			d.commit(i + 1)

@@ -1,7 +1,8 @@
 package machine
 
-// Locks cover whole files. Only open files store them, so they end when a file is closed or its
-// process ends.
+import "math"
+
+// Only open files store locks, so they end when a file is closed or its process ends.
 
 // The families of locks. A lock of flock never conflicts with a lock of fcntl.
 const (
@@ -18,78 +19,90 @@ const (
 	NoLock
 )
 
-// lock is what an open file holds in one family.
-type lock struct{ held, exclusive bool }
+// Lock is a lock on the bytes from Start to before End.
+type Lock struct {
+	Family, Type uint64
+	Start, End   int64
+}
+
+// WholeFile returns a lock on all bytes that a file can have.
+func WholeFile(family, lockType uint64) Lock { return Lock{family, lockType, 0, math.MaxInt64} }
+
+func (l Lock) overlaps(other Lock) bool { return l.Start < other.End && other.Start < l.End }
+
+func (l Lock) conflicts(other Lock) bool {
+	return l.overlaps(other) && (l.Family == OfFlock) == (other.Family == OfFlock) && max(l.Type, other.Type) == WriteLock
+}
 
 // Lock sets or removes a lock. It does not wait.
-func (p *Process) Lock(f *File, family, lockType uint64) Errno {
-	want := lock{held: lockType != NoLock, exclusive: lockType == WriteLock}
-	right := Read
-	if want.exclusive {
-		right = Write
-	}
+func (p *Process) Lock(f *File, want Lock) Errno {
 	switch {
-	case family >= families || lockType > NoLock:
+	case want.Family >= families || want.Type > NoLock:
 		return EINVAL
-	case family == OfFlock:
-		f.locks[OfFlock] = lock{} // as on Linux, the old lock ends even if the new one fails
-	case want.held && f.Flags&right == 0:
+	case want.Family == OfFlock:
+		p.unlock(f, want) // as on Linux, the old lock ends even if the new one fails
+	case want.Type == ReadLock && f.Flags&Read == 0, want.Type == WriteLock && f.Flags&Write == 0:
 		return EBADF
 	}
-	if _, other := p.inTheWay(f, family, want); other.held {
+	if other, _ := p.inTheWay(f, want); other.Type != NoLock {
 		return EAGAIN
 	}
-	if family == OfProcess {
-		p.unlock(f.inode)
+	if p.unlock(f, want); want.Type != NoLock {
+		f.locks = append(f.locks, want)
 	}
-	f.locks[family] = want
 	return 0
 }
 
-// unlock ends the lock that belongs to the process. Linux also does that when the process closes
-// the file under any of its numbers.
-func (p *Process) unlock(n *inode) {
-	for _, f := range p.files {
-		if f != nil && f.inode == n {
-			f.locks[OfProcess] = lock{}
+// unlock takes a range out of the locks of one family. It makes new slices, because forks share the old ones.
+func (p *Process) unlock(f *File, gap Lock) {
+	for _, open := range p.files {
+		if open == nil || open.inode != f.inode || open != f && gap.Family != OfProcess {
+			continue
 		}
+		var kept []Lock
+		for _, l := range open.locks {
+			if l.Family != gap.Family || !l.overlaps(gap) {
+				kept = append(kept, l)
+				continue
+			}
+			if l.Start < gap.Start {
+				kept = append(kept, Lock{l.Family, l.Type, l.Start, gap.Start})
+			}
+			if gap.End < l.End {
+				kept = append(kept, Lock{l.Family, l.Type, gap.End, l.End})
+			}
+		}
+		open.locks = kept
 	}
 }
 
-// FindLock returns the type and the process of a lock that is in the way.
-func (p *Process) FindLock(f *File, family, lockType uint64) (found uint64, pid int32, errno Errno) {
-	if lockType >= NoLock {
-		return 0, 0, EINVAL
+// FindLock returns a lock that prevents another one, or one of the type NoLock. pid is -1 unless that
+// lock belongs to a process.
+func (p *Process) FindLock(f *File, want Lock) (found Lock, pid int32, errno Errno) {
+	if want.Type >= NoLock {
+		return found, 0, EINVAL
 	}
-	pid, other := p.inTheWay(f, family, lock{held: true, exclusive: lockType == WriteLock})
-	switch {
-	case other.exclusive:
-		return WriteLock, pid, 0
-	case other.held:
-		return ReadLock, pid, 0
-	}
-	return NoLock, 0, 0
+	found, pid = p.inTheWay(f, want)
+	return found, pid, 0
 }
 
-// inTheWay returns a lock that prevents another one, or the zero value. pid is -1 unless that lock
-// belongs to a process.
-func (p *Process) inTheWay(f *File, family uint64, want lock) (pid int32, found lock) {
+func (p *Process) inTheWay(f *File, want Lock) (found Lock, pid int32) {
 	for _, q := range p.world.Processes() {
 		for _, other := range q.files {
 			if other == nil || other.inode != f.inode {
 				continue
 			}
-			for i, l := range other.locks {
-				own := uint64(i) == family && (other == f || i == OfProcess && q == p)
+			for _, l := range other.locks {
+				own := l.Family == want.Family && (other == f || l.Family == OfProcess && q == p)
 				switch {
-				case own, !l.held, !want.held, !l.exclusive && !want.exclusive, (i == OfFlock) != (family == OfFlock):
-				case i == OfProcess:
-					return q.PID(), l
+				case own || !l.conflicts(want):
+				case l.Family == OfProcess:
+					return l, q.PID()
 				default:
-					return -1, l
+					return l, -1
 				}
 			}
 		}
 	}
-	return -1, lock{}
+	return Lock{Type: NoLock}, -1
 }

@@ -68,9 +68,19 @@ func (m *Mapping) Store(at int64, page []byte) {
 	m.grow(i + 1)
 	known := min(len(m.shown[i]), len(page))
 	if string(page[:known]) != m.shown[i][:known] || string(page[known:]) != zeros[known:len(page)] {
+		m.File.mapped = true
 		data.write(page, m.Offset+at)
 		m.shown[i] = data.block(m.Offset/blockSize + i)
 	}
+}
+
+// syncError returns why a file cannot be synced, or 0. Only here can a program learn that a disk has
+// refused a write to a mapping.
+func (n *inode) syncError() Errno {
+	if n.mapped {
+		return n.fails(ReadOnly)
+	}
+	return n.fails(Broken)
 }
 
 func (m *Mapping) grow(blocks int64) {

@@ -95,7 +95,7 @@ func (p *instance) retry() int64 {
 // kinds is wire.Header.Kinds.
 var kinds = func() (all [512]uint8) {
 	for name, traps := range map[string][]int{
-		"sync":     {unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC},
+		"sync":     {unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC, unix.SYS_SYNC, unix.SYS_SYNCFS},
 		"open":     {unix.SYS_OPENAT, unix.SYS_OPEN},
 		"write":    {unix.SYS_WRITE, unix.SYS_PWRITE64, unix.SYS_PWRITEV},
 		"truncate": {unix.SYS_FTRUNCATE, unix.SYS_TRUNCATE, unix.SYS_FALLOCATE},

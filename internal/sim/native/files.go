@@ -3,6 +3,7 @@
 package native
 
 import (
+	"math"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -26,6 +27,8 @@ var fileCalls = map[int]handler{
 	unix.SYS_FCHMOD:     func(p *instance, a args) int64 { return status(p.file(a[0]).Chmod(a[1])) },
 	unix.SYS_FSYNC:      (*instance).fsync,
 	unix.SYS_FDATASYNC:  (*instance).fsync,
+	unix.SYS_SYNC:       (*instance).sync,
+	unix.SYS_SYNCFS:     (*instance).sync,
 	unix.SYS_FSTAT:      (*instance).fstat,
 	unix.SYS_FALLOCATE:  (*instance).fallocate,
 	unix.SYS_GETDENTS64: (*instance).getdents,
@@ -86,6 +89,12 @@ func (p *instance) write(fd uint64, from buffers, offset *int64) int64 {
 
 func (p *instance) fsync(a args) int64 { return status(p.Sync(p.content(a[0]))) }
 
+func (p *instance) sync(args) int64 {
+	p.Flush()
+	p.SyncAll()
+	return 0
+}
+
 func (p *instance) fstat(a args) int64 {
 	if p.isSocket(a[0]) {
 		return store(p, a[1], linuxStat(machine.Stat{Type: unix.S_IFSOCK, Mode: 0o777}))
@@ -133,11 +142,11 @@ func (p *instance) flock(a args) int64 {
 	types := map[uint64]uint64{unix.LOCK_SH: machine.ReadLock, unix.LOCK_EX: machine.WriteLock, unix.LOCK_UN: machine.NoLock}
 	lockType, ok := types[a[1]&^unix.LOCK_NB]
 	require(ok, unix.EINVAL)
-	return p.lock(p.file(a[0]), machine.OfFlock, lockType, a[1]&unix.LOCK_NB == 0)
+	return p.lock(p.file(a[0]), machine.WholeFile(machine.OfFlock, lockType), a[1]&unix.LOCK_NB == 0)
 }
 
-func (p *instance) lock(f *machine.File, family, lockType uint64, waits bool) int64 {
-	errno := p.Lock(f, family, lockType)
+func (p *instance) lock(f *machine.File, want machine.Lock, waits bool) int64 {
+	errno := p.Lock(f, want)
 	if errno == machine.EAGAIN && waits {
 		return p.retry()
 	}
@@ -146,13 +155,23 @@ func (p *instance) lock(f *machine.File, family, lockType uint64, waits bool) in
 
 // recordLock is fcntl with F_GETLK, F_SETLK or F_SETLKW.
 func (p *instance) recordLock(f *machine.File, family uint64, command int32, at uint64) int64 {
-	lockType := uint64(load[unix.Flock_t](p, at).Type)
+	l := load[unix.Flock_t](p, at)
+	want := machine.WholeFile(family, uint64(l.Type))
+	start, errno := new(*f).SetOffset(l.Start, uint64(l.Whence))
+	check(errno)
+	if want.Start = min(start, start+l.Len); l.Len != 0 {
+		want.End = max(start, start+l.Len)
+	}
 	if command != unix.F_GETLK {
-		return p.lock(f, family, lockType, command == unix.F_SETLKW)
+		return p.lock(f, want, command == unix.F_SETLKW)
 	}
-	found, pid, errno := p.FindLock(f, family, lockType)
-	if check(errno); found == machine.NoLock {
-		return store(p, at, int16(found))
+	found, pid, errno := p.FindLock(f, want)
+	if check(errno); found.Type == machine.NoLock {
+		return store(p, at, int16(found.Type))
 	}
-	return store(p, at, unix.Flock_t{Type: int16(found), Pid: pid})
+	l = unix.Flock_t{Type: int16(found.Type), Start: found.Start, Pid: pid}
+	if found.End < math.MaxInt64 {
+		l.Len = found.End - found.Start
+	}
+	return store(p, at, l)
 }

@@ -12,7 +12,8 @@ import (
 )
 
 // Each mapped file has a copy in the child's shared file, which is sparse. The guest really maps that
-// copy, so its mappings of one file see each other, and a write to a read-only one is a fault.
+// copy, so its mappings of one file see each other, and a write to a read-only one is a fault. Unlike on
+// Linux, an access behind the end of the file is none.
 
 const (
 	sharedSize  = 1 << 62
@@ -28,6 +29,7 @@ type region struct {
 	at, end       uint64
 	share, offset uint64
 	protection    uint64
+	mayWrite      bool
 }
 
 var mappingCalls = map[int]handler{
@@ -54,7 +56,7 @@ func (p *instance) mmap(a args) int64 {
 		return p.child.kernel(unix.SYS_MMAP, a)
 	}
 	f, writes := p.content(a[4]), protection&unix.PROT_WRITE != 0
-	require(size > 0 && offset%machine.PageSize == 0, unix.EINVAL)
+	require(size > 0 && offset < shareSize && offset%machine.PageSize == 0, unix.EINVAL)
 	check(f.CheckMap())
 	switch {
 	case flags&unix.MAP_FIXED != 0:
@@ -62,11 +64,12 @@ func (p *instance) mmap(a args) int64 {
 	case flags&unix.MAP_SHARED == 0 && writes:
 		return p.mapCopy(a[4], size, int64(offset))
 	}
-	require(!writes || f.Flags&machine.Write != 0, unix.EACCES)
+	mayWrite := f.Flags&machine.Write != 0 && flags&unix.MAP_SHARED != 0
+	require(!writes || mayWrite, unix.EACCES)
 	if p.mapping(shareOf(f)) == nil {
 		p.Map(machine.Mapping{File: f, At: shareOf(f), Size: shareSize})
 	}
-	return p.addRegion(region{share: shareOf(f), offset: offset, protection: protection}, size)
+	return p.addRegion(region{share: shareOf(f), offset: offset, protection: protection, mayWrite: mayWrite}, size)
 }
 
 // mapCopy returns ordinary memory with the content of a file.
@@ -148,6 +151,7 @@ func (p *instance) munmap(a args) int64 {
 
 func (p *instance) mprotect(a args) int64 {
 	for i, to := p.regionsIn(a[0], a[1]); i < to; i++ {
+		require(a[2]&unix.PROT_WRITE == 0 || p.regions[i].mayWrite, unix.EACCES)
 		p.regions[i].protection = a[2]
 	}
 	return p.child.kernel(unix.SYS_MPROTECT, a)
@@ -165,14 +169,16 @@ func (p *instance) mremap(a args) int64 {
 	return at
 }
 
-// msync syncs the whole file.
 func (p *instance) msync(a args) int64 {
-	i := p.regionAt(a[0])
-	if i < 0 || a[2]&unix.MS_SYNC == 0 {
-		return 0
+	at, end := a[0], a[0]+wholePages(a[1])
+	require(at%machine.PageSize == 0, unix.EINVAL)
+	for _, r := range p.regions {
+		if from, to := max(at, r.at), min(end, r.end); from < to && a[2]&unix.MS_SYNC != 0 {
+			p.storeFile(r.share)
+			check(p.SyncRange(p.mapping(r.share).File, int64(r.offset+from-r.at), int64(r.offset+to-r.at)))
+		}
 	}
-	p.storeFile(p.regions[i].share)
-	return status(p.Sync(p.mapping(p.regions[i].share).File))
+	return 0
 }
 
 // madvise ignores all advice but the one that changes memory.

@@ -132,11 +132,15 @@ func (p *instance) send(fd uint64, from buffers, addr, addrSize uint64) int64 {
 }
 
 func (p *instance) receive(fd uint64, to buffers, flags, addr, addrSizeAt uint64) int64 {
-	if flags&(unix.MSG_PEEK|unix.MSG_OOB|unix.MSG_ERRQUEUE|unix.MSG_WAITALL) != 0 {
+	if flags&(unix.MSG_OOB|unix.MSG_ERRQUEUE|unix.MSG_WAITALL) != 0 {
 		return status(p.Lacks(fmt.Sprintf("recvfrom with the flags %#x", flags)))
 	}
 	b := p.scratch(to.size())
-	n, from, errno := p.socket(fd).Receive(b)
+	read := (*machine.Socket).Receive
+	if flags&unix.MSG_PEEK != 0 {
+		read = (*machine.Socket).Peek
+	}
+	n, from, errno := read(p.socket(fd), b)
 	if to.each(b[:n], p.poke); from.IsValid() {
 		p.writeAddr(addr, addrSizeAt, p.opened(fd).family, from, "")
 	}

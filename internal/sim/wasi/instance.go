@@ -23,6 +23,7 @@ type instance struct {
 	from    *snapshot          // where to continue, or nil
 	module  api.Module         // nil until it runs
 	watched atomic.Value       // has the module for Stack
+	called  bool               // whether it has called the host; a module that has not may lack a memory
 	parts   map[int]api.Module // see load
 }
 

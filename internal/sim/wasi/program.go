@@ -144,7 +144,7 @@ func (p *instance) learning(ctx context.Context) context.Context {
 	return experimental.WithCloseNotifier(ctx, experimental.CloseNotifyFunc(func(context.Context, uint32) {
 		p.program.mu.Lock()
 		defer p.program.mu.Unlock()
-		if p.program.cache != nil && p.module != nil {
+		if p.program.cache != nil && p.called {
 			p.program.cache.Learn(p.memory())
 		}
 	}))

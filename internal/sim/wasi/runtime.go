@@ -62,6 +62,7 @@ func export(b wazero.HostModuleBuilder, functions map[string]function) {
 		takesClock := name != "random_get"
 		b.NewFunctionBuilder().WithGoModuleFunction(api.GoModuleFunc(func(ctx context.Context, _ api.Module, stack []uint64) {
 			p := ctx.Value(instanceKey{}).(*instance)
+			p.called = true
 			for i, t := range params {
 				if t == api.ValueTypeI32 {
 					stack[i] = uint64(uint32(stack[i])) // wazero leaves garbage in the upper half

@@ -31,13 +31,13 @@ func (*instance) fchmod(f *machine.File, arg []uint64) uint64 { return errnos[f.
 
 func (p *instance) lock(f *machine.File, arg []uint64) uint64 {
 	family, lockType := arg[1], arg[2]
-	return errnos[p.Lock(f, family, lockType)]
+	return errnos[p.Lock(f, machine.WholeFile(family, lockType))]
 }
 
 func (p *instance) findLock(f *machine.File, arg []uint64) uint64 {
 	family, lockType, out := arg[1], arg[2], arg[3]
-	found, pid, errno := p.FindLock(f, family, lockType)
-	p.put(out, found, uint64(pid))
+	found, pid, errno := p.FindLock(f, machine.WholeFile(family, lockType))
+	p.put(out, found.Type, uint64(pid))
 	return errnos[errno]
 }
 

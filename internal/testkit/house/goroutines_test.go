@@ -20,6 +20,7 @@ var withoutLeakTest = map[string]string{
 	"internal/testcoord/fault": "the tests of internal/testcoord/interp run it, and look for leaks",
 	"internal/testcoord/rule":  "the tests of internal/testcoord/interp run it, and look for leaks",
 	"cmd/peerlab":              "its tests run the binary as other processes",
+	"internal/sim/native":      "its only goroutine must live as long as the process",
 }
 
 // TestLeaksAreLookedFor checks that every package that starts goroutines calls

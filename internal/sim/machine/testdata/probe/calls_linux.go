@@ -2,6 +2,7 @@ package main
 
 import (
 	"io"
+	"math/rand/v2"
 	"net"
 	"os"
 	"syscall"
@@ -28,6 +29,27 @@ func init() {
 		must(0, syscall.Munmap(second))
 		text := must(os.ReadFile("mapped"))
 		return join(atOnce, text[0], string(text[page:page+3]), errOf(mapFile(must(os.Open("mapped")), 0, 1, both, syscall.MAP_SHARED)))
+	}
+	probes["linux_range_locks"] = func() (out string) {
+		const getOFD, setOFD = 36, 37
+		files, r := []*os.File{must(os.Create("lock")), must(os.Create("lock"))}, rand.New(rand.NewPCG(1, 2))
+		for range 300 {
+			lock := syscall.Flock_t{Type: int16(r.IntN(3)), Start: 2 + r.Int64N(8), Len: r.Int64N(6) - 2}
+			command := []int{getOFD, setOFD, syscall.F_SETLK}[r.IntN(3)]
+			if command == getOFD && lock.Type == syscall.F_UNLCK { // only newer kernels allow that
+				continue
+			}
+			err := syscall.FcntlFlock(files[r.IntN(2)].Fd(), command, &lock)
+			out += last(err)[:1] + join(lock.Type == syscall.F_UNLCK)[:1]
+		}
+		return out
+	}
+	probes["linux_peek"] = func() string {
+		a, b := pair()
+		say(a, "x")
+		settle()
+		n, _, err := syscall.Recvfrom(int(must(b.File()).Fd()), make([]byte, 9), syscall.MSG_PEEK)
+		return join(n, err, hear(b))
 	}
 	probes["linux_dup"] = func() string {
 		log := must(os.Create("log"))

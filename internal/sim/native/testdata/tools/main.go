@@ -15,7 +15,9 @@ import (
 )
 
 func main() {
-	map[string]func(){"escape": escape, "lack": lack, "work": work, "race": race, "loop": loop, "panic": crash}[os.Args[1]]()
+	map[string]func(){
+		"msync": msync, "show": show, "escape": escape, "lack": lack, "work": work, "race": race, "loop": loop, "panic": crash,
+	}[os.Args[1]]()
 }
 
 // raw has an instruction SYSCALL of its own.
@@ -32,6 +34,22 @@ func escape() {
 	fmt.Println(syscall.Errno(-raw(syscall.SYS_OPEN, uintptr(unsafe.Pointer(path)), syscall.O_RDWR|syscall.O_TRUNC, 0)))
 	fmt.Println(syscall.Errno(-raw(syscall.SYS_UNLINK, uintptr(unsafe.Pointer(path)), 0, 0)))
 	fmt.Println(syscall.Errno(-raw(syscall.SYS_CONNECT, fd, uintptr(unsafe.Pointer(&addr)), uintptr(len(addr)))))
+}
+
+// msync changes two pages of a file after a second, and syncs only the second page.
+func msync() {
+	f, _ := os.Create("pages")
+	f.Truncate(8192)
+	f.Sync()
+	b, _ := syscall.Mmap(int(f.Fd()), 0, 8192, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+	time.Sleep(time.Second)
+	b[0], b[4096] = 1, 2
+	fmt.Println(syscall.Errno(-raw(syscall.SYS_MSYNC, uintptr(unsafe.Pointer(&b[4096])), 1, syscall.MS_SYNC)))
+}
+
+func show() {
+	b, _ := os.ReadFile("pages")
+	fmt.Println(b[0], b[4096])
 }
 
 func lack() { fmt.Println(syscall.InotifyInit1(0)) }
