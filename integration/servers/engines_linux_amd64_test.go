@@ -108,7 +108,7 @@ func TestEtcdIsDeterministic(t *testing.T) {
 		cmd := exec.CommandContext(t.Context(), peerlab, "coordinator", "run", "-v", "--fast", "--seed=1", "--logs", logs, file)
 		cmd.Dir = "../.."
 		out, err := cmd.Output()
-		files, _ := filepath.Glob(filepath.Join(logs, "*", "*.log"))
+		files, _ := filepath.Glob(filepath.Join(logs, "*.log"))
 		if err != nil || len(files) < 3 {
 			t.Fatalf("%v, with the logs %q\n%s", err, files, out)
 		}

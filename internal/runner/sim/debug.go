@@ -85,7 +85,7 @@ func (d *Debugger) build(ctx context.Context, setup *lab.Setup, task *delve.Task
 		return "", err
 	}
 	g := d.engineOf(task.Spec).guest
-	task.Guest = g.File
+	task.Guest, task.Compiled = g.File, g.Compiled
 	return g.Host, nil
 }
 

@@ -36,8 +36,9 @@ type serverOutput struct {
 }
 
 func (o *serverOutput) Write(b []byte) (int, error) {
-	if addr, ok := strings.CutPrefix(string(b), "API server listening at: "); ok {
-		o.client.Args = append(o.client.Args, strings.TrimSpace(addr))
+	if _, rest, ok := strings.Cut(string(b), "API server listening at: "); ok {
+		addr, _, _ := strings.Cut(rest, "\n")
+		o.client.Args = append(o.client.Args, addr)
 		o.client.Stdin, o.client.Stderr = strings.NewReader("exit\nno\n"), os.Stderr // do not kill the server
 		if err := o.client.Run(); err != nil {
 			_, _ = fmt.Fprintln(os.Stderr, "Delve does not follow the peers: dlv connect:", err)

@@ -15,8 +15,8 @@ import (
 // Task tells a worker under Delve what to run.
 type Task struct {
 	sim.Task
-	Suite, File string
-	Guest       string // only for native machines
+	Suite, File     string
+	Guest, Compiled string // only for native machines; see guest.Guest
 }
 
 // Write writes the file for Run.
@@ -34,6 +34,9 @@ func Run(file string, screen *terminal.Screen, simulate func(*Task, *record.Book
 		return false, err
 	}
 	head := record.Run{Suite: t.Suite, File: t.File, Peers: t.Peers, Runner: sim.RunnerName, Seed: t.Spec.Seed}
+	if t.Spec.Native {
+		head.Settings.Engine = record.NativeMachines
+	}
 	book := record.New(head, screen.Follow)
 	if err := simulate(&t, book); err != nil {
 		return false, err

@@ -25,7 +25,7 @@ func machines(cache, wayOut string) gobuild.Target {
 	}
 	return gobuild.Target{
 		OS: "wasip1", Arch: "wasm", Compile: compile,
-		Link:  "-w",                                     // without -s, because package machine needs the names of functions
+		Link:  "-w",                                     // without -s, because package wasi needs the names of functions
 		Flags: []string{"-trimpath", "-buildvcs=false"}, // neither a folder nor a commit changes the program
 	}
 }

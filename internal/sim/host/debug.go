@@ -11,8 +11,8 @@ import (
 
 // Debug runs a spec on native machines, for a debugger that follows the children of this process. It
 // sees the peers, but neither clients nor the coordinator. Nothing watches the real time.
-func Debug(ctx context.Context, guest string, spec *sim.Spec, book *record.Book) error {
-	h, err := New(ctx, guest, "")
+func Debug(ctx context.Context, guest, cacheDir string, spec *sim.Spec, book *record.Book) error {
+	h, err := New(ctx, guest, cacheDir)
 	if err != nil {
 		return err
 	}

@@ -99,7 +99,7 @@ func (p *instance) start() {
 	if p.must("make pipes and shared memory", c.open()); p.exited {
 		return
 	}
-	c.Now, c.Kinds, c.HugeFrom = p.Now(), kinds, hugeFrom
+	c.Now, c.Kinds = p.Now(), kinds
 	p.renewSeed()
 	env := []string{"GORACE=" + p.Env["GORACE"] + " " + raceOptions} // in each build, so that all have the same run
 	for _, name := range slices.Sorted(maps.Keys(p.Env)) {
@@ -110,9 +110,6 @@ func (p *instance) start() {
 		p.Write(p.File(2), printed, nil)
 	}
 }
-
-// hugeFrom is wire.Header.HugeFrom. Small programs would waste most of a huge page.
-const hugeFrom = 4 << 20
 
 func (p *instance) renewSeed() {
 	var seed [8]byte

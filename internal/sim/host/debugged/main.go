@@ -15,7 +15,7 @@ import (
 
 func main() {
 	passed, err := delve.Run(os.Args[len(os.Args)-1], terminal.New(os.Stdout, false), func(t *delve.Task, book *record.Book) error {
-		return host.Debug(context.Background(), t.Guest, t.Spec, book)
+		return host.Debug(context.Background(), t.Guest, t.Compiled, t.Spec, book)
 	})
 	if err != nil {
 		_, _ = fmt.Fprintln(os.Stderr, err)

@@ -28,7 +28,6 @@ type Header struct {
 	ToWall   int64 // what the wall clock is ahead of Now
 	CallTime int64 // the duration of a system call; 0 for the coordinator
 	Seed     uint64
-	HugeFrom uint64   // the heap has huge pages beyond this size
 	Stalls   struct { // see machine.Stalls
 		Count, Version uint64
 		Until          int64
@@ -62,7 +61,6 @@ const (
 const (
 	OrderExit  = 1 + iota // call SysCover if there is coverage, and exit
 	OrderWeigh            // collect the garbage, and call SysWeighed
-	OrderBreak            // stop in the debugger
 )
 
 // The bits of Header.Kinds.

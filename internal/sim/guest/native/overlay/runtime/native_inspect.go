@@ -10,7 +10,7 @@ import (
 	"unsafe"
 )
 
-// nativeObey carries out Header.Order. Only OrderBreak returns.
+// nativeObey carries out Header.Order, if there is one. The program then exits.
 func nativeObey() {
 	gp, h := getg(), nativeHeader()
 	order := h.Order
@@ -18,11 +18,6 @@ func nativeObey() {
 		return
 	}
 	h.Order = 0
-	if order == OrderBreak {
-		seededShow(gp)
-		Breakpoint()
-		return
-	}
 	gp.seeded.outside = true
 	if raceenabled {
 		raceacquire(unsafe.Pointer(&nativeBurst))

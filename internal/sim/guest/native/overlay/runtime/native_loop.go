@@ -18,6 +18,7 @@ const nativeBurstMost = 256
 var nativeBurst int
 
 // nativeStart takes the place of seededStart. The first argument of the real process is its machine.
+// delve/follow.star knows the name of this function.
 func nativeStart() {
 	gp, b, group, loop := getg(), &seededBubble, &seededShared, nativeLoop
 	closefd(0) // they are copies of OutFD
@@ -33,7 +34,6 @@ func nativeStart() {
 	gp.bubble, gp.seeded = b, seededG{member: true, coordinates: group.Coordinates, group: group}
 	seededRenew(gp)
 	seededShow(gp)
-	nativeObey()
 }
 
 // nativeMain is called before main. It hides that -cover and -race initialize more packages.
@@ -109,9 +109,10 @@ func nativeAwaitIO(pd *pollDesc, mode int32) {
 
 var nativeHeap uint64
 
-// nativeGrown is called for each new part of the heap. Huge pages save page faults.
+// nativeGrown is called for each new part of the heap. Huge pages save page faults, but a small
+// program would waste most of one.
 func nativeGrown(v unsafe.Pointer, n uintptr) {
-	if nativeHeap += uint64(n); nativeHeap > nativeHeader().HugeFrom {
+	if nativeHeap += uint64(n); nativeHeap > 4<<20 {
 		madvise(v, n, _MADV_HUGEPAGE)
 	}
 }
