@@ -28,7 +28,7 @@ func BenchmarkEngines(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			for _, e := range engines {
 				const seeds = 6
-				search := fmt.Sprintf("explore --jobs 1 --out %s %s %s --seeds 1..", b.TempDir(), e.flag, suite)
+				search := fmt.Sprintf("explore --jobs 1 %s %s --seeds 1..", e.flag, suite)
 				cost(b, peerlab, search+"2") // fills the caches
 				one, _ := cost(b, peerlab, search+"1")
 				all, peak := cost(b, peerlab, fmt.Sprint(search, 1+seeds))
