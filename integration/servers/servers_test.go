@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/sim/native"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // trial is a command of the coordinator, with a text of its output and its exit code.
@@ -34,11 +36,22 @@ func TestCrashes(t *testing.T) {
 		"truncate": "way=truncate", "recreate": "way=recreate", "pair": "way=pair",
 		"start": "when=start", "stop": "when=stop --set kinds=interrupt",
 	} {
-		search := "explore crashes.lab --jobs 1 --until-failure --out " + t.TempDir() + " --set " + params
-		trials = append(trials, trial{name, search + " --seeds 1..200", " (before ", 1},
-			trial{name + ", fixed", search + " --seeds 1..20 --set version=fixed", "\nPASS ", 0})
+		for engine, flags := range map[string]string{"wasm": "", "native": " --fast"} {
+			search := "explore crashes.lab --jobs 1 --until-failure --out " + t.TempDir() + " --set " + params + flags
+			trials = append(trials, trial{engine + ", " + name, search + " --seeds 1..200", " (before ", 1},
+				trial{engine + ", " + name + ", fixed", search + " --seeds 1..20 --set version=fixed", "\nPASS ", 0})
+		}
 	}
 	runTrials(t, "../../examples/crashes", trials)
+}
+
+func TestSQLite(t *testing.T) {
+	need.Programs(t, "gcc")
+	search := "explore sqlite.lab --fast --jobs 1 --seeds 1..20 --until-failure --shrink 0 --out " + t.TempDir()
+	runTrials(t, "../../examples/sqlite", []trial{
+		{"NORMAL", search, `alice acknowledged "add `, 1},
+		{"FULL", search + " --set synchronous=FULL", "\nPASS ", 0},
+	}, "CGO_ENABLED=1")
 }
 
 func TestFindings(t *testing.T) {
@@ -56,15 +69,21 @@ func TestFindings(t *testing.T) {
 		{"a flushed snapshot of serf", "run --runner sim --seed 1 --set gap=1s serf/snapshot.lab", "\nPASS ", 0},
 		{"a quick return to serf", "run --runner sim --seed 1 serf/tags.lab", `"p2":"new"},"told":{"p1":"new","p2":"old"}`, 1},
 		{"a late return to serf", "run --runner sim --seed 1 --set down=5s serf/tags.lab", "\nPASS ", 0},
+		{"an empty log of badger", "run --fast --seed 1 --until-failure --repeat 20 badger/badger.lab", "Create a new file", 1},
+		{"a second Open of badger", "run --fast --seed 1 --repeat 3 --set retry=true badger/badger.lab", "\nPASS ", 0},
 	})
 }
 
-func runTrials(t *testing.T, dir string, trials []trial) {
+func runTrials(t *testing.T, dir string, trials []trial, env ...string) {
 	peerlab := program.Peerlab(t, program.Simulates)
 	for _, tt := range trials {
 		t.Run(tt.name, func(t *testing.T) {
+			if err := native.Check(); err != nil && strings.Contains(tt.args, "--fast") {
+				t.Skip(err)
+			}
 			cmd := exec.CommandContext(t.Context(), peerlab, strings.Fields("coordinator "+tt.args)...)
 			cmd.Dir = dir
+			cmd.Env = append(cmd.Environ(), env...)
 			out, err := cmd.CombinedOutput()
 			if cmd.ProcessState.ExitCode() != tt.code || !strings.Contains(string(out), tt.want) {
 				t.Errorf("%v; want exit code %d and %q\n%s", err, tt.code, tt.want, out)
