@@ -24,7 +24,8 @@ var engines = []struct{ name, flag string }{{"default", "--runner=sim"}, {"nativ
 // they meet the same load.
 func BenchmarkEngines(b *testing.B) {
 	peerlab := program.Peerlab(b, program.Simulates)
-	for name, suite := range map[string]string{"etcd": "etcd/chaos.lab", "gossipsub": "--set d=2 gossipsub/split.lab"} {
+	suites := map[string]string{"etcd": "--out " + b.TempDir() + " etcd/chaos.lab", "gossipsub": "--set d=2 gossipsub/split.lab"}
+	for name, suite := range suites {
 		b.Run(name, func(b *testing.B) {
 			for _, e := range engines {
 				const seeds = 6
@@ -104,7 +105,7 @@ func TestEtcdIsDeterministic(t *testing.T) {
 	suite, address, first := testfile.Read(t, file), regexp.MustCompile(`0x[0-9a-f]{8,}`), ""
 	for i := range 20 {
 		gogc := []string{"100", "30", "400", "off"}[i%4]
-		testfile.Write(t, file, strings.Replace(suite, "\npeers ", "\nenv GOGC = "+gogc+"\npeers ", 1))
+		testfile.Write(t, file, "env GOGC = "+gogc+"\n"+suite)
 		cmd := exec.CommandContext(t.Context(), peerlab, "coordinator", "run", "-v", "--fast", "--seed=1", "--logs", logs, file)
 		cmd.Dir = "../.."
 		out, err := cmd.Output()

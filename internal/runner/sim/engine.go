@@ -68,7 +68,8 @@ func (s *Simulator) Open(ctx context.Context, setup *lab.Setup, spec *sim.Spec) 
 // ignoresRaceFlag reports whether GOFLAGS asks for a race detector that this program lacks.
 // Its guest and its worker are built like the program itself.
 func ignoresRaceFlag() bool {
-	return slices.Contains(strings.Fields(os.Getenv("GOFLAGS")), "-race") && gobuild.Self().Setting("-race") != "true"
+	isRace := func(flag string) bool { return strings.TrimSuffix(strings.TrimLeft(flag, "-"), "=true") == "race" }
+	return slices.ContainsFunc(strings.Fields(os.Getenv("GOFLAGS")), isRace) && gobuild.Self().Setting("-race") != "true"
 }
 
 func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key engineKey) (engine, error) {

@@ -29,6 +29,7 @@ var nativeEdits = []stdlib.Edit{
 	change("runtime/debug.go", `GOARCH == "wasm" && n > 1`, "n > 1"),
 	after("runtime/cgroup_linux.go", "func defaultGOMAXPROCS(ncpu int32) int32 {", "return 1;"),
 	after("runtime/mgcscavenge.go", "func (s *scavengerState) wake() {", "return;"),
+	after("runtime/runtime2.go", "; seeded seededG", "; callbacks int32"),
 	before("runtime/cgocall.go", "\tcb(frame)", "defer nativeLeaveCallback(nativeEnterCallback());"),
 	after("runtime/cgocall.go", "\tKeepAlive(mp)", "; nativeBackFromC()"),
 	after("runtime/debugcall.go", "func debugCallCheck(pc uintptr) string {", `return "a simulated machine cannot call functions";`),

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"testing"
 
@@ -21,7 +22,7 @@ func TestMain(m *testing.M) {
 	code := runWith(m, "wasi", func(dir string) machine.Program {
 		return must(wasi.Compile(ctx, must(wasi.NewRuntime(ctx, tmp)), must(guest.BuildNear(ctx, dir))))
 	})
-	if native.Check() == nil {
+	if runtime.GOOS == "linux" && runtime.GOARCH == "amd64" {
 		code |= runWith(m, "native", func(dir string) machine.Program {
 			p := &native.Program{File: filepath.Join(tmp, filepath.Base(dir))}
 			return must(p, gobuild.Builder{}.Build(ctx, must(gobuild.Find(ctx, dir, ".")), guest.NativeTarget(), p.File))

@@ -77,7 +77,7 @@ func (m *Mapping) Store(at int64, page []byte) {
 // syncError returns why a file cannot be synced, or 0. Only here can a program learn that a disk has
 // refused a write to a mapping.
 func (n *inode) syncError() Errno {
-	if n.mapped {
+	if n.mapped && !slices.Equal(n.data.blocks, n.synced.blocks) {
 		return n.fails(ReadOnly)
 	}
 	return n.fails(Broken)

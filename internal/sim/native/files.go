@@ -91,8 +91,7 @@ func (p *instance) fsync(a args) int64 { return status(p.Sync(p.content(a[0]))) 
 
 func (p *instance) sync(args) int64 {
 	p.Flush()
-	p.SyncAll()
-	return 0
+	return status(p.SyncAll())
 }
 
 func (p *instance) fstat(a args) int64 {
@@ -159,7 +158,10 @@ func (p *instance) recordLock(f *machine.File, family uint64, command int32, at 
 	want := machine.WholeFile(family, uint64(l.Type))
 	start, errno := new(*f).SetOffset(l.Start, uint64(l.Whence))
 	check(errno)
-	if want.Start = min(start, start+l.Len); l.Len != 0 {
+	l.Len = min(l.Len, math.MaxInt64-start)
+	want.Start = min(start, start+l.Len)
+	require(want.Start >= 0, unix.EINVAL)
+	if l.Len != 0 {
 		want.End = max(start, start+l.Len)
 	}
 	if command != unix.F_GETLK {

@@ -104,17 +104,25 @@ func TestSystemCallsStayOnTheMachine(t *testing.T) {
 
 func TestOnlySyncedPagesSurvivePowerLoss(t *testing.T) {
 	p := build(t, "tools")
-	for fault, want := range map[machine.Fault]string{0: "errno 0\n1 2\n0 2", machine.ReadOnly: "read-only file system\n1 2\n0 0"} {
-		l := start(t, p, nil, "msync")
+	for _, c := range []struct {
+		call  string
+		fault machine.Fault
+		want  string
+	}{
+		{"msync", 0, "errno 0\n1 2\n0 2"},
+		{"msync", machine.ReadOnly, "read-only file system\n1 2\n0 0"},
+		{"sync", 0, "errno 0\n1 2\n1 2"},
+	} {
+		l := start(t, p, nil, "msync", c.call)
 		m, show := l.process.Machine, machine.Command{Args: []string{"program", "show"}}
 		l.Run(time.Second / 2)
-		m.Disk.Fail("/", fault)
+		m.Disk.Fail("/", c.fault)
 		l.Run(2 * time.Second)
 		m.Start(p, show)
 		l.Run(3 * time.Second)
 		m.Disk.Crash()
 		m.Start(p, show)
-		l.want(t, want)
+		l.want(t, c.want)
 	}
 }
 

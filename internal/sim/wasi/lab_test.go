@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"net/netip"
+	"os"
 	"sync"
 	"testing"
 
@@ -21,6 +22,7 @@ var alice, bob, carol = netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10
 
 func newRuntime(t *testing.T) wazero.Runtime {
 	t.Helper()
+	_, _ = os.ReadDir(guestDir) // so go test knows that it depends on these files
 	r, err := NewRuntime(context.Background(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)

@@ -34,7 +34,7 @@ func init() {
 		const getOFD, setOFD = 36, 37
 		files, r := []*os.File{must(os.Create("lock")), must(os.Create("lock"))}, rand.New(rand.NewPCG(1, 2))
 		for range 300 {
-			lock := syscall.Flock_t{Type: int16(r.IntN(3)), Start: 2 + r.Int64N(8), Len: r.Int64N(6) - 2}
+			lock := syscall.Flock_t{Type: int16(r.IntN(3)), Start: r.Int64N(8), Len: r.Int64N(6) - 2}
 			command := []int{getOFD, setOFD, syscall.F_SETLK}[r.IntN(3)]
 			if command == getOFD && lock.Type == syscall.F_UNLCK { // only newer kernels allow that
 				continue

@@ -36,7 +36,7 @@ func escape() {
 	fmt.Println(syscall.Errno(-raw(syscall.SYS_CONNECT, fd, uintptr(unsafe.Pointer(&addr)), uintptr(len(addr)))))
 }
 
-// msync changes two pages of a file after a second, and syncs only the second page.
+// msync changes two pages of a file after a second, and syncs the second page, or everything.
 func msync() {
 	f, _ := os.Create("pages")
 	f.Truncate(8192)
@@ -44,6 +44,9 @@ func msync() {
 	b, _ := syscall.Mmap(int(f.Fd()), 0, 8192, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
 	time.Sleep(time.Second)
 	b[0], b[4096] = 1, 2
+	if os.Args[2] == "sync" {
+		syscall.Sync()
+	}
 	fmt.Println(syscall.Errno(-raw(syscall.SYS_MSYNC, uintptr(unsafe.Pointer(&b[4096])), 1, syscall.MS_SYNC)))
 }
 

@@ -41,7 +41,7 @@ func NativeVisit(call uint8) {
 	}
 	site := uint64(from.line)<<32 | uint64(min(gp.seeded.polls.cost, workMost))<<16 | uint64(gp.seeded.origin)<<8 | uint64(call)
 	count := &nativeVisits[seededMix(site)%uint64(len(nativeVisits))]
-	if *count++; nativeHeader().Stalls.Count != 0 && nativeCallbacks == 0 { // C has no frame pointers
+	if *count++; nativeHeader().Stalls.Count != 0 && gp.callbacks == 0 { // C has no frame pointers
 		nativeStall(gp, *count, call)
 	}
 }

@@ -69,9 +69,6 @@ func nativeBackFromC() {
 	}
 }
 
-// nativeCallbacks is the number of calls from C to Go that have not returned.
-var nativeCallbacks int
-
 // nativeStack is a system stack that the thread does not use now.
 type nativeStack struct {
 	stack stack
@@ -103,7 +100,7 @@ func nativeEnterCallback() (kept *nativeStack, wasHidden bool) {
 	kept.swap()
 	r := &getg().seeded
 	wasHidden, r.hidden = r.hidden, true
-	nativeCallbacks++
+	getg().callbacks++
 	return kept, wasHidden
 }
 
@@ -111,5 +108,5 @@ func nativeLeaveCallback(kept *nativeStack, wasHidden bool) {
 	kept.swap()
 	kept.next, nativeSpareStacks = nativeSpareStacks, kept
 	getg().seeded.hidden = wasHidden
-	nativeCallbacks--
+	getg().callbacks--
 }
