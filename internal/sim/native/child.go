@@ -89,6 +89,7 @@ func (c *child) start(file string, args, env []string) (printed []byte, err erro
 	jobs <- func() {
 		sys := &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL} // Ctrl-C is not for guests
 		sys.Cloneflags = c.cloneFlags()
+		//nolint:gosec // it is the program under test
 		pid, err := syscall.ForkExec(file, args, &syscall.ProcAttr{Env: env, Files: c.guestFiles(), Sys: sys})
 		c.setPID(pid)
 		started <- err

@@ -151,7 +151,7 @@ func (p *instance) receive(fd uint64, to buffers, flags, addr, addrSizeAt uint64
 }
 
 // message is struct msghdr.
-type message struct{ addr, addrSize, buffers, count, control, controlSize, flags uint64 }
+type message struct{ addr, addrSize, buffers, count, _, controlSize, _ uint64 }
 
 func (p *instance) sendmsg(a args) int64 {
 	m := load[message](p, a[1])
@@ -163,7 +163,7 @@ func (p *instance) sendmsg(a args) int64 {
 
 func (p *instance) recvmsg(a args) int64 {
 	m := load[message](p, a[1])
-	store(p, a[1]+uint64(unsafe.Offsetof(m.controlSize)), [2]uint64{})
+	store(p, a[1]+uint64(unsafe.Offsetof(m.controlSize)), [2]uint64{}) // and the flags behind it
 	return p.receive(a[0], p.buffers(m.buffers, m.count), a[2], m.addr, a[1]+uint64(unsafe.Offsetof(m.addrSize)))
 }
 
