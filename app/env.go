@@ -1,5 +1,10 @@
 package app
 
+import (
+	"fmt"
+	"reflect"
+)
+
 // Getenv returns a variable of a peer's environment, or "" if it is not set. A suite sets one with
 // the line "env NAME = VALUE", for example to choose a variant of the application.
 //
@@ -11,4 +16,26 @@ package app
 // Getenv(name string) string, or the call panics.
 func Getenv(p Peer, name string) string {
 	return p.(interface{ Getenv(name string) string }).Getenv(name)
+}
+
+// Setting parses a variable of [Getenv] as [Func] parses an argument of type T. It returns fallback if
+// the variable is not set, and together with an error.
+func Setting[T any](p Peer, name string, fallback T) (T, error) {
+	arg, err := newArgument(&Param{Name: name}, reflect.TypeFor[T](), false)
+	if err != nil {
+		return fallback, fmt.Errorf("invalid setting %w", err)
+	}
+	text := Getenv(p, name)
+	if text == "" {
+		return fallback, nil
+	}
+	value, err := arg.parse(text)
+	if err == nil && arg.kind == MemberName {
+		err = setMember(reflect.Indirect(value), text, &Env{Members: p.Members})
+	}
+	if err != nil {
+		return fallback, fmt.Errorf("invalid setting %s: %w", name, err)
+	}
+	setting, _ := value.Interface().(T) // fails only for a nil interface
+	return setting, nil
 }

@@ -3,6 +3,7 @@ package app_test
 import (
 	"cmp"
 	"fmt"
+	"time"
 
 	"peerlab.example/peerlab/app"
 )
@@ -15,6 +16,18 @@ func ExampleGetenv() {
 	// Output:
 	// local
 	// quorum
+}
+
+func ExampleSetting() {
+	var peer app.Peer = withEnv{env: map[string]string{"PERIOD": "1.5s", "SYNC": "maybe"}}
+
+	fmt.Println(app.Setting(peer, "PERIOD", time.Second))
+	fmt.Println(app.Setting(peer, "R", 3))
+	fmt.Println(app.Setting(peer, "SYNC", true))
+	// Output:
+	// 1.5s <nil>
+	// 3 <nil>
+	// true invalid setting SYNC: "maybe" is not true or false
 }
 
 // withEnv is a peer that offers only its environment.

@@ -40,7 +40,7 @@ func (i *instance) openInterpreters(commands []Spec) {
 	i.interpreters = map[string]Interpreter{}
 	for _, c := range commands {
 		if c.opener != nil {
-			i.interpreters[c.Name] = c.opener.open(i.ctx, i.peer, i.value)
+			i.interpreters[c.Name] = c.opener.open(i.tasks.Context(), i.peer, i.value)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"peerlab.example/peerlab/internal/lib/tasks"
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
@@ -19,8 +20,8 @@ import (
 // application stops. Commands that [Func] or [Methods] has made can take the value that it returns.
 // They may run concurrently. While the application is stopped, all commands return [ErrNotStarted].
 //
-// Stopping cancels the contexts, waits for running commands, and calls the value's method Close, if
-// it has one. Close must stop the value's goroutines.
+// Stopping cancels the contexts, waits for running commands and the functions of [Every] and [Remote],
+// and calls the value's method Close, if it has one. Close must stop the value's own goroutines.
 //
 // T may implement [Receiver], [Observer], [Watcher], [Meter], [Ruler], [Modeler], [Registrar] and
 // [MessageLogger]. Metrics, Rules, Model and Register are called on a zero value before the start, so
@@ -66,8 +67,7 @@ type managed struct {
 type instance struct {
 	value    reflect.Value
 	services services
-	ctx      context.Context
-	cancel   context.CancelFunc
+	tasks    *tasks.Group
 	calls    sync.WaitGroup
 	peer     Peer
 
@@ -84,17 +84,17 @@ func (m *managed) Start(ctx context.Context, peer Peer) error {
 	if reflect.PointerTo(m.of).NumMethod() > m.of.NumMethod() { // such as Close, which nobody would call
 		return fmt.Errorf("start returns a %s, which lacks the methods of *%[1]s; return a pointer", m.of)
 	}
-	life, cancel := context.WithCancel(context.Background())
-	detach := context.AfterFunc(ctx, cancel)
-	value, err := m.start(life, peer)
+	group := tasks.New(ctx)
+	detach := context.AfterFunc(ctx, group.Cancel)
+	value, err := m.start(group.Context(), peer)
 	inTime := detach()
 	if err != nil {
-		cancel()
+		_ = group.Stop(ctx) // err says more
 		return err
 	}
-	i := &instance{value: value, services: servicesOf(value.Interface()), ctx: life, cancel: cancel, peer: peer}
+	i := &instance{value: value, services: servicesOf(value.Interface()), tasks: group, peer: peer}
 	if !inTime {
-		return errors.Join(context.Cause(ctx), i.close(ctx))
+		return errors.Join(context.Cause(ctx), group.Stop(ctx), i.close(ctx))
 	}
 	i.openInterpreters(m.commands)
 	m.swap(i)
@@ -106,7 +106,9 @@ func (m *managed) Stop(ctx context.Context) error {
 	if i == nil {
 		return nil
 	}
-	i.cancel()
+	if err := i.tasks.Stop(ctx); err != nil {
+		return errors.Join(err, i.closeOrAbandon(ctx))
+	}
 	idle := make(chan struct{})
 	go func() { // ends with the last command
 		i.calls.Wait()
@@ -171,7 +173,7 @@ func (m *managed) Commands() []Spec {
 			defer i.calls.Done()
 			ctx, cancel := context.WithCancel(context.WithValue(ctx, valueKey{}, i.value))
 			defer cancel()
-			defer context.AfterFunc(i.ctx, cancel)()
+			defer context.AfterFunc(i.tasks.Context(), cancel)()
 			return run(ctx, env, args)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/daemon"
@@ -50,11 +51,18 @@ func TestOwnCertificate(t *testing.T) {
 		t.Cleanup(func() { _ = p.Close() })
 		return p, m
 	}
-	a, _ := open("a", "127.0.0.2", "")
+	a, first := open("a", "127.0.0.2", "")
 	b, m := open("b", "127.0.0.3", "dns:"+a.Members()[0].Addr)
 	member{b, m.watcher}.sees(t, 2)
 	if err := m.peer.Send(t.Context(), a.Members()[0], []byte("hello")); err != nil {
 		t.Error(err)
+	}
+	caller := func(_ context.Context, from app.Member, _ any) (string, error) { return from.Name, nil }
+	app.Remote(first.peer, "caller", caller)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if got, err := app.Remote(m.peer, "caller", caller)(ctx, app.Member{Name: "a"}, nil); got != "b" {
+		t.Errorf("a call returned %q and error %v, want b", got, err)
 	}
 }
 

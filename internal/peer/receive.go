@@ -13,6 +13,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/tasks"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -36,6 +37,8 @@ type life struct {
 	missed []app.MemberEvent  // changes during Start; only membership's goroutine uses it
 	// contacts are the members that the application knows, if it has started without membership.
 	contacts atomic.Pointer[[]app.Member]
+	tasks    *tasks.Group // of app.Every and app.Remote
+	calls    *calls
 }
 
 // startReceiving takes the turn and accepts messages. They wait until the caller calls yield.
@@ -45,7 +48,8 @@ func (h *host) startReceiving() error {
 	default:
 		return errBusy
 	}
-	l := &life{}
+	l := &life{tasks: tasks.New(context.Background())}
+	l.tasks.Guard, l.calls = h.contain, newCalls(h, l.tasks)
 	l.Context, l.end = context.WithCancel(context.Background())
 	h.life.Store(l)
 	return nil

@@ -67,6 +67,11 @@ func (h *host) describePacket(from, to app.Member, service string, payload []byt
 	m, table := h.describe(event.ViaPacket, from.Name, to.Name, payload), crc64.MakeTable(crc64.ECMA)
 	sum := crc64.Checksum([]byte(from.ID+to.ID+m.GetApp()+" "+service+" "), table)
 	m.Id = strconv.FormatUint(crc64.Update(sum, table, payload), 36)
+	if service == callService {
+		if p, ok := parseCallPacket(payload); ok { // the timeline writes the text on the arrow
+			m.Text = event.View([]byte(p.name)) + " " + p.kind + " " + event.View(p.body)
+		}
+	}
 	return m
 }
 

@@ -74,7 +74,7 @@ var walls = []wall{
 	{
 		from:   []string{"app"},
 		to:     []string{"internal"},
-		doors:  []string{"internal/lib/phrase", "internal/lib/quantity", "internal/valuetext"},
+		doors:  []string{"internal/lib/phrase", "internal/lib/quantity", "internal/lib/tasks", "internal/valuetext"},
 		reason: "what applications implement does not depend on the rest",
 	},
 	{

@@ -16,6 +16,7 @@ var core = []string{
 	"internal/command",
 	"internal/event",
 	"internal/lib/phrase",
+	"internal/lib/tasks",
 	"internal/membership",
 	"internal/peer",
 	"internal/valuetext",

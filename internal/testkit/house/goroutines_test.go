@@ -16,6 +16,7 @@ var withoutLeakTest = map[string]string{
 
 	"internal/sim/guest/overlay": "its files become parts of the standard library",
 
+	"internal/lib/tasks":       "the tests of app and internal/peer run it, and look for leaks",
 	"internal/peer/agent":      "the tests of internal/testcoord/interp run it, and look for leaks",
 	"internal/testcoord/fault": "the tests of internal/testcoord/interp run it, and look for leaks",
 	"internal/testcoord/rule":  "the tests of internal/testcoord/interp run it, and look for leaks",

@@ -1,0 +1,107 @@
+// Package tasks owns the goroutines that run an application's timers and handlers. A Group travels in
+// a context, so that app.Every finds the application that it belongs to.
+package tasks
+
+import (
+	"context"
+	"fmt"
+	"sync"
+)
+
+// Group is a set of goroutines that stop together. It is safe for concurrent use.
+type Group struct {
+	// Guard calls f, and may recover from its panic. It reports whether f has returned.
+	Guard func(name string, f func()) bool
+
+	ctx    context.Context
+	cancel context.CancelFunc
+
+	mu      sync.Mutex
+	running int           // guarded by mu
+	idle    chan struct{} // guarded by mu; closed when running falls to 0
+}
+
+type groupKey struct{}
+
+// owner is the value of groupKey.
+type owner struct {
+	group *Group
+	done  <-chan struct{} // of the context that stands for the whole life of the group
+}
+
+// New returns a group. If ctx carries a group, the new one has its Guard, and is cancelled with it.
+// Cancelling ctx has no effect.
+func New(ctx context.Context) *Group {
+	g, parent := &Group{Guard: func(_ string, f func()) bool { f(); return true }}, context.Background()
+	if o, ok := ctx.Value(groupKey{}).(owner); ok {
+		g.Guard, parent = o.group.Guard, o.group.ctx
+	}
+	g.ctx, g.cancel = context.WithCancel(parent)
+	g.ctx = g.Attach(g.ctx)
+	return g
+}
+
+// Context returns a context that carries g, and ends when g is cancelled.
+func (g *Group) Context() context.Context { return g.ctx }
+
+// Attach returns a context that carries g. Work that begins with this very context lasts as long as g,
+// also if ctx only limits a start: see Of.
+func (g *Group) Attach(ctx context.Context) context.Context {
+	return context.WithValue(ctx, groupKey{}, owner{g, ctx.Done()})
+}
+
+// Of returns the group that ctx carries, or a new one, and the context for work that begins with ctx.
+func Of(ctx context.Context) (*Group, context.Context) {
+	o, ok := ctx.Value(groupKey{}).(owner)
+	switch {
+	case !ok:
+		return New(ctx), ctx
+	case o.done == ctx.Done() && o.done != o.group.ctx.Done():
+		return o.group, context.WithoutCancel(ctx)
+	}
+	return o.group, ctx
+}
+
+// Go calls f in a new goroutine, unless g is cancelled.
+func (g *Group) Go(f func()) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.ctx.Err() != nil {
+		return
+	}
+	if g.running++; g.running == 1 {
+		g.idle = make(chan struct{})
+	}
+	go func() {
+		defer g.finish()
+		f()
+	}()
+}
+
+func (g *Group) finish() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.running--; g.running == 0 {
+		close(g.idle)
+	}
+}
+
+// Cancel ends the context of g.
+func (g *Group) Cancel() { g.cancel() }
+
+// Stop cancels g, and waits for its goroutines until ctx is done.
+func (g *Group) Stop(ctx context.Context) error {
+	g.cancel()
+	g.mu.Lock()
+	running, idle := g.running, g.idle
+	g.mu.Unlock()
+	if running == 0 {
+		return nil
+	}
+	select {
+	case <-idle:
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("wait for the functions of app.Every and app.Remote: %w", context.Cause(ctx))
+	}
+}

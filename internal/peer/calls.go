@@ -1,0 +1,213 @@
+package peer
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/tasks"
+)
+
+const (
+	callService  = "(calls)" // no application can listen for this name
+	callTimeout  = 2 * time.Second
+	maxRequests  = 1024 // that an application has not answered yet
+	maxCallError = 1024 // bytes
+)
+
+// The kinds of a callPacket.
+const callRequest, callReply, callError = "request", "reply", "error"
+
+// callPacket is a packet of app.Remote. On the wire, spaces separate its fields.
+type callPacket struct {
+	name, kind string
+	id         string // random, so that a late reply does not match a call after a restart
+	body       []byte
+}
+
+func parseCallPacket(payload []byte) (p callPacket, ok bool) {
+	fields := bytes.SplitN(payload, []byte(" "), 4)
+	if len(fields) < 4 {
+		return p, false
+	}
+	p = callPacket{string(fields[0]), string(fields[1]), string(fields[2]), fields[3]}
+	return p, p.kind == callRequest || p.kind == callReply || p.kind == callError
+}
+
+func (p callPacket) encode() ([]byte, error) {
+	payload := append([]byte(p.name+" "+p.kind+" "+p.id+" "), p.body...)
+	if len(payload) > app.MaxPacket {
+		return nil, fmt.Errorf("the %s has %d bytes, and the limit is %d; send large values with Peer.Send or Peer.Connect",
+			p.kind, len(payload), app.MaxPacket)
+	}
+	return payload, nil
+}
+
+type encodedCall = func(context.Context, app.Member, []byte) ([]byte, error)
+
+// pendingCall includes the ID of the called member, so that no other member can answer.
+type pendingCall struct{ member, id string }
+
+// calls implements app.Remote for one life of an application. It has no goroutine and no buffer: the
+// peer's socket passes packets to receive.
+type calls struct {
+	host     *host
+	tasks    *tasks.Group
+	handlers sync.Map // name to encodedCall
+	pending  sync.Map // pendingCall to chan callPacket
+	requests atomic.Int32
+	setupErr atomic.Pointer[error] // of the first handler that could not be registered
+	closed   chan struct{}
+	// Requests wait for ready, because a handler may use what Start has yet to assign, such as the result
+	// of app.Remote. The first call ends the wait too, or peers that call each other in Start would deadlock.
+	ready    chan struct{}
+	setReady func()
+}
+
+func newCalls(h *host, group *tasks.Group) *calls {
+	c := &calls{host: h, tasks: group, closed: make(chan struct{}), ready: make(chan struct{})}
+	c.setReady = sync.OnceFunc(func() { close(c.ready) })
+	return c
+}
+
+// Close ends the pending calls. It follows the application's Stop, which can thus still make calls.
+func (c *calls) Close() error {
+	close(c.closed)
+	return nil
+}
+
+// Remote is called by app.Remote.
+func (h *host) Remote(name string, handler encodedCall) encodedCall {
+	c := h.life.Load().calls
+	if err := c.register(name, handler); err != nil {
+		err = fmt.Errorf("app.Remote: %w", err)
+		c.setupErr.CompareAndSwap(nil, &err)
+		return func(context.Context, app.Member, []byte) ([]byte, error) { return nil, err }
+	}
+	return func(ctx context.Context, to app.Member, body []byte) ([]byte, error) {
+		return c.call(ctx, to, callPacket{name, callRequest, strconv.FormatUint(rand.Uint64(), 36), body})
+	}
+}
+
+func (c *calls) register(name string, handler encodedCall) error {
+	if err := checkWord("name", name); err != nil {
+		return err
+	}
+	if _, taken := c.handlers.LoadOrStore(name, handler); taken {
+		return fmt.Errorf("the name %q is in use; give each handler its own", name)
+	}
+	_, err := c.host.peer.packets()
+	return err
+}
+
+func (c *calls) call(ctx context.Context, to app.Member, request callPacket) ([]byte, error) {
+	c.setReady()
+	select {
+	case <-c.closed:
+		return nil, app.ErrNotStarted
+	default:
+	}
+	payload, err := request.encode()
+	if err := cmp.Or(err, ctx.Err()); err != nil {
+		return nil, err
+	}
+	to, err = c.host.peer.findLive(cmp.Or(to.ID, to.Name))
+	if err != nil {
+		return nil, err
+	}
+	key, replies := pendingCall{to.ID, request.id}, make(chan callPacket, 1)
+	c.pending.Store(key, replies)
+	defer c.pending.Delete(key)
+	if err := c.send(to, payload); err != nil {
+		return nil, err
+	}
+	ctx, cancel := limited(ctx, callTimeout)
+	defer cancel()
+	select {
+	case reply := <-replies:
+		if reply.kind == callError {
+			return nil, &app.RemoteError{Message: errorText(string(reply.body))}
+		}
+		return reply.body, nil
+	case <-ctx.Done():
+		return nil, fmt.Errorf("no reply: %w", ctx.Err())
+	case <-c.closed:
+		return nil, app.ErrNotStarted
+	}
+}
+
+func errorText(text string) string { return phrase.Clean(text[:min(len(text), maxCallError)]) }
+
+func (c *calls) send(to app.Member, payload []byte) error {
+	if to.Self { // behind a NAT, a peer may not reach its own address
+		return c.receive(to, payload, func() {})
+	}
+	socket, err := c.host.peer.packets()
+	if err != nil {
+		return err
+	}
+	return c.host.sendPacket(socket, app.Addr{Member: to.ID, Service: callService}, payload)
+}
+
+// receive never blocks. It calls accepted before the packet has any effect, or returns why it drops it.
+func (c *calls) receive(from app.Member, payload []byte, accepted func()) error {
+	p, ok := parseCallPacket(payload)
+	if !ok {
+		return errors.New("the packet is malformed")
+	}
+	if p.kind != callRequest {
+		accepted() // a late or second reply has arrived, too
+		if replies, ok := c.pending.LoadAndDelete(pendingCall{from.ID, p.id}); ok {
+			replies.(chan callPacket) <- p
+		}
+		return nil
+	}
+	if c.tasks.Context().Err() != nil {
+		return app.ErrNotRunning
+	}
+	if c.requests.Add(1) > maxRequests {
+		c.requests.Add(-1)
+		return fmt.Errorf("%d requests are unanswered", maxRequests)
+	}
+	accepted()
+	c.tasks.Go(func() {
+		defer c.requests.Add(-1)
+		select {
+		case <-c.ready:
+			_ = c.send(from, c.answer(from, p)) // packets can be lost
+		case <-c.tasks.Context().Done():
+		}
+	})
+	return nil
+}
+
+// answer runs the handler of a request, and returns the packet for the caller.
+func (c *calls) answer(from app.Member, p callPacket) (payload []byte) {
+	failure := "the application has no handler of this name there"
+	if handler, ok := c.handlers.Load(p.name); ok {
+		failure = "the handler panicked"
+		c.host.contain("the handler of "+p.name, func() {
+			body, err := handler.(encodedCall)(c.tasks.Context(), from, p.body)
+			if err == nil {
+				payload, err = callPacket{p.name, callReply, p.id, body}.encode()
+			}
+			if err != nil {
+				failure = err.Error()
+			}
+		})
+	}
+	if payload == nil {
+		// Only a name or an ID that no peer sends can make this too large.
+		payload, _ = callPacket{p.name, callError, p.id, []byte(errorText(failure))}.encode()
+	}
+	return payload
+}
