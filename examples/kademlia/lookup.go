@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+
+	"peerlab.example/peerlab/app"
 )
 
 // Route is what a lookup has needed.
@@ -18,12 +20,12 @@ func (n *Node) Find(ctx context.Context, name string) (Route, error) {
 		return Route{}, nil
 	}
 	id := rand.Uint64()
-	n.emit("search", "id", id, "target", name)
+	app.Emit(n.peer, "search", "id", id, "target", name)
 	res := n.lookup(ctx, request{Target: hash(name)})
 	if !res.found {
 		return res.Route, fmt.Errorf("%s was not found in %d queries, of which %d timed out", name, res.Queries, res.Timeouts)
 	}
-	n.emit("found", "id", id, "hops", res.Hops)
+	app.Emit(n.peer, "found", "id", id, "hops", res.Hops)
 	return res.Route, nil
 }
 

@@ -1,5 +1,5 @@
 // Command kademlia is a lab for a distributed hash table (Maymounkov and Mazières, IPTPS 2002).
-// This file and rpc.go connect it to peerlab, and the other files are the protocol.
+// This file connects it to peerlab, and the other files are the protocol.
 //
 // It is simpler than the paper: IDs have 64 bits, a full bucket never pings its oldest contact, and
 // values have no versions.
@@ -10,7 +10,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"time"
 
 	"peerlab.example/peerlab"
@@ -26,41 +25,28 @@ var newKademlia = app.New("kad", start,
 	app.Func("kad table", "show the routing table", (*Node).Contacts),
 )
 
-// start starts a node. Its goroutines end with ctx and with the socket, which the peer closes.
 func start(ctx context.Context, peer app.Peer) (*Node, error) {
 	s, err := readSettings(peer)
 	if err != nil {
 		return nil, err
 	}
-	conn, err := peer.ListenPacket(service)
-	if err != nil {
-		return nil, err
-	}
-	socket := &rpc{conn: conn}
-	n := newNode(s, peer.Self().ID)
-	n.call = socket.call
-	n.emit = func(kind string, fields ...any) { app.Emit(peer, kind, fields...) }
-	n.seeds = func() (addrs []string) {
-		for _, m := range peer.Members() {
-			addrs = append(addrs, m.ID)
-		}
-		return addrs
-	}
-	go socket.read(n.serve)
-	go n.run(ctx)
+	n := newNode(s, peer)
+	n.call = app.Remote(peer, "ask", func(_ context.Context, from app.Member, r request) (reply, error) {
+		return n.serve(from.ID, r), nil
+	})
+	app.Every(ctx, s.joinWithin, n.maintainIfDue)
 	return n, nil
 }
 
 func readSettings(peer app.Peer) (s settings, err error) {
-	env := func(name, fallback string) string { return cmp.Or(app.Getenv(peer, name), fallback) }
-	var errs [4]error
-	s.k, errs[0] = strconv.Atoi(env("K", "8"))
-	s.alpha, errs[1] = strconv.Atoi(env("ALPHA", "3"))
-	s.refresh, errs[2] = time.ParseDuration(env("REFRESH", "1m"))
-	s.joinWithin, errs[3] = time.ParseDuration(env("JOIN_WITHIN", "1s"))
-	s.rejoin = env("REJOIN", "yes") == "yes"
-	if errors.Join(errs[:]...) != nil || min(s.k, s.alpha) < 1 || min(s.refresh, s.joinWithin) <= 0 {
-		return s, fmt.Errorf("K and ALPHA must be positive numbers, and REFRESH and JOIN_WITHIN durations; got %+v", s)
+	var errs [5]error
+	s.k, errs[0] = app.Setting(peer, "K", 8)
+	s.alpha, errs[1] = app.Setting(peer, "ALPHA", 3)
+	s.refresh, errs[2] = app.Setting(peer, "REFRESH", time.Minute)
+	s.joinWithin, errs[3] = app.Setting(peer, "JOIN_WITHIN", time.Second)
+	s.rejoin = cmp.Or(app.Getenv(peer, "REJOIN"), "yes") == "yes"
+	if min(s.k, s.alpha) < 1 || min(s.refresh, s.joinWithin) <= 0 {
+		errs[4] = fmt.Errorf("K, ALPHA, REFRESH and JOIN_WITHIN must be positive; got %+v", s)
 	}
-	return s, nil
+	return s, errors.Join(errs[:]...)
 }

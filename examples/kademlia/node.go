@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"sync"
 	"time"
+
+	"peerlab.example/peerlab/app"
 )
 
 // timeout is how long a node may take to answer. After that, it is dropped from the table.
@@ -29,22 +31,22 @@ type reply struct {
 	Value string   `json:"v,omitempty"`
 }
 
-// Node is the protocol. It knows nothing of peerlab.
+// Node is one node of the hash table.
 type Node struct {
 	settings
-	self  Contact
-	call  func(ctx context.Context, addr string, r request) (reply, error)
-	emit  func(kind string, fields ...any)
-	seeds func() []string // a few addresses to join through
+	self Contact
+	peer app.Peer
+	call func(context.Context, app.Member, request) (reply, error)
+	due  time.Time // of the next maintenance
 
 	mu     sync.Mutex
 	table  table
 	values map[ID]string
 }
 
-func newNode(s settings, addr string) *Node {
-	self := newContact(addr)
-	return &Node{settings: s, self: self, table: table{self: self.ID, k: s.k}, values: map[ID]string{}}
+func newNode(s settings, peer app.Peer) *Node {
+	self := newContact(peer.Self().ID)
+	return &Node{settings: s, self: self, peer: peer, table: table{self: self.ID, k: s.k}, values: map[ID]string{}}
 }
 
 // Contacts returns the routing table.
@@ -78,7 +80,7 @@ func (n *Node) serve(from string, r request) (out reply) {
 func (n *Node) ask(ctx context.Context, c Contact, r request) (reply, error) {
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	out, err := n.call(limited, c.Addr, r)
+	out, err := n.call(limited, app.Member{ID: c.Addr}, r)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if err == nil {
@@ -92,8 +94,8 @@ func (n *Node) ask(ctx context.Context, c Contact, r request) (reply, error) {
 // maintain asks the seeds, refreshes all buckets, and publishes the values again.
 func (n *Node) maintain(ctx context.Context) (joined bool) {
 	if n.rejoin || len(n.closest(n.self.ID, 1)) == 0 {
-		for _, addr := range n.seeds() {
-			_, _ = n.ask(ctx, newContact(addr), request{Target: n.self.ID})
+		for _, seed := range n.peer.Members() {
+			_, _ = n.ask(ctx, newContact(seed.ID), request{Target: n.self.ID})
 		}
 	}
 	near := n.lookup(ctx, request{Target: n.self.ID}).closest
@@ -113,16 +115,9 @@ func (n *Node) maintain(ctx context.Context) (joined bool) {
 	return true
 }
 
-func (n *Node) run(ctx context.Context) {
-	for pause := rand.N(n.joinWithin); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause):
-		}
-		pause = time.Second
-		if n.maintain(ctx) {
-			pause = n.refresh/2 + rand.N(n.refresh)
-		}
+// maintainIfDue tries to join at each call. After that, it maintains the node about once per refresh.
+func (n *Node) maintainIfDue(ctx context.Context) {
+	if time.Now().After(n.due) && n.maintain(ctx) {
+		n.due = time.Now().Add(n.refresh/2 + rand.N(n.refresh))
 	}
 }
