@@ -18,7 +18,8 @@ import (
 // or Stop. A panic in f is handled like one in Receive. A derived context also ends the calls when it is
 // done; in App.Start, derive it from context.WithoutCancel(ctx).
 //
-// With any other context, the calls end only when it is done, and nothing waits for them.
+// With any other context, such as a command's, the calls end when it is done. Nothing waits for them
+// or recovers from their panics.
 func Every(ctx context.Context, period time.Duration, f func(context.Context)) {
 	if period <= 0 {
 		panic(fmt.Sprintf("app.Every: the period is %v; it must be positive", period))

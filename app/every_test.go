@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/lib/tasks"
 )
 
 func ExampleEvery() {
@@ -77,6 +78,31 @@ func TestStopWaitsForEveryUntilItsDeadline(t *testing.T) {
 				t.Errorf("Stop returned %v after %q, want %v", err, d.entries, want)
 			}
 			<-time.After(time.Hour)
+		})
+	}
+}
+
+func TestOnlyARunningHandlerEndsTheContextBeforeStop(t *testing.T) {
+	for _, handling := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			var life context.Context
+			a := app.New("diary", func(ctx context.Context, _ app.Peer) (*diary, error) {
+				life = ctx
+				return &diary{}, nil
+			})()
+			handlers := tasks.New(t.Context()) // as a peer has
+			if err := a.Start(handlers.Attach(t.Context()), nil); err != nil {
+				t.Fatal(err)
+			}
+			if handling {
+				handlers.Go(func() { <-life.Done() })
+			}
+			if err := handlers.Stop(t.Context()); err != nil || (life.Err() != nil) != handling {
+				t.Errorf("handling is %v: got error %v, and the context has error %v", handling, err, life.Err())
+			}
+			if err := a.Stop(t.Context()); err != nil || life.Err() == nil {
+				t.Errorf("Stop returned %v, and the context has error %v, want it cancelled", err, life.Err())
+			}
 		})
 	}
 }

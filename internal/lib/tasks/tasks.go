@@ -16,6 +16,9 @@ type Group struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 
+	children       context.Context // the parent of the contexts of child groups
+	cancelChildren context.CancelFunc
+
 	mu      sync.Mutex
 	running int           // guarded by mu
 	idle    chan struct{} // guarded by mu; closed when running falls to 0
@@ -29,14 +32,15 @@ type owner struct {
 	done  <-chan struct{} // of the context that stands for the whole life of the group
 }
 
-// New returns a group. If ctx carries a group, the new one has its Guard, and is cancelled with it.
+// New returns a group. If ctx carries a group, the new one is its child, and has its Guard.
 // Cancelling ctx has no effect.
 func New(ctx context.Context) *Group {
 	g, parent := &Group{Guard: func(_ string, f func()) bool { f(); return true }}, context.Background()
 	if o, ok := ctx.Value(groupKey{}).(owner); ok {
-		g.Guard, parent = o.group.Guard, o.group.ctx
+		g.Guard, parent = o.group.Guard, o.group.children
 	}
 	g.ctx, g.cancel = context.WithCancel(parent)
+	g.children, g.cancelChildren = context.WithCancel(context.Background())
 	g.ctx = g.Attach(g.ctx)
 	return g
 }
@@ -89,7 +93,9 @@ func (g *Group) finish() {
 // Cancel ends the context of g.
 func (g *Group) Cancel() { g.cancel() }
 
-// Stop cancels g, and waits for its goroutines until ctx is done.
+// Stop cancels g, and waits for its goroutines until ctx is done. If there are any, it also cancels the
+// children, for which they may be waiting. Otherwise a child lives until its own Stop, so that an
+// application can use one that it wraps while it stops.
 func (g *Group) Stop(ctx context.Context) error {
 	g.cancel()
 	g.mu.Lock()
@@ -98,6 +104,7 @@ func (g *Group) Stop(ctx context.Context) error {
 	if running == 0 {
 		return nil
 	}
+	g.cancelChildren()
 	select {
 	case <-idle:
 		return nil
