@@ -2,6 +2,7 @@ package console
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -218,6 +219,7 @@ func readLines(r io.Reader, done <-chan struct{}) <-chan scanned {
 		defer close(lines)
 		s := bufio.NewScanner(r)
 		s.Buffer(nil, maxScriptLine+len("\r\n"))
+		s.Split(splitLines())
 		for s.Scan() {
 			if !send(textfile.Decode(s.Bytes())) {
 				return
@@ -231,4 +233,22 @@ func readLines(r io.Reader, done <-chan struct{}) <-chan scanned {
 		}
 	}()
 	return lines
+}
+
+// splitLines is like bufio.ScanLines, but until the first LF, a CR also ends a line.
+func splitLines() bufio.SplitFunc {
+	afterCR, hasLF := false, false
+	return func(data []byte, atEOF bool) (advance int, line []byte, err error) {
+		skip := 0
+		if afterCR && bytes.HasPrefix(data, []byte("\n")) { // the rest of a CRLF
+			skip, hasLF = 1, true
+		}
+		if i := bytes.IndexAny(data, "\r\n"); !hasLF && i >= 0 {
+			afterCR, hasLF = data[i] == '\r', data[i] == '\n'
+			return i + 1, data[:i], nil
+		}
+		afterCR = afterCR && len(data) == 0
+		advance, line, err = bufio.ScanLines(data[skip:], atEOF)
+		return skip + advance, line, err
+	}
 }

@@ -26,6 +26,8 @@ func TestRunScript(t *testing.T) {
 		name, script, out, err string
 	}{
 		{name: "empty"},
+		{"CR line ends", "# a comment\recho one\r\recho two\r", "one\ntwo\n", ""},
+		{"CRLF line ends", "echo one\r\n\r\necho two", "one\ntwo\n", ""},
 		{"lines and comments", "# a comment\n\necho one # two\n  /echo \"# three\"\r\n", "one\n# three\n", ""},
 		{"byte order mark", "\ufeffecho one", "one\n", ""},
 		{"quit ends with success", "echo one\nquit\nfail", "one\n", ""},
