@@ -134,6 +134,11 @@ func (e *explorer) save(o outcome) error {
 	if j == nil || o.failure != nil && o.failure.transient {
 		return nil
 	}
+	if o.failure != nil { // a resumed search must repeat a run that a full disk has failed
+		if err := checkTempSpace(); err != nil || o.failure.ranOutOfSpace() {
+			return resumable(err)
+		}
+	}
 	alone := &explorer{cfg: e.cfg, text: e.text, found: Findings{Totals: NoTotals()}}
 	alone.cfg.Found = func(*Group) {}
 	alone.count(o)
@@ -142,8 +147,13 @@ func (e *explorer) save(o outcome) error {
 	if j.err == nil {
 		j.err = errors.Join(json.NewEncoder(j.file).Encode(line), j.file.Sync())
 	}
-	if j.err != nil {
-		return fmt.Errorf("%w; fix that, and continue with --resume", j.err)
+	return resumable(j.err)
+}
+
+// resumable adds advice to an error that ends the search. err may be nil.
+func resumable(err error) error {
+	if err != nil {
+		return fmt.Errorf("%w; fix that, and continue with --resume", err)
 	}
 	return nil
 }

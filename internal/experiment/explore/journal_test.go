@@ -5,6 +5,7 @@ import (
 	"errors"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"peerlab.example/peerlab/internal/record"
@@ -55,6 +56,7 @@ func TestJournalOfRunsThatDoNotEnd(t *testing.T) {
 	}{
 		{errors.New("the port is taken"), false, 0},
 		{&sim.BrokenError{Why: "fatal error: out of memory"}, true, 0},
+		{&sim.BrokenError{Why: "panic: write log: " + syscall.ENOSPC.Error()}, true, 0},
 		{&sim.BrokenError{Why: "panic: boom"}, true, 1},
 	} {
 		path, cfg := filepath.Join(t.TempDir(), "journal"), mixed(t)
