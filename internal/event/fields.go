@@ -59,6 +59,16 @@ func Kinds() map[string][]string {
 	return out
 }
 
+// IsText reports whether the schema defines a field of a kind as a string.
+func IsText(kind, field string) bool {
+	body := bodies().Fields().ByName(protoreflect.Name(kind))
+	if body == nil {
+		return false
+	}
+	fd := body.Message().Fields().ByName(protoreflect.Name(field))
+	return fd != nil && fd.Kind() == protoreflect.StringKind
+}
+
 // textFields returns the fields of a body, except those that have fields of their own.
 func textFields(m protoreflect.MessageDescriptor) (out []protoreflect.FieldDescriptor) {
 	for i := range m.Fields().Len() {

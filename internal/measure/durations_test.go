@@ -121,3 +121,11 @@ func TestWhyNoDuration(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEarlierMessageMakesNoRoundTrip(t *testing.T) {
+	t.Parallel()
+	got := durations(Scope{Peers: []string{"a"}, Chosen: true}, marksOf("a:0:x b:2000:y"), marksOf("b:10:x a:2010:y"))
+	if valuesOf(got) != "a 10ms" {
+		t.Errorf("got %s, want 10ms", valuesOf(got))
+	}
+}

@@ -23,7 +23,10 @@ func requestOf(start Mark) Mark { return Mark{Peer: start.Peer, Text: start.Text
 
 // unanswered returns the first start of each request that has no duration.
 func (p *pairing) unanswered() (open []Mark) {
-	arrived := map[string]bool{} // the IDs that have ended at any peer
+	arrived := map[string]bool{} // the IDs that have ended at any peer, or count as lost
+	for _, v := range p.Lost {
+		arrived[v.Key] = true
+	}
 	if p.crosses {
 		for request := range p.ended {
 			arrived[request.Text] = true
@@ -57,7 +60,7 @@ func (p *pairing) judge(open []Mark, owed Requests) (due time.Duration) {
 		switch {
 		case start.Life >= len(own) || owed.Ended(start):
 		case own[start.Life].UpDuring(start.At, limit):
-			p.samples = append(p.samples, record.Sample{Peer: start.Peer, Key: start.Text, From: start.At, To: limit, Value: record.Never})
+			p.samples = append(p.samples, neverEnded(start, start.Peer, limit))
 			excused--
 		case !own[start.Life].Ended() && start.At <= owed.Until && limit > owed.Run.Duration:
 			due = limit
@@ -65,4 +68,9 @@ func (p *pairing) judge(open []Mark, owed Requests) (due time.Duration) {
 	}
 	p.leftOut.Add(withoutEnd, excused)
 	return due
+}
+
+// neverEnded returns the sample of a start that had no end at a peer by a deadline.
+func neverEnded(start Mark, peer string, deadline time.Duration) record.Sample {
+	return record.Sample{Peer: peer, Key: start.Text, From: start.At, To: deadline, Value: record.Never}
 }

@@ -197,7 +197,7 @@ func (f *studyFlags) showProgress(ctx context.Context) (stop func()) {
 // nothingMeasured explains an empty study of a passing suite.
 var nothingMeasured = []string{
 	`nothing was measured: the suite has no "measure" line, and no expectation that had to wait`,
-	"  for example, add: measure join from command line=init to joined", "",
+	"  for example, add: measure delay from sent to message within 5s at others", "",
 }
 
 // show prints the tables.

@@ -66,6 +66,7 @@ func (t *Test) settle(s subject, col int) error {
 	}
 	ours := s.fields != nil && s.noun == "field"
 	number := ours && slices.Contains(numbers, t.Field)
+	t.Exact = t.Exact || ours && event.IsText(s.name, t.Field)
 	d, notTime := time.ParseDuration(t.Want)
 	if notTime == nil && strings.HasSuffix(t.Field, "_ns") && (number || t.orders()) {
 		t.Want = strconv.FormatInt(int64(d), 10)

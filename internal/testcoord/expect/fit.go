@@ -1,6 +1,7 @@
 package expect
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -18,6 +19,9 @@ const (
 	Near                // likewise, but the value is the text of the test without its end, which may be no text
 	Lacking             // the value is left out, which makes the test false; or it is empty, and peers must agree on it
 	Unfit               // the test is neither true nor false: the value is of another sort, or was cut
+
+	absent  // a metric has no value, or a log line no level; a check needs at least one
+	present // a log line has a level, but nothing else was compared
 )
 
 // fitOf returns how the current answer of a peer fits its predicate.
@@ -30,7 +34,8 @@ func fitOf(p *watched) Fit {
 
 // Fits collects how the answers or events of a check fit its test. The zero value is ready for use.
 type Fits struct {
-	compared bool
+	compared, present bool
+	absent            string // describes the first such answer or event
 	// unfit, lacking and near describe the latest such answer of each peer.
 	unfit, lacking, near map[string]string
 }
@@ -42,6 +47,10 @@ func (f *Fits) Add(peer string, fit Fit, seen string) {
 	}
 	switch fit {
 	case Untried:
+	case present:
+		f.present = true
+	case absent:
+		f.absent = cmp.Or(f.absent, peer+": "+seen)
 	case Compared:
 		f.compared = true
 	case Near:
@@ -72,6 +81,10 @@ func (f *Fits) Amend(v *record.Verdict) {
 		v.Gaps = append(v.Gaps, gapOf("not compared at", f.unfit))
 	case len(f.lacking) > 0 && !f.compared && v.Result == record.Held:
 		v.Gaps = append(v.Gaps, gapOf("there was never a value to compare at", f.lacking))
+	}
+	if f.absent != "" && !f.present && !f.compared && v.Result == record.Held {
+		*v = record.Nothing("there was never a value to compare at " + phrase.Clean(f.absent))
+		v.Kind = Uncomparable
 	}
 	if len(f.near) > 0 && v.Result == record.Held {
 		v.Gaps = append(v.Gaps, gapOf("only a part of the text fits at", f.near))

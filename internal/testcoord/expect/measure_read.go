@@ -22,8 +22,8 @@ var (
 	OptBy     = words.Option{Form: "by WHO", Meaning: "keeps only the values of these peers"}
 	optAfter  = words.Option{Form: "after D", Meaning: "leaves out a warm-up; D can also be the title of a section"}
 	optPer    = words.Option{Form: "per FIELD", Meaning: "names the field with the key of a broadcast or a lookup"}
-	optWithin = words.Option{Form: "within D", Meaning: "sets how long a key has to arrive"}
-	optDue    = words.Option{Form: "at origin|others", Meaning: "says where it must arrive"}
+	optWithin = words.Option{Form: "within D", Meaning: "sets the deadline for each end"}
+	optDue    = words.Option{Form: "at origin|others", Meaning: "chooses round trips or one way"}
 
 	valueOptions = words.Options{OptBy, optAfter}
 	// DurationOptions are those of a measure between two events.
@@ -49,11 +49,10 @@ func ReadDurations(env *Env, l words.Line) (*Measure, error) {
 	if err := cmp.Or(errFrom, errTo, m.readOptions(env, l.After(end), DurationOptions)); err != nil {
 		return nil, err
 	}
-	switch col := l.Col(len(l.Words)); {
-	case m.Field != "" && m.Window == 0:
-		return nil, words.Wrong(col, "", "say how long a key has to arrive: %s", spreadUsage)
-	case m.Field == "" && (m.Window > 0 || m.Due != ""):
-		return nil, words.Wrong(col, "", "name the field that both events share: %s", spreadUsage)
+	if m.Field == "" {
+		m.Within, m.Window = m.Window, 0
+	} else if m.Window == 0 {
+		return nil, words.Wrong(l.Col(len(l.Words)), "", "say how long a key has to arrive: %s", spreadUsage)
 	}
 	return m, nil
 }

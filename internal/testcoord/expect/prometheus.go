@@ -47,7 +47,7 @@ func (m Metric) readPage(page string) (all []sample, err error) {
 			all = append(all, s)
 		}
 	}
-	if !slices.Contains(names, m.Name) {
+	if !slices.Contains(names, m.Name) && (!m.orAbsent || len(names) == 0) {
 		return nil, fmt.Errorf("the page has no metric %s; the command %s shows it", m.Name, MetricsPage)
 	}
 	for _, t := range m.Labels {

@@ -45,6 +45,15 @@ func TestASumWithInfinityHasNoValue(t *testing.T) {
 	}
 }
 
+func TestFailureShowsTheSamplesThatCount(t *testing.T) {
+	t.Parallel()
+	text := strings.Repeat("calls{code=\"OK\"} 1\ncalls{code=\"Internal\"} 0\n", 10) + `calls{code="Internal",method="Compact"} 1`
+	m := Metric{Name: "calls", OfPage: true, Labels: []Test{{"code", Comparison{Op: "=", Want: "Internal"}}}}
+	if got := (MetricIs{Metric: m}).seen(&watched{answer: m.Read(record.Reply{Output: text})}); !strings.Contains(got, "Compact") {
+		t.Errorf("got %q, want the sample of Compact", got)
+	}
+}
+
 func FuzzPrometheus(f *testing.F) {
 	f.Add(page)
 	f.Fuzz(func(t *testing.T, text string) {

@@ -36,6 +36,30 @@ waiting for event=deliver
 	return r.Failed == 0, l.out.String()
 }
 
+func TestLevelsOfALogWithoutLevels(t *testing.T) {
+	t.Parallel()
+	const plain = "node1: 2030/01/01 12:00:00 main.go:8: [ERR] cannot deliver\n"
+	for _, check := range []string{
+		"expect alice never 2s event log_line level=error",
+		"lab sleep 2s\nexpect alice never 1s event log_line level>=warn",
+		"lab sleep 2s\nexpect alice event log_line level=error x 0",
+		"invariant at most 0 of all event log_line level=error\nlab sleep 2s",
+	} {
+		for log, want := range map[string]bool{"": true, "a banner\nINFO up\n": true, plain: false} {
+			l, r, _ := runSuite(t, "peers alice\n"+check, testOptions{}, func(l *fakeLab, _ context.CancelFunc) {
+				time.Sleep(time.Second)
+				for _, e := range new(crew.LogLines).Add([]byte(log)) {
+					e.Node = "alice"
+					l.c.Overhear(e)
+				}
+			})
+			if out := l.out.String(); r.OK() != want || strings.Contains(out, "no log line has a level") == want {
+				t.Errorf("with the log %q:\n%s", log, out)
+			}
+		}
+	}
+}
+
 func TestEventsAndFieldsOfLogLines(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{

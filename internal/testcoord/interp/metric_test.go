@@ -20,7 +20,6 @@ expect alice metric heard_total = 0                  # nobody was heard yet
 expect alice metric heard_total{from=bob} >= 3 &
 expect all never 1s metric members > 2 &
 expect all always 1s metric members{state="alive"} = 2 &
-expect carol never 1s metric temperature < 100 &     # carol has no such metric
 expect alice,bob metric heard_total{from=$SELF} = 0
 bob msg one
 bob msg two

@@ -15,6 +15,8 @@ func TestOwedAnswers(t *testing.T) {
 		"measure m from ask to got / " + asks + "[alice emit failed id=2] / expect measure m max < 1s",
 		"measure m from ask to got / " + asks + "[alice emit got id=2] / expect measure m count = 2",
 		"measure m from ask to got / " + asks + "[lab restart alice] / expect measure m max < 1s",
+		"measure m from ask to got within 5s / " + asks + "alice emit retry id=2 / [alice emit got id=2] / expect measure m max < 1s",
+		"measure m from ask to got within 5s at origin / " + asks + "expect measure m max < 4s & / lab sleep 3s / [alice emit got id=2] / wait",
 		"measure m from ask to got per id within 5s at origin / " + asks + "[alice emit got id=2] / expect measure m.reached mean = 1",
 		"measure m from ask to got per id within 5s at others / alice emit ask id=1 / [bob emit got id=1] / expect measure m max < 1s",
 		"measure m from ask to got / alice emit ask id=0 / alice emit hop id=0 / alice emit got id=0 / " + asks +

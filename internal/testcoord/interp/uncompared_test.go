@@ -93,7 +93,7 @@ func TestWhatCannotBeCompared(t *testing.T) {
 		{" // all status / expect all never 1s json role > 100", "250", "250", isBroken, "role is 250"},
 		{" // all role / expect all never 1s json role = x", `{"role": "x"}`, "x", judgesNothing, ""},
 		{" // all status / expect all never 1s json error = x", "", "", passesWithGap, "there is no error in"},
-		{" // expect 0 of all metric temperature > 0", "", "", passesWithGap, "never a value"},
+		{" // expect 0 of all metric temperature > 0", "", "", judgesNothing, "never a value"},
 		{"invariant all agree on event e v // all emit e v=1 / bob emit e w=2", "", "", passesWithGap, `no field "v"`},
 
 		{strings.Replace(leaders, "%s", "role", 1), "leader", "x", passes, ""},

@@ -1,0 +1,145 @@
+package measure
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Latency measures durations whose line says where or when each start must end.
+type Latency struct {
+	Scope
+	// Within is how long a start has for its end. If it is 0, no end is owed.
+	Within time.Duration
+	// Due is "" if an end at any of the peers is enough.
+	Due Due
+	// SameID is set if each end is known to have the ID of its start. Otherwise, see shareIDs.
+	SameID bool
+	// Until is as in Requests.
+	Until time.Duration
+}
+
+// Take returns the durations of a run so far. The texts of the marks are their IDs.
+func (l Latency) Take(run *record.Run, starts, ends []Mark) Taken {
+	l.SameID = l.SameID || shareIDs(group(starts, textOf), ends)
+	q := endQueues{Latency: l, now: run.Duration, lives: livesOf(run), chosen: setOf(l.Peers)}
+	q.starts, q.ends = group(starts, l.queueOf), group(ends, l.queueOf)
+	openUntil := map[Mark]time.Duration{} // until then, a start with the same ID is a retry
+	for _, start := range starts {
+		request := start
+		if request.At = 0; !l.SameID || start.Text == "" || start.At >= openUntil[request] {
+			openUntil[request] = q.settle(start)
+		}
+	}
+	m := l.measureOf(q.samples)
+	if m.LeftOut.Add(withoutEnd, max(0, q.excused-len(l.Lost))); m.Count == 0 {
+		m.Why = cmp.Or(l.whyNoStart("", starts, starts), l.whyNoEnd(group(ends, peerOf)))
+	}
+	return Taken{Parts: []record.Measure{m}, Due: q.due, Closed: l.Due == AtOrigin && l.SameID && q.excused == 0}
+}
+
+// queueOf returns the queue of a mark. The starts and ends of one queue pair in order.
+func (l Latency) queueOf(m Mark) keyAt {
+	switch {
+	case l.SameID:
+		return keyAtOf(m)
+	case l.Due == AtOrigin: // a reply comes from the peer that was asked
+		return keyAt{m.Peer, m.Remote}
+	}
+	return keyAt{peer: m.Peer}
+}
+
+// endQueues is the state of Latency.Take.
+type endQueues struct {
+	Latency
+	now, due     time.Duration
+	lives        lives
+	chosen       map[string]bool
+	starts, ends map[keyAt][]Mark // ends has only those that are still unused
+	samples      []record.Sample
+	excused      int // the missing ends that are not owed, or not yet
+}
+
+// settle adds the samples of a start. It returns the time of its last end, or its deadline if one is missing.
+func (q *endQueues) settle(start Mark) (last time.Duration) {
+	peers, eachOwes, answered := q.endPeers(start), q.Due != "" || start.Remote != "", false
+	for _, name := range peers {
+		if end, ok := q.takeEnd(start, name); ok {
+			sample := record.Lasting(name, min(start.At, end.At), end.At)
+			sample.Key = start.Text
+			q.samples, last, answered = append(q.samples, sample), max(last, end.At), true
+		} else if eachOwes {
+			last = q.miss(start, name)
+		}
+	}
+	switch {
+	case eachOwes || answered:
+		return last
+	case q.chosen[start.Peer]:
+		return q.miss(start, start.Peer)
+	}
+	return q.miss(start, q.Peers...)
+}
+
+// endPeers returns the peers at which a start can end.
+func (q *endQueues) endPeers(start Mark) []string {
+	only := start.Remote
+	if q.Due == AtOrigin {
+		only = start.Peer
+	}
+	switch {
+	case q.chosen[only]:
+		return []string{only}
+	case only != "":
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(q.Peers), func(name string) bool {
+		if q.Due == AtOthers {
+			return name == start.Peer
+		}
+		// A peer keeps its ends for its own starts, since all peers may use the same IDs.
+		return name != start.Peer && len(q.starts[keyAt{name, q.queueOf(start).key}]) > 0
+	})
+}
+
+// takeEnd removes and returns the first end at a peer that is in time for a start.
+func (q *endQueues) takeEnd(start Mark, peer string) (end Mark, ok bool) {
+	queue, skew := keyAt{peer, q.queueOf(start).key}, record.Skew
+	if peer == start.Peer {
+		skew = 0
+	} else if q.SameID {
+		skew = earliest
+	}
+	ends := since(q.ends[queue], start.At-skew)
+	if len(ends) == 0 || q.Within > 0 && ends[0].At > start.At+q.Within {
+		return end, false
+	}
+	end = ends[0]
+	if end.restartedSince(start) && ofProcess(since(q.starts[queue], start.At), end)[0].Life > start.Life {
+		return end, false
+	}
+	q.ends[queue] = ends[1:]
+	return end, true
+}
+
+// miss counts an end as Never if it is overdue, and one of the peers has stayed up. It returns the deadline.
+func (q *endQueues) miss(start Mark, peers ...string) (deadline time.Duration) {
+	deadline = start.At + q.Within
+	up := slices.IndexFunc(peers, func(name string) bool {
+		return q.lives.upThroughout(name, start.At, min(deadline, q.now))
+	})
+	switch {
+	case start.At < q.Since:
+	case q.Within == 0 || up < 0:
+		q.excused++
+	case deadline <= q.now:
+		q.samples = append(q.samples, neverEnded(start, peers[up], deadline))
+	default:
+		if q.excused++; start.At <= q.Until {
+			q.due = deadline
+		}
+	}
+	return deadline
+}
