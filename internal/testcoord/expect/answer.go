@@ -48,3 +48,13 @@ func (AnswerIs) seen(p *watched) string {
 	}
 	return p.answer.found.Seen
 }
+
+// Relapse returns the error of peer i if it runs and has answered before, but its command fails now.
+// Otherwise, it returns "".
+func (w *Watch) Relapse(i int) string {
+	p := w.peers[i]
+	if w.ended() || !p.judged || p.answer == nil || p.over || p.Status.Away || fitOf(p) == Unfit {
+		return ""
+	}
+	return p.answer.Err
+}

@@ -38,7 +38,7 @@ func (t Comparison) Compare(got string) (bool, error) {
 		}
 		return t.Match.MatchString(got), nil
 	}
-	if got == t.Want && valuetext.Incomplete(got) {
+	if valuetext.Incomplete(got) {
 		return false, fmt.Errorf("a part of %s is not shown; compare a field", phrase.Shorten(got))
 	}
 	got, t.Want = valuetext.SameSpelling(got, t.Want)

@@ -62,12 +62,6 @@ func (f *Fits) Add(peer string, fit Fit, seen string) {
 	}
 }
 
-// HasUnfit reports whether an answer of a peer could not be compared.
-func (f *Fits) HasUnfit(peer string) bool {
-	_, ok := f.unfit[peer]
-	return ok
-}
-
 // Amend adds a gap to a verdict for what could not be compared. If nothing else could be compared, the
 // check does not pass. Programs leave out values that do not apply, so those are a gap only if no peer had one.
 func (f *Fits) Amend(v *record.Verdict) {

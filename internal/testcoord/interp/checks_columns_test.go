@@ -41,6 +41,9 @@ const (
 	hasNoData   fate = "has no data"
 	nobodyHas   fate = "has no data, like all others"
 	losesEvents fate = "is wrong, and loses events"
+	// With these, she still logs events.
+	givesErrors  fate = "is wrong, and her commands fail"
+	givesNothing fate = "is wrong, and her commands hang"
 )
 
 const inParams, inVariables = "param %s = %s", "%s = %s"
@@ -202,11 +205,14 @@ func (p *play) round(n int, f fate) {
 				p.show(a, yes, n)
 			}
 		}
+		if st.actors["carol"].mute.Store(f == givesNothing); f == givesErrors {
+			st.actors["carol"].fails.Store(true)
+		}
 		if st.slow.Store(p.slow); p.recovers && f == isWrong {
 			time.AfterFunc(wrongFor, func() { st.actors["carol"].state.Store(p.state(p.right[2] == 'y')) })
 		}
 	}
-	for _, name := range pick(f == hangs || f == isKilled, trio[:2], having) {
+	for _, name := range pick(f == hangs || f == isKilled || f == givesErrors || f == givesNothing, trio[:2], having) {
 		for _, line := range p.commands {
 			p.add(name + " " + p.numbered(line))
 		}

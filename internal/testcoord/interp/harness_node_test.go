@@ -28,7 +28,7 @@ func (a *actor) Exec(_ context.Context, c crew.Command) (crew.Process, error) {
 				Src  string
 				Body object
 			}
-			if json.Unmarshal(lines.Bytes(), &m) == nil && a.works() {
+			if json.Unmarshal(lines.Bytes(), &m) == nil && a.works() && !a.mute.Load() {
 				body := a.serve(c.Args[0], m.Body)
 				body["in_reply_to"] = m.Body["msg_id"]
 				_ = out.Encode(object{"src": a.name, "dest": m.Src, "body": body})
@@ -45,7 +45,7 @@ func (a *actor) serve(workload string, request object) object {
 	switch what, s := request["type"], a.state.Load(); {
 	case what == "init" || what == "topology":
 		return object{"type": fmt.Sprint(what, "_ok")}
-	case s == nil:
+	case s == nil || a.fails.Load():
 		return refusal(11)
 	case s.yes:
 		return a.stage.memory.answer(workload, request)

@@ -45,7 +45,9 @@ type actor struct {
 	state atomic.Pointer[actorState]
 	// hangs makes the peer do nothing more, and loses replaces its events by their number.
 	hangs, loses atomic.Bool
-	calls        atomic.Int64 // of the command status
+	// fails makes its commands fail, and mute makes them hang.
+	fails, mute atomic.Bool
+	calls       atomic.Int64 // of the command status
 
 	life context.Context //nolint:containedctx // ends with a signal
 	die  context.CancelFunc
@@ -156,7 +158,11 @@ func actorTable(a *actor) *command.Table {
 					_ = sleep.For(ctx, slowClient) // nobody waits for the answer if ctx has ended
 				}
 				s := a.state.Load()
-				if s == nil && name != "metrics" {
+				if a.mute.Load() {
+					<-ctx.Done()
+					return nil, ctx.Err()
+				}
+				if s == nil && name != "metrics" || a.fails.Load() {
 					return nil, errNoData
 				}
 				return run(s, phrase.Each(params, args.String))

@@ -6,11 +6,10 @@ import (
 	"time"
 )
 
-// longWaits wait for five minutes until alice and bob lead. The command agree has no result, so the peers cannot
-// watch it themselves.
+// longWaits wait for five minutes until alice and bob lead.
 var longWaits = []string{
 	"expect all within 5m answer agree = leader",
-	"expect 2 of all within 5m answer agree = leader",
+	"expect 2 of all within 5m answer role = leader",
 	"expect all within 5m satisfy all-lead",
 	"retry all within 5m agree until output = leader",
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/measure"
@@ -73,9 +72,7 @@ func explainLack(m *record.Measure, asked []string, silent []expect.Sample) {
 		if len(silent) > 0 {
 			gap.Text += "; " + why
 		}
-		if slices.ContainsFunc(silent, func(s expect.Sample) bool { return s.Presence == expect.Silent }) {
-			gap.Kind = record.Silent // a check of the measure fails
-		}
+		gap.Kind = record.Silent // a check of the measure fails
 		m.Gaps = append(m.Gaps, gap)
 	}
 }

@@ -1,7 +1,7 @@
 package interp
 
 import (
-	"math/rand/v2"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -44,21 +44,61 @@ func TestOwedAnswers(t *testing.T) {
 	}
 }
 
-// TestSilenceNeverPasses gives one peer a wrong value, and then takes its answers away.
-func TestSilenceNeverPasses(t *testing.T) {
+// TestMissingAnswerNeverPasses takes each row of the table that fails when carol goes wrong, and
+// replaces her wrong answers with silence or errors.
+func TestMissingAnswerNeverPasses(t *testing.T) {
 	t.Parallel()
-	random := rand.New(rand.NewPCG(1, 1))
-	for _, check := range []string{
-		"expect all answer role = 1", "expect all always 20s answer role = 1", "expect all never 20s answer role = 9",
-		"expect all agree on role", "expect 3 of all answer role = 1", "expect 0 of all always 1m answer role = 9",
-		"retry all within 5s role until output = 1", "measure m of answer role\nexpect measure m max < 5",
-	} {
-		wrong := []string{"alice", "bob", "carol"}[random.IntN(3)]
-		for _, silence := range []string{"", wrong + " dawdle 1h\n"} {
-			src := "peers alice bob carol\nall become 1\n" + wrong + " become 9\n" + silence + check
-			if l, r, _ := runSuite(t, src, testOptions{}, nil); r.OK() {
-				t.Errorf("it passes:\n%s", l.out.String())
+	// These ask her only after she has begun to fail: see the reasons 10 and 11.
+	allowsErrors := regexp.MustCompile(`^! |^expect (at most )?1 of trio within 1s (answer|metric)`)
+	rows, _ := readChecks(t)
+	for _, c := range allChecks() {
+		t.Run(c.title(), func(t *testing.T) {
+			t.Parallel()
+			cells := rows[c.title()]
+			missesWrong := len(cells) > 1 && cells[1][0] == 'p'
+			c.line = strings.Replace(c.line, "rate [60]", "rate [300]", 1) // so that all are seen to serve reads
+			for _, f := range []fate{givesNothing, givesErrors} {
+				// A check of the suite's own commands asks nobody.
+				mayPass := missesWrong || c.commands != nil || f == givesErrors && allowsErrors.MatchString(c.title())
+				got := runCell(t, c, scenario{first: isRight, second: f})
+				if !mayPass && !strings.Contains("BEUFM", got.letter) {
+					t.Errorf("got %s, want a failure\n%s", got.letter, got.story)
+				}
 			}
+		})
+	}
+}
+
+func TestErrorsAndAbsentValues(t *testing.T) {
+	t.Parallel()
+	const (
+		never  = "expect all never 2s answer fussy = x & / lab sleep 1s / bob become broken / "
+		agree  = "invariant all agree on fussy / lab sleep 1s / bob become broken / "
+		down   = "faults for 70s & / lab kill bob at 1s for 1m / end / lab sleep 2s / "
+		hidden = `all become '{"(not shown)":"T"}' / `
+	)
+	long := strings.Repeat("é", 300)
+	differ := "all become " + long + "a / bob become " + long + "b / "
+	for lines, want := range map[string]string{ // a part of the failure, or "" for a pass
+		never + "wait":                 "there is no value at bob",
+		never + "bob become ok 3s":     "",
+		never + "lab kill alice carol": "",
+		agree:                          "there is no value at bob",
+		agree + "bob become ok 3s":     "",
+		agree + "lab kill alice carol": "",
+		"bob,carol become broken / expect 1 of all always 1s answer fussy = ok":                     "",
+		down + "expect bob members lost = 0":                                                        "not within",
+		hidden + "expect all answer role != x":                                                      "cannot compare",
+		hidden + "expect all satisfy same":                                                          "is not shown",
+		"invariant all satisfy same / lab sleep 1s / " + hidden:                                     "is not shown",
+		differ + "expect all agree on role":                                                         "at character 301, alice has …é",
+		differ + "expect all always 3s agree on role":                                               "éa but bob has …é",
+		"alice emit e v=" + long + "a / bob emit e v=" + long + "b / expect all agree on event e v": "at character 301",
+	} {
+		src := "peers alice bob carol / rule same = role jq 'true' / all become ok / " + lines
+		l, r, _ := runSuite(t, strings.ReplaceAll(src, " / ", "\n"), testOptions{}, nil)
+		if out := l.out.String(); r.OK() != (want == "") || !strings.Contains(out, want) {
+			t.Errorf("%s: want %q in:\n%s", lines, want, out)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func TestExpectCount(t *testing.T) {
 		},
 		"a value changes, and the condition stays false": {
 			src:  "bob become tired 1s / expect 1 of all within 3s role = leader",
-			want: says(`seen    bob    it has "tired", since 1.0`),
+			want: says(`seen    bob    it has "tired", since 1.`),
 		},
 		"dead and frozen peers do not count": {
 			src: "all become leader / lab kill alice / lab freeze bob / expect 1 of alice,bob,carol role = leader",

@@ -40,19 +40,20 @@ func TestWorkloadsDemandRecovery(t *testing.T) {
 		result record.Result
 		want   string
 	}{
-		"set":                  {set + restart, all, record.Broken, "invalid: no peer has recovered"},
-		"register":             {register + restart, all, record.Broken, "invalid: no peer has recovered"},
-		"the error that stays": {set + restart, gone, record.Broken, "list: the set is gone"},
-		"reads fail, too":      {set + restart, all, record.Broken, "list: " + errBusy.Error()},
-		"without faults":       {set + " rate 50", all, record.Broken, "no peer has recovered"},
-		"with a mild fault":    {"lab latency 5ms\n" + register, all, record.Broken, "no peer has recovered"},
-		"one key":              {register, failingFrom(func(r request) bool { return r.args[0] == "k2" }), record.Broken, "get k2"},
-		"set, a peer is out":   {"lab kill bob\n" + set + " rate 80", all, record.Empty, `"kill bob" has not ended`},
-		"register, the same":   {"lab freeze bob\n" + register, all, record.Held, `"freeze bob" has not ended`},
-		"set, one peer":        {set + restart, carol, record.Broken, "1 of 3 peers no longer answer"},
-		"no more writes":       {set + restart, failingFrom(func(r request) bool { return r.name == "add" }), record.Broken, "no peer has recovered"},
-		"register, one peer":   {register + restart, carol, record.Held, "warning: carol answered no read after"},
-		"late":                 {register + restart, failingFrom(func(r request) bool { return r.n < 260 }), record.Held, ""},
+		"set":                   {set + restart, all, record.Broken, "invalid: no peer has recovered"},
+		"register":              {register + restart, all, record.Broken, "invalid: no peer has recovered"},
+		"the error that stays":  {set + restart, gone, record.Broken, "list: the set is gone"},
+		"reads fail, too":       {set + restart, all, record.Broken, "list: " + errBusy.Error()},
+		"without faults":        {set + " rate 50", all, record.Broken, "no peer has recovered"},
+		"with a mild fault":     {"lab latency 5ms\n" + register, all, record.Broken, "no peer has recovered"},
+		"one key":               {register, failingFrom(func(r request) bool { return r.args[0] == "k2" }), record.Broken, "get k2"},
+		"set, a peer is out":    {"lab kill bob\n" + set + " rate 80", all, record.Empty, `"kill bob" has not ended`},
+		"register, the same":    {"lab freeze bob\n" + register, all, record.Held, `"freeze bob" has not ended`},
+		"set, one peer":         {set + restart, carol, record.Broken, "1 of 3 peers no longer answer"},
+		"no more writes":        {set + restart, failingFrom(func(r request) bool { return r.name == "add" }), record.Broken, "no peer has recovered"},
+		"register, one peer":    {register + restart, carol, record.Broken, "1 of 3 peers no longer answer"},
+		"read-only, some asked": {register + " rate 50 at alice bob", failingFrom(func(r request) bool { return r.name != "get" }), record.Broken, "no peer has recovered"},
+		"late":                  {register + restart, failingFrom(func(r request) bool { return r.n < 260 }), record.Held, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -227,5 +228,38 @@ func TestLongReadsOfASetBecomeDifferences(t *testing.T) {
 	}
 	if size > 100*len(r.Operations) || !r.OK() {
 		t.Errorf("got %d bytes in the answers of %d operations, and the failures %v", size, len(r.Operations), r.Failures())
+	}
+}
+
+func TestWorkloadsEndWithAWrite(t *testing.T) {
+	t.Parallel()
+	for load, write := range map[string]string{"register read get write put": "put", "set add add read list": "add"} {
+		readOnly := only(write, refusing(2500*time.Millisecond, time.Hour))
+		if l, _, step := runStore(t, "workload "+load+" rate 10 for 3s", readOnly); step.FailureKind != "no-recovery" {
+			t.Errorf("%s: got %s\n%s", load, step.Result, &l.out)
+		}
+	}
+}
+
+func TestOnlyTheLeaderNeedsToAnswer(t *testing.T) {
+	t.Parallel()
+	rotating := func(r request) (any, error) {
+		if r.peer != trio[time.Now().Unix()%3] {
+			return nil, errBusy
+		}
+		return r.do()
+	}
+	for _, load := range []string{register, set} {
+		if l, _, step := runStore(t, load, rotating); step.Result != record.Held || len(step.Gaps) > 0 {
+			t.Errorf("%s: got %s, want a pass without a warning\n%s", load, step.Result, &l.out)
+		}
+	}
+}
+
+func TestRegisterNeedsResultsThatAreShown(t *testing.T) {
+	t.Parallel()
+	hides := rewrite("get", func(any) (any, error) { return `{"(not shown)":"T"}`, nil })
+	if l, r := runAtStore(t, "invariant linearizable read get write put\nall get k", hides); r.OK() {
+		t.Errorf("it passes:\n%s", &l.out)
 	}
 }

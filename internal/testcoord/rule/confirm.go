@@ -197,11 +197,19 @@ func (s *sampler) recheck(ctx context.Context, names []string, probes Probes) (o
 			if try < mostTries && s.missed(got) {
 				names = append(names, got.Peer)
 			} else {
-				out = append(out, got)
+				out = append(out, s.orKnown(ctx, got))
 			}
 		}
 	}
 	return out
+}
+
+// orKnown replaces a failed Flush by what the events say, so that it refutes no violation.
+func (s *sampler) orKnown(ctx context.Context, got expect.Sample) expect.Sample {
+	if probe := s.rule.Probes[got.Peer]; probe.Flush != "" && !hasAnswered(got) {
+		return s.judge.sample(ctx, got.Peer, probe, "")
+	}
+	return got
 }
 
 // missed reports whether a sample lacks the answer of a peer that may have one the next time: the peer is silent,

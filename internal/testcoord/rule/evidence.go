@@ -13,6 +13,9 @@ func (s *sampler) broken(against []expect.Sample, at time.Duration, message stri
 	for _, one := range against {
 		s.peers[one.Peer].breaks = true // so that the record keeps this interval
 	}
+	if s.rule.Agree {
+		message += firstDifference(against)
+	}
 	peers := peersOf(against)
 	proof := s.judge.latestEvents(peers, at)
 	violation := record.Violation{Kind: s.rule.kindOf(against), Message: message, At: at, Proof: proof}

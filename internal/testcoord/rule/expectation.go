@@ -78,6 +78,8 @@ func (j *Judge) Expect(
 	}
 	if v = w.decide(ctx, limited, news); v.Result != record.Held {
 		locked(func() { v.Details, unmet = w.Explain(), w.Causes() })
+	} else if lacking := w.valueless(); len(lacking) > 0 {
+		v = noValue(lacking, lacking)
 	}
 	locked(func() {
 		if v.Result == record.Held && e.When != expect.Within && w.hang != nil {
@@ -116,11 +118,36 @@ func (w *watching) decide(ctx, limited context.Context, news <-chan record.Event
 	}
 }
 
+// owed returns the error that peer i gives in place of an answer, unless a fault explains it.
+// Only "never" would pass with an error.
+func (w *watching) owed(i int) (why string) {
+	w.locked(func() { why = w.Relapse(i) })
+	if why == "" || w.When != expect.Never || w.isExplained(w.names[i], w.judge.peers.Now()) {
+		return ""
+	}
+	return why
+}
+
+// valueless returns the peers that still owe an answer.
+func (w *watching) valueless() (lacking []expect.Sample) {
+	for i, name := range w.names {
+		if why := w.owed(i); why != "" {
+			lacking = append(lacking, expect.Sample{Peer: name, Presence: expect.Failed, Seen: why})
+		}
+	}
+	return lacking
+}
+
 // ask repeats the question for peer i until limited ends. The last question may last until ctx ends.
+// A peer whose command fails then gets as much time as a silent one.
 func (w *watching) ask(ctx, limited context.Context, i int, name string, probe expect.Probe) {
 	hung := false // whether the previous question got no answer, and no fault explained that
 	var latest expect.Sample
-	for rested := false; limited.Err() == nil; rested = w.pause(limited) {
+	end, _ := limited.Deadline()
+	retries := func() bool {
+		return time.Since(end) < askAgain && w.owed(i) != "" && sleep.For(ctx, samplePause) == nil
+	}
+	for rested := false; limited.Err() == nil || retries(); rested = w.pause(limited) {
 		number := w.judge.samples.Add(1)
 		patient, stop := context.WithTimeout(ctx, askAgain)
 		reply, ok := w.judge.peers.Query(patient, name, probe.Question, "")

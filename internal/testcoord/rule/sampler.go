@@ -34,8 +34,8 @@ const (
 )
 
 // sampler follows the state of the peers of a rule. A slow peer does not delay the others: it has one
-// open question at a time, and its answer counts from the next round. Peers that attach watch their
-// own state and report a change, so they are rarely asked.
+// open question at a time, and its answer counts from the next round. If the rule must stay true, peers
+// that attach watch their own state and report a change, so they are rarely asked.
 type sampler struct {
 	judge   *Judge
 	rule    *Rule
@@ -104,7 +104,7 @@ type sampleAnswer struct {
 func (j *Judge) newSampler(r *Rule) *sampler {
 	s := &sampler{
 		judge: j, rule: r, peers: map[string]*sampled{}, chance: rand.New(rand.NewPCG(j.seed, 0)), last: forever,
-		subject: r.subject(),
+		subject: r.subject(), pace: pace{pause: newsPause},
 		answers: make(chan sampleAnswer, len(r.Peers)), changes: make(chan expect.Sample, len(r.Peers)),
 	}
 	for i, name := range r.Peers {
@@ -146,9 +146,13 @@ func (s *sampler) run(ctx context.Context, over <-chan struct{}, each func() boo
 	}
 }
 
-// await is run for a rule that has to become true. It asks less often in a lull.
+// await is run for a rule that has to become true. It polls as often as an expectation does, and
+// less often in a lull.
 func (s *sampler) await(ctx context.Context, each func() bool) error {
 	s.waits = true
+	if s.rule.probe().Question != "" {
+		s.pace.pause = samplePause
+	}
 	return s.run(ctx, nil, func() bool { return s.catchesUp() || each() })
 }
 
@@ -237,7 +241,7 @@ func (s *sampler) ask(ctx context.Context, name string) {
 // watch tells a peer to report when its latest result changes.
 func (s *sampler) watch(ctx context.Context, name string) {
 	p, result := s.peers[name], s.peers[name].latest.Result
-	if p.watched.Result == "" && result != "" && s.now() >= p.noWatch {
+	if !s.waits && p.watched.Result == "" && result != "" && s.now() >= p.noWatch {
 		p.watched = p.latest
 		s.asking.Go(func() { s.changes <- s.judge.sample(ctx, name, s.rule.Probes[name], result) })
 	}
@@ -335,6 +339,7 @@ func (s *sampler) pause(ctx context.Context, over <-chan struct{}) {
 	if s.waits && !s.catchesUp() {
 		extra, lullEnded = s.judge.lull.rest(ctx, s.rule.Every)
 		s.rested = s.rested || extra > 0
+		extra += samplePause / 10 // so that the mean pause is samplePause
 	}
 	select {
 	case <-ctx.Done():
@@ -358,14 +363,17 @@ func (s *sampler) pause(ctx context.Context, over <-chan struct{}) {
 }
 
 // pace limits the work that a flood of news causes.
-type pace struct{ spent time.Time }
+type pace struct {
+	pause time.Duration
+	spent time.Time
+}
 
-// wait returns at once for a burst of calls, and then once in newsPause.
+// wait returns at once for a burst of calls, and then once in each pause.
 func (p *pace) wait(ctx context.Context) {
-	if oldest := time.Now().Add(-newsBurst * newsPause); p.spent.Before(oldest) {
+	if oldest := time.Now().Add(-newsBurst * p.pause); p.spent.Before(oldest) {
 		p.spent = oldest
 	}
-	p.spent = p.spent.Add(newsPause)
+	p.spent = p.spent.Add(p.pause)
 	if left := time.Until(p.spent); left > 0 {
 		_ = sleep.For(ctx, left) // the caller notices the end of ctx
 	}

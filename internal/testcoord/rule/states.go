@@ -10,6 +10,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/valuetext"
 )
 
 // This file judges rules about states.
@@ -40,6 +41,7 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 		v = kind.Verdict("too few peers have a value within %s", r.Limit)
 	case r.Agree:
 		v = kind.Verdict("the peers do not agree within %s", r.Limit)
+		v.Summary += firstDifference(samples)
 		s.explainMoving(&v)
 	default:
 		where := cmp.Or(phrase.JoinFirst(peersOf(filter(samples, isTrue)), peersShown, ", "), "no peer")
@@ -61,6 +63,9 @@ type holding struct {
 	// doubted is since when silent peers decide whether the rule holds. It is negative while they do not.
 	doubted time.Duration
 	verdict record.Verdict // has no result while the rule holds
+
+	// allServed is set once all peers have answered in one round. So not only a leader answers.
+	allServed bool
 
 	suspicions suspicions
 	hang       hang
@@ -130,12 +135,16 @@ func (h *holding) conclude(err error) record.Verdict {
 		return h.untested()
 	}
 	basis := fmt.Sprintf("rests on %d of %s", h.tests, phrase.Counted(h.rounds, "sample"))
+	if lacking := h.leftOut(); len(lacking) > 0 {
+		basis += "; no value at " + shortList(lacking)
+	}
 	return record.Verdict{Result: record.Held, Basis: basis, Gaps: h.unheard()}
 }
 
 // judgeRound looks for a violation in the latest samples.
 func (h *holding) judgeRound(ctx context.Context) {
 	samples, now, r := h.samples(), h.now(), h.rule
+	h.allServed = h.allServed || len(filter(samples, hasAnswered)) == len(samples)
 	_, met := r.met(samples)
 	applies := r.applies(samples)
 	if applies {
@@ -213,14 +222,23 @@ func (h *holding) unexplained(faults record.Faults, samples []expect.Sample) []e
 	return filter(samples, func(s expect.Sample) bool { return !explains(s.Peer) })
 }
 
-// valueless returns the peers that lack a value without an excuse, if the rule needs one of each peer. They get
-// as much time as silent peers. Only faults of the network excuse them.
+// valueless returns the peers that owe a value, and lack it without an excuse. They get as much time
+// as silent peers.
 func (h *holding) valueless() []expect.Sample {
 	r, lacking := h.rule, h.withoutValue()
-	if needsAll := r.Named || r.Each || r.Agree && !r.isInvariant(); !needsAll || len(lacking) == 0 {
+	switch {
+	case len(lacking) == 0:
 		return nil
+	case r.Named || r.Each || r.Agree && !r.isInvariant():
+		return h.unexplained(h.faults().OfNetwork(), lacking)
+	case h.tests == 0 || r.probe().Question == "":
+		return nil
+	case r.Agree: // an empty answer says that the peer has not decided
+		return h.unexplained(h.faults(), filter(lacking, func(s expect.Sample) bool { return s.Fit != expect.Lacking }))
+	case h.allServed && len(filter(h.samples(), isTrue))+len(lacking) > r.Most:
+		return h.unexplained(h.faults(), filter(lacking, func(s expect.Sample) bool { return s.Fit != expect.Unfit }))
 	}
-	return h.unexplained(h.faults().OfNetwork(), lacking)
+	return nil
 }
 
 // withoutValue returns the running peers that have had no value since before the end of the rule.
@@ -228,17 +246,23 @@ func (h *holding) withoutValue() []expect.Sample {
 	othersHave := h.rule.Agree && h.tests > 0 && slices.ContainsFunc(h.samples(), hasValue)
 	return filter(h.samples(), func(s expect.Sample) bool {
 		empty := hasAnswered(s) && !hasValue(s)
-		return h.judge.runs(s.Peer) && s.Since <= h.last && (s.Presence == expect.Failed || empty && othersHave)
+		absent := s.Presence == expect.Failed || valuetext.Incomplete(s.Value)
+		return h.judge.runs(s.Peer) && s.Since <= h.last && (absent || empty && othersHave)
 	})
 }
 
 func (h *holding) lack() record.Verdict {
-	peers := peersOf(h.valueless())
-	v := noAnswer.Verdict("there is no value at %s", shortList(peers))
+	v := noValue(h.valueless(), h.samples())
 	if h.rule.Agree {
 		v.Summary = "the peers do not agree: " + v.Summary
 	}
-	v.Details, v.Evidence = describeAll(h.samples()), &record.Evidence{Peers: peers}
+	return v
+}
+
+// noValue returns the verdict for peers that lack a value at the end of a check.
+func noValue(lacking, shown []expect.Sample) record.Verdict {
+	v := noAnswer.Verdict("there is no value at %s", shortList(peersOf(lacking)))
+	v.Details, v.Evidence = describeAll(shown), &record.Evidence{Peers: peersOf(lacking)}
 	return v
 }
 
@@ -275,22 +299,22 @@ func (h *holding) untested() record.Verdict {
 	return v
 }
 
-// unheard returns the gaps for running peers that have never answered, or whose answer is missing at the end.
-func (h *holding) unheard() (gaps []record.Gap) {
-	never := slices.DeleteFunc(slices.Clone(h.rule.Peers), func(name string) bool {
-		return h.peers[name].counted || !h.peers[name].ran || h.rule.fits.HasUnfit(name) // that has its own gap
+// leftOut returns the peers that ran but never answered, or that have no value at the end.
+func (h *holding) leftOut() []string {
+	lacks := phrase.In(peersOf(h.withoutValue()))
+	return slices.DeleteFunc(slices.Clone(h.rule.Peers), func(name string) bool {
+		return !lacks(name) && (h.peers[name].counted || !h.peers[name].ran)
 	})
-	if len(never) > 0 {
-		gaps = append(gaps, record.Silent.At(never, "no sample has an answer of %s; check the log for a hang", shortList(never)))
+}
+
+// unheard returns the gap for peers that hang at the end, or did so before.
+func (h *holding) unheard() []record.Gap {
+	if silent := peersOf(filter(h.samples(), isSilent)); len(silent) > 0 && h.doubted >= 0 {
+		const text = "no answer from %s since %s; check the log for a hang"
+		return []record.Gap{record.Silent.At(silent, text, shortList(silent), record.Seconds(h.doubted))}
 	}
-	if silent := phrase.Without(peersOf(filter(h.samples(), isSilent)), never); len(silent) > 0 && h.doubted >= 0 {
-		gaps = append(gaps, record.Silent.At(silent, "no answer from %s since %s; check the log for a hang", shortList(silent), record.Seconds(h.doubted)))
-	} else if h.hang.gap != nil {
-		gaps = append(gaps, *h.hang.gap)
+	if h.hang.gap != nil {
+		return []record.Gap{*h.hang.gap}
 	}
-	lacking := slices.DeleteFunc(phrase.Without(peersOf(h.withoutValue()), never), h.rule.fits.HasUnfit)
-	if len(lacking) > 0 {
-		gaps = append(gaps, record.Silent.At(lacking, "there is no value at %s in the end; try the command there", shortList(lacking)))
-	}
-	return gaps
+	return nil
 }

@@ -188,7 +188,7 @@ func (t *tally) conflict(g *group) []record.Violation {
 	for i, b := range all {
 		for _, a := range all[:i] {
 			if a.value != b.value && a.GetNode() != b.GetNode() {
-				text := fmt.Sprintf("%s: %s, but %s", t.name(g), t.describe(a), t.describe(b))
+				text := t.contrast(g, a, b)
 				return []record.Violation{{Kind: disagreement, Message: text, At: b.At, Proof: []record.Event{a.Event, b.Event}}}
 			}
 		}
@@ -206,6 +206,12 @@ func (t *tally) name(g *group) string {
 
 func field(name, value string) string {
 	return name + "=" + phrase.Clean(command.Quote(phrase.Shorten(value)))
+}
+
+// contrast describes two events of a group that have different values.
+func (t *tally) contrast(g *group, a, b valued) string {
+	where := difference(a.GetNode(), a.value, b.GetNode(), b.value)
+	return fmt.Sprintf("%s: %s, but %s%s", t.name(g), t.describe(a), t.describe(b), where)
 }
 
 func (t *tally) describe(v valued) string {
@@ -257,7 +263,7 @@ func (t *tally) disagreement(g *group) string {
 		case l == nil:
 			return fmt.Sprintf("%s has not logged %s", peer, t.name(g))
 		case l.last.value != first.last.value:
-			return fmt.Sprintf("%s: %s, but %s", t.name(g), t.describe(first.last), t.describe(l.last))
+			return t.contrast(g, first.last, l.last)
 		}
 	}
 	return ""

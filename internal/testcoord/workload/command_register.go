@@ -72,7 +72,24 @@ func (w *commandRegister) check(ctx context.Context) (found record.Verdict, sile
 	if silent == nil {
 		silent = w.readOnceKeys(ctx)
 	}
+	if silent == nil && len(w.acknowledged()) > 0 { // only now, because a write hides the loss of an earlier one
+		w.finalWrite(ctx)
+		silent = w.probePeers(ctx, func(peers []string) { w.readAtRunning(ctx, peers) })
+	}
 	return w.checkOrder(), silent
+}
+
+// readAtRunning reads the first key at those of the peers that run.
+func (w *commandRegister) readAtRunning(ctx context.Context, peers []string) {
+	var reads []*operation
+	run := w.lab.Record()
+	for _, peer := range peers {
+		if running(run, peer) {
+			o := readKey(1)
+			o.Peer, reads = peer, append(reads, o)
+		}
+	}
+	w.doAll(ctx, reads)
 }
 
 // byKey returns the operations on each key, except the write-once keys.

@@ -38,7 +38,9 @@ func RunCommands(ctx context.Context, lab Lab, j Job) (record.Verdict, error) {
 	}
 	r.generate(ctx)
 	r.decideSilentSwaps()
-	r.probeWrites(ctx, func() { r.writeAtAll(ctx) })
+	if r.writesStalled() {
+		r.probeWrites(ctx, func() { r.writeAtAll(ctx) })
+	}
 	if err := context.Cause(ctx); err != nil {
 		return record.Verdict{}, err
 	}
@@ -56,6 +58,19 @@ func (r *commandRun) writeAtAll(ctx context.Context) {
 		o.Peer = peer
 		return o
 	}))
+}
+
+// finalWrite checks that the store still takes a write. It first tries the peer that took the last.
+func (r *commandRun) finalWrite(ctx context.Context) {
+	stored := r.acknowledged()
+	if len(stored) == 0 || r.unwritable {
+		return
+	}
+	o := r.load.store(1, r.newValue())
+	o.Peer, o.probe = stored[len(stored)-1].Peer, true
+	if r.do(ctx, o); !o.answered() {
+		r.probeWrites(ctx, func() { r.writeAtAll(ctx) })
+	}
 }
 
 // newValue returns a value that no request has had.

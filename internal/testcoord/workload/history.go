@@ -23,10 +23,13 @@ type history struct {
 	ops     []*operation    // guarded by mu; in the order of their starts
 	values  *values         // guarded by mu; nil unless the workload is a set
 	probing bool            // whether new operations are probes
-	refusal *record.Verdict // nil unless the peers have never taken a write; see probeWrites
+	refusal *record.Verdict // nil unless the peers take no write in the end, or some have dropped out
 	gaps    []record.Gap    // of the verdict
 	remarks []string        // for its basis
 	unheard *operation      // a request that nobody has answered in the end, or nil
+
+	anyPeer    bool // whether one peer that answers is always enough, as in Maelstrom
+	unwritable bool // whether probeWrites has failed
 }
 
 // nextTurn returns the time of the next request, at the rate of the settings.

@@ -154,7 +154,7 @@ func TestSilentNodeIsNamed(t *testing.T) {
 		withNodes(t, name, nil, func(l *lab) {
 			l.silence(2*time.Second, time.Hour, "n1")
 			v := l.run(name, [2]string{"time-limit", "20"}, [2]string{"rate", "10"})
-			if v.Result != record.Held || !strings.Contains(said(v), "warning: n1 answered no re") {
+			if v.Result != record.Held || !strings.Contains(v.Basis, "n1 answered no re") {
 				t.Errorf("%s: got %s", name, v.Summary)
 			}
 		})

@@ -77,6 +77,7 @@ func newRun(lab Lab, wire *maelstrom.Wire, j Job) *run {
 	j.Peers = wire.Nodes
 	chance := rand.New(rand.NewPCG(j.Seed, uint64(j.place)<<32+1)) //nolint:gosec // place is not negative
 	r := &run{history: &history{Job: j, lab: lab, chance: chance}, wire: wire, processes: j.clients(len(j.Peers))}
+	r.anyPeer = r.overlooks()
 	wire.SetLatency(j.Latency, j.Distribution)
 	if j.place > 0 {
 		r.figures = *r.allFigures()
@@ -118,21 +119,21 @@ func (r *run) finish(ctx context.Context) (silent []*operation) {
 	if r.Name == "echo" { // it demands every answer anyway
 		return nil
 	}
-	r.probeWrites(ctx, func() { r.each((*client).doWrite) })
+	if r.writesStalled() || len(r.ops) > 0 && !r.overlooks() {
+		r.probeWrites(ctx, func() { r.each((*client).doWrite) })
+	}
 	if f, ok := r.load.(finalLoad); ok {
 		return r.finalPhase(ctx, f)
 	}
-	if len(r.ops) == 0 || ctx.Err() != nil || r.refusal != nil || r.stillAnswers(r.ops, lastChange(r.faults())) {
+	if len(r.ops) == 0 || ctx.Err() != nil || r.refusal != nil || r.overlooks() && r.stillAnswers(r.ops, lastChange(r.faults())) {
 		return nil
 	}
-	return r.probe(ctx, func() []*operation {
-		before := len(r.ops)
+	return r.probePeers(ctx, func(peers []string) {
 		r.each(func(c *client) {
-			if c.thread < len(r.Peers) {
+			if c.thread < len(r.Peers) && slices.Contains(peers, c.node) {
 				c.doNext()
 			}
 		})
-		return unanswered(r.ops[before:])
 	})
 }
 
@@ -143,11 +144,12 @@ func (r *run) finalPhase(ctx context.Context, f finalLoad) (silent []*operation)
 	if sleep.For(ctx, r.Recovery) != nil {
 		return nil
 	}
+	complete := func() bool { return silent == nil && r.dropouts(r.ops[len(r.before):]) == nil }
 	round := func() (done bool) {
 		r.before = slices.Clone(r.ops)
 		r.each(func(c *client) { f.final(ctx, c) })
 		silent = unanswered(r.ops[len(r.before):])
-		return silent == nil && f.converged()
+		return complete() && f.converged()
 	}
 	switch {
 	case round():
@@ -155,11 +157,12 @@ func (r *run) finalPhase(ctx context.Context, f finalLoad) (silent []*operation)
 	case r.values != nil && r.overlooks() && silent == nil:
 		// Maelstrom passes a slow node of a set unless it is read last. So it gets as much time again.
 		calm = r.lab.Now()
-	case silent == nil && !r.hinderedSince(calm+r.Recovery/2):
+	case complete() && !r.hinderedSince(calm+r.Recovery/2):
 		return nil
 	}
 	r.probing = true
 	r.settle(ctx, calm, func() bool { return round() || silent != nil && r.excuse() != "" })
+	r.noteDropouts(r.ops[len(r.before):])
 	return silent
 }
 
