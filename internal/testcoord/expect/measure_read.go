@@ -54,6 +54,9 @@ func ReadDurations(env *Env, l words.Line) (*Measure, error) {
 	} else if m.Window == 0 {
 		return nil, words.Wrong(l.Col(len(l.Words)), "", "say how long a key has to arrive: %s", spreadUsage)
 	}
+	if m.ofMessages() && m.Due == measure.AtOrigin && m.Within == 0 { // only a deadline shows that a reply is lost
+		return nil, words.Wrong(l.Col(len(l.Words)), "", `a round trip needs a deadline, such as "within 5s"`)
+	}
 	return m, nil
 }
 
