@@ -141,7 +141,9 @@ func (n *Peer) identify(addr string) {
 }
 
 // Start runs memberlist on the port that Listen took. The node is alone until Join.
-func (n *Peer) Start(context.Context) error {
+func (n *Peer) Start(context.Context) error { return n.start(memberlist.Create) }
+
+func (n *Peer) start(create func(*memberlist.Config) (*memberlist.Memberlist, error)) error {
 	n.step.Lock()
 	defer n.step.Unlock()
 	if n.Memberlist() != nil {
@@ -153,13 +155,15 @@ func (n *Peer) Start(context.Context) error {
 		return ErrNotRunning
 	}
 	n.transport.wg.Go(n.transport.readPackets)
-	n.transport.wg.Go(n.transport.accept)
 	n.memberlistConf = n.memberlistConfig()
-	ml, err := memberlist.Create(n.memberlistConf)
+	ml, err := create(n.memberlistConf)
 	if err != nil {
 		return fmt.Errorf("membership: %w", err)
 	}
 	n.ml.Store(ml)
+	// memberlist serves streams before it lists its own node. A peer that already waits at the port
+	// would get a full sync without members, and its Join would fail.
+	n.transport.wg.Go(n.transport.accept)
 	n.spawn(n.heal)
 	n.barrier(n.ctx)
 	return nil
