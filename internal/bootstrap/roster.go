@@ -50,6 +50,11 @@ func Join(r *bootstrapv1.Roster, p *bootstrapv1.Peer, now time.Time) *bootstrapv
 	joined := now
 	if t := p.GetJoinedAt(); t != nil && t.AsTime().Before(now) {
 		joined = t.AsTime()
+	} else if t == nil && p.GetProtocol() == DirectProtocol && len(peers) > 0 {
+		// It must come last even in a tie, or two peers would each find themselves first.
+		if last := peers[len(peers)-1].GetJoinedAt().AsTime(); !now.After(last) {
+			joined = last.Add(time.Nanosecond)
+		}
 	}
 	e := entry(p, joined, expires)
 	same := slices.IndexFunc(peers, func(p *bootstrapv1.Peer) bool {

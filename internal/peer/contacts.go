@@ -25,8 +25,6 @@ type contacts struct {
 	mu      sync.Mutex
 	self    app.Member   // guarded by mu
 	members []app.Member // guarded by mu; the peers of the roster, and self; replaced, never changed
-	placed  bool         // guarded by mu; whether the latest roster has this peer
-	earlier []string     // guarded by mu; IDs of the entries that had a place before this peer got one
 	// noted has the hashes of IDs that Member has checked and noted, because each packet needs two calls.
 	// The address selects the entry, so a new name at an address replaces the old one.
 	noted [64]uint64 // guarded by mu
@@ -122,29 +120,27 @@ func (c *contacts) replace(others []app.Member) {
 	c.members = slices.CompactFunc(c.members, func(a, b app.Member) bool { return a.ID == b.ID })
 }
 
-// follow makes the peers of a roster the members. They are listed in the order in which they got their
-// places, as far as this peer knows. So only the first peer of a group finds itself first, even if
-// many start at once, or their clocks differ.
+// follow makes the peers of a roster the members, in its order, which is that of their arrival. So only
+// one peer finds itself first, even if many start at once, or their clocks differ. A peer outside the
+// roster comes last.
 func (c *contacts) follow(r *bootstrapv1.Roster) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var before, after []app.Member
-	var earlier []string
-	placed := slices.ContainsFunc(r.GetPeers(), func(e *bootstrapv1.Peer) bool { return idOf(e) == c.self.ID })
+	c.members = nil
+	listed := false
 	for _, e := range r.GetPeers() {
-		if e.GetProtocol() != bootstrap.DirectProtocol || e.GetName() == c.self.Name { // perhaps from an earlier start
-			continue
-		}
-		m := app.Member{
-			ID: idOf(e), Name: e.GetName(), RPCAddr: entryAddr(e), State: app.Alive, JoinedAt: e.GetJoinedAt().AsTime(), Apps: c.self.Apps,
-		}
-		if placed && c.placed && !slices.Contains(c.earlier, e.GetId()) {
-			after = append(after, m)
-		} else {
-			before, earlier = append(before, m), append(earlier, e.GetId())
+		switch {
+		case idOf(e) == c.self.ID:
+			c.members, listed = append(c.members, c.self), true
+		case e.GetProtocol() == bootstrap.DirectProtocol && e.GetName() != c.self.Name: // not from an earlier start
+			c.members = append(c.members, app.Member{
+				ID: idOf(e), Name: e.GetName(), RPCAddr: entryAddr(e), State: app.Alive, JoinedAt: startedAt(e), Apps: c.self.Apps,
+			})
 		}
 	}
-	c.members, c.placed, c.earlier = slices.Concat(before, []app.Member{c.self}, after), placed, earlier
+	if !listed {
+		c.members = append(c.members, c.self)
+	}
 }
 
 // idOf returns the ID of the peer without membership that has this roster entry.

@@ -51,13 +51,31 @@ func TestContactsComeFromTheRoster(t *testing.T) {
 		<-time.After(time.Minute)
 		alice.wantContacts("alice bob")
 		bob.wantContacts("alice bob")
-		carol.wantContacts("bob alice carol")
+		carol.wantContacts("alice bob carol")
+		if got, want := carol.Members()[1].JoinedAt, bob.self().JoinedAt; !got.Equal(want) {
+			t.Errorf("bob has started at %s, want %s, as by his own clock", got, want)
+		}
 
 		alice.crash()
 		bob.crash()
 		<-time.After(idleLeases * 30 * time.Second)
 		l.roster("carol")
 		l.joined("dave", noMembership).wantContacts("carol dave")
+	})
+}
+
+func TestPeersOfTheSameAgeSeeOneOrder(t *testing.T) {
+	inLab(t, func(l *testLab) {
+		names := strings.Fields("e b f a d c")
+		var peers []*testPeer
+		for i, name := range names {
+			peers = append(peers, l.joined(name, noMembership))
+			peers[i].wantContacts(strings.Join(names[:i+1], " "))
+		}
+		<-time.After(time.Minute)
+		for _, p := range peers {
+			p.wantContacts(strings.Join(names, " "))
+		}
 	})
 }
 
