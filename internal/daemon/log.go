@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -29,6 +30,8 @@ type Logs struct {
 	file sink     // guarded by mu; has no writer if there is no file
 	path string   // guarded by mu; of file
 	tail []string // guarded by mu; the last lines
+
+	diverted map[string]*sink // guarded by mu; replaces out for some components
 }
 
 // sink is a writer of log lines that may fail for a while, such as a file on a full disk.
@@ -63,6 +66,16 @@ func NewLogs(w io.Writer, format, level string, terminal, color bool, components
 // Logger returns a logger that writes to l. Lines below all levels cost next to nothing.
 func (l *Logs) Logger() zerolog.Logger {
 	return zerolog.New(l).Sample(wanted{l}).With().Timestamp().Logger()
+}
+
+// Divert writes the lines of some components to w instead of standard error, in the format console.
+func (l *Logs) Divert(w io.Writer, components ...string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.diverted = map[string]*sink{}
+	for _, name := range components {
+		l.diverted[name] = &sink{w: zerolog.ConsoleWriter{Out: w, NoColor: true, TimeFormat: time.TimeOnly}}
+	}
 }
 
 // ToFile also writes the log to a file, as JSON lines. It appends, and creates the file with mode
@@ -137,7 +150,11 @@ func (l *Logs) WriteLevel(level zerolog.Level, p []byte) (int, error) {
 // write writes a line to the file and to standard error. mu is held. Lost lines are reported on
 // standard error: the first one at once, and their number when writing works again.
 func (l *Logs) write(line []byte) {
-	for _, s := range []*sink{&l.file, &l.out} {
+	out := &l.out
+	if l.diverted != nil {
+		out = cmp.Or(l.diverted[componentOf(line)], out)
+	}
+	for _, s := range []*sink{&l.file, out} {
 		if s.w == nil {
 			continue
 		}

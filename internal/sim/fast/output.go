@@ -42,12 +42,25 @@ func (p *printer) take(prefix, text string) (prefixed []byte) {
 
 // Print adds output to the peer's log. It also goes to the standard error of this process, which a
 // debugger shows, and which survives a panic.
-func (p *process) Print(text string) {
+func (p *process) Print(text string) { p.print(&p.printer, text) }
+
+// appLog prints the lines of app.Peer.Logger. Its printer makes no events, because the peer does that.
+type appLog struct {
+	process *process
+	printer printer
+}
+
+func (l *appLog) Write(line []byte) (int, error) {
+	l.process.print(&l.printer, string(line))
+	return len(line), nil
+}
+
+func (p *process) print(through *printer, text string) {
 	if p.Dead() {
 		return
 	}
 	p.sim.own.Do(func() {
-		lines := p.printer.take(fmt.Sprintf("%.4fs %s: ", p.sim.crew.Now().Seconds(), p.name), text)
+		lines := through.take(fmt.Sprintf("%.4fs %s: ", p.sim.crew.Now().Seconds(), p.name), text)
 		_, _ = p.place.Write(lines)
 		seeded.Outside(func() { _, _ = os.Stderr.Write(lines) })
 	})

@@ -10,6 +10,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
@@ -97,6 +98,7 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 			time.Sleep(time.Until(s.spec.Date))
 		}
 		w.progress.begin()
+		s.printedLogs = phrase.Each(w.apps, func(newApp func() app.App) string { return newApp().Name() })
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
 		go w.heartbeat(ctx, outer, cancel)

@@ -105,7 +105,7 @@ func (p *probe) Commands() []app.Spec {
 		command("state", p.state), command("print", p.print), command("race", race), command("socket", socket),
 		{Name: "probe seventh", Summary: "seventh", Run: p.inSeventhRound},
 		command("vote", func() any { return votes.Won(7, 8, 9) }),
-		command("count", count),
+		command("count", count), command("id", func() any { return p.peer.Self().ID }),
 		command("pid", func() any { return os.Getpid() }),
 		command("lock", func() any { p.mu.Lock(); return nil }),
 		command("fatal", func() any { log.Fatal("on purpose"); return nil }),
@@ -133,6 +133,8 @@ func (p *probe) print() any {
 	fmt.Print("from ")
 	fmt.Println("fmt")
 	log.Println("from log in", dir)
+	logger := p.peer.Logger()
+	logger.Info().Msg("by the logger")
 	return nil
 }
 
