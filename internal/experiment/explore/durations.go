@@ -47,7 +47,7 @@ func (e *explorer) measure(r *record.Run) {
 		e.addPooled(one)
 	}
 	whole := measure.New("the whole run", record.Nanoseconds, []record.Sample{record.Lasting("", 0, lastStep(r))})
-	for _, m := range append(measure.Waits(r), whole) {
+	for _, m := range append(waitsByLine(r), whole) {
 		e.addPooled(&pooled{Name: m.Name, Counts: measure.TallyOf(m)})
 	}
 }
