@@ -5,6 +5,8 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -87,9 +89,17 @@ func ownFlags() (args []string) {
 // calls has the names that nameCall has given in the running tests.
 var calls sync.Map
 
+// tempSuffix matches the random part of a temporary file or directory, which differs in each process.
+var tempSuffix = regexp.MustCompile(`\d{5,}`)
+
 // nameCall returns the name by which a guest or a worker finds this call of the package. A test may use
 // one pattern with different applications.
 func nameCall(t *testing.T, pattern string) string {
+	for _, dir := range []string{os.Getenv("GOTMPDIR"), os.TempDir()} {
+		if rest, err := filepath.Rel(dir, pattern); dir != "" && err == nil && filepath.IsLocal(rest) {
+			pattern = tempSuffix.ReplaceAllString(filepath.ToSlash(rest), "*")
+		}
+	}
 	for n := 1; ; n++ {
 		name := fmt.Sprint(t.Name(), " ", pattern, " ", n)
 		if _, taken := calls.LoadOrStore(name, true); !taken {
@@ -101,11 +111,14 @@ func nameCall(t *testing.T, pattern string) string {
 
 // inside runs the program that the host of a machine wants, the coordinator or a peer, with these
 // applications. It does not return. If the host wants the applications of another call,
-// inside does nothing.
-func inside(call string, apps []func() app.App) {
+// inside returns, and says so if the test ends without that call.
+func inside(t *testing.T, call string, apps []func() app.App) {
 	if args := flag.Args(); len(args) > 0 && args[0] == call {
 		os.Exit(peerlab.Run(args[1:], apps...)) //nolint:forbidigo // this process is a program, not a test
 	}
+	t.Cleanup(func() {
+		say("the simulation repeats the test, and got the call %q instead of %q; use the same pattern each time", call, flag.Arg(0))
+	})
 }
 
 // say prints progress at once, because go test shows the log of a test only at the end.
