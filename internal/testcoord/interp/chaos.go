@@ -14,6 +14,9 @@ import (
 )
 
 func (f *flow) runChaos(ctx context.Context, a *suite.Chaos) error {
+	if a.At.V.Nobody() {
+		return f.idle(ctx, a.Span)
+	}
 	if a.Doubt != "" {
 		f.trace.Detail("%s", a.Doubt)
 	}

@@ -146,7 +146,7 @@ func (f *flow) act(ctx context.Context) (err error) {
 	vars := f.vars
 	if peers := f.step.Peers; peers != nil {
 		names, release, err := f.peers(ctx, *peers)
-		if err != nil {
+		if err != nil || len(names) == 0 {
 			return err
 		}
 		defer release()

@@ -15,7 +15,7 @@ import (
 func (f *flow) targets(at words.Peers) []string {
 	names := at.Of(f.coord.Present())
 	if at.Any > 0 {
-		return phrase.Only(names, f.shuffled(names)[:min(at.Any, len(names))])
+		return phrase.Only(names, f.shuffled(names)[:min(at.Count(len(names)), len(names))])
 	}
 	return names
 }

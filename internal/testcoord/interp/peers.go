@@ -24,6 +24,11 @@ func (f *flow) peers(ctx context.Context, p words.Value[words.Peers]) (_ []strin
 	if err != nil {
 		return nil, nil, err
 	}
+	if which.Nobody() {
+		f.last = []string{} // not nil, so that "others" means everyone
+		f.trace.Detail("any is nobody")
+		return nil, func() {}, f.step.CheckNobody(0, which)
+	}
 	var all []string // only if the step names no peers, so that its cost does not grow with the suite
 	if len(which.Names) == 0 {
 		all = f.coord.Select(f.candidates(which), func(s record.PeerStatus) bool { return s.Wanted })
@@ -39,7 +44,7 @@ func (f *flow) peers(ctx context.Context, p words.Value[words.Peers]) (_ []strin
 	}
 	out, release := which.Of(all), func() {}
 	switch {
-	case which.Others && len(f.last) == 0:
+	case which.Others && f.last == nil:
 		return nil, nil, errors.New("\"others\" needs an earlier step that names peers")
 	case len(all) == 0 && len(which.Names) == 0 && !which.Others:
 		return nil, nil, errors.New("the suite has ended all peers")
@@ -48,7 +53,7 @@ func (f *flow) peers(ctx context.Context, p words.Value[words.Peers]) (_ []strin
 	case len(out) < which.Any:
 		return nil, nil, fmt.Errorf("\"any %d\" needs more peers: the suite has %s left", which.Any, phrase.Counted(len(out), "peer"))
 	case which.Any > 0:
-		if out, release, err = f.chooseUp(ctx, out, which.Any); err != nil {
+		if out, release, err = f.chooseUp(ctx, out, which.Count(len(out))); err != nil {
 			return nil, nil, err
 		}
 		f.trace.Detail("any is %s", phrase.JoinFirst(out, anyShown, ", "))
@@ -64,7 +69,7 @@ func (f *flow) peers(ctx context.Context, p words.Value[words.Peers]) (_ []strin
 func (f *flow) candidates(which words.Peers) []string {
 	const drawsEach = 32
 	names := f.coord.Names()
-	if which.Any == 0 || which.Others || len(names) <= 2*drawsEach*which.Any {
+	if which.Any == 0 || which.Fraction != nil || which.Others || len(names) <= 2*drawsEach*which.Any {
 		return names
 	}
 	random, drawn := f.random("sample "+f.step.Text, f.step.Same), make([]int, drawsEach*which.Any)

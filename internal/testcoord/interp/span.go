@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/fault"
@@ -31,4 +32,13 @@ func (f *flow) play(ctx context.Context, s suite.Span, limits suite.Limits, sour
 	}
 	f.warn(surveyor.Gaps())
 	return f.conclude(played, err)
+}
+
+// idle lets the time of a span pass without faults.
+func (f *flow) idle(ctx context.Context, s suite.Span) error {
+	f.begun()
+	if s.Between {
+		return nil
+	}
+	return sleep.For(ctx, s.For.V)
 }

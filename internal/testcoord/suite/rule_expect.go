@@ -48,7 +48,10 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 		}
 	}
 	if who := p.step.Peers; who.Known() {
-		p.atEnd(l, func() error { return e.CheckSize(l.Col(0), cmp.Or(who.V.Any, len(who.V.Of(p.Names.Peers)))) })
+		p.atEnd(l, func() error {
+			n := len(who.V.Of(p.Names.Peers))
+			return e.CheckSize(l.Col(0), cmp.Or(who.V.Count(n), n))
+		})
 	}
 	return e, err
 }

@@ -1,11 +1,13 @@
 package words
 
 import (
+	"math"
 	"slices"
 	"strconv"
 	"strings"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/quantity"
 )
 
 // Peers selects the peers of a step. Exactly one of the first four fields is set.
@@ -15,7 +17,21 @@ type Peers struct {
 	Any    int      // this many random peers
 	Names  []string // without duplicates
 	Except []string // the peers to leave out
+	// Fraction is set for "any 30%" and "any 0". Any is then 1, and Count has the number.
+	Fraction *float64
 }
+
+// Count returns how many of n peers "any" picks. It rounds up, so that only a size of 0 picks nobody.
+func (p Peers) Count(n int) int {
+	if p.Fraction == nil {
+		return p.Any
+	}
+	const slack = 1 - 1e-12 // in floating point, 7% of 100 is more than 7
+	return int(math.Ceil(*p.Fraction * float64(n) * slack))
+}
+
+// Nobody reports whether the selection has the size 0.
+func (p Peers) Nobody() bool { return p.Fraction != nil && *p.Fraction == 0 }
 
 // Of returns the peers that the selection may mean. all has the peers of the suite.
 func (p Peers) Of(all []string) []string {
@@ -50,11 +66,26 @@ func (n *Names) Select(l Line) (Value[Peers], error) {
 	return Read(l, n.peers)
 }
 
-// beginsWithNumber reports whether l begins with a number, or with a variable that may hold a
-// number.
+// beginsWithNumber reports whether l begins with a number, a percentage, or a variable that may
+// hold one.
 func beginsWithNumber(l Line) bool {
 	_, err := strconv.Atoi(l.First())
-	return err == nil || len(l.Words) > 0 && l.Words[0].Open
+	return err == nil || strings.HasSuffix(l.First(), "%") || len(l.Words) > 0 && l.Words[0].Open
+}
+
+// setSize parses the word after "any".
+func (p *Peers) setSize(text string, col int) error {
+	n, err := strconv.Atoi(text)
+	q, ok := quantity.Parse(text)
+	switch {
+	case err == nil && n >= 1 && n <= MaxPeers:
+		p.Any = n
+	case err == nil && n == 0, ok && q.Kind == quantity.Percentage && q.Value >= 0 && q.Value <= 1:
+		p.Any, p.Fraction = 1, &q.Value
+	default:
+		return Wrong(col, "", "\"any\" needs a number from 0 to %d, or a percentage from 0%% to 100%%", MaxPeers)
+	}
+	return nil
 }
 
 func (n *Names) peers(l Line) (out Peers, err error) {
@@ -70,11 +101,9 @@ func (n *Names) peers(l Line) (out Peers, err error) {
 			out.Others = true
 		case text == "any" && beginsWithNumber(l.After(i+1)):
 			i++
-			if out.Any, _ = strconv.Atoi(l.Words[i].Text); out.Any < 1 || out.Any > MaxPeers {
-				err = Wrong(l.Col(i), "", "\"any\" needs a number from 1 to %d", MaxPeers)
-			}
+			err = out.setSize(l.Words[i].Text, l.Col(i))
 		case text == "any" && strings.IndexAny(l.After(i+1).First(), "0123456789") == 0:
-			err = Wrong(l.Col(i+1), "", "\"any\" needs a whole number of peers, as in \"any 3\", not a share or a formula")
+			err = Wrong(l.Col(i+1), "", "\"any\" needs a whole number or a percentage, as in \"any 3\" or \"any 30%%\"")
 		case text == "any":
 			out.Any = 1
 		default:
