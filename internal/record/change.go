@@ -71,7 +71,10 @@ type End struct {
 // Book collects the record of a run. It is safe for concurrent use.
 type Book struct {
 	// Verbose keeps the output of commands that passed. Set it before the first Write.
-	Verbose   bool
+	Verbose bool
+	// Reread may be nil. It gets each failed step before the followers do, may improve its explanation,
+	// and returns readings for Run.AddReadings. Set it before the first Write.
+	Reread    func(*Run, *Step) []Reading
 	followers []func(Change)
 
 	mu     sync.Mutex
@@ -103,6 +106,7 @@ func (b *Book) Write(c Change) {
 		if !b.Verbose {
 			s = s.brief()
 		}
+		b.reread(&s)
 		c.Step = &s
 	}
 	b.mu.Lock()
@@ -117,6 +121,17 @@ func (b *Book) Write(c Change) {
 	}
 	b.mu.Unlock()
 	b.tell(c)
+}
+
+func (b *Book) reread(s *Step) {
+	if b.Reread == nil || s.Status != Failed {
+		return
+	}
+	if more := b.Reread(b.Run(), s); len(more) > 0 {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.run.AddReadings(*s, more)
+	}
 }
 
 // SetSimulated sets Run.Simulated, unless the run is over. That is no change for the followers.

@@ -26,15 +26,17 @@ type Transition struct {
 	Differences []Difference
 }
 
-// States returns the readings of a subject up to a moment. Their values are Readable.
+// States returns the readings of a subject up to a moment. Their values are Readable, and have names
+// in place of the IDs of members.
 func (r *Run) States(subject string, moment time.Duration) States {
 	s := States{Latest: map[string]Reading{}}
 	values := map[string]string{} // the last value of each peer
+	named := r.idReplacer(moment)
 	for _, one := range r.Readings {
 		if one.Subject != subject || one.At > moment {
 			continue
 		}
-		one.Value = Readable(one.Value)
+		one.Value = named(Readable(one.Value))
 		t := Transition{Reading: one, Fresh: s.Latest[one.Peer].Value == ""}
 		if old := values[one.Peer]; old != "" && one.Value != "" {
 			t.Differences = Differences(old, one.Value)

@@ -52,7 +52,8 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	}
 	faults = faults.together()
 	out.States = states.Lines(r.Peers, evidence.Peers)
-	out.Changes, out.Faults = window(changes[max(0, len(changes)-most):], faults)
+	sinceFaults := slices.IndexFunc(changes, func(c Part) bool { return len(faults) > 0 && *c.At >= faults[0].From })
+	out.Changes, out.Faults = window(changes[max(0, sinceFaults, len(changes)-most):], faults)
 
 	count := func(n int, noun string) {
 		if n > 0 {

@@ -37,6 +37,10 @@ func NewVisitor(c *interp.Coordinator) *Visitor {
 
 // Ask runs a line of a suite, and returns an Answered as JSON.
 func (v *Visitor) Ask(ctx context.Context, line string) []byte {
+	if subject, ok := strings.CutPrefix(line, snapshotPrefix); ok {
+		text, _ := json.Marshal(Answered{Readings: v.live.Snapshot(ctx, subject)}) // cannot fail
+		return text
+	}
 	passed, err := v.live.Run(ctx, line)
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -50,8 +50,7 @@ func (r *Replay) watchByReruns(ctx context.Context, line string, times []time.Du
 // forReruns returns a replay of the same run with workers of its own. The caller closes its pool.
 func (r *Replay) forReruns() *Replay {
 	other := *r
-	other.pool = NewPool(r.pool.begin)
-	other.pool.Once, other.pool.Env = true, r.pool.Env
+	other.pool = r.pool.clone()
 	return &other
 }
 

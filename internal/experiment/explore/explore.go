@@ -59,6 +59,8 @@ type Config struct {
 	// Head returns the first lines of a shrunk suite, such as a comment and the seed.
 	Head func(seed uint64) []string
 	Run  Runner
+	// Reread may be nil. It is sim.Pool.Reread, and gets the sample of each shrunk failure.
+	Reread func(context.Context, sim.Spec, *record.Run, *record.Step) []record.Reading
 	// Status receives the progress after each run, Found each new group of failures, and Searched the
 	// findings before they are shrunk. They are called one at a time, and Searched only if there is work left.
 	Status   func(text string)
@@ -128,6 +130,8 @@ func (e *explorer) finish(ctx context.Context, shrink bool) {
 	e.shrinkAll(ctx, limit)
 	if e.cfg.Real {
 		e.confirmAll(ctx)
+	} else if e.cfg.Reread != nil && limit > 0 {
+		e.rereadAll(ctx)
 	}
 }
 
@@ -340,6 +344,7 @@ func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool)
 	}
 	failure = firstFailure(run, e.cfg.Suite.File)
 	if failure != nil && (err == nil || failure.Result != record.Empty) { // a search can pass with Empty runs
+		failure.spec = &spec
 		return run, failure, nil
 	}
 	return run, nil, err // a run that has ended with an error has not passed

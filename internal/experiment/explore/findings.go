@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/sim"
 )
 
 // Findings are the results of an exploration.
@@ -130,6 +131,8 @@ type Sample struct {
 	// Run has the numbers of the lines in the original suite. If the simulation broke, it is not over. After
 	// Merge, it may be nil.
 	Run *record.Run
+
+	spec *sim.Spec // of Run, if it is from this process and complete
 }
 
 // join adds the failure of a seed to its group, and returns that group. If there is none, f becomes it.

@@ -25,6 +25,11 @@ func (s *Simulator) Replay(ctx context.Context, setup *lab.Setup, spec *sim.Spec
 	return s.engineOf(spec).pool.Replay(ctx, spec, book)
 }
 
+// Reread is sim.Pool.Reread for a spec that Simulate has got.
+func (s *Simulator) Reread(ctx context.Context, spec sim.Spec, run *record.Run, failed *record.Step) []record.Reading {
+	return s.engineOf(&spec).pool.Reread(ctx, spec, run, failed)
+}
+
 // Sums returns short checksums of the programs and of a suite with its files, such as "1f0c22ab-90aa417d".
 // Call it after Prepare or Simulate.
 func (s *Simulator) Sums(of *suite.Suite) (string, error) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // Live runs lines that people type while a suite runs, as if the suite continued with them. Only one
@@ -60,3 +61,23 @@ func (l Live) Record() *record.Run { return l.flow.coord.Record() }
 
 // Waiting returns what the run is waiting for.
 func (l Live) Waiting() []string { return l.flow.coord.Waiting() }
+
+// Snapshot reads a record.Reading.Subject at all peers. It returns nil unless that is a command or a metric.
+func (l Live) Snapshot(ctx context.Context, subject string) []record.Reading {
+	c := l.flow.coord
+	forget, err := c.suite.ParseMore("expect all agree on " + subject)
+	defer forget()
+	if err != nil {
+		return nil
+	}
+	e, ok := c.suite.Current().Steps[0].Action.(*suite.ExpectRule)
+	if !ok {
+		return nil
+	}
+	names := c.Present()
+	probes, err := c.bindProbes(e.Probe, names, c.variable)
+	if err != nil {
+		return nil
+	}
+	return c.judge.Snapshot(ctx, names, probes)
+}

@@ -1,0 +1,30 @@
+package record
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"time"
+)
+
+// memberID matches the ID of a peer without membership, name@ip:port, and that of a member, a UUID.
+var memberID = regexp.MustCompile(`[\w.-]+@(?:[\d.]+|\[[\w:]+\]):\d+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}`)
+
+// idReplacer returns a function that replaces the IDs in a text with names. The ID that p1 has at the moment
+// becomes p1, and its earlier ones p1#1, p1#2 and so on. So different IDs stay different.
+func (r *Run) idReplacer(moment time.Duration) func(string) string {
+	ids, names := map[string][]string{}, map[string]string{}
+	for _, e := range r.Events {
+		peer, id := e.GetJoined().GetPeer(), e.GetJoined().GetId()
+		if id == "" || peer != e.GetNode() || e.At > moment {
+			continue
+		}
+		if n := len(ids[peer]); n > 0 {
+			names[ids[peer][n-1]] = fmt.Sprint(peer, "#", n)
+		}
+		ids[peer], names[id] = append(ids[peer], id), peer
+	}
+	return func(text string) string {
+		return memberID.ReplaceAllStringFunc(text, func(id string) string { return cmp.Or(names[id], id) })
+	}
+}

@@ -1,0 +1,22 @@
+package rule
+
+import (
+	"context"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+)
+
+// snapshotTimeout is how long Snapshot waits. A later answer would not be the state of its moment.
+const snapshotTimeout = 100 * time.Millisecond
+
+// Snapshot asks each peer once, and returns readings without a time. Silent peers have none.
+func (j *Judge) Snapshot(ctx context.Context, names []string, probes Probes) (out []record.Reading) {
+	for _, got := range j.SampleAll(ctx, snapshotTimeout, names, probes) {
+		if got.Presence != expect.Silent {
+			out = append(out, readingOf(probes[got.Peer].Subject, got, 0))
+		}
+	}
+	return out
+}
