@@ -96,7 +96,8 @@ var tempSuffix = regexp.MustCompile(`\d{5,}`)
 // one pattern with different applications.
 func nameCall(t *testing.T, pattern string) string {
 	for _, dir := range []string{os.Getenv("GOTMPDIR"), os.TempDir()} {
-		if rest, err := filepath.Rel(dir, pattern); dir != "" && err == nil && filepath.IsLocal(rest) {
+		rest, err := filepath.Rel(dir, pattern)
+		if dir != "" && err == nil && filepath.IsLocal(rest) && tempSuffix.MatchString(rest) {
 			pattern = tempSuffix.ReplaceAllString(filepath.ToSlash(rest), "*")
 		}
 	}

@@ -7,7 +7,6 @@ import (
 )
 
 func TestCallHasTheSameNameInEachProcess(t *testing.T) {
-	t.Parallel()
 	name := func(dir string) string {
 		call := nameCall(t, filepath.Join(dir, "001", "a.lab"))
 		calls.Delete(call) // as in a new process
@@ -18,5 +17,11 @@ func TestCallHasTheSameNameInEachProcess(t *testing.T) {
 	}
 	if a, b := name("seed-100001"), name("seed-100002"); a == b {
 		t.Errorf("fixed directories: got %q for both, want two names", a)
+	}
+	fixed := filepath.Join(os.TempDir(), "suites")
+	want := name(fixed)
+	t.Setenv("TMPDIR", "/elsewhere") // as in a guest
+	if got := name(fixed); got != want {
+		t.Errorf("with another TMPDIR: got %q, want %q", got, want)
 	}
 }
