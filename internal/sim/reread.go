@@ -37,6 +37,9 @@ func (p *Pool) Reread(ctx context.Context, spec Spec, run *record.Run, failed *r
 	if moments == nil { // a rule in the background has read them
 		return nil
 	}
+	if w := r.worker; w != nil { // it reads all moments in one look, which ignores ctx
+		defer context.AfterFunc(ctx, func() { _ = w.end() })()
+	}
 	answers, err := r.Watch(ctx, snapshotPrefix+subject, moments, time.Second)
 	if err != nil {
 		return nil
