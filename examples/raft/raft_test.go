@@ -74,7 +74,7 @@ func TestExploreFindsOldReads(t *testing.T) {
 	t.Parallel()
 	program := program(t)
 	// One failure in seven is of another kind, such as a peer that raft ends because its disk is full.
-	const stale = "which no order of"
+	const stale = "which no linearization of"
 	var out string
 	var err error
 	for first := 1; first < 1000 && !strings.Contains(out, stale); first += 100 {

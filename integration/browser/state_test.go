@@ -138,7 +138,7 @@ func TestBrowserOpensAtTheLastChange(t *testing.T) {
 	g := brokenRing()
 	g.Run.Readings = slices.DeleteFunc(g.Run.Readings, func(r record.Reading) bool { return r.At < 20*time.Second })
 	s := g.Step(7, "", "retry alice within 10s ring check", 20*time.Second, 10*time.Second)
-	s.Kind, s.Status, s.Err = record.RetryStep, record.Failed, "not passed within 10s"
+	s.Kind, s.Status, s.Err = record.RetryStep, record.Failed, "timed out after 10s"
 	s.LastChange = &record.Part{At: new(5 * time.Second), Text: "alice changed its answer"}
 	for at := 20 * time.Second; at < 30*time.Second; at += 100 * ms {
 		g.Run.Operations = append(g.Run.Operations, record.Operation{Peer: "alice", Line: "ring check", Start: at, End: at + ms, Err: "no ring"})

@@ -91,7 +91,7 @@ func refusedRights(t *testing.T, c *sandbox.Cluster, namespace string) {
 func endsEarly(t *testing.T, c *sandbox.Cluster, namespace string) {
 	file := manifest(t, c, "- --data={{$data}}", "- --no-such-flag")
 	coordinate(t, c, namespace, small, "--manifest", file, "--attach-timeout", "1h").
-		ends(t, 1, "ended before it attached: pod ended with exit code 2", "unknown flag --no-such-flag")
+		ends(t, 1, "exited before it attached: pod ended with exit code 2", "unknown flag --no-such-flag")
 }
 
 // bobsPod waits until a long run has begun, and returns a field of bob's pod.

@@ -21,7 +21,7 @@ func newCerts(std cmdline.Stdio) *cobra.Command {
 		Short: "make certificates for a lab",
 		Long: "Makes a certificate and a key for each name, NAME.crt and NAME.key, and a CA that signs them if the\n" +
 			"directory has none. Certificates work for servers and clients, on loopback and for each --host.\n" +
-			"Keep ca.key to yourself: it can make more certificates, and no peer or service needs it.",
+			"Keep ca.key secret: it can sign more certificates, and no peer or service needs it.",
 		Example: "  peerlab certs bootstrap alice bob\n" +
 			"  peerlab certs --dir /etc/peerlab --host bootstrap.example,192.0.2.7 bootstrap",
 		Args: cmdline.Operands(1, cmdline.Many),

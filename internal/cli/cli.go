@@ -89,9 +89,9 @@ func newRoot(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		Use:   cmdline.ProgramName(),
 		Short: "a lab for peer-to-peer systems",
 		Long: cmdline.ProgramName() + " is a lab for peer-to-peer systems.\n\n" +
-			"Peers find each other, and you look inside them. You say what must hold, and the lab tries to break\n" +
-			"it with crashes and faults of the network: on processes, in containers or in a simulation. It tests\n" +
-			"programs in any language. Then the same code goes to production.",
+			"It injects crashes and partitions, checks safety and liveness, and measures how a system scales.\n" +
+			"It runs unmodified Go programs in a deterministic simulation, and programs in any language as real\n" +
+			"processes or containers.",
 		Example: "  peerlab bootstrap\n" +
 			"  peerlab peer --bootstrap 127.0.0.1:7700 --name alice\n" +
 			"  peerlab coordinator run examples/chaos.lab\n" +
@@ -112,10 +112,10 @@ func newRoot(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			c.Short = "print a completion script for your shell"
 		}
 	}
-	cmdline.GroupCommands(root, "Peers find each other", "bootstrap", "peer")
-	cmdline.GroupCommands(root, "Look inside them", "console", "lab")
-	cmdline.GroupCommands(root, "Say what must hold, and try to break it", "coordinator", "maelstrom", "new", "supervise")
-	cmdline.GroupCommands(root, "Go to production", "certs")
+	cmdline.GroupCommands(root, "Peers and discovery", "bootstrap", "peer")
+	cmdline.GroupCommands(root, "Consoles", "console", "lab")
+	cmdline.GroupCommands(root, "Testing", "coordinator", "maelstrom", "new", "supervise")
+	cmdline.GroupCommands(root, "Production", "certs")
 	cmdline.GroupCommands(root, "This program", "completion", "version")
 	cmdline.NameProgram(root)
 	return root

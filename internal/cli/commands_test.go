@@ -167,7 +167,7 @@ func flagRow(f *pflag.Flag) string {
 func TestHelpBeginsWithWhatPeopleNeed(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{{"--help"}, {"coordinator", "--help"}} {
-		if help := succeeds(t, args...); strings.Contains(help, "\nCommands:") || !strings.Contains(help, "\nSay what must hold") {
+		if help := succeeds(t, args...); strings.Contains(help, "\nCommands:") || !strings.Contains(help, "\nWriting suites") {
 			t.Errorf("%q: each command must be in a group:\n%s", args, help)
 		}
 	}

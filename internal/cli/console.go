@@ -66,7 +66,7 @@ func addScript(flags *pflag.FlagSet, exec, file *string) {
 	flags.VarP((*lines)(exec), "exec", "e", "run `COMMANDS`, separated by ; or newlines, and exit")
 	flags.FuncP("file", "f", "run the commands in `FILE`, and exit", func(name string) error {
 		if name == "" {
-			return errors.New("the name is missing")
+			return errors.New("missing file name")
 		}
 		if *file != "" {
 			return errors.New("only one file can be given")

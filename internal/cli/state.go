@@ -26,13 +26,13 @@ func stateDir() (string, error) {
 	if base == "" {
 		home, err := os.UserHomeDir()
 		if err != nil {
-			return "", fmt.Errorf("no state folder: %w; set XDG_STATE_HOME", err)
+			return "", fmt.Errorf("no state directory: %w; set XDG_STATE_HOME", err)
 		}
 		base = filepath.Join(home, ".local", "state")
 	}
 	dir := filepath.Join(base, "peerlab")
 	if err := atomicfile.MkdirAll(dir, 0o700); err != nil {
-		return "", fmt.Errorf("state folder: %w", err)
+		return "", fmt.Errorf("state directory: %w", err)
 	}
 	return dir, nil
 }
@@ -101,7 +101,7 @@ func (d *dataFolder) of(application string) (string, error) {
 	defer d.mu.Unlock()
 	if d.lock == nil {
 		if err := d.open(); err != nil {
-			return "", fmt.Errorf("%w; choose another folder with --data", err)
+			return "", fmt.Errorf("%w; choose another directory with --data", err)
 		}
 	}
 	dir := filepath.Join(d.path, application)

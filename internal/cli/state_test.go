@@ -15,7 +15,7 @@ func TestDataFolder(t *testing.T) {
 	if want := filepath.Join(root, "raft"); err != nil || dir != want {
 		t.Fatalf("the folder is %q (%v), want %q", dir, err, want)
 	}
-	if _, err := second.of("raft"); err == nil || !strings.Contains(err.Error(), "another peer uses "+root+"; choose another folder with --data") {
+	if _, err := second.of("raft"); err == nil || !strings.Contains(err.Error(), "another peer uses "+root+"; choose another directory with --data") {
 		t.Errorf("got error %v for a folder that another peer uses, want a hint to use --data", err)
 	}
 	if err := first.close(); err != nil {

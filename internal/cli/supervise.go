@@ -40,16 +40,16 @@ func newSupervise(std cmdline.Stdio) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "supervise [-- PROGRAM [ARGUMENTS]]",
 		Short: "let a coordinator run a peer on this machine",
-		Long: "Calls a coordinator with --runner attach --supervised, and starts and signals the peer for it.\n" +
+		Long: "Connects to a coordinator with --runner attach --supervised, and manages the peer for it.\n" +
 			"The peer is PROGRAM, or else this program. Without ARGUMENTS, PROGRAM gets those of the suite.\n" +
-			"It works in a temporary directory. When the run ends, nothing is left.",
+			"It works in a temporary directory. It cleans up when the run ends.",
 		Example: "  peerlab supervise --name alice --coordinator 127.0.0.1:7700\n" +
 			"  peerlab supervise --name alice --coordinator 127.0.0.1:7700 -- ./server",
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd.Context(), std, args) },
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.name, "name", "", "`name` of the peer in the suite")
-	flags.StringVar(&f.coordinator, "coordinator", "", "obey the coordinator at `host:port`")
+	flags.StringVar(&f.coordinator, "coordinator", "", "dial the coordinator at `host:port`")
 	flags.DurationVar(&f.wait, "coordinator-timeout", 0, "how long to wait for the coordinator")
 	flags.StringVar(&f.host, "host", "",
 		"`address` at which the others reach this machine (default its address on the route to the coordinator)")
@@ -105,7 +105,7 @@ func (f *superviseFlags) hello(ctx context.Context) (*supervisorv1.Hello, error)
 	defer func() { _ = free.Close() }()
 	at := free.Addr().(*net.TCPAddr).AddrPort() //nolint:forcetypeassert // it is TCP
 	if at.Addr().IsUnspecified() {
-		return nil, fmt.Errorf("--host %s: the others need a single address", f.host)
+		return nil, fmt.Errorf("--host %s: other peers cannot dial a wildcard address", f.host)
 	}
 	host := at.Addr().Unmap().String()
 	anyPort := net.JoinHostPort(host, "0")
@@ -151,7 +151,7 @@ func supervise(ctx context.Context, std cmdline.Stdio, common *cmdline.Common, a
 ) error {
 	s := common.Secrets
 	if !daemon.LoopbackHost(network.HostOf(addr)) && !s.Insecure && (s.CAFile == "" || s.TokenFile == "") {
-		return cmdline.Wrong(fmt.Errorf("--coordinator %s: a supervisor must know whom it obeys; "+
+		return cmdline.Wrong(fmt.Errorf("--coordinator %s: a supervisor must authenticate its coordinator; "+
 			"add --tls-ca and --token-file, or allow it with --insecure", addr))
 	}
 	security, err := common.Load()

@@ -27,7 +27,7 @@ func usageError(root *cobra.Command, args []string, err error) error {
 	var missing *pflag.ValueRequiredError
 	switch {
 	case cmd == root && len(rest) > 0 && rest[0] == "functions":
-		return errors.New("the Cloud Function has programs of its own: in the folder functions of a peerlab checkout, run " +
+		return errors.New("the Cloud Function has programs of its own: in the directory functions of a peerlab checkout, run " +
 			"\"go run ./cmd/deploy --help\" or \"go run ./cmd/local --help\"; see functions/README.md")
 	case cmd.HasSubCommands() && len(rest) > 0 && !strings.HasPrefix(rest[0], "-"):
 		return fmt.Errorf("unknown command %q for %q%s", rest[0], cmd.CommandPath(), commandLike(root, rest))

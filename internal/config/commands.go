@@ -161,7 +161,7 @@ func (c commands) save() app.Spec {
 			"An existing file must be a configuration too, unless you use --force.",
 		Example: c.group + " save peer.yaml",
 		Params:  []app.Param{{Name: "file", Kind: app.File, Optional: true}},
-		Flags:   []app.Flag{{Name: "force", Kind: app.Bool, Summary: "replace any other file"}},
+		Flags:   []app.Flag{{Name: "force", Kind: app.Bool, Summary: "overwrite any file"}},
 		Run: func(_ context.Context, _ *app.Env, args app.Args) (any, error) {
 			file, named := args.String("file"), args.Has("file")
 			if !named {

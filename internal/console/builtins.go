@@ -124,7 +124,7 @@ func prompting() []app.Spec {
 	return []app.Spec{
 		{
 			Name: "history", Group: "cli", Local: true,
-			Summary: "list earlier lines, all or those with a text",
+			Summary: "list or search the command history",
 			Detail:  "!NUMBER runs the line with that number again, !START the newest line with that beginning, and !! the last line.",
 			Example: "history member",
 			Params:  []app.Param{{Name: "text", Kind: app.Text, Optional: true, Repeated: true}},

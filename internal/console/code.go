@@ -27,7 +27,7 @@ func (s *Session) CodeMode() string {
 }
 
 // CodeModeHelp is what a prompt says when the mode begins.
-const CodeModeHelp = "Each line is Go now. Commands begin with /, such as /help. quit or Ctrl-D ends this mode."
+const CodeModeHelp = "Input is now Go code. Commands begin with /, such as /help. quit or Ctrl-D ends this mode."
 
 // InCodeMode returns the command for a text that was typed in the mode of the command to. The text
 // keeps its distance from the end. leave is set if the text ends the mode.

@@ -128,7 +128,7 @@ func (s *Session) showEvents(ctx context.Context, kinds []string) error {
 	return s.feed.start(ctx, s.Events, kinds, func(ctx context.Context, next EventStream) {
 		err := s.showAll(next, func(e *eventv1.Event) { s.Output.Println(eventLine(e, s.Format())) })
 		if ctx.Err() == nil {
-			s.Output.Println("the events have ended: " + err.Error())
+			s.Output.Println("the event stream closed: " + err.Error())
 		}
 	})
 }
@@ -141,7 +141,7 @@ func (s *Session) showAll(next EventStream, show func(*eventv1.Event)) error {
 			return err
 		}
 		if missed > 0 {
-			s.Output.Println(fmt.Sprintf("… %d events before this one were too fast and are not shown", missed))
+			s.Output.Println(fmt.Sprintf("… skipped %d events: the console could not keep up", missed))
 		}
 		show(e)
 	}

@@ -34,7 +34,7 @@ func play() app.Spec {
 		Summary: "run a script slowly and show each line; without a file, give a tour",
 		Example: "play --pause 2s",
 		Params:  []app.Param{{Name: "file", Kind: app.File, Optional: true}},
-		Flags:   []app.Flag{{Name: "pause", Kind: app.Duration, Default: "1s", Summary: "the time before each line"}},
+		Flags:   []app.Flag{{Name: "pause", Kind: app.Duration, Default: "1s", Summary: "delay before each line"}},
 		Run: inSession(func(ctx context.Context, f *frame, args app.Args) (any, error) {
 			p := f.session.script(args.String("file"), f.results)
 			p.before = func(ctx context.Context, line string) error {

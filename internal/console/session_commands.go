@@ -33,8 +33,8 @@ func settings() []app.Spec {
 		{
 			Name: "events", Group: "cli", Local: true, Everyday: true,
 			Summary: "show the events of the peer as they happen",
-			Detail: "Kinds limit what is shown: kind=joined,left.\n" +
-				"events off stops it. events alone shows whether it is on.",
+			Detail: "To filter by kind, add kind=joined,left.\n" +
+				"\"events off\" stops it. \"events\" alone shows whether it is on.",
 			Example: "events on kind=joined,left,lost",
 			Params: []app.Param{
 				{Name: "switch", Kind: app.Enum, Values: onOff, Optional: true},
@@ -65,7 +65,7 @@ func settings() []app.Spec {
 		},
 		{
 			Name: "alias", Group: "cli", Local: true,
-			Summary: "give a line a short name, or list these names",
+			Summary: "define an alias, or list the aliases",
 			Detail:  "Words after the name are added to the line. Variables are replaced when the alias is used.",
 			Example: "alias lost = member list --state lost",
 			Params:  []app.Param{{Name: "name", Kind: app.Text, Optional: true}, {Name: "line", Kind: app.Raw, Optional: true}},
@@ -78,7 +78,7 @@ func settings() []app.Spec {
 		{
 			Name: "mute", Group: "cli", Local: true,
 			Summary: "hide messages and other lines that you did not ask for",
-			Detail:  "Results, errors and the log are still shown. mute off ends it. mute alone shows whether it is on.",
+			Detail:  "Results, errors and the log are still shown. \"mute off\" unmutes. \"mute\" alone shows whether it is on.",
 			Example: "mute on",
 			Params:  []app.Param{{Name: "switch", Kind: app.Enum, Values: onOff, Optional: true}},
 			Run:     inSession(runMute),

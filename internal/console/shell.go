@@ -20,7 +20,7 @@ func (b *Builtins) shell() app.Spec {
 		Name: "shell", Group: "script",
 		Summary: "run a shell command on the machine of the peer",
 		Detail: "sh gets the rest of the line exactly as typed, and the variables of the console in its environment.\n" +
-			"The command fails if the exit code is not 0. Processes that it leaves in the background end with the peer.\n" +
+			"The command fails if the exit code is not 0. Its background processes stop when the peer exits.\n" +
 			"Remote consoles and suites can use it only if the peer was started with --allow-shell.",
 		Example: "shell --timeout 5s ./prepare.sh left | tail -1",
 		Params:  []app.Param{{Name: "script", Kind: app.Raw}},

@@ -167,7 +167,7 @@ func (l *Logs) write(line []byte) {
 			report = report.With().Str("file", l.path).Logger()
 		}
 		if err == nil {
-			report.Error().Int("lost", s.lost).Msg("the log can be written again; earlier lines were lost")
+			report.Error().Int("lost", s.lost).Msg("the log is writable again; earlier lines were lost")
 			s.lost = 0
 			continue
 		}

@@ -39,7 +39,7 @@ func (s *Security) reloadCertificates(log zerolog.Logger) error {
 	}
 	certs, err := readCertificates(s.cfg)
 	if err != nil {
-		return fmt.Errorf("cannot read the certificates again; the old ones stay in use: %w", err)
+		return fmt.Errorf("cannot reload the certificates; the old ones stay in use: %w", err)
 	}
 	s.now.certificates.Store(certs)
 	log.Info().Msg("certificates reloaded")

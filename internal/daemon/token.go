@@ -51,7 +51,7 @@ func readTokens(c *SecurityConfig) (*tokens, error) {
 		return nil, err
 	}
 	if slices.ContainsFunc(lab, func(token string) bool { return slices.Contains(operator, token) }) {
-		return nil, errors.New("the operator token and the token of the lab are the same: everybody would be an operator")
+		return nil, errors.New("the operator token and the lab token are the same: everybody would be an operator")
 	}
 	return &tokens{lab: lab, operator: operator}, nil
 }
@@ -97,7 +97,7 @@ func (s *Security) reloadTokens(log zerolog.Logger) error {
 	}
 	t, err := readTokens(&s.cfg)
 	if err != nil {
-		return fmt.Errorf("cannot read the tokens again; the old ones stay in use: %w", err)
+		return fmt.Errorf("cannot reload the tokens; the old ones stay in use: %w", err)
 	}
 	s.tokens().keys.Range(func(group, _ any) bool {
 		t.gossipKeys(group.(string)) // now, because gossip must not wait for it

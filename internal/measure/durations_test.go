@@ -110,9 +110,9 @@ func TestDurationsAfterWarmUp(t *testing.T) {
 func TestWhyNoDuration(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ starts, ends, want string }{
-		{"", "a:1", "there was no such ask event"},
-		{"a:0", "a:1", "there was no such ask event after the warm-up"},
-		{"a:20", "b:30", "there was no such reply event at a"},
+		{"", "a:1", "no matching ask event"},
+		{"a:0", "a:1", "no matching ask event after the warm-up"},
+		{"a:20", "b:30", "no matching reply event at a"},
 		{"a:20", "a:15", "no reply event followed any ask event at a"},
 	} {
 		scope := Scope{Peers: []string{"a"}, Chosen: true, Since: 10 * ms, From: "ask", To: "reply"}

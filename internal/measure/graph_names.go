@@ -24,7 +24,7 @@ func SplitList(answer string) ([]string, error) {
 	entries := make([]string, len(list))
 	for i, raw := range list {
 		if json.Unmarshal(raw, &entries[i]) != nil {
-			return nil, errors.New("its list must have names or addresses, but has " + phrase.Shorten(string(raw)))
+			return nil, errors.New("its list must contain names or addresses, but contains " + phrase.Shorten(string(raw)))
 		}
 	}
 	return entries, nil

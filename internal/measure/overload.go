@@ -78,7 +78,7 @@ func (o *Overload) Gaps(m record.Measure) []record.Gap {
 	if spoilt == 0 || float64(spoilt) < valuesShare*float64(m.Count) {
 		return nil
 	}
-	const text = "the machine lacked CPU during %d of %s, so they also measure the machine; use fewer peers, or --runner sim"
+	const text = "the CPU was overloaded while measuring %d of %s, so they are unreliable; use fewer peers, or --runner sim"
 	return []record.Gap{record.Overloaded.At(nil, text, spoilt, phrase.Counted(m.Count, "value"))}
 }
 
@@ -88,6 +88,6 @@ func (o *Overload) RunGap(from, to time.Duration, force bool) *record.Gap {
 	if !force && (lack < shortestOverload || !o.spoils(from, to)) {
 		return nil
 	}
-	const text = "the machine lacked CPU for %s of %s, which distorts times; use fewer peers, more cores, or --runner sim"
+	const text = "the CPU was overloaded for %s of %s, so timings are unreliable; use fewer peers, more cores, or --runner sim"
 	return new(record.Overloaded.At(nil, text, phrase.Duration(lack), phrase.Duration(to-from)))
 }

@@ -74,7 +74,7 @@ func Rate(name string, peers []*Growth) record.Measure {
 		unread += g.latest.Uptime - g.first.Uptime - g.counted
 	}
 	if len(m.Samples) == 0 {
-		m.Why = "no peer was up and awake for long enough"
+		m.Why = "no peer was up and unfrozen for long enough"
 	}
 	m.LeftOut.Add("peers that were down", len(peers)-len(m.Samples))
 	m.LeftOut.Add("unread seconds of uptime", int(math.Ceil(unread.Seconds())))

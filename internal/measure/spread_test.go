@@ -117,11 +117,11 @@ func TestWhyNoSpread(t *testing.T) {
 	t.Parallel()
 	run := calmRun("a")
 	for starts, want := range map[string]string{
-		"":        "there was no such publish event",
+		"":        "no matching publish event",
 		"a:20":    "no publish event has a field id",
-		"a:0:x":   "there was no such publish event after the warm-up",
-		"a:900:x": "no window has ended",
-		"a:20:x":  "no key was due at a peer that stayed up",
+		"a:0:x":   "no matching publish event after the warm-up",
+		"a:900:x": "no measurement window has closed",
+		"a:20:x":  "no key was expected at a peer that stayed up",
 	} {
 		s := spreadOver(run, "")
 		s.Since = 10 * ms

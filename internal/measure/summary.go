@@ -32,7 +32,7 @@ func Joined(rounds ...record.Measure) (all record.Measure) {
 func extend(m, later record.Measure) record.Measure {
 	if len(m.Samples) > 0 && later.Unit != m.Unit {
 		if len(later.Samples) > 0 {
-			gap := record.Uncompared.At(nil, "left out a round whose numbers have another unit; answer in one unit")
+			gap := record.Uncompared.At(nil, "omitted a round with a different unit; use the same unit in all rounds")
 			later.Gaps = append(slices.Clip(later.Gaps), gap.About("round"))
 		}
 		later.Unit, later.Samples = m.Unit, nil
@@ -70,7 +70,7 @@ func joinGaps(earlier, later []record.Gap) []record.Gap {
 		case alike < kept:
 			all = append(all, gap)
 		case alike == kept:
-			all = append(all, gap.Kind.At(nil, "later rounds have such gaps, too; see their steps").About(gap.Topic))
+			all = append(all, gap.Kind.At(nil, "later rounds have similar warnings; see their steps").About(gap.Topic))
 		}
 	}
 	return all

@@ -19,7 +19,7 @@ func TestFieldValues(t *testing.T) {
 		{"hops", "a:10:3 a:11:NaN a:12:Inf a:13:2s a:14", "a 3", "", []string{`left out 3 of 4 values, such as "NaN" at a`, "have no field hops"}},
 		{"hops", "a:10:many", "", `no value is a number; a has "many"`, nil},
 		{"hops", "a:10", "", "no deliver event has a field hops", nil},
-		{"hops", "b:10:1", "", "there was no such deliver event at these peers", nil},
+		{"hops", "b:10:1", "", "no matching deliver event at these peers", nil},
 	} {
 		got := FieldValues(Scope{Peers: []string{"a"}, Since: 10 * ms, From: "deliver"}, tt.field, marksOf(tt.marks))
 		if valuesOf(got) != tt.want || got.Why != tt.why {

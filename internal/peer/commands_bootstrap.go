@@ -34,7 +34,7 @@ func (p *Peer) rosterPlace() []app.Spec {
 		{
 			Name:    "bootstrap join",
 			Summary: "register at the bootstrap service, and get the addresses of some members",
-			Detail:  "Retries until the service answers, or until the peer's --bootstrap-timeout. Run member create before it.",
+			Detail:  "Retries until the service answers, or until the peer's --bootstrap-timeout. Run \"member create\" first.",
 			Run: p.exclusive(func(ctx context.Context, env *app.Env, _ app.Args) (any, error) {
 				var err error
 				if p.gossips() || p.now().joined {
@@ -47,7 +47,7 @@ func (p *Peer) rosterPlace() []app.Spec {
 		},
 		{
 			Name:    "bootstrap leave",
-			Summary: "give up this peer's slot in the roster",
+			Summary: "release this peer's slot in the roster",
 			Run: p.exclusive(func(ctx context.Context, _ *app.Env, _ app.Args) (any, error) {
 				p.mu.Lock()
 				k := p.keeper
@@ -63,7 +63,7 @@ func (p *Peer) rosterPlace() []app.Spec {
 		{
 			Name:    "bootstrap refill",
 			Summary: "ask for a slot in the roster",
-			Detail:  "The service adds this peer if there is room. Peers do this automatically when a peer in the roster is gone.",
+			Detail:  "The service adds this peer if a slot is free. Peers do this automatically when a peer in the roster is gone.",
 			Run: p.exclusive(p.calling(func(ctx context.Context) (rosterAnswer, error) {
 				self, err := p.rosterEntry()
 				if err != nil {

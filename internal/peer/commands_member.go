@@ -17,11 +17,11 @@ func (p *Peer) configureCommand() app.Spec {
 		Summary: "show or change the gossip profile and individual timings",
 		Detail: "A setting is FIELD=VALUE, such as probe-interval=200ms, and changes one timing of the profile.\n" +
 			"memberlist's own names work too: ProbeInterval 200ms. Before member create, BindPort 7946 sets the gossip port.\n" +
-			"Profiles: lan and wan for such networks; local for one machine; fast detects a loss in about 1.5 s, for tests.\n" +
+			"Profiles: lan and wan for such networks; local for one machine; fast detects a crash in about 1.5 s, for tests.\n" +
 			"With none, the peer runs its applications without membership.\n" +
 			"While membership runs, you can change only these:\n  " +
 			strings.Join(membership.LiveFields(), ", ") + ".\n" +
-			"To change the others, run member leave, member configure and init.",
+			"To change the others, run \"member leave\", \"member configure\" and \"init\".",
 		Example: "member configure --profile fast probe-interval=300ms",
 		Params: []app.Param{{
 			Name: "setting", Kind: app.Word, Optional: true, Repeated: true, Complete: tuningFields,
@@ -85,7 +85,7 @@ func (p *Peer) memberEnds() []app.Spec {
 			Name: "member shutdown", OldNames: []string{"memberlist shutdown", "member delete", "memberlist delete"},
 			Summary: "stop the applications and leave the group without notice, as in a crash; init joins again",
 			Detail: "If another step is running, it stops first. This peer forgets its members and the replicated data. The others report\n" +
-				"it as lost. It keeps its slot in the roster until the lease ends.",
+				"it as lost. It keeps its slot in the roster until the lease expires.",
 			Run: p.memberShutdown,
 		},
 	}
@@ -95,7 +95,7 @@ func (p *Peer) shutdownTransportCommand() app.Spec {
 	return app.Spec{
 		Name: "member shutdown-transport", OldNames: []string{"memberlist shutdown-transport", "memberlist shutdowntransport"},
 		Summary: "close only the gossip sockets, to see how this peer and the others react",
-		Detail:  "Membership keeps running but receives nothing. To recover, run member leave or member shutdown, and then init.",
+		Detail:  "Membership keeps running but receives nothing. To recover, run \"member leave\" or \"member shutdown\", then \"init\".",
 		Run:     p.exclusive(p.memberShutdownTransport),
 	}
 }

@@ -96,7 +96,7 @@ func (o Operation) Answer() string {
 
 // String returns the operation for people.
 func (o Operation) String() string {
-	end, what := "…", " did not end"
+	end, what := "…", " did not complete"
 	if o.End > 0 {
 		end, what = fmt.Sprintf("%.3fs", o.End.Seconds()), ""
 	}

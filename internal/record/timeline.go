@@ -65,7 +65,7 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	count(len(states.Latest)-len(peers), "more peer")
 	if len(states.Restless) > 0 {
 		names := phrase.Each(states.Restless, func(field string) string { return cmp.Or(escaped(phrase.Shorten(field)), "the value") })
-		out.leftOut = append(out.leftOut, "the constant changes of "+phrase.JoinFirst(names, fieldsShown, ", "))
+		out.leftOut = append(out.leftOut, "frequent changes to "+phrase.JoinFirst(names, fieldsShown, ", "))
 	}
 	return out
 }
@@ -177,7 +177,7 @@ func (r Reading) vague() string {
 	if r.Unread == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" (or earlier: unread since %s)", Seconds(r.At-r.Unread))
+	return fmt.Sprintf(" (or earlier: not sampled since %s)", Seconds(r.At-r.Unread))
 }
 
 // changes describes the transitions of some peers. It leaves out restless fields, and what the faults say already.

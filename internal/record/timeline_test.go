@@ -22,7 +22,7 @@ func explained(r *Run, subject string, peers ...string) []string {
 func TestTimelineShowsWhichFieldChangedAfterWhichFault(t *testing.T) {
 	t.Parallel()
 	want := []string{
-		`note    not shown: the constant changes of clock, next, rounds`,
+		`note    not shown: frequent changes to clock, next, rounds`,
 		`fault   10.000 s  kill p2, until 12.000 s`,
 		`change  11.200 s  p1  succs ["p2","p1"] → ["p1"]`,
 		`last    change at 11.200 s: p1 changed its answer to ring state`,
@@ -152,7 +152,7 @@ func TestClocksInATextHideNoChange(t *testing.T) {
 	for range 5 {
 		read("master")
 	}
-	if diff := cmp.Diff([]string{"note    not shown: the constant changes of a, b, c, d", change}, read("master")[:2]); diff != "" {
+	if diff := cmp.Diff([]string{"note    not shown: frequent changes to a, b, c, d", change}, read("master")[:2]); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -75,9 +75,9 @@ func Violated(all []Violation) Verdict {
 }
 
 // Nothing returns the verdict Empty with a reason.
-func Nothing(why string) Verdict { return Empty.Verdict("there was nothing to judge: %s", why) }
+func Nothing(why string) Verdict { return Empty.Verdict("inconclusive: %s", why) }
 
 // LostEvents returns the verdict of a check that lacks events.
 func LostEvents(n uint64) Verdict {
-	return Undecided.Verdict("%d events were lost on the way to the coordinator, so this cannot be judged", n)
+	return Undecided.Verdict("%d events were lost on the way to the coordinator, so this cannot be checked", n)
 }

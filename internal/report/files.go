@@ -90,7 +90,7 @@ func Rebuild(path string) (page string, err error) {
 func rebuildAll(dir string) (page string, err error) {
 	files, _ := fs.Glob(os.DirFS(dir), "*/"+FileRun) // the pattern is valid
 	if len(files) == 0 {
-		return "", fmt.Errorf("report: no folder in %s has a %s", dir, FileRun)
+		return "", fmt.Errorf("report: no directory in %s has a %s", dir, FileRun)
 	}
 	var entries []Entry
 	for _, file := range files {
@@ -132,7 +132,7 @@ func readRun(file string) (*record.Run, error) {
 	err = json.Unmarshal(text, run) // also reads the format if other fields have changed their types
 	switch {
 	case run.Format > record.Format:
-		return nil, fmt.Errorf("%s has format %d, and this peerlab knows %d: use a newer peerlab", file, run.Format, record.Format)
+		return nil, fmt.Errorf("%s has format %d, and this peerlab supports %d: use a newer peerlab", file, run.Format, record.Format)
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", file, err)
 	case run.Format == 0 && !namesFormat(text):

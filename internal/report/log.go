@@ -126,7 +126,7 @@ func (c *encoder) add(e record.Event) {
 }
 
 // tooMuch replaces texts for which there is no more room.
-const tooMuch = "… (no room for more text: see events.jsonl)"
+const tooMuch = "… (truncated: see events.jsonl)"
 
 func (c *encoder) word(s string) int { return c.wordWithin(s, pageText) }
 

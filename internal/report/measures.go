@@ -68,16 +68,16 @@ func curveOf(samples []record.Sample, of, steps int) curve {
 
 // partMeanings explain the parts to readers who do not know the suite.
 var partMeanings = map[string]string{
-	".reached":    "share of peers that a key reached",
+	".reached":    "fraction of peers that a key reached",
 	".half":       "time until half of the peers had a key",
 	".last":       "time until all peers had a key",
 	".duplicates": "extra copies of a key at a peer",
-	".components": "connected parts",
-	".largest":    "share in the largest component",
-	".degree":     "neighbours that a peer lists",
-	".indegree":   "peers that list a peer",
+	".components": "connected components",
+	".largest":    "fraction in the largest component",
+	".degree":     "out-degree of a peer",
+	".indegree":   "in-degree of a peer",
 	".path":       "length of shortest paths",
-	".clustering": "links among a peer's neighbours",
+	".clustering": "clustering coefficient",
 	".dead":       "links to peers that are down",
 }
 

@@ -36,9 +36,9 @@ func shownValue(value string) string { return cmp.Or(value, `""`) }
 // Basis says what the figures of the study are.
 func (s *Study) Basis() string {
 	if s.Runs == 1 {
-		return "one run for each point, so there are no intervals"
+		return "one run per point, so no confidence intervals"
 	}
-	return fmt.Sprintf("means of %d runs, with 95%% intervals", s.Runs)
+	return fmt.Sprintf("means of %d runs, with 95%% confidence intervals", s.Runs)
 }
 
 // newTable returns a table that has only the columns of the params.

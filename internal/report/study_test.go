@@ -168,7 +168,7 @@ func TestChartNamesCutBars(t *testing.T) {
 	before := charts(s, &s.Measures[0])[0].cut
 	s.Measures[0].Cells[1].Figures["p50"] = measure.OverRuns([]record.Number{1e8, 9e8})
 	c := charts(s, &s.Measures[0])[0]
-	if last := c.Keys[len(c.Keys)-1].Text; before || last != "bars are cut at the frame" {
+	if last := c.Keys[len(c.Keys)-1].Text; before || last != "bars are clipped to the plot" {
 		t.Errorf("got the last key %q, and a cut with short bars: %v", last, before)
 	}
 }

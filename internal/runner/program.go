@@ -22,9 +22,9 @@ func Find(of *suite.Suite, path string) error {
 	}
 	if _, err := exec.LookPath("go"); err != nil {
 		if gobuild.IsImport(path) {
-			return fmt.Errorf("there is no file %s, and an import path needs the command go: %w", path, err)
+			return fmt.Errorf("there is no file %s, and an import path needs the \"go\" command: %w", path, err)
 		}
-		return fmt.Errorf("%s is Go source, and building it needs the command go: %w", path, err)
+		return fmt.Errorf("%s is Go source, and building it needs the \"go\" command: %w", path, err)
 	}
 	_, err := gobuild.Find(context.Background(), path, of.Near())
 	return err

@@ -89,7 +89,7 @@ func (r *Remote) Flags(f *pflag.FlagSet) {
 // Check returns an error if a flag is invalid.
 func (r *Remote) Check(*lab.Setup) error {
 	if r.Timeout <= 0 {
-		return &UsageError{fmt.Errorf("--attach-timeout %s: must be more than 0", r.Timeout)}
+		return &UsageError{fmt.Errorf("--attach-timeout %s: must be positive", r.Timeout)}
 	}
 	if err := dial.Check(r.Bootstrap); err != nil {
 		return &UsageError{fmt.Errorf("--bootstrap: %w", err)}

@@ -21,7 +21,7 @@ type BrokenError struct {
 }
 
 func (e *BrokenError) Error() string {
-	return strings.TrimSuffix(fmt.Sprintf("the simulation broke, with seed %d: %s\n%s", e.Seed, e.Why, e.Stacks), "\n")
+	return strings.TrimSuffix(fmt.Sprintf("the simulation aborted with seed %d: %s\n%s", e.Seed, e.Why, e.Stacks), "\n")
 }
 
 // Crashed reports whether the program has caused the failure, and not perhaps the machine.

@@ -48,7 +48,7 @@ func encodeEvent(e *record.Event) ([]byte, error) {
 	return b, nil
 }
 
-var errCutOff = errors.New("an event is cut off")
+var errCutOff = errors.New("truncated event")
 
 // cutLine parses the first line of b, which is not empty.
 func cutLine(b []byte) (l line, rest []byte, err error) {

@@ -60,12 +60,12 @@ func CheckFile(flag, path string) error {
 	case path == "":
 		return nil
 	case err == nil && info.IsDir():
-		return fmt.Errorf("%s %s: this is a folder", flag, path)
+		return fmt.Errorf("%s %s: this is a directory", flag, path)
 	case err == nil && (!info.Mode().IsRegular() || isStdout(info)):
 		return nil // opening a pipe now would disturb its reader
 	}
 	if err := atomicfile.Try(filepath.Dir(path)); err != nil {
-		return fmt.Errorf("%s %s: folder %s: %w", flag, path, filepath.Dir(path), atomicfile.Reason(err))
+		return fmt.Errorf("%s %s: directory %s: %w", flag, path, filepath.Dir(path), atomicfile.Reason(err))
 	}
 	return nil
 }

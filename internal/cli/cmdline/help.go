@@ -112,7 +112,7 @@ func writeFlags(w io.Writer, cmd *cobra.Command, width int) {
 	})
 	if everyday := groups[Everyday]; everyday != nil && cmd.Flags().Changed("help") {
 		all := Executable() + " help" + strings.TrimPrefix(Invocation(cmd), Executable())
-		_, _ = fmt.Fprintf(w, "\nEvery day:\n%s\nUse \"%s\" for all flags.\n", everyday.FlagUsagesWrapped(width), all)
+		_, _ = fmt.Fprintf(w, "\nCommon flags:\n%s\nUse \"%s\" for all flags.\n", everyday.FlagUsagesWrapped(width), all)
 		return
 	}
 	if i := slices.Index(headings, Everyday); i > 0 {

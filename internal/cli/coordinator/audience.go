@@ -266,7 +266,7 @@ func (s *session) stay(ctx context.Context, err error) error {
 	if err != nil {
 		err = cmdline.Exit{Code: cmdline.Tell(s.std.Err, err)}
 	}
-	_, _ = fmt.Fprintf(s.std.Out, "the runs stay at %s until Ctrl-C\n", s.url)
+	_, _ = fmt.Fprintf(s.std.Out, "serving the reports at %s until Ctrl-C\n", s.url)
 	<-ctx.Done()
 	return err
 }

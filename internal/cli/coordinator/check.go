@@ -29,8 +29,8 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check SUITE|DIR…",
 		Short: "check suites without running them",
-		Long: "Reads suites and the files they include, and reports all mistakes with their positions.\n\n" +
-			"Exit codes: 0 no mistakes, 2 mistakes.",
+		Long: "Reads suites and the files they include, and reports all errors with their positions.\n\n" +
+			"Exit codes: 0 no errors, 2 a suite has errors.",
 		Example: "  peerlab coordinator check examples\n" +
 			"  peerlab coordinator check --runner netns --set n=50 my.lab",
 		Args: cmdline.Operands(1, cmdline.Many),

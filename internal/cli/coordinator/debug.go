@@ -25,9 +25,9 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	f, debugger := &runFlags{}, runnersim.NewDebugger()
 	cmd := &cobra.Command{
 		Use:   "debug SUITE",
-		Short: "replay a seed of --fast under the debugger Delve",
-		Long: "Runs a suite as --fast does, but under Delve. Virtual time stands still at a breakpoint.\n" +
-			"Each failed run with --fast prints such a command.\n\nTo stop only at one peer, and from a time on:\n\n" +
+		Short: "replay a --fast seed under the Delve debugger",
+		Long: "Runs a suite as --fast does, but under Delve. Virtual time is paused at a breakpoint.\n" +
+			"Each failed run with --fast prints such a command.\n\nTo break only in one peer, after a given time:\n\n" +
 			"  " + fmt.Sprintf(breakpointHint, "alice") + "\n\n" +
 			"Exit codes: 0 Delve has exited, 1 Delve or the build failed, 2 the suite or a flag is wrong.",
 		Example: "  peerlab coordinator debug --seed 7 my.lab\n" +
@@ -49,7 +49,7 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.Uint64Var(&f.seed, "seed", 1, "seed of the run; a line \"seed\" replaces the default")
+	flags.Uint64Var(&f.seed, "seed", 1, "seed of the run; a \"seed\" line replaces the default")
 	flags.StringVar(&debugger.Listen, "listen", "", "wait for an editor at this `host:port` on loopback, instead of opening Delve's prompt")
 	f.set = addSet(flags)
 	f.addNear(flags)
@@ -80,7 +80,7 @@ func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) e
 	if err != nil {
 		return exitOf(err)
 	}
-	job.Say("to stop only at one peer, and from a virtual time on: "+breakpointHint, cmp.Or(job.Suite.Peers...))
+	job.Say("to break only in one peer, after a given virtual time: "+breakpointHint, cmp.Or(job.Suite.Peers...))
 	terminated, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	if err := dlv.Start(); err != nil {

@@ -126,7 +126,7 @@ func (r *searchResult) record(runnerName string, began time.Time) *record.Run {
 	}
 	for _, s := range r.Sometimes {
 		if s.Runs == 0 {
-			add(s.Place, s.Text, "it was true in none of "+runs)
+			add(s.Place, s.Text, "never true in "+runs)
 		} else {
 			add(s.Place, s.Text, "", fmt.Sprintf("true in %d of %s", s.Runs, runs))
 		}

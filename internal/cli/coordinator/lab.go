@@ -32,11 +32,11 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	var profile string
 	cmd := &cobra.Command{
 		Use:   "lab [N | NAME… | FILE.lab]",
-		Short: "start some peers, and try things at one prompt",
+		Short: "start some peers, and control them at a prompt",
 		Long: "Starts a bootstrap service and peers that have joined (default alice, bob and carol), and opens one\n" +
 			"prompt for all of them. Every line of the suite language works there. With a file, the prompt opens\n" +
 			"after the steps of that suite. Without a terminal, the lines come from standard input.\n\n" +
-			"With --at, peers are simulated, and the prompt goes to any moment of their run. Each failed run with\n" +
+			"With --at, peers are simulated, and the prompt can jump to any time in the run. Each failed run with\n" +
 			"--runner sim prints such a command.\n\n" +
 			"Exit codes: 0 done, 1 a line of standard input failed, 2 an argument or a flag is wrong, 3 cannot\n" +
 			"listen or connect, 143 SIGTERM.",
@@ -67,7 +67,7 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVar(&profile, "profile", "", "timings of membership, such as lan, or none for an overlay (default fast)")
+	flags.StringVar(&profile, "profile", "", "membership timings, such as lan, or none for an overlay (default fast)")
 	f.set = addSet(flags)
 	f.addNear(flags)
 	f.addSeed(flags)
@@ -89,7 +89,7 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 func labSuite(args []string, profile string) (file string, src []byte, err error) {
 	if i := slices.IndexFunc(args, func(arg string) bool { return slices.Contains(suite.Extensions, filepath.Ext(arg)) }); i >= 0 {
 		if len(args) > 1 {
-			return "", nil, fmt.Errorf("a lab has one file, or names of peers: give only %s", args[i])
+			return "", nil, fmt.Errorf("expected either one file or peer names: give only %s", args[i])
 		}
 		if profile != "" {
 			return "", nil, fmt.Errorf(`--profile is for a lab without a file; write "profile %s" into %s`, profile, args[i])
@@ -101,7 +101,7 @@ func labSuite(args []string, profile string) (file string, src []byte, err error
 		names = people[:3]
 	} else if n, err := strconv.Atoi(args[0]); err == nil && len(args) == 1 {
 		if n < 1 {
-			return "", nil, fmt.Errorf("a lab has at least 1 peer, not %d", n)
+			return "", nil, fmt.Errorf("a lab needs at least 1 peer, not %d", n)
 		}
 		if names = people[:min(n, len(people))]; n > len(people) {
 			names = append(slices.Clone(names), fmt.Sprintf("p[%d..%d]", len(people)+1, n))

@@ -28,7 +28,7 @@ func newPredict(std cmdline.Stdio) *cobra.Command {
 	var f predictFlags
 	cmd := &cobra.Command{
 		Use:   "predict N…",
-		Short: "compute what theory expects of N peers",
+		Short: "predict gossip performance for N peers",
 		Long: "Computes how fast messages spread among N peers, when they notice a crash, and how many packets that\n" +
 			"takes. It runs no peers. To compare with a measurement, see \"peerlab coordinator study\".\n\n" +
 			"\"full sync\" means that gossip ends before all members have the message.",
@@ -68,7 +68,7 @@ func (f *predictFlags) figures(timings map[string]string, args []string) ([]pred
 		return nil, fmt.Errorf("--profile: %w", err)
 	}
 	if tuning.Off {
-		return nil, errors.New("--profile: the profile none has no gossip to predict; measure your overlay with coordinator study")
+		return nil, errors.New("--profile: profile \"none\" has no gossip to predict; measure your overlay with \"coordinator study\"")
 	}
 	for name, value := range timings {
 		if err := tuning.Set(name, value); err != nil {
@@ -78,7 +78,7 @@ func (f *predictFlags) figures(timings map[string]string, args []string) ([]pred
 	percent, isPercent := strings.CutSuffix(f.loss, "%")
 	loss, err := strconv.ParseFloat(percent, 64)
 	if err != nil || !isPercent {
-		return nil, fmt.Errorf("--loss %q: must be a share such as 2%%", f.loss)
+		return nil, fmt.Errorf("--loss %q: must be a percentage such as 2%%", f.loss)
 	}
 	var out []predict.Figures
 	for _, arg := range args {
@@ -98,11 +98,11 @@ func (f *predictFlags) figures(timings map[string]string, args []string) ([]pred
 // sources names the papers behind the formulas. Package predict explains them.
 const sources = `
 message   push epidemic, i' = i + (n-i)(1-(1-1/(n-1))^(s(1-loss))), with memberlist's retransmit limit (Demers et al. 1987; serf's convergence simulator)
-suspect   probes come as a Poisson process, one each probe interval; one more until the probe has failed (SWIM, Das et al. 2002, section 3.1)
-lost      suspicion timeout with confirmations (Lifeguard, Dadgar et al. 2017; memberlist's suspicion.go), and spreading on top for "by all"
+suspect   probes arrive as a Poisson process, one per probe interval; plus one interval for the probe to fail (SWIM, Das et al. 2002, section 3.1)
+lost      suspicion timeout with confirmations (Lifeguard, Dadgar et al. 2017; memberlist's suspicion.go), plus dissemination for "by all"
 false     (1-(1-p)^2)(1-(1-p)^4)^k per probe (SWIM, section 4.1), before memberlist tries a stream as well
-packets   a ping and an ack each probe interval, sent by each peer; gossip comes on top when there is news, and the application's own calls
-states    entries of members in full syncs, both ways, with memberlist's pushPullScale
+packets   a ping and an ack each probe interval, sent by each peer; excludes gossip of updates and the application's own calls
+states    member entries in full syncs, both ways, with memberlist's pushPullScale
 `
 
 func printFigures(w io.Writer, all []predict.Figures, profile string) error {

@@ -148,7 +148,7 @@ func writeEventLogs(dir string, run *record.Run) error {
 func newReport(std cmdline.Stdio) *cobra.Command {
 	return &cobra.Command{
 		Use:   "report RUN.JSON|DIR…",
-		Short: "write the pages of saved runs again",
+		Short: "regenerate reports from saved runs",
 		Long: "Reads runs that were saved with --report, and writes their web pages again with this version of\n" +
 			"peerlab.",
 		Example: "  peerlab coordinator report seen/run.json",

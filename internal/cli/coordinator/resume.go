@@ -26,16 +26,16 @@ import (
 // This file keeps the journal of a search or a study, from which --resume continues.
 
 func (f *searching) addResume(flags *pflag.FlagSet) {
-	flags.BoolVar(&f.resume, "resume", false, "make only the runs that the journal of --report or --shard lacks")
+	flags.BoolVar(&f.resume, "resume", false, "resume after an interruption (needs --report or --shard)")
 }
 
 func (f *searching) checkResume() error {
 	switch {
 	case !f.resume:
 	case f.pods > 0 || f.merge != "":
-		return errors.New("--resume continues the runs of this machine, so it cannot be combined with --pods or --merge")
+		return errors.New("--resume only continues local runs, so it cannot be combined with --pods or --merge")
 	case f.dir == "" && f.shard == "":
-		return errors.New("--resume needs the --report or the --shard of the earlier command, which has kept a journal there")
+		return errors.New("--resume needs the same --report or --shard as the interrupted command, to find its journal")
 	}
 	return nil
 }
@@ -65,7 +65,7 @@ func (f *searching) openJournal(origin explore.Origin) (*explore.Journal, error)
 		if !errors.Is(err, fs.ErrNotExist) {
 			return nil, cmdline.Wrong(fmt.Errorf("--resume: %s: %w", file, err))
 		}
-		f.print([]string{"there is no " + file + " yet, so all runs are missing"})
+		f.print([]string{"there is no " + file + " yet; starting from the beginning"})
 	}
 	return explore.NewJournal(file, f.explore, origin, f.clearResults), nil
 }

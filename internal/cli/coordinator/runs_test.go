@@ -52,12 +52,12 @@ func TestFailedRun(t *testing.T) {
 	out, err := runAll(t, func(_ context.Context, j *lab.Job) error {
 		if j.Suite.Name == "bad" {
 			j.Book.Write(record.Change{Step: &record.Step{Line: 2, Text: "lab sleep 1s", Status: record.Passed}})
-			j.Book.Write(record.Change{Problem: &record.Problem{Text: "the simulation broke: panic: no", Details: []string{"goroutine 1"}}})
+			j.Book.Write(record.Change{Problem: &record.Problem{Text: "the simulation aborted: panic: no", Details: []string{"goroutine 1"}}})
 		}
 		j.Book.Write(record.Change{End: &record.End{}})
 		return nil
 	}, func(f *runFlags) { f.reports.junit = junit }, "bad", "good")
-	for _, want := range []string{"FAIL the simulation broke: panic: no\n     | goroutine 1\n", "add --seed 7", "1 of 2 runs passed", "failed: bad"} {
+	for _, want := range []string{"FAIL the simulation aborted: panic: no\n     | goroutine 1\n", "add --seed 7", "1 of 2 runs passed", "failed: bad"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("no %q in\n%s", want, out)
 		}

@@ -36,7 +36,7 @@ func suiteFiles(paths []string) ([]string, error) {
 			}
 		}
 		if len(out) == before {
-			return nil, cmdline.Wrong(fmt.Errorf("%s: this folder has no .lab or .cmd files", path))
+			return nil, cmdline.Wrong(fmt.Errorf("%s: this directory has no .lab or .cmd files", path))
 		}
 	}
 	return out, nil

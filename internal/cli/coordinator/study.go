@@ -57,9 +57,9 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	flags.StringArrayVar(&f.vary, "vary", nil, "param to vary and its values, `NAME=V1,V2,…`, or a range such as 1..3 or 0ms..100ms:20; repeatable")
 	flags.IntVar(&f.grid.Runs, "runs", 3, "runs for each combination of values")
 	flags.Uint64Var(&f.grid.Seed, "seed", 1, "seed of the first run of each combination; each further run adds 1")
-	flags.StringVar(&f.dir, "report", "", "write a web page, pictures and the data to `DIR`")
+	flags.StringVar(&f.dir, "report", "", "write a web page, charts and the data to `DIR`")
 	f.addResume(flags)
-	flags.StringVar(&f.shard, "shard", "", "make a fraction of the runs, such as `3/8`, and write its result for --merge")
+	flags.StringVar(&f.shard, "shard", "", "run a fraction of the study, such as `3/8`, and write its result for --merge")
 	flags.StringVar(&f.merge, "merge", "", "combine the results of all shards in `DIR`")
 	flags.StringVar(&f.out, "out", "", "`DIR` for the result of --shard (default: beside the suite)")
 	f.add(flags, &f.explore.Jobs)
@@ -112,11 +112,11 @@ func (f *studyFlags) prepare(std cmdline.Stdio, apps []func() app.App, file stri
 		}
 		of, err := f.readSuite(std, apps, file, set)
 		if err != nil {
-			_, _ = fmt.Fprintln(std.Err, "the suite was read with", phrase.Clean(report.Label(g.Axes, values)))
+			_, _ = fmt.Fprintln(std.Err, "while reading the suite with", phrase.Clean(report.Label(g.Axes, values)))
 			return err
 		}
 		if len(g.Points) > 0 && of.Native != g.Points[0].Suite.Native {
-			const text = "%s needs machines only for some values, and results of two engines are not comparable; add the line %q"
+			const text = "%s needs simulated machines for only some values, and results of two engines are not comparable; add the line %q"
 			return cmdline.Wrong(fmt.Errorf(text, file, suite.NeedsMachines))
 		}
 		spec, run := f.runnable(of)

@@ -99,7 +99,7 @@ func (k *keptRuns) save(s explore.Summary, run *record.Run) {
 	whole := *run
 	whole.Title = run.Suite + ", " + k.grid.Name(s.Seed)
 	if s.Failure != "" && (run.OK() || !run.Over) {
-		failedBy(&whole, "the simulation broke", errors.New(s.Failure))
+		failedBy(&whole, "the simulation aborted", errors.New(s.Failure))
 	}
 	point, _ := k.grid.Locate(s.Seed)
 	if err := report.Write(&whole, filepath.Join(k.dir, report.PointFolder(point))); err != nil {
@@ -124,7 +124,7 @@ func (k *keptRuns) catchUp(ctx context.Context, search explore.Config, found *ex
 	points := slices.Sorted(maps.Keys(wanted))
 	run, status := search.Run, search.Status
 	search.Last = uint64(len(points))
-	search.Status = func(text string) { status("repeating a run of each point for the report: " + text) }
+	search.Status = func(text string) { status("replaying one run per data point for the report: " + text) }
 	search.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
 		return run(ctx, &sim.Spec{Seed: wanted[points[spec.Seed-1]].Seed})
 	}
@@ -135,7 +135,7 @@ func (k *keptRuns) catchUp(ctx context.Context, search explore.Config, found *ex
 		k.save(s, run)
 	}
 	if _, err := explore.Run(ctx, search); err != nil {
-		return fmt.Errorf("repeat a run for --report: %w", err)
+		return fmt.Errorf("replay a run for --report: %w", err)
 	}
 	return nil
 }

@@ -79,7 +79,7 @@ func watchSuites(ctx context.Context, std cmdline.Stdio, f *runFlags, apps []fun
 
 func ownRebuilder(ctx context.Context) (*gobuild.Rebuilder, error) {
 	if testing.Testing() { // it may act as several programs
-		return nil, errors.New("this program is a test")
+		return nil, errors.New("this program is a test binary")
 	}
 	return gobuild.Self().Rebuilder(ctx)
 }

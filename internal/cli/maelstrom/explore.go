@@ -31,7 +31,7 @@ func newExplore(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	e := &exploreCommand{test: testCommand{std: std, apps: apps}}
 	cmd := &cobra.Command{
 		Use:   "explore --bin FILE [-- ARGUMENT…]",
-		Short: "search for seeds with which a node in Go fails",
+		Short: "search for seeds that make a Go node fail",
 		Long: "Simulates \"maelstrom test\" once for each seed, with the faults of --nemesis. It removes the faults\n" +
 			"that a failure does not need, and writes a suite with the others.\n\n" +
 			"Exit codes: 0 all runs are valid, 1 not all are, 254 a flag is wrong.",

@@ -70,12 +70,12 @@ func (t *testCommand) addFlags(flags *pflag.FlagSet) {
 	flags.StringVarP(&t.workload, "workload", "w", "lin-kv", strings.Join(workload.Names(), ", "))
 	flags.StringVar(&t.bin, "bin", "", "program of a node (required)")
 	t.nodes.add(flags)
-	flags.IntVar(&t.count, "test-count", 1, "number of runs; the first that is not valid is the last")
+	flags.IntVar(&t.count, "test-count", 1, "number of runs; stops at the first that is not valid")
 	for _, s := range workload.All() {
 		flags.String(s.Name, s.Default, s.Help)
 	}
 	flags.StringSliceVar(&t.nemesis, "nemesis", nil, "faults: "+strings.Join(nemeses, ", "))
-	flags.Float64Var(&t.interval, "nemesis-interval", 10, "mean `seconds` between the beginnings and ends of faults")
+	flags.Float64Var(&t.interval, "nemesis-interval", 10, "mean `seconds` between nemesis operations")
 	flags.BoolVar(&t.stderr, "log-stderr", false, "show what nodes write to standard error")
 	flags.BoolVar(&t.sent, "log-net-send", false, "show all messages")
 	flags.BoolVar(&t.received, "log-net-recv", false, "the same")

@@ -64,9 +64,9 @@ func (n *nodeFlags) given() ([]string, error) {
 	names := strings.FieldsFunc(all, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 	switch {
 	case len(names) == 0:
-		return nil, errors.New("no node has a name; write, for example, --nodes n1,n2")
+		return nil, errors.New("missing node names; write, for example, --nodes n1,n2")
 	case len(names) > words.MaxPeers:
-		return nil, fmt.Errorf("%d nodes have a name; the most is %d", len(names), words.MaxPeers)
+		return nil, fmt.Errorf("too many node names: %d; the limit is %d", len(names), words.MaxPeers)
 	}
 	for i, name := range names {
 		if slices.Contains(names[:i], name) {

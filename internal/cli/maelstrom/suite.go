@@ -37,7 +37,7 @@ func (t *testCommand) suite(flags *pflag.FlagSet, args []string) (string, error)
 		}
 	}
 	if t.bin == "" {
-		return "", errors.New("--bin is missing: the program of a node, such as --bin ./echo.py")
+		return "", errors.New("--bin is missing: give the node's executable, such as --bin ./echo.py")
 	}
 	names, err := t.nodes.names(flags, cmdline.Say(t.std.Err))
 	if err != nil {

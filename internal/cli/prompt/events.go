@@ -126,7 +126,7 @@ func (p *Prompt) list(run *record.Run, found []string, noun string) string {
 		lines = []string{"no such " + noun + " so far"}
 	}
 	for _, what := range slices.Sorted(maps.Keys(run.LeftOut)) {
-		lines = append(lines, fmt.Sprintf("note: the record had no room for %d %s", run.LeftOut[what], what))
+		lines = append(lines, fmt.Sprintf("note: %d %s were not recorded: limit reached", run.LeftOut[what], what))
 	}
 	return strings.Join(lines, "\n")
 }

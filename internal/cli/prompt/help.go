@@ -34,7 +34,7 @@ func (p *Prompt) help(_ context.Context, about string) (string, error) {
 		}
 	}
 	if len(forms) == 0 {
-		return "", fmt.Errorf("no line has the word %q; try help lab", about)
+		return "", fmt.Errorf("no help for %q; try \"help lab\"", about)
 	}
 	width := helpWidth
 	if p.out != nil {
@@ -55,8 +55,8 @@ func (p *Prompt) overview() (forms []suite.Form) {
 		row(name+" COMMAND", "runs a command at a peer")
 		row(name+" help", "lists these commands")
 	}
-	row("partition …, kill …, heal", "cause and end faults; help lab lists more")
-	row("expect …", "checks something; all other lines of suites work, too")
+	row("partition …, kill …, heal", "inject and heal faults; see \"help lab\"")
+	row("expect …", "checks a condition; any other suite line works, too")
 	return append(forms, p.ownForms()...)
 }
 

@@ -33,7 +33,7 @@ func (p *Prompt) Visit(run *sim.Replay, at time.Duration, link func(time.Duratio
 	m.addWords()
 	p.words["save"] = word{about: "prints the command that opens this moment", args: true, run: func(_ *Prompt, _ context.Context, file string) (string, error) {
 		if file != "" {
-			return "", errors.New("here, save takes no file; it prints the command that opens this moment")
+			return "", errors.New("here, \"save\" takes no file; it prints the command that opens this moment")
 		}
 		return link(run.Now), nil
 	}}
@@ -51,7 +51,7 @@ func (m *moments) addWords() {
 	sought := []string{"KIND", "disagreement"}
 	forms := map[string][]string{"next": sought, "prev": sought}
 	m.prompt.words["watch"] = word{
-		usage: "PEER COMMAND", about: "lists the changes of an answer in the whole run", args: true, forms: []string{"WHO COMMAND"},
+		usage: "PEER COMMAND", about: "lists how a command's result changes in the run", args: true, forms: []string{"WHO COMMAND"},
 		run: func(_ *Prompt, ctx context.Context, text string) (string, error) { return m.watch(ctx, text) },
 	}
 	for _, w := range []struct {
@@ -63,8 +63,8 @@ func (m *moments) addWords() {
 		{"prev", "[KIND [TEST…]]", "goes to an earlier event", m.prev},
 		{"step", "", "goes to the next event", m.next},
 		{"why", "", "explains the latest failure, with times to go to", m.why},
-		{"go", "", "lets the time pass from here, in another future; so does a line that changes something", m.goOn},
-		{"back", "", "returns from another future to the run", m.back},
+		{"go", "", "forks the run here and advances time; so does any line that changes state", m.goOn},
+		{"back", "", "returns from a fork to the original run", m.back},
 	} {
 		m.prompt.words[w.name] = word{
 			usage: w.usage, about: w.about, args: true, forms: forms[w.name],
@@ -133,7 +133,7 @@ func (m *moments) jump(t time.Duration) error {
 		return err
 	}
 	if t < m.run.Now {
-		return fmt.Errorf("this is another future, at %s already; back returns to the run", Seconds(m.run.Now))
+		return fmt.Errorf("this fork of the run is already at %s; \"back\" returns to the original", Seconds(m.run.Now))
 	}
 	return m.run.Go(t)
 }
@@ -167,7 +167,7 @@ func (m *moments) goOn(string) (string, error) {
 // back returns from another future to the run.
 func (m *moments) back(string) (string, error) {
 	if !m.future {
-		return "", errors.New("this is the run itself; back returns from another future")
+		return "", errors.New("already in the original run; \"back\" only returns from a fork")
 	}
 	m.future = false
 	return "", m.jump(min(m.run.Now, m.run.End))
@@ -180,7 +180,7 @@ func (m *moments) prev(text string) (string, error) { return m.seek(text, -1) }
 // "message from=alice", or "disagreement", or empty for any event.
 func (m *moments) seek(text string, direction int) (string, error) {
 	if m.future {
-		return "", errors.New("another future has no known events; use at, or back")
+		return "", errors.New("cannot jump to events in a fork of the run; use \"at\" or \"back\"")
 	}
 	e, err := m.nearest(text, direction)
 	if err != nil {

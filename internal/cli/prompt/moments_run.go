@@ -35,9 +35,9 @@ func needsTime(run *record.Run, now time.Duration) error {
 		_, running := h.LifeAt(peer, now)
 		return running
 	})
-	err := fmt.Errorf("this needs time, which stands still at %s; go lets it go on", Seconds(now))
+	err := fmt.Errorf("this line must wait, but virtual time is paused at %s; \"go\" resumes it", Seconds(now))
 	if len(down) > 0 {
-		return fmt.Errorf("%w. Not running now: %s", err, phrase.JoinFirst(down, 5, ", "))
+		return fmt.Errorf("%w. Currently down: %s", err, phrase.JoinFirst(down, 5, ", "))
 	}
 	return err
 }

@@ -36,7 +36,7 @@ func (m *moments) watch(ctx context.Context, line string) (string, error) {
 		return "", err
 	}
 	if len(seen.changes()) == 0 && seen[m.run.End] == noAnswer {
-		return "", fmt.Errorf("%w, but watch needs an answer while the time stands still", sim.ErrNeedsTime)
+		return "", fmt.Errorf("%w, but \"watch\" needs a result while virtual time is paused", sim.ErrNeedsTime)
 	}
 	times, complete, err := m.scan(ctx, peer, line)
 	if err != nil {
@@ -48,7 +48,7 @@ func (m *moments) watch(ctx context.Context, line string) (string, error) {
 		for t := m.run.Run.Ready; t < m.run.End; t += every {
 			times = append(times, t)
 		}
-		note = "\nan answer that lasted less than " + phrase.Duration(every) + " may be missing"
+		note = "\na result that lasted less than " + phrase.Duration(every) + " may be missing"
 	}
 	if err := seen.bisect(times, ask); err != nil {
 		return "", err

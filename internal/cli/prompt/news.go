@@ -38,7 +38,7 @@ type item struct {
 }
 
 // learned has the texts for the states of members.
-var learned = map[app.State]string{app.Alive: "found ", app.Lost: "lost ", app.Left: "heard goodbye from "}
+var learned = map[app.State]string{app.Alive: "found ", app.Lost: "lost ", app.Left: "got a leave message from "}
 
 // hear takes an event of a peer. The caller holds mu.
 func (p *Prompt) hear(e record.Event) {

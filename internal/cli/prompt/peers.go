@@ -122,7 +122,7 @@ func (p *Prompt) welcome(apps []func() app.App) {
 	case p.out == nil:
 		return
 	}
-	_, _ = fmt.Fprintln(p.cfg.Out, suggestions(p.suite, apps)+"\nTab completes, help shows more, and Ctrl-D ends everything.")
+	_, _ = fmt.Fprintln(p.cfg.Out, suggestions(p.suite, apps)+"\nTab completes, help shows more, and Ctrl-D stops everything.")
 }
 
 // suggestions returns some lines that work with the program and the runner of a suite.
@@ -157,12 +157,12 @@ func suggestions(s *suite.Suite, apps []func() app.App) string {
 		row("lab partition "+names[0]+" | "+strings.Join(names[1:min(len(names), 4)], " "), "break the network, and wait a moment")
 	}
 	if s.Program.Gossips() {
-		row("view", "see who believes what")
-		row(fmt.Sprintf("expect all members alive = %d", len(names)), "check something; why explains a failure")
+		row("view", "show each peer's view")
+		row(fmt.Sprintf("expect all members alive = %d", len(names)), "check a condition; \"why\" explains a failure")
 	}
 	if breaks {
 		row("lab heal", "repair the network")
 	}
-	row("save my.lab", "make a test of it")
+	row("save my.lab", "save it as a test")
 	return text
 }

@@ -253,7 +253,7 @@ func (p *Prompt) run(ctx context.Context, text string) (passed bool, err error) 
 		t, began, shown := p.out.Terminal(), time.Now(), false
 		stop := sleep.Repeat(ctx, 200*time.Millisecond, func(context.Context) {
 			if took := time.Since(began); took > 500*time.Millisecond {
-				t.Block([]string{fmt.Sprintf("  %.1fs  waits for %s; Ctrl-C stops this line", took.Seconds(), phrase.JoinFirst(p.place.Waiting(), 3, ", "))})
+				t.Block([]string{fmt.Sprintf("  %.1fs  waiting for %s; Ctrl-C stops this line", took.Seconds(), phrase.JoinFirst(p.place.Waiting(), 3, ", "))})
 				shown = true
 			}
 		})

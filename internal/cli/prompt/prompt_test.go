@@ -71,7 +71,7 @@ func TestSuggestionsFitAServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := strings.Join(strings.Fields(suggestions(s, nil)), " ")
-	if want := "alice and bob are running. Try: alice get x run b save my.lab make a test of it"; got != want {
+	if want := "alice and bob are running. Try: alice get x run b save my.lab save it as a test"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	help, _ := (&Prompt{suite: s}).help(t.Context(), "")

@@ -26,7 +26,7 @@ type Program interface {
 func reloadWord(listed bool) word {
 	w := word{usage: "[WHO]", args: true, optional: true, yields: true, forms: []string{"WHO"}, run: (*Prompt).reload}
 	if listed {
-		w.about = "builds the source, and restarts the peers one by one with their files"
+		w.about = "builds the source, and restarts the peers one by one; files are kept"
 	}
 	return w
 }

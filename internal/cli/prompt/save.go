@@ -74,14 +74,14 @@ func fileName(typed string) (string, error) {
 	words, err := command.Split(typed)
 	switch {
 	case err != nil:
-		return "", fmt.Errorf("the name of the file: %w", err)
+		return "", fmt.Errorf("invalid file name: %w", err)
 	case len(words) == 1:
 		typed = words[0].Text
 	case slices.ContainsFunc(words, func(w command.Word) bool { return w.Quoted }):
 		return "", errors.New(`save takes one file; for example: save "my test.lab"`)
 	}
 	if typed == "" {
-		return "", errors.New("a file is missing; for example: save split.lab")
+		return "", errors.New("missing file name; for example: save split.lab")
 	}
 	return typed, nil
 }

@@ -21,11 +21,11 @@ func (p *Prompt) viewOrWatch(ctx context.Context, flag string) (string, error) {
 	case flag == "":
 		return p.view(ctx, "")
 	case flag != "--watch":
-		return "", fmt.Errorf("unexpected %q; write view, or view --watch", flag)
+		return "", fmt.Errorf("unexpected %q; use \"view\" or \"view --watch\"", flag)
 	case replay:
-		return "", errors.New("the time stands still here, so the view stays as it is; try next disagreement")
+		return "", errors.New("virtual time is paused, so the view cannot change; try \"next disagreement\"")
 	case p.out == nil || p.piped():
-		return "", errors.New("view --watch needs a terminal, and takes no pipe; use view")
+		return "", errors.New("\"view --watch\" needs a terminal and cannot be piped; use \"view\"")
 	}
 	screen := p.out.Terminal()
 	defer screen.Block(nil)

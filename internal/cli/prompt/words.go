@@ -31,8 +31,8 @@ func commonWords() map[string]word {
 		},
 		"why":  {about: "explains the latest failure", run: (*Prompt).why},
 		"save": {usage: "FILE.lab", about: "writes the lines that passed as a suite, and runs it", args: true, run: (*Prompt).save},
-		"help": {usage: "[WORD]", about: "explains the lines with a word, such as lab or expect", args: true, run: (*Prompt).help},
-		"quit": {about: "ends all peers, like Ctrl-D"}, "exit": {},
+		"help": {usage: "[WORD]", about: "explains a keyword, such as lab or expect", args: true, run: (*Prompt).help},
+		"quit": {about: "stops all peers, like Ctrl-D"}, "exit": {},
 	}
 }
 

@@ -109,7 +109,7 @@ func (f *front) press(key string) (done bool, err error) {
 	if isText(key) {
 		e.insert(key)
 		if strings.Contains(key, "\n") {
-			f.screen.Line("Several lines were pasted. Enter runs or sends them, and Ctrl-C drops them.", true)
+			f.screen.Line("Several lines were pasted. Enter runs or sends them, and Ctrl-C discards them.", true)
 		}
 		f.popup.open = true
 		return false, nil

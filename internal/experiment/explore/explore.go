@@ -308,7 +308,7 @@ func (e *explorer) count(o outcome) {
 }
 
 // simulationBroke is the Why of a group whose simulations did not reach the end of the run.
-const simulationBroke = "the simulation broke"
+const simulationBroke = "the simulation aborted"
 
 // run simulates a variant of the suite. If something has not held, failure is a new group for it. The
 // error says why the run could not start.

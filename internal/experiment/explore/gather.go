@@ -71,7 +71,7 @@ func (g *Gathering) Follow(index int, results io.Reader) error {
 			return err
 		}
 		if s.Format != shardFormat || s.Share != g.share(index) || !s.consistent() {
-			return errors.New("its peerlab has sent a result that this one cannot read")
+			return errors.New("its peerlab sent an incompatible result")
 		}
 		if err := g.add(&g.shards[index], &s); err != nil || s.Complete {
 			return err
@@ -144,9 +144,9 @@ func (g *Gathering) checkKnown(found *Findings) error {
 		switch {
 		case slices.ContainsFunc(groups, func(group *Group) bool { return group.key == key }):
 		case g.e.cfg.Study:
-			return errors.New("a run has failed only on a machine that was then lost; run the study again")
+			return errors.New("a run failed only on a machine that was then lost; run the study again")
 		default:
-			return fmt.Errorf("seed %d has failed only on a machine that was then lost; try it with --seeds %[1]d..%[1]d", g.known[key])
+			return fmt.Errorf("seed %d failed only on a machine that was then lost; try it with --seeds %[1]d..%[1]d", g.known[key])
 		}
 	}
 	return nil

@@ -83,7 +83,7 @@ func (j *Journal) read(m *merging) (size int64, err error) {
 		case err != nil:
 			return 0, fmt.Errorf("read line %d: %w", n, err)
 		case json.Unmarshal(line, &s) != nil || n > 1 && !j.isRun(&s, m.cfg):
-			return 0, fmt.Errorf("line %d is damaged; delete it, and its run is made again", n)
+			return 0, fmt.Errorf("line %d is corrupt; delete it to redo that run", n)
 		case n == 1:
 			if err := m.checkHead(&s); err != nil {
 				return 0, err
@@ -107,7 +107,7 @@ func (m *merging) checkHead(s *shardFile) error {
 		return err
 	}
 	if s.Share != m.cfg.Share || s.Last != m.cfg.Last || s.First != m.cfg.First && !s.drewSeeds() {
-		return errors.New("it has other --seeds")
+		return errors.New("it was written with different --seeds")
 	}
 	return nil
 }

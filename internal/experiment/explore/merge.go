@@ -55,7 +55,7 @@ func (m *merging) read(file string) error {
 	}
 	s := &shardFile{}
 	if err := json.Unmarshal(data, s); err != nil {
-		return fmt.Errorf("this is no whole result of a shard (%w); run that shard again", err)
+		return fmt.Errorf("incomplete shard result file (%w); run that shard again", err)
 	}
 	return m.take(file, s)
 }
@@ -77,20 +77,20 @@ func (m *merging) take(file string, s *shardFile) error {
 func (m *merging) check(s *shardFile) error {
 	share, first := s.Share, m.first
 	if s.Format <= shardFormat && (s.Format < 1 || share.Number < 1 || share.Number > share.Of || !s.consistent()) {
-		return errors.New("this is no result of a shard")
+		return errors.New("not a shard result file")
 	}
 	if err := m.checkOrigin(s); err != nil {
 		return err
 	}
 	switch {
 	case m.cfg.Study && !s.summarizes(m.cfg.Last):
-		return errors.New("this is no result of a shard of a study")
+		return errors.New("not a shard result file of a study")
 	case share.Of != first.Share.Of || s.For != first.For || s.Last != first.Last || s.First != first.First && !s.drewSeeds():
-		return fmt.Errorf("it has other --seeds, another --for or another number of shards than %s", m.files[first.Share.Number])
+		return fmt.Errorf("its --seeds, --for or shard count differs from %s", m.files[first.Share.Number])
 	case m.files[share.Number] != "":
 		return fmt.Errorf("shard %d/%d is also in %s; keep only one of them", share.Number, share.Of, m.files[share.Number])
 	case !s.Complete || s.For == 0 && uint64(s.Runs) != share.Count(s.First, s.Last): //nolint:gosec // consistent has checked it
-		return fmt.Errorf("shard %d/%d has ended early; run it again", share.Number, share.Of)
+		return fmt.Errorf("shard %d/%d stopped early; run it again", share.Number, share.Of)
 	}
 	return nil
 }
@@ -134,12 +134,12 @@ func (s *shardFile) summarizes(last uint64) bool {
 
 func (m *merging) checkWhole() error {
 	if m.first == nil {
-		return errors.New("there is no result of a shard")
+		return errors.New("no shard results found")
 	}
 	of := m.first.Share.Of
 	for n := uint64(1); n <= of; n++ {
 		if m.files[n] == "" {
-			return fmt.Errorf("only %d of %d shards have a result; the first that is missing is %d/%[2]d", len(m.files), of, n)
+			return fmt.Errorf("only %d of %d shards have a result; the first missing shard is %d/%[2]d", len(m.files), of, n)
 		}
 	}
 	if m.found.Runs == 0 {

@@ -116,18 +116,18 @@ func TestMergeRefuses(t *testing.T) {
 		return []string{files[0], file}
 	}
 	for want, files := range map[string][]string{
-		"no result of a shard":        nil,
-		"missing is 1/2":              files[1:],
-		"shard 1/2 is also in":        {files[0], files[1], files[0]},
-		"no whole result":             edited("}\n", ""),
-		"has format 2":                edited(`"shard_format":1`, `"shard_format":2`),
-		"this is no result":           edited(`"number":2`, `"number":3`),
-		"another suite":               edited(`"suite":"s"`, `"suite":"t"`),
-		"another build":               edited(`"build":"b"`, `"build":"c"`),
-		"other --seeds":               edited(`"last_seed":1`, `"last_seed":2`),
-		"another number of shards":    edited(`"of":2`, `"of":3`),
-		"has ended early":             edited(`"complete":true`, `"complete":false`),
-		"shard 2/2 has ended early; ": edited(`"runs":0`, `"runs":1`),
+		"no result of a shard":      nil,
+		"missing is 1/2":            files[1:],
+		"shard 1/2 is also in":      {files[0], files[1], files[0]},
+		"no whole result":           edited("}\n", ""),
+		"has format 2":              edited(`"shard_format":1`, `"shard_format":2`),
+		"this is no result":         edited(`"number":2`, `"number":3`),
+		"another suite":             edited(`"suite":"s"`, `"suite":"t"`),
+		"another build":             edited(`"build":"b"`, `"build":"c"`),
+		"other --seeds":             edited(`"last_seed":1`, `"last_seed":2`),
+		"another number of shards":  edited(`"of":2`, `"of":3`),
+		"stopped early":             edited(`"complete":true`, `"complete":false`),
+		"shard 2/2 stopped early; ": edited(`"runs":0`, `"runs":1`),
 	} {
 		if found, err := Merge(t.Context(), cfg, origin, files); found != nil || err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got error %v and findings %+v, want only an error with %q", err, found, want)

@@ -115,7 +115,7 @@ func (e *explorer) confirm(ctx context.Context, g *Group, of candidate) confirma
 			c.failed, c.sample = c.failed+1, failure
 		}
 		faults := phrase.Counted(len(c.faults), "fault")
-		e.cfg.Status(fmt.Sprintf("seed %d: the suite with %s has failed in %d of %d runs", g.Shrunk.Origin, faults, c.failed, c.tried))
+		e.cfg.Status(fmt.Sprintf("seed %d: the suite with %s failed in %d of %d runs", g.Shrunk.Origin, faults, c.failed, c.tried))
 	})
 	return c
 }

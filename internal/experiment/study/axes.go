@@ -92,7 +92,7 @@ func expandRange(text string) (values []string, err error) {
 	switch {
 	case cmp.Or(errFrom, errTo, errStep) != nil || to < from || step == 0 || step > to-from && to > from,
 		cmp.Or(m[2], unit) != unit || cmp.Or(m[6], unit) != unit:
-		return nil, errors.New("a range goes upwards and has one unit, as in 1..3, or with a step 0ms..100ms:20")
+		return nil, errors.New("invalid range: it must ascend and use one unit, as in 1..3, or with a step 0ms..100ms:20")
 	case (to-from)/step >= mostValues:
 		return nil, fmt.Errorf("it has more than %d values; add a larger step, as in 100..1000:100", mostValues)
 	}

@@ -191,7 +191,7 @@ func TestFailedRuns(t *testing.T) {
 		"warning: n = 5: 1 run; seed 2: p2 has no value",
 	)
 	checkTable(t, s.Overview(), "n | runs | failed | broke off", "3 | 2 | 1 | 0", "5 | 2 | 1 | 1", "7 | 2 | 1 | 1")
-	want := []string{"n = 3, seed 2: expect at once: max is never", "n = 5, seed 2: all init: no", "n = 7, seed 1: the simulation broke: panic: no"}
+	want := []string{"n = 3, seed 2: expect at once: max is never", "n = 5, seed 2: all init: no", "n = 7, seed 1: the simulation aborted: panic: no"}
 	if d := cmp.Diff(want, s.Failures); d != "" {
 		t.Error(d)
 	}

@@ -31,12 +31,12 @@ func (l logCommands) specs() []app.Spec {
 		{
 			Name: "log level", Aliases: []string{"log"},
 			Summary: "show or change the lowest level that is logged", Example: "log level debug",
-			Detail: "Components with their own level keep it; see log component.",
+			Detail: "Components with their own level keep it; see \"log component\".",
 			Params: []app.Param{{Name: "level", Kind: app.Enum, Optional: true, Values: daemon.LogLevels}}, Run: l.level,
 		},
 		{
 			Name:    "log component",
-			Summary: "give one component of the peer its own log level; default removes it", Example: "log component membership debug",
+			Summary: "set the log level of one component; \"default\" resets it", Example: "log component membership debug",
 			Params: []app.Param{
 				{Name: "component", Kind: app.Enum, Values: l.Components()},
 				{Name: "level", Kind: app.Enum, Values: append(slices.Clone(daemon.LogLevels), noOwnLevel)},

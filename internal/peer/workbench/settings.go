@@ -25,7 +25,7 @@ const DefaultProfile = "local"
 func Settings(apps []func() app.App) *config.Table {
 	components := Components(apps)
 	console := group("console", []config.Field{
-		{Key: "no-console", Kind: app.Bool, Default: "false", Summary: "run without a console until a signal comes"},
+		{Key: "no-console", Kind: app.Bool, Default: "false", Summary: "run without a console until signalled"},
 		{Key: "allow-shell", Kind: app.Bool, Default: "false", Summary: "let remote consoles and coordinators run shell commands and eval here"},
 	})
 	fields := slices.Concat(identitySettings(), membershipSettings(), CommonFields("warn", components...), LookFields(), console)
@@ -144,11 +144,11 @@ func CommonFields(level string, components ...string) []config.Field {
 		{Key: "log-file", Kind: app.File, Live: config.Always, Summary: "also append the log to this file"},
 	}
 	security := []config.Field{
-		{Key: "token-file", Kind: app.File, Summary: "file with the secret of the lab, which protects calls and encrypts gossip"},
+		{Key: "token-file", Kind: app.File, Summary: "file with the lab token, which authenticates calls and encrypts gossip"},
 		{Key: "tls-cert", Kind: app.File, Summary: "PEM certificate of this process"},
 		{Key: "tls-key", Kind: app.File, Summary: "PEM key of tls-cert"},
 		{Key: "tls-ca", Kind: app.File, Summary: "PEM certificates that verify the other side; servers then require client certificates"},
-		{Key: "tls-ca-key", Kind: app.File, Summary: "PEM key of the first certificate in tls-ca; a process without a certificate then makes one"},
+		{Key: "tls-ca-key", Kind: app.File, Summary: "PEM key of the first certificate in tls-ca; a process with no certificate issues its own"},
 		{Key: "insecure", Kind: app.Bool, Default: "false", Summary: "allow addresses that other machines can reach without TLS and a token"},
 	}
 	if len(components) > 0 {
@@ -157,7 +157,7 @@ func CommonFields(level string, components ...string) []config.Field {
 			Summary: "log levels of components, such as " + components[0] + "=debug; components: " + strings.Join(components, ", "),
 		})
 		security = slices.Insert(security, 1, config.Field{
-			Key: "operator-token-file", Kind: app.File, Summary: "file with the secret that allows resetting and configuring rosters",
+			Key: "operator-token-file", Kind: app.File, Summary: "file with the operator token, to reset and configure rosters",
 		})
 	}
 	return append(group("log", log), group("security", security)...)
@@ -198,7 +198,7 @@ func (l *Workbench) settingCommands(v config.Values, logs *daemon.Logs) []app.Sp
 			func(value string) error { return l.Session.SetOption("output", value) }),
 	)
 	membership := append([]string{"profile"}, TimingNames()...)
-	return append(r.Commands(), r.CommandsFor("member", "memberlist", "the profile and the timings of membership", membership)...)
+	return append(r.Commands(), r.CommandsFor("member", "memberlist", "the membership profile and timings", membership)...)
 }
 
 // tuningTarget returns the settings for the profile and the timings of a peer's membership.

@@ -39,7 +39,7 @@ func (r *Runner) About() suite.Runner { return About(r.supervised) }
 // About describes the runner whose people start supervisors, or else the peers themselves.
 func About(supervisors bool) suite.Runner {
 	if supervisors {
-		const why = "because the machines belong to people"
+		const why = "because peerlab does not manage the machines"
 		return suite.Runner{Name: "attach", Can: slices.Clone(supervised.Anywhere), Why: map[suite.Ability]string{"": why}}
 	}
 	why := map[suite.Ability]string{"": "because the coordinator does not start its peers"}

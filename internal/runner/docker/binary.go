@@ -28,7 +28,7 @@ func findSupervisor(ctx context.Context, named, arch string, say sayFunc) (file 
 	file, release, err = buildSupervisor(ctx, arch, say)
 	if err != nil && ctx.Err() == nil {
 		err = usage("containers need this program as a static binary for linux/%s: %w\n"+
-			"name such a binary with --supervisor FILE, for example from the release for linux/%[1]s", arch, err)
+			"pass one with --supervisor FILE, for example from the release for linux/%[1]s", arch, err)
 	}
 	return file, release, err
 }
@@ -39,7 +39,7 @@ func buildSupervisor(ctx context.Context, arch string, say sayFunc) (file string
 	if err != nil {
 		return "", nil, err
 	}
-	own := gobuild.Own{Binary: gobuild.Self(), Note: "building this program for linux/" + arch + ", once for this version of it"}
+	own := gobuild.Own{Binary: gobuild.Self(), Note: "building this program for linux/" + arch + ", once per version"}
 	built, err := builder.Again(ctx, own, gobuild.Target{OS: "linux", Arch: arch, Link: "-s -w"})
 	if err != nil {
 		return "", nil, err

@@ -133,7 +133,7 @@ func (e *engine) sweep(ctx context.Context, dir string, say sayFunc) error {
 	}
 	for name, active := range active {
 		if c, dead := takeOver(dir, name, active, e.now()); dead {
-			say("removing what the earlier run %s has left in the Docker engine", name)
+			say("removing leftover Docker resources of the earlier run %s", name)
 			if err := e.remove(ctx, c); err != nil {
 				say("%s", err) // this run does not depend on it
 			}

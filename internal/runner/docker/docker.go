@@ -63,7 +63,7 @@ func (r *Runner) Check(s *lab.Setup) error {
 		return usage("--bootstrap with --runner docker needs --insecure, " +
 			"because that service does not have the certificates of this run")
 	case s.Parallel > 1 && port != "":
-		return usage("--parallel needs ports for each run: use no port in --advertise")
+		return usage("--parallel needs ports for each run: omit the port in --advertise")
 	}
 	if err := r.Remote.Check(s); err != nil {
 		return err
@@ -98,7 +98,7 @@ func (r *Runner) prepare(ctx context.Context, s *lab.Setup) (err error) {
 // Run runs a suite.
 func (r *Runner) Run(ctx context.Context, j *lab.Job) error {
 	if r.Image == "" && len(supervised.WithoutImage(j.Suite)) > 0 {
-		return usage(`--runner docker needs --image or a line "image" in the suite: a Linux image with its programs, ` +
+		return usage(`--runner docker needs --image or an "image" line in the suite: a Linux image with its programs, ` +
 			"such as redis:7, or any image for Go programs")
 	}
 	if err := r.prepare(ctx, j.Setup); err != nil {

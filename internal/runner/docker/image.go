@@ -119,7 +119,7 @@ func (r *Runner) fetchImages(ctx context.Context, of *suite.Suite, say sayFunc) 
 		}
 		named[name] = r.configs[name].settings()
 		if len(own.Start)+len(named[name].Command(own.ImageArgs)) == 0 {
-			return nil, usage(`the image %s has no ENTRYPOINT or CMD; add a line "program"`, name)
+			return nil, usage(`the image %s has no ENTRYPOINT or CMD; add a "program" line`, name)
 		}
 	}
 	return named, nil

@@ -59,7 +59,7 @@ func route(s *lab.Setup, advertise, gateway string) (listen, host string, err er
 	case advertise != "":
 		return listen, advertise, nil
 	case daemon.LoopbackHost(bound) && gateway != "":
-		return "", "", usage("--listen %s: containers cannot reach a loopback address; leave the flag out", listen)
+		return "", "", usage("--listen %s: containers cannot reach a loopback address; remove the flag", listen)
 	case daemon.LoopbackHost(bound):
 		return listen, desktopHost, nil
 	case bound == "" || net.ParseIP(bound).IsUnspecified():
@@ -74,5 +74,5 @@ func adviceFor(gateway string) string {
 		return "if this computer has a firewall, let it accept TCP from Docker's networks"
 	}
 	return "if the engine is rootless or on another computer, add --listen with an address of this computer " +
-		"that containers can reach, and --advertise if they know it by another one"
+		"that containers can reach, and --advertise if they reach it at a different address"
 }

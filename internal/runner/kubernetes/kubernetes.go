@@ -38,7 +38,7 @@ func (*Runner) About() suite.Runner {
 		Why: map[suite.Ability]string{
 			"":                 "because its peers run in pods",
 			suite.CanSilence:   supervised.WhyNotSilent,
-			suite.CanReadImage: `so add a line "program" with both, such as: program docker-entrypoint.sh postgres`,
+			suite.CanReadImage: `so add a "program" line with both, such as: program docker-entrypoint.sh postgres`,
 		},
 	}
 }
@@ -48,9 +48,9 @@ func (r *Runner) Flags(f *pflag.FlagSet) {
 	r.Containers.Flags(f)
 	f.StringVar(&r.programImage, "program-image", "",
 		"container image in which the program runs, such as redis:7 (default the same as --image)")
-	f.StringVar(&r.manifestFile, "manifest", "", "template of the job in `FILE` (default what \"peerlab coordinator manifest\" prints)")
+	f.StringVar(&r.manifestFile, "manifest", "", "Job template `FILE` (default what \"peerlab coordinator manifest\" prints)")
 	f.StringVar(&r.cluster.Namespace, "namespace", "", "namespace of the job (default from the context)")
-	f.StringVar(&r.cluster.Kubeconfig, "kubeconfig", "", "find the cluster in `FILE` (default as for kubectl)")
+	f.StringVar(&r.cluster.Kubeconfig, "kubeconfig", "", "kubeconfig `FILE` (default as for kubectl)")
 	f.StringVar(&r.cluster.Context, "context", "", "context in the kubeconfig (default the current one)")
 	f.StringVar(&r.bootstrapListen, "bootstrap-listen", "", "listen for the bootstrap service at `host:port` (default a free port on the host of --listen)")
 }

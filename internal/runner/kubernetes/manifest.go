@@ -48,7 +48,7 @@ func parseManifest(name, text string) (*template.Template, error) {
 // checkManifest returns an error if a manifest ignores a value that the run depends on. Manifests
 // that were saved from an older peerlab do not know all values.
 func checkManifest(manifest *template.Template, run *values) error {
-	const advice = `save a new one with "peerlab coordinator manifest", and repeat your changes there`
+	const advice = `save a new one with "peerlab coordinator manifest", and reapply your changes`
 	noServer, noImage, noSearch := *run, *run, *run
 	noServer.Server, noImage.ProgramImage, noSearch.Search = false, "", false
 	switch {
@@ -57,7 +57,7 @@ func checkManifest(manifest *template.Template, run *values) error {
 	case run.Server && sameText(manifest, run, &noServer):
 		return fmt.Errorf("%s cannot run a server, because it does not use .Server; %s", manifest.Name(), advice)
 	case len(run.images) > 0 && !run.needsOwnJobs(manifest):
-		return fmt.Errorf(`%s does not work with the line "image", because it does not use .Own; %s`, manifest.Name(), advice)
+		return fmt.Errorf(`%s does not work with an "image" line, because it does not use .Own; %s`, manifest.Name(), advice)
 	case run.ProgramImage != "" && sameText(manifest, run, &noImage):
 		return fmt.Errorf("%s does not work with --program-image, because it does not use .ProgramImage; %s",
 			manifest.Name(), advice)

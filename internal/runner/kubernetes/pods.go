@@ -73,7 +73,7 @@ func (p *pods) Open(ctx context.Context, a lab.Plan, ended func(name, why string
 	_, _ = fmt.Fprintln(p.run.Out, p.job.welcome(a.Coordinator))
 	for _, name := range p.run.Suite.Peers {
 		if p.job.apart && !hostname.MatchString(name) {
-			const note = " is not the host name of its pod, which may have only small letters, digits and hyphens"
+			const note = " is not the host name of its pod, which may have only lower-case letters, digits and hyphens"
 			p.run.Book.Write(record.Change{Note: name + note})
 		}
 	}
@@ -99,7 +99,7 @@ func (p *pods) Describe(name string) []string {
 	lines := p.job.describe(peer.lastSeen())
 	if notPeerlab.MatchString(lines[0]) {
 		lines = append(lines, "help: with Kubernetes, --image is an image whose entry point is peerlab; "+
-			`name your program's image with --program-image, or with a line "image" in the suite`)
+			`name your program's image with --program-image, or with an "image" line in the suite`)
 	}
 	return lines
 }

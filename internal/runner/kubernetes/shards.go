@@ -73,7 +73,7 @@ func (j *job) followShards(ctx context.Context, workers *supervised.Workers, say
 	following.Go(func() {
 		j.follow(ctx, func(line string) { say("%s", phrase.Clean(line)) }, func(name, why string) {
 			if j.peer(name).lastSeen().situation().problem == failedItself && !workers.Attached() {
-				workers.Fail(j.explain(fmt.Errorf("%s ended before it attached: %s", name, why), name))
+				workers.Fail(j.explain(fmt.Errorf("%s exited before it attached: %s", name, why), name))
 			}
 		})
 	})

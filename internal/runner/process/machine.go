@@ -65,7 +65,7 @@ func (all *Machines) Open(ctx context.Context, p lab.Plan) (err error) {
 		_, _ = fmt.Fprintf(all.job.Out, "coordinator listens on %s\n", p.Bound)
 	}
 	if all.suites, err = filepath.Abs(filepath.Dir(all.job.Suite.File)); err != nil {
-		return fmt.Errorf("the suite's folder: %w", err)
+		return fmt.Errorf("the suite's directory: %w", err)
 	}
 	programs := all.job.Suite.Programs()
 	if all.folder, err = newRunFolder(len(programs) > 0); err != nil {

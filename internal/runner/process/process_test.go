@@ -143,7 +143,7 @@ func TestPeerFailsAtTheStart(t *testing.T) {
 	if err == nil || r.Count() != (record.Counts{Skipped: 1, Problems: 1}) {
 		t.Fatalf("got error %v and record %+v, want an error, one skipped step and one problem", err, r)
 	}
-	if p := r.Problems[0]; p.Text != "bob ended before it attached: exit status 3" || !slices.Equal(p.Details, []string{"bob starts", "no such thing"}) {
+	if p := r.Problems[0]; p.Text != "bob exited before it attached: exit status 3" || !slices.Equal(p.Details, []string{"bob starts", "no such thing"}) {
 		t.Errorf("got problem %+v, want the exit status and the output of bob", p)
 	}
 }

@@ -38,7 +38,7 @@ func NewDebugger() *Debugger {
 func (d *Debugger) Command(ctx context.Context, j *lab.Job, dir string) (*exec.Cmd, error) {
 	dlv, err := exec.LookPath("dlv")
 	if err != nil {
-		const advice = "there is no dlv in PATH; install Delve: go install github.com/go-delve/delve/cmd/dlv@latest"
+		const advice = "dlv is not in PATH; install Delve: go install github.com/go-delve/delve/cmd/dlv@latest"
 		return nil, &runner.UsageError{Err: errors.New(advice)}
 	}
 	spec := d.Spec(j.Setup, j.Suite)
@@ -68,7 +68,7 @@ func (d *Debugger) Command(ctx context.Context, j *lab.Job, dir string) (*exec.C
 		return cmd, nil
 	}
 	if d.Listen != "" {
-		j.Say(`Ctrl-C ends Delve; to find the sources, VS Code needs "substitutePath": %s`, d.sources.JSON())
+		j.Say(`Ctrl-C stops Delve; to find the sources, VS Code needs "substitutePath": %s`, d.sources.JSON())
 	}
 	return cmd, delve.Follow(cmd, d.Listen != "", dir, d.sources.JSON())
 }

@@ -52,7 +52,7 @@ func (s *Simulator) Open(ctx context.Context, setup *lab.Setup, spec *sim.Spec) 
 		return nil
 	}
 	if s.fast && spec.PeersRunGuest() && ignoresRaceFlag() {
-		setup.Say("-race in GOFLAGS does not reach the peers, which run this program; build it with -race")
+		setup.Say("-race in GOFLAGS does not apply to the peers, which run this program; build it with -race")
 	}
 	if s.fast && !key.native {
 		e.pool, err = s.openFast(ctx, setup)

@@ -83,5 +83,5 @@ func (s *Simulator) NeedDeterminism(flag string) error {
 	if !s.unseeded {
 		return nil
 	}
-	return &runner.UsageError{Err: fmt.Errorf("%s needs deterministic runs; fix the cause above, or leave out --fast", flag)}
+	return &runner.UsageError{Err: fmt.Errorf("%s needs deterministic runs; fix the cause above, or remove --fast", flag)}
 }

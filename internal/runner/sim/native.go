@@ -17,10 +17,10 @@ func (s *Simulator) Parse(file string, src []byte, o suite.Options) (*suite.Suit
 	}
 	unavailable := native.Check()
 	if unavailable == nil && s.noBuild {
-		unavailable = errors.New("--no-build rules out native machines")
+		unavailable = errors.New("--no-build disables native machines")
 	}
 	if unavailable != nil {
-		unavailable = fmt.Errorf("%w; leave out --fast", unavailable)
+		unavailable = fmt.Errorf("%w; remove --fast", unavailable)
 	}
 	return ParseFast(file, src, o, About(false), unavailable)
 }
@@ -39,7 +39,7 @@ func ParseFast(file string, src []byte, o suite.Options, machines suite.Runner, 
 		return nil, err
 	}
 	if unavailable != nil {
-		return nil, fmt.Errorf("%w\n%s needs machines, but %w", rejected, file, unavailable)
+		return nil, fmt.Errorf("%w\n%s needs simulated machines, but %w", rejected, file, unavailable)
 	}
 	of.Native = true
 	return of, nil

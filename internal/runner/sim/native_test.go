@@ -54,8 +54,8 @@ func TestFastRejects(t *testing.T) {
 	s := &Simulator{fast: true, noBuild: true}
 	for src, advises := range map[string]bool{"needs machines\na init": true, "lab kill a torn\nlab sleep never": false} {
 		_, err := s.Parse("x.lab", []byte(src), fastOptions(t))
-		if err == nil || strings.Contains(fmt.Sprint(err), "leave out --fast") != advises {
-			t.Errorf("%q: got the error %v, want advice to leave out --fast: %t", src, err, advises)
+		if err == nil || strings.Contains(fmt.Sprint(err), "remove --fast") != advises {
+			t.Errorf("%q: got the error %v, want advice to remove --fast: %t", src, err, advises)
 		}
 	}
 }

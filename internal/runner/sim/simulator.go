@@ -49,13 +49,13 @@ type Simulator struct {
 func (s *Simulator) Flags(f *pflag.FlagSet) {
 	s.LatencyFlag(f)
 	f.BoolVar(&s.fast, "fast", false, "run native code: in one process without power loss, or on machines if the suite needs them")
-	f.BoolVar(&s.noBuild, "no-build", false, "with --fast, start without building its worker; runs are then not deterministic")
+	f.BoolVar(&s.noBuild, "no-build", false, "skip the deterministic build of --fast; seeds then do not reproduce runs")
 	f.StringVar(&s.guest, "guest", "", "WebAssembly `FILE` of the peers (default: built from this program when first needed)")
 }
 
 // LatencyFlag registers only --latency.
 func (s *Simulator) LatencyFlag(f *pflag.FlagSet) {
-	f.StringVar(&s.Latency, "latency", suite.Latencies()[0], "distance between peers: "+strings.Join(suite.Latencies(), ", "))
+	f.StringVar(&s.Latency, "latency", suite.Latencies()[0], "latency between peers: "+strings.Join(suite.Latencies(), ", "))
 }
 
 // Check returns an error if a flag is invalid.

@@ -55,7 +55,7 @@ func Protect(s *lab.Setup, hosts ...string) (err error) {
 	switch {
 	case secrets.CertFile != "" || secrets.CAFile != "" || secrets.CAKeyFile != "":
 		return &runner.UsageError{Err: errors.New("--tls-… does not work with pods and containers, " +
-			"because each run makes its own certificates for them; leave it out, or turn TLS off with --insecure")}
+			"because each run generates its own certificates for them; remove the flag, or turn TLS off with --insecure")}
 	case secrets.Insecure:
 		return nil
 	case secrets.TokenFile == "":
@@ -63,7 +63,7 @@ func Protect(s *lab.Setup, hosts ...string) (err error) {
 	}
 	secrets.Hosts = hosts
 	if secrets.CA, secrets.CAKey, err = daemon.NewCA(); err != nil {
-		return fmt.Errorf("make certificates for the run: %w", err)
+		return fmt.Errorf("generate certificates for the run: %w", err)
 	}
 	return nil
 }

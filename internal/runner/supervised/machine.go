@@ -74,7 +74,7 @@ func (m *machine) setPlug(unplugged bool) error {
 	defer stop()
 	_, err := m.client.SetPlug(ctx, &supervisorv1.SetPlugRequest{Unplugged: unplugged})
 	if status.Code(err) == codes.Unimplemented {
-		return errors.New("its supervisor is an older peerlab, which knows no silent kills; use this version there")
+		return errors.New("its supervisor is an older peerlab, which does not support silent kills; use this version there")
 	}
 	return reason(err)
 }

@@ -117,7 +117,7 @@ func (all *machines) lacks(kind network.FaultKind) error {
 			why = cmp.Or(why, answer.GetCannotDelay())
 		}
 		if all.kernel && (kind == network.Unreachable || kind == network.Reset) && !answer.GetHasSocketErrors() {
-			why = "the supervisor of " + name + " is an older peerlab, which does not know this fault; use this version there"
+			why = "the supervisor of " + name + " is an older peerlab, which does not support this fault; use this version there"
 		}
 		if denied, ok := strings.CutSuffix(phrase.Clean(why), os.ErrPermission.Error()); ok { // see kernel.Probe
 			return fmt.Errorf("%s%w", denied, os.ErrPermission)

@@ -117,10 +117,10 @@ func (all *machines) await(ctx context.Context) error {
 		select {
 		case <-all.arrived:
 		case e := <-all.failed:
-			return &crew.Failure{Msg: e.name + " ended before it attached: " + e.why, Details: all.describe(e.name)}
+			return &crew.Failure{Msg: e.name + " exited before it attached: " + e.why, Details: all.describe(e.name)}
 		case <-late.C:
 			if missing := all.begin(); len(missing) > 0 {
-				msg := fmt.Sprintf("not attached within %s: %s", phrase.Duration(all.within), strings.Join(missing, ", "))
+				msg := fmt.Sprintf("timed out after %s waiting for peers to attach: %s", phrase.Duration(all.within), strings.Join(missing, ", "))
 				return &crew.Failure{Msg: msg, Details: all.describe(missing...)}
 			}
 		case <-ctx.Done():

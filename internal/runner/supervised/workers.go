@@ -117,7 +117,7 @@ func (all *Workers) Wait(within time.Duration) (missing []string, err error) {
 		case <-all.job.Done():
 			return nil, context.Cause(all.job)
 		case <-late:
-			return missing, fmt.Errorf("not attached within %s: %s", phrase.Duration(within), phrase.JoinFirst(missing, 10, ", "))
+			return missing, fmt.Errorf("timed out after %s waiting for workers to attach: %s", phrase.Duration(within), phrase.JoinFirst(missing, 10, ", "))
 		}
 	}
 }

@@ -100,8 +100,8 @@ func TestBroken(t *testing.T) {
 
 func TestGoroutinesLeftBehind(t *testing.T) {
 	for _, tt := range []struct{ name, commands, note string }{
-		{"leak", "alice leak\nbob leak\n", "goroutines that still run after their peers ended: 2, started by fast.leak"},
-		{"tick", "alice tick\n", "goroutines that still run after their peers ended: 1, started by fast.tick"},
+		{"leak", "alice leak\nbob leak\n", "goroutines still running after their peers exited: 2, started by fast.leak"},
+		{"tick", "alice tick\n", "goroutines still running after their peers exited: 1, started by fast.tick"},
 		{"nothing", "alice echo\n", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

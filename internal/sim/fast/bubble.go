@@ -71,5 +71,5 @@ func leftBehind(id, stacks string) string {
 		}
 	}
 	slices.Sort(by)
-	return fmt.Sprintf("goroutines that still run after their peers ended: %d, started by %s", n, strings.Join(by, ", "))
+	return fmt.Sprintf("goroutines still running after their peers exited: %d, started by %s", n, strings.Join(by, ", "))
 }

@@ -19,7 +19,7 @@ func (c Config) findNative(ctx context.Context, self *gobuild.Binary) (*Guest, e
 		}
 		target.Flags = append(target.Flags, flags...)
 	}
-	own := gobuild.Own{Binary: self, Tests: c.Tests, Note: "building the guest of native machines" + onlyOnce}
+	own := gobuild.Own{Binary: self, Tests: c.Tests, Note: "building the peer binary for native machines" + onlyOnce}
 	built, err := c.buildOwn(ctx, own, target)
 	if err != nil {
 		return nil, c.cannotBuildNative(err)
@@ -38,9 +38,9 @@ func (c Config) findNative(ctx context.Context, self *gobuild.Binary) (*Guest, e
 
 func (c Config) cannotBuildNative(err error) error {
 	if lacksSource(err) && !c.Tests {
-		err = fmt.Errorf("%w; or leave out --fast", err)
+		err = fmt.Errorf("%w; or remove --fast", err)
 	}
-	return fmt.Errorf("the suite needs machines, and this program cannot be built for native ones: %w", err)
+	return fmt.Errorf("the suite needs simulated machines, but the native build of this program failed: %w", err)
 }
 
 // NativeProgram is like Program, for native machines. GOFLAGS applies, and a binary keeps cgo, -race and -cover.

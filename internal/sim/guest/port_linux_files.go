@@ -71,6 +71,6 @@ func (p *port) preferLinux() error {
 
 func (p *port) nameUnported() {
 	if names := phrase.Each(p.unported(), func(k *pkg) string { return k.ImportPath }); len(names) > 0 {
-		p.Say("these packages are simulated without their files for Linux: %s", strings.Join(names, ", "))
+		p.Say("these packages are simulated without their Linux-specific files: %s", strings.Join(names, ", "))
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/sim/stdlib"
 )
 
-var errUnknownGo = errors.New("the simulation does not know the standard library of this version of Go")
+var errUnknownGo = errors.New("the simulation does not support the standard library of this Go version")
 
 // unknownGo returns errUnknownGo for the Go in the folder root, with all known reasons, and advice.
 func unknownGo(root string, reasons ...string) error {

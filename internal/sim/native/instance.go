@@ -61,7 +61,7 @@ func (p *instance) Fork(of *machine.Process) machine.Instance {
 
 // cannotRun returns the error for something that this computer has refused.
 func cannotRun(what string, err error) error {
-	return fmt.Errorf("native machines cannot run here: %s: %w; leave out --fast", what, err)
+	return fmt.Errorf("native machines cannot run here: %s: %w; remove --fast", what, err)
 }
 
 // must ends the process and stops the world after such an error.

@@ -76,11 +76,11 @@ func Files(j *gobuild.Job, further ...stdlib.Edit) (map[string][]byte, error) {
 	release, _, _ := strings.Cut(j.Version, " ") // a distribution may add its name
 	more, known := editsOf[version.Lang(release)]
 	if !known {
-		return nil, fmt.Errorf("the simulation does not know %s; %s", release, goabi.Advice())
+		return nil, fmt.Errorf("the simulation does not support %s; %s", release, goabi.Advice())
 	}
 	files, err := stdlib.Overlay{Files: overlay, Edits: slices.Concat(edits, more, further)}.Apply(j.Root)
 	if err != nil {
-		return nil, fmt.Errorf("the simulation does not know %s; %s\n%w", release, goabi.Advice(), err)
+		return nil, fmt.Errorf("the simulation does not support %s; %s\n%w", release, goabi.Advice(), err)
 	}
 	return files, nil
 }

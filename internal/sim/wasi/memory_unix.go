@@ -46,7 +46,7 @@ func (i image) reserve() (linear, error) {
 	}
 	if err != nil {
 		linear(all).release()
-		return nil, fmt.Errorf("map the memory of a process from the folder %s: %w", os.TempDir(), err)
+		return nil, fmt.Errorf("map the memory of a process from the directory %s: %w", os.TempDir(), err)
 	}
 	return all, nil
 }

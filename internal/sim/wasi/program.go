@@ -129,7 +129,7 @@ func (p *Program) part(ctx context.Context, n int) (wazero.CompiledModule, error
 		part, err = p.runtime.CompileModule(ctx, module)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("compile %s: %w; the cache of the simulation may be damaged", name, err)
+		return nil, fmt.Errorf("compile %s: %w; the simulation cache may be damaged", name, err)
 	}
 	p.parts[n] = part
 	if p.cache != nil {

@@ -29,7 +29,7 @@ func (d *Disks) of(name string) (*disk, error) {
 	}
 	one, err := create()
 	if err != nil {
-		return nil, fmt.Errorf("a disk that can break needs root on Linux, or --runner sim without --fast: %w", err)
+		return nil, fmt.Errorf("disk faults need root on Linux, or --runner sim without --fast: %w", err)
 	}
 	if d.disks == nil {
 		d.disks = map[string]*disk{}

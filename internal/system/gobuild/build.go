@@ -101,7 +101,7 @@ func (b Builder) Build(ctx context.Context, s Source, t Target, file string) err
 	if b.build(ctx, s, t, file) != nil {
 		return err
 	}
-	b.say("the package in %s does not build, so the program is only %s:\n%v", s.Dir, s.file, err)
+	b.say("the package in %s does not build, so the program is built only from %s:\n%v", s.Dir, s.file, err)
 	return nil
 }
 

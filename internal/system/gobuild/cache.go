@@ -45,7 +45,7 @@ const (
 func UserBuilder(say func(format string, args ...any)) (Builder, error) {
 	dir, err := userCacheDir()
 	if err != nil {
-		return Builder{}, fmt.Errorf("find a folder for the cache of the simulation: %w; set XDG_CACHE_HOME", err)
+		return Builder{}, fmt.Errorf("find a directory for the simulation cache: %w; set XDG_CACHE_HOME", err)
 	}
 	limit, err := parseLimit(os.Getenv(limitEnv))
 	return Builder{Cache: filepath.Join(dir, "peerlab", "simulation"), Limit: limit, Say: say}, err
@@ -85,7 +85,7 @@ func identity(program string) (string, error) {
 
 // unwritable adds advice to an error about writing the cache.
 func unwritable(err error) error {
-	return fmt.Errorf("cache of the simulation: %w; to use another folder, set XDG_CACHE_HOME", err)
+	return fmt.Errorf("simulation cache: %w; to use another directory, set XDG_CACHE_HOME", err)
 }
 
 // lock waits for a lock of the whole cache. If locking fails, as in a read-only cache, it returns

@@ -23,7 +23,7 @@ func (b *Binary) looseSource() (Source, error) {
 	}
 	root := first(above(dir), hasModule)
 	if root == "" {
-		return Source{}, errors.New("the files of this program are in no module" + advice)
+		return Source{}, errors.New("the files of this program are not in a Go module" + advice)
 	}
 	if file := uncertainFile(dir, names); file != "" {
 		return Source{}, errors.New("cannot tell whether this program was built with " + file + advice)

@@ -45,7 +45,7 @@ func (b *Binary) Source(ctx context.Context, program string) (Source, error) {
 		return Source{}, &SourceError{errors.New("the import path of this program is unknown; build it in a module")}
 	}
 	if _, err := exec.LookPath("go"); err != nil {
-		return Source{}, &SourceError{errors.New("there is no Go to build it with; install Go")}
+		return Source{}, &SourceError{errors.New("\"go\" is not in PATH; install Go")}
 	}
 	s, err := b.findSource(ctx, program)
 	if err != nil {
@@ -67,7 +67,7 @@ func (b *Binary) findSource(ctx context.Context, program string) (Source, error)
 	root := own.module(ctx, filepath.Dir(b.file), ".")
 	if root == "" {
 		return Source{}, own.notFound("after a build with -trimpath, or if the source has moved, " +
-			"the working folder must be in the module of " + program)
+			"the working directory must be in the module of " + program)
 	}
 	return Source{Dir: root, Package: program, binary: own}, nil
 }

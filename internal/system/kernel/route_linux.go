@@ -59,7 +59,7 @@ func (r *Routes) Set(self string, peers map[string]netip.AddrPort, rules []netwo
 			continue
 		}
 		if err := n.add(); err != nil {
-			return explain(fmt.Errorf("take away the route to %s: %w", n.to.Addr(), err), "CONFIG_IP_MULTIPLE_TABLES")
+			return explain(fmt.Errorf("remove the route to %s: %w", n.to.Addr(), err), "CONFIG_IP_MULTIPLE_TABLES")
 		}
 		if r.missing == nil {
 			r.missing = map[noRoute]bool{}

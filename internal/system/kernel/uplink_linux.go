@@ -25,5 +25,5 @@ func (d *Device) AfterUplink(t network.Traffic) (network.Traffic, error) {
 			return t, nil
 		}
 	}
-	return t, errors.New("a program has deleted the queue of the uplink")
+	return t, errors.New("a program has deleted the uplink's qdisc")
 }

@@ -96,7 +96,7 @@ func (m *Meter) Read() (t network.Traffic, err error) {
 	}
 	objects, err := m.conn.GetObjects(m.table)
 	if err != nil {
-		return t, fmt.Errorf("read the counters of traffic: %w", err)
+		return t, fmt.Errorf("read the traffic counters: %w", err)
 	}
 	all := counters{}
 	for _, o := range objects {
@@ -105,7 +105,7 @@ func (m *Meter) Read() (t network.Traffic, err error) {
 		}
 	}
 	if len(all) == 0 {
-		return t, errors.New("a program has deleted the counters of traffic from nftables")
+		return t, errors.New("a program has deleted the traffic counters from nftables")
 	}
 	t.SentPackets, t.SentBytes = all.sum(sent)
 	t.ReceivedPackets, t.ReceivedBytes = all.sum(received)

@@ -158,7 +158,7 @@ func (l *Namespaces) Start(ctx context.Context) error {
 		err = l.buildRouters(ctx)
 	} else if ctx.Err() == nil { // not interrupted
 		err = &MissingError{
-			What: "the right to create them, and the kernel modules bridge and veth", Err: err,
+			What: "permission to create them, and the kernel modules bridge and veth", Err: err,
 			Helps: "a container needs --privileged, or --cap-add SYS_ADMIN and NET_ADMIN without the usual seccomp profile",
 		}
 	}

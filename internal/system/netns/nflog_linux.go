@@ -47,10 +47,10 @@ func readLog(ns string, log zerolog.Logger, handle func(prefix string, packet []
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("open the log of packets: %w", err)
+		return nil, fmt.Errorf("open the packet log: %w", err)
 	}
 	if err := p.subscribe(); err != nil {
-		return nil, errors.Join(fmt.Errorf("subscribe to the log of packets: %w", err), p.Close())
+		return nil, errors.Join(fmt.Errorf("subscribe to the packet log: %w", err), p.Close())
 	}
 	p.reading.Go(func() {
 		if err := p.read(handle); !p.closed.Load() {

@@ -14,7 +14,7 @@ import (
 // errOnlyLinux is the error on all systems except Linux, because only Linux has network namespaces.
 var errOnlyLinux = &MissingError{
 	What: "Linux", Err: errors.New("this system is " + runtime.GOOS),
-	Helps: "run the coordinator on Linux, or use --runner process; peerlab then makes the faults itself",
+	Helps: "run the coordinator on Linux, or use --runner process, which injects faults in user space",
 }
 
 // Enter does nothing, because only Linux has user namespaces.

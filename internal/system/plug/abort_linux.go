@@ -103,7 +103,7 @@ func explainReset(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, os.ErrPermission):
-		return fmt.Errorf("a reset needs root and the capability NET_ADMIN: %w", os.ErrPermission)
+		return fmt.Errorf("a connection reset needs root and the capability NET_ADMIN: %w", os.ErrPermission)
 	}
-	return fmt.Errorf("a reset needs a kernel with the module tcp_diag, built with CONFIG_INET_DIAG_DESTROY: %w", err)
+	return fmt.Errorf("a connection reset needs a kernel with the module tcp_diag, built with CONFIG_INET_DIAG_DESTROY: %w", err)
 }

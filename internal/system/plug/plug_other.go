@@ -13,4 +13,4 @@ func Out([]Other) error { return errNotLinux }
 func In([]Other) error { return errNotLinux }
 
 // Established fails.
-func Established() ([]Socket, error) { return nil, errors.New("a reset needs Linux") }
+func Established() ([]Socket, error) { return nil, errors.New("a connection reset needs Linux") }

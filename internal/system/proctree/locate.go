@@ -16,7 +16,7 @@ import (
 // Locate returns the whole path of a program, which works in any folder.
 func Locate(path string) (string, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() && strings.ContainsRune(path, filepath.Separator) {
-		return "", fmt.Errorf("%s is a folder without Go files; name a program, or a folder with a Go main package", path)
+		return "", fmt.Errorf("%s is a directory without Go files; name a program, or a directory with a Go main package", path)
 	}
 	file, err := exec.LookPath(path)
 	if err != nil {
@@ -74,5 +74,5 @@ type DeniedError struct {
 }
 
 func (e *DeniedError) Error() string {
-	return fmt.Sprintf("the user %d may not run %s; check the owners and modes of the file and its folders", e.User, e.File)
+	return fmt.Sprintf("the user %d may not run %s; check the owners and modes of the file and its directories", e.User, e.File)
 }

@@ -79,7 +79,7 @@ func (c *Crew) admit(names []string) error {
 	defer c.mu.Unlock()
 	for _, name := range names {
 		if !c.peers[name].later {
-			return fmt.Errorf("%s is added already; to start it again, write: lab restart %[1]s", name)
+			return fmt.Errorf("%s was already added; to start it again, write: lab restart %[1]s", name)
 		}
 	}
 	for _, name := range names {

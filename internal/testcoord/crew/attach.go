@@ -201,12 +201,12 @@ func (c *Crew) noteRefused(ctx context.Context, hello *testcoordv1.Hello, err er
 	}
 	c.note("refused %q from %s: %s", phrase.Shorten(phrase.Clean(hello.GetName())), from, status.Convert(err).Message())
 	if n == refusalsShown {
-		c.note("further refused peers are not shown")
+		c.note("further rejected peers are not shown")
 	}
 }
 
 func (c *Crew) notAttached(names []string) string {
-	return fmt.Sprintf("not attached within %s: %s", phrase.Duration(c.opt.StartTimeout), some(names))
+	return fmt.Sprintf("timed out after %s waiting for peers to attach: %s", phrase.Duration(c.opt.StartTimeout), some(names))
 }
 
 // Gather waits until all machines are there, or until people have started all peers. Until then, such

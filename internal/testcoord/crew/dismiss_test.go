@@ -93,7 +93,7 @@ func TestSlowStopIsNoPanic(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := c.Dismiss(names)
-		if gaps := fmt.Sprint(book.Run().Gaps); err != nil || !strings.Contains(gaps, "a did not end within") {
+		if gaps := fmt.Sprint(book.Run().Gaps); err != nil || !strings.Contains(gaps, "a did not exit within") {
 			t.Errorf("got the error %v and the warnings %s, want only a warning", err, gaps)
 		}
 	})

@@ -82,7 +82,7 @@ type killedError struct {
 }
 
 func (e *killedError) Error() string {
-	return fmt.Sprintf("%s did not end within %s after SIGTERM, and was killed; --step-timeout gives it more time",
+	return fmt.Sprintf("%s did not exit within %s after SIGTERM, and was killed; --step-timeout gives it more time",
 		e.peer, e.after)
 }
 
@@ -96,11 +96,11 @@ func (c *Crew) endAttached(i *instance, s *session) error {
 		return c.failedAtEnd(i)
 	case i.process == nil:
 		c.giveUp(i)
-		return &Failure{Msg: fmt.Sprintf("%s did not end within %s", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
+		return &Failure{Msg: fmt.Sprintf("%s did not exit within %s", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
 	}
 	endProcess(i.process, killGrace)
 	<-i.ended
-	return &Failure{Msg: fmt.Sprintf("%s did not end within %s, and was terminated", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
+	return &Failure{Msg: fmt.Sprintf("%s did not exit within %s, and was terminated", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
 }
 
 // giveUp records the end of a peer whose process belongs to a person.
@@ -209,7 +209,7 @@ func (c *Crew) warnOfAllMissed() {
 		c.warnOfMissed(c.peer(name))
 	}
 	if others := lacking[shown:]; len(others) > 0 {
-		c.warn(record.Incomplete.At(others, "the record also lacks events of %s", some(others)))
+		c.warn(record.Incomplete.At(others, "events are also missing from %s", some(others)))
 	}
 }
 
@@ -220,7 +220,7 @@ func (c *Crew) warnOfMissed(p *peer) {
 	case p.dropped > 0:
 		c.warn(record.Incomplete.At(at, "%s logged %d more events than the %d that are kept; raise --keep-events", p.Name, p.dropped, p.counted()))
 	case p.ofLines.asked.refused > 0:
-		c.warn(record.Incomplete.At(at, "the log lines of %s named %d more events than are kept; --keep-events keeps more",
+		c.warn(record.Incomplete.At(at, "the log lines of %s exceeded the event limit by %d; raise --keep-events",
 			p.Name, p.ofLines.asked.refused))
 	default:
 		c.warn(record.Incomplete.At(at, "%d events of %s were lost on the way to the coordinator; emit fewer", p.Missed, p.Name))

@@ -15,7 +15,7 @@ import (
 func (c *Crew) Facts(run *record.Run, moment time.Duration, peers []string) record.Explanation {
 	out := record.Explanation{Moment: moment, Peers: peers, Faults: run.FaultsBefore(moment).Lines()}
 	if n := c.Missed(); n > 0 {
-		out.Faults = append(out.Faults, fmt.Sprintf("this list may lack faults, because the run has lost events: %d", n))
+		out.Faults = append(out.Faults, fmt.Sprintf("this fault list may be incomplete; events lost: %d", n))
 	}
 	if c.opt.Hint != nil {
 		out.Hint = c.opt.Hint(moment)

@@ -42,7 +42,7 @@ func (c *Crew) Move(ctx context.Context, names []string, to string) error {
 				return err
 			}
 			if !found {
-				return fmt.Errorf("%s has left no address that %s could take; first write: lab stop %[1]s, or lab move %[1]s", to, name)
+				return fmt.Errorf("%s has not released an address for %s to take over; first write: lab stop %[1]s, or lab move %[1]s", to, name)
 			}
 		}
 		return nil

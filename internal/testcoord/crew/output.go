@@ -51,7 +51,7 @@ func (t *OutputTail) Write(b []byte) (int, error) {
 func (t *OutputTail) Log() string {
 	kept, left := t.kept()
 	if left > 0 {
-		return fmt.Sprintf("(%d bytes before this were left out: a simulation keeps the last %d to %d KiB of each log)\n%s", left, tailMost>>11, tailMost>>10, kept)
+		return fmt.Sprintf("(%d earlier bytes omitted: a simulation keeps the last %d to %d KiB of each log)\n%s", left, tailMost>>11, tailMost>>10, kept)
 	}
 	return kept
 }

@@ -21,7 +21,7 @@ func TestOutputTail(t *testing.T) {
 		_, _ = log.Write([]byte(line[5:]))
 	}
 	head, kept, _ := strings.Cut(log.Log(), "\n")
-	if want := fmt.Sprintf("(%d bytes before this were left out: ", all.Len()-len(kept)); !strings.HasPrefix(head, want) {
+	if want := fmt.Sprintf("(%d earlier bytes omitted: ", all.Len()-len(kept)); !strings.HasPrefix(head, want) {
 		t.Errorf("the log begins with %q, want %q", head, want)
 	}
 	if !strings.HasSuffix(all.String(), "\n"+kept) {

@@ -80,7 +80,7 @@ func (r *respawning) ended(p Process) {
 	now, died, status := r.crew.Now(), r.asked.Err() == nil, cmp.Or(p.Status(), "exit status 0")
 	if died {
 		kind := r.crew.crashKind(p)
-		gap := record.Respawned.At([]string{r.of.Peer}, "%s ended by itself at %s (%s), and starts again after %s",
+		gap := record.Respawned.At([]string{r.of.Peer}, "%s exited on its own at %s (%s); restarting after %s",
 			r.of.Peer, record.Seconds(now), kind, phrase.Duration(r.pause))
 		gap.Topic = string(kind) // so that a frequent crash does not hide a rare one
 		r.crew.warn(gap)

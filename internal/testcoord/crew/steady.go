@@ -36,7 +36,7 @@ func (c *Crew) AwaitSteady(ctx context.Context) {
 	c.problems(unsteady, func(n int) (Failure, time.Duration) {
 		name := unsteady[n]
 		h, err := c.historyOf(name), errs[c.Number(name)-1]
-		text := fmt.Sprintf("%s %v; it has ended by itself %s, last with %s", name, err, phrase.Counted(h.deaths, "time"), h.last)
+		text := fmt.Sprintf("%s %v; it exited on its own %s, most recently with %s", name, err, phrase.Counted(h.deaths, "time"), h.last)
 		kind := "respawned-after-" + c.crashKind(h.dead)
 		return Failure{Msg: text, Kind: kind, Details: c.tail(c.instanceOf(name).process)}, c.Now()
 	})

@@ -20,7 +20,7 @@ type Check func(ctx context.Context, answers map[string]json.RawMessage) error
 // Unlike other errors of a Check, these do not mean that the answers are wrong.
 var (
 	ErrNoResult = errors.New("the expression gave no result")
-	ErrEndless  = errors.New("the expression does not end")
+	ErrEndless  = errors.New("the expression does not terminate")
 	ErrTooLarge = errors.New("the expression needs too much memory")
 )
 

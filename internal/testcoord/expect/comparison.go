@@ -89,7 +89,7 @@ func (t Comparison) compares(got string) bool {
 }
 
 // cutNote ends the description of an answer that was too long.
-const cutNote = ", which is cut at about 1 MiB"
+const cutNote = ", which was truncated at about 1 MiB"
 
 // judge is like Compare, for a text that may be cut.
 func (t Comparison) judge(got string, cut bool) (holds bool, fit Fit) {

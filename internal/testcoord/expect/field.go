@@ -114,7 +114,7 @@ func (env *Env) addTest(tests []Test, w command.Word, s subject) ([]Test, error)
 	}
 	for _, o := range tests {
 		if o.Field == t.Field && o.Op == "=" && t.Op == "=" && !o.Comparison.Holds(t.Want) && !t.Comparison.Holds(o.Want) {
-			return nil, words.Wrong(w.Col, "", "all tests must hold, and %s has only one value; to allow both, write %s",
+			return nil, words.Wrong(w.Col, "", "all field conditions must hold, and %s has only one value; to allow both, write %s",
 				t.Field, anyOf(t.Field, o.Want, t.Want))
 		}
 	}
@@ -131,7 +131,7 @@ func splitTest(w command.Word, s subject) (t Test, err error) {
 		m = []string{w.Text, quoted[1], quoted[2], strings.TrimPrefix(w.Text, quoted[1]+quoted[2])}
 	}
 	if m == nil {
-		return t, words.Wrong(w.Col, "", "%q is not a test: write %[2]s=value, %[2]s!=value or %[2]s~regexp", w.Text, s.noun)
+		return t, words.Wrong(w.Col, "", "invalid field condition %q: write %[2]s=value, %[2]s!=value or %[2]s~regexp", w.Text, s.noun)
 	}
 	t = Test{m[1], Comparison{Op: m[2], Want: m[3]}}
 	_, typedValue, _ := strings.Cut(w.Raw, t.Field+t.Op)
@@ -155,7 +155,7 @@ func splitTest(w command.Word, s subject) (t Test, err error) {
 	case t.Op == "=" && (begins("<") || begins(">")) && isNumber(t.Want[1:]) && t.Field != "text":
 		return t, words.Wrong(w.Col, t.Field+t.Want[:1]+"="+t.Want[1:], "there is no operator =%s", t.Want[:1])
 	case t.Op != "~" && second != nil && typed(w, second[0]) && (s.fields == nil || slices.Contains(s.fields, second[1])):
-		return t, words.Wrong(w.Col, "", "write a space between tests; for the text itself, write %s%s%s",
+		return t, words.Wrong(w.Col, "", "separate field conditions with spaces; to match this literally, use %s%s%s",
 			t.Field, t.Op, inQuotes(t.Want))
 	}
 	return t, nil

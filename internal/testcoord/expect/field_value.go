@@ -74,7 +74,7 @@ func (t *Test) settle(s subject, col int) error {
 	switch n, notWhole := strconv.ParseUint(t.Want, 10, 64); {
 	case t.Op == "~":
 	case t.orders() && ours && !number && t.Field != "text" && t.Field != "value":
-		return words.Wrong(col, "", "%s compares numbers, and the field %s has none", t.Op, t.Field)
+		return words.Wrong(col, "", "%s compares numbers, but the field %s is not numeric", t.Op, t.Field)
 	case t.orders() && !isNumber(t.Want) && (number || !t.compares(t.Want)):
 		return words.Wrong(col, "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
 	case t.orders() || !number:
@@ -128,7 +128,7 @@ func (t *Test) chooseLevels(bound string, col int) error {
 		return !Compares(t.Op, cmp.Compare(slices.Index(levels, level), at))
 	})
 	if len(meant) == 0 {
-		return words.Wrong(col, "", "there is no such level: they go from trace to error")
+		return words.Wrong(col, "", "unknown log level; levels range from trace to error")
 	}
 	t.Op, t.Match = "~", regexp.MustCompile(oneOf(meant))
 	return nil

@@ -81,7 +81,7 @@ func (f *Fits) Amend(v *record.Verdict) {
 		v.Kind = Uncomparable
 	}
 	if len(f.near) > 0 && v.Result == record.Held {
-		v.Gaps = append(v.Gaps, gapOf("only a part of the text fits at", f.near))
+		v.Gaps = append(v.Gaps, gapOf("the text matches only partially at", f.near))
 	}
 }
 

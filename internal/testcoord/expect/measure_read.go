@@ -20,7 +20,7 @@ const spreadUsage = "measure spread from publish to deliver per id within 5s"
 var (
 	// OptBy is also an option of the measures that are steps.
 	OptBy     = words.Option{Form: "by WHO", Meaning: "keeps only the values of these peers"}
-	optAfter  = words.Option{Form: "after D", Meaning: "leaves out a warm-up; D can also be the title of a section"}
+	optAfter  = words.Option{Form: "after D", Meaning: "skips a warm-up; D can also be the title of a section"}
 	optPer    = words.Option{Form: "per FIELD", Meaning: "names the field with the key of a broadcast or a lookup"}
 	optWithin = words.Option{Form: "within D", Meaning: "sets the deadline for each end"}
 	optDue    = words.Option{Form: "at origin|others", Meaning: "chooses round trips or one way"}
@@ -52,7 +52,7 @@ func ReadDurations(env *Env, l words.Line) (*Measure, error) {
 	if m.Field == "" {
 		m.Within, m.Window = m.Window, 0
 	} else if m.Window == 0 {
-		return nil, words.Wrong(l.Col(len(l.Words)), "", "say how long a key has to arrive: %s", spreadUsage)
+		return nil, words.Wrong(l.Col(len(l.Words)), "", "missing \"within\", the deadline for a key to arrive: %s", spreadUsage)
 	}
 	if m.ofMessages() && m.Due == measure.AtOrigin && m.Within == 0 { // only a deadline shows that a reply is lost
 		return nil, words.Wrong(l.Col(len(l.Words)), "", `a round trip needs a deadline, such as "within 5s"`)

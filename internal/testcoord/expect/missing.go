@@ -80,9 +80,9 @@ func (h *history) undelivered(sent record.Event, to string) reason {
 			why = describe(believed(from, []string{to}, b), h.whyBelieved(from, to, b))
 		}
 		if why.text == "" {
-			return fact("%s was not addressed", to)
+			return fact("%s was not a recipient", to)
 		}
-		why.text = to + " was not addressed: " + why.text
+		why.text = to + " was not a recipient: " + why.text
 		return why
 	}
 	return because(said, cmp.Or(

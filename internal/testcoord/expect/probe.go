@@ -172,7 +172,7 @@ func valueSample(value string, cut bool) Sample {
 	case cut:
 		s.Fit, s.Seen = Unfit, s.Seen+cutNote
 	case valuetext.Incomplete(value):
-		s.Fit, s.Seen = Unfit, s.Seen+", of which a part is not shown; compare a field, or return a copy of the data"
+		s.Fit, s.Seen = Unfit, s.Seen+", which is only partly shown; compare a field, or return a copy of the data"
 	case value == "" || value == "null": // the peer has not decided yet
 		s.Fit = Lacking
 	}

@@ -90,7 +90,7 @@ func (r ProbeReader) checkArguments(l words.Line) error {
 		case t.odds == certain, t.advice == timeFirst, short && t.Is(0, "//"), t.odds != noTail && (t.Is(0, "per") || second != nil):
 			return words.Wrong(t.Col(0), "", "%s", t.doubt("the command in quotes"))
 		case short && len(next.Words) == 1 && (l.Is(i, "~") || slices.Contains(words.Operators, l.Words[i].Raw)):
-			return words.Wrong(t.Col(0), "", "agreement has no value to compare with; write: expect at least 2 of all %s",
+			return words.Wrong(t.Col(0), "", "\"agree on\" takes no comparison; write: expect at least 2 of all %s",
 				l.Shown().V)
 		}
 	}

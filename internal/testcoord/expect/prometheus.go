@@ -41,7 +41,7 @@ func (m Metric) readPage(page string) (all []sample, err error) {
 		}
 		s, ok := parseSample(line)
 		if !ok {
-			return nil, fmt.Errorf("line %d is not in the text format of Prometheus: %q", i+1, phrase.Shorten(line))
+			return nil, fmt.Errorf("line %d is not in the Prometheus text format: %q", i+1, phrase.Shorten(line))
 		}
 		if names = append(names, s.Name); s.Name == m.Name {
 			all = append(all, s)

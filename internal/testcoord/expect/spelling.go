@@ -110,8 +110,8 @@ func (k ownKinds) doubtOurs(kind string) Doubt {
 		return Doubt{}
 	}
 	return Doubt{
-		Name: kind, Why: fmt.Sprintf("log lines had event=%s, but that kind means only peerlab's own events", kind),
-		Help: "for the lines, write custom kind=" + kind,
+		Name: kind, Why: fmt.Sprintf("log lines had event=%s, but that kind is reserved for peerlab's own events", kind),
+		Help: "to match these log lines, write custom kind=" + kind,
 	}
 }
 

@@ -56,7 +56,7 @@ func semicolon(op string, l words.Line) tail {
 		return tail{}
 	}
 	l.Words = []command.Word{{Text: ";", Raw: ";", Col: last.Col + len(before)}}
-	return tail{l, likely, "a line needs no semicolon"}
+	return tail{l, likely, "remove the semicolon"}
 }
 
 // findWords is findTail for tails of whole words.
@@ -100,7 +100,7 @@ func afterSlashes(value words.Line) tail {
 const (
 	oneCondition = "a line has only one condition, so write a line for each"
 	oneValue     = "a comparison has only one value"
-	timeFirst    = "the time follows the peers: expect alice within 5s …, or never 5s, or always 5s"
+	timeFirst    = "put the duration after the peers: expect alice within 5s …, or never 5s, or always 5s"
 )
 
 // tailAt judges the words from i on. What stands before them may show that the text is over.
@@ -187,7 +187,7 @@ func (t tail) wrong() error {
 
 // doubt says that a tail is part of a text. quoted is the way to write that text.
 func (t tail) doubt(quoted string) string {
-	return strconv.Quote(t.Shown().V) + " is read as text; " + t.advice + "; for the text itself, write " + quoted
+	return strconv.Quote(t.Shown().V) + " is read as text; " + t.advice + "; to match it literally, write " + quoted
 }
 
 // inQuotes returns a text as one word of a suite.

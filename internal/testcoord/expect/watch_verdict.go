@@ -40,7 +40,7 @@ func (w *Watch) state(late bool) (v record.Verdict, wait time.Duration) {
 // expire returns the verdict at the end of the time.
 func (w *Watch) expire() record.Verdict {
 	if down := w.onlyDown(); len(down) > 0 {
-		return record.Verdict{Result: record.Held, Basis: "left out because they were down: " + list(down)}
+		return record.Verdict{Result: record.Held, Basis: "skipped because they were down: " + list(down)}
 	}
 	for _, p := range w.peers {
 		if p.over { // its time may have run out
@@ -51,7 +51,7 @@ func (w *Watch) expire() record.Verdict {
 			return w.result
 		case p.over || p.Status.Away:
 		case p.want.verdict(p) == unknown && w.lasts():
-			v := record.Undecided.Verdict("%s has not answered, so this cannot be judged", p.Name)
+			v := record.Undecided.Verdict("%s has not answered, so this cannot be checked", p.Name)
 			v.Kind = NoAnswer
 			return v
 		case p.want.verdict(p) == unknown:
@@ -66,7 +66,7 @@ func (w *Watch) expire() record.Verdict {
 	case w.lasts() || w.bad == 0: // also if it is suspended, because pauses are short near the end
 		return record.Verdict{Result: record.Held, Basis: w.basis(), Gaps: w.failing()}
 	}
-	return w.kindOfUnmet().Verdict("not within %s", w.Limit)
+	return w.kindOfUnmet().Verdict("timed out after %s", w.Limit)
 }
 
 // onlyDown returns the peers that a fault has ended, if the predicate is true at all others. One must remain.
@@ -104,7 +104,7 @@ func (w *Watch) failing() []record.Gap {
 	if len(names) == 0 {
 		return nil
 	}
-	return []record.Gap{record.Silent.At(names, "there is no value at %s in the end; fix this error: %s", list(names), why)}
+	return []record.Gap{record.Silent.At(names, "no final value from %s; fix this error: %s", list(names), why)}
 }
 
 // basis names the peers on which "never" or "always" rests little. It is "" without any.
@@ -122,7 +122,7 @@ func (w *Watch) basis() string {
 		parts = append(parts, "the metric had no such value at "+list(lacking))
 	}
 	if len(ended) > 0 {
-		parts = append(parts, "judged only until the suite ended "+list(ended))
+		parts = append(parts, "checked only until the suite stopped "+list(ended))
 	}
 	return strings.Join(parts, "; ")
 }

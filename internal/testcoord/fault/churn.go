@@ -121,7 +121,7 @@ func (c *churning) judge(out *Outcome) {
 	p := c.play
 	whole := p.Length.Seconds() * float64(len(c.Targets))
 	got, planned := p.away/whole, c.planned/whole
-	shares := fmt.Sprintf("the peers were away for %.1f%% of the time, and %.1f%% were planned", 100*got, 100*planned)
+	shares := fmt.Sprintf("downtime was %.1f%% (target: %.1f%%)", 100*got, 100*planned)
 	causes := c.leftOut()
 	if p.refused == 0 && c.ended == 0 && math.Abs(got-planned) <= tolerance {
 		out.Details = append([]string{shares}, causes...)
@@ -132,7 +132,7 @@ func (c *churning) judge(out *Outcome) {
 	}
 	if got > planned {
 		each := time.Duration(p.overtime / float64(len(p.faults)) * float64(time.Second))
-		causes = append(causes, "leaving and restarting kept a peer away for "+phrase.Duration(each)+" longer on average")
+		causes = append(causes, "leaving and restarting kept a peer down for "+phrase.Duration(each)+" longer on average")
 	}
 	text := strings.Join(append([]string{shares}, causes...), "; ")
 	out.Gaps = append(out.Gaps, record.Unapplied.At(nil, "churn did not keep to its schedule: %s", text).About("churn"))
@@ -161,5 +161,5 @@ func (c *churning) missed() *record.Verdict {
 		v.Kind = MildChurn
 		return v
 	}
-	return empty("no peer left: those that were due were down or ran commands")
+	return empty("no peer left: those that were due were down or running commands")
 }

@@ -126,7 +126,7 @@ func (d *downtime) noteOutage(at time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	all := d.crew.Present()
-	o, n := outage{at, len(d.observe(all)), len(all), "down or cut off"}, len(d.outages)
+	o, n := outage{at, len(d.observe(all)), len(all), "down or partitioned"}, len(d.outages)
 	switch len(slices.DeleteFunc(all, d.crew.Awake)) {
 	case 0:
 		o.how = "cut off"

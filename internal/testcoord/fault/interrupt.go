@@ -32,7 +32,7 @@ func (t *Table) beginInterruption(ctx context.Context, f chaos.Fault) (Outcome, 
 	if err := all.Wait(); err != nil || cmp.Or(misses...) == "" {
 		return Outcome{}, err
 	}
-	return Outcome{Verdict: empty("it interrupted nothing: %s; write a shorter time", cmp.Or(misses...))}, nil
+	return Outcome{Verdict: empty("the kill came too late: %s; use a shorter delay", cmp.Or(misses...))}, nil
 }
 
 // interrupt starts or stops a peer, and kills it meanwhile. If the kill comes too late, miss says so.

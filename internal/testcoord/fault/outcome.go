@@ -21,7 +21,7 @@ type Outcome struct {
 }
 
 // stallNeeds explains why a stall may pause nothing.
-const stallNeeds = "a peer must keep taking locks or writing files during a stall"
+const stallNeeds = "stalls pause at locks and file writes, so run a workload during the stall"
 
 // empty returns the verdict on faults that have put nothing to the test.
 func empty(format string, args ...any) *record.Verdict {
@@ -66,17 +66,17 @@ func (p *play) missed() *record.Verdict {
 	peers := "its peers"
 	switch {
 	case p.refused > 0:
-		return empty("it caused no fault, because of %s", p.refusal)
+		return empty("no fault was injected, because of %s", p.refusal)
 	case p.churn != nil:
 		return p.churn.missed()
 	case p.stalled:
-		return empty("it caused no fault: its stalls paused no goroutine; %s", stallNeeds)
+		return empty("no fault was injected: stalls paused no goroutine; %s", stallNeeds)
 	case p.unconnected:
-		return empty("it caused no fault: its resets found no connection; %s", resetNeeds)
+		return empty("no fault was injected: resets found no connection; %s", resetNeeds)
 	case p.named:
 		peers = `the peers after "at"`
 	}
-	return empty(`it caused no fault: %s were down or ran commands, or what follows "when" never happened`, peers)
+	return empty(`no fault was injected: %s were down or running commands, or the "when" trigger never fired`, peers)
 }
 
 // stallOutcome judges a stall of the suite. sites says where its peers have paused.
@@ -90,7 +90,7 @@ func stallOutcome(peers []string, sites map[string]string) (out Outcome) {
 		}
 	}
 	if len(idle) > 0 {
-		out.Verdict = empty("it paused no goroutine of %s; %s", phrase.List(idle), stallNeeds)
+		out.Verdict = empty("the stall paused no goroutine of %s; %s", phrase.List(idle), stallNeeds)
 	}
 	return out
 }

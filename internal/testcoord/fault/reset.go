@@ -24,7 +24,7 @@ func (t *Table) beginReset(ctx context.Context, f chaos.Fault) (Outcome, error) 
 	case err != nil:
 		return Outcome{}, err
 	case ends == nil:
-		return Outcome{Verdict: empty("it found no connection; %s", resetNeeds)}, nil
+		return Outcome{Verdict: empty("no connection to reset; %s", resetNeeds)}, nil
 	}
 	return Outcome{Details: []string{fmt.Sprintf("reset a connection between %s and %s", ends[0], ends[1])}}, nil
 }
@@ -34,7 +34,7 @@ func (p *play) playReset(ctx context.Context, f chaos.Fault) {
 	ends, err := p.reset(ctx, f, idOf(p.timed(f)))
 	if p.check(f, err); ends == nil {
 		p.unconnected = true
-		p.leaveOut(&p.skipped, f, "did not happen: it found no connection")
+		p.leaveOut(&p.skipped, f, "did not happen: no connection to reset")
 		return
 	}
 	p.list(f)

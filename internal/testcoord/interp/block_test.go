@@ -226,7 +226,7 @@ bob sleep %s
 	want := []string{"5 ok", "6 FAIL", "7 ok", "10 FAIL", "11 skip"}
 	l, r, _ := runSuite(t, at("1s"), testOptions{}, nil)
 	wantStatuses(t, l, r, append([]string{"3 ok", "13 ok"}, want...)...)
-	wantOutput(t, l, "the cleanup was not done within 3s")
+	wantOutput(t, l, "the cleanup timed out after 3s")
 	l, r, _ = runSuite(t, at("1m"), testOptions{}, nil) // the time limit of the suite is over
 	wantStatuses(t, l, r, append([]string{"3 ok", "13 FAIL"}, want...)...)
 	l, r, err := runSuite(t, at("3s"), testOptions{}, func(_ *fakeLab, cancel context.CancelFunc) {

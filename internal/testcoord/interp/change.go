@@ -42,7 +42,7 @@ func (f *flow) setVersion(a *suite.Change) error {
 		return nil
 	}
 	if heirs := f.coord.suite.Heirs(f.names, a.Version); len(heirs) > 0 { // the parser cannot note "others" and variables
-		f.trace.Detail("%s replaces the own program of %s", a.Version, phrase.JoinFirst(heirs, 5, ", "))
+		f.trace.Detail("%s overrides the program configured for %s", a.Version, phrase.JoinFirst(heirs, 5, ", "))
 	}
 	f.coord.NoteVersion(f.names, a.Version)
 	return crew.Each(f.names, func(name string) error { return f.coord.opt.SetVersion(name, a.Version) })

@@ -221,7 +221,7 @@ func TestChaosWithoutFault(t *testing.T) {
 		if failed := r.Failures(); len(failed) != 1 || !failed[0].Empty {
 			t.Errorf("%q: got the failures %+v, want one that is empty", lines, failed)
 		}
-		wantOutput(t, l, "it caused no fault")
+		wantOutput(t, l, "no fault was injected")
 	}
 	runSeed(t, 1, "peers alice\nfaults for 10s &\nlab kill alice at 0s for 10s\nend\nlab chaos freeze for 5s")
 }

@@ -52,7 +52,7 @@ invariant no-false-death
 	if _, err := fmt.Sscanf(r.Invariants[0].Err, "%d", &judged); err != nil || judged < 2*flood-keep {
 		t.Errorf("got %q, want at least %d lost events", r.Invariants[0].Err, 2*flood-keep)
 	}
-	wantOutput(t, l, "events of alice were lost on the way, so this cannot be judged", fmt.Sprint("warning: ", judged, missed),
+	wantOutput(t, l, "events of alice were lost in transit, so this cannot be checked", fmt.Sprint("warning: ", judged, missed),
 		"fault   this list may lack faults",
 		fmt.Sprintf("alice logged %d more events than the 100 that are kept", r.Missed))
 }

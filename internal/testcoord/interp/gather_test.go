@@ -154,7 +154,7 @@ func TestRefusals(t *testing.T) {
 		if n := strings.Count(l.out.String(), "note refused"); n != 20 || len(l.out.String()) > 20000 || strings.Contains(l.out.String(), "\x1b") {
 			t.Errorf("%d refused peers are shown, want 20, in a short output without control characters:\n%q", n, l.out.String())
 		}
-		wantOutput(t, l, "further refused peers are not shown")
+		wantOutput(t, l, "further rejected peers are not shown")
 		if err := <-alice; err != nil {
 			t.Error(err)
 		}

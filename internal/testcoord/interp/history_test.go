@@ -21,7 +21,7 @@ lab kill bob
 	if err != nil || r.OK() {
 		t.Errorf("passed %v, error %v, want a failed run", r.OK(), err)
 	}
-	wantOutput(t, l, `bob got "3" from "member count", which no order of 3 operations explains`, "bob: member count → 3")
+	wantOutput(t, l, `bob got "3" from "member count", which no linearization of 3 operations explains`, "bob: member count → 3")
 	var got []string
 	last := r.Operations[0].Start
 	for _, o := range r.Operations {

@@ -106,7 +106,7 @@ func TestChaosRepeatsAsBlock(t *testing.T) {
 func TestChaosToleratesAPeerThatDoesNotEnd(t *testing.T) {
 	t.Parallel()
 	r, out := runSlowly(t, "lab chaos stop at bob for 30s\nlab kill bob")
-	if !r.OK() || !strings.Contains(out, "bob did not end within 10s") {
+	if !r.OK() || !strings.Contains(out, "bob did not exit within 10s") {
 		t.Errorf("got\n%s\nwant a pass with a warning", out)
 	}
 	if r, out := runSlowly(t, "lab chaos stop at once at bob for 1s\nlab kill bob"); !r.OK() || r.Steps[1].Duration > 7*time.Second {

@@ -53,7 +53,7 @@ func TestKeepingAsBlock(t *testing.T) {
 func TestKeepingFailsTheStep(t *testing.T) {
 	t.Parallel()
 	for lines, want := range map[string]string{
-		"lab kill a\nlab chaos kill at b keeping pairs for 9s":          `it caused no fault, because of "keeping pairs" (line 6): without a, b, pairs is broken`,
+		"lab kill a\nlab chaos kill at b keeping pairs for 9s":          `no fault was injected, because of "keeping pairs" (line 6): without a, b, pairs is broken`,
 		"a dawdle 1h\nlab chaos kill at c keeping pairs for 9s":         "without c, a gives no answer within 1s",
 		"faults keeping pairs for 9s\nlab kill c,d at 1s for 1s\nend":   `"lab kill c,d at 1s for 1s" would break "keeping pairs"`,
 		"lab chaos kill when answer role != x keeping endless for 9s":   "rule endless does not end",

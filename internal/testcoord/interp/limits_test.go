@@ -153,7 +153,7 @@ func TestLimitsFailTheStep(t *testing.T) {
 	t.Parallel()
 	const block = "faults at most 1 down recovery 2s for 9s\nlab kill a at 1s for 1s\n"
 	for lines, want := range map[string]string{
-		"lab kill a\nlab chaos kill at most 1 down for 10s":                                                   `it caused no fault, because of "at most 1 down" (line 4): already down: a`,
+		"lab kill a\nlab chaos kill at most 1 down for 10s":                                                   `no fault was injected, because of "at most 1 down" (line 4): already down: a`,
 		"lab chaos kill at a at most 1 down longest 1h at once for 1h &\nlab stop b\nlab chaos freeze for 1s": `"at most 1 down" (line 3)`,
 		"lab kill a\nlab chaos kill at b at once longest 1h for 1h &\nlab chaos kill at a for 1s":             `the peers after "at" were down`,
 		block + "lab freeze b at 3s for 1s\nend":                                                              `"lab freeze b at 3s for 1s" would break "at most 1 down recovery 2s" (line 3): a, b would be down`,
@@ -192,7 +192,7 @@ func TestHintAtLimits(t *testing.T) {
 	t.Parallel()
 	for lines, want := range map[string]string{
 		"faults for 5s\nlab kill all at 1s for 1s\nend":                                        "all 5 peers were down at 1.000 s",
-		"faults for 5s\nlab freeze p1,p2 at 1s for 2s\nlab partition p3 | * at 2s for 1s\nend": "3 of 5 peers were down or cut off at 2.000 s",
+		"faults for 5s\nlab freeze p1,p2 at 1s for 2s\nlab partition p3 | * at 2s for 1s\nend": "3 of 5 peers were down or partitioned at 2.000 s",
 		"faults for 5s\nlab kill p1,p2 at 1s for 1s\nlab kill p3 at 3s for 1s\nend":            "",
 		"faults at most 5 down for 5s\nlab kill all at 1s for 1s\nend":                         "",
 		"faults for 5s &\nlab kill all at 1s for 1s\nend":                                      "",

@@ -32,7 +32,7 @@ func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
 	before, now := *c.suite.Current(), c.suite.Current()
 	forget, err := c.suite.ParseMore(text)
 	if err == nil && l.Visiting && forTheEnd(now) > forTheEnd(&before) {
-		err = errors.New("this line needs the end of a run; write it into the suite, or use expect")
+		err = errors.New("this line is evaluated at the end of a run; add it to the suite, or use \"expect\"")
 	}
 	if err == nil && l.Visiting && !c.opt.Trace && c.suite.Mentions.Extras().CountsTraced {
 		err = errors.New("this run is too large to trace messages for the prompt; write the line into the suite")

@@ -92,7 +92,7 @@ func TestMeanings(t *testing.T) {
 		{"v = a\nexpect $v = a or b", fail, `"or b" is read as text`},
 		{"expect 1 of all answer echo a = a per term", fail, `"per term" is read as text`},
 		{"invariant all answer echo a = a within 1s", fail, `"within 1s" is read as text`},
-		{"expect alice never 1s answer echo a != a;", fail, `";" is read as text; a line needs no semicolon`},
+		{"expect alice never 1s answer echo a != a;", fail, `";" is read as text; remove the semicolon`},
 		{`invariant all answer echo a != "a;"`, pass, ""},
 		{"alice echo a;\nexpect alice output = a;", pass, ""},
 		{"alice echo a\nexpect alice never 1s output ~ &amp;", pass, ""},

@@ -57,7 +57,7 @@ func (f *flow) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) error {
 // judgeAgain compares the new value of each peer with its limit.
 func judgeAgain(a *suite.ExpectAgain, before, now record.Measure, silent []expect.Sample, slack record.Number) record.Verdict {
 	if now.Count > 0 && now.Unit != before.Unit {
-		return expect.Uncomparable.Verdict("%s has values such as %s, and had %s", a.Name, now.Format(now.Min), before.Format(before.Min))
+		return expect.Uncomparable.Verdict("the unit of %s changed: now %s, earlier %s", a.Name, now.Format(now.Min), before.Format(before.Min))
 	}
 	if i := slices.IndexFunc(now.Gaps, func(g record.Gap) bool { return g.Kind == record.Uncompared }); i >= 0 {
 		return expect.Uncomparable.Verdict("%s: %s", a.Name, now.Gaps[i].Text)
@@ -68,7 +68,7 @@ func judgeAgain(a *suite.ExpectAgain, before, now record.Measure, silent []expec
 		was := earlier[s.Peer].Value
 		if most := a.Factor.V*was + slack; measure.Compare(s.Value, most) > 0 {
 			peers = append(peers, s.Peer)
-			excess = append(excess, fmt.Sprintf("%s has %s, and had %s, which allows %s", s.Peer, show(s.Value), show(was), show(most)))
+			excess = append(excess, fmt.Sprintf("%s has %s (baseline %s, limit %s)", s.Peer, show(s.Value), show(was), show(most)))
 		}
 	}
 	var v record.Verdict
@@ -136,7 +136,7 @@ func (c *Coordinator) despiteRestarts(v record.Verdict, before, now record.Measu
 		return record.Nothing("all peers have only just restarted; let them run for longer")
 	}
 	if len(restarted) > 0 {
-		v.Basis = "a restart hides what had leaked before it at " + phrase.JoinFirst(restarted, 5, ", ")
+		v.Basis = "a restart may hide earlier leaks at " + phrase.JoinFirst(restarted, 5, ", ")
 	}
 	return v
 }

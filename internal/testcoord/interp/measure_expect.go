@@ -62,7 +62,7 @@ func judgeMeasure(a *suite.ExpectMeasure, m record.Measure, want record.Number) 
 	limitsLinks := a.Bound.V.Op[0] != '>' && slices.Contains([]string{".dead", ".degree", ".indegree"}, path.Ext(m.Name))
 	for _, g := range m.Gaps {
 		if g.Kind == record.Silent && (g.Topic == "peers" || limitsLinks) {
-			return expect.NoAnswer.Verdict("%s owed a value, and gave no answer", phrase.JoinFirst(g.Peers, gapPeers, ", "))
+			return expect.NoAnswer.Verdict("%s did not answer when sampled", phrase.JoinFirst(g.Peers, gapPeers, ", "))
 		}
 	}
 	got := measure.StatisticNamed(a.Statistic)(m)

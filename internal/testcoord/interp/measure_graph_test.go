@@ -80,7 +80,7 @@ func TestGraphWarnsOnce(t *testing.T) {
 func TestGapsOfManyRounds(t *testing.T) {
 	t.Parallel()
 	_, r := mustPass(t, ring+"a become b,zoe\nrepeat 10\n measure shape graph role\nend\n")
-	const more = "later rounds have such gaps, too; see their steps"
+	const more = "later rounds have similar warnings; see their steps"
 	if got := measureNamed(t, r, "shape.path").Gaps; len(got) != 4 || got[3].Text != more {
 		t.Errorf("got %+v, want the gaps of three rounds, and %q", got, more)
 	}
@@ -105,10 +105,10 @@ func TestGraphSaysWhatIsMissing(t *testing.T) {
 		kind  record.GapKind
 		text  string
 	}{
-		"silent":  {"a dawdle 1h\nmeasure shape graph role", record.Silent, "the links of a are missing, for lack of an answer (a: it has not answered)"},
-		"failing": {"a become broken\nmeasure shape graph fussy", record.Silent, "the links of a are missing, for lack of an answer (a: error: this command always fails)"},
-		"no list": {"a become [7]\nmeasure shape graph role", record.Uncompared, "the links of a are missing, for lack of a whole list (a: its list must have names or addresses, but has 7)"},
-		"strange": {"a become d,zoe\nmeasure shape graph role", record.Unmeasured, `neighbours of a are left out, because they name no single peer of this run (a: it lists "zoe")`},
+		"silent":  {"a dawdle 1h\nmeasure shape graph role", record.Silent, "the links of a are missing: no answer (a: it has not answered)"},
+		"failing": {"a become broken\nmeasure shape graph fussy", record.Silent, "the links of a are missing: no answer (a: error: this command always fails)"},
+		"no list": {"a become [7]\nmeasure shape graph role", record.Uncompared, "the links of a are missing, for lack of a whole list (a: its list must contain names or addresses, but contains 7)"},
+		"strange": {"a become d,zoe\nmeasure shape graph role", record.Unmeasured, `neighbours of a are ignored, because they do not identify exactly one peer of this run (a: it lists "zoe")`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -96,7 +96,7 @@ func (c *Coordinator) measureOwed(
 func (c *Coordinator) withGaps(t measure.Taken, lost uint64) []record.Measure {
 	parts := c.withOverload(slices.Clone(t.Parts)...)
 	if lost > 0 {
-		const text = "%d events did not reach the record, and the measure may lack some of them; raise --keep-events"
+		const text = "%d events were not recorded, so the measure may be incomplete; raise --keep-events"
 		parts[0].Gaps = append(parts[0].Gaps, record.Incomplete.At(nil, text, lost))
 	}
 	return parts

@@ -33,7 +33,7 @@ expect measure never min > 1s
 	if got := r.Measures[1].Samples; len(got) != 1 || got[0].To-got[0].From != time.Second || got[0].Peer != "bob" {
 		t.Errorf("got %+v, want one sample of 1s at bob", got)
 	}
-	wantOutput(t, l, "max is 1s", "seen    late  p50 1s  p95 1s  max 1s  mean 1s  of 1", "nothing was measured so far: there was no such left event", "measure talk  p50 2s", "warn               measure never  nothing was measured: there was no such left event")
+	wantOutput(t, l, "max is 1s", "seen    late  p50 1s  p95 1s  max 1s  mean 1s  of 1", "nothing was measured so far: no matching left event", "measure talk  p50 2s", "warn               measure never  nothing was measured: no matching left event")
 }
 
 // TestMeasureFromABurst has a "joined" for each member. They start one duration, and not one for each message.

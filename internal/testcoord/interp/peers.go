@@ -47,9 +47,9 @@ func (f *flow) peers(ctx context.Context, p words.Value[words.Peers]) (_ []strin
 	case which.Others && f.last == nil:
 		return nil, nil, errors.New("\"others\" needs an earlier step that names peers")
 	case len(all) == 0 && len(which.Names) == 0 && !which.Others:
-		return nil, nil, errors.New("the suite has ended all peers")
+		return nil, nil, errors.New("the suite has stopped all peers")
 	case len(out) == 0:
-		return nil, nil, errors.New("there are no others")
+		return nil, nil, errors.New("\"others\" matches no peer")
 	case len(out) < which.Any:
 		return nil, nil, fmt.Errorf("\"any %d\" needs more peers: the suite has %s left", which.Any, phrase.Counted(len(out), "peer"))
 	case which.Any > 0:

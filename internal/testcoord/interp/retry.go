@@ -31,7 +31,7 @@ func (f *flow) runRetry(ctx context.Context, r *suite.Retry) error {
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, want.Limit, fmt.Errorf("not passed within %s", want.Limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, want.Limit, fmt.Errorf("timed out after %s", want.Limit))
 	defer cancel()
 	first := f.coord.Send(ctx, f.names, lines)
 	f.begun()
@@ -68,7 +68,7 @@ func (f *flow) runRetry(ctx context.Context, r *suite.Retry) error {
 func (f *flow) retry(
 	ctx context.Context, line string, sent crew.Commands, want expect.Predicate,
 ) (answer *record.Peer, stack []string, err error) {
-	var last error = &crew.Failure{Msg: "the first attempt did not end", Kind: crew.Timeout}
+	var last error = &crew.Failure{Msg: "the first attempt did not finish", Kind: crew.Timeout}
 	var slowest, changed time.Duration
 	for n := 1; ; n++ {
 		start := f.coord.Now()

@@ -21,7 +21,7 @@ retry all within 1050ms fail
 	if got := r.Steps[2].Details; !slices.Equal(got, []string{"alice passed after 4 attempts", "bob passed after 4 attempts"}) {
 		t.Errorf("got %q, want 4 attempts each at alice and bob", got)
 	}
-	if got := r.Steps[4].Err; got != "alice: not passed within 1.05s in 11 attempts: this command always fails" {
+	if got := r.Steps[4].Err; got != "alice: timed out after 1.05s in 11 attempts: this command always fails" {
 		t.Error("unexpected error text:", got)
 	}
 }
@@ -74,10 +74,10 @@ func TestRetryUntilFails(t *testing.T) {
 	t.Parallel()
 	for src, want := range map[string][]string{
 		"retry alice,bob within 1050ms echo $SELF until output = alice": {
-			`bob: not passed within 1.05s in 11 attempts: output "bob"`, "wanted  within 1.05s  output = alice", `seen    bob    output "bob"`, "fault   ",
+			`bob: timed out after 1.05s in 11 attempts: output "bob"`, "wanted  within 1.05s  output = alice", `seen    bob    output "bob"`, "fault   ",
 		},
-		"retry alice within 1s fail until output ~ hard":      {"alice: not passed within 1s in 11 attempts: this command always fails"},
-		"retry alice within 1s sleep 1m until output = x":     {"alice: not passed within 1s in 1 attempt: the first attempt did not end"},
+		"retry alice within 1s fail until output ~ hard":      {"alice: timed out after 1s in 11 attempts: this command always fails"},
+		"retry alice within 1s sleep 1m until output = x":     {"alice: timed out after 1s in 1 attempt: the first attempt did not end"},
 		"retry alice within 1s member list until json . = []": {`. is [{"name":"alice"`},
 	} {
 		l, r, err := runSuite(t, "peers alice bob carol\nlab freeze carol\n"+src+"\n", testOptions{}, nil)

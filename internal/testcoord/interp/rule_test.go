@@ -171,7 +171,7 @@ func TestInvariantOnEvents(t *testing.T) {
 			src:  one + "bob emit elected term=1 / lab kill bob / lab sleep 1s / alice emit elected term=1",
 			want: says("bob (at 0.000 s) and alice (at 1.000 s) logged elected with term=1", "fault   kill bob"),
 		},
-		"no event":      {src: one + "all noop", want: says("nothing to judge: no peer has logged such an event"), empty: true},
+		"no event":      {src: one + "all noop", want: says("nothing to judge: no peer logged a matching event"), empty: true},
 		"no such field": {src: one + "all emit elected epoch=1", want: says(`has no field "term", only app, epoch, kind`), empty: true},
 		"a quorum":      {src: "invariant at least 2 of all event put per i / all emit put i=1 / bob emit put i=2", want: says("bob logged put with i=2")},
 		"agreement":     {src: same + "all emit put i=1 v=a / bob emit put i=2 v=b"},

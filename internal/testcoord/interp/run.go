@@ -139,7 +139,7 @@ func (c *Coordinator) limited(ctx context.Context) (context.Context, context.Can
 		return ctx, func() {}
 	}
 	limit += c.suite.Between.ExtraTime()
-	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("the suite was not done within %s", limit))
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("the suite timed out after %s", limit))
 }
 
 // Run starts the peers, runs all steps, and ends the peers. It returns an error if a peer does not
@@ -243,7 +243,7 @@ func (c *Coordinator) cleanUp(ctx context.Context, blocks []*suite.Step, ready b
 		if before != nil && ctx.Err() == nil {
 			limit = 24 * time.Hour // for the person who steps through the run
 		}
-		bounded, stop := context.WithTimeoutCause(context.WithoutCancel(ctx), limit, fmt.Errorf("the cleanup was not done within %s", limit))
+		bounded, stop := context.WithTimeoutCause(context.WithoutCancel(ctx), limit, fmt.Errorf("the cleanup timed out after %s", limit))
 		f.runStep(bounded, s)
 		f.endJobs(false)
 		stop()

@@ -66,7 +66,7 @@ func TestPeerThatDoesNotEnd(t *testing.T) {
 			if err != nil || r.OK() || len(r.Problems) != 1 {
 				t.Errorf("error %v, result %+v, want a failed run", err, r)
 			}
-			wantOutput(t, l, "FAIL bob did not end within 10s, and was terminated\n     | bob says its last words")
+			wantOutput(t, l, "FAIL bob did not exit within 10s, and was terminated\n     | bob says its last words")
 		})
 	}
 }

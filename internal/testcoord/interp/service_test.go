@@ -99,7 +99,7 @@ func TestLostEvents(t *testing.T) {
 		}()
 		r, _ := l.run(context.Background())
 		wantStatuses(t, l, r, "2 ok", "3 ok", "4 ok", "5 FAIL", "6 ok")
-		wantOutput(t, l, "events of bob were lost on the way, so this cannot be judged")
+		wantOutput(t, l, "events of bob were lost in transit, so this cannot be checked")
 	})
 }
 

@@ -29,13 +29,13 @@ func TestStall(t *testing.T) {
 		"lab stall alice for 1h\nlab restart alice\nexpect alice event fault kind=stall active=false": "PASS",
 
 		"lab stall alice for 1s":                          "alice pauses in store/db.go:7",
-		"lab stall idle for 1s":                           "it paused no goroutine of idle;",
-		"lab stall all for 1s":                            "it paused no goroutine of idle;",
-		"lab stall idle for 1s &\nlab kill idle":          "it paused no goroutine of idle;",
+		"lab stall idle for 1s":                           "the stall paused no goroutine of idle;",
+		"lab stall all for 1s":                            "the stall paused no goroutine of idle;",
+		"lab stall idle for 1s &\nlab kill idle":          "the stall paused no goroutine of idle;",
 		"lab kill alice\nlab stall alice for 1s":          "alice was killed",
 		"lab chaos stall at alice for 5s":                 "PASS",
-		"lab chaos stall at idle for 5s":                  "it caused no fault",
-		"faults for 5s\nlab stall idle at 1s for 1s\nend": "it caused no fault",
+		"lab chaos stall at idle for 5s":                  "no fault was injected",
+		"faults for 5s\nlab stall idle at 1s for 1s\nend": "no fault was injected",
 	} {
 		opt := testOptions{RunOptions: RunOptions{Seed: 1, RunnerName: "sim"}, CheckedFor: "sim"}
 		l, _, _ := runSuite(t, "peers alice bob idle\n"+lines, opt, nil)

@@ -110,7 +110,7 @@ func TestWhatCannotBeCompared(t *testing.T) {
 		{" // all become x 1s / expect all always 2s agree on role", "", "", passes, ""},
 		{`rule r = role jq 'all(. == "")' // expect all satisfy r`, "", "", passes, ""},
 
-		{" // expect all agree on agree", long + "a", long + "b", judgesNothing, "which is cut at about 1 MiB"},
+		{" // expect all agree on agree", long + "a", long + "b", judgesNothing, "which was truncated at about 1 MiB"},
 		{" // all agree / expect all agree on output", long + "a", long + "b", judgesNothing, ""},
 		{" // expect all agree on role", long, long, passes, ""}, // a result is not cut
 		{" // expect all always 200ms agree on agree", "a" + long, "b" + long, isBroken, ""},

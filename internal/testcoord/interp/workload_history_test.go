@@ -138,9 +138,9 @@ func TestWorkloadsSayIfTheyRestOnLittle(t *testing.T) {
 		quirk quirk
 		want  string
 	}{
-		register:                  {rarely, `requests "read" were answered, so the verdict says little`},
-		set + " rate 1":           {nil, "requests were answered, so the verdict says little"},
-		register + " key-count 1": {slow, "pairs of a read and a write overlap, so the verdict says little"},
+		register:                  {rarely, `requests "read" were answered, so the evidence is weak`},
+		set + " rate 1":           {nil, "requests were answered, so the evidence is weak"},
+		register + " key-count 1": {slow, "pairs of a read and a write overlap, so the evidence is weak"},
 	} {
 		_, _, step := runStore(t, steps, c.quirk)
 		if step.Result != record.Held || !strings.Contains(strings.Join(step.Details, "\n"), c.want) {

@@ -150,7 +150,7 @@ func TestWorkloadsFailWrongPrograms(t *testing.T) {
 				v, _ = cache.LoadOrStore(r.args[0], v)
 			}
 			return v, nil
-		}), "which no order of 3 operations explains", false},
+		}), "which no linearization of 3 operations explains", false},
 		"forgets keys":        {register, forgets("key not found"), "no value (key not found)", false},
 		"has its own error":   {register + " missing gone", forgets("it is gone"), "no value (it is gone)", false},
 		"stores nothing":      {register, only("put", func(request) (any, error) { return "OK", nil }), "not linearizable", false},

@@ -111,7 +111,7 @@ func disagreement(h *record.History, t time.Duration) (found []record.Violation,
 			return m == nil || state == app.Suspect || e.At > t
 		})
 		return []record.Violation{violation(t, proof[len(proof)-1:],
-			"at %.3fs %s believes %s to be alive, and %s are members", t.Seconds(), peer, strings.Join(views[peer], ", "), strings.Join(members, ", "))}, len(members)
+			"at %.3fs %s believes %s to be alive, but the actual members are %s", t.Seconds(), peer, strings.Join(views[peer], ", "), strings.Join(members, ", "))}, len(members)
 	}
 	return nil, len(members)
 }

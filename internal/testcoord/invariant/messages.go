@@ -29,7 +29,7 @@ func (i *Invariant) messages(run *record.Run, events []record.Event) (out []reco
 		m := event.MessageOf(e.Event)
 		traced := slices.Contains(promises[i.Name], m.GetVia())
 		if traced && leftOut > 0 {
-			gaps = fmt.Sprintf("not all messages were judged, because %d %s were left out", leftOut, record.MessageEvents)
+			gaps = fmt.Sprintf("not all messages were checked, because %d %s were not recorded", leftOut, record.MessageEvents)
 			traced = i.Name != "no-silent-loss" // a gap would look like a loss
 		}
 		if traced || m != nil && m.GetVia() == "" {
@@ -52,7 +52,7 @@ func perSenderOrder(h *record.History, _ time.Duration) (out []record.Violation,
 		judged++
 		f := delivery{e.GetNode(), e.Life, m.GetApp(), m.GetId()[:slash]} // the ID without the number
 		if before := last[f]; before.GetMessage().GetSeq() > m.GetSeq() {
-			out = append(out, violation(e.At, []record.Event{before, e}, "%s got number %d of %s after number %d",
+			out = append(out, violation(e.At, []record.Event{before, e}, "%s received message %d from %s after message %d",
 				e.GetNode(), m.GetSeq(), m.GetFrom(), before.GetMessage().GetSeq()))
 			continue
 		}
@@ -78,7 +78,7 @@ func noDuplicates(h *record.History, _ time.Duration) (out []record.Violation, j
 		judged++
 		d := delivery{e.GetNode(), e.Life, m.GetApp(), m.GetId()}
 		if first, twice := seen[d]; twice {
-			out = append(out, violation(e.At, []record.Event{first, e}, "%s got number %d of %s twice", e.GetNode(), m.GetSeq(), m.GetFrom()))
+			out = append(out, violation(e.At, []record.Event{first, e}, "%s received message %d from %s twice", e.GetNode(), m.GetSeq(), m.GetFrom()))
 			continue
 		}
 		seen[d] = e
@@ -115,7 +115,7 @@ func noSilentLoss(h *record.History, within time.Duration) (out []record.Violati
 				judged++
 			} else if ranOn(from, to, e.At) && ranOn(to, from, e.At) {
 				proof := append([]record.Event{e}, newest(h, to, 2)...)
-				out = append(out, violation(0, proof, "number %d of %s never came to %s, and was not counted as dropped", m.GetSeq(), from, to))
+				out = append(out, violation(0, proof, "message %d from %s never reached %s, and was not counted as dropped", m.GetSeq(), from, to))
 			}
 		}
 	}

@@ -58,7 +58,7 @@ func (w *Wire) repairAnswer(node string, a Answer) {
 }
 
 var (
-	errNullID = errors.New(`the "msg_id" of an answer must be an integer, or be left out`)
+	errNullID = errors.New(`the "msg_id" of an answer must be an integer, or be omitted`)
 	errCreate = errors.New(`its lww-kv ignores "create_if_not_exists"`)
 )
 

@@ -119,10 +119,10 @@ func checkEnvelope(fields map[string]json.RawMessage) error {
 		if err := checkCase(fields, known...); err != nil {
 			return fmt.Errorf("it %w", err)
 		}
-		return fmt.Errorf(`it has the field %.40q, which belongs into "body"`, slices.Min(others))
+		return fmt.Errorf(`it has the field %.40q, which belongs in "body"`, slices.Min(others))
 	}
 	if id := fields["id"]; id != nil && !isInteger(id) {
-		return errors.New(`the field "id" must be an integer, or be left out`)
+		return errors.New(`the field "id" must be an integer, or be omitted`)
 	}
 	return nil
 }

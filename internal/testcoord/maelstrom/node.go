@@ -166,13 +166,13 @@ func (n *Node) receive(line []byte) {
 	}
 	m, err := read(line)
 	if err == nil && !n.maySendAs(m.Src) {
-		err = errors.New(`its "src" is no node or client`)
+		err = errors.New(`its "src" is not a node or client`)
 	}
 	if err != nil {
 		var repaired bool
 		m, repaired = n.repair(line)
-		if !repaired || !n.wire.Tolerates(n.name, SuchAs(fmt.Sprintf("a message is wrong (%v)", err), excerpt(line))) {
-			n.wire.Tell("%s wrote to stdout %v", n.name, SuchAs(fmt.Sprintf("what is no message (%v)", err), excerpt(line)))
+		if !repaired || !n.wire.Tolerates(n.name, SuchAs(fmt.Sprintf("invalid message (%v)", err), excerpt(line))) {
+			n.wire.Tell("%s wrote to stdout %v", n.name, SuchAs(fmt.Sprintf("a line that is not a valid message (%v)", err), excerpt(line)))
 			return
 		}
 	}

@@ -59,7 +59,7 @@ func (b *base) await(ctx context.Context, name string, m crew.Machine, a Action)
 	results := make(chan error)
 	next, patience := time.NewTimer(0), readyPatience
 	defer next.Stop()
-	last, began := errors.New("it did not end"), time.Now()
+	last, began := errors.New("it did not finish"), time.Now()
 	for {
 		select {
 		case <-next.C:

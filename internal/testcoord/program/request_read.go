@@ -73,7 +73,7 @@ func checkBody(start string, body []command.Word) error {
 		case slices.Contains([]string{"|", "&&", "||"}, w.Text) && (i == 0 || body[i-1].Quoted):
 			return words.Wrong(w.Col, "", "a request takes no %s; to test its answer, write: expect alice output ~ /ok/", w.Text)
 		case !takesText && !w.Open:
-			return words.Wrong(w.Col, "", `%q would be the body of a %s; leave it out, or write: %s "%[1]s"`,
+			return words.Wrong(w.Col, "", `%q would be the body of a %s; remove it, or write: %s "%[1]s"`,
 				w.Text, method, start)
 		}
 	}

@@ -43,7 +43,7 @@ func TestReady(t *testing.T) {
 			return p.work(map[int64]time.Duration{1: time.Hour}[n])
 		}},
 		"is slow":     {within: time.Minute, probe: slow},
-		"is too slow": {probe: slow, want: "not ready within 30s: alice; alice: ready probe: it did not end"},
+		"is too slow": {probe: slow, want: "not ready within 30s: alice; alice: ready probe: it did not finish"},
 		"fails": {want: "not ready within 30s: alice; alice: ready probe: exit status 1: refused", probe: func(_ *process, c crew.Command, _ int64) string {
 			_, _ = io.WriteString(c.Stderr, "refused\n")
 			return "exit status 1"
@@ -92,7 +92,7 @@ func TestEveryReadyLineMustPass(t *testing.T) {
 
 func TestStopWaitsOrSaysThatItKilled(t *testing.T) {
 	t.Parallel()
-	for ending, want := range map[time.Duration]string{20 * time.Second: "<nil>", time.Hour: "alice did not end within 30s after SIGTERM, and was killed"} {
+	for ending, want := range map[time.Duration]string{20 * time.Second: "<nil>", time.Hour: "alice did not exit within 30s after SIGTERM, and was killed"} {
 		synctest.Test(t, func(t *testing.T) {
 			c, err := startServer(t.Context(), withClient("cli"), serverWith(ending, nil))
 			if err != nil {

@@ -92,10 +92,10 @@ func (c *checker) findingOf(err error) finding {
 	case failed:
 		c.err = err
 	case errors.Is(err, expect.ErrEndless):
-		c.err = &CheckError{Message: fmt.Sprintf("the expression of rule %s does not end, or needs too many steps", c.probe.Name)}
+		c.err = &CheckError{Message: fmt.Sprintf("the expression of rule %s does not terminate, or takes too many steps", c.probe.Name)}
 	case errors.Is(err, expect.ErrTooLarge):
 		c.err = &CheckError{Message: fmt.Sprintf(
-			"the expression of rule %s needs too much memory; look for a loop that does not end, or a large index", c.probe.Name)}
+			"the expression of rule %s needs too much memory; look for an infinite loop, or a large index", c.probe.Name)}
 	case errors.Is(err, expect.ErrNoResult):
 		c.resultless = true
 	default:
@@ -119,7 +119,7 @@ func (c *checker) call(ctx context.Context, answers map[string]string) error {
 		return err
 	case <-time.After(checkLimit):
 		return &CheckError{
-			Message: fmt.Sprintf("rule %s has not returned within %s", c.probe.Name, checkLimit),
+			Message: fmt.Sprintf("rule %s timed out after %s", c.probe.Name, checkLimit),
 			Stack:   command.WaitLines(command.StacksIn(runCheck)),
 		}
 	}
@@ -127,7 +127,7 @@ func (c *checker) call(ctx context.Context, answers map[string]string) error {
 
 // runCheck sends the error of the function, or of its panic.
 func runCheck(ctx context.Context, probe expect.Probe, answers map[string]string, done chan<- error) {
-	var err error = &CheckError{Message: fmt.Sprintf("rule %s has ended its goroutine", probe.Name)}
+	var err error = &CheckError{Message: fmt.Sprintf("rule %s called runtime.Goexit", probe.Name)}
 	defer func() {
 		if p := recover(); p != nil {
 			err = &CheckError{

@@ -23,7 +23,7 @@ func TestFunctionThatHangs(t *testing.T) {
 		if found := c.check(t.Context(), []expect.Sample{{Peer: "alice", Presence: expect.Answered, State: "1"}}); found.right {
 			t.Fatal("the rule holds")
 		}
-		if v := undecided(c.err); v.Result != record.Undecided || !strings.Contains(v.Summary, "rule slow has not returned within 10s") {
+		if v := undecided(c.err); v.Result != record.Undecided || !strings.Contains(v.Summary, "rule slow timed out after 10s") {
 			t.Errorf("got %+v", v)
 		}
 	})

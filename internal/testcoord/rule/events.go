@@ -37,7 +37,7 @@ func (j *Judge) awaitTally(ctx context.Context, r *Rule) (found []string, v reco
 	case !r.Agree && r.Least == 0 && t.untested() != "":
 		return nil, record.Nothing(t.untested())
 	case why != "":
-		return nil, t.kindOfUnmet().Verdict("not within %s; %s", r.Limit, why)
+		return nil, t.kindOfUnmet().Verdict("timed out after %s; %s", r.Limit, why)
 	}
 	return t.result(), record.Verdict{Result: record.Held}
 }
@@ -65,7 +65,7 @@ func (j *Judge) holdTally(ctx context.Context, r *Rule, over <-chan struct{}) re
 	case tooFew != "":
 		return record.Violated([]record.Violation{{Kind: tooFewPeers, Message: "too few peers: " + tooFew, At: j.peers.Now()}})
 	}
-	return record.Verdict{Result: record.Held, Basis: "rests on " + phrase.Counted(t.events, "event")}
+	return record.Verdict{Result: record.Held, Basis: "checked " + phrase.Counted(t.events, "event")}
 }
 
 // awaitLeast waits until enough peers have logged the events so far. It returns what is missing, or "".

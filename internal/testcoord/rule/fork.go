@@ -17,7 +17,7 @@ const (
 	// counterSteps is how often a number must have grown to be a counter. A hash may grow by chance.
 	counterSteps = 5
 
-	movingHelp = "let the values rest for a moment, or compare a counter, or events with an index: " +
+	movingHelp = "let the values settle, or compare a counter, or events with an index: " +
 		"agree on event committed value per index"
 )
 
@@ -130,7 +130,7 @@ func (h *holding) uncompared() []record.Gap {
 	}
 	slices.Sort(h.tooFastAt)
 	return []record.Gap{record.Uncompared.At(h.tooFastAt,
-		"in %s, the values at %s changed too fast between answers to tell a lag from a fork; write less often",
+		"in %s, the values at %s changed too fast between answers to tell lag from divergence; write less often",
 		phrase.Counted(h.tooFast, "sample"), shortList(h.tooFastAt))}
 }
 
@@ -139,7 +139,7 @@ func (s *sampler) explainMoving(v *record.Verdict) {
 	c := s.compare()
 	moving := peersOfCourses(slices.DeleteFunc(slices.Clone(c.courses), func(one course) bool { return !one.moves() }))
 	if len(moving) > 0 && c.forked(s.rule.grace()) == nil {
-		v.Help = "end the load before this line, which waits until the values are equal"
+		v.Help = "stop the load before this line, which waits until the values are equal"
 		v.Gaps = append(v.Gaps, record.Uncompared.At(moving, "the values at %s were still changing", shortList(moving)))
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 // This file judges named rules, whose function sees the answers of all peers together.
 
-const noResultHelp = `an expression must give true for right answers; if yours only lists faults, write: (…) // true`
+const noResultHelp = `an expression must return true for correct answers; if yours only lists violations, write: (…) // true`
 
 // awaitSatisfied samples the peers until all that run have answers which satisfy the rule, or ctx ends.
 func (j *Judge) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) {
@@ -34,14 +34,14 @@ func (j *Judge) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) 
 	case err != nil || c.err != nil:
 		return undecided(cmp.Or(c.err, err))
 	case len(lacking) > 0:
-		v = noAnswer.Verdict("not within %s; there is no answer from %s", r.Limit, shortList(peersOf(lacking)))
+		v = noAnswer.Verdict("timed out after %s; there is no answer from %s", r.Limit, shortList(peersOf(lacking)))
 		if v.Details = describeAll(lacking); found.wrong != "" {
 			v.Summary += ", and " + found.wrong
 		}
 	case found.right:
 		return record.Verdict{Result: record.Held}
 	case found.wrong != "":
-		v = found.kind.Verdict("not within %s; %s", r.Limit, found.wrong)
+		v = found.kind.Verdict("timed out after %s; %s", r.Limit, found.wrong)
 	default:
 		v = c.untested()
 	}

@@ -45,7 +45,7 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 		s.explainMoving(&v)
 	default:
 		where := cmp.Or(phrase.JoinFirst(peersOf(filter(samples, isTrue)), peersShown, ", "), "no peer")
-		v = kind.Verdict("not within %s; it is true at %s", r.Limit, where)
+		v = kind.Verdict("timed out after %s; it is true at %s", r.Limit, where)
 	}
 	if silent := peersOf(filter(samples, isSilent)); len(silent) > 0 {
 		v.Summary += "; no answer from " + shortList(silent)
@@ -134,7 +134,7 @@ func (h *holding) conclude(err error) record.Verdict {
 	case h.tests == 0:
 		return h.untested()
 	}
-	basis := fmt.Sprintf("rests on %d of %s", h.tests, phrase.Counted(h.rounds, "sample"))
+	basis := fmt.Sprintf("based on %d of %s", h.tests, phrase.Counted(h.rounds, "sample"))
 	if lacking := h.leftOut(); len(lacking) > 0 {
 		basis += "; no value at " + shortList(lacking)
 	}
@@ -269,7 +269,7 @@ func noValue(lacking, shown []expect.Sample) record.Verdict {
 func (h *holding) silence() record.Verdict {
 	samples := h.samples()
 	silent := peersOf(filter(samples, isSilent))
-	v := record.Undecided.Verdict("no answer from %s since %s, so this cannot be judged", shortList(silent), record.Seconds(h.doubted))
+	v := record.Undecided.Verdict("no answer from %s since %s, so this cannot be checked", shortList(silent), record.Seconds(h.doubted))
 	v.Kind, v.Details, v.Evidence = noAnswer, describeAll(samples), &record.Evidence{Peers: silent}
 	return v
 }

@@ -157,7 +157,7 @@ func (t *tally) breaches() []record.Violation {
 // broken returns the verdict of a tally that has breaches.
 func (t *tally) broken() record.Verdict {
 	v := record.Violated(t.breaches())
-	v.Basis = "rests on " + phrase.Counted(t.events, "event")
+	v.Basis = "checked " + phrase.Counted(t.events, "event")
 	return v
 }
 
@@ -277,7 +277,7 @@ func (t *tally) untested() string {
 	case t.events == 0 && t.lacks != "":
 		return t.lacks
 	case t.events == 0 && needsEvents:
-		return "no peer has logged such an event"
+		return "no peer logged a matching event"
 	case t.Agree && !t.shared:
 		return "no two peers have logged events to compare"
 	}

@@ -29,7 +29,7 @@ func (p *parser) add(l words.Line) (any, error) {
 			return nil, err
 		}
 		if at := slices.IndexFunc(found, phrase.In(first)); at >= 0 {
-			return nil, words.Wrong(w.Col, "", "there is already a peer %q; lab add takes a name that no earlier line uses", found[at])
+			return nil, words.Wrong(w.Col, "", "there is already a peer %q; \"lab add\" needs a name that no earlier line uses", found[at])
 		}
 		a.Names = append(a.Names, phrase.Without(found, a.Names)...)
 		p.suite.Added = slices.Concat(p.suite.Added, phrase.Without(found, p.suite.Added))

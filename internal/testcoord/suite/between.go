@@ -34,7 +34,7 @@ type BetweenPlan struct {
 }
 
 // errNoPlace is the mistake of a suite without steps for "between steps".
-var errNoPlace = errors.New("there is no place for faults; they need a step after the first init")
+var errNoPlace = errors.New("cannot inject faults between steps; add a step after the first \"init\"")
 
 func errTwice(first *BetweenPlan) error {
 	return fmt.Errorf("line %d already adds faults between steps", first.Step.Line)
@@ -44,7 +44,7 @@ func errTwice(first *BetweenPlan) error {
 func (p *parser) between(l words.Line) error {
 	switch {
 	case len(p.blocks) > 0 || len(p.step.Conditions) > 0 || p.step.Background || p.typed():
-		return words.Wrong(l.Col(0), "", "these faults are for a whole suite, so the line takes no block, condition, & or prompt")
+		return words.Wrong(l.Col(0), "", "\"between steps\" applies to a whole suite, so it cannot be used in a block, at the prompt, or with a condition or &")
 	case p.suite.Between != nil:
 		return words.Wrong(l.Col(0), "", "%s", errTwice(p.suite.Between))
 	}

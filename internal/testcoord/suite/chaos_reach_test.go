@@ -16,12 +16,12 @@ func TestChaosOfOnePeer(t *testing.T) {
 		"peers alice\nlab chaos for 9s":                               "links", // to the bootstrap service
 		"peers alice\nlab chaos at most 0 down for 9s":                "links",
 		server + "peers alice\nlab chaos at most 0 down for 9s":       "allows no fault",
-		"peers alice\nlab chaos partition for 9s":                     "cannot reach anything with a single peer",
+		"peers alice\nlab chaos partition for 9s":                     "have no effect with a single peer",
 		"peers alice\n[sim] lab chaos partition for 9s":               "links", // skipped
 		server + "peers alice\nlab chaos for 9s &\nlab add bob":       "links",
 		server + "peers alice\nlab chaos for 9s":                      "no links",
 		server + "peers alice\nlab chaos kill,loss for 9s":            "no links",
-		server + "peers alice\nlab chaos loss for 9s":                 "cannot reach anything with a single peer",
+		server + "peers alice\nlab chaos loss for 9s":                 "have no effect with a single peer",
 		server + "peers alice bob\nlab chaos for 9s":                  "links",
 		server + "env B = $BOOTSTRAP\npeers a\nlab chaos loss for 9s": "links",
 	} {

@@ -9,7 +9,7 @@ func TestChaosMistakes(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
 		"lab chaos":                                       "chaos must end",
-		"lab chaos 30s":                                   `a time needs a word before it`,
+		"lab chaos 30s":                                   `missing keyword before the duration`,
 		"lab chaos kil for 1s":                            `"kil" is not a kind of chaos`,
 		"lab chaos kill for 1s":                           `the runner "attach" cannot kill a peer`,
 		"lab chaos for 1s for 2s":                         `the line already has "for 1s"`,
@@ -19,7 +19,7 @@ func TestChaosMistakes(t *testing.T) {
 		"lab chaos between steps":                         "there is no place for faults",
 		"lab chaos between steps &":                       "takes no block",
 		"faults for 1s\nalice init\nend":                  "a fault with two fixed times",
-		"faults for 1s\nlab loss 5% at 2s for 1s\nend":    "the block is over after 1s",
+		"faults for 1s\nlab loss 5% at 2s for 1s\nend":    "this fault starts too late: the block ends after 1s",
 		"faults for 1s\nlab heal a at 0s for 1s\nend":     `"heal" is not a fault`,
 		"faults for 1s\nlab freeze bob at 0s for 1s\nend": "cannot freeze a peer",
 		"faults for 1s":                                   "has no end",

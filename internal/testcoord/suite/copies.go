@@ -66,7 +66,7 @@ func (p *parser) nextToSuite(l words.Line, i int, folder string) string {
 		return text
 	}
 	if p.isOwnData(name, paths[0]) {
-		p.note(l, "%s is for the program's data, so each peer has its own, and does not get the one next to the suite",
+		p.note(l, "%s holds the program's data, so each peer has its own; the one next to the suite is not copied",
 			program.Line{name})
 		return text
 	}

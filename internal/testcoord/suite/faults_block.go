@@ -54,7 +54,7 @@ func (p *parser) timedFault(l words.Line) error {
 	}
 	span := block.Span
 	if !span.Between && span.For.V > 0 && at.V >= span.For.V*time.Duration(p.rounds) && !p.around(Repeats) {
-		return words.Wrong(given[optAtTime].Col(1), "", "the block is over after %s", span.For.V)
+		return words.Wrong(given[optAtTime].Col(1), "", "this fault starts too late: the block ends after %s", span.For.V)
 	}
 	f, err := p.blockFault(rest, given)
 	if err != nil || f.Kind == "" || given.Has(optFor) && length.V == 0 {
@@ -66,7 +66,7 @@ func (p *parser) timedFault(l words.Line) error {
 		peers = p.step.Peers.V
 	}
 	if peers.Any > 0 || peers.Others {
-		return words.Wrong(l.Col(2), "", "a line of this block names its peers")
+		return words.Wrong(l.Col(2), "", "\"any\" and \"others\" are not allowed in this block; name the peers")
 	}
 	block.List, block.Peers = append(block.List, f), append(block.Peers, peers)
 	return nil
@@ -82,9 +82,9 @@ func (p *parser) cutTimes(l words.Line) (rest words.Line, given words.Given, err
 	switch timed := l.Is(0, "lab") && given.Has(optAtTime) && !l.HasVariables(); {
 	case err != nil:
 	case instant != "" && (!timed || given.Has(optFor)):
-		err = words.Wrong(l.Col(0), "", "in this block, a %s has one fixed time: lab %[1]s %s at 2s", verb, instant)
+		err = words.Wrong(l.Col(0), "", "in this block, a %s needs a fixed start time and no duration: lab %[1]s %s at 2s", verb, instant)
 	case instant == "" && (!timed || !given.Has(optFor)):
-		err = words.Wrong(l.Col(0), "", "a line of this block is a fault with two fixed times: lab kill alice at 2s for 50ms")
+		err = words.Wrong(l.Col(0), "", "expected a fault with a fixed start time and duration: lab kill alice at 2s for 50ms")
 	case verb == "kill" && given.Has(optTo) && !given.Has(optAndMove):
 		err = words.Wrong(given[optTo].Col(0), "and move to", "only a peer that moves gets another address")
 	}
@@ -121,7 +121,7 @@ func (p *parser) blockFault(l words.Line, given words.Given) (f chaos.Fault, err
 	case !ok || f.Kind == chaos.Bootstrap && step.Fault.V.State == chaos.Intact:
 		return f, words.Wrong(l.Col(1), "stop", "this block can only stop the service")
 	case step.Fault.V.Rule.ID != "":
-		return f, words.Wrong(l.Col(0), "", `in this block, a fault has one "for" and no "as"`)
+		return f, words.Wrong(l.Col(0), "", `in this block, a fault takes one "for" and no "as"`)
 	}
 	step.Fault.V.AsNew, step.Fault.V.Moves, step.Fault.V.To = f.AsNew, f.Moves, f.To
 	return step.Fault.V, nil

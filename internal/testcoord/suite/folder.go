@@ -52,7 +52,7 @@ func (l *listing) add(from, name string, above []fs.FileInfo) error {
 		return err
 	}
 	if l.bytes += info.Size(); len(above) > 0 && (len(l.entries) > maxEntries || l.bytes > maxFolderBytes) {
-		return fmt.Errorf("the folder has more than %d files or %d MiB", maxEntries, maxFolderBytes>>20)
+		return fmt.Errorf("the directory has more than %d files or %d MiB", maxEntries, maxFolderBytes>>20)
 	}
 	if !info.IsDir() {
 		l.entries = append(l.entries, Entry{name, from, info.Mode().Perm()})

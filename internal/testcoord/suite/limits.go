@@ -51,7 +51,7 @@ func (p *parser) targets(given words.Given, step string, at *words.Value[words.P
 	p.selected = at
 	p.atEnd(l, func() error {
 		if n := len(at.V.Of(p.Names.Peers)); at.Known() && len(p.errs) == 0 && n < max(1, at.V.Any) {
-			return words.Wrong(l.Col(0), "", `"at" leaves %s for %s; name more`, phrase.Counted(n, "peer"), step)
+			return words.Wrong(l.Col(0), "", `"at" selects only %s for %s; name more`, phrase.Counted(n, "peer"), step)
 		}
 		return nil
 	})

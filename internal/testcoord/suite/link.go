@@ -42,7 +42,7 @@ func (p *parser) link(l words.Line) (any, error) {
 	link := settings.Apply(network.Link{})
 	if link.Up > 0 || link.Down > 0 {
 		if len(sides) > 1 {
-			return nil, words.Wrong(rest.Col(0), "", "the way between two groups has only a latency; "+
+			return nil, words.Wrong(rest.Col(0), "", "a link between two groups takes only a latency; "+
 				`write "up" and "down" in a line without an arrow, or use the fault "lab bandwidth"`)
 		}
 		p.needAtEnd(l, CanLimit)
@@ -87,9 +87,9 @@ func linkSides(who words.Line, end int) ([]words.Line, error) {
 		case arrow == "":
 			continue
 		case arrow != "<->":
-			return nil, words.Wrong(col, "", `a way has one latency for both directions: write <->, or use the fault "lab latency"`)
+			return nil, words.Wrong(col, "", `a link has the same latency in both directions: write <->, or use the fault "lab latency"`)
 		case len(sides) > 1:
-			return nil, words.Wrong(col, "", "a way has two ends; write a line for each pair of groups")
+			return nil, words.Wrong(col, "", "a link has two ends; write a line for each pair of groups")
 		case len(sides[0].Words) == 0:
 			return nil, words.Wrong(col, "", "a peer is missing before <->")
 		}
@@ -97,7 +97,7 @@ func linkSides(who words.Line, end int) ([]words.Line, error) {
 		add(after, w.Col+len(w.Text)-len(after))
 	}
 	if len(sides[len(sides)-1].Words) == 0 {
-		return nil, words.Wrong(end, "", "a peer is missing before the settings")
+		return nil, words.Wrong(end, "", "expected a peer name before the link settings")
 	}
 	return sides, nil
 }
@@ -117,7 +117,7 @@ func (p *parser) linkedPeers(side words.Line) (map[string]bool, error) {
 		peers[name] = true
 	}
 	if len(peers) == 0 && len(p.errs) == 0 {
-		return nil, words.Wrong(side.Col(0), "", "%q means no peer of this suite", side.Text())
+		return nil, words.Wrong(side.Col(0), "", "%q matches no peer in this suite", side.Text())
 	}
 	return peers, nil
 }
@@ -144,7 +144,7 @@ func (p *parser) addDistance(a, b words.Line, latency time.Duration) (err error)
 		return err
 	}
 	if len(d.A) == 1 && maps.Equal(d.A, d.B) {
-		return words.Wrong(b.Col(0), "", "a way has two ends; name a second peer")
+		return words.Wrong(b.Col(0), "", "a link has two ends; name a second peer")
 	}
 	if links := &p.suite.Links; latency > 0 || len(links.Between) > 0 { // 0 only replaces earlier lines
 		links.Between = append(links.Between, d)

@@ -34,7 +34,7 @@ func (p *parser) expectAgain(l words.Line, m *expect.Measure, shown words.Value[
 		Shown: shown, Source: p.repeatable[m.Name],
 	}
 	if e.Source == nil {
-		return nil, words.Wrong(l.Col(0), "", "%s cannot be taken again; that needs a line such as: "+
+		return nil, words.Wrong(l.Col(0), "", "%s cannot be measured again; that needs a line such as: "+
 			"measure %[1]s of metric NAME, or measure %[1]s rate NAME for 10s", m.Name)
 	}
 	if l = l.After(1); l.Is(0, "within") {

@@ -10,7 +10,7 @@ func TestMistakesOfLeakChecks(t *testing.T) {
 	t.Parallel()
 	const header = "peers alice\nmeasure m of metric members\nmeasure e of event sent hop\n"
 	for line, want := range map[string]string{
-		"expect measure e again <= 2x":               "e cannot be taken again",
+		"expect measure e again <= 2x":               "e cannot be measured again",
 		"expect measure m again < 2x":                `write "again <="`,
 		"expect measure m within 1m max < 2":         `write "again <="`,
 		"expect measure m again <= 2":                `"2" is not a multiple`,

@@ -28,7 +28,7 @@ func (p *parser) rate(l words.Line) (any, error) {
 	case err != nil:
 		return nil, err
 	case !r.Metric.V.Grows() && !r.Metric.V.OfPage:
-		return nil, words.Wrong(l.Col(0), "", "%s has no rate, because it can shrink; metrics that end in _total have one", r.Metric.V.Name)
+		return nil, words.Wrong(l.Col(0), "", "%s has no rate, because it can decrease; metrics that end in _total have one", r.Metric.V.Name)
 	}
 	given, err := words.Options{optFor, expect.OptBy}.Parse(l.After(1))
 	if !given.Has(optFor) {

@@ -19,14 +19,14 @@ func init() {
 		header: true, args: 1, example: NeedsPowerCuts, parse: (*parser).needs,
 		claims: func(_ *parser, l words.Line) bool { return l.Is(1, powerCuts) || l.Is(1, machines) },
 		table:  "header", rows: []row{
-			{NeedsPowerCuts, "rejects runners on which a kill is not a [power cut](faults.md#kills)"},
+			{NeedsPowerCuts, "rejects runners where a kill is not a [power loss](faults.md#kills)"},
 			{NeedsMachines, "gives each peer its own process, sockets and disk, also [with `--fast`](simulation.md#two-modes)"},
 		},
 	}
 }
 
 func (p *parser) needs(l words.Line) (any, error) {
-	err := cmp.Or(l.After(1).OneOf("what a suite can need", []string{powerCuts, machines}), l.Ends(2))
+	err := cmp.Or(l.After(1).OneOf("a known requirement", []string{powerCuts, machines}), l.Ends(2))
 	if err == nil {
 		p.needAtEnd(l, map[string]Ability{powerCuts: CanCutPower, machines: CanIsolate}[l.Words[1].Text])
 	}

@@ -72,9 +72,9 @@ func (p *parser) readPart(l words.Line) (any, error) {
 	switch {
 	case p.stopped || len(p.errs) > errs:
 	case !ended:
-		p.report(l, words.Wrong(l.Col(0), "", "this for has no end"))
+		p.report(l, words.Wrong(l.Col(0), "", "this \"for\" block has no \"end\""))
 	case !part.used:
-		p.report(l, words.Wrong(l.Col(0), "", "this for is empty"))
+		p.report(l, words.Wrong(l.Col(0), "", "this \"for\" block is empty"))
 	}
 	return nil, nil
 }
@@ -101,7 +101,7 @@ func (p *parser) checkInPart(l words.Line) error {
 	}
 	allowed := slices.DeleteFunc(firstWords(), func(word string) bool { return !kinds[word].program })
 	return words.Wrong(l.Col(0), phrase.Nearest(l.First(), allowed),
-		`a block "for" has only the lines %s, and then "end"`, phrase.List(allowed))
+		`a "for" block can contain only %s, and then "end"`, phrase.List(allowed))
 }
 
 // lacking returns the first of some peers whose spec lacks a property, or "".

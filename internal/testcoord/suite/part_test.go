@@ -67,7 +67,7 @@ func TestWrongLinesForSomePeers(t *testing.T) {
 		header + "lab kill bob\nfor bob\nenv A = b\nend":                   "before the first step",
 		header + "after bob":                                               "say who waits",
 		header + "for bob\nafter bob\nend":                                 "bob after bob",
-		header + "for bob\nafter alice\nend\nfor alice\nafter bob\nend":    "no peer can be the first",
+		header + "for bob\nafter alice\nend\nfor alice\nafter bob\nend":    "cycle in the start order",
 		header + "for bob\nafter carol\nend\nlab add carol":                `which only "lab add" starts`,
 		header + "respawn 1ms":                                             "at least 100ms",
 		header + "stopsignal SIGINT":                                       `needs a line "image"`,

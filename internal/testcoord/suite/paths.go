@@ -18,7 +18,7 @@ func init() {
 func (p *parser) paths(l words.Line) (any, error) {
 	switch {
 	case !l.Is(1, "from"):
-		return nil, words.Wrong(l.Col(1), "from", `"paths" needs the word "from" and a folder`)
+		return nil, words.Wrong(l.Col(1), "from", `"paths" needs the keyword "from" and a folder`)
 	case len(p.texts) > 1: // earlier lines have already looked for their files
 		return nil, words.Wrong(l.Col(0), "", `"paths" must be the first line of the main file`)
 	}

@@ -52,7 +52,7 @@ func TestGroupIsNoPeer(t *testing.T) {
 func TestRoundIsFixed(t *testing.T) {
 	t.Parallel()
 	_, err := parse("x.lab", "peers alice\nrepeat 2 as i\n  i = 7\n  repeat 3 as i\n    alice init\n  end\nend\ni = 7\n")
-	if err == nil || !strings.Contains(err.Error(), "x.lab:3:3: $i is the number of the round") || strings.Count(err.Error(), "\n") != 2 {
+	if err == nil || !strings.Contains(err.Error(), "x.lab:3:3: $i is the loop counter") || strings.Count(err.Error(), "\n") != 2 {
 		t.Errorf("got error %v, want only one about line 3", err)
 	}
 }

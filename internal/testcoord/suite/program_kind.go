@@ -35,7 +35,7 @@ func (p *parser) chooseKind(l words.Line) error {
 	if s.HasPeer() {
 		table = withOthers(table, p.builtIn)
 	} else {
-		table.Moved = map[string]string{"call": "only a node has this command, and the lines ready and command make a program a server"}
+		table.Moved = map[string]string{"call": "only Maelstrom nodes have this command, and a \"ready\" or \"command\" line makes the program a server"}
 	}
 	p.Table, p.Commands = table, table
 	return nil
@@ -58,7 +58,7 @@ func (p *parser) blind() map[string]string {
 		all["event "+kind] = noMembership
 	}
 	for _, kind := range []string{"joined", "left"} {
-		all["event "+kind+" peer"] = noMembership + "; each logs this event only about itself, so leave out the field peer"
+		all["event "+kind+" peer"] = noMembership + "; each logs this event only about itself, so omit the \"peer\" field"
 	}
 	for _, name := range p.builtIn.MemberMetrics {
 		all["metric "+name] = noMembership
@@ -112,7 +112,7 @@ func (p *parser) settleAtEnd(l words.Line) {
 
 // checkSameKind returns an error if the peers have different kinds of program.
 func (p *parser) checkSameKind(col int) error {
-	const why = "a suite cannot mix kinds of program, because their faults and commands take different ways"
+	const why = "a suite cannot mix kinds of program, because their faults and commands use different mechanisms"
 	if len(p.errs) > 0 {
 		return nil // a wrong line may have named the program
 	}
@@ -120,7 +120,7 @@ func (p *parser) checkSameKind(col int) error {
 		return words.Wrong(col, "", "%s has no program or image, so it would run peerlab's own; %s", peer, why)
 	}
 	if s := p.suite.Program; s.Kind == program.Node && s.ImageCommand {
-		return words.Wrong(col, "", `an image without a line "program" is a server, but other peers are nodes; %s`, why)
+		return words.Wrong(col, "", `an image without a "program" line is a server, but other peers are nodes; %s`, why)
 	}
 	if p.suite.Program.Kind != program.Service {
 		return nil

@@ -104,7 +104,7 @@ func (p *parser) cutIdle(l words.Line) (rest words.Line, idle time.Duration, err
 	case at == 2:
 		err = words.Wrong(l.Col(at), "", "a peer is missing: behind home alice idle 30s")
 	case d.V < time.Second || d.V > 24*time.Hour || d.V%time.Second != 0:
-		err = words.Wrong(l.Col(at+1), "", "idle needs whole seconds, from 1s to 24h")
+		err = words.Wrong(l.Col(at+1), "", "\"idle\" needs whole seconds, from 1s to 24h")
 	}
 	return l.Part(0, at), d.V, err
 }
@@ -136,7 +136,7 @@ func (s *Suite) NeedRouter(col int, names ...string) error {
 // peers need not run.
 func (p *parser) router(l words.Line) (any, error) {
 	last := len(l.Words) - 1
-	if err := l.After(last).OneOf("an action of a router", []string{string(nat.Forget), string(nat.Move)}); err != nil {
+	if err := l.After(last).OneOf("a router action", []string{string(nat.Forget), string(nat.Move)}); err != nil {
 		return nil, err
 	}
 	a := faultStep(chaos.Fault{Kind: chaos.Router, Action: nat.Action(l.Words[last].Text)})

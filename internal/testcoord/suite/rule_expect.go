@@ -26,7 +26,7 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 			return nil, err
 		}
 		if e.As = l.Words[n-1].Text; p.vars[e.As] != nil && p.vars[e.As].round {
-			return nil, words.Wrong(l.Col(n-1), "", "$%s is the number of the round and cannot be set", e.As)
+			return nil, words.Wrong(l.Col(n-1), "", "$%s is the loop counter and cannot be set", e.As)
 		}
 		p.vars[e.As], l = &variable{}, l.Part(0, n-2)
 	}

@@ -46,11 +46,11 @@ func (p *parser) declareRule(l words.Line) (any, error) {
 	p.rules[name] = r // also after a mistake, so that later lines find the name
 	switch {
 	case !l.Is(2, "=") || jq < 4 || jq == last:
-		return nil, words.Wrong(l.Col(0), "", "declare a rule in this way: %s", ruleExample)
+		return nil, words.Wrong(l.Col(0), "", "invalid rule declaration; for example: %s", ruleExample)
 	case l.Is(jq-1, "|"):
 		return nil, words.Wrong(l.Col(jq-1), "", "write jq without the |, because it gets the answers of all peers together")
 	case jq+1 < last:
-		return nil, words.Wrong(l.Col(jq+1), "", "jq takes one word and no flags; put the expression in single quotes")
+		return nil, words.Wrong(l.Col(jq+1), "", "jq takes one argument and no flags; put the expression in single quotes")
 	}
 	expression, err := p.readJQ(l.After(jq))
 	if err != nil {
@@ -103,7 +103,7 @@ func (p *parser) findRule(l words.Line) (expect.Probe, error) {
 		return expect.Probe{}, words.Wrong(l.Col(0), "", "the rule must be known before the run; use a param")
 	case len(all) == 0:
 		return expect.Probe{}, words.Wrong(l.Col(0), "",
-			"there is no rule; implement app.Ruler, or declare one in the header: %s", ruleExample)
+			"no rule is defined; implement app.Ruler, or declare one in the header: %s", ruleExample)
 	}
 	return expect.Probe{}, l.OneOf("a rule", all)
 }
@@ -116,7 +116,7 @@ func (p *parser) checkRuleCommand(l words.Line, text string) error {
 		err = p.check(line)
 	}
 	if err != nil {
-		return words.Wrong(l.Col(0), "", "rule %s has the command %q: %s", l.First(), text, err)
+		return words.Wrong(l.Col(0), "", "rule %s has an invalid command %q: %s", l.First(), text, err)
 	}
 	return nil
 }

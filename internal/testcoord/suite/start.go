@@ -14,14 +14,14 @@ import (
 
 func init() {
 	programKind("after", 1, "after db", (*parser).after,
-		row{"after WHO", "in a block `for`, waits for these peers to be ready whenever they start together"})
+		row{"after WHO", "in a `for` block, waits for these peers to be ready whenever they start together"})
 	programKind("respawn", 1, "respawn 1s", (*parser).respawn,
 		row{"respawn D", "restarts a server that has exited by itself, after this pause"})
 }
 
 func (p *parser) after(l words.Line) error {
 	if !p.scope.isPart() {
-		return words.Wrong(l.Col(0), "", `say who waits: put this line between "for WHO" and "end"`)
+		return words.Wrong(l.Col(0), "", `"after" needs a "for" block: put this line between "for WHO" and "end"`)
 	}
 	s := p.scope.spec
 	p.needAtEnd(l, CanAdd)
@@ -43,7 +43,7 @@ func (p *parser) checkOrder(l words.Line, others []string) error {
 		}
 		if circle := p.waitsFor(peer, peer, map[string]bool{}); circle != nil {
 			p.scope.spec.After = nil // so that later lines do not report it again
-			return words.Wrong(l.Col(1), "", "no peer can be the first: %s after %s", peer, strings.Join(circle, " after "))
+			return words.Wrong(l.Col(1), "", "cycle in the start order: %s after %s", peer, strings.Join(circle, " after "))
 		}
 	}
 	return nil
@@ -75,12 +75,12 @@ func (p *parser) respawn(l words.Line) error {
 		return err
 	}
 	if pause.V < shortestPause {
-		return words.Wrong(l.Col(1), "", "the pause must be at least %s, with no variable but a param", shortestPause)
+		return words.Wrong(l.Col(1), "", "the pause must be at least %s, as a literal or a param", shortestPause)
 	}
 	p.scope.spec.Respawn = pause.V
 	p.atLast(l, func() error {
 		if kind := p.suite.Program.Kind; kind != program.Server {
-			return words.Wrong(l.Col(0), "", "only a server can respawn, because the coordinator has a session with each start of %s", kind)
+			return words.Wrong(l.Col(0), "", "only a server can respawn, because the coordinator must open a session each time it starts %s", kind)
 		}
 		return nil
 	})

@@ -36,8 +36,8 @@ func (p *parser) workload(l words.Line) (any, error) {
 	if p.suite.Program.Kind == program.Node {
 		names = append(workload.Names(), names...)
 	} else if slices.Contains(workload.Names(), name) {
-		return nil, words.Wrong(l.Col(1), "", "the workload %s needs a program that is a node, "+
-			"without the lines ready and command; other programs can use the workloads register and set", name)
+		return nil, words.Wrong(l.Col(1), "", "the workload %s needs a Maelstrom node, "+
+			"with no \"ready\" or \"command\" line; other programs can use the workloads register and set", name)
 	}
 	if err := l.After(1).OneOf("a workload", names); err != nil {
 		return nil, err

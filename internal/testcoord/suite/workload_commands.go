@@ -47,7 +47,7 @@ func (p *parser) commandWorkload(l words.Line) (any, error) {
 		}
 		peers := w.At.V.Of(p.Names.Peers)
 		if len(peers) == 0 {
-			return words.Wrong(who.Col(1), "", "this leaves out all peers")
+			return words.Wrong(who.Col(1), "", "this excludes all peers")
 		}
 		return job.Check(len(peers))
 	})

@@ -42,7 +42,7 @@ func (l Line) DurationFrom(i int, least time.Duration) (Value[time.Duration], er
 		if err == nil && d == 0 && least > 0 {
 			err = errors.New("a duration must be larger than 0")
 		} else if err == nil && d < least {
-			err = fmt.Errorf("this time must be at least %s", least)
+			err = fmt.Errorf("this duration must be at least %s", least)
 		}
 		return d, err
 	})

@@ -40,7 +40,7 @@ func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given Given
 		case n == 0:
 			return rest, nil, Wrong(l.Col(0), "", "write %q like this: %s", l.First(), all.begunBy(l))
 		case given.Has(o):
-			return rest, nil, Wrong(l.Col(0), "", "the line already has %q; leave out one of the two", given.Spelled(o))
+			return rest, nil, Wrong(l.Col(0), "", "the line already has %q; remove one of the two", given.Spelled(o))
 		default:
 			given[o] = l.Part(0, n)
 		}

@@ -95,7 +95,7 @@ func (n *Names) peers(l Line) (out Peers, err error) {
 		switch {
 		case marked && i > 0:
 			if out.Except, err = n.List(except, col+1); slices.Contains(out.Except, "all") {
-				err = Wrong(col, "", "this leaves out all peers")
+				err = Wrong(col, "", "this excludes all peers")
 			}
 		case text == "others":
 			out.Others = true

@@ -93,9 +93,9 @@ func (c *client) call(o *operation) {
 		err = o.checkFields()
 	}
 	if err != nil {
-		c.reject(o, err, "%s: %v. Maelstrom refuses this")
+		c.reject(o, err, "%s: %v. Maelstrom rejects this")
 	} else if o.value != nil && !c.decode(o) {
-		c.reject(o, fmt.Errorf("the field %q of %s_ok has a wrong form: %.60s", o.field, o.Type, o.answer[o.field]), "%s: %v")
+		c.reject(o, fmt.Errorf("the field %q of %s_ok is malformed: %.60s", o.field, o.Type, o.answer[o.field]), "%s: %v")
 	}
 }
 

@@ -163,12 +163,12 @@ func (w *commandRegister) checkOrder() record.Verdict {
 		return found
 	}
 	if !slices.ContainsFunc(byKey, readsAfterWrite) {
-		return nothing(w.firstError("read"), "no read succeeded after a write, so there is nothing to judge")
+		return nothing(w.firstError("read"), "no read succeeded after a write, so the check is inconclusive")
 	}
 	const enough = 20 // so that bad luck does not explain it
 	swapped := func(o *operation) bool { return o.Type == "cas" && o.Passed() && !o.refused() }
 	if swaps := testedSwaps(w.ops); len(swaps) >= enough && !slices.ContainsFunc(w.ops, swapped) {
-		return nothing([]string{swaps[0].String()}, "no cas succeeded, so it cannot be judged")
+		return nothing([]string{swaps[0].String()}, "no cas succeeded, so it cannot be checked")
 	}
 	w.noteThin(invariant.Overlap(histories...))
 	found := record.Held.Verdict("%s, all linearizable", phrase.Counted(len(byKey), "key"))
@@ -246,7 +246,7 @@ func wrongRefusal(ops []*operation) *record.Violation {
 	}
 	for _, o := range ops {
 		if w, ok := alone[o.number("from")]; ok && o.refused() && w.to < o.from && o.to < w.until {
-			text := fmt.Sprintf("at %s %s refused %q, although the value was %d", at(o.End), o.Peer, o.Line, o.number("from"))
+			text := fmt.Sprintf("at %s %s rejected %q, although the value was %d", at(o.End), o.Peer, o.Line, o.number("from"))
 			return &record.Violation{Message: text, Operations: []record.Operation{w.Operation, o.Operation}}
 		}
 	}
@@ -255,7 +255,7 @@ func wrongRefusal(ops []*operation) *record.Violation {
 
 // explain returns the verdict for a violation on the key of ops.
 func (w *commandRegister) explain(wrong *record.Violation, ops []*operation) record.Verdict {
-	found := violated("a read returned an old value, a write was lost, or two commands changed the value at once",
+	found := violated("a read returned a stale value, a write was lost, or two commands changed the value at once",
 		"not linearizable", wrong)
 	last := slices.MaxFunc(wrong.Operations, func(a, b record.Operation) int { return cmp.Compare(a.End, b.End) })
 	for _, o := range ops {

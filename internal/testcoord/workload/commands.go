@@ -259,7 +259,7 @@ func (r *commandRun) neverPassed(types ...string) (found record.Verdict, ok bool
 	_, byType := count(r.ops)
 	for _, what := range types {
 		if byType[what].ok() == 0 {
-			return nothing(r.firstError(what), "no %s succeeded, so there is nothing to judge", what), true
+			return nothing(r.firstError(what), "no %s succeeded, so the check is inconclusive", what), true
 		}
 	}
 	return found, false

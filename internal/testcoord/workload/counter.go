@@ -139,10 +139,10 @@ func (w *counter) advice(tooHigh bool) string {
 	case messages == 0:
 		return "the nodes never share their sums. Send them to the other nodes, or keep them in the service seq-kv"
 	case tooHigh && w.lowest == 0:
-		return "an addition was counted twice. Repeat a message only if the receiver can recognize it, or share sums"
+		return "an addition was counted twice. Make retries idempotent, or replicate per-node totals"
 	case slices.ContainsFunc(w.wire.Nodes, func(id string) bool { return w.wire.Started(id) > w.ops[0].Start }):
-		return "an addition was lost, perhaps in a restart. Then begin with the sum that a service or another node has"
+		return "an addition was lost, perhaps in a restart. On restart, recover the sum from a service or another node"
 	}
-	return "an addition was lost or is not yet known. Repeat compare-and-set until it succeeds. seq-kv may answer reads " +
-		"with old values until the same node writes something new"
+	return "an addition was lost or is not yet known. Retry compare-and-set until it succeeds. seq-kv may answer reads " +
+		"with stale values until the same node writes something new"
 }

@@ -26,7 +26,7 @@ func (w echo) check() record.Verdict {
 			return proven(bad(wrongEcho, help, nil, "%s answered %s to %s at %s", o.Peer, got, asked, at(o.Start)), o)
 		}
 	}
-	return record.Held.Verdict("%d answers, all right", len(w.ops))
+	return record.Held.Verdict("%d answers, all correct", len(w.ops))
 }
 
 // uniqueIDs checks that no ID is given out twice.
@@ -60,5 +60,5 @@ func (w uniqueIDs) check() record.Verdict {
 		return record.Held.Verdict("%d different IDs", len(first))
 	}
 	const help = "an ID needs the name of its node, a number that grows, and something that differs after a restart"
-	return proven(bad(repeatedID, help, details, "%d of %d IDs were given out before", twice, len(first)+twice), pair...)
+	return proven(bad(repeatedID, help, details, "%d of %d IDs are duplicates", twice, len(first)+twice), pair...)
 }

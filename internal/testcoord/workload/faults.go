@@ -101,7 +101,7 @@ func (h *history) lostDespite(missing []value, reads []*operation) (lost []value
 
 // heldBack returns the verdict for missing values that a fault may hold back.
 func heldBack(missing, all int, holder string) record.Verdict {
-	return nothing(nil, "%d of %d values are missing, but %q may hold them back; end this fault first", missing, all, holder)
+	return nothing(nil, "%d of %d values are missing, but %q may be blocking them; heal this fault first", missing, all, holder)
 }
 
 // separates reports whether a fault keeps one of some peers from talking to one of the others.
@@ -126,7 +126,7 @@ func (h *history) basis() string {
 			n.faulty++
 		}
 	}
-	text := fmt.Sprintf("rests on %s, %d during faults", phrase.Counted(answered.all, "operation"), answered.faulty)
+	text := fmt.Sprintf("checked %s, %d during faults", phrase.Counted(answered.all, "operation"), answered.faulty)
 	if others.all > 0 {
 		text += fmt.Sprintf("; %d more did not succeed, %d during faults", others.all, others.faulty)
 	}

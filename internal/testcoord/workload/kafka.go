@@ -170,19 +170,19 @@ var advice = []struct {
 }{
 	{"one offset for two messages", wrongLog,
 		"let one node append to each log, one message after the other, or append with compare-and-set"},
-	{"one message at two offsets", wrongLog, "append a message only once, even if you repeat a request to another node"},
-	{"a message that was not sent", deniedWrite, "refuse a message only if it is not in the log"},
-	{"polls that go back", wrongLog, "return only messages from the given offset on, in the order of their offsets"},
+	{"one message at two offsets", wrongLog, "append a message only once, even if you retry a request to another node"},
+	{"a message that was not sent", deniedWrite, "reject a message only if it is not in the log"},
+	{"nonmonotonic polls", wrongLog, "return only messages from the given offset on, in the order of their offsets"},
 	{"polls that skip messages", wrongLog,
 		"return all messages from the given offset on, and none as long as an earlier one is missing"},
-	{"sends that go back", wrongLog, "give each message a higher offset than all before"},
+	{"nonmonotonic sends", wrongLog, "give each message a higher offset than all before"},
 	{"final polls that timed out", noAnswer,
-		"answer a poll of all keys from offset 0 within the time-out of " + patience.String() +
+		"answer a poll of all keys from offset 0 within the timeout of " + patience.String() +
 			". Read the keys at the same time, or return only the first messages of each"},
 	{"final polls that failed", noAnswer, "answer a poll of all keys from offset 0, also for a new client"},
 	{"commits that all failed", noAnswer, "answer commit_offsets with commit_offsets_ok, and no other fields"},
 	{"lost messages", lostValues, "return all messages from the given offset on"},
-	{"messages that nobody could read", lostValues, "store a message where all nodes find it, and confirm it only then"},
+	{"messages that nobody could read", lostValues, "store a message where all nodes find it, and acknowledge it only then"},
 }
 
 func (m mistakes) add(o *operation, kind, format string, args ...any) {
@@ -201,7 +201,7 @@ func (w *kafka) check() record.Verdict {
 	w.checkCommits(found)
 	if len(found) == 0 {
 		if behind := phrase.Without(w.Peers, slices.Collect(maps.Keys(w.complete))); len(behind) > 0 {
-			w.note(record.Unconfirmed, behind, "the final polls did not get all messages from %s; raise the setting recovery", strings.Join(behind, " "))
+			w.note(record.Unconfirmed, behind, "the final polls did not get all messages from %s; raise the \"recovery\" setting", strings.Join(behind, " "))
 		}
 		return record.Held.Verdict("%d messages, none lost or out of order", len(sent))
 	}
@@ -326,11 +326,11 @@ func (w *kafka) checkOrder(found mistakes, logs map[string]map[int]string) {
 			switch skipped := to - from - 1; {
 			case !ok:
 			case skipped < 0 && o.Type == "send":
-				found.add(o, "sends that go back", "%s gave a message of key %s the offset %d after %d", o.Peer, e.key, e.offset, old)
+				found.add(o, "nonmonotonic sends", "%s gave a message of key %s the offset %d after %d", o.Peer, e.key, e.offset, old)
 			case skipped < 0:
-				found.add(o, "polls that go back", "%s returned offset %d of key %s again at %s", o.Peer, e.offset, e.key, at(o.Start))
+				found.add(o, "nonmonotonic polls", "%s returned offset %d of key %s again at %s", o.Peer, e.offset, e.key, at(o.Start))
 			case skipped > 0 && o.Type == "poll":
-				found.add(o, "polls that skip messages", "%s left out %d before offset %d of key %s at %s", o.Peer, skipped, e.offset, e.key, at(o.Start))
+				found.add(o, "polls that skip messages", "%s skipped %d before offset %d of key %s at %s", o.Peer, skipped, e.offset, e.key, at(o.Start))
 			}
 		}
 	}

@@ -105,7 +105,7 @@ func (w *register) check() record.Verdict {
 			given++
 		case wrong != nil:
 			const shown = 6
-			const help = "a node answered with an old value, or a write was lost. Let one node decide the order, or use lin-kv"
+			const help = "a node answered with a stale value, or a write was lost. Let one node decide the order, or use lin-kv"
 			found := violated(help, fmt.Sprintf("key %d is not linearizable", key), wrong)
 			found.Details = found.Details[max(0, len(found.Details)-shown):]
 			return found
@@ -116,7 +116,7 @@ func (w *register) check() record.Verdict {
 		}
 	}
 	if given > 0 {
-		return record.Undecided.Verdict("the search for an order was given up for %d of %d keys; use a lower rate", given, w.keys)
+		return record.Undecided.Verdict("the linearizability check gave up on %d of %d keys; use a lower rate", given, w.keys)
 	}
 	w.noteThin(invariant.Overlap(histories...))
 	return record.Held.Verdict("%s, all linearizable", phrase.Counted(w.keys, "key"))

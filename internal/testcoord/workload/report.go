@@ -34,7 +34,7 @@ func (r *run) report(found record.Verdict, before int) record.Verdict {
 		const many = 1000
 		if n := r.wire.Unread(id); n > many && found.Result != record.Held {
 			found.Help = fmt.Sprintf("%s has %d unread messages, because the nodes send too many. "+
-				"Pass on only what is new, and repeat less often", id, n)
+				"Forward only what is new, and retry less often", id, n)
 			break
 		}
 	}

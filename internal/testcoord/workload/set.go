@@ -113,7 +113,7 @@ func (w *set) latencies() (late []time.Duration) {
 }
 
 func (r *run) noteUnread(nodes []string) {
-	r.remarks = append(r.remarks, "there is no final read of "+strings.Join(nodes, " "))
+	r.remarks = append(r.remarks, "no final read from "+strings.Join(nodes, " "))
 }
 
 // warn tells about values that a node should not have returned.
@@ -158,13 +158,13 @@ func (w *set) advise(s *story) (help string) {
 			s.tell(hop.At, "%s → %s was dropped by %s", hop.Src, hop.Dest, hop.Lost)
 			if missed {
 				repeated = false
-				help = hop.Src + " did not repeat it. Send a value again until the neighbour confirms it"
+				help = hop.Src + " did not retry. Resend a value until the neighbour acknowledges it"
 			}
 			continue
 		case missed:
 			help = hop.Dest + " got it, but did not keep it, or was too slow to read it"
 		case repeated:
-			help = hop.Dest + " did not pass it on. Send each new value to your neighbours"
+			help = hop.Dest + " did not forward it. Send each new value to your neighbours"
 		}
 		s.tell(hop.At, "%s → %s was the last message with it", hop.Src, hop.Dest)
 	}
@@ -174,7 +174,7 @@ func (w *set) advise(s *story) (help string) {
 	for _, id := range s.lack {
 		if again := w.wire.Started(id); again > s.known.End {
 			s.tell(again, "%s was restarted", id)
-			return id + " lost its memory. After a restart, ask the neighbours for all values, or keep them in a file"
+			return id + " lost its in-memory state. After a restart, ask the neighbours for all values, or keep them in a file"
 		}
 	}
 	return help

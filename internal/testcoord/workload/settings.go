@@ -80,9 +80,9 @@ func (s *Settings) Check(nodes int) error {
 	case nodes == 0:
 		return errors.New("a workload needs nodes; before the first step, write: peers n[0..4]")
 	case s.clients(nodes) > most:
-		return fmt.Errorf("concurrency %s means %d clients; the most is %d", s.Clients, s.clients(nodes), most)
+		return fmt.Errorf("concurrency %s means %d clients; the maximum is %d", s.Clients, s.clients(nodes), most)
 	case s.Rate*s.Length.Seconds() > valuesEach/2:
-		return fmt.Errorf("rate %.0f for %s means %.0f requests; the most is %d. Use a lower rate or less time",
+		return fmt.Errorf("rate %.0f for %s means %.0f requests; the maximum is %d. Use a lower rate or less time",
 			s.Rate, s.Length, s.Rate*s.Length.Seconds(), valuesEach/2)
 	case commandDefaults[s.Name] != nil && (s.Length == 0 || s.Within == 0):
 		return errors.New("no command can run in 0s; write, for example: within 5s for 20s")
@@ -151,7 +151,7 @@ var commandDefaults = map[string]map[string]string{
 }
 
 func (s *Settings) all() []Setting {
-	const whole = "a whole number, from 1"
+	const whole = "a positive integer"
 	return []Setting{
 		{"time-limit", "60", "`seconds` of requests, without the final phase", duration(&s.Length)},
 		{"rate", "5", "requests per second, of all clients", s.setRate},
@@ -167,10 +167,10 @@ func (s *Settings) all() []Setting {
 		}},
 		{"latency-dist", "constant", "distribution of the latency, " + strings.Join(maelstrom.Distributions, ", "), oneOf(&s.Distribution, maelstrom.Distributions)},
 		{"topology", "grid", "neighbours in the workload broadcast, " + strings.Join(topologies, ", "), oneOf(&s.Topology, topologies)},
-		{"availability", "any", "least fraction of requests that succeed: total, or a number such as 0.9", s.setAvailable},
+		{"availability", "any", "minimum fraction of successful requests: total, or a number such as 0.9", s.setAvailable},
 		{"consistency-models", "strict-serializable", "what transactions must satisfy", s.setModels},
 		{"key-count", "10", "keys at a time", number(&s.Keys, whole)},
-		{"max-txn-length", "4", "most steps of a transaction", number(&s.MaxTxn, whole)},
+		{"max-txn-length", "4", "maximum transaction length", number(&s.MaxTxn, whole)},
 		{"max-writes-per-key", "16", "writes before a key is replaced", number(&s.MaxWrites, whole)},
 		{"recovery", "10", "`seconds` between the last request and the final reads", duration(&s.Recovery)},
 	}
@@ -248,7 +248,7 @@ func (s *Settings) setRate(text string) error {
 		s.Rate = 0
 		return nil
 	}
-	return number(&s.Rate, "a number from 0, such as 10")(text)
+	return number(&s.Rate, "a non-negative number, such as 10")(text)
 }
 
 func (s *Settings) setModels(text string) error {

@@ -91,9 +91,9 @@ func (w *transactions) check() record.Verdict {
 	case len(history) == 0:
 		return nothing(nil, "no transaction was sent")
 	case len(kinds) == 0:
-		return record.Held.Verdict("%d transactions, nothing that %s forbids", len(history), models)
+		return record.Held.Verdict("%d transactions, no anomaly that %s forbids", len(history), models)
 	}
-	found := bad(anomaly, help, details, "%s forbids what happened: %s", models, strings.Join(kinds, ", "))
+	found := bad(anomaly, help, details, "the history violates %s: %s", models, strings.Join(kinds, ", "))
 	return proven(found, shown...)
 }
 
@@ -108,7 +108,7 @@ func (w *transactions) forbids(f txn.Finding) bool {
 	}
 	i := slices.IndexFunc(w.Models, func(m txn.Model) bool { return m.Overlooks(f) })
 	if i >= 0 {
-		w.wire.Tell("%s, which breaks %s; Maelstrom overlooks this: %s (%d)", f.Meaning, w.Models[i], f.Kind, f.Count)
+		w.wire.Tell("%s, which violates %s; Maelstrom overlooks this: %s (%d)", f.Meaning, w.Models[i], f.Kind, f.Count)
 	}
 	return i >= 0 && !w.overlooks()
 }

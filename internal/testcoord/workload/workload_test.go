@@ -177,7 +177,7 @@ func TestInvalid(t *testing.T) {
 		want  string
 	}{
 		"echo":       {often("echo", func(*shared, any) any { return "something else" }), "answered"},
-		"unique-ids": {often("id", func(*shared, any) any { return 1 }), "were given out before"},
+		"unique-ids": {often("id", func(*shared, any) any { return 1 }), "are duplicates"},
 		"broadcast": {func(s *shared, _ string, request, _ object) {
 			if request["type"] == "broadcast" && len(s.values) > 20 {
 				s.values = s.values[:20]

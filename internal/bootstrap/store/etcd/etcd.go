@@ -41,7 +41,7 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	if _, err = s.Load(ctx, ""); err != nil { // no group has this name, so this checks the meta key
 		_ = s.Close()
 		if errors.Is(err, context.DeadlineExceeded) {
-			err = fmt.Errorf("no answer within %v", openTimeout)
+			err = fmt.Errorf("timed out after %v", openTimeout)
 		}
 		return nil, fmt.Errorf("open %v: %w", cfg, err)
 	}

@@ -107,7 +107,7 @@ func ending(t *testing.T, s bootstrap.Store) {
 	cancel()
 	wantErrors(ended, t, s, context.Canceled)
 	if r, err := s.Load(t.Context(), "a"); err != nil || r.GetRevision() != 0 {
-		t.Errorf("after a swap with an ended context: %v, %v; want revision 0", r, err)
+		t.Errorf("after a swap with a canceled context: %v, %v; want revision 0", r, err)
 	}
 	for range 2 {
 		if err := s.Close(); err != nil {
@@ -216,7 +216,7 @@ func mustJoin(t *testing.T, svc *bootstrap.Service, i int) {
 	eventually(t, fmt.Sprint("join ", i), func() error {
 		resp, err := svc.Join(t.Context(), &bootstrapv1.JoinRequest{Group: "a", Peer: Peer(i)})
 		if err == nil && !resp.GetHeld() {
-			return errors.New("the peer is not held")
+			return errors.New("the peer is not in the roster")
 		}
 		return err
 	})

@@ -68,9 +68,9 @@ var findings = []struct {
 			"T1 came before T0, because T0 read the 1 that T1 wrote to key y\n" + noOrder,
 		[]string{"w x 1, r y 1", "w y 1, r x 1"},
 	},
-	{"internal", "T0 read nothing from key x, but after its own earlier steps it had to read 1", []string{"w x 1, r x"}},
+	{"internal", "T0 read nothing from key x, but after its own earlier steps it should have read 1", []string{"w x 1, r x"}},
 	{
-		"internal", "T0 read 1 from key x, but after its own earlier steps it had to read a list that ends with 2",
+		"internal", "T0 read 1 from key x, but after its own earlier steps it should have read a list that ends with 2",
 		[]string{"append x 2, r x 1", "append x 1"},
 	},
 	{

@@ -50,7 +50,7 @@ var cycleKinds = map[Level]string{
 	StrictSerializable: "realtime",
 }
 
-const noOrder = "no order of these transactions is possible"
+const noOrder = "no serial order of these transactions is possible"
 
 func (c *checker) addCycle(level Level, cycle []edge) {
 	count := map[reason]int{}

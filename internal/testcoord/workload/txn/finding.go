@@ -30,9 +30,9 @@ func (l Level) Help() string {
 		"apply all writes of a transaction together, only once, and in the same order at every node",
 		"show writes to others only when their transaction can no longer fail, and in the same order at every node",
 		"apply all writes of a transaction together. Its reads see its own writes, and no changes by others meanwhile",
-		"answer all reads from one state, and refuse a transaction with error 30 if a key that it writes has changed since then",
-		"refuse a transaction with error 30 if a key that it read has changed before its end",
-		"let one node run all transactions one after the other, those that only read too",
+		"answer all reads from one snapshot, and abort a transaction with error 30 if a key that it writes has changed since then",
+		"abort a transaction with error 30 if a key that it read has changed before it commits",
+		"let one node run all transactions serially, including read-only ones",
 	}[l]
 }
 
@@ -50,9 +50,9 @@ type Finding struct {
 var kinds = []Finding{
 	{Kind: "garbage-read", Level: ReadUncommitted, Meaning: "a transaction read a value that nobody wrote"},
 	{Kind: "duplicate-elements", Level: ReadUncommitted, Meaning: "a list had the same value twice"},
-	{Kind: "G0", Level: ReadUncommitted, Meaning: "the writes of transactions were mixed"},
+	{Kind: "G0", Level: ReadUncommitted, Meaning: "transactions overwrote each other in conflicting orders (write cycle)"},
 	{Kind: "G1a", Level: ReadCommitted, Meaning: "a transaction read a value of a failed transaction"},
-	{Kind: "G1b", Level: ReadCommitted, Meaning: "a transaction read a value that was not final"},
+	{Kind: "G1b", Level: ReadCommitted, Meaning: "a transaction read an intermediate value"},
 	{Kind: "future-read", Level: ReadCommitted, Meaning: "a transaction read a value before it wrote it"},
 	{Kind: "incompatible-order", Level: ReadCommitted, Meaning: "a list had its values in different orders"},
 	{Kind: "G1c", Level: ReadCommitted, Meaning: "transactions saw each other's writes"},
@@ -63,10 +63,10 @@ var kinds = []Finding{
 	{Kind: "G-nonadjacent", Level: SnapshotIsolation, Meaning: "transactions saw writes in different orders"},
 	{Kind: "G2", Level: Serializable, Meaning: "transactions missed each other's writes (write skew)"},
 	{Kind: "realtime", Level: StrictSerializable, Meaning: "a transaction missed an earlier write, or saw a later one"},
-	{Kind: "G0-process", Level: StrictSerializable, Meaning: "writes took effect against the order of a client"},
-	{Kind: "G1c-process", Level: StrictSerializable, Meaning: "writes took effect or were read against the order of a client"},
+	{Kind: "G0-process", Level: StrictSerializable, Meaning: "writes took effect out of a client's session order"},
+	{Kind: "G1c-process", Level: StrictSerializable, Meaning: "writes took effect or were read out of a client's session order"},
 	{Kind: "G-nonadjacent-process", Level: StrictSerializable, Meaning: "a client went back to an older state"},
-	{Kind: "G2-process", Level: StrictSerializable, Meaning: "no order of the transactions keeps that of each client"},
+	{Kind: "G2-process", Level: StrictSerializable, Meaning: "no serial order preserves each client's session order"},
 	{Kind: "G0-realtime", Level: StrictSerializable, Meaning: "a write took effect before an earlier one"},
 	{Kind: "G1c-realtime", Level: StrictSerializable, Meaning: "a write took effect or was read before an earlier one"},
 	{Kind: "G-nonadjacent-realtime", Level: StrictSerializable, Meaning: "a transaction missed an earlier write"},

@@ -42,12 +42,12 @@ var models = map[Model]rules{
 	"repeatable-read":         {forbids: noSingle + " G-nonadjacent G2", overlooks: "internal"},
 
 	"read-atomic":   {forbids: noInternal, overlooks: "fractured-read"},
-	"causal-cerone": {forbids: noInternal, overlooks: "fractured-read", unchecked: "effects without their causes"},
+	"causal-cerone": {forbids: noInternal, overlooks: "fractured-read", unchecked: "causality violations"},
 	"prefix":        {forbids: noInternal, overlooks: "fractured-read", unchecked: "long forks"},
 	"update-atomic": {forbids: noInternal + " lost-update", overlooks: "fractured-read"},
 	"parallel-snapshot-isolation": {
 		forbids: noInternal + " lost-update", overlooks: "fractured-read G-single",
-		unchecked: "effects without their causes",
+		unchecked: "causality violations",
 	},
 	"snapshot-isolation":  {forbids: noSkew},
 	"serializable":        {forbids: noG2},

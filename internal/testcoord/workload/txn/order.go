@@ -32,10 +32,10 @@ var reasons = [...]struct {
 	level Level
 	text  string
 }{
-	ww:       {ReadUncommitted, "its value in key %[3]s came before the %[4]d of T%[2]d"},
+	ww:       {ReadUncommitted, "its value in key %[3]s came before the %[4]d written by T%[2]d"},
 	wr:       {ReadCommitted, "T%[2]d read the %[4]d that T%[1]d wrote to key %[3]s"},
-	rw:       {SnapshotIsolation, "it read key %[3]s without the %[4]d of T%[2]d"},
-	conflict: {SnapshotIsolation, "it read key %[3]s without the %[4]d of T%[2]d"},
+	rw:       {SnapshotIsolation, "it read key %[3]s without the %[4]d written by T%[2]d"},
+	conflict: {SnapshotIsolation, "it read key %[3]s without the %[4]d written by T%[2]d"},
 	realtime: {StrictSerializable, "it ended before T%[2]d began"},
 	session:  {StrictSerializable, "its client sent T%[2]d later"},
 }

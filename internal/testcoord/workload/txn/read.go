@@ -26,7 +26,7 @@ func (c *checker) checkOwn(t int) {
 				if !now.whole {
 					want = "a list that ends with " + want
 				}
-				c.add("internal", []int{t}, "T%d read %s from key %s, but after its own earlier steps it had to read %s",
+				c.add("internal", []int{t}, "T%d read %s from key %s, but after its own earlier steps it should have read %s",
 					t, values(s.Read), s.Key, want)
 			}
 			now = state{s.Read, true}
