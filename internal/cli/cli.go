@@ -94,8 +94,8 @@ func newRoot(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			"processes or containers.",
 		Example: "  peerlab bootstrap\n" +
 			"  peerlab peer --bootstrap 127.0.0.1:7700 --name alice\n" +
-			"  peerlab coordinator run examples/chaos.lab\n" +
-			"  peerlab coordinator explore --seeds 1..20 examples/chaos.lab",
+			"  peerlab run examples/chaos.lab\n" +
+			"  peerlab explore --seeds 1..20 examples/chaos.lab",
 		Version:       daemon.VersionLine(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -114,7 +114,7 @@ func newRoot(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	}
 	cmdline.GroupCommands(root, "Peers and discovery", "bootstrap", "peer")
 	cmdline.GroupCommands(root, "Consoles", "console", "lab")
-	cmdline.GroupCommands(root, "Testing", "coordinator", "maelstrom", "new", "supervise")
+	cmdline.GroupCommands(root, "Testing", "run", "explore", "study", "check", "debug", "coordinator", "maelstrom", "new", "supervise")
 	cmdline.GroupCommands(root, "Production", "certs")
 	cmdline.GroupCommands(root, "This program", "completion", "version")
 	cmdline.NameProgram(root)

@@ -24,6 +24,7 @@ const commandsHead = `# The command line
 These are all commands of peerlab, and of a program with [your application](../applications.md).
 ` + "`--help`" + ` after a command also shows examples and exit codes. For the commands inside a peer, see
 [console commands](../../HELP.md).
+` + "`run`, `explore`, `study`, `check` and `debug` also work without the word `coordinator`." + `
 
 <!-- task generate writes this page. -->
 `

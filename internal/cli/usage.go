@@ -81,14 +81,20 @@ func unknownFlag(root, cmd *cobra.Command, err *pflag.NotExistError) error {
 	return fmt.Errorf("unknown flag %s for %q", typed, cmd.CommandPath())
 }
 
-// allCommands returns the commands below cmd, at any depth, without hidden ones.
+// allCommands returns the commands below cmd, at any depth, without hidden ones and short forms.
 func allCommands(cmd *cobra.Command) (out []*cobra.Command) {
 	for _, c := range cmd.Commands() {
-		if c.IsAvailableCommand() {
+		if c.IsAvailableCommand() && !isShortForm(c) {
 			out = append(append(out, c), allCommands(c)...)
 		}
 	}
 	return out
+}
+
+// isShortForm reports whether a command of the root is also below "coordinator".
+func isShortForm(c *cobra.Command) bool {
+	_, rest, err := c.Root().Find([]string{"coordinator", c.Name()})
+	return c.Parent() == c.Root() && err == nil && len(rest) == 0
 }
 
 // valueRule describes the valid values for a type of flags. err says what is wrong.

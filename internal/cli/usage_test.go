@@ -30,13 +30,11 @@ func stderrOf(t *testing.T, args ...string) string {
 func TestSuggestions(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"run x.lab":                         `did you mean "peerlab coordinator run x.lab"?`,
-		"run --tag a x.lab":                 `did you mean "peerlab coordinator run --tag a x.lab"?`,
+		"fmt x.lab":                         `did you mean "peerlab coordinator fmt x.lab"?`,
 		"x.lab":                             `did you mean "peerlab coordinator run x.lab"?`,
 		"coordinator rnu x.lab":             `did you mean "peerlab coordinator run x.lab"?`,
 		"coordinator peer":                  `did you mean "peerlab peer"?`,
 		"serve":                             `did you mean "peerlab coordinator serve"?`,
-		"explore":                           `did you mean "peerlab coordinator explore"?`,
 		"functions deploy --project x":      `in the folder functions of a peerlab checkout, run "go run ./cmd/deploy --help"`,
 		"peer --nme alice":                  `unknown flag --nme; did you mean --name?`,
 		"peer -name alice":                  `unknown flag -name; did you mean --name?`,
