@@ -30,44 +30,13 @@ tasks:
     desc: Run all tests with the race detector, which needs a C compiler
     cmd: go test -race -cpu 1 ./... # .ci/parts explains -cpu
 
-  test:chord:
-    desc: Run the tests of examples/chord
-    dir: examples/chord
-    cmd: go test ./...
-
-  test:counter:
-    desc: Run the tests of examples/counter, a module of its own that ./... does not enter
-    dir: examples/counter
-    cmd: go test ./...
-
-  test:hyparview:
-    desc: Run the tests of examples/hyparview
-    dir: examples/hyparview
-    cmd: go test ./...
-
-  test:kademlia:
-    desc: Run the tests of examples/kademlia
-    dir: examples/kademlia
-    cmd: go test ./...
-
-  test:raft:
-    desc: Run the tests of examples/raft, a module of its own too
-    dir: examples/raft
-    cmd: go test ./...
-
-  test:serf:
-    desc: Run the tests of examples/serf, a module of its own too
-    dir: examples/serf
-    cmd: go test ./...
+  test:*:
+    desc: Run the tests of a module in examples/, as in test:raft or test:bugs
+    cmd: go test -C examples/{{index .MATCH 0}} ./...
 
   test:findings:
     desc: Check that the bugs in docs/findings.md are still there
     dir: findings/new
-    cmd: go test ./...
-
-  test:bugs:
-    desc: Run the tests of examples/bugs, with a quick part of its benchmark
-    dir: examples/bugs
     cmd: go test ./...
 
   test:published:
