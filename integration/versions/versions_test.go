@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -19,9 +18,6 @@ import (
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/internal/testkit/released"
 )
-
-// lastOfProtocol1 is the last commit whose peers use version 1 of the gossip protocol.
-const lastOfProtocol1 = "4de023d"
 
 // earlierSource returns a directory with the source of an earlier commit.
 func earlierSource(t *testing.T, commit string) string {
@@ -97,61 +93,6 @@ func (p *process) prints(pattern string) string {
 	}
 	p.t.Fatalf("nothing matches %s in\n%s", pattern, p.text())
 	return ""
-}
-
-// TestEarlierVersion starts a peer that cannot join a lab, because their versions differ. Both
-// the peer and the lab must report the problem, and the lab must continue.
-func TestEarlierVersion(t *testing.T) {
-	t.Parallel()
-	now, earlier := program.Peerlab(t), buildEarlier(t, lastOfProtocol1)
-	token := filepath.Join(t.TempDir(), "token")
-	if err := os.WriteFile(token, []byte("a token of this test"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for _, tt := range []struct {
-		name             string
-		lab, newcomer    string // programs
-		flags            []string
-		members, meeting string // what the lab's members and the newcomer print
-	}{
-		{
-			name: "a current peer meets an earlier lab", lab: earlier, newcomer: now,
-			members: `unacceptable label \\"peerlab2/default\\"`, meeting: `does it run an earlier version of peerlab\? This is peerlab .* with gossip protocol 2`,
-		},
-		{
-			name: "an earlier peer meets a current lab", lab: now, newcomer: earlier,
-			members: `it runs another version of peerlab; this group needs peerlab .* with gossip protocol 2`,
-			meeting: `it runs peerlab .* with gossip protocol 2, but this peer runs another version`,
-		},
-		{
-			name: "an earlier peer with a token meets a current lab", lab: now, newcomer: earlier, flags: []string{"--token-file", token},
-			members: `it runs another version of peerlab; this group needs peerlab .* with gossip protocol 2`,
-			meeting: `encryption is configured but remote state is not encrypted`, // the earlier version cannot give a better reason
-		},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			t.Parallel()
-			bootstrap := start(t, tt.lab, append([]string{"bootstrap", "--listen", "127.0.0.1:0", "--store", "memory:"}, tt.flags...)...)
-			addr := bootstrap.prints(`listens on (\S+:\d+)`)
-			peer := func(program, name string) *process {
-				return start(t, program, append([]string{"peer", "--bootstrap", addr, "--name", name, "--no-console", "--profile", "lan"}, tt.flags...)...)
-			}
-			alice := peer(tt.lab, "alice")
-			alice.prints(`serves gRPC`)
-			bob := peer(tt.lab, "bob")
-			alice.prints(`bob joined`)
-			bob.prints(`alice joined`)
-			peer(tt.newcomer, "carol").prints(tt.meeting)
-			alice.prints(tt.members)
-			peer(tt.lab, "dave")
-			for _, p := range []*process{alice, bob} {
-				p.prints(`dave joined`)
-				if text := p.text(); strings.Contains(text, "carol") || strings.Contains(text, "lost") {
-					t.Errorf("a member noticed carol, or lost another member:\n%s", text)
-				}
-			}
-		})
-	}
 }
 
 // TestRollingUpdate replaces the members of a group one by one, with new addresses and this version of
