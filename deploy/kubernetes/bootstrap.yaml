@@ -1,6 +1,6 @@
 # A bootstrap service for peers that run in the cluster without a suite, at peerlab-bootstrap:7700, with TLS and a
 # token. Runs of the coordinator start their own service, and do not need this one. Set the image below, and run
-# this in the folder of this file:
+# this in the directory of this file:
 #
 #   peerlab certs --host peerlab-bootstrap,peerlab-bootstrap.NAMESPACE.svc bootstrap
 #   (umask 077; head -c 32 /dev/urandom | base64 > token)

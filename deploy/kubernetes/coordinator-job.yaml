@@ -1,6 +1,6 @@
 # A coordinator in the cluster, where pods always reach it. It needs coordinator-rbac.yaml, and an image with kubectl:
 # the target "coordinator" of the Dockerfile. Set that image and the image of the peers below. The Job fails if the
-# suite does. Run this in the top folder of the repository:
+# suite does. Run this in the top directory of the repository:
 #
 #   docker build -t registry.example/peerlab-coordinator:1 --target coordinator .
 #   docker push registry.example/peerlab-coordinator:1

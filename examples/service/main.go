@@ -32,7 +32,7 @@ func main() {
 	flag.BoolVar(&cfg.Insecure, "insecure", false, "use a network without TLS")
 	addr := flag.String("http", "127.0.0.1:0", "address for users")
 	files := &cache{files: map[string][]byte{}}
-	flag.StringVar(&files.dir, "dir", ".", "folder with the files")
+	flag.StringVar(&files.dir, "dir", ".", "directory with the files")
 	flag.Parse()
 	ctx, _ := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	p, err := peer.Start(ctx, cfg, files)

@@ -81,7 +81,7 @@ func TestCells(t *testing.T) {
 	}{
 		{row{}, []string{"not run", "", "", "", "not run"}},
 		{row{found, result{seeds: 9, cpu: time.Second}, "1 of 7"}, []string{"yes", "3", "2 s", "1 of 7", "not in 9 seeds, 1 s"}},
-		{row{fixed: result{seeds: 9, empty: 2}}, []string{"not run", "", "", "", "not in 9 seeds, 0 s; 2 with nothing to judge"}},
+		{row{fixed: result{seeds: 9, empty: 2}}, []string{"not run", "", "", "", "not in 9 seeds, 0 s; 2 inconclusive"}},
 		{row{found, found, ""}, []string{"yes", "3", "2 s", "", "**fails with seed 3**"}},
 		{row{missed, missed, ""}, []string{
 			"no", "20; other failures: 2, first with seed 4", "60 s", "",

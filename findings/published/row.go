@@ -39,7 +39,7 @@ func (r result) time() string { return fmt.Sprintf("%.0f s", r.cpu.Seconds()) }
 // remarks describes the seeds that neither passed nor showed the bug.
 func (r result) remarks() (text string) {
 	if r.empty > 0 {
-		text += fmt.Sprintf("; %d with nothing to judge", r.empty)
+		text += fmt.Sprintf("; %d inconclusive", r.empty)
 	}
 	if len(r.others) > 0 {
 		text += fmt.Sprintf("; other failures: %d, first with seed %d", len(r.others), r.others[0])

@@ -31,7 +31,7 @@ func overlay(peers int) *record.Run {
 		reached = append(reached, record.Sample{Value: 0.9})
 	}
 	spread := measure.New("spread", record.Nanoseconds, delays)
-	spread.Window, spread.Gaps = 5*time.Second, []record.Gap{{Text: "left out 2 of 12 keys"}}
+	spread.Window, spread.Gaps = 5*time.Second, []record.Gap{{Text: "omitted 2 of 12 keys"}}
 	g.Run.Measures = []record.Measure{
 		spread, measure.New("spread.reached", record.Share, reached), measure.New("spread.last", record.Nanoseconds, delays[:10]),
 		measure.New("hops", record.Unitless, hops), measure.New("shape.components", record.Unitless, []record.Sample{{Value: 1}, {Value: 3}}),
@@ -73,7 +73,7 @@ func TestBrowserDrawsMeasures(t *testing.T) {
 		}
 		shows("#measures .bar", "90%: 10 values")
 		shows("#measures .bar.missed", "never: 1 value")
-		shows("#measure-table .gaps", "left out 2 of 12 keys")
+		shows("#measure-table .gaps", "omitted 2 of 12 keys")
 		shows("#measures text[class*=component]", fmt.Sprint(peers-4, " peers"))
 		shows("#measures option:checked", "3 components, 2 dead links")
 		shows("#measures a", "graph-shape.2.dot")

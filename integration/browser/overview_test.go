@@ -34,7 +34,7 @@ func quietRun() *record.Run {
 	}
 	g.Message(36*time.Second, "p1", "hello?", []string{"p2", "p20", "p30"}, []string{"p5"})
 	s := g.Step(9, "", "expect p1,p5 within 2s event message", 36*time.Second, 2*time.Second)
-	s.Status, s.Err, s.Peers = record.Failed, "not within 2s", []string{"p1", "p5"}
+	s.Status, s.Err, s.Peers = record.Failed, "timed out after 2s", []string{"p1", "p5"}
 	return g.Finish(40 * time.Second)
 }
 

@@ -56,7 +56,7 @@ func TestBrowserFollowsStepsAtOnce(t *testing.T) {
 	slow.Status, slow.Duration = record.Passed, 2*time.Second
 	shown.Follow(record.Change{Step: &slow})
 	b.waitFor(rows + ` === "passed 11, passed 12, passed 15, running 16"`)
-	wait.Status, wait.Err, wait.Duration = record.Failed, "not within 20s", time.Second
+	wait.Status, wait.Err, wait.Duration = record.Failed, "timed out after 20s", time.Second
 	shown.Follow(record.Change{Step: &wait})
 	shown.Now("")
 	b.waitFor(rows + ` === "passed 11, passed 12, passed 15, failed 16" && !document.querySelector("#now").checkVisibility()`)

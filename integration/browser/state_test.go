@@ -185,7 +185,7 @@ func TestBrowserOpensAtTheAnswersThatFailed(t *testing.T) {
 		{Subject: "next", Peer: "alice", At: 20 * time.Second, Value: `""`, Unread: 19 * time.Second},
 	}
 	s := g.Step(7, "", "expect all within 10s satisfy ring", 20*time.Second, 10*time.Second)
-	s.Status, s.Err, s.Moment = record.Failed, "not within 10s", 30*time.Second
+	s.Status, s.Err, s.Moment = record.Failed, "timed out after 10s", 30*time.Second
 	s.Evidence, s.LastChange = &record.Evidence{Subject: "next"}, &record.Part{At: new(5 * time.Second), Text: "alice logged flush"}
 	b := openTab(t, 1280, 900)
 	url := pageOf(t, g.Finish(30*time.Second))

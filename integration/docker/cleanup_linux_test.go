@@ -78,7 +78,7 @@ func (e *engine) cleanup(t *testing.T) {
 
 	killed.end(t, syscall.SIGKILL)
 	e.Run(t, "timeout", "5m", "docker", "wait", killed.name+"-alice") // the supervisor ends by itself
-	exits(t, e.run(t, "peerlab", e.bare, write(t, "short.lab", short)), 0, "removing what the earlier run "+killed.name)
+	exits(t, e.run(t, "peerlab", e.bare, write(t, "short.lab", short)), 0, "removing leftover Docker resources of the earlier run "+killed.name)
 	want := without(before, killed.name, abandoned)
 	if got := e.things(t); !slices.Equal(got, want) {
 		t.Errorf("after the next run: got %q, want %q", got, want)

@@ -176,7 +176,7 @@ func (e *engine) built(t *testing.T) {
 		first := []string{"-c", script, "sh", peerlab, "coordinator", "run", "--runner=docker", "--image", e.bare, file}
 		return e.Command(t.Context(), "sh", append(first, args...)...)
 	}
-	exits(t, withoutGo(), 2, "there is no Go to build it with", "--supervisor FILE")
+	exits(t, withoutGo(), 2, `"go" is not in PATH`, "--supervisor FILE")
 	exits(t, withoutGo("--supervisor", e.Peerlab()), 0)
 	exits(t, e.run(t, peerlab, e.bare, file), 0, "building this program for linux/")
 	exits(t, withoutGo("--listen=127.0.0.1:0"), 2, "cannot reach a loopback address") // so it is in the cache

@@ -112,7 +112,7 @@ func deployCoordinator(t *testing.T, c *sandbox.Cluster, namespace string) {
 	c.PeerlabImage(t)
 	c.CoordinatorImage(t)
 	output := paste(t, c, "../..", namespace, instructions(t, "coordinator-job.yaml")[0])
-	notes := strings.Count(output, "note ") - strings.Count(output, "note the machine lacked CPU")
+	notes := strings.Count(output, "note ") - strings.Count(output, "note the CPU was overloaded")
 	if !strings.Contains(output, "PASS first steps  3 peers") || notes > 0 {
 		t.Fatalf("the suite did not pass, or the coordinator printed a note:\n%s", output)
 	}

@@ -66,7 +66,7 @@ func (m member) released(t *testing.T, c *sandbox.Cluster, namespace string) {
 	run := func(text string, args ...string) *coordinator {
 		return m.coordinate(t, c, namespace, append(args, testfile.Temp(t, "one.lab", text), "--manifest", manifest)...)
 	}
-	const advice = ` coordinator manifest", and repeat your changes`
+	const advice = ` coordinator manifest", and reapply your changes`
 	run(server).ends(t, 2, "peers.yaml cannot run a server", advice)
 	run(small, "--program-image", "python").ends(t, 2, "peers.yaml does not work with --program-image", advice)
 

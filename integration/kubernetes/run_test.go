@@ -57,7 +57,7 @@ func unscheduled(t *testing.T, c *sandbox.Cluster, namespace string) {
 	r.ends(t, 143, "interrupted")
 	file = manifest(t, c, "restartPolicy: Never", nowhere)
 	coordinate(t, c, namespace, small, "--manifest", file, "--attach-timeout", "3s").
-		ends(t, 1, "not attached within 3s: alice, bob", "bob | ")
+		ends(t, 1, "timed out after 3s waiting for peers to attach: alice, bob", "bob | ")
 }
 
 // missingImage lacks the image of the init container.

@@ -18,7 +18,7 @@ import (
 func buildArchive(ctx context.Context) ([]byte, error) {
 	list, err := goCommand(ctx, ".", "list", "-f", `{{.Dir}}{{range .GoFiles}}{{"\n"}}{{.}}{{end}}`, "peerlab.example/peerlab/functions")
 	if err != nil {
-		return nil, errors.Join(errors.New("run this program in the folder functions of a peerlab checkout, with Go installed"), err)
+		return nil, errors.Join(errors.New("run this program in the functions directory of a peerlab checkout, with Go installed"), err)
 	}
 	dir, files, _ := strings.Cut(list, "\n")
 	source, err := os.MkdirTemp("", "peerlab-deploy-")

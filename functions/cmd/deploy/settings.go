@@ -44,7 +44,7 @@ func (s *settings) add(flags *pflag.FlagSet) {
 	flags.StringVar(&s.memory, "memory", "256Mi", "memory of an instance")
 	flags.StringVar(&s.cpu, "cpu", "1", "vCPUs of an instance; less than 1 needs --concurrency 1")
 	flags.Int32Var(&s.concurrency, "concurrency", 80, "requests that one instance answers at once")
-	flags.DurationVar(&s.timeout, "timeout", time.Minute, "time limit of a request, up to 1h")
+	flags.DurationVar(&s.timeout, "timeout", time.Minute, "request timeout, up to 1h")
 	flags.StringVar(&s.runtime, "runtime", "go126", "Go runtime of Google Cloud")
 }
 
