@@ -64,7 +64,7 @@ func (w *Watch) expire() record.Verdict {
 	case w.lasts() && !w.judged:
 		return record.Nothing("the peers were down all the time")
 	case w.lasts() || w.bad == 0: // also if it is suspended, because pauses are short near the end
-		return record.Verdict{Result: record.Held, Basis: w.basis(), Gaps: w.failing()}
+		return record.Verdict{Result: record.Held, Basis: w.basis()}
 	}
 	return w.kindOfUnmet().Verdict("timed out after %s", w.Limit)
 }
@@ -92,25 +92,13 @@ func (w *Watch) onlyDown() (names []string) {
 	return names
 }
 
-// failing returns a gap for the running peers whose command fails in the end. That lets "never" pass.
-func (w *Watch) failing() []record.Gap {
-	var names []string
-	why := ""
-	for _, p := range w.peers {
-		if p.answer != nil && p.answer.Err != "" && !p.over && !p.Status.Away && fitOf(p) != Unfit {
-			names, why = append(names, p.Name), p.answer.Err
-		}
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	return []record.Gap{record.Silent.At(names, "no final value from %s; fix this error: %s", list(names), why)}
-}
-
 // basis names the peers on which "never" or "always" rests little. It is "" without any.
 func (w *Watch) basis() string {
-	var lacking, ended, parts []string
-	for _, p := range w.peers {
+	var lacking, failing, ended, parts []string
+	for i, p := range w.peers {
+		if w.Relapse(i) != "" {
+			failing = append(failing, p.Name)
+		}
 		if p.answer != nil && !p.valued {
 			lacking = append(lacking, p.Name)
 		}
@@ -120,6 +108,9 @@ func (w *Watch) basis() string {
 	}
 	if len(lacking) > 0 && w.fits.compared { // otherwise, a gap says so
 		parts = append(parts, "the metric had no such value at "+list(lacking))
+	}
+	if len(failing) > 0 {
+		parts = append(parts, "no value at "+list(failing)+" in the end")
 	}
 	if len(ended) > 0 {
 		parts = append(parts, "checked only until the suite stopped "+list(ended))
