@@ -65,6 +65,14 @@ func TestWorkloadsDemandRecovery(t *testing.T) {
 	}
 }
 
+func TestSetEndsWithARead(t *testing.T) {
+	t.Parallel()
+	l, r, _ := runStore(t, set, nil)
+	if last := r.Operations[len(r.Operations)-1]; !r.OK() || last.Type != "read" {
+		t.Errorf("got %q last, want a read and a pass\n%s", last.Line, &l.out)
+	}
+}
+
 // A leader that was frozen may answer before it learns of the new leader.
 func TestRequestsWaitForAFrozenPeer(t *testing.T) {
 	t.Parallel()
