@@ -58,7 +58,7 @@ func TestTailOfOneLine(t *testing.T) {
 	if got := log.Tail(3); len(got) != 1 || len(got[0]) != tailMost/2-1 || strings.Trim(got[0], "x") != "" {
 		t.Errorf("%d lines, the first %.40q", len(got), got)
 	}
-	if want := fmt.Sprintf("(%d bytes before this ", 2*tailMost+7-tailMost/2); !strings.HasPrefix(log.Log(), want) {
+	if want := fmt.Sprintf("(%d earlier bytes omitted: ", 2*tailMost+7-tailMost/2); !strings.HasPrefix(log.Log(), want) {
 		t.Errorf("the log begins with %.40q, want %q", log.Log(), want)
 	}
 }

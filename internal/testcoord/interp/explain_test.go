@@ -135,10 +135,10 @@ func TestChangesBetweenTwoRules(t *testing.T) {
 	const suite = "peers alice\nalice become up\nlab sleep 1s\nexpect alice answer role = up\nlab sleep 1s\nalice become down\n%s" +
 		"lab sleep 20s\nexpect alice within 1s answer role = up\n"
 	for step, want := range map[string]string{
-		"":                     "change at 22.000 s: alice changed its answer to role (or earlier: unread since 1.000 s)",
+		"":                     "change at 22.000 s: alice changed its answer to role (or earlier: not sampled since 1.000 s)",
 		"alice emit elected\n": "change at 2.000 s: alice logged elected",
 	} {
 		l, _, _ := runSuite(t, fmt.Sprintf(suite, step), testOptions{}, nil)
-		wantOutput(t, l, want, `"up" → "down" (or earlier: unread since 1.000 s)`)
+		wantOutput(t, l, want, `"up" → "down" (or earlier: not sampled since 1.000 s)`)
 	}
 }

@@ -53,6 +53,6 @@ invariant no-false-death
 		t.Errorf("got %q, want at least %d lost events", r.Invariants[0].Err, 2*flood-keep)
 	}
 	wantOutput(t, l, "events of alice were lost in transit, so this cannot be checked", fmt.Sprint("warning: ", judged, missed),
-		"fault   this list may lack faults",
+		"fault   this fault list may be incomplete",
 		fmt.Sprintf("alice logged %d more events than the 100 that are kept", r.Missed))
 }

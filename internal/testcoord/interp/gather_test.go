@@ -99,14 +99,14 @@ func TestMissingPeers(t *testing.T) {
 		l := openLab(t, "peers alice bob carol\nall init\ncleanup\n  all noop\nend\n", testOptions{RunOptions: RunOptions{Options: crew.Options{StartTimeout: time.Minute}}})
 		_, bob := comes(l, "bob")
 		r, err := l.run(context.Background())
-		if err == nil || err.Error() != "not attached within 1m0s: alice, carol" {
+		if err == nil || err.Error() != "timed out after 1m0s waiting for peers to attach: alice, carol" {
 			t.Error("want an error that names alice and carol, got", err)
 		}
 		wantStatuses(t, l, r, "2 skip", "4 skip")
 		if r.OK() || len(r.Problems) != 1 || r.Duration != time.Minute {
 			t.Errorf("result %+v, want a failed run with 1 problem after 1m", r)
 		}
-		wantOutput(t, l, "FAIL not attached within 1m0s: alice, carol\n     | start such a peer with: start --name alice\n")
+		wantOutput(t, l, "FAIL timed out after 1m0s waiting for peers to attach: alice, carol\n     | start such a peer with: start --name alice\n")
 		if err := <-bob; err != nil { // the coordinator ended the run normally
 			t.Error(err)
 		}

@@ -35,7 +35,7 @@ lab kill bob
 		}
 		last = o.End
 	}
-	want := "alice: broadcast add 3, bob: member count → 3, alice: broadcast add 4, alice: fail failed: this command always fails, bob: member count → 3, bob: sleep 1h did not end"
+	want := "alice: broadcast add 3, bob: member count → 3, alice: broadcast add 4, alice: fail failed: this command always fails, bob: member count → 3, bob: sleep 1h did not complete"
 	if text := strings.Join(got, ", "); text != want {
 		t.Errorf("got %s, want %s", text, want)
 	}

@@ -21,7 +21,7 @@ lab sleep 3s
 	wantStatuses(t, l, r, "5 ok", "6 ok", "7 ok", "8 ok", "2 FAIL", "3 FAIL", "4 ok")
 	wantOutput(t, l,
 		"alice declared bob lost at 3.000s, but bob was running", "    3.000s alice: lost peer=bob",
-		"at 6.000s alice believes alice, carol to be alive, and alice, bob, carol are members",
+		"at 6.000s alice believes alice, carol to be alive, but the actual members are alice, bob, carol",
 	)
 }
 

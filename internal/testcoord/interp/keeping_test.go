@@ -56,8 +56,8 @@ func TestKeepingFailsTheStep(t *testing.T) {
 		"lab kill a\nlab chaos kill at b keeping pairs for 9s":          `no fault was injected, because of "keeping pairs" (line 6): without a, b, pairs is broken`,
 		"a dawdle 1h\nlab chaos kill at c keeping pairs for 9s":         "without c, a gives no answer within 1s",
 		"faults keeping pairs for 9s\nlab kill c,d at 1s for 1s\nend":   `"lab kill c,d at 1s for 1s" would break "keeping pairs"`,
-		"lab chaos kill when answer role != x keeping endless for 9s":   "rule endless does not end",
-		"faults keeping endless for 9s\nlab freeze c at 1s for 1s\nend": "rule endless does not end",
+		"lab chaos kill when answer role != x keeping endless for 9s":   "rule endless does not terminate",
+		"faults keeping endless for 9s\nlab freeze c at 1s for 1s\nend": "rule endless does not terminate",
 	} {
 		l, r, _ := runSuite(t, "rule endless = role jq 'until(false; .)'\n"+pairs+lines, testOptions{}, nil)
 		if len(r.Failures()) != 1 || len(r.TimedFaults) > 0 {

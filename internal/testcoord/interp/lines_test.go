@@ -131,7 +131,7 @@ func TestEventOfLogLineCausesNoQuestion(t *testing.T) {
 			l.c.Overhear(e)
 		}
 	})
-	_, basis, _ := strings.Cut(l.out.String(), "rests on ")
+	_, basis, _ := strings.Cut(l.out.String(), "based on ")
 	var samples int
 	if _, err := fmt.Sscan(basis, &samples); err != nil || samples > 45 {
 		t.Errorf("want about 10 samples each second, got:\n%s", l.out.String())

@@ -108,7 +108,7 @@ func TestVisitorsCannotWaitForTheEnd(t *testing.T) {
 	t.Parallel()
 	typing(t, "peers alice bob\n", testOptions{}, func(live Live, _ func(string) error) {
 		live.Visiting = true
-		if _, err := live.Run(context.Background(), "invariant no-false-death"); !strings.Contains(fmt.Sprint(err), "needs the end") {
+		if _, err := live.Run(context.Background(), "invariant no-false-death"); !strings.Contains(fmt.Sprint(err), "evaluated at the end of a run") {
 			t.Errorf("got %v, want a refusal", err)
 		}
 	})

@@ -42,19 +42,19 @@ func TestMeasureAgain(t *testing.T) {
 		kind        record.FailureKind // "" for a pass
 	}{
 		{"alice become 200\nbob become 20" + twice, "max 200", ""},
-		{"bob become 21" + twice, "m has grown: bob has 21, and had 10, which allows 20", grown},
-		{"all become 300" + twice, "seen    bob has 300, and had 10", grown},
+		{"bob become 21" + twice, "m has grown: bob has 21 (baseline 10, limit 20)", grown},
+		{"all become 300" + twice, "seen    bob has 300 (baseline 10", grown},
 		{"bob become 21" + twice + " + 1", "of 2", ""},
-		{"bob become 22" + twice + " + 1", "which allows 21", grown},
-		{"n = 1.5x\nbob become 16\nexpect measure m again <= $n", "which allows 15", grown},
+		{"bob become 22" + twice + " + 1", "limit 21", grown},
+		{"n = 1.5x\nbob become 16\nexpect measure m again <= $n", "limit 15", grown},
 		{"bob become 50\nbob become 20 59.9s\nexpect measure m within 1m again <= 2x", "of 2", ""},
 		{"bob become 50\nbob become 20 60.1s\nexpect measure m within 1m again <= 2x", "bob has 50", grown},
-		{"bob become 20" + twice + "\nbob become 21" + twice, "bob has 21, and had 10", grown},
+		{"bob become 20" + twice + "\nbob become 21" + twice, "bob has 21 (baseline 10", grown},
 		{"bob become unreadable" + twice, "bob has no value: error: its process cannot be read", expect.NoAnswer},
 		{"lab kill bob" + twice, "peers that were down (1)", ""},
 		{"lab sleep 1s\nlab restart bob\nbob become 20" + twice, "a restart may hide earlier leaks at bob", ""},
 		{"lab add carol\ncarol become 5" + twice, "peers without an earlier value (1)", ""},
-		{"lab restart bob\nbob become 21" + twice, "bob has 21, and had 10", grown},
+		{"lab restart bob\nbob become 21" + twice, "bob has 21 (baseline 10", grown},
 	} {
 		l, r, err := runSuite(t, before+tt.lines, testOptions{}, nil)
 		if last := r.Steps[len(r.Steps)-1]; err != nil || r.OK() != (tt.kind == "") || last.FailureKind != tt.kind {
@@ -68,7 +68,7 @@ func TestMeasureAgainWithoutPeers(t *testing.T) {
 	t.Parallel()
 	const src = "peers alice\nalice become 1\nmeasure m of metric process_goroutines\nlab kill alice\nexpect measure m again <= 2x"
 	if l, r, _ := runSuite(t, src, testOptions{}, nil); r.OK() || !r.Steps[3].Empty {
-		t.Errorf("want a step with nothing to judge\n%s", l.out.String())
+		t.Errorf("want an inconclusive step\n%s", l.out.String())
 	}
 }
 
@@ -101,7 +101,7 @@ func TestStorm(t *testing.T) {
 		age := time.Since(time.Now().Truncate(time.Hour)).Seconds()
 		return network.Traffic{SentBytes: uint64(100*age + 900*min(max(age-10, 0), 50))}, nil
 	}
-	for limit, want := range map[string]string{"30s": "alice has 1000/s, and had 100/s, which allows 200/s", "2m": "max 100/s"} {
+	for limit, want := range map[string]string{"30s": "alice has 1000/s (baseline 100/s, limit 200/s)", "2m": "max 100/s"} {
 		src := "peers alice\nmeasure up rate net_sent_bytes_total for 10s\nexpect measure up within " + limit + " again <= 2x"
 		l, r, _ := runSuite(t, src, withMeter(meter), nil)
 		if wantOutput(t, l, want); r.OK() != (limit == "2m") {

@@ -92,7 +92,7 @@ func TestGapsOfManyRounds(t *testing.T) {
 func TestSilenceHidesNoLinks(t *testing.T) {
 	t.Parallel()
 	const lines = "a become b,c\na dawdle 1h\nmeasure shape graph role\nexpect measure shape.degree max <= 1\n"
-	if l, r, _ := runSuite(t, ring+lines, testOptions{}, nil); r.OK() || !strings.Contains(l.out.String(), "a owed a value") {
+	if l, r, _ := runSuite(t, ring+lines, testOptions{}, nil); r.OK() || !strings.Contains(l.out.String(), "a did not answer when sampled") {
 		t.Errorf("want a failure that names a:\n%s", l.out.String())
 	}
 }
@@ -107,7 +107,7 @@ func TestGraphSaysWhatIsMissing(t *testing.T) {
 	}{
 		"silent":  {"a dawdle 1h\nmeasure shape graph role", record.Silent, "the links of a are missing: no answer (a: it has not answered)"},
 		"failing": {"a become broken\nmeasure shape graph fussy", record.Silent, "the links of a are missing: no answer (a: error: this command always fails)"},
-		"no list": {"a become [7]\nmeasure shape graph role", record.Uncompared, "the links of a are missing, for lack of a whole list (a: its list must contain names or addresses, but contains 7)"},
+		"no list": {"a become [7]\nmeasure shape graph role", record.Uncompared, "the links of a are missing: the answer is not a complete list (a: its list must contain names or addresses, but contains 7)"},
 		"strange": {"a become d,zoe\nmeasure shape graph role", record.Unmeasured, `neighbours of a are ignored, because they do not identify exactly one peer of this run (a: it lists "zoe")`},
 	} {
 		t.Run(name, func(t *testing.T) {

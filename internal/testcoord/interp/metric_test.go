@@ -65,10 +65,10 @@ end
 func TestMetricsFail(t *testing.T) {
 	t.Parallel()
 	for src, want := range map[string][]string{
-		"expect all within 1s metric members{state=alive} = 3":                    {"not within 1s", "wanted  within 1s  metric members{state=alive} = 3", "seen    alice  members is 2, of {state=alive} 2  {state=lost} 0"},
-		"expect all within 1s metric members{state=suspect} != 3":                 {"not within 1s", "seen    alice  there is no such members, of {state=alive} 2"},
+		"expect all within 1s metric members{state=alive} = 3":                    {"timed out after 1s", "wanted  within 1s  metric members{state=alive} = 3", "seen    alice  members is 2, of {state=alive} 2  {state=lost} 0"},
+		"expect all within 1s metric members{state=suspect} != 3":                 {"timed out after 1s", "seen    alice  there is no such members, of {state=alive} 2"},
 		"bob msg x\nexpect alice metric heard_total = 0":                          {"this can no longer become true at alice", "seen    alice  heard_total is 1"},
-		"expect alice within 1s metric temperature < 100":                         {"not within 1s", "there is no temperature"},
+		"expect alice within 1s metric temperature < 100":                         {"timed out after 1s", "there is no temperature"},
 		"expect alice metric broken = 1":                                          {"this can no longer become true at alice", "this command always fails"},
 		"expect all never 5s metric members = 2":                                  {"metric members = 2 became true at "},
 		"expect all always 5s metric members = 3":                                 {"metric members = 3 is false at "},

@@ -55,7 +55,7 @@ func TestMoves(t *testing.T) {
 func TestMoveToAnAddressInUse(t *testing.T) {
 	t.Parallel()
 	r, moves := runMoves(t, 1, "lab move alice to bob")
-	if got := r.Failures(); len(got) != 1 || !strings.Contains(got[0].Err, "bob has left no address") || moves != nil {
+	if got := r.Failures(); len(got) != 1 || !strings.Contains(got[0].Err, "bob has not released an address") || moves != nil {
 		t.Errorf("got the failures %v and the moves %q", got, moves)
 	}
 	r, moves = runMoves(t, 1, "faults for 3s\nlab move alice to bob at 1s for 1s\nend")

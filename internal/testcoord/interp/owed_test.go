@@ -80,17 +80,17 @@ func TestErrorsAndAbsentValues(t *testing.T) {
 	long := strings.Repeat("é", 300)
 	differ := "all become " + long + "a / bob become " + long + "b / "
 	for lines, want := range map[string]string{ // a part of the failure, or "" for a pass
-		never + "wait":                 "there is no value at bob",
+		never + "wait":                 "no final value from bob",
 		never + "bob become ok 3s":     "",
 		never + "lab kill alice carol": "",
-		agree:                          "there is no value at bob",
+		agree:                          "no final value from bob",
 		agree + "bob become ok 3s":     "",
 		agree + "lab kill alice carol": "",
 		"bob,carol become broken / expect 1 of all always 1s answer fussy = ok":                     "",
-		down + "expect bob members lost = 0":                                                        "not within",
+		down + "expect bob members lost = 0":                                                        "timed out after",
 		hidden + "expect all answer role != x":                                                      "cannot compare",
-		hidden + "expect all satisfy same":                                                          "is not shown",
-		"invariant all satisfy same / lab sleep 1s / " + hidden:                                     "is not shown",
+		hidden + "expect all satisfy same":                                                          "is only partly shown",
+		"invariant all satisfy same / lab sleep 1s / " + hidden:                                     "is only partly shown",
 		differ + "expect all agree on role":                                                         "at character 301, alice has …é",
 		differ + "expect all always 3s agree on role":                                               "éa but bob has …é",
 		"alice emit e v=" + long + "a / bob emit e v=" + long + "b / expect all agree on event e v": "at character 301",

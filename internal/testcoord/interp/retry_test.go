@@ -77,7 +77,7 @@ func TestRetryUntilFails(t *testing.T) {
 			`bob: timed out after 1.05s in 11 attempts: output "bob"`, "wanted  within 1.05s  output = alice", `seen    bob    output "bob"`, "fault   ",
 		},
 		"retry alice within 1s fail until output ~ hard":      {"alice: timed out after 1s in 11 attempts: this command always fails"},
-		"retry alice within 1s sleep 1m until output = x":     {"alice: timed out after 1s in 1 attempt: the first attempt did not end"},
+		"retry alice within 1s sleep 1m until output = x":     {"alice: timed out after 1s in 1 attempt: the first attempt did not finish"},
 		"retry alice within 1s member list until json . = []": {`. is [{"name":"alice"`},
 	} {
 		l, r, err := runSuite(t, "peers alice bob carol\nlab freeze carol\n"+src+"\n", testOptions{}, nil)

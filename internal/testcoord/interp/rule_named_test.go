@@ -58,7 +58,7 @@ func TestSatisfy(t *testing.T) {
 		"within the limit":     {src: patient + "alice,bob become leader / lab sleep 1s / bob become x / lab sleep 1s / bob become leader / bob become x 1500ms"},
 		"beyond the limit":     {src: patient + "lab sleep 1s / alice,bob become leader", want: says("since 1.0", "2 of 3")},
 		"waits":                {src: "all become leader / alice,bob become x 2s / expect all within 3s satisfy one-leader"},
-		"waits in vain":        {src: "all become leader / expect all within 3s satisfy one-leader", want: says("not within 3s; one-leader is broken: 3 of 3")},
+		"waits in vain":        {src: "all become leader / expect all within 3s satisfy one-leader", want: says("timed out after 3s; one-leader is broken: 3 of 3")},
 		"only some peers":      {src: "all !bob become leader / expect all !alice always 1s satisfy one-leader"},
 		"always":               {src: "alice,bob become leader 1s / expect all always 2s satisfy one-leader", want: says("2 of 3")},
 		"after the time":       {src: "alice,bob become leader 2s / expect all always 1s satisfy one-leader"},
@@ -127,11 +127,11 @@ func TestJQ(t *testing.T) {
 			src:  `rule r = status jq '.[] | select(.rol) | "bad"' / invariant all satisfy r / all noop`,
 			want: says("the expression gave no result", "// true"), empty: true,
 		},
-		"endless":              {src: `rule r = role jq 'until(false; .)' / ` + wait, want: says("rule r does not end")},
-		"endless results":      {src: `rule r = role jq 'repeat(true)' / invariant all satisfy r / all noop`, want: says("rule r does not end")},
+		"endless":              {src: `rule r = role jq 'until(false; .)' / ` + wait, want: says("rule r does not terminate")},
+		"endless results":      {src: `rule r = role jq 'repeat(true)' / invariant all satisfy r / all noop`, want: says("rule r does not terminate")},
 		"an error is no value": {src: fussy + "bob become broken / " + wait, want: says("no answer from bob")},
 		"a passing error":      {src: fussy + "invariant all satisfy r / bob become broken / lab sleep 9s / bob become x"},
-		"a lasting error":      {src: fussy + "invariant all satisfy r / lab sleep 1s / bob become broken", want: says("there is no value at bob")},
+		"a lasting error":      {src: fussy + "invariant all satisfy r / lab sleep 1s / bob become broken", want: says("no final value from bob")},
 	})
 }
 
@@ -164,12 +164,12 @@ func TestEachPeer(t *testing.T) {
 		"a metric":                     {src: "invariant all metric heard_total = 0 / alice,bob init / alice msg x", want: says("it was false at bob")},
 		"a metric without a value yet": {src: "invariant all metric members{state=alive} <= 3 / lab sleep 1s / all init"},
 		"expect":                       {src: "all become up 2s / expect all within 10s answer status json role = up"},
-		"expect in vain":               {src: "alice,bob become up / expect all within 1s answer role = up", want: says("not within 1s", `carol  it has ""`)},
+		"expect in vain":               {src: "alice,bob become up / expect all within 1s answer role = up", want: says("timed out after 1s", `carol  it has ""`)},
 		"expect of a dead peer":        {src: "all become up / lab kill bob / expect alice,bob answer role = up", want: says("bob was killed")},
 		"an answer from before a restart": {
 			src: "alice become up / expect alice,bob within 3s answer role = up & / lab sleep 1010ms / " +
 				"lab restart alice / alice dawdle 1s / bob become up / wait",
-			want: says("not within 3s"),
+			want: says("timed out after 3s"),
 		},
 		"never": {src: "bob become up 1s / expect all never 2s answer role = up", want: says("became true at bob")},
 	})

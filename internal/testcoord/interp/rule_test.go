@@ -56,7 +56,7 @@ func TestExpectCount(t *testing.T) {
 		"a count in a variable": {src: "n = 2 / all !bob become leader / expect $n of all role = leader as l / expect $l = alice,carol"},
 		"too many": {
 			src:  "alice,bob become leader / expect 1 of all within 1s role = leader",
-			want: says("not within 1s; it is true at alice, bob", `seen    alice  it has "leader", since 0.000 s`),
+			want: says("timed out after 1s; it is true at alice, bob", `seen    alice  it has "leader", since 0.000 s`),
 		},
 		"a value changes, and the condition stays false": {
 			src:  "bob become tired 1s / expect 1 of all within 3s role = leader",
@@ -80,7 +80,7 @@ func TestExpectCount(t *testing.T) {
 			src:  "all become up / expect at least 2 of all always 5s role = up & / lab kill alice / lab sleep 1s / bob become down / wait",
 			want: says("too few peers: not at alice (since 0.", "bob (since 1.0", "fault   0.000 s  kill alice"),
 		},
-		"no answers": {src: "expect at most 1 of all within 1s fail = x", want: says("nothing to judge", "always fails"), empty: true},
+		"no answers": {src: "expect at most 1 of all within 1s fail = x", want: says("inconclusive", "always fails"), empty: true},
 		"events": {src: "alice emit elected term=1 / expect 1 of all event elected as l / lab kill $l / bob emit elected term=2" +
 			" / expect 1 of all event elected as l / expect $l = bob / expect 1 of alice,bob event elected per term"},
 		"events, too many": {
@@ -98,7 +98,7 @@ func TestExpectCount(t *testing.T) {
 		"events, an exact number in a variable": {
 			src: "n = 1 / expect at most 1 of all always 1s event won x $n", want: says("the number of events only grows"),
 		},
-		"events, too few": {src: "alice emit voted / expect at least 2 of all event voted", want: says("not within 5s; alice logged voted")},
+		"events, too few": {src: "alice emit voted / expect at least 2 of all event voted", want: says("timed out after 5s; alice logged voted")},
 	})
 }
 
@@ -116,11 +116,11 @@ func TestExpectAgreement(t *testing.T) {
 		"without the frozen": {src: "all become x / bob become y / lab freeze bob / expect all agree on role"},
 		"always, but a value is lost": {
 			src:  `all become x / expect all always 2s agree on role & / lab sleep 1s / bob become ""`,
-			want: says("there is no value at bob"),
+			want: says("no final value from bob"),
 		},
 		"always, and a value returns": {src: "all !bob become x / bob become x 3s / expect all always 1s agree on role"},
 		"equal errors":                {src: "expect all agree on fail", want: says("too few peers have a value within 5s")},
-		"one survivor":                {src: "lab kill alice bob / expect all agree on role", want: says("nothing to judge"), empty: true},
+		"one survivor":                {src: "lab kill alice bob / expect all agree on role", want: says("inconclusive"), empty: true},
 		"latest events":               {src: "alice emit chose v=1 / all emit chose v=2 / expect all agree on event chose v as v / expect $v = 2"},
 		"a missing event": {
 			src:  "all emit put i=1 v=a / alice,bob emit put i=2 v=b / expect all agree on event put v per i",
@@ -151,7 +151,7 @@ func TestInvariantCount(t *testing.T) {
 		"after a restart":       {src: one + "lab kill bob / lab sleep 1s / lab restart bob / all !carol become leader", want: says("and bob")},
 		"beside a hanging peer": {src: one + "carol dawdle 1h / lab sleep 1s / alice,bob become leader / lab sleep 5ms / bob become x", want: says("and bob")},
 		"slow peers":            {src: one + "all dawdle 300ms / lab sleep 1s / alice,bob become leader", want: says("and bob")},
-		"never true":            {src: one + "all become x", want: says(`nothing to judge: it was never true at any peer`), empty: true},
+		"never true":            {src: one + "all become x", want: says(`inconclusive: it was never true at any peer`), empty: true},
 		"at none":               {src: "invariant 0 of all role = leader / all become x"},
 		"at least, once reached": {
 			src:  "invariant at least 2 of all role = up / lab sleep 1s / alice,bob become up / lab sleep 1s / lab kill bob",
@@ -171,7 +171,7 @@ func TestInvariantOnEvents(t *testing.T) {
 			src:  one + "bob emit elected term=1 / lab kill bob / lab sleep 1s / alice emit elected term=1",
 			want: says("bob (at 0.000 s) and alice (at 1.000 s) logged elected with term=1", "fault   kill bob"),
 		},
-		"no event":      {src: one + "all noop", want: says("nothing to judge: no peer logged a matching event"), empty: true},
+		"no event":      {src: one + "all noop", want: says("inconclusive: no peer logged a matching event"), empty: true},
 		"no such field": {src: one + "all emit elected epoch=1", want: says(`has no field "term", only app, epoch, kind`), empty: true},
 		"a quorum":      {src: "invariant at least 2 of all event put per i / all emit put i=1 / bob emit put i=2", want: says("bob logged put with i=2")},
 		"agreement":     {src: same + "all emit put i=1 v=a / bob emit put i=2 v=b"},
@@ -191,7 +191,7 @@ func TestInvariantAgreement(t *testing.T) {
 		"one has no value":  {src: same + "alice,bob become a / lab sleep 5s"},
 		"a value stays":     {src: same + "all become a / lab sleep 2s / bob become b", want: says(`alice had "a" (since 0.000 s), bob had "b" (since 2.000 s)`)},
 		"a tighter limit":   {src: "invariant all within 100ms agree on role / all become a / bob become b / bob become a 900ms", want: says(`bob had "b"`)},
-		"nobody has values": {src: same + "lab sleep 1s", want: says("nothing to judge"), empty: true},
+		"nobody has values": {src: same + "lab sleep 1s", want: says("inconclusive"), empty: true},
 	})
 }
 
@@ -229,8 +229,8 @@ func TestSilenceIsNoAnswer(t *testing.T) {
 		"without a majority of others": {
 			src: "invariant alice,bob agree on role / " + up + "lab sleep 1s / lab kill bob carol / alice dawdle 1h",
 		},
-		"no value beside a frozen peer": {src: "lab freeze carol / expect all always 1s agree on fail", want: says("no value at alice and bob")},
-		"all commands fail":             {src: "expect all always 1s agree on fail", want: says("there is no value at alice, bob and carol")},
+		"no value beside a frozen peer": {src: "lab freeze carol / expect all always 1s agree on fail", want: says("no final value from alice and bob")},
+		"all commands fail":             {src: "expect all always 1s agree on fail", want: says("no final value from alice, bob and carol")},
 		"another value may hide":        {src: "invariant all agree on role / " + up + "lab sleep 1s / bob dawdle 1h", want: says("no answer from bob")},
 		"only one has a value":          {src: "alice become a / expect all always 1s agree on role", want: says("no two peers"), empty: true},
 		"a change right after the end":  {src: up + "expect 3 of all always 2s role = up & / lab sleep 2s / lab kill bob"},

@@ -160,7 +160,7 @@ lab     heal cut
 lab     heal cut
 `
 	l, r, err := runSuite(t, src, testOptions{}, nil)
-	if f := r.Failures(); err != nil || len(f) != 1 || !strings.HasPrefix(f[0].Err, `no such fault: "cut"; lab has set none; `) {
+	if f := r.Failures(); err != nil || len(f) != 1 || !strings.HasPrefix(f[0].Err, `no such fault: "cut"; "lab" has injected none; `) {
 		t.Errorf("error %v, failures %+v, want only the last step to fail", err, f)
 	}
 	const set = "partition alice | bob as cut; loss 5% as lab1; "

@@ -171,7 +171,7 @@ func TestExpectFails(t *testing.T) {
 	if got := r.Steps[1].Duration; got != 3*time.Second {
 		t.Errorf("the expectation took %s, want 3s", got)
 	}
-	wantOutput(t, l, "not within 3s", "wanted  within 3s  members alive = 3", "seen    alice  2 alive (alice bob)",
+	wantOutput(t, l, "timed out after 3s", "wanted  within 3s  members alive = 3", "seen    alice  2 alive (alice bob)",
 		"joined peer=bob", "FAIL test  2 peers, 3 steps, 1 failed, 1 skipped")
 }
 
@@ -364,5 +364,5 @@ func TestPeerDoesNotAttach(t *testing.T) {
 			t.Errorf("error %v, result %+v, want a failed run", err, r)
 		}
 	})
-	wantOutput(t, l, "FAIL not attached within 4s: bob\n     | bob | bob says its last words", "event  alice messagesView 1 x  SKIPPED")
+	wantOutput(t, l, "FAIL timed out after 4s waiting for peers to attach: bob\n     | bob | bob says its last words", "event  alice messagesView 1 x  SKIPPED")
 }

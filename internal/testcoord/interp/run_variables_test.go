@@ -128,7 +128,7 @@ lab kill any 3
 	}
 	l, r, _ = runSuite(t, "peers alice bob\nlab kill bob\nalice noop\nothers noop\nany 2 noop\nlab kill alice\nany noop\n", testOptions{RunOptions: RunOptions{KeepGoing: true}}, nil)
 	wantStatuses(t, l, r, "2 ok", "3 ok", "4 FAIL", "5 FAIL", "6 ok", "7 FAIL")
-	wantOutput(t, l, "there are no others", "\"any 2\" needs more peers: the suite has 1 peer left", "the suite has stopped all peers")
+	wantOutput(t, l, `"others" matches no peer`, "\"any 2\" needs more peers: the suite has 1 peer left", "the suite has stopped all peers")
 }
 
 // TestFailureShowsExpectation checks that a failed expectation is shown as typed, but with values

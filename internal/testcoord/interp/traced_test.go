@@ -30,7 +30,7 @@ invariant no-duplicates
 		}
 	})
 	wantStatuses(t, l, r, "2 ok", "3 ok", "4 ok", "5 ok", "6 FAIL", "7 ok")
-	wantOutput(t, l, "add via=packet", "nothing to judge")
+	wantOutput(t, l, "add via=packet", "inconclusive")
 }
 
 // TestTraceOnlyIfNeeded checks that peers trace their messages only if a report or a line looks at them.

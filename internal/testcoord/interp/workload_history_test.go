@@ -47,8 +47,8 @@ func TestWorkloadsDemandRecovery(t *testing.T) {
 		"without faults":        {set + " rate 50", all, record.Broken, "no peer has recovered"},
 		"with a mild fault":     {"lab latency 5ms\n" + register, all, record.Broken, "no peer has recovered"},
 		"one key":               {register, failingFrom(func(r request) bool { return r.args[0] == "k2" }), record.Broken, "get k2"},
-		"set, a peer is out":    {"lab kill bob\n" + set + " rate 80", all, record.Empty, `"kill bob" has not ended`},
-		"register, the same":    {"lab freeze bob\n" + register, all, record.Held, `"freeze bob" has not ended`},
+		"set, a peer is out":    {"lab kill bob\n" + set + " rate 80", all, record.Empty, `"kill bob" is still active`},
+		"register, the same":    {"lab freeze bob\n" + register, all, record.Held, `"freeze bob" is still active`},
 		"set, one peer":         {set + restart, carol, record.Broken, "1 of 3 peers no longer answer"},
 		"no more writes":        {set + restart, failingFrom(func(r request) bool { return r.name == "add" }), record.Broken, "no peer has recovered"},
 		"register, one peer":    {register + restart, carol, record.Broken, "1 of 3 peers no longer answer"},
@@ -218,7 +218,7 @@ func TestCommandThatHangsNamesItsTimeLimit(t *testing.T) {
 func TestCutReadIsNoLoss(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 1<<20)
-	for want, answer := range map[string]any{"is cut at about 1 MiB": command.CutText(long), "values were lost": long} {
+	for want, answer := range map[string]any{"was truncated at about 1 MiB": command.CutText(long), "values were lost": long} {
 		quirk := rewrite("list", func(any) (any, error) { return answer, nil })
 		_, _, step := runStore(t, "workload set add add read list rate 5 recovery 1s for 1s", quirk)
 		if !strings.Contains(step.Err, want) || (step.Result == record.Broken) != (answer == long) {

@@ -75,7 +75,7 @@ func TestWorkloadsPassRightPrograms(t *testing.T) {
 				return r.do()
 			}
 			return []any{"LOADING the data", app.Record{{Name: "error", Value: "not the leader"}}}[r.n%2], nil
-		}, "rests on"},
+		}, "checked"},
 		"a write says false": {register, only("put", func(r request) (any, error) {
 			if r.peer == "alice" {
 				return r.do()
@@ -94,7 +94,7 @@ func TestWorkloadsPassRightPrograms(t *testing.T) {
 		},
 		"late writes of an earlier workload": {"repeat 6\nworkload register read get write put rate 200 for 500ms\nend", flaky, "linearizable"},
 		"a write beside it":                  {register + " &\nlab sleep 1s\nrepeat 20\nalice put k1 blue\nlab sleep 50ms\nend", nil, "linearizable"},
-		"a register beside a set":            {register + " &\n" + set, nil, "rests on"},
+		"a register beside a set":            {register + " &\n" + set, nil, "checked"},
 		"slow to converge":                   {set, lagging(20 * time.Second), "none lost"},
 		"faults that end later": {
 			set + " recovery 1s &\nlab sleep 1s\nlab kill carol\nlab sleep 40s\nlab restart carol", lagging(35 * time.Second), "none lost",
@@ -161,7 +161,7 @@ func TestWorkloadsFailWrongPrograms(t *testing.T) {
 		"one peer lacks values": {
 			"lab freeze bob\nlab thaw bob\n" + set, lagging(time.Hour), "alice bob had it; carol did not", false,
 		},
-		"a fault stays":  {"lab freeze bob\n" + set, lagging(time.Hour), `"freeze bob" may hold them back`, true},
+		"a fault stays":  {"lab freeze bob\n" + set, lagging(time.Hour), `"freeze bob" may be blocking them`, true},
 		"no read":        {register, only("get", fails), "no read succeeded", false},
 		"no write":       {register, only("put", fails), `put k`, false},
 		"no cas":         {register, only("cas", fails), "no cas succeeded", true},
@@ -187,7 +187,7 @@ func TestWorkloadCountsFaults(t *testing.T) {
 		steps := fmt.Sprintf("%s at alice &\nlab sleep 1s\nlab %s\nlab sleep 1s\nlab %s", register, fault, repair)
 		_, _, step := runStore(t, steps, nil)
 		var all, faulty int
-		_, err := fmt.Sscanf(step.Details[len(step.Details)-1], "rests on %d operations, %d during faults", &all, &faulty)
+		_, err := fmt.Sscanf(step.Details[len(step.Details)-1], "checked %d operations, %d during faults", &all, &faulty)
 		if err != nil || faulty < all/8 || faulty > all/2 {
 			t.Errorf("%s: got %q, want about a quarter during faults", fault, step.Details)
 		}
@@ -235,7 +235,7 @@ func TestWrongWorkloads(t *testing.T) {
 		`workload register read "get $KEY" write put`:                        "needs $VALUE",
 		`workload register read "get x" write "put $KEY $VALUE"`:             "either all commands of a workload have $KEY, or none",
 		set + " key-count 2":                                                 `the workload set has no setting "key-count"`,
-		set + " rate 1000000":                                                "means 4000000 requests; the most is 500000",
+		set + " rate 1000000":                                                "means 4000000 requests; the maximum is 500000",
 		set + " rate 1e10":                                                   "it must be at most 1000000",
 		set + " time-limit 9":                                                "",
 		set + " availability 0.9 availability any":                           `the line already says "availability 0.9"`,

@@ -127,7 +127,7 @@ func TestChecks(t *testing.T) {
 			r.got(1, "bob", "alice", 2)
 			r.got(2, "bob", "alice", 1)
 			r.got(2, "bob", "alice", 3)
-		}, []string{"bob got number 1 of alice after number 2"}},
+		}, []string{"bob received message 1 from alice after message 2"}},
 		{"the order begins again when the receiver restarts", "per-sender-order", func(r *run) {
 			r.ended("bob", 2, 3)
 			r.got(1, "bob", "alice", 2)
@@ -141,7 +141,7 @@ func TestChecks(t *testing.T) {
 		{"a receiver gets a message twice", "no-duplicates", func(r *run) {
 			r.got(1, "bob", "alice", 1)
 			r.got(2, "bob", "alice", 1)
-		}, []string{"bob got number 1 of alice twice"}},
+		}, []string{"bob received message 1 from alice twice"}},
 		{"delivered, or counted as dropped", "no-silent-loss", func(r *run) {
 			r.sent(1, "alice", 1, "bob", "carol")
 			r.got(2, "bob", "alice", 1)
@@ -150,7 +150,7 @@ func TestChecks(t *testing.T) {
 		{"neither delivered nor counted as dropped", "no-silent-loss", func(r *run) {
 			r.sent(1, "alice", 1, "bob", "carol")
 			r.got(2, "bob", "alice", 1)
-		}, []string{"number 1 of alice never came to carol"}},
+		}, []string{"message 1 from alice never reached carol"}},
 		{"sent just before the run ends", "no-silent-loss", func(r *run) { r.sent(98, "alice", 1, "bob") }, nil},
 		{"the receiver is killed soon after", "no-silent-loss", func(r *run) {
 			r.ended("bob", 2)
@@ -163,12 +163,12 @@ func TestChecks(t *testing.T) {
 		{"a fault is active on another link", "no-silent-loss", func(r *run) {
 			r.fault(0.5, "carol", "partition carol | bootstrap", true)
 			r.sent(1, "alice", 1, "bob")
-		}, []string{"never came to bob"}},
+		}, []string{"never reached bob"}},
 		{"not delivered after the fault was healed", "no-silent-loss", func(r *run) {
 			r.fault(0.5, "alice", "partition alice | bob", true)
 			r.sent(1, "alice", 1, "bob")
 			r.fault(2, "alice", "partition alice | bob", false)
-		}, []string{"never came to bob"}},
+		}, []string{"never reached bob"}},
 		{"the lost peer had ended", "no-false-death", func(r *run) {
 			r.all(1, "alice", "bob")
 			r.ended("bob", 5)
@@ -206,7 +206,7 @@ func TestChecks(t *testing.T) {
 		{"a peer believes that a running member is lost", "views-agree", func(r *run) {
 			r.all(1, "alice", "bob", "carol")
 			r.lost(5, "alice", "bob", 1)
-		}, []string{"alice believes alice, carol to be alive, and alice, bob, carol are members"}},
+		}, []string{"alice believes alice, carol to be alive, but the actual members are alice, bob, carol"}},
 		{"all peers see that a member left", "views-agree", func(r *run) {
 			r.all(1, "alice", "bob", "carol")
 			r.left(5, "carol", "carol", 1)
@@ -290,7 +290,7 @@ func TestChecks(t *testing.T) {
 		}, nil},
 		{"a roster with too many peers", "roster-bounded", func(r *run) {
 			r.add(1, "alice", &eventv1.Event{What: &eventv1.Event_Roster{Roster: &eventv1.Roster{Group: "g", Revision: 4, Size: 3, MaxPeers: 2}}})
-		}, []string{"group g at revision 4 has 3 peers in 2 places"}},
+		}, []string{"group g at revision 4 has 3 peers, but its limit is 2"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.check+"/"+tt.name, func(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 func TestChaosMistakes(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"lab chaos":                                       "chaos must end",
+		"lab chaos":                                       "chaos needs a duration",
 		"lab chaos 30s":                                   `missing keyword before the duration`,
 		"lab chaos kil for 1s":                            `"kil" is not a kind of chaos`,
 		"lab chaos kill for 1s":                           `the runner "attach" cannot kill a peer`,
@@ -16,13 +16,13 @@ func TestChaosMistakes(t *testing.T) {
 		"lab chaos every 1s every 2s for 9s":              `the line already has "every 1s"`,
 		"lab chaos every 1us for 1s":                      "at least 1ms",
 		"lab chaos when metric nothing = 1 for 1s":        "nothing",
-		"lab chaos between steps":                         "there is no place for faults",
-		"lab chaos between steps &":                       "takes no block",
-		"faults for 1s\nalice init\nend":                  "a fault with two fixed times",
+		"lab chaos between steps":                         "cannot inject faults between steps",
+		"lab chaos between steps &":                       "cannot be used in a block",
+		"faults for 1s\nalice init\nend":                  "a fault with a fixed start time and duration",
 		"faults for 1s\nlab loss 5% at 2s for 1s\nend":    "this fault starts too late: the block ends after 1s",
 		"faults for 1s\nlab heal a at 0s for 1s\nend":     `"heal" is not a fault`,
 		"faults for 1s\nlab freeze bob at 0s for 1s\nend": "cannot freeze a peer",
-		"faults for 1s":                                   "has no end",
+		"faults for 1s":                                   `has no "end"`,
 	} {
 		_, err := Parse("x.lab", []byte("peers alice bob\n"+line), Options{Table: table(), Runners: runners, Runner: "attach"})
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -86,7 +86,7 @@ func TestFilesNextToSuite(t *testing.T) {
 		{header: "program s main.conf", copies: "main.conf sub/a.conf"},
 		{header: "program s $SELF.conf", copies: "alice.conf"},
 		{header: "program s conf.d conf.d/x data/", copies: "conf.d conf.d/link conf.d/x data data/alice data/alice/old data/old"},
-		{header: "program s --dbfilename dump.rdb dump.rdb", note: "x.lab:1: dump.rdb is for the program's data"},
+		{header: "program s --dbfilename dump.rdb dump.rdb", note: "x.lab:1: dump.rdb holds the program's data"},
 		{header: "program s -d ./data/$SELF --init ./db/schema", want: "program s -d ./data/$SELF --init /db/schema", note: "its own"},
 		{header: "program s ./data/ --dir ./data", note: "each peer has its own"},
 		{header: "program s ./sub\nenv A=x\nenv DB_DIR=./sub", want: "program s ./sub\nenv A=x DB_DIR=./sub", note: "its own"},

@@ -11,8 +11,8 @@ func TestMistakesOfInterruptionsAndOutages(t *testing.T) {
 		"lab kill alice into start":                   "write a fixed time",
 		"lab kill alice 1s into":                      "D into start|stop",
 		"lab kill alice 1s into starting":             "D into start|stop",
-		"lab outage alice | bob":                      "an outage has sides and a length",
-		"lab outage for 1m":                           "an outage has sides and a length",
+		"lab outage alice | bob":                      "an outage needs partition sides and a duration",
+		"lab outage for 1m":                           "an outage needs partition sides and a duration",
 		"lab chaos outage when event joined for 1m":   "an outage has its own times",
 		"faults for 1m\nlab outage at 1s for 1s\nend": `"outage" is not a fault`,
 	} {

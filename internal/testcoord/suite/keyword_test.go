@@ -190,9 +190,9 @@ func TestKeywordOrName(t *testing.T) {
 	for src, want := range map[string]string{
 		"a init\nready redis-cli ping\n":      "belongs before the first step",
 		service + "a init\nenv A = b\n":       "belongs before the first step",
-		service + "a init\nkill a\n":          `"kill" is an action of lab`,
-		service + "chaos kill for 1s\n":       `"chaos" is an action of lab`,
-		service + "chaos for 1s\n":            `"chaos" is an action of lab`,
+		service + "a init\nkill a\n":          `missing "lab" before "kill"`,
+		service + "chaos kill for 1s\n":       `missing "lab" before "chaos"`,
+		service + "chaos for 1s\n":            `missing "lab" before "chaos"`,
 		"peers ready\nready redis-cli ping\n": `"ready" is a name in this suite`,
 	} {
 		if _, err := parse("a.lab", src); err == nil || !strings.Contains(err.Error(), want) {

@@ -8,7 +8,7 @@ import (
 func TestTornNeedsTheSimulation(t *testing.T) {
 	t.Parallel()
 	_, err := Parse("x.lab", []byte("lab kill alice torn"), Options{Table: chatTable(t), Runners: runners, Runner: "process"})
-	const want = `x.lab:1:16: the runner "process" cannot tear a peer's writes; write [sim] before the line to skip it there`
+	const want = `x.lab:1:16: the runner "process" cannot simulate torn writes; write [sim] before the line to skip it there`
 	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got error %v, want %q", err, want)
 	}
@@ -78,7 +78,7 @@ func TestNeedsPowerCuts(t *testing.T) {
 	if _, err := parseFor("sim", src); err != nil {
 		t.Error(err)
 	}
-	const want = `the runner "process" cannot cut a peer's power; use --runner sim`
+	const want = `the runner "process" cannot simulate power loss; use --runner sim`
 	if _, err := parseFor("process", src); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got error %v, want %q", err, want)
 	}

@@ -59,18 +59,18 @@ func TestWrongLinesForSomePeers(t *testing.T) {
 	const header = "program a\nready b\npeers alice bob\n"
 	const onlyBob = header + "for bob\ncommand get key = c\ncommand put key value = c\nprogram v2 = d\nend\n"
 	for src, want := range map[string]string{
-		header + "for bob\nenv A = b":                                      "this for has no end",
-		header + "for bob\nend":                                            "this for is empty",
+		header + "for bob\nenv A = b":                                      `this "for" block has no "end"`,
+		header + "for bob\nend":                                            `this "for" block is empty`,
 		header + "for bbo\nenv A = b\nend":                                 `"bob"`,
 		header + "for all\nenv A = b\nend":                                 "are for all peers",
-		header + "for bob\nlab kill bob\nend":                              `a block "for" has only the lines`,
+		header + "for bob\nlab kill bob\nend":                              `a "for" block can contain only`,
 		header + "lab kill bob\nfor bob\nenv A = b\nend":                   "before the first step",
-		header + "after bob":                                               "say who waits",
+		header + "after bob":                                               `"after" needs a "for" block`,
 		header + "for bob\nafter bob\nend":                                 "bob after bob",
 		header + "for bob\nafter alice\nend\nfor alice\nafter bob\nend":    "cycle in the start order",
 		header + "for bob\nafter carol\nend\nlab add carol":                `which only "lab add" starts`,
 		header + "respawn 1ms":                                             "at least 100ms",
-		header + "stopsignal SIGINT":                                       `needs a line "image"`,
+		header + "stopsignal SIGINT":                                       `needs an "image" line`,
 		header + "program new = b":                                         `other than "new"`,
 		header + "program v2 = b\nprogram v2 = c":                          "already a program",
 		header + "lab restart bob as v2":                                   "the name of a program",
@@ -102,7 +102,7 @@ func TestProgramOfOthers(t *testing.T) {
 	const header = "peers db web cache\nprogram app\nprogram v2 = app2\nready ping\n"
 	block := func(who, lines string) string { return "for " + who + "\n" + lines + "\nend\n" }
 	db := block("db", "program postgres")
-	const replaced = `v2 also replaces the program that a block "for" gives db`
+	const replaced = `v2 also replaces the program that a "for" block gives db`
 	for _, tt := range []struct{ src, wrong, note string }{
 		{src: db + block("db,web", "program b"), wrong: `replaces the "program" that db has from x.lab:5`},
 		{src: db + block("db,web", "image b --fast"), wrong: `replaces the "program"`},

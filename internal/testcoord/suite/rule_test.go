@@ -8,8 +8,8 @@ import (
 func TestMistakesInRules(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"expect 3 of all metric members = 1":                   "counts to 3, but is about only 2 peers",
-		"invariant at most 2 of all !bob event elected":        "counts to 2, but is about only 1 peer",
+		"expect 3 of all metric members = 1":                   "the count is 3, but this line selects only 2 peers",
+		"invariant at most 2 of all !bob event elected":        "the count is 2, but this line selects only 1 peer",
 		"expect alice agree on member count":                   "agreement needs two peers",
 		"expect at least 0 of all event x":                     "always true",
 		"expect at most 1 all event x":                         `"of" and the peers are missing`,
@@ -30,10 +30,10 @@ func TestMistakesInRules(t *testing.T) {
 		"invariant at most 1 of all event lost per term":       `there is no field "term"`,
 		"invariant at most 1 of all event lost x 2":            "only grows",
 		"invariant at most 1 of any 2 event lost":              "the same peers for the whole run",
-		"invariant at most 1 of all output = x":                "no last command",
+		"invariant at most 1 of all output = x":                "cannot refer to the previous command",
 		"invariant at most 1 of all within 1s event lost":      `takes no "within"`,
 		"invariant at most 1 of all always 1s event lost":      `takes no "always"`,
-		"invariant at most 1 of all event lost peer=$SEED":     "only a param has a value",
+		"invariant at most 1 of all event lost peer=$SEED":     "its only variables can be params",
 		"invariant at most 1 of alice,dave metric members = 1": `there is no peer "dave"`,
 	} {
 		if _, err := parse("a.lab", "peers alice bob\n"+line+"\n"); err == nil || !strings.Contains(err.Error(), want) {

@@ -37,7 +37,7 @@ func TestWrongWorkloadsForNodes(t *testing.T) {
 	t.Parallel()
 	for steps, want := range map[string]string{
 		"workload lin-kv":                               "set concurrency to 2n",
-		"workload echo rate 1000 for 1h":                "the most is 500000",
+		"workload echo rate 1000 for 1h":                "the maximum is 500000",
 		"workload kafka key-count 1000000000":           "at most 1000000",
 		"workload echo rate 1 rate 2":                   `"rate 1" has no effect, because "rate 2" follows`,
 		"workload broadcast topology ring":              "use one of grid",

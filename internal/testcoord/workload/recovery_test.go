@@ -95,7 +95,7 @@ func TestRecovery(t *testing.T) {
 		want    string
 	}{
 		"nobody answers again": {func(l *lab) { l.kill(2*second, 3*second); l.silence(2*second, time.Hour, "n") }, true, ""},
-		"a fault stays":        {func(l *lab) { l.kill(2*second, 0); l.silence(2*second, time.Hour, "n") }, false, "has not ended"},
+		"a fault stays":        {func(l *lab) { l.kill(2*second, 0); l.silence(2*second, time.Hour, "n") }, false, "is still active"},
 		"nobody ever answers":  {func(l *lab) { l.silence(0, time.Hour, "n") }, true, "succeeded"},
 		"a fault ends late":    {func(l *lab) { l.kill(2*second, 60*second); l.silence(2*second, 62*second, "n") }, false, ""},
 	} {
@@ -207,7 +207,7 @@ func TestSuitesOverlookLess(t *testing.T) {
 		{"g-set", lacks("n2"), "were lost"},
 		{"lin-kv", lacks("n1"), `n1 got "no value"`},
 		{"lin-kv", often("value", func(s *shared, old any) any { clear(s.keys); return old }), `got "no value"`},
-		{"txn-rw-register", change("txn", zeroForNull), "nothing that"},
+		{"txn-rw-register", change("txn", zeroForNull), "no anomaly that"},
 	} {
 		withNodes(t, test.name, test.spoil, func(l *lab) {
 			l.wire.Lenient = true

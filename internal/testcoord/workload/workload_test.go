@@ -192,8 +192,8 @@ func TestInvalid(t *testing.T) {
 		"pn-counter":      {often("value", func(_ *shared, old any) any { return old.(float64) - 1000 }), "final reads are wrong"},
 		"lin-kv":          {often("value", func(_ *shared, old any) any { return old.(float64) + 5 }), "is not linearizable"},
 		"kafka":           {often("offset", func(_ *shared, old any) any { return old.(int) + 1 }), "offset"},
-		"txn-list-append": {often("txn", func(_ *shared, old any) any { return spoilReads(old, shorter) }), "forbids what happened"},
-		"txn-rw-register": {often("txn", func(_ *shared, old any) any { return spoilReads(old, func(*shared, any) any { return 1 << 40 }) }), "forbids what happened"},
+		"txn-list-append": {often("txn", func(_ *shared, old any) any { return spoilReads(old, shorter) }), "the history violates"},
+		"txn-rw-register": {often("txn", func(_ *shared, old any) any { return spoilReads(old, func(*shared, any) any { return 1 << 40 }) }), "the history violates"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

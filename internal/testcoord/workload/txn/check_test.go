@@ -48,8 +48,8 @@ var findings = []struct {
 	{"garbage-read", "T0 read 7 from key x, but nobody wrote it", []string{"r x 7"}},
 	{"duplicate-elements", "T1 read 1 twice in the list of key x", []string{"append x 1", "r x 1 1"}},
 	{
-		"G0", "T0 came before T1, because its value in key x came before the 2 of T1\n" +
-			"T1 came before T0, because its value in key y came before the 1 of T0\n" + noOrder,
+		"G0", "T0 came before T1, because its value in key x came before the 2 written by T1\n" +
+			"T1 came before T0, because its value in key y came before the 1 written by T0\n" + noOrder,
 		[]string{"append x 1, append y 1", "append x 2, append y 2", "r x 1 2, r y 2 1"},
 	},
 	{"G1a", "T1 read 1 from key x, but T0, which wrote it, had failed", []string{"-w x 1", "r x 1"}},
@@ -86,32 +86,32 @@ var findings = []struct {
 		[]string{"r x, w x 1", "r x, w x 2"},
 	},
 	{
-		"G-single", "T0 came before T1, because its value in key x came before the 2 of T1\n" +
+		"G-single", "T0 came before T1, because its value in key x came before the 2 written by T1\n" +
 			"T1 came before T2, because T2 read the 1 that T1 wrote to key y\n" +
-			"T2 came before T0, because it read key x without the 1 of T0\n" + noOrder,
+			"T2 came before T0, because it read key x without the 1 written by T0\n" + noOrder,
 		[]string{"append x 1", "append x 2, append y 1", "r x, r y 1", "r x 1 2"},
 	},
 	{
-		"G-single", "T0 came before T1, because it read key x without the 1 of T1\n" +
-			"T1 came before T0, because it read key y without the 1 of T0\n" +
+		"G-single", "T0 came before T1, because it read key x without the 1 written by T1\n" +
+			"T1 came before T0, because it read key y without the 1 written by T0\n" +
 			"transactions that write the same key must not miss each other's writes",
 		[]string{"r x, append y 1, append z 1", "r y, append x 1, append z 2", "r x 1, r y 1"},
 	},
 	{
 		"G-nonadjacent", "T0 came before T2, because T2 read the 1 that T0 wrote to key x\n" +
-			"T2 came before T1, because it read key y without the 1 of T1\n" +
+			"T2 came before T1, because it read key y without the 1 written by T1\n" +
 			"T1 came before T3, because T3 read the 1 that T1 wrote to key y\n" +
-			"T3 came before T0, because it read key x without the 1 of T0\n" + noOrder,
+			"T3 came before T0, because it read key x without the 1 written by T0\n" + noOrder,
 		[]string{"w x 1", "w y 1", "r x 1, r y", "r y 1, r x"},
 	},
 	{
-		"G2", "T0 came before T1, because it read key x without the 1 of T1\n" +
-			"T1 came before T0, because it read key y without the 1 of T0\n" + noOrder,
+		"G2", "T0 came before T1, because it read key x without the 1 written by T1\n" +
+			"T1 came before T0, because it read key y without the 1 written by T0\n" + noOrder,
 		[]string{"r x, w y 1", "r y, w x 1"},
 	},
 	{
 		"realtime", "T0 came before T2, because it ended before T2 began\n" +
-			"T2 came before T0, because it read key x without the 1 of T0\n" + noOrder,
+			"T2 came before T0, because it read key x without the 1 written by T0\n" + noOrder,
 		[]string{"w x 1", "r y", "r x"},
 	},
 }
