@@ -174,7 +174,7 @@ func TestHelpBeginsWithWhatPeopleNeed(t *testing.T) {
 	}
 	for _, name := range []string{"run", "explore"} {
 		_, rest, _ := strings.Cut(succeeds(t, "coordinator", name, "--help"), "\nExamples:")
-		if first := strings.Split(rest, "\n\n")[1]; !strings.HasPrefix(first, "Every day:") || !strings.Contains(first, "--runner") {
+		if first := strings.Split(rest, "\n\n")[1]; !strings.HasPrefix(first, "Common flags:") || !strings.Contains(first, "--runner") {
 			t.Errorf("%s: the first flags are:\n%s", name, first)
 		}
 	}

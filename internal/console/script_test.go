@@ -163,7 +163,7 @@ func TestExecute(t *testing.T) {
 	if _, o = run("execute " + write("deeper.txt", "execute "+deep+"\n")); !strings.HasSuffix(message(o.Err), "scripts can execute scripts only 8 levels deep") {
 		t.Errorf("one more nested script: got %+v, want an error", o)
 	}
-	if _, o = run("execute " + dir); message(o.Err) != "open "+dir+": this is a directory, not a script" {
+	if _, o = run("execute " + dir); message(o.Err) != "open "+dir+": this is a folder, not a script" {
 		t.Errorf("execute with a folder: error %v", o.Err)
 	}
 	if _, o = run("execute " + quit); !o.Quit {

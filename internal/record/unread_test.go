@@ -33,9 +33,9 @@ func TestFailureShowsNamesAndTheStatesDuringFaults(t *testing.T) {
 	want := []string{
 		`note    not shown: 1 earlier change`,
 		`fault   10.000 s  kill p2, until 12.000 s`,
-		`change  11.999 s  p1  "p2#1" → "p2@10.9.9.9:1" (or earlier: unread since 9.999 s)`,
-		`change  13.000 s  p1  "p2@10.9.9.9:1" → "p2" (or earlier: unread since 11.999 s)`,
-		`last    change at 13.000 s: p1 changed its answer to next (or earlier: unread since 11.999 s)`,
+		`change  11.999 s  p1  "p2#1" → "p2@10.9.9.9:1" (or earlier: not sampled since 9.999 s)`,
+		`change  13.000 s  p1  "p2@10.9.9.9:1" → "p2" (or earlier: not sampled since 11.999 s)`,
+		`last    change at 13.000 s: p1 changed its answer to next (or earlier: not sampled since 11.999 s)`,
 		`state   p1  "p2"`,
 	}
 	if diff := cmp.Diff(want, explained(r, "next")); diff != "" {

@@ -62,7 +62,7 @@ func TestMemoryGuard(t *testing.T) {
 	four := one
 	four.atOnce, four.flag = 4, "--jobs"
 	const warning = "warning: 4 runs with 100 peers may need 4.0 GB of memory, and only 2.0 GB are free; try a lower --jobs, or fewer peers"
-	const short = "out of memory: the 2.0 GB that were free are used up"
+	const short = "out of memory: all 2.0 GB of free memory was used"
 	for _, c := range []struct {
 		demand
 		uses, started float64 // of 2 GB

@@ -60,8 +60,8 @@ func TestReportCheck(t *testing.T) {
 		reports
 		want string
 	}{
-		{reports{junit: in("none", "x.xml")}, "--junit " + in("none", "x.xml") + ": folder " + in("none") + ": "},
-		{reports{tap: in("file", "x.tap")}, "--tap " + in("file", "x.tap") + ": folder " + file + ": "},
+		{reports{junit: in("none", "x.xml")}, "--junit " + in("none", "x.xml") + ": directory " + in("none") + ": "},
+		{reports{tap: in("file", "x.tap")}, "--tap " + in("file", "x.tap") + ": directory " + file + ": "},
 		{reports{json: dir}, "--json " + dir + ": this is a directory"},
 		{reports{dir: in("file", "report")}, "--report " + in("file", "report") + ": "},
 		{reports{junit: in("x.xml"), tap: in("x.tap"), json: in("x.jsonl"), dir: in("deep", "report")}, ""},

@@ -127,7 +127,7 @@ func TestStoreWithoutLinks(t *testing.T) {
 	}
 	s.Begin("echo", nil, storeNoon)
 	s.End(io.Discard, endedRun(""), nil)
-	if got := latestFile(t, s, fileResults); !strings.Contains(got, "second") || !strings.Contains(notes.String(), "not a link") {
+	if got := latestFile(t, s, fileResults); !strings.Contains(got, "second") || !strings.Contains(notes.String(), "not a symlink") {
 		t.Errorf("got the notes %q and\n%s\nwant a note, and the old results", notes, got)
 	}
 }

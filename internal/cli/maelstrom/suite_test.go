@@ -36,7 +36,7 @@ func TestMaelstromSuite(t *testing.T) {
 		"-n e --node f --nodes c,d --nodes-file FILE": "peers   a b c d e f\n",
 		"--nodes a --node-count 2":                    "peers   n0 n1\n",
 		"-n a --node-count 2":                         "no effect with --node-count",
-		"--nodes ,":                                   "no node has a name",
+		"--nodes ,":                                   "missing node names",
 		"--nodes a -n a":                              `two nodes have the name "a"`,
 		"--nodes all":                                 `"all" is a reserved word`,
 		"--nodes workload":                            `"workload" is a reserved word`,

@@ -89,7 +89,7 @@ func TestOwnWords(t *testing.T) {
 		"logs | grep slow | cut -c1-3": "4.0",
 		"logs carol":                   `error: there is no peer "carol"`,
 		"logs | grep nothing":          "error: grep nothing: exit status 1",
-		"view --watch":                 "error: view --watch needs a terminal, and takes no pipe; use view",
+		"view --watch":                 `error: "view --watch" needs a terminal and cannot be piped; use "view"`,
 		"lab restart alice bob as new": `hint: after a restart, "alice,bob init" joins again`,
 		"lab restart any":              `hint: after a restart, "WHO init" joins again`,
 	} {
@@ -203,7 +203,7 @@ func TestListsEndAtTheMoment(t *testing.T) {
 	p, place, _ := opened(t, "alice bob")
 	place.run.LeftOut = map[string]uint64{"log lines": 7}
 	p.place = &moments{run: &sim.Replay{Run: place.run, Now: 2500 * time.Millisecond}}
-	const note = "\nnote: the record had no room for 7 log lines"
+	const note = "\nnote: 7 log lines were not recorded: limit reached"
 	if got, err := p.logs(t.Context(), ""); err != nil || got != "2.000s alice: started"+note {
 		t.Errorf("logs: got %q, %v, want only the first line", got, err)
 	}

@@ -116,16 +116,16 @@ func TestMergeRefuses(t *testing.T) {
 		return []string{files[0], file}
 	}
 	for want, files := range map[string][]string{
-		"no result of a shard":      nil,
-		"missing is 1/2":            files[1:],
+		"no shard results found":    nil,
+		"missing shard is 1/2":      files[1:],
 		"shard 1/2 is also in":      {files[0], files[1], files[0]},
-		"no whole result":           edited("}\n", ""),
+		"incomplete shard result":   edited("}\n", ""),
 		"has format 2":              edited(`"shard_format":1`, `"shard_format":2`),
-		"this is no result":         edited(`"number":2`, `"number":3`),
+		"not a shard result":        edited(`"number":2`, `"number":3`),
 		"another suite":             edited(`"suite":"s"`, `"suite":"t"`),
 		"another build":             edited(`"build":"b"`, `"build":"c"`),
-		"other --seeds":             edited(`"last_seed":1`, `"last_seed":2`),
-		"another number of shards":  edited(`"of":2`, `"of":3`),
+		"its --seeds":               edited(`"last_seed":1`, `"last_seed":2`),
+		"shard count differs":       edited(`"of":2`, `"of":3`),
 		"stopped early":             edited(`"complete":true`, `"complete":false`),
 		"shard 2/2 stopped early; ": edited(`"runs":0`, `"runs":1`),
 	} {
@@ -173,7 +173,7 @@ func TestMergeRefusesOtherSeedsWithTime(t *testing.T) {
 	one := writeShards(t, cfg, 2)[0]
 	cfg.First = 19
 	found, err := Merge(t.Context(), cfg, origin, []string{one, writeShards(t, cfg, 2)[1]})
-	if found != nil || err == nil || !strings.Contains(err.Error(), "other --seeds") {
+	if found != nil || err == nil || !strings.Contains(err.Error(), "its --seeds") {
 		t.Errorf("got error %v and findings %+v, want only an error about --seeds", err, found)
 	}
 }

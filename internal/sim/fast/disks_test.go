@@ -59,7 +59,7 @@ func TestBreakDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.Machine("alice").SetDisk("full"); disk.Check() != nil {
-		if err == nil || !strings.Contains(err.Error(), "needs root on Linux, or --runner sim without --fast") {
+		if err == nil || !strings.Contains(err.Error(), "disk faults need root on Linux, or --runner sim without --fast") {
 			t.Errorf("got %v, want an error that says what is needed", err)
 		}
 	} else if err := errors.Join(err, os.WriteFile(filepath.Join(s.dir("alice"), "y"), make([]byte, 10_000), 0o600)); !errors.Is(err, syscall.ENOSPC) {

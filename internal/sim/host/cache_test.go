@@ -84,8 +84,8 @@ func TestCacheBeyondRepair(t *testing.T) {
 		t.Fatal(err)
 	}
 	testfile.Write(t, filepath.Join(file, "file"), "")
-	if _, err := New(t.Context(), write(t, module("")), dir); err == nil || !strings.Contains(err.Error(), "delete the folder "+dir) {
-		t.Errorf("got error %v, want advice to delete the folder %s", err, dir)
+	if _, err := New(t.Context(), write(t, module("")), dir); err == nil || !strings.Contains(err.Error(), "delete the directory "+dir) {
+		t.Errorf("got error %v, want advice to delete the directory %s", err, dir)
 	}
 }
 

@@ -87,7 +87,7 @@ func TestFileOfPackage(t *testing.T) {
 		want              string
 	}{
 		{"a package", usesWord, `const word = "hello"`, stripped, "hello"},
-		{"a stray file", prints("alone"), "var _ = stray", stripped, "alone; only main.go:\n# " + tiny},
+		{"a stray file", prints("alone"), "var _ = stray", stripped, "alone; only from main.go:\n# " + tiny},
 		{"a mistake", usesWord, "const word = typo", stripped, "undefined: typo"},
 		{"a package that only the target refuses", prints("alone"), "", Target{OS: "linux", Compile: refusePackage}, "refused"},
 	} {

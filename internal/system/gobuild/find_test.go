@@ -40,7 +40,7 @@ func TestFind(t *testing.T) {
 		{"a binary from a file", filepath.Join(outside, "loose"), ".", Source{Dir: in("many"), Package: "a.go"}, ""},
 		{"a binary without source", far, ".", Source{}, "no module with the package tiny.example/tiny/cmd/kv"},
 		{"a script", in("script"), ".", Source{}, "--runner process"},
-		{"a library", in("lib"), ".", Source{}, "without a main package"},
+		{"a library", in("lib"), ".", Source{}, "without a Go main package"},
 		{"a file of a library", in("lib/lib.go"), ".", Source{}, "not in a package main"},
 		{"nothing", in("lib/none"), ".", Source{}, "there is no program"},
 	} {
@@ -71,11 +71,11 @@ func TestImportPath(t *testing.T) {
 		dir + "/dep.example/dep":             "dep.example/dep is not a package main",
 		dir + "/other.example/cmd":           "go get -tool other.example/cmd",
 		t.TempDir() + "/dep.example/dep/cmd": "needs a go.mod file",
-		dir + "/bin/server":                  "name the folder of a main package",
-		dir + "/.bin/server":                 "name the folder of a main package",
-		dir + "/redis-7.2.4/src/server":      "name the folder of a main package",
-		dir + "/etcd-v3.5.0-linux/etcd":      "name the folder of a main package",
-		dir + "/server.sh":                   "name the folder of a main package",
+		dir + "/bin/server":                  "name the directory of a Go main package",
+		dir + "/.bin/server":                 "name the directory of a Go main package",
+		dir + "/redis-7.2.4/src/server":      "name the directory of a Go main package",
+		dir + "/etcd-v3.5.0-linux/etcd":      "name the directory of a Go main package",
+		dir + "/server.sh":                   "name the directory of a Go main package",
 	} {
 		if _, err := Find(t.Context(), name, "."); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", name, err, want)
