@@ -76,5 +76,5 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: stable
-      - run: go run ./cmd/peerlab coordinator run examples/chaos.lab
+      - run: go run ./cmd/peerlab run examples/chaos.lab
       - run: go test ./...

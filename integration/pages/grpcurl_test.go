@@ -23,7 +23,7 @@ func TestGrpcurl(t *testing.T) {
 	suite := testfile.Temp(t, "sleeps.lab", "timeout 1h\nlab sleep 50m\n")
 	boot := serve(t, peerlab, "bootstrap", "--listen", "127.0.0.1:0", "--store", "memory:", "--max-request-bytes", "1024")
 	peer := serve(t, peerlab, "peer", "--bootstrap", boot, "--name", "alice", "--no-console")
-	coordinator := serve(t, peerlab, "coordinator", "run", "--listen", "127.0.0.1:0", "--verbose", suite)
+	coordinator := serve(t, peerlab, "run", "--listen", "127.0.0.1:0", "--verbose", suite)
 	const (
 		bootstrap = "peerlab.bootstrap.v1.BootstrapService"
 		version   = "peerlab.node.v1.NodeService/Version"

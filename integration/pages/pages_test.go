@@ -55,7 +55,7 @@ func TestServers(t *testing.T) {
 func TestScale(t *testing.T) {
 	t.Parallel()
 	adapt := strings.NewReplacer(
-		"peerlab coordinator", `cd "$PEERLAB" && `+program.Peerlab(t, program.Simulates)+" coordinator",
+		"peerlab ", `cd "$PEERLAB" && `+program.Peerlab(t, program.Simulates)+" ",
 		"--report ", `--report "$OLDPWD"/`, " rumour.lab", ` "$OLDPWD"/rumour.lab`,
 		"n=10,30,100 --vary fanout=2,3,4", "n=5,10 --vary fanout=2,3 --runs 2", "rounds=1,3", "rounds=1,3 --runs 1")
 	if r := read(t, "../../docs/scale.md", adapt.Replace, likeAnySeed); r.commands < 5 || r.files < 2 {
