@@ -167,8 +167,8 @@ func flagRow(f *pflag.Flag) string {
 
 func TestHelpBeginsWithWhatPeopleNeed(t *testing.T) {
 	t.Parallel()
-	for _, args := range [][]string{{"--help"}, {"coordinator", "--help"}} {
-		if help := succeeds(t, args...); strings.Contains(help, "\nCommands:") || !strings.Contains(help, "\nWriting suites") {
+	for group, args := range map[string][]string{"Testing:": {"--help"}, "Writing suites:": {"coordinator", "--help"}} {
+		if help := succeeds(t, args...); strings.Contains(help, "\nCommands:") || !strings.Contains(help, "\n"+group) {
 			t.Errorf("%q: each command must be in a group:\n%s", args, help)
 		}
 	}
