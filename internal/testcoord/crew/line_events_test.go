@@ -53,7 +53,7 @@ func TestTooManyEventsOfLinesAreMissed(t *testing.T) {
 	c, log := logging(10)
 	log(strings.Repeat("event=deliver\n", 12))
 	c.Close()
-	if gaps := c.opt.Book.Run().Gaps; c.Missed() != 2 || len(gaps) != 1 || !strings.Contains(gaps[0].Text, "2 more events") {
+	if gaps := c.opt.Book.Run().Gaps; c.Missed() != 2 || len(gaps) != 1 || !strings.Contains(gaps[0].Text, "exceeded the event limit by 2;") {
 		t.Errorf("got %d missed events and the gaps %v, want 2 and a gap for them", c.Missed(), gaps)
 	}
 }

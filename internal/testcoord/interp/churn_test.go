@@ -141,7 +141,7 @@ func TestChurnWithSlowPeers(t *testing.T) {
 	}
 	const src = "peers p[1..6]\nall init\nlab churn up 4s down 2s for 60s\n"
 	l, r, _ := runSuite(t, src, testOptions{Commands: slowInit}, nil)
-	if got := gapsOfSteps(r); !r.OK() || len(got) != 1 || !strings.HasSuffix(got[0], "away for 1s longer on average") {
+	if got := gapsOfSteps(r); !r.OK() || len(got) != 1 || !strings.HasSuffix(got[0], "down for 1s longer on average") {
 		t.Errorf("got the gaps %q, want one about restarts of 1s\n%s", got, l.out.String())
 	}
 }

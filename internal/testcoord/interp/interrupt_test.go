@@ -60,7 +60,7 @@ func TestInterruptions(t *testing.T) {
 func TestInterruptionComesTooLate(t *testing.T) {
 	t.Parallel()
 	for _, phase := range []string{"start", "stop"} {
-		line, want := "lab kill alice 2s into "+phase, "interrupted nothing: the "+phase+" of alice took less than 2s"
+		line, want := "lab kill alice 2s into "+phase, "the kill came too late: the "+phase+" of alice took less than 2s"
 		if r, out := runSlowly(t, line); r.Steps[1].Result != record.Empty || !strings.Contains(out, want) {
 			t.Errorf("%s: got\n%s\nwant a failure with %q", line, out, want)
 		}

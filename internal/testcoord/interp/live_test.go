@@ -38,7 +38,7 @@ func TestLive(t *testing.T) {
 			{"alice echo $k", false, "unknown variable $k"},
 			{"group g = alice carol", false, `there is no peer "carol"`},
 			{"group g = alice bob", true, ""},
-			{"repeat 2", false, "this repeat has no end"},
+			{"repeat 2", false, `this repeat block has no "end"`},
 			{"end", false, "no block is open here"},
 			{"alice sleep 1s &", true, ""},
 		} {

@@ -80,10 +80,10 @@ func TestErrorsAndAbsentValues(t *testing.T) {
 	long := strings.Repeat("é", 300)
 	differ := "all become " + long + "a / bob become " + long + "b / "
 	for lines, want := range map[string]string{ // a part of the failure, or "" for a pass
-		never + "wait":                 "no final value from bob",
+		never + "wait":                 "there is no value at bob",
 		never + "bob become ok 3s":     "",
 		never + "lab kill alice carol": "",
-		agree:                          "no final value from bob",
+		agree:                          "there is no value at bob",
 		agree + "bob become ok 3s":     "",
 		agree + "lab kill alice carol": "",
 		"bob,carol become broken / expect 1 of all always 1s answer fussy = ok":                     "",

@@ -131,7 +131,7 @@ func TestJQ(t *testing.T) {
 		"endless results":      {src: `rule r = role jq 'repeat(true)' / invariant all satisfy r / all noop`, want: says("rule r does not terminate")},
 		"an error is no value": {src: fussy + "bob become broken / " + wait, want: says("no answer from bob")},
 		"a passing error":      {src: fussy + "invariant all satisfy r / bob become broken / lab sleep 9s / bob become x"},
-		"a lasting error":      {src: fussy + "invariant all satisfy r / lab sleep 1s / bob become broken", want: says("no final value from bob")},
+		"a lasting error":      {src: fussy + "invariant all satisfy r / lab sleep 1s / bob become broken", want: says("there is no value at bob")},
 	})
 }
 

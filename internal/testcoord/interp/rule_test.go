@@ -116,7 +116,7 @@ func TestExpectAgreement(t *testing.T) {
 		"without the frozen": {src: "all become x / bob become y / lab freeze bob / expect all agree on role"},
 		"always, but a value is lost": {
 			src:  `all become x / expect all always 2s agree on role & / lab sleep 1s / bob become ""`,
-			want: says("no final value from bob"),
+			want: says("there is no value at bob"),
 		},
 		"always, and a value returns": {src: "all !bob become x / bob become x 3s / expect all always 1s agree on role"},
 		"equal errors":                {src: "expect all agree on fail", want: says("too few peers have a value within 5s")},
@@ -229,8 +229,8 @@ func TestSilenceIsNoAnswer(t *testing.T) {
 		"without a majority of others": {
 			src: "invariant alice,bob agree on role / " + up + "lab sleep 1s / lab kill bob carol / alice dawdle 1h",
 		},
-		"no value beside a frozen peer": {src: "lab freeze carol / expect all always 1s agree on fail", want: says("no final value from alice and bob")},
-		"all commands fail":             {src: "expect all always 1s agree on fail", want: says("no final value from alice, bob and carol")},
+		"no value beside a frozen peer": {src: "lab freeze carol / expect all always 1s agree on fail", want: says("no value at alice and bob")},
+		"all commands fail":             {src: "expect all always 1s agree on fail", want: says("there is no value at alice, bob and carol")},
 		"another value may hide":        {src: "invariant all agree on role / " + up + "lab sleep 1s / bob dawdle 1h", want: says("no answer from bob")},
 		"only one has a value":          {src: "alice become a / expect all always 1s agree on role", want: says("no two peers"), empty: true},
 		"a change right after the end":  {src: up + "expect 3 of all always 2s role = up & / lab sleep 2s / lab kill bob"},

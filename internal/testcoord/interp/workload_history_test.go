@@ -146,7 +146,7 @@ func TestWorkloadsSayIfTheyRestOnLittle(t *testing.T) {
 		quirk quirk
 		want  string
 	}{
-		register:                  {rarely, `requests "read" were answered, so the evidence is weak`},
+		register:                  {rarely, `"read" requests were answered, so the evidence is weak`},
 		set + " rate 1":           {nil, "requests were answered, so the evidence is weak"},
 		register + " key-count 1": {slow, "pairs of a read and a write overlap, so the evidence is weak"},
 	} {

@@ -72,7 +72,7 @@ func TestInclude(t *testing.T) {
 	for src, want := range map[string]string{
 		"alice noop\ninclude lib/more.lab\nsuite late\n": "main.lab:3:1: \"suite\" belongs before the first step\n    suite late\n    ^",
 		"include lib/wrong.lab\nalice mesg\nend\n": "lib/wrong.lab:1:7: unknown command \"mesg\"; did you mean \"msg\"? (included at main.lab:1)\n    alice mesg\n          ^\n" +
-			"lib/wrong.lab:3:1: this repeat has no end (included at main.lab:1)\n    repeat 2\n    ^\n" +
+			"lib/wrong.lab:3:1: this repeat block has no \"end\" (included at main.lab:1)\n    repeat 2\n    ^\n" +
 			"main.lab:2:7: unknown command \"mesg\"; did you mean \"msg\"?\n    alice mesg\n          ^\n" +
 			"main.lab:3:1: no block is open here\n    end\n    ^",
 		"include self.lab\n":         "self.lab:1:9: self.lab includes itself (included at main.lab:1)\n    include self.lab\n            ^",
