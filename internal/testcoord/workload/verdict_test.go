@@ -164,7 +164,7 @@ func TestWrongSettings(t *testing.T) {
 		{"txn-list-append", "consistency-models", "serializable, repeatable-reads", `did you mean "repeatable-read"?`},
 		{"txn-list-append", "consistency-models", "strict", "use a model such as"},
 		{"txn-list-append", "consistency-models", ",", "use a model such as"},
-		{"echo", "rate", "-1", "from 0"},
+		{"echo", "rate", "-1", "non-negative"},
 		{Register, "rate", "0", "above 0"},
 	} {
 		s, err := New(test[0])

@@ -207,7 +207,7 @@ func Example() {
 	// G2: transactions missed each other's writes (write skew)
 	//   T0: read nothing from key 1, appended 1 to key 2
 	//   T1: read nothing from key 2, appended 1 to key 1
-	// T0 came before T1, because it read key 1 without the 1 of T1
-	// T1 came before T0, because it read key 2 without the 1 of T0
-	// no order of these transactions is possible
+	// T0 came before T1, because it read key 1 without the 1 written by T1
+	// T1 came before T0, because it read key 2 without the 1 written by T0
+	// no serial order of these transactions is possible
 }
