@@ -60,10 +60,12 @@ func TestInterruptions(t *testing.T) {
 func TestInterruptionComesTooLate(t *testing.T) {
 	t.Parallel()
 	for _, phase := range []string{"start", "stop"} {
-		line, want := "lab kill alice 2s into "+phase, "the kill came too late: the "+phase+" of alice took less than 2s"
+		line, why := "lab kill alice 2s into "+phase, "the "+phase+" of alice took less than 2s"
+		want := "the kill came too late: " + why
 		if r, out := runSlowly(t, line); r.Steps[1].Result != record.Empty || !strings.Contains(out, want) {
 			t.Errorf("%s: got\n%s\nwant a failure with %q", line, out, want)
 		}
+		want = "interrupted nothing: " + why
 		r, out := runSlowly(t, "faults for 2s\n"+line+" at 1s for 1s\nend\nexpect all within 1ms members alive = 2\nlab kill bob")
 		if gaps := gapsOfSteps(r); !r.OK() || len(gaps) != 1 || !strings.Contains(gaps[0], want) {
 			t.Errorf("%s in a block: got\n%s\nwant a warning with %q", line, out, want)
