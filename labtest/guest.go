@@ -118,7 +118,7 @@ func inside(t *testing.T, call string, apps []func() app.App) {
 		os.Exit(peerlab.Run(args[1:], apps...)) //nolint:forbidigo // this process is a program, not a test
 	}
 	t.Cleanup(func() {
-		say("the simulation repeats the test, and got the call %q instead of %q; use the same pattern each time", call, flag.Arg(0))
+		say("the simulation reruns the test, and got the call %q instead of %q; use the same pattern each time", call, flag.Arg(0))
 	})
 }
 

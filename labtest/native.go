@@ -30,7 +30,7 @@ func machines() suite.Runner {
 	others := []suite.Ability{suite.CanService, suite.CanNode, suite.CanServer, suite.CanCommand, suite.CanFiles, suite.CanUpgrade}
 	runner.Can = slices.DeleteFunc(runner.Can, func(a suite.Ability) bool { return slices.Contains(others, a) })
 	for _, a := range others {
-		runner.Why[a] = "because go test has only the applications of the test"
+		runner.Why[a] = "because go test runs only the test's own applications"
 	}
 	return runner
 }

@@ -51,7 +51,7 @@ func unscheduled(t *testing.T, c *sandbox.Cluster, namespace string) {
 	file := manifest(t, c, "restartPolicy: Never", nowhere,
 		"---\n", "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: mine}\n---\n")
 	r := coordinate(t, c, namespace, small, "--manifest", file)
-	r.prints(t, "pod has no node: Unschedulable: 0/1 nodes are available")
+	r.prints(t, "pod is not scheduled: Unschedulable: 0/1 nodes are available")
 	c.Kubectl(t, "get", "configmap", "mine", "-n", namespace)
 	r.signal(t, syscall.SIGTERM)
 	r.ends(t, 143, "interrupted")
@@ -63,7 +63,7 @@ func unscheduled(t *testing.T, c *sandbox.Cluster, namespace string) {
 // missingImage lacks the image of the init container.
 func missingImage(t *testing.T, c *sandbox.Cluster, namespace string) {
 	r := coordinate(t, c, namespace, small, "--image", "registry.example/missing:1", "--program-image", c.RedisImage(t))
-	r.prints(t, "container does not start: ")
+	r.prints(t, "container failed to start: ")
 	r.signal(t, os.Interrupt)
 	r.ends(t, 130, "registry.example/missing:1")
 }
@@ -80,7 +80,7 @@ func quota(t *testing.T, c *sandbox.Cluster, namespace string) {
 	r := coordinate(t, c, namespace, small)
 	r.prints(t, "exceeded quota: few")
 	c.Kubectl(t, "delete", "quota", "few", "-n", namespace)
-	r.ends(t, 0, "the job cannot make its pods: FailedCreate: ", "PASS small")
+	r.ends(t, 0, "the job cannot create pods: FailedCreate: ", "PASS small")
 }
 
 func refusedRights(t *testing.T, c *sandbox.Cluster, namespace string) {
@@ -91,7 +91,7 @@ func refusedRights(t *testing.T, c *sandbox.Cluster, namespace string) {
 func endsEarly(t *testing.T, c *sandbox.Cluster, namespace string) {
 	file := manifest(t, c, "- --data={{$data}}", "- --no-such-flag")
 	coordinate(t, c, namespace, small, "--manifest", file, "--attach-timeout", "1h").
-		ends(t, 1, "exited before it attached: pod ended with exit code 2", "unknown flag --no-such-flag")
+		ends(t, 1, "exited before it attached: pod terminated with exit code 2", "unknown flag --no-such-flag")
 }
 
 // bobsPod waits until a long run has begun, and returns a field of bob's pod.
@@ -113,7 +113,7 @@ func killedPod(t *testing.T, c *sandbox.Cluster, namespace string) {
 	r := coordinate(t, c, namespace, long)
 	id := bobsPod(t, c, namespace, r, ".status.containerStatuses[0].containerID")
 	c.Run(t, "ctr", "--namespace", "k8s.io", "tasks", "kill", "--signal", "SIGKILL", strings.TrimPrefix(id, "containerd://"))
-	r.ends(t, 1, "FAIL small", "pod ended with exit code 137")
+	r.ends(t, 1, "FAIL small", "pod terminated with exit code 137")
 }
 
 // deletedPod also checks the two places of a peer's log.

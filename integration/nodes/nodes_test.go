@@ -77,7 +77,7 @@ func TestWrongPrograms(t *testing.T) {
 		"no script":      {"\x00\x01", 0o700, "is neither a program for this machine nor a script"},
 		"no interpreter": {"#!/no/such/program\n", 0o700, "the program in its first line, after #!, does not exist"},
 		"silent":         {"#!/bin/sh\nexec sleep 100\n", 0o700, `the request "init" failed`},
-		"nonsense":       {"#!/bin/sh\nread init\necho hello\nexec sleep 100\n", 0o700, "it is not a line of JSON; write logs to stderr), such as hello"},
+		"nonsense":       {"#!/bin/sh\nread init\necho hello\nexec sleep 100\n", 0o700, "invalid JSON; write logs to stderr), such as hello"},
 		"crash":          {"#!/bin/sh\nread init\necho out of memory >&2\nexit 3\n", 0o700, "exit status 3"},
 		"stack trace":    {"#!/bin/sh\nread init\necho TypeError: x is not a function >&2\nseq 20 >&2\nexit 3\n", 0o700, "TypeError: x is"},
 		"long line":      {ready + "head -c 100000000 /dev/zero | tr '\\0' x\necho\nexec sleep 100\n", 0o700, "a line of more than 16 MB"},

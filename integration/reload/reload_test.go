@@ -95,7 +95,7 @@ func TestWatch(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	cmd := p.start("./probe", "coordinator", "serve", "--watch", "--ui", "127.0.0.1:0", "a.lab")
-	page := p.see("runs are shown on")
+	page := p.see("serving runs on")
 	p.see("unknown command")
 	p.name("new")
 	p.see(regexp.QuoteMeta(page))

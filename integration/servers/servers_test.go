@@ -56,14 +56,14 @@ func TestSQLite(t *testing.T) {
 
 func TestFindings(t *testing.T) {
 	runTrials(t, "../../findings/new", []trial{
-		{"a pause in identify", "run --runner sim --seed 1 gossipsub/identify.lab", `it has "0"`, 1},
+		{"a pause in identify", "run --runner sim --seed 1 gossipsub/identify.lab", `got "0"`, 1},
 		{"a short pause in identify", "run --runner sim --seed 1 --set pause=3s gossipsub/identify.lab", "\nPASS ", 0},
 		{"a quick return to gossipsub", "run --runner sim --seed 1 gossipsub/return.lab", `p1  output ""`, 1},
 		{"a late return to gossipsub", "run --runner sim --seed 1 --set down=2m gossipsub/return.lab", "\nPASS ", 0},
-		{"islands of a DHT", "run --runner sim --seed 1 kad/islands.lab", `p4  it has "1"`, 1},
+		{"islands of a DHT", "run --runner sim --seed 1 kad/islands.lab", `p4  got "1"`, 1},
 		{"a lone peer of a DHT", "run --runner sim --seed 1 --set side=p3 kad/islands.lab", "\nPASS ", 0},
 		{"the ports of Yggdrasil", "run --runner sim --seed 1 --until-failure --repeat 20 yggdrasil/ports.lab", "no answer from p", 1},
-		{"the target of find_node", "run --runner sim --seed 1 dht/target.lab", `it has "false"`, 1},
+		{"the target of find_node", "run --runner sim --seed 1 dht/target.lab", `got "false"`, 1},
 		{"the target of get_peers", "run --runner sim --seed 1 --set query=get_peers dht/target.lab", "\nPASS ", 0},
 		{"the snapshot of serf", "run --runner sim --seed 1 serf/snapshot.lab", `p3  {"alive":["p3"],`, 1},
 		{"a flushed snapshot of serf", "run --runner sim --seed 1 --set gap=1s serf/snapshot.lab", "\nPASS ", 0},

@@ -21,7 +21,7 @@ func (s *Service) sweep() {
 	for {
 		next, err := s.sweepOnce()
 		if err != nil && s.ctx.Err() == nil {
-			s.fails.Error().Err(err).Msg("store failed: cannot drop ended leases")
+			s.fails.Error().Err(err).Msg("store failed: cannot remove expired leases")
 		}
 		if sleep.For(s.ctx, max(time.Until(next), minSweep)) != nil {
 			return

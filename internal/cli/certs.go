@@ -18,7 +18,7 @@ func newCerts(std cmdline.Stdio) *cobra.Command {
 	var c daemon.CertsConfig
 	cmd := &cobra.Command{
 		Use:   "certs NAME…",
-		Short: "make certificates for a lab",
+		Short: "create TLS certificates",
 		Long: "Makes a certificate and a key for each name, NAME.crt and NAME.key, and a CA that signs them if the\n" +
 			"directory has none. Certificates work for servers and clients, on loopback and for each --host.\n" +
 			"Keep ca.key secret: it can sign more certificates, and no peer or service needs it.",

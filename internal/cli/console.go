@@ -46,7 +46,7 @@ func newConsole(std cmdline.Stdio) *cobra.Command {
 		Example: "  peerlab console 127.0.0.1:7801\n  peerlab console 127.0.0.1:7801 -e 'member list' --output json",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 {
-				return fmt.Errorf("unexpected %q: there can be only one ADDR; put commands into quotes after -e", args[1])
+				return fmt.Errorf("unexpected %q: expected only one ADDR; pass commands in quotes after -e", args[1])
 			}
 			return cmdline.Operands(1, 1)(cmd, args)
 		},

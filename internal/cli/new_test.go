@@ -49,9 +49,9 @@ func TestNewMistakes(t *testing.T) {
 	}{
 		{[]string{"member"}, `an application cannot be called "member"`},
 		{[]string{"Greeter"}, `an application cannot be called "Greeter"`},
-		{[]string{"--example", "raft", "greeter"}, `there is no example "raft": use greeter or lease`},
+		{[]string{"--example", "raft", "greeter"}, `unknown example "raft": use greeter or lease`},
 		{[]string{"--checkout", "nowhere", "greeter"}, "--checkout nowhere: open nowhere/go.mod"},
-		{[]string{"--checkout", filepath.Join("..", "..", "integration"), "greeter"}, "this is not the directory of peerlab.example/peerlab"},
+		{[]string{"--checkout", filepath.Join("..", "..", "integration"), "greeter"}, "not a checkout of peerlab.example/peerlab"},
 	} {
 		if code, out := newModule(t, tt.args...); code != cmdline.Usage || !strings.Contains(out, tt.want) {
 			t.Errorf("%v: got exit code %d, want a usage error with %q; output:\n%s", tt.args, code, tt.want, out)

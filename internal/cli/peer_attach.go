@@ -67,7 +67,7 @@ func attachError(addr string, attached bool, err error) error {
 	case status.Code(err) == codes.NotFound: // the suite has no such peer
 		return cmdline.Wrong(text)
 	case status.Code(err) == codes.Unavailable && attached:
-		return cmdline.Lost(fmt.Errorf("lost the coordinator %s, so this peer exits: %s", addr, daemon.Reason(err)))
+		return cmdline.Lost(fmt.Errorf("lost the connection to the coordinator %s; exiting: %s", addr, daemon.Reason(err)))
 	case status.Code(err) == codes.Unavailable:
 		return cmdline.Lost(text)
 	}

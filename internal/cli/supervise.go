@@ -52,7 +52,7 @@ func newSupervise(std cmdline.Stdio) *cobra.Command {
 	flags.StringVar(&f.coordinator, "coordinator", "", "dial the coordinator at `host:port`")
 	flags.DurationVar(&f.wait, "coordinator-timeout", 0, "how long to wait for the coordinator")
 	flags.StringVar(&f.host, "host", "",
-		"`address` at which the others reach this machine (default its address on the route to the coordinator)")
+		"`address` to advertise to other peers (default the local address used to reach the coordinator)")
 	flags.Uint16Var(&f.port, "port", 0, "`number` for $PORT (default a free one)")
 	flags.BoolVar(&f.allowAll, "allow-all", false, "also run the suite's own programs and commands, with its variables and files")
 	cmdline.GroupFlags(cmd, "machine")
@@ -63,7 +63,7 @@ func newSupervise(std cmdline.Stdio) *cobra.Command {
 // run supervises a peer on somebody's computer.
 func (f *superviseFlags) run(ctx context.Context, std cmdline.Stdio, line []string) error {
 	if f.name == "" || f.coordinator == "" {
-		return cmdline.Wrong(errors.New("--name and --coordinator are needed; the coordinator prints them"))
+		return cmdline.Wrong(errors.New("--name and --coordinator are required; the coordinator prints them"))
 	}
 	hello, err := f.hello(ctx)
 	if err == nil && len(line) > 0 {
@@ -177,7 +177,7 @@ func supervise(ctx context.Context, std cmdline.Stdio, common *cmdline.Common, a
 		case cmdline.Interrupted(ctx) != nil:
 			return cmdline.Interrupted(ctx)
 		case code == codes.Unimplemented:
-			return cmdline.Wrong(fmt.Errorf("coordinator %s expects no supervisors; "+
+			return cmdline.Wrong(fmt.Errorf("coordinator %s does not accept supervisors; "+
 				"start it with --runner attach --supervised", addr))
 		case attached || code != codes.Unavailable || time.Until(until) < attachPause:
 			return attachError(addr, attached, err)

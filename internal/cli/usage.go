@@ -27,7 +27,7 @@ func usageError(root *cobra.Command, args []string, err error) error {
 	var missing *pflag.ValueRequiredError
 	switch {
 	case cmd == root && len(rest) > 0 && rest[0] == "functions":
-		return errors.New("the Cloud Function has programs of its own: in the directory functions of a peerlab checkout, run " +
+		return errors.New("the Cloud Function has separate commands: in functions/ of a peerlab checkout, run " +
 			"\"go run ./cmd/deploy --help\" or \"go run ./cmd/local --help\"; see functions/README.md")
 	case cmd.HasSubCommands() && len(rest) > 0 && !strings.HasPrefix(rest[0], "-"):
 		return fmt.Errorf("unknown command %q for %q%s", rest[0], cmd.CommandPath(), commandLike(root, rest))
@@ -100,13 +100,13 @@ func isShortForm(c *cobra.Command) bool {
 // valueRule describes the valid values for a type of flags. err says what is wrong.
 func valueRule(kind string, err error) string {
 	if errors.Is(err, strconv.ErrRange) {
-		return "this number is too large or too small"
+		return "value out of range"
 	}
 	rule := map[string]string{
 		"bool": "must be true or false", "int": "must be a whole number", "int32": "must be a whole number",
 		"uint64": "must be a whole number, 0 or more", "duration": "must be a duration such as 300ms, 1.5s or 2m", "func": err.Error(),
 	}[kind]
-	return cmp.Or(rule, "cannot be read; a value with quotes or commas needs quotes around it")
+	return cmp.Or(rule, "invalid syntax; quote a value that contains quotes or commas")
 }
 
 // noteReplaced says which values a later one of the same flag replaces. That is no error, because

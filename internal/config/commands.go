@@ -158,7 +158,7 @@ func (c commands) save() app.Spec {
 		Local:   true,
 		Summary: "save " + c.of + " to a file that only you can read",
 		Detail: "Without a file name, it writes " + c.group + ".yaml. The file has only the fields that differ from their defaults.\n" +
-			"An existing file must be a configuration too, unless you use --force.",
+			"An existing file is overwritten only if it is a configuration, or with --force.",
 		Example: c.group + " save peer.yaml",
 		Params:  []app.Param{{Name: "file", Kind: app.File, Optional: true}},
 		Flags:   []app.Flag{{Name: "force", Kind: app.Bool, Summary: "overwrite any file"}},
@@ -179,7 +179,7 @@ func (c commands) save() app.Spec {
 func (c commands) load() app.Spec {
 	return c.spec("load", app.Spec{
 		Local:   true,
-		Summary: "change the fields that are set in a file",
+		Summary: "load settings from a file",
 		Detail: "The command lists each field of the file, and shows whether it needs a restart. Other fields keep their values.\n" +
 			"If the file has an error, nothing changes.",
 		Example: c.group + " load peer.yaml",

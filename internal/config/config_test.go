@@ -182,7 +182,7 @@ func TestBadSources(t *testing.T) {
 	_, err := table.FromEnvironment([]string{"PEERLAB_LOG_LEVEL=loud", "PEERLAB_LOG_LEVELL=info", "PEERLAB_INSECURE=perhaps"})
 	want := `PEERLAB_LOG_LEVEL: "loud" is not one of debug, info, warn
 PEERLAB_INSECURE: "perhaps" is not true or false
-PEERLAB_LOG_LEVELL: there is no such setting; did you mean "PEERLAB_LOG_LEVEL"?`
+PEERLAB_LOG_LEVELL: unknown setting; did you mean "PEERLAB_LOG_LEVEL"?`
 	if d := cmp.Diff(want, err.Error()); d != "" {
 		t.Error(d)
 	}

@@ -29,7 +29,7 @@ func New(role string, fields []Field, check func(get func(key string) string) er
 		fields[i].Live = cmp.Or(f.Live, AtStart)
 		value, err := f.canonical(f.Default)
 		if f.Summary == "" || f.Group == "" || f.DefaultDoc == "" && f.Inherit == nil && (err != nil || value != f.Default) {
-			panic(fmt.Sprintf("field %q is incomplete, or has a wrong default: %v", f.Key, err))
+			panic(fmt.Sprintf("field %q is incomplete, or has an invalid default: %v", f.Key, err))
 		}
 	}
 	return t

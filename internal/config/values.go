@@ -82,7 +82,7 @@ func (t *Table) FromEnvironment(environ []string) (Settings, error) {
 			texts[key] = text
 		case len(name) >= leastTypo:
 			if near := phrase.DidYouMean(name, slices.Sorted(maps.Keys(keys))); near != "" {
-				errs = append(errs, fmt.Errorf("%s: there is no such setting%s", name, near))
+				errs = append(errs, fmt.Errorf("%s: unknown setting%s", name, near))
 			}
 		}
 	}

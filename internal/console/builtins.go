@@ -125,7 +125,7 @@ func prompting() []app.Spec {
 		{
 			Name: "history", Group: "cli", Local: true,
 			Summary: "list or search the command history",
-			Detail:  "!NUMBER runs the line with that number again, !START the newest line with that beginning, and !! the last line.",
+			Detail:  "!NUMBER reruns that line, !PREFIX the latest line with that prefix, and !! the last line.",
 			Example: "history member",
 			Params:  []app.Param{{Name: "text", Kind: app.Text, Optional: true, Repeated: true}},
 			Run: inSession(func(_ context.Context, f *frame, args app.Args) (any, error) {
@@ -163,7 +163,7 @@ func scripting() []app.Spec {
 			},
 		},
 		{
-			Name: "sleep", Group: "script", Summary: "wait for a second, or for the time you give", Example: "sleep 1.5s",
+			Name: "sleep", Group: "script", Summary: "sleep for a duration (default 1s)", Example: "sleep 1.5s",
 			Params: []app.Param{{Name: "duration", Kind: app.Duration, Optional: true}},
 			Run: func(ctx context.Context, _ *app.Env, args app.Args) (any, error) {
 				d := time.Second

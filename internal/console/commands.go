@@ -150,7 +150,7 @@ func (f *frame) talk(command string) {
 		}
 		return
 	}
-	fmt.Fprintln(f.out, "Each line you type is sent now. Commands begin with /, such as /help.\n/quit or Ctrl-D ends the conversation.")
+	fmt.Fprintln(f.out, "Each line is now sent as a message. Commands begin with /, such as /help.\n/quit or Ctrl-D ends the conversation.")
 }
 
 // converse runs a line of a conversation. quit ends only the conversation, not the console.

@@ -66,7 +66,7 @@ func settings() []app.Spec {
 		{
 			Name: "alias", Group: "cli", Local: true,
 			Summary: "define an alias, or list the aliases",
-			Detail:  "Words after the name are added to the line. Variables are replaced when the alias is used.",
+			Detail:  "Arguments are appended to the alias. Variables are expanded when the alias is used.",
 			Example: "alias lost = member list --state lost",
 			Params:  []app.Param{{Name: "name", Kind: app.Text, Optional: true}, {Name: "line", Kind: app.Raw, Optional: true}},
 			Run:     inSession(runAlias),
@@ -77,7 +77,7 @@ func settings() []app.Spec {
 		},
 		{
 			Name: "mute", Group: "cli", Local: true,
-			Summary: "hide messages and other lines that you did not ask for",
+			Summary: "hide messages and other asynchronous output",
 			Detail:  "Results, errors and the log are still shown. \"mute off\" unmutes. \"mute\" alone shows whether it is on.",
 			Example: "mute on",
 			Params:  []app.Param{{Name: "switch", Kind: app.Enum, Values: onOff, Optional: true}},

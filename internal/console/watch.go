@@ -19,11 +19,11 @@ func repeated() []app.Spec {
 		{
 			Name: "watch", Group: "cli", Local: true,
 			Summary: "repeat a command until Ctrl-C",
-			Detail:  "On a terminal, each result replaces the one before. A failure is shown and does not stop it.",
+			Detail:  "On a terminal, each result replaces the previous one. Errors are shown, and the watch continues.",
 			Example: "watch -n 2s member list",
 			Params:  []app.Param{line},
 			Flags: []app.Flag{
-				{Name: "every", Short: "n", Kind: app.Duration, Default: "2s", Summary: "time between two runs, at least 100ms"},
+				{Name: "every", Short: "n", Kind: app.Duration, Default: "2s", Summary: "interval between runs, at least 100ms"},
 				{Name: "count", Short: "c", Kind: app.Int, Summary: "stop after this number of runs"},
 			},
 			Run: inSession(runWatch),

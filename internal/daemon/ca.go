@@ -88,7 +88,7 @@ func sign(ca *tls.Certificate, name string, hosts []string, days int) (*tls.Cert
 func parseCA(certFrom string, cert []byte, keyFrom string, key []byte) (*tls.Certificate, error) {
 	ca, err := parsePair(certFrom, cert, keyFrom, key)
 	if err == nil && !ca.Leaf.IsCA {
-		return nil, fmt.Errorf("%s is not a CA certificate", certFrom)
+		return nil, fmt.Errorf("%s is not the certificate of a CA", certFrom)
 	}
 	return ca, err
 }

@@ -132,7 +132,7 @@ func loadCA(dir string) (*tls.Certificate, error) {
 	case errors.Is(certErr, fs.ErrNotExist) && errors.Is(keyErr, fs.ErrNotExist):
 		return nil, nil
 	case certErr != nil || keyErr != nil:
-		return nil, fmt.Errorf("the CA needs both files: %w", errors.Join(certErr, keyErr))
+		return nil, fmt.Errorf("the CA needs both its certificate and its key: %w", errors.Join(certErr, keyErr))
 	}
 	return parseCA(certFile, cert, keyFile, key)
 }

@@ -126,9 +126,9 @@ func (w *Watchdog) found(err error) {
 		return
 	}
 	if now != nil {
-		w.log.Warn().Err(err).Msgf("not healthy: the %s fails", w.cfg.What)
+		w.log.Warn().Err(err).Msgf("not healthy: the %s is failing", w.cfg.What)
 	} else if !first {
-		w.log.Info().Msgf("healthy: the %s works again", w.cfg.What)
+		w.log.Info().Msgf("healthy: the %s has recovered", w.cfg.What)
 	}
 	w.cfg.Changed(now == nil)
 }

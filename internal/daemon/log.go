@@ -172,7 +172,7 @@ func (l *Logs) write(line []byte) {
 			continue
 		}
 		if s.lost++; s.lost == 1 && s == &l.file {
-			report.Error().Err(err).Msg("cannot write the log file; lines are lost until this works again")
+			report.Error().Err(err).Msg("cannot write the log file; dropping lines until it is writable")
 		}
 	}
 }

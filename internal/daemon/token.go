@@ -51,7 +51,7 @@ func readTokens(c *SecurityConfig) (*tokens, error) {
 		return nil, err
 	}
 	if slices.ContainsFunc(lab, func(token string) bool { return slices.Contains(operator, token) }) {
-		return nil, errors.New("the operator token and the lab token are the same: everybody would be an operator")
+		return nil, errors.New("the operator token must differ from the lab token")
 	}
 	return &tokens{lab: lab, operator: operator}, nil
 }

@@ -17,14 +17,14 @@ func SplitList(answer string) ([]string, error) {
 	var list []json.RawMessage
 	if json.Unmarshal([]byte(answer), &list) != nil { // null is an empty list
 		if strings.HasPrefix(answer, "{") && json.Valid([]byte(answer)) {
-			return nil, errors.New(`its answer is an object, so select the list with "json PATH": ` + phrase.Shorten(answer))
+			return nil, errors.New(`the result is an object; select the list with "json PATH": ` + phrase.Shorten(answer))
 		}
 		return splitText(answer), nil
 	}
 	entries := make([]string, len(list))
 	for i, raw := range list {
 		if json.Unmarshal(raw, &entries[i]) != nil {
-			return nil, errors.New("its list must contain names or addresses, but contains " + phrase.Shorten(string(raw)))
+			return nil, errors.New("the list must contain names or addresses, but contains " + phrase.Shorten(string(raw)))
 		}
 	}
 	return entries, nil

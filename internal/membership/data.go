@@ -221,7 +221,7 @@ func (s *store) dropOldest() {
 	}
 	s.drop(oldest)
 	if s.former.Add(oldest, stamp) {
-		s.forgot.add("").Msg("forgot the oldest deletion; a member that was away since then may bring the key back")
+		s.forgot.add("").Msg("evicted the oldest tombstone; a member that missed the deletion may resurrect the key")
 	}
 }
 

@@ -79,7 +79,7 @@ func (n *Peer) state(goodbyes int) []byte {
 func (n *Peer) receivedState(b []byte) {
 	var all membershipv1.Sync
 	if err := proto.Unmarshal(b, &all); err != nil {
-		n.refuse("a member's data that cannot be read", err)
+		n.refuse("malformed member data", err)
 		return
 	}
 	relays := relayMost
@@ -134,7 +134,7 @@ func decodeEntry(p *membershipv1.Entry) (dataKey, app.Entry, error) {
 	}
 	errs := []error{checkKey(k), checkText("writer", e.Stamp.Node, maxID)}
 	if e.Stamp.Wall <= 0 {
-		errs = append(errs, errors.New("the stamp is not valid"))
+		errs = append(errs, errors.New("invalid timestamp"))
 	}
 	if len(e.Value) > app.MaxValue || e.Deleted && len(e.Value) > 0 {
 		errs = append(errs, fmt.Errorf("value of %d bytes: %w", len(e.Value), ErrTooLarge))

@@ -62,14 +62,14 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	d.retune()
 	m, err := d.decode(n)
 	if v := [6]uint8{n.PMin, n.PMax, n.PCur, n.DMin, n.DMax, n.DCur}; v != versions {
-		err = fmt.Errorf("it uses versions %v of the protocol; the group uses %v", v, versions)
+		err = fmt.Errorf("incompatible protocol versions %v; the group uses %v", v, versions)
 	}
 	if err == nil && d.goodbyes.recall(m.ID) {
 		d.queue.put(func() { d.overtaken(m) })
 		return errLeft
 	}
 	if err == nil && d.listed.Load() >= membersMost && !d.view.entry(n.Name).listed {
-		err = fmt.Errorf("the group has %d members already", membersMost)
+		err = fmt.Errorf("member limit reached (%d)", membersMost)
 	}
 	if err != nil {
 		d.refuse("a member", err)

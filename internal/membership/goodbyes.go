@@ -51,7 +51,7 @@ func (g goodbyes) add(l *membershipv1.Leave) (bool, error) {
 		return false, nil
 	}
 	if len(secret) > maxSecret || idOf(secret) != id {
-		return false, fmt.Errorf("it is not from the member %.64q", id)
+		return false, fmt.Errorf("leave message was not sent by member %.64q", id)
 	}
 	known, _ := g.byID.ContainsOrAdd(id, secret)
 	return !known, nil
@@ -80,7 +80,7 @@ func (g goodbyes) latest(most int) (out []*membershipv1.Leave) {
 func (n *Peer) receivedGoodbye(l *membershipv1.Leave) bool {
 	isNew, err := n.goodbyes.add(l)
 	if err != nil {
-		n.refuse("a goodbye", err)
+		n.refuse("a leave message", err)
 	}
 	if isNew {
 		n.whenKnown(l.GetId(), func(m app.Member) { n.markLeft(m.ID) })
@@ -99,7 +99,7 @@ func (n *Peer) receivedGoodbyes(state []byte) {
 	for _, l := range slices.Backward(list[:min(goodbyesAtJoin, len(list))]) {
 		isNew, err := n.goodbyes.add(l)
 		if err != nil {
-			n.refuse("a goodbye", err)
+			n.refuse("a leave message", err)
 		}
 		if !isNew {
 			continue

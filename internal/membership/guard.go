@@ -70,7 +70,7 @@ func (g *guard) admits(m []byte) bool {
 	}
 	switch m[0] {
 	case msgCompound, msgCompress, msgCRC:
-		g.refuse("a packet", errors.New("a message is damaged or packed more than once"))
+		g.refuse("a packet", errors.New("malformed or nested gossip message"))
 		return false
 	case msgAlive, msgSuspect, msgDead:
 	default:
@@ -128,7 +128,7 @@ func (g *guard) check(r rumour) error {
 		limit = limit.Add(maxAhead)
 	}
 	if int64(r.Incarnation) > limit.Unix() {
-		return fmt.Errorf("member %q cannot have reached incarnation %d", r.Node, r.Incarnation)
+		return fmt.Errorf("member %q has an implausibly high incarnation number %d", r.Node, r.Incarnation)
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func (g *guard) message(b []byte) ([]byte, error) {
 		var fields codec.Raw
 		err = codec.NewDecoderBytes(b[1:], &msgpack).Decode(&fields)
 	default:
-		err = fmt.Errorf("message of type %d on a stream", b[0])
+		err = fmt.Errorf("unexpected message type %d on a stream", b[0])
 	}
 	if err != nil {
 		g.refuse("a stream", err)
@@ -65,7 +65,7 @@ func (g *guard) sync(b []byte) ([]byte, error) {
 	}
 	data := b[decoder.NumBytesRead():]
 	if len(data) != h.UserStateLen {
-		return nil, errors.New("a full sync with data of another length")
+		return nil, errors.New("user state length mismatch in a full sync")
 	}
 	g.receivedGoodbyes(data)
 	var header []byte
@@ -88,12 +88,12 @@ func (g *guard) admitsNode(b []byte) bool {
 	case err != nil || n.Name == "" || b[0]>>4 != fixmap:
 		err = errUnreadable
 	case n.State < 0 || n.State >= len(kinds):
-		err = fmt.Errorf("it has state %d", n.State)
+		err = fmt.Errorf("invalid member state %d", n.State)
 	default:
 		err = g.check(rumour{kind: kinds[n.State], Node: n.Name, Incarnation: n.Incarnation})
 	}
 	if err != nil {
-		g.refuse("a member in a full sync", err)
+		g.refuse("invalid member in a full sync", err)
 		return false
 	}
 	if n.State == int(memberlist.StateLeft) {

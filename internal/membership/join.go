@@ -170,7 +170,7 @@ func (n *Peer) claimName(ctx context.Context, m app.Member, joining bool) error 
 		if ctx.Err() != nil || n.ctx.Err() != nil {
 			return nil // memberlist will find out whether the elder is alive
 		}
-		n.log.Debug().Str("peer", elder.Name).Str("addr", elder.Addr).Msg("an older member with this name does not answer and counts as lost")
+		n.log.Debug().Str("peer", elder.Name).Str("addr", elder.Addr).Msg("an older member with this name is unresponsive; declaring it dead")
 		n.learn(func() { n.view.crashed(elder.ID, m.ID) })
 	}
 }
@@ -196,7 +196,7 @@ func (n *Peer) checkName(m app.Member) {
 		defer func() { <-n.asking }()
 		if err := n.claimName(n.ctx, m, false); err != nil && mine {
 			n.taken.Do(func() {
-				n.log.Error().Err(err).Msg("this peer should leave and join under another name")
+				n.log.Error().Err(err).Msg("name conflict; this peer should rejoin under another name")
 				if n.cfg.OnNameTaken != nil {
 					n.cfg.OnNameTaken(err)
 				}

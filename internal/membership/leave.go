@@ -90,7 +90,7 @@ func (n *Peer) Leave(ctx context.Context) error {
 	err = ml.Leave(n.leaveTimeout(ctx))
 	if err != nil {
 		// This is normal if all members leave at once: nobody is left to receive a goodbye.
-		n.log.Debug().Err(err).Msg("the goodbye was not sent as often as planned")
+		n.log.Debug().Err(err).Msg("the leave broadcast did not complete")
 	}
 	if alone {
 		return nil

@@ -70,7 +70,7 @@ type rumour struct {
 	From        string // the peer that suspects it or declares it dead
 }
 
-var errUnreadable = errors.New("it cannot be read")
+var errUnreadable = errors.New("malformed message")
 
 func decodeRumour(b []byte) (rumour, error) {
 	r := rumour{kind: b[0]}

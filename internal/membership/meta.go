@@ -56,7 +56,7 @@ func decodeMeta(n *memberlist.Node) (app.Member, error) {
 		State: app.Alive, JoinedAt: time.Unix(0, meta.GetJoinedAt()), Apps: meta.GetApps(),
 	}
 	if idAt(m.Addr, m.RPCAddr, meta.GetProof()) != m.ID {
-		return m, fmt.Errorf("%s and %q are not the addresses of %q", m.Addr, m.RPCAddr, m.Name)
+		return m, fmt.Errorf("addresses %s and %q are invalid for member %q", m.Addr, m.RPCAddr, m.Name)
 	}
 	return m, checkMember(m)
 }

@@ -179,7 +179,7 @@ func (t *transport) WriteToAddress(b []byte, addr memberlist.Address) (time.Time
 			err = op.Err // the cause alone, without the addresses
 		}
 		t.logger.Printf("[WARN] cannot send gossip packets to %s: %v; each member needs an address that all others can reach: "+
-			"check --gossip and --advertise there and here", addr.Addr, err)
+			"check --gossip and --advertise on both peers", addr.Addr, err)
 	}
 	return now, nil
 }

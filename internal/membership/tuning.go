@@ -106,14 +106,14 @@ const longest = 24 * time.Hour
 func (t *Tuning) Fields() []Setting {
 	return []Setting{
 		{Name: "probe-interval", time: &t.ProbeInterval, Summary: "time between probes"},
-		{Name: "probe-timeout", time: &t.ProbeTimeout, Summary: "how long a probe waits for an answer"},
+		{Name: "probe-timeout", time: &t.ProbeTimeout, Summary: "timeout for a probe's ack"},
 		{Name: "indirect-checks", count: &t.IndirectChecks, most: 32, Summary: "number of members for indirect probes"},
 		{Name: "suspicion-mult", live: true, count: &t.SuspicionMult, least: 1, most: 100, Summary: "how long a suspected member has to refute the suspicion"},
 		{Name: "suspicion-max-mult", live: true, count: &t.SuspicionMaxMult, least: 1, most: 100, Summary: "suspicion timeout multiplier while no other member confirms it"},
 		{Name: "awareness-max", count: &t.AwarenessMax, least: 1, most: 100, Summary: "how much an unhealthy peer slows its probes"},
 		{Name: "gossip-interval", time: &t.GossipInterval, Summary: "time between rounds of gossip"},
-		{Name: "gossip-nodes", live: true, count: &t.GossipNodes, least: 1, most: 100, Summary: "how many members each round reaches"},
-		{Name: "gossip-to-the-dead", live: true, time: &t.GossipToTheDead, Summary: "how long gossip still goes to a lost member"},
+		{Name: "gossip-nodes", live: true, count: &t.GossipNodes, least: 1, most: 100, Summary: "gossip fanout per round"},
+		{Name: "gossip-to-the-dead", live: true, time: &t.GossipToTheDead, Summary: "how long to keep gossiping to dead members"},
 		{Name: "retransmit-mult", count: &t.RetransmitMult, least: 1, most: 100, Summary: "retransmit multiplier for gossip"},
 		{Name: "push-pull-interval", time: &t.PushPullInterval, Summary: "time between full syncs"},
 		{Name: "stream-timeout", time: &t.StreamTimeout, Summary: "timeout for reading and writing in a full sync"},

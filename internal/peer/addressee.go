@@ -48,7 +48,7 @@ func (p *Peer) packetTag(name string) []byte {
 }
 
 // errOldPeer is returned by whoIsAt for a peer of 7e9205a5.
-var errOldPeer = errors.New("the peer is too old to say who it is")
+var errOldPeer = errors.New("the peer's version is too old to report its identity")
 
 // whoIsAt asks an address for the peer of this group that runs there without membership.
 func (p *Peer) whoIsAt(ctx context.Context, addr string) (app.Member, error) {

@@ -21,7 +21,7 @@ const maxName = 64
 func checkName(name string) error {
 	switch {
 	case name == "":
-		return errors.New("missing peer name; add --name alice")
+		return errors.New("a name is missing: --name alice")
 	case len(name) > maxName:
 		return fmt.Errorf("name %q has %d bytes; the limit is %d", name[:16]+"…", len(name), maxName)
 	case !utf8.ValidString(name):

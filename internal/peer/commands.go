@@ -108,7 +108,7 @@ func (p *Peer) appCommands(h *host, own []app.Spec) []app.Spec {
 		{
 			Name: name + " start", OldNames: oldName("join"),
 			Summary: "start the " + name + " and announce it to the other members",
-			Detail:  "The peer must be in a group (see init). Starting it again does nothing.",
+			Detail:  "The peer must be in a group (see init). The command is idempotent.",
 			Run: p.exclusive(func(ctx context.Context, env *app.Env, _ app.Args) (any, error) {
 				err := h.start(ctx, sayTo(env))
 				result := app.Record{{Name: "state", Value: name + " started"}}

@@ -114,8 +114,8 @@ func (p *Peer) rosterViews() []app.Spec {
 			Example: "bootstrap config --max-peers 3",
 			Flags: []app.Flag{
 				{Name: "max-peers", Kind: app.Int, Summary: "how many peers the roster holds; a lower value removes the newest peers"},
-				{Name: "min-refill-candidates", Kind: app.Int, Summary: "how many members ask for the slot of a peer that is gone"},
-				{Name: "lease", Kind: app.Duration, Summary: "how long an entry stays without renewal"},
+				{Name: "min-refill-candidates", Kind: app.Int, Summary: "how many members compete for a vacant roster slot"},
+				{Name: "lease", Kind: app.Duration, Summary: "lease duration of a roster entry"},
 			},
 			Run: p.bootstrapConfig,
 		},

@@ -43,7 +43,7 @@ func (p *Peer) memberSteps() []app.Spec {
 		},
 		{
 			Name: "member start", OldNames: []string{"memberlist start"},
-			Summary: "start membership on the port that member create opened",
+			Summary: "start membership on the port from \"member create\"",
 			Run: p.exclusive(func(ctx context.Context, env *app.Env, _ app.Args) (any, error) {
 				err := p.start(ctx, sayTo(env))
 				return p.reached(app.Field{Name: "gossip", Value: p.self().Addr}, app.Field{Name: "alive", Value: p.Alive()}), err
@@ -72,19 +72,19 @@ func (p *Peer) memberEnds() []app.Spec {
 		{
 			Name: "member leave", OldNames: []string{"memberlist leave"},
 			Summary: "stop the applications and leave the group; init joins again",
-			Detail: "If another step is running, such as an init that waits for the bootstrap service, it stops first. If there is no time\n" +
+			Detail: "If another step is running, such as an init that waits for the bootstrap service, it is canceled. If there is no time\n" +
 				"to tell every member, the command says so. The others may then report this peer as lost.",
 			Example: "member leave --timeout 2s",
 			Params:  []app.Param{{Name: "limit", Kind: app.Duration, Optional: true}},
 			Flags: []app.Flag{{
-				Name: "timeout", Kind: app.Duration, Default: leaveTimeout.String(), Summary: "the timeout for the whole command; LIMIT does the same",
+				Name: "timeout", Kind: app.Duration, Default: leaveTimeout.String(), Summary: "timeout for the whole command; same as LIMIT",
 			}},
 			Run: p.memberLeave,
 		},
 		{
 			Name: "member shutdown", OldNames: []string{"memberlist shutdown", "member delete", "memberlist delete"},
 			Summary: "stop the applications and leave the group without notice, as in a crash; init joins again",
-			Detail: "If another step is running, it stops first. This peer forgets its members and the replicated data. The others report\n" +
+			Detail: "If another step is running, it is canceled. This peer forgets its members and the replicated data. The others report\n" +
 				"it as lost. It keeps its slot in the roster until the lease expires.",
 			Run: p.memberShutdown,
 		},

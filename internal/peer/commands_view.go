@@ -74,8 +74,8 @@ func (p *Peer) localCommand() app.Spec {
 func (p *Peer) healthCommand() app.Spec {
 	return app.Spec{
 		Name: "member health", OldNames: []string{"memberlist health", "memberlist healthscore"},
-		Summary: "show the health and the load of this peer's gossip",
-		Detail:  "SCORE 0 is healthy. With each point, this peer waits longer before it suspects others, because the fault may be its own.",
+		Summary: "show this peer's gossip health and load",
+		Detail:  "SCORE is Lifeguard's local health score: 0 is healthy, and higher values lengthen probe timeouts.",
 		Run: func(context.Context, *app.Env, app.Args) (any, error) {
 			m, err := p.running("member health")
 			if err != nil {

@@ -33,7 +33,7 @@ func (p *Peer) joinContacts(ctx context.Context, say Progress) error {
 	}
 	for _, e := range p.now().roster.GetPeers() {
 		if e.GetProtocol() != bootstrap.DirectProtocol {
-			say("note: the roster lists %s, which has membership; a peer with the profile none ignores it", e.GetName())
+			say("note: ignoring contact %s: it uses membership, and this peer has --profile none", e.GetName())
 		}
 	}
 	p.mu.Lock()

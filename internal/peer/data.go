@@ -77,7 +77,7 @@ func (p *Peer) broadcastCommands() []app.Spec {
 	return []app.Spec{
 		{
 			Name:    "broadcast add",
-			Summary: "set a key to a value at all members",
+			Summary: "set a replicated key",
 			Detail: fmt.Sprintf("The latest write wins. Members that join later get the value too. A key has at most %d bytes and a value %d.\n"+
 				"A group holds at most %d keys and %d KiB, including the data of applications. One member may write half of that.",
 				app.MaxKey, app.MaxValue, app.MaxEntries, app.MaxData>>10),
@@ -89,7 +89,7 @@ func (p *Peer) broadcastCommands() []app.Spec {
 		},
 		{
 			Name:    "broadcast del",
-			Summary: "delete a key at all members",
+			Summary: "delete a replicated key",
 			Example: "broadcast del colour",
 			Params:  []app.Param{key},
 			Run: func(_ context.Context, _ *app.Env, args app.Args) (any, error) {

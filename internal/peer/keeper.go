@@ -70,7 +70,7 @@ func (k *keeper) leave(ctx context.Context) {
 		p.sawRoster(resp.GetRoster())
 	case !errors.Is(ctx.Err(), context.Canceled):
 		// This is no failure, because the entry ends with its lease.
-		p.log.Warn().Str("error", daemon.Reason(err)).Msg("the bootstrap service did not answer, so it lists this peer until the lease ends")
+		p.log.Warn().Str("error", daemon.Reason(err)).Msg("cannot deregister from the bootstrap service; this peer stays listed until its lease expires")
 	}
 }
 
@@ -137,7 +137,7 @@ func (k *keeper) run(ctx context.Context) {
 			k.peer.tellContacts()
 			k.peer.warnOfIgnored(ctx, k.self)
 		} else if answered {
-			k.peer.log.Warn().Str("error", daemon.Reason(err)).Msg("the bootstrap service does not answer; trying again until it does")
+			k.peer.log.Warn().Str("error", daemon.Reason(err)).Msg("the bootstrap service is not responding; retrying")
 		}
 		answered = err == nil
 	}

@@ -87,14 +87,14 @@ func (p *Peer) keepLooking() {
 		p.tellContacts()
 		switch a := p.dns.now(); {
 		case a.err != nil:
-			warn(a.err, "a question to DNS got no answer; trying again later")
+			warn(a.err, "DNS lookup failed; retrying")
 		case len(a.addrs) == 0 && p.Alive() <= 1:
 			warn(nil, "this peer is alone, and "+a.describe(p.dns.name))
 		case !p.gossips() && p.Alive() <= 1 && len(a.others(p.RPCAddr())) > 0:
-			warn(nil, "no peer of this group answers at an address in DNS; with the profile none, name the port of --listen")
+			warn(nil, "no peer of this group responds at the DNS addresses; with --profile none, use the --listen port")
 		}
 		if err := p.considerFirst(p.ctx); err != nil {
-			warn(err, "this peer is alone, and cannot join an address that DNS lists")
+			warn(err, "this peer is alone: cannot join an address from DNS")
 		}
 	}
 }

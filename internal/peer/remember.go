@@ -21,7 +21,7 @@ func (p *Peer) recall() {
 	}
 	r, err := p.deps.Memory.Load()
 	if err != nil {
-		p.log.Warn().Err(err).Msg("cannot read the remembered addresses")
+		p.log.Warn().Err(err).Msg("cannot read cached member addresses")
 	}
 	p.saving.Lock()
 	p.saved = r
@@ -93,7 +93,7 @@ func (p *Peer) save(now Remembered) {
 		return
 	}
 	if err := p.deps.Memory.Save(now); err != nil {
-		p.log.Warn().Err(err).Msg("cannot save addresses for the next start")
+		p.log.Warn().Err(err).Msg("cannot cache member addresses")
 		return
 	}
 	p.saved = now

@@ -49,7 +49,7 @@ func TestOutageIsLoggedOnce(t *testing.T) {
 		for outage := 1; outage <= 2; outage++ {
 			l.stopService()
 			<-time.After(5 * time.Minute)
-			if got := strings.Count(log.String(), "the bootstrap service does not answer"); got != outage {
+			if got := strings.Count(log.String(), "the bootstrap service is not responding"); got != outage {
 				t.Errorf("%d lines about %d outages:\n%s", got, outage, log.String())
 			}
 			l.startService()

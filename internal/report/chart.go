@@ -224,9 +224,9 @@ func (c *chart) addLegend() {
 		c.Keys = append(c.Keys, place("dashed: expected", 0))
 	}
 	if c.measure.anyCell(func(c Cell) bool { return c.Overloaded > 0 }) {
-		c.Keys = append(c.Keys, place("hollow: some runs were overloaded, aborted or have no value", 0))
+		c.Keys = append(c.Keys, place("hollow markers: some runs were overloaded, aborted or have no value", 0))
 	} else if hollow {
-		c.Keys = append(c.Keys, place("hollow: some runs aborted or have no value", 0))
+		c.Keys = append(c.Keys, place("hollow markers: some runs aborted or have no value", 0))
 	}
 	if c.cut {
 		c.Keys = append(c.Keys, place("bars are clipped to the plot", 0))

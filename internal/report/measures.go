@@ -71,7 +71,7 @@ var partMeanings = map[string]string{
 	".reached":    "fraction of peers that a key reached",
 	".half":       "time until half of the peers had a key",
 	".last":       "time until all peers had a key",
-	".duplicates": "extra copies of a key at a peer",
+	".duplicates": "duplicate deliveries of a key per peer",
 	".components": "connected components",
 	".largest":    "fraction in the largest component",
 	".degree":     "out-degree of a peer",

@@ -139,7 +139,7 @@ func serveRun(w http.ResponseWriter, r *http.Request, rest string, index Index, 
 	}
 	switch {
 	case i < 0:
-		http.Error(w, "there is no page of this run; use --report DIR to keep the pages of all runs", http.StatusNotFound)
+		http.Error(w, "no report for this run; use --report DIR to keep the reports of all runs", http.StatusNotFound)
 	case !slash:
 		http.Redirect(w, r, "/runs/"+name+"/", http.StatusMovedPermanently)
 	default:

@@ -52,7 +52,7 @@ func (f *feed) next() <-chan struct{} {
 func (f *feed) serve(w http.ResponseWriter, r *http.Request, news func(stream) bool) {
 	defer f.readers.Add(-1)
 	if f.readers.Add(1) > maxReaders {
-		http.Error(w, "too many browsers follow this page", http.StatusServiceUnavailable)
+		http.Error(w, "too many browsers are connected", http.StatusServiceUnavailable)
 		return
 	}
 	w.Header().Set("Content-Type", "text/event-stream")

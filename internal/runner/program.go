@@ -22,7 +22,7 @@ func Find(of *suite.Suite, path string) error {
 	}
 	if _, err := exec.LookPath("go"); err != nil {
 		if gobuild.IsImport(path) {
-			return fmt.Errorf("there is no file %s, and an import path needs the \"go\" command: %w", path, err)
+			return fmt.Errorf("file %s not found, and building an import path needs the \"go\" command: %w", path, err)
 		}
 		return fmt.Errorf("%s is Go source, and building it needs the \"go\" command: %w", path, err)
 	}

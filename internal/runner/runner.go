@@ -100,7 +100,7 @@ func (r *Remote) Check(*lab.Setup) error {
 // Lacks keeps suites from controlling an existing bootstrap service.
 func (r *Remote) Lacks(a suite.Ability) error {
 	if a == suite.CanBootstrap && r.Bootstrap != "" {
-		return fmt.Errorf("this run cannot %s: the coordinator did not start it", a)
+		return fmt.Errorf("this run cannot %s: the service is external (--bootstrap)", a)
 	}
 	return nil
 }

@@ -30,7 +30,7 @@ func Diff(a, b *record.Run) string {
 	x, errX := json.Marshal(a) // without the events
 	y, errY := json.Marshal(b)
 	if errX != nil || errY != nil || !bytes.Equal(x, y) {
-		return "their results are not the same"
+		return "their results differ"
 	}
 	return ""
 }

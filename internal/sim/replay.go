@@ -158,7 +158,7 @@ func (r *Replay) Record() *record.Run {
 }
 
 // ErrNeedsTime is returned for a line that does not end within its time limit.
-var ErrNeedsTime = errors.New("the line needs more virtual time")
+var ErrNeedsTime = errors.New("the command needs more virtual time")
 
 // Ask runs a line of a suite, such as "alice member list". limit is how far the time may go on.
 func (r *Replay) Ask(ctx context.Context, line string, limit time.Duration) (a Answered, err error) {

@@ -41,7 +41,7 @@ func parseDNS(spec string, dns *net.Resolver) (*records, error) {
 	}
 	name, port, err := net.SplitHostPort(rest)
 	if n, bad := strconv.ParseUint(port, 10, 16); err != nil || name == "" || bad != nil || n == 0 {
-		return nil, fmt.Errorf("%q: expected a host name and the members' gossip port, such as dns:shop.example:7946", spec)
+		return nil, fmt.Errorf("%q: name the host and the gossip port of its members, such as dns:shop.example:7946", spec)
 	}
 	// Members compare addresses as text, so the port must have no leading zeros.
 	return &records{name: name, port: strings.TrimLeft(port, "0"), dns: dns}, checkName(spec, name)
@@ -56,7 +56,7 @@ func checkName(spec, name string) error {
 	if _, err := netip.ParseAddr(name); err == nil || validName.MatchString(name) && len(strings.TrimSuffix(name, ".")) <= longest {
 		return nil
 	}
-	return fmt.Errorf("%q: a DNS name has at most %d characters, with 1 to 63 letters, digits, dashes or underscores between dots",
+	return fmt.Errorf("%q: a name in DNS has at most %d characters, with 1 to 63 letters, digits, dashes or underscores between dots",
 		spec, longest)
 }
 

@@ -22,7 +22,7 @@ var help = map[string]string{
 	"peerlab_build_info":                    "always 1; the labels describe the build",
 	"peerlab_healthy":                       "1 while the store is writable, else 0",
 	"peerlab_grpc_requests_total":           "completed calls and streams, HTTP/JSON included",
-	"peerlab_grpc_request_seconds":          "duration of calls, without streams",
+	"peerlab_grpc_request_seconds":          "call duration, excluding streams",
 	"peerlab_grpc_streams_open":             "open streams",
 	"peerlab_limit_hits_total":              "calls rejected by a limit",
 	"peerlab_bootstrap_store_seconds":       "duration of store calls",
@@ -31,7 +31,7 @@ var help = map[string]string{
 	"peerlab_bootstrap_sweeps_total":        "sweeps of all groups for expired leases",
 	"peerlab_bootstrap_groups":              "groups in the store",
 	"peerlab_bootstrap_peers":               "entries of all rosters",
-	"peerlab_bootstrap_roster_peers":        "entries of a roster; groups without a series of their own are added up as (other)",
+	"peerlab_bootstrap_roster_peers":        "roster entries per group; groups without their own series are summed as (other)",
 }
 
 // bounds are the upper bounds of the buckets in seconds. They range from a call that is answered

@@ -123,7 +123,7 @@ func NameProgram(cmd *cobra.Command) {
 func Itself(args ...string) (*exec.Cmd, error) {
 	path, err := os.Executable()
 	if err != nil {
-		return nil, fmt.Errorf("find the path of this program: %w", err)
+		return nil, fmt.Errorf("locate the executable: %w", err)
 	}
 	cmd := exec.Command(path, args...) //nolint:gosec // this program itself
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, config.EnvPrefix) })

@@ -214,7 +214,7 @@ func (s *session) startUI(ctx context.Context) (stop func() error, err error) {
 	s.audience.site, s.url = site, server.URL()+"/"
 	_, port, _ := net.SplitHostPort(server.Addr())
 	f.ui = net.JoinHostPort(network.HostOf(f.ui), port) // see handover
-	_, _ = fmt.Fprintf(s.std.Out, "runs are shown on %s: %s\n", server.Addr(), s.url)
+	_, _ = fmt.Fprintf(s.std.Out, "serving runs on %s: %s\n", server.Addr(), s.url)
 	return func() error {
 		site.Close()
 		return ClosePages(server)

@@ -29,7 +29,7 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		Long: "Runs a suite as --fast does, but under Delve. Virtual time is paused at a breakpoint.\n" +
 			"Each failed run with --fast prints such a command.\n\nTo break only in one peer, after a given time:\n\n" +
 			"  " + fmt.Sprintf(breakpointHint, "alice") + "\n\n" +
-			"Exit codes: 0 Delve has exited, 1 Delve or the build failed, 2 the suite or a flag is wrong.",
+			"Exit codes: 0 Delve has exited, 1 Delve or the build failed, 2 invalid suite or flag.",
 		Example: "  peerlab coordinator debug --seed 7 my.lab\n" +
 			"  peerlab coordinator debug --seed 7 --listen 127.0.0.1:2345 my.lab",
 		Args: cmdline.Operands(1, 1),
@@ -49,8 +49,8 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.Uint64Var(&f.seed, "seed", 1, "seed of the run; a \"seed\" line replaces the default")
-	flags.StringVar(&debugger.Listen, "listen", "", "wait for an editor at this `host:port` on loopback, instead of opening Delve's prompt")
+	flags.Uint64Var(&f.seed, "seed", 1, "random seed; a \"seed\" line overrides the default")
+	flags.StringVar(&debugger.Listen, "listen", "", "serve Delve's API at this loopback `host:port`, instead of opening its prompt")
 	f.set = addSet(flags)
 	f.addNear(flags)
 	debugger.LatencyFlag(flags)

@@ -146,7 +146,7 @@ func runShard(ctx context.Context, std cmdline.Stdio) error {
 		return fmt.Errorf("read the task: %w", err)
 	}
 	if len(in.Kits) == 0 || len(in.KitOf) == 0 || in.Task == nil || len(in.Task.Spec.Sources) == 0 {
-		return errors.New("read the task: it is incomplete")
+		return errors.New("read the task: incomplete input")
 	}
 	pool := in.Kits[0].Open(cmdline.Itself) // all kits have the same guest
 	defer pool.Close()

@@ -61,9 +61,9 @@ func gapTitle(g explore.GapSum) string {
 	return fmt.Sprintf("warning (%s): %s", g.Kind, cmp.Or(g.Text, "the run"))
 }
 
-// totalsLine returns, for example, "in all: no faults, 12 operations (10 ok, 2 unknown)".
+// totalsLine returns, for example, "total: no faults, 12 operations (10 ok, 2 unknown)".
 func totalsLine(t explore.Totals) string {
-	line := fmt.Sprintf("in all: %s, %s", breakdown(t.Faults, "fault"), breakdown(t.Operations, "operation"))
+	line := fmt.Sprintf("total: %s, %s", breakdown(t.Faults, "fault"), breakdown(t.Operations, "operation"))
 	if n := t.DuringFaults; n.Requests > 0 {
 		percent := 100 * float64(n.OK) / float64(n.Requests)
 		line += fmt.Sprintf("; during faults, %d of %s succeeded (%.1f%%)", n.OK, phrase.Counted(n.Requests, "request"), percent)

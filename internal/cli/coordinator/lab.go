@@ -38,7 +38,7 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			"after the steps of that suite. Without a terminal, the lines come from standard input.\n\n" +
 			"With --at, peers are simulated, and the prompt can jump to any time in the run. Each failed run with\n" +
 			"--runner sim prints such a command.\n\n" +
-			"Exit codes: 0 done, 1 a line of standard input failed, 2 an argument or a flag is wrong, 3 cannot\n" +
+			"Exit codes: 0 done, 1 a line of standard input failed, 2 invalid argument or flag, 3 cannot\n" +
 			"listen or connect, 143 SIGTERM.",
 		Example: "  peerlab lab\n  peerlab lab 5\n  peerlab lab left right\n" +
 			"  printf 'alice msg hi\\nexpect bob event message from=alice\\n' | peerlab lab alice bob",
@@ -71,7 +71,7 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	f.set = addSet(flags)
 	f.addNear(flags)
 	f.addSeed(flags)
-	flags.Func("output", "`FORMAT` of the results: text (default), or json with an object in each line", func(format string) error {
+	flags.Func("output", "`FORMAT` of the results: text (default), or json with one object per line", func(format string) error {
 		f.hands.json = format == "json"
 		return phrase.OneOf(format, []string{"text", "json"})
 	})
@@ -92,7 +92,7 @@ func labSuite(args []string, profile string) (file string, src []byte, err error
 			return "", nil, fmt.Errorf("expected either one file or peer names: give only %s", args[i])
 		}
 		if profile != "" {
-			return "", nil, fmt.Errorf(`--profile is for a lab without a file; write "profile %s" into %s`, profile, args[i])
+			return "", nil, fmt.Errorf(`--profile cannot be used with a suite file; add "profile %s" to %s`, profile, args[i])
 		}
 		return args[i], nil, nil
 	}

@@ -54,7 +54,7 @@ func newPredict(std cmdline.Stdio) *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.profile, "profile", "lan", "set of gossip timings: "+strings.Join(phrase.Without(membership.Profiles(), []string{membership.NoMembership}), ", "))
+	flags.StringVar(&f.profile, "profile", "lan", "gossip timing profile: "+strings.Join(phrase.Without(membership.Profiles(), []string{membership.NoMembership}), ", "))
 	cmdline.AddTune(flags)
 	flags.StringVar(&f.loss, "loss", "0%", "percentage of lost packets")
 	flags.BoolVar(&f.json, "json", false, "print JSON, with durations in nanoseconds")

@@ -113,7 +113,7 @@ func commandsOf(ctx context.Context, program string) (*command.Table, error) {
 	cmd := exec.CommandContext(ctx, program, "coordinator", listCommands, file.Name()) //nolint:gosec // this program
 	cmd.Args[0] = os.Args[0]
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("the new program does not start: %w\n%s", err, bytes.TrimSpace(out))
+		return nil, fmt.Errorf("the new program failed to start: %w\n%s", err, bytes.TrimSpace(out))
 	}
 	var list commandList
 	if err := gob.NewDecoder(file).Decode(&list); err != nil {

@@ -84,7 +84,7 @@ func (f *runFlags) during(
 	case f.ui != "":
 		err = f.Security.CheckBind("--ui", f.ui)
 	case f.stay:
-		err = errors.New("the address of --ui is missing, such as 127.0.0.1:7790")
+		err = errors.New("--ui needs an address, such as 127.0.0.1:7790")
 	}
 	if err != nil {
 		return cmdline.Wrong(err)

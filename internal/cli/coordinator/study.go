@@ -38,7 +38,7 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		Long: "Runs a suite several times for each combination of the values of some params, and shows how its\n" +
 			"measures and waiting times change. The first --vary is the x axis, and the others are curves.\n" +
 			"With any runner except sim, the peers are real, and the default of --jobs is twice as high.\n\n" +
-			"Exit codes: 0 all runs passed, 1 a run failed, 2 the suite or a flag is wrong, 130 Ctrl-C.",
+			"Exit codes: 0 all runs passed, 1 a run failed, 2 invalid suite or flag, 130 Ctrl-C.",
 		Example: "  peerlab coordinator study --vary n=10,20,50,100 --report seen examples/scale/scale.lab\n" +
 			"  peerlab coordinator study --fast --vary n=10,50,200 --vary profile=lan,wan --runs 5 examples/scale/scale.lab",
 		Args: cmdline.Operands(1, 1),
@@ -59,7 +59,7 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	flags.Uint64Var(&f.grid.Seed, "seed", 1, "seed of the first run of each combination; each further run adds 1")
 	flags.StringVar(&f.dir, "report", "", "write a web page, charts and the data to `DIR`")
 	f.addResume(flags)
-	flags.StringVar(&f.shard, "shard", "", "run a fraction of the study, such as `3/8`, and write its result for --merge")
+	flags.StringVar(&f.shard, "shard", "", "run one shard of the study, such as `3/8`, and write its result for --merge")
 	flags.StringVar(&f.merge, "merge", "", "combine the results of all shards in `DIR`")
 	flags.StringVar(&f.out, "out", "", "`DIR` for the result of --shard (default: beside the suite)")
 	f.add(flags, &f.explore.Jobs)
@@ -82,7 +82,7 @@ func (f *studyFlags) check(cmd *cobra.Command, say func(string, ...any)) (err er
 	case g.Runs > mostStudyRuns:
 		err = fmt.Errorf("--runs %d: must be at most %d", g.Runs, mostStudyRuns)
 	case f.out != "" && f.shard == "":
-		err = errors.New("--out only works with --shard; for the page and the data, use --report")
+		err = errors.New("--out only works with --shard; for the HTML report and data, use --report")
 	default:
 		err = f.checkShards(cmd.Flags())
 	}

@@ -147,7 +147,7 @@ func (f *runFlags) nextVersion(ctx context.Context, std cmdline.Stdio, builds *g
 	defer stop()
 	cmd := &exec.Cmd{Args: os.Args, Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
 	for {
-		cmdline.Say(std.Err)("building, because the source has changed")
+		cmdline.Say(std.Err)("source changed; rebuilding")
 		h := handover{Source: gobuild.Snapshot{}, UI: f.ui, Parent: os.Getpid()}
 		h.Source.Add(ctx, builds.Source)
 		err := builds.Build(ctx, func(file string) error {

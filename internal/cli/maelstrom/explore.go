@@ -32,9 +32,9 @@ func newExplore(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "explore --bin FILE [-- ARGUMENT…]",
 		Short: "search for seeds that make a Go node fail",
-		Long: "Simulates \"maelstrom test\" once for each seed, with the faults of --nemesis. It removes the faults\n" +
-			"that a failure does not need, and writes a suite with the others.\n\n" +
-			"Exit codes: 0 all runs are valid, 1 not all are, 254 a flag is wrong.",
+		Long: "Simulates \"maelstrom test\" once for each seed, with the faults of --nemesis. It shrinks the fault\n" +
+			"schedule of a failure, and writes a suite that reproduces it.\n\n" +
+			"Exit codes: 0 all runs are valid, 1 otherwise, 254 invalid flag.",
 		Example:     "  peerlab maelstrom explore -w broadcast --bin . --time-limit 20 --rate 10 --nemesis partition",
 		Annotations: map[string]string{cmdline.UsageCode: strconv.Itoa(exitUsage)},
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -42,7 +42,7 @@ type testCommand struct {
 func New(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	root := &cobra.Command{
 		Use: "maelstrom", Short: "test nodes in any language", Args: cobra.NoArgs,
-		Long: "Tests programs that speak the protocol of Maelstrom, such as solutions of the exercises\n" +
+		Long: "Tests programs that speak the Maelstrom protocol, such as solutions of the exercises\n" +
 			"Gossip Glomers.",
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -50,9 +50,9 @@ func New(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test --bin FILE [-- ARGUMENT…]",
 		Short: "test a program with a workload",
-		Long: "Starts a program several times, sends requests to these nodes, and checks the answers. The flags\n" +
+		Long: "Starts several nodes of a program, sends them requests, and checks the responses. The flags\n" +
 			"are those of \"maelstrom test\". Each run leaves its results in store/latest.\n\n" +
-			"Exit codes: 0 valid, 1 invalid, 2 unknown, 254 a flag is wrong.",
+			"Exit codes: 0 valid, 1 invalid, 2 unknown, 254 invalid flag.",
 		Example: "  peerlab maelstrom test -w echo --bin ./echo.py --node-count 1 --time-limit 10\n" +
 			"  peerlab maelstrom test -w broadcast --bin ./broadcast --time-limit 20 --rate 10 --nemesis partition",
 		Annotations: map[string]string{cmdline.UsageCode: strconv.Itoa(exitUsage)},
@@ -68,7 +68,7 @@ func New(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 func (t *testCommand) addFlags(flags *pflag.FlagSet) {
 	flags.SortFlags = false
 	flags.StringVarP(&t.workload, "workload", "w", "lin-kv", strings.Join(workload.Names(), ", "))
-	flags.StringVar(&t.bin, "bin", "", "program of a node (required)")
+	flags.StringVar(&t.bin, "bin", "", "node executable (required)")
 	t.nodes.add(flags)
 	flags.IntVar(&t.count, "test-count", 1, "number of runs; stops at the first that is not valid")
 	for _, s := range workload.All() {

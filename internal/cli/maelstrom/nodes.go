@@ -24,9 +24,9 @@ type nodeFlags struct {
 
 func (n *nodeFlags) add(flags *pflag.FlagSet) {
 	flags.IntVar(&n.count, "node-count", 5, "number of nodes")
-	flags.StringVar(&n.list, "nodes", "", "`NAMES` of the nodes, with commas")
+	flags.StringVar(&n.list, "nodes", "", "comma-separated node `NAMES`")
 	flags.StringSliceVarP(&n.single, "node", "n", nil, "`NAME` of a node; repeatable")
-	flags.StringVar(&n.file, "nodes-file", "", "`FILE` with the name of a node in each line")
+	flags.StringVar(&n.file, "nodes-file", "", "`FILE` with one node name per line")
 }
 
 // names returns the names of the nodes. As in Maelstrom, --node-count overrides the other flags.
@@ -70,7 +70,7 @@ func (n *nodeFlags) given() ([]string, error) {
 	}
 	for i, name := range names {
 		if slices.Contains(names[:i], name) {
-			return nil, fmt.Errorf("two nodes have the name %q", name)
+			return nil, fmt.Errorf("duplicate node name %q", name)
 		}
 		if why := cmp.Or(words.NewNames().Taken(name), unfitForNode(name)); why != "" {
 			return nil, fmt.Errorf("%s; give the node another name, such as n1", why)
@@ -83,13 +83,13 @@ func (n *nodeFlags) given() ([]string, error) {
 func unfitForNode(name string) string {
 	switch {
 	case !words.ValidName(name):
-		return fmt.Sprintf("%.70q is not a letter followed by up to 62 letters, digits, '-', '_' or '.'", name)
+		return fmt.Sprintf("invalid name %.70q: must be a letter followed by up to 62 letters, digits, '-', '_' or '.'", name)
 	case slices.Contains([]string{"program", "workload", "faults"}, name): // they begin lines of the suite
 		return fmt.Sprintf("%q is a reserved word", name)
 	case slices.Contains([]string{"lin-kv", "seq-kv", "lww-kv", "lin-tso"}, name):
-		return fmt.Sprintf("%q is the name of a service", name)
+		return fmt.Sprintf("%q is reserved for a service", name)
 	case name[0] == 'c' && regexp.MustCompile(`^c\d+$`).MatchString(name):
-		return fmt.Sprintf("%q is the name of a client", name)
+		return fmt.Sprintf("%q is reserved for a client", name)
 	}
 	return ""
 }

@@ -58,7 +58,7 @@ func (s *serveCommand) serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, _ = fmt.Fprintf(s.std.Out, "runs are shown on %s: %s/\n", server.Addr(), server.URL())
+	_, _ = fmt.Fprintf(s.std.Out, "serving runs on %s: %s/\n", server.Addr(), server.URL())
 	<-ctx.Done()
 	return coordinator.ClosePages(server)
 }

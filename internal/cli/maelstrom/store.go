@@ -49,7 +49,7 @@ func (s *store) Begin(name string, nodes []string, now time.Time) (logs string) 
 	}
 	if err != nil {
 		s.folder = ""
-		s.say("note: this run is not saved in the directory %s: %v", s.root, atomicfile.Reason(err))
+		s.say("note: cannot save this run in %s: %v", s.root, atomicfile.Reason(err))
 		return ""
 	}
 	// Link before the run. Otherwise, if the run is killed, scripts would read an older result.
@@ -85,7 +85,7 @@ func (s *store) freeLatest() error {
 		return os.Remove(s.latest())
 	}
 	if _, err := os.Stat(filepath.Join(s.latest(), copyMark)); err != nil {
-		return errors.New("it is not a symlink; remove it")
+		return errors.New("not a symlink; remove it")
 	}
 	return os.RemoveAll(s.latest())
 }
@@ -136,7 +136,7 @@ func (s *store) save(r *results) bool {
 		err = write(report.FilePage, func(w io.Writer) error { return report.WritePage(w, r.run) })
 	}
 	if err != nil {
-		s.say("note: this run is not saved completely: %v", err)
+		s.say("note: this run was only partly saved: %v", err)
 	}
 	if !s.linked {
 		if err := s.copyLatest(); err != nil {

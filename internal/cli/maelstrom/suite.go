@@ -83,7 +83,7 @@ func (t *testCommand) checkNemesis(length time.Duration) error {
 	t.nemesis = slices.DeleteFunc(phrase.Each(t.nemesis, strings.TrimSpace), func(k string) bool { return k == "" || k == "none" })
 	for _, kind := range t.nemesis {
 		if !slices.Contains(nemeses, kind) {
-			return fmt.Errorf("--nemesis %q: use %s, or several with commas", kind, strings.Join(nemeses, ", "))
+			return fmt.Errorf("--nemesis %q: use %s, or a comma-separated list", kind, strings.Join(nemeses, ", "))
 		}
 	}
 	const most = 5000 // changes of one kind
@@ -123,7 +123,7 @@ func (t *testCommand) warnOfDashes(flags *pflag.FlagSet, args []string) {
 		if len(name) == 1 {
 			right = "-" + name
 		}
-		cmdline.Say(t.std.Err)("warning: %q goes to the node, because it does not begin with a plain dash; type it again as %s",
+		cmdline.Say(t.std.Err)("warning: %q is passed to the node, because its dash is not an ASCII hyphen; retype it as %s",
 			arg, phrase.Clean(right))
 	}
 }

@@ -37,7 +37,7 @@ func TestMaelstromSuite(t *testing.T) {
 		"--nodes a --node-count 2":                    "peers   n0 n1\n",
 		"-n a --node-count 2":                         "no effect with --node-count",
 		"--nodes ,":                                   "missing node names",
-		"--nodes a -n a":                              `two nodes have the name "a"`,
+		"--nodes a -n a":                              `duplicate node name "a"`,
 		"--nodes all":                                 `"all" is a reserved word`,
 		"--nodes workload":                            `"workload" is a reserved word`,
 		"--nodes ../a":                                "is not a letter followed by",

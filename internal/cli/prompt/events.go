@@ -34,7 +34,7 @@ func matcher(run *record.Run, text string) (func(record.Event) bool, error) {
 	}
 	occurred := func(e record.Event) bool { return e.GetCustom().GetKind() == want.Kind }
 	if near := expect.NearestKind(want.Kind); want.Own && near != "" && !slices.ContainsFunc(run.Events, occurred) {
-		return nil, fmt.Errorf("there was no event %q; did you mean %q?", want.Kind, near)
+		return nil, fmt.Errorf("no %q event was recorded; did you mean %q?", want.Kind, near)
 	}
 	want.Logged, want.Emitted = false, false
 	return func(e record.Event) bool { return want.Matches(e.Event) }, nil

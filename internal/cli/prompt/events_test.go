@@ -87,7 +87,7 @@ func TestOwnWords(t *testing.T) {
 		"logs":                         "2.000s alice: started\n4.000s bob: warn slow disk",
 		"logs alice":                   "2.000s alice: started",
 		"logs | grep slow | cut -c1-3": "4.0",
-		"logs carol":                   `error: there is no peer "carol"`,
+		"logs carol":                   `error: unknown peer "carol"`,
 		"logs | grep nothing":          "error: grep nothing: exit status 1",
 		"view --watch":                 `error: "view --watch" needs a terminal and cannot be piped; use "view"`,
 		"lab restart alice bob as new": `hint: after a restart, "alice,bob init" joins again`,

@@ -66,7 +66,7 @@ func (p *Prompt) read(ctx context.Context) error {
 			_, _ = fmt.Fprintln(p.cfg.Out, lead+phrase.Clean(line))
 		}
 		if huge {
-			p.refuse(line, fmt.Errorf("this line is too long: it has more than %d bytes", longestInput))
+			p.refuse(line, fmt.Errorf("the line is longer than %d bytes", longestInput))
 			continue
 		}
 		block = append(block, line)

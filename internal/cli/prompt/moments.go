@@ -31,9 +31,9 @@ func (p *Prompt) Visit(run *sim.Replay, at time.Duration, link func(time.Duratio
 	}
 	p.place = m
 	m.addWords()
-	p.words["save"] = word{about: "prints the command that opens this moment", args: true, run: func(_ *Prompt, _ context.Context, file string) (string, error) {
+	p.words["save"] = word{about: "prints the command that replays to this time", args: true, run: func(_ *Prompt, _ context.Context, file string) (string, error) {
 		if file != "" {
-			return "", errors.New("here, \"save\" takes no file; it prints the command that opens this moment")
+			return "", errors.New("in a replay, \"save\" takes no file; it prints the command that replays to this time")
 		}
 		return link(run.Now), nil
 	}}
@@ -58,11 +58,11 @@ func (m *moments) addWords() {
 		name, usage, about string
 		run                func(string) (string, error)
 	}{
-		{"at", "1.7s", "goes to a time", m.at},
-		{"next", "[KIND [TEST…]]", "goes to a later event, such as lost, message from=alice, or disagreement", m.next},
-		{"prev", "[KIND [TEST…]]", "goes to an earlier event", m.prev},
-		{"step", "", "goes to the next event", m.next},
-		{"why", "", "explains the latest failure, with times to go to", m.why},
+		{"at", "1.7s", "jumps to a virtual time", m.at},
+		{"next", "[KIND [TEST…]]", "jumps to a later event, such as lost, message from=alice, or disagreement", m.next},
+		{"prev", "[KIND [TEST…]]", "jumps to an earlier event", m.prev},
+		{"step", "", "jumps to the next event", m.next},
+		{"why", "", "explains the latest failure, with timestamps", m.why},
 		{"go", "", "forks the run here and advances time; so does any line that changes state", m.goOn},
 		{"back", "", "returns from a fork to the original run", m.back},
 	} {
@@ -152,7 +152,7 @@ func (m *moments) remind(doing string) (stop func()) {
 func (m *moments) at(text string) (string, error) {
 	t, err := time.ParseDuration(text)
 	if err != nil || t < 0 {
-		return "", fmt.Errorf("%q is not a time since the start of the run, such as 1.7s", text)
+		return "", fmt.Errorf("invalid time %q; expected an offset from the start of the run, such as 1.7s", text)
 	}
 	return "", m.jump(t)
 }
@@ -204,7 +204,7 @@ func (m *moments) nearest(text string, direction int) (record.Event, error) {
 		}
 	}
 	side := map[int]string{1: "after", -1: "before"}[direction]
-	return record.Event{}, fmt.Errorf("there is no such event %s %s", side, Seconds(m.asked))
+	return record.Event{}, fmt.Errorf("no matching event %s %s", side, Seconds(m.asked))
 }
 
 // Run implements place. If the line causes an event, another future begins.

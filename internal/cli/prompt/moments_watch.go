@@ -27,7 +27,7 @@ const noAnswer = "no answer"
 func (m *moments) watch(ctx context.Context, line string) (string, error) {
 	peer, _, _ := strings.Cut(line, " ")
 	if !slices.Contains(m.run.Run.Peers, peer) {
-		return "", fmt.Errorf("%q is not a peer; for example: watch %s member count", peer, m.run.Run.Peers[0])
+		return "", fmt.Errorf("unknown peer %q; example: watch %s member count", peer, m.run.Run.Peers[0])
 	}
 	defer m.remind("watching " + peer)()
 	seen := samples{}

@@ -49,7 +49,7 @@ func (p *Prompt) Keep(ctx context.Context) {
 		until = "Ctrl-D"
 	}
 	peers, _ := p.words["peers"].run(p, ctx, "")
-	_, _ = fmt.Fprintf(p.cfg.Out, "\nthe peers keep running until %s, and cleanup waits\n%s\n", until, peers)
+	_, _ = fmt.Fprintf(p.cfg.Out, "\nthe peers keep running until %s; cleanup runs after that\n%s\n", until, peers)
 	if p.out == nil {
 		<-ctx.Done()
 	} else {
@@ -105,7 +105,7 @@ func (p *Prompt) consoles() string {
 		case addr == "":
 			state = status.Why + "; " + p.suite.Program.Kind.String() + " has no console"
 		case status.Frozen:
-			state = "is frozen, and does not answer: " + state
+			state = "is frozen and unresponsive: " + state
 		}
 		fmt.Fprintf(&b, "  %-9s  %s\n", name, state) // as wide as "bootstrap"
 	}
@@ -154,14 +154,14 @@ func suggestions(s *suite.Suite, apps []func() app.App) string {
 	}
 	breaks := s.Can(suite.CanPartition)
 	if breaks && len(names) > 1 {
-		row("lab partition "+names[0]+" | "+strings.Join(names[1:min(len(names), 4)], " "), "break the network, and wait a moment")
+		row("lab partition "+names[0]+" | "+strings.Join(names[1:min(len(names), 4)], " "), "partition the network, and wait a moment")
 	}
 	if s.Program.Gossips() {
 		row("view", "show each peer's view")
 		row(fmt.Sprintf("expect all members alive = %d", len(names)), "check a condition; \"why\" explains a failure")
 	}
 	if breaks {
-		row("lab heal", "repair the network")
+		row("lab heal", "heal the partition")
 	}
 	row("save my.lab", "save it as a test")
 	return text

@@ -26,7 +26,7 @@ type Program interface {
 func reloadWord(listed bool) word {
 	w := word{usage: "[WHO]", args: true, optional: true, yields: true, forms: []string{"WHO"}, run: (*Prompt).reload}
 	if listed {
-		w.about = "builds the source, and restarts the peers one by one; files are kept"
+		w.about = "rebuilds, then does a rolling restart of the peers; files are kept"
 	}
 	return w
 }

@@ -18,11 +18,11 @@ import (
 func commonWords() map[string]word {
 	return map[string]word{
 		"view": {
-			usage: "[--watch]", about: "shows the states that rules read, and what each peer believes about the others",
+			usage: "[--watch]", about: "shows the state that rules check, and each peer's membership view",
 			args: true, optional: true, forms: []string{"--watch"}, run: (*Prompt).viewOrWatch,
 		},
 		"events": {
-			usage: "[WHO] [KIND [TEST…]]", about: "lists what has happened; traced messages need a KIND, such as sent",
+			usage: "[WHO] [KIND [TEST…]]", about: "lists recorded events; traced messages need a KIND, such as sent",
 			args: true, optional: true, forms: []string{"[WHO] KIND"}, run: (*Prompt).events,
 		},
 		"logs": {
@@ -30,7 +30,7 @@ func commonWords() map[string]word {
 			args: true, optional: true, forms: []string{"WHO"}, run: (*Prompt).logs,
 		},
 		"why":  {about: "explains the latest failure", run: (*Prompt).why},
-		"save": {usage: "FILE.lab", about: "writes the lines that passed as a suite, and runs it", args: true, run: (*Prompt).save},
+		"save": {usage: "FILE.lab", about: "saves the successful lines as a suite, and runs it", args: true, run: (*Prompt).save},
 		"help": {usage: "[WORD]", about: "explains a keyword, such as lab or expect", args: true, run: (*Prompt).help},
 		"quit": {about: "stops all peers, like Ctrl-D"}, "exit": {},
 	}
@@ -60,7 +60,7 @@ func (p *Prompt) hint(line string) string {
 	if _, err := p.suite.Select(who); err != nil {
 		who = "WHO" // the line has chosen them, as with "any"
 	}
-	return fmt.Sprintf("hint: after a restart, %q joins again", who+" init")
+	return fmt.Sprintf("hint: after a restart, run %q to rejoin", who+" init")
 }
 
 // view returns a table with a row for each peer, and the active faults.

@@ -144,7 +144,7 @@ func (f *front) run(ctx context.Context, text string) (quit bool, err error) {
 	}
 	if !blank && !strings.HasPrefix(text, " ") {
 		if err := f.history().Add(line); err != nil {
-			f.Output.Println(fmt.Sprintf("the history is not saved: %v", err))
+			f.Output.Println(fmt.Sprintf("cannot save the history: %v", err))
 		}
 	}
 	ctx, cancel := context.WithCancel(ctx)

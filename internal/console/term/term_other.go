@@ -21,5 +21,5 @@ func KeepRunning() {}
 
 // Run returns an error, because it is not supported on this system.
 func Run(context.Context, *console.Session, Prompt, bool) error {
-	return errors.New("no prompt on this system; use -e, -f or standard input")
+	return errors.New("the interactive prompt is not supported on this OS; use -e, -f or standard input")
 }

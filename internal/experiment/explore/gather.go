@@ -71,7 +71,7 @@ func (g *Gathering) Follow(index int, results io.Reader) error {
 			return err
 		}
 		if s.Format != shardFormat || s.Share != g.share(index) || !s.consistent() {
-			return errors.New("its peerlab sent an incompatible result")
+			return errors.New("the remote peerlab sent an incompatible result")
 		}
 		if err := g.add(&g.shards[index], &s); err != nil || s.Complete {
 			return err

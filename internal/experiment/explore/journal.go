@@ -107,7 +107,7 @@ func (m *merging) checkHead(s *shardFile) error {
 		return err
 	}
 	if s.Share != m.cfg.Share || s.Last != m.cfg.Last || s.First != m.cfg.First && !s.drewSeeds() {
-		return errors.New("it was written with different --seeds")
+		return errors.New("written with different --seeds")
 	}
 	return nil
 }

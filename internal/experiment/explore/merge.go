@@ -86,7 +86,7 @@ func (m *merging) check(s *shardFile) error {
 	case m.cfg.Study && !s.summarizes(m.cfg.Last):
 		return errors.New("not a shard result file of a study")
 	case share.Of != first.Share.Of || s.For != first.For || s.Last != first.Last || s.First != first.First && !s.drewSeeds():
-		return fmt.Errorf("its --seeds, --for or shard count differs from %s", m.files[first.Share.Number])
+		return fmt.Errorf("--seeds, --for or shard count differs from %s", m.files[first.Share.Number])
 	case m.files[share.Number] != "":
 		return fmt.Errorf("shard %d/%d is also in %s; keep only one of them", share.Number, share.Of, m.files[share.Number])
 	case !s.Complete || s.For == 0 && uint64(s.Runs) != share.Count(s.First, s.Last): //nolint:gosec // consistent has checked it
@@ -99,15 +99,15 @@ func (m *merging) check(s *shardFile) error {
 func (m *merging) checkOrigin(s *shardFile) error {
 	switch {
 	case s.Format > shardFormat:
-		return fmt.Errorf("it has format %d, and this peerlab reads %d; use the peerlab that wrote it", s.Format, shardFormat)
+		return fmt.Errorf("unsupported format %d (expected %d); use the peerlab that wrote it", s.Format, shardFormat)
 	case s.Origin.Suite != m.want.Suite:
 		flags := "--set, --latency and --fast"
 		if m.cfg.Study {
 			flags = "--vary, --runs, --seed, " + flags
 		}
-		return errors.New("it is from another suite; use the same path and text, and the same flags, such as " + flags)
+		return errors.New("written for a different suite; use the same path and text, and the same flags, such as " + flags)
 	case s.Origin.Build != m.want.Build:
-		return errors.New("it is from another build; use the same peerlab, Go and programs for all runs")
+		return errors.New("written by a different build; use the same peerlab, Go and programs for all runs")
 	}
 	return nil
 }

@@ -228,7 +228,7 @@ func (s *shrinking) failsWithinLimits(ctx context.Context, faults []record.Timed
 	run, f := s.attempt(ctx, v)
 	s.mu.Lock()
 	s.runs++
-	s.cfg.Status(fmt.Sprintf("seed %d: removing faults, run %d; faults left: %d", s.Origin, s.runs, len(s.Faults)))
+	s.cfg.Status(fmt.Sprintf("seed %d: shrinking, run %d; faults left: %d", s.Origin, s.runs, len(s.Faults)))
 	s.mu.Unlock()
 	same := ctx.Err() == nil && f != nil && f.key == s.group.key
 	if beyondLimits(run) {

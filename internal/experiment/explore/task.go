@@ -37,7 +37,7 @@ type Task struct {
 const reportEvery = time.Second
 
 // errOtherRuns is returned if a machine cannot repeat a run of the machine that has sent it a Task.
-var errOtherRuns = errors.New("its peerlab produces a different run from the same seed")
+var errOtherRuns = errors.New("the remote peerlab produces a different run from the same seed")
 
 // Do runs the seeds of the task. It writes its results so far to out from time to time, for Gathering.Follow.
 func (t *Task) Do(ctx context.Context, jobs int, run Runner, out io.Writer) error {

@@ -50,7 +50,7 @@ func Of(l Group) (Figures, error) {
 	case l.Peers < 1 || l.Peers > 100_000:
 		return Figures{}, fmt.Errorf("%d peers: must be 1 to 100000", l.Peers)
 	case l.Loss < 0 || l.Loss >= 1 || math.IsNaN(l.Loss):
-		return Figures{}, fmt.Errorf("a loss of %.4g%%: must be at least 0%%, and below 100%%", 100*l.Loss)
+		return Figures{}, fmt.Errorf("invalid loss %.4g%%: must be at least 0%%, and below 100%%", 100*l.Loss)
 	}
 	if err := l.Tuning.Validate(); err != nil {
 		return Figures{}, err

@@ -94,7 +94,7 @@ func expandRange(text string) (values []string, err error) {
 		cmp.Or(m[2], unit) != unit || cmp.Or(m[6], unit) != unit:
 		return nil, errors.New("invalid range: it must ascend and use one unit, as in 1..3, or with a step 0ms..100ms:20")
 	case (to-from)/step >= mostValues:
-		return nil, fmt.Errorf("it has more than %d values; add a larger step, as in 100..1000:100", mostValues)
+		return nil, fmt.Errorf("the range has more than %d values; use a larger step, as in 100..1000:100", mostValues)
 	}
 	const precision = 1e9 // 3 × 0.1 is a little more than 0.3
 	for i := range int((to-from)/step+1/precision) + 1 {

@@ -134,7 +134,7 @@ func (a *agent) receive() {
 		m, err := a.stream.Recv()
 		switch {
 		case errors.Is(err, io.EOF):
-			a.stop(errors.New("the coordinator ended the stream"))
+			a.stop(errors.New("the coordinator closed the stream"))
 			return
 		case err != nil:
 			a.stop(fmt.Errorf("stream to the coordinator: %w", err))

@@ -30,7 +30,7 @@ func (l logCommands) specs() []app.Spec {
 	return []app.Spec{
 		{
 			Name: "log level", Aliases: []string{"log"},
-			Summary: "show or change the lowest level that is logged", Example: "log level debug",
+			Summary: "show or change the log level", Example: "log level debug",
 			Detail: "Components with their own level keep it; see \"log component\".",
 			Params: []app.Param{{Name: "level", Kind: app.Enum, Optional: true, Values: daemon.LogLevels}}, Run: l.level,
 		},
@@ -49,7 +49,7 @@ func (l logCommands) specs() []app.Spec {
 		},
 		{
 			Name: "log tail", Summary: "show the last lines of the log", Example: "log tail 20 --component membership",
-			Detail: fmt.Sprintf("It shows %d lines, in JSON, if you give no number.", defaultTail),
+			Detail: fmt.Sprintf("By default, shows %d lines, in JSON.", defaultTail),
 			Params: []app.Param{{Name: "lines", Kind: app.Int, Optional: true}},
 			Flags:  []app.Flag{{Name: "component", Kind: app.Enum, Summary: "show only the lines of this component", Values: l.Components()}},
 			Run:    l.tail,

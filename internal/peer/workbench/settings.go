@@ -67,7 +67,7 @@ func identitySettings() []config.Field {
 		{Key: "advertise", Kind: app.Text, Summary: "host name or IP address for other peers, needed when listen or gossip is 0.0.0.0"},
 		{
 			Key: "init", Kind: app.Enum, Values: []string{"auto", "yes", "no"}, Default: "auto",
-			Summary: "join the group at the start; auto means yes, but no with -e, -f and --coordinator",
+			Summary: "join the group at startup; auto means yes, except with -e, -f or --coordinator",
 		},
 	})
 }
@@ -76,7 +76,7 @@ func membershipSettings() []config.Field {
 	fields := []config.Field{{
 		Key: "profile", Kind: app.Enum, Values: membership.Profiles(), Default: DefaultProfile,
 		Live: config.WhileStopped, Group: "membership",
-		Summary: "set of gossip timings; none runs the applications without membership",
+		Summary: "gossip timing profile; none runs the applications without membership",
 	}}
 	live := membership.LiveFields()
 	for i, s := range new(membership.Tuning).Fields() {
@@ -147,9 +147,9 @@ func CommonFields(level string, components ...string) []config.Field {
 		{Key: "token-file", Kind: app.File, Summary: "file with the lab token, which authenticates calls and encrypts gossip"},
 		{Key: "tls-cert", Kind: app.File, Summary: "PEM certificate of this process"},
 		{Key: "tls-key", Kind: app.File, Summary: "PEM key of tls-cert"},
-		{Key: "tls-ca", Kind: app.File, Summary: "PEM certificates that verify the other side; servers then require client certificates"},
+		{Key: "tls-ca", Kind: app.File, Summary: "PEM CA certificates to trust; servers then require client certificates"},
 		{Key: "tls-ca-key", Kind: app.File, Summary: "PEM key of the first certificate in tls-ca; a process with no certificate issues its own"},
-		{Key: "insecure", Kind: app.Bool, Default: "false", Summary: "allow addresses that other machines can reach without TLS and a token"},
+		{Key: "insecure", Kind: app.Bool, Default: "false", Summary: "allow non-loopback addresses without TLS and a token"},
 	}
 	if len(components) > 0 {
 		log = append(log, config.Field{

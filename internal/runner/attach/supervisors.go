@@ -26,7 +26,7 @@ func (s *supervisors) Open(_ context.Context, p lab.Plan, _ func(name, why strin
 		text += "  " + s.command(name) + "\n"
 	}
 	if len(s.job.Suite.Programs()) > 0 {
-		text += "add -- PROGRAM to each, or --allow-all to let the suite run its programs and commands there\n"
+		text += "add -- PROGRAM to each command, or --allow-all to let the suite run its programs and commands there\n"
 	}
 	_, err := fmt.Fprint(s.job.Out, text)
 	return err
@@ -38,7 +38,7 @@ func (s *supervisors) command(name string) string {
 }
 
 func (s *supervisors) Describe(name string) []string {
-	return []string{"the command for its supervisor: " + s.command(name)}
+	return []string{"supervisor command: " + s.command(name)}
 }
 
 func (*supervisors) Close(context.Context, bool) error { return nil }

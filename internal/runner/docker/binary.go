@@ -39,7 +39,7 @@ func buildSupervisor(ctx context.Context, arch string, say sayFunc) (file string
 	if err != nil {
 		return "", nil, err
 	}
-	own := gobuild.Own{Binary: gobuild.Self(), Note: "building this program for linux/" + arch + ", once per version"}
+	own := gobuild.Own{Binary: gobuild.Self(), Note: "building this program for linux/" + arch + " (cached until it changes)"}
 	built, err := builder.Again(ctx, own, gobuild.Target{OS: "linux", Arch: arch, Link: "-s -w"})
 	if err != nil {
 		return "", nil, err
@@ -69,7 +69,7 @@ func checkBinary(file, arch string) error {
 	}
 	defer func() { _ = f.Close() }()
 	if slices.ContainsFunc(f.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }) {
-		return errors.New("needs shared libraries, which an image may not have; build it with CGO_ENABLED=0")
+		return errors.New("dynamically linked, so it may not run in the image; build it with CGO_ENABLED=0")
 	}
 	return nil
 }

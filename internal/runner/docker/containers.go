@@ -138,7 +138,7 @@ func (c *containers) watch(ctx context.Context, ended func(name, why string)) {
 		running = slices.DeleteFunc(running, func(peer string) bool {
 			_, over := c.statusOf(things, peer)
 			if over {
-				ended(peer, "its container no longer runs")
+				ended(peer, "its container has exited")
 			}
 			return over
 		})

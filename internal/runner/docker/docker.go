@@ -51,7 +51,7 @@ func (*Runner) About() suite.Runner {
 func (r *Runner) Flags(f *pflag.FlagSet) {
 	r.Containers.Flags(f)
 	f.StringVar(&r.supervisorFlag, "supervisor", "",
-		"`FILE` with this program as a static Linux binary (default: itself, or built when first needed)")
+		"static Linux build of this program, as a `FILE` (default: itself, or built on demand)")
 }
 
 // Check returns an error if the flags contradict each other. Without --insecure, it also creates

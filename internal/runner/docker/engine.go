@@ -68,7 +68,7 @@ func runDocker(ctx context.Context, c call) (string, error) {
 }
 
 func (e *engine) call(ctx context.Context, c call) (string, error) {
-	late := fmt.Errorf("no answer within %s", answerWithin)
+	late := fmt.Errorf("timed out after %s", answerWithin)
 	ctx, cancel := context.WithTimeoutCause(ctx, answerWithin, late)
 	defer cancel()
 	return e.run(ctx, c)
@@ -129,7 +129,7 @@ func unreachable(err error) error {
 	}
 	advice := `start Docker, or choose an engine with DOCKER_HOST or "docker context use"`
 	if regexp.MustCompile(`(?i)permission denied|access is denied`).MatchString(err.Error()) {
-		advice = `this user lacks permission: join the group that owns its socket (usually "docker"), and log in again`
+		advice = `permission denied: join the group that owns the Docker socket (usually "docker"), and log in again`
 	}
 	return fmt.Errorf("%w the Docker engine; %s\ndocker says: %w", runner.ErrUnreachable, advice, err)
 }

@@ -88,7 +88,7 @@ func (e *engine) fetch(ctx context.Context, image string, say sayFunc) (c config
 }
 
 func (e *engine) pull(ctx context.Context, image string, say sayFunc) error {
-	say("pulling the image %s, which the Docker engine does not have", image)
+	say("pulling the image %s (not found locally)", image)
 	_, err := e.run(ctx, call{args: []string{"pull", "--quiet", "--", image}})
 	switch {
 	case err == nil || ctx.Err() != nil:

@@ -36,7 +36,7 @@ func (j *job) follow(ctx context.Context, note func(string), ended func(name, wh
 		w, err = j.refresh(ctx, w)
 		if err != nil && ctx.Err() == nil && err.Error() != lastError {
 			lastError = err.Error()
-			note("the pods cannot be watched: " + lastError)
+			note("cannot watch pods: " + lastError)
 		}
 		for _, line := range j.newProblems() {
 			note(line)
@@ -171,5 +171,5 @@ func (j *job) findRefusal(ctx context.Context, pods map[int]pod) string {
 	if err != nil {
 		return "" // there is no event, or this user may not read events
 	}
-	return explained("the job cannot make its pods", answer.String())
+	return explained("the job cannot create pods", answer.String())
 }

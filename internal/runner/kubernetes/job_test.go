@@ -82,14 +82,14 @@ func TestJob(t *testing.T) {
 		`"phase":"Failed","containerStatuses":[{"name":"peer","state":{"terminated":{"exitCode":3,"reason":"Error"}}}]`,
 	))
 	notes, fates := follow(t, j, 3)
-	want := []string{"bob: pod ended with exit code 3", "carol: pod was deleted"}
+	want := []string{"bob: pod terminated with exit code 3", "carol: pod was deleted"}
 	if diff := cmp.Diff(want, notes); diff != "" {
 		t.Errorf("notes: -want +got:\n%s", diff)
 	}
-	if diff := cmp.Diff(append([]string{"alice: pod ended with exit code 0"}, want...), fates); diff != "" {
+	if diff := cmp.Diff(append([]string{"alice: pod terminated with exit code 0"}, want...), fates); diff != "" {
 		t.Errorf("fates: -want +got:\n%s", diff)
 	}
-	want = []string{"peerlab-first-1: pod ended with exit code 3", "bob writes", "and fails"}
+	want = []string{"peerlab-first-1: pod terminated with exit code 3", "bob writes", "and fails"}
 	if got := j.describe(j.peer("bob").lastSeen()); !slices.Equal(got, want) {
 		t.Errorf("last lines of bob: got %q, want %q", got, want)
 	}
@@ -136,7 +136,7 @@ func TestSameProblem(t *testing.T) {
 		look(t, j)
 		got = append(got, j.newProblems()...)
 	}
-	want := []string{"a, b, c, d, e and 2 more: container does not start: ErrImagePull"}
+	want := []string{"a, b, c, d, e and 2 more: container failed to start: ErrImagePull"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
@@ -172,13 +172,13 @@ func TestRefusedPods(t *testing.T) {
 	j := create(t, c, "alice")
 	answer(t, c, "get events", "FailedCreate: Error creating: pods \"p-1\" is forbidden:\n\nexceeded quota\n")
 	look(t, j)
-	want := `the job cannot make its pods: FailedCreate: Error creating: pods "p-1" is forbidden: exceeded quota`
+	want := `the job cannot create pods: FailedCreate: Error creating: pods "p-1" is forbidden: exceeded quota`
 	if got := j.peer("alice").lastSeen().String(); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	answer(t, c, "get events.err", "error: array index out of bounds: index -1, length 0")
 	look(t, j)
-	if got, want := j.peer("alice").lastSeen().String(), "the job has made no pod for it yet"; got != want {
+	if got, want := j.peer("alice").lastSeen().String(), "the job has not created its pod yet"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

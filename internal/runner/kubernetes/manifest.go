@@ -100,7 +100,7 @@ func objects(manifest *template.Template, run *values) (job object, others []obj
 		}
 		switch {
 		case errors.Is(err, io.EOF) && job == nil:
-			return nil, nil, fmt.Errorf("%s: there is no Job", manifest.Name())
+			return nil, nil, fmt.Errorf("%s: no Job found", manifest.Name())
 		case errors.Is(err, io.EOF):
 			return job, others, nil
 		case err != nil:

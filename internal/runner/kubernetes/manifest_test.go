@@ -190,8 +190,8 @@ func TestManifestErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"kind: Job\nname: {{.Name":  "template: peers.yaml:2: unclosed action",
 		"kind: Job\nx: {{.Nam}}":    "template: peers.yaml:2:5: executing",
-		"":                          "peers.yaml: there is no Job",
-		"kind: Secret":              "peers.yaml: there is no Job",
+		"":                          "peers.yaml: no Job found",
+		"kind: Secret":              "peers.yaml: no Job found",
 		"kind: Job\n---\nkind: Job": "peers.yaml: there are two Jobs, but all peers must be in one",
 		"kind: Job\n x: y":          "peers.yaml: yaml: line 2",
 	} {

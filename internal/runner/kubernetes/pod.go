@@ -76,7 +76,7 @@ const (
 )
 
 // noRights explains a cluster that refuses the pods of servers.
-const noRights = "the cluster refuses its pod, because a server needs the user root and the capability NET_ADMIN, and an image needs root; " +
+const noRights = "the cluster rejected the pod: a server needs root and NET_ADMIN, and an image needs root; " +
 	"choose a --namespace that allows them, such as one with the label pod-security.kubernetes.io/enforce=privileged, " +
 	"or use --runner docker or netns"
 
@@ -98,7 +98,7 @@ func (p pod) situation() situation {
 		return situation{"Deleted", explained("pod was deleted", cmp.Or(p.disruption(), status.Message)), true}
 	case end != nil:
 		problem := cmp.Or(status.Reason, end.Reason, failedItself)
-		text := fmt.Sprintf("pod ended with exit code %d", end.ExitCode)
+		text := fmt.Sprintf("pod terminated with exit code %d", end.ExitCode)
 		if c.Name != container {
 			text += " in the init container " + c.Name
 		}
@@ -108,16 +108,16 @@ func (p pod) situation() situation {
 		return situation{problem, explained(text, cmp.Or(end.Message, status.Message)), true}
 	case status.Phase == "Failed" || status.Phase == "Succeeded":
 		problem := cmp.Or(status.Reason, status.Phase)
-		return situation{problem, explained("pod has ended: "+problem, status.Message), true}
+		return situation{problem, explained("pod terminated: "+problem, status.Message), true}
 	}
 	for _, c := range status.Conditions {
 		if c.Type == "PodScheduled" && c.Status == "False" {
-			return situation{problem: c.Reason, text: explained("pod has no node: "+c.Reason, c.Message)}
+			return situation{problem: c.Reason, text: explained("pod is not scheduled: "+c.Reason, c.Message)}
 		}
 	}
 	if w := c.State.Waiting; c.stuck() {
 		problem := strings.Replace(w.Reason, "ImagePullBackOff", "ErrImagePull", 1) // the cluster alternates between the two
-		return situation{problem: problem, text: explained("container does not start: "+w.Reason, w.Message)}
+		return situation{problem: problem, text: explained("container failed to start: "+w.Reason, w.Message)}
 	}
 	return situation{}
 }
@@ -137,7 +137,7 @@ func (p pod) String() string {
 	now := p.situation()
 	switch {
 	case p.Metadata.Name == "":
-		return cmp.Or(p.refusal, "the job has made no pod for it yet")
+		return cmp.Or(p.refusal, "the job has not created its pod yet")
 	case now.problem != "":
 		return p.Metadata.Name + ": " + now.text
 	case p.Spec.NodeName == "":

@@ -25,39 +25,39 @@ func TestSituation(t *testing.T) {
 		"running":  {peer("Running", `"running":{}`), situation{}},
 		"no image": {
 			peer("Pending", `"waiting":{"reason":"ErrImagePull","message":"not\n found"}`),
-			situation{problem: "ErrImagePull", text: "container does not start: ErrImagePull: not found"},
+			situation{problem: "ErrImagePull", text: "container failed to start: ErrImagePull: not found"},
 		},
 		"no image after several attempts": {
 			peer("Pending", `"waiting":{"reason":"ImagePullBackOff","message":"Back-off"}`),
-			situation{problem: "ErrImagePull", text: "container does not start: ImagePullBackOff: Back-off"},
+			situation{problem: "ErrImagePull", text: "container failed to start: ImagePullBackOff: Back-off"},
 		},
 		"no node": {
 			`"phase":"Pending","conditions":[{"type":"Ready","status":"False"},{"type":"PodScheduled","status":"False","reason":"Unschedulable","message":"0/3 nodes"}]`,
-			situation{problem: "Unschedulable", text: "pod has no node: Unschedulable: 0/3 nodes"},
+			situation{problem: "Unschedulable", text: "pod is not scheduled: Unschedulable: 0/3 nodes"},
 		},
-		"ended":  {peer("Succeeded", `"terminated":{"exitCode":0,"reason":"Completed"}`), situation{"Completed", "pod ended with exit code 0", true}},
-		"failed": {peer("Failed", `"terminated":{"exitCode":3,"reason":"Error"}`), situation{"Error", "pod ended with exit code 3", true}},
+		"ended":  {peer("Succeeded", `"terminated":{"exitCode":0,"reason":"Completed"}`), situation{"Completed", "pod terminated with exit code 0", true}},
+		"failed": {peer("Failed", `"terminated":{"exitCode":3,"reason":"Error"}`), situation{"Error", "pod terminated with exit code 3", true}},
 		"no memory": {
 			peer("Failed", `"terminated":{"exitCode":137,"reason":"OOMKilled"}`),
-			situation{"OOMKilled", "pod ended with exit code 137 (OOMKilled)", true},
+			situation{"OOMKilled", "pod terminated with exit code 137 (OOMKilled)", true},
 		},
 		"evicted": {
 			`"reason":"Evicted","message":"low on memory",` + peer("Failed", `"terminated":{"exitCode":137,"reason":"Error"}`),
-			situation{"Evicted", "pod ended with exit code 137 (Evicted): low on memory", true},
+			situation{"Evicted", "pod terminated with exit code 137 (Evicted): low on memory", true},
 		},
 		"no image of peerlab": {
 			`"initContainerStatuses":[{"name":"supervisor","state":{"waiting":{"reason":"ErrImagePull"}}}],` +
 				peer("Pending", `"waiting":{"reason":"PodInitializing"}`),
-			situation{problem: "ErrImagePull", text: "container does not start: ErrImagePull"},
+			situation{problem: "ErrImagePull", text: "container failed to start: ErrImagePull"},
 		},
 		"init container failed": {
 			`"initContainerStatuses":[{"name":"supervisor","state":{"terminated":{"exitCode":2,"reason":"Error"}}}],` +
 				peer("Failed", `"waiting":{"reason":"PodInitializing"}`),
-			situation{"Error", "pod ended with exit code 2 in the init container supervisor", true},
+			situation{"Error", "pod terminated with exit code 2 in the init container supervisor", true},
 		},
 		"node lost": {
 			`"phase":"Failed","reason":"NodeLost","message":"the node is gone"`,
-			situation{"NodeLost", "pod has ended: NodeLost: the node is gone", true},
+			situation{"NodeLost", "pod terminated: NodeLost: the node is gone", true},
 		},
 	}
 	for name, test := range tests {

@@ -47,7 +47,7 @@ func (r *Runner) launch(ctx context.Context, v *values) (*job, error) {
 	for i, name := range v.Peers {
 		v.Files[strconv.Itoa(i)+".yaml"] = fmt.Appendf(nil, "version: 1\nname: %q\n", name)
 	}
-	late := fmt.Errorf("%w: no answer within %s", errUnreachable, launchWithin)
+	late := fmt.Errorf("%w: timed out after %s", errUnreachable, launchWithin)
 	bounded, stop := context.WithTimeoutCause(ctx, launchWithin, late)
 	defer stop()
 	j, err := createJob(bounded, r.cluster, r.manifest, v)

@@ -30,7 +30,7 @@ func newRunFolder(foreign bool) (*runFolder, error) {
 	sweep()
 	root, err := os.MkdirTemp("", "peerlab-run-")
 	if err != nil {
-		return nil, fmt.Errorf("make a directory for the peers: %w", err)
+		return nil, fmt.Errorf("create the peers' directory: %w", err)
 	}
 	f := &runFolder{root: root, lock: flock.New(filepath.Join(root, "lock")), open: foreign && os.Geteuid() == 0}
 	_, _ = f.lock.TryLock() // if the system has no locks, the folder of a killed run stays
@@ -38,7 +38,7 @@ func newRunFolder(foreign bool) (*runFolder, error) {
 		err = os.MkdirAll(f.dir, 0o700)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("make a directory for the peers: %w", err), f.close())
+		return nil, errors.Join(fmt.Errorf("create the peers' directory: %w", err), f.close())
 	}
 	return f, nil
 }

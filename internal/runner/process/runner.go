@@ -29,7 +29,7 @@ type Runner struct{ runner.Plain }
 // About describes the runner.
 func (Runner) About() suite.Runner {
 	return suite.Runner{Name: "process", Can: slices.Clone(Can), MaxPeers: maxPeers, Why: map[suite.Ability]string{
-		suite.CanOwnPorts: "because each needs a network of its own, unless it listens on $PORT",
+		suite.CanOwnPorts: "because each peer needs its own network namespace, unless it listens on $PORT",
 		suite.CanCount:    "because its servers share one network",
 		suite.CanSilence:  "because its peers share one network",
 	}}

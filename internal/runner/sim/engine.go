@@ -88,7 +88,7 @@ func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key engi
 	}
 	s.hold(setup, g)
 	pool := MachinePool(g, setup.Itself)
-	pool.Compiling = func(waited time.Duration) { setup.Say("still compiling, after %s", waited) }
+	pool.Compiling = func(waited time.Duration) { setup.Say("still compiling after %s", waited) }
 	return engine{pool, g}, nil
 }
 

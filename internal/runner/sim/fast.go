@@ -36,7 +36,7 @@ func (s *Simulator) buildWorker(ctx context.Context, setup *lab.Setup, debug boo
 	case s.noBuild:
 		return nil, errors.New("--no-build is set")
 	case testing.Testing(): // it may act as several programs
-		return nil, errors.New("this program is a test; use package labtest there")
+		return nil, errors.New("this is a test binary; use package labtest instead")
 	}
 	b, err := gobuild.UserBuilder(setup.Say)
 	if err != nil {

@@ -69,7 +69,7 @@ func (s *Simulator) CheckSums(want string, of *suite.Suite) error {
 	}
 	program, text, ok := strings.Cut(want, "-")
 	if !ok || len(want) != len(got) {
-		return fmt.Errorf("%q is not a pair of checksums, such as %s", want, got)
+		return fmt.Errorf("invalid checksum pair %q; example: %s", want, got)
 	}
 	var other []string
 	if !strings.HasPrefix(got, program+"-") {
@@ -78,7 +78,7 @@ func (s *Simulator) CheckSums(want string, of *suite.Suite) error {
 	if !strings.HasSuffix(got, "-"+text) {
 		name := of.File
 		if slices.Contains(of.Needs, suite.CanFiles) {
-			name += " or a file that it names"
+			name += " or a file it references"
 		}
 		other = append(other, name)
 	}

@@ -43,7 +43,7 @@ func (all *machines) Connect(stream supervisorv1.SupervisorService_ConnectServer
 	name := first.GetHello().GetName()
 	m := all.byName[name]
 	if m == nil {
-		return status.Errorf(codes.NotFound, "there is no peer %q; the suite has %s",
+		return status.Errorf(codes.NotFound, "unknown peer %q; the suite has %s",
 			phrase.Shorten(phrase.Clean(name)), phrase.JoinFirst(all.job.Suite.Peers, 10, ", "))
 	}
 	near, far := net.Pipe()

@@ -26,7 +26,7 @@ var Anywhere = []suite.Ability{
 var Can = slices.Concat(Anywhere, suite.NetworkFaults, []suite.Ability{suite.CanUpgrade, suite.CanImage, suite.CanCount, suite.CanGauge})
 
 // WhyNotSilent explains why pods and containers lack suite.CanSilence for most programs.
-const WhyNotSilent = "because it changes the network of a container only for servers"
+const WhyNotSilent = "because it controls container networking only for servers"
 
 // Containers has what the runners of pods and of containers share.
 type Containers struct {

@@ -124,7 +124,7 @@ func (m *machine) noteMissingCopies() {
 	if m.hello.GetRestricted() {
 		why = "lacks --allow-all"
 	}
-	gap := record.Unapplied.At([]string{m.name}, "%s gets no copy of %s, because its supervisor %s", m.name, copies[0].Name, why)
+	gap := record.Unapplied.At([]string{m.name}, "%s did not receive a copy of %s, because its supervisor %s", m.name, copies[0].Name, why)
 	m.all.job.Book.Write(record.Change{Gap: new(gap.About("copy"))})
 }
 

@@ -57,7 +57,7 @@ func (m *machine) Wipe() error {
 		return reason(err)
 	}
 	if m.all.images != nil && !answer.GetWhole() { // only the runners of containers have images
-		const why = "keeps its files outside of $DIR, because the supervisor is an older peerlab, or not the first process of its container"
+		const why = "was not wiped outside $DIR: the supervisor is an older peerlab, or is not PID 1 in its container"
 		if m.image() != nil || m.all.kernel && m.hello.GetHostname() == "" {
 			return fmt.Errorf("%s %s", m.name, why)
 		}
@@ -74,7 +74,7 @@ func (m *machine) setPlug(unplugged bool) error {
 	defer stop()
 	_, err := m.client.SetPlug(ctx, &supervisorv1.SetPlugRequest{Unplugged: unplugged})
 	if status.Code(err) == codes.Unimplemented {
-		return errors.New("its supervisor is an older peerlab, which does not support silent kills; use this version there")
+		return errors.New("its supervisor is an older peerlab, which does not support silent kills; upgrade it")
 	}
 	return reason(err)
 }

@@ -27,10 +27,10 @@ func (all *machines) prepare(ctx context.Context) error {
 			return reason(err)
 		}
 		if request.GetImage() != nil && !m.prepared.GetRunsImage() {
-			return errors.New(`its supervisor is an older peerlab, which does not know the line "image"; use this version there`)
+			return errors.New(`its supervisor is an older peerlab, which does not support "image"; upgrade it`)
 		}
 		if request.GetLinks() != "" && !m.prepared.GetHasLinks() {
-			return errors.New(`its supervisor is an older peerlab, which does not know the line "link"; use this version there`)
+			return errors.New(`its supervisor is an older peerlab, which does not support "link"; upgrade it`)
 		}
 		if err := all.checkMeter(ctx, m.name); err != nil {
 			return err
@@ -53,7 +53,7 @@ func (all *machines) makeLinks(ctx context.Context) error {
 	}
 	for _, kind := range links.Kinds() {
 		if err := all.lacks(kind); err != nil {
-			return fmt.Errorf("the %s of links: %w", kind, err)
+			return fmt.Errorf("configure link %s: %w", kind, err)
 		}
 	}
 	if err := all.Set(ctx, nil); err != nil {
@@ -117,7 +117,7 @@ func (all *machines) lacks(kind network.FaultKind) error {
 			why = cmp.Or(why, answer.GetCannotDelay())
 		}
 		if all.kernel && (kind == network.Unreachable || kind == network.Reset) && !answer.GetHasSocketErrors() {
-			why = "the supervisor of " + name + " is an older peerlab, which does not support this fault; use this version there"
+			why = "the supervisor of " + name + " is an older peerlab, which does not support this fault; upgrade it"
 		}
 		if denied, ok := strings.CutSuffix(phrase.Clean(why), os.ErrPermission.Error()); ok { // see kernel.Probe
 			return fmt.Errorf("%s%w", denied, os.ErrPermission)

@@ -165,7 +165,7 @@ func (p *process) Signal(s crew.Signal) error {
 func (p *process) Read(ctx context.Context, g crew.Gauge) (uint64, error) {
 	got, err := p.machine.client.ReadGauge(ctx, &supervisorv1.ReadGaugeRequest{Id: p.id, Gauge: gauges[g]})
 	if status.Code(err) == codes.Unimplemented {
-		return 0, errors.New("its supervisor is an older peerlab; use this version there")
+		return 0, errors.New("its supervisor is an older peerlab; upgrade it")
 	}
 	return got.GetValue(), reason(err)
 }

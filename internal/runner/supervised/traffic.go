@@ -17,7 +17,7 @@ func (all *machines) traffic(ctx context.Context, name string) (network.Traffic,
 	defer stop()
 	t, err := all.byName[name].client.CountTraffic(ctx, &supervisorv1.CountTrafficRequest{})
 	if status.Code(err) == codes.Unimplemented {
-		return network.Traffic{}, errors.New("its supervisor is an older peerlab, which cannot count traffic; use this version there")
+		return network.Traffic{}, errors.New("its supervisor is an older peerlab, which cannot count traffic; upgrade it")
 	}
 	return network.Traffic{
 		SentBytes: t.GetSentBytes(), SentPackets: t.GetSentPackets(),

@@ -166,7 +166,7 @@ func (all *Workers) begin(w *Worker) (answer chan error, err error) {
 	answer = make(chan error, 1)
 	switch {
 	case index < 0:
-		return nil, status.Errorf(codes.NotFound, "there is no part %q", phrase.Shorten(phrase.Clean(name)))
+		return nil, status.Errorf(codes.NotFound, "unknown shard %q", phrase.Shorten(phrase.Clean(name)))
 	case all.parts[index] == underWay: // the new one tries again, until the old one counts as lost
 		return nil, status.Errorf(codes.Unavailable, "%s still has a supervisor", name)
 	case all.parts[index] == finished || all.job.Err() != nil:
@@ -190,7 +190,7 @@ func (all *Workers) finish(index int, err error) error {
 		all.set(index, finished)
 	case errors.Is(err, errLost):
 		all.set(index, lost)
-		return status.Error(codes.Aborted, "another supervisor must repeat this part")
+		return status.Error(codes.Aborted, "another supervisor must rerun this shard")
 	default:
 		all.end(fmt.Errorf("%s: %w", all.names[index], err))
 	}

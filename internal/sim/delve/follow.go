@@ -41,7 +41,7 @@ func (o *serverOutput) Write(b []byte) (int, error) {
 		o.client.Args = append(o.client.Args, addr)
 		o.client.Stdin, o.client.Stderr = strings.NewReader("exit\nno\n"), os.Stderr // do not kill the server
 		if err := o.client.Run(); err != nil {
-			_, _ = fmt.Fprintln(os.Stderr, "Delve does not follow the peers: dlv connect:", err)
+			_, _ = fmt.Fprintln(os.Stderr, "Delve cannot follow the peer processes: dlv connect:", err)
 		}
 	}
 	return o.to.Write(b)

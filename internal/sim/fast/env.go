@@ -46,6 +46,6 @@ func (w *envWatch) check(env []string) error {
 		return nil
 	}
 	return fmt.Errorf("env %s had no effect: all peers share one process, so os.Getenv does not see it; "+
-		"call app.Getenv(peer, %q) in Start, or remove --fast (in go test, add -labseed 1)",
+		"call app.Getenv(peer, %q) instead, or remove --fast (in go test, add -labseed 1)",
 		strings.Join(unread, ", "), unread[0])
 }

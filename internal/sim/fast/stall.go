@@ -61,7 +61,7 @@ func (p *progress) look() (steps uint64, why string) {
 }
 
 const (
-	blockedAdvice = "help: only the deterministic worker lets time pass during such a wait; " +
+	blockedAdvice = "help: only the deterministic worker advances virtual time during such a wait; " +
 		"add -labseed 1 -labfast to go test, or use --fast without --no-build"
 	busyAdvice = "help: if this loop waits for a timer or another goroutine, add a time.Sleep to it"
 )

@@ -93,7 +93,7 @@ func reason(k *pkg, output string) string {
 	case missing != nil:
 		return "it needs " + missing[1] + ", which is missing there"
 	}
-	return "the compiler rejects it"
+	return "compilation failed"
 }
 
 var importOfC = regexp.MustCompile(`(?m)^(import)?\s*"C"`)

@@ -56,7 +56,7 @@ func Program(ctx context.Context, b gobuild.Builder, name, near string) (*Guest,
 		return nil, fmt.Errorf("build %s for the simulation: %w", name, err)
 	}
 	g := &Guest{File: module.File, held: []*gobuild.Built{module}}
-	g.Compiled, err = module.Compiled(ctx, "compiling "+name+" for the simulation, once for this version of it")
+	g.Compiled, err = module.Compiled(ctx, "compiling "+name+" for the simulation (cached until it changes)")
 	if err != nil {
 		g.Close()
 		return nil, err

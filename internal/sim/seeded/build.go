@@ -34,7 +34,7 @@ func Worker(ctx context.Context, b gobuild.Builder, debug bool) (*gobuild.Built,
 	if debug {
 		t.Link, t.Flags = allowLinkname, append(t.Flags, debugFlags(self)...)
 	}
-	const note = "building the deterministic worker of --fast, once for this version of the program"
+	const note = "building the deterministic worker for --fast (cached until the program changes)"
 	return b.Again(ctx, gobuild.Own{Binary: self, Tests: testing.Testing(), Unchanged: true, Note: note}, t)
 }
 

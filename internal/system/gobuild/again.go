@@ -67,9 +67,9 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 		b.label(p, thisVersion, strings.Join(source.paths(), "\n"))
 	case o.Unchanged:
 		p.Close()
-		return nil, fmt.Errorf("%s; build the program again", edit)
+		return nil, fmt.Errorf("%s; rebuild the program", edit)
 	case o.Helper == "":
-		b.say("%s, and peers get the newer source; build the program again", edit)
+		b.say("%s, so peers use the newer source; rebuild the program", edit)
 	}
 	return p, nil
 }

@@ -152,7 +152,7 @@ func (b *Binary) notFound(where string) error {
 		module := b.info.Main.Path + "@" + b.info.Main.Version
 		return fmt.Errorf("%s is not in Go's module cache; get it with `go mod download %[1]s`", module)
 	}
-	return fmt.Errorf("found no module with the package %s; %s", b.Program, where)
+	return fmt.Errorf("no module provides package %s; %s", b.Program, where)
 }
 
 func first(folders []string, fits func(string) bool) string {

@@ -167,7 +167,7 @@ func (b Builder) announce(ctx context.Context, s Source, note string) (done func
 	if s.mayLackVars() {
 		b.say("a binary built with -trimpath does not record its -ldflags; to keep values from -X, put them in GOFLAGS")
 	}
-	return sleep.Remind(ctx, func(waited time.Duration) { b.say("still building, after %s", waited) })
+	return sleep.Remind(ctx, func(waited time.Duration) { b.say("still building after %s", waited) })
 }
 
 // Cached builds a program into the cache. At the first build of this source, it says the note.

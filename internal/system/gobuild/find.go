@@ -31,7 +31,7 @@ func Find(ctx context.Context, name, near string) (Source, error) {
 	switch {
 	case err == nil && info.IsDir():
 		if !hasMain(file) {
-			return Source{}, fmt.Errorf("%s is a directory without a Go main package; name one, or a program", name)
+			return Source{}, fmt.Errorf("no Go main package in %s; specify a main package or a binary", name)
 		}
 		return Source{Dir: file, Package: "."}, nil
 	case err == nil && isGo(file):
@@ -53,7 +53,7 @@ func Find(ctx context.Context, name, near string) (Source, error) {
 	case filepath.Ext(path) == "" && hasMain(filepath.Dir(path)): // a binary that has not been built yet
 		return Source{Dir: filepath.Dir(path), Package: "."}, nil
 	default:
-		return Source{}, fmt.Errorf("there is no program %s; name the directory of a Go main package, or its binary", name)
+		return Source{}, fmt.Errorf("program %s not found; specify the directory of a Go main package, or its binary", name)
 	}
 	if b != nil {
 		s.Tags, s.binary = b.Setting("-tags"), b
@@ -76,7 +76,7 @@ func (b *Binary) source(ctx context.Context, near string) (Source, error) {
 	if hasMain(dir) {
 		return Source{Dir: dir, Package: "."}, nil
 	}
-	return Source{}, b.notFound("name the directory of its source instead")
+	return Source{}, b.notFound("specify its source directory instead")
 }
 
 // sourceFile returns the source of the program with a file. That is the file's whole package, unless
@@ -84,7 +84,7 @@ func (b *Binary) source(ctx context.Context, near string) (Source, error) {
 func sourceFile(file string) (Source, error) {
 	dir, named := filepath.Dir(file), readGo(file)
 	if !named.inMain {
-		return Source{}, fmt.Errorf("%s is not in a package main; name the directory of a program", file)
+		return Source{}, fmt.Errorf("%s is not in a main package; specify the directory of a program", file)
 	}
 	whole, mains := !named.ignored && inModule(dir), 0
 	others := builtFiles(dir)

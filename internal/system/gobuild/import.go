@@ -35,7 +35,7 @@ func IsImport(path string) bool {
 // findImport returns the source of a program that the module of a folder requires.
 func findImport(ctx context.Context, dir, importPath string) (Source, error) {
 	if !inModule(dir) {
-		return Source{}, fmt.Errorf("there is no program %s: no such file, and an import path needs a go.mod file in %s "+
+		return Source{}, fmt.Errorf("program %s not found: no such file, and an import path needs a go.mod file in %s "+
 			"or above it; run there: go mod init lab && go get -tool %[1]s", importPath, dir)
 	}
 	g, err := findGo(ctx, dir)
@@ -51,10 +51,10 @@ func findImport(ctx context.Context, dir, importPath string) (Source, error) {
 	out, err := g.Run(ctx, []string{"CGO_ENABLED=1"}, "list", "-deps", nameOnly, "--", importPath)
 	switch {
 	case err != nil:
-		return Source{}, fmt.Errorf("there is no program %s: it is neither a file nor a package that the module requires; "+
+		return Source{}, fmt.Errorf("program %s not found: it is neither a file nor a package that the module requires; "+
 			"to add it, run in %s: go get -tool %[1]s\n%[3]w", importPath, dir, err)
 	case strings.TrimSpace(string(out)) != "main":
-		return Source{}, fmt.Errorf("%s is not a package main; name the import path of a program", importPath)
+		return Source{}, fmt.Errorf("%s is not a main package; specify the import path of a program", importPath)
 	}
 	return Source{Dir: dir, Package: importPath}, nil
 }

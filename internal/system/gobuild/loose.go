@@ -19,7 +19,7 @@ func (b *Binary) looseSource() (Source, error) {
 	const advice = `; build it as a package, as "go run ." does`
 	dir, names := b.filesWithCode()
 	if dir == "" {
-		return Source{}, errors.New("found no directory with the files that this program was built from" + advice)
+		return Source{}, errors.New("cannot find the source directory of this program" + advice)
 	}
 	root := first(above(dir), hasModule)
 	if root == "" {

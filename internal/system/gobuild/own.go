@@ -144,7 +144,7 @@ func (g *Go) folderOf(ctx context.Context, m *debug.Module) (string, error) {
 	dir := strings.TrimSpace(string(out))
 	if dir == "" {
 		return "", &SourceError{fmt.Errorf("this program was built in a workspace with the module %s, "+
-			"which is not there; run the program in that workspace", m.Path)}
+			"which is missing; run the program in that workspace", m.Path)}
 	}
 	return dir, nil
 }

@@ -40,7 +40,7 @@ func init() {
 func run() error {
 	const setChildSubreaper = 36 // see prctl(2)
 	if _, err := syscall.GetsockoptInt(parentFD, syscall.SOL_SOCKET, syscall.SO_TYPE); err != nil {
-		return errors.New(Command + " is only for the coordinator, which starts it by itself")
+		return errors.New(Command + " is an internal command that only the coordinator runs")
 	}
 	if _, _, errno := syscall.RawSyscall(syscall.SYS_PRCTL, setChildSubreaper, 1, 0); errno != 0 {
 		return os.NewSyscallError("adopt orphans", errno)

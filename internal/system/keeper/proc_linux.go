@@ -153,5 +153,5 @@ func UntilStopped(check func() (bool, error)) error {
 		}
 		time.Sleep(wait)
 	}
-	return errors.New("some processes still run " + freezeTimeout.String() + " after SIGSTOP")
+	return errors.New("some processes are still running " + freezeTimeout.String() + " after SIGSTOP")
 }

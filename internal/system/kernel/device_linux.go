@@ -211,7 +211,7 @@ func (d *Device) addTrees(c *conn, p *plan) error {
 	return err
 }
 
-var errForeignQueue = errors.New("the peer's network interface already has a queue for outgoing packets; remove it with tc")
+var errForeignQueue = errors.New("the peer's network interface already has an egress qdisc; remove it with tc")
 
 // addDetour adds the ifb device for a direction, with an empty tree.
 func (d *Device) addDetour(c *conn, t *tree, sent bool) error {

@@ -166,7 +166,7 @@ func (t *tree) limit(parent uint32, w way) (uint32, settings) {
 // flush gives the kernel the classes that the plan uses, or else those that it does not.
 func (t *tree) flush(c *conn, used bool) error {
 	if root+t.next > lastClass {
-		return errors.New("a network interface has room for 65535 queues; limit fewer links")
+		return errors.New("limit reached: 65535 queues per network interface; shape fewer links")
 	}
 	var changed []*class
 	for _, class := range t.classes {

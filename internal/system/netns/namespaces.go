@@ -111,7 +111,7 @@ func neighbour(ip netip.Addr, mac, dev string) string {
 // suites have checked them.
 func New(peers []string, log zerolog.Logger) (*Namespaces, error) {
 	if len(peers) > MaxPeers {
-		return nil, fmt.Errorf("%d peers are too many: one bridge connects at most %d", len(peers), MaxPeers)
+		return nil, fmt.Errorf("too many peers (%d): a bridge supports at most %d", len(peers), MaxPeers)
 	}
 	l := &Namespaces{log: log.With().Str("component", "netns").Logger(), peers: map[string]*peer{}, vacant: map[netip.Addr]bool{}}
 	for i, name := range append([]string{network.Bootstrap}, peers...) {
@@ -150,7 +150,7 @@ func (l *Namespaces) Start(ctx context.Context) error {
 		return err
 	}
 	if err := Sweep(ctx); err != nil {
-		l.log.Warn().Err(err).Msg("the namespaces of a killed run cannot be removed")
+		l.log.Warn().Err(err).Msg("cannot remove the namespaces left by a killed run")
 	}
 	l.hub = newHubName()
 	err := l.build(ctx)

@@ -54,7 +54,7 @@ func readLog(ns string, log zerolog.Logger, handle func(prefix string, packet []
 	}
 	p.reading.Go(func() {
 		if err := p.read(handle); !p.closed.Load() {
-			log.Warn().Err(err).Str("namespace", ns).Msg("a router no longer reports packets")
+			log.Warn().Err(err).Str("namespace", ns).Msg("a router's packet log has stopped")
 		}
 	})
 	return p, nil

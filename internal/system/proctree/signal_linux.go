@@ -21,5 +21,5 @@ func SignalNumber(text string) (int, error) {
 	if n, err := strconv.Atoi(name); err == nil && first+n > 0 && first+n <= last {
 		return first + n, nil
 	}
-	return 0, fmt.Errorf("there is no signal %q", text)
+	return 0, fmt.Errorf("unknown signal %q", text)
 }

@@ -16,7 +16,7 @@ import (
 // CheckUsage returns an error if Sockets and Memory do not work on this system.
 func CheckUsage() error {
 	if _, ok := memoryOf(os.Getpid()); !ok || !hasProc() {
-		return errors.New("sockets and memory cannot be read, because /proc does not show them")
+		return errors.New("cannot read socket and memory usage from /proc")
 	}
 	return nil
 }

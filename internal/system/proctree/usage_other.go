@@ -11,4 +11,4 @@ func (*Tree) Sockets() (uint64, error) { return 0, errors.ErrUnsupported }
 func (*Tree) Memory() (uint64, error) { return 0, errors.ErrUnsupported }
 
 // CheckUsage returns why Sockets and Memory do not work.
-func CheckUsage() error { return errors.New("sockets and memory can be read only on Linux") }
+func CheckUsage() error { return errors.New("socket and memory usage is available only on Linux") }

@@ -40,7 +40,7 @@ func (m *machine) PutFile(_ context.Context, r *supervisorv1.PutFileRequest) (*s
 	case m.Hello.GetRestricted():
 		return nil, forbidden("take files")
 	case !filepath.IsLocal(name):
-		return nil, status.Errorf(codes.InvalidArgument, "%q is not a path inside a folder", name)
+		return nil, status.Errorf(codes.InvalidArgument, "invalid path %q: must be relative and stay inside the directory", name)
 	}
 	top := m.files()
 	if r.GetForPeer() {

@@ -25,7 +25,7 @@ func (m *machine) keepHosts(addresses map[string]string) error {
 		lines = fmt.Appendln(lines, addresses[name], name)
 	}
 	if err := addHosts(lines); err != nil {
-		return fmt.Errorf("add the names of the peers: %w", err)
+		return fmt.Errorf("add the peers' host names: %w", err)
 	}
 	m.processes.Go(func() {
 		for { // kubelet writes the file anew whenever a container of the pod starts

@@ -33,7 +33,7 @@ func newImage(asked *supervisorv1.Image) (i *image, err error) {
 		return nil, err
 	}
 	if i.stop, err = proctree.SignalNumber(cmp.Or(asked.GetStopSignal(), "SIGTERM")); err != nil {
-		return nil, fmt.Errorf("the STOPSIGNAL of the image: %w", err)
+		return nil, fmt.Errorf("image STOPSIGNAL: %w", err)
 	}
 	if file := asked.GetUserFile(); file != "" {
 		i.account, err = readAccount(file)
@@ -41,7 +41,7 @@ func newImage(asked *supervisorv1.Image) (i *image, err error) {
 		i.account, err = findAccount(cmp.Or(asked.GetUser(), "0"))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the USER of the image: %w", err)
+		return nil, fmt.Errorf("image USER: %w", err)
 	}
 	i.Home = cmp.Or(asked.GetHome(), i.Home)
 	// This process runs as root, so the engine gives it root's home, unless the image or the manifest sets HOME.

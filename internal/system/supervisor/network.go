@@ -27,7 +27,7 @@ func (m *machine) SetFaults(_ context.Context, r *supervisorv1.SetFaultsRequest)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.kernel {
-		return nil, status.Error(codes.FailedPrecondition, "its kernel makes no faults")
+		return nil, status.Error(codes.FailedPrecondition, "kernel fault injection is not enabled on this supervisor")
 	}
 	self := m.Hello.GetName()
 	err := m.routes.Set(self, m.peers, rules)
@@ -45,7 +45,7 @@ func (m *machine) ResetConnection(
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.kernel {
-		return nil, status.Error(codes.FailedPrecondition, "its kernel makes no faults")
+		return nil, status.Error(codes.FailedPrecondition, "kernel fault injection is not enabled on this supervisor")
 	}
 	other, err := kernel.Reset(m.Hello.GetName(), m.peers, rule, r.GetKey())
 	return &supervisorv1.ResetConnectionResponse{Other: other}, err

@@ -16,7 +16,7 @@ func (m *machine) SetPlug(_ context.Context, r *supervisorv1.SetPlugRequest) (*s
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.kernel {
-		return nil, status.Error(codes.FailedPrecondition, "its kernel makes no faults")
+		return nil, status.Error(codes.FailedPrecondition, "kernel fault injection is not enabled on this supervisor")
 	}
 	var others []plug.Other
 	for key, at := range m.peers {

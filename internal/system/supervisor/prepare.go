@@ -23,7 +23,7 @@ import (
 // SetPeers implements MachineService.
 func (m *machine) SetPeers(_ context.Context, r *supervisorv1.SetPeersRequest) (*supervisorv1.SetPeersResponse, error) {
 	if !m.Container && (r.GetKernel() || r.GetImage() != nil) {
-		return nil, status.Error(codes.PermissionDenied, "its supervisor changes the network and the user only in a container")
+		return nil, status.Error(codes.PermissionDenied, "kernel network faults and images need a supervisor that runs in a container")
 	}
 	peers, err := addressesOf(r)
 	if err != nil {

@@ -25,7 +25,7 @@ func (m *machine) CountTraffic(context.Context, *supervisorv1.CountTrafficReques
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.kernel {
-		return nil, status.Error(codes.FailedPrecondition, "its kernel counts no traffic")
+		return nil, status.Error(codes.FailedPrecondition, "traffic counting is not enabled on this supervisor")
 	}
 	if m.meter == nil {
 		if m.meter, err = meter.Start(m.peers[m.Hello.GetName()].Addr(), m.coordinator); err != nil {

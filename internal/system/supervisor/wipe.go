@@ -32,7 +32,7 @@ func (m *machine) takeSnapshots() (*snapshots, error) {
 	}
 	s, err := snapshot.Take(filepath.Join(m.State, "snapshot"), m.State)
 	if err != nil {
-		return nil, fmt.Errorf("note the files of the container: %w", err)
+		return nil, fmt.Errorf("snapshot the container's files: %w", err)
 	}
 	return &snapshots{image: s, sent: sync.OnceValues(func() (*snapshot.Snapshot, error) {
 		return snapshot.TakeFolder(filepath.Join(m.State, "snapshot-suite"), m.files())
@@ -48,7 +48,7 @@ func (m *machine) noteSentFiles() error {
 		return nil
 	}
 	if _, err := first.sent(); err != nil {
-		return fmt.Errorf("note the files of the suite: %w", err)
+		return fmt.Errorf("snapshot the suite's files: %w", err)
 	}
 	return nil
 }

@@ -101,7 +101,7 @@ func (c *Crew) attach(ctx context.Context, hello *testcoordv1.Hello) (*instance,
 	name := hello.GetName()
 	p := c.peers[name]
 	if p == nil {
-		return nil, status.Errorf(codes.NotFound, "there is no peer %q; the suite has %s", phrase.Shorten(phrase.Clean(name)), some(c.names))
+		return nil, status.Errorf(codes.NotFound, "unknown peer %q; the suite has %s", phrase.Shorten(phrase.Clean(name)), some(c.names))
 	}
 	i := p.instance
 	switch {
@@ -110,7 +110,7 @@ func (c *Crew) attach(ctx context.Context, hello *testcoordv1.Hello) (*instance,
 	case ctx.Err() != nil: // the sender was killed, and i may belong to its next start
 		return nil, status.FromContextError(ctx.Err()).Err()
 	case i == nil || isClosed(i.ended) || i.endedBy != "" || !c.opt.Program.Attaches():
-		return nil, status.Errorf(codes.FailedPrecondition, "peer %q is not expected now", name)
+		return nil, status.Errorf(codes.FailedPrecondition, "peer %q cannot attach: the coordinator is not waiting for it", name)
 	case isClosed(i.up):
 		return nil, status.Errorf(codes.AlreadyExists, "peer %q is already attached", name)
 	}
@@ -225,7 +225,7 @@ func (c *Crew) Gather(ctx context.Context) error {
 		c.say("attached: %s", some(here))
 	}
 	if len(missing) > 0 {
-		c.say("waiting for %s, for at most %s", some(missing), phrase.Duration(c.opt.StartTimeout))
+		c.say("waiting for %s (timeout %s)", some(missing), phrase.Duration(c.opt.StartTimeout))
 		for _, name := range missing[:min(len(missing), namesShown)] {
 			c.say("  %s", c.opt.Invite(name))
 		}
@@ -237,7 +237,7 @@ func (c *Crew) Gather(ctx context.Context) error {
 			return &Failure{
 				Msg:     c.notAttached(missing),
 				Kind:    notAttached,
-				Details: []string{"start such a peer with: " + c.opt.Invite(missing[0])},
+				Details: []string{"start a missing peer with: " + c.opt.Invite(missing[0])},
 			}
 		case <-ctx.Done():
 			return context.Cause(ctx)

@@ -104,7 +104,7 @@ func (c *Crew) restart(ctx context.Context, names []string, between func() error
 	err := Each(names, func(name string) error {
 		i := c.instanceOf(name)
 		if i == nil {
-			return fmt.Errorf("%s is not added yet; to start it, write: lab add %[1]s", name)
+			return fmt.Errorf("%s has not been added yet; to start it, write: lab add %[1]s", name)
 		}
 		if !isClosed(i.ended) {
 			err := c.end(i, "stop")

@@ -218,7 +218,7 @@ func (c *Crew) warnOfMissed(p *peer) {
 	at := []string{p.Name}
 	switch {
 	case p.dropped > 0:
-		c.warn(record.Incomplete.At(at, "%s logged %d more events than the %d that are kept; raise --keep-events", p.Name, p.dropped, p.counted()))
+		c.warn(record.Incomplete.At(at, "%s exceeded the event limit by %d (limit %d); raise --keep-events", p.Name, p.dropped, p.counted()))
 	case p.ofLines.asked.refused > 0:
 		c.warn(record.Incomplete.At(at, "the log lines of %s exceeded the event limit by %d; raise --keep-events",
 			p.Name, p.ofLines.asked.refused))

@@ -45,7 +45,7 @@ func (c *Crew) answerGauge(ctx context.Context, i *instance, g Gauge) command.Ou
 	c.mu.Unlock()
 	n, err := readGauge(ctx, p, g)
 	if err != nil {
-		return command.Outcome{Err: fmt.Errorf("its process cannot be read: %w", err)}
+		return command.Outcome{Err: fmt.Errorf("cannot read process statistics: %w", err)}
 	}
 	return command.Outcome{JSON: strconv.FormatUint(n, 10)}
 }

@@ -17,7 +17,7 @@ func (c *Crew) giveLinks(ctx context.Context, name string) error {
 	k := c.sendLinks(ctx, []string{name})[0]
 	if k.err == nil && k.done.GetResultJson() == "" {
 		return &Failure{
-			Msg:  name + ` runs an older peerlab, which does not know the line "link"; build its program with this version`,
+			Msg:  name + ` runs an older peerlab, which does not support "link"; rebuild its program with this version`,
 			Kind: notReady,
 		}
 	}

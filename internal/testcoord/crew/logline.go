@@ -88,7 +88,7 @@ func (l *LogLines) Gap(peer string) *record.Gap {
 	}
 	l.warned = true
 	return new(record.Incomplete.At([]string{peer},
-		"a log line of %s has lost fields: peerlab reads %d MiB of a line, and keeps %d KiB of its fields",
+		"a log line of %s was truncated: peerlab reads %d MiB of a line, and keeps %d KiB of its fields",
 		peer, scanMost>>20, fieldsMost>>10).About("long lines"))
 }
 

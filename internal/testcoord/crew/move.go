@@ -62,7 +62,7 @@ func (c *Crew) Relocate(name, to string) (found bool, err error) {
 	}
 	former := c.peer(to)
 	if former == nil { // a variable has named it
-		return false, fmt.Errorf("move %s: no peer is named %q", name, to)
+		return false, fmt.Errorf("move %s: unknown peer %q", name, to)
 	}
 	for _, a := range slices.Backward(former.had) {
 		holder, inUse := c.holder(a)
@@ -105,7 +105,7 @@ func (c *Crew) moveToFresh(p *peer) error {
 			return c.moveTo(p, a, "")
 		}
 	}
-	return fmt.Errorf("move %s: other peers have inherited all its %d addresses", p.Name, Rounds)
+	return fmt.Errorf("move %s: other peers have taken over all %d of its addresses", p.Name, Rounds)
 }
 
 // moveTo moves the machine of a peer, and records that with a remark.

@@ -24,7 +24,7 @@ func (c *Crew) takePanic(i *instance, m *testcoordv1.Panic) {
 	if slices.Contains(c.mayPanic, m.GetStep()) { // also if the call was abandoned, as during a freeze
 		if !c.toldOfPanic {
 			c.toldOfPanic = true
-			text := "%s panicked at a new key (%s); if its keys are fixed, add \"key-count 3\" to the workload"
+			text := "%s panicked on a new key (%s); if its keys are fixed, add \"key-count 3\" to the workload"
 			c.warn(record.Tolerated.At([]string{i.peer.Name}, text, i.peer.Name, phrase.Clean(cutLine(m.GetValue()))).About("panic"))
 		}
 		return

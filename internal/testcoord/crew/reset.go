@@ -87,4 +87,4 @@ func (c *Crew) CheckFault(ctx context.Context, kind network.FaultKind) error {
 	})
 }
 
-var errOlder = errors.New("it has an older peerlab, which does not support this fault; use this version there")
+var errOlder = errors.New("the peer runs an older peerlab, which does not support this fault; upgrade it")

@@ -39,7 +39,7 @@ func (c *Crew) WatchRoster(ctx context.Context) {
 					c.setRoster(int(m.GetRoster().GetCount()))
 				}
 			}
-			c.opt.Log.Debug().Err(err).Msg("the stream of rosters ended")
+			c.opt.Log.Debug().Err(err).Msg("the roster stream ended")
 			c.setRoster(-1)
 			_ = sleep.For(ctx, 100*time.Millisecond) // the loop ends with ctx
 		}

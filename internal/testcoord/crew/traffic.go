@@ -105,7 +105,7 @@ func (c *Crew) checkTraffic(k *call) {
 	for _, addr := range answer.Uncounted {
 		if !slices.Contains(p.uncounted, addr) {
 			p.uncounted = append(p.uncounted, addr)
-			const text = "%s has its own socket at %s, which the net_… metrics do not count; --runner netns counts it, too"
+			const text = "%s opened its own socket at %s, which the net_… metrics do not count; use --runner netns to include it"
 			c.warn(record.Incomplete.At([]string{p.Name}, text, p.Name, addr).About("traffic"))
 		}
 	}

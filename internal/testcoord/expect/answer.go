@@ -42,7 +42,7 @@ func (AnswerIs) verdict(p *watched) verdict {
 func (AnswerIs) seen(p *watched) string {
 	switch {
 	case p.answer == nil:
-		return "it has not answered"
+		return "no response yet"
 	case p.answer.Err != "":
 		return p.answer.Err
 	}

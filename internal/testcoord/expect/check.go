@@ -19,7 +19,7 @@ type Check func(ctx context.Context, answers map[string]json.RawMessage) error
 
 // Unlike other errors of a Check, these do not mean that the answers are wrong.
 var (
-	ErrNoResult = errors.New("the expression gave no result")
+	ErrNoResult = errors.New("the expression returned no result")
 	ErrEndless  = errors.New("the expression does not terminate")
 	ErrTooLarge = errors.New("the expression needs too much memory")
 )
@@ -42,7 +42,7 @@ func AppRule(name string, rule app.Rule) Probe {
 func (r ProbeReader) SuiteRule(name string, l words.Line, jq *JQ) (Probe, error) {
 	question, path, err := r.answer(l)
 	if err == nil && path.Text != "" {
-		err = words.Wrong(l.Col(len(l.Words)-2), "", "the expression gets the whole answer; select a part of it there")
+		err = words.Wrong(l.Col(len(l.Words)-2), "", "the expression receives the whole answer; select fields in the expression")
 	}
 	probe := answerProbe(question, nil, Path{})
 	probe.Name, probe.Check, probe.Reads = name, jq.check, jq.reads

@@ -39,7 +39,7 @@ func (t Comparison) Compare(got string) (bool, error) {
 		return t.Match.MatchString(got), nil
 	}
 	if valuetext.Incomplete(got) {
-		return false, fmt.Errorf("a part of %s is not shown; compare a field", phrase.Shorten(got))
+		return false, fmt.Errorf("value %s is truncated; compare a single field", phrase.Shorten(got))
 	}
 	got, t.Want = valuetext.SameSpelling(got, t.Want)
 	if t.loose && !strings.HasSuffix(got, ";") { // a stray semicolon must not make the check pass
@@ -141,7 +141,7 @@ func (t Comparison) judgeCut(got string) (holds bool, fit Fit) {
 func (t Comparison) misfit(fit Fit, cut bool) string {
 	switch {
 	case fit == Near:
-		return ", but the line has " + inQuotes(t.Want) + "; put that in quotes if you mean all of it"
+		return ", but the suite specifies " + inQuotes(t.Want) + "; quote it to match the whole text"
 	case fit != Unfit:
 		return ""
 	case cut:

@@ -99,7 +99,7 @@ func (env *Env) addTest(tests []Test, w command.Word, s subject) ([]Test, error)
 	}
 	if s.fields != nil && !slices.Contains(s.fields, t.Field) {
 		return nil, words.Wrong(w.Col, phrase.Nearest(t.Field, s.fields),
-			"there is no %s %q here, only %s", s.noun, t.Field, strings.Join(s.fields, ", "))
+			"unknown %s %q; available: %s", s.noun, t.Field, strings.Join(s.fields, ", "))
 	}
 	if w.Open {
 		return append(tests, Test{Field: t.Field}), nil
@@ -143,9 +143,9 @@ func splitTest(w command.Word, s subject) (t Test, err error) {
 	second := secondTest().FindStringSubmatch(t.Want)
 	switch {
 	case t.Op == "!~":
-		return t, words.Wrong(w.Col, "", "there is no operator !~; name each unwanted value: %s!=value", t.Field)
+		return t, words.Wrong(w.Col, "", "unsupported operator !~; exclude each value with %s!=value", t.Field)
 	case t.Field == "x" && s.noun == "field" && s.fields != nil:
-		return t, words.Wrong(w.Col, "x "+t.Op+" "+t.Want, "a count needs spaces")
+		return t, words.Wrong(w.Col, "x "+t.Op+" "+t.Want, "missing spaces in the event count")
 	case t.Field == "x" && s.fields == nil && t.orders() && !w.Quoted:
 		return t, words.Wrong(w.Col, "", `to count events, write x %s %s; to test a field, write "x"%[1]s%[2]s`, t.Op, t.Want)
 	case (t.Op == "=" || t.Op == "!=") && begins("=") && !begins("=="):
@@ -153,7 +153,7 @@ func splitTest(w command.Word, s subject) (t Test, err error) {
 	case t.Op == "=" && begins("~"):
 		t.Op, t.Want = "~", t.Want[1:]
 	case t.Op == "=" && (begins("<") || begins(">")) && isNumber(t.Want[1:]) && t.Field != "text":
-		return t, words.Wrong(w.Col, t.Field+t.Want[:1]+"="+t.Want[1:], "there is no operator =%s", t.Want[:1])
+		return t, words.Wrong(w.Col, t.Field+t.Want[:1]+"="+t.Want[1:], "unknown operator =%s", t.Want[:1])
 	case t.Op != "~" && second != nil && typed(w, second[0]) && (s.fields == nil || slices.Contains(s.fields, second[1])):
 		return t, words.Wrong(w.Col, "", "separate field conditions with spaces; to match this literally, use %s%s%s",
 			t.Field, t.Op, inQuotes(t.Want))
@@ -178,7 +178,7 @@ func (env *Env) checkPeers(t Test, w command.Word, s subject) (err error) {
 		if t.Op == "!=" {
 			meant = t.Field + "!=" + strings.Join(several, " "+t.Field+"!=")
 		}
-		return words.Wrong(w.Col, "", "%s has only one peer; for several, write %s", t.Field, meant)
+		return words.Wrong(w.Col, "", "%s takes a single peer; to match several, write %s", t.Field, meant)
 	}
 	for name := range strings.SplitSeq(t.Want, ",") {
 		if words.ValidName(name) && name != network.Bootstrap { // it can also be an address

@@ -79,7 +79,7 @@ func (t *Test) settle(s subject, col int) error {
 		return words.Wrong(col, "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
 	case t.orders() || !number:
 	case notWhole != nil:
-		return words.Wrong(col, "", "%s is a whole number, and %q is not: %[1]s%[3]s3", t.Field, t.Want, t.Op)
+		return words.Wrong(col, "", "%s needs an integer, not %q; example: %[1]s%[3]s3", t.Field, t.Want, t.Op)
 	default:
 		t.Want = strconv.FormatUint(n, 10)
 	}
@@ -107,7 +107,7 @@ func (t *Test) choose(values []string, col int) error {
 	case t.Field == "level" && (names("fatal") || names("panic")) && !slices.Contains(meant, "error"):
 		return words.Wrong(col, "", "fatal lines and panics have the level error; write: level=error text~(?i)fatal|panic")
 	case len(meant) == 0:
-		return words.Wrong(col, phrase.Nearest(t.Want, values), "%s is never %q: it is one of %s", t.Field, t.Want, all)
+		return words.Wrong(col, phrase.Nearest(t.Want, values), "invalid %s %q; use one of %s", t.Field, t.Want, all)
 	case t.orders():
 		return t.chooseLevels(meant[0], col)
 	case t.Op == "~":

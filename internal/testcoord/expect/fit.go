@@ -72,7 +72,7 @@ func (f *Fits) Amend(v *record.Verdict) {
 			*v = record.Nothing("no value could be compared")
 			v.Kind, v.Details, v.Gaps = Uncomparable, details, gaps
 		}
-		v.Gaps = append(v.Gaps, gapOf("not compared at", f.unfit))
+		v.Gaps = append(v.Gaps, gapOf("values could not be compared at", f.unfit))
 	case len(f.lacking) > 0 && !f.compared && v.Result == record.Held:
 		v.Gaps = append(v.Gaps, gapOf("there was never a value to compare at", f.lacking))
 	}

@@ -97,7 +97,7 @@ func judgeResult(result any) error {
 		}
 	}
 	text, _ := gojq.Marshal(result) // it takes every value of gojq
-	return JQError{fmt.Errorf("the expression gave %s; it must give true, false, or a text that says what is wrong",
+	return JQError{fmt.Errorf("the expression returned %s; expected true, false or an error message",
 		phrase.Shorten(string(text)))}
 }
 

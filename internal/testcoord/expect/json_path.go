@@ -27,7 +27,7 @@ func readPath(text string) (Path, error) {
 	for rest := text; rest != "" && p.Text != "."; {
 		m := pathStep().FindStringSubmatch(rest)
 		if m == nil {
-			return p, fmt.Errorf("%q is not a path like . or [0].name", text)
+			return p, fmt.Errorf("invalid JSON path %q; examples: . or [0].name", text)
 		}
 		p.Steps, rest = append(p.Steps, m[1]), rest[len(m[0]):]
 	}
@@ -42,7 +42,7 @@ func find(doc string, path Path) (value string, err error) {
 	}
 	raw := follow(json.RawMessage(doc), path.Steps)
 	if raw == nil {
-		return "", fmt.Errorf("there is no %s in %s", path.Text, phrase.Shorten(doc))
+		return "", fmt.Errorf("%s not found in %s", path.Text, phrase.Shorten(doc))
 	}
 	if json.Unmarshal(raw, &value) == nil && string(raw) != "null" {
 		return value, nil

@@ -16,8 +16,8 @@ import (
 var trafficMetrics = []app.Metric{
 	{Name: "net_sent_bytes_total", Help: "bytes that the peer has sent, with headers"},
 	{Name: "net_sent_packets_total", Help: "packets that the peer has sent"},
-	{Name: "net_received_bytes_total", Help: "bytes that have reached the peer, with headers"},
-	{Name: "net_received_packets_total", Help: "packets that have reached the peer"},
+	{Name: "net_received_bytes_total", Help: "bytes that the peer has received, with headers"},
+	{Name: "net_received_packets_total", Help: "packets that the peer has received"},
 }
 
 // gaugeMetrics are those that the lab reads from the process of every program, in the order of gauges.

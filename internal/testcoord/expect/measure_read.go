@@ -22,7 +22,7 @@ var (
 	OptBy     = words.Option{Form: "by WHO", Meaning: "keeps only the values of these peers"}
 	optAfter  = words.Option{Form: "after D", Meaning: "skips a warm-up; D can also be the title of a section"}
 	optPer    = words.Option{Form: "per FIELD", Meaning: "names the field with the key of a broadcast or a lookup"}
-	optWithin = words.Option{Form: "within D", Meaning: "sets the deadline for each end"}
+	optWithin = words.Option{Form: "within D", Meaning: "sets the end events' deadline"}
 	optDue    = words.Option{Form: "at origin|others", Meaning: "chooses round trips or one way"}
 
 	valueOptions = words.Options{OptBy, optAfter}
@@ -37,10 +37,10 @@ func ReadDurations(env *Env, l words.Line) (*Measure, error) {
 	end := findWord(l, to+2, DurationOptions.Keywords()...)
 	if from != 2 {
 		return nil, words.Wrong(l.Col(min(2, len(l.Words))), "",
-			`a measure has a name, and then "from", "of", "rate" or "graph": measure delay from sent to message`)
+			`expected a measure name followed by "from", "of", "rate" or "graph"; example: measure delay from sent to message`)
 	}
 	if to+1 >= end {
-		return nil, words.Wrong(l.Col(from), "", "a duration needs two events: measure delay from sent to message")
+		return nil, words.Wrong(l.Col(from), "", "expected a start and an end event; example: measure delay from sent to message")
 	}
 	m := &Measure{Name: l.Words[1].Text, Unit: record.Nanoseconds}
 	var errFrom, errTo error
@@ -52,7 +52,7 @@ func ReadDurations(env *Env, l words.Line) (*Measure, error) {
 	if m.Field == "" {
 		m.Within, m.Window = m.Window, 0
 	} else if m.Window == 0 {
-		return nil, words.Wrong(l.Col(len(l.Words)), "", "missing \"within\", the deadline for a key to arrive: %s", spreadUsage)
+		return nil, words.Wrong(l.Col(len(l.Words)), "", "missing \"within\", the deadline for a key to arrive; example: %s", spreadUsage)
 	}
 	if m.ofMessages() && m.Due == measure.AtOrigin && m.Within == 0 { // only a deadline shows that a reply is lost
 		return nil, words.Wrong(l.Col(len(l.Words)), "", `a round trip needs a deadline, such as "within 5s"`)
@@ -76,7 +76,7 @@ func ReadFieldValues(env *Env, name string, l words.Line) (*Measure, error) {
 		}
 	}
 	if len(fields) != 1 {
-		return nil, words.Wrong(l.Col(min(1, end)), "", "name an event and one of its fields: measure hops of event deliver hops")
+		return nil, words.Wrong(l.Col(min(1, end)), "", "expected an event and a field name; example: measure hops of event deliver hops")
 	}
 	m := &Measure{Name: name, Field: fields[0].Text}
 	var err error

@@ -40,7 +40,7 @@ func (h *history) noMessage(to string, senders []string, wanted func(sent *event
 	}
 	switch {
 	case own > 0:
-		return []reason{fact("%s sent it, and no peer receives its own messages", to)}
+		return []reason{fact("%s sent the message, and no peer receives its own messages", to)}
 	case sent > 0:
 		return []reason{fact("the other peers sent only %s", phrase.Counted(sent, "such message"))}
 	}
@@ -65,7 +65,7 @@ func quoted(text string) string { return strconv.Quote(phrase.Shorten(text)) }
 
 func (h *history) undelivered(sent record.Event, to string) reason {
 	from, m := sent.GetNode(), sent.GetSent()
-	said := fact("%s sent it at %s", from, at(sent.At))
+	said := fact("%s sent the message at %s", from, at(sent.At))
 	dropped := h.dropped(sent, to)
 	if m.GetVia() != "" && dropped.text != "" { // the trace knows what became of it
 		return because(said, dropped)
@@ -103,9 +103,9 @@ func (h *history) dropped(sent record.Event, to string) reason {
 		switch {
 		case m == nil || m.GetId() != want.GetId() || m.GetVia() != want.GetVia() || m.GetTo() != to:
 		case m.GetFault() != "":
-			return fact("the fault %q dropped it at %s", m.GetFault(), at(e.At))
+			return fact("the fault %q dropped the message at %s", m.GetFault(), at(e.At))
 		default:
-			return fact("%s dropped it at %s: %s", e.GetNode(), at(e.At), m.GetReason())
+			return fact("%s dropped the message at %s: %s", e.GetNode(), at(e.At), m.GetReason())
 		}
 	}
 	return reason{}
@@ -169,7 +169,7 @@ func (h *history) written(match func(*eventv1.Event) bool) record.Event {
 // change describes a change of a key, such as "alice deleted it at 3.00 s".
 func change(e record.Event) reason {
 	if e.GetData().GetDeleted() {
-		return fact("%s deleted it at %s", e.GetNode(), at(e.At))
+		return fact("%s deleted the key at %s", e.GetNode(), at(e.At))
 	}
-	return fact("%s set it to %s at %s", e.GetNode(), quoted(e.GetData().GetValue()), at(e.At))
+	return fact("%s set the key to %s at %s", e.GetNode(), quoted(e.GetData().GetValue()), at(e.At))
 }

@@ -109,7 +109,7 @@ func (t openTest) wrongField(events []record.Event) string {
 		only := phrase.Clean(phrase.JoinFirst(slices.Sorted(maps.Keys(names)), shown, ", "))
 		return fmt.Sprintf("no event %s had a field %q, only %s", kind, t.field, only)
 	case t.kind == "log_line":
-		return fmt.Sprintf("there was no log line, and so no field %q", t.field)
+		return fmt.Sprintf("no log lines were recorded, so field %q was never seen", t.field)
 	}
 	return ""
 }
@@ -140,7 +140,7 @@ func (t openTest) wrongView(events []record.Event) string {
 		}
 	}
 	if near := phrase.Nearest(t.like, slices.Sorted(maps.Keys(views))); near != "" && !views[t.like] {
-		return fmt.Sprintf("no line was shown in the view %q, but some in %q", t.like, near)
+		return fmt.Sprintf("view %q had no lines, but %q did", t.like, near)
 	}
 	return ""
 }
@@ -154,7 +154,7 @@ func (t openTest) wrongLine(events []record.Event) (why string) {
 		case line.GetText() == t.like:
 			return ""
 		case part != "" && strings.Contains(line.GetText(), part):
-			why = fmt.Sprintf("a log line had %q, but text= compares whole lines; write text~ to find a part", part)
+			why = fmt.Sprintf("a log line had %q, but text= compares whole lines; write text~ to match a substring", part)
 		}
 	}
 	return why

@@ -167,12 +167,12 @@ func valueProbe(question string, get func(*record.Peer, record.Reply) (string, e
 
 // valueSample returns the sample of a value. A cut value can still prove that peers differ.
 func valueSample(value string, cut bool) Sample {
-	s := Sample{Presence: Answered, Value: value, Fit: Compared, Seen: "it has " + record.Quoted(value)}
+	s := Sample{Presence: Answered, Value: value, Fit: Compared, Seen: "got " + record.Quoted(value)}
 	switch {
 	case cut:
 		s.Fit, s.Seen = Unfit, s.Seen+cutNote
 	case valuetext.Incomplete(value):
-		s.Fit, s.Seen = Unfit, s.Seen+", which is only partly shown; compare a field, or return a copy of the data"
+		s.Fit, s.Seen = Unfit, s.Seen+", which is truncated; compare a field, or return a copy of the data"
 	case value == "" || value == "null": // the peer has not decided yet
 		s.Fit = Lacking
 	}
@@ -185,7 +185,7 @@ func (t Comparison) sample(value string, cut bool) Sample {
 	if s.True, s.Fit = t.judge(value, cut); s.Fit == Unfit {
 		s.Presence = Failed
 	}
-	s.Seen = t.Seen("it has "+record.Quoted(value)+t.misfit(s.Fit, cut), value)
+	s.Seen = t.Seen("got "+record.Quoted(value)+t.misfit(s.Fit, cut), value)
 	return s
 }
 

@@ -34,7 +34,7 @@ func (r ProbeReader) Condition(l words.Line) (Probe, error) {
 	})
 	if at < 0 || at == len(l.Words)-1 {
 		return Probe{}, words.Wrong(l.Col(len(l.Words)), "",
-			"use a predicate (%s), or compare the answer of a command: answer role = leader", strings.Join(Names(), ", "))
+			"expected a predicate (%s) or a comparison; example: answer role = leader", strings.Join(Names(), ", "))
 	}
 	test, err := r.readComparison(l.After(at), "answer role = leader", inRules)
 	question, path, errAnswer := r.answer(l.Part(0, at))
@@ -53,7 +53,7 @@ func (r ProbeReader) predicate(l words.Line) (Probe, error) {
 func (r ProbeReader) Value(l words.Line) (Probe, error) {
 	switch {
 	case len(l.Words) == 0:
-		return Probe{}, words.Wrong(l.Col(0), "", "a command, a metric or an event is missing: agree on member count")
+		return Probe{}, words.Wrong(l.Col(0), "", "missing command, metric or event; example: agree on member count")
 	case l.Is(0, "members") && len(l.Words) == 1 && r.Blind["members"] == "":
 		probe := valueProbe("", aliveMembers)
 		probe.Flush = flush
@@ -138,7 +138,7 @@ func (r ProbeReader) answer(l words.Line) (question string, path Path, err error
 		l.Words = append(inner, l.Words[1:]...)
 	}
 	if len(l.Words) == 0 {
-		return "", path, words.Wrong(col, "", "a command is missing: answer role = leader")
+		return "", path, words.Wrong(col, "", "missing command; example: answer role = leader")
 	}
 	return l.Command(), path, r.Check(l)
 }
@@ -167,7 +167,7 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 	l = joinTests(l)
 	var named []command.Word
 	if n := len(l.Words); n > 1 && l.Is(n-1, "per") {
-		return out, words.Wrong(end, "", "a field is missing: event elected per term")
+		return out, words.Wrong(end, "", "missing field name after \"per\"; example: event elected per term")
 	} else if n > 2 && l.Is(n-2, "per") {
 		out.Per, named, l = l.Words[n-1].Text, []command.Word{l.Words[n-1]}, l.Part(0, n-2)
 	}
@@ -178,7 +178,7 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 			case hasOperator(w):
 				tests = append(tests, w)
 			case t.Is(0, "and"):
-				return out, words.Wrong(w.Col, "", `write the fields without "and": agree on event committed term value`)
+				return out, words.Wrong(w.Col, "", `unexpected "and" between field names; example: agree on event committed term value`)
 			case t.odds != noTail && !isCondition(t.Line): // a field may have the name of a predicate
 				return out, t.wrong()
 			default:
@@ -193,7 +193,7 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 	}
 	if out.Event, _ = want.(Event); agree && len(out.Fields) == 0 {
 		return out, words.Wrong(end, "",
-			"name the field on which the peers agree: agree on event committed value per index")
+			"missing field to agree on; example: agree on event committed value per index")
 	}
 	return out, out.Event.checkFields(named)
 }
@@ -204,7 +204,7 @@ func (e Event) checkFields(named []command.Word) error {
 	for _, w := range named {
 		if !free && !w.Open && !slices.Contains(fields, w.Text) {
 			return words.Wrong(w.Col, phrase.Nearest(w.Text, fields),
-				"there is no field %q here, only %s", w.Text, strings.Join(fields, ", "))
+				"unknown field %q; available: %s", w.Text, strings.Join(fields, ", "))
 		}
 	}
 	return nil

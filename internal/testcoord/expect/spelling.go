@@ -119,15 +119,15 @@ func (k ownKinds) doubtOurs(kind string) Doubt {
 func (k ownKinds) doubtOwn(kind string, onlyLines bool) Doubt {
 	if k.emitted[kind] && k.logged[kind] {
 		return Doubt{
-			Name: kind, Why: fmt.Sprintf("the events %s came both from app.Emit and from log lines, and all count", kind),
-			Help: `if they are the same, rename the field "event" in the log`,
+			Name: kind, Why: fmt.Sprintf("%s events came from both app.Emit and log lines, and both are counted", kind),
+			Help: `if they are duplicates, rename the field "event" in the log`,
 		}
 	}
 	if k.emitted[kind] || k.logged[kind] {
 		return Doubt{}
 	}
 	d := Doubt{Name: kind, Why: "no peer logged an event " + kind}
-	const ifRight = "if the name is right and need not occur, write custom kind="
+	const ifRight = "if the name is correct and the event is optional, write custom kind="
 	switch ours, own := NearestKind(kind), phrase.Nearest(kind, k.all); {
 	case own != "":
 		d.Help, d.Likely = fmt.Sprintf("did you mean %q? %s%s", own, ifRight, kind), onlyLines || ours != ""
@@ -135,7 +135,7 @@ func (k ownKinds) doubtOwn(kind string, onlyLines bool) Doubt {
 		d.Help, d.Likely = fmt.Sprintf("did you mean %q? %s%s", ours, ifRight, kind), true
 	case onlyLines && len(k.all) == 0:
 		d.Why += `, and no log line had a field "event"`
-		d.Help, d.Likely = fmt.Sprintf("for a word in a line, write log_line text~%s; %s%[1]s", kind, ifRight), true
+		d.Help, d.Likely = fmt.Sprintf("to match text in a log line, write log_line text~%s; %s%[1]s", kind, ifRight), true
 	default:
 		return Doubt{}
 	}
@@ -149,7 +149,7 @@ func doubtField(field string, events []record.Event) Doubt {
 	}
 	return Doubt{
 		Name: field, Why: fmt.Sprintf("no log line had a field %q", field), Likely: true,
-		Help: fmt.Sprintf("did you mean %q? if the name is right and need not occur, write text~%s", nearestLineField(field), field),
+		Help: fmt.Sprintf("did you mean %q? if the name is correct and the field is optional, write text~%s", nearestLineField(field), field),
 	}
 }
 

@@ -65,7 +65,7 @@ func findWords(op string, value words.Line) (found tail) {
 		return found
 	}
 	if first := value.Words[0].Raw; first == "~" || slices.Contains(words.Operators, first) {
-		return tail{value, likely, "a comparison has only one operator"}
+		return tail{value, likely, "only one operator is allowed per comparison"}
 	}
 	if op == "~" && strings.HasPrefix(value.Words[0].Raw, "/") {
 		return afterSlashes(value)
@@ -98,9 +98,9 @@ func afterSlashes(value words.Line) tail {
 }
 
 const (
-	oneCondition = "a line has only one condition, so write a line for each"
-	oneValue     = "a comparison has only one value"
-	timeFirst    = "put the duration after the peers: expect alice within 5s …, or never 5s, or always 5s"
+	oneCondition = "only one condition is allowed per line; use separate lines"
+	oneValue     = "only one value is allowed per comparison"
+	timeFirst    = "the duration must follow the peers; example: expect alice within 5s …, or never 5s, or always 5s"
 )
 
 // tailAt judges the words from i on. What stands before them may show that the text is over.
@@ -123,13 +123,13 @@ func tailAt(l words.Line, i int) tail {
 	case isCondition(t.Line):
 		t.odds, t.advice = likely, oneCondition
 	case word == "x" && isCount(next):
-		t.odds, t.advice = likely, "only events have a count: event message x 2"
+		t.odds, t.advice = likely, "\"x N\" is valid only after \"event\"; example: event message x 2"
 	case word == "per" && len(next.Words) == 1:
-		t.odds, t.advice = inRules, `only rules about events have "per": at most 1 of all event elected per term`
+		t.odds, t.advice = inRules, `"per" is valid only in event rules; example: at most 1 of all event elected per term`
 	case word == "as" && len(next.Words) == 1:
-		t.odds, t.advice = inRules, `only "expect RULE" has "as": expect 1 of all answer role = leader as leader`
+		t.odds, t.advice = inRules, `"as" is valid only in "expect RULE"; example: expect 1 of all answer role = leader as leader`
 	case word == "at" && next.Is(0, "once"):
-		t.odds, t.advice = inRules, `"at once" is for chaos without "when": lab chaos at once for 30s`
+		t.odds, t.advice = inRules, `"at once" is valid only for chaos without "when"; example: lab chaos at once for 30s`
 	}
 	return t
 }
@@ -147,7 +147,7 @@ func joins(word string, next words.Line) (odds, string) {
 	case word == "and":
 		return remote, oneCondition
 	}
-	return likely, "write a line for each, or allow several values with ~ /^(a|b)$/"
+	return likely, "use one line per condition, or allow several values with ~ /^(a|b)$/"
 }
 
 // isCondition reports whether words begin with a predicate, or compare a variable.

@@ -62,7 +62,7 @@ func (w *Watch) expire() record.Verdict {
 	}
 	switch {
 	case w.lasts() && !w.judged:
-		return record.Nothing("the peers were down all the time")
+		return record.Nothing("the peers were down throughout")
 	case w.lasts() || w.bad == 0: // also if it is suspended, because pauses are short near the end
 		return record.Verdict{Result: record.Held, Basis: w.basis()}
 	}
@@ -107,7 +107,7 @@ func (w *Watch) basis() string {
 		}
 	}
 	if len(lacking) > 0 && w.fits.compared { // otherwise, a gap says so
-		parts = append(parts, "the metric had no such value at "+list(lacking))
+		parts = append(parts, "the metric had no matching series on "+list(lacking))
 	}
 	if len(failing) > 0 {
 		parts = append(parts, "no value at "+list(failing)+" in the end")

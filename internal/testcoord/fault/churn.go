@@ -135,7 +135,7 @@ func (c *churning) judge(out *Outcome) {
 		causes = append(causes, "leaving and restarting kept a peer down for "+phrase.Duration(each)+" longer on average")
 	}
 	text := strings.Join(append([]string{shares}, causes...), "; ")
-	out.Gaps = append(out.Gaps, record.Unapplied.At(nil, "churn did not keep to its schedule: %s", text).About("churn"))
+	out.Gaps = append(out.Gaps, record.Unapplied.At(nil, "churn deviated from its schedule: %s", text).About("churn"))
 }
 
 // leftOut says which departures did not happen.
@@ -157,9 +157,9 @@ const MildChurn record.FailureKind = "mild-churn"
 // missed returns the verdict on a churn that has reached no peer.
 func (c *churning) missed() *record.Verdict {
 	if c.planned == 0 {
-		v := empty(`no peer left, because none was due within %s; let the churn last longer, or shorten "up"`, c.play.Length)
+		v := empty(`no peer left, because no departure was scheduled within %s; run the churn longer, or shorten "up"`, c.play.Length)
 		v.Kind = MildChurn
 		return v
 	}
-	return empty("no peer left: those that were due were down or running commands")
+	return empty("no peer left: the scheduled peers were down or running commands")
 }

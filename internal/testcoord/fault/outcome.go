@@ -51,12 +51,12 @@ func (p *play) outcome(err error, interrupted bool) Outcome {
 	case len(p.skipped) > 0 && !p.reached.Load():
 		out.Gaps, out.Verdict = nil, leftOut(record.Empty, p.skipped)
 	case neverKept != "":
-		out.Verdict = empty("no peer could go down, because of %s", neverKept)
+		out.Verdict = empty("no peer could be taken down because of %s", neverKept)
 	case p.churn != nil:
 		p.churn.judge(&out)
 	case p.refused > 0:
 		prevented := phrase.Counted(p.refused, "fault")
-		out.Details = []string{fmt.Sprintf("limits prevented %s, the last by %s", prevented, p.refusal)}
+		out.Details = []string{fmt.Sprintf("limits prevented %s, most recently because of %s", prevented, p.refusal)}
 	}
 	return out
 }

@@ -273,7 +273,7 @@ func (l List) supply(ctx context.Context, p *play) {
 		over := p.until(ctx, faults[0].At) != nil && (p.Gate != nil || p.lasts.Err() != nil)
 		if over || !p.cause(ctx, func(d *decision) []chaos.Fault { return d.insist(faults) }) {
 			for _, f := range faults {
-				p.leaveOut(&p.skipped, f, "did not happen: the steps ended before it was due")
+				p.leaveOut(&p.skipped, f, "did not happen: the steps ended before its start time")
 			}
 		}
 	}

@@ -154,7 +154,7 @@ func (t *Table) restore(name string, after *chaos.Fault) (err error) {
 		err = cmp.Or(t.crew.Revive(t.open, name, 0), t.restoreClock(t.open, name))
 	}
 	if err != nil && t.open.Err() == nil {
-		problem := record.Problem{Text: fmt.Sprintf("%s has not come back: %v", name, err), At: t.crew.Now()}
+		problem := record.Problem{Text: fmt.Sprintf("%s did not recover: %v", name, err), At: t.crew.Now()}
 		t.config.Book.Write(record.Change{Problem: &problem})
 	}
 	return err

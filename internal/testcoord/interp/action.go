@@ -72,5 +72,5 @@ func (f *flow) run(ctx context.Context, action any) error { //nolint:funlen // o
 	case *suite.Workload:
 		return f.runWorkload(ctx, a)
 	}
-	return fmt.Errorf("a step of the type %T cannot run", action)
+	return fmt.Errorf("unsupported step type %T", action)
 }

@@ -22,7 +22,7 @@ func (f *flow) runAdd(ctx context.Context, a *suite.Add) error {
 func (c *Coordinator) prepareAdded() error {
 	for _, name := range phrase.Without(c.suite.Current().Added, c.Names()) {
 		if c.suite.LinksAll {
-			return fmt.Errorf("all peers get their links before the run; write \"lab add %s\" into the suite", name)
+			return fmt.Errorf("links are configured before the run; put \"lab add %s\" in the suite", name)
 		}
 		switch err := c.Prepare(name); {
 		case errors.Is(err, errors.ErrUnsupported):

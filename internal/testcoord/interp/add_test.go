@@ -31,7 +31,7 @@ func TestAddAtThePrompt(t *testing.T) {
 	opt := testOptions{}
 	typing(t, "peers alice\n", opt, func(_ Live, run func(string) error) {
 		got := fmt.Sprint(run("lab add bob"), run("bob init"))
-		if !strings.Contains(got, "in advance") || !strings.Contains(got, `there is no peer "bob"`) {
+		if !strings.Contains(got, "in advance") || !strings.Contains(got, `unknown peer "bob"`) {
 			t.Errorf("got %s, want a refusal that leaves no peer behind", got)
 		}
 	})

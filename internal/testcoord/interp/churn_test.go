@@ -171,8 +171,8 @@ func TestChurnThatReachesNoPeerFails(t *testing.T) {
 	t.Parallel()
 	for src, want := range map[string]string{
 		"lab churn up 1000h down 1ms for 1s":               "no peer left, because none was due within 1s",
-		"lab kill all\nlab churn up 1s down 1s for 10s":    "no peer left: those that were due were down or running commands",
-		"all sleep 20s &\nlab churn up 1s down 1s for 10s": "no peer left: those that were due were down or running commands",
+		"lab kill all\nlab churn up 1s down 1s for 10s":    "no peer left: the scheduled peers were down or running commands",
+		"all sleep 20s &\nlab churn up 1s down 1s for 10s": "no peer left: the scheduled peers were down or running commands",
 	} {
 		l, r, _ := runSuite(t, "peers alice bob\nall init\n"+src+"\n", testOptions{}, nil)
 		if wantOutput(t, l, want); r.OK() {

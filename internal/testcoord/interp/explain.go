@@ -118,7 +118,7 @@ func (c *Coordinator) addTimeline(out *record.Explanation, run *record.Run) {
 	timeline := run.Timeline(*out)
 	out.Timeline = timeline.Lines()
 	if out.Timeline != nil && c.Missed() > 0 {
-		out.Timeline = append(out.Timeline, "note    faults may be missing, because the run has lost events")
+		out.Timeline = append(out.Timeline, "note    faults may be missing, because events were dropped")
 	}
 	if !out.Evidence.Described {
 		out.States = timeline.States

@@ -87,7 +87,7 @@ func (f *flow) runStep(ctx context.Context, s *suite.Step) bool {
 	f.begin(s)
 	if n, most := f.coord.ran.Add(1), f.coord.maxRuns(); n > most {
 		if n == most+1 { // only one of several branches reports it
-			f.end(ctx, fmt.Errorf("the suite has run %d steps, the maximum", most))
+			f.end(ctx, fmt.Errorf("step limit reached (%d)", most))
 		}
 		return false
 	}

@@ -89,7 +89,7 @@ func TestWaitForPeers(t *testing.T) {
 		wantOutput(t, l, "attached: bob\nwaiting for alice, carol, for at most 1h0m0s\n  start --name alice\n  start --name carol\n",
 			"attached alice (2 of 3; waiting for carol)\n", "detached alice (1 of 3; waiting for alice, carol)\n", "attached carol (2 of 3; waiting for alice)\n",
 			"attached alice (3 of 3)\n", `refused "alice" from `, `peer "alice" is already attached`,
-			`there is no peer "dave"; the suite has alice, bob, carol`)
+			`unknown peer "dave"; the suite has alice, bob, carol`)
 	})
 }
 
@@ -106,7 +106,7 @@ func TestMissingPeers(t *testing.T) {
 		if r.OK() || len(r.Problems) != 1 || r.Duration != time.Minute {
 			t.Errorf("result %+v, want a failed run with 1 problem after 1m", r)
 		}
-		wantOutput(t, l, "FAIL timed out after 1m0s waiting for peers to attach: alice, carol\n     | start such a peer with: start --name alice\n")
+		wantOutput(t, l, "FAIL timed out after 1m0s waiting for peers to attach: alice, carol\n     | start a missing peer with: start --name alice\n")
 		if err := <-bob; err != nil { // the coordinator ended the run normally
 			t.Error(err)
 		}

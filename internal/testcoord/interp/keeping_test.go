@@ -54,7 +54,7 @@ func TestKeepingFailsTheStep(t *testing.T) {
 	t.Parallel()
 	for lines, want := range map[string]string{
 		"lab kill a\nlab chaos kill at b keeping pairs for 9s":          `no fault was injected, because of "keeping pairs" (line 6): without a, b, pairs is broken`,
-		"a dawdle 1h\nlab chaos kill at c keeping pairs for 9s":         "without c, a gives no answer within 1s",
+		"a dawdle 1h\nlab chaos kill at c keeping pairs for 9s":         "without c, a did not answer within 1s",
 		"faults keeping pairs for 9s\nlab kill c,d at 1s for 1s\nend":   `"lab kill c,d at 1s for 1s" would break "keeping pairs"`,
 		"lab chaos kill when answer role != x keeping endless for 9s":   "rule endless does not terminate",
 		"faults keeping endless for 9s\nlab freeze c at 1s for 1s\nend": "rule endless does not terminate",
@@ -80,6 +80,6 @@ func TestKeepingThatNeverHolds(t *testing.T) {
 		if len(r.Failures()) != 1 || len(r.TimedFaults) == 0 {
 			t.Errorf("%s: got the failures %+v after %q, want one after some faults", expression, r.Failures(), timedFaults(r))
 		}
-		wantOutput(t, l, `no peer could go down, because of "keeping odd"`, want)
+		wantOutput(t, l, `no peer could be taken down because of "keeping odd"`, want)
 	}
 }

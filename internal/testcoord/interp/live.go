@@ -35,7 +35,7 @@ func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
 		err = errors.New("this line is evaluated at the end of a run; add it to the suite, or use \"expect\"")
 	}
 	if err == nil && l.Visiting && !c.opt.Trace && c.suite.Mentions.Extras().CountsTraced {
-		err = errors.New("this run is too large to trace messages for the prompt; write the line into the suite")
+		err = errors.New("this run is too large to trace messages for the prompt; add the line to the suite")
 	}
 	if err == nil {
 		err = c.prepareAdded()

@@ -24,7 +24,7 @@ func (f *flow) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) error {
 	}
 	before := f.coord.rounds.joined(a.Name)
 	if before.Count == 0 {
-		return f.decide(record.Nothing(strings.TrimSuffix(a.Name+" has no earlier value: "+before.Why, ": ")))
+		return f.decide(record.Nothing(strings.TrimSuffix(a.Name+" has no baseline: "+before.Why, ": ")))
 	}
 	slack, err := amountFor(a.Slack.V, before, before.Unit, a.Unit)
 	if err != nil {
@@ -39,7 +39,7 @@ func (f *flow) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) error {
 		if err != nil {
 			return err
 		}
-		now.LeftOut.Add("peers without an earlier value", f.newcomers(a, before))
+		now.LeftOut.Add("peers without a baseline", f.newcomers(a, before))
 		v, waited := judgeAgain(a, before, now, silent, slack), f.coord.Now()-began
 		if v.Result == record.Held && before.Unit != record.PerSecond { // a storm outlives a restart
 			v = f.coord.despiteRestarts(v, before, now)

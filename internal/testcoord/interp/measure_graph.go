@@ -131,8 +131,8 @@ func (r *viewReader) useless(running int) error {
 	case running > 0 && len(r.silent.peers)+len(r.unreadable.peers) == running:
 		return &crew.Failure{Msg: "no peer has listed its neighbours", Kind: "no-neighbours", Details: examples}
 	case r.links == 0 && len(r.strangers.peers) > 0:
-		const help = "help: list the names of peers, or their $HOST:$PORT"
-		return &crew.Failure{Msg: "no neighbour is a peer of this run", Kind: "unknown-neighbours", Details: append(examples, help)}
+		const help = "help: the command must return peer names or $HOST:$PORT addresses"
+		return &crew.Failure{Msg: "none of the listed neighbours is a peer in this run", Kind: "unknown-neighbours", Details: append(examples, help)}
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func (r *rounds) complete(m *expect.Measure, book *record.Book) {
 	defer r.mu.Unlock()
 	switch all := r.all[m.Name]; {
 	case len(all) == 0:
-		empty := record.Measure{Name: m.Name, Unit: cmp.Or(m.Unit, record.Unitless), Why: "its step did not finish"}
+		empty := record.Measure{Name: m.Name, Unit: cmp.Or(m.Unit, record.Unitless), Why: "the measure step did not finish"}
 		book.Write(record.Change{Measure: new(measure.Summed(empty))})
 	case len(all) > 1:
 		book.Write(record.Change{Measure: new(measure.Joined(all...))})

@@ -60,7 +60,7 @@ func (f *flow) takeValue(ctx context.Context, v *suite.MeasureValue) (m record.M
 
 // explainLack adds to a measure which peers have no value, and what one of them has answered.
 func explainLack(m *record.Measure, asked []string, silent []expect.Sample) {
-	why := "none of its peers is running"
+	why := "none of the selected peers is running"
 	if len(silent) > 0 {
 		why = fmt.Sprintf("%s: %s", silent[0].Peer, silent[0].Seen)
 	}

@@ -26,7 +26,7 @@ func (f *flow) peers(ctx context.Context, p words.Value[words.Peers]) (_ []strin
 	}
 	if which.Nobody() {
 		f.last = []string{} // not nil, so that "others" means everyone
-		f.trace.Detail("any is nobody")
+		f.trace.Detail("\"any\" selected no peers")
 		return nil, func() {}, f.step.CheckNobody(0, which)
 	}
 	var all []string // only if the step names no peers, so that its cost does not grow with the suite

@@ -25,7 +25,7 @@ func (f *flow) runRepeat(ctx context.Context, a *suite.Repeat, body []*suite.Ste
 		ended.Status = record.Passed
 	}
 	if len(*f.jobs) > jobs {
-		ended.Text += "  (steps with & may still run)"
+		ended.Text += "  (background steps may still be running)"
 	}
 	f.write(record.Change{Repeated: &ended})
 	return good

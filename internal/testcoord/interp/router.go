@@ -9,7 +9,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-var errUnreachable = errors.New(`no member can reach one behind a router; to go on anyway, write "?" before the line`)
+var errUnreachable = errors.New(`members behind a router are unreachable; to continue anyway, prefix the line with "?"`)
 
 // joinsBehindRouter reports whether the step must pass, and makes peerlab's own program a member behind a
 // router. Such a step fails, because all that follows would fail in less obvious ways.

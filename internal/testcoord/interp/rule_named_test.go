@@ -85,7 +85,7 @@ func TestLapsesHideNoViolation(t *testing.T) {
 		"errors beside a right answer": {src: ever + "alice become shaky / lab sleep 3s"},
 		"errors in a count": {
 			src:  "invariant at most 1 of all answer ticking json role = shaky / lab sleep 1s / alice,bob become shaky / lab sleep 3s",
-			want: says("it was true at alice"),
+			want: says("the predicate held on alice"),
 		},
 		"errors at each peer": {
 			src:  "invariant all within 2s answer ticking json role != shaky / lab sleep 1s / bob become shaky / lab sleep 5s",
@@ -125,7 +125,7 @@ func TestJQ(t *testing.T) {
 		"an error":       {src: `rule r = status jq '.[].rol[]' / ` + wait, want: says("jq: cannot iterate over: null")},
 		"no result": {
 			src:  `rule r = status jq '.[] | select(.rol) | "bad"' / invariant all satisfy r / all noop`,
-			want: says("the expression gave no result", "// true"), empty: true,
+			want: says("the expression returned no result", "// true"), empty: true,
 		},
 		"endless":              {src: `rule r = role jq 'until(false; .)' / ` + wait, want: says("rule r does not terminate")},
 		"endless results":      {src: `rule r = role jq 'repeat(true)' / invariant all satisfy r / all noop`, want: says("rule r does not terminate")},
@@ -157,14 +157,14 @@ func TestEachPeer(t *testing.T) {
 	const fine = "invariant all answer fussy != bad / "
 	runRules(t, map[string]ruleCase{
 		"holds through a restart":      {src: fine + "lab sleep 1s / lab kill bob / lab sleep 1s / lab restart bob / lab sleep 1s"},
-		"false at one peer":            {src: fine + "lab sleep 1s / bob become bad / lab sleep 5ms / bob become x", want: says("it was false at bob (since 1.000 s)")},
+		"false at one peer":            {src: fine + "lab sleep 1s / bob become bad / lab sleep 5ms / bob become x", want: says("the predicate was false on bob (since 1.000 s)")},
 		"one answer is enough":         {src: "invariant all answer role != flicker / bob become flicker / lab sleep 40s", want: says("false at bob")},
-		"an error":                     {src: fine + "lab sleep 1s / bob become broken / lab sleep 1s / bob become x", want: says("it was false at bob")},
+		"an error":                     {src: fine + "lab sleep 1s / bob become broken / lab sleep 1s / bob become x", want: says("the predicate was false on bob")},
 		"tolerated":                    {src: "invariant all within 2s answer role != bad / bob become bad / bob become x 1s / lab sleep 3s"},
-		"a metric":                     {src: "invariant all metric heard_total = 0 / alice,bob init / alice msg x", want: says("it was false at bob")},
+		"a metric":                     {src: "invariant all metric heard_total = 0 / alice,bob init / alice msg x", want: says("the predicate was false on bob")},
 		"a metric without a value yet": {src: "invariant all metric members{state=alive} <= 3 / lab sleep 1s / all init"},
 		"expect":                       {src: "all become up 2s / expect all within 10s answer status json role = up"},
-		"expect in vain":               {src: "alice,bob become up / expect all within 1s answer role = up", want: says("timed out after 1s", `carol  it has ""`)},
+		"expect in vain":               {src: "alice,bob become up / expect all within 1s answer role = up", want: says("timed out after 1s", `carol  got ""`)},
 		"expect of a dead peer":        {src: "all become up / lab kill bob / expect alice,bob answer role = up", want: says("bob was killed")},
 		"an answer from before a restart": {
 			src: "alice become up / expect alice,bob within 3s answer role = up & / lab sleep 1010ms / " +
@@ -231,7 +231,7 @@ func TestMistakesInNamedRules(t *testing.T) {
 		"expect all never 1s satisfy one-leader":         "what must always hold",
 		"expect all satisfy wrong-command":               `rule wrong-command has an invalid command "rol"`,
 		"x = a / expect all satisfy $x":                  "use a param",
-		"rule one-leader = role jq true":                 "an application has a rule one-leader",
+		"rule one-leader = role jq true":                 "an application already defines rule one-leader",
 		"rule r = role jq true / rule r = role jq true":  "already declared in test.lab:2",
 		"rule r = jq true":                               "invalid rule declaration; for example",
 		"rule r = role | jq true":                        "without the |",
@@ -243,7 +243,7 @@ func TestMistakesInNamedRules(t *testing.T) {
 		"rule r = status json role jq true":              "the whole answer",
 		"all noop / rule r = role jq true":               "belongs before the first step",
 		"invariant all event lost":                       "at most 0 of all event",
-		"invariant metric members = 1":                   "name the peers first",
+		"invariant metric members = 1":                   "missing peers at the start of the rule",
 		"invariant all role = leader":                    "all answer role != lost",
 		"expect all never 1s answer role = up within 5s": "within",
 		"expect all within 1s answer role":               "answer role = leader",

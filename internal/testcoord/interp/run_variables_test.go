@@ -79,11 +79,11 @@ func TestVariablesFail(t *testing.T) {
 		"n = all echo $SELF\n":                   `the peers do not agree on the value of $n`,
 		"n = alice fail\n":                       "this command always fails",
 		"n = x\nalice sleep $n":                  `"x" is not a duration`,
-		"n = x\n$n noop":                         `there is no peer "x"`,
+		"n = x\n$n noop":                         `unknown peer "x"`,
 		"n = 5\nexpect $n = 6":                   `it is "5"`,
 		"n = abc\nexpect $n > 5":                 "> compares numbers",
 		"[sim] n = 5\nalice echo $n":             "$n has no value, because the line that sets it did not run",
-		"n = nobody\nlab partition $n | bob":     `there is no peer "nobody"`,
+		"n = nobody\nlab partition $n | bob":     `unknown peer "nobody"`,
 		"n = x\nexpect alice members alive = $n": `"x" is not a whole number`,
 	} {
 		l, r, err := runSuite(t, "peers alice bob\n"+src+"\n", testOptions{}, nil)
@@ -155,5 +155,5 @@ func TestActionInVariable(t *testing.T) {
 		t.Error(err)
 	}
 	wantStatuses(t, l, r, "2 ok", "3 ok", "4 ok", "5 FAIL")
-	wantOutput(t, l, `"disk" is not an action that a variable can hold: use one of freeze, kill, restart, stop, thaw`)
+	wantOutput(t, l, `"disk" is not an action allowed in a variable: use one of freeze, kill, restart, stop, thaw`)
 }

@@ -35,6 +35,6 @@ func (f *flow) noteSeen(verdicts ...record.Verdict) {
 	}
 	// Under chaos, some peer is often away. A slow client misses the answers of all.
 	if !slices.ContainsFunc(verdicts, func(v record.Verdict) bool { return v.Kind != expect.NoAnswer }) {
-		f.warn([]record.Gap{record.Silent.At(nil, `some peers gave no answer in time; a slow client needs a longer "within"`)})
+		f.warn([]record.Gap{record.Silent.At(nil, `some peers timed out; a slow client needs a longer "within"`)})
 	}
 }

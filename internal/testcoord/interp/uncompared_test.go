@@ -82,8 +82,8 @@ func TestWhatCannotBeCompared(t *testing.T) {
 		want              checkEnd
 		says              string
 	}{
-		{"invariant at most 0 of all answer role > 100 // ", "1s", "2s", judgesNothing, `it has "1s", which > cannot compare with 100`},
-		{"invariant all answer role < 100 // ", "5", "7", passesWithGap, `it has ""`},
+		{"invariant at most 0 of all answer role > 100 // ", "1s", "2s", judgesNothing, `got "1s", which > cannot compare with 100`},
+		{"invariant all answer role < 100 // ", "5", "7", passesWithGap, `got ""`},
 		{"invariant all answer role < 100 // lab sleep 1s / bob become 1s", "5", "7", isBroken, ""},
 		{" // bob become 7 1s / expect all answer role < 100", "5", "", passes, ""},
 		{" // bob become 7 1s / expect 2 of all answer role < 100", "5", "", passes, ""},
@@ -116,7 +116,7 @@ func TestWhatCannotBeCompared(t *testing.T) {
 		{" // expect all always 200ms agree on agree", "a" + long, "b" + long, isBroken, ""},
 		{`rule r = agree jq '.alice == .bob' // expect all satisfy r`, long + "a", long + "b", judgesNothing, ""},
 		{" // expect alice never 200ms answer agree ~ /a/", long + "a", "", judgesNothing, ""},
-		{" // all agree / expect all never 200ms output ~ /a/", long + "a", "b", passesWithGap, "not compared at alice"},
+		{" // all agree / expect all never 200ms output ~ /a/", long + "a", "b", passesWithGap, "values could not be compared at alice"},
 		{" // expect alice never 200ms answer agree ~ /a/", "a" + long, "", isBroken, ""},
 		{" // expect alice answer agree ~ /a/ / expect alice answer agree != a", "a" + long, "", passes, ""},
 	} {

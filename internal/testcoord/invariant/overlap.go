@@ -36,5 +36,5 @@ func Overlap(keys ...[]Operation) string {
 	if pairs < least || 2*apart > pairs {
 		return ""
 	}
-	return fmt.Sprintf("%d of %d pairs of a read and a write overlap", pairs-apart, pairs)
+	return fmt.Sprintf("%d of %d read/write pairs overlap", pairs-apart, pairs)
 }

@@ -43,7 +43,7 @@ func (c *Client) put(m Message) {
 	select {
 	case c.answers <- m:
 	default:
-		c.wire.Tell("%s floods a client with answers", m.Src)
+		c.wire.Tell("%s is flooding a client with replies", m.Src)
 	}
 }
 
@@ -69,7 +69,7 @@ func (c *Client) Call(ctx context.Context, node string, request Body) (Answer, e
 			case string(id) == strconv.Itoa(c.last):
 				return a.check(request)
 			case id == nil:
-				c.wire.Tell(`%s answered %s without the field "in_reply_to", which must have the "msg_id" of the request`, m.Src, request["type"])
+				c.wire.Tell(`%s answered %s without the field "in_reply_to", which must match the "msg_id" of the request`, m.Src, request["type"])
 			case !isInteger(id):
 				c.wire.Tell("%s answered %s with %v", m.Src, request["type"], SuchAs(`an "in_reply_to" that is no integer`, excerpt(id)))
 			}

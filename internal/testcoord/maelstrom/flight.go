@@ -71,7 +71,7 @@ func (f *flight) arrive() {
 func (f *flight) drop(fault string) {
 	f.announce("")
 	if fault == "" {
-		f.wire.Tell("nodes send too much for their links: %d MB of messages are queued, and further ones are dropped", linkRoom>>20)
+		f.wire.Tell("links are overloaded: %d MB of messages are queued, and further ones are dropped", linkRoom>>20)
 	} else {
 		f.wire.values.see(f.Message, f.wire.Now(), fault)
 	}

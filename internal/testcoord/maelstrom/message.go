@@ -84,7 +84,7 @@ func JSON(v any) string {
 func read(line []byte) (Message, error) {
 	var fields map[string]json.RawMessage // a struct would ignore the case of names
 	if json.Unmarshal(line, &fields) != nil || fields == nil {
-		return Message{}, errors.New("it is not a line of JSON; write logs to stderr")
+		return Message{}, errors.New("invalid JSON; write logs to stderr")
 	}
 	if err := checkEnvelope(fields); err != nil {
 		return Message{}, err
@@ -119,7 +119,7 @@ func checkEnvelope(fields map[string]json.RawMessage) error {
 		if err := checkCase(fields, known...); err != nil {
 			return fmt.Errorf("it %w", err)
 		}
-		return fmt.Errorf(`it has the field %.40q, which belongs in "body"`, slices.Min(others))
+		return fmt.Errorf(`field %.40q belongs in "body"`, slices.Min(others))
 	}
 	if id := fields["id"]; id != nil && !isInteger(id) {
 		return errors.New(`the field "id" must be an integer, or be omitted`)
@@ -140,7 +140,7 @@ func checkCase(fields map[string]json.RawMessage, names ...string) error {
 // address returns the sender or receiver of a message.
 func address(fields map[string]json.RawMessage, field string) (string, error) {
 	if fields[field] == nil {
-		return "", fmt.Errorf("it has no field %q", field)
+		return "", fmt.Errorf("missing field %q", field)
 	}
 	name := unquote(fields[field])
 	if name == "" {

@@ -98,7 +98,7 @@ func (n *Node) put(m Message) bool {
 	}
 	line := append([]byte(JSON(m)), '\n')
 	if int(n.size.Load())+len(line) > maxWaiting {
-		n.wire.Tell("%s reads too slowly: it has %d MB of unread messages, and loses further ones", n.name, maxWaiting>>20)
+		n.wire.Tell("%s reads too slowly: %d MB of messages are unread, and further ones are dropped", n.name, maxWaiting>>20)
 		return false
 	}
 	n.waiting = append(n.waiting, line)

@@ -122,10 +122,10 @@ func TestOrder(t *testing.T) {
 func TestNotes(t *testing.T) {
 	t.Parallel()
 	for out, want := range map[string]string{
-		"got 5\ngot 6":                            "n0 wrote to stdout a line that is not a valid message (it is not a line of JSON; write logs to stderr), such as got 5",
+		"got 5\ngot 6":                            "n0 wrote to stdout a line that is not a valid message (invalid JSON; write logs to stderr), such as got 5",
 		"":                                        "n0 writes empty lines to stdout; Maelstrom would ignore this node from then on",
-		`{"src": "n0", "body": {"type": "a"}}`:    `it has no field "dest"`,
-		`{"dest": "n1", "body": {}}`:              `it has no field "src"`,
+		`{"src": "n0", "body": {"type": "a"}}`:    `missing field "dest"`,
+		`{"dest": "n1", "body": {}}`:              `missing field "src"`,
 		`{"src": null, "dest": "n1"}`:             `the field "src" must be a name`,
 		`{"src": "lin-kv", "dest": "lin-kv"}`:     `"src" is not a node or client`,
 		`{"src": "n0", "dest": "n9"}`:             `n0 sent a message to "n9", which does not exist`,

@@ -129,7 +129,7 @@ func (r Bounds) against(samples []expect.Sample, since time.Duration) []expect.S
 // describe says how the result of against contradicts the rule at a moment.
 func (r Bounds) describe(against []expect.Sample, when time.Duration) string {
 	each := func(s expect.Sample) string { return fmt.Sprintf("%s (since %s)", s.Peer, record.Seconds(s.Since)) }
-	what := "it was true at "
+	what := "the predicate held on "
 	switch {
 	case r.Agree:
 		what, against = "", slices.Clone(against)
@@ -139,9 +139,9 @@ func (r Bounds) describe(against []expect.Sample, when time.Duration) string {
 			return fmt.Sprintf("%s had %s (since %s)", s.Peer, record.Quoted(s.Value), record.Seconds(s.Since))
 		}
 	case r.Each:
-		what = "it was false at "
+		what = "the predicate was false on "
 	case !against[0].True:
-		what = "it was true at too few peers: not at "
+		what = "the predicate held on too few peers: not on "
 	}
 	return fmt.Sprintf("at %s %s%s", record.Seconds(when), what, shortList(phrase.Each(against, each)))
 }

@@ -79,7 +79,7 @@ func readingOf(subject string, got expect.Sample, at time.Duration) record.Readi
 	case got.State == "":
 		r.Lack = phrase.Clean(got.Seen)
 	case len(got.State) > longestReading:
-		r.Lack = fmt.Sprintf("its answer has more than %d bytes, and is not kept", longestReading)
+		r.Lack = fmt.Sprintf("the answer exceeds %d bytes and was discarded", longestReading)
 	default:
 		r.Value = got.State
 	}

@@ -49,7 +49,7 @@ func withoutAnswer(p *record.Peer) expect.Sample {
 	switch {
 	case p.Status.Frozen:
 	case p.Status.Up:
-		s.Presence, s.Seen = expect.Silent, "it has not answered"
+		s.Presence, s.Seen = expect.Silent, "no response yet"
 	case p.Status.Wanted && !p.Status.Gone:
 		s.Presence = expect.Failed
 	}

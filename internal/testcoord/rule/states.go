@@ -45,7 +45,7 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 		s.explainMoving(&v)
 	default:
 		where := cmp.Or(phrase.JoinFirst(peersOf(filter(samples, isTrue)), peersShown, ", "), "no peer")
-		v = kind.Verdict("timed out after %s; it is true at %s", r.Limit, where)
+		v = kind.Verdict("timed out after %s; the predicate holds on %s", r.Limit, where)
 	}
 	if silent := peersOf(filter(samples, isSilent)); len(silent) > 0 {
 		v.Summary += "; no answer from " + shortList(silent)
@@ -276,20 +276,20 @@ func (h *holding) silence() record.Verdict {
 
 // untested says why no sample has put the rule to the test.
 func (h *holding) untested() record.Verdict {
-	why, help, r := "it was never true at any peer", "", h.rule
+	why, help, r := "the predicate never held on any peer", "", h.rule
 	switch {
 	case h.checker.resultless:
 		return h.checker.untested()
 	case h.differed:
-		why, help = "the peers were never seen with a value in common", movingHelp
+		why, help = "the peers were never observed to agree", movingHelp
 	case r.Agree:
 		why = "no two peers had a value at the same time"
 	case !h.answered:
 		why = "no peer answered"
 	case r.Named:
-		why = "it was never satisfied while all running peers answered"
+		why = "the rule was never satisfied while all running peers answered"
 	case r.Least > 1:
-		why = fmt.Sprintf("it was never true at %d peers", r.Least)
+		why = fmt.Sprintf("the predicate never held on %d peers", r.Least)
 	}
 	v := record.Nothing(why)
 	v.Details, v.Help = describeAll(h.samples()), help

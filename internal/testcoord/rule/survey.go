@@ -38,9 +38,9 @@ func (s *Surveyor) Survey(ctx context.Context, names []string, probes Probes) fu
 		case found.right || found.wrong != "":
 			return found.wrong, nil
 		case len(silent) > 0:
-			return silent[0].Peer + " gives no answer within 1s", c.err
+			return silent[0].Peer + " did not answer within 1s", c.err
 		case !slices.ContainsFunc(rest, hasAnswered):
-			return "no peer is left", c.err
+			return "no peers remain", c.err
 		}
 		return expect.ErrNoResult.Error(), c.err
 	}

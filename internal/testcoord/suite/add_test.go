@@ -9,8 +9,8 @@ import (
 func TestAddMistakes(t *testing.T) {
 	t.Parallel()
 	for src, want := range map[string]string{
-		"peers alice\nbob init\nlab add bob": `there is no peer "bob"`,
-		"bob init\nlab add bob":              `there is already a peer "bob"`,
+		"peers alice\nbob init\nlab add bob": `unknown peer "bob"`,
+		"bob init\nlab add bob":              `duplicate peer "bob"`,
 		"peers alice\nlab add all":           "reserved word",
 		"peers alice\nn = bob\nlab add $n":   "can only use a param",
 	} {

@@ -38,7 +38,7 @@ func (p *parser) churn(l words.Line) (any, error) {
 	}
 	for _, o := range (words.Options{optUp, optDown, optFor}) {
 		if !given.Has(o) {
-			return nil, words.Wrong(l.Col(len(l.Words)), "", "%q is missing: lab churn up 1m down 10s for 10m", o.Form)
+			return nil, words.Wrong(l.Col(len(l.Words)), "", "missing %q; example: lab churn up 1m down 10s for 10m", o.Form)
 		}
 	}
 	if given.Has(optShape) {
@@ -59,6 +59,6 @@ func parseShape(text string) (float64, error) {
 	if k, err := strconv.ParseFloat(text, 64); err == nil && k >= chaos.MinShape && k <= chaos.MaxShape {
 		return k, nil
 	}
-	return 0, fmt.Errorf("a shape is a number from %g to %g, not %q; real systems have 0.3 to 0.6, and 1 is exponential",
+	return 0, fmt.Errorf("the Weibull shape must be from %g to %g, not %q; real systems have 0.3 to 0.6, and 1 is exponential",
 		chaos.MinShape, chaos.MaxShape, text)
 }

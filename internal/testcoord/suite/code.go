@@ -67,9 +67,9 @@ func checkValueAfterCode(l words.Line) error {
 		isName := strings.IndexFunc(value, unicode.IsLetter) == 0 && !slices.Contains([]string{"true", "false", "null"}, value)
 		switch {
 		case op == "==":
-			return words.Wrong(l.Col(i+1), "", "== is outside the code; write =, or: (%s == %s) = true", w.Raw, value)
+			return words.Wrong(l.Col(i+1), "", "== is outside the Go expression; write =, or: (%s == %s) = true", w.Raw, value)
 		case op == "!=" && isName:
-			return words.Wrong(l.Col(i+2), "", "%s is outside the code; put it in quotes if it is text, or write: (%s != %s) = true",
+			return words.Wrong(l.Col(i+2), "", "%s is outside the Go expression; put it in quotes if it is text, or write: (%s != %s) = true",
 				value, w.Raw, value)
 		}
 	}

@@ -134,7 +134,7 @@ func (p *parser) copies(l words.Line, whole, name string) (all []Copy) {
 		}
 		entries, err := List(from, path.Clean(as))
 		if err != nil {
-			p.note(l, "peers get no copy of %s: %v. To use it where it is, write ./%[1]s", as, err)
+			p.note(l, "cannot copy %s to the peers: %v. To use it in place, write ./%[1]s", as, err)
 			continue
 		}
 		if slices.ContainsFunc(entries, isData) {

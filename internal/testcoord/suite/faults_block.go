@@ -82,11 +82,11 @@ func (p *parser) cutTimes(l words.Line) (rest words.Line, given words.Given, err
 	switch timed := l.Is(0, "lab") && given.Has(optAtTime) && !l.HasVariables(); {
 	case err != nil:
 	case instant != "" && (!timed || given.Has(optFor)):
-		err = words.Wrong(l.Col(0), "", "in this block, a %s needs a fixed start time and no duration: lab %[1]s %s at 2s", verb, instant)
+		err = words.Wrong(l.Col(0), "", "in this block, a %s needs a fixed start time and no duration; example: lab %[1]s %s at 2s", verb, instant)
 	case instant == "" && (!timed || !given.Has(optFor)):
-		err = words.Wrong(l.Col(0), "", "expected a fault with a fixed start time and duration: lab kill alice at 2s for 50ms")
+		err = words.Wrong(l.Col(0), "", "expected a fault with a fixed start time and duration; example: lab kill alice at 2s for 50ms")
 	case verb == "kill" && given.Has(optTo) && !given.Has(optAndMove):
-		err = words.Wrong(given[optTo].Col(0), "and move to", "only a peer that moves gets another address")
+		err = words.Wrong(given[optTo].Col(0), "and move to", "\"to\" is valid only after \"and move\"")
 	}
 	return rest, given, err
 }
@@ -119,7 +119,7 @@ func (p *parser) blockFault(l words.Line, given words.Given) (f chaos.Fault, err
 	case err != nil, f.Kind == chaos.Stop:
 		return f, err
 	case !ok || f.Kind == chaos.Bootstrap && step.Fault.V.State == chaos.Intact:
-		return f, words.Wrong(l.Col(1), "stop", "this block can only stop the service")
+		return f, words.Wrong(l.Col(1), "stop", "only \"stop\" is supported for the bootstrap service in this block")
 	case step.Fault.V.Rule.ID != "":
 		return f, words.Wrong(l.Col(0), "", `in this block, a fault takes one "for" and no "as"`)
 	}

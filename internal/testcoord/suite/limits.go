@@ -33,7 +33,7 @@ func (p *parser) limits(given words.Given) (a Limits, err error) {
 		*a.Keeping, err = p.namedRule(given[optKeeping].After(1))
 	}
 	if given.Has(optRecovery) && !a.Counts && a.Keeping == nil {
-		err = words.Wrong(given[optRecovery].Col(0), "", `"recovery" alone limits nothing; add "at most 1 down" or "keeping RULE"`)
+		err = words.Wrong(given[optRecovery].Col(0), "", `"recovery" alone has no effect; add "at most 1 down" or "keeping RULE"`)
 	}
 	return a, cmp.Or(err, given.Duration(optRecovery, 0, &a.Recovery))
 }
@@ -45,13 +45,13 @@ func (p *parser) targets(given words.Given, step string, at *words.Value[words.P
 	case !given.Has(optAt):
 		return nil
 	case l.Is(0, "others"):
-		return words.Wrong(l.Col(0), "", `after "at", name the peers: at alice,bob`)
+		return words.Wrong(l.Col(0), "", `missing peers after "at"; example: at alice,bob`)
 	}
 	*at, err = p.Names.Select(l)
 	p.selected = at
 	p.atEnd(l, func() error {
 		if n := len(at.V.Of(p.Names.Peers)); at.Known() && len(p.errs) == 0 && n < max(1, at.V.Any) {
-			return words.Wrong(l.Col(0), "", `"at" selects only %s for %s; name more`, phrase.Counted(n, "peer"), step)
+			return words.Wrong(l.Col(0), "", `"at" selects only %s for %s; list more peers`, phrase.Counted(n, "peer"), step)
 		}
 		return nil
 	})

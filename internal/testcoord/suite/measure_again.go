@@ -44,7 +44,7 @@ func (p *parser) expectAgain(l words.Line, m *expect.Measure, shown words.Value[
 		l = l.After(2)
 	}
 	if !l.Is(0, "again") || !l.Is(1, "<=") {
-		return nil, words.Wrong(l.Col(0), "", `write "again <=" and a multiple of the earlier value: %s`, usage)
+		return nil, words.Wrong(l.Col(0), "", `expected "again <=" and a multiple of the baseline; example: %s`, usage)
 	}
 	if e.Factor, err = words.Word(l, 2, "a multiple such as 2x or 1.5x", readFactor); err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func readFactor(text string) (record.Number, error) {
 	digits, ok := strings.CutSuffix(text, "x")
 	n, err := strconv.ParseFloat(digits, 64)
 	if !ok || err != nil || n < 0 || math.IsNaN(n) || math.IsInf(n, 0) {
-		return 0, fmt.Errorf("%q is not a multiple such as 2x or 1.5x", text)
+		return 0, fmt.Errorf("invalid multiplier %q; examples: 2x, 1.5x", text)
 	}
 	return record.Number(n), nil
 }

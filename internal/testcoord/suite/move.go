@@ -30,7 +30,7 @@ func (p *parser) formerOwner(given words.Given) (to words.Value[string], err err
 	return words.Read(given[optTo].After(1), func(l words.Line) (string, error) {
 		names, err := p.Names.List(l.First(), l.Col(0))
 		if err == nil && (len(names) != 1 || names[0] == "all") {
-			err = words.Wrong(l.Col(0), "", `after "to", name the one peer that had the address: %s`, example)
+			err = words.Wrong(l.Col(0), "", `expected exactly one peer after "to"; example: %s`, example)
 		}
 		if err != nil {
 			return "", err

@@ -13,7 +13,7 @@ import (
 func init() {
 	kinds["for"] = &kind{
 		header: true, traits: HasBody, args: 1, example: "for alice,bob", parse: (*parser).readPart, table: "programs",
-		rows: []row{{"for WHO … end", "has lines of this table for [some peers](servers.md#several-programs)"}},
+		rows: []row{{"for WHO … end", "applies header lines to [some peers](servers.md#several-programs)"}},
 	}
 }
 
@@ -87,7 +87,7 @@ func (p *parser) mentioned(l words.Line) (peers []string, err error) {
 			return nil, err
 		}
 		if slices.Contains(found, "all") {
-			return nil, words.Wrong(w.Col, "", `name peers or groups here; lines outside of "for" are for all peers`)
+			return nil, words.Wrong(w.Col, "", `expected peer or group names; for all peers, put the lines outside "for"`)
 		}
 		peers = append(peers, phrase.Without(found, peers)...)
 	}
@@ -151,6 +151,6 @@ func (p *parser) checkHasCommand(l words.Line, name string) {
 		}
 		p.refused[place{p.file, l.No}] = true
 		owners := slices.DeleteFunc(slices.Clone(p.Names.Peers), func(name string) bool { return !has(p.suite.Program.Of(name)) })
-		return words.Wrong(l.Col(0), "", "%s has no command %q; it is only for %s", peer, name, phrase.JoinFirst(owners, 5, ", "))
+		return words.Wrong(l.Col(0), "", "%s has no command %q; it is defined only for %s", peer, name, phrase.JoinFirst(owners, 5, ", "))
 	})
 }

@@ -75,7 +75,7 @@ func TestWrongLinesForSomePeers(t *testing.T) {
 		header + "program v2 = b\nprogram v2 = c":                          "already a program",
 		header + "lab restart bob as v2":                                   "the name of a program",
 		onlyBob + "lab restart all as v2":                                  `alice has no program "v2"`,
-		onlyBob + "alice get k":                                            `alice has no command "get"; it is only for bob`,
+		onlyBob + "alice get k":                                            `alice has no command "get"; it is defined only for bob`,
 		onlyBob + "! all get k":                                            `alice has no command "get"`,
 		onlyBob + "retry any get k":                                        `alice has no command "get"`,
 		onlyBob + "workload register read get write put":                   `x.lab:9:1: alice has no command "get"`,

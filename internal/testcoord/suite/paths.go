@@ -10,7 +10,7 @@ import (
 func init() {
 	const example = `paths from "../suites"`
 	kinds["paths"] = &kind{header: true, args: 2, example: example, parse: (*parser).paths, table: "header", rows: []row{
-		{example, "as the first line, lets the relative paths of this file begin in another directory"},
+		{example, "as the first line, sets the base directory for this file's relative paths"},
 	}}
 	kinds["paths"].claims = func(_ *parser, l words.Line) bool { return l.Is(1, "from") }
 }
@@ -18,7 +18,7 @@ func init() {
 func (p *parser) paths(l words.Line) (any, error) {
 	switch {
 	case !l.Is(1, "from"):
-		return nil, words.Wrong(l.Col(1), "from", `"paths" needs the keyword "from" and a folder`)
+		return nil, words.Wrong(l.Col(1), "from", `expected "from" and a directory after "paths"`)
 	case len(p.texts) > 1: // earlier lines have already looked for their files
 		return nil, words.Wrong(l.Col(0), "", `"paths" must be the first line of the main file`)
 	}

@@ -42,7 +42,7 @@ func (p *parser) chooseKind(l words.Line) error {
 }
 
 // noMembership is why a suite with the profile none cannot ask about members.
-const noMembership = `the peers have no membership with "profile none"`
+const noMembership = `membership is disabled by "profile none"`
 
 // blind returns expect.Env.Blind for the lines so far.
 func (p *parser) blind() map[string]string {
@@ -68,7 +68,7 @@ func (p *parser) blind() map[string]string {
 
 // withoutPeer returns expect.Env.Blind for a program that has no peer of peerlab inside.
 func withoutPeer(s *program.Spec) map[string]string {
-	const noMembers, noRoster = "only peerlab's own program and services have members", "the program does not get $BOOTSTRAP"
+	const noMembers, noRoster = "only peerlab's own program and services support membership", "the program is not passed $BOOTSTRAP"
 	blind := map[string]string{"members": noMembers, "views-agree": noMembers, "no-false-death": noMembers}
 	if !s.Gets(program.VarBootstrap) {
 		blind["roster"], blind["roster-bounded"] = noRoster, noRoster
@@ -126,7 +126,7 @@ func (p *parser) checkSameKind(col int) error {
 		return nil
 	}
 	if peer := p.lacking(p.Names.Peers, func(s *program.Spec) bool { return s.Gets(program.VarCoordinator) }); peer != "" {
-		return words.Wrong(col, "", "%s does not get $COORDINATOR, but other peers are services; %s", peer, why)
+		return words.Wrong(col, "", "%s is not passed $COORDINATOR, but other peers are services; %s", peer, why)
 	}
 	if peer := p.lacking(p.Names.Peers, isAlwaysService); peer != "" {
 		return words.Wrong(col, "", "only some versions of the program of %s get $COORDINATOR; %s", peer, why)

@@ -167,7 +167,7 @@ func TestWrongPrograms(t *testing.T) {
 		"program a\nready b\nn0 call read":                    "makes the program a server",
 		"ready within 1m":                                     "the line is not complete",
 		"ready GET localhost":                                 "GET needs a URL",
-		"ready http://localhost/":                             "missing HTTP method: GET http://localhost/",
+		"ready http://localhost/":                             "missing HTTP method; example: GET http://localhost/",
 		"ready within 1m a within 2m":                         `already says "within"`,
 		"ready a | grep 'b c'":                                `sh -c "a | grep 'b c'"`,
 		"ready GET http://a/ status 200":                      `"status" would be the body of a GET`,

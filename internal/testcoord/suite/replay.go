@@ -33,7 +33,7 @@ func (r Replay) SeedLine(seed uint64) string {
 func readReplay(l words.Line) (*Replay, error) {
 	n := len(l.Words)
 	if n == 1 || n == 3 && l.Is(2, "latency") {
-		return nil, words.Wrong(l.Col(n), "", "the line is not complete; for example: seed 42 replay fast latency wan")
+		return nil, words.Wrong(l.Col(n), "", "incomplete line; example: seed 42 replay fast latency wan")
 	}
 	r := &Replay{Fast: l.Is(1, "fast"), Latency: Latencies()[0]}
 	err := l.After(1).OneOf("a simulation", []string{"fast", "default"})

@@ -22,7 +22,7 @@ func init() {
 	labKinds["router"] = &kind{
 		needs: CanRoute, traits: OfRouters, args: 2, example: "lab router alice forget", parse: (*parser).router,
 		table: "lab", rows: []row{
-			{`lab router WHO forget\|move`, "ends all mappings of a peer's router; `move` also changes its address"},
+			{`lab router WHO forget\|move`, "flushes a router's NAT mappings; `move` also changes its address"},
 		},
 	}
 }
@@ -35,7 +35,7 @@ var routerKinds = []string{noRouter, string(nat.Open), string(nat.Home), string(
 // behind parses "behind KIND PEERS [idle D]".
 func (p *parser) behind(l words.Line) (any, error) {
 	p.needAtEnd(l, CanRoute)
-	if err := l.After(1).OneOf("a kind of router", routerKinds); err != nil {
+	if err := l.After(1).OneOf("a router type", routerKinds); err != nil {
 		return nil, err
 	}
 	l, idle, err := p.cutIdle(l)
@@ -72,11 +72,11 @@ func (p *parser) routedPeers(l words.Line) (peers []string, err error) {
 	added := phrase.Without(later.Peers, p.Names.Peers)
 	for i, w := range l.Words {
 		if _, err := l.Duration(i); err == nil || w.Text == "idle" && !p.isName("idle") || strings.HasPrefix(w.Text, "!") {
-			return nil, words.Wrong(w.Col, "", "write the peers, and then the idle time: behind home alice bob idle 30s")
+			return nil, words.Wrong(w.Col, "", "\"idle\" must follow the peers; example: behind home alice bob idle 30s")
 		}
 		found, err := later.Mentioned(w.Text, w.Col)
 		if slices.Contains(found, "all") { // later lines may add peers
-			err = words.Wrong(w.Col, "", `name the peers or a group instead of "all"`)
+			err = words.Wrong(w.Col, "", `"all" is not allowed here; use peer names or a group`)
 		}
 		if first := phrase.Without(found, added); err == nil && len(first) > 0 {
 			_, err = p.Names.List(strings.Join(first, ","), w.Col)
@@ -102,7 +102,7 @@ func (p *parser) cutIdle(l words.Line) (rest words.Line, idle time.Duration, err
 	switch {
 	case err != nil:
 	case at == 2:
-		err = words.Wrong(l.Col(at), "", "a peer is missing: behind home alice idle 30s")
+		err = words.Wrong(l.Col(at), "", "missing peer name; example: behind home alice idle 30s")
 	case d.V < time.Second || d.V > 24*time.Hour || d.V%time.Second != 0:
 		err = words.Wrong(l.Col(at+1), "", "\"idle\" needs whole seconds, from 1s to 24h")
 	}

@@ -40,7 +40,7 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 	case e.As != "" && (e.When == expect.Always || p.step.Background || p.step.Is(NeverFails) || e.Probe.V.Per != ""):
 		return nil, words.Wrong(as, "", `"as" does not work with "always", "sometimes", "per" or "&"`)
 	case e.As != "" && e.Form == satisfy:
-		return nil, words.Wrong(as, "", `"as" does not work with "satisfy", which finds no value`)
+		return nil, words.Wrong(as, "", `"as" does not work with "satisfy", which yields no value`)
 	case e.When == expect.Always:
 		p.step.traits |= Lingers
 		if e.Probe.Known() {

@@ -36,11 +36,11 @@ func (p *parser) declareRule(l words.Line) (any, error) {
 	_, ofApp := p.builtIn.Rules[name]
 	switch before := p.rules[name]; {
 	case !words.ValidName(name):
-		return nil, words.Wrong(l.Col(1), "", "%q cannot be the name of a rule", name)
+		return nil, words.Wrong(l.Col(1), "", "invalid rule name %q", name)
 	case before != nil:
 		return nil, words.Wrong(l.Col(1), "", "rule %s is already declared in %s", name, before.place)
 	case ofApp:
-		return nil, words.Wrong(l.Col(1), "", "an application has a rule %s; choose another name", name)
+		return nil, words.Wrong(l.Col(1), "", "an application already defines rule %s; choose another name", name)
 	}
 	r := &declaredRule{place: place{p.file, l.No}}
 	p.rules[name] = r // also after a mistake, so that later lines find the name
@@ -48,7 +48,7 @@ func (p *parser) declareRule(l words.Line) (any, error) {
 	case !l.Is(2, "=") || jq < 4 || jq == last:
 		return nil, words.Wrong(l.Col(0), "", "invalid rule declaration; for example: %s", ruleExample)
 	case l.Is(jq-1, "|"):
-		return nil, words.Wrong(l.Col(jq-1), "", "write jq without the |, because it gets the answers of all peers together")
+		return nil, words.Wrong(l.Col(jq-1), "", "unexpected | before \"jq\"; the expression receives the answers of all peers together")
 	case jq+1 < last:
 		return nil, words.Wrong(l.Col(jq+1), "", "jq takes one argument and no flags; put the expression in single quotes")
 	}

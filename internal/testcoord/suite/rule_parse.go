@@ -119,7 +119,7 @@ func (r *Rule) readCount(parts ruleParts) (err error) {
 	case l.Part(0, 1).UsesPeer():
 		return words.Wrong(l.Col(0), "", "$SELF and $I do not work in a count, which is the same for all peers")
 	case !l.Is(1, "of"):
-		return words.Wrong(l.Col(1), "", `"of" and the peers are missing: at most 1 of all`)
+		return words.Wrong(l.Col(1), "", `missing "of" and peers after the count; example: at most 1 of all`)
 	case r.Form == atLeast && r.N.Known() && r.N.V == 0:
 		return words.Wrong(l.Col(0), "", `"at least 0" is always true`)
 	}
@@ -138,16 +138,16 @@ func readBound(l words.Line) (ruleForm, error) {
 	}
 	hint := phrase.Nearest(l.Text(), []string{"at most", "at least", "exactly"})
 	return "", words.Wrong(l.Col(0), hint,
-		"%q does not begin a count; write: at most 1 of all, at least 1 of all, or 1 of all", l.Text())
+		"invalid quantifier %q; examples: at most 1 of all, at least 1 of all, or 1 of all", l.Text())
 }
 
 // checkHasWho returns an error if the claim stands in the place of the peers.
 func (p *parser) checkHasWho(parts ruleParts) error {
 	switch l := parts.afterCount; {
 	case isAgreeOn(l) && !parts.hasCount():
-		return words.Wrong(l.Col(0), "all "+l.Text(), "name the peers that must agree first")
+		return words.Wrong(l.Col(0), "all "+l.Text(), "missing peers before \"agree\"")
 	case p.lacksPeer(l):
-		return words.Wrong(l.Col(0), "all "+l.Text(), "name the peers first")
+		return words.Wrong(l.Col(0), "all "+l.Text(), "missing peers at the start of the rule")
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func (r *Rule) readWhen(l words.Line) (err error) {
 	}
 	r.When = whenOf(l)
 	if r.When == expect.Never {
-		return words.Wrong(l.Col(0), "", "say what must always hold instead: at most 1 of all always 30s …")
+		return words.Wrong(l.Col(0), "", "\"never\" is not allowed in a rule; use \"always\", as in: at most 1 of all always 30s …")
 	}
 	r.Limit, err = l.Duration(1)
 	return err
@@ -182,9 +182,9 @@ func (p *parser) readClaim(r *Rule, parts ruleParts) (err error) {
 		r.Form = each
 		return p.readProbe(r, l, p.probes().Condition)
 	case l.Is(0, "agree"):
-		return words.Wrong(l.Col(1), "", `"on" is missing: all agree on member count`)
+		return words.Wrong(l.Col(1), "", `missing "on" after "agree"; example: all agree on member count`)
 	}
-	return words.Wrong(l.Col(0), "", "unexpected %q; write: alice,bob within 2s agree on member count", l.First())
+	return words.Wrong(l.Col(0), "", "unexpected %q; example: alice,bob within 2s agree on member count", l.First())
 }
 
 // readCountedClaim parses the claim of a rule with a count, which can only be a CONDITION.
@@ -192,9 +192,9 @@ func (p *parser) readCountedClaim(r *Rule, l words.Line) error {
 	switch {
 	case isAgreeOn(l):
 		return words.Wrong(l.Col(0), "",
-			"agreement takes no count; name the peers that must agree: all !alice agree on …")
+			"\"agree\" takes peers, not a count; example: all !alice agree on …")
 	case isSatisfy(l):
-		return words.Wrong(l.Col(0), "", "a named rule takes no count; name its peers: all !alice satisfy …")
+		return words.Wrong(l.Col(0), "", "\"satisfy\" takes peers, not a count; example: all !alice satisfy …")
 	case r.Form == exactly && !r.N.Known(): // it may be 0 or not, so the words must be safe in both cases
 		return cmp.Or(p.readProbe(r, l, p.negatedProbes().Condition), p.readProbe(r, l, p.probes().Condition))
 	case r.Form == atMost, r.Form == exactly && r.N.V == 0:

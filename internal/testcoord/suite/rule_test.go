@@ -14,7 +14,7 @@ func TestMistakesInRules(t *testing.T) {
 		"expect at least 0 of all event x":                     "always true",
 		"expect at most 1 all event x":                         `"of" and the peers are missing`,
 		"expect at most one of all event x":                    `"one" is not a whole number`,
-		"expect 1 of metric members = 1":                       "name the peers first",
+		"expect 1 of metric members = 1":                       "missing peers at the start of the rule",
 		"expect 1 of all metric leader = 1":                    `unknown metric "leader"`,
 		"expect 1 of all metrik members = 1":                   `"metrik" is not a predicate`,
 		"invariant 1 of all answer role = leader":              `unknown command "role"`,
@@ -34,7 +34,7 @@ func TestMistakesInRules(t *testing.T) {
 		"invariant at most 1 of all within 1s event lost":      `takes no "within"`,
 		"invariant at most 1 of all always 1s event lost":      `takes no "always"`,
 		"invariant at most 1 of all event lost peer=$SEED":     "its only variables can be params",
-		"invariant at most 1 of alice,dave metric members = 1": `there is no peer "dave"`,
+		"invariant at most 1 of alice,dave metric members = 1": `unknown peer "dave"`,
 	} {
 		if _, err := parse("a.lab", "peers alice bob\n"+line+"\n"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", line, err, want)

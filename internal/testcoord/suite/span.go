@@ -20,11 +20,11 @@ func (p *parser) span(given words.Given, step string, s *Span) error {
 	s.Spelled, s.Between = given.Spelled(optFor, optBetween), given.Has(optBetween)
 	switch {
 	case s.Spelled == "":
-		return words.Wrong(p.current.Col(len(p.current.Words)), "", "%s needs a duration: %s for 30s", strings.TrimPrefix(step, "lab "), step)
+		return words.Wrong(p.current.Col(len(p.current.Words)), "", "%s needs a duration; example: %s for 30s", strings.TrimPrefix(step, "lab "), step)
 	case !s.Between:
 		return given.Duration(optFor, 1, &s.For)
 	case given.Has(optFor):
-		return words.Wrong(given[optFor].Col(0), "", `the line already says "between steps"`)
+		return words.Wrong(given[optFor].Col(0), "", `duplicate "between steps"`)
 	}
 	return p.between(given[optBetween])
 }

@@ -9,7 +9,7 @@ func TestStallMistakes(t *testing.T) {
 	t.Parallel()
 	const cannot = `the runner "process" cannot stall a goroutine`
 	for _, c := range []struct{ runner, lines, want string }{
-		{"sim", "lab stall alice", "a stall needs a duration: lab stall alice for 500ms"},
+		{"sim", "lab stall alice", "missing stall duration; example: lab stall alice for 500ms"},
 		{"process", "lab stall alice for 1s", cannot},
 		{"process", "lab chaos stall for 1s", cannot},
 		{"process", "faults for 5s\nlab stall alice at 1s for 1s\nend", cannot},

@@ -16,7 +16,7 @@ func init() {
 	programKind("after", 1, "after db", (*parser).after,
 		row{"after WHO", "in a `for` block, waits for these peers to be ready whenever they start together"})
 	programKind("respawn", 1, "respawn 1s", (*parser).respawn,
-		row{"respawn D", "restarts a server that has exited by itself, after this pause"})
+		row{"respawn D", "restarts a server that has exited on its own, after a delay"})
 }
 
 func (p *parser) after(l words.Line) error {
@@ -75,7 +75,7 @@ func (p *parser) respawn(l words.Line) error {
 		return err
 	}
 	if pause.V < shortestPause {
-		return words.Wrong(l.Col(1), "", "the pause must be at least %s, as a literal or a param", shortestPause)
+		return words.Wrong(l.Col(1), "", "the respawn delay must be at least %s, as a literal or a param", shortestPause)
 	}
 	p.scope.spec.Respawn = pause.V
 	p.atLast(l, func() error {

@@ -39,10 +39,10 @@ func TestTypographicSigns(t *testing.T) {
 func TestNamesInCommands(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"alice tell Bob hi":                   `there is no peer "Bob"; did you mean "bob"?`,
+		"alice tell Bob hi":                   `unknown peer "Bob"; did you mean "bob"?`,
 		"alice member info --help":            "",
-		"alice fault partition alice | BOB":   `there is no peer "BOB"; did you mean "bob"?`,
-		"alice fault heal Bob":                `there is no peer "Bob"; did you mean "bob"?`,
+		"alice fault partition alice | BOB":   `unknown peer "BOB"; did you mean "bob"?`,
+		"alice fault heal Bob":                `unknown peer "Bob"; did you mean "bob"?`,
 		"alice fault loss 0%":                 "", // the peer refuses it
 		"! alice tell Bob hi":                 "",
 		"alice tell zoe hi":                   "",

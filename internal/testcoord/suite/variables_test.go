@@ -70,7 +70,7 @@ func TestInclude(t *testing.T) {
 		t.Errorf("got %+v, want 2 peers, 2 params and the command echo 5 4", s)
 	}
 	for src, want := range map[string]string{
-		"alice noop\ninclude lib/more.lab\nsuite late\n": "main.lab:3:1: \"suite\" belongs before the first step\n    suite late\n    ^",
+		"alice noop\ninclude lib/more.lab\nsuite late\n": "main.lab:3:1: \"suite\" must come before the first step\n    suite late\n    ^",
 		"include lib/wrong.lab\nalice mesg\nend\n": "lib/wrong.lab:1:7: unknown command \"mesg\"; did you mean \"msg\"? (included at main.lab:1)\n    alice mesg\n          ^\n" +
 			"lib/wrong.lab:3:1: this repeat block has no \"end\" (included at main.lab:1)\n    repeat 2\n    ^\n" +
 			"main.lab:2:7: unknown command \"mesg\"; did you mean \"msg\"?\n    alice mesg\n          ^\n" +

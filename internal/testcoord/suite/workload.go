@@ -95,9 +95,9 @@ func (p *parser) checkRepeats(l words.Line) error {
 		}
 		first := l.Words[before].Raw + " " + l.Words[before+1].Raw
 		if name == "availability" || name == "consistency-models" {
-			return words.Wrong(l.Col(i), "", "the line already says %q; keep only one of the two", first)
+			return words.Wrong(l.Col(i), "", "duplicate %q; remove one", first)
 		}
-		p.note(l, "%q has no effect, because %q follows", first, l.Words[i].Raw+" "+l.Words[i+1].Raw)
+		p.note(l, "%q has no effect, because %q overrides it", first, l.Words[i].Raw+" "+l.Words[i+1].Raw)
 	}
 	return nil
 }
@@ -111,7 +111,7 @@ func readSetting(s *workload.Settings, l words.Line, i int, others ...string) er
 		return words.Wrong(l.Col(i), phrase.Nearest(name, known), "the workload %s has no setting %q", s.Name, name)
 	}
 	if i+1 == len(l.Words) {
-		return words.Wrong(l.Col(i+1), "", "the value of %s is missing", l.Words[i].Raw)
+		return words.Wrong(l.Col(i+1), "", "missing value for %s", l.Words[i].Raw)
 	}
 	if l.Part(i, i+2).HasVariables() {
 		return nil

@@ -47,7 +47,7 @@ func (p *parser) commandWorkload(l words.Line) (any, error) {
 		}
 		peers := w.At.V.Of(p.Names.Peers)
 		if len(peers) == 0 {
-			return words.Wrong(who.Col(1), "", "this excludes all peers")
+			return words.Wrong(who.Col(1), "", "the selection excludes all peers")
 		}
 		return job.Check(len(peers))
 	})
@@ -100,9 +100,9 @@ func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
 		case twice:
 			err = words.Wrong(l.Col(i), "", "the workload already has a command for %s", name)
 		case l.Is(i, "at"):
-			err = words.Wrong(l.Col(i), "", `the line already has "at"; name all peers there, as in: at alice,bob`)
+			err = words.Wrong(l.Col(i), "", `duplicate "at"; list all peers in one, as in: at alice,bob`)
 		case i > 2 && p.Table.Lookup(joined) != nil:
-			err = words.Wrong(l.Col(i-1), "", "a command of several words needs quotes: %s", command.Quote(joined))
+			err = words.Wrong(l.Col(i-1), "", "a command with spaces must be quoted; write %s", command.Quote(joined))
 		case slices.Contains(requests, name) && i+1 < len(l.Words):
 			given[name] = l.Words[i+1]
 		default:
@@ -114,7 +114,7 @@ func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
 	}
 	for _, name := range requests[:2] {
 		if _, ok := given[name]; !ok {
-			return nil, words.Wrong(l.Col(len(l.Words)), "", `the workload %s needs a command: %s "COMMAND"`, s.Name, name)
+			return nil, words.Wrong(l.Col(len(l.Words)), "", `the workload %s needs a command; add %s "COMMAND"`, s.Name, name)
 		}
 	}
 	shapes, err := p.shapes(s.Name, given)

@@ -40,7 +40,7 @@ func (l Line) DurationFrom(i int, least time.Duration) (Value[time.Duration], er
 	return Word(l, i, "a duration such as 300ms, 1.5s or 2m", func(text string) (time.Duration, error) {
 		d, err := app.ParseDuration(text)
 		if err == nil && d == 0 && least > 0 {
-			err = errors.New("a duration must be larger than 0")
+			err = errors.New("the duration must be positive")
 		} else if err == nil && d < least {
 			err = fmt.Errorf("this duration must be at least %s", least)
 		}
@@ -107,7 +107,7 @@ var Operators = []string{"=", "!=", ">=", "<=", ">", "<"}
 // Operator parses the first word as an operator. example appears in the error.
 func (l Line) Operator(example string) (string, error) {
 	if len(l.Words) == 0 || l.Words[0].Quoted || !slices.Contains(Operators, l.First()) {
-		return "", Wrong(l.Col(0), phrase.Nearest(l.First(), Operators), "an operator is missing here, with a space on each side: %s (or %s)", example, strings.Join(Operators[1:], ", "))
+		return "", Wrong(l.Col(0), phrase.Nearest(l.First(), Operators), "expected an operator surrounded by spaces; example: %s (or %s)", example, strings.Join(Operators[1:], ", "))
 	}
 	return l.First(), nil
 }

@@ -38,9 +38,9 @@ func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given Given
 		case name && !o.overrides(l, n), n == 0 && len(all.begunBy(l)) == 0:
 			rest.Words, n = append(rest.Words, l.Words[0]), 1
 		case n == 0:
-			return rest, nil, Wrong(l.Col(0), "", "write %q like this: %s", l.First(), all.begunBy(l))
+			return rest, nil, Wrong(l.Col(0), "", "invalid %q option; expected: %s", l.First(), all.begunBy(l))
 		case given.Has(o):
-			return rest, nil, Wrong(l.Col(0), "", "the line already has %q; remove one of the two", given.Spelled(o))
+			return rest, nil, Wrong(l.Col(0), "", "duplicate %q; remove one", given.Spelled(o))
 		default:
 			given[o] = l.Part(0, n)
 		}
@@ -54,7 +54,7 @@ func (all Options) Parse(l Line) (Given, error) {
 	rest, given, err := all.Cut(l, nil)
 	if len(rest.Words) > 0 {
 		hint := phrase.Nearest(rest.First(), all.Keywords())
-		return nil, Wrong(rest.Col(0), hint, "unexpected %q; the options of this line are: %s", rest.Words[0].Raw, all)
+		return nil, Wrong(rest.Col(0), hint, "unexpected %q; valid options: %s", rest.Words[0].Raw, all)
 	}
 	return given, err
 }

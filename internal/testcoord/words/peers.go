@@ -59,7 +59,7 @@ func Who(l Line) (who, rest Line) {
 func (n *Names) Select(l Line) (Value[Peers], error) {
 	switch {
 	case len(l.Words) == 0:
-		return Value[Peers]{}, Wrong(l.Col(0), "", "a peer is missing")
+		return Value[Peers]{}, Wrong(l.Col(0), "", "missing peer name")
 	case l.UsesPeer():
 		return Value[Peers]{}, Wrong(l.Col(0), "", "$SELF and $I do not work in the name of the peer, only after it")
 	}
@@ -95,7 +95,7 @@ func (n *Names) peers(l Line) (out Peers, err error) {
 		switch {
 		case marked && i > 0:
 			if out.Except, err = n.List(except, col+1); slices.Contains(out.Except, "all") {
-				err = Wrong(col, "", "this excludes all peers")
+				err = Wrong(col, "", "the selection excludes all peers")
 			}
 		case text == "others":
 			out.Others = true

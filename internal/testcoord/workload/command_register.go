@@ -262,7 +262,7 @@ func (w *commandRegister) explain(wrong *record.Violation, ops []*operation) rec
 		denied := !o.isRead() && (o.Outcome == record.OutcomeFailed || o.refused())
 		if denied && last.Result != nil && slices.Contains(w.own(*last.Result), o.number("value")) {
 			found.Details = append(found.Details, "the value is from "+o.String())
-			found.Help = fmt.Sprintf("%q said that it changed nothing, but it did", o.Line)
+			found.Help = fmt.Sprintf("%q reported no change, but took effect", o.Line)
 		}
 	}
 	return found

@@ -22,7 +22,7 @@ func (w echo) check() record.Verdict {
 			return proven(bad(noAnswer, "", nil, "%s did not echo %s at %s: %s", o.Peer, asked, at(o.Start), o.Err), o)
 		}
 		if asked != got {
-			const help = "the node mixes up requests that arrive at the same time. Keep the data of each request apart"
+			const help = "the node mixes up concurrent requests. Keep separate state for each request"
 			return proven(bad(wrongEcho, help, nil, "%s answered %s to %s at %s", o.Peer, got, asked, at(o.Start)), o)
 		}
 	}
@@ -59,6 +59,6 @@ func (w uniqueIDs) check() record.Verdict {
 	if twice == 0 {
 		return record.Held.Verdict("%d different IDs", len(first))
 	}
-	const help = "an ID needs the name of its node, a number that grows, and something that differs after a restart"
+	const help = "build each ID from the node name, a counter, and a value that changes on restart"
 	return proven(bad(repeatedID, help, details, "%d of %d IDs are duplicates", twice, len(first)+twice), pair...)
 }

@@ -52,7 +52,7 @@ func (e *entries) UnmarshalJSON(b []byte) error {
 		for _, pair := range logs[key] {
 			var offset int
 			if len(pair) != 2 || json.Unmarshal(pair[0], &offset) != nil {
-				return errors.New("an entry must be a pair of an offset and a message")
+				return errors.New("an entry must be an [offset, message] pair")
 			}
 			*e = append(*e, entry{message{key, maelstrom.Text(pair[1])}, offset})
 		}
@@ -169,20 +169,20 @@ var advice = []struct {
 	help    string
 }{
 	{"one offset for two messages", wrongLog,
-		"let one node append to each log, one message after the other, or append with compare-and-set"},
+		"serialize the appends to each log through one node, or append with compare-and-set"},
 	{"one message at two offsets", wrongLog, "append a message only once, even if you retry a request to another node"},
 	{"a message that was not sent", deniedWrite, "reject a message only if it is not in the log"},
 	{"nonmonotonic polls", wrongLog, "return only messages from the given offset on, in the order of their offsets"},
 	{"polls that skip messages", wrongLog,
-		"return all messages from the given offset on, and none as long as an earlier one is missing"},
-	{"nonmonotonic sends", wrongLog, "give each message a higher offset than all before"},
+		"return all messages from the given offset on, and stop at the first gap"},
+	{"nonmonotonic sends", wrongLog, "assign strictly increasing offsets"},
 	{"final polls that timed out", noAnswer,
 		"answer a poll of all keys from offset 0 within the timeout of " + patience.String() +
 			". Read the keys at the same time, or return only the first messages of each"},
 	{"final polls that failed", noAnswer, "answer a poll of all keys from offset 0, also for a new client"},
 	{"commits that all failed", noAnswer, "answer commit_offsets with commit_offsets_ok, and no other fields"},
 	{"lost messages", lostValues, "return all messages from the given offset on"},
-	{"messages that nobody could read", lostValues, "store a message where all nodes find it, and acknowledge it only then"},
+	{"messages that nobody could read", lostValues, "acknowledge a message only once all nodes can read it"},
 }
 
 func (m mistakes) add(o *operation, kind, format string, args ...any) {
@@ -278,7 +278,7 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[s
 			}
 			polled[e.message], last[e.key] = true, max(last[e.key], e.offset)
 			if s := sent[e.message]; s == nil {
-				w.wire.Tell("%s returns %v; Maelstrom overlooks this", o.Peer, maelstrom.SuchAs("messages that nobody has sent", e.msg))
+				w.wire.Tell("%s returns %v; Maelstrom does not detect this", o.Peer, maelstrom.SuchAs("messages that were never sent", e.msg))
 			} else if s.Outcome == record.OutcomeFailed {
 				found.add(o, "a message that was not sent", "%s returned message %s of key %s at %s", o.Peer, e.msg, e.key, at(o.Start))
 			}

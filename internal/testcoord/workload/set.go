@@ -125,10 +125,10 @@ func (w *set) warn(node string, list []int) {
 		switch i := n - w.firstValue(); {
 		case i < 0, i >= len(has) && w.wire.Follows(n): // the suite or another workload may have sent it
 		case i >= len(has):
-			w.wire.Tell("%s returns %v; Maelstrom overlooks this", node, maelstrom.SuchAs("values that nobody has sent", n))
+			w.wire.Tell("%s returns %v; Maelstrom does not detect this", node, maelstrom.SuchAs("values that were never sent", n))
 			return
 		case has[i]:
-			w.wire.Tell("%s returns %v; Maelstrom overlooks this", node, maelstrom.SuchAs("values twice", n))
+			w.wire.Tell("%s returns %v; Maelstrom does not detect this", node, maelstrom.SuchAs("values twice", n))
 			return
 		default:
 			has[i] = true
@@ -142,13 +142,13 @@ func (r *run) noteLargeValues() {
 		return
 	}
 	if !slices.ContainsFunc(r.values.all, func(v value) bool { return v.present != nil }) {
-		r.wire.Tell("no value was read back. They begin at %d, and in Maelstrom at 0; a node must accept any integer", r.firstValue())
+		r.wire.Tell("no value was read back. Values start at %d here, and at 0 in Maelstrom; a node must accept any integer", r.firstValue())
 	}
 }
 
 // advise adds the messages with a lost value to its story, and returns what to change.
 func (w *set) advise(s *story) (help string) {
-	help = s.add.Peer + " never sent it to another node. Send each new value to your neighbours"
+	help = s.add.Peer + " never sent the value to another node. Send each new value to your neighbours"
 	repeated := true
 	for _, hop := range w.wire.Way(s.number) {
 		s.evidence.Messages = append(s.evidence.Messages, strconv.Itoa(hop.ID))
@@ -162,14 +162,14 @@ func (w *set) advise(s *story) (help string) {
 			}
 			continue
 		case missed:
-			help = hop.Dest + " got it, but did not keep it, or was too slow to read it"
+			help = hop.Dest + " received the value, but did not store it, or was too slow to read it"
 		case repeated:
-			help = hop.Dest + " did not forward it. Send each new value to your neighbours"
+			help = hop.Dest + " did not forward the value. Send each new value to your neighbours"
 		}
-		s.tell(hop.At, "%s → %s was the last message with it", hop.Src, hop.Dest)
+		s.tell(hop.At, "%s → %s was the last message carrying the value", hop.Src, hop.Dest)
 	}
 	if s.forgot != "" {
-		help = s.forgot + " removed it. Add new values to those that the node has, and never replace them"
+		help = s.forgot + " removed the value. Merge new values into the node's set instead of replacing it"
 	}
 	for _, id := range s.lack {
 		if again := w.wire.Started(id); again > s.known.End {

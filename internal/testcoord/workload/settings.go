@@ -82,10 +82,10 @@ func (s *Settings) Check(nodes int) error {
 	case s.clients(nodes) > most:
 		return fmt.Errorf("concurrency %s means %d clients; the maximum is %d", s.Clients, s.clients(nodes), most)
 	case s.Rate*s.Length.Seconds() > valuesEach/2:
-		return fmt.Errorf("rate %.0f for %s means %.0f requests; the maximum is %d. Use a lower rate or less time",
+		return fmt.Errorf("rate %.0f for %s means %.0f requests; the maximum is %d. Use a lower rate or a shorter duration",
 			s.Rate, s.Length, s.Rate*s.Length.Seconds(), valuesEach/2)
 	case commandDefaults[s.Name] != nil && (s.Length == 0 || s.Within == 0):
-		return errors.New("no command can run in 0s; write, for example: within 5s for 20s")
+		return errors.New("\"within\" and \"for\" must be positive; example: within 5s for 20s")
 	case s.Name == "lin-kv" && s.clients(nodes)%(2*nodes) != 0:
 		return fmt.Errorf("lin-kv needs two clients for each node, or a multiple: set concurrency to 2n, not %s", s.Clients)
 	}
@@ -154,7 +154,7 @@ func (s *Settings) all() []Setting {
 	const whole = "a positive integer"
 	return []Setting{
 		{"time-limit", "60", "`seconds` of requests, without the final phase", duration(&s.Length)},
-		{"rate", "5", "requests per second, of all clients", s.setRate},
+		{"rate", "5", "total requests per second", s.setRate},
 		{"concurrency", "1n", "clients; 2n means two for each node", func(v string) error {
 			s.Clients = v
 			return number(new(int), whole)(strings.TrimSuffix(v, "n"))
@@ -168,8 +168,8 @@ func (s *Settings) all() []Setting {
 		{"latency-dist", "constant", "distribution of the latency, " + strings.Join(maelstrom.Distributions, ", "), oneOf(&s.Distribution, maelstrom.Distributions)},
 		{"topology", "grid", "neighbours in the workload broadcast, " + strings.Join(topologies, ", "), oneOf(&s.Topology, topologies)},
 		{"availability", "any", "minimum fraction of successful requests: total, or a number such as 0.9", s.setAvailable},
-		{"consistency-models", "strict-serializable", "what transactions must satisfy", s.setModels},
-		{"key-count", "10", "keys at a time", number(&s.Keys, whole)},
+		{"consistency-models", "strict-serializable", "consistency model to check", s.setModels},
+		{"key-count", "10", "active keys", number(&s.Keys, whole)},
 		{"max-txn-length", "4", "maximum transaction length", number(&s.MaxTxn, whole)},
 		{"max-writes-per-key", "16", "writes before a key is replaced", number(&s.MaxWrites, whole)},
 		{"recovery", "10", "`seconds` between the last request and the final reads", duration(&s.Recovery)},
@@ -179,7 +179,7 @@ func (s *Settings) all() []Setting {
 // New returns the default settings of a workload.
 func New(name string) (*Settings, error) {
 	if loads[name] == nil && commandDefaults[name] == nil {
-		return nil, fmt.Errorf("there is no workload %q: use one of %s", name, strings.Join(Names(), ", "))
+		return nil, fmt.Errorf("unknown workload %q; use one of %s", name, strings.Join(Names(), ", "))
 	}
 	s := &Settings{Name: name}
 	for _, one := range s.own() {
@@ -223,9 +223,9 @@ func number[T int | float64](to *T, what string) func(string) error {
 		n, err := strconv.ParseFloat(v, 64)
 		switch *to = T(n); {
 		case n > most:
-			return fmt.Errorf("it must be at most %d", most)
+			return fmt.Errorf("the value must be at most %d", most)
 		case err != nil || n <= 0 || float64(*to) != n:
-			return errors.New("it must be " + what)
+			return errors.New("the value must be " + what)
 		}
 		return nil
 	}
@@ -237,7 +237,7 @@ func (s *Settings) setAvailable(text string) (err error) {
 	if err == nil && s.Available >= 0 && s.Available <= 1 {
 		return nil
 	}
-	return errors.New("it must be total, any, or a number from 0 to 1")
+	return errors.New("the value must be total, any, or a number from 0 to 1")
 }
 
 func (s *Settings) setRate(text string) error {

@@ -54,7 +54,7 @@ func (h *history) storyOf(v value, peers []string) *story {
 		s.show(v.known)
 	}
 	if forgotten != nil {
-		s.tell(forgotten.Start, "%s still had it, and forgot it later", forgotten.Peer)
+		s.tell(forgotten.Start, "%s still had the value, and lost it later", forgotten.Peer)
 		s.forgot = forgotten.Peer
 		s.show(forgotten)
 	}
@@ -75,7 +75,7 @@ func (s *story) show(o *operation) {
 // verdict ends the story, which is about the first of the lost values.
 func (s *story) verdict(help string, lost []value, all int) record.Verdict {
 	have, lack := cmp.Or(strings.Join(s.have, " "), "nobody"), strings.Join(s.lack, " ")
-	s.tell(s.absent.Start, "%s had it; %s did not", have, lack)
+	s.tell(s.absent.Start, "%s had the value; %s did not", have, lack)
 	s.show(s.absent)
 	const shown = 10 * time.Millisecond // lines that show the same time keep their order
 	slices.SortStableFunc(s.lines, func(a, b storyLine) int { return cmp.Compare(a.at.Round(shown), b.at.Round(shown)) })

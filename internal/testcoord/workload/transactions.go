@@ -43,7 +43,7 @@ func (w *transactions) perform(c *client, o *operation) {
 		err = txn.Match(o.request["txn"].([]txn.Step), steps)
 	}
 	if err != nil {
-		c.reject(o, err, "%s: the answer to a transaction is wrong: %v")
+		c.reject(o, err, "%s: invalid transaction reply: %v")
 	}
 	for i, s := range steps {
 		if !w.overlooks() && w.write == "w" && slices.Equal(s.Read, []int{0}) { // no write has this value
@@ -100,7 +100,7 @@ func (w *transactions) check() record.Verdict {
 // forbids reports whether a finding makes the run invalid. It notes mistakes that Maelstrom accepts.
 func (w *transactions) forbids(f txn.Finding) bool {
 	if f.Kind == "garbage-read" && w.write == "w" && w.overlooks() {
-		w.wire.Tell("%s. Maelstrom overlooks this; return null for a key without a value", f.Text)
+		w.wire.Tell("%s. Maelstrom does not detect this; return null for a key without a value", f.Text)
 		return false
 	}
 	if slices.ContainsFunc(w.Models, func(m txn.Model) bool { return m.Forbids(f) }) {
@@ -108,7 +108,7 @@ func (w *transactions) forbids(f txn.Finding) bool {
 	}
 	i := slices.IndexFunc(w.Models, func(m txn.Model) bool { return m.Overlooks(f) })
 	if i >= 0 {
-		w.wire.Tell("%s, which violates %s; Maelstrom overlooks this: %s (%d)", f.Meaning, w.Models[i], f.Kind, f.Count)
+		w.wire.Tell("%s, which violates %s; Maelstrom does not detect this: %s (%d)", f.Meaning, w.Models[i], f.Kind, f.Count)
 	}
 	return i >= 0 && !w.overlooks()
 }

@@ -98,7 +98,7 @@ var verdicts = map[string]struct {
 	"-1 for no commit":          {"kafka", change("list_committed_offsets", noCommits), "", record.Held, "none lost"},
 	"no room for large values":  {"broadcast", dropValues, "", record.Broken, "in Maelstrom at 0"},
 	"rate 0":                    {"lin-kv", nil, "rate 0", record.Held, "nothing was checked"},
-	"rate 0 with final reads":   {"g-counter", nil, "rate 0", record.Held, "every node counts 0"},
+	"rate 0 with final reads":   {"g-counter", nil, "rate 0", record.Held, "every node reports 0"},
 	"rate 0 without values":     {"broadcast", nil, "rate 0", record.Empty, "no value was read"},
 	"rate 0 with transactions":  {"txn-list-append", nil, "rate 0", record.Empty, "nothing was checked"},
 	"too low a rate":            {"echo", nil, "rate 0.00001", record.Empty, "no request was sent"},

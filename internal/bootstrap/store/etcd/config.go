@@ -33,7 +33,7 @@ type Config struct {
 
 // errAddress does not show the address, which may contain a password.
 var errAddress = errors.New("etcd store: the address must be etcd://[user:password@]host:port[,host:port...][/prefix]; " +
-	"the prefix has only the characters a-z A-Z 0-9 . _ - and /; in user and password, write %25 for %, %2F for / and %40 for @")
+	"the prefix may contain only a-z A-Z 0-9 . _ - and /; in user and password, write %25 for %, %2F for / and %40 for @")
 
 // Parse reads an address such as etcd://127.0.0.1:2379/lab. errAddress describes all forms.
 func Parse(spec string) (Config, error) {

@@ -204,7 +204,7 @@ func serve(t *testing.T, s bootstrap.Store) *bootstrap.Service {
 func Roomy(t testing.TB, svc *bootstrap.Service, group string) {
 	t.Helper()
 	config := &bootstrapv1.Config{MaxPeers: bootstrap.MaxPeers, Lease: durationpb.New(time.Hour)}
-	eventually(t, "make room in group "+group, func() error {
+	eventually(t, "free a slot in group "+group, func() error {
 		_, err := svc.UpdateConfig(t.Context(), &bootstrapv1.UpdateConfigRequest{Group: group, Config: config})
 		return err
 	})

@@ -46,7 +46,7 @@ func Start(t testing.TB, cmd *exec.Cmd, rows, cols int) *Terminal {
 	t.Helper()
 	master, slave, err := pty.Open()
 	if err != nil {
-		t.Skipf("no terminals here: %v", err)
+		t.Skipf("cannot open a pty: %v", err)
 	}
 	// Use a file in non-blocking mode, so that Close interrupts Read.
 	fd, err := unix.FcntlInt(master.Fd(), unix.F_DUPFD_CLOEXEC, 0)
@@ -167,7 +167,7 @@ func (p *Terminal) wait(what string, ok func() bool) {
 	defer p.mu.Unlock()
 	for !ok() {
 		if p.eof || time.Now().After(deadline) {
-			p.t.Fatalf("never seen: %s; the screen is\n%s", what, p.screen())
+			p.t.Fatalf("timed out waiting for %s; the screen is\n%s", what, p.screen())
 		}
 		p.change.Wait()
 	}
@@ -215,7 +215,7 @@ func (p *Terminal) Gone() (code int) {
 	select {
 	case <-p.ended:
 	case <-time.After(patience):
-		p.t.Fatalf("the program does not end; the screen is\n%s", p.Screen())
+		p.t.Fatalf("the program did not exit; the screen is\n%s", p.Screen())
 	}
 	return p.cmd.ProcessState.ExitCode()
 }

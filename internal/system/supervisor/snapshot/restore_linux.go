@@ -77,7 +77,7 @@ func (f *file) sameContent(o *file) bool {
 func (s *Snapshot) remove(path string) error {
 	for other := range s.enters {
 		if strings.HasPrefix(other, path+"/") {
-			return fmt.Errorf("cannot delete %s, because it has %s", path, other)
+			return fmt.Errorf("cannot delete %s, because it contains %s", path, other)
 		}
 	}
 	return os.RemoveAll(path)
@@ -140,8 +140,8 @@ func (s *Snapshot) create(path string, f *file) error {
 	case !f.mode.IsRegular():
 		return nil // nobody listens at an old socket or pipe
 	case f.at < 0:
-		return fmt.Errorf("the peer has changed %s of its image, and there is no copy of it: "+
-			"peerlab keeps %d MiB of the smallest files", path, maxCopies>>20)
+		return fmt.Errorf("cannot restore the modified image file %s, which has no backup: "+
+			"peerlab backs up only the smallest files, up to %d MiB", path, maxCopies>>20)
 	}
 	in, err := os.Open(s.copies)
 	if err != nil {

@@ -56,7 +56,7 @@ var findings = []struct {
 	{"G1b", "T1 read 1 from key x, but T0 wrote another value there later", []string{"w x 1, w x 2", "r x 1"}},
 	{"future-read", "T0 read 1 from key x before it wrote it", []string{"r x 1, w x 1"}},
 	{
-		"incompatible-order", "T2 read 3 from key x in the place where T1 read 2",
+		"incompatible-order", "T2 read 3 from key x at the position where T1 read 2",
 		[]string{"append x 1", "append x 2, r x 1 2", "append x 3, r x 1 3"},
 	},
 	{

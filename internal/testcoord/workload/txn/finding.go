@@ -51,7 +51,7 @@ var kinds = []Finding{
 	{Kind: "garbage-read", Level: ReadUncommitted, Meaning: "a transaction read a value that nobody wrote"},
 	{Kind: "duplicate-elements", Level: ReadUncommitted, Meaning: "a list had the same value twice"},
 	{Kind: "G0", Level: ReadUncommitted, Meaning: "transactions overwrote each other in conflicting orders (write cycle)"},
-	{Kind: "G1a", Level: ReadCommitted, Meaning: "a transaction read a value of a failed transaction"},
+	{Kind: "G1a", Level: ReadCommitted, Meaning: "a transaction read an aborted write"},
 	{Kind: "G1b", Level: ReadCommitted, Meaning: "a transaction read an intermediate value"},
 	{Kind: "future-read", Level: ReadCommitted, Meaning: "a transaction read a value before it wrote it"},
 	{Kind: "incompatible-order", Level: ReadCommitted, Meaning: "a list had its values in different orders"},

@@ -34,7 +34,7 @@ var models = map[Model]rules{
 	"read-committed":          {forbids: noG1},
 	"monotonic-view":          {forbids: noG1, unchecked: "G-monotonic"},
 	"monotonic-snapshot-read": {forbids: noG1, unchecked: "G-MSR"},
-	"monotonic-atomic-view":   {forbids: noG1, unchecked: "reads that miss a write of a transaction that was seen"},
+	"monotonic-atomic-view":   {forbids: noG1, unchecked: "reads that miss a write of an already observed transaction"},
 	"cursor-stability":        {forbids: noG1 + " lost-update", unchecked: "G-cursor"},
 	"consistent-view":         {forbids: noSingle},
 	"forward-consistent-view": {forbids: noSingle, unchecked: "G-SIb"},

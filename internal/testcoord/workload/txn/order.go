@@ -119,7 +119,7 @@ func (c *checker) orderReads(k *key) {
 func (c *checker) checkOrder(r, longest *read) bool {
 	for i, w := range r.saw {
 		if other := longest.saw[i]; w != other {
-			c.add("incompatible-order", []int{longest.txn, r.txn}, "T%d read %d from key %s in the place where T%d read %d",
+			c.add("incompatible-order", []int{longest.txn, r.txn}, "T%d read %d from key %s at the position where T%d read %d",
 				r.txn, w.Value, w.Key, longest.txn, other.Value)
 			return false
 		}
