@@ -26,7 +26,7 @@ func TestStrangersAreNoted(t *testing.T) {
 	}
 	c.faults.noteStrangers(c, sent, "faults")
 	c.faults.noteStrangers(c, sent, "faults")
-	want := []string{"alice has its own socket at 127.0.0.1:7000, which faults do not affect; --runner netns affects it, too"}
+	want := []string{"alice opened its own socket at 127.0.0.1:7000, which faults do not affect; use --runner netns to include it"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got notes %q, want %q", got, want)
 	}

@@ -23,7 +23,7 @@ lab restart dave
 lab add carol
 `, testOptions{RunOptions: RunOptions{KeepGoing: true}}, nil)
 	wantStatuses(t, l, r, "2 ok", "3 ok", "4 ok", "5 ok", "6 ok", "7 ok", "8 skip", "9 ok", "10 FAIL", "11 FAIL", "12 FAIL")
-	wantOutput(t, l, "dave is not added yet", "write: lab add dave", "carol was already added")
+	wantOutput(t, l, "dave is not added yet", "dave has not been added yet", "write: lab add dave", "carol was already added")
 }
 
 func TestAddAtThePrompt(t *testing.T) {

@@ -65,7 +65,7 @@ func TestRunawayRepeat(t *testing.T) {
 		if got := len(r.Steps) + len(r.Sections); r.OK() || got > suite.MaxRuns+10 {
 			t.Errorf("the run passed or exceeded the limit: %d steps and sections", got)
 		}
-		wantOutput(t, l, "a block can run 1 to 10000 times", "the suite has run 100000 steps, the maximum")
+		wantOutput(t, l, "the repeat count must be between 1 and 10000", "step limit reached (100000)")
 	}
 }
 

@@ -170,7 +170,7 @@ func TestChurnSaysWhatChangedItsSchedule(t *testing.T) {
 func TestChurnThatReachesNoPeerFails(t *testing.T) {
 	t.Parallel()
 	for src, want := range map[string]string{
-		"lab churn up 1000h down 1ms for 1s":               "no peer left, because none was due within 1s",
+		"lab churn up 1000h down 1ms for 1s":               "no peer left, because no departure was scheduled within 1s",
 		"lab kill all\nlab churn up 1s down 1s for 10s":    "no peer left: the scheduled peers were down or running commands",
 		"all sleep 20s &\nlab churn up 1s down 1s for 10s": "no peer left: the scheduled peers were down or running commands",
 	} {

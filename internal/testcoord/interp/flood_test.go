@@ -54,5 +54,5 @@ invariant no-false-death
 	}
 	wantOutput(t, l, "events of alice were lost in transit, so this cannot be checked", fmt.Sprint("warning: ", judged, missed),
 		"fault   this fault list may be incomplete",
-		fmt.Sprintf("alice logged %d more events than the 100 that are kept", r.Missed))
+		fmt.Sprintf("alice exceeded the event limit by %d (limit 100)", r.Missed))
 }

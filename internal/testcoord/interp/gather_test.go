@@ -86,7 +86,7 @@ func TestWaitForPeers(t *testing.T) {
 		if len(r.Lives) != 4 || r.Lives[0].End != "quit" { // alice attached twice
 			t.Errorf("got %+v, want 4 lives, the first ended by quit", r.Lives)
 		}
-		wantOutput(t, l, "attached: bob\nwaiting for alice, carol, for at most 1h0m0s\n  start --name alice\n  start --name carol\n",
+		wantOutput(t, l, "attached: bob\nwaiting for alice, carol (timeout 1h0m0s)\n  start --name alice\n  start --name carol\n",
 			"attached alice (2 of 3; waiting for carol)\n", "detached alice (1 of 3; waiting for alice, carol)\n", "attached carol (2 of 3; waiting for alice)\n",
 			"attached alice (3 of 3)\n", `refused "alice" from `, `peer "alice" is already attached`,
 			`unknown peer "dave"; the suite has alice, bob, carol`)
@@ -143,7 +143,7 @@ func TestRefusals(t *testing.T) {
 			_, err = agent.Attach(context.Background(), l.runner.client, &testcoordv1.Hello{Name: "\x1b[2Jmallory\nFAIL " + strings.Repeat("x", 10000)}, &command.Executor{Table: fakeTable(p)}, p.log,
 				agent.WhenAttached(func() { t.Error("a refused peer was attached") }))
 		}
-		if status.Code(err) != codes.NotFound || !strings.Contains(err.Error(), "refused: there is no peer") {
+		if status.Code(err) != codes.NotFound || !strings.Contains(err.Error(), "refused: unknown peer") {
 			t.Error("want a refusal, got", err)
 		}
 		_, alice := comes(l, "alice")
@@ -169,5 +169,5 @@ func TestWaitForManyPeers(t *testing.T) {
 	if err == nil || r.OK() {
 		t.Errorf("error %v, result %+v, want a failed run", err, r)
 	}
-	wantOutput(t, l, "p12 and 88 more, for at most 1ms")
+	wantOutput(t, l, "p12 and 88 more (timeout 1ms)")
 }

@@ -106,7 +106,7 @@ func TestSpellingOfEvents(t *testing.T) {
 		{"sometimes all event lots", pass, typo},
 		{"expect bob never 1s event delivr", pass, `did you mean "deliver"?`},
 		{"expect alice event lost x 0", pass, "to match these log lines, write custom kind=lost"},
-		{"expect alice event voted x 2", pass, "both from app.Emit and from log lines"},
+		{"expect alice event voted x 2", pass, "from both app.Emit and log lines"},
 		{"expect alice never 1s event log_line txt~boom", fail, `did you mean "text"?`},
 		{"expect alice never 1s event log_line szie>1", pass, `no event log_line had a field "szie"`},
 		{"expect alice event log_line msg=stored size>200", fail, ""},

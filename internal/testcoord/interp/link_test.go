@@ -15,8 +15,8 @@ func TestPeersMakeLinks(t *testing.T) {
 	links := network.Links{Own: map[string]network.Link{"alice": {Up: 1000}}}
 	ownSocket := agent.WithLinks(func(network.Links) []string { return []string{"127.0.0.1:7000"} })
 	for want, options := range map[string][]agent.Option{
-		`alice runs an older peerlab, which does not know the line "link"`:      nil,
-		"alice has its own socket at 127.0.0.1:7000, which links do not affect": {ownSocket},
+		`alice runs an older peerlab, which does not support "link"`:               nil,
+		"alice opened its own socket at 127.0.0.1:7000, which links do not affect": {ownSocket},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLab(t, "alice noop", testOptions{RunOptions: RunOptions{Options: crew.Options{Links: links}}})

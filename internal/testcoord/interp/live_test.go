@@ -39,7 +39,7 @@ func TestLive(t *testing.T) {
 			{"group g = alice carol", false, `unknown peer "carol"`},
 			{"group g = alice bob", true, ""},
 			{"repeat 2", false, `this repeat block has no "end"`},
-			{"end", false, "no block is open here"},
+			{"end", false, `unexpected "end": no block is open`},
 			{"alice sleep 1s &", true, ""},
 		} {
 			ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))

@@ -69,8 +69,8 @@ func TestMeanings(t *testing.T) {
 	}{
 		{"invariant at most 0 of all event elected term >= 6", fail, ""},
 		{"bob emit elected term=6\ninvariant all agree on event elected term > 5 term", fail, "but"},
-		{"v = loud\nexpect alice never 1s event log_line level=$v", fail, `level is never "loud"`},
-		{"v = alice,bob\nexpect alice never 1s event lost peer=$v", fail, "only one peer"},
+		{"v = loud\nexpect alice never 1s event log_line level=$v", fail, `invalid level "loud"`},
+		{"v = alice,bob\nexpect alice never 1s event lost peer=$v", fail, "takes a single peer"},
 		{"v = elected\nexpect alice never 1s event $v &\nalice emit elected", fail, "became true"},
 		{"expect alice metric members{state=ALIVE} = 2", pass, ""},
 		{"expect bob event message text=<3 x 0", pass, ""},
@@ -105,7 +105,7 @@ func TestMeanings(t *testing.T) {
 		{"measure m from elected trem=3 to message", pass, `had a field "trem"`},
 		{"expect alice never 1s event elected took>3", pass, `had a comparable took, only values such as "1.5s"`},
 		{"expect alice event log_line text=*oo* x 0", pass, `a log line had "oo", but text= compares whole lines`},
-		{"expect bob never 1s event shown view=message", pass, `in the view "message", but some in "messages"`},
+		{"expect bob never 1s event shown view=message", pass, `view "message" had no lines, but "messages" did`},
 	} {
 		if passed, out := lastStep(t, tt.lines); passed != tt.want || !strings.Contains(out, tt.says) {
 			t.Errorf("%q: want passed = %t and %q, got:\n%s", tt.lines, tt.want, tt.says, out)

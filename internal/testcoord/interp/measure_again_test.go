@@ -50,7 +50,7 @@ func TestMeasureAgain(t *testing.T) {
 		{"bob become 50\nbob become 20 59.9s\nexpect measure m within 1m again <= 2x", "of 2", ""},
 		{"bob become 50\nbob become 20 60.1s\nexpect measure m within 1m again <= 2x", "bob has 50", grown},
 		{"bob become 20" + twice + "\nbob become 21" + twice, "bob has 21 (baseline 10", grown},
-		{"bob become unreadable" + twice, "bob has no value: error: its process cannot be read", expect.NoAnswer},
+		{"bob become unreadable" + twice, "bob has no value: error: cannot read process statistics", expect.NoAnswer},
 		{"lab kill bob" + twice, "peers that were down (1)", ""},
 		{"lab sleep 1s\nlab restart bob\nbob become 20" + twice, "a restart may hide earlier leaks at bob", ""},
 		{"lab add carol\ncarol become 5" + twice, "peers without a baseline (1)", ""},

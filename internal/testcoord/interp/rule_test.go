@@ -78,7 +78,7 @@ func TestExpectCount(t *testing.T) {
 		},
 		"always, too few": {
 			src:  "all become up / expect at least 2 of all always 5s role = up & / lab kill alice / lab sleep 1s / bob become down / wait",
-			want: says("too few peers: not at alice (since 0.", "bob (since 1.0", "fault   0.000 s  kill alice"),
+			want: says("too few peers: not on alice (since 0.", "bob (since 1.0", "fault   0.000 s  kill alice"),
 		},
 		"no answers": {src: "expect at most 1 of all within 1s fail = x", want: says("inconclusive", "always fails"), empty: true},
 		"events": {src: "alice emit elected term=1 / expect 1 of all event elected as l / lab kill $l / bob emit elected term=2" +
@@ -151,7 +151,7 @@ func TestInvariantCount(t *testing.T) {
 		"after a restart":       {src: one + "lab kill bob / lab sleep 1s / lab restart bob / all !carol become leader", want: says("and bob")},
 		"beside a hanging peer": {src: one + "carol dawdle 1h / lab sleep 1s / alice,bob become leader / lab sleep 5ms / bob become x", want: says("and bob")},
 		"slow peers":            {src: one + "all dawdle 300ms / lab sleep 1s / alice,bob become leader", want: says("and bob")},
-		"never true":            {src: one + "all become x", want: says(`inconclusive: never true in any run at any peer`), empty: true},
+		"never true":            {src: one + "all become x", want: says(`inconclusive: the predicate never held on any peer`), empty: true},
 		"at none":               {src: "invariant 0 of all role = leader / all become x"},
 		"at least, once reached": {
 			src:  "invariant at least 2 of all role = up / lab sleep 1s / alice,bob become up / lab sleep 1s / lab kill bob",
@@ -208,7 +208,7 @@ func TestSilenceIsNoAnswer(t *testing.T) {
 		"cut off, and needed":    {src: up + all3 + "lab partition bob | alice / bob dawdle 1h", want: says("no answer from bob")},
 		"not needed":             {src: up + "bob dawdle 1h / expect at least 2 of all always 1s role = up"},
 		"slow":                   {src: up + "all dawdle 2s / expect 3 of all always 1s role = up"},
-		"slow and wrong":         {src: "all dawdle 2s / expect 3 of all always 1s role = up", want: says("true at too few peers")},
+		"slow and wrong":         {src: "all dawdle 2s / expect 3 of all always 1s role = up", want: says("held on too few peers")},
 		"slow, and one too many": {src: up + "all dawdle 2s / expect at most 1 of all always 1s role = up", want: says("the predicate held on alice")},
 		"slow, with another value": {
 			src: up + "bob become b / bob dawdle 1h / expect all always 1s agree on role & / lab sleep 2s / bob dawdle 0s", want: says(`bob had "b"`),

@@ -81,6 +81,6 @@ func TestPeersCountWithoutAMeter(t *testing.T) {
 		if r, err := l.run(t.Context()); err != nil || !r.OK() || len(r.Gaps) != 1 {
 			t.Fatalf("error %v, want a pass with one warning\n%s", err, l.out.String())
 		}
-		wantOutput(t, l, "alice has its own socket at 127.0.0.1:4001, which the net_… metrics do not count")
+		wantOutput(t, l, "alice opened its own socket at 127.0.0.1:4001, which the net_… metrics do not count")
 	})
 }

@@ -97,7 +97,7 @@ func TestOnlyFaultsThatMatterExcuseAWorkload(t *testing.T) {
 		"dead before, register":  {"lab kill bob / lab restart bob / " + register, dead(), "broken no-recovery"},
 		"a late start":           {set, refusing(0, 20*time.Second), "held"},
 		"a late start, register": {register, refusing(0, 20*time.Second), "held"},
-		"down all the time":      {"lab kill all / " + set + " & / lab sleep 50s / lab restart alice bob carol", nil, "held"},
+		"down throughout":        {"lab kill all / " + set + " & / lab sleep 50s / lab restart alice bob carol", nil, "held"},
 		"frozen all the time":    {"lab freeze all / " + register + " & / lab sleep 50s / lab thaw all", nil, "held"},
 		"never a majority":       {"lab kill bob carol / " + set + alice, dead(), "empty silent"},
 		"takes no writes":        {set, readOnly, "broken no-recovery"},

@@ -148,7 +148,7 @@ func TestWorkloadsSayIfTheyRestOnLittle(t *testing.T) {
 	}{
 		register:                  {rarely, `"read" requests were answered, so the evidence is weak`},
 		set + " rate 1":           {nil, "requests were answered, so the evidence is weak"},
-		register + " key-count 1": {slow, "pairs of a read and a write overlap, so the evidence is weak"},
+		register + " key-count 1": {slow, "read/write pairs overlap, so the evidence is weak"},
 	} {
 		_, _, step := runStore(t, steps, c.quirk)
 		if step.Result != record.Held || !strings.Contains(strings.Join(step.Details, "\n"), c.want) {

@@ -130,7 +130,7 @@ func TestNotes(t *testing.T) {
 		`{"src": "lin-kv", "dest": "lin-kv"}`:     `"src" is not a node or client`,
 		`{"src": "n0", "dest": "n9"}`:             `n0 sent a message to "n9", which does not exist`,
 		`{"Src": "n0", "Dest": "n1", "Body": {}}`: `it has the field "Body"; all names must be in lower case`,
-		`{"src": "n0", "dest": "n1", "type": 1}`:  `it has the field "type", which belongs in "body"`,
+		`{"src": "n0", "dest": "n1", "type": 1}`:  `field "type" belongs in "body"`,
 		`{"src": "n0", "dest": "n1", "id": null}`: `the field "id" must be an integer`,
 		`{"src": "n0", "dest": "n1", "body": 5}`:  `the field "body" must be an object`,
 		strings.Repeat("x", maxLine+1):            "n0 wrote a line of more than 16 MB to stdout, which is ignored",

@@ -12,7 +12,7 @@ func TestAddMistakes(t *testing.T) {
 		"peers alice\nbob init\nlab add bob": `unknown peer "bob"`,
 		"bob init\nlab add bob":              `duplicate peer "bob"`,
 		"peers alice\nlab add all":           "reserved word",
-		"peers alice\nn = bob\nlab add $n":   "can only use a param",
+		"peers alice\nn = bob\nlab add $n":   "the only variables allowed are params",
 	} {
 		if _, err := parse("a.lab", src); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%q: got %v, want %q", src, err, want)

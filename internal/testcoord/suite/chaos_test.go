@@ -10,10 +10,10 @@ func TestChaosMistakes(t *testing.T) {
 	for line, want := range map[string]string{
 		"lab chaos":                                       "chaos needs a duration",
 		"lab chaos 30s":                                   `missing keyword before the duration`,
-		"lab chaos kil for 1s":                            `"kil" is not a kind of chaos`,
+		"lab chaos kil for 1s":                            `unknown chaos kind "kil"`,
 		"lab chaos kill for 1s":                           `the runner "attach" cannot kill a peer`,
-		"lab chaos for 1s for 2s":                         `the line already has "for 1s"`,
-		"lab chaos every 1s every 2s for 9s":              `the line already has "every 1s"`,
+		"lab chaos for 1s for 2s":                         `duplicate "for 1s"`,
+		"lab chaos every 1s every 2s for 9s":              `duplicate "every 1s"`,
 		"lab chaos every 1us for 1s":                      "at least 1ms",
 		"lab chaos when metric nothing = 1 for 1s":        "nothing",
 		"lab chaos between steps":                         "cannot inject faults between steps",

@@ -40,7 +40,7 @@ func TestReplay(t *testing.T) {
 		}
 	}
 	for rest, want := range map[string]string{
-		"": "not complete", "fast latency": "not complete", "quick": `"quick"`, "fast wan": `"wan"`,
+		"": "incomplete line", "fast latency": "incomplete line", "quick": `"quick"`, "fast wan": `"wan"`,
 		"fast latency far": `"far"`, "fast latency wan too": `"too"`,
 	} {
 		if _, err := parse("a.lab", "seed 7 replay "+rest+"\nalice init\n"); err == nil || !strings.Contains(err.Error(), want) {

@@ -188,8 +188,8 @@ func TestKeywordOrName(t *testing.T) {
 		}
 	}
 	for src, want := range map[string]string{
-		"a init\nready redis-cli ping\n":      "belongs before the first step",
-		service + "a init\nenv A = b\n":       "belongs before the first step",
+		"a init\nready redis-cli ping\n":      "must come before the first step",
+		service + "a init\nenv A = b\n":       "must come before the first step",
 		service + "a init\nkill a\n":          `missing "lab" before "kill"`,
 		service + "chaos kill for 1s\n":       `missing "lab" before "chaos"`,
 		service + "chaos for 1s\n":            `missing "lab" before "chaos"`,

@@ -41,12 +41,12 @@ func TestSilentNeedsOwnNetworks(t *testing.T) {
 func TestKillMistakes(t *testing.T) {
 	t.Parallel()
 	for src, want := range map[string]string{
-		"peers alice\nlab kill alice torn process":      `"process" spares the machine`,
-		"peers alice\nlab kill alice process silent":    `"process" spares the machine`,
+		"peers alice\nlab kill alice torn process":      `"process" cannot be combined with "torn" or "silent"`,
+		"peers alice\nlab kill alice process silent":    `"process" cannot be combined with "torn" or "silent"`,
 		"peers alice\nlab kill alice silent silent":     `already has "silent"`,
-		"peers alice\nlab chaos freeze process for 1s":  "this chaos kills none",
-		"peers alice process\nlab chaos process for 1s": `no peer or group is named "process"`,
-		"peers alice\nlab chaos kill,process for 1s":    `"process" is not a kind of chaos`,
+		"peers alice\nlab chaos freeze process for 1s":  "this chaos kills no peers",
+		"peers alice process\nlab chaos process for 1s": `a peer or group is named "process"`,
+		"peers alice\nlab chaos kill,process for 1s":    `unknown chaos kind "process"`,
 	} {
 		_, err := Parse("x.lab", []byte(src), Options{Table: chatTable(t), Runners: runners, Runner: "sim"})
 		if err == nil || !strings.Contains(err.Error(), want) {

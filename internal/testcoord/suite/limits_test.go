@@ -8,9 +8,9 @@ import (
 func TestLimitMistakes(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"lab chaos at for 1s":                            `write "at" like this`,
-		"lab chaos at":                                   `write "at" like this`,
-		"lab chaos at others for 1s":                     `after "at", name the peers`,
+		"lab chaos at for 1s":                            `invalid "at" option`,
+		"lab chaos at":                                   `invalid "at" option`,
+		"lab chaos at others for 1s":                     `missing peers after "at"`,
 		"lab chaos at alise for 1s":                      "alice",
 		"lab chaos at alice at bob for 1s":               `already has "at alice"`,
 		"lab chaos at alice !alice for 1s":               `"at" selects only 0 peers`,
@@ -20,13 +20,13 @@ func TestLimitMistakes(t *testing.T) {
 		"lab chaos at most 1 for 1s":                     "at most N down",
 		"lab chaos kill,partition at most 0 down for 1s": `"at most 0 down" allows no fault`,
 		"lab chaos at most 1 down at most 2 down for 1s": `already has "at most 1 down"`,
-		"lab chaos recovery 1s for 1s":                   `"recovery" alone limits nothing`,
+		"lab chaos recovery 1s for 1s":                   `"recovery" alone has no effect`,
 		"lab chaos at most 1 down recovery for 1s":       "recovery D",
 		"lab chaos keeping for 1s":                       "keeping NAME",
 		"lab chaos keeping nothing for 1s":               "rule",
 		"faults at most 1 down\nend":                     "faults needs a duration",
 		"faults at alice for 1s\nend":                    "at most N down",
-		"faults recovery 1s for 1s\nend":                 `"recovery" alone limits nothing`,
+		"faults recovery 1s for 1s\nend":                 `"recovery" alone has no effect`,
 	} {
 		_, err := Parse("x.lab", []byte("peers alice bob\n"+line), Options{Table: table(), Runners: runners})
 		if err == nil || !strings.Contains(err.Error(), want) {

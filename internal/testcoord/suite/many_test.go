@@ -16,7 +16,7 @@ func TestLimitsGrowWithThePeers(t *testing.T) {
 		{"peers p[1..1001]\n" + steps, ""},
 		{"peers p[1..1000]\n" + faults, ""},
 		{"peers p[1..20000]\nrepeat 20000 as i\n  repeat 100\n    p$i init\n  end\nend", ""},
-		{"peers p[1..2000]\nrepeat 20001\n  p1 init\nend", "a block can run 1 to 20000 times"},
+		{"peers p[1..2000]\nrepeat 20001\n  p1 init\nend", "the repeat count must be between 1 and 20000"},
 	} {
 		_, err := parse("x.lab", c.src)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {

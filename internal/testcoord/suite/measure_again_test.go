@@ -11,10 +11,10 @@ func TestMistakesOfLeakChecks(t *testing.T) {
 	const header = "peers alice\nmeasure m of metric members\nmeasure e of event sent hop\n"
 	for line, want := range map[string]string{
 		"expect measure e again <= 2x":               "e cannot be measured again",
-		"expect measure m again < 2x":                `write "again <="`,
-		"expect measure m within 1m max < 2":         `write "again <="`,
-		"expect measure m again <= 2":                `"2" is not a multiple`,
-		"expect measure m again <= -1x":              `"-1x" is not a multiple`,
+		"expect measure m again < 2x":                `expected "again <="`,
+		"expect measure m within 1m max < 2":         `expected "again <="`,
+		"expect measure m again <= 2":                `invalid multiplier "2"`,
+		"expect measure m again <= -1x":              `invalid multiplier "-1x"`,
 		"expect measure m again <= 2x +":             "missing",
 		"expect measure m again <= 2x + few":         `"few" is not a number`,
 		"expect measure m again <= 2x 10":            `"10"`,

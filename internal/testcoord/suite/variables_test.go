@@ -20,7 +20,7 @@ func TestParams(t *testing.T) {
 	if err != nil || len(s.Peers) != 5 || s.Params[0].Value != "5" {
 		t.Errorf("with n=5: got %+v and error %v, want 5 peers", s, err)
 	}
-	if _, err := parse(map[string]string{"m": "5"}); err == nil || !strings.Contains(err.Error(), `the suite has no param "m": it has n`) {
+	if _, err := parse(map[string]string{"m": "5"}); err == nil || !strings.Contains(err.Error(), `unknown param "m"; the suite has n`) {
 		t.Error("the error for the unknown param m does not list the params:", err)
 	}
 	if _, err := parse(map[string]string{"n": "many"}); err == nil || !strings.Contains(err.Error(), "x.lab:2:7") {
@@ -74,7 +74,7 @@ func TestInclude(t *testing.T) {
 		"include lib/wrong.lab\nalice mesg\nend\n": "lib/wrong.lab:1:7: unknown command \"mesg\"; did you mean \"msg\"? (included at main.lab:1)\n    alice mesg\n          ^\n" +
 			"lib/wrong.lab:3:1: this repeat block has no \"end\" (included at main.lab:1)\n    repeat 2\n    ^\n" +
 			"main.lab:2:7: unknown command \"mesg\"; did you mean \"msg\"?\n    alice mesg\n          ^\n" +
-			"main.lab:3:1: no block is open here\n    end\n    ^",
+			"main.lab:3:1: unexpected \"end\": no block is open\n    end\n    ^",
 		"include self.lab\n":         "self.lab:1:9: self.lab includes itself (included at main.lab:1)\n    include self.lab\n            ^",
 		"include one.lab\n":          "two.lab:1:9: one.lab includes itself (included at one.lab:1)\n    include one.lab\n            ^",
 		"alice noop\ninclude no.lab": "main.lab:2:9: no.lab: file does not exist\n    include no.lab\n            ^",

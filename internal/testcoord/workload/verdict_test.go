@@ -96,7 +96,7 @@ var verdicts = map[string]struct {
 	"no commit works":           {"kafka", change("commit_offsets", refuse), "", record.Broken, "commits that all failed"},
 	"no committed offsets":      {"kafka", change("list_committed_offsets", refuse), "", record.Held, "no list_committed_offsets succeeded"},
 	"-1 for no commit":          {"kafka", change("list_committed_offsets", noCommits), "", record.Held, "none lost"},
-	"no room for large values":  {"broadcast", dropValues, "", record.Broken, "in Maelstrom at 0"},
+	"no room for large values":  {"broadcast", dropValues, "", record.Broken, "at 0 in Maelstrom"},
 	"rate 0":                    {"lin-kv", nil, "rate 0", record.Held, "nothing was checked"},
 	"rate 0 with final reads":   {"g-counter", nil, "rate 0", record.Held, "every node reports 0"},
 	"rate 0 without values":     {"broadcast", nil, "rate 0", record.Empty, "no value was read"},

@@ -236,7 +236,7 @@ func TestAdvice(t *testing.T) {
 			if add(request) && len(s.values) > 20 {
 				s.values = s.values[:10]
 			}
-		}, "removed it"},
+		}, "removed the value"},
 		"nodes that do not share": {"g-counter", func(s *shared, node string, request, _ object) {
 			if add(request) && node == "n0" {
 				s.sum -= request["delta"].(float64)
@@ -253,7 +253,7 @@ func TestAdvice(t *testing.T) {
 		"a transaction that reads its future": {"txn-list-append", often("txn", func(_ *shared, old any) any {
 			return spoilReads(old, func(_ *shared, list any) any { return append([]any{1 << 30}, list.([]any)...) })
 		}), "apply all writes of a transaction together"},
-		"two messages at an offset": {"kafka", often("offset", func(_ *shared, old any) any { return old.(int) + 1 }), "let one node append"},
+		"two messages at an offset": {"kafka", often("offset", func(_ *shared, old any) any { return old.(int) + 1 }), "serialize the appends to each log through one node"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -304,7 +304,7 @@ func TestForgottenKeys(t *testing.T) {
 			clear(s.keys)
 		}
 	})
-	if r.Result != record.Held || !strings.Contains(strings.Join(notes, "\n"), "a written value is gone") {
+	if r.Result != record.Held || !strings.Contains(strings.Join(notes, "\n"), "a write was lost") {
 		t.Errorf("got %+v and the notes %q, want a valid run with a note", r, notes)
 	}
 }
