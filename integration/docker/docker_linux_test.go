@@ -170,7 +170,7 @@ func (e *engine) built(t *testing.T) {
 	if exec.Command("ldd", peerlab).Run() != nil {
 		t.Skip("without a C compiler, all programs are static")
 	}
-	exits(t, e.run(t, "peerlab", e.bare, "--supervisor", peerlab, file), 2, "needs shared libraries")
+	exits(t, e.run(t, "peerlab", e.bare, "--supervisor", peerlab, file), 2, "dynamically linked")
 	withoutGo := func(args ...string) *exec.Cmd {
 		const script = `mkdir -p "$TMPDIR/no-go"; ln -sf "$(command -v docker)" "$TMPDIR/no-go"; PATH=$TMPDIR/no-go; exec "$@"`
 		first := []string{"-c", script, "sh", peerlab, "coordinator", "run", "--runner=docker", "--image", e.bare, file}

@@ -49,8 +49,8 @@ func (w world) suites(t *testing.T) {
 	w.check(t, 0, "PASS", "coordinator", "run", "testdata/libraries.lab")
 	w.check(t, 0, "PASS", "coordinator", "run", "testdata/text.lab")
 	w.check(t, 2, `x.lab:4:8: syntax error`, "coordinator", "check", suite(t, `a eval import "./disk"`))
-	w.check(t, 2, `nil is outside the code`, "coordinator", "check", suite(t, `expect a answer eval db != nil`))
-	w.check(t, 2, `== is outside the code`, "coordinator", "check", suite(t, `expect a answer eval 1 == 1`))
+	w.check(t, 2, `nil is outside the Go expression`, "coordinator", "check", suite(t, `expect a answer eval db != nil`))
+	w.check(t, 2, `== is outside the Go expression`, "coordinator", "check", suite(t, `expect a answer eval 1 == 1`))
 	w.check(t, 2, `did you mean "a eval 1 \+ 2"`, "coordinator", "check", suite(t, `eval 1 + 2`))
 	w.check(t, 1, "FAIL", "coordinator", "run", suite(t, "all eval n := $I\nexpect all within 1s agree on eval n"))
 	for _, line := range []string{"a $name $code", `expect a answer "eval $code" = 1`} {

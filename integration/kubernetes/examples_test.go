@@ -64,7 +64,7 @@ func imagePasses(suite string, image func(testing.TB) string) func(*testing.T, *
 
 func exampleFails(t *testing.T, c *sandbox.Cluster, namespace string) {
 	startCoordinator(t, c, "peerlab", namespace, "--image", c.PeerlabImage(t), examples+"failing/missed-message.lab").
-		ends(t, 1, "FAIL a message during a split", "carol was not a recipient: alice believed carol lost")
+		ends(t, 1, "FAIL a message during a split", "carol was not a recipient: alice had considered carol lost")
 }
 
 // ownExamples runs the suites for peerlab's own program. Some have short gossip timings, so they

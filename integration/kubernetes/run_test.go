@@ -85,7 +85,7 @@ func quota(t *testing.T, c *sandbox.Cluster, namespace string) {
 
 func refusedRights(t *testing.T, c *sandbox.Cluster, namespace string) {
 	coordinate(t, c, namespace, server, "--program-image", c.RedisImage(t), "--attach-timeout", "1h").
-		ends(t, 1, "the user root and the capability NET_ADMIN", "choose a --namespace", `violates PodSecurity "baseline`)
+		ends(t, 1, "a server needs root and NET_ADMIN", "choose a --namespace", `violates PodSecurity "baseline`)
 }
 
 func endsEarly(t *testing.T, c *sandbox.Cluster, namespace string) {

@@ -81,7 +81,7 @@ func TestWrongPrograms(t *testing.T) {
 		"crash":          {"#!/bin/sh\nread init\necho out of memory >&2\nexit 3\n", 0o700, "exit status 3"},
 		"stack trace":    {"#!/bin/sh\nread init\necho TypeError: x is not a function >&2\nseq 20 >&2\nexit 3\n", 0o700, "TypeError: x is"},
 		"long line":      {ready + "head -c 100000000 /dev/zero | tr '\\0' x\necho\nexec sleep 100\n", 0o700, "a line of more than 16 MB"},
-		"flood":          {ready + "while :; do for c in 1 2 3 4 5; do echo '{\"src\": \"n0\", \"dest\": \"c'$c'\", \"body\": {\"type\": \"x\", \"in_reply_to\": 1}}'; done; done\n", 0o700, "floods a client with answers"},
+		"flood":          {ready + "while :; do for c in 1 2 3 4 5; do echo '{\"src\": \"n0\", \"dest\": \"c'$c'\", \"body\": {\"type\": \"x\", \"in_reply_to\": 1}}'; done; done\n", 0o700, "is flooding a client with replies"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -106,10 +106,10 @@ func TestFlags(t *testing.T) {
 		code int
 		want string
 	}{
-		"-w ecko":                    {254, `there is no workload "ecko": use one of broadcast, echo`},
+		"-w ecko":                    {254, `unknown workload "ecko"; use one of broadcast, echo`},
 		"-w lin-kv":                  {254, "lin-kv needs two clients for each node, or a multiple: set concurrency to 2n, not 1n"},
 		"-w echo --nemesis ill":      {254, `--nemesis "ill": use kill, partition, pause`},
-		"-w echo --nemesis-interval": {254, "the value of --nemesis-interval is missing"},
+		"-w echo --nemesis-interval": {254, "missing value for --nemesis-interval"},
 		"-w echo --nemesis kill --nemesis-interval 0.0001": {254, "must be between 0.012 and 1000000 seconds"},
 		"-w echo --nemesis kill --nemesis-interval inf":    {254, "must be between 0.012 and 1000000 seconds"},
 		"-w echo --concurrency 1000000n":                   {254, "means 5000000 clients; the maximum is 10000"},

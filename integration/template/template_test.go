@@ -58,7 +58,7 @@ func TestNew(t *testing.T) {
 	}
 	for suite, want := range map[string]string{
 		"lossy":   `(?s)with 1 fault instead of \d+, .*\n +lab +loss .* -labseed 1\n`,
-		"never":   `it was never true`,
+		"never":   `never true in any run`,
 		"vacuous": `has no verdict`,
 	} {
 		cmd := exec.CommandContext(t.Context(), "go", "test", ".", "-run", "TestSearch/"+suite)
