@@ -85,14 +85,14 @@ func TestErrors(t *testing.T) {
 		"are not allowed":  {Name: "a b"},
 		`"moon"`:           {Name: "a", Profile: "moon"},
 		"Config.Bootstrap": {Name: "a", Bootstrap: "nowhere"},
-		"a host name and the members' gossip port": {Name: "a", Bootstrap: "dns:shop"},
-		"without further addresses":                {Name: "a", Bootstrap: "dns:shop:7946,127.0.0.1:7700"},
-		"address already in use":                   {Name: "a", Listen: taken.Addr().String()},
-		"Config.TLSCert":                           {Name: "a", Listen: "0.0.0.0:0"},
-		"needs its key":                            {Name: "a", TLSCert: "cert.pem"},
-		"127.0.0.1:1":                              {Name: "a", Bootstrap: "127.0.0.1:1", BootstrapTimeout: time.Millisecond},
-		"no such file":                             {Name: "a", TokenFile: "missing"},
-		"Config.Advertise: no IP address":          {Name: "a", Advertise: "no..name"}, // fails without a DNS query
+		"host and the gossip port of its members": {Name: "a", Bootstrap: "dns:shop"},
+		"without further addresses":               {Name: "a", Bootstrap: "dns:shop:7946,127.0.0.1:7700"},
+		"address already in use":                  {Name: "a", Listen: taken.Addr().String()},
+		"Config.TLSCert":                          {Name: "a", Listen: "0.0.0.0:0"},
+		"needs its key":                           {Name: "a", TLSCert: "cert.pem"},
+		"127.0.0.1:1":                             {Name: "a", Bootstrap: "127.0.0.1:1", BootstrapTimeout: time.Millisecond},
+		"no such file":                            {Name: "a", TokenFile: "missing"},
+		"Config.Advertise: no IP address":         {Name: "a", Advertise: "no..name"}, // fails without a DNS query
 	} {
 		p, err := peer.Start(t.Context(), c)
 		if err == nil {

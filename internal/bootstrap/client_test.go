@@ -111,7 +111,7 @@ func TestClientTimeout(t *testing.T) {
 		defer cancel()
 		_, err := bootstrap.NewClient(&brokenConn{call: hangs}, 5*time.Second).Ping(ctx, &bootstrapv1.PingRequest{})
 		if got := status.Convert(err); got.Code() != codes.DeadlineExceeded || got.Message() != "no answer within 2s" {
-			t.Error("want DEADLINE_EXCEEDED: timed out after 2s, got:", err)
+			t.Error("want DEADLINE_EXCEEDED: no answer within 2s, got:", err)
 		}
 	})
 }

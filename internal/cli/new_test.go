@@ -47,8 +47,8 @@ func TestNewMistakes(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"member"}, `an application cannot be called "member"`},
-		{[]string{"Greeter"}, `an application cannot be called "Greeter"`},
+		{[]string{"member"}, `invalid application name "member"`},
+		{[]string{"Greeter"}, `invalid application name "Greeter"`},
 		{[]string{"--example", "raft", "greeter"}, `unknown example "raft": use greeter or lease`},
 		{[]string{"--checkout", "nowhere", "greeter"}, "--checkout nowhere: open nowhere/go.mod"},
 		{[]string{"--checkout", filepath.Join("..", "..", "integration"), "greeter"}, "not a checkout of peerlab.example/peerlab"},

@@ -35,7 +35,7 @@ func TestSuggestions(t *testing.T) {
 		"coordinator rnu x.lab":             `did you mean "peerlab coordinator run x.lab"?`,
 		"coordinator peer":                  `did you mean "peerlab peer"?`,
 		"serve":                             `did you mean "peerlab coordinator serve"?`,
-		"functions deploy --project x":      `in the directory functions of a peerlab checkout, run "go run ./cmd/deploy --help"`,
+		"functions deploy --project x":      `in functions/ of a peerlab checkout, run "go run ./cmd/deploy --help"`,
 		"peer --nme alice":                  `unknown flag --nme; did you mean --name?`,
 		"peer -name alice":                  `unknown flag -name; did you mean --name?`,
 		"peer --probe-intervall 1s":         `did you mean --probe-interval?`,

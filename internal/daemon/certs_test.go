@@ -243,7 +243,7 @@ func TestCertsConfigErrors(t *testing.T) {
 		{host(""), "must be an IP address"},
 		{CertsConfig{Names: []string{"a"}, Days: 0}, "days must be"},
 		{CertsConfig{Names: []string{"a"}, Days: MaxCertDays + 1}, "days must be"},
-		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: broken}, "needs both files"},
+		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: broken}, "needs both its certificate and its key"},
 		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: mixed}, "is not the key of"},
 		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: testfile.Temp(t, "no-folder", "")}, syscall.ENOTDIR.Error()},
 	} {

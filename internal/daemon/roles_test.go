@@ -137,7 +137,7 @@ func TestOperatorToken(t *testing.T) {
 func TestOperatorTokenErrors(t *testing.T) {
 	t.Parallel()
 	for want, c := range map[string]SecurityConfig{
-		"everybody would be":     {Token: labToken, OperatorToken: labToken},
+		"must differ from":       {Token: labToken, OperatorToken: labToken},
 		"operator token: a toke": {OperatorToken: "short"},
 		"operator token file":    {OperatorTokenFile: testfile.Temp(t, "operator", "short")},
 	} {

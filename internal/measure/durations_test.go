@@ -53,7 +53,7 @@ func TestDurations(t *testing.T) {
 		gaps                     []string
 	}{
 		{"one after the other", "a:0 a:30", "a:10 a:50", "a 10ms, a 20ms", nil},
-		{"a peer starts, and never ends", "a:0 b:0", "a:10", "a 10ms", []string{"no value at 1 of 2 peers"}},
+		{"a peer starts, and never ends", "a:0 b:0", "a:10", "a 10ms", []string{"no value from 1 of 2 peers"}},
 		{"a receiver uses the starts of others", "a:0", "b:10 b:20", "b 10ms", nil},
 		{"an end may seem a little early", "a:3", "b:0", "b 0s", nil},
 		{"overlapping ones all count", "a:0 a:10 a:20", "b:100 b:110 b:120", "b 100ms, b 100ms, b 100ms", nil},
@@ -69,7 +69,7 @@ func TestDurations(t *testing.T) {
 		{"each peer numbers its own requests", "a:0:1 b:50:1", "b:60:1 a:70:1", "b 10ms, a 70ms", nil},
 		{"a relay starts after its end", "a:0:x b:11:x", "b:10:x", "b 10ms", nil},
 		{"from one id to another", "a:0:first", "b:40:last", "b 40ms", nil},
-		{"from an arrival to the reply", "b:1:x a:32:y", "a:0:x b:31:y", "b 30ms", []string{"no value at 1 of 2 peers"}},
+		{"from an arrival to the reply", "b:1:x a:32:y", "a:0:x b:31:y", "b 30ms", []string{"no value from 1 of 2 peers"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()

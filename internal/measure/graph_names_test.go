@@ -19,8 +19,8 @@ func TestSplitList(t *testing.T) {
 		`[::1]:1,[::1]:2`:       "[::1]:1 [::1]:2",
 		`[[::1]:1 [::1]:2]`:     "[::1]:1 [::1]:2",
 		`{"active":["a"]}`:      `error: the result is an object; select the list with "json PATH": {"active":["a"]}`,
-		`[{"name":"a"}]`:        `error: its list must contain names or addresses, but contains {"name":"a"}`,
-		`["a",7]`:               `error: its list must contain names or addresses, but contains 7`,
+		`[{"name":"a"}]`:        `error: the list must contain names or addresses, but contains {"name":"a"}`,
+		`["a",7]`:               `error: the list must contain names or addresses, but contains 7`,
 		`/ip4/10.0.0.1/tcp/1 b`: "/ip4/10.0.0.1/tcp/1 b",
 	} {
 		entries, err := SplitList(answer)

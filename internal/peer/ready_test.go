@@ -29,7 +29,7 @@ func TestReadyAlone(t *testing.T) {
 		"DNS has no records":            {later: true},
 		"the others have not started":   {listed: []string{addrA, addrC}, later: true},
 		"one question gets no answer":   {listed: []string{addrA}, mute: true, later: true},
-		"DNS is down":                   {mute: true, log: "got no answer"},
+		"DNS is down":                   {mute: true, log: "DNS lookup failed"},
 		"DNS lists only a closed port":  {listed: []string{addrC}},
 		"the seed refuses":              {listed: []string{addrA, addrB}, log: "another group"},
 		"the seed is behind a firewall": {listed: []string{addrA, addrB}, cut: true, log: "i/o timeout"},

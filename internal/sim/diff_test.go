@@ -23,8 +23,8 @@ func TestDiff(t *testing.T) {
 	for want, change := range map[string]func(*record.Run){
 		"event 1 is 0.000s alice":                       func(r *record.Run) { r.Events[0].At++ },
 		"1 events in the first run and 0 in the second": func(r *record.Run) { r.Events = nil },
-		"line 3 is":             func(r *record.Run) { r.Steps[0].Err = "no" },
-		"their results are not": func(r *record.Run) { r.Lives[0].To++ },
+		"line 3 is":            func(r *record.Run) { r.Steps[0].Err = "no" },
+		"their results differ": func(r *record.Run) { r.Lives[0].To++ },
 	} {
 		other := run()
 		change(other)

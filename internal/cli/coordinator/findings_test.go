@@ -16,7 +16,7 @@ func TestCautions(t *testing.T) {
 		t.Errorf("after simulations: got %q, want nothing", got)
 	}
 	got := strings.Join(f.cautions(&explore.Shrunk{Confirmed: 1, Tried: 5}), "\n")
-	if !strings.Contains(got, "fails in 1 of 5 runs") || !strings.Contains(got, "can pass with the bug") {
+	if !strings.Contains(got, "reproduced in 1 of 5 runs") || !strings.Contains(got, "can miss the bug") {
 		t.Errorf("after real runs: got %q", got)
 	}
 }

@@ -90,8 +90,8 @@ func TestOwnWords(t *testing.T) {
 		"logs carol":                   `error: unknown peer "carol"`,
 		"logs | grep nothing":          "error: grep nothing: exit status 1",
 		"view --watch":                 `error: "view --watch" needs a terminal and cannot be piped; use "view"`,
-		"lab restart alice bob as new": `hint: after a restart, "alice,bob init" joins again`,
-		"lab restart any":              `hint: after a restart, "WHO init" joins again`,
+		"lab restart alice bob as new": `hint: after a restart, run "alice,bob init" to rejoin`,
+		"lab restart any":              `hint: after a restart, run "WHO init" to rejoin`,
 	} {
 		p, _, out := opened(t, "alice bob")
 		if p.Execute(t.Context(), line, nil); out.String() != want+"\n" {

@@ -25,7 +25,7 @@ func TestNoInputIsDroppedSilently(t *testing.T) {
 	if _, err := p.take(t.Context()); !errors.Is(err, broken) || !p.Failed() || !slices.Equal(n.lines, []string{"one", "two"}) {
 		t.Errorf("got %v, failed %t, %d lines", err, p.Failed(), len(n.lines))
 	}
-	if got := out.String(); !strings.Contains(got, "error: this line is too long") || len(got) > 1000 {
+	if got := out.String(); !strings.Contains(got, "error: the line is longer than") || len(got) > 1000 {
 		t.Errorf("got %.1000q, want a short error", got)
 	}
 }

@@ -16,8 +16,8 @@ func TestTextFitsIntoTheWindow(t *testing.T) {
 	for _, tt := range []struct{ line, want string }{
 		{"say the quick brown fox jumps over the lazy dog", "said <the quick brown fox jumps over the\n  lazy dog>\n"},
 		{"sleep soon", "error: sleep: duration: \"soon\" is not a\n  duration such as 300ms, 1.5s or 2m; usage:\n  sleep [DURATION]\n"},
-		{"help sleep", "sleep [DURATION]\n  wait for a second, or for the time you\n  give\n"},
-		{"sleep ?", "sleep [DURATION]\n  wait for a second, or for the time you\n  give\n"},
+		{"help quit", "quit\n  leave the group and exit; in a remote\n  console, only the console exits\n"},
+		{"quit ?", "quit\n  leave the group and exit; in a remote\n  console, only the console exits\n"},
 		{"groups", "\ncli          events, help, set, unset,\n  alias, unalias, mute, watch, time,\n  history, clear, groups\n"},
 	} {
 		s.Send("clear\r")

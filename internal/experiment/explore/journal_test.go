@@ -42,7 +42,7 @@ func TestResumeFromAnyByte(t *testing.T) {
 			t.Fatalf("after %d bytes: got %d lines, want one for each seed, and the head", size, lines)
 		}
 	}
-	if _, err := OpenJournal(path, cfg, Origin{Suite: "s"}); err == nil || !strings.Contains(err.Error(), "another build") {
+	if _, err := OpenJournal(path, cfg, Origin{Suite: "s"}); err == nil || !strings.Contains(err.Error(), "a different build") {
 		t.Errorf("got error %v", err)
 	}
 }

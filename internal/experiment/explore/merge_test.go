@@ -120,11 +120,11 @@ func TestMergeRefuses(t *testing.T) {
 		"missing shard is 1/2":      files[1:],
 		"shard 1/2 is also in":      {files[0], files[1], files[0]},
 		"incomplete shard result":   edited("}\n", ""),
-		"has format 2":              edited(`"shard_format":1`, `"shard_format":2`),
+		"unsupported format 2":      edited(`"shard_format":1`, `"shard_format":2`),
 		"not a shard result":        edited(`"number":2`, `"number":3`),
-		"another suite":             edited(`"suite":"s"`, `"suite":"t"`),
-		"another build":             edited(`"build":"b"`, `"build":"c"`),
-		"its --seeds":               edited(`"last_seed":1`, `"last_seed":2`),
+		"a different suite":         edited(`"suite":"s"`, `"suite":"t"`),
+		"a different build":         edited(`"build":"b"`, `"build":"c"`),
+		"--seeds, --for or shard":   edited(`"last_seed":1`, `"last_seed":2`),
 		"shard count differs":       edited(`"of":2`, `"of":3`),
 		"stopped early":             edited(`"complete":true`, `"complete":false`),
 		"shard 2/2 stopped early; ": edited(`"runs":0`, `"runs":1`),
@@ -173,7 +173,7 @@ func TestMergeRefusesOtherSeedsWithTime(t *testing.T) {
 	one := writeShards(t, cfg, 2)[0]
 	cfg.First = 19
 	found, err := Merge(t.Context(), cfg, origin, []string{one, writeShards(t, cfg, 2)[1]})
-	if found != nil || err == nil || !strings.Contains(err.Error(), "its --seeds") {
+	if found != nil || err == nil || !strings.Contains(err.Error(), "--seeds, --for or shard") {
 		t.Errorf("got error %v and findings %+v, want only an error about --seeds", err, found)
 	}
 }

@@ -29,7 +29,7 @@ func TestReleasedJournals(t *testing.T) {
 				cfg.Study = want.summaries > 0
 
 				_, err := OpenJournal(path, cfg, Origin{Suite: head.Origin.Suite, Build: "other"})
-				if err == nil || !strings.Contains(err.Error(), "another build") {
+				if err == nil || !strings.Contains(err.Error(), "a different build") {
 					t.Errorf("got error %v, want one about another build", err)
 				}
 				if testfile.Read(t, path) != text {

@@ -226,7 +226,7 @@ func TestRestricted(t *testing.T) {
 	_, variable := m.Exec(t.Context(), crew.Command{File: "true", Env: []string{"LD_PRELOAD=x"}})
 	_, file := m.client.PutFile(t.Context(), &supervisorv1.PutFileRequest{Name: "x"})
 	_, kernel := m.client.SetPeers(t.Context(), &supervisorv1.SetPeersRequest{Kernel: true})
-	for want, err := range map[string]error{"not run true": client, "LD_PRELOAD": variable, "take files": file, "only in a container": kernel} {
+	for want, err := range map[string]error{"not run true": client, "LD_PRELOAD": variable, "take files": file, "runs in a container": kernel} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
 		}
@@ -358,7 +358,7 @@ func TestLinksNeedTheKernel(t *testing.T) {
 	all := newLab(t, "link alice up 1MB/s latency 10ms")
 	all.kernel = true
 	all.byName["alice"].prepared = &supervisorv1.SetPeersResponse{Lacks: map[string]string{"latency": "no netem"}}
-	if err, want := all.makeLinks(t.Context()), "the latency of links: no netem"; err == nil || err.Error() != want {
+	if err, want := all.makeLinks(t.Context()), "configure link latency: no netem"; err == nil || err.Error() != want {
 		t.Errorf("got %v, want %q", err, want)
 	}
 }

@@ -54,7 +54,7 @@ func TestOnlyAKillLosesABuffer(t *testing.T) {
 	const again = "lab restart alice\nalice init\n"
 	notes := notesOfStore(t, "alice store add kept\nlab stop alice\n"+again+"alice store add lost\nlab kill alice\n"+again+
 		"alice store list\nexpect alice output = kept\n")
-	if !strings.Contains(notes, "no power loss") {
+	if !strings.Contains(notes, "power loss was not simulated") {
 		t.Errorf("got the notes %q, want one about power loss", notes)
 	}
 }

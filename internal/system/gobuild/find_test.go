@@ -38,11 +38,11 @@ func TestFind(t *testing.T) {
 		{"a suite in the module", far, in("lib"), ofBinary, ""},
 		{"a suite above the module", far, filepath.Dir(root), ofBinary, ""},
 		{"a binary from a file", filepath.Join(outside, "loose"), ".", Source{Dir: in("many"), Package: "a.go"}, ""},
-		{"a binary without source", far, ".", Source{}, "no module with the package tiny.example/tiny/cmd/kv"},
+		{"a binary without source", far, ".", Source{}, "no module provides package tiny.example/tiny/cmd/kv"},
 		{"a script", in("script"), ".", Source{}, "--runner process"},
-		{"a library", in("lib"), ".", Source{}, "without a Go main package"},
-		{"a file of a library", in("lib/lib.go"), ".", Source{}, "not in a package main"},
-		{"nothing", in("lib/none"), ".", Source{}, "there is no program"},
+		{"a library", in("lib"), ".", Source{}, "no Go main package in"},
+		{"a file of a library", in("lib/lib.go"), ".", Source{}, "not in a main package"},
+		{"nothing", in("lib/none"), ".", Source{}, "none not found"},
 	} {
 		got, err := Find(t.Context(), tt.name, tt.near)
 		got.file, got.binary = "", nil
@@ -68,14 +68,14 @@ func TestImportPath(t *testing.T) {
 		t.Errorf("got %v and error %v, want %v", got, err, want)
 	}
 	for name, want := range map[string]string{
-		dir + "/dep.example/dep":             "dep.example/dep is not a package main",
+		dir + "/dep.example/dep":             "dep.example/dep is not a main package",
 		dir + "/other.example/cmd":           "go get -tool other.example/cmd",
 		t.TempDir() + "/dep.example/dep/cmd": "needs a go.mod file",
-		dir + "/bin/server":                  "name the directory of a Go main package",
-		dir + "/.bin/server":                 "name the directory of a Go main package",
-		dir + "/redis-7.2.4/src/server":      "name the directory of a Go main package",
-		dir + "/etcd-v3.5.0-linux/etcd":      "name the directory of a Go main package",
-		dir + "/server.sh":                   "name the directory of a Go main package",
+		dir + "/bin/server":                  "specify the directory of a Go main package",
+		dir + "/.bin/server":                 "specify the directory of a Go main package",
+		dir + "/redis-7.2.4/src/server":      "specify the directory of a Go main package",
+		dir + "/etcd-v3.5.0-linux/etcd":      "specify the directory of a Go main package",
+		dir + "/server.sh":                   "specify the directory of a Go main package",
 	} {
 		if _, err := Find(t.Context(), name, "."); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", name, err, want)

@@ -34,7 +34,7 @@ func TestStartsEarly(t *testing.T) {
 func TestStartedByHand(t *testing.T) {
 	t.Parallel()
 	out, err := exec.Command(os.Args[0], Command).CombinedOutput()
-	if err == nil || !strings.Contains(string(out), "only for the coordinator") {
+	if err == nil || !strings.Contains(string(out), "only the coordinator runs") {
 		t.Errorf("got %q and error %v, want a refusal", out, err)
 	}
 }

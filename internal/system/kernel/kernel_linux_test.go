@@ -278,7 +278,7 @@ func TestForeignQueueStays(t *testing.T) {
 	}))
 	must(t, l.set("bandwidth 1MB/s"))
 	l.links.Own = map[string]network.Link{"alice": {Up: 1e6}}
-	wantError(t, l.set(), "already has a queue for outgoing packets")
+	wantError(t, l.set(), "already has an egress qdisc")
 	must(t, alice.do(func() error { return netlink.QdiscDel(foreign) }))
 }
 

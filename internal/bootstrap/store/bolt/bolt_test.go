@@ -146,9 +146,9 @@ func TestOpenErrors(t *testing.T) {
 		return path
 	}
 	for _, tt := range []struct{ name, path, want string }{
-		{"a file that is already open", held, "another process uses it"},
+		{"a file that is already open", held, "locked by another process"},
 		{"a file that is not a database", garbage, "invalid database"},
-		{"a later format", put("later.db", "meta", "format", "2"), `it has format "2", but this version of peerlab reads only 1`},
+		{"a later format", put("later.db", "meta", "format", "2"), `unsupported file format "2"; this version of peerlab reads only 1`},
 		{"a damaged roster", put("broken.db", "rosters", "lab", "\xff"), `roster of group "lab"`},
 		{"a roster under the name of another group", put("moved.db", "rosters", "lab", ""), `the entry of group "lab" holds the roster of ""`},
 		{"a folder", dir, "is a directory"},

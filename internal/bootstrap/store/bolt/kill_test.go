@@ -60,7 +60,7 @@ func TestSecondProcess(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "roster.db")
 	_, kill := startServer(t, path)
-	if _, err := bolt.Open(path, 0); err == nil || !strings.Contains(err.Error(), path+": another process uses it") {
+	if _, err := bolt.Open(path, 0); err == nil || !strings.Contains(err.Error(), path+": locked by another process") {
 		t.Errorf("open: %v", err)
 	}
 	kill()

@@ -116,7 +116,7 @@ func TestChangeWithoutACopy(t *testing.T) {
 		t.Fatal(err)
 	}
 	shell(t, root, "echo >>large")
-	if err := s.Restore(); err == nil || !strings.Contains(err.Error(), "no copy") {
+	if err := s.Restore(); err == nil || !strings.Contains(err.Error(), "no backup") {
 		t.Errorf("got error %v, want one about the missing copy", err)
 	}
 }
