@@ -335,7 +335,7 @@ func TestWipeOfAContainerMustBeWhole(t *testing.T) {
 	all := newLab(t, "")
 	m := supervise(t.Context(), t, all, false) // it takes no snapshot, like an older peerlab
 	all.images, all.kernel = map[string]lab.Image{}, true
-	if err := m.Wipe(); err == nil || !strings.Contains(err.Error(), "alice keeps its files") {
+	if err := m.Wipe(); err == nil || !strings.Contains(err.Error(), "alice was not wiped") {
 		t.Errorf("got error %v, want one about the files that stay", err)
 	}
 }
