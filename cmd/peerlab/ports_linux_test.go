@@ -21,7 +21,7 @@ func TestNoFreePort(t *testing.T) {
 		code  int
 		want  []string
 	}{
-		{"40000 40000", 3, []string{"peerlab: error: coordinator: listen tcp "}},                                 // enough for one of the coordinator's two servers
+		{"40000 40000", 3, []string{"peerlab: error: coordinator: listen tcp "}},                                  // enough for one of the coordinator's two servers
 		{"40000 40002", 1, []string{" exited before it attached: exit status 3", "     | peerlab: error: peer "}}, // enough for both servers and one peer
 	} {
 		out, code := inNamespace(t, `ip link set lo up && echo "$1" > /proc/sys/net/ipv4/ip_local_port_range && exec peerlab coordinator run "$2"`, test.ports, suite)

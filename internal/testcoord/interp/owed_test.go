@@ -61,7 +61,7 @@ func TestMissingAnswerNeverPasses(t *testing.T) {
 				// A check of the suite's own commands asks nobody.
 				mayPass := missesWrong || c.commands != nil || f == givesErrors && allowsErrors.MatchString(c.title())
 				got := runCell(t, c, scenario{first: isRight, second: f})
-				if !mayPass && !strings.Contains("BEUFM", got.letter) {
+				if !mayPass && !strings.ContainsAny(got.letter, "BEUFM") {
 					t.Errorf("got %s, want a failure\n%s", got.letter, got.story)
 				}
 			}
