@@ -89,7 +89,7 @@ func TestLapsesHideNoViolation(t *testing.T) {
 		},
 		"errors at each peer": {
 			src:  "invariant all within 2s answer ticking json role != shaky / lab sleep 1s / bob become shaky / lab sleep 5s",
-			want: says("false at bob (since 1.0"),
+			want: says("false on bob (since 1.0"),
 		},
 		"silent until after the time": {
 			src: r + "expect all always 2s satisfy r & / lab sleep 500ms / carol dawdle 2s / lab sleep 500ms / " +
@@ -158,7 +158,7 @@ func TestEachPeer(t *testing.T) {
 	runRules(t, map[string]ruleCase{
 		"holds through a restart":      {src: fine + "lab sleep 1s / lab kill bob / lab sleep 1s / lab restart bob / lab sleep 1s"},
 		"false at one peer":            {src: fine + "lab sleep 1s / bob become bad / lab sleep 5ms / bob become x", want: says("the predicate was false on bob (since 1.000 s)")},
-		"one answer is enough":         {src: "invariant all answer role != flicker / bob become flicker / lab sleep 40s", want: says("false at bob")},
+		"one answer is enough":         {src: "invariant all answer role != flicker / bob become flicker / lab sleep 40s", want: says("false on bob")},
 		"an error":                     {src: fine + "lab sleep 1s / bob become broken / lab sleep 1s / bob become x", want: says("the predicate was false on bob")},
 		"tolerated":                    {src: "invariant all within 2s answer role != bad / bob become bad / bob become x 1s / lab sleep 3s"},
 		"a metric":                     {src: "invariant all metric heard_total = 0 / alice,bob init / alice msg x", want: says("the predicate was false on bob")},

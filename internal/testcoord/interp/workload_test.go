@@ -107,7 +107,7 @@ func TestWorkloadsPassRightPrograms(t *testing.T) {
 			"lab chaos kill,freeze between steps\nall init\n" + register + "\n" + set, lagging(10 * time.Second), "none lost",
 		},
 		"a fault that ends by itself": {"lab clock bob +1s for 50s\n" + set + " recovery 1s", lagging(40 * time.Second), "none lost"},
-		"a peer that stays down":      {"lab kill carol\n" + set, nil, "not judged"},
+		"a peer that stays down":      {"lab kill carol\n" + set, nil, "not checked"},
 		"some peers":                  {set + " at alice bob rate 10", lagging(time.Hour), "none lost"},
 	} {
 		t.Run(name, func(t *testing.T) {

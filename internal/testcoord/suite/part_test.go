@@ -110,7 +110,7 @@ func TestProgramOfOthers(t *testing.T) {
 		{src: block("db", "program v3 = a") + block("db,web", "program v3 = b"), wrong: `replaces the "program v3"`},
 		{src: block("db,cache", "program a") + block("db,web", "program b"), note: `replaces the "program" that db has`},
 		{src: block("db", "image postgres") + block("db,web", "program b"), note: `replaces the "program" that db has`},
-		{src: block("db", "ready a") + block("db,web", "ready b"), note: `overrides the "ready"`},
+		{src: block("db", "ready a") + block("db,web", "ready b"), note: `replaces the "ready"`},
 		{src: block("db", "command get = a") + block("db,web", "command get = b"), note: `replaces the "command get"`},
 		{src: block("db,web", "program b") + db},
 		{src: db + block("db", "program b")},

@@ -39,7 +39,7 @@ func TestWrongWorkloadsForNodes(t *testing.T) {
 		"workload lin-kv":                               "set concurrency to 2n",
 		"workload echo rate 1000 for 1h":                "the maximum is 500000",
 		"workload kafka key-count 1000000000":           "at most 1000000",
-		"workload echo rate 1 rate 2":                   `"rate 1" has no effect, because "rate 2" follows`,
+		"workload echo rate 1 rate 2":                   `"rate 1" has no effect, because "rate 2" overrides it`,
 		"workload broadcast topology ring":              "use one of grid",
 		"workload g-counter &\nworkload pn-counter":     "only one counter",
 		"workload g-set &\nworkload g-set":              "",
