@@ -106,7 +106,7 @@ func valueRule(kind string, err error) string {
 		"bool": "must be true or false", "int": "must be a whole number", "int32": "must be a whole number",
 		"uint64": "must be a whole number, 0 or more", "duration": "must be a duration such as 300ms, 1.5s or 2m", "func": err.Error(),
 	}[kind]
-	return cmp.Or(rule, "invalid syntax; quote a value that contains quotes or commas")
+	return cmp.Or(rule, "invalid value; quote a value that contains quotes or commas")
 }
 
 // noteReplaced says which values a later one of the same flag replaces. That is no error, because

@@ -18,7 +18,7 @@ import (
 func commonWords() map[string]word {
 	return map[string]word{
 		"view": {
-			usage: "[--watch]", about: "shows the state that rules check, and each peer's membership view",
+			usage: "[--watch]", about: "shows the state that rules check, and the members that each peer sees",
 			args: true, optional: true, forms: []string{"--watch"}, run: (*Prompt).viewOrWatch,
 		},
 		"events": {

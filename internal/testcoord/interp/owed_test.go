@@ -2,6 +2,7 @@ package interp
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -61,7 +62,7 @@ func TestMissingAnswerNeverPasses(t *testing.T) {
 				// A check of the suite's own commands asks nobody.
 				mayPass := missesWrong || c.commands != nil || f == givesErrors && allowsErrors.MatchString(c.title())
 				got := runCell(t, c, scenario{first: isRight, second: f})
-				if !mayPass && !strings.ContainsAny(got.letter, "BEUFM") {
+				if !mayPass && !slices.Contains(strings.Fields("B E U F M"), got.letter) {
 					t.Errorf("got %s, want a failure\n%s", got.letter, got.story)
 				}
 			}
