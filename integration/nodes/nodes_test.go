@@ -109,7 +109,7 @@ func TestFlags(t *testing.T) {
 		"-w ecko":                    {254, `unknown workload "ecko"; use one of broadcast, echo`},
 		"-w lin-kv":                  {254, "lin-kv needs two clients for each node, or a multiple: set concurrency to 2n, not 1n"},
 		"-w echo --nemesis ill":      {254, `--nemesis "ill": use kill, partition, pause`},
-		"-w echo --nemesis-interval": {254, "missing value for --nemesis-interval"},
+		"-w echo --nemesis-interval": {254, "the value of --nemesis-interval is missing"},
 		"-w echo --nemesis kill --nemesis-interval 0.0001": {254, "must be between 0.012 and 1000000 seconds"},
 		"-w echo --nemesis kill --nemesis-interval inf":    {254, "must be between 0.012 and 1000000 seconds"},
 		"-w echo --concurrency 1000000n":                   {254, "means 5000000 clients; the maximum is 10000"},
