@@ -15,7 +15,10 @@ import (
 	"peerlab.example/peerlab/peer"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	// memberlist's Shutdown does not cancel a running probe, which ends at its own timeout.
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
+}
 
 // zone is a DNS server on loopback.
 type zone struct {
