@@ -29,7 +29,7 @@ type encodedCall = func(context.Context, Member, []byte) ([]byte, error)
 // fields, and must fit into [MaxPacket].
 //
 // A call gives up when ctx is done, or after 2 s if ctx has no deadline. The error of a timeout wraps
-// context.DeadlineExceeded, and that of a handler wraps only a [*RemoteError]. A call of a member that is
+// context.DeadlineExceeded, and a handler's error wraps only a [*RemoteError]. A call to a member that is
 // unknown or not live fails at once with [ErrGone].
 //
 // Handlers run concurrently, and may make calls. Requests wait until the application has started or has

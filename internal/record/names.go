@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// memberID matches the ID of a peer without membership, name@ip:port, and that of a member, a UUID.
+// memberID matches a peer's ID: a UUID with membership, and name@ip:port without.
 var memberID = regexp.MustCompile(`[\w.-]+@(?:[\d.]+|\[[\w:]+\]):\d+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}`)
 
 // idReplacer returns a function that replaces the IDs in a text with names. The ID that p1 has at the moment

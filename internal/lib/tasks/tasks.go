@@ -95,7 +95,7 @@ func (g *Group) Cancel() { g.cancel() }
 
 // Stop cancels g, and waits for its goroutines until ctx is done. If there are any, it also cancels the
 // children, for which they may be waiting. Otherwise a child lives until its own Stop, so that an
-// application can use one that it wraps while it stops.
+// application that is stopping can still use the application inside it.
 func (g *Group) Stop(ctx context.Context) error {
 	g.cancel()
 	g.mu.Lock()

@@ -20,7 +20,8 @@ func Follow(dlv *exec.Cmd, headless bool, dir, sources string) error {
 	file, commands := filepath.Join(dir, "follow.star"), filepath.Join(dir, "init")
 	flag := "--init=" + commands
 	if headless { // a server takes no script, so a first client runs it
-		dlv.Stdin = nil                                                                             // so that Ctrl-C reaches the server, which outlasts its clients
+		// Without stdin, Ctrl-C reaches the server, which outlasts its clients.
+		dlv.Stdin = nil
 		dlv.Stdout = &serverOutput{to: dlv.Stdout, client: exec.Command(dlv.Path, "connect", flag)} //nolint:gosec // the same dlv
 		flag = "--accept-multiclient"
 	}
