@@ -1,54 +1,19 @@
 package console
 
 import (
-	"bytes"
 	"io"
 	"regexp"
 	"strings"
-	"sync"
 
 	runewidth "github.com/mattn/go-runewidth"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/linewriter"
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// LineWriter splits its input into lines. It breaks lines that are longer than command.MaxOutput.
-type LineWriter struct {
-	show func(line string)
-
-	mu   sync.Mutex
-	rest []byte // guarded by mu; the incomplete line
-}
-
-func newLineWriter(show func(line string)) *LineWriter { return &LineWriter{show: show} }
-
-// Write never fails.
-func (w *LineWriter) Write(p []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for part := range bytes.Lines(p) {
-		w.rest = append(w.rest, part...)
-		if bytes.HasSuffix(part, []byte("\n")) || len(w.rest) >= command.MaxOutput {
-			w.end()
-		}
-	}
-	return len(p), nil
-}
-
-// Flush shows the last line even if it has no line end.
-func (w *LineWriter) Flush() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if len(w.rest) > 0 {
-		w.end()
-	}
-}
-
-func (w *LineWriter) end() {
-	line := strings.TrimSuffix(strings.TrimSuffix(string(w.rest), "\n"), "\r")
-	w.rest = w.rest[:0]
-	w.show(line)
+func newLineWriter(show func(line string)) *linewriter.Writer {
+	return linewriter.New(command.MaxOutput, show)
 }
 
 // flush writes the incomplete last line of a command's output, if out buffers lines.

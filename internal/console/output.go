@@ -10,6 +10,7 @@ import (
 
 	xterm "golang.org/x/term"
 
+	"peerlab.example/peerlab/internal/lib/linewriter"
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
@@ -117,16 +118,16 @@ func (o *Output) Println(line string) {
 }
 
 // Aside returns a writer that passes each line to Println.
-func (o *Output) Aside() *LineWriter { return newLineWriter(o.Println) }
+func (o *Output) Aside() *linewriter.Writer { return newLineWriter(o.Println) }
 
 // Command returns a writer to standard output for one command. It shows lines when they are
 // complete; Flush shows the rest. Several goroutines may use it.
-func (o *Output) Command() *LineWriter {
+func (o *Output) Command() *linewriter.Writer {
 	return newLineWriter(func(line string) { o.result(phrase.Clean(line), true) })
 }
 
 // Notes returns a writer to standard error for text that is not a result.
-func (o *Output) Notes() *LineWriter {
+func (o *Output) Notes() *linewriter.Writer {
 	return newLineWriter(func(line string) { o.note(phrase.Clean(line), true) })
 }
 

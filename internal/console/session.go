@@ -15,6 +15,7 @@ import (
 
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/linewriter"
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
@@ -124,7 +125,7 @@ func (s *Session) notes(out io.Writer) io.Writer {
 
 // prompt returns the live prompt, or nil if out captures the output, for example for watch.
 func (s *Session) prompt(out io.Writer) Terminal {
-	if _, ok := out.(*LineWriter); ok && s.Interactive {
+	if _, ok := out.(*linewriter.Writer); ok && s.Interactive {
 		return s.Output.Terminal()
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/linewriter"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/record"
@@ -26,7 +27,7 @@ type nodes struct {
 	*base
 	wire    *maelstrom.Wire
 	network crew.Faults // of the machines; may be nil
-	echoing sync.Mutex  // see echo
+	echoing sync.Mutex  // guards run.Echo
 }
 
 func newNodes(b *base) *nodes {
@@ -65,7 +66,7 @@ func (n *nodes) Start(ctx context.Context, name string, m crew.Machine) (crew.Pr
 		connection = n.wire.Connect(name, stdin)
 		return connection
 	}}
-	stderr := &echo{name: name, out: n.run.Echo, mu: &n.echoing}
+	stderr := n.echo(name)
 	if n.run.Echo != nil {
 		c.Stderr = stderr
 	}
@@ -73,10 +74,20 @@ func (n *nodes) Start(ctx context.Context, name string, m crew.Machine) (crew.Pr
 	if connection != nil {
 		n.afterEnd(process, err, func() {
 			connection.Close()
-			stderr.flush()
+			stderr.Flush()
 		})
 	}
 	return process, err
+}
+
+// echo returns a writer that shows whole lines of a node, with its name before them.
+func (n *nodes) echo(name string) *linewriter.Writer {
+	const maxLine = 1 << 20
+	return linewriter.New(maxLine, func(line string) {
+		n.echoing.Lock()
+		defer n.echoing.Unlock()
+		_, _ = fmt.Fprintf(n.run.Echo, "%s | %s\n", name, phrase.Clean(line)) // the node goes on without a reader
+	})
 }
 
 // Ready sends the request "init", and after a restart the last "topology".

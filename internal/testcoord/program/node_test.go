@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"peerlab.example/peerlab/internal/network"
@@ -26,14 +25,15 @@ func (n *withoutDelays) Set(_ context.Context, rules []network.Rule) error {
 func TestEchoKeepsLinesWhole(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
-	var mu sync.Mutex
-	n0, n1 := &echo{name: "n0", out: &out, mu: &mu}, &echo{name: "n1", out: &out, mu: &mu}
+	p := New(&Spec{Kind: Node}, &Run{Peers: []string{"n0", "n1"}, Echo: &out}).(*nodes)
+	defer p.Close()
+	n0, n1 := p.echo("n0"), p.echo("n1")
 	for _, piece := range []string{"caf\xc3", "\xa9\r\nno ", "end"} {
 		_, _ = io.WriteString(n0, piece)
 		_, _ = io.WriteString(n1, piece)
 	}
-	n0.flush()
-	n0.flush()
+	n0.Flush()
+	n0.Flush()
 	if got, want := out.String(), "n0 | café\nn1 | café\nn0 | no end\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -15,6 +15,7 @@ var core = []string{
 	"internal/chat",
 	"internal/command",
 	"internal/event",
+	"internal/lib/linewriter",
 	"internal/lib/phrase",
 	"internal/lib/tasks",
 	"internal/membership",
