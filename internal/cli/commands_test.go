@@ -58,12 +58,11 @@ func commandsPage() string {
 			flags[c] = flagsOf(c, modelOf(c, models), explained)
 		}
 	}
-	index, sections := "\n| command | use it to |\n| --- | --- |\n", ""
+	page := commandsHead + "\n" + strings.Join(phrase.Each(all, linkTo), ",\n") + "\n"
 	for _, c := range all {
-		index += fmt.Sprintf("| %s | %s |\n", linkTo(c), c.Short)
-		sections += fmt.Sprintf("\n## %s\n\n%#q\n%s%s", c.CommandPath(), c.UseLine(), about(c), flags[c])
+		page += fmt.Sprintf("\n## %s\n\n%#q\n%s%s", c.CommandPath(), c.UseLine(), about(c), flags[c])
 	}
-	return commandsHead + index + sections
+	return page
 }
 
 // about returns the first paragraph of the help of a command, if it has one.

@@ -98,7 +98,7 @@ func (f *predictFlags) figures(timings map[string]string, args []string) ([]pred
 // sources names the papers behind the formulas. Package predict explains them.
 const sources = `
 message   push epidemic, i' = i + (n-i)(1-(1-1/(n-1))^(s(1-loss))), with memberlist's retransmit limit (Demers et al. 1987; serf's convergence simulator)
-suspect   probes arrive as a Poisson process, one per probe interval; plus one interval for the probe to fail (SWIM, Das et al. 2002, section 3.1)
+suspect   probes arrive as a Poisson process, one per interval, and take one interval to fail (SWIM, Das et al. 2002, section 3.1)
 lost      suspicion timeout with confirmations (Lifeguard, Dadgar et al. 2017; memberlist's suspicion.go), plus dissemination for "by all"
 false     (1-(1-p)^2)(1-(1-p)^4)^k per probe (SWIM, section 4.1), before memberlist tries a stream as well
 packets   a ping and an ack each probe interval, sent by each peer; excludes gossip of updates and the application's own calls
