@@ -38,7 +38,7 @@ func withRunner(o suite.Options, simulation suite.Runner) suite.Options {
 // run checks the suite in the simulation that it names, unless a flag or a search has chosen one.
 func (r regression) run(t *testing.T, chosen mode, do check) {
 	if testing.Short() {
-		t.Skip("a regression test needs a simulation, which is slow to build")
+		t.Skip("skipping the regression test: its simulation is slow to build")
 	}
 	m, open, runner := defaultSimulation, inGuest, machines()
 	if chosen == fastSimulation || chosen == inTest && r.Fast {

@@ -18,7 +18,7 @@ func (e *engine) errors(t *testing.T) {
 	})
 	t.Run("no rights", func(t *testing.T) {
 		const asNobody = `exec setpriv --reuid=65534 --regid=65534 --clear-groups docker "$@"`
-		exits(t, withDocker(t, e.run(t, "peerlab", e.bare, file), asNobody), 3, "permission denied: join the group")
+		exits(t, withDocker(t, e.run(t, "peerlab", e.bare, file), asNobody), 3, "join the group")
 	})
 	t.Run("no image", func(t *testing.T) {
 		exits(t, e.run(t, "peerlab", "registry.example/none:1", file), 3,

@@ -46,7 +46,7 @@ func newCerts(std cmdline.Stdio) *cobra.Command {
 	f.StringSliceVar(&c.Hosts, "host", nil, "make the certificates valid for these `HOSTS` too: names or IP addresses, separated by commas")
 	f.IntVar(&c.Days, "days", 365, fmt.Sprintf("validity of the certificates in days, up to %d", daemon.MaxCertDays))
 	f.BoolVar(&c.Force, "force", false, "replace existing certificates, but not the CA")
-	f.BoolVar(&c.NewCA, "new-ca", false, "replace the CA; certificates of the old one stop working")
+	f.BoolVar(&c.NewCA, "new-ca", false, "replace the CA; existing certificates stop working")
 	return cmd
 }
 

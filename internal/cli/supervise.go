@@ -40,9 +40,9 @@ func newSupervise(std cmdline.Stdio) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "supervise [-- PROGRAM [ARGUMENTS]]",
 		Short: "let a coordinator run a peer on this machine",
-		Long: "Connects to a coordinator with --runner attach --supervised, and manages the peer for it.\n" +
-			"The peer is PROGRAM, or else this program. Without ARGUMENTS, PROGRAM gets those of the suite.\n" +
-			"It works in a temporary directory. It cleans up when the run ends.",
+		Long: "Connects to a coordinator with --runner attach --supervised, and manages one peer.\n" +
+			"PROGRAM defaults to this program, and ARGUMENTS default to those in the suite.\n" +
+			"The peer runs in a temporary directory, removed after the run.",
 		Example: "  peerlab supervise --name alice --coordinator 127.0.0.1:7700\n" +
 			"  peerlab supervise --name alice --coordinator 127.0.0.1:7700 -- ./server",
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd.Context(), std, args) },
@@ -54,7 +54,7 @@ func newSupervise(std cmdline.Stdio) *cobra.Command {
 	flags.StringVar(&f.host, "host", "",
 		"`address` to advertise to other peers (default the local address used to reach the coordinator)")
 	flags.Uint16Var(&f.port, "port", 0, "`number` for $PORT (default a free one)")
-	flags.BoolVar(&f.allowAll, "allow-all", false, "also run the suite's own programs and commands, with its variables and files")
+	flags.BoolVar(&f.allowAll, "allow-all", false, "let the suite run any program or command, and supply variables and files")
 	cmdline.GroupFlags(cmd, "machine")
 	f.Add(cmd)
 	return cmd

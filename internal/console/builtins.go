@@ -55,7 +55,7 @@ func (b *Builtins) helping() []app.Spec {
 		{
 			Name: "help", Aliases: []string{"?"}, Group: "cli", Everyday: true,
 			Summary: "explain a command or a group of commands",
-			Detail: "Without a name it lists the commands to start with, and help " + everything + " lists every command.\n" +
+			Detail: "Without a name, lists the basic commands; help " + everything + " lists every command.\n" +
 				"--help or -h after a command also shows its help.",
 			Example: "help member list",
 			Params: []app.Param{{

@@ -147,7 +147,7 @@ func CompleteFiles(prefix string) []app.Suggestion {
 		switch {
 		case !strings.HasPrefix(name, base), base == "" && strings.HasPrefix(name, "."), phrase.Clean(name) != name:
 		case e.IsDir():
-			out = append(out, app.Suggestion{Text: dir + name + "/", Description: "folder"})
+			out = append(out, app.Suggestion{Text: dir + name + "/", Description: "directory"})
 		default:
 			out = append(out, app.Suggestion{Text: dir + name, Description: "file"})
 		}

@@ -167,7 +167,7 @@ func callError(ctx context.Context, err error) error {
 		if _, inner, ok := strings.Cut(text, "Error while dialing: "); ok { // keep only the cause, without gRPC's prefix
 			text = strings.TrimSuffix(inner, `"`)
 		}
-		return errors.New("the peer exited or is unreachable: " + phrase.Clean(text))
+		return errors.New("the peer has ended or cannot be reached: " + phrase.Clean(text))
 	default:
 		return errors.New(phrase.Clean(s.Message()))
 	}

@@ -136,7 +136,7 @@ func TestRemoteWithoutPeer(t *testing.T) {
 	r := remoteOf(t, client)
 	stop()
 	o := newTestSession(t, r).Execute(context.Background(), "echo one", io.Discard)
-	if !strings.HasPrefix(message(o.Err), "the peer exited or is unreachable") || o.Usage() {
+	if !strings.HasPrefix(message(o.Err), "the peer has ended or cannot be reached") || o.Usage() {
 		t.Errorf("echo without a peer: error %v", o.Err)
 	}
 	if offers, _ := r.Complete(context.Background(), "ec", 2); len(offers) != 0 {

@@ -168,7 +168,7 @@ func execute() app.Spec {
 		Name: "execute", Group: "script", Local: true,
 		Summary: "run the commands in a file until one fails",
 		Detail: "Each line has one command. A # at the start of a word begins a comment.\n" +
-			"The file shares the variables of the console. quit in the file also ends the console.",
+			"The file shares the variables of the console. \"quit\" in the file exits the console.",
 		Example: "execute chat.txt",
 		Params:  []app.Param{{Name: "file", Kind: app.File}},
 		Run: inSession(func(ctx context.Context, f *frame, args app.Args) (any, error) {

@@ -24,7 +24,7 @@ func (b *Builtins) shell() app.Spec {
 			"Remote consoles and suites can use it only if the peer was started with --allow-shell.",
 		Example: "shell --timeout 5s ./prepare.sh left | tail -1",
 		Params:  []app.Param{{Name: "script", Kind: app.Raw}},
-		Flags:   []app.Flag{{Name: "timeout", Kind: app.Duration, Default: "1m", Summary: "stop the command after this time; 0 means never"}},
+		Flags:   []app.Flag{{Name: "timeout", Kind: app.Duration, Default: "1m", Summary: "timeout for the command; 0 means none"}},
 		Run: func(ctx context.Context, env *app.Env, args app.Args) (any, error) {
 			if b.NoShell != "" {
 				return nil, errors.New("there is no shell here: " + b.NoShell)

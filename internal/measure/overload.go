@@ -78,7 +78,7 @@ func (o *Overload) Gaps(m record.Measure) []record.Gap {
 	if spoilt == 0 || float64(spoilt) < valuesShare*float64(m.Count) {
 		return nil
 	}
-	const text = "the CPU was overloaded while measuring %d of %s, so they are unreliable; use fewer peers, or --runner sim"
+	const text = "the CPU was overloaded while measuring %d of %s, so those values are unreliable; use fewer peers, or --runner sim"
 	return []record.Gap{record.Overloaded.At(nil, text, spoilt, phrase.Counted(m.Count, "value"))}
 }
 

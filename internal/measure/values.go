@@ -58,7 +58,7 @@ func Values(s Scope, unit record.Unit, marks []Mark) record.Measure {
 		}
 	}
 	if len(unfit) > 0 {
-		const text = "omitted %d of %d values, such as %s at %s, which is not a number in the same unit as the rest; select a number, or other peers"
+		const text = "omitted %d of %d values that are non-numeric or in a different unit, such as %s at %s; select a number, or other peers"
 		first := unfit[0]
 		gap := record.Uncompared.At([]string{first.Peer}, text, len(unfit), len(unfit)+len(m.Samples), record.Quoted(first.Text), first.Peer)
 		if m.Gaps = []record.Gap{gap}; len(m.Samples) == 0 {

@@ -93,7 +93,7 @@ func (g *guard) admitsNode(b []byte) bool {
 		err = g.check(rumour{kind: kinds[n.State], Node: n.Name, Incarnation: n.Incarnation})
 	}
 	if err != nil {
-		g.refuse("invalid member in a full sync", err)
+		g.refuse("an invalid member in a full sync", err)
 		return false
 	}
 	if n.State == int(memberlist.StateLeft) {

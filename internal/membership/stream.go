@@ -192,8 +192,8 @@ func (s *stream) Close() error {
 }
 
 var (
-	errTooLong = errors.New("stream message too large")
-	errChanged = errors.New("message authentication failed")
+	errTooLong = errors.New("a message on a stream is too long")
+	errChanged = errors.New("a message was changed in transit")
 )
 
 // intake has the sizes of the messages that all streams receive. If they are too large together, it

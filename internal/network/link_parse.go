@@ -38,13 +38,13 @@ func ParseLinkSettings(text string) (s LinkSettings, err error) {
 		given[word] = true
 		switch word {
 		case "up":
-			s.Up = p.bandwidth(p.nextAmount("a bandwidth after up"))
+			s.Up = p.bandwidth(p.nextAmount("a bandwidth after \"up\""))
 		case "down":
-			s.Down = p.bandwidth(p.nextAmount("a bandwidth after down"))
+			s.Down = p.bandwidth(p.nextAmount("a bandwidth after \"down\""))
 		case "latency":
-			s.Latency = new(p.linkLatency(p.nextAmount("a time after latency")))
+			s.Latency = new(p.linkLatency(p.nextAmount("a duration after \"latency\"")))
 		default:
-			p.unlike(linkWords, "%q is not a setting of a link; the settings are %s", word, strings.Join(linkWords, ", "))
+			p.unlike(linkWords, "unknown link setting %q; the settings are %s", word, strings.Join(linkWords, ", "))
 		}
 	}
 	if p.err != nil {

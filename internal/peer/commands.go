@@ -57,7 +57,7 @@ func (p *Peer) initCommand() app.Spec {
 		Example: "init --min-members 2",
 		Flags: []app.Flag{
 			{Name: "steps", Kind: app.Bool, Summary: "print each step, and the peer's state after it"},
-			{Name: "min-members", Kind: app.Int, Summary: "fail unless this many members are alive in time, including this peer"},
+			{Name: "min-members", Kind: app.Int, Summary: "wait for this many live members, including this peer, or time out"},
 			{Name: "timeout", Kind: app.Duration, Default: "10s", Summary: "how long to wait for min-members"},
 		},
 		Run: func(ctx context.Context, env *app.Env, args app.Args) (any, error) {

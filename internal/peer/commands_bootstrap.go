@@ -113,7 +113,7 @@ func (p *Peer) rosterViews() []app.Spec {
 				"A larger --max-peers makes that likely.",
 			Example: "bootstrap config --max-peers 3",
 			Flags: []app.Flag{
-				{Name: "max-peers", Kind: app.Int, Summary: "how many peers the roster holds; a lower value removes the newest peers"},
+				{Name: "max-peers", Kind: app.Int, Summary: "maximum roster size; lowering it removes the newest peers"},
 				{Name: "min-refill-candidates", Kind: app.Int, Summary: "how many members compete for a vacant roster slot"},
 				{Name: "lease", Kind: app.Duration, Summary: "lease duration of a roster entry"},
 			},

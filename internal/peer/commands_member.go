@@ -17,8 +17,8 @@ func (p *Peer) configureCommand() app.Spec {
 		Summary: "show or change the gossip profile and individual timings",
 		Detail: "A setting is FIELD=VALUE, such as probe-interval=200ms, and changes one timing of the profile.\n" +
 			"memberlist's own names work too: ProbeInterval 200ms. Before member create, BindPort 7946 sets the gossip port.\n" +
-			"Profiles: lan and wan for such networks; local for one machine; fast detects a crash in about 1.5 s, for tests.\n" +
-			"With none, the peer runs its applications without membership.\n" +
+			"Profiles: lan and wan as in memberlist; local for one machine; fast detects a crash in about 1.5 s, for tests.\n" +
+			"With \"none\", the peer runs applications without membership.\n" +
 			"While membership runs, you can change only these:\n  " +
 			strings.Join(membership.LiveFields(), ", ") + ".\n" +
 			"To change the others, run \"member leave\", \"member configure\" and \"init\".",
@@ -71,7 +71,7 @@ func (p *Peer) memberEnds() []app.Spec {
 	return []app.Spec{
 		{
 			Name: "member leave", OldNames: []string{"memberlist leave"},
-			Summary: "stop the applications and leave the group; init joins again",
+			Summary: "stop the applications and leave the group; \"init\" rejoins",
 			Detail: "If another step is running, such as an init that waits for the bootstrap service, it is canceled. If there is no time\n" +
 				"to tell every member, the command says so. The others may then report this peer as lost.",
 			Example: "member leave --timeout 2s",
@@ -83,7 +83,7 @@ func (p *Peer) memberEnds() []app.Spec {
 		},
 		{
 			Name: "member shutdown", OldNames: []string{"memberlist shutdown", "member delete", "memberlist delete"},
-			Summary: "stop the applications and leave the group without notice, as in a crash; init joins again",
+			Summary: "stop the applications and leave the group without notice, as in a crash; \"init\" rejoins",
 			Detail: "If another step is running, it is canceled. This peer forgets its members and the replicated data. The others report\n" +
 				"it as lost. It keeps its slot in the roster until the lease expires.",
 			Run: p.memberShutdown,

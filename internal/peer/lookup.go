@@ -94,7 +94,7 @@ func (p *Peer) keepLooking() {
 			warn(nil, "no peer of this group responds at the DNS addresses; with --profile none, use the --listen port")
 		}
 		if err := p.considerFirst(p.ctx); err != nil {
-			warn(err, "this peer is alone: cannot join an address from DNS")
+			warn(err, "this peer is alone: cannot join a peer found in DNS")
 		}
 	}
 }

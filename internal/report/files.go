@@ -136,7 +136,7 @@ func readRun(file string) (*record.Run, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", file, err)
 	case run.Format == 0 && !namesFormat(text):
-		return nil, fmt.Errorf(`%s has no "format": it is not a run, or is from an older peerlab; run the suite again with --report`, file)
+		return nil, fmt.Errorf(`%s has no "format" field: it is not a run report, or is from an older peerlab; run the suite again with --report`, file)
 	}
 	run.Over = true
 	run.Upgrade()

@@ -73,7 +73,7 @@ var partMeanings = map[string]string{
 	".last":       "time until all peers had a key",
 	".duplicates": "duplicate deliveries of a key per peer",
 	".components": "connected components",
-	".largest":    "fraction in the largest component",
+	".largest":    "fraction of peers in the largest component",
 	".degree":     "out-degree of a peer",
 	".indegree":   "in-degree of a peer",
 	".path":       "length of shortest paths",

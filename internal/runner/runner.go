@@ -83,7 +83,7 @@ type Remote struct {
 func (r *Remote) Flags(f *pflag.FlagSet) {
 	f.DurationVar(&r.Timeout, "attach-timeout", 5*time.Minute, "how long to wait for attached peers and pods")
 	f.StringVar(&r.Bootstrap, "bootstrap", "", "bootstrap service for attached peers and pods, such as `host:port` (default: start one)")
-	f.StringVar(&r.Advertise, "advertise", "", "`host` of this machine for attached peers and pods, if --listen is 0.0.0.0")
+	f.StringVar(&r.Advertise, "advertise", "", "`host` to advertise to attached peers and pods, if --listen is 0.0.0.0")
 }
 
 // Check returns an error if a flag is invalid.

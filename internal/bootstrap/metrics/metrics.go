@@ -30,7 +30,7 @@ var help = map[string]string{
 	"peerlab_bootstrap_leases_ended_total":  "entries dropped because they were not renewed",
 	"peerlab_bootstrap_sweeps_total":        "sweeps of all groups for expired leases",
 	"peerlab_bootstrap_groups":              "groups in the store",
-	"peerlab_bootstrap_peers":               "entries of all rosters",
+	"peerlab_bootstrap_peers":               "total roster entries",
 	"peerlab_bootstrap_roster_peers":        "roster entries per group; groups without their own series are summed as (other)",
 }
 

@@ -165,7 +165,7 @@ func (f *settingFlag) Type() string {
 
 // AddTune adds the flag --tune.
 func AddTune(flags *pflag.FlagSet) {
-	flags.StringArray("tune", nil, "change a timing of the profile, `NAME=VALUE`, such as probe-interval=200ms; repeatable")
+	flags.StringArray("tune", nil, "override a membership setting, `NAME=VALUE`, such as probe-interval=200ms; repeatable")
 }
 
 // Tuned returns the timings in --tune by name, without the invalid ones.

@@ -36,7 +36,7 @@ type searching struct {
 // addPlaces adds --pods, --near, and the flags of the runners. cmd already has --shard and --merge. Its other flags
 // get the heading.
 func (f *searching) addPlaces(cmd *cobra.Command, heading string) {
-	cmd.Flags().IntVar(&f.pods, "pods", 0, "simulate in this `number` of pods, with the flags of --runner kubernetes")
+	cmd.Flags().IntVar(&f.pods, "pods", 0, "`number` of pods to simulate in; takes the flags of --runner kubernetes")
 	f.real.addNear(cmd.Flags())
 	f.real.addFlags(cmd, heading)
 	cmdline.MoveFlags(cmd.Flags(), "on many machines", "shard", "merge", "pods")

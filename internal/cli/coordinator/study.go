@@ -116,7 +116,7 @@ func (f *studyFlags) prepare(std cmdline.Stdio, apps []func() app.App, file stri
 			return err
 		}
 		if len(g.Points) > 0 && of.Native != g.Points[0].Suite.Native {
-			const text = "%s needs simulated machines for only some values, and results of two engines are not comparable; add the line %q"
+			const text = "%s would use different simulation engines for different --vary values, so results would not be comparable; add the line %q"
 			return cmdline.Wrong(fmt.Errorf(text, file, suite.NeedsMachines))
 		}
 		spec, run := f.runnable(of)

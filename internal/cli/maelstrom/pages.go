@@ -45,7 +45,7 @@ a { margin-right: .7em }
 {{range .Rows}}<tr>
 {{if .Workload}}<td>{{.Time.Format "2006-01-02 15:04:05"}}<td>{{.Workload}}<td class="{{.Verdict}}">{{.Verdict}}{{end}}
 <td>{{range .Files}}<a href="{{.URL}}">{{.Name}}</a> {{end}}
-{{else}}<tr><td>There is no run yet. Run "maelstrom test" in the directory in which this server runs.
+{{else}}<tr><td>No runs yet. Run "maelstrom test" in this server's working directory.
 {{end}}</table>
 `
 

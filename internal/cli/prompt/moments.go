@@ -51,7 +51,7 @@ func (m *moments) addWords() {
 	sought := []string{"KIND", "disagreement"}
 	forms := map[string][]string{"next": sought, "prev": sought}
 	m.prompt.words["watch"] = word{
-		usage: "PEER COMMAND", about: "lists how a command's result changes in the run", args: true, forms: []string{"WHO COMMAND"},
+		usage: "PEER COMMAND", about: "shows how a command's result changes over time", args: true, forms: []string{"WHO COMMAND"},
 		run: func(_ *Prompt, ctx context.Context, text string) (string, error) { return m.watch(ctx, text) },
 	}
 	for _, w := range []struct {

@@ -55,7 +55,7 @@ func (p *Prompt) reload(ctx context.Context, who string) (string, error) {
 	}
 	said := "reloaded " + phrase.List(names)
 	if hasChecks(p.suite.Vocabulary().Commands) {
-		said += "\nnote: if you have edited a rule or a model, start the lab again"
+		said += "\nnote: rules and models are not reloaded; restart the lab if you changed them"
 	}
 	return said, nil
 }

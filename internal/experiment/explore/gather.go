@@ -144,9 +144,9 @@ func (g *Gathering) checkKnown(found *Findings) error {
 		switch {
 		case slices.ContainsFunc(groups, func(group *Group) bool { return group.key == key }):
 		case g.e.cfg.Study:
-			return errors.New("a run failed only on a machine that was then lost; run the study again")
+			return errors.New("a run failed, but its machine was lost and the failure did not recur; run the study again")
 		default:
-			return fmt.Errorf("seed %d failed only on a machine that was then lost; try it with --seeds %[1]d..%[1]d", g.known[key])
+			return fmt.Errorf("seed %d failed, but its machine was lost and the failure did not recur; retry with --seeds %[1]d..%[1]d", g.known[key])
 		}
 	}
 	return nil

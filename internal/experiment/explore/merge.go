@@ -99,7 +99,7 @@ func (m *merging) check(s *shardFile) error {
 func (m *merging) checkOrigin(s *shardFile) error {
 	switch {
 	case s.Format > shardFormat:
-		return fmt.Errorf("unsupported format %d (expected %d); use the peerlab that wrote it", s.Format, shardFormat)
+		return fmt.Errorf("unsupported format %d (expected %d); use the peerlab version that wrote the file", s.Format, shardFormat)
 	case s.Origin.Suite != m.want.Suite:
 		flags := "--set, --latency and --fast"
 		if m.cfg.Study {

@@ -53,18 +53,18 @@ func identitySettings() []config.Field {
 		{Key: "group", Kind: app.Text, Default: "default", Summary: "group to join"},
 		{
 			Key: "bootstrap", Kind: app.Text, Check: dial.CheckGuide,
-			Summary: "bootstrap service: host:port, or http(s)://HOST, with commas between replicas; or dns:NAME:PORT",
+			Summary: "bootstrap service: host:port or http(s)://HOST (comma-separated for replicas), or dns:NAME:PORT",
 		},
 		{
 			Key: "bootstrap-timeout", Kind: app.Duration, Default: "0s",
-			Summary: "give up after this time without a bootstrap service or a known member; 0 means never",
+			Summary: "timeout for reaching a bootstrap service or a known member; 0 means no timeout",
 		},
 		{Key: "listen", Kind: app.HostPort, Default: "127.0.0.1:0", Summary: "address for gRPC; port 0 picks a free one"},
 		{
 			Key: "gossip", Kind: app.HostPort, Default: "127.0.0.1:0", Live: config.WhileStopped,
 			Summary: "address for gossip over UDP and TCP; port 0 picks a free one",
 		},
-		{Key: "advertise", Kind: app.Text, Summary: "host name or IP address for other peers, needed when listen or gossip is 0.0.0.0"},
+		{Key: "advertise", Kind: app.Text, Summary: "host name or IP address to advertise; needed if --listen or --gossip is 0.0.0.0"},
 		{
 			Key: "init", Kind: app.Enum, Values: []string{"auto", "yes", "no"}, Default: "auto",
 			Summary: "join the group at startup; auto means yes, except with -e, -f or --coordinator",

@@ -53,7 +53,7 @@ func About(supervisors bool) suite.Runner {
 func (r *Runner) Flags(f *pflag.FlagSet) {
 	r.Remote.Flags(f)
 	f.BoolVar(&r.supervised, "supervised", false,
-		"wait for \"peerlab supervise\" on each machine, which can also kill and restart its peer")
+		"wait for \"peerlab supervise\" on each machine, so peers can be killed and restarted")
 }
 
 // Find accepts every program, because the owner of a machine may name another one.

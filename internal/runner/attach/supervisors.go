@@ -20,7 +20,7 @@ func (s *supervisors) Open(_ context.Context, p lab.Plan, _ func(name, why strin
 	const shown = 10
 	s.runner.bound = p
 	peers := s.job.Suite.Peers
-	text := addresses(p) + fmt.Sprintf("waiting for %s, for at most %s\n",
+	text := addresses(p) + fmt.Sprintf("waiting for %s (timeout %s)\n",
 		phrase.Counted(len(peers), "supervisor"), phrase.Duration(s.runner.Timeout))
 	for _, name := range peers[:min(len(peers), shown)] {
 		text += "  " + s.command(name) + "\n"

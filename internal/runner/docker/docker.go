@@ -51,7 +51,7 @@ func (*Runner) About() suite.Runner {
 func (r *Runner) Flags(f *pflag.FlagSet) {
 	r.Containers.Flags(f)
 	f.StringVar(&r.supervisorFlag, "supervisor", "",
-		"static Linux build of this program, as a `FILE` (default: itself, or built on demand)")
+		"`FILE` with a static Linux build of this program (default: this binary, or build one)")
 }
 
 // Check returns an error if the flags contradict each other. Without --insecure, it also creates
@@ -63,7 +63,7 @@ func (r *Runner) Check(s *lab.Setup) error {
 		return usage("--bootstrap with --runner docker needs --insecure, " +
 			"because that service does not have the certificates of this run")
 	case s.Parallel > 1 && port != "":
-		return usage("--parallel needs ports for each run: omit the port in --advertise")
+		return usage("--parallel runs cannot share a fixed port: omit the port in --advertise")
 	}
 	if err := r.Remote.Check(s); err != nil {
 		return err
@@ -83,7 +83,7 @@ func (r *Runner) prepare(ctx context.Context, s *lab.Setup) (err error) {
 		return err
 	}
 	if e.podman && !s.ListenSet && r.Advertise == "" {
-		return usage("the engine is podman, which is not supported, unless --listen has an address that its containers reach")
+		return usage("the engine is podman, which is not supported; to try it, set --listen to an address that containers can reach")
 	}
 	r.claims, r.configs = claimsFolder(), map[string]config{}
 	if err := e.sweep(ctx, r.claims, s.Say); err != nil {

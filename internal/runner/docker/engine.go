@@ -129,7 +129,7 @@ func unreachable(err error) error {
 	}
 	advice := `start Docker, or choose an engine with DOCKER_HOST or "docker context use"`
 	if regexp.MustCompile(`(?i)permission denied|access is denied`).MatchString(err.Error()) {
-		advice = `permission denied: join the group that owns the Docker socket (usually "docker"), and log in again`
+		advice = `join the group that owns the Docker socket (usually "docker"), and log in again`
 	}
 	return fmt.Errorf("%w the Docker engine; %s\ndocker says: %w", runner.ErrUnreachable, advice, err)
 }

@@ -48,11 +48,11 @@ func (r *Runner) Flags(f *pflag.FlagSet) {
 	r.Containers.Flags(f)
 	f.StringVar(&r.programImage, "program-image", "",
 		"container image in which the program runs, such as redis:7 (default the same as --image)")
-	f.StringVar(&r.manifestFile, "manifest", "", "Job template `FILE` (default what \"peerlab coordinator manifest\" prints)")
+	f.StringVar(&r.manifestFile, "manifest", "", "Job template `FILE` (default from \"peerlab coordinator manifest\")")
 	f.StringVar(&r.cluster.Namespace, "namespace", "", "namespace of the job (default from the context)")
 	f.StringVar(&r.cluster.Kubeconfig, "kubeconfig", "", "kubeconfig `FILE` (default as for kubectl)")
 	f.StringVar(&r.cluster.Context, "context", "", "context in the kubeconfig (default the current one)")
-	f.StringVar(&r.bootstrapListen, "bootstrap-listen", "", "listen for the bootstrap service at `host:port` (default a free port on the host of --listen)")
+	f.StringVar(&r.bootstrapListen, "bootstrap-listen", "", "`host:port` that the bootstrap service listens on (default a free port on the --listen host)")
 }
 
 // Check returns an error if the flags contradict each other. Without --insecure, it also creates
@@ -70,7 +70,7 @@ func (r *Runner) check(s *lab.Setup, flag string) error {
 	case r.Bootstrap != "" && r.bootstrapListen != "":
 		return usage("--bootstrap and --bootstrap-listen cannot be combined")
 	case s.Parallel > 1 && (fixedPort(r.bootstrapListen) || fixedPort(r.Advertise)):
-		return usage("--parallel needs ports for each run: use port 0 in --bootstrap-listen, and no port in --advertise")
+		return usage("--parallel runs cannot share a fixed port: use port 0 in --bootstrap-listen, and no port in --advertise")
 	case r.Advertise == "" && !s.ListenSet:
 		return usage(flag + " needs --listen with an address that pods can reach, such as 0.0.0.0:7700, or --advertise")
 	}

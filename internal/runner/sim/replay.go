@@ -82,5 +82,5 @@ func (s *Simulator) CheckSums(want string, of *suite.Suite) error {
 		}
 		other = append(other, name)
 	}
-	return fmt.Errorf("changed since that run: %s; run the suite again for a new command", strings.Join(other, ", "))
+	return fmt.Errorf("changed since the original run: %s; rerun the suite to get a new command", strings.Join(other, ", "))
 }

@@ -48,7 +48,7 @@ type Simulator struct {
 // Flags registers the flags.
 func (s *Simulator) Flags(f *pflag.FlagSet) {
 	s.LatencyFlag(f)
-	f.BoolVar(&s.fast, "fast", false, "run native code: in one process without power loss, or on machines if the suite needs them")
+	f.BoolVar(&s.fast, "fast", false, "run peers natively: in one process (no power loss), or on simulated machines if needed")
 	f.BoolVar(&s.noBuild, "no-build", false, "skip the deterministic build of --fast; seeds then do not reproduce runs")
 	f.StringVar(&s.guest, "guest", "", "WebAssembly `FILE` of the peers (default: built from this program when first needed)")
 }

@@ -81,7 +81,7 @@ func reason(k *pkg, output string) string {
 	unix := unixName.FindStringSubmatch(output)
 	switch {
 	case unix != nil:
-		return "it needs Unix APIs that the simulation lacks: " + strings.Join(unix[1:], "")
+		return "it needs Unix APIs that the simulation does not support: " + strings.Join(unix[1:], "")
 	case strings.Contains(output, "missing function body"):
 		return "it needs assembly"
 	case missingCode.MatchString(output) && k.usesCgo():

@@ -36,7 +36,7 @@ func IsImport(path string) bool {
 func findImport(ctx context.Context, dir, importPath string) (Source, error) {
 	if !inModule(dir) {
 		return Source{}, fmt.Errorf("program %s not found: no such file, and an import path needs a go.mod file in %s "+
-			"or above it; run there: go mod init lab && go get -tool %[1]s", importPath, dir)
+			"or a parent directory; to create one, run there: go mod init lab && go get -tool %[1]s", importPath, dir)
 	}
 	g, err := findGo(ctx, dir)
 	if err != nil {

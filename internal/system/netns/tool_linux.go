@@ -26,7 +26,7 @@ func permitted() error {
 	if !privileged() {
 		return &MissingError{
 			What: "root or a user namespace", Err: fmt.Errorf("this process runs as user %d", os.Geteuid()),
-			Helps: "run it with sudo, or use the command peerlab, which enters a user namespace",
+			Helps: "use sudo, or the \"peerlab\" command, which enters a user namespace",
 		}
 	}
 	for _, tool := range []string{"ip", "unshare", "mount"} {

@@ -82,7 +82,7 @@ type killedError struct {
 }
 
 func (e *killedError) Error() string {
-	return fmt.Sprintf("%s did not exit within %s after SIGTERM, and was killed; --step-timeout gives it more time",
+	return fmt.Sprintf("%s did not exit within %s after SIGTERM, and was killed; raise --step-timeout to wait longer",
 		e.peer, e.after)
 }
 

@@ -114,7 +114,7 @@ func (env *Env) addTest(tests []Test, w command.Word, s subject) ([]Test, error)
 	}
 	for _, o := range tests {
 		if o.Field == t.Field && o.Op == "=" && t.Op == "=" && !o.Comparison.Holds(t.Want) && !t.Comparison.Holds(o.Want) {
-			return nil, words.Wrong(w.Col, "", "all field conditions must hold, and %s has only one value; to allow both, write %s",
+			return nil, words.Wrong(w.Col, "", "conflicting conditions on the field %s; to match either value, write %s",
 				t.Field, anyOf(t.Field, o.Want, t.Want))
 		}
 	}

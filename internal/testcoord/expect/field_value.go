@@ -105,7 +105,7 @@ func (t *Test) choose(values []string, col int) error {
 	names := func(word string) bool { return strings.Contains(strings.ToLower(t.Want), word) }
 	switch {
 	case t.Field == "level" && (names("fatal") || names("panic")) && !slices.Contains(meant, "error"):
-		return words.Wrong(col, "", "fatal lines and panics have the level error; write: level=error text~(?i)fatal|panic")
+		return words.Wrong(col, "", "fatal lines and panics have the level \"error\"; write: level=error text~(?i)fatal|panic")
 	case len(meant) == 0:
 		return words.Wrong(col, phrase.Nearest(t.Want, values), "invalid %s %q; use one of %s", t.Field, t.Want, all)
 	case t.orders():
@@ -128,7 +128,7 @@ func (t *Test) chooseLevels(bound string, col int) error {
 		return !Compares(t.Op, cmp.Compare(slices.Index(levels, level), at))
 	})
 	if len(meant) == 0 {
-		return words.Wrong(col, "", "unknown log level; levels range from trace to error")
+		return words.Wrong(col, "", "no log level matches; levels range from trace to error")
 	}
 	t.Op, t.Match = "~", regexp.MustCompile(oneOf(meant))
 	return nil

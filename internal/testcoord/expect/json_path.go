@@ -42,7 +42,7 @@ func find(doc string, path Path) (value string, err error) {
 	}
 	raw := follow(json.RawMessage(doc), path.Steps)
 	if raw == nil {
-		return "", fmt.Errorf("%s not found in %s", path.Text, phrase.Shorten(doc))
+		return "", fmt.Errorf("missing %s in %s", path.Text, phrase.Shorten(doc))
 	}
 	if json.Unmarshal(raw, &value) == nil && string(raw) != "null" {
 		return value, nil

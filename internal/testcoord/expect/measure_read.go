@@ -21,7 +21,7 @@ var (
 	// OptBy is also an option of the measures that are steps.
 	OptBy     = words.Option{Form: "by WHO", Meaning: "keeps only the values of these peers"}
 	optAfter  = words.Option{Form: "after D", Meaning: "skips a warm-up; D can also be the title of a section"}
-	optPer    = words.Option{Form: "per FIELD", Meaning: "names the field with the key of a broadcast or a lookup"}
+	optPer    = words.Option{Form: "per FIELD", Meaning: "names the field that identifies a broadcast or lookup"}
 	optWithin = words.Option{Form: "within D", Meaning: "sets the end events' deadline"}
 	optDue    = words.Option{Form: "at origin|others", Meaning: "chooses round trips or one way"}
 

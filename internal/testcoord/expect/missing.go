@@ -146,7 +146,7 @@ func (h *history) noData(peer string, want Event) []reason {
 	case key == "":
 		return nil
 	case other.Event != nil:
-		return []reason{fact("the last change of %s was different: %s", quoted(key), change(other))}
+		return []reason{fact("the last change to %s did not match: %s", quoted(key), change(other))}
 	default:
 		return []reason{fact("no peer changed %s", quoted(key))}
 	}

@@ -103,7 +103,7 @@ func (t openTest) wrongField(events []record.Event) string {
 	}
 	switch kind := t.subject(); {
 	case other != "":
-		return fmt.Sprintf("no event %s had a comparable %s, only values such as %s", kind, t.field, other)
+		return fmt.Sprintf("no %s event had a comparable value in field %s; got values such as %s", kind, t.field, other)
 	case len(names) > 0:
 		const shown = 12
 		only := phrase.Clean(phrase.JoinFirst(slices.Sorted(maps.Keys(names)), shown, ", "))

@@ -48,7 +48,7 @@ func (m Metric) readPage(page string) (all []sample, err error) {
 		}
 	}
 	if !slices.Contains(names, m.Name) && (!m.orAbsent || len(names) == 0) {
-		return nil, fmt.Errorf("metric %s not found; the %s command shows the metrics page", m.Name, MetricsPage)
+		return nil, fmt.Errorf("unknown metric %s; the %s command shows the metrics page", m.Name, MetricsPage)
 	}
 	for _, t := range m.Labels {
 		has := func(s sample) bool { return s.Labels[t.Field] != "" }

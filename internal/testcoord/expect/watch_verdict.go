@@ -110,7 +110,7 @@ func (w *Watch) basis() string {
 		parts = append(parts, "the metric had no matching series on "+list(lacking))
 	}
 	if len(failing) > 0 {
-		parts = append(parts, "no value at "+list(failing)+" in the end")
+		parts = append(parts, "no value at "+list(failing)+" when the check ended")
 	}
 	if len(ended) > 0 {
 		parts = append(parts, "checked only until the suite stopped "+list(ended))

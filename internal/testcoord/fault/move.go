@@ -11,7 +11,7 @@ func (p *play) relocate(f chaos.Fault, name string) error {
 	if found, err := p.crew.Relocate(name, f.To); found || err != nil {
 		return err
 	}
-	p.leaveOut(&p.skipped, f, "gave "+name+" a fresh address: each address that "+f.To+" previously used was in use")
+	p.leaveOut(&p.skipped, f, "gave "+name+" a fresh address: all previous addresses of "+f.To+" were in use")
 	_, err := p.crew.Relocate(name, "")
 	return err
 }

@@ -21,7 +21,7 @@ type Outcome struct {
 }
 
 // stallNeeds explains why a stall may pause nothing.
-const stallNeeds = "stalls pause at locks and file writes, so run a workload during the stall"
+const stallNeeds = "a stall takes effect only at a lock or file write, so run a workload during the stall"
 
 // empty returns the verdict on faults that have put nothing to the test.
 func empty(format string, args ...any) *record.Verdict {

@@ -27,7 +27,7 @@ func (c *Coordinator) prepareAdded() error {
 		switch err := c.Prepare(name); {
 		case errors.Is(err, errors.ErrUnsupported):
 			return fmt.Errorf("this runner or program must know its peers in advance; "+
-				"write \"lab add %s\" into a suite, and start with that file", name)
+				"put \"lab add %s\" in a suite, and start with that file", name)
 		case err != nil:
 			return fmt.Errorf("a machine for %s: %w", name, err)
 		}

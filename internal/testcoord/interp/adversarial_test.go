@@ -28,7 +28,7 @@ func TestNothingHangs(t *testing.T) {
 		{name: "a branch fails, with KeepGoing", src: barrier, opt: testOptions{RunOptions: RunOptions{KeepGoing: true}}},
 		{name: "one branch has fewer rounds", src: rounds, ok: true},
 		{name: "the time limit is reached", src: "timeout 1s\n" + asleep},
-		{name: "the time limit is reached, with KeepGoing", src: "timeout 1s\n" + asleep, opt: testOptions{RunOptions: RunOptions{KeepGoing: true}}, says: "the suite timed out after 1s"},
+		{name: "the time limit is reached, with KeepGoing", src: "timeout 1s\n" + asleep, opt: testOptions{RunOptions: RunOptions{KeepGoing: true}}, says: "the suite was not done within 1s"},
 		{name: "an interrupt", src: asleep, interrupt: true},
 		{name: "a background step fails", src: "timeout 2s\n" + behind},
 		{name: "an interrupt during background steps", src: behind, interrupt: true},

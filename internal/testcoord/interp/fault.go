@@ -21,7 +21,7 @@ func (c *Coordinator) lacksFault(ctx context.Context, k chaos.Kind, strict bool)
 	}
 	upgrades := c.suite.Program.Any(func(s *program.Spec) bool { return len(s.Versions) > 0 })
 	if strict && upgrades && c.opt.Faults == nil {
-		return errors.New("another version of the program may use a peerlab that does not support this fault")
+		return errors.New("another version of the program may use a peerlab release that does not support this fault")
 	}
 	return c.CheckFault(ctx, network.FaultKind(k))
 }

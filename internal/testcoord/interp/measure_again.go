@@ -39,7 +39,7 @@ func (f *flow) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) error {
 		if err != nil {
 			return err
 		}
-		now.LeftOut.Add("peers without a baseline", f.newcomers(a, before))
+		now.LeftOut.Add("peers without an earlier value", f.newcomers(a, before))
 		v, waited := judgeAgain(a, before, now, silent, slack), f.coord.Now()-began
 		if v.Result == record.Held && before.Unit != record.PerSecond { // a storm outlives a restart
 			v = f.coord.despiteRestarts(v, before, now)
@@ -136,7 +136,7 @@ func (c *Coordinator) despiteRestarts(v record.Verdict, before, now record.Measu
 		return record.Nothing("all peers have only just restarted; let them run for longer")
 	}
 	if len(restarted) > 0 {
-		v.Basis = "a restart may hide earlier leaks at " + phrase.JoinFirst(restarted, 5, ", ")
+		v.Basis = "a restart may hide earlier leaks on " + phrase.JoinFirst(restarted, 5, ", ")
 	}
 	return v
 }

@@ -52,8 +52,8 @@ func TestMeasureAgain(t *testing.T) {
 		{"bob become 20" + twice + "\nbob become 21" + twice, "bob has 21 (baseline 10", grown},
 		{"bob become unreadable" + twice, "bob has no value: error: cannot read process statistics", expect.NoAnswer},
 		{"lab kill bob" + twice, "peers that were down (1)", ""},
-		{"lab sleep 1s\nlab restart bob\nbob become 20" + twice, "a restart may hide earlier leaks at bob", ""},
-		{"lab add carol\ncarol become 5" + twice, "peers without a baseline (1)", ""},
+		{"lab sleep 1s\nlab restart bob\nbob become 20" + twice, "a restart may hide earlier leaks on bob", ""},
+		{"lab add carol\ncarol become 5" + twice, "peers without an earlier value (1)", ""},
 		{"lab restart bob\nbob become 21" + twice, "bob has 21 (baseline 10", grown},
 	} {
 		l, r, err := runSuite(t, before+tt.lines, testOptions{}, nil)

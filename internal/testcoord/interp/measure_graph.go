@@ -143,8 +143,8 @@ func (r *viewReader) gaps() (all []record.Gap) {
 			all = append(all, kind.At(f.peers, format, phrase.JoinFirst(f.peers, gapPeers, ", "), f.example).About("neighbours"))
 		}
 	}
-	add(record.Silent, r.silent, "the links of %s are missing: no answer (%s); fix the command, or raise --step-timeout")
-	add(record.Uncompared, r.unreadable, "the links of %s are missing: the answer is not a complete list (%s); return a list, even if it is empty")
+	add(record.Silent, r.silent, "the graph omits the links of %s: no answer (%s); fix the command, or raise --step-timeout")
+	add(record.Uncompared, r.unreadable, "the graph omits the links of %s: the answer is not a complete list (%s); return a list, even if it is empty")
 	add(record.Unmeasured, r.strangers, "neighbours of %s are ignored, because they do not identify exactly one peer of this run (%s); list names or $HOST:$PORT")
 	return all
 }

@@ -103,7 +103,7 @@ func (c *counter) follow(ctx context.Context) error {
 			return err
 		}
 		if !c.growth.Add(got) {
-			return fmt.Errorf("%s decreased at %s without a restart, so it has no rate", c.metric.Name, c.peer)
+			return fmt.Errorf("cannot compute a rate: %s decreased at %s without a restart", c.metric.Name, c.peer)
 		}
 	}
 	return nil

@@ -111,7 +111,7 @@ func TestExpectAgreement(t *testing.T) {
 			" / expect all agree on members as m / expect $m = alice,bob,carol / all role / expect all agree on output"},
 		"differs": {
 			src:  "all become x / bob become y / expect all within 1s agree on role",
-			want: says("the peers do not agree within 1s", `seen    bob    got "y"`),
+			want: says("the peers did not agree within 1s", `seen    bob    got "y"`),
 		},
 		"without the frozen": {src: "all become x / bob become y / lab freeze bob / expect all agree on role"},
 		"always, but a value is lost": {
@@ -119,7 +119,7 @@ func TestExpectAgreement(t *testing.T) {
 			want: says("there is no value at bob"),
 		},
 		"always, and a value returns": {src: "all !bob become x / bob become x 3s / expect all always 1s agree on role"},
-		"equal errors":                {src: "expect all agree on fail", want: says("too few peers have a value within 5s")},
+		"equal errors":                {src: "expect all agree on fail", want: says("too few peers returned a value within 5s")},
 		"one survivor":                {src: "lab kill alice bob / expect all agree on role", want: says("inconclusive"), empty: true},
 		"latest events":               {src: "alice emit chose v=1 / all emit chose v=2 / expect all agree on event chose v as v / expect $v = 2"},
 		"a missing event": {

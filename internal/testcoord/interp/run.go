@@ -139,7 +139,7 @@ func (c *Coordinator) limited(ctx context.Context) (context.Context, context.Can
 		return ctx, func() {}
 	}
 	limit += c.suite.Between.ExtraTime()
-	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("the suite timed out after %s", limit))
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("the suite was not done within %s", limit))
 }
 
 // Run starts the peers, runs all steps, and ends the peers. It returns an error if a peer does not

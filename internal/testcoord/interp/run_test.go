@@ -225,7 +225,7 @@ func TestSuiteTimesOut(t *testing.T) {
 	if err != nil || r.OK() || r.Duration > 6*time.Second {
 		t.Errorf("error %v, result %+v, want a failed run", err, r)
 	}
-	wantOutput(t, l, "the suite timed out after 5s")
+	wantOutput(t, l, "the suite was not done within 5s")
 }
 
 // TestTimeOutIsNoVerdict checks that an expectation fails at the limit of the suite as a command does.
@@ -236,7 +236,7 @@ func TestTimeOutIsNoVerdict(t *testing.T) {
 	if s := r.Steps[0]; s.Status != record.Failed || s.Result != "" {
 		t.Errorf("got %s with the result %q, want a failure without one", s.Status, s.Result)
 	}
-	wantOutput(t, l, "the suite timed out after 5s", "seen    alice")
+	wantOutput(t, l, "the suite was not done within 5s", "seen    alice")
 }
 
 // TestTimeOutBetweenSteps reaches the limit after a step that passes, as a slow "lab stop" does.
@@ -268,7 +268,7 @@ func TestTimeOutDuringInvariants(t *testing.T) {
 	} {
 		l, r, _ := runSuite(t, "peers alice bob\ntimeout 10s\n"+steps+"\n", testOptions{}, nil)
 		wantStatuses(t, l, r, want...)
-		wantOutput(t, l, "the suite timed out after 10s")
+		wantOutput(t, l, "the suite was not done within 10s")
 	}
 }
 
@@ -348,7 +348,7 @@ func TestTimeoutAtTheStart(t *testing.T) {
 			t.Errorf("error %v, result %+v, want a failed run", err, r)
 		}
 		wantStatuses(t, l, r, "3 skip")
-		wantOutput(t, l, "the suite timed out after 2s")
+		wantOutput(t, l, "the suite was not done within 2s")
 	})
 }
 

@@ -71,7 +71,7 @@ func (c *Client) Call(ctx context.Context, node string, request Body) (Answer, e
 			case id == nil:
 				c.wire.Tell(`%s answered %s without the field "in_reply_to", which must match the "msg_id" of the request`, m.Src, request["type"])
 			case !isInteger(id):
-				c.wire.Tell("%s answered %s with %v", m.Src, request["type"], SuchAs(`an "in_reply_to" that is no integer`, excerpt(id)))
+				c.wire.Tell("%s answered %s with %v", m.Src, request["type"], SuchAs(`a non-integer "in_reply_to"`, excerpt(id)))
 			}
 		case <-ctx.Done():
 			return nil, &Error{timeout, "no answer in time"}

@@ -171,7 +171,7 @@ func (n *Node) receive(line []byte) {
 	if err != nil {
 		var repaired bool
 		m, repaired = n.repair(line)
-		if !repaired || !n.wire.Tolerates(n.name, SuchAs(fmt.Sprintf("invalid message (%v)", err), excerpt(line))) {
+		if !repaired || !n.wire.Tolerates(n.name, SuchAs(fmt.Sprintf("an invalid message (%v)", err), excerpt(line))) {
 			n.wire.Tell("%s wrote to stdout %v", n.name, SuchAs(fmt.Sprintf("a line that is not a valid message (%v)", err), excerpt(line)))
 			return
 		}

@@ -137,6 +137,6 @@ func (s *Spec) CopyHint(peers []string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return `a file without "./" is copied for each peer; if the program needs the original or the files next to it, write ` +
+	return `a file named without "./" is copied for each peer; if the program needs the original or the files next to it, write ` +
 		strings.Join(names, " or ")
 }

@@ -70,7 +70,7 @@ func (s *suspicions) gaps() []record.Gap {
 	if s.seen == 0 {
 		return nil
 	}
-	return []record.Gap{record.Unconfirmed.At(s.peers, "a violation was seen %s, but not confirmed: %s; a rule on events would be exact",
+	return []record.Gap{record.Unconfirmed.At(s.peers, "a violation was seen %s, but not confirmed: %s; use an event rule for an exact check",
 		phrase.Counted(s.seen, "time"), s.first)}
 }
 

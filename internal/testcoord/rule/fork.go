@@ -130,7 +130,7 @@ func (h *holding) uncompared() []record.Gap {
 	}
 	slices.Sort(h.tooFastAt)
 	return []record.Gap{record.Uncompared.At(h.tooFastAt,
-		"in %s, the values at %s changed too fast between answers to tell lag from divergence; write less often",
+		"in %s, the values at %s changed too fast between samples to tell lag from divergence; lower the write rate",
 		phrase.Counted(h.tooFast, "sample"), shortList(h.tooFastAt))}
 }
 

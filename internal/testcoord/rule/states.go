@@ -38,9 +38,9 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 	case r.Agree && len(present) < 2, !r.Agree && r.Least == 0 && !s.answered && !r.doubtful(samples):
 		v = record.Nothing("too few peers answered within " + r.Limit.String())
 	case r.Agree && !s.answered:
-		v = kind.Verdict("too few peers have a value within %s", r.Limit)
+		v = kind.Verdict("too few peers returned a value within %s", r.Limit)
 	case r.Agree:
-		v = kind.Verdict("the peers do not agree within %s", r.Limit)
+		v = kind.Verdict("the peers did not agree within %s", r.Limit)
 		v.Summary += firstDifference(samples)
 		s.explainMoving(&v)
 	default:

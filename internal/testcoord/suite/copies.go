@@ -66,7 +66,7 @@ func (p *parser) nextToSuite(l words.Line, i int, folder string) string {
 		return text
 	}
 	if p.isOwnData(name, paths[0]) {
-		p.note(l, "%s holds the program's data, so each peer has its own; the one next to the suite is not copied",
+		p.note(l, "not copying %s from the suite's directory: it holds program data, which each peer keeps separately",
 			program.Line{name})
 		return text
 	}

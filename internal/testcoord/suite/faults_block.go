@@ -17,7 +17,7 @@ func init() {
 			return slices.Contains(faultsOptions.Keywords(), l.After(1).First()) && (!l.Is(1, "at") || l.Is(2, "most"))
 		},
 		table: "blocks", options: faultsOptions, rows: []row{
-			{"faults OPTIONS", "injects lines such as `lab kill bob at 2s for 50ms` as [chaos](faults.md#chaos) does, and fails beyond its [limits](faults.md#limits)"},
+			{"faults OPTIONS", "injects lines such as `lab kill bob at 2s for 50ms` like [chaos](faults.md#chaos); fails if they exceed [limits](faults.md#limits)"},
 		},
 	}
 }

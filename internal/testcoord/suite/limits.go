@@ -45,7 +45,7 @@ func (p *parser) targets(given words.Given, step string, at *words.Value[words.P
 	case !given.Has(optAt):
 		return nil
 	case l.Is(0, "others"):
-		return words.Wrong(l.Col(0), "", `missing peers after "at"; example: at alice,bob`)
+		return words.Wrong(l.Col(0), "", `"others" is not allowed after "at"; example: at alice,bob`)
 	}
 	*at, err = p.Names.Select(l)
 	p.selected = at
@@ -63,7 +63,7 @@ func (p *parser) allowsAFault(a *Chaos, col int) error {
 	harmless := func(k chaos.Kind) bool { return !k.TakesDown() }
 	noneDown := a.Limits.Counts && a.Limits.Most.Known() && a.Limits.Most.V == 0
 	if noneDown && !slices.ContainsFunc(a.Kinds, harmless) {
-		return words.Wrong(col, "", `"at most 0 down" allows no fault of these kinds; write "at most 1 down"`)
+		return words.Wrong(col, "", `"at most 0 down" prevents all of these faults; write "at most 1 down"`)
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (p *parser) allowsAFault(a *Chaos, col int) error {
 func (p *parser) reachesARouter(a *Chaos, col int) error {
 	onlyRouters := slices.Equal(a.Kinds, []chaos.Kind{chaos.Router})
 	if onlyRouters && a.HasAt && a.At.Known() && len(p.errs) == 0 && len(p.suite.Routed(a.At.V.Of(p.Names.Peers))) == 0 {
-		return words.Wrong(col, "", `"at" allows no fault, because none of these peers has a router`)
+		return words.Wrong(col, "", `cannot inject router faults: no peer after "at" has a router`)
 	}
 	return nil
 }

@@ -15,16 +15,16 @@ func option(form, meaning string) words.Option { return words.Option{Form: form,
 
 // The options of faults.
 var (
-	optFor      = option("for D", "sets how long it lasts")
+	optFor      = option("for D", "sets the duration")
 	optBetween  = option("between steps", "injects faults only between the steps of the whole suite, in place of `for`")
-	optAt       = option("at WHO", "targets these peers")
+	optAt       = option("at WHO", "targets only these peers")
 	optAtOnce   = option("at once", "injects the first fault immediately")
 	optEvery    = option("every D", "sets the mean time between faults")
 	optLongest  = option("longest D", "limits the length of each fault")
 	optWhen     = option("when PREDICATE", "targets peers where this holds")
-	optMost     = option("at most N down", "limits the peers that are killed, frozen or cut off")
+	optMost     = option("at most N down", "caps how many peers are killed, frozen or cut off")
 	optRecovery = option("recovery D", "counts a peer as down for this long after recovery")
-	optKeeping  = option("keeping NAME", "needs this rule to hold over the peers that remain")
+	optKeeping  = option("keeping NAME", "requires the remaining peers to satisfy this rule")
 	optProcess  = option(chaos.Process, "kills only the process; unsynced writes survive")
 	optTorn     = option(chaos.Torn, "keeps a random subset of the unsynced writes")
 	optSilent   = option(chaos.Silent, "leaves the connections half open")
@@ -34,9 +34,9 @@ var (
 	optTo       = option("to PEER", "takes over PEER's old address")
 	optUp       = option("up D", "sets a peer's mean uptime")
 	optDown     = option("down D", "sets its mean downtime")
-	optShape    = option("shape K", "makes these times Weibull; real systems have 0.3 to 0.6")
+	optShape    = option("shape K", "sets their Weibull shape; real systems have 0.3 to 0.6")
 	optStop     = option("stop", "lets peers leave gracefully, instead of killing them")
-	optAtTime   = option("at D", "sets when a fault of a block begins")
+	optAtTime   = option("at D", "sets the start time within a block")
 	optAndMove  = option("and move", "restarts a killed peer at another address")
 
 	limitOptions  = words.Options{optMost, optRecovery, optKeeping}

@@ -29,7 +29,7 @@ func (p *parser) checkOverlap(l words.Line, part, earlier *scope) error {
 		if !ok || old == now[name] {
 			continue
 		}
-		text := fmt.Sprintf("this block replaces the %q that %s has from %s", name, phrase.JoinFirst(shared, 5, ", "), earlier.at)
+		text := fmt.Sprintf("this block overrides %q for %s (previously set in %s)", name, phrase.JoinFirst(shared, 5, ", "), earlier.at)
 		if hidden && old.isProgram {
 			return words.Wrong(l.Col(1), "", "%s; put the block that covers more peers first", text)
 		}

@@ -58,7 +58,7 @@ func (p *parser) blind() map[string]string {
 		all["event "+kind] = noMembership
 	}
 	for _, kind := range []string{"joined", "left"} {
-		all["event "+kind+" peer"] = noMembership + "; each logs this event only about itself, so omit the \"peer\" field"
+		all["event "+kind+" peer"] = noMembership + "; each peer logs this event only about itself, so omit the \"peer\" field"
 	}
 	for _, name := range p.builtIn.MemberMetrics {
 		all["metric "+name] = noMembership
@@ -117,7 +117,7 @@ func (p *parser) checkSameKind(col int) error {
 		return nil // a wrong line may have named the program
 	}
 	if peer := p.lacking(p.Names.Peers, (*program.Spec).NamesProgram); peer != "" {
-		return words.Wrong(col, "", "%s has no program or image, so it would run peerlab's own; %s", peer, why)
+		return words.Wrong(col, "", "%s has no program or image, so it would run peerlab's own program; %s", peer, why)
 	}
 	if s := p.suite.Program; s.Kind == program.Node && s.ImageCommand {
 		return words.Wrong(col, "", `an image without a "program" line is a server, but other peers are nodes; %s`, why)

@@ -154,7 +154,7 @@ func TestWrongPrograms(t *testing.T) {
 	for src, want := range map[string]string{
 		"program":                                             "incomplete line",
 		"program a\nprogram b\nn0 call x":                     "program is already set in line 1",
-		"program a $SEED\nn0 call x":                          "$SEED has no value in the header",
+		"program a $SEED\nn0 call x":                          "$SEED is not available in the suite header",
 		"workload echo":                                       "the workload echo needs a Maelstrom node",
 		"program a\npeers n0\nworkload ech":                   `"ech" is not a workload: use one of broadcast, echo`,
 		"program a\npeers n0\nworkload echo rat 5":            `the workload echo has no setting "rat"`,

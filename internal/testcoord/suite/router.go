@@ -72,7 +72,7 @@ func (p *parser) routedPeers(l words.Line) (peers []string, err error) {
 	added := phrase.Without(later.Peers, p.Names.Peers)
 	for i, w := range l.Words {
 		if _, err := l.Duration(i); err == nil || w.Text == "idle" && !p.isName("idle") || strings.HasPrefix(w.Text, "!") {
-			return nil, words.Wrong(w.Col, "", "\"idle\" must follow the peers; example: behind home alice bob idle 30s")
+			return nil, words.Wrong(w.Col, "", "expected peer names, then an optional \"idle D\"; example: behind home alice bob idle 30s")
 		}
 		found, err := later.Mentioned(w.Text, w.Col)
 		if slices.Contains(found, "all") { // later lines may add peers

@@ -18,7 +18,7 @@ func init() {
 	kinds["rule"] = &kind{
 		header: true, args: 1, example: ruleExample, parse: (*parser).declareRule,
 		table: "header", rows: []row{
-			{"rule NAME = COMMAND jq EXPRESSION", "names a [rule over all peers](#rules-over-all-peers); a file that ends in `.jq` can have the expression"},
+			{"rule NAME = COMMAND jq EXPRESSION", "names a [rule over all peers](#rules-over-all-peers); EXPRESSION can also be the name of a `.jq` file"},
 		},
 	}
 }
@@ -100,7 +100,7 @@ func (p *parser) findRule(l words.Line) (expect.Probe, error) {
 	case found:
 		return expect.AppRule(name, ofApp), p.checkRuleCommand(l, ofApp.Command)
 	case l.HasVariables():
-		return expect.Probe{}, words.Wrong(l.Col(0), "", "the rule must be known before the run; use a param")
+		return expect.Probe{}, words.Wrong(l.Col(0), "", "the rule name is resolved before the run, so the only variables allowed are params")
 	case len(all) == 0:
 		return expect.Probe{}, words.Wrong(l.Col(0), "",
 			"no rule is defined; implement app.Ruler, or declare one in the header: %s", ruleExample)

@@ -6,7 +6,7 @@ import (
 
 func init() {
 	kinds["section"] = &kind{traits: Heading, args: 1, example: `section "the split"`, parse: (*parser).section, table: "lab", rows: []row{
-		{`section "…"`, "begins a group of steps, and measures its time"},
+		{`section "…"`, "begins a timed group of steps"},
 	}}
 }
 

@@ -24,7 +24,7 @@ func (p *parser) span(given words.Given, step string, s *Span) error {
 	case !s.Between:
 		return given.Duration(optFor, 1, &s.For)
 	case given.Has(optFor):
-		return words.Wrong(given[optFor].Col(0), "", `duplicate "between steps"`)
+		return words.Wrong(given[optFor].Col(0), "", `"for" cannot be combined with "between steps"`)
 	}
 	return p.between(given[optBetween])
 }

@@ -80,7 +80,7 @@ func (p *parser) respawn(l words.Line) error {
 	p.scope.spec.Respawn = pause.V
 	p.atLast(l, func() error {
 		if kind := p.suite.Program.Kind; kind != program.Server {
-			return words.Wrong(l.Col(0), "", "only a server can respawn, because the coordinator must open a session each time it starts %s", kind)
+			return words.Wrong(l.Col(0), "", "\"respawn\" is supported only for servers, not for %s", kind)
 		}
 		return nil
 	})

@@ -37,7 +37,7 @@ func (p *parser) workload(l words.Line) (any, error) {
 		names = append(workload.Names(), names...)
 	} else if slices.Contains(workload.Names(), name) {
 		return nil, words.Wrong(l.Col(1), "", "the workload %s needs a Maelstrom node, "+
-			"with no \"ready\" or \"command\" line; other programs can use the workloads register and set", name)
+			"with no \"ready\" or \"command\" line; other programs can use the \"register\" and \"set\" workloads", name)
 	}
 	if err := l.After(1).OneOf("a workload", names); err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ func (p *parser) checkRepeats(l words.Line) error {
 		}
 		first := l.Words[before].Raw + " " + l.Words[before+1].Raw
 		if name == "availability" || name == "consistency-models" {
-			return words.Wrong(l.Col(i), "", "duplicate %q; remove one", first)
+			return words.Wrong(l.Col(i), "", "this option is already set by %q; remove one", first)
 		}
 		p.note(l, "%q has no effect, because %q overrides it", first, l.Words[i].Raw+" "+l.Words[i+1].Raw)
 	}

@@ -40,7 +40,7 @@ func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given Given
 		case n == 0:
 			return rest, nil, Wrong(l.Col(0), "", "invalid %q option; expected: %s", l.First(), all.begunBy(l))
 		case given.Has(o):
-			return rest, nil, Wrong(l.Col(0), "", "duplicate %q; remove one", given.Spelled(o))
+			return rest, nil, Wrong(l.Col(0), "", "this option is already set by %q; remove one", given.Spelled(o))
 		default:
 			given[o] = l.Part(0, n)
 		}

@@ -151,7 +151,7 @@ func (o *operation) checkFields() error {
 		}
 		hint := ""
 		if o.request[name] != nil {
-			hint = ", which belongs to the request. Do not use the request as the answer"
+			hint = ", which belongs to the request. Do not copy request fields into the reply"
 		}
 		return fmt.Errorf("%s_ok has an extra field %q%s", o.Type, name, hint)
 	}

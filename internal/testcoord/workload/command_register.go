@@ -168,7 +168,7 @@ func (w *commandRegister) checkOrder() record.Verdict {
 	const enough = 20 // so that bad luck does not explain it
 	swapped := func(o *operation) bool { return o.Type == "cas" && o.Passed() && !o.refused() }
 	if swaps := testedSwaps(w.ops); len(swaps) >= enough && !slices.ContainsFunc(w.ops, swapped) {
-		return nothing([]string{swaps[0].String()}, "no cas succeeded, so it cannot be checked")
+		return nothing([]string{swaps[0].String()}, "no cas succeeded, so compare-and-set was not checked")
 	}
 	w.noteThin(invariant.Overlap(histories...))
 	found := record.Held.Verdict("%s, all linearizable", phrase.Counted(len(byKey), "key"))

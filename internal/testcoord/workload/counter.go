@@ -143,6 +143,6 @@ func (w *counter) advice(tooHigh bool) string {
 	case slices.ContainsFunc(w.wire.Nodes, func(id string) bool { return w.wire.Started(id) > w.ops[0].Start }):
 		return "an addition was lost, perhaps in a restart. On restart, recover the sum from a service or another node"
 	}
-	return "an addition was lost or is not yet known. Retry compare-and-set until it succeeds. seq-kv may answer reads " +
+	return "an addition was lost or has not propagated yet. Retry compare-and-set until it succeeds. seq-kv may answer reads " +
 		"with stale values until the same node writes something new"
 }

@@ -61,7 +61,7 @@ func (h *history) dropouts(asked []*operation) (failed []*operation) {
 func (h *history) droppedOut(failed []*operation) record.Verdict {
 	const most = 10
 	shown := failed[:min(len(failed), most)]
-	v := bad(noRecovery, "if they need longer, raise the \"recovery\" setting", phrase.Each(shown, (*operation).String),
+	v := bad(noRecovery, "if the peers need longer, raise the \"recovery\" setting", phrase.Each(shown, (*operation).String),
 		"%d of %d peers no longer answer, after %s without faults", len(failed), len(h.Peers), h.Recovery)
 	v.Evidence = evidence(shown...)
 	return v

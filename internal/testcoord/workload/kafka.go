@@ -178,11 +178,11 @@ var advice = []struct {
 	{"nonmonotonic sends", wrongLog, "assign strictly increasing offsets"},
 	{"final polls that timed out", noAnswer,
 		"answer a poll of all keys from offset 0 within the timeout of " + patience.String() +
-			". Read the keys at the same time, or return only the first messages of each"},
+			". Read the keys concurrently, or return only the first messages of each"},
 	{"final polls that failed", noAnswer, "answer a poll of all keys from offset 0, also for a new client"},
-	{"commits that all failed", noAnswer, "answer commit_offsets with commit_offsets_ok, and no other fields"},
+	{"all commits failed", noAnswer, "answer commit_offsets with commit_offsets_ok, and no other fields"},
 	{"lost messages", lostValues, "return all messages from the given offset on"},
-	{"messages that nobody could read", lostValues, "acknowledge a message only once all nodes can read it"},
+	{"unseen messages", lostValues, "acknowledge a message only once all nodes can read it"},
 }
 
 func (m mistakes) add(o *operation, kind, format string, args ...any) {
@@ -222,7 +222,7 @@ func (w *kafka) check() record.Verdict {
 
 // checkFinalPolls blames missing messages on the final polls if these got no answer.
 func (w *kafka) checkFinalPolls(found mistakes) {
-	const lost, unseen = "lost messages", "messages that nobody could read"
+	const lost, unseen = "lost messages", "unseen messages"
 	if w.converged() || len(found[lost])+len(found[unseen]) == 0 {
 		return
 	}
@@ -253,7 +253,7 @@ func (w *kafka) checkCommits(found mistakes) {
 		failed = append(failed, mistake{o, fmt.Sprintf("%s at %s: %s", o.Peer, at(o.Start), o.Err)})
 	}
 	if len(failed) > 0 {
-		found["commits that all failed"] = failed
+		found["all commits failed"] = failed
 	}
 }
 
@@ -291,9 +291,9 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[s
 			}
 			kind := "lost messages"
 			if e.offset > last[e.key] {
-				kind = "messages that nobody could read"
+				kind = "unseen messages"
 			}
-			found.add(o, kind, "%s gave message %s of key %s the offset %d at %s, but no poll returned it", o.Peer, e.msg, e.key, e.offset, at(o.End))
+			found.add(o, kind, "%s assigned message %s of key %s offset %d at %s, but no poll returned it", o.Peer, e.msg, e.key, e.offset, at(o.End))
 		}
 	}
 	return logs
@@ -326,7 +326,7 @@ func (w *kafka) checkOrder(found mistakes, logs map[string]map[int]string) {
 			switch skipped := to - from - 1; {
 			case !ok:
 			case skipped < 0 && o.Type == "send":
-				found.add(o, "nonmonotonic sends", "%s gave a message of key %s the offset %d after %d", o.Peer, e.key, e.offset, old)
+				found.add(o, "nonmonotonic sends", "%s assigned a message of key %s offset %d after offset %d", o.Peer, e.key, e.offset, old)
 			case skipped < 0:
 				found.add(o, "nonmonotonic polls", "%s returned offset %d of key %s again at %s", o.Peer, e.offset, e.key, at(o.Start))
 			case skipped > 0 && o.Type == "poll":

@@ -66,7 +66,7 @@ func (r *run) spread(perOp float64) []string {
 	median, slowest := r.late[len(r.late)/2], r.late[len(r.late)-1]
 	times := fmt.Sprintf("after %d ms (median), %d ms (maximum)", median.Milliseconds(), slowest.Milliseconds())
 	if r.partial {
-		return []string{"stable by Maelstrom's measure " + times}
+		return []string{"stable (as Maelstrom defines it) " + times}
 	}
 	lines := []string{"visible everywhere " + times}
 	if r.Name != "broadcast" || len(r.wire.Nodes) < 25 || r.Latency < 100*time.Millisecond {
@@ -77,7 +77,7 @@ func (r *run) spread(perOp float64) []string {
 		if perOp < g.perOp && median < g.median && slowest < g.slowest {
 			met = append(met, g.name)
 		} else {
-			missed = append(missed, fmt.Sprintf("%s needs less than %g messages, %s and %s", g.name, g.perOp, g.median, g.slowest))
+			missed = append(missed, fmt.Sprintf("%s needs under %g messages per operation, %s median and %s maximum latency", g.name, g.perOp, g.median, g.slowest))
 		}
 	}
 	if len(met) > 0 {

@@ -166,7 +166,7 @@ func (s *Settings) all() []Setting {
 			return duration(&s.Latency)(v)
 		}},
 		{"latency-dist", "constant", "distribution of the latency, " + strings.Join(maelstrom.Distributions, ", "), oneOf(&s.Distribution, maelstrom.Distributions)},
-		{"topology", "grid", "neighbours in the workload broadcast, " + strings.Join(topologies, ", "), oneOf(&s.Topology, topologies)},
+		{"topology", "grid", "topology of the broadcast workload, " + strings.Join(topologies, ", "), oneOf(&s.Topology, topologies)},
 		{"availability", "any", "minimum fraction of successful requests: total, or a number such as 0.9", s.setAvailable},
 		{"consistency-models", "strict-serializable", "consistency model to check", s.setModels},
 		{"key-count", "10", "active keys", number(&s.Keys, whole)},
@@ -237,7 +237,7 @@ func (s *Settings) setAvailable(text string) (err error) {
 	if err == nil && s.Available >= 0 && s.Available <= 1 {
 		return nil
 	}
-	return errors.New("the value must be total, any, or a number from 0 to 1")
+	return errors.New("the value must be \"total\", \"any\", or a number from 0 to 1")
 }
 
 func (s *Settings) setRate(text string) error {

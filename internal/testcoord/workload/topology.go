@@ -39,7 +39,7 @@ func (w *set) begin(ctx context.Context) *record.Verdict {
 		case timedOut(err):
 			w.silent = append(w.silent, id)
 			w.wire.Tell("%s did not accept its topology: %v", id, err)
-		case err != nil && !w.wire.Tolerates(id, fmt.Errorf("it did not accept its topology: %w", err)):
+		case err != nil && !w.wire.Tolerates(id, fmt.Errorf("the \"topology\" request failed: %w", err)):
 			return wrongTopology(id, err)
 		}
 	}
@@ -85,7 +85,7 @@ func (w *set) sendTopology(ctx context.Context, conn *maelstrom.Client, node str
 }
 
 func wrongTopology(node string, err error) *record.Verdict {
-	found := bad(noAnswer, `answer topology with only the fields "type": "topology_ok" and "in_reply_to"`, nil,
+	found := bad(noAnswer, `reply to "topology" with only the fields "type": "topology_ok" and "in_reply_to"`, nil,
 		"%s did not accept its topology: %v", node, err)
 	return &found
 }

@@ -93,7 +93,7 @@ var verdicts = map[string]struct {
 	},
 	"nodes that are never read": {"g-set", nil, "concurrency 1", record.Held, "no final read from n1 n2"},
 	"a final poll is too slow":  {"kafka", change("poll", slowFinalPoll), "", record.Broken, "within the timeout of 5s"},
-	"no commit works":           {"kafka", change("commit_offsets", refuse), "", record.Broken, "commits that all failed"},
+	"no commit works":           {"kafka", change("commit_offsets", refuse), "", record.Broken, "all commits failed"},
 	"no committed offsets":      {"kafka", change("list_committed_offsets", refuse), "", record.Held, "no list_committed_offsets succeeded"},
 	"-1 for no commit":          {"kafka", change("list_committed_offsets", noCommits), "", record.Held, "none lost"},
 	"no room for large values":  {"broadcast", dropValues, "", record.Broken, "at 0 in Maelstrom"},

@@ -27,9 +27,9 @@ func (l Level) String() string { return levels[l] }
 // Help says what to change if transactions break a level, but none before it.
 func (l Level) Help() string {
 	return [...]string{
-		"apply all writes of a transaction together, only once, and in the same order at every node",
-		"show writes to others only when their transaction can no longer fail, and in the same order at every node",
-		"apply all writes of a transaction together. Its reads see its own writes, and no changes by others meanwhile",
+		"apply a transaction's writes atomically, only once, and in the same order at every node",
+		"make writes visible only after their transaction commits, and in the same order at every node",
+		"apply a transaction's writes atomically. Its reads must see its own writes, and no concurrent changes",
 		"answer all reads from one snapshot, and abort a transaction with error 30 if a key that it writes has changed since then",
 		"abort a transaction with error 30 if a key that it read has changed before it commits",
 		"let one node run all transactions serially, including read-only ones",
@@ -54,7 +54,7 @@ var kinds = []Finding{
 	{Kind: "G1a", Level: ReadCommitted, Meaning: "a transaction read an aborted write"},
 	{Kind: "G1b", Level: ReadCommitted, Meaning: "a transaction read an intermediate value"},
 	{Kind: "future-read", Level: ReadCommitted, Meaning: "a transaction read a value before it wrote it"},
-	{Kind: "incompatible-order", Level: ReadCommitted, Meaning: "a list had its values in different orders"},
+	{Kind: "incompatible-order", Level: ReadCommitted, Meaning: "reads of one list disagreed on the order of its values"},
 	{Kind: "G1c", Level: ReadCommitted, Meaning: "transactions saw each other's writes"},
 	{Kind: "internal", Level: ReadAtomic, Meaning: "a transaction missed its own writes, or read a key twice and saw a change"},
 	{Kind: "fractured-read", Level: ReadAtomic, Meaning: "a transaction saw only some writes of another one"},
@@ -65,7 +65,7 @@ var kinds = []Finding{
 	{Kind: "realtime", Level: StrictSerializable, Meaning: "a transaction missed an earlier write, or saw a later one"},
 	{Kind: "G0-process", Level: StrictSerializable, Meaning: "writes took effect out of a client's session order"},
 	{Kind: "G1c-process", Level: StrictSerializable, Meaning: "writes took effect or were read out of a client's session order"},
-	{Kind: "G-nonadjacent-process", Level: StrictSerializable, Meaning: "a client went back to an older state"},
+	{Kind: "G-nonadjacent-process", Level: StrictSerializable, Meaning: "a client observed an older state after a newer one"},
 	{Kind: "G2-process", Level: StrictSerializable, Meaning: "no serial order preserves each client's session order"},
 	{Kind: "G0-realtime", Level: StrictSerializable, Meaning: "a write took effect before an earlier one"},
 	{Kind: "G1c-realtime", Level: StrictSerializable, Meaning: "a write took effect or was read before an earlier one"},

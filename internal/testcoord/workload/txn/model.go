@@ -109,7 +109,7 @@ func (m Model) Overlooks(f Finding) bool {
 func (m Model) Unchecked() string {
 	switch r := m.rules(); {
 	case r.forbids == "":
-		return "as in Maelstrom, all transactions pass as " + string(m) + "; use a model such as serializable"
+		return "as in Maelstrom, no anomalies are checked for " + string(m) + "; use a model such as serializable"
 	case r.unchecked != "":
 		return string(m) + " also forbids " + r.unchecked + ", which neither Maelstrom nor peerlab looks for"
 	}

@@ -34,8 +34,8 @@ var reasons = [...]struct {
 }{
 	ww:       {ReadUncommitted, "its value in key %[3]s came before the %[4]d written by T%[2]d"},
 	wr:       {ReadCommitted, "T%[2]d read the %[4]d that T%[1]d wrote to key %[3]s"},
-	rw:       {SnapshotIsolation, "it read key %[3]s without the %[4]d written by T%[2]d"},
-	conflict: {SnapshotIsolation, "it read key %[3]s without the %[4]d written by T%[2]d"},
+	rw:       {SnapshotIsolation, "it read key %[3]s and missed the %[4]d written by T%[2]d"},
+	conflict: {SnapshotIsolation, "it read key %[3]s and missed the %[4]d written by T%[2]d"},
 	realtime: {StrictSerializable, "it ended before T%[2]d began"},
 	session:  {StrictSerializable, "its client sent T%[2]d later"},
 }

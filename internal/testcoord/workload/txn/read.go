@@ -139,7 +139,7 @@ func (c *checker) checkFractured(reads []*read) {
 		for _, b := range reads {
 			i := lastWrite(steps, b.key.name)
 			if a.key != b.key && i >= 0 && b.missed(b.key.writes[steps[i].Value]) {
-				c.add("fractured-read", []int{saw.txn, a.txn}, "T%d read the %d that T%d wrote to key %s, but missed its %d in key %s",
+				c.add("fractured-read", []int{saw.txn, a.txn}, "T%d read the %d that T%d wrote to key %s, but missed that transaction's write of %d to key %s",
 					a.txn, saw.Value, saw.txn, saw.Key, steps[i].Value, b.key.name)
 			}
 		}
