@@ -15,6 +15,7 @@ func TestOwnName(t *testing.T) {
 	for text, want := range map[string]string{
 		"peerlab peer; see \"peerlab coordinator run\"": "./mylab peer; see \"./mylab coordinator run\"",
 		"go run example/cmd/peerlab bootstrap":          "go run example/cmd/peerlab bootstrap",
+		"peerlab run a.lab":                             "./mylab run a.lab",
 		"peerlab is a lab":                              "peerlab is a lab",
 	} {
 		if got := OwnName(text); got != want {
