@@ -73,6 +73,34 @@ func TestSetEndsWithARead(t *testing.T) {
 	}
 }
 
+func TestFinalWriteOfASet(t *testing.T) {
+	t.Parallel()
+	_, healthy, _ := runStore(t, set, nil)
+	var last string
+	for _, o := range healthy.Operations {
+		if value, ok := strings.CutPrefix(o.Line, "add "); ok {
+			last = value
+		}
+	}
+	for name, c := range map[string]struct {
+		read func(all string) string // once the store has the final value
+		want record.Result
+	}{
+		"erases the others": {func(string) string { return last }, record.Broken},
+		"is late":           {func(all string) string { return strings.Replace(all, last, "", 1) }, record.Held},
+	} {
+		l, _, step := runStore(t, set, rewrite("list", func(result any) (any, error) {
+			if all := fmt.Sprint(result); strings.Contains(all, last) {
+				return c.read(all), nil
+			}
+			return result, nil
+		}))
+		if step.Result != c.want {
+			t.Errorf("it %s: got %s, want %s\n%s", name, step.Result, c.want, &l.out)
+		}
+	}
+}
+
 // A leader that was frozen may answer before it learns of the new leader.
 func TestRequestsWaitForAFrozenPeer(t *testing.T) {
 	t.Parallel()
