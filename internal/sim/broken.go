@@ -34,6 +34,9 @@ func (e *BrokenError) Kind(peers []string) record.FailureKind {
 	if e.Why == dataRace {
 		return "data-race"
 	}
+	if strings.HasPrefix(e.Why, TimeStandsStill) { // programs rely on this spelling
+		return "no-progress-a-peer-or-a-rule-is-in-an-endless-loop"
+	}
 	_, stacks, _ := strings.Cut(e.Stacks, e.Why) // a panic is followed by its stack
 	return cmp.Or(crew.GoPanic(strings.Split(e.Why+stacks, "\n"), peers), crew.Symptom(e.Why, peers))
 }
@@ -81,6 +84,9 @@ const raceLine, dataRace = "WARNING: DATA RACE", "data race"
 func RaceIn(process, report string) string {
 	return raceLine + " in " + process + strings.TrimPrefix(report, raceLine)
 }
+
+// TimeStandsStill begins the explanation of a run that hangs with --fast.
+const TimeStandsStill = "no progress: virtual time stands still"
 
 // NoProgress returns the error for a run without progress. After its first line, why may have stacks.
 func NoProgress(seed uint64, why string) *BrokenError {

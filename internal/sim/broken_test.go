@@ -32,3 +32,13 @@ func TestStderr(t *testing.T) {
 		}
 	}
 }
+
+func TestHangKeepsItsReleasedKind(t *testing.T) {
+	t.Parallel()
+	const want = "no-progress-a-peer-or-a-rule-is-in-an-endless-loop"
+	for _, why := range []string{TimeStandsStill, TimeStandsStill + " while alice computes"} {
+		if got := NoProgress(1, why).Kind([]string{"alice"}); got != want {
+			t.Errorf("%s: got %s, want %s", why, got, want)
+		}
+	}
+}

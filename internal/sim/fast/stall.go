@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/seeded"
 )
 
@@ -57,7 +58,7 @@ func (p *progress) look() (steps uint64, why string) {
 	if p.still++; p.still%p.patience == 0 {
 		p.sample(command.AllStacks())
 	}
-	return steps, cmp.Or(p.why, "no progress: virtual time stands still")
+	return steps, cmp.Or(p.why, sim.TimeStandsStill)
 }
 
 const (
@@ -74,7 +75,7 @@ func (p *progress) sample(stacks string) {
 	p.blocked = !seeded.Built && len(holders) > 0 && !worksOutside.MatchString(stacks) &&
 		!slices.ContainsFunc(all, runs.MatchString) && !slices.ContainsFunc(holders, mayContinue)
 	explain := func(what, advice string) string {
-		head := fmt.Sprintf("no progress: virtual time stands still while %s %s", who, what)
+		head := fmt.Sprintf("%s while %s %s", sim.TimeStandsStill, who, what)
 		return strings.Join(slices.Concat([]string{head}, command.StackLines(holders), []string{advice}), "\n")
 	}
 	switch {
