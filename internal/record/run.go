@@ -122,7 +122,7 @@ type Invariant struct {
 	Gaps        []Gap       `json:"gaps,omitempty"`
 	// OK is set unless it fails the run. Some invariants do not if they are Empty.
 	OK bool `json:"ok"`
-	// Basis says what the verdict rests on, such as "rests on 20 results". It may be empty.
+	// Basis says what the verdict rests on, such as "checked 20 results". It may be empty.
 	Basis string `json:"basis,omitempty"`
 	// Empty is set if it failed only because it had nothing to judge.
 	Empty bool `json:"empty,omitempty"`

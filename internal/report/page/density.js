@@ -6,7 +6,7 @@ const strips = [
   { kind: "recovered", colour: "good", words: "recoveries" },
   { kind: "message", colour: "message", words: "deliveries" }, { kind: "dropped", colour: "lost", words: "drops" },
   { kind: "custom", colour: "event", words: "events" },
-  { kind: "ok", colour: "quiet", words: "operations" }, { kind: "failed", colour: "bad", words: "operations that failed or did not end" },
+  { kind: "ok", colour: "quiet", words: "operations" }, { kind: "failed", colour: "bad", words: "operations that failed or did not complete" },
 ];
 
 // crowdOf decides what becomes strips: messages if they alone are too many, and marks if there is no room left.

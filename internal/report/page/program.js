@@ -25,7 +25,7 @@ function drawCustoms(g, customs) {
   }
 }
 
-const tellOperation = (o) => o.line + (o.times ? ` (${number(o.times)} times)` : "") + (o.err ? " ✗ " + o.err : o.to === null ? " did not end" : o.result ? " → " + o.result : "");
+const tellOperation = (o) => o.line + (o.times ? ` (${number(o.times)} times)` : "") + (o.err ? " ✗ " + o.err : o.to === null ? " did not complete" : o.result ? " → " + o.result : "");
 // An operation without an end is drawn until its process ends.
 const barEnd = (o) => o.to ?? run.lives.find((l) => l.peer === o.peer && l.end && l.to >= o.from)?.to ?? span();
 // The commands that cause faults have no bars, because the faults have bands.

@@ -133,7 +133,7 @@ func TestCannotPort(t *testing.T) {
 	for _, tt := range []struct{ name, file, text, want string }{
 		{"cgo", "b.go", "import \"C\"\n", head + "it needs cgo" + tail},
 		{"assembly", "b.go", "func Add()\n", head + "it needs assembly" + tail},
-		{"a name", "b_linux.go", "import \"syscall\"\n\nvar _ = syscall.Reboot\n", "the simulation lacks: syscall.Reboot" + tail + "\n# tiny.example/tiny/b\nb/b_linux.go:5"},
+		{"a name", "b_linux.go", "import \"syscall\"\n\nvar _ = syscall.Reboot\n", "the simulation does not support: syscall.Reboot" + tail + "\n# tiny.example/tiny/b\nb/b_linux.go:5"},
 		{"another system", "b_windows.go", "", head + "it has no files for wasip1, and none for linux/arm64" + tail},
 		{"a mistake", "b.go", "var _ = typo\n", "for the simulation: # tiny.example/tiny/b\nb/b.go:3:9: undefined: typo"},
 	} {

@@ -103,7 +103,7 @@ func TestMeanings(t *testing.T) {
 		{"v = elected\nexpect alice never 1s event $v trem=3", pass, `had a field "trem"`},
 		{"invariant at most 0 of all event elected trem=3", pass, `term, took, x: invariant at most 0 of`},
 		{"measure m from elected trem=3 to message", pass, `had a field "trem"`},
-		{"expect alice never 1s event elected took>3", pass, `had a comparable took, only values such as "1.5s"`},
+		{"expect alice never 1s event elected took>3", pass, `had a comparable value in field took; got values such as "1.5s"`},
 		{"expect alice event log_line text=*oo* x 0", pass, `a log line had "oo", but text= compares whole lines`},
 		{"expect bob never 1s event shown view=message", pass, `view "message" had no lines, but "messages" did`},
 	} {

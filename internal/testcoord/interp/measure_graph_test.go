@@ -105,9 +105,9 @@ func TestGraphSaysWhatIsMissing(t *testing.T) {
 		kind  record.GapKind
 		text  string
 	}{
-		"silent":  {"a dawdle 1h\nmeasure shape graph role", record.Silent, "the links of a are missing: no answer (a: no response yet)"},
-		"failing": {"a become broken\nmeasure shape graph fussy", record.Silent, "the links of a are missing: no answer (a: error: this command always fails)"},
-		"no list": {"a become [7]\nmeasure shape graph role", record.Uncompared, "the links of a are missing: the answer is not a complete list (a: the list must contain names or addresses, but contains 7)"},
+		"silent":  {"a dawdle 1h\nmeasure shape graph role", record.Silent, "the graph omits the links of a: no answer (a: no response yet)"},
+		"failing": {"a become broken\nmeasure shape graph fussy", record.Silent, "the graph omits the links of a: no answer (a: error: this command always fails)"},
+		"no list": {"a become [7]\nmeasure shape graph role", record.Uncompared, "the graph omits the links of a: the answer is not a complete list (a: the list must contain names or addresses, but contains 7)"},
 		"strange": {"a become d,zoe\nmeasure shape graph role", record.Unmeasured, `neighbours of a are ignored, because they do not identify exactly one peer of this run (a: it lists "zoe")`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -173,7 +173,7 @@ func TestGraphWithoutAnyList(t *testing.T) {
 	for line, want := range map[string][]string{
 		"measure shape graph fail":                  {"no peer has listed its neighbours", "a: error: this command always fails"},
 		"measure shape graph status":                {"no peer has listed its neighbours", `select the list with "json PATH"`},
-		"measure shape graph status json view":      {"no peer has listed its neighbours", "a: view not found in"},
+		"measure shape graph status json view":      {"no peer has listed its neighbours", "a: missing view in"},
 		"all become 12D3\nmeasure shape graph role": {"none of the listed neighbours is a peer in this run", `a: it lists "12D3"`},
 	} {
 		l, r, err := runSuite(t, ring+line+"\n", testOptions{}, nil)

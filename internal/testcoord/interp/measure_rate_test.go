@@ -126,7 +126,7 @@ func TestRateOfAFallingCounter(t *testing.T) {
 	if r.Failed != 1 {
 		t.Errorf("want a failed step\n%s", l.out.String())
 	}
-	wantOutput(t, l, "heard_total decreased at alice without a restart, so it has no rate")
+	wantOutput(t, l, "cannot compute a rate: heard_total decreased at alice without a restart")
 }
 
 func TestLongRateNeedsFewReadings(t *testing.T) {

@@ -96,7 +96,7 @@ func TestExpectCount(t *testing.T) {
 			want: says("too few peers: no peer logged voted"),
 		},
 		"events, an exact number in a variable": {
-			src: "n = 1 / expect at most 1 of all always 1s event won x $n", want: says("the number of events only grows"),
+			src: "n = 1 / expect at most 1 of all always 1s event won x $n", want: says("counts only grow"),
 		},
 		"events, too few": {src: "alice emit voted / expect at least 2 of all event voted", want: says("timed out after 5s; alice logged voted")},
 	})

@@ -254,7 +254,11 @@ func TestTimeOutBetweenSteps(t *testing.T) {
 	} {
 		l, r, _ := runSuite(t, "timeout 5s\n"+steps+"\n", slow, nil)
 		wantStatuses(t, l, r, want...)
-		wantOutput(t, l, "timed out after")
+		if strings.HasPrefix(steps, "cleanup") {
+			wantOutput(t, l, "the cleanup timed out after")
+		} else {
+			wantOutput(t, l, "the suite was not done within")
+		}
 	}
 }
 

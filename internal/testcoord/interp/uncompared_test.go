@@ -97,7 +97,7 @@ func TestWhatCannotBeCompared(t *testing.T) {
 		{"invariant all agree on event e v // all emit e v=1 / bob emit e w=2", "", "", passesWithGap, `no field "v"`},
 
 		{strings.Replace(leaders, "%s", "role", 1), "leader", "x", passes, ""},
-		{strings.Replace(leaders, "%s", "rolle", 1), "leader", "leader", passesWithGap, `reads "rolle", which no answer had`},
+		{strings.Replace(leaders, "%s", "rolle", 1), "leader", "leader", passesWithGap, `reads "rolle", which is missing from every answer`},
 		{`rule r = status jq 'all(.error == null)' // expect all satisfy r`, "", "", passesWithGap, `"error"`},
 		{`rule r = status jq '.alice.role == .bob.role' // expect all satisfy r`, "", "", passes, ""},
 		{`rule r = status jq '.alice.role != .bbo.role' // expect all satisfy r`, "", "", passesWithGap, `"bbo"`},

@@ -75,7 +75,7 @@ func TestWorkloadsPassRightPrograms(t *testing.T) {
 				return r.do()
 			}
 			return []any{"LOADING the data", app.Record{{Name: "error", Value: "not the leader"}}}[r.n%2], nil
-		}, "checked"},
+		}, " during faults"},
 		"a write says false": {register, only("put", func(r request) (any, error) {
 			if r.peer == "alice" {
 				return r.do()
@@ -94,7 +94,7 @@ func TestWorkloadsPassRightPrograms(t *testing.T) {
 		},
 		"late writes of an earlier workload": {"repeat 6\nworkload register read get write put rate 200 for 500ms\nend", flaky, "linearizable"},
 		"a write beside it":                  {register + " &\nlab sleep 1s\nrepeat 20\nalice put k1 blue\nlab sleep 50ms\nend", nil, "linearizable"},
-		"a register beside a set":            {register + " &\n" + set, nil, "checked"},
+		"a register beside a set":            {register + " &\n" + set, nil, " during faults"},
 		"slow to converge":                   {set, lagging(20 * time.Second), "none lost"},
 		"faults that end later": {
 			set + " recovery 1s &\nlab sleep 1s\nlab kill carol\nlab sleep 40s\nlab restart carol", lagging(35 * time.Second), "none lost",

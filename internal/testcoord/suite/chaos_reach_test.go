@@ -15,7 +15,7 @@ func TestChaosOfOnePeer(t *testing.T) {
 	for src, want := range map[string]string{
 		"peers alice\nlab chaos for 9s":                               "links", // to the bootstrap service
 		"peers alice\nlab chaos at most 0 down for 9s":                "links",
-		server + "peers alice\nlab chaos at most 0 down for 9s":       "allows no fault",
+		server + "peers alice\nlab chaos at most 0 down for 9s":       "prevents all of these faults",
 		"peers alice\nlab chaos partition for 9s":                     "have no effect with a single peer",
 		"peers alice\n[sim] lab chaos partition for 9s":               "links", // skipped
 		server + "peers alice\nlab chaos for 9s &\nlab add bob":       "links",

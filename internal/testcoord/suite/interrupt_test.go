@@ -13,7 +13,7 @@ func TestMistakesOfInterruptionsAndOutages(t *testing.T) {
 		"lab kill alice 1s into starting":             "D into start|stop",
 		"lab outage alice | bob":                      "an outage needs partition sides and a duration",
 		"lab outage for 1m":                           "an outage needs partition sides and a duration",
-		"lab chaos outage when event joined for 1m":   "an outage has its own schedule",
+		"lab chaos outage when event joined for 1m":   "outages have their own schedule",
 		"faults for 1m\nlab outage at 1s for 1s\nend": `"outage" is not a fault`,
 	} {
 		if _, err := parseFor("sim", "peers alice bob\n"+line); err == nil || !strings.Contains(err.Error(), want) {

@@ -193,7 +193,7 @@ func TestKeywordOrName(t *testing.T) {
 		service + "a init\nkill a\n":          `missing "lab" before "kill"`,
 		service + "chaos kill for 1s\n":       `missing "lab" before "chaos"`,
 		service + "chaos for 1s\n":            `missing "lab" before "chaos"`,
-		"peers ready\nready redis-cli ping\n": `"ready" is a name in this suite`,
+		"peers ready\nready redis-cli ping\n": `"ready" is a peer or group in this suite`,
 	} {
 		if _, err := parse("a.lab", src); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", src, err, want)

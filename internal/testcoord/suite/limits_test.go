@@ -10,7 +10,7 @@ func TestLimitMistakes(t *testing.T) {
 	for line, want := range map[string]string{
 		"lab chaos at for 1s":                            `invalid "at" option`,
 		"lab chaos at":                                   `invalid "at" option`,
-		"lab chaos at others for 1s":                     `missing peers after "at"`,
+		"lab chaos at others for 1s":                     `"others" is not allowed after "at"`,
 		"lab chaos at alise for 1s":                      "alice",
 		"lab chaos at alice at bob for 1s":               `duplicate "at alice"`,
 		"lab chaos at alice !alice for 1s":               `"at" selects only 0 peers`,
@@ -18,7 +18,7 @@ func TestLimitMistakes(t *testing.T) {
 		"lab chaos at most":                              "at most N down",
 		"lab chaos at most one down for 1s":              `"one" is not a whole number`,
 		"lab chaos at most 1 for 1s":                     "at most N down",
-		"lab chaos kill,partition at most 0 down for 1s": `"at most 0 down" allows no fault`,
+		"lab chaos kill,partition at most 0 down for 1s": `"at most 0 down" prevents all of these faults`,
 		"lab chaos at most 1 down at most 2 down for 1s": `duplicate "at most 1 down"`,
 		"lab chaos recovery 1s for 1s":                   `"recovery" alone has no effect`,
 		"lab chaos at most 1 down recovery for 1s":       "recovery D",

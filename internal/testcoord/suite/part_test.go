@@ -81,7 +81,7 @@ func TestWrongLinesForSomePeers(t *testing.T) {
 		onlyBob + "workload register read get write put":                   `x.lab:9:1: alice has no command "get"`,
 		onlyBob + "command get = c":                                        "use the same number",
 		"peers alice bob\nfor bob\nprogram a\nready b\nend":                "alice has no program or image",
-		"program a\npeers bob\nrespawn 1s\nbob call read":                  "only a server can respawn",
+		"program a\npeers bob\nrespawn 1s\nbob call read":                  "is supported only for servers",
 		"program a $COORDINATOR\npeers alice bob\nfor bob\nprogram b\nend": "cannot mix kinds",
 		"program a $COORDINATOR\nprogram v2 = b\npeers bob":                "only some versions",
 		"program a\nprogram v2 = b $COORDINATOR\npeers bob":                "only some versions",
@@ -104,7 +104,7 @@ func TestProgramOfOthers(t *testing.T) {
 	db := block("db", "program postgres")
 	const replaced = `v2 also replaces the program that a "for" block gives db`
 	for _, tt := range []struct{ src, wrong, note string }{
-		{src: db + block("db,web", "program b"), wrong: `replaces the "program" that db has from x.lab:5`},
+		{src: db + block("db,web", "program b"), wrong: `overrides "program" for db (previously set in x.lab:5`},
 		{src: db + block("db,web", "image b --fast"), wrong: `replaces the "program"`},
 		{src: block("db", "image a") + block("db,web", "image b"), wrong: `replaces the "image"`},
 		{src: block("db", "program v3 = a") + block("db,web", "program v3 = b"), wrong: `replaces the "program v3"`},

@@ -8,9 +8,9 @@ import (
 func TestMistakesInRules(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"expect 3 of all metric members = 1":                   "the count is 3, but this line selects only 2 peers",
-		"invariant at most 2 of all !bob event elected":        "the count is 2, but this line selects only 1 peer",
-		"expect alice agree on member count":                   "agreement needs two peers",
+		"expect 3 of all metric members = 1":                   "peer count is 3, but this line selects only 2 peers",
+		"invariant at most 2 of all !bob event elected":        "peer count is 2, but this line selects only 1 peer",
+		"expect alice agree on member count":                   "needs at least two peers",
 		"expect at least 0 of all event x":                     "always true",
 		"expect at most 1 all event x":                         `missing "of" and peers`,
 		"expect at most one of all event x":                    `"one" is not a whole number`,
@@ -28,10 +28,10 @@ func TestMistakesInRules(t *testing.T) {
 		"invariant agree on member count":                      `missing peers before "agree"`,
 		"invariant all agree on event put per index":           "missing field to agree on",
 		"invariant at most 1 of all event lost per term":       `unknown field "term"`,
-		"invariant at most 1 of all event lost x 2":            "only grows",
-		"invariant at most 1 of any 2 event lost":              "the same peers for the whole run",
+		"invariant at most 1 of all event lost x 2":            "counts only grow",
+		"invariant at most 1 of any 2 event lost":              "a fixed set of peers",
 		"invariant at most 1 of all output = x":                "cannot refer to the previous command",
-		"invariant at most 1 of all within 1s event lost":      `takes no "within"`,
+		"invariant at most 1 of all within 1s event lost":      `"within" is not allowed`,
 		"invariant at most 1 of all always 1s event lost":      `takes no "always"`,
 		"invariant at most 1 of all event lost peer=$SEED":     "the only variables allowed are params",
 		"invariant at most 1 of alice,dave metric members = 1": `unknown peer "dave"`,

@@ -252,7 +252,7 @@ func TestAdvice(t *testing.T) {
 		}, "return all messages from the given offset on"},
 		"a transaction that reads its future": {"txn-list-append", often("txn", func(_ *shared, old any) any {
 			return spoilReads(old, func(_ *shared, list any) any { return append([]any{1 << 30}, list.([]any)...) })
-		}), "apply all writes of a transaction together"},
+		}), "apply a transaction's writes atomically"},
 		"two messages at an offset": {"kafka", often("offset", func(_ *shared, old any) any { return old.(int) + 1 }), "serialize the appends to each log through one node"},
 	} {
 		t.Run(name, func(t *testing.T) {

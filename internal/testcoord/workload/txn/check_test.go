@@ -74,11 +74,11 @@ var findings = []struct {
 		[]string{"append x 2, r x 1", "append x 1"},
 	},
 	{
-		"fractured-read", "T1 read the 1 that T0 wrote to key x, but missed its 2 in key y",
+		"fractured-read", "T1 read the 1 that T0 wrote to key x, but missed that transaction's write of 2 to key y",
 		[]string{"w x 1, w y 2", "r x 1, r y"},
 	},
 	{
-		"fractured-read", "T2 read the 3 that T1 wrote to key x, but missed its 2 in key y",
+		"fractured-read", "T2 read the 3 that T1 wrote to key x, but missed that transaction's write of 2 to key y",
 		[]string{"w y 1", "r y 1, w y 2, w x 3", "r x 3, r y 1"},
 	},
 	{
@@ -88,30 +88,30 @@ var findings = []struct {
 	{
 		"G-single", "T0 came before T1, because its value in key x came before the 2 written by T1\n" +
 			"T1 came before T2, because T2 read the 1 that T1 wrote to key y\n" +
-			"T2 came before T0, because it read key x without the 1 written by T0\n" + noOrder,
+			"T2 came before T0, because it read key x and missed the 1 written by T0\n" + noOrder,
 		[]string{"append x 1", "append x 2, append y 1", "r x, r y 1", "r x 1 2"},
 	},
 	{
-		"G-single", "T0 came before T1, because it read key x without the 1 written by T1\n" +
-			"T1 came before T0, because it read key y without the 1 written by T0\n" +
+		"G-single", "T0 came before T1, because it read key x and missed the 1 written by T1\n" +
+			"T1 came before T0, because it read key y and missed the 1 written by T0\n" +
 			"transactions that write the same key must not miss each other's writes",
 		[]string{"r x, append y 1, append z 1", "r y, append x 1, append z 2", "r x 1, r y 1"},
 	},
 	{
 		"G-nonadjacent", "T0 came before T2, because T2 read the 1 that T0 wrote to key x\n" +
-			"T2 came before T1, because it read key y without the 1 written by T1\n" +
+			"T2 came before T1, because it read key y and missed the 1 written by T1\n" +
 			"T1 came before T3, because T3 read the 1 that T1 wrote to key y\n" +
-			"T3 came before T0, because it read key x without the 1 written by T0\n" + noOrder,
+			"T3 came before T0, because it read key x and missed the 1 written by T0\n" + noOrder,
 		[]string{"w x 1", "w y 1", "r x 1, r y", "r y 1, r x"},
 	},
 	{
-		"G2", "T0 came before T1, because it read key x without the 1 written by T1\n" +
-			"T1 came before T0, because it read key y without the 1 written by T0\n" + noOrder,
+		"G2", "T0 came before T1, because it read key x and missed the 1 written by T1\n" +
+			"T1 came before T0, because it read key y and missed the 1 written by T0\n" + noOrder,
 		[]string{"r x, w y 1", "r y, w x 1"},
 	},
 	{
 		"realtime", "T0 came before T2, because it ended before T2 began\n" +
-			"T2 came before T0, because it read key x without the 1 written by T0\n" + noOrder,
+			"T2 came before T0, because it read key x and missed the 1 written by T0\n" + noOrder,
 		[]string{"w x 1", "r y", "r x"},
 	},
 }
@@ -207,7 +207,7 @@ func Example() {
 	// G2: transactions missed each other's writes (write skew)
 	//   T0: read nothing from key 1, appended 1 to key 2
 	//   T1: read nothing from key 2, appended 1 to key 1
-	// T0 came before T1, because it read key 1 without the 1 written by T1
-	// T1 came before T0, because it read key 2 without the 1 written by T0
+	// T0 came before T1, because it read key 1 and missed the 1 written by T1
+	// T1 came before T0, because it read key 2 and missed the 1 written by T0
 	// no serial order of these transactions is possible
 }
