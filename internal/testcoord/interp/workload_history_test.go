@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -83,17 +84,31 @@ func TestFinalWriteOfASet(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		read func(all string) string // once the store has the final value
+		read func(n int, all string) (any, error) // carol's nth read after the final write
 		want record.Result
 	}{
-		"erases the others": {func(string) string { return last }, record.Broken},
-		"is late":           {func(all string) string { return strings.Replace(all, last, "", 1) }, record.Held},
-	} {
-		l, _, step := runStore(t, set, rewrite("list", func(result any) (any, error) {
-			if all := fmt.Sprint(result); strings.Contains(all, last) {
-				return c.read(all), nil
+		"is late":           {func(_ int, all string) (any, error) { return strings.Replace(all, last, "", 1), nil }, record.Held},
+		"erases the others": {func(int, string) (any, error) { return last, nil }, record.Broken},
+		"hides them briefly": {func(n int, all string) (any, error) {
+			if n == 1 {
+				return last, nil
 			}
-			return result, nil
+			return all, nil
+		}, record.Held},
+		"erases them, and then reads fail": {func(n int, _ string) (any, error) {
+			if n == 1 {
+				return last, nil
+			}
+			return nil, errBusy
+		}, record.Broken},
+	} {
+		var reads atomic.Int32
+		l, _, step := runStore(t, set, only("list", func(r request) (any, error) {
+			result, err := r.do()
+			if all := fmt.Sprint(result); r.peer == "carol" && strings.Contains(all, last) {
+				return c.read(int(reads.Add(1)), all)
+			}
+			return result, err
 		}))
 		if step.Result != c.want {
 			t.Errorf("it %s: got %s, want %s\n%s", name, step.Result, c.want, &l.out)
