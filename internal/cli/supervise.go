@@ -40,7 +40,7 @@ func newSupervise(std cmdline.Stdio) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "supervise [-- PROGRAM [ARGUMENTS]]",
 		Short: "let a coordinator run a peer on this machine",
-		Long: "Connects to a coordinator with --runner attach --supervised, and manages one peer.\n" +
+		Long: "Manages one peer for a coordinator that was started with --runner attach --supervised.\n" +
 			"PROGRAM defaults to this program, and ARGUMENTS default to those in the suite.\n" +
 			"The peer runs in a temporary directory, removed after the run.",
 		Example: "  peerlab supervise --name alice --coordinator 127.0.0.1:7700\n" +

@@ -16,7 +16,7 @@ func TestFieldValues(t *testing.T) {
 		{"took", "a:10:1.5ms a:11:0s", "a 1.5ms, a 0s", "", nil},
 		{"took_ns", "a:10:2000", "a 2µs", "", nil},
 		{"view", `a:10:["x","y"] a:11:[]`, "a 2, a 0", "", nil},
-		{"hops", "a:10:3 a:11:NaN a:12:Inf a:13:2s a:14", "a 3", "", []string{`omitted 3 of 4 values, such as "NaN" at a`, "have no field hops"}},
+		{"hops", "a:10:3 a:11:NaN a:12:Inf a:13:2s a:14", "a 3", "", []string{`omitted 3 of 4 values that are non-numeric or in a different unit, such as "NaN" at a`, "have no field hops"}},
 		{"hops", "a:10:many", "", `no value is a number; a has "many"`, nil},
 		{"hops", "a:10", "", "no deliver event has a field hops", nil},
 		{"hops", "b:10:1", "", "no matching deliver event at these peers", nil},

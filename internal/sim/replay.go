@@ -135,7 +135,7 @@ func (r *Replay) look(l *Look) (*Seen, error) {
 // are replaced by the first step.
 func (r *Replay) At(t time.Duration) error {
 	if t > r.End+time.Millisecond {
-		return fmt.Errorf("time out of range: the run ends at %s", r.End.Round(time.Millisecond))
+		return fmt.Errorf("the run ends at %s", r.End.Round(time.Millisecond))
 	}
 	if r.pool.Once {
 		t = max(t, r.Run.Ready)

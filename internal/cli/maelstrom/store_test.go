@@ -164,7 +164,7 @@ func TestStorePages(t *testing.T) {
 		storePages(s.root).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
 		return w
 	}
-	if got := get("/").Body.String(); !strings.Contains(got, "no run yet") {
+	if got := get("/").Body.String(); !strings.Contains(got, "No runs yet") {
 		t.Errorf("without a store, got\n%s", got)
 	}
 	for i, failure := range []string{"", "invalid: lost"} {

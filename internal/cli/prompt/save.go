@@ -37,7 +37,7 @@ func (p *Prompt) save(_ context.Context, typed string) (string, error) {
 	out, err := cmd.CombinedOutput() // Ctrl-C also reaches this process
 	result := strings.TrimSpace(string(out))
 	if err != nil {
-		return result, fmt.Errorf("saved %s, but the suite fails", file)
+		return result, fmt.Errorf("%s is saved, but does not pass", file)
 	}
 	return file + " is saved, and passes:\n" + result[strings.LastIndexByte(result, '\n')+1:], nil
 }
@@ -78,7 +78,7 @@ func fileName(typed string) (string, error) {
 	case len(words) == 1:
 		typed = words[0].Text
 	case slices.ContainsFunc(words, func(w command.Word) bool { return w.Quoted }):
-		return "", errors.New(`"save" takes only one file; for example: save "my test.lab"`)
+		return "", errors.New(`save takes one file; for example: save "my test.lab"`)
 	}
 	if typed == "" {
 		return "", errors.New("missing file name; for example: save split.lab")

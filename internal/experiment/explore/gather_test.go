@@ -177,7 +177,7 @@ func TestFailureOfALostShardIsNoPass(t *testing.T) {
 		if err := attempt(t, g, 0, failsOnce(t, 0).Run, math.MaxInt); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := g.Finish(t.Context(), nil); err == nil || !strings.HasPrefix(err.Error(), "seed 3 failed only") {
+		if _, err := g.Finish(t.Context(), nil); err == nil || !strings.HasPrefix(err.Error(), "seed 3 failed, but") {
 			t.Errorf("got error %v, want one about seed 3", err)
 		}
 	})

@@ -22,7 +22,7 @@ func TestPrometheus(t *testing.T) {
 		{page, "links", "note", `a "b", }`, "3"},
 		{page, "lost_total", "", "", "0"},
 		{page, "took_seconds_bucket", "le", "+Inf", "9"},
-		{page, "lsot_total", "", "", "metric lsot_total not found"},
+		{page, "lsot_total", "", "", "unknown metric lsot_total"},
 		{page, "links", "wya", "in", "no label wya"},
 		{page + "links{way=", "links", "", "", "line 8 is not"},
 		{"<html>", "links", "", "", "line 1 is not"},

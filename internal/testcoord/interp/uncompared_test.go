@@ -92,7 +92,7 @@ func TestWhatCannotBeCompared(t *testing.T) {
 		{" // sometimes 0 of all answer role > 100", "1s", "2s", passesWithGap, "not true in this run"},
 		{" // all status / expect all never 1s json role > 100", "250", "250", isBroken, "role is 250"},
 		{" // all role / expect all never 1s json role = x", `{"role": "x"}`, "x", judgesNothing, ""},
-		{" // all status / expect all never 1s json error = x", "", "", passesWithGap, "error not found in"},
+		{" // all status / expect all never 1s json error = x", "", "", passesWithGap, "missing error in"},
 		{" // expect 0 of all metric temperature > 0", "", "", judgesNothing, "never a value"},
 		{"invariant all agree on event e v // all emit e v=1 / bob emit e w=2", "", "", passesWithGap, `no field "v"`},
 

@@ -71,7 +71,7 @@ func checkBody(start string, body []command.Word) error {
 		case option.MatchString(w.Text) && (i == 0 || body[i-1].Quoted || looksLikeJSON):
 			return words.Wrong(w.Col, "", `unknown request option %s; write: %s -H "Name: value" "BODY"`, w.Raw, start)
 		case slices.Contains([]string{"|", "&&", "||"}, w.Text) && (i == 0 || body[i-1].Quoted):
-			return words.Wrong(w.Col, "", "a request takes no %s; to test its answer, write: expect alice output ~ /ok/", w.Text)
+			return words.Wrong(w.Col, "", "unexpected %s in an HTTP request; to check the response, write: expect alice output ~ /ok/", w.Text)
 		case !takesText && !w.Open:
 			return words.Wrong(w.Col, "", `%q would be sent as the body of a %s request; remove it, or write: %s "%[1]s"`,
 				w.Text, method, start)

@@ -17,7 +17,7 @@ func init() {
 			return slices.Contains(faultsOptions.Keywords(), l.After(1).First()) && (!l.Is(1, "at") || l.Is(2, "most"))
 		},
 		table: "blocks", options: faultsOptions, rows: []row{
-			{"faults OPTIONS", "injects lines such as `lab kill bob at 2s for 50ms` like [chaos](faults.md#chaos); fails if they exceed [limits](faults.md#limits)"},
+			{"faults OPTIONS", "injects lines such as `lab kill bob at 2s for 50ms` as [chaos](faults.md#chaos) does; fails if they exceed its [limits](faults.md#limits)"},
 		},
 	}
 }
@@ -121,7 +121,7 @@ func (p *parser) blockFault(l words.Line, given words.Given) (f chaos.Fault, err
 	case !ok || f.Kind == chaos.Bootstrap && step.Fault.V.State == chaos.Intact:
 		return f, words.Wrong(l.Col(1), "stop", "only \"stop\" is supported for the bootstrap service in this block")
 	case step.Fault.V.Rule.ID != "":
-		return f, words.Wrong(l.Col(0), "", `in this block, a fault takes one "for" and no "as"`)
+		return f, words.Wrong(l.Col(0), "", `named faults ("as NAME") are not supported in this block`)
 	}
 	step.Fault.V.AsNew, step.Fault.V.Moves, step.Fault.V.To = f.AsNew, f.Moves, f.To
 	return step.Fault.V, nil

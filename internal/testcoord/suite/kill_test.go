@@ -43,7 +43,7 @@ func TestKillMistakes(t *testing.T) {
 	for src, want := range map[string]string{
 		"peers alice\nlab kill alice torn process":      `"process" cannot be combined with "torn" or "silent"`,
 		"peers alice\nlab kill alice process silent":    `"process" cannot be combined with "torn" or "silent"`,
-		"peers alice\nlab kill alice silent silent":     `duplicate "silent"`,
+		"peers alice\nlab kill alice silent silent":     `already set by "silent"`,
 		"peers alice\nlab chaos freeze process for 1s":  "this chaos kills no peers",
 		"peers alice process\nlab chaos process for 1s": `a peer or group is named "process"`,
 		"peers alice\nlab chaos kill,process for 1s":    `unknown chaos kind "process"`,

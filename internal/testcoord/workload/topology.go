@@ -39,7 +39,7 @@ func (w *set) begin(ctx context.Context) *record.Verdict {
 		case timedOut(err):
 			w.silent = append(w.silent, id)
 			w.wire.Tell("%s did not accept its topology: %v", id, err)
-		case err != nil && !w.wire.Tolerates(id, fmt.Errorf("the \"topology\" request failed: %w", err)):
+		case err != nil && !w.wire.Tolerates(id, fmt.Errorf("it did not accept its topology: %w", err)):
 			return wrongTopology(id, err)
 		}
 	}
