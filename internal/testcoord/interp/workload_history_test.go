@@ -105,10 +105,14 @@ func TestFinalWriteOfASet(t *testing.T) {
 		var reads atomic.Int32
 		l, _, step := runStore(t, set, only("list", func(r request) (any, error) {
 			result, err := r.do()
-			if all := fmt.Sprint(result); r.peer == "carol" && strings.Contains(all, last) {
+			switch all := fmt.Sprint(result); {
+			case !strings.Contains(all, last) || r.peer == "alice":
+				return result, err
+			case r.peer == "bob": // his silence says nothing about carol's values
+				return nil, errBusy
+			default:
 				return c.read(int(reads.Add(1)), all)
 			}
-			return result, err
 		}))
 		if step.Result != c.want {
 			t.Errorf("it %s: got %s, want %s\n%s", name, step.Result, c.want, &l.out)
