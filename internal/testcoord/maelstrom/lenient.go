@@ -59,7 +59,7 @@ func (w *Wire) repairAnswer(node string, a Answer) {
 
 var (
 	errNullID = errors.New(`the "msg_id" of an answer must be an integer, or be omitted`)
-	errCreate = errors.New(`its lww-kv ignores "create_if_not_exists"`)
+	errCreate = errors.New(`the lww-kv service ignores "create_if_not_exists"`)
 )
 
 // checkCreate removes create_if_not_exists from a request to lww-kv, unless the wire tolerates it.
