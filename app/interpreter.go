@@ -76,11 +76,11 @@ func (m *managed) withInterpreter(spec Spec) Spec {
 	return spec
 }
 
-// closeAfterCode limits how long Stop waits for Close if typed code has run.
-const closeAfterCode = 3 * time.Second
+// closeGrace is how long Stop still waits for Close when its context is done, if typed code has run.
+const closeGrace = 3 * time.Second
 
-// closeOrAbandon is like close, but gives up if typed code has run. That may have left a transaction
-// open, for which Close would wait forever.
+// closeOrAbandon is like close, but fails soon after ctx is done if typed code has run. That may have
+// left a transaction open, for which Close would wait forever.
 func (i *instance) closeOrAbandon(ctx context.Context) error {
 	if !i.ranCode.Load() {
 		return i.close(ctx)
@@ -98,10 +98,12 @@ func (i *instance) closeOrAbandon(ctx context.Context) error {
 	select {
 	case result := <-outcome:
 		return result()
-	case <-time.After(closeAfterCode):
-		log := i.peer.Logger()
-		log.Warn().Msgf("Close has not returned after %v, and is abandoned; end the transactions of eval before you stop",
-			closeAfterCode)
-		return nil
+	case <-ctx.Done():
+	}
+	select {
+	case result := <-outcome:
+		return result()
+	case <-time.After(closeGrace):
+		return fmt.Errorf("wait for Close: %w; if eval has begun a transaction, end it first", context.Cause(ctx))
 	}
 }
