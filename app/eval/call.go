@@ -42,7 +42,7 @@ func (f *frame) allResults(e *ast.CallExpr) (results []value) {
 	case fn.Kind() != reflect.Func:
 		panic(f.errorf(at, "cannot call %s", describe(fn)))
 	case fn.IsNil():
-		panic(f.errorf(at, "%s is nil", f.text(e.Fun)))
+		panic(f.runtimeErrorf(at, "%s is nil", f.text(e.Fun)))
 	}
 	args, call := f.arguments(e, fn.Type()), fn.Call
 	if fn.Type().IsVariadic() {

@@ -111,7 +111,7 @@ func (c *closure) run(l *line, t reflect.Type, args []value) []value {
 	var jump token.Token
 	err := f.catch(c.literal, func() { values, jump = f.statements(c.literal.Body.List) })
 	switch {
-	case err != nil && (isMistake(err) || !returnsError(t) || l.ctx.Err() != nil):
+	case err != nil && (isCodeError(err) || !returnsError(t) || l.ctx.Err() != nil):
 		panic(failure{err})
 	case err != nil:
 		return zeroResults(t, err)
@@ -123,7 +123,7 @@ func (c *closure) run(l *line, t reflect.Type, args []value) []value {
 	return results
 }
 
-func isMistake(err error) bool {
+func isCodeError(err error) bool {
 	_, is := errors.AsType[*codeError](err)
 	return is
 }

@@ -1,22 +1,38 @@
 package eval
 
 import (
+	"cmp"
 	"fmt"
 	"go/ast"
 	"strings"
 	"unicode/utf8"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/tasks"
 )
 
-// codeError is a mistake or a panic at a position in typed code.
+// codeError is an error at a position in typed code. It is a mistake, unless it is one of the other two kinds.
 type codeError struct {
 	code    string
 	offset  int
 	message string
+
+	runtime bool         // valid code has met the wrong data, such as a nil pointer
+	called  *calledPanic // code of the application has panicked
 }
 
 func (e *codeError) Error() string { return e.message }
+
+// Mistake reports whether the code itself is wrong, as with an unknown name. A suite never expects that.
+func (e *codeError) Mistake() bool { return !e.runtime && e.called == nil }
+
+// Recovered returns the value and the stack of a panic in called code, or nil and nil.
+func (e *codeError) Recovered() (value any, stack []byte) {
+	if e.called == nil {
+		return nil, nil
+	}
+	return e.called.value, e.called.stack
+}
 
 // Offset returns the position, in bytes.
 func (e *codeError) Offset() int { return max(0, min(e.offset, len(e.code))) }
@@ -36,8 +52,26 @@ func (e *codeError) Excerpt() string {
 // failure is the panic that ends typed code. It never unwinds the stack of a library, which may hold a lock.
 type failure struct{ err error }
 
+// calledPanic is a panic of the application or a library, as opposed to one of package reflect.
+type calledPanic struct {
+	value any
+	stack []byte
+}
+
+func (f *frame) errorAt(at ast.Node, format string, args ...any) *codeError {
+	return &codeError{code: f.code, offset: offsetOf(at.Pos()), message: fmt.Sprintf(format, args...)}
+}
+
+// errorf is for a mistake in the code.
 func (f *frame) errorf(at ast.Node, format string, args ...any) failure {
-	return failure{&codeError{f.code, offsetOf(at.Pos()), fmt.Sprintf(format, args...)}}
+	return failure{f.errorAt(at, format, args...)}
+}
+
+// runtimeErrorf is for code that may work with other data.
+func (f *frame) runtimeErrorf(at ast.Node, format string, args ...any) failure {
+	err := f.errorAt(at, format, args...)
+	err.runtime = true
+	return failure{err}
 }
 
 // locatePanic is deferred. It gives a position to a panic of a library or of package reflect.
@@ -46,9 +80,27 @@ func (f *frame) locatePanic(at ast.Node) {
 	case nil:
 	case failure:
 		panic(p)
+	case *calledPanic:
+		// After the application has stopped, Close may have caused the panic: it does not wait for such calls.
+		if !cmp.Or(f.line.passedBy, f.line).waits() && f.life.Err() == nil {
+			f.reportPanic(p.value)
+		}
+		err := f.errorAt(at, "panic: %v", p.value)
+		err.called = p
+		panic(failure{err})
 	default:
-		panic(f.errorf(at, "panic: %v", p))
+		panic(f.runtimeErrorf(at, "panic: %v", p))
 	}
+}
+
+// reportPanic gives the peer a panic that no command can return, as if it had happened in Receive.
+// The caller is a deferred function, so the stack still has the calls that have panicked.
+func (in *interpreter) reportPanic(value any) {
+	group, _ := tasks.Of(in.life)
+	in.unlocked(func() {
+		defer func() { _ = recover() }() // the Guard of a fake peer does not recover
+		group.Guard("a call of eval", func() { panic(value) })
+	})
 }
 
 // catch returns the failure of run.

@@ -13,6 +13,7 @@ package eval
 import (
 	"context"
 	"reflect"
+	"runtime/debug"
 	"sync"
 
 	"peerlab.example/peerlab/app"
@@ -71,9 +72,15 @@ func newInterpreter(life context.Context, variables map[string]any, show func(st
 	return in
 }
 
-// unlocked lets other typed code run during do.
+// unlocked lets other typed code run during do. All calls of the application and its libraries go
+// through it, so a panic of do is theirs.
 func (in *interpreter) unlocked(do func()) {
 	in.mu.Unlock()
 	defer in.mu.Lock()
+	defer func() {
+		if p := recover(); p != nil {
+			panic(&calledPanic{p, debug.Stack()})
+		}
+	}()
 	do()
 }

@@ -57,7 +57,7 @@ func (f *frame) typed(e ast.Expr, t reflect.Type) value { return f.convert(e, f.
 func (f *frame) concrete(e ast.Expr) value {
 	v := dynamic(f.expression(e, nil))
 	if !v.IsValid() {
-		panic(f.errorf(e, "%s is nil", f.text(e)))
+		panic(f.runtimeErrorf(e, "%s is nil", f.text(e)))
 	}
 	return f.withDefaultType(e, v)
 }
@@ -103,7 +103,7 @@ func (f *frame) dereference(e ast.Expr, pointer value) value {
 	case pointer.Kind() != reflect.Pointer:
 		panic(f.errorf(e, "cannot dereference %s", describe(pointer)))
 	case pointer.IsNil():
-		panic(f.errorf(e, "%s is a nil pointer", f.text(e)))
+		panic(f.runtimeErrorf(e, "%s is a nil pointer", f.text(e)))
 	}
 	return pointer.Elem()
 }
@@ -169,7 +169,7 @@ func (f *frame) element(x value, e *ast.IndexExpr) value {
 func (f *frame) index(e ast.Expr, limit int) int {
 	n := f.count(e, f.expression(e, nil))
 	if n >= limit {
-		panic(f.errorf(e, "%d is out of range: it must be less than %d", n, limit))
+		panic(f.runtimeErrorf(e, "%d is out of range: it must be less than %d", n, limit))
 	}
 	return n
 }
@@ -190,7 +190,7 @@ func (f *frame) slice(e *ast.SliceExpr) value {
 		high = f.index(e.High, capacity+1)
 	}
 	if low > high {
-		panic(f.errorf(e.Low, "slice bounds out of range [%d:%d]", low, high))
+		panic(f.runtimeErrorf(e.Low, "slice bounds out of range [%d:%d]", low, high))
 	}
 	if e.Slice3 {
 		return snapshot(x.Slice3(low, high, f.index(e.Max, capacity+1)))

@@ -178,7 +178,7 @@ func (f *frame) read(at ast.Node, values []value, do func([]any) error) {
 func (f *frame) awaitPrinting(at ast.Node) {
 	for deadline := time.Now().Add(5 * time.Second); f.printing > 0; {
 		if time.Now().After(deadline) {
-			panic(f.errorf(at, "cannot write to a map while a value is being printed"))
+			panic(f.runtimeErrorf(at, "cannot write to a map while a value is being printed"))
 		}
 		f.unlocked(func() { time.Sleep(time.Millisecond) })
 		f.checkAborted()

@@ -78,7 +78,7 @@ func (f *frame) operate(at ast.Node, op token.Token, x, y value, hint reflect.Ty
 	x, y = f.sameType(at, dynamic(x), dynamic(y))
 	f.checkOperator(at, op, x.Type())
 	if x.Kind() == reflect.String && x.Len()+y.Len() > maxBytes {
-		panic(f.errorf(at, "the string is longer than %d MiB", maxBytes>>20))
+		panic(f.runtimeErrorf(at, "the string is longer than %d MiB", maxBytes>>20))
 	}
 	result := calculate(op, x, y)
 	if xConstant && yConstant && result.Kind() == reflect.String {
@@ -128,6 +128,7 @@ func (f *frame) sameType(at ast.Node, x, y value) (value, value) {
 
 // count returns an index or the count of a shift.
 func (f *frame) count(at ast.Node, v value) int {
+	const invalid = "this must be an integer that is not negative"
 	if isUntyped(v) {
 		v = f.convert(at, v, basicTypes["int"])
 	}
@@ -136,8 +137,10 @@ func (f *frame) count(at ast.Node, v value) int {
 		return int(min(v.Uint(), math.MaxInt))
 	case v.CanInt() && v.Int() >= 0:
 		return int(min(v.Int(), math.MaxInt))
+	case v.CanInt():
+		panic(f.runtimeErrorf(at, invalid))
 	}
-	panic(f.errorf(at, "this must be an integer that is not negative"))
+	panic(f.errorf(at, invalid))
 }
 
 func (f *frame) shift(at ast.Node, op token.Token, x, y value, hint reflect.Type) value {

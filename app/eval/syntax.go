@@ -28,7 +28,7 @@ func checkSyntax(code string) error {
 func parse(code string) (*ast.BlockStmt, error) {
 	parsed, err := parser.ParseExprFrom(token.NewFileSet(), "", wrapper+code+"\n}", parser.SkipObjectResolution)
 	if list, ok := errors.AsType[scanner.ErrorList](err); ok {
-		e := &codeError{code, list[0].Pos.Offset - len(wrapper), "syntax error: " + list[0].Msg}
+		e := &codeError{code: code, offset: list[0].Pos.Offset - len(wrapper), message: "syntax error: " + list[0].Msg}
 		if e.offset >= len(code) {
 			e.message = "syntax error: unexpected end of the code"
 		}
@@ -36,11 +36,11 @@ func parse(code string) (*ast.BlockStmt, error) {
 	}
 	function, ok := parsed.(*ast.FuncLit)
 	if !ok {
-		return nil, &codeError{code, 0, "syntax error: unmatched }"}
+		return nil, &codeError{code: code, message: "syntax error: unmatched }"}
 	}
 	ast.PreorderStack(function.Body, nil, func(n ast.Node, parents []ast.Node) bool {
 		if why := unsupported(n, parents); why != "" && err == nil {
-			err = &codeError{code, offsetOf(n.Pos()), why}
+			err = &codeError{code: code, offset: offsetOf(n.Pos()), message: why}
 		}
 		return err == nil
 	})

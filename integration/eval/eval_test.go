@@ -53,6 +53,10 @@ func (w world) suites(t *testing.T) {
 	w.check(t, 2, `== is outside the Go expression`, "coordinator", "check", suite(t, `expect a answer eval 1 == 1`))
 	w.check(t, 2, `did you mean "a eval 1 \+ 2"`, "coordinator", "check", suite(t, `eval 1 + 2`))
 	w.check(t, 1, "FAIL", "coordinator", "run", suite(t, "all eval n := $I\nexpect all within 1s agree on eval n"))
+	w.check(t, 1, "not enough arguments", "coordinator", "run", suite(t, "! a eval db.Begin()"))
+	w.check(t, 1, "method Frm", "coordinator", "run", suite(t, "? a eval node.Step(&raftpb.Message{Frm: 2})"))
+	const panics = `eval db.View(func(tx) { tx.Bucket("none").Get("k") })`
+	w.check(t, 1, `bbolt.\(\*Bucket\)`, "coordinator", "run", suite(t, "? a "+panics))
 	for _, line := range []string{"a $name $code", `expect a answer "eval $code" = 1`} {
 		w.check(t, 1, "from a variable", "coordinator", "run", suite(t, "name = b echo eval\ncode = b echo 1\n"+line))
 	}
@@ -123,8 +127,8 @@ func (w world) prompt(t *testing.T) {
 		p.Send("\x03")
 	}
 	enter(p, "eval m.Name + \"?\"\r", "anna?")
-	enter(p, "quit\r", "Close has not returned")
-	p.Ends(0)
+	enter(p, "quit\r", "if eval has begun a transaction")
+	p.Ends(1)
 }
 
 func (w world) remote(t *testing.T) {
@@ -139,7 +143,7 @@ func (w world) remote(t *testing.T) {
 func (w world) lab(t *testing.T) {
 	p := ptytest.Start(t, w.command(t, "lab", suite(t, "")), 50, 120)
 	explore(p, "all eval")
-	enter(p, "a eval 4096 | 1\r", "4097")
+	enter(p, "all eval rx.Rollback(); 4096 | 1\r", "4097")
 	enter(p, "quit\r", "quit")
 	p.Ends(0)
 }

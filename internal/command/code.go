@@ -182,6 +182,27 @@ type codeError interface {
 	Excerpt() string
 }
 
+// codeFailure is an error of typed code that tells its cause.
+type codeFailure interface {
+	error
+	// Mistake reports whether the code itself is wrong, as with an unknown name.
+	Mistake() bool
+	// Recovered returns the panic of a function that the code has called. Without one, stack is nil.
+	Recovered() (value any, stack []byte)
+}
+
+// panicIn returns the panic that a command which runs code has returned as its error, or nil.
+func panicIn(err error) *PanicError {
+	code, ok := err.(codeFailure) //nolint:errorlint // a wrapped one comes from an inner command, and was reported
+	if !ok {
+		return nil
+	}
+	if value, stack := code.Recovered(); stack != nil {
+		return &PanicError{Value: value, Stack: stack, inCode: code}
+	}
+	return nil
+}
+
 // takeCode is take for code.
 func (p *parser) takeCode(a argument) error {
 	w := a.words[0]

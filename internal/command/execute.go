@@ -23,9 +23,19 @@ const abandonAfter = 3 * time.Second
 type PanicError struct {
 	Value any
 	Stack []byte
+
+	inCode error // the error of typed code that has called the function, or nil
 }
 
-func (e *PanicError) Error() string { return fmt.Sprintf("the command panicked: %v", e.Value) }
+func (e *PanicError) Error() string {
+	if e.inCode != nil {
+		return e.inCode.Error()
+	}
+	return fmt.Sprintf("the command panicked: %v", e.Value)
+}
+
+// Unwrap returns the error that has the position in typed code, or nil.
+func (e *PanicError) Unwrap() error { return e.inCode }
 
 // ErrAbandoned is the error of a command that was cancelled and did not return. Its output is
 // dropped.
@@ -50,6 +60,12 @@ type CutText string
 func (o Outcome) Usage() bool {
 	_, usage := errors.AsType[*UsageError](o.Err)
 	return usage
+}
+
+// WrongCode reports whether typed code had a mistake. Its earlier statements may have run.
+func (o Outcome) WrongCode() bool {
+	code, ok := errors.AsType[codeFailure](o.Err)
+	return ok && code.Mistake()
 }
 
 // NoEffect reports whether a command failed and certainly changed nothing. See app.NoEffect.
@@ -159,13 +175,18 @@ func (x *Executor) run(ctx context.Context, call *Call, env *app.Env, r Renderin
 	defer out.close()
 	inner := *env
 	inner.Out = out
+	report := func(p *PanicError) { x.Panics.reportCommand(ctx, call.Spec.Name, p) }
 	done := start(func() (rendered, error) {
 		result, err := call.Spec.Run(ctx, &inner, call.Args)
+		if p := panicIn(err); p != nil {
+			report(p)
+			return rendered{}, p
+		}
 		if err != nil {
 			return rendered{}, err
 		}
 		return render(result, r)
-	}, func(p *PanicError) { x.Panics.reportCommand(ctx, call.Spec.Name, p) })
+	}, report)
 	var v returned[rendered]
 	select {
 	case v = <-done:

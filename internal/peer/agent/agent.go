@@ -192,7 +192,10 @@ func doneOf(o command.Outcome) *testcoordv1.Done {
 	if len(o.JSON) > maxResult {
 		o.JSON, o.Err = "", fmt.Errorf("its result has %d bytes, and a suite takes at most %d", len(o.JSON), maxResult)
 	}
-	done := &testcoordv1.Done{ResultJson: strings.ToValidUTF8(o.JSON, "?"), Usage: o.Usage(), Quit: o.Quit, NoEffect: command.NoEffect(o.Err)}
+	done := &testcoordv1.Done{
+		ResultJson: strings.ToValidUTF8(o.JSON, "?"), Quit: o.Quit,
+		Usage: o.Usage(), WrongCode: o.WrongCode(), NoEffect: command.NoEffect(o.Err),
+	}
 	if o.Err != nil {
 		text := cmp.Or(o.Err.Error(), "the command failed")
 		if len(text) > chunk {

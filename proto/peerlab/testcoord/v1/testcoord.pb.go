@@ -387,7 +387,9 @@ type Done struct {
 	// The seq of the last event that the peer had logged when the command ended.
 	EventSeq uint64 `protobuf:"varint,6,opt,name=event_seq,json=eventSeq,proto3" json:"event_seq,omitempty"`
 	// The command failed, and certainly changed nothing.
-	NoEffect      bool `protobuf:"varint,7,opt,name=no_effect,json=noEffect,proto3" json:"no_effect,omitempty"`
+	NoEffect bool `protobuf:"varint,7,opt,name=no_effect,json=noEffect,proto3" json:"no_effect,omitempty"`
+	// The Go code of the line has a mistake, such as an unknown name. No step expects this failure.
+	WrongCode     bool `protobuf:"varint,8,opt,name=wrong_code,json=wrongCode,proto3" json:"wrong_code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -467,6 +469,13 @@ func (x *Done) GetEventSeq() uint64 {
 func (x *Done) GetNoEffect() bool {
 	if x != nil {
 		return x.NoEffect
+	}
+	return false
+}
+
+func (x *Done) GetWrongCode() bool {
+	if x != nil {
+		return x.WrongCode
 	}
 	return false
 }
@@ -822,7 +831,7 @@ const file_peerlab_testcoord_v1_testcoord_proto_rawDesc = "" +
 	"\x04step\x18\x01 \x01(\x04R\x04step\x12\x1a\n" +
 	"\bcallback\x18\x02 \x01(\tR\bcallback\x12\x14\n" +
 	"\x05value\x18\x03 \x01(\tR\x05value\x12\x14\n" +
-	"\x05stack\x18\x04 \x01(\tR\x05stack\"\xb5\x01\n" +
+	"\x05stack\x18\x04 \x01(\tR\x05stack\"\xd4\x01\n" +
 	"\x04Done\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x04R\x04step\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x1f\n" +
@@ -831,7 +840,9 @@ const file_peerlab_testcoord_v1_testcoord_proto_rawDesc = "" +
 	"\x05usage\x18\x04 \x01(\bR\x05usage\x12\x12\n" +
 	"\x04quit\x18\x05 \x01(\bR\x04quit\x12\x1b\n" +
 	"\tevent_seq\x18\x06 \x01(\x04R\beventSeq\x12\x1b\n" +
-	"\tno_effect\x18\a \x01(\bR\bnoEffect\"l\n" +
+	"\tno_effect\x18\a \x01(\bR\bnoEffect\x12\x1d\n" +
+	"\n" +
+	"wrong_code\x18\b \x01(\bR\twrongCode\"l\n" +
 	"\x06Events\x12/\n" +
 	"\x06events\x18\x01 \x03(\v2\x17.peerlab.event.v1.EventR\x06events\x12\x16\n" +
 	"\x06missed\x18\x02 \x01(\x04R\x06missed\x12\x19\n" +
