@@ -38,8 +38,8 @@ import (
 //
 // fn may return any values, and an error at the end. A struct or a map becomes a [Record], a slice of
 // structs a [Table], and another slice, an iterator or several values a [List]. A field has the name of
-// its json tag, or its own in lower case. Unexported fields appear too, unless their tag is json:"-".
-// Durations, bytes and other values with a String method become text.
+// its json tag, or its own in lower case. Unexported fields stay private, as in encoding/json, unless a
+// result or its elements have no others. Durations, bytes and other values with a String method become text.
 // A result can be the argument of another command: see "Values as text" in docs/applications.md.
 // The result is read after fn has returned, so return a copy of data that a lock guards.
 //
@@ -200,7 +200,7 @@ func (f *function) run(ctx context.Context, env *Env, args Args) (any, error) {
 		_ = err.Error() // an error that holds a nil pointer must panic here, where the peer recovers
 		return nil, err
 	}
-	return resultOf(out)
+	return resultOf(ctx, out, valuetext.Options{})
 }
 
 // call calls a function with one value for each parameter, also for a variadic one.

@@ -37,6 +37,7 @@ func newArgument(p *Param, t reflect.Type, variadic bool) (*argument, error) {
 	case base.Kind() == reflect.Bool && example != "": // without one, the type parses itself
 		a.kind = Bool
 	}
+	p.Exact = valuetext.FormFor(t)
 	if p.Repeated && !variadic {
 		p.Kind = Text
 		return a, nil

@@ -1,81 +1,92 @@
 package app
 
 import (
+	"context"
+	"fmt"
 	"reflect"
 	"slices"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/valuetext"
 )
-
-// resultOf converts the values that a Func has returned into the result of a command.
-func resultOf(values []reflect.Value) (any, error) { return resultWith(valuetext.Tree, values) }
 
 // ResultOf converts values into the result of a command, as [Func] does. They may be handles that other
 // goroutines use, so it omits the maps that a lock guards.
 func ResultOf(values ...any) (any, error) {
-	reflected := make([]reflect.Value, len(values))
-	for i, v := range values {
-		reflected[i] = reflect.ValueOf(v)
-	}
-	return resultWith(valuetext.SharedTree, reflected)
+	return resultOf(context.Background(), phrase.Each(values, reflect.ValueOf), valuetext.Options{Shared: true})
 }
 
-func resultWith(treeOf func(reflect.Value, valuetext.Custom) (any, error), values []reflect.Value) (any, error) {
-	var results List
-	for _, v := range values {
-		tree, err := treeOf(v, convertResult)
-		if err != nil {
-			return nil, err
-		}
-		results = append(results, fromTree(tree))
-	}
-	switch {
-	case len(results) == 0:
+// ResultOfCode is like [ResultOf], for an [Interpreter]. It also shows unexported fields, because only
+// trusted callers may run code. ctx is the context of the command.
+func ResultOfCode(ctx context.Context, values ...any) (any, error) {
+	return resultOf(ctx, phrase.Each(values, reflect.ValueOf), valuetext.Options{Shared: true, Unexported: true})
+}
+
+// resultOf converts the values that a function has returned into the result of a command.
+func resultOf(ctx context.Context, values []reflect.Value, options valuetext.Options) (any, error) {
+	if len(values) == 0 {
 		return nil, nil
-	case len(results) > 1:
-		return results, nil
-	case results[0] == nil: // checks must see this answer, which differs from no result
-		return valuetext.Raw{RawMessage: []byte("null")}, nil
 	}
-	if rows, ok := results[0].(List); ok {
-		return asTable(rows, valuetext.WithoutPointers(reflect.TypeOf(values[0].Interface()))), nil
+	options.Custom, options.KeyText = convertResult, keyText
+	converted, err := valuetext.Convert(values, options)
+	if err != nil {
+		return nil, err
 	}
-	return results[0], nil
+	result := fromTree(converted.Tree)
+	if rows, ok := result.(List); ok && len(values) == 1 {
+		result = asTable(rows, valuetext.WithoutPointers(reflect.TypeOf(values[0].Interface())))
+	}
+	if result == nil { // checks must see this answer, which differs from no result
+		result = valuetext.Raw{RawMessage: []byte("null")}
+	}
+	if listen, ok := ctx.Value(valuetext.ListenerKey{}).(func(any, valuetext.Result)); ok {
+		listen(result, converted)
+	}
+	return result, nil
 }
 
 // convertResult keeps the shape of a Record or a Table.
 func convertResult(pointer any, convert func(any) any) (tree any, ok bool) {
 	switch x := pointer.(type) {
 	case *Record:
-		var object valuetext.Object
-		for _, f := range *x {
-			object = append(object, valuetext.Field{Name: f.Name, Value: convert(f.Value)})
-		}
-		return object, true
+		return valuetext.Object(phrase.Each(*x, func(f Field) valuetext.Field {
+			return valuetext.Field{Name: f.Name, Value: convert(f.Value)}
+		})), true
 	case *Table:
-		table := Table{Columns: x.Columns}
+		table, rows := Table{Columns: x.Columns}, []any{}
 		for _, row := range x.Rows {
-			cells, _ := fromTree(convert(row)).(List)
-			table.Add(cells...)
+			cells := phrase.Each(row, convert)
+			table.Add(phrase.Each(cells, fromTree)...)
+			var object valuetext.Object
+			for i := range min(len(cells), len(x.Columns)) {
+				object = append(object, valuetext.Field{Name: x.Columns[i], Value: cells[i]})
+			}
+			rows = append(rows, object)
 		}
-		return table, true
+		return valuetext.Either{Shown: table, Exact: rows}, true
 	}
 	return nil, false
 }
 
+func keyText(tree any) string { return fmt.Sprint(fromTree(tree)) }
+
+// fromTree returns the shown form of a tree.
 func fromTree(tree any) any {
 	switch x := tree.(type) {
+	case valuetext.Either:
+		return x.Shown
 	case valuetext.Object:
 		record := make(Record, len(x))
 		for i, f := range x {
-			record[i] = Field{f.Name, fromTree(f.Value)}
+			record[i] = Field{keyText(f.Name), fromTree(f.Value)}
 		}
 		return record
 	case []any:
+		list := make(List, len(x))
 		for i, element := range x {
-			x[i] = fromTree(element)
+			list[i] = fromTree(element)
 		}
-		return List(x)
+		return list
 	}
 	return tree
 }
@@ -98,7 +109,7 @@ func asTable(rows List, of reflect.Type) any {
 		if !ok && row != nil {
 			return rows
 		}
-		for _, f := range record { // only some rows may show an unexported field
+		for _, f := range record { // in eval, some rows may show an unexported field
 			if !slices.Contains(table.Columns, f.Name) {
 				table.Columns = append(table.Columns, f.Name)
 			}

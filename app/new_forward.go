@@ -10,6 +10,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"peerlab.example/peerlab/internal/valuetext"
 )
 
 // This file forwards the optional interfaces of an App to the value that New has started.
@@ -139,7 +141,7 @@ func withFuncResults(model Model) Model {
 		if result == nil {
 			return next, nil
 		}
-		result, err := resultOf([]reflect.Value{reflect.ValueOf(result)})
+		result, err := resultOf(context.Background(), []reflect.Value{reflect.ValueOf(result)}, valuetext.Options{})
 		if err != nil {
 			panic(err) // the invariant reports it
 		}

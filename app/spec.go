@@ -99,6 +99,9 @@ type Param struct {
 	CompleteCode func(code string) (offers []Suggestion, start int)
 	// Check rejects a wrong word before the command runs, also when a suite is checked. It may be nil.
 	Check func(word string) error
+	// Exact says which exact texts of variables the parameter gets, such as bytes(hex:ff01) for ff01.
+	// [Func] sets it.
+	Exact string
 }
 
 // Flag is a named argument.

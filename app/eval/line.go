@@ -73,7 +73,7 @@ func (in *interpreter) Run(ctx context.Context, env *app.Env, code string) (any,
 		defer end()
 		begun <- l
 		f := &frame{interpreter: in, line: l, code: code, topLevel: true}
-		err = f.catch(body, func() { result = f.result(body) })
+		err = f.catch(body, func() { result = f.result(ctx, body) })
 	}()
 	l := <-begun
 	select {
@@ -88,12 +88,12 @@ func (in *interpreter) Run(ctx context.Context, env *app.Env, code string) (any,
 	}
 }
 
-func (f *frame) result(body *ast.BlockStmt) (result any) {
+func (f *frame) result(ctx context.Context, body *ast.BlockStmt) (result any) {
 	values, _ := f.statements(body.List)
 	if len(values) > 0 {
 		last := body.List[len(body.List)-1]
 		f.read(last, values, func(values []any) (err error) {
-			result, err = app.ResultOf(values...)
+			result, err = app.ResultOfCode(ctx, values...)
 			return err
 		})
 	}
@@ -137,12 +137,15 @@ func (f *frame) print(call ast.Node, values []value) {
 	if l := cmp.Or(f.line.passedBy, f.line); l.waits() {
 		out = l.out
 	}
-	f.read(call, values, func(values []any) (err error) {
+	f.read(call, values, func(values []any) error {
+		options := valuetext.Options{Shared: true, Unexported: true, KeyText: valuetext.ExactText}
 		words := make([]string, len(values))
 		for i, v := range values {
-			if words[i], err = valuetext.Format(valueOf(v)); err != nil {
+			converted, err := valuetext.Convert([]value{valueOf(v)}, options)
+			if err != nil {
 				return err
 			}
+			words[i] = valuetext.ExactText(converted.Tree)
 		}
 		for text := range strings.SplitSeq(strings.Join(words, " "), "\n") {
 			if out == nil {

@@ -46,7 +46,8 @@ type Outcome struct {
 	// Err is nil when the command succeeded, and for an empty line.
 	Err error
 	// JSON is the result as one line of JSON, or "" if the command has none.
-	JSON string
+	JSON    string
+	Unshown Unshown
 	// Cut is set if the result is a CutText.
 	Cut bool
 	// Quit is set when the command asked to quit. Err is then nil, unless the command also failed.
@@ -177,15 +178,12 @@ func (x *Executor) run(ctx context.Context, call *Call, env *app.Env, r Renderin
 	inner.Out = out
 	report := func(p *PanicError) { x.Panics.reportCommand(ctx, call.Spec.Name, p) }
 	done := start(func() (rendered, error) {
-		result, err := call.Spec.Run(ctx, &inner, call.Args)
+		out, err := runAndRender(ctx, call, &inner, r)
 		if p := panicIn(err); p != nil {
 			report(p)
 			return rendered{}, p
 		}
-		if err != nil {
-			return rendered{}, err
-		}
-		return render(result, r)
+		return out, err
 	}, report)
 	var v returned[rendered]
 	select {
@@ -212,13 +210,25 @@ func (x *Executor) run(ctx context.Context, call *Call, env *app.Env, r Renderin
 	if _, err := io.WriteString(r.To, v.value.text); err != nil {
 		return Outcome{Err: fmt.Errorf("write the result: %w", err)}
 	}
-	return Outcome{JSON: v.value.json, Cut: v.value.cut}
+	return Outcome{JSON: v.value.json, Unshown: v.value.unshown, Cut: v.value.cut}
 }
 
 // rendered is the result of a command as text and as JSON.
 type rendered struct {
 	text, json string
+	unshown    Unshown
 	cut        bool
+}
+
+func runAndRender(ctx context.Context, call *Call, env *app.Env, r Rendering) (rendered, error) {
+	var converted conversion
+	result, err := call.Spec.Run(converted.listen(ctx), env, call.Args)
+	if err != nil {
+		return rendered{}, err
+	}
+	out, err := render(result, r)
+	out.unshown = converted.unshown(out.json)
+	return out, err
 }
 
 func render(result any, r Rendering) (out rendered, err error) {

@@ -12,6 +12,8 @@ import (
 type Word struct {
 	// Text is the word without its quotes, and with variables replaced.
 	Text string
+	// Exact is set if variables in the word have an exact text. See Table.WithExactArguments.
+	Exact string
 	// Raw is the word as typed.
 	Raw string
 	// Col is the column of the word, in bytes from 1.

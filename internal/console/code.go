@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
 	"peerlab.example/peerlab/internal/command"
@@ -63,10 +62,4 @@ func (s *Session) ownCodeMode() (restore func()) {
 			s.talk.Store(before)
 		}
 	}
-}
-
-// literal returns the value of a variable as a string of Go.
-func (s *Session) literal(name string) (string, error) {
-	value, err := s.variable(name)
-	return strconv.Quote(value), err
 }

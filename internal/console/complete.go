@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -98,10 +99,10 @@ func (s *Session) offerNames(words []command.Word, last string) []app.Suggestion
 }
 
 // withValues suggests before+name+after for each name. The description is the name's value.
-func withValues(before string, names map[string]string, after string) []app.Suggestion {
+func withValues[V any](before string, names map[string]V, after string) []app.Suggestion {
 	var out []app.Suggestion
 	for name, value := range names {
-		out = append(out, app.Suggestion{Text: before + name + after, Description: value})
+		out = append(out, app.Suggestion{Text: before + name + after, Description: fmt.Sprint(value)})
 	}
 	return out
 }

@@ -82,6 +82,12 @@ func specOf(c *consolev1.Command) app.Spec {
 		}
 		s.Params = append(s.Params, rest)
 	case consolev1.Rest_REST_WORDS, consolev1.Rest_REST_UNSPECIFIED:
+		for i := len(s.Params); i < len(c.GetExact()); i++ {
+			s.Params = append(s.Params, app.Param{Name: fmt.Sprint("word", i), Kind: app.Word, Optional: true, Repeated: i == len(c.GetExact())-1})
+		}
+	}
+	for i := range min(len(s.Params), len(c.GetExact())) {
+		s.Params[i].Exact = c.GetExact()[i]
 	}
 	return s
 }
@@ -146,7 +152,7 @@ const maxReceived = 4 * maxRemoteOutput
 var errTalkative = errors.New("the peer sent too much output")
 
 func outcome(end *consolev1.ExecEnd) command.Outcome {
-	o := command.Outcome{JSON: end.GetResultJson(), Quit: end.GetQuit()}
+	o := command.Outcome{JSON: end.GetResultJson(), Unshown: command.Unshown{Exact: end.GetExactJson()}, Quit: end.GetQuit()}
 	switch msg := phrase.Clean(end.GetError()); {
 	case msg == "":
 	case end.GetUsage():

@@ -109,6 +109,9 @@ func (s *Service) Exec(req *consolev1.ExecRequest, stream consolev1.ConsoleServi
 
 func endOf(o command.Outcome) *consolev1.ExecEnd {
 	end := &consolev1.ExecEnd{ResultJson: strings.ToValidUTF8(o.JSON, "\ufffd"), Usage: o.Usage(), Quit: o.Quit}
+	if len(o.JSON)+len(o.Unshown.Exact) <= 3*maxRemoteOutput { // below gRPC's limit
+		end.ExactJson = strings.ToValidUTF8(o.Unshown.Exact, "\ufffd")
+	}
 	switch {
 	case o.Err != nil:
 		text := o.Err.Error()
@@ -138,6 +141,7 @@ func (s *Service) Commands(context.Context, *consolev1.CommandsRequest) (*consol
 		return &consolev1.Command{
 			Name: c.Name, Aliases: slices.Concat(c.Aliases, c.OldNames), Summary: c.Summary,
 			Synopsis: command.Synopsis(c), Example: c.Example, Rest: rest[command.FreeText(c)], Code: command.TakesCode(c),
+			Exact: phrase.Each(c.Params, func(p app.Param) string { return p.Exact }),
 		}
 	})}, nil
 }

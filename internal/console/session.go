@@ -72,15 +72,15 @@ type Session struct {
 	talk  atomic.Value // a string; see talkingTo
 
 	mu      sync.Mutex
-	vars    map[string]string // guarded by mu, like all below
-	aliases map[string]string // immutable; each change stores a new map
-	options map[string]string // see optionValues
+	vars    map[string]command.Variable // guarded by mu, like all below
+	aliases map[string]string           // immutable; each change stores a new map
+	options map[string]string           // see optionValues
 }
 
 // NewSession makes a console. Close ends it.
 func NewSession(cfg SessionConfig) *Session {
 	cfg.Output.times.Store(cfg.Interactive)
-	return &Session{SessionConfig: cfg, vars: map[string]string{}, aliases: map[string]string{}, options: map[string]string{
+	return &Session{SessionConfig: cfg, vars: map[string]command.Variable{}, aliases: map[string]string{}, options: map[string]string{
 		"output": string(command.FormatTable), "timing": "off", "pager": onOrOff(cfg.Interactive), "timestamps": onOrOff(cfg.Interactive),
 	}}
 }
@@ -163,7 +163,7 @@ func frameOf(ctx context.Context) *frame {
 func (s *Session) run(ctx context.Context, st *statement, out io.Writer) command.Outcome {
 	if st.line == "" {
 		if st.near != "" {
-			s.remark(out, fmt.Sprintf("%s is now the text %q; did you mean the command %q?", st.target.what, st.value, st.near))
+			s.remark(out, fmt.Sprintf("%s is now the text %q; did you mean the command %q?", st.target.what, st.value.Text, st.near))
 		}
 		return command.Outcome{Err: s.setVariable(st.target.what, st.value)}
 	}
@@ -202,7 +202,7 @@ func (s *Session) run(ctx context.Context, st *statement, out io.Writer) command
 		return o
 	}
 	if o.Err == nil || st.target.kind == toScreen {
-		err = cmp.Or(err, s.deliver(ctx, st.target, text, out))
+		err = cmp.Or(err, s.deliver(ctx, st.target, text, o.Unshown.Exact, out))
 	}
 	o.Err = cmp.Or(o.Err, err)
 	return o

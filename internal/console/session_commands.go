@@ -113,11 +113,12 @@ func runSet(_ context.Context, f *frame, args app.Args) (any, error) {
 	case args.Has("value") && option:
 		return nil, s.SetOption(name, value)
 	case args.Has("value"):
-		return nil, s.setVariable(name, value)
+		return nil, s.setVariable(name, command.Variable{Text: value})
 	case option:
 		return s.Option(name), nil
 	}
-	return s.variable(name)
+	v, err := s.variable(name)
+	return v.Text, err
 }
 
 func (s *Session) settings() app.Table {
@@ -128,7 +129,7 @@ func (s *Session) settings() app.Table {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(s.vars)) {
-		t.Add(name, s.vars[name], "variable")
+		t.Add(name, s.vars[name].Text, "variable")
 	}
 	return t
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
@@ -132,7 +133,7 @@ func TestResultsInFiles(t *testing.T) {
 		{"set output json; member list > $f", "[{\"name\":\"alice\"},{\"name\":\"bob\"}]\n", ""},
 	} {
 		s, _ := newTestBackend(t)
-		if err := s.setVariable("f", path); err != nil {
+		if err := s.setVariable("f", command.Variable{Text: path}); err != nil {
 			t.Fatal(err)
 		}
 		var out bytes.Buffer

@@ -15,8 +15,8 @@ import (
 type statement struct {
 	line   string // for the engine; empty if the statement only sets a value
 	target target
-	value  string // what to set the variable to
-	near   string // the command that the user may have meant, or ""
+	value  command.Variable // what to set the variable to
+	near   string           // the command that the user may have meant, or ""
 	// moved maps the columns of line to columns of the typed line. It is empty if they are equal.
 	moved []moved
 }
@@ -58,13 +58,13 @@ func (s *Session) parse(line string) (*statement, error) {
 			return nil, &command.UsageError{Col: len(line) + 1, Msg: "a command or a value is missing after " + p.variable + " ="}
 		}
 		if len(p.words) == 1 && len(p.to) == 0 && (!p.known || p.words[0].Quoted) {
-			words, err = command.SplitVars(line, s.variable)
+			words, err = s.splitVars(line)
 			if err != nil {
 				return nil, err
 			}
-			st.value = words[2].Text
+			st.value = command.Variable{Text: words[2].Text, Exact: words[2].Exact}
 			if !words[2].Quoted && !strings.Contains(words[2].Raw, "$") {
-				st.near = s.Engine.Commands().Near(st.value)
+				st.near = s.Engine.Commands().Near(st.value.Text)
 			}
 			return st, nil
 		}
@@ -121,7 +121,7 @@ func (s *Session) redirect(st *statement, line string, to []command.Word) error 
 	case len(after) > 1:
 		return &command.UsageError{Col: after[1].Col, Msg: "unexpected " + after[1].Raw + " after the file name; put names with spaces in quotes"}
 	}
-	file, err := command.SplitVars(strings.Repeat(" ", after[0].Col-1)+after[0].Raw, s.variable)
+	file, err := s.splitVars(strings.Repeat(" ", after[0].Col-1) + after[0].Raw)
 	if err != nil {
 		return err
 	}
@@ -140,7 +140,7 @@ func (s *Session) expand(st *statement, line string, p parts) error {
 	}
 	rest := line[raw:end]
 	if last.Code && p.text == app.Code {
-		code, err := command.ExpandCode(last, s.literal)
+		code, err := command.ExpandCode(last, s.lookup(command.Variable.Literal))
 		if err != nil {
 			return err
 		}
@@ -149,12 +149,12 @@ func (s *Session) expand(st *statement, line string, p parts) error {
 	if !strings.Contains(st.line[:raw], "$") {
 		return nil
 	}
-	words, err := command.SplitVars(st.line[:raw], s.variable)
+	words, err := s.splitVars(st.line[:raw])
 	if err != nil {
 		return err
 	}
 	st.line = ""
-	for _, w := range words {
+	for _, w := range s.Engine.Commands().WithExactArguments(words) {
 		st.moved = append(st.moved, moved{now: len(st.line) + 1, typed: w.Col})
 		st.line += command.Join([]command.Word{w}) + " "
 	}
@@ -166,19 +166,37 @@ func (s *Session) expand(st *statement, line string, p parts) error {
 	return nil
 }
 
-func (s *Session) variable(name string) (string, error) {
+// splitVars splits a line, and replaces its variables.
+func (s *Session) splitVars(line string) ([]command.Word, error) {
+	words, err := command.SplitVars(line, s.lookup(command.Variable.String))
+	exact, _ := command.SplitVars(line, s.lookup(command.Variable.ExactText))
+	for i, w := range words[:min(len(words), len(exact))] {
+		words[i].SetExact(exact[i].Text, command.IsName(strings.Trim(w.Raw, `"${}`)))
+	}
+	return words, err
+}
+
+// lookup returns the variables in one spelling.
+func (s *Session) lookup(spell func(command.Variable) string) command.Lookup {
+	return func(name string) (string, error) {
+		v, err := s.variable(name)
+		return spell(v), err
+	}
+}
+
+func (s *Session) variable(name string) (v command.Variable, _ error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if v, ok := s.vars[name]; ok {
 		return v, nil
 	}
 	if near := phrase.Nearest(name, slices.Sorted(maps.Keys(s.vars))); near != "" {
-		return "", fmt.Errorf("unknown variable $%s; did you mean $%s?", name, near)
+		return v, fmt.Errorf("unknown variable $%s; did you mean $%s?", name, near)
 	}
-	return "", fmt.Errorf("unknown variable $%s; set %s VALUE creates it, and '$%s' is text", name, name, name)
+	return v, fmt.Errorf("unknown variable $%s; set %s VALUE creates it, and '$%s' is text", name, name, name)
 }
 
-func (s *Session) setVariable(name, value string) error {
+func (s *Session) setVariable(name string, value command.Variable) error {
 	if _, option := optionValues[name]; option {
 		return fmt.Errorf("%s is an option; to change it: set %s VALUE", name, name)
 	}

@@ -2,6 +2,7 @@ package console
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -29,9 +30,9 @@ func FuzzStatement(f *testing.F) {
 		if !utf8.ValidString(value) || strings.ContainsFunc(value, unquotable) {
 			t.Skip("Quote removes such characters")
 		}
-		s.vars["x"] = "plain"
+		s.vars["x"] = command.Variable{Text: "plain"}
 		usual, usualErr := s.read(line)
-		s.vars["x"] = value
+		s.vars["x"] = command.Variable{Text: value}
 		st, err := s.read(line)
 		if (err == nil) != (usualErr == nil) {
 			t.Fatalf("got error %v, but %v with another value", err, usualErr)
@@ -68,7 +69,7 @@ func checkWords(t *testing.T, s *Session, typed, line string) {
 		if p.text == app.Raw && i >= p.free {
 			break
 		}
-		expanded, err := command.SplitVars(w.Raw, s.variable)
+		expanded, err := s.splitVars(w.Raw)
 		if err != nil || len(expanded) != 1 {
 			t.Fatalf("%q becomes %v, %v; want one word", w.Raw, expanded, err)
 		}
@@ -76,5 +77,26 @@ func checkWords(t *testing.T, s *Session, typed, line string) {
 	}
 	if !slices.EqualFunc(got, want, func(a, b command.Word) bool { return a.Text == b.Text }) {
 		t.Fatalf("the engine gets %q with the words %+v, want %+v", line, got, want)
+	}
+}
+
+func TestVariablesKeepTheExactValue(t *testing.T) {
+	t.Parallel()
+	table, err := command.New(
+		app.Func("hash", "test", func() []byte { return []byte{0xff, 1} }),
+		app.Func("size [BYTES]", "test", func(b []byte) int { return len(b) }),
+		app.Func("sizes TEXT BYTES", "test", func(s string, b ...[]byte) string { return fmt.Sprint(len(s), len(b[0]), len(b[1])) }),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	exec := &command.Executor{Table: table}
+	client, _ := dialTable(t, exec)
+	for _, engine := range []Engine{exec, remoteOf(t, client)} {
+		var out strings.Builder
+		o := newTestSession(t, engine).Execute(t.Context(), `h = hash; copy = $h; size $copy; size x$h; sizes $h ff01 "$h"`, &out)
+		if want := "2\n5\n4 4 2\n"; o.Err != nil || out.String() != want {
+			t.Errorf("%T: got %q, %v, want %q", engine, &out, o.Err, want)
+		}
 	}
 }

@@ -79,11 +79,12 @@ func (r *results) Write(p []byte) (int, error) {
 	return r.buf.Write(p)
 }
 
-// deliver takes the result of a statement to its target. out is the usual output.
-func (s *Session) deliver(ctx context.Context, to target, result []byte, out io.Writer) error {
+// deliver takes the result of a statement to its target. exact is as in command.Unshown, and out is
+// the usual output.
+func (s *Session) deliver(ctx context.Context, to target, result []byte, exact string, out io.Writer) error {
 	switch to.kind {
 	case toVariable:
-		return s.setVariable(to.what, plain(string(bytes.TrimRight(result, "\n"))))
+		return s.setVariable(to.what, command.Variable{Text: plain(string(bytes.TrimRight(result, "\n"))), Exact: plain(exact)})
 	case toFile:
 		mode := os.O_TRUNC
 		if to.add {
@@ -121,8 +122,8 @@ func (s *Session) environment() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, value := range s.vars {
-		if len(value) < maxEnv && !strings.Contains(value, "\x00") {
-			env = append(env, name+"="+value)
+		if len(value.Text) < maxEnv && !strings.Contains(value.Text, "\x00") {
+			env = append(env, name+"="+value.Text)
 		}
 	}
 	return env

@@ -1,5 +1,7 @@
 package record
 
+import "peerlab.example/peerlab/internal/command"
+
 // Peer has the known state of a peer while a run goes on.
 type Peer struct {
 	Name   string
@@ -20,6 +22,7 @@ type Peer struct {
 	Commands            int
 	Ran                 bool
 	Output, Result, Err string
+	Unshown             command.Unshown
 	Cut                 Cut
 	// Roster is the size of the roster at the bootstrap service, or -1 if it is unknown.
 	Roster int
@@ -41,6 +44,7 @@ type PeerStatus struct {
 // Reply is the answer of a peer to a question of the coordinator. Err is "" if the command passed.
 type Reply struct {
 	Err, Result, Output string
+	Unshown             command.Unshown
 	Cut                 Cut
 	// Life is the value of Peer.Starts for the process that has answered.
 	Life int

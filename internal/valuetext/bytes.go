@@ -12,14 +12,13 @@ import (
 	"unicode/utf8"
 )
 
-// Bytes and strings stand for themselves, with two escapes: bytes(hex:ff01) for binary data, and
-// bytes(blue) for bytes that JSON would read as base64. An escape counts only around content that
-// needs it, so that all other input stays literal. Content that looks like an escape needs one.
+// The exact text has two escapes: bytes(hex:ff01) for binary data, and bytes(blue) for bytes that
+// JSON would read as base64. An escape counts only around content that needs it, so that all other
+// input stays literal. Content that looks like an escape needs one.
 
 var escape = regexp.MustCompile(`bytes\([^()]+\)`)
 
-// WithoutEscapes spells the bytes in a text as people write them in checks: as text, or else in
-// hexadecimal. JSON stays valid.
+// WithoutEscapes spells the bytes in an exact text as results show them. JSON stays valid.
 func WithoutEscapes(text string) string {
 	if !strings.Contains(text, "bytes(") {
 		return text
@@ -31,7 +30,7 @@ func WithoutEscapes(text string) string {
 		}
 		inner, _ := unquote([]byte(`"` + word + `"`))
 		if plain := plainBytes(inner); plain != inner {
-			quoted := jsonOf(plain)
+			quoted := ExactJSON(plain)
 			return quoted[1 : len(quoted)-1]
 		}
 		return word
@@ -39,73 +38,58 @@ func WithoutEscapes(text string) string {
 }
 
 func plainBytes(word string) string {
-	content := parseBytes(word)
-	if content == word || utf8.ValidString(content) {
+	content := Unescape(word)
+	if utf8.ValidString(content) {
 		return content
 	}
 	return hex.EncodeToString([]byte(content))
 }
 
-// SameSpelling prepares a result and an expected text for a comparison. An escape in want means exactly its bytes.
-func SameSpelling(got, want string) (string, string) {
-	if WithoutEscapes(want) == want {
-		return WithoutEscapes(got), want
-	}
-	return parseBytes(got), parseBytes(want)
-}
-
 func hasBytes(t reflect.Type) bool { return t.Elem() == reflect.TypeFor[byte]() }
 
-func formatString(s string) string {
-	if !utf8.ValidString(s) || parseBytes(s) != s {
-		return hexEscape(s)
+func (c *converter) convertString(s string) any {
+	if !utf8.ValidString(s) || Unescape(s) != s {
+		return c.either(s, fmt.Sprintf("bytes(hex:%x)", s))
 	}
 	return s
 }
 
-func formatBytes(s string, at position) string {
+func (c *converter) convertBytes(s string, at position) any {
 	switch {
-	case bytesNeedHex(s):
-		return hexEscape(s)
+	case !utf8.ValidString(s):
+		return c.either(fmt.Sprintf("%x", s), fmt.Sprintf("bytes(hex:%x)", s))
+	case NeedsEscape(s):
+		return c.either(s, fmt.Sprintf("bytes(hex:%x)", s))
 	case at == inJSON && isBase64(s):
-		return "bytes(" + s + ")"
+		return c.either(s, "bytes("+s+")")
 	}
 	return s
 }
 
-func parseBytes(word string) string {
-	if s, ok := cutHexEscape(word); ok && bytesNeedHex(s) {
-		return s
+// Unescape returns the bytes that an escape stands for. Any other word stands for itself.
+func Unescape(word string) string {
+	inner, opened := strings.CutPrefix(word, "bytes(")
+	inner, closed := strings.CutSuffix(inner, ")")
+	if !opened || !closed {
+		return word
 	}
-	if s, ok := cutEscape(word, "bytes("); ok && isBase64(s) {
-		return s
+	digits, isHex := strings.CutPrefix(inner, "hex:")
+	if b, err := hex.DecodeString(digits); isHex && err == nil && NeedsEscape(string(b)) {
+		return string(b)
+	}
+	if isBase64(inner) {
+		return inner
 	}
 	return word
 }
 
-func bytesNeedHex(s string) bool {
+// NeedsEscape reports whether a command line cannot carry a string as it is.
+func NeedsEscape(s string) bool {
 	invisible := func(r rune) bool { return unicode.IsControl(r) && !strings.ContainsRune("\t\n\r", r) }
-	return !utf8.ValidString(s) || strings.ContainsFunc(s, invisible) || parseBytes(s) != s
+	return !utf8.ValidString(s) || strings.ContainsFunc(s, invisible) || Unescape(s) != s
 }
 
 func isBase64(s string) bool {
 	_, err := base64.StdEncoding.DecodeString(s)
 	return s != "" && err == nil
-}
-
-func hexEscape(s string) string { return fmt.Sprintf("bytes(hex:%x)", s) }
-
-func cutHexEscape(word string) (string, bool) {
-	digits, ok := cutEscape(word, "bytes(hex:")
-	if !ok {
-		return "", false
-	}
-	b, err := hex.DecodeString(digits)
-	return string(b), err == nil
-}
-
-func cutEscape(word, prefix string) (string, bool) {
-	rest, opened := strings.CutPrefix(word, prefix)
-	content, closed := strings.CutSuffix(rest, ")")
-	return content, opened && closed
 }

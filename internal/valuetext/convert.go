@@ -7,10 +7,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math"
 	"reflect"
 	"slices"
 	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // These limits stop a graph of pointers, which has exponentially many paths.
@@ -30,17 +33,23 @@ const (
 	untyped // below an interface in JSON
 )
 
+// scope describes the path from a result to a value.
+type scope struct {
+	position position
+	inField  bool // an exported field leads to it
+	private  bool // an unexported field leads to it
+	locked   bool // the converter holds the mutex of a struct around it
+	racy     bool // other goroutines may write its maps
+}
+
 // converter turns Go values into trees.
 type converter struct {
-	custom Custom
-	shared bool // other goroutines may write even the exported fields
+	Options
+	Result
 
-	path         map[reference]bool // the pointers, maps and slices that lead to the current value
-	private      bool               // an unexported field leads to it
-	inHandle     bool               // a handle leads to it
-	count        int
-	privateCount int
-	err          error
+	path  map[reference]bool // the pointers, maps and slices that lead to the current value
+	count int
+	err   error
 
 	layouts layouts
 	enums   enums
@@ -52,16 +61,18 @@ type reference struct {
 	length int
 }
 
-func newConverter() *converter {
-	return &converter{path: map[reference]bool{}, layouts: layouts{}, enums: enums{}}
+func (c *converter) either(shown, exact string) any {
+	if shown == exact {
+		return shown
+	}
+	c.Ambiguous = true
+	return Either{shown, exact}
 }
 
-func (c *converter) convert(v reflect.Value, at position) any {
-	count := &c.count
-	if c.private {
-		count = &c.privateCount
-	}
-	if *count++; *count > maxValues || len(c.path) > maxDepth {
+func missing(v reflect.Value) Object { return Object{{notShown, v.Type().String()}} }
+
+func (c *converter) convert(v reflect.Value, at scope) any {
+	if c.count++; c.count > maxValues || len(c.path) > maxDepth {
 		c.err = errTooLarge
 	}
 	if c.err != nil || !v.IsValid() {
@@ -79,29 +90,31 @@ func (c *converter) convert(v reflect.Value, at position) any {
 		c.path[ref] = true
 		defer delete(c.path, ref)
 	}
-	if kind == reflect.Interface && at == inJSON {
-		at = untyped
+	if kind == reflect.Interface && at.position == inJSON {
+		at.position = untyped
 	}
 	if kind == reflect.Pointer || kind == reflect.Interface {
 		return c.convert(v.Elem(), at)
 	}
 	v = accessible(v)
-	if tree, ok := c.byMethod(v); ok {
+	if tree, ok := c.byMethod(v, at); ok {
 		return tree
 	}
 	return c.byKind(v, at)
 }
 
 // byMethod converts a value whose type says how to show it.
-func (c *converter) byMethod(v reflect.Value) (tree any, ok bool) {
-	pointer := v.Addr().Interface()
-	if c.custom != nil {
-		if tree, ok := c.custom(pointer, func(x any) any { return c.convert(reflect.ValueOf(x), untyped) }); ok {
+func (c *converter) byMethod(v reflect.Value, at scope) (tree any, ok bool) {
+	pointer, l := v.Addr().Interface(), c.layouts.of(v.Type())
+	if c.Custom != nil {
+		at.position = untyped
+		if tree, ok := c.Custom(pointer, func(x any) any { return c.convert(reflect.ValueOf(x), at) }); ok {
 			return tree, true
 		}
 	}
-	if c.private && !isInteger(v) && !hasCodec(v.Type()) { // a String method may need a lock that we hold
-		return nil, false
+	_, isError := pointer.(error)
+	if at.private && l.printsItself && !isError && !mayCall(v.Type(), at) {
+		return missing(v), true
 	}
 	switch x := pointer.(type) {
 	case *time.Duration:
@@ -115,28 +128,36 @@ func (c *converter) byMethod(v reflect.Value) (tree any, ok bool) {
 		return Raw{raw}, true
 	case error:
 		return x.Error(), true
+	}
+	if len(l.public) > 0 && !at.private { // as in encoding/json; checks can read fields, but not parts of a text
+		return nil, false
+	}
+	switch x := pointer.(type) {
 	case fmt.Stringer:
 		if isInteger(v) {
-			return c.enums.format(v), true
+			return c.either(c.enums.format(v)), true
 		}
-		if len(c.layouts.of(v.Type()).public) == 0 { // checks can read fields, but not parts of a text
-			return formatString(x.String()), true
-		}
+		return c.convertString(x.String()), true
+	case fmt.Formatter:
+		return c.convertString(fmt.Sprint(x)), true
+	case slog.LogValuer:
+		return c.convertString(x.LogValue().Resolve().String()), true
 	}
 	return nil, false
 }
 
-func (c *converter) byKind(v reflect.Value, at position) any {
-	inner := max(at, inJSON)
+func (c *converter) byKind(v reflect.Value, at scope) any {
+	inner := at
+	inner.position = max(at.position, inJSON)
 	switch t, kind := v.Type(), v.Kind(); {
 	case kind == reflect.Struct:
 		return c.convertStruct(v, inner)
-	case kind == reflect.Map && c.shared && c.inHandle: // a concurrent write would end the process
-		return Object{{notShown, t.String()}}
+	case kind == reflect.Map && at.racy && !v.IsNil(): // a concurrent write would end the process
+		return missing(v)
 	case kind == reflect.Map:
 		return c.convertMap(v, inner)
 	case kind == reflect.Slice && hasBytes(t):
-		return formatBytes(string(v.Bytes()), at)
+		return c.convertBytes(string(v.Bytes()), at.position)
 	case kind == reflect.Array && hasBytes(t):
 		return hex.EncodeToString(v.Bytes())
 	case kind == reflect.Slice || kind == reflect.Array:
@@ -146,11 +167,11 @@ func (c *converter) byKind(v reflect.Value, at position) any {
 		}
 		return list
 	case kind == reflect.String:
-		return formatString(v.String())
-	case isIterator(t) && at == asWord:
+		return c.convertString(v.String())
+	case isIterator(t) && at.position == asWord:
 		return c.convertIterator(v)
-	case isIterator(t), !isData(t) && c.shared:
-		return Object{{notShown, t.String()}}
+	case !isData(t) && c.Shared:
+		return missing(v)
 	case !isData(t):
 		return t.String()
 	case v.CanComplex(), v.CanFloat() && (math.IsNaN(v.Float()) || math.IsInf(v.Float(), 0)): // not in JSON
@@ -159,44 +180,22 @@ func (c *converter) byKind(v reflect.Value, at position) any {
 	return v.Interface()
 }
 
-func (c *converter) convertMap(v reflect.Value, at position) Object {
+// convertMap sorts the keys before it converts the values, so that a limit always cuts at the same value.
+func (c *converter) convertMap(v reflect.Value, at scope) Object {
 	type entry struct {
-		name  string
-		value reflect.Value
+		shown, exact string
+		value        reflect.Value
 	}
 	var entries []entry
+	asKey := at
+	asKey.position = asWord
 	for key, value := range v.Seq2() {
-		tree := c.convert(key, asWord)
-		if c.err != nil {
-			return nil
+		tree := c.convert(key, asKey)
+		if _, isStruct := tree.(Object); isStruct && Incomplete(ExactJSON(tree)) {
+			return missing(v)
 		}
-		name := wordOf(tree)
-		if _, isString := tree.(string); !isString && Incomplete(name) {
-			return Object{{notShown, v.Type().String()}}
-		}
-		entries = append(entries, entry{name, value})
+		entries = append(entries, entry{c.KeyText(tree), ExactText(tree), value})
 	}
-	// Sort first, so that a limit always cuts at the same value.
-	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.name, b.name) })
-	object := Object{}
-	for _, e := range entries {
-		object = append(object, Field{e.name, c.convert(e.value, at)})
-	}
-	numberDuplicates(object)
-	return object
-}
-
-// numberDuplicates renames keys that print alike, such as 1 and "1". Readers of JSON would keep only one.
-func numberDuplicates(sorted Object) {
-	for len(sorted) > 0 {
-		n := 1
-		for n < len(sorted) && sorted[n].Name == sorted[0].Name {
-			n++
-		}
-		slices.SortFunc(sorted[:n], func(a, b Field) int { return cmp.Compare(jsonOf(a.Value), jsonOf(b.Value)) })
-		for i := 1; i < n; i++ {
-			sorted[i].Name += fmt.Sprintf(" (%d)", i+1)
-		}
-		sorted = sorted[n:]
-	}
+	slices.SortFunc(entries, func(a, b entry) int { return cmp.Or(cmp.Compare(a.shown, b.shown), cmp.Compare(a.exact, b.exact)) })
+	return phrase.Each(entries, func(e entry) Field { return Field{c.either(e.shown, e.exact), c.convert(e.value, at)} })
 }

@@ -23,11 +23,12 @@ var lastNumber = regexp.MustCompile(`(-?\d+)\D*$`)
 
 func isInteger(v reflect.Value) bool { return v.CanInt() || v.CanUint() }
 
-// format returns the name of v. If that also means another value, it adds the number: unknown(7).
-func (e enums) format(v reflect.Value) string {
+// format returns the name of v. If that also means another value, the exact text adds the number:
+// unknown(7).
+func (e enums) format(v reflect.Value) (name, exact string) {
 	name, ok := nameOf(v)
 	if !ok {
-		return digitsAfter(v, 0)
+		return digitsAfter(v, 0), digitsAfter(v, 0)
 	}
 	other := reflect.New(v.Type()).Elem()
 	var ambiguous bool
@@ -37,19 +38,17 @@ func (e enums) format(v reflect.Value) string {
 		ambiguous = setIfNamed(other, digitsAfter(v, 1), name) || setIfNamed(other, digitsAfter(v, -1), name)
 	}
 	if ambiguous {
-		return name + "(" + digitsAfter(v, 0) + ")"
+		return name, name + "(" + digitsAfter(v, 0) + ")"
 	}
-	return name
+	return name, name
 }
 
 // set looks for the value that prints as word. It changes v even if there is none.
 func (e enums) set(v reflect.Value, word string) bool {
-	names := e[v.Type()]
-	if names == nil {
-		names = &enumNames{lowest: map[string]int{}}
-		e[v.Type()] = names
+	if e[v.Type()] == nil {
+		e[v.Type()] = &enumNames{lowest: map[string]int{}}
 	}
-	for ; ; names.next++ {
+	for names := e[v.Type()]; ; names.next++ {
 		if n, found := names.lowest[word]; found {
 			return setInteger(v, strconv.Itoa(n)) == nil
 		}

@@ -1,29 +1,33 @@
 // Package valuetext converts between Go values and the text that people read and type.
 //
 // A scalar is a bare word, such as blue, 1.5s or leader. Anything else is JSON whose leaves are such
-// words. [Parse] reads what [Format] prints, and also what encoding/json accepts for the type.
+// words. Results, checks and reports have the shown text. It can be ambiguous: ff01 is a word, and
+// also two binary bytes. So variables also keep the exact text, here bytes(hex:ff01). [Parse] reads
+// that, and also what encoding/json accepts for the type.
 //
-// The text omits dynamic types, functions, channels, fields with the tag json:"-", and the difference
-// between nil and empty. A type that prints itself decides what else is lost.
+// Both texts omit dynamic types, functions, channels, private fields (see struct.go), and the
+// difference between nil and empty. A type that prints itself decides what else is lost.
 package valuetext
 
 import (
-	"bytes"
+	"encoding"
 	"encoding/json"
 	"fmt"
 	"reflect"
 	"strings"
 	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // Object is a struct or a map in a tree.
 type Object []Field
 
-// Field is a named value of an Object.
-type Field struct {
-	Name  string
-	Value any
-}
+// Field is a value of an Object. Its Name is a string, or an Either of strings.
+type Field struct{ Name, Value any }
+
+// Either is a part of a tree whose shown and exact forms differ.
+type Either struct{ Shown, Exact any }
 
 // Raw is JSON that also prints as JSON, and not as a list of bytes.
 type Raw struct{ json.RawMessage }
@@ -36,86 +40,93 @@ const notShown = "(not shown)"
 // Incomplete reports whether a text lacks a part of its value, so that equal texts prove nothing.
 func Incomplete(text string) bool { return strings.Contains(text, `"`+notShown+`":`) }
 
-// Format returns the text of v, which may be a handle that other goroutines use: see [Incomplete].
-// It consumes an iterator. A panic in a method of v becomes an error.
-func Format(v reflect.Value) (text string, err error) {
-	defer func() {
-		if r := recover(); r != nil {
-			err = fmt.Errorf("showing a %s panicked: %v", v.Type(), r)
-		}
-	}()
-	c := newConverter()
-	c.shared = true
-	tree := c.convert(v, asWord)
-	if c.err != nil {
-		return "", c.err
+// Options say how to convert a value.
+type Options struct {
+	// Shared is set if the value may be a handle that other goroutines use: see [Incomplete].
+	Shared bool
+	// Unexported is set if the reader may see the unexported fields of every struct.
+	Unexported bool
+	// KeyText returns the shown text of a map's key.
+	KeyText func(tree any) string
+	// Custom, if not nil, converts the types that only the caller knows. It gets a pointer to each value.
+	Custom func(pointer any, convert func(any) any) (tree any, ok bool)
+}
+
+// Result is a converted value.
+type Result struct {
+	// Tree consists of Object, []any, Either, Raw, strings, durations, numbers, bools and nil.
+	Tree any
+	// Ambiguous is set if the exact text differs from the shown one.
+	Ambiguous bool
+	// HidesFields is set if Tree lacks unexported fields, and HidesStruct if that leaves a struct empty.
+	HidesFields, HidesStruct bool
+}
+
+// Convert converts a value, or several into a list. It consumes iterators, and does not recover from
+// panics in methods.
+func Convert(values []reflect.Value, options Options) (Result, error) {
+	c := &converter{Options: options, path: map[reference]bool{}, layouts: layouts{}, enums: enums{}}
+	trees := phrase.Each(values, func(v reflect.Value) any { return c.convert(v, scope{}) })
+	if c.Tree = trees; len(trees) == 1 {
+		c.Tree = trees[0]
 	}
-	return wordOf(tree), nil
+	return c.Result, c.err
 }
 
-// Custom converts the types that only the caller of Tree knows. It gets a pointer to each value.
-type Custom func(pointer any, convert func(any) any) (tree any, ok bool)
+// ListenerKey is the key of a context's func(shown any, Result). A command calls it with the result
+// that it will return, because that has no room for the exact text.
+type ListenerKey struct{}
 
-// Tree is like Format, but returns a tree of Object, []any, Raw, strings, durations, numbers, bools
-// and nil. It reads all exported fields without locks, and does not recover from panics.
-func Tree(v reflect.Value, custom Custom) (any, error) {
-	c := newConverter()
-	c.custom = custom
-	tree := c.convert(v, asWord)
-	return tree, c.err
+// The forms of exact texts. A parameter takes only those of its own form.
+const bytesForm, valueForm = "bytes", "value"
+
+// FormOf returns the form of an exact text.
+func FormOf(text string) string {
+	if Unescape(text) != text {
+		return bytesForm
+	}
+	return valueForm
 }
 
-// SharedTree is like Tree. As for Format, v may be a handle that other goroutines use.
-func SharedTree(v reflect.Value, custom Custom) (any, error) {
-	c := newConverter()
-	c.custom, c.shared = custom, true
-	tree := c.convert(v, asWord)
-	return tree, c.err
+// FormFor returns the form that a parameter of type t takes, or "" if it needs the shown text.
+func FormFor(t reflect.Type) string {
+	switch t = WithoutPointers(t); {
+	case implements[encoding.TextUnmarshaler](t), t == reflect.TypeFor[time.Duration]():
+	case t.Kind() == reflect.Slice && hasBytes(t):
+		return bytesForm
+	case t.Kind() != reflect.String && t.Kind() != reflect.Interface:
+		return valueForm
+	}
+	return ""
 }
 
-func wordOf(tree any) string {
-	switch tree.(type) {
+// ExactText returns the exact text of a tree.
+func ExactText(tree any) string {
+	switch x := tree.(type) {
+	case Either:
+		return ExactText(x.Exact)
 	case string, time.Duration:
-		return fmt.Sprint(tree)
+		return fmt.Sprint(x)
 	}
-	return jsonOf(tree)
+	return ExactJSON(tree)
 }
 
-func jsonOf(tree any) string {
-	var b bytes.Buffer
-	writeJSON(&b, tree)
-	return b.String()
-}
-
-func writeJSON(b *bytes.Buffer, tree any) {
+// ExactJSON is like ExactText, but quotes a word.
+func ExactJSON(tree any) string {
 	switch x := tree.(type) {
 	case Object:
-		b.WriteByte('{')
-		for i, f := range x {
-			if i > 0 {
-				b.WriteByte(',')
-			}
-			writeJSON(b, f.Name)
-			b.WriteByte(':')
-			writeJSON(b, f.Value)
-		}
-		b.WriteByte('}')
+		members := phrase.Each(x, func(f Field) string { return ExactJSON(ExactText(f.Name)) + ":" + ExactJSON(f.Value) })
+		return "{" + strings.Join(members, ",") + "}"
 	case []any:
-		b.WriteByte('[')
-		for i, element := range x {
-			if i > 0 {
-				b.WriteByte(',')
-			}
-			writeJSON(b, element)
-		}
-		b.WriteByte(']')
+		return "[" + strings.Join(phrase.Each(x, ExactJSON), ",") + "]"
+	case Either:
+		return ExactJSON(x.Exact)
 	case time.Duration:
-		writeJSON(b, x.String())
-	default:
-		encoder := json.NewEncoder(b)
-		encoder.SetEscapeHTML(false)
-		if encoder.Encode(x) == nil { // the converter makes only valid leaves
-			b.Truncate(b.Len() - len("\n"))
-		}
+		return ExactJSON(x.String())
 	}
+	var text strings.Builder
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(tree) // the converter makes only valid leaves
+	return strings.TrimSpace(text.String())
 }

@@ -24,7 +24,7 @@ func (c *converter) convertIterator(v reflect.Value) []any {
 		if read++; read <= maxShown {
 			list = append(list, element)
 		} else {
-			text := jsonOf(element)
+			text := ExactJSON(element)
 			fmt.Fprintln(rest, text)
 			incomplete = read > maxRead || c.count > maxValues/2 || Incomplete(text)
 		}
@@ -42,11 +42,11 @@ func (c *converter) convertIterator(v reflect.Value) []any {
 
 // convertYielded returns an element or a pair. A yielded error fails the conversion.
 func (c *converter) convertYielded(values []reflect.Value) any {
-	first := c.convert(values[0], inJSON)
+	first := c.convert(values[0], scope{position: inJSON})
 	switch {
 	case len(values) == 1:
 	case values[1].Type() != reflect.TypeFor[error]():
-		return []any{first, c.convert(values[1], inJSON)}
+		return []any{first, c.convert(values[1], scope{position: inJSON})}
 	case !values[1].IsNil():
 		c.err, _ = reflect.TypeAssert[error](values[1])
 	}

@@ -39,11 +39,11 @@ func setWord(v reflect.Value, word string) error {
 		return nil
 	}
 	v.SetZero()
-	switch pointer := v.Addr().Interface(); { // the other forms that Format prints
+	switch pointer := v.Addr().Interface(); { // the other forms of an exact text
 	case t.Kind() == reflect.Pointer && word == "null":
 	case plainBytes(word) != word && set(v, plainBytes(word)) == nil: // such as a hash for an array
 	case implements[json.Unmarshaler](t) && word != "null" && json.Unmarshal([]byte(word), pointer) == nil:
-	case implements[json.Unmarshaler](t) && json.Unmarshal([]byte(jsonOf(word)), pointer) == nil:
+	case implements[json.Unmarshaler](t) && json.Unmarshal([]byte(ExactJSON(word)), pointer) == nil:
 	case !isInteger(v) || !implements[fmt.Stringer](t) || hasCodec(t) || t == reflect.TypeFor[time.Duration]():
 		return err
 	case !(enums{}).set(v, word):
@@ -90,7 +90,7 @@ func syntaxOf(t reflect.Type) syntax {
 		return syntax{setJSON, "[]"}
 	case kind == reflect.Interface && t.NumMethod() == 0:
 		return syntax{setAny, "{}"}
-	case kind == reflect.Map && isData(t.Elem()), implements[json.Unmarshaler](t), len(layouts{}.of(t).settable()) > 0:
+	case kind == reflect.Map && isData(t.Elem()), implements[json.Unmarshaler](t), len(newLayout(t).settable()) > 0:
 		return syntax{setJSON, "{}"}
 	}
 	return syntax{}
@@ -105,7 +105,7 @@ func allocate(pointer reflect.Value) reflect.Value {
 }
 
 func setString(v reflect.Value, word string) error {
-	v.Set(reflect.ValueOf(parseBytes(word)).Convert(v.Type()))
+	v.Set(reflect.ValueOf(Unescape(word)).Convert(v.Type()))
 	return nil
 }
 
@@ -114,7 +114,7 @@ func setAny(v reflect.Value, word string) error {
 	if json.Valid([]byte(word)) || strings.IndexAny(strings.TrimSpace(word), `{["`) == 0 {
 		return setJSON(v, word)
 	}
-	v.Set(reflect.ValueOf(parseBytes(word)))
+	v.Set(reflect.ValueOf(Unescape(word)))
 	return nil
 }
 

@@ -6,59 +6,74 @@ import (
 	"time"
 )
 
+// Unexported fields are private, as in encoding/json. They are shown only for a struct that has no
+// other fields, such as a vector clock, or with Options.Unexported. Two rules then protect the program:
+//
+//   - A type that prints itself never shows them, because its method may redact a secret.
+//   - An unexported map is read only under the struct's mutex, or if the struct only wraps the map. A
+//     copy of any other struct shares the map with the original, and a concurrent write is fatal.
+
 // lockTimeout limits the wait for a struct's mutex, which the user at the prompt may hold.
 const lockTimeout = 100 * time.Millisecond
 
-func (c *converter) convertStruct(v reflect.Value, at position) Object {
+func (c *converter) convertStruct(v reflect.Value, at scope) Object {
 	l := c.layouts.of(v.Type())
-	missing := Field{notShown, v.Type().String()}
-	if l.handle && c.private {
-		return Object{missing}
+	if l.handle && at.private {
+		return missing(v)
 	}
-	outer := c.inHandle
-	c.inHandle = outer || l.handle || len(l.locks) > 0
+	inner := at
+	inner.inField = !at.private
+	inner.racy = at.racy || c.Shared && (l.handle || len(l.locks) > 0)
 	object := Object{}
 	for _, f := range l.public {
 		value, _ := v.FieldByIndexErr(f.Index) // invalid behind an embedded nil pointer
-		object = append(object, Field{f.Name, c.convert(value, at)})
+		object = append(object, Field{f.Name, c.convert(value, inner)})
 	}
-	c.inHandle = outer
-	if len(l.private) == 0 || c.err != nil {
+	switch shows := c.Unexported || l.opaque && !at.inField && !l.handle; {
+	case len(l.private) == 0 || c.err != nil:
 		return object
+	case !shows || l.printsItself:
+		c.HidesFields, c.HidesStruct = true, c.HidesStruct || len(object) == 0
+		return object
+	case l.handle: // we cannot know what guards the fields
+		return append(object, missing(v)...)
 	}
-	if l.handle || outer && len(l.locks) == 0 { // we cannot know what guards the fields
-		return append(object, missing)
-	}
-	private, ok := c.convertPrivate(v, l, at)
-	if !ok {
-		return append(object, missing)
-	}
-	return append(object, private...)
+	return append(object, c.convertPrivate(v, l, at)...)
 }
 
 // convertPrivate reads the unexported fields, under the struct's mutex if it has one.
 // Beside exported fields, it omits the empty ones.
-func (c *converter) convertPrivate(v reflect.Value, l *layout, at position) (object Object, ok bool) {
+func (c *converter) convertPrivate(v reflect.Value, l *layout, at scope) (object Object) {
+	inner := scope{position: at.position, private: true, locked: at.locked}
 	if len(l.locks) > 0 {
 		mutex, locked := lock(v, l.locks[0])
 		if !locked {
-			return nil, false
+			return missing(v)
 		}
 		defer mutex.Unlock()
+		inner.locked = true
 	}
-	outer := c.private
-	c.private = true
+	inner.racy = !inner.locked && (at.racy || at.inField || len(l.public)+len(l.private) > 1)
 	for _, f := range l.private {
 		value, err := v.FieldByIndexErr(f.Index)
 		if err == nil && (len(l.public) == 0 || !isEmpty(value)) {
-			object = append(object, Field{f.Name, c.convert(accessible(value), at)})
+			object = append(object, Field{f.Name, c.convert(accessible(value), inner)})
 		}
 	}
-	c.private, ok = outer, c.err == nil
-	if !outer {
-		c.err = nil // the exported fields are still a result
+	if c.err != nil && !at.private { // the exported fields are still a result
+		c.err = nil
+		return missing(v)
 	}
-	return object, ok
+	return object
+}
+
+// mayCall reports whether it is safe to call a method of an unexported field. The method could read a
+// map that another goroutine writes, or wait for the mutex that the converter holds.
+func mayCall(t reflect.Type, at scope) bool {
+	return !leadsTo(t, nil, func(t reflect.Type) bool {
+		unknown := t.Kind() == reflect.Interface || t.Kind() == reflect.Func
+		return at.racy && (unknown || t.Kind() == reflect.Map) || at.locked && (unknown || isLock(t))
+	})
 }
 
 func isEmpty(v reflect.Value) bool {

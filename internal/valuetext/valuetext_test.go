@@ -34,6 +34,12 @@ type (
 		Value T
 		value T
 	}
+	wrapper[T any] struct{ value T }
+	guarded[T any] struct {
+		mu     sync.Mutex
+		nested wrapper[T]
+		value  T
+	}
 	clock struct {
 		mu    sync.Mutex
 		ticks map[string]int
@@ -49,12 +55,16 @@ type (
 func (r role) String() string  { return [...]string{"follower", "leader"}[r] }
 func (s state) String() string { return [...]string{"up", "unknown"}[min(s, 1)] }
 
-func format(v any) string {
-	text, err := valuetext.Format(reflect.ValueOf(v))
+// format returns the exact text of a value, as for eval.
+func format(v any) string { return formatWith(v, valuetext.Options{Shared: true, Unexported: true}) }
+
+func formatWith(v any, options valuetext.Options) string {
+	options.KeyText = valuetext.ExactText
+	converted, err := valuetext.Convert([]reflect.Value{reflect.ValueOf(v)}, options)
 	if err != nil {
 		return "error: " + err.Error()
 	}
-	return text
+	return valuetext.ExactText(converted.Tree)
 }
 
 func parses(t interface{ Fatalf(string, ...any) }, text string, want any) {
@@ -69,7 +79,7 @@ func roundTrip[T any](t *testing.T, values *rapid.Generator[T]) {
 	t.Run(reflect.TypeFor[T]().String(), func(t *testing.T) {
 		property.Check(t, func(t *rapid.T) {
 			a, b := values.Draw(t, "a"), values.Draw(t, "b")
-			for _, v := range []any{a, &a, []T{a, b}, mixed[T]{a, b}, map[role][]*mixed[T]{1: {nil, {a, b}}}} {
+			for _, v := range []any{a, &a, []T{a, b}, &guarded[T]{nested: wrapper[T]{a}, value: b}, map[role][]*wrapper[T]{1: {nil, {b}}}} {
 				parses(t, format(v), v)
 			}
 		})
@@ -92,7 +102,7 @@ func TestRoundTrip(t *testing.T) {
 	roundTrip(t, rapid.OneOf(rapid.Float64(), rapid.Just(math.Inf(-1))))
 	roundTrip(t, rapid.Map(rapid.Make[[4]byte](), netip.AddrFrom4))
 	roundTrip(t, rapid.Map(rapid.Int64(), func(n int64) time.Time { return time.Unix(0, n).UTC() }))
-	roundTrip(t, rapid.Map(texts, func(s string) url.URL { return url.URL{Path: s, User: url.UserPassword("a", s)} }))
+	roundTrip(t, rapid.Map(texts, func(s string) url.URL { return url.URL{Host: "h", User: url.UserPassword("a", s)} }))
 }
 
 func TestFormat(t *testing.T) {
@@ -106,7 +116,7 @@ func TestFormat(t *testing.T) {
 		`["leader","unknown","unknown(7)"]`: []any{role(1), state(1), state(7)},
 		`{"value":1}`:                       mixed[int]{1, 0},
 		`{"ticks":{"a":1}}`:                 &clock{ticks: map[string]int{"a": 1}},
-		`{"1":2,"1 (2)":3}`:                 map[any]int{1: 3, "1": 2},
+		`{"value":1,"value_":2}`:            mixed[int]{1, 2},
 		`[[0,"a"]]`:                         slices.All([]string{"a"}),
 		`error: EOF`:                        func(yield func(int, error) bool) { yield(0, io.EOF) },
 		`{"(not shown)":"chan int"}`:        make(chan int),

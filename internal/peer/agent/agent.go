@@ -194,7 +194,11 @@ func doneOf(o command.Outcome) *testcoordv1.Done {
 	}
 	done := &testcoordv1.Done{
 		ResultJson: strings.ToValidUTF8(o.JSON, "?"), Quit: o.Quit,
+		HidesFields: o.Unshown.Fields, HidesStruct: o.Unshown.Struct,
 		Usage: o.Usage(), WrongCode: o.WrongCode(), NoEffect: command.NoEffect(o.Err),
+	}
+	if len(o.JSON)+len(o.Unshown.Exact) <= maxResult { // a longer result fits no variable anyway
+		done.ExactJson = strings.ToValidUTF8(o.Unshown.Exact, "?")
 	}
 	if o.Err != nil {
 		text := cmp.Or(o.Err.Error(), "the command failed")

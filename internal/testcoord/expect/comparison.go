@@ -41,7 +41,7 @@ func (t Comparison) Compare(got string) (bool, error) {
 	if valuetext.Incomplete(got) {
 		return false, fmt.Errorf("value %s is truncated; compare a single field", phrase.Shorten(got))
 	}
-	got, t.Want = valuetext.SameSpelling(got, t.Want)
+	got, t.Want = valuetext.WithoutEscapes(got), valuetext.WithoutEscapes(t.Want)
 	if t.loose && !strings.HasSuffix(got, ";") { // a stray semicolon must not make the check pass
 		t.Want = strings.TrimSuffix(t.Want, ";")
 	}
@@ -53,6 +53,17 @@ func (t Comparison) Compare(got string) (bool, error) {
 	}
 	equal := got == t.Want || !t.Exact && got == "null" && t.Want == "[]" // that is how Go encodes a nil slice
 	return t.Op == "=" && equal || t.Op == "!=" && !equal, nil
+}
+
+// spellingOf returns the text of a value to compare: the exact one if the check is written in that
+// spelling, as in leader(3), and otherwise the shown one.
+func (t Comparison) spellingOf(v command.Variable) string {
+	inExact := t.Op != "~" && valuetext.WithoutEscapes(v.Exact) == valuetext.WithoutEscapes(t.Want) ||
+		t.Op == "~" && strings.Contains(t.Match.String(), `\(`) && t.Match.MatchString(v.Exact)
+	if inExact && v.Exact != "" {
+		return v.Exact
+	}
+	return v.Text
 }
 
 // byValue compares two quantities. ok is false for texts, and for IDs such as 1_12 and 0e12.

@@ -74,8 +74,7 @@ func TestBytesEqualTheirPlainSpelling(t *testing.T) {
 func TestSpellingMakesNoComparisonPass(t *testing.T) {
 	t.Parallel()
 	for got, c := range map[string]Comparison{
-		"ff01":                {Op: "=", Want: "bytes(hex:ff01)"},
-		"bytes(hex:ff01)":     {Op: "=", Want: "bytes(ff01)"},
+		"leader":              {Op: "=", Want: "leader(3)"},
 		"bytes(pink)":         {Op: "~", Match: regexp.MustCompile("^b")},
 		`["bytes(hex:01)"]`:   {Op: "!=", Want: `["\u0001"]`},
 		`{"(not shown)":"T"}`: {Op: "=", Want: `{"(not shown)":"T"}`},

@@ -17,6 +17,7 @@ const (
 	Untried  Fit = iota // there was no answer, or the test compares nothing
 	Compared            // the test is true or false
 	Near                // likewise, but the value is the text of the test without its end, which may be no text
+	Hidden              // peers must agree on the value, but a struct in it shows none of its fields
 	Lacking             // the value is left out, which makes the test false; or it is empty, and peers must agree on it
 	Unfit               // the test is neither true nor false: the value is of another sort, or was cut
 
@@ -36,14 +37,15 @@ func fitOf(p *watched) Fit {
 type Fits struct {
 	compared, present bool
 	absent            string // describes the first such answer or event
-	// unfit, lacking and near describe the latest such answer of each peer.
-	unfit, lacking, near map[string]string
+	// unfit, lacking, near and hidden describe the latest such answer of each peer.
+	unfit, lacking, near, hidden map[string]string
 }
 
 // Add notes one answer or event. seen describes it.
 func (f *Fits) Add(peer string, fit Fit, seen string) {
 	if f.unfit == nil {
-		f.unfit, f.lacking, f.near = map[string]string{}, map[string]string{}, map[string]string{}
+		f.unfit, f.lacking = map[string]string{}, map[string]string{}
+		f.near, f.hidden = map[string]string{}, map[string]string{}
 	}
 	switch fit {
 	case Untried:
@@ -55,6 +57,8 @@ func (f *Fits) Add(peer string, fit Fit, seen string) {
 		f.compared = true
 	case Near:
 		f.compared, f.near[peer] = true, seen
+	case Hidden:
+		f.compared, f.hidden[peer] = true, seen
 	case Lacking:
 		f.lacking[peer] = seen
 	case Unfit:
@@ -82,6 +86,11 @@ func (f *Fits) Amend(v *record.Verdict) {
 	}
 	if len(f.near) > 0 && v.Result == record.Held {
 		v.Gaps = append(v.Gaps, gapOf("the text matches only partially at", f.near))
+	}
+	if len(f.hidden) > 0 && v.Result == record.Held {
+		gap := gapOf("unexported fields leave nothing to compare in {} at", f.hidden)
+		gap.Text += "; export them, return that struct alone, or select the rest with a json path"
+		v.Gaps = append(v.Gaps, gap)
 	}
 }
 

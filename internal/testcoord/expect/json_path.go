@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
@@ -32,6 +33,16 @@ func readPath(text string) (Path, error) {
 		p.Steps, rest = append(p.Steps, m[1]), rest[len(m[0]):]
 	}
 	return p, nil
+}
+
+// in is like find, for the result of a command.
+func (path Path) in(doc string, unshown command.Unshown) (v command.Variable, err error) {
+	v.Text, err = find(doc, path)
+	if err != nil && unshown.Fields {
+		err = fmt.Errorf("%w; if it is unexported, export the field or use eval", err)
+	}
+	v.Exact, _ = find(unshown.Exact, path)
+	return v, err
 }
 
 // find returns the value at a path in a JSON document. It returns strings without quotes, and other

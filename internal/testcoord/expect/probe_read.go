@@ -140,6 +140,7 @@ func (r ProbeReader) answer(l words.Line) (question string, path Path, err error
 	if len(l.Words) == 0 {
 		return "", path, words.Wrong(col, "", "missing command; example: answer role = leader")
 	}
+	l.Words = r.Commands.WithExactArguments(l.Words)
 	return l.Command(), path, r.Check(l)
 }
 

@@ -1,21 +1,53 @@
 package expect
 
 import (
-	"reflect"
-	"sync/atomic"
+	"strings"
 	"testing"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/valuetext"
 )
 
-func TestPeersCannotAgreeOnContentThatIsNotShown(t *testing.T) {
+func TestAgreementOnContentThatIsNotShown(t *testing.T) {
 	t.Parallel()
-	for want, value := range map[Fit]any{Compared: struct{ n int }{1}, Unfit: new(atomic.Int64)} {
-		text, err := valuetext.Format(reflect.ValueOf(value))
-		if got := (Path{}).sample(record.Reply{Result: text}, nil); err != nil || got.Fit != want {
-			t.Errorf("%s: got %+v, %v, want the fit %v", text, got, err, want)
+	hides := command.Unshown{Fields: true, Struct: true}
+	for reply, want := range map[record.Reply]Fit{
+		{Result: `{"seen":{"(not shown)":"map[int]bool"}}`}: Unfit,
+		{Result: `{}`, Unshown: hides}:                      Hidden,
+		{Result: `{"clock":{},"text":""}`, Unshown: hides}:  Hidden,
+		{Result: `{"set":{}}`}:                              Compared,
+	} {
+		if got := (Path{}).sample(reply, nil); got.Fit != want {
+			t.Errorf("%+v: got %+v, want the fit %v", reply, got, want)
+		}
+	}
+	var fits Fits
+	fits.Add("alice", Hidden, "got {}")
+	v := record.Verdict{Result: record.Held}
+	if fits.Amend(&v); v.Result != record.Held || len(v.Gaps) != 1 {
+		t.Errorf("got %+v, want a pass with a warning", v)
+	}
+	path, _ := readPath(".term")
+	if got := path.sample(record.Reply{Result: `{"for":"a"}`, Unshown: hides}, nil); !strings.Contains(got.Seen, "export the field") {
+		t.Errorf("got %q, want advice about the unexported field", got.Seen)
+	}
+}
+
+func TestPeersOfDifferentReleasesAgree(t *testing.T) {
+	t.Parallel()
+	sample := func(result, exact string) Sample {
+		return Path{}.sample(record.Reply{Result: result, Unshown: command.Unshown{Exact: exact}}, nil)
+	}
+	today := sample(`["ff01","leader"]`, `["bytes(hex:ff01)","leader(3)"]`)
+	for result, want := range map[string]bool{
+		`["ff01","leader"]`:               true,
+		`["bytes(hex:ff01)","leader(3)"]`: true,
+		`["bytes(hex:ff02)","leader(3)"]`: false,
+		`["ff01","follower"]`:             false,
+	} {
+		if got := today.Agrees(sample(result, "")); got != want {
+			t.Errorf("%s: got %t, want %t", result, got, want)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"strings"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
@@ -39,7 +40,7 @@ func (f *flow) runExpectRule(ctx context.Context, e *suite.ExpectRule) error {
 	case v.Result != record.Held:
 		v.Evidence, f.failure.final = cmp.Or(v.Evidence, &record.Evidence{}), e.As != ""
 	case e.As != "":
-		if err := f.coord.set(e.As, value); err != nil {
+		if err := f.coord.set(e.As, command.Variable{Text: value, Exact: r.ExactValue}); err != nil {
 			return err
 		}
 		v.Summary = e.As + " = " + phrase.Clean(phrase.Shorten(value))

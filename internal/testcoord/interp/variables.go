@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
@@ -18,19 +19,22 @@ func (f *flow) runCapture(ctx context.Context, a *suite.Capture) error {
 	if err != nil {
 		return err
 	}
-	values := make([]string, len(f.names))
+	values := make([]command.Variable, len(f.names))
 	for i := range f.names {
 		got := sent.Answer(i)
-		values[i] = record.Plain(got.Result, got.Output)
+		values[i] = command.Variable{Text: record.Plain(got.Result, got.Output), Exact: record.Plain(got.Unshown.Exact, "")}
 	}
-	if len(slices.Compact(slices.Clone(values))) > 1 {
+	differs := func(v command.Variable) bool {
+		return v.Text != values[0].Text && v.ExactText() != values[0].ExactText()
+	}
+	if slices.ContainsFunc(values, differs) {
 		out := &crew.Failure{Msg: "the peers do not agree on the value of $" + a.Name}
 		for i, name := range f.names {
-			out.Details = append(out.Details, fmt.Sprintf("%s has %s", name, strconv.Quote(phrase.Shorten(values[i]))))
+			out.Details = append(out.Details, fmt.Sprintf("%s has %s", name, strconv.Quote(phrase.Shorten(values[i].Text))))
 		}
 		return out
 	}
-	f.trace.Detail("%s = %s", a.Name, strconv.Quote(phrase.Shorten(values[0])))
+	f.trace.Detail("%s = %s", a.Name, strconv.Quote(phrase.Shorten(values[0].Text)))
 	return f.coord.set(a.Name, values[0])
 }
 
@@ -38,15 +42,17 @@ func (f *flow) runCapture(ctx context.Context, a *suite.Capture) error {
 const maxValue = 64 << 10
 
 // variable returns the value of a variable that a step or a param has set.
-func (c *Coordinator) variable(name string) (string, error) {
-	if value, ok := c.vars.Load(name); ok {
-		return value.(string), nil //nolint:forcetypeassert // all values are strings
+func (c *Coordinator) variable(name string) (command.Variable, error) {
+	stored, _ := c.vars.Load(name)
+	value, ok := stored.(command.Variable)
+	if !ok {
+		return value, fmt.Errorf("$%s has no value, because the line that sets it did not run", name)
 	}
-	return "", fmt.Errorf("$%s has no value, because the line that sets it did not run", name)
+	return value, nil
 }
 
-func (c *Coordinator) set(name, value string) error {
-	if len(value) > maxValue {
+func (c *Coordinator) set(name string, value command.Variable) error {
+	if len(value.Text) > maxValue {
 		return fmt.Errorf("the value of $%s is longer than %d bytes", name, maxValue)
 	}
 	c.vars.Store(name, value)

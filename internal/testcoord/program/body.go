@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -31,7 +32,7 @@ func bindBody(l Line, vars escaping, rest []string) (string, error) {
 
 // withOnes returns a text with 1 for each variable, which fits into URLs and JSON.
 func withOnes(text string) string {
-	text, _ = words.Expand(text, func(string) (string, error) { return "1", nil })
+	text, _ = words.Expand(text, func(string) (command.Variable, error) { return command.Variable{Text: "1"}, nil })
 	return text
 }
 
@@ -39,7 +40,7 @@ func withOnes(text string) string {
 func bindJSON(text string, vars escaping) (string, error) {
 	var at jsonPlace
 	rest := text
-	return words.Expand(text, func(name string) (string, error) {
+	return words.Expand(text, func(name string) (command.Variable, error) {
 		var before string
 		before, rest, _ = strings.Cut(rest, words.Variable(name))
 		at.pass(before)

@@ -56,7 +56,7 @@ func hasValue(s expect.Sample) bool {
 }
 
 func differ(samples []expect.Sample) bool {
-	return slices.ContainsFunc(samples, func(s expect.Sample) bool { return s.Value != samples[0].Value })
+	return slices.ContainsFunc(samples, func(s expect.Sample) bool { return !s.Agrees(samples[0]) })
 }
 
 func peersOf(samples []expect.Sample) []string {
@@ -133,7 +133,7 @@ func (r Bounds) describe(against []expect.Sample, when time.Duration) string {
 	switch {
 	case r.Agree:
 		what, against = "", slices.Clone(against)
-		other := slices.IndexFunc(against, func(s expect.Sample) bool { return s.Value != against[0].Value })
+		other := slices.IndexFunc(against, func(s expect.Sample) bool { return !s.Agrees(against[0]) })
 		against[1], against[other] = against[other], against[1] // so that a shortened list has both
 		each = func(s expect.Sample) string {
 			return fmt.Sprintf("%s had %s (since %s)", s.Peer, record.Quoted(s.Value), record.Seconds(s.Since))

@@ -11,7 +11,7 @@ import (
 func firstDifference(samples []expect.Sample) string {
 	valued := filter(samples, hasValue)
 	for _, s := range valued {
-		if s.Value != valued[0].Value {
+		if !s.Agrees(valued[0]) {
 			return difference(valued[0].Peer, valued[0].Value, s.Peer, s.Value)
 		}
 	}

@@ -41,6 +41,8 @@ type Rule struct {
 	Every time.Duration
 	// Until is nil unless the rule is an invariant, which must hold until this channel is closed.
 	Until <-chan struct{}
+	// ExactValue is set by Await if the value on which the peers agree has an exact text.
+	ExactValue string
 	// Line and Condition describe the rule in the record.
 	Line      int
 	Condition string

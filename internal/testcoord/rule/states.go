@@ -34,6 +34,9 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 	case lost > 0:
 		return nil, record.LostEvents(lost)
 	case met:
+		if r.Agree && present[0].Exact != present[0].Value {
+			r.ExactValue = present[0].Exact
+		}
 		return found, record.Verdict{Result: record.Held}
 	case r.Agree && len(present) < 2, !r.Agree && r.Least == 0 && !s.answered && !r.doubtful(samples):
 		v = record.Nothing("too few peers answered within " + r.Limit.String())

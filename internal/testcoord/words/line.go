@@ -124,15 +124,17 @@ func (l Line) Bind(vars Vars) (Line, error) {
 	var err error
 	l.Words, l.Bound = slices.Clone(l.Words), true
 	for i, w := range l.Words {
-		l.Words[i].Open, l.Words[i].Bound = false, w.Open || w.Bound
-		text, wrong := Expand(w.Text, func(name string) (string, error) {
-			value, err := vars(name)
-			if w.Code {
-				value = strconv.Quote(value)
-			}
-			return value, err
-		})
-		l.Words[i].Text, err = text, cmp.Or(err, wrong)
+		bound := &l.Words[i]
+		bound.Open, bound.Bound = false, w.Open || w.Bound
+		var wrong error
+		if w.Code {
+			bound.Text, wrong = expand(w.Text, vars, command.Variable.Literal)
+		} else {
+			bound.Text, wrong = Expand(w.Text, vars)
+			exact, _ := expand(w.Text, vars, command.Variable.ExactText)
+			bound.SetExact(exact, placeholder.FindString(w.Text) == w.Text)
+		}
+		err = cmp.Or(err, wrong)
 	}
 	return l, err
 }
@@ -176,7 +178,7 @@ func (l Line) Shown() Value[string] {
 			if err != nil {
 				return "$" + name
 			}
-			return phrase.Clean(value)
+			return phrase.Clean(value.Text)
 		}), nil
 	}}
 }

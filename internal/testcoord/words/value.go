@@ -6,10 +6,12 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"peerlab.example/peerlab/internal/command"
 )
 
 // Vars returns the value of a variable during the run.
-type Vars func(name string) (string, error)
+type Vars func(name string) (command.Variable, error)
 
 // Variables whose values differ between peers.
 const (
@@ -19,9 +21,9 @@ const (
 
 // With returns vars with a variable added or replaced.
 func With(vars Vars, name, value string) Vars {
-	return func(wanted string) (string, error) {
+	return func(wanted string) (command.Variable, error) {
 		if wanted == name {
-			return value, nil
+			return command.Variable{Text: value}, nil
 		}
 		return vars(wanted)
 	}
@@ -131,11 +133,15 @@ func BeforeVariables(text string) string {
 var placeholder = regexp.MustCompile(openVar + "[^" + closeVar + "]*" + closeVar)
 
 // Expand replaces the placeholders in a text with the values of their variables.
-func Expand(text string, vars Vars) (_ string, err error) {
+func Expand(text string, vars Vars) (string, error) {
+	return expand(text, vars, command.Variable.String)
+}
+
+func expand(text string, vars Vars, spell func(command.Variable) string) (_ string, err error) {
 	text = placeholder.ReplaceAllStringFunc(text, func(found string) string {
 		value, wrong := vars(strings.Trim(found, openVar+closeVar))
 		err = cmp.Or(err, wrong)
-		return value
+		return spell(value)
 	})
 	return text, err
 }

@@ -272,7 +272,9 @@ type ExecEnd struct {
 	// The line asked the console to end.
 	Quit bool `protobuf:"varint,4,opt,name=quit,proto3" json:"quit,omitempty"`
 	// The command that takes each line typed from now on; empty for none.
-	Talk          string `protobuf:"bytes,5,opt,name=talk,proto3" json:"talk,omitempty"`
+	Talk string `protobuf:"bytes,5,opt,name=talk,proto3" json:"talk,omitempty"`
+	// The result in its exact text, if that differs: "bytes(hex:ff01)" for "ff01".
+	ExactJson     string `protobuf:"bytes,6,opt,name=exact_json,json=exactJson,proto3" json:"exact_json,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -338,6 +340,13 @@ func (x *ExecEnd) GetQuit() bool {
 func (x *ExecEnd) GetTalk() string {
 	if x != nil {
 		return x.Talk
+	}
+	return ""
+}
+
+func (x *ExecEnd) GetExactJson() string {
+	if x != nil {
+		return x.ExactJson
 	}
 	return ""
 }
@@ -590,7 +599,9 @@ type Command struct {
 	// What the last argument takes.
 	Rest Rest `protobuf:"varint,6,opt,name=rest,proto3,enum=peerlab.console.v1.Rest" json:"rest,omitempty"`
 	// The rest is Go code, which has its own quotes.
-	Code          bool `protobuf:"varint,7,opt,name=code,proto3" json:"code,omitempty"`
+	Code bool `protobuf:"varint,7,opt,name=code,proto3" json:"code,omitempty"`
+	// For each parameter, which exact texts it takes: "bytes", "value" or "".
+	Exact         []string `protobuf:"bytes,8,rep,name=exact,proto3" json:"exact,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -674,6 +685,13 @@ func (x *Command) GetCode() bool {
 	return false
 }
 
+func (x *Command) GetExact() []string {
+	if x != nil {
+		return x.Exact
+	}
+	return nil
+}
+
 var File_peerlab_console_v1_console_proto protoreflect.FileDescriptor
 
 const file_peerlab_console_v1_console_proto_rawDesc = "" +
@@ -690,14 +708,16 @@ const file_peerlab_console_v1_console_proto_rawDesc = "" +
 	"\x06output\x18\x01 \x01(\tH\x00R\x06output\x12/\n" +
 	"\x03end\x18\x02 \x01(\v2\x1b.peerlab.console.v1.ExecEndH\x00R\x03end\x12\x14\n" +
 	"\x04note\x18\x03 \x01(\tH\x00R\x04noteB\x06\n" +
-	"\x04part\"~\n" +
+	"\x04part\"\x9d\x01\n" +
 	"\aExecEnd\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\tR\x05error\x12\x1f\n" +
 	"\vresult_json\x18\x02 \x01(\tR\n" +
 	"resultJson\x12\x14\n" +
 	"\x05usage\x18\x03 \x01(\bR\x05usage\x12\x12\n" +
 	"\x04quit\x18\x04 \x01(\bR\x04quit\x12\x12\n" +
-	"\x04talk\x18\x05 \x01(\tR\x04talk\"=\n" +
+	"\x04talk\x18\x05 \x01(\tR\x04talk\x12\x1d\n" +
+	"\n" +
+	"exact_json\x18\x06 \x01(\tR\texactJson\"=\n" +
 	"\x0fCompleteRequest\x12\x12\n" +
 	"\x04line\x18\x01 \x01(\tR\x04line\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\rR\x06cursor\"j\n" +
@@ -710,7 +730,7 @@ const file_peerlab_console_v1_console_proto_rawDesc = "" +
 	"\vdescription\x18\x02 \x01(\tR\vdescription\"\x11\n" +
 	"\x0fCommandsRequest\"K\n" +
 	"\x10CommandsResponse\x127\n" +
-	"\bcommands\x18\x01 \x03(\v2\x1b.peerlab.console.v1.CommandR\bcommands\"\xc9\x01\n" +
+	"\bcommands\x18\x01 \x03(\v2\x1b.peerlab.console.v1.CommandR\bcommands\"\xdf\x01\n" +
 	"\aCommand\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaliases\x18\x02 \x03(\tR\aaliases\x12\x18\n" +
@@ -718,7 +738,8 @@ const file_peerlab_console_v1_console_proto_rawDesc = "" +
 	"\bsynopsis\x18\x04 \x01(\tR\bsynopsis\x12\x18\n" +
 	"\aexample\x18\x05 \x01(\tR\aexample\x12,\n" +
 	"\x04rest\x18\x06 \x01(\x0e2\x18.peerlab.console.v1.RestR\x04rest\x12\x12\n" +
-	"\x04code\x18\a \x01(\bR\x04code*I\n" +
+	"\x04code\x18\a \x01(\bR\x04code\x12\x14\n" +
+	"\x05exact\x18\b \x03(\tR\x05exact*I\n" +
 	"\x04Rest\x12\x14\n" +
 	"\x10REST_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +

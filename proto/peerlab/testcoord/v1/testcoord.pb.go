@@ -389,7 +389,13 @@ type Done struct {
 	// The command failed, and certainly changed nothing.
 	NoEffect bool `protobuf:"varint,7,opt,name=no_effect,json=noEffect,proto3" json:"no_effect,omitempty"`
 	// The Go code of the line has a mistake, such as an unknown name. No step expects this failure.
-	WrongCode     bool `protobuf:"varint,8,opt,name=wrong_code,json=wrongCode,proto3" json:"wrong_code,omitempty"`
+	WrongCode bool `protobuf:"varint,8,opt,name=wrong_code,json=wrongCode,proto3" json:"wrong_code,omitempty"`
+	// The result in its exact text, if that differs: "bytes(hex:ff01)" for "ff01".
+	ExactJson string `protobuf:"bytes,9,opt,name=exact_json,json=exactJson,proto3" json:"exact_json,omitempty"`
+	// The result has unexported fields that it does not show.
+	HidesFields bool `protobuf:"varint,10,opt,name=hides_fields,json=hidesFields,proto3" json:"hides_fields,omitempty"`
+	// That leaves one of its structs empty.
+	HidesStruct   bool `protobuf:"varint,11,opt,name=hides_struct,json=hidesStruct,proto3" json:"hides_struct,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -476,6 +482,27 @@ func (x *Done) GetNoEffect() bool {
 func (x *Done) GetWrongCode() bool {
 	if x != nil {
 		return x.WrongCode
+	}
+	return false
+}
+
+func (x *Done) GetExactJson() string {
+	if x != nil {
+		return x.ExactJson
+	}
+	return ""
+}
+
+func (x *Done) GetHidesFields() bool {
+	if x != nil {
+		return x.HidesFields
+	}
+	return false
+}
+
+func (x *Done) GetHidesStruct() bool {
+	if x != nil {
+		return x.HidesStruct
 	}
 	return false
 }
@@ -831,7 +858,7 @@ const file_peerlab_testcoord_v1_testcoord_proto_rawDesc = "" +
 	"\x04step\x18\x01 \x01(\x04R\x04step\x12\x1a\n" +
 	"\bcallback\x18\x02 \x01(\tR\bcallback\x12\x14\n" +
 	"\x05value\x18\x03 \x01(\tR\x05value\x12\x14\n" +
-	"\x05stack\x18\x04 \x01(\tR\x05stack\"\xd4\x01\n" +
+	"\x05stack\x18\x04 \x01(\tR\x05stack\"\xb9\x02\n" +
 	"\x04Done\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x04R\x04step\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x1f\n" +
@@ -842,7 +869,12 @@ const file_peerlab_testcoord_v1_testcoord_proto_rawDesc = "" +
 	"\tevent_seq\x18\x06 \x01(\x04R\beventSeq\x12\x1b\n" +
 	"\tno_effect\x18\a \x01(\bR\bnoEffect\x12\x1d\n" +
 	"\n" +
-	"wrong_code\x18\b \x01(\bR\twrongCode\"l\n" +
+	"wrong_code\x18\b \x01(\bR\twrongCode\x12\x1d\n" +
+	"\n" +
+	"exact_json\x18\t \x01(\tR\texactJson\x12!\n" +
+	"\fhides_fields\x18\n" +
+	" \x01(\bR\vhidesFields\x12!\n" +
+	"\fhides_struct\x18\v \x01(\bR\vhidesStruct\"l\n" +
 	"\x06Events\x12/\n" +
 	"\x06events\x18\x01 \x03(\v2\x17.peerlab.event.v1.EventR\x06events\x12\x16\n" +
 	"\x06missed\x18\x02 \x01(\x04R\x06missed\x12\x19\n" +

@@ -1,0 +1,84 @@
+package valuetext_test
+
+import (
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"testing"
+
+	"peerlab.example/peerlab/internal/valuetext"
+)
+
+// These types redact their secret.
+type (
+	stringer  struct{ secret string }
+	formatter struct{ secret string }
+	logValuer struct{ secret string }
+	marshaler struct{ secret string }
+	account   struct{ Name, secret string }
+)
+
+func (stringer) String() string                { return "redacted" }
+func (formatter) Format(f fmt.State, _ rune)   { fmt.Fprint(f, "redacted") }
+func (logValuer) LogValue() slog.Value         { return slog.StringValue("redacted") }
+func (marshaler) MarshalText() ([]byte, error) { return []byte("redacted"), nil }
+func (account) String() string                 { return "redacted" }
+
+func TestMethodsWinAtEveryDepth(t *testing.T) {
+	t.Parallel()
+	for _, v := range []any{stringer{"s3cret"}, formatter{"s3cret"}, logValuer{"s3cret"}, marshaler{"s3cret"}, account{"a", "s3cret"}} {
+		for _, outer := range []any{v, []any{v}, mixed[any]{v, v}, wrapper[any]{v}, &guarded[any]{value: v}, map[any]int{v: 1}} {
+			got := format(outer) + formatWith(outer, valuetext.Options{})
+			if strings.Contains(got, "s3cret") || !strings.Contains(got, "redacted") && !strings.Contains(got, "name") {
+				t.Errorf("%T in %T: got %s, want it redacted", v, outer, got)
+			}
+		}
+	}
+}
+
+func TestUnexportedFieldsArePrivate(t *testing.T) {
+	t.Parallel()
+	ticks := map[string]int{"a": 1}
+	for want, v := range map[string]any{
+		`{"value":1}`:                     mixed[int]{1, 2},
+		`{"value":{}}`:                    struct{ Value wrapper[int] }{wrapper[int]{1}},
+		`{"value":{"a":1}}`:               wrapper[map[string]int]{ticks},
+		`{"k":[{"ticks":{"a":1}}]}`:       map[string][]*clock{"k": {{ticks: ticks}}},
+		`{"value":{"value":{"value":3}}}`: wrapper[wrapper[mixed[int]]]{wrapper[mixed[int]]{mixed[int]{3, 4}}},
+		`{}`:                              &struct{ once sync.Once }{},
+	} {
+		if got := formatWith(v, valuetext.Options{}); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+// set prints a map that may be shared.
+type set struct{ members map[int]bool }
+
+func (s set) String() string { return fmt.Sprint(s.members) }
+
+// ownerName needs the mutex of the struct around it.
+type ownerName struct{ owner sync.Locker }
+
+func (n ownerName) String() string { n.owner.Lock(); defer n.owner.Unlock(); return "name" }
+
+func TestSharedMapsAreNotRead(t *testing.T) {
+	t.Parallel()
+	type copied[T any] struct {
+		name string
+		seen T
+	}
+	shared := map[int]bool{42: true}
+	owner := &guarded[ownerName]{}
+	owner.value.owner = &owner.mu
+	for _, v := range []any{
+		copied[map[int]bool]{"a", shared}, copied[set]{"a", set{shared}}, copied[any]{"a", wrapper[any]{shared}},
+		mixed[map[int]bool]{value: shared}, struct{ Inner wrapper[any] }{wrapper[any]{shared}}, owner,
+	} {
+		if got := format(v); !valuetext.Incomplete(got) || strings.Contains(got+formatWith(v, valuetext.Options{}), "42") {
+			t.Errorf("%T: got %s, want no content", v, got)
+		}
+	}
+}
