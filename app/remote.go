@@ -25,8 +25,9 @@ type encodedCall = func(context.Context, Member, []byte) ([]byte, error)
 // letters, digits, dots, dashes and underscores. An invalid or repeated one fails the application's start.
 //
 // A call is one packet each way, and is never retried. So a handler may run once, twice or not at all,
-// and calls may overtake each other. Values are encoded with encoding/json, which skips unexported
-// fields, and must fit into [MaxPacket].
+// and calls may overtake each other. Values are encoded with encoding/json, and must fit into [MaxPacket].
+// So unexported fields stay behind, and an interface arrives with the types of JSON. The call fails if a
+// string is not UTF-8, if a struct has only unexported state, or if an integer would be rounded.
 //
 // A call gives up when ctx is done, or after 2 s if ctx has no deadline. The error of a timeout wraps
 // context.DeadlineExceeded, and a handler's error wraps only a [*RemoteError]. A call to a member that is
@@ -52,11 +53,11 @@ func Remote[Request, Reply any](
 		if err != nil {
 			return nil, err
 		}
-		return json.Marshal(&reply) // a pointer has all methods that Unmarshal sees
+		return encodeIntact(&reply) // a pointer has all methods that Unmarshal sees
 	})
 	return func(ctx context.Context, to Member, request Request) (Reply, error) {
 		var reply, zero Reply
-		body, err := json.Marshal(&request)
+		body, err := encodeIntact(&request)
 		if err == nil {
 			body, err = call(ctx, to, body)
 		}

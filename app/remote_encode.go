@@ -1,0 +1,126 @@
+package app
+
+import (
+	"encoding"
+	"encoding/json"
+	"fmt"
+	"math/bits"
+	"reflect"
+	"slices"
+	"sync"
+	"unicode/utf8"
+)
+
+// encodeIntact is like json.Marshal, but fails where that would silently change or empty a value.
+func encodeIntact(pointer any) ([]byte, error) {
+	body, err := json.Marshal(pointer)
+	if err != nil {
+		return nil, err
+	}
+	check := lossCheck{seen: map[seenPointer]bool{}}
+	if err := check.value(reflect.ValueOf(pointer).Elem()); err != nil {
+		return nil, err
+	}
+	return body, nil
+}
+
+// lossCheck visits the parts of a value that encoding/json encodes.
+type lossCheck struct {
+	seen        map[seenPointer]bool // a field that another one shadows may be part of a cycle
+	inInterface bool                 // numbers arrive as float64
+}
+
+type seenPointer struct {
+	of      reflect.Type
+	address uintptr
+}
+
+func (c lossCheck) value(v reflect.Value) error {
+	if !v.IsValid() || encodesItself(v) {
+		return nil
+	}
+	switch kind := v.Kind(); {
+	case kind == reflect.String && !utf8.ValidString(v.String()):
+		return fmt.Errorf("a %s is not valid UTF-8, and would arrive changed; use []byte", v.Type())
+	case c.inInterface && !fitsFloat(v):
+		return fmt.Errorf("the %s %v would arrive rounded, as a float64; declare its type instead of any", v.Type(), v)
+	case kind == reflect.Interface:
+		c.inInterface = true
+		return c.value(v.Elem())
+	case kind == reflect.Pointer && !c.seen[seenPointer{v.Type(), v.Pointer()}]:
+		c.seen[seenPointer{v.Type(), v.Pointer()}] = true
+		return c.value(v.Elem())
+	case kind == reflect.Struct:
+		return c.fields(v)
+	case kind == reflect.Map, (kind == reflect.Slice || kind == reflect.Array) && v.Type().Elem().Kind() != reflect.Uint8:
+		return c.elements(v)
+	}
+	return nil
+}
+
+func (c lossCheck) elements(v reflect.Value) error {
+	for key, element := range v.Seq2() {
+		if key.Kind() == reflect.String {
+			if err := c.value(key); err != nil {
+				return err
+			}
+		}
+		if err := c.value(element); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c lossCheck) fields(v reflect.Value) error {
+	t := v.Type()
+	// The state of a mutex is no data.
+	if !exportsFields(t) && !v.IsZero() && !reflect.PointerTo(t).Implements(reflect.TypeFor[sync.Locker]()) {
+		return fmt.Errorf("a %s has no exported fields, and would arrive empty; "+
+			"export them, or add MarshalJSON and UnmarshalJSON", t)
+	}
+	for field, value := range v.Fields() {
+		visible := field.IsExported() || field.Anonymous && exportsFields(field.Type)
+		if !visible || field.Tag.Get("json") == "-" {
+			continue
+		}
+		if err := c.value(value); err != nil {
+			return fmt.Errorf("%s: %w", field.Name, err)
+		}
+	}
+	return nil
+}
+
+// exportsFields reports whether t is a struct, or points to one, with an exported field.
+func exportsFields(t reflect.Type) bool {
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	if t.Kind() != reflect.Struct || t.NumField() == 0 {
+		return false
+	}
+	// VisibleFields is slow, and the first field usually decides.
+	return t.Field(0).IsExported() || slices.ContainsFunc(reflect.VisibleFields(t), reflect.StructField.IsExported)
+}
+
+// encodesItself reports whether encoding/json calls a method of v.
+func encodesItself(v reflect.Value) bool {
+	t := v.Type()
+	if v.CanAddr() && t.Kind() != reflect.Pointer {
+		t = reflect.PointerTo(t)
+	}
+	return t.Implements(reflect.TypeFor[json.Marshaler]()) || t.Implements(reflect.TypeFor[encoding.TextMarshaler]())
+}
+
+// fitsFloat reports whether v is not an integer, or one that a float64 holds exactly.
+func fitsFloat(v reflect.Value) bool {
+	const mantissaBits = 53
+	var magnitude uint64
+	switch {
+	case v.CanUint():
+		magnitude = v.Uint()
+	case v.CanInt():
+		magnitude = uint64(max(v.Int(), -v.Int()))
+	}
+	return bits.Len64(magnitude)-bits.TrailingZeros64(magnitude) <= mantissaBits
+}
