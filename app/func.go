@@ -95,7 +95,6 @@ type function struct {
 	name     string
 	receiver reflect.Type // the type as which it takes the value of the application, or nil
 	inputs   []input      // one for each parameter
-	method   bool         // Methods has made it
 	err      error        // why it cannot be a command
 }
 

@@ -161,6 +161,16 @@ func TestCommandReplacesMethod(t *testing.T) {
 	}
 }
 
+func TestCommandReplacesMethodWithoutNew(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"b len", "blen"} {
+		specs := append(app.Methods("b", new(bytes.Buffer)), app.Func(name, "test", func() int { return 7 }))
+		if got := execute(t, name, specs...); got != "7" {
+			t.Errorf("%s: got %s, want 7", name, got)
+		}
+	}
+}
+
 func ExampleFunc() {
 	spec := app.Func("text repeat TEXT N", "repeat a text", strings.Repeat)
 	args := app.NewArgs(map[string][]string{"text": {"ab"}, "n": {"3"}}, nil) // as for "text repeat ab 3"

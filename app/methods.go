@@ -21,7 +21,7 @@ import (
 //
 // "help raft" shows the signatures, and names the methods that cannot be commands. A method that returns
 // a future, with the method Error() error, waits for it, and shows only its error.
-// Within [New], another command with the same name replaces a method.
+// Another command with the same name replaces a method.
 //
 // In a program that calls Methods, the linker keeps the exported methods of all types.
 func Methods(group string, of any) []Spec {
@@ -53,16 +53,17 @@ func Methods(group string, of any) []Spec {
 
 const useEval = "call it with eval (package app/eval)"
 
-// withoutReplacedMethods returns a copy of specs in which a method gives way to another command with its name.
-func withoutReplacedMethods(specs []Spec) []Spec {
-	isMethod := func(s Spec) bool { return s.fn != nil && s.fn.method }
-	var taken []string
+// WithoutReplacedMethods returns a copy of specs in which a command of [Methods] gives way to another command
+// with its name. [New] and the peer call it, so an application does not have to.
+func WithoutReplacedMethods(specs []Spec) []Spec {
+	joined := func(name string) string { return strings.ReplaceAll(name, " ", "") } // "dbset" means "db set"
+	taken := map[string]bool{}
 	for _, s := range specs {
-		if !isMethod(s) {
-			taken = slices.Concat(taken, []string{s.Name}, s.Aliases, s.OldNames)
+		for _, name := range slices.Concat([]string{s.Name}, s.Aliases, s.OldNames) {
+			taken[joined(name)] = taken[joined(name)] || !s.method
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(specs), func(s Spec) bool { return isMethod(s) && slices.Contains(taken, s.Name) })
+	return slices.DeleteFunc(slices.Clone(specs), func(s Spec) bool { return s.method && taken[joined(s.Name)] })
 }
 
 func skippedCommand(group string, skipped Record) Spec {
@@ -109,10 +110,12 @@ func (s source) command(name string, method reflect.Method) Spec {
 	}
 	in := slices.AppendSeq(slices.Clone(s.needs), signature.Ins())
 	wrapper := reflect.FuncOf(in, slices.Collect(signature.Outs()), signature.IsVariadic())
-	f := &function{name: method.Name, method: true, value: reflect.MakeFunc(wrapper, func(in []reflect.Value) []reflect.Value {
+	f := &function{name: method.Name, value: reflect.MakeFunc(wrapper, func(in []reflect.Value) []reflect.Value {
 		return call(s.get(in[:len(s.needs)]).Method(method.Index), in[len(s.needs):])
 	})}
-	return f.spec(name, method.Name+strings.TrimPrefix(signature.String(), "func"), paramsOf(signature))
+	spec := f.spec(name, method.Name+strings.TrimPrefix(signature.String(), "func"), paramsOf(signature))
+	spec.method = true
+	return spec
 }
 
 // paramsOf names the arguments after their types, because reflection does not know their names.

@@ -33,7 +33,7 @@ func New[T any](name string, start func(ctx context.Context, peer Peer) (T, erro
 		value, err := start(ctx, peer)
 		return reflect.ValueOf(&value).Elem(), err
 	}
-	commands = withoutReplacedMethods(commands)
+	commands = WithoutReplacedMethods(commands)
 	funcs := map[string]bool{}
 	for i, c := range commands {
 		funcs[c.Name] = c.fn != nil

@@ -43,6 +43,7 @@ type Spec struct {
 
 	fn     *function          // set by Func, for Err
 	opener *interpreterOpener // set by Interpreted
+	method bool               // set by Methods
 }
 
 // Kind is the kind of an argument. It decides how the argument is checked and completed.
