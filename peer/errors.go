@@ -4,6 +4,8 @@ import (
 	"errors"
 	"regexp"
 	"strings"
+
+	"peerlab.example/peerlab/internal/peer"
 )
 
 var errNoMember = errors.New("the peer is not in a group")
@@ -19,9 +21,13 @@ var phrases = strings.NewReplacer("token file: ", "Config.TokenFile: ", `name "`
 
 var flag = regexp.MustCompile(`--([a-z][a-z-]*)`)
 
-// inFields names the peer in an error, and fields of Config instead of flags.
+// inFields names the peer in an error, and fields of Config instead of flags. The text of an
+// application stays as it is, because its flags are its own.
 func inFields(name string, err error) error {
 	prefix := "peer " + name + ": "
+	if _, ofApp := errors.AsType[*peer.AppError](err); ofApp {
+		return &startError{prefix + err.Error(), err}
+	}
 	text := phrases.Replace(strings.TrimPrefix(err.Error(), prefix))
 	return &startError{prefix + withFields(text), err}
 }

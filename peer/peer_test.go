@@ -3,6 +3,7 @@ package peer_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -101,6 +102,20 @@ func TestErrors(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "--") {
 			t.Errorf("%+v: got error %v, want one with %q and without flags", c, err, want)
 		}
+	}
+}
+
+func TestErrorsOfAnApplicationKeepTheirText(t *testing.T) {
+	own := errors.New(`invalid bucket name "Logs"; set --data-dir`)
+	fail := func(context.Context, app.Peer) (*struct{}, error) { return nil, own }
+	_, err := peer.Start(t.Context(), peer.Config{Name: "a"}, app.New("store", fail)())
+	if want := "peer a: store start: " + own.Error(); !errors.Is(err, own) || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
+	}
+	twice := app.Func("store put", "write --dry-run", func() {})
+	_, err = peer.Start(t.Context(), peer.Config{Name: "a"}, app.New("store", fail, twice, twice)())
+	if err == nil || !strings.Contains(err.Error(), "write --dry-run") {
+		t.Errorf("got %v, want an error that quotes the command", err)
 	}
 }
 
