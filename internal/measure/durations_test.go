@@ -122,10 +122,19 @@ func TestWhyNoDuration(t *testing.T) {
 	}
 }
 
-func TestAnEarlierMessageMakesNoRoundTrip(t *testing.T) {
+func TestRoundTripBeginsAtTheAsker(t *testing.T) {
 	t.Parallel()
-	got := durations(Scope{Peers: []string{"a"}, Chosen: true}, marksOf("a:0:x b:2000:y"), marksOf("b:10:x a:2010:y"))
-	if valuesOf(got) != "a 10ms" {
-		t.Errorf("got %s, want 10ms", valuesOf(got))
+	for _, tt := range []struct{ starts, ends, want string }{
+		{"a:0:ping b:2000:pong", "b:10:ping a:2010:pong", "a 2.01s"},
+		{"a:0:ping b:2000:pong", "b:10:ping a:2010:pong a:2011:pong", "a 2.01s"},
+		{"a:0:x b:900:y", "c:10:x a:910:y", "a 10ms"}, // b was not asked
+		{"a:0:ping c:10:x b:2000:y", "a:20:x a:2010:y", "a 20ms, a 2.01s"},
+		{"b:0:x a:100:hi b:2100:y", "a:10:x b:110:hi a:2110:y", "a 10ms, a 10ms"}, // x is no reply
+		{"a:0:hi b:10:x b:100:y", "b:5:hi a:20:x a:2110:y", "a 10ms, a 2.01s"},    // nor is y
+	} {
+		got := durations(Scope{Peers: []string{"a"}, Chosen: true}, marksOf(tt.starts), marksOf(tt.ends))
+		if valuesOf(got) != tt.want {
+			t.Errorf("%s: got %s, want %s", tt.starts, valuesOf(got), tt.want)
+		}
 	}
 }
