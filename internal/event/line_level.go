@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"unicode"
 )
 
 // levels has the level for each name that logs use.
@@ -45,6 +46,16 @@ var levelFields = []string{"level", "lvl", "levelname", "severity", "log.level",
 
 // LevelNamed returns the level that a logger means by a word, or "".
 func LevelNamed(word string) string { return levels[strings.ToLower(word)] }
+
+// LevelsMentioned returns the levels that the words of a text name. Single letters and numbers do not count.
+func LevelsMentioned(text string) (found []string) {
+	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return !unicode.IsLetter(r) }) {
+		if level := LevelNamed(word); level != "" && len(word) > 1 {
+			found = append(found, level)
+		}
+	}
+	return found
+}
 
 // LevelOf returns the level of a line, or "", and its text.
 func LevelOf(line string) (level, text string) {

@@ -36,6 +36,8 @@ func (e Event) openTests() (out []openTest) {
 		switch {
 		case e.Kind == "shown" && t.Field == "view" && (t.Op == "=" || t.Op == "!="):
 			out = append(out, openTest{kind: e.Kind, field: t.Field, like: t.Want})
+		case e.Kind == "log_line" && t.Field == "level" && !t.Comparison.Holds(""):
+			out = append(out, openTest{kind: e.Kind, field: t.Field})
 		case e.Kind == "log_line" && t.Field == "text" && t.Op == "=":
 			out = append(out, openTest{kind: e.Kind, field: t.Field, like: t.Want})
 		case e.Kind == "log_line" && !isLineField(t.Field):
@@ -145,14 +147,16 @@ func (t openTest) wrongView(events []record.Event) string {
 	return ""
 }
 
-// wrongLine returns a text if the wanted text was only a part of a line.
+// wrongLine returns a text if no log line had a level, or if the wanted text was only a part of a line.
 func (t openTest) wrongLine(events []record.Event) (why string) {
 	part := strings.Trim(t.like, "/*") // as in text=/boom/ and text=*boom*
 	for _, e := range events {
 		switch line := e.GetLogLine(); {
 		case line == nil:
-		case line.GetText() == t.like:
+		case t.field == "level" && line.GetLevel() != "", t.field == "text" && line.GetText() == t.like:
 			return ""
+		case t.field == "level":
+			why = "peerlab found no level in any log line, so test text~… instead"
 		case part != "" && strings.Contains(line.GetText(), part):
 			why = fmt.Sprintf("a log line had %q, but text= compares whole lines; write text~ to match a substring", part)
 		}

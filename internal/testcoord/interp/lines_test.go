@@ -45,7 +45,10 @@ func TestLevelsOfALogWithoutLevels(t *testing.T) {
 		"lab sleep 2s\nexpect alice event log_line level=error x 0",
 		"invariant at most 0 of all event log_line level=error\nlab sleep 2s",
 	} {
-		for log, want := range map[string]bool{"": true, "a banner\nINFO up\n": true, plain: false} {
+		for log, want := range map[string]bool{
+			"": true, "a banner\nINFO up\n": true, "listening\n": true, "for more info, see the manual\n": true,
+			plain: false, "listening\napp <error> disk full\n": false,
+		} {
 			l, r, _ := runSuite(t, "peers alice\n"+check, testOptions{}, func(l *fakeLab, _ context.CancelFunc) {
 				time.Sleep(time.Second)
 				for _, e := range new(crew.LogLines).Add([]byte(log)) {
