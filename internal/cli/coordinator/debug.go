@@ -80,7 +80,7 @@ func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) e
 	if err != nil {
 		return exitOf(err)
 	}
-	job.Say("to break only in one peer, after a given virtual time: "+breakpointHint, cmp.Or(job.Suite.Peers...))
+	job.Say("to stop only at one peer, and from a virtual time on: "+breakpointHint, cmp.Or(job.Suite.Peers...))
 	terminated, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	if err := dlv.Start(); err != nil {

@@ -38,7 +38,7 @@ func (s *supervisors) command(name string) string {
 }
 
 func (s *supervisors) Describe(name string) []string {
-	return []string{"supervisor command: " + s.command(name)}
+	return []string{"the command for its supervisor: " + s.command(name)}
 }
 
 func (*supervisors) Close(context.Context, bool) error { return nil }

@@ -106,7 +106,7 @@ func TestMissingPeers(t *testing.T) {
 		if r.OK() || len(r.Problems) != 1 || r.Duration != time.Minute {
 			t.Errorf("result %+v, want a failed run with 1 problem after 1m", r)
 		}
-		wantOutput(t, l, "FAIL timed out after 1m0s waiting for peers to attach: alice, carol\n     | start a missing peer with: start --name alice\n")
+		wantOutput(t, l, "FAIL timed out after 1m0s waiting for peers to attach: alice, carol\n     | start such a peer with: start --name alice\n")
 		if err := <-bob; err != nil { // the coordinator ended the run normally
 			t.Error(err)
 		}
