@@ -120,7 +120,7 @@ func fitsFloat(v reflect.Value) bool {
 	case v.CanUint():
 		magnitude = v.Uint()
 	case v.CanInt():
-		magnitude = uint64(max(v.Int(), -v.Int()))
+		magnitude = uint64(max(v.Int(), -v.Int())) //nolint:gosec // also right for the smallest int64
 	}
 	return bits.Len64(magnitude)-bits.TrailingZeros64(magnitude) <= mantissaBits
 }

@@ -23,7 +23,7 @@ func startPanicking(t *testing.T) (*command.Executor, chan string) {
 	t.Helper()
 	variables := pureVariables()
 	variables["boom"] = failAssertion
-	variables["boomLater"] = func() { time.Sleep(time.Minute); failAssertion() }
+	variables["boomLater"] = func() { <-time.After(time.Minute); failAssertion() }
 	variables["booms"] = func(func(int) bool) { failAssertion() }
 	variables["after"] = time.AfterFunc
 	start := func(context.Context, app.Peer) (*Item, error) { return &Item{}, nil }
@@ -75,7 +75,7 @@ func TestKindsOfFailures(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			o := x.Execute(ctx, "eval "+code, &app.Env{Out: io.Discard})
-			time.Sleep(time.Hour)
+			<-time.After(time.Hour)
 			got := "no failure, or a wrong report"
 			switch {
 			case o.WrongCode():
