@@ -3,6 +3,7 @@ package labtest
 import (
 	"context"
 	"flag"
+	"fmt"
 	"os/exec"
 	"runtime"
 	"strings"
@@ -56,13 +57,21 @@ func inPool(t *testing.T, call string, worker *gobuild.Built) simulator {
 	pool := runnersim.FastPool(worker, func() (*exec.Cmd, error) { return cmdline.Itself(args...) })
 	pool.Slow = func(why string) { say("%s", why) }
 	return func(ctx context.Context, _ *testing.T, spec *sim.Spec, book *record.Book) error {
-		_, _, err := pool.Run(ctx, spec, book)
+		logs, _, err := pool.Run(ctx, spec, book)
+		if output := logs[record.OutputLog]; err == nil && strings.Contains(output, failedInWorker) {
+			return fmt.Errorf("the worker's output with seed %d:\n%s", spec.Seed, output)
+		}
 		return err
 	}
 }
 
+// failedInWorker is in the output of a worker whose applications have called t.Error or the like.
+const failedInWorker = "labtest: an application has failed this test in the worker"
+
 // isSimulated reports whether this process is a guest or a worker of another test process.
 func isSimulated() bool {
 	isGuest := runtime.GOOS == "wasip1" || strings.Contains(gobuild.Self().Setting("-tags"), "peerlab_native")
-	return isGuest || flag.Arg(2) == runnersim.FastWorker
+	return isGuest || isWorker()
 }
+
+func isWorker() bool { return flag.Arg(2) == runnersim.FastWorker }

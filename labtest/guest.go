@@ -115,7 +115,12 @@ func nameCall(t *testing.T, pattern string) string {
 // inside returns, and says so if the test ends without that call.
 func inside(t *testing.T, call string, apps []func() app.App) {
 	if args := flag.Args(); len(args) > 0 && args[0] == call {
-		os.Exit(peerlab.Run(args[1:], apps...)) //nolint:forbidigo // this process is a program, not a test
+		failedBefore := t.Failed()
+		code := peerlab.Run(args[1:], apps...)
+		if isWorker() && t.Failed() && !failedBefore {
+			t.Fatal(failedInWorker) // so that package testing prints the earlier messages
+		}
+		os.Exit(code) //nolint:forbidigo // this process is a program, not a test
 	}
 	t.Cleanup(func() {
 		say("the simulation reruns the test, and got the call %q instead of %q; use the same pattern each time", call, flag.Arg(0))

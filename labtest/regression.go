@@ -36,12 +36,12 @@ func withRunner(o suite.Options, simulation suite.Runner) suite.Options {
 }
 
 // run checks the suite in the simulation that it names, unless a flag or a search has chosen one.
-func (r regression) run(t *testing.T, chosen mode, do check) {
+func (r regression) run(t *testing.T, c choice, do check) {
 	if testing.Short() {
 		t.Skip("skipping the regression test: its simulation is slow to build")
 	}
 	m, open, runner := defaultSimulation, inGuest, machines()
-	if chosen == fastSimulation || chosen == inTest && r.Fast {
+	if c.forced && c.mode == fastSimulation || !c.forced && r.Fast {
 		m, open, runner = fastSimulation, inSeededWorkers, runnersim.About(true)
 	}
 	s, spec := load(t, r.file, withRunner(r.options, runner), m)

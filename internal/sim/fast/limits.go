@@ -19,7 +19,7 @@ func (l *faultLimits) report(follow func(record.Change)) {
 		return
 	}
 	unapplied := func(topic, text string) {
-		const advice = "; that needs the deterministic worker (in go test, add -labseed 1 -labfast)"
+		const advice = "; that needs the deterministic worker (in go test, call labtest.RunSeeded)"
 		follow(record.Change{Gap: &record.Gap{Kind: record.Unapplied, Topic: topic, Text: text + advice}})
 	}
 	if l.skewed.Load() {

@@ -18,6 +18,10 @@ import (
 // explains the stall. Each stops all goroutines, so the number grows by words.Scale.
 const stallLooks = 8
 
+// socketSamples is the number of samples, about a minute, after which a read from a real socket counts
+// as endless. An idle HTTP connection has such a read.
+const socketSamples = 15
+
 // progress tells whether the virtual time of a run moves, and otherwise what holds it up.
 //
 // Elapsed time alone never ends a run here, because a long computation or a busy computer looks the same
@@ -26,6 +30,8 @@ type progress struct {
 	patience   int                 // see stallLooks
 	show       func(time.Duration) // gets the virtual time at each look
 	standstill func(why string)    // ends the run
+	// endsSocketWaits is set if the run has no pool, whose own timeout would end it. See socketSamples.
+	endsSocketWaits bool
 
 	start   time.Time              // set before the first beat
 	bubble  atomic.Pointer[string] // see bubbleID
@@ -36,6 +42,7 @@ type progress struct {
 	last    uint64
 	still   int
 	blocked bool // in the latest sample
+	idle    int  // samples in a row in which goroutines only waited for each other or for sockets
 	why     string
 }
 
@@ -53,7 +60,7 @@ func (p *progress) look() (steps uint64, why string) {
 	p.show(time.Duration(p.now.Load()))
 	steps = uint64(p.now.Load() + p.changes.Load()) //nolint:gosec // both are positive
 	if steps != p.last {
-		p.last, p.still, p.blocked, p.why = steps, 0, false, ""
+		p.last, p.still, p.blocked, p.idle, p.why = steps, 0, false, 0, ""
 	}
 	if p.still++; p.still%p.patience == 0 {
 		p.sample(command.AllStacks())
@@ -63,7 +70,7 @@ func (p *progress) look() (steps uint64, why string) {
 
 const (
 	blockedAdvice = "help: only the deterministic worker advances virtual time during such a wait; " +
-		"add -labseed 1 -labfast to go test, or use --fast without --no-build"
+		"call labtest.RunSeeded in go test, or use --fast without --no-build"
 	busyAdvice = "help: if this loop waits for a timer or another goroutine, add a time.Sleep to it"
 )
 
@@ -71,15 +78,19 @@ const (
 func (p *progress) sample(stacks string) {
 	all := strings.Split(stacks, "\n\n")[1:] // the first is the caller
 	holders, who := holdingTime(all, *cmp.Or(p.bubble.Load(), new(string)))
-	wasBlocked := p.blocked
-	p.blocked = !seeded.Built && len(holders) > 0 && !worksOutside.MatchString(stacks) &&
+	idle := !seeded.Built && len(holders) > 0 && !worksOutside.MatchString(stacks) &&
 		!slices.ContainsFunc(all, runs.MatchString) && !slices.ContainsFunc(holders, mayContinue)
+	wasBlocked := p.blocked
+	p.blocked = idle && !slices.ContainsFunc(holders, awaitsAnswer)
+	if p.idle++; !idle {
+		p.idle = 0
+	}
 	explain := func(what, advice string) string {
 		head := fmt.Sprintf("%s while %s %s", sim.TimeStandsStill, who, what)
 		return strings.Join(slices.Concat([]string{head}, command.StackLines(holders), []string{advice}), "\n")
 	}
 	switch {
-	case p.blocked && wasBlocked:
+	case p.blocked && wasBlocked, p.endsSocketWaits && p.idle >= socketSamples:
 		p.standstill(explain("waits for a lock, a package's channel or a real socket", blockedAdvice))
 	case p.still == p.patience:
 	case seeded.Built || slices.ContainsFunc(holders, runs.MatchString):
@@ -93,6 +104,7 @@ func (p *progress) sample(stacks string) {
 var (
 	runs      = regexp.MustCompile(`^goroutine \d+ \[(running|runnable|preempted|GC assist)`)
 	waitsInGo = regexp.MustCompile(`^goroutine \d+ \[(sync\.|chan |select)`)
+	waitsInIO = regexp.MustCompile(`^goroutine \d+ \[IO wait`)
 	listens   = regexp.MustCompile(`\ninternal/poll\.\(\*FD\)\.(Accept|ReadFrom|ReadMsg)`)
 )
 
@@ -101,7 +113,12 @@ var worksOutside = regexp.MustCompile(`\nos\.\(\*Process\)\.Wait`)
 
 // mayContinue reports whether a goroutine may go on without another one, for example after a subprocess.
 func mayContinue(stack string) bool {
-	return !waitsInGo.MatchString(stack) && !listens.MatchString(stack)
+	return !waitsInGo.MatchString(stack) && !listens.MatchString(stack) && !waitsInIO.MatchString(stack)
+}
+
+// awaitsAnswer reports whether a goroutine waits for a real connection, whose other end may only be slow.
+func awaitsAnswer(stack string) bool {
+	return waitsInIO.MatchString(stack) && !listens.MatchString(stack)
 }
 
 // holdingTime returns the stacks of the goroutines that keep the time of a bubble from moving, and whose they are.

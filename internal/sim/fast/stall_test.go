@@ -32,3 +32,17 @@ func TestOnlyABlockedRunIsAStandstill(t *testing.T) {
 		}
 	}
 }
+
+func TestReadFromASocketIsAStandstillAfterALongWait(t *testing.T) {
+	t.Parallel()
+	const stacks = "goroutine 1 [running]:\n\ngoroutine 7 [IO wait, synctest bubble 1]:\ninternal/poll.(*FD).Read()"
+	ended := false
+	p := progress{patience: 1, endsSocketWaits: true, standstill: func(string) { ended = true }}
+	p.bubble.Store(new("1"))
+	for n := 1; n <= socketSamples; n++ {
+		p.sample(stacks)
+		if want := n == socketSamples; ended != want {
+			t.Fatalf("after %d samples: got standstill %t, want %t", n, ended, want)
+		}
+	}
+}

@@ -15,6 +15,7 @@ import (
 // explanation of the first other stall.
 func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book *record.Book, slow func(why string)) error {
 	w := newWorker(&sim.Task{Spec: spec, Peers: book.Run().Peers}, apps, func(time.Duration) {})
+	w.progress.endsSocketWaits = true
 	var stalled error
 	w.progress.standstill = func(why string) { stalled = sim.NoProgress(spec.Seed, why) }
 	s, add := newSimulation(spec, apps), sim.AddTo(book)
@@ -40,5 +41,5 @@ func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book
 			told = true
 		}
 	}
-	return stalled
+	return errors.Join(stalled, s.removeFiles())
 }
