@@ -30,7 +30,7 @@ func TestNew(t *testing.T) {
 		t.Fatalf("exit code %d, want 0 and the step for go.work\n%s", code, out)
 	}
 	for file, want := range map[string]string{
-		"app.go": `"sync say TEXT..."`, "app_test.go": "labtest.Run", "main.go": "peerlab.Main", "sync.lab": "sync say hello", "go.mod": "replace " + module + " => ",
+		"app.go": `"sync say TEXT..."`, "app_test.go": "labtest.RunSeeded", "main.go": "peerlab.Main", "sync.lab": "sync say hello", "go.mod": "replace " + module + " => ",
 	} {
 		if text, err := os.ReadFile(filepath.Join(dir, file)); err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("%s: got error %v, want %q in\n%s", file, err, want, text)
