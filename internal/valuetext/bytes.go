@@ -26,10 +26,10 @@ func WithoutEscapes(text string) string {
 	isJSON := json.Valid([]byte(text))
 	return escape.ReplaceAllStringFunc(text, func(word string) string {
 		if !isJSON {
-			return plainBytes(word)
+			return showBytes(Unescape(word))
 		}
 		inner, _ := unquote([]byte(`"` + word + `"`))
-		if plain := plainBytes(inner); plain != inner {
+		if plain := showBytes(Unescape(inner)); plain != inner {
 			quoted := ExactJSON(plain)
 			return quoted[1 : len(quoted)-1]
 		}
@@ -37,8 +37,8 @@ func WithoutEscapes(text string) string {
 	})
 }
 
-func plainBytes(word string) string {
-	content := Unescape(word)
+// showBytes returns the shown text of bytes.
+func showBytes(content string) string {
 	if utf8.ValidString(content) {
 		return content
 	}
@@ -56,10 +56,8 @@ func (c *converter) convertString(s string) any {
 
 func (c *converter) convertBytes(s string, at position) any {
 	switch {
-	case !utf8.ValidString(s):
-		return c.either(fmt.Sprintf("%x", s), fmt.Sprintf("bytes(hex:%x)", s))
 	case NeedsEscape(s):
-		return c.either(s, fmt.Sprintf("bytes(hex:%x)", s))
+		return c.either(showBytes(s), fmt.Sprintf("bytes(hex:%x)", s))
 	case at == inJSON && isBase64(s):
 		return c.either(s, "bytes("+s+")")
 	}

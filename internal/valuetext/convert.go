@@ -22,8 +22,6 @@ const (
 	maxDepth  = 1000
 )
 
-var errTooLarge = errors.New("the result is too large to show; return a part of it")
-
 // position says how Parse will meet a value. Only inJSON does it read bytes as base64.
 type position int
 
@@ -73,7 +71,7 @@ func missing(v reflect.Value) Object { return Object{{notShown, v.Type().String(
 
 func (c *converter) convert(v reflect.Value, at scope) any {
 	if c.count++; c.count > maxValues || len(c.path) > maxDepth {
-		c.err = errTooLarge
+		c.err = errors.New("the result is too large to show; return a part of it")
 	}
 	if c.err != nil || !v.IsValid() {
 		return nil

@@ -39,9 +39,9 @@ func setWord(v reflect.Value, word string) error {
 		return nil
 	}
 	v.SetZero()
-	switch pointer := v.Addr().Interface(); { // the other forms of an exact text
+	switch pointer, shown := v.Addr().Interface(), showBytes(Unescape(word)); { // the other forms of an exact text
 	case t.Kind() == reflect.Pointer && word == "null":
-	case plainBytes(word) != word && set(v, plainBytes(word)) == nil: // such as a hash for an array
+	case shown != word && set(v, shown) == nil: // such as a hash for an array
 	case implements[json.Unmarshaler](t) && word != "null" && json.Unmarshal([]byte(word), pointer) == nil:
 	case implements[json.Unmarshaler](t) && json.Unmarshal([]byte(ExactJSON(word)), pointer) == nil:
 	case !isInteger(v) || !implements[fmt.Stringer](t) || hasCodec(t) || t == reflect.TypeFor[time.Duration]():
@@ -160,13 +160,9 @@ func setComplex(v reflect.Value, word string) error {
 }
 
 func setInteger(v reflect.Value, word string) error {
-	if v.CanInt() {
-		return setInt(v, word)
+	if v.CanUint() {
+		return setUint(v, word)
 	}
-	return setUint(v, word)
-}
-
-func setInt(v reflect.Value, word string) error {
 	n, err := strconv.ParseInt(word, 10, v.Type().Bits())
 	if err != nil {
 		most := int64(math.MaxInt64) >> (64 - v.Type().Bits())

@@ -102,10 +102,7 @@ func lock(v reflect.Value, f reflect.StructField) (mutex tryLocker, locked bool)
 
 // accessible returns v, or a copy, with an address and without the restrictions of an unexported field.
 func accessible(v reflect.Value) reflect.Value {
-	switch {
-	case v.CanSet():
-		return v
-	case v.CanAddr():
+	if v.CanAddr() {
 		return reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem()
 	}
 	clone := reflect.New(v.Type()).Elem()
