@@ -139,9 +139,18 @@ func (c *converter) byMethod(v reflect.Value, at scope) (tree any, ok bool) {
 	case fmt.Formatter:
 		return c.convertString(fmt.Sprint(x)), true
 	case slog.LogValuer:
-		return c.convertString(x.LogValue().Resolve().String()), true
+		return c.convertLogged(x.LogValue(), at), true
 	}
 	return nil, false
+}
+
+// convertLogged converts the parts of a log value. Its String method would print their secrets.
+func (c *converter) convertLogged(v slog.Value, at scope) any {
+	at.inField = true
+	if v = v.Resolve(); v.Kind() != slog.KindGroup {
+		return c.convert(reflect.ValueOf(v.Any()), at)
+	}
+	return Object(phrase.Each(v.Group(), func(a slog.Attr) Field { return Field{a.Key, c.convertLogged(a.Value, at)} }))
 }
 
 func (c *converter) byKind(v reflect.Value, at scope) any {

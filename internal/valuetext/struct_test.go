@@ -54,6 +54,24 @@ func TestUnexportedFieldsArePrivate(t *testing.T) {
 	}
 }
 
+// logs has the log value that it holds.
+type logs struct{ value slog.Value }
+
+func (l logs) LogValue() slog.Value { return l.value }
+
+func TestLogValueKeepsTheSecretsOfItsParts(t *testing.T) {
+	t.Parallel()
+	for want, v := range map[string]slog.Value{
+		`{"n":1,"key":"redacted"}`: slog.GroupValue(slog.Int("n", 1), slog.Any("key", logValuer{"s3cret"})),
+		`{"value":"a"}`:            slog.AnyValue(mixed[string]{"a", "s3cret"}),
+		`{}`:                       slog.AnyValue(wrapper[string]{"s3cret"}),
+	} {
+		if got := formatWith(logs{v}, valuetext.Options{}); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
 // set prints a map that may be shared.
 type set struct{ members map[int]bool }
 
