@@ -20,7 +20,7 @@ type layout struct {
 
 	opaque       bool // it has no exported field at all
 	handle       bool // other goroutines may write the fields, and no single mutex stops them
-	printsItself bool // it has a method such as String
+	printsItself bool // it or an embedded type has a method such as String
 }
 
 // layouts is a cache.
@@ -35,15 +35,14 @@ func (cache layouts) of(t reflect.Type) *layout {
 
 // newLayout sorts the fields of t. As in JSON, an embedded struct without a tag stands for its fields.
 func newLayout(t reflect.Type) *layout {
-	l := &layout{opaque: true}
-	l.printsItself = implements[fmt.Stringer](t) || implements[fmt.Formatter](t) || implements[slog.LogValuer](t) ||
-		implements[json.Marshaler](t) || implements[encoding.TextMarshaler](t)
+	l := &layout{opaque: true, printsItself: printsItself(t)}
 	if t.Kind() != reflect.Struct {
 		return l
 	}
 	var whole []int // the index of the latest field that does not stand for its fields
 	for _, f := range reflect.VisibleFields(t) {
 		base := WithoutPointers(f.Type)
+		l.printsItself = l.printsItself || f.Anonymous && printsItself(base)
 		inWhole := whole != nil && len(f.Index) > len(whole) && slices.Equal(f.Index[:len(whole)], whole)
 		if inWhole || f.Anonymous && tagName(f) == "" && base.Kind() == reflect.Struct && !isLock(base) {
 			continue
@@ -142,6 +141,11 @@ func CanFormat(t reflect.Type) bool { return isData(t) || isIterator(t) }
 
 func isData(t reflect.Type) bool {
 	return t.Kind() != reflect.Chan && t.Kind() != reflect.Func && t.Kind() != reflect.UnsafePointer
+}
+
+func printsItself(t reflect.Type) bool {
+	return implements[fmt.Stringer](t) || implements[fmt.Formatter](t) || implements[slog.LogValuer](t) ||
+		implements[json.Marshaler](t) || implements[encoding.TextMarshaler](t)
 }
 
 // hasCodec reports whether a type both prints and parses itself.

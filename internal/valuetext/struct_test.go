@@ -37,6 +37,17 @@ func TestMethodsWinAtEveryDepth(t *testing.T) {
 	}
 }
 
+func TestEmbeddedTypesKeepTheirSecrets(t *testing.T) {
+	t.Parallel()
+	v := struct { // it has no String method, because two would be promoted
+		stringer
+		*set
+	}{stringer{"s3cret"}, nil}
+	if got := format(v) + formatWith(v, valuetext.Options{}); strings.Contains(got, "s3cret") {
+		t.Errorf("got %s, want no secret", got)
+	}
+}
+
 func TestUnexportedFieldsArePrivate(t *testing.T) {
 	t.Parallel()
 	ticks := map[string]int{"a": 1}
