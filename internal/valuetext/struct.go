@@ -23,7 +23,8 @@ func (c *converter) convertStruct(v reflect.Value, at scope) Object {
 	}
 	inner := at
 	inner.inField = !at.private
-	inner.racy = at.racy || c.Shared && (l.handle || len(l.locks) > 0)
+	inner.racy = at.racy || (c.Shared || at.private) && (l.handle || len(l.locks) > 0) ||
+		at.private && !at.locked && len(l.public)+len(l.private) > 1
 	object := Object{}
 	for _, f := range l.public {
 		value, _ := v.FieldByIndexErr(f.Index) // invalid behind an embedded nil pointer

@@ -99,12 +99,21 @@ func TestSharedMapsAreNotRead(t *testing.T) {
 		name string
 		seen T
 	}
+	type state struct {
+		Term  int
+		Votes map[int]bool
+	}
+	type member struct {
+		sync.Mutex
+		Votes map[int]bool
+	}
 	shared := map[int]bool{42: true}
 	owner := &guarded[ownerName]{}
 	owner.value.owner = &owner.mu
 	for _, v := range []any{
 		copied[map[int]bool]{"a", shared}, copied[set]{"a", set{shared}}, copied[any]{"a", wrapper[any]{shared}},
 		mixed[map[int]bool]{value: shared}, struct{ Inner wrapper[any] }{wrapper[any]{shared}}, owner,
+		wrapper[state]{state{1, shared}}, wrapper[[]*member]{[]*member{{Votes: shared}}},
 	} {
 		if got := format(v); !valuetext.Incomplete(got) || strings.Contains(got+formatWith(v, valuetext.Options{}), "42") {
 			t.Errorf("%T: got %s, want no content", v, got)
