@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math"
 	"reflect"
 	"slices"
@@ -187,22 +188,21 @@ func (c *converter) byKind(v reflect.Value, at scope) any {
 	return v.Interface()
 }
 
-// convertMap sorts the keys before it converts the values, so that a limit always cuts at the same value.
-func (c *converter) convertMap(v reflect.Value, at scope) Object {
-	type entry struct {
-		shown, exact string
-		value        reflect.Value
-	}
-	var entries []entry
-	asKey := at
+// convertMap sorts the entries by their keys, and by their values if the keys look alike.
+func (c *converter) convertMap(v reflect.Value, at scope) (object Object) {
+	byKey, asKey := map[string]Object{}, at
 	asKey.position = asWord
 	for key, value := range v.Seq2() {
 		tree := c.convert(key, asKey)
 		if _, isStruct := tree.(Object); isStruct && Incomplete(ExactJSON(tree)) {
 			return missing(v)
 		}
-		entries = append(entries, entry{c.KeyText(tree), ExactText(tree), value})
+		shown := c.KeyText(tree)
+		byKey[shown] = append(byKey[shown], Field{c.either(shown, ExactText(tree)), c.convert(value, at)})
 	}
-	slices.SortFunc(entries, func(a, b entry) int { return cmp.Or(cmp.Compare(a.shown, b.shown), cmp.Compare(a.exact, b.exact)) })
-	return phrase.Each(entries, func(e entry) Field { return Field{c.either(e.shown, e.exact), c.convert(e.value, at)} })
+	for _, shown := range slices.Sorted(maps.Keys(byKey)) {
+		slices.SortFunc(byKey[shown], func(a, b Field) int { return cmp.Compare(ExactJSON(Object{a}), ExactJSON(Object{b})) })
+		object = append(object, byKey[shown]...)
+	}
+	return object
 }

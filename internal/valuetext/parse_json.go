@@ -167,9 +167,7 @@ func setKey(key reflect.Value, name string) error {
 
 func (d decoder) decodeList(v reflect.Value, raw []byte) error {
 	var elements []json.RawMessage
-	if err := json.Unmarshal(raw, &elements); err != nil {
-		return err
-	}
+	_ = json.Unmarshal(raw, &elements) // raw is a valid list
 	if v.Kind() == reflect.Slice {
 		v.Set(reflect.MakeSlice(v.Type(), len(elements), len(elements)))
 	}

@@ -83,6 +83,16 @@ func TestLogValueKeepsTheSecretsOfItsParts(t *testing.T) {
 	}
 }
 
+func TestKeysThatLookAlikeHaveOneOrder(t *testing.T) {
+	t.Parallel()
+	for range 20 {
+		got := format(map[stringer]int{{"a"}: 3, {"b"}: 1, {"c"}: 2})
+		if want := `{"redacted":1,"redacted":2,"redacted":3}`; got != want {
+			t.Fatalf("got %s, want %s", got, want)
+		}
+	}
+}
+
 // set prints a map that may be shared.
 type set struct{ members map[int]bool }
 
