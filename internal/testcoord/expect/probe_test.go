@@ -12,10 +12,12 @@ import (
 func TestAgreementOnContentThatIsNotShown(t *testing.T) {
 	t.Parallel()
 	hides := command.Unshown{Fields: true, Struct: true}
+	hidesKey := command.Unshown{Exact: `{"{}":1}`, Fields: true, Struct: true}
 	for reply, want := range map[record.Reply]Fit{
 		{Result: `{"seen":{"(not shown)":"map[int]bool"}}`}: Unfit,
 		{Result: `{}`, Unshown: hides}:                      Hidden,
 		{Result: `{"clock":{},"text":""}`, Unshown: hides}:  Hidden,
+		{Result: `{"":1}`, Unshown: hidesKey}:               Hidden,
 		{Result: `{"set":{}}`}:                              Compared,
 	} {
 		if got := (Path{}).sample(reply, nil); got.Fit != want {
