@@ -55,9 +55,9 @@ func (t Comparison) Compare(got string) (bool, error) {
 	return t.Op == "=" && equal || t.Op == "!=" && !equal, nil
 }
 
-// spellingOf returns the text of a value to compare: the exact one if the check is written in that
+// SpellingOf returns the text of a value to compare: the exact one if the check is written in that
 // spelling, as in leader(3), and otherwise the shown one.
-func (t Comparison) spellingOf(v command.Variable) string {
+func (t Comparison) SpellingOf(v command.Variable) string {
 	inExact := t.Op != "~" && valuetext.WithoutEscapes(v.Exact) == valuetext.WithoutEscapes(t.Want) ||
 		t.Op == "~" && strings.Contains(t.Match.String(), `\(`) && t.Match.MatchString(v.Exact)
 	if inExact && v.Exact != "" {

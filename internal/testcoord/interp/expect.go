@@ -40,14 +40,15 @@ func (f *flow) watch(ctx context.Context, e *suite.Expect, names []string) (v re
 }
 
 func (f *flow) runExpectValue(e *suite.ExpectValue) error {
-	ok, err := e.Want.V.Compare(e.Got.V)
+	got := e.Want.V.SpellingOf(e.Got.V)
+	ok, err := e.Want.V.Compare(got)
 	if err != nil {
 		return &crew.Failure{Msg: err.Error(), Kind: expect.Uncomparable}
 	}
 	if ok {
-		f.warn(e.Want.V.Gaps(e.Got.V))
+		f.warn(e.Want.V.Gaps(got))
 		return nil
 	}
-	msg := e.Want.V.Seen("it is "+strconv.Quote(phrase.Shorten(e.Got.V)), e.Got.V)
+	msg := e.Want.V.Seen("it is "+strconv.Quote(phrase.Shorten(got)), got)
 	return &crew.Failure{Msg: msg, Kind: expect.WrongValue, Details: []string{"wanted  " + e.Shown.V}}
 }

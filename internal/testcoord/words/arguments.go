@@ -78,6 +78,14 @@ func (l Line) All() Value[string] {
 	return v
 }
 
+// Variable returns the first word with its exact text, as a variable would hold it.
+func (l Line) Variable() Value[command.Variable] {
+	v, _ := Read(l, func(l Line) (command.Variable, error) {
+		return command.Variable{Text: l.First(), Exact: l.Words[0].Exact}, nil
+	})
+	return v
+}
+
 // Regexp parses all words as /RE/ or RE. It returns nil if they have run-time variables.
 func (l Line) Regexp() (*regexp.Regexp, error) {
 	if l.HasVariables() {
