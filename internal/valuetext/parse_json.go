@@ -179,17 +179,15 @@ func (d decoder) decodeList(v reflect.Value, raw []byte) error {
 	return nil
 }
 
-// eachMember visits the members of an object in their order.
+// eachMember visits the members of a valid object in their order.
 func eachMember(object []byte, visit func(name string, raw []byte) error) error {
 	d := json.NewDecoder(bytes.NewReader(object))
 	_, err := d.Token()
 	for err == nil && d.More() {
 		var raw json.RawMessage
-		name, errName := d.Token()
-		err = cmp.Or(errName, d.Decode(&raw))
-		if err == nil {
-			err = visit(fmt.Sprint(name), raw)
-		}
+		name, _ := d.Token()
+		_ = d.Decode(&raw)
+		err = visit(fmt.Sprint(name), raw)
 	}
 	return err
 }
