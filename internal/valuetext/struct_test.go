@@ -101,7 +101,11 @@ func (s set) String() string { return fmt.Sprint(s.members) }
 // ownerName needs the mutex of the struct around it.
 type ownerName struct{ owner sync.Locker }
 
-func (n ownerName) String() string { n.owner.Lock(); defer n.owner.Unlock(); return "name" }
+func (n ownerName) String() string {
+	n.owner.Lock()
+	defer n.owner.Unlock()
+	return fmt.Sprintf("a name under a %T", n.owner)
+}
 
 func TestSharedMapsAreNotRead(t *testing.T) {
 	t.Parallel()
