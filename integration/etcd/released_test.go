@@ -19,7 +19,7 @@ func TestReleasedKeys(t *testing.T) {
 	t.Parallel()
 	addr := startServer(t)
 	c := dialEtcd(t, addr)
-	for _, commit := range released.Since("4cb83130") {
+	for _, commit := range released.With("etcd.txt") {
 		text, err := fs.ReadFile(released.Files(commit), "etcd.txt")
 		if err != nil {
 			t.Fatal(err)

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"io/fs"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -21,7 +20,7 @@ import (
 // prints the same results, and passes its tests.
 func TestReleasedProgram(t *testing.T) {
 	t.Parallel()
-	for _, commit := range released.Since("f8c03135") {
+	for _, commit := range released.With("program") {
 		t.Run(commit, func(t *testing.T) {
 			t.Parallel()
 			dir := releasedModule(t, commit)
@@ -41,15 +40,7 @@ func TestReleasedProgram(t *testing.T) {
 // releasedModule returns a directory with the program of a release, as a module that uses this checkout.
 func releasedModule(t *testing.T, commit string) string {
 	t.Helper()
-	dir, files := t.TempDir(), released.Files(commit)
-	names, _ := fs.Glob(files, "program/*") // the pattern is valid
-	for _, name := range names {
-		text, err := fs.ReadFile(files, name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		testfile.Write(t, filepath.Join(dir, strings.Replace(path.Base(name), ".go.txt", ".go", 1)), text)
-	}
+	dir := releasedDir(t, commit, "program")
 	checkout, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
@@ -58,8 +49,26 @@ func releasedModule(t *testing.T, commit string) string {
 		testfile.Write(t, filepath.Join(dir, name), testfile.Read(t, checkout, name))
 	}
 	const module = "peerlab.example/peerlab"
-	runIn(t, dir, exec.Command("go", "mod", "edit", "-module", "example/notes",
+	runIn(t, dir, exec.Command("go", "mod", "edit", "-module", "example/released",
 		"-require", module+"@v0.0.0", "-replace", module+"="+checkout))
+	return dir
+}
+
+// releasedDir copies a directory of a release. Its Go files lose the suffix .txt.
+func releasedDir(t *testing.T, commit, name string) string {
+	t.Helper()
+	dir, files := t.TempDir(), released.Files(commit)
+	err := fs.WalkDir(files, name, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		text, err := fs.ReadFile(files, path)
+		testfile.Write(t, filepath.Join(dir, strings.TrimSuffix(strings.TrimPrefix(path, name), ".txt")), text)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 	return dir
 }
 

@@ -65,6 +65,10 @@ var inReleasedFiles = map[string]struct {
 			"faults": "churn did not keep", "measures": "broken.dead", "grid/study-runs/point-4": "spread.reached",
 		},
 	},
+	"b45cdd02": {
+		revision: 1,
+		pages:    map[string]string{".": "freeze any 50%", "native/run": "not linearizable", "panic": "the sum is negative"},
+	},
 }
 
 func bobAt(addr string) []peer.Acquaintance { return []peer.Acquaintance{{Name: "bob", Addr: addr}} }
@@ -106,7 +110,7 @@ func TestReleasedFiles(t *testing.T) {
 func TestReleasedContacts(t *testing.T) {
 	t.Parallel()
 	want := peer.Remembered{Contacts: []string{"erin@127.0.0.1:25800"}}
-	for _, commit := range released.Since("f8c03135") {
+	for _, commit := range released.With("members/overlay,dave.json") {
 		dir := t.TempDir()
 		if err := os.CopyFS(dir, released.Files(commit)); err != nil {
 			t.Fatal(err)

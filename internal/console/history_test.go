@@ -92,7 +92,7 @@ func TestHistoryWithoutFile(t *testing.T) {
 
 func TestReleasedHistory(t *testing.T) {
 	t.Parallel()
-	for _, commit := range released.Since("7e9205a5") {
+	for _, commit := range released.With("history") {
 		text, err := fs.ReadFile(released.Files(commit), "history")
 		lines := NewHistory(testfile.Temp(t, "history", string(text))).Lines()
 		if got := strings.Join(lines, "\n") + "\n"; err != nil || got != string(text) {

@@ -135,7 +135,7 @@ func TestStudyCSV(t *testing.T) {
 // Other programs read the columns by name.
 func TestStudyCSVKeepsReleasedColumns(t *testing.T) {
 	t.Parallel()
-	for _, commit := range released.Since("7e9205a5") {
+	for _, commit := range released.With("grid/study.csv") {
 		old, err := fs.ReadFile(released.Files(commit), "grid/study.csv")
 		var today strings.Builder
 		s := &Study{Axes: []Axis{{Name: "n"}, {Name: "delay"}, {Name: "text"}}}

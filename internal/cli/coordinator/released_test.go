@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
 	"peerlab.example/peerlab/internal/testkit/released"
 )
@@ -19,12 +21,15 @@ import (
 // Other programs read these files, so each field of a release must keep its name and its type.
 func TestReleasedResultsKeepTheirFields(t *testing.T) {
 	t.Parallel()
-	for _, commit := range released.Since("507cfcdb") {
-		results := map[string]any{"search/search.json": &searchResult{}, "study/study.json": &report.Study{}}
-		if commit != "507cfcdb" { // it could vary only one parameter
-			results["grid/study.json"] = &report.Study{}
-		}
-		for file, result := range results {
+	for file, resultType := range map[string]reflect.Type{
+		"search/search.json":  reflect.TypeFor[searchResult](),
+		"native/search.json":  reflect.TypeFor[searchResult](),
+		"study/study.json":    reflect.TypeFor[report.Study](),
+		"grid/study.json":     reflect.TypeFor[report.Study](),
+		"native/run/run.json": reflect.TypeFor[record.Run](),
+	} {
+		for _, commit := range released.With(file) {
+			result := reflect.New(resultType).Interface()
 			old, err := fs.ReadFile(released.Files(commit), file)
 			if err != nil {
 				t.Fatal(err)
@@ -48,7 +53,7 @@ func TestReleasedResultsKeepTheirFields(t *testing.T) {
 func TestReleasedSearchKeepsItsTestCases(t *testing.T) {
 	t.Parallel()
 	testCase := regexp.MustCompile(`<testcase name="[^"]*" classname="[^"]*"|<(failure|error|system-out)`)
-	for _, commit := range released.Since("507cfcdb") {
+	for _, commit := range released.With("search/search.xml") {
 		result, errResult := fs.ReadFile(released.Files(commit), "search/search.json")
 		old, err := fs.ReadFile(released.Files(commit), "search/search.xml")
 		if err := errors.Join(errResult, err); err != nil {

@@ -134,7 +134,7 @@ func TestStoreWithoutLinks(t *testing.T) {
 
 func TestReleasedStores(t *testing.T) {
 	t.Parallel()
-	for _, commit := range released.Since("a827a43c") {
+	for _, commit := range released.With("runs") {
 		store, _ := fs.Sub(released.Files(commit), "runs")
 		if got := storedRuns(store); len(got) != 1 || got[0].Verdict != "valid" {
 			t.Errorf("%s: got %+v, want one valid run", commit, got)

@@ -13,13 +13,14 @@ import (
 // The build that wrote a journal reads all its runs. Another build rejects it and leaves it unchanged.
 func TestReleasedJournals(t *testing.T) {
 	t.Parallel()
-	for _, commit := range released.Since("f8c03135") {
-		for file, want := range map[string]struct{ runs, summaries int }{
-			"searched/search.journal":                     {6, 0},
-			"shards/talk.shard-2-of-2.journal":            {3, 0},
-			"study/study.journal":                         {4, 4},
-			"grid-shards/grid.study-shard-2-of-2.journal": {2, 2},
-		} {
+	for file, want := range map[string]struct{ runs, summaries int }{
+		"searched/search.journal":                     {6, 0},
+		"native/searched/search.journal":              {4, 0},
+		"shards/talk.shard-2-of-2.journal":            {3, 0},
+		"study/study.journal":                         {4, 4},
+		"grid-shards/grid.study-shard-2-of-2.journal": {2, 2},
+	} {
+		for _, commit := range released.With(file) {
 			t.Run(commit+"/"+file, func(t *testing.T) {
 				t.Parallel()
 				text, head := releasedJournal(t, commit, file)

@@ -66,7 +66,7 @@ func TestMeasuresSurviveShards(t *testing.T) {
 
 func TestReleasedShardsKeepTheirDurations(t *testing.T) {
 	t.Parallel()
-	for _, commit := range released.Since("507cfcdb") {
+	for _, commit := range released.With("shards") {
 		text, err := fs.ReadFile(released.Files(commit), "shards/talk.shard-1-of-2.json")
 		if err != nil {
 			t.Fatal(err)

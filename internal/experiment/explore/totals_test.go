@@ -105,13 +105,20 @@ func TestTotalsOfLinesWithNothingToJudge(t *testing.T) {
 // Only their checksums keep another build from merging the shards of a release, even those without totals.
 func TestReleasedShards(t *testing.T) {
 	t.Parallel()
-	failed := map[string]int{"507cfcdb": 4, "7e9205a5": 4, "f8c03135": 2}
-	for _, commit := range released.Since("507cfcdb") {
+	for commit, want := range map[string]struct {
+		dir          string
+		runs, failed int
+	}{
+		"507cfcdb": {"shards", 6, 4},
+		"7e9205a5": {"shards", 6, 4},
+		"f8c03135": {"shards", 6, 2},
+		"b45cdd02": {"native/shards", 4, 4},
+	} {
 		dir := t.TempDir()
 		if err := os.CopyFS(dir, released.Files(commit)); err != nil {
 			t.Fatal(err)
 		}
-		files, _ := filepath.Glob(filepath.Join(dir, "shards", "*.json"))
+		files, _ := filepath.Glob(filepath.Join(dir, want.dir, "*.json"))
 		var first shardFile
 		if err := json.Unmarshal([]byte(testfile.Read(t, files[0])), &first); err != nil {
 			t.Fatal(err)
@@ -119,8 +126,8 @@ func TestReleasedShards(t *testing.T) {
 		cfg := config(t, gappy)
 		cfg.Shrink = 0
 		found, err := Merge(t.Context(), cfg, first.Origin, files)
-		if err != nil || found.Runs != 6 || found.Failed != failed[commit] {
-			t.Errorf("%s: got error %v and findings %+v, want %d of 6 seeds to fail", commit, err, found, failed[commit])
+		if err != nil || found.Runs != want.runs || found.Failed != want.failed {
+			t.Errorf("%s: got error %v and findings %+v, want %+v", commit, err, found, want)
 		}
 		if found, err := Merge(t.Context(), cfg, Origin{Suite: first.Origin.Suite, Build: "other"}, files); found != nil {
 			t.Errorf("%s: another build got error %v and findings %+v, want only an error", commit, err, found)

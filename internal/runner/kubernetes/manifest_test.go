@@ -129,7 +129,7 @@ func TestReleasedManifest(t *testing.T) {
 // TestLaterManifests checks that the manifests of later releases run every kind of program.
 func TestLaterManifests(t *testing.T) {
 	t.Parallel()
-	for _, commit := range released.Since("a827a43c") {
+	for _, commit := range released.With("manifest.yaml") {
 		text, err := fs.ReadFile(released.Files(commit), "manifest.yaml")
 		if err != nil {
 			t.Fatal(err)

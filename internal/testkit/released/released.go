@@ -14,13 +14,26 @@ import (
 )
 
 // Commits are the releases, oldest first.
-var Commits = []string{"7df4f3b9", "4cb83130", "a827a43c", "507cfcdb", "7e9205a5", "f8c03135"}
+var Commits = []string{"7df4f3b9", "4cb83130", "a827a43c", "507cfcdb", "7e9205a5", "f8c03135", "b45cdd02"}
 
 //go:embed testdata
 var files embed.FS
 
 // Since returns a release and all later ones.
 func Since(commit string) []string { return Commits[slices.Index(Commits, commit):] }
+
+// With returns the releases that have a file or directory. The samples of a release may leave out
+// a kind of file whose format has not changed. With panics if there is none, so that no test is empty.
+func With(name string) []string {
+	commits := slices.DeleteFunc(slices.Clone(Commits), func(commit string) bool {
+		_, err := fs.Stat(Files(commit), name)
+		return err != nil
+	})
+	if len(commits) == 0 {
+		panic("no release has " + name)
+	}
+	return commits
+}
 
 // Files returns the files that a release wrote.
 func Files(commit string) fs.FS {
