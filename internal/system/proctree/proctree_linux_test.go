@@ -242,6 +242,7 @@ func TestGroup(t *testing.T) {
 // TestKeeperIsInvisible checks that a program starts in the same way with and without a keeper.
 func TestKeeperIsInvisible(t *testing.T) {
 	t.Parallel()
+	syscall.CloseOnExec(3) // wrappers such as flock and "time -o" pass this descriptor on to the test
 	dir := t.TempDir()
 	check(t, os.WriteFile(filepath.Join(dir, "text"), []byte("text"), 0o700))
 	for _, opt := range []Options{{}, {Mode: Client, Itself: itself}} {
