@@ -22,6 +22,8 @@ func TestLonePeer(t *testing.T) {
 	boot := startBootstrap(t)
 	alice = atTerminal(t, 24, 90, "peerlab", "peer", "--name", "alice", "--bootstrap", boot)
 	alice.See("alice is alone so far. To add a peer, run in another terminal:\n  peerlab peer --bootstrap " + boot + "\n")
+	// The hint can come before the prompt. Linux turns a Ctrl-D that is typed before raw mode into NUL.
+	alice.Until("a prompt", atPrompt("alice", ""))
 	alice.Send("\x04")
 	alice.Ends(0)
 }
