@@ -55,6 +55,8 @@ func (w world) suites(t *testing.T) {
 	w.check(t, 1, "FAIL", "coordinator", "run", suite(t, "all eval n := $I\nexpect all within 1s agree on eval n"))
 	w.check(t, 1, "not enough arguments", "coordinator", "run", suite(t, "! a eval db.Begin()"))
 	w.check(t, 1, "method Frm", "coordinator", "run", suite(t, "? a eval node.Step(&raftpb.Message{Frm: 2})"))
+	const asksOnlyB = "a eval on := false\nb eval on := true\nexpect at most 1 of all always 1s answer eval (on && db.Typo()) = true"
+	w.check(t, 1, "method Typo", "coordinator", "run", suite(t, asksOnlyB))
 	const panics = `eval db.View(func(tx) { tx.Bucket("none").Get("k") })`
 	w.check(t, 1, `bbolt.\(\*Bucket\)`, "coordinator", "run", suite(t, "? a "+panics))
 	for _, line := range []string{"a $name $code", `expect a answer "eval $code" = 1`} {

@@ -51,6 +51,8 @@ type Reply struct {
 	// Invalid is set if the peer cannot run the command at all. Watchable is set if it can wait until the
 	// Result changes.
 	Invalid, Watchable bool
+	// WrongCode is set if the Go code of the command has a mistake, such as an unknown name.
+	WrongCode bool
 }
 
 // Cut says which parts of an answer were too long. The last line of such a text is a notice in place of the rest.

@@ -30,7 +30,8 @@ func (j *Judge) sampleOf(name string, probe expect.Probe, reply record.Reply, an
 			return
 		}
 		s = probe.Look(p, reply)
-		if s.Peer, s.Life, s.Invalid = name, p.Starts, reply.Invalid; reply.Watchable {
+		s.Peer, s.Life, s.Invalid, s.WrongCode = name, p.Starts, reply.Invalid, reply.WrongCode
+		if reply.Watchable {
 			s.Result = reply.Result
 		}
 	})

@@ -324,7 +324,7 @@ func (s *sampler) invalid() error {
 // unable returns an error if some peer has never answered, because it cannot run the command.
 func (s *sampler) unable() error {
 	for _, got := range s.samples() {
-		if got.Invalid && !s.peers[got.Peer].counted {
+		if (got.Invalid || got.WrongCode) && !s.peers[got.Peer].counted {
 			return fmt.Errorf("%s: %s", got.Peer, phrase.Clean(strings.TrimPrefix(got.Seen, expect.ErrorLabel)))
 		}
 	}
