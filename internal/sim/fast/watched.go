@@ -10,6 +10,9 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 )
 
+// ErrOpenConnection accompanies a standstill in which the run waits for a real connection.
+var ErrOpenConnection = errors.New("the run has left a real connection open")
+
 // RunWatched runs a spec in this process and in virtual time, and writes its record to a book. After a
 // standstill, it returns a sim.BrokenError, and the run's goroutines stay blocked. slow gets the
 // explanation of the first other stall.
@@ -40,6 +43,9 @@ func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book
 			slow(w.progress.why)
 			told = true
 		}
+	}
+	if !w.progress.blocked {
+		stalled = errors.Join(stalled, ErrOpenConnection)
 	}
 	return errors.Join(stalled, s.removeFiles())
 }

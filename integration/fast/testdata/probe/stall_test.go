@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"sync"
 	"testing"
@@ -35,3 +37,18 @@ func newStaller(t *testing.T) func() app.App {
 func TestStall(t *testing.T) { labtest.Run(t, os.Getenv("SUITE"), newStaller(t)) }
 
 func TestSeeded(t *testing.T) { labtest.RunSeeded(t, os.Getenv("SUITE"), newStaller(t)) }
+
+// TestIdleConnection leaves a real connection in the pool of http.DefaultTransport.
+func TestIdleConnection(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer server.Close()
+	get := func() error {
+		response, err := http.Get(server.URL)
+		if err != nil {
+			return err
+		}
+		return response.Body.Close()
+	}
+	start := func(context.Context, app.Peer) (*struct{}, error) { return &struct{}{}, nil }
+	labtest.Run(t, os.Getenv("SUITE"), app.New("client", start, app.Func("client get", "send a request", get)))
+}
