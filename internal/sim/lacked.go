@@ -5,24 +5,28 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// LackedCall is a system call that has failed at a peer, because the engine does not have it.
-type LackedCall struct{ Peer, Call string }
+// LackedCall is a machine.Feature that a peer has asked for.
+type LackedCall struct{ Peer, Call, Errno string }
 
 // addLacked adds a gap for each system call. Call it only for a failed run, because many programs try a call
 // and can do without it.
 func addLacked(book *record.Book, lacked []LackedCall) {
 	const peersShown = 5
-	const text = "%s called %s, which fails with ENOSYS on native machines; if the program needs it, use --runner process or netns"
-	var calls []string
+	const text = "%s called %s, which %s on native machines; if the program needs it, use --runner process or netns"
+	var calls []LackedCall
 	peers := map[string][]string{}
 	for _, l := range lacked {
 		if peers[l.Call] == nil {
-			calls = append(calls, l.Call)
+			calls = append(calls, l)
 		}
 		peers[l.Call] = append(peers[l.Call], l.Peer)
 	}
-	for _, call := range calls {
-		gap := record.Unsupported.At(peers[call], text, phrase.JoinFirst(peers[call], peersShown, ", "), call)
-		book.Write(record.Change{Gap: new(gap.About(call))})
+	for _, l := range calls {
+		result := "is ignored"
+		if l.Errno != "" {
+			result = "fails with " + l.Errno
+		}
+		gap := record.Unsupported.At(peers[l.Call], text, phrase.JoinFirst(peers[l.Call], peersShown, ", "), l.Call, result)
+		book.Write(record.Change{Gap: new(gap.About(l.Call))})
 	}
 }

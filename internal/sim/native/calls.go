@@ -17,12 +17,11 @@ type args = [6]uint64
 // handler does a system call. An error is a negative result, or a panic from check.
 type handler = func(*instance, args) int64
 
-// handlers has all system calls, by their numbers.
-var handlers = func() (all [wire.SysControl + 1]handler) {
-	tables := []map[int]handler{hostCalls, systemCalls, descriptorCalls, fileCalls, pathCalls, socketCalls, mappingCalls}
-	for _, table := range tables {
-		for trap, h := range table {
-			all[trap] = h
+// calls has the rows of all tables, by the numbers of their system calls.
+var calls = func() (all [wire.SysControl + 1]row) {
+	for _, t := range []table{hostCalls, systemCalls, descriptorCalls, fileCalls, pathCalls, socketCalls, mappingCalls} {
+		for trap, r := range t {
+			all[trap] = r
 		}
 	}
 	return all
@@ -38,11 +37,11 @@ func (p *instance) call(trap uint64, a args) (r int64) {
 			panic(failure)
 		}
 	}()
-	p.child.Next = wire.DoReturn
-	if trap >= uint64(len(handlers)) || handlers[trap] == nil {
-		return status(p.Lacks(callName(trap)))
+	p.trap, p.child.Next = trap, wire.DoReturn
+	if trap >= uint64(len(calls)) || calls[trap].handler == nil {
+		return p.lacks("", unix.ENOSYS)
 	}
-	return handlers[trap](p, a)
+	return calls[trap].handler(p, a)
 }
 
 // errno has the two types for the errors of Linux.

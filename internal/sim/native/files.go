@@ -12,38 +12,38 @@ import (
 )
 
 // fileCalls has the calls for open files. read and write also take sockets.
-var fileCalls = map[int]handler{
-	unix.SYS_READ:     func(p *instance, a args) int64 { return p.read(a[0], buffers{{a[1], a[2]}}, nil) },
-	unix.SYS_READV:    func(p *instance, a args) int64 { return p.read(a[0], p.buffers(a[1], a[2]), nil) },
-	unix.SYS_PREAD64:  func(p *instance, a args) int64 { return p.read(a[0], buffers{{a[1], a[2]}}, new(int64(a[3]))) },
-	unix.SYS_PREADV:   func(p *instance, a args) int64 { return p.read(a[0], p.buffers(a[1], a[2]), new(int64(a[3]))) },
-	unix.SYS_WRITE:    func(p *instance, a args) int64 { return p.write(a[0], buffers{{a[1], a[2]}}, nil) },
-	unix.SYS_WRITEV:   func(p *instance, a args) int64 { return p.write(a[0], p.buffers(a[1], a[2]), nil) },
-	unix.SYS_PWRITE64: func(p *instance, a args) int64 { return p.write(a[0], buffers{{a[1], a[2]}}, new(int64(a[3]))) },
-	unix.SYS_PWRITEV:  func(p *instance, a args) int64 { return p.write(a[0], p.buffers(a[1], a[2]), new(int64(a[3]))) },
+var fileCalls = table{
+	unix.SYS_READ:     supported(func(p *instance, a args) int64 { return p.read(a[0], buffers{{a[1], a[2]}}, nil) }),
+	unix.SYS_READV:    supported(func(p *instance, a args) int64 { return p.read(a[0], p.buffers(a[1], a[2]), nil) }),
+	unix.SYS_PREAD64:  supported(func(p *instance, a args) int64 { return p.read(a[0], buffers{{a[1], a[2]}}, new(int64(a[3]))) }),
+	unix.SYS_PREADV:   supported(func(p *instance, a args) int64 { return p.read(a[0], p.buffers(a[1], a[2]), new(int64(a[3]))) }),
+	unix.SYS_WRITE:    supported(func(p *instance, a args) int64 { return p.write(a[0], buffers{{a[1], a[2]}}, nil) }),
+	unix.SYS_WRITEV:   supported(func(p *instance, a args) int64 { return p.write(a[0], p.buffers(a[1], a[2]), nil) }),
+	unix.SYS_PWRITE64: supported(func(p *instance, a args) int64 { return p.write(a[0], buffers{{a[1], a[2]}}, new(int64(a[3]))) }),
+	unix.SYS_PWRITEV:  supported(func(p *instance, a args) int64 { return p.write(a[0], p.buffers(a[1], a[2]), new(int64(a[3]))) }),
 
-	unix.SYS_LSEEK:      func(p *instance, a args) int64 { return result(p.file(a[0]).SetOffset(int64(a[1]), a[2])) },
-	unix.SYS_FTRUNCATE:  func(p *instance, a args) int64 { return status(p.Resize(p.content(a[0]), int64(a[1]))) },
-	unix.SYS_FCHMOD:     func(p *instance, a args) int64 { return status(p.file(a[0]).Chmod(a[1])) },
-	unix.SYS_FSYNC:      (*instance).fsync,
-	unix.SYS_FDATASYNC:  (*instance).fsync,
-	unix.SYS_SYNC:       (*instance).sync,
-	unix.SYS_SYNCFS:     (*instance).sync,
-	unix.SYS_FSTAT:      (*instance).fstat,
-	unix.SYS_FALLOCATE:  (*instance).fallocate,
-	unix.SYS_GETDENTS64: (*instance).getdents,
-	unix.SYS_FLOCK:      (*instance).flock,
-	unix.SYS_FSTATFS:    fill(1, fileSystem),
+	unix.SYS_LSEEK:      supported(func(p *instance, a args) int64 { return result(p.file(a[0]).SetOffset(int64(a[1]), a[2])) }),
+	unix.SYS_FTRUNCATE:  supported(func(p *instance, a args) int64 { return status(p.Resize(p.content(a[0]), int64(a[1]))) }),
+	unix.SYS_FCHMOD:     supported(func(p *instance, a args) int64 { return status(p.file(a[0]).Chmod(a[1])) }),
+	unix.SYS_FSYNC:      supported((*instance).fsync),
+	unix.SYS_FDATASYNC:  supported((*instance).fsync),
+	unix.SYS_SYNC:       supported((*instance).sync),
+	unix.SYS_SYNCFS:     supported((*instance).sync),
+	unix.SYS_FSTAT:      supported((*instance).fstat),
+	unix.SYS_FALLOCATE:  supported((*instance).fallocate),
+	unix.SYS_GETDENTS64: supported((*instance).getdents),
+	unix.SYS_FLOCK:      supported((*instance).flock),
+	unix.SYS_FSTATFS:    supported(fill(1, fileSystem)),
 
-	unix.SYS_FCHOWN:          always(0),
-	unix.SYS_FADVISE64:       always(0),
-	unix.SYS_READAHEAD:       always(0),
-	unix.SYS_SYNC_FILE_RANGE: always(0), // it promises nothing about a crash
+	unix.SYS_FCHOWN:          noEffect(),
+	unix.SYS_FADVISE64:       noEffect(),
+	unix.SYS_READAHEAD:       noEffect(),
+	unix.SYS_SYNC_FILE_RANGE: noEffect(), // it promises nothing about a crash
 
 	// After this error, programs copy with read and write.
-	unix.SYS_SPLICE:          always(status(unix.EINVAL)),
-	unix.SYS_SENDFILE:        always(status(unix.EINVAL)),
-	unix.SYS_COPY_FILE_RANGE: always(status(unix.EINVAL)),
+	unix.SYS_SPLICE:          optional(unix.EINVAL),
+	unix.SYS_SENDFILE:        optional(unix.EINVAL),
+	unix.SYS_COPY_FILE_RANGE: optional(unix.EINVAL),
 }
 
 var fileSystem = unix.Statfs_t{

@@ -57,7 +57,7 @@ type lab struct {
 func start(t *testing.T, p machine.Program, env map[string]string, args ...string) *lab {
 	l := &lab{World: machine.NewWorld(t.Context(), 1)}
 	l.Wrote = func(_ *machine.World, _ *machine.Process, b []byte, _ bool) { l.out.Write(b) }
-	l.Lacked = func(_ *machine.World, _ *machine.Process, call string) { fmt.Fprintln(&l.out, "lacks", call) }
+	l.Lacked = func(_ *machine.World, _ *machine.Process, f machine.Feature) { fmt.Fprintln(&l.out, "lacks", f.Call) }
 	m := l.Add(machine.Config{Name: "alice", IP: netip.MustParseAddr("10.0.0.1")})
 	l.process = m.Start(p, machine.Command{Args: append([]string{"program"}, args...), Env: env})
 	t.Cleanup(l.Close)

@@ -12,43 +12,43 @@ import (
 )
 
 // systemCalls has the calls about the process, its machine and the time.
-var systemCalls = map[int]handler{
-	unix.SYS_GETPID:  (*instance).getpid,
-	unix.SYS_GETTID:  (*instance).getpid,
-	unix.SYS_GETPGRP: (*instance).getpid,
-	unix.SYS_GETPPID: always(1),
-	unix.SYS_GETUID:  always(machine.Owner),
-	unix.SYS_GETEUID: always(machine.Owner),
-	unix.SYS_GETGID:  always(machine.Owner),
-	unix.SYS_GETEGID: always(machine.Owner),
+var systemCalls = table{
+	unix.SYS_GETPID:  supported((*instance).getpid),
+	unix.SYS_GETTID:  supported((*instance).getpid),
+	unix.SYS_GETPGRP: supported((*instance).getpid),
+	unix.SYS_GETPPID: supported(always(1)),
+	unix.SYS_GETUID:  supported(always(machine.Owner)),
+	unix.SYS_GETEUID: supported(always(machine.Owner)),
+	unix.SYS_GETGID:  supported(always(machine.Owner)),
+	unix.SYS_GETEGID: supported(always(machine.Owner)),
 
-	unix.SYS_KILL:       func(p *instance, a args) int64 { return p.kill(a[0], a[1]) },
-	unix.SYS_TGKILL:     func(p *instance, a args) int64 { return p.kill(a[0], a[2]) },
-	unix.SYS_EXIT_GROUP: func(p *instance, a args) int64 { p.exitWith(int(uint8(a[0]))); return 0 },
-	unix.SYS_PIDFD_OPEN: always(status(unix.ENOSYS)), // Go then uses kill
+	unix.SYS_KILL:       supported(func(p *instance, a args) int64 { return p.kill(a[0], a[1]) }),
+	unix.SYS_TGKILL:     supported(func(p *instance, a args) int64 { return p.kill(a[0], a[2]) }),
+	unix.SYS_EXIT_GROUP: supported(func(p *instance, a args) int64 { p.exitWith(int(uint8(a[0]))); return 0 }),
+	unix.SYS_PIDFD_OPEN: optional(unix.ENOSYS), // Go then uses kill
 
-	unix.SYS_UNAME:     (*instance).uname,
-	unix.SYS_GETRANDOM: (*instance).getrandom,
-	unix.SYS_GETRLIMIT: fill(1, limit),
-	unix.SYS_PRLIMIT64: fill(3, limit),
-	unix.SYS_GETRUSAGE: fill(1, unix.Rusage{}),
-	unix.SYS_SYSINFO:   fill(0, unix.Sysinfo_t{Totalram: 8 << 30, Freeram: 4 << 30, Unit: 1, Procs: 1}),
-	unix.SYS_GETCPU:    fill(0, uint32(0)),
+	unix.SYS_UNAME:     supported((*instance).uname),
+	unix.SYS_GETRANDOM: supported((*instance).getrandom),
+	unix.SYS_GETRLIMIT: supported(fill(1, limit)),
+	unix.SYS_PRLIMIT64: supported(fill(3, limit)),
+	unix.SYS_GETRUSAGE: supported(fill(1, unix.Rusage{})),
+	unix.SYS_SYSINFO:   supported(fill(0, unix.Sysinfo_t{Totalram: 8 << 30, Freeram: 4 << 30, Unit: 1, Procs: 1})),
+	unix.SYS_GETCPU:    supported(fill(0, uint32(0))),
 
-	unix.SYS_TIME:            (*instance).time,
-	unix.SYS_GETTIMEOFDAY:    (*instance).gettimeofday,
-	unix.SYS_CLOCK_GETTIME:   (*instance).clockGettime,
-	unix.SYS_CLOCK_NANOSLEEP: (*instance).clockNanosleep,
-	unix.SYS_FUTEX:           (*instance).futex,
-	unix.SYS_NANOSLEEP:       func(p *instance, a args) int64 { return p.clockNanosleep(args{2: a[0]}) },
+	unix.SYS_TIME:            supported((*instance).time),
+	unix.SYS_GETTIMEOFDAY:    supported((*instance).gettimeofday),
+	unix.SYS_CLOCK_GETTIME:   supported((*instance).clockGettime),
+	unix.SYS_CLOCK_NANOSLEEP: supported((*instance).clockNanosleep),
+	unix.SYS_FUTEX:           partial((*instance).futex, "only waits and wakes"),
+	unix.SYS_NANOSLEEP:       supported(func(p *instance, a args) int64 { return p.clockNanosleep(args{2: a[0]}) }),
 
 	// These have no effect that a simulated program could see.
-	unix.SYS_RT_SIGPROCMASK: fill(2, uint64(0)),
-	unix.SYS_RT_SIGACTION:   fill(2, [4]uint64{}),
-	unix.SYS_GETGROUPS:      always(0),
-	unix.SYS_SETRLIMIT:      always(0),
-	unix.SYS_SETPRIORITY:    always(0),
-	unix.SYS_SCHED_YIELD:    always(0),
+	unix.SYS_RT_SIGPROCMASK: supported(fill(2, uint64(0))),
+	unix.SYS_RT_SIGACTION:   supported(fill(2, [4]uint64{})),
+	unix.SYS_GETGROUPS:      supported(always(0)),
+	unix.SYS_SETRLIMIT:      ignored(),
+	unix.SYS_SETPRIORITY:    noEffect(),
+	unix.SYS_SCHED_YIELD:    noEffect(),
 }
 
 // limit is what programs see for each resource. Nothing enforces it.
@@ -126,7 +126,7 @@ func (p *instance) futex(a args) int64 {
 	case op == wake:
 		return 0
 	case op != waitUntil && (op != wait || deadline != 0):
-		return status(p.Lacks(fmt.Sprint("futex with the operation ", op)))
+		return p.lacks(fmt.Sprint("operation ", op), unix.ENOSYS)
 	case load[uint32](p, word) != value:
 		return status(unix.EAGAIN)
 	case deadline != 0 && now >= unix.TimespecToNsec(load[unix.Timespec](p, deadline)):

@@ -1,0 +1,100 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"fmt"
+	"math/bits"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+)
+
+// table has system calls by their numbers. A call without a row is recorded as missing, and fails with
+// ENOSYS. "task generate" writes docs/reference/syscalls.md from the tables.
+type table map[int]row
+
+// row is a system call, and how well machines support it.
+type row struct {
+	handler handler
+	support support
+	limit   string // for a partial call, a few words for the manual on what differs from Linux
+}
+
+type support int
+
+const (
+	fullSupport support = iota + 1
+	partialSupport
+	noVisibleEffect
+	optionalCall
+	ignoredCall
+	missingCall
+)
+
+// supported is the row of a call that works as on Linux.
+func supported(h handler) row { return row{handler: h, support: fullSupport} }
+
+// partial is the row of a call that works within a limit. Its handler calls lacks or ignores when a
+// program exceeds that limit.
+func partial(h handler, limit string) row { return row{h, partialSupport, limit} }
+
+// noEffect is the row of a call whose effect no simulated program could see. It succeeds.
+func noEffect() row { return row{handler: always(0), support: noVisibleEffect} }
+
+// optional is the row of a call that also fails on some real systems, so that programs have a fallback.
+// It is not recorded, because Go's standard library tries it in nearly every run.
+func optional(errno unix.Errno) row {
+	return row{handler: always(status(errno)), support: optionalCall}
+}
+
+// ignored is the row of a call that is recorded as missing, but succeeds.
+func ignored() row {
+	return row{handler: func(p *instance, _ args) int64 { return p.ignores("") }, support: ignoredCall}
+}
+
+// missing is the row of a call that is recorded as missing, and fails.
+func missing(errno unix.Errno) row {
+	return row{handler: func(p *instance, _ args) int64 { return p.lacks("", errno) }, support: missingCall}
+}
+
+// lacks records that the current system call asks for something that machines do not have, such as a
+// flag. It returns the result of the call, which fails as on a Linux without that feature:
+//
+//	return p.lacks(renameFlagNames.ofBits(flags), unix.EINVAL)
+func (p *instance) lacks(feature string, errno unix.Errno) int64 {
+	call := callNames.of(p.trap)
+	if feature != "" {
+		call += " with " + feature
+	}
+	p.Lacks(machine.Feature{Call: call, Errno: unix.ErrnoName(errno)})
+	return status(errno)
+}
+
+// ignores is like lacks, for a call that goes on without the feature. It returns 0.
+func (p *instance) ignores(feature string) int64 { return p.lacks(feature, 0) }
+
+// names has the constants of one kind by their values. They are generated; see nameGroups.
+type names struct {
+	kind    string
+	byValue map[uint64]string
+}
+
+// of returns the name of a value, or else its kind and number.
+func (n names) of(value uint64) string {
+	if name, ok := n.byValue[value]; ok {
+		return name
+	}
+	return fmt.Sprintf("%s %#x", n.kind, value)
+}
+
+// ofBits returns the names of all bits of a value, as in MSG_OOB|MSG_EOR.
+func (n names) ofBits(value uint64) string {
+	var all []string
+	for ; value != 0; value &= value - 1 {
+		all = append(all, n.of(1<<bits.TrailingZeros64(value)))
+	}
+	return strings.Join(all, "|")
+}
