@@ -1,12 +1,12 @@
 package labtest
 
 import (
-	"context"
 	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -14,51 +14,20 @@ import (
 
 	"peerlab.example/peerlab"
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/sim/guest"
-	"peerlab.example/peerlab/internal/sim/host"
-	"peerlab.example/peerlab/internal/sim/wasm"
+	runnersim "peerlab.example/peerlab/internal/runner/sim"
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
-// warnOnce lets only the first test warn of an unknown version of Go.
-var warnOnce sync.Once
-
-// findGuest returns this test, built for machines. It ends the test if that fails.
-func findGuest(t *testing.T, c guest.Config) *guest.Guest {
-	t.Helper()
-	builder, err := gobuild.UserBuilder(say)
-	if err != nil {
-		t.Fatalf("labtest: %v", err)
-	}
-	c.Builder, c.Tests = builder, true
-	g, err := guest.Find(t.Context(), c)
-	if err != nil {
-		t.Fatalf("labtest: %v", err)
-	}
-	t.Cleanup(g.Close)
-	return g
+// isSimulated reports whether this process is a guest or a worker of another test process.
+func isSimulated() bool {
+	isGuest := runtime.GOOS == "wasip1" || strings.Contains(gobuild.Self().Setting("-tags"), "peerlab_native")
+	return isGuest || isWorker()
 }
 
-// inGuest returns a simulator that runs the peers in a guest: this test, built for wasip1.
-func inGuest(t *testing.T, call string) simulator {
-	t.Helper()
-	g := findGuest(t, guest.Config{})
-	if warning := wasm.Warning(g.File); warning != "" {
-		warnOnce.Do(func() { say("%s", warning) })
-	}
-	h, err := host.New(t.Context(), g.File, g.Compiled)
-	if err != nil {
-		t.Fatalf("labtest: %v", err)
-	}
-	args := childArgs(t, call)
-	return func(ctx context.Context, _ *testing.T, spec *sim.Spec, book *record.Book) error {
-		spec.Args = args
-		_, err := h.Run(ctx, spec, book)
-		return err
-	}
-}
+func isWorker() bool { return flag.Arg(2) == runnersim.FastWorker }
+
+// failedInWorker is in the output of a worker whose applications have called t.Error or the like.
+const failedInWorker = "labtest: an application has failed this test in the worker"
 
 // childArgs returns the arguments with which a guest or a worker reaches a call of this package.
 func childArgs(t *testing.T, call string) []string {

@@ -15,54 +15,47 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// inProcess runs the suites of one call in the process of the test.
-type inProcess struct {
-	apps   []func() app.App
-	worker func() (simulator, error)
-	// connected is set if an abandoned run has left a real connection open. A pool such as that of
-	// http.DefaultTransport would give it to the next suite, and its channels would crash the process.
-	connected bool
-}
+// inTest is the engine for runs in the process of the test.
+const inTest = sim.OneProcessUnseeded
 
-func newInProcess(t *testing.T, call string, apps []func() app.App) *inProcess {
-	return &inProcess{apps: apps, worker: sync.OnceValues(func() (simulator, error) {
-		worker, err := buildWorker(t)
-		if err != nil {
-			return nil, err
-		}
-		return inPool(t, call, worker), nil
-	})}
+// inTestAbilities describes these runs.
+func inTestAbilities() suite.Runner {
+	r := inTest.Abilities()
+	r.Why[suite.CanRoute] = "because go test simulates routers only with -labseed"
+	r.Why[suite.CanCutPower] = "because go test simulates power loss only with -labseed"
+	r.Why[suite.CanIsolate] = "because go test simulates machines only with -labseed"
+	return r
 }
 
 const inWorkerNote = "in the deterministic worker, which shares no variables with the test; labtest.RunSeeded starts there"
 
-// run runs a suite. If virtual time stops, it repeats the suite in the deterministic worker. It does
-// not repeat a suite that has already failed, because the failure may depend on the order of
+// runInTest runs a suite in this process. If virtual time stops, it repeats the suite in the deterministic
+// worker. It does not repeat a suite that has already failed, because the failure may depend on the order of
 // goroutines, and the worker could miss it.
-func (p *inProcess) run(t *testing.T, s *suite.Suite, spec *sim.Spec) {
-	if p.connected {
-		if simulate, err := p.worker(); err == nil {
+func (c *call) runInTest(t *testing.T, s simulation) {
+	if c.connected {
+		if seeded := c.load(t, s.of.File, sim.OneProcess, nil); seeded.open(t) == nil {
 			say("%s: an earlier suite has left a real connection open, so this one runs %s", t.Name(), inWorkerNote)
-			runSuite(t, s, spec, fastSimulation, simulate)
+			runSuite(t, seeded)
 			return
 		}
 	}
-	book := newBook(s, spec)
-	err := runAlone(t.Context(), spec, p.apps, book)
-	p.connected = p.connected || errors.Is(err, fast.ErrOpenConnection)
+	book := s.newBook(s.spec.Seed)
+	err := runAlone(t.Context(), s.spec, c.apps, book)
+	c.connected = c.connected || errors.Is(err, fast.ErrOpenConnection)
 	stall, stalled := errors.AsType[*sim.BrokenError](err)
 	if !stalled || !book.Run().OK() {
 		report(t, book.Run(), inTest, err)
 		return
 	}
 	say("%s: virtual time has stopped, so the suite runs again %s", t.Name(), inWorkerNote)
-	simulate, errBuild := p.worker()
-	if errBuild != nil {
+	seeded := c.load(t, s.of.File, sim.OneProcess, nil)
+	if errBuild := seeded.open(t); errBuild != nil {
 		report(t, book.Run(), inTest, fmt.Errorf("%w\ncannot repeat the suite: %w", err, errBuild))
 		return
 	}
 	t.Logf("the first attempt made %s\n%s", stall.Why, stall.Stacks)
-	runSuite(t, s, spec, fastSimulation, simulate)
+	runSuite(t, seeded)
 }
 
 // running is held while a suite runs in this process.

@@ -5,51 +5,43 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/experiment/explore"
-	runnersim "peerlab.example/peerlab/internal/runner/sim"
+	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// regression is a suite with a line "seed N replay …", as explore writes it.
-type regression struct {
-	suite.Replay
-	file, call string
-	options    suite.Options
-}
+// A regression test is a suite with a line "seed N replay …", as explore writes it.
 
 // replayOf returns the simulation that a suite names. It returns nil if there is none, or if the suite
 // has mistakes, which load reports.
-func replayOf(file string, options suite.Options) *suite.Replay {
-	src, err := options.Read(file)
+func (c *call) replayOf(file string) *suite.Replay {
+	src, err := c.options.Read(file)
 	if err != nil {
 		return nil
 	}
-	s, err := suite.Parse(file, src, withRunner(options, runnersim.About(false))) // it has the most abilities
+	s, err := suite.Parse(file, src, c.options) // they have all abilities of machines
 	if err != nil {
 		return nil
 	}
 	return s.Replay
 }
 
-func withRunner(o suite.Options, simulation suite.Runner) suite.Options {
-	o.Runners = runnersim.Among(o.Runners, simulation)
-	return o
-}
-
-// run checks the suite in the simulation that it names, unless a flag or a search has chosen one.
-func (r regression) run(t *testing.T, c choice, do check) {
+// openRegression opens the simulation that a regression test names, unless a flag or a search has chosen one.
+func (c *call) openRegression(t *testing.T, file string, chosen choice, replay *suite.Replay) simulation {
+	t.Helper()
 	if testing.Short() {
 		t.Skip("skipping the regression test: its simulation is slow to build")
 	}
-	m, open, runner := defaultSimulation, inGuest, machines()
-	if c.forced && c.mode == fastSimulation || !c.forced && r.Fast {
-		m, open, runner = fastSimulation, inSeededWorkers, runnersim.About(true)
+	engine := sim.WebAssembly
+	if chosen.forced {
+		engine = chosen.engine
+	} else if replay.Fast {
+		engine = sim.OneProcess
 	}
-	s, spec := load(t, r.file, withRunner(r.options, runner), m)
-	if s.Native {
-		open = onNativeMachines
+	s := c.load(t, file, engine, replay)
+	if err := s.open(t); err != nil {
+		t.Fatalf("labtest: cannot replay the seed of this suite (-short skips it): %v", err)
 	}
-	spec.Latency = r.Latency
-	do(t, s, spec, m, open(t, r.call))
+	return s
 }
 
 // otherSeeds is how many seeds a regression test tries after its own, because any edit can change the
@@ -57,7 +49,7 @@ func (r regression) run(t *testing.T, c choice, do check) {
 const otherSeeds = 7
 
 // tryOtherSeeds runs the suite with the next seeds, and stops at the first failure.
-func (e explorer) tryOtherSeeds(t *testing.T) {
-	own := e.spec.Seed % math.MaxInt64 // so that the sums cannot overflow
-	e.search(t, explore.Config{First: own + 1, Last: own + otherSeeds})
+func (s simulation) tryOtherSeeds(t *testing.T) {
+	own := s.spec.Seed % math.MaxInt64 // so that the sums cannot overflow
+	s.search(t, explore.Config{First: own + 1, Last: own + otherSeeds})
 }

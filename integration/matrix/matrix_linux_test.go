@@ -17,7 +17,7 @@ import (
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/internal/cli/coordinator"
 	"peerlab.example/peerlab/internal/runner/attach"
-	"peerlab.example/peerlab/internal/runner/sim"
+	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/native"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -88,10 +88,9 @@ func TestMatrix(t *testing.T) {
 // inOneProcess returns the trials for which --fast needs no machines. It leaves out silent kills, because the
 // sockets of the probe are real there; package fast has a test of its own.
 func inOneProcess(s subject, accepted []trial) []trial {
-	can, _ := suite.Abilities(&s.spec, sim.About(true)) // none after an error
+	can, _ := suite.Abilities(&s.spec, sim.OneProcess.Abilities()) // none after an error
 	return slices.DeleteFunc(slices.Clone(accepted), func(tr trial) bool {
-		needsRoot := tr.ability == suite.CanDisk && os.Geteuid() != 0
-		return !slices.Contains(can, tr.ability) || tr.ability == suite.CanSilence || needsRoot
+		return !slices.Contains(can, tr.ability) || tr.ability == suite.CanSilence
 	})
 }
 
@@ -108,7 +107,12 @@ func newMatrix(t *testing.T) *matrix {
 	for _, r := range coordinator.Runners() {
 		m.columns[r.Name] = &column{Runner: r, flags: []string{"--runner", r.Name}}
 	}
-	m.columns["fast"] = &column{Runner: sim.About(native.Check() != nil), flags: []string{"--runner", "sim", "--fast"}}
+	fast := sim.NativeMachines.Abilities()
+	if native.Check() != nil {
+		fast = sim.OneProcess.Abilities()
+		fast.Can = append(fast.Can, suite.CanDisk) // on real disks
+	}
+	m.columns["fast"] = &column{Runner: fast, flags: []string{"--runner", "sim", "--fast"}}
 	m.columns["supervised"] = &column{Runner: attach.About(true), flags: []string{"--runner", "attach", "--supervised"}}
 	for _, c := range m.columns {
 		c.refused = m.refusals(t, files, "check", c.flags...)

@@ -57,7 +57,7 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 					err = missing
 					continue
 				}
-				_, _ = fmt.Fprintf(std.Out, "%s: %s, %s\n", s.File, phrase.Counted(len(s.Peers), "peer"), phrase.Counted(s.Lines, "step"))
+				_, _ = fmt.Fprintln(std.Out, describeChecked(r, s))
 			}
 			return err
 		},
@@ -70,6 +70,15 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	}
 	opt.Params = addSet(cmd.Flags())
 	return cmd
+}
+
+// describeChecked returns the line for a suite without errors.
+func describeChecked(r placing, s *suite.Suite) string {
+	line := fmt.Sprintf("%s: %s, %s", s.File, phrase.Counted(len(s.Peers), "peer"), phrase.Counted(s.Lines, "step"))
+	if engine := settingsOf(r, s).Engine; engine != "" {
+		line += ", on " + engine
+	}
+	return line
 }
 
 // addSet adds the flag --set, and returns the params that it sets.

@@ -16,6 +16,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	runnersim "peerlab.example/peerlab/internal/runner/sim"
 	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // breakpointHint shows the variables of package seeded.
@@ -95,11 +96,11 @@ func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) e
 
 // debugAgain returns a line with the command that replays a run under Delve, or no line if the runner
 // cannot do that.
-func debugAgain(r placing, s *lab.Setup, seed uint64, file string) []string {
-	own, exact := r.Again()
-	if !exact || !isFast(r) {
+func debugAgain(r placing, s *lab.Setup, of *suite.Suite, seed uint64) []string {
+	if engine, fast := fastEngine(r, of); !fast || !engine.Deterministic() {
 		return nil
 	}
+	own, _ := r.Again()
 	words := append([]string{"coordinator", "debug"}, same(phrase.Without(own, []string{"--fast"}), s, seed)...)
-	return []string{"to debug it: " + commandLine(words, file)}
+	return []string{"to debug it: " + commandLine(words, of.File)}
 }

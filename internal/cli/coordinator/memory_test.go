@@ -11,18 +11,20 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/peer/workbench"
+	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/system/memory"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // placed is a runner with a name, which may simulate.
 type placed struct {
-	name string
-	flag string
+	name   string
+	engine sim.Engine
 }
 
-func (p placed) About() suite.Runner     { return suite.Runner{Name: p.name, Virtual: p.name == "sim"} }
-func (p placed) Again() ([]string, bool) { return []string{p.flag}, true }
+func (p placed) About() suite.Runner               { return suite.Runner{Name: p.name, Virtual: p.name == "sim"} }
+func (p placed) Again() ([]string, bool)           { return nil, true }
+func (p placed) EngineFor(*suite.Suite) sim.Engine { return p.engine }
 
 func TestDemand(t *testing.T) {
 	t.Parallel()
@@ -36,11 +38,11 @@ func TestDemand(t *testing.T) {
 		bytes   float64
 		advice  string
 	}{
-		{"none", placed{"sim", "--fast"}, 1000 * fastPeer, "try fewer peers"},
-		{"lan", placed{"sim", "--fast"}, 1000*fastPeer + 1e6*memberPair, `try fewer peers, or "profile none"`},
-		{"none", placed{"sim", ""}, 1000 * machinePeer, "try fewer peers, or --fast"},
-		{"none", placed{"process", ""}, 1000 * realPeer, "try fewer peers, or --runner sim --fast"},
-		{"none", placed{"kubernetes", ""}, 0, "try fewer peers"},
+		{"none", placed{"sim", sim.OneProcess}, 1000 * fastPeer, "try fewer peers"},
+		{"lan", placed{"sim", sim.OneProcess}, 1000*fastPeer + 1e6*memberPair, `try fewer peers, or "profile none"`},
+		{"none", placed{"sim", sim.WebAssembly}, 1000 * machinePeer, "try fewer peers, or --fast"},
+		{"none", placed{name: "process"}, 1000 * realPeer, "try fewer peers, or --runner sim --fast"},
+		{"none", placed{name: "kubernetes"}, 0, "try fewer peers"},
 	} {
 		var d demand
 		for _, n := range []int{10, 1000} {

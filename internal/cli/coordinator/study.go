@@ -115,11 +115,11 @@ func (f *studyFlags) prepare(std cmdline.Stdio, apps []func() app.App, file stri
 			_, _ = fmt.Fprintln(std.Err, "while reading the suite with", phrase.Clean(report.Label(g.Axes, values)))
 			return err
 		}
-		if len(g.Points) > 0 && of.Native != g.Points[0].Suite.Native {
+		spec, run := f.runnable(of)
+		if len(g.Points) > 0 && spec.Engine != g.Points[0].Spec.Engine {
 			const text = "%s would use different simulation engines for different --vary values, so results would not be comparable; add the line %q"
 			return cmdline.Wrong(fmt.Errorf(text, file, suite.NeedsMachines))
 		}
-		spec, run := f.runnable(of)
 		spec.Farewell = time.Millisecond // a study ignores the records of interrupted runs
 		g.Points, runners = append(g.Points, study.Point{Values: values, Spec: spec, Peers: of.Peers, Suite: of}), append(runners, run)
 	}
@@ -169,7 +169,7 @@ func (f *studyFlags) study(ctx context.Context) (failed bool, err error) {
 func (f *studyFlags) debugAgain(point int, seed uint64) []string {
 	p, setup := f.grid.Points[point], f.setup
 	setup.Suites.Params = p.Spec.Params
-	return debugAgain(f.chosenRunner(), &setup, seed, p.Suite.File)
+	return debugAgain(f.chosenRunner(), &setup, p.Suite, seed)
 }
 
 // commonSettings returns the settings that all points have.

@@ -7,6 +7,7 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -33,7 +34,8 @@ func (s *shrinking) needs(faults []record.TimedFault) []string {
 // sameEngine returns the header line that keeps a suite on native machines, because shrinking may remove the
 // faults that needed them. A line "program" stays, and does that too.
 func (s *shrinking) sameEngine() []string {
-	if of := s.cfg.Suite; of.Native && of.Program.Kind == program.Own && !slices.Contains(of.Needs, suite.CanIsolate) {
+	of := s.cfg.Suite
+	if s.cfg.Spec.Engine == sim.NativeMachines && of.Program.Kind == program.Own && !slices.Contains(of.Needs, suite.CanIsolate) {
 		return []string{suite.NeedsMachines}
 	}
 	return nil

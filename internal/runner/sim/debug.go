@@ -30,7 +30,7 @@ type Debugger struct {
 
 // NewDebugger returns a debugger. Call its LatencyFlag next.
 func NewDebugger() *Debugger {
-	return &Debugger{Simulator: Simulator{fast: true, sources: guest.Sources{}}}
+	return &Debugger{Simulator: Simulator{Fast: true, sources: guest.Sources{}}}
 }
 
 // Command returns the command that runs a job under Delve, in the terminal of this process. It keeps its
@@ -64,7 +64,7 @@ func (d *Debugger) Command(ctx context.Context, j *lab.Job, dir string) (*exec.C
 	cmd.Env = append(cmd.Environ(), sameZone, raceOptions(), "TMPDIR="+dir) // Delve may kill the worker before it cleans up
 	cmd.Env = append(cmd.Env, sameExecutable(), seeded.DateEnv(spec.Date))
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	if !spec.Native {
+	if spec.Engine != sim.NativeMachines {
 		return cmd, nil
 	}
 	if d.Listen != "" {
@@ -75,7 +75,7 @@ func (d *Debugger) Command(ctx context.Context, j *lab.Job, dir string) (*exec.C
 
 // build completes a task, and returns the program that runs it.
 func (d *Debugger) build(ctx context.Context, setup *lab.Setup, task *delve.Task) (worker string, err error) {
-	if !task.Spec.Native {
+	if task.Spec.Engine != sim.NativeMachines {
 		if d.worker, err = d.buildWorker(ctx, setup, true); err != nil {
 			return "", fmt.Errorf("build the worker for the debugger: %w", err)
 		}
@@ -84,7 +84,7 @@ func (d *Debugger) build(ctx context.Context, setup *lab.Setup, task *delve.Task
 	if err := d.Prepare(ctx, setup, task.Spec); err != nil {
 		return "", err
 	}
-	g := d.engineOf(task.Spec).guest
+	g := d.workersOf(task.Spec).guest
 	task.Guest, task.Compiled = g.File, g.Compiled
 	return g.Host, nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"testing"
 
 	"peerlab.example/peerlab/internal/runner"
@@ -17,25 +18,28 @@ import (
 
 // openFast makes the pool for runs in one process. If the deterministic worker cannot be built, this
 // program takes its place.
-func (s *Simulator) openFast(ctx context.Context, setup *lab.Setup) (pool *sim.Pool, err error) {
-	s.worker, err = s.buildWorker(ctx, setup, false)
+func (s *Simulator) openFast(ctx context.Context, setup *lab.Setup) (*sim.Pool, error) {
+	s.worker, s.workerErr = s.buildWorker(ctx, setup, false)
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	if err != nil {
-		s.unseeded = true
-		setup.Say("runs with --fast are not deterministic: %v", err)
+	if s.workerErr != nil && !s.inTest() { // see WorkerErr
+		setup.Say("runs with --fast are not deterministic: %v", s.workerErr)
 	}
-	pool = FastPool(s.worker, func() (*exec.Cmd, error) { return setup.Itself("coordinator", FastWorker) })
+	args := append(slices.Clone(s.TestArgs), "coordinator", FastWorker)
+	pool := fastPool(s.worker, func() (*exec.Cmd, error) { return setup.Itself(args...) })
 	pool.Slow = func(why string) { setup.Say("%s", why) }
 	return pool, nil
 }
 
+// WorkerErr returns why Open could not build the deterministic worker. A test reports that itself.
+func (s *Simulator) WorkerErr() error { return s.workerErr }
+
 func (s *Simulator) buildWorker(ctx context.Context, setup *lab.Setup, debug bool) (*gobuild.Built, error) {
 	switch {
-	case s.noBuild:
+	case s.NoBuild:
 		return nil, errors.New("--no-build is set")
-	case testing.Testing(): // it may act as several programs
+	case testing.Testing() && !s.inTest(): // it may act as several programs
 		return nil, errors.New("this is a test binary; use package labtest instead")
 	}
 	b, err := gobuild.UserBuilder(setup.Say)
@@ -45,9 +49,9 @@ func (s *Simulator) buildWorker(ctx context.Context, setup *lab.Setup, debug boo
 	return seeded.Worker(ctx, b, debug)
 }
 
-// FastPool returns a pool for fast runs. itself returns the command that makes this program a FastWorker.
+// fastPool returns a pool for fast runs. itself returns the command that makes this program a FastWorker.
 // worker runs in place of this program, unless it is nil.
-func FastPool(worker *gobuild.Built, itself func() (*exec.Cmd, error)) *sim.Pool {
+func fastPool(worker *gobuild.Built, itself func() (*exec.Cmd, error)) *sim.Pool {
 	pool := sim.NewPool(func() (*exec.Cmd, error) {
 		cmd, err := itself()
 		if err != nil {
@@ -80,7 +84,7 @@ func raceOptions() string {
 
 // NeedDeterminism returns an error for a flag if a seed does not reproduce its run. Call it after Open.
 func (s *Simulator) NeedDeterminism(flag string) error {
-	if !s.unseeded {
+	if s.Engine().Deterministic() {
 		return nil
 	}
 	return &runner.UsageError{Err: fmt.Errorf("%s needs deterministic runs; fix the cause above, or remove --fast", flag)}

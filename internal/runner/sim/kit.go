@@ -23,7 +23,7 @@ func (s *Simulator) Kit(ctx context.Context, setup *lab.Setup, spec sim.Spec) (*
 	if err := s.Prepare(ctx, setup, &spec); err != nil {
 		return nil, err
 	}
-	return &Kit{Guest: s.engineOf(&spec).guest.File, Programs: spec.Programs, Files: spec.Files}, nil
+	return &Kit{Guest: s.workersOf(&spec).guest.File, Programs: spec.Programs, Files: spec.Files}, nil
 }
 
 // Send returns the kit on another computer. send copies a file into a folder of its own there, and returns its path.
@@ -46,5 +46,5 @@ func (k *Kit) Complete(spec *sim.Spec) { spec.Programs, spec.Files = k.Programs,
 // Open returns the pool that runs completed specs. For itself, see lab.Setup.
 func (k *Kit) Open(itself func(args ...string) (*exec.Cmd, error)) *sim.Pool {
 	compiled := filepath.Join(filepath.Dir(k.Guest), "compiled")
-	return MachinePool(&guest.Guest{File: k.Guest, Compiled: compiled}, itself)
+	return machinePool(&guest.Guest{File: k.Guest, Compiled: compiled}, itself)
 }

@@ -24,7 +24,7 @@ func project(t *testing.T) string {
 // moved returns the spec of a suite with a header.
 func moved(t *testing.T, file, header string) *sim.Spec {
 	t.Helper()
-	options := suite.Options{Table: &command.Table{}, Runners: []suite.Runner{About(false)}, Runner: sim.RunnerName}
+	options := suite.Options{Table: &command.Table{}, Runners: []suite.Runner{sim.WebAssembly.Abilities()}, Runner: sim.RunnerName}
 	of, err := suite.Parse(file, []byte(header+"\npeers alice\nlab sleep 1s\n"), options)
 	if err != nil {
 		t.Fatal(err)
@@ -57,12 +57,12 @@ func TestScriptStandsOnlyForNodes(t *testing.T) {
 func TestSumOfFiles(t *testing.T) {
 	file := filepath.Join(project(t), "app", "run")
 	sum := func(peer string, mode os.FileMode) string {
-		s := &Simulator{fast: true}
+		s := &Simulator{Fast: true}
 		defer s.Close()
 		if err := os.Chmod(file, mode); err != nil {
 			t.Fatal(err)
 		}
-		spec := sim.Spec{Named: []sim.Named{{Path: "/data/run", From: file, Peer: peer}}}
+		spec := sim.Spec{Engine: sim.OneProcess, Named: []sim.Named{{Path: "/data/run", From: file, Peer: peer}}}
 		sum, err := s.Sum(t.Context(), &lab.Setup{Say: t.Logf}, spec)
 		if err != nil {
 			t.Fatal(err)

@@ -22,12 +22,12 @@ func (s *Simulator) Replay(ctx context.Context, setup *lab.Setup, spec *sim.Spec
 	if err := s.Prepare(ctx, setup, spec); err != nil {
 		return nil, err
 	}
-	return s.engineOf(spec).pool.Replay(ctx, spec, book)
+	return s.workersOf(spec).pool.Replay(ctx, spec, book)
 }
 
 // Reread is sim.Pool.Reread for a spec that Simulate has got.
 func (s *Simulator) Reread(ctx context.Context, spec sim.Spec, run *record.Run, failed *record.Step) []record.Reading {
-	return s.engineOf(&spec).pool.Reread(ctx, spec, run, failed)
+	return s.workersOf(&spec).pool.Reread(ctx, spec, run, failed)
 }
 
 // Sums returns short checksums of the programs and of a suite with its files, such as "1f0c22ab-90aa417d".
@@ -35,7 +35,7 @@ func (s *Simulator) Reread(ctx context.Context, spec sim.Spec, run *record.Run, 
 func (s *Simulator) Sums(of *suite.Suite) (string, error) {
 	programs, text := sha256.New(), sha256.New()
 	text.Write(bytes.Join(of.Sources, []byte{0}))
-	spec := &sim.Spec{Native: of.Native}
+	spec := &sim.Spec{Engine: s.EngineFor(of)}
 	move(spec, of)
 	own, err := s.ownFile(spec)
 	errs := []error{err, addFile(programs, own)}

@@ -34,9 +34,7 @@ func Run(file string, screen *terminal.Screen, simulate func(*Task, *record.Book
 		return false, err
 	}
 	head := record.Run{Suite: t.Suite, File: t.File, Peers: t.Peers, Runner: sim.RunnerName, Seed: t.Spec.Seed}
-	if t.Spec.Native {
-		head.Settings.Engine = record.NativeMachines
-	}
+	head.Settings = t.Spec.Engine.Settings()
 	book := record.New(head, screen.Follow)
 	if err := simulate(&t, book); err != nil {
 		return false, err

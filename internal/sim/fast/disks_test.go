@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/system/disk"
@@ -44,7 +45,11 @@ func TestFilesOfApplications(t *testing.T) {
 // TestBreakDisk breaks a disk, which needs root on Linux. Other users get an error that says so.
 func TestBreakDisk(t *testing.T) {
 	t.Parallel()
-	s := &simulation{root: t.TempDir(), places: map[string]*place{"alice": {}}, suite: &suite.Suite{Needs: []suite.Ability{suite.CanDisk}}}
+	of, err := suite.Parse("x.lab", []byte("lab disk alice full"), suite.Options{Table: &command.Table{}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &simulation{root: t.TempDir(), places: map[string]*place{"alice": {}}, suite: of}
 	s.places["alice"].sim, s.places["alice"].name = s, "alice"
 	defer func() {
 		if err := s.disks.Close(); err != nil {

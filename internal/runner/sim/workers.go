@@ -1,0 +1,121 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/atomicfile"
+	"peerlab.example/peerlab/internal/runner"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/guest"
+	"peerlab.example/peerlab/internal/sim/wasm"
+	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+)
+
+// workers run the specs that need the same build of this program.
+type workers struct {
+	pool  *sim.Pool
+	guest *guest.Guest // nil if all peers are in one process
+}
+
+// buildKey tells the builds of a Simulator apart. For its fields, see guest.Config.
+type buildKey struct{ native, instrumented bool }
+
+func keyOf(spec *sim.Spec) buildKey {
+	native := spec.Engine == sim.NativeMachines
+	return buildKey{native, native && spec.PeersRunGuest()}
+}
+
+// workersOf returns the workers of a spec. Before Open, their fields are nil.
+func (s *Simulator) workersOf(spec *sim.Spec) workers {
+	s.opening.Lock()
+	defer s.opening.Unlock()
+	return s.workers[keyOf(spec)]
+}
+
+// Open finds or builds the guest or the worker that a spec needs. Simulate calls Open if necessary.
+func (s *Simulator) Open(ctx context.Context, setup *lab.Setup, spec *sim.Spec) (err error) {
+	s.opening.Lock()
+	defer s.opening.Unlock()
+	if s.workers == nil {
+		s.workers, s.programs = map[buildKey]workers{}, map[string]string{}
+	}
+	key := keyOf(spec)
+	w, open := s.workers[key]
+	if open {
+		return nil
+	}
+	if spec.Engine.Fast() && spec.PeersRunGuest() && ignoresRaceFlag() {
+		setup.Say("-race in GOFLAGS does not apply to the peers, which run this program; build it with -race")
+	}
+	if spec.Engine.HasMachines() {
+		w, err = s.openMachines(ctx, setup, key)
+	} else {
+		w.pool, err = s.openFast(ctx, setup)
+	}
+	if err == nil {
+		s.workers[key] = w
+	}
+	return err
+}
+
+// ignoresRaceFlag reports whether GOFLAGS asks for a race detector that this program lacks.
+// Its guest and its worker are built like the program itself.
+func ignoresRaceFlag() bool {
+	isRace := func(flag string) bool { return strings.TrimSuffix(strings.TrimLeft(flag, "-"), "=true") == "race" }
+	return slices.ContainsFunc(strings.Fields(os.Getenv("GOFLAGS")), isRace) && gobuild.Self().Setting("-race") != "true"
+}
+
+func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key buildKey) (workers, error) {
+	b, err := gobuild.UserBuilder(setup.Say)
+	if err != nil {
+		return workers{}, err
+	}
+	g, err := guest.Find(ctx, guest.Config{
+		Builder: b, File: s.guest, Tests: s.inTest(), Native: key.native, Instrumented: key.instrumented, Debug: s.sources,
+	})
+	if wrong := (*guest.FileError)(nil); errors.As(err, &wrong) {
+		err = &runner.UsageError{Err: fmt.Errorf("--guest %s: %w", s.guest, atomicfile.Reason(wrong.Err))}
+	}
+	if err != nil {
+		return workers{}, err
+	}
+	s.hold(setup, g)
+	pool := machinePool(g, setup.Itself)
+	pool.Compiling = func(waited time.Duration) { setup.Say("still compiling after %s", waited) }
+	return workers{pool, g}, nil
+}
+
+// machinePool returns a pool that runs a guest on machines. For itself, see lab.Setup.
+func machinePool(g *guest.Guest, itself func(args ...string) (*exec.Cmd, error)) *sim.Pool {
+	return sim.NewPool(func() (*exec.Cmd, error) {
+		cmd, err := itself("coordinator", Worker, g.File, g.Compiled)
+		if err == nil && g.Host != "" {
+			cmd.Path = g.Host
+		}
+		return cmd, err
+	})
+}
+
+// hold keeps a guest in the cache until Close. It warns of the first guest that is from an unknown version
+// of Go, or whose coverage would be lost.
+func (s *Simulator) hold(setup *lab.Setup, g *guest.Guest) {
+	s.held = append(s.held, g)
+	warning := ""
+	if b := gobuild.ReadBinary(g.File); b == nil {
+		warning = wasm.Warning(g.File)
+	} else if b.Setting("-cover") == "true" && os.Getenv("GOCOVERDIR") == "" {
+		warning = "the peers are built with -cover, but write no coverage; set GOCOVERDIR to a directory"
+	}
+	if warning != "" && !s.warned {
+		setup.Say("%s", warning)
+		s.warned = true
+	}
+}
