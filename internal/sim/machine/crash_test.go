@@ -13,8 +13,9 @@ import (
 )
 
 // play changes a new disk. Each step is a verb and paths, such as "move a b".
-func play(steps string) *Disk {
-	d := &Disk{root: &inode{kind: folder, entries: map[string]*inode{}}}
+func play(steps string) *Disk { return emptyDisk(DefaultEpoch).play(steps) }
+
+func (d *Disk) play(steps string) *Disk {
 	for step := range strings.SplitSeq(steps, "; ") {
 		w := strings.Fields(step)
 		switch at := d.find(d.root, w[1], false); w[0] {
@@ -26,8 +27,10 @@ func play(steps string) *Disk {
 			d.move(at.node, at.entry, entry{})
 		case "move":
 			d.move(at.node, at.entry, d.find(d.root, w[2], false).entry)
+		case "swap":
+			d.apply(move{node: at.node, from: at.entry, to: d.find(d.root, w[2], false).entry, swaps: true})
 		case "sync":
-			d.sync(at.node)
+			at.node.sync(allBlocks)
 		}
 	}
 	return d
@@ -47,6 +50,8 @@ func TestNamesAfterCrash(t *testing.T) {
 		"folder d; file d/a; sync d/a; move d e":               "d(a)",
 		"folder d; file d/a; sync d/a; move d e; sync e/a":     "e(a)",
 		"folder d; folder d/e; sync d; move d/e e; move d e/d": "d(e())",
+		"file a; folder d; sync .; swap a d":                   "a, d()",
+		"file a; folder d; sync .; swap a d; sync a":           "a(), d",
 	} {
 		d := play(steps)
 		if d.Crash(); d.root.tree() != want {
@@ -57,13 +62,11 @@ func TestNamesAfterCrash(t *testing.T) {
 
 func TestRepairReachesFilesThatReturn(t *testing.T) {
 	for _, steps := range []string{"remove a", "move b a"} {
-		d := play("file a; file b; sync .; " + steps)
-		d.journal[0].node.fault = Full
-		if old := d.journal[0].replaced; old != nil {
-			old.fault = Full
-		}
+		d := play("file a; file b; sync .")
+		d.Fail("/", Full)
+		d.play(steps)
 		d.Fail("/", 0)
-		if d.Crash(); d.root.entries["a"].fault != 0 {
+		if d.Crash(); d.root.entries["a"].fault() != 0 {
 			t.Errorf("%s: the file still has the fault of the disk", steps)
 		}
 	}
@@ -136,9 +139,9 @@ func TestTornData(t *testing.T) {
 		got := torn(func() *Disk {
 			d := NewDisk(DefaultEpoch)
 			d.WriteFile("a", sectors("ab"))
-			data := &d.root.entries["a"].data
-			data.resize(tt.size * sectorSize)
-			data.write(sectors(tt.write), tt.at*sectorSize)
+			n := d.root.entries["a"]
+			n.resize(tt.size * sectorSize)
+			n.write(sectors(tt.write), tt.at*sectorSize)
 			return d
 		}, letters)
 		if d := cmp.Diff(tt.want, got); d != "" {
@@ -152,7 +155,7 @@ func TestTearFollowsSeed(t *testing.T) {
 	l := newLab(t, 1)
 	d := l.at(alice).Disk
 	for i := range 10 {
-		d.create(entry{d.root, fmt.Sprint(i)}, regular, 0).data.write(bytes.Repeat([]byte("x"), 20*blockSize), 0)
+		d.create(entry{d.root, fmt.Sprint(i)}, regular, 0).write(bytes.Repeat([]byte("x"), 20*blockSize), 0)
 	}
 	tear := func(seed uint64) string {
 		w := l.Fork()
@@ -181,7 +184,7 @@ func TestTearsDiffer(t *testing.T) {
 	for range 20 {
 		m.Disk = NewDisk(DefaultEpoch)
 		m.Disk.WriteFile("a", nil)
-		m.Disk.root.entries["a"].data.write(bytes.Repeat([]byte("x"), 20*blockSize), 0)
+		m.Disk.root.entries["a"].write(bytes.Repeat([]byte("x"), 20*blockSize), 0)
 		m.Tear()
 		seen[len(m.Disk.readFile("a"))] = true
 	}

@@ -33,6 +33,8 @@ const (
 	ENOTDIR       Errno = 20
 	ENOTEMPTY     Errno = 39
 	ENOTSOCK      Errno = 88
+	ENXIO         Errno = 6
+	EOPNOTSUPP    Errno = 95
 	EPERM         Errno = 1
 	EPIPE         Errno = 32
 	EROFS         Errno = 30

@@ -53,6 +53,14 @@ func (p *Process) Lock(f *File, want Lock) Errno {
 	return 0
 }
 
+// UnlockRecords ends the locks of F_SETLK that a process has on a file. As on Linux, that happens when it
+// closes any descriptor of the file.
+func (p *Process) UnlockRecords(f *File) {
+	if f.Flags&PathOnly == 0 {
+		p.unlock(f, WholeFile(OfProcess, NoLock))
+	}
+}
+
 // unlock takes a range out of the locks of one family. It makes new slices, because forks share the old ones.
 func (p *Process) unlock(f *File, gap Lock) {
 	for _, open := range p.files {

@@ -17,7 +17,8 @@ func (p *Process) plugStdio() {
 // openInput makes the standard input of a program a pipe to which nobody writes.
 func (p *Process) openInput() {
 	n := p.Machine.Disk.newInode(pipe, 0o600)
-	p.files[0] = &File{inode: n, Flags: Read | Nonblock}
+	p.Close(0)
+	p.openFile(&File{inode: n, Flags: Read | Nonblock})
 	p.openFile(&File{inode: n, Flags: Write}) // the program does not know this end
 }
 

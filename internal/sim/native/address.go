@@ -49,7 +49,7 @@ func (p *instance) writeAddr(at, sizeAt uint64, family uint16, addr netip.AddrPo
 }
 
 // readUnixAddr reads a struct sockaddr_un. Machines know only addresses with ports. So a listener creates
-// an empty file, and the inode gives it a loopback address whose port the machine would not pick.
+// a file, and its inode gives it a loopback address whose port the machine would not pick.
 func (p *instance) readUnixAddr(at, size uint64, create bool) (addr netip.AddrPort, path string) {
 	require(size > 2 && size <= unix.SizeofSockaddrUnix, unix.EINVAL)
 	name := p.bytes(at+2, size-2)
@@ -64,10 +64,9 @@ func (p *instance) readUnixAddr(at, size uint64, create bool) (addr netip.AddrPo
 
 func (p *instance) socketFile(path machine.Path, create bool) (inode uint64) {
 	if create {
-		handle, errno := p.Open(path, machine.Create|machine.Exclusive, 0o777&^p.umask)
+		errno := p.MakeSocket(path, 0o777&^p.umask)
 		require(errno != machine.EEXIST, unix.EADDRINUSE)
 		check(errno)
-		p.Process.Close(handle)
 	}
 	f, errno := p.Find(path, true)
 	check(errno)

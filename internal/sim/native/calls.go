@@ -19,7 +19,7 @@ type handler = func(*instance, args) int64
 
 // calls has the rows of all tables, by the numbers of their system calls.
 var calls = func() (all [wire.SysControl + 1]row) {
-	for _, t := range []table{hostCalls, systemCalls, descriptorCalls, fileCalls, pathCalls, socketCalls, mappingCalls} {
+	for _, t := range []table{hostCalls, systemCalls, descriptorCalls, fileCalls, pathCalls, statCalls, socketCalls, mappingCalls} {
 		for trap, r := range t {
 			all[trap] = r
 		}

@@ -4,6 +4,8 @@ package native
 
 import (
 	"path"
+	"strconv"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -16,17 +18,9 @@ const here = 1<<64 + unix.AT_FDCWD
 // pathCalls has the calls with a path. C also uses the old forms without a directory.
 var pathCalls = table{
 	unix.SYS_OPENAT:     supported((*instance).openat),
-	unix.SYS_NEWFSTATAT: supported((*instance).fstatat),
-	unix.SYS_FACCESSAT:  supported((*instance).faccessat),
-	unix.SYS_FACCESSAT2: supported((*instance).faccessat),
-	unix.SYS_FCHOWNAT:   supported((*instance).faccessat), // there is only one user
-	unix.SYS_FCHMODAT:   supported((*instance).fchmodat),
-	unix.SYS_FCHMODAT2:  supported((*instance).fchmodat),
-	unix.SYS_UTIMENSAT:  supported((*instance).utimensat),
 	unix.SYS_MKDIRAT:    supported((*instance).mkdirat),
 	unix.SYS_UNLINKAT:   supported((*instance).unlinkat),
-	unix.SYS_RENAMEAT:   supported((*instance).renameat),
-	unix.SYS_RENAMEAT2:  supported((*instance).renameat2),
+	unix.SYS_RENAMEAT2:  partial((*instance).renameat, "no `RENAME_WHITEOUT`"),
 	unix.SYS_LINKAT:     supported((*instance).linkat),
 	unix.SYS_SYMLINKAT:  supported((*instance).symlinkat),
 	unix.SYS_READLINKAT: supported((*instance).readlinkat),
@@ -34,20 +28,37 @@ var pathCalls = table{
 	unix.SYS_CHDIR:      supported((*instance).chdir),
 	unix.SYS_GETCWD:     supported((*instance).getcwd),
 	unix.SYS_UMASK:      supported((*instance).setUmask),
-	unix.SYS_STATFS:     supported(func(p *instance, a args) int64 { p.find(here, a[0], 0); return store(p, a[1], fileSystem) }),
 
-	unix.SYS_OPEN:     supported(func(p *instance, a args) int64 { return p.openat(args{here, a[0], a[1], a[2]}) }),
-	unix.SYS_STAT:     supported(func(p *instance, a args) int64 { return p.fstatat(args{here, a[0], a[1]}) }),
-	unix.SYS_LSTAT:    supported(func(p *instance, a args) int64 { return p.fstatat(args{here, a[0], a[1], unix.AT_SYMLINK_NOFOLLOW}) }),
-	unix.SYS_ACCESS:   supported(func(p *instance, a args) int64 { return p.faccessat(args{here, a[0]}) }),
-	unix.SYS_CHMOD:    supported(func(p *instance, a args) int64 { return p.fchmodat(args{here, a[0], a[1]}) }),
-	unix.SYS_MKDIR:    supported(func(p *instance, a args) int64 { return p.mkdirat(args{here, a[0], a[1]}) }),
-	unix.SYS_UNLINK:   supported(func(p *instance, a args) int64 { return p.unlinkat(args{here, a[0]}) }),
-	unix.SYS_RMDIR:    supported(func(p *instance, a args) int64 { return p.unlinkat(args{here, a[0], unix.AT_REMOVEDIR}) }),
-	unix.SYS_RENAME:   supported(func(p *instance, a args) int64 { return p.renameat(args{here, a[0], here, a[1]}) }),
-	unix.SYS_LINK:     supported(func(p *instance, a args) int64 { return p.linkat(args{here, a[0], here, a[1]}) }),
-	unix.SYS_SYMLINK:  supported(func(p *instance, a args) int64 { return p.symlinkat(args{a[0], here, a[1]}) }),
-	unix.SYS_READLINK: supported(func(p *instance, a args) int64 { return p.readlinkat(args{here, a[0], a[1], a[2]}) }),
+	unix.SYS_OPEN:     supported(inCwd((*instance).openat)),
+	unix.SYS_MKDIR:    supported(inCwd((*instance).mkdirat)),
+	unix.SYS_READLINK: supported(inCwd((*instance).readlinkat)),
+	unix.SYS_UNLINK:   supported(inCwd(withFlags(2, 0, (*instance).unlinkat))),
+	unix.SYS_RMDIR:    supported(inCwd(withFlags(2, unix.AT_REMOVEDIR, (*instance).unlinkat))),
+	unix.SYS_RENAMEAT: supported(withFlags(4, 0, (*instance).renameat)),
+	unix.SYS_RENAME:   supported(bothInCwd((*instance).renameat)),
+	unix.SYS_LINK:     supported(bothInCwd((*instance).linkat)),
+	unix.SYS_SYMLINK:  supported((*instance).symlink),
+}
+
+// inCwd returns the handler for the old form of a call, which lacks the directory before its path.
+func inCwd(h handler) handler {
+	return func(p *instance, a args) int64 { return h(p, args{here, a[0], a[1], a[2], a[3]}) }
+}
+
+// bothInCwd is like inCwd, for a call with two paths.
+func bothInCwd(h handler) handler {
+	return func(p *instance, a args) int64 {
+		oldName, newName := a[0], a[1]
+		return h(p, args{here, oldName, here, newName})
+	}
+}
+
+// withFlags returns the handler for the old form of a call, which lacks the flags at an index.
+func withFlags(index int, flags uint64, h handler) handler {
+	return func(p *instance, a args) int64 {
+		a[index] = flags
+		return h(p, a)
+	}
 }
 
 func (p *instance) path(dir, name uint64) machine.Path { return p.pathOf(dir, p.text(name)) }
@@ -63,21 +74,43 @@ func (p *instance) pathOf(dir uint64, name string) machine.Path {
 	return machine.Path{Dir: p.handle(dir), Name: name}
 }
 
-// find returns the file at a path. Without a name, that is dir itself.
+func (p *instance) isEmptyPath(name, flags uint64) bool {
+	return flags&unix.AT_EMPTY_PATH != 0 && (name == 0 || p.text(name) == "")
+}
+
+// namesDescriptor reports whether a call with a path is about the descriptor dir itself.
+func (p *instance) namesDescriptor(dir, name, flags uint64) bool {
+	return int32(dir) != unix.AT_FDCWD && p.isEmptyPath(name, flags)
+}
+
+// find returns the file at a path, for a call whose flags say how to find it.
 func (p *instance) find(dir, name, flags uint64) *machine.File {
-	if name == 0 || flags&unix.AT_EMPTY_PATH != 0 && p.text(name) == "" {
-		return p.file(dir)
+	require(uint32(flags)&^(unix.AT_EMPTY_PATH|unix.AT_SYMLINK_NOFOLLOW) == 0, unix.EINVAL)
+	if p.namesDescriptor(dir, name, flags) {
+		return p.anyFile(dir)
 	}
-	f, errno := p.Find(p.path(dir, name), flags&unix.AT_SYMLINK_NOFOLLOW == 0)
+	text, follow := ".", flags&unix.AT_SYMLINK_NOFOLLOW == 0
+	if !p.isEmptyPath(name, flags) {
+		text = p.text(name)
+	}
+	if number, ok := strings.CutPrefix(text, "/proc/self/fd/"); ok && follow { // as for linking a file of O_TMPFILE
+		if fd, err := strconv.ParseUint(number, 10, 31); err == nil {
+			return p.anyFile(fd)
+		}
+	}
+	f, errno := p.Find(p.pathOf(dir, text), follow)
 	check(errno)
 	return f
 }
 
+// The flags of open. The others have no effect on a machine, and Linux ignores unknown ones.
 var (
 	accessModes = []machine.Flags{unix.O_RDONLY: machine.Read, machine.Write, machine.Read | machine.Write, 0}
 	openFlags   = map[uint64]machine.Flags{
-		unix.O_APPEND: machine.Append, unix.O_DSYNC: machine.Synced, unix.O_CREAT: machine.Create, unix.O_EXCL: machine.Exclusive,
-		unix.O_TRUNC: machine.Truncate, unix.O_DIRECTORY: machine.Directory, unix.O_NOFOLLOW: machine.NoFollow,
+		unix.O_APPEND: machine.Append, unix.O_DSYNC: machine.Synced, unix.O_DIRECT: machine.Direct,
+		unix.O_CREAT: machine.Create, unix.O_EXCL: machine.Exclusive, unix.O_TRUNC: machine.Truncate,
+		unix.O_DIRECTORY: machine.Directory, unix.O_NOFOLLOW: machine.NoFollow, unix.O_PATH: machine.PathOnly,
+		unix.O_TMPFILE &^ unix.O_DIRECTORY: machine.Temporary,
 	}
 )
 
@@ -88,102 +121,112 @@ func flagsOf(linux uint64) machine.Flags {
 			all |= flag
 		}
 	}
+	if all&machine.PathOnly != 0 {
+		return all & (machine.PathOnly | machine.Directory | machine.NoFollow)
+	}
 	return all
 }
 
 func (p *instance) openat(a args) int64 {
-	flags, mode := a[2], a[3]
-	if flags&unix.O_TRUNC != 0 {
+	dir, name, flags, mode := a[0], a[1], a[2], a[3]
+	how := flagsOf(flags)
+	require(how&machine.Create == 0 || how&machine.Directory == 0, unix.EINVAL)
+	require(how&machine.Temporary == 0 || how&machine.Directory != 0 && how&machine.Write != 0, unix.EINVAL)
+	if how&machine.Truncate != 0 {
 		p.Flush()
 	}
-	handle, errno := p.Open(p.path(a[0], a[1]), flagsOf(flags), mode&^p.umask)
+	handle, errno := p.Open(p.path(dir, name), how, mode&^p.umask)
 	if errno != 0 {
 		return status(errno)
 	}
 	return p.add(0, handle, openFile{nonblock: flags&unix.O_NONBLOCK != 0})
 }
 
-func (p *instance) fstatat(a args) int64 {
-	return store(p, a[2], linuxStat(p.find(a[0], a[1], a[3]).Stat()))
+func (p *instance) mkdirat(a args) int64 {
+	dir, name, mode := a[0], a[1], a[2]
+	return status(p.Mkdir(p.path(dir, name), mode&^p.umask))
 }
 
-// faccessat only checks that the file exists, because permissions forbid nothing.
-func (p *instance) faccessat(a args) int64 {
-	p.find(a[0], a[1], 0)
-	return 0
-}
-
-func (p *instance) fchmodat(a args) int64 { return status(p.find(a[0], a[1], 0).Chmod(a[2])) }
-func (p *instance) mkdirat(a args) int64  { return status(p.Mkdir(p.path(a[0], a[1]), a[2]&^p.umask)) }
 func (p *instance) linkat(a args) int64 {
-	return status(p.Link(p.path(a[0], a[1]), p.path(a[2], a[3])))
-}
-
-func (p *instance) utimensat(a args) int64 {
-	f, modified := p.find(a[0], a[1], a[3]), unix.Timespec{Nsec: unix.UTIME_NOW}
-	if a[2] != 0 {
-		modified = load[[2]unix.Timespec](p, a[2])[1]
+	oldDir, oldName, newDir, newName, flags := a[0], a[1], a[2], a[3], uint64(uint32(a[4]))
+	require(flags&^(unix.AT_EMPTY_PATH|unix.AT_SYMLINK_FOLLOW) == 0, unix.EINVAL)
+	lookup := flags & unix.AT_EMPTY_PATH
+	if flags&unix.AT_SYMLINK_FOLLOW == 0 {
+		lookup |= unix.AT_SYMLINK_NOFOLLOW
 	}
-	switch modified.Nsec {
-	case unix.UTIME_OMIT:
-		return 0
-	case unix.UTIME_NOW:
-		return status(f.SetModified(p.Machine.WallClock()))
-	}
-	return status(f.SetModified(modified.Nano()))
+	return status(p.Link(p.find(oldDir, oldName, lookup), p.path(newDir, newName)))
 }
 
 func (p *instance) unlinkat(a args) int64 {
-	return status(p.Remove(p.path(a[0], a[1]), a[2]&unix.AT_REMOVEDIR != 0))
+	dir, name, flags := a[0], a[1], uint32(a[2])
+	require(flags&^unix.AT_REMOVEDIR == 0, unix.EINVAL)
+	return status(p.Remove(p.path(dir, name), flags != 0))
+}
+
+var renameModes = map[uint32]machine.RenameMode{
+	0: machine.Replace, unix.RENAME_NOREPLACE: machine.NoReplace, unix.RENAME_EXCHANGE: machine.Exchange,
 }
 
 func (p *instance) renameat(a args) int64 {
-	return status(p.Rename(p.path(a[0], a[1]), p.path(a[2], a[3])))
+	oldDir, oldName, newDir, newName, flags := a[0], a[1], a[2], a[3], uint32(a[4])
+	if other := flags &^ (unix.RENAME_NOREPLACE | unix.RENAME_EXCHANGE); other != 0 {
+		return p.lacks(renameFlagNames.ofBits(uint64(other)), unix.EINVAL)
+	}
+	how, ok := renameModes[flags]
+	require(ok, unix.EINVAL)
+	return status(p.Rename(p.path(oldDir, oldName), p.path(newDir, newName), how))
 }
 
-func (p *instance) renameat2(a args) int64 {
-	require(a[4] <= unix.RENAME_NOREPLACE, unix.EINVAL) // as on file systems without the other flags
-	old, _ := p.Find(p.path(a[2], a[3]), false)
-	require(a[4] == 0 || old == nil, unix.EEXIST)
-	return p.renameat(a)
+func (p *instance) symlink(a args) int64 {
+	target, name := a[0], a[1]
+	return p.symlinkat(args{target, here, name})
 }
 
 func (p *instance) symlinkat(a args) int64 {
-	return status(p.Symlink(p.text(a[0]), p.path(a[1], a[2])))
+	target, dir, name := p.text(a[0]), a[1], a[2]
+	require(target != "", unix.ENOENT)
+	return status(p.Symlink(target, p.path(dir, name)))
 }
 
 func (p *instance) readlinkat(a args) int64 {
-	link := p.path(a[0], a[1])
-	target, errno := p.Readlink(link)
-	if link.Name == "/proc/self/exe" {
-		target, errno = path.Join("/", p.Args[0]), 0
+	dir, name, out, room := a[0], a[1], a[2], int(int32(a[3]))
+	require(room > 0, unix.EINVAL)
+	target := path.Join("/", p.Args[0])
+	if p.text(name) != "/proc/self/exe" {
+		var errno machine.Errno
+		target, errno = p.find(dir, name, unix.AT_SYMLINK_NOFOLLOW).Readlink()
+		check(errno)
 	}
-	target = target[:min(uint64(len(target)), a[3])]
-	p.poke(a[2], []byte(target))
-	return result(len(target), errno)
+	target = target[:min(len(target), room)]
+	p.poke(out, []byte(target))
+	return int64(len(target))
 }
 
 func (p *instance) truncate(a args) int64 {
-	f := p.find(here, a[0], 0)
+	name, size := a[0], int64(a[1])
+	f := *p.find(here, name, 0)
 	require(f.Stat().Type != machine.TypeDir, unix.EISDIR)
-	p.storeFile(shareOf(f))
+	p.storeFile(shareOf(&f))
 	f.Flags = machine.Write
-	return status(p.Resize(f, int64(a[1])))
+	return status(p.Resize(&f, size))
 }
 
 func (p *instance) chdir(a args) int64 {
-	require(p.find(here, a[0], 0).Stat().Type == machine.TypeDir, unix.ENOTDIR)
-	p.cwd = path.Clean(p.path(here, a[0]).Name)
+	name := a[0]
+	require(p.find(here, name, 0).Stat().Type == machine.TypeDir, unix.ENOTDIR)
+	p.cwd = path.Clean(p.path(here, name).Name)
 	return 0
 }
 
 func (p *instance) getcwd(a args) int64 {
-	require(uint64(len(p.cwd)) < a[1], unix.ERANGE)
-	p.poke(a[0], []byte(p.cwd+"\x00"))
+	out, room := a[0], a[1]
+	require(uint64(len(p.cwd)) < room, unix.ERANGE)
+	p.poke(out, []byte(p.cwd+"\x00"))
 	return int64(len(p.cwd) + 1)
 }
 
 func (p *instance) setUmask(a args) (old int64) {
-	old, p.umask = int64(p.umask), a[0]&0o777
+	mask := a[0]
+	old, p.umask = int64(p.umask), mask&0o777
 	return old
 }

@@ -12,7 +12,7 @@ var errnos = [...]uint64{
 	machine.ENOENT: 44, machine.ENOPROTOOPT: 50, machine.ENOSPC: 51, machine.ENOSYS: 52,
 	machine.ENOTCONN: 53, machine.ENOTDIR: 54, machine.ENOTEMPTY: 55, machine.ENOTSOCK: 57,
 	machine.EPERM: 63, machine.EPIPE: 64, machine.EROFS: 69, machine.ESPIPE: 70,
-	machine.ESRCH: 71, machine.ETIMEDOUT: 73,
+	machine.ESRCH: 71, machine.ETIMEDOUT: 73, machine.ENXIO: 60, machine.EOPNOTSUPP: 58,
 }
 
 // sized is the result of a host function that returns a size or a socket. An error is a negative number.

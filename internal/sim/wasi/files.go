@@ -52,7 +52,9 @@ func (bits flagBits) encode(flags machine.Flags) (set uint64) {
 	return set
 }
 
-var fileTypes = map[uint64]uint64{machine.TypeDevice: 2, machine.TypeDir: 3, machine.TypeRegular: 4, machine.TypeSymlink: 7}
+var fileTypes = map[uint64]uint64{
+	machine.TypeDevice: 2, machine.TypeDir: 3, machine.TypeRegular: 4, machine.TypeSocket: 6, machine.TypeSymlink: 7,
+}
 
 // onFile returns a host function whose first parameter is the number of a file. It passes that file
 // to do, with all parameters.
@@ -98,7 +100,7 @@ func (p *instance) fdReaddir(f *machine.File, arg []uint64) uint64 {
 		f.SetOffset(first, io.SeekStart)
 	}
 	var list []byte
-	errno := f.ReadDir(func(name string, s machine.Stat, next int64) bool {
+	errno := p.ReadDir(f, func(name string, s machine.Stat, next int64) bool {
 		for _, v := range []uint64{uint64(next), s.Inode, uint64(len(name)) | fileTypes[s.Type]<<32} {
 			list = binary.LittleEndian.AppendUint64(list, v)
 		}
@@ -141,8 +143,7 @@ func (p *instance) fdPrestatDirName(arg []uint64) uint64 {
 
 // stat fills a syscall.Stat_t, which has the mode and the owner after the fields of WASI.
 func (p *instance) stat(f *machine.File, out uint64) uint64 {
-	const userAndGroup = machine.Owner | machine.Owner<<32
 	s := f.Stat()
-	t := uint64(s.Modified)
-	return p.put(out, 0, s.Inode, fileTypes[s.Type], 1, uint64(s.Size), t, t, t, s.Type|s.Mode, userAndGroup)
+	accessed, modified, owner := uint64(s.Accessed), uint64(s.Modified), uint64(s.User)|uint64(s.Group)<<32
+	return p.put(out, 0, s.Inode, fileTypes[s.Type], s.Links, uint64(s.Size), accessed, modified, modified, s.Type|s.Mode, owner)
 }

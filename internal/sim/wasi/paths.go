@@ -6,7 +6,7 @@ import "peerlab.example/peerlab/internal/sim/machine"
 var pathFunctions = map[string]function{
 	"path_open":               {"iiiiiIIii", (*instance).pathOpen},
 	"path_symlink":            {"iiiii", (*instance).pathSymlink},
-	"path_link":               {"iiiiiii", (*instance).pathLink},
+	"path_link":               {"iiiiiii", onPath((*instance).pathLink)},
 	"path_readlink":           {"iiiiii", (*instance).pathReadlink},
 	"path_rename":             {"iiiiii", (*instance).pathRename},
 	"path_unlink_file":        {"iii", (*instance).pathUnlinkFile},
@@ -53,16 +53,20 @@ func (p *instance) pathSymlink(arg []uint64) uint64 {
 
 func (p *instance) pathReadlink(arg []uint64) uint64 {
 	path, buffer, out := p.path(arg[0], arg[1], arg[2]), p.bytes(arg[3], arg[4]), arg[5]
-	target, errno := p.Readlink(path)
+	f, errno := p.Find(path, false)
+	if errno != 0 {
+		return errnos[errno]
+	}
+	target, errno := f.Readlink()
 	return p.put32(out, copy(buffer, target), errno)
 }
 
-func (p *instance) pathLink(arg []uint64) uint64 {
-	return errnos[p.Link(p.path(arg[0], arg[2], arg[3]), p.path(arg[4], arg[5], arg[6]))]
+func (p *instance) pathLink(f *machine.File, arg []uint64) uint64 {
+	return errnos[p.Link(f, p.path(arg[4], arg[5], arg[6]))]
 }
 
 func (p *instance) pathRename(arg []uint64) uint64 {
-	return errnos[p.Rename(p.path(arg[0], arg[1], arg[2]), p.path(arg[3], arg[4], arg[5]))]
+	return errnos[p.Rename(p.path(arg[0], arg[1], arg[2]), p.path(arg[3], arg[4], arg[5]), machine.Replace)]
 }
 
 func (p *instance) pathUnlinkFile(arg []uint64) uint64 {
@@ -75,12 +79,8 @@ func (p *instance) pathRemoveDirectory(arg []uint64) uint64 {
 
 func (p *instance) pathFilestatGet(f *machine.File, arg []uint64) uint64 { return p.stat(f, arg[4]) }
 
-// pathFilestatSetTimes ignores the time of the latest access.
-func (p *instance) pathFilestatSetTimes(f *machine.File, arg []uint64) uint64 {
-	const modifiedGiven = 4
-	modified, flags := int64(arg[5]), arg[6]
-	if flags&modifiedGiven == 0 {
-		modified = p.Machine.WallClock()
-	}
-	return errnos[f.SetModified(modified)]
+// pathFilestatSetTimes ignores its flags, because Go always gives both times.
+func (*instance) pathFilestatSetTimes(f *machine.File, arg []uint64) uint64 {
+	accessed, modified := int64(arg[4]), int64(arg[5])
+	return errnos[f.SetTimes(accessed, modified)]
 }

@@ -1,0 +1,111 @@
+package machine
+
+import "cmp"
+
+// pageCache has the data of a file twice: as programs read it, and as it survives a power loss.
+//
+// A sync copies only the dirty blocks, as on Linux. So a block that is not dirty may differ between the
+// two versions for good, if the disk has lost or damaged it.
+type pageCache struct {
+	data   content
+	synced content
+
+	// These describe the changes since the latest sync.
+	dirty       *blockTree // has a block for each index that was written, reserved or freed
+	leastSize   int64      // the smallest size that the file has had
+	chosenSize  int64      // the size that ftruncate or fallocate has set, or 0
+	mappedFault Fault      // the mildest fault that refuses a write which a mapping has accepted, or 0
+}
+
+func (c *pageCache) markDirty(r blockRange) { c.dirty = c.dirty.replace(r, allZeroBlocks) }
+
+// writeBack makes the dirty blocks of a range durable, and the size up to the end of that range. As in
+// the journal of ext4, a size that a program has set becomes durable, too.
+func (c *pageCache) writeBack(r blockRange) {
+	if c.leastSize < c.synced.size {
+		c.synced.resize(c.leastSize)
+	}
+	for extent := range c.dirty.extents(r) {
+		c.synced.blocks = c.synced.blocks.replace(extent, c.data.blocks)
+	}
+	c.synced.size = max(c.synced.size, c.chosenSize, min(c.data.size, r.end*blockSize))
+	c.synced.reserved = c.data.reserved
+	c.leastSize, c.chosenSize = c.data.size, 0
+	if c.dirty = c.dirty.replace(r, nil); c.dirty == nil {
+		c.mappedFault = 0
+	}
+}
+
+// dropCache forgets all that is not durable.
+func (n *inode) dropCache() {
+	n.pageCache = pageCache{data: n.synced, synced: n.synced, leastSize: n.synced.size}
+	n.account()
+}
+
+// write, resize, reserve and punchHole change the data of a file. They ignore faults and free space.
+
+func (n *inode) write(b []byte, at int64) {
+	n.data.write(b, at)
+	n.markDirty(blocksOf(at, at+int64(len(b))))
+	n.account()
+}
+
+func (n *inode) resize(size int64) {
+	if size <= n.data.size {
+		n.markDirty(blockRange{blocksOf(0, size).end, maxBlocks})
+	}
+	n.data.resize(size)
+	n.leastSize, n.chosenSize = min(n.leastSize, size), size
+	n.account()
+}
+
+func (n *inode) reserve(from, to int64) {
+	for hole := range n.data.blocks.holes(blocksOf(from, to)) {
+		n.markDirty(hole)
+	}
+	n.data.reserve(from, to)
+	n.account()
+}
+
+func (n *inode) punchHole(from, to int64) {
+	n.data.punchHole(from, to)
+	n.markDirty(blocksOf(from, to))
+	n.account()
+}
+
+// sync makes some blocks of a file survive a power loss, or the entries of a directory. It also saves
+// the name, and the names of the directories above it. It ignores faults.
+func (n *inode) sync(r blockRange) {
+	n.writeBack(r)
+	n.disk.syncNames(n)
+}
+
+// syncError returns why a file cannot be synced, or 0. Only here can a program learn that a disk has
+// refused a write to a mapping.
+func (n *inode) syncError() Errno { return n.fails(cmp.Or(n.mappedFault, Broken)) }
+
+// Sync is fsync.
+func (p *Process) Sync(f *File) Errno { return p.SyncRange(f, 0, MaxFileSize) }
+
+// SyncRange is like Sync, but only for the blocks that have the bytes from one offset to before
+// another. All syncs of programs pass through it.
+func (*Process) SyncRange(f *File, from, to int64) Errno {
+	if !f.stored() {
+		return EINVAL
+	}
+	errno := f.syncError()
+	if errno == 0 {
+		f.sync(blocksOf(from, to))
+	}
+	return errno
+}
+
+// SyncAll is syncfs.
+func (p *Process) SyncAll() (errno Errno) {
+	d := p.Machine.Disk
+	d.root.eachFile(func(n *inode) { errno = cmp.Or(errno, p.Sync(&File{inode: n})) })
+	if errno == 0 {
+		d.commit(len(d.journal))
+	}
+	return errno
+}

@@ -1,0 +1,84 @@
+package machine
+
+// Stat describes a file.
+type Stat struct {
+	Inode              uint64
+	Type, Mode         uint64 // together, they are st_mode
+	Links              uint64
+	User, Group        uint32
+	Size               int64
+	Blocks             int64 // of PageSize bytes
+	Accessed, Modified int64 // in nanoseconds since 1970; as with noatime, reading changes neither
+}
+
+// Owner is the ID of the only user, and of that user's group.
+const Owner = 1
+
+// The values of Stat.Type.
+const (
+	TypePipe    = 0o010000
+	TypeDevice  = 0o020000
+	TypeDir     = 0o040000
+	TypeRegular = 0o100000
+	TypeSymlink = 0o120000
+	TypeSocket  = 0o140000
+)
+
+// Stat is fstat.
+func (n *inode) Stat() Stat {
+	s := Stat{
+		Inode: n.number, Type: TypeDevice, Mode: n.mode, Links: uint64(n.links), User: n.user, Group: n.group,
+		Size: n.data.size, Blocks: n.data.blocks.count(), Accessed: n.accessed, Modified: n.modified,
+	}
+	switch n.kind {
+	case folder:
+		s.Type = TypeDir
+		if n.links > 0 {
+			s.Links += 1 + uint64(n.subfolders) // its own "." and their ".."
+		}
+	case regular:
+		s.Type = TypeRegular
+	case symlink:
+		s.Type, s.Size = TypeSymlink, int64(len(n.target))
+	case socketFile:
+		s.Type = TypeSocket
+	case pipe:
+		s.Type, s.Links = TypePipe, 1
+	case terminal:
+		s.Links = 1
+	}
+	return s
+}
+
+// change sets the time of a file or directory that is about to change. It fails on a read-only disk.
+func (p *Process) change(n *inode) Errno { return n.SetTimes(n.accessed, p.Machine.WallClock()) }
+
+// SetTimes sets Stat.Accessed and Stat.Modified.
+func (n *inode) SetTimes(accessed, modified int64) Errno {
+	errno := n.fails(ReadOnly)
+	if errno == 0 {
+		n.accessed, n.modified = accessed, modified
+	}
+	return errno
+}
+
+// modeBits are the bits of a mode that programs can set.
+const modeBits = 0o7777
+
+// Chmod sets the permissions.
+func (n *inode) Chmod(mode uint64) Errno {
+	errno := n.fails(ReadOnly)
+	if errno == 0 {
+		n.mode = mode & modeBits
+	}
+	return errno
+}
+
+// Chown sets the user and the group. Like root, a program may choose any.
+func (n *inode) Chown(user, group uint32) Errno {
+	errno := n.fails(ReadOnly)
+	if errno == 0 {
+		n.user, n.group = user, group
+	}
+	return errno
+}
