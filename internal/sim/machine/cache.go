@@ -9,6 +9,8 @@ import "cmp"
 type pageCache struct {
 	data   content
 	synced content
+	// lost has the bytes that failed syncs have lost, each as the XOR of its two versions. All others are 0.
+	lost content
 
 	// These describe the changes since the latest sync.
 	dirty       *blockTree // has a block for each index that was written, reserved or freed
@@ -26,7 +28,7 @@ func (c *pageCache) writeBack(r blockRange) {
 		c.synced.resize(c.leastSize)
 	}
 	for extent := range c.dirty.extents(r) {
-		c.synced.blocks = c.synced.blocks.replace(extent, c.data.blocks)
+		c.synced.blocks = c.synced.blocks.replace(extent, c.toWrite(extent))
 	}
 	c.synced.size = max(c.synced.size, c.chosenSize, min(c.data.size, r.end*blockSize))
 	c.synced.reserved = c.data.reserved
@@ -46,6 +48,7 @@ func (n *inode) dropCache() {
 
 func (n *inode) write(b []byte, at int64) {
 	n.data.write(b, at)
+	n.forgetLoss(at, at+int64(len(b)))
 	n.markDirty(blocksOf(at, at+int64(len(b))))
 	n.account()
 }
@@ -55,6 +58,7 @@ func (n *inode) resize(size int64) {
 		n.markDirty(blockRange{blocksOf(0, size).end, maxBlocks})
 	}
 	n.data.resize(size)
+	n.forgetLoss(size, maxBlocks*blockSize)
 	n.leastSize, n.chosenSize = min(n.leastSize, size), size
 	n.account()
 }
@@ -69,6 +73,7 @@ func (n *inode) reserve(from, to int64) {
 
 func (n *inode) punchHole(from, to int64) {
 	n.data.punchHole(from, to)
+	n.forgetLoss(from, to)
 	n.markDirty(blocksOf(from, to))
 	n.account()
 }
@@ -89,11 +94,11 @@ func (p *Process) Sync(f *File) Errno { return p.SyncRange(f, 0, MaxFileSize) }
 
 // SyncRange is like Sync, but only for the blocks that have the bytes from one offset to before
 // another. All syncs of programs pass through it.
-func (*Process) SyncRange(f *File, from, to int64) Errno {
+func (p *Process) SyncRange(f *File, from, to int64) Errno {
 	if !f.stored() {
 		return EINVAL
 	}
-	errno := f.syncError()
+	errno := cmp.Or(f.syncError(), p.failSync(f, blocksOf(from, to)))
 	if errno == 0 {
 		f.sync(blocksOf(from, to))
 	}

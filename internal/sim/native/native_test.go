@@ -126,6 +126,32 @@ func TestOnlySyncedPagesSurvivePowerLoss(t *testing.T) {
 	}
 }
 
+// TestMsyncOnFaultyDisks checks that msync is slow, fails, and loses its page for good.
+func TestMsyncOnFaultyDisks(t *testing.T) {
+	p := build(t, "tools")
+	l := start(t, p, nil, "msync", "msync")
+	m := l.process.Machine
+	l.Run(time.Second / 2)
+	m.Disk.SyncFaults = machine.SyncFaults{Failing: true, Delay: time.Minute}
+	if l.Run(time.Minute); l.out.Len() > 0 {
+		t.Errorf("got %q before the delay was over", &l.out)
+	}
+	l.Run(2 * time.Minute)
+	m.SyncDisk()
+	m.Disk.Crash()
+	m.Start(p, machine.Command{Args: []string{"program", "show"}})
+	l.want(t, "input/output error\n1 0")
+}
+
+func TestSlowDiskInC(t *testing.T) {
+	l := start(t, build(t, "withc"), nil, "save")
+	l.process.Machine.Disk.Delay = time.Minute
+	if l.Run(59 * time.Second); l.out.String() != "written\n" {
+		t.Errorf("got %q before the delay was over", &l.out)
+	}
+	l.want(t, "written\nsynced")
+}
+
 func TestC(t *testing.T) {
 	p := build(t, "withc")
 	start(t, p, map[string]string{"REAL": realFile(t)}, "look").want(t,

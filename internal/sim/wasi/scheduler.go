@@ -20,6 +20,8 @@ var runtimeFunctions = map[string]function{
 	"weighed": {"I", (*instance).weighed},
 	"stall":   {"IIiiii", (*instance).stall},
 	"control": {"iiiii", (*instance).control},
+
+	"sync_delay": {"iii", onFile((*instance).syncDelay)},
 }
 
 // tick is the time in nanoseconds that passes when a program reads its clock. A program that reads
@@ -92,10 +94,10 @@ func (p *instance) keepOrder(arg []uint64) uint64 {
 	return 0
 }
 
-// tellOrder gives the guest its pace, and the number of stalls that wait for a goroutine.
+// tellOrder gives the guest its pace, the number of stalls that wait for a goroutine, and the delay of its disk.
 func (p *instance) tellOrder() {
 	if p.paceAt != 0 {
-		p.put(p.paceAt, p.Pace(), p.Stalls().Count)
+		p.put(p.paceAt, p.Pace(), p.Stalls().Count, uint64(p.Machine.Disk.Delay))
 	}
 }
 
@@ -106,6 +108,14 @@ func (p *instance) stall(arg []uint64) uint64 {
 		p.tellOrder()
 	}
 	return p.put(out, uint64(pause))
+}
+
+func (p *instance) syncDelay(f *machine.File, arg []uint64) uint64 {
+	isWrite, out := arg[1] != 0, arg[2]
+	if isWrite {
+		return p.put(out, uint64(p.WriteDelay(f)))
+	}
+	return p.put(out, uint64(p.SyncDelay(f)))
 }
 
 // sites has the sites of a program that are known so far. Copies of a process share it.

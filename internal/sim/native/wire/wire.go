@@ -28,6 +28,7 @@ type Header struct {
 	ToWall   int64 // what the wall clock is ahead of Now
 	CallTime int64 // the duration of a system call; 0 for the coordinator
 	Seed     uint64
+	SlowDisk bool     // whether the guest must ask SysSyncDelay before each call
 	Stalls   struct { // see machine.Stalls
 		Count, Version uint64
 		Until          int64
@@ -77,6 +78,7 @@ const (
 	SysSleep                   // nanoseconds, for which the whole process stands still
 	SysNothing                 // empties Waits
 	SysStall                   // goroutine, visits, call, hash of the stack; whether Text has that stack
+	SysSyncDelay               // the number of a system call; its first and third argument
 	SysWeighed                 // bytes of the live heap
 	SysCover                   // hash; metadata and counters, each with its size
 	SysSignal                  // see overlay/os/signal

@@ -12,6 +12,9 @@ func machineSwitch()
 //go:linkname machineSync runtime.machineSync
 func machineSync()
 
+//go:linkname machineSlowDisk runtime.machineSlowDisk
+func machineSlowDisk(fd int, write bool)
+
 //go:linkname machinePlace runtime.machinePlace
 func machinePlace(call int32)
 

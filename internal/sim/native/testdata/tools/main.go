@@ -47,7 +47,8 @@ func msync() {
 	if os.Args[2] == "sync" {
 		syscall.Sync()
 	}
-	fmt.Println(syscall.Errno(-raw(syscall.SYS_MSYNC, uintptr(unsafe.Pointer(&b[4096])), 1, syscall.MS_SYNC)))
+	_, _, errno := syscall.Syscall(syscall.SYS_MSYNC, uintptr(unsafe.Pointer(&b[4096])), 1, syscall.MS_SYNC)
+	fmt.Println(errno)
 }
 
 func show() {

@@ -38,6 +38,9 @@ func nativeTrapped(r *sigcontext, mp *m) {
 		if kind&KindStall == nativeSyncCall {
 			nativeAsk(SysSleep, &[6]uint64{uint64(nativeSyncTime(mp.curg))})
 		}
+		if delay := nativeSyncDelay(trap, arg); delay > 0 {
+			nativeAsk(SysSleep, &[6]uint64{uint64(delay)})
+		}
 	}
 	result := uint64(nativeAsk(trap, arg))
 	switch h.Next {

@@ -1,0 +1,131 @@
+package machine
+
+import (
+	"crypto/subtle"
+	"time"
+)
+
+// A failed sync behaves as on ext4 (Rebello and others, "Can Applications Recover from fsync Failures?", 2020). It
+// reports its error once to each open file. Later syncs succeed, but do not write its data. Reads still see that
+// data until the power is lost. The size and the name of the file become durable with the next sync.
+//
+// Linux does write such data along with a later write to the same page, unless it has evicted that page meanwhile.
+// No program can rely on that, so here only the bytes that a program writes again are saved.
+
+// SyncFaults are the faults of the syncs of a disk.
+type SyncFaults struct {
+	Failing bool          // syncs return EIO, and lose their data
+	Delay   time.Duration // each sync takes this much longer
+}
+
+// FaultySyncs counts the syncs that SyncFaults have hit.
+type FaultySyncs struct{ Failed, Delayed int }
+
+// spared reports whether an inode is safe from SyncFaults and from corruption.
+func (n *inode) spared() bool {
+	d := n.disk
+	return d.Spared != "" && n.within(d.find(d.root, d.Spared, true).node)
+}
+
+// SyncDelay returns the time for which an engine must let its caller wait before it syncs a file. The data is
+// not durable meanwhile.
+func (p *Process) SyncDelay(f *File) time.Duration {
+	if !f.stored() || f.kind == terminal || f.disk.Delay == 0 || f.spared() {
+		return 0
+	}
+	p.Machine.FaultySyncs.Delayed++
+	return f.disk.Delay
+}
+
+// SyncAllDelay is SyncDelay for SyncAll.
+func (p *Process) SyncAllDelay() time.Duration { return p.SyncDelay(&File{inode: p.Machine.Disk.root}) }
+
+// WriteDelay is SyncDelay for a write, which syncs only if the file has the flag Synced.
+func (p *Process) WriteDelay(f *File) time.Duration {
+	if f.Flags&Synced == 0 {
+		return 0
+	}
+	return p.SyncDelay(f)
+}
+
+// failSync is called before a sync of some blocks. It returns EIO if the disk is failing, or if a sync through
+// another open file has lost data since the previous one through f.
+func (p *Process) failSync(f *File, r blockRange) Errno {
+	fails := f.disk.Failing && !f.spared()
+	if fails {
+		p.Machine.FaultySyncs.Failed++
+		if f.loseDirty(r) {
+			p.Machine.noteLoss(f.inode)
+		}
+	}
+	if !fails && !f.unreportedLoss {
+		return 0
+	}
+	f.unreportedLoss = false
+	return EIO
+}
+
+// noteLoss makes the next sync of each open file of an inode fail.
+func (m *Machine) noteLoss(n *inode) {
+	note := func(f *File) {
+		if f != nil && f.inode == n {
+			f.unreportedLoss = true
+		}
+	}
+	for _, p := range m.world.processes {
+		for _, f := range p.files {
+			note(f)
+		}
+		for _, mapping := range p.mappings {
+			note(mapping.File)
+		}
+	}
+}
+
+// loseDirty keeps the dirty data in some blocks from ever being written, and reports whether there was any.
+func (c *pageCache) loseDirty(r blockRange) (lost bool) {
+	durable := c.synced
+	if c.leastSize < durable.size { // a truncation is not lost, because it belongs to the journal
+		durable.resize(c.leastSize)
+	}
+	for extent := range c.dirty.extents(r) {
+		c.toWrite(extent).eachChange(extent, durable.blocks, func(index int64, _ string) {
+			difference := xor(c.data.blocks.get(index), durable.blocks.get(index))
+			c.lost.write([]byte(difference), index*blockSize)
+			lost = true
+		})
+	}
+	return lost
+}
+
+// forgetLoss lets syncs write the bytes from one offset to before another again, because they have changed.
+func (c *pageCache) forgetLoss(from, to int64) {
+	if c.lost.blocks != nil {
+		c.lost.punchHole(from, to)
+	}
+}
+
+// toWrite returns the blocks as a sync of a range writes them: without what earlier syncs have lost.
+func (c *pageCache) toWrite(r blockRange) *blockTree {
+	blocks := c.data.blocks
+	c.lost.blocks.eachChange(r, nil, func(index int64, difference string) {
+		block := xor(blocks.get(index), difference)
+		blocks = blocks.set(blockRange{index, index + 1}, func(int64) string { return block })
+	})
+	return blocks
+}
+
+// xor combines the data of two blocks. The result has the full size.
+func xor(a, b string) string {
+	out := []byte(a + zeros[len(a):])
+	subtle.XORBytes(out, out[:len(b)], []byte(b))
+	return string(out)
+}
+
+// SyncDisk makes all data and names durable, whatever faults the disk has. What failed syncs have lost stays lost.
+func (m *Machine) SyncDisk() {
+	m.FlushMappings()
+	d := m.Disk
+	d.root.eachFile(func(n *inode) { n.writeBack(allBlocks) })
+	d.commit(len(d.journal))
+}
