@@ -150,6 +150,16 @@ var trials = []trial{
 		bob call write
 		lab disk alice ok
 		alice call write`},
+	{suite.CanFailDisk, "", `lab disk alice failing
+		! alice call scribble
+		bob call write
+		lab disk alice ok
+		lab disk alice slow 10ms for 1m
+		alice call scribble
+		lab disk alice ok
+		lab disk alice sync
+		lab disk alice corrupt scribble*
+		! alice call find-whole`},
 	{suite.CanBootstrap, "", `retry alice within 2m ASK
 		lab bootstrap stop
 		! alice ASK

@@ -105,9 +105,18 @@ func (all Faults) Latest() Faults {
 	const most = 8
 	over := func(e Episode) time.Duration { return e.To + e.Network.Delay } // delayed data arrives later
 	kept := slices.SortedStableFunc(slices.Values(all), func(a, b Episode) int { return cmp.Compare(over(a), over(b)) })
-	kept = kept[max(0, len(kept)-most):]
-	slices.SortStableFunc(kept, func(a, b Episode) int { return cmp.Compare(a.From, b.From) })
-	return kept
+	return all.withCorruptions(kept[max(0, len(kept)-most):])
+}
+
+// withCorruptions returns some of the faults and the latest corruptions, in the order of their starts. Damage stays,
+// so it can cause a failure after any number of other faults.
+func (all Faults) withCorruptions(some Faults) Faults {
+	const most = 8
+	isCorruption := func(e Episode) bool { return e.Kind == event.Corrupt }
+	corruptions := slices.DeleteFunc(slices.Clone(all), func(e Episode) bool { return !isCorruption(e) })
+	out := slices.Concat(corruptions[max(0, len(corruptions)-most):], slices.DeleteFunc(slices.Clone(some), isCorruption))
+	slices.SortStableFunc(out, func(a, b Episode) int { return cmp.Compare(a.From, b.From) })
+	return out
 }
 
 // Lines describes the latest faults, and counts the others.
@@ -132,7 +141,7 @@ func (e Episode) Until(format func(time.Duration) string) string {
 
 // instant reports whether the fault has no length.
 func (e Episode) instant() bool {
-	return e.Kind == event.Router || e.Kind == event.Reset || e.Kind == event.Move
+	return e.Kind == event.Router || e.Kind == event.Reset || e.Kind == event.Move || e.Kind == event.Corrupt
 }
 
 func (e Episode) what() string {

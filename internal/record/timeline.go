@@ -84,7 +84,7 @@ func window(changes []Part, faults Faults) ([]Part, Faults) {
 			changes = changes[1:]
 		}
 	}
-	return changes, between
+	return changes, faults.withCorruptions(between)
 }
 
 // together makes one episode of equal kills that began and ended at the same time.

@@ -49,9 +49,12 @@ func removeMildest(ctx context.Context, faults []record.TimedFault, fails test) 
 
 // severity guesses how likely a fault is to matter, from 0 to 1.
 func severity(f record.TimedFault) float64 {
+	if f.For == 0 { // such as a reset or a corruption
+		return 1
+	}
 	length := min(1, f.For.Seconds())
 	switch kind, _, _ := strings.Cut(f.What, " "); kind {
-	case "kill", "stop", "move", "router", "reset":
+	case "kill", "stop", "move":
 		return 1
 	case "loss":
 		return 0.4 * length
@@ -91,7 +94,7 @@ func merge(ctx context.Context, faults []record.TimedFault, longest time.Duratio
 			continue
 		}
 		for _, f := range []record.TimedFault{a, b} {
-			if f.For == 0 { // what happens to a router has no length
+			if f.For == 0 { // it can have no length
 				continue
 			}
 			f.At, f.For = a.At, length

@@ -39,12 +39,12 @@ function drawFaults(g) {
   const seen = rows.faults.filter((s) => inView(s.from, s.to));
   for (const { item: s, n } of gather(seen, (s) => `${rows.at.get(s.name)} ${Math.round(leftX(s.from))} ${Math.round(rightX(s.to))} ${s.fault.text}`)) {
     if (s.fault.kind === "router") drawReset(g, s, s.fault.text.split(" ").at(-1));
-    else if (["reset", "move"].includes(s.fault.kind)) drawReset(g, s, s.fault.kind);
+    else if (["reset", "move", "corrupt"].includes(s.fault.kind)) drawReset(g, s, s.fault.kind);
     else drawBand(g, s.name, s.from, s.to, ...faultAt(s.fault, s.name), `${s.name}${more(n)}: ${s.fault.text}`);
   }
 }
 
-// drawReset marks the moment at which a router forgets or moves, a peer moves, or a connection is reset.
+// drawReset marks the moment at which a router forgets or moves, a peer moves, a connection is reset, or data is corrupted.
 function drawReset(g, { name, from, fault }, word) {
   const top = y(name) - geo.h / 2 + 1;
   g.append(titled(svg("rect", { x: x(from) - 1.5, y: top, width: 3, height: geo.h - 2, class: "reset" }), `${seconds(from)} ${fault.text}`));

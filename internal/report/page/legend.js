@@ -18,7 +18,7 @@ const entries = [
     "partition, a colour for each side"],
   [".band.frozen", swatch("band frozen"), "frozen"],
   [".band.other", swatch("band other"), "fault"],
-  [".reset", [["rect", { x: 9, y: 1, width: 3, height: 12, class: "reset" }]], "reset, new address, or router forgets"],
+  [".reset", [["rect", { x: 9, y: 1, width: 3, height: 12, class: "reset" }]], "reset, corruption, new address, or router forgets"],
   [".dead", swatch("dead"), "down"],
   ...Object.entries(endings).map(([kind, { shapes, words }]) => [".mark-" + kind, centred(shapes), words]),
   triangle("join", "joins"), triangle("leave", "leaves"), triangle("suspected", "suspects a member"),

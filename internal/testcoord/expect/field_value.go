@@ -38,6 +38,7 @@ var fewValues = map[string]map[string][]string{
 		"active": booleans, "one_way": booleans,
 		"kind": slices.Concat(networkKinds, []string{
 			event.Freeze, event.Stall, event.Clock, event.Disk, event.Router, event.Reset, event.Move, event.Respawn,
+			event.Corrupt,
 		}),
 	},
 

@@ -92,7 +92,8 @@ func (g *Gate) gap(ctx context.Context) (done func(), err error) {
 
 // spare removes from the result of Table.Free what the steps cannot bear.
 func (g *Gate) spare(free map[chaos.Kind][]string) {
-	for _, k := range []chaos.Kind{chaos.Kill, chaos.Stop, chaos.Move, chaos.Freeze, chaos.Disk, chaos.Clock} {
+	ofMachines := []chaos.Kind{chaos.Kill, chaos.Stop, chaos.Move, chaos.Freeze, chaos.Disk, chaos.Clock}
+	for _, k := range append(ofMachines, chaos.DiskKinds...) {
 		free[k] = phrase.Without(free[k], g.spared)
 	}
 	g.mu.Lock()

@@ -18,6 +18,9 @@ type Outcome struct {
 	// Verdict is nil unless the step fails, because it has done less than its line says. It takes precedence
 	// over an error.
 	Verdict *record.Verdict
+	// Reached is set for a fault of the suite that only later steps can put to the test. It returns the peers at
+	// which the fault has hit a sync so far.
+	Reached func() []string
 }
 
 // stallNeeds explains why a stall may pause nothing.
@@ -73,6 +76,10 @@ func (p *play) missed() *record.Verdict {
 		return empty("no fault was injected: stalls paused no goroutine; %s", stallNeeds)
 	case p.unconnected:
 		return empty("no fault was injected: resets found no connection; %s", resetNeeds)
+	case p.awaitedSync:
+		return empty("no fault was injected: failing or slow disks got no sync; %s", SyncNeeds)
+	case p.foundNoData:
+		return empty("no fault was injected: there was no data to corrupt; %s", corruptNeeds)
 	case p.named:
 		peers = `the peers after "at"`
 	}

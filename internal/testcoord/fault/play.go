@@ -57,6 +57,8 @@ type play struct {
 	reached atomic.Bool // whether a fault has reached anything
 
 	unconnected bool // whether a reset has found no connection
+	awaitedSync bool // whether a disk was failing or slow
+	foundNoData bool // whether a corruption has found nothing to damage
 
 	// The lock of the table guards these fields.
 	faults  []record.TimedFault // those that have begun
@@ -136,7 +138,7 @@ func (p *play) cause(ctx context.Context, faults func(*decision) []chaos.Fault) 
 	defer release()
 	d.close()
 	for _, f := range allowed {
-		p.due, p.wanted = p.due+1, true
+		p.due, p.wanted = p.due+1, p.wanted || f.Kind != chaos.Sync // a sync is no fault
 		p.causeOne(f)
 	}
 	return true
@@ -210,6 +212,13 @@ func (p *play) causeOne(f chaos.Fault) {
 		p.stopBootstrap(ctx, f)
 	case chaos.Reset:
 		p.playReset(ctx, f)
+	case chaos.Failing, chaos.Slow:
+		p.playSyncFault(ctx, f)
+	case chaos.Corrupt:
+		p.playCorruption(f)
+	case chaos.Sync:
+		p.list(f)
+		p.check(f, each(f.Peers, p.crew.SyncDisk))
 	case chaos.Stall:
 		p.list(f)
 		f.Rule.ID, p.stalled = idOf(p.timed(f)), true

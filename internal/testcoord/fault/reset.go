@@ -15,11 +15,7 @@ const resetNeeds = "the peers must have a TCP connection open at that moment"
 
 // beginReset is Begin for a reset.
 func (t *Table) beginReset(ctx context.Context, f chaos.Fault) (Outcome, error) {
-	t.mu.Lock()
-	t.resets[f.String()]++
-	id := fmt.Sprintln(f, t.resets[f.String()])
-	t.mu.Unlock()
-	ends, err := t.reset(ctx, f, id)
+	ends, err := t.reset(ctx, f, t.nextID(f))
 	switch {
 	case err != nil:
 		return Outcome{}, err

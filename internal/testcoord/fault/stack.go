@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
@@ -13,7 +14,7 @@ import (
 // This file has the faults of disks, clocks and the bootstrap service. Each of these things is in one state
 // at a time, so its faults form a stack. When the top one ends, the one below applies again.
 
-// thing is the disk or the clock of a peer, or the bootstrap service.
+// thing is the clock of a peer, one of the diskStacks of its disk, or the bootstrap service.
 type thing struct {
 	kind chaos.Kind
 	peer string
@@ -24,12 +25,14 @@ type stack struct {
 	// turn is held during a change, which may take time. Waiting for a mutex would stop virtual time.
 	turn   chan struct{}
 	layers []*layer // changed with turn and with the lock of the table
+	syncs  int      // changed with turn; see creditSyncs
 }
 
 // layer is a fault in a stack.
 type layer struct {
 	chaos.Fault
 	played bool
+	hit    sync.Map // the peers at which it has hit a sync
 }
 
 // intact is the state of a thing without faults.
@@ -42,23 +45,37 @@ func top(layers []*layer) *layer {
 	return layers[len(layers)-1]
 }
 
-// push puts a fault on the stack of each thing that it hits. A fault without a length replaces the stack.
-func (t *Table) push(ctx context.Context, f chaos.Fault, played bool) (end func() error, err error) {
-	l, names := &layer{f, played}, f.Peers
-	if f.Kind == chaos.Bootstrap {
-		names = []string{""}
+// things returns what a fault hits. The repair of a disk covers all its stacks.
+func (l *layer) things() (all []thing) {
+	kinds := []chaos.Kind{l.Kind}
+	switch {
+	case l.Kind == chaos.Bootstrap:
+		return []thing{{kind: l.Kind}}
+	case l.Kind == chaos.Disk && l.State == chaos.Intact:
+		kinds = diskStacks
 	}
-	err = each(names, func(name string) error {
-		return t.change(ctx, thing{f.Kind, name}, func(layers []*layer) []*layer {
-			if f.For == 0 {
+	for _, name := range l.Peers {
+		for _, kind := range kinds {
+			all = append(all, thing{kind, name})
+		}
+	}
+	return all
+}
+
+// push puts a fault on the stack of each thing that it hits. A fault without a length replaces the stack.
+func (t *Table) push(ctx context.Context, l *layer) (end func() error, err error) {
+	things := l.things()
+	err = each(things, func(of thing) error {
+		return t.change(ctx, of, func(layers []*layer) []*layer {
+			if l.For == 0 {
 				layers = nil
 			}
 			return append(layers, l)
 		})
 	})
 	return func() error {
-		return each(names, func(name string) error {
-			return t.remove(context.WithoutCancel(ctx), thing{f.Kind, name}, func(other *layer) bool { return other == l })
+		return each(things, func(of thing) error {
+			return t.remove(context.WithoutCancel(ctx), of, func(other *layer) bool { return other == l })
 		})
 	}, err
 }
@@ -77,7 +94,7 @@ func (t *Table) change(ctx context.Context, of thing, edit func([]*layer) []*lay
 	// The service refuses to stop twice. That is a mistake only between two lines of the suite.
 	stopped := of.kind == chaos.Bootstrap && was.State == is.State && (was.played || is.played)
 	if was != is && !stopped {
-		err = t.apply(ctx, of, is)
+		err = t.apply(ctx, of, was, is)
 	}
 	if err == nil || is == intact || slices.Contains(s.layers, is) {
 		t.set(s, layers)
@@ -85,8 +102,10 @@ func (t *Table) change(ctx context.Context, of thing, edit func([]*layer) []*lay
 	return err
 }
 
-func (t *Table) apply(ctx context.Context, of thing, l *layer) error {
+func (t *Table) apply(ctx context.Context, of thing, was, l *layer) error {
 	switch of.kind {
+	case chaos.Failing, chaos.Slow:
+		return t.applySyncFault(of, was, l)
 	case chaos.Disk:
 		return t.crew.SetDisk(of.peer, l.State)
 	case chaos.Clock:
@@ -106,6 +125,7 @@ func (t *Table) lock(of thing) *stack {
 	}
 	t.mu.Unlock()
 	s.turn <- struct{}{}
+	t.creditSyncs(of, s)
 	return s
 }
 
@@ -117,8 +137,9 @@ func (t *Table) set(s *stack, layers []*layer) {
 
 // Forget empties the stacks of some peers, because a step has repaired their disks or clocks in passing.
 func (t *Table) Forget(kind chaos.Kind, names []string) {
-	for _, name := range names {
-		s := t.lock(thing{kind, name})
+	repair := &layer{Fault: chaos.Fault{Kind: kind, Peers: names, State: chaos.Intact}}
+	for _, of := range repair.things() {
+		s := t.lock(of)
 		t.set(s, nil)
 		<-s.turn
 	}
@@ -132,7 +153,7 @@ func (t *Table) restoreClock(ctx context.Context, name string) error {
 	if len(s.layers) == 0 {
 		return nil
 	}
-	return t.apply(ctx, of, top(s.layers))
+	return t.apply(ctx, of, intact, top(s.layers))
 }
 
 func (s *stack) timed() bool {
@@ -154,7 +175,7 @@ func (t *Table) Pending() bool {
 	return t.stalls.Load()+t.ending.Load() > 0 || slices.ContainsFunc(slices.Collect(maps.Values(t.stacks)), (*stack).timed)
 }
 
-// each calls a function for each peer, and returns all errors.
-func each(names []string, do func(name string) error) error {
-	return errors.Join(phrase.Each(names, do)...)
+// each calls a function for each peer or thing, and returns all errors.
+func each[T any](all []T, do func(T) error) error {
+	return errors.Join(phrase.Each(all, do)...)
 }

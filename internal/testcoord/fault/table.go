@@ -20,6 +20,7 @@ import (
 	"peerlab.example/peerlab/internal/network/nat"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
 // Crew is what a Table needs of the peers. Package crew describes the methods.
@@ -47,6 +48,11 @@ type Crew interface {
 	Heal(ctx context.Context, links [][2]string) error
 	HealFault(ctx context.Context, id string) error
 	SetDisk(name, state string) error
+	FailSyncs(name string, fail bool) error
+	DelaySyncs(name string, from, to time.Duration) error
+	FaultySyncs(name string) crew.FaultySyncs
+	Corrupt(name string, what crew.Corruption) (*crew.Damage, error)
+	SyncDisk(name string) error
 	SetClock(name string, ahead time.Duration) error
 	ResetRouter(ctx context.Context, name string, action nat.Action) error
 	ResetConnection(ctx context.Context, r network.Rule, key uint64) (ends []string, err error)
@@ -78,10 +84,12 @@ type Table struct {
 	latest sync.Map     // the *chaos.Fault with which the suite has last ended or frozen each peer
 	zeros  sync.Map     // the IDs of faults of size 0, which the network does not know
 
+	corrupted sync.Map // the peers at which a fault has damaged data
+
 	mu     sync.Mutex
 	stacks map[thing]*stack               // guarded by mu
 	spent  map[record.Place]time.Duration // guarded by mu; how long Play has run for each line
-	resets map[string]int                 // guarded by mu; how often the suite has had each line "lab reset"
+	rounds map[string]int                 // guarded by mu; see nextID
 	limits []*Limits                      // guarded by mu; of the running calls of Play
 }
 
@@ -90,7 +98,7 @@ func New(crew Crew, config Config) *Table {
 	t := &Table{
 		crew: crew, config: config, claims: newClaims(), turn: make(chan struct{}, 1),
 		down:   newDowntime(crew),
-		stacks: map[thing]*stack{}, spent: map[record.Place]time.Duration{}, resets: map[string]int{},
+		stacks: map[thing]*stack{}, spent: map[record.Place]time.Duration{}, rounds: map[string]int{},
 	}
 	t.open, t.close = context.WithCancel(context.Background())
 	return t
@@ -105,17 +113,21 @@ func (t *Table) Close() {
 // Begin begins a fault of the suite. If it has a length, it ends by itself. A stall takes effect later, so
 // Begin calls begun, and then waits until each peer has paused a goroutine, or until the stall is over.
 func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (Outcome, error) {
-	if f.Kind == chaos.Stall {
+	switch f.Kind {
+	case chaos.Stall:
 		return t.beginStall(ctx, f, begun)
-	}
-	if f.Kind == chaos.Reset {
+	case chaos.Reset:
 		return t.beginReset(ctx, f)
-	}
-	if f.Kind == "" { // its size is 0
+	case chaos.Failing, chaos.Slow:
+		return t.beginSyncFault(ctx, f)
+	case chaos.Corrupt:
+		return t.beginCorruption(f)
+	case chaos.Sync:
+		return Outcome{}, each(f.Peers, t.crew.SyncDisk)
+	case "": // its size is 0
 		t.zeros.Store(f.Rule.ID, true)
 		return Outcome{}, nil
-	}
-	if f.Kind == chaos.Kill || f.Kind == chaos.Stop || f.Kind == chaos.Freeze {
+	case chaos.Kill, chaos.Stop, chaos.Freeze:
 		for _, name := range f.Peers {
 			t.latest.Store(name, &f)
 		}
@@ -139,6 +151,15 @@ func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (Outcome
 		}
 	}
 	return out, err
+}
+
+// nextID returns an ID that selects the random numbers of a fault of the suite. It depends only on how often the
+// suite has had the same fault.
+func (t *Table) nextID(f chaos.Fault) string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.rounds[f.String()]++
+	return fmt.Sprintln(f, t.rounds[f.String()])
 }
 
 // restore thaws or restarts a peer at the end of a fault of the suite, unless a later step has decided otherwise.
@@ -189,8 +210,8 @@ func (t *Table) EndLater(length time.Duration, end func() error) {
 	})
 }
 
-// begin begins any fault but a stall or a reset. end repairs it, and is nil if there is nothing to repair. played is
-// set for the faults of Play.
+// begin begins a fault that always reaches its peers. end repairs it, and is nil if there is nothing to repair.
+// played is set for the faults of Play.
 func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func() error, err error) {
 	switch f.Kind {
 	case chaos.Kill:
@@ -202,7 +223,7 @@ func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func
 	case chaos.Router:
 		return nil, each(f.Peers, func(name string) error { return t.crew.ResetRouter(ctx, name, f.Action) })
 	case chaos.Disk, chaos.Clock, chaos.Bootstrap:
-		return t.push(ctx, f, played)
+		return t.push(ctx, &layer{Fault: f, played: played})
 	}
 	due := time.Now().Add(f.For)
 	f.Rule.For = f.For // the network ends the rule by itself, also at a peer that is frozen by then
@@ -238,15 +259,16 @@ func (t *Table) Free() map[chaos.Kind][]string {
 	}
 	awake := only(all, func(name string) bool { return t.crew.Awake(name) && t.claims.free(name) })
 	free := map[chaos.Kind][]string{}
-	for _, k := range chaos.All {
+	for _, k := range slices.Concat(chaos.All, chaos.DiskKinds) {
 		switch {
 		case k.OfNetwork() && t.played.Load() < mostPlayed, k == chaos.Bootstrap && t.claims.free(theBootstrap):
 			free[k] = all
 		case k == chaos.Router:
 			free[k] = t.config.Routed
-		case k == chaos.Kill, k == chaos.Stop, k == chaos.Move, k == chaos.Freeze, k == chaos.Stall, k == chaos.Reset:
+		case k == chaos.Kill, k == chaos.Stop, k == chaos.Move, k == chaos.Freeze, k == chaos.Stall, k == chaos.Reset,
+			k == chaos.Corrupt:
 			free[k] = awake
-		case k == chaos.Disk, k == chaos.Clock:
+		case k == chaos.Disk, k == chaos.Failing, k == chaos.Slow, k == chaos.Clock:
 			free[k] = only(awake, func(name string) bool { return !t.timed(thing{k, name}) })
 		}
 	}

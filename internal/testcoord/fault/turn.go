@@ -99,7 +99,7 @@ func (p *play) takeAway(ctx context.Context, f chaos.Fault, name string) error {
 	began := p.elapsed()
 	extra := max(0, p.Length-began) // other faults may keep it from becoming ready
 	if f.Kind != chaos.Freeze {
-		for _, kind := range []chaos.Kind{chaos.Clock, chaos.Disk} { // many programs do not start without their disk
+		for _, kind := range append([]chaos.Kind{chaos.Clock}, diskStacks...) { // many programs do not start without their disk
 			_ = p.remove(ctx, thing{kind, name}, func(l *layer) bool { return l.played })
 		}
 	}

@@ -38,7 +38,11 @@ func (f *flow) runFault(ctx context.Context, a *suite.Fault) error {
 	if f.step.Peers != nil {
 		one.Peers = f.names
 	}
-	return f.conclude(f.coord.faults.Begin(ctx, one, f.begun))
+	out, err := f.coord.faults.Begin(ctx, one, f.begun)
+	if out.Reached != nil && f.tell == nil { // a person at a prompt sees for themselves
+		f.coord.syncFaults.add(f.step, one.Peers, out.Reached)
+	}
+	return f.conclude(out, err)
 }
 
 func (f *flow) runHealFault(ctx context.Context, a *suite.HealFault) error {

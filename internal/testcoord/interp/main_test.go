@@ -52,7 +52,7 @@ var runners = []suite.Runner{
 	{Name: "netns", Can: slices.Concat(local, suite.NetworkFaults, []suite.Ability{suite.CanOwnPorts, suite.CanRoute, suite.CanCount, suite.CanSilence})},
 	{Name: "attach", Can: []suite.Ability{suite.CanBootstrap}, Why: map[suite.Ability]string{"": "because the coordinator does not start its peers"}},
 	{Name: "kubernetes", Can: []suite.Ability{suite.CanBootstrap}, Why: map[suite.Ability]string{"": "because its peers run in pods"}},
-	{Name: "sim", Virtual: true, Can: []suite.Ability{suite.CanKill, suite.CanCutPower, suite.CanTear, suite.CanSilence, suite.CanStall, suite.CanRestart, suite.CanAdd, suite.CanFreeze, suite.CanClock, suite.CanDisk, suite.CanBootstrap, suite.CanExecute, suite.CanNode, suite.CanEnv}},
+	{Name: "sim", Virtual: true, Can: []suite.Ability{suite.CanKill, suite.CanCutPower, suite.CanTear, suite.CanSilence, suite.CanStall, suite.CanRestart, suite.CanAdd, suite.CanFreeze, suite.CanClock, suite.CanDisk, suite.CanFailDisk, suite.CanBootstrap, suite.CanExecute, suite.CanNode, suite.CanEnv}},
 }
 
 var local = []suite.Ability{suite.CanService, suite.CanNode, suite.CanServer, suite.CanKill, suite.CanRestart, suite.CanAdd, suite.CanFreeze, suite.CanDisk, suite.CanBootstrap, suite.CanExecute, suite.CanLog, suite.CanCommand, suite.CanEnv, suite.CanFiles, suite.CanUpgrade}

@@ -3,6 +3,7 @@ package suite
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"time"
 
 	"peerlab.example/peerlab/internal/testcoord/chaos"
@@ -72,17 +73,21 @@ func (p *parser) timedFault(l words.Line) error {
 	return nil
 }
 
-// cutTimes returns a line of the block without "lab", and without the options that only a block has. A reset,
-// and what happens to a router, have no length.
+// cutTimes returns a line of the block without "lab", and without the options that only a block has. Some faults
+// have no length.
 func (p *parser) cutTimes(l words.Line) (rest words.Line, given words.Given, err error) {
 	verb := l.After(1).First()
 	own := map[string]words.Options{"kill": {optAsNew, optAndMove, optTo}, "stop": {optAsNew}, "move": {optAsNew, optTo}}
 	rest, given, err = append(own[verb], optAtTime, optFor).Cut(l.After(1), p.isName)
 	instant := map[string]string{"router": "alice forget", "reset": "alice <-> bob"}[verb]
+	what := verb
+	if _, action := cutDiskAction(rest); verb == "disk" && isInstant(diskKind(action)) {
+		what, instant = strconv.Quote(action.First()), "alice "+action.First()
+	}
 	switch timed := l.Is(0, "lab") && given.Has(optAtTime) && !l.HasVariables(); {
 	case err != nil:
 	case instant != "" && (!timed || given.Has(optFor)):
-		err = words.Wrong(l.Col(0), "", "in this block, a %s needs a fixed start time and no duration; example: lab %[1]s %s at 2s", verb, instant)
+		err = words.Wrong(l.Col(0), "", "in this block, a %s needs a fixed start time and no duration; example: lab %s %s at 2s", what, verb, instant)
 	case instant == "" && (!timed || !given.Has(optFor)):
 		err = words.Wrong(l.Col(0), "", "expected a fault with a fixed start time and duration; example: lab kill alice at 2s for 50ms")
 	case verb == "kill" && given.Has(optTo) && !given.Has(optAndMove):
@@ -97,6 +102,9 @@ func (p *parser) blockFault(l words.Line, given words.Given) (f chaos.Fault, err
 		return f, err
 	}
 	f.Kind = chaos.Kind(l.First())
+	if _, action := cutDiskAction(l); f.Kind == chaos.Disk {
+		f.Kind = diskKind(action)
+	}
 	if err := p.needKind(l.Col(0), f.Kind); err != nil {
 		return f, err
 	}

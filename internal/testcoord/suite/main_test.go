@@ -49,7 +49,7 @@ var runners = []Runner{
 	{Name: "netns", Can: slices.Concat(local, NetworkFaults, []Ability{CanOwnPorts, CanRoute, CanCount, CanSilence})},
 	{Name: "attach", Can: []Ability{CanBootstrap}, Why: map[Ability]string{"": "because the coordinator does not start its peers"}},
 	{Name: "kubernetes", Can: []Ability{CanBootstrap}, Why: map[Ability]string{"": "because its peers run in pods"}},
-	{Name: "sim", Virtual: true, Can: []Ability{CanKill, CanCutPower, CanTear, CanSilence, CanStall, CanRestart, CanAdd, CanFreeze, CanClock, CanDisk, CanBootstrap, CanExecute, CanNode, CanEnv}},
+	{Name: "sim", Virtual: true, Can: []Ability{CanKill, CanCutPower, CanTear, CanSilence, CanStall, CanRestart, CanAdd, CanFreeze, CanClock, CanDisk, CanFailDisk, CanBootstrap, CanExecute, CanNode, CanEnv}},
 }
 
 var local = []Ability{CanService, CanNode, CanServer, CanKill, CanRestart, CanAdd, CanFreeze, CanDisk, CanBootstrap, CanExecute, CanLog, CanCommand, CanEnv, CanFiles, CanUpgrade}

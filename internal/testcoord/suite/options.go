@@ -23,6 +23,7 @@ var (
 	optLongest  = option("longest D", "limits the length of each fault")
 	optWhen     = option("when PREDICATE", "targets peers where this holds")
 	optMost     = option("at most N down", "caps how many peers are killed, frozen or cut off")
+	optCorrupt  = option("at most N corrupt", "caps how many peers are ever corrupted; by default a minority")
 	optRecovery = option("recovery D", "counts a peer as down for this long after recovery")
 	optKeeping  = option("keeping NAME", "requires the remaining peers to satisfy this rule")
 	optProcess  = option(chaos.Process, "kills only the process; unsynced writes survive")
@@ -41,7 +42,7 @@ var (
 
 	limitOptions  = words.Options{optMost, optRecovery, optKeeping}
 	faultsOptions = words.Options{optFor, optBetween, optMost, optRecovery, optKeeping}
-	chaosOptions  = slices.Concat(faultsOptions, words.Options{optAtOnce, optAt, optEvery, optLongest, optWhen, optProcess})
+	chaosOptions  = slices.Concat(faultsOptions, words.Options{optCorrupt, optAtOnce, optAt, optEvery, optLongest, optWhen, optProcess})
 	churnOptions  = words.Options{optUp, optDown, optFor, optShape, optAt, optStop, optAsNew}
 	killOptions   = words.Options{optFor, optProcess, optTorn, optSilent, optInto, optWriting}
 )

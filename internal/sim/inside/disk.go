@@ -1,0 +1,30 @@
+package inside
+
+import (
+	"strconv"
+	"time"
+
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+)
+
+// This file makes each machine a crew.SimulatedDisk.
+
+func (m machine) FailSyncs(fail bool)            { ask(sim.FailSyncs, m.name, strconv.FormatBool(fail)) }
+func (m machine) DelaySyncs(delay time.Duration) { ask(sim.DelaySyncs, m.name, delay.String()) }
+func (m machine) SyncDisk()                      { ask(sim.SyncDisk, m.name, "") }
+
+func (m machine) FaultySyncs() (counts crew.FaultySyncs) {
+	m.all.reading.Lock()
+	defer m.all.reading.Unlock()
+	askFile(sim.FaultySyncs, m.name, sim.DiskFile, &counts)
+	return counts
+}
+
+func (m machine) Corrupt(c crew.Corruption) (damage *crew.Damage) {
+	m.all.reading.Lock()
+	defer m.all.reading.Unlock()
+	askJSON(sim.Corrupt, m.name, c)
+	readAnswer(sim.DiskFile, &damage)
+	return damage
+}

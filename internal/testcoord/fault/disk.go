@@ -1,0 +1,155 @@
+package fault
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/testcoord/crew"
+)
+
+// This file has the faults that only a simulated disk has.
+
+// diskStacks are the kinds of the stacks of a disk. They are independent: a disk can be full, failing and slow.
+var diskStacks = []chaos.Kind{chaos.Disk, chaos.Failing, chaos.Slow}
+
+// These texts explain why a fault may reach nothing.
+const (
+	SyncNeeds    = "the program must sync a file while the fault lasts, so send it writes"
+	corruptNeeds = `only durable data can be damaged, so wait for the program's sync, or use "lab disk WHO sync"`
+)
+
+// beginSyncFault is Begin for a failing or slow disk.
+func (t *Table) beginSyncFault(ctx context.Context, f chaos.Fault) (Outcome, error) {
+	l := &layer{Fault: f}
+	end, err := t.push(ctx, l)
+	if f.For > 0 {
+		t.EndLater(f.For, end)
+	}
+	return Outcome{Reached: func() []string { return t.reachedBy(l) }}, err
+}
+
+// playSyncFault makes disks fail or slow for the length of a fault.
+func (p *play) playSyncFault(ctx context.Context, f chaos.Fault) {
+	p.list(f)
+	p.awaitedSync = true
+	l := &layer{Fault: f, played: true}
+	end, err := p.push(ctx, l)
+	p.check(f, err)
+	p.endAfter(f.For, func() error {
+		reached := p.reachedBy(l)
+		if len(reached) > 0 {
+			p.reached.Store(true)
+		}
+		if idle := phrase.Without(f.Peers, reached); len(idle) > 0 {
+			p.leaveOut(&p.skipped, f, "reached no sync of "+phrase.List(idle))
+		}
+		return end()
+	})
+}
+
+// applySyncFault is apply for the stacks of failing and slow. Other disks than simulated ones only ever get a
+// repair, which changes nothing.
+func (t *Table) applySyncFault(of thing, was, l *layer) error {
+	switch {
+	case was.Kind != of.kind && l.Kind != of.kind:
+		return nil
+	case of.kind == chaos.Slow:
+		return t.crew.DelaySyncs(of.peer, was.Delay, l.Delay)
+	}
+	return t.crew.FailSyncs(of.peer, l.Kind == chaos.Failing)
+}
+
+// reachedBy returns the peers at which a fault has hit a sync so far.
+func (t *Table) reachedBy(l *layer) []string {
+	return slices.DeleteFunc(slices.Clone(l.Peers), func(name string) bool {
+		s := t.lock(thing{l.Kind, name})
+		defer func() { <-s.turn }()
+		_, hit := l.hit.Load(name)
+		return !hit
+	})
+}
+
+// creditSyncs notes in the faults of a stack whether syncs were hit since its last turn. The caller has its turn.
+func (t *Table) creditSyncs(of thing, s *stack) {
+	if of.kind != chaos.Failing && of.kind != chaos.Slow {
+		return
+	}
+	all := t.crew.FaultySyncs(of.peer)
+	count := all.Failed
+	if of.kind == chaos.Slow {
+		count = all.Delayed
+	}
+	if count > s.syncs {
+		for _, l := range s.layers {
+			l.hit.Store(of.peer, true)
+		}
+	}
+	s.syncs = count
+}
+
+// beginCorruption is Begin for a corruption.
+func (t *Table) beginCorruption(f chaos.Fault) (Outcome, error) {
+	details, intact, err := t.corrupt(f, t.nextID(f))
+	out := Outcome{Details: details}
+	if err == nil && len(intact) > 0 {
+		out.Verdict = empty("%s; %s", nothingToCorrupt(f, intact), corruptNeeds)
+	}
+	return out, err
+}
+
+// playCorruption damages data, and lists the fault only if it has found some.
+func (p *play) playCorruption(f chaos.Fault) {
+	_, intact, err := p.corrupt(f, idOf(p.timed(f)))
+	if p.check(f, err); len(intact) > 0 {
+		p.foundNoData = true
+		p.leaveOut(&p.skipped, f, "found "+nothingToCorrupt(f, intact))
+	}
+	if len(intact) < len(f.Peers) {
+		p.list(f)
+		p.reached.Store(true)
+	}
+}
+
+// corrupt damages data at each peer of a fault. intact are the peers that have none. The seed and the ID choose
+// the data, so other faults can be removed.
+func (t *Table) corrupt(f chaos.Fault, id string) (details, intact []string, err error) {
+	err = each(f.Peers, func(name string) error {
+		damage, err := t.crew.Corrupt(name, crew.Corruption{Key: network.Lot(t.config.Seed, id+name), Glob: f.Glob})
+		if damage == nil {
+			intact = append(intact, name)
+			return err
+		}
+		t.corrupted.Store(name, true)
+		details = append(details, fmt.Sprintf("%s: damaged %s", name, damage))
+		return nil
+	})
+	return details, intact, err
+}
+
+func nothingToCorrupt(f chaos.Fault, peers []string) string {
+	text := "no data to corrupt at " + phrase.List(peers)
+	if f.Glob != "" {
+		text += fmt.Sprintf(" in files that match %q", f.Glob)
+	}
+	return text
+}
+
+// limitCorruption lets corruption hit only so many of the targets during the whole run. Damage is permanent,
+// and no program survives it in most of its copies.
+func (d *drawing) limitCorruption(free map[chaos.Kind][]string) {
+	corrupted := slices.DeleteFunc(slices.Clone(d.Targets), func(name string) bool {
+		_, is := d.play.corrupted.Load(name)
+		return !is
+	})
+	most := d.MostCorrupted
+	if most == 0 {
+		most = max(1, (len(d.Targets)-1)/2)
+	}
+	if len(corrupted) >= most {
+		free[chaos.Corrupt] = phrase.Only(free[chaos.Corrupt], corrupted)
+	}
+}

@@ -1,0 +1,64 @@
+package interp
+
+import (
+	"slices"
+	"sync"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/fault"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// syncFaults has the lines that have made disks fail or slow. Later steps cause the syncs, so only the end of the
+// run tells whether such a line has reached any.
+type syncFaults struct {
+	mu    sync.Mutex
+	lines []*syncFaultLine // guarded by mu
+}
+
+// syncFaultLine is such a line, with all its rounds.
+type syncFaultLine struct {
+	step    *suite.Step
+	peers   []string
+	reached []func() []string // fault.Outcome.Reached of each round
+}
+
+func (all *syncFaults) add(step *suite.Step, peers []string, reached func() []string) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	i := slices.IndexFunc(all.lines, func(l *syncFaultLine) bool { return l.step == step })
+	if i < 0 {
+		i, all.lines = len(all.lines), append(all.lines, &syncFaultLine{step: step})
+	}
+	l := all.lines[i]
+	l.peers, l.reached = append(l.peers, phrase.Without(peers, l.peers)...), append(l.reached, reached)
+}
+
+// idle returns the peers at which the line has reached no sync.
+func (l *syncFaultLine) idle() []string {
+	idle := l.peers
+	for _, reached := range l.reached {
+		idle = phrase.Without(idle, reached())
+	}
+	return idle
+}
+
+// judgeSyncFaults makes a line inconclusive if it has reached no sync, and warns if it has missed some of its peers.
+// All steps must have ended.
+func (c *Coordinator) judgeSyncFaults() {
+	for _, l := range c.syncFaults.lines {
+		idle := l.idle()
+		if len(idle) == 0 {
+			continue
+		}
+		why := "the fault reached no sync of " + phrase.JoinFirst(idle, 8, ", ")
+		if len(idle) < len(l.peers) {
+			gap := record.Unapplied.At(idle, "%s: %s; %s", l.step.Text, why, fault.SyncNeeds).About(l.step.Text)
+			c.opt.Book.Write(record.Change{Gap: &gap})
+			continue
+		}
+		line := record.Invariant{Name: "disk", Place: l.step.Place, Text: l.step.Text, Start: c.Now()}
+		c.decideInvariant(line, record.Empty.Verdict("%s; %s", why, fault.SyncNeeds), topic{}, false)
+	}
+}
