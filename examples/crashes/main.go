@@ -1,6 +1,7 @@
-// Command crashes saves its state in one of three ways that a crash can break, or in their fixed versions.
+// Command crashes saves its state in one of five ways that a crash can break, or in their fixed versions.
+// The last two also need a faulty disk; see journal.go.
 //
-//	crashes truncate|recreate|pair buggy|fixed running|start|stop
+//	crashes truncate|recreate|pair|retry|trust buggy|fixed running|start|stop
 package main
 
 import (
@@ -18,24 +19,33 @@ func main() {
 	way, fixed, when := os.Args[1], os.Args[2] == "fixed", os.Args[3]
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGTERM)
-	load(way, fixed)
+	save := open(way, fixed)
 	if when == "start" {
-		save(way, fixed)
+		save()
 	}
 	go func() { log.Fatal(http.ListenAndServe("localhost:8080", http.FileServer(http.Dir(".")))) }()
 	for tick := time.Tick(20 * time.Millisecond); ; {
 		select {
 		case <-tick:
 			if when == "running" {
-				save(way, fixed)
+				save()
 			}
 		case <-stop:
 			if when == "stop" {
-				save(way, fixed)
+				save()
 			}
 			return
 		}
 	}
+}
+
+// open loads the state, and returns the function that saves it.
+func open(way string, fixed bool) func() {
+	if way == "retry" || way == "trust" {
+		return openJournal(way, fixed).append
+	}
+	load(way, fixed)
+	return func() { save(way, fixed) }
 }
 
 func save(way string, fixed bool) {

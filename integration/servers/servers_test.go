@@ -45,6 +45,26 @@ func TestCrashes(t *testing.T) {
 	runTrials(t, "../../examples/crashes", trials)
 }
 
+// TestCrashesOnFaultyDisks checks that each of two bugs shows with its own kind of fault, and not without it.
+func TestCrashesOnFaultyDisks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it searches for a known bug")
+	}
+	var trials []trial
+	for _, bug := range []struct{ way, kind, shows string }{
+		{"retry", "failing", "disk alice failing, from "}, {"trust", "corrupt", " of /data/journal at offset "},
+	} {
+		for engine, flags := range map[string]string{"wasm": "", "native": " --fast"} {
+			name := engine + ", " + bug.way
+			search := "explore disks.lab --jobs 1 --until-failure --out " + t.TempDir() + " --set way=" + bug.way + flags
+			trials = append(trials, trial{name, search + " --seeds 1..100 --set kinds=" + bug.kind, bug.shows, 1},
+				trial{name + ", fixed", search + " --seeds 1..10 --set version=fixed --set kinds=" + bug.kind, "\nPASS ", 0},
+				trial{name + ", slow", search + " --seeds 1..5 --set kinds=slow", "\nPASS ", 0})
+		}
+	}
+	runTrials(t, "../../examples/crashes", trials)
+}
+
 func TestSQLite(t *testing.T) {
 	need.Programs(t, "gcc")
 	search := "explore sqlite.lab --fast --jobs 1 --seeds 1..20 --until-failure --shrink 0 --out " + t.TempDir()
