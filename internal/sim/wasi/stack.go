@@ -127,7 +127,7 @@ func (t functions) line(pc int) string {
 // unwind follows return addresses from at to the end of a stack, and returns the innermost calls. It
 // returns false if they do not lead there, which means that at has no return address.
 func (t functions) unwind(mem view, at, end int) (calls []string, ok bool) {
-	const most, margin = 10, 64 // the stack begins a few words before its end
+	const most, margin = 40, 64 // the stack begins a few words before its end
 	var returns []int
 	for at < end {
 		pc := mem.u64(at)

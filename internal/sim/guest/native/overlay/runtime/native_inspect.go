@@ -68,7 +68,7 @@ func NativeCover(hash, meta, counters []byte) {
 // nativeShowStack describes the goroutine that a signal has interrupted, as sigprof would find it.
 func nativeShowStack(c *sigctxt, gp *g) {
 	var u unwinder
-	var pcs [10]uintptr
+	var pcs [40]uintptr // machine.World.Progress chooses among them
 	if caller := gp.m.curg; gp.m.incgo && caller != nil {
 		u.initAt(caller.syscallpc, caller.syscallsp, 0, caller, unwindSilentErrors)
 	} else {
