@@ -41,6 +41,8 @@ var idioms = []row{
 	{name: "deadline", steps: "a p deadline"},
 	{name: "gosched", steps: "a p gosched"},
 	{name: "poll-context", steps: "a p poll-context"},
+	{name: "select-closed", steps: "a p select-closed"},
+	{name: "ping-pong", steps: "a p ping-pong"},
 	{name: "timestamps", steps: "a p timestamps"},
 	{name: "frozen-timers", steps: "a p tick; lab freeze a; lab sleep 300ms; lab thaw a; " + await("longest-gap >= 100ms")},
 	{name: "wall-lease", header: two, steps: lease("wall"), fails: `^b p check-lease: .*the lease has expired`},

@@ -37,6 +37,34 @@ func (*clocks) PollContext(ctx context.Context) {
 	}
 }
 
+// SelectClosed spins on a closed channel until a timer fires.
+func (*clocks) SelectClosed() {
+	closed, timer := make(chan bool), time.After(time.Millisecond)
+	close(closed)
+	for {
+		select {
+		case <-closed:
+		case <-timer:
+			return
+		}
+	}
+}
+
+// PingPong keeps two goroutines waking each other until a timer fires.
+func (*clocks) PingPong() {
+	ball := make(chan bool)
+	defer close(ball)
+	go func() {
+		for range ball {
+		}
+	}()
+	var done int32 // the simulation does not count loads of a plain integer as polls
+	time.AfterFunc(time.Millisecond, func() { atomic.StoreInt32(&done, 1) })
+	for atomic.LoadInt32(&done) == 0 {
+		ball <- true
+	}
+}
+
 func (*clocks) Timestamps() error {
 	first := time.Now()
 	must(os.Getwd()) // a real clock has a limited resolution

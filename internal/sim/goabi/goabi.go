@@ -202,6 +202,10 @@ var Replaced = map[string]string{
 // reentersyscall and exitsyscall. Check: those functions, new uses of g.bubble, and new packages that start
 // a goroutine which waits for the runtime, as os/signal does.
 //
+// Symbols with --fast. go:linkname can give a function of the runtime another symbol, and its own symbol to another
+// function. Check: new clocks and sources of random numbers in the runtime's "hall of shame", and assembly that
+// calls nanotime or cheaprand.
+//
 // Other nondeterminism with --fast. A new source fails no build, and TestProbe in package seeded tries only
 // the known ones. Check: the uses of cheaprand and runtime.rand, each place where internal/runtime/maps hashes
 // a key, and new packages that show the garbage collector to a program, as weak does.

@@ -60,6 +60,9 @@ var edits = []stdlib.Edit{
 	// Channels, contexts and atomic variables: who holds a semaphore, and who polls.
 	after(chans, "\telemsize uint16", "; shared, semaphore bool"),
 	before(chans, "\t\tif sgp.isSelect {", "if seededSkips(sgp) { continue };"),
+	after(chans, "block bool, callerpc uintptr) bool {", "seededChannel()"),
+	after(chans, "block bool) (selected, received bool) {", "seededChannel()"),
+	after("runtime/select.go", "block bool) (int, bool) {", "seededChannel()"),
 	after(chans, "func chansend1(c *hchan, elem unsafe.Pointer) {", "seededSlot(c, 1)"),
 	after(chans, "func chanrecv1(c *hchan, elem unsafe.Pointer) {", "seededSlot(c, -1)"),
 	after(chans, "\tchansend(c, elem, true, sys.GetCallerPC())", "; seededSlotDone(c)"),
@@ -100,6 +103,12 @@ var edits = []stdlib.Edit{
 	change("os/tempfile.go", " runtime.rand\n", " runtime.seededTempRand\n"),
 	after("crypto/internal/sysrand/rand.go", "\t\"os\"", `; "runtime"`),
 	after("crypto/internal/sysrand/rand.go", "func Read(b []byte) {", "if runtime.SeededRead(b) { return }"),
+
+	// What libraries reach with go:linkname.
+	after("runtime/time_nofake.go", "//go:linkname nanotime", " runtime.realNanotime"),
+	change("runtime/rand.go", "linkname cheaprand\n", "linkname cheaprand runtime.realCheaprand\n"),
+	after("runtime/rand.go", "//go:linkname cheaprand64", " runtime.realCheaprand64"),
+	after("runtime/rand.go", "//go:linkname cheaprandn", " runtime.realCheaprandn"),
 
 	// What a program sees of the machine.
 	after("runtime/debug.go", "func NumCPU() int {", "return 4"),

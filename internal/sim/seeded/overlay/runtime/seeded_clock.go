@@ -15,7 +15,7 @@ var seededClock struct {
 }
 
 // These are the nanoseconds that a poll counts for. An atomic load counts for one.
-const seededReadCost, seededYieldCost, seededCheckCost = 50, 200, 10
+const seededReadCost, seededChannelCost, seededYieldCost, seededCheckCost = 50, 50, 200, 10
 
 // A loop that works looks the same as one that waits. So the first pauses are as long as the polls
 // before them. After 5 s they grow, so that a long wait needs few rounds. Package guest does the same.
@@ -24,7 +24,19 @@ const seededShortPause, seededShortPauses, seededPauseGrowth = 50_000, 100_000, 
 // seededPolls counts what a goroutine has done since it last waited by itself.
 type seededPolls struct {
 	cost, loads int32
-	pauses      int64
+
+	// These also outlast a wait that takes no time. Otherwise two goroutines that keep waking each other
+	// would stop the time.
+	chans  int32 // channel operations and selects
+	pauses int64
+	since  int64 // the bubble's time at the latest wake-up
+}
+
+// wake is called when the goroutine is new, or was woken.
+func (p *seededPolls) wake() {
+	if p.cost, p.loads = 0, 0; p.since != seededBubble.now {
+		*p = seededPolls{since: seededBubble.now}
+	}
 }
 
 // seededClockLoop gets the turn when all other goroutines wait. It moves the time, and runs timers.
@@ -108,10 +120,21 @@ func seededLoad() {
 	}
 }
 
+// seededChannel is called before each channel operation and select. Even if they succeed, the goroutine may
+// be in a loop that waits, for example on a closed channel.
+func seededChannel() {
+	const most = seededShortPause / seededChannelCost
+	if gp := getg(); gp.inRun() {
+		if gp.seeded.polls.chans++; gp.seeded.polls.chans >= most {
+			seededPoll(seededShortPause)
+		}
+	}
+}
+
 func seededPause(gp *g) {
 	r := &gp.seeded
 	pauses := r.polls.pauses + 1
 	r.interrupted = true
 	timeSleep(max(seededShortPause, (pauses-seededShortPauses)*seededPauseGrowth))
-	r.interrupted, r.polls = false, seededPolls{pauses: pauses}
+	r.interrupted, r.polls = false, seededPolls{pauses: pauses, since: seededBubble.now}
 }

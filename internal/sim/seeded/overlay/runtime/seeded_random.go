@@ -99,7 +99,8 @@ func (gp *g) draw(stream int) uint64 {
 
 // seededRenew begins the streams of a goroutine that is new, or was woken.
 func seededRenew(gp *g) {
-	gp.seeded.hidden, gp.seeded.polls = false, seededPolls{}
+	gp.seeded.hidden = false
+	gp.seeded.polls.wake()
 	var seed uint64
 	if !gp.seeded.coordinates {
 		seed = gp.draw(seededWakes)

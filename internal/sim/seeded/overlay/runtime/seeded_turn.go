@@ -3,8 +3,8 @@
 // This file is added to Go's package runtime. It lets the goroutines of the program take turns.
 //
 // Go's scheduler sees only the goroutine that has the turn. The others that could run are in a queue of our own.
-// The turn passes only where the program itself blocks, yields, polls, takes a lock, or ends a goroutine.
-// So preemption, garbage collection and system calls can delay a run, but cannot change it.
+// The turn passes only where the program itself blocks, yields, polls, uses a channel, takes a lock, or ends
+// a goroutine. So Go's preemption, garbage collection and system calls can delay a run, but cannot change it.
 
 package runtime
 

@@ -130,8 +130,10 @@ func checkClock() {
 		first := time.Now()
 		must(first.Unix()-start.Unix() == 3600 && first.Sub(start) < time.Second, "only the wall clock is ahead")
 		must(time.Now().After(first), "timestamps differ")
+		linked := nanotime()
 		time.Sleep(time.Second)
 		must(time.Since(first) > time.Second, "a sleep does not end early")
+		must(time.Duration(nanotime()-linked).Round(time.Millisecond) == time.Second, "the runtime's clock is virtual")
 	})
 	must(time.Now().Unix()-start.Unix() == 1, "other clocks are right")
 }
@@ -141,6 +143,13 @@ func checkPolling() {
 	var plain int32
 	var end time.Time
 	var ctx context.Context
+	closed, buffered, echo := make(chan int), make(chan int, 1), make(chan int)
+	close(closed)
+	go func() {
+		for v := range echo {
+			echo <- v
+		}
+	}()
 	for _, over := range []func() bool{
 		flag.Load,
 		func() bool { return time.Now().After(end) },
@@ -155,6 +164,18 @@ func checkPolling() {
 				return false
 			}
 		},
+		func() bool {
+			select {
+			case <-ctx.Done():
+				return true
+			case <-closed:
+				return false
+			}
+		},
+		func() bool { _, open := <-closed; return open || atomic.LoadInt32(&plain) == 1 },
+		func() bool { buffered <- 1; return <-buffered == int(atomic.LoadInt32(&plain)) },
+		func() bool { echo <- 1; return <-echo == int(atomic.LoadInt32(&plain)) },
+		func() bool { return nanotime() > 0 && atomic.LoadInt32(&plain) == 1 },
 	} {
 		var cancel func()
 		ctx, cancel = context.WithCancel(context.Background())

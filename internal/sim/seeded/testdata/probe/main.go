@@ -17,6 +17,7 @@ import (
 	"sync"
 	"testing/synctest"
 	"time"
+	_ "unsafe" // for go:linkname
 	"weak"
 
 	"peerlab.example/peerlab/internal/sim/seeded"
@@ -28,6 +29,18 @@ var (
 	pool   = sync.Pool{New: func() any { return new(int) }}
 	shared sync.Mutex
 )
+
+//go:linkname nanotime runtime.nanotime
+func nanotime() int64
+
+//go:linkname cheaprand runtime.cheaprand
+func cheaprand() uint32
+
+//go:linkname cheaprandn runtime.cheaprandn
+func cheaprandn(n uint32) uint32
+
+//go:linkname cheaprand64 runtime.cheaprand64
+func cheaprand64() int64
 
 func mapOnStack() (sum int) {
 	m := map[int]bool{}
@@ -84,6 +97,17 @@ var probes = []struct {
 	}},
 	{"random", func(_ int, see func(int)) {
 		see(atInit + rand.Int() + int(crand.Text()[0]) + int(maphash.String(maphash.MakeSeed(), "x")))
+	}},
+	{"linkname", func(_ int, see func(int)) {
+		see(int(nanotime()) + int(cheaprand()) + int(cheaprandn(1000)) + int(cheaprand64()))
+	}},
+	{"spinning", func(i int, see func(int)) {
+		c := make(chan int)
+		close(c)
+		for range 3000 {
+			<-c
+		}
+		see(i)
 	}},
 	{"maps", func(_ int, see func(int)) {
 		for _, v := range global {
