@@ -238,6 +238,16 @@ expect alice output ~ /synced/
 	}
 }
 
+func TestMemoryLimitEndsTheRun(t *testing.T) {
+	t.Parallel()
+	spec := specOf(1, "peers alice\nalice init\n")
+	spec.Limits.Memory = 1 << 20
+	_, err := run(t, spec)
+	if text := fmt.Sprint(err); !strings.Contains(text, "alice uses more than 1 MiB of memory") || !strings.Contains(text, `"limit memory 1GiB"`) {
+		t.Errorf("got %v, want a failure that names the peer, and says what to do", err)
+	}
+}
+
 // TestBrokenDisks checks that a disk stays broken until it is repaired or replaced, and that the
 // run records each of these changes.
 func TestBrokenDisks(t *testing.T) {

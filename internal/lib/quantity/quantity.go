@@ -77,6 +77,15 @@ func Duration(text string) (time.Duration, error) {
 
 var prefixes = map[string]float64{"": 1, "k": 1e3, "m": 1e6, "g": 1e9, "ki": 1 << 10, "mi": 1 << 20, "gi": 1 << 30}
 
+// Bytes reads a size such as 500MB or 8 GiB.
+func Bytes(text string) (size float64, ok bool) {
+	number, unit := cut(text)
+	prefix, isSize := strings.CutSuffix(unit, "B")
+	n, err := strconv.ParseFloat(number, 64)
+	perUnit := prefixes[strings.ToLower(prefix)]
+	return n * perUnit, err == nil && isSize && perUnit > 0
+}
+
 // bytesPerSecond returns the size of a unit of bandwidth, or 0. People write Mb/s for both bits and bytes,
 // so that is no unit.
 func bytesPerSecond(unit string) float64 {

@@ -31,3 +31,12 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestBytes(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]float64{"8GiB": 8 << 30, "1.5 MB": 1.5e6, "9B": 9, "9": 0, "1Gb": 0, "GB": 0, "1MB/s": 0} {
+		if got, ok := Bytes(text); ok != (want > 0) || ok && got != want {
+			t.Errorf("%s: got %v, %t, want %v", text, got, ok, want)
+		}
+	}
+}

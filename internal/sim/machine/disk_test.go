@@ -95,3 +95,17 @@ func TestJournal(t *testing.T) {
 		w.Close()
 	}
 }
+
+// TestSyncedWriteCanTear cuts the power while a write with O_SYNC waits for the disk.
+func TestSyncedWriteCanTear(t *testing.T) {
+	l := newLab(t, 1)
+	p := l.start(alice, "syncs", "osync")
+	for p.Running() && string(p.Machine.Disk.readFile("digits")) != "01" {
+		l.Run(max(l.Now()+10*time.Microsecond, time.Second))
+	}
+	cutPower(p)
+	l.want(t, "0s alice: saved true, reads 0")
+	if got := string(p.Machine.Disk.readFile("digits")); got != "0" {
+		t.Errorf("got %q, want only the write that has returned", got)
+	}
+}

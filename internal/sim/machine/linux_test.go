@@ -49,8 +49,9 @@ func probeLinux(t *testing.T, program, name string) string {
 	cmd.Dir = t.TempDir()
 	if strings.HasPrefix(name, "isolated") {
 		cmd.SysProcAttr = &syscall.SysProcAttr{
-			Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET,
+			Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET | syscall.CLONE_NEWNS,
 			UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}},
+			GidMappings: []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}},
 		}
 	}
 	out, err := cmd.CombinedOutput()
@@ -72,6 +73,9 @@ func probeMachine(t *testing.T, name string) string {
 	l := newLab(t, 1)
 	m := l.at(alice)
 	m.Disk.WriteFile("/etc/hosts", []byte("127.0.0.1 localhost\n"))
+	if strings.HasSuffix(name, "small_disk") {
+		m.Disk.SetSize(4 << 20)
+	}
 	m.Start(Engine.Program("probe"), Command{Args: []string{"probe", name}})
 	l.Run(time.Millisecond)
 	fork, forked := l.Fork(), bytes.NewBufferString(l.out.String())

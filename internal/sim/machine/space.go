@@ -1,11 +1,6 @@
 package machine
 
-import (
-	"math/rand/v2"
-)
-
-// DefaultDiskSize is the size of a new disk, in bytes.
-const DefaultDiskSize = 64 << 30
+import "math/rand/v2"
 
 // space is what files take on a disk.
 type space struct {
@@ -129,12 +124,17 @@ func (p *Process) Allocate(f *File, mode uint64, offset, length int64) Errno {
 
 // FileSystem describes a disk. Its blocks have PageSize bytes, and it has an inode for each of them.
 type FileSystem struct {
-	Blocks, FreeBlocks, FreeInodes int64
-	ReadOnly                       bool
+	Blocks, FreeBlocks, FreeInodes uint64
+	Flags                          uint64 // with the numbers of Linux
 }
 
 // FileSystem is fstatfs.
 func (n *inode) FileSystem() FileSystem {
+	const readOnly, noAtime = 0x1, 0x400
 	d := n.disk
-	return FileSystem{d.blocks, n.freeBlocks(), max(0, d.blocks-d.used.files), n.fault() == ReadOnly}
+	fs := FileSystem{uint64(d.blocks), uint64(n.freeBlocks()), uint64(max(0, d.blocks-d.used.files)), noAtime}
+	if n.fault() == ReadOnly {
+		fs.Flags |= readOnly
+	}
+	return fs
 }

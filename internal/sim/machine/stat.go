@@ -7,7 +7,7 @@ type Stat struct {
 	Links              uint64
 	User, Group        uint32
 	Size               int64
-	Blocks             int64 // of PageSize bytes
+	Sectors            int64 // st_blocks
 	Accessed, Modified int64 // in nanoseconds since 1970; as with noatime, reading changes neither
 }
 
@@ -28,7 +28,7 @@ const (
 func (n *inode) Stat() Stat {
 	s := Stat{
 		Inode: n.number, Type: TypeDevice, Mode: n.mode, Links: uint64(n.links), User: n.user, Group: n.group,
-		Size: n.data.size, Blocks: n.data.blocks.count(), Accessed: n.accessed, Modified: n.modified,
+		Size: n.data.size, Sectors: n.data.blocks.count() * blockSize / sectorSize, Accessed: n.accessed, Modified: n.modified,
 	}
 	switch n.kind {
 	case folder:

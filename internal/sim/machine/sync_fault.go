@@ -40,14 +40,6 @@ func (p *Process) SyncDelay(f *File) time.Duration {
 // SyncAllDelay is SyncDelay for SyncAll.
 func (p *Process) SyncAllDelay() time.Duration { return p.SyncDelay(&File{inode: p.Machine.Disk.root}) }
 
-// WriteDelay is SyncDelay for a write, which syncs only if the file has the flag Synced.
-func (p *Process) WriteDelay(f *File) time.Duration {
-	if f.Flags&Synced == 0 {
-		return 0
-	}
-	return p.SyncDelay(f)
-}
-
 // failSync is called before a sync of some blocks. It returns EIO if the disk is failing, or if a sync through
 // another open file has lost data since the previous one through f.
 func (p *Process) failSync(f *File, r blockRange) Errno {

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
 // fileCalls has the calls for open files. read and write also take sockets.
@@ -55,9 +56,16 @@ func (p *instance) file(fd uint64) *machine.File {
 }
 
 // content is like file, for a call that uses the data.
+//
+// World.Fork flushes all mappings, and must not change a run. So each call first stores the pages that
+// could change its result. On a disk that is nearly full, those of any file can.
 func (p *instance) content(fd uint64) *machine.File {
+	const nearlyFull = 1 << 30 / machine.PageSize
 	f := p.file(fd)
-	p.storeFile(shareOf(f))
+	p.storeFile(f)
+	if len(p.windows) > 0 && f.FileSystem().FreeBlocks < nearlyFull {
+		p.Flush()
+	}
 	return f
 }
 
@@ -98,7 +106,17 @@ func (p *instance) write(fd uint64, from buffers, offset *int64) int64 {
 	}
 	f := p.content(fd)
 	checkAlignment(f, from)
-	return p.blocking(fd, result(p.Write(f, from.each(p.scratch(from.size()), p.peek), offset)))
+	written := result(p.Write(f, from.each(p.scratch(from.size()), p.peek), offset))
+	if start, end := f.TakePendingSync(); end > 0 {
+		p.child.Next, p.child.Arg = wire.DoSyncWrite, args{uint64(p.SyncDelay(f)), fd, uint64(start), uint64(end)}
+	}
+	return p.blocking(fd, written)
+}
+
+// sysSyncWrite finishes a write with O_SYNC, and returns its result.
+func (p *instance) sysSyncWrite(a args) int64 {
+	fd, from, to := a[1], int64(a[2]), int64(a[3])
+	return result(to-from, p.SyncRange(p.content(fd), from, to))
 }
 
 // checkAlignment checks the addresses of a read or a write with O_DIRECT.

@@ -111,6 +111,7 @@ func TestOnlySyncedPagesSurvivePowerLoss(t *testing.T) {
 	}{
 		{"msync", 0, "errno 0\n1 2\n0 2"},
 		{"msync", machine.ReadOnly, "read-only file system\n1 2\n0 0"},
+		{"msync", machine.Full, "no space left on device\n1 2\n0 0"},
 		{"sync", 0, "errno 0\n1 2\n1 2"},
 	} {
 		l := start(t, p, nil, "msync", c.call)
@@ -150,6 +151,18 @@ func TestSlowDiskInC(t *testing.T) {
 		t.Errorf("got %q before the delay was over", &l.out)
 	}
 	l.want(t, "written\nsynced")
+}
+
+// TestSyncsReadFewPages checks that a sync does not get slower as a mapped file fills.
+func TestSyncsReadFewPages(t *testing.T) {
+	p := &spy{Program: build(t, "tools")}
+	l := start(t, p, nil, "append")
+	for l.Now() < time.Second {
+		if l.Run(l.Now() + time.Millisecond); len(p.latest.windows) > 2 {
+			t.Fatalf("after %v, a sync reads %d windows", l.Now(), len(p.latest.windows))
+		}
+	}
+	l.want(t, "unexpected fault address .*main.appendMapped.*")
 }
 
 func TestC(t *testing.T) {

@@ -206,7 +206,7 @@ func (p *instance) truncate(a args) int64 {
 	name, size := a[0], int64(a[1])
 	f := *p.find(here, name, 0)
 	require(f.Stat().Type != machine.TypeDir, unix.EISDIR)
-	p.storeFile(shareOf(&f))
+	p.storeFile(&f)
 	f.Flags = machine.Write
 	return status(p.Resize(&f, size))
 }

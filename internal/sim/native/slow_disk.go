@@ -13,8 +13,6 @@ func (p *instance) sysSyncDelay(a args) int64 {
 		return int64(p.SyncDelay(p.file(first)))
 	case unix.SYS_SYNC, unix.SYS_SYNCFS:
 		return int64(p.SyncAllDelay())
-	case unix.SYS_WRITE, unix.SYS_WRITEV, unix.SYS_PWRITE64, unix.SYS_PWRITEV, unix.SYS_PWRITEV2:
-		return int64(p.WriteDelay(p.file(first)))
 	case unix.SYS_MSYNC:
 		return p.msyncDelay(first, third)
 	}

@@ -38,13 +38,17 @@ var statCalls = table{
 func inodeNumber(s machine.Stat) uint64 { return s.Inode + 1 }
 
 func linuxStat(s machine.Stat) unix.Stat_t {
-	const unit = 512 // of st_blocks
 	modified := unix.NsecToTimespec(s.Modified)
 	return unix.Stat_t{
 		Ino: inodeNumber(s), Nlink: s.Links, Mode: uint32(s.Type | s.Mode), Uid: s.User, Gid: s.Group,
-		Size: s.Size, Blksize: machine.PageSize, Blocks: s.Blocks * machine.PageSize / unit,
+		Size: s.Size, Blksize: machine.PageSize, Blocks: s.Sectors,
 		Atim: unix.NsecToTimespec(s.Accessed), Mtim: modified, Ctim: modified,
 	}
+}
+
+func (p *instance) stat(f *machine.File) unix.Stat_t {
+	p.storeFile(f) // for its blocks
+	return linuxStat(f.Stat())
 }
 
 var socketStat = machine.Stat{Type: machine.TypeSocket, Mode: 0o777, Links: 1, User: machine.Owner, Group: machine.Owner}
@@ -54,7 +58,7 @@ func (p *instance) fstat(a args) int64 {
 	if p.isSocket(fd) {
 		return store(p, out, linuxStat(socketStat))
 	}
-	return store(p, out, linuxStat(p.anyFile(fd).Stat()))
+	return store(p, out, p.stat(p.anyFile(fd)))
 }
 
 func (p *instance) fstatat(a args) int64 {
@@ -63,7 +67,7 @@ func (p *instance) fstatat(a args) int64 {
 	if p.namesDescriptor(dir, name, flags) {
 		return p.fstat(args{dir, out})
 	}
-	return store(p, out, linuxStat(p.find(dir, name, flags&^nothingToDo).Stat()))
+	return store(p, out, p.stat(p.find(dir, name, flags&^nothingToDo)))
 }
 
 // faccessat answers as for root, because permissions forbid nothing.
@@ -72,7 +76,7 @@ func (p *instance) faccessat(a args) int64 {
 	require(mode&^(unix.R_OK|unix.W_OK|unix.X_OK) == 0, unix.EINVAL)
 	f := p.find(dir, name, flags&^unix.AT_EACCESS) // the real and the effective user are the same
 	s := f.Stat()
-	require(mode&unix.W_OK == 0 || !f.FileSystem().ReadOnly, unix.EROFS)
+	require(mode&unix.W_OK == 0 || f.FileSystem().Flags&unix.ST_RDONLY == 0, unix.EROFS)
 	require(mode&unix.X_OK == 0 || s.Type == machine.TypeDir || s.Mode&0o111 != 0, unix.EACCES)
 	return 0
 }
@@ -137,22 +141,19 @@ func (p *instance) newTime(old int64, t unix.Timespec) int64 {
 
 func (p *instance) statfs(a args) int64 {
 	name, out := a[0], a[1]
-	return store(p, out, linuxStatfs(p.find(here, name, 0).FileSystem()))
+	return store(p, out, p.fileSystem(p.find(here, name, 0)))
 }
 
 func (p *instance) fstatfs(a args) int64 {
 	fd, out := a[0], a[1]
-	return store(p, out, linuxStatfs(p.anyFile(fd).FileSystem()))
+	return store(p, out, p.fileSystem(p.anyFile(fd)))
 }
 
-func linuxStatfs(fs machine.FileSystem) unix.Statfs_t {
-	s := unix.Statfs_t{
-		Bsize: machine.PageSize, Frsize: machine.PageSize, Namelen: machine.MaxNameLength, Flags: unix.ST_NOATIME,
-		Blocks: uint64(fs.Blocks), Bfree: uint64(fs.FreeBlocks), Bavail: uint64(fs.FreeBlocks),
-		Files: uint64(fs.Blocks), Ffree: uint64(fs.FreeInodes),
+func (p *instance) fileSystem(f *machine.File) unix.Statfs_t {
+	p.Flush() // for the free blocks
+	fs := f.FileSystem()
+	return unix.Statfs_t{
+		Bsize: machine.PageSize, Frsize: machine.PageSize, Namelen: machine.MaxNameLength, Flags: int64(fs.Flags),
+		Blocks: fs.Blocks, Bfree: fs.FreeBlocks, Bavail: fs.FreeBlocks, Files: fs.Blocks, Ffree: fs.FreeInodes,
 	}
-	if fs.ReadOnly {
-		s.Flags |= unix.ST_RDONLY
-	}
-	return s
 }

@@ -85,6 +85,18 @@ func transfer(do readOrWrite, hasOffset bool) func(*instance, []uint64) uint64 {
 func (p *instance) fdSync(f *machine.File, _ []uint64) uint64 { return errnos[p.Sync(f)] }
 func (p *instance) fdClose(arg []uint64) uint64               { return errnos[p.Process.Close(int32(arg[0]))] }
 
+// pendingSync and syncRange finish a write with O_SYNC.
+func (p *instance) pendingSync(f *machine.File, arg []uint64) uint64 {
+	out := arg[1]
+	from, to := f.TakePendingSync()
+	return p.put(out, uint64(from), uint64(to))
+}
+
+func (p *instance) syncRange(f *machine.File, arg []uint64) uint64 {
+	from, to := int64(arg[1]), int64(arg[2])
+	return errnos[p.SyncRange(f, from, to)]
+}
+
 func (p *instance) fdSeek(f *machine.File, arg []uint64) uint64 {
 	offset, whence, out := int64(arg[1]), arg[2], arg[3]
 	at, errno := f.SetOffset(offset, whence)
@@ -141,9 +153,10 @@ func (p *instance) fdPrestatDirName(arg []uint64) uint64 {
 	return 0
 }
 
-// stat fills a syscall.Stat_t, which has the mode and the owner after the fields of WASI.
+// stat fills a syscall.Stat_t, which has the mode, the owner and the blocks after the fields of WASI.
 func (p *instance) stat(f *machine.File, out uint64) uint64 {
 	s := f.Stat()
 	accessed, modified, owner := uint64(s.Accessed), uint64(s.Modified), uint64(s.User)|uint64(s.Group)<<32
-	return p.put(out, 0, s.Inode, fileTypes[s.Type], s.Links, uint64(s.Size), accessed, modified, modified, s.Type|s.Mode, owner)
+	return p.put(out, 0, s.Inode, fileTypes[s.Type], s.Links, uint64(s.Size), accessed, modified, modified,
+		s.Type|s.Mode, owner, uint64(s.Sectors))
 }

@@ -65,7 +65,7 @@ func (p *instance) Run() error {
 	defer memory.release()
 	p.parts = map[int]api.Module{}
 	defer p.unload()
-	allocate := experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory { return memory })
+	allocate := experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory { return limited{memory, p} })
 	ctx := p.learning(experimental.WithMemoryAllocator(context.WithValue(p.Context(), instanceKey{}, p), allocate))
 	code := p.program.compiled()
 	module, err := p.program.runtime.InstantiateModule(ctx, code.module, c)
@@ -86,6 +86,22 @@ func (p *instance) Run() error {
 	_, err = module.ExportedFunction("_start").Call(ctx)
 	return exitOf(err)
 }
+
+// limited is a memory that grows only within the limit of its machine.
+type limited struct {
+	experimental.LinearMemory
+	instance *instance
+}
+
+func (l limited) Reallocate(size uint64) []byte {
+	if p := l.instance; !p.UseMemory(int64(size)) && p.module != nil && p.from == nil { // wazero needs the first memory
+		return nil
+	}
+	return l.LinearMemory.Reallocate(size)
+}
+
+// CheckMemory does nothing; see limited.
+func (*instance) CheckMemory(machine.Allowance) {}
 
 func exitOf(err error) error {
 	switch exit, ok := errors.AsType[*sys.ExitError](err); {

@@ -21,7 +21,9 @@ var runtimeFunctions = map[string]function{
 	"stall":   {"IIiiii", (*instance).stall},
 	"control": {"iiiii", (*instance).control},
 
-	"sync_delay": {"iii", onFile((*instance).syncDelay)},
+	"sync_delay":   {"ii", onFile((*instance).syncDelay)},
+	"pending_sync": {"ii", onFile((*instance).pendingSync)},
+	"sync_range":   {"iII", onFile((*instance).syncRange)},
 }
 
 // tick is the time in nanoseconds that passes when a program reads its clock. A program that reads
@@ -111,10 +113,7 @@ func (p *instance) stall(arg []uint64) uint64 {
 }
 
 func (p *instance) syncDelay(f *machine.File, arg []uint64) uint64 {
-	isWrite, out := arg[1] != 0, arg[2]
-	if isWrite {
-		return p.put(out, uint64(p.WriteDelay(f)))
-	}
+	out := arg[1]
 	return p.put(out, uint64(p.SyncDelay(f)))
 }
 

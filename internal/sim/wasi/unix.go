@@ -8,22 +8,46 @@ import (
 
 // unixFunctions has the host functions of overlay/syscall and overlay/os/signal, for what WASI lacks.
 var unixFunctions = map[string]function{
-	"mkdir":     {"iiii", (*instance).mkdir},
-	"chmod":     {"iiiii", onPath((*instance).chmod)},
-	"fchmod":    {"ii", onFile((*instance).fchmod)},
-	"lock":      {"iii", onFile((*instance).lock)},
-	"find_lock": {"iiii", onFile((*instance).findLock)},
-	"pipe":      {"i", (*instance).pipe},
-	"mmap":      {"iiiII", onFile((*instance).mmap)},
-	"munmap":    {"i", (*instance).munmap},
-	"signal":    {"", (*instance).nextSignal},
-	"want":      {"ii", (*instance).wantSignal},
-	"pid":       {"", (*instance).pid},
-	"kill":      {"ii", (*instance).kill},
+	"mkdir":       {"iiii", (*instance).mkdir},
+	"make_socket": {"iiii", (*instance).makeSocket},
+	"allocate":    {"iiII", onFile((*instance).allocate)},
+	"statfs":      {"iiiii", onPath((*instance).statfs)},
+	"fstatfs":     {"ii", onFile((*instance).fstatfs)},
+	"chmod":       {"iiiii", onPath((*instance).chmod)},
+	"fchmod":      {"ii", onFile((*instance).fchmod)},
+	"lock":        {"iii", onFile((*instance).lock)},
+	"find_lock":   {"iiii", onFile((*instance).findLock)},
+	"pipe":        {"i", (*instance).pipe},
+	"mmap":        {"iiiII", onFile((*instance).mmap)},
+	"munmap":      {"i", (*instance).munmap},
+	"signal":      {"", (*instance).nextSignal},
+	"want":        {"ii", (*instance).wantSignal},
+	"pid":         {"", (*instance).pid},
+	"kill":        {"ii", (*instance).kill},
 }
 
 func (p *instance) mkdir(arg []uint64) uint64 {
 	return errnos[p.Mkdir(p.path(arg[0], arg[1], arg[2]), arg[3])]
+}
+
+func (p *instance) makeSocket(arg []uint64) uint64 {
+	path, mode := p.path(arg[0], arg[1], arg[2]), arg[3]
+	return errnos[p.MakeSocket(path, mode)]
+}
+
+func (p *instance) allocate(f *machine.File, arg []uint64) uint64 {
+	mode, offset, length := uint64(uint32(arg[1])), int64(arg[2]), int64(arg[3])
+	return errnos[p.Allocate(f, mode, offset, length)]
+}
+
+func (p *instance) statfs(f *machine.File, arg []uint64) uint64  { return p.fileSystem(f, arg[4]) }
+func (p *instance) fstatfs(f *machine.File, arg []uint64) uint64 { return p.fileSystem(f, arg[1]) }
+
+// fileSystem fills a syscall.Statfs_t.
+func (p *instance) fileSystem(f *machine.File, out uint64) uint64 {
+	fs := f.FileSystem()
+	return p.put(out, fs.Blocks, fs.FreeBlocks, fs.FreeBlocks, fs.Blocks, fs.FreeInodes,
+		machine.PageSize, machine.PageSize, machine.MaxNameLength, fs.Flags)
 }
 
 func (*instance) chmod(f *machine.File, arg []uint64) uint64  { return errnos[f.Chmod(arg[4])] }

@@ -51,11 +51,12 @@ type FileWait struct {
 
 // The values of Header.Next.
 const (
-	DoReturn = iota // return Result
-	DoAgain         // sleep for Result, and repeat the call
-	DoSleep         // sleep for Result, and return 0
-	DoKernel        // pass Trap and Arg to the real kernel, set Result, and wait for another answer
-	DoFork          // copy the process, set Result to its ID, and wait for another answer
+	DoReturn    = iota // return Result
+	DoAgain            // sleep for Result, and repeat the call
+	DoSleep            // sleep for Result, and return 0
+	DoSyncWrite        // sleep as for a sync and for Arg[0], and return the result of SysSyncWrite
+	DoKernel           // pass Trap and Arg to the real kernel, set Result, and wait for another answer
+	DoFork             // copy the process, set Result to its ID, and wait for another answer
 )
 
 // The values of Header.Order. A guest obeys as soon as it is back in Go code.
@@ -79,6 +80,8 @@ const (
 	SysNothing                 // empties Waits
 	SysStall                   // goroutine, visits, call, hash of the stack; whether Text has that stack
 	SysSyncDelay               // the number of a system call; its first and third argument
+	SysSyncWrite               // the Arg of DoSyncWrite
+	SysFault                   // the address of a SIGSEGV; see mapped_writes.go
 	SysWeighed                 // bytes of the live heap
 	SysCover                   // hash; metadata and counters, each with its size
 	SysSignal                  // see overlay/os/signal

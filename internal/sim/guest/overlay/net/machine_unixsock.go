@@ -1,7 +1,7 @@
 //go:build js || wasip1
 
 // This file is added to Go's package net. It has Unix sockets for streams. The host knows only
-// addresses with ports, so a listener creates an empty file, and the number of that file is its
+// addresses with ports, so a listener creates a file, and the number of that file is its
 // address.
 
 package net
@@ -45,14 +45,13 @@ func unixHostAddr(name string, create bool) (hostAddr, error) {
 		return numberedHostAddr(1<<32 | uint64(hash)), nil
 	}
 	if create {
-		file, err := syscall.Open(name, syscall.O_CREAT|syscall.O_EXCL|syscall.O_WRONLY, 0o755)
+		err := syscall.MachineMakeSocket(name)
 		if err == syscall.EEXIST {
 			err = syscall.EADDRINUSE
 		}
 		if err != nil {
 			return hostAddr{}, err
 		}
-		syscall.Close(file)
 	}
 	var stat syscall.Stat_t
 	err := syscall.Stat(name, &stat)

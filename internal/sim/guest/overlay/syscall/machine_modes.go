@@ -17,6 +17,10 @@ func hostChmod(fd int32, flags lookupflags, path *byte, pathLen size, mode uint3
 //go:wasmimport machine fchmod
 func hostFchmod(fd int32, mode uint32) Errno
 
+//go:wasmimport machine make_socket
+//go:noescape
+func hostMakeSocket(fd int32, path *byte, pathLen size, mode uint32) Errno
+
 var umask uint32 = 0o022
 
 func setUmask(mask int) (old int) {
@@ -26,6 +30,12 @@ func setUmask(mask int) (old int) {
 
 func Mkdirat(dirfd int, path string, mode uint32) error {
 	return errnoErr(hostMkdir(int32(dirfd), unsafe.StringData(path), size(len(path)), mode&^umask))
+}
+
+// MachineMakeSocket creates the file that names a Unix socket.
+func MachineMakeSocket(path string) error {
+	dirFd, pathPtr, pathLen := preparePath(path)
+	return errnoErr(hostMakeSocket(dirFd, pathPtr, pathLen, 0o777&^umask))
 }
 
 func Fchmodat(dirfd int, path string, mode uint32, flags int) error {

@@ -4,7 +4,7 @@
 
 package syscall
 
-import _ "unsafe" // for go:linkname
+import "unsafe"
 
 //go:linkname machineSwitch runtime.machineSwitch
 func machineSwitch()
@@ -13,7 +13,28 @@ func machineSwitch()
 func machineSync()
 
 //go:linkname machineSlowDisk runtime.machineSlowDisk
-func machineSlowDisk(fd int, write bool)
+func machineSlowDisk(fd int)
+
+//go:wasmimport machine pending_sync
+//go:noescape
+func hostPendingSync(fd int32, fromAndTo unsafe.Pointer) Errno
+
+//go:wasmimport machine sync_range
+func hostSyncRange(fd int32, from, to int64) Errno
+
+// finishWrite gets the results of a write. If the file has O_SYNC, it syncs those bytes first.
+func finishWrite(fd int, written size, errno Errno) (size, Errno) {
+	var pending [2]int64
+	if hostPendingSync(int32(fd), unsafe.Pointer(&pending)); pending[1] == 0 {
+		return written, errno
+	}
+	machineSync()
+	machineSlowDisk(fd)
+	if errno := hostSyncRange(int32(fd), pending[0], pending[1]); errno != 0 {
+		return 0, errno
+	}
+	return written, 0
+}
 
 //go:linkname machinePlace runtime.machinePlace
 func machinePlace(call int32)

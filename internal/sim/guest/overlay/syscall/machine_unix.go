@@ -27,11 +27,11 @@ type Termios struct {
 	Ispeed, Ospeed             uint32
 }
 
-// MachineStat fills the fields that only Linux has.
+// MachineStat fills the fields that only Linux has, and that the host leaves out.
 func MachineStat(st *Stat_t) {
 	at := func(ns uint64) Timespec { return NsecToTimespec(int64(ns)) }
 	st.Atim, st.Mtim, st.Ctim = at(st.Atime), at(st.Mtime), at(st.Ctime)
-	st.Blksize, st.Blocks = 4096, int64(st.Size+4095)/4096*8
+	st.Blksize = 4096
 }
 
 // SysProcAttr only lets code build: a machine starts no other programs.
@@ -56,34 +56,7 @@ type Credential struct {
 
 type SysProcIDMap struct{ ContainerID, HostID, Size int }
 
-type Fsid struct{ X__val [2]int32 }
-
-type Statfs_t struct {
-	Fsid                                Fsid
-	Spare                               [4]int64
-	Type, Bsize, Frsize, Namelen, Flags int64
-	Blocks, Bfree, Bavail, Files, Ffree uint64
-}
-
-// emptyDisk is what Statfs reports: 16 GiB, all of which are free.
-var emptyDisk = Statfs_t{
-	Bsize: 4096, Frsize: 4096, Namelen: 255, Blocks: 1 << 22, Bfree: 1 << 22, Bavail: 1 << 22, Files: 1 << 20, Ffree: 1 << 20,
-}
-
-func Statfs(path string, s *Statfs_t) error {
-	*s = emptyDisk
-	return Stat(path, new(Stat_t))
-}
-
-func Fstatfs(fd int, s *Statfs_t) error {
-	*s = emptyDisk
-	return Fstat(fd, new(Stat_t))
-}
-
 func Fdatasync(fd int) error { return Fsync(fd) }
-
-// Fallocate fails as on a file system that cannot reserve space. Libraries then do without it.
-func Fallocate(fd int, mode uint32, offset, size int64) error { return EOPNOTSUPP }
 
 func Setrlimit(which int, limit *Rlimit) error { return ENOSYS }
 

@@ -4,6 +4,7 @@ import (
 	"net"
 	"os"
 	"runtime"
+	"strconv"
 	"sync"
 	"time"
 )
@@ -36,5 +37,17 @@ func hoard() {
 		var stats runtime.MemStats
 		runtime.ReadMemStats(&stats)
 		say("%d collections, %d bytes, at %d", stats.NumGC, stats.TotalAlloc, time.Now().UnixNano())
+	}
+}
+
+// grow (MiB) fills that much memory once in each second.
+func grow() {
+	size := must(strconv.Atoi(os.Args[2])) << 20
+	b := make([]byte, size)
+	for round := 1; ; round++ {
+		for i := 0; i < size; i += 4096 {
+			b[i] = byte(round)
+		}
+		time.Sleep(time.Second)
 	}
 }

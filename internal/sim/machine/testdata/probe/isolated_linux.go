@@ -26,3 +26,12 @@ func isolated(probe func() string) func() string {
 		return probe()
 	}
 }
+
+// mountSmallDisk puts a disk of 4 MiB on the working folder. Only an isolated probe may call it.
+func mountSmallDisk() {
+	dir := must(syscall.Getwd())
+	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=4m"); err != nil {
+		skip("no tmpfs in the namespace: " + err.Error())
+	}
+	must(0, syscall.Chdir(dir))
+}

@@ -17,6 +17,7 @@ import (
 func main() {
 	map[string]func(){
 		"msync": msync, "show": show, "escape": escape, "lack": lack, "work": work, "race": race, "loop": loop, "panic": crash,
+		"append": appendMapped,
 	}[os.Args[1]]()
 }
 
@@ -49,6 +50,21 @@ func msync() {
 	}
 	_, _, errno := syscall.Syscall(syscall.SYS_MSYNC, uintptr(unsafe.Pointer(&b[4096])), 1, syscall.MS_SYNC)
 	fmt.Println(errno)
+}
+
+// appendMapped fills a mapped file, and syncs it after each page. Then it writes to a read-only mapping.
+func appendMapped() {
+	const size = 1000 * 4096
+	f, _ := os.Create("log")
+	f.Truncate(size)
+	b, _ := syscall.Mmap(int(f.Fd()), 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+	for i := 0; i < size; i += 4096 {
+		b[i] = 1
+		f.Sync()
+	}
+	time.Sleep(time.Minute)
+	syscall.Mprotect(b, syscall.PROT_READ)
+	b[size-1] = 1
 }
 
 func show() {

@@ -10,11 +10,13 @@ import (
 	"unsafe"
 )
 
-// nativeSignal handles the signals of seccomp and of the host, and reports whether sig is one of them.
+// nativeSignal handles the signals of seccomp, of mappings and of the host, and reports whether sig is one of them.
 func nativeSignal(sig uint32, c *sigctxt, gp *g) bool {
 	switch sig {
 	case _SIGSYS:
 		nativeTrapped(c.regs(), gp.m)
+	case _SIGSEGV: // perhaps the first write to a page of a mapped file
+		return c.sigaddr() > HeaderAt && nativeAsk(SysFault, &[6]uint64{c.sigaddr()}) == 0
 	case StackSignal:
 		nativeShowStack(c, gp)
 	default:
@@ -46,6 +48,13 @@ func nativeTrapped(r *sigcontext, mp *m) {
 	switch h.Next {
 	case DoReturn:
 		r.rax = result
+		return
+	case DoSyncWrite:
+		pending := h.Arg
+		if inC {
+			nativeAsk(SysSleep, &[6]uint64{uint64(nativeSyncTime(mp.curg)) + pending[0]})
+		}
+		r.rax = uint64(nativeAsk(SysSyncWrite, &pending))
 		return
 	case DoAgain:
 		r.rip -= instructionSize

@@ -1,0 +1,92 @@
+package machine
+
+import "fmt"
+
+// Simulated disks and processes use the real memory of this computer. The limits in this file keep one
+// program from taking all of it.
+
+// DefaultMemory is the Config.Memory of a peer, unless its suite sets another.
+const DefaultMemory = 4 << 30
+
+// A disk reports a large size, because programs reserve space and check how much is free. But it holds
+// only defaultHeld bytes of data, unless SetSize raises that.
+const (
+	defaultDiskSize = 64 << 30
+	defaultHeld     = 4 << 30
+)
+
+// SetSize sets the size of a disk, in bytes. A program that fills it gets ENOSPC.
+func (d *Disk) SetSize(size int64) {
+	d.blocks = (size + blockSize - 1) / blockSize
+	d.maxHeld = size + defaultHeld // a write to a mapping cannot fail, so it may overfill the disk
+}
+
+// LimitError says that a machine needs more memory than it may have, for its processes or for its disk.
+type LimitError struct {
+	Machine string
+	OfDisk  bool
+	Limit   int64 // in bytes
+}
+
+func (e *LimitError) Error() string {
+	limit := fmt.Sprintf("%.4g GiB", float64(e.Limit)/(1<<30))
+	if e.Limit < 1<<30 {
+		limit = fmt.Sprintf("%.4g MiB", float64(e.Limit)/(1<<20))
+	}
+	if e.OfDisk {
+		return fmt.Sprintf("the files of %s hold more than %s", e.Machine, limit)
+	}
+	return fmt.Sprintf("%s uses more than %s of memory", e.Machine, limit)
+}
+
+// OverLimit reports whether the process has exceeded a limit. It then gets no more memory or disk space.
+func (p *Process) OverLimit() bool { return p.overLimit }
+
+func (p *Process) exceed(e *LimitError) {
+	if w := p.world; !p.overLimit && w.Exceeded != nil {
+		w.Exceeded(w, e)
+	}
+	p.overLimit = true
+}
+
+// checkHeld returns ENOSPC if a disk needs too much real memory. An inode counts as a block.
+func (p *Process) checkHeld(d *Disk) Errno {
+	if (d.used.filled+d.used.files)*blockSize > d.maxHeld {
+		p.exceed(&LimitError{Machine: p.Machine.Name, OfDisk: true, Limit: d.maxHeld})
+		return ENOSPC
+	}
+	return 0
+}
+
+// UseMemory notes how many bytes the process has now. It returns false if its machine has too few.
+func (p *Process) UseMemory(bytes int64) bool {
+	m := p.Machine
+	m.usedMemory, p.memory = m.usedMemory+bytes-p.memory, bytes
+	if m.Memory > 0 && m.usedMemory > m.Memory && bytes > 0 {
+		p.exceed(&LimitError{Machine: m.Name, Limit: m.Memory})
+		return false
+	}
+	return true
+}
+
+// Allowance is the most bytes that one process can have.
+type Allowance struct {
+	Memory int64 // of its own, or 0 for any amount
+	Mapped int64 // of files; what it has beyond that counts as its own, as when it reads a huge hole
+}
+
+func (p *Process) allowance() Allowance {
+	m := p.Machine
+	if m.Memory == 0 {
+		return Allowance{}
+	}
+	return Allowance{Memory: max(1, m.Memory-m.usedMemory+p.memory), Mapped: m.Disk.maxHeld}
+}
+
+// CheckMemory calls Instance.CheckMemory for the running process. Call it often from another goroutine,
+// because a process can take any amount of memory between two system calls.
+func (w *World) CheckMemory() {
+	if r := w.pulse.running.Load(); r != nil && r.allowance.Memory > 0 {
+		r.instance.CheckMemory(r.allowance)
+	}
+}

@@ -1,0 +1,48 @@
+package suite
+
+import (
+	"peerlab.example/peerlab/internal/lib/quantity"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
+
+// MachineLimits are the sizes of each simulated machine, in bytes. 0 is the default.
+type MachineLimits struct{ Disk, Memory int64 }
+
+func init() {
+	kinds["limit"] = &kind{
+		header: true, args: 2, example: "limit memory 8GiB", parse: (*parser).limit,
+		claims: func(_ *parser, l words.Line) bool { return readLimit(&MachineLimits{}, l) == nil },
+		table:  "header", rows: []row{
+			{"limit disk|memory SIZE", "sets that [limit](simulation.md#limits) for each simulated machine; other runners ignore it"},
+		},
+	}
+}
+
+func (p *parser) limit(l words.Line) (any, error) {
+	if p.typed() { // in a file that the prompt includes
+		return nil, words.Wrong(l.Col(0), "", "limits are set before the run; put this line in a suite, and start with that file")
+	}
+	err := readLimit(&p.suite.MachineLimits, l)
+	if err == nil {
+		p.needAtEnd(l, CanIsolate)
+	}
+	return nil, err
+}
+
+func readLimit(limits *MachineLimits, l words.Line) error {
+	const least, most = 1 << 20, 1 << 44
+	if err := l.After(1).OneOf("a limit", []string{"disk", "memory"}); err != nil {
+		return err
+	}
+	text := l.After(2).Text()
+	size, ok := quantity.Bytes(text)
+	if !ok || size < least || size > most {
+		return words.Wrong(l.Col(2), "", "invalid size %q; write from 1MiB to 16384GiB, in MB, MiB, GB or GiB", text)
+	}
+	if l.Is(1, "disk") {
+		limits.Disk = int64(size)
+	} else {
+		limits.Memory = int64(size)
+	}
+	return nil
+}
