@@ -8,6 +8,11 @@
 
 package runtime
 
+import (
+	"internal/abi"
+	"internal/stringslite"
+)
+
 // seededG is a part of each goroutine.
 type seededG struct {
 	member  bool // of the run
@@ -163,8 +168,16 @@ func seededPark(gp *g) bool {
 	w := gp.waitreason
 	gp.seeded.contends = w.isMutexWait()
 	gp.seeded.waits = w.isIdleInSynctest() || w.isMutexWait() || w == waitReasonSyncWaitGroupWait ||
-		w == waitReasonChanReceive || w == waitReasonChanSend || w == waitReasonSelect || w == waitReasonIOWait
+		w == waitReasonChanReceive || w == waitReasonChanSend || w == waitReasonSelect || w == waitReasonIOWait ||
+		seededParksItself(gp)
 	return gp.seeded.waits
+}
+
+// seededParksItself reports whether a library has called gopark through go:linkname, as gVisor's netstack does.
+// Its wait reason is a number from an older Go, and means nothing.
+func seededParksItself(gp *g) bool {
+	commit := gp.m.waitunlockf
+	return commit != nil && !stringslite.HasPrefix(funcname(findfunc(abi.FuncPCABIInternal(commit))), "runtime.")
 }
 
 // seededReady queues a runnable goroutine, if the run itself has woken it. Others end up in seededWoken.

@@ -24,7 +24,7 @@ import (
 var checks = map[string]func(){
 	"program": inPeer(checkProgram), "clock": checkClock, "polling": inPeer(checkPolling), "freeze": checkFreeze,
 	"hurry": checkHurry, "end": checkEnd, "shared": checkShared, "dead": checkDead,
-	"subprocesses": inPeer(checkSubprocesses), "sockets": inPeer(checkSockets),
+	"subprocesses": inPeer(checkSubprocesses), "sockets": inPeer(checkSockets), "park": inPeer(checkPark),
 }
 
 var (
