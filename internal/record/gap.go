@@ -2,6 +2,7 @@ package record
 
 import (
 	"fmt"
+	"slices"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
@@ -44,7 +45,8 @@ const (
 	Unapplied GapKind = "unapplied"
 	// Overloaded means that the machine lacked CPU, which distorts times.
 	Overloaded GapKind = "overloaded"
-	// Unsupported means that a program of a failed run has made a system call that the simulation lacks.
+	// Unsupported means that a program of a failed run has asked for a system call, flag or option that the
+	// simulation lacks. The topic names it.
 	Unsupported GapKind = "unsupported"
 )
 
@@ -57,6 +59,11 @@ func (k GapKind) At(peers []string, format string, args ...any) Gap {
 func (g Gap) About(topic string) Gap {
 	g.Topic = topic
 	return g
+}
+
+// Unsupported returns the gaps of that kind, the latest first. They may explain any failure of the run.
+func (r *Run) Unsupported() []Gap {
+	return slices.DeleteFunc(slices.Clone(r.Gaps), func(g Gap) bool { return g.Kind != Unsupported })
 }
 
 // Warnings returns a line for each gap.

@@ -8,6 +8,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/template"
 	"time"
@@ -42,6 +43,9 @@ func newTestSuite(r *record.Run) testSuite {
 			s.Text = fmt.Sprintf("%s (%d)", name, n)
 		}
 		seen[pair{s.Section, s.Text}] = true
+		if s.Status == record.Failed { // CI tools show each case alone
+			s.Details = slices.Concat(s.Details, record.Warnings(r.Unsupported()))
+		}
 		return s
 	})}
 }

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"slices"
+
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
@@ -8,14 +10,14 @@ import (
 // LackedCall is a machine.Feature that a peer has asked for.
 type LackedCall struct{ Peer, Call, Errno string }
 
-// addLacked adds a gap for each system call. Call it only for a failed run, because many programs try a call
-// and can do without it.
+// addLacked adds a gap for each call. The latest comes first, because a program often gives up right after
+// the one that it needs. Call it only for a failed run, because many programs try a call and can do without it.
 func addLacked(book *record.Book, lacked []LackedCall) {
 	const peersShown = 5
 	const text = "%s called %s, which %s on native machines; if the program needs it, use --runner process or netns"
 	var calls []LackedCall
 	peers := map[string][]string{}
-	for _, l := range lacked {
+	for _, l := range slices.Backward(lacked) {
 		if peers[l.Call] == nil {
 			calls = append(calls, l)
 		}
@@ -26,7 +28,8 @@ func addLacked(book *record.Book, lacked []LackedCall) {
 		if l.Errno != "" {
 			result = "fails with " + l.Errno
 		}
-		gap := record.Unsupported.At(peers[l.Call], text, phrase.JoinFirst(peers[l.Call], peersShown, ", "), l.Call, result)
+		who := slices.Compact(slices.Sorted(slices.Values(peers[l.Call])))
+		gap := record.Unsupported.At(who, text, phrase.JoinFirst(who, peersShown, ", "), l.Call, result)
 		book.Write(record.Change{Gap: new(gap.About(l.Call))})
 	}
 }

@@ -24,7 +24,7 @@ type Ended struct {
 	Stderr  string       // with the reason if the run failed
 	Err     string       // why the worker could not do the task; that says nothing about the suite
 	Stalled bool         // the run stands still forever; Stderr is like message.Stuck
-	Lacked  []LackedCall // in the order of their first use
+	Lacked  []LackedCall // in the order of their latest use
 	Seen    *Seen        // the result of a Look; a fast run always has its field End
 }
 

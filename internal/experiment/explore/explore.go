@@ -325,7 +325,7 @@ func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool)
 	if broke, ok := errors.AsType[*sim.BrokenError](err); ok {
 		problem := record.Problem{Text: broke.Why, FailureKind: broke.Kind(e.cfg.Suite.Peers)}
 		failure = newGroup(run, problem.Step(), "")
-		failure.Why, failure.Details = simulationBroke, strings.Split(broke.Stacks, "\n")
+		failure.Why, failure.Details = simulationBroke, withMissing(run, strings.Split(broke.Stacks, "\n"))
 		failure.transient = !broke.Crashed()
 		return run, failure, nil
 	}

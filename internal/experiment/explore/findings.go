@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 )
@@ -204,10 +206,19 @@ func resultOf(s record.Step) record.Result {
 	return record.Broken
 }
 
+// withMissing puts what a run has missed before the details of its failure, which summaries cut. r may be nil.
+func withMissing(r *record.Run, details []string) []string {
+	if r == nil || len(r.Unsupported()) == 0 {
+		return details
+	}
+	calls := phrase.Each(r.Unsupported(), func(g record.Gap) string { return g.Topic })
+	return append([]string{"missing on native machines, the latest first: " + strings.Join(calls, "; ")}, details...)
+}
+
 func newGroup(r *record.Run, s record.Step, file string) *Group {
 	result := resultOf(s)
 	g := &Group{Text: s.Text, What: s.Text, Kind: s.FailureKind, Result: result, at: s.Start + s.Duration}
-	g.Sample = Sample{Details: s.Explained(), Run: r}
+	g.Sample = Sample{Details: withMissing(r, s.Explained()), Run: r}
 	if s.Err != s.Text { // problems have no further reason
 		g.Why = s.Err
 	}
