@@ -214,7 +214,7 @@ func TestReviewHost(t *testing.T) {
 func TestTraffic(t *testing.T) {
 	l := newLab(1, Path{})
 	l.packet("a", "b", 0, 1000)
-	l.transfer("a", "b", 10*mss)
+	l.transfer("a", "b", 10*MSS)
 	l.run(time.Second)
 	// The packet, ten segments and the end; five acknowledgements come back.
 	want := Traffic{SentBytes: 1028 + 15000 + 52, SentPackets: 12, ReceivedBytes: 5 * 52, ReceivedPackets: 5}

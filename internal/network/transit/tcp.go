@@ -14,10 +14,10 @@ import (
 // RACK (RFC 8985). A timer runs only if no acknowledgement can come, so none expires too early.
 
 const (
-	// mss is how many bytes of a stream fit into one packet over Ethernet.
-	mss = 1448
+	// MSS is how many bytes of a stream fit into one packet over Ethernet.
+	MSS = 1448
 	// burst is the most bytes that travel together, if no packet can be lost.
-	burst = 10 * mss
+	burst = 10 * MSS
 	// quickAcks is how many segments a receiver answers one by one at first (TCP_MAX_QUICKACKS).
 	quickAcks = 16
 	// localWindow is the window on a Path that is Local.
@@ -146,7 +146,7 @@ func (m *Model) pump(s *stream, force bool) {
 		if path.Local {
 			room = localWindow - s.flight
 		}
-		next := s.nextSpan(min(most, max(mss, room-room%mss)))
+		next := s.nextSpan(min(most, max(MSS, room-room%MSS)))
 		if next.to-next.from > room && len(s.sent) > 0 && !force {
 			return
 		}
@@ -175,13 +175,13 @@ func (s *stream) nextSpan(n int) span {
 // about a millisecond of the slowest queue.
 func segmentSize(p *Path) int {
 	if p.Way.Lost > 0 || slices.ContainsFunc(p.Faults, func(f Fault) bool { return f.Lost > 0 }) {
-		return mss
+		return MSS
 	}
 	size := int64(burst)
 	for _, q := range p.Queues {
 		size = min(size, q.BytesPerSecond/1000)
 	}
-	return int(max(mss, size-size%mss))
+	return int(max(MSS, size-size%MSS))
 }
 
 func (m *Model) transmit(s *stream, what span, path Path) {
@@ -238,7 +238,7 @@ func (m *Model) receive(s *stream, p *parcel) {
 // before is the value of arrived before the segment.
 func (s *stream) delaysAck(got segment, before int) bool {
 	inOrder := got.span == span{before, s.arrived} && len(s.early) == 0
-	return inOrder && got.to-got.from == mss && before >= quickAcks*mss && got.number < s.count && !s.owesAck
+	return inOrder && got.to-got.from == MSS && before >= quickAcks*MSS && got.number < s.count && !s.owesAck
 }
 
 // acknowledge handles the arrival of an acknowledgement.

@@ -50,7 +50,7 @@ func TestSmallWindowsStallUnderLoss(t *testing.T) {
 func TestEachSecondSegmentIsAnswered(t *testing.T) {
 	const segments = 1000
 	l := newLab(1, Path{Way: Way{Delay: ms}, Queues: queues(Uplink, 125_000)})
-	l.transfer("a", "b", segments*mss)
+	l.transfer("a", "b", segments*MSS)
 	l.run(time.Minute)
 	if got, want := l.Traffic("b").SentPackets, uint64(quickAcks+(segments-quickAcks)/2); got != want {
 		t.Errorf("the receiver has sent %d packets, want %d", got, want)

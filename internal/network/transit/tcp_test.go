@@ -8,7 +8,7 @@ import (
 
 // The flights have 10, 20, 40… segments (RFC 6928).
 func TestSlowStart(t *testing.T) {
-	for size, flights := range map[int]time.Duration{100: 1, 10*mss - 1: 1, 11 * mss: 2, 100_000: 3, 1e6: 7} {
+	for size, flights := range map[int]time.Duration{100: 1, 10*MSS - 1: 1, 11 * MSS: 2, 100_000: 3, 1e6: 7} {
 		l := newLab(1, Path{Way: Way{Delay: 100 * ms}})
 		got := l.transfer("a", "b", size)
 		l.run(time.Minute)
@@ -50,10 +50,10 @@ func TestWindowFillsTheLink(t *testing.T) {
 	}
 }
 
-// Mathis and others (1997) derive 1.22 × mss / (rtt × √loss). CUBIC is built to match that on such ways.
+// Mathis and others (1997) derive 1.22 × MSS / (rtt × √loss). CUBIC is built to match that on such ways.
 func TestLossLowersTheRate(t *testing.T) {
 	for _, loss := range []float64{0.003, 0.01, 0.03} {
-		got, want := rate(1, Path{Way: Way{Delay: 20 * ms, Lost: loss}}, 2*time.Minute), 1.22*mss/(0.04*math.Sqrt(loss))
+		got, want := rate(1, Path{Way: Way{Delay: 20 * ms, Lost: loss}}, 2*time.Minute), 1.22*MSS/(0.04*math.Sqrt(loss))
 		if got < 0.7*want || got > 1.3*want {
 			t.Errorf("with a loss of %v, the rate is %.0f B/s, want about %.0f", loss, got, want)
 		}
@@ -67,7 +67,7 @@ func TestStreamNeedsTheWayBack(t *testing.T) {
 	}
 	got := l.transfer("a", "b", 1e6)
 	l.run(time.Hour)
-	if _, busy := l.Due(); got.bytes != initialWindow*mss || busy {
+	if _, busy := l.Due(); got.bytes != initialWindow*MSS || busy {
 		t.Errorf("%d bytes arrived, and a timer runs: %v; want one window, and no timer", got.bytes, busy)
 	}
 	l.change(Path{})

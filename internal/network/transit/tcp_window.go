@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// The constants of Linux. Windows count in units of mss.
+// The constants of Linux. Windows count in units of MSS.
 const (
 	initialWindow = 10                          // RFC 6928
-	largestWindow = float64(4<<20) / mss        // net.ipv4.tcp_wmem
+	largestWindow = float64(4<<20) / MSS        // net.ipv4.tcp_wmem
 	beta          = 0.7                         // what a loss leaves of the window
 	cubicScale    = 0.4                         // C in RFC 9438
 	renoGain      = 3 * (1 - beta) / (1 + beta) // per round trip; RFC 9438, section 4.3
@@ -30,7 +30,7 @@ type window struct {
 func newWindow() window { return window{size: initialWindow, threshold: largestWindow} }
 
 // room returns how many more bytes may be in flight.
-func (w *window) room(flight int) int { return int(w.size)*mss - flight }
+func (w *window) room(flight int) int { return int(w.size)*MSS - flight }
 
 // recovers reports whether bytes from before the latest loss are still unacknowledged.
 func (w *window) recovers(firstUnacked int) bool { return firstUnacked < w.recovery }
@@ -40,7 +40,7 @@ func (w *window) recovers(firstUnacked int) bool { return firstUnacked < w.recov
 // A window grows only while it is used, and until it fills its link. The link is full when bytes wait
 // longer than they fly. Linux ends the growth at that point by losses or by its own short queues.
 func (w *window) grow(now time.Duration, bytes, firstUnacked int, rtt, waited time.Duration) {
-	delivered, used := float64(bytes)/mss, float64(w.used)/mss
+	delivered, used := float64(bytes)/MSS, float64(w.used)/MSS
 	switch {
 	case 2*waited > rtt && w.size >= initialWindow:
 	case w.size < w.threshold:

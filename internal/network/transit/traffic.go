@@ -14,7 +14,7 @@ func PacketBytes(data int) int { return data + udpHeaders }
 
 // SegmentBytes returns how many packets TCP needs for data, and their size with the headers.
 func SegmentBytes(data int) (packets, bytes int) {
-	packets = max(1, (data+mss-1)/mss)
+	packets = max(1, (data+MSS-1)/MSS)
 	return packets, data + packets*tcpHeaders
 }
 

@@ -128,9 +128,9 @@ func (m *Machine) find(p Protocol, from, to netip.AddrPort) *Socket {
 	return best[(int(from.Port())+int(from.Addr().As16()[15]))%len(best)]
 }
 
-// route returns the addresses with which a socket sends to a target.
-func (s *Socket) route(target netip.AddrPort) (from, to netip.AddrPort, errno Errno) {
-	m, own, ip := s.machine, s.local.Addr(), target.Addr()
+// route returns the addresses with which a socket sends to a target. own is the source that it asks for.
+func (s *Socket) route(own netip.Addr, target netip.AddrPort) (from, to netip.AddrPort, errno Errno) {
+	m, ip := s.machine, target.Addr()
 	switch ip {
 	case netip.IPv4Unspecified():
 		ip = loopback4

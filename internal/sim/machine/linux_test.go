@@ -41,13 +41,13 @@ func TestProbes(t *testing.T) {
 	}
 }
 
-// probeLinux runs a probe in an empty folder. If its name begins with "isolated", it gets a network
+// probeLinux runs a probe in an empty folder. If its name contains "isolated", it gets a network
 // namespace of its own.
 func probeLinux(t *testing.T, program, name string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), program, name)
 	cmd.Dir = t.TempDir()
-	if strings.HasPrefix(name, "isolated") {
+	if strings.Contains(name, "isolated") {
 		cmd.SysProcAttr = &syscall.SysProcAttr{
 			Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET | syscall.CLONE_NEWNS,
 			UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}},

@@ -2,7 +2,6 @@ package machine
 
 import (
 	"math"
-	"net/netip"
 	"slices"
 )
 
@@ -22,6 +21,11 @@ const (
 	keepInterval // seconds
 	keepCount
 	userTimeout // milliseconds
+	cork
+	typeOfService
+	timeToLive
+	trafficClass
+	hopLimit
 )
 
 // The levels of options, as on Linux.
@@ -31,6 +35,7 @@ const levelIP, levelSocket, levelTCP, levelIPv6 = 0, 1, 6, 41
 type optionRule struct{ level, name, initial, least, most int32 }
 
 const (
+	defaultHops               = 64
 	bufferSize                = 212992
 	sendBuffer, receiveBuffer = 7, 8 // SO_SNDBUF, SO_RCVBUF
 )
@@ -50,16 +55,17 @@ var optionRules = [...]optionRule{
 	keepInterval:  {levelTCP, 5, 75, 1, math.MaxInt16},
 	keepCount:     {levelTCP, 6, 9, 1, math.MaxInt8},
 	userTimeout:   {levelTCP, 18, 0, 0, math.MaxInt32},
+	cork:          {level: levelTCP, name: 3},
+	typeOfService: {levelIP, 1, 0, 0, 255},
+	timeToLive:    {levelIP, 2, defaultHops, 1, 255},
+	trafficClass:  {levelIPv6, 67, 0, -1, 255},
+	hopLimit:      {levelIPv6, 16, defaultHops, -1, 255},
 
 	// These only tune a real network, and have no effect here.
 	{levelSocket, sendBuffer, bufferSize, 0, math.MaxInt32},
 	{levelSocket, receiveBuffer, bufferSize, 0, math.MaxInt32},
 	{level: levelTCP, name: 1},              // TCP_NODELAY
 	{level: levelTCP, name: 12, initial: 1}, // TCP_QUICKACK
-	{levelIP, 1, 0, 0, 255},                 // IP_TOS
-	{levelIP, 2, 64, 1, 255},                // IP_TTL
-	{levelIPv6, 16, 64, -1, 255},            // IPV6_UNICAST_HOPS
-	{levelIPv6, 67, 0, -1, 255},             // IPV6_TCLASS
 }
 
 type options [len(optionRules)]int32
@@ -96,6 +102,9 @@ func (s *Socket) SetOption(level, name, value int32) Errno {
 		value = 2 * min(value, math.MaxInt32/2) // as Linux reports it
 	}
 	s.options[i] = value
+	if option(i) == cork && value == 0 {
+		s.push()
+	}
 	s.watch()
 	return 0
 }
@@ -112,21 +121,4 @@ func (s *Socket) Option(level, name int32) (int32, Errno) {
 		return sockStream, 0
 	}
 	return 0, ENOPROTOOPT
-}
-
-// Join joins or leaves a multicast group.
-func (s *Socket) Join(group netip.Addr, joins bool) Errno {
-	switch i := slices.Index(s.groups, group); {
-	case !group.IsMulticast():
-		return EINVAL
-	case joins && i >= 0:
-		return EADDRINUSE
-	case joins:
-		s.groups = append(s.groups, group)
-	case i < 0:
-		return EADDRNOTAVAIL
-	default:
-		s.groups = slices.Delete(s.groups, i, i+1)
-	}
-	return 0
 }

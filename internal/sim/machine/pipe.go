@@ -5,8 +5,8 @@ import "slices"
 // Both ends of a pipe are in one process. That process looks at its pipes whenever it begins to
 // wait, so a pipe never has to wake it.
 
-// pipeSize is how many bytes a pipe holds, as on Linux.
-const pipeSize = 64 << 10
+// PipeSize is how many bytes a pipe holds, as on Linux.
+const PipeSize = 64 << 10
 
 // Pipe opens a pipe, and returns its ends for reading and for writing.
 func (p *Process) Pipe() (r, w int32) {
@@ -25,7 +25,7 @@ func (p *Process) pipeReady(f *File) bool {
 	if f.Flags&Read != 0 {
 		return f.piped != "" || p.alone(f)
 	}
-	return len(f.piped) < pipeSize || p.alone(f)
+	return len(f.piped) < PipeSize || p.alone(f)
 }
 
 func (p *Process) readPipe(f *File, b []byte) (int, Errno) {
@@ -44,7 +44,7 @@ func (p *Process) writePipe(f *File, b []byte) (int, Errno) {
 	case !p.pipeReady(f):
 		return 0, EAGAIN
 	}
-	b = b[:min(len(b), pipeSize-len(f.piped))]
+	b = b[:min(len(b), PipeSize-len(f.piped))]
 	f.piped += string(b)
 	return len(b), 0
 }

@@ -35,7 +35,7 @@ func TestPollsMissNothing(t *testing.T) {
 		actions := map[string]func(s *Socket){
 			"write": func(s *Socket) {
 				if s.protocol == UDP {
-					s.sendPacket([]byte("x"), to)
+					s.Send([]byte("x"), to)
 				} else {
 					s.write([]byte("x"))
 				}

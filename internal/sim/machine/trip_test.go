@@ -50,7 +50,7 @@ func arrivals(t *testing.T, way transit.Way, steps []step) (tcpAt, udpAt []strin
 				tcpAt = append(tcpAt, fmt.Sprint(n, " at ", l.Now()))
 			}
 			for _, p := range receiver.queue {
-				udpAt = append(udpAt, fmt.Sprint(len(p.data), " at ", l.Now()))
+				udpAt = append(udpAt, fmt.Sprint(len(p.Data), " at ", l.Now()))
 			}
 			receiver.queue = nil
 		}
@@ -66,7 +66,7 @@ func arrivals(t *testing.T, way transit.Way, steps []step) (tcpAt, udpAt []strin
 		}
 		if s.Send > 0 {
 			client.write(buffer[:s.Send]) // fails until bob has answered
-			sender.sendPacket(buffer[:s.Send], to)
+			sender.Send(buffer[:s.Send], to)
 		}
 	}
 	run(l.Now() + time.Minute)

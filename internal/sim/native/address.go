@@ -19,7 +19,14 @@ func (p *instance) readAddr(at, size uint64) netip.AddrPort {
 	}
 	var b [unix.SizeofSockaddrInet6]byte
 	p.peek(at, b[:min(int(uint32(size)), len(b))])
-	require(b[0] == unix.AF_INET || b[0] == unix.AF_INET6, unix.EAFNOSUPPORT)
+	if b[0] != unix.AF_INET && b[0] != unix.AF_INET6 {
+		p.lacks(familyNames.of(uint64(b[0])), unix.EAFNOSUPPORT)
+		check(unix.EAFNOSUPPORT)
+	}
+	return decodeAddr(b)
+}
+
+func decodeAddr(b [unix.SizeofSockaddrInet6]byte) netip.AddrPort {
 	ip := netip.AddrFrom16([16]byte(b[8:])).Unmap()
 	if b[0] == unix.AF_INET {
 		ip = netip.AddrFrom4([4]byte(b[4:]))
@@ -27,7 +34,7 @@ func (p *instance) readAddr(at, size uint64) netip.AddrPort {
 	return netip.AddrPortFrom(ip, binary.BigEndian.Uint16(b[2:]))
 }
 
-// writeAddr writes a struct sockaddr and its size, unless at is 0. A Unix socket has a path instead of addr.
+// writeAddr writes a struct sockaddr and its size, unless at is 0. Other families have a path instead of addr.
 func (p *instance) writeAddr(at, sizeAt uint64, family uint16, addr netip.AddrPort, path string) int64 {
 	if at == 0 {
 		return 0

@@ -17,9 +17,13 @@ type args = [6]uint64
 // handler does a system call. An error is a negative result, or a panic from check.
 type handler = func(*instance, args) int64
 
+var tables = []table{
+	hostCalls, systemCalls, timeCalls, descriptorCalls, fileCalls, pathCalls, statCalls, socketCalls, mappingCalls,
+}
+
 // calls has the rows of all tables, by the numbers of their system calls.
 var calls = func() (all [wire.SysControl + 1]row) {
-	for _, t := range []table{hostCalls, systemCalls, descriptorCalls, fileCalls, pathCalls, statCalls, socketCalls, mappingCalls} {
+	for _, t := range tables {
 		for trap, r := range t {
 			all[trap] = r
 		}
@@ -27,17 +31,23 @@ var calls = func() (all [wire.SysControl + 1]row) {
 	return all
 }()
 
+// call does a system call, and returns its result.
 func (p *instance) call(trap uint64, a args) (r int64) {
 	defer func() {
 		switch failure := recover().(type) {
 		case nil:
 		case failedCall:
 			r = -int64(failure)
+		case blockedCall:
+			r, p.child.Next = int64(failure), wire.DoAgain
 		default:
 			panic(failure)
 		}
+		if p.child.Next == wire.DoAgain {
+			p.blocked = append(p.blocked, p.current)
+		}
 	}()
-	p.trap, p.child.Next = trap, wire.DoReturn
+	p.current, p.child.Next = p.resumeCall(trap), wire.DoReturn
 	if trap >= uint64(len(calls)) || calls[trap].handler == nil {
 		return p.lacks("", unix.ENOSYS)
 	}
@@ -84,13 +94,6 @@ func errorOf(r int64) error {
 // always returns a handler with a fixed result.
 func always(r int64) handler { return func(*instance, args) int64 { return r } }
 
-// retry makes the guest repeat a call that would block.
-func (p *instance) retry() int64 {
-	const pause = 2e6 // nanoseconds
-	p.child.Next = wire.DoAgain
-	return pause
-}
-
 // kinds is wire.Header.Kinds.
 var kinds = func() (all [512]uint8) {
 	for name, traps := range map[string][]int{
@@ -111,6 +114,7 @@ var kinds = func() (all [512]uint8) {
 	for _, trap := range []int{
 		unix.SYS_READ, unix.SYS_PREAD64, unix.SYS_RECVFROM, unix.SYS_RECVMSG, unix.SYS_RECVMMSG, unix.SYS_ACCEPT4,
 		unix.SYS_WRITEV, unix.SYS_SENDTO, unix.SYS_SENDMSG, unix.SYS_SENDMMSG, unix.SYS_NEWFSTATAT,
+		unix.SYS_POLL, unix.SYS_PPOLL,
 	} {
 		all[trap] = wire.KindSwitches
 	}

@@ -88,13 +88,16 @@ func oneBuffer(_ *instance, at, size uint64) buffers { return buffers{{at, size}
 
 func (p *instance) read(fd uint64, to buffers, offset *int64) int64 {
 	if p.isSocket(fd) && offset == nil {
-		return p.receive(fd, to, 0, 0, 0)
+		return p.receive(p.socket(fd), to, 0).result
 	}
 	f, b := p.content(fd), p.scratch(to.size())
 	checkAlignment(f, to)
 	n, errno := p.Read(f, b, offset)
 	to.each(b[:n], p.poke)
-	return p.blocking(fd, result(n, errno))
+	if errno == machine.EAGAIN {
+		p.await(fd, machine.Readable, 0)
+	}
+	return result(n, errno)
 }
 
 func (p *instance) write(fd uint64, from buffers, offset *int64) int64 {
@@ -102,15 +105,16 @@ func (p *instance) write(fd uint64, from buffers, offset *int64) int64 {
 		p.noteRace(from.each(p.scratch(from.size()), p.peek))
 	}
 	if p.isSocket(fd) && offset == nil {
-		return p.send(fd, from, 0, 0)
+		return p.send(p.socket(fd), outgoing{data: from}, 0)
 	}
 	f := p.content(fd)
 	checkAlignment(f, from)
-	written := result(p.Write(f, from.each(p.scratch(from.size()), p.peek), offset))
+	rest := from.after(p.current.done)
+	n, errno := p.Write(f, rest.each(p.scratch(rest.size()), p.peek), offset)
 	if start, end := f.TakePendingSync(); end > 0 {
 		p.child.Next, p.child.Arg = wire.DoSyncWrite, args{uint64(p.SyncDelay(f)), fd, uint64(start), uint64(end)}
 	}
-	return p.blocking(fd, written)
+	return p.finishWrite(fd, from, 0, n, errno)
 }
 
 // sysSyncWrite finishes a write with O_SYNC, and returns its result.

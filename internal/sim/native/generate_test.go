@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/internal/sim/native/wire"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
@@ -30,7 +31,6 @@ var nameGroups = []struct{ variable, kind, with, without string }{
 	{"limitNames", "resource", "RLIMIT_", ""},
 
 	{"openFlagNames", "flag", "O_", "O_(ACCMODE|NDELAY)"},
-	{"atFlagNames", "flag", "AT_(EMPTY_PATH|NO_AUTOMOUNT|RECURSIVE|REMOVEDIR|SYMLINK_)", ""},
 	{"renameFlagNames", "flag", "RENAME_", ""},
 	{"fallocateNames", "mode", "FALLOC_FL_", ""},
 	{"mapFlagNames", "flag", "MAP_", "MAP_(HUGE_|TYPE|FILE)"},
@@ -93,4 +93,66 @@ func wrap(words []string) (text string) {
 		line = strings.TrimSpace(line + " " + word)
 	}
 	return text + line + "\n"
+}
+
+const pageHead = `# System calls
+
+<!-- task generate writes this page. -->
+
+[Native machines](../simulation.md#native-machines) have these system calls and socket options.
+A failed run names each other call, flag, option or control message that a program has used, the latest first.
+`
+
+// supportTexts introduces the names of each kind of support. Those with a limit are listed by limit.
+var supportTexts = map[support]string{
+	fullSupport:     "As on Linux",
+	noVisibleEffect: "Without a visible effect",
+	optionalCall:    "These fail, as they may on Linux, so a failed run does not name them",
+}
+
+func TestSystemCallsPageIsUpToDate(t *testing.T) {
+	t.Parallel()
+	var ofCalls, ofOptions []pageEntry
+	for trap, r := range calls[:wire.SysBegin] {
+		ofCalls = append(ofCalls, pageEntry{callNames.of(uint64(trap)), r.support, r.limit})
+	}
+	for o, r := range socketOptions {
+		ofOptions = append(ofOptions, pageEntry{o.String(), r.support, r.limit})
+	}
+	page := pageHead + pageSection("Calls", ofCalls) + pageSection("Socket options", ofOptions)
+	testfile.Golden(t, "../../../docs/reference/syscalls.md", page, *update)
+}
+
+type pageEntry struct {
+	name    string
+	support support
+	limit   string
+}
+
+func pageSection(title string, entries []pageEntry) string {
+	slices.SortFunc(entries, func(a, b pageEntry) int { return strings.Compare(a.name, b.name) })
+	var limits []string
+	byLimit, bySupport := map[string][]string{}, map[support][]string{}
+	for _, e := range slices.Compact(entries) {
+		name := "`" + e.name + "`"
+		if e.support != partialSupport {
+			bySupport[e.support] = append(bySupport[e.support], name)
+			continue
+		}
+		if byLimit[e.limit] == nil {
+			limits = append(limits, e.limit)
+		}
+		byLimit[e.limit] = append(byLimit[e.limit], name)
+	}
+	text := "\n## " + title + "\n"
+	for _, s := range slices.Sorted(maps.Keys(supportTexts)) {
+		if names := bySupport[s]; names != nil {
+			text += "\n" + wrap(strings.Fields(supportTexts[s]+": "+strings.Join(names, ", ")+"."))
+		}
+	}
+	text += "\nPartial:\n\n"
+	for _, limit := range limits {
+		text += fmt.Sprintf("- %s: %s.\n", strings.Join(byLimit[limit], ", "), limit)
+	}
+	return text
 }

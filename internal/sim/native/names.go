@@ -158,11 +158,6 @@ var openFlagNames = names{"flag", map[uint64]string{
 	2097152: "O_PATH", 4259840: "O_TMPFILE",
 }}
 
-var atFlagNames = names{"flag", map[uint64]string{
-	256: "AT_SYMLINK_NOFOLLOW", 512: "AT_REMOVEDIR", 1024: "AT_SYMLINK_FOLLOW", 2048: "AT_NO_AUTOMOUNT",
-	4096: "AT_EMPTY_PATH", 32768: "AT_RECURSIVE",
-}}
-
 var renameFlagNames = names{"flag", map[uint64]string{
 	1: "RENAME_NOREPLACE", 2: "RENAME_EXCHANGE", 4: "RENAME_WHITEOUT",
 }}

@@ -102,6 +102,20 @@ func TestSystemCallsStayOnTheMachine(t *testing.T) {
 	}
 }
 
+func TestMissingFeaturesAreNamed(t *testing.T) {
+	start(t, build(t, "tools"), nil, "features").want(t, strings.Join([]string{
+		"lacks setsockopt with SO_MARK", "protocol not available",
+		"lacks setsockopt with IP option 0x3e7", "protocol not available",
+		"lacks ioctl with SIOCGIFMTU", "inappropriate ioctl for device",
+		"lacks sendmsg with MSG_MORE", "lacks sendmsg with SCM_RIGHTS", "<nil>",
+		"<nil>", "<nil>", "lacks sendto with IP_MTU_DISCOVER and a packet above the MTU", "<nil>",
+	}, "\n"))
+}
+
+func TestBlockedCallWakesAtOnce(t *testing.T) {
+	start(t, build(t, "tools"), nil, "block").want(t, "true")
+}
+
 func TestOnlySyncedPagesSurvivePowerLoss(t *testing.T) {
 	p := build(t, "tools")
 	for _, c := range []struct {

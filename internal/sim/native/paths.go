@@ -132,6 +132,7 @@ func (p *instance) openat(a args) int64 {
 	how := flagsOf(flags)
 	require(how&machine.Create == 0 || how&machine.Directory == 0, unix.EINVAL)
 	require(how&machine.Temporary == 0 || how&machine.Directory != 0 && how&machine.Write != 0, unix.EINVAL)
+	p.needDescriptors(1)
 	if how&machine.Truncate != 0 {
 		p.Flush()
 	}
@@ -139,7 +140,7 @@ func (p *instance) openat(a args) int64 {
 	if errno != 0 {
 		return status(errno)
 	}
-	return p.add(0, handle, openFile{nonblock: flags&unix.O_NONBLOCK != 0})
+	return p.noteCloseOnExec(p.add(0, handle, openFile{nonblock: flags&unix.O_NONBLOCK != 0}), flags)
 }
 
 func (p *instance) mkdirat(a args) int64 {

@@ -30,15 +30,13 @@ const (
 	partialSupport
 	noVisibleEffect
 	optionalCall
-	ignoredCall
-	missingCall
 )
 
 // supported is the row of a call that works as on Linux.
 func supported(h handler) row { return row{handler: h, support: fullSupport} }
 
-// partial is the row of a call that works within a limit. Its handler calls lacks or ignores when a
-// program exceeds that limit.
+// partial is the row of a call that works within a limit. If its handler can tell that a program
+// exceeds that limit, it calls lacks or ignores.
 func partial(h handler, limit string) row { return row{h, partialSupport, limit} }
 
 // noEffect is the row of a call whose effect no simulated program could see. It succeeds.
@@ -50,22 +48,12 @@ func optional(errno unix.Errno) row {
 	return row{handler: always(status(errno)), support: optionalCall}
 }
 
-// ignored is the row of a call that is recorded as missing, but succeeds.
-func ignored() row {
-	return row{handler: func(p *instance, _ args) int64 { return p.ignores("") }, support: ignoredCall}
-}
-
-// missing is the row of a call that is recorded as missing, and fails.
-func missing(errno unix.Errno) row {
-	return row{handler: func(p *instance, _ args) int64 { return p.lacks("", errno) }, support: missingCall}
-}
-
 // lacks records that the current system call asks for something that machines do not have, such as a
 // flag. It returns the result of the call, which fails as on a Linux without that feature:
 //
 //	return p.lacks(renameFlagNames.ofBits(flags), unix.EINVAL)
 func (p *instance) lacks(feature string, errno unix.Errno) int64 {
-	call := callNames.of(p.trap)
+	call := callNames.of(p.current.trap)
 	if feature != "" {
 		call += " with " + feature
 	}

@@ -62,6 +62,7 @@ func (p *instance) socket(arg []uint64) uint64 { return uint64(p.NewSocket(machi
 // bind gives a socket the first of two addresses. The socket then connects to the second one, or listens.
 // bind overwrites both addresses with those that the socket now has.
 func (p *instance) bind(s *machine.Socket, arg []uint64) uint64 {
+	const backlog = 128 // SOMAXCONN
 	addrs, connects := arg[1], arg[2] != 0
 	if errno := s.Bind(p.readAddr(addrs)); errno != 0 {
 		return errnos[errno]
@@ -69,7 +70,7 @@ func (p *instance) bind(s *machine.Socket, arg []uint64) uint64 {
 	if connects {
 		s.Connect(p.readAddr(addrs + addrSize))
 	} else {
-		s.Listen()
+		s.Listen(backlog)
 	}
 	p.writeAddrs(addrs, s.Local(), s.Remote())
 	return 0
@@ -121,7 +122,7 @@ func (p *instance) getOption(s *machine.Socket, arg []uint64) uint64 {
 
 func (p *instance) join(s *machine.Socket, arg []uint64) uint64 {
 	group, joins := netip.AddrFrom4([4]byte(p.bytes(arg[1], 4))), arg[2] != 0
-	return errnos[s.Join(group, joins)]
+	return errnos[s.Join(group, 0, joins)]
 }
 
 // droppedBy is the host function that network/machine_wasip1.go describes.

@@ -19,6 +19,7 @@ type Header struct {
 	Now int64 // the time of the world; the guest advances it, too
 
 	// The guest's system call, and the answer.
+	Caller uint64 // the address of the goroutine
 	Trap   uint64
 	Arg    [6]uint64
 	Next   uint64 // such as DoReturn
@@ -46,8 +47,11 @@ type Header struct {
 // FileWait says that a goroutine waits for a file or a socket.
 type FileWait struct {
 	Desc     uint64 // the address of a pollDesc
-	FD, Mode int32  // Mode is 'r' or 'w'
+	FD, Mode int32  // Mode is 'r', 'w' or EndSleep
 }
+
+// EndSleep is the Mode with which the host cuts the sleep of DoAgain short. Desc is then a Header.Caller.
+const EndSleep = 's'
 
 // The values of Header.Next.
 const (

@@ -17,7 +17,7 @@ import (
 func main() {
 	map[string]func(){
 		"msync": msync, "show": show, "escape": escape, "lack": lack, "work": work, "race": race, "loop": loop, "panic": crash,
-		"append": appendMapped,
+		"append": appendMapped, "features": features, "block": block,
 	}[os.Args[1]]()
 }
 
@@ -73,6 +73,29 @@ func show() {
 }
 
 func lack() { fmt.Println(syscall.InotifyInit1(0)) }
+
+// features asks for things that machines lack. Some calls fail, and others go on without them.
+func features() {
+	fd, _ := syscall.Socket(syscall.AF_INET, syscall.SOCK_DGRAM, 0)
+	to := &syscall.SockaddrInet4{Addr: [4]byte{10, 0, 0, 2}, Port: 9}
+	fmt.Println(syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_MARK, 1))
+	fmt.Println(syscall.SetsockoptInt(fd, syscall.SOL_IP, 999, 1))
+	fmt.Println(syscall.Errno(-raw(syscall.SYS_IOCTL, uintptr(fd), syscall.SIOCGIFMTU, 0)))
+	fmt.Println(syscall.Sendmsg(fd, []byte("x"), syscall.UnixRights(0), to, syscall.MSG_MORE))
+	fmt.Println(syscall.SetsockoptInt(fd, syscall.SOL_IP, syscall.IP_MTU_DISCOVER, syscall.IP_PMTUDISC_DO))
+	fmt.Println(syscall.Sendto(fd, make([]byte, 1472), 0, to))
+	fmt.Println(syscall.Sendto(fd, make([]byte, 1473), 0, to))
+}
+
+// block waits in a call for a packet, and prints whether it notices that at once.
+func block() {
+	fd, _ := syscall.Socket(syscall.AF_INET, syscall.SOCK_DGRAM, 0)
+	addr, sent := &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}, Port: 7}, time.Time{}
+	syscall.Bind(fd, addr)
+	time.AfterFunc(time.Hour/2, func() { sent = time.Now(); syscall.Sendto(fd, []byte("x"), 0, addr) })
+	syscall.Read(fd, make([]byte, 1))
+	fmt.Println(time.Since(sent) < 100*time.Microsecond)
+}
 
 // work prints what depends on the order of goroutines, on maps, on random numbers and on the clock.
 func work() {

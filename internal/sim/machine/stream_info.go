@@ -1,0 +1,75 @@
+package machine
+
+import (
+	"net/netip"
+	"time"
+)
+
+// StreamState is a state of TCP, with its number on Linux.
+type StreamState uint8
+
+// The states that a program can see.
+const (
+	Established StreamState = 1
+	SynSent     StreamState = 2
+	FinWait2    StreamState = 5
+	Closed      StreamState = 7
+	CloseWait   StreamState = 8
+	Listening   StreamState = 10
+)
+
+// StreamInfo describes a connection or a listener.
+type StreamInfo struct {
+	State StreamState
+	// RoundTrip is the mean latency of both directions, without the time in queues.
+	RoundTrip time.Duration
+	// Unacked is the number of written bytes that have not arrived. Unsent of them have not left yet.
+	Unacked, Unsent int
+	// Waiting is the number of connections that a listener has not accepted.
+	Waiting, Backlog int
+}
+
+// Info describes a TCP or Unix socket.
+func (s *Socket) Info() StreamInfo {
+	info := StreamInfo{
+		State: s.state(), Unacked: len(s.out), Unsent: s.unsent(),
+		Waiting: len(s.waiting), Backlog: s.backlog,
+	}
+	if s.other != nil {
+		info.RoundTrip = s.latency(s.local, s.remote) + s.latency(s.remote, s.local)
+	}
+	return info
+}
+
+func (s *Socket) state() StreamState {
+	switch {
+	case s.listens:
+		return Listening
+	case s.connecting:
+		return SynSent
+	case s.other == nil || s.dead || s.eof && s.ended:
+		return Closed
+	case s.eof:
+		return CloseWait
+	case s.ended:
+		return FinWait2
+	}
+	return Established
+}
+
+func (s *Socket) latency(from, to netip.AddrPort) time.Duration {
+	path := s.machine.world.path(from.Addr(), to.Addr(), s.channel())
+	sum := path.Way.Delay
+	for _, f := range path.Faults {
+		sum += f.Delay
+	}
+	return sum
+}
+
+// PeerPID returns the ID of the process at the other end of a Unix socket, or 0.
+func (s *Socket) PeerPID() int32 {
+	if s.protocol != Unix || s.other == nil {
+		return 0
+	}
+	return s.other.process.PID()
+}

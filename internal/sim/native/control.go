@@ -1,0 +1,118 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"bytes"
+	"net/netip"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+)
+
+// controlMessage is an entry of cmsg(3). Most have the numbers of the option with the same meaning.
+type controlMessage struct {
+	option
+	data []byte
+}
+
+func (c controlMessage) String() string {
+	if c.level == unix.SOL_SOCKET {
+		return controlNames.of(uint64(c.name))
+	}
+	return c.option.String()
+}
+
+func (p *instance) readControl(at, size uint64) (all []controlMessage) {
+	const most = 1 << 17 // net.core.optmem_max
+	require(size <= most, unix.ENOBUFS)
+	for b := bytes.Clone(p.bytes(at, size)); len(b) >= unix.SizeofCmsghdr; {
+		h, data, rest, err := unix.ParseOneSocketControlMessage(b)
+		require(err == nil, unix.EINVAL)
+		all, b = append(all, controlMessage{option{h.Level, h.Type}, data}), rest
+	}
+	return all
+}
+
+// writeControl returns the bytes that it has used, and MSG_CTRUNC if it had too little room.
+func (p *instance) writeControl(at, room uint64, all []controlMessage) (size, flags uint64) {
+	var b []byte
+	for _, c := range all {
+		left := int(min(room-uint64(len(b)), transferMost))
+		if left < unix.CmsgLen(len(c.data)) || at == 0 {
+			flags = unix.MSG_CTRUNC
+		}
+		if left < unix.SizeofCmsghdr || at == 0 {
+			break
+		}
+		entry := make([]byte, min(left, unix.CmsgSpace(len(c.data))))
+		copy(entry, encode(unix.Cmsghdr{Len: uint64(min(left, unix.CmsgLen(len(c.data)))), Level: c.level, Type: c.name}))
+		copy(entry[unix.SizeofCmsghdr:], c.data)
+		b = append(b, entry...)
+	}
+	p.poke(at, b)
+	return uint64(len(b)), flags
+}
+
+// controlOf returns the control messages that the options of a socket ask for, in the order of Linux.
+func (p *instance) controlOf(s socket, packet machine.Packet) (all []controlMessage) {
+	to := packet.To.Addr()
+	if len(s.options) == 0 || !to.IsValid() {
+		return nil
+	}
+	add := func(level, wantedBy, name int32, data []byte) {
+		if s.options.number(option{level, wantedBy}) != 0 {
+			all = append(all, controlMessage{option{level, name}, data})
+		}
+	}
+	hops := encode(int32(packet.Hops))
+	add(unix.SOL_IPV6, unix.IPV6_RECVPKTINFO, unix.IPV6_PKTINFO, encode(unix.Inet6Pktinfo{Addr: to.As16(), Ifindex: uint32(packet.Interface)}))
+	if to.Is6() {
+		add(unix.SOL_IPV6, unix.IPV6_RECVHOPLIMIT, unix.IPV6_HOPLIMIT, hops)
+		add(unix.SOL_IPV6, unix.IPV6_RECVTCLASS, unix.IPV6_TCLASS, encode(int32(packet.Class)))
+		return all
+	}
+	info := unix.Inet4Pktinfo{Ifindex: int32(packet.Interface), Spec_dst: p.Machine.ReplyAddress(packet).As4(), Addr: to.As4()}
+	add(unix.SOL_IP, unix.IP_PKTINFO, unix.IP_PKTINFO, encode(info))
+	add(unix.SOL_IP, unix.IP_RECVTTL, unix.IP_TTL, hops)
+	add(unix.SOL_IP, unix.IP_RECVTOS, unix.IP_TOS, []byte{packet.Class})
+	return all
+}
+
+// applyControl changes a packet that a program sends. Like Linux, it skips the messages for the other
+// version of IP.
+func (p *instance) applyControl(c controlMessage, packet *machine.Packet) {
+	isIPv6, value := packet.To.Addr().Is6(), decode[int32](c.data)
+	switch c.option {
+	case option{unix.SOL_IPV6, unix.IPV6_PKTINFO}:
+		info := decode[unix.Inet6Pktinfo](c.data)
+		p.chooseSource(packet, netip.AddrFrom16(info.Addr).Unmap(), info.Ifindex)
+	case option{unix.SOL_IP, unix.IP_PKTINFO}:
+		if info := decode[unix.Inet4Pktinfo](c.data); !isIPv6 {
+			p.chooseSource(packet, netip.AddrFrom4(info.Spec_dst), uint32(info.Ifindex))
+		}
+	case option{unix.SOL_IP, unix.IP_TOS}, option{unix.SOL_IPV6, unix.IPV6_TCLASS}:
+		if value >= 0 && isIPv6 == (c.level == unix.SOL_IPV6) {
+			packet.Class = uint8(value)
+		}
+	case option{unix.SOL_IP, unix.IP_TTL}, option{unix.SOL_IPV6, unix.IPV6_HOPLIMIT}:
+		if value >= 0 && isIPv6 == (c.level == unix.SOL_IPV6) {
+			packet.Hops = uint8(value)
+			p.noteHops(c.option, value)
+		}
+	default:
+		p.ignores(c.String())
+	}
+}
+
+// chooseSource sets the address and the interface from which a packet leaves, unless they are 0.
+func (p *instance) chooseSource(packet *machine.Packet, from netip.Addr, index uint32) {
+	if index != 0 {
+		packet.Interface = interfaceAt(index)
+	}
+	if !from.IsUnspecified() {
+		require(p.Machine.InterfaceOf(from) != 0, unix.ENETUNREACH)
+		packet.From = netip.AddrPortFrom(from, packet.From.Port())
+	}
+}
