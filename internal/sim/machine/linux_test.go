@@ -47,6 +47,7 @@ func probeLinux(t *testing.T, program, name string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), program, name)
 	cmd.Dir = t.TempDir()
+	cmd.Env = append(cmd.Environ(), "GODEBUG=asyncpreemptoff=1") // its signals would cut blocking calls short
 	if strings.Contains(name, "isolated") {
 		cmd.SysProcAttr = &syscall.SysProcAttr{
 			Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET | syscall.CLONE_NEWNS,

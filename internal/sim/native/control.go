@@ -66,8 +66,8 @@ func (p *instance) controlOf(s socket, packet machine.Packet) (all []controlMess
 			all = append(all, controlMessage{option{level, name}, data})
 		}
 	}
-	hops := encode(int32(packet.Hops))
-	add(unix.SOL_IPV6, unix.IPV6_RECVPKTINFO, unix.IPV6_PKTINFO, encode(unix.Inet6Pktinfo{Addr: to.As16(), Ifindex: uint32(packet.Interface)}))
+	hops, info6 := encode(int32(packet.Hops)), unix.Inet6Pktinfo{Addr: to.As16(), Ifindex: uint32(packet.Interface)}
+	add(unix.SOL_IPV6, unix.IPV6_RECVPKTINFO, unix.IPV6_PKTINFO, encode(info6))
 	if to.Is6() {
 		add(unix.SOL_IPV6, unix.IPV6_RECVHOPLIMIT, unix.IPV6_HOPLIMIT, hops)
 		add(unix.SOL_IPV6, unix.IPV6_RECVTCLASS, unix.IPV6_TCLASS, encode(int32(packet.Class)))

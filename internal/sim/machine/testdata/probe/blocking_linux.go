@@ -21,14 +21,7 @@ func blocking(c syscall.Conn) (fd int) {
 // kept keeps the garbage collector from closing connections.
 var kept []any
 
-// whole repeats a call that a signal has interrupted, which only happens on Linux.
-func whole(call func() (int, error)) string {
-	for {
-		if n, err := call(); err != unix.EINTR {
-			return join(n, last(err)) + ","
-		}
-	}
-}
+func counted(n int, err error) string { return join(n, last(err)) + "," }
 
 func init() {
 	probes["linux_blocking_write"] = func() string {
@@ -43,7 +36,7 @@ func init() {
 	probes["linux_blocking_pipe"] = func() string {
 		r, w, _ := os.Pipe()
 		go io.Copy(io.Discard, r)
-		return whole(func() (int, error) { return unix.Write(blocking(w), make([]byte, 200_000)) })
+		return counted(unix.Write(blocking(w), make([]byte, 200_000)))
 	}
 	probes["linux_dont_wait"] = func() string {
 		a, b := pair()
@@ -60,7 +53,7 @@ func init() {
 		time.AfterFunc(5*ms, func() { say(a, "cde"); a.Close() })
 		got := make([]byte, 4)
 		read := func() (int, error) { n, _, err := unix.Recvfrom(blocking(b), got, unix.MSG_WAITALL); return n, err }
-		return join(whole(read), string(got), whole(read), string(got))
+		return join(counted(read()), string(got), counted(read()), string(got))
 	}
 	probes["linux_socket_timeouts"] = func() string {
 		a, b := pair()
@@ -69,9 +62,10 @@ func init() {
 			must(0, unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, name, &limit))
 			must(0, unix.SetsockoptTimeval(l, unix.SOL_SOCKET, name, &limit))
 		}
+		accept := func() error { _, _, err := unix.Accept(l); return err }
 		began := time.Now()
-		out := join(whole(func() (int, error) { return unix.Read(fd, make([]byte, 1)) }), time.Since(began) >= 10*ms,
-			whole(func() (int, error) { n, _, err := unix.Accept(l); return n, err }))
+		out := join(counted(unix.Read(fd, make([]byte, 1))), time.Since(began) >= 10*ms,
+			accept())
 		n := must(unix.Write(fd, make([]byte, 32<<20)))
 		return join(out, 0 < n && n < 32<<20, *must(unix.GetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_RCVTIMEO)),
 			unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_RCVTIMEO, &unix.Timeval{Usec: 1e6}), b.Close())
@@ -81,7 +75,7 @@ func init() {
 		r, w, _ := os.Pipe()
 		poll := func(fd int, events int16, timeout int) string {
 			entries := []unix.PollFd{{Fd: int32(fd), Events: events}, {Fd: -1}}
-			return join(whole(func() (int, error) { return unix.Poll(entries, timeout) }), entries[0].Revents, "|")
+			return join(counted(unix.Poll(entries, timeout)), entries[0].Revents, "|")
 		}
 		out := join(poll(blocking(b), unix.POLLIN|unix.POLLOUT, 0), poll(blocking(r), unix.POLLIN, 5), poll(999, 0, -1))
 		time.AfterFunc(5*ms, func() { a.Close() })

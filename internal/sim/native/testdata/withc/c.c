@@ -49,3 +49,8 @@ int await(void) {
 	struct timespec deadline = {time(NULL) + 10};
 	return sem_timedwait(&posted, &deadline);
 }
+
+long fill(int fd) {
+	static char data[200000];
+	return write(fd, data, sizeof data);
+}

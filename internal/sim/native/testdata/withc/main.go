@@ -1,11 +1,12 @@
 // Withc makes system calls in C. The first argument selects them.
 package main
 
-// void look(void); void save(void); int call(int); void post(void); int await(void);
+// void look(void); void save(void); int call(int); void post(void); int await(void); long fill(int);
 import "C"
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"runtime"
 	"sync"
@@ -24,6 +25,11 @@ func main() {
 		for range 2 {
 			fmt.Println(C.await(), time.Since(begin).Round(time.Second))
 		}
+	case "fill":
+		r, w, _ := os.Pipe()
+		begin := time.Now()
+		time.AfterFunc(time.Second, func() { io.Copy(io.Discard, r) })
+		fmt.Println(C.fill(C.int(w.Fd())), time.Since(begin).Round(time.Millisecond), w.Close())
 	case "callbacks":
 		var all sync.WaitGroup
 		var results []C.int
