@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"bytes"
 	"net/netip"
 	"testing"
 	"time"
@@ -62,6 +63,20 @@ func BenchmarkMessage(b *testing.B) {
 				}
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(sends), "ns/message")
+		})
+	}
+}
+
+// BenchmarkAppend writes records to a log, and syncs each one.
+func BenchmarkAppend(b *testing.B) {
+	for name, size := range map[string]int64{"100B": 100, "1MiB": 1 << 20} {
+		b.Run(name, func(b *testing.B) {
+			n, record := play("file log").root.entries["log"], bytes.Repeat([]byte("x"), int(size))
+			b.SetBytes(size)
+			for at := int64(0); b.Loop(); at = (at + size) % (64 << 20) {
+				n.write(record, at)
+				n.sync(allBlocks)
+			}
 		})
 	}
 }

@@ -48,11 +48,11 @@ func (p *instance) statusFlags(fd uint64, f *machine.File) (flags int64) {
 	if f == nil {
 		return flags | unix.O_RDWR
 	}
-	if f.Flags&machine.Append != 0 {
-		flags |= unix.O_APPEND
-	}
-	if f.Flags&machine.Direct != 0 {
-		flags |= unix.O_DIRECT
+	const onlyForOpen = machine.Create | machine.Exclusive | machine.Truncate
+	for bit, flag := range openFlags {
+		if f.Flags&flag&^onlyForOpen != 0 {
+			flags |= int64(bit)
+		}
 	}
 	return flags | int64(slices.Index(accessModes, f.Flags&(machine.Read|machine.Write)))
 }

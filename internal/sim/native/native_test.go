@@ -234,6 +234,7 @@ func TestToolsKeepTheRun(t *testing.T) {
 		t.Errorf("three killed processes have each had 400 rounds, but the profile is:\n%s", text)
 	}
 
+	start(t, racing, nil, "msync", "msync").want(t, "errno 0") // its faults reach the host
 	l := start(t, racing, nil, "race")
 	l.output(t)
 	race, ok := errors.AsType[*RaceError](l.process.Exit)

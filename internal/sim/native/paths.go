@@ -110,7 +110,7 @@ var (
 		unix.O_APPEND: machine.Append, unix.O_DSYNC: machine.Synced, unix.O_DIRECT: machine.Direct,
 		unix.O_CREAT: machine.Create, unix.O_EXCL: machine.Exclusive, unix.O_TRUNC: machine.Truncate,
 		unix.O_DIRECTORY: machine.Directory, unix.O_NOFOLLOW: machine.NoFollow, unix.O_PATH: machine.PathOnly,
-		unix.O_TMPFILE &^ unix.O_DIRECTORY: machine.Temporary,
+		unix.O_TMPFILE &^ unix.O_DIRECTORY: machine.Temporary, unix.O_SYNC &^ unix.O_DSYNC: machine.SyncedTimes,
 	}
 )
 

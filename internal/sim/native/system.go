@@ -3,6 +3,8 @@
 package native
 
 import (
+	"cmp"
+
 	"golang.org/x/sys/unix"
 
 	"peerlab.example/peerlab/internal/sim/machine"
@@ -36,7 +38,7 @@ var systemCalls = table{
 	unix.SYS_GETRANDOM: supported((*instance).getrandom),
 	unix.SYS_GETCPU:    supported((*instance).getcpu),
 	unix.SYS_GETRUSAGE: partial(fill(1, unix.Rusage{}), "fixed values"),
-	unix.SYS_SYSINFO:   partial(fill(0, unix.Sysinfo_t{Totalram: 8 << 30, Freeram: 4 << 30, Unit: 1, Procs: 1}), "fixed values"),
+	unix.SYS_SYSINFO:   partial((*instance).sysinfo, "half of the memory is always free"),
 
 	unix.SYS_SETPRIORITY: noEffect(),
 	unix.SYS_SCHED_YIELD: noEffect(),
@@ -130,6 +132,11 @@ func (p *instance) prctl(a args) int64 {
 	default:
 		return p.lacks(prctlNames.of(option), unix.ENOSYS)
 	}
+}
+
+func (p *instance) sysinfo(a args) int64 {
+	out, memory := a[0], uint64(cmp.Or(p.Machine.Memory, machine.DefaultMemory))
+	return store(p, out, unix.Sysinfo_t{Totalram: memory, Freeram: memory / 2, Unit: 1, Procs: 1})
 }
 
 func (p *instance) uname(a args) int64 {

@@ -19,6 +19,7 @@ func init() {
 	probes["linux_rename_flags"] = renameFlags
 	probes["linux_tmpfile"] = tmpfile
 	probes["linux_path_only"] = pathOnly
+	probes["linux_open_flags"] = openFlags
 	probes["linux_dot_entries"] = dotEntries
 	probes["linux_mincore"] = mincore
 	probes["linux_mapping_arguments"] = mappingArguments
@@ -118,6 +119,15 @@ func pathOnly() string {
 	return join(statOf(f).Size, errOf(f.Read(make([]byte, 1))), last(f.Sync()), must(link.Stat()).Mode().Type(),
 		call(syscall.SYS_LINKAT, atCwd, "link", atCwd, "followed", atFollow), must(os.Lstat("followed")).Size(),
 		errOf(os.OpenFile("file", os.O_RDONLY|os.O_TRUNC, 0)), statOf(f).Size)
+}
+
+func openFlags() (out string) {
+	const largeFile = 0o100000 // Linux always sets it
+	for _, flags := range []int{os.O_CREATE | os.O_WRONLY | os.O_SYNC, os.O_RDWR | os.O_TRUNC | syscall.O_DSYNC, os.O_APPEND | syscall.O_NOFOLLOW} {
+		got, _, _ := syscall.Syscall(syscall.SYS_FCNTL, uintptr(must(syscall.Open("file", flags, 0o600))), syscall.F_GETFL, 0)
+		out += fmt.Sprintf("%#o ", got&^largeFile)
+	}
+	return out
 }
 
 func dotEntries() string {
